@@ -27,6 +27,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/http.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/serve/login_recorder.h"
 #include "porcupined/serve/parse_cache.h"
 #include "porcupined/serve/token_login.h"
 #include "porcupined/serve/training.h"
@@ -239,6 +240,8 @@ static int start_rest(struct node *node)
 	if (!ret)
 		ret = training_start(node->mail);
 	if (!ret)
+		ret = login_recorder_start(node);
+	if (!ret)
 		ret = start_loops(node);
 	if (!ret)
 		ret = health_start(node);
@@ -332,6 +335,7 @@ void services_halt(struct node *node)
 	directory_watch_stop();
 	directory_drain(node->directory);
 	training_stop();
+	login_recorder_stop();
 	keel_worker_pool_free(&node->workers);
 	queue_peers_publish((struct admin_queue){ .ask = NULL });
 	outbound_halt(node->outbound);

@@ -164,7 +164,7 @@ static void action_describe(struct keel_buffer *out, const struct sieve_action *
 		keel_buffer_puts(out, spam ? "keep in " ENVELOPE_JUNK : "keep");
 		return;
 	}
-	keel_buffer_puts(out, verbs[action->kind]);
+	keel_buffer_puts(out, action->preset ? "forward" : verbs[action->kind]);
 	if (object) {
 		keel_buffer_putc(out, ' ');
 		keel_buffer_puts(out, object);
@@ -194,6 +194,10 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 	}
 	if (ret)
 		return ret;
+	if (plan->looped)
+		owner->note = "not forwarded again: mail loop";
+	if (owner->input.forward && owner->input.spam)
+		owner->note = "spam is not forwarded";
 	owner_finish(owner, &outcome, &summary);
 	ret = owner_copies_submit(owner);
 	if (ret)
@@ -248,15 +252,27 @@ int owner_keep(struct owner *owner)
 	return 0;
 }
 
+static void presets_select(struct owner *owner)
+{
+	owner->vacation = preset_vacation_parse(&owner->script->presets[PRESET_VACATION]);
+	if (preset_vacation_state(&owner->vacation, owner->input.now) == VACATION_ON)
+		owner->input.vacation = &owner->vacation.reply;
+	owner->forward = preset_forward_parse(&owner->script->presets[PRESET_FORWARD]);
+	if (owner->forward.n)
+		owner->input.forward = &owner->forward;
+}
+
 static int script_run(struct owner *owner, struct sieve_plan *plan)
 {
 	struct filter *filter = owner->filter;
 	struct sieve_error error;
 	int ret;
 
+	if (owner->script)
+		presets_select(owner);
 	if (owner->script && !owner->script->script) {
 		owner->error = owner->script->error;
-		if (!owner->before)
+		if (!owner->before && !sieve_input_has_presets(&owner->input))
 			return OWNER_FAILED;
 	}
 	if (filter->nowait && filter->steps >= NOWAIT_STEPS_MAX)

@@ -28,6 +28,8 @@ struct owner {
 	struct keel_buffer mailboxes;         /* names, once a test has asked */
 	size_t front;                         /* bytes of input's header that precede the message */
 	struct cached_script *before, *after; /* the site's; NULL without sieve.site_account */
+	struct preset_vacation vacation;      /* these two point into script */
+	struct sieve_forward forward;
 	struct sieve_input input;
 	struct sieve_error error;
 	enum owner_damage damage;
@@ -83,7 +85,7 @@ void filter_notices_correct(struct envelope *envelope);
 
 /* filter_state.c: the owner's properties and mailboxes. */
 int owner_fail(struct owner *owner, unsigned line, const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* Sets owner->script, unless none is active any more. */
+/* Sets owner->script, unless none is active any more. An account with only presets gets an empty one. */
 int owner_script_load(struct owner *owner);
 void owner_key_name(const uint8_t key[SIEVE_KEY_SIZE], char out[OWNER_KEY_SIZE]);
 /* Callbacks of struct sieve_input. */

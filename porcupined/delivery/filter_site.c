@@ -103,7 +103,7 @@ static int site_script_load(const struct owner *owner, const char *name, struct 
 	cached_script_put(out);
 	if (value.failed)
 		return -ENOMEM;
-	*out = script_cache_add(cache, &id, period, (const char *)value.data, value.len);
+	*out = script_cache_add(cache, &id, period, (const char *)value.data, value.len, NULL);
 	return *out ? 0 : -ENOMEM;
 }
 

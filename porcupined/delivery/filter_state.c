@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "porcupined/delivery/filter_owner.h"
+#include "porcupined/mail/script/script.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -17,6 +18,11 @@
 struct property {
 	struct keel_buffer value;
 	uint64_t lsn;
+};
+
+struct active {
+	struct keel_buffer script, presets[PRESET_KINDS];
+	bool found;
 };
 
 struct remembered {
@@ -79,10 +85,33 @@ static int property_exists(const struct owner *owner, const char *key)
 	return !ret ? 1 : ret == -ENOENT ? 0 : ret;
 }
 
-/* The value may be of a later revision than the target's. No look-up returns the earlier one again. */
+static void active_exit(struct active *active)
+{
+	keel_buffer_free(&active->script);
+	for (size_t i = 0; i < PRESET_KINDS; i++)
+		keel_buffer_free(&active->presets[i]);
+}
+
+static int active_take(const struct store_property *property, void *arg)
+{
+	const enum preset_kind kind = preset_kind_find(property->key);
+	struct active *active = arg;
+	struct keel_buffer *value = kind < PRESET_KINDS ? &active->presets[kind] : &active->script;
+
+	if (kind == PRESET_KINDS && strcmp(property->key, SCRIPT_KEY_ACTIVE) != 0)
+		return 0;
+	active->found = true;
+	keel_buffer_clear(value);
+	return keel_buffer_append(value, property->value, property->len);
+}
+
+/* The values may be of a later revision than the target's. No look-up returns the earlier one again. */
 int owner_script_load(struct owner *owner)
 {
-	KEEL_CLEANUP(property_exit) struct property active = { 0 };
+	KEEL_CLEANUP(active_exit) struct active active = { 0 };
+	struct mail_list list = {
+		.kind = MAIL_LIST_PROPERTIES, .key = SCRIPT_KEY_ACTIVE, .each_property = active_take, .arg = &active
+	};
 	struct script_cache *cache = owner->filter->node->scripts;
 	const struct envelope_target *target = owner->target;
 	int ret;
@@ -90,11 +119,11 @@ int owner_script_load(struct owner *owner)
 	owner->script = script_cache_get(cache, &target->account, target->revision);
 	if (owner->script)
 		return 0;
-	ret = property_read(owner, "sieve/active", &active);
-	if (ret)
+	ret = owner_list(owner, &list);
+	if (ret || !active.found)
 		return ret == -ENOENT ? 0 : ret;
-	owner->script = script_cache_add(cache, &target->account, target->revision, keel_buffer_text(&active.value),
-					 active.value.len);
+	owner->script = script_cache_add(cache, &target->account, target->revision, keel_buffer_text(&active.script),
+					 active.script.len, active.presets);
 	return owner->script ? 0 : -ENOMEM;
 }
 
@@ -211,7 +240,7 @@ static int notice_append(struct keel_buffer *out, const struct owner *owner, con
 	else
 		keel_buffer_puts(out, "Your filter has failed on a message. It took no action, and the message was\r\n"
 				      "kept as if you had no filter.\r\n\r\n");
-	if (owner->script)
+	if (owner->script && *owner->script->name)
 		keel_buffer_printf(out, "Script: %.600s\r\n", owner->script->name);
 	if (owner->error.line)
 		keel_buffer_printf(out, "Line: %u\r\n", owner->error.line);

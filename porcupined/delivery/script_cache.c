@@ -44,6 +44,8 @@ void cached_script_put(struct cached_script **script)
 	if (!taken || --taken->references)
 		return;
 	sieve_script_free(&taken->script);
+	for (size_t i = 0; i < PRESET_KINDS; i++)
+		keel_buffer_free(&taken->presets[i]);
 	free(taken);
 }
 
@@ -135,7 +137,7 @@ static void cache_insert(struct script_cache *cache, struct cached_script *scrip
 }
 
 struct cached_script *script_cache_add(struct script_cache *cache, const struct store_id *account, uint64_t revision,
-				       const char *value, size_t len)
+				       const char *value, size_t len, struct keel_buffer *presets)
 {
 	const size_t name = strnlen(value, len), source = name < len ? name + 1 : len;
 	struct cached_script *script = calloc(1, sizeof(*script) + name + 1);
@@ -151,6 +153,11 @@ struct cached_script *script_cache_add(struct script_cache *cache, const struct 
 	script->references = 1;
 	script->memory = sizeof(*script) + name + (script->script ? sieve_script_memory(script->script) : 0);
 	memcpy(script->name, value, name);
+	for (size_t i = 0; presets && i < PRESET_KINDS; i++) {
+		script->presets[i] = presets[i];
+		script->memory += presets[i].cap;
+		presets[i] = (struct keel_buffer){ 0 };
+	}
 	cache_insert(cache, script);
 	return script;
 }

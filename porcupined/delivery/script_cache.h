@@ -8,6 +8,7 @@
 
 #include "porcupined/filter/sieve/sieve.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/mail/script/preset.h"
 
 #define SCRIPT_CACHE_BYTES (64u << 20)
 
@@ -16,8 +17,9 @@ struct script_cache;
 struct cached_script {
 	struct store_id account;
 	uint64_t revision;
-	struct sieve_script *script; /* NULL: it does not compile */
-	struct sieve_error error;    /* then */
+	struct sieve_script *script;              /* NULL: it does not compile */
+	struct sieve_error error;                 /* then */
+	struct keel_buffer presets[PRESET_KINDS]; /* as stored */
 
 	atomic_uint references;
 	size_t memory;
@@ -33,10 +35,10 @@ void script_cache_free(struct script_cache **cache);
 struct cached_script *script_cache_get(struct script_cache *cache, const struct store_id *account, uint64_t revision);
 /*
  * Compiles the value of an account's active script (the name, a NUL and the source), and replaces its other revision.
- * Returns a reference, or NULL if out of memory.
+ * Takes over the PRESET_KINDS buffers of presets, which may be NULL. Returns a reference, or NULL if out of memory.
  */
 struct cached_script *script_cache_add(struct script_cache *cache, const struct store_id *account, uint64_t revision,
-				       const char *value, size_t len);
+				       const char *value, size_t len, struct keel_buffer *presets);
 /* Gives the account's cached script another revision. Returns a reference, or NULL. */
 struct cached_script *script_cache_renew(struct script_cache *cache, const struct store_id *account, uint64_t revision);
 void cached_script_put(struct cached_script **script);

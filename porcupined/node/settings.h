@@ -94,6 +94,8 @@ struct node_settings {
 
 	char *default_domain;
 	uint64_t auth_cost, cache_entries, cache_seconds;
+	bool login_history;
+	char *password_url;
 };
 
 enum directory_preset { DIRECTORY_PRESET_OPENLDAP, DIRECTORY_PRESET_ACTIVE_DIRECTORY };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the commands user app-password. */
+/* Requests and output of the commands user app-password and user login. */
 #include <errno.h>
 #include <time.h>
 
@@ -45,6 +45,21 @@ int app_password_show_list(json_t *answer, FILE *out)
 		time_show(json_object_get(row, "created"), out);
 		time_show(json_object_get(row, "last_used"), out);
 		fprintf(out, "%s\n", json_string_value(json_object_get(row, "name")));
+	}
+	return 0;
+}
+
+int login_show_list(json_t *answer, FILE *out)
+{
+	const json_t *rows = json_object_get(answer, "logins");
+
+	fprintf(out, "%-22s%-13s%-14s%s\n", "TIME", "PROTOCOL", "METHOD", "CLIENT");
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		json_t *row = json_array_get(rows, i);
+
+		time_show(json_object_get(row, "time"), out);
+		fprintf(out, "%-13s%-14s%s\n", text_of(row, "protocol"), text_of(row, "method"),
+			text_of(row, "client"));
 	}
 	return 0;
 }

@@ -33,6 +33,15 @@ static const struct keel_option undelete_rows[] = {
 	{ "as", 0, KEEL_OPTION_STRING, AT(new_address), "NEW", "Give the removed account this address." },
 	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show what would be restored, and change nothing." },
 };
+static const struct keel_option vacation_rows[] = {
+	{ "subject", 0, KEEL_OPTION_STRING, AT(vacation.subject), "TEXT", "Subject of the reply." },
+	{ "text", 0, KEEL_OPTION_STRING, AT(vacation.text), "TEXT", "Text of the reply, in place of FILE." },
+	{ "start", 0, KEEL_OPTION_STRING, AT(vacation.start), "DATE", "First day of replies, as YYYY-MM-DD." },
+	{ "end", 0, KEEL_OPTION_STRING, AT(vacation.end), "DATE", "Last day of replies, as YYYY-MM-DD." },
+};
+static const struct keel_option forward_rows[] = {
+	{ "no-copy", 0, KEEL_OPTION_FLAG, AT(no_copy), NULL, "Keep no copy of forwarded mail in INBOX." },
+};
 static const struct keel_option limit_rows[] = {
 	{ "per-hour", 0, KEEL_OPTION_STRING, AT(per_hour), "COUNT", "Outside recipients at once and per hour." },
 	{ "per-day", 0, KEEL_OPTION_STRING, AT(per_day), "COUNT", "Outside recipients at once and per day." },
@@ -311,6 +320,28 @@ static const struct command rows[] = {
 	{ { "user app-password remove", "ADDRESS NAME", "Remove an application password.", NULL, 0, 2, 2,
 	    .details = "The sessions that have logged in with it are closed." },
 	  "user.app_password.remove", app_password_fill, NULL, true },
+	{ { "user vacation set", "ADDRESS [FILE]", "Turn an account's vacation reply on.", vacation_rows,
+	    KEEL_COUNT(vacation_rows), 1, 2,
+	    .details = "FILE has the text; - is standard input. An omitted value stays as it was, and an empty one is "
+	               "removed. Each sender gets one reply a week.",
+	    .example = "porcupinectl user vacation set --end 2030-07-31 anna@example.org away.txt" },
+	  "user.vacation.set", vacation_fill, vacation_show, true },
+	{ { "user vacation show", "ADDRESS", "Show an account's vacation reply.", NULL, 0, 1, 1 },
+	  "user.vacation.show", fill_address, vacation_show, true },
+	{ { "user vacation off", "ADDRESS", "Turn an account's vacation reply off.", NULL, 0, 1, 1 },
+	  "user.vacation.set", vacation_fill_off, NULL, true },
+	{ { "user forward set", "ADDRESS TARGET...", "Forward an account's mail.", forward_rows,
+	    KEEL_COUNT(forward_rows), 2, -1,
+	    .details = "The targets, at most 10, replace the earlier ones. Spam is not forwarded.",
+	    .example = "porcupinectl user forward set anna@example.org anna@example.net" },
+	  "user.forward.set", forward_fill, forward_show, true },
+	{ { "user forward show", "ADDRESS", "Show an account's forwarding.", NULL, 0, 1, 1 },
+	  "user.forward.show", fill_address, forward_show, true },
+	{ { "user forward off", "ADDRESS", "Stop forwarding an account's mail.", NULL, 0, 1, 1 },
+	  "user.forward.set", forward_fill, NULL, true },
+	{ { "user login list", "ADDRESS", "List an account's recent logins.", NULL, 0, 1, 1,
+	    .details = "Needs auth.login_history. A client's repeated logins are recorded once an hour." },
+	  "user.login.list", fill_address, login_show_list, true },
 	{ { "user master add", "ADDRESS", "Let an account log in as any other.", NULL, 0, 1, 1,
 	    .details = "The master user logs in as OTHER*ADDRESS with its own password, or sends OTHER as the "
 	               "authorization identity. Each such login is logged." },

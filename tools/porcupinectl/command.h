@@ -65,6 +65,10 @@ struct given {
 		const char *role;
 		const char **domains;
 	} access;
+	struct {
+		const char *subject, *text, *start, *end;
+	} vacation;
+	bool no_copy;
 	uint64_t min_dead;
 	uint64_t lifetime;
 	uint64_t limit;
@@ -167,6 +171,14 @@ int limit_show(json_t *answer, FILE *out);
 int app_password_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int app_password_show_added(json_t *answer, FILE *out);
 int app_password_show_list(json_t *answer, FILE *out);
+int login_show_list(json_t *answer, FILE *out);
+
+/* preset.c */
+int vacation_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int vacation_fill_off(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int forward_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int vacation_show(json_t *answer, FILE *out);
+int forward_show(json_t *answer, FILE *out);
 
 /* share.c */
 int share_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);

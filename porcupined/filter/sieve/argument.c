@@ -152,6 +152,16 @@ const char *sieve_address_parse(struct sieve_task *task, struct message_text tex
 	return parsed;
 }
 
+const char *sieve_recipient_parse(const char *text, struct keel_buffer *out)
+{
+	const char *address;
+
+	if (!sieve_address_read(sieve_text(text), out, NULL) || out->failed)
+		return NULL;
+	address = keel_buffer_text(out);
+	return address && !strchr(strrchr(address, '@'), '_') ? address : NULL;
+}
+
 /* Returns a text whose at is NULL if the encoding is invalid. */
 static struct message_text percent_decode(struct sieve_task *task, struct message_text text)
 {

@@ -107,18 +107,25 @@ void sieve_store_run(struct sieve_run *run, const struct sieve_node *node)
 }
 
 /* The detail does not count, or a script could multiply a message by redirecting it to ever new details. */
-static bool loop_check(struct sieve_run *run)
+bool sieve_loop_find(struct sieve_run *run, struct sieve_address *address)
 {
 	const struct message_text name = sieve_text("Delivered-To");
 	struct sieve_field *field = sieve_field_next(run, name, NULL); /* of this delivery */
-	struct sieve_address address;
 
 	while (field && (field = sieve_field_next(run, name, field)))
-		for (struct message_text list = sieve_field_addresses(run, field); sieve_address_next(&list, &address);)
-			if (sieve_address_is_own(run, address))
-				return sieve_fail(&run->task,
-						  "redirect: mail loop: the message was already delivered to %.*s",
-						  SIEVE_SHOWN(address.all));
+		for (struct message_text list = sieve_field_addresses(run, field); sieve_address_next(&list, address);)
+			if (sieve_address_is_own(run, *address))
+				return true;
+	return false;
+}
+
+static bool loop_check(struct sieve_run *run)
+{
+	struct sieve_address address;
+
+	if (sieve_loop_find(run, &address))
+		return sieve_fail(&run->task, "redirect: mail loop: the message was already delivered to %.*s",
+				  SIEVE_SHOWN(address.all));
 	return !run->task.status;
 }
 
@@ -255,6 +262,13 @@ static void actions_remove(struct sieve_run *run, size_t i)
 	memmove(action_at(run, i), action_at(run, i + 1), (actions_count(run) - i) * sizeof(struct sieve_action));
 }
 
+void sieve_vacations_supersede(struct sieve_run *run)
+{
+	for (size_t i = actions_count(run) - 1; i--;)
+		if (action_at(run, i)->kind == SIEVE_VACATION)
+			actions_remove(run, i);
+}
+
 bool sieve_keep_defer(struct sieve_run *run)
 {
 	for (size_t i = 0; i < actions_count(run); i++) {
@@ -265,6 +279,13 @@ bool sieve_keep_defer(struct sieve_run *run)
 		}
 	}
 	return !run->keep_cancelled;
+}
+
+void sieve_keep_remove(struct sieve_run *run)
+{
+	for (size_t i = actions_count(run); i--;)
+		if (action_at(run, i)->kind == SIEVE_STORE && !action_at(run, i)->mailbox)
+			actions_remove(run, i);
 }
 
 void sieve_plan_secure(struct sieve_run *run)

@@ -135,10 +135,8 @@ static const char *subject_export(struct sieve_run *run, struct message_text sub
 	return sieve_text_export(&run->task, sieve_text_limit(subject, SUBJECT_MAX));
 }
 
-static const char *vacation_subject(struct sieve_run *run, const struct sieve_node *node)
+static const char *vacation_subject(struct sieve_run *run, struct message_text subject)
 {
-	struct message_text subject = sieve_option_expand(run, node, SIEVE_TAG_SUBJECT);
-
 	if (subject.len)
 		return subject_export(run, subject);
 	subject = sieve_header_text(run, "Subject");
@@ -169,6 +167,19 @@ static struct message_text option_source(const struct sieve_node *node, enum sie
 	return string ? string->text : SIEVE_EMPTY;
 }
 
+static struct message_text sender_fold(struct sieve_run *run, struct sieve_address sender)
+{
+	keel_buffer_clear(&run->scratch);
+	/* Without the detail and the dots, which a forger could vary to flood one mailbox with replies. */
+	for (size_t i = 0; i < sender.all.len; i++) {
+		if (i < sender.local && sender.all.at[i] == '+')
+			i = sender.local - 1;
+		else if (i >= sender.local || sender.all.at[i] != '.')
+			keel_buffer_putc(&run->scratch, sieve_lower(sender.all.at[i]));
+	}
+	return sieve_text_take(&run->task, &run->scratch);
+}
+
 /* RFC 5230 4.2: without a handle, the arguments identify the reply as written, or each subject would get its own. */
 static void vacation_key(struct sieve_run *run, const struct sieve_node *node, struct sieve_address sender,
 			 uint8_t *key)
@@ -182,15 +193,7 @@ static void vacation_key(struct sieve_run *run, const struct sieve_node *node, s
 		sieve_text(node->tags & TAG(MIME) ? "mime" : ""),
 	};
 
-	keel_buffer_clear(&run->scratch);
-	/* Without the detail and the dots, which a forger could vary to flood one mailbox with replies. */
-	for (size_t i = 0; i < sender.all.len; i++) {
-		if (i < sender.local && sender.all.at[i] == '+')
-			i = sender.local - 1;
-		else if (i >= sender.local || sender.all.at[i] != '.')
-			keel_buffer_putc(&run->scratch, sieve_lower(sender.all.at[i]));
-	}
-	parts[1] = sieve_text_take(&run->task, &run->scratch);
+	parts[1] = sender_fold(run, sender);
 	sieve_key_hash(run, parts, node->tags & TAG(HANDLE) ? 3 : KEEL_COUNT(parts), key);
 }
 
@@ -215,11 +218,37 @@ void sieve_vacation_run(struct sieve_run *run, const struct sieve_node *node)
 	/* The reply does not reveal the address behind an alias. */
 	if (!action->from && used)
 		action->from = sieve_text_export(&run->task, used->source);
-	action->subject = vacation_subject(run, node);
+	action->subject = vacation_subject(run, sieve_option_expand(run, node, SIEVE_TAG_SUBJECT));
 	action->text = sieve_reason_expand(run, node);
 	action->mime = node->tags & TAG(MIME);
 	action->seconds = vacation_seconds(node);
 	vacation_key(run, node, sender, action->key);
+}
+
+void sieve_preset_vacation_run(struct sieve_run *run)
+{
+	const struct sieve_address sender = sieve_path_split(run->input->sender);
+	const struct sieve_vacation *vacation = run->input->vacation;
+	struct message_text parts[3] = { sieve_text("preset") };
+	const struct alias *used;
+	struct sieve_action *action;
+
+	if (!vacation || sender_is_program(sender) || sieve_address_is_own(run, sender))
+		return;
+	if (message_is_automatic(run) || message_is_bulk(run) || !message_is_personal(run, NULL, &used))
+		return;
+	action = sieve_action_add(run, SIEVE_VACATION);
+	if (!action)
+		return;
+	action->address = sieve_text_export(&run->task, sender.all);
+	action->subject = vacation_subject(run, sieve_text(vacation->subject));
+	action->text = vacation->text;
+	action->seconds = DAYS_DEFAULT * DAY;
+	parts[1] = sender_fold(run, sender);
+	parts[2] = sieve_text(vacation->handle);
+	sieve_key_hash(run, parts, KEEL_COUNT(parts), action->key);
+	if (!run->task.status)
+		sieve_vacations_supersede(run);
 }
 
 static const char *notification_text(struct sieve_run *run, struct message_text from, struct message_text subject)

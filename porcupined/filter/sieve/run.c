@@ -117,11 +117,12 @@ void sieve_block_run(struct sieve_run *run, const struct sieve_node *node)
 	}
 }
 
-/* With the site's scripts, one script's failure undoes only its own actions. */
+/* With the site's scripts or presets, one script's failure undoes only its own actions. */
 static void script_run(struct sieve_run *run, const struct sieve_script *script, const char *site)
 {
 	const size_t actions = run->actions.len;
 	const struct message_text header = run->header;
+	const bool has_others = run->input->before || run->input->after || sieve_input_has_presets(run->input);
 
 	run->site = site;
 	run->task.warning = site ? &run->plan->site_error : &run->plan->warning;
@@ -129,7 +130,7 @@ static void script_run(struct sieve_run *run, const struct sieve_script *script,
 	run->delivery = run->rejection = run->vacation = NULL;
 	sieve_script_start(run, script);
 	sieve_block_run(run, script->commands);
-	if (run->task.status != -EINVAL || !(run->input->before || run->input->after))
+	if (run->task.status != -EINVAL || !has_others)
 		return;
 	failure_note(run);
 	run->actions.len = actions;
@@ -156,6 +157,18 @@ static void scripts_run(struct sieve_run *run, const struct sieve_script *user)
 		if (sites[i] && !noted && *site_error->text)
 			sieve_error_set(site_error, site_error->line, "script %s: %s", sites[i], site_error->text);
 	}
+}
+
+static void preset_run(struct sieve_run *run, void (*preset)(struct sieve_run *run))
+{
+	const size_t actions = run->actions.len;
+
+	if (run->task.status)
+		return;
+	run->site = NULL;
+	run->task.line = 0;
+	preset(run);
+	limit_recover(run, actions);
 }
 
 static void run_end(struct sieve_run *run)
@@ -188,6 +201,10 @@ int sieve_run(const struct sieve_script *script, const struct sieve_input *input
 
 	sieve_plan_free(plan);
 	scripts_run(&run, script);
+	if (sieve_presets_apply(&run)) {
+		preset_run(&run, sieve_preset_vacation_run);
+		preset_run(&run, sieve_preset_forward_run);
+	}
 	plan->steps = run.task.steps < run.task.steps_max ? run.task.steps : run.task.steps_max;
 	if (!run.task.status)
 		run_end(&run);

@@ -138,17 +138,27 @@ void sieve_key_hash(struct sieve_run *run, const struct message_text *parts, siz
 const char *sieve_reason_expand(struct sieve_run *run, const struct sieve_node *node);
 /* A NULL node is the implicit keep. */
 void sieve_store_run(struct sieve_run *run, const struct sieve_node *node);
+/* Returns whether the message has been delivered to the account before, and under which address. */
+bool sieve_loop_find(struct sieve_run *run, struct sieve_address *address);
+/* Removes all vacation replies but the last action. */
+void sieve_vacations_supersede(struct sieve_run *run);
 void sieve_redirect_run(struct sieve_run *run, const struct sieve_node *node);
 void sieve_reject_run(struct sieve_run *run, const struct sieve_node *node);
 bool sieve_duplicate_run(struct sieve_run *run, const struct sieve_node *node);
 /* Between two scripts: removes an explicit keep, and returns whether the message is kept, explicitly or not. */
 bool sieve_keep_defer(struct sieve_run *run);
+void sieve_keep_remove(struct sieve_run *run);
 /* A skipped command might have saved the message: removes a rejection, and sees to it that the message is stored. */
 void sieve_plan_secure(struct sieve_run *run);
 void sieve_plan_export(struct sieve_run *run, struct sieve_plan *plan);
 
+/* preset.c: returns whether there are presets, and the scripts have let the message through to the user. */
+bool sieve_presets_apply(const struct sieve_run *run);
+void sieve_preset_forward_run(struct sieve_run *run);
+
 /* reply.c */
 void sieve_vacation_run(struct sieve_run *run, const struct sieve_node *node);
+void sieve_preset_vacation_run(struct sieve_run *run);
 void sieve_notify_run(struct sieve_run *run, const struct sieve_node *node);
 
 #endif

@@ -47,6 +47,22 @@ enum sieve_need {
 
 unsigned sieve_script_needs(const struct sieve_script *script);
 
+/* Presets are data: no text of theirs is parsed as Sieve or expanded. */
+struct sieve_vacation {
+	const char *handle;  /* a sender gets one reply for each in a week */
+	const char *subject; /* "" derives it from the message's */
+	const char *text;
+};
+
+struct sieve_forward {
+	bool keep; /* the copy in the default mailbox */
+	size_t n;
+	const char *targets[SIEVE_REDIRECTS_MAX]; /* not quoted */
+};
+
+/* Returns the bare address, within the empty buffer out, if redirect accepts the text; else NULL. */
+const char *sieve_recipient_parse(const char *text, struct keel_buffer *out);
+
 struct sieve_input {
 	/* As the owner would read it: the first Delivered-To is this delivery's. With CRLF; the empty line may be missing. */
 	const uint8_t *header;
@@ -65,6 +81,8 @@ struct sieve_input {
 	uint8_t spam_percent;                      /* its score, below 100; counts only without spam */
 	const char *host;                          /* NULL: unknown */
 	const struct sieve_script *before, *after; /* the site's; NULL is none */
+	const struct sieve_vacation *vacation;     /* the account's presets; NULL is none */
+	const struct sieve_forward *forward;       /* has a target */
 	uint64_t steps;                            /* 0 selects SIEVE_STEPS_MAX */
 
 	/* A negative result of these ends the run, which returns it. Offsets count from the start of the header. */
@@ -74,6 +92,11 @@ struct sieve_input {
 	int (*script_read)(void *arg, bool global, const char *name, struct keel_buffer *source); /* 1 or 0 */
 	void *arg;
 };
+
+static inline bool sieve_input_has_presets(const struct sieve_input *input)
+{
+	return input->vacation || input->forward;
+}
 
 enum sieve_action_kind {
 	SIEVE_STORE, /* keep, explicit or implicit, and fileinto: one for each mailbox */
@@ -92,6 +115,7 @@ struct sieve_action {
 	const char *site;                  /* "before" or "after"; NULL in the user's script */
 	const char *mailbox;               /* NULL: the default one */
 	bool create;                       /* the mailbox */
+	bool preset;                       /* a redirect of input->forward */
 	uint32_t flags;                    /* the system flags, as enum store_flag has them */
 	const char *keywords;              /* separated by spaces; NULL is none */
 	const char *address;               /* to which the message, reply or notification goes; not quoted */
@@ -109,6 +133,7 @@ struct sieve_plan {
 	struct sieve_action *actions;
 	size_t n;
 	uint64_t steps; /* used */
+	bool looped;    /* input->forward was skipped, since the message has come back */
 	/* The first of each, or empty. */
 	struct sieve_error skipped;    /* command of the user's script */
 	struct sieve_error warning;    /* of the user's script, which has gone on with a default */
@@ -119,7 +144,7 @@ struct sieve_plan {
 /*
  * Replaces the plan. Returns 0, a callback's error, -ENOMEM, or with *error: -EINVAL if the script has failed, -ETIME if
  * it has exceeded an input->steps below SIEVE_STEPS_MAX. After an error the plan is empty. Any other limit skips one
- * command and sets plan->skipped; so does a failure if the site's scripts run too. script may be NULL.
+ * command and sets plan->skipped; so does a failure if the site's scripts or presets run too. script may be NULL.
  */
 int sieve_run(const struct sieve_script *script, const struct sieve_input *input, struct sieve_plan *plan,
 	      struct sieve_error *error);

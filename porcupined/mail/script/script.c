@@ -17,7 +17,8 @@ struct change {
 	struct mail *mail;
 	struct store_account account;
 	struct script_list list;
-	const char *active; /* in list; "" is none */
+	const char *active;         /* in list; "" is none */
+	bool presets[PRESET_KINDS]; /* enabled */
 
 	struct store_property_edit edits[4];
 	size_t n_edits;
@@ -34,6 +35,7 @@ struct order {
 	const void *source;
 	size_t len;
 	unsigned flags;
+	enum preset_kind preset;
 };
 
 /* RFC 5804 1.6: no C0 or C1 controls, and no line or paragraph separators. */
@@ -152,6 +154,16 @@ static int version_note(const struct store_property *property, void *arg)
 	return 0;
 }
 
+static int preset_note(const struct store_property *property, void *arg)
+{
+	const enum preset_kind kind = preset_kind_find(property->key);
+	struct change *change = arg;
+
+	if (kind < PRESET_KINDS)
+		change->presets[kind] = preset_is_enabled(property->value, property->len);
+	return 0;
+}
+
 static int change_read(struct change *change, const struct store_account *account)
 {
 	struct mail_account find = { .address = account->address, .account = &change->account, .current = true };
@@ -167,6 +179,9 @@ static int change_read(struct change *change, const struct store_account *accoun
 	*version = (struct store_property_edit){ { .key = KEY_VERSION, .value = "" }, STORE_IF_ABSENT };
 	ret = properties_read(change->mail, account, MAIL_LIST_PROPERTY, KEY_VERSION, version_note, version);
 	if (ret && ret != -ENOENT)
+		return ret;
+	ret = properties_read(change->mail, account, MAIL_LIST_PROPERTIES, SCRIPT_KEY_ACTIVE "/", preset_note, change);
+	if (ret)
 		return ret;
 	ret = script_list(change->mail, account, &change->list);
 	change->active = "";
@@ -191,15 +206,21 @@ static void change_set_script(struct change *change, const char *name, const voi
 	change_set(change, key, source, len);
 }
 
-/* Also edits the account, whose new lsn tells every node that its compiled script is out of date. */
+/* Edits the account, whose new lsn tells every node that its compiled script is out of date. */
+static void change_set_revision(struct change *change, bool has_script)
+{
+	change->edits_account = true;
+	change->account.flags &= ~(uint32_t)STORE_ACCOUNT_SCRIPTED;
+	if (has_script || change->presets[PRESET_VACATION] || change->presets[PRESET_FORWARD])
+		change->account.flags |= STORE_ACCOUNT_SCRIPTED;
+}
+
 static int change_set_active(struct change *change, const char *name, const void *source, size_t len)
 {
 	struct keel_buffer *value = &change->active_value;
 
-	change->edits_account = true;
-	change->account.flags &= ~(uint32_t)STORE_ACCOUNT_SCRIPTED;
+	change_set_revision(change, *name);
 	if (*name) {
-		change->account.flags |= STORE_ACCOUNT_SCRIPTED;
 		keel_buffer_append(value, name, strlen(name) + 1);
 		keel_buffer_append(value, source, len);
 	}
@@ -330,4 +351,28 @@ int script_rename(struct mail *mail, const struct store_account *account, const 
 	const struct order order = { rename_plan, name, new_name };
 
 	return name_is_valid(new_name) ? order_run(mail, account, &order) : -EILSEQ;
+}
+
+int script_preset_get(struct mail *mail, const struct store_account *account, enum preset_kind kind,
+		      struct keel_buffer *value)
+{
+	const int ret = properties_read(mail, account, MAIL_LIST_PROPERTY, preset_keys[kind], value_append, value);
+
+	return ret == -ENOENT ? 0 : ret;
+}
+
+static int preset_plan(struct change *change, const struct order *order)
+{
+	change->presets[order->preset] = preset_is_enabled(order->source, order->len);
+	change_set(change, preset_keys[order->preset], order->source, order->len);
+	change_set_revision(change, *change->active);
+	return 0;
+}
+
+int script_preset_put(struct mail *mail, const struct store_account *account, enum preset_kind kind,
+		      const struct keel_buffer *value)
+{
+	const struct order order = { preset_plan, .source = value->data, .len = value->len, .preset = kind };
+
+	return order_run(mail, account, &order);
 }

@@ -10,6 +10,7 @@
 #define PORCUPINED_MAIL_SCRIPT_SCRIPT_H
 
 #include "porcupined/mail/mail.h"
+#include "porcupined/mail/script/preset.h"
 #include "porcupined/filter/sieve/sieve.h"
 
 #define SCRIPT_KEY_PREFIX "sieve/script/"
@@ -49,6 +50,12 @@ int script_activate(struct mail *mail, const struct store_account *account, cons
 int script_remove(struct mail *mail, const struct store_account *account, const char *name);
 /* Errors: -EEXIST. */
 int script_rename(struct mail *mail, const struct store_account *account, const char *name, const char *new_name);
+
+/* Appends the preset's value, if it has one. */
+int script_preset_get(struct mail *mail, const struct store_account *account, enum preset_kind kind,
+		      struct keel_buffer *value);
+int script_preset_put(struct mail *mail, const struct store_account *account, enum preset_kind kind,
+		      const struct keel_buffer *value);
 
 /*
  * Appends source to out. Where fileinto or mailboxexists names a missing mailbox, "A/B" takes the place of "INBOX.A.B",

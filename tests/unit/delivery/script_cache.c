@@ -8,7 +8,7 @@ static const char good[] = "main\0keep;", bad[] = "main\0\nnonsense;";
 
 static struct cached_script *script_add(struct script_cache *cache, uint8_t account, uint64_t revision)
 {
-	return script_cache_add(cache, &(struct store_id){ { account } }, revision, good, sizeof(good) - 1);
+	return script_cache_add(cache, &(struct store_id){ { account } }, revision, good, sizeof(good) - 1, NULL);
 }
 
 static bool cache_has(struct script_cache *cache, uint8_t account, uint64_t revision)
@@ -28,7 +28,7 @@ START_TEST(a_revision_replaces_the_other)
 	ck_assert_int_eq(script_cache_new(SCRIPT_CACHE_BYTES, &cache), 0);
 	first = script_add(cache, 1, 7);
 	ck_assert(cache_has(cache, 1, 7) && !cache_has(cache, 1, 8) && !cache_has(cache, 2, 7));
-	second = script_cache_add(cache, &first->account, 8, bad, sizeof(bad) - 1);
+	second = script_cache_add(cache, &first->account, 8, bad, sizeof(bad) - 1, NULL);
 	ck_assert(!cache_has(cache, 1, 7) && cache_has(cache, 1, 8));
 	ck_assert(first->script && !second->script);
 	ck_assert_str_eq(second->name, "main");

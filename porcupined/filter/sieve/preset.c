@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* An account's vacation reply and forwarding, which add to the plan of its scripts. */
+#include "porcupined/filter/sieve/run.h"
+#include "tools/lib/keel/cleanup.h"
+
+static bool mailbox_is_unwanted(const char *name)
+{
+	static const char *const names[] = { "Junk", "Spam", "Trash" };
+
+	for (size_t i = 0; i < KEEL_COUNT(names); i++)
+		if (message_text_is(sieve_text(name), names[i]))
+			return true;
+	return false;
+}
+
+/* A copy for the site's archive does not show that the user wants the message. */
+static bool action_reaches_user(const struct sieve_action *action)
+{
+	if (action->kind == SIEVE_REDIRECT)
+		return !action->site;
+	if (action->kind != SIEVE_STORE)
+		return false;
+	if (!action->mailbox)
+		return true;
+	if (action->site && !strcmp(action->site, "before"))
+		return false;
+	return !mailbox_is_unwanted(action->mailbox);
+}
+
+bool sieve_presets_apply(const struct sieve_run *run)
+{
+	const struct sieve_action *actions = (const void *)run->actions.data;
+
+	if (!sieve_input_has_presets(run->input) || run->input->spam)
+		return false;
+	for (size_t i = 0; i < run->actions.len / sizeof(*actions); i++)
+		if (action_reaches_user(&actions[i]))
+			return true;
+	return !run->keep_cancelled;
+}
+
+void sieve_preset_forward_run(struct sieve_run *run)
+{
+	const struct sieve_forward *forward = run->input->forward;
+
+	if (!forward)
+		return;
+	/* The message stays here, even if no copy is wanted: every other account in the loop may have passed it on. */
+	run->plan->looped = sieve_loop_find(run, &(struct sieve_address){ 0 });
+	if (run->plan->looped)
+		return;
+	for (size_t i = 0; i < forward->n; i++) {
+		struct sieve_action *action;
+
+		if (sieve_action_find(run, SIEVE_REDIRECT, forward->targets[i]))
+			continue;
+		action = sieve_action_add(run, SIEVE_REDIRECT);
+		if (!action)
+			return;
+		action->address = forward->targets[i];
+		action->preset = true;
+	}
+	if (forward->keep || run->task.status)
+		return;
+	sieve_keep_remove(run);
+	run->keep_cancelled = true;
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Requests and output of the commands user vacation and user forward. */
+#include <errno.h>
+
+#include "porcupined/mail/script/preset.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/porcupinectl/command.h"
+
+#define BOM "\xef\xbb\xbf"
+
+static int text_fill(json_t *request, const char *path, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const int ret = input_read(path, PRESET_TEXT_MAX, &text);
+
+	if (ret == -EFBIG) {
+		keel_buffer_printf(error, "%s: a reply may have at most %u KiB", path, PRESET_TEXT_MAX >> 10);
+		return ret;
+	}
+	if (ret) {
+		keel_buffer_printf(error, "cannot read %s: %s", path, strerror(-ret));
+		return ret;
+	}
+	if (text.len >= strlen(BOM) && !memcmp(text.data, BOM, strlen(BOM)))
+		keel_buffer_drop(&text, strlen(BOM));
+	if (json_object_set_new(request, "text", json_stringn(keel_buffer_text(&text), text.len))) {
+		keel_buffer_printf(error, "%s is not UTF-8 text", path);
+		return -EINVAL;
+	}
+	return 0;
+}
+
+int vacation_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const char *const members[][2] = {
+		{ "subject", given->vacation.subject },
+		{ "text", given->vacation.text },
+		{ "start", given->vacation.start },
+		{ "end", given->vacation.end },
+	};
+	int ret = operand_set(request, "address", operands[0], error);
+
+	if (n > 1 && given->vacation.text) {
+		keel_buffer_puts(error, "give either --text or a file");
+		return -EINVAL;
+	}
+	for (size_t i = 0; !ret && i < KEEL_COUNT(members); i++)
+		if (members[i][1])
+			ret = operand_set(request, members[i][0], members[i][1], error);
+	if (!ret && n > 1)
+		ret = text_fill(request, operands[1], error);
+	json_object_set_new(request, "enabled", json_true());
+	return ret;
+}
+
+int vacation_fill_off(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	json_object_set_new(request, "enabled", json_false());
+	return operand_set(request, "address", operands[0], error);
+}
+
+int vacation_show(json_t *answer, FILE *out)
+{
+	static const char *const members[] = { "state", "start", "end", "subject" };
+	const char *text = text_of(answer, "text");
+
+	for (size_t i = 0; i < KEEL_COUNT(members); i++)
+		if (*text_of(answer, members[i]))
+			fprintf(out, "%s: %s\n", members[i], text_of(answer, members[i]));
+	if (*text)
+		fprintf(out, "\n%s%s", text, text[strlen(text) - 1] == '\n' ? "" : "\n");
+	return 0;
+}
+
+int forward_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	json_t *targets = json_array();
+
+	if (json_object_set_new(request, "targets", targets))
+		return -ENOMEM;
+	for (int i = 1; i < n; i++) {
+		if (json_array_append_new(targets, json_string(operands[i]))) {
+			keel_buffer_puts(error, "a target is not UTF-8");
+			return -EINVAL;
+		}
+	}
+	json_object_set_new(request, "keep", json_boolean(!given->no_copy));
+	return operand_set(request, "address", operands[0], error);
+}
+
+int forward_show(json_t *answer, FILE *out)
+{
+	const json_t *targets = json_object_get(answer, "targets");
+
+	if (!json_array_size(targets)) {
+		fputs("mail is not forwarded\n", out);
+		return 0;
+	}
+	for (size_t i = 0; i < json_array_size(targets); i++)
+		fprintf(out, "forward to: %s\n", json_string_value(json_array_get(targets, i)));
+	fprintf(out, "keep a copy: %s\n", json_is_true(json_object_get(answer, "keep")) ? "yes" : "no");
+	return 0;
+}
