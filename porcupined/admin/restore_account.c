@@ -8,6 +8,7 @@
 
 #include "porcupined/admin/restore.h"
 #include "porcupined/admin/role.h"
+#include "porcupined/admin/web_record.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/script/script.h"
@@ -130,6 +131,9 @@ static int properties_gather(const struct store_saved_account *saved, size_t *ne
 		if (expired || !strncmp(edit.property.key, RESTORE_KEY_PREFIX, strlen(RESTORE_KEY_PREFIX)))
 			continue;
 		if (restore_key_is_share(edit.property.key))
+			continue;
+		/* These may have ended since the backup. */
+		if (!strcmp(edit.property.key, WEB_SESSIONS_KEY))
 			continue;
 		bytes += edit.property.len + strlen(edit.property.key);
 		keel_buffer_append(edits, &edit, sizeof(edit));

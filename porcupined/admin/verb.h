@@ -74,6 +74,8 @@ ADMIN_RUN(admin_user_vacation_set);
 ADMIN_RUN(admin_user_forward_show);
 ADMIN_RUN(admin_user_forward_set);
 ADMIN_RUN(admin_user_login_list);
+ADMIN_RUN(admin_user_totp_show);
+ADMIN_RUN(admin_user_totp_remove);
 ADMIN_RUN(admin_user_master_add);
 ADMIN_RUN(admin_user_master_list);
 ADMIN_RUN(admin_user_master_remove);

@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 NODE := $(sources)
 # In link order: each library comes before those that it uses.
-NODE_PARTS := cluster_admin member handover router transport peer shard cluster replica journal \
-	console_api \
+NODE_PARTS := console cluster_admin member handover router transport peer shard cluster replica journal \
 	dashboard provision admin transfer outbound serve directory list_job delivery net node trace list_state share script mail queue \
 	store list dkim sieve milter managesieve smtp pop3 imap oauth auth message keel
-NODE_PKGS := libcares libcurl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose jansson libsystemd zlib
+NODE_PKGS := libcares libcurl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose liboath libqrencode jansson libsystemd zlib
 NODE_LIBS := -lldap -llber -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
@@ -22,6 +21,6 @@ $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(N
 	limits.guesses_per_client=10 limits.guesses_per_account=80 \
 	limits.reserved_connections=100 limits.login_timeout=60 limits.least_rate=500 \
 	dashboard.listen=127.0.0.1:9727 'unsubscribe.listen=*:9729' 'managesieve.listen=*:4190' \
-	undelete.period=14d auth.login_history=true \
+	'portal.listen=*:9730' undelete.period=14d auth.login_history=true \
 	sendmail.listen=unix:/run/porcupine/sendmail trace.path=/var/lib/porcupine/trace trace.expunges=true \
 	limits.outside_recipients_per_hour=1500 limits.outside_recipients_per_day=3000))

@@ -131,6 +131,9 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	ret = dashboard_bind(node, &error);
 	if (ret)
 		return services_fail("cannot serve dashboard.listen", ret, &error);
+	ret = dashboard_bind_portal(node, &error);
+	if (ret)
+		return services_fail("cannot serve portal.listen", ret, &error);
 	ret = unsubscribe_bind(node, &error);
 	if (ret)
 		return services_fail("cannot serve unsubscribe.listen", ret, &error);

@@ -12,6 +12,7 @@
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
+#include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/directory_watch.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/health.h"
@@ -317,6 +318,7 @@ void services_halt(struct node *node)
 {
 	health_stop();
 	control_cancel(node);
+	dashboard_cancel(node);
 	directory_halt(node->directory);
 	for (size_t i = 0; i < node->n_loops; i++) {
 		loop_halt(node->loops[i]);
@@ -326,6 +328,7 @@ void services_halt(struct node *node)
 	member_halt(node->member);
 	control_join(node);
 	mail_stop(node->mail);
+	dashboard_join(node);
 	keel_worker_pool_free(&node->script_workers);
 	token_logins_stop(node->token_logins);
 	key_watch_stop(node);

@@ -51,7 +51,7 @@ void admission_init(struct loop *loop)
 }
 
 /* A balancer's own loopback is not this host's: 'via_local' tells whether the socket's peer is on this host. */
-static void client_identify(struct connection *c, const struct sockaddr *address, bool via_local)
+void admission_identify(struct connection *c, const struct sockaddr *address, bool via_local)
 {
 	c->local = keel_endpoint_peer(address, c->peer, &c->key) && via_local;
 	c->address = keel_networks_address(address);
@@ -90,7 +90,7 @@ static enum admission client_count(struct connection *c, uint64_t per_address)
 
 enum admission admission_start(struct connection *c, const struct sockaddr *peer)
 {
-	client_identify(c, peer, true);
+	admission_identify(c, peer, true);
 	deadline_init(c);
 	if (!keel_networks_contain(&c->rules->proxies, &c->address))
 		return client_count(c, c->rules->connections_per_address);
@@ -184,6 +184,6 @@ enum admission admission_continue(struct connection *c)
 		return ADMISSION_GRANTED;
 	}
 	capacity_put(c->loop->node->capacity, &c->slot);
-	client_identify(c, &header.client.any, c->local);
+	admission_identify(c, &header.client.any, c->local);
 	return client_count(c, c->rules->connections_per_address);
 }

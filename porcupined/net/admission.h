@@ -13,6 +13,8 @@ enum admission {
 };
 
 void admission_init(struct loop *loop);
+/* Sets the connection's description of its client, by its rules. Any thread. */
+void admission_identify(struct connection *c, const struct sockaddr *address, bool via_local);
 enum admission admission_start(struct connection *c, const struct sockaddr *peer);
 enum admission admission_continue(struct connection *c);
 /* Input has arrived. */

@@ -16,15 +16,18 @@
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/web.h"
 
-#define SERVERS_MAX 4
+#define SERVERS_MAX 8
+#define CONSOLE_SHARE 4 /* it has one in so many connections */
 
 struct node_http {
 	struct keel_http_admission *admission;
+	struct keel_http_admission *console_admission;
 	size_t total_max;
 	struct server {
 		struct node *node;
 		struct evhttp *http;
 		bool tls;
+		bool is_console;
 	} servers[SERVERS_MAX];
 	unsigned server_count;
 };
@@ -77,7 +80,10 @@ static struct bufferevent *stream_alloc(struct event_base *base, void *arg)
 		stream = keel_web_stream_alloc(base, rules && rules->tls ? tls_session(rules->tls, -1) : NULL);
 	else
 		stream = keel_http_bound(bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE));
-	return keel_http_admission_watch(server->node->http->admission, server->http, stream);
+	if (!server->is_console)
+		return keel_http_admission_watch(server->node->http->admission, server->http, stream);
+	keel_http_bound_raise(stream);
+	return keel_http_admission_watch(server->node->http->console_admission, server->http, stream);
 }
 
 struct evhttp *node_http_new(struct node *node, int seconds, bool tls)
@@ -94,17 +100,31 @@ struct evhttp *node_http_new(struct node *node, int seconds, bool tls)
 	return http;
 }
 
+struct evhttp *node_http_new_console(struct node *node, int seconds)
+{
+	struct evhttp *http = node_http_new(node, seconds, true);
+
+	if (!http)
+		return NULL;
+	node->http->servers[node->http->server_count - 1].is_console = true;
+	evhttp_set_max_body_size(http, KEEL_HTTP_BODY_LARGE);
+	return http;
+}
+
 void node_http_configure(struct node *node)
 {
 	const struct node_settings *settings = node->settings;
-	const struct keel_http_limits limits = {
-		.total_max = node->http->total_max,
+	const size_t reserved = *settings->dashboard_listen ? node->http->total_max / CONSOLE_SHARE : 0;
+	struct keel_http_limits limits = {
+		.total_max = node->http->total_max - reserved,
 		.client_max = settings->connections_per_address,
 		.rate = { settings->least_rate, settings->rate_grace * 1000 },
 		.oldest_yields = true,
 	};
 
 	keel_http_admission_configure(node->http->admission, &limits);
+	limits.total_max = reserved ?: 1;
+	keel_http_admission_configure(node->http->console_admission, &limits);
 }
 
 int node_http_init(struct node *node, size_t total_max)
@@ -116,12 +136,15 @@ int node_http_init(struct node *node, size_t total_max)
 		return -ENOMEM;
 	node->http->total_max = total_max;
 	node->http->admission = keel_http_admission_alloc(node->base, &policy);
-	return node->http->admission ? 0 : -ENOMEM;
+	node->http->console_admission = keel_http_admission_alloc(node->base, &policy);
+	return node->http->admission && node->http->console_admission ? 0 : -ENOMEM;
 }
 
 void node_http_exit(struct node *node)
 {
-	if (node->http)
-		keel_http_admission_free(&node->http->admission);
+	if (!node->http)
+		return;
+	keel_http_admission_free(&node->http->admission);
+	keel_http_admission_free(&node->http->console_admission);
 	free(keel_take(node->http));
 }

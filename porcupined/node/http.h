@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The node's HTTP servers, which share one set of limits on their clients. Main thread. */
+/* The node's HTTP servers and the limits on their clients. Main thread. */
 #ifndef PORCUPINED_NODE_HTTP_H
 #define PORCUPINED_NODE_HTTP_H
 
@@ -17,5 +17,7 @@ void node_http_exit(struct node *node);
 void node_http_configure(struct node *node);
 /* As keel_http_new(). tls: it serves HTTPS, with the node's certificate. */
 struct evhttp *node_http_new(struct node *node, int seconds, bool tls);
+/* The same for the console: HTTPS, large bodies, and connections that clients of the other servers cannot displace. */
+struct evhttp *node_http_new_console(struct node *node, int seconds);
 
 #endif

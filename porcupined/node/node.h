@@ -17,6 +17,7 @@
 
 struct capacity;
 struct commands;
+struct console_server;
 struct dashboard;
 struct directory;
 struct event;
@@ -89,6 +90,7 @@ struct node {
 	unsigned autoconfig_port;
 	struct evhttp *autoconfig;
 	struct dashboard *dashboard;
+	struct console_server *portal;
 	struct unsubscribe *unsubscribe;
 	const struct commands *commands;   /* console/command.h */
 	struct order *orders;              /* the commands that have a thread of their own */

@@ -24,7 +24,7 @@ struct node_settings {
 	char **submission_listen, **submissions_listen;
 	char *metrics_listen;
 	char *autoconfig_listen, *autoconfig_host;
-	char *dashboard_listen, *dashboard_password_file;
+	char *dashboard_listen, *dashboard_password_file, *portal_listen;
 	char *unsubscribe_listen, *unsubscribe_url;
 	bool unsubscribe_tls;
 	char *sieve_site_account;

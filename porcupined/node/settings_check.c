@@ -130,22 +130,30 @@ static int clients_check(const struct node_settings *s, struct keel_buffer *erro
 	       (*s->autoconfig_listen && check_endpoints("autoconfig.listen", autoconfig, error));
 }
 
+static int web_listener_check(const struct node_settings *s, const char *name, char *address, struct keel_buffer *error)
+{
+	char *const listen[] = { address, NULL };
+
+	if (!*address)
+		return 0;
+	if (!strncmp(address, "unix:", 5))
+		keel_buffer_printf(error, "%s: HTTPS is not served on a local socket", name);
+	else if (!*s->tls_certificate)
+		keel_buffer_printf(error, "%s: needs tls.certificate and tls.key (or set %s = \"\")", name, name);
+	else
+		return check_endpoints(name, listen, error);
+	return -EINVAL;
+}
+
 static int dashboard_check(const struct node_settings *s, struct keel_buffer *error)
 {
-	char *const listen[] = { s->dashboard_listen, NULL };
-	const char *why = NULL;
-
-	if (!*s->dashboard_listen)
-		return 0;
-	if (!strncmp(s->dashboard_listen, "unix:", 5))
-		why = "dashboard.listen: HTTPS is not served on a local socket";
-	else if (!*s->tls_certificate)
-		why = "dashboard.listen: needs tls.certificate and tls.key (or set dashboard.listen = \"\")";
-	else if (!*s->dashboard_password_file)
-		why = "dashboard.password_file: must not be empty";
-	if (why)
-		keel_buffer_puts(error, why);
-	return why ? -EINVAL : check_endpoints("dashboard.listen", listen, error);
+	if (web_listener_check(s, "dashboard.listen", s->dashboard_listen, error))
+		return -EINVAL;
+	if (*s->dashboard_listen && !*s->dashboard_password_file) {
+		keel_buffer_puts(error, "dashboard.password_file: must not be empty");
+		return -EINVAL;
+	}
+	return web_listener_check(s, "portal.listen", s->portal_listen, error);
 }
 
 static int milters_check(const struct node_settings *s, struct keel_buffer *error)

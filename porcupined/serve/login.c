@@ -15,6 +15,7 @@
 #include "porcupined/serve/master_login.h"
 #include "porcupined/serve/token_login.h"
 #include "porcupined/serve/user.h"
+#include "porcupined/serve/web_login.h"
 #include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -134,7 +135,7 @@ static void answer_resume(evutil_socket_t fd, short what, void *arg);
 
 void login_admit(struct login *l)
 {
-	if (l->connection->dead)
+	if (l->connection->dead || web_login_owns(l->connection))
 		l->done(l->connection, 0);
 	else if (l->has_identity && strcmp(l->identity, l->account.address) != 0)
 		master_login_start(l);
@@ -409,7 +410,8 @@ static int login_submit_search(struct login *l)
 /* Continues after the look-up of the account, which ended with error. Returns 0 if done() will run. */
 static int login_find_app(struct login *l, int error)
 {
-	const struct app_login_request request = { &l->account, l->digest, true, login_app_found, l };
+	const bool records_use = !web_login_owns(l->connection);
+	const struct app_login_request request = { &l->account, l->digest, records_use, login_app_found, l };
 	int ret;
 
 	if (error == -ENOENT && *l->name && directory_is_configured(l->connection->loop->node->directory))
@@ -542,6 +544,6 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 	}
 	/* The filter for fail2ban matches this line. */
 	keel_log(KEEL_LOG_INFO, result ? "login failed" : "login", "protocol", c->kind->name, "client",
-		 *c->peer ? c->peer : "local", "user", l->user, "tls", c->ssl ? "yes" : "no", result ? "why" : NULL,
+		 *c->peer ? c->peer : "local", "user", l->user, "tls", c->ssl || c->secure ? "yes" : "no", result ? "why" : NULL,
 		 why, l->repeated ? "repeated" : NULL, "yes", NULL);
 }

@@ -342,6 +342,11 @@ static const struct command rows[] = {
 	{ { "user login list", "ADDRESS", "List an account's recent logins.", NULL, 0, 1, 1,
 	    .details = "Needs auth.login_history. A client's repeated logins are recorded once an hour." },
 	  "user.login.list", fill_address, login_show_list, true },
+	{ { "user totp show", "ADDRESS", "Show whether web logins need a second factor.", NULL, 0, 1, 1 },
+	  "user.totp.show", fill_address, show_totp, true },
+	{ { "user totp remove", "ADDRESS", "Remove an account's second factor.", NULL, 0, 1, 1,
+	    .details = "For a user who has lost the device. The account's web sessions end." },
+	  "user.totp.remove", fill_address, NULL, true },
 	{ { "user master add", "ADDRESS", "Let an account log in as any other.", NULL, 0, 1, 1,
 	    .details = "The master user logs in as OTHER*ADDRESS with its own password, or sends OTHER as the "
 	               "authorization identity. Each such login is logged." },

@@ -109,6 +109,7 @@ int show_status(json_t *answer, FILE *out);
 int show_reload(json_t *answer, FILE *out);
 int show_users(json_t *answer, FILE *out);
 int show_domains(json_t *answer, FILE *out);
+int show_totp(json_t *answer, FILE *out);
 int show_masters(json_t *answer, FILE *out);
 int show_records(json_t *answer, FILE *out);
 int show_aliases(json_t *answer, FILE *out);

@@ -104,6 +104,12 @@ int show_domains(json_t *answer, FILE *out)
 	return lines_show(json_object_get(answer, "domains"), out);
 }
 
+int show_totp(json_t *answer, FILE *out)
+{
+	fputs(json_is_true(json_object_get(answer, "enabled")) ? "on\n" : "off\n", out);
+	return 0;
+}
+
 int show_masters(json_t *answer, FILE *out)
 {
 	return lines_show(json_object_get(answer, "masters"), out);

@@ -109,7 +109,7 @@ static bool email_is_unverified(const json_t *claims)
 	       !strcmp(oauth_claim_text(claims, "email_verified"), "false");
 }
 
-static bool user_read(struct oauth_check *check, const json_t *claims)
+bool oauth_user_read(struct oauth_check *check, const json_t *claims)
 {
 	const char *name = check->config->username_claim;
 	const char *user = oauth_claim_text(claims, name);
@@ -133,7 +133,7 @@ static bool grant_check(struct oauth_check *check, const json_t *claims, int64_t
 		return oauth_check_fail(check, OAUTH_INVALID, "the token is bound to a key, and is not a bearer token");
 	if (!start_check(check, claims, now) || !scope_check(check, claims))
 		return false;
-	return user_read(check, claims);
+	return oauth_user_read(check, claims);
 }
 
 bool oauth_claims_check(struct oauth_check *check, const json_t *claims, int64_t now)
@@ -165,4 +165,19 @@ bool oauth_introspection_check(struct oauth_check *check, const json_t *answer, 
 	if (json_object_get(answer, "exp") && !expiry_check(check, answer, now))
 		return false;
 	return grant_check(check, answer, now);
+}
+
+bool oauth_identity_check(struct oauth_check *check, const json_t *claims, const char *nonce, int64_t now)
+{
+	const char *client = check->config->web_client_id, *party = oauth_claim_text(claims, "azp");
+	const bool names_client =
+		!strcmp(oauth_claim_text(claims, "aud"), client) || array_contains(json_object_get(claims, "aud"), client);
+
+	if (!names_client || (*party && strcmp(party, client) != 0))
+		return oauth_check_fail(check, OAUTH_INVALID, "the ID token is not for oauth.web_client_id");
+	if (strcmp(oauth_claim_text(claims, "nonce"), nonce) != 0)
+		return oauth_check_fail(check, OAUTH_INVALID, "the ID token has the nonce of another login");
+	if (!issuer_check(check, claims) || !expiry_check(check, claims, now))
+		return false;
+	return start_check(check, claims, now);
 }

@@ -15,6 +15,9 @@ bool oauth_check_fail(struct oauth_check *check, enum oauth_verdict verdict, con
 /* Each returns true and sets check->user, or fails the check. The first takes the payload of a signed token. */
 bool oauth_claims_check(struct oauth_check *check, const json_t *claims, int64_t now);
 bool oauth_introspection_check(struct oauth_check *check, const json_t *answer, int64_t now);
+bool oauth_user_read(struct oauth_check *check, const json_t *claims);
+/* OpenID Connect Core 3.1.3.7, for an ID token. Returns true, or fails the check. */
+bool oauth_identity_check(struct oauth_check *check, const json_t *claims, const char *nonce, int64_t now);
 /* Returns "" unless the member is a string. */
 const char *oauth_claim_text(const json_t *object, const char *name);
 

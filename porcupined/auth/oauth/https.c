@@ -17,8 +17,10 @@ struct request {
 	struct oauth_https *https;
 	struct oauth_check *check;
 	const char *url;
+	bool (*complete)(struct request *request); /* optional */
+	const char *argument; /* of complete() */
 	CURL *easy;
-	struct keel_buffer form; /* empty for GET */
+	struct keel_buffer form; /* of an introspection */
 	struct keel_buffer answer;
 	char error[CURL_ERROR_SIZE];
 };
@@ -137,6 +139,26 @@ static bool request_add_token(struct request *request)
 	return !failed;
 }
 
+static bool request_add_form(struct request *request)
+{
+	const struct oauth_config *config = request->check->config;
+	bool failed = curl_easy_setopt(request->easy, CURLOPT_POSTFIELDS, request->argument);
+
+	if (*config->client_secret) {
+		failed |= !credential_set(request->easy, CURLOPT_USERNAME, config->client_id);
+		failed |= !credential_set(request->easy, CURLOPT_PASSWORD, config->client_secret);
+	}
+	return !failed;
+}
+
+static bool request_add_bearer(struct request *request)
+{
+	bool failed = curl_easy_setopt(request->easy, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+
+	failed |= curl_easy_setopt(request->easy, CURLOPT_XOAUTH2_BEARER, request->argument);
+	return !failed;
+}
+
 static json_t *request_fail(struct request *request, const char *why)
 {
 	oauth_check_fail(request->check, OAUTH_UNAVAILABLE, "cannot request %.200s: %s", request->url, why);
@@ -170,6 +192,9 @@ static json_t *answer_read(struct request *request)
 	long status = 0;
 
 	curl_easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
+	/* RFC 6749 5.2: the refusal of a grant names its cause. */
+	if (request->complete == request_add_form && (status == 400 || status == 401))
+		status = 200;
 	if (status != 200) {
 		const bool denied = request->form.len && (status == 401 || status == 403);
 
@@ -185,7 +210,7 @@ static json_t *answer_read(struct request *request)
 	return request_fail(request, "the answer is not a JSON object");
 }
 
-static json_t *request_perform(struct request *request, bool sends_token)
+static json_t *request_perform(struct request *request)
 {
 	const uint64_t timeout_ms = oauth_check_time_left(request->check);
 	CURLcode code;
@@ -196,7 +221,7 @@ static json_t *request_perform(struct request *request, bool sends_token)
 		return request_fail(request, "the node is stopping");
 	if (!request->easy || !request_configure(request, timeout_ms))
 		return request_fail(request, "out of memory");
-	if (sends_token && !request_add_token(request))
+	if (request->complete && !request->complete(request))
 		return request_fail(request, "out of memory");
 	code = curl_easy_perform(request->easy);
 	ERR_clear_error();
@@ -207,26 +232,36 @@ static json_t *request_perform(struct request *request, bool sends_token)
 	return answer_read(request);
 }
 
-static json_t *request_run(struct oauth_https *https, struct oauth_check *check, const char *url, bool sends_token)
+static json_t *request_run(struct request *request)
 {
-	struct request request = { .https = https, .check = check, .url = url, .easy = handle_get(https) };
 	json_t *answer;
 
-	keel_buffer_init(&request.answer, ANSWER_BYTES_MAX);
-	answer = request_perform(&request, sends_token);
-	if (request.easy)
-		handle_put(https, request.easy);
-	keel_buffer_wipe(&request.form);
-	keel_buffer_free(&request.answer);
+	request->easy = handle_get(request->https);
+	keel_buffer_init(&request->answer, ANSWER_BYTES_MAX);
+	answer = request_perform(request);
+	if (request->easy)
+		handle_put(request->https, request->easy);
+	keel_buffer_wipe(&request->form);
+	keel_buffer_free(&request->answer);
 	return answer;
 }
 
 json_t *oauth_https_get(struct oauth_https *https, struct oauth_check *check, const char *url)
 {
-	return request_run(https, check, url, false);
+	return request_run(&(struct request){ https, check, url });
 }
 
 json_t *oauth_https_introspect(struct oauth_https *https, struct oauth_check *check, const char *url)
 {
-	return request_run(https, check, url, true);
+	return request_run(&(struct request){ https, check, url, request_add_token });
+}
+
+json_t *oauth_https_post(struct oauth_https *https, struct oauth_check *check, const char *url, const char *form)
+{
+	return request_run(&(struct request){ https, check, url, request_add_form, form });
+}
+
+json_t *oauth_https_get_as(struct oauth_https *https, struct oauth_check *check, const char *url, const char *token)
+{
+	return request_run(&(struct request){ https, check, url, request_add_bearer, token });
 }

@@ -24,6 +24,10 @@ void oauth_https_exit(struct oauth_https *https);
 json_t *oauth_https_get(struct oauth_https *https, struct oauth_check *check, const char *url);
 /* RFC 7662 2.1 */
 json_t *oauth_https_introspect(struct oauth_https *https, struct oauth_check *check, const char *url);
+/* Sends an encoded form as config->client_id, which authenticates unless its secret is empty. Also returns a refusal. */
+json_t *oauth_https_post(struct oauth_https *https, struct oauth_check *check, const char *url, const char *form);
+/* RFC 6750 2.1 */
+json_t *oauth_https_get_as(struct oauth_https *https, struct oauth_check *check, const char *url, const char *token);
 /* Milliseconds until the check's timeout, or 0. */
 uint64_t oauth_check_time_left(const struct oauth_check *check);
 

@@ -19,6 +19,7 @@ struct oauth_config {
 	char *scope;
 	char *username_claim;
 	char *client_id, *client_secret;
+	char *web_client_id, *web_client_secret;
 	char *ca_file;
 	int validation;                 /* enum oauth_validation */
 	uint64_t timeout, key_lifetime; /* seconds */

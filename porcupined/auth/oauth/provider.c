@@ -5,8 +5,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "porcupined/auth/oauth/https.h"
-#include "porcupined/auth/oauth/jwt.h"
+#include "porcupined/auth/oauth/provider.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -272,21 +271,18 @@ void oauth_check_cached(struct oauth_provider *provider, struct oauth_check *che
 		check->verdict = OAUTH_VALID;
 }
 
-static void signature_check(struct oauth_provider *provider, struct oauth_check *check)
+void oauth_provider_verify(struct oauth_provider *provider, struct oauth_check *check, const struct oauth_jwt *jwt)
 {
 	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
-	KEEL_CLEANUP(oauth_jwt_exit) struct oauth_jwt jwt = { 0 };
 	enum download download;
 	uint64_t seen = 0;
 
-	if (!oauth_jwt_init(&jwt, check) || !oauth_claims_check(check, jwt.claims, time(NULL)))
-		return;
 	do {
 		download = download_wait(provider, check, &seen);
 		if (download == DOWNLOAD_FAILED)
 			return;
 		metadata_get(provider, check->config, &metadata);
-		if (oauth_jwt_verify(&jwt, metadata.keys)) {
+		if (oauth_jwt_verify(jwt, metadata.keys)) {
 			check->verdict = OAUTH_VALID;
 			return;
 		}
@@ -295,6 +291,14 @@ static void signature_check(struct oauth_provider *provider, struct oauth_check 
 		oauth_check_fail(check, OAUTH_INVALID, "no key of the provider has signed the token");
 	else
 		oauth_check_fail(check, OAUTH_UNAVAILABLE, "the settings have just changed");
+}
+
+static void signature_check(struct oauth_provider *provider, struct oauth_check *check)
+{
+	KEEL_CLEANUP(oauth_jwt_exit) struct oauth_jwt jwt = { 0 };
+
+	if (oauth_jwt_init(&jwt, check) && oauth_claims_check(check, jwt.claims, time(NULL)))
+		oauth_provider_verify(provider, check, &jwt);
 }
 
 static void introspection_check(struct oauth_provider *provider, struct oauth_check *check)
@@ -326,4 +330,28 @@ void oauth_check_online(struct oauth_provider *provider, struct oauth_check *che
 		introspection_check(provider, check);
 	else
 		signature_check(provider, check);
+}
+
+struct oauth_https *oauth_provider_https(struct oauth_provider *provider)
+{
+	return &provider->https;
+}
+
+json_t *oauth_provider_discover(struct oauth_provider *provider, struct oauth_check *check)
+{
+	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
+	uint64_t seen = 0;
+
+	while (!metadata_time_left(provider, check->config)) {
+		const enum download download = download_wait(provider, check, &seen);
+
+		if (download == DOWNLOAD_FAILED)
+			return NULL;
+		if (download == DOWNLOAD_CURRENT)
+			break;
+	}
+	metadata_get(provider, check->config, &metadata);
+	if (!metadata.source)
+		oauth_check_fail(check, OAUTH_UNAVAILABLE, "the settings have just changed");
+	return keel_take(metadata.discovery);
 }

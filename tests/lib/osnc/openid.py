@@ -5,6 +5,7 @@ python3 -m osnc.openid DIRECTORY HOST PORT serves until it is killed; its certif
 """
 import base64
 import collections
+import hashlib
 import http.server
 import json
 import os
@@ -34,6 +35,11 @@ def certificate_create(directory, name, host="localhost"):
 
 def base64url(data):
 	return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+
+def client_is_known(authorization):
+	client = base64.b64decode(authorization.removeprefix("Basic ")).decode().split(":")
+	return list(map(urllib.parse.unquote_plus, client)) == [CLIENT_ID, CLIENT_SECRET]
 
 
 class Key:
@@ -129,10 +135,40 @@ class Provider:
 			token = self.token(form["username"])
 			self.opaque[token] = {"active": True, **self.claims(form["username"])}
 			return 200, {"access_token": token, "token_type": "Bearer"}
-		client = base64.b64decode(authorization.removeprefix("Basic ")).decode().split(":")
-		if list(map(urllib.parse.unquote_plus, client)) != [CLIENT_ID, CLIENT_SECRET]:
+		if not client_is_known(authorization):
 			return 401, {"error": "invalid_client"}
 		return 200, self.opaque.get(form["token"], {"active": False})
+
+
+class CodeProvider(Provider):
+	"""Has the authorization code grant instead, with PKCE and UserInfo."""
+
+	def __init__(self, directory):
+		super().__init__(directory)
+		self.grants = {}
+
+	def authorize(self, url, user, **changes):
+		"""Stands in for the login page, and returns the URL that it redirects to. changes apply to the ID token."""
+		query, code = dict(urllib.parse.parse_qsl(url.removeprefix(self.issuer + "/authorize?"))), secrets.token_hex()
+		assert [query[key] for key in ("response_type", "client_id", "code_challenge_method")] == ["code", CLIENT_ID, "S256"]
+		identity = self.token(user, **{"aud": CLIENT_ID, "nonce": query["nonce"], "sub": user, **changes})
+		self.grants[code, query["code_challenge"], query["redirect_uri"]] = {
+			"id_token": identity, "access_token": self.token_opaque(user, sub=user)}
+		return f"{query['redirect_uri']}?code={code}&state={query['state']}"
+
+	def answer(self, path, form, authorization):
+		if path == "userinfo":
+			return 200, self.opaque[authorization.removeprefix("Bearer ")]
+		if path == "token":
+			if not client_is_known(authorization):
+				return 401, {"error": "invalid_client"}
+			challenge = base64url(hashlib.sha256(form["code_verifier"].encode()).digest())
+			tokens = self.grants.pop((form["code"], challenge, form["redirect_uri"]), None)
+			return (200, tokens) if tokens else (400, {"error": "invalid_grant"})
+		status, answer = super().answer(path, form, authorization)
+		if path == "openid-configuration":
+			answer.update(authorization_endpoint=self.issuer + "/authorize", userinfo_endpoint=self.issuer + "/userinfo")
+		return status, answer
 
 
 if __name__ == "__main__":

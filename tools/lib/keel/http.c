@@ -45,6 +45,18 @@ struct bufferevent *keel_http_bound(struct bufferevent *stream)
 	return stream;
 }
 
+static void on_large_input(struct evbuffer *input, const struct evbuffer_cb_info *change, void *stream)
+{
+	if (evbuffer_get_length(input) > KEEL_HTTP_BODY_LARGE + UNREAD_MOST)
+		on_input(input, change, stream);
+}
+
+void keel_http_bound_raise(struct bufferevent *stream)
+{
+	if (stream && evbuffer_add_cb(bufferevent_get_input(stream), on_large_input, stream))
+		evbuffer_remove_cb(bufferevent_get_input(stream), on_input, stream);
+}
+
 static struct bufferevent *new_stream(struct event_base *base, void *arg)
 {
 	return keel_http_bound(bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE));

@@ -5,6 +5,8 @@
 
 #include <stddef.h>
 
+#define KEEL_HTTP_BODY_LARGE (1u << 20)
+
 struct bufferevent;
 struct event_base;
 struct evhttp;
@@ -25,5 +27,7 @@ void keel_http_reply(struct evhttp_request *request, int status, const char *typ
 
 /* For who makes the connections' streams himself (evhttp_set_bevcb): gives one the bound that the others have. Returns stream, which may be NULL. */
 struct bufferevent *keel_http_bound(struct bufferevent *stream);
+/* Raises that bound, for a server that accepts bodies of KEEL_HTTP_BODY_LARGE bytes. Accepts NULL. */
+void keel_http_bound_raise(struct bufferevent *stream);
 
 #endif

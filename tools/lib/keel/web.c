@@ -19,16 +19,15 @@
 
 #define SESSION_SECONDS (12 * 3600)
 #define SESSIONS_MAX 1000
-#define HTTP_SEE_OTHER 303
 
 struct keel_web {
-	char cookie_prefix[64]; /* NAME= */
+	char cookie_name[64];
 	bool tls;
 	char secret[KEEL_WEB_COOKIE_SIZE]; /* derives a form token from a cookie */
 	json_t *sessions;                  /* by cookie, oldest first: user, credential, expires */
 };
 
-static void secret_generate(char out[KEEL_WEB_COOKIE_SIZE])
+void keel_web_secret_generate(char out[KEEL_WEB_COOKIE_SIZE])
 {
 	unsigned char bytes[KEEL_WEB_COOKIE_SIZE / 2];
 
@@ -44,8 +43,8 @@ struct keel_web *keel_web_alloc(const char *cookie_name, bool tls)
 	if (!web)
 		return NULL;
 	*web = (struct keel_web){ .tls = tls, .sessions = json_object() };
-	snprintf(web->cookie_prefix, sizeof(web->cookie_prefix), "%s=", cookie_name);
-	secret_generate(web->secret);
+	snprintf(web->cookie_name, sizeof(web->cookie_name), "%s", cookie_name);
+	keel_web_secret_generate(web->secret);
 	return web;
 }
 
@@ -83,37 +82,37 @@ static void cookie_renew(struct keel_web_visit *visit)
 {
 	char field[192];
 
-	secret_generate(visit->cookie);
-	snprintf(field, sizeof(field), "%s%s; Path=/; HttpOnly; SameSite=Strict%s", visit->web->cookie_prefix,
+	keel_web_secret_generate(visit->cookie);
+	snprintf(field, sizeof(field), "%s=%s; Path=/; HttpOnly; SameSite=Strict%s", visit->web->cookie_name,
 		 visit->cookie, visit->web->tls ? "; Secure" : "");
 	header_add(visit, "Set-Cookie", field);
 }
 
-static void cookie_read(struct keel_web_visit *visit)
+void keel_web_cookie_get(const struct keel_web_visit *visit, const char *name, char *out, size_t size)
 {
-	const char *prefix = visit->web->cookie_prefix;
+	const size_t len = strlen(name);
 
+	*out = '\0';
 	for (const char *at = header_get(visit, "Cookie"); at; at = strchr(at, ';')) {
 		at += strspn(at, "; ");
-		if (!strncmp(at, prefix, strlen(prefix)))
-			snprintf(visit->cookie, sizeof(visit->cookie), "%s", at + strlen(prefix));
+		if (!strncmp(at, name, len) && at[len] == '=')
+			snprintf(out, size, "%.*s", (int)strcspn(at + len + 1, "; "), at + len + 1);
 	}
 }
 
-/* Every visitor gets a cookie, so that the login form has a token too. */
-static void visit_identify(struct keel_web_visit *visit)
+void keel_web_visit_init_bare(struct keel_web_visit *visit, struct keel_web *web, struct evhttp_request *request)
 {
-	const struct keel_web *web = visit->web;
-	unsigned char mac[EVP_MAX_MD_SIZE];
 	const json_t *session;
 
-	cookie_read(visit);
-	if (strspn(visit->cookie, "0123456789abcdef") != KEEL_WEB_COOKIE_SIZE - 1)
-		cookie_renew(visit);
-	if (!HMAC(EVP_sha256(), web->secret, sizeof(web->secret), (const unsigned char *)visit->cookie,
-		  sizeof(visit->cookie), mac, NULL))
-		abort();
-	keel_hex_encode(mac, KEEL_WEB_DIGEST_SIZE / 2, visit->token);
+	*visit = (struct keel_web_visit){ .web = web,
+					  .request = request,
+					  .path = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request)) ?: "",
+					  .post = evhttp_request_get_command(request) == EVHTTP_REQ_POST };
+	header_add(visit, "Content-Security-Policy",
+		   "default-src 'none'; style-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'");
+	header_add(visit, "X-Content-Type-Options", "nosniff");
+	header_add(visit, "Cache-Control", "no-store");
+	keel_web_cookie_get(visit, web->cookie_name, visit->cookie, sizeof(visit->cookie));
 	session = json_object_get(web->sessions, visit->cookie);
 	if (json_integer_value(json_object_get(session, "expires")) <= time(NULL))
 		return;
@@ -123,23 +122,22 @@ static void visit_identify(struct keel_web_visit *visit)
 
 void keel_web_visit_init(struct keel_web_visit *visit, struct keel_web *web, struct evhttp_request *request)
 {
-	const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
 	struct evbuffer *input = evhttp_request_get_input_buffer(request);
-	const char *fields = evhttp_uri_get_query(uri);
+	const char *fields = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(request));
+	unsigned char mac[EVP_MAX_MD_SIZE];
 
-	*visit = (struct keel_web_visit){ .web = web,
-					  .request = request,
-					  .path = evhttp_uri_get_path(uri) ?: "",
-					  .post = evhttp_request_get_command(request) == EVHTTP_REQ_POST };
-	header_add(visit, "Content-Security-Policy",
-		   "default-src 'none'; style-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'");
-	header_add(visit, "X-Content-Type-Options", "nosniff");
-	header_add(visit, "Cache-Control", "no-store");
+	keel_web_visit_init_bare(visit, web, request);
 	if (visit->post)
 		fields = evbuffer_add(input, "", 1) ? NULL : (const char *)evbuffer_pullup(input, -1);
 	/* a malformed form has no fields, and so no token */
 	evhttp_parse_query_str(fields ?: "", &visit->fields);
-	visit_identify(visit);
+	/* Every visitor gets a cookie, so that the login form has a token too. */
+	if (strspn(visit->cookie, "0123456789abcdef") != KEEL_WEB_COOKIE_SIZE - 1)
+		cookie_renew(visit);
+	if (!HMAC(EVP_sha256(), web->secret, sizeof(web->secret), (const unsigned char *)visit->cookie,
+		  sizeof(visit->cookie), mac, NULL))
+		abort();
+	keel_hex_encode(mac, KEEL_WEB_DIGEST_SIZE / 2, visit->token);
 }
 
 void keel_web_visit_exit(struct keel_web_visit *visit)
@@ -153,12 +151,17 @@ const char *keel_web_field(const struct keel_web_visit *visit, const char *name)
 }
 
 /* The token alone would do, but another port of this host can plant a cookie whose token it knows. */
-bool keel_web_form_is_own(const struct keel_web_visit *visit)
+bool keel_web_token_is_own(const struct keel_web_visit *visit, const char *token)
 {
-	const char *site = header_get(visit, "Sec-Fetch-Site"), *token = keel_web_field(visit, "token");
+	const char *site = header_get(visit, "Sec-Fetch-Site");
 
 	return (!site || !strcmp(site, "same-origin")) && strlen(token) == strlen(visit->token) &&
 	       !CRYPTO_memcmp(token, visit->token, strlen(token));
+}
+
+bool keel_web_form_is_own(const struct keel_web_visit *visit)
+{
+	return keel_web_token_is_own(visit, keel_web_field(visit, "token"));
 }
 
 void keel_web_password_hash(const char *password, char hash[KEEL_WEB_DIGEST_SIZE])

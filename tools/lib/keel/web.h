@@ -10,6 +10,7 @@
 
 #define KEEL_WEB_COOKIE_SIZE 33
 #define KEEL_WEB_DIGEST_SIZE 65 /* SHA-256 in hexadecimal */
+#define HTTP_SEE_OTHER 303
 #define HTTP_FORBIDDEN 403
 
 struct bufferevent;
@@ -38,11 +39,18 @@ struct bufferevent *keel_web_stream_alloc(struct event_base *base, SSL *ssl);
 
 /* Reads the request and sets the header fields of its reply. The request may be answered after the exit. */
 void keel_web_visit_init(struct keel_web_visit *visit, struct keel_web *web, struct evhttp_request *request);
+/* The same for a caller that reads forms and sets token itself: a visitor without a session gets no cookie. */
+void keel_web_visit_init_bare(struct keel_web_visit *visit, struct keel_web *web, struct evhttp_request *request);
 void keel_web_visit_exit(struct keel_web_visit *visit);
 /* Of the form or the query; "" if absent. */
 const char *keel_web_field(const struct keel_web_visit *visit, const char *name);
 /* Whether the submitted form came from a page of this server and visitor. */
 bool keel_web_form_is_own(const struct keel_web_visit *visit);
+/* The same for a token that the caller has read from the form. */
+bool keel_web_token_is_own(const struct keel_web_visit *visit, const char *token);
+/* Copies the cookie's value, cut to fit; "" if it is absent. */
+void keel_web_cookie_get(const struct keel_web_visit *visit, const char *name, char *out, size_t size);
+void keel_web_secret_generate(char out[KEEL_WEB_COOKIE_SIZE]);
 
 /* For generated passwords only, since the hash is fast. Ignores the white space that pasting adds. */
 void keel_web_password_hash(const char *password, char hash[KEEL_WEB_DIGEST_SIZE]);

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* An account's web sessions and second factor: properties that hold a JSON object. Both calls block. */
+#ifndef PORCUPINED_ADMIN_WEB_RECORD_H
+#define PORCUPINED_ADMIN_WEB_RECORD_H
+
+#include <jansson.h>
+
+#include "porcupined/mail/mail.h"
+
+#define WEB_SESSIONS_KEY "web-sessions"
+#define WEB_TOTP_KEY "totp"
+#define WEB_RECORD_TIMEOUT_MS 15000 /* outlasts the election of a leader */
+
+/* Sets *record, which is empty if the property is absent. Returns 0 or -errno. */
+int web_record_read(struct mail *mail, const struct store_account *account, const char *key, json_t **record);
+/*
+ * Stores what edit() makes of the record, and starts again if another change came first. An empty record is removed.
+ * Returns 0 or -errno; a nonzero result of edit() stores nothing and is returned.
+ */
+int web_record_update(struct mail *mail, const struct store_account *account, const char *key,
+		      int (*edit)(json_t *record, void *arg), void *arg);
+
+#endif

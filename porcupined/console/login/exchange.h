@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A visit, with what the server and the login pages know of it besides. */
+#ifndef PORCUPINED_CONSOLE_LOGIN_EXCHANGE_H
+#define PORCUPINED_CONSOLE_LOGIN_EXCHANGE_H
+
+#include "porcupined/console/visit.h"
+#include "porcupined/node/node.h"
+#include "porcupined/serve/web_login.h"
+#include "porcupined/store/account_ref.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/web.h"
+
+#define HTTP_TOO_MANY_REQUESTS 429
+#define EXCHANGE_COOKIE_SIZE (KEEL_WEB_COOKIE_SIZE + ACCOUNT_REF_SIZE - 1)
+#define EXCHANGE_UNAVAILABLE "The account cannot be reached at the moment. Try again shortly."
+
+struct exchange {
+	struct visit visit;
+	struct web_client client;
+	struct store_account account;    /* of the session */
+	bool by_token;                   /* the session began at the OpenID provider */
+	struct oauth_provider *provider; /* NULL unless single sign-on is offered */
+	char host[272];                  /* as the browser names the server */
+
+	/* The server sends these cookies if they have changed. */
+	char cookie[EXCHANGE_COOKIE_SIZE];      /* a secret, and after a login the account's reference */
+	char flow_cookie[KEEL_WEB_COOKIE_SIZE]; /* the secret of a login at the provider */
+};
+
+static inline struct exchange *exchange_of(struct visit *visit)
+{
+	return KEEL_CONTAINER_OF(visit, struct exchange, visit);
+}
+
+/* Derives a value for one purpose from a secret, alike on all nodes. */
+void exchange_derive(const char *purpose, const char *secret, char out[KEEL_WEB_DIGEST_SIZE]);
+void exchange_redirect(struct exchange *exchange, const char *location);
+/* Adds the fields of a query or a form to the visit. False if one is not text in UTF-8, or if there are too many. */
+bool exchange_add_fields(struct exchange *exchange, const char *encoded, size_t len);
+
+#endif

@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/console/login/login.h"
+
+#include <errno.h>
+#include <event2/http.h>
+
+#include "porcupined/console/login/second_factor.h"
+#include "porcupined/console/login/session.h"
+#include "porcupined/console/view/view.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define CODE_PATH "/login/code"
+#define NO_ROLE "This account has no role in the console. An administrator assigns one with porcupinectl role set."
+
+static void form_begin(struct visit *visit, int status, const char *title, const char *error)
+{
+	visit->principal.role = ROLE_NONE;
+	visit->status = status;
+	view_begin(visit, title);
+	if (error)
+		view_notice(visit, VIEW_ERROR, error);
+}
+
+void login_show(struct exchange *exchange, int status, const char *error)
+{
+	struct visit *visit = &exchange->visit;
+
+	form_begin(visit, status, "Log in", error);
+	view_append(visit,
+		    "<form class=card method=post action=/login>%f<div class=field><label for=user>Address</label>"
+		    "<input id=user type=text name=user value='%s' inputmode=email autocomplete=username "
+		    "autocapitalize=none spellcheck=false autofocus%s></div>"
+"<div class=field><label for=password>Password</label>"
+		    "<input id=password type=password name=password autocomplete=current-password required></div>"
+		    "<div class=actions><button class=primary>Log in</button>",
+		    visit_field(visit, "user"), visit->is_portal ? " required" : "");
+	/* A link, since the policy form-action would also forbid a form's redirection to the provider. */
+	if (exchange->provider)
+		view_append(visit, "<a class=button href=" LOGIN_OPENID_PATH ">Use single sign-on</a>");
+	view_append(visit, "</div></form>");
+	if (!visit->is_portal)
+		view_append(visit, "<p class=hint>For the overview alone, leave the address empty and enter the "
+				   "password from <code>porcupinectl dashboard password</code>.</p>");
+	view_end(visit);
+}
+
+void login_show_error(struct exchange *exchange, int status, const char *text)
+{
+	form_begin(&exchange->visit, status, status == HTTP_NOTFOUND ? "Not found" : "Request failed", text);
+	view_append(&exchange->visit, "<p><a href=/>Go to the start page</a></p>");
+	view_end(&exchange->visit);
+}
+
+static void login_defer(struct exchange *exchange, int error)
+{
+	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
+
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot start a web session", "user", exchange->account.address,
+			 "why", strerror(-error), NULL);
+	login_show(exchange, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
+}
+
+/* Returns 0 or -errno; -EACCES at the console for an account without a role. */
+static int principal_set(struct exchange *exchange)
+{
+	struct principal *principal = &exchange->visit.principal;
+	int ret;
+
+	if (exchange->visit.is_portal) {
+		principal->role = ROLE_USER;
+		memcpy(principal->name, exchange->account.address, sizeof(principal->name));
+		return 0;
+	}
+	ret = principal_load(exchange->visit.node->mail, &exchange->account, principal);
+	if (ret)
+		return ret;
+	return principal->role > ROLE_USER ? 0 : -EACCES;
+}
+
+static void login_enter(struct exchange *exchange, enum session_state state)
+{
+	const int ret = session_start(exchange, state);
+
+	if (ret) {
+		login_defer(exchange, ret);
+		return;
+	}
+	if (state == SESSION_ACTIVE)
+		web_login_note(&exchange->client, &exchange->account, exchange->by_token);
+	exchange_redirect(exchange, state == SESSION_ACTIVE ? "/" : CODE_PATH);
+}
+
+void login_continue(struct exchange *exchange)
+{
+	bool needs_code = true;
+	int ret = principal_set(exchange);
+
+	if (ret == -EACCES) {
+		web_login_note_refusal(&exchange->client, exchange->account.address, "the account has no role", false);
+		login_show(exchange, HTTP_FORBIDDEN, NO_ROLE);
+		return;
+	}
+	if (!ret)
+		ret = second_factor_find(exchange, &needs_code);
+	if (ret)
+		login_defer(exchange, ret);
+	else
+		login_enter(exchange, needs_code ? SESSION_AWAITS_CODE : SESSION_ACTIVE);
+}
+
+/* For an error of web_login_verify(). Sets the visit's status. */
+static const char *refusal_explain(struct visit *visit, int error, const char *wrong)
+{
+	switch (error) {
+	case -EACCES:
+		visit->status = HTTP_FORBIDDEN;
+		return wrong;
+	case -ENOKEY:
+		visit->status = HTTP_FORBIDDEN;
+		return "Application passwords and master logins work only in mail clients. Use the account's own password.";
+	case -EPERM:
+		visit->status = HTTP_TOO_MANY_REQUESTS;
+		return "There have been too many wrong passwords. Try again in a few minutes.";
+	default:
+		visit->status = HTTP_SERVUNAVAIL;
+		return EXCHANGE_UNAVAILABLE;
+	}
+}
+
+const char *visit_password_verify(struct visit *visit, const char *password)
+{
+	const struct exchange *exchange = exchange_of(visit);
+	struct store_account account;
+	int ret = web_login_verify(&exchange->client, exchange->account.address, password, &account);
+
+	/* A rename has just given the address to another account. */
+	if (!ret && !account_is_same(&account, &exchange->account))
+		ret = -EAGAIN;
+	return ret ? refusal_explain(visit, ret, "The current password is wrong.") : NULL;
+}
+
+static void password_serve(struct visit *visit)
+{
+	struct exchange *exchange = exchange_of(visit);
+	const char *typed = visit_field(visit, "user"), *error;
+	char name[2 * STORE_ADDRESS_MAX];
+	int ret;
+
+	keel_assert(visit->post);
+	/* The keyboards of phones add spaces. */
+	snprintf(name, sizeof(name), "%s", typed + strspn(typed, " "));
+	for (size_t len = strlen(name); len && name[len - 1] == ' '; len--)
+		name[len - 1] = '\0';
+	ret = web_login_verify(&exchange->client, name, visit_field(visit, "password"), &exchange->account);
+	if (!ret) {
+		login_continue(exchange);
+		return;
+	}
+	error = refusal_explain(visit, ret, "The address or the password is wrong.");
+	login_show(exchange, visit->status, error);
+}
+
+/* Returns false with a reply unless the session is in that state. */
+static bool session_require(struct exchange *exchange, enum session_state wanted)
+{
+	const enum session_state state = session_load(exchange);
+
+	if (state == wanted)
+		return true;
+	if (state == SESSION_UNKNOWN)
+		login_show(exchange, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
+	else
+		exchange_redirect(exchange, state == SESSION_ACTIVE ? "/" : "/login");
+	return false;
+}
+
+static void code_serve(struct visit *visit)
+{
+	struct exchange *exchange = exchange_of(visit);
+	const char *error = NULL;
+
+	if (!session_require(exchange, SESSION_AWAITS_CODE))
+		return;
+	if (visit->post)
+		error = second_factor_verify(exchange);
+	if (visit->post && !error) {
+		login_enter(exchange, SESSION_ACTIVE);
+		return;
+	}
+	form_begin(visit, visit->status, "Second factor", error);
+	view_append(visit, "<form class=card method=post action=" CODE_PATH ">%f" SECOND_FACTOR_INPUT " autofocus></div>"
+			   "<div class=actions><button class=primary>Log in</button></div></form>"
+			   "<p class=hint>If you have lost the device, ask your administrator to remove the second "
+			   "factor.</p>");
+	view_end(visit);
+}
+
+static void logout_serve(struct visit *visit)
+{
+	struct exchange *exchange = exchange_of(visit);
+
+	if (session_end(exchange))
+		login_show_error(exchange, HTTP_SERVUNAVAIL,
+				 "This browser is logged out, but the server could not record that. A copy of its "
+				 "cookie would work until the session expires or the password changes.");
+	else
+		exchange_redirect(exchange, "/login");
+}
+
+static const struct page_route public_routes[] = {
+	{ "/login", password_serve },
+	{ CODE_PATH, code_serve },
+	{ LOGIN_OPENID_PATH, openid_begin_serve },
+	{ LOGIN_RETURN_PATH, openid_return_serve },
+	{ "/logout", logout_serve },
+	{ NULL },
+};
+
+static const struct page_route account_routes[] = {
+	{ SECOND_FACTOR_PATH, second_factor_serve },
+	{ NULL },
+};
+
+static const struct page_route *routes_find(const struct page_route *routes, const char *path)
+{
+	for (; routes->path; routes++)
+		if (!strcmp(routes->path, path))
+			return routes;
+	return NULL;
+}
+
+bool login_route_is_public(const struct page_route *route)
+{
+	return routes_find(public_routes, route->path) != NULL;
+}
+
+static bool visit_is_overview(const struct visit *visit)
+{
+	return !visit->is_portal && !strcmp(visit->path, "/");
+}
+
+const struct page_route *login_route_find(const struct visit *visit)
+{
+	const struct page_route *const tables[] = { public_routes, account_routes,
+					       visit->is_portal ? portal_routes : admin_routes };
+	const struct page_route *route = NULL;
+
+	if (visit->post && visit_is_overview(visit))
+		return NULL;
+	if (!visit->post && !strcmp(visit->path, "/logout"))
+		return NULL;
+	for (size_t i = 0; !route && i < KEEL_COUNT(tables); i++)
+		route = routes_find(tables[i], visit->path);
+	return route;
+}
+
+/* Each sets the principal, or returns false with a reply. */
+static bool overview_admit(struct exchange *exchange)
+{
+	if (!visit_is_overview(&exchange->visit)) {
+		login_show(exchange, HTTP_FORBIDDEN,
+			   "The dashboard's password opens only the overview. Log in with an account that has a role.");
+		return false;
+	}
+	exchange->visit.principal.role = ROLE_READ_ONLY;
+	return true;
+}
+
+static bool account_admit(struct exchange *exchange)
+{
+	int ret;
+
+	if (!session_require(exchange, SESSION_ACTIVE))
+		return false;
+	ret = principal_set(exchange);
+	if (ret == -EACCES)
+		login_show(exchange, HTTP_FORBIDDEN, NO_ROLE);
+	else if (ret)
+		login_show(exchange, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
+	else if (*exchange->visit.principal.domains && visit_is_overview(&exchange->visit))
+		exchange_redirect(exchange, "/accounts");
+	else
+		return true;
+	return false;
+}
+
+void login_serve(struct exchange *exchange, const struct page_route *route)
+{
+	struct visit *visit = &exchange->visit;
+	bool admitted;
+
+	if (login_route_is_public(route))
+		admitted = true;
+	else if (visit->overview_only)
+		admitted = overview_admit(exchange);
+	else
+		admitted = account_admit(exchange);
+	snprintf(visit->principal.client, sizeof(visit->principal.client), "%s", exchange->client.connection.peer);
+	if (admitted)
+		route->serve(visit);
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The login at the site's OpenID provider. Its state derives from a cookie, so the browser may return to any node. */
+#include <errno.h>
+#include <event2/http.h>
+#include <openssl/crypto.h>
+
+#include "porcupined/auth/oauth/flow.h"
+#include "porcupined/console/login/login.h"
+#include "tools/lib/keel/log.h"
+
+/* Returns false with a reply. */
+static bool flow_prepare(struct exchange *exchange, struct oauth_flow *flow)
+{
+	if (!exchange->provider) {
+		login_show(exchange, HTTP_NOTFOUND, "This site has no single sign-on.");
+		return false;
+	}
+	oauth_flow_init(flow, exchange->provider, &exchange->visit.rules->oauth.config);
+	exchange_derive("state", exchange->flow_cookie, flow->state);
+	exchange_derive("nonce", exchange->flow_cookie, flow->nonce);
+	exchange_derive("verifier", exchange->flow_cookie, flow->verifier);
+	/* The client chooses the host, but the provider accepts only the registered URIs. */
+	snprintf(flow->redirect_uri, sizeof(flow->redirect_uri), "https://%s" LOGIN_RETURN_PATH, exchange->host);
+	return true;
+}
+
+static void flow_fail(struct exchange *exchange, const struct oauth_check *check)
+{
+	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
+
+	if (check->verdict == OAUTH_INVALID) {
+		web_login_note_refusal(&exchange->client, "", check->why, false);
+		login_show(exchange, HTTP_FORBIDDEN, "Single sign-on has failed. The server's log has the cause.");
+		return;
+	}
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot log in at the OpenID provider", "why", check->why, NULL);
+	login_show(exchange, HTTP_SERVUNAVAIL, "Single sign-on is unavailable. The server's log has the cause.");
+}
+
+void openid_begin_serve(struct visit *visit)
+{
+	struct exchange *exchange = exchange_of(visit);
+	struct oauth_flow flow;
+	bool begun;
+
+	keel_web_secret_generate(exchange->flow_cookie);
+	if (!flow_prepare(exchange, &flow))
+		return;
+	keel_worker_wait_begin();
+	begun = oauth_flow_begin(&flow, &visit->location);
+	keel_worker_wait_end();
+	if (!begun)
+		flow_fail(exchange, &flow.check);
+}
+
+static bool flow_is_own(const struct exchange *exchange, const struct oauth_flow *flow)
+{
+	const char *state = visit_field(&exchange->visit, "state");
+
+	/* Anyone can compute the state of a browser that has begun no login. */
+	if (strlen(exchange->flow_cookie) != KEEL_WEB_COOKIE_SIZE - 1)
+		return false;
+	return strlen(state) == strlen(flow->state) && !CRYPTO_memcmp(state, flow->state, strlen(state));
+}
+
+static bool flow_finish(const struct visit *visit, struct oauth_flow *flow)
+{
+	bool finished;
+
+	if (!*visit_field(visit, "code")) {
+		flow->check.verdict = OAUTH_INVALID;
+		snprintf(flow->check.why, sizeof(flow->check.why), "the provider reports \"%.100s\": %.200s",
+			 visit_field(visit, "error"), visit_field(visit, "error_description"));
+		return false;
+	}
+	keel_worker_wait_begin();
+	finished = oauth_flow_finish(flow, visit_field(visit, "code"));
+	keel_worker_wait_end();
+	return finished;
+}
+
+static void user_enter(struct exchange *exchange, const char *user)
+{
+	const int ret = web_login_find(&exchange->client, user, &exchange->account);
+
+	if (ret == -ENOENT) {
+		web_login_note_refusal(&exchange->client, user, "the user has no account that may log in", false);
+		login_show(exchange, HTTP_FORBIDDEN, "Your user has no active mail account here.");
+	} else if (ret) {
+		login_show(exchange, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
+	} else {
+		exchange->by_token = true;
+		login_continue(exchange);
+	}
+}
+
+void openid_return_serve(struct visit *visit)
+{
+	struct exchange *exchange = exchange_of(visit);
+	struct oauth_flow flow;
+
+	if (!flow_prepare(exchange, &flow))
+		return;
+	if (!flow_is_own(exchange, &flow)) {
+		login_show(exchange, HTTP_FORBIDDEN, "This login has expired or began in another browser. Start again.");
+		return;
+	}
+	*exchange->flow_cookie = '\0';
+	if (flow_finish(visit, &flow))
+		user_enter(exchange, flow.check.user);
+	else
+		flow_fail(exchange, &flow.check);
+}
