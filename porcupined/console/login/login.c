@@ -7,6 +7,7 @@
 #include "porcupined/console/login/second_factor.h"
 #include "porcupined/console/login/session.h"
 #include "porcupined/console/view/view.h"
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
