@@ -118,27 +118,58 @@ static bool account_can_log_in(const struct store_account *account)
 	return account->hash[0] || account->flags & STORE_ACCOUNT_APP_PASSWORDS;
 }
 
+static json_t *account_describe(const struct store_account *account, const struct store_usage *usage)
+{
+	char id[33];
+
+	admin_id_text(&account->id, id);
+	return json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b}", "address", account->address, "id",
+			 id, "bucket", account->bucket, "quota", (json_int_t)account->quota, "messages",
+			 (json_int_t)usage->messages, "octets", (json_int_t)usage->octets, "created",
+			 (json_int_t)account->created, "login", account_can_log_in(account), "suspended",
+			 (account->flags & STORE_ACCOUNT_SUSPENDED) != 0, "own_sending_limit",
+			 (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0, "directory",
+			 directory_account_id(account) != NULL);
+}
+
+/* Bytes; 0 is unlimited. */
+static uint64_t account_effective_quota(const struct admin *admin, const struct store_account *account)
+{
+	if (account->quota == MAIL_QUOTA_UNLIMITED)
+		return 0;
+	return account->quota ? account->quota : admin->default_quota;
+}
+
+ADMIN_RUN(admin_user_show)
+{
+	char address[STORE_ADDRESS_MAX];
+	struct store_account account;
+	struct store_usage usage;
+	int ret = admin_address(request, address, error);
+
+	if (!ret)
+		ret = admin_account(admin, address, &account, error);
+	if (ret)
+		return ret;
+	ret = admin_usage(admin->mail, &account, &usage);
+	if (ret)
+		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	*result = account_describe(&account, &usage);
+	json_object_set_new(*result, "effective_quota",
+			    json_integer((json_int_t)account_effective_quota(admin, &account)));
+	json_object_set_new(*result, "master", json_boolean(account.flags & STORE_ACCOUNT_MASTER));
+	return *result ? 0 : -ENOMEM;
+}
+
 static int list_one(const struct store_account *account, const struct store_usage *usage, void *arg)
 {
 	const struct listing *l = arg;
-	char id[33];
 
 	if (!strcmp(account->address, QUEUE_ADDRESS) || account->flags & STORE_ACCOUNT_LIST)
 		return 0;
 	if (l->domain && strcmp(strrchr(account->address, '@') + 1, l->domain))
 		return 0;
-	admin_id_text(&account->id, id);
-	return json_array_append_new(l->rows,
-				     json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b}", "address",
-					       account->address, "id", id, "bucket", account->bucket, "quota",
-					       (json_int_t)account->quota, "messages", (json_int_t)usage->messages,
-					       "octets", (json_int_t)usage->octets, "created",
-					       (json_int_t)account->created, "login", account_can_log_in(account),
-					       "suspended", (account->flags & STORE_ACCOUNT_SUSPENDED) != 0,
-					       "own_sending_limit", (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0,
-					       "directory", directory_account_id(account) != NULL))
-		       ? -ENOMEM
-		       : 0;
+	return json_array_append_new(l->rows, account_describe(account, usage)) ? -ENOMEM : 0;
 }
 
 /* The optional member "domain", canonical in text, and *out points to it or is NULL. */

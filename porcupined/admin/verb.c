@@ -28,6 +28,7 @@ const struct admin_verb admin_verbs[] = {
 	{ "user.list", admin_user_list, false, false,
 	  "list accounts: optional domain; removed lists those that undelete can restore",
 	  "domain:domain domains:domains removed:flag prefix after limit:integer", ACCESS_VIEW },
+	{ "user.show", admin_user_show, false, false, "show an account with its usage and effective quota: address" },
 	{ "user.remove", admin_user_remove, false, false,
 	  "remove an account and its mail: address; purge also erases what undelete could restore",
 	  "address:account! purge:flag*", ACCESS_DOMAIN },

@@ -63,6 +63,7 @@ void admin_id_text(const struct store_id *id, char out[33]);
 ADMIN_RUN(admin_user_add);
 ADMIN_RUN(admin_user_import);
 ADMIN_RUN(admin_user_list);
+ADMIN_RUN(admin_user_show);
 ADMIN_RUN(admin_user_remove);
 ADMIN_RUN(admin_user_rename);
 ADMIN_RUN(admin_user_passwd);
