@@ -15,6 +15,7 @@
 
 #include "porcupined/store/account_ref.h"
 #include "porcupined/store/hidden.h"
+#include "porcupined/store/query.h"
 #include "porcupined/store/types.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/post.h"
@@ -367,6 +368,13 @@ enum mail_list_kind {
 	MAIL_LIST_KEYS,       /* the same with value NULL; len is set */
 };
 
+static inline enum mail_list_kind mail_query_kind(const struct store_query *query)
+{
+	if (query->set == STORE_SET_DOMAINS)
+		return MAIL_LIST_DOMAINS;
+	return query->set == STORE_SET_ALIASES ? MAIL_LIST_ALIASES : MAIL_LIST_ACCOUNTS;
+}
+
 struct mail_list {
 	struct mail_call call;
 	enum mail_list_kind kind;
@@ -383,6 +391,9 @@ struct mail_list {
 	bool may_lag;              /* MAIL_LIST_MAILBOXES with nowait: commands that were not visible may be missing */
 	struct keel_buffer *uids;  /* of uint32_t */
 	struct keel_buffer *uidls; /* optional for MAIL_LIST_MESSAGES: gets a string for each, its imported UIDL or "" */
+
+	/* Optional: selects and orders the rows of the directory, in place of kept. kind is its mail_query_kind(). */
+	const struct store_query *query;
 
 	/* Visitors run on any thread and must not start calls. A nonzero result ends the call and becomes its error. */
 	int (*each_mailbox)(const struct store_mailbox *mailbox, void *arg);
