@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "porcupined/admin/alias_plan.h"
+#include "porcupined/admin/listing.h"
 #include "porcupined/admin/rename.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
@@ -46,25 +47,11 @@ ADMIN_RUN(admin_alias_import)
 	return alias_plan_run(admin, &plan, result, error);
 }
 
-struct listing {
-	const char *domain;  /* NULL = all */
-	const char *address; /* NULL = all */
-	json_t *rows;
-	size_t n;
-};
-
-static int list_one(const char *alias, const char *targets, void *arg)
+static json_t *alias_describe(const char *alias, const char *targets)
 {
-	struct listing *l = arg;
+	json_t *list = json_array();
 	bool is_marked = false;
-	json_t *list, *row;
 
-	if ((l->domain && strcmp(strrchr(alias, '@') + 1, l->domain)) || (l->address && strcmp(alias, l->address)))
-		return 0;
-	l->n++;
-	if (!l->rows)
-		return 0;
-	list = json_array();
 	while (*targets) {
 		const char *comma = targets + alias_target_len(targets);
 
@@ -75,35 +62,37 @@ static int list_one(const char *alias, const char *targets, void *arg)
 			json_array_append_new(list, json_stringn(targets, (size_t)(comma - targets)));
 		targets = *comma ? comma + 1 : comma;
 	}
-	row = json_pack("{s:s, s:o, s:b}", "address", alias, "targets", list, "directory", is_marked);
-	return json_array_append_new(l->rows, row) ? -ENOMEM : 0;
+	return json_pack("{s:s, s:o, s:b}", "address", alias, "targets", list, "directory", is_marked);
 }
 
 ADMIN_RUN(admin_alias_list)
 {
-	const char *text = json_string_value(json_object_get(request, "domain"));
-	struct listing l = { 0 };
-	char domain[256];
-	int ret;
+	static const struct listing_type aliases = { STORE_SET_ALIASES, "aliases", .alias_row = alias_describe };
 
-	if (text && address_domain(text, domain))
-		return admin_say(error, -EINVAL, "%s is not a domain", text);
-	l.domain = text ? domain : NULL;
-	l.rows = json_array();
-	ret = admin_list(admin->mail,
-			 &(struct mail_list){ .kind = MAIL_LIST_ALIASES, .each_alias = list_one, .arg = &l });
-	if (ret) {
-		json_decref(l.rows);
-		return admin_say(error, ret, "cannot list: %s", strerror(-ret));
-	}
-	*result = json_pack("{s:o}", "aliases", l.rows);
+	return listing_run(admin, &aliases, request, result, error);
+}
+
+static int name_copy(const char *alias, const char *targets, void *out)
+{
+	snprintf(out, STORE_ADDRESS_MAX, "%s", alias);
 	return 0;
+}
+
+static int alias_check_exists(const struct admin *admin, const char *address, struct keel_buffer *error)
+{
+	const struct store_query query = { STORE_SET_ALIASES, .prefix = address, .limit = 1 };
+	char first[STORE_ADDRESS_MAX] = "";
+	struct mail_list list = { .kind = MAIL_LIST_ALIASES, .query = &query, .each_alias = name_copy, .arg = first };
+	const int ret = admin_list(admin->mail, &list);
+
+	if (!ret && strcmp(first, address) != 0)
+		return admin_say(error, -ENOENT, "no such alias: %s", address);
+	return ret;
 }
 
 ADMIN_RUN(admin_alias_remove)
 {
 	struct mail_edit edits[2];
-	struct listing l = { 0 };
 	char address[STORE_ADDRESS_MAX];
 	struct store_account account;
 	bool restore = false;
@@ -111,14 +100,10 @@ ADMIN_RUN(admin_alias_remove)
 
 	if (ret)
 		return ret;
-	l.address = address;
 	pthread_mutex_lock(&admin_lock);
 	ret = admin_rename_release(admin, address, error);
 	if (!ret)
-		ret = admin_list(admin->mail,
-				 &(struct mail_list){ .kind = MAIL_LIST_ALIASES, .each_alias = list_one, .arg = &l });
-	if (!ret && !l.n)
-		ret = admin_say(error, -ENOENT, "no such alias: %s", address);
+		ret = alias_check_exists(admin, address, error);
 	edits[0] = admin_edit(MAIL_EDIT_ALIAS_REMOVE, address);
 	/* a domain is never without a postmaster: the account comes back */
 	edits[1] = admin_edit(MAIL_EDIT_ACCOUNT, address);

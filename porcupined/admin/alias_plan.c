@@ -79,13 +79,34 @@ static int alias_collect(const char *alias, const char *targets, void *aliases)
 /* These lists see every earlier change, so the look-ups that follow need not ask the cluster. */
 static int plan_load(struct plan *plan)
 {
+	static const struct store_query catch_alls = { STORE_SET_ALIASES, .prefix = MAIL_ALIAS_ANY };
 	struct mail_list domains = { .kind = MAIL_LIST_DOMAINS, .each_name = domain_collect, .arg = plan->domains };
 	struct mail_list aliases = { .kind = MAIL_LIST_ALIASES, .each_alias = alias_collect, .arg = plan->aliases };
 	int ret = admin_list(plan->admin->mail, &domains);
 
+	if (!plan->request->import)
+		aliases.query = &catch_alls;
 	if (!ret)
 		ret = admin_list(plan->admin->mail, &aliases);
 	return ret ? admin_say(plan->error, ret, "cannot list: %s", strerror(-ret)) : 0;
+}
+
+/* Adds the alias, if it exists, to those that are known. Only an import has loaded all. */
+static int plan_alias_load(struct plan *plan, const char *name)
+{
+	const struct store_query query = { STORE_SET_ALIASES, .prefix = name, .limit = 1 };
+	struct mail_list list = {
+		.kind = MAIL_LIST_ALIASES, .query = &query, .each_alias = alias_collect, .arg = plan->aliases
+	};
+
+	if (plan->request->import)
+		return 0;
+	return admin_list(plan->admin->mail, &list);
+}
+
+static int rule_load(struct plan *plan, struct rule *rule)
+{
+	return plan_alias_load(plan, rule->name);
 }
 
 int plan_count(const struct plan *plan, const char *name, size_t *n)
@@ -334,10 +355,15 @@ static int rule_check_cycle(struct plan *plan, struct rule *rule)
 			ret = 0;
 		else
 			ret = plan_account(plan, name, &account);
-		if (ret == -ENOENT && !other && !json_object_get(plan->aliases, name) && plan_routes(plan, name))
-			ret = 0;
-		if (ret == -ENOENT)
-			plan_expand(plan, name, pending);
+		if (ret != -ENOENT)
+			break;
+		ret = plan_alias_load(plan, name);
+		if (ret)
+			break;
+		if (!other && !json_object_get(plan->aliases, name) && plan_routes(plan, name))
+			break;
+		plan_expand(plan, name, pending);
+		ret = -ENOENT;
 	}
 	json_decref(pending);
 	json_decref(seen);
@@ -382,6 +408,8 @@ static int plan_execute(struct plan *plan)
 	ret = plan_load(plan);
 	if (!ret)
 		ret = plan_each(plan, rule_parse, true);
+	if (!ret)
+		ret = plan_each(plan, rule_load, false);
 	if (!ret)
 		ret = plan_each(plan, rule_check_targets, false);
 	if (!ret)

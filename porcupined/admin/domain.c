@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/admin/listing.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
@@ -55,23 +56,11 @@ ADMIN_RUN(admin_domain_add)
 	return ret;
 }
 
-static int list_one(const char *domain, void *arg)
-{
-	return json_array_append_new(arg, json_string(domain)) ? -ENOMEM : 0;
-}
-
 ADMIN_RUN(admin_domain_list)
 {
-	json_t *rows = json_array();
-	const int ret = admin_list(
-		admin->mail, &(struct mail_list){ .kind = MAIL_LIST_DOMAINS, .each_name = list_one, .arg = rows });
+	static const struct listing_type domains = { STORE_SET_DOMAINS, "domains" };
 
-	if (ret) {
-		json_decref(rows);
-		return admin_say(error, ret, "cannot list: %s", strerror(-ret));
-	}
-	*result = json_pack("{s:o}", "domains", rows);
-	return 0;
+	return listing_run(admin, &domains, request, result, error);
 }
 
 /* What a domain holds, and the edits that remove it. */
@@ -82,11 +71,6 @@ struct removal {
 	uint64_t lists;
 };
 
-static bool is_in(const char *address, const char *domain)
-{
-	return !strcmp(strrchr(address, '@') + 1, domain);
-}
-
 static int removal_add(struct removal *r, struct mail_edit edit)
 {
 	return keel_buffer_append(r->edits, &edit, sizeof(edit));
@@ -96,8 +80,6 @@ static int remove_user(const struct store_account *account, const struct store_u
 {
 	struct removal *r = arg;
 
-	if (!is_in(account->address, r->domain))
-		return 0;
 	r->messages += usage->messages;
 	if (account->flags & STORE_ACCOUNT_LIST)
 		r->lists++;
@@ -110,10 +92,26 @@ static int remove_alias(const char *alias, const char *targets, void *arg)
 {
 	struct removal *r = arg;
 
-	if (!is_in(alias, r->domain))
-		return 0;
 	r->aliases++;
 	return removal_add(r, admin_edit(MAIL_EDIT_ALIAS_REMOVE, alias));
+}
+
+static int removal_collect(struct mail *mail, struct removal *r)
+{
+	static const enum store_set sets[] = { STORE_SET_USERS, STORE_SET_LISTS, STORE_SET_ALIASES };
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < KEEL_COUNT(sets); i++) {
+		const struct store_query query = { sets[i], r->domain };
+		struct mail_list list = { .kind = mail_query_kind(&query),
+					  .query = &query,
+					  .each_account = remove_user,
+					  .each_alias = remove_alias,
+					  .arg = r };
+
+		ret = admin_list(mail, &list);
+	}
+	return ret;
 }
 
 ADMIN_RUN(admin_domain_remove)
@@ -134,13 +132,7 @@ ADMIN_RUN(admin_domain_remove)
 				admin_dkim_remove(admin, domain) > 0 ? "; its remaining DKIM keys have been removed"
 								     : "");
 	if (!ret)
-		ret = admin_list(admin->mail, &(struct mail_list){ .kind = MAIL_LIST_ACCOUNTS,
-								   .each_account = remove_user,
-								   .arg = &r });
-	if (!ret)
-		ret = admin_list(admin->mail, &(struct mail_list){ .kind = MAIL_LIST_ALIASES,
-								   .each_alias = remove_alias,
-								   .arg = &r });
+		ret = removal_collect(admin->mail, &r);
 	if (!ret)
 		ret = removal_add(&r, admin_edit(MAIL_EDIT_DOMAIN_REMOVE, domain));
 	if (!ret && (r.users || r.lists || r.aliases || r.messages) && !json_is_true(json_object_get(request, "force")))

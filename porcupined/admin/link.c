@@ -139,8 +139,6 @@ int admin_link_submit(struct mail *mail, struct mail_submit *request)
 
 static int account_collect_linked(const struct store_account *account, const struct store_usage *usage, void *accounts)
 {
-	if (!admin_link_is_needed(account, account->address))
-		return 0;
 	return keel_buffer_append(accounts, account, sizeof(*account));
 }
 
@@ -176,9 +174,10 @@ static int link_repair(struct mail *mail, const struct store_account *account)
 int admin_links_repair(struct mail *mail)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer accounts = { 0 };
-	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS,
-				  .each_account = account_collect_linked,
-				  .arg = &accounts };
+	const struct store_query query = { STORE_SET_LINKED };
+	struct mail_list list = {
+		.kind = MAIL_LIST_ACCOUNTS, .query = &query, .each_account = account_collect_linked, .arg = &accounts
+	};
 	int ret = admin_list(mail, &list);
 
 	for (size_t at = 0; !ret && at < accounts.len; at += sizeof(struct store_account))

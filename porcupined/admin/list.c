@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "porcupined/admin/listing.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/srs.h"
 #include "tools/lib/keel/cleanup.h"
@@ -221,44 +222,44 @@ ADMIN_RUN(admin_list_show)
 	return ret ? admin_say(error, ret, "list %s: %s", state.list.address, strerror(-ret)) : 0;
 }
 
-static int address_collect(const struct store_account *account, const struct store_usage *usage, void *addresses)
+static json_t *address_describe(const struct store_account *account, const struct store_usage *usage)
 {
-	return account->flags & STORE_ACCOUNT_LIST
-		       ? keel_buffer_append(addresses, account->address, strlen(account->address) + 1)
-		       : 0;
+	return json_string(account->address);
+}
+
+static int lists_describe(struct mail *mail, const json_t *addresses, json_t *rows)
+{
+	for (size_t i = 0; i < json_array_size(addresses); i++) {
+		struct list_state state;
+		json_t *row = NULL;
+		int ret = list_state_load(&state, mail, json_string_value(json_array_get(addresses, i)));
+
+		if (!ret)
+			ret = list_describe(&state, &row);
+		if (ret == -ENOENT)
+			continue; /* removed since the listing */
+		if (ret)
+			return ret;
+		if (json_array_append_new(rows, row))
+			return -ENOMEM;
+	}
+	return 0;
 }
 
 ADMIN_RUN(admin_list_list)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer addresses = { 0 };
-	const char *given = json_string_value(json_object_get(request, "domain"));
-	char domain[256];
-	json_t *rows;
-	int ret;
+	static const struct listing_type lists = { STORE_SET_LISTS, "lists", address_describe };
+	json_auto_t *page = NULL, *rows = json_array();
+	int ret = listing_run(admin, &lists, request, &page, error);
 
-	if (given && address_domain(given, domain))
-		return admin_say(error, -EINVAL, "%s is not a domain", given);
-	ret = admin_list(admin->mail, &(struct mail_list){ .kind = MAIL_LIST_ACCOUNTS,
-							   .each_account = address_collect,
-							   .arg = &addresses });
-	rows = json_array();
-	for (size_t at = 0; !ret && at < addresses.len; at += strlen((const char *)addresses.data + at) + 1) {
-		const char *address = (const char *)addresses.data + at;
-		struct list_state state;
-		json_t *row = NULL;
-
-		if (given && strcmp(strrchr(address, '@') + 1, domain) != 0)
-			continue;
-		ret = list_state_load(&state, admin->mail, address);
-		if (!ret && !(ret = list_describe(&state, &row)))
-			json_array_append_new(rows, row);
-		ret = ret == -ENOENT ? 0 : ret;
-	}
-	if (ret) {
-		json_decref(rows);
+	if (ret)
+		return ret;
+	ret = lists_describe(admin->mail, json_object_get(page, lists.key), rows);
+	if (ret)
 		return admin_say(error, ret, "cannot list: %s", strerror(-ret));
-	}
-	*result = json_pack("{s:o}", "lists", rows);
+	if (json_object_set(page, lists.key, rows))
+		return -ENOMEM;
+	*result = json_incref(page);
 	return 0;
 }
 

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "porcupined/admin/list.h"
+#include "porcupined/admin/listing.h"
 #include "porcupined/auth/address.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -196,20 +197,55 @@ int admin_list_people(const struct list_state *state, enum list_role role, json_
 	return 0;
 }
 
+static bool page_selects(const struct listing_page *page, const char *address)
+{
+	char canonical[ADDRESS_MAX];
+
+	if (page->after && strcasecmp(address, page->after) <= 0)
+		return false;
+	if (address_parse(address, true, canonical))
+		return prefix_matches(&page->prefix, address);
+	return prefix_matches(&page->prefix, canonical);
+}
+
+/* The store orders a list's people by a keyed hash, so each page reads them all: at most LIST_MEMBERS_MAX. */
+static int people_page(const json_t *people, const struct listing_page *page, json_t **result)
+{
+	json_auto_t *rows = json_array();
+	const char *last = NULL, *next = NULL;
+
+	for (size_t i = 0; !next && i < json_array_size(people); i++) {
+		json_t *person = json_array_get(people, i);
+		const char *address = json_string_value(json_object_get(person, "address"));
+
+		if (!page_selects(page, address))
+			continue;
+		if (page->limit && json_array_size(rows) == page->limit)
+			next = last;
+		else if (json_array_append(rows, person))
+			return -ENOMEM;
+		last = address;
+	}
+	*result = json_pack("{s:O, s:s*}", "members", rows, "next", next);
+	return *result ? 0 : -ENOMEM;
+}
+
 ADMIN_RUN(admin_list_members_list)
 {
+	json_auto_t *people = NULL;
+	struct listing_page page;
 	struct list_state state;
 	enum list_role role;
-	json_t *people;
 	int ret = admin_list_load(admin, request, &state, error);
 
 	if (!ret)
 		ret = role_take(request, &role, error);
+	if (!ret)
+		ret = listing_page_parse(&page, request, false, error);
 	if (ret)
 		return ret;
 	ret = admin_list_people(&state, role, &people);
 	if (ret)
 		return admin_say(error, ret, "list %s: %s", state.list.address, strerror(-ret));
-	*result = json_pack("{s:o}", "members", people);
-	return 0;
+	return people_page(people, &page, result);
 }

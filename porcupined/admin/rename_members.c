@@ -324,16 +324,28 @@ static int list_move(const struct rename_job *job, const char *address)
 
 static int account_collect(const struct store_account *account, const struct store_usage *usage, void *accounts)
 {
-	if (!(account->flags & (STORE_ACCOUNT_LIST | STORE_ACCOUNT_GRANTS)))
-		return 0;
 	return keel_buffer_append(accounts, account, sizeof(*account));
+}
+
+static int accounts_collect(struct mail *mail, struct keel_buffer *found)
+{
+	static const struct store_query queries[] = { { STORE_SET_LISTS }, { STORE_SET_GRANTEES } };
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < KEEL_COUNT(queries); i++) {
+		struct mail_list list = {
+			.kind = MAIL_LIST_ACCOUNTS, .query = &queries[i], .each_account = account_collect, .arg = found
+		};
+
+		ret = admin_list(mail, &list);
+	}
+	return ret;
 }
 
 int rename_accounts_visit(struct rename_job *job)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
-	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = account_collect, .arg = &found };
-	int ret = admin_list(job->admin->mail, &list);
+	int ret = accounts_collect(job->admin->mail, &found);
 	const struct store_account *accounts = (const void *)found.data;
 	uint64_t claimed = 0;
 

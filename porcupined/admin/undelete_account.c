@@ -103,20 +103,14 @@ static int removed_collect(const struct store_account *account, const struct sto
 	return keel_buffer_append(search->found, &row, sizeof(row));
 }
 
-static int kept_list(struct mail *mail,
-		     int (*each)(const struct store_account *account, const struct store_usage *usage, void *arg),
-		     void *arg)
-{
-	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .kept = true, .each_account = each, .arg = arg };
-	const int ret = admin_list(mail, &list);
-
-	/* A cluster with an older node has never kept an account. */
-	return ret == -EOPNOTSUPP ? 0 : ret;
-}
-
 static int removed_list(struct mail *mail, const char *address, struct keel_buffer *found)
 {
-	const int ret = kept_list(mail, removed_collect, &(struct search){ address, found });
+	const struct store_query query = { STORE_SET_REMOVED, .prefix = address };
+	struct search search = { address, found };
+	struct mail_list list = {
+		.kind = MAIL_LIST_ACCOUNTS, .query = &query, .each_account = removed_collect, .arg = &search
+	};
+	const int ret = admin_list(mail, &list);
 
 	if (ret)
 		return ret;
@@ -145,30 +139,6 @@ int undelete_account_find(struct mail *mail, const char *address, struct store_a
 	*out = last->account;
 	*term = last->term;
 	return 0;
-}
-
-struct removed_listing {
-	const char *domain;
-	json_t *rows;
-};
-
-static int removed_row_add(const struct store_account *account, const struct store_usage *usage, void *arg)
-{
-	const struct removed_listing *listing = arg;
-	struct kept_term term;
-	const char *address = kept_account_parse(account, &term);
-	json_t *row;
-
-	if (!address || (listing->domain && strcmp(strrchr(address, '@') + 1, listing->domain) != 0))
-		return 0;
-	row = json_pack("{s:s, s:I, s:I, s:I}", "address", address, "messages", (json_int_t)usage->messages, "octets",
-			(json_int_t)usage->octets, "removed", (json_int_t)term.deleted);
-	return json_array_append_new(listing->rows, row) ? -ENOMEM : 0;
-}
-
-int undelete_accounts_list(struct mail *mail, const char *domain, json_t *rows)
-{
-	return kept_list(mail, removed_row_add, &(struct removed_listing){ domain, rows });
 }
 
 /* ---- return and erasure ---- */

@@ -7,7 +7,6 @@
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
-#include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -103,109 +102,6 @@ ADMIN_RUN(admin_user_add)
 	admin_id_text(&account.id, id);
 	*result = json_pack("{s:s, s:s, s:i}", "address", account.address, "id", id, "bucket", account.bucket);
 	admin_share_warn_inherited(admin, &account, *result);
-	return 0;
-}
-
-struct listing {
-	const char *domain; /* NULL = all */
-	json_t *rows;
-};
-
-static bool account_can_log_in(const struct store_account *account)
-{
-	if (account->flags & STORE_ACCOUNT_DISABLED)
-		return false;
-	return account->hash[0] || account->flags & STORE_ACCOUNT_APP_PASSWORDS;
-}
-
-static json_t *account_describe(const struct store_account *account, const struct store_usage *usage)
-{
-	char id[33];
-
-	admin_id_text(&account->id, id);
-	return json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b}", "address", account->address, "id",
-			 id, "bucket", account->bucket, "quota", (json_int_t)account->quota, "messages",
-			 (json_int_t)usage->messages, "octets", (json_int_t)usage->octets, "created",
-			 (json_int_t)account->created, "login", account_can_log_in(account), "suspended",
-			 (account->flags & STORE_ACCOUNT_SUSPENDED) != 0, "own_sending_limit",
-			 (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0, "directory",
-			 directory_account_id(account) != NULL);
-}
-
-/* Bytes; 0 is unlimited. */
-static uint64_t account_effective_quota(const struct admin *admin, const struct store_account *account)
-{
-	if (account->quota == MAIL_QUOTA_UNLIMITED)
-		return 0;
-	return account->quota ? account->quota : admin->default_quota;
-}
-
-ADMIN_RUN(admin_user_show)
-{
-	char address[STORE_ADDRESS_MAX];
-	struct store_account account;
-	struct store_usage usage;
-	int ret = admin_address(request, address, error);
-
-	if (!ret)
-		ret = admin_account(admin, address, &account, error);
-	if (ret)
-		return ret;
-	ret = admin_usage(admin->mail, &account, &usage);
-	if (ret)
-		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
-	*result = account_describe(&account, &usage);
-	json_object_set_new(*result, "effective_quota",
-			    json_integer((json_int_t)account_effective_quota(admin, &account)));
-	json_object_set_new(*result, "master", json_boolean(account.flags & STORE_ACCOUNT_MASTER));
-	return *result ? 0 : -ENOMEM;
-}
-
-static int list_one(const struct store_account *account, const struct store_usage *usage, void *arg)
-{
-	const struct listing *l = arg;
-
-	if (!strcmp(account->address, QUEUE_ADDRESS) || account->flags & STORE_ACCOUNT_LIST)
-		return 0;
-	if (l->domain && strcmp(strrchr(account->address, '@') + 1, l->domain))
-		return 0;
-	return json_array_append_new(l->rows, account_describe(account, usage)) ? -ENOMEM : 0;
-}
-
-/* The optional member "domain", canonical in text, and *out points to it or is NULL. */
-static int take_domain(json_t *request, char text[256], const char **out, struct keel_buffer *error)
-{
-	const char *domain = json_string_value(json_object_get(request, "domain"));
-
-	*out = NULL;
-	if (!domain)
-		return 0;
-	if (address_domain(domain, text))
-		return admin_say(error, -EINVAL, "%s is not a domain", domain);
-	*out = text;
-	return 0;
-}
-
-ADMIN_RUN(admin_user_list)
-{
-	const bool removed = json_is_true(json_object_get(request, "removed"));
-	struct listing l = { 0 };
-	struct mail_list live = { .kind = MAIL_LIST_ACCOUNTS, .each_account = list_one, .arg = &l };
-	char domain[256];
-	int ret = take_domain(request, domain, &l.domain, error);
-
-	if (ret)
-		return ret;
-	l.rows = json_array();
-	if (removed)
-		ret = undelete_accounts_list(admin->mail, l.domain, l.rows);
-	else
-		ret = admin_list(admin->mail, &live);
-	if (ret) {
-		json_decref(l.rows);
-		return admin_say(error, ret, "cannot list: %s", strerror(-ret));
-	}
-	*result = json_pack("{s:o}", removed ? "removed_users" : "users", l.rows);
 	return 0;
 }
 

@@ -55,15 +55,16 @@ ADMIN_RUN(admin_user_master_remove)
 
 static int master_append(const struct store_account *account, const struct store_usage *usage, void *rows)
 {
-	if (!(account->flags & STORE_ACCOUNT_MASTER))
-		return 0;
 	return json_array_append_new(rows, json_string(account->address)) ? -ENOMEM : 0;
 }
 
 ADMIN_RUN(admin_user_master_list)
 {
 	json_auto_t *rows = json_array();
-	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = master_append, .arg = rows };
+	const struct store_query query = { STORE_SET_MASTERS };
+	struct mail_list list = {
+		.kind = MAIL_LIST_ACCOUNTS, .query = &query, .each_account = master_append, .arg = rows
+	};
 	const int ret = admin_list(admin->mail, &list);
 
 	if (ret)

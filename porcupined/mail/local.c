@@ -19,6 +19,7 @@
 #include "porcupined/mail/resolve.h"
 #include "porcupined/store/handover.h"
 #include "porcupined/store/store.h"
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
@@ -58,10 +59,19 @@ static int local_account_visit(const struct store_account *account, void *arg)
 	const struct mail_list *request = arg;
 	struct store_usage usage = { 0 };
 
-	if (kept_account_is_name(account->address) != request->kept)
+	if (!request->query && kept_account_is_name(account->address) != request->kept)
 		return 0;
 	store_usage(local_of(request->call.mail)->store, &account->id, &usage);
 	return request->each_account(account, &usage, request->arg);
+}
+
+static int local_list_query(struct store *store, struct mail_list *request)
+{
+	const struct store_visitor names = { request->each_name, request->each_alias, .arg = request->arg };
+	const struct store_visitor accounts = { .account = local_account_visit, .arg = request };
+
+	keel_assert(request->kind == mail_query_kind(request->query));
+	return store_query_run(store, request->query, request->kind == MAIL_LIST_ACCOUNTS ? &accounts : &names);
 }
 
 static int local_list_messages(struct store *store, struct mail_list *request)
@@ -86,6 +96,8 @@ static int local_list_properties(struct store *store, const struct mail_list *re
 /* The kinds that wait for the index to catch up, or may walk many of its rows. */
 static int local_list_blocking(struct store *store, struct mail_list *request)
 {
+	if (request->query)
+		return local_list_query(store, request);
 	switch (request->kind) {
 	case MAIL_LIST_MESSAGES:
 		return local_list_messages(store, request);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "porcupined/store/link.h"
+#include "porcupined/store/query_index.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int account_get(struct index *ix, MDB_txn *txn, const char *address, size_t len, struct store_account *out)
@@ -292,4 +293,24 @@ static int one_alias(const MDB_val *k, const MDB_val *v, void *arg)
 int store_each_alias(struct store *store, int (*each)(const char *alias, const char *targets, void *arg), void *arg)
 {
 	return walk(store, INDEX_ALIAS, "", one_alias, &(struct each_alias){ each, arg });
+}
+
+int address_visit(struct index *ix, MDB_txn *txn, enum store_set set, const char *name,
+		  const struct store_visitor *visitor)
+{
+	const enum index_table table = set == STORE_SET_ALIASES ? INDEX_ALIAS : INDEX_ACCOUNT;
+	const MDB_val key = { strlen(name), (void *)name };
+	const uint8_t *row;
+	MDB_val value;
+	int r;
+
+	if (set == STORE_SET_DOMAINS)
+		return visitor->domain(name, visitor->arg);
+	r = index_get(ix, txn, table, name, key.mv_size, NULL, 0, &row, &value.mv_size);
+	if (r)
+		return r == -ENOENT ? -EIO : r;
+	value.mv_data = (void *)row;
+	if (set == STORE_SET_ALIASES)
+		return one_alias(&key, &value, &(struct each_alias){ visitor->alias, visitor->arg });
+	return one_account(&key, &value, &(struct each_account){ visitor->account, visitor->arg });
 }

@@ -7,6 +7,7 @@
 #include "porcupined/store/apply.h"
 #include "porcupined/store/link.h"
 #include "porcupined/store/property.h"
+#include "porcupined/store/query_index.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
@@ -20,6 +21,25 @@ int index_count_segment(struct index *ix, MDB_txn *txn, uint64_t segment, uint64
 	row.total += total;
 	row.dead += dead;
 	return index_put(ix, txn, INDEX_SEGMENT, &segment, sizeof(segment), &row, sizeof(row), NULL, 0);
+}
+
+static int account_row_put(struct index *ix, MDB_txn *txn, struct record_text address, const struct index_account *row,
+			   const void *hash)
+{
+	const int error = query_index_account(ix, txn, address, row);
+
+	if (error)
+		return error;
+	return index_put(ix, txn, INDEX_ACCOUNT, address.at, address.len, row, sizeof(*row), hash, row->hash_len);
+}
+
+static int account_row_delete(struct index *ix, MDB_txn *txn, struct record_text address)
+{
+	const int error = query_index_account(ix, txn, address, NULL);
+
+	if (error)
+		return error;
+	return index_delete(ix, txn, INDEX_ACCOUNT, address.at, address.len);
 }
 
 /* Deletes the row of the account's former address. Returns 1 if the index has a later record of the account. */
@@ -40,7 +60,7 @@ static int account_supersede(struct index *ix, MDB_txn *txn, const struct record
 		return -EIO;
 	/* A write may move the page that holds the text. */
 	memcpy(copy, former.at, former.len);
-	return index_delete(ix, txn, INDEX_ACCOUNT, copy, former.len);
+	return account_row_delete(ix, txn, (struct record_text){ copy, former.len });
 }
 
 static int apply_account(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload)
@@ -66,8 +86,7 @@ static int apply_account(struct index *ix, MDB_txn *txn, const struct record *r,
 				      .flags = a.flags,
 				      .bucket = r->bucket,
 				      .hash_len = a.hash.len };
-	error = index_put(ix, txn, INDEX_ACCOUNT, a.address.at, a.address.len, &row, sizeof(row), a.hash.at,
-			  a.hash.len);
+	error = account_row_put(ix, txn, a.address, &row, a.hash.at);
 	if (!error)
 		error = mailbox_rescue_inbox(ix, txn, &r->object, a.created);
 	if (error)
@@ -94,7 +113,7 @@ int index_rescue_account(struct index *ix, MDB_txn *txn, const struct record *r)
 	n += (size_t)snprintf(address + n, sizeof(address) - n, "@recovered.invalid");
 	/* LSN 0: any real record of the account supersedes this row. */
 	row = (struct index_account){ .id = r->account, .created = 1, .bucket = r->bucket };
-	error = index_put(ix, txn, INDEX_ACCOUNT, address, n, &row, sizeof(row), NULL, 0);
+	error = account_row_put(ix, txn, (struct record_text){ address, (uint16_t)n }, &row, NULL);
 	if (!error)
 		error = index_put(ix, txn, INDEX_ACCOUNT_ID, &r->account, sizeof(r->account), address, n, NULL, 0);
 	if (!error)
@@ -137,7 +156,7 @@ static int apply_account_removed(struct index *ix, MDB_txn *txn, const struct re
 		return error;
 	error = index_get(ix, txn, INDEX_ACCOUNT, address.at, address.len, &row, sizeof(row), NULL, NULL);
 	if (!error && !memcmp(&row.id, &r->object, sizeof(row.id)))
-		error = index_delete(ix, txn, INDEX_ACCOUNT, address.at, address.len);
+		error = account_row_delete(ix, txn, address);
 	if (error && error != -ENOENT)
 		return error;
 	error = index_delete(ix, txn, INDEX_ACCOUNT_ID, &r->object, sizeof(r->object));
@@ -182,6 +201,24 @@ static int apply_named(struct index *ix, MDB_txn *txn, const struct record *r, e
 	return error == -ENOENT ? 0 : index_delete(ix, txn, table, key, key_len);
 }
 
+static int apply_alias(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload)
+{
+	const bool removed = r->type == RECORD_ALIAS_REMOVED;
+	struct record_alias alias;
+	int error;
+
+	if (removed)
+		error = record_get_text(payload, r->length, &alias.alias);
+	else
+		error = record_get_alias(payload, r->length, &alias);
+	if (!error)
+		error = apply_named(ix, txn, r, INDEX_ALIAS, alias.alias.at, alias.alias.len, removed, payload,
+				    r->length);
+	if (error)
+		return error;
+	return query_index_alias(ix, txn, alias.alias);
+}
+
 /* Subscriptions and keywords: of an account that is there. */
 static int apply_owned(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload)
 {
@@ -212,7 +249,6 @@ static int apply_owned(struct index *ix, MDB_txn *txn, const struct record *r, c
 int index_apply(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t segment, uint64_t offset,
 		const uint8_t *payload)
 {
-	struct record_alias alias;
 	struct record_text name;
 	int error;
 
@@ -238,13 +274,8 @@ int index_apply(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t
 			     : apply_named(ix, txn, r, INDEX_DOMAIN, name.at, name.len,
 					   r->type == RECORD_DOMAIN_REMOVED, NULL, 0);
 	case RECORD_ALIAS:
-		error = record_get_alias(payload, r->length, &alias);
-		return error ? error
-			     : apply_named(ix, txn, r, INDEX_ALIAS, alias.alias.at, alias.alias.len, false, payload,
-					   r->length);
 	case RECORD_ALIAS_REMOVED:
-		error = record_get_text(payload, r->length, &name);
-		return error ? error : apply_named(ix, txn, r, INDEX_ALIAS, name.at, name.len, true, NULL, 0);
+		return apply_alias(ix, txn, r, payload);
 	case RECORD_MAILBOX_REMOVED:
 		return apply_mailbox_removed(ix, txn, r, payload);
 	case RECORD_FLAGS:

@@ -21,6 +21,7 @@
 	X(ACCOUNT_ID, "account-id", 0)    /* account id -> address */                                                  \
 	X(DOMAIN, "domain", 0)            /* domain -> LSN */                                                          \
 	X(ALIAS, "alias", 0)              /* address -> LSN and the record's payload */                                \
+	X(SET, "set", 0)                  /* set, scope, position -> bucket: see query_index.c */                      \
 	X(MAILBOX, "mailbox", 0)          /* account id, mailbox id -> index_mailbox */                                \
 	X(NAME, "mailbox-name", 0)        /* the same -> its name */                                                   \
 	X(GONE, "mailbox-gone", 0)        /* account id -> greatest UIDVALIDITY of a mailbox that went, or has another name */ \

@@ -96,6 +96,18 @@ static int named_copy(struct extraction *work, MDB_val *key, MDB_val *value)
 	return row_append(work, key, value);
 }
 
+static int set_copy(struct extraction *work, MDB_val *key, MDB_val *value)
+{
+	uint16_t bucket;
+
+	if (value->mv_size < sizeof(bucket))
+		return -EIO;
+	memcpy(&bucket, value->mv_data, sizeof(bucket));
+	if (!store_range_has(work->job->range, bucket))
+		return 0;
+	return row_append(work, key, value);
+}
+
 static int owned_copy(struct extraction *work, MDB_val *key, MDB_val *value)
 {
 	const size_t at = work->table == INDEX_DUE ? sizeof(uint64_t) : 0;
@@ -227,6 +239,7 @@ int index_extract(const struct index_extract *job)
 		{ INDEX_ATTRIBUTE, owned_copy }, { INDEX_PROPERTY, owned_copy },     { INDEX_EXPIRY, owned_copy },
 		{ INDEX_DUE, owned_copy },       { INDEX_APPLIED, row_append },      { INDEX_EXPUNGED, message_copy },
 		{ INDEX_ENTRY, message_copy },   { INDEX_SEGMENT, segment_note },    { INDEX_BODY, body_copy },
+		{ INDEX_SET, set_copy },
 	};
 	struct extraction work = { .job = job };
 	int r = index_begin(job->to, &work.txn);

@@ -13,11 +13,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void rows_decode(struct mail_list *list)
 {
 	struct keel_buffer again = { 0 };
-	const struct rows_shard shards[] = { { *list->rows, 0, 2047 }, { *list->rows, 2048, STORE_BUCKETS - 1 } };
+	const struct rows_shard shards[] = { { *list->rows, 0, 2047, 2 }, { *list->rows, 2048, STORE_BUCKETS - 1 } };
 
 	rows_collect(list, &again);
 	rows_visit(list, &shards->rows);
-	rows_merge(list, shards, 2);
+	rows_merge(list, shards, 2, &(struct rows_rest){ 0 });
 	keel_buffer_free(&again);
 }
 

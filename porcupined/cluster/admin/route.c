@@ -50,15 +50,16 @@ static int catch_all_collect(const char *alias, const char *targets, void *domai
 {
 	const bool routed = !strcmp(targets, MAIL_ALIAS_ROUTE);
 
-	if (strncmp(alias, MAIL_ALIAS_ANY, strlen(MAIL_ALIAS_ANY)) != 0)
-		return 0;
 	return json_object_set_new(domains, alias + strlen(MAIL_ALIAS_ANY), json_boolean(routed)) ? -ENOMEM : 0;
 }
 
 /* Fills an object with the domains that have a catch-all, each with whether that is a route's. */
 static int catch_alls_list(struct mail *mail, json_t *domains, struct keel_buffer *error)
 {
-	struct mail_list list = { .kind = MAIL_LIST_ALIASES, .each_alias = catch_all_collect, .arg = domains };
+	const struct store_query query = { STORE_SET_ALIASES, .prefix = MAIL_ALIAS_ANY };
+	struct mail_list list = {
+		.kind = MAIL_LIST_ALIASES, .query = &query, .each_alias = catch_all_collect, .arg = domains
+	};
 
 	if (mail_list(mail, &list) != MAIL_DONE)
 		keel_buffer_printf(error, "cannot list the aliases: %s", strerror(-list.call.error));

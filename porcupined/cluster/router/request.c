@@ -138,6 +138,26 @@ static bool list_names_message(const struct mail_list *r)
 	return r->kind == MAIL_LIST_MESSAGE || r->kind == MAIL_LIST_SIZE || r->kind == MAIL_LIST_EXTRAS;
 }
 
+static void query_code_text(struct codec *c, const char **text)
+{
+	codec_optional_text(c, text);
+	codec_require(c, !*text || strlen(*text) < STORE_ADDRESS_MAX);
+}
+
+static void list_code_query(struct codec *c, struct mail_list *r)
+{
+	struct store_query *query = codec_optional(c, (void *)&r->query, 1, sizeof(*query));
+
+	if (!query)
+		return;
+	CODEC_NUMBER(c, query->set, STORE_SETS - 1);
+	query_code_text(c, &query->domain);
+	query_code_text(c, &query->prefix);
+	query_code_text(c, &query->after);
+	codec_u32(c, &query->limit);
+	codec_require(c, r->kind == mail_query_kind(query));
+}
+
 static void list_code(struct codec *c, union mail_request *request)
 {
 	struct mail_list *r = &request->list;
@@ -164,6 +184,8 @@ static void list_code(struct codec *c, union mail_request *request)
 	codec_optional_buffer(c, &r->sets);
 	if (c->version >= 5)
 		codec_bool(c, &r->kept);
+	if (c->version >= 6)
+		list_code_query(c, r);
 	codec_require(c, r->account || rows_are_directory(r->kind));
 	codec_require(c, r->uids || r->kind != MAIL_LIST_EXPUNGED);
 	codec_require(c, r->rows || !rows_are_visited(r->kind));
@@ -332,6 +354,8 @@ static uint16_t request_version(const union mail_request *request)
 {
 	if (request->call.op == MAIL_OP_SUBMIT)
 		return request_submit_version(&request->submit);
+	if (request->call.op == MAIL_OP_LIST && request->list.query)
+		return 6;
 	if (request->call.op == MAIL_OP_LIST && request->list.kept)
 		return 5;
 	return request->call.op == MAIL_OP_LIST && request->list.kind >= MAIL_LIST_PROPERTY ? 2 : 1;

@@ -35,22 +35,64 @@ int router_sync_all(struct mail_call *call)
 	return error;
 }
 
+/* ---- listings ---- */
+
+#define SHARD_SPARE_ROWS 12
+
+/* Names are spread by a hash, so a shard rarely has much more than its share of a page. */
+static uint32_t shard_limit(struct mail_host *host, uint16_t bucket, uint32_t limit)
+{
+	struct mail_route route;
+	uint64_t rows;
+
+	host->route(host, bucket, &route);
+	rows = (uint64_t)limit * (route.last + 1u - route.first) / STORE_BUCKETS;
+	rows += rows / 4 + SHARD_SPARE_ROWS;
+	return rows < limit ? (uint32_t)rows : limit;
+}
+
+static int shard_request(const struct mail_list *request, const struct store_query *query, bool kept,
+			 struct rows_shard *shard)
+{
+	struct mail_list step = { .kind = request->kind, .kept = kept, .query = query };
+	int ret;
+
+	keel_buffer_clear(&shard->rows);
+	rows_collect(&step, &shard->rows);
+	ret = step_run(&request->call, &step.call, shard->first);
+	shard->last = step.last;
+	shard->limit = query ? query->limit : 0;
+	return ret;
+}
+
+static int shard_list(const struct mail_list *request, struct rows_shard *shard)
+{
+	struct store_query query;
+	int ret;
+
+	if (!request->query)
+		return shard_request(request, NULL, request->kept, shard);
+	query = *request->query;
+	query.limit = shard_limit(router_of(request->call.mail)->host, shard->first, query.limit);
+	ret = shard_request(request, &query, false, shard);
+	if (ret != -EOPNOTSUPP)
+		return ret;
+	/* An older node can only list all rows; the merge selects from them. */
+	return shard_request(request, NULL, query.set == STORE_SET_REMOVED, shard);
+}
+
 /* Each answer names the buckets that it covers, and the next question begins after them, whatever the map says. */
-int router_directory_list(struct mail_call *call)
+static int shards_list(const struct mail_list *request, struct rows_rest *rest)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer shards = { 0 };
-	const struct mail_list *request = KEEL_CONTAINER_OF(call, struct mail_list, call);
 	struct rows_shard *all;
-	int ret = rows_are_directory(request->kind) ? 0 : -EINVAL;
+	int ret = 0;
 
 	for (unsigned bucket = 0; !ret && bucket < STORE_BUCKETS;) {
 		struct rows_shard shard = { .first = (uint16_t)bucket };
-		struct mail_list step = { .kind = request->kind, .kept = request->kept };
 
-		rows_collect(&step, &shard.rows);
-		ret = step_run(call, &step.call, shard.first);
-		shard.last = step.last;
-		bucket = step.last + 1u;
+		ret = shard_list(request, &shard);
+		bucket = shard.last + 1u;
 		if (!ret)
 			ret = keel_buffer_append(&shards, &shard, sizeof(shard));
 		if (ret)
@@ -58,10 +100,32 @@ int router_directory_list(struct mail_call *call)
 	}
 	all = (struct rows_shard *)(void *)shards.data;
 	if (!ret)
-		ret = rows_merge(request, all, shards.len / sizeof(*all));
+		ret = rows_merge(request, all, shards.len / sizeof(*all), rest);
 	for (size_t i = 0; all && i < shards.len / sizeof(*all); i++)
 		keel_buffer_free(&all[i].rows);
 	return ret;
+}
+
+int router_directory_list(struct mail_call *call)
+{
+	struct mail_list request = *KEEL_CONTAINER_OF(call, struct mail_list, call);
+	char after[STORE_ADDRESS_MAX];
+	struct store_query query;
+	struct rows_rest rest;
+	int ret;
+
+	if (!rows_are_directory(request.kind))
+		return -EINVAL;
+	if (!request.query)
+		return shards_list(&request, &rest);
+	query = *request.query;
+	request.query = &query;
+	while (!(ret = shards_list(&request, &rest)) && rest.limit) {
+		query.after = memcpy(after, rest.after, sizeof(after));
+		query.limit = rest.limit;
+	}
+	/* A cluster with a node that cannot list removed accounts has never kept one. */
+	return ret == -EOPNOTSUPP && query.set == STORE_SET_REMOVED ? 0 : ret;
 }
 
 /* ---- edits ---- */

@@ -153,41 +153,95 @@ static int row_compare(const void *a, const void *b)
 	return strcmp(((const struct row *)a)->name, ((const struct row *)b)->name);
 }
 
-/* A renamed account is not in the bucket of its address. */
-static uint16_t row_bucket(enum mail_list_kind kind, const struct row *row)
+static int row_compare_position(const void *a, const void *b)
 {
-	struct codec c = codec_reader(row->rest, row->len, NULL);
-	struct store_account account = { 0 };
+	char one[STORE_ADDRESS_MAX], other[STORE_ADDRESS_MAX];
 
-	if (kind != MAIL_LIST_ACCOUNTS)
-		return address_bucket(row->name);
-	codec_account(&c, &account);
-	return codec_ok(&c) ? account.bucket : address_bucket(row->name);
+	return strcmp(query_name_position(((const struct row *)a)->name, one),
+		      query_name_position(((const struct row *)b)->name, other));
 }
 
-int rows_merge(const struct mail_list *request, const struct rows_shard *shards, size_t n)
+static bool row_is_selected(const struct mail_list *request, const struct rows_shard *shard, const struct row *row)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer all = { 0 };
-	struct row row, *rows;
+	const struct store_query *query = request->query;
+	struct codec c = codec_reader(row->rest, row->len, NULL);
+	struct store_account account = { 0 };
+	uint16_t bucket;
+
+	if (query && !query_matches(query, row->name))
+		return false;
+	if (request->kind != MAIL_LIST_ACCOUNTS) {
+		bucket = address_bucket(row->name);
+		return bucket >= shard->first && bucket <= shard->last;
+	}
+	/* A renamed account is not in the bucket of its address. */
+	codec_account(&c, &account);
+	if (!codec_ok(&c))
+		return true; /* row_visit() reports it */
+	if (account.bucket < shard->first || account.bucket > shard->last)
+		return false;
+	return !query || query_account_sets(row->name, account.flags, account.bucket) & 1u << query->set;
+}
+
+struct merge {
+	struct keel_buffer rows; /* struct row */
+	struct row bound;        /* the least last row of the shards that have reached their limit; no name: none has */
+};
+
+static void merge_exit(struct merge *merge)
+{
+	keel_buffer_free(&merge->rows);
+}
+
+static int merge_add(struct merge *merge, const struct mail_list *request, const struct rows_shard *shard)
+{
+	struct codec c = codec_reader(shard->rows.data, shard->rows.len, NULL);
+	struct row row;
+
+	/* Rows of other buckets count too: a replica that has yet to split spends its limit on them. */
+	for (size_t count = 1; row_read(&c, &row); count++) {
+		if (row_is_selected(request, shard, &row))
+			keel_buffer_append(&merge->rows, &row, sizeof(row));
+		if (count != shard->limit)
+			continue;
+		if (!merge->bound.name || row_compare_position(&row, &merge->bound) < 0)
+			merge->bound = row;
+	}
+	if (merge->rows.failed)
+		return merge->rows.failed;
+	return codec_finish(&c);
+}
+
+int rows_merge(const struct mail_list *request, const struct rows_shard *shards, size_t n, struct rows_rest *rest)
+{
+	KEEL_CLEANUP(merge_exit) struct merge merge = { 0 };
+	const uint32_t limit = request->query ? request->query->limit : 0;
+	char position[STORE_ADDRESS_MAX];
+	size_t count, visited = 0;
+	struct row *rows;
 	int ret = 0;
 
-	if (n == 1)
+	rest->limit = 0;
+	if (n == 1 && !request->query)
 		return rows_visit(request, &shards->rows);
-	for (const struct rows_shard *shard = shards; !ret && shard < shards + n; shard++) {
-		struct codec c = codec_reader(shard->rows.data, shard->rows.len, NULL);
-
-		while (row_read(&c, &row)) {
-			const uint16_t bucket = row_bucket(request->kind, &row);
-
-			if (bucket >= shard->first && bucket <= shard->last)
-				keel_buffer_append(&all, &row, sizeof(row));
-		}
-		ret = all.failed ? all.failed : codec_finish(&c);
+	for (size_t i = 0; !ret && i < n; i++)
+		ret = merge_add(&merge, request, &shards[i]);
+	if (ret)
+		return ret;
+	rows = (struct row *)(void *)merge.rows.data;
+	count = merge.rows.len / sizeof(*rows);
+	if (count)
+		qsort(rows, count, sizeof(*rows), request->query ? row_compare_position : row_compare);
+	if (limit && count > limit)
+		count = limit;
+	for (; !ret && visited < count; visited++) {
+		if (merge.bound.name && row_compare_position(&rows[visited], &merge.bound) > 0)
+			break;
+		ret = row_visit(request, &rows[visited]);
 	}
-	rows = (struct row *)(void *)all.data;
-	if (!ret && rows)
-		qsort(rows, all.len / sizeof(row), sizeof(row), row_compare);
-	for (size_t i = 0; !ret && rows && i < all.len / sizeof(row); i++)
-		ret = row_visit(request, &rows[i]);
-	return ret;
+	if (ret || !merge.bound.name)
+		return ret;
+	rest->limit = limit - (uint32_t)visited;
+	snprintf(rest->after, sizeof(rest->after), "%s", query_name_position(merge.bound.name, position));
+	return 0;
 }

@@ -17,9 +17,19 @@ int rows_visit(const struct mail_list *request, const struct keel_buffer *rows);
 struct rows_shard {
 	struct keel_buffer rows;
 	uint16_t first, last;
+	uint32_t limit; /* at which the shard has stopped, if it has that many rows; 0 is unlimited */
 };
 
-/* As rows_visit(), for the rows of all shards in order of their names. Can also return -ENOMEM. */
-int rows_merge(const struct mail_list *request, const struct rows_shard *shards, size_t n);
+/* The part of a query that a merge has left open. */
+struct rows_rest {
+	uint32_t limit; /* 0: none */
+	char after[STORE_ADDRESS_MAX];
+};
+
+/*
+ * As rows_visit(), for the rows of all shards in order. Applies the request's query, which a shard need not have done.
+ * Stops where a shard that has reached its limit may have further rows. Can also return -ENOMEM.
+ */
+int rows_merge(const struct mail_list *request, const struct rows_shard *shards, size_t n, struct rows_rest *rest);
 
 #endif
