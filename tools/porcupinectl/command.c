@@ -10,7 +10,9 @@
 	{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Generate a password and print it." },                                \
 	{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) or Dovecot password hash." },                    \
 	{ "no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "Set no password, which disables login." }
+#define ROW_PREFIX { "prefix", 0, KEEL_OPTION_STRING, AT(prefix), "TEXT", "List only the names that begin with TEXT." }
 
+static const struct keel_option prefix_rows[] = { ROW_PREFIX };
 static const struct keel_option user_add_rows[] = {
 	ROW_PASSWORD,
 	{ "quota", 'q', KEEL_OPTION_STRING, AT(quota), "SIZE", "Storage quota: 500M, 2G, unlimited or default." },
@@ -22,6 +24,7 @@ static const struct keel_option user_import_rows[] = {
 	  "Scheme for passwords without a prefix (default: CRYPT)." },
 };
 static const struct keel_option user_list_rows[] = {
+	ROW_PREFIX,
 	{ "removed", 0, KEEL_OPTION_FLAG, AT(removed), NULL, "List the removed accounts that undelete can restore." },
 };
 static const struct keel_option user_remove_rows[] = {
@@ -83,6 +86,7 @@ static const struct keel_option list_rows[] = {
 static const struct keel_option role_rows[] = {
 	{ "role", 0, KEEL_OPTION_STRING, AT(list.role), "ROLE",
 	  "Role in the list: member (default), owner, moderator or poster." },
+	ROW_PREFIX, /* only for the listing */
 };
 static const struct keel_option dkim_rows[] = {
 	{ "rotate", 0, KEEL_OPTION_FLAG, AT(rotate), NULL, "Create keys to replace the active ones." },
@@ -380,8 +384,8 @@ static const struct command rows[] = {
 	{ { "domain add", "DOMAIN", "Add a local domain and its postmaster account.", NULL, 0, 1, 1,
 	    .heading = "Domains" },
 	  "domain.add", fill_domain, show_added, true },
-	{ { "domain list", "", "List local domains.", NULL, 0, 0, 0 },
-	  "domain.list", NULL, show_domains, true },
+	{ { "domain list", "", "List local domains.", prefix_rows, 1, 0, 0 },
+	  "domain.list", fill_domain, show_domains, true },
 	{ { "domain dkim", "DOMAIN", "Create, rotate or show a domain's DKIM keys.",
 	    dkim_rows, KEEL_COUNT(dkim_rows), 1, 1,
 	    .details = "A domain without a key gets an RSA-2048 key, which signs once DNS has its record. A pending "
@@ -407,7 +411,7 @@ static const struct command rows[] = {
 	    .details = "FILE may be '-' for standard input. With --force, the targets of existing aliases that FILE "
 	               "also defines are lost." },
 	  "alias.import", alias_fill_import, alias_show, true },
-	{ { "alias list", "[DOMAIN]", "List aliases and their targets.", NULL, 0, 0, 1 },
+	{ { "alias list", "[DOMAIN]", "List aliases and their targets.", prefix_rows, 1, 0, 1 },
 	  "alias.list", fill_domain, show_aliases, true },
 	{ { "alias remove", "ADDRESS", "Delete an alias.", NULL, 0, 1, 1 },
 	  "alias.remove", fill_address, show_removed, true },
@@ -497,7 +501,7 @@ static const struct command rows[] = {
 	  "list.set", list_fill, NULL, true },
 	{ { "list show", "LIST", "Show a mailing list's options and owners.", NULL, 0, 1, 1 },
 	  "list.show", list_fill, list_show, true },
-	{ { "list list", "[DOMAIN]", "List mailing lists.", NULL, 0, 0, 1 },
+	{ { "list list", "[DOMAIN]", "List mailing lists.", prefix_rows, 1, 0, 1 },
 	  "list.list", fill_domain, list_show_all, true },
 	{ { "list remove", "LIST", "Delete a list, its members and held messages.", NULL, 0, 1, 1,
 	    .details = "The member list and the held messages are permanently lost." },
@@ -508,7 +512,7 @@ static const struct command rows[] = {
 	    .details = "FILE has addresses separated by line ends, commas or semicolons, or is a CSV or TSV file "
 	               "with a heading. Either all are added or none." },
 	  "list.members.import", list_fill_import, list_show_counts, true },
-	{ { "list members list", "LIST", "List the members of a mailing list.", role_rows, 1, 1, 1 },
+	{ { "list members list", "LIST", "List the members of a mailing list.", role_rows, 2, 1, 1 },
 	  "list.members.list", list_fill, list_show_members, true },
 	{ { "list members remove", "LIST ADDRESS...", "Remove members from a mailing list.", role_rows, 1, 2, -1 },
 	  "list.members.remove", list_fill_members, list_show_counts, true },

@@ -36,6 +36,7 @@ struct given {
 	bool discard;
 	bool verify;
 	bool purge, removed;
+	const char *prefix;
 	const char *since, *new_address;
 	bool dry_run;
 	bool adopt;

@@ -18,6 +18,7 @@
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/log.h"
 #include "tools/porcupinectl/command.h"
+#include "tools/porcupinectl/listing.h"
 #include "tools/porcupinectl/moves.h"
 #include "tools/porcupinectl/progress.h"
 
@@ -205,7 +206,23 @@ static int delegate_locally(struct delegate *delegate, json_t *request, int *cha
 	return ret;
 }
 
-static int ask_store(const struct global *global, const struct command *command, json_t *request, json_t **answer)
+static json_t *verb_answer(const struct admin_verb *verb, const struct admin *admin, json_t *request)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	json_t *result = NULL;
+	int ret = -ECANCELED;
+
+	if (!interrupted)
+		ret = verb->run(admin, request, &result, &error);
+	if (ret)
+		return keel_control_refusal("%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
+	if (!result)
+		result = json_object();
+	json_object_set_new(result, "ok", json_true());
+	return result;
+}
+
+static int ask_store(const struct global *global, struct listing *listing, json_t *request, json_t **answer)
 {
 	const struct admin_verb *verb = admin_find(text_of(request, "verb"));
 	struct admin admin = { .progress = on_local_progress, .store_path = global->store };
@@ -214,15 +231,16 @@ static int ask_store(const struct global *global, const struct command *command,
 	KEEL_AUTO_CLOSE int channel = -1;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	struct store_config config;
-	json_t *result = NULL;
 	int ret;
 
 	keel_buffer_init(&error, 0);
-	if (!command->offline || !verb)
+	if (!listing->command->offline || !verb)
 		return complain("this command needs a running node; omit --store", EXIT_USAGE);
 	/* a store is closed in order also when its owner has had enough */
 	signal(SIGINT, on_interrupt);
 	signal(SIGTERM, on_interrupt);
+	if (listing->key)
+		signal(SIGPIPE, on_interrupt);
 	ret = delegate_locally(&delegate, request, &channel);
 	if (ret) {
 		fprintf(stderr, "porcupinectl: cannot start a child process: %s\n", strerror(-ret));
@@ -245,34 +263,41 @@ static int ask_store(const struct global *global, const struct command *command,
 		return 1;
 	}
 	ret = admin.store ? mail_local_new(admin.store, NULL, &admin.mail) : 0;
-	if (!ret)
-		ret = verb->run(&admin, request, &result, &error);
+	if (ret)
+		*answer = keel_control_refusal("%s", strerror(-ret));
+	else
+		*answer = verb_answer(verb, &admin, request);
+	while (listing_advance(listing, request, answer))
+		*answer = verb_answer(verb, &admin, request);
 	progress_clear();
 	mail_free(&admin.mail);
 	store_close(&admin.store);
-	*answer = ret ? keel_control_refusal("%s", error.len ? keel_buffer_text(&error) : strerror(-ret))
-		      : (result ? result : json_object());
-	if (!ret)
-		json_object_set_new(*answer, "ok", json_true());
 	return 0;
 }
 
-static int ask(const struct global *global, const struct command *command, json_t *request, json_t **answer)
+static int ask(const struct global *global, struct listing *listing, json_t *request, json_t **answer)
 {
-	return global->store ? ask_store(global, command, request, answer) : ask_daemon(global, request, answer);
+	int status;
+
+	if (global->store)
+		return ask_store(global, listing, request, answer);
+	do {
+		status = ask_daemon(global, request, answer);
+	} while (!status && listing_advance(listing, request, answer));
+	return status;
 }
 
 /* A long list comes in pages: an answer's "next" is the "after" of the request for further "entries". */
-static int ask_pages(const struct global *global, const struct command *command, json_t *request, json_t **answer)
+static int ask_pages(const struct global *global, struct listing *listing, json_t *request, json_t **answer)
 {
-	int status = ask(global, command, request, answer);
+	int status = ask(global, listing, request, answer);
 
 	while (!status && json_is_array(json_object_get(*answer, "next"))) {
 		json_t *entries = json_object_get(*answer, "entries"), *page = NULL;
 
 		json_object_set(request, "after", json_object_get(*answer, "next"));
 		json_object_del(*answer, "next");
-		status = ask(global, command, request, &page);
+		status = ask(global, listing, request, &page);
 		if (status || !json_is_true(json_object_get(page, "ok"))) {
 			json_decref(*answer);
 			*answer = page;
@@ -293,13 +318,16 @@ static int run_command(const struct global *global, const struct command *comman
 {
 	json_t *request = json_pack("{s:s*}", "verb", command->verb), *answer = NULL;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
+	struct listing listing;
 	pid_t pid = 0;
 	int status = 0;
 
 	keel_buffer_init(&error, 0);
 	if (command->fill) {
-		const int ret = command->fill(given, operands, n, request, &error);
+		int ret = command->fill(given, operands, n, request, &error);
 
+		if (!ret && given->prefix)
+			ret = operand_set(request, "prefix", given->prefix, &error);
 		if (ret) {
 			complain(error.len ? keel_buffer_text(&error) : strerror(-ret), 0);
 			json_decref(request);
@@ -317,8 +345,9 @@ static int run_command(const struct global *global, const struct command *comman
 		json_decref(answer);
 		answer = NULL;
 	}
+	listing_init(&listing, command, global->json || given->json, request);
 	if (!status && command->verb)
-		status = ask_pages(global, command, request, &answer);
+		status = ask_pages(global, &listing, request, &answer);
 	if (!status && command->awaits && json_is_true(json_object_get(answer, "ok")) &&
 	    !json_object_get(answer, "recovery"))
 		status = membership_await(global, given, &answer);
@@ -347,12 +376,11 @@ static int run_command(const struct global *global, const struct command *comman
 	} else if (given->generate) {
 		printf("password %s\n", json_string_value(json_object_get(answer, "password")));
 	}
-	if (global->json || given->json) {
-		json_dumpf(answer, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
-		putchar('\n');
-	}
+	if (listing.json)
+		listing_finish_json(&listing, answer);
 	json_decref(answer);
-	return fflush(stdout) && !status ? 1 : status;
+	fflush(stdout);
+	return ferror(stdout) && !status ? 1 : status;
 }
 
 int main(int argc, char **argv)
