@@ -10,7 +10,10 @@
 	{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Generate a password and print it." },                                \
 	{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) or Dovecot password hash." },                    \
 	{ "no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "Set no password, which disables login." }
-#define ROW_PREFIX { "prefix", 0, KEEL_OPTION_STRING, AT(prefix), "TEXT", "List only the names that begin with TEXT." }
+#define ROW_PREFIX \
+	{ \
+		"prefix", 0, KEEL_OPTION_STRING, AT(prefix), "TEXT", "List only the names that begin with TEXT." \
+	}
 
 static const struct keel_option prefix_rows[] = { ROW_PREFIX };
 static const struct keel_option user_add_rows[] = {
