@@ -46,8 +46,13 @@ class Site(unittest.TestCase):
 		for node in cls.cluster.nodes:
 			node.settings["sendmail.listen"] = [f"unix:{node.directory}/sendmail"]
 			node.settings["trace.path"] = f"{node.directory}/trace"
+			cls.node_prepare(node)
 		cls.cluster.start().accounts_add()
 		cls.admin, cls.front, cls.back = cls.in_turn(3)
+
+	@staticmethod
+	def node_prepare(node):
+		"""Runs before the node's first start."""
 
 	@classmethod
 	def tearDownClass(cls):
