@@ -227,6 +227,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->trace_expunges = s->trace_expunges;
 	r->cache_seconds = s->cache_seconds;
 	r->auth_cost = (unsigned)s->auth_cost;
+	snprintf(r->password_url, sizeof(r->password_url), "%s", s->password_url);
 	r->exempt_loopback = s->exempt_loopback;
 	r->pop3_plaintext = s->pop3_plaintext;
 	r->imap_plaintext = s->imap_plaintext;

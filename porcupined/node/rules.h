@@ -59,6 +59,7 @@ struct rules {
 	bool postmaster_set; /* by the setting */
 	uint64_t cache_seconds;
 	unsigned auth_cost;
+	char password_url[2048];
 	bool trace_expunges;
 	uint64_t undelete_seconds; /* fits 32 bits */
 	bool exempt_loopback;
