@@ -212,6 +212,11 @@ static int users_check(char *const *list, struct keel_buffer *error)
 	return 0;
 }
 
+static bool link_is_valid(const char *url)
+{
+	return !strncasecmp(url, "https://", 8) && strlen(url) <= NODE_URL_MAX && text_is_word(url);
+}
+
 int node_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct node_settings *s = settings;
@@ -243,6 +248,11 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 					 "hostname: only printable ASCII (write an IDN as its A-label, xn--...)");
 			return -EINVAL;
 		}
+	if (*s->password_url && !link_is_valid(s->password_url)) {
+		keel_buffer_puts(error,
+				 "auth.password_url: must be https://HOST[/PATH], in at most 200 ASCII characters");
+		return -EINVAL;
+	}
 	if (*s->sieve_site_account && address_parse(s->sieve_site_account, false, canonical)) {
 		keel_buffer_printf(error, "sieve.site_account: \"%s\" is not an address", s->sieve_site_account);
 		return -EINVAL;

@@ -28,7 +28,8 @@ START_TEST(a_truncated_preset_is_off)
 	uint8_t vacation[] = "on\0\0\0handle\0subject\0text", forward[] = "on\0move\0a@b.example";
 
 	for (size_t n = 0; n <= sizeof(vacation); n++)
-		ck_assert(preset_vacation_parse(&(struct keel_buffer){ vacation, n }).enabled == (n == sizeof(vacation)));
+		ck_assert(preset_vacation_parse(&(struct keel_buffer){ vacation, n }).enabled ==
+			  (n == sizeof(vacation)));
 	for (size_t n = 0; n <= sizeof(forward); n++)
 		ck_assert(preset_forward_parse(&(struct keel_buffer){ forward, n }).keep == (n < sizeof(forward)));
 }
