@@ -305,6 +305,9 @@ static int result_build(const struct undeletion *job, json_t **result)
 		return -ENOMEM;
 	if (job->account_returns)
 		return result_add_account(job, &usage, *result);
+	/* An earlier account of the address is not its present owner's business. */
+	if (admin->principal && admin->principal->role == ROLE_USER)
+		return 0;
 	/* The operator may mean an earlier account of the address. This look needs every shard, so it is rare. */
 	if (!json_array_size(rows) && !undelete_account_find(admin->mail, job->account.address, &earlier, &term))
 		return json_object_set_new(*result, "earlier_account_removed", json_integer((json_int_t)term.deleted));

@@ -82,7 +82,7 @@ static int text_take(json_t *request, const char *name, size_t max, const char *
 		return admin_say(error, -EINVAL, "the %s is too long: it has %zu bytes, and the limit is %zu", name,
 				 len, max);
 	for (size_t i = 0; i < len; i++)
-		if ((uint8_t)text[i] < ' ' && !memchr(controls, text[i], strlen(controls)))
+		if (!text[i] || ((uint8_t)text[i] < ' ' && !strchr(controls, text[i])))
 			return admin_say(error, -EINVAL, "the %s contains a control character", name);
 	*out = text;
 	return 0;
