@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/directory_watch.h"
 
-#include <errno.h>
-#include <semaphore.h>
 #include <stdatomic.h>
 
 #include "porcupined/daemon/empty.h"
@@ -12,7 +10,6 @@
 #include "porcupined/outbound/outbound.h"
 #include "porcupined/provision/provision.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/thread.h"
 
@@ -20,10 +17,7 @@
 #define RETRY_MS 30000 /* after a failure, unless directory.interval is shorter */
 
 static struct {
-	pthread_t thread;
-	sem_t stop;
-	bool started;
-	_Atomic bool stopping;
+	struct keel_periodic thread;
 	struct node *node;
 	pthread_mutex_t lock; /* for mailboxes */
 	struct store_mailbox_names mailboxes;
@@ -43,20 +37,9 @@ static void review_run(struct keel_post *post)
 	review_start(watch.node);
 }
 
-/* Returns false when the thread is to end. */
-static bool second_wait(void)
-{
-	const struct timespec until = keel_clock_deadline(CLOCK_MONOTONIC, 1000);
-
-	while (sem_clockwait(&watch.stop, CLOCK_MONOTONIC, &until))
-		if (errno != EINTR)
-			return true;
-	return false;
-}
-
 static int progress_check(uint64_t done, uint64_t total, void *arg)
 {
-	return watch.stopping;
+	return watch.thread.stopping;
 }
 
 static void sync_log(struct schedule *schedule, enum provision_outcome outcome, json_t *report, const char *why)
@@ -65,7 +48,7 @@ static void sync_log(struct schedule *schedule, enum provision_outcome outcome, 
 
 	if (outcome == PROVISION_REFUSED)
 		keel_log(KEEL_LOG_ERROR, "directory synchronization refused", "why", why, NULL);
-	else if (outcome == PROVISION_FAILED && !watch.stopping)
+	else if (outcome == PROVISION_FAILED && !watch.thread.stopping)
 		keel_log(KEEL_LOG_WARNING, "directory synchronization failed", "why", why, NULL);
 	if (!report)
 		return;
@@ -112,7 +95,7 @@ static void gauges_clear(void)
 
 static void servers_probe(struct directory *directory, size_t n)
 {
-	for (size_t i = 0; i < n && !watch.stopping; i++) {
+	for (size_t i = 0; i < n && !watch.thread.stopping; i++) {
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 
 		directory_probe(directory, i, &error);
@@ -149,22 +132,16 @@ static void *watch_run(void *node)
 
 	do {
 		schedule_run(node, &schedule);
-	} while (second_wait());
+	} while (keel_periodic_wait(&watch.thread, 1000));
 	gauges_clear();
 	return NULL;
 }
 
 static int watch_start(struct node *node)
 {
-	int ret;
-
 	watch.node = node;
 	watch.review.run = review_run;
-	watch.stopping = false;
-	sem_init(&watch.stop, 0, 0);
-	ret = keel_thread_start(&watch.thread, "directory", watch_run, node);
-	watch.started = !ret;
-	return ret;
+	return keel_periodic_start(&watch.thread, "directory", watch_run, node);
 }
 
 void directory_watch_configure(struct node *node)
@@ -176,7 +153,7 @@ void directory_watch_configure(struct node *node)
 	watch.mailboxes = rules->default_mailboxes;
 	pthread_mutex_unlock(&watch.lock);
 	ret = directory_configure(node->directory, &rules->directory);
-	if (!ret && rules->directory.n_servers && !watch.started && !directory_is_halted(node->directory))
+	if (!ret && rules->directory.n_servers && !watch.thread.started && !directory_is_halted(node->directory))
 		ret = watch_start(node);
 	if (ret)
 		keel_log(KEEL_LOG_ERROR, "cannot start the directory's client", "why", strerror(-ret), NULL);
@@ -184,11 +161,5 @@ void directory_watch_configure(struct node *node)
 
 void directory_watch_stop(void)
 {
-	if (!watch.started)
-		return;
-	watch.stopping = true;
-	sem_post(&watch.stop);
-	pthread_join(watch.thread, NULL);
-	sem_destroy(&watch.stop);
-	watch.started = false;
+	keel_periodic_stop(&watch.thread);
 }

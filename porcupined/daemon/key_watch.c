@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/key_watch.h"
 
-#include <errno.h>
-#include <pthread.h>
-#include <time.h>
-
 #include "porcupined/admin/admin.h"
 #include "porcupined/node/keyring.h"
 #include "porcupined/outbound/outbound.h"
@@ -12,29 +8,10 @@
 #include "tools/lib/keel/thread.h"
 
 static struct {
-	pthread_t refresher, activator; /* two, since DNS may take long to answer */
-	pthread_mutex_t lock;
-	pthread_cond_t wake;
+	struct keel_periodic refresher, activator; /* two, since DNS may take long to answer */
 	uint64_t dns_period_ms;
-	bool stopping;
-	unsigned started;
 	_Atomic bool stale; /* on a lone node, whose keys change only through its own verbs */
-} watch = { .lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER };
-
-/* Returns false when the thread is to end. */
-static bool watch_sleep(uint64_t ms)
-{
-	const uint64_t end = mail_now() + ms;
-	const struct timespec until = { (time_t)(end / 1000), (long)(end % 1000) * 1000000 };
-	bool stopping;
-
-	pthread_mutex_lock(&watch.lock);
-	while (!watch.stopping && !pthread_cond_clockwait(&watch.wake, &watch.lock, CLOCK_MONOTONIC, &until))
-		;
-	stopping = watch.stopping;
-	pthread_mutex_unlock(&watch.lock);
-	return !stopping;
-}
+} watch;
 
 void key_watch_notify(struct node *node)
 {
@@ -49,7 +26,7 @@ static void *refresher_run(void *arg)
 	do {
 		if (node->member || atomic_exchange(&watch.stale, false))
 			key_watch_notify(node);
-	} while (watch_sleep(DKIM_REFRESH_MS));
+	} while (keel_periodic_wait(&watch.refresher, DKIM_REFRESH_MS));
 	return NULL;
 }
 
@@ -70,13 +47,14 @@ static void *activator_run(void *arg)
 {
 	struct node *node = arg;
 
-	while (watch_sleep(watch.dns_period_ms)) {
+	while (keel_periodic_wait(&watch.activator, watch.dns_period_ms)) {
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer domains = { 0 };
 
 		keyring_pending(node->keyring, &domains);
 		if (!domains.len || domains.failed || !mail_owns_queue(node->mail))
 			continue;
-		for (size_t at = 0; at < domains.len && watch_sleep(0); at += strlen((char *)domains.data + at) + 1)
+		for (size_t at = 0; at < domains.len && !watch.activator.stopping;
+		     at += strlen((char *)domains.data + at) + 1)
 			domain_activate(node, (char *)domains.data + at);
 	}
 	return NULL;
@@ -95,27 +73,17 @@ int key_watch_start(struct node *node)
 {
 	int ret;
 
-	watch.stopping = false;
 	watch.dns_period_ms = node->settings->queue_retry_first * 1000;
-	ret = keel_thread_start(&watch.refresher, "dkim-keys", refresher_run, node);
-	watch.started = !ret;
-	if (!ret)
-		ret = keel_thread_start(&watch.activator, "dkim-dns", activator_run, node);
-	watch.started += !ret;
-	return ret;
+	ret = keel_periodic_start(&watch.refresher, "dkim-keys", refresher_run, node);
+	if (ret)
+		return ret;
+	return keel_periodic_start(&watch.activator, "dkim-dns", activator_run, node);
 }
 
 void key_watch_stop(struct node *node)
 {
-	pthread_mutex_lock(&watch.lock);
-	watch.stopping = true;
-	pthread_cond_broadcast(&watch.wake);
-	pthread_mutex_unlock(&watch.lock);
-	if (watch.started > 0)
-		pthread_join(watch.refresher, NULL);
-	if (watch.started > 1)
-		pthread_join(watch.activator, NULL);
-	watch.started = 0;
+	keel_periodic_stop(&watch.activator);
+	keel_periodic_stop(&watch.refresher);
 }
 
 void key_watch_exit(struct node *node)

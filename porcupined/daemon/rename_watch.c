@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/rename_watch.h"
 
-#include <errno.h>
-#include <semaphore.h>
 #include <stdatomic.h>
 
 #include "porcupined/admin/link.h"
 #include "porcupined/admin/rename.h"
 #include "porcupined/daemon/review.h"
-#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/thread.h"
 
@@ -16,9 +13,7 @@
 #define REPAIR_PERIOD_MS 600000
 
 static struct {
-	pthread_t thread;
-	sem_t stop;
-	bool started;
+	struct keel_periodic thread;
 	struct node *node;
 	struct keel_post review;
 	_Atomic bool reviewing;
@@ -28,17 +23,6 @@ static void review_run(struct keel_post *post)
 {
 	watch.reviewing = false;
 	review_start(watch.node);
-}
-
-/* Returns false when the thread is to end. */
-static bool period_wait(void)
-{
-	const struct timespec until = keel_clock_deadline(CLOCK_MONOTONIC, PERIOD_MS);
-
-	while (sem_clockwait(&watch.stop, CLOCK_MONOTONIC, &until))
-		if (errno != EINTR)
-			return true;
-	return false;
 }
 
 static int renames_resume(struct node *node, struct rename_survey *survey)
@@ -65,7 +49,7 @@ static void lone_run(struct node *node)
 
 		if (!renames_resume(node, &survey) && !admin_links_repair(node->mail))
 			return;
-	} while (period_wait());
+	} while (keel_periodic_wait(&watch.thread, PERIOD_MS));
 }
 
 static void member_run(struct node *node)
@@ -73,7 +57,7 @@ static void member_run(struct node *node)
 	struct rename_survey survey = { 0 };
 	uint64_t repair_due = 0;
 
-	while (period_wait()) {
+	while (keel_periodic_wait(&watch.thread, PERIOD_MS)) {
 		if (!mail_owns_queue(node->mail))
 			continue;
 		renames_resume(node, &survey);
@@ -95,22 +79,12 @@ static void *watch_run(void *arg)
 
 int rename_watch_start(struct node *node)
 {
-	int ret;
-
 	watch.node = node;
 	watch.review.run = review_run;
-	sem_init(&watch.stop, 0, 0);
-	ret = keel_thread_start(&watch.thread, "renames", watch_run, node);
-	watch.started = !ret;
-	return ret;
+	return keel_periodic_start(&watch.thread, "renames", watch_run, node);
 }
 
 void rename_watch_stop(void)
 {
-	if (!watch.started)
-		return;
-	sem_post(&watch.stop);
-	pthread_join(watch.thread, NULL);
-	sem_destroy(&watch.stop);
-	watch.started = false;
+	keel_periodic_stop(&watch.thread);
 }

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <semaphore.h>
 #include <stdatomic.h>
 #include <sys/statvfs.h>
 
@@ -29,10 +28,7 @@
 #define COMPACT_MIN_DEAD 1               /* percent: deleted mail is spread thinly over old segments */
 
 static struct {
-	pthread_t thread;
-	sem_t stop;
-	bool started;
-	_Atomic bool stopping;
+	struct keel_periodic thread;
 	struct node *node;
 	char path[PATH_MAX];
 	uint64_t low, enough; /* free bytes below which kept mail is erased, and at which that ends */
@@ -56,7 +52,7 @@ static int replica_visit(struct mail_replica *replica, void *arg)
 {
 	const struct visit *visit = arg;
 
-	return watch.stopping ? -ECANCELED : visit->each(replica->store, visit->arg);
+	return watch.thread.stopping ? -ECANCELED : visit->each(replica->store, visit->arg);
 }
 
 static int stores_each(int (*each)(struct store *store, void *arg), void *arg)
@@ -163,7 +159,7 @@ static struct round round_run(uint64_t before)
 	if (jump)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "the clock has jumped ahead; deleted mail expires as before",
 				 "seconds", KEEL_N(jump), NULL);
-	if (round.error && !watch.stopping)
+	if (round.error && !watch.thread.stopping)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot erase deleted mail yet", "why",
 				 strerror(-round.error), NULL);
 	if (round.sweep.messages || round.sweep.accounts)
@@ -195,7 +191,7 @@ static uint64_t disk_free(void)
 
 static int compaction_is_over(uint64_t done, uint64_t total, void *arg)
 {
-	return watch.stopping || disk_free() >= watch.enough;
+	return watch.thread.stopping || disk_free() >= watch.enough;
 }
 
 static int store_reclaim(struct store *store, void *paused)
@@ -273,20 +269,9 @@ static void watch_tick(void)
 	watch.count_due = mail_now() + (watch_is_used() ? COUNT_EVERY_MS : UNUSED_COUNT_EVERY_MS);
 }
 
-/* Returns false when the thread is to end. */
-static bool tick_wait(void)
-{
-	const struct timespec until = keel_clock_deadline(CLOCK_MONOTONIC, watch_is_used() ? TICK_MS : UNUSED_TICK_MS);
-
-	while (sem_clockwait(&watch.stop, CLOCK_MONOTONIC, &until))
-		if (errno != EINTR)
-			return true;
-	return false;
-}
-
 static void *watch_run(void *arg)
 {
-	while (tick_wait())
+	while (keel_periodic_wait(&watch.thread, watch_is_used() ? TICK_MS : UNUSED_TICK_MS))
 		watch_tick();
 	return NULL;
 }
@@ -294,7 +279,6 @@ static void *watch_run(void *arg)
 int undelete_watch_start(struct node *node)
 {
 	const struct node_settings *settings = node->settings;
-	int ret;
 
 	memset(&watch, 0, sizeof(watch));
 	watch.node = node;
@@ -304,19 +288,10 @@ int undelete_watch_start(struct node *node)
 	/* New mail is refused when the next segment would not leave the reserve. */
 	watch.low = settings->store_reserve + 2 * settings->store_segment_size;
 	watch.enough = watch.low + settings->store_segment_size;
-	sem_init(&watch.stop, 0, 0);
-	ret = keel_thread_start(&watch.thread, "undelete", watch_run, NULL);
-	watch.started = !ret;
-	return ret;
+	return keel_periodic_start(&watch.thread, "undelete", watch_run, NULL);
 }
 
 void undelete_watch_stop(void)
 {
-	if (!watch.started)
-		return;
-	watch.stopping = true;
-	sem_post(&watch.stop);
-	pthread_join(watch.thread, NULL);
-	sem_destroy(&watch.stop);
-	watch.started = false;
+	keel_periodic_stop(&watch.thread);
 }
