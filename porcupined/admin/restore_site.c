@@ -147,24 +147,23 @@ static int site_secret_restore(struct site *site, const struct store_account *sa
 	return ret;
 }
 
-/* A domain that has keys keeps them. The nodes notice new ones by the stamp. */
-static int site_keys_restore(const struct site *site, const struct store_property *keys)
+/* A name that has keys keeps them. The nodes notice new ones by the stamp, whose key is the prefix. */
+static int site_keys_restore(const struct site *site, const char *prefix, const struct store_property *keys)
 {
 	uint8_t stamp[16];
-	const struct store_property_edit edits[] = { { *keys, STORE_IF_ABSENT },
-						     { { DKIM_PROPERTY, stamp, sizeof(stamp) } } };
+	const struct store_property_edit edits[] = { { *keys, STORE_IF_ABSENT }, { { prefix, stamp, sizeof(stamp) } } };
 	struct mail_submit update = { .command = MAIL_UPDATE,
 				      .account = &site->account,
 				      .properties = edits,
 				      .n_properties = KEEL_COUNT(edits) };
 	int ret;
 
-	if (strncmp(keys->key, DKIM_PROPERTY, strlen(DKIM_PROPERTY)) != 0 || !strcmp(keys->key, DKIM_PROPERTY))
+	if (strncmp(keys->key, prefix, strlen(prefix)) != 0 || !strcmp(keys->key, prefix))
 		return 0;
 	if (getrandom(stamp, sizeof(stamp), 0) != sizeof(stamp))
 		return -EIO;
 	ret = admin_submit(site->restore->admin->mail, &update);
-	site->restore->keys += !ret;
+	site->restore->keys += !ret && !strcmp(prefix, DKIM_PROPERTY);
 	return ret == -EEXIST ? 0 : ret;
 }
 
@@ -264,8 +263,11 @@ static int site_restore(const struct store_saved_account *saved, void *arg)
 	int ret = site_secret_restore(site, &saved->account);
 
 	site->saved = saved->account.id;
-	for (size_t i = 0; !ret && i < saved->n_properties; i++)
-		ret = site_keys_restore(site, &saved->properties[i]);
+	for (size_t i = 0; !ret && i < saved->n_properties; i++) {
+		ret = site_keys_restore(site, DKIM_PROPERTY, &saved->properties[i]);
+		if (!ret)
+			ret = site_keys_restore(site, "acme/", &saved->properties[i]);
+	}
 	if (ret || !site_wants_queue(site))
 		return ret;
 	ret = site_tokens_restore(site, saved);

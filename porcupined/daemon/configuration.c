@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "porcupined/acme/acme.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/daemon/milter_watch.h"
@@ -80,6 +81,8 @@ static void configuration_switch(struct node *node, struct node_configuration *n
 	node->configuration = next;
 	node->settings = &next->settings;
 	node_http_configure(node);
+	if (node->rules)
+		acme_notify(node);
 	milter_watch_reset();
 	copy_write(node);
 	configuration_publish(node);

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/acme/acme.h"
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/audit.h"
@@ -72,13 +73,14 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	store = store_part(&s);
 	if (node->member)
 		json_object_set_new(store, "replicas", json_integer(replicas));
-	keel_control_ok(call, json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o}", "version",
-					OSNC_VERSION, "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
-					(json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
-					(json_int_t)capacity_sessions(node->capacity), "received",
-					(json_int_t)node_metric.received, "retrieved",
-					(json_int_t)node_metric.retrieved, "loops", (int)node->n_loops, "ports", ports,
-					"store", store, "milter_failures", milter_watch_failures()));
+	keel_control_ok(call,
+			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o, s:o}", "version",
+				  OSNC_VERSION, "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
+				  (json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
+				  (json_int_t)capacity_sessions(node->capacity), "received",
+				  (json_int_t)node_metric.received, "retrieved", (json_int_t)node_metric.retrieved,
+				  "loops", (int)node->n_loops, "ports", ports, "store", store, "milter_failures",
+				  milter_watch_failures(), "certificate_problems", acme_problems(node->acme)));
 }
 
 static void run_metrics(struct keel_control_call *call, json_t *request, void *arg)
@@ -142,6 +144,7 @@ static const struct admin_verb *verb_at(size_t index)
 		{ admin_verbs, sizeof(*admin_verbs), admin_verbs_n },
 		{ &cluster_verbs->verb, sizeof(*cluster_verbs), cluster_verbs_n },
 		{ provision_verbs, sizeof(*provision_verbs), provision_verbs_n },
+		{ acme_verbs, sizeof(*acme_verbs), acme_verbs_n },
 	};
 
 	for (size_t i = 0; i < KEEL_COUNT(parts); index -= parts[i++].n)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 NODE := $(sources)
 # In link order: each library comes before those that it uses.
-NODE_PARTS := console cluster_admin member handover router transport peer shard cluster replica journal \
+NODE_PARTS := console cluster_admin acme member handover router transport peer shard cluster replica journal \
 	dashboard provision admin transfer outbound serve directory list_job delivery net node trace list_state share script mail queue \
 	store list dkim sieve milter managesieve smtp pop3 imap oauth auth message keel
 NODE_PKGS := libcares libcurl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose liboath libqrencode jansson libsystemd zlib
@@ -13,7 +13,7 @@ $(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
 $(eval $(call install,porcupined/daemon/porcupine-fail2ban.conf,$(DATADIR)/osnc,644))
 NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
 $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
-	quota.warn_percent=90 \
+	quota.warn_percent=90 'acme.listen=*:80' \
 	queue.dane=true queue.mta_sts=true \
 	limits.memory_per_user=512M imap.acl=true \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \

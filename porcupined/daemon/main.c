@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/acme/acme.h"
 #include "porcupined/delivery/list/list.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/daemon/check.h"
@@ -120,6 +121,8 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	node->control_fd = node->metrics_fd = node->autoconfig_fd = -1;
 	node->started = (uint64_t)time(NULL);
 	ret = give_directories(node->settings, &error);
+	if (!ret)
+		ret = acme_alloc(node);
 	if (!ret)
 		ret = listeners_bind(node, kinds, KEEL_COUNT(kinds), &error);
 	if (ret)
@@ -308,6 +311,7 @@ static void on_end(struct keel_service *service, void *state)
 	dashboard_free(node);
 	unsubscribe_free(node);
 	metrics_end(&node->metrics);
+	acme_free(node);
 	node_http_exit(node);
 	if (node->metrics_fd >= 0)
 		close(node->metrics_fd);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "porcupined/acme/acme.h"
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/queue.h"
@@ -160,6 +161,7 @@ static int rules_renew(struct node *node)
 
 int node_refresh(struct node *node)
 {
+	acme_notify(node);
 	if (!node->member)
 		return rules_renew(node);
 	postmaster_review(node, rules_renew);
@@ -200,6 +202,14 @@ static int start_workers(struct node *node)
 	return keel_worker_pool_new_named("sieve", threads / 2 < 2 ? 2 : threads / 2, &node->script_workers);
 }
 
+static void hosts_list(struct node *node, json_t *hosts)
+{
+	struct cluster_health health;
+
+	if (node->member)
+		member_health(node->member, &health, hosts);
+}
+
 static int start_rest(struct node *node)
 {
 	const struct capacity_budget budget = capacity_budget_read();
@@ -231,6 +241,8 @@ static int start_rest(struct node *node)
 	}
 	if (!ret)
 		ret = rename_watch_start(node);
+	if (!ret)
+		ret = acme_start(node, hosts_list);
 	if (!ret)
 		ret = sweeps_start(node);
 	if (!ret)
@@ -333,6 +345,7 @@ void services_halt(struct node *node)
 	token_logins_stop(node->token_logins);
 	key_watch_stop(node);
 	rename_watch_stop();
+	acme_stop(node);
 	sweeps_stop();
 	undelete_watch_stop();
 	directory_watch_stop();

@@ -29,6 +29,10 @@
 	X(COUNTER,   closed_address, "porcupined_connections_closed_total", "reason=\"address\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
 	X(COUNTER,   tls_handshakes,   "porcupined_tls_handshakes_total", "result=\"done\"", "TLS handshakes, by result.") \
 	X(COUNTER,   tls_failures,     "porcupined_tls_handshakes_total", "result=\"failed\"", "TLS handshakes, by result.") \
+	X(COUNTER,   acme_issued,      "porcupined_acme_orders_total", "result=\"issued\"", "Certificate orders of this node, by result.") \
+	X(COUNTER,   acme_failed,      "porcupined_acme_orders_total", "result=\"failed\"", "Certificate orders of this node, by result.") \
+	X(GAUGE,     certificates_failing, "porcupined_certificates_failing", NULL, "Names of the site whose last ACME order has failed, or whose renewal is overdue.") \
+	X(GAUGE,     certificate_expiry, "porcupined_certificate_expiry_timestamp_seconds", NULL, "Unix time at which the first ACME certificate in use expires; 0 without one.") \
 	X(COUNTER,   received,         "porcupined_messages_received_total", NULL, "Messages acknowledged.") \
 	X(COUNTER,   received_octets,  "porcupined_received_octets_total", NULL, "Bytes of messages acknowledged.") \
 	X(COUNTER,   deliveries,       "porcupined_deliveries_total", NULL, "Mailbox entries created for acknowledged messages.") \

@@ -15,6 +15,7 @@
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/service.h"
 
+struct acme;
 struct capacity;
 struct commands;
 struct console_server;
@@ -66,6 +67,7 @@ struct node {
 	struct keel_worker_pool *script_workers; /* apart, so that slow scripts delay no reader */
 	struct script_cache *scripts;
 	struct token_logins *token_logins;
+	struct acme *acme;
 	struct limits *limits;
 	struct capacity *capacity;
 	struct node_http *http;

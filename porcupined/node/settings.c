@@ -119,6 +119,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Create a self-signed certificate if neither tls.certificate nor tls.key exists." },
 	{ "tls.timeout", KEEL_SETTING_SECONDS, AT(tls_timeout), "1m", 1, 3600, .flags = CLUSTER,
 	  .help = "Timeout of a TLS handshake." },
+	{ "acme.listen", KEEL_SETTING_STRING, AT(acme_listen), "", .restart = true,
+	  .help = "HTTP listen address for the challenges of an ACME authority, which arrive on port 80; open only after porcupinectl acme enable; empty = only autoconfig.listen answers them." },
 
 	{ "limits.connections", KEEL_SETTING_NUMBER, AT(connections), "20000", 1, 1000000,
 	  .help = "Maximum number of concurrent sessions on the mail ports; at the limit, an old session without a login gives way to a new one." },

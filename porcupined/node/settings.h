@@ -38,6 +38,7 @@ struct node_settings {
 	uint64_t store_segment_size, store_body_memory, store_total_memory, store_reserve;
 	bool store_compress, store_compaction;
 
+	char *acme_listen;
 	char *tls_certificate, *tls_key;
 	bool tls_self_signed;
 

@@ -120,8 +120,11 @@ static int domain_check(const char *name, const char *text, struct keel_buffer *
 
 static int clients_check(const struct node_settings *s, struct keel_buffer *error)
 {
+	char *const acme[] = { s->acme_listen, NULL };
 	char *const autoconfig[] = { s->autoconfig_listen, NULL };
 
+	if (*s->acme_listen && check_endpoints("acme.listen", acme, error))
+		return -EINVAL;
 	return keel_networks_check(s->trusted_networks, "limits.trusted_networks", error) ||
 	       keel_networks_check_nat64(s->nat64_prefixes, "limits.nat64_prefixes", error) ||
 	       keel_networks_check(s->proxy_networks, "proxy.networks", error) ||

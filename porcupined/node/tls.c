@@ -3,10 +3,12 @@
 
 #include <errno.h>
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/node/tls_names.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/key_pair.h"
@@ -15,6 +17,38 @@ struct tls {
 	_Atomic unsigned references;
 	SSL_CTX *context;
 };
+
+static bool certificate_is_expired(const X509 *certificate)
+{
+	return X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
+}
+
+/* Returns false if the client gets the certificate of the file, which context has. name is NULL without SNI. */
+static bool pair_choose(SSL_CTX *context, const char *name, struct keel_key_pair *pair)
+{
+	X509 *file = SSL_CTX_get0_certificate(context);
+	const bool file_is_good = !(X509_get_extension_flags(file) & EXFLAG_SS) && !certificate_is_expired(file);
+
+	if (name && tls_names_find(name, pair)) {
+		if (!file_is_good || !certificate_is_expired(pair->certificate))
+			return true;
+		return X509_check_host(file, name, 0, 0, NULL) != 1;
+	}
+	if (file_is_good)
+		return false;
+	return tls_names_find(TLS_NAMES_DEFAULT, pair);
+}
+
+static int session_certify(SSL *ssl, void *arg)
+{
+	KEEL_CLEANUP(keel_key_pair_free) struct keel_key_pair pair = { 0 };
+
+	if (!pair_choose(SSL_get_SSL_CTX(ssl), SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name), &pair))
+		return 1;
+	/* OpenSSL keeps a certificate for each type of key, and could prefer that of the file. */
+	SSL_certs_clear(ssl);
+	return SSL_use_cert_and_key(ssl, pair.certificate, pair.key, pair.chain, 1);
+}
 
 int tls_new(const char *certificate, const char *key, struct tls **out, struct keel_buffer *error)
 {
@@ -39,6 +73,7 @@ int tls_new(const char *certificate, const char *key, struct tls **out, struct k
 					       SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
 	SSL_CTX_set_options(tls->context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
 						  SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
+	SSL_CTX_set_cert_cb(tls->context, session_certify, NULL);
 	ret = keel_key_pair_use(tls->context, "tls", certificate, key, error);
 	if (ret)
 		tls_free(&tls);

@@ -59,6 +59,18 @@ static const struct keel_option alias_rows[] = {
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Replace an alias, or redirect an account's mail." },
 	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain for names without a domain." },
 };
+static const struct keel_option acme_rows[] = {
+	{ "accept-terms", 0, KEEL_OPTION_FLAG, AT(acme.accept_terms), NULL,
+	  "Accept the authority's terms of service." },
+	{ "email", 0, KEEL_OPTION_STRING, AT(acme.email), "ADDRESS",
+	  "Contact address; the default is the postmaster." },
+	{ "ca-file", 0, KEEL_OPTION_STRING, AT(acme.ca_file), "FILE",
+	  "Verify a private authority with this PEM file." },
+	{ "name", 0, KEEL_OPTION_STRINGS, AT(acme.names), "HOST", "Also obtain a certificate for HOST; repeatable." },
+	{ "skip", 0, KEEL_OPTION_STRINGS, AT(acme.skip), "HOST", "Obtain no certificate for HOST; repeatable." },
+	{ "new-account", 0, KEEL_OPTION_FLAG, AT(acme.new_account), NULL,
+	  "Replace the account's key, as after a theft." },
+};
 static const struct keel_option directory_sync_rows[] = {
 	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show the changes, and make none." },
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Go on although many entries are missing." },
@@ -439,6 +451,19 @@ static const struct command rows[] = {
 	  "api_token.list", NULL, api_token_show_list, false },
 	{ { "api-token remove", "NAME", "Invalidate an API token on all nodes.", NULL, 0, 1, 1 },
 	  "api_token.remove", api_token_fill, NULL, false },
+
+	{ { "acme enable", "AUTHORITY", "Obtain and renew certificates for all nodes.",
+	    acme_rows, KEEL_COUNT(acme_rows), 1, 1, .heading = "Certificates",
+	    .details = "AUTHORITY is letsencrypt, letsencrypt-staging or the URL of an ACME directory. It must reach "
+	               "port 80 under each name. The command waits for the orders, and replaces all earlier options.",
+	    .example = "porcupinectl acme enable letsencrypt --accept-terms" },
+	  "acme.enable", acme_fill_enable, acme_show, false },
+	{ { "acme renew", "[HOST]", "Repeat failed certificate orders now.", NULL, 0, 0, 1,
+	    .details = "With HOST, the command replaces the key and the certificate of that name." },
+	  "acme.renew", acme_fill_renew, acme_show, false },
+	{ { "acme disable", "", "Stop ACME, and serve tls.certificate again." }, "acme.disable", NULL, acme_show, false },
+	{ { "certificate list", "", "List the site's names and their certificates." },
+	  "certificate.list", NULL, acme_show, false },
 
 	{ { "directory check", "[NAME]", "Test the LDAP servers, or a login name.", NULL, 0, 0, 1,
 	    .heading = "LDAP and Active Directory",

@@ -70,6 +70,11 @@ struct given {
 		const char *subject, *text, *start, *end;
 	} vacation;
 	bool no_copy;
+	struct {
+		bool accept_terms, new_account;
+		const char *email, *ca_file;
+		const char **names, **skip;
+	} acme;
 	uint64_t min_dead;
 	uint64_t lifetime;
 	uint64_t limit;
@@ -201,6 +206,11 @@ int undelete_show_users(json_t *answer, FILE *out);
 /* Prints how to undo the removal of an account. Returns false if the account is not kept. */
 bool undelete_advise(json_t *answer);
 
+/* acme.c */
+int acme_fill_enable(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int acme_fill_renew(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int acme_show(json_t *answer, FILE *out);
+
 /* directory.c */
 int directory_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int directory_show_check(json_t *answer, FILE *out);
@@ -224,6 +234,8 @@ int trace_fill(const struct given *given, char **operands, int n, json_t *reques
 int trace_show(json_t *answer, FILE *out);
 
 /* dkim.c */
+/* Sets a member to the text of a PEM file; noun names its content in an error. Returns 0, or -errno with error. */
+int pem_set(json_t *request, const char *member, const char *noun, const char *path, struct keel_buffer *error);
 int dkim_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int dkim_show(json_t *answer, FILE *out);
 

@@ -11,7 +11,7 @@
 #define PEM_MAX 65536
 
 /* Keeps the ASCII of the file: a byte order mark or a comment in another charset is no part of a key. */
-static int key_read(const char *path, json_t *request, struct keel_buffer *error)
+int pem_set(json_t *request, const char *member, const char *noun, const char *path, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_secret_free) struct keel_buffer file = { 0 };
 	const int ret = input_read(path, PEM_MAX, &file);
@@ -20,7 +20,7 @@ static int key_read(const char *path, json_t *request, struct keel_buffer *error
 	size_t len = 0;
 
 	if (ret) {
-		keel_buffer_printf(error, "cannot read the key in %s: %s", path, strerror(-ret));
+		keel_buffer_printf(error, "cannot read the %s in %s: %s", noun, path, strerror(-ret));
 		return ret;
 	}
 	for (size_t i = 0; i < n; i++) {
@@ -35,7 +35,7 @@ static int key_read(const char *path, json_t *request, struct keel_buffer *error
 		if (octet && !(octet & 0x80) && !(line_start && (octet == ' ' || octet == '\t')))
 			text[len++] = octet;
 	}
-	json_object_set_new(request, "key", len ? json_stringn(text, len) : json_string("\n"));
+	json_object_set_new(request, member, len ? json_stringn(text, len) : json_string("\n"));
 	return 0;
 }
 
@@ -68,7 +68,7 @@ int dkim_fill(const struct given *given, char **operands, int n, json_t *request
 	if (!ret && given->selector)
 		ret = operand_set(request, "selector", given->selector, error);
 	if (!ret && given->key_file)
-		ret = key_read(given->key_file, request, error);
+		ret = pem_set(request, "key", "key", given->key_file, error);
 	json_object_set_new(request, "rotate", json_boolean(given->rotate));
 	json_object_set_new(request, "ed25519", json_boolean(given->ed25519));
 	json_object_set_new(request, "force", json_boolean(given->force));

@@ -56,6 +56,8 @@ int show_status(json_t *answer, FILE *out)
 			(unsigned long long)number_of(store, "missing_segments"));
 	json_array_foreach(json_object_get(answer, "milter_failures"), i, failure)
 		fprintf(out, "MILTER     %s\n", json_string_value(failure));
+	json_array_foreach(json_object_get(answer, "certificate_problems"), i, failure)
+		fprintf(out, "TLS        %s\n", json_string_value(failure));
 	return 0;
 }
 

@@ -112,6 +112,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot use an LDAP server; logins fail if it was the last. See porcupinectl directory check."
+      - alert: PorcupineCertificateFailing
+        expr: porcupined_certificates_failing > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate cannot be obtained or renewed; see porcupinectl certificate list."
+      - alert: PorcupineCertificateExpiring
+        expr: (porcupined_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400 and porcupined_certificates_failing > 0
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "Orders fail, and a certificate expires within a week; see porcupinectl certificate list."
       - alert: PorcupineDirectorySyncFailing
         expr: porcupined_directory_sync_failing > 0
         for: 15m

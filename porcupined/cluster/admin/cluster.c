@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "porcupined/acme/acme.h"
 #include "porcupined/cluster/admin/queue.h"
 #include "porcupined/cluster/admin/recover.h"
 #include "porcupined/cluster/admin/replicas.h"
@@ -392,6 +393,16 @@ const struct cluster_verb *cluster_verb_find(const char *name)
 	return NULL;
 }
 
+static void certificates_warn(struct node *node, const char *name, json_t *warnings)
+{
+	json_auto_t *problems = acme_problems(node->acme);
+	json_t *text;
+	size_t i;
+
+	json_array_foreach(problems, i, text)
+		json_array_append_new(warnings, json_pack("{s:n, s:[s], s:O}", "setting", "nodes", name, "text", text));
+}
+
 json_t *cluster_status_json(struct node *node)
 {
 	const struct member_options options = cluster_options_get(node);
@@ -404,5 +415,6 @@ json_t *cluster_status_json(struct node *node)
 
 	json_object_set_new(status, "name", json_string(options.name));
 	json_object_set_new(status, "warnings", settings_warnings(node));
+	certificates_warn(node, options.name, json_object_get(status, "warnings"));
 	return status;
 }

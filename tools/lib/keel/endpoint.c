@@ -94,7 +94,7 @@ static int make_way(const struct keel_endpoint *e)
 	return unlink(e->address.un.sun_path) ? -errno : 0;
 }
 
-static int open_socket(const struct keel_endpoint *e, int *out)
+static int open_socket(const struct keel_endpoint *e, bool listens, int *out)
 {
 	const int family = e->address.any.sa_family, on = 1, off = 0;
 	KEEL_AUTO_CLOSE int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -111,7 +111,9 @@ static int open_socket(const struct keel_endpoint *e, int *out)
 	}
 	if (family == AF_INET6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, e->wildcard ? &off : &on, sizeof(on)))
 		return -errno;
-	if (bind(fd, &e->address.any, e->len) || listen(fd, 1024))
+	if (bind(fd, &e->address.any, e->len))
+		return -errno;
+	if (listens && listen(fd, 1024))
 		return -errno;
 	/* Who may connect is as open as SMTP on loopback is. */
 	if (family == AF_UNIX && chmod(e->address.un.sun_path, 0666))
@@ -120,20 +122,20 @@ static int open_socket(const struct keel_endpoint *e, int *out)
 	return 0;
 }
 
-int keel_endpoint_listen(const char *text, int *fd, struct keel_buffer *error)
+static int endpoint_open(const char *text, bool listens, int *fd, struct keel_buffer *error)
 {
 	const char *todo = "";
 	struct keel_endpoint e;
 	int ret = keel_endpoint_parse(text, &e);
 
 	if (!ret)
-		ret = open_socket(&e, fd);
+		ret = open_socket(&e, listens, fd);
 	if (ret == -EAFNOSUPPORT && e.wildcard) {
 		const in_port_t port = e.address.in6.sin6_port;
 
 		e.address.in = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = port };
 		e.len = sizeof(e.address.in);
-		ret = open_socket(&e, fd);
+		ret = open_socket(&e, listens, fd);
 	}
 	if (ret == -EACCES && e.address.any.sa_family != AF_UNIX)
 		todo = ": ports below 1024 need root, CAP_NET_BIND_SERVICE or socket activation; or choose another port";
@@ -148,6 +150,16 @@ int keel_endpoint_listen(const char *text, int *fd, struct keel_buffer *error)
 	if (ret)
 		keel_buffer_printf(error, "cannot listen on %s: %s%s", text, strerror(-ret), todo);
 	return ret;
+}
+
+int keel_endpoint_listen(const char *text, int *fd, struct keel_buffer *error)
+{
+	return endpoint_open(text, true, fd, error);
+}
+
+int keel_endpoint_bind(const char *text, int *fd, struct keel_buffer *error)
+{
+	return endpoint_open(text, false, fd, error);
 }
 
 unsigned keel_endpoint_port(int fd)

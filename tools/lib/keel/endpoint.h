@@ -26,6 +26,8 @@ int keel_endpoint_parse(const char *text, struct keel_endpoint *out);
 /* Binds and listens: a non-blocking socket in *fd. A stale local socket is replaced, another kind of file never. 0, or -errno with error
  * saying what to do. */
 int keel_endpoint_listen(const char *text, int *fd, struct keel_buffer *error);
+/* The same without listen(), which needs no privilege later. Until then another server can still take the port. */
+int keel_endpoint_bind(const char *text, int *fd, struct keel_buffer *error);
 /* The port that a socket is bound to, 0 if it has none. */
 unsigned keel_endpoint_port(int fd);
 

@@ -87,6 +87,29 @@ int keel_key_pair_load(const char *group, const char *certificate, const char *k
 	return ret;
 }
 
+static bool text_parse(const char *text, pem_parse_fn parse, struct keel_key_pair *pair)
+{
+	BIO *pem = BIO_new_mem_buf(text, -1);
+	const bool parsed = pem && !parse(pem, pair);
+
+	BIO_free(pem);
+	return parsed;
+}
+
+int keel_key_pair_parse(const char *chain, const char *key, struct keel_key_pair *out)
+{
+	bool matches = false;
+
+	*out = (struct keel_key_pair){ 0 };
+	if (text_parse(chain, chain_parse, out) && text_parse(key, key_parse, out))
+		matches = X509_check_private_key(out->certificate, out->key);
+	ERR_clear_error();
+	if (matches)
+		return 0;
+	keel_key_pair_free(out);
+	return -EINVAL;
+}
+
 void keel_key_pair_free(struct keel_key_pair *pair)
 {
 	EVP_PKEY_free(pair->key);

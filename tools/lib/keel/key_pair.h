@@ -19,6 +19,8 @@ struct keel_key_pair {
  */
 int keel_key_pair_load(const char *group, const char *certificate, const char *key, struct keel_key_pair *out,
 		       struct keel_buffer *error);
+/* The same from PEM texts. Returns 0 or -EINVAL; after a failure *out is empty. */
+int keel_key_pair_parse(const char *chain, const char *key, struct keel_key_pair *out);
 void keel_key_pair_free(struct keel_key_pair *pair);
 /* Loads the pair as the identity of a TLS server. Returns as keel_key_pair_load(). */
 int keel_key_pair_use(SSL_CTX *context, const char *group, const char *certificate, const char *key,

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Certificates by ACME: see Documentation/design/certificates.md. For the main thread, unless stated. */
+#ifndef PORCUPINED_ACME_ACME_H
+#define PORCUPINED_ACME_ACME_H
+
+#include "porcupined/admin/admin.h"
+
+struct acme;
+struct evhttp_request;
+
+/* Sets node->acme and binds acme.listen, before privileges are dropped. A port in use is no error. 0 or -ENOMEM. */
+int acme_alloc(struct node *node);
+/* After acme_stop(). */
+void acme_free(struct node *node);
+/* With the node's services. hosts_list() appends the host names of a cluster, and may block. Returns 0 or -errno. */
+int acme_start(struct node *node, void (*hosts_list)(struct node *node, json_t *hosts));
+/* After mail_stop(). Idempotent. */
+void acme_stop(struct node *node);
+/* The settings, the domains or the records may have changed. */
+void acme_notify(struct node *node);
+
+/* An HTTP callback that answers challenges, and all other requests with 404. */
+void acme_challenge_reply(struct evhttp_request *request, void *node);
+/* Returns an array of lines for the operator. Any thread; never waits. */
+json_t *acme_problems(struct acme *acme);
+
+extern const struct admin_verb acme_verbs[];
+extern const size_t acme_verbs_n;
+
+#endif

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/acme/plan.h"
+
+#include <sys/param.h>
+
+#include "tools/lib/keel/cleanup.h"
+
+#define HOUR INT64_C(3600)
+#define DAY (24 * HOUR)
+#define ATTEMPTS_PER_HOUR 4 /* by the pauses below; Let's Encrypt allows a name five failures */
+#define RETRIES_PER_LIFETIME 100
+
+static int64_t history_pause(const struct acme_history *history, int64_t now)
+{
+	static const int64_t pauses[] = { 10, 120, 900, HOUR, 4 * HOUR, DAY };
+	const int64_t lifetime = history->not_after - history->not_before;
+	int64_t pause;
+
+	/* To a clock that is far ahead, every new certificate is due at once. */
+	if (history->attempts <= 0)
+		return lifetime / 3;
+	pause = pauses[MIN(history->attempts, (int64_t)KEEL_COUNT(pauses)) - 1];
+	if (now < history->not_after)
+		pause = MIN(pause, MAX(HOUR, lifetime / RETRIES_PER_LIFETIME));
+	return history->rate_limited ? MAX(pause, 3 * HOUR) : pause;
+}
+
+/* A time from a node whose clock was far ahead must not delay the others. */
+static bool history_is_ahead(const struct acme_history *history, int64_t now)
+{
+	return history->attempted > now + DAY;
+}
+
+int64_t acme_plan_due(const struct acme_history *history, int64_t now)
+{
+	int64_t due = history->not_after - (history->not_after - history->not_before) / 3;
+
+	/* An early renewal that the operator has requested is repeated too. */
+	if (history->attempts > 0)
+		due = 0;
+	if (history_is_ahead(history, now))
+		return due;
+	return MAX(due, history->attempted + history_pause(history, now));
+}
+
+int64_t acme_plan_recent_orders(const struct acme_history *history, int64_t now)
+{
+	if (history->attempted <= now - HOUR || history_is_ahead(history, now))
+		return 0;
+	if (history->attempts <= 0 || history->attempts > ATTEMPTS_PER_HOUR)
+		return 1;
+	return history->attempts;
+}

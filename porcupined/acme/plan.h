@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* When a name's certificate is ordered. Pure; times are Unix seconds. */
+#ifndef PORCUPINED_ACME_PLAN_H
+#define PORCUPINED_ACME_PLAN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define ACME_ORDERS_PER_HOUR 90 /* Let's Encrypt allows an account 300 in three hours */
+
+struct acme_history {
+	int64_t not_before, not_after; /* of the certificate; 0 without one from the present authority */
+	int64_t attempted;             /* the last order */
+	int64_t attempts;              /* orders since the last one that succeeded */
+	bool rate_limited;             /* the authority's answer to the last order */
+};
+
+/* Returns the time of the next order. */
+int64_t acme_plan_due(const struct acme_history *history, int64_t now);
+/* Returns the name's share of ACME_ORDERS_PER_HOUR. */
+int64_t acme_plan_recent_orders(const struct acme_history *history, int64_t now);
+
+#endif

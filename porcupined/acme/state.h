@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the files of acme share. A JSON value in struct acme is replaced, never changed. */
+#ifndef PORCUPINED_ACME_STATE_H
+#define PORCUPINED_ACME_STATE_H
+
+#include <limits.h>
+
+#include "porcupined/acme/acme.h"
+#include "porcupined/acme/plan.h"
+#include "porcupined/acme/record.h"
+#include "porcupined/node/node.h"
+
+struct acme {
+	struct node *node;
+	void (*hosts_list)(struct node *node, json_t *hosts);
+	char copy_path[PATH_MAX], scratch_path[PATH_MAX];
+	struct keel_periodic copier, orderer; /* two, since an order may take minutes */
+	_Atomic bool records_stale, names_stale;
+
+	pthread_mutex_t lock; /* of the JSON values */
+	json_t *settings;     /* see acme_notify() */
+	json_t *records;      /* this node's copy */
+	json_t *names;        /* those that need a certificate: true, or false while they are not in DNS */
+	json_t *listen_error;
+
+	pthread_mutex_t copying; /* of the next two; comes before lock */
+	json_t *served_settings;
+	bool copy_unsaved;
+
+	/* Main thread. */
+	int fd; /* bound to acme.listen, or -1 */
+	struct evhttp *http;
+	struct evhttp_bound_socket *socket; /* NULL: not listening */
+	struct event *listen_review;        /* any thread may activate it */
+};
+
+/* One consistent set of references. */
+struct acme_view {
+	json_t *settings, *records, *names, *listen_error;
+	json_t *account; /* borrowed from records; NULL while ACME is disabled */
+	int64_t now;
+};
+
+/* copy.c */
+struct acme_view acme_view_get(struct acme *acme);
+void acme_view_put(struct acme_view *view);
+struct acme_history acme_view_history(const struct acme_view *view, const char *name);
+/* Takes over value. */
+void acme_value_replace(struct acme *acme, json_t **place, json_t *value);
+void acme_copy_load(struct acme *acme);
+/* Serves the stored records. Blocks. After an error the copy stays as it was. */
+int acme_copy_refresh(struct acme *acme);
+
+/* challenge.c */
+int acme_listener_start(struct acme *acme);
+void acme_listener_free(struct acme *acme);
+
+/* names.c */
+/* Returns 0, or -EINVAL unless text is a host name with a dot. */
+int acme_name_parse(const char *text, char out[256]);
+/* Renews acme->names. Blocks. again: also looks up the names that were not in DNS before. */
+int acme_names_survey(struct acme *acme, bool again);
+
+/* order.c */
+struct acme_round {
+	struct acme *acme;
+	struct acme_lease lease;
+	const struct admin *admin; /* of a command, which repeats failed orders at once; else NULL */
+	const char *forced;        /* the only name to order, with a new key; or NULL */
+	bool new_account;          /* the account gets another key */
+};
+
+/* Whether, by this node's copy, there is anything to order or remove. */
+bool acme_round_is_due(const struct acme_round *round);
+/* Needs the lease. A failed order is recorded, and is no error here. */
+int acme_round_run(struct acme_round *round);
+
+/* report.c */
+/* The answer of certificate.list. */
+json_t *acme_report(struct acme *acme);
+void acme_gauges_update(struct acme *acme);
+
+#endif

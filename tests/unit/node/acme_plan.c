@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/acme/plan.h"
+
+#include "tests/unit/keel/suite.h"
+
+#define HOUR INT64_C(3600)
+#define DAY (24 * HOUR)
+#define START INT64_C(1800000000)
+
+static const struct acme_history issued = { START, START + 90 * DAY, START };
+
+/* Returns the number of orders, all of which fail, from now until end. */
+static int failures_count(struct acme_history history, int64_t now, int64_t end)
+{
+	int n = 0;
+
+	for (; now < end; now += 10) {
+		if (acme_plan_due(&history, now) > now)
+			continue;
+		history.attempted = now;
+		history.attempts++;
+		n++;
+	}
+	return n;
+}
+
+START_TEST(failures_stay_within_the_limits)
+{
+	ck_assert_int_eq(failures_count((struct acme_history){ 0 }, START, START + HOUR), 4);
+	ck_assert_int_eq(failures_count((struct acme_history){ 0 }, START, START + 30 * DAY), 35);
+	ck_assert_int_eq(failures_count((struct acme_history){ .rate_limited = true }, START, START + 3 * HOUR), 1);
+}
+END_TEST
+
+START_TEST(renewal_has_a_third_of_the_lifetime)
+{
+	const struct acme_history brief = { START, START + 6 * DAY, START };
+
+	ck_assert_int_eq(acme_plan_due(&issued, START), START + 60 * DAY);
+	ck_assert_int_ge(failures_count(issued, START, issued.not_after), 30);
+	ck_assert_int_ge(failures_count(brief, START, brief.not_after), 30);
+}
+END_TEST
+
+START_TEST(wrong_clock_neither_repeats_nor_delays)
+{
+	struct acme_history history = issued;
+
+	history.attempted = START + 365 * DAY;
+	ck_assert_int_eq(acme_plan_due(&history, history.attempted), history.attempted + 30 * DAY);
+	ck_assert_int_eq(acme_plan_due(&history, START), START + 60 * DAY);
+	ck_assert_int_eq(acme_plan_recent_orders(&history, START), 0);
+}
+END_TEST
+
+START_TEST(orders_count_for_an_hour)
+{
+	ck_assert_int_eq(acme_plan_recent_orders(&issued, START + HOUR - 1), 1);
+	ck_assert_int_eq(acme_plan_recent_orders(&issued, START + HOUR), 0);
+	ck_assert_int_eq(acme_plan_recent_orders(&(struct acme_history){ .attempted = START, .attempts = 3 }, START),
+			 3);
+}
+END_TEST
+
+int main(void)
+{
+	TCase *tc = tcase_create("plan");
+
+	tcase_add_test(tc, failures_stay_within_the_limits);
+	tcase_add_test(tc, renewal_has_a_third_of_the_lifetime);
+	tcase_add_test(tc, wrong_clock_neither_repeats_nor_delays);
+	tcase_add_test(tc, orders_count_for_an_hour);
+	return suite_run("node_acme_plan", tc);
+}
