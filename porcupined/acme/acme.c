@@ -151,7 +151,7 @@ int acme_alloc(struct node *node)
 	if (!acme)
 		return -ENOMEM;
 	*acme = (struct acme){ node, .lock = PTHREAD_MUTEX_INITIALIZER, .copying = PTHREAD_MUTEX_INITIALIZER,
-			       .fd = -1 };
+			       .surveying = PTHREAD_MUTEX_INITIALIZER, .fd = -1 };
 	snprintf(acme->copy_path, sizeof(acme->copy_path), "%s/certificates", settings->store_path);
 	snprintf(acme->scratch_path, sizeof(acme->scratch_path), "%s/acme-orders", settings->store_path);
 	/* A failure is reported when the port is needed. */

@@ -10,6 +10,7 @@
 
 #define LOOKUPS_AT_ONCE 48
 #define LOOKUP_TIMEOUT_SECONDS 5
+#define LIST_TIMEOUT_MS 4000 /* a command holds the lease meanwhile */
 #define SERVERS_MAX 16
 
 int acme_name_parse(const char *text, char out[256])
@@ -125,7 +126,7 @@ static int domains_add(struct acme *acme, const struct acme_view *view, json_t *
 	const char *name;
 	json_t *record;
 
-	list.call.timeout_ms = ACME_CALL_TIMEOUT_MS;
+	list.call.timeout_ms = LIST_TIMEOUT_MS;
 	if (mail_list(acme->node->mail, &list) == MAIL_DONE)
 		return 0;
 	/* The listing needs every shard. One that is down must not stop the renewals. */
@@ -136,7 +137,7 @@ static int domains_add(struct acme *acme, const struct acme_view *view, json_t *
 	return list.call.error;
 }
 
-int acme_names_survey(struct acme *acme, bool again)
+static int names_survey(struct acme *acme, bool again)
 {
 	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(acme);
 	json_auto_t *names = json_object();
@@ -168,5 +169,15 @@ int acme_names_survey(struct acme *acme, bool again)
 	while (!acme->orderer.stopping && names_look_up(&view, names))
 		;
 	acme_value_replace(acme, &acme->names, keel_take(names));
+	return ret;
+}
+
+int acme_names_survey(struct acme *acme, bool again)
+{
+	int ret;
+
+	pthread_mutex_lock(&acme->surveying);
+	ret = names_survey(acme, again);
+	pthread_mutex_unlock(&acme->surveying);
 	return ret;
 }

@@ -42,7 +42,13 @@ static bool name_is_due(const struct acme_round *round, const struct acme_view *
 	const struct acme_history history = acme_view_history(view, name);
 	const char *node = acme_text(json_object_get(view->records, name), "node");
 	int64_t due = acme_plan_due(&history, view->now);
+	json_t *skipped;
+	size_t i;
 
+	/* The survey of the names may be older than the account. */
+	json_array_foreach(json_object_get(view->account, "skip"), i, skipped)
+		if (json_is_string(skipped) && !strcmp(json_string_value(skipped), name))
+			return false;
 	if (history.attempts && round->admin)
 		return true;
 	/* The cause may be this node, such as its route to the authority: the others go first. */

@@ -35,7 +35,8 @@ static enum name_state name_state(const struct acme_view *view, const char *name
 	const int64_t not_after = acme_number(json_object_get(view->records, name), "not_after");
 	const json_t *wanted = json_object_get(view->names, name);
 
-	if (!view->account || !wanted)
+	/* Until the first survey, every certificate counts as used. */
+	if (!view->account || (view->names && !wanted))
 		return NAME_UNUSED;
 	if (!json_is_true(wanted) && !not_after)
 		return NAME_UNPUBLISHED;

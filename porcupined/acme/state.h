@@ -23,7 +23,8 @@ struct acme {
 	json_t *names;        /* those that need a certificate: true, or false while they are not in DNS */
 	json_t *listen_error;
 
-	pthread_mutex_t copying; /* of the next two; comes before lock */
+	pthread_mutex_t surveying; /* so that an earlier survey cannot replace a later one */
+	pthread_mutex_t copying;   /* of the next two; comes before lock */
 	json_t *served_settings;
 	bool copy_unsaved;
 

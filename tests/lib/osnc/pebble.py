@@ -45,7 +45,8 @@ class Pebble:
 		def fetched():
 			if self.process.poll() is not None:
 				raise Failure(f"Pebble has exited: {self.logged()}")
-			return not subprocess.call([*self.prefix, "curl", "-sf", "--noproxy", "*", "--cacert", self.ca_file, "-o", path, url])
+			return not subprocess.call(
+				[*self.prefix, "curl", "-sf", "--noproxy", "*", "--cacert", self.ca_file, "-o", path, url])
 		wait_for("Pebble", fetched, interval=0.3)
 
 	def logged(self):
