@@ -29,11 +29,6 @@ int admin_suspension_clear(const struct admin *admin, struct store_account *acco
 static int account_set(const struct admin *admin, const struct store_account *account, bool suspended)
 {
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
-	/* A thief's browser must not get back in when the account is resumed. */
-	const struct store_property_edit logout = { { WEB_SESSIONS_KEY, "" }, .remove = true };
-	struct mail_submit submit = {
-		.command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1, .properties = &logout, .n_properties = 1
-	};
 	int ret = 0;
 
 	/* An operator's suspension outlasts the user's return to the directory. */
@@ -44,7 +39,8 @@ static int account_set(const struct admin *admin, const struct store_account *ac
 		ret = admin_suspension_clear(admin, &edit.account);
 	if (ret || edit.account.flags == account->flags)
 		return ret;
-	return admin_submit(admin->mail, &submit);
+	/* A thief's browser must not get back in when the account is resumed. */
+	return web_sessions_end(admin->mail, &edit);
 }
 
 static bool account_has_left(const struct admin *admin, const struct store_account *account)

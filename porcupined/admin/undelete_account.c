@@ -6,6 +6,7 @@
 
 #include "porcupined/admin/link.h"
 #include "porcupined/admin/undelete.h"
+#include "porcupined/admin/web_record.h"
 #include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -154,9 +155,11 @@ static int address_restore(const struct admin *admin, struct mail_edit *edit, st
 		ret = admin_link_put(admin->mail, &edit->account, address);
 	if (ret < 0)
 		return admin_change_failed(admin, ret, "cannot reserve the address", error);
-	ret = admin_commit(admin, edit, 1, error);
-	if (ret || !linked)
-		return ret;
+	ret = web_sessions_end(admin->mail, edit);
+	if (ret)
+		return admin_change_failed(admin, ret, "not stored", error);
+	if (!linked)
+		return 0;
 	/* Another node may have dropped the link meanwhile. */
 	ret = admin_link_put(admin->mail, &edit->account, address);
 	return ret ? admin_change_failed(admin, ret, "cannot confirm the address", error) : 0;

@@ -93,3 +93,13 @@ int web_record_update(struct mail *mail, const struct store_account *account, co
 	}
 	return -EAGAIN;
 }
+
+int web_sessions_end(struct mail *mail, struct mail_edit *edit)
+{
+	static const struct store_property_edit removal = { { WEB_SESSIONS_KEY, "" }, .remove = true };
+	struct mail_submit submit = {
+		.command = MAIL_DIRECTORY, .edits = edit, .n_edits = 1, .properties = &removal, .n_properties = 1
+	};
+
+	return admin_submit(mail, &submit);
+}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An account's web sessions and second factor: properties that hold a JSON object. Both calls block. */
+/* An account's web sessions and second factor: properties that hold a JSON object. All calls block. */
 #ifndef PORCUPINED_ADMIN_WEB_RECORD_H
 #define PORCUPINED_ADMIN_WEB_RECORD_H
 
@@ -19,5 +19,7 @@ int web_record_read(struct mail *mail, const struct store_account *account, cons
  */
 int web_record_update(struct mail *mail, const struct store_account *account, const char *key,
 		      int (*edit)(json_t *record, void *arg), void *arg);
+/* Applies the edit of an account, and ends its sessions in the same step. Returns 0 or -errno. */
+int web_sessions_end(struct mail *mail, struct mail_edit *edit);
 
 #endif

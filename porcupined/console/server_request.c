@@ -28,6 +28,7 @@ struct server_request {
 	struct keel_web_visit web;
 	const struct page_route *route;
 	struct history *history;
+	char node_name[CLUSTER_NAME_SIZE]; /* a reload may change the original */
 	struct exchange exchange;
 };
 
@@ -53,7 +54,7 @@ static void header_add(const struct server_request *request, const char *name, c
 /* With SameSite=Strict, a link from another site and the return from the provider would come without the cookie. */
 static void cookie_send(const struct server_request *request, const char *name, const char *value)
 {
-	char received[EXCHANGE_COOKIE_SIZE], field[256];
+	char received[EXCHANGE_COOKIE_SIZE], field[EXCHANGE_COOKIE_SIZE + 128];
 
 	keel_web_cookie_get(&request->web, name, received, sizeof(received));
 	if (!strcmp(received, value))
@@ -108,7 +109,8 @@ static void request_run(struct keel_worker_job *job)
 	const struct console_server *server = request->server;
 
 	if (server->cancelled) {
-		login_show_error(&request->exchange, HTTP_SERVUNAVAIL, "The server is restarting. Nothing has changed; try again shortly.");
+		login_show_error(&request->exchange, HTTP_SERVUNAVAIL,
+				 "The server is restarting. Nothing has changed; try again shortly.");
 		return;
 	}
 	/*
@@ -138,7 +140,8 @@ static bool request_admit(const struct server_request *request)
 	const struct server_request *other;
 	unsigned all = 0, own = 0;
 
-	LIST_FOREACH(other, &request->server->requests, link) {
+	LIST_FOREACH(other, &request->server->requests, link)
+	{
 		/* The dashboard's password must work while the requests of accounts wait for the store. */
 		if (other->exchange.visit.overview_only != request->exchange.visit.overview_only)
 			continue;
@@ -210,7 +213,8 @@ static bool request_is_own(struct server_request *request)
 {
 	if (!request_identify(request))
 		return false;
-	return !request->web.post || keel_web_token_is_own(&request->web, visit_field(&request->exchange.visit, "token"));
+	return !request->web.post ||
+	       keel_web_token_is_own(&request->web, visit_field(&request->exchange.visit, "token"));
 }
 
 /* Returns true if the pool must serve it. Otherwise its reply is ready. */
@@ -223,15 +227,18 @@ static bool request_screen(struct server_request *request)
 	if (!request->route)
 		login_show_error(exchange, HTTP_NOTFOUND, "This page does not exist.");
 	else if (!request_read_fields(request))
-		login_show_error(exchange, HTTP_BADREQUEST, "The form has too many fields, or one that is not text in UTF-8.");
+		login_show_error(exchange, HTTP_BADREQUEST,
+				 "The form has too many fields, or one that is not text in UTF-8.");
 	else if (!request_is_own(request))
-		login_show_error(exchange, HTTP_FORBIDDEN, "The form has expired or came from another site. This site needs cookies.");
+		login_show_error(exchange, HTTP_FORBIDDEN,
+				 "The form has expired or came from another site. This site needs cookies.");
 	else if (logs_in && !visit->is_portal && !*visit_field(visit, "user"))
 		overview_login_submit(exchange, &request->web);
 	else if (!visit->post && !strcmp(visit->path, "/login"))
 		login_show(exchange, HTTP_OK, NULL);
 	else if (!request_admit(request) || !request_copy_history(request))
-		login_show_error(exchange, HTTP_SERVUNAVAIL, "The server has too many requests. Nothing has changed; try again shortly.");
+		login_show_error(exchange, HTTP_SERVUNAVAIL,
+				 "The server has too many requests. Nothing has changed; try again shortly.");
 	else
 		return true;
 	return false;
@@ -267,6 +274,7 @@ static void request_init(struct server_request *request, struct console_server *
 	struct exchange *exchange = &request->exchange;
 
 	request->server = server;
+	memcpy(request->node_name, server->node->member_options->name, sizeof(request->node_name));
 	keel_web_visit_init_bare(&request->web, server->web, http);
 	web_client_init(&exchange->client, server->node, server->is_portal,
 			evhttp_connection_get_addr(evhttp_request_get_connection(http)));
@@ -274,7 +282,7 @@ static void request_init(struct server_request *request, struct console_server *
 					  .is_portal = server->is_portal,
 					  .post = request->web.post,
 					  .rules = exchange->client.connection.rules,
-					  .node_name = server->node->member_options->name,
+					  .node_name = request->node_name,
 					  .path = request->web.path,
 					  .token = request->web.token,
 					  .fields = json_object(),

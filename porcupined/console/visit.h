@@ -15,7 +15,7 @@ struct rules;
 struct visit {
 	struct node *node; /* for console_command_run(); its settings and rules belong to the main thread */
 	struct principal principal;
-	bool is_portal; /* on the users' listener, where every account has ROLE_USER */
+	bool is_portal;     /* on the users' listener, where every account has ROLE_USER */
 	bool overview_only; /* logged in with the dashboard's password, and so without a name */
 	bool post;
 	const struct rules *rules;

@@ -12,6 +12,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/audit.h"
+#include "porcupined/console/server.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/cluster/admin/replicas.h"
@@ -68,6 +69,8 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		json_object_set_new(ports, "autoconfig", json_integer(node->autoconfig_port));
 	if (dashboard_port(node))
 		json_object_set_new(ports, "dashboard", json_integer(dashboard_port(node)));
+	if (node->portal)
+		json_object_set_new(ports, "portal", json_integer(console_server_port(node->portal)));
 	if (unsubscribe_port(node))
 		json_object_set_new(ports, "unsubscribe", json_integer(unsubscribe_port(node)));
 	store = store_part(&s);

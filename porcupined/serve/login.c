@@ -544,6 +544,6 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 	}
 	/* The filter for fail2ban matches this line. */
 	keel_log(KEEL_LOG_INFO, result ? "login failed" : "login", "protocol", c->kind->name, "client",
-		 *c->peer ? c->peer : "local", "user", l->user, "tls", c->ssl || c->secure ? "yes" : "no", result ? "why" : NULL,
-		 why, l->repeated ? "repeated" : NULL, "yes", NULL);
+		 *c->peer ? c->peer : "local", "user", l->user, "tls", c->ssl || c->secure ? "yes" : "no",
+		 result ? "why" : NULL, why, l->repeated ? "repeated" : NULL, "yes", NULL);
 }

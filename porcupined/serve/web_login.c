@@ -151,6 +151,6 @@ void web_login_note_refusal(const struct web_client *client, const char *user, c
 	if (!is_guess)
 		return;
 	keel_count(&node_metric.logins_bad);
-	keel_log(KEEL_LOG_INFO, "login failed", "protocol", c->kind->name, "client", c->peer, "user", user, "tls", "yes",
-		 "why", WHY_GUESS, NULL);
+	keel_log(KEEL_LOG_INFO, "login failed", "protocol", c->kind->name, "client", c->peer, "user", user, "tls",
+		 "yes", "why", WHY_GUESS, NULL);
 }

@@ -170,8 +170,8 @@ bool oauth_introspection_check(struct oauth_check *check, const json_t *answer, 
 bool oauth_identity_check(struct oauth_check *check, const json_t *claims, const char *nonce, int64_t now)
 {
 	const char *client = check->config->web_client_id, *party = oauth_claim_text(claims, "azp");
-	const bool names_client =
-		!strcmp(oauth_claim_text(claims, "aud"), client) || array_contains(json_object_get(claims, "aud"), client);
+	const bool names_client = !strcmp(oauth_claim_text(claims, "aud"), client) ||
+				  array_contains(json_object_get(claims, "aud"), client);
 
 	if (!names_client || (*party && strcmp(party, client) != 0))
 		return oauth_check_fail(check, OAUTH_INVALID, "the ID token is not for oauth.web_client_id");

@@ -83,17 +83,19 @@ static bool code_redeem(struct oauth_flow *flow, const json_t *discovery, const 
 		parameter_append(&form, "client_id", flow->config.client_id);
 	if (form.failed)
 		return oauth_check_fail(&flow->check, OAUTH_UNAVAILABLE, "out of memory");
-	*tokens = oauth_https_post(oauth_provider_https(flow->provider), &flow->check, endpoint, keel_buffer_text(&form));
+	*tokens =
+		oauth_https_post(oauth_provider_https(flow->provider), &flow->check, endpoint, keel_buffer_text(&form));
 	if (!*tokens)
 		return false;
 	error = oauth_claim_text(*tokens, "error");
 	if (!strcmp(error, "invalid_grant"))
 		return oauth_check_fail(&flow->check, OAUTH_INVALID, "the provider has refused the code");
 	if (*error || !*oauth_claim_text(*tokens, "id_token"))
-		return oauth_check_fail(&flow->check, OAUTH_UNAVAILABLE,
-					"the provider sends no ID token (error \"%.100s\"): check oauth.web_client_id and "
-					"oauth.web_client_secret",
-					error);
+		return oauth_check_fail(
+			&flow->check, OAUTH_UNAVAILABLE,
+			"the provider sends no ID token (error \"%.100s\"): check oauth.web_client_id and "
+			"oauth.web_client_secret",
+			error);
 	return true;
 }
 
@@ -111,7 +113,8 @@ static bool user_fetch(struct oauth_flow *flow, const json_t *discovery, const j
 		return false;
 	/* OpenID Connect Core 5.3.2 */
 	if (!json_equal(json_object_get(claims, "sub"), json_object_get(identity, "sub")))
-		return oauth_check_fail(&flow->check, OAUTH_INVALID, "UserInfo and the ID token differ in their subject");
+		return oauth_check_fail(&flow->check, OAUTH_INVALID,
+					"UserInfo and the ID token differ in their subject");
 	return oauth_user_read(&flow->check, claims);
 }
 

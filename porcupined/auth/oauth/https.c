@@ -18,7 +18,7 @@ struct request {
 	struct oauth_check *check;
 	const char *url;
 	bool (*complete)(struct request *request); /* optional */
-	const char *argument; /* of complete() */
+	const char *argument;                      /* of complete() */
 	CURL *easy;
 	struct keel_buffer form; /* of an introspection */
 	struct keel_buffer answer;

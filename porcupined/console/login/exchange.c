@@ -14,7 +14,8 @@ void exchange_derive(const char *purpose, const char *secret, char out[KEEL_WEB_
 {
 	unsigned char mac[EVP_MAX_MD_SIZE];
 
-	if (!HMAC(EVP_sha256(), secret, (int)strlen(secret), (const unsigned char *)purpose, strlen(purpose), mac, NULL))
+	if (!HMAC(EVP_sha256(), secret, (int)strlen(secret), (const unsigned char *)purpose, strlen(purpose), mac,
+		  NULL))
 		abort();
 	keel_hex_encode(mac, KEEL_WEB_DIGEST_SIZE / 2, out);
 }

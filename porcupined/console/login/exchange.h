@@ -6,12 +6,11 @@
 #include "porcupined/console/visit.h"
 #include "porcupined/node/node.h"
 #include "porcupined/serve/web_login.h"
-#include "porcupined/store/account_ref.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/web.h"
 
 #define HTTP_TOO_MANY_REQUESTS 429
-#define EXCHANGE_COOKIE_SIZE (KEEL_WEB_COOKIE_SIZE + ACCOUNT_REF_SIZE - 1)
+#define EXCHANGE_COOKIE_SIZE (KEEL_WEB_COOKIE_SIZE + 2 * (STORE_ADDRESS_MAX - 1))
 #define EXCHANGE_UNAVAILABLE "The account cannot be reached at the moment. Try again shortly."
 
 struct exchange {
@@ -23,7 +22,7 @@ struct exchange {
 	char host[272];                  /* as the browser names the server */
 
 	/* The server sends these cookies if they have changed. */
-	char cookie[EXCHANGE_COOKIE_SIZE];      /* a secret, and after a login the account's reference */
+	char cookie[EXCHANGE_COOKIE_SIZE];      /* a secret, and after a login the address in hexadecimal */
 	char flow_cookie[KEEL_WEB_COOKIE_SIZE]; /* the secret of a login at the provider */
 };
 

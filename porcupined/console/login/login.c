@@ -7,6 +7,7 @@
 #include "porcupined/console/login/second_factor.h"
 #include "porcupined/console/login/session.h"
 #include "porcupined/console/view/view.h"
+#include "porcupined/store/account_ref.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -32,7 +33,7 @@ void login_show(struct exchange *exchange, int status, const char *error)
 		    "<form class=card method=post action=/login>%f<div class=field><label for=user>Address</label>"
 		    "<input id=user type=text name=user value='%s' inputmode=email autocomplete=username "
 		    "autocapitalize=none spellcheck=false autofocus%s></div>"
-"<div class=field><label for=password>Password</label>"
+		    "<div class=field><label for=password>Password</label>"
 		    "<input id=password type=password name=password autocomplete=current-password required></div>"
 		    "<div class=actions><button class=primary>Log in</button>",
 		    visit_field(visit, "user"), visit->is_portal ? " required" : "");
@@ -190,10 +191,11 @@ static void code_serve(struct visit *visit)
 		return;
 	}
 	form_begin(visit, visit->status, "Second factor", error);
-	view_append(visit, "<form class=card method=post action=" CODE_PATH ">%f" SECOND_FACTOR_INPUT " autofocus></div>"
-			   "<div class=actions><button class=primary>Log in</button></div></form>"
-			   "<p class=hint>If you have lost the device, ask your administrator to remove the second "
-			   "factor.</p>");
+	view_append(visit,
+		    "<form class=card method=post action=" CODE_PATH ">%f" SECOND_FACTOR_INPUT " autofocus></div>"
+		    "<div class=actions><button class=primary>Log in</button></div></form>"
+		    "<p class=hint>If you have lost the device, ask your administrator to remove the second "
+		    "factor.</p>");
 	view_end(visit);
 }
 
@@ -244,7 +246,7 @@ static bool visit_is_overview(const struct visit *visit)
 const struct page_route *login_route_find(const struct visit *visit)
 {
 	const struct page_route *const tables[] = { public_routes, account_routes,
-					       visit->is_portal ? portal_routes : admin_routes };
+						    visit->is_portal ? portal_routes : admin_routes };
 	const struct page_route *route = NULL;
 
 	if (visit->post && visit_is_overview(visit))

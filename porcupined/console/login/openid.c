@@ -102,7 +102,8 @@ void openid_return_serve(struct visit *visit)
 	if (!flow_prepare(exchange, &flow))
 		return;
 	if (!flow_is_own(exchange, &flow)) {
-		login_show(exchange, HTTP_FORBIDDEN, "This login has expired or began in another browser. Start again.");
+		login_show(exchange, HTTP_FORBIDDEN,
+			   "This login has expired or began in another browser. Start again.");
 		return;
 	}
 	*exchange->flow_cookie = '\0';

@@ -14,10 +14,11 @@ void qr_append(struct keel_buffer *html, const char *text)
 	if (!code)
 		return;
 	side = code->width + 2 * QUIET_MODULES;
-	keel_buffer_printf(html,
-			   "<svg class=qr role=img aria-label='QR code' width=%d height=%d viewBox='0 0 %d %d' "
-			   "shape-rendering=crispEdges><rect width=100%% height=100%% fill=white /><path fill=black d='",
-			   side * MODULE_PIXELS, side * MODULE_PIXELS, side, side);
+	keel_buffer_printf(
+		html,
+		"<svg class=qr role=img aria-label='QR code' width=%d height=%d viewBox='0 0 %d %d' "
+		"shape-rendering=crispEdges><rect width=100%% height=100%% fill=white /><path fill=black d='",
+		side * MODULE_PIXELS, side * MODULE_PIXELS, side, side);
 	for (int i = 0; i < code->width * code->width; i++)
 		if (code->data[i] & 1)
 			keel_buffer_printf(html, "M%d %dh1v1h-1z", i % code->width + QUIET_MODULES,

@@ -88,7 +88,8 @@ static const char *code_use(struct exchange *exchange, bool removes)
 	};
 	struct visit *visit = &exchange->visit;
 	struct attempt attempt = { visit_field(visit, "code"), removes, TOTP_WRONG };
-	const int ret = web_record_update(visit->node->mail, &exchange->account, WEB_TOTP_KEY, record_attempt, &attempt);
+	const int ret =
+		web_record_update(visit->node->mail, &exchange->account, WEB_TOTP_KEY, record_attempt, &attempt);
 
 	if (ret && ret != -EKEYREJECTED)
 		return failure_explain(visit, ret);
@@ -170,7 +171,7 @@ static void enrolment_show(struct visit *visit, const char *secret)
 		    secret, uri);
 	qr_append(&visit->body, uri);
 	view_append(visit,
-		    "<p class=hint>Or enter the key <code>%s</code></p>" FORM_INPUTS
+		    "<p>Or enter the key <code>%s</code></p>" FORM_INPUTS
 		    "<div class=actions><button class=primary>Turn on</button></div></form>",
 		    secret);
 }

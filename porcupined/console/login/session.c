@@ -6,6 +6,7 @@
 
 #include "porcupined/admin/web_record.h"
 #include "porcupined/auth/password.h"
+#include "tools/lib/keel/number.h"
 
 #define ACTIVE_SECONDS (12 * 3600)
 #define CODE_SECONDS 300
@@ -52,14 +53,20 @@ static bool session_is_valid(const struct exchange *exchange, const json_t *sess
 	return session_expiry(session) > time(NULL) && json_equal(credential, json_object_get(session, "credential"));
 }
 
+/* By address, since a node of release 0.2.0 cannot look up a reference. */
 static int account_load(struct exchange *exchange)
 {
+	const char *encoded = exchange->cookie + strnlen(exchange->cookie, SECRET_LENGTH);
+	char address[STORE_ADDRESS_MAX] = "";
 	struct mail_account find = { .call.timeout_ms = WEB_RECORD_TIMEOUT_MS,
-				     .address = exchange->cookie + strnlen(exchange->cookie, SECRET_LENGTH),
+				     .address = address,
 				     .account = &exchange->account,
 				     .current = true };
 
-	if (!account_ref_is_valid(find.address))
+	if (keel_hex_decode(encoded, strlen(encoded) / 2, address))
+		return -ENOENT;
+	/* The store's hidden names begin with a control character. */
+	if ((unsigned char)*address < ' ' || !strchr(address, '@'))
 		return -ENOENT;
 	mail_account(exchange->visit.node->mail, &find);
 	if (find.call.error)
@@ -127,7 +134,7 @@ int session_start(struct exchange *exchange, enum session_state state)
 	int ret;
 
 	keel_web_secret_generate(start.cookie);
-	account_ref_format(&exchange->account, start.cookie + SECRET_LENGTH);
+	keel_hex_encode(exchange->account.address, strlen(exchange->account.address), start.cookie + SECRET_LENGTH);
 	ret = sessions_update(exchange, sessions_add, &start);
 	if (!ret)
 		memcpy(exchange->cookie, start.cookie, sizeof(start.cookie));
