@@ -12,6 +12,7 @@
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/app_login.h"
 #include "porcupined/serve/directory_login.h"
+#include "porcupined/serve/login_recorder.h"
 #include "porcupined/serve/master_login.h"
 #include "porcupined/serve/token_login.h"
 #include "porcupined/serve/user.h"
@@ -527,13 +528,24 @@ static const char *login_describe_failure(const struct login *l)
 	return l->repeated ? "wrong user or password, as before" : "wrong user or password";
 }
 
+static const char *login_method(const struct login *l)
+{
+	if (l->is_master)
+		return "master";
+	if (l->is_token)
+		return "token";
+	return l->is_app ? "app-password" : "password";
+}
+
 void login_note(const struct login *l, const struct connection *c, int result, const char *why)
 {
 	if (!l->checked)
 		return;
 	keel_histogram_observe(&node_metric.login, keel_clock_ns(CLOCK_MONOTONIC) - l->began);
-	if (!result)
+	if (!result) {
 		keel_count(&node_metric.logins);
+		login_recorder_note(&l->account, c->kind->name, *c->peer ? c->peer : "local", login_method(l));
+	}
 	if (!result && l->cached && !l->is_app)
 		keel_count(&node_metric.logins_cached);
 	if (result == -EACCES) {

@@ -19,6 +19,7 @@ struct login {
 	char user[ADDRESS_MAX];       /* canonical, or "" */
 	char identity[ADDRESS_MAX];   /* the same for the account that the client requests */
 	bool has_identity;
+	bool is_master; /* a master user has entered that account */
 	bool is_token;
 	struct token_login *token; /* during the look-up of its account */
 	char password[PASSWORD_MAX];

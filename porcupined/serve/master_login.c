@@ -60,6 +60,7 @@ static int account_enter(struct login *l, const struct store_account *account)
 	if (ret)
 		return ret;
 	master_login_record(l);
+	l->is_master = true;
 	l->account = *account;
 	memcpy(l->user, l->identity, sizeof(l->user));
 	/* The application password is the master user's. */

@@ -7,6 +7,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/login.h"
+#include "porcupined/serve/login_recorder.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
@@ -132,6 +133,7 @@ void web_login_note(const struct web_client *client, const struct store_account 
 	const struct connection *c = &client->connection;
 
 	keel_count(&node_metric.logins);
+	login_recorder_note(account, c->kind->name, c->peer, by_token ? "token" : "password");
 	keel_log(KEEL_LOG_INFO, "login", "protocol", c->kind->name, "client", c->peer, "user", account->address, "tls",
 		 "yes", NULL);
 }

@@ -4,9 +4,9 @@
 #define PORCUPINED_SERVE_WEB_LOGIN_H
 
 #include "porcupined/net/connection.h"
-#include "porcupined/store/types.h"
 
 struct node;
+struct store_account;
 
 /* Stands in for the connection of a mail client. It has no socket. */
 struct web_client {
