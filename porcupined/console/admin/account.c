@@ -172,7 +172,7 @@ static const struct view_form account_forms[] = {
 	{ "remove", "Remove account", "user.remove", "Remove {address}?",
 	  "This removes the account with all its mail. If the site keeps deleted mail, it can be restored for a time.",
 	  VIEW_FIELDS(ADDRESS_KEY, { "purge", "Erase it at once, so that it cannot be restored", VIEW_INPUT_CHECK,
-				     .optional = true }),
+				     .optional = true, .role = ROLE_ADMINISTRATOR }),
 	  .load = removal_load, .report = removal_report, .done = "Removed {address}.", .next = "/accounts",
 	  .danger = true },
 	{ 0 },

@@ -43,6 +43,7 @@ static const struct view_form forms[] = {
 	{ "add", "Create alias", "alias.add", "New alias", .fields = creation_fields, .done = "Created {address}.",
 	  .next = "/aliases?q={address}" },
 	{ "change", "Change", "alias.add", "Alias {address}",
+	  "An account of the same address gets its mail only if it is one of the targets.",
 	  .fields = VIEW_FIELDS({ "address", .input = VIEW_INPUT_HIDDEN }, TARGETS_FIELD), .load = alias_load,
 	  .prepare = change_prepare, .done = "Changed {address}.", .next = "/aliases?q={address}", .when = "!directory",
 	  .per_row = true },

@@ -10,7 +10,7 @@
 static const struct view_link tabs[] = {
 	{ "DNS check", "/domains/show?domain={domain}", "domain.check" },
 	{ "Records", "/domains/records?domain={domain}", "domain.dns" },
-	{ "DKIM keys", "/domains/dkim?domain={domain}", "domain.dkim" },
+	{ "DKIM keys", "/domains/dkim?domain={domain}", "domain.dns" },
 	{ "Accounts", "/accounts?domain={domain}", "user.list" },
 	{ "Aliases", "/aliases?domain={domain}", "alias.list" },
 	{ "Lists", "/lists?domain={domain}", "list.list" },
@@ -149,9 +149,11 @@ static void dkim_show(struct visit *visit, json_t *request)
 	};
 	static const struct view_table table = { "keys", columns, "No keys: mail leaves unsigned.",
 						 .forms = dkim_forms };
-	json_auto_t *answer = page_preview(visit, request, "status");
+	json_auto_t *answer = page_preview(visit, page_request(visit, "domain.dkim", "domain"), "status");
 	const json_t *key;
 	size_t i;
+
+	json_decref(request);
 
 	if (!answer)
 		return;
@@ -164,4 +166,5 @@ static void dkim_show(struct visit *visit, json_t *request)
 		}
 }
 
-const struct page dkim_page = { "{domain}", "domain.dkim", "domain", tabs, dkim_forms, dkim_show };
+/* domain.dkim is offered only to the roles that can change keys, but shows them to all that can see the records. */
+const struct page dkim_page = { "{domain}", "domain.dns", "domain", tabs, dkim_forms, dkim_show };

@@ -42,7 +42,7 @@ static void lists_show(struct visit *visit, json_t *request)
 		{ "Address", "address", .href = LIST_HREF },
 		{ "Description", "description" },
 		{ "Members", "members", VIEW_CELL_NUMBER, "/lists/members?address={address}" },
-		{ "Held posts", "held", VIEW_CELL_NUMBER },
+		{ "Held posts", "held", VIEW_CELL_NUMBER, "/lists/held?address={address}", .verb = "list.held.list" },
 		{ 0 },
 	};
 	static const struct view_listing listing = {

@@ -144,7 +144,7 @@ static void total_append(struct visit *visit, const json_t *answer)
 static void queue_show(struct visit *visit, json_t *request)
 {
 	static const struct view_column columns[] = {
-		{ "To", "to", .href = "/queue/show?entry={entry}", .detail = answer_append },
+		{ "To", "to", .href = "/queue/show?entry={entry}", .detail = answer_append, .verb = "queue.show" },
 		{ "From", "from" },
 		{ "State", "state", VIEW_CELL_STATE },
 		{ "Arrived", "arrived", VIEW_CELL_TIME },

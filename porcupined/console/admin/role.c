@@ -14,7 +14,7 @@ static const struct view_choice roles[] = {
 	{ \
 		"role", "Role", VIEW_INPUT_CHOICE, .choices = roles \
 	}
-#define DOMAINS_HINT "One a line; none is the whole site. A domain administrator needs at least one."
+#define DOMAINS_HINT "One a line. Without any, only a domain administrator is limited; other roles cover the site."
 #define DOMAINS_FIELD \
 	{ \
 		"domains", "Domains", VIEW_INPUT_LIST, DOMAINS_HINT, .optional = true \

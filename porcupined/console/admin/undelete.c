@@ -85,7 +85,7 @@ static const char *mail_prepare(struct visit *visit, json_t *request)
 	if (keel_number_parse(view_text(request, "hours"), KEEL_DECIMAL, UINT16_MAX, &hours))
 		return "Choose when the mail was deleted.";
 	json_object_del(request, "hours");
-	json_object_set_new(request, "since", json_integer(hours ? time(NULL) - (time_t)hours * 3600 : 1));
+	json_object_set_new(request, "since", json_integer(hours ? time(NULL) - (time_t)hours * 3600 : 0));
 	return NULL;
 }
 
@@ -114,10 +114,8 @@ static void deleted_show(struct visit *visit, json_t *request)
 	};
 	static const struct view_table table = { "mailboxes", columns, "No deleted mail is kept.",
 						 .forms = deleted_forms };
-	json_auto_t *answer = NULL;
+	json_auto_t *answer = page_preview(visit, request, "dry_run");
 
-	json_object_set_new(request, "since", json_integer(1));
-	answer = page_preview(visit, request, "dry_run");
 	page_warn_if(visit, answer, "!period",
 		     "This site does not keep deleted mail; see the setting undelete.period.");
 	page_warn_if(visit, answer, "account",

@@ -87,7 +87,8 @@ static void field_append(struct visit *visit, const struct view_field *field)
 void view_fields(struct visit *visit, const struct view_field *fields)
 {
 	for (const struct view_field *field = fields; field && field->name; field++)
-		field_append(visit, field);
+		if (visit->principal.role >= field->role)
+			field_append(visit, field);
 }
 
 void view_fields_preset(struct visit *visit, const json_t *answer)

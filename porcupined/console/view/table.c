@@ -23,12 +23,13 @@ static const char *state_class(const char *state)
 static void value_append(struct visit *visit, const struct view_column *column, const json_t *row)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer buffer = { 0 }, url = { 0 };
+	const bool is_link = column->href && view_is_offered(visit, column->verb);
 	const json_t *value = value_get(row, column->key);
 	const char *text = value_format(&buffer, value, ", ");
 
 	if (!*text || (column->cell == VIEW_CELL_TIME && !view_holds(row, column->key)))
 		return;
-	if (column->href)
+	if (is_link)
 		view_append(visit, "<a href='%s'>", view_url(&url, visit, column->href, row));
 	if (column->cell == VIEW_CELL_SIZE && json_is_integer(value))
 		view_size(&visit->body, json_integer_value(value));
@@ -40,7 +41,7 @@ static void value_append(struct visit *visit, const struct view_column *column, 
 		view_append(visit, "<code>%s</code>", text);
 	else
 		view_append(visit, "%s", text);
-	if (column->href)
+	if (is_link)
 		view_append(visit, "</a>");
 }
 

@@ -85,6 +85,7 @@ struct view_field {
 	const struct view_choice *choices;
 	bool optional;   /* if empty, the request lacks the member */
 	bool keep_empty; /* may be empty, and the request then has an empty member */
+	enum role role;  /* the least that sees the field */
 };
 
 /* A change, on a page of its own at PATH?action=NAME. Without visible fields it is a confirmation. */
@@ -141,6 +142,7 @@ struct view_column {
 	enum view_cell cell;
 	const char *href;                                       /* template, or NULL */
 	void (*detail)(struct visit *visit, const json_t *row); /* optional: appends markup below the value */
+	const char *verb; /* optional: the value is a link only if this command is offered */
 };
 
 struct view_table {
