@@ -34,7 +34,7 @@ static const char *change_prepare(struct visit *visit, json_t *request)
 }
 
 static const struct view_field creation_fields[] = {
-	{ "address", "Address", VIEW_INPUT_ADDRESS, "@example.org catches all unknown addresses of that domain." },
+	{ "address", "Address", VIEW_INPUT_ADDRESS, "*@example.org catches all unknown addresses of that domain." },
 	TARGETS_FIELD,
 	{ 0 },
 };

@@ -57,22 +57,9 @@ const char *page_search(struct visit *visit)
 	return visit_field(visit, "q");
 }
 
-/* A principal that is limited to domains lists one at a time: that of the search, the chosen one, or its first. */
-static void domain_choose(struct visit *visit)
-{
-	const char *domains = visit->principal.domains, *at = strrchr(visit_field(visit, "q"), '@');
-
-	if (at && principal_has_domain(&visit->principal, at + 1))
-		json_object_set_new(visit->fields, "domain", json_string(at + 1));
-	else if (!*visit_field(visit, "domain"))
-		json_object_set_new(visit->fields, "domain", json_stringn(domains, strcspn(domains, " ")));
-}
-
 void page_list_by_prefix(struct visit *visit, const struct view_listing *listing, json_t *request)
 {
 	json_object_set_new(request, "prefix", json_string(page_search(visit)));
-	if (listing->by_domain && *visit->principal.domains)
-		domain_choose(visit);
 	if (listing->by_domain && *visit_field(visit, "domain"))
 		json_object_set(request, "domain", json_object_get(visit->fields, "domain"));
 	view_listing(visit, listing, request);

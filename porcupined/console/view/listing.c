@@ -25,7 +25,7 @@ static void chooser_append(struct visit *visit)
 	const char *domain;
 
 	memcpy(domains, visit->principal.domains, sizeof(domains));
-	view_append(visit, "<select name=domain aria-label=Domain>");
+	view_append(visit, "<select name=domain aria-label=Domain><option value=''>All my domains");
 	while ((domain = strsep(&rest, " ")))
 		view_append(visit, "<option%s>%s", strcmp(domain, visit_field(visit, "domain")) ? "" : " selected",
 			    domain);
