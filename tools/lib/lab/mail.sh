@@ -40,13 +40,6 @@ failover_show() {
 	message_read 1 1
 }
 
-# dashboard_share COUNT: gives all nodes one password
-dashboard_share() {
-	local n
-	[[ -s $lab/dashboard-password ]] || (umask 077 && node_ctl 1 dashboard password >"$lab/dashboard-password")
-	for ((n = 2; n <= $1; n++)); do cp -p "$lab/tls/dashboard" "$(node_directory "$n")/tls/"; done
-}
-
 # hints_print COUNT
 hints_print() {
 	local password
@@ -60,7 +53,8 @@ hints_print() {
 	            curl --insecure -u $recipient:$password 'imaps://127.0.0.1:$(node_port "$1" imaps)/INBOX;MAILINDEX=1'
 	  submit    swaks -s 127.0.0.1:$(node_port 1 submission) -tls -au $recipient -ap $password -f $recipient -t $sender
 	  look      tools/lab status; tools/lab logs -f; curl -s http://127.0.0.1:$(node_port 1 metrics)/metrics
-	  dashboard https://127.0.0.1:$(node_port 1 dashboard)/ with the password $(cat "$lab/dashboard-password")
+	  console   https://127.0.0.1:$(node_port 1 dashboard)/ as $sender with the password $(account_password "$sender")
+	  user page https://127.0.0.1:$(node_port 1 portal)/ as $recipient with the password $password
 	  manage    $prefix/usr/bin/porcupinectl --socket $lab/run/control --help
 	END
 	(($1 < 3)) || say '  break     tools/lab kill 2; tools/lab start 2; tools/lab chaos'
@@ -97,7 +91,7 @@ lab_up() {
 	fi
 	step 'accounts'
 	accounts_create
-	dashboard_share "$count"
+	node_ctl 1 role set "$sender" administrator
 	step 'a message'
 	message_send 1 'The first message, with an attachment'
 	if ((count >= 3)); then failover_show; else message_read "$count" 1; fi
@@ -123,7 +117,6 @@ lab_add() {
 	done
 	node_prepare "$n" "$n"
 	node_start "$n"
-	[[ ! -e $lab/dashboard-password ]] || dashboard_share "$n"
 	PYTHONPATH=$top/tests/lib python3 -B "$top/tests/fault/lab-join"
 	node_ctl "$n" cluster status
 }

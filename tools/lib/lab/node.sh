@@ -71,6 +71,7 @@ settings_print() {
 	tls = { certificate = "$directory/tls/certificate.pem"; key = "$directory/tls/key.pem"; };
 	autoconfig = { listen = "127.0.0.1:$(node_port "$1" autoconfig)"; };
 	dashboard = { listen = "127.0.0.1:$(node_port "$1" dashboard)"; password_file = "$directory/tls/dashboard"; };
+	portal = { listen = "127.0.0.1:$(node_port "$1" portal)"; };
 	limits = { sessions_per_user = 200; failed_logins_per_user = 10; guesses_per_client = 10; guesses_per_account = 80;
 		replies_per_sender = 10;
 		reserved_connections = 100; login_timeout = 60; least_rate = 500; memory_per_user = "512M";
@@ -93,13 +94,14 @@ settings_print() {
 	say 'quota.warn_percent = 90;'
 	say 'imap.default_mailboxes = [ "Sent", "Drafts", "Trash", "Junk", "Archive" ];'
 	say 'imap.acl = true;'
+	say 'auth.login_history = true;'
 	say 'undelete.period = "14d";'
 	(($2 == 1)) || say "cluster = { name = \"node$1\"; listen = \"127.0.0.1:$(node_port "$1" cluster)\"; };"
 }
 
 # node_prepare N COUNT: also stops a node that runs with other settings
 node_prepare() {
-	local directory settings ports=(smtp lmtp pop3 pop3s imap imaps managesieve metrics submission submissions autoconfig dashboard)
+	local directory settings ports=(smtp lmtp pop3 pop3s imap imaps managesieve metrics submission submissions autoconfig dashboard portal)
 	directory=$(node_directory "$1")
 	mkdir -p "$directory"/{run,tls,store,trace} || die "cannot create $directory" 'name another place: OSNC_LAB=DIR tools/lab up'
 	chmod 755 "$directory" "$directory/run"
