@@ -233,9 +233,6 @@ static int listing_answer(const struct listing *listing, json_t **result)
 	if (n)
 		qsort(rows, n, sizeof(*rows), row_compare);
 	for (size_t i = 0; !next && i < n; i++) {
-		/* The ranges of a prefix such as "x" overlap. */
-		if (i && !row_compare(&rows[i - 1], &rows[i]) && json_equal(rows[i - 1].value, rows[i].value))
-			continue;
 		if (i && json_array_size(values) == listing->page.limit)
 			next = rows[i - 1].key;
 		else if (json_array_append(values, rows[i].value))

@@ -70,7 +70,8 @@ static int label_parse(struct prefix *prefix, const char *label)
 	for (const char *at = label; !ret && *at; at++)
 		if ((uint8_t)*at < 0x80)
 			ret = range_append(encoded, at, 1);
-	if (!ret && *label)
+	/* The first range includes the second if the label is, for example, "x". */
+	if (!ret && !text_begins(encoded + prefix->label_at, label))
 		prefix->n_ranges = 2;
 	return range_append(prefix->ranges[0], label, strlen(label));
 }

@@ -11,7 +11,7 @@
 #define PREFIX_LABEL_SIZE 256
 
 struct prefix {
-	/* A name that matches begins with one of these. The second is for A-labels, of which only some match. */
+	/* A name that matches begins with just one of these. The second has A-labels, of which only some match. */
 	char ranges[2][ADDRESS_MAX];
 	size_t n_ranges;               /* 0: no name can begin with the text */
 	char domain[256];              /* of the text "@DOMAIN", or "" */
