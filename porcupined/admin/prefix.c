@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <idn2.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unicase.h>
 #include <unictype.h>
@@ -126,7 +127,7 @@ static int address_prefix_parse(struct prefix *prefix, char *text)
 
 int prefix_parse(struct prefix *prefix, const char *text, bool of_domain)
 {
-	KEEL_AUTO_FREE char *trimmed = text_trim(text);
+	char *trimmed = text_trim(text);
 	int ret;
 
 	*prefix = (struct prefix){ .n_ranges = 1 };
@@ -136,6 +137,7 @@ int prefix_parse(struct prefix *prefix, const char *text, bool of_domain)
 		ret = domain_parse(prefix, trimmed + (*trimmed == '@'));
 	else
 		ret = address_prefix_parse(prefix, trimmed);
+	free(trimmed);
 	if (ret)
 		prefix->n_ranges = 0;
 	return ret == -ENOMEM ? ret : 0;
