@@ -42,23 +42,33 @@ static int text_take(json_t *request, const char *name, const char **out, struct
 	return admin_text(request, name, out, error);
 }
 
-int listing_page_parse(struct listing_page *page, json_t *request, bool of_domains, struct keel_buffer *error)
+int listing_limit_parse(json_t *request, uint32_t *out, struct keel_buffer *error)
 {
 	const json_t *limit = json_object_get(request, "limit");
 	const json_int_t rows = json_integer_value(limit);
-	const bool is_limited = limit && !json_is_null(limit);
+
+	if (!limit || json_is_null(limit))
+		return 0;
+	if (rows < 1 || rows > LISTING_LIMIT_MAX)
+		return admin_say(error, -EINVAL, "\"limit\" is not a number from 1 to %d", LISTING_LIMIT_MAX);
+	*out = (uint32_t)rows;
+	return 0;
+}
+
+int listing_page_parse(struct listing_page *page, json_t *request, bool of_domains, struct keel_buffer *error)
+{
 	const char *prefix;
 	int ret = text_take(request, "prefix", &prefix, error);
 
+	page->limit = 0;
+	if (!ret)
+		ret = listing_limit_parse(request, &page->limit, error);
 	if (!ret)
 		ret = text_take(request, "after", &page->after, error);
 	if (ret)
 		return ret;
 	if (page->after && strlen(page->after) >= STORE_ADDRESS_MAX)
 		return admin_say(error, -EINVAL, "\"after\" is too long: pass the \"next\" of the previous answer");
-	if (is_limited && (rows < 1 || rows > LISTING_LIMIT_MAX))
-		return admin_say(error, -EINVAL, "\"limit\" is not a number from 1 to %d", LISTING_LIMIT_MAX);
-	page->limit = (uint32_t)rows;
 	return prefix_parse(&page->prefix, prefix ? prefix : "", of_domains);
 }
 

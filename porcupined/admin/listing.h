@@ -16,7 +16,8 @@ struct listing_page {
 	uint32_t limit;    /* 0 is unlimited */
 };
 
-/* Returns 0, or -errno with error. */
+/* These return 0, or -errno with error. Without a "limit", *out stays as it is. */
+int listing_limit_parse(json_t *request, uint32_t *out, struct keel_buffer *error);
 int listing_page_parse(struct listing_page *page, json_t *request, bool of_domains, struct keel_buffer *error);
 
 struct listing_type {

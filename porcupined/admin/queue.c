@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/admin/listing.h"
 #include "porcupined/admin/queue_select.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define LIST_MOST 1000              /* entries in an answer */
-#define LIST_BYTES_MAX (768u << 10) /* of those: a line of the control socket holds a MiB */
+#define LIST_BYTES_MAX (768u << 10) /* of the entries in an answer: a line of the control socket holds a MiB */
 #define HEADER_MOST (64u << 10)     /* octets that are shown */
 
 /* Sets *out, to NULL if the entry has gone or is damaged. Returns 0, or the error of an unknown outcome. */
@@ -94,10 +94,10 @@ static void entries_sort(struct queue_entries *e, struct position after)
 }
 
 /* Appends as many entries as fit an answer, and sets *n to the number that it has passed. */
-static int page_fill(const struct admin *admin, const struct queue_entries *e, json_t *list, size_t *n)
+static int page_fill(const struct admin *admin, const struct queue_entries *e, size_t limit, json_t *list, size_t *n)
 {
 	KEEL_AUTO_FREE struct admin_attempt *rows = NULL;
-	const size_t wanted = e->n < LIST_MOST ? e->n : LIST_MOST;
+	const size_t wanted = e->n < limit ? e->n : limit;
 	int ret = queue_entries_ask(admin, e, wanted, false, &rows);
 	size_t bytes = 0;
 
@@ -120,9 +120,12 @@ ADMIN_RUN(admin_queue_list)
 	json_t *after = json_object_get(request, "after"), *list;
 	json_int_t date = 0, number = 0;
 	struct queue_selection s;
+	uint32_t limit = LISTING_LIMIT_MAX;
 	size_t n = 0;
 	int ret = queue_selection_parse(request, true, &s, error);
 
+	if (!ret)
+		ret = listing_limit_parse(request, &limit, error);
 	if (!ret && after && json_unpack(after, "[II!]", &date, &number))
 		ret = admin_say(error, -EINVAL, "\"after\" is not the \"next\" of an answer");
 	/* Only the first page has the total, which takes a read for each entry. */
@@ -132,10 +135,10 @@ ADMIN_RUN(admin_queue_list)
 		return ret;
 	entries_sort(&e, (struct position){ (uint64_t)date, (uint64_t)number });
 	if (after)
-		ret = queue_entries_filter(admin, &s, &e, 0, LIST_MOST + 1);
+		ret = queue_entries_filter(admin, &s, &e, 0, limit + 1);
 	list = json_array();
 	if (!ret)
-		ret = page_fill(admin, &e, list, &n);
+		ret = page_fill(admin, &e, limit, list, &n);
 	if (ret) {
 		json_decref(list);
 		return admin_say(error, ret, "cannot read the queue: %s", strerror(-ret));

@@ -10,12 +10,10 @@
 	{ "generate", 'g', KEEL_OPTION_FLAG, AT(generate), NULL, "Generate a password and print it." },                                \
 	{ "hash", 0, KEEL_OPTION_STRING, AT(hash), "STRING", "Use a crypt(3) or Dovecot password hash." },                    \
 	{ "no-login", 0, KEEL_OPTION_FLAG, AT(no_login), NULL, "Set no password, which disables login." }
-#define ROW_PREFIX \
-	{ \
-		"prefix", 0, KEEL_OPTION_STRING, AT(prefix), "TEXT", "List only the names that begin with TEXT." \
-	}
 
-static const struct keel_option prefix_rows[] = { ROW_PREFIX };
+static const struct keel_option prefix_rows[] = {
+	{ "prefix", 0, KEEL_OPTION_STRING, AT(prefix), "TEXT", "List only the names that begin with TEXT." },
+};
 static const struct keel_option user_add_rows[] = {
 	ROW_PASSWORD,
 	{ "quota", 'q', KEEL_OPTION_STRING, AT(quota), "SIZE", "Storage quota: 500M, 2G, unlimited or default." },
@@ -27,7 +25,7 @@ static const struct keel_option user_import_rows[] = {
 	  "Scheme for passwords without a prefix (default: CRYPT)." },
 };
 static const struct keel_option user_list_rows[] = {
-	ROW_PREFIX,
+	{ "prefix", 0, KEEL_OPTION_STRING, AT(prefix), "TEXT", "List only the names that begin with TEXT." },
 	{ "removed", 0, KEEL_OPTION_FLAG, AT(removed), NULL, "List the removed accounts that undelete can restore." },
 };
 static const struct keel_option user_remove_rows[] = {
@@ -101,7 +99,8 @@ static const struct keel_option list_rows[] = {
 static const struct keel_option role_rows[] = {
 	{ "role", 0, KEEL_OPTION_STRING, AT(list.role), "ROLE",
 	  "Role in the list: member (default), owner, moderator or poster." },
-	ROW_PREFIX, /* only for the listing */
+	/* Only the listing has this. */
+	{ "prefix", 0, KEEL_OPTION_STRING, AT(prefix), "TEXT", "List only the names that begin with TEXT." },
 };
 static const struct keel_option dkim_rows[] = {
 	{ "rotate", 0, KEEL_OPTION_FLAG, AT(rotate), NULL, "Create keys to replace the active ones." },

@@ -17,8 +17,8 @@ def names_read(node, verb, **request):
 			answer = json.loads(lines.readline())
 	if not answer["ok"]:
 		raise Refused(f"{node.name}: {verb}: {answer['error']}")
-	rows, = (value for value in answer.values() if isinstance(value, list))
-	return [row if isinstance(row, str) else row["address"] for row in rows], answer.get("next")
+	rows, = (value for key, value in answer.items() if isinstance(value, list) and key != "next")
+	return [row if isinstance(row, str) else row.get("address") or row["to"] for row in rows], answer.get("next")
 
 
 def pages_read(node, verb, limit, **request):
