@@ -1,11 +1,50 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/console/view/view.h"
+#include "porcupined/console/portal/portal.h"
 
-static void start_serve(struct visit *visit)
+const struct page_route portal_routes[] = {
+	{ "/", portal_overview_serve },
+	{ "/vacation", portal_vacation_serve },
+	{ "/forwarding", portal_forwarding_serve },
+	{ "/recover", portal_recovery_serve },
+	{ "/clients", portal_clients_serve },
+	{ "/clients/apple", portal_profile_serve },
+	{ "/password", portal_password_serve },
+	{ "/app-passwords", portal_app_passwords_serve },
+	{ "/logins", portal_logins_serve },
+	{ 0 },
+};
+
+const struct view_link portal_menu[] = {
+	{ "Overview", "/" },
+	{ "Vacation reply", "/vacation" },
+	{ "Forwarding", "/forwarding" },
+	{ "Deleted mail", "/recover" },
+	{ "Mail apps", "/clients" },
+	{ "Password", "/password" },
+	{ "App passwords", "/app-passwords" },
+	{ "Second factor", "/second-factor" },
+	{ "Recent logins", "/logins" },
+	{ 0 },
+};
+
+json_t *portal_query(struct visit *visit, const char *verb)
 {
-	view_begin(visit, visit->principal.name);
-	view_end(visit);
+	return view_query(visit, json_pack("{s:s, s:s}", "verb", verb, "address", visit->principal.name));
 }
 
-const struct page_route portal_routes[] = { { "/", start_serve }, { NULL } };
-const struct view_link portal_menu[] = { { "Second factor", "/second-factor" }, { NULL } };
+const char *portal_request_prepare(struct visit *visit, json_t *request)
+{
+	if (json_object_set_new(request, "address", json_string(visit->principal.name)))
+		return "The server is out of memory. Try again later.";
+	return NULL;
+}
+
+bool portal_begin(struct visit *visit, const char *title)
+{
+	if (visit->post) {
+		view_error_page(visit, 404, "This page has no such action.");
+		return false;
+	}
+	view_begin(visit, title);
+	return true;
+}
