@@ -13,6 +13,7 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/audit.h"
 #include "porcupined/console/server.h"
+#include "porcupined/daemon/autoconfig.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/cluster/admin/replicas.h"
@@ -67,6 +68,8 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		json_object_set_new(ports, "metrics", json_integer(node->metrics_port));
 	if (node->autoconfig_port)
 		json_object_set_new(ports, "autoconfig", json_integer(node->autoconfig_port));
+	if (autoconfig_https_port())
+		json_object_set_new(ports, "autoconfig_https", json_integer(autoconfig_https_port()));
 	if (dashboard_port(node))
 		json_object_set_new(ports, "dashboard", json_integer(dashboard_port(node)));
 	if (node->portal)
@@ -130,6 +133,15 @@ static const struct own_verb {
 	{ discovery_dns_run,
 	  { "domain.dns", .help = "the DNS records to publish for a local domain: domain", "domain:domain!",
 	    ACCESS_VIEW } },
+	{ discovery_check_run,
+	  { "domain.check", .help = "check the DNS records and certificates of a local domain: domain",
+	    "domain:domain!", ACCESS_VIEW } },
+	{ discovery_client_run,
+	  { "user.client.show", .help = "the settings and the Apple profile for a mail client: address",
+	    "address:account!", ACCESS_VIEW | ACCESS_OWNER } },
+	{ discovery_site_run,
+	  { "site.show", .help = "the host name and the addresses of the web pages", "",
+	    ACCESS_LOCAL | ACCESS_READS } },
 	{ run_metrics, { "metrics", .help = "report all metrics as Prometheus text", "", ACCESS_VIEW } },
 	{ reload_run, { "reload", .help = "reload the settings and the certificate", "", ACCESS_SITE } },
 	{ run_stop, { "stop", .help = "stop the node", "", ACCESS_SITE } },

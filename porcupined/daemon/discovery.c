@@ -2,71 +2,60 @@
 #include "porcupined/daemon/discovery.h"
 
 #include <errno.h>
-#include <event2/http.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <time.h>
 
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/cluster/member/member.h"
+#include "porcupined/daemon/autoconfig.h"
+#include "porcupined/daemon/domain_check.h"
 #include "porcupined/net/listener.h"
-#include "porcupined/node/http.h"
 #include "porcupined/node/keyring.h"
-#include "porcupined/node/site.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
-#include "tools/lib/keel/http.h"
 
-#define HTTP_TIMEOUT_SECONDS 30
-
-/* Nodes behind a load balancer may share a host name. The order makes the list the same on every node. */
-static void exchanger_add(json_t *exchangers, const char *host)
-{
-	json_t *known;
-	size_t i;
-
-	json_array_foreach(exchangers, i, known) {
-		const int order = strcasecmp(json_string_value(known), host);
-
-		if (!order)
-			return;
-		if (order > 0)
-			break;
-	}
-	json_array_insert_new(exchangers, i, json_string(host));
-}
-
-static json_t *exchangers_list(const struct node *node)
-{
-	json_t *exchangers = json_array(), *nodes = json_array(), *row;
-	struct cluster_health health;
-	size_t i;
-
-	if (!node->member || !member_health(node->member, &health, nodes))
-		exchanger_add(exchangers, node->rules->hostname);
-	json_array_foreach(nodes, i, row)
-		exchanger_add(exchangers, json_string_value(row));
-	json_decref(nodes);
-	return exchangers;
-}
-
-static json_t *client_hosts_list(const struct node *node)
-{
-	if (*node->settings->autoconfig_host)
-		return json_pack("[s]", node->settings->autoconfig_host);
-	return exchangers_list(node);
-}
-
-/* The result needs site_exit(). */
-static struct site site_of(const struct node *node)
+static void hosts_list(const struct node *node, struct site *site)
 {
 	const struct node_settings *settings = node->settings;
-	struct site site = { .hosts = client_hosts_list(node),
-			     .autoconfig_port = node->autoconfig_port,
-			     .smarthost = *settings->smarthost };
+	json_auto_t *nodes = json_array();
+	struct cluster_health health;
+	json_t *row;
+	size_t i;
 
+	site->exchangers = json_array();
+	if (node->member)
+		member_health(node->member, &health, nodes);
+	json_array_foreach(nodes, i, row)
+		site_host_add(site->exchangers, json_string_value(row));
+	if (!json_array_size(nodes)) {
+		site->incomplete = node->member != NULL;
+		site_host_add(site->exchangers, node->rules->hostname);
+	}
+	site->hosts = json_array();
+	if (*settings->autoconfig_host)
+		site_host_add(site->hosts, settings->autoconfig_host);
+	else
+		json_array_extend(site->hosts, site->exchangers);
+	site->sts_hosts = json_copy(site->exchangers);
+	for (i = 0; settings->sts_mx && settings->sts_mx[i]; i++)
+		site_host_add(site->sts_hosts, settings->sts_mx[i]);
+}
+
+struct site discovery_site(const struct node *node)
+{
+	const struct node_settings *settings = node->settings;
+	struct site site = { .autoconfig_port = node->autoconfig_port,
+			     .https = *settings->autoconfig_https_listen,
+			     .https_port = autoconfig_https_port(),
+			     .smarthost = *settings->smarthost,
+			     .sts_mode = settings->sts_mode ? node_sts_modes[settings->sts_mode] : NULL,
+			     .sts_max_age = settings->sts_max_age };
+
+	if (!node->rules) /* a restart has failed */
+		return (struct site){ .incomplete = true };
+	hosts_list(node, &site);
 	/* Without TLS no remote client can log in. */
 #define X(listener, element, type, implicit_tls)                                                                       \
 	site.ports[SITE_##listener] = node->rules->tls ? listener_port(node, #listener) : 0;
@@ -76,34 +65,54 @@ static struct site site_of(const struct node *node)
 	return site;
 }
 
-static void autoconfig_reply(struct evhttp_request *request, void *node)
+void discovery_client_run(struct keel_control_call *call, json_t *request, void *node)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	KEEL_CLEANUP(site_exit) struct site site = site_of(node);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer profile = { 0 };
+	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
+	const char *text = json_string_value(json_object_get(request, "address"));
+	char address[ADDRESS_MAX];
+	json_t *answer;
 
-	site_autoconfig_append(&site, &text);
-	keel_http_reply(request, text.failed ? HTTP_INTERNAL : HTTP_OK, "text/xml; charset=utf-8", text.data,
-			text.failed ? 0 : text.len);
+	if (!text || address_parse(text, false, address)) {
+		keel_control_fail(call, "%s is not a mail address", text ? text : "an empty name");
+		return;
+	}
+	answer = json_pack("{s:s, s:s, s:o}", "address", address, "username", address, "servers", site_servers(&site));
+	if (!site_profile_append(&site, address, &profile))
+		json_object_set_new(answer, "profile", json_string(keel_buffer_text(&profile)));
+	keel_control_ok(call, answer);
 }
 
-int discovery_start(struct node *node)
+/* Sets a member to the URL of an HTTPS listener. Returns its port if it is on loopback, or else 0. */
+static unsigned url_set(json_t *answer, const char *name, const char *listen, const char *host)
 {
-	if (node->autoconfig_fd < 0)
+	struct keel_endpoint endpoint;
+	char text[KEEL_ENDPOINT_TEXT];
+	unsigned port;
+	uint64_t key;
+
+	if (keel_endpoint_parse(listen, &endpoint) || endpoint.address.any.sa_family == AF_UNIX)
 		return 0;
-	node->autoconfig_port = keel_endpoint_port(node->autoconfig_fd);
-	node->autoconfig = node_http_new(node, HTTP_TIMEOUT_SECONDS, false);
-	if (!node->autoconfig || evhttp_set_cb(node->autoconfig, "/mail/config-v1.1.xml", autoconfig_reply, node) ||
-	    evhttp_set_cb(node->autoconfig, "/.well-known/autoconfig/mail/config-v1.1.xml", autoconfig_reply, node) ||
-	    !keel_http_add_socket(node->autoconfig, node->autoconfig_fd))
-		return -ENOMEM;
-	node->autoconfig_fd = -1;
+	port = ntohs(endpoint.address.in.sin_port);
+	if (!endpoint.wildcard && keel_endpoint_peer(&endpoint.address.any, text, &key)) {
+		json_object_set_new(answer, name, json_sprintf("https://%s/", listen));
+		return port;
+	}
+	json_object_set_new(answer, name, json_sprintf("https://%s:%u/", host, port));
 	return 0;
 }
 
-void discovery_stop(struct node *node)
+void discovery_site_run(struct keel_control_call *call, json_t *request, void *arg)
 {
-	keel_http_free(keel_take(node->autoconfig));
-	keel_close_at(&node->autoconfig_fd);
+	const struct node *node = arg;
+	const char *shared = node->settings->autoconfig_host, *host = *shared ? shared : node->rules->hostname;
+	json_t *answer = json_pack("{s:s}", "hostname", node->rules->hostname);
+	const unsigned port = url_set(answer, "console", node->settings->dashboard_listen, host);
+
+	if (port)
+		json_object_set_new(answer, "console_loopback_port", json_integer(port));
+	url_set(answer, "portal", node->settings->portal_listen, host);
+	keel_control_ok(call, answer);
 }
 
 static void dkim_records_add(json_t *answer, const struct node *node, const char *domain)
@@ -133,10 +142,22 @@ static void dkim_records_add(json_t *answer, const struct node *node, const char
 						   domain));
 }
 
+static void records_report(struct keel_control_call *call, const struct node *node, const char *domain)
+{
+	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
+	json_t *answer = site_records(&site, domain);
+
+	dkim_records_add(answer, node, domain);
+	keel_control_ok(call, answer);
+}
+
+typedef void (*domain_verb_fn)(struct keel_control_call *call, const struct node *node, const char *domain);
+
 struct dns_question {
 	struct mail_resolve domain;
 	struct keel_control_call *call;
 	const struct node *node;
+	domain_verb_fn run;
 };
 
 /* Takes over the question. */
@@ -150,8 +171,6 @@ static void dns_answer(struct mail_call *resolved)
 {
 	KEEL_AUTO_FREE struct dns_question *question = KEEL_CONTAINER_OF(resolved, struct dns_question, domain.call);
 	const char *domain = question->domain.address;
-	KEEL_CLEANUP(site_exit) struct site site = { 0 };
-	json_t *exchangers, *answer;
 
 	if (resolved->error || question->node->stopping) {
 		keel_control_fail(question->call, "domain %s: %s", domain,
@@ -169,18 +188,14 @@ static void dns_answer(struct mail_call *resolved)
 				  domain, domain);
 		return;
 	}
-	site = site_of(question->node);
-	exchangers = exchangers_list(question->node);
-	answer = site_records(&site, domain, exchangers);
-	dkim_records_add(answer, question->node, domain);
-	keel_control_ok(question->call, answer);
-	json_decref(exchangers);
+	question->run(question->call, question->node, domain);
 }
 
-void discovery_dns_run(struct keel_control_call *call, json_t *request, void *arg)
+/* Runs the verb if its domain is local. */
+static void domain_verb_start(struct keel_control_call *call, json_t *request, const struct node *node,
+			      domain_verb_fn run)
 {
 	const char *text = json_string_value(json_object_get(request, "domain"));
-	const struct node *node = arg;
 	struct mail_resolve domain = { { .box = node->box, .done = dns_answer, .synced = true } };
 	struct dns_question *question;
 
@@ -193,6 +208,16 @@ void discovery_dns_run(struct keel_control_call *call, json_t *request, void *ar
 		keel_control_fail(call, "domain %s: %s", domain.address, strerror(ENOMEM));
 		return;
 	}
-	*question = (struct dns_question){ domain, call, node };
+	*question = (struct dns_question){ domain, call, node, run };
 	dns_ask(question);
+}
+
+void discovery_dns_run(struct keel_control_call *call, json_t *request, void *node)
+{
+	domain_verb_start(call, request, node, records_report);
+}
+
+void discovery_check_run(struct keel_control_call *call, json_t *request, void *node)
+{
+	domain_verb_start(call, request, node, domain_check_start);
 }

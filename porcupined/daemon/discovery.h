@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Describes the running node as a struct site: the verb "domain.dns" and the autoconfiguration server. Main thread. */
+/* Describes the running node as a struct site, and runs the verbs that report it. Main thread. */
 #ifndef PORCUPINED_DAEMON_DISCOVERY_H
 #define PORCUPINED_DAEMON_DISCOVERY_H
 
 #include "porcupined/node/node.h"
+#include "porcupined/node/site.h"
 
-/* Serves node->autoconfig_fd, if there is one. Returns 0 or -ENOMEM. */
-int discovery_start(struct node *node);
-void discovery_stop(struct node *node);
+/* The result needs site_exit(). */
+struct site discovery_site(const struct node *node);
+
+/* domain.dns, domain.check, user.client.show and site.show */
 void discovery_dns_run(struct keel_control_call *call, json_t *request, void *node);
+void discovery_check_run(struct keel_control_call *call, json_t *request, void *node);
+void discovery_client_run(struct keel_control_call *call, json_t *request, void *node);
+void discovery_site_run(struct keel_control_call *call, json_t *request, void *node);
 
 #endif

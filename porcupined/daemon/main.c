@@ -13,12 +13,12 @@
 #include "porcupined/acme/acme.h"
 #include "porcupined/delivery/list/list.h"
 #include "porcupined/message/charset.h"
+#include "porcupined/daemon/autoconfig.h"
 #include "porcupined/daemon/check.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
-#include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/health.h"
 #include "porcupined/daemon/known_clients.h"
 #include "porcupined/daemon/review.h"
@@ -140,6 +140,9 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	ret = unsubscribe_bind(node, &error);
 	if (ret)
 		return services_fail("cannot serve unsubscribe.listen", ret, &error);
+	ret = autoconfig_bind_https(node, &error);
+	if (ret)
+		return services_fail("cannot serve autoconfig.https_listen", ret, &error);
 	node->metrics_fd = keel_service_inherited(service, "metrics", 0);
 	if (node->metrics_fd >= 0)
 		node->metrics_fd = dup(node->metrics_fd);
@@ -233,7 +236,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	ret = services_start(node, &error);
 	if (ret)
 		return ret;
-	ret = discovery_start(node);
+	ret = autoconfig_start(node);
 	if (!ret)
 		ret = dashboard_start(node);
 	if (!ret)
@@ -307,7 +310,7 @@ static void on_end(struct keel_service *service, void *state)
 	services_free(node);
 	trace_close(&node->trace);
 	message_charsets_release(&node->charsets);
-	discovery_stop(node);
+	autoconfig_stop(node);
 	dashboard_free(node);
 	unsubscribe_free(node);
 	metrics_end(&node->metrics);

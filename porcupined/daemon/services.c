@@ -15,6 +15,7 @@
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/directory_watch.h"
+#include "porcupined/daemon/domain_check.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/health.h"
 #include "porcupined/daemon/key_watch.h"
@@ -331,6 +332,7 @@ void services_halt(struct node *node)
 	health_stop();
 	control_cancel(node);
 	dashboard_cancel(node);
+	domain_check_cancel();
 	directory_halt(node->directory);
 	for (size_t i = 0; i < node->n_loops; i++) {
 		loop_halt(node->loops[i]);

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "porcupined/net/records.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define RESOLV_CONF "/etc/resolv.conf"
@@ -47,7 +48,7 @@ struct question {
 	resolver_texts_fn texts;
 	void *arg;
 	unsigned port;
-	int family;
+	int family, type;
 	bool in_doubt; /* one family could not be asked for */
 	char name[];
 };
@@ -358,29 +359,20 @@ static void on_texts(void *arg, int status, int timeouts, unsigned char *answer,
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer records = { 0 };
 	struct question *q = arg;
-	struct ares_txt_ext *found = NULL;
 
 	if (status == ARES_EDESTRUCTION && q->resolver->replacing) {
-		ares_query(q->resolver->channel, q->name, ns_c_in, ns_t_txt, on_texts, q);
+		ares_query(q->resolver->channel, q->name, ns_c_in, q->type, on_texts, q);
 		return;
 	}
-	if (status == ARES_SUCCESS)
-		status = ares_parse_txt_reply_ext(answer, len, &found);
-	for (const struct ares_txt_ext *part = found; part; part = part->next) {
-		for (size_t i = 0; i < part->length; i++)
-			keel_buffer_putc(&records, part->txt[i] ? part->txt[i] : '?');
-		if (!part->next || part->next->record_start)
-			keel_buffer_putc(&records, '\0');
-	}
-	if (found)
-		ares_free_data(found);
+	if (status == ARES_SUCCESS && records_format(answer, (size_t)len, q->type, &records))
+		status = ARES_EBADRESP;
 	if (status == ARES_SUCCESS && !records.len)
 		status = ARES_ENODATA;
 	q->texts(q->arg, records.failed ? -EAGAIN : result_of(status), &records);
 	free(q);
 }
 
-void resolver_texts(struct resolver *r, const char *name, resolver_texts_fn done, void *arg)
+void resolver_records(struct resolver *r, const char *type, const char *name, resolver_texts_fn done, void *arg)
 {
 	struct question *q = malloc(sizeof(*q) + strlen(name) + 1);
 
@@ -388,10 +380,15 @@ void resolver_texts(struct resolver *r, const char *name, resolver_texts_fn done
 		done(arg, -EAGAIN, NULL);
 		return;
 	}
-	*q = (struct question){ .resolver = r, .texts = done, .arg = arg };
+	*q = (struct question){ .resolver = r, .texts = done, .arg = arg, .type = records_type(type) };
 	strcpy(q->name, name);
-	ares_query(r->channel, name, ns_c_in, ns_t_txt, on_texts, q);
+	ares_query(r->channel, name, ns_c_in, q->type, on_texts, q);
 	arm(r);
+}
+
+void resolver_texts(struct resolver *r, const char *name, resolver_texts_fn done, void *arg)
+{
+	resolver_records(r, "TXT", name, done, arg);
 }
 
 void resolver_exchanges(struct resolver *r, const char *domain, resolver_exchanges_fn done, void *arg)

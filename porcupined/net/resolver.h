@@ -48,5 +48,10 @@ void resolver_addresses(struct resolver *resolver, const char *name, unsigned po
 /* TXT records: each with its strings joined, and a NUL. */
 typedef void (*resolver_texts_fn)(void *arg, int result, const struct keel_buffer *records);
 void resolver_texts(struct resolver *resolver, const char *name, resolver_texts_fn done, void *arg);
+/*
+ * The same for the types A, AAAA, CNAME, MX, PTR, SRV and TXT, from DNS alone. Fields are separated by a space. Names
+ * are in lower case and lack the final dot. '?' replaces a byte that is neither printable ASCII nor white space.
+ */
+void resolver_records(struct resolver *resolver, const char *type, const char *name, resolver_texts_fn done, void *arg);
 
 #endif

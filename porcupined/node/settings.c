@@ -11,6 +11,7 @@
 #define ALIKE (NODE_SETTING_CLUSTER | NODE_SETTING_ALIKE)
 #define LIVE NODE_SETTING_LIVE
 
+const char *const node_sts_modes[] = { "off", "none", "testing", "enforce", NULL };
 static const char *const tls_ways[] = { "opportunistic", "required", "verified", NULL };
 static const char *const directory_presets[] = { "openldap", "active-directory", NULL };
 static const char *const failure_actions[] = { "defer", "accept", NULL };
@@ -337,8 +338,16 @@ static const struct keel_setting rows[] = {
 	{ "directory.max_missing", KEEL_SETTING_NUMBER, AT(directory_max_missing), "10", 0, 100, .flags = ALIKE,
 	  .help = "Percentage of the accounts, groups or further addresses that may disappear at once; beyond it a synchronization changes nothing." },
 
+	{ "mta_sts.mode", KEEL_SETTING_CHOICE, AT(sts_mode), "off", .choices = node_sts_modes, .flags = ALIKE,
+	  .help = "Mode of the MTA-STS policy (RFC 8461) of the local domains: testing, enforce, or none to withdraw it; off = no policy is served." },
+	{ "mta_sts.max_age", KEEL_SETTING_SECONDS, AT(sts_max_age), "7d", 1, 31557600, .flags = ALIKE,
+	  .help = "Time for which senders keep the MTA-STS policy." },
+	{ "mta_sts.mx", KEEL_SETTING_STRINGS, AT(sts_mx), "", .flags = ALIKE,
+	  .help = "MX hosts besides the nodes, as NAME or *.DOMAIN, for the MTA-STS policy and porcupinectl domain check." },
 	{ "autoconfig.listen", KEEL_SETTING_STRING, AT(autoconfig_listen), "", .restart = true,
 	  .help = "HTTP listen address for Thunderbird's autoconfiguration file, which clients request on port 80; empty = disabled." },
+	{ "autoconfig.https_listen", KEEL_SETTING_STRING, AT(autoconfig_https_listen), "", .restart = true,
+	  .help = "HTTPS listen address for the settings of mail clients and the MTA-STS policy, which are requested on port 443; empty = disabled. If the port is in use, the node starts without it." },
 	{ "autoconfig.host", KEEL_SETTING_STRING, AT(autoconfig_host), "", .flags = CLUSTER,
 	  .help = "Host name to which mail clients connect, in the autoconfiguration file and porcupinectl domain dns; empty = the hostname of each node." },
 	{ "dashboard.listen", KEEL_SETTING_STRING, AT(dashboard_listen), "", .restart = true,

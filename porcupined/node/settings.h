@@ -23,7 +23,10 @@ struct node_settings {
 	bool imap_compress, imap_acl;
 	char **submission_listen, **submissions_listen;
 	char *metrics_listen;
-	char *autoconfig_listen, *autoconfig_host;
+	char *autoconfig_listen, *autoconfig_https_listen, *autoconfig_host;
+	int sts_mode; /* in node_sts_modes; 0 = off */
+	uint64_t sts_max_age;
+	char **sts_mx;
 	char *dashboard_listen, *dashboard_password_file, *portal_listen;
 	char *unsubscribe_listen, *unsubscribe_url;
 	bool unsubscribe_tls;
@@ -101,6 +104,8 @@ struct node_settings {
 
 enum directory_preset { DIRECTORY_PRESET_OPENLDAP, DIRECTORY_PRESET_ACTIVE_DIRECTORY };
 enum milter_failure { MILTER_FAILURE_DEFER, MILTER_FAILURE_ACCEPT };
+extern const char *const node_sts_modes[];
+
 enum queue_tls { QUEUE_TLS_MAY, QUEUE_TLS_NEEDED, QUEUE_TLS_VERIFIED };
 
 /* The flags of a row. Without any, the setting belongs to the machine, and only its file sets it. */

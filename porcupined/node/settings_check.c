@@ -118,6 +118,24 @@ static int domain_check(const char *name, const char *text, struct keel_buffer *
 	return -EINVAL;
 }
 
+static int discovery_check(const struct node_settings *s, struct keel_buffer *error)
+{
+	char *const https[] = { s->autoconfig_https_listen, NULL };
+	char host[256];
+
+	for (size_t i = 0; s->sts_mx && s->sts_mx[i]; i++) {
+		const char *pattern = s->sts_mx[i];
+
+		if (!address_domain(strncmp(pattern, "*.", 2) ? pattern : pattern + 2, host))
+			continue;
+		keel_buffer_printf(error, "mta_sts.mx: \"%s\" is not a host name or *.DOMAIN", pattern);
+		return -EINVAL;
+	}
+	if (!*s->autoconfig_https_listen)
+		return 0;
+	return check_endpoints("autoconfig.https_listen", https, error);
+}
+
 static int clients_check(const struct node_settings *s, struct keel_buffer *error)
 {
 	char *const acme[] = { s->acme_listen, NULL };
@@ -129,7 +147,7 @@ static int clients_check(const struct node_settings *s, struct keel_buffer *erro
 	       keel_networks_check_nat64(s->nat64_prefixes, "limits.nat64_prefixes", error) ||
 	       keel_networks_check(s->proxy_networks, "proxy.networks", error) ||
 	       domain_check("auth.default_domain", s->default_domain, error) ||
-	       domain_check("autoconfig.host", s->autoconfig_host, error) ||
+	       domain_check("autoconfig.host", s->autoconfig_host, error) || discovery_check(s, error) ||
 	       (*s->autoconfig_listen && check_endpoints("autoconfig.listen", autoconfig, error));
 }
 

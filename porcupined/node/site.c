@@ -1,67 +1,91 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/node/site.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <strings.h>
 
-static const struct {
-	const char *name, *element, *type;
-	bool implicit_tls;
-} services[] = {
-#define X(listener, element, type, implicit_tls) { #listener, element, type, implicit_tls },
+#include "porcupined/auth/address.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
+#include "tools/lib/keel/sha256.h"
+
+static const char *const services[] = {
+#define X(listener, element, type, implicit_tls) #listener,
 	SITE_SERVICES(X)
 #undef X
 };
 
-static void xml_text_append(struct keel_buffer *out, const char *text)
-{
-	for (; *text; text++) {
-		if (strchr("<>&\"", *text))
-			keel_buffer_printf(out, "&#%d;", *text);
-		else
-			keel_buffer_putc(out, (uint8_t)*text);
-	}
-}
-
 void site_exit(struct site *site)
 {
+	json_decref(site->exchangers);
 	json_decref(site->hosts);
+	json_decref(site->sts_hosts);
 }
 
-static const char *site_host(const struct site *site, size_t index)
+const char *site_host(const struct site *site, size_t index)
 {
 	const char *host = json_string_value(json_array_get(site->hosts, index));
 
 	return host ? host : "";
 }
 
-static void server_append(const struct site *site, unsigned service, const char *host, struct keel_buffer *out)
+void site_host_normalize(const char *host, char out[256])
 {
-	keel_buffer_printf(out, "    <%s type=\"%s\">\n      <hostname>", services[service].element,
-			   services[service].type);
-	xml_text_append(out, host);
-	keel_buffer_printf(out,
-			   "</hostname>\n      <port>%u</port>\n      <socketType>%s</socketType>\n"
-			   "      <username>%%EMAILADDRESS%%</username>\n"
-			   "      <authentication>password-cleartext</authentication>\n    </%s>\n",
-			   site->ports[service], services[service].implicit_tls ? "SSL" : "STARTTLS",
-			   services[service].element);
+	const int wildcard = strncmp(host, "*.", 2) ? 0 : 2;
+	char domain[256];
+	const bool valid = !address_domain(host + wildcard, domain);
+
+	snprintf(out, 256, "%.*s%.253s", wildcard, "*.", valid ? domain : host + wildcard);
 }
 
-void site_autoconfig_append(const struct site *site, struct keel_buffer *out)
+/* Nodes behind a load balancer may share a host name. The order makes the list the same on every node. */
+void site_host_add(json_t *hosts, const char *host)
 {
-	keel_buffer_puts(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<clientConfig version=\"1.1\">\n"
-			      "  <emailProvider id=\"");
-	xml_text_append(out, site_host(site, 0));
-	keel_buffer_puts(out,
-			 "\">\n    <domain>%EMAILDOMAIN%</domain>\n    <displayName>%EMAILDOMAIN%</displayName>\n");
-	for (unsigned i = 0; i < SITE_SERVICE_COUNT; i++)
-		for (size_t n = 0; site->ports[i] && n < json_array_size(site->hosts); n++)
-			server_append(site, i, site_host(site, n), out);
-	keel_buffer_puts(out, "  </emailProvider>\n</clientConfig>\n");
+	char name[256];
+	json_t *known;
+	size_t i;
+
+	site_host_normalize(host, name);
+	json_array_foreach(hosts, i, known) {
+		const int order = strcmp(json_string_value(known), name);
+
+		if (!order)
+			return;
+		if (order > 0)
+			break;
+	}
+	json_array_insert_new(hosts, i, json_string(name));
 }
 
-/* Takes over name and value. */
-static void record_add(json_t *records, json_t *name, const char *type, json_t *value)
+/* It needs HTTPS. A site with a policy has that, if only through a proxy. */
+bool site_has_autodiscover(const struct site *site)
+{
+	return site->https || site->sts_mode;
+}
+
+void site_sts_append(const struct site *site, struct keel_buffer *out)
+{
+	json_t *host;
+	size_t i;
+
+	keel_buffer_printf(out, "version: STSv1\r\nmode: %s\r\n", site->sts_mode);
+	json_array_foreach(site->sts_hosts, i, host)
+		keel_buffer_printf(out, "mx: %s\r\n", json_string_value(host));
+	keel_buffer_printf(out, "max_age: %" PRIu64 "\r\n", site->sts_max_age);
+}
+
+void site_sts_id(const struct site *site, char id[SITE_STS_ID_SIZE])
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer policy = { 0 };
+	uint8_t hash[32] = { 0 };
+
+	site_sts_append(site, &policy);
+	EVP_Digest(policy.data, policy.len, hash, NULL, keel_sha256(), NULL);
+	keel_hex_encode(hash, SITE_STS_ID_SIZE / 2, id);
+}
+
+void site_record_add(json_t *records, json_t *name, const char *type, json_t *value)
 {
 	json_array_append_new(records, json_pack("{s:o, s:s, s:o}", "name", name, "type", type, "value", value));
 }
@@ -73,20 +97,41 @@ static void host_note(json_t *notes, const char *host, const char *needs)
 					     : json_sprintf("%s is not a full host name: set hostname", host));
 }
 
-json_t *site_records(const struct site *site, const char *domain, json_t *exchangers)
+static void alias_add(json_t *records, const struct site *site, const char *label, const char *domain)
+{
+	site_record_add(records, json_sprintf("%s.%s.", label, domain), "CNAME",
+			json_sprintf("%s.", site_host(site, 0)));
+}
+
+static void web_records_add(json_t *records, const struct site *site, const char *domain)
+{
+	char id[SITE_STS_ID_SIZE];
+
+	if (site->https || site->autoconfig_port)
+		alias_add(records, site, "autoconfig", domain);
+	if (site_has_autodiscover(site))
+		alias_add(records, site, "autodiscover", domain);
+	if (!site->sts_mode)
+		return;
+	alias_add(records, site, "mta-sts", domain);
+	site_sts_id(site, id);
+	site_record_add(records, json_sprintf("_mta-sts.%s.", domain), "TXT", json_sprintf("\"v=STSv1; id=%s\"", id));
+}
+
+json_t *site_records(const struct site *site, const char *domain)
 {
 	json_t *records = json_array(), *notes = json_array(), *exchanger;
 	bool host_noted = false;
 	size_t n;
 
-	json_array_foreach(exchangers, n, exchanger) {
+	json_array_foreach(site->exchangers, n, exchanger) {
 		const char *host = json_string_value(exchanger);
 
-		record_add(records, json_sprintf("%s.", domain), "MX", json_sprintf("10 %s.", host));
+		site_record_add(records, json_sprintf("%s.", domain), "MX", json_sprintf("10 %s.", host));
 		host_note(notes, host, "an A or AAAA record, and its address a PTR record with that name");
 		/* Receivers check mail with the null sender against the name in EHLO (RFC 7208 10.1.3). */
 		if (strchr(host, '.') && strcasecmp(host, domain) != 0)
-			record_add(records, json_sprintf("%s.", host), "TXT", json_string("\"v=spf1 a ~all\""));
+			site_record_add(records, json_sprintf("%s.", host), "TXT", json_string("\"v=spf1 a ~all\""));
 		host_noted |= !strcasecmp(host, site_host(site, 0));
 	}
 	if (!host_noted)
@@ -97,23 +142,29 @@ json_t *site_records(const struct site *site, const char *domain, json_t *exchan
 					    "mail.%s the addresses of all nodes, add it to their certificates, "
 					    "and run porcupinectl cluster set autoconfig.host mail.%s",
 					    domain, domain));
-	record_add(records, json_sprintf("%s.", domain), "TXT", json_string("\"v=spf1 mx ~all\""));
+	site_record_add(records, json_sprintf("%s.", domain), "TXT", json_string("\"v=spf1 mx ~all\""));
+	if (json_array_size(site->exchangers) > SITE_SPF_MX_MAX)
+		json_array_append_new(notes,
+				      json_string("SPF follows at most 10 MX records: "
+						  "porcupinectl domain check prints a record with the addresses"));
 	if (site->smarthost)
 		json_array_append_new(notes,
 				      json_string("add queue.smarthost to the SPF record, as its provider says"));
-	record_add(records, json_sprintf("_dmarc.%s.", domain), "TXT", json_string("\"v=DMARC1; p=none\""));
+	site_record_add(records, json_sprintf("_dmarc.%s.", domain), "TXT", json_string("\"" SITE_DMARC "\""));
 	/* RFC 6186 and RFC 8314 5.1 */
 	for (unsigned i = 0; i < SITE_SERVICE_COUNT; i++)
 		for (n = 0; site->ports[i] && n < json_array_size(site->hosts); n++)
-			record_add(records, json_sprintf("_%s._tcp.%s.", services[i].name, domain), "SRV",
-				   json_sprintf("%u 1 %u %s.", 10 * i, site->ports[i], site_host(site, n)));
+			site_record_add(records, json_sprintf("_%s._tcp.%s.", services[i], domain), "SRV",
+					json_sprintf("%u 1 %u %s.", 10 * i, site->ports[i], site_host(site, n)));
 	for (n = 0; site->managesieve_port && n < json_array_size(site->hosts); n++) /* RFC 5804 1.8 */
-		record_add(records, json_sprintf("_sieve._tcp.%s.", domain), "SRV",
-			   json_sprintf("0 1 %u %s.", site->managesieve_port, site_host(site, n)));
-	if (site->autoconfig_port)
-		record_add(records, json_sprintf("autoconfig.%s.", domain), "CNAME",
-			   json_sprintf("%s.", site_host(site, 0)));
-	if (site->autoconfig_port && site->autoconfig_port != 80)
+		site_record_add(records, json_sprintf("_sieve._tcp.%s.", domain), "SRV",
+				json_sprintf("0 1 %u %s.", site->managesieve_port, site_host(site, n)));
+	web_records_add(records, site, domain);
+	if (site->https && !site->https_port)
+		json_array_append_new(notes,
+				      json_string("another server has the port of autoconfig.https_listen: "
+						  "let it forward the CNAME records' names to autoconfig.listen"));
+	if (!site->https && site->autoconfig_port && site->autoconfig_port != 80)
 		json_array_append_new(
 			notes, json_sprintf("clients connect to autoconfig.%s on port 80: forward that to port %u, "
 					    "or set autoconfig.listen = \"*:80\"",

@@ -18,6 +18,10 @@ static const struct keel_option user_add_rows[] = {
 	ROW_PASSWORD,
 	{ "quota", 'q', KEEL_OPTION_STRING, AT(quota), "SIZE", "Storage quota: 500M, 2G, unlimited or default." },
 };
+static const struct keel_option setup_rows[] = {
+	{ "password-file", 0, KEEL_OPTION_STRING, AT(password_file), "FILE",
+	  "Read the password from FILE; - is stdin." },
+};
 static const struct keel_option user_passwd_rows[] = { ROW_PASSWORD };
 static const struct keel_option user_import_rows[] = {
 	{ "domain", 0, KEEL_OPTION_STRING, AT(domain), "DOMAIN", "Domain for user names without a domain." },
@@ -205,6 +209,13 @@ static const struct command rows[] = {
 	{ { "status", "", "Show the node's ports, sessions and store.", NULL, 0, 0, 0,
 	    .heading = "Node" },
 	  "status", NULL, show_status, false },
+	{ { "setup", "DOMAIN ADDRESS", "Set up a domain and the first administrator.",
+	    setup_rows, KEEL_COUNT(setup_rows), 2, 2,
+	    .details = "Reloads the settings, creates the domain, its DKIM key and the account ADDRESS, and gives that "
+	               "account the role administrator. Prints the DNS records, a generated password and the console's "
+	               "address. Existing keys and passwords are kept.",
+	    .example = "porcupinectl setup example.org anna@example.org" },
+	  NULL, setup_fill, setup_show, .run = setup_run },
 	{ { "metrics", "", "Print the node's Prometheus metrics.", NULL, 0, 0, 0 },
 	  "metrics", NULL, show_metrics, false },
 	{ { "log-level", "[LEVEL]", "Show or set the log level.", NULL, 0, 0, 1,
@@ -407,6 +418,10 @@ static const struct command rows[] = {
 	  "domain.dkim", dkim_fill, dkim_show, true },
 	{ { "domain dns", "DOMAIN", "Print the DNS records that a domain needs.", NULL, 0, 1, 1 },
 	  "domain.dns", fill_domain, show_records, false },
+	{ { "domain check", "DOMAIN", "Check a domain's DNS records and certificates.", NULL, 0, 1, 1,
+	    .details = "Prints the record that fixes each finding. The exit status is 1 after an error, or if DNS gave "
+	               "no answer within 15 seconds." },
+	  "domain.check", fill_domain, domain_check_show, false },
 	{ { "domain remove", "DOMAIN", "Delete a local domain and its DKIM keys.",
 	    force_rows, KEEL_COUNT(force_rows), 1, 1,
 	    .details = "The keys are permanently lost. With --force, so are the domain's lists and aliases, and "

@@ -89,9 +89,23 @@ struct command {
 	int (*show)(json_t *answer, FILE *out);
 	bool offline; /* works with --store */
 	bool awaits;  /* until the node serves as a member of a cluster; show() then gets the cluster's status */
+	/* Replaces the verb, for a command of several requests. As ask_daemon(). */
+	int (*run)(const struct global *global, json_t *request, json_t **answer);
 };
 
 extern const struct keel_subcommands commands; /* of struct command */
+
+/* main.c */
+/* Returns 0 with the node's answer, which may be a refusal; or an exit status, after a message. */
+int ask_daemon(const struct global *global, json_t *request, json_t **answer);
+
+/* setup.c */
+int setup_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int setup_run(const struct global *global, json_t *request, json_t **answer);
+int setup_show(json_t *answer, FILE *out);
+
+/* domain_check.c */
+int domain_check_show(json_t *answer, FILE *out);
 
 /* request.c */
 /* Sets the member "path" to an absolute path. Returns 0, or -errno with error. */

@@ -92,7 +92,7 @@ static int await_end(pid_t pid)
 	return complain("timed out waiting for the node to exit; it is still stopping", 1);
 }
 
-static int ask_daemon(const struct global *global, json_t *request, json_t **answer)
+int ask_daemon(const struct global *global, json_t *request, json_t **answer)
 {
 	const char *from = getenv("PORCUPINE_CONTROL");
 	const char *path = global->socket ? global->socket : from && *from ? from : DEFAULT_SOCKET;
@@ -334,7 +334,11 @@ static int run_command(const struct global *global, const struct command *comman
 			return EXIT_USAGE;
 		}
 	}
-	if (!command->verb) {
+	if (command->run && global->store) {
+		status = complain("this command needs a running node; omit --store", EXIT_USAGE);
+	} else if (command->run) {
+		status = command->run(global, request, &answer);
+	} else if (!command->verb) {
 		answer = json_incref(request);
 	} else if (!strcmp(command->verb, "stop")) {
 		json_t *question = json_pack("{s:s}", "verb", "status");

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/domain_check.h"
+
+#include <errno.h>
+#include <event2/event.h>
+#include <openssl/err.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "porcupined/daemon/discovery.h"
+#include "porcupined/net/resolver.h"
+#include "porcupined/node/keyring.h"
+#include "porcupined/node/smarthost.h"
+#include "porcupined/node/tls.h"
+#include "porcupined/zone/zone.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/endpoint.h"
+
+#define CHECK_SECONDS 15
+#define CHECKS_MAX 32
+#define QUERIES_IN_FLIGHT_MAX 64
+#define QUERIES_MAX 256 /* of one check, and for each node: */
+#define QUERIES_PER_NODE 8
+#define ROUND_US 100000 /* between runs of zone_check() while answers are outstanding */
+#define HANDSHAKE_ROUNDS 16
+
+struct domain_check {
+	struct domain_check **slot;
+	struct keel_control_call *call;
+	struct zone_facts facts;
+	json_t *answers;
+	struct resolver *resolver;
+	struct event *round, *deadline;
+	struct tls *tls;
+	SSL_CTX *client;
+	size_t in_flight, queries_left;
+};
+
+struct query {
+	struct domain_check *check;
+	const char *key; /* of check->answers */
+};
+
+static struct domain_check *checks[CHECKS_MAX];
+
+/* ---- facts ---- */
+
+static void source_add(json_t *sources, const struct sockaddr_storage *address, sa_family_t family)
+{
+	char text[KEEL_ENDPOINT_TEXT];
+	uint64_t key;
+
+	if (family != AF_UNSPEC && family != address->ss_family)
+		return;
+	keel_endpoint_peer((const struct sockaddr *)address, text, &key);
+	json_array_append_new(sources, json_string(text));
+}
+
+/* Connecting a UDP socket selects a route, and sends nothing. */
+static void source_find(json_t *sources, const char *destination, sa_family_t family)
+{
+	struct sockaddr_storage source = { 0 };
+	socklen_t len = sizeof(source);
+	struct keel_endpoint endpoint;
+	KEEL_AUTO_CLOSE int fd = -1;
+
+	if (keel_endpoint_parse(destination, &endpoint))
+		return;
+	fd = socket(endpoint.address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd < 0 || connect(fd, &endpoint.address.any, endpoint.len))
+		return;
+	if (!getsockname(fd, (struct sockaddr *)&source, &len))
+		source_add(sources, &source, family);
+}
+
+static void facts_init(struct zone_facts *facts, const struct node *node, const char *domain)
+{
+	const struct route *route = routes_select(&node->rules->routes, NULL, domain);
+	const sa_family_t family = route ? route->family : AF_UNSPEC;
+	struct smarthost smarthost;
+
+	snprintf(facts->domain, sizeof(facts->domain), "%s", domain);
+	site_host_normalize(node->rules->hostname, facts->hostname);
+	if (smarthost_parse(route ? route->hop : node->settings->smarthost, &smarthost))
+		snprintf(facts->smarthost, sizeof(facts->smarthost), "%s", smarthost.name);
+	facts->site = discovery_site(node);
+	facts->ring_unknown = keyring_ring(node->keyring, domain, &facts->ring) != 0;
+	facts->route_sources = json_array();
+	for (size_t i = 0; route && i < route->n_sources; i++)
+		source_add(facts->route_sources, &route->sources[i], family);
+	/* Documentation addresses, which take the default routes. */
+	facts->own_sources = json_array();
+	source_find(facts->own_sources, "198.51.100.1:25", family);
+	source_find(facts->own_sources, "[2001:db8:ffff::1]:25", family);
+}
+
+static void facts_exit(struct zone_facts *facts)
+{
+	site_exit(&facts->site);
+	dkim_ring_wipe(&facts->ring);
+	json_decref(facts->own_sources);
+	json_decref(facts->route_sources);
+}
+
+/* ---- certificates ---- */
+
+static json_t *handshake_run(SSL *client, SSL *server)
+{
+	BIO *near, *far;
+
+	if (!client || !server || !BIO_new_bio_pair(&near, 0, &far, 0))
+		return json_false();
+	SSL_set_bio(client, near, near);
+	SSL_set_bio(server, far, far);
+	for (unsigned i = 0; i < HANDSHAKE_ROUNDS; i++) {
+		if (SSL_connect(client) == 1)
+			return json_array();
+		if (SSL_get_verify_result(client) != X509_V_OK)
+			return json_pack("[s]", X509_verify_cert_error_string(SSL_get_verify_result(client)));
+		SSL_accept(server);
+	}
+	return json_pack("[s]", "the TLS handshake fails");
+}
+
+/* A handshake in memory gets the chain that a client would get, and verifies it with the system's authorities. */
+static json_t *certificate_verify(struct domain_check *check, const char *name)
+{
+	const struct sockaddr_storage none = { .ss_family = AF_UNIX };
+	SSL *client, *server;
+	json_t *faults;
+
+	if (!check->tls)
+		return json_pack("[s]", "TLS is off");
+	if (!check->client)
+		check->client = tls_client_new(true);
+	if (!check->client)
+		return json_false();
+	client = tls_client_session(check->client, name, (const struct sockaddr *)&none);
+	server = tls_session(check->tls, -1);
+	faults = handshake_run(client, server);
+	SSL_free(client);
+	SSL_free(server);
+	ERR_clear_error();
+	return faults;
+}
+
+/* ---- queries ---- */
+
+/* Takes over the answer. */
+static void answer_store(struct domain_check *check, const char *key, json_t *answer)
+{
+	json_object_set_new(check->answers, key, answer);
+	if (!--check->in_flight)
+		event_active(check->round, EV_TIMEOUT, 0);
+	else if (!evtimer_pending(check->round, NULL))
+		evtimer_add(check->round, &(struct timeval){ .tv_usec = ROUND_US });
+}
+
+static void query_end(void *arg, int result, const struct keel_buffer *records)
+{
+	KEEL_AUTO_FREE struct query *query = arg;
+	json_t *answer = json_false();
+
+	if (result == -ECANCELED)
+		return;
+	if (result != -EAGAIN)
+		answer = json_array();
+	for (size_t at = 0; !result && at < records->len; at += strlen((const char *)records->data + at) + 1)
+		json_array_append_new(answer, json_string((const char *)records->data + at));
+	answer_store(query->check, query->key, answer);
+}
+
+static void query_start(struct domain_check *check, const char *key)
+{
+	const char *name = strchr(key, ' ') + 1;
+	struct query *query;
+	char type[8];
+
+	snprintf(type, sizeof(type), "%.*s", (int)(name - key - 1), key);
+	json_object_set_new(check->answers, key, json_false());
+	check->in_flight++;
+	check->queries_left--;
+	if (!strcmp(type, ZONE_TLS)) {
+		answer_store(check, key, certificate_verify(check, name));
+		return;
+	}
+	query = malloc(sizeof(*query));
+	if (!query) {
+		answer_store(check, key, json_false());
+		return;
+	}
+	*query = (struct query){ check, key };
+	resolver_records(check->resolver, type, name, query_end, query);
+}
+
+/* ---- the call ---- */
+
+static void check_free(struct domain_check *check)
+{
+	*check->slot = NULL;
+	resolver_free(&check->resolver);
+	if (check->round)
+		event_free(check->round);
+	if (check->deadline)
+		event_free(check->deadline);
+	SSL_CTX_free(check->client);
+	tls_free(&check->tls);
+	json_decref(check->answers);
+	facts_exit(&check->facts);
+	free(check);
+}
+
+static void check_fail(struct domain_check *check, const char *cause)
+{
+	keel_control_fail(check->call, "cannot check %s: %s", check->facts.domain, cause);
+	check_free(check);
+}
+
+static void check_finish(evutil_socket_t fd, short what, void *arg)
+{
+	struct domain_check *check = arg;
+	json_t *report = zone_check(&check->facts, check->answers);
+
+	if (!report) {
+		check_fail(check, strerror(ENOMEM));
+		return;
+	}
+	keel_control_ok(check->call, report);
+	check_free(check);
+}
+
+static void check_advance(evutil_socket_t fd, short what, void *arg)
+{
+	struct domain_check *check = arg;
+	bool waiting = check->in_flight > 0;
+	const char *key;
+	json_t *answer;
+
+	json_decref(zone_check(&check->facts, check->answers));
+	json_object_foreach(check->answers, key, answer) {
+		if (!json_is_null(answer) || !check->queries_left || check->in_flight == QUERIES_IN_FLIGHT_MAX)
+			continue;
+		query_start(check, key);
+		waiting = true;
+	}
+	if (!waiting)
+		check_finish(fd, what, check);
+}
+
+static int check_init(struct domain_check *check, const struct node *node, const char *domain)
+{
+	facts_init(&check->facts, node, domain);
+	check->queries_left = QUERIES_MAX + QUERIES_PER_NODE * json_array_size(check->facts.site.exchangers);
+	check->tls = tls_get(node->rules->tls);
+	check->answers = json_object();
+	check->round = evtimer_new(node->base, check_advance, check);
+	check->deadline = evtimer_new(node->base, check_finish, check);
+	if (!check->answers || !check->round || !check->deadline)
+		return -ENOMEM;
+	if (evtimer_add(check->deadline, &(struct timeval){ .tv_sec = CHECK_SECONDS }))
+		return -ENOMEM;
+	/* Its own resolver has nothing cached, and can be cancelled. */
+	return resolver_new(node->base, node->settings->queue_dns, false, &check->resolver);
+}
+
+void domain_check_start(struct keel_control_call *call, const struct node *node, const char *domain)
+{
+	struct domain_check *check;
+	size_t slot = 0;
+	int ret;
+
+	while (slot < CHECKS_MAX && checks[slot])
+		slot++;
+	if (slot == CHECKS_MAX) {
+		keel_control_fail(call, "cannot check %s: %d checks are running; try again", domain, CHECKS_MAX);
+		return;
+	}
+	check = checks[slot] = calloc(1, sizeof(*check));
+	if (!check) {
+		keel_control_fail(call, "cannot check %s: %s", domain, strerror(ENOMEM));
+		return;
+	}
+	check->slot = &checks[slot];
+	check->call = call;
+	ret = check_init(check, node, domain);
+	if (ret)
+		check_fail(check, strerror(-ret));
+	else if (check->facts.site.incomplete)
+		check_fail(check, "this node does not know the cluster's hosts yet");
+	else
+		event_active(check->round, EV_TIMEOUT, 0);
+}
+
+void domain_check_cancel(void)
+{
+	for (size_t i = 0; i < CHECKS_MAX; i++)
+		if (checks[i])
+			check_fail(checks[i], "the node is stopping");
+}

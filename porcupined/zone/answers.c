@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The table of DNS answers. */
+#include <stdio.h>
+
+#include "porcupined/zone/check.h"
+
+json_t *zone_lookup(json_t *answers, const char *type, const char *name)
+{
+	char key[ZONE_NAME_SIZE];
+	json_t *answer;
+
+	snprintf(key, sizeof(key), "%s %s", type, name);
+	answer = json_object_get(answers, key);
+	if (!answer)
+		json_object_set_new(answers, key, json_null());
+	return json_is_array(answer) ? answer : NULL;
+}
+
+json_t *zone_lookup_addresses(json_t *answers, const char *name)
+{
+	json_t *four = zone_lookup(answers, "A", name), *six = zone_lookup(answers, "AAAA", name), *both;
+
+	if (!four || !six)
+		return NULL;
+	both = json_copy(four);
+	json_array_extend(both, six);
+	return both;
+}
+
+json_t *zone_lookup_texts(json_t *answers, const char *name, bool (*matches)(const char *text))
+{
+	json_t *records = zone_lookup(answers, "TXT", name), *selected;
+	const char *text;
+
+	if (!records)
+		return NULL;
+	selected = json_array();
+	ZONE_EACH(records, text)
+		if (matches(text))
+			json_array_append_new(selected, json_string(text));
+	return selected;
+}
+
+bool zone_contains(json_t *texts, const char *text)
+{
+	const char *known;
+
+	ZONE_EACH(texts, known)
+		if (!strcmp(known, text))
+			return true;
+	return false;
+}
+
+bool zone_intersects(json_t *texts, json_t *others)
+{
+	const char *text;
+
+	ZONE_EACH(texts, text)
+		if (zone_contains(others, text))
+			return true;
+	return false;
+}
+
+const char *zone_record_host(const char *record)
+{
+	const char *space = strrchr(record, ' ');
+
+	return space ? space + 1 : record;
+}

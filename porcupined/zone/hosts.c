@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The nodes' addresses, their reverse names, and the MX records. */
+#include <stdio.h>
+
+#include "porcupined/zone/check.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/networks.h"
+#include "tools/lib/keel/number.h"
+
+static bool address_is_private(const char *text)
+{
+	static const char *const ranges[] = { "0.0.0.0/8",
+					      "10.0.0.0/8",
+					      "100.64.0.0/10",
+					      "127.0.0.0/8",
+					      "169.254.0.0/16",
+					      "172.16.0.0/12",
+					      "192.168.0.0/16",
+					      "::1",
+					      "fc00::/7",
+					      "fe80::/10",
+					      NULL };
+	KEEL_CLEANUP(keel_networks_free) struct keel_networks networks = { 0 };
+	const struct in6_addr address = keel_networks_address_parse(text);
+
+	if (keel_networks_parse((char *const *)ranges, &networks, "", NULL))
+		return false;
+	return keel_networks_contain(&networks, &address);
+}
+
+static const char *address_type(const char *address)
+{
+	return strchr(address, ':') ? "AAAA" : "A";
+}
+
+enum zone_target zone_target_classify(struct zone_check *check, const char *host)
+{
+	const struct site *site = &check->facts->site;
+	json_auto_t *addresses = NULL;
+
+	if (zone_contains(site->exchangers, host) || zone_contains(site->hosts, host))
+		return ZONE_TARGET_OURS;
+	if (!*host)
+		return ZONE_TARGET_MISSING;
+	addresses = zone_lookup_addresses(check->answers, host);
+	if (!addresses)
+		return ZONE_TARGET_UNKNOWN;
+	if (!json_array_size(addresses))
+		return ZONE_TARGET_MISSING;
+	if (zone_intersects(addresses, check->addresses))
+		return ZONE_TARGET_OURS;
+	return check->addresses_unknown ? ZONE_TARGET_UNKNOWN : ZONE_TARGET_OTHER;
+}
+
+/* ---- A and AAAA ---- */
+
+static void host_report_missing(struct zone_check *check, json_t *candidates)
+{
+	const char *address;
+
+	zone_report(check, ZONE_ERROR, "no A or AAAA record: publish its public address (behind NAT, the router's)");
+	ZONE_EACH(candidates, address)
+		if (!address_is_private(address))
+			zone_fix(check, address_type(address), json_string(address));
+}
+
+/* A private source is translated to an address that only DNS can tell. */
+static void sources_check(struct zone_check *check, json_t *addresses)
+{
+	const struct zone_facts *facts = check->facts;
+	const char *source;
+
+	if (*facts->smarthost || json_array_size(facts->route_sources))
+		return;
+	ZONE_EACH(facts->own_sources, source) {
+		if (address_is_private(source) || zone_contains(addresses, source))
+			continue;
+		zone_report(check, ZONE_WARNING, "this node sends from %s, which is not an address of its name",
+			    source);
+		zone_fix(check, address_type(source), json_string(source));
+		json_object_set_new(check->senders, source, json_string(facts->hostname));
+	}
+}
+
+static void host_check(struct zone_check *check, const char *host, bool is_node)
+{
+	const bool is_self = !strcmp(host, check->facts->hostname);
+	json_auto_t *addresses = NULL;
+	const char *address;
+
+	zone_select(check, "", host);
+	if (!strchr(host, '.')) {
+		zone_report(check, ZONE_ERROR, "not a full host name: set hostname in porcupined.conf, and reload");
+		return;
+	}
+	if (is_self || !is_node)
+		json_object_set_new(check->tls_names, host, json_true());
+	addresses = zone_lookup_addresses(check->answers, host);
+	if (!addresses) {
+		check->addresses_unknown = true;
+		zone_report_unknown(check, host);
+		return;
+	}
+	if (!json_array_size(addresses)) {
+		json_t *own = is_self ? check->facts->own_sources : NULL;
+
+		host_report_missing(check, is_node ? own : check->addresses);
+		return;
+	}
+	json_array_extend(check->addresses, addresses);
+	ZONE_EACH(addresses, address) {
+		if (address_is_private(address)) {
+			zone_report(check, ZONE_WARNING,
+				    "%s is a private address; if other sites see another, set queue.dns to a resolver "
+				    "with their view",
+				    address);
+			continue;
+		}
+		zone_report(check, ZONE_OK, "%s", address);
+		if (is_node)
+			json_object_set_new(check->senders, address, json_string(host));
+	}
+	if (is_self)
+		sources_check(check, addresses);
+}
+
+void zone_check_addresses(struct zone_check *check)
+{
+	const struct zone_facts *facts = check->facts;
+	json_auto_t *sources = json_object();
+	const char *host, *source;
+
+	ZONE_EACH(facts->site.exchangers, host)
+		host_check(check, host, true);
+	ZONE_EACH(facts->site.hosts, host)
+		if (!zone_contains(facts->site.exchangers, host))
+			host_check(check, host, false);
+	ZONE_EACH(facts->route_sources, source)
+		if (!address_is_private(source))
+			json_object_set_new(sources, source, json_string(""));
+	if (json_object_size(sources)) {
+		json_object_update_existing(sources, check->senders);
+		json_object_clear(check->senders);
+		json_object_update(check->senders, sources);
+	}
+}
+
+/* ---- PTR ---- */
+
+static const char *reverse_select(struct zone_check *check, const char *text)
+{
+	const struct in6_addr address = keel_networks_address_parse(text);
+	const uint8_t *bytes = address.s6_addr;
+	char labels[65];
+
+	if (IN6_IS_ADDR_V4MAPPED(&address)) {
+		snprintf(labels, sizeof(labels), "%u.%u.%u.%u.", bytes[15], bytes[14], bytes[13], bytes[12]);
+		return zone_select(check, labels, "in-addr.arpa");
+	}
+	for (size_t i = 0; i < 16; i++)
+		snprintf(labels + 4 * i, 5, "%x.%x.", bytes[15 - i] & 15, bytes[15 - i] >> 4);
+	return zone_select(check, labels, "ip6.arpa");
+}
+
+/* Receivers require a name that leads back to the address, and prefer the one in EHLO. */
+static void ptr_check(struct zone_check *check, const char *address, const char *host)
+{
+	json_t *names = zone_lookup(check->answers, "PTR", reverse_select(check, address));
+	const char *name, *confirmed = NULL, *unanswered = names ? NULL : address;
+
+	ZONE_EACH(names, name) {
+		json_t *forward = zone_lookup(check->answers, address_type(address), name);
+
+		if (!forward)
+			unanswered = name;
+		if (!zone_contains(forward, address))
+			continue;
+		if (!*host || zone_contains(check->facts->site.exchangers, name)) {
+			zone_report(check, ZONE_OK, "%s", name);
+			return;
+		}
+		confirmed = name;
+	}
+	if (unanswered) {
+		zone_report_unknown(check, unanswered);
+		return;
+	}
+	if (confirmed)
+		zone_report(check, ZONE_WARNING, "%s is named %s, not %s; its provider sets this record", address,
+			    confirmed, host);
+	else if (json_array_size(names))
+		zone_report(check, ZONE_ERROR, "%s is named %s, which does not have that address", address,
+			    json_string_value(json_array_get(names, 0)));
+	else
+		zone_report(check, ZONE_ERROR, "%s has no PTR record; its provider sets this record", address);
+	if (*host && !zone_contains(names, host))
+		zone_fix(check, "PTR", json_sprintf("%s.", host));
+}
+
+void zone_check_ptr(struct zone_check *check)
+{
+	const char *address;
+	json_t *host;
+
+	if (*check->facts->smarthost) {
+		zone_report(check, ZONE_OK, "not needed: mail leaves through %s", check->facts->smarthost);
+		return;
+	}
+	json_object_foreach(check->senders, address, host)
+		ptr_check(check, address, json_string_value(host));
+}
+
+/* ---- MX ---- */
+
+static uint64_t mx_preference(const char *record)
+{
+	uint64_t preference = 0;
+
+	keel_number_read(&record, KEEL_DECIMAL, UINT16_MAX, &preference);
+	return preference;
+}
+
+static void mx_check_ours(struct zone_check *check, const char *record)
+{
+	const char *host = zone_record_host(record);
+	json_auto_t *addresses = zone_lookup_addresses(check->answers, host);
+	json_auto_t *own = zone_lookup_addresses(check->answers, check->facts->hostname);
+
+	if (json_array_size(zone_lookup(check->answers, "CNAME", host)))
+		zone_report(check, ZONE_WARNING, "%s is a CNAME, which some senders refuse: give it A or AAAA records",
+			    host);
+	else
+		zone_report(check, ZONE_OK, "%s", record);
+	if (!zone_contains(check->facts->site.exchangers, host) && zone_intersects(addresses, own))
+		json_object_set_new(check->tls_names, host, json_true());
+}
+
+/* best: the lowest preference that may lead here. */
+static void mx_check(struct zone_check *check, const char *record, uint64_t best)
+{
+	const char *host = zone_record_host(record);
+	const enum zone_target target = zone_target_classify(check, host);
+
+	if (!*host)
+		zone_report(check, ZONE_ERROR, "the null MX record refuses all mail: remove it");
+	else if (target == ZONE_TARGET_OURS)
+		mx_check_ours(check, record);
+	else if (target == ZONE_TARGET_UNKNOWN)
+		zone_report(check, ZONE_UNKNOWN, "DNS gave no answer on whether %s is a node", host);
+	else if (target == ZONE_TARGET_MISSING)
+		zone_report(check, ZONE_WARNING, "%s has no address: remove its MX record", host);
+	else if (zone_mx_is_declared(&check->facts->site, host))
+		zone_report(check, ZONE_OK, "%s, listed in mta_sts.mx", record);
+	else
+		zone_report(check, mx_preference(record) <= best ? ZONE_ERROR : ZONE_WARNING,
+			    "%s is not a node: remove its MX record, or list it in mta_sts.mx if it forwards mail here",
+			    host);
+}
+
+void zone_check_mx(struct zone_check *check)
+{
+	const struct site *site = &check->facts->site;
+	json_t *records = zone_lookup(check->answers, "MX", check->name);
+	json_auto_t *reached = json_array(); /* names and addresses */
+	uint64_t best = UINT64_MAX;
+	bool indirect = false;
+	const char *record, *node;
+
+	if (!records) {
+		zone_report_unknown(check, check->name);
+		return;
+	}
+	ZONE_EACH(records, record) {
+		const char *host = zone_record_host(record);
+		const enum zone_target target = zone_target_classify(check, host);
+		json_auto_t *addresses = NULL;
+
+		if (target == ZONE_TARGET_MISSING || (target == ZONE_TARGET_OTHER && !zone_mx_is_declared(site, host)))
+			continue;
+		addresses = zone_lookup_addresses(check->answers, host);
+		json_array_append_new(reached, json_string(host));
+		json_array_extend(reached, addresses);
+		/* A gateway or a load balancer may reach every node. */
+		indirect |= !zone_contains(site->exchangers, host);
+		if (mx_preference(record) < best)
+			best = mx_preference(record);
+	}
+	ZONE_EACH(records, record)
+		mx_check(check, record, best);
+	if (best == UINT64_MAX) {
+		zone_report(check, ZONE_ERROR, "no MX record leads to this site");
+		zone_fix_expected(check, "MX");
+		return;
+	}
+	ZONE_EACH(site->exchangers, node) {
+		json_auto_t *addresses = zone_lookup_addresses(check->answers, node);
+
+		if (zone_contains(reached, node) || zone_intersects(addresses, reached))
+			continue;
+		check->mx_differs = true;
+		if (indirect || json_array_size(records) >= SITE_SPF_MX_MAX)
+			continue;
+		zone_report(check, ZONE_WARNING, "the node %s has no MX record", node);
+		zone_fix(check, "MX", json_sprintf("%u %s.", (unsigned)best, node));
+	}
+}

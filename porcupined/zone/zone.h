@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Compares a domain's DNS with the needs of its mail. No I/O: the check reads a table of answers, and enters the queries
+ * that the table lacks. The caller answers those and repeats the check, until it enters none or the time is up.
+ *
+ * The table is an object. A key is "TYPE name", and its value one of:
+ *   null      the check needs this answer
+ *   false     there is no answer, or none yet
+ *   an array  the records, as resolver_records() formats them; empty if there are none
+ * The type ZONE_TLS stands for the certificate that this node presents under the name. Its array has the fault, if any.
+ */
+#ifndef PORCUPINED_ZONE_ZONE_H
+#define PORCUPINED_ZONE_ZONE_H
+
+#include <jansson.h>
+
+#include "porcupined/filter/dkim/ring.h"
+#include "porcupined/node/site.h"
+
+#define ZONE_TLS "TLS"
+
+/* Names are lower-case A-labels. Addresses are texts of inet_ntop(). */
+struct zone_facts {
+	char domain[256];
+	char hostname[256];  /* of this node */
+	char smarthost[256]; /* through which the domain's mail leaves, or "" */
+	struct site site;
+	json_t *own_sources;   /* the source addresses of this machine's default routes */
+	json_t *route_sources; /* those that the domain's route prescribes */
+	struct dkim_ring ring;
+	bool ring_unknown;
+};
+
+/* Returns the answer of "domain.check", or NULL if out of memory. */
+json_t *zone_check(const struct zone_facts *facts, json_t *answers);
+
+#endif

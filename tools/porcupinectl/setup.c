@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* `setup`: a site's first steps. Each step keeps what exists, so a second run completes an interrupted one. */
+#include <errno.h>
+
+#include "porcupined/auth/address.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/porcupinectl/command.h"
+
+struct setup {
+	const struct global *global;
+	json_t *request, *result;
+	const char *domain, *address;
+	json_t *answer; /* the latest */
+	int status;     /* of the first request that did not reach the node */
+};
+
+int setup_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const struct given secret = { .password_file = given->password_file, .generate = !given->password_file };
+	char domain[256], address[ADDRESS_MAX];
+
+	if (strchr(operands[0], '@') || address_domain(operands[0], domain) || !strchr(domain, '.')) {
+		keel_buffer_printf(error, "%s is not a domain, such as example.org", operands[0]);
+		return -EINVAL;
+	}
+	if (address_parse(operands[1], true, address)) {
+		keel_buffer_printf(error, "%s is not a mail address, such as anna@%s", operands[1], domain);
+		return -EINVAL;
+	}
+	json_object_set_new(request, "domain", json_string(domain));
+	json_object_set_new(request, "generated", json_boolean(secret.generate));
+	return fill_passwd(&secret, (char *[]){ address }, 1, request, error);
+}
+
+/* Takes over the members. Returns whether the node has agreed. */
+static bool setup_ask(struct setup *setup, const char *verb, json_t *members)
+{
+	json_auto_t *request = members;
+
+	json_decref(keel_take(setup->answer));
+	json_object_set_new(request, "verb", json_string(verb));
+	if (!setup->status)
+		setup->status = ask_daemon(setup->global, request, &setup->answer);
+	return json_is_true(json_object_get(setup->answer, "ok"));
+}
+
+static bool domain_ask(struct setup *setup, const char *verb, const char *domain)
+{
+	return setup_ask(setup, verb, json_pack("{s:s}", "domain", domain));
+}
+
+static bool host_check(struct setup *setup)
+{
+	const char *hostname;
+
+	if (!setup_ask(setup, "reload", json_object()) || !setup_ask(setup, "site.show", json_object()))
+		return false;
+	json_object_update(setup->result, setup->answer);
+	hostname = text_of(setup->result, "hostname");
+	if (strchr(hostname, '.'))
+		return true;
+	json_decref(setup->answer);
+	setup->answer =
+		json_pack("{s:b, s:o}", "ok", false, "error",
+			  json_sprintf("%s is not a full host name: set hostname = \"mail.%s\"; in porcupined.conf",
+				       hostname, setup->domain));
+	return false;
+}
+
+/* A mistyped address must change nothing. */
+static bool address_check(struct setup *setup)
+{
+	const char *domain = strrchr(setup->address, '@') + 1;
+
+	if (!strcmp(domain, setup->domain))
+		return true;
+	return domain_ask(setup, "domain.dns", domain);
+}
+
+static bool domain_create(struct setup *setup, const char *domain)
+{
+	if (domain_ask(setup, "domain.dns", domain))
+		return true;
+	json_array_append_new(json_object_get(setup->result, "domains_added"), json_string(domain));
+	return domain_ask(setup, "domain.add", domain);
+}
+
+/* Cron's mail goes to the host name, which may have been another at the first start. */
+static bool domains_create(struct setup *setup)
+{
+	if (!domain_create(setup, setup->domain))
+		return false;
+	return domain_create(setup, text_of(setup->result, "hostname"));
+}
+
+/* The first key signs at once: receivers treat a signature without a record as none (RFC 6376 6.1). */
+static bool key_create(struct setup *setup)
+{
+	bool missing;
+
+	if (!setup_ask(setup, "domain.dkim", json_pack("{s:s, s:b}", "domain", setup->domain, "status", true)))
+		return false;
+	missing = !json_array_size(json_object_get(setup->answer, "keys"));
+	json_object_set_new(setup->result, "key_created", json_boolean(missing));
+	if (!missing)
+		return true;
+	return setup_ask(setup, "domain.dkim", json_pack("{s:s, s:b}", "domain", setup->domain, "force", true));
+}
+
+static bool records_fetch(struct setup *setup)
+{
+	if (!domain_ask(setup, "domain.dns", setup->domain))
+		return false;
+	json_object_update(setup->result, setup->answer);
+	return true;
+}
+
+static bool account_create(struct setup *setup)
+{
+	json_t *password = json_object_get(setup->request, "password");
+	const bool exists = setup_ask(setup, "user.show", json_pack("{s:s}", "address", setup->address));
+	const bool has_login = json_is_true(json_object_get(setup->answer, "login"));
+	/* A postmaster begins without a password. Another account lacks one on purpose. */
+	const bool needs_password = !exists || (!has_login && !strncmp(setup->address, "postmaster@", 11));
+
+	json_object_set_new(setup->result, "password_set", json_boolean(needs_password));
+	if (!needs_password)
+		return true;
+	if (!setup_ask(setup, exists ? "user.passwd" : "user.add",
+		       json_pack("{s:s, s:O}", "address", setup->address, "password", password)))
+		return false;
+	if (json_is_true(json_object_get(setup->request, "generated")))
+		json_object_set(setup->result, "password", password);
+	return true;
+}
+
+static bool role_grant(struct setup *setup)
+{
+	return setup_ask(setup, "role.set",
+			 json_pack("{s:s, s:s}", "address", setup->address, "role", "administrator"));
+}
+
+int setup_run(const struct global *global, json_t *request, json_t **answer)
+{
+	static bool (*const steps[])(struct setup * setup) = {
+		host_check, address_check, domains_create, key_create, records_fetch, account_create, role_grant,
+	};
+	const char *address = text_of(request, "address");
+	json_auto_t *result = json_pack("{s:s, s:[]}", "address", address, "domains_added");
+	struct setup setup = { global, request, result, text_of(request, "domain"), address };
+
+	for (size_t i = 0; i < KEEL_COUNT(steps); i++) {
+		if (!steps[i](&setup)) {
+			*answer = setup.answer;
+			return setup.status;
+		}
+	}
+	json_decref(setup.answer);
+	*answer = json_incref(result);
+	return 0;
+}
+
+static void addresses_show(json_t *answer, FILE *out)
+{
+	const json_int_t port = json_integer_value(json_object_get(answer, "console_loopback_port"));
+	const char *console = text_of(answer, "console");
+
+	fprintf(out, "Console:        %s\n", *console ? console : "off; set dashboard.listen");
+	if (port)
+		fprintf(out, "                from another machine, first: ssh -L %lld:localhost:%lld %s\n", port, port,
+			text_of(answer, "hostname"));
+	if (*text_of(answer, "portal"))
+		fprintf(out, "Users' pages:   %s\n", text_of(answer, "portal"));
+}
+
+int setup_show(json_t *answer, FILE *out)
+{
+	const char *domain = text_of(answer, "domain"), *address = text_of(answer, "address");
+
+	fputs("; Publish these records in DNS\n", out);
+	show_records(answer, out);
+	fputc('\n', out);
+	names_show(json_object_get(answer, "domains_added"), "Domains added:  ", "", out);
+	fprintf(out, "DKIM key:       %s\n",
+		json_is_true(json_object_get(answer, "key_created")) ? "created" : "unchanged");
+	fprintf(out, "Administrator:  %s\n", address);
+	if (*text_of(answer, "password"))
+		fprintf(out, "Password:       %s\n", text_of(answer, "password"));
+	else if (!json_is_true(json_object_get(answer, "password_set")))
+		fprintf(out, "Password:       unchanged; porcupinectl user passwd %s sets one\n", address);
+	addresses_show(answer, out);
+	fprintf(out,
+		"\nOnce the records are published, get certificates and check the result:\n"
+		"  porcupinectl acme enable letsencrypt --accept-terms\n  porcupinectl domain check %s\n",
+		domain);
+	return 0;
+}
