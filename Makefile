@@ -181,6 +181,7 @@ help:
 	@echo 'make bench          every benchmark: $(BENCHES)'
 	@echo 'make install        install below PREFIX ($(PREFIX)) and SYSCONFDIR ($(SYSCONFDIR)); DESTDIR stages'
 	@echo 'make uninstall      remove the installed files; configuration and data stay'
+	@echo 'make image          container image of a mail node (first: tools/setup image)'
 	@echo 'make deb            Debian packages, into build/deb (first: tools/setup deb)'
 	@echo 'make clean          remove build/'
 
