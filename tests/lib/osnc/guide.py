@@ -21,7 +21,6 @@ install -D -t "$1/stage/usr/bin" build/default/bin/porcupined build/default/bin/
 install -D -m 644 -t "$1/stage/etc/porcupine" build/default/etc/porcupined.conf
 """
 INSTALL = r"""
-hostname mail.example.org
 ip link set lo up
 mkdir "$SCRATCH/layers"
 mount -t tmpfs tmpfs "$SCRATCH/layers"
@@ -82,6 +81,14 @@ class Host:
 			print(line, end="", flush=True)
 		raise Failure(f"failed:\n{commands}")
 
+	def neighbour_add(self, own, address):
+		"""Returns a namespace at the end of the host's default route. Both addresses are in one /24."""
+		neighbour = network.Namespace(address)
+		neighbour.ip(f"link add host type veth peer name eth0 netns {self.shell.pid}",
+			     f"address add {address}/24 dev host", "link set host up")
+		self.run(f"ip address add {own}/24 dev eth0; ip link set eth0 up; ip route add default via {address}")
+		return neighbour
+
 	def has_printed(self, output):
 		patterns = (".*".join(map(re.escape, line.strip().split("..."))) for line in output.splitlines())
 		return all(any(re.fullmatch(pattern, line) for line in self.printed) for pattern in patterns)
@@ -103,7 +110,7 @@ def sections_read(path):
 
 
 @contextlib.contextmanager
-def host_start():
+def host_start(hostname="mail.example.org"):
 	"""Skips the test without root."""
 	if not network.namespaces_available():
 		print("needs root for namespaces")
@@ -112,7 +119,7 @@ def host_start():
 		subprocess.run(["bash", "-ec", STAGE, "bash", temporary], check=True)
 		host = Host(temporary)
 		try:
-			host.run(INSTALL)
+			host.run(f"hostname {hostname}{INSTALL}")
 			yield host
 		finally:
 			host.shell.kill()
