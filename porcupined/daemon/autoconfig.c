@@ -98,7 +98,7 @@ static void policy_reply(struct evhttp_request *request, void *arg)
 	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
 
 	if (!site.sts_mode) {
-		request_refuse(request, HTTP_NOTFOUND, "There is no policy: mta_sts.mode is off.\n");
+		request_refuse(request, HTTP_NOTFOUND, "Policy not found: mta_sts.mode is off.\n");
 		return;
 	}
 	/* Senders would keep a policy that lacks the other nodes. An empty node may be about to join them. */

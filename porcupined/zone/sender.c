@@ -166,7 +166,7 @@ static void dkim_key_check(struct zone_check *check, const struct dkim_key *key,
 	const char *record;
 	json_t *records;
 
-	snprintf(prefix, sizeof(prefix), "%s._domainkey.", key->selector);
+	snprintf(prefix, sizeof(prefix), "%.*s._domainkey.", DKIM_SELECTOR_MAX, key->selector);
 	records = zone_lookup(check->answers, "TXT", zone_select(check, prefix, check->facts->domain));
 	record = json_string_value(json_array_get(records, 0));
 	if (!records) {
