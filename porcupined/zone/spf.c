@@ -96,8 +96,9 @@ static bool argument_parse(struct term *term)
 		*dot = '\0';
 		dot = strrchr(term->argument, '.');
 	}
-	if (!dot++)
+	if (!dot)
 		return false;
+	dot++;
 	return dot[strspn(dot, "0123456789")] && !dot[strspn(dot, "abcdefghijklmnopqrstuvwxyz0123456789-")];
 }
 
