@@ -7,6 +7,7 @@
 #include <event2/http.h>
 #include <event2/keyvalq_struct.h>
 
+#include "porcupined/acme/acme.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/node/http.h"
@@ -131,6 +132,7 @@ static int server_start(struct node *node, int *fd, bool tls, struct evhttp **ht
 	if (!*http)
 		return -ENOMEM;
 	evhttp_set_allowed_methods(*http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST);
+	evhttp_set_gencb(*http, acme_challenge_reply, node);
 	for (size_t i = 0; i < KEEL_COUNT(routes); i++)
 		if (evhttp_set_cb(*http, routes[i].path, routes[i].reply, node))
 			return -ENOMEM;
