@@ -22,8 +22,11 @@ static bool password_load(struct visit *visit)
 {
 	json_auto_t *user = portal_query(visit, "user.show");
 
-	if (!view_holds(user, "directory"))
-		return user != NULL;
+	if (!user)
+		return false;
+	/* Without a password, the user has come through the site's sign-on. */
+	if (view_holds(user, "login") && !view_holds(user, "directory"))
+		return true;
 	directory_explain(visit);
 	return false;
 }

@@ -2,6 +2,7 @@
 /* The recovery of deleted mail: a search, which is a dry run, and then the command. */
 #include <time.h>
 
+#include "porcupined/console/command.h"
 #include "porcupined/console/portal/portal.h"
 #include "porcupined/node/rules.h"
 #include "tools/lib/keel/number.h"
@@ -18,15 +19,36 @@ static const struct view_choice periods[] = {
 	{ 0 },
 };
 
+/* The command ignores the quota, so a user could store any amount by deleting and recovering. */
+static const char *recovery_check(struct visit *visit, json_t *request)
+{
+	json_auto_t *trial = json_copy(request), *answer = NULL;
+
+	if (json_object_set_new(trial, "dry_run", json_true()))
+		visit->status = 500;
+	else
+		visit->status = console_command_run(visit->node, &visit->principal, json_incref(trial), &answer);
+	if (!view_holds(answer, "ok"))
+		return "These messages cannot be recovered right now. Search again in a minute.";
+	if (view_holds(answer, "over_quota"))
+		return "Your account lacks the space for these messages. Choose a shorter period or one folder, "
+		       "or contact your help desk.";
+	return NULL;
+}
+
 /* The search has fixed the time, so that the command restores what it has found. */
 static const char *recovery_prepare(struct visit *visit, json_t *request)
 {
+	const char *cause;
 	uint64_t since;
 
 	if (keel_number_parse(visit_field(visit, "since"), KEEL_DECIMAL, INT64_MAX, &since))
 		return PERIOD_INVALID;
 	json_object_set_new(request, "since", json_integer((json_int_t)since));
-	return portal_request_prepare(visit, request);
+	cause = portal_request_prepare(visit, request);
+	if (cause)
+		return cause;
+	return recovery_check(visit, request);
 }
 
 static const struct view_column columns[] = {
@@ -52,8 +74,8 @@ static const struct view_form forms[] = {
 		.name = "all",
 		.label = "Recover all",
 		.verb = "undelete",
-		.title = "Recover all these messages?",
-		.text = "They return to the folders from which they were deleted.",
+		.title = "Recover deleted mail",
+		.text = "All messages of that period return to the folders from which they were deleted.",
 		.fields = VIEW_FIELDS({ "since", .input = VIEW_INPUT_HIDDEN, .value = "{since}" }),
 		.done = "Messages recovered: {messages}.",
 		.when = "mailboxes",
@@ -64,7 +86,7 @@ static const struct view_form forms[] = {
 		.name = "folder",
 		.label = "Recover",
 		.verb = "undelete",
-		.title = "Recover this folder's messages?",
+		.title = "Recover deleted mail",
 		.text = "The messages return to \"{mailbox}\" and the folders inside it.",
 		.fields = VIEW_FIELDS({ "since", .input = VIEW_INPUT_HIDDEN, .value = "{since}" },
 				      { "mailbox", .input = VIEW_INPUT_HIDDEN, .value = "{name}" }),
@@ -94,7 +116,7 @@ static void search_run(struct visit *visit)
 	answer = view_query(visit, json_pack("{s:s, s:s, s:I, s:b}", "verb", "undelete", "address",
 					     visit->principal.name, "since", since, "dry_run", true));
 	if (view_holds(answer, "mailboxes") && view_holds(answer, "over_quota"))
-		view_notice(visit, VIEW_WARNING, "With all these messages, your account would be full.");
+		view_notice(visit, VIEW_WARNING, "Your account lacks the space for all these messages.");
 	view_table(visit, &table, answer);
 	view_buttons(visit, forms, answer, false);
 }

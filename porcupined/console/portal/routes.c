@@ -23,7 +23,7 @@ const struct view_link portal_menu[] = {
 	{ "Password", "/password" },
 	{ "App passwords", "/app-passwords" },
 	{ "Second factor", "/second-factor" },
-	{ "Recent logins", "/logins" },
+	{ "Logins", "/logins" },
 	{ 0 },
 };
 
