@@ -39,13 +39,14 @@ static bool field_add(json_t *fields, char *pair)
 /* evhttp_parse_query_str() cuts a value at %00, and refuses a name without a value. */
 bool exchange_add_fields(struct exchange *exchange, const char *encoded, size_t len)
 {
-	KEEL_AUTO_FREE char *copy = strndup(encoded, len);
+	char *copy = strndup(encoded, len);
 	char *rest = copy;
+	bool valid = copy && strlen(copy) == len;
 
-	if (!copy || strlen(copy) != len)
-		return false;
-	for (unsigned n = 0; rest && *rest; n++)
-		if (n == FIELDS_MAX || !field_add(exchange->visit.fields, strsep(&rest, "&")))
-			return false;
-	return true;
+	for (unsigned n = 0; valid && rest && *rest; n++) {
+		valid = field_add(exchange->visit.fields, strsep(&rest, "&"));
+		valid &= n < FIELDS_MAX;
+	}
+	free(copy);
+	return valid;
 }
