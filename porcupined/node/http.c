@@ -70,6 +70,11 @@ static void closure_report(void *arg, enum keel_http_closure why, const char *ad
 			 closures[why].limit, NULL);
 }
 
+static bool console_has_reserve(const struct node *node)
+{
+	return node->dashboard && node->portal;
+}
+
 static struct bufferevent *stream_alloc(struct event_base *base, void *arg)
 {
 	const struct server *server = arg;
@@ -80,10 +85,11 @@ static struct bufferevent *stream_alloc(struct event_base *base, void *arg)
 		stream = keel_web_stream_alloc(base, rules && rules->tls ? tls_session(rules->tls, -1) : NULL);
 	else
 		stream = keel_http_bound(bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE));
-	if (!server->is_console)
-		return keel_http_admission_watch(server->node->http->admission, server->http, stream);
-	keel_http_bound_raise(stream);
-	return keel_http_admission_watch(server->node->http->console_admission, server->http, stream);
+	if (server->is_console)
+		keel_http_bound_raise(stream);
+	if (server->is_console && console_has_reserve(server->node))
+		return keel_http_admission_watch(server->node->http->console_admission, server->http, stream);
+	return keel_http_admission_watch(server->node->http->admission, server->http, stream);
 }
 
 struct evhttp *node_http_new(struct node *node, int seconds, bool tls)
@@ -114,7 +120,7 @@ struct evhttp *node_http_new_console(struct node *node, int seconds)
 void node_http_configure(struct node *node)
 {
 	const struct node_settings *settings = node->settings;
-	const size_t reserved = *settings->dashboard_listen ? node->http->total_max / CONSOLE_SHARE : 0;
+	const size_t reserved = console_has_reserve(node) ? node->http->total_max / CONSOLE_SHARE : 0;
 	struct keel_http_limits limits = {
 		.total_max = node->http->total_max - reserved,
 		.client_max = settings->connections_per_address,

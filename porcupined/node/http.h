@@ -17,7 +17,7 @@ void node_http_exit(struct node *node);
 void node_http_configure(struct node *node);
 /* As keel_http_new(). tls: it serves HTTPS, with the node's certificate. */
 struct evhttp *node_http_new(struct node *node, int seconds, bool tls);
-/* The same for the console: HTTPS, large bodies, and connections that clients of the other servers cannot displace. */
+/* The same for the console: HTTPS, large bodies, and connections that the portal's clients cannot displace. */
 struct evhttp *node_http_new_console(struct node *node, int seconds);
 
 #endif
