@@ -4,7 +4,7 @@
 
 static const struct view_form forms[] = {
 	{ "renew", "Renew", "acme.renew", "Renew the certificate for {name}?",
-	  "This orders it now. Authorities limit how often a name can be ordered.",
+	  "This orders it now, with a new key. Authorities limit how often a name can be ordered.",
 	  VIEW_FIELDS({ "name", .input = VIEW_INPUT_HIDDEN }), .done = "Requested the renewal.",
 	  .when = "!state=unused", .per_row = true },
 	{ 0 },

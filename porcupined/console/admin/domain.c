@@ -67,11 +67,12 @@ static void record_append(struct visit *visit, const json_t *record, const char 
 		    view_text(record, "value"));
 }
 
-static void fixes_append(struct visit *visit, const json_t *finding)
+static void finding_append(struct visit *visit, const json_t *finding)
 {
 	const json_t *record;
 	size_t i;
 
+	view_append(visit, "<div class=hint>%s</div>", view_text(finding, "message"));
 	json_array_foreach(json_object_get(finding, "records"), i, record)
 		record_append(visit, record, view_text(record, "type"));
 }
@@ -81,7 +82,7 @@ static void domain_show(struct visit *visit, json_t *request)
 	static const struct view_column columns[] = {
 		{ "Check", "check", VIEW_CELL_WORD },
 		{ "Result", "result", VIEW_CELL_STATE },
-		{ "Finding", "message", .detail = fixes_append },
+		{ "Finding", "name", .detail = finding_append },
 		{ 0 },
 	};
 	static const struct view_table table = { "findings", columns, "No findings." };

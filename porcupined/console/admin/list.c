@@ -5,7 +5,11 @@
 #define LIST_HREF "/lists/show?address={address}"
 
 static const struct view_choice posters[] = {
-	{ "members", "Members" }, { "anyone", "Anyone" }, { "moderators", "Moderators" }, { "nobody", "Every post needs approval" }, { 0 },
+	{ "members", "Members" },
+	{ "anyone", "Anyone" },
+	{ "moderators", "Moderators" },
+	{ "nobody", "Every post needs approval" },
+	{ 0 },
 };
 
 static const struct view_choice subscribers[] = {

@@ -17,17 +17,18 @@ static void losses_report(struct visit *visit, const json_t *answer)
 static const char *account_prepare(struct visit *visit, json_t *request)
 {
 	json_auto_t *answer = NULL;
-int status;
+	int status;
 
 	if (view_holds(request, "new_address"))
 		return NULL;
-	status = console_command_run(visit->node, &visit->principal, page_request(visit, "user.show", "address"), &answer);
+	status = console_command_run(visit->node, &visit->principal, page_request(visit, "user.show", "address"),
+				     &answer);
 	if (status == 404)
-return NULL;
-if (status == 200)
-return "The address is in use again. Enter a new address for the removed account.";
-visit->status = status;
-return status == 403 ? "The account is outside your domains." : "Cannot check whether the address is free.";
+		return NULL;
+	if (status == 200)
+		return "The address is in use again. Enter a new address for the removed account.";
+	visit->status = status;
+	return status == 403 ? "The account is outside your domains." : "Cannot check whether the address is free.";
 }
 
 static void account_report(struct visit *visit, const json_t *answer)

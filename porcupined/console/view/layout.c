@@ -126,7 +126,7 @@ void view_frame_begin(struct visit *visit, const char *title, unsigned reload_se
 		links_append(visit, visit->is_portal ? portal_menu : admin_menu, true);
 	else
 		view_append(visit, "<a href=/ aria-current=page>Overview</a>");
-	view_append(visit, "</nav><main id=main>");
+	view_append(visit, "</nav><main id=main%s>", visit->is_portal ? " class=portal" : "");
 }
 
 void view_begin(struct visit *visit, const char *title)
