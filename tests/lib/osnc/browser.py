@@ -11,6 +11,7 @@ from osnc.ports import port_allocate, port_listens
 from osnc.wait import wait_for
 
 TIMEOUT = 300
+TAB, ENTER = "\ue004", "\ue007"
 
 
 def namespace_enter(*options):
@@ -86,6 +87,19 @@ class Browser:
 		self.script("window.previous = true")
 		self.click(xpath)
 		wait_for("the next page", lambda: self.script("return !window.previous && document.readyState == 'complete'"))
+
+	def devtools(self, command, **parameters):
+		return self.call("/goog/cdp/execute", {"cmd": command, "params": parameters})
+
+	def emulate(self, width, height, scheme="light"):
+		"""A window cannot be as narrow as a phone."""
+		self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
+		self.devtools("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
+
+	def press(self, keys):
+		"""Types wherever the focus is."""
+		actions = [{"type": kind, "value": key} for key in keys for kind in ("keyDown", "keyUp")]
+		self.call("/actions", {"actions": [{"type": "key", "id": "keyboard", "actions": actions}]})
 
 	def screenshot(self, path):
 		os.makedirs(os.path.dirname(path), exist_ok=True)
