@@ -7,6 +7,7 @@
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/listener.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -140,6 +141,8 @@ struct evhttp_bound_socket *keel_http_add_socket(struct evhttp *http, int fd)
 {
 	struct evhttp_bound_socket *socket = evhttp_accept_socket_with_handle(http, fd);
 
+	/* Accepted sockets inherit this. TLS sends header and body apart, and the body must not wait for a delayed ACK. */
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
 	if (socket)
 		evconnlistener_set_error_cb(evhttp_bound_socket_get_listener(socket), http_pause_begin);
 	return socket;
