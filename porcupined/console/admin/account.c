@@ -21,8 +21,8 @@ static bool size_parse(const char *text, json_int_t *out)
 	if (rest != text + strspn(text, "0123456789."))
 		return false;
 	rest += strspn(rest, " ");
-	unit = memchr(units, toupper((uint8_t)*rest), strlen(units));
-	if (!unit)
+	unit = strchr(units, toupper((uint8_t)*rest));
+	if (!*rest || !unit)
 		return false;
 	if (rest[1] && strcasecmp(rest + 1, "B") != 0 && strcasecmp(rest + 1, "iB") != 0)
 		return false;

@@ -3,6 +3,8 @@
 #include "porcupined/console/admin/page.h"
 #include "porcupined/filter/list/message.h"
 
+#define TEXT_SHOWN_BYTES (64 << 10) /* by list.held.list */
+
 static void post_derive(json_t *post)
 {
 	if (!view_holds(post, "subject"))
@@ -80,6 +82,8 @@ static void post_show(struct visit *visit, json_t *request)
 	if (!post)
 		return;
 	view_row_buttons(visit, "/lists/held", forms, post);
+	if (view_integer(post, "size") > TEXT_SHOWN_BYTES)
+		view_notice(visit, VIEW_WARNING, "Only the first 64 KiB of the message are shown.");
 	view_append(visit, "<pre class=card>%s</pre>", view_text(post, "text"));
 }
 

@@ -14,7 +14,7 @@ static const struct view_choice roles[] = {
 	{ \
 		"role", "Role", VIEW_INPUT_CHOICE, .choices = roles \
 	}
-#define DOMAINS_HINT "One a line. Without any, only a domain administrator is limited; other roles cover the site."
+#define DOMAINS_HINT "Limits the role to these domains, one a line."
 #define DOMAINS_FIELD \
 	{ \
 		"domains", "Domains", VIEW_INPUT_LIST, DOMAINS_HINT, .optional = true \

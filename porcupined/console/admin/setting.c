@@ -2,12 +2,26 @@
 /* The settings that the cluster stores for all nodes. */
 #include "porcupined/console/admin/page.h"
 #include "porcupined/node/configuration.h"
+#include "porcupined/node/settings.h"
 
 #define NAME_FIELD \
 	{ \
 		"name", .input = VIEW_INPUT_HIDDEN \
 	}
 #define SETTING_HREF "/settings?q={name}"
+
+static const char *setting_help(const char *name)
+{
+	for (size_t i = 0; i < node_settings_table.n; i++)
+		if (!strcmp(node_settings_table.rows[i].name, name))
+			return node_settings_table.rows[i].help;
+	return "";
+}
+
+static void help_append(struct visit *visit, const json_t *setting)
+{
+	view_append(visit, "<div class=hint>%s</div>", setting_help(view_text(setting, "name")));
+}
 
 static bool setting_load(struct visit *visit)
 {
@@ -21,6 +35,7 @@ static bool setting_load(struct visit *visit)
 		if (!strcmp(view_text(setting, "name"), visit_field(visit, "name")))
 			json_object_set_new(visit->fields, "value", json_string(view_text(setting, key)));
 	}
+	view_append(visit, "<p>%s</p>", setting_help(visit_field(visit, "name")));
 	return answer != NULL;
 }
 
@@ -73,8 +88,8 @@ static void stored_append(struct visit *visit, const json_t *setting)
 static void settings_show(struct visit *visit, json_t *request)
 {
 	static const struct view_column columns[] = {
-		{ "Setting", "name", VIEW_CELL_WORD },
-		{ "Value", "value", VIEW_CELL_CODE, .detail = stored_append },
+		{ "Setting", "name", .detail = help_append },
+		{ "Value", "value", .detail = stored_append },
 		{ "Source", "source", VIEW_CELL_STATE },
 		{ 0 },
 	};

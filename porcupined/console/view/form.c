@@ -98,7 +98,11 @@ static void form_finish(struct visit *visit, const struct view_form *form, const
 		view_redirect(visit, value_text(&url), NULL, value_text(&notice));
 		return;
 	}
-	form_begin(visit, form);
+	/* A confirmation's question has been answered. */
+	if (strchr(form->title, '?'))
+		view_begin(visit, "Done");
+	else
+		form_begin(visit, form);
 	view_notice(visit, VIEW_GOOD, value_text(&notice));
 	for (size_t i = 0; i < json_array_size(warnings); i++)
 		view_notice(visit, VIEW_WARNING, view_text(json_array_get(warnings, i), "text"));
