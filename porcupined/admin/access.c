@@ -212,29 +212,115 @@ int access_check(const struct admin_verb *verb, const struct principal *principa
 
 /* ---- results ---- */
 
+static const char *event_text(const json_t *event, const char *key)
+{
+	return json_string_value(json_object_get(event, key)) ?: "";
+}
+
+static bool event_is_own(const struct principal *principal, const json_t *event, const char *key)
+{
+	return scope_has_address(principal, json_object_get(event, key));
+}
+
+static bool event_has_kind(const json_t *event, const char *kind)
+{
+	return !strcmp(event_text(event, "event"), kind);
+}
+
+/* A script's summary names its owner's mailboxes and forwarding addresses. */
+static bool event_has_script(const json_t *event)
+{
+	return !strncmp(event_text(event, "reason"), "sieve:", strlen("sieve:"));
+}
+
+static void event_summarize(json_t *event, const char *kind)
+{
+	json_object_del(event, "reason");
+	json_object_set_new(event, "event", json_string(kind));
+}
+
+/* Whether the event concerns the transfer to the recipient's server, and not that server's handling of the message. */
+static bool event_is_transfer(const json_t *event)
+{
+	if (*event_text(event, "mailbox") || event_has_script(event))
+		return false;
+	if (event_has_kind(event, "queued") && !*event_text(event, "reason"))
+		return true;
+	if (event_has_kind(event, "queued") || event_has_kind(event, "refused"))
+		return *event_text(event, "client");
+	return event_has_kind(event, "sent") || event_has_kind(event, "deferred") || event_has_kind(event, "bounced");
+}
+
+/* The sender's side sees of another local domain as much as of another site. Returns whether the event stays. */
+static bool outgoing_filter(json_t *event)
+{
+	if (event_is_transfer(event))
+		return true;
+	/* A later step, such as the recipient's forwarding, keeps the sender and has no client. */
+	if (!*event_text(event, "client"))
+		return false;
+	event_summarize(event, event_has_kind(event, "refused") ? "refused" : "accepted");
+	return true;
+}
+
 /* A search also finds other domains' mail by its Message-ID or From field. Returns whether the event stays. */
 static bool event_filter(const struct principal *principal, json_t *event)
 {
-	static const char *const accounts[] = { "mailbox", "account" };
-	bool is_own = scope_has_address(principal, json_object_get(event, "sender")) ||
-		      scope_has_address(principal, json_object_get(event, "recipient"));
+	const char *origin = *event_text(event, "account") ? "account" : "sender";
+	const bool is_filed = event_has_script(event) || event_has_kind(event, "delivered");
 
-	for (size_t i = 0; i < KEEL_COUNT(accounts); i++) {
-		if (scope_has_address(principal, json_object_get(event, accounts[i])))
-			is_own = true;
-		else
-			json_object_del(event, accounts[i]);
+	if (event_is_own(principal, event, "mailbox"))
+		return true;
+	if (event_is_own(principal, event, "recipient")) {
+		if (is_filed && *event_text(event, "mailbox"))
+			event_summarize(event, "forwarded");
+		return true;
 	}
-	return is_own;
+	if (!event_is_own(principal, event, origin))
+		return false;
+	if (!*event_text(event, "recipient"))
+		return true;
+	return outgoing_filter(event);
+}
+
+static void event_redact(const struct principal *principal, json_t *event)
+{
+	if (!event_is_own(principal, event, "mailbox"))
+		json_object_del(event, "mailbox");
+	if (*event_text(event, "account") && !event_is_own(principal, event, "account")) {
+		json_object_del(event, "account");
+		json_object_del(event, "client");
+	}
+}
+
+/* An alias has an event for each of its members. */
+static bool event_is_repeated(const json_t *event, json_t *seen)
+{
+	json_auto_t *key = NULL;
+
+	if (!event_has_kind(event, "accepted"))
+		return false;
+	key = json_sprintf("%s %s", event_text(event, "id"), event_text(event, "recipient"));
+	if (json_object_get(seen, json_string_value(key)))
+		return true;
+	json_object_set_new(seen, json_string_value(key), json_true());
+	return false;
 }
 
 void access_filter(const struct admin_verb *verb, const struct principal *principal, json_t *result)
 {
 	json_t *events = json_object_get(result, "events");
+	json_auto_t *seen = NULL;
 
 	if (!*principal->domains || !(verb->access & ACCESS_EVENTS))
 		return;
-	for (size_t i = json_array_size(events); i--;)
-		if (!event_filter(principal, json_array_get(events, i)))
+	seen = json_object();
+	for (size_t i = json_array_size(events); i--;) {
+		json_t *event = json_array_get(events, i);
+
+		if (event_filter(principal, event) && !event_is_repeated(event, seen))
+			event_redact(principal, event);
+		else
 			json_array_remove(events, i);
+	}
 }

@@ -193,6 +193,7 @@ static int forward_parse(const struct plan *plan, const char *text, const char *
 static int target_parse(const struct plan *plan, const json_t *value, char out[STORE_ADDRESS_MAX])
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer buffer = { 0 };
+	const struct principal *principal = plan->admin->principal;
 	char domain[256];
 	const char *text = json_string_value(value);
 	int ret;
@@ -207,7 +208,13 @@ static int target_parse(const struct plan *plan, const json_t *value, char out[S
 	if (ret)
 		return ret;
 	snprintf(domain, sizeof(domain), "%s", strrchr(out, '@') + 1);
-	return json_object_get(plan->domains, domain) ? 0 : forward_parse(plan, text, domain, out);
+	if (!json_object_get(plan->domains, domain))
+		return forward_parse(plan, text, domain, out);
+	/* A local target is expanded in place, so shares and the trace would reveal the members of its groups. */
+	if (principal && !principal_has_domain(principal, domain))
+		return admin_say(plan->error, -EACCES,
+				 "%s is in another domain of this site: only an administrator may make it a target", out);
+	return 0;
 }
 
 static int rule_parse_targets(const struct plan *plan, struct rule *rule)

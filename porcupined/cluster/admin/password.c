@@ -8,7 +8,6 @@
 #include "porcupined/cluster/admin/settings.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
-#include "tools/lib/keel/log.h"
 #include "tools/lib/keel/text.h"
 
 #define BLANKS " \t\r\n"
@@ -120,7 +119,6 @@ int settings_password_run(const struct admin *admin, json_t *request, json_t **r
 	err = answer ? hash_store(admin, hash, answer, error) : -ENOMEM;
 	if (err)
 		return err;
-	keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", "dashboard.password", NULL);
 	*result = json_incref(answer);
 	return 0;
 }

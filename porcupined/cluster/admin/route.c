@@ -12,7 +12,6 @@
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/log.h"
 
 /* Half of the map's records: settings, tokens and the CA need the rest. */
 #define ROUTES_BYTES_MAX (CLUSTER_RECORDS_BYTES_MAX / 2)
@@ -169,8 +168,6 @@ static int route_store(const struct admin *admin, const char *name, const char *
 
 	if (ret)
 		return ret;
-	keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", value ? "route.add" : "route.remove", "what", name,
-		 NULL);
 	*result = json_incref(answer);
 	return 0;
 }

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <event2/event.h>
+#include <fnmatch.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -146,8 +147,9 @@ static int change_run(struct node *node, const char *name, const char *value, js
 				    json_sprintf("cluster.replicas falls from %lu to %lu, so copies of the mail are "
 						 "deleted; set it to %lu to undo that",
 						 before, after, before));
-	keel_log(KEEL_LOG_NOTICE, "admin command succeeded", "verb", value ? "cluster.set" : "cluster.unset", "what",
-		 name, NULL);
+	/* The line of the command omits the value, since a mistyped name may be that of a secret. */
+	if (shown)
+		keel_log(KEEL_LOG_NOTICE, "setting stored", "name", name, "value", shown, NULL);
 	*result = json_incref(answer);
 	return 0;
 }
@@ -179,6 +181,10 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 		return -EINVAL;
 	}
 	keel_buffer_printf(error, "cannot set %s: ", name);
+	if (admin->principal && !fnmatch("*_file", name, 0)) {
+		keel_buffer_puts(error, "it names a path on the server; run porcupinectl cluster set on a node");
+		return -EACCES;
+	}
 	if (strlen(value) > CLUSTER_VALUE_MAX) {
 		keel_buffer_printf(error, "the value is longer than %d bytes", CLUSTER_VALUE_MAX);
 		return -EINVAL;

@@ -39,6 +39,25 @@ static json_t *value_parse(const struct admin_verb *verb, const struct evkeyval 
 	return value ? value : json_string(field->value);
 }
 
+static bool field_is_item(const struct admin_verb *verb, const struct evkeyval *field)
+{
+	struct parameter parameter;
+
+	if (!parameter_find(verb->parameters, field->key, &parameter))
+		return false;
+	return parameter.schema && !strcmp(parameter.schema, "array");
+}
+
+/* An array repeats its name for each item, which is OpenAPI's default style. Returns 0 or -1. */
+static int field_add(const struct admin_verb *verb, const struct evkeyval *field, json_t *request)
+{
+	if (!field_is_item(verb, field))
+		return json_object_set_new(request, field->key, value_parse(verb, field));
+	if (!json_object_get(request, field->key))
+		json_object_set_new(request, field->key, json_array());
+	return json_array_append_new(json_object_get(request, field->key), json_string(field->value));
+}
+
 json_t *api_request_from_query(const struct admin_verb *verb, const char *query, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(evhttp_clear_headers) struct evkeyvalq fields = { 0 };
@@ -49,11 +68,11 @@ json_t *api_request_from_query(const struct admin_verb *verb, const char *query,
 		return NULL;
 	}
 	for (const struct evkeyval *field = fields.tqh_first; field; field = field->next.tqe_next) {
-		if (json_object_get(request, field->key)) {
+		if (json_object_get(request, field->key) && !field_is_item(verb, field)) {
 			keel_buffer_printf(error, "\"%.64s\" is repeated", field->key);
 			return NULL;
 		}
-		if (json_object_set_new(request, field->key, value_parse(verb, field))) {
+		if (field_add(verb, field, request)) {
 			keel_buffer_printf(error, "\"%.64s\" is not UTF-8", field->key);
 			return NULL;
 		}
