@@ -5,9 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "porcupined/admin/undelete.h"
+#include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/store/kept.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define INDEX_KEY_SIZE (sizeof(ROLE_INDEX_KEY) + ACCOUNT_REF_SIZE)
@@ -116,44 +117,60 @@ int principal_load(struct mail *mail, const struct store_account *account, struc
 
 /* ---- accounts with rights of their own ---- */
 
-static int subject_find(struct mail *mail, const struct admin_verb *verb, json_t *request, const char *address,
-			struct store_account *out)
+int role_protect_account(const struct admin *admin, const struct store_account *account, struct keel_buffer *error)
 {
-	const int ret = admin_account_find(mail, address, out);
-	struct kept_term term;
+	const char *address = kept_account_parse(account, &(struct kept_term){ 0 }) ?: account->address;
+	json_auto_t *row = NULL;
+	int ret;
 
-	if (!(verb->access & ACCESS_REVIVES))
-		return ret;
-	if (ret != -ENOENT && !json_object_get(request, "new_address"))
-		return ret;
-	return undelete_account_find(mail, address, out, &term);
+	if (!admin->principal || admin->principal->role == ROLE_ADMINISTRATOR)
+		return 0;
+	/* A removed account has a hidden name, so it is never taken for the principal's own. */
+	if (!strcmp(account->address, admin->principal->name))
+		return 0;
+	ret = row_load(admin->mail, account, &row);
+	if (ret)
+		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	if (!row && !(account->flags & STORE_ACCOUNT_MASTER))
+		return 0;
+	return admin_say(error, -EACCES, "%s %s, so only an administrator may change it", address,
+			 row ? "has a role" : "is a master user");
 }
 
-int role_protect(const struct admin *admin, const struct admin_verb *verb, json_t *request, struct keel_buffer *error)
+/* The site's scripts see the mail of all domains. Their address is protected even while no account has it. */
+static bool request_takes_address(json_t *request, const char *subject, const char *address)
+{
+	const char *text = json_string_value(json_object_get(request, "new_address"));
+	char new_address[STORE_ADDRESS_MAX];
+
+	if (!strcmp(subject, address))
+		return true;
+	return text && !address_parse(text, false, new_address) && !strcmp(new_address, address);
+}
+
+int role_protect(const struct admin *admin, const struct admin_verb *verb, json_t *request, const char *site_account,
+		 struct keel_buffer *error)
 {
 	char address[STORE_ADDRESS_MAX];
 	struct store_account account;
-	json_auto_t *row = NULL;
 	int ret;
 
 	if (admin->principal->role == ROLE_ADMINISTRATOR || !access_is_change(verb, request))
 		return 0;
 	if (!access_subject(verb, request, address))
 		return 0;
-	ret = subject_find(admin->mail, verb, request, address, &account);
+	if (strcmp(admin->principal->name, site_account) != 0 && request_takes_address(request, address, site_account))
+		return admin_say(error, -EACCES, "%s has the site's scripts, so only an administrator may change it",
+				 site_account);
+	/* The verb checks the removed account that it finds: a concurrent command can change which one that is. */
+	if (verb->access & ACCESS_REVIVES && json_object_get(request, "new_address"))
+		return 0;
+	ret = admin_account_find(admin->mail, address, &account);
 	if (ret == -ENOENT)
 		return 0;
-	/* A removed account has a hidden name, so it is never taken for the principal's own. */
-	if (!ret && !strcmp(account.address, admin->principal->name))
-		return 0;
-	if (!ret)
-		ret = row_load(admin->mail, &account, &row);
 	if (ret)
 		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
-	if (!row && !(account.flags & STORE_ACCOUNT_MASTER))
-		return 0;
-	return admin_say(error, -EACCES, "%s %s, so only an administrator may change it", address,
-			 row ? "has a role" : "is a master user");
+	return role_protect_account(admin, &account, error);
 }
 
 /* ---- the index, which may name more accounts than have a role ---- */

@@ -21,7 +21,10 @@ int role_row_store(struct mail *mail, const struct store_account *account, const
 		   enum store_condition condition);
 /* Makes role.list find the account. */
 int role_index_add(struct mail *mail, const struct store_account *account);
-/* Returns -EACCES if admin->principal could gain rights by changing the request's account, as by setting its password. */
-int role_protect(const struct admin *admin, const struct admin_verb *verb, json_t *request, struct keel_buffer *error);
+/* Returns -EACCES if admin->principal could gain rights by changing the account, as by setting its password. */
+int role_protect_account(const struct admin *admin, const struct store_account *account, struct keel_buffer *error);
+/* The same for a principal's request. site_account is the canonical value of sieve.site_account. */
+int role_protect(const struct admin *admin, const struct admin_verb *verb, json_t *request, const char *site_account,
+		 struct keel_buffer *error);
 
 #endif

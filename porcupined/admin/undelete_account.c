@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "porcupined/admin/link.h"
+#include "porcupined/admin/role.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/admin/web_record.h"
 #include "porcupined/store/directory_id.h"
@@ -199,8 +200,10 @@ int undelete_account_restore(const struct admin *admin, struct store_account *ac
 {
 	const char *address = new_address ? new_address : kept_account_parse(account, &(struct kept_term){ 0 });
 	struct mail_edit edit = { .kind = MAIL_EDIT_ACCOUNT, .account = *account };
-	int ret;
+	int ret = role_protect_account(admin, account, error);
 
+	if (ret)
+		return ret;
 	snprintf(edit.account.address, sizeof(edit.account.address), "%s", address);
 	/* Otherwise the next synchronization would rename it, or find two accounts for its entry. */
 	if (new_address && directory_account_id(account)) {

@@ -49,6 +49,10 @@ ADMIN_RUN(admin_user_totp_remove)
 
 	if (ret)
 		return ret;
+	/* That page requests proof, which a stolen session lacks. */
+	if (admin->principal && !strcmp(admin->principal->name, account.address))
+		return admin_say(error, -EPERM, "%s cannot reset its own second factor: use the page Second factor",
+				 account.address);
 	if (!enabled)
 		return admin_say(error, -ENOENT, "%s has no second factor", account.address);
 	ret = admin_submit(admin->mail, &submit);

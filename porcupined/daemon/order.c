@@ -53,6 +53,7 @@ struct order {
 	unsigned cost; /* of password hashes; the rules are the main thread's */
 	struct store_mailbox_names mailboxes;
 	char password_file[PATH_MAX];
+	char site_account[STORE_ADDRESS_MAX];
 	bool has_directory;
 	bool hides_shares;
 	int channel; /* to the client that performs the verb's file operations, or -1 */
@@ -121,7 +122,7 @@ static void run_order(struct order *o)
 	};
 
 	if (o->principal)
-		o->ret = role_protect(&admin, o->verb, o->request, &o->error);
+		o->ret = role_protect(&admin, o->verb, o->request, o->site_account, &o->error);
 	if (o->ret)
 		return;
 	if (o->node->member)
@@ -268,6 +269,7 @@ void order_start(struct node *node, const struct admin_verb *verb, json_t *reque
 	o->has_directory = node->rules->directory.n_servers > 0;
 	o->hides_shares = !node->rules->imap.acl;
 	snprintf(o->password_file, sizeof(o->password_file), "%s", node->settings->dashboard_password_file);
+	snprintf(o->site_account, sizeof(o->site_account), "%s", node->rules->sieve_site_account);
 	o->cluster = cluster_verb_find(verb->name);
 	o->verb = verb;
 	o->request = json_incref(request);
