@@ -19,8 +19,7 @@ static bool text_begins(const char *text, const char *start)
 	return !strncmp(text, start, strlen(start));
 }
 
-/* Text that was copied from a page may also have no-break spaces and invisible marks around it. Returns a copy. */
-static char *text_trim(const char *text)
+char *pasted_text_trim(const char *text)
 {
 	const uint8_t *start = NULL, *end = NULL, *next;
 	ucs4_t c;
@@ -127,7 +126,7 @@ static int address_prefix_parse(struct prefix *prefix, char *text)
 
 int prefix_parse(struct prefix *prefix, const char *text, bool of_domain)
 {
-	char *trimmed = text_trim(text);
+	char *trimmed = pasted_text_trim(text);
 	int ret;
 
 	*prefix = (struct prefix){ .n_ranges = 1 };

@@ -6,6 +6,7 @@
 #include <strings.h>
 #include <time.h>
 
+#include "porcupined/admin/prefix.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/script/script.h"
@@ -209,6 +210,8 @@ static int target_check_local(const struct admin *admin, const struct store_acco
 		return admin_say(error, resolve.call.error, "%s: %s", address, strerror(-resolve.call.error));
 	if (resolve.local && !resolve.n)
 		return admin_say(error, -EINVAL, "the address %s does not exist", address);
+	if (!resolve.local && !strchr(at, '.'))
+		return admin_say(error, -EINVAL, "the address %s is incomplete: its domain has no dot", address);
 	rows = mail_targets_get(&targets, &n);
 	if (n == 1 && !memcmp(&rows->account, &account->id, sizeof(account->id)))
 		return admin_say(error, -EINVAL, "the address %s leads to this account itself", address);
@@ -219,9 +222,13 @@ static int target_check_local(const struct admin *admin, const struct store_acco
 static int target_parse(const char *text, char out[ADDRESS_MAX], struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer bare = { 0 };
-	const char *address = sieve_recipient_parse(text, &bare);
+	KEEL_AUTO_FREE char *trimmed = pasted_text_trim(text);
 	char canonical[ADDRESS_MAX];
+	const char *address;
 
+	if (!trimmed)
+		return -ENOMEM;
+	address = sieve_recipient_parse(trimmed, &bare);
 	if (!address || address_parse(address, true, canonical))
 		return admin_say(error, -EINVAL, "'%s' is not a mail address, such as name@example.org", text);
 	snprintf(out, ADDRESS_MAX, "%.*s%s", (int)(strrchr(address, '@') - address), address, strrchr(canonical, '@'));

@@ -264,6 +264,7 @@ static void presets_select(struct owner *owner)
 
 static int script_run(struct owner *owner, struct sieve_plan *plan)
 {
+	const struct sieve_script *script = NULL;
 	struct filter *filter = owner->filter;
 	struct sieve_error error;
 	int ret;
@@ -275,10 +276,15 @@ static int script_run(struct owner *owner, struct sieve_plan *plan)
 		if (!owner->before && !sieve_input_has_presets(&owner->input))
 			return OWNER_FAILED;
 	}
+	/* A failed script might have stored the message. */
+	if (*owner->error.text)
+		owner->forward.keep = true;
+	else if (owner->script)
+		script = owner->script->script;
 	if (filter->nowait && filter->steps >= NOWAIT_STEPS_MAX)
 		return FILTER_WOULD_BLOCK;
 	owner->input.steps = filter->nowait ? NOWAIT_STEPS_MAX - filter->steps : 0;
-	ret = sieve_run(owner->script ? owner->script->script : NULL, &owner->input, plan, &error);
+	ret = sieve_run(script, &owner->input, plan, &error);
 	filter->steps += plan->steps + NOWAIT_STEPS_PER_RUN + owner->input.header_len;
 	if (ret == -ETIME && filter->nowait)
 		return FILTER_WOULD_BLOCK;
@@ -314,28 +320,27 @@ static int plan_check(struct owner *owner, struct sieve_plan *plan)
 	return owner_tell(owner);
 }
 
-/* The entries of a plan take effect together or not at all. */
-static int target_run(struct filter *filter, struct envelope_target *target)
+/* The entries of a plan take effect together or not at all. If the owner has an error already, its script is skipped. */
+static int owner_run(struct owner *owner, struct filter *filter, struct envelope_target *target)
 {
-	KEEL_CLEANUP(owner_exit) struct owner owner = { 0 };
 	KEEL_CLEANUP(sieve_plan_free) struct sieve_plan plan = { 0 };
 	const size_t deliveries = filter->envelope->deliveries.len, keys = filter->keys.len;
 	const size_t rejections = filter->rejections.len;
 	int ret = filter->header.len ? 0 : header_load(filter);
 
 	if (!ret)
-		ret = owner_init(&owner, filter, target);
+		ret = owner_init(owner, filter, target);
 	if (!ret && target->scripted)
-		ret = owner_script_load(&owner);
+		ret = owner_script_load(owner);
 	if (!ret)
-		ret = owner_site_load(&owner);
-	if (ret || (!owner.script && !owner.before))
+		ret = owner_site_load(owner);
+	if (ret || (!owner->script && !owner->before))
 		return ret;
-	ret = script_run(&owner, &plan);
+	ret = script_run(owner, &plan);
 	if (!ret)
-		ret = plan_check(&owner, &plan);
+		ret = plan_check(owner, &plan);
 	if (!ret)
-		ret = plan_apply(&owner, &plan);
+		ret = plan_apply(owner, &plan);
 	if (!ret) {
 		keel_count(&node_metric.scripts_run);
 		return 0;
@@ -343,6 +348,22 @@ static int target_run(struct filter *filter, struct envelope_target *target)
 	filter->envelope->deliveries.len = deliveries;
 	filter->keys.len = keys;
 	filter->rejections.len = rejections;
+	return ret;
+}
+
+static int target_run(struct filter *filter, struct envelope_target *target)
+{
+	KEEL_CLEANUP(owner_exit) struct owner owner = { 0 };
+	int ret = owner_run(&owner, filter, target);
+
+	/* The presets were part of the failed plan. */
+	if (ret == OWNER_FAILED && sieve_input_has_presets(&owner.input)) {
+		const struct sieve_error error = owner.error;
+
+		owner_exit(&owner);
+		owner = (struct owner){ .error = error };
+		ret = owner_run(&owner, filter, target);
+	}
 	return ret == OWNER_FAILED ? owner_keep(&owner) : ret;
 }
 
