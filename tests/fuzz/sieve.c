@@ -91,6 +91,8 @@ static int mailbox_exists(void *arg, const char *name)
 
 static void script_run(const struct sieve_script *script, const uint8_t *message, size_t size)
 {
+	static const struct sieve_vacation vacation = { "1", "", "Away." };
+	static const struct sieve_forward forward = { false, 2, { "a@example.com", "b@example.com" } };
 	KEEL_CLEANUP(sieve_plan_free) struct sieve_plan plan = { 0 };
 	struct sieve_input input = { message,
 				     size,
@@ -99,6 +101,8 @@ static void script_run(const struct sieve_script *script, const uint8_t *message
 				     "me+x@example.org",
 				     "me@example.org",
 				     .now = 1767225599,
+				     .vacation = size & 1 ? &vacation : NULL,
+				     .forward = size & 2 ? &forward : NULL,
 				     .steps = 200000,
 				     .read = message_read,
 				     .key_exists = key_exists,

@@ -4,6 +4,7 @@
  * the repository do. No input may pass for a session, for a form of the server's own, or for a user of the repository.
  */
 #include <errno.h>
+#include <event2/buffer.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <signal.h>
@@ -13,6 +14,7 @@
 
 #include "jvm-broker/broker/access.h"
 #include "jvm-broker/broker/digest.h"
+#include "porcupined/console/login/exchange.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/web.h"
 
@@ -35,12 +37,32 @@ static void require(bool condition)
 		abort();
 }
 
+/* The mail console and the portal have their own parser of forms, and longer cookies. */
+static void exchange_read(struct evhttp_request *request)
+{
+	const char *query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(request)) ?: "", *name;
+	struct evbuffer *body = evhttp_request_get_input_buffer(request);
+	struct exchange exchange = { .visit.fields = json_object() };
+	struct keel_web_visit visit;
+	json_t *value;
+
+	keel_web_visit_init_bare(&visit, server.web, request);
+	keel_web_cookie_get(&visit, "session", exchange.cookie, sizeof(exchange.cookie));
+	exchange_add_fields(&exchange, query, strlen(query));
+	exchange_add_fields(&exchange, (const char *)evbuffer_pullup(body, -1) ?: "", evbuffer_get_length(body));
+	json_object_foreach(exchange.visit.fields, name, value)
+		require(strlen(visit_field(&exchange.visit, name)) == json_string_length(value));
+	json_decref(exchange.visit.fields);
+	keel_web_visit_exit(&visit);
+}
+
 static void request_serve(struct evhttp_request *request, void *arg)
 {
 	const char *authorization = evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
 	char hash[KEEL_WEB_DIGEST_SIZE];
 	struct keel_web_visit visit;
 
+	exchange_read(request);
 	keel_web_visit_init(&visit, server.web, request);
 	require(!visit.user && !keel_web_form_is_own(&visit));
 	require(!access_admits(&server.access, "192.0.2.1", authorization));
