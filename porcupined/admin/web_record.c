@@ -94,6 +94,16 @@ int web_record_update(struct mail *mail, const struct store_account *account, co
 	return -EAGAIN;
 }
 
+static int record_clear(json_t *record, void *arg)
+{
+	return json_object_clear(record);
+}
+
+int web_record_remove(struct mail *mail, const struct store_account *account, const char *key)
+{
+	return web_record_update(mail, account, key, record_clear, NULL);
+}
+
 int web_sessions_end(struct mail *mail, struct mail_edit *edit)
 {
 	static const struct store_property_edit removal = { { WEB_SESSIONS_KEY, "" }, .remove = true };

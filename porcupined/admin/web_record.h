@@ -19,6 +19,8 @@ int web_record_read(struct mail *mail, const struct store_account *account, cons
  */
 int web_record_update(struct mail *mail, const struct store_account *account, const char *key,
 		      int (*edit)(json_t *record, void *arg), void *arg);
+/* Writes nothing if the record is absent. Returns 0 or -errno. */
+int web_record_remove(struct mail *mail, const struct store_account *account, const char *key);
 /* Applies the edit of an account, and ends its sessions in the same step. Returns 0 or -errno. */
 int web_sessions_end(struct mail *mail, struct mail_edit *edit);
 

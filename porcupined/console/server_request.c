@@ -113,15 +113,10 @@ static void request_run(struct keel_worker_job *job)
 				 "The server is restarting. Nothing has changed; try again shortly.");
 		return;
 	}
-	/*
-	 * A spare thread takes the place of the console's, so that a command that hangs does not block the overview. The
-	 * portal's few threads bound its commands in flight.
-	 */
-	if (!server->is_portal)
-		keel_worker_wait_begin();
+	/* A spare thread takes this one's place, so that a command or a shard that hangs blocks no other visitor. */
+	keel_worker_wait_begin();
 	login_serve(&request->exchange, request->route);
-	if (!server->is_portal)
-		keel_worker_wait_end();
+	keel_worker_wait_end();
 }
 
 static void request_done(struct keel_worker_job *job)

@@ -17,6 +17,7 @@ struct visit {
 	struct principal principal;
 	bool is_portal;     /* on the users' listener, where every account has ROLE_USER */
 	bool overview_only; /* logged in with the dashboard's password, and so without a name */
+	bool by_token;      /* the session began at the OpenID provider */
 	bool post;
 	const struct rules *rules;
 	const struct history *history; /* for the console's "/" only */

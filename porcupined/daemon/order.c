@@ -29,6 +29,8 @@
 #define LONG_AT_ONCE 4
 #define THREADS_MAX 32     /* with the status requests, which must not be crowded out by long work */
 #define REMOTE_LONG_MAX 16 /* for users, and again for roles; the HTTP servers bound the short commands */
+#define USER_ORDERS_MAX 8  /* of one account */
+#define USER_LONG_MAX 2    /* of those; a double click starts two */
 #define PROGRESS_MS 250
 
 /* A request under way. */
@@ -232,11 +234,28 @@ static enum origin order_origin(const struct order *order)
 	return order->principal->role == ROLE_USER ? ORIGIN_USER : ORIGIN_ROLE;
 }
 
+static bool order_exceeds_user_limit(const struct order *order)
+{
+	unsigned all = 0, long_ones = 0;
+
+	for (const struct order *other = order->node->orders; other; other = other->next) {
+		if (order_origin(other) != ORIGIN_USER || strcmp(other->principal->name, order->principal->name) != 0)
+			continue;
+		all++;
+		long_ones += other->verb->is_long;
+	}
+	return all >= USER_ORDERS_MAX || (order->verb->is_long && long_ones >= USER_LONG_MAX);
+}
+
 /* Each origin has its own limit, so that users cannot lock out the console, nor the console porcupinectl. */
 static bool order_is_surplus(const struct order *order)
 {
 	unsigned all = 0, long_ones = 0;
 
+	if (order_origin(order) == ORIGIN_USER && order_exceeds_user_limit(order))
+		return true;
+	if (!order->verb->is_long)
+		return false;
 	for (const struct order *other = order->node->orders; other; other = other->next) {
 		if (!other->verb->is_long || order_origin(other) != order_origin(order))
 			continue;
@@ -274,7 +293,7 @@ void order_start(struct node *node, const struct admin_verb *verb, json_t *reque
 	o->verb = verb;
 	o->request = json_incref(request);
 	keel_buffer_init(&o->error, 0);
-	if (node->stopping || (o->verb->is_long && order_is_surplus(o)) || order_conflicts(o)) {
+	if (node->stopping || order_is_surplus(o) || order_conflicts(o)) {
 		keel_buffer_puts(&o->error, node->stopping ? "the node is stopping"
 							   : "too many commands of this kind are running");
 		o->ret = -EBUSY;

@@ -6,6 +6,7 @@
 #include "porcupined/admin/queue_change.h"
 #include "porcupined/admin/rename.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/admin/web_record.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/share/share.h"
 #include "porcupined/provision/sync.h"
@@ -135,6 +136,16 @@ static bool change_resumes(const struct plan_change *change)
 	return is_return && change->account->flags & STORE_ACCOUNT_DEPARTED;
 }
 
+/* A batch cannot remove the properties of its accounts, so the suspension has left the web sessions. */
+static int account_resume(const struct sync *sync, struct store_account *account)
+{
+	const int ret = web_record_remove(sync->admin->mail, account, WEB_SESSIONS_KEY);
+
+	if (ret)
+		return ret;
+	return admin_suspension_clear(sync->admin, account);
+}
+
 static int edit_build(const struct sync *sync, const struct plan_change *change, struct keel_arena *arena,
 		      struct mail_edit *edit)
 {
@@ -151,7 +162,7 @@ static int edit_build(const struct sync *sync, const struct plan_change *change,
 	*edit = (struct mail_edit){ MAIL_EDIT_ACCOUNT, account_build(change), .mailboxes = sync->admin->mailboxes };
 	if (change->action == PLAN_SUSPEND)
 		edit->account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED | STORE_ACCOUNT_DEPARTED;
-	return change_resumes(change) ? admin_suspension_clear(sync->admin, &edit->account) : 0;
+	return change_resumes(change) ? account_resume(sync, &edit->account) : 0;
 }
 
 /* Queued mail follows the account, as with user suspend and user resume. */

@@ -97,9 +97,7 @@ int web_login_verify(const struct web_client *client, const char *name, const ch
 	keel_sasl_set_password(&web.credentials, name, password);
 	keel_completion_init(&web.completion);
 	keel_post_send(web.connection.loop->box, &web.post);
-	keel_worker_wait_begin();
 	ret = keel_completion_wait(&web.completion);
-	keel_worker_wait_end();
 	if (ret)
 		return ret;
 	/* If these counted as wrong, the limits would also slow the mail client that has the same password. */

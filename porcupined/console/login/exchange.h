@@ -17,7 +17,6 @@ struct exchange {
 	struct visit visit;
 	struct web_client client;
 	struct store_account account;    /* of the session */
-	bool by_token;                   /* the session began at the OpenID provider */
 	struct oauth_provider *provider; /* NULL unless single sign-on is offered */
 	char host[272];                  /* as the browser names the server */
 

@@ -29,6 +29,8 @@ void login_show(struct exchange *exchange, int status, const char *error)
 	struct visit *visit = &exchange->visit;
 
 	form_begin(visit, status, "Log in", error);
+	if (*visit_field(visit, "ended"))
+		view_notice(visit, VIEW_WARNING, "Your session has ended, so the form had no effect. Log in again.");
 	view_append(visit,
 		    "<form class=card method=post action=/login>%f<div class=field><label for=user>Address</label>"
 		    "<input id=user type=text name=user value='%s' inputmode=email autocomplete=username "
@@ -89,7 +91,7 @@ static void login_enter(struct exchange *exchange, enum session_state state)
 		return;
 	}
 	if (state == SESSION_ACTIVE)
-		web_login_note(&exchange->client, &exchange->account, exchange->by_token);
+		web_login_note(&exchange->client, &exchange->account, exchange->visit.by_token);
 	exchange_redirect(exchange, state == SESSION_ACTIVE ? "/" : CODE_PATH);
 }
 
@@ -163,6 +165,18 @@ static void password_serve(struct visit *visit)
 	login_show(exchange, visit->status, error);
 }
 
+/* The console offers its login form, since the dashboard's password still works. */
+static void outage_show(struct exchange *exchange)
+{
+	static const char text[] = "The account cannot be reached at the moment, and nothing has changed. "
+				   "Reload this page shortly to try again.";
+
+	if (exchange->visit.is_portal)
+		login_show_error(exchange, HTTP_SERVUNAVAIL, text);
+	else
+		login_show(exchange, HTTP_SERVUNAVAIL, text);
+}
+
 /* Returns false with a reply unless the session is in that state. */
 static bool session_require(struct exchange *exchange, enum session_state wanted)
 {
@@ -171,9 +185,11 @@ static bool session_require(struct exchange *exchange, enum session_state wanted
 	if (state == wanted)
 		return true;
 	if (state == SESSION_UNKNOWN)
-		login_show(exchange, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
+		outage_show(exchange);
+	else if (state == SESSION_ACTIVE)
+		exchange_redirect(exchange, "/");
 	else
-		exchange_redirect(exchange, state == SESSION_ACTIVE ? "/" : "/login");
+		exchange_redirect(exchange, exchange->visit.post ? "/login?ended=1" : "/login");
 	return false;
 }
 
@@ -211,6 +227,17 @@ static void logout_serve(struct visit *visit)
 		exchange_redirect(exchange, "/login");
 }
 
+static void logout_others_serve(struct visit *visit)
+{
+	if (session_end_others(exchange_of(visit))) {
+		view_error_page(visit, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
+		return;
+	}
+	keel_log(KEEL_LOG_NOTICE, "other web sessions ended", "user", visit->principal.name, "client",
+		 visit->principal.client, NULL);
+	view_redirect(visit, "/", NULL, "Your other browsers are logged out.");
+}
+
 static const struct page_route public_routes[] = {
 	{ "/login", password_serve },
 	{ CODE_PATH, code_serve },
@@ -222,6 +249,7 @@ static const struct page_route public_routes[] = {
 
 static const struct page_route account_routes[] = {
 	{ SECOND_FACTOR_PATH, second_factor_serve },
+	{ "/logout/others", logout_others_serve },
 	{ NULL },
 };
 
@@ -251,7 +279,7 @@ const struct page_route *login_route_find(const struct visit *visit)
 
 	if (visit->post && visit_is_overview(visit))
 		return NULL;
-	if (!visit->post && !strcmp(visit->path, "/logout"))
+	if (!visit->post && !strncmp(visit->path, "/logout", strlen("/logout")))
 		return NULL;
 	for (size_t i = 0; !route && i < KEEL_COUNT(tables); i++)
 		route = routes_find(tables[i], visit->path);
@@ -280,7 +308,7 @@ static bool account_admit(struct exchange *exchange)
 	if (ret == -EACCES)
 		login_show(exchange, HTTP_FORBIDDEN, NO_ROLE);
 	else if (ret)
-		login_show(exchange, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
+		outage_show(exchange);
 	else if (*exchange->visit.principal.domains && visit_is_overview(&exchange->visit))
 		exchange_redirect(exchange, "/accounts");
 	else

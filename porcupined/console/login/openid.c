@@ -41,15 +41,11 @@ void openid_begin_serve(struct visit *visit)
 {
 	struct exchange *exchange = exchange_of(visit);
 	struct oauth_flow flow;
-	bool begun;
 
 	keel_web_secret_generate(exchange->flow_cookie);
 	if (!flow_prepare(exchange, &flow))
 		return;
-	keel_worker_wait_begin();
-	begun = oauth_flow_begin(&flow, &visit->location);
-	keel_worker_wait_end();
-	if (!begun)
+	if (!oauth_flow_begin(&flow, &visit->location))
 		flow_fail(exchange, &flow.check);
 }
 
@@ -65,18 +61,13 @@ static bool flow_is_own(const struct exchange *exchange, const struct oauth_flow
 
 static bool flow_finish(const struct visit *visit, struct oauth_flow *flow)
 {
-	bool finished;
-
 	if (!*visit_field(visit, "code")) {
 		flow->check.verdict = OAUTH_INVALID;
 		snprintf(flow->check.why, sizeof(flow->check.why), "the provider reports \"%.100s\": %.200s",
 			 visit_field(visit, "error"), visit_field(visit, "error_description"));
 		return false;
 	}
-	keel_worker_wait_begin();
-	finished = oauth_flow_finish(flow, visit_field(visit, "code"));
-	keel_worker_wait_end();
-	return finished;
+	return oauth_flow_finish(flow, visit_field(visit, "code"));
 }
 
 static void user_enter(struct exchange *exchange, const char *user)
@@ -89,7 +80,7 @@ static void user_enter(struct exchange *exchange, const char *user)
 	} else if (ret) {
 		login_show(exchange, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
 	} else {
-		exchange->by_token = true;
+		exchange->visit.by_token = true;
 		login_continue(exchange);
 	}
 }

@@ -193,6 +193,10 @@ void second_factor_serve(struct visit *visit)
 	view_begin(visit, "Second factor");
 	if (error)
 		view_notice(visit, VIEW_ERROR, error);
+	if (visit->by_token && !enabled)
+		view_notice(visit, VIEW_WARNING,
+			    "This needs the password of your mail account. If you use only single sign-on, "
+			    "set up a second factor there instead.");
 	if (enabled)
 		view_append(visit, "<p>A login to these pages needs a code from your authenticator app. To move to "
 				   "another device, turn the second factor off and on again.</p>" FORM_BEGIN FORM_INPUTS

@@ -87,7 +87,7 @@ enum session_state session_load(struct exchange *exchange)
 	session = session_find(exchange, sessions);
 	if (!session_is_valid(exchange, session))
 		return SESSION_ABSENT;
-	exchange->by_token = json_is_true(json_object_get(session, "token"));
+	exchange->visit.by_token = json_is_true(json_object_get(session, "token"));
 	return json_is_true(json_object_get(session, "active")) ? SESSION_ACTIVE : SESSION_AWAITS_CODE;
 }
 
@@ -120,7 +120,7 @@ static int sessions_add(json_t *sessions, void *arg)
 	const bool active = start->state == SESSION_ACTIVE;
 	const json_int_t expires = time(NULL) + (active ? ACTIVE_SECONDS : CODE_SECONDS);
 	json_t *session = json_pack("{s:I, s:o, s:b, s:b}", "expires", expires, "credential", credential_new(exchange),
-				    "active", active, "token", exchange->by_token);
+				    "active", active, "token", exchange->visit.by_token);
 	char name[KEEL_WEB_DIGEST_SIZE];
 
 	json_object_del(sessions, session_name(exchange, exchange->cookie, name));

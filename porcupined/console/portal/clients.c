@@ -95,7 +95,9 @@ void portal_logins_serve(struct visit *visit)
 	if (!portal_begin(visit, "Recent logins"))
 		return;
 	view_append(visit, "<p>If one of these was not you, <a href=/password>change your password</a> and check your "
-			   "<a href=/app-passwords>app passwords</a>.</p>");
+			   "<a href=/app-passwords>app passwords</a>.</p>"
+			   "<form class=toolbar method=post action=/logout/others>%f"
+			   "<button>Log out other browsers</button></form>");
 	answer = portal_query(visit, "user.login.list");
 	view_table(visit, &logins, answer);
 	view_append(visit, "<p class=hint>The list has up to 50 entries from the last 30 days. Repeated logins share "

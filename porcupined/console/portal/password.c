@@ -24,10 +24,16 @@ static bool password_load(struct visit *visit)
 
 	if (!user)
 		return false;
-	/* Without a password, the user has come through the site's sign-on. */
-	if (view_holds(user, "login") && !view_holds(user, "directory"))
+	if (view_holds(user, "directory")) {
+		directory_explain(visit);
+		return false;
+	}
+	if (!visit->by_token || *visit_field(visit, "own"))
 		return true;
+	/* Such an account always has a password too, but its user may never have been given it. */
 	directory_explain(visit);
+	view_append(visit, "<p>If your mail account also has a password of its own, "
+			   "<a href='/password?own=1'>change that one here</a>.</p>");
 	return false;
 }
 
