@@ -39,6 +39,19 @@ bool sieve_presets_apply(const struct sieve_run *run)
 	return !run->keep_cancelled;
 }
 
+/* Otherwise the members of a group who forward to that group would multiply each of its messages. */
+static bool target_has_message(struct sieve_run *run, struct message_text target)
+{
+	const struct message_text name = sieve_text("Delivered-To");
+	struct sieve_address address;
+
+	for (struct sieve_field *field = NULL; (field = sieve_field_next(run, name, field));)
+		for (struct message_text list = sieve_field_addresses(run, field); sieve_address_next(&list, &address);)
+			if (sieve_text_equal(address.all, target))
+				return true;
+	return sieve_text_equal(sieve_text(run->input->recipient), target);
+}
+
 void sieve_preset_forward_run(struct sieve_run *run)
 {
 	const struct sieve_forward *forward = run->input->forward;
@@ -54,13 +67,17 @@ void sieve_preset_forward_run(struct sieve_run *run)
 
 		if (sieve_action_find(run, SIEVE_REDIRECT, forward->targets[i]))
 			continue;
+		if (target_has_message(run, sieve_text(forward->targets[i]))) {
+			run->plan->looped = true;
+			continue;
+		}
 		action = sieve_action_add(run, SIEVE_REDIRECT);
 		if (!action)
 			return;
 		action->address = forward->targets[i];
 		action->preset = true;
 	}
-	if (forward->keep || run->task.status)
+	if (forward->keep || run->plan->looped || run->task.status)
 		return;
 	sieve_keep_remove(run);
 	run->keep_cancelled = true;
