@@ -65,11 +65,10 @@ static void session_event(struct nat64_table *table, const struct nat64_session 
 	table->calls->event(table->owner, &event);
 }
 
-/* The session of this mapping with this remote address that is in the hash; the others are its ring. */
+/* The session of this mapping with this remote address that is in the hash; the others are its ring. value: peer_hash(). */
 static struct nat64_session *peer_find(struct nat64_table *table, enum nat64_l4 l4, __be32 pool, __be16 pool_port,
-				       __be32 remote)
+				       __be32 remote, u32 value)
 {
-	u32 value = nat64_hash4(table, l4, pool, pool_port, remote, 0);
 	struct nat64_link *link;
 
 	nat64_hash_for_each(link, &table->peers, value)
@@ -83,19 +82,20 @@ static struct nat64_session *peer_find(struct nat64_table *table, enum nat64_l4 
 	return NULL;
 }
 
-static struct nat64_session *peer_of(struct nat64_table *table, const struct nat64_session *session)
+static struct nat64_session *peer_of(struct nat64_table *table, const struct nat64_session *session, u32 value)
 {
-	return peer_find(table, session->l4, session->pool, session->pool_port, session->key.remote);
+	return peer_find(table, session->l4, session->pool, session->pool_port, session->key.remote, value);
 }
 
 static void peer_insert(struct nat64_table *table, struct nat64_session *session)
 {
-	struct nat64_session *first = peer_of(table, session);
+	const u32 value = peer_hash(table, session);
+	struct nat64_session *first = peer_of(table, session, value);
 
 	if (!first) {
 		session->ring_next = session;
 		session->ring_previous = session;
-		nat64_hash_insert(&table->peers, peer_hash(table, session), &session->peer);
+		nat64_hash_insert(&table->peers, value, &session->peer);
 		return;
 	}
 	session->ring_next = first->ring_next;
@@ -107,12 +107,13 @@ static void peer_insert(struct nat64_table *table, struct nat64_session *session
 static void peer_remove(struct nat64_table *table, struct nat64_session *session)
 {
 	struct nat64_session *next = session->ring_next;
+	const u32 value = peer_hash(table, session);
 
-	if (peer_of(table, session) == session) {
+	if (peer_of(table, session, value) == session) {
 		if (next == session)
-			nat64_hash_remove(&table->peers, peer_hash(table, session), &session->peer);
+			nat64_hash_remove(&table->peers, value, &session->peer);
 		else
-			nat64_hash_replace(&table->peers, peer_hash(table, session), &session->peer, &next->peer);
+			nat64_hash_replace(&table->peers, value, &session->peer, &next->peer);
 	}
 	next->ring_previous = session->ring_previous;
 	session->ring_previous->ring_next = next;
@@ -121,8 +122,9 @@ static void peer_remove(struct nat64_table *table, struct nat64_session *session
 /* With the binding lock held: has this mapping a living session with the remote address? */
 static int peer_known(struct nat64_table *table, const struct nat64_request *request, u32 now)
 {
+	const u32 value = nat64_hash4(table, request->l4, request->pool, request->pool_port, request->key.remote, 0);
 	struct nat64_session *first =
-		peer_find(table, request->l4, request->pool, request->pool_port, request->key.remote);
+		peer_find(table, request->l4, request->pool, request->pool_port, request->key.remote, value);
 	struct nat64_session *session = first;
 
 	if (!first)
@@ -431,7 +433,10 @@ static enum nat64_verdict open6(struct nat64_table *table, const struct nat64_vi
 	enum nat64_verdict verdict = NAT64_OK;
 
 	spin_lock_bh(lock);
-	if (!exists(table, visit, request))
+	/* Without a BIB entry there is no session. exists() can end the entry, which is therefore looked up again. */
+	if (!nat64_bib_find6(table, request->l4, &request->key.host, request->key.port, value))
+		verdict = decide(table, visit, request, NULL);
+	else if (!exists(table, visit, request))
 		verdict = decide(table, visit, request,
 				 nat64_bib_find6(table, request->l4, &request->key.host, request->key.port, value));
 	spin_unlock_bh(lock);

@@ -13,18 +13,24 @@
 
 /* What passes the quick filter: out of the way of what does not. */
 static noinline unsigned int enter6(const struct nat64_front_view *view, struct sk_buff *skb,
-				    const struct nf_hook_state *state, nat64_path_fn *path)
+				    const struct nf_hook_state *state)
 {
-	if (!nat64_filter6(&view->filter6, &ipv6_hdr(skb)->daddr) || nat64_bridge_in_transit(skb, state))
+	if (!nat64_filter6(&view->filter6, &ipv6_hdr(skb)->daddr))
 		return NF_ACCEPT;
-	return path(view->snapshot, &view->entries, skb, state);
+	if (state->hook == NF_INET_LOCAL_OUT)
+		return nat64_path64_local(view->snapshot, &view->entries, skb, state);
+	if (nat64_bridge_is_otherhost(skb))
+		return nat64_bridge_enter(view, skb, state, nat64_path64);
+	return nat64_path64(view->snapshot, &view->entries, skb, state);
 }
 
 static noinline unsigned int enter4(const struct nat64_front_view *view, struct sk_buff *skb,
 				    const struct nf_hook_state *state)
 {
-	if (!nat64_filter4(&view->filter4, ip_hdr(skb)->daddr) || nat64_bridge_in_transit(skb, state))
+	if (!nat64_filter4(&view->filter4, ip_hdr(skb)->daddr))
 		return NF_ACCEPT;
+	if (nat64_bridge_is_otherhost(skb))
+		return nat64_bridge_enter(view, skb, state, nat64_path46);
 	return nat64_path46(view->snapshot, &view->entries, skb, state);
 }
 
@@ -34,16 +40,7 @@ static unsigned int from6(void *private, struct sk_buff *skb, const struct nf_ho
 
 	if (likely(!nat64_filter_quick6(&view->filter6, &ipv6_hdr(skb)->daddr)))
 		return NF_ACCEPT;
-	return enter6(view, skb, state, nat64_path64);
-}
-
-static unsigned int local6(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
-{
-	const struct nat64_front_view *view = rcu_dereference(((const struct nat64_front *)private)->view);
-
-	if (likely(!nat64_filter_quick6(&view->filter6, &ipv6_hdr(skb)->daddr)))
-		return NF_ACCEPT;
-	return enter6(view, skb, state, nat64_path64_local);
+	return enter6(view, skb, state);
 }
 
 static unsigned int from4(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
@@ -59,7 +56,7 @@ static const struct nf_hook_ops templates[] = {
 	{ .hook = from6, .pf = NFPROTO_IPV6, .hooknum = NF_INET_PRE_ROUTING },
 	{ .hook = from4, .pf = NFPROTO_IPV4, .hooknum = NF_INET_PRE_ROUTING },
 	/* behind everybody: what is in OUTPUT filters, marks and tracks the packet as it is */
-	{ .hook = local6, .pf = NFPROTO_IPV6, .hooknum = NF_INET_LOCAL_OUT, .priority = NF_IP6_PRI_LAST },
+	{ .hook = from6, .pf = NFPROTO_IPV6, .hooknum = NF_INET_LOCAL_OUT, .priority = NF_IP6_PRI_LAST },
 };
 
 int nat64_hook_register(struct nat64_front *front)

@@ -20,6 +20,7 @@ struct nat64_pass {
 	bool local;            /* the host sends it */
 	bool device;           /* it was routed into in, a device of ours: the stack forwarded it, and will once more */
 	u8 credit;             /* what its flow's hop limit was given back, so that it falls by one, not two */
+	unsigned int mtu4;     /* of the IPv4 route, once a packet from IPv6 has one */
 	const struct nat64_entry *entry;
 	struct nat64_fault fault;
 	struct nat64_packet packet;

@@ -35,10 +35,10 @@ static bool is_local(const struct rtable *route)
 }
 
 /* RFC 7915 section 5: up to 1280 octets an IPv6 packet becomes an IPv4 one that may be fragmented; so does a fragment. Others must fit. */
-static bool fits(struct nat64_pass *pass, struct sk_buff *skb, const struct rtable *route)
+static bool fits(struct nat64_pass *pass, struct sk_buff *skb)
 {
 	const struct nat64_flow *flow = &pass->flow;
-	const unsigned int mtu = ip_dst_mtu_maybe_forward(&route->dst, true);
+	const unsigned int mtu = pass->mtu4;
 	unsigned int length = nat64_skb_wire_length(skb, flow, sizeof(struct iphdr));
 
 	if (IP6CB(skb)->frag_max_size) /* conntrack put it together: it leaves in pieces as long as it came in */
@@ -82,11 +82,12 @@ static enum nat64_verdict admit(struct nat64_pass *pass, struct sk_buff *skb, st
 		return NAT64_NO_ROUTE;
 	}
 	nat64_path_credit(pass, found->dst.dev);
+	pass->mtu4 = ip_dst_mtu_maybe_forward(&found->dst, true);
 	if (unlikely(found->rt_flags & (RTCF_BROADCAST | RTCF_MULTICAST)))
 		verdict = NAT64_SCOPE;
 	else if (unlikely(pass->flow.outer.ttl <= 1 && !is_local(found) && !pass->local))
 		verdict = NAT64_HOP_LIMIT;
-	else if (unlikely(!fits(pass, skb, found)))
+	else if (unlikely(!fits(pass, skb)))
 		verdict = NAT64_PACKET_TOO_BIG;
 	if (unlikely(verdict != NAT64_OK)) {
 		ip_rt_put(found);
@@ -220,7 +221,7 @@ static unsigned int leave(struct nat64_pass *pass, struct sk_buff *skb, struct r
 {
 	const struct nat64_rules *rules = pass->entry->rules;
 	const struct nat64_instance *instance = pass->entry->instance;
-	const unsigned int mtu_out = route ? ip_dst_mtu_maybe_forward(&route->dst, true) : 0;
+	const unsigned int mtu_out = route ? pass->mtu4 : 0;
 	const unsigned int frag_max_size = IP6CB(skb)->frag_max_size, length = skb->len;
 	const unsigned int wire_length = nat64_skb_wire_length(skb, &pass->flow, sizeof(struct iphdr));
 	const struct nat64_way way = {

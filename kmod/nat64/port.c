@@ -47,14 +47,15 @@ static int nat64_port_take_recent(struct nat64_table *table, struct nat64_subscr
 				  struct nat64_block ***rest)
 {
 	struct nat64_block *recent[RECENT_BLOCKS], **at;
-	u32 count = 0, start, i;
+	u32 count = 0, start = 0, i;
 	int index = -1;
 
 	for (at = &subscriber->block; *at && count < RECENT_BLOCKS; at = &(*at)->next)
 		if (nat64_block_serves(*at, visit->mark))
 			recent[count++] = *at;
 	*rest = at;
-	start = ((u64)get_random_u32() * count) >> 32;
+	if (count > 1)
+		start = ((u64)get_random_u32() * count) >> 32;
 	for (i = 0; i < count && index < 0; i++) {
 		*of = recent[(start + i) % count];
 		index = nat64_port_take_of_block(table, *of, visit, l4);

@@ -183,14 +183,15 @@ static void copy_in6(struct in6_addr *to, const struct nat64_in6 *from)
 static __always_inline struct dst_entry *nat64_route6_cached(struct net *net, struct sk_buff *skb,
 							     struct net_device *in, struct flowi6 *wanted)
 {
-	struct dst_entry *dst = nat64_dstcache_get6(nat64_net(net), wanted);
+	struct nat64_net *nn = nat64_net(net);
+	struct dst_entry *dst = nat64_dstcache_get6(nn, wanted);
 	u32 deletions;
 
 	if (likely(dst))
 		return dst;
 	deletions = nat64_dstcache_deletions(net);
 	dst = ip6_route_input_lookup(net, in, wanted, skb, RT6_LOOKUP_F_HAS_SADDR | RT6_LOOKUP_F_DST_NOREF);
-	nat64_dstcache_put6(nat64_net(net), wanted, dst, deletions);
+	nat64_dstcache_put6(nn, wanted, dst, deletions);
 	return dst;
 }
 
@@ -229,13 +230,14 @@ struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, str
 struct dst_entry *nat64_route6(struct net *net, struct sk_buff *skb, struct net_device *in,
 			       const struct nat64_flow *flow, const struct nat64_map *map)
 {
-	struct nat64_net *nn = nat64_net(net);
+	struct nat64_net *nn;
 	struct dst_entry *dst;
 	u32 deletions;
 	u64 way;
 
 	if (!map->way)
 		return look_up6(net, skb, in, flow, map);
+	nn = nat64_net(net);
 	dst = nat64_dstcache_way(nn, READ_ONCE(*map->way), in->ifindex);
 	if (likely(dst))
 		return dst;

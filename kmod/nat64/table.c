@@ -14,14 +14,9 @@ u32 nat64_hash6(const struct nat64_table *table, enum nat64_l4 l4, const struct 
 u32 nat64_hash4(const struct nat64_table *table, enum nat64_l4 l4, __be32 pool, __be16 pool_port, __be32 remote,
 		__be16 remote_port)
 {
-	struct {
-		__be32 pool, remote;
-		__be16 pool_port, remote_port;
-		u32 zero;
-	} __aligned(8) key = { pool, remote, pool_port, remote_port, 0 };
+	const u32 ports = (__force u32)pool_port << 16 | (__force u32)remote_port;
 
-	BUILD_BUG_ON(sizeof(key) != 16);
-	return hsiphash(&key, sizeof(key), &table->keys[l4]);
+	return hsiphash_3u32((__force u32)pool, (__force u32)remote, ports, &table->keys[l4]);
 }
 
 static int same_key6(const struct nat64_key6 *a, const struct nat64_key6 *b)

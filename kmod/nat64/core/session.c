@@ -18,11 +18,6 @@ const char *nat64_lifetimes_bad(const struct nat64_lifetimes *lifetimes)
 	return (const char *)0;
 }
 
-static __u32 plain_lifetime(enum nat64_l4 l4, const struct nat64_lifetimes *lifetimes)
-{
-	return l4 == NAT64_L4_UDP ? lifetimes->udp : lifetimes->icmp;
-}
-
 /* Whether these are the flags of a connection's first segment. */
 static int tcp_opens(__u8 flags)
 {
@@ -33,8 +28,8 @@ static int tcp_opens(__u8 flags)
  * RFC 6146 3.5.2.2. A RST moves ESTABLISHED to TRANS; in the FIN states, of which 6146 says nothing, it shortens what is left to RFC 7857 2.2's four
  * minutes, and any other packet takes that back. It never prolongs: who shoots RSTs off the path keeps nothing alive (RFC 7857 7.1).
  */
-static void tcp_step(__u8 state, int from6, __u8 flags, const struct nat64_lifetimes *lifetimes,
-		     struct nat64_step *step)
+void nat64_session_step_tcp(__u8 state, int from6, __u8 flags, const struct nat64_lifetimes *lifetimes,
+			    struct nat64_step *step)
 {
 	switch (state) {
 	case NAT64_STATE_V4_INIT:
@@ -59,8 +54,6 @@ static void tcp_step(__u8 state, int from6, __u8 flags, const struct nat64_lifet
 		} else if (flags & NAT64_TCP_RST) {
 			step->state = NAT64_STATE_TRANS;
 			step->lifetime = lifetimes->tcp_closing;
-		} else {
-			step->lifetime = lifetimes->tcp_established;
 		}
 		break;
 	case NAT64_STATE_V4_FIN:
@@ -91,17 +84,6 @@ static void tcp_step(__u8 state, int from6, __u8 flags, const struct nat64_lifet
 		}
 		break;
 	}
-}
-
-void nat64_session_step(__u8 state, enum nat64_l4 l4, int from6, __u8 tcp_flags, int inbound_refresh,
-			const struct nat64_lifetimes *lifetimes, struct nat64_step *step)
-{
-	step->state = state;
-	step->lifetime = 0;
-	if (l4 == NAT64_L4_TCP)
-		tcp_step(state, !!from6, tcp_flags, lifetimes, step);
-	else if (from6 || inbound_refresh)
-		step->lifetime = plain_lifetime(l4, lifetimes);
 }
 
 static enum nat64_open open4(const struct nat64_opening *opening, int syn)
@@ -135,7 +117,7 @@ enum nat64_open nat64_session_open(const struct nat64_opening *opening, const st
 		step->lifetime = lifetimes->tcp_opening;
 	} else {
 		step->state = NAT64_STATE_ESTABLISHED;
-		step->lifetime = plain_lifetime((enum nat64_l4)opening->l4, lifetimes);
+		step->lifetime = nat64_datagram_lifetime((enum nat64_l4)opening->l4, lifetimes);
 	}
 	return open;
 }

@@ -69,12 +69,33 @@ struct nat64_step {
 	__u32 lifetime; /* from now on; 0: what is left stays */
 };
 
+static inline __u32 nat64_datagram_lifetime(enum nat64_l4 l4, const struct nat64_lifetimes *lifetimes)
+{
+	return l4 == NAT64_L4_UDP ? lifetimes->udp : lifetimes->icmp;
+}
+
+/* The slow path of nat64_session_step(), which has set step to no change. from6 is 0 or 1. */
+void nat64_session_step_tcp(__u8 state, int from6, __u8 flags, const struct nat64_lifetimes *lifetimes,
+			    struct nat64_step *step);
+
 /*
  * from6: 1: the packet came from IPv6. inbound_refresh: 0: a UDP or ICMP packet from IPv4 leaves the lifetime alone (RFC 4787 REQ-6 lets either be;
  * RFC 6146 3.5.1 and 3.5.3 refresh, so 1 is the usual). The packet itself is forwarded in every case.
  */
-void nat64_session_step(__u8 state, enum nat64_l4 l4, int from6, __u8 tcp_flags, int inbound_refresh,
-			const struct nat64_lifetimes *lifetimes, struct nat64_step *step);
+static inline void nat64_session_step(__u8 state, enum nat64_l4 l4, int from6, __u8 tcp_flags, int inbound_refresh,
+				      const struct nat64_lifetimes *lifetimes, struct nat64_step *step)
+{
+	step->state = state;
+	step->lifetime = 0;
+	if (l4 != NAT64_L4_TCP) {
+		if (from6 || inbound_refresh)
+			step->lifetime = nat64_datagram_lifetime(l4, lifetimes);
+	} else if (state == NAT64_STATE_ESTABLISHED && !(tcp_flags & (NAT64_TCP_FIN | NAT64_TCP_RST))) {
+		step->lifetime = lifetimes->tcp_established;
+	} else {
+		nat64_session_step_tcp(state, !!from6, tcp_flags, lifetimes, step);
+	}
+}
 
 /* What a packet without a session does. */
 enum nat64_open {

@@ -227,7 +227,7 @@ void twin_seed(u64 seed);
 u32 get_random_u32(void);
 void get_random_bytes(void *memory, size_t size);
 
-/* SipHash-1-3, the 32 bits of it that the kernel takes on 64-bit machines. size: a multiple of 8 here. */
+/* SipHash-1-3, the 32 bits of it that the kernel takes on 64-bit machines. */
 static inline u32 hsiphash(const void *data, size_t size, const hsiphash_key_t *key)
 {
 	u64 v0 = 0x736f6d6570736575ULL ^ key->key[0], v1 = 0x646f72616e646f6dULL ^ key->key[1];
@@ -247,6 +247,8 @@ static inline u32 hsiphash(const void *data, size_t size, const hsiphash_key_t *
 
 		if (i < size / 8)
 			memcpy(&word, (const char *)data + 8 * i, 8);
+		else
+			memcpy(&word, (const char *)data + 8 * i, size % 8);
 		v3 ^= word;
 		ROUND;
 		v0 ^= word;
@@ -258,6 +260,13 @@ static inline u32 hsiphash(const void *data, size_t size, const hsiphash_key_t *
 #undef ROUND
 #undef ROTATE
 	return v1 ^ v3;
+}
+
+static inline u32 hsiphash_3u32(u32 first, u32 second, u32 third, const hsiphash_key_t *key)
+{
+	const u32 words[] = { first, second, third };
+
+	return hsiphash(words, sizeof(words), key);
 }
 
 #endif
