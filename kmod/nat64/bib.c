@@ -221,14 +221,41 @@ void nat64_bib_end(struct nat64_table *table, struct nat64_bib *bib, const struc
 	call_rcu(&bib->rcu, bib_free_rcu);
 }
 
+void nat64_bib_evict(struct nat64_table *table, struct nat64_bib *bib, const struct nat64_policy *policy, u32 now)
+{
+	struct nat64_session *session, *next;
+
+	for (session = bib->first_session; session; session = next) {
+		next = session->sibling_next;
+		if (nat64_session_claim(session))
+			nat64_session_end_locked(table, session, policy, now);
+	}
+}
+
 /* ---- mappings by hand ------------------------------------------------------------------------- */
 
-int nat64_bib_fix(struct nat64_table *table, const struct nat64_fixed *fixed)
+/* With the binding lock held: frees the IPv6 endpoint for a static entry. Returns as nat64_bib_fix(). */
+static int nat64_bib_vacate(struct nat64_table *table, const struct nat64_fixed *fixed, u32 value,
+			    const struct nat64_policy *policy, u32 now)
+{
+	struct nat64_bib *bib = nat64_bib_find6(table, fixed->l4, &fixed->host, fixed->host_port, value);
+
+	if (!bib)
+		return 0;
+	if (bib->fixed || fixed->pool)
+		return -EEXIST;
+	/* A server that sends from its own port, as WireGuard does, would keep its dynamic entry for ever. */
+	nat64_bib_evict(table, bib, policy, now);
+	return nat64_bib_find6(table, fixed->l4, &fixed->host, fixed->host_port, value) ? -EAGAIN : 0;
+}
+
+int nat64_bib_fix(struct nat64_table *table, const struct nat64_fixed *fixed, const struct nat64_policy *policy,
+		  u32 now)
 {
 	u32 value = nat64_bib_hash6(table, fixed->l4, &fixed->host, fixed->host_port);
 	struct nat64_bib *bib = kmem_cache_zalloc(bibs, GFP_KERNEL);
 	spinlock_t *lock;
-	int error = 0;
+	int error;
 
 	if (!bib)
 		return -ENOMEM;
@@ -240,8 +267,9 @@ int nat64_bib_fix(struct nat64_table *table, const struct nat64_fixed *fixed)
 	bib->fixed = 1;
 	lock = nat64_binding_lock(table, value);
 	spin_lock_bh(lock);
-	if (nat64_bib_find6(table, bib->l4, &bib->host, bib->port, value))
-		error = -EEXIST;
+	rcu_read_lock();
+	error = nat64_bib_vacate(table, fixed, value, policy, now);
+	rcu_read_unlock();
 	if (!error) {
 		bib->subscriber = nat64_subscriber_get(table, &bib->host);
 		error = bib->subscriber ? 0 : -ENOMEM;

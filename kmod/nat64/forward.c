@@ -28,7 +28,6 @@ enum nat64_verdict nat64_forward_resolve(struct nat64_table *table, const struct
 static bool nat64_forward_evict(struct nat64_table *table, const struct nat64_policy *policy,
 				const struct nat64_fixed *fixed, __be32 address, u32 now)
 {
-	struct nat64_session *session = NULL, *next;
 	struct nat64_bib *bib;
 	spinlock_t *lock;
 
@@ -42,12 +41,7 @@ static bool nat64_forward_evict(struct nat64_table *table, const struct nat64_po
 	spin_lock_bh(lock);
 	/* The entry may have ended before the lock was taken. */
 	if (nat64_bib_find4(table, fixed->l4, address, fixed->pool_port) == bib)
-		session = bib->first_session;
-	for (; session; session = next) {
-		next = session->sibling_next;
-		if (nat64_session_claim(session))
-			nat64_session_end_locked(table, session, policy, now);
-	}
+		nat64_bib_evict(table, bib, policy, now);
 	spin_unlock_bh(lock);
 	rcu_read_unlock();
 	return true;
@@ -68,7 +62,8 @@ int nat64_forward_add(struct nat64_table *table, const struct nat64_policy *poli
 	rcu_read_unlock();
 	if (taken)
 		return -EEXIST;
-	error = nat64_bib_fix(table, fixed);
+	while ((error = nat64_bib_fix(table, fixed, policy, now)) == -EAGAIN)
+		cond_resched();
 	if (error)
 		return error;
 	WRITE_ONCE(table->forwards, table->forwards + 1);

@@ -359,8 +359,15 @@ void nat64_bib_condemn(struct nat64_table *table, struct nat64_bib *bib);
 /* Frees without ado: the table is going. */
 void nat64_bib_free(struct nat64_bib *bib);
 
-/* fix and unfix of the face, but for the pool's ports. */
-int nat64_bib_fix(struct nat64_table *table, const struct nat64_fixed *fixed);
+/* With the binding lock held: ends a dynamic entry, unless another CPU has claimed one of its sessions and will. */
+void nat64_bib_evict(struct nat64_table *table, struct nat64_bib *bib, const struct nat64_policy *policy, u32 now);
+
+/*
+ * nat64_table_fix() without the reservation of the port. A port forward displaces a dynamic entry of its IPv6 endpoint;
+ * -EAGAIN: another CPU is still ending that entry.
+ */
+int nat64_bib_fix(struct nat64_table *table, const struct nat64_fixed *fixed, const struct nat64_policy *policy,
+		  u32 now);
 /* Ends it. -EAGAIN: it has sessions; it gets no more, end them and try again. */
 int nat64_bib_unfix(struct nat64_table *table, const struct nat64_fixed *fixed, const struct nat64_policy *policy,
 		    u32 now);

@@ -126,7 +126,7 @@ int nat64_table_fix(struct nat64_table *table, const struct nat64_policy *policy
 	nat64_lease_resume(table);
 	if (error)
 		return error;
-	error = nat64_bib_fix(table, fixed);
+	error = nat64_bib_fix(table, fixed, policy, now);
 	if (error)
 		nat64_subscriber_unreserve(table, policy, fixed->l4, fixed->pool, fixed->pool_port, now);
 	return error;

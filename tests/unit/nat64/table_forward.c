@@ -129,6 +129,19 @@ START_TEST(a_forward_displaces_a_dynamic_mapping)
 }
 END_TEST
 
+START_TEST(a_forward_displaces_the_mapping_of_its_server)
+{
+	struct mapped mapped;
+
+	ck_assert_int_eq(world_6(&world, &visitor, TCP, SYN, &mapped), NAT64_OK);
+	ck_assert_int_eq(forward_change(true, 5, 8443), 0);
+	ck_assert_uint_eq(world_counts(&world).bibs, 1);
+	ck_assert_int_eq(forward_connect(&visitor, POOL), NAT64_OK);
+	ck_assert_int_eq(forward_change(true, 5, 8444), -EEXIST);
+	ck_assert_uint_eq(world_counts(&world).sessions, 1);
+}
+END_TEST
+
 START_TEST(only_an_automatic_pool_has_forwards)
 {
 	ck_assert_int_eq(forward_change(true, 5, 0), -ENOENT);
@@ -152,6 +165,7 @@ int main(void)
 	tcase_add_test(cases, a_forward_follows_the_addresses);
 	tcase_add_test(cases, a_port_has_one_owner);
 	tcase_add_test(cases, a_forward_displaces_a_dynamic_mapping);
+	tcase_add_test(cases, a_forward_displaces_the_mapping_of_its_server);
 	tcase_add_test(cases, only_an_automatic_pool_has_forwards);
 	suite_add_tcase(suite, cases);
 	runner = srunner_create(suite);
