@@ -217,6 +217,7 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 		       instance->name, instance->name);
 	} else {
 		if_indextoname(way4(check.route, 0, 0, WAY4_ANY_GLOBAL_ADDRESS).device, check.uplink);
+		check_carrier(instance, check.addresses, check.uplink);
 		check.rule_count = nft_snat_list(check.rules);
 		found = pool4_check_entries(kernel, &check);
 	}

@@ -22,6 +22,9 @@ static const struct {
 	{ "pool_exhausted", "no free port: add to pool4, or set wide-pool=1" },
 	{ "subscriber_ports", "a subscriber's port quota: add to pool4, set wide-pool=1 or raise max-blocks" },
 	{ "host_ports", "one host's share of the ports: find it with nat64ctl bib list, or add ports" },
+	{ "session_limit", "a full session table: raise max-sessions or net.nat64.max_sessions" },
+	{ "subscriber_sessions", "a subscriber's session quota: raise max-sessions or max-per-subscriber" },
+	{ "no_route", "a missing route: see that the uplink and the LAN are up and have their routes" },
 };
 
 static int setup_note_drops(uint8_t command, struct nlattr **attrs, void *name)

@@ -124,18 +124,24 @@ static bool uplink_has_address(const struct ifaddrs *addresses, const char *upli
 	return false;
 }
 
-static void uplink_note_link(const struct own *instance, const struct ifaddrs *addresses, const char *uplink)
+void check_carrier(const struct own *instance, const struct ifaddrs *addresses, const char *uplink)
 {
 	const struct ifaddrs *link = addresses;
 
 	while (link && strcmp(link->ifa_name, uplink) != 0)
 		link = link->ifa_next;
-	if (!*uplink)
+	if (link && !(link->ifa_flags & IFF_RUNNING))
+		printf("note: instance %s: the uplink %s has no carrier\n", instance->name, uplink);
+}
+
+static void uplink_note_link(const struct own *instance, const struct ifaddrs *addresses, const char *uplink)
+{
+	if (*uplink)
+		check_carrier(instance, addresses, uplink);
+	else
 		printf("note: instance %s reaches only the router's own IPv4 networks, because it has no default route: "
 		       "see that the uplink is up and has an address\n",
 		       instance->name);
-	else if (link && !(link->ifa_flags & IFF_RUNNING))
-		printf("note: instance %s: the uplink %s has no carrier\n", instance->name, uplink);
 }
 
 unsigned check_uplink(struct keel_netlink *kernel, const struct own *instance, const struct ifaddrs *addresses,

@@ -14,5 +14,7 @@ bool check_read_local_ports(unsigned long *low, unsigned long *high);
 /* uplink: the interface of the IPv4 default route, or empty. Returns the number of problems. */
 unsigned check_uplink(struct keel_netlink *kernel, const struct own *instance, const struct ifaddrs *addresses,
 		      const char *uplink);
+/* Notes an uplink without a carrier; also for an instance with a pool4. */
+void check_carrier(const struct own *instance, const struct ifaddrs *addresses, const char *uplink);
 
 #endif
