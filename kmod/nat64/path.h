@@ -7,6 +7,7 @@
 #define OSNC_NAT64_PATH_H
 
 #include <linux/netfilter.h>
+#include <linux/tcp.h>
 
 #include "kmod/nat64/device.h"
 #include "kmod/nat64/error.h"
@@ -69,6 +70,15 @@ nat64_path_fn *nat64_path_again(bool device, u8 family);
 /* The whole way again for each segment of a GSO packet. */
 unsigned int nat64_path_segments(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
 				 struct sk_buff *skb, u8 family, struct nat64_pass *pass);
+
+/* Whether the packet is a SYN whose MSS the instance clamps. The parser has seen that the TCP header is linear. */
+static inline bool nat64_path_clamps(const struct nat64_pass *pass)
+{
+	const struct tcphdr *tcp = (const void *)(pass->packet.data + pass->flow.outer.l4);
+
+	return pass->flow.outer.upper == NAT64_TCP && unlikely(tcp->syn) && pass->entry->rules->mss_clamp;
+}
+
 /* The MSS that both sides of a TCP connection can use: mtu6 and mtu4 are those of the way out and back. */
 void nat64_path_clamp(struct nat64_pass *pass, unsigned int mtu6, unsigned int mtu4);
 
