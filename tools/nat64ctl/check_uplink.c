@@ -111,6 +111,14 @@ static void uplink_note_forwards(struct keel_netlink *kernel, const struct own *
 			uplink_note_forward(instance, &forwards[i]);
 }
 
+/* The name of an IPv4 address is its label, which may have a suffix, as in "eth0:1". */
+static bool uplink_owns(const char *uplink, const struct ifaddrs *address)
+{
+	const size_t length = strcspn(address->ifa_name, ":");
+
+	return length == strlen(uplink) && !strncmp(address->ifa_name, uplink, length);
+}
+
 static bool uplink_has_address(const struct ifaddrs *addresses, const char *uplink)
 {
 	for (const struct ifaddrs *own = addresses; own; own = own->ifa_next) {
@@ -118,7 +126,7 @@ static bool uplink_has_address(const struct ifaddrs *addresses, const char *upli
 			continue;
 		if (ntohl(((const struct sockaddr_in *)own->ifa_addr)->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET)
 			continue;
-		if (!*uplink || !strcmp(own->ifa_name, uplink) || own->ifa_flags & IFF_LOOPBACK)
+		if (!*uplink || uplink_owns(uplink, own) || own->ifa_flags & IFF_LOOPBACK)
 			return true;
 	}
 	return false;
