@@ -119,6 +119,18 @@ static unsigned check_routes(void)
 	return found;
 }
 
+static void check_conntrack(void)
+{
+	const long count = number_in("/proc/sys/net/netfilter/nf_conntrack_count");
+	const long limit = number_in("/proc/sys/net/netfilter/nf_conntrack_max");
+
+	/* A full table hovers just below its limit, as entries expire. */
+	if (limit > 0 && count >= limit - limit / 16)
+		say("note: conntrack has %ld of %ld entries, and drops new flows when it is full: raise "
+		    "net.netfilter.nf_conntrack_max",
+		    count, limit);
+}
+
 struct seen {
 	unsigned instances, idle, owns;
 	struct own own[INSTANCES_MAX];
@@ -215,6 +227,7 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 			check_own(kernel, own);
 		check_setup(kernel, own);
 	}
+	check_conntrack();
 	check_network(seen.own, seen.owns);
 	return found ? EXIT_FOUND : 0;
 }
