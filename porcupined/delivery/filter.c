@@ -321,8 +321,10 @@ static int plan_check(struct owner *owner, struct sieve_plan *plan)
 }
 
 /* The entries of a plan take effect together or not at all. If the owner has an error already, its script is skipped. */
-static int owner_run(struct owner *owner, struct filter *filter, struct envelope_target *target)
+static int owner_run(struct owner *owner)
 {
+	struct filter *filter = owner->filter;
+	struct envelope_target *target = owner->target;
 	KEEL_CLEANUP(sieve_plan_free) struct sieve_plan plan = { 0 };
 	const size_t deliveries = filter->envelope->deliveries.len, keys = filter->keys.len;
 	const size_t rejections = filter->rejections.len;
@@ -353,16 +355,16 @@ static int owner_run(struct owner *owner, struct filter *filter, struct envelope
 
 static int target_run(struct filter *filter, struct envelope_target *target)
 {
-	KEEL_CLEANUP(owner_exit) struct owner owner = { 0 };
-	int ret = owner_run(&owner, filter, target);
+	KEEL_CLEANUP(owner_exit) struct owner owner = { filter, target };
+	int ret = owner_run(&owner);
 
 	/* The presets were part of the failed plan. */
 	if (ret == OWNER_FAILED && sieve_input_has_presets(&owner.input)) {
 		const struct sieve_error error = owner.error;
 
 		owner_exit(&owner);
-		owner = (struct owner){ .error = error };
-		ret = owner_run(&owner, filter, target);
+		owner = (struct owner){ filter, target, .error = error };
+		ret = owner_run(&owner);
 	}
 	return ret == OWNER_FAILED ? owner_keep(&owner) : ret;
 }
