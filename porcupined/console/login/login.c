@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <event2/http.h>
 
+#include "porcupined/admin/prefix.h"
 #include "porcupined/console/login/second_factor.h"
 #include "porcupined/console/login/session.h"
 #include "porcupined/console/view/view.h"
@@ -147,16 +148,13 @@ const char *visit_password_verify(struct visit *visit, const char *password)
 static void password_serve(struct visit *visit)
 {
 	struct exchange *exchange = exchange_of(visit);
-	const char *typed = visit_field(visit, "user"), *error;
-	char name[2 * STORE_ADDRESS_MAX];
-	int ret;
+	KEEL_AUTO_FREE char *name = pasted_text_trim(visit_field(visit, "user"));
+	const char *error;
+	int ret = -ENOMEM;
 
 	keel_assert(visit->post);
-	/* The keyboards of phones add spaces. */
-	snprintf(name, sizeof(name), "%s", typed + strspn(typed, " "));
-	for (size_t len = strlen(name); len && name[len - 1] == ' '; len--)
-		name[len - 1] = '\0';
-	ret = web_login_verify(&exchange->client, name, visit_field(visit, "password"), &exchange->account);
+	if (name)
+		ret = web_login_verify(&exchange->client, name, visit_field(visit, "password"), &exchange->account);
 	if (!ret) {
 		login_continue(exchange);
 		return;
