@@ -7,9 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unicase.h>
-#include <unictype.h>
-#include <unistr.h>
 
+#include "porcupined/admin/pasted.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ACE_PREFIX "xn--"
@@ -17,23 +16,6 @@
 static bool text_begins(const char *text, const char *start)
 {
 	return !strncmp(text, start, strlen(start));
-}
-
-char *pasted_text_trim(const char *text)
-{
-	const uint8_t *start = NULL, *end = NULL, *next;
-	ucs4_t c;
-
-	for (const uint8_t *at = (const uint8_t *)text; (next = u8_next(&c, at)); at = next) {
-		if (uc_is_property_white_space(c) || uc_is_property_default_ignorable_code_point(c))
-			continue;
-		if (!start)
-			start = at;
-		end = next;
-	}
-	if (!start)
-		return strdup("");
-	return strndup((const char *)start, (size_t)(end - start));
 }
 
 static char *text_fold(const char *text)
@@ -126,17 +108,18 @@ static int address_prefix_parse(struct prefix *prefix, char *text)
 
 int prefix_parse(struct prefix *prefix, const char *text, bool of_domain)
 {
-	char *trimmed = pasted_text_trim(text);
+	KEEL_AUTO_FREE char *copy = strdup(text);
+	char *trimmed;
 	int ret;
 
 	*prefix = (struct prefix){ .n_ranges = 1 };
-	if (!trimmed)
+	if (!copy)
 		return -ENOMEM;
+	trimmed = pasted_address(copy);
 	if (of_domain)
 		ret = domain_parse(prefix, trimmed + (*trimmed == '@'));
 	else
 		ret = address_prefix_parse(prefix, trimmed);
-	free(trimmed);
 	if (ret)
 		prefix->n_ranges = 0;
 	return ret == -ENOMEM ? ret : 0;

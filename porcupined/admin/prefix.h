@@ -23,7 +23,5 @@ struct prefix {
 int prefix_parse(struct prefix *prefix, const char *text, bool of_domain);
 /* A space after the name's domain ends it. */
 bool prefix_matches(const struct prefix *prefix, const char *name);
-/* Text that was copied from a page may also have no-break spaces and invisible marks around it. Returns a copy. */
-char *pasted_text_trim(const char *text);
 
 #endif

@@ -6,7 +6,7 @@
 #include <strings.h>
 #include <time.h>
 
-#include "porcupined/admin/prefix.h"
+#include "porcupined/admin/pasted.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/script/script.h"
@@ -222,13 +222,13 @@ static int target_check_local(const struct admin *admin, const struct store_acco
 static int target_parse(const char *text, char out[ADDRESS_MAX], struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer bare = { 0 };
-	KEEL_AUTO_FREE char *trimmed = pasted_text_trim(text);
+	KEEL_AUTO_FREE char *copy = strdup(text);
 	char canonical[ADDRESS_MAX];
 	const char *address;
 
-	if (!trimmed)
+	if (!copy)
 		return -ENOMEM;
-	address = sieve_recipient_parse(trimmed, &bare);
+	address = sieve_recipient_parse(pasted_trim(copy), &bare);
 	if (!address || address_parse(address, true, canonical))
 		return admin_say(error, -EINVAL, "'%s' is not a mail address, such as name@example.org", text);
 	snprintf(out, ADDRESS_MAX, "%.*s%s", (int)(strrchr(address, '@') - address), address, strrchr(canonical, '@'));

@@ -169,6 +169,11 @@ static int unit_check(const struct keel_setting *row, const char *value, struct 
 	return -EINVAL;
 }
 
+bool settings_name_is_path(const char *name)
+{
+	return !fnmatch("*_file", name, 0);
+}
+
 int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer canonical = { 0 };
@@ -181,7 +186,7 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 		return -EINVAL;
 	}
 	keel_buffer_printf(error, "cannot set %s: ", name);
-	if (admin->principal && !fnmatch("*_file", name, 0)) {
+	if (admin->principal && settings_name_is_path(name)) {
 		keel_buffer_puts(error, "it names a path on the server; run porcupinectl cluster set on a node");
 		return -EACCES;
 	}

@@ -36,6 +36,7 @@ static const char *change_prepare(struct visit *visit, json_t *request)
 static const struct view_field creation_fields[] = {
 	{ "address", "Address", VIEW_INPUT_ADDRESS, "*@example.org catches all unknown addresses of that domain." },
 	TARGETS_FIELD,
+	{ "force", "Force: replace an alias, or redirect all mail of an account, with this address", VIEW_INPUT_CHECK },
 	{ 0 },
 };
 

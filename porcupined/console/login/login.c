@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <event2/http.h>
 
-#include "porcupined/admin/prefix.h"
+#include "porcupined/admin/pasted.h"
 #include "porcupined/console/login/second_factor.h"
 #include "porcupined/console/login/session.h"
 #include "porcupined/console/view/view.h"
@@ -148,13 +148,14 @@ const char *visit_password_verify(struct visit *visit, const char *password)
 static void password_serve(struct visit *visit)
 {
 	struct exchange *exchange = exchange_of(visit);
-	KEEL_AUTO_FREE char *name = pasted_text_trim(visit_field(visit, "user"));
+	KEEL_AUTO_FREE char *name = strdup(visit_field(visit, "user"));
 	const char *error;
 	int ret = -ENOMEM;
 
 	keel_assert(visit->post);
 	if (name)
-		ret = web_login_verify(&exchange->client, name, visit_field(visit, "password"), &exchange->account);
+		ret = web_login_verify(&exchange->client, pasted_trim(name), visit_field(visit, "password"),
+				       &exchange->account);
 	if (!ret) {
 		login_continue(exchange);
 		return;

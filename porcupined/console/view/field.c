@@ -2,6 +2,7 @@
 /* The fields of a form: their markup, and their conversion to and from JSON. */
 #include <ctype.h>
 
+#include "porcupined/admin/pasted.h"
 #include "porcupined/console/view/value.h"
 #include "tools/lib/keel/number.h"
 
@@ -116,6 +117,21 @@ static json_t *text_trim(const char *text, size_t length)
 	return json_stringn(text, length);
 }
 
+static json_t *address_trim(const char *text, size_t length)
+{
+	KEEL_AUTO_FREE char *copy = strndup(text, length);
+
+	return copy ? json_string(pasted_address(copy)) : NULL;
+}
+
+/* The commands would take "Jo Doe jo@example.org" for one address with spaces. */
+static bool address_is_single(const char *text)
+{
+	if (*text == '"')
+		return true;
+	return !strpbrk(text, " \t,;") && strchr(text, '@') == strrchr(text, '@');
+}
+
 /* A comma between quotes, as in "Doe, Jo" <jo@example.org>, separates nothing. */
 static size_t item_length(const char *text)
 {
@@ -125,7 +141,7 @@ static size_t item_length(const char *text)
 	for (size_t i = 0; i < line; i++) {
 		if (text[i] == '"')
 			quoted = !quoted;
-		if (!quoted && strchr(",;", text[i]))
+		if (!quoted && strchr(",;\t", text[i]))
 			return i;
 	}
 	return line;
@@ -137,7 +153,7 @@ static json_t *list_parse(const char *text)
 
 	while (*text) {
 		const size_t length = item_length(text);
-		json_auto_t *item = text_trim(text, length);
+		json_auto_t *item = address_trim(text, length);
 
 		if (!item)
 			return NULL;
@@ -167,8 +183,9 @@ static json_t *field_parse(const struct view_field *field, const char *text)
 		return list_parse(text);
 	case VIEW_INPUT_AREA:
 		return area_parse(text);
-	case VIEW_INPUT_TEXT:
 	case VIEW_INPUT_ADDRESS:
+		return address_trim(text, strlen(text));
+	case VIEW_INPUT_TEXT:
 	case VIEW_INPUT_NUMBER:
 		return text_trim(text, strlen(text));
 	default:
@@ -188,6 +205,8 @@ static const char *field_read(const struct view_field *field, const char *text, 
 			json_object_del(request, field->name);
 		return field_is_required(field) ? "a value is required" : NULL;
 	}
+	if (field->input == VIEW_INPUT_ADDRESS && !address_is_single(view_text(request, field->name)))
+		return "enter one address, without spaces";
 	if (field->input != VIEW_INPUT_NUMBER)
 		return NULL;
 	if (keel_number_parse(view_text(request, field->name), KEEL_DECIMAL, INT64_MAX, &number))

@@ -162,7 +162,7 @@ static void pager_append(struct visit *visit, const json_t *next, bool has_rows)
 /* A position is a string, or for the queue an array. */
 static json_t *position_parse(const char *text)
 {
-	if (*text == '[')
+	if (*text == '[' && !strchr(text, '@'))
 		return json_loads(text, 0, NULL);
 	return *text ? json_string(text) : NULL;
 }
