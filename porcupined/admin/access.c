@@ -103,9 +103,10 @@ static bool scope_has_domain(const struct principal *principal, const char *text
 	return text && !address_domain(text, domain) && principal_has_domain(principal, domain);
 }
 
+/* The first '@' counts: among an alias's targets, "a@other.example,b@own.example" would be read as two addresses. */
 static bool scope_has_address(const struct principal *principal, const json_t *value)
 {
-	const char *at = strrchr(json_string_value(value) ?: "", '@');
+	const char *at = strchr(json_string_value(value) ?: "", '@');
 
 	return at && scope_has_domain(principal, at + 1);
 }

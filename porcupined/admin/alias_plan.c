@@ -213,7 +213,8 @@ static int target_parse(const struct plan *plan, const json_t *value, char out[S
 	/* A local target is expanded in place, so shares and the trace would reveal the members of its groups. */
 	if (principal && !principal_has_domain(principal, domain))
 		return admin_say(plan->error, -EACCES,
-				 "%s is in another domain of this site: only an administrator may make it a target", out);
+				 "%s is in another domain of this site: only an administrator may make it a target",
+				 out);
 	return 0;
 }
 

@@ -47,7 +47,8 @@ static const struct view_field account_fields[] = {
 };
 
 static const struct view_form removed_forms[] = {
-	{ "restore", "Restore", "undelete", "Restore {address}", "The account returns with its mail and its passwords. Of several with this address, the latest returns.",
+	{ "restore", "Restore", "undelete", "Restore {address}",
+	  "The account returns with its mail and its passwords. Of several with this address, the latest returns.",
 	  account_fields, .prepare = account_prepare, .report = account_report, .done = "Restored {address}.",
 	  .next = ACCOUNT_HREF, .per_row = true },
 	{ 0 },
