@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/empty.h"
 
+#include <stdio.h>
 #include <string.h>
+#include <strings.h>
+#include <unistd.h>
 
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/mail.h"
@@ -9,7 +12,18 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-static char own_domain[256]; /* from the host name at the start, or "" */
+static char own_domain[256]; /* which the first start has created from the host name, or "" */
+
+/* The package starts the node before the operator names it, so that domain may have the machine's earlier name. */
+static int own_domain_note(const char *domain, void *arg)
+{
+	char machine[256] = "";
+
+	gethostname(machine, sizeof(machine) - 1);
+	if (!strchr(domain, '.') || !strcasecmp(domain, machine))
+		snprintf(own_domain, sizeof(own_domain), "%s", domain);
+	return 1;
+}
 
 static int domain_is_added(const char *domain, void *arg)
 {
@@ -55,6 +69,7 @@ int empty_init(struct node *node, const char *hostname)
 		return 0;
 	if (address_domain(hostname, own_domain))
 		*own_domain = '\0';
+	mail_list(node->mail, &(struct mail_list){ .kind = MAIL_LIST_DOMAINS, .each_name = own_domain_note });
 	ret = additions_find(node->mail);
 	if (ret)
 		return ret < 0 ? ret : 0;
