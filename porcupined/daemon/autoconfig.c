@@ -104,7 +104,7 @@ static void policy_reply(struct evhttp_request *request, void *arg)
 	}
 	/* Senders would keep a policy that lacks the other nodes. An empty node may be about to join them. */
 	if (site.incomplete || node->empty) {
-		request_refuse(request, HTTP_SERVUNAVAIL, "This node does not know the site's hosts yet.\n");
+		request_refuse(request, HTTP_SERVUNAVAIL, "This node does not know the site's hosts.\n");
 		return;
 	}
 	site_sts_append(&site, &body);

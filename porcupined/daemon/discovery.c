@@ -20,7 +20,7 @@ static void hosts_list(const struct node *node, struct site *site)
 {
 	const struct node_settings *settings = node->settings;
 	json_auto_t *nodes = json_array();
-	struct cluster_health health;
+	struct cluster_health health = { 0 };
 	json_t *row;
 	size_t i;
 
@@ -33,14 +33,15 @@ static void hosts_list(const struct node *node, struct site *site)
 		site->incomplete = node->member != NULL;
 		site_host_add(site->exchangers, node->rules->hostname);
 	}
+	/* Its map no longer follows the cluster's. */
+	if (health.state == CLUSTER_REMOVED || health.state == CLUSTER_FAILED)
+		site->incomplete = true;
 	site->hosts = json_array();
 	if (*settings->autoconfig_host)
 		site_host_add(site->hosts, settings->autoconfig_host);
 	else
 		json_array_extend(site->hosts, site->exchangers);
-	site->sts_hosts = json_copy(site->exchangers);
-	for (i = 0; settings->sts_mx && settings->sts_mx[i]; i++)
-		site_host_add(site->sts_hosts, settings->sts_mx[i]);
+	site_sts_hosts_init(site, settings->sts_mx);
 }
 
 struct site discovery_site(const struct node *node)

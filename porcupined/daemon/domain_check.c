@@ -286,7 +286,7 @@ void domain_check_start(struct keel_control_call *call, const struct node *node,
 	if (ret)
 		check_fail(check, strerror(-ret));
 	else if (check->facts.site.incomplete)
-		check_fail(check, "this node does not know the cluster's hosts yet");
+		check_fail(check, "this node does not know the cluster's hosts: see porcupinectl cluster status");
 	else
 		event_active(check->round, EV_TIMEOUT, 0);
 }

@@ -64,6 +64,35 @@ bool site_has_autodiscover(const struct site *site)
 	return site->https || site->sts_mode;
 }
 
+/* A host under a wildcard is left out, so that the policy and its id stay the same when such a node joins or leaves. */
+static void sts_host_add(json_t *patterns, const char *host)
+{
+	json_t *pattern;
+	size_t i;
+
+	json_array_foreach(patterns, i, pattern) {
+		const char *text = json_string_value(pattern);
+
+		if (*text == '*' && !strcmp(text + 1, host + strcspn(host, ".")))
+			return;
+	}
+	site_host_add(patterns, host);
+}
+
+void site_sts_hosts_init(struct site *site, char *const *patterns)
+{
+	json_t *host;
+	size_t i;
+
+	site->sts_hosts = json_array();
+	for (i = 0; patterns && patterns[i]; i++)
+		site_host_add(site->sts_hosts, patterns[i]);
+	json_array_foreach(site->exchangers, i, host)
+		sts_host_add(site->sts_hosts, json_string_value(host));
+	/* The name of a lone node often becomes that of the cluster, and keeps its MX record. */
+	sts_host_add(site->sts_hosts, site_host(site, 0));
+}
+
 void site_sts_append(const struct site *site, struct keel_buffer *out)
 {
 	json_t *host;

@@ -40,7 +40,7 @@ struct site {
 	bool smarthost;
 	const char *sts_mode; /* NULL: no MTA-STS policy */
 	uint64_t sts_max_age;
-	json_t *sts_hosts; /* the exchangers and mta_sts.mx, sorted */
+	json_t *sts_hosts; /* mta_sts.mx, and the exchangers and hosts that it does not cover; sorted */
 };
 
 /* site.c */
@@ -52,6 +52,8 @@ void site_host_normalize(const char *host, char out[256]);
 /* Inserts it into a sorted array, once. */
 void site_host_add(json_t *hosts, const char *host);
 bool site_has_autodiscover(const struct site *site);
+/* Needs the exchangers and hosts. patterns is mta_sts.mx, or NULL. */
+void site_sts_hosts_init(struct site *site, char *const *patterns);
 /* Appends the MTA-STS policy (RFC 8461 3.2), which is the same for every domain. Its id is its hash. */
 void site_sts_append(const struct site *site, struct keel_buffer *out);
 void site_sts_id(const struct site *site, char id[SITE_STS_ID_SIZE]);

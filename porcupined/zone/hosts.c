@@ -257,6 +257,19 @@ static void mx_check(struct zone_check *check, const char *record, uint64_t best
 			    host);
 }
 
+static bool nodes_have_address(struct zone_check *check, json_t *addresses)
+{
+	const char *node;
+
+	ZONE_EACH(check->facts->site.exchangers, node) {
+		json_auto_t *own = zone_lookup_addresses(check->answers, node);
+
+		if (zone_intersects(own, addresses))
+			return true;
+	}
+	return false;
+}
+
 void zone_check_mx(struct zone_check *check)
 {
 	const struct site *site = &check->facts->site;
@@ -281,7 +294,8 @@ void zone_check_mx(struct zone_check *check)
 		json_array_append_new(reached, json_string(host));
 		json_array_extend(reached, addresses);
 		/* A gateway or a load balancer may reach every node. */
-		indirect |= !zone_contains(site->exchangers, host);
+		if (!zone_contains(site->exchangers, host))
+			indirect |= check->addresses_unknown || !nodes_have_address(check, addresses);
 		if (mx_preference(record) < best)
 			best = mx_preference(record);
 	}

@@ -101,7 +101,7 @@ void zone_check_sts(struct zone_check *check)
 	} else if (!sts_record_parse(&texts, id)) {
 		zone_report(check, ZONE_WARNING, "senders need exactly one record, with a valid id");
 	} else if (served && strcmp(id, own_id) != 0) {
-		zone_report(check, ZONE_WARNING,
+		zone_report(check, enforced ? ZONE_ERROR : ZONE_WARNING,
 			    "the id is not that of the current policy, so senders may keep an old one");
 	} else {
 		zone_report(check, ZONE_OK, "id %s", id);
