@@ -23,6 +23,8 @@ void acme_notify(struct node *node);
 void acme_challenge_reply(struct evhttp_request *request, void *node);
 /* Returns an array of lines for the operator. Any thread; never waits. */
 json_t *acme_problems(struct acme *acme);
+/* Whether the site stores keys, also while ACME is disabled. Any thread; never waits. */
+bool acme_has_keys(struct acme *acme);
 
 extern const struct admin_verb acme_verbs[];
 extern const size_t acme_verbs_n;

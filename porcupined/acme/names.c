@@ -99,6 +99,9 @@ static int domain_add(const char *domain, void *names)
 	static const char *const labels[] = { "mta-sts", "autoconfig", "autodiscover" };
 	char name[STORE_ADDRESS_MAX];
 
+	/* The first start creates a domain from the machine's name, such as "debian". */
+	if (!strchr(domain, '.'))
+		return 0;
 	for (size_t i = 0; i < KEEL_COUNT(labels); i++) {
 		snprintf(name, sizeof(name), "%s.%s", labels[i], domain);
 		name_add(names, name, json_null());

@@ -99,6 +99,13 @@ json_t *acme_problems(struct acme *acme)
 	return lines;
 }
 
+bool acme_has_keys(struct acme *acme)
+{
+	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(acme);
+
+	return json_object_get(view.records, ACME_ACCOUNT) != NULL;
+}
+
 static json_t *name_describe(const struct acme_view *view, const char *name, enum name_state state)
 {
 	const struct acme_history history = acme_view_history(view, name);
@@ -113,6 +120,14 @@ static json_t *name_describe(const struct acme_view *view, const char *name, enu
 		json_object_set_new(row, "next_order",
 				    json_integer(MAX(view->now, acme_plan_due(&history, view->now))));
 	return row;
+}
+
+/* A host name is a local domain for cron's mail. Its subdomains would look like records that are still to publish. */
+static bool name_is_below_host(const struct acme_view *view, const char *name)
+{
+	const char *dot = strchr(name, '.');
+
+	return dot && json_is_true(json_object_get(view->names, dot + 1));
 }
 
 /* Appends the rows, the worst first. Returns the number of those that do not fit. */
@@ -134,6 +149,8 @@ static json_int_t rows_list(const struct acme_view *view, json_t *rows)
 			json_auto_t *row = NULL;
 
 			if (name_state(view, name) != state)
+				continue;
+			if (state == NAME_UNPUBLISHED && name_is_below_host(view, name))
 				continue;
 			row = name_describe(view, name, state);
 			bytes += json_dumpb(row, NULL, 0, 0);

@@ -84,12 +84,23 @@ static int email_parse(const struct admin *admin, const struct acme_view *view, 
 	const char *text = acme_text(request, "email");
 
 	if (!*text) {
-		admin_postmaster(admin->mail, acme_text(view->settings, "hostname"), ACME_CALL_TIMEOUT_MS, postmaster);
+		const char *hostname = acme_text(view->settings, "hostname"), *dot = strchr(hostname, '.');
+
+		/* The second choice. A node that has joined has no domain of its own name. */
+		if (dot)
+			snprintf(postmaster, sizeof(postmaster), "postmaster@%s", dot + 1);
+		admin_postmaster(admin->mail, hostname, ACME_CALL_TIMEOUT_MS, postmaster);
 		text = postmaster;
 	}
 	/* lego uses the address as a file name. */
 	if (address_parse(text, true, email) || strchr(email, '/'))
 		return admin_say(error, -EINVAL, "\"%s\" is not a contact address: give one with --email", text);
+	/* It would be stored, and a public authority would refuse every order. */
+	if (!strchr(strrchr(email, '@'), '.'))
+		return admin_say(
+			error, -EINVAL,
+			"the contact address %s has no full domain: give one with --email, or run porcupinectl setup first",
+			email);
 	return json_object_set_new(options, "email", json_string(email)) ? -ENOMEM : 0;
 }
 

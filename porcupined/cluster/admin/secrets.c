@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/cluster/admin/secrets.h"
 
+#include "porcupined/acme/acme.h"
 #include "porcupined/cluster/admin/route.h"
-
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
@@ -57,6 +57,7 @@ json_t *secrets_list(const struct admin *admin)
 	} others[] = {
 		{ "the dashboard's password", "porcupinectl dashboard password" },
 		{ "the accounts' passwords, of which it has hashes", "porcupinectl user passwd ADDRESS" },
+		{ "the second factors of web logins", "porcupinectl user totp remove ADDRESS" },
 		{ "its tls.key and queue.smarthost_password_file, if other nodes use the same", NULL },
 	};
 	json_t *secrets = json_array();
@@ -65,6 +66,12 @@ json_t *secrets_list(const struct admin *admin)
 	if (route_logins_exist())
 		secret_add(secrets, json_string("the passwords of routes"),
 			   json_string("porcupinectl route add --force DOMAIN HOST --user=NAME"));
+	if (acme_has_keys(admin->node->acme)) {
+		secret_add(secrets, json_string("the key of the ACME account; repeat your other options too"),
+			   json_string("porcupinectl acme enable AUTHORITY --accept-terms --new-account"));
+		secret_add(secrets, json_string("the key of each name in porcupinectl certificate list"),
+			   json_string("porcupinectl acme renew HOST"));
+	}
 	if (!dkim_secrets_add(secrets, admin))
 		secret_add(secrets, json_string("the DKIM keys of every other domain that has some"),
 			   dkim_command("DOMAIN"));
