@@ -120,7 +120,6 @@ static int domain_check(const char *name, const char *text, struct keel_buffer *
 
 static int discovery_check(const struct node_settings *s, struct keel_buffer *error)
 {
-	char *const https[] = { s->autoconfig_https_listen, NULL };
 	char host[256];
 
 	for (size_t i = 0; s->sts_mx && s->sts_mx[i]; i++) {
@@ -131,9 +130,7 @@ static int discovery_check(const struct node_settings *s, struct keel_buffer *er
 		keel_buffer_printf(error, "mta_sts.mx: \"%s\" is not a host name or *.DOMAIN", pattern);
 		return -EINVAL;
 	}
-	if (!*s->autoconfig_https_listen)
-		return 0;
-	return check_endpoints("autoconfig.https_listen", https, error);
+	return 0;
 }
 
 static int clients_check(const struct node_settings *s, struct keel_buffer *error)
@@ -174,7 +171,9 @@ static int dashboard_check(const struct node_settings *s, struct keel_buffer *er
 		keel_buffer_puts(error, "dashboard.password_file: must not be empty");
 		return -EINVAL;
 	}
-	return web_listener_check(s, "portal.listen", s->portal_listen, error);
+	if (web_listener_check(s, "portal.listen", s->portal_listen, error))
+		return -EINVAL;
+	return web_listener_check(s, "autoconfig.https_listen", s->autoconfig_https_listen, error);
 }
 
 static int milters_check(const struct node_settings *s, struct keel_buffer *error)
