@@ -47,6 +47,20 @@ struct acme_history acme_view_history(const struct acme_view *view, const char *
 	return history;
 }
 
+int64_t acme_view_budget(const struct acme_view *view)
+{
+	int64_t budget = ACME_ORDERS_PER_HOUR;
+	const char *name;
+	json_t *record;
+
+	json_object_foreach(view->records, name, record) {
+		const struct acme_history history = acme_view_history(view, name);
+
+		budget -= acme_plan_recent_orders(&history, view->now);
+	}
+	return budget;
+}
+
 void acme_value_replace(struct acme *acme, json_t **place, json_t *value)
 {
 	json_t *previous;

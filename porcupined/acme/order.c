@@ -57,9 +57,16 @@ static bool name_is_due(const struct acme_round *round, const struct acme_view *
 	return view->now >= due;
 }
 
+/* Mail needs these two names, so they do not wait behind the web names of many domains. */
+static bool name_is_own(const struct acme_view *view, const char *name)
+{
+	return !strcmp(name, acme_text(view->settings, "hostname")) ||
+	       !strcmp(name, acme_text(view->settings, "client_host"));
+}
+
 static json_t *due_list(const struct acme_round *round, const struct acme_view *view)
 {
-	int64_t budget = ACME_ORDERS_PER_HOUR;
+	int64_t budget = acme_view_budget(view);
 	json_t *due = json_array(), *value;
 	const char *name;
 
@@ -69,18 +76,13 @@ static json_t *due_list(const struct acme_round *round, const struct acme_view *
 		json_array_append_new(due, json_string(round->forced));
 		return due;
 	}
-	json_object_foreach(view->records, name, value) {
-		const struct acme_history history = acme_view_history(view, name);
-
-		budget -= acme_plan_recent_orders(&history, view->now);
-	}
 	json_object_foreach(view->names, name, value) {
 		/* After a fix, the failures that it ends must not keep the operator waiting. */
 		const bool is_retry = round->admin && acme_view_history(view, name).attempts;
 
 		if (!json_is_true(value) || !name_is_due(round, view, name))
 			continue;
-		if (budget > 0 || is_retry)
+		if (budget > 0 || is_retry || name_is_own(view, name))
 			json_array_append_new(due, json_string(name));
 		budget--;
 	}

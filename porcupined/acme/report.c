@@ -79,6 +79,11 @@ static json_t *node_problems(const struct acme_view *view)
 			lines,
 			json_string(
 				"acme.listen is empty: set it to \"*:80\", unless port 80 leads to autoconfig.listen"));
+	if (acme_view_budget(view) <= 0)
+		json_array_append_new(
+			lines,
+			json_sprintf("the limit of %d certificate orders an hour is reached: further ones follow later",
+				     ACME_ORDERS_PER_HOUR));
 	if (!acme_client_is_installed())
 		json_array_append_new(lines, json_string(ACME_CLIENT_MISSING));
 	if (acme_name_parse(hostname, name))

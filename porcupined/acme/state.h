@@ -46,6 +46,8 @@ struct acme_view {
 struct acme_view acme_view_get(struct acme *acme);
 void acme_view_put(struct acme_view *view);
 struct acme_history acme_view_history(const struct acme_view *view, const char *name);
+/* The orders that the site may start now; none unless positive. */
+int64_t acme_view_budget(const struct acme_view *view);
 /* Takes over value. */
 void acme_value_replace(struct acme *acme, json_t **place, json_t *value);
 void acme_copy_load(struct acme *acme);
