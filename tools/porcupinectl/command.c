@@ -157,7 +157,7 @@ static const struct command rows[] = {
 
 	{ { "user passwd", "ADDRESS", "Set an account's password.",
 	    user_passwd_rows, KEEL_COUNT(user_passwd_rows), 1, 1,
-	    .heading = "Logging in and sending",
+	    .heading = "Passwords",
 	    .details = "Without a password option, the command prompts for the password, or reads it from standard "
 	               "input. The account's sessions are closed. Its application passwords stay valid." },
 	  "user.passwd", fill_passwd, NULL, true },
@@ -171,8 +171,10 @@ static const struct command rows[] = {
 	{ { "user app-password remove", "ADDRESS NAME", "Remove an application password.", NULL, 0, 2, 2,
 	    .details = "The sessions that have logged in with it are closed." },
 	  "user.app_password.remove", app_password_fill, NULL, true },
+
 	{ { "user vacation set", "ADDRESS [FILE]", "Turn an account's vacation reply on.", vacation_rows,
 	    KEEL_COUNT(vacation_rows), 1, 2,
+	    .heading = "Vacation and forwarding",
 	    .details = "FILE has the text; - is standard input. An omitted value stays as it was, and an empty one is "
 	               "removed. Each sender gets one reply a week.",
 	    .example = "porcupinectl user vacation set --end 2030-07-31 anna@example.org away.txt" },
@@ -190,7 +192,9 @@ static const struct command rows[] = {
 	  "user.forward.show", fill_address, forward_show, true },
 	{ { "user forward off", "ADDRESS", "Stop forwarding an account's mail.", NULL, 0, 1, 1 },
 	  "user.forward.set", forward_fill, NULL, true },
-	{ { "user login list", "ADDRESS", "List an account's recent logins.", NULL, 0, 1, 1,
+
+	{ { "user login list", "ADDRESS", "List an account's recent logins.", NULL, 0, 1,
+	    .heading = "Logging in and sending", 1,
 	    .details = "Needs auth.login_history. A client's repeated logins are recorded once an hour." },
 	  "user.login.list", fill_address, login_show_list, true },
 	{ { "user totp show", "ADDRESS", "Show whether web logins need a second factor.", NULL, 0, 1, 1 },
