@@ -193,8 +193,8 @@ static const struct command rows[] = {
 	{ { "user forward off", "ADDRESS", "Stop forwarding an account's mail.", NULL, 0, 1, 1 },
 	  "user.forward.set", forward_fill, NULL, true },
 
-	{ { "user login list", "ADDRESS", "List an account's recent logins.", NULL, 0, 1,
-	    .heading = "Logging in and sending", 1,
+	{ { "user login list", "ADDRESS", "List an account's recent logins.", NULL, 0, 1, 1,
+	    .heading = "Logging in and sending",
 	    .details = "Needs auth.login_history. A client's repeated logins are recorded once an hour." },
 	  "user.login.list", fill_address, login_show_list, true },
 	{ { "user totp show", "ADDRESS", "Show whether web logins need a second factor.", NULL, 0, 1, 1 },
