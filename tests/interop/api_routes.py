@@ -70,7 +70,8 @@ ROUTES = [
 		"cluster.token", "cluster.tokens.list", "directory.sync", "acme.renew", "acme.disable")),
 	("cluster.tokens.revoke", ROOT, {"id": "0"}, ANY),
 	*((route, ROOT, {"name": "absent"}, ANY) for route in ("cluster.drain", "cluster.remove")),
-	*((route, ROOT, {}, DISRUPTIVE) for route in ("stop", "accept_loss", "cluster.init", "cluster.recover", "cluster.ca.rotate")),
+	*((route, ROOT, {}, DISRUPTIVE) for route in (
+		"stop", "accept_loss", "cluster.init", "cluster.recover", "cluster.ca.rotate")),
 	("cluster.join", ROOT, {"address": "127.0.0.1:1", "token": "0"}, DISRUPTIVE),
 	("cluster.reconnect", ROOT, {"addresses": []}, DISRUPTIVE),
 	("acme.enable", ROOT, {"authority": "https://127.0.0.1:1/", "accept_terms": False}, DISRUPTIVE),
