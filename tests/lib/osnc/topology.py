@@ -10,6 +10,7 @@ import os
 import unittest
 
 from osnc.cluster import Cluster
+from osnc.node import DOMAIN
 
 SIZES = {"lone": 1, "three": 3, "sharded": 4}
 TOPOLOGY = os.environ.get("OSNC_TOPOLOGY") or "sharded"
@@ -82,6 +83,12 @@ class Deployment(Cluster):
 
 	def shard(self, name):
 		return next(shard for shard in self.shards() if shard["first"] <= bucket(name) <= shard["last"])
+
+	def accounts_add_spread(self):
+		"""Adds an account to each shard, and returns them in the order of the shards."""
+		names = [next(f"user{n}" for n in range(1000) if shard["first"] <= bucket(f"user{n}@{DOMAIN}") <= shard["last"])
+			 for shard in self.shards()]
+		return self.accounts_add(*names)
 
 	def named(self, name):
 		return next(node for node in self.nodes if node.name == name)
