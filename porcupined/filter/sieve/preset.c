@@ -39,17 +39,26 @@ bool sieve_presets_apply(const struct sieve_run *run)
 	return !run->keep_cancelled;
 }
 
-/* Otherwise the members of a group who forward to that group would multiply each of its messages. */
-static bool target_has_message(struct sieve_run *run, struct message_text target)
+static bool fields_have_address(struct sieve_run *run, const char *name, struct message_text target)
 {
-	const struct message_text name = sieve_text("Delivered-To");
 	struct sieve_address address;
 
-	for (struct sieve_field *field = NULL; (field = sieve_field_next(run, name, field));)
+	for (struct sieve_field *field = NULL; (field = sieve_field_next(run, sieve_text(name), field));)
 		for (struct message_text list = sieve_field_addresses(run, field); sieve_address_next(&list, &address);)
 			if (sieve_text_equal(address.all, target))
 				return true;
-	return sieve_text_equal(sieve_text(run->input->recipient), target);
+	return false;
+}
+
+/*
+ * Otherwise the members of a group who forward to that group would multiply each of its messages. A list, which names
+ * itself in X-Loop, would discard the message.
+ */
+static bool target_has_message(struct sieve_run *run, struct message_text target)
+{
+	if (sieve_text_equal(sieve_text(run->input->recipient), target))
+		return true;
+	return fields_have_address(run, "Delivered-To", target) || fields_have_address(run, "X-Loop", target);
 }
 
 void sieve_preset_forward_run(struct sieve_run *run)
