@@ -14,6 +14,8 @@
 
 #define LEASE_POLL_US 250000
 #define NAMES_MAX 1000
+#define STAGING_NAME "letsencrypt-staging"
+#define STAGING_URL "https://acme-staging-v02.api.letsencrypt.org/directory"
 
 /* ---- the options of acme.enable ---- */
 
@@ -37,7 +39,7 @@ static int authority_parse(json_t *request, json_t *options, struct keel_buffer 
 		const char *name, *url;
 	} known[] = {
 		{ "letsencrypt", "https://acme-v02.api.letsencrypt.org/directory" },
-		{ "letsencrypt-staging", "https://acme-staging-v02.api.letsencrypt.org/directory" },
+		{ STAGING_NAME, STAGING_URL },
 	};
 	const char *url = acme_text(request, "authority");
 
@@ -55,6 +57,27 @@ static int authority_parse(json_t *request, json_t *options, struct keel_buffer 
 			"read the authority's terms of service (termsOfService in %s), then repeat the command with --accept-terms",
 			url);
 	return json_object_set_new(options, "authority", json_string(url)) ? -ENOMEM : 0;
+}
+
+/* A trial of one failing name would take TLS from all the others. */
+static int staging_check(const struct acme_view *view, json_t *request, struct keel_buffer *error)
+{
+	const char *name;
+	json_t *record;
+
+	if (strcasecmp(acme_text(request, "authority"), STAGING_NAME) != 0)
+		return 0;
+	json_object_foreach(view->records, name, record) {
+		if (acme_number(record, "not_after") <= view->now)
+			continue;
+		if (!strcmp(acme_text(record, "authority"), STAGING_URL))
+			continue;
+		return admin_say(error, -EEXIST,
+				 "a certificate that no client trusts would replace the valid one of %s: "
+				 "if that is intended, name the authority as " STAGING_URL,
+				 name);
+	}
+	return 0;
 }
 
 static int names_parse(json_t *request, const char *member, json_t *options, struct keel_buffer *error)
@@ -107,8 +130,10 @@ static int email_parse(const struct admin *admin, const struct acme_view *view, 
 static int options_parse(const struct admin *admin, json_t *request, json_t *options, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(admin->node->acme);
-	int ret = authority_parse(request, options, error);
+	int ret = staging_check(&view, request, error);
 
+	if (!ret)
+		ret = authority_parse(request, options, error);
 	if (!ret)
 		ret = names_parse(request, "names", options, error);
 	if (!ret)
