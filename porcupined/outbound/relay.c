@@ -408,6 +408,17 @@ static bool relay_is_peer(void *mail, const char *name)
 	return mail_has_node(mail, name);
 }
 
+static void relay_connect_failed(struct relay *r, int error)
+{
+	/* A node with one address family cannot try the other. That must not hide why the previous address failed. */
+	const bool no_route = error == ENETUNREACH || error == EADDRNOTAVAIL || error == EAFNOSUPPORT;
+
+	if (no_route && r->trouble.outcome.fate == SMTP_FATE_LATER)
+		next_server(r);
+	else
+		give_up_server(r, "4.4.1", strerror(error));
+}
+
 static void connect_to(struct relay *r)
 {
 	char peer[KEEL_ENDPOINT_TEXT], why[200];
@@ -436,7 +447,7 @@ static void connect_to(struct relay *r)
 	}
 	watch(r);
 	if (bufferevent_socket_connect(r->bev, &r->address.to.any, (int)r->address.len))
-		give_up_server(r, "4.4.1", strerror(errno));
+		relay_connect_failed(r, errno);
 	else /* or the end of each message waits for the server's delayed ACK */
 		setsockopt(bufferevent_getfd(r->bev), IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
 }
