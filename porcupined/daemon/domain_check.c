@@ -31,6 +31,7 @@ struct domain_check {
 	json_t *answers;
 	struct resolver *resolver;
 	struct event *round, *deadline;
+	struct keel_networks nat64;
 	struct tls *tls;
 	SSL_CTX *client;
 	size_t in_flight, queries_left;
@@ -156,6 +157,14 @@ static void answer_store(struct domain_check *check, const char *key, json_t *an
 		evtimer_add(check->round, &(struct timeval){ .tv_usec = ROUND_US });
 }
 
+/* DNS64 adds AAAA records that the zone lacks, and that other sites do not see. */
+static bool record_is_synthesized(const struct query *query, const char *record)
+{
+	const struct in6_addr address = keel_networks_address_parse(record);
+
+	return !strncmp(query->key, "AAAA ", strlen("AAAA ")) && keel_networks_contain(&query->check->nat64, &address);
+}
+
 static void query_end(void *arg, int result, const struct keel_buffer *records)
 {
 	KEEL_AUTO_FREE struct query *query = arg;
@@ -165,8 +174,12 @@ static void query_end(void *arg, int result, const struct keel_buffer *records)
 		return;
 	if (result != -EAGAIN)
 		answer = json_array();
-	for (size_t at = 0; !result && at < records->len; at += strlen((const char *)records->data + at) + 1)
-		json_array_append_new(answer, json_string((const char *)records->data + at));
+	for (size_t at = 0; !result && at < records->len; at += strlen((const char *)records->data + at) + 1) {
+		const char *record = (const char *)records->data + at;
+
+		if (!record_is_synthesized(query, record))
+			json_array_append_new(answer, json_string(record));
+	}
 	answer_store(query->check, query->key, answer);
 }
 
@@ -205,6 +218,7 @@ static void check_free(struct domain_check *check)
 		event_free(check->deadline);
 	SSL_CTX_free(check->client);
 	tls_free(&check->tls);
+	keel_networks_free(&check->nat64);
 	json_decref(check->answers);
 	facts_exit(&check->facts);
 	free(check);
@@ -256,6 +270,8 @@ static int check_init(struct domain_check *check, const struct node *node, const
 	check->round = evtimer_new(node->base, check_advance, check);
 	check->deadline = evtimer_new(node->base, check_finish, check);
 	if (!check->answers || !check->round || !check->deadline)
+		return -ENOMEM;
+	if (keel_networks_parse(node->settings->nat64_prefixes, &check->nat64, NULL, NULL))
 		return -ENOMEM;
 	if (evtimer_add(check->deadline, &(struct timeval){ .tv_sec = CHECK_SECONDS }))
 		return -ENOMEM;
