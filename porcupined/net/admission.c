@@ -6,6 +6,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/net/proxy.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/origin.h"
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/container.h"
 
@@ -53,12 +54,14 @@ void admission_init(struct loop *loop)
 /* A balancer's own loopback is not this host's: 'via_local' tells whether the socket's peer is on this host. */
 void admission_identify(struct connection *c, const struct sockaddr *address, bool via_local)
 {
-	c->local = keel_endpoint_peer(address, c->peer, &c->key) && via_local;
-	c->address = keel_networks_address(address);
-	c->client = keel_networks_client(&c->address, &c->rules->nat64);
-	if (IN6_IS_ADDR_V4MAPPED(&c->client))
-		c->key = (uint64_t)0xffff << 48 | c->client.s6_addr32[3];
-	c->exempt = (c->local && c->rules->exempt_loopback) || keel_networks_contain(&c->rules->trusted, &c->address);
+	const struct origin origin = origin_identify(c->rules, address);
+
+	memcpy(c->peer, origin.text, sizeof(c->peer));
+	c->local = origin.local && via_local;
+	c->address = origin.address;
+	c->client = origin.client;
+	c->key = origin.key;
+	c->exempt = (c->local && c->rules->exempt_loopback) || origin_is_trusted(c->rules, &c->address);
 }
 
 static enum admission client_count(struct connection *c, uint64_t per_address)

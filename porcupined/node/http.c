@@ -9,6 +9,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
 #include "porcupined/node/tls.h"
+#include "porcupined/node/origin.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/http.h"
@@ -48,7 +49,7 @@ static bool client_identify(void *arg, struct in6_addr *address)
 	if (!rules) /* a restart has failed */
 		return false;
 	exempt = rules->exempt_loopback && address_is_local(address);
-	exempt |= keel_networks_contain(&rules->trusted, address) || keel_networks_contain(&rules->proxies, address);
+	exempt |= origin_is_trusted(rules, address) || keel_networks_contain(&rules->proxies, address);
 	*address = keel_networks_client(address, &rules->nat64);
 	return exempt;
 }

@@ -15,7 +15,7 @@ from osnc.wait import LIMIT
 BALANCER = "127.0.0.9"
 with open(os.path.join(TOP, "porcupined/daemon/daemon.mk"), encoding="ascii") as rules:
 	SHIPPED = {name: int(value) if value.isdigit() else value
-		   for name, value in re.findall(r"(limits\.\w+)=(\w+)", rules.read())}
+		   for name, value in re.findall(r"(limits\.\w+)=(\w+)(?=[ )])", rules.read())}
 
 
 class Line:

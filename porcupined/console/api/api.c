@@ -11,8 +11,8 @@
 #include "porcupined/console/api/openapi.h"
 #include "porcupined/console/api/request.h"
 #include "porcupined/node/node.h"
+#include "porcupined/node/origin.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
 
@@ -144,6 +144,15 @@ static void call_admit(void *arg, int error, json_t *answer)
 	call_run(call);
 }
 
+static void call_identify(struct call *call)
+{
+	const struct sockaddr *peer = evhttp_connection_get_addr(evhttp_request_get_connection(call->http));
+	const struct origin origin = origin_identify(call->node->rules, peer);
+
+	snprintf(call->principal.client, sizeof(call->principal.client), "%s", origin.text);
+	call->client = origin.key;
+}
+
 static bool call_is_surplus(const struct call *call)
 {
 	unsigned all = 0, own = 0;
@@ -185,14 +194,17 @@ void api_serve(struct node *node, struct evhttp_request *request)
 				"the request needs 'Authorization: Bearer TOKEN' (porcupinectl api-token add NAME)"));
 		return;
 	}
+	if (!node->rules) { /* a restart has failed */
+		answer_send(request, HTTP_SERVUNAVAIL, keel_control_refusal("the node is stopping"));
+		return;
+	}
 	call = malloc(sizeof(*call));
 	if (!call) {
 		answer_send(request, HTTP_INTERNAL, NULL);
 		return;
 	}
 	*call = (struct call){ .node = node, .http = request };
-	keel_endpoint_peer(evhttp_connection_get_addr(evhttp_request_get_connection(request)), call->principal.client,
-			   &call->client);
+	call_identify(call);
 	LIST_INSERT_HEAD(&calls, call, link);
 	if (call_is_surplus(call)) {
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "too many API requests", "client", call->principal.client,
