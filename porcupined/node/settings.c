@@ -150,7 +150,7 @@ static const struct keel_setting rows[] = {
 	{ "limits.guesses_per_account", KEEL_SETTING_NUMBER, AT(guesses_per_account), "0", 0, 100000, .flags = CLUSTER,
 	  .help = "Number of different wrong passwords that all clients together may try for one account at once, over all nodes, and then one a minute; above it, only exempt addresses and those that have logged in to the account within 30 days may log in; 0 = no limit." },
 	{ "limits.nat64_prefixes", KEEL_SETTING_STRINGS, AT(nat64_prefixes), "", .flags = CLUSTER,
-	  .help = "NAT64 prefixes (RFC 6052) through which IPv4 clients arrive; limits, logs, the trace, Received fields and milters then have their IPv4 addresses, while settings that permit relaying, signing or a PROXY header need the IPv6 form. The limits know 64:ff9b::/96 even if it is not listed." },
+	  .help = "NAT64 prefixes (RFC 6052) through which IPv4 clients arrive; limits, logs, the trace, Received fields and milters then have their IPv4 addresses, while settings that permit relaying, signing or a PROXY header need the IPv6 form; the limits also know an unlisted 64:ff9b::/96." },
 	{ "limits.trusted_networks", KEEL_SETTING_STRINGS, AT(trusted_networks), "", .flags = CLUSTER,
 	  .help = "Networks (ADDRESS or ADDRESS/LENGTH) that are exempt from the per-address limits, such as webmail hosts." },
 	{ "limits.exempt_loopback", KEEL_SETTING_BOOL, AT(exempt_loopback), "true",
