@@ -42,6 +42,14 @@ endef
 build/bpf/bpf/%.bpf.o: bpf/%.bpf.c bpf/bpf.mk
 	$(bpf_compile)
 
+# The examples include the headers by their installed names.
+BPF_EXAMPLES := $(patsubst %.c,build/bpf/%.o,$(wildcard bpf/examples/*/*.bpf.c))
+$(BPF_EXAMPLES): BPFFLAGS += -isystem build/bpf/include
+$(BPF_EXAMPLES): | build/bpf/include/spine
+build/bpf/include/spine:
+	@mkdir -p $(@D)
+	$(Q)ln -sfn ../../../bpf/include $@
+
 build/bpf/tests/%.bpf.o: tests/%.bpf.c build/bpf/vmlinux.h bpf/bpf.mk
 	$(bpf_compile)
 
@@ -51,9 +59,11 @@ build/bpf/%.skel.h: build/bpf/%.bpf.o
 
 # What an extension is written with, and those that ship.
 $(eval $(call install,bpf/include/spine.bpf.h bpf/include/spine_manifest.h,$(INCLUDEDIR)/spine,644))
+$(eval $(call install,bpf/examples/guessers/guessers.bpf.c,$(DATADIR)/osnc/examples/guessers,644))
+$(eval $(call install,$(wildcard bpf/examples/guessers/guessers-*),$(DATADIR)/osnc/examples/guessers,755))
 ifneq ($(HAVE_BPF),)
 EXTENSIONS := $(patsubst %,build/bpf/bpf/ext/%.bpf.o,cache counter echo lrp multicast router video)
-PROGRAMS += $(EXTENSIONS)
+PROGRAMS += $(EXTENSIONS) $(BPF_EXAMPLES)
 $(eval $(call install,$(EXTENSIONS),$(SPINEDIR),644))
 else
 INSTALL_OMITTED += 'left out spined, policyd and the SPINE extensions; missing: $(BPF_MISSING). Run tools/setup bpf'
