@@ -15,6 +15,7 @@ VIRTIOFSD = "/usr/lib/qemu/virtiofsd"
 PORTS = ("out", "err", "control", "kernel")  # virtio ports 1 to 4, in `session`'s order
 OFF_SECONDS = 10
 ASK_SECONDS = 3
+SELECT_SECONDS = 3600  # the deadline may be infinite
 
 CLONE_NEWNS, CLONE_NEWUSER = 0x00020000, 0x10000000
 MS_BIND, MS_REC, MS_PRIVATE = 0x1000, 0x4000, 0x40000
@@ -175,7 +176,7 @@ class Machine:
 					return "off" if off else "timeout"
 				self.ask()
 				deadline = now + ASK_SECONDS
-			for key, _ in selector.select(min(deadline, self.cut_at or deadline) - now):
+			for key, _ in selector.select(min(deadline, self.cut_at or deadline, now + SELECT_SECONDS) - now):
 				try:
 					data = key.fileobj.recv(65536)
 				except ConnectionResetError:

@@ -125,7 +125,10 @@ lab_down() {
 	local count n stopped
 	[[ -z ${1:-} || $1 == --purge ]] || die 'usage: tools/lab down [--purge]'
 	count=$(node_count)
-	stopped=$(for ((n = count; n >= 1; n--)); do node_signal "$n" TERM stopped || exit; done)
+	stopped=$(
+		for ((n = count; n >= 1; n--)); do node_signal "$n" TERM stopped || exit; done
+		! site_exists || site_exec down "${1:-}"
+	)
 	say "${stopped:-no node runs}"
 	directory_signal TERM stopped
 	[[ ${1:-} == --purge && (-e $lab/porcupined.conf || -e $lab/ports) ]] || return 0
@@ -136,6 +139,7 @@ lab_down() {
 }
 
 lab_kill() {
+	! site_has "$1" || site_exec kill "$1"
 	if [[ $1 == directory ]]; then
 		directory_require
 		directory_pid >/dev/null || say 'the directory is not running'
@@ -148,6 +152,7 @@ lab_kill() {
 }
 
 lab_start() {
+	! site_has "$1" || site_exec start "$1"
 	if [[ $1 == directory ]]; then
 		directory_require
 		directory_start
@@ -159,9 +164,11 @@ lab_start() {
 
 # status_json PID...: one for each node; empty if the node is down
 status_json() {
-	python3 - "$lab" "$prefix" "$ldap_base" "$(directory_pid || true)" "$@" <<-'END'
+	local site=null
+	! site_exists || site=$(site_exec json)
+	python3 - "$lab" "$site" "$prefix" "$ldap_base" "$(directory_pid || true)" "$@" <<-'END'
 	import json, sys
-	lab, prefix, base, slapd, *pids = sys.argv[1:]
+	lab, site, prefix, base, slapd, *pids = sys.argv[1:]
 	def rows(path, separator):
 	    try:
 	        return [line.rstrip("\n").split(separator, 1) for line in open(path)]
@@ -189,6 +196,7 @@ status_json() {
 	    "files": {"settings": lab + "/porcupined.conf", "control": first["control"], "log": lab + "/log"},
 	    "nodes": nodes,
 	    "directory": directory(),
+	    "site": json.loads(site),
 	}, indent=1))
 	END
 }
@@ -203,6 +211,9 @@ lab_status() {
 	if [[ ${1:-} == --json ]]; then
 		status_json "${pids[@]}"
 		return
+	fi
+	if site_exists && (site_exec status); then
+		[[ $running ]] || return 0
 	fi
 	if [[ -z $running ]]; then
 		say "no node runs (lab: $lab)"
@@ -226,6 +237,7 @@ lab_logs() {
 	for word; do
 		if [[ $word == -f ]]; then options=(-n 50 -f); else n=$word; fi
 	done
+	! site_has "$n" || site_exec logs "$n" "${options[@]}"
 	if [[ $n == directory ]]; then
 		directory_require
 		exec tail "${options[@]}" "$ldap/log"
