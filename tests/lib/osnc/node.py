@@ -172,10 +172,17 @@ class Daemon(Endpoint):
 		if self.process and self.process.poll() is not None:
 			raise Failure(f"{self.name} exited with status {self.process.returncode}:\n{self.tail()}")
 
+	def faketime_files_remove(self):
+		"""libfaketime leaves these after a kill."""
+		for stem in ("faketime_shm", "sem.faketime_sem") if "FAKETIME_DONT_FAKE_MONOTONIC" in self.environment else ():
+			with contextlib.suppress(FileNotFoundError):
+				os.unlink(f"/dev/shm/{stem}_{self.process.pid}")
+
 	def kill(self):
 		if self.process:
 			self.process.kill()
 			self.process.wait()
+			self.faketime_files_remove()
 		self.process = None
 
 	def stop(self):
@@ -184,6 +191,7 @@ class Daemon(Endpoint):
 		wait_for(f"{self.name} to stop", lambda: not self.running(), interval=0.01)
 		if self.process.returncode:
 			self.check_alive()
+		self.faketime_files_remove()
 		self.process = None
 
 	def pause(self):
