@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/directory_watch.h"
 
-#include <stdatomic.h>
-
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/directory/directory.h"
@@ -18,11 +16,8 @@
 
 static struct {
 	struct keel_periodic thread;
-	struct node *node;
 	pthread_mutex_t lock; /* for mailboxes */
 	struct store_mailbox_names mailboxes;
-	struct keel_post review;
-	_Atomic bool reviewing;
 } watch = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 struct schedule {
@@ -30,12 +25,6 @@ struct schedule {
 	uint64_t sync_due, probe_due;
 	json_int_t skipped;
 };
-
-static void review_run(struct keel_post *post)
-{
-	watch.reviewing = false;
-	review_start(watch.node);
-}
 
 static int progress_check(uint64_t done, uint64_t total, void *arg)
 {
@@ -79,9 +68,7 @@ static enum provision_outcome sync_run(struct node *node, struct schedule *sched
 	outcome = provision_sync(&admin, &(struct provision_options){ false }, &report, &error);
 	sync_log(schedule, outcome, report, keel_buffer_text(&error));
 	empty_review(node);
-	/* A member notices changed accounts by itself. */
-	if (!node->member && !atomic_exchange(&watch.reviewing, true))
-		keel_post_send(node->box, &watch.review);
+	review_request(node);
 	return outcome;
 }
 
@@ -137,13 +124,6 @@ static void *watch_run(void *node)
 	return NULL;
 }
 
-static int watch_start(struct node *node)
-{
-	watch.node = node;
-	watch.review.run = review_run;
-	return keel_periodic_start(&watch.thread, "directory", watch_run, node);
-}
-
 void directory_watch_configure(struct node *node)
 {
 	const struct rules *rules = node->rules;
@@ -154,7 +134,7 @@ void directory_watch_configure(struct node *node)
 	pthread_mutex_unlock(&watch.lock);
 	ret = directory_configure(node->directory, &rules->directory);
 	if (!ret && rules->directory.n_servers && !watch.thread.started && !directory_is_halted(node->directory))
-		ret = watch_start(node);
+		ret = keel_periodic_start(&watch.thread, "directory", watch_run, node);
 	if (ret)
 		keel_log(KEEL_LOG_ERROR, "cannot start the directory's client", "why", strerror(-ret), NULL);
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/rename_watch.h"
 
-#include <stdatomic.h>
-
 #include "porcupined/admin/link.h"
 #include "porcupined/admin/rename.h"
 #include "porcupined/daemon/review.h"
@@ -12,18 +10,7 @@
 #define PERIOD_MS 5000 /* a rename that makes no step between two looks is abandoned */
 #define REPAIR_PERIOD_MS 600000
 
-static struct {
-	struct keel_periodic thread;
-	struct node *node;
-	struct keel_post review;
-	_Atomic bool reviewing;
-} watch;
-
-static void review_run(struct keel_post *post)
-{
-	watch.reviewing = false;
-	review_start(watch.node);
-}
+static struct keel_periodic thread;
 
 static int renames_resume(struct node *node, struct rename_survey *survey)
 {
@@ -32,9 +19,7 @@ static int renames_resume(struct node *node, struct rename_survey *survey)
 
 	if (!survey->resumed)
 		return ret;
-	/* A member notices changes of the directory by itself. */
-	if (!node->member && !atomic_exchange(&watch.reviewing, true))
-		keel_post_send(node->box, &watch.review);
+	review_request(node);
 	if (ret)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot complete an interrupted rename yet", "why",
 				 strerror(-ret), NULL);
@@ -49,7 +34,7 @@ static void lone_run(struct node *node)
 
 		if (!renames_resume(node, &survey) && !admin_links_repair(node->mail))
 			return;
-	} while (keel_periodic_wait(&watch.thread, PERIOD_MS));
+	} while (keel_periodic_wait(&thread, PERIOD_MS));
 }
 
 static void member_run(struct node *node)
@@ -57,7 +42,7 @@ static void member_run(struct node *node)
 	struct rename_survey survey = { 0 };
 	uint64_t repair_due = 0;
 
-	while (keel_periodic_wait(&watch.thread, PERIOD_MS)) {
+	while (keel_periodic_wait(&thread, PERIOD_MS)) {
 		if (!mail_owns_queue(node->mail))
 			continue;
 		renames_resume(node, &survey);
@@ -79,12 +64,10 @@ static void *watch_run(void *arg)
 
 int rename_watch_start(struct node *node)
 {
-	watch.node = node;
-	watch.review.run = review_run;
-	return keel_periodic_start(&watch.thread, "renames", watch_run, node);
+	return keel_periodic_start(&thread, "renames", watch_run, node);
 }
 
 void rename_watch_stop(void)
 {
-	keel_periodic_stop(&watch.thread);
+	keel_periodic_stop(&thread);
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/review.h"
 
+#include <stdatomic.h>
+
 #include "porcupined/mail/mail.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/serve/user.h"
@@ -9,6 +11,7 @@ static struct {
 	struct mail_call sync; /* a replica's index can lag behind the change that it has reported */
 	struct node *node;
 	bool running, again;
+	struct node *_Atomic requester; /* while the post of review_request() is in flight */
 } review;
 
 static void review_synced(struct mail_call *call)
@@ -37,4 +40,17 @@ void review_start(struct node *node)
 	review.sync = (struct mail_call){ .box = node->box, .done = review_resume, .synced = true };
 	if (mail_sync(node->mail, &review.sync) != MAIL_PENDING)
 		review_synced(&review.sync);
+}
+
+static void request_run(struct keel_post *post)
+{
+	review_start(atomic_exchange(&review.requester, NULL));
+}
+
+void review_request(struct node *node)
+{
+	static struct keel_post post = { .run = request_run };
+
+	if (!node->member && !atomic_exchange(&review.requester, node))
+		keel_post_send(node->box, &post);
 }
