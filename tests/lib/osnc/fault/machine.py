@@ -1,15 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Faults of a node's machine: a slow or stalled disk, and a wrong clock.
+"""Faults of a node's machine: a slow or stalled disk, a wrong clock, and age.
 
 Create each object before the start of its node. Its methods then take effect while the node runs.
 """
+import ctypes
 import glob
+import mmap
 import os
 import struct
+import time
 
 from osnc import TOP, require
+from osnc.wait import wait_for
 
 SLOW_DISK = os.path.join(TOP, "build/default/fault/slow_disk.so")
+TIME_WARP = os.path.join(TOP, "build/default/fault/time_warp.so")
 STALLED = 0xffffffff  # milliseconds
 
 
@@ -67,3 +72,34 @@ class Clock:
 		preloaded = self.node.environment["LD_PRELOAD"].split()
 		preloaded.remove(self.library)
 		self.node.environment["LD_PRELOAD"] = " ".join(preloaded)
+
+
+class TimeWarp:
+	"""Makes time pass on all clocks of the nodes at once, through tests/fault/time_warp.c."""
+
+	def __init__(self, directory, nodes):
+		path = os.path.join(directory, "time-warp")
+		with open(path, "w+b") as file:
+			file.truncate(32)
+			shared = mmap.mmap(file.fileno(), 0)
+		self.ahead, self.heap_pid, *self.heap_bytes = (ctypes.c_int64.from_buffer(shared, at) for at in (0, 8, 16, 24))
+		self.nodes = nodes
+		for node in nodes:
+			node.environment["OSNC_TIME_WARP"] = path
+			node.environment["GLIBC_TUNABLES"] = "glibc.malloc.mmap_threshold=32768:glibc.malloc.tcache_count=0"
+			preload_add(node, TIME_WARP)
+
+	def now(self):
+		return time.time() + self.ahead.value
+
+	def advance(self, seconds):
+		"""Returns when the nodes are healthy: a loop that has not seen the new time would time new sessions out."""
+		require(seconds >= 0, "a monotonic clock cannot go back")
+		self.ahead.value += int(seconds)
+		wait_for("healthy nodes", lambda: all(node.get("/health")[0] == 200 for node in self.nodes if node.running()))
+
+	def heap(self, node):
+		"""Returns the bytes that the node has allocated in small blocks, and in large ones."""
+		self.heap_pid.value = node.process.pid
+		wait_for(f"the heap of {node}", lambda: not self.heap_pid.value)
+		return [count.value for count in self.heap_bytes]

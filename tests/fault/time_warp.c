@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A preloaded library that makes time pass. OSNC_TIME_WARP names a file with a struct warp, which osnc.fault.machine
+ * changes. The calendar and monotonic clocks of all processes then advance at the same instant, and a
+ * wait that is in progress ends when the new time passes its deadline.
+ */
+#include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <malloc.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/time.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#define SECOND_NS INT64_C(1000000000)
+#define SLICE_NS (SECOND_NS / 2)
+#define SHORT_WAIT_NS (10 * SECOND_NS)
+
+struct warp {
+	_Atomic int64_t seconds;
+	_Atomic int64_t heap_pid; /* the process with this ID reports its heap, and clears the ID */
+	_Atomic int64_t small_bytes, large_bytes;
+};
+
+static struct warp *warp;
+static typeof(clock_gettime) *next_gettime;
+static typeof(sem_clockwait) *next_sem_wait;
+static typeof(pthread_cond_clockwait) *next_cond_wait;
+static typeof(timerfd_settime) *next_settime;
+
+__attribute__((constructor)) static void shim_init(void)
+{
+	const char *path = getenv("OSNC_TIME_WARP");
+	const int fd = path ? open(path, O_RDWR | O_CLOEXEC) : -1;
+
+	warp = mmap(NULL, sizeof(*warp), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (warp == MAP_FAILED) {
+		perror("time_warp.so: OSNC_TIME_WARP");
+		abort();
+	}
+	next_gettime = dlsym(RTLD_NEXT, "clock_gettime");
+	next_sem_wait = dlsym(RTLD_NEXT, "sem_clockwait");
+	next_cond_wait = dlsym(RTLD_NEXT, "pthread_cond_clockwait");
+	next_settime = dlsym(RTLD_NEXT, "timerfd_settime");
+	close(fd);
+}
+
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+	const bool is_cpu = clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
+	int ret;
+
+	/* Another library's constructor may come first. */
+	if (!warp)
+		shim_init();
+	ret = next_gettime(clock, now);
+	if (!ret && !is_cpu)
+		now->tv_sec += warp->seconds;
+	return ret;
+}
+
+time_t time(time_t *out)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	if (out)
+		*out = now.tv_sec;
+	return now.tv_sec;
+}
+
+int gettimeofday(struct timeval *out, void *zone)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	TIMESPEC_TO_TIMEVAL(out, &now);
+	return 0;
+}
+
+/* Gives the kernel's time of a deadline within limit_ns. For a later one, gives a slice's end and returns false. */
+static bool deadline_convert(clockid_t clock, const struct timespec *deadline, int64_t limit_ns, struct timespec *out)
+{
+	int64_t now, end = (deadline->tv_sec - warp->seconds) * SECOND_NS + deadline->tv_nsec;
+	bool is_near;
+
+	next_gettime(clock, out);
+	now = out->tv_sec * SECOND_NS + out->tv_nsec;
+	is_near = end - now <= limit_ns;
+	if (!is_near)
+		end = now + SLICE_NS;
+	if (end > now)
+		*out = (struct timespec){ end / SECOND_NS, end % SECOND_NS };
+	return is_near;
+}
+
+/* Keeps the threshold of GLIBC_TUNABLES, which divides the blocks into small and large. */
+int mallopt(int parameter, int value)
+{
+	return 1;
+}
+
+/* The resident size would hide a slow leak in the free memory of the arenas. */
+static void heap_report(void)
+{
+	struct mallinfo2 heap;
+
+	if (warp->heap_pid != getpid())
+		return;
+	heap = mallinfo2();
+	warp->small_bytes = (int64_t)heap.uordblks;
+	warp->large_bytes = (int64_t)heap.hblkhd;
+	warp->heap_pid = 0;
+}
+
+int sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *deadline)
+{
+	heap_report();
+	for (;;) {
+		struct timespec until;
+		const bool is_last = deadline_convert(clock, deadline, SLICE_NS, &until);
+		const int ret = next_sem_wait(semaphore, clock, &until);
+
+		if (!ret || is_last || errno != ETIMEDOUT)
+			return ret;
+	}
+}
+
+/* A slice ends as a spurious wakeup, because a signal between two slices would be lost. */
+int pthread_cond_clockwait(pthread_cond_t *condition, pthread_mutex_t *lock, clockid_t clock,
+			   const struct timespec *deadline)
+{
+	struct timespec until;
+	const bool is_last = deadline_convert(clock, deadline, SHORT_WAIT_NS, &until);
+	const int error = next_cond_wait(condition, lock, clock, &until);
+
+	return error == ETIMEDOUT && !is_last ? 0 : error;
+}
+
+/* The daemon's timers are relative, and it reads the clock when one fires. */
+int timerfd_settime(int fd, int flags, const struct itimerspec *value, struct itimerspec *old)
+{
+	struct itimerspec sooner = *value;
+
+	if (sooner.it_value.tv_sec)
+		sooner.it_value = (struct timespec){ .tv_nsec = SLICE_NS };
+	return next_settime(fd, flags, &sooner, old);
+}
