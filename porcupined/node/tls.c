@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "porcupined/node/tls_names.h"
+#include "porcupined/node/tls_tickets.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/key_pair.h"
@@ -73,6 +74,7 @@ int tls_new(const char *certificate, const char *key, struct tls **out, struct k
 					       SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
 	SSL_CTX_set_options(tls->context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
 						  SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
+	tls_tickets_enable(tls->context);
 	SSL_CTX_set_cert_cb(tls->context, session_certify, NULL);
 	ret = keel_key_pair_use(tls->context, "tls", certificate, key, error);
 	if (ret)

@@ -2,7 +2,7 @@
 $(eval $(call unit,node_settings,tests/unit/node/settings.c porcupined/node/settings.c porcupined/node/settings_check.c porcupined/node/directory_config.c porcupined/node/oauth_settings.c tools/lib/keel/base64.c porcupined/node/queue_settings.c porcupined/node/retention_settings.c porcupined/node/milters.c tools/lib/keel/networks.c porcupined/node/smarthost.c tools/lib/keel/endpoint.c porcupined/auth/address.c \
 	porcupined/protocol/imap/name.c porcupined/protocol/imap/string.c porcupined/message/utf7.c porcupined/message/utf8.c tools/lib/keel/credential.c \
 	tools/lib/keel/setting.c tools/lib/keel/setting_file.c tools/lib/keel/disk.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libconfig libidn2 libcrypto,-lunistring))
-$(eval $(call unit,node_tls,tests/unit/node/tls.c porcupined/node/tls.c porcupined/node/tls_names.c tools/lib/keel/certificate.c tools/lib/keel/key_pair.c tools/lib/keel/secret.c tools/lib/keel/endpoint.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libssl libcrypto jansson,))
+$(eval $(call unit,node_tls,tests/unit/node/tls.c porcupined/node/tls.c porcupined/node/tls_names.c porcupined/node/tls_tickets.c tools/lib/keel/certificate.c tools/lib/keel/key_pair.c tools/lib/keel/secret.c tools/lib/keel/endpoint.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libssl libcrypto jansson,))
 $(eval $(call unit,node_acme_plan,tests/unit/node/acme_plan.c porcupined/acme/plan.c,,))
 $(eval $(call unit,node_health,tests/unit/node/health.c porcupined/daemon/health.c \
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log post thread worker),libevent libsystemd,))
