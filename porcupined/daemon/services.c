@@ -11,6 +11,7 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/queue.h"
 #include "porcupined/daemon/check.h"
+#include "porcupined/daemon/clock_watch.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
@@ -217,6 +218,8 @@ static int start_rest(struct node *node)
 	int ret = limits_new(&node->limits);
 
 	if (!ret)
+		ret = clock_watch_start(node->member);
+	if (!ret)
 		ret = capacity_new(&budget, &node->capacity);
 	if (!ret)
 		ret = token_logins_new(&node->token_logins);
@@ -345,6 +348,7 @@ void services_halt(struct node *node)
 	dashboard_join(node);
 	keel_worker_pool_free(&node->script_workers);
 	token_logins_stop(node->token_logins);
+	clock_watch_stop();
 	key_watch_stop(node);
 	rename_watch_stop();
 	acme_stop(node);

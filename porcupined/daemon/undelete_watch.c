@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdatomic.h>
+#include <sys/param.h>
 #include <sys/statvfs.h>
 
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/daemon/undelete_sweep.h"
+#include "porcupined/mail/calendar.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
@@ -151,10 +153,11 @@ static int store_sweep(struct store *store, void *arg)
 static struct round round_run(uint64_t before)
 {
 	static struct keel_log_limit limit = { .burst = 1, .interval = 600 };
-	const uint64_t jump = clock_jump_update();
+	const uint64_t jump = clock_jump_update(), earliest = calendar_earliest();
 	struct round round = { .sweep = { watch.node->mail, 0, watch.period, before } };
 
 	round.sweep.now = (uint64_t)(watch.boot_time + keel_clock_read(CLOCK_BOOTTIME).tv_sec);
+	round.sweep.now = MIN(round.sweep.now, earliest);
 	stores_each(store_sweep, &round);
 	if (jump)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "the clock has jumped ahead; deleted mail expires as before",
@@ -167,14 +170,19 @@ static struct round round_run(uint64_t before)
 	return round;
 }
 
+static uint64_t sweep_pause_ms(void)
+{
+	if (!watch.period)
+		return SWEEP_EVERY_MAX_MS;
+	return MIN((uint64_t)watch.period * 1000 / SWEEPS_PER_PERIOD, SWEEP_EVERY_MAX_MS);
+}
+
 static void kept_expire(void)
 {
 	const struct round round = round_run(0);
-	uint64_t pause_ms = (uint64_t)watch.period * 1000 / SWEEPS_PER_PERIOD;
+	uint64_t pause_ms = sweep_pause_ms();
 
 	keel_count_by(&node_metric.kept_expired, round.sweep.messages + round.sweep.accounts);
-	if (!watch.period || pause_ms > SWEEP_EVERY_MAX_MS)
-		pause_ms = SWEEP_EVERY_MAX_MS;
 	if (round.error && pause_ms > RETRY_MS)
 		pause_ms = RETRY_MS;
 	watch.sweep_due = mail_now() + pause_ms;
@@ -259,7 +267,7 @@ static void watch_tick(void)
 	if (period != watch.period)
 		watch.count_due = watch.sweep_due = 0;
 	watch.period = period;
-	if (watch.keeps && mail_now() >= watch.sweep_due)
+	if (watch.keeps && mail_now() >= watch.sweep_due && calendar_earliest())
 		kept_expire();
 	if (watch_is_used() && disk_free() < watch.low)
 		disk_relieve();
@@ -284,6 +292,8 @@ int undelete_watch_start(struct node *node)
 	watch.node = node;
 	watch.boot_time = boot_time_read();
 	watch.period = node->undelete_seconds;
+	/* A clock that is wrong at boot gets the time to be corrected; there may be no other to compare it with. */
+	watch.sweep_due = mail_now() + sweep_pause_ms();
 	snprintf(watch.path, sizeof(watch.path), "%s", settings->store_path);
 	/* New mail is refused when the next segment would not leave the reserve. */
 	watch.low = settings->store_reserve + 2 * settings->store_segment_size;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The cluster's time of day, by which tokens expire. One node's wrong clock does not change it. */
+/* The cluster's time of day, by which tokens and mail expire. One node's wrong clock does not change it. */
+#include "porcupined/cluster/member/clock.h"
+
 #include <inttypes.h>
 
 #include "porcupined/cluster/member/state.h"
@@ -42,7 +44,17 @@ static int offset_compare(const void *one, const void *other)
 	return (a > b) - (a < b);
 }
 
-uint64_t member_time(struct member *member)
+static bool root_is_alone(struct member *member)
+{
+	bool alone;
+
+	pthread_mutex_lock(&member->lock);
+	alone = member->map.root.count == 1 && cluster_replica_node(member->map.root.replicas[0].id) == member->id;
+	pthread_mutex_unlock(&member->lock);
+	return alone;
+}
+
+bool member_time_confirm(struct member *member, uint64_t *now)
 {
 	uint64_t nodes[CLUSTER_REPLICAS_MAX];
 	int64_t offsets[CLUSTER_REPLICAS_MAX + 1] = { 0 }; /* the first is this node's */
@@ -54,5 +66,14 @@ uint64_t member_time(struct member *member)
 			count++;
 	qsort(offsets, count, sizeof(*offsets), offset_compare);
 	/* Of two the earlier: if it is the wrong one, its correction ends a token early instead of prolonging it. */
-	return (uint64_t)(time(NULL) + offsets[(count - 1) / 2]);
+	*now = (uint64_t)(time(NULL) + offsets[(count - 1) / 2]);
+	return count > 1 || root_is_alone(member);
+}
+
+uint64_t member_time(struct member *member)
+{
+	uint64_t now;
+
+	member_time_confirm(member, &now);
+	return now;
 }
