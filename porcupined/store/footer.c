@@ -63,7 +63,7 @@ int footer_draft_add(struct footer_draft *d, uint64_t salt, const struct record 
 	int error;
 
 	record_encode(r, ~salt, header);
-	error = keel_buffer_reserve(rows, 8 + record_space(r->length));
+	error = keel_buffer_reserve(rows, 8 + record_space(s == FOOTER_BODIES ? 0 : r->length));
 	if (!error)
 		error = keel_buffer_reserve(&d->keys[s], sizeof(key));
 	if (error)

@@ -188,6 +188,15 @@ START_TEST(cut_draft)
 }
 END_TEST
 
+START_TEST(body_row_reserves_no_payload)
+{
+	const struct record body = { .type = RECORD_BODY, .length = 1 << 20, .lsn = 1000 };
+
+	ck_assert_int_eq(footer_draft_add(&draft, SALT, &body, 4096, NULL), 0);
+	ck_assert_uint_lt(draft.rows[FOOTER_BODIES].cap, 65536);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("footer");
@@ -201,6 +210,7 @@ int main(void)
 	tcase_add_test(c, flipped_bits);
 	tcase_add_test(c, cut_rows);
 	tcase_add_test(c, cut_draft);
+	tcase_add_test(c, body_row_reserves_no_payload);
 	suite_add_tcase(s, c);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
