@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <event2/http.h>
+#include <malloc.h>
 #include <stdlib.h>
 
 #include "porcupined/mail/mail.h"
@@ -68,9 +69,11 @@ static const struct keel_metric managesieve_rows[] = {
 
 int node_metrics_write(struct keel_buffer *out)
 {
+	const struct mallinfo2 heap = mallinfo2();
 	const struct keel_metric *store;
 	size_t n;
 
+	keel_gauge_set(&node_metric.heap, (int64_t)(heap.uordblks + heap.hblkhd));
 	store = mail_metrics(&n);
 	/* the first row of each list is NONE: no refusal */
 	keel_metric_write(rows, KEEL_COUNT(rows), out);

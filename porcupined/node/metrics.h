@@ -124,6 +124,7 @@
 	X(GAUGE,     cluster_peers_relayed, "porcupined_cluster_peers_relayed", NULL, "Nodes that this node reaches only through a third one.") \
 	X(GAUGE,     disk_slow,        "porcupined_disk_slow", NULL, "1 if this node has stepped back because its disk is far slower than those of its peers.") \
 	X(GAUGE,     stalled,          "porcupined_stalled", NULL, "1 if this node's disk or one of its threads has made no progress for 10 seconds.") \
+	X(GAUGE,     heap,             "porcupined_heap_bytes", NULL, "Bytes allocated with malloc and not yet freed, whether resident or not.") \
 	X(COUNTER,   cluster_sent_frames, "porcupined_cluster_sent_frames_total", NULL, "Frames sent on the links to other nodes.") \
 	X(COUNTER,   cluster_sent_bytes, "porcupined_cluster_sent_bytes_total", NULL, "Bytes of those frames, without TLS.") \
 	X(COUNTER,   spilled_commands, "porcupined_cluster_spilled_commands_total", NULL, "Large commands that a replica has collected in a file, because store.total_memory was short.") \
