@@ -5,7 +5,9 @@ from xml.sax.saxutils import escape
 
 WIDTH, HEIGHT = 640, 320
 LEFT, RIGHT, TOP, BOTTOM = 80, 20, 40, 50
-STYLES = ('stroke="#0b62a4"', 'stroke="#b4530a" stroke-dasharray="6 4"')
+STYLES = ('stroke="#0b62a4"', 'stroke="#b4530a" stroke-dasharray="6 4"', 'stroke="#2a8a4a"',
+	  'stroke="#a23b96" stroke-dasharray="6 4"', 'stroke="#222"', 'stroke="#d22" stroke-dasharray="2 2"',
+	  'stroke="#c9a100"', 'stroke="#19a7b8" stroke-dasharray="2 2"')
 
 
 def ticks_choose(largest):
@@ -24,7 +26,7 @@ def line(points, style):
 
 
 def draw(path, x_label, y_label, series, marks=None):
-	"""'series' maps up to two names to their points, and 'marks' maps names to the x of vertical lines."""
+	"""'series' maps up to eight names to their points, and 'marks' maps names to the x of vertical lines."""
 	every = [point for points in series.values() for point in points]
 	x_ticks, y_ticks = (ticks_choose(max(point[axis] for point in every)) for axis in (0, 1))
 	bottom = HEIGHT - BOTTOM
@@ -45,9 +47,11 @@ def draw(path, x_label, y_label, series, marks=None):
 		parts += [line([place(x, 0), place(x, y_ticks[-1])], 'stroke="#777" stroke-dasharray="2 3"'),
 			  text(place(x, 0)[0] + 8, bottom - 98 + 18 * i, name, "start")]
 	for i, (name, points) in enumerate(series.items()):
-		style, left = STYLES[i] + ' stroke-width="2"', LEFT + 200 * i
-		parts += [line([place(*point) for point in points], style), line([(left, 18), (left + 30, 18)], style),
-			  text(left + 36, 22, name, "start")]
+		style, left, top = STYLES[i] + ' stroke-width="2"', LEFT + 200 * i, 18
+		if len(series) > 2:
+			style, left, top = STYLES[i] + ' stroke-width="1.3"', LEFT + 135 * (i % 4), 10 + 16 * (i // 4)
+		parts += [line([place(*point) for point in points], style), line([(left, top), (left + 30, top)], style),
+			  text(left + 36, top + 4, name, "start")]
 		if not i and len(points) < 20:
 			parts += ['<circle cx="{:.1f}" cy="{:.1f}" r="3"/>'.format(*place(*point)) for point in points]
 	with open(path, "w", encoding="utf-8") as file:

@@ -121,9 +121,7 @@ class Pop3(Session):
 
 	def open(self, **fields):
 		begin = time.monotonic()
-		with self.node.entered():
-			server = f"127.0.0.1:{self.node.ports['pop3']}"
-			self.client = self.load.login(self, lambda address: wire.Mailbox(server, address, self.load.password, LIMIT))
+		self.client = self.load.login(self, lambda address: self.load.pop3_connect(self.node, address))
 		uidls = self.client.uidl()
 		self.note("list", begin, keys=list(uidls.values()), **fields)
 		self.numbers = {uidl: number for number, uidl in uidls.items()}
@@ -279,6 +277,14 @@ class Load:
 		"""Returns attempt(the address of the session's account)."""
 		return attempt(session.account)
 
+	def pop3_connect(self, node, address):
+		with node.entered():
+			return wire.Mailbox(f"127.0.0.1:{node.ports['pop3']}", address, self.password, LIMIT)
+
+	def archive_wants(self, rng):
+		"""Returns whether the next message also goes to the archive."""
+		return rng.random() < 0.2
+
 	def message_build(self, rng, accounts, size=None):
 		ident = f"m{next(self.serial)}"
 		size = size or rng.choices((rng.randrange(300, 8000), rng.randrange(300 << 10), LARGE), (96, 3, 1))[0]
@@ -297,7 +303,7 @@ class Load:
 			session.open()
 			for _ in range(rng.randint(1, 3)):
 				accounts = rng.sample(self.accounts, rng.choice((1, 2, 3, 4) if self.sharded else (1, 1, 2)))
-				session.send(rng, accounts + [self.archive] * (rng.random() < 0.2))
+				session.send(rng, accounts + [self.archive] * self.archive_wants(rng))
 
 	def pop3_run(self, rng, node):
 		with Pop3(self, node, rng.choice(self.accounts)) as session:

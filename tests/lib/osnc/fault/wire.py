@@ -10,7 +10,9 @@ class Broken(Exception):
 
 
 def dial(address, timeout):
-	"""address: HOST:PORT, or the path of a unix socket."""
+	"""address: HOST:PORT, the path of a unix socket, or a socket that is connected already."""
+	if isinstance(address, socket.socket):
+		return address
 	try:
 		if address.startswith("/"):
 			conn = socket.socket(socket.AF_UNIX)
