@@ -22,6 +22,9 @@ static int64_t history_pause(const struct acme_history *history, int64_t now)
 	pause = pauses[MIN(history->attempts, (int64_t)KEEL_COUNT(pauses)) - 1];
 	if (now < history->not_after)
 		pause = MIN(pause, MAX(HOUR, lifetime / RETRIES_PER_LIFETIME));
+	/* Clients fail from the expiry on. A name that still fails a week later has probably left the site. */
+	if (now > history->not_after - DAY && now < history->not_after + 7 * DAY)
+		pause = MIN(pause, HOUR);
 	return history->rate_limited ? MAX(pause, 3 * HOUR) : pause;
 }
 

@@ -8,8 +8,8 @@
 
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
-#include "porcupined/node/tls.h"
 #include "porcupined/node/origin.h"
+#include "porcupined/node/tls.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/http.h"

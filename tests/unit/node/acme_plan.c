@@ -42,6 +42,17 @@ START_TEST(renewal_has_a_third_of_the_lifetime)
 }
 END_TEST
 
+START_TEST(expiry_is_retried_hourly_for_a_week)
+{
+	const int64_t end = issued.not_after;
+	struct acme_history history = issued;
+
+	history.attempts = 30;
+	ck_assert_int_eq(failures_count(history, end - 12 * HOUR, end + 12 * HOUR), 24);
+	ck_assert_int_eq(failures_count(history, end + 7 * DAY, end + 10 * DAY), 3);
+}
+END_TEST
+
 START_TEST(wrong_clock_neither_repeats_nor_delays)
 {
 	struct acme_history history = issued;
@@ -68,6 +79,7 @@ int main(void)
 
 	tcase_add_test(tc, failures_stay_within_the_limits);
 	tcase_add_test(tc, renewal_has_a_third_of_the_lifetime);
+	tcase_add_test(tc, expiry_is_retried_hourly_for_a_week);
 	tcase_add_test(tc, wrong_clock_neither_repeats_nor_delays);
 	tcase_add_test(tc, orders_count_for_an_hour);
 	return suite_run("node_acme_plan", tc);
