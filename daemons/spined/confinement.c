@@ -146,6 +146,7 @@ static const int calls[] = {
 	SYS_futex,        SYS_faccessat,  SYS_sendmsg, SYS_exit,         SYS_getpid, SYS_exit_group,
 	SYS_rt_sigreturn, SYS_faccessat2, SYS_capset,  SYS_memfd_create, /* libbpf 1.4 and later reserve descriptors for maps with it */
 	SYS_sysinfo, /* glibc's qsort() calls it for an array of 1 KiB or more */
+	SYS_geteuid, /* libbpf calls it after EPERM, as when the access policy refuses a program or map */
 #ifdef SYS_access
 	SYS_access,
 #endif

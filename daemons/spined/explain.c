@@ -146,6 +146,8 @@ void explain_load(int error, const char *log, bool trusted, struct keel_buffer *
 		keel_buffer_printf(out, "cannot load the object:\n%s", log);
 	else
 		keel_buffer_printf(out, "cannot load the object: %s\n%s", strerror(-error), log);
+	if (error == -EPERM)
+		keel_buffer_puts(out, "the access policy may forbid a program or map; see policyd's audit file");
 	if (!trusted && (strstr(log, "prohibited for !root") || strstr(log, "pointer prohibited")))
 		keel_buffer_puts(out,
 				 "a tenant's program cannot add a variable to a packet pointer or subtract pointers; "
