@@ -67,7 +67,7 @@ def supervisor_start(site):
 		os.chmod(site.control, 0o600)
 		listener.listen()
 		site.path("logs").mkdir()
-		inherited = {name: value for name, value in os.environ.items() if name.startswith("OSNC_")}
+		inherited = {name: value for name, value in os.environ.items() if name.startswith(("OSNC_", "HOME", "XDG_"))}
 		with open(site.log("supervisor"), "wb") as log:
 			return subprocess.Popen(
 				["unshare", "--net", "--mount", "--pid", "--kill-child", sys.executable, "-I",

@@ -53,7 +53,8 @@ def client_show(site):
 	translated = plan.POOL6.partition("/")[0] + plan.REMOTE
 	targets = ["mx.remote.example:25", f"[{translated}]:25", f"{plan.MAIL}:{plan.PORTS['cluster']}", "/etc/passwd"]
 	path = ":".join(f"{plan.INSIDE}/services/state/jars/{jar}" for jar in JARS)
-	stock = site.run("desk", f"{JDK}/bin/java", "-cp", path, "Mailer", plan.ALICE, "--try", *targets)
+	stock = site.run("desk", f"{JDK}/bin/java", "-Djava.net.preferIPv6Addresses=true", "-cp", path, "Mailer",
+			 plan.ALICE, "--try", *targets)
 	verify("on a stock JVM, the same code opens another server, another port and a file",
 	       stock.count(" opened\n") == len(targets), stock)
 	secured = site.run("desk", "./mailer", "--try", *targets)

@@ -4,7 +4,7 @@
 set -euo pipefail
 tenant=guard
 tenant_uid=2500
-modules=/run/modules
+modules=/lib/modules/$(</proc/sys/kernel/osrelease)/updates
 policy=/etc/osnc/access.policy
 
 show() {
@@ -46,7 +46,9 @@ digest() { policyctl inspect "$modules/$1.ko" 2>/dev/null | sed -n 's/^digest: /
 files_install() {
 	cd "$1/prefix"
 	cp -r --parents etc/osnc usr/sbin/{policyd,spined,spinectl,nat64ctl} usr/bin/policyctl usr/lib/spine usr/share/osnc /
-	cp -r lib/modules/*/updates $modules
+	install -D -m 644 -t "$modules" lib/modules/*/updates/*
+	# Instead of depmod, which is slow under emulation. policyd finds the files of loaded modules there.
+	printf 'updates/%s.ko:\n' nat64 spine osnc_wait >>"${modules%/*}/modules.dep"
 	cp "$1/router/guessers.bpf.o" /usr/local/lib/
 	cd /
 	rm -rf /var/log/osnc /var/lib/osnc
@@ -70,20 +72,15 @@ network_start() {
 }
 
 policy_start() {
-	local module dependencies
-	for module in "$modules"/*.ko; do
-		IFS=, read -ra dependencies <<<"$(modinfo -F depends "$module")"
-		((${#dependencies[@]} == 0)) || modprobe -a "${dependencies[@]}"
-	done
 	sed "s/@NAT64@/$(digest nat64)/; s/@SPINE@/$(digest spine)/; s/@WAIT@/$(digest osnc_wait)/; s/@UID@/$tenant_uid/g" \
 		"${BASH_SOURCE[0]%/*}/router.policy" >$policy
-	show insmod $modules/osnc_wait.ko
+	show insmod "$modules/osnc_wait.ko"
 	echo 'router# policyd &'
 	daemon_start policyd policy_is_enforced
 }
 
 translator_start() {
-	show insmod $modules/nat64.ko
+	show insmod "$modules/nat64.ko"
 	show sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1
 	show sysctl -qw net.nat64.default.lowest_ipv6_mtu=1500
 	show nat64ctl instance add site pool6=2001:db8:64::/96
@@ -97,7 +94,7 @@ extension_start() {
 	control.group = "spine";
 	tenant.traffic = [ "$tenant: ${ports%, }" ];
 	END
-	show insmod $modules/spine.ko
+	show insmod "$modules/spine.ko"
 	echo 'router# spined &'
 	daemon_start spined
 	show spinectl device add spine0 eth0

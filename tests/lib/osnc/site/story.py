@@ -119,8 +119,10 @@ def policy_show(site):
 	allowed = site.router("""grep '"verdict":"allowed"' /var/log/osnc/audit""")
 	verify("the audit file has the admission of nat64, spine and guessers",
 	       all(f'name=\\"{name}\\"' in allowed for name in ("nat64", "spine", "guessers")), allowed)
-	refusal_verify(site, "a module that Debian has signed is refused", "modprobe dummy", 'name="dummy"')
-	site.router("(cat /run/modules/nat64.ko; echo) >/run/altered.ko")
+	status = site.router("policyctl status")
+	verify("every loaded module is one that the policy admits", "would refuse" not in status, status)
+	refusal_verify(site, "another module that Debian has signed is refused", "modprobe dummy", 'name="dummy"')
+	site.router("(cat $modules/nat64.ko; echo) >/run/altered.ko")
 	refusal_verify(site, "nat64.ko with one more byte is refused", "insmod /run/altered.ko", 'name="nat64"')
 	refusal_verify(site, "a second extension of the tenant is refused",
 		       "as_tenant spinectl install spine0 /usr/local/lib/guessers.bpf.o --name second", 'name="second"')
