@@ -37,6 +37,20 @@ void member_address_confirm(struct member_peer *peer, const char *address)
 	snprintf(peer->address, sizeof(peer->address), "%s", address);
 }
 
+void member_addresses_review(struct member *member, const struct cluster_map *previous)
+{
+	for (unsigned i = 0; i < member->peer_count; i++) {
+		struct member_peer *peer = member->peers[i];
+		const struct cluster_node *before = cluster_map_find(previous, peer->id);
+		const struct cluster_node *node = cluster_map_find(&member->map, peer->id);
+
+		if (!before || !node || !strcmp(before->address, node->address))
+			continue;
+		if (!strcmp(peer->address, before->address))
+			member_address_confirm(peer, node->address);
+	}
+}
+
 void member_address_rotate(struct member_peer *peer)
 {
 	member_check_thread(peer->member);

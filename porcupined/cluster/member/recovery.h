@@ -85,6 +85,8 @@ void member_recover_answer(struct member *member, bool discard, struct keel_buff
 void member_addresses_load(struct member *member);
 /* The peer was reached at that address, or has announced it. */
 void member_address_confirm(struct member_peer *peer, const char *address);
+/* Follows the map's new addresses. A peer that is renamed by a reload keeps its link, so no dial would notice. */
+void member_addresses_review(struct member *member, const struct cluster_map *previous);
 /* A connection has failed: the next one goes to the other of the map's address and the hint. */
 void member_address_rotate(struct member_peer *peer);
 void member_locate_tick(struct member *member);

@@ -58,6 +58,7 @@ int member_map_adopt(struct member *member, struct cluster_map *map)
 	}
 	map_log_changes(map, &member->map);
 	member_authority_review(member, map);
+	member_addresses_review(member, map);
 	if (member_settings_differ(map, &member->map))
 		member->options.directory_changed(member->options.arg);
 	member->map_changed = member->routes_changed = true;
