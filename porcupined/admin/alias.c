@@ -72,22 +72,36 @@ ADMIN_RUN(admin_alias_list)
 	return listing_run(admin, &aliases, request, result, error);
 }
 
-static int name_copy(const char *alias, const char *targets, void *out)
+struct alias_match {
+	char name[STORE_ADDRESS_MAX];
+	bool is_route; /* the catch-all of route add --unknown-users */
+};
+
+static int match_take(const char *alias, const char *targets, void *arg)
 {
-	snprintf(out, STORE_ADDRESS_MAX, "%s", alias);
+	struct alias_match *match = arg;
+
+	snprintf(match->name, sizeof(match->name), "%s", alias);
+	match->is_route = !strncmp(alias, MAIL_ALIAS_ANY, strlen(MAIL_ALIAS_ANY)) && !strcmp(targets, MAIL_ALIAS_ROUTE);
 	return 0;
 }
 
-static int alias_check_exists(const struct admin *admin, const char *address, struct keel_buffer *error)
+static int alias_check_removable(const struct admin *admin, const char *address, struct keel_buffer *error)
 {
 	const struct store_query query = { STORE_SET_ALIASES, .prefix = address, .limit = 1 };
-	char first[STORE_ADDRESS_MAX] = "";
-	struct mail_list list = { .kind = MAIL_LIST_ALIASES, .query = &query, .each_alias = name_copy, .arg = first };
+	struct alias_match first = { 0 };
+	struct mail_list list = { .kind = MAIL_LIST_ALIASES, .query = &query, .each_alias = match_take, .arg = &first };
 	const int ret = admin_list(admin->mail, &list);
 
-	if (!ret && strcmp(first, address) != 0)
+	if (ret)
+		return ret;
+	if (strcmp(first.name, address) != 0)
 		return admin_say(error, -ENOENT, "no such alias: %s", address);
-	return ret;
+	if (first.is_route && admin->principal && admin->principal->role != ROLE_ADMINISTRATOR)
+		return admin_say(error, -EACCES,
+				 "%s routes the domain's unknown users, so only an administrator may remove it",
+				 address);
+	return 0;
 }
 
 ADMIN_RUN(admin_alias_remove)
@@ -103,7 +117,7 @@ ADMIN_RUN(admin_alias_remove)
 	pthread_mutex_lock(&admin_lock);
 	ret = admin_rename_release(admin, address, error);
 	if (!ret)
-		ret = alias_check_exists(admin, address, error);
+		ret = alias_check_removable(admin, address, error);
 	edits[0] = admin_edit(MAIL_EDIT_ALIAS_REMOVE, address);
 	/* a domain is never without a postmaster: the account comes back */
 	edits[1] = admin_edit(MAIL_EDIT_ACCOUNT, address);

@@ -263,6 +263,8 @@ int listing_run(const struct admin *admin, const struct listing_type *type, json
 		ret = scope_parse(&listing, request, &scope, error);
 	if (ret)
 		return ret;
+	if (admin->principal && !listing.page.limit)
+		listing.page.limit = LISTING_LIMIT_MAX;
 	ret = scope_read(&listing, scope);
 	if (!ret)
 		ret = listing_answer(&listing, result);

@@ -116,9 +116,16 @@ static int rows_add_received(struct mail *mail, const struct store_account *user
 	return ret;
 }
 
-/* Appends the owner's shares that name the address or, if it is an account's, apply to it. */
-static int rows_add_of(struct mail *mail, const struct store_account *owner, const char *address, json_t *rows)
+/* An administrator may have nested another domain's group in an alias. Its members are that domain's data. */
+static bool party_is_visible(const struct admin *admin, const struct share_party *party)
 {
+	return !admin->principal || principal_has_domain(admin->principal, strrchr(party->address, '@') + 1);
+}
+
+/* Appends the owner's shares that name the address or, if it is an account's, apply to it. */
+static int rows_add_of(const struct admin *admin, const struct store_account *owner, const char *address, json_t *rows)
+{
+	struct mail *mail = admin->mail;
 	json_auto_t *all = json_array();
 	struct store_account user;
 	struct share_party party;
@@ -126,7 +133,7 @@ static int rows_add_of(struct mail *mail, const struct store_account *owner, con
 
 	if (ret && ret != -ENOENT)
 		return ret;
-	if (!ret && !party.group) {
+	if (!ret && !party.group && party_is_visible(admin, &party)) {
 		ret = share_party_account(mail, &party, &user);
 		return ret ? ret : rows_add(mail, owner, &user, rows);
 	}
@@ -241,7 +248,7 @@ ADMIN_RUN(admin_share_list)
 	if (ret)
 		return ret;
 	if (*address)
-		ret = rows_add_of(admin->mail, &owner, address, shares);
+		ret = rows_add_of(admin, &owner, address, shares);
 	else
 		ret = rows_add(admin->mail, &owner, NULL, shares);
 	if (!ret && !*address)
@@ -285,7 +292,7 @@ ADMIN_RUN(admin_share_remove)
 	ret = address_shares_remove(admin->mail, &owner, address, &removed);
 	if (ret)
 		return share_fail(admin, ret, &owner, error);
-	ret = rows_add_of(admin->mail, &owner, address, remaining);
+	ret = rows_add_of(admin, &owner, address, remaining);
 	if (ret)
 		return admin_say(error, ret, "%s has no share of %s now, but its groups could not be checked: %s",
 				 address, owner.address, strerror(-ret));
