@@ -192,6 +192,22 @@ static int privilege_check(const struct admin_verb *verb, json_t *request, struc
 	return 0;
 }
 
+static int self_check(const struct admin_verb *verb, const struct principal *principal, json_t *request,
+		      struct keel_buffer *error)
+{
+	char subject[STORE_ADDRESS_MAX];
+
+	if (!access_subject(verb, request, subject) || strcmp(subject, principal->name) != 0)
+		return 0;
+	/* A stolen session must not become a stolen account. */
+	if (verb->access & ACCESS_PROOF && !principal->has_proof)
+		return admin_say(error, -EACCES, "%s must give its current password: use the page Password", subject);
+	if (verb->access & ACCESS_LOCKS)
+		return admin_say(error, -EACCES, "%s would lock itself out: use another administrator's login",
+				 subject);
+	return 0;
+}
+
 int access_check(const struct admin_verb *verb, const struct principal *principal, json_t *request,
 		 struct keel_buffer *error)
 {
@@ -206,6 +222,8 @@ int access_check(const struct admin_verb *verb, const struct principal *principa
 		ret = parameters_validate(verb->parameters, request, error);
 	if (!ret && principal->role != ROLE_ADMINISTRATOR)
 		ret = privilege_check(verb, request, error);
+	if (!ret)
+		ret = self_check(verb, principal, request, error);
 	if (ret || is_owner || !*principal->domains)
 		return ret;
 	return scope_check(verb, principal, request, error);

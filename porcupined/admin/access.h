@@ -16,6 +16,8 @@ enum access {
 	ACCESS_SHOWS = 1 << 5,   /* without optional parameters, it is ACCESS_VIEW */
 	ACCESS_REVIVES = 1 << 6, /* it can act on a removed account */
 	ACCESS_EVENTS = 1 << 7,  /* the answer has trace "events", which are reduced to the principal's domains */
+	ACCESS_PROOF = 1 << 8,   /* on the own account, it needs the current password */
+	ACCESS_LOCKS = 1 << 9,   /* it would lock the principal out of the own account */
 
 	ACCESS_LOCAL = ROLE_NONE, /* only the control socket and the node itself */
 	ACCESS_VIEW = ROLE_READ_ONLY | ACCESS_READS,

@@ -26,6 +26,7 @@ struct principal {
 	char name[STORE_ADDRESS_MAX];         /* a canonical address, or "token:NAME" */
 	char domains[PRINCIPAL_DOMAINS_SIZE]; /* canonical, separated by spaces; "" is the whole site */
 	char client[64];                      /* IP address, for the log */
+	bool has_proof;                       /* this request came with the account's current password */
 };
 
 /* Such as "help-desk". */

@@ -40,6 +40,8 @@ struct page_route {
 };
 
 extern const struct page_route admin_routes[], portal_routes[];
+/* The console has this page of the portal too. */
+void portal_password_serve(struct visit *visit);
 
 /* Returns "" if the field is absent. */
 static inline const char *visit_field(const struct visit *visit, const char *name)

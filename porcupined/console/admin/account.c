@@ -71,6 +71,14 @@ static bool quota_load(struct visit *visit)
 	return true;
 }
 
+static bool password_load(struct visit *visit)
+{
+	if (strcmp(visit_field(visit, "address"), visit->principal.name) != 0)
+		return true;
+	view_redirect(visit, "/password", NULL, NULL);
+	return false;
+}
+
 static const char *password_prepare(struct visit *visit, json_t *request)
 {
 	if (strcmp(view_text(request, "password"), view_text(request, "repeated")) != 0)
@@ -153,7 +161,7 @@ static const struct view_form account_forms[] = {
 	  "Application passwords stay valid. If the account was stolen, remove them too.",
 	  VIEW_FIELDS(ADDRESS_KEY, { "password", "Password", VIEW_INPUT_NEW_PASSWORD },
 		      { "repeated", "Password again", VIEW_INPUT_NEW_PASSWORD }),
-	  .prepare = password_prepare, .done = "Changed the password.", .when = "!directory" },
+	  .load = password_load, .prepare = password_prepare, .done = "Changed the password.", .when = "!directory" },
 	{ "quota", "Set quota", "quota.set", "Quota of {address}", .fields = VIEW_FIELDS(ADDRESS_KEY, QUOTA_FIELD),
 	  .load = quota_load, .prepare = quota_prepare, .done = "Changed the quota." },
 	{ "rename", "Rename", "user.rename", "Rename {address}",

@@ -27,6 +27,7 @@ const struct view_link admin_menu[] = {
 	{ "Settings", "/settings", "cluster.settings" },
 	{ "Roles", "/roles", "role.list" },
 	{ "API tokens", "/tokens", "api_token.list" },
+	{ "Password", "/password", "user.passwd" },
 	{ "Second factor", "/second-factor" },
 	{ 0 },
 };

@@ -142,6 +142,7 @@ const char *visit_password_verify(struct visit *visit, const char *password)
 	/* A rename has just given the address to another account. */
 	if (!ret && !account_is_same(&account, &exchange->account))
 		ret = -EAGAIN;
+	visit->principal.has_proof = !ret;
 	return ret ? refusal_explain(visit, ret, "The current password is wrong.") : NULL;
 }
 
@@ -248,6 +249,7 @@ static const struct page_route public_routes[] = {
 
 static const struct page_route account_routes[] = {
 	{ SECOND_FACTOR_PATH, second_factor_serve },
+	{ "/password", portal_password_serve },
 	{ "/logout/others", logout_others_serve },
 	{ NULL },
 };

@@ -59,8 +59,10 @@ static const char *password_prepare(struct visit *visit, json_t *request)
 static void password_report(struct visit *visit, const json_t *answer)
 {
 	visit_session_keep(visit, visit_field(visit, "password"));
-	view_append(visit, "<p>Your mail apps will ask for the new password. App passwords stay valid.</p>"
-			   "<p>If someone else knew the old password, also check your "
+	view_append(visit, "<p>Your mail apps will ask for the new password. App passwords stay valid.</p>");
+	if (!visit->is_portal)
+		return;
+	view_append(visit, "<p>If someone else knew the old password, also check your "
 			   "<a href=/app-passwords>app passwords</a>, <a href=/forwarding>forwarding</a> "
 			   "and filter rules.</p>");
 }

@@ -22,7 +22,6 @@ void portal_forwarding_serve(struct visit *visit);
 void portal_recovery_serve(struct visit *visit);
 void portal_clients_serve(struct visit *visit);
 void portal_profile_serve(struct visit *visit);
-void portal_password_serve(struct visit *visit);
 void portal_app_passwords_serve(struct visit *visit);
 void portal_logins_serve(struct visit *visit);
 
