@@ -24,6 +24,7 @@ struct attempt {
 	const char *code;
 	bool removes;
 	enum totp_verdict verdict;
+	char form[KEEL_WEB_DIGEST_SIZE]; /* of the code and the browser's cookie */
 };
 
 int second_factor_find(const struct exchange *exchange, bool *enabled)
@@ -52,10 +53,15 @@ static int record_attempt(json_t *record, void *arg)
 	if (!json_object_size(record))
 		return -ENOENT;
 	attempt->verdict = totp_verify(&totp, attempt->code, time(NULL));
+	/* After a double click, the browser sees only the second answer. */
+	if (attempt->verdict == TOTP_USED && !strcmp(attempt->form, view_text(record, "form")))
+		attempt->verdict = TOTP_ACCEPTED;
 	if (attempt->verdict == TOTP_USED || attempt->verdict == TOTP_LIMITED)
 		return -EKEYREJECTED;
 	if (attempt->verdict == TOTP_ACCEPTED && attempt->removes)
 		return json_object_clear(record);
+	if (attempt->verdict == TOTP_ACCEPTED && json_object_set_new(record, "form", json_string(attempt->form)))
+		return -ENOMEM;
 	return record_fill(record, &totp);
 }
 
@@ -88,9 +94,10 @@ static const char *code_use(struct exchange *exchange, bool removes)
 	};
 	struct visit *visit = &exchange->visit;
 	struct attempt attempt = { visit_field(visit, "code"), removes, TOTP_WRONG };
-	const int ret =
-		web_record_update(visit->node->mail, &exchange->account, WEB_TOTP_KEY, record_attempt, &attempt);
+	int ret;
 
+	exchange_derive(attempt.code, exchange->cookie, attempt.form);
+	ret = web_record_update(visit->node->mail, &exchange->account, WEB_TOTP_KEY, record_attempt, &attempt);
 	if (ret && ret != -EKEYREJECTED)
 		return failure_explain(visit, ret);
 	if (attempt.verdict == TOTP_ACCEPTED)

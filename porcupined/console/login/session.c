@@ -123,7 +123,9 @@ static int sessions_add(json_t *sessions, void *arg)
 				    "active", active, "token", exchange->visit.by_token);
 	char name[KEEL_WEB_DIGEST_SIZE];
 
-	json_object_del(sessions, session_name(exchange, exchange->cookie, name));
+	/* One that awaits the code stays until it expires, since its form may come twice. */
+	if (json_is_true(json_object_get(session_find(exchange, sessions), "active")))
+		json_object_del(sessions, session_name(exchange, exchange->cookie, name));
 	sessions_prune(sessions);
 	return json_object_set_new(sessions, session_name(exchange, start->cookie, name), session) ? -ENOMEM : 0;
 }
