@@ -78,6 +78,9 @@ int directory_find(struct directory *directory, const char *name, struct directo
 /* Binds as the user with that ID. Errors: -EACCES, a wrong or empty password; -ENOENT, no single such user. */
 int directory_authenticate(struct directory *directory, const char *id, const char *password,
 			   struct keel_buffer *error);
+/* Sets a text that changes with that user's password, or "" if the server shows none. */
+int directory_stamp_read(struct directory *directory, const char *id, struct keel_buffer *stamp,
+			 struct keel_buffer *error);
 
 /* ---- account.c ---- */
 

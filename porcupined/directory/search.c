@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The three requests: list everything, find a login name, and check a password. */
+/* The requests: list everything, find a login name, check a password, and notice its change. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -156,4 +156,49 @@ int directory_authenticate(struct directory *directory, const char *id, const ch
 	if (!*password)
 		return -EACCES;
 	return session_run(directory, SESSION_LOGIN, authenticate_run, &(struct attempt){ id, password }, error);
+}
+
+/* ---- the change of a password ---- */
+
+/* Of Active Directory, a password policy and FreeIPA. OpenLDAP always has the last, which follows any change. */
+static const char *const stamp_attributes[] = { "pwdLastSet", "pwdChangedTime", "krbLastPwdChange", "entryCSN", NULL };
+
+struct stamp_request {
+	const char *id;
+	struct keel_buffer *stamp;
+};
+
+static int stamp_keep(struct session *session, LDAPMessage *message, void *arg)
+{
+	struct keel_buffer *stamp = arg;
+
+	for (const char *const *name = stamp_attributes; *name && !stamp->len; name++) {
+		struct berval **values = ldap_get_values_len(session->ldap, message, *name);
+
+		if (values && *values)
+			entry_escape(stamp, values[0]->bv_val, values[0]->bv_len);
+		ldap_value_free_len(values);
+	}
+	return stamp->failed ? -ENOMEM : 0;
+}
+
+static int stamp_run(struct session *session, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer filter = { 0 };
+	const struct directory_config *config = &session->config;
+	const struct stamp_request *request = arg;
+
+	keel_buffer_clear(request->stamp);
+	keel_buffer_printf(&filter, "(%s=%s)", config->id_attribute, request->id);
+	if (filter.failed || !keel_buffer_text(&filter))
+		return -ENOMEM;
+	return session_search(session,
+			      &(struct session_search){ config->base, LDAP_SCOPE_SUBTREE, keel_buffer_text(&filter),
+							stamp_attributes, 2, stamp_keep, request->stamp });
+}
+
+int directory_stamp_read(struct directory *directory, const char *id, struct keel_buffer *stamp,
+			 struct keel_buffer *error)
+{
+	return session_run(directory, SESSION_LOGIN, stamp_run, &(struct stamp_request){ id, stamp }, error);
 }

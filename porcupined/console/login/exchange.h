@@ -11,12 +11,14 @@
 
 #define HTTP_TOO_MANY_REQUESTS 429
 #define EXCHANGE_COOKIE_SIZE (KEEL_WEB_COOKIE_SIZE + 2 * (STORE_ADDRESS_MAX - 1))
+#define EXCHANGE_STAMP_SIZE 64
 #define EXCHANGE_UNAVAILABLE "The account cannot be reached at the moment. Try again shortly."
 
 struct exchange {
 	struct visit visit;
 	struct web_client client;
 	struct store_account account;    /* of the session */
+	char stamp[EXCHANGE_STAMP_SIZE]; /* see stamp.h; may be empty */
 	struct oauth_provider *provider; /* NULL unless single sign-on is offered */
 	char host[272];                  /* as the browser names the server */
 

@@ -7,6 +7,7 @@
 #include "porcupined/admin/pasted.h"
 #include "porcupined/console/login/second_factor.h"
 #include "porcupined/console/login/session.h"
+#include "porcupined/console/login/stamp.h"
 #include "porcupined/console/view/view.h"
 #include "porcupined/store/account_ref.h"
 #include "tools/lib/keel/assert.h"
@@ -106,6 +107,8 @@ void login_continue(struct exchange *exchange)
 		login_show(exchange, HTTP_FORBIDDEN, NO_ROLE);
 		return;
 	}
+	if (exchange->visit.by_token)
+		stamp_take_by_token(exchange);
 	if (!ret)
 		ret = second_factor_find(exchange, &needs_code);
 	if (ret)
@@ -157,6 +160,8 @@ static void password_serve(struct visit *visit)
 	if (name)
 		ret = web_login_verify(&exchange->client, pasted_trim(name), visit_field(visit, "password"),
 				       &exchange->account);
+	if (!ret)
+		ret = stamp_take(exchange, visit_field(visit, "password"));
 	if (!ret) {
 		login_continue(exchange);
 		return;
@@ -180,8 +185,13 @@ static void outage_show(struct exchange *exchange)
 /* Returns false with a reply unless the session is in that state. */
 static bool session_require(struct exchange *exchange, enum session_state wanted)
 {
-	const enum session_state state = session_load(exchange);
+	enum session_state state = session_load(exchange);
 
+	/* It is removed, or it would return during an outage of the directory. */
+	if (stamp_is_outdated(exchange)) {
+		session_end(exchange);
+		state = SESSION_ABSENT;
+	}
 	if (state == wanted)
 		return true;
 	if (state == SESSION_UNKNOWN)

@@ -88,6 +88,8 @@ enum session_state session_load(struct exchange *exchange)
 	if (!session_is_valid(exchange, session))
 		return SESSION_ABSENT;
 	exchange->visit.by_token = json_is_true(json_object_get(session, "token"));
+	snprintf(exchange->stamp, sizeof(exchange->stamp), "%s",
+		 json_string_value(json_object_get(session, "stamp")) ?: "");
 	return json_is_true(json_object_get(session, "active")) ? SESSION_ACTIVE : SESSION_AWAITS_CODE;
 }
 
@@ -119,8 +121,9 @@ static int sessions_add(json_t *sessions, void *arg)
 	const struct exchange *exchange = start->exchange;
 	const bool active = start->state == SESSION_ACTIVE;
 	const json_int_t expires = time(NULL) + (active ? ACTIVE_SECONDS : CODE_SECONDS);
-	json_t *session = json_pack("{s:I, s:o, s:b, s:b}", "expires", expires, "credential", credential_new(exchange),
-				    "active", active, "token", exchange->visit.by_token);
+	json_t *session = json_pack("{s:I, s:o, s:b, s:b, s:s}", "expires", expires, "credential",
+				    credential_new(exchange), "active", active, "token", exchange->visit.by_token,
+				    "stamp", exchange->stamp);
 	char name[KEEL_WEB_DIGEST_SIZE];
 
 	/* One that awaits the code stays until it expires, since its form may come twice. */

@@ -12,7 +12,7 @@ enum session_state {
 	SESSION_UNKNOWN, /* the store has not answered */
 };
 
-/* Sets the exchange's account and by_token from its cookie. */
+/* Sets the exchange's account, stamp and by_token from its cookie. */
 enum session_state session_load(struct exchange *exchange);
 
 /* Each returns 0 or -errno. */
