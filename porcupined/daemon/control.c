@@ -128,14 +128,18 @@ static void run_log_level(struct keel_control_call *call, json_t *request, void 
 static const struct own_verb {
 	keel_control_verb_fn run;
 	struct admin_verb verb;
+	/* In place of run, for a verb that needs its caller. */
+	void (*start)(struct keel_control_call *call, json_t *request, const struct node *node, struct remote *remote);
 } own[] = {
 	{ run_status, { "status", .help = "report the node's state", "", ACCESS_VIEW } },
-	{ discovery_dns_run,
+	{ NULL,
 	  { "domain.dns", .help = "the DNS records to publish for a local domain: domain", "domain:domain!",
-	    ACCESS_VIEW } },
-	{ discovery_check_run,
+	    ACCESS_VIEW },
+	  discovery_dns_start },
+	{ NULL,
 	  { "domain.check", .help = "check the DNS records and certificates of a local domain: domain",
-	    "domain:domain!", ACCESS_VIEW } },
+	    "domain:domain!", ACCESS_VIEW },
+	  discovery_check_start },
 	{ discovery_client_run,
 	  { "user.client.show", .help = "the settings and the Apple profile for a mail client: address",
 	    "address:account!", ACCESS_VIEW | ACCESS_OWNER } },
@@ -186,6 +190,8 @@ static const struct admin_verb *request_verb(json_t *request)
 static void verb_start(struct node *node, const struct admin_verb *verb, json_t *request,
 		       struct keel_control_call *call, struct remote *remote)
 {
+	const struct own_verb *row;
+
 	if (verb->run) {
 		order_start(node, verb, request, call, remote);
 		return;
@@ -193,7 +199,11 @@ static void verb_start(struct node *node, const struct admin_verb *verb, json_t 
 	/* Beforehand, since these verbs can turn the log off. */
 	if (access_is_change(verb, request))
 		audit_log(AUDIT_STARTED, verb, request, call, remote ? remote->principal : NULL, NULL);
-	KEEL_CONTAINER_OF(verb, struct own_verb, verb)->run(call, request, node);
+	row = KEEL_CONTAINER_OF(verb, struct own_verb, verb);
+	if (row->start)
+		row->start(call, request, node, remote);
+	else
+		row->run(call, request, node);
 }
 
 /* ---- the console and the API ---- */

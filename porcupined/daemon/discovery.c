@@ -143,7 +143,8 @@ static void dkim_records_add(json_t *answer, const struct node *node, const char
 						   domain));
 }
 
-static void records_report(struct keel_control_call *call, const struct node *node, const char *domain)
+static void records_report(struct keel_control_call *call, struct remote *remote, const struct node *node,
+			   const char *domain)
 {
 	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
 	json_t *answer = site_records(&site, domain);
@@ -152,11 +153,13 @@ static void records_report(struct keel_control_call *call, const struct node *no
 	keel_control_ok(call, answer);
 }
 
-typedef void (*domain_verb_fn)(struct keel_control_call *call, const struct node *node, const char *domain);
+typedef void (*domain_verb_fn)(struct keel_control_call *call, struct remote *remote, const struct node *node,
+			       const char *domain);
 
 struct dns_question {
 	struct mail_resolve domain;
 	struct keel_control_call *call;
+	struct remote *remote;
 	const struct node *node;
 	domain_verb_fn run;
 };
@@ -174,6 +177,7 @@ static void dns_answer(struct mail_call *resolved)
 	const char *domain = question->domain.address;
 
 	if (resolved->error || question->node->stopping) {
+		remote_set_error(question->remote, -EAGAIN);
 		keel_control_fail(question->call, "domain %s: %s", domain,
 				  strerror(resolved->error ? -resolved->error : ECANCELED));
 		return;
@@ -185,16 +189,17 @@ static void dns_answer(struct mail_call *resolved)
 		return;
 	}
 	if (!question->domain.local) {
+		remote_set_error(question->remote, -ENOENT);
 		keel_control_fail(question->call, "domain %s is not local: add it first (porcupinectl domain add %s)",
 				  domain, domain);
 		return;
 	}
-	question->run(question->call, question->node, domain);
+	question->run(question->call, question->remote, question->node, domain);
 }
 
 /* Runs the verb if its domain is local. */
 static void domain_verb_start(struct keel_control_call *call, json_t *request, const struct node *node,
-			      domain_verb_fn run)
+			      struct remote *remote, domain_verb_fn run)
 {
 	const char *text = json_string_value(json_object_get(request, "domain"));
 	struct mail_resolve domain = { { .box = node->box, .done = dns_answer, .synced = true } };
@@ -206,19 +211,22 @@ static void domain_verb_start(struct keel_control_call *call, json_t *request, c
 	}
 	question = malloc(sizeof(*question));
 	if (!question) {
+		remote_set_error(remote, -ENOMEM);
 		keel_control_fail(call, "domain %s: %s", domain.address, strerror(ENOMEM));
 		return;
 	}
-	*question = (struct dns_question){ domain, call, node, run };
+	*question = (struct dns_question){ domain, call, remote, node, run };
 	dns_ask(question);
 }
 
-void discovery_dns_run(struct keel_control_call *call, json_t *request, void *node)
+void discovery_dns_start(struct keel_control_call *call, json_t *request, const struct node *node,
+			 struct remote *remote)
 {
-	domain_verb_start(call, request, node, records_report);
+	domain_verb_start(call, request, node, remote, records_report);
 }
 
-void discovery_check_run(struct keel_control_call *call, json_t *request, void *node)
+void discovery_check_start(struct keel_control_call *call, json_t *request, const struct node *node,
+			   struct remote *remote)
 {
-	domain_verb_start(call, request, node, domain_check_start);
+	domain_verb_start(call, request, node, remote, domain_check_start);
 }

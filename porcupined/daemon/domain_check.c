@@ -18,6 +18,8 @@
 
 #define CHECK_SECONDS 15
 #define CHECKS_MAX 32
+#define STAFF_CHECKS_MAX 16 /* of all roles below administrator */
+#define OWN_CHECKS_MAX 8    /* of one such account or token */
 #define QUERIES_IN_FLIGHT_MAX 64
 #define QUERIES_MAX 256 /* of one check, and for each node: */
 #define QUERIES_PER_NODE 8
@@ -27,6 +29,7 @@
 struct domain_check {
 	struct domain_check **slot;
 	struct keel_control_call *call;
+	struct remote *remote;
 	struct zone_facts facts;
 	json_t *answers;
 	struct resolver *resolver;
@@ -226,6 +229,8 @@ static void check_free(struct domain_check *check)
 
 static void check_fail(struct domain_check *check, const char *cause)
 {
+	remote_set_error(check->remote, -EAGAIN);
+	check->remote = NULL;
 	keel_control_fail(check->call, "cannot check %s: %s", check->facts.domain, cause);
 	check_free(check);
 }
@@ -239,6 +244,7 @@ static void check_finish(evutil_socket_t fd, short what, void *arg)
 		check_fail(check, strerror(ENOMEM));
 		return;
 	}
+	check->remote = NULL; /* the end of the call frees it, and may start another check */
 	keel_control_ok(check->call, report);
 	check_free(check);
 }
@@ -279,25 +285,56 @@ static int check_init(struct domain_check *check, const struct node *node, const
 	return resolver_new(node->base, node->settings->queue_dns, false, &check->resolver);
 }
 
-void domain_check_start(struct keel_control_call *call, const struct node *node, const char *domain)
+static bool remote_is_staff(const struct remote *remote)
 {
+	return remote && remote->principal && remote->principal->role != ROLE_ADMINISTRATOR;
+}
+
+/* Returns the limit that a further check would exceed, or 0. A customer's silent name servers must not block others. */
+static int limit_find(const struct remote *remote)
+{
+	unsigned all = 0, staff = 0, own = 0;
+
+	for (size_t i = 0; i < CHECKS_MAX; i++) {
+		if (!checks[i])
+			continue;
+		all++;
+		if (!remote_is_staff(remote) || !remote_is_staff(checks[i]->remote))
+			continue;
+		staff++;
+		own += !strcmp(checks[i]->remote->principal->name, remote->principal->name);
+	}
+	if (own >= OWN_CHECKS_MAX)
+		return OWN_CHECKS_MAX;
+	if (staff >= STAFF_CHECKS_MAX)
+		return STAFF_CHECKS_MAX;
+	return all == CHECKS_MAX ? CHECKS_MAX : 0;
+}
+
+void domain_check_start(struct keel_control_call *call, struct remote *remote, const struct node *node,
+			const char *domain)
+{
+	const int limit = limit_find(remote);
 	struct domain_check *check;
 	size_t slot = 0;
 	int ret;
 
-	while (slot < CHECKS_MAX && checks[slot])
-		slot++;
-	if (slot == CHECKS_MAX) {
-		keel_control_fail(call, "cannot check %s: %d checks are running; try again", domain, CHECKS_MAX);
+	if (limit) {
+		remote_set_error(remote, -EBUSY);
+		keel_control_fail(call, "cannot check %s: %d checks are running; try again", domain, limit);
 		return;
 	}
+	while (checks[slot])
+		slot++;
 	check = checks[slot] = calloc(1, sizeof(*check));
 	if (!check) {
+		remote_set_error(remote, -ENOMEM);
 		keel_control_fail(call, "cannot check %s: %s", domain, strerror(ENOMEM));
 		return;
 	}
 	check->slot = &checks[slot];
 	check->call = call;
+	check->remote = remote;
 	ret = check_init(check, node, domain);
 	if (ret)
 		check_fail(check, strerror(-ret));

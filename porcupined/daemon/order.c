@@ -28,7 +28,8 @@
 
 #define LONG_AT_ONCE 4
 #define THREADS_MAX 32     /* with the status requests, which must not be crowded out by long work */
-#define REMOTE_LONG_MAX 16 /* for users, and again for roles; the HTTP servers bound the short commands */
+#define REMOTE_LONG_MAX 16 /* of each origin; the HTTP servers bound the short commands */
+#define TENANT_LONG_MAX 8  /* of one account or token that is limited to domains */
 #define USER_ORDERS_MAX 8  /* of one account */
 #define USER_LONG_MAX 2    /* of those; a double click starts two */
 #define PROGRESS_MS 250
@@ -169,8 +170,7 @@ static void end_order(struct order *o)
 		why = strerror(-o->ret);
 	if (changes && !order_is_internal(o))
 		audit_log(o->ret ? AUDIT_FAILED : AUDIT_SUCCEEDED, o->verb, o->request, o->call, o->principal, why);
-	if (o->remote)
-		o->remote->error = o->ret;
+	remote_set_error(o->remote, o->ret);
 	if (o->ret)
 		keel_control_fail(o->call, "%s", why);
 	else
@@ -223,7 +223,7 @@ static bool order_conflicts(const struct order *order)
 	return order->node->restart_commit != NULL;
 }
 
-enum origin { ORIGIN_SOCKET, ORIGIN_NODE, ORIGIN_ROLE, ORIGIN_USER };
+enum origin { ORIGIN_SOCKET, ORIGIN_NODE, ORIGIN_ADMINISTRATOR, ORIGIN_STAFF, ORIGIN_TENANT, ORIGIN_USER };
 
 static enum origin order_origin(const struct order *order)
 {
@@ -231,28 +231,37 @@ static enum origin order_origin(const struct order *order)
 		return ORIGIN_SOCKET;
 	if (!order->principal)
 		return ORIGIN_NODE;
-	return order->principal->role == ROLE_USER ? ORIGIN_USER : ORIGIN_ROLE;
+	if (order->principal->role == ROLE_USER)
+		return ORIGIN_USER;
+	if (*order->principal->domains)
+		return ORIGIN_TENANT;
+	return order->principal->role == ROLE_ADMINISTRATOR ? ORIGIN_ADMINISTRATOR : ORIGIN_STAFF;
 }
 
-static bool order_exceeds_user_limit(const struct order *order)
+static bool order_exceeds_own_limit(const struct order *order)
 {
+	const enum origin origin = order_origin(order);
 	unsigned all = 0, long_ones = 0;
 
+	if (origin != ORIGIN_USER && origin != ORIGIN_TENANT)
+		return false;
 	for (const struct order *other = order->node->orders; other; other = other->next) {
-		if (order_origin(other) != ORIGIN_USER || strcmp(other->principal->name, order->principal->name) != 0)
+		if (order_origin(other) != origin || strcmp(other->principal->name, order->principal->name) != 0)
 			continue;
 		all++;
 		long_ones += other->verb->is_long;
 	}
+	if (origin == ORIGIN_TENANT)
+		return order->verb->is_long && long_ones >= TENANT_LONG_MAX;
 	return all >= USER_ORDERS_MAX || (order->verb->is_long && long_ones >= USER_LONG_MAX);
 }
 
-/* Each origin has its own limit, so that users cannot lock out the console, nor the console porcupinectl. */
+/* Each origin has its own limit, so that none can lock out one with more rights. */
 static bool order_is_surplus(const struct order *order)
 {
 	unsigned all = 0, long_ones = 0;
 
-	if (order_origin(order) == ORIGIN_USER && order_exceeds_user_limit(order))
+	if (order_exceeds_own_limit(order))
 		return true;
 	if (!order->verb->is_long)
 		return false;

@@ -15,6 +15,13 @@ struct remote {
 	int error;
 };
 
+/* Gives the failure of a call its HTTP status. remote may be NULL. */
+static inline void remote_set_error(struct remote *remote, int error)
+{
+	if (remote)
+		remote->error = error;
+}
+
 /* Main thread. Ends the call, now or later. remote is NULL for the control socket. */
 void order_start(struct node *node, const struct admin_verb *verb, json_t *request, struct keel_control_call *call,
 		 struct remote *remote);
