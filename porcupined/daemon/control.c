@@ -16,6 +16,7 @@
 #include "porcupined/daemon/autoconfig.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
+#include "porcupined/daemon/domain_state.h"
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/order.h"
@@ -140,6 +141,9 @@ static const struct own_verb {
 	  { "domain.check", .help = "check the DNS records and certificates of a local domain: domain",
 	    "domain:domain!", ACCESS_VIEW },
 	  discovery_check_start },
+	{ domain_states_run,
+	  { "domain.states", .help = "the results of this node's latest domain checks: domains; optional refresh",
+	    "domains:texts! refresh:flag", ACCESS_LOCAL | ACCESS_READS } },
 	{ discovery_client_run,
 	  { "user.client.show", .help = "the settings and the Apple profile for a mail client: address",
 	    "address:account!", ACCESS_VIEW | ACCESS_OWNER } },

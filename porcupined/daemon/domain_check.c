@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "porcupined/daemon/discovery.h"
+#include "porcupined/daemon/domain_state.h"
 #include "porcupined/net/resolver.h"
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/smarthost.h"
@@ -36,7 +37,6 @@ struct domain_check {
 	struct event *round, *deadline;
 	struct keel_networks nat64;
 	struct tls *tls;
-	SSL_CTX *client;
 	size_t in_flight, queries_left;
 };
 
@@ -46,6 +46,7 @@ struct query {
 };
 
 static struct domain_check *checks[CHECKS_MAX];
+static SSL_CTX *verifier; /* shared while checks overlap, since the system's authorities are slow to load */
 
 /* ---- facts ---- */
 
@@ -135,11 +136,11 @@ static json_t *certificate_verify(struct domain_check *check, const char *name)
 
 	if (!check->tls)
 		return json_pack("[s]", "TLS is off");
-	if (!check->client)
-		check->client = tls_client_new(true);
-	if (!check->client)
+	if (!verifier)
+		verifier = tls_client_new(true);
+	if (!verifier)
 		return json_false();
-	client = tls_client_session(check->client, name, (const struct sockaddr *)&none);
+	client = tls_client_session(verifier, name, (const struct sockaddr *)&none);
 	server = tls_session(check->tls, -1);
 	faults = handshake_run(client, server);
 	SSL_free(client);
@@ -211,6 +212,14 @@ static void query_start(struct domain_check *check, const char *key)
 
 /* ---- the call ---- */
 
+static void verifier_release(void)
+{
+	for (size_t i = 0; i < CHECKS_MAX; i++)
+		if (checks[i])
+			return;
+	SSL_CTX_free(keel_take(verifier));
+}
+
 static void check_free(struct domain_check *check)
 {
 	*check->slot = NULL;
@@ -219,7 +228,7 @@ static void check_free(struct domain_check *check)
 		event_free(check->round);
 	if (check->deadline)
 		event_free(check->deadline);
-	SSL_CTX_free(check->client);
+	verifier_release();
 	tls_free(&check->tls);
 	keel_networks_free(&check->nat64);
 	json_decref(check->answers);
@@ -244,6 +253,7 @@ static void check_finish(evutil_socket_t fd, short what, void *arg)
 		check_fail(check, strerror(ENOMEM));
 		return;
 	}
+	domain_state_note(check->facts.domain, report);
 	check->remote = NULL; /* the end of the call frees it, and may start another check */
 	keel_control_ok(check->call, report);
 	check_free(check);

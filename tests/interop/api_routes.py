@@ -2,7 +2,8 @@
 """The rights that guide/api.md promises, for every command."""
 ROLES = READER, DESK, TENANT, ROOT = "read-only", "help-desk", "domain-administrator", "administrator"
 LOCAL = {"user.import", "sieve.import", "backup", "restore", "restore.accounts", "export", "import", "api_token.verify",
-	 "site.show"}
+	 "site.show",
+	 "domain.states"}
 ANY = None  # the result depends on the topology, or on objects that the test lacks
 DISRUPTIVE = object()  # is authorized, but not run
 USER, LIST, DOMAIN = {"address": "a@DOMAIN"}, {"address": "list@DOMAIN"}, {"domain": "DOMAIN"}

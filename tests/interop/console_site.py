@@ -15,12 +15,14 @@ MARKUP = "'\"><img src=x>"
 
 @contextlib.contextmanager
 def site_run():
-	settings = {"queue.dns": [Names({}).address], "queue.smarthost": f"127.0.0.1:{port_allocate()}",
+	names = Names({})
+	settings = {"queue.dns": [names.address], "queue.smarthost": f"127.0.0.1:{port_allocate()}",
 		    "undelete.period": "14d", "imap.acl": True, "auth.login_history": True}
 	with tempfile.TemporaryDirectory() as directory, Deployment(directory, settings) as site:
 		for node in site.nodes:
 			console_enable(node)
 			node.settings["trace.path"] = f"{node.directory}/trace"
+		site.names = names
 		site.start()
 		site.nodes[0].ask("domain.add", domain="example.org")
 		staff_add(site.nodes[0], ADMIN, "administrator")

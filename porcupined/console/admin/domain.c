@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Domains, with their DNS records and DKIM keys. */
-#include "porcupined/console/admin/page.h"
+#include <unistd.h>
 
+#include "porcupined/console/admin/page.h"
+#include "porcupined/console/command.h"
+
+#define STATE_POLLS 10
+#define STATE_POLL_US 100000
 #define DOMAIN_KEY \
 	{ \
 		"domain", .input = VIEW_INPUT_KEY \
@@ -43,10 +48,32 @@ static const struct view_form domains_forms[] = {
 	{ 0 },
 };
 
+/* Runs as the node, since domain.list has authorized these names. Slow name servers delay the page by only a second. */
+static void states_add(struct visit *visit, json_t *answer)
+{
+	const bool refresh = !*visit_field(visit, "format");
+	json_auto_t *states = NULL;
+
+	for (unsigned poll = 0;; poll++) {
+		json_t *request = json_pack("{s:s, s:O, s:b}", "verb", "domain.states", "domains",
+					    json_object_get(answer, "domains"), "refresh", refresh);
+
+		console_command_run(visit->node, NULL, request, &states);
+		if (!refresh || !view_holds(states, "checking") || poll == STATE_POLLS)
+			break;
+		json_decref(keel_take(states));
+		usleep(STATE_POLL_US);
+	}
+	json_object_update(answer, states);
+	page_warn_if(visit, states, "checking", "Domains still being checked: {checking}. Reload for their results.");
+}
+
 static void domains_show(struct visit *visit, json_t *request)
 {
 	static const struct view_column columns[] = {
 		{ "Domain", "domain", .href = "/domains/show?domain={domain}" },
+		{ "DNS", "state", VIEW_CELL_STATE },
+		{ "Checked", "checked", VIEW_CELL_TIME },
 		{ 0 },
 	};
 	static const struct view_listing listing = {
@@ -54,6 +81,7 @@ static void domains_show(struct visit *visit, json_t *request)
 		.search = "Start of a name",
 		.filename = "domains.csv",
 		.command_pages = true,
+		.extend = states_add,
 	};
 
 	page_list_by_prefix(visit, &listing, request);
@@ -77,6 +105,19 @@ static void finding_append(struct visit *visit, const json_t *finding)
 		record_append(visit, record, view_text(record, "type"));
 }
 
+static void findings_sort(json_t *answer)
+{
+	static const char *const order[] = { "result=error", "result=unknown", "result=warning", "result=ok" };
+	json_t *sorted = json_array(), *finding;
+	size_t i;
+
+	for (size_t rank = 0; rank < KEEL_COUNT(order); rank++)
+		json_array_foreach(json_object_get(answer, "findings"), i, finding)
+			if (view_holds(finding, order[rank]))
+				json_array_append(sorted, finding);
+	json_object_set_new(answer, "findings", sorted);
+}
+
 static void domain_show(struct visit *visit, json_t *request)
 {
 	static const struct view_column columns[] = {
@@ -94,6 +135,7 @@ static void domain_show(struct visit *visit, json_t *request)
 		view_notice(visit, VIEW_ERROR,
 			    "Mail for or from this domain can fail. Fix the errors below, then reload.");
 	page_warn_if(visit, answer, "unknown", "The DNS did not answer some queries, so those results are unknown.");
+	findings_sort(answer);
 	view_table(visit, &table, answer);
 }
 

@@ -95,6 +95,8 @@ static json_t *page_fetch(struct visit *visit, const struct view_listing *listin
 			json_object_set(copy, "after", after);
 	}
 	answer = view_query(visit, copy);
+	if (answer && listing->extend)
+		listing->extend(visit, answer);
 	if (listing->table.derive)
 		json_array_foreach(json_object_get(answer, listing->table.key), i, row)
 			listing->table.derive(row);

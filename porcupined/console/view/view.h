@@ -170,6 +170,7 @@ struct view_listing {
 	bool by_domain;  /* the search also has the field "domain" */
 	const char *gap; /* optional: the condition under which an answer is incomplete */
 	void (*summarize)(struct visit *visit, const json_t *answer); /* optional: appends markup above the table */
+	void (*extend)(struct visit *visit, json_t *answer);          /* optional: adds the data of another command */
 };
 
 /* Takes over request. An export replaces the reply, so only view_end() may follow. */
