@@ -141,6 +141,20 @@ static json_t *scope_list(const struct principal *principal)
 	return domains;
 }
 
+static int scope_refuse(const struct principal *principal, const struct parameter *parameter, const json_t *value,
+			struct keel_buffer *error)
+{
+	const char *text = json_string_value(value);
+
+	if (!text)
+		keel_buffer_printf(error, "\"%s\" must be", parameter->name);
+	else if (parameter->type == PARAMETER_DOMAIN)
+		keel_buffer_printf(error, "'%.256s' is not", text);
+	else
+		keel_buffer_printf(error, "'%.256s' is not a full address", text);
+	return admin_say(error, -EACCES, " within the domains of %s: %s", principal->name, principal->domains);
+}
+
 static int scope_check(const struct admin_verb *verb, const struct principal *principal, json_t *request,
 		       struct keel_buffer *error)
 {
@@ -156,8 +170,7 @@ static int scope_check(const struct admin_verb *verb, const struct principal *pr
 		if (!parameter.is_scoped || !value)
 			continue;
 		if (!scope_has(principal, parameter.type, value))
-			return admin_say(error, -EACCES, "\"%s\" must be within the domains of %s: %s", parameter.name,
-					 principal->name, principal->domains);
+			return scope_refuse(principal, &parameter, value, error);
 		is_confined = true;
 	}
 	if (is_confined)

@@ -103,6 +103,14 @@ static bool verb_lists_all_shards(const char *name)
 	return false;
 }
 
+/* A role that is limited to domains neither sees nor repairs the nodes. */
+static const char *outage_explain(const struct admin *admin, const struct member_outage *outage)
+{
+	if (admin->principal && *admin->principal->domains)
+		return "a part of the cluster is down; try again later";
+	return outage->cause;
+}
+
 int outage_verb_run(const struct admin_verb *verb, const struct admin *admin, json_t *request, json_t **result,
 		    struct keel_buffer *error)
 {
@@ -111,11 +119,11 @@ int outage_verb_run(const struct admin_verb *verb, const struct admin *admin, js
 	int ret;
 
 	if (verb_lists_all_shards(verb->name) && member_outage_find(member, NULL, &outage)) {
-		keel_buffer_printf(error, "cannot list all shards: %s", outage.cause);
+		keel_buffer_printf(error, "cannot list all shards: %s", outage_explain(admin, &outage));
 		return -EAGAIN;
 	}
 	ret = verb->run(admin, request, result, error);
 	if (ret == -EAGAIN && member_outage_find(member, NULL, &outage))
-		keel_buffer_printf(error, "%s%s", error->len ? "; " : "", outage.cause);
+		keel_buffer_printf(error, "%s%s", error->len ? "; " : "", outage_explain(admin, &outage));
 	return ret;
 }

@@ -5,8 +5,8 @@
 static const struct view_form forms[] = {
 	{ "renew", "Renew", "acme.renew", "Renew the certificate for {name}?",
 	  "This orders it now, with a new key. Authorities limit how often a name can be ordered.",
-	  VIEW_FIELDS({ "name", .input = VIEW_INPUT_HIDDEN }), .done = "Requested the renewal.",
-	  .when = "!state=unused", .per_row = true },
+	  VIEW_FIELDS({ "name", .input = VIEW_INPUT_HIDDEN }),
+	  .done = "The order has ended. The list shows its result.", .when = "!state=unused", .per_row = true },
 	{ 0 },
 };
 

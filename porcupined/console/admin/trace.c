@@ -21,6 +21,13 @@ static void details_append(struct visit *visit, const json_t *event)
 	view_append(visit, "</details>");
 }
 
+/* A login has no sender, and its row would not name the account. */
+static void event_derive(json_t *event)
+{
+	if (!strncmp(view_text(event, "event"), "login", strlen("login")))
+		json_object_set(event, "sender", json_object_get(event, "account"));
+}
+
 static void events_reverse(json_t *answer)
 {
 	json_t *events = json_object_get(answer, "events"), *reversed = json_array();
@@ -51,7 +58,7 @@ static void events_show(struct visit *visit, json_t *request)
 		{ "Details", "reason", .detail = details_append },
 		{ 0 },
 	};
-	static const struct view_table table = { "events", columns, "No events match." };
+	static const struct view_table table = { "events", columns, "No events match.", event_derive };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
 	const bool older = *visit_field(visit, "older");
 	json_auto_t *answer = NULL;

@@ -15,7 +15,7 @@
 #include "tools/lib/keel/log.h"
 
 #define CODE_PATH "/login/code"
-#define NO_ROLE "This account has no role in the console. An administrator assigns one with porcupinectl role set."
+#define NO_ROLE "This account has no role in the console. An administrator assigns one on the page Roles."
 
 static void form_begin(struct visit *visit, int status, const char *title, const char *error)
 {

@@ -23,16 +23,18 @@ json_int_t view_integer(const json_t *row, const char *key)
 const char *value_error(struct keel_buffer *out, const struct visit *visit, int status, const json_t *answer)
 {
 	const char *text = view_holds(answer, "error") ? view_text(answer, "error") : "out of memory";
+	const char *rest = text + strspn(text, "abcdefghijklmnopqrstuvwxyz");
 
 	/* Causes and remedies that are written for operators do not help a user. */
 	if (visit->is_portal && status >= 500)
 		return "The mail service cannot do this right now. Try again in a minute, and check whether your change was saved.";
 	if (visit->is_portal && (strstr(text, "porcupinectl") || strstr(text, " --")))
 		return "The mail service cannot do this for your account. Contact its administrator.";
-	/* An address or a setting at the start keeps its case. */
-	if (text[strspn(text, "abcdefghijklmnopqrstuvwxyz")] == ' ')
+	/* An address, a setting or a refused value at the start keeps its case. */
+	if (*rest == ' ' && strncmp(rest, " is not a", strlen(" is not a")) != 0)
 		keel_buffer_putc(out, (uint8_t)toupper(*text++));
-	keel_buffer_printf(out, "%s.", text);
+	view_advice(out, text);
+	keel_buffer_putc(out, '.');
 	return value_text(out);
 }
 
