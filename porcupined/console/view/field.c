@@ -135,16 +135,16 @@ static bool address_is_single(const char *text)
 /* A comma between quotes, as in "Doe, Jo" <jo@example.org>, separates nothing. */
 static size_t item_length(const char *text)
 {
-	const size_t line = strcspn(text, "\r\n");
 	bool quoted = false;
+	size_t i;
 
-	for (size_t i = 0; i < line; i++) {
+	for (i = 0; text[i] && !strchr("\r\n", text[i]); i++) {
 		if (text[i] == '"')
 			quoted = !quoted;
 		if (!quoted && strchr(",;\t", text[i]))
 			return i;
 	}
-	return line;
+	return i;
 }
 
 static json_t *list_parse(const char *text)
