@@ -13,7 +13,9 @@ JARS = ("mailer.jar", *LIBRARIES)
 POLICY = f"""policy dte;
 domain mailer = code jar="*/mailer.jar" | "*/jakarta-*.jar";
 type cluster = socket host="{plan.MAIL}" | "node?.{plan.DOMAIN}" port=465 | 993;
+type mime_settings = file path="*/.mailcap";
 allow mailer cluster : connect;
+allow mailer mime_settings : read;
 """
 LAUNCHER = f"""#!/bin/sh
 [ $# -gt 0 ] || set -- {" ".join(f"{node}.{plan.DOMAIN}" for node in plan.NODES)}
