@@ -26,7 +26,7 @@ from years_authority import Authority
 HOUR, DAY, WEEK = 3600, 86400, 7 * 86400
 HOST, STRANGER = f"mail.{DOMAIN}", "stranger@far.example"
 # Little mail must fill these many times over.
-SIZES = {"store.segment_size": 1 << 20, "cluster.journal_size": 1 << 20, "trace.size": 1 << 16}
+SIZES = {"store.segment_size": 1 << 20, "cluster.journal_size": 4 << 20, "trace.size": 1 << 16}
 
 
 def settings_shipped():
@@ -116,6 +116,10 @@ class Site(Deployment):
 	def advance(self, seconds):
 		self.settle()
 		self.clock.advance(seconds)
+		# A step breaks all links, and a node that reconnects late seems to have been silent for cluster.replace_after.
+		if self.running == self.nodes:
+			self.wait_healthy()
+			self.wait_balanced()
 
 	def week_pass(self):
 		self.week += 1

@@ -321,6 +321,7 @@ def traveller(site):
 
 @story
 def trace(site):
+	"""Every node gets enough events to overwrite those of the first day."""
 	account = site.account("mona")
 	while True:
 		name = f"<{site.week}@far.example>"
@@ -329,7 +330,9 @@ def trace(site):
 		require(all(abs(event["time"] - site.clock.now()) < HOUR for event in events), f"wrong times in {events}")
 		if site.week == 104:
 			same("events of the first day", site.node.ask("trace", key="<0@far.example>")["events"], [])
-		yield 13
+		for _ in site.running:
+			site.send(account, "filler", name=f"<{'x' * 200}@far.example>")
+		yield 1
 
 
 @story
