@@ -11,6 +11,8 @@
 #include "tools/lib/keel/cleanup.h"
 
 /* The member "password" or "hash" as a stored hash; neither: "", nobody logs in. */
+#define UPDATE_ATTEMPTS_MAX 64
+
 static int take_hash(const struct admin *admin, json_t *request, char out[STORE_HASH_MAX], struct keel_buffer *error)
 {
 	const char *password, *hash;
@@ -194,6 +196,37 @@ ADMIN_RUN(admin_user_remove)
 	return 0;
 }
 
+/*
+ * Sets those of hash and quota that are not NULL. The edit is conditional on the account's LSN, so it needs no
+ * admin_lock, under which a bulk job would wait for the cluster's leases once for each account.
+ */
+static int account_update(const struct admin *admin, const char *address, const char *hash, const uint64_t *quota,
+			  struct keel_buffer *error)
+{
+	struct store_account account;
+	struct mail_account find = { .address = address, .account = &account, .current = true };
+	int ret = admin_account(admin, address, &account, error);
+
+	for (unsigned attempt = 1; !ret; attempt++) {
+		const struct store_id id = account.id;
+
+		if (hash)
+			strcpy(account.hash, hash);
+		if (quota)
+			account.quota = *quota;
+		ret = put(admin, &account, error);
+		if (ret != -ESTALE || attempt == UPDATE_ATTEMPTS_MAX)
+			break;
+		find.call = (struct mail_call){ 0 };
+		/* The other change may have given the address to another account. */
+		if (mail_account(admin->mail, &find) != MAIL_DONE || memcmp(&id, &account.id, sizeof(id)) != 0)
+			break;
+		keel_buffer_clear(error);
+		ret = 0;
+	}
+	return ret;
+}
+
 ADMIN_RUN(admin_user_passwd)
 {
 	struct store_account account;
@@ -206,14 +239,8 @@ ADMIN_RUN(admin_user_passwd)
 		ret = admin_account_check_local(admin, &account, "password", error);
 	if (!ret)
 		ret = take_hash(admin, request, hash, error);
-	if (ret)
-		return ret;
-	pthread_mutex_lock(&admin_lock);
-	ret = admin_account(admin, address, &account, error);
-	strcpy(account.hash, hash);
 	if (!ret)
-		ret = put(admin, &account, error);
-	pthread_mutex_unlock(&admin_lock);
+		ret = account_update(admin, address, hash, NULL, error);
 	if (!ret)
 		*result = json_pack("{s:s}", "address", address);
 	return ret;
@@ -221,22 +248,17 @@ ADMIN_RUN(admin_user_passwd)
 
 ADMIN_RUN(admin_quota_set)
 {
-	struct store_account account;
+	uint64_t quota = 0;
 	char address[STORE_ADDRESS_MAX];
 	int ret = admin_address(request, address, error);
 
 	if (!ret && !json_object_get(request, "quota"))
 		ret = admin_say(error, -EINVAL, "\"quota\" is missing");
-	if (ret)
-		return ret;
-	pthread_mutex_lock(&admin_lock);
-	ret = admin_account(admin, address, &account, error);
 	if (!ret)
-		ret = take_quota(request, &account.quota, error);
+		ret = take_quota(request, &quota, error);
 	if (!ret)
-		ret = put(admin, &account, error);
-	pthread_mutex_unlock(&admin_lock);
+		ret = account_update(admin, address, NULL, &quota, error);
 	if (!ret)
-		*result = json_pack("{s:s, s:I}", "address", address, "quota", (json_int_t)account.quota);
+		*result = json_pack("{s:s, s:I}", "address", address, "quota", (json_int_t)quota);
 	return ret;
 }

@@ -350,6 +350,8 @@ int admin_change_failed(const struct admin *admin, int ret, const char *what, st
 
 	if (ret == -ETIMEDOUT)
 		return admin_say(error, ret, "the change could not be confirmed: check whether it took effect");
+	if (ret == -ESTALE)
+		return admin_say(error, ret, "%s: another change came first; try again", what);
 	if (!admin->store)
 		return admin_say(error, ret, "%s: %s", what, strerror(-ret));
 	store_missing_segments(admin->store, &missing);
