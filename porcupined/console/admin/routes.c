@@ -11,7 +11,9 @@ ADMIN_PAGES(X)
 #undef X
 
 #define X(path, name) { path, name##_serve },
-const struct page_route admin_routes[] = { { "/", overview_serve }, ADMIN_PAGES(X){ 0 } };
+const struct page_route admin_routes[] = { { "/", overview_serve },
+					   { "/password", portal_password_serve },
+					   ADMIN_PAGES(X){ 0 } };
 #undef X
 
 const struct view_link admin_menu[] = {

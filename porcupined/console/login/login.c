@@ -259,7 +259,6 @@ static const struct page_route public_routes[] = {
 
 static const struct page_route account_routes[] = {
 	{ SECOND_FACTOR_PATH, second_factor_serve },
-	{ "/password", portal_password_serve },
 	{ "/logout/others", logout_others_serve },
 	{ NULL },
 };

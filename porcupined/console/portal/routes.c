@@ -8,6 +8,7 @@ const struct page_route portal_routes[] = {
 	{ "/recover", portal_recovery_serve },
 	{ "/clients", portal_clients_serve },
 	{ "/clients/apple", portal_profile_serve },
+	{ "/password", portal_password_serve },
 	{ "/app-passwords", portal_app_passwords_serve },
 	{ "/logins", portal_logins_serve },
 	{ 0 },
