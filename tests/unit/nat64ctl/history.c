@@ -101,6 +101,20 @@ START_TEST(knows_what_was_there_before)
 }
 END_TEST
 
+START_TEST(tells_subscribers_with_one_id_apart)
+{
+	static const char *const lines[] = { "00 start", "00 held 1 lab 7 " A " 192.0.2.1 1024-1151",
+					     "00 ready", "10 alive",
+					     "30 start", "30 held 1 lab 7 " B " 192.0.2.1 1024-1151",
+					     "30 ready", "50 alive",
+					     NULL };
+
+	expect(lines, 5, 1024, A, true);
+	expect(lines, 20, 1024, NULL, false);
+	expect(lines, 40, 1024, B, true);
+}
+END_TEST
+
 START_TEST(says_where_events_were_lost)
 {
 	static const char *const lines[] = { "00 start",
@@ -377,6 +391,7 @@ int main(void)
 
 	tcase_add_test(tcase, tells_who_had_a_block);
 	tcase_add_test(tcase, knows_what_was_there_before);
+	tcase_add_test(tcase, tells_subscribers_with_one_id_apart);
 	tcase_add_test(tcase, says_where_events_were_lost);
 	tcase_add_test(tcase, trusts_no_line_that_cannot_be_read);
 	tcase_add_test(tcase, is_not_fooled_by_a_clock_set_back);

@@ -99,6 +99,15 @@ static struct history_holder *make_room(struct history *history)
 	return &history->holders[HISTORY_HOLDERS_MAX - 1];
 }
 
+static bool holder_is_same(const struct history_holder *holder, const struct record *record)
+{
+	const struct record_holding *old = &holder->holding, *new = &record->holding;
+
+	if (strcmp(holder->name, record->name) != 0 || memcmp(&old->host, &new->host, sizeof(old->host)) != 0)
+		return false;
+	return old->length == new->length && old->protocol == new->protocol && old->host_port == new->host_port;
+}
+
 static void hold(struct history *history, const struct record *record)
 {
 	struct history_holder *holder;
@@ -106,7 +115,8 @@ static void hold(struct history *history, const struct record *record)
 	if (!matches(&history->query, &record->holding))
 		return;
 	holder = find(history, record);
-	if (holder) { /* listed again */
+	/* Ids start again when the module is loaded, so after a reboot another subscriber can have this one. */
+	if (holder && holder_is_same(holder, record)) { /* listed again */
 		holder->until = record->time;
 		holder->unlisted = false;
 		return;
