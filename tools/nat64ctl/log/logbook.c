@@ -44,7 +44,7 @@ static int64_t day_of(const char *name)
 
 int logbook_open(struct logbook *book, const char *folder, unsigned keep, struct keel_buffer *error)
 {
-	*book = (struct logbook){ .folder = -1, .file = -1, .day = -1, .keep = keep };
+	*book = (struct logbook){ .path = folder, .folder = -1, .file = -1, .day = -1, .keep = keep };
 	keel_buffer_init(&book->waiting, WAITING_MAX);
 	book->folder = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (book->folder < 0)
@@ -68,6 +68,16 @@ void logbook_close(struct logbook *book)
 bool logbook_is_other_day(const struct logbook *book, int64_t time)
 {
 	return time / RECORD_DAY != book->day;
+}
+
+bool logbook_is_detached(const struct logbook *book)
+{
+	char name[LOGBOOK_NAME_TEXT];
+	struct stat named, opened;
+
+	if (fstatat(book->folder, logbook_name(book->day, name), &named, 0))
+		return errno == ENOENT;
+	return !fstat(book->file, &opened) && opened.st_ino != named.st_ino;
 }
 
 /* 1: the file's last line has its newline, or there is none. 0, or -errno. */
@@ -138,15 +148,23 @@ void logbook_put(struct logbook *book, const struct record *record)
 	record_write(&book->waiting, record);
 }
 
+static int logbook_fail(const struct logbook *book, struct keel_buffer *error, int code)
+{
+	char name[LOGBOOK_NAME_TEXT];
+
+	keel_buffer_printf(error, "cannot write %s/", book->path);
+	return complain(error, logbook_name(book->day, name), code);
+}
+
 int logbook_write(struct logbook *book, struct keel_buffer *error)
 {
 	int ret;
 
 	if (book->waiting.failed)
-		return complain(error, "the log", -book->waiting.failed);
+		return logbook_fail(book, error, -book->waiting.failed);
 	ret = keel_disk_write(book->file, book->waiting.data, book->waiting.len);
 	if (ret)
-		return complain(error, "the log", -ret);
+		return logbook_fail(book, error, -ret);
 	keel_buffer_clear(&book->waiting);
 	return 0;
 }
@@ -157,5 +175,5 @@ int logbook_sync(struct logbook *book, struct keel_buffer *error)
 
 	if (ret)
 		return ret;
-	return fdatasync(book->file) ? complain(error, "the log", errno) : 0;
+	return fdatasync(book->file) ? logbook_fail(book, error, errno) : 0;
 }

@@ -6,6 +6,7 @@
 #include "tools/nat64ctl/log/record.h"
 
 struct logbook {
+	const char *path; /* of the directory; the caller's */
 	int folder, file; /* -1: not open */
 	int64_t day;      /* of file; since 1970 */
 	unsigned keep;    /* days that files are kept; 0: for ever */
@@ -21,6 +22,8 @@ void logbook_close(struct logbook *book);
 
 /* Whether a line of this time belongs to another file than the open one. */
 bool logbook_is_other_day(const struct logbook *book, int64_t time);
+/* Whether the open file has been removed, renamed or replaced. */
+bool logbook_is_detached(const struct logbook *book);
 /* Opens the day's file, which begins a line if the last one was torn, and removes those that are too old. 0 or -errno with error. */
 int logbook_turn(struct logbook *book, int64_t time, struct keel_buffer *error);
 /* A line, which waits to be written. */

@@ -128,6 +128,16 @@ static int on_gap(struct recorder *recorder)
 	return list_all(recorder);
 }
 
+static int recorder_start(struct recorder *recorder)
+{
+	const int ret = logbook_turn(&recorder->book, recorder->now, recorder->error);
+
+	if (ret)
+		return ret;
+	say(recorder, RECORD_START);
+	return list_all(recorder);
+}
+
 /* The day's file, and every second what waits. */
 static int keep_up(struct recorder *recorder)
 {
@@ -150,6 +160,9 @@ static int keep_up(struct recorder *recorder)
 	} else if (recorder->now - recorder->written >= WRITE_EVERY || recorder->book.waiting.len > WRITE_AT) {
 		ret = logbook_write(&recorder->book, recorder->error);
 		recorder->written = recorder->now;
+		/* Only after a write: START must be the new file's first line, or the missing period would count as known. */
+		if (!ret && logbook_is_detached(&recorder->book))
+			ret = recorder_start(recorder);
 	}
 	return ret;
 }
@@ -216,11 +229,7 @@ static int on_joined(void *arg)
 	int ret;
 
 	tick(recorder);
-	ret = logbook_turn(&recorder->book, recorder->now, recorder->error);
-	if (ret)
-		return ret;
-	say(recorder, RECORD_START);
-	ret = list_all(recorder);
+	ret = recorder_start(recorder);
 	if (!ret)
 		sd_notify(0, "READY=1");
 	return ret;

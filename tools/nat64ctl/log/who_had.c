@@ -121,8 +121,10 @@ static void show_silence(const struct history *history)
 		printf("from %s ", record_time_show(history->silent_from, time));
 	if (history->silent_until)
 		printf("to %s\n", record_time_show(history->silent_until, time));
-	else
+	else if (history->silent_from)
 		printf("on\n");
+	else
+		printf("of that day\n");
 }
 
 static void show_text(const struct history *history)
@@ -147,9 +149,10 @@ static int read_query(char **operands, int n, struct history_query *out, struct 
 	if (ret)
 		return ret;
 	if (record_time_parse(operands[1], strlen(operands[1]), &query.from)) {
-		keel_buffer_printf(
-			error, "invalid time '%s': use 2026-11-30T20:16:34Z, 2026-11-30T21:16:34+01:00 or @1796069794",
-			operands[1]);
+		keel_buffer_printf(error,
+				   "invalid time '%s': give the seconds and the time zone, as in "
+				   "2026-11-30T20:16:34Z, 2026-11-30T21:16:34+01:00 or @1796069794",
+				   operands[1]);
 		return -EINVAL;
 	}
 	query.until = query.from + A_SECOND;
