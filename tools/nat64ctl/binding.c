@@ -112,6 +112,20 @@ static int put_line(struct nl_msg *message, const struct pool4_entry *line)
 	return nla_nest_end(message, nest) < 0 ? -ENOMEM : 0;
 }
 
+/* The limits for which the module's netlink policy names no cause. */
+static int pool4_validate(const struct pool4_entry *entry, char **words, struct keel_buffer *error)
+{
+	if (entry->prefix.length < 16) {
+		keel_buffer_printf(error, "pool4: '%s' is larger than a /16: use several entries", words[0]);
+		return -EINVAL;
+	}
+	if (!entry->first || !entry->last) {
+		keel_buffer_printf(error, "invalid port '%s': ports start at 1", words[1]);
+		return -EINVAL;
+	}
+	return 0;
+}
+
 int change_pool4(struct keel_netlink *kernel, uint8_t command, const char *name, char **words, int n,
 		 struct keel_buffer *error)
 {
@@ -119,6 +133,8 @@ int change_pool4(struct keel_netlink *kernel, uint8_t command, const char *name,
 	struct pool4_entry line;
 	int ret = pool4_parse(words, n, &line, error);
 
+	if (!ret)
+		ret = pool4_validate(&line, words, error);
 	if (ret)
 		return ret;
 	message = instance_message(kernel, command, 0, name);

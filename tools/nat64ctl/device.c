@@ -33,7 +33,7 @@ static int put_number(struct nl_msg *message, int type, const char *name, const 
 static int put_prefix(struct nl_msg *data, const char *text, struct keel_buffer *error)
 {
 	struct prefix6 prefix;
-	const int ret = prefix6_parse(text, &prefix, error);
+	const int ret = prefix6_parse_pool6(text, &prefix, error);
 
 	if (ret)
 		return ret;

@@ -52,6 +52,21 @@ int prefix6_parse(const char *text, struct prefix6 *out, struct keel_buffer *err
 	return ret;
 }
 
+int prefix6_parse_pool6(const char *text, struct prefix6 *out, struct keel_buffer *error)
+{
+	struct prefix6 prefix;
+	const int ret = prefix6_parse(text, &prefix, error);
+
+	if (ret)
+		return ret;
+	if (prefix.length > 96) {
+		keel_buffer_printf(error, "pool6: '%s' must end with /32, /40, /48, /56, /64 or /96", text);
+		return -EINVAL;
+	}
+	*out = prefix;
+	return 0;
+}
+
 static const char *show(int family, const void *address, uint8_t length, char out[PREFIX_TEXT])
 {
 	char text[INET6_ADDRSTRLEN] = "?";

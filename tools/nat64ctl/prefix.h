@@ -24,6 +24,8 @@ struct prefix6 {
 /* "192.0.2.0/24"; an address alone is a whole one. 0 or -EINVAL with error. */
 int prefix4_parse(const char *text, struct prefix4 *out, struct keel_buffer *error);
 int prefix6_parse(const char *text, struct prefix6 *out, struct keel_buffer *error);
+/* Also rejects a missing or too large length, for which the module's netlink policy names no cause. */
+int prefix6_parse_pool6(const char *text, struct prefix6 *out, struct keel_buffer *error);
 /* Into out, which is returned. */
 const char *prefix4_show(const void *address, uint8_t length, char out[PREFIX_TEXT]);
 const char *prefix6_show(const void *address, uint8_t length, char out[PREFIX_TEXT]);

@@ -87,7 +87,7 @@ static int put_pool6(struct nl_msg *message, const char *text, struct keel_buffe
 	struct prefix6 prefix = { .length = 0 };
 
 	if (strcasecmp(text, "none")) {
-		const int ret = prefix6_parse(text, &prefix, error);
+		const int ret = prefix6_parse_pool6(text, &prefix, error);
 
 		if (ret)
 			return ret;
