@@ -6,6 +6,8 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 #include "tools/nat64ctl/check_network.h"
@@ -14,8 +16,10 @@
 #include "tools/nat64ctl/command.h"
 #include "tools/nat64ctl/map/map.h"
 
-#define INSTANCES_MAX 256   /* upper bound of net.nat64.max_instances */
-#define SMALL_BLOCK_SIZE 16 /* of a small pool, if block-size is not set */
+#define INSTANCES_MAX 256                  /* upper bound of net.nat64.max_instances */
+#define SMALL_BLOCK_SIZE 16                /* of a small pool, if block-size is not set */
+#define CONFIG_FILE "/etc/nat64.conf"      /* of nat64.service */
+#define LOG_DIRECTORY "/var/lib/nat64-log" /* of nat64-log.service */
 
 long number_in(const char *path)
 {
@@ -131,6 +135,15 @@ static void check_conntrack(void)
 		    count, limit);
 }
 
+static void check_log(void)
+{
+	struct statvfs disk;
+
+	if (!statvfs(LOG_DIRECTORY, &disk) && disk.f_blocks && !disk.f_bavail)
+		say("note: the disk of " LOG_DIRECTORY
+		    " is full, so port assignments may go unrecorded: free some space");
+}
+
 struct seen {
 	unsigned instances, idle, owns;
 	struct own own[INSTANCES_MAX];
@@ -156,6 +169,7 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	memcpy(&own->pool6, nla_data(attrs[OSNC_NAT64_ATTR_POOL6]), 16);
 	snprintf(own->name, sizeof(own->name), "%s", nla_get_string(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]));
 	own->stateless = nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) == OSNC_NAT64_STATELESS;
+	own->has_eamt = nla_get_u32(attrs[OSNC_NAT64_ATTR_EAM_COUNT]);
 	own->hooks = instance_setting(attrs, OSNC_NAT64_SETTING_HOOKS);
 	own->ftp_alg = instance_setting(attrs, OSNC_NAT64_SETTING_FTP_ALG);
 	own->failover = instance_setting(attrs, OSNC_NAT64_SETTING_FAILOVER);
@@ -204,7 +218,10 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 	if (ret)
 		return ret;
 	found = seen.idle;
-	if (!seen.instances)
+	if (!seen.instances && !access(CONFIG_FILE, F_OK))
+		found += say("no instance in this namespace: to load " CONFIG_FILE
+			     ", run systemctl restart nat64; systemctl status nat64 shows its errors");
+	else if (!seen.instances)
 		found += say("no instance in this namespace: nat64ctl instance add");
 	found += check_forwarding();
 	found += check_devices();
@@ -214,7 +231,9 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 		struct own *own = &seen.own[i];
 
 		device_find(own);
-		if (map_check(kernel, own, &found))
+		own->has_map = map_check(kernel, own, &found);
+		check_drops(kernel, own);
+		if (own->has_map)
 			continue;
 		if (!own->stateless)
 			found += check_pool4(kernel, own);
@@ -228,6 +247,7 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 		check_setup(kernel, own);
 	}
 	check_conntrack();
+	check_log();
 	check_network(seen.own, seen.owns);
 	return found ? EXIT_FOUND : 0;
 }

@@ -131,8 +131,14 @@ static unsigned pool4_check_device_route(const struct pool4_check *check, const 
 {
 	const char *device = check->instance->device;
 
-	if (way4(check->route, 0, 0, pool4_address(entry)).device == if_nametoindex(device))
+	if (way4(check->route, 0, 0, pool4_address(entry)).device == if_nametoindex(device)) {
+		/* Only a note: an upstream router or iptables-legacy may do the source NAT. */
+		if (prefix4_is_private(pool4_address(entry)) && !check->rule_count)
+			printf("note: instance %s: pool4 %s is private, and nftables has no source NAT: to reach the "
+			       "Internet, add to a postrouting chain: ip saddr %s masquerade\n",
+			       check->instance->name, text, text);
 		return 0;
+	}
 	if (pool4_owner(check, entry))
 		printf("instance %s: pool4 %s has an address of this router, which cannot be routed into %s: "
 		       "use a private address and masquerading, or hooks=1\n",
@@ -198,6 +204,23 @@ static unsigned pool4_check_entries(struct keel_netlink *kernel, const struct po
 	return found + unanswered;
 }
 
+/* The hooks take every packet to pool6, even one for the router itself. */
+static void pool6_note_local(const struct own *instance, const struct ifaddrs *addresses)
+{
+	for (const struct ifaddrs *own = addresses; own; own = own->ifa_next) {
+		const struct sockaddr_in6 *address = (const void *)own->ifa_addr;
+
+		if (!address || address->sin6_family != AF_INET6)
+			continue;
+		if (memcmp(&address->sin6_addr, &instance->pool6, instance->length / 8) != 0)
+			continue;
+		printf("note: instance %s: pool6 contains an address of %s, which hosts then cannot reach: choose an "
+		       "unused prefix\n",
+		       instance->name, own->ifa_name);
+		return;
+	}
+}
+
 unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
@@ -209,7 +232,7 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 			     OSNC_NAT64_ATTR_MAX, pool4_collect, &check.entries, &error)) {
 		printf("instance %s: cannot read its pool4 or the router's addresses: %s\n", instance->name,
 		       error.len ? keel_buffer_text(&error) : strerror(errno));
-	} else if (!check.entries.count && instance->automatic && instance->hooks) {
+	} else if (!check.entries.count && instance->automatic && instance->hooks && !instance->failover) {
 		if_indextoname(way4(check.route, 0, 0, WAY4_ANY_GLOBAL_ADDRESS).device, check.uplink);
 		found = check_uplink(kernel, instance, check.addresses, check.uplink);
 	} else if (!check.entries.count) {
@@ -221,6 +244,8 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 		check.rule_count = nft_snat_list(check.rules);
 		found = pool4_check_entries(kernel, &check);
 	}
+	if (instance->hooks)
+		pool6_note_local(instance, check.addresses);
 	free(check.entries.entry);
 	freeifaddrs(check.addresses);
 	nl_socket_free(check.route);

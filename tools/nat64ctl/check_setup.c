@@ -8,14 +8,27 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/nft.h"
 #include "tools/nat64ctl/prefix.h"
+#include "tools/nat64ctl/sync/status.h"
 #include "tools/nat64ctl/text.h"
 #include "tools/nat64ctl/way.h"
 
 #define KEEPALIVED_FILE "/etc/keepalived/keepalived.conf"
 
+static bool setup_has_map(const struct own *instance)
+{
+	return instance->has_map;
+}
+
+/* As if mode=stateful was forgotten. Beside an EAMT, unmapped sources are normal. */
+static bool setup_has_only_pool6(const struct own *instance)
+{
+	return instance->stateless && !instance->has_eamt && !instance->has_map;
+}
+
 /* Drop counters whose cause is the configuration. */
 static const struct {
 	const char *counter, *cause;
+	bool (*applies)(const struct own *instance); /* NULL: to every instance */
 } setup_drops[] = {
 	{ "wkp_non_global",
 	  "private IPv4 addresses within 64:ff9b::/96: use your own prefix, or set wkp-non-global=1" },
@@ -25,10 +38,20 @@ static const struct {
 	{ "session_limit", "a full session table: raise max-sessions or net.nat64.max_sessions" },
 	{ "subscriber_sessions", "a subscriber's session quota: raise max-sessions or max-per-subscriber" },
 	{ "no_route", "a missing route: see that the uplink and the LAN are up and have their routes" },
+	{ "source_unmapped", "a source without a mapping: add an EAMT entry or, for NAT64, set mode=stateful",
+	  setup_has_only_pool6 },
+	{ "source_unmapped",
+	  "a source outside its rules: compare the customer's prefix and source NAT with nat64ctl map lookup",
+	  setup_has_map },
+	{ "scope", "a reserved address: see that pool6 has one length on the border relay and the customer edge",
+	  setup_has_map },
+	{ "map_source", "a source address or port that is not the customer's: compare nat64ctl map lookup on the "
+			"border relay and the customer edge" },
 };
 
-static int setup_note_drops(uint8_t command, struct nlattr **attrs, void *name)
+static int setup_note_drops(uint8_t command, struct nlattr **attrs, void *arg)
 {
+	const struct own *instance = arg;
 	struct nlattr *fields[OSNC_NAT64_COUNTER_MAX + 1] = { NULL };
 	uint64_t count;
 
@@ -37,11 +60,23 @@ static int setup_note_drops(uint8_t command, struct nlattr **attrs, void *name)
 	    !fields[OSNC_NAT64_COUNTER_NAME] || !fields[OSNC_NAT64_COUNTER_VALUE])
 		return 0;
 	count = nla_get_u64(fields[OSNC_NAT64_COUNTER_VALUE]);
-	for (size_t i = 0; count && i < KEEL_COUNT(setup_drops); i++)
-		if (!nla_strcmp(fields[OSNC_NAT64_COUNTER_NAME], setup_drops[i].counter))
-			printf("note: instance %s has dropped %" PRIu64 " packets because of %s\n", (const char *)name,
-			       count, setup_drops[i].cause);
+	for (size_t i = 0; count && i < KEEL_COUNT(setup_drops); i++) {
+		if (nla_strcmp(fields[OSNC_NAT64_COUNTER_NAME], setup_drops[i].counter))
+			continue;
+		if (setup_drops[i].applies && !setup_drops[i].applies(instance))
+			continue;
+		printf("note: instance %s has dropped %" PRIu64 " packets because of %s\n", instance->name, count,
+		       setup_drops[i].cause);
+	}
 	return 0;
+}
+
+void check_drops(struct keel_netlink *kernel, const struct own *instance)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+
+	keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_STATS_GET, NLM_F_DUMP, instance->name),
+			 OSNC_NAT64_ATTR_MAX, setup_note_drops, (void *)instance, &ignored);
 }
 
 static int setup_find_private_eam(uint8_t command, struct nlattr **attrs, void *arg)
@@ -126,11 +161,11 @@ void check_setup(struct keel_netlink *kernel, const struct own *instance)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
 
-	keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_STATS_GET, NLM_F_DUMP, instance->name),
-			 OSNC_NAT64_ATTR_MAX, setup_note_drops, (void *)instance->name, &ignored);
 	if (instance->stateless && instance->hooks)
 		setup_note_private_eam(kernel, instance->name, &ignored);
 	setup_note_firewall(instance);
-	if (instance->failover)
+	if (instance->failover) {
 		setup_note_keepalived(instance, &ignored);
+		sync_status_note(instance->name);
+	}
 }

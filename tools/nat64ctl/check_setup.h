@@ -7,5 +7,7 @@
 
 /* Prints a note for each. What cannot be read yields none. */
 void check_setup(struct keel_netlink *kernel, const struct own *instance);
+/* Notes the drop counters whose cause is the configuration. */
+void check_drops(struct keel_netlink *kernel, const struct own *instance);
 
 #endif

@@ -72,19 +72,12 @@ static int add_name(struct names *names, const char *name)
 	return 0;
 }
 
-/* What goes with a device is not the file's. */
-static int note_name(uint8_t command, struct nlattr **attrs, void *arg)
-{
-	if (attrs[OSNC_NAT64_ATTR_DEVICE])
-		return 0;
-	return add_name(arg, nla_get_string(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]));
-}
-
 /* ---- statements --------------------------------------------------------------------------------------- */
 
 struct load {
 	struct keel_netlink *kernel;
 	struct names there;            /* in the kernel before */
+	struct names stateful;         /* among those */
 	struct names stated;           /* in the file so far */
 	bool nested[INSTANCES_MAX];    /* by index in stated: eamt-overlap is set */
 	bool automatic[INSTANCES_MAX]; /* likewise: it can have an automatic pool */
@@ -93,6 +86,21 @@ struct load {
 	size_t eams_sent;
 	unsigned line; /* that an error is reported for; 0: the whole file */
 };
+
+/* What goes with a device is not the file's. */
+static int note_name(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	const char *name = nla_get_string(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]);
+	struct load *load = arg;
+	int ret;
+
+	if (attrs[OSNC_NAT64_ATTR_DEVICE])
+		return 0;
+	ret = add_name(&load->there, name);
+	if (!ret && nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) == OSNC_NAT64_STATEFUL)
+		ret = add_name(&load->stateful, name);
+	return ret;
+}
 
 /* Sends the pending EAMT entries, which are of one instance. On failure, load->line is that of the rejected entry. */
 static int send_eams(struct load *load, struct keel_buffer *error)
@@ -172,6 +180,12 @@ static int state_instance(struct load *load, char **words, int n, bool owned, st
 	if (!owned && !has_name(&load->there, words[1]))
 		return change_instance(load->kernel, OSNC_NAT64_CMD_INSTANCE_ADD, words[1], false, words + 2, n - 2,
 				       error);
+	/* Not an error, because released versions load such a file. */
+	if (has_name(&load->stateful, words[1]) && !words_value(words, n, "mode", NULL))
+		fprintf(stderr,
+			"nat64ctl: warning: line %u has no mode, so instance %s keeps its mode and pool4 now, but is "
+			"stateless after a restart: add mode=stateful\n",
+			load->line, words[1]);
 	ret = change_instance(load->kernel, OSNC_NAT64_CMD_INSTANCE_SET, words[1], true, words + 2, n - 2, error);
 	if (!ret)
 		ret = tell(load->kernel, instance_message(load->kernel, OSNC_NAT64_CMD_EAMT_REMOVE, 0, words[1]),
@@ -366,7 +380,7 @@ static int load_commit(struct load *load, char *text, struct keel_buffer *error)
 	/* what is there is read within the transaction: if it changes before the commit, the kernel refuses that */
 	if (!ret)
 		ret = keel_netlink_ask(kernel, keel_netlink_message(kernel, OSNC_NAT64_CMD_INSTANCE_GET, NLM_F_DUMP),
-				       OSNC_NAT64_ATTR_MAX, note_name, &load->there, error);
+				       OSNC_NAT64_ATTR_MAX, note_name, load, error);
 	while (!ret && text) {
 		load->line++;
 		ret = state(load, strsep(&text, "\n"), error);
@@ -465,6 +479,7 @@ static int load_text(struct keel_netlink *kernel, const char *path, char *text, 
 		keel_buffer_printf(error, ": %s", why.len ? keel_buffer_text(&why) : strerror(-ret));
 	}
 	free_names(&load.there);
+	free_names(&load.stateful);
 	free_names(&load.stated);
 	free(load.eamt.entry);
 	free(load.pool4.entry);

@@ -60,10 +60,19 @@ def test_guide():
 	assert "snat to 192.0.2.18:1024-1275" in run("edge", "nat64ctl check")
 	run("edge", "nft -f -", example("nat").replace("1275", "1276"))
 	assert "no source NAT on map0 keeps to" in run("edge", "nat64ctl check", status=4)
+	run("edge", "nat64ctl load -", example("edge").replace("pack-ports=1", ""))
+	for ports, status in (("1025-1275", 4), ("2256-2260", 4), ("2256-2259", 0)):
+		run("edge", "nft -f -", "flush ruleset\n" + example("nat").replace("1025-1275", ports))
+		assert ("set pack-ports=1" in run("edge", "nat64ctl check", status=status)) == bool(status)
+	run("edge", "nat64ctl load -", re.sub("end-user-prefix.*", "", example("edge")))
+	assert "give its rule an end-user-prefix" in run("edge", "nat64ctl check", status=4)
+	edges_load()
 	for name in ("edge", "neighbour"):
 		run(name, "nft -f -", "flush ruleset\n" + example("nat"))
 	run("edge", f"ip route del {EDGE6}")
 	assert "MAP address is not routed into map0" in run("edge", "nat64ctl check", status=4)
+	run("edge", "ip route del default")
+	assert "default route does not lead into map0" in run("edge", "nat64ctl check", status=4)
 	edges_load()
 	assert run("edge", "nat64ctl check") + run("nat", "nat64ctl check") == ""
 	assert run("nat", "nat64ctl save") == example("relay")
@@ -180,6 +189,13 @@ def test_foreign_ports():
 		raise AssertionError("the neighbour's port passed")
 	except PermissionError:  # ICMPv6 type 1, code 5
 		assert counter("nat", "map_source") == 1
+	opened("edge", socket.AF_INET6, DATAGRAM, bind=(EDGE6, 1232)).sendto(b"x", ("2001:db8:ffff::c633:6402", 9))
+	until(lambda: counter("nat", "scope"))
+	assert "pool6 has one length" in run("nat", "nat64ctl check")
+	assert "port that is not the customer's" in run("nat", "nat64ctl check")
+	opened("client", socket.AF_INET6, DATAGRAM, bind=("2001:db8:100::1", 0)).sendto(b"x", (SERVER6, 9))
+	until(lambda: counter("nat", "source_unmapped"))
+	assert "a source outside its rules" in run("nat", "nat64ctl check")
 	run("edge", f"ip address del {EDGE6} dev lo")
 	udp("server").sendto(b"x", (SHARED, 22))
 	until(lambda: counter("nat", "map_port") == 1)

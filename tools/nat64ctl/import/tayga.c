@@ -241,6 +241,11 @@ static void tayga_add_device(const struct tayga *tayga)
 	import->has_device = true;
 	if (import->stateful) {
 		import_note(import, "dynamic-pool: hosts share addresses and ports instead of leasing an address each");
+		import_note(
+			import,
+			"dynamic-pool: stopping Debian's tayga service removes its masquerading (CONFIGURE_NAT44);");
+		import_note(import, "  if you rely on that, add to a postrouting chain: ip saddr %s masquerade",
+			    tayga->pool4);
 		tayga_add_route(import, tayga->pool4);
 		tayga_add_route(import, tayga->pool6);
 	} else if (import_tun_copy(import)) {

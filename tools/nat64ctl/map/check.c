@@ -25,6 +25,25 @@ static unsigned map_check_route6(const struct own *instance, const struct map_en
 	return 1;
 }
 
+/* Only a note: policy routing may choose the device for the hosts' packets alone. */
+static void map_note_route4(const struct own *instance)
+{
+	struct nl_sock *socket = keel_rtnetlink_open();
+
+	if (socket && way4(socket, 0, 0, WAY4_ANY_GLOBAL_ADDRESS).device != if_nametoindex(instance->device))
+		printf("note: instance %s: the IPv4 default route does not lead into %s: ip route replace default dev %s\n",
+		       instance->name, instance->device, instance->device);
+	nl_socket_free(socket);
+}
+
+/* Whether the rule's ports lie within one of the set's several ranges. */
+static bool map_ports_contain(const struct map_ports *ports, const struct nft_snat *rule)
+{
+	if (rule->first < ports->first)
+		return false;
+	return (rule->first - ports->first) % ports->step + rule->last - rule->first < ports->size;
+}
+
 /* Source NAT must stay within the CE's address and ports. Without any, the hosts may still have those themselves. */
 static unsigned map_check_source_nat(const struct own *instance, const struct map_entry *entry)
 {
@@ -44,8 +63,10 @@ static unsigned map_check_source_nat(const struct own *instance, const struct ma
 		if (nft_snat_matches_device(&rules[i], instance->device))
 			rule = &rules[i];
 	fits = rule && (!rule->address || rule->address == ntohl(entry->edge.address4));
-	if (fits && entry->edge.psid_length)
-		fits = rule->first && (!one_range || (rule->first >= first && rule->last <= last));
+	if (fits && entry->edge.psid_length && one_range)
+		fits = rule->first && rule->first >= first && rule->last <= last;
+	else if (fits && entry->edge.psid_length)
+		fits = map_ports_contain(&ports, rule);
 	if (fits)
 		return 0;
 	inet_ntop(AF_INET, &entry->edge.address4, address, sizeof(address));
@@ -75,11 +96,15 @@ bool map_check(struct keel_netlink *kernel, const struct own *instance, unsigned
 	for (size_t i = 0; i < list.len / sizeof(*entry); i++) {
 		if (!entry[i].has_edge)
 			continue;
+		map_note_route4(instance);
 		*found += map_check_route6(instance, &entry[i]);
 		*found += map_check_source_nat(instance, &entry[i]);
 		return true;
 	}
-	if (!instance->hooks)
-		*found += check_device_route6(instance);
+	if (!instance->hooks && check_device_route6(instance)) {
+		printf("note: instance %s is a border relay; for a customer edge, give its rule an end-user-prefix instead\n",
+		       instance->name);
+		++*found;
+	}
 	return true;
 }

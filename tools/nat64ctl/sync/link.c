@@ -129,8 +129,9 @@ static const char *sync_stream_failure(struct bufferevent *stream, short what, b
 		return "no answer from the peer";
 	while ((tls_error = bufferevent_get_openssl_error(stream)))
 		if (ERR_GET_LIB(tls_error) == ERR_LIB_SSL)
-			return in_handshake ? "TLS authentication failed: both routers need the same key file"
-					    : "TLS error";
+			return in_handshake
+				       ? "TLS authentication failed: both routers must start with the same key file"
+				       : "TLS error";
 	return what & BEV_EVENT_EOF || !cause ? "closed by the peer" : strerror(cause);
 }
 

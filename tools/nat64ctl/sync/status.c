@@ -144,3 +144,27 @@ int sync_status_show(const struct given *given, const char *instance, struct kee
 	json_decref(status);
 	return synchronized || given->prometheus ? 0 : EXIT_FOUND;
 }
+
+void sync_status_note(const char *instance)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer address = { 0 };
+	const char *state, *detail;
+	json_t *status;
+
+	sync_status_address(&(struct given){ 0 }, instance, &address);
+	if (address.failed)
+		return;
+	status = status_fetch(keel_buffer_text(&address));
+	if (!status) {
+		printf("note: instance %s: a fail-over can lose sessions, because nat64ctl sync does not answer on %s: "
+		       "systemctl status nat64-sync@%s\n",
+		       instance, keel_buffer_text(&address), instance);
+		return;
+	}
+	state = status_get_text(status, "state");
+	detail = status_get_text(status, "detail");
+	if (strcmp(state, SYNC_SYNCHRONIZED) != 0)
+		printf("note: instance %s: a fail-over can lose sessions, because nat64ctl sync is %s%s%s\n", instance,
+		       state, *detail ? ": " : "", detail);
+	json_decref(status);
+}

@@ -38,5 +38,7 @@ int sync_status_listen(const struct given *given, const char *instance, int *fd,
 void sync_status_write(int fd, const struct sync_status *status);
 /* Asks the daemon and prints its status. Returns 0 if it is synchronized, else EXIT_FOUND; or -errno with error. */
 int sync_status_show(const struct given *given, const char *instance, struct keel_buffer *error);
+/* For check: prints a note unless the daemon on the default socket is synchronized. */
+void sync_status_note(const char *instance);
 
 #endif
