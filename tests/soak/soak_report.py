@@ -29,7 +29,7 @@ CHARTS = {
 	"descriptors": Chart("Descriptors other than segments", Rule(4, 0.03), True),
 	"segments": Chart("Open segments", Rule(16, cause="a node keeps up to 512 idle segments open", ceiling=512), True),
 	"threads": Chart("Threads", Rule(3), True),
-	"stores": Chart("Mail stores (MiB)", Rule(8, 0.15)),
+	"stores": Chart("Mail stores (MiB)", Rule(24)),  # a dozen preallocated segments
 	"journals": Chart("Journals (MiB)", Rule(16, cause="entries stay up to cluster.journal_size", ceiling=256)),
 	"traces": Chart("Trace files (MiB)", Rule(0.1, cause="events stay up to trace.size", ceiling=512, per_minute=0.5)),
 	"logs": Chart("Logs (MiB)", Rule(0.1, cause="each session is logged, and the lab rotates no log", per_minute=0.5)),
