@@ -52,7 +52,7 @@ def draw(path, x_label, y_label, series, marks=None):
 			style, left, top = STYLES[i] + ' stroke-width="1.3"', LEFT + 135 * (i % 4), 10 + 16 * (i // 4)
 		parts += [line([place(*point) for point in points], style), line([(left, top), (left + 30, top)], style),
 			  text(left + 36, top + 4, name, "start")]
-		if not i and len(points) < 20:
+		if not i and len(series) <= 2 and len(points) < 20:
 			parts += ['<circle cx="{:.1f}" cy="{:.1f}" r="3"/>'.format(*place(*point)) for point in points]
 	with open(path, "w", encoding="utf-8") as file:
 		file.write("\n".join([*parts, "</svg>\n"]))

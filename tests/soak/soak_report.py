@@ -21,7 +21,7 @@ class Chart(typing.NamedTuple):
 
 
 CHARTS = {
-	"node-heap": Chart("Allocated heap of the nodes (MiB)", Rule(4), True),
+	"node-heap": Chart("Allocated heap of the nodes (MiB)", Rule(8), True),  # a catch-up enlarges reused buffers
 	"node-memory": Chart("Anonymous memory of the nodes (MiB)",
 			     Rule(4, cause="malloc keeps the pages of each arena's peak", ceiling=192, per_minute=1.5), True),
 	"daemon-memory": Chart("Anonymous memory of the daemons (KiB)", Rule(256, 0.05), True),
@@ -40,7 +40,7 @@ CHARTS = {
 	"backlog": Chart("Mail in transit", Rule(10)),
 	"latency": Chart("Median latency (ms)", Rule(50, 1)),
 	"latency-max": Chart("Greatest latency (ms)", Rule(1000, 1)),
-	"commands": Chart("Duration of commands (s)", Rule(2, 1)),
+	"commands": Chart("Duration of commands and visits (s)", Rule(2, 1)),
 }
 
 
