@@ -10,9 +10,9 @@
 #include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
-/* The member "password" or "hash" as a stored hash; neither: "", nobody logs in. */
 #define UPDATE_ATTEMPTS_MAX 64
 
+/* The member "password" or "hash" as a stored hash; neither: "", nobody logs in. */
 static int take_hash(const struct admin *admin, json_t *request, char out[STORE_HASH_MAX], struct keel_buffer *error)
 {
 	const char *password, *hash;
