@@ -54,26 +54,43 @@ static bool root_is_alone(struct member *member)
 	return alone;
 }
 
-bool member_time_confirm(struct member *member, uint64_t *now)
+/* Returns the number of offsets. The first is this node's. */
+static unsigned offsets_collect(struct member *member, int64_t offsets[CLUSTER_REPLICAS_MAX + 1])
 {
 	uint64_t nodes[CLUSTER_REPLICAS_MAX];
-	int64_t offsets[CLUSTER_REPLICAS_MAX + 1] = { 0 }; /* the first is this node's */
 	const unsigned node_count = member_root_nodes(member, nodes);
 	unsigned count = 1;
 
+	offsets[0] = 0;
 	for (unsigned i = 0; i < node_count; i++)
 		if (offset_ask(member, nodes[i], &offsets[count]))
 			count++;
+	return count;
+}
+
+/* Of two the earlier: if it is the wrong one, its correction ends a token early instead of prolonging it. */
+static int64_t offsets_median(int64_t *offsets, unsigned count)
+{
 	qsort(offsets, count, sizeof(*offsets), offset_compare);
-	/* Of two the earlier: if it is the wrong one, its correction ends a token early instead of prolonging it. */
-	*now = (uint64_t)(time(NULL) + offsets[(count - 1) / 2]);
+	return offsets[(count - 1) / 2];
+}
+
+bool member_time_confirm(struct member *member, uint64_t *now)
+{
+	int64_t offsets[CLUSTER_REPLICAS_MAX + 1];
+	const unsigned count = offsets_collect(member, offsets);
+
+	/* Either of two clocks may be the wrong one, so this node's must not confirm itself. */
+	if (count == 2)
+		offsets[0] = offsets[1];
+	*now = (uint64_t)(time(NULL) + offsets_median(offsets, count));
 	return count > 1 || root_is_alone(member);
 }
 
 uint64_t member_time(struct member *member)
 {
-	uint64_t now;
+	int64_t offsets[CLUSTER_REPLICAS_MAX + 1];
+	const unsigned count = offsets_collect(member, offsets);
 
-	member_time_confirm(member, &now);
-	return now;
+	return (uint64_t)(time(NULL) + offsets_median(offsets, count));
 }

@@ -9,7 +9,8 @@ struct member;
 
 /*
  * Blocks; not for the member's thread. Sets *now to the median of the clocks of this node and the root group's reachable
- * nodes, in Unix seconds. Returns false if the group has other nodes and none has answered: *now is then this node's.
+ * nodes, in Unix seconds; if only one has answered, to its clock. Returns false if the group has other nodes and none
+ * has answered: *now is then this node's.
  */
 bool member_time_confirm(struct member *member, uint64_t *now);
 
