@@ -11,7 +11,7 @@ import plot
 from soak_growth import MINUTES_MIN, Rule, Trend, growth_find
 
 KILLED = ("node3", "node4")  # the other nodes live through the run
-UNSERVED_MINUTES = 10
+GAP_MINUTES = 10
 
 
 class Chart(typing.NamedTuple):
@@ -62,11 +62,15 @@ def plots_write(samples, directory):
 	(directory / "index.html").write_text("\n".join(["<!doctype html><title>Soak</title>", *images, ""]))
 
 
+def gaps_find(times, minutes):
+	return [f"from minute {begin:.0f} to {end:.0f}"
+		for begin, end in itertools.pairwise(sorted([0, *times, minutes])) if end - begin > GAP_MINUTES]
+
+
 def service_check(served, minutes):
 	"""An idle site loses nothing, so every kind of client must succeed. served: {kind: minutes of its successes}"""
-	gaps = ((kind, *gap) for kind, times in served.items() for gap in itertools.pairwise(sorted([0, *times, minutes])))
-	return [f"UNSERVED no {kind} client succeeded from minute {begin:.0f} to {end:.0f}"
-		for kind, begin, end in gaps if end - begin > UNSERVED_MINUTES]
+	return [f"UNSERVED no {kind} client succeeded {gap}"
+		for kind, times in served.items() for gap in gaps_find(times, minutes)]
 
 
 def verdict_build(samples, findings):
@@ -77,6 +81,8 @@ def verdict_build(samples, findings):
 		if not series:
 			findings.append(f"UNSAMPLED {name}")
 		for key, points in series.items():
+			gaps = gaps_find((point[0] for point in points), samples[-1]["minute"])
+			findings += [f"UNSAMPLED {name} of {key} {gap}" for gap in gaps]
 			if chart.per_process and key in KILLED:
 				continue
 			trend, levels = growth_find(points, chart.rule)
