@@ -5,12 +5,12 @@ set -euo pipefail
 
 # mail_send TEXT
 mail_send() {
-	swaks --silent 2 --server 127.0.0.1 --from bob@example.net --to anna@example.org --body "$1"
+	swaks --silent 2 --server 127.0.0.1 --from bob@example.net --to anna@example.com --body "$1"
 }
 
 # mail_check URL TEXT
 mail_check() {
-	curl -sSk -u anna@example.org:secret-word -o "$TMPDIR/message" "$1"
+	curl -sSk -u anna@example.com:secret-word -o "$TMPDIR/message" "$1"
 	grep -q "^$2" "$TMPDIR/message" || fail "$1 lacks '$2': $(cat "$TMPDIR/message")"
 }
 
@@ -37,17 +37,17 @@ cluster_wait() {
 }
 
 job_first_boot() {
-	porcupinectl domain add example.org
-	echo secret-word | porcupinectl user add anna@example.org
+	porcupinectl domain add example.com
+	echo secret-word | porcupinectl user add anna@example.com
 	mail_send 'before the reboot'
 	mail_check 'imaps://127.0.0.1/INBOX;UID=1' 'before the reboot'
-	echo secret-word | porcupinectl user add ben@example.org
-	echo 'from a script' | setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/sbin/sendmail ben@example.org
-	curl -sSk -u ben@example.org:secret-word pop3s://127.0.0.1/1 | grep '^from a script' || fail 'sendmail does not deliver'
+	echo secret-word | porcupinectl user add ben@example.com
+	echo 'from a script' | setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/sbin/sendmail ben@example.com
+	curl -sSk -u ben@example.com:secret-word pop3s://127.0.0.1/1 | grep '^from a script' || fail 'sendmail does not deliver'
 
 	printf '%s\n' 'require ["regex", "reject"];' 'if header :regex "Subject" "^b[a]+d$" { reject "not wanted"; }' |
-		porcupinectl sieve put ben@example.org rules --activate
-	swaks --server 127.0.0.1 --from bob@example.net --to ben@example.org --header 'Subject: baad' >"$TMPDIR/refused" || true
+		porcupinectl sieve put ben@example.com rules --activate
+	swaks --server 127.0.0.1 --from bob@example.net --to ben@example.com --header 'Subject: baad' >"$TMPDIR/refused" || true
 	grep '550 .*not wanted' "$TMPDIR/refused" || fail "the script does not run: $(cat "$TMPDIR/refused")"
 	head -n 1 </dev/tcp/127.0.0.1/4190 | grep IMPLEMENTATION || fail 'no ManageSieve'
 

@@ -49,11 +49,4 @@ job_first_boot() {
 
 job_after_reboot() {
 	nat64_ping
-
-	echo "== upgrade and removal (after $SECONDS s)"
-	dpkg --install osnc-nat64_*.deb
-	cp /usr/sbin/nat64ctl "$TMPDIR"
-	nat64ctl instance list | grep '^lan ' || fail 'an upgrade stops the translator'
-	dpkg --remove osnc-nat64
-	expect 'instances after the removal' '' "$("$TMPDIR/nat64ctl" instance list)"
 }

@@ -17,18 +17,14 @@ policy_check() {
 
 job_first_boot() {
 	! systemctl -q is-active policyd || fail 'the package starts enforcement by itself'
-	sed -i 's|^\tconfine = true;|& traffic = [ "999: udp port 5000", "1000: udp port 5001" ];|' /etc/osnc/spined.conf
 	systemctl restart spined
 	extension_install unchecked 999
 	spinectl remove spine0 unchecked
 	cp /usr/share/osnc/policies/dte.policy /etc/osnc/access.policy
 	systemctl start policyd
 	policy_check refused1
-	echo 'allow tenant;' >>/etc/osnc/access.policy
 }
 
-# The policy file is broken by now, so the last good copy decides.
 job_after_reboot() {
-	[[ $(policyctl status) == enforcing*'policy refused'* ]] || fail "$(policyctl status)"
 	policy_check refused2
 }

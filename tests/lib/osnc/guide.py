@@ -15,6 +15,7 @@ from osnc import Failure, network
 from osnc.wait import wait_for
 
 END = "-- end of block"
+NAMESPACES = ("unshare", "--mount", "--net", "--uts", "--pid", "--kill-child", "--mount-proc")
 STAGE = """
 make -s build/default/etc/porcupined.conf
 install -D -t "$1/stage/usr/bin" build/default/bin/porcupined build/default/bin/porcupinectl
@@ -62,11 +63,11 @@ systemctl start porcupined
 
 
 class Host:
-	"""A root shell that is the first process of its namespaces, so that everything on the host ends with it."""
+	"""A root shell, by default the first process of its namespaces, so that everything on the host ends with it."""
 
-	def __init__(self, directory):
+	def __init__(self, directory, prefix=NAMESPACES):
 		self.shell = subprocess.Popen(
-			["unshare", "--mount", "--net", "--uts", "--pid", "--kill-child", "--mount-proc", "bash", "-eo", "pipefail"],
+			[*prefix, "bash", "-eo", "pipefail"],
 			stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, cwd="/",
 			env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/run/home", "SCRATCH": directory, "TOP": os.getcwd()})
 		self.printed = []

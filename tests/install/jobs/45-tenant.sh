@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+set -euo pipefail
+# A SPINE tenant without privileges, on the device of the previous job. udev and the unit's sandbox both meet /dev/spine.
+
+tenant_check() {
+	local alice=(setpriv --reuid alice --regid alice --init-groups)
+	"${alice[@]}" sh -c ': <>/dev/spine'
+	"${alice[@]}" spinectl install spine0 /usr/lib/spine/counter.bpf.o --name own --match 'udp port 5001'
+	"${alice[@]}" spinectl replace spine0 own /usr/lib/spine/counter.bpf.o
+	spinectl show spine0 own | grep 'udp port 5001' || fail 'replace resets the options'
+	ip netns exec friend bash -c 'echo >/dev/udp/203.0.113.1/5001'
+	wait_for 120 sh -c 'spinectl stats spine0 own | grep "passed 1"' || fail 'the extension saw no packet'
+	"${alice[@]}" spinectl remove spine0 own
+}
+
+job_first_boot() {
+	groupadd --system spine
+	useradd --uid 1000 --user-group --groups spine alice
+	echo 'control: { group = "spine"; };' >>/etc/osnc/spined.conf
+	systemctl restart spined
+	tenant_check
+}
+
+job_after_reboot() {
+	tenant_check
+}
