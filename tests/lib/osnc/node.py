@@ -107,6 +107,18 @@ class Endpoint:
 			client.login(account, password)
 		return client
 
+	def compact(self):
+		"""Compacts every segment, once no copy of a shard is reading them. Returns the bytes reclaimed."""
+		def attempt():
+			try:
+				return self.ask("compact", min_dead=0)
+			except Refused as refusal:
+				if "a copy is running" not in str(refusal):
+					raise
+				return None
+
+		return wait_for("the end of a copy", attempt)["freed"]
+
 	def send(self, account, message=b"Subject: test\r\n\r\ntext\r\n", limit=LIMIT):
 		"""Delivers by SMTP; raises smtplib's exceptions."""
 		with contextlib.closing(self.smtp(limit=limit)) as client:
