@@ -26,7 +26,9 @@ data_add() {
 	wait_for 120 grep -r '2001:db8:1::/64 192.0.2.' /var/lib/nat64-log
 	nat64ctl bib list lan | grep icmp | grep -o '192[0-9.]*#[0-9]*' | sed -n 1p >binding
 	date -u +%FT%TZ -d '1 second' >binding-time
-	sleep 2 # the log answers for a whole second
+	# The log answers for a whole second, and only once it has a later line.
+	sleep 2
+	systemctl restart nat64-log
 	policyctl revoke 'extension owner=1000' device install
 }
 
