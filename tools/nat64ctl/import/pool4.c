@@ -10,6 +10,8 @@
 
 #define LOCAL_PORT_FIRST 32768 /* the default of net.ipv4.ip_local_port_range */
 #define LOCAL_PORT_LAST 60999
+#define POOL4_ADDRESSES_MAX 65536 /* the module's NAT64_POOL_MAX */
+#define POOL4_ENTRIES_MAX 1024    /* its NAT64_POOL_LINES_MAX */
 
 static int import_pool4_append(struct entries *pool4, const struct pool4_entry *entry)
 {
@@ -155,6 +157,50 @@ static int import_pool4_cover(struct import *import, struct entries *pool4, cons
 	return import_pool4_append(pool4, &port);
 }
 
+/* Why the module would refuse the prefix, or NULL. */
+static const char *import_pool4_prefix_fault(const struct prefix4 *prefix)
+{
+	const uint32_t address = ntohl(prefix->address.s_addr);
+	const unsigned network = address >> IN_CLASSA_NSHIFT;
+
+	if (address & (uint64_t)UINT32_MAX >> prefix->length)
+		return "the prefix has bits set beyond its length";
+	if (!network || network == IN_LOOPBACKNET || address >= INADDR_UNSPEC_GROUP)
+		return "the addresses must be unicast";
+	return NULL;
+}
+
+/* Refuses a pool that would not load. Only the administrator can tell which addresses to give up. */
+static int import_pool4_check(const struct entries *pool4, struct keel_buffer *error)
+{
+	unsigned long long addresses = 0;
+	char text[PREFIX_TEXT];
+
+	for (size_t i = 0; i < pool4->count; i++) {
+		const struct prefix4 *prefix = &pool4->entry[i].pool4.prefix;
+		const char *fault = import_pool4_prefix_fault(prefix);
+
+		if (fault) {
+			keel_buffer_printf(error, "pool4 %s: %s", prefix4_show(&prefix->address, prefix->length, text),
+					   fault);
+			return -EINVAL;
+		}
+		addresses += 1ULL << (32 - prefix->length);
+	}
+	if (addresses > POOL4_ADDRESSES_MAX) {
+		keel_buffer_printf(error,
+				   "pool4 has %llu addresses, counted once per port range: reduce it to %d (a /16)",
+				   addresses, POOL4_ADDRESSES_MAX);
+		return -EINVAL;
+	}
+	if (pool4->count > POOL4_ENTRIES_MAX) {
+		keel_buffer_printf(error, "pool4 needs %zu entries: combine them into at most %d", pool4->count,
+				   POOL4_ENTRIES_MAX);
+		return -EINVAL;
+	}
+	return 0;
+}
+
 static void import_pool4_print_entries(struct import *import, const struct entries *pool4)
 {
 	char prefix[PREFIX_TEXT];
@@ -186,6 +232,8 @@ int import_pool4_print(struct import *import, struct entries *pool4, const struc
 
 	for (size_t i = 0; i < bib->count && !ret; i++)
 		ret = import_pool4_cover(import, pool4, &bib->entry[i].bib);
+	if (!ret)
+		ret = import_pool4_check(pool4, error);
 	if (ret)
 		return ret;
 	faulty = entries_check_bib(bib, pool4, &why);
