@@ -171,6 +171,8 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	own->stateless = nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) == OSNC_NAT64_STATELESS;
 	own->has_eamt = nla_get_u32(attrs[OSNC_NAT64_ATTR_EAM_COUNT]);
 	own->hooks = instance_setting(attrs, OSNC_NAT64_SETTING_HOOKS);
+	own->mark = instance_setting(attrs, OSNC_NAT64_SETTING_MARK);
+	own->mark_mask = instance_setting(attrs, OSNC_NAT64_SETTING_MARK_MASK);
 	own->ftp_alg = instance_setting(attrs, OSNC_NAT64_SETTING_FTP_ALG);
 	own->failover = instance_setting(attrs, OSNC_NAT64_SETTING_FAILOVER);
 	own->wide_pool = instance_setting(attrs, OSNC_NAT64_SETTING_WIDE_POOL);
@@ -206,6 +208,26 @@ static int look(uint8_t command, struct nlattr **attrs, void *arg)
 		seen->idle += say("instance %s has neither pool6 nor EAMT: it translates nothing",
 				  nla_get_string(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]));
 	return 0;
+}
+
+static bool instances_compete(const struct own *a, const struct own *b)
+{
+	if (!a->hooks || !b->hooks)
+		return false;
+	if (a->length != b->length || !IN6_ARE_ADDR_EQUAL(&a->pool6, &b->pool6))
+		return false;
+	/* With different masks, one can be the default for what the other leaves. */
+	return a->mark_mask == b->mark_mask && a->mark == b->mark;
+}
+
+static void check_shared_pool6(const struct own *instances, unsigned count)
+{
+	for (const struct own *a = instances; a < instances + count; a++)
+		for (const struct own *b = instances; b < a; b++)
+			if (instances_compete(a, b))
+				say("note: instances %s and %s have the same pool6, so one can take the other's packets: "
+				    "give each its own pool6, or its own mark with a mark-mask",
+				    b->name, a->name);
 }
 
 int run_check(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error)
@@ -246,6 +268,7 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 			check_own(kernel, own);
 		check_setup(kernel, own);
 	}
+	check_shared_pool6(seen.own, seen.owns);
 	check_conntrack();
 	check_log();
 	check_network(seen.own, seen.owns);

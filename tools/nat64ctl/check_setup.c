@@ -124,6 +124,18 @@ static void setup_note_reverse_path(const struct own *instance)
 	nl_socket_free(route);
 }
 
+static void setup_note_blocked(const struct own *instance)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer chain = { 0 };
+	const struct prefix6 pool6 = { instance->pool6, (uint8_t)instance->length };
+	char text[PREFIX_TEXT];
+
+	if (nft_forward_blocks(&pool6, &chain))
+		printf("note: instance %s: the chain %s drops the hosts' new connections: accept them as IPv6, "
+		       "from the LAN's interface to %s\n",
+		       instance->name, keel_buffer_text(&chain), prefix6_show(&pool6.address, pool6.length, text));
+}
+
 static void setup_note_firewall(const struct own *instance)
 {
 	const struct nft_forward forward = nft_forward_read();
@@ -132,6 +144,8 @@ static void setup_note_firewall(const struct own *instance)
 		setup_note_reverse_path(instance);
 	if (!forward.drops)
 		return;
+	if (!instance->stateless)
+		setup_note_blocked(instance);
 	if (instance->ftp_alg && !forward.assigns_helper)
 		printf("note: instance %s has ftp-alg, but the forward chain drops active FTP unless a rule assigns "
 		       "conntrack's FTP helper\n",

@@ -162,6 +162,7 @@ struct own {
 	unsigned length; /* not 0 */
 	bool stateless, hooks, ftp_alg, failover, wide_pool, has_eamt, has_map;
 	bool automatic; /* the module has automatic pools, and keeps masquerading off pool4's ports */
+	uint32_t mark, mark_mask;
 	unsigned subscriber_length, block_size; /* block_size: the smallest that the instance uses */
 	char device[IF_NAMESIZE];               /* a nat64 device that is up and uses the instance, or empty */
 };

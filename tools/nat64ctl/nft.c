@@ -3,13 +3,17 @@
 
 #include <arpa/inet.h>
 #include <linux/netfilter.h>
+#include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_nat.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nf_tables_compat.h>
 #include <linux/netfilter/nfnetlink.h>
+#include <netinet/ip6.h>
 #include <netlink/attr.h>
 #include <netlink/netlink.h>
+#include <sys/param.h>
 
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/rtnetlink.h"
 
 /* What the expressions of one rule have established so far. */
@@ -171,13 +175,20 @@ static struct nlattr *nft_find6(struct nl_msg *message, int type)
 	return nlmsg_find_attr(nlmsg_hdr(message), sizeof(*header), type);
 }
 
-static int nft_forward_parse_chain(struct nl_msg *message, void *arg)
+static bool nft_chain_drops_forwarded(struct nl_msg *message)
 {
 	const struct nlattr *policy = nft_find6(message, NFTA_CHAIN_POLICY);
+
+	if (nft_get_u32(nft_find6(message, NFTA_CHAIN_HOOK), NFTA_HOOK_HOOKNUM) != NF_INET_FORWARD)
+		return false;
+	return policy && ntohl(nla_get_u32(policy)) == NF_DROP;
+}
+
+static int nft_forward_parse_chain(struct nl_msg *message, void *arg)
+{
 	struct nft_forward *forward = arg;
 
-	if (policy && nft_get_u32(nft_find6(message, NFTA_CHAIN_HOOK), NFTA_HOOK_HOOKNUM) == NF_INET_FORWARD)
-		forward->drops |= ntohl(nla_get_u32(policy)) == NF_DROP;
+	forward->drops |= nft_chain_drops_forwarded(message);
 	return NL_OK;
 }
 
@@ -224,6 +235,125 @@ struct nft_forward nft_forward_read(void)
 	nft_dump(NFT_MSG_GETCHAIN, nft_forward_parse_chain, &forward);
 	nft_dump(NFT_MSG_GETRULE, nft_forward_parse_rule, &forward);
 	return forward;
+}
+
+/* The search for a rule that admits new connections. */
+struct nft_search {
+	const struct prefix6 *destination;
+	struct keel_buffer *chain;
+	bool admitted;
+};
+
+/* The data of an expression of this kind, or NULL. */
+static const struct nlattr *nft_expression_data(const struct nlattr *expression, const char *kind)
+{
+	const struct nlattr *name = nft_find(expression, NFTA_EXPR_NAME);
+
+	return name && !nla_strcmp(name, kind) ? nft_find(expression, NFTA_EXPR_DATA) : NULL;
+}
+
+static bool nft_expression_may_accept(const struct nlattr *expression)
+{
+	const struct nlattr *value = nft_find(nft_expression_data(expression, "immediate"), NFTA_IMMEDIATE_DATA);
+	const struct nlattr *verdict = nft_find(value, NFTA_DATA_VERDICT);
+
+	if (verdict)
+		return nft_get_u32(verdict, NFTA_VERDICT_CODE) != NF_DROP;
+	if (nft_get_u32(nft_expression_data(expression, "lookup"), NFTA_LOOKUP_DREG) == NFT_REG_VERDICT)
+		return true;
+	return nft_expression_data(expression, "queue") || nft_expression_data(expression, "target");
+}
+
+/* Whether three consecutive expressions are "ct state" with a list that lacks "new". */
+static bool nft_state_excludes_new(const struct nlattr *load, const struct nlattr *bitwise, const struct nlattr *cmp)
+{
+	const struct nlattr *mask = nft_find(nft_expression_data(bitwise, "bitwise"), NFTA_BITWISE_MASK);
+	const struct nlattr *states = nft_find(mask, NFTA_DATA_VALUE);
+
+	if (nft_get_u32(nft_expression_data(load, "ct"), NFTA_CT_KEY) != NFT_CT_STATE)
+		return false;
+	if (nft_get_u32(nft_expression_data(cmp, "cmp"), NFTA_CMP_OP) != NFT_CMP_NEQ)
+		return false;
+	return states && !(nla_get_u32(states) & (NF_CT_STATE_BIT(IP_CT_NEW) | NF_CT_STATE_UNTRACKED_BIT));
+}
+
+/* Whether two consecutive expressions ask for IPv4, an absent input interface or another destination. */
+static bool nft_match_excludes(const struct nlattr *load, const struct nlattr *cmp, const struct prefix6 *destination)
+{
+	const struct nlattr *data = nft_expression_data(cmp, "cmp"), *payload = nft_expression_data(load, "payload");
+	const struct nlattr *value = nft_find(nft_find(data, NFTA_CMP_DATA), NFTA_DATA_VALUE);
+	const uint32_t key = nft_get_u32(nft_expression_data(load, "meta"), NFTA_META_KEY);
+
+	if (!value || nft_get_u32(data, NFTA_CMP_OP) != NFT_CMP_EQ)
+		return false;
+	if (key == NFT_META_NFPROTO)
+		return nla_get_u8(value) != NFPROTO_IPV6;
+	/* A name without its terminator is a wildcard. */
+	if (key == NFT_META_IIFNAME)
+		return memchr(nla_data(value), 0, (size_t)nla_len(value)) && !if_nametoindex(nla_data(value));
+	if (nft_get_u32(payload, NFTA_PAYLOAD_BASE) != NFT_PAYLOAD_NETWORK_HEADER)
+		return false;
+	if (nft_get_u32(payload, NFTA_PAYLOAD_OFFSET) != offsetof(struct ip6_hdr, ip6_dst))
+		return false;
+	return memcmp(nla_data(value), &destination->address, (size_t)MIN(nla_len(value), destination->length / 8)) !=
+	       0;
+}
+
+/* Appends "FAMILY TABLE CHAIN" if the message is about an ip6 or inet table. */
+static void nft_chain_name(struct nl_msg *message, int table_type, int chain_type, struct keel_buffer *name)
+{
+	const struct nlattr *table = nft_find6(message, table_type), *chain = nft_find6(message, chain_type);
+	const struct nfgenmsg *header = nlmsg_data(nlmsg_hdr(message));
+
+	if (table && chain)
+		keel_buffer_printf(name, "%s %s %s", header->nfgen_family == NFPROTO_INET ? "inet" : "ip6",
+				   nla_get_string(table), nla_get_string(chain));
+}
+
+static int nft_search_rule(struct nl_msg *message, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer chain = { 0 };
+	struct nlattr *list = nft_find6(message, NFTA_RULE_EXPRESSIONS), *expression;
+	const struct nlattr *last = NULL, *second_last = NULL;
+	struct nft_search *search = arg;
+	int left;
+
+	nft_chain_name(message, NFTA_RULE_TABLE, NFTA_RULE_CHAIN, &chain);
+	if (!list || !chain.len || strcmp(keel_buffer_text(&chain), keel_buffer_text(search->chain)) != 0)
+		return NL_OK;
+	nla_for_each_nested(expression, list, left)
+	{
+		if (nft_state_excludes_new(second_last, last, expression))
+			break;
+		if (nft_match_excludes(last, expression, search->destination))
+			break;
+		search->admitted |= nft_expression_may_accept(expression);
+		second_last = last;
+		last = expression;
+	}
+	return NL_OK;
+}
+
+static int nft_search_chain(struct nl_msg *message, void *arg)
+{
+	struct nft_search *search = arg;
+
+	if (search->chain->len || !nft_chain_drops_forwarded(message))
+		return NL_OK;
+	nft_chain_name(message, NFTA_CHAIN_TABLE, NFTA_CHAIN_NAME, search->chain);
+	search->admitted = false;
+	nft_dump(NFT_MSG_GETRULE, nft_search_rule, search);
+	if (search->admitted)
+		keel_buffer_clear(search->chain);
+	return NL_OK;
+}
+
+bool nft_forward_blocks(const struct prefix6 *destination, struct keel_buffer *name)
+{
+	struct nft_search search = { .destination = destination, .chain = name };
+
+	nft_dump(NFT_MSG_GETCHAIN, nft_search_chain, &search);
+	return name->len;
 }
 
 bool nft_snat_matches_device(const struct nft_snat *rule, const char *device)

@@ -8,6 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "tools/nat64ctl/prefix.h"
+
 #define NFT_SNAT_MAX 256
 
 struct nft_snat {
@@ -32,5 +34,11 @@ struct nft_forward {
 
 /* All false if nftables cannot be read. */
 struct nft_forward nft_forward_read(void);
+
+/*
+ * Whether a forward chain with the policy drop has no rule that could admit a new IPv6 connection to destination.
+ * If so, appends "FAMILY TABLE CHAIN" to name, which must be empty. A match that is not understood counts as true.
+ */
+bool nft_forward_blocks(const struct prefix6 *destination, struct keel_buffer *name);
 
 #endif
