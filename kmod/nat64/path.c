@@ -7,6 +7,7 @@
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/hostport.h"
 #include "kmod/nat64/native.h"
+#include "kmod/nat64/probe.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
@@ -174,6 +175,9 @@ unsigned int nat64_path_refuse(struct nat64_pass *pass, struct sk_buff *skb, u8 
 	trace_nat64_drop(pass->net, instance, skb, family, verdict);
 	if (unlikely(pass->device))
 		dev_core_stats_tx_dropped_inc(pass->in);
+	if (verdict == NAT64_NO_SESSION && family == 6 &&
+	    pass->entry->rules->settings.value[OSNC_NAT64_SETTING_TCP_RESET])
+		nat64_reset_send(pass->net, skb);
 	pass->fault.device = pass->device;
 	if (!nat64_path_is_silent(pass->entry->rules, verdict))
 		nat64_error_send(skb, family, instance, verdict, &pass->fault);

@@ -3,6 +3,7 @@
 """Traffic for the uplink scenario. usage: uplink.py FUNCTION [ARGUMENT]..."""
 import select
 import socket
+import struct
 import subprocess
 import sys
 
@@ -10,6 +11,7 @@ from osnc.vm.netns import inside, opened
 
 POOL6, HOST, SERVER, ROUTER = "2001:db8:64::", "2001:db8:1::2", "198.51.100.2", "198.51.100.1"
 LAN = "10.0.0.1"
+FIN, RST, ACK = 0x01, 0x04, 0x10
 
 
 def ask(server, client, address):
@@ -36,6 +38,34 @@ def wide():
 		assert ask(server, host, POOL6 + SERVER) == port
 	unmapped = opened("nat", socket.AF_INET, socket.SOCK_DGRAM, bind=(ROUTER, 1032))
 	assert ask(server, unmapped, SERVER) == 1032
+
+
+def orphaned(nat64ctl):
+	"""After the loss of the uplink's address, only tcp-reset tells the host that its connection has ended."""
+	listener = opened("server", socket.AF_INET, socket.SOCK_STREAM, bind=(SERVER, 0))
+	listener.listen()
+	host = opened("client", socket.AF_INET6, socket.SOCK_STREAM)
+	host.connect((POOL6 + SERVER, listener.getsockname()[1]))
+	for change in "del", "add":
+		subprocess.run(["ip", "-n", "nat", "address", change, f"{ROUTER}/24", "dev", "n4"], check=True)
+	raw = opened("client", socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_TCP)
+	raw.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_CHECKSUM, 16)
+
+	def segment_send(flags, acknowledged):
+		raw.sendto(struct.pack("!HHIIBB6x", 9, 9, 0, acknowledged, 5 << 4, flags), (POOL6 + SERVER, 0))
+
+	segment_send(ACK, 1)
+	subprocess.run(["ip", "netns", "exec", "nat", nat64ctl, "instance", "set", "lab", "tcp-reset=1"], check=True)
+	for flags, acknowledged in (RST | ACK, 2), (FIN, 3), (ACK, 4):
+		segment_send(flags, acknowledged)
+	first = struct.unpack_from("!4xI5xB", raw.recv(100))
+	assert first == (4, RST), first
+	host.send(b"request")
+	try:
+		host.recv(100)
+	except ConnectionResetError:
+		return
+	raise AssertionError("the connection was not reset")
 
 
 def forward(address, port):
