@@ -10,16 +10,17 @@
 #include <unistd.h>
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
+#include "tools/lib/keel/paths.h"
 #include "tools/nat64ctl/check_network.h"
 #include "tools/nat64ctl/check_pool4.h"
 #include "tools/nat64ctl/check_setup.h"
 #include "tools/nat64ctl/command.h"
 #include "tools/nat64ctl/map/map.h"
 
-#define INSTANCES_MAX 256                  /* upper bound of net.nat64.max_instances */
-#define SMALL_BLOCK_SIZE 16                /* of a small pool, if block-size is not set */
-#define CONFIG_FILE "/etc/nat64.conf"      /* of nat64.service */
-#define LOG_DIRECTORY "/var/lib/nat64-log" /* of nat64-log.service */
+#define INSTANCES_MAX 256                         /* upper bound of net.nat64.max_instances */
+#define SMALL_BLOCK_SIZE 16                       /* of a small pool, if block-size is not set */
+#define CONFIG_FILE OSNC_SYSCONFDIR "/nat64.conf" /* of nat64.service */
+#define LOG_DIRECTORY "/var/lib/nat64-log"        /* of nat64-log.service */
 
 long number_in(const char *path)
 {
