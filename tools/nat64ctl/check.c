@@ -177,6 +177,7 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	own->ftp_alg = instance_setting(attrs, OSNC_NAT64_SETTING_FTP_ALG);
 	own->failover = instance_setting(attrs, OSNC_NAT64_SETTING_FAILOVER);
 	own->wide_pool = instance_setting(attrs, OSNC_NAT64_SETTING_WIDE_POOL);
+	own->tcp_reset = instance_setting(attrs, OSNC_NAT64_SETTING_TCP_RESET);
 	own->subscriber_length = instance_setting(attrs, OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH);
 	own->block_size = instance_setting(attrs, OSNC_NAT64_SETTING_BLOCK_SIZE);
 	own->automatic = instance_setting(attrs, OSNC_NAT64_SETTING_UPLINK_FIRST_PORT);

@@ -178,8 +178,12 @@ void check_setup(struct keel_netlink *kernel, const struct own *instance)
 	if (instance->stateless && instance->hooks)
 		setup_note_private_eam(kernel, instance->name, &ignored);
 	setup_note_firewall(instance);
-	if (instance->failover) {
-		setup_note_keepalived(instance, &ignored);
-		sync_status_note(instance->name);
-	}
+	if (!instance->failover)
+		return;
+	setup_note_keepalived(instance, &ignored);
+	sync_status_note(instance->name);
+	if (instance->tcp_reset)
+		printf("note: instance %s: tcp-reset ends a connection whose session arrives late from the other "
+		       "router: remove it on both\n",
+		       instance->name);
 }
