@@ -173,15 +173,17 @@ static int64_t expiry_first(const struct acme_view *view)
 {
 	const char *name;
 	int64_t first = 0;
-	json_t *value;
+	json_t *record;
 
-	json_object_foreach(view->names, name, value) {
-		const int64_t not_after = acme_number(json_object_get(view->records, name), "not_after");
+	json_object_foreach(view->records, name, record) {
+		const int64_t not_after = acme_number(record, "not_after");
 
-		if (not_after && (!first || not_after < first))
+		if (!not_after || name_state(view, name) == NAME_UNUSED)
+			continue;
+		if (!first || not_after < first)
 			first = not_after;
 	}
-	return view->account ? first : 0;
+	return first;
 }
 
 json_t *acme_report(struct acme *acme)
