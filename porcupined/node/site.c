@@ -39,6 +39,13 @@ void site_host_normalize(const char *host, char out[256])
 	snprintf(out, 256, "%.*s%.253s", wildcard, "*.", valid ? domain : host + wildcard);
 }
 
+bool site_host_is_full(const char *host)
+{
+	char domain[256];
+
+	return !address_domain(host, domain) && strchr(domain, '.');
+}
+
 /* Nodes behind a load balancer may share a host name. The order makes the list the same on every node. */
 void site_host_add(json_t *hosts, const char *host)
 {
@@ -121,7 +128,7 @@ void site_record_add(json_t *records, json_t *name, const char *type, json_t *va
 
 static void host_note(json_t *notes, const char *host, const char *needs)
 {
-	json_array_append_new(notes, strchr(host, '.')
+	json_array_append_new(notes, site_host_is_full(host)
 					     ? json_sprintf("%s needs %s", host, needs)
 					     : json_sprintf("%s is not a full host name: set hostname", host));
 }
@@ -159,7 +166,7 @@ json_t *site_records(const struct site *site, const char *domain)
 		site_record_add(records, json_sprintf("%s.", domain), "MX", json_sprintf("10 %s.", host));
 		host_note(notes, host, "an A or AAAA record, and its address a PTR record with that name");
 		/* Receivers check mail with the null sender against the name in EHLO (RFC 7208 10.1.3). */
-		if (strchr(host, '.') && strcasecmp(host, domain) != 0)
+		if (site_host_is_full(host) && strcasecmp(host, domain) != 0)
 			site_record_add(records, json_sprintf("%s.", host), "TXT", json_string("\"v=spf1 a ~all\""));
 		host_noted |= !strcasecmp(host, site_host(site, 0));
 	}

@@ -49,6 +49,8 @@ void site_exit(struct site *site);
 const char *site_host(const struct site *site, size_t index);
 /* Writes a host name or "*.DOMAIN" as DNS has it. Any other text is copied. */
 void site_host_normalize(const char *host, char out[256]);
+/* Whether it is a valid host name with a domain. A final dot is not valid. */
+bool site_host_is_full(const char *host);
 /* Inserts it into a sorted array, once. */
 void site_host_add(json_t *hosts, const char *host);
 bool site_has_autodiscover(const struct site *site);

@@ -98,13 +98,14 @@ void zone_fix_expected(struct zone_check *check, const char *type)
 json_t *zone_check(const struct zone_facts *facts, json_t *answers)
 {
 	json_auto_t *expected = site_records(&facts->site, facts->domain), *addresses = json_array();
-	json_auto_t *senders = json_object(), *tls_names = json_object();
+	json_auto_t *senders = json_object(), *tls_names = json_object(), *aliases = json_array();
 	struct zone_check check = { .facts = facts,
 				    .answers = answers,
 				    .expected = json_object_get(expected, "records"),
 				    .addresses = addresses,
 				    .senders = senders,
 				    .tls_names = tls_names,
+				    .aliases = aliases,
 				    .findings = json_array() };
 	const unsigned *counts = check.counts;
 

@@ -16,6 +16,7 @@ struct zone_check {
 	json_t *addresses; /* of all nodes, and of the clients' host */
 	json_t *senders;   /* the public addresses from which mail leaves, each with its node's name or "" */
 	json_t *tls_names; /* that lead to this node, each with whether mail needs its certificate */
+	json_t *aliases;   /* the hosts of MX and SRV records among them that are not names of the site */
 	bool addresses_unknown;
 	bool mx_differs; /* the domain has MX records, but not for every node */
 
@@ -54,6 +55,9 @@ void zone_fix_expected(struct zone_check *check, const char *type);
 
 /* hosts.c */
 enum zone_target zone_target_classify(struct zone_check *check, const char *host);
+/* Both take a host of ZONE_TARGET_OURS. The first returns true if it has reported an address of another server. */
+bool zone_target_report_stray(struct zone_check *check, const char *host);
+void zone_target_note_alias(struct zone_check *check, const char *host, bool needed);
 void zone_check_addresses(struct zone_check *check);
 void zone_check_ptr(struct zone_check *check);
 void zone_check_mx(struct zone_check *check);

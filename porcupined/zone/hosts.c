@@ -7,6 +7,8 @@
 #include "tools/lib/keel/networks.h"
 #include "tools/lib/keel/number.h"
 
+#define STRAY_REMEDY "remove that record, unless it leads here"
+
 static bool address_is_private(const char *text)
 {
 	static const char *const ranges[] = { "0.0.0.0/8",
@@ -33,12 +35,16 @@ static const char *address_type(const char *address)
 	return strchr(address, ':') ? "AAAA" : "A";
 }
 
+static bool host_is_of_site(const struct site *site, const char *host)
+{
+	return zone_contains(site->exchangers, host) || zone_contains(site->hosts, host);
+}
+
 enum zone_target zone_target_classify(struct zone_check *check, const char *host)
 {
-	const struct site *site = &check->facts->site;
 	json_auto_t *addresses = NULL;
 
-	if (zone_contains(site->exchangers, host) || zone_contains(site->hosts, host))
+	if (host_is_of_site(&check->facts->site, host))
 		return ZONE_TARGET_OURS;
 	if (!*host)
 		return ZONE_TARGET_MISSING;
@@ -52,7 +58,48 @@ enum zone_target zone_target_classify(struct zone_check *check, const char *host
 	return check->addresses_unknown ? ZONE_TARGET_UNKNOWN : ZONE_TARGET_OTHER;
 }
 
+bool zone_target_report_stray(struct zone_check *check, const char *host)
+{
+	json_auto_t *addresses = zone_lookup_addresses(check->answers, host);
+	const char *address;
+
+	if (check->addresses_unknown)
+		return false;
+	ZONE_EACH(addresses, address) {
+		if (zone_contains(check->addresses, address))
+			continue;
+		zone_report(check, ZONE_WARNING, "%s also has %s, which is not an address of a node: " STRAY_REMEDY,
+			    host, address);
+		return true;
+	}
+	return false;
+}
+
+void zone_target_note_alias(struct zone_check *check, const char *host, bool needed)
+{
+	const struct site *site = &check->facts->site;
+	json_auto_t *addresses = zone_lookup_addresses(check->answers, host);
+	json_auto_t *own = zone_lookup_addresses(check->answers, check->facts->hostname), *shared = NULL;
+
+	if (host_is_of_site(site, host) || json_object_get(check->tls_names, host))
+		return;
+	if (!zone_contains(site->exchangers, site_host(site, 0)))
+		shared = zone_lookup_addresses(check->answers, site_host(site, 0));
+	if (!zone_intersects(addresses, own) && !zone_intersects(addresses, shared))
+		return;
+	json_object_set_new(check->tls_names, host, json_boolean(needed));
+	json_array_append_new(check->aliases, json_string(host));
+}
+
 /* ---- A and AAAA ---- */
+
+/* The clients' host may be a load balancer or a translator, but hardly beside nodes in the same address family. */
+static bool shared_address_is_stray(struct zone_check *check, const char *host, const char *address)
+{
+	if (check->addresses_unknown || zone_contains(check->addresses, address))
+		return false;
+	return zone_intersects(zone_lookup(check->answers, address_type(address), host), check->addresses);
+}
 
 static void host_report_missing(struct zone_check *check, json_t *candidates)
 {
@@ -89,7 +136,7 @@ static void host_check(struct zone_check *check, const char *host, bool is_node)
 	const char *address;
 
 	zone_select(check, "", host);
-	if (!strchr(host, '.')) {
+	if (!site_host_is_full(host)) {
 		zone_report(check, ZONE_ERROR, "not a full host name: set hostname in porcupined.conf, and reload");
 		return;
 	}
@@ -107,8 +154,11 @@ static void host_check(struct zone_check *check, const char *host, bool is_node)
 		host_report_missing(check, is_node ? own : check->addresses);
 		return;
 	}
-	json_array_extend(check->addresses, addresses);
 	ZONE_EACH(addresses, address) {
+		if (!is_node && shared_address_is_stray(check, host, address)) {
+			zone_report(check, ZONE_WARNING, "%s is not an address of a node: " STRAY_REMEDY, address);
+			continue;
+		}
 		if (address_is_private(address)) {
 			zone_report(check, ZONE_WARNING,
 				    "%s is a private address; if other sites see another, set queue.dns to a resolver "
@@ -120,6 +170,7 @@ static void host_check(struct zone_check *check, const char *host, bool is_node)
 		if (is_node)
 			json_object_set_new(check->senders, address, json_string(host));
 	}
+	json_array_extend(check->addresses, addresses);
 	if (is_self)
 		sources_check(check, addresses);
 }
@@ -223,16 +274,15 @@ static uint64_t mx_preference(const char *record)
 static void mx_check_ours(struct zone_check *check, const char *record)
 {
 	const char *host = zone_record_host(record);
-	json_auto_t *addresses = zone_lookup_addresses(check->answers, host);
-	json_auto_t *own = zone_lookup_addresses(check->answers, check->facts->hostname);
 
+	zone_target_note_alias(check, host, true);
+	if (zone_target_report_stray(check, host))
+		return;
 	if (json_array_size(zone_lookup(check->answers, "CNAME", host)))
 		zone_report(check, ZONE_WARNING, "%s is a CNAME, which some senders refuse: give it A or AAAA records",
 			    host);
 	else
 		zone_report(check, ZONE_OK, "%s", record);
-	if (!zone_contains(check->facts->site.exchangers, host) && zone_intersects(addresses, own))
-		json_object_set_new(check->tls_names, host, json_true());
 }
 
 /* best: the lowest preference that may lead here. */

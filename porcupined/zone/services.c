@@ -17,7 +17,8 @@ static bool web_name_check(struct zone_check *check, const char *prefix, bool ne
 		return false;
 	}
 	if (target == ZONE_TARGET_OURS) {
-		zone_report(check, ZONE_OK, "leads to this site");
+		if (!zone_target_report_stray(check, check->name))
+			zone_report(check, ZONE_OK, "leads to this site");
 		if (site->https_port)
 			json_object_set_new(check->tls_names, check->name, json_boolean(needed));
 		return true;
@@ -157,6 +158,9 @@ static void srv_check(struct zone_check *check, const char *prefix, unsigned por
 			zone_fix_expected(check, "SRV");
 			return;
 		}
+		zone_target_note_alias(check, host, false);
+		if (zone_target_report_stray(check, host))
+			return;
 	}
 	zone_report(check, ZONE_OK, "port %u", port);
 }
@@ -192,13 +196,19 @@ void zone_check_certificates(struct zone_check *check)
 
 	json_object_foreach(check->tls_names, name, needed) {
 		json_t *faults = zone_lookup(check->answers, ZONE_TLS, zone_select(check, "", name));
+		const char *fault = json_string_value(json_array_get(faults, 0));
+		const enum zone_result failure = json_is_true(needed) ? ZONE_ERROR : ZONE_WARNING;
 
 		if (!faults)
 			zone_report(check, ZONE_UNKNOWN, "the certificate could not be verified in time");
-		else if (json_array_size(faults))
-			zone_report(check, json_is_true(needed) ? ZONE_ERROR : ZONE_WARNING,
+		else if (fault && zone_contains(check->aliases, name))
+			zone_report(check, failure,
+				    "%s: add --name %s to porcupinectl acme enable, or the name to tls.certificate",
+				    fault, name);
+		else if (fault)
+			zone_report(check, failure,
 				    "%s: get a certificate for this name (porcupinectl acme, or tls.certificate)",
-				    json_string_value(json_array_get(faults, 0)));
+				    fault);
 		else
 			zone_report(check, ZONE_OK, "valid on this node");
 	}

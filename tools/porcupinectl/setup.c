@@ -52,12 +52,13 @@ static bool domain_ask(struct setup *setup, const char *verb, const char *domain
 static bool host_check(struct setup *setup)
 {
 	const char *hostname;
+	char domain[256];
 
 	if (!setup_ask(setup, "reload", json_object()) || !setup_ask(setup, "site.show", json_object()))
 		return false;
 	json_object_update(setup->result, setup->answer);
 	hostname = text_of(setup->result, "hostname");
-	if (strchr(hostname, '.'))
+	if (!address_domain(hostname, domain) && strchr(domain, '.'))
 		return true;
 	json_decref(setup->answer);
 	setup->answer =
