@@ -29,7 +29,7 @@ const struct view_link admin_menu[] = {
 	{ "Settings", "/settings", "cluster.settings" },
 	{ "Roles", "/roles", "role.list" },
 	{ "API tokens", "/tokens", "api_token.list" },
-	{ "Password", "/password", "user.passwd" },
+	{ "Password", "/password" },
 	{ "Second factor", "/second-factor" },
 	{ 0 },
 };

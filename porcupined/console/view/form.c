@@ -154,10 +154,6 @@ static void form_clear(struct visit *visit, const struct view_form *form)
 
 void view_form_serve(struct visit *visit, const struct view_form *form)
 {
-	if (!view_is_offered(visit, form->verb)) {
-		view_error_page(visit, 403, "Your role does not permit this action.");
-		return;
-	}
 	if (visit->post) {
 		form_submit(visit, form);
 		return;
@@ -175,11 +171,15 @@ bool view_forms_serve(struct visit *visit, const struct view_form *forms)
 
 	if (!*action && !visit->post)
 		return false;
-	for (const struct view_form *form = forms; form && form->name; form++)
-		if (!strcmp(form->name, action)) {
+	for (const struct view_form *form = forms; form && form->name; form++) {
+		if (strcmp(form->name, action) != 0)
+			continue;
+		if (view_is_offered(visit, form->verb))
 			view_form_serve(visit, form);
-			return true;
-		}
+		else
+			view_error_page(visit, 403, "Your role does not permit this action.");
+		return true;
+	}
 	view_error_page(visit, 404, "This page has no such action.");
 	return true;
 }

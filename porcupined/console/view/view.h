@@ -115,7 +115,7 @@ struct view_form {
 
 /* Serves a whole page: the form on GET, its command on POST, and the form with its input after a refusal. */
 void view_form_serve(struct visit *visit, const struct view_form *form);
-/* Serves the form that the field "action" names. Returns false for a GET without that field. */
+/* Serves the form that the field "action" names, if it is offered. Returns false for a GET without that field. */
 bool view_forms_serve(struct visit *visit, const struct view_form *forms);
 /* The buttons of those forms that are offered, and whose per_row is as given. */
 void view_buttons(struct visit *visit, const struct view_form *forms, const json_t *row, bool per_row);
