@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/console/admin/page.h"
 
+#include "porcupined/admin/pasted.h"
+
 json_t *page_request(const struct visit *visit, const char *verb, const char *key)
 {
 	if (!key)
@@ -44,23 +46,34 @@ bool page_preset(struct visit *visit, const char *verb)
 	return answer != NULL;
 }
 
+static const char *field_trim(struct visit *visit, const char *name)
+{
+	KEEL_AUTO_FREE char *copy = strdup(visit_field(visit, name));
+
+	if (copy)
+		json_object_set_new(visit->fields, name, json_string(pasted_trim(copy)));
+	return visit_field(visit, name);
+}
+
 const char *page_search(struct visit *visit)
 {
-	const char *text = visit_field(visit, "q");
-	size_t length;
+	return field_trim(visit, "q");
+}
 
-	text += strspn(text, " \t");
-	length = strlen(text);
-	while (length && strchr(" \t", text[length - 1]))
-		length--;
-	json_object_set_new(visit->fields, "q", json_stringn(text, length));
-	return visit_field(visit, "q");
+json_t *page_address_parse(const char *search)
+{
+	KEEL_AUTO_FREE char *copy = NULL;
+
+	if (!strcmp(search, "<>"))
+		return json_string(search);
+	copy = strdup(search);
+	return copy ? json_string(pasted_address(copy)) : NULL;
 }
 
 void page_list_by_prefix(struct visit *visit, const struct view_listing *listing, json_t *request)
 {
 	json_object_set_new(request, "prefix", json_string(page_search(visit)));
-	if (listing->by_domain && *visit_field(visit, "domain"))
+	if (listing->by_domain && *field_trim(visit, "domain"))
 		json_object_set(request, "domain", json_object_get(visit->fields, "domain"));
 	view_listing(visit, listing, request);
 }

@@ -70,6 +70,8 @@ json_t *page_preview(struct visit *visit, json_t *request, const char *flag);
 bool page_preset(struct visit *visit, const char *verb);
 /* Returns the search without surrounding blanks. */
 const char *page_search(struct visit *visit);
+/* Returns the bare address of a pasted search, or NULL if out of memory. "<>", the sender of bounces, stays. */
+json_t *page_address_parse(const char *search);
 /* Shows the listing of a command that has "prefix". Takes over request. */
 void page_list_by_prefix(struct visit *visit, const struct view_listing *listing, json_t *request);
 void page_secret_show(struct visit *visit, const char *secret);

@@ -12,9 +12,9 @@ static void search_apply(struct visit *visit, json_t *request)
 	const char *search = page_search(visit);
 
 	if (!strncmp(search, ACCOUNT_PREFIX, strlen(ACCOUNT_PREFIX)))
-		json_object_set_new(request, "account", json_string(search + strlen(ACCOUNT_PREFIX)));
+		json_object_set_new(request, "account", page_address_parse(search + strlen(ACCOUNT_PREFIX)));
 	else if (strpbrk(search, "@<"))
-		json_object_set_new(request, "sender", json_string(search));
+		json_object_set_new(request, "sender", page_address_parse(search));
 	else if (*search)
 		json_object_set_new(request, "domain", json_string(search));
 }

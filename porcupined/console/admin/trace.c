@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* "Where is this message?" */
-#include "porcupined/admin/pasted.h"
 #include "porcupined/console/admin/page.h"
 
 #define EVENTS_DEFAULT 100
@@ -37,17 +36,6 @@ static void events_reverse(json_t *answer)
 	json_object_set_new(answer, "events", reversed);
 }
 
-/* "<>" is the sender of bounces. */
-static json_t *key_parse(const char *search)
-{
-	KEEL_AUTO_FREE char *copy = NULL;
-
-	if (!strcmp(search, "<>"))
-		return json_string(search);
-	copy = strdup(search);
-	return copy ? json_string(pasted_address(copy)) : NULL;
-}
-
 static void events_show(struct visit *visit, json_t *request)
 {
 	static const struct view_column columns[] = {
@@ -65,7 +53,7 @@ static void events_show(struct visit *visit, json_t *request)
 	const json_t *node;
 	size_t i;
 
-	json_object_set_new(request, "key", key_parse(visit_field(visit, "q")));
+	json_object_set_new(request, "key", page_address_parse(visit_field(visit, "q")));
 	json_object_set_new(request, "limit", json_integer(older ? EVENTS_MAX : EVENTS_DEFAULT));
 	answer = view_query(visit, request);
 	json_array_foreach(json_object_get(answer, "missing"), i, node)
