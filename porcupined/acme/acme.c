@@ -156,7 +156,7 @@ int acme_alloc(struct node *node)
 	snprintf(acme->scratch_path, sizeof(acme->scratch_path), "%s/acme-orders", settings->store_path);
 	/* A failure is reported when the port is needed. */
 	if (*settings->acme_listen)
-		keel_endpoint_bind(settings->acme_listen, &acme->fd, &error);
+		acme->was_in_use = keel_endpoint_bind(settings->acme_listen, &acme->fd, &error) == -EADDRINUSE;
 	node->acme = acme;
 	return 0;
 }

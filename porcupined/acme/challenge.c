@@ -74,6 +74,14 @@ static void listener_close(struct acme *acme)
 	shutdown(acme->fd, SHUT_RD);
 }
 
+static const char *listener_explain(const struct acme *acme, int error)
+{
+	/* A node that was started as root has dropped the privilege since. */
+	if (error == -EACCES && acme->was_in_use)
+		return "it was in use when the node started; restart the node once the port is free";
+	return strerror(-error);
+}
+
 /*
  * Without ACME the port stays free: a web server may start later than this node. A port in use is tried again only
  * when the records change, as before each order, so as not to take it from a web server that restarts.
@@ -95,7 +103,7 @@ static void listener_review(evutil_socket_t fd, short what, void *arg)
 		error = json_sprintf(
 			"acme.listen: cannot listen on %s: %s; a web server on that port must forward " PATH_PREFIX
 			" to autoconfig.listen, and acme.listen should then be empty",
-			acme->node->settings->acme_listen, strerror(-ret));
+			acme->node->settings->acme_listen, listener_explain(acme, ret));
 	}
 	if (error && !view.listen_error)
 		keel_log(KEEL_LOG_WARNING, "cannot answer ACME challenges", "why", json_string_value(error), NULL);

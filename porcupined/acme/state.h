@@ -29,7 +29,8 @@ struct acme {
 	bool copy_unsaved;
 
 	/* Main thread. */
-	int fd; /* bound to acme.listen, or -1 */
+	int fd;          /* bound to acme.listen, or -1 */
+	bool was_in_use; /* acme.listen, at the start */
 	struct evhttp *http;
 	struct evhttp_bound_socket *socket; /* NULL: not listening */
 	struct event *listen_review;        /* any thread may activate it */
