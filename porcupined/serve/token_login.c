@@ -140,13 +140,37 @@ static void account_found(struct mail_call *call)
 	}
 }
 
+static bool local_part_is_ascii(const char *name)
+{
+	const char *end = strrchr(name, '@') ?: name + strlen(name);
+
+	for (; name < end; name++)
+		if (*name & 0x80)
+			return false;
+	return true;
+}
+
+int token_user_parse(const struct connection *c, const char *user, char out[ADDRESS_MAX])
+{
+	/* At the provider, anna+x is another user than anna. */
+	const int ret = login_name_parse(c, user, true, out);
+
+	if (ret)
+		return ret;
+	/* So is a name with U+017F or U+212A, which case folding turns into s and k. */
+	if (local_part_is_ascii(out) && !local_part_is_ascii(user)) {
+		out[0] = '\0';
+		return -EINVAL;
+	}
+	return 0;
+}
+
 static void account_find(struct token_login *t)
 {
 	struct login *l = t->login;
 	const struct connection *c = l->connection;
 
-	/* At the provider, anna+x is another user than anna. */
-	if (login_name_parse(c, t->check.user, true, l->user)) {
+	if (token_user_parse(c, t->check.user, l->user)) {
 		token_login_fail(t, -EKEYREJECTED,
 				 "the value of oauth.username_claim is not an address or a login name");
 		return;

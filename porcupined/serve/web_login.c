@@ -8,6 +8,7 @@
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/serve/login_recorder.h"
+#include "porcupined/serve/token_login.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
@@ -115,8 +116,7 @@ int web_login_find(const struct web_client *client, const char *name, struct sto
 	char address[ADDRESS_MAX];
 	struct mail_account find = { .address = address, .account = account, .current = true };
 
-	/* At the provider, anna+x is another user than anna. */
-	if (login_name_parse(&client->connection, name, true, address))
+	if (token_user_parse(&client->connection, name, address))
 		return -ENOENT;
 	mail_account(client->connection.loop->node->mail, &find);
 	if (find.call.error)
