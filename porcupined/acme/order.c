@@ -7,6 +7,7 @@
 #include "porcupined/acme/client.h"
 #include "porcupined/acme/key.h"
 #include "porcupined/acme/state.h"
+#include "porcupined/acme/turn.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -14,7 +15,6 @@
 #define ORDERS_AT_ONCE 8
 #define POLL_US 100000
 #define SPREAD_MS 2500 /* for all nodes to read a new account, and to open acme.listen */
-#define YIELD_SECONDS 3
 #define UNUSED_KEPT_SECONDS 86400
 #define CHAIN_MAX 65536
 
@@ -40,8 +40,8 @@ struct run {
 static bool name_is_due(const struct acme_round *round, const struct acme_view *view, const char *name)
 {
 	const struct acme_history history = acme_view_history(view, name);
-	const char *node = acme_text(json_object_get(view->records, name), "node");
-	int64_t due = acme_plan_due(&history, view->now);
+	const json_t *tried = json_object_get(json_object_get(view->records, name), "tried");
+	const int64_t delay = acme_turn_delay(tried, acme_text(view->settings, "node"));
 	json_t *skipped;
 	size_t i;
 
@@ -51,10 +51,7 @@ static bool name_is_due(const struct acme_round *round, const struct acme_view *
 			return false;
 	if (history.attempts && round->admin)
 		return true;
-	/* The cause may be this node, such as its route to the authority: the others go first. */
-	if (history.attempts && !strcmp(node, acme_text(view->settings, "node")))
-		due += YIELD_SECONDS;
-	return view->now >= due;
+	return view->now >= acme_plan_due(&history, view->now) + delay;
 }
 
 /* Mail needs these two names, so they do not wait behind the web names of many domains. */
@@ -137,13 +134,14 @@ static void order_fail(struct order *order, const char *why)
 static int order_start(struct run *run, struct order *order, const char *name)
 {
 	json_t *previous = json_object_get(run->view.records, name);
+	const char *node = acme_text(run->view.settings, "node");
 	char why[128];
 	int ret;
 
 	*order = (struct order){ name, .client.fd = -1 };
-	order->record = json_pack("{s:I, s:I, s:s}", "attempted", (json_int_t)time(NULL), "attempts",
-				  (json_int_t)acme_number(previous, "attempts") + 1, "node",
-				  acme_text(run->view.settings, "node"));
+	order->record = json_pack("{s:I, s:I, s:s, s:o}", "attempted", (json_int_t)time(NULL), "attempts",
+				  (json_int_t)acme_number(previous, "attempts") + 1, "node", node, "tried",
+				  acme_turn_record(json_object_get(previous, "tried"), node));
 	json_object_update_missing(order->record, previous);
 	if (run->round->forced)
 		json_object_set_new(order->record, "new_key", json_true());
