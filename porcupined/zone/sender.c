@@ -239,16 +239,67 @@ static bool dmarc_is_record(const char *text)
 	return !strcmp(tag, "v=DMARC1") || !strcmp(tag, "V=DMARC1");
 }
 
+static bool dmarc_is_policy(const char *value)
+{
+	return !strcasecmp(value, "none") || !strcasecmp(value, "quarantine") || !strcasecmp(value, "reject");
+}
+
 static bool dmarc_has_policy(const char *text)
 {
 	char tag[TAG_SIZE];
 
 	while (*text) {
 		text = tag_read(text, tag);
-		if (!strcasecmp(tag, "p=none") || !strcasecmp(tag, "p=quarantine") || !strcasecmp(tag, "p=reject"))
+		if (!strncasecmp(tag, "p=", 2) && dmarc_is_policy(tag + 2))
 			return true;
 	}
 	return false;
+}
+
+/* Appends the tag rua or ruf, from text to end, with a scheme on every address. Returns true if one had none. */
+static bool dmarc_fix_addresses(const char *text, const char *end, struct keel_buffer *fixed)
+{
+	bool changed = false;
+
+	for (const char *at = text; at < end; at++) {
+		keel_buffer_putc(fixed, *at);
+		if (*at != ',' && at != strchr(text, '='))
+			continue;
+		at += strspn(at + 1, " \t");
+		if (at[1 + strcspn(at + 1, ":@,;")] != '@')
+			continue;
+		keel_buffer_puts(fixed, "mailto:");
+		changed = true;
+	}
+	return changed;
+}
+
+/* Reports a record with a valid p=, by its optional tags. */
+static void dmarc_report(struct zone_check *check, const char *record)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer fixed = { 0 };
+	bool bad_policy = false, bad_address = false;
+	char tag[TAG_SIZE];
+
+	for (const char *text = record, *end; *text; text = end) {
+		end = tag_read(text, tag);
+		if (!strncasecmp(tag, "sp=", 3) && !dmarc_is_policy(tag + 3))
+			bad_policy = true;
+		else if (!strncasecmp(tag, "rua=", 4) || !strncasecmp(tag, "ruf=", 4))
+			bad_address |= dmarc_fix_addresses(text, end, &fixed);
+		else
+			keel_buffer_append(&fixed, text, (size_t)(end - text));
+	}
+	if (!bad_policy && !bad_address) {
+		zone_report(check, ZONE_OK, "%s", record);
+		return;
+	}
+	/* RFC 7489 6.6.3 */
+	if (bad_policy)
+		zone_report(check, ZONE_ERROR, "receivers ignore p=, because sp= is not none, quarantine or reject");
+	else
+		zone_report(check, ZONE_WARNING, "receivers send no reports to an address without mailto:");
+	zone_fix_text(check, keel_buffer_text(&fixed));
 }
 
 /* Returns false if the domain has no record. */
@@ -275,7 +326,7 @@ static bool dmarc_check(struct zone_check *check, const char *domain)
 			    json_array_size(records));
 		zone_fix_text(check, valid);
 	} else {
-		zone_report(check, ZONE_OK, "%s", valid);
+		dmarc_report(check, valid);
 	}
 	return true;
 }
