@@ -327,6 +327,27 @@ static void script_transfer(struct sim *sim)
 	client_expect_progress(sim);
 }
 
+/* The map still names A as the leader, so its successor wants to hand back at once. */
+static void script_silent_transferee(struct sim *sim)
+{
+	struct sim_replica *leader = NULL;
+
+	REQUIRE(sim, script_begin(sim, 3));
+	network_isolate(sim, A);
+	for (unsigned ms = 0; ms < 3000 && (!leader || leader == on(sim, A)); ms++) {
+		sim_run(sim, 1);
+		leader = client_leader(sim, 0);
+	}
+	REQUIRE(sim, leader && leader != on(sim, A));
+	REQUIRE(sim, client_transfer(leader, on(sim, A)->id) == -EAGAIN && client_submit(leader, 1, 16) == 0);
+
+	network_heal(sim);
+	sim_run(sim, 500);
+	REQUIRE(sim, client_transfer(leader, on(sim, A)->id) == 0);
+	sim_run(sim, 200);
+	REQUIRE(sim, client_leader(sim, 0) == on(sim, A));
+}
+
 /* A paused leader resumes after another has committed. Its barrier must not complete. */
 static void script_deposed_leader(struct sim *sim)
 {
@@ -425,6 +446,7 @@ const struct sim_script sim_scripts[] = {
 	{ "isolated-leader", script_isolated_leader },
 	{ "silent-follower", script_silent_follower },
 	{ "transfer", script_transfer },
+	{ "silent-transferee", script_silent_transferee },
 	{ "deposed-leader", script_deposed_leader },
 	{ "wake", script_wake },
 	{ "large-commands", script_large_commands },

@@ -93,6 +93,8 @@ int replica_send(struct replica *replica, struct raft_message *message);
 /* Sends the held messages whose state has become durable. */
 void replica_send_held(struct replica *replica);
 void replica_contact_record(struct replica *replica, uint64_t id);
+/* Whether a message has come from that member within the election timeout. */
+bool replica_contact_is_recent(const struct replica *replica, uint64_t id);
 
 /* receive.c */
 

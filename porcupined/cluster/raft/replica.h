@@ -147,8 +147,9 @@ int replica_barrier(struct replica *replica, uint64_t now, struct replica_positi
 int replica_change(struct replica *replica, enum replica_change change, uint64_t id, uint64_t now,
 		   struct replica_position *position);
 /*
- * Starts transferring leadership to a voter; -EINVAL for any other id. Other requests return -EAGAIN until the transfer
- * succeeds or is abandoned after a few election timeouts. It needs neither this replica's journal nor its machine.
+ * Starts transferring leadership to a voter; -EINVAL for any other id, and -EAGAIN for one that has been silent for an
+ * election timeout. Other requests return -EAGAIN until the transfer succeeds or is abandoned after a few election
+ * timeouts. It needs neither this replica's journal nor its machine.
  */
 int replica_transfer(struct replica *replica, uint64_t id, uint64_t now);
 

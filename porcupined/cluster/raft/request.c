@@ -159,6 +159,9 @@ int replica_transfer(struct replica *replica, uint64_t id, uint64_t now)
 	member = replica_configuration_find(&status.configuration, id);
 	if (!member || !member->voter || id == status.id)
 		return -EINVAL;
+	/* A new leader would otherwise block its group for the predecessor whose silence caused the election. */
+	if (!replica_contact_is_recent(replica, id))
+		return -EAGAIN;
 	replica->transferee = id;
 	replica->transfer_deadline = replica->now + (uint64_t)TRANSFER_ATTEMPTS * replica->raft.election_timeout;
 	return replica_advance(replica);

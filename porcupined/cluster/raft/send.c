@@ -23,7 +23,7 @@ void replica_contact_record(struct replica *replica, uint64_t id)
 	*slot = (struct replica_contact){ id, replica->now };
 }
 
-static bool contact_recent(const struct replica *replica, uint64_t id)
+bool replica_contact_is_recent(const struct replica *replica, uint64_t id)
 {
 	/* The followers have not been asked. */
 	if (replica->suspended)
@@ -111,7 +111,7 @@ static int append_send(struct replica *replica, struct replica_message *message,
 	 * The library would send a dead follower its whole window with every heartbeat. A held message cannot keep
 	 * its entries. Both become heartbeats, which Raft treats like the loss of those entries.
 	 */
-	if (!left || !contact_recent(replica, message->to) || !state_durable(replica))
+	if (!left || !replica_contact_is_recent(replica, message->to) || !state_durable(replica))
 		return message_emit(replica, message);
 	while (left) {
 		if (append_fill(replica, append, entries, left))
