@@ -505,7 +505,7 @@ int segment_seal(struct segment_table *t, struct segment *s, struct footer_draft
 		return r;
 	end = at + out.len;
 	/* The trailer vouches for all before it, records included: it must not reach the disk first. */
-	r = segment_write(s, out.data, out.len - FOOTER_TRAILER, at);
+	r = segment_write_paced(s, out.data, out.len - FOOTER_TRAILER, at);
 	if (!r && ftruncate(s->fd, (off_t)end))
 		r = -errno;
 	if (!r && !s->temporary && fdatasync(s->fd))

@@ -86,6 +86,8 @@ int segment_file_check(int fd, uint64_t id, const struct store_id *uuid);
 bool segment_file_matches(int fd, uint64_t id, uint64_t salt, const struct store_id *uuid);
 /* Starts to write the n bytes before 'end' to the disk, and waits for earlier ones, so that no sync has much to do. */
 int segment_write_back(int fd, uint64_t end, size_t n);
+/* Like segment_write(), but writes back as it goes: one sync of many megabytes would delay all others on the disk. */
+int segment_write_paced(const struct segment *s, const uint8_t *data, size_t n, uint64_t at);
 /* True if the segment holds durable records but its file is no longer in the directory. */
 bool segment_is_unlinked(struct segment_table *t, uint64_t id);
 /* Ids of all rows, ascending; an array to free(). */

@@ -8,6 +8,7 @@
 #include "porcupined/store/segment.h"
 
 #define WRITE_BACK_WINDOW (4u << 20)
+#define PACED_STEP (1u << 20)
 
 int segment_unshare(struct segment_table *t, struct segment *s, const uint8_t *data, size_t n)
 {
@@ -59,4 +60,20 @@ int segment_write_back(int fd, uint64_t end, size_t n)
 	    !sync_file_range(fd, 0, (off_t)(start - WRITE_BACK_WINDOW), SYNC_FILE_RANGE_WAIT_BEFORE))
 		return 0;
 	return errno == ENOSYS ? 0 : -errno;
+}
+
+int segment_write_paced(const struct segment *s, const uint8_t *data, size_t n, uint64_t at)
+{
+	while (n > PACED_STEP) {
+		int ret = segment_write(s, data, PACED_STEP, at);
+
+		if (!ret)
+			ret = segment_write_back(s->fd, at + PACED_STEP, PACED_STEP);
+		if (ret)
+			return ret;
+		data += PACED_STEP;
+		at += PACED_STEP;
+		n -= PACED_STEP;
+	}
+	return segment_write(s, data, n, at);
 }

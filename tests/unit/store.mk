@@ -44,6 +44,7 @@ $(call store_unit,past,past.c image.c)
 $(call store_unit,bytes,bytes.c image.c)
 $(call store_unit,together,together.c image.c,-Wl$(COMMA)--wrap=index_read -Wl$(COMMA)--wrap=index_commit)
 $(call store_unit,room,room.c,$(addprefix -Wl$(COMMA)--wrap=,fstatvfs index_move_body))
+$(call store_unit,seal,seal.c,-Wl$(COMMA)--wrap=sync_file_range)
 
 $(eval $(call unit,store_folder,tests/unit/store/folder.c porcupined/admin/transfer/folder.c $(patsubst %,porcupined/message/%.c,utf7 utf8) $(addprefix tools/lib/keel/,buffer.c cleanup.c)))
 $(eval $(call unit,store_scan,tests/unit/store/scan.c $(addprefix porcupined/store/,crc32c.c footer.c record.c scan.c) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
