@@ -11,18 +11,24 @@ import time
 import urllib.parse
 
 from cluster_load import LIMIT, Imap, Load, id_find
-from osnc import Failure
+from osnc import Failure, require
 from osnc.fault import record, wire
 from osnc.site import plan
 from osnc.site.clients import Client
 from osnc.wait import wait_for
+from soak_report import service_check
 
 PAUSE = 1.5  # mean seconds between the sessions of one mail client
 ARCHIVED = 200  # messages that must outlast every fault and compaction
 GUESSES = 12  # more than limits.guesses_per_client
 PAGES = ("/", "/accounts", "/queue", "/nodes")
 VERBS = ("status", "cluster.status", "user.list", "queue.list")
+PER_NODE = ("smtp", "pop3", "imap", "imap change", "submission", "api")
 UNAVAILABLE = (OSError, wire.Broken, http.client.HTTPException)
+
+
+class Refused(Failure):
+	"""An answer to a valid request that no fault excuses."""
 
 
 class Entrance:
@@ -81,6 +87,21 @@ def outbound_check(sent, received):
 	return findings, sum(len(copies[ident][1:]) for ident in sent)
 
 
+def success_kind(event):
+	"""Returns the kind of service that an event of the mail clients proves, or None."""
+	if event["op"] == "list":
+		return event["protocol"]
+	if not event.get("ok") and "ok" not in event.get("outcomes", {}).values():
+		return None
+	return {"smtp": "smtp", "imap": "imap change"}.get(event["protocol"])
+
+
+def is_permanent(error):
+	if isinstance(error, smtplib.SMTPRecipientsRefused):
+		return any(code >= 500 for code, _ in error.recipients.values())
+	return isinstance(error, Refused) or (isinstance(error, smtplib.SMTPResponseException) and error.smtp_code >= 500)
+
+
 class SoakLoad(Load):
 	"""The amount of stored mail is steady once the archive is full. The archive's account has a console role."""
 
@@ -94,8 +115,12 @@ class SoakLoad(Load):
 			"submission": (self.submission_run, 4), "idle": (self.idle_run, 2), "guesser": (self.guesser_run, 20),
 			"api": (self.api_run, 3), "console": (self.console_run, 15), "java": (self.java_run, 30),
 			"nat64": (self.nat64_run, 1), "extension": (self.extension_run, 30), "policy": (self.policy_run, 30)}
-		self.served = {kind: [] for kind in ("smtp", "pop3", "imap", *self.others)}  # (end, seconds) of each success
+		self.served = {kind: [] for kind in (*PER_NODE, *self.others)}  # (end, seconds) of each success
+		# The ends again, by node and by verb: otherwise the rest would hide one that has stopped serving.
+		self.parts = {f"{kind} ({node.name})": [] for kind in PER_NODE for node in self.nodes}
+		self.parts.update({f"api ({verb})": [] for verb in VERBS})
 		self.errors = {}  # the last of each kind
+		self.refusals = {}  # the first permanent one of each kind
 
 	def __enter__(self):
 		for kind in self.others:
@@ -115,9 +140,18 @@ class SoakLoad(Load):
 
 	def note(self, event):
 		super().note(event)
-		delivered = event["protocol"] == "smtp" and "ok" in event.get("outcomes", {}).values()
-		if delivered or event["op"] == "list":
-			self.served[event["protocol"]].append((event["end"], event["end"] - event["begin"]))
+		if kind := success_kind(event):
+			self.success_note(kind, event["node"], event["begin"], event["end"])
+
+	def success_note(self, kind, node_name, begin, end):
+		self.served[kind].append((end, end - begin))
+		if kind in PER_NODE:
+			self.parts[f"{kind} ({node_name})"].append(end)
+
+	def service_findings(self, minutes):
+		ends = {**{kind: [end for end, _ in successes] for kind, successes in self.served.items()}, **self.parts}
+		findings = service_check({name: map(self.minute, times) for name, times in ends.items()}, minutes)
+		return findings + [f"REFUSED the {kind} client: {error!r}" for kind, error in self.refusals.items()]
 
 	def pop3_connect(self, node, address):
 		return wire.Mailbox(node.connect("pop3s"), address, self.password)
@@ -129,14 +163,16 @@ class SoakLoad(Load):
 	def other_repeat(self, kind, rng):
 		session_run, pause = self.others[kind]
 		while not self.stopping.wait(rng.uniform(0.5, 1.5) * pause):
-			begin = time.monotonic()
+			begin, node = time.monotonic(), rng.choice(self.nodes)
 			try:
-				if session_run(rng, rng.choice(self.nodes)):
-					self.served[kind].append((time.monotonic(), time.monotonic() - begin))
+				require(session_run(rng, node), "the session did not complete")
+				self.success_note(kind, node.name, begin, time.monotonic())
 			except (*UNAVAILABLE, Failure) as error:
 				self.errors[kind] = error
+				if is_permanent(error):
+					self.refusals.setdefault(kind, error)
 				with open(self.path.with_name("client-errors"), "a", encoding="utf-8") as file:
-					print(f"{self.minute(begin):.1f} min {kind}: {error!r}", file=file)
+					print(f"{self.minute(begin):.1f} min {kind} ({node.name}): {error!r}", file=file)
 
 	def submission_run(self, rng, node):
 		account, ident = rng.choice(self.accounts), f"{self.seed}-{next(self.serial)}"
@@ -178,8 +214,12 @@ class SoakLoad(Load):
 		return True
 
 	def api_run(self, rng, node):
-		response, _ = node.request(f"/api/v1/{rng.choice(VERBS)}", {"Authorization": f"Bearer {self.token}"})
-		return response.status == 200
+		verb = rng.choice(VERBS)
+		response, text = node.request(f"/api/v1/{verb}", {"Authorization": f"Bearer {self.token}"})
+		if response.status != 200:
+			raise (Failure if response.status > 500 else Refused)(f"{verb}: {response.status} {text[:200]}")
+		self.parts[f"api ({verb})"].append(time.monotonic())
+		return True
 
 	def console_run(self, rng, node):
 		def cookies(response):
@@ -187,11 +227,13 @@ class SoakLoad(Load):
 
 		response, text = node.request("/login", {})
 		token = re.search(r"name=token value=(\w+)", text)
-		if not token:
-			return False
+		require(token, f"/login: {response.status}, without a token")
 		form = {"token": token[1], "user": self.archive, "password": self.password}
 		response, _ = node.request("/login", cookies(response), form)
-		return all(node.request(page, cookies(response))[0].status == 200 for page in PAGES)
+		for page in PAGES:
+			status = node.request(page, cookies(response))[0].status
+			require(status == 200, f"{page}: {status}, after {response.status} for the login")
+		return True
 
 	def java_run(self, rng, node):
 		return "read: " in self.site.java(f"{node.name}.{plan.DOMAIN}")

@@ -120,9 +120,9 @@ class Sampler:
 			with contextlib.suppress(OSError):
 				sample.process_read(name, site.pid(name))
 		for node in site.nodes:
-			with contextlib.suppress(*UNAVAILABLE):
+			with contextlib.suppress(*UNAVAILABLE, LookupError):
 				sample.node_read(node)
-		with contextlib.suppress(Failure):
+		with contextlib.suppress(Failure, LookupError):
 			sample.router_read(site)
 		sample.values["logs"] = {name: os.path.getsize(site.log(name)) / MIB for name in (*HOST_DAEMONS, "router")}
 		state = site.path("services/state")
