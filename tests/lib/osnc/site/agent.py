@@ -17,10 +17,10 @@ DEVICE, ADDRESS = b"eth2", ("10.64.0.2", 2222)
 ROUTER_SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "router.sh")
 
 
-def command_run(text):
-	"""Returns the status, the output and the error output. Raises OSError if the router is or goes down."""
+def command_run(text, limit=None):
+	"""Returns the status, the output and the error output. Raises OSError if the router is down or exceeds the limit."""
 	with socket.create_connection(ADDRESS, 30) as connection:
-		connection.settimeout(None)
+		connection.settimeout(limit)
 		connection.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
 		for option, value in (socket.TCP_KEEPIDLE, 2), (socket.TCP_KEEPINTVL, 2), (socket.TCP_USER_TIMEOUT, 30000):
 			connection.setsockopt(socket.IPPROTO_TCP, option, value)

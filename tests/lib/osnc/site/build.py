@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Builds the site: its files, hosts, networks and services."""
+import datetime
 import fcntl
 import os
 import secrets
@@ -15,6 +16,7 @@ from osnc.site.site import START_SECONDS
 from osnc.wait import wait_for
 
 DIRECTORY_MAX = 70  # leaves room for the sockets below it
+VALID_DAYS = 365  # of the certificate and the DNSSEC signatures
 UNBOUND = f"""server:
 	interface: {plan.IPV6["services"]}
 	access-control: ::/0 allow
@@ -94,9 +96,9 @@ def secrets_create(site):
 	site.path("password").touch(0o600)
 	site.path("password").write_text(secrets.token_hex(8) + "\n")
 	names = [f"DNS:*.{plan.DOMAIN}", *(f"IP:{table[node]}" for node in plan.NODES for table in (plan.IPV4, plan.IPV6))]
-	tool_run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "365",
-		 "-subj", f"/CN={plan.MAIL}", "-addext", f"subjectAltName={','.join(names)}", "-keyout", "key.pem",
-		 "-out", "certificate.pem", cwd=site.directory)
+	tool_run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+		 "-days", str(VALID_DAYS), "-subj", f"/CN={plan.MAIL}", "-addext", f"subjectAltName={','.join(names)}",
+		 "-keyout", "key.pem", "-out", "certificate.pem", cwd=site.directory)
 
 
 def zone_create(site):
@@ -112,7 +114,8 @@ def zone_create(site):
 	(directory / "root").write_text("\n".join(["$TTL 300", *records, ""]))
 	(directory / "unbound.conf").write_text(UNBOUND)
 	key = tool_run("ldns-keygen", "-k", "-a", "ECDSAP256SHA256", ".", cwd=directory)
-	tool_run("ldns-signzone", "-o", ".", "root", key, cwd=directory)
+	expiry = datetime.date.today() + datetime.timedelta(days=VALID_DAYS)
+	tool_run("ldns-signzone", "-e", f"{expiry:%Y%m%d}", "-o", ".", "root", key, cwd=directory)
 	shutil.copy(directory / f"{key}.ds", directory / "root.key")
 
 

@@ -164,9 +164,9 @@ class Site:
 		self.check_alive("router")
 		try:
 			with self.namespace("supervisor").entered():
-				return agent.command_run(text)
+				return agent.command_run(text, COMMAND_SECONDS * SCALE)
 		except OSError as error:
-			raise Failure(f"cannot reach the router: {error}") from error
+			raise Failure(f"no answer from the router to '{text.strip()}': {error}") from error
 
 	def router(self, text):
 		status, out, error = self.router_attempt(text)
