@@ -115,6 +115,7 @@ def undelete(site):
 
 	account = site.account("finn")
 	site.ctl("user", "remove", site.account("leaver"))
+	site.eventually("the removed account to be kept", lambda: site.total("porcupined_undelete_accounts"))
 	while True:
 		site.send(account, "deleted")
 		with contextlib.closing(site.node.pop3(account)) as client:

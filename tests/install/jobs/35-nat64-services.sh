@@ -25,10 +25,17 @@ while socket.inet_aton("198.51.100.2") not in collector.recv(65536):
 END
 }
 
+# The records of an earlier boot do not count.
+block_is_logged() {
+	local boot
+	boot=$(date -u -d "@$(sed -n 's/^btime //p' /proc/stat)" +%FT%T)
+	awk -v boot="$boot" '$1 >= boot' /var/lib/nat64-log/*.log | grep '2001:db8:1::/64 192.0.2.1'
+}
+
 services_check() {
 	clat_ping
 	ipfix_collect
-	wait_for 120 grep -r '2001:db8:1::/64 192.0.2.1' /var/lib/nat64-log
+	wait_for 120 block_is_logged
 	nat64ctl map lookup relay 198.18.0.18#1232 | grep 2001:db8:112:3400::/56
 }
 
