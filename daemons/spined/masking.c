@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemons/spined/masking.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include <bpf/bpf.h>
@@ -24,32 +26,51 @@ static int variables_copy(struct bpf_map *map, int fd)
 	return bpf_map__map_flags(map) & BPF_F_RDONLY_PROG && bpf_map_freeze(fd) ? -errno : 0;
 }
 
+/* A section's name may have characters that the kernel refuses. */
+static void name_build(const struct bpf_map *map, char name[BPF_OBJ_NAME_LEN])
+{
+	snprintf(name, BPF_OBJ_NAME_LEN, "%s", bpf_map__name(map));
+	for (char *at = name; *at; at++)
+		if (!isalnum((unsigned char)*at) && *at != '.')
+			*at = '_';
+}
+
+/*
+ * Until the load has ended, libbpf 1.5 hides the map's descriptor, but its bpf_map__reuse_fd() keeps the number. That of
+ * libbpf 1.1 does not.
+ */
+static int descriptor_replace(struct bpf_map *map, int fd)
+{
+	const int number = bpf_map__fd(map);
+
+	if (number < 0)
+		return bpf_map__reuse_fd(map, fd);
+	return dup3(fd, number, O_CLOEXEC) < 0 ? -errno : 0;
+}
+
 int masking_apply(const struct bpf_object *object, struct bpf_map *map)
 {
-	struct bpf_map_create_opts options = { .sz = sizeof(options) };
+	struct bpf_map_create_opts options = { .sz = sizeof(options), .map_flags = bpf_map__map_flags(map) };
 	const enum bpf_map_type type = bpf_map__type(map);
-	struct bpf_map_info info = { 0 };
-	uint32_t size = sizeof(info);
+	char name[BPF_OBJ_NAME_LEN];
 	KEEL_AUTO_CLOSE int fd = -1;
 	int ret;
 
 	if ((type != BPF_MAP_TYPE_ARRAY && type != BPF_MAP_TYPE_PERCPU_ARRAY) || !bpf_map__autocreate(map))
 		return 0;
-	if (bpf_obj_get_info_by_fd(bpf_map__fd(map), &info, &size))
-		return -errno;
-	options.map_flags = info.map_flags;
-	if (info.btf_id) {
+	/* libbpf has cleared the type ids if the kernel refused them. */
+	if (bpf_object__btf_fd(object) >= 0 && bpf_map__btf_value_type_id(map)) {
 		options.btf_fd = (uint32_t)bpf_object__btf_fd(object);
-		options.btf_key_type_id = info.btf_key_type_id;
-		options.btf_value_type_id = info.btf_value_type_id;
+		options.btf_key_type_id = bpf_map__btf_key_type_id(map);
+		options.btf_value_type_id = bpf_map__btf_value_type_id(map);
 	}
-	fd = bpf_map_create(type, info.name, info.key_size, info.value_size, info.max_entries, &options);
+	name_build(map, name);
+	fd = bpf_map_create(type, name, bpf_map__key_size(map), bpf_map__value_size(map), bpf_map__max_entries(map),
+			    &options);
 	if (fd < 0)
 		return -errno;
 	ret = bpf_map__is_internal(map) ? variables_copy(map, fd) : 0;
-	if (ret)
-		return ret;
-	return dup3(fd, bpf_map__fd(map), O_CLOEXEC) < 0 ? -errno : 0;
+	return ret ? ret : descriptor_replace(map, fd);
 }
 
 uint64_t masking_entries(uint32_t entries)
