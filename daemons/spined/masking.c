@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <bpf/bpf.h>
@@ -12,12 +14,45 @@
 
 #include "tools/lib/keel/cleanup.h"
 
-/* Global variables have initial values, and the verifier relies on the constant ones being frozen. */
-static int variables_copy(struct bpf_map *map, int fd)
+struct masking {
+	struct masking *next;
+	struct bpf_map *map;
+	size_t saved_size;
+	uint8_t saved[];
+};
+
+/*
+ * Once it has created the map of a section that cannot be mapped, such as one of only static variables, libbpf 1.5
+ * discards the initial values. The others must be read later: the load fills .kconfig.
+ */
+int masking_add(struct masking **list, struct bpf_map *map)
 {
+	const enum bpf_map_type type = bpf_map__type(map);
+	const void *value = NULL;
+	struct masking *entry;
+	size_t size = 0;
+
+	if (type != BPF_MAP_TYPE_ARRAY && type != BPF_MAP_TYPE_PERCPU_ARRAY)
+		return 0;
+	if (bpf_map__is_internal(map) && !(bpf_map__map_flags(map) & BPF_F_MMAPABLE))
+		value = bpf_map__initial_value(map, &size);
+	entry = malloc(sizeof(*entry) + size);
+	if (!entry)
+		return -ENOMEM;
+	*entry = (struct masking){ .next = *list, .map = map, .saved_size = size };
+	if (value)
+		memcpy(entry->saved, value, size);
+	*list = entry;
+	return 0;
+}
+
+/* Global variables have initial values, and the verifier relies on the constant ones being frozen. */
+static int variables_copy(const struct masking *entry, int fd)
+{
+	struct bpf_map *map = entry->map;
 	const uint32_t key = 0;
 	size_t size;
-	const void *value = bpf_map__initial_value(map, &size);
+	const void *value = entry->saved_size ? entry->saved : bpf_map__initial_value(map, &size);
 
 	if (!value)
 		return -EINVAL;
@@ -48,15 +83,15 @@ static int descriptor_replace(struct bpf_map *map, int fd)
 	return dup3(fd, number, O_CLOEXEC) < 0 ? -errno : 0;
 }
 
-int masking_apply(const struct bpf_object *object, struct bpf_map *map)
+static int map_recreate(const struct bpf_object *object, const struct masking *entry)
 {
+	struct bpf_map *map = entry->map;
 	struct bpf_map_create_opts options = { .sz = sizeof(options), .map_flags = bpf_map__map_flags(map) };
-	const enum bpf_map_type type = bpf_map__type(map);
 	char name[BPF_OBJ_NAME_LEN];
 	KEEL_AUTO_CLOSE int fd = -1;
 	int ret;
 
-	if ((type != BPF_MAP_TYPE_ARRAY && type != BPF_MAP_TYPE_PERCPU_ARRAY) || !bpf_map__autocreate(map))
+	if (!bpf_map__autocreate(map))
 		return 0;
 	/* libbpf has cleared the type ids if the kernel refused them. */
 	if (bpf_object__btf_fd(object) >= 0 && bpf_map__btf_value_type_id(map)) {
@@ -65,12 +100,31 @@ int masking_apply(const struct bpf_object *object, struct bpf_map *map)
 		options.btf_value_type_id = bpf_map__btf_value_type_id(map);
 	}
 	name_build(map, name);
-	fd = bpf_map_create(type, name, bpf_map__key_size(map), bpf_map__value_size(map), bpf_map__max_entries(map),
-			    &options);
+	fd = bpf_map_create(bpf_map__type(map), name, bpf_map__key_size(map), bpf_map__value_size(map),
+			    bpf_map__max_entries(map), &options);
 	if (fd < 0)
 		return -errno;
-	ret = bpf_map__is_internal(map) ? variables_copy(map, fd) : 0;
+	ret = bpf_map__is_internal(map) ? variables_copy(entry, fd) : 0;
 	return ret ? ret : descriptor_replace(map, fd);
+}
+
+int masking_apply(const struct bpf_object *object, const struct masking *list)
+{
+	int ret = 0;
+
+	for (const struct masking *entry = list; entry && !ret; entry = entry->next)
+		ret = map_recreate(object, entry);
+	return ret;
+}
+
+void masking_free(struct masking *list)
+{
+	while (list) {
+		struct masking *next = list->next;
+
+		free(list);
+		list = next;
+	}
 }
 
 uint64_t masking_entries(uint32_t entries)

@@ -10,12 +10,18 @@
 
 struct bpf_map;
 struct bpf_object;
+struct masking; /* a list of arrays; NULL is the empty one */
+
+/* Adds @map if it is an array. Call it before the load, once the variables are set. Returns 0 or -ENOMEM. */
+int masking_add(struct masking **list, struct bpf_map *map);
 
 /*
- * If @map is an array, creates it again with the caller's present capabilities, behind the same descriptor, which the
- * object's instructions already contain. Returns 0 or -errno.
+ * Creates each array again with the caller's present capabilities, behind the same descriptor, which the object's
+ * instructions already contain. Returns 0 or -errno.
  */
-int masking_apply(const struct bpf_object *object, struct bpf_map *map);
+int masking_apply(const struct bpf_object *object, const struct masking *list);
+
+void masking_free(struct masking *list);
 
 /* The elements that the kernel allocates for a masked array of @entries. */
 uint64_t masking_entries(uint32_t entries);

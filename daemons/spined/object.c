@@ -342,10 +342,11 @@ static int check_memory(struct bpf_object *object, const struct object_order *or
 struct loading {
 	const struct object_order *order;
 	struct bpf_object *object;
+	struct masking *masking;
 	bool prepared;
 };
 
-/* Whether a tenant's program may get this map, and this load has created it. */
+/* Whether a tenant's program may get this map, and this load creates it. */
 static bool map_needs_masking(const struct object_order *order, const struct bpf_map *map)
 {
 	bool shared = false;
@@ -363,7 +364,6 @@ static bool map_needs_masking(const struct object_order *order, const struct bpf
 static int before_load(struct bpf_program *program, struct bpf_prog_load_opts *options, long cookie)
 {
 	struct loading *loading = (struct loading *)cookie;
-	struct bpf_map *map;
 	int ret;
 
 	/* As libbpf's own handler does. The programs of one program array must agree in this and in their attach type. */
@@ -372,14 +372,28 @@ static int before_load(struct bpf_program *program, struct bpf_prog_load_opts *o
 	if (loading->prepared)
 		return 0;
 	ret = loading->order->trusted ? confine_suspend_trust(true) : confine_distrust();
-	bpf_object__for_each_map(map, loading->object)
-	{
-		if (!ret && map_needs_masking(loading->order, map))
-			ret = masking_apply(loading->object, map);
-	}
+	if (!ret)
+		ret = masking_apply(loading->object, loading->masking);
 	if (!ret && loading->order->trusted)
 		ret = confine_suspend_trust(false);
 	loading->prepared = !ret;
+	return ret;
+}
+
+static int load_masked(struct loading *loading)
+{
+	struct bpf_map *map;
+	int ret = 0;
+
+	bpf_object__for_each_map(map, loading->object)
+	{
+		if (!ret && map_needs_masking(loading->order, map))
+			ret = masking_add(&loading->masking, map);
+	}
+	if (!ret)
+		ret = bpf_object__load(loading->object);
+	masking_free(loading->masking);
+	loading->masking = NULL;
 	return ret;
 }
 
@@ -445,7 +459,7 @@ static int load(const struct object_order *order, int *fds, struct keel_buffer *
 	if (!ret)
 		ret = values_set(object, order, false, error);
 	if (!ret)
-		ret = bpf_object__load(object);
+		ret = load_masked(&loading);
 	if (!ret)
 		ret = values_set(object, order, true, error);
 	if (ret)

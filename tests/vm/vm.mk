@@ -37,7 +37,7 @@ $(B)/tests/vm/spine/routed: $(B)/tests/vm/spine/routed.o $(call objs,daemons/spi
 $(B)/tests/vm/spine/routed: PKGS := libbpf libnl-genl-3.0 libevent libsystemd
 
 # Objects for spined to refuse; one of them twice.
-VM_OBJECTS := $(patsubst %,build/bpf/tests/vm/spined/%.bpf.o,bad borrower client greedy hoard lender noping ordinary patched pinned shrink snoop stray where) $(patsubst %,build/bpf/tests/vm/policy/%.bpf.o,classifier liar strange)
+VM_OBJECTS := $(patsubst %,build/bpf/tests/vm/spined/%.bpf.o,bad borrower client greedy hoard lender noping ordinary patched pinned sections shrink snoop stray where) $(patsubst %,build/bpf/tests/vm/policy/%.bpf.o,classifier liar strange)
 
 build/bpf/tests/vm/spined/pinned.bpf.o: tests/vm/spined/greedy.bpf.c build/bpf/vmlinux.h
 	$(say) BPF $@
