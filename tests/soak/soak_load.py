@@ -23,7 +23,7 @@ ARCHIVED = 200  # messages that must outlast every fault and compaction
 GUESSES = 12  # more than limits.guesses_per_client
 PAGES = ("/", "/accounts", "/queue", "/nodes")
 VERBS = ("status", "cluster.status", "user.list", "queue.list")
-PER_NODE = ("smtp", "pop3", "imap", "imap change", "submission", "api")
+PER_NODE = ("smtp", "pop3", "pop3 change", "imap", "imap change", "submission", "api")
 UNAVAILABLE = (OSError, wire.Broken, http.client.HTTPException)
 
 
@@ -93,7 +93,7 @@ def success_kind(event):
 		return event["protocol"]
 	if not event.get("ok") and "ok" not in event.get("outcomes", {}).values():
 		return None
-	return {"smtp": "smtp", "imap": "imap change"}.get(event["protocol"])
+	return {"smtp": "smtp", "pop3": "pop3 change", "imap": "imap change"}.get(event["protocol"])
 
 
 def is_permanent(error):
