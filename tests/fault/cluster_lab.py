@@ -56,10 +56,14 @@ def load_check(nodes, action, sharded):
 
 def command_run(name, function):
 	"""Exits with the result of function()."""
+	def end(number, frame):
+		signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a closed terminal can send two
+		sys.exit(128 + number)
+
 	# A closed terminal must end the current fault too. Under nohup, the run goes on.
 	for ending in signal.SIGTERM, signal.SIGHUP:
 		if signal.getsignal(ending) != signal.SIG_IGN:
-			signal.signal(ending, lambda number, frame: sys.exit(128 + number))
+			signal.signal(ending, end)
 	try:
 		sys.exit(function())
 	except (Failure, OSError) as failure:

@@ -61,7 +61,7 @@ def is_ready(site, name):
 	try:
 		if name == "router":
 			with site.namespace("supervisor").entered():
-				agent.command_run(":")
+				agent.command_run(":", 30)
 		elif name in LISTENERS:
 			host, *address = LISTENERS[name]
 			with site.namespace(host).entered():
