@@ -153,7 +153,8 @@ void recover_advise(json_t *status, FILE *out)
 		return;
 	if (strstr(text_of(status, "summary"), "has a stalled disk") && !any_node_is_down(status))
 		return;
-	fputs("If the nodes that are down have new addresses: porcupinectl cluster reconnect ADDRESS...\n"
+	fputs("This node may be the one that is cut off: compare the status on the nodes that seem down.\n"
+	      "If the nodes that are down have new addresses: porcupinectl cluster reconnect ADDRESS...\n"
 	      "If they are lost for good: porcupinectl cluster recover\n",
 	      out);
 }
