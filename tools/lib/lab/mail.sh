@@ -203,6 +203,7 @@ status_json() {
 
 lab_status() {
 	local count n pid pids=() running=
+	[[ -z $1 || $1 == --json ]] || die 'usage: tools/lab status [--json]'
 	count=$(node_count)
 	for ((n = 1; n <= count; n++)); do
 		pids+=("$(node_pid "$n" || true)")

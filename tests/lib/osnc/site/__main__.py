@@ -10,7 +10,7 @@ import sys
 
 from osnc import Failure, network, require
 from osnc.site import agent, build, plan, story
-from osnc.site.site import Site
+from osnc.site.site import Site, observer_find
 
 HINTS = """
 The site runs. Its accounts are {alice} and {bob}, with the password {password}.
@@ -114,8 +114,9 @@ def status_print(site):
 		pid = site.pid(name)
 		addresses = f", {plan.IPV6[name]}, for IPv4 clients {plan.IPV4[name]}" if name in plan.NODES else ""
 		print(f"{name}: process {pid}{addresses}" if pid else f"{name}: down")
-	node = next((node for node in site.nodes if node.status()), None) if ready else None
+	node = observer_find(site.nodes) if ready else None
 	if node:
+		print(f"the cluster, as {node.name} sees it:")
 		print(site.attempt(node.name, "porcupinectl", "cluster", "status").stdout, end="")
 
 
@@ -129,7 +130,8 @@ def status_print_json(site):
 
 def command_run(site, host="", *words):
 	hosts = (*plan.HOSTS, "router")
-	require(host in hosts and words, f"usage: tools/lab run HOST COMMAND...; the hosts are {', '.join(hosts)}")
+	require(words, f"usage: tools/lab run HOST COMMAND...; the hosts are {', '.join(hosts)}")
+	require(host in hosts, f"'{host}' is not a host of the site: name one of {', '.join(hosts)}")
 	if host == "router":
 		require(site.pid("router"), "the router is down; tools/lab start router boots it")
 		with site.namespace("supervisor").entered():

@@ -42,6 +42,17 @@ class SiteNode(Endpoint):
 		self.ipv6, self.ipv4 = plan.IPV6[name], plan.IPV4[name]
 
 
+def observer_find(nodes):
+	"""Returns a node that answers, or None. One with a majority comes first: a cut-off node sees all others down."""
+	fallback = None
+	for node in nodes:
+		if status := node.status():
+			if "; no majority" not in status.get("summary", ""):
+				return node
+			fallback = fallback or node
+	return fallback
+
+
 class Site:
 	def __init__(self, lab=None):
 		self.directory = os.path.realpath(os.path.join(lab or os.environ.get("OSNC_LAB") or "/var/lib/osnc-lab", "site"))
@@ -147,7 +158,7 @@ class Site:
 	def entry(self, host, directory="/"):
 		"""Returns the prefix that runs a command on a host."""
 		return ["nsenter", "--target", str(self.host_process(host)["pid"]), "--net", "--mount", "--uts", "--pid",
-			f"--wdns={directory}"]
+			f"--wdns={directory}", "--"]
 
 	def attempt(self, host, *words, stdin=""):
 		environment = {"PATH": plan.PATH, "HOME": f"{plan.INSIDE}/{host}", "LANG": "C.UTF-8"}
