@@ -437,6 +437,9 @@ int BPF_PROG(on_mmap, struct file *file, unsigned long requested, unsigned long 
 {
 	const struct osnc_access_state *s;
 
+	/* An anonymous mapping has no file; newer verifiers require the check. */
+	if (!file)
+		return 0;
 	if (!(protection & PROT_WRITE) || !(flags & MAP_SHARED) || !file_is_managers(file))
 		return 0;
 	s = get_state();

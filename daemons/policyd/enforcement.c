@@ -159,8 +159,10 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 			return fail(error, path, ret);
 	}
 	ret = access__load(e->programs);
-	if (ret)
-		return fail(error, "cannot load the LSM programs", ret);
+	if (ret) {
+		keel_buffer_printf(error, "cannot load the LSM programs: %s; log_level debug shows why", strerror(-ret));
+		return ret;
+	}
 	e->size = 2ul * sids * sids * sizeof(*e->vectors);
 	e->state = mmap(NULL, sizeof(*e->state), PROT_READ | PROT_WRITE, MAP_SHARED,
 			bpf_map__fd(e->programs->maps.state), 0);
