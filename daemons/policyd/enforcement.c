@@ -160,7 +160,8 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 	}
 	ret = access__load(e->programs);
 	if (ret) {
-		keel_buffer_printf(error, "cannot load the LSM programs: %s; log_level debug shows why", strerror(-ret));
+		keel_buffer_printf(error, "cannot load the LSM programs: %s; log_level debug shows why",
+				   strerror(-ret));
 		return ret;
 	}
 	e->size = 2ul * sids * sids * sizeof(*e->vectors);
