@@ -43,8 +43,6 @@ static int share_fail(const struct admin *admin, int ret, const struct store_acc
 	if (ret == -EMLINK)
 		return admin_say(error, ret, "%s has %u shares, which is the limit: share with a group instead",
 				 owner->address, SHARES_MAX);
-	if (ret == -EOPNOTSUPP)
-		return admin_say(error, ret, "shares need release 0.3.0 on every node: upgrade the others first");
 	return admin_change_failed(admin, ret, owner->address, error);
 }
 

@@ -14,6 +14,7 @@
 #include "porcupined/cluster/admin/queue.h"
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/cluster/admin/settings.h"
+#include "porcupined/cluster/admin/upgrade.h"
 #include "porcupined/daemon/audit.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
@@ -126,6 +127,8 @@ static void run_order(struct order *o)
 
 	if (o->principal)
 		o->ret = role_protect(&admin, o->verb, o->request, o->site_account, &o->error);
+	if (!o->ret)
+		o->ret = upgrade_gate_check(o->node, o->verb, o->request, &o->error);
 	if (o->ret)
 		return;
 	if (o->node->member)

@@ -20,6 +20,7 @@ struct mail_backend {
 
 	/* These follow the functions of mail.h. The interface passes only open objects to close and release. */
 	int (*writable)(struct mail *mail);
+	unsigned (*version)(struct mail *mail);
 	int (*body_open)(struct mail *mail, void **spool);
 	int (*body_append)(void *spool, const void *data, size_t n);
 	int (*body_read)(const void *spool, uint64_t offset, void *out, size_t n);

@@ -473,9 +473,15 @@ static void local_free(struct mail *mail)
 	free(local);
 }
 
+static unsigned local_version(struct mail *mail)
+{
+	return store_version(local_of(mail)->store);
+}
+
 const struct mail_backend local_backend = {
 	.start = local_start,
 	.writable = local_writable,
+	.version = local_version,
 	.body_open = local_body_open,
 	.body_append = local_body_append,
 	.body_read = local_body_read,

@@ -9,14 +9,6 @@
 
 #include "porcupined/store/store.h"
 
-/*
- * The greatest version that this release applies. Propose a command only if every replica supports its version, which
- * is the lowest that can express it. Version 2 adds attributes, and several bodies in one transaction;
- * version 3 adds what a cluster of several shards needs; version 4 adds properties, filings and conditional expunges.
- * Versions 5 to 7 add commands of the cluster map and frames (CLUSTER_VERSION_*); nodes announce the same number.
- * Version 8 adds links, and accounts whose address changes. Version 9 adds kept messages and accounts.
- */
-#define STORE_COMMAND_VERSION 9u
 #define STORE_COMMAND_MESSAGES_MAX 4096u
 #define STORE_DIGEST_SIZE 32
 
@@ -45,7 +37,7 @@ int store_command_encode_txn(const struct store_txn *txn, struct keel_buffer *ou
 int store_command_encode_change(struct store *store, const struct store_account *account,
 				const struct store_message *messages, size_t n,
 				const struct store_command_change *change, struct keel_buffer *out);
-/* Returns the version of an encoded command, or 0 if it is too short to have one. */
+/* Returns the lowest version that can express an encoded command (see version.h), or 0 if it is too short to have one. */
 unsigned store_command_version(const void *data, size_t n);
 
 struct store_command_call {

@@ -236,7 +236,7 @@ static int command_decode(const void *data, size_t n, struct store_txn *txn)
 
 	keel_cursor_init(&c, data, n);
 	version = keel_cursor_le16(&c);
-	if (version > STORE_COMMAND_VERSION)
+	if (version > CLUSTER_VERSION_LATEST)
 		return -EPROTONOSUPPORT;
 	kind = keel_cursor_le16(&c);
 	count = keel_cursor_le32(&c);

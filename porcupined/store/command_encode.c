@@ -18,18 +18,18 @@ static void header_encode(struct store *store, unsigned version, enum command_ki
 static unsigned txn_version(const struct store_txn *txn, const struct txn_record *rows, size_t n)
 {
 	if (txn->kept)
-		return 9;
+		return CLUSTER_VERSION_KEPT;
 	if (txn->links)
-		return 8;
+		return CLUSTER_VERSION_LINKS;
 	if (txn->defers)
-		return 6;
+		return CLUSTER_VERSION_DEFERRALS;
 	if (txn->filtering)
-		return 4;
+		return CLUSTER_VERSION_PROPERTIES;
 	if (txn->hidden)
-		return 3;
+		return CLUSTER_VERSION_SHARDS;
 	for (size_t i = 0; i < n; i++)
 		if (rows[i].record.type == RECORD_ATTRIBUTE || (i && rows[i].record.type == RECORD_BODY))
-			return 2;
+			return CLUSTER_VERSION_ATTRIBUTES;
 	return 1;
 }
 

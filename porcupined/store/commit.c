@@ -457,6 +457,8 @@ static int check(struct store *store, struct store_txn *t)
 		r = store_need(store, FEATURE_MAILBOXES);
 	if (!r && t->filtering && store_need(store, FEATURE_PROPERTIES))
 		r = -EIO; /* never taken for a refusal */
+	if (!r && store_version_follow(store))
+		r = -EIO;
 	if (!r && t->links && store_need(store, t->kept ? FEATURE_LINKS | FEATURE_KEPT : FEATURE_LINKS))
 		r = -EIO;
 	if (!r && (t->hidden || t->filtering))

@@ -47,7 +47,8 @@ struct store_snapshot store_merge_identity(const struct store_snapshot_set *set,
 	unsigned incompat = FEATURE_MAILBOXES | FEATURE_EXTENSIONS;
 
 	for (size_t i = 0; i < set->n; i++)
-		incompat |= set->parts[i].incompat & (FEATURE_PROPERTIES | FEATURE_KEPT | FEATURE_LINKS);
+		incompat |= set->parts[i].incompat &
+			    (FEATURE_PROPERTIES | FEATURE_KEPT | FEATURE_LINKS | FEATURE_FINISHED);
 	return (struct store_snapshot){ .uuid = set->parts[0].uuid,
 					.node = set->parts[0].node,
 					.compat = set->parts[0].compat,

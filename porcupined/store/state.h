@@ -204,7 +204,8 @@ struct store {
 	uint64_t origin;                 /* of new ids and records */
 	struct store_proposer *proposer; /* set once the store is open as a replica */
 	unsigned compat;                 /* feature bits */
-	_Atomic unsigned incompat;       /* the commit thread sets them once there is one */
+	_Atomic unsigned incompat;       /* set under lock_identity */
+	pthread_mutex_t lock_identity;
 	struct segment_table segments;
 	struct manifest manifest;
 	struct index index;
@@ -306,10 +307,11 @@ struct store {
 #define FEATURE_PROPERTIES 32u /* properties; filings in an outbox */
 #define FEATURE_KEPT 64u       /* kept messages and accounts */
 #define FEATURE_LINKS 128u     /* an account whose address has changed; links */
+#define FEATURE_FINISHED 256u  /* the formats of CLUSTER_VERSION_FINISH are active */
 #define FEATURES_CLUSTER (FEATURE_REPLICA | FEATURE_DIVERGED)
 #define FEATURES_KNOWN \
 	(FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER | FEATURE_RANGE | FEATURE_PROPERTIES | FEATURE_KEPT | \
-	 FEATURE_LINKS)
+	 FEATURE_LINKS | FEATURE_FINISHED)
 
 /* Writes the file STORE into the directory dir, durably. 0 or -errno. */
 int store_identity_write(int dir, const struct store_id *id, uint64_t node, unsigned compat, unsigned incompat);
@@ -328,6 +330,8 @@ struct store_snapshot_progress;
 int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct store_snapshot_progress *progress);
 /* Makes durable that the store has these features, before the first record that needs them. 0 or -errno. Commit thread only. */
 int store_need(struct store *store, unsigned incompat);
+/* version.c: records the cluster's active version before a replica stores anything under it. 0 or -errno. */
+int store_version_follow(struct store *store);
 /* A clock reading greater than every one before: Unix ms << 16 | counter. */
 uint64_t store_hlc(struct store *store);
 /* A new object id: clock, then node. */

@@ -124,16 +124,21 @@ static int identity_make(struct store *store)
 		return -EIO;
 	store->uuid.octet[6] = (store->uuid.octet[6] & 0x0f) | 0x40; /* RFC 9562 5.4 */
 	store->uuid.octet[8] = (store->uuid.octet[8] & 0x3f) | 0x80;
-	return identity_write(store, 0);
+	store->incompat = store->config.create_finished ? FEATURE_FINISHED : 0;
+	return identity_write(store, store->incompat);
 }
 
 int store_need(struct store *store, unsigned incompat)
 {
-	const unsigned all = store->incompat | incompat;
-	int r = all == store->incompat ? 0 : identity_write(store, all);
+	int r;
 
+	if ((store->incompat & incompat) == incompat)
+		return 0;
+	pthread_mutex_lock(&store->lock_identity);
+	r = identity_write(store, store->incompat | incompat);
 	if (!r)
-		store->incompat = all;
+		store->incompat |= incompat;
+	pthread_mutex_unlock(&store->lock_identity);
 	return r;
 }
 
@@ -248,6 +253,7 @@ static int open_dir(struct store *store, struct keel_buffer *error)
 static void init_locks(struct store *store)
 {
 	pthread_mutex_init(&store->lock_commit, NULL);
+	pthread_mutex_init(&store->lock_identity, NULL);
 	pthread_mutex_init(&store->lock_index, NULL);
 	pthread_cond_init(&store->indexed, NULL);
 	pthread_mutex_init(&store->lock_rows, NULL);

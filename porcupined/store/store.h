@@ -15,6 +15,7 @@
 
 #include "porcupined/store/kept.h"
 #include "porcupined/store/types.h"
+#include "porcupined/store/version.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/metric.h"
 
@@ -34,11 +35,13 @@ struct store_config {
 	bool compress;         /* zstd for bodies that shrink */
 	bool background_compaction;
 	bool create;                     /* make the store if the directory holds none */
+	bool create_finished;            /* with create: a new store starts as after store_version_finish() */
 	struct store_proposer *proposer; /* not NULL: the store is a replica, see command.h */
 	uint64_t origin;        /* with proposer: the node in new ids, since all replicas share the file STORE */
 	const char *split_path; /* directory for the stores that splits create, see split.h; copied */
 	bool partial;           /* without proposer: also open a store that has only a range of the buckets */
 	struct keel_workqueue *workqueue; /* shared with other stores, and outlives them; NULL: the store has its own */
+	const _Atomic unsigned *cluster_version; /* on a member: the active version; outlives the store */
 };
 
 /* ---- open, close ------------------------------------------------------------------------------ */
@@ -54,6 +57,10 @@ void store_close(struct store **store);
 
 /* Why the store takes no new mail: 0 (it does), -ENOSPC or -EROFS. */
 int store_writable(const struct store *store);
+/* The active version, see version.h. A replica that a member has opened has the cluster's. */
+unsigned store_version(const struct store *store);
+/* Makes CLUSTER_VERSION_LATEST the active version of a lone store, for good. 0 or -errno. [blocks] */
+int store_version_finish(struct store *store);
 /* strerror(), but for -EROFS it names the cause and the remedy. The text is static. */
 const char *store_strerror(const struct store *store, int error);
 

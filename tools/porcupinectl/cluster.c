@@ -99,7 +99,7 @@ int cluster_show_tokens(json_t *answer, FILE *out)
 	return 0;
 }
 
-static int column_width(json_t *rows, const char *key, const char *heading)
+int column_width(json_t *rows, const char *key, const char *heading)
 {
 	size_t i, width = strlen(heading);
 	json_t *row;
@@ -115,10 +115,11 @@ static void node_show(json_t *node, int width, int address_width, FILE *out)
 	const char *state = json_is_true(json_object_get(node, "full")) ? "full" : "up";
 	char size[24];
 
-	fprintf(out, "%-*s  %-5s  %-7s  %8lld  %-*s  %8lld  %5lld  %10s", width, text_of(node, "name"),
+	fprintf(out, "%-*s  %-5s  %-7s  %8lld  %-*s  %8lld  %5lld  %10s  %s", width, text_of(node, "name"),
 		json_is_true(json_object_get(node, "up")) ? state : "down", text_of(node, "role"),
 		integer_get(node, "lag"), address_width, text_of(node, "address"), integer_get(node, "replicas"),
-		integer_get(node, "leaders"), size_show((uint64_t)integer_get(node, "bytes"), size));
+		integer_get(node, "leaders"), size_show((uint64_t)integer_get(node, "bytes"), size),
+		text_of(node, "release"));
 	if (*text_of(node, "zone"))
 		fprintf(out, "  zone %s", text_of(node, "zone"));
 	if (*text_of(node, "disk") && strcmp(text_of(node, "disk"), "ok") != 0)
@@ -203,14 +204,15 @@ int cluster_show_status(json_t *answer, FILE *out)
 
 	fprintf(out, "%s\n", text_of(answer, "summary"));
 	if (json_array_size(nodes))
-		fprintf(out, "%-*s  %-5s  %-7s  %8s  %-*s  %8s  %5s  %10s\n", width, "NODE", "STATE", "ROLE", "LAG",
-			address_width, "ADDRESS", "REPLICAS", "LEADS", "STORED");
+		fprintf(out, "%-*s  %-5s  %-7s  %8s  %-*s  %8s  %5s  %10s  %s\n", width, "NODE", "STATE", "ROLE", "LAG",
+			address_width, "ADDRESS", "REPLICAS", "LEADS", "STORED", "RELEASE");
 	json_array_foreach(nodes, i, row)
 		node_show(row, width, address_width, out);
 	shards_show(answer, out);
 	json_array_foreach(json_object_get(answer, "repairs"), i, row)
 		repair_show(row, out);
 	stuck_show(answer, out);
+	upgrade_show_pending(answer, out);
 	settings_show_warnings(answer, out);
 	recover_advise(answer, out);
 	return 0;

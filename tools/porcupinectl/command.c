@@ -114,6 +114,16 @@ static const struct command rows[] = {
 	    .example = "porcupinectl cluster reconnect 192.0.2.12 192.0.2.13" },
 	  "cluster.reconnect", reconnect_fill, reconnect_show, false },
 
+	{ { "upgrade status", "", "Show each node's release, and what is waiting.", NULL, 0, 0, 0,
+	    .heading = "Upgrades",
+	    .details = "The state is mixed while a node runs an earlier release, unfinished while a return to "
+	               "that release is possible, and finished afterwards." },
+	  "upgrade.status", NULL, upgrade_show, false },
+	{ { "upgrade finish", "", "Activate the new formats; cannot be undone.", NULL, 0, 0, 0,
+	    .details = "Every node must be up and run this release. Afterwards, earlier releases refuse the nodes' "
+	               "data and new backups. The command also works on a node that is not in a cluster." },
+	  "upgrade.finish", NULL, upgrade_show, false },
+
 	{ { "user add", "ADDRESS", "Create an account.", user_add_rows, KEEL_COUNT(user_add_rows), 1, 1,
 	    .heading = "Accounts",
 	    .details = "The domain of ADDRESS must be local. Without a password option, the command prompts for the "

@@ -282,6 +282,11 @@ int cluster_show_tokens(json_t *answer, FILE *out);
 int cluster_show_removal(json_t *answer, FILE *out);
 int cluster_show_rotation(json_t *answer, FILE *out);
 int cluster_show_status(json_t *answer, FILE *out);
+/* The length of the longest text under that key, or of the heading. */
+int column_width(json_t *rows, const char *key, const char *heading);
+int upgrade_show(json_t *answer, FILE *out);
+/* Prints the lines of a cluster status about an upgrade that is not finished. */
+void upgrade_show_pending(json_t *status, FILE *out);
 /*
  * Judges a cluster status: 1 if the node is a full member, 0 if it is on its way, -1 if it will not get there.
  * With expect_takeover, a node is also on its way before it begins to copy in place of a dead one.

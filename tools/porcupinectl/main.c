@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include "porcupined/admin/admin.h"
+#include "porcupined/admin/gate.h"
+#include "porcupined/mail/feature.h"
 #include "porcupined/mail/local.h"
 #include "porcupined/store/store.h"
 #include "porcupined/store/store.h"
@@ -210,9 +212,11 @@ static json_t *verb_answer(const struct admin_verb *verb, const struct admin *ad
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	json_t *result = NULL;
-	int ret = -ECANCELED;
+	int ret = interrupted ? -ECANCELED : 0;
 
-	if (!interrupted)
+	if (!ret && admin->mail)
+		ret = admin_gate_check(verb, request, mail_version(admin->mail), &error);
+	if (!ret)
 		ret = verb->run(admin, request, &result, &error);
 	if (ret)
 		return keel_control_refusal("%s", error.len ? keel_buffer_text(&error) : strerror(-ret));

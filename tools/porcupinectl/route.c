@@ -85,17 +85,6 @@ static void options_show(json_t *route, FILE *out)
 		fprintf(out, " --source=%s", json_string_value(source));
 }
 
-static int column_width(json_t *routes, const char *name, const char *heading)
-{
-	size_t width = strlen(heading), i;
-	json_t *route;
-
-	json_array_foreach(routes, i, route)
-		if (strlen(text_of(route, name)) > width)
-			width = strlen(text_of(route, name));
-	return (int)width;
-}
-
 int route_show_list(json_t *answer, FILE *out)
 {
 	json_t *routes = json_object_get(answer, "routes"), *route;

@@ -17,19 +17,6 @@ int share_fill(const struct given *given, char **operands, int n, json_t *reques
 	return fill_address(given, operands, 1, request, error);
 }
 
-static int column_width(json_t *rows, const char *name)
-{
-	size_t width = strlen(name);
-
-	for (size_t i = 0; i < json_array_size(rows); i++) {
-		const size_t len = strlen(text_of(json_array_get(rows, i), name));
-
-		if (len > width)
-			width = len;
-	}
-	return (int)width;
-}
-
 static const char *row_access(json_t *row)
 {
 	if (json_is_string(json_object_get(row, "mailbox")))
@@ -39,7 +26,7 @@ static const char *row_access(json_t *row)
 
 static void rows_show(json_t *rows, FILE *out)
 {
-	const int owner = column_width(rows, "owner"), user = column_width(rows, "user");
+	const int owner = column_width(rows, "owner", "OWNER"), user = column_width(rows, "user", "USER");
 
 	fprintf(out, "%-*s  %-*s  %-5s  %-11s  %-7s  %s\n", owner, "OWNER", user, "USER", "KIND", "ACCESS", "SEND-AS",
 		"MAILBOX");

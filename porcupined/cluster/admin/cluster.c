@@ -16,6 +16,7 @@
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/admin/stuck.h"
 #include "porcupined/cluster/admin/trace.h"
+#include "porcupined/cluster/admin/upgrade.h"
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -371,6 +372,10 @@ const struct cluster_verb cluster_verbs[] = {
 	{ { "cluster.unset", settings_unset_run, true, false, "let each node use its file for a setting: name", "name!",
 	    ACCESS_SITE } },
 	{ { "cluster.settings", settings_list_run, true, false, "list the cluster's settings", "", ACCESS_VIEW } },
+	{ { "upgrade.status", upgrade_status_run, true, false, "each node's release, and the features that are waiting",
+	    "", ACCESS_VIEW } },
+	{ { "upgrade.finish", upgrade_finish_run, true, false,
+	    "activate this release's formats; no node can return to an earlier release", "", ACCESS_SITE } },
 	{ { "route.add", route_add_run, true, false,
 	    "add a route: domain; optional sender, hop, tls, implicit_tls, user, password, sources, family, unknown_users, force",
 	    "domain! sender:flag hop tls implicit_tls:flag user password:secret sources:texts family unknown_users:flag force:flag",
@@ -414,6 +419,7 @@ json_t *cluster_status_json(struct node *node)
 					 "balanced", true, "nodes", "shard_count", 0, "shards", "repairs");
 
 	json_object_set_new(status, "name", json_string(options.name));
+	upgrade_describe(node, status);
 	json_object_set_new(status, "warnings", settings_warnings(node));
 	certificates_warn(node, options.name, json_object_get(status, "warnings"));
 	return status;

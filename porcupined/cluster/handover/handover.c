@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "porcupined/cluster/handover/state.h"
+#include "porcupined/mail/feature.h"
 #include "porcupined/mail/queue/queue.h"
 
 #define TICK_MS 200
@@ -110,6 +111,11 @@ static size_t handover_shard_queues(struct mail *mail, uint16_t firsts[STORE_BUC
 static bool handover_owns_queue(struct mail *mail)
 {
 	return mail_owns_queue(handover_of(mail)->router);
+}
+
+static unsigned handover_version(struct mail *mail)
+{
+	return mail_version(handover_of(mail)->router);
 }
 
 static bool handover_has_node(struct mail *mail, const char *name)
@@ -249,6 +255,7 @@ int handover_new(struct mail_host *host, struct mail *router, uint64_t message_s
 	handover->mail.backend = &handover->backend;
 	handover->backend.start = handover_start;
 	handover->backend.writable = handover_writable;
+	handover->backend.version = handover_version;
 	handover->backend.body_open = handover_body_open;
 	handover->backend.read_close = fragment_close;
 	handover->backend.owns_queue = handover_owns_queue;

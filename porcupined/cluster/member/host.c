@@ -163,6 +163,11 @@ static int host_writable(struct mail_host *host)
 	return member_of(host)->writable;
 }
 
+static unsigned host_version(struct mail_host *host)
+{
+	return member_of(host)->version;
+}
+
 static bool host_has_node(struct mail_host *host, const char *name)
 {
 	struct member *member = member_of(host);
@@ -211,6 +216,7 @@ void member_host_init(struct member *member)
 					   .holder = host_holder,
 					   .has_room = host_has_room,
 					   .writable = host_writable,
+					   .version = host_version,
 					   .has_node = host_has_node,
 					   .send = host_send,
 					   .await = host_await };

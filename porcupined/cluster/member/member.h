@@ -110,6 +110,8 @@ int member_authority_rotate(struct member *member, char digest_text[MEMBER_DIGES
 			    struct keel_buffer *error);
 int member_remove(struct member *member, const char *name, struct keel_buffer *error);
 int member_drain(struct member *member, const char *name, bool draining, struct keel_buffer *error);
+/* Activates CLUSTER_VERSION_LATEST for good, if every node is up and supports it. */
+int member_upgrade_finish(struct member *member, struct keel_buffer *error);
 /* Makes the next member_open() found a new cluster from this replica. */
 int member_recover(struct member *member, struct keel_buffer *error);
 /* False for a removed node, and for one shard with older nodes: member_recover() is then the only way. */

@@ -192,6 +192,7 @@ static int member_load(struct member *member, const struct store_config *config,
 	allocator_tune();
 	member->store_config = *config;
 	member->store_config.create = false;
+	member->store_config.cluster_version = &member->version;
 	memcpy(&member->random, key, sizeof(member->random));
 	member_host_init(member);
 	err = keel_workqueue_new("store", 0, &member->store_config.workqueue);
@@ -246,6 +247,8 @@ int member_stage_init(const struct member_options *options, struct store *store,
 	    peer_credentials_issue(&credentials, CLUSTER_FOUNDER_ID, now) ||
 	    !peer_key_digest(credentials.key, self.key) || cluster_map_found(&map, REPLICA_BOOTSTRAP_INDEX, &self))
 		return -ENOMEM;
+	if (store_version(store) > CLUSTER_VERSION_AUTOMATIC)
+		map.finished = (uint16_t)store_version(store);
 	member_settings_found(options->path, &map);
 	err = store_command_applied(store, &map.store_base);
 	return err ? err : member_identity_stage(options->path, &map, &credentials, error);

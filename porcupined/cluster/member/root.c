@@ -291,7 +291,7 @@ int member_root_submit(struct member *member, const struct cluster_command *comm
 
 void member_describe_self(const struct member_options *options, struct cluster_node *node)
 {
-	*node = (struct cluster_node){ .version = STORE_COMMAND_VERSION };
+	*node = (struct cluster_node){ .version = CLUSTER_VERSION_LATEST };
 	memcpy(node->name, options->name, sizeof(node->name));
 	memcpy(node->host, options->host, sizeof(node->host));
 	memcpy(node->address, options->address, sizeof(node->address));

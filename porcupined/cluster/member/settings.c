@@ -145,25 +145,6 @@ void member_settings_found(const char *store, struct cluster_map *map)
 
 /* ---- a running member ---- */
 
-static int upgrade_explain(struct member *member, struct keel_buffer *error)
-{
-	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
-
-	member_map_copy(member, &map);
-	for (unsigned i = 0; i < map.node_count; i++) {
-		if (map.nodes[i].version >= CLUSTER_VERSION_RECORDS)
-			continue;
-		keel_buffer_printf(
-			error,
-			"%s runs a release without settings of the cluster; upgrade all nodes first, and use "
-			"their settings files until then",
-			map.nodes[i].name);
-		return -EPROTONOSUPPORT;
-	}
-	keel_buffer_puts(error, cluster_result_text(CLUSTER_UPGRADING));
-	return -EPROTONOSUPPORT;
-}
-
 int member_setting_put(struct member *member, const char *name, const char *value, uint64_t index,
 		       struct keel_buffer *error)
 {
@@ -182,12 +163,12 @@ int member_setting_put(struct member *member, const char *name, const char *valu
 	result = member_root_submit(member, NULL);
 	if (!result)
 		result = member_root_submit(member, &command);
-	if (result == CLUSTER_UPGRADING)
-		return upgrade_explain(member, error);
 	if (result == CLUSTER_OUTDATED)
 		return -ESTALE;
 	if (result)
 		keel_buffer_puts(error, member_root_cause(result));
+	if (result == CLUSTER_UPGRADING)
+		return -EPROTONOSUPPORT;
 	return result > 0 ? -EINVAL : result;
 }
 

@@ -70,6 +70,7 @@ struct member_peer {
 	struct cluster_health verdict;
 	unsigned replicas; /* these two are from its options, or 0 if it has not announced them */
 	uint64_t settings_digest;
+	unsigned version; /* that it supports, by its last status; 0 for a release before 0.4.0 */
 };
 
 /* What other threads know of the nodes: arrays parallel to the map's. The reports have no rows. */
@@ -150,7 +151,7 @@ struct member {
 	uint32_t random; /* any thread, under the lock */
 
 	_Atomic int writable;
-	_Atomic unsigned version;               /* of store commands, that all nodes apply */
+	_Atomic unsigned version;               /* the active one; see store/version.h */
 	_Atomic uint64_t apply_us, apply_count; /* of the commands that stores applied since the last slow tick */
 	_Atomic uint64_t copy_clocks[2];        /* pace the bytes that copies receive and send */
 	_Atomic uint64_t directory_count;       /* changes of the directory that local stores have applied */

@@ -11,7 +11,6 @@
 #define PING_AFTER_MS 700 /* of owing a frame */
 #define MAP_PAUSE_MS 1000
 #define INTERVAL_ASKED_MS 200 /* to a peer that compares its disk with this node's */
-#define RESERVED_SIZE 1       /* bytes; sent as zeros, and ignored */
 
 enum { STATUS_PING = 1, STATUS_VERDICT = 2, STATUS_IDLE = 4, STATUS_RELAXED = 8 };
 
@@ -86,7 +85,7 @@ void member_status_send(struct member_peer *peer, struct member_peer *relay, boo
 	keel_buffer_le64(&body, member->map.index);
 	keel_buffer_le32(&body, (uint32_t)member->report.unreachable);
 	keel_buffer_le16(&body, (uint16_t)member->report.disk_ms);
-	keel_buffer_append(&body, (const uint8_t[RESERVED_SIZE]){ 0 }, RESERVED_SIZE);
+	keel_buffer_putc(&body, CLUSTER_VERSION_LATEST);
 	keel_buffer_putc(&body, (uint8_t)member->options.replicas);
 	keel_buffer_le64(&body, member->options.settings_digest);
 	keel_buffer_putc(&body, (uint8_t)flags);
@@ -204,7 +203,7 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	map_index = keel_cursor_le64(&in);
 	unreachable = keel_cursor_le32(&in);
 	disk_ms = keel_cursor_le16(&in);
-	keel_cursor_take(&in, RESERVED_SIZE);
+	peer->version = keel_cursor_u8(&in);
 	peer->replicas = keel_cursor_u8(&in);
 	peer->settings_digest = keel_cursor_le64(&in);
 	flags = keel_cursor_u8(&in);

@@ -3,7 +3,6 @@
 
 #include "porcupined/cluster/member/state.h"
 
-#define CLUSTER_VERSION_TALLY 7
 #define LEVEL_SOURCES 2          /* nodes that send all levels to a peer that links */
 #define BACKLOG_MAX (256u << 10) /* of a link, above which the levels wait */
 

@@ -48,9 +48,6 @@ int member_token_revoke(struct member *member, const char *id, struct keel_buffe
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	int result = map_fetch(member, &map);
 
-	/* An older node would stop at a command that it cannot read. */
-	if (!result && cluster_map_version(&map) < CLUSTER_VERSION_TOKENS)
-		result = CLUSTER_UPGRADING;
 	if (result)
 		return member_root_explain(result, "revoke the token", error);
 	for (unsigned i = 0; i < map.token_count; i++) {

@@ -118,7 +118,7 @@ int member_view_switch(struct member *member, struct cluster_map *map)
 	pthread_mutex_unlock(&member->lock);
 	*map = old;
 	growth_note(member, &old);
-	member->version = cluster_map_version(&member->map);
+	member->version = cluster_map_active_version(&member->map);
 	return 0;
 }
 

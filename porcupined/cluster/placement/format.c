@@ -12,10 +12,12 @@
 enum { NODE_LEAVING = 1, NODE_DRAINING = 2, NODE_REPLACED = 4, NODE_FLAGS = 7 };
 
 /* Maps and commands have the lowest version that can express them. */
-enum { ENCODING_FIRST = 1, ENCODING_PLACED, ENCODING_TOKENS, ENCODING_RECORDS };
+enum { ENCODING_FIRST = 1, ENCODING_PLACED, ENCODING_TOKENS, ENCODING_RECORDS, ENCODING_FINISHED };
 
 static unsigned map_encoding(const struct cluster_map *map)
 {
+	if (map->finished)
+		return ENCODING_FINISHED;
 	if (map->records.count)
 		return ENCODING_RECORDS;
 	for (unsigned i = 0; i < map->token_count; i++)
@@ -26,6 +28,8 @@ static unsigned map_encoding(const struct cluster_map *map)
 
 static unsigned command_encoding(const struct cluster_command *command)
 {
+	if (command->type == CLUSTER_FINISH)
+		return ENCODING_FINISHED;
 	if (command->type >= CLUSTER_PUT)
 		return ENCODING_RECORDS;
 	if (command->type == CLUSTER_REVOKE)
@@ -201,8 +205,10 @@ int cluster_map_encode(const struct cluster_map *map, struct keel_buffer *out)
 		for (unsigned i = 0; i < map->shard_count; i++)
 			shard_encode(out, &map->shards[i]);
 	}
-	if (encoding == ENCODING_RECORDS)
+	if (encoding >= ENCODING_RECORDS)
 		records_encode(out, &map->records);
+	if (encoding >= ENCODING_FINISHED)
+		keel_buffer_le16(out, map->finished);
 	return out->failed ? out->failed : keel_buffer_le32(out, crc32c(0, out->data + start, out->len - start));
 }
 
@@ -236,7 +242,7 @@ static bool map_decode(struct cluster_map *map, const void *data, size_t len)
 	if (!keel_cursor_copy(&in, magic, sizeof(magic)) || memcmp(magic, MAP_MAGIC, sizeof(magic)) != 0)
 		return false;
 	encoding = keel_cursor_le16(&in);
-	if (encoding < ENCODING_FIRST || encoding > ENCODING_RECORDS)
+	if (encoding < ENCODING_FIRST || encoding > ENCODING_FINISHED)
 		return false;
 	map->placed = encoding >= ENCODING_PLACED;
 	map->index = keel_cursor_le64(&in);
@@ -270,7 +276,12 @@ static bool map_decode(struct cluster_map *map, const void *data, size_t len)
 		return false;
 	if (!map->placed && cluster_map_imply(map))
 		return false;
-	if (encoding == ENCODING_RECORDS && !records_decode(&in, &map->records))
+	if (encoding >= ENCODING_RECORDS && !records_decode(&in, &map->records))
+		return false;
+	if (encoding >= ENCODING_FINISHED)
+		map->finished = keel_cursor_le16(&in);
+	/* A later release has finished its upgrade. */
+	if (map->finished > CLUSTER_VERSION_LATEST)
 		return false;
 	return encoding == map_encoding(map) && keel_cursor_left(&in) == sizeof(uint32_t) &&
 	       keel_cursor_le32(&in) == crc32c(0, data, len - sizeof(uint32_t));
@@ -352,6 +363,9 @@ bool cluster_command_decode(struct cluster_command *command, const void *data, s
 	if (type >= CLUSTER_PUT && !record_decode(&in, command->key, command->value, &command->value_len))
 		return false;
 	if ((type == CLUSTER_STEPS || type >= CLUSTER_PUT) && !steps_decode(&in, command))
+		return false;
+	/* A node that misses the formats of a later release must stop here. */
+	if (type == CLUSTER_FINISH && command->node.version > CLUSTER_VERSION_LATEST)
 		return false;
 	return keel_cursor_ok(&in) && !keel_cursor_left(&in) && encoding == command_encoding(command);
 }

@@ -149,6 +149,14 @@ unsigned cluster_map_version(const struct cluster_map *map)
 	return version;
 }
 
+unsigned cluster_map_active_version(const struct cluster_map *map)
+{
+	const unsigned supported = cluster_map_version(map);
+	const unsigned permitted = map->finished ? map->finished : CLUSTER_VERSION_AUTOMATIC;
+
+	return supported < permitted ? supported : permitted;
+}
+
 static bool word_valid(const char *word)
 {
 	for (const char *at = word; *at; at++)
@@ -282,6 +290,8 @@ static enum cluster_result node_edit(struct cluster_map *map, const struct clust
 
 	if (!node)
 		return CLUSTER_NO_NODE;
+	if (command->type == CLUSTER_UPDATE && command->node.version < map->finished)
+		return CLUSTER_OLD_VERSION;
 	if (command->type == CLUSTER_UPDATE)
 		return node_update(node, &command->node);
 	if (command->type == CLUSTER_LEAVE)
@@ -341,10 +351,23 @@ static enum cluster_result authority_replace(struct cluster_map *map, const stru
 	return result;
 }
 
+static enum cluster_result upgrade_finish(struct cluster_map *map, const struct cluster_command *command)
+{
+	const uint16_t version = command->node.version;
+
+	if (version < CLUSTER_VERSION_FINISH || cluster_map_version(map) < version)
+		return CLUSTER_UPGRADING;
+	if (version > map->finished)
+		map->finished = version;
+	return CLUSTER_OK;
+}
+
 bool cluster_map_supports(const struct cluster_map *map, const struct cluster_command *command)
 {
 	if (command->type == CLUSTER_RECOVER) /* lost nodes cannot be upgraded; its plan has checked the others */
 		return true;
+	if (command->type == CLUSTER_FINISH)
+		return cluster_map_version(map) >= CLUSTER_VERSION_FINISH;
 	if (command->type >= CLUSTER_PUT)
 		return cluster_map_version(map) >= CLUSTER_VERSION_RECORDS;
 	return command->type != CLUSTER_REVOKE || cluster_map_version(map) >= CLUSTER_VERSION_TOKENS;
@@ -373,6 +396,8 @@ enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, c
 		result = record_edit(map, command);
 	else if (command->type == CLUSTER_AUTHORITY)
 		result = authority_replace(map, command);
+	else if (command->type == CLUSTER_FINISH)
+		result = upgrade_finish(map, command);
 	else
 		result = node_edit(map, command);
 	if (result != CLUSTER_OK)

@@ -4,6 +4,7 @@
 #define PORCUPINED_CLUSTER_PLACEMENT_MAP_H
 
 #include "porcupined/cluster/placement/record.h"
+#include "porcupined/store/version.h"
 #include "tools/lib/keel/buffer.h"
 
 #define CLUSTER_NODES_MAX 1024
@@ -18,18 +19,14 @@
 #define CLUSTER_KEY_AUTHORITY "ca" /* the record with the CA, once it has been replaced */
 #define CLUSTER_FOUNDER_ID 1
 #define CLUSTER_ROOT_GROUP 1
-#define CLUSTER_FIRST_GROUP 2     /* the shard that a cluster starts with */
-#define CLUSTER_VERSION_TOKENS 5  /* of nodes that know a token's issuer, CLUSTER_REVOKE, and encoding 3 */
-#define CLUSTER_VERSION_RECORDS 6 /* of nodes that know encoding 4: records, and the commands from CLUSTER_PUT on */
-#define CLUSTER_VERSION_READS 7   /* of nodes that know the read index, and the other additions of that version */
-#define CLUSTER_VERSION_GROWTH 7  /* of nodes that know CLUSTER_ROW_PREPARED, and resume copies */
+#define CLUSTER_FIRST_GROUP 2 /* the shard that a cluster starts with */
 
 struct cluster_node {
 	uint64_t id;                      /* the root group's index at which it joined */
 	bool leaving;                     /* is to lose its replicas, and then its membership */
 	bool draining;                    /* is to lose its replicas, and stays a member */
 	bool replaced;                    /* has been silent for too long; like draining, until it returns */
-	uint16_t version;                 /* the greatest version of store commands that it applies */
+	uint16_t version;                 /* the greatest that it supports; see store/version.h */
 	uint8_t key[CLUSTER_DIGEST_SIZE]; /* SHA-256 of its public key */
 	char name[CLUSTER_NAME_SIZE];
 	char host[CLUSTER_NAME_SIZE];       /* in its SMTP greeting */
@@ -78,6 +75,7 @@ struct cluster_map {
 	 * planner's first command sets it. Until then, commands must change the map exactly as in that release.
 	 */
 	bool placed;
+	uint16_t finished; /* the version up to which the operator has finished upgrades, or 0 */
 	unsigned node_count, token_count, shard_count;
 	struct cluster_node *nodes;   /* by rising id */
 	struct cluster_shard *shards; /* by rising bucket; they cover all buckets */
@@ -119,6 +117,7 @@ enum cluster_command_type {
 	CLUSTER_DELETE = 10,    /* drops the record 'key', if there is one; 'planned' as for CLUSTER_PUT */
 	CLUSTER_AUTHORITY = 11, /* makes the value the record CLUSTER_KEY_AUTHORITY, and drops all tokens */
 	CLUSTER_RECOVER = 12,   /* the actions in 'value', on the map 'planned'; see recovery.h */
+	CLUSTER_FINISH = 13,    /* raises 'finished' to node.version, which all nodes must support */
 	CLUSTER_COMMAND_END
 };
 
@@ -191,8 +190,10 @@ const struct cluster_shard *cluster_map_find_bucket(const struct cluster_map *ma
 
 /* Whether the id belonged to a node. An id above the map's index may belong to one that this map does not know yet. */
 bool cluster_map_has_removed(const struct cluster_map *map, uint64_t id);
-/* The greatest version of store commands that every node applies. */
+/* The greatest version that every node supports. */
 unsigned cluster_map_version(const struct cluster_map *map);
+/* The greatest version whose commands and formats may be used. */
+unsigned cluster_map_active_version(const struct cluster_map *map);
 bool cluster_node_valid(const struct cluster_node *node);
 /* Whether the command needs encoding 2 or later, and makes the map placed. */
 bool cluster_command_is_placing(const struct cluster_command *command);

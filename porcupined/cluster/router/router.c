@@ -224,6 +224,13 @@ static bool router_owns_queue(struct mail *mail)
 	return false;
 }
 
+static unsigned router_version(struct mail *mail)
+{
+	struct mail_host *host = router_of(mail)->host;
+
+	return host->version(host);
+}
+
 static bool router_has_node(struct mail *mail, const char *name)
 {
 	struct mail_host *host = router_of(mail)->host;
@@ -255,6 +262,7 @@ static void router_free(struct mail *mail)
 static const struct mail_backend router_backend = {
 	.start = router_start,
 	.writable = router_writable,
+	.version = router_version,
 	.body_open = router_body_open,
 	.body_append = router_body_append,
 	.body_read = router_body_read,

@@ -54,6 +54,7 @@ struct mail_host {
 	bool (*has_room)(struct mail_host *host, uint16_t bucket, uint64_t size);
 	/* 0, -EROFS, or -ENOSPC if no shard that this node knows of takes new mail. */
 	int (*writable)(struct mail_host *host);
+	unsigned (*version)(struct mail_host *host); /* the active one; see mail/feature.h */
 	bool (*has_node)(struct mail_host *host, const char *name);
 	/*
 	 * On the host's thread. Messages to a node arrive in order and without loss, until mail_router_disconnect().

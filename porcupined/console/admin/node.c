@@ -60,6 +60,7 @@ static void nodes_show(struct visit *visit, json_t *request)
 		{ "Membership", "state", VIEW_CELL_STATE },
 		{ "Address", "address" },
 		{ "Zone", "zone" },
+		{ "Release", "release" },
 		{ "Replicas", "replicas", VIEW_CELL_NUMBER },
 		{ "Free", "free_bytes", VIEW_CELL_SIZE },
 		{ 0 },

@@ -369,7 +369,7 @@ START_TEST(malformed_commands)
 		ck_assert_int_eq(store_command_apply(replica.store, &call, bytes->data,
 						     (size_t)rand_r(&seed) % bytes->len),
 				 -EPROTO);
-		bytes->data[0] = STORE_COMMAND_VERSION + 1;
+		bytes->data[0] = CLUSTER_VERSION_LATEST + 1;
 		ck_assert_int_eq(store_command_apply(replica.store, &call, bytes->data, bytes->len), -EPROTONOSUPPORT);
 		bytes->data[0] = version;
 		if (i > 20)

@@ -126,6 +126,58 @@ START_TEST(version_1_lists_joiners_until_the_first_step)
 }
 END_TEST
 
+static enum cluster_result version_command(enum cluster_command_type type, unsigned node, unsigned version)
+{
+	struct cluster_command command = { .type = type, .node = map.nodes[node] };
+
+	command.node.version = (uint16_t)version;
+	return apply(command);
+}
+
+START_TEST(new_formats_wait_for_the_finish)
+{
+	const struct cluster_command finish = { .type = CLUSTER_FINISH, .node.version = CLUSTER_VERSION_LATEST };
+
+	map_found(VERSION);
+	ck_assert_int_eq(node_join(CLUSTER_VERSION_LATEST), CLUSTER_OK);
+	ck_assert_uint_eq(cluster_map_active_version(&map), VERSION);
+	ck_assert(!cluster_map_supports(&map, &finish));
+	ck_assert_int_eq(apply(finish), CLUSTER_UPGRADING);
+
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 0, CLUSTER_VERSION_LATEST), CLUSTER_OK);
+	ck_assert_uint_eq(cluster_map_active_version(&map), CLUSTER_VERSION_AUTOMATIC);
+	ck_assert_uint_eq(map_round_trip(), 2);
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 1, CLUSTER_VERSION_AUTOMATIC), CLUSTER_OK);
+	ck_assert_int_eq(apply(finish), CLUSTER_UPGRADING);
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 1, CLUSTER_VERSION_LATEST), CLUSTER_OK);
+
+	ck_assert(cluster_map_supports(&map, &finish));
+	ck_assert_int_eq(apply(finish), CLUSTER_OK);
+	ck_assert_uint_eq(map_round_trip(), 5);
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 1, CLUSTER_VERSION_AUTOMATIC), CLUSTER_OLD_VERSION);
+	ck_assert_int_eq(node_join(CLUSTER_VERSION_AUTOMATIC), CLUSTER_OLD_VERSION);
+	ck_assert_uint_eq(cluster_map_active_version(&map), CLUSTER_VERSION_LATEST);
+}
+END_TEST
+
+START_TEST(finish_of_a_later_release_is_unreadable)
+{
+	struct cluster_command command = { .type = CLUSTER_FINISH, .node.version = CLUSTER_VERSION_LATEST + _i };
+	struct keel_buffer data = { 0 };
+	struct cluster_map decoded;
+
+	map_found(command.node.version);
+	map.finished = command.node.version;
+	ck_assert_int_eq(cluster_command_encode(&command, &data), 0);
+	ck_assert_int_eq(cluster_command_decode(&command, data.data, data.len), !_i);
+	keel_buffer_clear(&data);
+	ck_assert_int_eq(cluster_map_encode(&map, &data), 0);
+	ck_assert_int_eq(cluster_map_decode(&decoded, data.data, data.len), !_i);
+	cluster_map_free(&decoded);
+	keel_buffer_free(&data);
+}
+END_TEST
+
 START_TEST(reserved_command_is_refused)
 {
 	struct cluster_command command = { .type = CLUSTER_LEAVE };
@@ -360,6 +412,8 @@ int main(void)
 	tcase_add_test(tc, version_1_implies_its_placement);
 	tcase_add_test(tc, new_map_is_placed);
 	tcase_add_test(tc, version_1_lists_joiners_until_the_first_step);
+	tcase_add_test(tc, new_formats_wait_for_the_finish);
+	tcase_add_loop_test(tc, finish_of_a_later_release_is_unreadable, 0, 2);
 	tcase_add_test(tc, reserved_command_is_refused);
 	tcase_add_test(tc, steps_keep_the_map_sound);
 	tcase_add_loop_test(tc, verdict_names_the_worst_trouble, 0, sizeof(verdicts) / sizeof(verdicts[0]));

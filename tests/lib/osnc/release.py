@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The mail programs of earlier releases, built from the git history."""
+import os
+import subprocess
+import sys
+
+COMMITS = {"0.2.0": "b86761e4", "0.3.0": "ca0b02e5"}
+
+
+def release_build(release):
+	"""Returns the path of that release's porcupined, beside its porcupinectl. Skips the test without the history."""
+	commit = COMMITS[release]
+	tree = os.path.abspath(f"build/upgrade/{commit}")
+	if not os.path.exists(f"{tree}/Makefile"):
+		if subprocess.run(["git", "cat-file", "-e", commit], check=False).returncode:
+			print(f"needs commit {commit} in the git history")
+			sys.exit(77)
+		os.makedirs(tree, exist_ok=True)
+		subprocess.run(f"git archive {commit} | tar -x -C '{tree}'", shell=True, check=True)
+	subprocess.run(["make", "-s", "-j2", "-C", tree, "SAN=", "build/default/bin/porcupined",
+			"build/default/bin/porcupinectl"], check=True)
+	return f"{tree}/build/default/bin/porcupined"
