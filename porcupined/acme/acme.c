@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The two threads of every node: one copies the records, the other orders what is due. */
+/* The two jobs of every node: one copies the records, the other orders what is due. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -19,19 +19,23 @@ struct schedule {
 	uint64_t surveyed, looked_up; /* mail_now() */
 };
 
-static void *copier_run(void *arg)
+static enum job_outcome copy_step(struct job_step *step)
 {
-	struct acme *acme = arg;
+	struct acme *acme = step->node->acme;
+	const bool stale = atomic_exchange(&acme->records_stale, false);
+	const bool is_due = stale || mail_replicated(step->node->mail);
+	const int ret = is_due ? acme_copy_refresh(acme) : 0;
 
-	do {
-		const bool stale = atomic_exchange(&acme->records_stale, false);
-
-		if (stale || mail_replicated(acme->node->mail))
-			acme_copy_refresh(acme);
-		acme_gauges_update(acme);
-	} while (keel_periodic_wait(&acme->copier, TICK_MS));
-	return NULL;
+	acme_gauges_update(acme);
+	if (ret)
+		return job_fail(step, "cannot read the certificates: %s", strerror(-ret));
+	return is_due ? JOB_DONE : JOB_IDLE;
 }
+
+const struct job_type acme_copy_job = { .name = "acme-copy",
+					.summary = "Keeps this node's copy of the ACME certificates current.",
+					.interval_ms = TICK_MS,
+					.step = copy_step };
 
 static void schedule_survey(struct schedule *schedule, uint64_t dns_period_ms)
 {
@@ -48,42 +52,52 @@ static void schedule_survey(struct schedule *schedule, uint64_t dns_period_ms)
 		schedule->looked_up = schedule->surveyed;
 }
 
-static int schedule_run(struct schedule *schedule)
+static int round_run(struct acme_round *round)
 {
-	struct acme_round *round = &schedule->round;
-	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(round->acme);
 	struct mail *mail = round->acme->node->mail;
-	int ret;
+	int ret = acme_lease_take(mail, &round->lease);
 
-	if (!view.account)
-		return 0;
-	schedule_survey(schedule, (uint64_t)acme_number(view.settings, "dns_period") * 1000);
-	if (!acme_round_is_due(round) || !acme_client_is_installed())
-		return 0;
-	ret = acme_lease_take(mail, &round->lease);
 	if (!ret)
 		ret = acme_round_run(round);
 	acme_lease_release(mail, &round->lease);
 	return ret;
 }
 
-static void *orderer_run(void *arg)
+static enum job_outcome order_step(struct job_step *step)
 {
 	static struct keel_log_limit limit = { .burst = 1, .interval = 600 };
-	struct acme *acme = arg;
-	struct schedule schedule = { .round.acme = acme };
+	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(step->node->acme);
+	struct schedule *schedule = step->state;
+	struct acme_round *round = &schedule->round;
+	int ret;
 
-	acme_lease_init(&schedule.round.lease);
-	while (keel_periodic_wait(&acme->orderer, TICK_MS)) {
-		const int ret = schedule_run(&schedule);
-
-		if (ret && ret != -EBUSY && ret != -ECANCELED)
-			keel_log_limited(&limit, KEEL_LOG_WARNING,
-					 "cannot order certificates: the store is unavailable", "why", strerror(-ret),
-					 NULL);
+	if (!view.account)
+		return JOB_IDLE;
+	if (!round->acme) {
+		round->acme = step->node->acme;
+		acme_lease_init(&round->lease);
 	}
-	return NULL;
+	round->step = step;
+	schedule_survey(schedule, (uint64_t)acme_number(view.settings, "dns_period") * 1000);
+	if (!acme_round_is_due(round) || !acme_client_is_installed())
+		return JOB_IDLE;
+	ret = round_run(round);
+	if (ret == -EBUSY || ret == -ECANCELED)
+		return JOB_IDLE;
+	if (!ret)
+		return JOB_DONE;
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot order certificates: the store is unavailable", "why",
+			 strerror(-ret), NULL);
+	return job_fail(step, "cannot order certificates: %s", strerror(-ret));
 }
+
+const struct job_type acme_order_job = { .name = "acme-order",
+					 .summary = "Orders the certificates that are missing or due.",
+					 .unit = "orders",
+					 .interval_ms = TICK_MS,
+					 .delay_ms = TICK_MS,
+					 .state_size = sizeof(struct schedule),
+					 .step = order_step };
 
 static json_t *host_normalize(const char *text)
 {
@@ -128,18 +142,7 @@ int acme_start(struct node *node, void (*hosts_list)(struct node *node, json_t *
 		acme_copy_refresh(acme);
 	else if (!acme->records)
 		acme_copy_load(acme);
-	ret = keel_periodic_start(&acme->copier, "acme-copy", copier_run, acme);
-	if (ret)
-		return ret;
-	return keel_periodic_start(&acme->orderer, "acme-order", orderer_run, acme);
-}
-
-void acme_stop(struct node *node)
-{
-	if (!node->acme)
-		return;
-	keel_periodic_stop(&node->acme->orderer);
-	keel_periodic_stop(&node->acme->copier);
+	return 0;
 }
 
 int acme_alloc(struct node *node)

@@ -4,18 +4,17 @@
 #define PORCUPINED_ACME_ACME_H
 
 #include "porcupined/admin/admin.h"
+#include "porcupined/node/scheduler.h"
 
 struct acme;
 struct evhttp_request;
 
 /* Sets node->acme and binds acme.listen, before privileges are dropped. A port in use is no error. 0 or -ENOMEM. */
 int acme_alloc(struct node *node);
-/* After acme_stop(). */
+/* After scheduler_stop(). */
 void acme_free(struct node *node);
 /* With the node's services. hosts_list() appends the host names of a cluster, and may block. Returns 0 or -errno. */
 int acme_start(struct node *node, void (*hosts_list)(struct node *node, json_t *hosts));
-/* After mail_stop(). Idempotent. */
-void acme_stop(struct node *node);
 /* The settings, the domains or the records may have changed. */
 void acme_notify(struct node *node);
 
@@ -26,6 +25,7 @@ json_t *acme_problems(struct acme *acme);
 /* Whether the site stores keys, also while ACME is disabled. Any thread; never waits. */
 bool acme_has_keys(struct acme *acme);
 
+extern const struct job_type acme_copy_job, acme_order_job;
 extern const struct admin_verb acme_verbs[];
 extern const size_t acme_verbs_n;
 

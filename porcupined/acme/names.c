@@ -169,7 +169,7 @@ static int names_survey(struct acme *acme, bool again)
 		else if (known && !again && (json_is_true(known) || !record))
 			json_object_set(names, name, known);
 	}
-	while (!acme->orderer.stopping && names_look_up(&view, names))
+	while (!scheduler_is_cancelled(acme->node->scheduler) && names_look_up(&view, names))
 		;
 	acme_value_replace(acme, &acme->names, keel_take(names));
 	return ret;

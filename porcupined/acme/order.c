@@ -221,8 +221,10 @@ static bool run_is_cancelled(const struct run *run)
 	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(run->round->acme);
 	const struct admin *admin = run->round->admin;
 
-	if (run->round->acme->orderer.stopping || !view.account)
+	if (scheduler_is_cancelled(run->round->acme->node->scheduler) || !view.account)
 		return true;
+	if (run->round->step)
+		job_progress(run->round->step, run->ended, json_array_size(run->due));
 	return admin && admin->progress(run->ended, json_array_size(run->due), admin->arg);
 }
 

@@ -14,7 +14,6 @@ struct acme {
 	struct node *node;
 	void (*hosts_list)(struct node *node, json_t *hosts);
 	char copy_path[PATH_MAX], scratch_path[PATH_MAX];
-	struct keel_periodic copier, orderer; /* two, since an order may take minutes */
 	_Atomic bool records_stale, names_stale;
 
 	pthread_mutex_t lock; /* of the JSON values */
@@ -70,6 +69,7 @@ struct acme_round {
 	struct acme *acme;
 	struct acme_lease lease;
 	const struct admin *admin; /* of a command, which repeats failed orders at once; else NULL */
+	struct job_step *step;     /* of the job; else NULL */
 	const char *forced;        /* the only name to order, with a new key; or NULL */
 	bool new_account;          /* the account gets another key */
 };

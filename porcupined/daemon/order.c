@@ -19,7 +19,7 @@
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/empty.h"
-#include "porcupined/daemon/key_watch.h"
+#include "porcupined/daemon/key_job.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/outbound/outbound.h"
@@ -140,7 +140,7 @@ static void run_order(struct order *o)
 	empty_review(o->node);
 	/* A member looks for changes by itself, and its look can wait for a dead shard. */
 	if (o->verb->domains && (!o->node->member || json_is_true(json_object_get(o->result, "changed"))))
-		key_watch_notify(o->node);
+		key_job_notify(o->node);
 }
 
 static bool order_is_status(const struct order *order)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "porcupined/daemon/sweep.h"
 #include "porcupined/delivery/notice.h"
@@ -118,17 +119,27 @@ static int warning_visit(const struct sweep_visit *visit)
 	return warning_send(visit, usage.used.octets, quota);
 }
 
-static uint64_t warning_rest_ms(const struct rules *rules, uint64_t cpu_ms)
+static enum job_outcome warning_step(struct job_step *step)
 {
-	const uint64_t rest = REST_MIN_MS + REST_FACTOR * cpu_ms;
+	static const struct sweep_task task = { "quota", &node_metric.quota_passes, &node_metric.quota_failures,
+						warning_visit };
+	struct sweep *sweep = step->state;
+	const enum job_outcome outcome = sweep_step(sweep, &task, step);
 
-	if (!rules->quota_warn_percent)
-		return 0;
-	return rest < REST_MAX_MS ? rest : REST_MAX_MS;
+	if (outcome != JOB_CONTINUE)
+		step->pause_ms = MIN(REST_MIN_MS + REST_FACTOR * (sweep->cpu_ns / 1000000), REST_MAX_MS);
+	return outcome;
 }
 
-const struct sweep_task quota_warning_task = { .name = "quota",
-					       .passes = &node_metric.quota_passes,
-					       .failures = &node_metric.quota_failures,
-					       .rest_ms = warning_rest_ms,
-					       .visit = warning_visit };
+static uint64_t warning_interval_ms(const struct rules *rules)
+{
+	return rules->quota_warn_percent ? REST_MIN_MS : 0;
+}
+
+const struct job_type quota_warning_job = { .name = "quota",
+					    .summary = "Warns the accounts that are nearly full.",
+					    .unit = "accounts",
+					    .interval_get = warning_interval_ms,
+					    .delay_ms = SWEEP_DELAY_MS,
+					    .state_size = sizeof(struct sweep),
+					    .step = warning_step };

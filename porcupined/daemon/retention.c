@@ -29,9 +29,19 @@ struct survey {
 	uint64_t marks_lsn; /* 0: absent */
 };
 
-static struct retention_clock service_clock; /* of the task's thread */
+struct retention_job {
+	struct sweep sweep;
+	struct retention_clock clock;
+};
 
-static uint64_t retention_period_ms(const struct rules *rules, uint64_t cpu_ms)
+static struct retention_clock *visit_clock(const struct sweep_visit *visit)
+{
+	struct retention_job *job = visit->state;
+
+	return &job->clock;
+}
+
+static uint64_t retention_period_ms(const struct rules *rules)
 {
 	uint64_t seconds = rules->retention_trash, period;
 
@@ -183,8 +193,8 @@ static bool survey_select(const struct survey *survey, const struct store_mailbo
 static int survey_plan(struct survey *survey)
 {
 	const int ret = survey_read(survey);
-	const struct retention_time time = { service_clock.value, retention_clock_stamp(&service_clock),
-					     service_clock.step_max };
+	const struct retention_clock *clock = visit_clock(survey->visit);
+	const struct retention_time time = { clock->value, retention_clock_stamp(clock), clock->step_max };
 	struct retention_mailbox selected;
 	size_t n;
 
@@ -266,7 +276,7 @@ static int account_expire(const struct sweep_visit *visit)
 
 		if (!survey_select(&survey, mailbox, &selected))
 			continue;
-		uid = retention_marks_expired(&survey.marks, &selected, service_clock.value);
+		uid = retention_marks_expired(&survey.marks, &selected, visit_clock(visit)->value);
 		ret = uid ? mailbox_expire(&survey, mailbox, uid) : 0;
 		if (ret)
 			return ret;
@@ -281,20 +291,25 @@ static int retention_visit(const struct sweep_visit *visit)
 
 	if (!visit->usage.messages)
 		return 0;
-	ret = retention_clock_update(&service_clock, visit->node->mail, retention_period_ms(visit->rules, 0));
+	ret = retention_clock_update(visit_clock(visit), visit->node->mail, retention_period_ms(visit->rules));
 	if (!ret)
 		ret = survey_plan(&glance);
 	return ret > 0 ? account_expire(visit) : ret;
 }
 
-static void retention_reset(void)
+static enum job_outcome retention_step(struct job_step *step)
 {
-	service_clock = (struct retention_clock){ 0 };
+	static const struct sweep_task task = { "retention", &node_metric.retention_passes,
+						&node_metric.retention_failures, retention_visit };
+	struct retention_job *job = step->state;
+
+	return sweep_step(&job->sweep, &task, step);
 }
 
-const struct sweep_task retention_task = { .name = "retention",
-					   .passes = &node_metric.retention_passes,
-					   .failures = &node_metric.retention_failures,
-					   .rest_ms = retention_period_ms,
-					   .reset = retention_reset,
-					   .visit = retention_visit };
+const struct job_type retention_job = { .name = "retention",
+					.summary = "Expunges old messages from Trash and Junk.",
+					.unit = "accounts",
+					.interval_get = retention_period_ms,
+					.delay_ms = SWEEP_DELAY_MS,
+					.state_size = sizeof(struct retention_job),
+					.step = retention_step };

@@ -15,14 +15,12 @@
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
-#include "porcupined/daemon/directory_watch.h"
 #include "porcupined/daemon/domain_check.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/health.h"
-#include "porcupined/daemon/key_watch.h"
+#include "porcupined/daemon/jobs.h"
+#include "porcupined/daemon/key_job.h"
 #include "porcupined/daemon/postmaster.h"
-#include "porcupined/daemon/rename_watch.h"
-#include "porcupined/daemon/sweep.h"
 #include "porcupined/daemon/undelete_watch.h"
 #include "porcupined/delivery/script_cache.h"
 #include "porcupined/directory/directory.h"
@@ -30,6 +28,7 @@
 #include "porcupined/mail/local.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/http.h"
+#include "porcupined/node/keyring.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/serve/login_recorder.h"
 #include "porcupined/serve/parse_cache.h"
@@ -124,16 +123,13 @@ int services_rules_set(struct node *node, struct rules *rules)
 		ret = loop_set_rules(node->loops[i], rules);
 	if (!ret)
 		ret = outbound_set_rules(node->outbound, rules);
-	if (!ret)
-		ret = token_logins_configure(node->token_logins, rules);
 	if (ret)
 		return ret;
 	rules_put(&node->rules);
 	node->rules = rules;
 	node->undelete_seconds = (uint32_t)rules->undelete_seconds;
 	training_configure(&rules->training);
-	sweeps_configure(rules);
-	directory_watch_configure(node);
+	jobs_configure(node);
 	return 0;
 }
 
@@ -224,8 +220,6 @@ static int start_rest(struct node *node)
 	if (!ret)
 		ret = token_logins_new(&node->token_logins);
 	if (!ret)
-		ret = token_logins_configure(node->token_logins, node->rules);
-	if (!ret)
 		ret = login_cache_new(node->settings->cache_entries, &node->logins);
 	if (!ret)
 		ret = directory_new(&node->directory);
@@ -236,23 +230,17 @@ static int start_rest(struct node *node)
 	if (!ret)
 		ret = outbound_account(node);
 	if (!ret)
-		ret = key_watch_init(node);
+		ret = key_job_init(node);
 	if (!ret)
 		ret = outbound_start(node, &node->outbound);
-	if (!ret) {
-		queue_peers_publish(outbound_admin(node->outbound));
-		ret = key_watch_start(node);
-	}
 	if (!ret)
-		ret = rename_watch_start(node);
+		queue_peers_publish(outbound_admin(node->outbound));
 	if (!ret)
 		ret = acme_start(node, hosts_list);
 	if (!ret)
-		ret = sweeps_start(node);
+		ret = jobs_start(node);
 	if (!ret)
 		ret = undelete_watch_start(node);
-	if (!ret)
-		directory_watch_configure(node);
 	training_configure(&node->rules->training);
 	if (!ret)
 		ret = training_start(node->mail);
@@ -333,6 +321,7 @@ int services_start(struct node *node, struct keel_buffer *error)
 void services_halt(struct node *node)
 {
 	health_stop();
+	scheduler_cancel(node->scheduler);
 	control_cancel(node);
 	dashboard_cancel(node);
 	domain_check_cancel();
@@ -349,12 +338,8 @@ void services_halt(struct node *node)
 	keel_worker_pool_free(&node->script_workers);
 	token_logins_stop(node->token_logins);
 	clock_watch_stop();
-	key_watch_stop(node);
-	rename_watch_stop();
-	acme_stop(node);
-	sweeps_stop();
+	scheduler_stop(node->scheduler);
 	undelete_watch_stop();
-	directory_watch_stop();
 	directory_drain(node->directory);
 	training_stop();
 	login_recorder_stop();
@@ -369,6 +354,7 @@ void services_halt(struct node *node)
 
 void services_free(struct node *node)
 {
+	scheduler_free(&node->scheduler);
 	store_close(&node->store);
 	member_close(node->member);
 	outbound_free(&node->outbound);
@@ -377,7 +363,7 @@ void services_free(struct node *node)
 	free(keel_take(node->loops));
 	node->n_loops = node->loops_running = 0;
 	rules_put(&node->rules);
-	key_watch_exit(node);
+	keyring_free(&node->keyring);
 	login_cache_free(&node->logins);
 	directory_free(&node->directory);
 	parse_cache_free(&node->parsed);

@@ -2,6 +2,7 @@
 #include "porcupined/daemon/sweep.h"
 
 #include <errno.h>
+#include <sys/param.h>
 
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/cluster/router/router.h"
@@ -11,104 +12,20 @@
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
-#define PAGE_ACCOUNTS 64 /* that are read while a replica is referenced */
-#define FIRST_REST_MS 5000
-#define SLICE_MS 5     /* of work between two pauses */
-#define PAUSE_FACTOR 3 /* a pause takes so many times as long as the work before it */
-#define PAUSE_MAX_MS 1000
+#define SLICE_MS 5 /* of work in a step */
 #define PAGE_FULL 1
-
-struct page {
-	struct store_account accounts[PAGE_ACCOUNTS];
-	struct store_usage usages[PAGE_ACCOUNTS];
-	size_t n;
-};
-
-struct sweep {
-	const struct sweep_task *task;
-	pthread_t thread;
-	bool started;
-	uint64_t slice_start;
-};
-
-static struct sweep sweeps[] = { { &quota_warning_task }, { &retention_task } };
-
-static struct {
-	struct node *node;
-	pthread_mutex_t lock;
-	pthread_cond_t changed;
-	struct rules *rules; /* under the lock; NULL ends the threads */
-} shared = { .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER };
-
-/* ---- waiting ---- */
-
-/* The caller holds the lock. May return early. */
-static void change_wait(uint64_t ms)
-{
-	const struct timespec until = keel_clock_deadline(CLOCK_MONOTONIC, ms);
-
-	pthread_cond_clockwait(&shared.changed, &shared.lock, CLOCK_MONOTONIC, &until);
-}
-
-/* Pauses if a slice is used up. Returns a reference to the rules, or NULL if the pass is to end. */
-static struct rules *sweep_yield(struct sweep *sweep)
-{
-	const uint64_t worked = mail_now() - sweep->slice_start;
-	struct rules *rules = NULL;
-
-	pthread_mutex_lock(&shared.lock);
-	/* Time spent waiting for a commit counts, so a pass slows down on a busy node. */
-	if (shared.rules && worked >= SLICE_MS) {
-		change_wait(PAUSE_FACTOR * worked < PAUSE_MAX_MS ? PAUSE_FACTOR * worked : PAUSE_MAX_MS);
-		sweep->slice_start = mail_now();
-	}
-	if (shared.rules && sweep->task->rest_ms(shared.rules, 0))
-		rules = rules_get(shared.rules);
-	pthread_mutex_unlock(&shared.lock);
-	return rules;
-}
-
-/* Waits until a pass is due. Returns false when the thread is to end. */
-static bool sweep_rest(const struct sweep *sweep, bool is_first, uint64_t cpu_ms)
-{
-	uint64_t since = mail_now();
-	bool is_due;
-
-	pthread_mutex_lock(&shared.lock);
-	while (shared.rules) {
-		const uint64_t rested = mail_now() - since;
-		uint64_t rest = sweep->task->rest_ms(shared.rules, cpu_ms);
-
-		if (!rest) {
-			pthread_cond_wait(&shared.changed, &shared.lock);
-			since = mail_now();
-			is_first = true;
-			continue;
-		}
-		if (is_first && rest > FIRST_REST_MS)
-			rest = FIRST_REST_MS;
-		if (rested >= rest)
-			break;
-		change_wait(rest - rested);
-	}
-	is_due = shared.rules;
-	pthread_mutex_unlock(&shared.lock);
-	if (is_first && sweep->task->reset)
-		sweep->task->reset();
-	return is_due;
-}
 
 /* ---- accounts ---- */
 
 static int page_add(const struct store_account *account, void *arg)
 {
-	struct page *page = arg;
+	struct sweep_page *page = arg;
 
 	page->accounts[page->n++] = *account;
-	return page->n == PAGE_ACCOUNTS ? PAGE_FULL : 0;
+	return page->n == SWEEP_PAGE_ACCOUNTS ? PAGE_FULL : 0;
 }
 
-static int page_fill(struct page *page, struct store *store, const char *after)
+static int page_fill(struct sweep_page *page, struct store *store, const char *after)
 {
 	int ret = store_each_account_after(store, after, page_add, page);
 
@@ -131,16 +48,16 @@ static bool host_leads(struct mail_host *host, uint16_t first)
 }
 
 /* Reads the next accounts of the shard that begins at the bucket first; none if this node does not lead it. */
-static int page_read(struct page *page, uint16_t first, const char *after)
+static int page_read(struct sweep_page *page, struct node *node, uint16_t first, const char *after)
 {
 	struct mail_replica *replica;
 	struct mail_host *host;
 	int ret;
 
-	page->n = 0;
-	if (!shared.node->member)
-		return page_fill(page, shared.node->store, after);
-	host = member_host(shared.node->member);
+	page->n = page->at = 0;
+	if (!node->member)
+		return page_fill(page, node->store, after);
+	host = member_host(node->member);
 	replica = host_leads(host, first) ? host->replica_get(host, first) : NULL;
 	if (!replica)
 		return 0;
@@ -159,133 +76,97 @@ static bool account_is_users(const struct store_account *account)
 
 /* ---- a pass ---- */
 
-static void sweep_log_failure(const struct sweep *sweep, const char *address, int error)
+static void sweep_fail(struct sweep *sweep, const struct sweep_task *task, const char *address, int error)
 {
 	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
 
-	keel_count(sweep->task->failures);
-	keel_log_limited(&limit, KEEL_LOG_WARNING, "sweep failed; the next pass repeats it", "task", sweep->task->name,
+	sweep->error = error;
+	snprintf(sweep->failed, sizeof(sweep->failed), "%s", address);
+	keel_count(task->failures);
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "sweep failed; the next pass repeats it", "task", task->name,
 			 "account", address, "why", strerror(-error), NULL);
 }
 
-/* This and the next two return false if the pass is to end. */
-static bool sweep_account(struct sweep *sweep, const struct store_account *account, struct store_usage usage)
+static void sweep_begin(struct sweep *sweep, struct node *node)
 {
-	int ret;
+	const uint64_t visited = sweep->visited;
+	struct mail_host *host;
 
-	do {
-		struct rules *rules = sweep_yield(sweep);
+	memset(sweep, 0, sizeof(*sweep));
+	sweep->visited_before = visited;
+	sweep->shards = 1;
+	if (!node->member)
+		return;
+	host = member_host(node->member);
+	sweep->shards = host->led(host, sweep->firsts, STORE_BUCKETS);
+	sweep->shards = MIN(sweep->shards, STORE_BUCKETS);
+}
 
-		if (!rules)
-			return false;
-		ret = sweep->task->visit(&(struct sweep_visit){ shared.node, rules, account, usage });
-		rules_put(&rules);
-	} while (ret == SWEEP_AGAIN);
+static void sweep_turn_page(struct sweep *sweep, const struct sweep_task *task, struct node *node)
+{
+	struct sweep_page *page = &sweep->page;
+	const int ret = page_read(page, node, sweep->firsts[sweep->shard], sweep->after);
+
+	if (ret) {
+		sweep_fail(sweep, task, sweep->after, ret);
+		page->n = 0;
+	}
+	if (page->n == SWEEP_PAGE_ACCOUNTS) {
+		memcpy(sweep->after, page->accounts[page->n - 1].address, sizeof(sweep->after));
+		return;
+	}
+	*sweep->after = '\0';
+	sweep->shard++;
+}
+
+static void sweep_visit_next(struct sweep *sweep, const struct sweep_task *task, const struct job_step *step)
+{
+	struct sweep_page *page = &sweep->page;
+	const struct sweep_visit visit = { step->node, step->rules, &page->accounts[page->at], page->usages[page->at],
+					   step->state };
+	const bool is_visited = account_is_users(visit.account);
+	const int ret = is_visited ? task->visit(&visit) : 0;
+
+	if (ret == SWEEP_AGAIN)
+		return;
 	if (ret && ret != -ECANCELED)
-		sweep_log_failure(sweep, account->address, ret);
+		sweep_fail(sweep, task, visit.account->address, ret);
+	sweep->visited += is_visited;
+	page->at++;
+}
+
+/* Returns false at the end of the pass. */
+static bool sweep_advance(struct sweep *sweep, const struct sweep_task *task, const struct job_step *step)
+{
+	if (sweep->page.at < sweep->page.n)
+		sweep_visit_next(sweep, task, step);
+	else if (sweep->shard < sweep->shards)
+		sweep_turn_page(sweep, task, step->node);
+	else
+		return false;
 	return true;
 }
 
-static bool sweep_shard(struct sweep *sweep, uint16_t first)
+enum job_outcome sweep_step(struct sweep *sweep, const struct sweep_task *task, struct job_step *step)
 {
-	char after[STORE_ADDRESS_MAX] = "";
-	struct page page;
+	const uint64_t end = mail_now() + SLICE_MS, cpu_ns = keel_clock_ns(CLOCK_THREAD_CPUTIME_ID);
+	bool has_more;
 
-	for (;;) {
-		const int ret = page_read(&page, first, after);
-
-		if (ret) {
-			sweep_log_failure(sweep, after, ret);
-			return true;
-		}
-		for (size_t i = 0; i < page.n; i++)
-			if (account_is_users(&page.accounts[i]) &&
-			    !sweep_account(sweep, &page.accounts[i], page.usages[i]))
-				return false;
-		if (page.n < PAGE_ACCOUNTS)
-			return true;
-		memcpy(after, page.accounts[page.n - 1].address, sizeof(after));
+	if (step->begins_run)
+		sweep_begin(sweep, step->node);
+	do
+		has_more = sweep_advance(sweep, task, step);
+	while (has_more && mail_now() < end);
+	sweep->cpu_ns += keel_clock_ns(CLOCK_THREAD_CPUTIME_ID) - cpu_ns;
+	if (has_more) {
+		/* The previous pass gives the estimate. */
+		job_progress(step, sweep->visited, sweep->visited < sweep->visited_before ? sweep->visited_before : 0);
+		return JOB_CONTINUE;
 	}
-}
-
-static bool sweep_pass(struct sweep *sweep)
-{
-	struct mail_host *host = shared.node->member ? member_host(shared.node->member) : NULL;
-	uint16_t firsts[STORE_BUCKETS] = { 0 };
-	const size_t n = host ? host->led(host, firsts, KEEL_COUNT(firsts)) : 1;
-
-	sweep->slice_start = mail_now();
-	for (size_t i = 0; i < n && i < KEEL_COUNT(firsts); i++)
-		if (!sweep_shard(sweep, firsts[i]))
-			return false;
-	return true;
-}
-
-static void *sweep_run(void *arg)
-{
-	struct sweep *sweep = arg;
-	bool is_first = true;
-	uint64_t cpu_ms = 0;
-
-	while (sweep_rest(sweep, is_first, cpu_ms)) {
-		const uint64_t start = keel_clock_ms(CLOCK_THREAD_CPUTIME_ID);
-
-		is_first = !sweep_pass(sweep);
-		cpu_ms = keel_clock_ms(CLOCK_THREAD_CPUTIME_ID) - start;
-		if (!is_first)
-			keel_count(sweep->task->passes);
-	}
-	return NULL;
-}
-
-/* ---- the main thread ---- */
-
-static bool rests_differ(const struct rules *one, const struct rules *other)
-{
-	if (!one || !other)
-		return true;
-	for (size_t i = 0; i < KEEL_COUNT(sweeps); i++)
-		if (sweeps[i].task->rest_ms(one, 0) != sweeps[i].task->rest_ms(other, 0))
-			return true;
-	return false;
-}
-
-static void rules_replace(struct rules *rules)
-{
-	pthread_mutex_lock(&shared.lock);
-	/* Each change of the directory renews the rules, and must not cut the pauses short. */
-	if (rests_differ(shared.rules, rules))
-		pthread_cond_broadcast(&shared.changed);
-	rules_put(&shared.rules);
-	shared.rules = rules ? rules_get(rules) : NULL;
-	pthread_mutex_unlock(&shared.lock);
-}
-
-int sweeps_start(struct node *node)
-{
-	int ret = 0;
-
-	shared.node = node;
-	rules_replace(node->rules);
-	for (struct sweep *sweep = sweeps; !ret && sweep < sweeps + KEEL_COUNT(sweeps); sweep++) {
-		ret = keel_thread_start(&sweep->thread, sweep->task->name, sweep_run, sweep);
-		sweep->started = !ret;
-	}
-	return ret;
-}
-
-void sweeps_configure(struct rules *rules)
-{
-	if (shared.rules)
-		rules_replace(rules);
-}
-
-void sweeps_stop(void)
-{
-	rules_replace(NULL);
-	for (struct sweep *sweep = sweeps; sweep < sweeps + KEEL_COUNT(sweeps); sweep++) {
-		if (sweep->started)
-			pthread_join(sweep->thread, NULL);
-		sweep->started = false;
-	}
+	job_progress(step, sweep->visited, sweep->visited);
+	keel_count(task->passes);
+	if (!sweep->error)
+		return JOB_DONE;
+	return job_fail(step, "cannot visit %s: %s", *sweep->failed ? sweep->failed : "a shard",
+			strerror(-sweep->error));
 }

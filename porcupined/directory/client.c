@@ -302,16 +302,6 @@ bool directory_is_configured(struct directory *directory)
 	return is_configured;
 }
 
-bool directory_is_halted(struct directory *directory)
-{
-	bool is_halted;
-
-	pthread_mutex_lock(&directory->lock);
-	is_halted = directory->is_halted;
-	pthread_mutex_unlock(&directory->lock);
-	return is_halted;
-}
-
 bool directory_is_down(struct directory *directory)
 {
 	bool is_down = true;

@@ -32,7 +32,6 @@ void directory_free(struct directory **directory);
 /* Returns a number that rises with each change of the configuration. */
 uint64_t directory_config_get(struct directory *directory, struct directory_config *out);
 bool directory_is_configured(struct directory *directory);
-bool directory_is_halted(struct directory *directory);
 /* Whether every server has failed its last request, or none is configured. */
 bool directory_is_down(struct directory *directory);
 /* Runs a job that may wait for a server, on threads that nothing else uses. Returns false if too many jobs wait. */

@@ -57,6 +57,7 @@
 	X(COUNTER,   expired_trash, "porcupined_retention_expired_total", "mailbox=\"trash\"", "Messages expunged by retention.trash or retention.junk.") \
 	X(COUNTER,   expired_junk, "porcupined_retention_expired_total", "mailbox=\"junk\"", "Messages expunged by retention.trash or retention.junk.") \
 	X(COUNTER,   quota_warnings, "porcupined_quota_warnings_total", NULL, "Warnings sent to accounts that have reached quota.warn_percent.") \
+	X(GAUGE,     jobs_failing, "porcupined_jobs_failing", NULL, "Background jobs that have been failing for a minute, or are stuck.") \
 	X(COUNTER,   retention_passes, "porcupined_sweep_passes_total", "task=\"retention\"", "Completed passes over the accounts of the shards that this node leads.") \
 	X(COUNTER,   quota_passes, "porcupined_sweep_passes_total", "task=\"quota\"", "Completed passes over the accounts of the shards that this node leads.") \
 	X(COUNTER,   retention_failures, "porcupined_sweep_failures_total", "task=\"retention\"", "Accounts or shards that a pass has left for the next one because of an error.") \

@@ -34,6 +34,7 @@ struct node_configuration;
 struct node_http;
 struct outbound;
 struct parse_cache;
+struct scheduler;
 struct script_cache;
 struct store;
 struct tally;
@@ -68,6 +69,7 @@ struct node {
 	struct script_cache *scripts;
 	struct token_logins *token_logins;
 	struct acme *acme;
+	struct scheduler *scheduler;
 	struct limits *limits;
 	struct capacity *capacity;
 	struct node_http *http;

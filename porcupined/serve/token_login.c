@@ -9,7 +9,6 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/login.h"
-#include "porcupined/serve/provider_watch.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
@@ -20,8 +19,6 @@
 
 struct token_logins {
 	struct oauth_provider *provider;
-	struct provider_watch watch;
-	bool stopped;
 	pthread_mutex_t lock;
 	struct keel_worker_pool *pool; /* started by the first login that needs it */
 };
@@ -46,23 +43,33 @@ int token_logins_new(struct token_logins **out)
 		free(logins);
 		return -ENOMEM;
 	}
-	provider_watch_init(&logins->watch, logins->provider);
 	*out = logins;
 	return 0;
 }
 
-int token_logins_configure(struct token_logins *logins, struct rules *rules)
+static enum job_outcome keys_step(struct job_step *step)
 {
-	return logins && !logins->stopped ? provider_watch_configure(&logins->watch, rules) : 0;
+	struct oauth_provider *provider = step->node->token_logins->provider;
+
+	step->pause_ms = oauth_provider_renew(provider, &step->rules->oauth.config, &step->error) ?: 1;
+	return step->error.len ? JOB_FAILED : JOB_DONE;
 }
+
+static uint64_t keys_interval_ms(const struct rules *rules)
+{
+	return *rules->oauth.config.issuer ? rules->oauth.config.key_lifetime * 1000 : 0;
+}
+
+const struct job_type token_keys_job = { .name = "oauth-keys",
+					 .summary = "Keeps this node's copy of the OpenID provider's keys current.",
+					 .interval_get = keys_interval_ms,
+					 .step = keys_step };
 
 void token_logins_stop(struct token_logins *logins)
 {
 	if (!logins)
 		return;
-	logins->stopped = true;
 	oauth_provider_stop(logins->provider);
-	provider_watch_stop(&logins->watch);
 	keel_worker_pool_free(&logins->pool);
 }
 

@@ -4,16 +4,16 @@
 #define PORCUPINED_SERVE_TOKEN_LOGIN_H
 
 #include "porcupined/auth/address.h"
+#include "porcupined/node/scheduler.h"
 
 struct connection;
 struct login;
-struct rules;
 struct token_logins;
 
-/* Main thread, like the next three. Returns 0 or -ENOMEM. */
+extern const struct job_type token_keys_job;
+
+/* Main thread, like the next two. Returns 0 or -ENOMEM. */
 int token_logins_new(struct token_logins **out);
-/* Follows the provider that the rules name. Accepts NULL for logins. Returns 0 or -errno. */
-int token_logins_configure(struct token_logins *logins, struct rules *rules);
 /* After the loops have halted: ends the waits for the provider, whose answers go to the loops' boxes. Accepts NULL. */
 void token_logins_stop(struct token_logins *logins);
 void token_logins_free(struct token_logins **logins);

@@ -8,3 +8,5 @@ $(eval $(call unit,node_acme_turn,tests/unit/node/acme_turn.c porcupined/acme/tu
 $(eval $(call unit,node_health,tests/unit/node/health.c porcupined/daemon/health.c \
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log post thread worker),libevent libsystemd,))
 $(eval $(call unit,node_tally,tests/unit/node/tally.c porcupined/node/tally.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),libcrypto,))
+$(eval $(call unit,node_scheduler,tests/unit/node/scheduler.c porcupined/node/scheduler.c \
+	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log thread workqueue),jansson libsystemd,-Xlinker --wrap=clock_gettime))

@@ -90,6 +90,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} recipients wait in the outbound queue; see porcupinectl queue list."
+      - alert: PorcupineJobFailing
+        expr: porcupined_jobs_failing > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A background job of {{ $labels.instance }} fails or is stuck; see porcupinectl jobs."
       - alert: PorcupineDaneUnavailable
         expr: porcupined_dane_unavailable > 0
         labels: {severity: warning}

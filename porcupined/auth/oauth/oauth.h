@@ -43,6 +43,7 @@ struct oauth_check {
 };
 
 /* A node's knowledge of the provider: its endpoints, keys and open connections. It follows changes of the config. */
+struct keel_buffer;
 struct oauth_provider;
 
 /* Returns NULL if memory is short. */
@@ -50,8 +51,12 @@ struct oauth_provider *oauth_provider_new(void);
 /* Any thread: running and later requests to the provider fail within a second. */
 void oauth_provider_stop(struct oauth_provider *provider);
 void oauth_provider_free(struct oauth_provider **provider);
-/* Blocks. Downloads metadata that is missing or old, and logs a failure. Returns the milliseconds until the next call. */
-uint64_t oauth_provider_renew(struct oauth_provider *provider, const struct oauth_config *config);
+/*
+ * Blocks. Downloads metadata that is missing or old, and logs a failure, whose cause it appends to error.
+ * Returns the milliseconds until the next call.
+ */
+uint64_t oauth_provider_renew(struct oauth_provider *provider, const struct oauth_config *config,
+			      struct keel_buffer *error);
 
 /* Any thread. Sets the verdict without I/O, at the cost of verifying a signature. */
 void oauth_check_cached(struct oauth_provider *provider, struct oauth_check *check);

@@ -216,7 +216,8 @@ static uint64_t metadata_time_left(struct oauth_provider *provider, const struct
 	return metadata.source && age < lifetime ? lifetime - age : 0;
 }
 
-uint64_t oauth_provider_renew(struct oauth_provider *provider, const struct oauth_config *config)
+uint64_t oauth_provider_renew(struct oauth_provider *provider, const struct oauth_config *config,
+			      struct keel_buffer *error)
 {
 	static struct keel_log_limit limit = { .burst = 60, .interval = 60 };
 	struct oauth_check check = { .config = config, .began = keel_clock_ms(CLOCK_MONOTONIC) };
@@ -233,6 +234,7 @@ uint64_t oauth_provider_renew(struct oauth_provider *provider, const struct oaut
 	if (!atomic_load(&provider->https.stopped))
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot refresh the keys of the OpenID provider", "why",
 				 check.why, NULL);
+	keel_buffer_printf(error, "cannot refresh the keys: %s", check.why);
 	return lifetime < RETRY_MS ? lifetime : RETRY_MS;
 }
 

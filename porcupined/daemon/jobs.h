@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of the node's background jobs. */
+#ifndef PORCUPINED_DAEMON_JOBS_H
+#define PORCUPINED_DAEMON_JOBS_H
+
+#include "porcupined/node/node.h"
+#include "porcupined/node/scheduler.h"
+
+extern const struct job_type directory_probe_job, directory_sync_job;
+extern const struct job_type key_activation_job, key_copy_job;
+extern const struct job_type quota_warning_job, retention_job;
+extern const struct job_type rename_job;
+
+/* Main thread, like the next two. Sets node->scheduler; the services must be ready. Returns 0 or -errno. */
+int jobs_start(struct node *node);
+/* Passes node->rules to the jobs. */
+void jobs_configure(struct node *node);
+/* The verb "jobs". */
+void jobs_run(struct keel_control_call *call, json_t *request, void *node);
+
+#endif
