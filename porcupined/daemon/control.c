@@ -18,6 +18,7 @@
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/domain_state.h"
 #include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/daemon/jobs.h"
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/order.h"
 #include "porcupined/daemon/reload.h"
@@ -151,6 +152,7 @@ static const struct own_verb {
 	  { "site.show", .help = "the host name and the addresses of the web pages", "",
 	    ACCESS_LOCAL | ACCESS_READS } },
 	{ run_metrics, { "metrics", .help = "report all metrics as Prometheus text", "", ACCESS_VIEW } },
+	{ jobs_run, { "jobs", .help = "list this node's background jobs", "", ACCESS_VIEW } },
 	{ reload_run, { "reload", .help = "reload the settings and the certificate", "", ACCESS_SITE } },
 	{ run_stop, { "stop", .help = "stop the node", "", ACCESS_SITE } },
 	{ run_log_level,

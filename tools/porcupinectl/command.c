@@ -40,6 +40,10 @@ static const struct command rows[] = {
 	  NULL, setup_fill, setup_show, .run = setup_run },
 	{ { "metrics", "", "Print the node's Prometheus metrics.", NULL, 0, 0, 0 },
 	  "metrics", NULL, show_metrics, false },
+	{ { "jobs", "", "List the node's background jobs.", NULL, 0, 0, 0,
+	    .details = "Each line has a job's state, last run and progress since the node's start. The error of a "
+	               "failed run follows." },
+	  "jobs", NULL, jobs_show, false },
 	{ { "log-level", "[LEVEL]", "Show or set the log level.", NULL, 0, 0, 1,
 	    .details = "LEVEL is error, warning, notice, info or debug, and lasts until the next reload." },
 	  "log_level", fill_level, show_level, false },

@@ -298,6 +298,9 @@ int restore_fill(const struct given *given, char **operands, int n, json_t *requ
 int restore_show(json_t *answer, FILE *out);
 int restore_show_user_removed(json_t *answer, FILE *out);
 
+/* jobs.c */
+int jobs_show(json_t *answer, FILE *out);
+
 /* stuck.c */
 void stuck_show(json_t *status, FILE *out);
 
