@@ -56,7 +56,7 @@ ROUTES = [
 	*((route, ROOT, {"domain": "new.DOMAIN"}) for route in ("domain.add", "domain.remove")),
 	*((route, READER, {}) for route in (
 		"status", "metrics", "log_level", "cluster.status", "cluster.settings", "route.list", "queue.list",
-		"user.master.list", "certificate.list", "jobs")),
+		"user.master.list", "certificate.list", "jobs", "upgrade.status")),
 	("queue.show", DESK, {"entry": 1}, 404),
 	("directory.check", DESK, {}, ANY),
 	*((f"queue.{action}", ROOT, {"all": True}) for action in ("hold", "retry", "remove")),
@@ -67,6 +67,7 @@ ROUTES = [
 	("cluster.unset", ROOT, {"name": "quota.default"}),
 	("log_level", ROOT, {"level": "info"}),
 	*((route, ROOT, {}) for route in ("reload", "scrub", "compact", "dashboard.password", "role.list", "api_token.list")),
+	("upgrade.finish", ROOT, {}),
 	*((route, ROOT, {}, ANY) for route in (
 		"cluster.token", "cluster.tokens.list", "directory.sync", "acme.renew", "acme.disable")),
 	("cluster.tokens.revoke", ROOT, {"id": "0"}, ANY),
