@@ -6,6 +6,7 @@ import re
 import sys
 
 from osnc import Failure
+from osnc.fault import world
 from osnc.network import Network
 from osnc.node import DOMAIN, PASSWORD, Node, Refused
 from osnc.wait import LIMIT, wait_for
@@ -18,7 +19,7 @@ class Cluster:
 
 	def __init__(self, directory, size=3, settings=None, namespaces=False):
 		self.directory, self.settings = directory, settings or {}
-		self.network = Network() if namespaces else None
+		self.network = (world.Network if world.SIMULATED else Network)() if namespaces else None
 		self.nodes = []
 		for _ in range(size):
 			self.add()
