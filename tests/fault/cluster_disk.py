@@ -8,34 +8,43 @@ import collections
 import contextlib
 import os
 import shutil
-import subprocess
 
 from osnc.fault import disk, trial
 from osnc.fault.machine import SlowDisk
+from osnc.network import libc_call
 
 SHIM = os.path.join(trial.BUILD, "fault/liar.so")
 INDEX = "index"  # never synced, and not tracked by the shim
 CAPACITY = 2 << 30
+MS_REMOUNT, MNT_DETACH = 32, 2
 
 
 class Disk(SlowDisk):
 	def __init__(self, node):
 		self.top, self.shadow = node.store, os.path.join(node.directory, "shadow")
 		self.ballast = os.path.join(self.top, "ballast")
-		subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={CAPACITY},mode=700", "tmpfs", self.top], check=True)
+		self.mount(0, f"size={CAPACITY},mode=700")
 		node.environment.update(LD_PRELOAD=SHIM, LIAR_DIR=self.top, LIAR_SHADOW=self.shadow, LIAR_SKIP=INDEX)
 		super().__init__(node)
 		self.shadow_reset()
 
+	def mount(self, flags, options):
+		libc_call("mount", b"tmpfs", self.top.encode(), b"tmpfs", flags, options.encode())
+
 	def unmount(self):
 		"""Leaves a copy of the files in place."""
 		shutil.copytree(self.top, self.top + ".copy")
-		subprocess.run(["umount", "--lazy", self.top], check=True)
+		libc_call("umount2", self.top.encode(), MNT_DETACH)
 		os.rename(self.top + ".copy", self.top)
 		shutil.rmtree(self.shadow)
 
 	def resize(self, size):
-		return subprocess.run(["mount", "-o", f"remount,size={size}", self.top], capture_output=True).returncode == 0
+		"""Returns False if the files need more."""
+		try:
+			self.mount(MS_REMOUNT, f"size={size}")
+		except OSError:
+			return False
+		return True
 
 	def fill(self):
 		"""Leaves no free block."""

@@ -227,6 +227,8 @@ class Imap(Session):
 class Load:
 	"""Runs the clients while it is entered. The first account is an archive: none of its mail is deleted."""
 
+	SIZE_WEIGHTS = 96, 3, 1  # of small, medium and large messages
+
 	def __init__(self, nodes, accounts, path, seed, password=PASSWORD, pause=0.15, sharded=False):
 		self.nodes, self.password, self.pause, self.sharded = nodes, password, pause, sharded
 		self.archive, *self.accounts = accounts
@@ -287,7 +289,7 @@ class Load:
 
 	def message_build(self, rng, accounts, size=None):
 		ident = f"m{next(self.serial)}"
-		size = size or rng.choices((rng.randrange(300, 8000), rng.randrange(300 << 10), LARGE), (96, 3, 1))[0]
+		size = size or rng.choices((rng.randrange(300, 8000), rng.randrange(300 << 10), LARGE), self.SIZE_WEIGHTS)[0]
 		return ident, record.compose(ident, rng, size, SENDER, accounts)
 
 	def rest(self, rng):

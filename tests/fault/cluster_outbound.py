@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Outbound mail in the simulator: a submitting client, the DNS and mail servers of another site, and the verdict."""
+import collections
+import contextlib
+import random
+import smtplib
+import time
+
+from cluster_changes import ChangingFaults
+from cluster_load import LIMIT
+from osnc import Failure
+from osnc.dns import Names
+from osnc.fault import record, world
+from osnc.node import PASSWORD
+from osnc.sink import Remote
+
+DOMAINS = ("one.example", "two.example")
+CLAIM_TIMEOUT = 20  # seconds
+DEFERRED_SHARE = 0.1  # of the remote server's replies to RCPT, and to the final dot
+
+
+class Outbound:
+	def __init__(self, cluster, load):
+		self.cluster, self.load = cluster, load
+		self.rng = random.Random(f"{load.seed} outbound")
+		self.sender, = cluster.accounts_add("outbound")
+		self.submissions = {}  # by id
+		self.arrivals = []  # the time of each of remote.messages
+		zone = {domain: [("MX", 10, f"mx.{domain}")] for domain in DOMAINS}
+		zone.update({f"mx.{domain}": [("A", world.OUTSIDE.address)] for domain in DOMAINS})
+		with world.OUTSIDE.entered():
+			self.names = Names(zone, world.OUTSIDE.address, 53)
+			self.remote = Remote(world.OUTSIDE.address, 25, {"RCPT": self.reply, "END": self.end_reply})
+		load.spawn(load.client_repeat, self.submit, random.Random(f"{load.seed} submissions"))
+
+	def reply(self, line):
+		return "451 4.3.0 later" if self.rng.random() < DEFERRED_SHARE else "250 2.0.0 OK"
+
+	def end_reply(self, line):
+		self.arrivals.append(time.monotonic())
+		return self.reply(line)
+
+	def submit(self, rng, node):
+		ident = f"out{len(self.submissions)}"
+		recipients = [f"{ident}@{domain}" for domain in rng.sample(DOMAINS, rng.randint(1, len(DOMAINS)))]
+		message = record.compose(ident, rng, rng.choice((500, 5000, 50_000)), self.sender, recipients)
+		submission = {"recipients": recipients, "message": message, "begin": time.monotonic(), "outcome": "refused"}
+		self.submissions[ident] = submission
+		with contextlib.suppress(OSError), contextlib.closing(node.smtp("submission", LIMIT)) as client:
+			client.login(self.sender, PASSWORD)
+			replies = [client.mail(self.sender, ["BODY=8BITMIME"]), *map(client.rcpt, recipients)]
+			if any(code != 250 for code, _ in replies):
+				return
+			submission["outcome"] = "unknown"
+			with contextlib.suppress(smtplib.SMTPDataError):
+				code, _ = client.data(message)
+				if code not in (421, 451):
+					submission["outcome"] = "ok" if code == 250 else "refused"
+
+	def queue_is_empty(self):
+		listings = [node.ask("queue.list") for node in self.cluster.nodes]
+		return not any(listing["total"] or listing.get("unreadable_queues") for listing in listings)
+
+	def violations(self):
+		"""A message may arrive twice only after a node's claim on it has expired."""
+		arrived = collections.defaultdict(list)
+		for (_, recipients, text, reply), at in zip(self.remote.messages, self.arrivals, strict=True):
+			for recipient in recipients if reply.startswith("250") else ():
+				arrived[recipient].append(at)
+				submission = self.submissions.get(recipient.partition("@")[0])
+				if not submission or submission["outcome"] == "refused" or recipient not in submission["recipients"]:
+					yield f"PHANTOM mail for {recipient} at {at:.3f}"
+				elif not text.endswith(submission["message"]):
+					yield f"ALTERED mail for {recipient} at {at:.3f}"
+		for submission in self.submissions.values():
+			is_stored = submission["outcome"] == "ok" or any(arrived[each] for each in submission["recipients"])
+			for recipient in submission["recipients"]:
+				times = arrived[recipient]
+				if is_stored and not times:
+					yield f"LOST mail for {recipient}, submitted at {submission['begin']:.3f}"
+				if len(times) > 1 and times[1] < submission["begin"] + CLAIM_TIMEOUT:
+					yield f"DOUBLED mail for {recipient} at {times[0]:.3f} and {times[1]:.3f}"
+
+	def check(self):
+		"""Call it after the load has stopped. Returns the number of acknowledged submissions."""
+		self.cluster.wait("an empty outbound queue", self.queue_is_empty)
+		if violations := list(self.violations()):
+			raise Failure("\n".join((f"{len(violations)} violations in outbound mail:", *violations[:10])))
+		return sum(submission["outcome"] == "ok" for submission in self.submissions.values())
+
+
+class OutboundFaults(ChangingFaults):
+	KINDS = (*ChangingFaults.KINDS, "dns")
+	SETTINGS = {**ChangingFaults.SETTINGS, "queue.dns": [world.OUTSIDE.address], "queue.retry_first": "2s",
+		    "queue.retry_most": "4s", "queue.claim_timeout": f"{CLAIM_TIMEOUT}s"}
+
+	def __init__(self, *arguments):
+		super().__init__(*arguments)
+		self.outbound = Outbound(self.cluster, self.load)
+
+	def dns(self, victim):
+		self.outbound.names.silent = True
+		self.dwell(10)
+		self.outbound.names.silent = False
+
+	def rest_check(self):
+		self.count["outbound"] += self.outbound.check()
+		super().rest_check()

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The scenario of tools/lab simulate. The seed chooses the machines, the settings, the clients and the faults.
+
+usage, in the simulator: cluster_simulated.py NODES FAULTS [KIND...]; the seed chooses the number of nodes if it is 0
+"""
+import gc
+import os
+import random
+import sys
+
+import cluster_trial
+from cluster_aims import AimedFaults
+from cluster_moves import MovingFaults
+from cluster_outbound import OutboundFaults
+from cluster_renames import RenamingFaults
+from osnc import Failure
+from osnc.fault import world
+
+# Each seed takes one value of each row.
+TUNING = {
+	"wake_latency": (2e-6, 20e-6, 200e-6),
+	"network_latency": (30e-6, 300e-6, 3e-3),
+	"sync_latency": (50e-6, 1e-3, 8e-3),
+	"preempt_one_in": (10, 100, 1000),
+	"socket_buffer": (4 << 10, 100 << 10, 100 << 10),
+}
+SETTINGS = {
+	"cluster.timeout": ("2s", "2s", "10s"),
+	"cluster.replace_after": ("4s", "4s", "30s"),
+	"cluster.shards_per_node": (1, 2, 4),
+	"cluster.spread": (1, 4, 4),
+	"cluster.copy_rate": ("2M", "64M"),
+	"store.segment_size": ("1M", "2M"),
+	"store.compress": (False, False, True),
+	"loops": (1, 1, 2),
+}
+SIZES = (3, 3, 4, 5, 5)
+PAUSES = (0.3, 1, 1, 2)
+SIZE_WEIGHTS = ((1, 0, 0), (1, 0, 0), (97, 3, 0), (96, 3, 1))
+CLIENTS = {"mail": (), "renames": (RenamingFaults,), "moves": (MovingFaults,), "outbound": (OutboundFaults,)}
+TIMED_SHARE = 0.1  # of the seeds
+AIMED = ("crash", "crash", "tangle")  # every seed has these
+KINDS_OTHER = 5  # a few kinds, each repeated, reach states that an even mix does not
+
+
+def faults_class_build(rng, nodes):
+	"""Returns the class, and the choices that it has."""
+	size, clients = rng.choice(SIZES), rng.choice(("mail", *CLIENTS))
+	bases = (*CLIENTS[clients], AimedFaults)
+	chosen = {name: rng.choice(values) for name, values in SETTINGS.items()}
+	members = {"SIZE": nodes or size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
+		   "TIMED": rng.random() < TIMED_SHARE}
+	weights = {"SIZE_WEIGHTS": rng.choice(SIZE_WEIGHTS)}
+	description = {"clients": clients, **members, **weights, **chosen}
+	members["LOAD"] = type("SeededLoad", (bases[0].LOAD,), weights)
+	members["SETTINGS"] = {**bases[0].SETTINGS, **chosen}
+	kinds = dict.fromkeys(kind for base in bases for kind in base.KINDS)
+	members["KINDS"] = [kind for kind in kinds if kind != "loss" or members["SIZE"] > 3]
+	return type("SeededFaults", bases, members), description
+
+
+def run(seed, nodes, total, kinds):
+	rng = random.Random(f"{seed} scenario")
+	tuning = {name: rng.choice(values) for name, values in TUNING.items()}
+	faults_class, description = faults_class_build(rng, nodes)
+	if unknown := [kind for kind in kinds if kind not in faults_class.KINDS]:
+		raise Failure(f"{unknown[0]} is not a kind of fault of this seed, which has {', '.join(faults_class.KINDS)}")
+	chosen = [*AIMED, *rng.sample(faults_class.KINDS, KINDS_OTHER)]
+	print(", ".join(f"{name.lower()} {value}" for name, value in {**description, **tuning}.items()))
+	plan = [(kinds[number % len(kinds)] if kinds else rng.choice(chosen), rng.random() < 0.5) for number in range(total)]
+	world.tune(**tuning)
+	gc.collect()  # or the length of the plan would shift the later collections, which close sockets
+	count = cluster_trial.round_run(os.path.join(os.environ["TMPDIR"], "cluster"), seed, plan, faults_class)
+	print(", ".join(f"{name}: {number}" for name, number in sorted(count.items())))
+
+
+if __name__ == "__main__":
+	try:
+		run(os.environ["OSNC_SEED"], int(sys.argv[1]), int(sys.argv[2]), sys.argv[3:])
+	except Failure as failure:
+		sys.exit(f"FAIL: {failure}")
