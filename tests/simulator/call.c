@@ -34,15 +34,17 @@ static const struct {
 	PASS(lchown), PASS(fchownat), PASS(getxattr), PASS(lgetxattr), PASS(fgetxattr), PASS(listxattr),
 	PASS(llistxattr), PASS(flistxattr), PASS(fadvise64), PASS(readahead), PASS(ioctl), PASS(dup), PASS(pipe),
 	PASS(pipe2), PASS(socketpair), PASS(eventfd2), PASS(memfd_create), PASS(epoll_create), PASS(epoll_create1),
-	PASS(umount2), PASS(rseq),
+	PASS(umount2), PASS(rseq), PASS(getsid), PASS(setxattr), PASS(fsetxattr),
 
 	/* Their callers fall back to calls of this table. */
 	QUIET(clone3, call_absent), QUIET(openat2, call_absent), QUIET(fsopen, call_absent),
 	QUIET(open_tree, call_absent), QUIET(fspick, call_absent), QUIET(mount_setattr, call_absent),
 	QUIET(pidfd_open, call_absent), QUIET(epoll_pwait2, call_absent),
 
+	/* All threads have the default priority. */
 	QUIET(setpriority, call_ignore), QUIET(getpriority, call_ignore), QUIET(ioprio_set, call_ignore),
-	QUIET(sched_setaffinity, call_ignore), QUIET(sched_setscheduler, call_ignore),
+	QUIET(ioprio_get, call_ignore), QUIET(sched_setaffinity, call_ignore), QUIET(sched_setscheduler, call_ignore),
+	QUIET(sched_getscheduler, call_ignore),
 
 	QUIET(clock_gettime, call_clock_gettime), QUIET(gettimeofday, call_gettimeofday), QUIET(time, call_time),
 	STEP(nanosleep, call_nanosleep), STEP(clock_nanosleep, call_clock_nanosleep),
