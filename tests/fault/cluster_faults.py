@@ -30,6 +30,7 @@ class Faults:
 	PAUSE = 0.15  # mean seconds between the sessions of a client
 	SETTINGS = {}
 	LOAD = Load
+	PROGRAM = None  # of the first nodes, if it is not this build's
 
 	def __init__(self, cluster, disks, load, rng):
 		self.cluster, self.disks, self.load, self.rng = cluster, disks, load, rng

@@ -13,6 +13,7 @@ from cluster_aims import AimedFaults
 from cluster_moves import MovingFaults
 from cluster_outbound import OutboundFaults
 from cluster_renames import RenamingFaults
+from cluster_upgrades import UpgradingFaults
 from osnc import Failure
 from osnc.fault import world
 
@@ -46,7 +47,7 @@ KINDS_OTHER = 5  # a few kinds, each repeated, reach states that an even mix doe
 def faults_class_build(rng, nodes):
 	"""Returns the class, and the choices that it has."""
 	size, clients = rng.choice(SIZES), rng.choice(("mail", *CLIENTS))
-	bases = (*CLIENTS[clients], AimedFaults)
+	bases = (*CLIENTS[clients], *([UpgradingFaults] if UpgradingFaults.PROGRAM else []), AimedFaults)
 	chosen = {name: rng.choice(values) for name, values in SETTINGS.items()}
 	members = {"SIZE": nodes or size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
 		   "TIMED": rng.random() < TIMED_SHARE}

@@ -52,6 +52,8 @@ def faults_run(faults, plan):
 def round_run(directory, seed, plan, faults_class):
 	with contextlib.ExitStack() as stack:
 		cluster = Cluster(directory, 3, {**SETTINGS, **faults_class.SETTINGS}, namespaces=True)
+		for node in cluster.nodes:
+			node.program = faults_class.PROGRAM or node.program
 		disks = {node: Disk(node) for node in cluster.nodes}
 		stack.callback(lambda: [disk.unmount() for disk in disks.values()])
 		stack.enter_context(cluster).form()

@@ -23,7 +23,7 @@ static int signal_take(uint64_t set)
 static _Noreturn void signal_die(int signal)
 {
 	/* The real handler of trap.c reports a crash. */
-	if (signal == SIGABRT)
+	if (SIGNAL_BIT(signal) & SIGNALS_OF_CRASHES)
 		KERNEL(tgkill, self->process->pid, self->tid, signal);
 	trap_action_set(signal, SIG_DFL);
 	process_end(self->process, signal);

@@ -16,6 +16,7 @@
 #include <sys/prctl.h>
 
 #include "tests/simulator/call.h"
+#include "tests/simulator/pending.h"
 #include "tests/simulator/schedule.h"
 
 #define SA_RESTORER 0x04000000
@@ -84,12 +85,17 @@ static void trap_handle(int signal, siginfo_t *info, void *pointer)
 	call_dispatch(&call);
 }
 
-static void crash_handle(int signal)
+static void crash_handle(int signal, siginfo_t *info, void *context)
 {
+	void (*own)(int, siginfo_t *, void *) = self->process->actions[signal].handler;
 	void *frames[48];
 
+	/* The program may recover from a fault, such as a read of a damaged mapping. */
+	if ((void *)own != SIG_DFL && (void *)own != SIG_IGN) {
+		own(signal, info, context);
+		return;
+	}
 	trap_action_set(signal, SIG_DFL);
-	/* NOLINTNEXTLINE(bugprone-signal-handler,cert-sig30-c): the run ends here */
 	backtrace_symbols_fd(frames, backtrace(frames, COUNT(frames)), FD_LOG);
 	world_fail("crashed with SIG%s", sigabbrev_np(signal));
 }
@@ -123,7 +129,6 @@ static void vdso_hide(void)
 /* It is linked to run before the constructors of all other libraries. */
 __attribute__((constructor)) static void trap_init(int count, char **arguments)
 {
-	static const int crashes[] = { SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT };
 	static const char refusal[] = "simulator.so: this process was not started by the simulator\n";
 
 	if (!world_map()) {
@@ -134,8 +139,9 @@ __attribute__((constructor)) static void trap_init(int count, char **arguments)
 	process_exec_finish(count ? arguments[0] : "");
 	trap_action_set(SIGSYS, trap_handle);
 	trap_action_set(SIGPIPE, SIG_IGN);
-	for (size_t i = 0; i < COUNT(crashes); i++)
-		trap_action_set(crashes[i], crash_handle);
+	for (int signal = 1; signal <= SIGNALS; signal++)
+		if (SIGNAL_BIT(signal) & SIGNALS_OF_CRASHES)
+			trap_action_set(signal, crash_handle);
 	trap_enable();
 	vdso_hide();
 }
