@@ -44,6 +44,7 @@ void imap_content_set(struct imap_content *c, const struct imap_message *message
 {
 	content_reset(c);
 	c->message = *message;
+	c->damaged = false;
 }
 
 int imap_content_detail(struct imap_content *c)

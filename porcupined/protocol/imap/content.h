@@ -31,7 +31,8 @@ struct imap_content {
 	uint64_t read;   /* octets that the backend gave, for who counts them */
 	uint64_t worked; /* since the last yield */
 	bool attempting; /* read must stay below IMAP_ATTEMPT_READ: a longer message gives -EAGAIN */
-	int error;       /* memory or files were lacking: what was said of the message may be wrong */
+	int error;       /* what was said of the message may be wrong */
+	bool damaged;    /* a sort key or its place in a thread is unknown */
 };
 
 void imap_content_init(struct imap_content *c, const struct imap_backend *backend, void *arg);
@@ -57,10 +58,25 @@ static inline int imap_content_work(struct imap_content *c, uint64_t cost)
 	return c->backend->yield(c->arg);
 }
 
-/* After such an error a result must not be given without the message; after others the message counts as damaged. */
+/* After such an error the command must be repeated. */
 static inline bool imap_error_is_temporary(int error)
 {
-	return error == -ENOMEM || error == -EAGAIN || error == -ETIMEDOUT;
+	return error == -ENOMEM || error == -EAGAIN || error == -ETIMEDOUT || error == -ENOTCONN || error == -EMFILE;
+}
+
+/* No replica has an intact copy of the message. */
+static inline bool imap_error_is_damage(int error)
+{
+	return error == -EBADMSG || error == -EIO;
+}
+
+/* Notes the result of a read on which a match depends. Only an expunged message may be left out of a result. */
+static inline void imap_content_require(struct imap_content *c, int error)
+{
+	if (imap_error_is_temporary(error))
+		c->error = error;
+	else if (imap_error_is_damage(error))
+		c->error = -EBADMSG;
 }
 
 #endif

@@ -111,11 +111,9 @@ bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields,
 
 /* ---- bodies --------------------------------------------------------------------------------------------- */
 
-/* A damaged message matches nothing, but one that cannot be read just now must not be left out of the result. */
 static bool read_failed(struct imap_content *c, int ret)
 {
-	if (imap_error_is_temporary(ret))
-		c->error = ret;
+	imap_content_require(c, ret);
 	return ret;
 }
 

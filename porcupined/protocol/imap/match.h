@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Does a message have a text in it? Both are decoded, and case does not count (RFC 3501 6.4.4). What is damaged has nothing in it; where memory
- * is lacking the content's error is set, and to -EMSGSIZE for a text that is too long.
+ * Does a message have a text in it? Both are decoded, and case does not count (RFC 3501 6.4.4). The content's error is
+ * set if the message cannot be read, and to -EMSGSIZE for a text that is too long.
  */
 #ifndef PORCUPINED_PROTOCOL_IMAP_MATCH_H
 #define PORCUPINED_PROTOCOL_IMAP_MATCH_H

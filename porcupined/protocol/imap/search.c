@@ -83,7 +83,6 @@ static bool key_is_common(const struct imap_key *key)
 	return key->kind != IMAP_KEY_HEADER || imap_field_is_common(key->field.at, key->field.len);
 }
 
-/* What cannot be read matches nothing. */
 static bool load(struct imap_searching *q, const struct imap_key *key)
 {
 	const enum level level = level_of(key);
@@ -95,9 +94,7 @@ static bool load(struct imap_searching *q, const struct imap_key *key)
 		ret = key_is_common(key) ? imap_item_fields(&q->content) : imap_content_head(&q->content);
 	else if (level == LEVEL_MESSAGE)
 		ret = imap_content_structure(&q->content);
-	/* after a temporary failure the result would silently lack this message */
-	if (imap_error_is_temporary(ret))
-		q->content.error = ret;
+	imap_content_require(&q->content, ret);
 	return !ret;
 }
 
@@ -250,6 +247,7 @@ static int thread_match_add(struct imap_searching *q, uint32_t number)
 	ret = imap_item_append(&q->content, IMAP_ITEM_THREAD, &q->item);
 	if (imap_error_is_temporary(ret))
 		return ret;
+	q->content.damaged = imap_error_is_damage(ret);
 	q->threads.steps = 0;
 	ret = imap_threads_add(&q->threads, ret ? &unreadable : (const void *)q->item.data, number, &q->order);
 	q->content.read += q->threads.steps * TREE_STEP_COST;
@@ -273,7 +271,7 @@ static int match_add(struct imap_session *s, struct imap_searching *q, const str
 }
 
 /* Examines one slice of the mailbox. Returns 1 if more remains, 0, or -errno. */
-static int matches_collect(struct imap_session *s, struct imap_searching *q)
+static int matches_collect(struct imap_session *s, struct imap_searching *q, struct keel_buffer *out)
 {
 	const uint64_t slice = s->attempting ? IMAP_ATTEMPT_READ : SEARCH_SLICE;
 	size_t n;
@@ -289,12 +287,16 @@ static int matches_collect(struct imap_session *s, struct imap_searching *q)
 		}
 		if (s->next >= n)
 			break;
-		if (!e[s->next].gone && matches(s, q, &e[s->next]) && !q->content.error)
+		if (e[s->next].gone)
+			continue;
+		if (matches(s, q, &e[s->next]) && !q->content.error)
 			q->content.error = match_add(s, q, &e[s->next]);
 		if (s->attempting && q->content.error == -EAGAIN) {
 			q->content.error = 0; /* the next slice begins with this message */
 			return 1;
 		}
+		if (q->content.damaged || q->content.error == -EBADMSG)
+			keel_buffer_printf(out, "* NO The message with UID %u is damaged\r\n", e[s->next].uid);
 		if (q->content.error)
 			return q->content.error;
 	}
@@ -438,7 +440,7 @@ static void search_run(struct imap_session *s, struct imap_cursor *c, enum searc
 	}
 	ret = s->begun ? imap_reserve(s, imap_searching_memory(s) + s->found.cap, 0) : 0;
 	if (!ret)
-		ret = matches_collect(s, s->searching);
+		ret = matches_collect(s, s->searching, out);
 	if (!ret)
 		ret = imap_order_step(&s->searching->order);
 	if (!ret)

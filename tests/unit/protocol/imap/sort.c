@@ -55,7 +55,8 @@ static const struct dialogue dialogues[] = {
 	MAIL("1", "a", "Re: one", "") MAIL("2", "b", "one", "") MAIL("3", "c", "two", "") MAIL("4", "d", "two", "")
 	MAIL("5", "e", "", "") MAIL("6", "f", "Re:", "") SELECT_SIX THREADED("REFERENCES UTF-8 ALL", " (2 1)((3)(4))(5)(6)") LOGOUT },
 { "5256-3 a damaged message stays in the result; a temporary failure gives none",
-	FOUR "X: fail read 74 1\n" SORTED("SUBJECT DATE", "4 2 3 1") "X: fail read 74\n" THREADED("REFERENCES UTF-8 1,3", " (1)(3)")
+	FOUR "X: fail read 74 1\nC: a SORT (SUBJECT DATE) UTF-8 ALL\nS: * NO The message with UID 2 is damaged\nS: * SORT 4 2 3 1\nS: a OK Sorted\n"
+	"X: fail read 74\nC: a THREAD REFERENCES UTF-8 1,3\nS: * NO The message with UID 1 is damaged\nS: * THREAD (1)(3)\nS: a OK Threaded\n"
 	"X: fail read 11 2\nC: a SORT (FROM) UTF-8 ALL\nS: a NO [UNAVAILABLE] Try again later\n"
 	"X: fail read 11\nC: a THREAD REFERENCES UTF-8 ALL\nS: a NO [UNAVAILABLE] Try again later\n" LOGOUT },
 };
