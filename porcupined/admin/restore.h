@@ -59,9 +59,14 @@ int restore_mail(struct restore *restore, const struct store_saved_account *save
 
 /* ---- restore_match.c ---- */
 
-/* Sets present[i] for each message of the backup that the account has, in any of its n mailboxes. */
+struct restore_match {
+	bool present;                 /* in any mailbox, and readable */
+	struct store_message damaged; /* its unreadable copy, unless lsn is 0 */
+};
+
+/* Fills a zeroed match for each message of the backup, from the account's n mailboxes. */
 int restore_match(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
-		  const struct store_mailbox *mailboxes, size_t n, bool *present);
+		  const struct store_mailbox *mailboxes, size_t n, struct restore_match *matches);
 /* Reads a message of the account, for the STORE_SAVED_DIGEST_SIZE bytes of its SHA-256. -ENOENT, -EBADMSG. */
 int restore_message_digest(struct mail *mail, const struct store_account *account, const struct store_message *message,
 			   uint8_t *digest);

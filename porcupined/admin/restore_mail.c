@@ -11,6 +11,7 @@
 
 #define BATCH_MESSAGES 500
 #define BATCH_BYTES (1u << 20)
+#define SYSTEM_FLAGS ((1u << STORE_KEYWORD_SHIFT) - 1)
 /*
  * Clients know the UIDs of mail that came after the backup, so new mail continues this far above the backup's UIDs,
  * and one further for each second of its age.
@@ -26,7 +27,7 @@ struct copier {
 	const struct store_account *account;
 	bool whole, may_keep_uids;
 	struct keel_buffer mailboxes;      /* struct store_mailbox: the account's, at the start */
-	bool *present;                     /* for each saved message */
+	struct restore_match *matches;     /* for each saved message */
 	uint16_t keywords[STORE_KEYWORDS]; /* 1 + the account's index for each of the backup's; 0: not looked up */
 
 	struct store_mailbox target;
@@ -40,7 +41,7 @@ static void copier_free(struct copier *copier)
 {
 	mail_body_close(&copier->body);
 	keel_buffer_free(&copier->mailboxes);
-	free(copier->present);
+	free(copier->matches);
 	free(copier);
 }
 
@@ -123,6 +124,11 @@ static int batch_flush(struct copier *copier)
 	return restore_progress(copier->restore);
 }
 
+static struct restore_match *match_of(const struct copier *copier, const struct store_saved_message *message)
+{
+	return &copier->matches[message - copier->saved->messages];
+}
+
 static int batch_add(struct copier *copier, const struct store_saved_message *message, uint32_t uid)
 {
 	struct store_delivery delivery = restore_delivery(copier->account, message);
@@ -139,6 +145,7 @@ static int batch_add(struct copier *copier, const struct store_saved_message *me
 	delivery.origin.start = copier->body.size;
 	ret = store_saved_read(copier->restore->saved, &message->body, restore_body_append, &copier->body);
 	if (ret == -EBADMSG) {
+		match_of(copier, message)->damaged.lsn = 0; /* it stays */
 		copier->restore->messages_damaged++;
 		restore_note(copier->restore, "%s: %s: the message with UID %" PRIu32 " is damaged in the backup",
 			     copier->account->address, copier->target.name, message->entry.uid);
@@ -148,6 +155,9 @@ static int batch_add(struct copier *copier, const struct store_saved_message *me
 	delivery.mailbox = &copier->target.id;
 	delivery.keywords = &copier->sets[copier->n];
 	delivery.uid = uid;
+	if (match_of(copier, message)->damaged.lsn)
+		delivery.flags = (delivery.flags & ~SYSTEM_FLAGS) |
+				 (match_of(copier, message)->damaged.flags & SYSTEM_FLAGS);
 	delivery.uidl = message->uidl;
 	copier->deliveries[copier->n++] = delivery;
 	return ret;
@@ -155,7 +165,26 @@ static int batch_add(struct copier *copier, const struct store_saved_message *me
 
 static bool message_is_present(const struct copier *copier, const struct store_saved_message *message)
 {
-	return copier->present[message - copier->saved->messages];
+	return match_of(copier, message)->present;
+}
+
+/* Follows the commit of their replacements. */
+static int damaged_expunge(struct copier *copier, const struct store_saved_message *messages, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct store_message *damaged = &match_of(copier, &messages[i])->damaged;
+		struct mail_submit submit = {
+			.command = MAIL_EXPUNGE, .account = copier->account, .messages = damaged, .n_messages = 1
+		};
+		const int ret = damaged->lsn ? admin_submit(copier->mail, &submit) : 0;
+
+		if (ret)
+			return ret;
+		if (damaged->lsn)
+			restore_note(copier->restore, "%s: %s: replaced the unreadable message with UID %" PRIu32,
+				     copier->account->address, copier->target.name, damaged->uid);
+	}
+	return 0;
 }
 
 static int messages_copy(struct copier *copier, const struct store_saved_message *messages, size_t n, bool keeps_uids)
@@ -170,7 +199,9 @@ static int messages_copy(struct copier *copier, const struct store_saved_message
 		else
 			ret = batch_add(copier, &messages[i], keeps_uids ? messages[i].entry.uid : 0);
 	}
-	return ret ? ret : batch_flush(copier);
+	if (!ret)
+		ret = batch_flush(copier);
+	return ret ? ret : damaged_expunge(copier, messages, n);
 }
 
 /* ---- UIDs ---- */
@@ -326,7 +357,7 @@ static int copier_run(struct copier *copier)
 
 	if (!ret)
 		ret = restore_match(restore, saved, copier->account, (const void *)copier->mailboxes.data,
-				    copier->mailboxes.len / sizeof(struct store_mailbox), copier->present);
+				    copier->mailboxes.len / sizeof(struct store_mailbox), copier->matches);
 	for (size_t i = 0; !ret && i < saved->n_mailboxes; i++) {
 		if (!mailbox_is_wanted(restore, &saved->mailboxes[i]))
 			continue;
@@ -360,10 +391,10 @@ int restore_mail(struct restore *restore, const struct store_saved_account *save
 	 * never ask for those UIDs again, and could meet new mail under one of them.
 	 */
 	copier->may_keep_uids = extent == RESTORE_WHOLE;
-	copier->present = calloc(saved->n_messages + 1, sizeof(*copier->present));
+	copier->matches = calloc(saved->n_messages + 1, sizeof(*copier->matches));
 	if (restore->address)
 		restore->total = saved->n_messages;
-	ret = copier->present ? copier_run(copier) : -ENOMEM;
+	ret = copier->matches ? copier_run(copier) : -ENOMEM;
 	copier_free(copier);
 	return ret;
 }

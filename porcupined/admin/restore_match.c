@@ -2,6 +2,7 @@
 /*
  * Which messages of the backup an account has. Each of its messages stands for at most one of them, with the same date
  * and size: first the one with its UIDL, which a restore keeps; else one with its bytes, since a move changes the UIDL.
+ * A match that cannot be read does not count: the backup's message replaces it.
  */
 #include <errno.h>
 #include <openssl/evp.h>
@@ -16,7 +17,8 @@ struct candidate {
 	struct store_message message;
 	const char *uidl;
 	const uint8_t *digest; /* NULL: not read yet */
-	bool taken;            /* or unreadable */
+	int error;             /* of that read: -ENOENT or -EBADMSG */
+	bool taken;
 };
 
 struct matcher {
@@ -72,6 +74,15 @@ static int message_compare(const void *a, const void *b)
 	return (x->size > y->size) - (x->size < y->size);
 }
 
+/* A damaged message comes before its replacement. */
+static int candidate_order(const void *a, const void *b)
+{
+	const struct store_message *x = a, *y = b;
+	const int order = message_compare(x, y);
+
+	return order ? order : (x->lsn > y->lsn) - (x->lsn < y->lsn);
+}
+
 /* Sets *n to the number of the candidates with the message's date and size, and returns the first. */
 static struct candidate *matcher_find(const struct matcher *matcher, const struct store_message *message, size_t *n)
 {
@@ -111,69 +122,84 @@ int restore_message_digest(struct mail *mail, const struct store_account *accoun
 	return ret;
 }
 
-static int candidate_digest(struct matcher *matcher, struct candidate *candidate)
+static int candidate_read(struct matcher *matcher, struct candidate *candidate)
 {
-	uint8_t *digest = keel_arena_take(&matcher->arena, STORE_SAVED_DIGEST_SIZE);
+	uint8_t *digest;
 	int ret;
 
-	if (!digest)
-		return -ENOMEM;
-	ret = restore_message_digest(matcher->restore->admin->mail, matcher->account, &candidate->message, digest);
+	if (candidate->digest)
+		return 0;
+	digest = keel_arena_take(&matcher->arena, STORE_SAVED_DIGEST_SIZE);
+	ret = digest ? restore_progress(matcher->restore) : -ENOMEM;
+	if (!ret)
+		ret = restore_message_digest(matcher->restore->admin->mail, matcher->account, &candidate->message,
+					     digest);
+	if (ret && ret != -ENOENT && ret != -EBADMSG && ret != -EIO)
+		return ret;
 	candidate->digest = digest;
-	/* A message that is gone or damaged is no reason to withhold the backup's. */
-	candidate->taken = ret == -ENOENT || ret == -EBADMSG;
-	return candidate->taken ? 0 : ret;
+	candidate->error = ret == -EIO ? -EBADMSG : ret;
+	return 0;
 }
 
-static bool matcher_take_uidl(const struct matcher *matcher, const struct store_saved_message *message)
+/* Takes a candidate that is the backup's message by its identifiers. */
+static int candidate_take(struct matcher *matcher, struct candidate *candidate, struct restore_match *match)
+{
+	const int ret = candidate_read(matcher, candidate);
+
+	candidate->taken = true;
+	if (candidate->error == -EBADMSG)
+		match->damaged = candidate->message;
+	match->present |= !candidate->error;
+	return ret;
+}
+
+/* An interrupted restore may have left both the damaged message and its replacement, with one UIDL. */
+static int matcher_take_uidl(struct matcher *matcher, const struct store_saved_message *message,
+			     struct restore_match *match)
 {
 	size_t n;
 	struct candidate *candidates = matcher_find(matcher, &message->entry, &n);
+	int ret = 0;
 
-	for (size_t i = 0; i < n; i++) {
-		if (!candidates[i].taken && !strcmp(candidates[i].uidl, message->uidl)) {
-			candidates[i].taken = true;
-			return true;
-		}
-	}
-	return false;
+	for (size_t i = 0; !ret && !match->present && i < n; i++)
+		if (!candidates[i].taken && !strcmp(candidates[i].uidl, message->uidl))
+			ret = candidate_take(matcher, &candidates[i], match);
+	return ret;
 }
 
 static int candidate_compare(struct matcher *matcher, struct candidate *candidate,
-			     const struct store_saved_message *message, bool *same)
+			     const struct store_saved_message *message, struct restore_match *match)
 {
 	uint8_t digest[STORE_SAVED_DIGEST_SIZE];
 	int ret;
 
-	*same = !memcmp(&candidate->message.body, &message->entry.body, sizeof(message->entry.body));
-	if (*same)
-		return 0;
+	if (!memcmp(&candidate->message.body, &message->entry.body, sizeof(message->entry.body)))
+		return candidate_take(matcher, candidate, match);
 	ret = store_saved_digest(matcher->restore->saved, &message->body, digest);
 	if (ret == -EBADMSG) /* reported when its bytes are read */
 		return 0;
-	if (!ret && !candidate->digest)
-		ret = candidate_digest(matcher, candidate);
-	*same = !ret && !candidate->taken && !memcmp(digest, candidate->digest, sizeof(digest));
+	if (!ret)
+		ret = candidate_read(matcher, candidate);
+	if (!ret && !candidate->error && !memcmp(digest, candidate->digest, sizeof(digest)))
+		candidate->taken = match->present = true;
 	return ret;
 }
 
-static int matcher_take_bytes(struct matcher *matcher, const struct store_saved_message *message, bool *present)
+static int matcher_take_bytes(struct matcher *matcher, const struct store_saved_message *message,
+			      struct restore_match *match)
 {
 	size_t n;
 	struct candidate *candidates = matcher_find(matcher, &message->entry, &n);
 	int ret = restore_progress(matcher->restore);
 
-	for (size_t i = 0; !ret && !*present && i < n; i++) {
-		if (candidates[i].taken)
-			continue;
-		ret = candidate_compare(matcher, &candidates[i], message, present);
-		candidates[i].taken |= *present;
-	}
+	for (size_t i = 0; !ret && !match->present && !match->damaged.lsn && i < n; i++)
+		if (!candidates[i].taken)
+			ret = candidate_compare(matcher, &candidates[i], message, match);
 	return ret;
 }
 
 int restore_match(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
-		  const struct store_mailbox *mailboxes, size_t n, bool *present)
+		  const struct store_mailbox *mailboxes, size_t n, struct restore_match *matches)
 {
 	KEEL_CLEANUP(matcher_exit) struct matcher matcher = { .restore = restore, .account = account };
 	int ret = 0;
@@ -184,11 +210,10 @@ int restore_match(struct restore *restore, const struct store_saved_account *sav
 	if (ret || !matcher.candidates.len)
 		return ret;
 	qsort(matcher.candidates.data, matcher.candidates.len / sizeof(struct candidate), sizeof(struct candidate),
-	      message_compare);
-	for (size_t i = 0; i < saved->n_messages; i++)
-		present[i] = matcher_take_uidl(&matcher, &saved->messages[i]);
+	      candidate_order);
 	for (size_t i = 0; !ret && i < saved->n_messages; i++)
-		if (!present[i])
-			ret = matcher_take_bytes(&matcher, &saved->messages[i], &present[i]);
+		ret = matcher_take_uidl(&matcher, &saved->messages[i], &matches[i]);
+	for (size_t i = 0; !ret && i < saved->n_messages; i++)
+		ret = matcher_take_bytes(&matcher, &saved->messages[i], &matches[i]);
 	return ret;
 }
