@@ -44,6 +44,8 @@ ADMIN_RUN(admin_scrub)
 			    (json_int_t)s.bad_records, "missing", (json_int_t)s.missing, "index_errors",
 			    (json_int_t)s.index_errors, "missing_segments", (json_int_t)s.missing_segments, "findings",
 			    admin_findings(&report));
+	json_object_update_new(*result, json_pack("{s:I, s:I, s:I}", "repaired", (json_int_t)s.repaired, "unrepaired",
+						  (json_int_t)s.unrepaired, "lost", (json_int_t)s.lost));
 	return 0;
 }
 

@@ -12,6 +12,7 @@
 #include "porcupined/store/compact.h"
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/property.h"
+#include "porcupined/store/repair.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
@@ -49,10 +50,11 @@ static int read_body(struct run *run, const struct carry *c, struct keel_buffer 
 	if (!r)
 		r = segment_read(&run->store->segments, s, c->offset + RECORD_HEADER, out->data + out->len,
 				 c->record.length);
-	if (!r && crc32c(0, out->data + out->len, c->record.length) != c->record.payload_crc) {
-		s->damaged = true;
-		keel_count(&store_metric.damaged);
-		keel_log(KEEL_LOG_ERROR, "store: damaged message found by compaction; its segment is kept", "segment",
+	if (!r && crc32c(0, out->data + out->len, c->record.length) != c->record.payload_crc)
+		r = -EBADMSG;
+	if (r == -EBADMSG || r == -EIO) {
+		segment_suspect(&run->store->segments, s->id);
+		keel_log(KEEL_LOG_ERROR, "store: damaged message found by compaction; repairing its segment", "segment",
 			 KEEL_N(c->segment), "offset", KEEL_N(c->offset), NULL);
 		r = -EBADMSG;
 	}
@@ -348,6 +350,39 @@ static void run_free(struct run *run)
 	keel_buffer_free(&run->counted);
 }
 
+static bool run_is_damaged(const struct run *run)
+{
+	struct segment_table *table = &run->store->segments;
+	bool damaged = false;
+
+	pthread_mutex_lock(&table->lock);
+	for (size_t i = 0; i < run->n; i++)
+		damaged |= segment_find(table, run->ids[i])->damaged;
+	pthread_mutex_unlock(&table->lock);
+	return damaged;
+}
+
+/* A run ends at the first damage that it meets. It starts again once that segment is repaired. */
+static int run_with_repairs(struct run *run, uint64_t *freed)
+{
+	struct store *store = run->store;
+	int r;
+
+	for (size_t attempt = 0;; attempt++) {
+		pthread_mutex_lock(&store->lock_layout);
+		r = store->splitting ? -EINPROGRESS : compact_run(run, freed);
+		pthread_mutex_unlock(&store->lock_layout);
+		if (r != -EBADMSG || store->compaction_stopped || attempt == run->n)
+			return r;
+		store_repair(store);
+		if (run_is_damaged(run))
+			return r;
+		keel_buffer_clear(&run->carries);
+		keel_buffer_clear(&run->payloads);
+		keel_buffer_clear(&run->counted);
+	}
+}
+
 static int compact_list(struct store *store, const struct keel_buffer *list, store_progress_fn progress, void *arg,
 			uint64_t *freed)
 {
@@ -372,11 +407,8 @@ static int compact_list(struct store *store, const struct keel_buffer *list, sto
 		keel_buffer_init(&run.payloads, 0);
 		keel_buffer_init(&run.counted, 0);
 		r = next_run(store, list, &at, &run);
-		if (!r) {
-			pthread_mutex_lock(&store->lock_layout);
-			r = store->splitting ? -EINPROGRESS : compact_run(&run, freed);
-			pthread_mutex_unlock(&store->lock_layout);
-		}
+		if (!r)
+			r = run_with_repairs(&run, freed);
 		if (!r)
 			compact_claim_advance(store);
 		done = run.done;

@@ -55,3 +55,15 @@ uint32_t crc32c(uint32_t crc, const void *data, size_t n)
 #endif
 	return crc32c_table(crc, data, n);
 }
+
+uint32_t crc32c_undo(uint32_t result, const void *data, size_t n)
+{
+	uint32_t crc = ~result;
+
+	while (n--) {
+		for (int bit = 0; bit < 8; bit++)
+			crc = crc >> 31 ? (crc ^ POLYNOMIAL) << 1 | 1 : crc << 1;
+		crc ^= ((const uint8_t *)data)[n];
+	}
+	return ~crc;
+}

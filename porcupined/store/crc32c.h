@@ -10,5 +10,7 @@
 uint32_t crc32c(uint32_t crc, const void *data, size_t n);
 /* The same by table: the slow twin that tests hold the fast one against. */
 uint32_t crc32c_table(uint32_t crc, const void *data, size_t n);
+/* The inverse: the crc from which these bytes lead to 'result'. It is slow. */
+uint32_t crc32c_undo(uint32_t result, const void *data, size_t n);
 
 #endif

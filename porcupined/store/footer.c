@@ -269,6 +269,23 @@ int footer_part_check(const struct footer_trailer *t, enum footer_section s, con
 	return crc32c(0, data, t->part[s].length) == t->part[s].crc ? 0 : -EBADMSG;
 }
 
+bool footer_is_intact(const uint8_t *footer, size_t n, uint64_t salt, const struct footer_trailer *t)
+{
+	struct footer_trailer stored;
+
+	if (n < 8 + FOOTER_TRAILER || memcmp(footer, FOOTER_MAGIC, 8) != 0)
+		return false;
+	if (footer_trailer_decode(footer + n - FOOTER_TRAILER, salt, t->data_end + n, &stored))
+		return false;
+	for (int s = 0; s < FOOTER_SECTIONS; s++) {
+		if (t->part[s].offset < t->data_end || stored.part[s].crc != t->part[s].crc)
+			return false;
+		if (footer_part_check(t, s, footer + (t->part[s].offset - t->data_end)))
+			return false;
+	}
+	return true;
+}
+
 int footer_row_next(const uint8_t **at, const uint8_t *end, uint64_t salt, struct footer_row *row)
 {
 	struct footer_row got = { 0 };

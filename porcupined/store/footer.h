@@ -74,6 +74,8 @@ int footer_trailer_decode(const uint8_t in[FOOTER_TRAILER], uint64_t salt, uint6
 			  struct footer_trailer *t);
 /* data holds section s whole: checks its CRC. */
 int footer_part_check(const struct footer_trailer *t, enum footer_section s, const void *data);
+/* Whether the n bytes from data_end on are the footer that t describes, with all its checksums. */
+bool footer_is_intact(const uint8_t *footer, size_t n, uint64_t salt, const struct footer_trailer *t);
 /* Next row at *at < end; 0, or -EBADMSG. */
 int footer_row_next(const uint8_t **at, const uint8_t *end, uint64_t salt, struct footer_row *row);
 

@@ -205,6 +205,8 @@ static int gather_section(struct run *run, MDB_txn *txn, struct segment *s, enum
 
 	keel_buffer_init(&part, 0);
 	r = segment_load(&run->store->segments, s, section, &part);
+	if (r == -EIO)
+		return -EBADMSG;
 	at = part.data;
 	end = at + part.len;
 	while (!r && at < end) {
@@ -305,9 +307,8 @@ int compact_gather(struct run *run)
 		for (int section = 0; !r && section < FOOTER_DIRECTORY; section++)
 			r = gather_section(run, txn, s, section);
 		if (r == -EBADMSG) {
-			s->damaged = true;
-			keel_count(&store_metric.damaged);
-			keel_log(KEEL_LOG_ERROR, "store: damaged footer found by compaction; its segment is kept",
+			segment_suspect(&run->store->segments, s->id);
+			keel_log(KEEL_LOG_ERROR, "store: damaged footer found by compaction; repairing its segment",
 				 "segment", KEEL_N(s->id), NULL);
 		}
 		segment_unpin(&run->store->segments, s);

@@ -137,6 +137,18 @@ static int quarantine_reserve_ids(struct store *store)
 	return r;
 }
 
+static void manifest_apply(struct store *store)
+{
+	const struct manifest_entry *listed = (const void *)store->manifest.listed.data;
+
+	for (size_t i = 0; i < store->manifest.listed.len / sizeof(*listed); i++) {
+		struct segment *segment = segment_find(&store->segments, listed[i].id);
+
+		if (segment)
+			segment->listed_end = listed[i].end;
+	}
+}
+
 int manifest_load(struct store *store, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = DOCUMENT_SIZE_MAX };
@@ -151,8 +163,12 @@ int manifest_load(struct store *store, struct keel_buffer *error)
 		r = document_verify(&text);
 	if (!r)
 		r = manifest_parse(manifest, (const char *)text.data, &store->segments);
-	if (!r)
+	if (!r) {
+		manifest_apply(store);
 		return manifest_reject_lost(store, error);
+	}
+	if (r == -EIO && store->segments.replicated)
+		r = -EBADMSG;
 	if (r != -ENOENT && r != -EBADMSG) {
 		keel_buffer_printf(error, "cannot read %s/" MANIFEST_FILE ": %s", store->path, strerror(-r));
 		return r;
@@ -180,7 +196,7 @@ static int manifest_collect_replaced(struct segment_table *table, struct keel_bu
 			return -errno;
 		r = segment_load(table, segment, FOOTER_REPLACED, replaced);
 		segment_unpin(table, segment);
-		if (r && r != -EBADMSG)
+		if (r && r != -EBADMSG && r != -EIO)
 			return r;
 	}
 	return 0;
@@ -238,6 +254,41 @@ static int manifest_compare(struct store *store)
 	return r;
 }
 
+/* Whether a segment has the LSN, or has replaced one that may have had it. */
+static bool lsn_is_explained(const struct segment_table *table, uint64_t lsn)
+{
+	for (size_t i = 0; i < table->n; i++) {
+		const struct segment *s = table->rows[i];
+
+		if (lsn <= s->trailer.max_lsn && (lsn >= s->trailer.min_lsn || !segment_is_consecutive(s)))
+			return true;
+		if (lsn >= s->void_first && lsn <= s->void_last)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Without a manifest, a replica shows the loss of records by a segment whose LSNs continue no other's. A forced recovery
+ * skips far more of them. The member compares the end of the log with its journal.
+ */
+static int manifest_infer(struct store *store)
+{
+	const struct segment_table *table = &store->segments;
+	uint64_t before = 0;
+
+	for (size_t i = 0; i < table->n; i++) {
+		const struct segment *s = table->rows[i];
+		const uint64_t first = s->trailer.min_lsn;
+		const bool continues = first > 1 && s->trailer.records && segment_is_consecutive(s);
+
+		if (continues && first - before < UINT32_MAX && !lsn_is_explained(table, first - 1))
+			return manifest_note_missing(store, s->id - 1, false);
+		before = s->trailer.max_lsn > before ? s->trailer.max_lsn : before;
+	}
+	return 0;
+}
+
 int manifest_check(struct store *store, struct keel_buffer *error)
 {
 	struct manifest *manifest = &store->manifest;
@@ -245,7 +296,9 @@ int manifest_check(struct store *store, struct keel_buffer *error)
 
 	for (size_t i = 0; i < store->segments.n; i++)
 		store->segments.rows[i]->durable_end = store->segments.rows[i]->trailer.data_end;
-	r = manifest_compare(store);
+	r = store->segments.replicated && !manifest->listed.len ? manifest_infer(store) : 0;
+	if (!r)
+		r = manifest_compare(store);
 	keel_buffer_free(&manifest->listed);
 	if (r) {
 		keel_buffer_printf(error, "cannot check %s/" MANIFEST_FILE ": %s", store->path, strerror(-r));
@@ -257,6 +310,9 @@ int manifest_check(struct store *store, struct keel_buffer *error)
 	}
 	manifest->frozen = true;
 	atomic_store(&store->writable, -EROFS);
+	/* The member reports what becomes of a replica. */
+	if (store->segments.replicated)
+		return 0;
 	keel_log(KEEL_LOG_ERROR,
 		 "store: incomplete and read-only; put the segments back, restore a backup or run porcupinectl "
 		 "accept-loss, then restart",

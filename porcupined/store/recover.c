@@ -53,6 +53,11 @@ static int read_extents(struct store *store, struct unsealed *u)
 		memcpy(&e, extents.data + at, sizeof(e));
 		r = segment_read(&store->segments, u->segment, (uint64_t)e.from, u->data + e.from,
 				 (size_t)(e.to - e.from));
+		if (r == -EIO && store->segments.replicated) {
+			segment_read_readable(u->segment->fd, u->data + e.from, (size_t)(e.to - e.from),
+					      (uint64_t)e.from);
+			r = 0;
+		}
 	}
 	return r;
 }
@@ -192,6 +197,36 @@ static void survey(struct store *store, const struct unsealed *all, size_t n, si
 	}
 }
 
+/* The greatest LSN among the records that the manifest lists as durable. */
+static uint64_t listed_lsn(const struct unsealed *u)
+{
+	size_t n;
+	const struct scan_record *rows = scan_records(&u->scan, &n);
+	uint64_t lsn = 0;
+
+	for (size_t i = 0; i < n && rows[i].offset < u->segment->listed_end; i++)
+		lsn = rows[i].record.lsn > lsn ? rows[i].record.lsn : lsn;
+	return lsn;
+}
+
+/* Gives rows to a gap that consists of bodies with intact headers; store_repair() gets their bytes from a replica. */
+static int gap_keep_bodies(const struct unsealed *u, const struct scan_gap *gap, struct footer_draft *draft, bool *kept)
+{
+	const uint64_t end = gap->offset + gap->length, salt = u->segment->salt;
+	struct record record;
+	uint64_t at = gap->offset;
+	int r = 0;
+
+	while (at + RECORD_HEADER <= end && !record_decode(u->data + at, salt, &record) && record.type == RECORD_BODY)
+		at += record_space(record.length);
+	*kept = at == end;
+	for (at = gap->offset; *kept && !r && at < end; at += record_space(record.length)) {
+		record_decode(u->data + at, salt, &record);
+		r = footer_draft_add(draft, salt, &record, at, NULL);
+	}
+	return r;
+}
+
 static int settle(struct store *store, struct unsealed *all, size_t n, size_t self)
 {
 	struct unsealed *u = &all[self];
@@ -211,6 +246,8 @@ static int settle(struct store *store, struct unsealed *all, size_t n, size_t se
 	for (size_t i = 0; i < n_gaps; i++)
 		if (!gaps[i].length && u->scan.max_lsn > s.synced)
 			s.synced = u->scan.max_lsn;
+	if (store->segments.replicated && listed_lsn(u) > s.synced)
+		s.synced = listed_lsn(u);
 	scan_judge(&u->scan, s.synced, s.next, &keep, &cut);
 	rows = scan_records(&u->scan, &n_rows);
 	if (cut < SEGMENT_HEADER)
@@ -227,8 +264,21 @@ static int settle(struct store *store, struct unsealed *all, size_t n, size_t se
 	for (size_t i = 0; !r && i < n_gaps; i++) {
 		bool empty = gaps[i].last == UINT64_MAX ? s.next && gaps[i].first >= s.next
 							: gaps[i].first > gaps[i].last;
+		bool kept = false;
 
+		/* In a compacted segment the LSNs around a gap say nothing. */
+		if (store->segments.replicated && gaps[i].offset < cut && gaps[i].offset < u->segment->listed_end)
+			empty = false;
 		if (empty || !gaps[i].length || (gaps[i].offset >= cut && s.synced < gaps[i].first))
+			continue;
+		/* The manifest reports this loss, with its exact end. */
+		if (store->segments.replicated && gaps[i].offset >= cut && cut < u->segment->listed_end)
+			continue;
+		if (store->segments.replicated && gaps[i].offset < cut)
+			r = gap_keep_bodies(u, &gaps[i], &draft, &kept);
+		if (kept)
+			segment_suspect(&store->segments, u->segment->id);
+		if (r || kept)
 			continue;
 		quarantine(store, u, &gaps[i]);
 		r = replica_diverge(store);

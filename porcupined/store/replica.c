@@ -206,6 +206,8 @@ static int log_sync(struct store *store, const struct log_position *position)
 		segment_cut_unsynced(segment);
 	} else {
 		manifest_extend(store, segment, position->end);
+		/* The journal may now drop these records, so a start must not take their loss for a torn tail. */
+		store->manifest.dirty = true;
 		atomic_store(&store->synced_lsn, position->lsn);
 	}
 	segment_unpin(&store->segments, segment);

@@ -34,6 +34,8 @@ static int rows_of(const struct segment *s, const uint8_t *data, uint64_t n, enu
 	*n_gaps = 0;
 	for (size_t i = 0; i < n_rows; i++)
 		*n_gaps += gaps[i].length != 0;
+	/* Zeros up to the end are no gap for a scan. */
+	*n_gaps += scan.end < n;
 	footer_draft_free(&draft);
 	scan_free(&scan);
 	return r;
@@ -48,13 +50,16 @@ int salvage_rows(struct store *store, struct segment *s, enum footer_section sec
 
 	if (r != -EBADMSG && r != -EIO)
 		return r;
-	if (!s->damaged)
-		keel_count(&store_metric.damaged);
-	s->damaged = true;
+	segment_suspect(&store->segments, s->id);
+	segment_mark(store->segments.dir, s->id, true); /* the next open may not read this footer */
 	data = malloc(n);
 	if (!data)
 		return -ENOMEM;
 	r = segment_read(&store->segments, s, 0, data, n);
+	if (r && store->segments.replicated) {
+		segment_read_readable(s->fd, data, n, 0);
+		r = 0;
+	}
 	if (!r)
 		r = rows_of(s, data, n, section, out, &gaps);
 	if (!r && gaps && (!store->started || store->index.any_order))

@@ -4,13 +4,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <zstd.h>
 
 #include "porcupined/store/command.h"
-#include "porcupined/store/crc32c.h"
-#include "porcupined/store/scan.h"
+#include "porcupined/store/segment_repair.h"
 #include "porcupined/store/state.h"
-#include "tools/lib/keel/cleanup.h"
 
 struct scrubbing {
 	struct store *store;
@@ -20,152 +17,6 @@ struct scrubbing {
 	void *arg;
 	uint64_t total;
 };
-
-static void finding(struct scrubbing *w, const struct segment *s, uint64_t offset, const char *what)
-{
-	keel_buffer_printf(w->report, "segment %016" PRIx64 " offset %" PRIu64 ": %s\n", s->id, offset, what);
-}
-
-/* SHA-256 of a body's octets, as its record's end states it. */
-static bool digest_right(const struct record *r, const uint8_t *payload)
-{
-	uint8_t digest[EVP_MAX_MD_SIZE];
-	const uint8_t *octets = payload;
-	KEEL_AUTO_FREE uint8_t *raw = NULL;
-	int64_t n = record_octets(r->length);
-	unsigned got;
-
-	if (n < 0)
-		return false;
-	if (r->flags & RECORD_ZSTD) {
-		const int64_t want = record_octets(r->raw);
-
-		if (want < 0)
-			return false;
-		raw = malloc((size_t)want + 1);
-		if (!raw || ZSTD_decompress(raw, (size_t)want, payload, (size_t)n) != (size_t)want)
-			return false;
-		octets = raw;
-		n = want;
-	}
-	return EVP_Digest(octets, (size_t)n, digest, &got, EVP_sha256(), NULL) &&
-	       !memcmp(digest, payload + r->length - RECORD_DIGEST, RECORD_DIGEST);
-}
-
-/* One row of a footer against the record in the log. */
-static int scrub_row(struct scrubbing *w, struct segment *s, const struct footer_row *row, struct keel_buffer *octets)
-{
-	struct record r;
-	uint64_t space = record_space(row->record.length);
-	int error;
-
-	octets->len = 0;
-	error = keel_buffer_reserve(octets, space);
-	if (!error)
-		error = segment_read(&w->store->segments, s, row->offset, octets->data, space);
-	if (error == -ENOMEM)
-		return error;
-	w->sum.records++;
-	w->sum.octets += space;
-	if (error) {
-		finding(w, s, row->offset, strerror(-error));
-	} else if (record_decode(octets->data, s->salt, &r) || r.lsn != row->record.lsn ||
-		   r.length != row->record.length || memcmp(&r.object, &row->record.object, sizeof(r.object))) {
-		error = -EBADMSG;
-		finding(w, s, row->offset, "header is damaged");
-	} else if (crc32c(0, octets->data + RECORD_HEADER, r.length) != r.payload_crc) {
-		error = -EBADMSG;
-		finding(w, s, row->offset, "payload does not match its CRC32C");
-	} else if (r.type == RECORD_BODY && !digest_right(&r, octets->data + RECORD_HEADER)) {
-		error = -EBADMSG;
-		finding(w, s, row->offset, "body does not match its SHA-256");
-	}
-	if (error) {
-		w->sum.bad_records++;
-		keel_count(&store_metric.damaged);
-	}
-	return w->progress && w->progress(w->sum.octets, w->total, w->arg) ? -ECANCELED : 0;
-}
-
-static int scrub_sealed(struct scrubbing *w, struct segment *s)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer part;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer octets;
-	int r = 0;
-
-	keel_buffer_init(&part, 0);
-	keel_buffer_init(&octets, 0);
-	if (s->trailer.part[FOOTER_BAD].length)
-		finding(w, s, 0, "has ranges that were damaged when the store was opened");
-	for (int section = 0; !r && section < FOOTER_SECTIONS; section++) {
-		const uint8_t *at, *end;
-
-		part.len = 0;
-		r = segment_load(&w->store->segments, s, section, &part);
-		at = part.data;
-		end = section < FOOTER_DIRECTORY ? at + part.len : at; /* the others hold no rows */
-		while (!r && at < end) {
-			struct footer_row row;
-
-			r = footer_row_next(&at, end, s->salt, &row);
-			if (!r)
-				r = scrub_row(w, s, &row, &octets);
-		}
-		if (r == -EBADMSG || r == -EIO) {
-			finding(w, s, s->trailer.part[section].offset, "footer is damaged");
-			w->sum.bad_records++;
-			r = 0;
-		}
-	}
-	return r;
-}
-
-static void scrub_count_damage(struct scrubbing *w, const struct segment *s, uint64_t offset, const char *what)
-{
-	finding(w, s, offset, what);
-	w->sum.bad_records++;
-	keel_count(&store_metric.damaged);
-}
-
-/* A segment without a footer: its records must fill it up to end, the durable part, which no longer changes. */
-static int scrub_unsealed(struct scrubbing *w, struct segment *s, uint64_t end)
-{
-	KEEL_AUTO_FREE uint8_t *data = malloc(end);
-	const struct scan_record *records;
-	const struct scan_gap *gaps;
-	uint64_t explained;
-	struct scan scan;
-	size_t n;
-	int r;
-
-	if (!data)
-		return -ENOMEM;
-	r = segment_read(&w->store->segments, s, 0, data, end);
-	if (r) {
-		scrub_count_damage(w, s, 0, r == -EBADMSG ? "file is truncated" : strerror(-r));
-		return 0;
-	}
-	scan_init(&scan);
-	r = scan_segment(&scan, data, end, SEGMENT_HEADER, s->salt, 0);
-	explained = scan.end;
-	gaps = scan_gaps(&scan, &n);
-	for (size_t i = 0; !r && i < n; i++) {
-		scrub_count_damage(w, s, gaps[i].offset, "record is damaged");
-		if (gaps[i].offset >= scan.end)
-			explained = end;
-	}
-	if (!r && explained < end)
-		scrub_count_damage(w, s, explained, "record is damaged");
-	records = scan_records(&scan, &n);
-	for (size_t i = 0; !r && i < n; i++)
-		if (records[i].record.type == RECORD_BODY &&
-		    !digest_right(&records[i].record, data + records[i].offset + RECORD_HEADER))
-			scrub_count_damage(w, s, records[i].offset, "body does not match its SHA-256");
-	w->sum.records += n;
-	w->sum.octets += end - SEGMENT_HEADER;
-	scan_free(&scan);
-	return !r && w->progress && w->progress(w->sum.octets, w->total, w->arg) ? -ECANCELED : r;
-}
 
 static uint64_t scrub_durable_end(struct store *store, const struct segment *s)
 {
@@ -179,25 +30,32 @@ static uint64_t scrub_durable_end(struct store *store, const struct segment *s)
 
 static int scrub_segment(struct scrubbing *w, struct segment *s)
 {
+	struct segment_repair repair = { .report = w->report, .digests = true };
 	const uint64_t end = scrub_durable_end(w->store, s);
 
 	if (!end)
 		return 0;
+	if (s->sealed && s->trailer.part[FOOTER_BAD].length)
+		keel_buffer_printf(w->report, SEGMENT_GIVEN_UP, s->id);
+	repair_segment(w->store, s, &repair);
 	w->sum.segments++;
-	if (segment_check(&w->store->segments, s)) {
-		finding(w, s, 0, "header page is damaged");
-		w->sum.bad_records++;
-	}
-	return s->sealed ? scrub_sealed(w, s) : scrub_unsealed(w, s, end);
+	w->sum.records += repair.records;
+	w->sum.octets += end - SEGMENT_HEADER;
+	w->sum.bad_records += repair.found;
+	w->sum.repaired += repair.repaired;
+	w->sum.unrepaired += repair.found - repair.repaired;
+	w->sum.lost += repair.damage.lost;
+	return w->progress && w->progress(w->sum.octets, w->total, w->arg) ? -ECANCELED : 0;
 }
 
-int scrub_segment_verify(struct store *store, struct segment *s, struct keel_buffer *report)
+static void scrub_documents(struct scrubbing *w)
 {
-	struct scrubbing w = { .store = store, .report = report };
-	const int r = scrub_segment(&w, s);
+	const unsigned found = repair_documents(w->store);
 
-	/* Ranges that a start has skipped count too: an earlier copy may still have their records. */
-	return r ? r : w.sum.bad_records || (s->sealed && s->trailer.part[FOOTER_BAD].length) ? -EBADMSG : 0;
+	if (found)
+		keel_buffer_puts(w->report, "STORE or " MANIFEST_FILE " is damaged; repaired\n");
+	w->sum.bad_records += found;
+	w->sum.repaired += found;
 }
 
 /* Reports segments that were missing at the start, and files that were removed from under the running store. */
@@ -215,6 +73,7 @@ static void scrub_presence(struct scrubbing *w, const uint64_t *ids, size_t n)
 		keel_buffer_printf(w->report, "segment %016" PRIx64 ": file was removed while the store was open\n",
 				   ids[i]);
 		w->sum.missing_segments++;
+		segment_suspect(&w->store->segments, ids[i]);
 	}
 }
 
@@ -345,8 +204,10 @@ int store_scrub(struct store *store, store_progress_fn progress, void *arg, stru
 		r = scrub_segment(&w, s);
 		segment_unpin(&store->segments, s);
 	}
-	if (!r)
+	if (!r) {
+		scrub_documents(&w);
 		r = scrub_index(&w);
+	}
 	if (w.sum.index_errors)
 		index_distrust(&store->index);
 	pthread_mutex_unlock(&store->lock_compact);

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "porcupined/store/crc32c.h"
+#include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/disk.h"
@@ -31,53 +31,20 @@ void segment_name(char out[32], uint64_t id, bool tmp)
 
 static int header_write(const struct segment *s, const struct store_id *uuid)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer b;
-	uint32_t crc;
+	uint8_t page[SEGMENT_HEADER];
 
-	keel_buffer_init(&b, SEGMENT_HEADER);
-	keel_buffer_append(&b, SEGMENT_MAGIC, 8);
-	keel_buffer_le32(&b, 0); /* CRC of the rest */
-	keel_buffer_le32(&b, 1); /* version */
-	keel_buffer_append(&b, uuid->octet, 16);
-	keel_buffer_le64(&b, s->id);
-	keel_buffer_le64(&b, s->salt);
-	keel_buffer_le64(&b, s->void_first);
-	keel_buffer_le64(&b, s->void_last);
-	while (!b.failed && b.len < SEGMENT_HEADER)
-		keel_buffer_putc(&b, 0);
-	if (b.failed)
-		return b.failed;
-	crc = crc32c(0, b.data + 12, SEGMENT_HEADER - 12);
-	memcpy(b.data + 8, &crc, 4);
-	if (pwrite(s->fd, b.data, SEGMENT_HEADER, 0) != SEGMENT_HEADER)
-		return errno ? -errno : -EIO;
-	return 0;
+	segment_header_encode(page, s, uuid);
+	return segment_write(s, page, sizeof(page), 0);
 }
 
 static int header_read(struct segment *s, const struct store_id *uuid)
 {
 	uint8_t page[SEGMENT_HEADER];
-	struct keel_cursor c;
-	const uint8_t *magic, *their;
-	uint32_t crc, version;
-	ssize_t got = pread(s->fd, page, sizeof(page), 0);
+	const int r = keel_disk_pread(s->fd, page, sizeof(page), 0);
 
-	if (got < 0)
-		return -errno;
-	keel_cursor_init(&c, page, (size_t)got);
-	magic = keel_cursor_take(&c, 8);
-	crc = keel_cursor_le32(&c);
-	version = keel_cursor_le32(&c);
-	their = keel_cursor_take(&c, 16);
-	if (got != sizeof(page) || memcmp(magic, SEGMENT_MAGIC, 8) || crc != crc32c(0, page + 12, sizeof(page) - 12) ||
-	    version != 1 || memcmp(their, uuid->octet, 16))
-		return -EBADMSG;
-	if (keel_cursor_le64(&c) != s->id)
-		return -EBADMSG;
-	s->salt = keel_cursor_le64(&c);
-	s->void_first = keel_cursor_le64(&c);
-	s->void_last = keel_cursor_le64(&c);
-	return 0;
+	if (r)
+		return r == -ENODATA ? -EBADMSG : r;
+	return segment_header_decode(page, s, uuid);
 }
 
 /* ---- the table ---------------------------------------------------------------------------------- */
@@ -98,7 +65,7 @@ static size_t table_place(const struct segment_table *t, uint64_t id)
 	return low;
 }
 
-static struct segment *table_find(const struct segment_table *t, uint64_t id)
+struct segment *segment_find(const struct segment_table *t, uint64_t id)
 {
 	size_t i = table_place(t, id);
 
@@ -145,19 +112,32 @@ static void segment_close(struct segment_table *t, struct segment *s)
 	}
 }
 
-/* True if every octet is zero: its creation was cut short, nothing was ever written to it. */
+/* True if no record was ever written to it. A lone store also requires a header of zeros: its creation was cut short. */
 static bool file_is_blank(struct segment_table *t, const struct segment *s)
 {
 	static const uint8_t zeros[65536];
 	uint8_t got[sizeof(zeros)];
 
-	for (uint64_t at = 0; at < s->size; at += sizeof(got)) {
+	for (uint64_t at = t->replicated ? SEGMENT_HEADER : 0; at < s->size; at += sizeof(got)) {
 		size_t n = s->size - at < sizeof(got) ? s->size - at : sizeof(got);
 
 		if (segment_read(t, s, at, got, n) || memcmp(got, zeros, n))
 			return false;
 	}
 	return true;
+}
+
+static int header_repair(struct segment_table *t, struct segment *s)
+{
+	const int r = segment_header_rebuild(s, &t->uuid);
+
+	if (r)
+		return r;
+	keel_count(&store_metric.damaged);
+	keel_count(&store_metric.repaired);
+	keel_log(KEEL_LOG_WARNING, "store: repaired a damaged header page", "directory", t->path, "segment",
+		 KEEL_N(s->id), NULL);
+	return 0;
 }
 
 /* Reads one file into a row. */
@@ -179,6 +159,8 @@ static int table_load(struct segment_table *t, uint64_t id, struct keel_buffer *
 		s->size = (uint64_t)st.st_size;
 		t->octets_read += SEGMENT_HEADER;
 		r = header_read(s, &t->uuid);
+		if (t->replicated && (r == -EBADMSG || r == -EIO))
+			r = header_repair(t, s);
 	}
 	if (r == -EBADMSG && file_is_blank(t, s)) {
 		char name[32];
@@ -246,11 +228,11 @@ static int table_drop_replaced(struct segment_table *t)
 		if (s->fd < 0 && (r = segment_reopen(t, s)))
 			return r;
 		r = segment_load(t, s, FOOTER_REPLACED, &ids);
-		if (r == -EBADMSG && !has_elder(t, s)) {
+		if ((r == -EBADMSG || r == -EIO) && !has_elder(t, s)) {
 			keel_log(KEEL_LOG_ERROR,
 				 "store: list of replaced segments is damaged; none that it could name is left",
 				 "segment", KEEL_N(s->id), NULL);
-			s->damaged = true;
+			segment_suspect(t, s->id);
 			r = 0;
 		}
 		if (r)
@@ -262,7 +244,7 @@ static int table_drop_replaced(struct segment_table *t)
 	for (keel_cursor_init(&c, ids.data, ids.len); keel_cursor_left(&c) >= 8;) {
 		uint64_t id = keel_cursor_le64(&c);
 
-		if (table_find(t, id)) {
+		if (segment_find(t, id)) {
 			int r = segment_retire(t, id);
 
 			if (r)
@@ -275,7 +257,23 @@ static int table_drop_replaced(struct segment_table *t)
 	return 0;
 }
 
-int segment_table_open(struct segment_table *t, const char *path, const struct store_id *uuid, bool create,
+static void table_load_marks(struct segment_table *t, DIR *dir)
+{
+	rewinddir(dir);
+	for (const struct dirent *entry; (entry = readdir(dir));) {
+		char *end;
+		const uint64_t id = strtoull(entry->d_name, &end, 16);
+
+		if (strcmp(end, SEGMENT_MARK) != 0)
+			continue;
+		if (segment_find(t, id))
+			segment_suspect(t, id);
+		else
+			segment_mark(t->dir, id, false);
+	}
+}
+
+int segment_table_open(struct segment_table *t, const char *path, const struct store_id *uuid, bool replicated,
 		       struct keel_buffer *error)
 {
 	struct dirent *entry;
@@ -286,8 +284,9 @@ int segment_table_open(struct segment_table *t, const char *path, const struct s
 	t->dir = -1;
 	t->uuid = *uuid;
 	t->next_id = 1;
+	t->replicated = replicated;
 	pthread_mutex_init(&t->lock, NULL);
-	if (create && mkdir(path, 0700) && errno != EEXIST) {
+	if (mkdir(path, 0700) && errno != EEXIST) {
 		r = -errno;
 		keel_buffer_printf(error, "%s: %s", path, strerror(-r));
 		return r;
@@ -315,6 +314,8 @@ int segment_table_open(struct segment_table *t, const char *path, const struct s
 		else if (!strcmp(end, ".seg"))
 			r = table_load(t, id, error);
 	}
+	if (!r)
+		table_load_marks(t, dir);
 	closedir(dir);
 	if (!r) {
 		r = table_drop_replaced(t);
@@ -330,6 +331,7 @@ void segment_table_close(struct segment_table *t)
 {
 	for (size_t i = 0; i < t->n; i++) {
 		segment_close(t, t->rows[i]);
+		segment_damage_set(t->rows[i], (struct segment_damage){ 0 });
 		free(t->rows[i]);
 	}
 	free(t->rows);
@@ -408,7 +410,7 @@ struct segment *segment_pin(struct segment_table *t, uint64_t id)
 	int r = 0;
 
 	pthread_mutex_lock(&t->lock);
-	s = table_find(t, id);
+	s = segment_find(t, id);
 	if (!s)
 		r = -ENOENT;
 	else if (s->fd < 0)
@@ -418,6 +420,16 @@ struct segment *segment_pin(struct segment_table *t, uint64_t id)
 	pthread_mutex_unlock(&t->lock);
 	errno = -r;
 	return r ? NULL : s;
+}
+
+struct segment segment_copy_of(struct segment_table *t, const struct segment *s)
+{
+	struct segment copy;
+
+	pthread_mutex_lock(&t->lock);
+	copy = *s;
+	pthread_mutex_unlock(&t->lock);
+	return copy;
 }
 
 /* Closing a retired segment frees its blocks, which may wait for the disk; event loops take the lock. */
@@ -435,6 +447,7 @@ void segment_unpin(struct segment_table *t, struct segment *s)
 	if (!last)
 		return;
 	keel_close_at(&s->fd);
+	segment_damage_set(s, (struct segment_damage){ 0 });
 	free(s);
 }
 
@@ -445,7 +458,7 @@ int segment_retire(struct segment_table *t, uint64_t id)
 	int r = 0;
 
 	pthread_mutex_lock(&t->lock);
-	s = table_find(t, id);
+	s = segment_find(t, id);
 	if (s) {
 		size_t i = table_place(t, id);
 
@@ -538,18 +551,6 @@ int segment_load(struct segment_table *t, const struct segment *s, enum footer_s
 	return r;
 }
 
-int segment_check(struct segment_table *t, const struct segment *s)
-{
-	struct segment again = { .id = s->id, .fd = s->fd };
-	int r = header_read(&again, &t->uuid);
-
-	__atomic_fetch_add(&t->octets_read, SEGMENT_HEADER, __ATOMIC_RELAXED);
-	if (r)
-		return r;
-	return again.salt == s->salt && again.void_first == s->void_first && again.void_last == s->void_last ? 0
-													     : -EBADMSG;
-}
-
 int segment_file_check(int fd, uint64_t id, const struct store_id *uuid)
 {
 	return header_read(&(struct segment){ .id = id, .fd = fd }, uuid);
@@ -570,7 +571,7 @@ bool segment_is_unlinked(struct segment_table *t, uint64_t id)
 
 	segment_name(name, id, false);
 	pthread_mutex_lock(&t->lock);
-	s = table_find(t, id);
+	s = segment_find(t, id);
 	unlinked = s && s->durable_end && faccessat(t->dir, name, F_OK, 0) && errno == ENOENT;
 	pthread_mutex_unlock(&t->lock);
 	return unlinked;

@@ -11,6 +11,7 @@
 #include "porcupined/store/command.h"
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/document.h"
+#include "porcupined/store/segment_repair.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -113,14 +114,23 @@ int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct sto
 int store_snapshot_check(const struct store_snapshot *snapshot, const struct store_snapshot_segment *segment,
 			 struct keel_buffer *report)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer findings = { .limit = report->limit };
 	struct segment *pinned = segment_pin(&snapshot->store->segments, segment->id);
-	int r;
+	struct segment_repair repair = { .report = &findings, .digests = true };
+	bool given_up;
 
 	if (!pinned)
 		return -errno;
-	r = scrub_segment_verify(snapshot->store, pinned, report);
+	repair_segment(snapshot->store, pinned, &repair);
+	/* An earlier copy may still have the records of ranges that a start has skipped. */
+	given_up = pinned->sealed && pinned->trailer.part[FOOTER_BAD].length;
 	segment_unpin(&snapshot->store->segments, pinned);
-	return r;
+	if (!given_up && !segment_damage_count(&repair.damage))
+		return 0;
+	if (given_up)
+		keel_buffer_printf(report, SEGMENT_GIVEN_UP, segment->id);
+	keel_buffer_append(report, findings.data, findings.len);
+	return -EBADMSG;
 }
 
 int store_snapshot_copy(const struct store_snapshot *snapshot, struct store_snapshot_segment *segment, int fd,

@@ -42,7 +42,7 @@ int store_snapshot_prepare(struct store *store, store_progress_fn progress, void
 int store_snapshot_take(struct store *store, struct store_snapshot *snapshot);
 /* Frees a taken, decoded or zeroed snapshot. A taken one must be freed before its store is closed. */
 void store_snapshot_free(struct store_snapshot *snapshot);
-/* Checks the store's own file of a segment. -EBADMSG: it is damaged, and report has one more line per finding. */
+/* Verifies and repairs the store's file of a segment. -EBADMSG: damage remains, and report has one more line per finding. */
 int store_snapshot_check(const struct store_snapshot *snapshot, const struct store_snapshot_segment *segment,
 			 struct keel_buffer *report);
 /* Writes one segment of a taken snapshot to fd, durably, and sets its crc. */
@@ -79,17 +79,26 @@ typedef int (*store_stream_fn)(void *arg, void *data, size_t n);
 struct store_stream {
 	store_stream_fn write, read; /* the direction from the receiver to the sender is used only with 'resumes' */
 	void *arg;
-	bool resumes;         /* both ends must agree */
+	bool resumes;  /* both ends must agree */
+	bool complete; /* fail with -EAGAIN while a replica that does not answer may have a damaged body intact */
+	struct store_peers *peers; /* of the receiver; may be NULL */
 	uint64_t kept, moved; /* bytes of segments that the receiver had already, and that the stream has carried */
 };
 
-/* Writes a taken snapshot to a stream. */
+/*
+ * Writes a taken snapshot to a stream. Both ends verify and repair every segment. A body that is beyond repair travels
+ * as it is; other damage gives -EBADMSG.
+ */
 int store_snapshot_send(const struct store_snapshot *snapshot, struct store_stream *stream);
 /*
  * Fills directory with a verified and durable copy. A stream that resumes keeps the usable files of an earlier copy, and
  * leaves its own after a failure, unless the disk is full. Any other starts empty, and a failure removes the directory.
  */
 int store_snapshot_receive(const char *directory, struct store_stream *stream, struct keel_buffer *error);
+/* Returns the error with which the damage that is known would end such a stream, or 0. */
+int store_snapshot_refuse(struct store *store, bool complete);
+/* Describes an error of either end. The text is static. */
+const char *store_snapshot_strerror(int error);
 /* The bytes of the segments in such a directory. */
 uint64_t store_snapshot_received(const char *directory);
 /*

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "porcupined/store/apply.h"
+#include "porcupined/store/repair.h"
 #include "porcupined/store/split_halves.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -164,6 +165,12 @@ static int segment_follow(struct store *store, struct split_halves *halves, uint
 	if (!s)
 		return -errno;
 	r = rows_load(&follower, store, s);
+	if (r == -EIO && s->damaged && !store_repair(store)) {
+		for (int section = 0; section < FOOTER_DIRECTORY; section++)
+			keel_buffer_clear(&follower.sections[section]);
+		keel_buffer_clear(&follower.rows);
+		r = rows_load(&follower, store, s);
+	}
 	if (!r)
 		r = rows_apply(&follower, s->trailer.max_lsn);
 	if (!r)

@@ -106,6 +106,8 @@ int split_halves_link(struct store *store, struct keel_buffer *listed)
 			r = -EIO;
 		else if (s->sealed)
 			r = keel_buffer_append(listed, &entry, sizeof(entry));
+		if (s->sealed && s->damaged)
+			segment_mark(store->halves->log, s->id, true);
 	}
 	pthread_mutex_unlock(&table->lock);
 	entries = (const void *)listed->data;

@@ -293,6 +293,7 @@ struct store {
 	_Atomic uint64_t compact_after;  /* monotonic ms before which no compaction starts in the background */
 	bool compaction_stopped; /* replaced segments are still there: only a start sorts that out; under lock_compact */
 	_Atomic unsigned snapshots; /* held ones, which pause compaction; rises under lock_compact */
+	bool refilled;              /* store_refill() has repaired something */
 	bool started;
 };
 
@@ -332,6 +333,8 @@ int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct sto
 int store_need(struct store *store, unsigned incompat);
 /* version.c: records the cluster's active version before a replica stores anything under it. 0 or -errno. */
 int store_version_follow(struct store *store);
+/* Writes STORE again. 0 or -errno. Any thread. */
+int store_identity_rewrite(struct store *store);
 /* A clock reading greater than every one before: Unix ms << 16 | counter. */
 uint64_t store_hlc(struct store *store);
 /* A new object id: clock, then node. */
@@ -526,6 +529,9 @@ int salvage_rows(struct store *store, struct segment *s, enum footer_section sec
 	X(COUNTER, written, "porcupined_store_written_bytes_total", "Bytes written to segments, footers included")    \
 	X(COUNTER, failures, "porcupined_store_failures_total", "Group commits that failed; their segment was abandoned") \
 	X(COUNTER, damaged, "porcupined_store_damaged_total", "Records found damaged, at start or when read")         \
+	X(COUNTER, repaired, "porcupined_store_repaired_total", "Damaged records that were repaired")                 \
+	X(GAUGE, unrepaired, "porcupined_store_unrepaired_records", "Damaged records that are not repaired")          \
+	X(GAUGE, lost, "porcupined_store_lost_records", "Damaged records of which no replica has an intact copy")     \
 	X(COUNTER, spilled, "porcupined_store_spilled_total", "Message bodies that went through a spill file")        \
 	X(COUNTER, indexed, "porcupined_store_indexed_total", "Transactions applied to the index")                    \
 	X(COUNTER, compactions, "porcupined_store_compactions_total", "Compaction runs that replaced segments")       \
@@ -545,7 +551,10 @@ struct store_metrics {
 };
 extern struct store_metrics store_metric;
 
-/* Checks a pinned segment as scrub does. Returns 0, -EBADMSG with one line per finding in report, or -errno. */
-int scrub_segment_verify(struct store *store, struct segment *s, struct keel_buffer *report);
+/* repair.c: verifies a pinned segment, and repairs it if necessary. The caller sets 'report' and 'digests'. [blocks] */
+struct segment_repair;
+void repair_segment(struct store *store, struct segment *segment, struct segment_repair *repair);
+/* scrub_step.c: writes STORE and MANIFEST again if they are damaged. Returns how many were. */
+unsigned repair_documents(struct store *store);
 
 #endif

@@ -142,6 +142,16 @@ int store_need(struct store *store, unsigned incompat)
 	return r;
 }
 
+int store_identity_rewrite(struct store *store)
+{
+	int r;
+
+	pthread_mutex_lock(&store->lock_identity);
+	r = identity_write(store, store->incompat);
+	pthread_mutex_unlock(&store->lock_identity);
+	return r;
+}
+
 static int identity_read(struct store *store, struct keel_buffer *error)
 {
 	KEEL_AUTO_CLOSE int fd = openat(store->dir, "STORE", O_RDONLY | O_CLOEXEC);
@@ -311,7 +321,7 @@ int store_open(const char *path, const struct store_config *config, struct keel_
 		r = open_dir(store, error);
 	store->origin = config->proposer ? config->origin : store->node;
 	if (!r)
-		r = segment_table_open(&store->segments, log, &store->uuid, true, error);
+		r = segment_table_open(&store->segments, log, &store->uuid, store->incompat & FEATURE_REPLICA, error);
 	if (!r)
 		r = manifest_load(store, error);
 	if (!r)

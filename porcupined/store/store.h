@@ -25,6 +25,7 @@ struct store_body;
 struct store_txn;
 struct store_reader;
 struct store_proposer;
+struct store_peers;
 
 struct store_config {
 	uint64_t segment_size; /* octets; a segment is sealed when the next transaction would pass it */
@@ -37,6 +38,7 @@ struct store_config {
 	bool create;                     /* make the store if the directory holds none */
 	bool create_finished;            /* with create: a new store starts as after store_version_finish() */
 	struct store_proposer *proposer; /* not NULL: the store is a replica, see command.h */
+	struct store_peers *peers;       /* the other replicas, see repair.h; may be NULL */
 	uint64_t origin;        /* with proposer: the node in new ids, since all replicas share the file STORE */
 	const char *split_path; /* directory for the stores that splits create, see split.h; copied */
 	bool partial;           /* without proposer: also open a store that has only a range of the buckets */
@@ -283,8 +285,11 @@ int store_reader_open(struct store *store, const struct store_message *message, 
 const struct store_id *store_reader_body(const struct store_reader *reader);
 const char *store_reader_return_path(const struct store_reader *reader);
 const char *store_reader_delivered_to(const struct store_reader *reader);
-/* The next octets of the body, borrowed until the next call. > 0; 0 = end, and the checksum was right; -EBADMSG: it was not (up to
- * 1 MiB this is known before the first octet is given); -EAGAIN: may_block is false and it would; -EIO. */
+/*
+ * The next bytes of the body, borrowed until the next call; 0 at its end. The body is verified before its first byte is
+ * given, and a damaged one comes from another replica. -EBADMSG: no intact copy exists; -EAGAIN: may_block is false and
+ * it would block, or a replica that may have a copy does not answer; -EIO.
+ */
 ssize_t store_reader_next(struct store_reader *reader, bool may_block, const uint8_t **data);
 void store_reader_free(struct store_reader **reader);
 
@@ -344,8 +349,10 @@ struct store_scrub {
 	uint64_t missing;      /* entries whose body is not there */
 	uint64_t index_errors; /* rows that differ from the log */
 	uint64_t missing_segments;
+	uint64_t repaired, unrepaired; /* of bad_records */
+	uint64_t lost;                 /* of unrepaired: no intact copy exists */
 };
-/* Reads every octet and holds all against its checksums, and the index against the log. report gets a line per finding. [blocks] */
+/* Verifies every byte, and the index against the log, and repairs the log. report gets a line per finding. [blocks] */
 int store_scrub(struct store *store, store_progress_fn progress, void *arg, struct keel_buffer *report,
 		struct store_scrub *out);
 /* The ids of the segments that were absent or truncated when the store was opened. If there are any, the store is

@@ -15,8 +15,10 @@
 
 #include "porcupined/store/crc32c.h"
 #include "porcupined/store/document.h"
+#include "porcupined/store/segment_repair.h"
 #include "porcupined/store/state.h"
 #include "porcupined/store/stream_resume.h"
+#include "porcupined/store/verify.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
@@ -81,9 +83,8 @@ static int file_read(const struct transfer *transfer, struct store_stream *strea
 	for (; !r && at < end; at += CHUNK_MAX) {
 		const size_t n = chunk_size(end - at);
 
-		r = keel_disk_pread(fd, transfer->chunk, n, (off_t)at);
-		if (r)
-			break;
+		/* The checksums of the records expose the zeros of an unreadable block. */
+		segment_read_readable(fd, transfer->chunk, n, at);
 		*crc = crc32c(*crc, transfer->chunk, n);
 		if (stream)
 			r = stream->write(stream->arg, transfer->chunk, n);
@@ -91,7 +92,35 @@ static int file_read(const struct transfer *transfer, struct store_stream *strea
 	return r;
 }
 
+static int damage_judge(bool complete, const struct segment_damage *damage)
+{
+	if (damage->gaps)
+		return -EBADMSG;
+	return complete && damage->waiting ? -EAGAIN : 0;
+}
+
 /* ---- Sending ---- */
+
+int store_snapshot_refuse(struct store *store, bool complete)
+{
+	struct segment_table *table = &store->segments;
+	int r = 0;
+
+	pthread_mutex_lock(&table->lock);
+	for (size_t i = 0; !r && i < table->n; i++)
+		if (table->rows[i]->damage.pause_ms)
+			r = damage_judge(complete, &table->rows[i]->damage);
+	pthread_mutex_unlock(&table->lock);
+	return r;
+}
+
+static int sent_verify(const struct transfer *transfer, struct segment *pinned)
+{
+	struct segment_repair repair = { 0 };
+
+	repair_segment(transfer->snapshot->store, pinned, &repair);
+	return damage_judge(transfer->stream->complete, &repair.damage);
+}
 
 static int segment_send(const struct transfer *transfer, const struct store_snapshot_segment *segment, uint64_t offset)
 {
@@ -107,7 +136,9 @@ static int segment_send(const struct transfer *transfer, const struct store_snap
 	pinned = segment_pin(table, segment->id);
 	if (!pinned)
 		return -errno;
-	r = file_read(transfer, NULL, pinned->fd, 0, offset, &crc);
+	r = sent_verify(transfer, pinned);
+	if (!r)
+		r = file_read(transfer, NULL, pinned->fd, 0, offset, &crc);
 	if (!r)
 		r = file_read(transfer, transfer->stream, pinned->fd, offset, segment->size, &crc);
 	segment_unpin(table, pinned);
@@ -182,7 +213,51 @@ static int part_fill(const struct transfer *transfer, int fd, const struct store
 		r = number_receive(stream, &stated);
 	if (r)
 		return r;
-	return stated == crc ? segment_file_check(fd, segment->id, &transfer->snapshot->uuid) : -EBADMSG;
+	return stated == crc ? 0 : -EBADMSG;
+}
+
+static int received_describe(int fd, const struct store_snapshot_segment *listed, struct segment *segment)
+{
+	uint8_t trailer[FOOTER_TRAILER];
+	int r;
+
+	*segment = (struct segment){
+		.id = listed->id, .salt = listed->salt, .size = listed->size, .durable_end = listed->end, .fd = fd
+	};
+	if (listed->end < SEGMENT_HEADER)
+		return -EBADMSG;
+	if (listed->size == listed->end)
+		return 0;
+	segment->sealed = true;
+	if (listed->size - listed->end < sizeof(trailer))
+		return -EBADMSG;
+	r = keel_disk_pread(fd, trailer, sizeof(trailer), (off_t)(listed->size - sizeof(trailer)));
+	if (!r)
+		r = footer_trailer_decode(trailer, listed->salt, listed->size, &segment->trailer);
+	if (r)
+		return r;
+	return segment->trailer.data_end == listed->end ? 0 : -EBADMSG;
+}
+
+/* The sender may run a release that does not verify, or its disk may have failed since it did. */
+static int received_verify(const struct transfer *transfer, int log, int fd,
+			   const struct store_snapshot_segment *listed)
+{
+	struct segment_repair repair = { .uuid = &transfer->snapshot->uuid,
+					 .direct = -1,
+					 .peers = transfer->stream->peers };
+	struct verify verify = { .segment = &repair.segment, .uuid = repair.uuid };
+	int r = received_describe(fd, listed, &repair.segment);
+
+	if (r || verify_segment(&verify) == VERIFY_INTACT)
+		return r;
+	r = segment_repair(&repair);
+	if (!r)
+		r = damage_judge(transfer->stream->complete, &repair.damage);
+	if (!r)
+		segment_mark(log, listed->id, segment_damage_count(&repair.damage));
+	keel_count_by(&store_metric.repaired, repair.repaired);
+	return r;
 }
 
 static int segment_receive(const struct transfer *transfer, int log, const struct store_snapshot_segment *segment,
@@ -200,6 +275,8 @@ static int segment_receive(const struct transfer *transfer, int log, const struc
 	if (fd < 0)
 		return -errno;
 	r = part_fill(transfer, fd, segment, offset);
+	if (!r)
+		r = received_verify(transfer, log, fd, segment);
 	if (!r && fsync(fd))
 		r = -errno;
 	/* After a failed write the page cache may show bytes that are not on the disk. A power cut may have left holes. */
@@ -274,6 +351,20 @@ static int received_invalidate(const char *directory)
 	return fsync(dir) ? -errno : 0;
 }
 
+const char *store_snapshot_strerror(int error)
+{
+	switch (error) {
+	case -EBADMSG:
+		return "it is damaged";
+	case -EAGAIN:
+		return "it has a damaged message, and a replica that may have an intact copy does not answer";
+	case -EPROTONOSUPPORT:
+		return "a newer release sent it";
+	default:
+		return strerror(-error);
+	}
+}
+
 int store_snapshot_receive(const char *directory, struct store_stream *stream, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(store_snapshot_free) struct store_snapshot snapshot = { 0 };
@@ -292,10 +383,7 @@ int store_snapshot_receive(const char *directory, struct store_stream *stream, s
 	if (!stream->resumes || r == -ENOSPC || r == -ENOTDIR)
 		store_snapshot_discard(directory);
 	if (!error->len)
-		keel_buffer_printf(error, "cannot receive a snapshot in %s: %s", directory,
-				   r == -EBADMSG           ? "it is damaged"
-				   : r == -EPROTONOSUPPORT ? "a newer release sent it"
-							   : strerror(-r));
+		keel_buffer_printf(error, "cannot receive a snapshot in %s: %s", directory, store_snapshot_strerror(r));
 	return r;
 }
 

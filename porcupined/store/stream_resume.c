@@ -84,7 +84,7 @@ int stream_offsets_find(int log, const struct store_snapshot *snapshot, uint64_t
 	if (count < 0)
 		return -errno;
 	for (int i = 0; i < count; i++) {
-		if (!r && names[i]->d_name[0] != '.')
+		if (!r && names[i]->d_name[0] != '.' && !strstr(names[i]->d_name, SEGMENT_MARK))
 			r = file_review(log, names[i]->d_name, snapshot, offsets);
 		free(names[i]);
 	}

@@ -139,13 +139,15 @@ START_TEST(sealed_record)
 	image_store(im);
 	for (int round = 0; round < 2; round++) {
 		fixture_open(&f);
+		/* The second start remembers the damage. */
+		ck_assert_int_eq(store_compact(f.store, 0, NULL, NULL, &freed), round ? 0 : -EBADMSG);
 		if (_i == 0) {
 			ck_assert_int_eq(read_all(MESSAGES), -EBADMSG);
 			ck_assert_uint_eq(scrub("does not match its CRC32C").bad_records, 1);
 		} else {
-			ck_assert_uint_ge(scrub("damaged").bad_records + scrub(NULL).bad_records, 1);
+			ck_assert_uint_ge(scrub("beyond repair").lost, 1);
 		}
-		ck_assert_int_eq(store_compact(f.store, 0, NULL, NULL, &freed), -EBADMSG);
+		ck_assert_int_eq(store_compact(f.store, 0, NULL, NULL, &freed), 0); /* leaves it out */
 		if (_i == 0)
 			ck_assert_int_eq(read_all(MESSAGES), -EBADMSG);
 		fixture_close(&f);
@@ -158,7 +160,8 @@ START_TEST(sealed_record)
 	ck_assert_ptr_nonnull(file);
 	ck_assert_int_eq(keel_buffer_reserve(&now, im->n + 1), 0);
 	ck_assert_uint_eq(fread(now.data, 1, im->n + 1, file), im->n);
-	ck_assert_int_eq(memcmp(now.data, im->data, im->n), 0); /* its octets are as they were */
+	/* Its bytes are as they were, but for the header that the footer has restored. */
+	ck_assert_int_eq(memcmp(now.data, im->data, im->n) != 0, _i);
 	fclose(file);
 }
 END_TEST

@@ -340,7 +340,7 @@ START_TEST(lost_records_end_a_replica)
 	ck_assert(!snapshot_receive() && !store_snapshot_adopt(first.path, received, &error));
 	ck_assert_int_lt(snprintf(staged.path, sizeof(staged.path), "%s/restore", first.path), sizeof(staged.path));
 	n = image_load(&staged, images, KEEL_COUNT(images));
-	images[n - 1].data[image_find(&images[n - 1], "to be damaged")] ^= 1;
+	images[n - 1].data[image_find(&images[n - 1], "to be damaged") - 8] ^= 1; /* its header */
 	image_store(&images[n - 1]);
 	image_free(images, n);
 	reopen(&first, false);

@@ -35,7 +35,7 @@ static void setup(void)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 
 	fixture_make(&fixture);
-	ck_assert_int_eq(segment_table_open(&table, fixture.path, &(struct store_id){ 0 }, true, &error), 0);
+	ck_assert_int_eq(segment_table_open(&table, fixture.path, &(struct store_id){ 0 }, false, &error), 0);
 	ck_assert_int_eq(segment_create(&table, 0, 0, 0, false, &segment), 0);
 	footer_draft_init(&draft, segment->id);
 	for (unsigned i = 1; i <= ROWS; i++) {
