@@ -79,6 +79,7 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	if (unsubscribe_port(node))
 		json_object_set_new(ports, "unsubscribe", json_integer(unsubscribe_port(node)));
 	store = store_part(&s);
+	json_object_set_new(store, "scrub", member_scrub_describe_own());
 	if (node->member)
 		json_object_set_new(store, "replicas", json_integer(replicas));
 	keel_control_ok(call,

@@ -19,6 +19,7 @@ static const struct job_type *const jobs[] = {
 	&quota_warning_job,
 	&rename_job,
 	&retention_job,
+	&scrub_job,
 };
 /* clang-format on */
 

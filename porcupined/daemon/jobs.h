@@ -9,7 +9,7 @@
 extern const struct job_type directory_probe_job, directory_sync_job;
 extern const struct job_type key_activation_job, key_copy_job;
 extern const struct job_type quota_warning_job, retention_job;
-extern const struct job_type rename_job;
+extern const struct job_type rename_job, scrub_job;
 
 /* Main thread, like the next two. Sets node->scheduler; the services must be ready. Returns 0 or -errno. */
 int jobs_start(struct node *node);

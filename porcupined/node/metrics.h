@@ -142,6 +142,10 @@
 	X(COUNTER,   released,         "porcupined_holds_released_total", NULL, "Holds released because their messages were expunged.") \
 	X(COUNTER,   leaked,           "porcupined_leaked_holds_total", NULL, "Holds without a reference that scrub has found.") \
 	X(COUNTER,   dangling,         "porcupined_dangling_references_total", NULL, "References without a hold that scrub has found.") \
+	X(COUNTER,   scrub_bytes,      "porcupined_scrub_bytes_total", NULL, "Bytes that the continuous scrub has verified.") \
+	X(COUNTER,   scrub_passes,     "porcupined_scrub_passes_total", NULL, "Passes of the continuous scrub that have ended.") \
+	X(GAUGE,     scrub_ended,      "porcupined_scrub_last_pass_timestamp_seconds", NULL, "Unix time at which the last whole pass of the continuous scrub ended; 0 before the first.") \
+	X(GAUGE,     scrub_due,        "porcupined_scrub_due_timestamp_seconds", NULL, "Unix time by which the next pass of the continuous scrub should end; 0 without store.scrub_period.") \
 	X(GAUGE,     kept_messages,    "porcupined_undelete_messages", NULL, "Deleted messages that can be undeleted, with those of removed accounts, in the shards that this node leads.") \
 	X(GAUGE,     kept_bytes,       "porcupined_undelete_bytes", NULL, "Size of the messages that can be undeleted; copies of one message each count.") \
 	X(GAUGE,     kept_accounts,    "porcupined_undelete_accounts", NULL, "Removed accounts that can be undeleted, in the shards that this node leads.") \

@@ -216,6 +216,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	retention_settings_parse(s->retention_trash, &r->retention_trash);
 	retention_settings_parse(s->retention_junk, &r->retention_junk);
 	retention_settings_parse(s->undelete_period, &r->undelete_seconds);
+	retention_settings_parse(s->scrub_period, &r->scrub_seconds);
 	r->memory_per_user = s->memory_per_user;
 	r->sending_limit = (struct queue_limit){ { s->outside_recipients_per_hour, s->outside_recipients_per_day } };
 	r->sieve_messages_per_hour = s->sieve_messages_per_hour;

@@ -62,6 +62,7 @@ struct rules {
 	char password_url[2048];
 	bool trace_expunges;
 	uint64_t undelete_seconds; /* fits 32 bits */
+	uint64_t scrub_seconds;    /* 0: off */
 	bool exempt_loopback;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 	struct oauth_rules oauth;

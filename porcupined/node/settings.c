@@ -112,6 +112,8 @@ static const struct keel_setting rows[] = {
 	{ "store.background_compaction", KEEL_SETTING_BOOL, AT(store_compaction), "true", .restart = true,
 	  .help = "Reclaim the space of deleted mail in the background." },
 
+	{ "store.scrub_period", KEEL_SETTING_STRING, AT(scrub_period), "0",
+	  .help = "Time in which the continuous scrub verifies and repairs every stored byte once, with the unit d, h or s, such as 14d; 0 = only porcupinectl scrub does." },
 	{ "tls.certificate", KEEL_SETTING_STRING, AT(tls_certificate), "/var/lib/porcupine/tls/certificate.pem",
 	  .help = "Certificate chain file (PEM); empty = TLS is disabled." },
 	{ "tls.key", KEEL_SETTING_STRING, AT(tls_key), "/var/lib/porcupine/tls/key.pem",

@@ -52,7 +52,7 @@ struct node_settings {
 	char *queue_held_domains;
 	uint64_t quota, quota_warn_percent;
 	char *retention_trash, *retention_junk;
-	char *undelete_period;
+	char *undelete_period, *scrub_period;
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
 	uint64_t imap_cache_size, memory_per_user;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;

@@ -211,6 +211,7 @@ int cluster_show_status(json_t *answer, FILE *out)
 	shards_show(answer, out);
 	json_array_foreach(json_object_get(answer, "repairs"), i, row)
 		repair_show(row, out);
+	scrub_show_cluster(answer, out);
 	stuck_show(answer, out);
 	upgrade_show_pending(answer, out);
 	settings_show_warnings(answer, out);

@@ -139,6 +139,8 @@ int show_queue(json_t *answer, FILE *out);
 int show_entry(json_t *answer, FILE *out);
 int show_changed(json_t *answer, FILE *out);
 int show_scrub(json_t *answer, FILE *out);
+void scrub_show_node(json_t *scrub, const char *label, FILE *out);
+void scrub_show_cluster(json_t *status, FILE *out);
 int show_loss(json_t *answer, FILE *out);
 int show_backup(json_t *answer, FILE *out);
 int show_restore(json_t *answer, FILE *out);

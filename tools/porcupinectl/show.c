@@ -48,6 +48,7 @@ int show_status(json_t *answer, FILE *out)
 	fprintf(out, "log        next LSN %llu, durable to %llu, indexed to %llu\n",
 		(unsigned long long)number_of(store, "next_lsn"), (unsigned long long)number_of(store, "synced_lsn"),
 		(unsigned long long)number_of(store, "indexed_lsn"));
+	scrub_show_node(json_object_get(store, "scrub"), "scrub      ", out);
 	if (number_of(store, "quarantined"))
 		fprintf(out, "DAMAGE     %llu records in quarantine: run porcupinectl scrub\n",
 			(unsigned long long)number_of(store, "quarantined"));
@@ -288,6 +289,10 @@ int show_scrub(json_t *answer, FILE *out)
 	fprintf(out, "%llu segments, %llu records, %s: %llu bad records, %llu missing bodies, %llu index errors\n",
 		N("segments"), N("records"), size_show(number_of(answer, "octets"), a), N("bad_records"), N("missing"),
 		N("index_errors"));
+	if (N("bad_records"))
+		fprintf(out, "%llu repaired, %llu not repaired, of which %llu are beyond repair%s\n", N("repaired"),
+			N("unrepaired"), N("lost"),
+			N("lost") ? "; porcupinectl restore --all replaces messages from a backup" : "");
 	if (member)
 		fprintf(out,
 			"%llu replicas on this node, %llu compared with others: %llu diverged, %llu being repaired\n",

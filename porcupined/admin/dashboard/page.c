@@ -5,6 +5,8 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/html.h"
 
+#include <time.h>
+
 #define SHARD_ROWS_MAX 100
 
 static void page_append(struct dashboard_page *page, const char *markup, ...)
@@ -89,6 +91,39 @@ static void nodes_append(struct dashboard_page *page, const json_t *nodes)
 			  "<th class=number>Changes/s<th class=number>Busy<th class=number>Delay");
 	json_array_foreach(nodes, i, node)
 		node_append(page, node);
+	page_append(page, "</table></div>");
+}
+
+static void scrub_row_append(struct dashboard_page *page, const json_t *node)
+{
+	const json_t *scrub = json_object_get(node, "scrub");
+	const time_t ended = (time_t)integer_get(scrub, "last_pass");
+	char date[32] = "none yet";
+	struct tm tm;
+
+	if (!json_is_object(scrub))
+		return;
+	if (ended && gmtime_r(&ended, &tm))
+		strftime(date, sizeof(date), "%Y-%m-%d %H:%M UTC", &tm);
+	page_append(page, "<tr><td>%s<td>%s<td class=number>%d", text_get(node, "name"), date,
+		    integer_get(scrub, "repaired"));
+	page_append(page, "<td class='number %s'>%d<td class='number %s'>%d",
+		    integer_get(scrub, "unrepaired") ? "degraded" : "", integer_get(scrub, "unrepaired"),
+		    integer_get(scrub, "lost") ? "bad" : "", integer_get(scrub, "lost"));
+}
+
+static void scrub_append(struct dashboard_page *page, const json_t *status)
+{
+	const json_t *nodes = json_object_get(status, "nodes"), *node;
+	size_t i;
+
+	page_append(page,
+		    "<h2>Scrub</h2><div class=scroll><table id=scrub><tr><th>Node<th>Last whole pass"
+		    "<th class=number>Records repaired<th class=number>Not repaired<th class=number>Beyond repair");
+	if (!json_array_size(nodes))
+		scrub_row_append(page, status);
+	json_array_foreach(nodes, i, node)
+		scrub_row_append(page, node);
 	page_append(page, "</table></div>");
 }
 
@@ -219,10 +254,11 @@ void dashboard_page_overview(struct dashboard_page *page, const json_t *status, 
 	const json_t *nodes = json_object_get(status, "nodes"), *shards = json_object_get(status, "shards");
 	const json_t *repairs = json_object_get(status, "repairs");
 	const char *state = status ? text_get(status, "state") : "unavailable", *colour = state;
-	const bool refuses = !strcmp(state, "single") && !flag_get(status, "healthy");
+	const bool damaged = integer_get(json_object_get(status, "scrub"), "unrepaired") > 0;
+	const bool refuses = !strcmp(state, "single") && !flag_get(status, "healthy") && !damaged;
 
 	if (!strcmp(state, "single"))
-		colour = refuses ? "bad" : "good";
+		colour = refuses || damaged ? "bad" : "good";
 	page_append(page, "<h1 class='%s'>%s%s</h1>", colour,
 		    status ? text_get(status, "summary") : "unavailable: this node is stopping or reopening its store",
 		    refuses ? "; its store is full or read-only" : "");
@@ -234,4 +270,6 @@ void dashboard_page_overview(struct dashboard_page *page, const json_t *status, 
 	history_append(page, history, now, json_array_size(nodes));
 	if (json_array_size(shards))
 		shards_append(page, status);
+	if (json_object_get(status, "scrub"))
+		scrub_append(page, status);
 }

@@ -76,9 +76,26 @@ groups:
           summary: "{{ $labels.instance }} could not find a message's body in another shard; run porcupinectl scrub."
       - alert: PorcupineStoreDamaged
         expr: increase(porcupined_store_damaged_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged records; check its disk."
+      - alert: PorcupineRecordsUnrepaired
+        expr: porcupined_store_unrepaired_records > porcupined_store_lost_records
+        for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has found damaged records; run porcupinectl scrub."
+          summary: "{{ $labels.instance }} has damaged records that it cannot repair yet; run porcupinectl scrub."
+      - alert: PorcupineRecordsLost
+        expr: porcupined_store_lost_records > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has records without an intact copy; run porcupinectl restore --all."
+      - alert: PorcupineScrubOverdue
+        expr: time() - (porcupined_scrub_due_timestamp_seconds > 0) > 3600
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not ended its scrub in time; see porcupinectl jobs."
       - alert: PorcupineStoreWritesFail
         expr: increase(porcupined_store_failures_total[15m]) > 0
         labels: {severity: critical}

@@ -19,6 +19,7 @@
 #include "porcupined/cluster/admin/upgrade.h"
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/store/repair.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define COPIES_PER_NODE 4
@@ -419,6 +420,11 @@ json_t *cluster_status_json(struct node *node)
 					 "balanced", true, "nodes", "shard_count", 0, "shards", "repairs");
 
 	json_object_set_new(status, "name", json_string(options.name));
+	json_object_set_new(status, "scrub", member_scrub_describe_own());
+	if (!node->member && store_damage().unrepaired)
+		json_object_update_new(status,
+				       json_pack("{s:b, s:s}", "healthy", false, "summary",
+						 "single: this node is not in a cluster, and has damaged records"));
 	upgrade_describe(node, status);
 	json_object_set_new(status, "warnings", settings_warnings(node));
 	certificates_warn(node, options.name, json_object_get(status, "warnings"));

@@ -61,7 +61,7 @@ static __attribute__((format(printf, 3, 4))) void line_add(const struct shard_ch
 	json_array_append_new(lines, json_string(keel_buffer_text(&line)));
 }
 
-/* Sets *damaged if a copy of another replica could help. An entry without a body is the same on all. */
+/* Sets *damaged if the index disagrees with an intact log. The member replaces a log that the check cannot repair. */
 static int files_check(const struct shard_check *check, bool *damaged)
 {
 	struct scrub *scrub = check->scrub;
@@ -78,8 +78,7 @@ static int files_check(const struct shard_check *check, bool *damaged)
 			count_add(scrub, key, json_integer_value(value));
 	json_array_foreach(json_object_get(found, "findings"), i, value)
 		line_add(check, "findings", "%s", json_string_value(value));
-	*damaged = count_of(found, "bad_records") || count_of(found, "index_errors") ||
-		   count_of(found, "missing_segments");
+	*damaged = count_of(found, "index_errors") && !count_of(found, "unrepaired");
 	json_decref(found);
 	return 0;
 }
@@ -158,7 +157,7 @@ static bool intact_one_exists(const struct shard_check *check, unsigned except)
 		if (!replica_await(&check->scrub->progress, check->nodes[i], REPLICA_VERIFY, check->bucket, 0, &reply))
 			return true;
 		if (reply.error == -EBADMSG && i)
-			line_add(check, "findings", "the replica on %s is damaged; run scrub there", reply.name);
+			line_add(check, "findings", "the replica on %s has damage that is not repaired", reply.name);
 	}
 	return false;
 }
@@ -227,9 +226,10 @@ static int shard_scrub(struct mail_replica *replica, void *arg)
 
 int replicas_scrub(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
-	static const char *const counts[] = { "segments",     "records",          "octets",   "bad_records", "missing",
-					      "index_errors", "missing_segments", "replicas", "compared",    "diverged",
-					      "repairs",      "leaked",           "dangling" };
+	static const char *const counts[] = { "segments", "records",      "octets",           "bad_records",
+					      "missing",  "index_errors", "missing_segments", "replicas",
+					      "compared", "diverged",     "repairs",          "leaked",
+					      "dangling", "repaired",     "unrepaired",       "lost" };
 	struct scrub scrub = { .node = admin->node,
 			       .result = json_pack("{s:[], s:[]}", "findings", "notes"),
 			       .error = error };

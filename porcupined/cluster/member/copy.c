@@ -3,6 +3,7 @@
 #include "porcupined/cluster/member/copy.h"
 
 #include <poll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #define OFFER_ATTEMPTS 100
@@ -89,14 +90,31 @@ static int channel_read(void *arg, void *data, size_t len)
 void copy_channel_init(struct copy_channel *channel, struct member *member, struct member_group *group,
 		       struct peer_stream *stream, bool receives)
 {
-	*channel = (struct copy_channel){ { channel_write, channel_read, channel }, member, group, stream, receives };
+	*channel = (struct copy_channel){ .snapshot = { channel_write, channel_read, channel },
+					  .member = member,
+					  .group = group,
+					  .stream = stream,
+					  .receives = receives };
+	if (!group || !receives)
+		return;
+	member_donors_init(&channel->donors, member, group->id);
+	channel->donors.with_self = true;
+	channel->snapshot.peers = &channel->donors.peers;
+}
+
+bool copy_must_be_complete(const struct member_group *group, uint64_t node)
+{
+	const struct cluster_shard *placement = member_placement(group->member, group->id);
+	const struct cluster_replica *replica = placement ? cluster_shard_find_node(placement, node) : NULL;
+
+	return replica && replica->state == CLUSTER_REPLICA_JOINING;
 }
 
 /* ---- the sender ---- */
 
 struct offer_call {
 	uint64_t id, peer;
-	bool plain, resumes;
+	bool plain, resumes, complete;
 	struct member_group *group; /* held once the offer is made */
 	struct replica_message offer;
 	int error;
@@ -129,6 +147,7 @@ static void offer_make(struct member *member, void *arg)
 	if (call->error)
 		return;
 	call->group = group;
+	call->complete = copy_must_be_complete(group, call->peer);
 	group->tasks++;
 	group->copies++;
 }
@@ -216,24 +235,31 @@ static int compaction_await(struct member_group *group, struct peer_stream *stre
 	return notice.error ? notice.error : copy_number_send(stream, COPY_READY);
 }
 
-static int snapshot_send(struct member_group *group, struct peer_stream *stream, bool resumes)
+static int snapshot_send(const struct offer_call *call, struct peer_stream *stream)
 {
+	struct member_group *group = call->group;
 	KEEL_CLEANUP(store_snapshot_free) struct store_snapshot snapshot = { 0 };
 	struct copy_channel channel;
 	int err = store_snapshot_take(group->store->replica.store, &snapshot);
 
 	copy_channel_init(&channel, group->member, group, stream, false);
-	channel.snapshot.resumes = resumes;
+	channel.snapshot.resumes = call->resumes;
+	channel.snapshot.complete = call->complete;
 	if (!err)
 		err = store_snapshot_send(&snapshot, &channel.snapshot);
+	/* The receiver would take the frame of a refusal for bytes of the store. Its next attempt gets the reason. */
+	if (err)
+		shutdown(stream->fd, SHUT_WR);
 	if (!err)
 		keel_log(KEEL_LOG_NOTICE, "cluster: sent a copy of the store", "address", stream->address, "group",
 			 KEEL_N(group->id), "bytes", KEEL_N(channel.snapshot.moved), NULL);
 	return err;
 }
 
-static int store_send(struct member_group *group, struct peer_stream *stream, bool resumes)
+static int store_send(const struct offer_call *call, struct peer_stream *stream)
 {
+	struct member_group *group = call->group;
+	const bool resumes = call->resumes;
 	uint64_t progress = 0, least = 0;
 	int err = member_applier_drain(group->store);
 
@@ -245,10 +271,13 @@ static int store_send(struct member_group *group, struct peer_stream *stream, bo
 		err = copy_number_receive(stream, &least);
 	if (err || least == COPY_DECLINED)
 		return err;
+	err = store_snapshot_refuse(group->store->replica.store, call->complete);
+	if (err)
+		return peer_stream_fail(stream, err, "the store cannot be copied: %s", store_snapshot_strerror(err));
 	err = progress_await(group, progress, least);
 	if (!err && resumes)
 		err = compaction_await(group, stream);
-	return err ? err : snapshot_send(group, stream, resumes);
+	return err ? err : snapshot_send(call, stream);
 }
 
 int member_copy_serve(struct member *member, struct peer_stream *stream, uint64_t peer)
@@ -265,8 +294,7 @@ int member_copy_serve(struct member *member, struct peer_stream *stream, uint64_
 	if (!err)
 		err = offer_send(member, stream, &call);
 	if (!err)
-		err = call.id == CLUSTER_ROOT_GROUP ? map_send(member, stream)
-						    : store_send(call.group, stream, call.resumes);
+		err = call.id == CLUSTER_ROOT_GROUP ? map_send(member, stream) : store_send(&call, stream);
 	call.error = err;
 	if (call.group)
 		member_call(member, offer_end, &call);

@@ -22,6 +22,7 @@ enum { COPY_WAIT, COPY_READY };
 /* A snapshot's stream over a connection, paced by cluster.copy_rate. */
 struct copy_channel {
 	struct store_stream snapshot;
+	struct member_donors donors; /* of the receiver */
 	struct member *member;
 	struct member_group *group; /* NULL for a plain copy that is received */
 	struct peer_stream *stream;
@@ -30,6 +31,11 @@ struct copy_channel {
 
 void copy_channel_init(struct copy_channel *channel, struct member *member, struct member_group *group,
 		       struct peer_stream *stream, bool receives);
+/*
+ * On the member's thread. A joining replica lets another retire, which may have the only intact copy of a message. A
+ * voter that has fallen behind takes its copy in any case, since the majority may need it.
+ */
+bool copy_must_be_complete(const struct member_group *group, uint64_t node);
 int copy_number_send(struct peer_stream *stream, uint64_t number);
 int copy_number_receive(struct peer_stream *stream, uint64_t *number);
 /* Sleeps, unless the member or the group, which may be NULL, stops. Returns 0 or -ECANCELED. */

@@ -11,7 +11,7 @@
 #include "tools/lib/keel/number.h"
 
 #define FETCH_PAUSE_MS 1000
-#define FETCH_PAUSE_FULL_MS 15000
+#define FETCH_PAUSE_LONG_MS 15000
 #define SOURCE_WAIT_MAX_MS 60000     /* for a source that is down; it is never longer than copying its bytes again */
 #define SOURCE_WAIT_RATE (64u << 20) /* without cluster.copy_rate */
 #define SOURCE_PAUSE_MS 200
@@ -33,6 +33,8 @@ struct fetch_task {
 	struct member_paths paths;
 	struct source leader, source;
 	unsigned failures; /* of the source */
+	bool lasting;      /* the error is unlikely to be gone in a moment */
+	bool complete;     /* see copy_must_be_complete() */
 	struct peer_stream stream;
 	struct peer_frame offer;
 	struct cluster_map map;
@@ -180,7 +182,7 @@ static int source_ask(struct fetch_task *work)
 }
 
 /* The index is written last: a crash leaves no copy that the next start could take for another. */
-static int store_receive(struct fetch_task *work)
+static int store_receive(struct fetch_task *work, uint64_t index)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	struct copy_channel channel;
@@ -188,10 +190,12 @@ static int store_receive(struct fetch_task *work)
 
 	copy_channel_init(&channel, work->task.member, work->group, &work->stream, true);
 	channel.snapshot.resumes = work->leader.resumes;
+	channel.snapshot.complete = work->complete;
 	if (!err)
 		err = store_snapshot_receive(work->paths.incoming, &channel.snapshot, &error);
-	if (!err)
-		err = source_write(work, work->offer.message.snapshot.index);
+	if (!err && index)
+		err = source_write(work, index);
+	work->lasting = err == -EAGAIN && !*work->stream.error;
 	if (channel.snapshot.moved)
 		work->failures = 0;
 	if (!err && channel.snapshot.kept)
@@ -216,7 +220,7 @@ static int store_fetch(struct fetch_task *work)
 		if (!err && work->leader.resumes)
 			err = source_ask(work);
 		if (!err)
-			err = store_receive(work);
+			err = store_receive(work, work->offer.message.snapshot.index);
 		if (err && round)
 			offer_withdraw(work);
 		if (!work->leader.resumes || member_clock() < began + ROUND_LONG_MS)
@@ -279,6 +283,7 @@ static void fetch_run(struct member_task *task)
 	struct fetch_task *work = KEEL_CONTAINER_OF(task, struct fetch_task, task);
 
 	work->error = work->group->id == CLUSTER_ROOT_GROUP ? map_fetch(work) : store_fetch(work);
+	work->lasting |= work->error == -ENOSPC;
 	if (work->error && !*work->stream.error)
 		peer_stream_fail(&work->stream, work->error, "%s", strerror(-work->error));
 	peer_stream_close(&work->stream);
@@ -305,7 +310,7 @@ static void fetch_done(struct member_task *task)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cluster: cannot copy from the leader", "address",
 				 *work->stream.address ? work->stream.address : work->leader.address, "why",
 				 work->stream.error, NULL);
-		group->fetch_time = member->now + (work->error == -ENOSPC ? FETCH_PAUSE_FULL_MS : FETCH_PAUSE_MS);
+		group->fetch_time = member->now + (work->lasting ? FETCH_PAUSE_LONG_MS : FETCH_PAUSE_MS);
 	} else if (group->id == CLUSTER_ROOT_GROUP) {
 		work->error = member_map_adopt(member, &map);
 	}
@@ -340,6 +345,7 @@ void member_fetch_start(struct member_group *group)
 		work->group = group;
 		work->leader.node = peer->id;
 		work->failures = group->fetch_failures;
+		work->complete = copy_must_be_complete(group, member->id);
 		source_describe(member, &work->leader);
 		member_paths_init(&work->paths, member->options.path, group->id);
 		peer_stream_init(&work->stream, member->cancel, HANDSHAKE_MS);
@@ -372,6 +378,49 @@ int member_install(void *context, uint64_t index)
 	}
 	group->reopening = true;
 	return -EAGAIN;
+}
+
+/* ---- A copy in place of a damaged store ---- */
+
+static void recopy_init(struct fetch_task *work, struct member_group *group, const struct member_recopy *recopy)
+{
+	*work = (struct fetch_task){ .task.member = group->member, .group = group, .source.node = recopy->source };
+	member_paths_init(&work->paths, group->member->options.path, group->id);
+	peer_stream_init(&work->stream, group->member->cancel, HANDSHAKE_MS);
+}
+
+int member_recopy_fetch(struct member_group *group, struct member_recopy *recopy, struct keel_buffer *error)
+{
+	struct fetch_task work;
+	uint64_t progress = 0;
+	int err;
+
+	recopy_init(&work, group, recopy);
+	if (!member_call(group->member, source_describe, &work.source))
+		return -ECANCELED;
+	work.leader = work.source;
+	work.progress = recopy->progress;
+	err = request_send(&work, &work.source, work.source.resumes ? COPY_PLAIN | COPY_RESUME : COPY_PLAIN);
+	if (!err)
+		err = copy_number_receive(&work.stream, &progress);
+	if (!err && work.source.resumes)
+		err = source_ask(&work);
+	if (!err)
+		err = store_receive(&work, 0);
+	if (progress > recopy->progress || !work.source.resumes)
+		recopy->progress = progress;
+	if (err)
+		keel_buffer_puts(error, work.stream.error);
+	peer_stream_close(&work.stream);
+	return err;
+}
+
+int member_recopy_offer(struct member_group *group, const struct member_recopy *recopy, uint64_t index)
+{
+	struct fetch_task work;
+
+	recopy_init(&work, group, recopy);
+	return source_write(&work, index);
 }
 
 /* ---- A copy for a backup ---- */

@@ -148,19 +148,34 @@ int member_group_create(struct member *member, uint64_t id, uint64_t replica,
 	return err;
 }
 
-/* A store that has lost records is left to the planner, if the shard's other replicas can form a majority. */
+/* Returns true if the store has lost records, and leaves it to repair.c, because another replica may have them. */
+static bool group_break(struct member_group *group, int error)
+{
+	const struct cluster_shard *placement = member_placement(group->member, group->id);
+
+	if ((error != -EBADMSG && error != -ENODATA && error != -EIO) || !placement || placement->count < 2)
+		return false;
+	keel_log(KEEL_LOG_WARNING, "cluster: a store is damaged and waits for its repair", "group", KEEL_N(group->id),
+		 "why", error == -ENODATA ? "segments are missing or truncated" : "the store has lost records", NULL);
+	group->phase = GROUP_BROKEN;
+	group->reopening = group->cancelled = false;
+	return true;
+}
+
 static int group_load(struct member_group *group, uint64_t index, struct keel_buffer *error)
 {
-	const struct cluster_shard *placement = member_group_placement(group);
-	const int err = member_store_open(group, index, &group->store, error);
+	const struct cluster_shard *placement = member_placement(group->member, group->id);
+	int err = member_store_open(group, index, &group->store, error);
 
-	if ((err != -EBADMSG && err != -ENODATA) || !placement || placement->count < 3)
+	/* The journal has dropped the commands that it lacks. Without another replica, shard_start() reports that. */
+	if (!err && placement && placement->count > 1 &&
+	    group->store->applier.skip < shard_progress(group->member->journal.journal, group->id)) {
+		member_store_free(&group->store);
+		err = -ENODATA;
+	}
+	if (!group_break(group, err))
 		return err;
-	keel_log(KEEL_LOG_WARNING, "cluster: replica is damaged and will be replaced", "group", KEEL_N(group->id),
-		 "why", err == -ENODATA ? "segments are missing" : "the store has lost records", NULL);
 	keel_buffer_clear(error);
-	group->damaged = true;
-	group->phase = GROUP_BROKEN;
 	return 0;
 }
 
@@ -249,7 +264,7 @@ static void open_done(struct member_task *task)
 	if (!work->error)
 		work->error = member_store_attach(work->store);
 	work->group->phase = work->error ? GROUP_CLOSING : GROUP_STARTING;
-	if (work->error)
+	if (work->error && (work->store || !group_break(work->group, work->error)))
 		member_fail(task->member, "cannot open a shard: %s",
 			    work->why.len ? keel_buffer_text(&work->why) : strerror(-work->error));
 	keel_buffer_free(&work->why);
@@ -355,8 +370,8 @@ void member_group_advance(struct member_group *group)
 	const bool durable = journal_group_ticket(journal_group_find(journal, group->id)) <= journal_durable(journal);
 
 	member_check_thread(member);
-	if ((group->phase == GROUP_RUNNING && (!listed || group->reopening)) ||
-	    ((group->phase == GROUP_STARTING || group->phase == GROUP_BROKEN) && !listed)) {
+	if (((group->phase == GROUP_RUNNING || group->phase == GROUP_BROKEN) && (!listed || group->reopening)) ||
+	    (group->phase == GROUP_STARTING && !listed)) {
 		group_stop(group);
 		member_stores_review(member);
 	}

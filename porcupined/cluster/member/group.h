@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <sys/queue.h>
 
+#include "porcupined/cluster/member/repair.h"
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/cluster/shard/follow.h"
 #include "porcupined/cluster/shard/suspend.h"
@@ -53,6 +54,7 @@ struct member_store {
 	struct mail_replica replica;
 	struct mail_cluster cluster;
 	struct store_proposer proposer;
+	struct member_donors donors;
 	struct member *member;
 	struct member_group *group;
 	struct member_applier applier;
@@ -73,7 +75,7 @@ enum group_phase {
 	GROUP_STARTING, /* waits for a journal commit */
 	GROUP_RUNNING,
 	GROUP_CLOSING, /* waits for tasks and references */
-	GROUP_BROKEN,  /* its store cannot be opened; waits to be replaced */
+	GROUP_BROKEN,  /* its store cannot be opened; see repair.c */
 };
 
 /* See idle.c. */
@@ -99,6 +101,7 @@ struct member_group {
 	bool journaling;            /* the journal had uncommitted changes at the last one */
 	uint64_t deadline;
 	struct member_idle idle;
+	struct member_repair repair;
 	bool leader_gone; /* the link to its last leader has closed */
 	bool placed;      /* it leads, and its placement asks for no change */
 	bool reopening;   /* a copy is to replace the store */

@@ -72,9 +72,12 @@ static void member_groups_tick(struct member *member, bool slow)
 
 	member_refound_tick(member);
 	member_locate_tick(member);
-	if (slow)
+	if (slow) {
 		member_slow_tick(member);
+		member_scrub_announce(member);
+	}
 	member_groups_follow(member);
+	member_repairs_start(member);
 	changed = member_report_update(member);
 	member_stores_review(member);
 	member_loads_publish(member);

@@ -86,6 +86,10 @@ void member_rename(struct member *member, struct member_options *options);
 void member_tune(struct member *member, struct member_options *options);
 /* Takes the local replica of that group out of service, and has the cluster replace it. */
 bool member_replica_damaged(struct member *member, uint64_t group);
+/* Whether the map lists a ready replica of the bucket on this node, which member_replica_get() gives once it serves. */
+bool member_replica_is_due(struct member *member, uint16_t bucket);
+/* The last pass of this node's scrub and its damage, for a status. Also for a lone node, and on any thread. */
+json_t *member_scrub_describe_own(void);
 /* The answer to cluster.status, for which a node outside the root group asks a member; NULL after member_halt(). */
 json_t *member_describe(struct member *member);
 /* Receives another node's store of that group, as store_snapshot_receive() does. */

@@ -168,6 +168,8 @@ static void answer_run(struct member_task *at)
 	else if (member_recovery_answer(at->member, keel_buffer_text(&task->question) + sizeof(uint64_t),
 					&task->answer))
 		return;
+	else if (member_donor_answer(at->member, keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
+		return;
 	else if (!member_time_answer(keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
 		options->answer(options->arg, keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer);
 }
@@ -211,7 +213,7 @@ bool member_query_receive(struct member_peer *peer, const struct peer_frame *fra
 		return false;
 	if (frame->type == PEER_ANSWER)
 		answer_receive(peer, frame);
-	else
+	else if (!member_scrub_receive(peer, frame))
 		question_receive(peer, frame);
 	return true;
 }

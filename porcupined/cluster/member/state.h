@@ -65,6 +65,7 @@ struct member_peer {
 	char address[PEER_ADDRESS_SIZE]; /* to dial next, or "" for the map's */
 	struct member_peer_search search;
 	struct member_peer_tally tally;
+	struct member_peer_scrub scrub;
 	struct cluster_report report;
 	bool has_verdict; /* it is a member of the root group, and has sent its own */
 	struct cluster_health verdict;

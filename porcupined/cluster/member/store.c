@@ -76,7 +76,9 @@ int member_store_open(struct member_group *group, uint64_t index, struct member_
 						((group->id - CLUSTER_FIRST_GROUP) << GROUP_INDEX_BITS) };
 	member_applier_init(store);
 	member_paths_init(&paths, member->options.path, group->id);
+	member_donors_init(&store->donors, member, group->id);
 	config.proposer = &store->proposer;
+	config.peers = &store->donors.peers;
 	/*
 	 * An id is the store's clock and this origin. The clock alone can repeat: a power cut loses the store's tail, the
 	 * replica serves before it has replayed that, and the time of day is no help after a clock that was ahead.

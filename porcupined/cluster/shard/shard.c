@@ -51,6 +51,11 @@ static struct shard_record record_load(const struct journal *journal, uint64_t g
 	return record;
 }
 
+uint64_t shard_progress(const struct journal *journal, uint64_t group)
+{
+	return record_load(journal, group).progress;
+}
+
 static int record_save(struct shard *shard, uint64_t progress)
 {
 	const uint64_t id = RECORD_GROUP(shard->options.group);

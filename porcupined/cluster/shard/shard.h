@@ -76,6 +76,8 @@ int shard_remove(struct journal *journal, uint64_t group);
 struct journal_group *shard_journal_next(const struct journal *journal, const struct journal_group *group);
 /* The index of the group's last checkpoint or received copy. A staged copy of that index must be installed first. */
 uint64_t shard_snapshot_index(const struct journal *journal, uint64_t group);
+/* The progress that the group's machine must have. */
+uint64_t shard_progress(const struct journal *journal, uint64_t group);
 /* The machine must include everything up to shard_snapshot_index(); later commands are applied again. */
 int shard_start(struct shard **shard, const struct shard_options *options, uint64_t now,
 		char error[REPLICA_ERROR_SIZE]);

@@ -96,6 +96,7 @@ settings_print() {
 	say 'imap.acl = true;'
 	say 'auth.login_history = true;'
 	say 'undelete.period = "14d";'
+	say 'store.scrub_period = "14d";'
 	(($2 == 1)) || say "cluster = { name = \"node$1\"; listen = \"127.0.0.1:$(node_port "$1" cluster)\"; };"
 }
 

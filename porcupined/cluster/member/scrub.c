@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The figures of the nodes' scrubs. Each node sends its own when they change, as a question that needs no answer. */
+#include <string.h>
+
+#include "porcupined/cluster/member/state.h"
+#include "porcupined/node/metrics.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/cursor.h"
+
+#define QUESTION "\1scrub"
+
+static struct member_scrub member_scrub_own(void)
+{
+	return (struct member_scrub){ (uint64_t)node_metric.scrub_ended, store_damage() };
+}
+
+static json_t *member_scrub_describe(const struct member_scrub *scrub)
+{
+	return json_pack("{s:o, s:I, s:I, s:I}", "last_pass",
+			 scrub->last_pass ? json_integer((json_int_t)scrub->last_pass) : json_null(), "repaired",
+			 (json_int_t)scrub->damage.repaired, "unrepaired", (json_int_t)scrub->damage.unrepaired, "lost",
+			 (json_int_t)scrub->damage.lost);
+}
+
+json_t *member_scrub_describe_own(void)
+{
+	const struct member_scrub own = member_scrub_own();
+
+	return member_scrub_describe(&own);
+}
+
+json_t *member_scrub_describe_node(struct member *member, uint64_t node)
+{
+	const struct member_peer *peer = member_peer_find(member, node);
+
+	if (node == member->id)
+		return member_scrub_describe_own();
+	return peer && peer->scrub.received ? member_scrub_describe(&peer->scrub.theirs) : json_null();
+}
+
+bool member_has_damage(const struct member *member)
+{
+	bool found = store_damage().unrepaired > 0;
+
+	for (unsigned i = 0; i < member->group_count; i++)
+		found |= member->groups[i]->phase == GROUP_BROKEN;
+	return found;
+}
+
+static void scrub_send(struct member_peer *peer, const struct member_scrub *own)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
+
+	keel_buffer_le64(&body, 0); /* no query has this number */
+	keel_buffer_append(&body, QUESTION, sizeof(QUESTION));
+	keel_buffer_le64(&body, own->last_pass);
+	keel_buffer_le64(&body, own->damage.repaired);
+	keel_buffer_le64(&body, own->damage.unrepaired);
+	if (keel_buffer_le64(&body, own->damage.lost))
+		return;
+	member_peer_send(peer, PEER_QUERY, body.data, body.len);
+	peer->scrub.sent = *own;
+	peer->scrub.linked_time = peer->linked_time;
+}
+
+void member_scrub_announce(struct member *member)
+{
+	const struct member_scrub own = member_scrub_own();
+
+	member_check_thread(member);
+	for (unsigned i = 0; i < member->peer_count; i++) {
+		struct member_peer *peer = member->peers[i];
+		/* The version is from its status, and it may have returned to an older release. */
+		const bool knows = peer->report_time >= peer->linked_time && peer->version >= MEMBER_REPAIR_VERSION;
+
+		if (!peer->link || !knows)
+			continue;
+		if (peer->scrub.linked_time != peer->linked_time || memcmp(&peer->scrub.sent, &own, sizeof(own)) != 0)
+			scrub_send(peer, &own);
+	}
+}
+
+bool member_scrub_receive(struct member_peer *peer, const struct peer_frame *frame)
+{
+	struct member_scrub theirs;
+	const uint8_t *question;
+	struct keel_cursor in;
+
+	keel_cursor_init(&in, frame->body, frame->len);
+	keel_cursor_skip(&in, sizeof(uint64_t));
+	question = keel_cursor_take(&in, sizeof(QUESTION));
+	if (frame->type != PEER_QUERY || !question || memcmp(question, QUESTION, sizeof(QUESTION)) != 0)
+		return false;
+	theirs.last_pass = keel_cursor_le64(&in);
+	theirs.damage.repaired = keel_cursor_le64(&in);
+	theirs.damage.unrepaired = keel_cursor_le64(&in);
+	theirs.damage.lost = keel_cursor_le64(&in);
+	peer->scrub.theirs = theirs;
+	peer->scrub.received = keel_cursor_ok(&in);
+	return true;
+}
+
+struct replica_search {
+	uint16_t bucket;
+	bool due;
+};
+
+static void replica_search(struct member *member, void *arg)
+{
+	struct replica_search *search = arg;
+	const struct cluster_shard *shard = cluster_map_find_bucket(&member->map, search->bucket);
+	const struct cluster_replica *replica = cluster_shard_find_node(shard, member->id);
+
+	search->due = replica && replica->state == CLUSTER_REPLICA_READY;
+}
+
+bool member_replica_is_due(struct member *member, uint16_t bucket)
+{
+	struct replica_search search = { bucket, true };
+
+	member_call(member, replica_search, &search);
+	return search.due;
+}
