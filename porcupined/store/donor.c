@@ -27,7 +27,6 @@ struct search {
 
 static void search_exit(struct search *search)
 {
-	free(search->rows);
 	keel_buffer_free(&search->payloads);
 }
 
@@ -115,8 +114,7 @@ static enum store_answer search_run(struct search *search)
 	size_t n = 0;
 	int ret;
 
-	search->rows = calloc(search->count, sizeof(*search->rows));
-	ret = search->rows ? segment_ids(table, &ids, &n) : -ENOMEM;
+	ret = segment_ids(table, &ids, &n);
 	for (size_t i = 0; !ret && i < n; i++) {
 		struct segment *segment = segment_pin(table, ids[i]);
 
@@ -135,11 +133,13 @@ static enum store_answer search_run(struct search *search)
 
 static enum store_answer rows_answer(struct store *store, const struct store_request *request, struct keel_buffer *data)
 {
-	KEEL_CLEANUP(search_exit) struct search search = { store, request->lsn, request->n };
+	const bool valid = request->n && request->n <= DONOR_ROWS_MAX;
+	KEEL_AUTO_FREE struct search_row *rows = valid ? calloc(request->n, sizeof(*rows)) : NULL;
+	KEEL_CLEANUP(search_exit) struct search search = { store, request->lsn, request->n, rows };
 	const size_t start = data->len;
 	enum store_answer answer;
 
-	if (!request->n || request->n > DONOR_ROWS_MAX)
+	if (!rows)
 		return STORE_ANSWER_UNKNOWN;
 	answer = search_run(&search);
 	for (size_t i = 0; answer == STORE_ANSWER_FOUND && i < search.count; i++) {
@@ -199,7 +199,8 @@ enum store_answer store_request_answer_indexed(struct store *store, const struct
 /* The index lacks a body that is deleted here, or that it has not reached yet. */
 static enum store_answer body_answer(struct store *store, const struct store_request *request, struct keel_buffer *data)
 {
-	KEEL_CLEANUP(search_exit) struct search search = { store, request->lsn, 1 };
+	struct search_row row = { 0 };
+	KEEL_CLEANUP(search_exit) struct search search = { store, request->lsn, 1, &row };
 	enum store_answer answer = store_request_answer_indexed(store, request, data);
 	struct index_body body;
 
@@ -208,9 +209,9 @@ static enum store_answer body_answer(struct store *store, const struct store_req
 	answer = search_run(&search);
 	if (answer != STORE_ANSWER_FOUND)
 		return answer;
-	if (search.rows->record.type != RECORD_BODY)
+	if (row.record.type != RECORD_BODY)
 		return STORE_ANSWER_ABSENT;
-	body = (struct index_body){ search.rows->segment, search.rows->offset, .length = search.rows->record.length };
+	body = (struct index_body){ row.segment, row.offset, .length = row.record.length };
 	return part_answer(store, &body, request->n, data);
 }
 

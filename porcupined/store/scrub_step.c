@@ -89,10 +89,19 @@ static bool document_is_intact(int dir, const char *name)
 	return !keel_disk_read_fd(fd, &text) && !document_verify(&text);
 }
 
-static int manifest_rewrite(struct store *store)
+static bool manifest_is_damaged(struct store *store)
 {
-	store->manifest.dirty = true;
-	return manifest_flush(store);
+	struct manifest *manifest = &store->manifest;
+	bool damaged;
+
+	pthread_mutex_lock(&manifest->lock);
+	/* A new store has no manifest yet. */
+	damaged = segment_next(&store->segments, 0) && !manifest->frozen && !manifest->dirty &&
+		  !document_is_intact(store->dir, MANIFEST_FILE);
+	if (damaged)
+		manifest->dirty = true;
+	pthread_mutex_unlock(&manifest->lock);
+	return damaged;
 }
 
 unsigned repair_documents(struct store *store)
@@ -101,9 +110,7 @@ unsigned repair_documents(struct store *store)
 
 	if (!document_is_intact(store->dir, "STORE") && !store_identity_rewrite(store))
 		found++;
-	/* A new store has no manifest yet. */
-	if (!store->manifest.frozen && segment_next(&store->segments, 0) && !store->manifest.dirty &&
-	    !document_is_intact(store->dir, MANIFEST_FILE) && !manifest_rewrite(store))
+	if (manifest_is_damaged(store) && !manifest_flush(store))
 		found++;
 	if (found)
 		keel_log(KEEL_LOG_WARNING, "store: repaired a damaged STORE or " MANIFEST_FILE, "store", store->path,

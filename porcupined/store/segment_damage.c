@@ -31,7 +31,8 @@ void segment_suspect(struct segment_table *table, uint64_t id)
 	if (segment && !segment->damaged)
 		segment_damage_set(segment, (struct segment_damage){ .waiting = 1 });
 	if (segment)
-		segment->damage.noticed = table->damaged = true;
+		segment->damage.noticed = true;
+	table->damaged = true;
 	pthread_mutex_unlock(&table->lock);
 }
 

@@ -114,7 +114,8 @@ PARTS = ("body", "header", "metadata", "page", "footer", "trailer", "manifest")
 def segments_with(node, text):
 	"""Returns the node's segments that have the text. The two stores of a split list a shared file twice."""
 	found = []
-	for path in sorted(glob.glob(f"{node.store}/log/*.seg") + glob.glob(f"{node.store}/cluster/shards/{'?' * 16}/log/*.seg")):
+	stores = [node.store, *glob.glob(f"{node.store}/cluster/shards/{'?' * 16}")]
+	for path in sorted(path for store in stores for path in glob.glob(f"{store}/log/*.seg")):
 		with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
 			if text in file.read():
 				found.append(Segment(path))

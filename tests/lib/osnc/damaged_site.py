@@ -24,8 +24,9 @@ def mark(name):
 
 def message(name, size=12000):
 	"""No block of it is like another."""
-	lines = (hashlib.sha256(f"{name} {number}".encode()).hexdigest().encode() for number in range(size // 66))
-	return b"Subject: case\r\n\r\n" + mark(name) + b"\r\n" + b"".join(line + b"\r\n" for line in lines)
+	text = hashlib.shake_128(mark(name)).hexdigest(size // 2).encode()
+	lines = (text[at:at + 900] + b"\r\n" for at in range(0, size, 900))
+	return b"Subject: case\r\n\r\n" + mark(name) + b"\r\n" + b"".join(lines)
 
 
 class DamagedSite(unittest.TestCase):
@@ -84,10 +85,14 @@ class DamagedSite(unittest.TestCase):
 			self.assertEqual((found[0], len(found[1][0].split())), ("OK", len(self.sent)), f"{node}: {found}")
 			status, rows = client.fetch("1:*", "BODY.PEEK[]")
 			self.assertEqual(status, "OK", f"{node}: {rows}")
-		for texts in [row[1] for row in rows if isinstance(row, tuple)], list(node.messages(self.account).values()):
-			self.assertEqual(len(texts), len(self.sent))
-			for text, sent in zip(texts, self.sent, strict=True):
+		texts = [row[1] for row in rows if isinstance(row, tuple)]
+		with contextlib.closing(node.pop3(self.account)) as client:
+			for number, (text, sent) in enumerate(zip(texts, self.sent, strict=True), 1):
 				self.assertTrue(text.endswith(sent), f"{node} gives a wrong message: {sent[:40]!r}")
+				# poplib is slow.
+				if len(sent) < 100_000:
+					self.assertEqual(b"\r\n".join([*client.retr(number)[1], b""]), text)
+			client.quit()
 
 	def retr_error(self, node, number):
 		with contextlib.closing(node.pop3(self.account)) as client:
