@@ -133,13 +133,13 @@ static enum store_answer search_run(struct search *search)
 
 static enum store_answer rows_answer(struct store *store, const struct store_request *request, struct keel_buffer *data)
 {
-	const bool valid = request->n && request->n <= DONOR_ROWS_MAX;
-	KEEL_AUTO_FREE struct search_row *rows = valid ? calloc(request->n, sizeof(*rows)) : NULL;
-	KEEL_CLEANUP(search_exit) struct search search = { store, request->lsn, request->n, rows };
+	KEEL_CLEANUP(search_exit) struct search search = { store, request->lsn, request->n };
 	const size_t start = data->len;
 	enum store_answer answer;
 
-	if (!rows)
+	if (request->n && request->n <= DONOR_ROWS_MAX)
+		search.rows = calloc(request->n, sizeof(*search.rows));
+	if (!search.rows)
 		return STORE_ANSWER_UNKNOWN;
 	answer = search_run(&search);
 	for (size_t i = 0; answer == STORE_ANSWER_FOUND && i < search.count; i++) {
@@ -153,6 +153,7 @@ static enum store_answer rows_answer(struct store *store, const struct store_req
 		if (row->record.type != RECORD_BODY)
 			keel_buffer_append(data, search.payloads.data + row->payload, row->record.length);
 	}
+	free(search.rows);
 	return data->failed ? STORE_ANSWER_UNKNOWN : answer;
 }
 

@@ -62,6 +62,27 @@ static int read_extents(struct store *store, struct unsealed *u)
 	return r;
 }
 
+/* Behind its listed end a segment has only later records. A misdirected write has put any other there. */
+static void stale_tail_drop(struct unsealed *u)
+{
+	size_t n, n_gaps, kept = 0;
+	const struct scan_record *rows = scan_records(&u->scan, &n);
+	const struct scan_gap *gaps = scan_gaps(&u->scan, &n_gaps);
+	uint64_t lsn = 0, end = SEGMENT_HEADER;
+
+	for (; kept < n && (rows[kept].offset < u->segment->listed_end || rows[kept].record.lsn > lsn); kept++) {
+		lsn = rows[kept].record.lsn > lsn ? rows[kept].record.lsn : lsn;
+		end = rows[kept].offset + record_space(rows[kept].record.length);
+	}
+	if (kept == n)
+		return;
+	while (n_gaps && gaps[n_gaps - 1].offset >= end)
+		n_gaps--;
+	u->scan.records.len = kept * sizeof(*rows);
+	u->scan.gaps.len = n_gaps * sizeof(*gaps);
+	u->scan.end = end;
+}
+
 static int load(struct store *store, uint64_t id, struct unsealed *u)
 {
 	struct stat st;
@@ -83,6 +104,8 @@ static int load(struct store *store, uint64_t id, struct unsealed *u)
 		r = segment_unshare(&store->segments, u->segment, u->data, u->n);
 	if (!r)
 		r = scan_segment(&u->scan, u->data, u->n, SEGMENT_HEADER, u->segment->salt, 0);
+	if (!r && store->segments.replicated && u->segment->listed_end)
+		stale_tail_drop(u);
 	return r;
 }
 
@@ -197,15 +220,21 @@ static void survey(struct store *store, const struct unsealed *all, size_t n, si
 	}
 }
 
-/* The greatest LSN among the records that the manifest lists as durable. */
-static uint64_t listed_lsn(const struct unsealed *u)
+/* The greatest LSN that the manifest lists as durable. If that is damaged, every whole transaction may be. */
+static uint64_t listed_lsn(const struct store *store, const struct unsealed *u)
 {
+	const bool unknown = store->manifest.dirty && !store->manifest.listed.len;
 	size_t n;
 	const struct scan_record *rows = scan_records(&u->scan, &n);
 	uint64_t lsn = 0;
 
-	for (size_t i = 0; i < n && rows[i].offset < u->segment->listed_end; i++)
-		lsn = rows[i].record.lsn > lsn ? rows[i].record.lsn : lsn;
+	for (size_t i = 0; i < n; i++) {
+		const bool durable = unknown ? rows[i].record.flags & RECORD_TXN_END
+					     : rows[i].offset < u->segment->listed_end;
+
+		if (durable && rows[i].record.lsn > lsn)
+			lsn = rows[i].record.lsn;
+	}
 	return lsn;
 }
 
@@ -246,8 +275,8 @@ static int settle(struct store *store, struct unsealed *all, size_t n, size_t se
 	for (size_t i = 0; i < n_gaps; i++)
 		if (!gaps[i].length && u->scan.max_lsn > s.synced)
 			s.synced = u->scan.max_lsn;
-	if (store->segments.replicated && listed_lsn(u) > s.synced)
-		s.synced = listed_lsn(u);
+	if (store->segments.replicated && listed_lsn(store, u) > s.synced)
+		s.synced = listed_lsn(store, u);
 	scan_judge(&u->scan, s.synced, s.next, &keep, &cut);
 	rows = scan_records(&u->scan, &n_rows);
 	if (cut < SEGMENT_HEADER)

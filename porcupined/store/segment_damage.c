@@ -38,13 +38,12 @@ void segment_suspect(struct segment_table *table, uint64_t id)
 
 void segment_mark(int dir, uint64_t id, bool damaged)
 {
-	KEEL_AUTO_CLOSE int fd = -1;
 	char name[32];
 
 	/* If this fails or is lost in a power cut, the next read or scrub finds the damage again. */
 	snprintf(name, sizeof(name), "%016" PRIx64 SEGMENT_MARK, id);
 	if (damaged)
-		fd = openat(dir, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+		keel_close_at(&(int){ openat(dir, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) });
 	else
 		unlinkat(dir, name, 0);
 }

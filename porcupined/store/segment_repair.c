@@ -151,6 +151,9 @@ static bool record_find(const struct repair_walk *walk, uint64_t offset, struct 
 		     !record_decode(walk->image.data + offset, segment->salt, &record) &&
 		     record_space(record.length) <= walk->end - offset;
 
+	/* The start has made the footer from all valid records, also from those that are in the wrong place. */
+	if (walk->repair->refills && valid && record.lsn <= walk->lsn)
+		return false;
 	/* The footer's header may differ in what was durable, or be that of a body that a filler has replaced. */
 	if (valid && row && record.lsn == row->row.record.lsn && record.length == row->row.record.length) {
 		*found = (struct footer_row){ record, offset, row->row.payload };

@@ -9,9 +9,10 @@
 #include <unistd.h>
 
 #include "porcupined/store/repair.h"
+#include "porcupined/store/command.h"
+#include "porcupined/store/snapshot.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/image.h"
-#include "porcupined/store/command.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -355,6 +356,70 @@ START_TEST(a_gap_in_a_compacted_segment_needs_a_copy)
 }
 END_TEST
 
+/* _i: a file is missing, or truncated. The manifest would have told. */
+START_TEST(a_loss_is_found_without_the_manifest)
+{
+	char manifest[128];
+
+	images_take();
+	fixture_close(&first);
+	snprintf(manifest, sizeof(manifest), "%s/MANIFEST", first.path);
+	ck_assert_int_eq(truncate(manifest, 20), 0);
+	fixture_open(&first);
+	fixture_close(&first);
+	ck_assert_int_eq(truncate(manifest, 20), 0);
+	if (_i)
+		damage(&images[0], TRUNCATE, image_find(&images[0], "<D>") - RECORD_HEADER);
+	else
+		ck_assert_int_eq(unlink(images[0].path), 0);
+	ck_assert(!replica_start());
+}
+END_TEST
+
+static struct keel_buffer wire;
+static size_t wire_at;
+
+static int wire_write(void *arg, void *data, size_t n)
+{
+	return keel_buffer_append(&wire, data, n);
+}
+
+static int wire_read(void *arg, void *data, size_t n)
+{
+	ck_assert_uint_le(n, wire.len - wire_at);
+	memcpy(data, wire.data + wire_at, n);
+	wire_at += n;
+	return 0;
+}
+
+/* _i: the sender reaches the intact copy, or only the receiver does. */
+START_TEST(a_copy_does_not_carry_damage)
+{
+	KEEL_CLEANUP(store_snapshot_free) struct store_snapshot snapshot = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct store_stream stream = { wire_write, wire_read, .peers = _i ? &peers : NULL };
+	char directory[128];
+
+	snprintf(directory, sizeof(directory), "%s/incoming", first.path);
+	message_damage(&first, 3, 20);
+	peer_is_down = _i;
+	ck_assert(!store_snapshot_take(first.store, &snapshot) && !store_snapshot_send(&snapshot, &stream));
+	store_snapshot_free(&snapshot);
+	ck_assert_int_eq(store_snapshot_refuse(first.store, true), _i ? -EAGAIN : 0);
+	stream.complete = true;
+	if (_i)
+		ck_assert_int_eq(store_snapshot_receive(directory, &stream, &error), -EAGAIN);
+	peer_is_down = false;
+	wire_at = 0;
+	ck_assert_int_eq(store_snapshot_receive(directory, &stream, &error), 0);
+	keel_buffer_free(&wire);
+	fixture_close(&first);
+	ck_assert_int_eq(store_snapshot_adopt(first.path, directory, &error), 0);
+	fixture_open(&first);
+	replicas_check("copied", 0, 0);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("store repair");
@@ -374,6 +439,8 @@ int main(void)
 	tcase_add_test(cases, a_lost_body_counts_until_its_message_is_deleted);
 	tcase_add_loop_test(cases, compaction_repairs_what_it_meets, 0, 2);
 	tcase_add_test(cases, a_gap_in_a_compacted_segment_needs_a_copy);
+	tcase_add_loop_test(cases, a_loss_is_found_without_the_manifest, 0, 2);
+	tcase_add_loop_test(cases, a_copy_does_not_carry_damage, 0, 2);
 	suite_add_tcase(suite, cases);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_ENV);

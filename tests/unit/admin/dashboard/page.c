@@ -61,6 +61,14 @@ START_TEST(large_cluster_stays_text)
 	ck_assert_ptr_nonnull(strstr(html, "1.5 KiB<td class=number>3.0 MiB"));
 	ck_assert_uint_lt(out.len, 500000);
 	keel_buffer_clear(&out);
+	json_decref(status);
+	status = json_pack("{s:s, s:s, s:b, s:{s:i, s:i, s:i, s:i}}", "state", "single", "name", MARKUP, "healthy",
+			   false, "scrub", "last_pass", 1800000000, "repaired", 7, "unrepaired", 2, "lost", 1);
+	dashboard_page_overview(&page, status, &history, 1800000000);
+	html = keel_buffer_text(&out);
+	ck_assert(!strstr(html, "<script") && !strstr(html, "read-only") && strstr(html, "<h1 class='bad'>"));
+	ck_assert_ptr_nonnull(strstr(html, "<td>2027-01-15 08:00 UTC<td class=number>7<td class='number degraded'>2"));
+	keel_buffer_clear(&out);
 	dashboard_page_overview(&page, NULL, &history, 1800000000);
 	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&out), "this node is stopping"));
 	keel_buffer_free(&out);
