@@ -22,6 +22,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/log.h"
 
 #define CHUNK_MAX (1u << 20)
 #define RESUME_MS 30000 /* for which the sender's compaction leaves the segments to a receiver that may return */
@@ -257,6 +258,9 @@ static int received_verify(const struct transfer *transfer, int log, int fd,
 	if (!r)
 		segment_mark(log, listed->id, segment_damage_count(&repair.damage));
 	keel_count_by(&store_metric.repaired, repair.repaired);
+	if (repair.repaired)
+		keel_log(KEEL_LOG_WARNING, "store: repaired damaged records of a received copy", "segment",
+			 KEEL_N(listed->id), "records", KEEL_N(repair.repaired), NULL);
 	return r;
 }
 

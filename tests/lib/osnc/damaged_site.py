@@ -30,13 +30,13 @@ def message(name, size=12000):
 
 
 class DamagedSite(unittest.TestCase):
-	def site_start(self, size, **settings):
+	def site_start(self, size, program=None, **settings):
 		self.directory = self.enterContext(tempfile.TemporaryDirectory())
 		self.cluster = self.enterContext(Cluster(self.directory, 0, {**SETTINGS, **settings}))
 		self.disks, self.sent = {}, []
 		self.addCleanup(self.logs_show)
 		for _ in range(size):
-			self.node_add()
+			self.node_add(program)
 		if size > 1:
 			self.cluster.form().wait_balanced()
 		self.account, self.other = self.cluster.accounts_add("anna", "otto")
@@ -46,8 +46,9 @@ class DamagedSite(unittest.TestCase):
 		for node in self.cluster.nodes if os.environ.get("OSNC_VERBOSE") else ():
 			print(f"--- {node}\n{node.logged()}", file=sys.stderr)
 
-	def node_add(self):
+	def node_add(self, program=None):
 		node = self.cluster.add()
+		node.program = program or node.program
 		self.disks[node] = self.enterContext(contextlib.closing(Disk(node)))
 		node.start()
 		return node
