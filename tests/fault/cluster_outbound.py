@@ -19,13 +19,33 @@ CLAIM_TIMEOUT = 20  # seconds
 DEFERRED_SHARE = 0.1  # of the remote server's replies to RCPT, and to the final dot
 
 
+def violations_find(submissions, arrivals):
+	"""An arrival is (time, recipient, text). A message may arrive twice only after a node's claim on it has expired."""
+	arrived = collections.defaultdict(list)
+	for at, recipient, text in arrivals:
+		arrived[recipient].append(at)
+		submission = submissions.get(recipient.partition("@")[0])
+		if not submission or submission["outcome"] == "refused" or recipient not in submission["recipients"]:
+			yield f"PHANTOM mail for {recipient} at {at:.3f}"
+		elif not text.endswith(submission["message"]):
+			yield f"ALTERED mail for {recipient} at {at:.3f}"
+	for submission in submissions.values():
+		is_stored = submission["outcome"] == "ok" or any(arrived[each] for each in submission["recipients"])
+		for recipient in submission["recipients"]:
+			times = arrived[recipient]
+			if is_stored and not times:
+				yield f"LOST mail for {recipient}, submitted at {submission['begin']:.3f}"
+			if len(times) > 1 and times[1] < submission["begin"] + CLAIM_TIMEOUT:
+				yield f"DOUBLED mail for {recipient} at {times[0]:.3f} and {times[1]:.3f}"
+
+
 class Outbound:
 	def __init__(self, cluster, load):
 		self.cluster, self.load = cluster, load
 		self.rng = random.Random(f"{load.seed} outbound")
 		self.sender, = cluster.accounts_add("outbound")
 		self.submissions = {}  # by id
-		self.arrivals = []  # the time of each of remote.messages
+		self.end_times = []  # of each of remote.messages
 		zone = {domain: [("MX", 10, f"mx.{domain}")] for domain in DOMAINS}
 		zone.update({f"mx.{domain}": [("A", world.OUTSIDE.address)] for domain in DOMAINS})
 		with world.OUTSIDE.entered():
@@ -37,7 +57,7 @@ class Outbound:
 		return "451 4.3.0 later" if self.rng.random() < DEFERRED_SHARE else "250 2.0.0 OK"
 
 	def end_reply(self, line):
-		self.arrivals.append(time.monotonic())
+		self.end_times.append(time.monotonic())
 		return self.reply(line)
 
 	def submit(self, rng, node):
@@ -61,36 +81,19 @@ class Outbound:
 		listings = [node.ask("queue.list") for node in self.cluster.nodes]
 		return not any(listing["total"] or listing.get("unreadable_queues") for listing in listings)
 
-	def violations(self):
-		"""A message may arrive twice only after a node's claim on it has expired."""
-		arrived = collections.defaultdict(list)
-		for (_, recipients, text, reply), at in zip(self.remote.messages, self.arrivals, strict=True):
-			for recipient in recipients if reply.startswith("250") else ():
-				arrived[recipient].append(at)
-				submission = self.submissions.get(recipient.partition("@")[0])
-				if not submission or submission["outcome"] == "refused" or recipient not in submission["recipients"]:
-					yield f"PHANTOM mail for {recipient} at {at:.3f}"
-				elif not text.endswith(submission["message"]):
-					yield f"ALTERED mail for {recipient} at {at:.3f}"
-		for submission in self.submissions.values():
-			is_stored = submission["outcome"] == "ok" or any(arrived[each] for each in submission["recipients"])
-			for recipient in submission["recipients"]:
-				times = arrived[recipient]
-				if is_stored and not times:
-					yield f"LOST mail for {recipient}, submitted at {submission['begin']:.3f}"
-				if len(times) > 1 and times[1] < submission["begin"] + CLAIM_TIMEOUT:
-					yield f"DOUBLED mail for {recipient} at {times[0]:.3f} and {times[1]:.3f}"
-
 	def check(self):
 		"""Call it after the load has stopped. Returns the number of acknowledged submissions."""
 		self.cluster.wait("an empty outbound queue", self.queue_is_empty)
-		if violations := list(self.violations()):
+		arrivals = [(at, recipient, text)
+			    for at, (_, recipients, text, reply) in zip(self.end_times, self.remote.messages, strict=True)
+			    if reply.startswith("250") for recipient in recipients]
+		if violations := list(violations_find(self.submissions, arrivals)):
 			raise Failure("\n".join((f"{len(violations)} violations in outbound mail:", *violations[:10])))
 		return sum(submission["outcome"] == "ok" for submission in self.submissions.values())
 
 
 class OutboundFaults(ChangingFaults):
-	KINDS = (*ChangingFaults.KINDS, "dns")
+	KINDS = (*ChangingFaults.KINDS, "dns", "firewall")
 	SETTINGS = {**ChangingFaults.SETTINGS, "queue.dns": [world.OUTSIDE.address], "queue.retry_first": "2s",
 		    "queue.retry_most": "4s", "queue.claim_timeout": f"{CLAIM_TIMEOUT}s"}
 
@@ -102,6 +105,12 @@ class OutboundFaults(ChangingFaults):
 		self.outbound.names.silent = True
 		self.dwell(10)
 		self.outbound.names.silent = False
+
+	def firewall(self, victim):
+		"""One node reaches no other site."""
+		self.cluster.network.drop([(victim.host, world.OUTSIDE.address)])
+		self.dwell(2 * CLAIM_TIMEOUT)
+		self.cluster.heal()
 
 	def rest_check(self):
 		self.count["outbound"] += self.outbound.check()

@@ -40,7 +40,7 @@ PAUSES = (0.3, 1, 1, 2)
 SIZE_WEIGHTS = ((1, 0, 0), (1, 0, 0), (97, 3, 0), (96, 3, 1))
 CLIENTS = {"mail": (), "renames": (RenamingFaults,), "moves": (MovingFaults,), "outbound": (OutboundFaults,)}
 TIMED_SHARE = 0.1  # of the seeds
-AIMED = ("crash", "crash", "tangle")  # every seed has these
+AIMED = ("crash", "crash", "tangle", "dns", "firewall")  # every seed has those that its clients allow
 KINDS_OTHER = 5  # a few kinds, each repeated, reach states that an even mix does not
 
 
@@ -66,7 +66,7 @@ def run(seed, nodes, total, kinds):
 	faults_class, description = faults_class_build(rng, nodes)
 	if unknown := [kind for kind in kinds if kind not in faults_class.KINDS]:
 		raise Failure(f"{unknown[0]} is not a kind of fault of this seed, which has {', '.join(faults_class.KINDS)}")
-	chosen = [*AIMED, *rng.sample(faults_class.KINDS, KINDS_OTHER)]
+	chosen = [*(kind for kind in AIMED if kind in faults_class.KINDS), *rng.sample(faults_class.KINDS, KINDS_OTHER)]
 	print(", ".join(f"{name.lower()} {value}" for name, value in {**description, **tuning}.items()))
 	plan = [(kinds[number % len(kinds)] if kinds else rng.choice(chosen), rng.random() < 0.5) for number in range(total)]
 	world.tune(**tuning)

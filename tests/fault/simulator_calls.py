@@ -47,6 +47,12 @@ class Kernel(unittest.TestCase):
 		signal.pause()
 		self.assertEqual(seen, [True])
 
+	def test_a_blocked_signal_can_be_awaited(self):
+		mask = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
+		self.addCleanup(signal.pthread_sigmask, signal.SIG_SETMASK, mask)
+		with subprocess.Popen(["sleep", "1"]):
+			self.assertEqual(signal.sigtimedwait([signal.SIGCHLD], 5).si_signo, signal.SIGCHLD)
+
 	def test_a_stopped_child_waits(self):
 		child = subprocess.Popen(["sleep", "1"])
 		child.send_signal(signal.SIGSTOP)

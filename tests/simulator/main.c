@@ -219,6 +219,10 @@ int main(int count, char **arguments)
 		err(1, "cannot open %s", arguments[DIRECTORY]);
 	world_create(arguments, directory);
 	namespaces_enter();
+	if (access(world->library, R_OK) || strpbrk(world->library, " :"))
+		errx(1,
+		     "cannot preload %s: move the tree to a path outside /run and /dev/shm, without a space or colon",
+		     world->library);
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	init = (pid_t)KERNEL(clone, CLONE_NEWPID | SIGCHLD);
 	if (init < 0)

@@ -28,7 +28,7 @@ void signal_post(struct process *process, struct thread *thread, int signal)
 
 	if (!receiver || receiver->blocked & SIGNAL_BIT(signal)) {
 		*pending |= SIGNAL_BIT(signal);
-	} else if (!signal_is_ignored(process, signal)) {
+	} else if (receiver->awaited & SIGNAL_BIT(signal) || !signal_is_ignored(process, signal)) {
 		*pending |= SIGNAL_BIT(signal);
 		thread_wake(receiver, WAKE_SIGNAL);
 	}

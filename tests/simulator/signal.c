@@ -120,7 +120,9 @@ long call_sigtimedwait(struct call *call)
 	int signal;
 
 	self->blocked &= ~set;
+	self->awaited = set;
 	cause = thread_wait(THREAD_SLEEPING, deadline_after(POINTER(2)));
+	self->awaited = 0;
 	self->blocked = blocked;
 	signal = signal_take(set);
 	if (!signal)

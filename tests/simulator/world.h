@@ -71,9 +71,9 @@ struct thread {
 	uint32_t futex_bits;
 	_Atomic uint32_t turn; /* the real futex on which it is parked */
 	pid_t tid;
-	unsigned int host;         /* of the sockets and processes that it creates */
-	uint64_t starvation;       /* the longest delay of a wake-up */
-	uint64_t blocked, pending; /* signals */
+	unsigned int host;                  /* of the sockets and processes that it creates */
+	uint64_t starvation;                /* the longest delay of a wake-up */
+	uint64_t blocked, pending, awaited; /* signals */
 	uintptr_t exit_futex;
 	unsigned int watched_count;
 	struct pollfd watched[WATCHED_MAX];

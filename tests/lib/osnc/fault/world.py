@@ -61,7 +61,7 @@ class Network:
 	"""Takes the place of osnc.network.Network."""
 
 	def __init__(self):
-		self.hosts = {}  # by address
+		self.hosts = {}  # of the cluster, by address
 		self.dropped = []
 
 	def host_add(self):
@@ -71,7 +71,7 @@ class Network:
 
 	def drop(self, pairs):
 		for source, destination in pairs:
-			self.dropped.append((self.hosts[source].number, self.hosts[destination].number))
+			self.dropped.append([self.hosts.get(address, OUTSIDE).number for address in (source, destination)])
 			order("drop", *self.dropped[-1], True)
 
 	@contextlib.contextmanager
