@@ -55,12 +55,14 @@ struct store_saved_account {
 	const char **subscriptions;
 	const char **keywords; /* NULL, or STORE_KEYWORDS names; an unused one is NULL */
 	size_t n_mailboxes, n_messages, n_properties, n_subscriptions;
+	const struct store_saved_account *kept; /* its bucket's STORE_KEPT, if the query asks for it; may be NULL */
 };
 
 struct store_saved_query {
 	struct store_range range; /* within one part of the set */
 	const char *address;      /* only the account with that address or reference; may be NULL */
 	bool queue;               /* only the part's STORE_QUEUE */
+	bool kept;                /* also the removed accounts and deleted messages that are kept */
 };
 
 /* The source is copied, and its set stays borrowed. */

@@ -278,6 +278,8 @@ static bool selection_wants(const struct selection *selection, const struct foot
 
 	if (selection->query->queue)
 		return store_id_has_kind(&row->record.account, STORE_QUEUE);
+	if (store_id_has_kind(&row->record.account, STORE_KEPT))
+		return selection->query->kept;
 	if (address && account_ref_parse(address, &ref))
 		return !memcmp(&ref.id, &row->record.account, sizeof(ref.id));
 	/* The last record has the current address. */
@@ -286,7 +288,7 @@ static bool selection_wants(const struct selection *selection, const struct foot
 		    record_get_account(row[i].payload, row[i].record.length, &account))
 			continue;
 		if (account.address.len && kept_account_is_name(account.address.at))
-			return false;
+			return selection->query->kept;
 		return !address || (account.address.len == strlen(address) &&
 				    !memcmp(account.address.at, address, strlen(address)));
 	}
@@ -301,7 +303,7 @@ static int selection_add(struct selection *selection, const struct record *recor
 
 	if (!r)
 		r = saved_account_build(&account, &record->account, &selection->rows, &arrivals);
-	if (r || (!*account.account.address && !selection->query->queue))
+	if (r || (!*account.account.address && !store_id_is_hidden(&record->account)))
 		return r;
 	if (arrivals.len)
 		r = arrivals_file(&selection->arena, &account);
@@ -472,6 +474,7 @@ int store_saved_each_account(struct store_saved *saved, const struct store_saved
 			     int (*each)(const struct store_saved_account *account, void *arg), void *arg)
 {
 	KEEL_CLEANUP(selection_exit) struct selection selection = { .saved = saved, .query = query };
+	const struct store_saved_account *kept[STORE_BUCKETS] = { 0 };
 	struct store_saved_account *accounts;
 	size_t n;
 	int r;
@@ -484,7 +487,13 @@ int store_saved_each_account(struct store_saved *saved, const struct store_saved
 	accounts = accounts_get(&selection.accounts, &n);
 	for (size_t i = 0; !r && i < n; i++) {
 		saved_account_arrange(&accounts[i]);
-		r = each(&accounts[i], arg);
+		if (store_id_has_kind(&accounts[i].account.id, STORE_KEPT))
+			kept[accounts[i].account.bucket % STORE_BUCKETS] = &accounts[i];
+	}
+	for (size_t i = 0; !r && i < n; i++) {
+		accounts[i].kept = kept[accounts[i].account.bucket % STORE_BUCKETS];
+		if (accounts[i].kept != &accounts[i])
+			r = each(&accounts[i], arg);
 	}
 	return r;
 }

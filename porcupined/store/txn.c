@@ -195,11 +195,13 @@ int txn_deliver_as(struct store_txn *t, struct store_body **body, const struct s
 	t->space += record_space(row.record.length);
 	for (size_t i = 0; i < n; i++) {
 		const struct store_delivery *d = &deliveries[i];
+		/* A kept message is in the hidden INBOX, and its id is that of its former mailbox. */
+		const struct store_id *former = store_id_has_kind(&d->account, STORE_KEPT) ? d->mailbox : NULL;
 		struct record_entry e = { .uid = d->uid,
 					  .flags = d->flags,
 					  .date = d->date || d->dated ? d->date : (uint64_t)time(NULL),
 					  .size = d->size,
-					  .mailbox = d->mailbox ? *d->mailbox : d->account,
+					  .mailbox = d->mailbox && !former ? *d->mailbox : d->account,
 					  .body = row.record.object,
 					  .return_path = text_of(d->return_path),
 					  .delivered_to = text_of(d->delivered_to),
@@ -213,7 +215,7 @@ int txn_deliver_as(struct store_txn *t, struct store_body **body, const struct s
 		at = begin(t);
 		error = d->filing ? entry_put_filed(t, &e, d) : record_put_entry(&t->small, &e);
 		if (!error)
-			error = end(t, at, RECORD_ENTRY, d->bucket, &d->account, NULL);
+			error = end(t, at, RECORD_ENTRY, d->bucket, &d->account, former);
 		if (error)
 			return error;
 		txn_records(t, &rows)[i + 1].mail = d->size;
