@@ -8,7 +8,7 @@
 #include "porcupined/admin/role.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/admin/web_record.h"
-#include "porcupined/mail/calendar.h"
+#include "porcupined/mail/cluster_clock.h"
 #include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -54,7 +54,7 @@ int undelete_entries_purge(struct mail *mail, const struct store_account *accoun
 int undelete_removal_commit(const struct admin *admin, struct mail_edit *edits, size_t n, uint64_t *until,
 			    struct keel_buffer *error)
 {
-	const struct kept_term term = kept_term_start(calendar_latest(), admin->undelete_seconds);
+	const struct kept_term term = kept_term_start(cluster_clock_latest(), admin->undelete_seconds);
 	int ret;
 
 	*until = 0;

@@ -8,6 +8,7 @@
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/services.h"
+#include "porcupined/daemon/undelete_space.h"
 #include "porcupined/node/http.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -59,9 +60,10 @@ static void copy_write(struct node *node)
 
 void configuration_report(struct node *node)
 {
-	json_auto_t *milters = milter_watch_failures();
+	json_auto_t *warnings = milter_watch_failures(), *erasures = undelete_space_warnings();
 
-	settings_report_publish(node->configuration, problem.len ? keel_buffer_text(&problem) : NULL, milters);
+	json_array_extend(warnings, erasures);
+	settings_report_publish(node->configuration, problem.len ? keel_buffer_text(&problem) : NULL, warnings);
 	/* Other nodes fetch the report only if its announced digest differs from theirs. */
 	cluster_options_tune(node);
 }

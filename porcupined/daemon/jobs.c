@@ -2,6 +2,7 @@
 #include "porcupined/daemon/jobs.h"
 
 #include "porcupined/acme/acme.h"
+#include "porcupined/daemon/undelete_space.h"
 #include "porcupined/directory/directory.h"
 #include "porcupined/serve/token_login.h"
 #include "tools/lib/keel/cleanup.h"
@@ -11,6 +12,7 @@
 static const struct job_type *const jobs[] = {
 	&acme_copy_job,
 	&acme_order_job,
+	&clock_job,
 	&directory_probe_job,
 	&directory_sync_job,
 	&key_activation_job,
@@ -20,6 +22,8 @@ static const struct job_type *const jobs[] = {
 	&rename_job,
 	&retention_job,
 	&scrub_job,
+	&undelete_expiry_job,
+	&undelete_space_job,
 };
 /* clang-format on */
 
@@ -38,6 +42,7 @@ static bool directory_update(struct node *node)
 int jobs_start(struct node *node)
 {
 	directory_update(node);
+	undelete_space_init(node);
 	return scheduler_new(node, jobs, KEEL_COUNT(jobs), &node->scheduler);
 }
 

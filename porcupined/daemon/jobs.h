@@ -6,12 +6,16 @@
 #include "porcupined/node/node.h"
 #include "porcupined/node/scheduler.h"
 
+extern const struct job_type clock_job;
 extern const struct job_type directory_probe_job, directory_sync_job;
 extern const struct job_type key_activation_job, key_copy_job;
 extern const struct job_type quota_warning_job, retention_job;
 extern const struct job_type rename_job, scrub_job;
+extern const struct job_type undelete_expiry_job, undelete_space_job;
 
-/* Main thread, like the next two. Sets node->scheduler; the services must be ready. Returns 0 or -errno. */
+/* Main thread, like the others. Precedes every use of mail/cluster_clock.h. */
+void clock_job_init(struct node *node);
+/* Sets node->scheduler; the services must be ready. Returns 0 or -errno. */
 int jobs_start(struct node *node);
 /* Passes node->rules to the jobs. */
 void jobs_configure(struct node *node);

@@ -4,17 +4,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/daemon/retention_clock.h"
 #include "porcupined/daemon/retention_marks.h"
 #include "porcupined/daemon/sweep.h"
+#include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/kept.h"
+#include "porcupined/mail/queue/queue.h"
 #include "porcupined/message/use.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/cursor.h"
 
-#define MARKS_KEY "retention/marks"
+#define MARKS_KEY "retention/since"
+#define OLD_MARKS_KEY "retention/marks" /* of release 0.3.0 */
+#define OLD_CLOCK_KEY "retention/clock" /* of the queue's account */
 #define PERIOD_MIN_MS 1000
 #define PERIOD_MAX_MS 3600000
 #define BATCH_MESSAGES 2048 /* of one command */
@@ -27,18 +31,12 @@ struct survey {
 	const struct store_mailbox *trash, *junk;
 	struct keel_buffer marks, renewed;
 	uint64_t marks_lsn; /* 0: absent */
+	struct retention_time time;
 };
 
-struct retention_job {
-	struct sweep sweep;
-	struct retention_clock clock;
-};
-
-static struct retention_clock *visit_clock(const struct sweep_visit *visit)
+static bool retention_is_on(const struct rules *rules)
 {
-	struct retention_job *job = visit->state;
-
-	return &job->clock;
+	return rules->retention_trash || rules->retention_junk;
 }
 
 static uint64_t retention_period_ms(const struct rules *rules)
@@ -48,7 +46,7 @@ static uint64_t retention_period_ms(const struct rules *rules)
 	if (!seconds || (rules->retention_junk && rules->retention_junk < seconds))
 		seconds = rules->retention_junk;
 	if (!seconds)
-		return 0;
+		return PERIOD_MAX_MS;
 	period = seconds * 1000 / RETENTION_STEPS;
 	if (period < PERIOD_MIN_MS)
 		return PERIOD_MIN_MS;
@@ -146,6 +144,52 @@ static bool survey_choose(struct survey *survey)
 	return rivals;
 }
 
+static int survey_read_marks(struct survey *survey)
+{
+	const int ret = survey_list(survey, (struct mail_list){ .kind = MAIL_LIST_PROPERTY,
+								.key = MARKS_KEY,
+								.each_property = marks_take });
+
+	return ret == -ENOENT ? 0 : ret;
+}
+
+static int value_take(const struct store_property *property, void *value)
+{
+	return keel_buffer_append(value, property->value, property->len);
+}
+
+/* An absent property is no error. */
+static int survey_read_value(const struct survey *survey, const struct store_account *account, const char *key,
+			     struct keel_buffer *value)
+{
+	struct mail_list list = {
+		.kind = MAIL_LIST_PROPERTY, .account = account, .key = key, .each_property = value_take, .arg = value
+	};
+
+	list.call.synced = survey->synced && account == survey->visit->account;
+	mail_list(survey->visit->node->mail, &list);
+	return list.call.error == -ENOENT ? 0 : list.call.error;
+}
+
+static int survey_convert_marks(struct survey *survey)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer old = { 0 }, count = { 0 };
+	struct store_account queue;
+	struct mail_account lookup = { .address = QUEUE_ADDRESS, .account = &queue };
+	struct keel_cursor cursor;
+	int ret = survey_read_value(survey, survey->visit->account, OLD_MARKS_KEY, &old);
+
+	if (ret || !old.len)
+		return ret;
+	if (mail_account(survey->visit->node->mail, &lookup) != MAIL_DONE)
+		return lookup.call.error;
+	ret = survey_read_value(survey, &queue, OLD_CLOCK_KEY, &count);
+	if (ret)
+		return ret;
+	keel_cursor_init(&cursor, count.data, count.len);
+	return retention_marks_convert(&old, keel_cursor_le64(&cursor), cluster_clock_latest() + 1, &survey->marks);
+}
+
 static int survey_read(struct survey *survey)
 {
 	int ret = survey_list(survey, (struct mail_list){ .kind = MAIL_LIST_MAILBOXES, .each_mailbox = mailbox_take });
@@ -155,11 +199,13 @@ static int survey_read(struct survey *survey)
 							      .each_name = subscription_take });
 		survey_choose(survey);
 	}
-	if (ret)
+	if (!ret)
+		ret = survey_read_marks(survey);
+	/* The second that has begun must not count. */
+	survey->time = (struct retention_time){ cluster_clock_read(), cluster_clock_latest() + 1 };
+	if (ret || survey->marks_lsn)
 		return ret;
-	ret = survey_list(survey, (struct mail_list){
-					  .kind = MAIL_LIST_PROPERTY, .key = MARKS_KEY, .each_property = marks_take });
-	return ret == -ENOENT ? 0 : ret;
+	return survey_convert_marks(survey);
 }
 
 /* ---- deciding ---- */
@@ -185,7 +231,7 @@ static bool survey_select(const struct survey *survey, const struct store_mailbo
 		seconds = rules->retention_trash;
 	else if (mailbox == survey->junk)
 		seconds = rules->retention_junk;
-	*out = (struct retention_mailbox){ mailbox->id, mailbox->uidvalidity, mailbox->uidnext, seconds * 1000 };
+	*out = (struct retention_mailbox){ mailbox->id, mailbox->uidvalidity, mailbox->uidnext, seconds };
 	return seconds && mailbox->usage.messages;
 }
 
@@ -193,8 +239,6 @@ static bool survey_select(const struct survey *survey, const struct store_mailbo
 static int survey_plan(struct survey *survey)
 {
 	const int ret = survey_read(survey);
-	const struct retention_clock *clock = visit_clock(survey->visit);
-	const struct retention_time time = { clock->value, retention_clock_stamp(clock), clock->step_max };
 	struct retention_mailbox selected;
 	size_t n;
 
@@ -202,9 +246,9 @@ static int survey_plan(struct survey *survey)
 		return ret;
 	for (const struct store_mailbox *mailbox = survey_mailboxes(survey, &n); n; mailbox++, n--)
 		if (survey_select(survey, mailbox, &selected) &&
-		    retention_marks_renew(&survey->marks, &selected, &time, &survey->renewed))
+		    retention_marks_renew(&survey->marks, &selected, &survey->time, &survey->renewed))
 			return -ENOMEM;
-	if (survey->renewed.len != survey->marks.len)
+	if (survey->renewed.len != survey->marks.len || (survey->marks.len && !survey->marks_lsn))
 		return 1;
 	return survey->marks.len && memcmp(survey->renewed.data, survey->marks.data, survey->marks.len) != 0;
 }
@@ -245,16 +289,20 @@ static int mailbox_expire(const struct survey *survey, const struct store_mailbo
 	return purge.n_messages == BATCH_MESSAGES ? SWEEP_AGAIN : 0;
 }
 
+/* The old marks stay while they could serve a return to release 0.3.0. */
 static int survey_commit(const struct survey *survey)
 {
-	const struct store_property_edit edit = {
-		{ MARKS_KEY, survey->renewed.data, survey->renewed.len, .lsn = survey->marks_lsn },
-		survey->marks_lsn ? STORE_IF_SAME : STORE_IF_ABSENT,
-		.remove = !survey->renewed.len,
+	const bool is_empty = !survey->renewed.len;
+	const struct store_property_edit edits[] = {
+		{ { MARKS_KEY, survey->renewed.data, survey->renewed.len, .lsn = survey->marks_lsn },
+		  survey->marks_lsn ? STORE_IF_SAME : STORE_IF_ABSENT,
+		  .remove = is_empty },
+		{ { OLD_MARKS_KEY }, .remove = true },
 	};
-	struct mail_submit update = {
-		.command = MAIL_UPDATE, .account = survey->visit->account, .properties = &edit, .n_properties = 1
-	};
+	struct mail_submit update = { .command = MAIL_UPDATE,
+				      .account = survey->visit->account,
+				      .properties = edits,
+				      .n_properties = is_empty ? 2 : 1 };
 	const int ret = mail_submit(survey->visit->node->mail, &update) == MAIL_DONE ? 0 : update.call.error;
 
 	/* Another node has done the same, or the account is gone. */
@@ -276,7 +324,7 @@ static int account_expire(const struct sweep_visit *visit)
 
 		if (!survey_select(&survey, mailbox, &selected))
 			continue;
-		uid = retention_marks_expired(&survey.marks, &selected, visit_clock(visit)->value);
+		uid = retention_marks_expired(&survey.marks, &selected, &survey.time.clock);
 		ret = uid ? mailbox_expire(&survey, mailbox, uid) : 0;
 		if (ret)
 			return ret;
@@ -291,19 +339,36 @@ static int retention_visit(const struct sweep_visit *visit)
 
 	if (!visit->usage.messages)
 		return 0;
-	ret = retention_clock_update(visit_clock(visit), visit->node->mail, retention_period_ms(visit->rules));
-	if (!ret)
-		ret = survey_plan(&glance);
+	ret = survey_plan(&glance);
 	return ret > 0 ? account_expire(visit) : ret;
+}
+
+/* Otherwise the marks would age while retention is off, and turning it on would expunge at once. */
+static int marks_drop(const struct sweep_visit *visit)
+{
+	KEEL_CLEANUP(survey_exit) struct survey glance = { visit, .synced = true };
+	const int ret = visit->usage.messages ? survey_read_marks(&glance) : 0;
+
+	return ret || !glance.marks_lsn ? ret : survey_commit(&glance);
 }
 
 static enum job_outcome retention_step(struct job_step *step)
 {
-	static const struct sweep_task task = { "retention", &node_metric.retention_passes,
-						&node_metric.retention_failures, retention_visit };
-	struct retention_job *job = step->state;
+	static const struct sweep_task on = { "retention", &node_metric.retention_passes,
+					      &node_metric.retention_failures, retention_visit };
+	static const struct sweep_task off = { "retention", NULL, &node_metric.retention_failures, marks_drop };
+	enum job_outcome outcome;
 
-	return sweep_step(&job->sweep, &task, step);
+	if (!retention_is_on(step->rules)) {
+		outcome = sweep_step(step->state, &off, step);
+		return outcome == JOB_DONE ? JOB_IDLE : outcome;
+	}
+	/* A mark from a clock that is behind would expire early. */
+	if (cluster_clock_is_awaited()) {
+		step->pause_ms = PERIOD_MIN_MS;
+		return JOB_IDLE;
+	}
+	return sweep_step(step->state, &on, step);
 }
 
 const struct job_type retention_job = { .name = "retention",
@@ -311,5 +376,5 @@ const struct job_type retention_job = { .name = "retention",
 					.unit = "accounts",
 					.interval_get = retention_period_ms,
 					.delay_ms = SWEEP_DELAY_MS,
-					.state_size = sizeof(struct retention_job),
+					.state_size = sizeof(struct sweep),
 					.step = retention_step };

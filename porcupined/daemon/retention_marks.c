@@ -2,8 +2,11 @@
 #include "porcupined/daemon/retention_marks.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "tools/lib/keel/cursor.h"
+
+#define MARK_HEAD_SIZE (sizeof(struct store_id) + 8) /* all but the time */
 
 struct mark {
 	uint32_t uidnext;
@@ -35,12 +38,8 @@ static void mark_append(struct keel_buffer *out, const struct retention_mailbox 
 	keel_buffer_le64(out, mark->time);
 }
 
-static bool mark_has_expired(const struct mark *mark, const struct retention_mailbox *mailbox, uint64_t now)
-{
-	return mark->time <= now && now - mark->time >= mailbox->age_ms;
-}
-
-uint32_t retention_marks_expired(const struct keel_buffer *marks, const struct retention_mailbox *mailbox, uint64_t now)
+uint32_t retention_marks_expired(const struct keel_buffer *marks, const struct retention_mailbox *mailbox,
+				 const struct clock_reading *clock)
 {
 	struct keel_cursor cursor;
 	struct mark mark;
@@ -48,7 +47,7 @@ uint32_t retention_marks_expired(const struct keel_buffer *marks, const struct r
 
 	keel_cursor_init(&cursor, marks->data, marks->len);
 	while (mark_read(&cursor, mailbox, &mark))
-		if (mark_has_expired(&mark, mailbox, now) && mark.uidnext > uid)
+		if (clock_reading_age(clock, mark.time) >= mailbox->age && mark.uidnext > uid)
 			uid = mark.uidnext;
 	return uid;
 }
@@ -56,7 +55,7 @@ uint32_t retention_marks_expired(const struct keel_buffer *marks, const struct r
 int retention_marks_renew(const struct keel_buffer *marks, const struct retention_mailbox *mailbox,
 			  const struct retention_time *time, struct keel_buffer *out)
 {
-	uint32_t covered = retention_marks_expired(marks, mailbox, time->now);
+	uint32_t covered = retention_marks_expired(marks, mailbox, &time->clock);
 	uint64_t next_time = 0;
 	struct keel_cursor cursor;
 	struct mark mark;
@@ -65,14 +64,30 @@ int retention_marks_renew(const struct keel_buffer *marks, const struct retentio
 	while (mark_read(&cursor, mailbox, &mark)) {
 		if (mark.uidnext <= covered)
 			continue;
-		/* The stamp had the margin of a longer retention time. */
-		if (mark.time > time->stamp + time->slack)
+		/* The mark is from a clock that was ahead. */
+		if (mark.time > time->stamp + CLOCK_GAP_MIN)
 			mark.time = time->stamp;
 		mark_append(out, mailbox, &mark);
 		covered = mark.uidnext;
-		next_time = mark.time + mailbox->age_ms / RETENTION_STEPS;
+		next_time = mark.time + mailbox->age / RETENTION_STEPS;
 	}
 	if (mailbox->uidnext > covered && time->stamp >= next_time)
 		mark_append(out, mailbox, &(struct mark){ mailbox->uidnext, time->stamp });
+	return out->failed;
+}
+
+int retention_marks_convert(const struct keel_buffer *old, uint64_t count_ms, uint64_t stamp, struct keel_buffer *out)
+{
+	struct keel_cursor cursor;
+
+	keel_cursor_init(&cursor, old->data, old->len);
+	while (keel_cursor_left(&cursor) >= MARK_HEAD_SIZE + sizeof(uint64_t)) {
+		const uint8_t *head = keel_cursor_take(&cursor, MARK_HEAD_SIZE);
+		const uint64_t time_ms = keel_cursor_le64(&cursor);
+		const uint64_t age = count_ms > time_ms ? (count_ms - time_ms) / 1000 : 0;
+
+		keel_buffer_append(out, head, MARK_HEAD_SIZE);
+		keel_buffer_le64(out, stamp - MIN(age, stamp));
+	}
 	return out->failed;
 }

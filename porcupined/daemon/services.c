@@ -11,7 +11,6 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/queue.h"
 #include "porcupined/daemon/check.h"
-#include "porcupined/daemon/clock_watch.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
@@ -21,7 +20,6 @@
 #include "porcupined/daemon/jobs.h"
 #include "porcupined/daemon/key_job.h"
 #include "porcupined/daemon/postmaster.h"
-#include "porcupined/daemon/undelete_watch.h"
 #include "porcupined/delivery/script_cache.h"
 #include "porcupined/directory/directory.h"
 #include "porcupined/cluster/handover/handover.h"
@@ -214,8 +212,6 @@ static int start_rest(struct node *node)
 	int ret = limits_new(&node->limits);
 
 	if (!ret)
-		ret = clock_watch_start(node->member);
-	if (!ret)
 		ret = capacity_new(&budget, &node->capacity);
 	if (!ret)
 		ret = token_logins_new(&node->token_logins);
@@ -239,8 +235,6 @@ static int start_rest(struct node *node)
 		ret = acme_start(node, hosts_list);
 	if (!ret)
 		ret = jobs_start(node);
-	if (!ret)
-		ret = undelete_watch_start(node);
 	training_configure(&node->rules->training);
 	if (!ret)
 		ret = training_start(node->mail);
@@ -301,6 +295,7 @@ int services_start(struct node *node, struct keel_buffer *error)
 		ret = open_store(node, error);
 	if (ret)
 		return services_fail("cannot open the store", ret, error);
+	clock_job_init(node);
 	ret = start_workers(node);
 	if (!ret)
 		ret = node->member ? router_start(node, error)
@@ -337,9 +332,7 @@ void services_halt(struct node *node)
 	dashboard_join(node);
 	keel_worker_pool_free(&node->script_workers);
 	token_logins_stop(node->token_logins);
-	clock_watch_stop();
 	scheduler_stop(node->scheduler);
-	undelete_watch_stop();
 	directory_drain(node->directory);
 	training_stop();
 	login_recorder_stop();

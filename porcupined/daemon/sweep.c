@@ -164,7 +164,8 @@ enum job_outcome sweep_step(struct sweep *sweep, const struct sweep_task *task, 
 		return JOB_CONTINUE;
 	}
 	job_progress(step, sweep->visited, sweep->visited);
-	keel_count(task->passes);
+	if (task->passes)
+		keel_count(task->passes);
 	if (!sweep->error)
 		return JOB_DONE;
 	return job_fail(step, "cannot visit %s: %s", *sweep->failed ? sweep->failed : "a shard",

@@ -22,7 +22,7 @@ struct sweep_visit {
 
 struct sweep_task {
 	const char *name;
-	_Atomic uint64_t *passes, *failures;
+	_Atomic uint64_t *passes, *failures; /* the former is optional */
 	/* May block. Returns 0, SWEEP_AGAIN for a further visit after a pause, or -errno. */
 	int (*visit)(const struct sweep_visit *visit);
 };

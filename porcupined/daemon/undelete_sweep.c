@@ -4,11 +4,54 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/daemon/undelete_choice.h"
+#include "porcupined/node/scheduler.h"
 #include "porcupined/store/handover.h"
+#include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 #define WALK_PAUSED 1
+
+/* ---- stores ---- */
+
+struct visit {
+	struct node *node;
+	int (*each)(struct store *store, void *arg);
+	void *arg;
+};
+
+static int replica_visit(struct mail_replica *replica, void *arg)
+{
+	const struct visit *visit = arg;
+
+	if (scheduler_is_cancelled(visit->node->scheduler))
+		return -ECANCELED;
+	return visit->each(replica->store, visit->arg);
+}
+
+int undelete_stores_each(struct node *node, int (*each)(struct store *store, void *arg), void *arg)
+{
+	if (!node->member)
+		return each(node->store, arg);
+	return replicas_each(node->member, replica_visit, &(struct visit){ node, each, arg });
+}
+
+bool undelete_store_is_led(struct node *node, struct store *store)
+{
+	const struct store_range range = store_range(store);
+	uint16_t firsts[STORE_BUCKETS];
+	size_t n;
+
+	if (!range.first && range.last == STORE_BUCKETS - 1)
+		return mail_owns_queue(node->mail);
+	n = mail_shard_queues(node->mail, firsts);
+	for (size_t i = 0; i < n && i < STORE_BUCKETS; i++)
+		if (firsts[i] == range.first)
+			return true;
+	return false;
+}
 
 /* ---- accounts ---- */
 
@@ -49,24 +92,25 @@ static int accounts_each(struct store *store,
 
 static bool term_is_due(const struct undelete_sweep *sweep, struct kept_term term)
 {
-	return term.deleted < sweep->before || kept_term_is_over(term, sweep->period, sweep->now);
+	return kept_term_is_over(term, sweep->period, clock_reading_age(&sweep->clock, term.deleted));
 }
 
-static int account_sweep(const struct store_account *account, struct kept_term term, const struct store_usage *usage,
-			 void *arg)
+static int account_erase(struct undelete_sweep *sweep, const struct store_account *account)
 {
-	struct undelete_sweep *sweep = arg;
-	int ret;
+	const int ret = kept_account_erase(sweep->mail, account);
 
-	if (!term_is_due(sweep, term))
-		return 0;
-	ret = kept_account_erase(sweep->mail, account);
 	if (ret)
 		return ret == -ENOENT ? 0 : ret;
 	sweep->accounts++;
-	keel_log(KEEL_LOG_NOTICE, "removed account erased", "address", kept_account_parse(account, &term), "messages",
-		 KEEL_N(usage->messages), NULL);
+	keel_log(KEEL_LOG_NOTICE, "removed account erased", "address",
+		 kept_account_parse(account, &(struct kept_term){ 0 }), NULL);
 	return 0;
+}
+
+static int account_sweep(const struct store_account *account, struct kept_term term, const struct store_usage *usage,
+			 void *sweep)
+{
+	return term_is_due(sweep, term) ? account_erase(sweep, account) : 0;
 }
 
 /* Due messages of one bucket. */
@@ -117,63 +161,6 @@ int undelete_sweep_run(struct undelete_sweep *sweep, struct store *store)
 
 /* ---- measuring ---- */
 
-/* Deletions come in runs, which share a row. */
-static int size_add(struct keel_buffer *sizes, struct undelete_size size)
-{
-	struct undelete_size *last = sizes->len ? (void *)(sizes->data + sizes->len - sizeof(size)) : NULL;
-
-	if (!last || last->deleted != size.deleted)
-		return keel_buffer_append(sizes, &size, sizeof(size));
-	last->bytes += size.bytes;
-	return 0;
-}
-
-/* A body is freed only with its last entry, so each counts for its part. */
-static int entry_measure(const struct store_hidden_entry *entry, void *sizes)
-{
-	struct kept_label label;
-
-	if (!kept_label_parse(entry->uidl, entry->uidl_len, &label))
-		return 0;
-	return size_add(sizes, (struct undelete_size){ label.term.deleted,
-						       entry->message.size / (entry->sharers ? entry->sharers : 1) });
-}
-
-static int account_measure(const struct store_account *account, struct kept_term term, const struct store_usage *usage,
-			   void *sizes)
-{
-	return size_add(sizes, (struct undelete_size){ term.deleted, usage->octets });
-}
-
-int undelete_sizes_collect(struct store *store, struct keel_buffer *sizes)
-{
-	const int ret = store_each_hidden(store, STORE_KEPT, 0, 0, entry_measure, sizes);
-
-	return ret ? ret : accounts_each(store, account_measure, sizes);
-}
-
-static int size_compare(const void *a, const void *b)
-{
-	const struct undelete_size *x = a, *y = b;
-
-	return (x->deleted > y->deleted) - (x->deleted < y->deleted);
-}
-
-uint64_t undelete_sizes_cut(struct keel_buffer *sizes, uint64_t bytes)
-{
-	struct undelete_size *rows = (void *)sizes->data;
-	const size_t n = sizes->len / sizeof(*rows);
-	uint64_t sum = 0, before = 0;
-
-	if (n)
-		qsort(rows, n, sizeof(*rows), size_compare);
-	for (size_t i = 0; i < n && sum < bytes; i++) {
-		sum += rows[i].bytes;
-		before = rows[i].deleted + 1;
-	}
-	return before;
-}
-
 static int account_count(const struct store_account *account, struct kept_term term, const struct store_usage *usage,
 			 void *arg)
 {
@@ -195,4 +182,153 @@ int undelete_total_add(struct store *store, struct undelete_total *total)
 	total->messages += usage.messages;
 	total->bytes += usage.octets;
 	return accounts_each(store, account_count, total);
+}
+
+/* ---- the inventory ---- */
+
+struct survey {
+	struct undelete_inventory *inventory;
+	struct store *store;
+	struct keel_buffer bodies; /* struct undelete_body */
+};
+
+static size_t inventory_count(const struct undelete_inventory *inventory)
+{
+	return inventory->items.len / sizeof(struct undelete_item);
+}
+
+static int survey_add_body(struct survey *survey, const struct store_id *id, size_t item)
+{
+	struct undelete_body body = { *id, .item = item };
+	const int ret = store_body_reclaimable(survey->store, id, &body.bytes, &body.references);
+
+	if (ret || !body.bytes)
+		return ret;
+	return keel_buffer_append(&survey->bodies, &body, sizeof(body));
+}
+
+static int entry_survey(const struct store_hidden_entry *entry, void *arg)
+{
+	struct undelete_inventory *inventory = arg;
+	struct undelete_item item = { .index = inventory->messages.len / sizeof(entry->message) };
+	struct kept_label label;
+	int ret;
+
+	if (!kept_label_parse(entry->uidl, entry->uidl_len, &label))
+		return 0;
+	item.owner = label.account;
+	item.deleted = label.term.deleted;
+	ret = keel_buffer_append(&inventory->messages, &entry->message, sizeof(entry->message));
+	return ret ? ret : keel_buffer_append(&inventory->items, &item, sizeof(item));
+}
+
+static int mailbox_collect(const struct store_mailbox *mailbox, void *ids)
+{
+	return keel_buffer_append(ids, &mailbox->id, sizeof(mailbox->id));
+}
+
+static int mailbox_survey(struct survey *survey, const struct store_id *mailbox, size_t item)
+{
+	KEEL_AUTO_FREE struct store_message *messages = NULL;
+	size_t n = 0;
+	int ret = store_mailbox_list(survey->store, mailbox, &messages, &n);
+
+	for (size_t i = 0; !ret && i < n; i++)
+		ret = survey_add_body(survey, &messages[i].body, item);
+	return ret;
+}
+
+static int account_survey(const struct store_account *account, struct kept_term term, const struct store_usage *usage,
+			  void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ids = { 0 };
+	struct survey *survey = arg;
+	struct undelete_inventory *inventory = survey->inventory;
+	const struct undelete_item item = { account->id, term.deleted, 0, inventory->accounts.len / sizeof(*account),
+					    true };
+	int ret = keel_buffer_append(&inventory->accounts, account, sizeof(*account));
+
+	if (!ret)
+		ret = keel_buffer_append(&inventory->items, &item, sizeof(item));
+	if (!ret)
+		ret = store_each_mailbox(survey->store, &account->id, mailbox_collect, &ids);
+	for (size_t at = 0; !ret && at < ids.len; at += sizeof(struct store_id))
+		ret = mailbox_survey(survey, (const void *)(ids.data + at), inventory_count(inventory) - 1);
+	/* Another node has erased it meanwhile. */
+	return ret == -ENOENT ? 0 : ret;
+}
+
+static const struct store_message *item_message(const struct undelete_inventory *inventory, size_t index)
+{
+	const struct undelete_item *items = (const void *)inventory->items.data;
+	const struct store_message *messages = (const void *)inventory->messages.data;
+
+	return items[index].is_account ? NULL : &messages[items[index].index];
+}
+
+int undelete_inventory_add(struct undelete_inventory *inventory, struct store *store, bool is_protected)
+{
+	struct survey survey = { inventory, store };
+	const size_t first = inventory_count(inventory);
+	int ret = store_each_hidden(store, STORE_KEPT, 0, 0, entry_survey, inventory);
+
+	for (size_t i = first; !ret && i < inventory_count(inventory); i++)
+		ret = survey_add_body(&survey, &item_message(inventory, i)->body, i);
+	if (!ret)
+		ret = accounts_each(store, account_survey, &survey);
+	if (!ret)
+		undelete_items_weigh((void *)inventory->items.data, (void *)survey.bodies.data,
+				     survey.bodies.len / sizeof(struct undelete_body));
+	keel_buffer_free(&survey.bodies);
+	for (size_t i = first; i < inventory_count(inventory); i++)
+		((struct undelete_item *)(void *)inventory->items.data)[i].is_protected = is_protected;
+	return ret;
+}
+
+static int message_compare(const void *a, const void *b)
+{
+	const struct store_message *x = a, *y = b;
+
+	return memcmp(&x->mailbox, &y->mailbox, sizeof(x->mailbox));
+}
+
+static int messages_erase(struct undelete_sweep *sweep, struct store_message *messages, size_t n)
+{
+	if (n)
+		qsort(messages, n, sizeof(*messages), message_compare);
+	for (size_t first = 0, end = 0; first < n; first = end) {
+		const uint16_t bucket = store_hidden_bucket(&messages[first].mailbox);
+		int ret;
+
+		while (end < n && !message_compare(&messages[first], &messages[end]))
+			end++;
+		ret = kept_messages_erase(sweep->mail, bucket, messages + first, end - first);
+		if (ret)
+			return ret;
+		sweep->messages += end - first;
+	}
+	return 0;
+}
+
+int undelete_inventory_erase(const struct undelete_inventory *inventory, size_t n, struct undelete_sweep *sweep)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer messages = { 0 };
+	const struct undelete_item *items = (const void *)inventory->items.data;
+	const struct store_account *accounts = (const void *)inventory->accounts.data;
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < n; i++) {
+		if (items[i].is_account)
+			ret = account_erase(sweep, &accounts[items[i].index]);
+		else
+			ret = keel_buffer_append(&messages, item_message(inventory, i), sizeof(struct store_message));
+	}
+	return ret ? ret : messages_erase(sweep, (void *)messages.data, messages.len / sizeof(struct store_message));
+}
+
+void undelete_inventory_exit(struct undelete_inventory *inventory)
+{
+	keel_buffer_free(&inventory->items);
+	keel_buffer_free(&inventory->messages);
+	keel_buffer_free(&inventory->accounts);
 }

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "porcupined/mail/calendar.h"
+#include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/kept.h"
 #include "porcupined/mail/local_command.h"
 #include "tools/lib/keel/cleanup.h"
@@ -73,7 +73,7 @@ static int mailbox_remove(struct store *store, const struct mail_submit *request
 
 int local_kept_run(struct store *store, const struct mail_submit *request)
 {
-	const struct kept_term term = kept_term_start(calendar_latest(), request->keep_seconds);
+	const struct kept_term term = kept_term_start(cluster_clock_latest(), request->keep_seconds);
 
 	if (request->command == MAIL_MAILBOX_REMOVE)
 		return mailbox_remove(store, request, term);

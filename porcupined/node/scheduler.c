@@ -114,8 +114,10 @@ static void job_record(struct scheduled_job *job, enum job_outcome outcome, cons
 	if (outcome == JOB_FAILED && !*job->error)
 		job->failed_ms = now_ms();
 	snprintf(job->error, sizeof(job->error), "%s", outcome == JOB_FAILED ? error : "");
-	if (outcome == JOB_IDLE)
+	if (outcome == JOB_IDLE) {
+		job->done = job->total = 0;
 		return;
+	}
 	job->runs++;
 	job->last_run = time(NULL);
 	job->last_duration_ms = now_ms() - job->run_began_ms;

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "porcupined/mail/calendar.h"
+#include "porcupined/mail/cluster_clock.h"
 #include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/dispatch.h"
 #include "porcupined/outbound/dsn.h"
@@ -205,7 +205,7 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 			 uint32_t chance)
 {
 	const struct rules_queue *rules = &o->rules->queue;
-	const uint64_t now = calendar_earliest(), age = now > item->message.date ? now - item->message.date : 0;
+	const uint64_t age = cluster_clock_age(item->message.date);
 	const bool late = outcome->fate != SMTP_FATE_REFUSED && age >= rules->give_up_after;
 	const bool bounce = sender_wants(item, SMTP_NOTIFY_FAILURE);
 

@@ -72,3 +72,27 @@ int store_txn_mailbox_remove_unchanged(struct store_txn *txn, const struct store
 	txn->kept = true;
 	return 0;
 }
+
+int store_body_reclaimable(struct store *store, const struct store_id *body, uint32_t *bytes, uint32_t *references)
+{
+	MDB_txn *rows = index_read(&store->index);
+	struct index_body row = { 0 };
+	struct segment *segment;
+	int ret;
+
+	*bytes = *references = 0;
+	if (!rows)
+		return -EAGAIN;
+	ret = index_get(&store->index, rows, INDEX_BODY, body, sizeof(*body), &row, sizeof(row), NULL, NULL);
+	index_read_end(&store->index, &rows);
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	*references = row.refs;
+	segment = segment_pin(&store->segments, row.segment);
+	if (!segment)
+		return 0;
+	if (segment->sealed)
+		*bytes = row.length;
+	segment_unpin(&store->segments, segment);
+	return 0;
+}

@@ -38,9 +38,9 @@ static inline struct kept_term kept_term_start(uint64_t now, uint64_t seconds)
 }
 
 /* period is the present setting, in seconds. It can shorten a term; 0 leaves it as it is. */
-static inline bool kept_term_is_over(struct kept_term term, uint64_t period, uint64_t now)
+static inline bool kept_term_is_over(struct kept_term term, uint64_t period, uint64_t age)
 {
-	return now >= term.expires || (period && now >= term.deleted + period);
+	return term.deleted + age >= term.expires || (period && age >= period);
 }
 
 static inline bool kept_number_parse(const char *text, size_t bytes, uint64_t *out)
@@ -115,5 +115,13 @@ static inline const char *kept_account_parse(const struct store_account *account
 		return NULL;
 	return account->address + 1 + KEPT_STAMP_LENGTH;
 }
+
+struct store;
+
+/*
+ * Sets *bytes to the space that compaction gains once nothing refers to the body, and *references to the entries that do.
+ * The former is 0 while its segment is open, and for a body that another shard holds. Returns 0 or -errno.
+ */
+int store_body_reclaimable(struct store *store, const struct store_id *body, uint32_t *bytes, uint32_t *references);
 
 #endif

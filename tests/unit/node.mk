@@ -10,3 +10,5 @@ $(eval $(call unit,node_health,tests/unit/node/health.c porcupined/daemon/health
 $(eval $(call unit,node_tally,tests/unit/node/tally.c porcupined/node/tally.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),libcrypto,))
 $(eval $(call unit,node_scheduler,tests/unit/node/scheduler.c porcupined/node/scheduler.c \
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log thread workqueue),jansson libsystemd,-Xlinker --wrap=clock_gettime))
+$(eval $(call unit,node_clock,tests/unit/node/clock.c porcupined/mail/clock_reading.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),,))
+$(eval $(call unit,node_undelete_choice,tests/unit/node/undelete_choice.c porcupined/daemon/undelete_choice.c,,))

@@ -4,4 +4,4 @@ $(eval $(call unit,outbound_dispatch,tests/unit/outbound/dispatch.c porcupined/o
 	libevent libssl libcrypto jansson libconfig libsystemd libidn2,-lunistring))
 $(eval $(call unit,outbound_settle,tests/unit/outbound/settle.c porcupined/outbound/dsn.c porcupined/outbound/settle.c porcupined/delivery/envelope.c porcupined/delivery/envelope_entry.c tools/lib/keel/arena.c tools/lib/keel/cursor.c porcupined/protocol/smtp/dsn.c porcupined/mail/queue/entry.c \
 	porcupined/auth/address.c $(patsubst %,porcupined/message/%.c,date field header trace) porcupined/mail/queue/report.c \
-	porcupined/mail/calendar.c porcupined/mail/queue/route.c tools/lib/keel/log.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libssl libcrypto jansson libconfig libsystemd libidn2,-lunistring))
+	porcupined/mail/cluster_clock.c porcupined/mail/clock_reading.c porcupined/mail/queue/route.c tools/lib/keel/log.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libssl libcrypto jansson libconfig libsystemd libidn2,-lunistring))

@@ -10,9 +10,16 @@
 /* Release 0.2.0 takes the question for the key of a trace, which matches nothing. */
 #define CLOCK_QUESTION "\tclock"
 #define CLOCK_ANSWER "clock "
+#define READING_QUESTION "\tclock reading" /* likewise for release 0.3.0 */
 
 bool member_time_answer(const char *question, struct keel_buffer *answer)
 {
+	if (!strcmp(question, READING_QUESTION)) {
+		const struct clock_reading reading = cluster_clock_read();
+
+		clock_reading_encode(&reading, answer);
+		return true;
+	}
 	if (strcmp(question, CLOCK_QUESTION) != 0)
 		return false;
 	keel_buffer_printf(answer, CLOCK_ANSWER "%" PRIu64, (uint64_t)time(NULL));
@@ -85,6 +92,22 @@ bool member_time_confirm(struct member *member, uint64_t *now)
 		offsets[0] = offsets[1];
 	*now = (uint64_t)(time(NULL) + offsets_median(offsets, count));
 	return count > 1 || root_is_alone(member);
+}
+
+void member_clocks_each(struct member *member, void (*each)(const struct clock_reading *reading))
+{
+	uint64_t nodes[CLUSTER_REPLICAS_MAX];
+	const unsigned count = member_root_nodes(member, nodes);
+
+	for (unsigned i = 0; i < count; i++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer answer = { 0 };
+		struct clock_reading reading;
+
+		if (member_query_node(member, nodes[i], READING_QUESTION, &answer))
+			continue;
+		if (clock_reading_decode(&reading, answer.data, answer.len))
+			each(&reading);
+	}
 }
 
 uint64_t member_time(struct member *member)

@@ -2,8 +2,7 @@
 #ifndef PORCUPINED_CLUSTER_MEMBER_CLOCK_H
 #define PORCUPINED_CLUSTER_MEMBER_CLOCK_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "porcupined/mail/cluster_clock.h"
 
 struct member;
 
@@ -13,5 +12,7 @@ struct member;
  * has answered: *now is then this node's.
  */
 bool member_time_confirm(struct member *member, uint64_t *now);
+/* Blocks likewise. Visits the reading of each other node of the root group that gives one. */
+void member_clocks_each(struct member *member, void (*each)(const struct clock_reading *reading));
 
 #endif

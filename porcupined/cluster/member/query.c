@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Questions to other nodes, which answer on a thread of their own. The frame's type selects who answers. */
+#include "porcupined/cluster/member/room.h"
 #include "porcupined/cluster/member/state.h"
 
 #define QUERY_TIMEOUT_MS 30000
@@ -169,6 +170,8 @@ static void answer_run(struct member_task *at)
 					&task->answer))
 		return;
 	else if (member_donor_answer(at->member, keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
+		return;
+	else if (member_room_answer(keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
 		return;
 	else if (!member_time_answer(keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
 		options->answer(options->arg, keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer);

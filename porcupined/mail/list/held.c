@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "porcupined/mail/calendar.h"
+#include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/list/state.h"
 #include "porcupined/message/message.h"
 #include "porcupined/mail/queue/queue.h"
@@ -19,17 +19,17 @@ int list_held_list(const struct list_state *state, uint64_t now, struct keel_buf
 				  .account = &state->account,
 				  .mailbox = state->account.id };
 	struct mail_submit expunge = { .command = MAIL_EXPUNGE, .account = &state->account };
-	const uint64_t earliest = calendar_earliest();
+	const struct clock_reading clock = cluster_clock_read();
 
 	if (mail_list(state->mail, &list) != MAIL_DONE)
 		return list.call.error;
 	expunge.messages = list.messages;
 	for (size_t i = 0; i < list.n; i++) {
-		const uint64_t expires = list.messages[i].date + LIST_HELD_DAYS * LIST_DAY;
+		const uint64_t date = list.messages[i].date, term = LIST_HELD_DAYS * LIST_DAY;
 
-		if (expires > now)
+		if (date + term > now)
 			keel_buffer_append(messages, &list.messages[i], sizeof(*list.messages));
-		else if (expires <= earliest && expunge.n_messages < MAIL_MESSAGES_MAX)
+		else if (clock_reading_age(&clock, date) >= term && expunge.n_messages < MAIL_MESSAGES_MAX)
 			list.messages[expunge.n_messages++] = list.messages[i];
 	}
 	/* After a failure, the next listing tries again. */
