@@ -123,7 +123,6 @@ static void heap_report(void)
 
 int sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *deadline)
 {
-	heap_report();
 	for (;;) {
 		struct timespec until;
 		const bool is_last = deadline_convert(clock, deadline, SLICE_NS, &until);
@@ -150,6 +149,7 @@ int timerfd_settime(int fd, int flags, const struct itimerspec *value, struct it
 {
 	struct itimerspec sooner = *value;
 
+	heap_report();
 	if (sooner.it_value.tv_sec)
 		sooner.it_value = (struct timespec){ .tv_nsec = SLICE_NS };
 	return next_settime(fd, flags, &sooner, old);

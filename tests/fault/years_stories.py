@@ -131,15 +131,14 @@ def undelete(site):
 
 @story
 def retention(site):
-	"""Retention counts at most 1/16 of its time for a step of the clock, so its day takes about 20 weeks here."""
+	"""The day in Trash counts from the first pass that sees the message."""
 	account = site.account("gita")
 	site.send(account, "stays")
 	while True:
 		with site.node.imap(account) as session:
 			ok(session.append("Trash", None, None, compose(STRANGER, account, "expires")))
-		yield 2
 		same("messages in Trash", site.count(account, "Trash"), 1)
-		yield 49
+		yield 51
 		site.eventually("an empty Trash", lambda: not site.count(account, "Trash"))
 		same("messages in INBOX", site.count(account), 1)
 
