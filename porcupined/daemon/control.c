@@ -22,6 +22,7 @@
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/order.h"
 #include "porcupined/daemon/reload.h"
+#include "porcupined/daemon/undelete_space.h"
 #include "porcupined/delivery/list/list.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
@@ -83,13 +84,14 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	if (node->member)
 		json_object_set_new(store, "replicas", json_integer(replicas));
 	keel_control_ok(call,
-			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o, s:o}", "version",
+			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o, s:o, s:o}", "version",
 				  OSNC_VERSION, "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
 				  (json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
 				  (json_int_t)capacity_sessions(node->capacity), "received",
 				  (json_int_t)node_metric.received, "retrieved", (json_int_t)node_metric.retrieved,
 				  "loops", (int)node->n_loops, "ports", ports, "store", store, "milter_failures",
-				  milter_watch_failures(), "certificate_problems", acme_problems(node->acme)));
+				  milter_watch_failures(), "certificate_problems", acme_problems(node->acme),
+				  "undelete_warnings", undelete_space_warnings()));
 }
 
 static void run_metrics(struct keel_control_call *call, json_t *request, void *arg)

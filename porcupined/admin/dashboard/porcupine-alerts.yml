@@ -107,6 +107,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} recipients wait in the outbound queue; see porcupinectl queue list."
+      - alert: PorcupineDeletedMailErased
+        expr: increase(porcupined_undelete_erased_total{reason="space"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has erased deleted mail before the end of undelete.period; add disk space."
       - alert: PorcupineJobFailing
         expr: porcupined_jobs_failing > 0
         for: 30m
