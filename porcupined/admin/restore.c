@@ -130,8 +130,9 @@ static int part_restore(struct restore *restore, struct store_range range)
 
 	for (unsigned first = range.first; !ret && first <= range.last; first += STEP_BUCKETS) {
 		const unsigned last = first + STEP_BUCKETS - 1;
-		const struct store_saved_query query = { { (uint16_t)first,
-							   (uint16_t)(last < range.last ? last : range.last) } };
+		const struct store_saved_query query = {
+			{ (uint16_t)first, (uint16_t)(last < range.last ? last : range.last) }, .kept = true
+		};
 
 		restore->done = first;
 		ret = restore_progress(restore);
@@ -180,6 +181,9 @@ static json_t *restore_result(struct restore *restore, const struct backup_job *
 		{ "messages", restore->messages },
 		{ "messages_present", restore->messages_present },
 		{ "messages_damaged", restore->messages_damaged },
+		{ "kept_accounts", restore->kept_accounts },
+		{ "kept_messages", restore->kept_messages },
+		{ "kept_expired", restore->kept_expired },
 		{ "domains", restore->domains },
 		{ "aliases", restore->aliases },
 		{ "dkim_domains", restore->keys },

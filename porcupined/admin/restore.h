@@ -7,6 +7,7 @@
 #define PORCUPINED_ADMIN_RESTORE_H
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/store/kept.h"
 #include "porcupined/store/saved.h"
 
 #define RESTORE_KEY_PREFIX "restore/" /* of the properties that record a restore's progress */
@@ -24,6 +25,7 @@ struct restore {
 	struct keel_buffer notes; /* lines */
 	uint64_t accounts, accounts_present, domains, aliases, keys, queued;
 	uint64_t messages, messages_present, messages_damaged;
+	uint64_t kept_accounts, kept_messages, kept_expired;
 };
 
 /* ---- restore.c ---- */
@@ -44,6 +46,14 @@ struct store_delivery restore_delivery(const struct store_account *account, cons
 int restore_account(const struct store_saved_account *saved, void *arg);
 /* Whether a restore of the account has begun and not ended. Returns 1, 0 or -errno. */
 int restore_account_is_pending(const struct admin *admin, const struct store_account *account);
+
+/* ---- restore_kept.c ---- */
+
+/* Whether restore_kept() is in charge of the property. */
+bool restore_key_is_kept(const char *key);
+bool restore_term_is_over(struct kept_term term);
+/* After the account's mailboxes: adds the deleted messages and mailboxes that it kept, for undelete. */
+int restore_kept(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account);
 
 /* ---- restore_mail.c ---- */
 

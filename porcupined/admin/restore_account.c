@@ -36,6 +36,23 @@ struct target {
 	enum target_kind kind;
 };
 
+/* A removed account has a hidden name. */
+static const char *account_address(const struct store_account *account)
+{
+	return kept_account_parse(account, &(struct kept_term){ 0 }) ?: account->address;
+}
+
+/* Reads the present record of the account that has the saved one's name. */
+static int target_load(struct target *target)
+{
+	const struct store_account *saved = &target->saved->account;
+	struct mail *mail = target->restore->admin->mail;
+
+	if (kept_account_is_name(saved->address))
+		return undelete_account_find_name(mail, saved, &target->account);
+	return admin_account_find(mail, saved->address, &target->account);
+}
+
 int restore_account_is_pending(const struct admin *admin, const struct store_account *account)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer state = { 0 };
@@ -61,7 +78,8 @@ static int target_find_renamed(struct target *target, bool *renamed)
 	*renamed = true;
 	target->account = account;
 	target->kind = TARGET_ORIGINAL;
-	restore_note(target->restore, "%s has been renamed to %s", saved->address, account.address);
+	if (!kept_account_is_name(saved->address))
+		restore_note(target->restore, "%s has been renamed to %s", saved->address, account.address);
 	return 0;
 }
 
@@ -69,7 +87,7 @@ static int target_find(struct target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer state = { 0 };
 	const struct store_account *saved = &target->saved->account;
-	int ret = admin_account_find(target->restore->admin->mail, saved->address, &target->account);
+	int ret = target_load(target);
 
 	if (ret == -ENOENT || (!ret && !account_is_same(saved, &target->account))) {
 		bool renamed = false;
@@ -119,8 +137,9 @@ static int target_check(const struct target *target, const char **conflict)
 }
 
 /* Appends the edits of one command, from the property *next on. */
-static int properties_gather(const struct store_saved_account *saved, size_t *next, struct keel_buffer *edits)
+static int properties_gather(const struct target *target, size_t *next, struct keel_buffer *edits)
 {
+	const struct store_saved_account *saved = target->saved;
 	const uint64_t now = (uint64_t)time(NULL);
 	size_t bytes = 0;
 
@@ -131,6 +150,8 @@ static int properties_gather(const struct store_saved_account *saved, size_t *ne
 		if (expired || !strncmp(edit.property.key, RESTORE_KEY_PREFIX, strlen(RESTORE_KEY_PREFIX)))
 			continue;
 		if (restore_key_is_share(edit.property.key))
+			continue;
+		if (!target->restore->address && restore_key_is_kept(edit.property.key))
 			continue;
 		/* These may have ended since the backup. */
 		if (!strcmp(edit.property.key, WEB_SESSIONS_KEY))
@@ -165,7 +186,7 @@ static int target_index_role(const struct target *target)
 		if (strcmp(target->saved->properties[i].key, ROLE_KEY) != 0)
 			continue;
 		restore_note(target->restore, "%s has the backup's role (see porcupinectl role list)",
-			     target->account.address);
+			     account_address(&target->account));
 		return role_index_add(target->restore->admin->mail, &target->account);
 	}
 	return 0;
@@ -176,7 +197,7 @@ static int target_begin(struct target *target)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 };
 	const struct store_account *saved = &target->saved->account;
 	size_t next = 0;
-	int ret = properties_gather(target->saved, &next, &edits);
+	int ret = properties_gather(target, &next, &edits);
 
 	if (target->kind != TARGET_PENDING) {
 		memcpy(target->account.address, saved->address, sizeof(saved->address));
@@ -188,14 +209,14 @@ static int target_begin(struct target *target)
 	target->account.flags |= saved->flags | STORE_ACCOUNT_DISABLED;
 	if (saved->flags & STORE_ACCOUNT_APP_PASSWORDS)
 		restore_note(target->restore, "%s has the backup's application passwords, also any removed since",
-			     saved->address);
+			     account_address(saved));
 	if (!ret)
 		ret = target_put(target, STATE_PENDING, &edits);
 	while (!ret && next < target->saved->n_properties) {
 		struct mail_submit update = { .command = MAIL_UPDATE, .account = &target->account };
 
 		keel_buffer_clear(&edits);
-		ret = properties_gather(target->saved, &next, &edits);
+		ret = properties_gather(target, &next, &edits);
 		update.properties = (const void *)edits.data;
 		update.n_properties = edits.len / sizeof(*update.properties);
 		if (!ret)
@@ -211,7 +232,7 @@ static int target_finish(struct target *target)
 	const struct store_account *saved = &target->saved->account;
 	const struct store_id id = target->account.id;
 	const bool always_disabled = saved->flags & STORE_ACCOUNT_DISABLED && !(saved->flags & STORE_ACCOUNT_SUSPENDED);
-	const int ret = admin_account_find(target->restore->admin->mail, saved->address, &target->account);
+	const int ret = target_load(target);
 
 	if (ret)
 		return ret;
@@ -314,6 +335,8 @@ static int target_restore_whole(struct target *target)
 		ret = target_subscribe(target);
 	if (!ret)
 		ret = restore_shares(restore, target->saved, &target->account);
+	if (!ret && !restore->address)
+		ret = restore_kept(restore, target->saved, &target->account);
 	if (!ret)
 		ret = revival_record(target, &revival);
 	if (!ret)
@@ -362,6 +385,8 @@ static int target_restore(struct target *target)
 	if (target->kind == TARGET_ORIGINAL && !restore->address)
 		return 0;
 	ret = restore_mail(restore, target->saved, &target->account, RESTORE_MISSING);
+	if (!ret && !restore->address)
+		ret = restore_kept(restore, target->saved, &target->account);
 	if (ret || restore->mailbox)
 		return ret;
 	if (target->kind == TARGET_OTHER)
@@ -371,10 +396,63 @@ static int target_restore(struct target *target)
 	return target_add_scripts(target);
 }
 
+/* ---- removed accounts ---- */
+
+static int removed_fill(struct target *target)
+{
+	const struct store_saved_account *saved = target->saved;
+	struct store_account shown = target->account; /* commands go by its id, and notes by its address */
+	bool has_shares = false;
+	int ret;
+
+	snprintf(shown.address, sizeof(shown.address), "%s", account_address(&saved->account));
+	for (size_t i = 0; i < saved->n_properties; i++)
+		has_shares |= restore_key_is_share(saved->properties[i].key);
+	if (has_shares)
+		restore_note(target->restore, "%s: the shares of this removed account are not restored", shown.address);
+	ret = restore_mail(target->restore, saved, &shown, RESTORE_WHOLE);
+	if (!ret)
+		ret = target_subscribe(target);
+	return ret ? ret : restore_kept(target->restore, saved, &shown);
+}
+
+/* It gets its hidden name at once, so it never has an address, and ends its term as it would have. */
+static int removed_restore(struct target *target, struct kept_term term)
+{
+	struct restore *restore = target->restore;
+	struct revival revival = { 0 };
+	int ret;
+
+	if (restore_term_is_over(term)) {
+		restore->kept_expired++;
+		return 0;
+	}
+	ret = target_find(target);
+	if (!ret)
+		ret = revival_find(target, &revival);
+	if (ret)
+		return ret;
+	/* One that was restored before has been undeleted or purged since. */
+	if (target->kind != TARGET_PENDING && (target->kind != TARGET_ABSENT || revival.repeated)) {
+		restore->accounts_present++;
+		return 0;
+	}
+	ret = target_begin(target);
+	if (!ret)
+		ret = removed_fill(target);
+	if (!ret && !revival.repeated)
+		ret = revival_record(target, &revival);
+	if (!ret)
+		ret = target_finish(target);
+	restore->kept_accounts += !ret;
+	return ret;
+}
+
 int restore_account(const struct store_saved_account *saved, void *arg)
 {
 	struct target target = { .restore = arg, .saved = saved };
 	struct restore *restore = arg;
+	struct kept_term term;
 	const char *conflict;
 	int ret;
 
@@ -382,6 +460,8 @@ int restore_account(const struct store_saved_account *saved, void *arg)
 		return 0;
 	restore->found = true;
 	ret = restore_progress(restore);
+	if (!ret && kept_account_parse(&saved->account, &term))
+		return restore->address ? 0 : removed_restore(&target, term);
 	if (!ret)
 		ret = target_find(&target);
 	if (!ret)

@@ -12,6 +12,8 @@ int undelete_removal_commit(const struct admin *admin, struct mail_edit *edits, 
 			    struct keel_buffer *error);
 /* Finds the kept account that had the address last. -ENOENT. */
 int undelete_account_find(struct mail *mail, const char *address, struct store_account *out, struct kept_term *term);
+/* Finds the kept account that has this hidden name. -ENOENT. */
+int undelete_account_find_name(struct mail *mail, const struct store_account *named, struct store_account *out);
 /* Gives a kept account its address back, or new_address unless that is NULL. A dry run only checks that it could. */
 int undelete_account_restore(const struct admin *admin, struct store_account *account, const char *new_address,
 			     bool dry_run, struct keel_buffer *error);

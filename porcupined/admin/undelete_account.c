@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "porcupined/admin/link.h"
+#include "porcupined/admin/restore.h"
 #include "porcupined/admin/role.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/admin/web_record.h"
@@ -144,6 +145,23 @@ int undelete_account_find(struct mail *mail, const char *address, struct store_a
 	return 0;
 }
 
+int undelete_account_find_name(struct mail *mail, const struct store_account *named, struct store_account *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
+	const int ret = removed_list(mail, kept_account_parse(named, &(struct kept_term){ 0 }), &found);
+	const struct removed *rows = UNDELETE_ROWS(found, struct removed);
+
+	if (ret)
+		return ret;
+	for (size_t i = 0; i < UNDELETE_COUNT(found, struct removed); i++) {
+		if (strcmp(rows[i].account.address, named->address) != 0)
+			continue;
+		*out = rows[i].account;
+		return 0;
+	}
+	return -ENOENT;
+}
+
 /* ---- return and erasure ---- */
 
 /* As in a rename, the link comes first. One that leads to a kept account counts as dangling, so a crash leaves no obstacle. */
@@ -196,6 +214,25 @@ static int entry_check_free(const struct admin *admin, const struct store_accoun
 	return 0;
 }
 
+/* A removed account from a backup has the name, and so the id, of the original. The restore finds it by that name. */
+static int account_check_whole(const struct admin *admin, const struct store_account *account,
+			       struct keel_buffer *error)
+{
+	struct store_id original;
+	int ret;
+
+	if (!kept_stamp_parse(account->address + 1, &original, &(struct kept_term){ 0 }))
+		return 0;
+	if (!memcmp(&original, &account->id, sizeof(original)))
+		return 0;
+	ret = restore_account_is_pending(admin, account);
+	if (ret < 0)
+		return admin_say(error, ret, "cannot read the removed account: %s", strerror(-ret));
+	if (ret)
+		return admin_say(error, -EBUSY, "the removed account is incomplete: repeat porcupinectl restore --all");
+	return 0;
+}
+
 int undelete_account_restore(const struct admin *admin, struct store_account *account, const char *new_address,
 			     bool dry_run, struct keel_buffer *error)
 {
@@ -203,6 +240,8 @@ int undelete_account_restore(const struct admin *admin, struct store_account *ac
 	struct mail_edit edit = { .kind = MAIL_EDIT_ACCOUNT, .account = *account };
 	int ret = role_protect_account(admin, account, error);
 
+	if (!ret)
+		ret = account_check_whole(admin, account, error);
 	if (ret)
 		return ret;
 	snprintf(edit.account.address, sizeof(edit.account.address), "%s", address);

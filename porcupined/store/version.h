@@ -35,6 +35,7 @@
 	  "user.app_password.add user.master.add directory.sync") \
 	X(SENDERS, 9, "an account's sending limit and sender addresses", "user.limit user.grant") \
 	X(ACME, 9, "automatic certificates", "acme.enable acme.renew") \
+	X(RESTORE_KEPT, 10, "deleted mail in restore --all", "") \
 	X(FINISH, 10, "a map, stores and backups that earlier releases refuse", "")
 
 enum {
