@@ -34,6 +34,11 @@ struct survey {
 	struct retention_time time;
 };
 
+struct retention_job {
+	struct sweep sweep;
+	bool was_on;
+};
+
 static bool retention_is_on(const struct rules *rules)
 {
 	return rules->retention_trash || rules->retention_junk;
@@ -357,10 +362,15 @@ static enum job_outcome retention_step(struct job_step *step)
 	static const struct sweep_task on = { "retention", &node_metric.retention_passes,
 					      &node_metric.retention_failures, retention_visit };
 	static const struct sweep_task off = { "retention", NULL, &node_metric.retention_failures, marks_drop };
+	const bool is_on = retention_is_on(step->rules);
+	struct retention_job *job = step->state;
 	enum job_outcome outcome;
 
-	if (!retention_is_on(step->rules)) {
-		outcome = sweep_step(step->state, &off, step);
+	/* A pass that is in progress has left the marks of the accounts behind it. */
+	step->begins_run |= is_on != job->was_on;
+	job->was_on = is_on;
+	if (!is_on) {
+		outcome = sweep_step(&job->sweep, &off, step);
 		return outcome == JOB_DONE ? JOB_IDLE : outcome;
 	}
 	/* A mark from a clock that is behind would expire early. */
@@ -368,7 +378,7 @@ static enum job_outcome retention_step(struct job_step *step)
 		step->pause_ms = PERIOD_MIN_MS;
 		return JOB_IDLE;
 	}
-	return sweep_step(step->state, &on, step);
+	return sweep_step(&job->sweep, &on, step);
 }
 
 const struct job_type retention_job = { .name = "retention",
@@ -376,5 +386,5 @@ const struct job_type retention_job = { .name = "retention",
 					.unit = "accounts",
 					.interval_get = retention_period_ms,
 					.delay_ms = SWEEP_DELAY_MS,
-					.state_size = sizeof(struct sweep),
+					.state_size = sizeof(struct retention_job),
 					.step = retention_step };
