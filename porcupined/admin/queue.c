@@ -98,7 +98,7 @@ static int page_fill(const struct admin *admin, const struct queue_entries *e, s
 {
 	KEEL_AUTO_FREE struct admin_attempt *rows = NULL;
 	const size_t wanted = e->n < limit ? e->n : limit;
-	int ret = queue_entries_ask(admin, e, wanted, false, &rows);
+	int ret = queue_entries_ask(admin, e, wanted, &rows);
 	size_t bytes = 0;
 
 	for (*n = 0; !ret && *n < wanted && bytes < LIST_BYTES_MAX; ++*n) {
@@ -189,7 +189,7 @@ ADMIN_RUN(admin_queue_show)
 	if (!ret)
 		ret = queue_entries_find(admin, &s, &e, error);
 	if (!ret)
-		ret = queue_entries_ask(admin, &e, 1, false, &rows);
+		ret = queue_entries_ask(admin, &e, 1, &rows);
 	if (ret)
 		return ret;
 	ret = show_entry(admin, &e, 0, &rows[0], result);

@@ -35,12 +35,11 @@ static const struct step resume_steps[] = {
 	{ QUEUE_SUSPENDED | QUEUE_HELD_ALSO, QUEUE_SUSPENDED, MAIL_FLAGS, STORE_TAKE, ALL_HOLDS },
 	{ QUEUE_HELD_ALSO, QUEUE_HELD_ALSO, MAIL_FLAGS, STORE_TAKE, QUEUE_SUSPENDED | QUEUE_HELD_ALSO },
 };
-/* Another node may send the entry. It learns of the retry through its watch. */
+/* The node that sends the entry learns of the retry through its watch; a later one, from the entry's MODSEQ. */
 static const struct step retry_steps[] = {
 	{ 0, 0, MAIL_FLAGS, STORE_ADD, QUEUE_RETRY },
 	{ 0, 0, MAIL_FLAGS, STORE_TAKE, QUEUE_RETRY | ALL_HOLDS },
 };
-static const struct step release_step = { 0, 0, MAIL_FLAGS, STORE_TAKE, ALL_HOLDS };
 static const struct step spare_step = { QUEUE_HELD_ALSO, QUEUE_HELD_ALSO, MAIL_FLAGS, STORE_TAKE, QUEUE_HELD_ALSO };
 static const struct step remove_step = { .command = MAIL_PURGE };
 
@@ -94,16 +93,22 @@ static void entries_keep(struct queue_entries *entries, bool suspended)
 	entries->n = kept;
 }
 
-static int entries_retry(const struct admin *admin, const struct queue_entries *entries)
+/* A retry does not end a claim: that would send a message which has probably arrived. */
+static void claims_explain(const struct admin *admin, const struct queue_entries *entries, json_t *result)
 {
-	KEEL_AUTO_FREE struct admin_attempt *rows = NULL;
-	int ret;
+	size_t n = 0;
 
-	if (mail_replicated(admin->mail))
-		return steps_run(admin, entries, retry_steps, KEEL_COUNT(retry_steps));
-	ret = step_run(admin, entries, &release_step);
-	/* The outbound thread gets the changed flags first, then this request. */
-	return ret ? ret : queue_entries_ask(admin, entries, entries->n, true, &rows);
+	for (size_t i = 0; mail_replicated(admin->mail) && i < entries->n; i++)
+		n += (entries->messages[i].flags & QUEUE_CLAIMED) != 0;
+	if (!n)
+		return;
+	json_object_set_new(result, "claimed", json_integer((json_int_t)n));
+	json_object_set_new(
+		result, "note",
+		json_sprintf("not retried yet, because a node has sent the message and has recorded no reply: %zu\n"
+			     "the wait ends when that node records the reply or is known to have restarted, "
+			     "or after queue.claim_timeout",
+			     n));
 }
 
 /* ret is the result of the commands. */
@@ -236,11 +241,12 @@ ADMIN_RUN(admin_queue_retry)
 		entries_keep(&entries, false);
 	}
 	if (!ret)
-		ret = entries_retry(admin, &entries);
+		ret = steps_run(admin, &entries, retry_steps, KEEL_COUNT(retry_steps));
 	ret = change_finish(admin, &entries, ret, error);
 	if (ret)
 		return ret;
 	*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
+	claims_explain(admin, &entries, *result);
 	if (found > entries.n)
 		json_object_set_new(*result, "suspended", json_integer((json_int_t)(found - entries.n)));
 	return 0;

@@ -293,7 +293,7 @@ void queue_entries_free(struct queue_entries *entries)
 	*entries = (struct queue_entries){ .n = 0 };
 }
 
-int queue_entries_ask(const struct admin *admin, const struct queue_entries *entries, size_t n, bool retry,
+int queue_entries_ask(const struct admin *admin, const struct queue_entries *entries, size_t n,
 		      struct admin_attempt **out)
 {
 	struct admin_attempt *rows = calloc(n + 1, sizeof(*rows));
@@ -303,8 +303,8 @@ int queue_entries_ask(const struct admin *admin, const struct queue_entries *ent
 	for (size_t i = 0; i < n; i++)
 		rows[i].entry = mail_queue_number(&entries->messages[i]);
 	if (admin->queue && n)
-		admin->queue->ask(admin->queue->arg, rows, n, retry);
-	if (admin->queue_peers_ask && !retry)
+		admin->queue->ask(admin->queue->arg, rows, n);
+	if (admin->queue_peers_ask)
 		admin->queue_peers_ask(admin, rows, n);
 	*out = rows;
 	return 0;

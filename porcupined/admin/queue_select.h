@@ -38,8 +38,8 @@ struct store_account queue_entries_account(const struct queue_entries *entries, 
 /* Returns the error of the call. *account must outlive the read. */
 int queue_entries_open(const struct admin *admin, const struct queue_entries *entries, size_t index,
 		       struct store_account *account, struct mail_read *read);
-/* Sets *out, to free(), to what this node knows of the first n entries. With retry they become due. 0 or -ENOMEM. */
-int queue_entries_ask(const struct admin *admin, const struct queue_entries *entries, size_t n, bool retry,
+/* Sets *out, to free(), to what this node knows of the first n entries. 0 or -ENOMEM. */
+int queue_entries_ask(const struct admin *admin, const struct queue_entries *entries, size_t n,
 		      struct admin_attempt **out);
 
 #endif

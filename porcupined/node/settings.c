@@ -221,7 +221,7 @@ static const struct keel_setting rows[] = {
 	{ "queue.give_up_after", KEEL_SETTING_SECONDS, AT(queue_give_up_after), "5d", 1, 31536000, .flags = ALIKE,
 	  .help = "Time in the queue after which an undelivered message bounces." },
 	{ "queue.claim_timeout", KEEL_SETTING_SECONDS, AT(queue_claim_timeout), "10m", 1, 86400, .flags = ALIKE,
-	  .help = "In a cluster, time after which a node sends a message that another node has begun to send without recording a result." },
+	  .help = "In a cluster, time after which a node sends a message that another node has sent without recording the reply, unless that node is known to have restarted." },
 
 	{ "milter.inbound", KEEL_SETTING_STRINGS, AT(milter_inbound), "",
 	  .help = "Milters for mail from other servers, in order, as HOST:PORT or unix:PATH; at most 8." },

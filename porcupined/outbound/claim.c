@@ -142,10 +142,12 @@ void claim_observe(struct outbound *o, struct item *item, const struct store_mes
 
 	if (message->modseq < item->message.modseq)
 		return; /* the watch repeats what the list has shown */
-	if (!(flags & QUEUE_CLAIMED))
+	if (!(flags & QUEUE_CLAIMED)) {
 		item->unclaimed_at = message->modseq;
-	else if (!(item->message.flags & QUEUE_CLAIMED) && !claim_is_own(item))
+		item->schedule.has_claim = false;
+	} else if (!(item->message.flags & QUEUE_CLAIMED) && !claim_is_own(item)) {
 		item->clear_due = dispatch_now() + 1 + o->rules->queue.claim_timeout;
+	}
 	if (item->message.flags & ~flags & QUEUE_RETRY) {
 		item->due = 0;
 		item->domain_held = false;

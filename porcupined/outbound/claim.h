@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Claims on queue entries. Two nodes of a cluster may both believe that they own the queue, so a node sends or bounces
- * an entry only after it has set QUEUE_CLAIMED on it. A lone node needs no claims. Outbound thread only.
+ * Claims on queue entries. Two nodes of a cluster may both believe that they own the queue, so a node sends the final
+ * dot or a DSN only after it has set QUEUE_CLAIMED. A lone node needs no claims. Outbound thread only.
  */
 #ifndef PORCUPINED_OUTBOUND_CLAIM_H
 #define PORCUPINED_OUTBOUND_CLAIM_H
@@ -14,6 +14,11 @@
 static inline bool claim_is_own(const struct item *item)
 {
 	return item->claimed_at > item->unclaimed_at;
+}
+
+static inline bool claim_is_foreign(const struct item *item)
+{
+	return item->message.flags & QUEUE_CLAIMED && !claim_is_own(item);
 }
 
 static inline bool claim_allows(const struct outbound *o, const struct item *item)

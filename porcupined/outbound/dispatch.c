@@ -162,6 +162,7 @@ static void enlist(struct item *item, uint64_t now)
 		return;
 	}
 	TAILQ_INSERT_TAIL(&d->waiting, item, link);
+	item->queue->claimed |= claim_is_foreign(item);
 	if (item_wake_time(item) < d->soonest)
 		d->soonest = item_wake_time(item);
 }
@@ -212,6 +213,7 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	}
 	d->items_n++;
 	o->items_n++;
+	queue->items_n++;
 	if (message->lsn > queue->newest)
 		queue->newest = message->lsn;
 	keel_gauge_add(&node_metric.queued, 1);
@@ -230,13 +232,37 @@ struct item *dispatch_find(struct outbound *o, uint64_t number)
 	return found ? *found : NULL;
 }
 
+void dispatch_record(struct item *item)
+{
+	if (!item->schedule.changed)
+		item->schedule.changed =
+			!keel_buffer_append(&item->queue->changed, &item->message.lsn, sizeof(uint64_t));
+	item->schedule.exists = true;
+	item->schedule.attempts = item->attempts;
+	item->schedule.modseq = item->message.modseq;
+}
+
+/* A job waits for seconds only, and burdens no other server. */
+static bool item_needs_record(const struct item *item)
+{
+	if (item->gone || item->over || queue_flags_job(item->message.flags))
+		return false;
+	if (item->attempts != item->schedule.attempts)
+		return true;
+	return item->schedule.exists && !item->queue->parked && item->message.modseq != item->schedule.modseq;
+}
+
 void dispatch_remove(struct outbound *o, struct item *item)
 {
+	/* Without its item, the record is removed. */
+	if (item->schedule.exists)
+		dispatch_record(item);
 	if (!item->busy)
 		unlist(item);
 	tdelete(item, &o->items, by_number);
 	item->to->items_n--;
 	o->items_n--;
+	item->queue->items_n--;
 	keel_gauge_add(&node_metric.queued, -1);
 	free_item(item);
 }
@@ -247,6 +273,8 @@ void dispatch_release(struct item *item, uint64_t due)
 		unlist(item);
 	item->busy = false;
 	item->due = item->gone ? 0 : due;
+	if (item_needs_record(item))
+		dispatch_record(item);
 	enlist(item, dispatch_now());
 }
 
@@ -292,13 +320,15 @@ bool dispatch_forget(struct outbound *o, struct outbound_queue *queue)
 	KEEL_AUTO_FREE struct item **items = NULL;
 	size_t n;
 
-	if (!queue_items(o, queue, &items, &n))
+	if (queue->changed.len || !queue_items(o, queue, &items, &n))
 		return false;
 	for (size_t i = 0; i < n; i++)
 		if (items[i]->busy || !(items[i]->gone || item_is_parked(items[i])))
 			return false;
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
+		items[i]->schedule.exists &= items[i]->gone;
 		dispatch_remove(o, items[i]);
+	}
 	return true;
 }
 
@@ -308,11 +338,6 @@ bool dispatch_forget(struct outbound *o, struct outbound_queue *queue)
 static bool dispatch_is_suspended(const struct outbound *o)
 {
 	return mail_writable(o->node->mail) == -EROFS;
-}
-
-bool dispatch_owns_queue(const struct outbound *o)
-{
-	return !o->replicated || o->sharded || mail_owns_queue(o->node->mail);
 }
 
 static bool text_equal(const char *a, const char *b)
@@ -366,7 +391,7 @@ size_t dispatch_take(struct outbound *o, struct destination *d, struct item **it
 	struct item *item;
 	size_t n = 0;
 
-	if (dispatch_is_suspended(o) || !dispatch_owns_queue(o))
+	if (dispatch_is_suspended(o))
 		return 0;
 	/* the recipients of a message came in one transaction, and lie side by side */
 	while (n < SMTP_CLIENT_RECIPIENTS && (item = destination_next_routed(o, d)) &&
@@ -409,9 +434,6 @@ static void wake(struct outbound *o, struct destination *d, uint64_t now)
 				d->soonest = item_wake_time(item);
 		} else if (!item_is_claimed(item)) {
 			wake_one(o, item, now);
-		} else if (!claim_is_own(item) && !dispatch_owns_queue(o)) {
-			if (now + 1 < d->soonest)
-				d->soonest = now + 1;
 		} else if (n < SMTP_CLIENT_RECIPIENTS && (!n || item->queue == claimed[0]->queue)) {
 			unlist(item);
 			item->busy = true;
@@ -468,7 +490,7 @@ void dispatch_run(struct outbound *o)
 {
 	const struct destination *last = TAILQ_LAST(&o->destinations, destination_list);
 	const uint64_t now = dispatch_now();
-	const bool sends = !o->draining && dispatch_owns_queue(o);
+	const bool sends = !o->draining;
 	/* A node that no longer sends still records its results and clears its claims. */
 	bool more = last && (sends || o->replicated) && !dispatch_is_suspended(o);
 

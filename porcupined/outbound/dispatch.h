@@ -13,6 +13,7 @@
 #include <sys/queue.h>
 
 #include "porcupined/mail/mail.h"
+#include "porcupined/mail/queue/attempt.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/post.h"
 #include "porcupined/net/resolver.h"
@@ -34,7 +35,15 @@ struct outbound_queue {
 	struct intake *intake;
 	uint64_t newest, ready; /* LSN of the last entry that came; of the last one that may be sent */
 	bool listing;           /* intake is working through a list of the queue, which may be out of date */
-	bool parked;            /* another node leads its shard: only results and own claims are attended to */
+	bool owned;             /* this node leads its shard */
+	uint64_t term;          /* counts the changes of that */
+	bool parked;  /* not owned, or without its schedule yet: only results and own claims are attended to */
+	bool claimed; /* an item may be waiting for the claim of another node */
+	size_t items_n;
+	/* See schedule.h. */
+	struct keel_buffer changed; /* LSNs of the entries whose records are to be stored or removed */
+	uint64_t store_due;         /* monotonic seconds */
+	bool transferring;
 };
 
 /* An entry: one recipient of one message. */
@@ -49,9 +58,17 @@ struct item {
 	uint64_t due;           /* monotonic seconds */
 	/* See claim.h. */
 	uint64_t claimed_at, unclaimed_at; /* MODSEQs: of this node's claim; at which there last was none */
-	uint64_t clear_due; /* monotonic seconds: when a claim is to be cleared, unless the item is busy */
+	uint64_t clear_due;   /* monotonic seconds: when a claim is to be cleared, unless the item is busy */
+	unsigned claims_lost; /* just before the final dot */
+	struct {
+		uint64_t modseq; /* these two as they were last recorded */
+		unsigned attempts;
+		bool exists;
+		bool changed;   /* listed in the queue's buffer of that name */
+		bool has_claim; /* the record has the end of the current claim */
+	} schedule;
 	unsigned attempts;
-	char *said;       /* what came of the last try; NULL = none has failed since the start */
+	char *said;       /* what came of the last try; NULL = none has failed */
 	bool busy;        /* a relay has it, or the store */
 	bool listed;      /* as due */
 	bool domain_held; /* by queue.held_domains, unless an operator has retried this entry since */
@@ -93,10 +110,11 @@ struct outbound {
 	struct verifier *verifier;
 	struct signing *signing; /* NULL until the first signature */
 	SSL_CTX *tls, *tls_verified;
-	char *smarthost;             /* or NULL */
-	struct event *gathered;      /* a moment after a new entry */
-	struct outbound_queue queue; /* that of the account; the shards' follow it */
-	uint64_t reviewed;           /* monotonic seconds: see queues_review() */
+	char *smarthost;              /* or NULL */
+	struct event *gathered;       /* a moment after a new entry */
+	struct outbound_queue queue;  /* that of the account; the shards' follow it */
+	struct store_account account; /* QUEUE_ADDRESS; its id is zero until schedule.c has found it */
+	uint64_t reviewed;            /* monotonic seconds: see queues_review() */
 	bool sharded;
 	void *items; /* tsearch(3) tree of struct item, by number */
 	size_t items_n;
@@ -104,9 +122,12 @@ struct outbound {
 	struct destination_list destinations;
 	struct relay *relays;
 	size_t relays_n;
-	struct keel_worker_pool *workers; /* of jobs; NULL before the first */
-	size_t list_jobs_n;               /* running */
-	size_t settling;                  /* transactions that are being stored */
+	struct keel_worker_pool *workers;                /* of jobs; NULL before the first */
+	size_t list_jobs_n;                              /* running */
+	size_t settling;                                 /* transactions that are being stored */
+	const struct queue_transport *_Atomic transport; /* see peers.h */
+	struct keel_worker_pool *askers;                 /* NULL before the first question */
+	uint64_t inquiry_due;                            /* monotonic seconds */
 	uint64_t serial;
 	bool replicated;
 	bool draining, drained, halted;
@@ -123,10 +144,10 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 struct item *dispatch_find(struct outbound *o, uint64_t number);
 /* Stops or resumes sending a queue's items. */
 void dispatch_park(struct outbound *o, struct outbound_queue *queue, bool parked);
-/* Forgets the items of a parked queue, unless one is busy or has a result or a claim to be stored. Returns whether it did. */
+/* Forgets the items of a parked queue, unless one is busy or has something to be stored. Returns whether it did. */
 bool dispatch_forget(struct outbound *o, struct outbound_queue *queue);
-/* Whether this node makes the attempts for the queues that are not parked. */
-bool dispatch_owns_queue(const struct outbound *o);
+/* Has the item's schedule stored. dispatch_release() does so after an attempt or a change of the entry. */
+void dispatch_record(struct item *item);
 /* Forgets it; busy: its user does so. */
 void dispatch_remove(struct outbound *o, struct item *item);
 /* Not busy any more, and due then. */

@@ -118,6 +118,7 @@ static void list_finish(struct intake *intake)
 		keel_log(KEEL_LOG_NOTICE, "outbound mail is queued", "recipients", KEEL_N(intake->list.n), NULL);
 	free(keel_take(intake->list.messages));
 	intake->list.n = intake->list_next = 0;
+	dispatch_soon(intake->outbound);
 }
 
 /* Works through the list, then the changes, until a call is pending or nothing is left. */
@@ -240,13 +241,21 @@ void intake_review(struct intake *intake)
 
 	if (intake->pending)
 		return;
-	if (!intake->queue->parked) {
+	if (intake->queue->owned || !outbound->sharded) {
 		if (!intake->active || (intake->incomplete && dispatch_now() > intake->listed + pause))
 			intake_start(intake);
 	} else if (intake->active && dispatch_forget(outbound, intake->queue)) {
 		intake->active = false;
 		intake_stop(intake);
 	}
+}
+
+bool intake_is_loaded(const struct intake *intake)
+{
+	/* A cluster repeats a failed list at once. A lone node sends the entries that arrive until its next list. */
+	const bool repeats = intake->outbound->replicated && intake->list_failed;
+
+	return intake->active && !intake->queue->listing && !repeats;
 }
 
 uint64_t intake_complete(const struct intake *intake)

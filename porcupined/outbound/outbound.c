@@ -8,8 +8,11 @@
 #include <string.h>
 
 #include "porcupined/outbound/dispatch.h"
+#include "porcupined/outbound/inquiry.h"
 #include "porcupined/outbound/intake.h"
+#include "porcupined/outbound/peers.h"
 #include "porcupined/outbound/queues.h"
+#include "porcupined/outbound/schedule.h"
 #include "porcupined/outbound/signing.h"
 #include "porcupined/outbound/verify.h"
 #include "porcupined/node/metrics.h"
@@ -54,6 +57,8 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 	resolver_refresh(o->resolver);
 	resolver_refresh(o->hop_resolver);
 	relay_end_waiting(o);
+	schedule_run(o);
+	inquiry_run(o);
 	dispatch_run(o);
 	if (o->draining && !o->drained && !o->relays && !o->settling) {
 		o->drained = true;
@@ -229,6 +234,7 @@ void outbound_halt(struct outbound *o)
 	o->halted = true;
 	signing_free(&o->signing);
 	keel_worker_pool_free(&o->workers);
+	keel_worker_pool_free(&o->askers);
 	/* Calls that have ended release their readers while the store is still open. */
 	keel_post_box_run(o->box);
 	queues_stop(o);
@@ -269,7 +275,6 @@ struct ask {
 	struct outbound *o;
 	struct admin_attempt *rows;
 	size_t n;
-	bool retry;
 	struct keel_completion answered;
 };
 
@@ -277,41 +282,33 @@ static void run_ask(struct keel_post *post)
 {
 	struct ask *a = (struct ask *)(void *)post;
 	const uint64_t now = dispatch_now();
-	/* Only the queue's owner makes attempts. */
-	const size_t n = dispatch_owns_queue(a->o) ? a->n : 0;
 
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < a->n; i++) {
 		struct admin_attempt *row = &a->rows[i];
 		struct item *item = dispatch_find(a->o, row->entry);
 		uint64_t due;
 
 		if (!item || item->queue->parked)
 			continue;
-		if (a->retry)
-			item->domain_held = false;
-		if (a->retry && !item->busy)
-			dispatch_release(item, now);
 		row->known = true;
 		row->busy = item->busy;
 		row->held = item->domain_held;
 		row->attempts = item->attempts;
 		due = item->due;
-		/* The claim of a node that has died must time out first. */
+		/* The claim of a node that stays down must time out first. */
 		if (item->message.flags & QUEUE_CLAIMED && !item->busy && item->clear_due > due)
 			due = item->clear_due;
 		row->pause = due > now ? due - now : 0;
 		if (item->said)
 			snprintf(row->said, sizeof(row->said), "%s", item->said);
 	}
-	if (a->retry)
-		dispatch_soon(a->o);
 	keel_completion_end(&a->answered, 0);
 }
 
-static void ask(void *arg, struct admin_attempt *rows, size_t n, bool retry)
+static void ask(void *arg, struct admin_attempt *rows, size_t n)
 {
 	struct outbound *o = arg;
-	struct ask a = { .post.run = run_ask, .o = o, .rows = rows, .n = n, .retry = retry };
+	struct ask a = { .post.run = run_ask, .o = o, .rows = rows, .n = n };
 
 	keel_completion_init(&a.answered);
 	keel_post_send(o->box, &a.post);
@@ -356,5 +353,7 @@ static int texts_find(void *arg, const char *name, struct keel_buffer *records)
 
 struct admin_queue outbound_admin(struct outbound *o)
 {
-	return (struct admin_queue){ .ask = ask, .arg = o, .texts = texts_find };
+	return (struct admin_queue){
+		.ask = ask, .arg = o, .texts = texts_find, .connect = peers_connect, .answer = peers_answer
+	};
 }

@@ -17,7 +17,7 @@ struct relay_reader {
 	struct relay *relay; /* NULL: abandoned */
 	bool pending;
 	bool prepared; /* the signing job has begun */
-	bool claimed;  /* the attempt to claim the entries has begun */
+	bool ended;    /* the body has been sent, and the attempt to claim the entries has begun */
 	bool fetched;  /* read has a part of the body that has not been sent */
 };
 
@@ -74,7 +74,9 @@ bool relay_message_next(struct relay *r, struct keel_buffer *out);
 void relay_body_begin(struct relay *r, struct keel_buffer *out);
 /* Appends as much of the body as has been read and the connection should hold. */
 void relay_body_send(struct relay *r, struct keel_buffer *out);
-/* relay_outcome.c: records the outcomes of the message. */
+/* relay_outcome.c: after the body. Sends the final dot if the entries are claimed, else drops the connection. */
+void relay_body_end(struct relay *r, struct keel_buffer *out);
+/* Records the outcomes of the message. */
 void relay_message_done(struct relay *r);
 /* No further server has decided on a deferred message: records the replies that deferred it. */
 void relay_settle_deferred(struct relay *r);

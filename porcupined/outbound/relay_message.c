@@ -114,26 +114,7 @@ static void drop_withdrawn(struct relay *r)
 	r->n = left;
 }
 
-/* Starts to claim the entries, or else drops those that this node has not won. */
-static void entries_claim(struct relay *r)
-{
-	size_t left = 0;
-
-	if (!r->reader->claimed) {
-		r->reader->claimed = true;
-		r->reader->pending = claim_take(r->o, r->items, r->n, reader_resume, r->reader);
-	}
-	if (r->reader->pending)
-		return;
-	for (size_t i = 0; i < r->n; i++)
-		if (claim_allows(r->o, r->items[i]))
-			r->items[left++] = r->items[i];
-		else
-			dispatch_release(r->items[i], dispatch_now() + CLAIM_RETRY_SECONDS);
-	r->n = left;
-}
-
-/* Signs before claiming, to keep claims short. Returns an error, or 0 with the reader pending or ready. */
+/* Signs the message. Returns an error, or 0 with the reader pending or ready. */
 static int message_prepare(struct relay *r)
 {
 	struct relay_reader *reader = r->reader;
@@ -146,12 +127,10 @@ static int message_prepare(struct relay *r)
 	}
 	if (reader->pending)
 		return 0;
-	if (!reader->signing.error)
-		entries_claim(r);
 	return reader->signing.error;
 }
 
-/* Takes what is due, opens, signs and claims it. Called again when a call that was pending has ended. */
+/* Takes what is due, opens and signs it. Called again when a call that was pending has ended. */
 static void take_message(struct relay *r)
 {
 	drop_withdrawn(r);
@@ -249,7 +228,8 @@ void relay_body_send(struct relay *r, struct keel_buffer *out)
 {
 	const size_t waiting = evbuffer_get_length(bufferevent_get_output(r->bev));
 
-	while (r->sending && waiting + out->len < OUTPUT_HIGH && !out->failed && reader_fetch(r->reader)) {
+	while (r->sending && !r->reader->ended && waiting + out->len < OUTPUT_HIGH && !out->failed &&
+	       reader_fetch(r->reader)) {
 		const struct mail_read *read = &r->reader->read;
 		struct wire *wire = &r->reader->wire;
 		int error = read->call.error;
@@ -260,14 +240,17 @@ void relay_body_send(struct relay *r, struct keel_buffer *out)
 			smtp_client_body(r->client, wire->out.data, wire->out.len, out);
 		if (!error && read->len)
 			continue;
+		if (!error) {
+			r->reader->ended = true;
+			r->reader->pending = claim_take(r->o, r->items, r->n, reader_resume, r->reader);
+			break;
+		}
 		r->sending = false;
 		relay_reader_close(&r->reader);
-		if (!error) {
-			smtp_client_body_end(r->client, out);
-			return;
-		}
 		/* without its dot the server forgets what it has */
 		r->unreadable = true;
 		smtp_client_lost(r->client, "the message cannot be read here");
 	}
+	if (r->sending && r->reader->ended && !r->reader->pending)
+		relay_body_end(r, out);
 }

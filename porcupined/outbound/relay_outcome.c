@@ -4,10 +4,36 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/relay.h"
 
 /* Servers that may defer a message in one attempt. Greylisting would otherwise cost a connection to each address. */
 #define DEFERRING_SERVERS_MAX 3
+
+void relay_body_end(struct relay *r, struct keel_buffer *out)
+{
+	const uint32_t chance = (uint32_t)random();
+	bool claimed = true;
+
+	r->sending = false;
+	relay_reader_close(&r->reader);
+	for (size_t i = 0; i < r->n; i++)
+		claimed &= claim_allows(r->o, r->items[i]);
+	if (claimed) {
+		smtp_client_body_end(r->client, out);
+		return;
+	}
+	/* The pause grows, since a store that refuses every claim would have the server get the body again and again. */
+	for (size_t i = 0; i < r->n; i++) {
+		struct item *item = r->items[i];
+
+		dispatch_release(item, dispatch_now() + queue_pause(++item->claims_lost, CLAIM_RETRY_SECONDS,
+								    r->rules->queue.retry_first, chance));
+	}
+	r->n = 0;
+	r->progress = true; /* the server has not failed, so the relay does not go on to the next one */
+	smtp_client_lost(r->client, "the entry has changed, or cannot be claimed");
+}
 
 /* No server has decided on the recipient, because the connection is gone. */
 static bool outcome_is_open(const struct relay *r, const struct smtp_outcome *outcome)
@@ -91,13 +117,14 @@ static void relay_move_on(struct relay *r)
 }
 
 /*
- * The recipients that are not settled stay with the relay: in a cluster a released entry is not due until its claim has
+ * The recipients that are not settled stay with the relay: in a cluster a released entry is not due until a claim has
  * been cleared, so it would miss the next server, and its back-off too.
  */
 void relay_message_done(struct relay *r)
 {
 	const bool again = relay_hit_recipient_limit(r);
 	const bool next_server = relay_has_next_server(r);
+	const char *server = r->unreadable ? "" : r->hosts.name;
 	struct item *items[SMTP_CLIENT_RECIPIENTS];
 	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
 	bool deferred = false, rate_limited = false;
@@ -131,7 +158,7 @@ void relay_message_done(struct relay *r)
 	if (!r->progress)
 		dispatch_served(r->o, r->to);
 	r->progress = true;
-	settle(r->o, items, outcomes, n, r->hosts.name);
+	settle(r->o, items, outcomes, n, server);
 }
 
 void relay_settle_deferred(struct relay *r)

@@ -8,28 +8,67 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/admin/settings.h"
+#include "porcupined/cluster/member/roster.h"
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/mail/queue/domains.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
 
 /* Followed by a JSON array of entry numbers. An older node answers as to a trace search, which is not JSON. */
 #define QUESTION "\1queue "
 #define QUESTION_ENTRIES_MAX 250
+/* Followed by the question of an outbound thread, in hexadecimal. */
+#define THREAD_QUESTION "\1outbound "
 #define HELD_DOMAINS "queue.held_domains"
 #define EDIT_TRIES 200
 #define EDIT_PAUSE_US 50000
 
-/* ---- attempts ---- */
-
 static pthread_mutex_t published_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct admin_queue published;
 
+/* ---- the outbound threads ---- */
+
+static bool transport_list(struct node *node, struct keel_buffer *peers)
+{
+	return member_roster(node->member, peers);
+}
+
+static void transport_ask(struct node *node, uint64_t peer, const struct keel_buffer *question,
+			  struct keel_buffer *answer)
+{
+	KEEL_AUTO_FREE char *text = malloc(sizeof(THREAD_QUESTION) + 2 * question->len);
+
+	if (!text)
+		return;
+	keel_hex_encode(question->data, question->len, stpcpy(text, THREAD_QUESTION));
+	member_query_node(node->member, peer, text, answer);
+}
+
+static void transport_answer(const char *text, struct keel_buffer *answer)
+{
+	const size_t len = strlen(text) / 2;
+	KEEL_AUTO_FREE uint8_t *question = malloc(len + 1);
+
+	if (!question || keel_hex_decode(text, len, question))
+		return;
+	pthread_mutex_lock(&published_lock);
+	if (published.answer)
+		published.answer(published.arg, question, len, answer);
+	pthread_mutex_unlock(&published_lock);
+}
+
 void queue_peers_publish(struct admin_queue queue)
 {
+	static const struct queue_transport transport = { transport_list, transport_ask };
+
+	if (queue.connect)
+		queue.connect(queue.arg, &transport);
 	pthread_mutex_lock(&published_lock);
 	published = queue;
 	pthread_mutex_unlock(&published_lock);
 }
+
+/* ---- attempts ---- */
 
 static json_t *attempt_encode(const struct admin_attempt *row)
 {
@@ -67,6 +106,10 @@ bool queue_peers_answer(const char *question, struct keel_buffer *answer)
 	json_auto_t *list = NULL;
 	size_t n;
 
+	if (!strncmp(question, THREAD_QUESTION, strlen(THREAD_QUESTION))) {
+		transport_answer(question + strlen(THREAD_QUESTION), answer);
+		return true;
+	}
 	if (strncmp(question, QUESTION, strlen(QUESTION)) != 0)
 		return false;
 	entries = json_loads(question + strlen(QUESTION), 0, NULL);
@@ -79,7 +122,7 @@ bool queue_peers_answer(const char *question, struct keel_buffer *answer)
 		rows[i].entry = (uint64_t)json_integer_value(json_array_get(entries, i));
 	pthread_mutex_lock(&published_lock);
 	if (published.ask)
-		published.ask(published.arg, rows, n, false);
+		published.ask(published.arg, rows, n);
 	pthread_mutex_unlock(&published_lock);
 	list = json_array();
 	for (size_t i = 0; i < n; i++)

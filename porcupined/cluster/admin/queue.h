@@ -5,7 +5,7 @@
 
 #include "porcupined/admin/admin.h"
 
-/* Lets peers query this node's outbound thread. A zeroed queue ends that, after the queries in flight. */
+/* Connects this node's outbound thread with its peers. A zeroed queue ends that, after the queries in flight. */
 void queue_peers_publish(struct admin_queue queue);
 /* Returns false if the question of a peer is another one. */
 bool queue_peers_answer(const char *question, struct keel_buffer *answer);

@@ -19,12 +19,15 @@
 /* The senders granted to an account: canonical addresses and "@DOMAIN", each followed by a line feed. */
 #define QUEUE_GRANTS_KEY "sending/from"
 
+/* Begins the keys of that account's properties that hold the schedule of deferred entries. */
+#define QUEUE_SCHEDULE_KEY "schedule/"
+
 /* Flags of an entry, where those of the store and an account's keywords stand. */
 enum queue_flag {
 	QUEUE_WARNED = 1 << 1,          /* the sender knows that it takes long (STORE_ANSWERED) */
 	QUEUE_HELD = 1 << 2,            /* an operator holds it back (STORE_FLAGGED) */
-	QUEUE_CLAIMED = 1 << 0,         /* in a cluster: a node is sending it (STORE_SEEN) */
-	QUEUE_RETRY = 1 << 4,           /* in a cluster: clearing it makes the entry due on every node (STORE_DRAFT) */
+	QUEUE_CLAIMED = 1 << 0,         /* in a cluster: a node may have sent it (STORE_SEEN) */
+	QUEUE_RETRY = 1 << 4,           /* clearing it makes the entry due on every node (STORE_DRAFT) */
 	QUEUE_EIGHT_BIT = 1 << 5,       /* the message has octets above 127 */
 	QUEUE_UTF8 = 1 << 6,            /* its header has (RFC 6532) */
 	QUEUE_BULK = 1 << 19,           /* a list's copy: other mail goes first */

@@ -22,17 +22,11 @@ static uint64_t now;
 static char started[4096]; /* the domains that got a connection, in order */
 static size_t settled, over, looks;
 static int writable;
-static bool owner;
 static struct mail_submit *submitted;
 
 int mail_writable(struct mail *mail)
 {
 	return writable;
-}
-
-bool mail_owns_queue(struct mail *mail)
-{
-	return owner;
 }
 
 enum mail_outcome mail_submit(struct mail *mail, struct mail_submit *request)
@@ -98,6 +92,7 @@ static void begin(void)
 static void end(void)
 {
 	dispatch_free(&o);
+	keel_buffer_free(&o.queue.changed);
 	event_free(o.soon);
 	event_base_free(o.base);
 }
@@ -340,7 +335,7 @@ static void submitted_end(enum store_change how, uint64_t since, int error, enum
 
 static struct item *cluster_entry_add(uint32_t flags)
 {
-	o.replicated = owner = true;
+	o.replicated = true;
 	rules.queue.claim_timeout = 600;
 	add("a.example", 1, flags);
 	return dispatch_find(&o, 1);
@@ -350,10 +345,10 @@ START_TEST(only_the_owner_sends)
 {
 	struct item *item = cluster_entry_add(0);
 
-	owner = false;
+	dispatch_park(&o, &o.queue, true);
 	dispatch_run(&o);
 	ck_assert(!*started && !dispatch_take(&o, item->to, &item));
-	owner = true;
+	dispatch_park(&o, &o.queue, false);
 	dispatch_run(&o);
 	ck_assert_str_eq(started, "a.example");
 }
@@ -417,7 +412,7 @@ START_TEST(a_deposed_owner_clears_its_claim)
 	flags_seen(QUEUE_CLAIMED, 5);
 	submitted_end(STORE_ADD, 0, 0, STORE_CHANGED, 5);
 	ck_assert(claim_allows(&o, item));
-	owner = false;
+	dispatch_park(&o, &o.queue, true);
 	flags_seen(QUEUE_CLAIMED | QUEUE_HELD, 6);
 	dispatch_release(item, now + 300);
 	dispatch_run(&o);
@@ -426,7 +421,7 @@ START_TEST(a_deposed_owner_clears_its_claim)
 	dispatch_run(&o);
 	flags_seen(QUEUE_HELD, 7);
 	submitted_end(STORE_TAKE, 6, 0, STORE_CHANGED, 7);
-	owner = true;
+	dispatch_park(&o, &o.queue, false);
 	flags_seen(QUEUE_HELD | QUEUE_RETRY, 8);
 	flags_seen(0, 9);
 	dispatch_run(&o);
@@ -451,6 +446,27 @@ START_TEST(a_claim_is_lost)
 	dispatch_release(item, now);
 	dispatch_run(&o);
 	ck_assert(!claim_allows(&o, item) && !submitted);
+}
+END_TEST
+
+START_TEST(only_a_failed_attempt_is_recorded)
+{
+	struct item *sent = cluster_entry_add(0), *deferred;
+
+	flags_seen(QUEUE_CLAIMED, 5);
+	dispatch_remove(&o, sent);
+	ck_assert_uint_eq(o.queue.changed.len, 0);
+	add("a.example", 1, 0);
+	deferred = dispatch_find(&o, 2);
+	deferred->attempts++;
+	dispatch_release(deferred, now + 300);
+	ck_assert_uint_eq(o.queue.changed.len, sizeof(uint64_t));
+	/* A former leader stores the record before it forgets the item, and does not remove it then. */
+	dispatch_park(&o, &o.queue, true);
+	ck_assert(!dispatch_forget(&o, &o.queue));
+	keel_buffer_clear(&o.queue.changed);
+	deferred->schedule.changed = false;
+	ck_assert(dispatch_forget(&o, &o.queue) && !o.queue.changed.len);
 }
 END_TEST
 
@@ -482,6 +498,7 @@ int main(void)
 	tcase_add_test(tc, a_successor_waits_for_a_claim);
 	tcase_add_test(tc, a_deposed_owner_clears_its_claim);
 	tcase_add_test(tc, a_claim_is_lost);
+	tcase_add_test(tc, only_a_failed_attempt_is_recorded);
 	tcase_add_test(tc, a_lone_node_ignores_claims);
 	return suite_run("dispatch", tc);
 }
