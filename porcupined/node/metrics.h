@@ -67,6 +67,7 @@
 	X(COUNTER,   imap_cache_hits,  "porcupined_imap_cache_lookups_total", "result=\"hit\"", "Look-ups in the cache of parsed messages, by result.") \
 	X(COUNTER,   imap_cache_misses, "porcupined_imap_cache_lookups_total", "result=\"miss\"", "Look-ups in the cache of parsed messages, by result.") \
 	X(GAUGE,     queued,           "porcupined_queue_recipients", NULL, "Remote recipients in the outbound queue.") \
+	X(GAUGE,     queue_unreachable, "porcupined_queue_unreachable_destinations", NULL, "Destinations to which this node cannot send mail although another node can.") \
 	X(GAUGE,     relays,           "porcupined_queue_connections", NULL, "Open outbound connections.") \
 	X(GAUGE,     dane_unavailable, "porcupined_dane_unavailable", NULL, "1 if the DNS root's keys did not validate at the last check, so that mail is sent without DANE.") \
 	X(COUNTER,   sts_failures,     "porcupined_mta_sts_failures_total", NULL, "MTA-STS policies that could not be fetched or were invalid.") \

@@ -11,15 +11,15 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/claim.h"
+#include "porcupined/outbound/loan.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define NOTICES "!"        /* the domain of entries with a notice */
-#define JOBS '@'           /* begins the domain of entries with a job; a list's address may follow */
-#define BULK_SHARE 4       /* bulk mail leaves one in so many connections to other mail */
-#define BEHIND_ONE 8       /* messages that wait behind a connection before another one is made */
-#define SLOW_SECONDS 60    /* without more connections, after a server has asked for less traffic */
-#define SETTLING_MOST 1000 /* transactions at one time: each holds a report in memory */
+#define NOTICES "!"     /* the domain of entries with a notice */
+#define JOBS '@'        /* begins the domain of entries with a job; a list's address may follow */
+#define BULK_SHARE 4    /* bulk mail leaves one in so many connections to other mail */
+#define BEHIND_ONE 8    /* messages that wait behind a connection before another one is made */
+#define SLOW_SECONDS 60 /* without more connections, after a server has asked for less traffic */
 
 uint64_t dispatch_now(void)
 {
@@ -36,9 +36,9 @@ static int by_domain(const void *a, const void *b)
 	return order ? order : strcmp(x->route, y->route);
 }
 
-static int by_number(const void *a, const void *b)
+static int by_key(const void *a, const void *b)
 {
-	const uint64_t x = ((const struct item *)a)->number, y = ((const struct item *)b)->number;
+	const uint64_t x = ((const struct item *)a)->key, y = ((const struct item *)b)->key;
 
 	return x < y ? -1 : x > y;
 }
@@ -89,6 +89,8 @@ static struct destination *destination_of(struct outbound *o, const struct route
 	TAILQ_INIT(&d->due);
 	TAILQ_INIT(&d->bulk);
 	TAILQ_INIT(&d->waiting);
+	TAILQ_INIT(&d->loans);
+	d->reach.turn = (unsigned)random();
 	d->soonest = UINT64_MAX;
 	d->most = 1;
 	TAILQ_INSERT_TAIL(&o->destinations, d, link);
@@ -103,11 +105,26 @@ static struct destination *entry_destination(struct outbound *o, const char *sen
 	return destination_of(o, route, entry_domain(o, route, recipient, entry, flags), queue_flags_job(flags));
 }
 
+static void destination_free(void *at)
+{
+	struct destination *d = at;
+
+	free(d->reach.failure);
+	free(d);
+}
+
+static bool destination_is_unused(const struct destination *d, uint64_t now)
+{
+	if (d->items_n || d->relays || d->slow_until)
+		return false;
+	return !d->reach.rescues && !d->reach.blamed && d->reach.shared_until <= now;
+}
+
 static void drop_destination(struct outbound *o, struct destination *d)
 {
 	TAILQ_REMOVE(&o->destinations, d, link);
 	tdelete(d, &o->domains, by_domain);
-	free(d);
+	destination_free(d);
 }
 
 /* ---- entries --------------------------------------------------------------------------------------------------- */
@@ -118,6 +135,7 @@ static void free_item(void *at)
 
 	free(item->sender);
 	free(item->said);
+	free(item->reply);
 	free(item);
 }
 
@@ -139,7 +157,8 @@ static bool item_is_parked(const struct item *item)
 /* When an item that waits is next looked at. */
 static uint64_t item_wake_time(const struct item *item)
 {
-	if (item_is_parked(item))
+	/* The owner of a borrowed item clears its claim. */
+	if (item_is_parked(item) || (item->queue->borrowed && item_is_claimed(item)))
 		return UINT64_MAX;
 	return item_is_claimed(item) ? item->clear_due : is_held(item) ? UINT64_MAX : item->due;
 }
@@ -197,13 +216,14 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	if (d) {
 		*item = (struct item){ .message = *message,
 				       .number = mail_queue_number(message),
+				       .key = mail_queue_number(message) | (queue->borrowed ? DISPATCH_BORROWED : 0),
 				       .queue = queue,
 				       .sender = sender,
 				       .recipient = recipient,
 				       .entry = entry,
 				       .to = d,
 				       .busy = true };
-		found = tsearch(item, &o->items, by_number);
+		found = tsearch(item, &o->items, by_key);
 		ret = !found ? -ENOMEM : *found != item ? -EEXIST : 0;
 	}
 	if (ret) {
@@ -216,7 +236,7 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	queue->items_n++;
 	if (message->lsn > queue->newest)
 		queue->newest = message->lsn;
-	keel_gauge_add(&node_metric.queued, 1);
+	keel_gauge_add(&node_metric.queued, !queue->borrowed);
 	item->domain_held = holds_cover(o->rules, item);
 	item->message.flags = 0;
 	claim_observe(o, item, message);
@@ -224,10 +244,10 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	return 0;
 }
 
-struct item *dispatch_find(struct outbound *o, uint64_t number)
+struct item *dispatch_find(struct outbound *o, uint64_t key)
 {
-	const struct item key = { .number = number };
-	struct item **found = tfind(&key, &o->items, by_number);
+	const struct item wanted = { .key = key };
+	struct item **found = tfind(&wanted, &o->items, by_key);
 
 	return found ? *found : NULL;
 }
@@ -245,7 +265,9 @@ void dispatch_record(struct item *item)
 /* A job waits for seconds only, and burdens no other server. */
 static bool item_needs_record(const struct item *item)
 {
-	if (item->gone || item->over || queue_flags_job(item->message.flags))
+	if (item->queue->borrowed || queue_flags_job(item->message.flags))
+		return false;
+	if (item->gone || item->over)
 		return false;
 	if (item->attempts != item->schedule.attempts)
 		return true;
@@ -259,11 +281,11 @@ void dispatch_remove(struct outbound *o, struct item *item)
 		dispatch_record(item);
 	if (!item->busy)
 		unlist(item);
-	tdelete(item, &o->items, by_number);
+	tdelete(item, &o->items, by_key);
 	item->to->items_n--;
 	o->items_n--;
 	item->queue->items_n--;
-	keel_gauge_add(&node_metric.queued, -1);
+	keel_gauge_add(&node_metric.queued, item->queue->borrowed ? 0 : -1);
 	free_item(item);
 }
 
@@ -291,8 +313,7 @@ static void item_select(const void *node, VISIT visit, void *arg)
 		keel_buffer_append(&selection->items, node, sizeof(void *));
 }
 
-/* Returns the items of a queue, to free(); false if out of memory. */
-static bool queue_items(struct outbound *o, const struct outbound_queue *queue, struct item ***items, size_t *n)
+bool dispatch_items(struct outbound *o, const struct outbound_queue *queue, struct item ***items, size_t *n)
 {
 	struct selection selection = { queue };
 
@@ -307,7 +328,7 @@ void dispatch_park(struct outbound *o, struct outbound_queue *queue, bool parked
 	KEEL_AUTO_FREE struct item **items = NULL;
 	size_t n;
 
-	if (queue->parked == parked || !queue_items(o, queue, &items, &n))
+	if (queue->parked == parked || !dispatch_items(o, queue, &items, &n))
 		return;
 	queue->parked = parked;
 	for (size_t i = 0; i < n; i++)
@@ -320,7 +341,7 @@ bool dispatch_forget(struct outbound *o, struct outbound_queue *queue)
 	KEEL_AUTO_FREE struct item **items = NULL;
 	size_t n;
 
-	if (queue->changed.len || !queue_items(o, queue, &items, &n))
+	if (queue->changed.len || !dispatch_items(o, queue, &items, &n))
 		return false;
 	for (size_t i = 0; i < n; i++)
 		if (items[i]->busy || !(items[i]->gone || item_is_parked(items[i])))
@@ -411,7 +432,7 @@ static void wake_one(struct outbound *o, struct item *item, uint64_t now)
 	} else if (!item->over) {
 		unlist(item);
 		enlist(item, now);
-	} else if (o->settling < SETTLING_MOST) {
+	} else if (o->settling < DISPATCH_SETTLING_MAX) {
 		unlist(item);
 		settle_over(o, item);
 	} else {
@@ -465,7 +486,7 @@ static void notices_run(struct outbound *o, struct destination *d)
 	struct item *items[SMTP_CLIENT_RECIPIENTS];
 	size_t n;
 
-	while (o->settling < SETTLING_MOST && (n = dispatch_take(o, d, items)))
+	while (o->settling < DISPATCH_SETTLING_MAX && (n = dispatch_take(o, d, items)))
 		settle(o, items, NULL, n, "");
 }
 
@@ -501,7 +522,7 @@ void dispatch_run(struct outbound *o)
 			d->slow_until = 0;
 			d->most++;
 		}
-		if (!d->items_n && !d->relays && !d->slow_until) {
+		if (destination_is_unused(d, now)) {
 			drop_destination(o, d);
 			continue;
 		}
@@ -510,8 +531,12 @@ void dispatch_run(struct outbound *o)
 			notices_run(o, d);
 			continue;
 		}
-		if (!sends || o->settling >= SETTLING_MOST)
+		if (!sends || o->settling >= DISPATCH_SETTLING_MAX)
 			continue;
+		if (d->reach.failure) {
+			dispatch_fail(o, d, d->reach.failure);
+			continue;
+		}
 		if (*d->domain == JOBS ? !jobs_run(o, d)
 				       : o->relays_n >= o->rules->queue.connections || !wants_relay(o, d))
 			continue;
@@ -562,7 +587,6 @@ void dispatch_slow_down(struct destination *d)
 void dispatch_fail(struct outbound *o, struct destination *d, const struct attempt *attempt)
 {
 	struct item *items[SMTP_CLIENT_RECIPIENTS];
-	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
 	const unsigned relays = d->relays - d->detours;
 	size_t n;
 
@@ -571,11 +595,9 @@ void dispatch_fail(struct outbound *o, struct destination *d, const struct attem
 	if (relays > 1)
 		return;
 	d->broken = 0;
-	for (size_t i = 0; i < SMTP_CLIENT_RECIPIENTS; i++)
-		outcomes[i] = attempt->outcome;
 	/* the rest stays due: another connection decides on it */
-	while (o->settling < SETTLING_MOST && (n = dispatch_take(o, d, items)))
-		settle(o, items, outcomes, n, attempt->server);
+	while (o->settling < DISPATCH_SETTLING_MAX && (n = dispatch_take(o, d, items)))
+		loan_settle(o, items, n, attempt, LOAN_DESTINATION);
 }
 
 void dispatch_init(struct outbound *o)
@@ -586,6 +608,6 @@ void dispatch_init(struct outbound *o)
 void dispatch_free(struct outbound *o)
 {
 	tdestroy(o->items, free_item);
-	tdestroy(o->domains, free);
+	tdestroy(o->domains, destination_free);
 	o->items = o->domains = NULL;
 }

@@ -22,6 +22,10 @@
 #define DISPATCH_JOBS_MAX 8      /* that run at once, without those of lists */
 #define DISPATCH_LIST_JOBS_MAX 4 /* each of another list */
 
+#define DISPATCH_SETTLING_MAX 1000 /* transactions at one time: each holds a report in memory */
+/* In the key of an item that another node has lent. This node may follow the same queue itself. */
+#define DISPATCH_BORROWED (UINT64_C(1) << 63)
+
 /* What came of a try. */
 struct attempt {
 	struct smtp_outcome outcome;
@@ -35,6 +39,7 @@ struct outbound_queue {
 	struct intake *intake;
 	uint64_t newest, ready; /* LSN of the last entry that came; of the last one that may be sent */
 	bool listing;           /* intake is working through a list of the queue, which may be out of date */
+	bool borrowed;          /* see borrow.h */
 	bool owned;             /* this node leads its shard */
 	uint64_t term;          /* counts the changes of that */
 	bool parked;  /* not owned, or without its schedule yet: only results and own claims are attended to */
@@ -50,6 +55,7 @@ struct outbound_queue {
 struct item {
 	struct store_message message;
 	uint64_t number; /* mail_queue_number() */
+	uint64_t key;    /* the number, perhaps with DISPATCH_BORROWED */
 	struct outbound_queue *queue;
 	char *sender, *recipient; /* one allocation, the sender's */
 	struct queue_entry entry; /* points there too */
@@ -68,7 +74,11 @@ struct item {
 		bool has_claim; /* the record has the end of the current claim */
 	} schedule;
 	unsigned attempts;
-	char *said;       /* what came of the last try; NULL = none has failed */
+	char *said; /* what came of the last try; NULL = none has failed */
+	/* Of a borrowed item. */
+	struct attempt *reply; /* that has deferred it, or NULL */
+	uint64_t polled;       /* monotonic seconds */
+
 	bool busy;        /* a relay has it, or the store */
 	bool listed;      /* as due */
 	bool domain_held; /* by queue.held_domains, unless an operator has retried this entry since */
@@ -78,6 +88,20 @@ struct item {
 
 TAILQ_HEAD(item_list, item);
 
+TAILQ_HEAD(loan_list, loan);
+
+/* See reach.h. Times are monotonic seconds. */
+struct reach {
+	unsigned rescues;        /* since this node last got a result */
+	bool suspected;          /* it has begun no session since the last of them */
+	struct attempt *failure; /* and has failed again, so its mail is lent without a try; else NULL */
+	bool blamed;             /* as last logged */
+	unsigned probes;
+	uint64_t rescue_time, probe_due, shared_until;
+	uint64_t borrower; /* the node of the last rescue, or 0 */
+	unsigned turn;     /* selects one otherwise */
+};
+
 /* Everything for one domain. */
 struct destination {
 	TAILQ_ENTRY(destination) link;
@@ -85,13 +109,15 @@ struct destination {
 	struct item_list bulk;    /* the same with QUEUE_BULK, which follow those */
 	struct item_list waiting; /* for their time, or an operator */
 	size_t items_n, due_n;
-	uint64_t soonest;    /* nothing that waits is due before */
-	unsigned relays;     /* or running jobs */
-	unsigned most;       /* connections that make sense: see dispatch_served() */
-	unsigned leaving;    /* relays that are ending because they exceed most */
-	unsigned detours;    /* relays that carry a deferred message to further servers, and take no other mail */
-	uint64_t slow_until; /* monotonic seconds until which most does not grow; 0 = it may */
-	unsigned broken;     /* messages in a row at which all servers went away */
+	uint64_t soonest;       /* nothing that waits is due before */
+	unsigned relays;        /* or running jobs */
+	unsigned most;          /* connections that make sense: see dispatch_served() */
+	unsigned leaving;       /* relays that are ending because they exceed most */
+	unsigned detours;       /* relays that carry a deferred message to further servers, and take no other mail */
+	uint64_t slow_until;    /* monotonic seconds until which most does not grow; 0 = it may */
+	unsigned broken;        /* messages in a row at which all servers went away */
+	struct loan_list loans; /* oldest first */
+	struct reach reach;
 	/* With the domain, it is the key. "": no route. */
 	char route[ROUTE_NAME_SIZE];
 	char domain[]; /* lower case */
@@ -116,7 +142,7 @@ struct outbound {
 	struct store_account account; /* QUEUE_ADDRESS; its id is zero until schedule.c has found it */
 	uint64_t reviewed;            /* monotonic seconds: see queues_review() */
 	bool sharded;
-	void *items; /* tsearch(3) tree of struct item, by number */
+	void *items; /* tsearch(3) tree of struct item, by key */
 	size_t items_n;
 	void *domains; /* the same of struct destination, by domain */
 	struct destination_list destinations;
@@ -128,6 +154,8 @@ struct outbound {
 	const struct queue_transport *_Atomic transport; /* see peers.h */
 	struct keel_worker_pool *askers;                 /* NULL before the first question */
 	uint64_t inquiry_due;                            /* monotonic seconds */
+	struct outbound_queue *borrowed;
+	uint64_t incarnation; /* changes when borrowed items are lost */
 	uint64_t serial;
 	bool replicated;
 	bool draining, drained, halted;
@@ -141,7 +169,9 @@ void dispatch_init(struct outbound *o);
 /* Takes over sender (one allocation with recipient behind it). 0 or -errno; -EEXIST: it is there already. */
 int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct store_message *message, char *sender,
 		 char *recipient);
-struct item *dispatch_find(struct outbound *o, uint64_t number);
+struct item *dispatch_find(struct outbound *o, uint64_t key);
+/* Returns the items of a queue, to free(); false if out of memory. */
+bool dispatch_items(struct outbound *o, const struct outbound_queue *queue, struct item ***items, size_t *n);
 /* Stops or resumes sending a queue's items. */
 void dispatch_park(struct outbound *o, struct outbound_queue *queue, bool parked);
 /* Forgets the items of a parked queue, unless one is busy or has something to be stored. Returns whether it did. */

@@ -23,13 +23,20 @@ struct inquiry {
 	} claims[ENTRIES_MAX];
 };
 
+/* The command that has claimed a busy item may not have returned yet. */
+static bool item_may_have_claim(const struct item *item)
+{
+	return item && (item->busy || item->over || claim_is_own(item));
+}
+
 void inquiry_answer(struct outbound *outbound, struct keel_cursor *in, struct keel_buffer *answer)
 {
 	while (keel_cursor_left(in) >= sizeof(uint64_t)) {
-		const struct item *item = dispatch_find(outbound, keel_cursor_le64(in));
+		const uint64_t number = keel_cursor_le64(in);
 
-		/* The command that has claimed a busy item may not have returned yet. */
-		keel_buffer_putc(answer, item && (item->busy || item->over || claim_is_own(item)));
+		keel_buffer_putc(answer,
+				 item_may_have_claim(dispatch_find(outbound, number)) ||
+					 item_may_have_claim(dispatch_find(outbound, number | DISPATCH_BORROWED)));
 	}
 }
 
@@ -59,7 +66,7 @@ static bool item_awaits_claim(const struct item *item)
 {
 	if (item->busy || item->gone || item->over)
 		return false;
-	return claim_is_foreign(item) && !item->queue->parked;
+	return claim_is_foreign(item) && !item->queue->parked && !item->queue->borrowed;
 }
 
 static void inquiry_free(struct inquiry *inquiry)

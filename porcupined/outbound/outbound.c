@@ -6,12 +6,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "porcupined/outbound/borrow.h"
 #include "porcupined/outbound/dispatch.h"
 #include "porcupined/outbound/inquiry.h"
 #include "porcupined/outbound/intake.h"
+#include "porcupined/outbound/loan.h"
 #include "porcupined/outbound/peers.h"
 #include "porcupined/outbound/queues.h"
+#include "porcupined/outbound/reach.h"
 #include "porcupined/outbound/schedule.h"
 #include "porcupined/outbound/signing.h"
 #include "porcupined/outbound/verify.h"
@@ -52,8 +56,11 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct outbound *o = arg;
 
-	if (dispatch_now() != o->reviewed)
+	if (dispatch_now() != o->reviewed) {
 		queues_review(o);
+		reach_review(o);
+		borrow_expire(o);
+	}
 	resolver_refresh(o->resolver);
 	resolver_refresh(o->hop_resolver);
 	relay_end_waiting(o);
@@ -171,6 +178,8 @@ static int set_up(struct outbound *o)
 	const struct node_settings *s = o->node->settings;
 	int ret;
 
+	if (getentropy(&o->incarnation, sizeof(o->incarnation)))
+		return -errno;
 	o->base = event_base_new();
 	o->tls = tls_client_new(false);
 	o->tls_verified = tls_client_new(true);
@@ -250,7 +259,9 @@ void outbound_free(struct outbound **at)
 	resolver_free(&o->resolver);
 	resolver_free(&o->hop_resolver);
 	verifier_free(&o->verifier);
+	loans_free(o);
 	dispatch_free(o);
+	borrow_exit(o);
 	queues_exit(o);
 	if (o->tick)
 		event_free(o->tick);

@@ -8,7 +8,9 @@
 
 /* The numbers are part of the protocol. */
 enum peers_question {
-	PEERS_CLAIMS = 1,
+	PEERS_CLAIMS = 1, /* see inquiry.h */
+	PEERS_LEND,       /* these two: see borrow.h */
+	PEERS_RESULTS,
 };
 
 /* Runs a job on a thread that may wait for peers, and its done() on the outbound thread. False: it does not run. */

@@ -16,6 +16,8 @@
 #include "porcupined/outbound/dispatch.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
+#include "porcupined/outbound/loan.h"
+#include "porcupined/outbound/reach.h"
 #include "porcupined/outbound/relay.h"
 #include "porcupined/outbound/relay_route.h"
 #include "porcupined/node/metrics.h"
@@ -121,6 +123,8 @@ static void give_up_domain(struct relay *r)
 		outcome->fate = SMTP_FATE_LATER;
 		strcpy(outcome->status, "4.3.5");
 	}
+	if (r->to->relays - r->to->detours <= 1)
+		reach_note_failure(r->to, &r->trouble);
 	dispatch_fail(r->o, r->to, &r->trouble);
 }
 
@@ -145,7 +149,10 @@ static void relay_fail(struct relay *r)
 	if (r->n && !surplus) {
 		for (size_t i = 0; i < r->n; i++)
 			r->outcomes[i] = r->trouble.outcome;
-		settle(r->o, r->items, r->outcomes, r->n, r->trouble.server);
+		if (r->dismissed)
+			settle(r->o, r->items, r->outcomes, r->n, r->trouble.server);
+		else
+			loan_settle(r->o, r->items, r->n, &r->trouble, LOAN_MESSAGE);
 		r->n = 0;
 	}
 	end(r);
@@ -371,6 +378,7 @@ static void run(struct relay *r)
 				arm(r);
 			return;
 		case SMTP_CLIENT_READY:
+			reach_note_session(r->o, r->to);
 			if (r->ended)
 				smtp_client_lost(r->client, "the server has closed the connection");
 			else if (!relay_message_next(r, &out))

@@ -65,6 +65,7 @@ struct relay {
 	bool plain;      /* TLS has failed with this server: without it */
 	bool unreadable; /* the message under way is: that is not the server's fault */
 	bool throttled;  /* the last server that was offered the message answered 421 */
+	bool dismissed;  /* a server has closed the connection within the message: that is its reply */
 	bool progress;   /* a server has decided on a message */
 };
 

@@ -9,6 +9,7 @@
 
 #include "porcupined/message/message.h"
 #include "porcupined/outbound/claim.h"
+#include "porcupined/outbound/loan.h"
 #include "porcupined/outbound/relay.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -97,7 +98,11 @@ static void put_back(struct relay *r, int error, const char *unsigned_why)
 		 KEEL_N(r->items[0]->number), "why", strerror(-error), NULL);
 	for (size_t i = 1; i < r->n; i++)
 		outcomes[i] = outcomes[0];
-	settle(r->o, r->items, outcomes, r->n, "");
+	/* A read uses every replica, but another node may have the key. */
+	if (unsigned_why)
+		loan_settle(r->o, r->items, r->n, &(struct attempt){ outcomes[0] }, LOAN_MESSAGE);
+	else
+		settle(r->o, r->items, outcomes, r->n, "");
 	r->n = 0;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "porcupined/outbound/claim.h"
+#include "porcupined/outbound/reach.h"
 #include "porcupined/outbound/relay.h"
 
 /* Servers that may defer a message in one attempt. Greylisting would otherwise cost a connection to each address. */
@@ -147,6 +148,7 @@ void relay_message_done(struct relay *r)
 		}
 	}
 	r->n = left;
+	r->dismissed = r->ended;
 	r->throttled = smtp_client_trouble(r->client)->code == 421;
 	r->sending = r->unreadable = false;
 	if (rate_limited)
@@ -158,6 +160,8 @@ void relay_message_done(struct relay *r)
 	if (!r->progress)
 		dispatch_served(r->o, r->to);
 	r->progress = true;
+	if (outcomes[0].code)
+		reach_note_result(r->to);
 	settle(r->o, items, outcomes, n, server);
 }
 

@@ -279,6 +279,18 @@ static void settlement_add(struct outbound *o, struct settlement **all, enum cou
 		(*s)->failures[(*s)->failures_n++] = *result;
 }
 
+/* The owner of a borrowed item decides on its next attempt, and on its end. */
+static void reply_keep(struct item *item, const struct smtp_outcome *outcome, const char *server)
+{
+	free(item->reply);
+	item->reply = malloc(sizeof(*item->reply));
+	if (item->reply) {
+		item->reply->outcome = *outcome;
+		snprintf(item->reply->server, sizeof(item->reply->server), "%s", server);
+	}
+	dispatch_release(item, UINT64_MAX);
+}
+
 void settle(struct outbound *o, struct item **items, const struct smtp_outcome *outcomes, size_t n, const char *server)
 {
 	struct settlement *all[COURSE_COUNT] = { 0 };
@@ -289,6 +301,10 @@ void settle(struct outbound *o, struct item **items, const struct smtp_outcome *
 		struct queue_failure result;
 		enum course course;
 
+		if (outcomes && outcomes[i].fate == SMTP_FATE_LATER && item->queue->borrowed) {
+			reply_keep(item, &outcomes[i], server);
+			continue;
+		}
 		if (outcomes) {
 			course = judge(o, item, &outcomes[i], server, chance);
 			result = (struct queue_failure){ .status = outcomes[i].status,

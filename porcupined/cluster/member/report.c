@@ -167,7 +167,8 @@ bool member_report_update(struct member *member)
 	const unsigned flags = (member->full ? CLUSTER_NODE_FULL : 0) | (member->error[0] ? CLUSTER_NODE_FAILED : 0) |
 			       cluster_disk_flags(&member->progress.disk) |
 			       (member_splits_lack_space(member) ? CLUSTER_NODE_NO_SPLIT_SPACE : 0) |
-			       (node_metric.handover_stuck ? CLUSTER_NODE_STUCK : 0);
+			       (node_metric.handover_stuck ? CLUSTER_NODE_STUCK : 0) |
+			       (node_metric.queue_unreachable ? CLUSTER_NODE_UNSENT : 0);
 	const uint64_t unreachable = unreachable_find(member);
 	struct cluster_row *rows = malloc((member->group_count + 1) * sizeof(*rows));
 	bool changed = flags != report->flags || member->group_count != report->count ||

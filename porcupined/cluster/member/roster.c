@@ -15,6 +15,7 @@ static void roster_fill(struct member *member, void *peers)
 		if (node->id == member->id)
 			continue;
 		row.answers = peer && member_peer_is_up(peer) && peer->version >= VERSION_QUESTIONS;
+		row.impaired = peer && (peer->report.flags & (CLUSTER_NODE_UNSENT | CLUSTER_NODE_IMPAIRED));
 		keel_buffer_append(peers, &row, sizeof(row));
 	}
 }

@@ -14,6 +14,10 @@
 
 enum { STATUS_PING = 1, STATUS_VERDICT = 2, STATUS_IDLE = 4, STATUS_RELAXED = 8 };
 
+/* The upper half of those flags carries the four node flags for which a report has no room. */
+#define STATUS_NODE_FLAGS 0xf0u
+#define STATUS_NODE_SHIFT 4
+
 static bool node_is_root(const struct member *member, uint64_t node)
 {
 	return cluster_shard_find_node(&member->map.root, node) != NULL;
@@ -82,6 +86,7 @@ void member_status_send(struct member_peer *peer, struct member_peer *relay, boo
 	if (member_peer_shares_group(peer) && member->version >= CLUSTER_VERSION_READS)
 		peer->relaxing = member_idle_encode(peer, &idle);
 	flags |= (idle.len ? STATUS_IDLE : 0) | (peer->relaxing ? STATUS_RELAXED : 0);
+	flags |= member->report.flags >> STATUS_NODE_SHIFT & STATUS_NODE_FLAGS;
 	keel_buffer_le64(&body, member->map.index);
 	keel_buffer_le32(&body, (uint32_t)member->report.unreachable);
 	keel_buffer_le16(&body, (uint16_t)member->report.disk_ms);
@@ -231,6 +236,7 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	member_idle_compare(peer, &report);
 	cluster_report_free(&peer->report);
 	peer->report = report;
+	peer->report.flags |= (flags & STATUS_NODE_FLAGS) << STATUS_NODE_SHIFT;
 	peer->report.unreachable = unreachable;
 	peer->report.disk_ms = disk_ms;
 	peer->report_time = peer->member->now;

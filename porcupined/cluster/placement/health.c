@@ -12,6 +12,14 @@
 #define FAULTS_NAMED_MAX 3
 #define FOUNDING_TERM_MAX 3 /* that a new shard's first election may reach */
 
+/* The flags of a node that the summary names, whatever else it reports. */
+static const struct {
+	unsigned flag;
+	const char *text;
+} problems[] = {
+	{ CLUSTER_NODE_UNSENT, "cannot send mail that other nodes can" },
+};
+
 struct tally {
 	unsigned shards_full;
 	bool majority_lost;
@@ -183,7 +191,24 @@ const struct cluster_node *cluster_view_unreachable(const struct cluster_view *v
 	return sighting->up ? cluster_map_find(view->map, sighting->report->unreachable) : NULL;
 }
 
-/* Appends the first few slow disks and broken links. Returns whether there is any. */
+/* Returns how many it has appended. */
+static unsigned problems_describe(char *text, size_t size, const struct cluster_node *node,
+				  const struct cluster_sighting *sighting)
+{
+	unsigned count = 0;
+
+	for (size_t i = 0; sighting->up && i < sizeof(problems) / sizeof(*problems); i++) {
+		const size_t len = strlen(text);
+
+		if (!(sighting->report->flags & problems[i].flag))
+			continue;
+		snprintf(text + len, size - len, "; %s %s", node->name, problems[i].text);
+		count++;
+	}
+	return count;
+}
+
+/* Appends the first few slow disks, problems and broken links. Returns whether there is any. */
 static bool faults_describe(char *text, size_t size, const struct cluster_view *view)
 {
 	unsigned count = 0;
@@ -199,6 +224,7 @@ static bool faults_describe(char *text, size_t size, const struct cluster_view *
 				 cluster_disk_state_name(disk));
 			count++;
 		}
+		count += problems_describe(text, size, node, &view->sightings[i]);
 		/* Both ends report a link. */
 		if (!far || (far < node && cluster_view_unreachable(view, far->id) == node))
 			continue;

@@ -13,6 +13,8 @@ enum {
 	CLUSTER_NODE_ASKING = 16,         /* its peers are to probe their disks, for comparison */
 	CLUSTER_NODE_PROBED = 32,         /* it has done so for long enough that disk_ms is current */
 	CLUSTER_NODE_NO_SPLIT_SPACE = 64, /* a split waits, because its disk has no room for the new indexes */
+	/* The flags from here on travel in the header of a status. Older releases send and see none of them. */
+	CLUSTER_NODE_UNSENT = 256, /* it cannot send mail that other nodes can */
 	/* Any of these: it is given no work that another node can do. */
 	CLUSTER_NODE_IMPAIRED = CLUSTER_NODE_FAILED | CLUSTER_NODE_SLOW | CLUSTER_NODE_STALLED,
 };

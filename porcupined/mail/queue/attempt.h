@@ -26,7 +26,8 @@ struct admin_attempt {
 /* Another node of the cluster. */
 struct queue_peer {
 	uint64_t id;
-	bool answers; /* it is up, and its release knows the questions of an outbound thread */
+	bool answers;  /* it is up, and its release knows the questions of an outbound thread */
+	bool impaired; /* it has trouble of its own, such as mail that only other nodes can send */
 };
 
 static inline const struct queue_peer *queue_peers_get(const struct keel_buffer *peers, size_t *n)

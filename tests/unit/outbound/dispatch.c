@@ -10,6 +10,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/claim.h"
+#include "porcupined/outbound/loan.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tests/unit/keel/suite.h"
 
@@ -56,6 +57,12 @@ void settle(struct outbound *out, struct item **items, const struct smtp_outcome
 	settled += n;
 	for (size_t i = 0; i < n; i++)
 		dispatch_release(items[i], now + 300);
+}
+
+void loan_settle(struct outbound *out, struct item **items, size_t n, const struct attempt *failure,
+		 enum loan_scope scope)
+{
+	settle(out, items, NULL, n, failure->server);
 }
 
 void job_start(struct outbound *out, struct item *item)

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Mail that this node cannot send is lent to another node, which makes one attempt; see borrow.h for its side. The
+ * items stay busy meanwhile, and both tries count as one attempt. Outbound thread only.
+ */
+#ifndef PORCUPINED_OUTBOUND_LOAN_H
+#define PORCUPINED_OUTBOUND_LOAN_H
+
+#include "porcupined/outbound/dispatch.h"
+
+enum loan_scope {
+	LOAN_MESSAGE,     /* the failure may be this message's alone */
+	LOAN_DESTINATION, /* no server has begun a session */
+};
+
+/* Whether another node may do better. A server that has replied 4yz wants a pause, from any address. */
+static inline bool outcome_may_be_local(const struct smtp_outcome *outcome)
+{
+	return outcome->fate == SMTP_FATE_LATER && outcome->code / 100 != 4;
+}
+
+/* As settle() with one outcome for all items, but after another node has tried if that may help. */
+void loan_settle(struct outbound *outbound, struct item **items, size_t n, const struct attempt *failure,
+		 enum loan_scope scope);
+/* After the post box has run for the last time, and before dispatch_free(). */
+void loans_free(struct outbound *outbound);
+
+#endif
