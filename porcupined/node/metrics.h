@@ -124,6 +124,7 @@
 	X(COUNTER,   cluster_leader_transfers, "porcupined_cluster_leader_transfers_total", NULL, "Changes of leader to this node that the former leader asked for; the others follow a timeout or a new group.") \
 	X(GAUGE,     cluster_disks_slow, "porcupined_cluster_disks_slow", NULL, "Nodes with a slow or stalled disk, as this node sees them.") \
 	X(GAUGE,     cluster_peers_relayed, "porcupined_cluster_peers_relayed", NULL, "Nodes that this node reaches only through a third one.") \
+	X(GAUGE,     cluster_out,      "porcupined_cluster_out_of_service", NULL, "1 while this node's requests fail and those of most nodes do not.") \
 	X(GAUGE,     disk_slow,        "porcupined_disk_slow", NULL, "1 if this node has stepped back because its disk is far slower than those of its peers.") \
 	X(GAUGE,     stalled,          "porcupined_stalled", NULL, "1 if this node's disk or one of its threads has made no progress for 10 seconds.") \
 	X(GAUGE,     heap,             "porcupined_heap_bytes", NULL, "Bytes allocated with malloc and not yet freed, whether resident or not.") \

@@ -68,7 +68,7 @@ static enum rank replica_rank(const struct member *member, const struct cluster_
 		return RANK_NONE;
 	if (sighting->unanswered)
 		return RANK_UNANSWERED;
-	if (flags & CLUSTER_NODE_SLOW)
+	if (flags & CLUSTER_NODE_AVOIDED)
 		return RANK_SLOW;
 	if (flags & CLUSTER_NODE_FULL)
 		return node->id == shard->leader ? RANK_FULL_LEADER : RANK_FULL;
@@ -200,7 +200,7 @@ static enum mail_peer host_await(struct mail_host *host, uint64_t node)
 
 	if (!peer || !member_peer_await(peer))
 		return MAIL_PEER_SILENT;
-	return peer->report.flags & CLUSTER_NODE_SLOW ? MAIL_PEER_SLOW : MAIL_PEER_WORKING;
+	return peer->report.flags & CLUSTER_NODE_AVOIDED ? MAIL_PEER_SLOW : MAIL_PEER_WORKING;
 }
 
 void member_host_init(struct member *member)

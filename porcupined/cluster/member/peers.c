@@ -5,6 +5,9 @@
 
 #define LINK_DEAD_MS 4500 /* of owing a frame */
 #define LINK_YOUNG_MS 1000
+#define RELAPSE_MS 20000 /* between two links that end in silence */
+#define RELAPSE_COUNTS_MS 5000
+#define PADDING_SIZE 10000 /* more than a jumbo frame */
 
 void member_log_refusal(const char *address, const char *why)
 {
@@ -33,7 +36,24 @@ struct member_peer *member_peer_find(struct member *member, uint64_t id)
 bool member_peer_is_linked(const struct member_peer *peer)
 {
 	member_check_thread(peer->member);
-	return peer->link && (!peer->expect_time || peer->expect_time + PEER_SILENT_MS > peer->member->now);
+	if (!peer->link || peer->unproven)
+		return false;
+	return !peer->expect_time || peer->expect_time + PEER_SILENT_MS > peer->member->now;
+}
+
+/* After a pause of this node, frames may be waiting unread. */
+static bool link_is_silent(const struct member_peer *peer)
+{
+	return !member_peer_is_linked(peer) && peer->member->progress.resumed_time <= peer->linked_time;
+}
+
+bool member_peer_keeps_failing(const struct member_peer *peer)
+{
+	const uint64_t now = peer->member->now;
+
+	if (peer->relapse_time && now < peer->relapse_time + RELAPSE_COUNTS_MS)
+		return true;
+	return peer->link && peer->unproven && link_is_silent(peer) && now >= peer->linked_time + LINK_YOUNG_MS;
 }
 
 bool member_peer_is_up(const struct member_peer *peer)
@@ -48,6 +68,20 @@ void member_peer_expect(struct member_peer *peer)
 		peer->expect_time = peer->member->now;
 }
 
+/* The link is about to close. */
+static void silence_note(struct member_peer *peer)
+{
+	const uint64_t now = peer->member->now;
+
+	/* When both nodes dial at once, one link closes before its first frame. */
+	if (link_is_silent(peer) && now >= peer->linked_time + LINK_YOUNG_MS) {
+		if (peer->silence_time && now < peer->silence_time + RELAPSE_MS)
+			peer->relapse_time = now;
+		peer->silence_time = now;
+	}
+	peer->unproven = !member_peer_is_linked(peer);
+}
+
 static void peer_detach(struct member_peer *peer, const char *why)
 {
 	const struct cluster_node *node;
@@ -55,6 +89,7 @@ static void peer_detach(struct member_peer *peer, const char *why)
 	if (!peer->link)
 		return;
 	node = cluster_map_find(&peer->member->map, peer->id);
+	silence_note(peer);
 	peer_link_free(keel_take(peer->link));
 	if (node && why)
 		keel_log(KEEL_LOG_NOTICE, "cluster: peer disconnected", "name", node->name, "why", why, NULL);
@@ -295,6 +330,11 @@ static const char *link_on_frame(void *arg, const struct peer_frame *frame)
 	member_check_thread(peer->member);
 	peer->heard_time = peer->member->now = member_clock();
 	peer->expect_time = 0;
+	if (peer->unproven) {
+		peer->unproven = false;
+		peer->member->routes_changed = true;
+		peer->member->tick_time = 0;
+	}
 	if (peer->missed_time)
 		member_leader_heard(peer);
 	cluster_contact_hear(&peer->contact);
@@ -309,6 +349,17 @@ static void link_on_close(void *arg, const char *why, bool refused)
 	if (refused)
 		member_log_refusal(member_peer_address(peer), why);
 	peer_detach(peer, why);
+}
+
+/*
+ * A path that drops large packets would carry a new link's statuses until the first message, and so seem to work time
+ * and again. Every release ignores an answer to the query 0.
+ */
+static void padding_send(struct member_peer *peer)
+{
+	static const uint8_t answer[PADDING_SIZE];
+
+	member_peer_send_through(peer, NULL, PEER_ANSWER, answer, sizeof(answer));
 }
 
 void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bool dialed)
@@ -330,7 +381,9 @@ void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bo
 	peer->expect_time = peer->map_time = peer->missed_time = 0;
 	member->routes_changed = true;
 	member->tick_time = 0;
-	cluster_contact_hear(&peer->contact);
+	if (!peer->unproven)
+		cluster_contact_hear(&peer->contact);
+	padding_send(peer);
 	member_status_send(peer, NULL, false);
 	member_tally_greet(peer);
 	if (!replaces)

@@ -135,6 +135,7 @@ void member_progress_tick(struct member *member)
 	progress->sample.elapsed_ms = (uint32_t)(elapsed_ms < pause_limit(member) ? elapsed_ms : pause_limit(member));
 	disk_sample(member, &progress->sample);
 	disk_judge(member);
+	member_outcomes_tick(member);
 	progress->sample = (struct cluster_disk_sample){ 0 };
 	if (cluster_disk_needs_probe(&progress->disk) && !member->journal.writing && !member->error[0] && !member->full)
 		journal_confirm(member->journal.journal);

@@ -166,6 +166,7 @@ bool member_report_update(struct member *member)
 	struct cluster_report *report = &member->report;
 	const unsigned flags = (member->full ? CLUSTER_NODE_FULL : 0) | (member->error[0] ? CLUSTER_NODE_FAILED : 0) |
 			       cluster_disk_flags(&member->progress.disk) |
+			       cluster_outcomes_flags(&member->progress.outcomes) |
 			       (member_splits_lack_space(member) ? CLUSTER_NODE_NO_SPLIT_SPACE : 0) |
 			       (node_metric.handover_stuck ? CLUSTER_NODE_STUCK : 0) |
 			       (node_metric.queue_unreachable ? CLUSTER_NODE_UNSENT : 0);

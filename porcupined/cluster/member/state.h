@@ -14,6 +14,7 @@
 #include "porcupined/cluster/placement/backoff.h"
 #include "porcupined/cluster/placement/contact.h"
 #include "porcupined/cluster/placement/disk.h"
+#include "porcupined/cluster/placement/outcomes.h"
 #include "porcupined/cluster/transport/link.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -47,11 +48,13 @@ struct member_peer {
 	uint64_t id;
 	struct peer_link *link;
 	bool dialed;    /* by this node */
+	bool unproven;  /* the last link ended in silence, and no frame has come on a new one */
 	bool unflushed; /* in the member's list of that name */
 	LIST_ENTRY(member_peer) flush_link;
 	uint64_t linked_time, heard_time;
-	uint64_t expect_time; /* since when it owes a frame, or 0 */
-	uint64_t missed_time; /* since when its heartbeats have been missing on this link, or 0 */
+	uint64_t expect_time;                /* since when it owes a frame, or 0 */
+	uint64_t silence_time, relapse_time; /* when a link last ended in silence; when it was not the first */
+	uint64_t missed_time;                /* since when its heartbeats have been missing on this link, or 0 */
 	struct cluster_contact contact;
 	unsigned search_turn; /* selects the nodes that are next asked to relay */
 	uint64_t status_time, map_time;
@@ -111,11 +114,12 @@ struct member_gather {
 /* Whether the node's disk and thread make progress. */
 struct member_progress {
 	struct cluster_disk disk;
+	struct cluster_outcomes outcomes;
 	struct cluster_disk_sample sample; /* that is being collected */
 	uint64_t resumed_time;             /* when the thread last ran again after a long pause */
 	_Atomic uint64_t tick_time;
 	atomic_bool stalled;
-	unsigned announced; /* the CLUSTER_NODE_IMPAIRED flags that all peers have been sent */
+	unsigned announced; /* the flags that all peers have been sent */
 	bool map_saving;
 	uint64_t map_saved; /* the index of the map that a task has made durable, or 0 */
 	/* Under the member's lock. */
@@ -289,6 +293,9 @@ void member_progress_commit(struct member *member);
 /* As member_map_save(), but a task waits for a slow disk: -EAGAIN means that the map must be offered again. */
 int member_map_persist(struct member *member, const struct cluster_map *map);
 
+/* outcomes.c */
+void member_outcomes_tick(struct member *member);
+
 /* relay.c */
 /* A frame that is being appended to a link. */
 struct member_frame {
@@ -396,6 +403,8 @@ struct member_peer *member_peer_find(struct member *member, uint64_t id);
 /* The first counts only the peer's own link, the second also a relay. */
 bool member_peer_is_linked(const struct member_peer *peer);
 bool member_peer_is_up(const struct member_peer *peer);
+/* Whether the peer accepts new links, but they carry no frame or go silent again. */
+bool member_peer_keeps_failing(const struct member_peer *peer);
 /* Brings the table of peers in line with the map. Returns 0 or -ENOMEM. */
 int member_peers_update(struct member *member);
 /* Notes that the peer should send a frame soon; otherwise it is asked for one, and then counts as down. */

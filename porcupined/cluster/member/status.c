@@ -145,10 +145,10 @@ static void relaxed_expect(struct member_peer *peer)
 		member_peer_expect(peer);
 }
 
-/* Every node routes calls, and so must learn at once of one that steps back or returns. */
+/* Every node routes calls and compares its failures, and so must learn at once of one that steps back or returns. */
 static bool status_is_news(struct member *member)
 {
-	const unsigned flags = member->report.flags & CLUSTER_NODE_IMPAIRED;
+	const unsigned flags = member->report.flags & (CLUSTER_NODE_IMPAIRED | CLUSTER_NODE_FAILING);
 	const bool news = flags != member->progress.announced;
 
 	member->progress.announced = flags;

@@ -222,7 +222,7 @@ static bool shard_is_cut_off(const struct cluster_view *view, const struct clust
 
 static void readiness_publish(struct member *member, const struct cluster_view *view)
 {
-	bool ready = cluster_state_serves(member->health.state);
+	bool ready = cluster_state_serves(member->health.state) && !member->progress.outcomes.out;
 
 	for (unsigned i = 0; i < member->group_count; i++)
 		ready &= !member->groups[i]->back_time;

@@ -11,6 +11,9 @@
 #define RELAY_DEAD_MS 2000
 #define RELAYED_AFTER_MS 900 /* a node that has just started reaches its peers one after the other */
 #define DOUBT_MS 10000
+#define RELAPSE_MS 60000
+#define HOLD_FIRST_MS 2000
+#define HOLD_MOST_MS 60000
 
 static uint64_t sixths(const struct cluster_contact *contact, unsigned count)
 {
@@ -31,7 +34,7 @@ void cluster_contact_await(struct cluster_contact *contact, uint64_t now)
 void cluster_contact_hear(struct cluster_contact *contact)
 {
 	contact->await_time = 0;
-	contact->deaf = false;
+	contact->deaf = contact->held;
 }
 
 void cluster_contact_hear_relayed(struct cluster_contact *contact, uint64_t relay, bool deaf, uint64_t now)
@@ -77,16 +80,30 @@ bool cluster_contact_is_doubtful(const struct cluster_contact *contact, uint64_t
 	return time_is_within(contact->relayed_time, DOUBT_MS, now);
 }
 
+/* A link that fails again soon after its return stays out for longer each time. */
+static void hold_grow(struct cluster_contact *contact, uint64_t now)
+{
+	if (!time_is_within(contact->relayed_time, RELAPSE_MS, now))
+		contact->hold_ms = 0;
+	else if (!contact->hold_ms)
+		contact->hold_ms = HOLD_FIRST_MS;
+	else
+		contact->hold_ms = contact->hold_ms < HOLD_MOST_MS / 2 ? 2 * contact->hold_ms : HOLD_MOST_MS;
+}
+
 static unsigned detour_update(struct cluster_contact *contact, uint64_t now)
 {
 	const bool detours = contact->unanswered && cluster_contact_relays(contact, now);
 	const bool begins = detours && !contact->detour_time;
+	const bool was_relayed = contact->relayed;
 
 	if (begins)
 		contact->detour_time = now;
 	if (!detours)
 		contact->detour_time = 0;
 	contact->relayed = detours && now >= contact->detour_time + RELAYED_AFTER_MS;
+	if (contact->relayed && !was_relayed)
+		hold_grow(contact, now);
 	if (contact->relayed)
 		contact->relayed_time = now;
 	if (begins || (detours && !time_is_within(contact->relay_time, RELAY_STALE_MS, now)))
@@ -97,9 +114,14 @@ static unsigned detour_update(struct cluster_contact *contact, uint64_t now)
 unsigned cluster_contact_update(struct cluster_contact *contact, bool linked, uint64_t now)
 {
 	const uint64_t ping_ms = sixths(contact, PING_AFTER);
+	const bool silent = !linked || (contact->await_time && now >= contact->await_time + sixths(contact, OVERDUE));
 	unsigned actions;
 
-	contact->deaf = !linked || (contact->await_time && now >= contact->await_time + sixths(contact, OVERDUE));
+	if (silent && contact->relayed)
+		contact->hold_end = now + contact->hold_ms;
+	/* A doubtful link is better than none. */
+	contact->held = now < contact->hold_end && time_is_within(contact->relay_time, RELAY_STALE_MS, now);
+	contact->deaf = silent || contact->held;
 	contact->unanswered = contact->deaf || peer_is_deaf(contact, now);
 	actions = detour_update(contact, now);
 	if (contact->await_time && now >= contact->await_time + ping_ms && now >= contact->ping_time + ping_ms) {

@@ -23,6 +23,9 @@ struct cluster_contact {
 	uint64_t claim_first, claim_last; /* of relayed frames that say that the peer is deaf */
 	uint64_t detour_time;             /* since when it has been unanswered and relaying */
 	uint64_t relayed_time;            /* when 'relayed' was last true */
+	uint64_t hold_end;                /* until then the link counts as down, even if it is heard */
+	unsigned hold_ms;
+	bool held;
 };
 
 enum {

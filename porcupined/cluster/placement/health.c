@@ -17,6 +17,7 @@ static const struct {
 	unsigned flag;
 	const char *text;
 } problems[] = {
+	{ CLUSTER_NODE_OUT, "is out of service because its requests fail" },
 	{ CLUSTER_NODE_UNSENT, "cannot send mail that other nodes can" },
 };
 

@@ -30,7 +30,7 @@ static bool replica_is_relayed(const struct cluster_view *view, const struct clu
 
 static bool replica_is_slow(const struct cluster_view *view, const struct cluster_replica *replica)
 {
-	return replica_sighting(view, replica)->report->flags & CLUSTER_NODE_SLOW;
+	return replica_sighting(view, replica)->report->flags & CLUSTER_NODE_AVOIDED;
 }
 
 bool cluster_shard_spares(const struct cluster_view *view, const struct cluster_shard *shard, uint64_t self)

@@ -39,6 +39,8 @@ struct mail_host {
 	struct event_base *base;   /* of that thread, and for that thread only */
 	struct keel_owner owner;   /* claimed by that thread while it runs */
 	unsigned timeout_ms;       /* for which a call may look for a replica */
+	/* The router counts the outcomes of this node's calls that depend on other nodes; the host resets the counts. */
+	_Atomic uint64_t completed, failed;
 
 	/* Returns false once the host has halted; posts that were accepted still run. */
 	bool (*post)(struct mail_host *host, struct keel_post *post);

@@ -74,6 +74,19 @@ static int call_results_copy(struct router_call *call)
 	return 0;
 }
 
+/* A read that succeeds may have needed no other node, and so shows nothing. */
+static void call_count(const struct router_call *call, int error)
+{
+	struct mail_host *host = call->router->host;
+
+	if (!call->outer || call->outer->nowait)
+		return;
+	if (error == -ETIMEDOUT || error == -EAGAIN)
+		host->failed++;
+	else if (call->outer->op == MAIL_OP_SUBMIT || call->outer->op == MAIL_OP_SYNC)
+		host->completed++;
+}
+
 /* Frees the call, and returns the error for its outer call. */
 static int call_finish(struct router_call *call, int error)
 {
@@ -84,6 +97,7 @@ static int call_finish(struct router_call *call, int error)
 		error = 0;
 	else if (!error)
 		error = call_results_copy(call);
+	call_count(call, error);
 	if (call->posted) {
 		event_del(&call->timer);
 		LIST_REMOVE(call, link);

@@ -226,6 +226,29 @@ START_TEST(broken_link_is_relayed_until_it_works)
 	ck_assert(!cluster_contact_is_doubtful(&contact, now));
 }
 
+START_TEST(link_that_keeps_failing_stays_out_for_longer)
+{
+	static const unsigned holds_ms[] = { TICK_MS, 2000, 4000, 8000 };
+
+	for (size_t i = 0; i < sizeof(holds_ms) / sizeof(*holds_ms); i++) {
+		unsigned ms = 0;
+
+		cluster_contact_await(&contact, now);
+		contact_run(2000, 7, false);
+		for (; contact.relayed; ms += TICK_MS) {
+			cluster_contact_hear(&contact);
+			contact_run(TICK_MS, 7, false);
+		}
+		ck_assert_uint_eq(ms, holds_ms[i]);
+	}
+	/* Without a relay, the link is used as soon as it works. */
+	cluster_contact_await(&contact, now);
+	contact_run(2000, 7, false);
+	cluster_contact_hear(&contact);
+	contact_run(1300, 0, false);
+	ck_assert(!contact.unanswered);
+}
+
 START_TEST(dead_relay_is_replaced)
 {
 	cluster_contact_await(&contact, now);
@@ -356,6 +379,7 @@ int main(void)
 	tcase_add_test(tc, silent_peer_is_pinged_and_then_avoided);
 	tcase_add_test(tc, own_pause_blames_no_peer);
 	tcase_add_loop_test(tc, broken_link_is_relayed_until_it_works, 0, 2);
+	tcase_add_test(tc, link_that_keeps_failing_stays_out_for_longer);
 	tcase_add_test(tc, dead_relay_is_replaced);
 	tcase_add_loop_test(tc, leader_hands_over_to_a_working_replica, 0, sizeof(successions) / sizeof(*successions));
 	suite_add_tcase(suite, tc);
