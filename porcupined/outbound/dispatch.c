@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/outbound/dispatch.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <search.h>
 #include <stdlib.h>
@@ -11,12 +10,11 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/claim.h"
+#include "porcupined/outbound/destination.h"
 #include "porcupined/outbound/loan.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define NOTICES "!"     /* the domain of entries with a notice */
-#define JOBS '@'        /* begins the domain of entries with a job; a list's address may follow */
 #define BULK_SHARE 4    /* bulk mail leaves one in so many connections to other mail */
 #define BEHIND_ONE 8    /* messages that wait behind a connection before another one is made */
 #define SLOW_SECONDS 60 /* without more connections, after a server has asked for less traffic */
@@ -26,15 +24,7 @@ uint64_t dispatch_now(void)
 	return loop_monotonic_ms() / 1000;
 }
 
-/* ---- domains ------------------------------------------------------------------------------------------------ */
-
-static int by_domain(const void *a, const void *b)
-{
-	const struct destination *x = a, *y = b;
-	const int order = strcmp(x->domain, y->domain);
-
-	return order ? order : strcmp(x->route, y->route);
-}
+/* ---- entries --------------------------------------------------------------------------------------------------- */
 
 static int by_key(const void *a, const void *b)
 {
@@ -42,92 +32,6 @@ static int by_key(const void *a, const void *b)
 
 	return x < y ? -1 : x > y;
 }
-
-/* The sender is the one that the next server sees. A bounce or a reply has none, and counts as its signer's. */
-static const struct route *entry_route(const struct outbound *o, const char *sender, const char *recipient,
-				       const struct queue_entry *entry, uint32_t flags)
-{
-	const char *to = strrchr(recipient, '@'), *from = strrchr(entry->srs_sender ? entry->srs_sender : sender, '@');
-
-	if (queue_flags_job(flags) || queue_flags_notice(flags))
-		return NULL;
-	return routes_select(&o->rules->routes, to ? to + 1 : NULL, from ? from + 1 : entry->signer);
-}
-
-/* Of a recipient; a next hop or the smarthost takes the mail of all domains alike. */
-static const char *entry_domain(const struct outbound *o, const struct route *route, const char *recipient,
-				const struct queue_entry *entry, uint32_t flags)
-{
-	const char *at = strrchr(recipient, '@');
-	const bool has_hop = route ? *route->hop != '\0' : o->smarthost != NULL;
-
-	if (queue_flags_job(flags))
-		return queue_flags_job(flags) == QUEUE_JOB_LIST && entry->argument ? entry->argument : "";
-	if (queue_flags_notice(flags))
-		return NOTICES;
-	return has_hop || !at ? "" : at + 1;
-}
-
-static struct destination *destination_of(struct outbound *o, const struct route *route, const char *domain, bool jobs)
-{
-	const size_t n = jobs ? strcspn(domain, " ") : strlen(domain);
-	struct destination *d = calloc(1, sizeof(*d) + jobs + n + 1), **found;
-
-	if (!d)
-		return NULL;
-	if (route)
-		memcpy(d->route, route->name, sizeof(d->route));
-	if (jobs)
-		*d->domain = JOBS;
-	for (size_t i = 0; i < n; i++)
-		d->domain[jobs + i] = (char)tolower((unsigned char)domain[i]);
-	found = tsearch(d, &o->domains, by_domain);
-	if (!found || *found != d) {
-		free(d);
-		return found ? *found : NULL;
-	}
-	TAILQ_INIT(&d->due);
-	TAILQ_INIT(&d->bulk);
-	TAILQ_INIT(&d->waiting);
-	TAILQ_INIT(&d->loans);
-	d->reach.turn = (unsigned)random();
-	d->soonest = UINT64_MAX;
-	d->most = 1;
-	TAILQ_INSERT_TAIL(&o->destinations, d, link);
-	return d;
-}
-
-static struct destination *entry_destination(struct outbound *o, const char *sender, const char *recipient,
-					     const struct queue_entry *entry, uint32_t flags)
-{
-	const struct route *route = entry_route(o, sender, recipient, entry, flags);
-
-	return destination_of(o, route, entry_domain(o, route, recipient, entry, flags), queue_flags_job(flags));
-}
-
-static void destination_free(void *at)
-{
-	struct destination *d = at;
-
-	free(d->reach.failure);
-	free(d);
-}
-
-static bool destination_is_unused(const struct destination *d, uint64_t now)
-{
-	if (d->items_n || d->relays || d->slow_until)
-		return false;
-	return !d->reach.rescues && !d->reach.blamed && d->reach.shared_until <= now;
-}
-
-static void drop_destination(struct outbound *o, struct destination *d)
-{
-	TAILQ_REMOVE(&o->destinations, d, link);
-	tdelete(d, &o->domains, by_domain);
-	destination_free(d);
-}
-
-/* ---- entries --------------------------------------------------------------------------------------------------- */
 
 static void free_item(void *at)
 {
@@ -212,7 +116,7 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	int ret = -ENOMEM;
 
 	queue_entry_split(recipient, &entry);
-	d = item ? entry_destination(o, sender, recipient, &entry, message->flags) : NULL;
+	d = item ? destination_get(o, sender, recipient, &entry, message->flags) : NULL;
 	if (d) {
 		*item = (struct item){ .message = *message,
 				       .number = mail_queue_number(message),
@@ -392,7 +296,7 @@ static struct item *destination_next_routed(struct outbound *o, struct destinati
 
 	while ((item = destination_next(d)) && (o->rules->routes.n || *d->route)) {
 		struct destination *to =
-			entry_destination(o, item->sender, item->recipient, &item->entry, item->message.flags);
+			destination_get(o, item->sender, item->recipient, &item->entry, item->message.flags);
 
 		if (!to)
 			return NULL;
@@ -523,11 +427,11 @@ void dispatch_run(struct outbound *o)
 			d->most++;
 		}
 		if (destination_is_unused(d, now)) {
-			drop_destination(o, d);
+			destination_drop(o, d);
 			continue;
 		}
 		wake(o, d, now);
-		if (sends && !strcmp(d->domain, NOTICES)) {
+		if (sends && !strcmp(d->domain, DESTINATION_NOTICES)) {
 			notices_run(o, d);
 			continue;
 		}
@@ -537,13 +441,13 @@ void dispatch_run(struct outbound *o)
 			dispatch_fail(o, d, d->reach.failure);
 			continue;
 		}
-		if (*d->domain == JOBS ? !jobs_run(o, d)
-				       : o->relays_n >= o->rules->queue.connections || !wants_relay(o, d))
+		if (*d->domain == DESTINATION_JOBS ? !jobs_run(o, d)
+						   : o->relays_n >= o->rules->queue.connections || !wants_relay(o, d))
 			continue;
 		/* the others come first the next time */
 		TAILQ_REMOVE(&o->destinations, d, link);
 		TAILQ_INSERT_TAIL(&o->destinations, d, link);
-		if (*d->domain != JOBS)
+		if (*d->domain != DESTINATION_JOBS)
 			relay_start(o, d);
 	}
 }
