@@ -95,8 +95,8 @@ static enum job_outcome peers_compare(struct job_step *step, struct clock_job *j
 	}
 	job->compare_due = mail_now() + COMPARE_EVERY_MS;
 	job->pause_ms = TICK_MS;
-	if (!cluster_clock_read().now)
-		member_clocks_each(member, cluster_clock_resume);
+	/* A new node needs the others' gaps before anything ages. Setting the time may then open one of its own. */
+	member_clocks_each(member, cluster_clock_merge);
 	cluster_clock_set(now);
 	if (cluster_clock_read().n)
 		member_clocks_each(member, cluster_clock_merge);

@@ -46,7 +46,7 @@ uint64_t clock_reading_age(const struct clock_reading *reading, uint64_t since)
 
 void clock_reading_advance(struct clock_reading *reading, uint64_t now, uint64_t measured)
 {
-	struct clock_reading next = { now };
+	struct clock_reading next = { now, .first = reading->now ? MIN(reading->first, now) : now };
 
 	/* A clock that is set back takes back its jump. */
 	for (size_t i = 0; i < reading->n; i++)
@@ -58,9 +58,19 @@ void clock_reading_advance(struct clock_reading *reading, uint64_t now, uint64_t
 
 void clock_reading_merge(struct clock_reading *reading, const struct clock_reading *other)
 {
-	struct clock_reading next = { reading->now };
+	struct clock_reading next = { reading->now, .first = MIN(reading->first, other->first) };
 
+	if (!other->now)
+		return;
+	if (!reading->now) {
+		*reading = *other;
+		return;
+	}
+	for (size_t k = 0; k < other->n; k++)
+		gap_append(&next, gap_intersect(other->gaps[k], (struct clock_gap){ 0, reading->first }));
 	for (size_t i = 0; i < reading->n; i++) {
+		/* A new node has not measured the time before its first start. */
+		gap_append(&next, gap_intersect(reading->gaps[i], (struct clock_gap){ 0, other->first }));
 		for (size_t k = 0; k < other->n; k++)
 			gap_append(&next, gap_intersect(reading->gaps[i], other->gaps[k]));
 		/* The other node may not have made the same jump yet. */
@@ -72,6 +82,7 @@ void clock_reading_merge(struct clock_reading *reading, const struct clock_readi
 void clock_reading_encode(const struct clock_reading *reading, struct keel_buffer *out)
 {
 	keel_buffer_le64(out, FORMAT_VERSION);
+	keel_buffer_le64(out, reading->first);
 	keel_buffer_le64(out, reading->now);
 	for (size_t i = 0; i < reading->n; i++) {
 		keel_buffer_le64(out, reading->gaps[i].from);
@@ -83,12 +94,13 @@ bool clock_reading_decode(struct clock_reading *reading, const void *data, size_
 {
 	struct clock_reading found = { 0 };
 	struct keel_cursor in;
-	uint64_t end = 0;
+	uint64_t end;
 
 	*reading = found;
 	keel_cursor_init(&in, data, len);
 	if (keel_cursor_le64(&in) != FORMAT_VERSION)
 		return false;
+	found.first = end = keel_cursor_le64(&in);
 	found.now = keel_cursor_le64(&in);
 	while (keel_cursor_ok(&in) && keel_cursor_left(&in)) {
 		const uint64_t from = keel_cursor_le64(&in), to = keel_cursor_le64(&in);

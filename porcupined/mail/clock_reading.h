@@ -23,14 +23,15 @@ struct clock_gap {
 struct clock_reading {
 	uint64_t now;
 	size_t n;
-	struct clock_gap gaps[CLOCK_GAPS_MAX]; /* ascending and disjoint; none ends after now */
+	struct clock_gap gaps[CLOCK_GAPS_MAX]; /* ascending and disjoint, between first and now */
+	uint64_t first;                        /* nothing is known about earlier times, which count in full */
 };
 
 /* The seconds that have certainly passed since a time. */
 uint64_t clock_reading_age(const struct clock_reading *reading, uint64_t since);
 /* Sets the time, which a monotonic clock has seen to be that many seconds after the previous one. */
 void clock_reading_advance(struct clock_reading *reading, uint64_t now, uint64_t measured);
-/* Closes the gaps as far as another node has measured them. */
+/* Closes the gaps as far as another node has measured them, and adopts its gaps from before the first reading. */
 void clock_reading_merge(struct clock_reading *reading, const struct clock_reading *other);
 
 void clock_reading_encode(const struct clock_reading *reading, struct keel_buffer *out);

@@ -96,6 +96,8 @@ void cluster_clock_set(uint64_t now)
 void cluster_clock_merge(const struct clock_reading *other)
 {
 	pthread_mutex_lock(&last.lock);
+	if (!last.reading.now)
+		last.uptime = uptime_read();
 	clock_reading_merge(&last.reading, other);
 	pthread_mutex_unlock(&last.lock);
 }

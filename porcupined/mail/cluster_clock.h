@@ -20,7 +20,7 @@ bool cluster_clock_is_awaited(void);
 
 /* Forgets the cluster's time, and awaits it for at most so many seconds. */
 void cluster_clock_reset(unsigned seconds);
-/* Continues from an earlier run's or another node's reading, unless the clock is known already. */
+/* Continues from an earlier run's reading, unless the clock is known already. */
 void cluster_clock_resume(const struct clock_reading *reading);
 /* Sets the cluster's time, which then runs on regardless of steps of this node's clock. */
 void cluster_clock_set(uint64_t now);

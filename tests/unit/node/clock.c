@@ -61,6 +61,23 @@ START_TEST(only_time_that_no_node_has_measured_stays_a_gap)
 }
 END_TEST
 
+START_TEST(new_node_adopts_the_gaps_and_closes_none)
+{
+	struct clock_reading old = { 0 }, joined = { 0 }, blank = { 0 };
+
+	clock_reading_advance(&old, START, 0);
+	clock_reading_advance(&old, START + 400 * DAY, DAY);
+	clock_reading_advance(&joined, START + 400 * DAY, 0);
+	clock_reading_merge(&old, &joined);
+	clock_reading_merge(&joined, &old);
+	clock_reading_merge(&old, &joined);
+	clock_reading_merge(&blank, &joined);
+	ck_assert_uint_eq(clock_reading_age(&old, START), DAY);
+	ck_assert_uint_eq(clock_reading_age(&joined, START), DAY);
+	ck_assert_uint_eq(clock_reading_age(&blank, START), DAY);
+}
+END_TEST
+
 START_TEST(many_outages_keep_the_longest_gap_and_its_encoding)
 {
 	struct clock_reading clock = { START }, read;
@@ -74,7 +91,7 @@ START_TEST(many_outages_keep_the_longest_gap_and_its_encoding)
 	ck_assert(clock_reading_decode(&read, file.data, file.len));
 	ck_assert_mem_eq(&read, &clock, sizeof(read));
 	for (size_t len = 0; len < file.len; len++)
-		ck_assert_int_eq(clock_reading_decode(&read, file.data, len), len && len % 16 == 0);
+		ck_assert_int_eq(clock_reading_decode(&read, file.data, len), len > 8 && len % 16 == 8);
 	keel_buffer_le64(&file, clock.now);
 	keel_buffer_le64(&file, clock.now + DAY);
 	ck_assert(!clock_reading_decode(&read, file.data, file.len));
@@ -89,6 +106,7 @@ int main(void)
 	tcase_add_test(tc, jump_ages_nothing_and_later_terms_run);
 	tcase_add_test(tc, correction_of_a_slow_clock_ages_nothing);
 	tcase_add_test(tc, only_time_that_no_node_has_measured_stays_a_gap);
+	tcase_add_test(tc, new_node_adopts_the_gaps_and_closes_none);
 	tcase_add_test(tc, many_outages_keep_the_longest_gap_and_its_encoding);
 	return suite_run("node_clock", tc);
 }
