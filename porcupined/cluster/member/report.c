@@ -168,6 +168,7 @@ bool member_report_update(struct member *member)
 			       cluster_disk_flags(&member->progress.disk) |
 			       cluster_outcomes_flags(&member->progress.outcomes) |
 			       (member_splits_lack_space(member) ? CLUSTER_NODE_NO_SPLIT_SPACE : 0) |
+			       (member_has_damage(member) ? CLUSTER_NODE_DAMAGED : 0) |
 			       (node_metric.handover_stuck ? CLUSTER_NODE_STUCK : 0) |
 			       (node_metric.queue_unreachable ? CLUSTER_NODE_UNSENT : 0);
 	const uint64_t unreachable = unreachable_find(member);

@@ -19,6 +19,7 @@ static const struct {
 } problems[] = {
 	{ CLUSTER_NODE_OUT, "is out of service because its requests fail" },
 	{ CLUSTER_NODE_UNSENT, "cannot send mail that other nodes can" },
+	{ CLUSTER_NODE_DAMAGED, "has damaged records" },
 };
 
 struct tally {

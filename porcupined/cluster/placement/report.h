@@ -14,9 +14,10 @@ enum {
 	CLUSTER_NODE_PROBED = 32,         /* it has done so for long enough that disk_ms is current */
 	CLUSTER_NODE_NO_SPLIT_SPACE = 64, /* a split waits, because its disk has no room for the new indexes */
 	/* The flags from here on travel in the header of a status. Older releases send and see none of them. */
-	CLUSTER_NODE_UNSENT = 256,  /* it cannot send mail that other nodes can */
-	CLUSTER_NODE_FAILING = 512, /* its own requests fail */
-	CLUSTER_NODE_OUT = 1024,    /* and those of most nodes do not */
+	CLUSTER_NODE_UNSENT = 256,   /* it cannot send mail that other nodes can */
+	CLUSTER_NODE_FAILING = 512,  /* its own requests fail */
+	CLUSTER_NODE_OUT = 1024,     /* and those of most nodes do not */
+	CLUSTER_NODE_DAMAGED = 2048, /* it has records that are not repaired yet */
 	/* Any of these: calls avoid it. */
 	CLUSTER_NODE_AVOIDED = CLUSTER_NODE_SLOW | CLUSTER_NODE_OUT,
 	/* Any of these: it is given no work that another node can do. */
