@@ -176,10 +176,10 @@ static int walk_begin(MDB_cursor *cursor, const char *after, MDB_val *k, MDB_val
 	int code;
 
 	*k = (MDB_val){ len, (void *)after };
-	code = mdb_cursor_get(cursor, k, v, len ? MDB_SET_RANGE : MDB_FIRST);
+	code = index_cursor_get(cursor, k, v, len ? MDB_SET_RANGE : MDB_FIRST);
 	if (code || k->mv_size != len || memcmp(k->mv_data, after, len) != 0)
 		return code;
-	return mdb_cursor_get(cursor, k, v, MDB_NEXT);
+	return index_cursor_get(cursor, k, v, MDB_NEXT);
 }
 
 /* Walks a table from the first key above after; each() gets key and row, borrowed. */
@@ -199,7 +199,7 @@ static int walk(struct store *store, enum index_table table, const char *after,
 	code = mdb_cursor_open(txn, store->index.dbi[table], &cursor);
 	if (!code) {
 		for (code = walk_begin(cursor, after, &k, &v); !code && !r;
-		     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT))
+		     code = index_cursor_get(cursor, &k, &v, MDB_NEXT))
 			r = each(&k, &v, arg);
 		mdb_cursor_close(cursor);
 	}

@@ -129,11 +129,11 @@ int index_drop_prefix(struct index *ix, MDB_txn *txn, enum index_table table, co
 
 	if (code)
 		return index_error(code);
-	for (code = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code;
-	     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
+	for (code = index_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code;
+	     code = index_cursor_get(cursor, &k, &v, MDB_NEXT)) {
 		if (k.mv_size < n || memcmp(k.mv_data, prefix, n))
 			break;
-		code = mdb_cursor_del(cursor, 0);
+		code = index_cursor_delete(cursor);
 		if (code)
 			break;
 	}
@@ -170,8 +170,8 @@ static int apply_account_removed(struct index *ix, MDB_txn *txn, const struct re
 	code = mdb_cursor_open(txn, ix->dbi[INDEX_MAILBOX], &cursor);
 	if (code)
 		return index_error(code);
-	for (code = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code && !error;
-	     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
+	for (code = index_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code && !error;
+	     code = index_cursor_get(cursor, &k, &v, MDB_NEXT)) {
 		struct index_mailbox_key found;
 
 		if (k.mv_size != sizeof(found) || memcmp(k.mv_data, &r->object, sizeof(r->object)))
@@ -179,7 +179,7 @@ static int apply_account_removed(struct index *ix, MDB_txn *txn, const struct re
 		memcpy(&found, k.mv_data, sizeof(found));
 		error = mailbox_empty(ix, txn, &found.mailbox);
 		if (!error)
-			error = index_error(mdb_cursor_del(cursor, 0));
+			error = index_error(index_cursor_delete(cursor));
 	}
 	mdb_cursor_close(cursor);
 	return error ? error : code == MDB_NOTFOUND ? 0 : index_error(code);

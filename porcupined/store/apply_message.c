@@ -276,14 +276,14 @@ int mailbox_empty(struct index *ix, MDB_txn *txn, const struct store_id *mailbox
 
 	if (code)
 		return index_error(code);
-	for (code = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code;
-	     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
+	for (code = index_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code;
+	     code = index_cursor_get(cursor, &k, &v, MDB_NEXT)) {
 		struct index_entry row;
 
 		if (k.mv_size != sizeof(key) || memcmp(k.mv_data, mailbox, sizeof(*mailbox)) || v.mv_size < sizeof(row))
 			break;
 		memcpy(&row, v.mv_data, sizeof(row));
-		code = mdb_cursor_del(cursor, 0);
+		code = index_cursor_delete(cursor);
 		if (!code)
 			error = flags_dead(ix, txn, row.flags_segment);
 		if (!code && !error)

@@ -86,11 +86,11 @@ static int entries_count(MDB_cursor *cursor, const struct store_id *mailbox, uin
 {
 	struct index_entry_key last = index_entry_key(mailbox, UINT64_MAX);
 	MDB_val key = { sizeof(last), &last }, value;
-	int code = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
+	int code = index_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
 
 	if (!code || code == MDB_NOTFOUND)
-		code = mdb_cursor_get(cursor, &key, &value, code ? MDB_LAST : MDB_PREV);
-	for (; !code; code = mdb_cursor_get(cursor, &key, &value, MDB_PREV)) {
+		code = index_cursor_get(cursor, &key, &value, code ? MDB_LAST : MDB_PREV);
+	for (; !code; code = index_cursor_get(cursor, &key, &value, MDB_PREV)) {
 		struct index_entry entry;
 
 		if (key.mv_size != sizeof(last) || value.mv_size < sizeof(entry))

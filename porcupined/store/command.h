@@ -74,6 +74,9 @@ bool store_command_is_refusal(int error);
 /* The index of the last command that changed the store, or 0. Replay continues after it. [blocks] */
 int store_command_applied(struct store *store, uint64_t *index);
 
+/* Whether the closed store in that directory has been opened as a replica. */
+bool store_is_replica(const char *path);
+
 /* Makes every command durable whose done() has run. A failure is a local error. [blocks] */
 int store_sync(struct store *store);
 

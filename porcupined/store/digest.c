@@ -47,7 +47,7 @@ static int table_hash(struct index *ix, MDB_txn *txn, enum index_table table, EV
 
 	if (r)
 		return r;
-	while (!r && !(r = index_error(mdb_cursor_get(cursor, &key, &value, MDB_NEXT)))) {
+	while (!r && !(r = index_error(index_cursor_get(cursor, &key, &value, MDB_NEXT)))) {
 		keel_buffer_clear(&row);
 		keel_buffer_le32(&row, (uint32_t)key.mv_size);
 		keel_buffer_le32(&row, (uint32_t)value.mv_size);

@@ -22,7 +22,7 @@ static int expunged_step(MDB_cursor *cursor, MDB_cursor_op op, const struct stor
 {
 	struct expunged_key at = { *mailbox, __builtin_bswap64(*modseq) };
 	MDB_val key = { sizeof(at), &at }, value;
-	const int r = index_error(mdb_cursor_get(cursor, &key, &value, op));
+	const int r = index_error(index_cursor_get(cursor, &key, &value, op));
 
 	if (r)
 		return r;

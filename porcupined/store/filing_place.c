@@ -73,7 +73,7 @@ static int owner_load(const struct filer *filer, struct owner *owner, enum index
 
 	if (code)
 		return index_error(code);
-	for (MDB_cursor_op op = MDB_SET_RANGE; !r && !(code = mdb_cursor_get(cursor, &key, &value, op));
+	for (MDB_cursor_op op = MDB_SET_RANGE; !r && !(code = index_cursor_get(cursor, &key, &value, op));
 	     op = MDB_NEXT) {
 		if (key.mv_size < sizeof(owner->id) || memcmp(key.mv_data, &owner->id, sizeof(owner->id)) != 0)
 			break;

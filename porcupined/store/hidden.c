@@ -23,10 +23,10 @@ static int rows_walk(struct store *store, enum index_table table, const void *fr
 		return -EAGAIN;
 	code = mdb_cursor_open(txn, ix->dbi[table], &cursor);
 	if (!code) {
-		code = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
+		code = index_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
 		while (!code && key.mv_size >= prefix && !memcmp(key.mv_data, from, prefix) &&
 		       !(r = visit(ix, txn, &key, &value, arg)))
-			code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
+			code = index_cursor_get(cursor, &key, &value, MDB_NEXT);
 		mdb_cursor_close(cursor);
 	}
 	index_read_end(ix, &txn);

@@ -11,8 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "porcupined/store/index_fault.h"
 #include "porcupined/store/life.h"
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define INDEX_MAP (256ull << 30) /* address space; the file grows as needed */
@@ -41,19 +44,53 @@ void index_distrust(struct index *ix)
 	unlinkat(ix->dir, LIFE_FILE, 0);
 }
 
-/* LMDB aborts after this returns; the restart must not meet the same pages. */
-static void index_on_assert(MDB_env *env, const char *message)
+void index_damage(struct index *ix, const char *why)
 {
-	index_distrust(mdb_env_get_userctx(env));
-	keel_log(KEEL_LOG_ERROR, "store: index is corrupt; the next start rebuilds it", "lmdb", message, NULL);
+	pthread_mutex_lock(&ix->lock_damage);
+	if (!atomic_exchange(&ix->damaged, true)) {
+		index_distrust(ix);
+		keel_log(KEEL_LOG_ERROR, "store: the index is damaged and will be rebuilt", "path", ix->path, "why",
+			 why, NULL);
+		if (ix->on_damage)
+			ix->on_damage(ix->on_damage_arg);
+	}
+	pthread_mutex_unlock(&ix->lock_damage);
 }
 
-/* index_error() for calls that read pages. */
-static int index_page_error(struct index *ix, int code)
+int index_code_review(struct index *ix, int code)
 {
-	if (code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND)
-		index_distrust(ix);
-	return index_error(code);
+	switch (code) {
+	case MDB_CORRUPTED:
+	case MDB_PAGE_NOTFOUND:
+	case MDB_CURSOR_FULL:
+	case MDB_PAGE_FULL:
+	case MDB_MAP_RESIZED:
+	case MDB_INCOMPATIBLE:
+	case MDB_BAD_DBI:
+		index_damage(ix, "a page is corrupt or cannot be read");
+		break;
+	default:
+		break;
+	}
+	return code;
+}
+
+/* Outside a guard, LMDB aborts after this returns. */
+static void index_on_assert(MDB_env *env, const char *message)
+{
+	index_damage(mdb_env_get_userctx(env), message);
+	index_fault_raise();
+}
+
+static void signature_check(struct index *ix)
+{
+	const unsigned writes = ix->writes;
+	const uint64_t expected = ix->signature, found = life_signature(ix->dir);
+
+	if (writes % 2 || writes != ix->writes)
+		return;
+	if (expected && found && found != expected)
+		index_damage(ix, "another program has written to its file");
 }
 
 static int index_map(struct index *ix, const char *path, uint64_t size)
@@ -80,7 +117,7 @@ static int index_map(struct index *ix, const char *path, uint64_t size)
 	if (!code)
 		code = mdb_env_set_maxdbs(ix->env, INDEX_TABLE_COUNT);
 	if (!code)
-		code = mdb_env_set_maxreaders(ix->env, 2 * INDEX_READERS);
+		code = mdb_env_set_maxreaders(ix->env, INDEX_READERS_MAX);
 	/* NOSYNC: after a crash of the machine the index is made anew, so it need never wait for the disk. */
 	if (!code)
 		code = mdb_env_open(ix->env, path, MDB_NOSYNC | MDB_NOTLS | MDB_NOMEMINIT, 0600);
@@ -88,6 +125,8 @@ static int index_map(struct index *ix, const char *path, uint64_t size)
 		code = mdb_txn_begin(ix->env, NULL, 0, &txn);
 	for (int i = 0; !code && i < INDEX_TABLE_COUNT; i++)
 		code = mdb_dbi_open(txn, names[i], MDB_CREATE | flags_of[i], &ix->dbi[i]);
+	/* A cursor's table follows from its handle. */
+	keel_assert(code || ix->dbi[INDEX_TABLE_COUNT - 1] == ix->dbi[0] + INDEX_TABLE_COUNT - 1);
 	if (!code)
 		code = mdb_txn_commit(txn);
 	else if (txn)
@@ -128,11 +167,13 @@ static void remove_files(int dir)
 int index_open(struct index *ix, const char *path, const struct store_id *uuid, bool small, struct keel_buffer *error,
 	       bool *fresh)
 {
+	struct index_meta meta = { 0 };
 	MDB_txn *txn;
 	int dir, r = 0;
 
 	memset(ix, 0, sizeof(*ix));
 	pthread_mutex_init(&ix->lock, NULL);
+	pthread_mutex_init(&ix->lock_damage, NULL);
 	ix->uuid = *uuid;
 	ix->small = small;
 	ix->dir = -1;
@@ -141,6 +182,7 @@ int index_open(struct index *ix, const char *path, const struct store_id *uuid, 
 		r = -errno;
 		goto fail;
 	}
+	index_fault_watch(dir);
 	*fresh = !life_usable(dir, uuid);
 	if (*fresh)
 		remove_files(dir);
@@ -157,16 +199,16 @@ int index_open(struct index *ix, const char *path, const struct store_id *uuid, 
 	}
 	if (r)
 		goto fail;
-	life_mark(dir);
+	ix->signature = life_mark(dir);
+
 	txn = index_read(ix);
-	r = txn ? index_get(ix, txn, INDEX_META, "covered", 7, &ix->covered, sizeof(ix->covered), NULL, NULL) : -ENOMEM;
+	r = txn ? index_meta_get(ix, txn, &meta) : -ENOMEM;
 	if (txn)
 		index_read_end(ix, &txn);
-	if (r == -ENOENT) { /* ended before its first rows were whole */
-		*fresh = true;
-		r = 0;
-	}
-	if (!r)
+	ix->covered = meta.covered;
+	*fresh |= !meta.covered; /* it has ended before its first rows were whole */
+	/* recover() replaces a damaged one. */
+	if (!r || ix->damaged)
 		return 0;
 fail:
 	keel_buffer_printf(error, "index %s: %s", path, strerror(-r));
@@ -207,8 +249,10 @@ void index_close(struct index *ix, bool clean)
 		if (clean)
 			life_write(ix->dir, &ix->uuid, true);
 	}
-	if (ix->path)
+	if (ix->path) {
+		index_fault_forget(ix->dir);
 		keel_close_at(&ix->dir);
+	}
 	free(keel_take(ix->path));
 }
 
@@ -218,32 +262,67 @@ int index_clear(struct index *ix, MDB_txn *txn)
 
 	for (int i = 0; !r && i < INDEX_TABLE_COUNT; i++)
 		if (i != INDEX_META)
-			r = index_error(mdb_drop(txn, ix->dbi[i], 0));
+			r = index_error(index_code_review(ix, mdb_drop(txn, ix->dbi[i], 0)));
+	memset(ix->meta.sums, 0, sizeof(ix->meta.sums));
 	return r;
 }
 
 int index_begin(struct index *ix, MDB_txn **txn)
 {
+	int r;
+
 	if (!ix->env)
 		return -EIO;
-	if (!ix->distrusted && !life_unchanged(ix->dir)) {
-		keel_log(KEEL_LOG_WARNING, "store: the index file was changed from outside; the next start rebuilds it",
-			 NULL);
+	if (ix->distrusted || !life_unchanged(ix->dir)) {
+		signature_check(ix);
+		if (!ix->distrusted)
+			keel_log(KEEL_LOG_WARNING,
+				 "store: the index file was changed from outside; the next start rebuilds it", NULL);
 		index_distrust(ix);
 	}
-	return index_error(mdb_txn_begin(ix->env, NULL, 0, txn));
+	if (ix->damaged)
+		return -EIO;
+	r = index_error(index_code_review(ix, mdb_txn_begin(ix->env, NULL, 0, txn)));
+	if (r)
+		return r;
+	ix->writes++;
+	ix->writer = *txn;
+	ix->meta = (struct index_meta){ 0 };
+	r = index_meta_get(ix, *txn, &ix->meta);
+	if (!r && ix->meta.covered != ix->covered) {
+		index_damage(ix, "it has lost transactions");
+		r = -EIO;
+	}
+	if (r)
+		index_abort(txn);
+	return r;
+}
+
+/* Also an aborted transaction may have written pages. */
+static void writer_end(struct index *ix, bool committed)
+{
+	if (ix->scan && committed)
+		ix->scan->sum += ix->scan->change;
+	if (ix->scan)
+		ix->scan->change = 0;
+	ix->writer = NULL;
+	ix->signature = life_stamp(ix->dir);
+	ix->writes++;
 }
 
 int index_commit(struct index *ix, MDB_txn **txn, uint64_t covered)
 {
-	int r = index_put(ix, *txn, INDEX_META, "covered", 7, &covered, sizeof(covered), NULL, 0);
+	int r;
 
+	ix->meta.covered = covered;
+	r = index_put(ix, *txn, INDEX_META, INDEX_META_KEY, strlen(INDEX_META_KEY), &ix->meta, sizeof(ix->meta), NULL,
+		      0);
 	if (r) {
 		index_abort(txn);
 		return r;
 	}
-	r = index_page_error(ix, mdb_txn_commit(keel_take(*txn)));
-	life_stamp(ix->dir);
+	r = index_error(index_code_review(ix, mdb_txn_commit(keel_take(*txn))));
+	writer_end(ix, !r);
 	if (!r)
 		__atomic_store_n(&ix->covered, covered, __ATOMIC_RELEASE);
 	return r;
@@ -251,29 +330,67 @@ int index_commit(struct index *ix, MDB_txn **txn, uint64_t covered)
 
 void index_abort(MDB_txn **txn)
 {
-	if (*txn)
-		mdb_txn_abort(keel_take(*txn));
+	struct index *ix;
+
+	if (!*txn)
+		return;
+	ix = mdb_env_get_userctx(mdb_txn_env(*txn));
+	mdb_txn_abort(keel_take(*txn));
+	writer_end(ix, false);
+}
+
+struct reading {
+	MDB_env *env;
+	MDB_txn *txn; /* an idle one, or NULL */
+};
+
+static int reading_start(void *arg)
+{
+	struct reading *reading = arg;
+
+	if (reading->txn && !mdb_txn_renew(reading->txn))
+		return 0;
+	if (reading->txn)
+		mdb_txn_abort(keel_take(reading->txn));
+	return mdb_txn_begin(reading->env, NULL, MDB_RDONLY, &reading->txn);
+}
+
+/* An outdated page at the top of the file shows an intact, earlier index. A rebuild commits with 0 until it ends. */
+static bool reading_is_current(struct index *ix, MDB_txn *txn, uint64_t covered)
+{
+	struct index_meta meta = { .covered = 1 };
+
+	if (!index_meta_get(ix, txn, &meta) && (!meta.covered || meta.covered >= covered))
+		return true;
+	index_damage(ix, "its last transaction is lost or cannot be read");
+	return false;
 }
 
 MDB_txn *index_read(struct index *ix)
 {
-	MDB_txn *txn = NULL;
-	MDB_env *env;
+	const uint64_t now = keel_clock_ms(CLOCK_MONOTONIC_COARSE);
+	struct reading reading = { 0 };
+	uint64_t covered;
 
+	if (ix->checked_ms != now) {
+		ix->checked_ms = now;
+		signature_check(ix);
+	}
+	if (ix->damaged)
+		return NULL;
 	pthread_mutex_lock(&ix->lock);
-	env = ix->env;
+	reading.env = ix->env;
+	covered = __atomic_load_n(&ix->covered, __ATOMIC_ACQUIRE);
 	ix->readers++;
 	if (ix->n_idle)
-		txn = ix->idle[--ix->n_idle];
+		reading.txn = ix->idle[--ix->n_idle];
 	pthread_mutex_unlock(&ix->lock);
-	if (txn) {
-		if (!mdb_txn_renew(txn))
-			return txn;
-		mdb_txn_abort(txn);
-	}
-	if (env && !mdb_txn_begin(env, NULL, MDB_RDONLY, &txn))
-		return txn;
-	index_reader_leave(ix, env);
+	if (reading.env && !index_code_review(ix, index_fault_guard(reading_start, &reading)) &&
+	    reading_is_current(ix, reading.txn, covered))
+		return reading.txn;
+	if (reading.txn)
+		mdb_txn_abort(reading.txn);
+	index_reader_leave(ix, reading.env);
 	return NULL;
 }
 
@@ -296,59 +413,12 @@ void index_read_end(struct index *ix, MDB_txn **txn)
 	index_reader_leave(ix, env);
 }
 
-int index_get(struct index *ix, MDB_txn *txn, enum index_table table, const void *key, size_t key_len, void *out,
-	      size_t n, const uint8_t **rest, size_t *rest_len)
+int index_meta_get(struct index *ix, MDB_txn *txn, struct index_meta *meta)
 {
-	MDB_val k = { key_len, (void *)key }, v;
-	int code = mdb_get(txn, ix->dbi[table], &k, &v);
+	const int r =
+		index_get(ix, txn, INDEX_META, INDEX_META_KEY, strlen(INDEX_META_KEY), meta, sizeof(*meta), NULL, NULL);
 
-	if (code)
-		return index_page_error(ix, code);
-	if (v.mv_size < n)
-		return -EIO;
-	if (n)
-		memcpy(out, v.mv_data, n);
-	if (rest) {
-		*rest = (const uint8_t *)v.mv_data + n;
-		*rest_len = v.mv_size - n;
-	}
-	return 0;
-}
-
-int index_put(struct index *ix, MDB_txn *txn, enum index_table table, const void *key, size_t key_len, const void *row,
-	      size_t n, const void *rest, size_t rest_len)
-{
-	MDB_val k = { key_len, (void *)key }, v = { n + rest_len, NULL };
-	int code = mdb_put(txn, ix->dbi[table], &k, &v, MDB_RESERVE);
-
-	if (code)
-		return index_page_error(ix, code);
-	memcpy(v.mv_data, row, n);
-	if (rest_len)
-		memcpy((uint8_t *)v.mv_data + n, rest, rest_len);
-	return 0;
-}
-
-int index_update(struct index *ix, MDB_txn *txn, enum index_table table, const void *key, size_t key_len,
-		 const void *row, size_t n)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer whole = { 0 };
-	MDB_val k = { key_len, (void *)key }, v;
-	int code = mdb_get(txn, ix->dbi[table], &k, &v);
-
-	if (code || v.mv_size < n)
-		return code ? index_error(code) : -EIO;
-	/* A copy: LMDB may write over what it gave. */
-	if (keel_buffer_append(&whole, v.mv_data, v.mv_size))
-		return whole.failed;
-	return index_put(ix, txn, table, key, key_len, row, n, whole.data + n, whole.len - n);
-}
-
-int index_delete(struct index *ix, MDB_txn *txn, enum index_table table, const void *key, size_t key_len)
-{
-	MDB_val k = { key_len, (void *)key };
-
-	return index_error(mdb_del(txn, ix->dbi[table], &k, NULL));
+	return r == -ENOENT ? 0 : r;
 }
 
 int index_move_body(struct index *ix, MDB_txn *txn, const struct store_id *body, uint64_t from, uint64_t from_offset,
@@ -413,7 +483,8 @@ int index_drop_orphans(struct index *ix, MDB_txn *txn, uint64_t *dropped)
 	*dropped = 0;
 	if (code)
 		return index_error(code);
-	for (code = mdb_cursor_get(cursor, &k, &v, MDB_FIRST); !code; code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
+	for (code = index_cursor_get(cursor, &k, &v, MDB_FIRST); !code;
+	     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
 		struct index_body row;
 		struct index_segment seg;
 
@@ -422,7 +493,7 @@ int index_drop_orphans(struct index *ix, MDB_txn *txn, uint64_t *dropped)
 		memcpy(&row, v.mv_data, sizeof(row));
 		if (row.refs)
 			continue;
-		code = mdb_cursor_del(cursor, 0);
+		code = index_cursor_delete(cursor);
 		if (code)
 			break;
 		++*dropped;

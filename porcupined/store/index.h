@@ -12,7 +12,9 @@
 #include "porcupined/store/hidden.h"
 #include "porcupined/store/record.h"
 
-#define INDEX_READERS 64 /* read transactions kept for reuse */
+#define INDEX_READERS 64       /* read transactions kept for reuse */
+#define INDEX_READERS_MAX 2048 /* at once: at least one for each thread of a machine with 256 CPUs */
+#define INDEX_KEY_MAX 511      /* LMDB's */
 
 /* X(enum name, database name, LMDB flags) */
 #define INDEX_TABLES(X)                                                                                                \
@@ -35,8 +37,10 @@
 	X(PROPERTY, "property", 0)        /* account id, key -> property_row and value */                              \
 	X(EXPIRY, "property-expiry", 0)   /* account id, expiry (big-endian), key; account id -> their number */       \
 	X(DUE, "property-due", 0)         /* expiry (big-endian), account id, key */                                   \
+	X(WITNESS, "witness", 0)          /* table, key -> checksum of that row: see index_row.c */                    \
 	X(SEGMENT, "segment", MDB_INTEGERKEY) /* segment id -> index_segment */
 
+#define INDEX_META_KEY "covered"
 #define INDEX_APPLIED_KEY "command"
 #define INDEX_RANGE_KEY "range"
 
@@ -45,6 +49,21 @@ enum index_table {
 	INDEX_TABLES(X)
 #undef X
 		INDEX_TABLE_COUNT
+};
+
+/* The row of INDEX_META. */
+struct index_meta {
+	uint64_t covered;
+	uint64_t sums[INDEX_TABLE_COUNT]; /* of the checksums of each table's rows */
+};
+
+/* The position of store_index_check(). */
+struct index_scan {
+	enum index_table table;
+	uint8_t key[INDEX_KEY_MAX]; /* the last that it has passed */
+	size_t key_len;             /* 0 at the start of the table */
+	uint64_t sum;               /* of the rows up to there */
+	uint64_t change;            /* of that sum by the writer's transaction */
 };
 
 struct index {
@@ -65,6 +84,20 @@ struct index {
 	size_t n_idle;
 	size_t readers;                /* of env */
 	struct index_retired *retired; /* earlier environments; see index_replace() */
+
+	/* The writer's. */
+	MDB_txn *_Atomic writer;
+	struct index_meta meta; /* as of its transaction */
+	struct index_scan *scan;
+
+	_Atomic unsigned writes;     /* odd while this process may change the file */
+	_Atomic uint64_t signature;  /* of the file after that; see life_signature() */
+	_Atomic uint64_t checked_ms; /* when a reader last compared it */
+
+	pthread_mutex_t lock_damage;
+	_Atomic bool damaged; /* nothing is read or written any more */
+	void (*on_damage)(void *arg);
+	void *on_damage_arg;
 };
 
 struct index_account {
@@ -121,6 +154,10 @@ int index_open(struct index *ix, const char *path, const struct store_id *uuid, 
 void index_close(struct index *ix, bool clean);
 /* Makes the next start rebuild the index, however this process ends. Thread-safe. */
 void index_distrust(struct index *ix);
+/* The same, and fails all further use of the index. */
+void index_damage(struct index *ix, const char *why);
+/* Calls index_damage() if LMDB's code shows damage. Returns the code. */
+int index_code_review(struct index *ix, int code);
 /* Reopens an index that has no transaction, which frees the pages that LMDB keeps of its largest one. */
 int index_remap(struct index *ix);
 /* index_remap() for an index in use, unless it has readers (-EBUSY). No writer may run. Other errors disable it. */
@@ -157,9 +194,14 @@ int index_move_flags(struct index *ix, MDB_txn *txn, const struct record_flags *
 /* Bodies that no entry refers to. */
 int index_drop_orphans(struct index *ix, MDB_txn *txn, uint64_t *dropped);
 
-/* Read transactions; give them back soon. NULL: out of memory or readers. */
+/* Read transactions; give them back soon. NULL: out of memory or readers, or the index is damaged. */
 MDB_txn *index_read(struct index *ix);
 void index_read_end(struct index *ix, MDB_txn **txn);
+
+/* Leaves *meta alone before the first commit. */
+int index_meta_get(struct index *ix, MDB_txn *txn, struct index_meta *meta);
+
+/* index_row.c. Rows have checksums, so only these functions may read or write them. */
 
 /* 0 or -ENOENT, -EIO. Outputs are copies, except *rest, which is borrowed from the txn. */
 int index_get(struct index *ix, MDB_txn *txn, enum index_table table, const void *key, size_t key_len, void *out,
@@ -170,6 +212,13 @@ int index_put(struct index *ix, MDB_txn *txn, enum index_table table, const void
 int index_update(struct index *ix, MDB_txn *txn, enum index_table table, const void *key, size_t key_len,
 		 const void *row, size_t n);
 int index_delete(struct index *ix, MDB_txn *txn, enum index_table table, const void *key, size_t key_len);
+/* index_put() for a key above all others of the table. */
+int index_append(struct index *ix, MDB_txn *txn, enum index_table table, const MDB_val *key, const MDB_val *value);
+/* As mdb_cursor_get() and mdb_cursor_del(), with their codes. Of the operations with a key, only MDB_SET_RANGE. */
+int index_cursor_get(MDB_cursor *cursor, MDB_val *key, MDB_val *value, MDB_cursor_op op);
+int index_cursor_delete(MDB_cursor *cursor);
+/* Of a value from index_cursor_get(). */
+uint32_t index_row_checksum(const MDB_val *value);
 
 struct index_mailbox_key {
 	struct store_id account, mailbox;

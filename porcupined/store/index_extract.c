@@ -57,7 +57,7 @@ static bool id_is_foreign(const struct extraction *work, const struct keel_buffe
 static int row_append(struct extraction *work, MDB_val *key, MDB_val *value)
 {
 	struct index *to = work->job->to;
-	int r = index_error(mdb_put(work->txn, to->dbi[work->table], key, value, MDB_APPEND));
+	int r = index_append(to, work->txn, work->table, key, value);
 
 	work->batch += key->mv_size + value->mv_size;
 	if (r || work->batch < BATCH_BYTES)
@@ -220,7 +220,7 @@ static int table_copy(struct extraction *work, enum index_table table, row_copy_
 	if (code)
 		return index_error(code);
 	work->table = table;
-	while (!r && !(code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)))
+	while (!r && !(code = index_cursor_get(cursor, &key, &value, MDB_NEXT)))
 		r = copy(work, &key, &value);
 	mdb_cursor_close(cursor);
 	return r || code == MDB_NOTFOUND ? r : index_error(code);
@@ -244,7 +244,7 @@ int index_extract(const struct index_extract *job)
 	struct extraction work = { .job = job };
 	int r = index_begin(job->to, &work.txn);
 
-	_Static_assert(KEEL_COUNT(steps) == INDEX_TABLE_COUNT - 1, "every table but META is divided");
+	_Static_assert(KEEL_COUNT(steps) == INDEX_TABLE_COUNT - 2, "every table but META and WITNESS is divided");
 	for (size_t i = 0; !r && i < KEEL_COUNT(steps); i++) {
 		r = table_copy(&work, steps[i].table, steps[i].copy);
 		if (steps[i].table == INDEX_ACCOUNT)

@@ -25,6 +25,7 @@ int index_replace(struct index *ix, struct index *next)
 	int r = retired ? keel_disk_remove(ix->path) : -ENOMEM;
 
 	keel_assert(!next->readers && !memcmp(ix->dbi, next->dbi, sizeof(ix->dbi)));
+	ix->signature = 0;
 	if (!r && (rename(next->path, ix->path) || dup3(next->dir, ix->dir, O_CLOEXEC) < 0))
 		r = -errno;
 	if (r) {
@@ -33,6 +34,12 @@ int index_replace(struct index *ix, struct index *next)
 	}
 	if (ix->distrusted || next->distrusted)
 		index_distrust(ix);
+	if (next->damaged)
+		index_damage(ix, "the index of a split is damaged");
+	ix->writes += 2;
+	ix->signature = next->signature;
+	if (ix->scan)
+		*ix->scan = (struct index_scan){ .table = ix->scan->table };
 	while (next->n_idle)
 		mdb_txn_abort(next->idle[--next->n_idle]);
 	mdb_env_set_userctx(next->env, ix);

@@ -15,7 +15,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
-#define LIFE_VERSION 5u /* of the rows: others are made anew */
+#define LIFE_VERSION 6u /* of the rows: others are made anew */
 #define LIFE_MAX 256
 #define LIFE_CHUNK (1u << 20)
 /* The stamp lies a day before the change time, so that copying both files within one clock tick does not forge it. */
@@ -71,17 +71,30 @@ static int life_text(int dir, const struct store_id *uuid, bool clean, char out[
 	return n + snprintf(out + n, LIFE_MAX - (size_t)n, " crc %08x\n", crc32c(0, out, (size_t)n));
 }
 
+static uint64_t signature_of(const struct stat *rows)
+{
+	return (uint64_t)rows->st_mtim.tv_sec * 1000000000 + (uint64_t)rows->st_mtim.tv_nsec + (uint64_t)rows->st_size;
+}
+
+uint64_t life_signature(int dir)
+{
+	struct stat rows;
+
+	return fstatat(dir, LIFE_ROWS, &rows, 0) ? 0 : signature_of(&rows);
+}
+
 /* The stamp is the modification time of the life file: setting it needs neither a write nor free space. */
-void life_stamp(int dir)
+uint64_t life_stamp(int dir)
 {
 	struct timespec times[2] = { { .tv_nsec = UTIME_OMIT } };
 	struct stat rows;
 
 	if (fstatat(dir, LIFE_ROWS, &rows, 0))
-		return;
+		return 0;
 	times[1] = rows.st_ctim;
 	times[1].tv_sec -= STAMP_OFFSET;
 	utimensat(dir, LIFE_FILE, times, 0);
+	return signature_of(&rows);
 }
 
 bool life_unchanged(int dir)
@@ -132,11 +145,11 @@ int life_write(int dir, const struct store_id *uuid, bool clean)
 	return 0;
 }
 
-void life_mark(int dir)
+uint64_t life_mark(int dir)
 {
 	KEEL_AUTO_CLOSE int fd = openat(dir, LIFE_ROWS, O_RDWR | O_CLOEXEC);
 
 	if (fd >= 0)
 		fcntl(fd, F_SET_RW_HINT, &mark);
-	life_stamp(dir);
+	return life_stamp(dir);
 }

@@ -19,9 +19,14 @@ bool life_usable(int dir, const struct store_id *uuid);
 /* Makes durable that rows from now on are whole (clean), or that they are this boot's and in work. 0 or -errno. */
 int life_write(int dir, const struct store_id *uuid, bool clean);
 /* After LMDB has opened its file: what life_usable() looks for after an end that was not clean. */
-void life_mark(int dir);
+uint64_t life_mark(int dir);
 /* Records the change time of LMDB's file after a commit. Any other write to the file makes life_unchanged() false. */
-void life_stamp(int dir);
+uint64_t life_stamp(int dir);
 bool life_unchanged(int dir);
+/*
+ * A digest of the size and modification time of LMDB's file, or 0 if they are unknown. Unlike the change time, it stays
+ * with chown(2) and link(2). life_mark() and life_stamp() return it too.
+ */
+uint64_t life_signature(int dir);
 
 #endif

@@ -23,8 +23,8 @@ static int walk(struct store *store, enum index_table table, const struct store_
 		return -EAGAIN;
 	code = mdb_cursor_open(txn, ix->dbi[table], &cursor);
 	if (!code) {
-		for (code = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code && !r;
-		     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
+		for (code = index_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code && !r;
+		     code = index_cursor_get(cursor, &k, &v, MDB_NEXT)) {
 			if (k.mv_size < sizeof(*id) || memcmp(k.mv_data, id, sizeof(*id)))
 				break;
 			r = each(ix, txn, &k, &v, arg);

@@ -48,8 +48,8 @@ static int load(struct index *ix, MDB_txn *txn, const struct store_id *account, 
 	if (code)
 		return index_error(code);
 	r = 0;
-	for (code = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code && !r;
-	     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
+	for (code = index_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code && !r;
+	     code = index_cursor_get(cursor, &k, &v, MDB_NEXT)) {
 		struct index_mailbox_key key;
 		struct index_mailbox box;
 		struct named row = { 0 };

@@ -65,10 +65,10 @@ static int rows_walk(struct index *ix, MDB_txn *txn, enum index_table table, con
 
 	if (code)
 		return index_error(code);
-	code = mdb_cursor_get(cursor, &key, &value, n ? MDB_SET_RANGE : MDB_FIRST);
+	code = index_cursor_get(cursor, &key, &value, n ? MDB_SET_RANGE : MDB_FIRST);
 	while (!code && key.mv_size >= n && !memcmp(key.mv_data, prefix, n) &&
 	       !(r = row_visit(ix, txn, table, &key, visit, arg)))
-		code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
+		code = index_cursor_get(cursor, &key, &value, MDB_NEXT);
 	mdb_cursor_close(cursor);
 	return r ? r : code == MDB_NOTFOUND ? 0 : index_error(code);
 }

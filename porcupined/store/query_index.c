@@ -152,8 +152,8 @@ static int cursor_walk(struct index *ix, MDB_cursor *cursor, const struct store_
 
 	query_bounds(query, &range, &start);
 	key = (MDB_val){ start.len, start.data };
-	code = mdb_cursor_get(cursor, &key, &value, start.len ? MDB_SET_RANGE : MDB_FIRST);
-	for (; !code; code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) {
+	code = index_cursor_get(cursor, &key, &value, start.len ? MDB_SET_RANGE : MDB_FIRST);
+	for (; !code; code = index_cursor_get(cursor, &key, &value, MDB_NEXT)) {
 		char name[STORE_ADDRESS_MAX];
 		int ret;
 

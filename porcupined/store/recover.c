@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "porcupined/store/command.h"
 #include "porcupined/store/scan.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
@@ -327,6 +328,19 @@ static int settle(struct store *store, struct unsealed *all, size_t n, size_t se
 	return r;
 }
 
+bool store_is_replica(const char *path)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = 512 };
+	KEEL_AUTO_CLOSE int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	static const char label[] = "\nincompat ";
+	const char *bits;
+
+	if (dir < 0 || keel_disk_read(dir, "STORE", &text) || !text.len)
+		return false;
+	bits = strstr(keel_buffer_text(&text), label);
+	return bits && strtoul(bits + strlen(label), NULL, 16) & FEATURE_REPLICA;
+}
+
 /* ---- index ---------------------------------------------------------------------------------------- */
 
 struct late_row {
@@ -458,6 +472,39 @@ static int catch_up(struct store *store)
 	return index_commit(ix, &txn, covered);
 }
 
+/* The rest of the store's open reads these rows. */
+static void applied_probe(struct index *ix)
+{
+	static const char *const keys[] = { INDEX_APPLIED_KEY, INDEX_RANGE_KEY };
+	MDB_txn *txn = index_read(ix);
+
+	if (!txn)
+		return;
+	for (size_t i = 0; i < KEEL_COUNT(keys); i++)
+		index_get(ix, txn, INDEX_APPLIED, keys[i], strlen(keys[i]) + 1, NULL, 0, NULL, NULL);
+	index_read_end(ix, &txn);
+}
+
+/* A damaged index has lost its life file, so it opens empty. */
+static int index_recreate(struct store *store, struct keel_buffer *error)
+{
+	struct index *ix = &store->index;
+	KEEL_AUTO_FREE char *path = strdup(ix->path);
+	const bool small = ix->small;
+	bool fresh;
+	int r;
+
+	if (!path)
+		return -ENOMEM;
+	index_close(ix, false);
+	r = index_open(ix, path, &store->uuid, small, error, &fresh);
+	if (r)
+		return r;
+	if (store->manifest.missing.len)
+		index_distrust(ix);
+	return recover_index(store);
+}
+
 int recover(struct store *store, bool fresh_index, struct keel_buffer *error)
 {
 	struct unsealed *all = NULL;
@@ -530,6 +577,12 @@ int recover(struct store *store, bool fresh_index, struct keel_buffer *error)
 	atomic_store(&store->hlc, max_hlc);
 	if (!r)
 		r = fresh_index ? recover_index(store) : catch_up(store);
+	if (!r)
+		applied_probe(&store->index);
+	if (store->index.damaged) {
+		fresh_index = true;
+		r = index_recreate(store, error);
+	}
 	if (r == -EBADMSG && !fresh_index)
 		r = recover_index(store);
 	if (r)

@@ -87,7 +87,7 @@ static int scrub_mailboxes(struct scrubbing *w, MDB_txn *txn, struct index_mailb
 
 	if (code)
 		return code;
-	while (!(code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT))) {
+	while (!(code = index_cursor_get(cursor, &k, &v, MDB_NEXT))) {
 		struct index_mailbox box;
 
 		memcpy(&box, v.mv_data, sizeof(box));
@@ -118,7 +118,7 @@ static int scrub_index(struct scrubbing *w)
 	if (!txn)
 		return -EAGAIN;
 	code = mdb_cursor_open(txn, ix->dbi[INDEX_ENTRY], &cursor);
-	while (!code && !(code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT))) {
+	while (!code && !(code = index_cursor_get(cursor, &k, &v, MDB_NEXT))) {
 		struct index_entry entry;
 		struct index_body body;
 
@@ -138,7 +138,7 @@ static int scrub_index(struct scrubbing *w)
 		mdb_cursor_close(cursor);
 		code = mdb_cursor_open(txn, ix->dbi[INDEX_BODY], &cursor);
 	}
-	while (!code && !(code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT))) {
+	while (!code && !(code = index_cursor_get(cursor, &k, &v, MDB_NEXT))) {
 		uint8_t header[RECORD_HEADER];
 		struct index_body body;
 		struct segment *s;

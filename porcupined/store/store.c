@@ -437,7 +437,7 @@ int store_get_status(struct store *store, struct store_status *out)
 	got.messages = code ? 0 : st.ms_entries;
 	code = mdb_cursor_open(txn, store->index.dbi[INDEX_SEGMENT], &cursor);
 	if (!code) {
-		while (!mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
+		while (!index_cursor_get(cursor, &k, &v, MDB_NEXT)) {
 			memcpy(&row, v.mv_data, sizeof(row));
 			got.live_octets += row.total > row.dead ? row.total - row.dead : 0;
 		}
