@@ -133,7 +133,7 @@ static void chaos_change(struct sim *sim)
 
 	if (sim->settings.shards && random_permille(&sim->random, 50))
 		roster_leave(victim_pick(sim));
-	if (!leader || sim->settings.shards)
+	if (!leader || sim->settings.shards || sim->settings.damage)
 		return;
 	resident = &node->replicas[leader->group->number];
 	member = &status.configuration.members[random_range(&sim->random, 0, status.configuration.count - 1)];
@@ -219,10 +219,24 @@ static void chaos_partition(struct sim *sim)
 	sim_trace(sim, "partition of kind %u, node %u, side %#x", kind, victim, side);
 }
 
+/* Any damage to a minority leaves each committed entry on some node. */
+static void chaos_damage(struct sim *sim)
+{
+	struct sim_node *node = victim_pick(sim);
+	unsigned damaged = 1;
+
+	for (unsigned n = 0; n < sim->settings.nodes; n++)
+		damaged += rejoin_is_active(&sim->nodes[n]);
+	if (damaged <= sim->settings.nodes / 2 && node->formatted && !rejoin_is_active(node))
+		rejoin_damage(node, random_permille(&sim->random, 300));
+}
+
 static void chaos_wipe(struct sim *sim)
 {
 	struct sim_node *node = victim_pick(sim);
 
+	if (sim->settings.damage)
+		return;
 	for (unsigned g = 0; g < sim->settings.groups; g++) {
 		if (!client_can_lose(&node->replicas[g]))
 			return;
@@ -270,6 +284,8 @@ void chaos_run(struct sim *sim)
 	settings_pick(sim);
 	if (sim->settings.shards)
 		roster_found(sim);
+	else if (sim->settings.damage)
+		client_found(sim, sim->settings.nodes);
 	else
 		client_found(sim, random_range(&sim->random, 1, sim->settings.nodes));
 	while (sim_ok(sim) && sim->now < CHAOS_MS) {
@@ -285,7 +301,23 @@ void chaos_run(struct sim *sim)
 		if (random_permille(&sim->random, 10))
 			network_heal(sim);
 		chaos_trim(sim);
+		if (sim->settings.damage && random_permille(&sim->random, 15))
+			chaos_damage(sim);
+		if (sim->settings.damage && random_permille(&sim->random, 200))
+			rejoin_step(sim);
 	}
+	if (sim_ok(sim))
+		client_expect_recovery(sim);
+}
+
+/* In the end, every node is damaged at once. The machines have all entries then. */
+void chaos_run_damage(struct sim *sim)
+{
+	sim->settings.damage = true;
+	chaos_run(sim);
+	sim_run(sim, 1000);
+	for (unsigned n = 0; sim_ok(sim) && n < sim->settings.nodes; n++)
+		rejoin_damage(&sim->nodes[n], false);
 	if (sim_ok(sim))
 		client_expect_recovery(sim);
 }

@@ -209,6 +209,7 @@ static void group_expect_progress(struct sim *sim, unsigned group)
 	struct sim_replica *leader = NULL;
 
 	for (unsigned waited = 0; sim_ok(sim) && waited < PROGRESS_LIMIT_MS; waited += PROGRESS_STEP_MS) {
+		rejoin_step(sim);
 		leader = client_leader(sim, group);
 		if (leader && group_caught_up(leader, target))
 			return;

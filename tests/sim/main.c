@@ -10,11 +10,12 @@
 #define SEEDS_REPLAYED 5
 
 static const char usage[] =
-	"usage: cluster_sim [[--shards] --seeds FIRST[-LAST] | --script NAME] [--without RULE] [--trace]\n"
+	"usage: cluster_sim [[--shards | --damage] --seeds FIRST[-LAST] | --script NAME] [--without RULE] [--trace]\n"
 	"\n"
 	"Without --seeds and --script, runs every script and a fixed set of seeds.\n"
 	"  --seeds FIRST[-LAST]  run the random scenario for these seeds\n"
 	"  --shards              run each replica of that scenario inside a shard\n"
+	"  --damage              damage journals in that scenario\n"
 	"  --script NAME         run one fixed scenario\n"
 	"  --without RULE        disable one rule of the Raft driver\n"
 	"  --trace               print every message, fault and applied entry\n";
@@ -22,7 +23,7 @@ static const char usage[] =
 static struct sim sim;
 static struct sim_counters totals;
 static uint32_t digest;
-static bool tracing, shards;
+static bool tracing, shards, damage;
 
 static bool scenario_run(void (*run)(struct sim *), uint64_t seed)
 {
@@ -34,11 +35,15 @@ static bool scenario_run(void (*run)(struct sim *), uint64_t seed)
 
 static bool seed_run(uint64_t seed)
 {
+	if (damage)
+		return scenario_run(chaos_run_damage, seed);
 	return scenario_run(shards ? chaos_run_shards : chaos_run, seed);
 }
 
 static const char *shards_option(void)
 {
+	if (damage)
+		return "--damage ";
 	return shards ? "--shards " : "";
 }
 
@@ -57,6 +62,7 @@ static unsigned seeds_run(uint64_t first, uint64_t last)
 #define X(name) totals.name += sim.counters.name;
 		SIM_COUNTERS(X)
 		SIM_SHARD_COUNTERS(X)
+		SIM_DAMAGE_COUNTERS(X)
 #undef X
 	}
 	printf("%s--seeds %" PRIu64 "-%" PRIu64 ": %u failed; digest %08x", shards_option(), first, last, failed,
@@ -65,6 +71,9 @@ static unsigned seeds_run(uint64_t first, uint64_t last)
 	SIM_COUNTERS(X)
 	if (shards) {
 		SIM_SHARD_COUNTERS(X)
+	}
+	if (damage) {
+		SIM_DAMAGE_COUNTERS(X)
 	}
 #undef X
 	putchar('\n');
@@ -116,14 +125,18 @@ static unsigned coverage_check(const char *name, uint64_t count)
 static unsigned suite_run_seeds(void)
 {
 	const char *long_run = getenv("OSNC_LONG");
-	const uint64_t seeds_long = shards ? SEEDS_LONG_SHARDS : SEEDS_LONG;
+	const uint64_t seeds_long = shards || damage ? SEEDS_LONG_SHARDS : SEEDS_LONG;
 	unsigned failed = 0;
 
 	for (uint64_t seed = 1; seed <= SEEDS_REPLAYED; seed++)
 		failed += replay_check(seed);
 	failed += seeds_run(1, long_run && strcmp(long_run, "1") == 0 ? seeds_long : SEEDS_PLAIN);
 #define X(name) failed += coverage_check(#name, totals.name);
-	SIM_COUNTERS(X)
+	if (damage) {
+		SIM_DAMAGE_COUNTERS(X)
+	} else {
+		SIM_COUNTERS(X)
+	}
 	if (shards) {
 		SIM_SHARD_COUNTERS(X)
 	}
@@ -143,6 +156,9 @@ static unsigned suite_run(void)
 	shards = false;
 	failed += suite_run_seeds();
 	shards = true;
+	failed += suite_run_seeds();
+	shards = false;
+	damage = true;
 	return failed + suite_run_seeds();
 }
 
@@ -177,13 +193,10 @@ static bool range_parse(const char *text, uint64_t *first, uint64_t *last)
 int main(int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "seeds", required_argument, NULL, 's' },
-		{ "script", required_argument, NULL, 'c' },
-		{ "without", required_argument, NULL, 'w' },
-		{ "trace", no_argument, NULL, 't' },
-		{ "help", no_argument, NULL, 'h' },
-		{ "shards", no_argument, NULL, 'S' },
-		{ NULL },
+		{ "seeds", required_argument, NULL, 's' },   { "script", required_argument, NULL, 'c' },
+		{ "without", required_argument, NULL, 'w' }, { "trace", no_argument, NULL, 't' },
+		{ "help", no_argument, NULL, 'h' },          { "shards", no_argument, NULL, 'S' },
+		{ "damage", no_argument, NULL, 'D' },        { NULL },
 	};
 	const struct sim_script *script = NULL;
 	uint64_t first = 1, last = 0;
@@ -200,12 +213,14 @@ int main(int argc, char **argv)
 			bypassed_rule = script_find(optarg, true)->name;
 		else if (option == 'S')
 			shards = true;
+		else if (option == 'D')
+			damage = true;
 		else if (option == 't')
 			tracing = true;
 		else
 			valid = option == 's' && range_parse(optarg, &first, &last);
 	}
-	if (!valid || optind < argc || (bypassed_rule && !script && first > last)) {
+	if (!valid || (shards && damage) || optind < argc || (bypassed_rule && !script && first > last)) {
 		fputs(usage, stderr);
 		return 2;
 	}

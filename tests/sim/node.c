@@ -160,7 +160,7 @@ void node_poll(struct sim_replica *replica)
 		replica->deadline = replica->node->boot_time + shard_deadline(replica->shard);
 	} else if (replica->replica) {
 		node_settle(replica, replica_poll(replica->replica, node_now(replica->node)));
-	} else if (replica->id) {
+	} else if (replica->id && !replica->rejoining) {
 		node_start_replica(replica);
 	}
 }
@@ -175,7 +175,7 @@ static void node_reconcile(struct sim_replica *replica)
 		journal_group_remove(log);
 		log = NULL;
 	}
-	if (log || !replica->id)
+	if (log || !replica->id || replica->rejoining)
 		return;
 	if (replica->sent_term || replica->state.index)
 		sim_violate(node->sim, "the journal lost replica %" PRIu64, replica->id);

@@ -13,7 +13,7 @@
 
 #include "porcupined/cluster/transport/core/frame.h"
 #include "porcupined/cluster/raft/replica.h"
-#include "porcupined/cluster/shard/shard.h"
+#include "porcupined/cluster/shard/restore.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/random.h"
 
@@ -54,10 +54,17 @@
 	X(unknown) \
 	X(departures)
 
+/* Of the scenario with damaged journals only. */
+#define SIM_DAMAGE_COUNTERS(X) \
+	X(damages) \
+	X(restores) \
+	X(restores_by_copy)
+
 struct sim_counters {
 #define X(name) uint64_t name;
 	SIM_COUNTERS(X)
 	SIM_SHARD_COUNTERS(X)
+	SIM_DAMAGE_COUNTERS(X)
 #undef X
 };
 
@@ -87,6 +94,7 @@ struct sim_replica {
 	uint64_t sent_term;
 	uint64_t vote_term;
 	uint64_t vote;
+	bool rejoining; /* it is not in the node's journal yet */
 	/* With shards: 'replica' belongs to 'shard', and the machine's state is a prefix of the group's ledger. */
 	struct shard *shard;
 	uint64_t commands, durable_commands, fetched_commands;
@@ -99,6 +107,8 @@ struct sim_node {
 	struct sim_disk disk;
 	struct journal *journal; /* NULL while the node is down */
 	bool formatted;
+	struct sim_disk old_disk; /* with the journal that was last damaged */
+	struct remains remains;
 	unsigned boot;      /* events of an earlier boot are void */
 	uint64_t boot_time; /* the node's clock starts here */
 	uint64_t paused_until;
@@ -144,6 +154,7 @@ struct sim_settings {
 	unsigned disk_ms;
 	unsigned fetch_ms;
 	bool shards;
+	bool damage;          /* to journals, instead of changes of membership */
 	unsigned request_ms;  /* from a request to its deadline */
 	unsigned large_bytes; /* the most that a large command has; 0: there are none */
 	/* permille */
@@ -278,6 +289,13 @@ void client_expect_recovery(struct sim *sim);
 /* chaos.c: the random scenarios, of bare replicas and of shards */
 void chaos_run(struct sim *sim);
 void chaos_run_shards(struct sim *sim);
+void chaos_run_damage(struct sim *sim);
+
+/* rejoin.c: damaged journals, in groups of bare replicas that have a voter on every node */
+void rejoin_damage(struct sim_node *node, bool rolls_back);
+bool rejoin_is_active(const struct sim_node *node);
+/* Restores the replicas that reach all others. */
+void rejoin_step(struct sim *sim);
 
 /* script.c: fixed scenarios */
 #define REQUIRE(sim, condition) \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-SIM := $(patsubst %,tests/sim/%.c,bypass chaos client disk invariant ledger machine main member network node read roster script world)
+SIM := $(patsubst %,tests/sim/%.c,bypass chaos client disk invariant ledger machine main member network node read rejoin roster script world)
 # The driver's rules that bypass.c can disable.
 SIM_WRAP := $(patsubst %,-Xlinker --wrap=replica_rule_%,stale_reply sole_voter split_batch settle_configuration \
 	standby_vote higher_term clip_append outdated_rejection contact_window busy_follower)

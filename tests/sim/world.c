@@ -16,6 +16,7 @@ void sim_init(struct sim *sim, uint64_t seed, bool tracing)
 		node->sim = sim;
 		node->number = n;
 		sim_disk_init(&node->disk, random_next(&sim->random));
+		sim_disk_init(&node->old_disk, 0);
 		for (unsigned g = 0; g < SIM_GROUPS; g++)
 			node->replicas[g] = (struct sim_replica){ .node = node, .group = &sim->groups[g] };
 	}
@@ -33,6 +34,8 @@ void sim_exit(struct sim *sim)
 		journal_close(node->journal);
 		sim->counters.segments_removed += node->disk.removals;
 		sim_disk_erase(&node->disk);
+		remains_free(&node->remains);
+		sim_disk_erase(&node->old_disk);
 	}
 	for (unsigned g = 0; g < SIM_GROUPS; g++) {
 		keel_buffer_free(&sim->groups[g].log);

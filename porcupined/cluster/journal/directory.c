@@ -213,7 +213,7 @@ static int directory_sync_names(struct journal_disk *disk)
 	return fsync(directory_of(disk)->fd) ? -errno : 0;
 }
 
-int journal_directory_open(struct journal_disk **disk, const char *path)
+static int directory_open(struct journal_disk **disk, const char *path, bool lock)
 {
 	struct directory *directory = calloc(1, sizeof(*directory));
 	int err;
@@ -233,13 +233,23 @@ int journal_directory_open(struct journal_disk **disk, const char *path)
 		.sync_names = directory_sync_names,
 	};
 	directory->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (directory->fd >= 0 && flock(directory->fd, LOCK_EX | LOCK_NB) == 0) {
+	if (directory->fd >= 0 && (!lock || flock(directory->fd, LOCK_EX | LOCK_NB) == 0)) {
 		*disk = &directory->disk;
 		return 0;
 	}
 	err = errno == EWOULDBLOCK ? -EBUSY : -errno;
 	journal_directory_close(&directory->disk);
 	return err;
+}
+
+int journal_directory_open(struct journal_disk **disk, const char *path)
+{
+	return directory_open(disk, path, true);
+}
+
+int journal_directory_peek(struct journal_disk **disk, const char *path)
+{
+	return directory_open(disk, path, false);
 }
 
 void journal_directory_close(struct journal_disk *disk)

@@ -27,6 +27,8 @@ struct journal_disk {
 
 /* Opens and locks an existing directory. Returns 0, -EBUSY (another journal has it open) or -errno. */
 int journal_directory_open(struct journal_disk **disk, const char *path);
+/* The same without the lock, for reading a journal that is in use. */
+int journal_directory_peek(struct journal_disk **disk, const char *path);
 /* Accepts NULL. */
 void journal_directory_close(struct journal_disk *disk);
 

@@ -25,14 +25,15 @@ int journal_header_decode(const uint8_t *data, size_t len, struct journal_header
 {
 	struct keel_cursor in;
 
-	if (len < JOURNAL_HEADER_SIZE || memcmp(data, segment_magic, sizeof(segment_magic)) != 0)
+	if (len < JOURNAL_HEADER_SIZE)
 		return -EBADMSG;
 	keel_cursor_init(&in, data + sizeof(segment_magic), JOURNAL_HEADER_SIZE - sizeof(segment_magic));
 	header->version = keel_cursor_le32(&in);
 	header->segment = keel_cursor_le32(&in);
 	header->id = keel_cursor_le64(&in);
 	header->previous_end = keel_cursor_le32(&in);
-	if (keel_cursor_le32(&in) != crc32c(0, data, JOURNAL_HEADER_SIZE - 4))
+	if (memcmp(data, segment_magic, sizeof(segment_magic)) != 0 ||
+	    keel_cursor_le32(&in) != crc32c(0, data, JOURNAL_HEADER_SIZE - 4))
 		return -EBADMSG;
 	return header->version == JOURNAL_VERSION ? 0 : -EPROTONOSUPPORT;
 }

@@ -57,7 +57,7 @@ struct journal_entry {
 /*
  * Reads every segment, removes a torn tail and makes the rest durable. Blocks.
  *
- * Returns 0, or with a description in 'error': -ENOENT (no journal), -EBADMSG (damage, or a missing or foreign segment;
+ * Returns 0, or with a description in 'error': -ENOENT (no journal), -EBADMSG (a damaged, unreadable, missing or foreign segment;
  * the disk is left unchanged), -EPROTONOSUPPORT (another format version), -EINVAL, -ENOMEM or an error of the disk.
  */
 int journal_open(struct journal **journal, const struct journal_options *options, char error[JOURNAL_ERROR_SIZE]);
@@ -118,6 +118,20 @@ int journal_commit(struct journal *journal);
  * this commit it is reported. For an idle node and for shutdown. Returns 0 or the journal's error.
  */
 int journal_confirm(struct journal *journal);
+
+/* ---- Checking ---- */
+
+struct journal_check {
+	struct journal_disk *disk; /* the checking thread's own, for the same segments */
+	uint64_t id;
+	uint32_t first, last; /* segments */
+	uint32_t end;         /* of the durable batches in the last one */
+};
+
+/* Describes what is durable now, but for the disk. */
+struct journal_check journal_check_prepare(const struct journal *journal);
+/* Any thread: reads that, except segments that were removed meanwhile. Returns 0, -EBADMSG with 'error', or -errno. */
+int journal_check_run(const struct journal_check *check, char error[JOURNAL_ERROR_SIZE]);
 
 /* ---- Trimming ---- */
 

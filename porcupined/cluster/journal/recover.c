@@ -57,7 +57,8 @@ static int recovery_load(struct recovery *recovery, uint32_t segment)
 	if (!err)
 		err = disk->read(disk, segment, 0, recovery->data.data, size);
 	if (err)
-		return recovery_fail(recovery, err, "cannot read journal segment %u: %s", segment, strerror(-err));
+		return recovery_fail(recovery, err == -EIO ? -EBADMSG : err, "cannot read journal segment %u: %s",
+				     segment, strerror(-err));
 	recovery->data.len = size;
 	return 0;
 }

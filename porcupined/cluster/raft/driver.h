@@ -105,9 +105,6 @@ int replica_deliver(struct replica *replica, uint64_t from, struct raft_message 
 
 /* snapshot.c */
 
-/* Returns false if the state holds no valid snapshot. */
-bool replica_snapshot_load(const struct journal_state *state, struct replica_snapshot *snapshot);
-int replica_snapshot_store(struct journal_state *state, const struct replica_snapshot *snapshot);
 /* The library takes over metadata->configuration in the step that receives it. */
 int replica_snapshot_export(struct replica *replica, const struct replica_snapshot *snapshot,
 			    struct raft_snapshot_metadata *metadata);

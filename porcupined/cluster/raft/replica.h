@@ -165,6 +165,10 @@ int replica_commit_learn(struct replica *replica, const struct replica_position 
 
 /* ---- Snapshots ---- */
 
+/* Returns false if the state holds no valid snapshot. */
+bool replica_snapshot_load(const struct journal_state *state, struct replica_snapshot *snapshot);
+int replica_snapshot_store(struct journal_state *state, const struct replica_snapshot *snapshot);
+
 /*
  * Lets the journal drop the entries up to 'index', except the last 'trailing' of them. The machine's state must be
  * durable at least up to 'index'. -EINVAL: 'index' is not applied. -EALREADY: it is not above the previous one.

@@ -5,15 +5,8 @@
 #include <stdlib.h>
 
 #include "porcupined/cluster/shard/state.h"
-#include "tools/lib/keel/cursor.h"
 
-/* The shard's own record is a journal group without entries, so it is committed together with the replica's changes. */
-#define RECORD_GROUP(group) ((group) | UINT64_C(1) << 63)
-
-struct shard_record {
-	uint64_t session;
-	uint64_t progress;
-};
+#define SIGHTINGS_SAVE_MS 1000
 
 int shard_fail(struct shard *shard, const char *operation, int error)
 {
@@ -37,36 +30,26 @@ static void requests_expire(struct shard *shard, uint64_t now)
 
 /* ---- the record ---- */
 
-static struct shard_record record_load(const struct journal *journal, uint64_t group)
+static int record_save(struct shard *shard)
 {
-	const struct journal_group *log = journal_group_find(journal, RECORD_GROUP(group));
-	struct shard_record record = { 0 };
-	struct keel_cursor in;
+	const int err = shard_record_save(shard->options.journal, shard->options.group, &shard->record);
 
-	if (log) {
-		keel_cursor_init(&in, journal_group_state(log)->metadata, journal_group_state(log)->metadata_len);
-		record.session = keel_cursor_le64(&in);
-		record.progress = keel_cursor_le64(&in);
-	}
-	return record;
+	shard->sighted = false;
+	return err ? shard_fail(shard, "write to the journal", err) : 0;
 }
 
 uint64_t shard_progress(const struct journal *journal, uint64_t group)
 {
-	return record_load(journal, group).progress;
+	return shard_record_load(journal, group).progress;
 }
 
-static int record_save(struct shard *shard, uint64_t progress)
+/* Sightings are not worth a sync of their own. */
+static void sightings_save(struct shard *shard, uint64_t now)
 {
-	const uint64_t id = RECORD_GROUP(shard->options.group);
-	const uint64_t fields[] = { htole64(shard->proposer.session), htole64(progress) };
-	struct journal_group *log = journal_group_find(shard->options.journal, id);
-	struct journal_state state = { .first = 1, .metadata_len = sizeof(fields) };
-	int err;
-
-	memcpy(state.metadata, fields, sizeof(fields));
-	err = log ? journal_group_update(log, &state) : journal_group_add(shard->options.journal, id, &state);
-	return err ? shard_fail(shard, "write to the journal", err) : 0;
+	if (!shard->sighted || now < shard->sightings_time || !journal_backlog(shard->options.journal))
+		return;
+	shard->sightings_time = now + SIGHTINGS_SAVE_MS;
+	record_save(shard);
 }
 
 /* ---- the replica's callbacks ---- */
@@ -173,7 +156,7 @@ int shard_create(struct journal *journal, uint64_t group, uint64_t id, bool foun
 int shard_remove(struct journal *journal, uint64_t group)
 {
 	struct journal_group *log = journal_group_find(journal, group);
-	struct journal_group *record = journal_group_find(journal, RECORD_GROUP(group));
+	struct journal_group *record = journal_group_find(journal, SHARD_RECORD_GROUP(group));
 	const int err = record ? journal_group_remove(record) : 0;
 
 	return err || !log ? err : journal_group_remove(log);
@@ -183,7 +166,7 @@ struct journal_group *shard_journal_next(const struct journal *journal, const st
 {
 	struct journal_group *next = journal_group_next(journal, group);
 
-	while (next && journal_group_id(next) == RECORD_GROUP(journal_group_id(next)))
+	while (next && journal_group_id(next) == SHARD_RECORD_GROUP(journal_group_id(next)))
 		next = journal_group_next(journal, next);
 	return next;
 }
@@ -200,7 +183,7 @@ static int shard_open(struct shard *shard, uint64_t now)
 	static const struct replica_ops ops = { shard_on_apply, shard_on_fetch, shard_on_install, shard_on_send };
 	const struct shard_options *options = &shard->options;
 	const struct journal_group *log = journal_group_find(options->journal, options->group);
-	const struct shard_record record = record_load(options->journal, options->group);
+	const struct shard_record record = shard_record_load(options->journal, options->group);
 	const struct replica_options replica = {
 		.journal = options->journal,
 		.group = options->group,
@@ -221,10 +204,13 @@ static int shard_open(struct shard *shard, uint64_t now)
 	}
 	shard->id = log ? journal_group_state(log)->replica : 0;
 	shard->boundary = replica.applied;
-	shard->proposer.session = record.session + 1;
+	shard->record = record;
+	shard->record.session = record.session < options->session ? options->session : record.session + 1;
+	shard->record.reach = options->progress;
+	shard->proposer.session = shard->record.session;
 	err = replica_start(&shard->replica, &replica, now, shard->error);
 	if (!err)
-		err = record_save(shard, record.progress);
+		err = record_save(shard);
 	shard->proposer.session_ticket = journal_ticket(options->journal);
 	return err;
 }
@@ -259,6 +245,8 @@ void shard_stop(struct shard *shard)
 		return;
 	requests_expire(shard, UINT64_MAX);
 	keel_assert(!shard->proposer.sent.first && !shard->proposer.waiting.first);
+	if (shard->sighted)
+		record_save(shard);
 	replica_stop(shard->replica);
 	shard_intake_reset(&shard->intake, 0);
 	keel_buffer_free(&shard->proposer.stream.buffer);
@@ -346,6 +334,7 @@ int shard_poll(struct shard *shard, uint64_t now)
 	shard->busy = false;
 	if (!shard_error(shard) && !replica_poll(shard->replica, now))
 		requests_advance(shard, now);
+	sightings_save(shard, now);
 	if (!shard_error(shard))
 		return 0;
 	requests_expire(shard, UINT64_MAX);
@@ -391,7 +380,10 @@ int shard_checkpoint(struct shard *shard, const struct shard_checkpoint *checkpo
 					   : replica_compact(shard->replica, checkpoint->index,
 							     checkpoint_trailing(shard, checkpoint));
 
-	return err ? err : record_save(shard, checkpoint->progress);
+	if (err)
+		return err;
+	shard->record.progress = checkpoint->progress;
+	return record_save(shard);
 }
 
 int shard_offer(struct shard *shard, uint64_t to, struct replica_message *offer)
@@ -405,7 +397,11 @@ int shard_fetch_end(struct shard *shard, const struct replica_message *offer, ui
 {
 	const int err = shard_error(shard) ? -ESHUTDOWN : replica_fetch_end(shard->replica, offer, now);
 
-	return err ? err : record_save(shard, progress);
+	if (err)
+		return err;
+	shard->record.progress = progress;
+	shard->record.reach = SHARD_REACH_UNKNOWN;
+	return record_save(shard);
 }
 
 int shard_salvage(struct shard *shard)

@@ -61,6 +61,8 @@ struct shard_options {
 	void *context;
 	/* The machine's own measure of its progress; it must not be below that of the last checkpoint or copy. */
 	uint64_t progress;
+	/* The least number of its session. It should rise with time, since a journal that was rolled back repeats them. */
+	uint64_t session;
 	uint32_t seed;
 	unsigned heartbeat_ms;
 	unsigned election_ms;

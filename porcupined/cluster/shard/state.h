@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "porcupined/cluster/shard/quorum.h"
+#include "porcupined/cluster/shard/record.h"
 #include "porcupined/cluster/shard/shard.h"
 #include "tools/lib/keel/assert.h"
 
@@ -130,6 +131,9 @@ struct shard {
 	struct shard_options options;
 	struct replica *replica;
 	uint64_t id;
+	struct shard_record record;
+	bool sighted;            /* the record has sightings that the journal lacks */
+	uint64_t sightings_time; /* before which they are not saved */
 	struct shard_proposer proposer;
 	struct shard_intake intake;
 	struct shard_reader reader;

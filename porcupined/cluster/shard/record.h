@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A shard's own record: a journal group without entries, so it is committed together with the replica's changes. */
+#ifndef PORCUPINED_CLUSTER_SHARD_RECORD_H
+#define PORCUPINED_CLUSTER_SHARD_RECORD_H
+
+#include "porcupined/cluster/journal/journal.h"
+#include "porcupined/cluster/raft/message.h"
+
+#define SHARD_RECORD_GROUP(group) ((group) | UINT64_C(1) << 63)
+#define SHARD_REACH_UNKNOWN UINT64_MAX
+
+/* Another member has applied this index, so its journal has had it. */
+struct shard_sighting {
+	uint64_t id, applied;
+};
+
+struct shard_record {
+	uint64_t session;
+	uint64_t progress; /* of the machine at the snapshot */
+	uint64_t reach;    /* of the machine at the last start; a copy may have taken it beyond the log */
+	struct shard_sighting sightings[REPLICA_MEMBERS_MAX];
+};
+
+/* Accepts NULL. Release 0.3.0 writes only the first two fields. */
+struct shard_record shard_record_decode(const struct journal_state *state);
+struct shard_record shard_record_load(const struct journal *journal, uint64_t group);
+/* Returns 0 or the journal's error. */
+int shard_record_save(struct journal *journal, uint64_t group, const struct shard_record *record);
+
+#endif
