@@ -93,6 +93,14 @@ static void signature_check(struct index *ix)
 		index_damage(ix, "another program has written to its file");
 }
 
+/* A node has up to five threads for each CPU. Its settings can give a small machine as many as one with 128 CPUs. */
+static unsigned readers_max(void)
+{
+	const long cpus = sysconf(_SC_NPROCESSORS_CONF);
+
+	return 8 * (cpus > 128 ? (unsigned)cpus : 128);
+}
+
 static int index_map(struct index *ix, const char *path, uint64_t size)
 {
 	static const char *const names[] = {
@@ -117,7 +125,7 @@ static int index_map(struct index *ix, const char *path, uint64_t size)
 	if (!code)
 		code = mdb_env_set_maxdbs(ix->env, INDEX_TABLE_COUNT);
 	if (!code)
-		code = mdb_env_set_maxreaders(ix->env, INDEX_READERS_MAX);
+		code = mdb_env_set_maxreaders(ix->env, readers_max());
 	/* NOSYNC: after a crash of the machine the index is made anew, so it need never wait for the disk. */
 	if (!code)
 		code = mdb_env_open(ix->env, path, MDB_NOSYNC | MDB_NOTLS | MDB_NOMEMINIT, 0600);
@@ -484,7 +492,7 @@ int index_drop_orphans(struct index *ix, MDB_txn *txn, uint64_t *dropped)
 	if (code)
 		return index_error(code);
 	for (code = index_cursor_get(cursor, &k, &v, MDB_FIRST); !code;
-	     code = mdb_cursor_get(cursor, &k, &v, MDB_NEXT)) {
+	     code = index_cursor_get(cursor, &k, &v, MDB_NEXT)) {
 		struct index_body row;
 		struct index_segment seg;
 

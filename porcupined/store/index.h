@@ -12,9 +12,8 @@
 #include "porcupined/store/hidden.h"
 #include "porcupined/store/record.h"
 
-#define INDEX_READERS 64       /* read transactions kept for reuse */
-#define INDEX_READERS_MAX 2048 /* at once: at least one for each thread of a machine with 256 CPUs */
-#define INDEX_KEY_MAX 511      /* LMDB's */
+#define INDEX_READERS 64  /* read transactions kept for reuse */
+#define INDEX_KEY_MAX 511 /* LMDB's */
 
 /* X(enum name, database name, LMDB flags) */
 #define INDEX_TABLES(X)                                                                                                \

@@ -299,8 +299,8 @@ int index_update(struct index *ix, MDB_txn *txn, enum index_table table, const v
 		 const void *row, size_t n)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer copy = { 0 };
-	const uint8_t *rest;
-	size_t len;
+	const uint8_t *rest = NULL;
+	size_t len = 0;
 	const int r = index_get(ix, txn, table, key, key_len, NULL, 0, &rest, &len);
 
 	if (r)

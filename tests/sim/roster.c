@@ -73,6 +73,29 @@ bool roster_leave(struct sim_node *node)
 	return true;
 }
 
+/* No journal is damaged here, so no evidence may say so. */
+static void evidence_check(struct sim_replica *witness)
+{
+	struct sim *sim = witness->node->sim;
+
+	for (struct sim_node *node = sim->nodes; node < sim->nodes + sim->settings.nodes; node++) {
+		const struct sim_replica *other = &node->replicas[witness->group->number];
+		struct shard_evidence evidence = { other->id };
+		struct replica_status status;
+
+		if (other == witness || !other->id || !node->journal)
+			continue;
+		if (other->shard) {
+			shard_status(other->shard, &status);
+			shard_sight(witness->shard, other->id, status.applied);
+		}
+		shard_evidence_fill(witness->shard, &evidence);
+		if (shard_evidence_check(node->journal, witness->group->number, &evidence))
+			sim_violate(sim, "member %" PRIu64 " takes the journal of %" PRIu64 " for outdated", witness->id,
+				    other->id);
+	}
+}
+
 static void member_reconcile(struct sim_replica *member)
 {
 	struct sim_group *group = member->group;
@@ -118,6 +141,7 @@ void roster_step(struct sim *sim)
 				roster_add(member, false);
 				node_poll(member);
 			} else if (member->shard) {
+				evidence_check(member);
 				member_reconcile(member);
 			}
 		}

@@ -61,6 +61,7 @@ static struct remains_group *group_provide(struct remains *remains, uint64_t id)
 	if (!group)
 		return NULL;
 	*group = (struct remains_group){ .next = remains->groups, .id = id };
+	keel_buffer_init(&group->entries, 0);
 	remains->groups = group;
 	return group;
 }

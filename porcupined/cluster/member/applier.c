@@ -4,6 +4,7 @@
  * through them. A command of the shard is a store command followed by one byte of STORE_PROPOSAL_ flags.
  */
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/store/index_check.h"
 
 #define APPLYING_MAX 4096
 #define APPLYING_BYTES_MAX (16u << 20)
@@ -19,7 +20,10 @@ static void applier_woken(struct keel_post *post)
 	pthread_mutex_lock(&store->applier.lock);
 	error = store->applier.error;
 	pthread_mutex_unlock(&store->applier.lock);
-	if (error)
+	/* The next tick reopens the store, which rebuilds the index. */
+	if (store_index_is_damaged(store->replica.store))
+		store->member->tick_time = 0;
+	else if (error)
 		member_fail(store->member, "cannot apply a command to the store: %s", strerror(-error));
 	if (store->group->shard && store_range(store->replica.store).last != store->last)
 		store->member->tick_time = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The checkpoints that keep the journal short. Its oldest segment stays for as long as any group has an entry in it. */
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/store/index_check.h"
 
 #define CHECKPOINT_BYTES (16u << 20)
 #define CHECKPOINT_ENTRIES 50000
@@ -74,6 +75,9 @@ static void checkpoint_done(struct member_task *task)
 	keel_assert(group->checkpointing && group->tasks);
 	group->checkpointing = false;
 	group->tasks--;
+	/* The store is about to be reopened. */
+	if (work->error && store_index_is_damaged(group->store->replica.store))
+		return;
 	if (work->error) {
 		member_fail(task->member, "cannot sync the store: %s", strerror(-work->error));
 	} else if (group->shard) {

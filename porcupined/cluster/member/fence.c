@@ -36,6 +36,21 @@ static bool peers_are_probed(const struct member *member)
 	return true;
 }
 
+/* A replica whose journal was rolled back would answer for entries and votes that it has lost. */
+static bool journal_is_checked(const struct member *member)
+{
+	const bool late = member->now >= member->recovery.fence.start_time + PROBE_MS;
+
+	for (unsigned i = 0; !late && i < member->peer_count; i++) {
+		const struct member_peer *peer = member->peers[i];
+		const bool down = peer->search.dial_failed && !peer->link;
+
+		if (member_peer_shares_group(peer) && !down && !(peer->link && member_evidence_is_in(peer)))
+			return false;
+	}
+	return !member->error[0];
+}
+
 /* Either majority includes a survivor, unless the recovery has abandoned a majority. */
 static bool majority_agrees(struct member *member)
 {
@@ -78,7 +93,11 @@ void member_fence_tick(struct member *member)
 	fence->tick_time = member->now;
 	if (!fence->probed)
 		fence->probed = peers_are_probed(member);
-	if (fence->probed && !fence->confirmed)
+	for (unsigned i = 0; i < member->peer_count; i++)
+		member_evidence_request(member->peers[i]);
+	if (!fence->checked)
+		fence->checked = journal_is_checked(member);
+	if (fence->probed && fence->checked && !fence->confirmed)
 		fence->confirmed = majority_agrees(member);
 }
 
@@ -89,7 +108,9 @@ static bool message_is_request(const struct replica_message *message)
 
 bool member_fence_passes(const struct member *member, const struct replica_message *message)
 {
-	return member->recovery.fence.confirmed || !message_is_request(message);
+	const struct member_fence *fence = &member->recovery.fence;
+
+	return fence->confirmed || (fence->checked && !message_is_request(message));
 }
 
 /* Only a confirmed node sends requests, so it vouches for the map that both have. */
@@ -97,7 +118,7 @@ void member_fence_receive(struct member_peer *peer, const struct replica_message
 {
 	struct member_fence *fence = &peer->member->recovery.fence;
 
-	if (!fence->confirmed && message_is_request(message))
+	if (fence->checked && !fence->confirmed && message_is_request(message))
 		fence->confirmed = peer_agrees(peer);
 }
 

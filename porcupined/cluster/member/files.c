@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/member/spare.h"
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/disk.h"
 
@@ -93,9 +94,13 @@ int member_directory_remove(const char *store, const char *directory)
 int member_map_save(const char *store, const char *directory, const struct cluster_map *map)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
-	const int err = cluster_map_encode(map, &data);
+	int err = cluster_map_encode(map, &data);
 
-	return err ? err : member_file_write(store, directory, MEMBER_MAP, data.data, data.len);
+	if (!err)
+		err = member_file_write(store, directory, MEMBER_MAP, data.data, data.len);
+	if (!err && !strcmp(directory, MEMBER_DIRECTORY))
+		member_spare_map_write(store, &data);
+	return err;
 }
 
 int member_pem_save(const char *store, const char *directory, const struct peer_credentials *credentials,
@@ -107,6 +112,20 @@ int member_pem_save(const char *store, const char *directory, const struct peer_
 	return err ? err : member_file_write(store, directory, pem_names[which], text.data, text.len);
 }
 
+int member_credentials_load(const char *store, struct peer_credentials *credentials, const char **name)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
+	int err = 0;
+
+	for (unsigned which = 0; !err && which < PEER_PEMS; which++) {
+		*name = pem_names[which];
+		err = member_file_read(store, *name, &data);
+		if (!err)
+			err = peer_credentials_decode(credentials, which, data.data, data.len);
+	}
+	return err;
+}
+
 int member_identity_load(const char *store, struct cluster_map *map, struct peer_credentials *credentials,
 			 struct keel_buffer *error)
 {
@@ -116,12 +135,8 @@ int member_identity_load(const char *store, struct cluster_map *map, struct peer
 
 	if (!err && !cluster_map_decode(map, data.data, data.len))
 		err = -EBADMSG;
-	for (unsigned which = 0; !err && which < PEER_PEMS; which++) {
-		name = pem_names[which];
-		err = member_file_read(store, name, &data);
-		if (!err)
-			err = peer_credentials_decode(credentials, which, data.data, data.len);
-	}
+	if (!err)
+		err = member_credentials_load(store, credentials, &name);
 	if (err)
 		keel_buffer_printf(error, "cannot read %s/" MEMBER_DIRECTORY "/%s: %s", store, name,
 				   err == -EBADMSG ? "it is damaged, or from a newer release" : strerror(-err));

@@ -16,8 +16,10 @@
 /* In those. */
 #define MEMBER_ADDRESSES "addresses" /* of peers that are not where the map says */
 #define MEMBER_JOURNAL "journal"
+#define MEMBER_JOURNAL_NEW "journal.new" /* in its place during a rejoin */
 #define MEMBER_MAP "map"
 #define MEMBER_RECOVER "recover" /* requests a forced recovery */
+#define MEMBER_REJOIN "rejoin"   /* the journals that a rejoin has set aside */
 #define MEMBER_REMOVED "removed" /* a peer has reported this node's removal */
 #define MEMBER_SHARDS "shards"
 
@@ -45,6 +47,8 @@ int member_directory_remove(const char *store, const char *directory);
 int member_map_save(const char *store, const char *directory, const struct cluster_map *map);
 int member_pem_save(const char *store, const char *directory, const struct peer_credentials *credentials,
 		    enum peer_pem which);
+/* After a failure, *name is that of the file. */
+int member_credentials_load(const char *store, struct peer_credentials *credentials, const char **name);
 /* These three add a message to 'error'. */
 int member_identity_load(const char *store, struct cluster_map *map, struct peer_credentials *credentials,
 			 struct keel_buffer *error);

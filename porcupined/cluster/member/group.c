@@ -9,6 +9,7 @@
 
 #include "porcupined/cluster/member/spill.h"
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/store/index_check.h"
 
 /* Heartbeats wait for a common beat, a sixth of the election timeout, so they must be due before the next one. */
 #define HEARTBEATS_PER_ELECTION 8
@@ -130,7 +131,7 @@ bool member_replica_is_listed(const struct member *member, uint64_t group, uint6
 	const struct cluster_shard *placement = member_placement(member, group);
 	const struct cluster_replica *listed = placement ? cluster_shard_find_node(placement, member->id) : NULL;
 
-	return !placement || (listed && listed->id == replica);
+	return !placement || replica >> 32 > member->map.index || (listed && listed->id == replica);
 }
 
 /* ---- starting ---- */
@@ -138,11 +139,17 @@ bool member_replica_is_listed(const struct member *member, uint64_t group, uint6
 int member_group_create(struct member *member, uint64_t id, uint64_t replica,
 			const struct replica_configuration *founders)
 {
-	int err = replica_create(member->journal.journal, id, replica, founders);
+	const bool rejoins = member_rejoin_covers(member, replica);
+	int err = rejoins ? 0 : replica_create(member->journal.journal, id, replica, founders);
+	struct member_group *group = err ? NULL : group_add(member, id, replica);
 
 	member_check_thread(member);
-	if (!err && !group_add(member, id, replica))
+	if (!err && !group)
 		err = -ENOMEM;
+	if (group && rejoins)
+		group->phase = GROUP_REJOINING;
+	if (group && rejoins && founders)
+		group->rejoining.founders = *founders;
 	if (err)
 		member_fail(member, "cannot create a replica of group %" PRIu64 ": %s", id, strerror(-err));
 	return err;
@@ -219,6 +226,7 @@ int member_group_start(struct member_group *group, struct keel_buffer *error)
 		.progress = root           ? member->map.index
 			    : group->store ? group->store->applier.skip
 					   : UINT64_MAX,
+		.session = keel_clock_ms(CLOCK_REALTIME),
 		.election_ms = member->options.election_ms * (root ? ROOT_SLOWDOWN : 1),
 	};
 	char why[REPLICA_ERROR_SIZE];
@@ -367,9 +375,16 @@ void member_group_advance(struct member_group *group)
 	struct member *member = group->member;
 	const struct journal *journal = member->journal.journal;
 	const bool listed = member_replica_is_listed(member, group->id, group->replica);
-	const bool durable = journal_group_ticket(journal_group_find(journal, group->id)) <= journal_durable(journal);
+	const struct journal_group *log = journal_group_find(journal, group->id);
+	const bool durable = log && journal_group_ticket(log) <= journal_durable(journal);
 
 	member_check_thread(member);
+	if (group->phase == GROUP_REJOINING && listed)
+		member_rejoin_start(group);
+	else if (group->phase == GROUP_REJOINING)
+		group_stop(group);
+	if (group->store && store_index_is_damaged(group->store->replica.store))
+		group->reopening = true;
 	if (((group->phase == GROUP_RUNNING || group->phase == GROUP_BROKEN) && (!listed || group->reopening)) ||
 	    (group->phase == GROUP_STARTING && !listed)) {
 		group_stop(group);
@@ -416,6 +431,8 @@ static void replica_provide(struct member *member, const struct cluster_shard *s
 		return;
 	if (member_refound_provide(member, shard->group))
 		return;
+	if (member_rejoin_covers(member, listed->id) && !member_rejoin_is_calm(member))
+		return;
 	if (shard->group == CLUSTER_ROOT_GROUP || !shard_is_covered(member, shard))
 		member_group_create(member, shard->group, listed->id, NULL);
 }
@@ -443,7 +460,11 @@ void member_groups_follow(struct member *member)
 	for (unsigned i = 0; i < member->group_count && !member->error[0]; i++) {
 		member_group_advance(member->groups[i]);
 		member_split_tick(member->groups[i]);
-		if (member->groups[i]->shard)
-			member_group_lead(member->groups[i]);
+		if (!member->groups[i]->shard)
+			continue;
+		member_evidence_collect(member->groups[i]);
+		member_group_lead(member->groups[i]);
 	}
+	if (!member->error[0])
+		member_rejoin_tick(member);
 }

@@ -74,8 +74,9 @@ enum group_phase {
 	GROUP_BUSY,     /* a task opens, closes or erases the store */
 	GROUP_STARTING, /* waits for a journal commit */
 	GROUP_RUNNING,
-	GROUP_CLOSING, /* waits for tasks and references */
-	GROUP_BROKEN,  /* its store cannot be opened; see repair.c */
+	GROUP_CLOSING,   /* waits for tasks and references */
+	GROUP_REJOINING, /* is not in the journal yet; see rejoin.h */
+	GROUP_BROKEN,    /* its store cannot be opened; see repair.c */
 };
 
 /* See idle.c. */
@@ -85,6 +86,15 @@ struct member_idle {
 	uint64_t term, leader; /* of the replica, when it was last looked at */
 	bool agreed;           /* the node's status lists the group as idle */
 	struct shard_suspension suspension;
+};
+
+/* Of a group in the phase GROUP_REJOINING. */
+struct member_rejoining {
+	bool examined, has_store;
+	uint64_t progress; /* of the store */
+	uint64_t retry_time;
+	unsigned unmarked;                     /* attempts in a row at which a peer has not understood the question */
+	struct replica_configuration founders; /* if a split has just created it */
 };
 
 /* The local replica of the root group or of a shard. */
@@ -102,6 +112,7 @@ struct member_group {
 	uint64_t deadline;
 	struct member_idle idle;
 	struct member_repair repair;
+	struct member_rejoining rejoining;
 	bool leader_gone; /* the link to its last leader has closed */
 	bool placed;      /* it leads, and its placement asks for no change */
 	bool reopening;   /* a copy is to replace the store */

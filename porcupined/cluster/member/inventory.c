@@ -70,7 +70,8 @@ static void holding_add(struct member *member, struct cluster_inventory *invento
 	*holding = (struct cluster_holding){ .group = id, .replica = listed->id };
 	if (member_refound_is_due(member, id, &origin))
 		holding->flags = CLUSTER_HOLDING_BUSY;
-	else if (group && group->replica == listed->id && group->phase != GROUP_BROKEN)
+	else if (group && group->replica == listed->id && group->phase != GROUP_BROKEN &&
+		 group->phase != GROUP_REJOINING)
 		holding_fill(holding, group);
 	else
 		return;
@@ -221,7 +222,7 @@ bool member_recovery_answer(struct member *member, const char *question, struct 
 	else if (question_has(question, QUESTION_LOCATE, &rest))
 		member_locate_answer(member, rest, answer);
 	else if (strcmp(question, QUESTION_INVENTORY) != 0)
-		return false;
+		return member_rejoin_answer(member, question, answer);
 	else if (!member_inventory_take(member, &inventory))
 		cluster_inventory_encode(&inventory, answer);
 	return true;

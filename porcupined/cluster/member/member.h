@@ -39,7 +39,7 @@ struct member_options {
 	uint64_t reserve;
 	struct tally *tally; /* borrowed; shared with the peers */
 
-	/* Both run on the member's thread. */
+	/* Both run on the member's thread. A lone node's store calls the first, on any thread, for a damaged index. */
 	void (*restart)(void *arg, bool failed); /* the store and the member must be closed and opened again */
 	void (*directory_changed)(void *arg);    /* or a stored setting */
 	/* Appends the answer to a peer's member_query(). Runs on a thread of its own, and may block. */
@@ -84,6 +84,8 @@ const char *member_stall_find(struct member *member);
 void member_rename(struct member *member, struct member_options *options);
 /* Takes over the options that a stored setting changes at once, and the digest. */
 void member_tune(struct member *member, struct member_options *options);
+/* Any other thread: reads the journal, the map and the credentials, and starts the repair of any damage. [blocks] */
+void member_files_check(struct member *member);
 /* Takes the local replica of that group out of service, and has the cluster replace it. */
 bool member_replica_damaged(struct member *member, uint64_t group);
 /* Whether the map lists a ready replica of the bucket on this node, which member_replica_get() gives once it serves. */

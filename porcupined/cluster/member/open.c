@@ -6,7 +6,9 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/member/settings.h"
+#include "porcupined/cluster/member/spare.h"
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/store/index_check.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/endpoint.h"
 
@@ -87,8 +89,7 @@ void member_free(struct member **at)
 		event_base_free(member->base);
 	keel_close_at(&member->listen_fd);
 	keel_close_at(&member->cancel);
-	journal_close(member->journal.journal);
-	journal_directory_close(member->journal.disk);
+	member_journal_unload(member);
 	cluster_map_free(&member->map);
 	SSL_CTX_free(member->tls);
 	peer_credentials_free(&member->credentials);
@@ -122,26 +123,6 @@ static struct member *member_alloc(const struct member_options *options)
 	return member;
 }
 
-static int journal_load(struct member *member, struct keel_buffer *error)
-{
-	const uint64_t quarter = member->options.journal_size / 4;
-	struct journal_options options = { .segment_bytes = quarter < JOURNAL_SEGMENT_DEFAULT ? (uint32_t)quarter : 0 };
-	char path[PATH_MAX], why[JOURNAL_ERROR_SIZE];
-	int err = journal_directory_open(&options.disk,
-					 member_path(path, member->options.path, MEMBER_DIRECTORY, MEMBER_JOURNAL));
-
-	if (err) {
-		keel_buffer_printf(error, "cannot open %s: %s", path,
-				   err == -EBUSY ? "already in use by another process" : strerror(-err));
-		return err;
-	}
-	member->journal.disk = options.disk;
-	err = journal_open(&member->journal.journal, &options, why);
-	if (err)
-		keel_buffer_printf(error, "cannot open %s: %s", path, why);
-	return err;
-}
-
 static int shards_prepare(struct member *member, struct keel_buffer *error)
 {
 	char path[PATH_MAX];
@@ -155,9 +136,6 @@ static int shards_prepare(struct member *member, struct keel_buffer *error)
 		err = keel_disk_sync_directory(AT_FDCWD, member_path(path, member->options.path, MEMBER_DIRECTORY, ""));
 	else if (errno != EEXIST)
 		err = -errno;
-	/* A node that has joined still has the store of a lone node. */
-	if (!err && !journal_group_find(member->journal.journal, CLUSTER_FIRST_GROUP))
-		err = member_store_erase(member, CLUSTER_FIRST_GROUP);
 	if (err)
 		keel_buffer_printf(error, "cannot prepare %s: %s", path, strerror(-err));
 	return err;
@@ -173,14 +151,28 @@ static void allocator_tune(void)
 	mallopt(M_TRIM_THRESHOLD, 4 << 20);
 }
 
+/* A node that has joined still has the store of a lone node. */
+static int lone_store_erase(struct member *member, struct keel_buffer *error)
+{
+	const int err =
+		member_group_find(member, CLUSTER_FIRST_GROUP) ? 0 : member_store_erase(member, CLUSTER_FIRST_GROUP);
+
+	if (err)
+		keel_buffer_printf(error, "cannot remove the store in %s: %s", member->options.path, strerror(-err));
+	return err;
+}
+
 static int member_load(struct member *member, const struct store_config *config, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	uint8_t key[PEER_DIGEST_SIZE];
-	int err = member_identity_load(member->options.path, &map, &member->credentials, error);
+	int err = member_journal_load(member, error);
 
-	if (!err)
-		err = journal_load(member, error);
+	/* The journal's lock keeps other writers out. */
+	if (!err) {
+		member_spares_reconcile(member->options.path);
+		err = member_identity_load(member->options.path, &map, &member->credentials, error);
+	}
 	if (!err)
 		member->id = peer_certificate_id(member->credentials.certificate);
 	if (!err && (!peer_key_digest(member->credentials.key, key) || member_view_switch(member, &map)))
@@ -198,14 +190,27 @@ static int member_load(struct member *member, const struct store_config *config,
 	err = keel_workqueue_new("store", 0, &member->store_config.workqueue);
 	if (!err)
 		err = shards_prepare(member, error);
-	return err ? err : member_groups_load(member, error);
+	if (!err)
+		err = member_groups_load(member, error);
+	if (!err)
+		err = member_evidence_review(member);
+	if (!err)
+		err = member_rejoin_load(member);
+	return err ? err : lone_store_erase(member, error);
 }
 
 static int member_new(const struct member_options *options, const struct store_config *config, struct member **result,
 		      struct keel_buffer *error)
 {
 	struct member *member = member_alloc(options);
-	const int err = member ? member_load(member, config, error) : -ENOMEM;
+	int err = member ? member_load(member, config, error) : -ENOMEM;
+
+	/* It has set its journal aside. */
+	if (err == -ERESTART) {
+		member_free(&member);
+		member = member_alloc(options);
+		err = member ? member_load(member, config, error) : -ENOMEM;
+	}
 
 	if (err == -EBADMSG || err == -ENODATA || err == -ENOENT)
 		keel_buffer_puts(error, REJOIN);
@@ -315,6 +320,13 @@ static int recovery_continue(const struct member_options *options, const struct 
 	return err;
 }
 
+static void lone_store_reopen(void *arg)
+{
+	const struct member_options *options = arg;
+
+	options->restart(options->arg, false);
+}
+
 int member_open(const struct member_options *options, const struct store_config *config, struct member **member,
 		struct store **store, struct keel_buffer *error)
 {
@@ -324,7 +336,10 @@ int member_open(const struct member_options *options, const struct store_config 
 	*store = NULL;
 	if (err)
 		return err;
-	if (!member_file_exists(options->path, MEMBER_DIRECTORY, ""))
-		return store_open(options->path, config, error, store);
-	return member_new(options, config, member, error);
+	if (member_file_exists(options->path, MEMBER_DIRECTORY, ""))
+		return member_new(options, config, member, error);
+	err = store_open(options->path, config, error, store);
+	if (!err)
+		store_index_watch(*store, lone_store_reopen, (void *)options);
+	return err;
 }

@@ -21,6 +21,7 @@ struct member_peer;
 struct member_fence {
 	uint64_t start_time, tick_time;
 	bool probed;    /* every peer has had its chance to object */
+	bool checked;   /* and to show that the journal has lost entries; the node may send Raft results */
 	bool confirmed; /* the node may send Raft requests */
 };
 

@@ -10,6 +10,7 @@
 #include "porcupined/cluster/member/group.h"
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/cluster/member/recovery.h"
+#include "porcupined/cluster/member/rejoin.h"
 #include "porcupined/cluster/member/tally.h"
 #include "porcupined/cluster/placement/backoff.h"
 #include "porcupined/cluster/placement/contact.h"
@@ -67,6 +68,7 @@ struct member_peer {
 	uint64_t dial_time;
 	char address[PEER_ADDRESS_SIZE]; /* to dial next, or "" for the map's */
 	struct member_peer_search search;
+	struct member_peer_evidence evidence;
 	struct member_peer_tally tally;
 	struct member_peer_scrub scrub;
 	struct cluster_report report;
@@ -202,6 +204,7 @@ struct member {
 		bool unsaved, saving; /* the credentials' files */
 	} authority;
 	struct member_recovery recovery;
+	struct member_rejoin rejoin;
 	struct member_tally tally;
 	bool full, removed, stopping, restarting;
 	uint64_t drain_end; /* not 0: the thread ends by then */
@@ -235,7 +238,7 @@ struct member_group *member_group_running(const struct member *member, uint64_t 
 const struct cluster_shard *member_placement(const struct member *member, uint64_t group);
 /* The same, but NULL until the split has ended. */
 const struct cluster_shard *member_group_placement(const struct member_group *group);
-/* Also true if the map is too old to know the group. */
+/* Also true if the map is too old to know the group or the replica. */
 bool member_replica_is_listed(const struct member *member, uint64_t group, uint64_t replica);
 /* Adds a replica to the journal; 'founders' as for replica_create(). Returns 0 or -errno. */
 int member_group_create(struct member *member, uint64_t id, uint64_t replica,
@@ -255,6 +258,9 @@ int member_store_open(struct member_group *group, uint64_t index, struct member_
 		      struct keel_buffer *error);
 void member_store_free(struct member_store **store);
 int member_store_erase(const struct member *member, uint64_t group);
+/* What is added to the indexes of that group to give those of its store. */
+uint64_t member_store_base(const struct member *member, uint64_t group);
+bool member_store_exists(const struct member *member, uint64_t group);
 /* Gives the store its mail backend. Returns 0 or -ENOMEM. */
 int member_store_attach(struct member_store *store);
 /* Decides which stores serve, from member->report. */

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/store/index_check.h"
 #include "porcupined/store/snapshot.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/number.h"
@@ -57,6 +58,19 @@ static int cluster_writable(struct mail_cluster *cluster)
 	return KEEL_CONTAINER_OF(cluster, struct member_store, cluster)->writable;
 }
 
+uint64_t member_store_base(const struct member *member, uint64_t group)
+{
+	return member->store_base + ((group - CLUSTER_FIRST_GROUP) << GROUP_INDEX_BITS);
+}
+
+bool member_store_exists(const struct member *member, uint64_t group)
+{
+	struct member_paths paths;
+
+	member_paths_init(&paths, member->options.path, group);
+	return member_file_exists(paths.store, "STORE", "");
+}
+
 int member_store_open(struct member_group *group, uint64_t index, struct member_store **result,
 		      struct keel_buffer *error)
 {
@@ -72,8 +86,7 @@ int member_store_open(struct member_group *group, uint64_t index, struct member_
 					.cluster = { .lock = member_lock_ask, .writable = cluster_writable },
 					.member = member,
 					.group = group,
-					.base = member->store_base +
-						((group->id - CLUSTER_FIRST_GROUP) << GROUP_INDEX_BITS) };
+					.base = member_store_base(member, group->id) };
 	member_applier_init(store);
 	member_paths_init(&paths, member->options.path, group->id);
 	member_donors_init(&store->donors, member, group->id);
@@ -100,9 +113,18 @@ int member_store_open(struct member_group *group, uint64_t index, struct member_
 	return err;
 }
 
+static void index_damaged(void *arg)
+{
+	struct member_store *store = arg;
+
+	if (!atomic_exchange(&store->applier.waking, true))
+		member_post(store->member, &store->applier.wake);
+}
+
 int member_store_attach(struct member_store *store)
 {
 	member_check_thread(store->member);
+	store_index_watch(store->replica.store, index_damaged, store);
 	return mail_replicated_new(store->replica.store, store->member->workers, &store->cluster, &store->replica.mail);
 }
 

@@ -180,6 +180,7 @@ void member_health_localize(struct member *member, struct cluster_health *health
 			return;
 		}
 	}
+	member_rejoin_describe(member, health->summary + len, sizeof(health->summary) - len);
 }
 
 static void room_publish(struct member *member, const struct cluster_view *view)

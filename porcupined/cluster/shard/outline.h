@@ -18,13 +18,13 @@ struct outline_span {
 
 /* A zeroed one is that of a replica that has never had an entry. */
 struct outline {
-	bool rejoining; /* it may have had a later term and more entries */
+	bool rejoining;   /* it may have had a later term and more entries */
+	bool has_machine; /* its state machine can be used */
 	uint64_t term;
 	uint64_t witnessed; /* the greatest index that it has seen applied on any replica */
 	uint64_t map_index; /* of its node */
 
-	bool has_machine;  /* its state machine can be used */
-	uint64_t progress; /* of that, in the machine's own measure */
+	uint64_t progress; /* of the machine, in its own measure */
 	uint64_t applied;  /* the index of the machine's last command, or 0 */
 
 	struct replica_snapshot snapshot; /* the index is 0 if it has none */

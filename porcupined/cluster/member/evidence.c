@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A journal that was truncated, or rolled back with a snapshot of the machine, looks intact. Only others can tell: the
+ * node's own stores, and the peers, which remember how far each replica had come.
+ */
+#include <inttypes.h>
+
+#include "porcupined/cluster/member/state.h"
+
+#define ATTEMPTS_MAX 3 /* on one link; a busy peer and an older release both answer without the mark */
+
+struct evidence_task {
+	struct member_task task;
+	uint64_t peer;
+	struct keel_buffer answer;
+};
+
+void member_evidence_collect(struct member_group *group)
+{
+	const struct cluster_shard *placement = member_placement(group->member, group->id);
+
+	for (unsigned i = 0; placement && i < placement->count; i++) {
+		const struct member_peer *peer =
+			member_peer_find(group->member, cluster_replica_node(placement->replicas[i].id));
+		const struct cluster_row *row = peer ? cluster_report_find(&peer->report, group->id) : NULL;
+
+		if (row && row->replica == placement->replicas[i].id)
+			shard_sight(group->shard, row->replica, row->applied);
+	}
+}
+
+void member_evidence_encode(struct member *member, uint64_t node, struct keel_buffer *out)
+{
+	member_check_thread(member);
+	for (unsigned i = 0; i < member->group_count; i++) {
+		struct member_group *group = member->groups[i];
+		const struct cluster_shard *placement = member_placement(member, group->id);
+		const struct cluster_replica *listed = placement ? cluster_shard_find_node(placement, node) : NULL;
+		struct shard_evidence evidence = { .id = listed ? listed->id : 0 };
+
+		if (!listed || !group->shard)
+			continue;
+		shard_evidence_fill(group->shard, &evidence);
+		keel_buffer_le64(out, group->id);
+		keel_buffer_le64(out, evidence.id);
+		keel_buffer_le64(out, evidence.applied);
+		keel_buffer_le64(out, evidence.term);
+		keel_buffer_le64(out, evidence.match);
+	}
+}
+
+/* Whether the journal should have all that this replica has ever had. */
+static bool replica_is_kept(const struct member *member, uint64_t id, uint64_t replica)
+{
+	const struct member_group *group = member_group_find(member, id);
+
+	if (!member_replica_is_listed(member, id, replica))
+		return false;
+	if (group && group->replica == replica)
+		return group->phase != GROUP_REJOINING;
+	return !member->rejoin.active;
+}
+
+static void evidence_judge(struct member *member, const struct cluster_node *witness, struct keel_cursor *in)
+{
+	while (keel_cursor_left(in)) {
+		const uint64_t group = keel_cursor_le64(in);
+		struct shard_evidence evidence = { .id = keel_cursor_le64(in) };
+		char why[REPLICA_ERROR_SIZE];
+		uint64_t lost;
+
+		evidence.applied = keel_cursor_le64(in);
+		evidence.term = keel_cursor_le64(in);
+		evidence.match = keel_cursor_le64(in);
+		if (!keel_cursor_ok(in))
+			return;
+		lost = shard_evidence_check(member->journal.journal, group, &evidence);
+		if (!lost || !replica_is_kept(member, group, evidence.id))
+			continue;
+		snprintf(why, sizeof(why),
+			 "the journal was rolled back or truncated: %.64s has seen it at entry %" PRIu64
+			 " of group %" PRIu64,
+			 witness->name, lost, group);
+		member_journal_lost(member, why);
+	}
+}
+
+static void evidence_run(struct member_task *task)
+{
+	struct evidence_task *work = KEEL_CONTAINER_OF(task, struct evidence_task, task);
+	char question[64];
+
+	snprintf(question, sizeof(question), QUESTION_EVIDENCE " %" PRIu64, task->member->id);
+	member_query_node(task->member, work->peer, question, &work->answer);
+}
+
+static void evidence_done(struct member_task *task)
+{
+	KEEL_AUTO_FREE struct evidence_task *work = KEEL_CONTAINER_OF(task, struct evidence_task, task);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer answer = work->answer;
+	struct member *member = task->member;
+	struct member_peer *peer = member->stopping ? NULL : member_peer_find(member, work->peer);
+	const struct cluster_node *node = cluster_map_find(&member->map, work->peer);
+	struct keel_cursor in;
+
+	if (!peer || !node)
+		return;
+	peer->evidence.asking = false;
+	if (!member->recovery.fence.checked)
+		member->tick_time = 0;
+	keel_cursor_init(&in, answer.data, answer.len);
+	if (!answer.len || keel_cursor_u8(&in) != ANSWER_MARK)
+		return;
+	peer->evidence.attempts = ATTEMPTS_MAX;
+	evidence_judge(member, node, &in);
+}
+
+void member_evidence_request(struct member_peer *peer)
+{
+	struct member_peer_evidence *evidence = &peer->evidence;
+	struct evidence_task *work;
+
+	if (evidence->asking || !member_peer_is_up(peer) || !member_peer_shares_group(peer))
+		return;
+	if (evidence->linked_time != peer->linked_time)
+		*evidence = (struct member_peer_evidence){ .linked_time = peer->linked_time };
+	work = evidence->attempts < ATTEMPTS_MAX ? malloc(sizeof(*work)) : NULL;
+	if (!work)
+		return;
+	*work = (struct evidence_task){ { .run = evidence_run, .done = evidence_done }, peer->id };
+	evidence->asking = member_task_start(peer->member, &work->task, "peer-evidence");
+	if (evidence->asking)
+		evidence->attempts++;
+	else
+		free(work);
+}
+
+bool member_evidence_is_in(const struct member_peer *peer)
+{
+	return !peer->evidence.asking && peer->evidence.attempts == ATTEMPTS_MAX &&
+	       peer->evidence.linked_time == peer->linked_time;
+}
+
+/* ---- The node's own files ---- */
+
+/* Returns false if the shard has a replica's store here, but no group in the journal. */
+static bool store_has_group(const struct member *member, const struct cluster_shard *shard)
+{
+	struct member_paths paths;
+
+	if (member->rejoin.active || member_group_find(member, shard->group) ||
+	    !cluster_shard_find_node(shard, member->id))
+		return true;
+	member_paths_init(&paths, member->options.path, shard->group);
+	return !store_is_replica(paths.store);
+}
+
+static uint64_t overtaken_find(const struct member *member)
+{
+	for (unsigned i = 0; i < member->group_count; i++) {
+		const struct member_store *store = member->groups[i]->store;
+		const uint64_t progress = store ? store->applier.skip : 0;
+
+		if (store && progress > store->base &&
+		    shard_is_overtaken(member->journal.journal, store->group->id, progress, progress - store->base))
+			return store->group->id;
+	}
+	for (unsigned i = 0; i < member->map.shard_count; i++)
+		if (!store_has_group(member, &member->map.shards[i]))
+			return member->map.shards[i].group;
+	return 0;
+}
+
+int member_evidence_review(struct member *member)
+{
+	const uint64_t group = overtaken_find(member);
+	int err;
+
+	if (group)
+		err = member_journal_disown(member, "the journal ends before the store of group %" PRIu64, group);
+	else if (member->map.index < shard_progress(member->journal.journal, CLUSTER_ROOT_GROUP))
+		err = member_journal_disown(member, "the cluster map is older than the journal");
+	else
+		return 0;
+	return err ? err : -ERESTART;
+}
