@@ -9,7 +9,7 @@
 #define SHARD_RECORD_GROUP(group) ((group) | UINT64_C(1) << 63)
 #define SHARD_REACH_UNKNOWN UINT64_MAX
 
-/* Another member has applied this index, so its journal has had it. */
+/* Another member has had this committed entry in its journal. */
 struct shard_sighting {
 	uint64_t id, applied;
 };

@@ -16,7 +16,7 @@ struct shard_evidence {
 	uint64_t term, match; /* it has acknowledged that index to the leader of this term; or both 0 */
 };
 
-/* Notes the index that another member reports as applied. It reaches the journal with other changes. */
+/* Notes a committed index that another member has durably. It reaches the journal with other changes. */
 void shard_sight(struct shard *shard, uint64_t id, uint64_t applied);
 /* Completes the evidence for evidence->id. */
 void shard_evidence_fill(struct shard *shard, struct shard_evidence *evidence);

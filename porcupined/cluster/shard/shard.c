@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/cluster/shard/restore.h"
 #include "porcupined/cluster/shard/state.h"
 
 #define SIGHTINGS_SAVE_MS 1000
@@ -41,6 +42,17 @@ static int record_save(struct shard *shard)
 uint64_t shard_progress(const struct journal *journal, uint64_t group)
 {
 	return shard_record_load(journal, group).progress;
+}
+
+/* A leader forgets the acknowledgements when it steps down, but those of committed entries hold for good. */
+static void followers_sight(struct shard *shard, const struct replica_status *status)
+{
+	for (unsigned i = 0; status->role == REPLICA_LEADER && i < status->configuration.count; i++) {
+		const uint64_t id = status->configuration.members[i].id, match = status->match[i];
+
+		if (id != shard->id)
+			shard_sight(shard, id, match < status->commit ? match : status->commit);
+	}
 }
 
 /* Sightings are not worth a sync of their own. */
@@ -322,6 +334,7 @@ static void requests_advance(struct shard *shard, uint64_t now)
 
 	requests_expire(shard, now);
 	replica_status(shard->replica, &status);
+	followers_sight(shard, &status);
 	if (shard_reader_flush(shard, &status, now))
 		return;
 	if (shard_proposer_flush(shard, &status, now))
