@@ -167,6 +167,22 @@ static bool base_make(struct outline_plan *plan, const struct outline_survey *su
 	return true;
 }
 
+/* Whether any replica has an entry or its snapshot at that index, of whichever term. */
+static bool index_is_held(const struct outline_survey *survey, uint64_t index)
+{
+	for (const struct outline *outline = survey->outlines; outline < survey->outlines + survey->count; outline++) {
+		size_t count;
+		const struct outline_span *spans = outline_spans(outline, &count);
+
+		if (outline->snapshot.index == index)
+			return true;
+		for (size_t i = 0; i < count; i++)
+			if (spans[i].first <= index && index <= spans[i].last)
+				return true;
+	}
+	return false;
+}
+
 /* The lowest base leaves the most entries for replicas that are behind. */
 static bool base_find(struct outline_plan *plan, const struct outline_survey *survey)
 {
@@ -190,10 +206,10 @@ static bool base_find(struct outline_plan *plan, const struct outline_survey *su
 	if (own->applied < reach)
 		return false;
 	term = outline_term_find(survey, &plan->last, own->applied);
-	/* All replicas have lost that entry, and so all make the same choice. */
-	if (!term)
+	/* If all replicas have lost that entry, all make the same choice, and none can contradict it. */
+	if (!term && !index_is_held(survey, own->applied))
 		term = outline_term_find(survey, &plan->last, own->applied + 1);
-	return base_make(plan, survey, term);
+	return term && base_make(plan, survey, term);
 }
 
 static bool log_plan(struct outline_plan *plan, const struct outline_survey *survey, const struct summary *summary,
