@@ -3,6 +3,7 @@
  * The continuous scrub: a pass verifies every byte of the node's stores, spread over store.scrub_period. The stores are
  * taken in the order of their buckets, so a position stays valid while shards split and move.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <linux/ioprio.h>
@@ -16,6 +17,7 @@
 #include "porcupined/daemon/jobs.h"
 #include "porcupined/daemon/scrub_pace.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/store/index_check.h"
 #include "porcupined/store/repair.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
@@ -27,6 +29,7 @@
 #define FILE_NAME "scrub"
 #define FILE_VERSION 1
 #define STEP_BYTES (1u << 20)
+#define INDEX_RATE (4u << 20) /* bytes a second */
 #define SAVE_MS 60000
 #define IDLE_MS 10000 /* between two passes, a lone node still repairs what its clients have met */
 
@@ -100,46 +103,82 @@ static int bytes_add(struct mail_replica *replica, void *total)
 	return 0;
 }
 
-static uint64_t stores_bytes(struct node *node)
+/* After a split, the files hold more than their stores count. */
+static uint64_t pass_bytes(const struct scrub *scrub, struct node *node)
 {
 	uint64_t total = 0;
 
-	if (!node->member)
-		return store_bytes(node->store);
-	replicas_each(node->member, bytes_add, &total);
-	return total;
+	if (node->member)
+		replicas_each(node->member, bytes_add, &total);
+	else
+		total = store_bytes(node->store);
+	return total > scrub->done ? total : scrub->done;
 }
 
-/* Reads a step's bytes of the store, or its remainder. */
-static void store_advance(struct scrub *scrub, struct store *store)
+struct index_visit {
+	struct job_step *step;
+	const struct scrub *scrub;
+	const struct store *store;
+	uint64_t total;
+};
+
+/* A replica cannot close while the scrub holds it. */
+static bool store_is_serving(const struct index_visit *visit)
+{
+	struct member *member = visit->step->node->member;
+	struct mail_replica *replica = member ? member_replica_get(member, (uint16_t)visit->scrub->bucket) : NULL;
+	const bool serving = !member || (replica && replica->store == visit->store);
+
+	if (replica)
+		member_replica_put(member, replica);
+	return serving;
+}
+
+static int index_pace(void *arg, uint64_t bytes)
+{
+	const struct index_visit *visit = arg;
+
+	job_progress(visit->step, visit->scrub->done, visit->total);
+	usleep((useconds_t)(bytes * 1000000 / INDEX_RATE));
+	return scheduler_is_cancelled(visit->step->node->scheduler) || !store_is_serving(visit) ? -EAGAIN : 0;
+}
+
+/* Reads a step's bytes of the store, or its remainder and its index. Returns false if the step must be repeated. */
+static bool store_advance(struct scrub *scrub, struct job_step *step, struct store *store)
 {
 	const uint64_t end = scrub->done + STEP_BYTES;
+	struct index_visit visit = { step, scrub, store, 0 };
 	bool finished = false;
 
 	while (!finished && scrub->done < end)
 		finished = store_scrub_step(store, &scrub->cursor, end - scrub->done, &scrub->done);
 	if (!finished)
-		return;
+		return true;
+	visit.total = pass_bytes(scrub, step->node);
+	/* Damage starts the rebuild by itself. */
+	if (store_index_check(store, index_pace, &visit) == -EAGAIN)
+		return false;
 	scrub->bucket = store_range(store).last + 1u;
 	scrub->cursor = (struct store_scrub_cursor){ 0 };
+	return true;
 }
 
 /* Returns false if the step must wait for a replica. */
-static bool stores_advance(struct scrub *scrub, struct node *node)
+static bool stores_advance(struct scrub *scrub, struct job_step *step)
 {
+	struct node *node = step->node;
 	struct mail_replica *replica;
 	struct mail_route route;
 
-	if (!node->member) {
-		store_advance(scrub, node->store);
-		return true;
-	}
+	if (!node->member)
+		return store_advance(scrub, step, node->store);
 	while (scrub->bucket < STORE_BUCKETS) {
 		replica = member_replica_get(node->member, (uint16_t)scrub->bucket);
 		if (replica) {
-			store_advance(scrub, replica->store);
+			const bool advanced = store_advance(scrub, step, replica->store);
+
 			member_replica_put(node->member, replica);
-			return true;
+			return advanced;
 		}
 		/* After a start it catches up first. */
 		if (member_replica_is_due(node->member, (uint16_t)scrub->bucket))
@@ -152,13 +191,13 @@ static bool stores_advance(struct scrub *scrub, struct node *node)
 }
 
 /* The same with the lowest I/O priority that cannot starve. Other jobs use the thread afterwards. */
-static bool stores_advance_gently(struct scrub *scrub, struct node *node)
+static bool stores_advance_gently(struct scrub *scrub, struct job_step *step)
 {
 	const long before = syscall(SYS_ioprio_get, IOPRIO_WHO_PROCESS, 0);
 	bool advanced;
 
 	syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0, IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, IOPRIO_BE_NR - 1));
-	advanced = stores_advance(scrub, node);
+	advanced = stores_advance(scrub, step);
 	syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0, before);
 	return advanced;
 }
@@ -180,6 +219,8 @@ static void pass_end(struct scrub *scrub, const struct job_step *step)
 {
 	const struct store_damage damage = store_damage();
 
+	if (step->node->member)
+		member_files_check(step->node->member);
 	scrub->running = false;
 	scrub->ended = (uint64_t)time(NULL);
 	scrub_save(scrub, step->node);
@@ -193,11 +234,10 @@ static void pass_end(struct scrub *scrub, const struct job_step *step)
 static enum job_outcome pass_continue(struct scrub *scrub, struct job_step *step, uint64_t now)
 {
 	const uint64_t reads = store_read_count(), before = scrub->done, start_ms = keel_clock_ms(CLOCK_MONOTONIC);
-	const uint64_t stored = stores_bytes(step->node); /* less than the files hold after a split */
 	struct scrub_pace pace = { .period = step->rules->scrub_seconds,
 				   .elapsed = now - scrub->began,
 				   .done = scrub->done,
-				   .total = stored > scrub->done ? stored : scrub->done,
+				   .total = pass_bytes(scrub, step->node),
 				   .busy = reads != scrub->reads };
 	const uint64_t rate = scrub_pace_rate(&pace);
 	uint64_t due_ms, took_ms;
@@ -205,7 +245,7 @@ static enum job_outcome pass_continue(struct scrub *scrub, struct job_step *step
 	scrub->reads = reads;
 	step->pause_ms = SCRUB_YIELD_MS;
 	job_progress(step, pace.done, pace.total);
-	if (!rate || !stores_advance_gently(scrub, step->node))
+	if (!rate || !stores_advance_gently(scrub, step))
 		return JOB_CONTINUE;
 	keel_count_by(&node_metric.scrub_bytes, scrub->done - before);
 	if (scrub->bucket >= STORE_BUCKETS) {
