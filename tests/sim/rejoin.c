@@ -136,11 +136,13 @@ static void log_restore(struct sim_replica *const *replicas, const struct outlin
 	}
 	sim_trace(own->node->sim, "group %" PRIu64 " replica %" PRIu64 " is restored with %" PRIu64 " to %" PRIu64,
 		  group, own->id, plan->base.index + 1, plan->last.index);
-	/* A candidacy of which no other replica has heard is void, and so is the vote for it. */
-	if (own->vote == own->id && own->vote_term > plan->term) {
-		own->sent_term = plan->term;
-		own->vote_term = 0;
-	}
+	if (own->vote != own->id && own->vote_term >= plan->term)
+		sim_violate(own->node->sim, "replica %" PRIu64 " returns to a term in which it has voted", own->id);
+	/* A term that the replica has taken by itself, and that no other has adopted, binds nobody. */
+	if (own->vote == own->id && own->vote_term >= own->sent_term)
+		own->sent_term = 0;
+	own->vote = own->id;
+	own->vote_term = plan->term;
 	own->rejoining = false;
 	own->node->sim->counters.restores++;
 	node_poll(own);
