@@ -298,7 +298,8 @@ static int copier_run(struct kept_copier *copier)
 		return ret;
 	if (copier->rows.len && mail_version(copier->mail) < CLUSTER_VERSION_RESTORE_KEPT) {
 		restore_note(copier->restore,
-			     "%s: %zu deleted messages are not restored: that needs porcupinectl upgrade finish first",
+			     "%s: %zu deleted messages and their mailboxes are not restored: porcupinectl upgrade "
+			     "finish must come before the account's first restore",
 			     copier->account->address, UNDELETE_COUNT(copier->rows, struct kept_row));
 		return 0;
 	}

@@ -43,6 +43,9 @@ static enum job_outcome expiry_step(struct job_step *step)
 	/* At its first start a node has no earlier time to compare with, so a wrong clock gets time to be corrected. */
 	if (!*has_waited) {
 		*has_waited = true;
+		/* Any other start waits only for the elections, or a node that restarts often would never erase. */
+		if (expiry.sweep.clock.now - expiry.sweep.clock.first > CLOCK_GAP_MIN)
+			step->pause_ms = RETRY_MS;
 		return JOB_IDLE;
 	}
 	undelete_stores_each(step->node, store_expire, &expiry);

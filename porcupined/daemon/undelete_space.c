@@ -246,8 +246,10 @@ static enum job_outcome disk_relieve(struct job_step *step, struct space_job *jo
 	uint64_t available;
 
 	step->pause_ms = SLOW_TICK_MS;
-	if (ret)
+	if (ret) {
+		shortfall_set(job, 0);
 		return job_fail(step, "cannot measure the deleted mail: %s", strerror(-ret));
+	}
 	/* Space that is dead already costs no mail. */
 	undelete_stores_each(step->node, store_reclaim, &relief);
 	available = disk_free();
