@@ -154,8 +154,9 @@ static const int calls[] = {
 
 /* bpf(2) makes, fills and reads; it neither attaches, pins, runs nor takes what is not handed to it. */
 static const int commands[] = {
-	BPF_MAP_CREATE,      BPF_MAP_UPDATE_ELEM,  BPF_MAP_FREEZE,         BPF_PROG_LOAD,     BPF_BTF_LOAD,
-	BPF_BTF_GET_NEXT_ID, BPF_BTF_GET_FD_BY_ID, BPF_OBJ_GET_INFO_BY_FD, BPF_PROG_BIND_MAP,
+	BPF_MAP_CREATE,    BPF_MAP_UPDATE_ELEM, BPF_MAP_FREEZE,       BPF_PROG_LOAD,
+	BPF_BTF_LOAD,      BPF_BTF_GET_NEXT_ID, BPF_BTF_GET_FD_BY_ID, BPF_OBJ_GET_INFO_BY_FD,
+	BPF_PROG_BIND_MAP, BPF_MAP_LOOKUP_ELEM, BPF_MAP_GET_NEXT_KEY,
 };
 
 #define LOAD(field) ((struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field)))

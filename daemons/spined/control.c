@@ -356,7 +356,7 @@ static const struct keel_control_verb verbs[] = {
 	{ "install", install_run,
 	  "device, object[, name, priority, rate, burst, tick, on_failure, owner, match, "
 	  "program, set, bindings]: installs an extension." },
-	{ "replace", install_run, "Arguments as for install[, reset]: replaces an extension." },
+	{ "replace", install_run, "Arguments as for install[, reset, discard_maps]: replaces an extension." },
 	{ "remove", remove_one, "device, name: removes an extension." },
 	{ "list", list, "[device, name]: extensions with handlers, handles and counters." },
 	{ "endpoints", list_endpoints, "[device]: Active Message endpoints and their counters." },

@@ -141,6 +141,11 @@ static const char *failure_text(const char *call, int error)
 
 void explain_load(int error, const char *log, bool trusted, struct keel_buffer *out)
 {
+	/* carry.c has refused, and the object is not at fault. */
+	if (error == -ENOTEMPTY) {
+		keel_buffer_puts(out, log);
+		return;
+	}
 	/* The missing thing is a variable, a symbol or a type, which the log names. It is never a file. */
 	if (error == -ENOENT && *log)
 		keel_buffer_printf(out, "cannot load the object:\n%s", log);

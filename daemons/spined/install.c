@@ -27,6 +27,7 @@ static void free_order(struct order *order)
 	json_decref(order->request);
 	json_decref(order->kept);
 	json_decref(order->warnings);
+	json_decref(order->map_names);
 	free(order);
 }
 
@@ -101,6 +102,8 @@ static int order_write_note(const struct order *order, char **text, struct keel_
 
 	if (!kernel_has_notes(&order->spined->kernel))
 		return 0;
+	if (json_object_size(order->map_names))
+		json_object_set(note, "maps", order->map_names);
 	*text = json_dumps(note, JSON_COMPACT);
 	if (!*text)
 		return -ENOMEM;
@@ -171,6 +174,23 @@ static int give_to_kernel(struct order *order, struct kernel_wish *wish, struct 
 	return ret;
 }
 
+static void order_warn_of_maps(struct order *order, const struct object_answer *answer)
+{
+	for (size_t i = 0; i < OBJECT_MAPS_MAX; i++) {
+		const char *name = order->old_name[i];
+
+		if (answer->dropped >> i & 1)
+			json_array_append_new(order->warnings,
+					      json_sprintf("the entries of map %s are not kept", name));
+		else if (answer->copied >> i & 1)
+			json_array_append_new(
+				order->warnings,
+				json_sprintf("map %s was copied: changes during the replacement may be missing, "
+					     "and programs that use it must open it again",
+					     name));
+	}
+}
+
 /* The last line that libbpf or the verifier said is no reason; all of it is for who wrote the extension. */
 static void on_read(const struct object_answer *answer, const int *fds, struct keel_buffer *error, void *arg)
 {
@@ -205,8 +225,10 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 		wish.handlers = answer->handlers;
 		ret = order_confine(order, &wish, error);
 	}
-	if (!ret)
+	if (!ret) {
+		order->map_names = maps_record_names(answer);
 		ret = give_to_kernel(order, &wish, error);
+	}
 	if (!ret)
 		routers_settle(order->spined);
 	if (!ret)
@@ -216,8 +238,10 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 		keel_buffer_puts(error, strerror(-ret));
 	if (ret == -EEXIST && order->caller.restores)
 		result = json_pack("{s:s}", "name", wish.name);
-	if (!ret && order->replace)
+	if (!ret && order->replace) {
 		device_warn_displaced(&order->device, wish.name, order->warnings);
+		order_warn_of_maps(order, answer);
+	}
 	if (!ret && *answer->warning)
 		json_array_append_new(order->warnings, json_string(answer->warning));
 	if (!ret && json_array_size(order->warnings))
@@ -243,6 +267,7 @@ static int start_reader(struct order *order, const struct keel_buffer *data, con
 		.old = old,
 		.olds = olds,
 		.memory = order->owner ? s->tenant_memory : UINT64_MAX,
+		.discards_maps = json_is_true(json_object_get(order->request, "discard_maps")),
 		.trusted = !order->owner,
 		.processors = (uint32_t)sysconf(_SC_NPROCESSORS_CONF),
 	};

@@ -7,6 +7,7 @@
 #include <bpf/bpf.h>
 #include <bpf/libbpf.h>
 
+#include "daemons/spined/kernel.h"
 #include "daemons/spined/maps.h"
 #include "daemons/spined/spined.h"
 #include "tools/lib/keel/cleanup.h"
@@ -22,14 +23,6 @@ struct map_channel {
 	uint32_t id; /* not a descriptor, so that the map ends with its extensions */
 	struct spine_map_info info;
 };
-
-/* libbpf names the maps of global variables after the object, as in "extensio.bss"; users know them as ".bss". */
-static const char *map_name(const struct object_map *map)
-{
-	const char *dot = strchr(map->name, '.');
-
-	return dot ? dot : map->name;
-}
 
 static struct spine_map_info map_describe(const struct object_map *map)
 {
@@ -48,7 +41,8 @@ static struct spine_map_info map_describe(const struct object_map *map)
 static int request_open_maps(struct spined *spined, uid_t uid, const json_t *request,
 			     struct object_map map[OBJECT_MAPS_MAX], struct keel_buffer *error)
 {
-	json_auto_t *found = NULL;
+	json_auto_t *found = NULL, *note = NULL;
+	size_t count;
 	int ret;
 
 	if (!json_string_length(json_object_get(request, "device")) ||
@@ -57,7 +51,12 @@ static int request_open_maps(struct spined *spined, uid_t uid, const json_t *req
 		return -EINVAL;
 	}
 	ret = control_find(spined, uid, request, &found, error);
-	return ret ? ret : (int)maps_open(json_array_get(found, 0), map);
+	if (ret)
+		return ret;
+	count = maps_open(json_array_get(found, 0), map);
+	note = kernel_note(&spined->kernel, json_array_get(found, 0));
+	maps_restore_names(map, count, note);
+	return (int)count;
 }
 
 void map_list_run(struct keel_control_call *call, json_t *request, void *arg)
@@ -73,7 +72,7 @@ void map_list_run(struct keel_control_call *call, json_t *request, void *arg)
 	}
 	maps = json_array();
 	for (int i = 0; i < count; i++)
-		json_array_append_new(maps, json_pack("{s:s, s:s?, s:I, s:I, s:I}", "map", map_name(&map[i]), "type",
+		json_array_append_new(maps, json_pack("{s:s, s:s?, s:I, s:I, s:I}", "map", maps_name(&map[i]), "type",
 						      libbpf_bpf_map_type_str(map[i].type), "key_size",
 						      (json_int_t)map[i].key_size, "value_size",
 						      (json_int_t)map[i].value_size, "max_entries",
@@ -144,8 +143,7 @@ static void map_channel_on_request(evutil_socket_t sock, short what, void *arg)
 static int map_channel_start(struct spined *spined, uid_t uid, int sock, const struct object_map *map)
 {
 	const struct spine_map_info info = map_describe(map);
-	struct bpf_map_info kernel = { 0 };
-	uint32_t size = sizeof(kernel), count = 0;
+	uint32_t count = 0;
 	struct map_channel *channel;
 
 	LIST_FOREACH(channel, &spined->map_channels, link)
@@ -154,12 +152,10 @@ static int map_channel_start(struct spined *spined, uid_t uid, int sock, const s
 		return -EMFILE;
 	if ((uint64_t)info.key_size + info.buffer_size > SPINE_MAP_ELEMENT_MAX)
 		return -EMSGSIZE;
-	if (bpf_obj_get_info_by_fd(map->fd, &kernel, &size))
-		return -errno;
 	channel = malloc(sizeof(*channel));
 	if (!channel)
 		return -ENOMEM;
-	*channel = (struct map_channel){ .uid = uid, .id = kernel.id, .info = info };
+	*channel = (struct map_channel){ .uid = uid, .id = map->id, .info = info };
 	channel->event = event_new(spined->base, sock, EV_READ | EV_PERSIST, map_channel_on_request, channel);
 	if (channel->event && !event_add(channel->event, NULL)) {
 		LIST_INSERT_HEAD(&spined->map_channels, channel, link);
@@ -180,21 +176,20 @@ void map_open_run(struct keel_control_call *call, json_t *request, void *arg)
 	struct object_map map[OBJECT_MAPS_MAX] = { 0 };
 	const struct object_map *found = NULL;
 	struct spine_map_hello hello = { 0 };
-	int count;
+	int count, index;
 
 	if (sock < 0) {
 		keel_control_fail(call, "cannot open a channel: %s", strerror(-sock));
 		return;
 	}
 	count = request_open_maps(arg, uid, request, map, &error);
-	for (int i = 0; name && !found && i < count; i++)
-		if (!strncmp(map_name(&map[i]), name, OBJECT_MAP_NAME - 1))
-			found = &map[i];
-	if (found) {
+	index = count < 0 ? count : maps_select(map, (size_t)count, name ? name : "");
+	if (index >= 0) {
+		found = &map[index];
 		hello.info = map_describe(found);
 		hello.status = uid ? map_channel_start(arg, uid, sock, found) : 0;
 	} else {
-		hello.status = count < 0 ? count : -ENOENT;
+		hello.status = index;
 	}
 	keel_descriptor_send(sock, &hello, sizeof(hello), found && !uid ? found->fd : -1);
 	if (hello.status || !uid)

@@ -10,9 +10,10 @@
 
 #include "tools/lib/keel/cleanup.h"
 
+#define ID_TEXT_SIZE 12
+
 struct maps {
 	struct object_map *map;
-	uint32_t id[OBJECT_MAPS_MAX];
 	size_t n;
 };
 
@@ -23,7 +24,7 @@ static void open_one(uint32_t id, struct maps *maps)
 	uint32_t size = sizeof(info);
 
 	for (size_t i = 0; i < maps->n; i++)
-		if (maps->id[i] == id)
+		if (maps->map[i].id == id)
 			return;
 	if (maps->n == OBJECT_MAPS_MAX)
 		return;
@@ -35,12 +36,14 @@ static void open_one(uint32_t id, struct maps *maps)
 		return;
 	}
 	snprintf(map->name, sizeof(map->name), "%s", info.name);
+	map->is_cut = strlen(map->name) == OBJECT_MAP_CUT;
+	map->id = id;
 	map->type = info.type;
 	map->key_size = info.key_size;
 	map->value_size = info.value_size;
 	map->max_entries = info.max_entries;
 	map->flags = info.map_flags;
-	maps->id[maps->n++] = id;
+	maps->n++;
 }
 
 static void open_those_of(uint32_t program, struct maps *maps)
@@ -75,6 +78,58 @@ size_t maps_open_program(uint32_t program, struct object_map map[OBJECT_MAPS_MAX
 	return maps.n;
 }
 
+json_t *maps_record_names(const struct object_answer *answer)
+{
+	json_t *names = json_object();
+
+	for (size_t i = 0; i < OBJECT_MAPS_MAX && answer->map_name[i].id; i++) {
+		char id[ID_TEXT_SIZE];
+
+		snprintf(id, sizeof(id), "%u", answer->map_name[i].id);
+		json_object_set_new(names, id, json_string(answer->map_name[i].name));
+	}
+	return names;
+}
+
+void maps_restore_names(struct object_map *map, size_t n, const json_t *note)
+{
+	for (size_t i = 0; i < n; i++) {
+		char id[ID_TEXT_SIZE];
+		const char *name;
+
+		snprintf(id, sizeof(id), "%u", map[i].id);
+		name = json_string_value(json_object_get(json_object_get(note, "maps"), id));
+		/* the note comes from the object's reader, which may lie */
+		if (!name || !map[i].is_cut || strncmp(name, map[i].name, OBJECT_MAP_CUT) != 0)
+			continue;
+		snprintf(map[i].name, sizeof(map[i].name), "%s", name);
+		map[i].is_cut = false;
+	}
+}
+
+const char *maps_name(const struct object_map *map)
+{
+	const char *dot = strchr(map->name, '.');
+
+	return dot ? dot : map->name;
+}
+
+int maps_select(const struct object_map *map, size_t n, const char *name)
+{
+	int found = -ENOENT;
+
+	for (size_t i = 0; i < n; i++)
+		if (!map[i].is_cut && !strcmp(maps_name(&map[i]), name))
+			return (int)i;
+	for (size_t i = 0; i < n; i++) {
+		const bool is_either_cut = map[i].is_cut || strlen(name) == OBJECT_MAP_CUT;
+
+		if (is_either_cut && !strncmp(maps_name(&map[i]), name, OBJECT_MAP_CUT))
+			found = found == -ENOENT ? (int)i : -ENOTUNIQ;
+	}
+	return found;
+}
+
 void maps_close(struct object_map *map, size_t n)
 {
 	while (n)
@@ -88,7 +143,7 @@ int maps_take(const json_t *extension, const char *name, struct object_map *out)
 	int ret = -ENOENT;
 
 	for (size_t i = 0; i < n && ret; i++) {
-		if (strncmp(map[i].name, name, OBJECT_MAP_NAME - 1))
+		if (map[i].is_cut || strcmp(map[i].name, name) != 0)
 			continue;
 		*out = map[i];
 		map[i] = map[--n];

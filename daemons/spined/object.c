@@ -11,6 +11,7 @@
 #include <bpf/bpf.h>
 #include <bpf/libbpf.h>
 
+#include "daemons/spined/carry.h"
 #include "daemons/spined/confinement.h"
 #include "daemons/spined/indirect.h"
 #include "daemons/spined/masking.h"
@@ -236,23 +237,12 @@ static int prepare_programs(struct bpf_object *object, const struct object_order
 
 /* ---- maps ------------------------------------------------------------------------------------------------------ */
 
-static bool is_alike(const struct object_map *old, const struct bpf_map *map)
-{
-	const bool is_devmap = old->type == BPF_MAP_TYPE_DEVMAP || old->type == BPF_MAP_TYPE_DEVMAP_HASH;
-	const uint32_t implied = is_devmap ? BPF_F_RDONLY_PROG : 0; /* the kernel adds it */
-
-	return !bpf_map__is_internal(map) && !strncmp(old->name, bpf_map__name(map), OBJECT_MAP_NAME - 1) &&
-	       old->type == bpf_map__type(map) && old->key_size == bpf_map__key_size(map) &&
-	       old->value_size == bpf_map__value_size(map) && old->max_entries == bpf_map__max_entries(map) &&
-	       old->flags == (bpf_map__map_flags(map) | implied);
-}
-
 static int check_borrowed(const struct bpf_object *object, const struct object_map *old, size_t olds)
 {
 	for (size_t i = 0; i < olds; i++) {
 		const struct bpf_map *map = bpf_object__find_map_by_name(object, old[i].name);
 
-		if (!old[i].borrowed || (map && is_alike(&old[i], map)))
+		if (!old[i].borrowed || (map && carry_is_alike(&old[i], map)))
 			continue;
 		snprintf(answer->said, sizeof(answer->said),
 			 "the object has no map %s that matches the bound one: "
@@ -264,10 +254,8 @@ static int check_borrowed(const struct bpf_object *object, const struct object_m
 	return 0;
 }
 
-/* Global variables (.bss and the like) are laid out anew by every compilation: they do not carry over. */
-static int keep_maps(struct bpf_object *object, const struct object_order *order)
+static int maps_prepare(struct bpf_object *object)
 {
-	const struct object_map *old = order->old;
 	struct bpf_map *map;
 
 	bpf_object__for_each_map(map, object)
@@ -280,16 +268,6 @@ static int keep_maps(struct bpf_object *object, const struct object_order *order
 		/* libbpf would size it only when it creates it, too late for the comparison */
 		if (bpf_map__type(map) == BPF_MAP_TYPE_PERF_EVENT_ARRAY && !bpf_map__max_entries(map))
 			bpf_map__set_max_entries(map, (uint32_t)libbpf_num_possible_cpus());
-		if (indirect_is_filled(order, map))
-			continue;
-		for (size_t i = 0; i < order->olds; i++) {
-			if (!is_alike(&old[i], map))
-				continue;
-			if (bpf_map__reuse_fd(map, old[i].fd))
-				return -errno;
-			answer->kept += !old[i].borrowed;
-			break;
-		}
 	}
 	return 0;
 }
@@ -351,9 +329,9 @@ static bool map_needs_masking(const struct object_order *order, const struct bpf
 {
 	bool shared = false;
 
-	for (size_t i = 0; i < order->olds; i++)
-		if (is_alike(&order->old[i], map))
-			return false;
+	/* it is an old one */
+	if (bpf_map__fd(map) >= 0)
+		return false;
 	for (uint32_t i = 0; i < answer->notes; i++)
 		shared |= answer->note[i].kind == SPINE_NOTE_SHARE &&
 			  !strncmp(answer->note[i].name, bpf_map__name(map), sizeof(answer->note[i].name));
@@ -455,13 +433,17 @@ static int load(const struct object_order *order, int *fds, struct keel_buffer *
 	if (!ret)
 		ret = check_borrowed(object, order->old, order->olds);
 	if (!ret)
-		ret = keep_maps(object, order);
+		ret = maps_prepare(object);
+	if (!ret)
+		ret = carry_prepare(object, order, answer, error);
 	if (!ret)
 		ret = values_set(object, order, false, error);
 	if (!ret)
 		ret = load_masked(&loading);
 	if (!ret)
 		ret = values_set(object, order, true, error);
+	if (!ret)
+		ret = carry_finish(object, order, answer, error);
 	if (ret)
 		return ret;
 	if (!loading.prepared)

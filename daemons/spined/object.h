@@ -9,14 +9,17 @@
 #include "daemons/spined/manifest.h"
 
 #define OBJECT_MAPS_MAX 64
-#define OBJECT_MAP_NAME 16 /* as the kernel keeps it, with its NUL */
-#define OBJECT_SAID 6144   /* octets of what libbpf and the verifier said last */
+#define OBJECT_MAP_NAME 128 /* with its NUL */
+#define OBJECT_MAP_CUT 15   /* bytes of a name that the kernel keeps */
+#define OBJECT_SAID 6144    /* octets of what libbpf and the verifier said last */
 
 /* A map of the extension that is to be replaced, or of one that lends it. */
 struct object_map {
 	char name[OBJECT_MAP_NAME];
 	uint32_t type, key_size, value_size, max_entries, flags;
+	uint32_t id;
 	int fd;
+	bool is_cut;   /* the name may be only the beginning of the whole one */
 	bool borrowed; /* it was asked for: the object must have one like it */
 };
 
@@ -31,6 +34,7 @@ struct object_order {
 	size_t olds;
 	uint64_t memory;     /* octets that its maps may hold when they are full */
 	uint32_t processors; /* that the machine may have: the child cannot see that */
+	bool discards_maps;  /* --discard-maps */
 	bool trusted;        /* it is root's; else see confine_distrust() */
 };
 
@@ -40,20 +44,29 @@ struct object_handler {
 	char function[32];
 };
 
+/* A map whose name the kernel may have cut. */
+struct object_map_name {
+	uint32_t id;                /* 0: unused */
+	char name[OBJECT_MAP_NAME]; /* ends in a NUL */
+};
+
 /* What the child sends, in one message, with the programs' descriptors in the order of the handlers. */
 struct object_answer {
 	int32_t status; /* 0 or -errno */
 	uint32_t handlers, notes;
 	uint32_t kept;     /* maps that were taken over */
+	uint64_t copied;   /* a bit for each old map whose entries were copied into a new one */
+	uint64_t dropped;  /* and for each whose entries are lost */
 	uint32_t ordinary; /* 1: the first handler is in a section of XDP, not of SPINE */
 	char warning[256]; /* ends in a NUL */
 	struct object_handler handler[OSNC_SPINE_HANDLERS_MAX];
 	struct spine_note note[SPINE_MANIFEST_MAX];
+	struct object_map_name map_name[OBJECT_MAPS_MAX];
 	char said[OBJECT_SAID]; /* ends in a NUL */
 };
 
 /*
- * Loads the programs of the object in memory into the kernel; maps of a name, type and size that are among the old ones become theirs. fds: room for
+ * Loads the programs of the object in memory into the kernel; carry.h says what becomes of the old maps. fds: room for
  * OSNC_SPINE_HANDLERS_MAX. All is in answer, its status too. Nothing is freed: the process ends.
  */
 void object_load(const struct object_order *order, struct object_answer *answer, int *fds);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The options and bindings that an installer gave, which a replacement keeps. The kernel stores them as the extension's
- * note: an object with those members of the request, and the user ID as "installer". Pure.
+ * note: an object with those members of the request, the user ID as "installer", and "maps" (maps.h). Pure.
  */
 #ifndef SPINED_OPTIONS_H
 #define SPINED_OPTIONS_H

@@ -214,13 +214,11 @@ static bool extension_has_bindings(const json_t *extension)
 	return false;
 }
 
-static void order_keep_options(struct order *order, const json_t *old)
+static void order_keep_options(struct order *order, const json_t *old, json_t *stored)
 {
-	json_auto_t *note = kernel_note(&order->spined->kernel, old);
+	json_auto_t *note = stored ? json_incref(stored) : options_recover(old);
 	json_auto_t *merged = NULL;
 
-	if (!note)
-		note = options_recover(old);
 	order->kept = options_select(note, order->request, order->caller.uid);
 	merged = json_deep_copy(order->kept);
 	json_object_update_recursive(merged, order->request);
@@ -235,7 +233,7 @@ int order_inherit(struct order *order, struct object_map *map, size_t *n, struct
 {
 	const char *name = json_string_value(json_object_get(order->request, "name"));
 	json_t *extension, *old = NULL;
-	json_auto_t *all = NULL;
+	json_auto_t *all = NULL, *note = NULL;
 	uint32_t owner;
 	size_t i;
 	int ret;
@@ -262,7 +260,11 @@ int order_inherit(struct order *order, struct object_map *map, size_t *n, struct
 		return -EPERM;
 	}
 	*n = maps_open(old, map);
+	note = kernel_note(&order->spined->kernel, old);
+	maps_restore_names(map, *n, note);
+	for (i = 0; i < *n; i++)
+		memcpy(order->old_name[i], map[i].name, OBJECT_MAP_NAME);
 	if (!json_is_true(json_object_get(order->request, "reset")))
-		order_keep_options(order, old);
+		order_keep_options(order, old, note);
 	return 0;
 }

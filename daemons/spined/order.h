@@ -14,9 +14,11 @@ struct order {
 	LIST_ENTRY(order) link;
 	struct spined *spined;
 	struct install_caller caller;
-	json_t *request;  /* a copy, with what a replacement keeps */
-	json_t *kept;     /* see options_select(); NULL: nothing */
-	json_t *warnings; /* array of texts */
+	json_t *request;                                 /* a copy, with what a replacement keeps */
+	json_t *kept;                                    /* see options_select(); NULL: nothing */
+	json_t *warnings;                                /* array of texts */
+	json_t *map_names;                               /* for the note; see maps_record_names() */
+	char old_name[OBJECT_MAPS_MAX][OBJECT_MAP_NAME]; /* of the maps of the extension that is replaced */
 	struct reader *reader;
 	struct link device;
 	uint32_t owner;

@@ -179,6 +179,8 @@ static void on_answer(evutil_socket_t socket, short what, void *arg)
 	} else {
 		answer->said[sizeof(answer->said) - 1] = '\0';
 		answer->warning[sizeof(answer->warning) - 1] = '\0';
+		for (size_t i = 0; i < OBJECT_MAPS_MAX; i++)
+			answer->map_name[i].name[OBJECT_MAP_NAME - 1] = '\0';
 		for (size_t i = 0; i < answer->handlers; i++)
 			answer->handler[i].function[sizeof(answer->handler[i].function) - 1] = '\0';
 	}

@@ -141,9 +141,12 @@ struct spine_device *spine_device_get(struct net *net, u32 index, struct netlink
 	return device;
 }
 
+static const struct device_type spine_device_type = { .name = OSNC_SPINE_LINK_KIND };
+
 static void setup(struct net_device *dev)
 {
 	ether_setup(dev);
+	SET_NETDEV_DEVTYPE(dev, &spine_device_type);
 	dev->netdev_ops = &operations;
 	dev->priv_flags |= IFF_NO_QUEUE;
 	dev->priv_flags &= ~IFF_TX_SKB_SHARING;
@@ -256,8 +259,11 @@ static int new_link(struct net *source, struct net_device *dev, struct nlattr *t
 	spine_cpu_init(device);
 	device->limit = data && data[OSNC_SPINE_LINK_LIMIT] ? nla_get_u32(data[OSNC_SPINE_LINK_LIMIT])
 							    : OSNC_SPINE_EXTENSIONS_MAX;
-	if (!tb[IFLA_ADDRESS])
+	if (!tb[IFLA_ADDRESS]) {
 		eth_hw_addr_inherit(dev, lower);
+		/* As for a VLAN: network managers would configure a device with the NIC's permanent address as the NIC. */
+		dev->addr_assign_type = NET_ADDR_STOLEN;
+	}
 	if (!tb[IFLA_MTU])
 		dev->mtu = lower->mtu;
 	dev->needed_headroom = lower->needed_headroom;

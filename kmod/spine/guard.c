@@ -108,7 +108,7 @@ u32 spine_guard_run(struct spine_frame *frame, const struct spine_handler *handl
 	u32 verdict;
 
 	spine_flow_parse(&flow, packet->data, packet->data_end - packet->data, SPINE_DESTINATION);
-	if ((extension->match && !spine_matches_accept(extension->match, &flow)) ||
+	if ((extension->match && !spine_matches_may_accept(extension->match, &flow)) ||
 	    (confine && !spine_matches_accept(confine, &flow)))
 		return OSNC_SPINE_PASS;
 	if (unlikely(spine_metadata_exists(packet)) && extension->owner)

@@ -113,6 +113,22 @@ static void collect_callees(struct inspection *inspection)
 #undef X
 }
 
+/* With net.core.bpf_jit_harden, aux->func holds blinded copies, which are longer than the functions in the text. */
+static bool functions_find_by_btf(const struct bpf_prog *prog, struct inspection *inspection)
+{
+	const struct bpf_prog_aux *aux = prog->aux;
+	u32 i;
+
+	if (aux->func_info_cnt != aux->func_cnt || aux->func_info[0].insn_off)
+		return false;
+	for (i = 1; i < aux->func_cnt; i++) {
+		inspection->start[i] = aux->func_info[i].insn_off;
+		if (inspection->start[i] <= inspection->start[i - 1] || inspection->start[i] >= prog->len)
+			return false;
+	}
+	return true;
+}
+
 /* Functions lie in the text one behind the other, in the order of aux->func. false: they do not cover it. */
 static bool find_functions(const struct bpf_prog *prog, struct inspection *inspection)
 {
@@ -127,7 +143,7 @@ static bool find_functions(const struct bpf_prog *prog, struct inspection *inspe
 		at += prog->aux->func[i]->len;
 	}
 	inspection->text.functions = prog->aux->func_cnt;
-	return at == prog->len;
+	return at == prog->len || functions_find_by_btf(prog, inspection);
 }
 
 /* Returns the number of the function that the call at @at leads to; -1 if that is not certain. */

@@ -7,4 +7,11 @@ $(XDP_VARIANTS): build/bpf/tests/vm/xdp/neighbours-%.bpf.o: tests/vm/xdp/neighbo
 	@mkdir -p $(@D)
 	$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -D$$(echo $* | tr a-z A-Z) -c -o $@ $<
 
-vm-programs: $(XDP_VARIANTS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,kinds mistakes neighbours settable ticking)
+XDP_LISTS := $(patsubst %,build/bpf/tests/vm/xdp/lists-%.bpf.o,larger smaller wider)
+
+$(XDP_LISTS): build/bpf/tests/vm/xdp/lists-%.bpf.o: tests/vm/xdp/lists.bpf.c build/bpf/vmlinux.h
+	$(say) BPF $@
+	@mkdir -p $(@D)
+	$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -D$$(echo $* | tr a-z A-Z) -c -o $@ $<
+
+vm-programs: $(XDP_VARIANTS) $(XDP_LISTS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,kinds lists mistakes neighbours settable ticking)

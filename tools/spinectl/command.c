@@ -32,6 +32,7 @@ static const struct keel_option install_rows[] = {
 static const struct keel_option replace_rows[] = {
 	ROWS_OF_EXTENSION,
 	{ "reset", 'R', KEEL_OPTION_FLAG, AT(reset), NULL, "Discard the earlier options and bindings." },
+	{ "discard-maps", 'D', KEEL_OPTION_FLAG, AT(discard_maps), NULL, "Lose the entries that cannot be kept." },
 };
 
 static const struct keel_option router_rows[] = {

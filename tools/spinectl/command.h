@@ -20,7 +20,7 @@ struct global {
 struct given {
 	bool json;
 	bool prometheus;
-	bool reset;
+	bool reset, discard_maps;
 	const char *name, *object, *on_failure, *match, *program;
 	const char **set;                                              /* NAME=VALUE; ends in NULL */
 	uint64_t priority, rate, burst, tick, owner, limit, port, cpu; /* UNSET: not given */

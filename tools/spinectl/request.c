@@ -136,5 +136,7 @@ int fill_replace(const struct given *given, char **operands, int n, json_t *requ
 {
 	if (given->reset)
 		json_object_set_new(request, "reset", json_true());
+	if (given->discard_maps)
+		json_object_set_new(request, "discard_maps", json_true());
 	return fill_extension(given, operands[0], operands[1], operands + 2, n - 2, request, error);
 }

@@ -98,9 +98,9 @@ static int install(const struct global *global, const json_t *chosen, json_t *de
 	}
 	json_object_set_new(device, "ways", ways);
 	return ask(global,
-		   json_pack("{s:s, s:s, s:s, s:O, s:o, s:b}", "verb", replace ? "replace" : "install", "device",
+		   json_pack("{s:s, s:s, s:s, s:O, s:o, s:b, s:b}", "verb", replace ? "replace" : "install", "device",
 			     word(device, "device"), "name", NAME, "object", object, "bindings", bindings, "reset",
-			     true),
+			     true, "discard_maps", true),
 		   NULL);
 }
 

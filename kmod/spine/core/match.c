@@ -11,7 +11,6 @@
 #define IPV4_OFFSET_MASK 0x1fff
 #define IPV6_HEADER 40
 #define IPV6_OFFSET_MASK 0xfff8
-#define IPV6_EXTENSIONS_MAX 8
 #define IPV6_EXTENSION_MIN 8
 #define PORTS 4 /* bytes */
 
@@ -39,18 +38,20 @@ static int protocol_is_ipv6_extension(__u8 protocol)
 
 static __u32 flow_parse_ipv6(struct spine_flow *flow, const __u8 *ip, __u32 size, enum spine_side side)
 {
-	__u32 at = IPV6_HEADER, headers = 0;
+	__u32 at = IPV6_HEADER;
 	__u8 next;
 
 	if (size < IPV6_HEADER || ip[0] >> 4 != 6)
 		return 0;
 	flow->version = 6;
 	flow->address = ip + 8 + 16 * side;
-	for (next = ip[6]; protocol_is_ipv6_extension(next); headers++) {
+	for (next = ip[6]; protocol_is_ipv6_extension(next);) {
 		const int fragment = next == IPPROTO_FRAGMENT;
 
-		if (headers == IPV6_EXTENSIONS_MAX || at + IPV6_EXTENSION_MIN > size)
+		if (at + IPV6_EXTENSION_MIN > size) {
+			flow->is_cut = 1;
 			return 0;
+		}
 		next = ip[at];
 		if (fragment && be16_read(ip + at + 2) & IPV6_OFFSET_MASK) {
 			flow->protocol = next;
@@ -59,6 +60,7 @@ static __u32 flow_parse_ipv6(struct spine_flow *flow, const __u8 *ip, __u32 size
 		at += IPV6_EXTENSION_MIN * (fragment ? 1 : 1 + ip[at + 1]);
 	}
 	flow->protocol = next;
+	flow->is_cut = at > IPV6_HEADER && at + PORTS > size;
 	return at;
 }
 
@@ -101,13 +103,18 @@ static int prefix_contains(const struct osnc_spine_match *match, const __u8 *add
 	return !bits || !((address[i] ^ match->address[i]) >> (8 - bits));
 }
 
+static int match_accept_address(const struct osnc_spine_match *match, const struct spine_flow *flow)
+{
+	return !match->version || (match->version == flow->version && prefix_contains(match, flow->address));
+}
+
 static int match_accept(const struct osnc_spine_match *match, const struct spine_flow *flow)
 {
 	if (match->protocol && match->protocol != flow->protocol)
 		return 0;
 	if (match->port_max && (flow->port < match->port_min || flow->port > match->port_max))
 		return 0;
-	return !match->version || (match->version == flow->version && prefix_contains(match, flow->address));
+	return match_accept_address(match, flow);
 }
 
 int spine_matches_accept(const struct spine_matches *matches, const struct spine_flow *flow)
@@ -116,6 +123,18 @@ int spine_matches_accept(const struct spine_matches *matches, const struct spine
 
 	for (i = 0; i < matches->count; i++)
 		if (match_accept(&matches->match[i], flow))
+			return 1;
+	return 0;
+}
+
+int spine_matches_may_accept(const struct spine_matches *matches, const struct spine_flow *flow)
+{
+	__u32 i;
+
+	if (!flow->is_cut)
+		return spine_matches_accept(matches, flow);
+	for (i = 0; i < matches->count; i++)
+		if (match_accept_address(&matches->match[i], flow))
 			return 1;
 	return 0;
 }

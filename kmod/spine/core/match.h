@@ -24,12 +24,16 @@ struct spine_flow {
 	__u16 port;
 	__u8 version;
 	__u8 protocol;
+	__u8 is_cut; /* IPv6 extension headers push the protocol or the ports out of the frame */
 };
 
-/* Reads a frame of @size bytes, past up to two VLAN tags and eight IPv6 extension headers. */
+/* Reads a frame of @size bytes, past up to two VLAN tags and all IPv6 extension headers. */
 void spine_flow_parse(struct spine_flow *flow, const __u8 *frame, __u32 size, enum spine_side side);
 
 int spine_matches_accept(const struct spine_matches *matches, const struct spine_flow *flow);
+
+/* The same for a filter, which must also see a cut packet that could be in one of the classes. */
+int spine_matches_may_accept(const struct spine_matches *matches, const struct spine_flow *flow);
 
 int spine_match_is_valid(const struct osnc_spine_match *match);
 

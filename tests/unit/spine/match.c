@@ -49,7 +49,8 @@ static const struct {
 	{ "udp port 53", MACS IPV6("00") "2c01000000000000" "0000000000000000" "11ff000100000000" PORTS, SPINE_DESTINATION, 1 },
 	{ "udp port 53", MACS IPV6("2c") "1100000800000000" PORTS, SPINE_DESTINATION, 0 },
 	{ "udp", MACS IPV6("2c") "1100000800000000" PORTS, SPINE_DESTINATION, 1 },
-	{ "udp", MACS IPV6("3c") OPTIONS_4 OPTIONS_4 OPTIONS("11") PORTS, SPINE_DESTINATION, 0 },
+	{ "udp", MACS IPV6("3c") OPTIONS_4 OPTIONS_4 OPTIONS("11") PORTS, SPINE_DESTINATION, 1 },
+	{ "port 54", MACS IPV6("3c") OPTIONS_4 OPTIONS_4 OPTIONS("11") PORTS, SPINE_DESTINATION, 0 },
 };
 
 /* A result that starts with '!' is a part of the error message. */
@@ -109,6 +110,27 @@ START_TEST(a_frame_is_classified)
 }
 END_TEST
 
+/* Wherever the chain is cut, a filter for the packet's port sees it, and one for another address does not. */
+START_TEST(a_filter_sees_a_cut_chain)
+{
+	static const uint8_t frame[14 + 40 + 8 + 8 + 4] = {
+		[12] = 0x86, 0xdd, 0x60, [14 + 6] = 60, [14 + 40] = 60, [14 + 48] = 17, [14 + 56 + 3] = 53,
+	};
+	const struct spine_matches port = { 1, { { .protocol = 17, .port_min = 53, .port_max = 53 } } };
+	const struct spine_matches other_port = { 1, { { .port_min = 54, .port_max = 54 } } };
+	const struct spine_matches address = { 1, { { .version = 6, .prefix = 8, .address = { 0x20 } } } };
+
+	for (uint32_t size = 14 + 40; size <= sizeof(frame); size++) {
+		struct spine_flow flow;
+
+		spine_flow_parse(&flow, frame, size, SPINE_DESTINATION);
+		ck_assert(spine_matches_may_accept(&port, &flow));
+		ck_assert(!spine_matches_may_accept(&address, &flow));
+		ck_assert_int_eq(spine_matches_may_accept(&other_port, &flow), size < sizeof(frame));
+	}
+}
+END_TEST
+
 START_TEST(a_text_is_read_or_refused)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out = { 0 };
@@ -147,6 +169,7 @@ int main(void)
 
 	tcase_add_loop_test(tc, a_frame_is_classified, 0, KEEL_COUNT(frames));
 	tcase_add_loop_test(tc, a_text_is_read_or_refused, 0, KEEL_COUNT(texts));
+	tcase_add_test(tc, a_filter_sees_a_cut_chain);
 	tcase_add_test(tc, the_kernel_refuses_a_malformed_class);
 	return suite_run("spine_match", tc);
 }

@@ -8,7 +8,7 @@
 #include "tools/lib/spine/map_wire.h"
 
 #define CONTROL_DEFAULT "/run/spined/control"
-#define NAME_BYTES 64                     /* longer than any device, extension or map name */
+#define NAME_BYTES 128                    /* longer than any device, extension or map name */
 #define NAME_ESCAPED (6 * NAME_BYTES + 1) /* \u00XX for each byte */
 
 struct spine_map {

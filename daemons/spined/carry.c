@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemons/spined/carry.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <bpf/bpf.h>
+
+#include "daemons/spined/indirect.h"
+#include "tools/lib/keel/cleanup.h"
+
+_Static_assert(OBJECT_MAPS_MAX <= 64, "struct object_answer has a bit for each old map");
+
+/* ---- entries --------------------------------------------------------------------------------------------------- */
+
+static bool type_is_array(uint32_t type)
+{
+	return type == BPF_MAP_TYPE_ARRAY || type == BPF_MAP_TYPE_PERCPU_ARRAY;
+}
+
+static bool type_is_devmap(uint32_t type)
+{
+	return type == BPF_MAP_TYPE_DEVMAP || type == BPF_MAP_TYPE_DEVMAP_HASH;
+}
+
+static bool type_is_lru(uint32_t type)
+{
+	return type == BPF_MAP_TYPE_LRU_HASH || type == BPF_MAP_TYPE_LRU_PERCPU_HASH;
+}
+
+static bool type_is_per_cpu(uint32_t type)
+{
+	return type == BPF_MAP_TYPE_PERCPU_ARRAY || type == BPF_MAP_TYPE_PERCPU_HASH ||
+	       type == BPF_MAP_TYPE_LRU_PERCPU_HASH;
+}
+
+/* Other maps hold descriptors or sockets, which are not read as they are written. */
+static bool map_holds_data(const struct object_map *map)
+{
+	if (type_is_devmap(map->type))
+		return map->value_size == sizeof(uint32_t);
+	if (type_is_array(map->type) || type_is_lru(map->type) || type_is_per_cpu(map->type))
+		return true;
+	return map->type == BPF_MAP_TYPE_HASH || map->type == BPF_MAP_TYPE_LPM_TRIE;
+}
+
+static bool bytes_are_zero(const uint8_t *bytes, size_t size)
+{
+	return !size || (!*bytes && !memcmp(bytes, bytes + 1, size - 1));
+}
+
+/* Calls @visit until it returns nonzero, and returns that, 0 or -errno. An array's zero elements are not entries. */
+static int entries_visit(const struct object_map *map, int (*visit)(const void *key, const void *value, int fd), int fd)
+{
+	const size_t cpus = type_is_per_cpu(map->type) ? (size_t)libbpf_num_possible_cpus() : 1;
+	const size_t size = ((map->value_size + 7ul) & ~7ul) * cpus;
+	KEEL_AUTO_FREE uint8_t *key = malloc(map->key_size);
+	KEEL_AUTO_FREE uint8_t *value = calloc(1, size);
+
+	if (!key || !value)
+		return -ENOMEM;
+	/* The old extension still runs, and deleting the current key restarts a hash map's iteration. */
+	for (uint64_t steps = 0; steps <= 8ull * map->max_entries; steps++) {
+		int ret = bpf_map_get_next_key(map->fd, steps ? key : NULL, key);
+
+		if (ret)
+			return ret == -ENOENT ? 0 : ret;
+		ret = bpf_map_lookup_elem(map->fd, key, value);
+		if (ret == -ENOENT)
+			continue;
+		if (!ret && !(type_is_array(map->type) && bytes_are_zero(value, size)))
+			ret = visit(key, value, fd);
+		if (ret)
+			return ret;
+	}
+	return -EAGAIN;
+}
+
+static int entry_notice(const void *key, const void *value, int fd)
+{
+	return 1;
+}
+
+static int entry_copy(const void *key, const void *value, int fd)
+{
+	return bpf_map_update_elem(fd, key, value, BPF_ANY);
+}
+
+/* Returns 1 if the entry did not arrive. */
+static int entry_miss(const void *key, const void *value, int fd)
+{
+	return bpf_map_update_elem(fd, key, value, BPF_EXIST) != 0;
+}
+
+/* A map that cannot be read may have some. Event buffers keep nothing. */
+static bool map_has_entries(const struct object_map *map)
+{
+	if (map->type == BPF_MAP_TYPE_RINGBUF || map->type == BPF_MAP_TYPE_PERF_EVENT_ARRAY)
+		return false;
+	return !map->key_size || entries_visit(map, entry_notice, -1);
+}
+
+/* Returns NULL, or why the entries are not all in the new map. */
+static const char *entries_copy(const struct object_map *old, const struct bpf_map *map)
+{
+	const int ret = entries_visit(old, entry_copy, bpf_map__fd(map));
+
+	if (ret == -E2BIG || ret == -ENOSPC)
+		return "the new map is too small for them";
+	if (ret)
+		return strerror(-ret);
+	/* An LRU map makes room without an error. One that has grown loses no more than the old one would. */
+	if (type_is_lru(old->type) && bpf_map__max_entries(map) < old->max_entries &&
+	    entries_visit(old, entry_miss, bpf_map__fd(map)))
+		return "the new map is too small for them";
+	return NULL;
+}
+
+/* ---- pairs ----------------------------------------------------------------------------------------------------- */
+
+static bool name_fits(const struct object_map *old, const struct bpf_map *map)
+{
+	if (bpf_map__is_internal(map))
+		return false;
+	if (old->is_cut)
+		return !strncmp(old->name, bpf_map__name(map), OBJECT_MAP_CUT);
+	return !strcmp(old->name, bpf_map__name(map));
+}
+
+static bool layout_is_equal(const struct object_map *old, const struct bpf_map *map)
+{
+	return old->type == bpf_map__type(map) && old->key_size == bpf_map__key_size(map) &&
+	       old->value_size == bpf_map__value_size(map);
+}
+
+bool carry_is_alike(const struct object_map *old, const struct bpf_map *map)
+{
+	const uint32_t implied = type_is_devmap(old->type) ? BPF_F_RDONLY_PROG : 0; /* the kernel adds it */
+
+	if (!name_fits(old, map) || !layout_is_equal(old, map))
+		return false;
+	return old->max_entries == bpf_map__max_entries(map) && old->flags == (bpf_map__map_flags(map) | implied);
+}
+
+static struct bpf_map *successor_find(const struct bpf_object *object, const struct object_map *old)
+{
+	struct bpf_map *map;
+
+	bpf_object__for_each_map(map, object)
+	{
+		if (name_fits(old, map))
+			return map;
+	}
+	return NULL;
+}
+
+static bool successor_is_ambiguous(const struct bpf_object *object, const struct object_order *order,
+				   const struct object_map *old, const struct bpf_map *successor)
+{
+	const struct bpf_map *map;
+
+	for (size_t i = 0; i < order->olds; i++)
+		if (&order->old[i] != old && name_fits(&order->old[i], successor))
+			return true;
+	bpf_object__for_each_map(map, object)
+	{
+		if (map != successor && name_fits(old, map))
+			return true;
+	}
+	return false;
+}
+
+/* The entries of the old map at @index cannot be kept. */
+static int carry_give_up(const struct object_order *order, size_t index, const char *why, struct object_answer *answer,
+			 struct keel_buffer *error)
+{
+	answer->dropped |= 1ull << index;
+	if (order->discards_maps)
+		return 0;
+	keel_buffer_printf(error,
+			   "cannot keep the entries of map %s: %s; --discard-maps replaces the extension without them",
+			   order->old[index].name, why);
+	return -ENOTEMPTY;
+}
+
+static int carry_plan(struct bpf_object *object, const struct object_order *order, size_t index,
+		      struct object_answer *answer, struct keel_buffer *error)
+{
+	const struct object_map *old = &order->old[index];
+	struct bpf_map *map = successor_find(object, old);
+	const bool is_ambiguous = map && successor_is_ambiguous(object, order, old, map);
+
+	/* Every compilation lays the global variables (.bss and the like) out anew, and --set fills a program array. */
+	if (strchr(old->name, '.') || (map && indirect_is_filled(order, map)))
+		return 0;
+	if (map && !is_ambiguous && carry_is_alike(old, map)) {
+		answer->kept += !old->borrowed;
+		return bpf_map__reuse_fd(map, old->fd);
+	}
+	if (map && !is_ambiguous && layout_is_equal(old, map) && map_holds_data(old)) {
+		answer->copied |= 1ull << index;
+		return 0;
+	}
+	if (!map_has_entries(old))
+		return 0;
+	if (!map) {
+		answer->dropped |= 1ull << index;
+		return 0;
+	}
+	if (is_ambiguous)
+		return carry_give_up(order, index, "its whole name is not known, and several maps begin like this",
+				     answer, error);
+	if (layout_is_equal(old, map))
+		return carry_give_up(order, index, "its definition has changed, and this type cannot be copied", answer,
+				     error);
+	return carry_give_up(order, index, "its type, key size or value size has changed", answer, error);
+}
+
+int carry_prepare(struct bpf_object *object, const struct object_order *order, struct object_answer *answer,
+		  struct keel_buffer *error)
+{
+	int ret = 0;
+
+	for (size_t i = 0; i < order->olds && !ret; i++)
+		ret = carry_plan(object, order, i, answer, error);
+	return ret;
+}
+
+static int names_list(const struct bpf_object *object, struct object_answer *answer)
+{
+	const struct bpf_map *map;
+	size_t count = 0;
+
+	bpf_object__for_each_map(map, object)
+	{
+		const size_t length = strlen(bpf_map__name(map));
+		struct bpf_map_info info = { 0 };
+
+		if (bpf_map__is_internal(map) || length < OBJECT_MAP_CUT || length >= OBJECT_MAP_NAME)
+			continue;
+		if (count == OBJECT_MAPS_MAX)
+			break;
+		if (bpf_obj_get_info_by_fd(bpf_map__fd(map), &info, &(uint32_t){ sizeof(info) }))
+			return -errno;
+		answer->map_name[count].id = info.id;
+		memcpy(answer->map_name[count++].name, bpf_map__name(map), length + 1);
+	}
+	return 0;
+}
+
+int carry_finish(const struct bpf_object *object, const struct object_order *order, struct object_answer *answer,
+		 struct keel_buffer *error)
+{
+	for (size_t i = 0; i < order->olds; i++) {
+		const char *failure;
+
+		if (!(answer->copied >> i & 1))
+			continue;
+		failure = entries_copy(&order->old[i], successor_find(object, &order->old[i]));
+		if (!failure) {
+			answer->kept++;
+			continue;
+		}
+		answer->copied &= ~(1ull << i);
+		if (carry_give_up(order, i, failure, answer, error))
+			return -ENOTEMPTY;
+	}
+	return names_list(object, answer);
+}
