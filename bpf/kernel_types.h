@@ -11,7 +11,6 @@
 
 struct kernel_siginfo;
 struct seq_file;
-struct file_operations;
 
 #pragma clang attribute push(__attribute__((preserve_access_index)), apply_to = record)
 
@@ -30,6 +29,7 @@ struct ethhdr {
 
 struct super_block {
 	__u32 s_dev;
+	unsigned long s_magic;
 	struct dentry *s_root;
 };
 
@@ -83,7 +83,6 @@ struct path {
 
 struct file {
 	unsigned int f_mode;
-	const struct file_operations *f_op;
 	void *private_data;
 	struct inode *f_inode;
 	struct path f_path;
@@ -101,8 +100,27 @@ struct fs_struct {
 	struct path root;
 };
 
+struct hlist_node {
+	struct hlist_node *next;
+};
+
+struct hlist_head {
+	struct hlist_node *first;
+};
+
+struct net {
+	struct hlist_head *dev_index_head;
+};
+
+struct net_device {
+	char name[16];
+	int ifindex;
+	struct hlist_node index_hlist;
+};
+
 struct nsproxy {
 	struct mnt_namespace *mnt_ns;
+	struct net *net_ns;
 };
 
 struct fdtable {
@@ -160,12 +178,31 @@ struct bpf_iter__task {
 	struct task_struct *task;
 };
 
+struct kallsym_iter {
+	unsigned long value;
+	char name[512];
+};
+
+struct bpf_iter__ksym {
+	struct bpf_iter_meta *meta;
+	struct kallsym_iter *ksym;
+};
+
 struct module {
 	char name[56];
 	bool sig_ok;
 };
 
+typedef struct {
+	struct net *net;
+} possible_net_t;
+
+struct sock_common {
+	possible_net_t skc_net;
+};
+
 struct sock {
+	struct sock_common __sk_common;
 	__u16 sk_protocol;
 };
 

@@ -12,6 +12,7 @@
 #include <bpf/bpf_tracing.h>
 
 #include "bpf/lsm/decision.h"
+#include "bpf/lsm/device.h"
 #include "bpf/lsm/guard.h"
 #include "bpf/lsm/inspection.h"
 #include "bpf/lsm/netlink.h"
@@ -26,6 +27,7 @@ char LICENSE[] SEC("license") = "GPL";
 #define SIGHUP 1
 #define PROT_WRITE 2
 #define MAP_SHARED 1
+#define ANON_INODE_FS_MAGIC 0x09041934
 
 /* The daemon's own: facts of each SID as text, for its next life. */
 struct {
@@ -139,6 +141,24 @@ int label_running(struct bpf_iter__task *context)
 	return 0;
 }
 
+/* Run by the daemon, as kernel.kptr_restrict can hide the addresses in /proc/kallsyms. One byte when it is found. */
+SEC("iter/ksym")
+int find_call_base(struct bpf_iter__ksym *context)
+{
+	static const char wanted[] = "__bpf_call_base";
+	const struct kallsym_iter *symbol = context->ksym;
+	char name[sizeof(wanted) + 1] = "";
+
+	if (!symbol)
+		return 0;
+	bpf_core_read_str(name, sizeof(name), &symbol->name);
+	if (bpf_strncmp(name, sizeof(name), wanted))
+		return 0;
+	call_base = symbol->value;
+	bpf_seq_write(context->meta->seq, name, 1);
+	return 0;
+}
+
 SEC("lsm/task_alloc")
 int BPF_PROG(on_fork, struct task_struct *task, unsigned long flags)
 {
@@ -162,6 +182,13 @@ int BPF_PROG(on_fork, struct task_struct *task, unsigned long flags)
 
 /* ---- what ------------------------------------------------------------------------------------------------ */
 
+static __always_inline __u64 task_net(void)
+{
+	const struct task_struct *task = bpf_get_current_task_btf();
+
+	return (__u64)BPF_CORE_READ(task, nsproxy, net_ns);
+}
+
 SEC("lsm/bpf")
 int BPF_PROG(on_bpf, int command, union bpf_attr *attr, unsigned int size)
 {
@@ -181,7 +208,7 @@ int BPF_PROG(on_bpf, int command, union bpf_attr *attr, unsigned int size)
 	else if (command == BPF_MAP_CREATE)
 		ANSWER(decide(s, subject, numbered(OSNC_SID_MAP, MAP_KINDS, attr->map_type), OSNC_OP_CREATE));
 	else if (command == BPF_LINK_CREATE && attr->link_create.attach_type == BPF_XDP)
-		ANSWER(decide(s, subject, OSNC_SID_DEVICE, OSNC_OP_ATTACH));
+		ANSWER(device_decide(task_net(), attr->link_create.target_ifindex, OSNC_OP_ATTACH));
 	else if (command == BPF_LINK_GET_FD_BY_ID)
 		ANSWER(decide(s, subject, maker_of_link(attr->link_id), OSNC_OP_USE_LINK));
 	else if (changed != -1u && descriptor_is_managers(changed))
@@ -236,13 +263,29 @@ int BPF_PROG(on_map_create_6_1, struct bpf_map *map)
 SEC("?lsm/bpf_prog_load")
 int BPF_PROG(on_program_load, struct bpf_prog *program)
 {
+	if (get_state())
+		helper_calls_scan(program);
 	return make((__u64)program->aux);
 }
 
 SEC("?lsm/bpf_prog_alloc_security")
 int BPF_PROG(on_program_load_6_1, struct bpf_prog_aux *aux)
 {
+	struct helper_calls *calls = helper_calls_get(0);
+
+	/* The kernel skips the next program if it is already running on this CPU; an earlier list must not count then. */
+	if (calls)
+		calls->program = 0;
 	return make((__u64)aux);
+}
+
+/* The hook above comes before the instructions are copied. */
+SEC("?fentry/bpf_prog_calc_tag")
+int BPF_PROG(on_program_text_6_1, struct bpf_prog *program)
+{
+	if (get_state())
+		helper_calls_scan(program);
+	return 0;
 }
 
 static void forget(__u64 object)
@@ -304,7 +347,7 @@ int BPF_PROG(on_program, struct bpf_prog *program)
 		return 0;
 	subject = current_subject();
 	maker = maker_of(subject, aux);
-	if (subject && (subject->sid == OSNC_SID_INIT || subject->sid == OSNC_SID_MANAGER))
+	if (subject_is_exempt(subject))
 		return 0;
 	/* door() is for all */
 	if (maker == OSNC_SID_MANAGER && BPF_CORE_READ(program, type) == BPF_PROG_TYPE_SOCKET_FILTER)
@@ -339,30 +382,50 @@ int BPF_PROG(on_link_free, struct bpf_link *link)
 
 /* ---- what comes by a socket ------------------------------------------------------------------------------ */
 
-/* Without CONFIG_KALLSYMS_ALL the kernel does not tell where they are, and nothing of this is asked. */
-extern const void bpf_map_fops __ksym __weak;
-extern const void bpf_prog_fops __ksym __weak;
-extern const void bpf_link_fops __ksym __weak;
-extern const void bpf_link_fops_poll __ksym __weak; /* since 6.11 */
+enum file_kind {
+	FILE_OTHER,
+	FILE_MAP,
+	FILE_PROGRAM,
+	FILE_LINK,
+};
+
+/* By the name that the kernel gave the anonymous inode: the addresses of the file operations can be hidden. */
+static __always_inline enum file_kind file_classify(const struct file *file)
+{
+	char name[sizeof("bpf-prog") + 1] = "";
+
+	if (BPF_CORE_READ(file, f_inode, i_sb, s_magic) != ANON_INODE_FS_MAGIC)
+		return FILE_OTHER;
+	bpf_probe_read_kernel_str(name, sizeof(name), BPF_CORE_READ(file, f_path.dentry, d_name.name));
+	if (!bpf_strncmp(name, sizeof(name), "bpf-map"))
+		return FILE_MAP;
+	if (!bpf_strncmp(name, sizeof(name), "bpf-prog"))
+		return FILE_PROGRAM;
+	/* a new link, or one that was opened by ID or path */
+	if (!bpf_strncmp(name, sizeof(name), "bpf_link") || !bpf_strncmp(name, sizeof(name), "bpf-link"))
+		return FILE_LINK;
+	return FILE_OTHER;
+}
 
 /* Descriptors of others' maps, programs and links, by SCM_RIGHTS or pidfd_getfd(2). */
 SEC("lsm/file_receive")
 int BPF_PROG(on_receive, struct file *file)
 {
 	const struct osnc_access_state *s = get_state();
-	const void *kind = BPF_CORE_READ(file, f_op), *object = BPF_CORE_READ(file, private_data);
+	const void *object = BPF_CORE_READ(file, private_data);
+	const enum file_kind kind = file_classify(file);
 	const struct osnc_access_subject *subject;
 	__u32 operation = OSNC_OP_USE_PROGRAM;
 
-	if (!s || !kind)
+	if (!s)
 		return 0;
-	if (kind == &bpf_link_fops || kind == &bpf_link_fops_poll)
+	if (kind == FILE_LINK)
 		ANSWER(decide(s, current_subject(), maker_of_link(BPF_CORE_READ((const struct bpf_link *)object, id)),
 			      OSNC_OP_USE_LINK));
-	if (kind != &bpf_map_fops && kind != &bpf_prog_fops)
+	if (kind != FILE_MAP && kind != FILE_PROGRAM)
 		return 0;
 	subject = current_subject();
-	if (kind == &bpf_prog_fops)
+	if (kind == FILE_PROGRAM)
 		object = BPF_CORE_READ((const struct bpf_prog *)object, aux);
 	else
 		operation = BPF_CORE_READ(file, f_mode) & FMODE_WRITE ? OSNC_OP_WRITE_MAP : OSNC_OP_READ_MAP;
@@ -478,15 +541,19 @@ int BPF_PROG(on_netlink, struct sock *socket, struct sk_buff *buffer)
 {
 	const struct osnc_access_state *s = get_state();
 	enum setting setting;
+	__u32 device;
+	__u64 net;
 
 	if (!s || BPF_CORE_READ(socket, sk_protocol) != NETLINK_ROUTE)
 		return 0;
-	setting = read_setting(buffer);
+	setting = read_setting(buffer, &device);
 	if (setting == SETS_NOTHING)
 		return 0;
-	ANSWER(decide(s, current_subject(), OSNC_SID_DEVICE, OSNC_OP_ATTACH));
+	net = (__u64)BPF_CORE_READ(socket, __sk_common.skc_net.net);
+	current_subject();
+	ANSWER(device_decide(net, device, OSNC_OP_ATTACH));
 	if (setting == SETS_ANY)
-		ANSWER(decide(s, current_subject(), OSNC_SID_DEVICE, OSNC_OP_DETACH));
+		ANSWER(device_decide(net, device, OSNC_OP_DETACH));
 	return 0;
 }
 

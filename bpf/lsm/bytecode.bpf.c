@@ -135,7 +135,7 @@ int BPF_PROG(on_bytecode, struct bpf_prog *program)
 	subject = unlisted ? current_subject() : NULL;
 	if (!unlisted || (subject && subject->made != (__u64)aux))
 		return 0;
-	if (subject && (subject->sid == OSNC_SID_INIT || subject->sid == OSNC_SID_MANAGER))
+	if (subject_is_exempt(subject))
 		return 0;
 	load = load_get(0);
 	/* the load began before this policy, or was not hashed; libbpf tries again */

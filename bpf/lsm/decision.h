@@ -72,6 +72,15 @@ struct {
 	__type(value, __u32);
 } digests SEC(".maps");
 
+/* See OSNC_DEVICE_ENTRIES_MAX. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, 2 * OSNC_DEVICE_ENTRIES_MAX);
+	__type(key, struct osnc_module_key);
+	__type(value, __u32);
+} devices SEC(".maps");
+
 /* Not an LRU map, which would lose counts: while it is full, each further decision is recorded. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -185,7 +194,7 @@ static __always_inline __u32 verdict_get(const struct osnc_access_state *s, cons
 
 	*recorded = false;
 	if (source == OSNC_SID_INIT || source == OSNC_SID_MANAGER)
-		return OSNC_ACCESS_ALLOWED;
+		return subject->reserved == OSNC_TRIAL(target, operation) ? OSNC_ACCESS_REFUSED : OSNC_ACCESS_ALLOWED;
 	if (source && source < s->sids && target < s->sids)
 		vector = bpf_map_lookup_elem(&vectors, &index);
 	if (vector && vector->allow & bit) {
@@ -220,6 +229,11 @@ static __u32 decide(const struct osnc_access_state *s, const struct osnc_access_
 		    __u32 operation)
 {
 	return decide_function(s, subject, target, operation, NULL);
+}
+
+static __always_inline bool verdict_refuses(__u32 verdict)
+{
+	return verdict == OSNC_ACCESS_REFUSED || verdict == OSNC_ACCESS_PENDING;
 }
 
 /* The verifier wants to see each number that is returned. */

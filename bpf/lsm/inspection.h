@@ -5,10 +5,8 @@
 #ifndef OSNC_LSM_INSPECTION_H
 #define OSNC_LSM_INSPECTION_H
 
-#include "bpf/lsm/decision.h"
+#include "bpf/lsm/function.h"
 
-#define AT_ONCE 8        /* instructions that are read together */
-#define TEXT_MOST 524288 /* times that: the verifier takes no longer texts by far */
 #define CALL 0x85
 #define TAIL_CALL 0xf5 /* in translated texts only */
 #define WIDE 0x18
@@ -16,8 +14,7 @@
 #define TO_FUNCTION 4 /* of a wide load: BPF_PSEUDO_FUNC */
 
 /*
- * The text as the verifier left it, and the processor will run it: what its author said of it does not count. What the verifier put in place of a call
- * (a look-up in an array, the number of the processor) is not seen.
+ * The text as the verifier left it, and the processor will run it: what its author said of it does not count.
  */
 struct inspection {
 	__u64 text;    /* the next instruction */
@@ -27,8 +24,6 @@ struct inspection {
 	__u32 verdict; /* OSNC_ACCESS_ALLOWED, or why the program is refused */
 	__s32 judged;  /* the last function that was called: mostly it is called again */
 };
-
-extern const void __bpf_call_base __ksym;
 
 static void judge(struct inspection *i, const struct osnc_access_state *s, __u32 target, __u32 operation,
 		  const char *function)
@@ -41,16 +36,14 @@ static void judge(struct inspection *i, const struct osnc_access_state *s, __u32
 
 static void judge_function(struct inspection *i, const struct osnc_access_state *s, const char *name, __u32 operation)
 {
-	const __u32 *sid = bpf_map_lookup_elem(&functions, name);
-
-	judge(i, s, sid ? *sid : OSNC_SID_FUNCTION, operation, name);
+	judge(i, s, function_sid(subject_get(), name), operation, name);
 }
 
 /* The name that a policy has for what is called: that of its symbol. false: it has none. */
 static bool name_callee(__s32 offset, char name[OSNC_ACCESS_FUNCTION])
 {
 	static const char format[] = "%ps";
-	__u64 address = (__u64)&__bpf_call_base + (__s64)offset;
+	__u64 address = call_base + (__s64)offset;
 	const long size = bpf_snprintf(name, OSNC_ACCESS_FUNCTION, format, &address, sizeof(address));
 
 	/* one that is cut off could be another's */
@@ -60,10 +53,10 @@ static bool name_callee(__s32 offset, char name[OSNC_ACCESS_FUNCTION])
 }
 
 /*
- * The verdict on one instruction that needs something, by its code and its immediate; type: the SID of the program's. Not static: so the verifier looks at it once, and not for
+ * The verdict on one instruction that needs something, by its code, source register and immediate; type: the SID of the program's. Not static: so the verifier looks at it once, and not for
  * each of the instructions that are read together.
  */
-__noinline __u32 judge_need(__u32 code, __s32 immediate, __u32 type)
+__noinline __u32 judge_need(__u32 code, __u32 source, __s32 immediate, __u32 type)
 {
 	struct inspection i = { .verdict = OSNC_ACCESS_ALLOWED };
 	const struct osnc_access_state *s = get_state();
@@ -77,8 +70,10 @@ __noinline __u32 judge_need(__u32 code, __s32 immediate, __u32 type)
 		return OSNC_ACCESS_REFUSED;
 	if (code == WIDE)
 		judge(&i, s, type, OSNC_OP_CALLBACK, NULL);
-	else
+	else if (source == BPF_PSEUDO_KFUNC_CALL)
 		judge_function(&i, s, name, OSNC_OP_USE_FUNCTION);
+	else
+		return helper_symbol_decide(s, name);
 	return i.verdict;
 }
 
@@ -91,7 +86,7 @@ static bool is_need(const struct bpf_insn *insn)
 static long read_text(__u32 round, struct inspection *i)
 {
 	struct bpf_insn insn[AT_ONCE] = { 0 };
-	__u32 n = i->left < AT_ONCE ? i->left : AT_ONCE;
+	__u32 n = i->left < AT_ONCE ? i->left : AT_ONCE, verdict;
 
 	if (!n)
 		return 1;
@@ -106,12 +101,30 @@ static long read_text(__u32 round, struct inspection *i)
 			continue;
 		if (insn[at].code == CALL)
 			i->judged = insn[at].imm;
-		i->verdict = judge_need(insn[at].code, insn[at].imm, i->type);
-		if (i->verdict == OSNC_ACCESS_REFUSED || i->verdict == OSNC_ACCESS_PENDING)
+		verdict = judge_need(insn[at].code, insn[at].src_reg, insn[at].imm, i->type);
+		if (verdict_refuses(verdict) || verdict == VERDICT_UNLISTED) {
+			i->verdict = verdict;
 			return 1;
+		}
 	}
 	i->text += n * sizeof(insn[0]);
 	i->left -= n;
+	return 0;
+}
+
+static long helper_visit(__u32 index, struct inspection *i)
+{
+	const __u32 verdict = helper_decide(index, false);
+
+	if (!verdict_refuses(verdict))
+		return 0;
+	i->verdict = verdict;
+	return 1;
+}
+
+static long helper_visit_unlisted(__u32 index, void *unused)
+{
+	helper_decide(index, true);
 	return 0;
 }
 
@@ -159,15 +172,28 @@ static void read_target(struct inspection *i, const struct osnc_access_state *s,
 static __u32 inspect(const struct osnc_access_state *s, const struct bpf_prog *program)
 {
 	const struct bpf_prog_aux *aux = BPF_CORE_READ(program, aux);
+	struct helper_calls *calls = helper_calls_get(0);
 	struct inspection i = {
-		.text = (__u64)BPF_CORE_READ(aux, prog) + bpf_core_field_offset(struct bpf_prog, insnsi),
+		.text = program_text(program),
 		.maps = (__u64)BPF_CORE_READ(aux, used_maps),
 		.left = BPF_CORE_READ(program, len),
 		.type = numbered(OSNC_SID_PROGRAM, KINDS, BPF_CORE_READ(program, type)),
 		.verdict = OSNC_ACCESS_ALLOWED,
 	};
 
-	bpf_loop(TEXT_MOST, read_text, &i, 0);
+	/* The load began before these programs were attached, or the kernel skipped the scan; libbpf tries again. */
+	if (!calls || calls->program != (__u64)aux) {
+		count(OSNC_ACCESS_COUNT_PENDING);
+		return s->permissive ? OSNC_ACCESS_PERMITTED : OSNC_ACCESS_PENDING;
+	}
+	bpf_loop(calls->count, helper_visit, &i, 0);
+	if (i.verdict == OSNC_ACCESS_ALLOWED)
+		bpf_loop(TEXT_MOST, read_text, &i, 0);
+	/* The symbol may belong to an allowed helper, so the records name the helpers that lack a permission. */
+	if (i.verdict == VERDICT_UNLISTED) {
+		bpf_loop(calls->count, helper_visit_unlisted, NULL, 0);
+		return OSNC_ACCESS_REFUSED;
+	}
 	if (i.left && i.verdict == OSNC_ACCESS_ALLOWED)
 		return OSNC_ACCESS_REFUSED;
 	if (i.verdict == OSNC_ACCESS_ALLOWED)

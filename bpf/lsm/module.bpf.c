@@ -219,11 +219,6 @@ __noinline __u32 import_decide(__u32 index)
 	return decide_function(&request->state, subject_get(), sid ? *sid : OSNC_SID_FUNCTION, OSNC_OP_IMPORT, name);
 }
 
-static __always_inline bool verdict_refuses(__u32 verdict)
-{
-	return verdict == OSNC_ACCESS_REFUSED || verdict == OSNC_ACCESS_PENDING;
-}
-
 static long import_visit(__u32 index, struct module_request **context)
 {
 	struct module_request *request = *context;

@@ -11,6 +11,7 @@
 #define HEADER 16  /* of a message; also of struct ifinfomsg */
 #define INNER 8    /* attributes within IFLA_XDP that are looked at; the kernel knows of three to be set */
 #define TYPE 0x3fff
+#define INDEX_OFFSET 4 /* of ifi_index in struct ifinfomsg */
 
 struct walk {
 	__u64 at;
@@ -19,6 +20,9 @@ struct walk {
 	__u32 found;
 	__u32 foreign; /* it could put away a program that the sender has no descriptor of */
 	__u32 done;
+	__u32 index;  /* of the current message's device; 0: it is given in another way */
+	__u32 device; /* the index in the messages that were found */
+	__u32 vague;  /* they may be about another device, too */
 };
 
 /*
@@ -65,6 +69,7 @@ static long step(__u32 i, struct walk *w)
 			return 1;
 		}
 		w->message = w->at + ((header.nlmsg_len + 3ull) & ~3ull);
+		bpf_probe_read_kernel(&w->index, sizeof(w->index), (void *)w->at + HEADER + INDEX_OFFSET);
 		/* RTM_NEWLINK, RTM_SETLINK */
 		w->at = header.nlmsg_type == 16 || header.nlmsg_type == 19 ? w->at + 2 * HEADER : w->message;
 	}
@@ -79,12 +84,15 @@ static long step(__u32 i, struct walk *w)
 		}
 		return 0;
 	}
+	if ((attribute.nla_type & TYPE) == IFLA_TARGET_NETNSID)
+		w->vague = 1;
 	if ((attribute.nla_type & TYPE) == IFLA_XDP) {
+		if (w->found && w->device != w->index)
+			w->vague = 1;
 		w->found = 1;
-		if (!is_careful(w->at + sizeof(attribute), w->at + attribute.nla_len)) {
+		w->device = w->index;
+		if (!is_careful(w->at + sizeof(attribute), w->at + attribute.nla_len))
 			w->foreign = 1;
-			return 1;
-		}
 	}
 	w->at += (attribute.nla_len + 3ull) & ~3ull;
 	return 0;
@@ -97,12 +105,14 @@ enum setting {
 	SETS_ANY,
 };
 
-static enum setting read_setting(struct sk_buff *buffer)
+/* Sets *@device to the index of the one device that the buffer can affect, or to 0. */
+static enum setting read_setting(struct sk_buff *buffer, __u32 *device)
 {
 	struct walk walk = { .at = (__u64)BPF_CORE_READ(buffer, data) };
 
 	walk.end = walk.at + BPF_CORE_READ(buffer, len);
 	bpf_loop(STEPS, step, &walk, 0);
+	*device = walk.done && !walk.vague ? walk.device : 0;
 	if (walk.foreign || !walk.done)
 		return SETS_ANY;
 	return walk.found ? SETS_OWN : SETS_NOTHING;

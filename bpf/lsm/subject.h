@@ -114,6 +114,20 @@ static bool label_is_current(const struct osnc_access_subject *subject)
 	return incarnation && *incarnation == subject->reserved;
 }
 
+/* See OSNC_TRIAL(). */
+static __always_inline bool subject_is_on_trial(const struct osnc_access_subject *subject)
+{
+	return subject && subject->sid == OSNC_SID_MANAGER && subject->reserved;
+}
+
+/* Whether no check can refuse the subject. */
+static __always_inline bool subject_is_exempt(const struct osnc_access_subject *subject)
+{
+	if (!subject || subject_is_on_trial(subject))
+		return false;
+	return subject->sid == OSNC_SID_INIT || subject->sid == OSNC_SID_MANAGER;
+}
+
 /* Copies the label of the subject's identity, if there is one. */
 static bool label_take(struct osnc_access_subject *subject)
 {

@@ -148,6 +148,10 @@ int book_compile_tables(struct book *book, struct keel_buffer *error)
 		exceeded = ACCESS_BYTECODE_EXCEEDED;
 		ret = access_bytecode_compile(&book->engine, &book->arena, &book->digests);
 	}
+	if (!ret) {
+		exceeded = ACCESS_DEVICES_EXCEEDED;
+		ret = access_devices_compile(&book->engine, &book->arena, &book->devices);
+	}
 	access_engine_update(&book->engine);
 	if (ret)
 		keel_buffer_printf(error, "%s: %s", book->path, ret == -ENOSPC ? exceeded : strerror(-ret));

@@ -37,8 +37,7 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 #undef X
 	}
 	status = json_pack("{s:s, s:i, s:b, s:b, s:b, s:s, s:i, s:i, s:i, s:I, s:o, s:s*, s:o}", "version",
-			   OSNC_VERSION, "pid", (int)getpid(), "enforcing",
-			   m->enforcement && enforcement_generation(m->enforcement), "permissive",
+			   OSNC_VERSION, "pid", (int)getpid(), "enforcing", selftest_has_passed(m), "permissive",
 			   m->enforcement && enforcement_permissive(m->enforcement), "extensions",
 			   m->spine && spine_connected(m->spine), "policy", m->book ? m->book->path : "", "generation",
 			   m->enforcement ? (int)enforcement_generation(m->enforcement) : 0, "identifiers",
@@ -46,6 +45,7 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 			   (json_int_t)(m->audit ? audit_records(m->audit) : 0), "kernel", kernel, "policy_error",
 			   m->policy_error, "refused_modules",
 			   m->preloaded ? preloaded_refused(m->preloaded) : json_array());
+	selftest_describe(m, status);
 	status_add_error(status, "settings_error", keel_service_config_error(m->service));
 	status_add_error(status, "audit_error", m->audit_error);
 	if (!m->audit_error && m->audit_write_error)
@@ -53,6 +53,21 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	if (m->book)
 		json_object_set_new(status, "configured", json_boolean(path_is_configured(m->book->path, m->settings)));
 	keel_control_ok(call, status);
+}
+
+static void run_selftest(struct keel_control_call *call, json_t *request, void *arg)
+{
+	struct manager *m = arg;
+	json_t *answer;
+
+	if (!m->enforcement) {
+		keel_control_fail(call, "nothing is enforced: the setting enforcement.load is false");
+		return;
+	}
+	selftest_run(m);
+	answer = json_pack("{s:b}", "enforcing", selftest_has_passed(m));
+	selftest_describe(m, answer);
+	keel_control_ok(call, answer);
 }
 
 static void run_load(struct keel_control_call *call, json_t *request, void *arg)
@@ -166,6 +181,7 @@ void control_follow(struct manager *m, json_t *event)
 
 static const struct keel_control_verb verbs[] = {
 	{ "status", run_status, "Show the active policy and the decision counters." },
+	{ "selftest", run_selftest, "Attempt a forbidden and an allowed operation of each kind." },
 	{ "load", run_load, "Activate the policy at path, or the configured one." },
 	{ "revoke", run_revoke, "Revoke operation by subject on object." },
 	{ "explain", run_explain, "Decide operation by subject on object, with the revocations." },

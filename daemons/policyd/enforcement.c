@@ -121,6 +121,7 @@ static void choose(struct access *programs)
 					      programs->progs.on_map_free_6_1, programs->progs.on_program_free_6_1 };
 
 	btf__free(btf);
+	bpf_program__set_autoload(programs->progs.on_program_text_6_1, !renamed);
 	bpf_program__set_autoload(programs->progs.await_label, enforcement_can_sleep());
 	for (unsigned i = 0; i < KEEL_COUNT(newer); i++) {
 		bpf_program__set_autoload(newer[i], renamed);
@@ -164,6 +165,7 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 				   strerror(-ret));
 		return ret;
 	}
+	e->trial_name = e->programs->bss->trial_name;
 	e->size = 2ul * sids * sids * sizeof(*e->vectors);
 	e->state = mmap(NULL, sizeof(*e->state), PROT_READ | PROT_WRITE, MAP_SHARED,
 			bpf_map__fd(e->programs->maps.state), 0);
@@ -188,7 +190,7 @@ int enforcement_attach(const struct enforcement *e, const struct bpf_object *obj
 		struct bpf_link *link;
 		int ret;
 
-		if (program == e->programs->progs.door || program == e->programs->progs.label_running)
+		if (program == e->programs->progs.door || bpf_program__expected_attach_type(program) == BPF_TRACE_ITER)
 			continue;
 		if (!bpf_program__autoload(program))
 			continue;
@@ -232,6 +234,39 @@ static int introduce(const struct enforcement *e, struct keel_buffer *error)
 	/* before the programs are attached: without the view they would not recognize the daemon's next start */
 	ret = enforcement_give_view(e);
 	return ret ? fail(error, "cannot iterate over the processes", ret) : 0;
+}
+
+/* Without that address no callee has a name, and every rule for a symbol would be void. */
+static int call_base_find(const struct enforcement *e, struct keel_buffer *error)
+{
+	KEEL_AUTO_CLOSE int iterator = enforcement_iterator_open(e, "find_call_base");
+	char found;
+
+	if (iterator < 0)
+		return fail(error, "cannot iterate over the kernel's symbols", iterator);
+	if (read(iterator, &found, sizeof(found)) < 0)
+		return fail(error, "cannot iterate over the kernel's symbols", -errno);
+	return e->programs->bss->call_base ? 0 : fail(error, "cannot find the symbol __bpf_call_base", -ENOENT);
+}
+
+/* The kernel attaches LSM programs even if it never calls them. Without securityfs, the self-test notices that. */
+static int lsm_check(struct keel_buffer *error)
+{
+	FILE *file = fopen("/sys/kernel/security/lsm", "re");
+	char active[512] = "", padded[sizeof(active) + 2];
+
+	if (!file)
+		return 0;
+	if (!fgets(active, sizeof(active), file))
+		*active = '\0';
+	fclose(file);
+	active[strcspn(active, "\n")] = '\0';
+	snprintf(padded, sizeof(padded), ",%s,", active);
+	if (!*active || strstr(padded, ",bpf,"))
+		return 0;
+	keel_buffer_printf(error, "the BPF LSM is not active; add lsm=%s,bpf to the kernel command line and reboot",
+			   active);
+	return -EOPNOTSUPP;
 }
 
 static void object_claim_maps(const struct bpf_object *object)
@@ -306,7 +341,9 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 	libbpf_set_print(quiet);
 	e->folder = -1;
 	e->pins = strdup(pins);
-	ret = e->pins ? take_folder(e, pins, &st, error) : -ENOMEM;
+	ret = e->pins ? lsm_check(error) : -ENOMEM;
+	if (!ret)
+		ret = take_folder(e, pins, &st, error);
 	if (!ret)
 		ret = load(e, pins, sids, error);
 	if (!ret) {
@@ -317,6 +354,8 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 		enforcement_beat(e);
 		ret = introduce(e, error);
 	}
+	if (!ret)
+		ret = call_base_find(e, error);
 	if (!ret)
 		ret = enforcement_attach(e, e->object, error);
 	if (!ret)

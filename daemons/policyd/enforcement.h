@@ -10,10 +10,11 @@
 
 struct enforcement;
 
-/* The programs that are attached only once a policy needs them. */
+/* The tables of a policy. The programs for the first two are attached only once a policy needs them. */
 enum enforcement_part {
 	ENFORCEMENT_MODULES,
 	ENFORCEMENT_BYTECODE,
+	ENFORCEMENT_DEVICES,
 	ENFORCEMENT_PARTS,
 };
 

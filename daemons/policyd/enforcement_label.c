@@ -99,10 +99,9 @@ unsigned enforcement_label_get(const struct enforcement *e, const struct osnc_ac
 	return bpf_map_lookup_elem(enforcement_map_fd(e, "identities"), identity, &sid) ? OSNC_SID_UNLABELLED : sid;
 }
 
-/* Returns a descriptor, or -errno. */
-static int iterator_open(const struct enforcement *e)
+int enforcement_iterator_open(const struct enforcement *e, const char *program)
 {
-	struct bpf_link *link = bpf_program__attach(bpf_object__find_program_by_name(e->object, "label_running"));
+	struct bpf_link *link = bpf_program__attach(bpf_object__find_program_by_name(e->object, program));
 	const int iterator = link ? bpf_iter_create(bpf_link__fd(link)) : -errno;
 
 	bpf_link__destroy(link);
@@ -111,7 +110,7 @@ static int iterator_open(const struct enforcement *e)
 
 int enforcement_give_view(const struct enforcement *e)
 {
-	KEEL_AUTO_CLOSE int iterator = iterator_open(e);
+	KEEL_AUTO_CLOSE int iterator = enforcement_iterator_open(e, "label_running");
 	char request;
 
 	if (iterator < 0)
@@ -121,7 +120,7 @@ int enforcement_give_view(const struct enforcement *e)
 
 int enforcement_label_running(struct enforcement *e)
 {
-	KEEL_AUTO_CLOSE int iterator = iterator_open(e);
+	KEEL_AUTO_CLOSE int iterator = enforcement_iterator_open(e, "label_running");
 	char requests[LABELS_AT_ONCE];
 	ssize_t n;
 

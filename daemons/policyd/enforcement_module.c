@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Attaches bpf/lsm/module.bpf.c and bytecode.bpf.c on first use, and writes their tables. */
+/* Attaches bpf/lsm/module.bpf.c and bytecode.bpf.c on first use, and writes the tables of a policy. */
 #include <bpf/bpf.h>
 #include <errno.h>
 #include <string.h>
@@ -15,6 +15,7 @@ static const struct part {
 } parts[ENFORCEMENT_PARTS] = {
 	[ENFORCEMENT_MODULES] = { "module", "modules", "kernel modules", module__elf_bytes },
 	[ENFORCEMENT_BYTECODE] = { "bytecode", "digests", "bytecode", bytecode__elf_bytes },
+	[ENFORCEMENT_DEVICES] = { NULL, "devices", "devices", NULL },
 };
 
 void enforcement_parts_close(struct enforcement *e)
@@ -93,8 +94,10 @@ int enforcement_prepare(struct enforcement *e, enum enforcement_part which, cons
 {
 	const struct part *part = &parts[which];
 	const unsigned copy = !e->state->copy;
-	int ret = table->count && !e->parts[which] ? programs_start(e, which, error) : 0;
+	int ret = 0;
 
+	if (table->count && part->elf_bytes && !e->parts[which])
+		ret = programs_start(e, which, error);
 	if (ret)
 		return ret;
 	ret = table_clear(e, part->map, copy);

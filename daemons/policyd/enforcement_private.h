@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Shared by the enforcement*.c files only. */
+/* Shared by the enforcement*.c files and trial.c only. */
 #ifndef POLICYD_ENFORCEMENT_PRIVATE_H
 #define POLICYD_ENFORCEMENT_PRIVATE_H
 
@@ -17,6 +17,7 @@ struct enforcement {
 	struct osnc_access_state *state;    /* mapped */
 	struct osnc_access_vector *vectors; /* mapped */
 	size_t size;                        /* of them, in bytes */
+	char *trial_name;                   /* mapped; OSNC_ACCESS_FUNCTION bytes */
 	uint64_t remembered;                /* the labels' serial up to which their facts are kept */
 	uint64_t computed;                  /* the labels' serial up to which the active matrix is complete */
 	unsigned taken;                     /* records since enforcement_read() began */
@@ -39,6 +40,8 @@ static inline int enforcement_map_fd(const struct enforcement *e, const char *na
 	return bpf_object__find_map_fd_by_name(e->object, name);
 }
 
+/* Starts the iterator program of this name. Returns a descriptor, or -errno. */
+int enforcement_iterator_open(const struct enforcement *e, const char *program);
 /* Gives the programs the daemon's mount namespace and root directory. Returns 0 or -errno. */
 int enforcement_give_view(const struct enforcement *e);
 struct osnc_access_options enforcement_options_get(const struct enforcement *e);

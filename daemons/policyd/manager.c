@@ -47,6 +47,8 @@ int manager_prepare_swap(struct manager *m, struct book *book, struct keel_buffe
 	ret = enforcement_prepare(m->enforcement, ENFORCEMENT_MODULES, &book->modules, error);
 	if (!ret)
 		ret = enforcement_prepare(m->enforcement, ENFORCEMENT_BYTECODE, &book->digests, error);
+	if (!ret)
+		ret = enforcement_prepare(m->enforcement, ENFORCEMENT_DEVICES, &book->devices, error);
 	if (ret)
 		return ret;
 	/* not every hook can wait for a label; under a predecessor's matrix, however, a new one would have no row yet */
@@ -342,6 +344,7 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 		return -ENOMEM;
 	if (m->enforcement) {
 		processes_label(m);
+		selftest_run(m);
 		m->records = event_new(base, enforcement_fd(m->enforcement), EV_READ | EV_PERSIST, on_records, m);
 		if (!m->records || event_add(m->records, NULL))
 			return -ENOMEM;
@@ -375,6 +378,7 @@ void manager_end(struct manager *m)
 	enforcement_close(&m->enforcement);
 	audit_close(&m->audit);
 	book_free(&m->book);
+	json_decref(m->selftest);
 	free(m->policy_error);
 	free(m->audit_error);
 	keel_arena_free(&m->arena);

@@ -20,7 +20,7 @@ struct book {
 	struct keel_arena arena;
 	const struct policy *policy;
 	struct access_engine engine;
-	struct access_module_table modules, digests;
+	struct access_module_table modules, digests, devices;
 	char *path;
 	const char *text; /* in the arena */
 	size_t length;
@@ -60,6 +60,7 @@ struct manager {
 	struct spine *spine;            /* NULL: as enforcement */
 	struct preloaded *preloaded;    /* NULL: as enforcement, and during the start */
 	struct rebuild_watch *rebuilds; /* NULL until a policy has signers */
+	json_t *selftest;               /* the last result of trial_run(); NULL: as enforcement */
 	struct event *records, *beat, *questions;
 	unsigned requests;       /* for labels, and policy loads, since SIDs were last reclaimed */
 	unsigned since;          /* seconds since the last checkpoint */
@@ -79,6 +80,7 @@ struct manager {
 	X(GAUGE,   identifiers, "policyd_identifiers", NULL, "Security identifiers in use.") \
 	X(GAUGE,   policy_error, "policyd_policy_error", NULL, "1 if the configured policy was refused at the last attempt.") \
 	X(GAUGE,   settings_error, "policyd_settings_error", NULL, "1 while the last good settings replace an unusable settings file.") \
+	X(GAUGE,   selftest_failures, "policyd_selftest_failures", NULL, "Kinds of operation that failed the last self-test.") \
 	X(GAUGE,   generation,  "policyd_generation", NULL, "Access matrices activated since boot.")
 /* clang-format on */
 
@@ -116,7 +118,7 @@ int manager_metrics_write(struct manager *m, struct keel_buffer *out);
 int book_open(struct manager *m, const struct book_source *source, enum manager_occasion occasion, struct book **out,
 	      struct keel_buffer *error);
 void book_free(struct book **book);
-/* Builds the tables of modules and digests for the policy and its revocations. */
+/* Builds the tables of modules, digests and devices for the policy and its revocations. */
 int book_compile_tables(struct book *book, struct keel_buffer *error);
 /* Makes the next start activate this policy, or adds a warning that it will not. */
 int book_persist(struct book *book, const struct policyd_settings *settings, enum manager_occasion occasion,
@@ -166,6 +168,13 @@ unsigned meeting_extension(bool extension, const char *name, unsigned owner, voi
 unsigned reclaim_reserve(const struct access_labels *labels);
 /* Frees unused SIDs if few are left: after enough label requests to pay for the pause or, if eager, after any. */
 void reclaim_if_scarce(struct manager *m, bool eager);
+
+/* selftest.c */
+/* Tries the enforcement, which must exist, and reports the result. */
+void selftest_run(struct manager *m);
+bool selftest_has_passed(const struct manager *m);
+/* Adds the members enforced, unenforced and, after a failure, remedy. */
+void selftest_describe(const struct manager *m, json_t *answer);
 
 /* control.c */
 int control_start(struct manager *m);

@@ -204,9 +204,25 @@ void record_sanitize(char *out, const char *name, size_t size)
 	out[n] = '\0';
 }
 
-/* Adds what the target's SID does not tell: a function that no policy names, or the digest and name of a program. */
-static void decision_add_detail(json_t *event, unsigned kind, const char *function)
+/* A named device may share its SID with others that the policy treats alike. */
+static void decision_add_device(json_t *event, unsigned target, const char *device)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	char name[OSNC_DEVICE_NAME_SIZE];
+
+	record_sanitize(name, device, sizeof(name));
+	json_object_set_new(event, "device", json_string(name));
+	if (target == OSNC_SID_DEVICE)
+		return;
+	policy_object_write(&access_vocabulary, &(struct policy_object){ ACCESS_DEVICE, { name } }, &text);
+	json_object_set_new(event, "object", json_string(keel_buffer_text(&text)));
+}
+
+/* Adds what the target's SID does not tell: the name of a function or device, or the digest and name of a program. */
+static void decision_add_detail(const struct manager *m, json_t *event, unsigned kind, unsigned target,
+				const char *function)
+{
+	const bool is_device = target < m->labels.count && m->labels.objects[target].class == ACCESS_DEVICE;
 	char name[OSNC_ACCESS_FUNCTION], digest[2 * OSNC_MODULE_DIGEST_SIZE + 1];
 
 	if (kind == OSNC_ACCESS_BYTECODE) {
@@ -215,6 +231,8 @@ static void decision_add_detail(json_t *event, unsigned kind, const char *functi
 		record_sanitize(name, function + OSNC_MODULE_DIGEST_SIZE,
 				OSNC_ACCESS_FUNCTION - OSNC_MODULE_DIGEST_SIZE);
 		json_object_set_new(event, "program", json_string(name));
+	} else if (*function && is_device) {
+		decision_add_device(event, target, function);
 	} else if (*function) {
 		record_sanitize(name, function, sizeof(name));
 		json_object_set_new(event, "function", json_string(name));
@@ -225,7 +243,7 @@ void record_decision(struct manager *m, const struct osnc_access_record *r, cons
 {
 	json_t *event = decision_pack(m, r, operation_word(m, r), object_text(m, r->target));
 
-	decision_add_detail(event, r->event, function);
+	decision_add_detail(m, event, r->event, r->target, function);
 	decision_add_reason(m, r, event);
 	record_write(m, event);
 }
@@ -239,7 +257,7 @@ void record_repeats(const struct osnc_access_decision *decision, uint64_t count,
 				  "operation", operation_word(m, &record), "object", object_text(m, decision->target),
 				  "generation", (int)decision->generation, "count", (json_int_t)count);
 
-	decision_add_detail(event, decision->event, decision->function);
+	decision_add_detail(m, event, decision->event, decision->target, decision->function);
 	record_write(m, event);
 }
 

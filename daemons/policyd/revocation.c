@@ -42,6 +42,7 @@ static void revocation_undo(struct manager *m, const struct book *before)
 	access_restore(&m->book->engine);
 	m->book->modules = before->modules;
 	m->book->digests = before->digests;
+	m->book->devices = before->devices;
 	if (!manager_prepare_swap(m, m->book, &ignored))
 		manager_swap(m, &m->book->engine);
 }

@@ -42,6 +42,22 @@ bool spine_access_function(u32 source, u32 target, const char *symbol)
 	return judge(vector, source, target, OSNC_OP_USE_FUNCTION, symbol);
 }
 
+u32 spine_access_function_marks(u32 source, u32 target)
+{
+	const struct osnc_access_vector *vector = spine_access_vector(source, target);
+	const u32 use = 1u << OSNC_OP_USE_FUNCTION;
+	u32 marks;
+
+	if (!vector)
+		return use;
+	marks = READ_ONCE(vector->audit) | (READ_ONCE(vector->allow) & use);
+	if (spine_matrix.state->permissive)
+		marks |= use;
+	if (target == OSNC_SID_FUNCTION)
+		marks |= OSNC_FUNCTION_ORDINARY | OSNC_FUNCTION_UNLISTED;
+	return marks;
+}
+
 bool spine_access_runs(u32 extension, u32 device)
 {
 	const struct osnc_access_vector *vector = spine_access_vector(extension, device);

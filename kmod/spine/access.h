@@ -54,6 +54,9 @@ static inline bool spine_access(u32 source, u32 target, u32 operation)
 /* The same for use-function. The record has the symbol, as the functions that no policy names share one SID. */
 bool spine_access_function(u32 source, u32 target, const char *symbol);
 
+/* The bits OSNC_FUNCTION_*, and that of use-function if it would not be refused. Nothing is recorded. */
+u32 spine_access_function_marks(u32 source, u32 target);
+
 /* Whether an extension that was installed on a device may still run there. Nothing is recorded. */
 bool spine_access_runs(u32 extension, u32 device);
 

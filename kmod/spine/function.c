@@ -26,14 +26,54 @@ static bool is_new(struct asked *asked, s32 target)
 	return true;
 }
 
+static const char *symbol_to_helper(const char *symbol)
+{
+	static const struct {
+		const char *symbol, *helper;
+	} aliases[] = {
+#define X(symbol, helper) { #symbol, #helper },
+		OSNC_HELPER_SYMBOLS(X)
+#undef X
+	};
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(aliases); i++)
+		if (!strcmp(aliases[i].symbol, symbol))
+			return aliases[i].helper;
+	return NULL;
+}
+
+/* Decides a call by both of its names, as the LSM programs do; see OSNC_FUNCTION_ORDINARY. */
+static bool helper_is_allowed(u32 source, u32 helper_sid, const char *helper, u32 symbol_sid, const char *symbol)
+{
+	const u32 helper_marks = spine_access_function_marks(source, helper_sid);
+	const bool is_unlisted = helper_marks & OSNC_FUNCTION_UNLISTED && !(helper_marks & 1u << OSNC_OP_USE_FUNCTION);
+
+	if (spine_access_function_marks(source, symbol_sid) & OSNC_FUNCTION_ORDINARY)
+		return spine_access_function(source, helper_sid, helper);
+	if (!is_unlisted && !spine_access_function(source, helper_sid, helper))
+		return false;
+	return spine_access_function(source, symbol_sid, symbol);
+}
+
 static int check_symbol(const struct spine_extension *extension, const char *symbol, struct netlink_ext_ack *extack)
 {
-	u32 sid;
+	const char *helper = symbol_to_helper(symbol);
+	u32 sid, helper_sid;
+	bool allowed;
 	int ret;
 
 	ret = spine_label_function(symbol, &sid, extack);
-	if (ret || spine_access_function(extension->sid, sid, symbol))
+	if (!ret && helper)
+		ret = spine_label_function(helper, &helper_sid, extack);
+	if (ret)
 		return ret;
+	if (helper)
+		allowed = helper_is_allowed(extension->sid, helper_sid, helper, sid, symbol);
+	else
+		allowed = spine_access_function(extension->sid, sid, symbol);
+	if (allowed)
+		return 0;
 	spine_policy_refused++;
 	NL_SET_ERR_MSG(extack, "the access policy forbids a function that the extension calls");
 	return -EACCES;

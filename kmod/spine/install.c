@@ -213,6 +213,8 @@ int spine_install_program(struct spine_device *device, struct bpf_prog *prog, st
 	const struct spine_extension *old;
 	int ret = 0;
 
+	if (prog)
+		spine_label_prefetch(PROGRAM_NAME, from_kuid(&init_user_ns, current_uid()), device);
 	mutex_lock(&spine_lock);
 	old = spine_install_find(device, PROGRAM_NAME);
 	/* The loader does not know of another installer's extension, and would end that filter without a word. */

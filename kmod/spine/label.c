@@ -204,6 +204,26 @@ static u32 recall(u32 class, const char *name, u32 owner)
 	return sid < spine_matrix.sids ? sid : 0;
 }
 
+static void label_await(u32 class, const char *name, u32 owner)
+{
+	struct question *question;
+
+	spin_lock(&lock);
+	question = find_kept(class, name, owner) ?: keep(class, name, owner);
+	spin_unlock(&lock);
+	if (question && !READ_ONCE(question->sid) && !send(question))
+		wait_for_completion_killable_timeout(&question->answered, HZ);
+}
+
+void spine_label_prefetch(const char *name, u32 owner, const struct spine_device *device)
+{
+	if (!READ_ONCE(spine_matrix.copy))
+		return;
+	label_await(OSNC_SID_EXTENSION, name, owner);
+	if (!READ_ONCE(device->sid))
+		label_await(OSNC_SID_DEVICE, device->dev->name, 0);
+}
+
 int spine_label_recall(struct spine_extension *extension, struct spine_device *device, struct netlink_ext_ack *extack)
 {
 	if (!READ_ONCE(spine_matrix.copy))

@@ -19,9 +19,12 @@ int spine_label(struct spine_extension *extension, struct net *net, u32 device, 
 		struct netlink_ext_ack *extack);
 
 /*
- * The same for what is installed under RTNL, where nobody may wait: with answers that came before. -EAGAIN with its words if there are none; they are on the way
- * then. With spine_lock.
+ * Requests the labels that spine_label_recall() needs, and waits up to a second for each if a daemon is connected. Under
+ * RTNL, which the daemon does not need to answer; without spine_lock, which it does.
  */
+void spine_label_prefetch(const char *name, u32 owner, const struct spine_device *device);
+
+/* Labels @extension and @device with answers that came before. -EAGAIN with its words if there are none. With spine_lock. */
 int spine_label_recall(struct spine_extension *extension, struct spine_device *device, struct netlink_ext_ack *extack);
 
 /* The label of the function @symbol, "NAME" or "NAME [MODULE]"; waits as spine_label() does. */

@@ -47,6 +47,7 @@ int run_learn(const struct given *given, char **operands, int n, json_t *answer)
 
 /* daemon.c: what policyd does */
 int run_status(const struct given *given, char **operands, int n, json_t *answer);
+int run_selftest(const struct given *given, char **operands, int n, json_t *answer);
 int run_load(const struct given *given, char **operands, int n, json_t *answer);
 int run_revoke(const struct given *given, char **operands, int n, json_t *answer);
 int run_follow(const struct given *given, char **operands, int n, json_t *answer);

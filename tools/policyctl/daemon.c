@@ -72,6 +72,40 @@ static void status_print_modules(const json_t *answer)
 	putchar('\n');
 }
 
+static void selftest_print_failures(json_t *answer)
+{
+	const char *remedy = json_string_value(json_object_get(answer, "remedy")), *kind;
+	json_t *why;
+
+	json_object_foreach(json_object_get(answer, "unenforced"), kind, why)
+		printf("not enforced: %s: %s\n", kind, json_string_value(why));
+	if (remedy)
+		puts(remedy);
+}
+
+static const char *status_word(const json_t *answer)
+{
+	if (json_is_true(json_object_get(answer, "enforcing")))
+		return "enforcing";
+	return json_array_size(json_object_get(answer, "enforced")) ? "not fully enforcing" : "not enforcing";
+}
+
+int run_selftest(const struct given *given, char **operands, int n, json_t *answer)
+{
+	const int status = ask(given, json_pack("{s:s}", "verb", "selftest"), NULL, answer);
+	json_t *kind;
+	size_t i;
+
+	if (status)
+		return status;
+	if (!given->json) {
+		json_array_foreach(json_object_get(answer, "enforced"), i, kind)
+			printf("enforced: %s\n", json_string_value(kind));
+		selftest_print_failures(answer);
+	}
+	return json_is_true(json_object_get(answer, "enforcing")) ? DONE : REFUSED;
+}
+
 int run_status(const struct given *given, char **operands, int n, json_t *answer)
 {
 	const int status = ask(given, json_pack("{s:s}", "verb", "status"), NULL, answer);
@@ -81,14 +115,14 @@ int run_status(const struct given *given, char **operands, int n, json_t *answer
 	if (status || given->json)
 		return status;
 	printf("%s%s%s, policy %s, generation %lld, %lld of %lld identifiers, %lld audit records\n",
-	       json_is_true(json_object_get(answer, "enforcing")) ? "enforcing" : "not enforcing",
-	       json_is_true(json_object_get(answer, "extensions")) ? ", extensions too" : "",
+	       status_word(answer), json_is_true(json_object_get(answer, "extensions")) ? ", extensions too" : "",
 	       json_is_true(json_object_get(answer, "permissive")) ? ", permissive until the next boot" : "",
 	       json_string_value(json_object_get(answer, "policy")),
 	       json_integer_value(json_object_get(answer, "generation")),
 	       json_integer_value(json_object_get(answer, "identifiers")),
 	       json_integer_value(json_object_get(answer, "identifiers_most")),
 	       json_integer_value(json_object_get(answer, "records")));
+	selftest_print_failures(answer);
 	status_print_faults(answer);
 	status_print_error(answer);
 	status_print_modules(answer);

@@ -58,6 +58,11 @@ int book_compile(struct book *book, json_t *answer)
 		if (ret == -ENOSPC)
 			keel_buffer_printf(&book->error, "%s: %s", book->path, ACCESS_BYTECODE_EXCEEDED);
 	}
+	if (!ret) {
+		ret = access_devices_compile(&book->engine, &book->arena, &modules);
+		if (ret == -ENOSPC)
+			keel_buffer_printf(&book->error, "%s: %s", book->path, ACCESS_DEVICES_EXCEEDED);
+	}
 	if (!ret)
 		ret = access_probe_init(&book->probe, &book->engine, &book->arena);
 	return ret ? complain(answer, book->error.len ? keel_buffer_text(&book->error) : strerror(-ret)) : DONE;
@@ -257,7 +262,7 @@ static enum osnc_access_verdict verdict_of(struct book *book, unsigned source, c
 	return found.verdict;
 }
 
-/* The objects that have a number on every machine, then a module and bytecode of each kind that either policy distinguishes. */
+/* The objects that have a number on every machine, then a module, bytecode and device of each kind that either policy distinguishes. */
 static const struct policy_object *compared_object(const struct book *old, const struct book *new, unsigned index)
 {
 	const bool of_old = index >= new->labels.count;
@@ -266,7 +271,7 @@ static const struct policy_object *compared_object(const struct book *old, const
 
 	if (sid < OSNC_SID_FIRST_FREE)
 		return of_old ? NULL : object;
-	if (object->class != ACCESS_MODULE && object->class != ACCESS_BYTECODE)
+	if (object->class != ACCESS_MODULE && object->class != ACCESS_BYTECODE && object->class != ACCESS_DEVICE)
 		return NULL;
 	return of_old && access_label_find(&new->labels, object) ? NULL : object;
 }

@@ -115,6 +115,8 @@ unsigned access_labels_release(struct access_labels *labels);
 /* Takes a SID from an earlier life of the daemon: the next free one. 0, -EEXIST, -ENOSPC or -ENOMEM. */
 int access_label_restore(struct access_labels *labels, unsigned sid, const struct policy_object *object);
 
+/* Whether the name is that of a helper, or one of OSNC_HELPER_SYMBOLS. */
+bool access_function_is_helper(const char *name);
 /* Whether the kernel's map has room for the symbol of a named function. */
 bool access_function_fits(const struct policy_object *function);
 /*
@@ -271,6 +273,15 @@ int access_modules_compile(struct access_engine *engine, struct keel_arena *aren
 
 /* The same for the kernel's map "digests". */
 int access_bytecode_compile(struct access_engine *engine, struct keel_arena *arena, struct access_module_table *out);
+
+/* ---- network devices ------------------------------------------------------------------------------------ */
+
+#define ACCESS_DEVICES_EXCEEDED "too many devices are named or treated differently; osnc-policy(5) states the limits"
+
+/* The same for the kernel's map "devices". */
+int access_devices_compile(struct access_engine *engine, struct keel_arena *arena, struct access_module_table *out);
+/* Whether the policy or a revocation names the device. If not, attach and detach are decided without its name. */
+bool access_device_is_named(const struct access_engine *engine, const char *name);
 
 /* ---- queries -------------------------------------------------------------------------------------------- */
 

@@ -208,12 +208,35 @@ static bool is_built_in(unsigned sid)
 	return sid == OSNC_SID_INIT || sid == OSNC_SID_MANAGER;
 }
 
+/* See OSNC_FUNCTION_ORDINARY. */
+static uint32_t function_marks(const struct access_engine *engine, unsigned source, unsigned target)
+{
+	const uint32_t use = 1u << OSNC_OP_USE_FUNCTION;
+	const bool is_revoked = access_revoked(engine, source, target) & use;
+	struct access_answer named, unnamed;
+
+	if (is_revoked)
+		return 0;
+	if (!memcmp(direct_of(engine, target), direct_of(engine, OSNC_SID_FUNCTION), engine->words * sizeof(uint64_t)))
+		return OSNC_FUNCTION_ORDINARY | OSNC_FUNCTION_UNLISTED;
+	access_explain(engine, source, target, OSNC_OP_USE_FUNCTION, &named);
+	access_explain(engine, source, OSNC_SID_FUNCTION, OSNC_OP_USE_FUNCTION, &unnamed);
+	/* Leaving a function out bans it too, if the subject may call those that the policy does not name. */
+	if (named.reason == ACCESS_REASON_DENIED || unnamed.verdict != OSNC_ACCESS_REFUSED)
+		return 0;
+	return OSNC_FUNCTION_UNLISTED;
+}
+
 void access_vector(const struct access_engine *engine, unsigned source, unsigned target, struct osnc_access_vector *out)
 {
 	uint32_t found[POLICY_EFFECT_COUNT] = { 0 }, permitted, revoked;
 
 	*out = (struct osnc_access_vector){ .allow = is_built_in(source) ? UINT32_MAX : 0 };
-	if (is_built_in(source) || !acts(engine, source) || !access_is_labelled(engine, target))
+	if (is_built_in(source) || !acts(engine, source))
+		return;
+	if (target < engine->known && engine->labels->objects[target].class == ACCESS_FUNCTION)
+		out->audit = function_marks(engine, source, target);
+	if (!access_is_labelled(engine, target))
 		return;
 	for (const struct policy_rule *r = engine->policy->rules; r; r = r->next) {
 		if (!applies(engine, r, source, target))
@@ -225,7 +248,7 @@ void access_vector(const struct access_engine *engine, unsigned source, unsigned
 	revoked = access_revoked(engine, source, target);
 	out->allow = found[POLICY_ALLOW] & ~found[POLICY_DENY] & ~revoked;
 	permitted = found[POLICY_PERMISSIVE] & ~out->allow & ~revoked;
-	out->audit = (out->allow & found[POLICY_AUDIT]) | permitted;
+	out->audit |= (out->allow & found[POLICY_AUDIT]) | permitted;
 }
 
 bool access_are_alike(const struct access_engine *engine, unsigned one, unsigned other)

@@ -1,9 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Functions of the kernel that a policy names. There are too many to have an identifier each, so that only these have one. */
 #include <errno.h>
+#include <linux/bpf.h>
 #include <string.h>
 
 #include "daemons/policyd/access/access.h"
+
+#define X(symbol, helper) #symbol,
+static const char *const helper_symbols[] = { OSNC_HELPER_SYMBOLS(X) };
+#undef X
+static const char *const helper_names[OSNC_HELPER_COUNT] = { OSNC_HELPER_NAMES };
+
+bool access_function_is_helper(const char *name)
+{
+	for (unsigned i = 1; i < OSNC_HELPER_COUNT; i++)
+		if (helper_names[i] && !strcmp(helper_names[i], name))
+			return true;
+	for (unsigned i = 0; i < sizeof(helper_symbols) / sizeof(*helper_symbols); i++)
+		if (!strcmp(helper_symbols[i], name))
+			return true;
+	return false;
+}
 
 /* The text that a pattern stands for; false: for several, or it is too long for a symbol. */
 static bool read_name(const struct policy_value *value, char out[OSNC_ACCESS_FUNCTION])

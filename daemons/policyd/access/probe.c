@@ -41,6 +41,12 @@ int access_probe_init(struct access_probe *probe, const struct access_engine *or
 	return ret ? ret : access_label_put(&probe->labels, probe->target, &blank);
 }
 
+/* The others concern spine devices, which always have their names. */
+static bool operation_is_on_any_device(unsigned operation)
+{
+	return operation == OSNC_OP_ATTACH || operation == OSNC_OP_DETACH;
+}
+
 /* The attributes that the kernel decides on. */
 static struct policy_object probe_object_get(const struct access_probe *probe, const struct access_request *request)
 {
@@ -49,6 +55,9 @@ static struct policy_object probe_object_get(const struct access_probe *probe, c
 	if ((object.class == ACCESS_FUNCTION && !access_label_find(probe->origin->labels, &object)) ||
 	    (object.class == ACCESS_MODULE && request->operation == OSNC_OP_UNLOAD_MODULE))
 		return (struct policy_object){ .class = object.class };
+	if (object.class == ACCESS_DEVICE && operation_is_on_any_device(request->operation) &&
+	    !access_device_is_named(probe->origin, object.facts[0]))
+		object.facts[0] = NULL;
 	if (object.class == ACCESS_MODULE && !object.facts[ACCESS_MODULE_SIGNED])
 		object.facts[ACCESS_MODULE_SIGNED] = "no";
 	return object;

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemons/policyd/lint/symbol.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define UNLOAD_WARNING "also stops the unloading of all other modules; name load-module and autoload instead"
@@ -26,10 +27,10 @@ struct lint {
 	unsigned long comparisons;
 };
 
-/* Takes the reference to text. */
+/* Takes the reference to text, which may be NULL. */
 static void lint_warn(struct lint *lint, json_t *text)
 {
-	if (!lint->policy)
+	if (text && !lint->policy)
 		json_array_append(lint->warnings, text);
 	else if (text && json_array_size(lint->warnings) < WARNINGS_MAX)
 		json_array_append_new(lint->warnings,
@@ -159,6 +160,16 @@ static void lint_cgroup(struct lint *lint, unsigned fact, const struct policy_va
 				       access_vocabulary.classes[ACCESS_PROCESS].facts[fact], value->text, remedy));
 }
 
+static void lint_device(struct lint *lint, const struct policy_value *value)
+{
+	const bool is_invalid = value->len >= OSNC_DEVICE_NAME_SIZE || strpbrk(value->text, "/: ");
+
+	if (value->range)
+		lint_warn(lint, json_string("a range of device names never matches attach or detach: use a pattern"));
+	else if (value_is_literal(value) && is_invalid)
+		lint_warn(lint, json_sprintf("name=\"%s\" never matches: use the device's primary name", value->text));
+}
+
 static void lint_value(struct lint *lint, unsigned class, unsigned fact, const struct policy_value *value)
 {
 	if (class == ACCESS_PROCESS && fact == ACCESS_PROCESS_EXE)
@@ -169,6 +180,8 @@ static void lint_value(struct lint *lint, unsigned class, unsigned fact, const s
 		lint_user(lint, access_vocabulary.classes[class].facts[fact], value);
 	else if (class == ACCESS_COMMAND || class == ACCESS_PROGRAM || class == ACCESS_MAP)
 		lint_fixed_name(lint, class, value);
+	else if (class == ACCESS_DEVICE)
+		lint_device(lint, value);
 }
 
 /* ---- shadowing: these tests may miss a case, but never report a false one -------------------------------- */
@@ -346,6 +359,46 @@ static void lint_rule(struct lint *lint, const struct policy_rule *rule)
 		lint_warn(lint, json_string("import never matches a function with module=: give its name alone"));
 }
 
+/* The labels also hold the functions of earlier policies. Returns the first group that lists this one, or NULL. */
+static const struct policy_group *function_find_group(const struct lint *lint, const struct policy_object *function)
+{
+	if (function->class != ACCESS_FUNCTION)
+		return NULL;
+	for (const struct policy_group *group = lint->policy->groups; group; group = group->next)
+		for (const struct policy_matcher *matcher = group->matchers; matcher; matcher = matcher->next)
+			if (matcher->class == ACCESS_FUNCTION &&
+			    matcher_requires(matcher, ACCESS_FUNCTION_NAME, NULL) &&
+			    policy_matcher_fits(matcher, function))
+				return group;
+	return NULL;
+}
+
+static void lint_functions(struct lint *lint)
+{
+	const struct policy_object *first = lint->labels->objects + OSNC_SID_FIRST_FREE;
+	const struct policy_object *end = lint->labels->objects + lint->labels->count;
+	json_auto_t *symbols = json_object();
+	bool has_imports = false;
+
+	for (const struct policy_rule *rule = lint->policy->rules; rule; rule = rule->next)
+		if (rule->operations && !rule->wildcard)
+			has_imports |= rule->operations[ACCESS_FUNCTION] >> OSNC_OP_IMPORT & 1;
+	for (const struct policy_object *function = first; function < end; function++)
+		if (function_find_group(lint, function))
+			symbols_add(symbols, function->facts[ACCESS_FUNCTION_NAME],
+				    function->facts[ACCESS_FUNCTION_MODULE]);
+	symbols_resolve(symbols);
+	for (const struct policy_object *function = first; function < end; function++) {
+		const struct policy_group *group = function_find_group(lint, function);
+
+		if (!group)
+			continue;
+		lint->line = group->place.line;
+		lint_warn(lint, symbols_check(symbols, function->facts[ACCESS_FUNCTION_NAME],
+					      function->facts[ACCESS_FUNCTION_MODULE], has_imports));
+	}
+}
+
 json_t *lint_policy(const struct policy *policy, const struct access_labels *labels, const char *name)
 {
 	struct lint lint = { .policy = policy, .labels = labels, .name = name, .warnings = json_array() };
@@ -365,33 +418,19 @@ json_t *lint_policy(const struct policy *policy, const struct access_labels *lab
 		}
 	for (const struct policy_rule *rule = policy->rules; rule; rule = rule->next)
 		lint_rule(&lint, rule);
+	lint_functions(&lint);
 	return lint.warnings;
 }
 
 /* ---- revocations ----------------------------------------------------------------------------------------- */
 
-/* A line of /proc/kallsyms is "ADDRESS TYPE NAME", with "\t[MODULE]" unless the symbol is the kernel's own. */
 static void lint_symbol(struct lint *lint, const char *name, const char *module)
 {
-	FILE *file = fopen("/proc/kallsyms", "re");
-	char line[1024], symbol[512], owner[64], elsewhere[64] = "";
-	bool found = false;
+	json_auto_t *symbols = json_object();
 
-	if (!file)
-		return;
-	while (!found && fgets(line, sizeof(line), file)) {
-		*owner = '\0';
-		if (!strstr(line, name) || sscanf(line, "%*s %*c %511s [%63[^]]", symbol, owner) < 1 ||
-		    strcmp(symbol, name) != 0)
-			continue;
-		found = !strcmp(owner, module ? module : "");
-		memcpy(elsewhere, owner, sizeof(owner));
-	}
-	fclose(file);
-	if (!found && *elsewhere)
-		lint_warn(lint, json_sprintf("%s is in a module: use module=%s", name, elsewhere));
-	else if (!found)
-		lint_warn(lint, json_sprintf("%s has no symbol %s", module ? module : "the kernel", name));
+	symbols_add(symbols, name, module);
+	symbols_resolve(symbols);
+	lint_warn(lint, symbols_check(symbols, name, module, false));
 }
 
 static void lint_selector(struct lint *lint, const struct policy_object *object, const char *operation)

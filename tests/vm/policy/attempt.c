@@ -10,17 +10,24 @@
  *	attempt read-pin PATH     maps it for reading
  *	attempt hold              makes a map, prints its id, and keeps it until the end of its input
  *	attempt attach DEVICE     an XDP program by netlink; the device must take it
+ *	attempt link DEVICE       the same as a link, which ends with the process
+ *	attempt attach-named NAME the same by a netlink message that has no index, and no valid program
+ *	attempt call NUMBER       loads a program that calls the helper
+ *	attempt helpers COUNT     prints the numbers below COUNT of the helpers that a program may not contain
  *	attempt first TYPE        prints a line, makes a map, and prints how many tenths of a second that took, too
  *
  * "pending" is not an answer: it asks again, but for the last one.
  */
 #include <errno.h>
 #include <linux/if_link.h>
+#include <linux/rtnetlink.h>
 #include <net/if.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -69,6 +76,64 @@ static int attach(const char *device)
 	return program < 0 ? program : bpf_xdp_attach((int)if_nametoindex(device), program, XDP_FLAGS_SKB_MODE, NULL);
 }
 
+static int attach_link(const char *device)
+{
+	const int program = load(BPF_PROG_TYPE_XDP);
+
+	return program < 0 ? program : bpf_link_create(program, (int)if_nametoindex(device), BPF_XDP, NULL);
+}
+
+static int attach_named(const char *device)
+{
+	struct {
+		struct nlmsghdr header;
+		struct ifinfomsg link;
+		struct nlattr name_header;
+		char name[IF_NAMESIZE];
+		struct nlattr xdp;
+	} message = {
+		.header = { .nlmsg_len = sizeof(message), .nlmsg_type = RTM_SETLINK, .nlmsg_flags = NLM_F_REQUEST },
+		.name_header = { sizeof(struct nlattr) + IF_NAMESIZE, IFLA_IFNAME },
+		.xdp = { sizeof(struct nlattr), IFLA_XDP },
+	};
+	const int fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_ROUTE);
+
+	snprintf(message.name, sizeof(message.name), "%s", device);
+	return fd < 0 || send(fd, &message, sizeof(message), 0) < 0 ? -errno : 0;
+}
+
+/* The arguments are zero. The verifier accepts any call that is dead code. */
+static int load_call(int helper, bool is_dead)
+{
+	const struct bpf_insn text[] = {
+		{ .code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_1 },
+		{ .code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_2 },
+		{ .code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_3 },
+		{ .code = BPF_JMP | BPF_JEQ | BPF_K, .dst_reg = BPF_REG_1, .off = 1, .imm = !is_dead },
+		{ .code = BPF_JMP | BPF_CALL, .imm = helper },
+		{ .code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_0, .imm = 2 },
+		{ .code = BPF_JMP | BPF_EXIT },
+	};
+	const enum bpf_prog_type type = helper == BPF_FUNC_probe_read ? BPF_PROG_TYPE_KPROBE : BPF_PROG_TYPE_XDP;
+
+	return bpf_prog_load(type, "call", "GPL", text, sizeof(text) / sizeof(*text), NULL);
+}
+
+static int list_refused_helpers(int count)
+{
+	for (int helper = 1; helper < count; helper++) {
+		const int fd = load_call(helper, true);
+
+		if (fd == -EPERM)
+			printf("%d ", helper);
+		else if (fd < 0)
+			return fd;
+		else
+			close(fd);
+	}
+	return 0;
+}
+
 static int hold(void)
 {
 	struct bpf_map_info info = { 0 };
@@ -102,6 +167,14 @@ static int once(char **words)
 		return pin_map(words[1], PROT_READ);
 	if (!strcmp(words[0], "program"))
 		return load(atoi(words[1]));
+	if (!strcmp(words[0], "link"))
+		return attach_link(words[1]);
+	if (!strcmp(words[0], "attach-named"))
+		return attach_named(words[1]);
+	if (!strcmp(words[0], "call"))
+		return load_call(atoi(words[1]), false);
+	if (!strcmp(words[0], "helpers"))
+		return list_refused_helpers(atoi(words[1]));
 	if (!strcmp(words[0], "with-map"))
 		return load_with_map(atoi(words[1]));
 	if (!strcmp(words[0], "map"))

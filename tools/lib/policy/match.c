@@ -61,7 +61,7 @@ bool policy_test_passes(const struct policy_test *test, const char *fact)
 	return test->differs;
 }
 
-static bool fits(const struct policy_matcher *matcher, const struct policy_object *object)
+bool policy_matcher_fits(const struct policy_matcher *matcher, const struct policy_object *object)
 {
 	if (matcher->class != object->class)
 		return false;
@@ -77,7 +77,7 @@ bool policy_group_fits(const struct policy *policy, const struct policy_group *g
 	if (object->class == policy->vocabulary->domain && group->subject)
 		return object->facts[0] && !strcmp(object->facts[0], group->name);
 	for (const struct policy_matcher *m = group->matchers; m; m = m->next)
-		if (fits(m, object))
+		if (policy_matcher_fits(m, object))
 			return true;
 	return false;
 }

@@ -138,6 +138,7 @@ bool policy_value_matches(const struct policy_value *value, const char *fact);
 
 /* Whether an attribute passes the test; fact is NULL if the attribute is unknown. */
 bool policy_test_passes(const struct policy_test *test, const char *fact);
+bool policy_matcher_fits(const struct policy_matcher *matcher, const struct policy_object *object);
 
 /* Whether the group itself holds the object, other groups apart. */
 bool policy_group_fits(const struct policy *policy, const struct policy_group *group,

@@ -20,7 +20,7 @@ enum osnc_access_sid {
 	OSNC_SID_UNLABELLED,          /* nobody knows what this is: it may do nothing */
 	OSNC_SID_INIT,                /* process 1, never refused */
 	OSNC_SID_MANAGER,             /* the policy daemon, never refused */
-	OSNC_SID_DEVICE,              /* a network device whose name nobody has asked for */
+	OSNC_SID_DEVICE,              /* a network device that the policy does not name */
 	OSNC_SID_EXTENSION,           /* an extension that came before the policy, or by `ip link set ... xdp` */
 	OSNC_SID_ENDPOINT,            /* any endpoint of this machine */
 	OSNC_SID_REMOTE,              /* any endpoint of another one */
@@ -109,6 +109,54 @@ struct osnc_access_vector {
 	__u32 sequence; /* the generation that this is of */
 };
 
+/*
+ * A call of a helper has two names: the helper's own, and the symbol that the verifier resolves it to. These bits of
+ * audit, in a vector whose target is a function, say which of them decides. OSNC_SID_FUNCTION implies both.
+ */
+#define OSNC_FUNCTION_ORDINARY (1u << 31) /* as a symbol: needs no permission if all helpers of the program have one */
+#define OSNC_FUNCTION_UNLISTED (1u << 30) /* as a helper: is not banned, so a permission for its symbol suffices */
+
+/* The initializers of an array of the helpers' names, by number. Needs <linux/bpf.h>. The list is frozen. */
+#define OSNC_HELPER_NAME(name) "bpf_" #name
+#ifdef ___BPF_FUNC_MAPPER /* since Linux 6.2 */
+#define OSNC_HELPER_NAMES __BPF_FUNC_MAPPER(OSNC_HELPER_NAME)
+#else
+#define OSNC_HELPER_NAMES __BPF_FUNC_MAPPER(OSNC_HELPER_NAME)[210] = "bpf_cgrp_storage_get", "bpf_cgrp_storage_delete",
+#endif
+#define OSNC_HELPER_COUNT 212
+
+/* X(symbol, helper): the symbols that differ from their helper's name in ordinary packet programs. */
+/* clang-format off */
+#define OSNC_HELPER_SYMBOLS(X) \
+	X(__htab_map_lookup_elem,          bpf_map_lookup_elem) \
+	X(htab_map_update_elem,            bpf_map_update_elem) \
+	X(htab_map_delete_elem,            bpf_map_delete_elem) \
+	X(htab_percpu_map_lookup_elem,     bpf_map_lookup_elem) \
+	X(htab_percpu_map_update_elem,     bpf_map_update_elem) \
+	X(htab_lru_map_lookup_elem,        bpf_map_lookup_elem) \
+	X(htab_lru_map_update_elem,        bpf_map_update_elem) \
+	X(htab_lru_map_delete_elem,        bpf_map_delete_elem) \
+	X(htab_lru_percpu_map_lookup_elem, bpf_map_lookup_elem) \
+	X(htab_lru_percpu_map_update_elem, bpf_map_update_elem) \
+	X(array_map_lookup_elem,           bpf_map_lookup_elem) \
+	X(array_map_update_elem,           bpf_map_update_elem) \
+	X(array_map_delete_elem,           bpf_map_delete_elem) \
+	X(percpu_array_map_lookup_elem,    bpf_map_lookup_elem) \
+	X(trie_lookup_elem,                bpf_map_lookup_elem) \
+	X(trie_update_elem,                bpf_map_update_elem) \
+	X(trie_delete_elem,                bpf_map_delete_elem) \
+	X(bpf_user_rnd_u32,                bpf_get_prandom_u32) \
+	X(bpf_get_raw_cpu_id,              bpf_get_smp_processor_id) \
+	X(bpf_xdp_redirect,                bpf_redirect) \
+	X(bpf_xdp_redirect_map,            bpf_redirect_map) \
+	X(dev_map_redirect,                bpf_redirect_map) \
+	X(dev_hash_map_redirect,           bpf_redirect_map) \
+	X(cpu_map_redirect,                bpf_redirect_map) \
+	X(xsk_map_redirect,                bpf_redirect_map) \
+	X(bpf_xdp_fib_lookup,              bpf_fib_lookup) \
+	X(bpf_xdp_event_output,            bpf_perf_event_output)
+/* clang-format on */
+
 enum osnc_access_verdict {
 	OSNC_ACCESS_REFUSED,
 	OSNC_ACCESS_ALLOWED,
@@ -157,6 +205,15 @@ struct osnc_access_subject {
 	__u32 reserved; /* the SID's entry in the map "incarnations" when the task took the label */
 	__u64 made;     /* the map or program that it makes: nobody else has it yet */
 };
+
+/*
+ * The self-test. A task with OSNC_SID_MANAGER and this value in reserved passes through every check, and is refused
+ * only this operation on this target. Nothing is recorded or counted.
+ */
+#define OSNC_TRIAL(target, operation) (1u << 31 | (target) << 5 | (operation))
+#define OSNC_TRIAL_NAMED 0xffff   /* for such a task, the target of the function or device in the variable trial_name */
+#define OSNC_TRIAL_UNNAMED 0xfffe /* and that of all others */
+#define OSNC_TRIAL_NOTHING 0xfffd /* the target of no operation */
 
 /* What was taken back from the policy in force, in its words: the daemon's own. */
 struct osnc_access_revocation {
@@ -232,6 +289,14 @@ struct osnc_access_decision {
 #define OSNC_BYTECODE_DIGESTS_MAX 8192
 
 /*
+ * The map "devices" gives the SID of a network device. It is an automaton that reads the name from state 0, under the
+ * keys of "modules". The value of OSNC_MODULE_KEY_POLICY is the number of classes. A name that leads to no state, or to
+ * one without a label, has OSNC_SID_DEVICE.
+ */
+#define OSNC_DEVICE_ENTRIES_MAX 16384 /* for each copy of the matrix */
+#define OSNC_DEVICE_NAME_SIZE 16      /* with the NUL */
+
+/*
  * The map "modules" gives the SID of a kernel module. Names that the policy treats alike share a class number, and so
  * do digests; a name or digest without an entry has class 0.
  */
@@ -241,6 +306,14 @@ enum osnc_module_key_kind {
 	OSNC_MODULE_KEY_DIGEST, /* digest -> class */
 	OSNC_MODULE_KEY_LABEL,  /* classes -> SID; with OSNC_MODULE_ANY_DIGEST if the digest makes no difference */
 	OSNC_MODULE_KEY_UNLOAD, /* the SID on which unload-module is decided */
+	OSNC_DEVICE_KEY_STEP,   /* step -> state; byte 0 stands for the bytes without an entry */
+	OSNC_DEVICE_KEY_LABEL,  /* step.state -> SID */
+	OSNC_DEVICE_KEY_CLASS,  /* step.state, as an index -> each SID that is a label */
+};
+
+struct osnc_device_step {
+	__u32 state;
+	__u32 byte;
 };
 
 struct osnc_module_classes {
@@ -257,6 +330,7 @@ struct osnc_module_key {
 		char name[OSNC_MODULE_NAME_SIZE];
 		__u8 digest[OSNC_MODULE_DIGEST_SIZE];
 		struct osnc_module_classes classes;
+		struct osnc_device_step step;
 	};
 };
 

@@ -12,15 +12,6 @@ status_is() {
 	[[ $(policyctl status) == enforcing*$1* ]]
 }
 
-# metrics_read: prints the answer of the control socket, in JSON
-metrics_read() {
-	/usr/bin/python3 -S -c 'import socket
-control = socket.socket(socket.AF_UNIX)
-control.connect("/run/osnc/policyd")
-control.sendall(b"{\"verb\": \"metrics\"}\n")
-print(control.makefile().readline())'
-}
-
 # restart_with SETTINGS
 restart_with() {
 	policyd_stop

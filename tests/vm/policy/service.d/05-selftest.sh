@@ -1,0 +1,32 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2154 # variables of service
+set -euo pipefail
+# The daemon reports "enforcing" only for what the kernel has refused. The first start is on a hardened host.
+
+part_before_policy() {
+	sysctl -qw kernel.kptr_restrict=2 net.core.bpf_jit_harden=2 kernel.unprivileged_bpf_disabled=1 \
+		kernel.perf_event_paranoid=3
+	echo lockdown,yama,apparmor >/run/lsm
+	mount --bind /run/lsm /sys/kernel/security/lsm
+	! build/default/bin/policyd --set policy=/none 2>/run/said || fail 'a start without the BPF LSM succeeds'
+	grep -q 'add lsm=lockdown,yama,apparmor,bpf to the kernel command line' /run/said || fail "$(cat /run/said)"
+	umount /sys/kernel/security/lsm
+}
+
+part_run() {
+	local said
+	activate 'type code = bytecode;' 'allow system code : load;'
+	said=$(policyctl selftest) || fail "$said"
+	[[ $said == *'enforced: bytecode'*'enforced: symbol'*'enforced: receive-map'* ]] || fail "$said"
+	! audit_has command:policyd || fail "the self-test is recorded: $(tail -n 3 "$audit")"
+	sysctl -qw net.core.bpf_jit_harden=0
+
+	# A later part restarts the daemon, which attaches the program again.
+	rm /sys/fs/bpf/osnc/link_on_receive
+	wait_for 60 eval '! policyctl selftest >/dev/null' || fail 'the self-test passes without a hook'
+	said=$(policyctl status)
+	[[ $said == 'not fully enforcing'*'not enforced: receive-map: a forbidden operation succeeded'*restart* ]] ||
+		fail "$said"
+	[[ $(metrics_read) == *'\npolicyd_selftest_failures 3'* ]] || fail 'no metric reports the failure'
+}

@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2154 # variables of service
+set -euo pipefail
+# An attachment is decided by the name of its device, and root's first one to a spine device succeeds.
+
+part_run() {
+	local way types='type uplink = device name="up?"|lo; type network = device;'
+	ip link add up0 type veth peer name uplift
+	activate "$types" 'allow system network : *;'
+	for way in link attach; do
+		expect "$way to a banned device" EPERM "$(/run/attempt $way up0)"
+		expect "$way to another" good "$(/run/attempt $way uplift)"
+	done
+	recorded 'verdict:refused*operation:attach,object:device name=up0,*device:up0'
+	expect 'a message without an index' EPERM "$(/run/attempt attach-named up0)"
+	policyctl revoke system 'device name=uplift' detach >/dev/null
+	expect 'a revoked device' EPERM "$(/run/attempt attach uplift)"
+
+	# as release 0.3.0 learned it
+	activate 'type network = device name!="*";' 'allow system network : attach, detach;'
+	expect 'a rule for the nameless device' good "$(/run/attempt attach uplift)"
+	expect 'a message without an index' good "$(/run/attempt attach-named up0)"
+
+	[[ -d /sys/module/spine ]] || insmod "$modules/spine.ko"
+	activate 'domain own = extension; type network = device;' 'allow system, own network, bpf : *;'
+	ip link add first link up0 type spine
+	ip link set first xdpdrv object build/bpf/tests/vm/xdp/lists.bpf.o section xdp 2>/run/said ||
+		fail "$(cat /run/said)"
+
+	# spine.ko knows the helpers of an extension by their names, too
+	mountpoint -q /run/bpf || mount --mkdir -t bpf bpf /run/bpf
+	types='domain own = extension; type network = device; type lookup = function name=bpf_map_lookup_elem;'
+	activate "$types" 'allow system, own network, bpf : *; allow system lookup : *;'
+	! build/default/tests/vm/spine/hand install first counter remember 2>/run/said || fail 'a banned helper is installed'
+	recorded 'verdict:refused,subject:extension name=counter*function:bpf_map_lookup_elem'
+	activate "$types" 'allow system, own network, bpf, lookup : *;'
+	build/default/tests/vm/spine/hand install first counter remember
+	ip link delete up0
+}
