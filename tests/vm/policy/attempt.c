@@ -14,6 +14,7 @@
  *	attempt attach-named NAME the same by a netlink message that has no index, and no valid program
  *	attempt call NUMBER       loads a program that calls the helper
  *	attempt helpers COUNT     prints the numbers below COUNT of the helpers that a program may not contain
+ *	attempt clear-map NAME    zeroes the first element of the arrays with that name
  *	attempt first TYPE        prints a line, makes a map, and prints how many tenths of a second that took, too
  *
  * "pending" is not an answer: it asks again, but for the last one.
@@ -102,14 +103,15 @@ static int attach_named(const char *device)
 	return fd < 0 || send(fd, &message, sizeof(message), 0) < 0 ? -errno : 0;
 }
 
-/* The arguments are zero. The verifier accepts any call that is dead code. */
+/* The arguments are a buffer and zeros. The verifier accepts any call that is dead code. */
 static int load_call(int helper, bool is_dead)
 {
 	const struct bpf_insn text[] = {
-		{ .code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_1 },
+		{ .code = BPF_ALU64 | BPF_MOV | BPF_X, .dst_reg = BPF_REG_1, .src_reg = BPF_REG_10 },
+		{ .code = BPF_ALU64 | BPF_ADD | BPF_K, .dst_reg = BPF_REG_1, .imm = -8 },
 		{ .code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_2 },
 		{ .code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_3 },
-		{ .code = BPF_JMP | BPF_JEQ | BPF_K, .dst_reg = BPF_REG_1, .off = 1, .imm = !is_dead },
+		{ .code = BPF_JMP | BPF_JEQ | BPF_K, .dst_reg = BPF_REG_2, .off = 1, .imm = !is_dead },
 		{ .code = BPF_JMP | BPF_CALL, .imm = helper },
 		{ .code = BPF_ALU64 | BPF_MOV | BPF_K, .dst_reg = BPF_REG_0, .imm = 2 },
 		{ .code = BPF_JMP | BPF_EXIT },
@@ -132,6 +134,23 @@ static int list_refused_helpers(int count)
 			close(fd);
 	}
 	return 0;
+}
+
+static int clear_map(const char *name)
+{
+	static const char zeros[65536];
+	int ret = -ENOENT;
+
+	for (__u32 id = 0; !bpf_map_get_next_id(id, &id);) {
+		struct bpf_map_info info = { 0 };
+		const int fd = bpf_map_get_fd_by_id(id);
+
+		if (fd < 0 || bpf_obj_get_info_by_fd(fd, &info, &(__u32){ sizeof(info) }))
+			continue;
+		if (!strcmp(info.name, name) && info.value_size <= sizeof(zeros))
+			ret = bpf_map_update_elem(fd, &(__u32){ 0 }, zeros, BPF_ANY);
+	}
+	return ret;
 }
 
 static int hold(void)
@@ -171,6 +190,8 @@ static int once(char **words)
 		return attach_link(words[1]);
 	if (!strcmp(words[0], "attach-named"))
 		return attach_named(words[1]);
+	if (!strcmp(words[0], "clear-map"))
+		return clear_map(words[1]);
 	if (!strcmp(words[0], "call"))
 		return load_call(atoi(words[1]), false);
 	if (!strcmp(words[0], "helpers"))

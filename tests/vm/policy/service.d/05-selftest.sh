@@ -22,11 +22,11 @@ part_run() {
 	! audit_has command:policyd || fail "the self-test is recorded: $(tail -n 3 "$audit")"
 	sysctl -qw net.core.bpf_jit_harden=0
 
-	# A later part restarts the daemon, which attaches the program again.
-	rm /sys/fs/bpf/osnc/link_on_receive
-	wait_for 60 eval '! policyctl selftest >/dev/null' || fail 'the self-test passes without a hook'
+	# The programs lose the address by which they name callees, until a later part restarts the daemon.
+	expect 'clearing the variables' good "$(/run/attempt clear-map access.bss)"
+	! policyctl selftest >/dev/null || fail 'the self-test passes although no symbol has a name'
 	said=$(policyctl status)
-	[[ $said == 'not fully enforcing'*'not enforced: receive-map: a forbidden operation succeeded'*restart* ]] ||
+	[[ $said == 'not fully enforcing'*'not enforced: symbol: a forbidden operation succeeded'*restart* ]] ||
 		fail "$said"
-	[[ $(metrics_read) == *'\npolicyd_selftest_failures 3'* ]] || fail 'no metric reports the failure'
+	[[ $(metrics_read) == *'\npolicyd_selftest_failures 1'* ]] || fail 'no metric reports the failure'
 }
