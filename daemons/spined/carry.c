@@ -8,7 +8,6 @@
 #include <bpf/bpf.h>
 
 #include "daemons/spined/indirect.h"
-#include "tools/lib/keel/cleanup.h"
 
 _Static_assert(OBJECT_MAPS_MAX <= 64, "struct object_answer has a bit for each old map");
 
@@ -50,16 +49,13 @@ static bool bytes_are_zero(const uint8_t *bytes, size_t size)
 	return !size || (!*bytes && !memcmp(bytes, bytes + 1, size - 1));
 }
 
-/* Calls @visit until it returns nonzero, and returns that, 0 or -errno. An array's zero elements are not entries. */
-static int entries_visit(const struct object_map *map, int (*visit)(const void *key, const void *value, int fd), int fd)
-{
-	const size_t cpus = type_is_per_cpu(map->type) ? (size_t)libbpf_num_possible_cpus() : 1;
-	const size_t size = ((map->value_size + 7ul) & ~7ul) * cpus;
-	KEEL_AUTO_FREE uint8_t *key = malloc(map->key_size);
-	KEEL_AUTO_FREE uint8_t *value = calloc(1, size);
+typedef int (*entry_visitor)(const void *key, const void *value, int fd);
 
-	if (!key || !value)
-		return -ENOMEM;
+/* @buffer has room for a value of @size bytes, and then a key. */
+static int entries_walk(const struct object_map *map, uint8_t *buffer, size_t size, entry_visitor visit, int fd)
+{
+	uint8_t *value = buffer, *key = buffer + size;
+
 	/* The old extension still runs, and deleting the current key restarts a hash map's iteration. */
 	for (uint64_t steps = 0; steps <= 8ull * map->max_entries; steps++) {
 		int ret = bpf_map_get_next_key(map->fd, steps ? key : NULL, key);
@@ -75,6 +71,21 @@ static int entries_visit(const struct object_map *map, int (*visit)(const void *
 			return ret;
 	}
 	return -EAGAIN;
+}
+
+/* Calls @visit until it returns nonzero, and returns that, 0 or -errno. An array's zero elements are not entries. */
+static int entries_visit(const struct object_map *map, entry_visitor visit, int fd)
+{
+	const size_t cpus = type_is_per_cpu(map->type) ? (size_t)libbpf_num_possible_cpus() : 1;
+	const size_t size = ((map->value_size + 7ul) & ~7ul) * cpus;
+	uint8_t *buffer = calloc(1, size + map->key_size);
+	int ret;
+
+	if (!buffer)
+		return -ENOMEM;
+	ret = entries_walk(map, buffer, size, visit, fd);
+	free(buffer);
+	return ret;
 }
 
 static int entry_notice(const void *key, const void *value, int fd)

@@ -2,12 +2,28 @@
 /* The object maps each name to an object whose keys are the modules that have such a symbol; "" is the kernel. */
 #include "daemons/policyd/lint/symbol.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "daemons/policyd/access/access.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+
+/* A module's BTF is far smaller than /proc/kallsyms, and lists its kfuncs. */
+static bool module_btf_has_name(const char *module, const char *name)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer btf = { 0 };
+	char path[PATH_MAX], wanted[OSNC_ACCESS_FUNCTION + 1] = "";
+
+	snprintf(path, sizeof(path), "/sys/kernel/btf/%s", module);
+	snprintf(wanted + 1, sizeof(wanted) - 1, "%s", name);
+	if (keel_disk_read(AT_FDCWD, path, &btf) || !btf.len)
+		return false;
+	return memmem(btf.data, btf.len, wanted, strlen(wanted + 1) + 2);
+}
 
 static bool symbol_needs_lookup(const char *name, const char *module)
 {
@@ -17,7 +33,7 @@ static bool symbol_needs_lookup(const char *name, const char *module)
 		return !access_function_is_helper(name);
 	/* A policy usually precedes the modules that it names. */
 	snprintf(path, sizeof(path), "/sys/module/%s", module);
-	return !access(path, F_OK);
+	return !access(path, F_OK) && !module_btf_has_name(module, name);
 }
 
 void symbols_add(json_t *symbols, const char *name, const char *module)
