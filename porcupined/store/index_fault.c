@@ -42,10 +42,12 @@ void index_fault_raise(void)
 static void signal_handle(int number, siginfo_t *info, void *context)
 {
 	const bool sent = info->si_code <= 0;
+	/* Such as that of a watchdog. */
+	const bool foreign = sent && info->si_pid != getpid();
 
 	if (!sent)
 		index_fault_raise();
-	for (size_t i = 0; i < WATCHED_MAX; i++)
+	for (size_t i = 0; !foreign && i < WATCHED_MAX; i++)
 		if (watched[i])
 			unlinkat(watched[i] - 1, LIFE_FILE, 0);
 	for (size_t i = 0; i < KEEL_COUNT(signals); i++)

@@ -154,7 +154,7 @@ static void replica_rejoin(struct sim_replica *own)
 	const unsigned count = sim->settings.nodes;
 	struct outline outlines[SIM_NODES] = { 0 };
 	const struct outline_survey survey = { outlines, count, count / 2 + 1, &own->group->configuration,
-					       sim->now / 10 };
+					       sim->now / 100 };
 	struct sim_replica *replicas[SIM_NODES] = { own };
 	struct outline_plan plan;
 
@@ -168,12 +168,12 @@ static void replica_rejoin(struct sim_replica *own)
 	for (unsigned i = 0; i < count; i++)
 		outline_take(&outlines[i], replicas[i]);
 	outline_plan_make(&plan, &survey);
-	if (plan.verdict == OUTLINE_READY) {
-		log_restore(replicas, &survey, &plan);
-	} else if (plan.verdict == OUTLINE_COPY) {
+	if (plan.verdict == OUTLINE_REPAIR) {
 		own->state = own->durable = replicas[plan.source]->state;
 		sim->counters.restores_by_copy++;
 	}
+	if (plan.verdict != OUTLINE_LACKS)
+		log_restore(replicas, &survey, &plan);
 	for (unsigned i = 0; i < count; i++)
 		outline_free(&outlines[i]);
 }

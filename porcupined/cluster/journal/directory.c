@@ -32,6 +32,7 @@ struct segment_file {
 struct directory {
 	struct journal_disk disk;
 	int fd;
+	bool uncached; /* reads come from the disk */
 	/* One descriptor each for the reading and the writing thread, so that they share nothing. */
 	struct segment_file reader;
 	struct segment_file writer;
@@ -119,6 +120,8 @@ static int directory_read(struct journal_disk *disk, uint32_t segment, uint32_t 
 	struct directory *directory = directory_of(disk);
 	int err = segment_file_open(&directory->reader, directory->fd, segment, O_RDONLY);
 
+	if (!err && directory->uncached)
+		posix_fadvise(directory->reader.fd, offset, (off_t)len, POSIX_FADV_DONTNEED);
 	for (size_t done = 0; !err && done < len;) {
 		ssize_t n = pread(directory->reader.fd, (char *)data + done, len - done, offset + (off_t)done);
 
@@ -232,6 +235,7 @@ static int directory_open(struct journal_disk **disk, const char *path, bool loc
 		.remove = directory_remove,
 		.sync_names = directory_sync_names,
 	};
+	directory->uncached = !lock;
 	directory->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (directory->fd >= 0 && (!lock || flock(directory->fd, LOCK_EX | LOCK_NB) == 0)) {
 		*disk = &directory->disk;

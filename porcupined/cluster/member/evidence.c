@@ -7,7 +7,7 @@
 
 #include "porcupined/cluster/member/state.h"
 
-#define ATTEMPTS_MAX 3 /* on one link; a busy peer and an older release both answer without the mark */
+#define EVIDENCE_VERSION 10
 
 struct evidence_task {
 	struct member_task task;
@@ -106,13 +106,13 @@ static void evidence_done(struct member_task *task)
 	if (!peer || !node)
 		return;
 	peer->evidence.asking = false;
-	if (!member->recovery.fence.checked)
-		member->tick_time = 0;
 	keel_cursor_init(&in, answer.data, answer.len);
 	if (!answer.len || keel_cursor_u8(&in) != ANSWER_MARK)
 		return;
-	peer->evidence.attempts = ATTEMPTS_MAX;
+	peer->evidence.answered = peer->evidence.linked_time == peer->linked_time;
 	evidence_judge(member, node, &in);
+	if (!member->recovery.fence.checked)
+		member->tick_time = 0;
 }
 
 void member_evidence_request(struct member_peer *peer)
@@ -122,23 +122,27 @@ void member_evidence_request(struct member_peer *peer)
 
 	if (evidence->asking || !member_peer_is_up(peer) || !member_peer_shares_group(peer))
 		return;
-	if (evidence->linked_time != peer->linked_time)
-		*evidence = (struct member_peer_evidence){ .linked_time = peer->linked_time };
-	work = evidence->attempts < ATTEMPTS_MAX ? malloc(sizeof(*work)) : NULL;
+	if (member_evidence_is_in(peer))
+		return;
+	*evidence = (struct member_peer_evidence){ .linked_time = peer->linked_time };
+	work = malloc(sizeof(*work));
 	if (!work)
 		return;
 	*work = (struct evidence_task){ { .run = evidence_run, .done = evidence_done }, peer->id };
 	evidence->asking = member_task_start(peer->member, &work->task, "peer-evidence");
-	if (evidence->asking)
-		evidence->attempts++;
-	else
+	if (!evidence->asking)
 		free(work);
+}
+
+/* The version is from its status, and it may have returned to an older release. */
+bool member_peer_is_old(const struct member_peer *peer)
+{
+	return peer->report_time && peer->report_time >= peer->linked_time && peer->version < EVIDENCE_VERSION;
 }
 
 bool member_evidence_is_in(const struct member_peer *peer)
 {
-	return !peer->evidence.asking && peer->evidence.attempts == ATTEMPTS_MAX &&
-	       peer->evidence.linked_time == peer->linked_time;
+	return member_peer_is_old(peer) || (peer->evidence.answered && peer->evidence.linked_time == peer->linked_time);
 }
 
 /* ---- The node's own files ---- */

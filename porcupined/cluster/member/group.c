@@ -20,7 +20,7 @@ struct store_task {
 	struct member_task task;
 	struct member_group *group;
 	struct member_store *store;
-	uint64_t index;
+	uint64_t index, progress;
 	struct keel_buffer why;
 	int error;
 };
@@ -159,8 +159,9 @@ int member_group_create(struct member *member, uint64_t id, uint64_t replica,
 static bool group_break(struct member_group *group, int error)
 {
 	const struct cluster_shard *placement = member_placement(group->member, group->id);
+	const bool damaged = error == -EBADMSG || error == -ENODATA || error == -EIO || error == -ENOENT;
 
-	if ((error != -EBADMSG && error != -ENODATA && error != -EIO) || !placement || placement->count < 2)
+	if (!damaged || !placement || placement->count < 2)
 		return false;
 	keel_log(KEEL_LOG_WARNING, "cluster: a store is damaged and waits for its repair", "group", KEEL_N(group->id),
 		 "why", error == -ENODATA ? "segments are missing or truncated" : "the store has lost records", NULL);
@@ -169,17 +170,30 @@ static bool group_break(struct member_group *group, int error)
 	return true;
 }
 
-static int group_load(struct member_group *group, uint64_t index, struct keel_buffer *error)
+/* The journal has dropped the commands that a store below 'progress' lacks. */
+static int group_store_open(struct member_group *group, uint64_t index, uint64_t progress, struct member_store **store,
+			    struct keel_buffer *error)
+{
+	const int err = member_store_open(group, index, store, error);
+
+	if (err || (*store)->applier.skip >= progress)
+		return err;
+	member_store_free(store);
+	return -ENODATA;
+}
+
+/* Without another replica to repair a store from, shard_start() reports that it is behind. */
+static uint64_t group_progress_needed(const struct member_group *group)
 {
 	const struct cluster_shard *placement = member_placement(group->member, group->id);
-	int err = member_store_open(group, index, &group->store, error);
 
-	/* The journal has dropped the commands that it lacks. Without another replica, shard_start() reports that. */
-	if (!err && placement && placement->count > 1 &&
-	    group->store->applier.skip < shard_progress(group->member->journal.journal, group->id)) {
-		member_store_free(&group->store);
-		err = -ENODATA;
-	}
+	return placement && placement->count > 1 ? shard_progress(group->member->journal.journal, group->id) : 0;
+}
+
+static int group_load(struct member_group *group, uint64_t index, struct keel_buffer *error)
+{
+	const int err = group_store_open(group, index, group_progress_needed(group), &group->store, error);
+
 	if (!group_break(group, err))
 		return err;
 	keel_buffer_clear(error);
@@ -261,7 +275,7 @@ static void open_run(struct member_task *task)
 {
 	struct store_task *work = store_task_of(task);
 
-	work->error = member_store_open(work->group, work->index, &work->store, &work->why);
+	work->error = group_store_open(work->group, work->index, work->progress, &work->store, &work->why);
 }
 
 static void open_done(struct member_task *task)
@@ -339,6 +353,7 @@ static bool store_task_start(struct member_group *group, const char *thread_name
 	*work = (struct store_task){ .task = { .run = run, .done = done },
 				     .group = group,
 				     .store = group->store,
+				     .progress = group_progress_needed(group),
 				     .index = shard_snapshot_index(member->journal.journal, group->id) };
 	group_set_store(group, NULL);
 	if (member_task_start(member, &work->task, thread_name)) {

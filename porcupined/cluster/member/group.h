@@ -93,7 +93,6 @@ struct member_rejoining {
 	bool examined, has_store;
 	uint64_t progress; /* of the store */
 	uint64_t retry_time;
-	unsigned unmarked;                     /* attempts in a row at which a peer has not understood the question */
 	struct replica_configuration founders; /* if a split has just created it */
 };
 

@@ -154,9 +154,11 @@ static void allocator_tune(void)
 /* A node that has joined still has the store of a lone node. */
 static int lone_store_erase(struct member *member, struct keel_buffer *error)
 {
-	const int err =
-		member_group_find(member, CLUSTER_FIRST_GROUP) ? 0 : member_store_erase(member, CLUSTER_FIRST_GROUP);
+	int err;
 
+	if (member->rejoin.active || member_group_find(member, CLUSTER_FIRST_GROUP))
+		return 0;
+	err = member_store_erase(member, CLUSTER_FIRST_GROUP);
 	if (err)
 		keel_buffer_printf(error, "cannot remove the store in %s: %s", member->options.path, strerror(-err));
 	return err;

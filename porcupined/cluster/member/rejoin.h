@@ -19,8 +19,7 @@ struct member_peer;
 /* The question for a peer's evidence. */
 struct member_peer_evidence {
 	uint64_t linked_time; /* of the link on which it was asked */
-	unsigned attempts;
-	bool asking;
+	bool asking, answered;
 };
 
 struct member_rejoin {
@@ -72,6 +71,8 @@ void member_evidence_collect(struct member_group *group);
 void member_evidence_encode(struct member *member, uint64_t node, struct keel_buffer *out);
 /* Asks the peer for its evidence on this node's replicas, once for each link. */
 void member_evidence_request(struct member_peer *peer);
+/* Whether it runs a release that knows none of these questions. */
+bool member_peer_is_old(const struct member_peer *peer);
 /* Whether it has answered, or cannot. */
 bool member_evidence_is_in(const struct member_peer *peer);
 /* After the journal's groups are loaded: disowns the journal, and returns -ERESTART, if other files are ahead of it. */

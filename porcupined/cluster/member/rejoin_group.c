@@ -7,13 +7,12 @@
 
 #include "porcupined/cluster/member/copy.h"
 #include "porcupined/cluster/member/state.h"
-#include "porcupined/store/snapshot.h"
 
 #define TASKS_MAX 4
 #define RETRY_MS 300
 #define RETRY_LACKS_MS 2000
-#define UNMARKED_MAX 3 /* attempts in a row, after which a peer counts as an older release */
 #define BACKLOG_MAX (8u << 20)
+#define TERM_MS 100 /* less than any election takes */
 #define DURABLE_POLL_MS 5
 
 struct rejoin_task {
@@ -34,6 +33,7 @@ struct rejoin_task {
 	uint64_t snapshot_index;       /* in the remains */
 	struct keel_buffer entries;    /* on their way to the journal */
 	uint64_t last, ticket;         /* of the restored log, and the journal's to wait for */
+	unsigned old_peer;             /* a replica whose node sends no outline, or 0 */
 	bool replace;                  /* the planner is to replace the replica */
 	char why[REPLICA_ERROR_SIZE];
 	int error;
@@ -78,30 +78,6 @@ static int store_examine(struct rejoin_task *work)
 	return 0;
 }
 
-static int store_copy(struct rejoin_task *work)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	const uint64_t node = cluster_replica_node(work->replicas[work->plan.source].id);
-	struct member *member = work->task.member;
-	struct member_paths paths;
-	int err;
-
-	member_paths_init(&paths, member->options.path, work->group->id);
-	/* Neither this copy nor an earlier one may pass for that of an offer. */
-	err = member_file_write(member->options.path, MEMBER_DIRECTORY, paths.index, "", 0);
-	if (!err)
-		err = store_snapshot_discard(paths.incoming);
-	if (!err)
-		err = member_snapshot_fetch(member, node, work->group->id, paths.incoming, &error);
-	work->state.examined = false;
-	if (!err)
-		err = store_snapshot_adopt(paths.store, paths.incoming, &error);
-	if (err)
-		return attempt_fail(work, err, "%s", error.len ? keel_buffer_text(&error) : strerror(-err));
-	keel_log(KEEL_LOG_NOTICE, "cluster: received a copy of the store", "group", KEEL_N(work->group->id), NULL);
-	return -EAGAIN;
-}
-
 /* ---- The survey ---- */
 
 /* Replaces 'answer' with the peer's, without its mark. */
@@ -112,10 +88,8 @@ static int peer_ask(struct rejoin_task *work, unsigned at, const char *question,
 	keel_buffer_clear(answer);
 	if (member_query_node(work->task.member, cluster_replica_node(work->replicas[at].id), question, answer))
 		return attempt_fail(work, -ENOTCONN, "it waits for %s, which is down", name);
-	if (!answer->len || answer->data[0] != ANSWER_MARK) {
-		work->replace = ++work->state.unmarked >= UNMARKED_MAX;
-		return attempt_fail(work, -EPROTO, "%s does not answer, or runs an older release", name);
-	}
+	if (!answer->len || answer->data[0] != ANSWER_MARK)
+		return attempt_fail(work, -EPROTO, "%s does not answer", name);
 	keel_buffer_drop(answer, 1);
 	return answer->len ? 0 : attempt_fail(work, -EAGAIN, "it waits for %s", name);
 }
@@ -145,18 +119,7 @@ static int survey_run(struct rejoin_task *work)
 		if (!err && work->outlines[i].map_index > work->map_index)
 			return attempt_fail(work, -EAGAIN, "it waits for the current cluster map");
 	}
-	if (!err)
-		work->state.unmarked = 0;
 	return err;
-}
-
-/* A new replica's copy can resume, waits for disk space, and keeps the leader's journal long enough. */
-static bool planner_can_replace(const struct rejoin_task *work)
-{
-	for (unsigned i = 1; i < work->count; i++)
-		if (work->outlines[i].rejoining || !work->outlines[i].has_machine)
-			return false;
-	return work->count >= 3;
 }
 
 /* ---- The log ---- */
@@ -257,23 +220,28 @@ static int attempt_run(struct rejoin_task *work)
 	const bool root = work->group->id == CLUSTER_ROOT_GROUP;
 	int err = root || work->state.examined ? 0 : store_examine(work);
 
+	/* The planner replaces it only once the other replicas are a working majority. */
+	if (work->old_peer) {
+		work->replace = true;
+		return attempt_fail(work, -ENODATA, "%s runs an older release", work->replicas[work->old_peer].name);
+	}
 	if (!err)
 		err = survey_run(work);
 	if (err)
 		return err;
+	/* Its store is that of a lone node, and must not pass for the shard's. */
+	if (work->state.has_store && !work->outlines->has_machine) {
+		work->replace = true;
+		return attempt_fail(work, -ENODATA, "its replica of group %" PRIu64 " is replaced", work->group->id);
+	}
 	outline_plan_make(&work->plan, &work->survey);
-	if (work->plan.verdict == OUTLINE_READY)
+	/* A store is repaired once its group is in the journal, as any other that does not open. */
+	if (work->plan.verdict == OUTLINE_READY || (work->plan.verdict == OUTLINE_REPAIR && !root))
 		return log_restore(work);
-	if (work->plan.verdict == OUTLINE_LACKS || root)
-		return attempt_fail(work, -ENODATA,
-				    "no replica of group %" PRIu64
-				    " has all its entries; if that lasts, run porcupinectl cluster recover",
-				    work->group->id);
-	work->replace = planner_can_replace(work);
-	if (work->replace)
-		return attempt_fail(work, -ENODATA, "its store of group %" PRIu64 " is too far behind, and is replaced",
-				    work->group->id);
-	return store_copy(work);
+	return attempt_fail(work, -ENODATA,
+			    "no replica of group %" PRIu64
+			    " has all its entries; if that lasts, run porcupinectl cluster recover",
+			    work->group->id);
 }
 
 static void rejoin_run(struct member_task *task)
@@ -315,7 +283,7 @@ static void rejoin_done(struct member_task *task)
 
 static void task_describe(struct rejoin_task *work, const struct cluster_shard *placement)
 {
-	const struct member *member = work->group->member;
+	struct member *member = work->group->member;
 	const struct remains_group *left = remains_find(&member->rejoin.remains, work->group->id);
 	unsigned ready = 0;
 
@@ -326,17 +294,20 @@ static void task_describe(struct rejoin_task *work, const struct cluster_shard *
 	for (unsigned i = 0; i < placement->count; i++) {
 		const struct cluster_replica *replica = &placement->replicas[i];
 		const struct cluster_node *node = cluster_map_find(&member->map, cluster_replica_node(replica->id));
+		const struct member_peer *peer = member_peer_find(member, node->id);
 
 		ready += replica->state == CLUSTER_REPLICA_READY;
 		work->configuration.members[work->configuration.count++] = (struct replica_member){ replica->id, true };
 		if (node->id == member->id)
 			continue;
+		if (peer && member_peer_is_old(peer))
+			work->old_peer = work->count;
 		work->replicas[work->count].id = replica->id;
 		memcpy(work->replicas[work->count++].name, node->name, sizeof(node->name));
 	}
 	work->survey = (struct outline_survey){ work->outlines, work->count, ready / 2 + 1,
 						ready == placement->count ? &work->configuration : NULL,
-						(uint64_t)time(NULL) };
+						keel_clock_ms(CLOCK_REALTIME) / TERM_MS };
 }
 
 void member_rejoin_start(struct member_group *group)

@@ -183,27 +183,38 @@ static bool index_is_held(const struct outline_survey *survey, uint64_t index)
 	return false;
 }
 
-/* The lowest base leaves the most entries for replicas that are behind. */
-static bool base_find(struct outline_plan *plan, const struct outline_survey *survey)
+/* The lowest snapshot from which a machine with that progress can continue leaves the most entries for the others. */
+static bool snapshot_find(struct outline_plan *plan, const struct outline_survey *survey, uint64_t progress)
 {
 	const uint64_t reach = reach_find(survey, &plan->last);
-	const struct outline *own = survey->outlines, *best = NULL;
-	uint64_t term;
+	const struct outline *best = NULL;
 
-	for (const struct outline *outline = own; outline < own + survey->count; outline++) {
+	for (const struct outline *outline = survey->outlines; outline < survey->outlines + survey->count; outline++) {
 		const uint64_t index = outline->snapshot.index;
 
-		if (!index || index < reach || index > plan->last.index || outline->snapshot_progress > own->progress)
+		if (!index || index < reach || index > plan->last.index || outline->snapshot_progress > progress)
 			continue;
 		if (!best || index < best->snapshot.index)
 			best = outline;
 	}
-	if (best) {
-		plan->base = best->snapshot;
-		plan->base_progress = best->snapshot_progress;
+	if (!best)
+		return false;
+	plan->base = best->snapshot;
+	plan->base_progress = best->snapshot_progress;
+	return true;
+}
+
+static bool base_find(struct outline_plan *plan, const struct outline_survey *survey)
+{
+	const struct outline *own = survey->outlines;
+	uint64_t term;
+
+	if (plan->verdict == OUTLINE_REPAIR)
+		return snapshot_find(plan, survey,
+				     own->has_machine ? survey->outlines[plan->source].progress : UINT64_MAX);
+	if (snapshot_find(plan, survey, own->progress))
 		return true;
-	}
-	if (own->applied < reach)
+	if (own->applied < reach_find(survey, &plan->last))
 		return false;
 	term = outline_term_find(survey, &plan->last, own->applied);
 	/* If all replicas have lost that entry, all make the same choice, and none can contradict it. */
@@ -228,6 +239,8 @@ static bool machine_plan(struct outline_plan *plan, const struct outline_survey 
 	/* Entries that only a minority can have had are not committed. */
 	if (summary->rejoining < survey->majority)
 		return log_plan(plan, survey, summary, &summary->best_intact);
+	if (plan->verdict == OUTLINE_REPAIR)
+		return false;
 	/* The end of the log is lost everywhere, but this machine has all that is known of it. */
 	if (applied <= summary->best.index || applied < summary->applied || applied < summary->witnessed)
 		return false;
@@ -240,21 +253,21 @@ void outline_plan_make(struct outline_plan *plan, const struct outline_survey *s
 	const struct summary summary = survey_summarize(survey);
 	const struct outline *own = survey->outlines;
 
-	*plan = (struct outline_plan){ OUTLINE_READY, .term = summary.term + 1 };
-	/* A candidate and its voters may all have lost its term. */
-	if ((summary.rejoining > 1 || summary.rejoining >= survey->majority) && plan->term < survey->time)
-		plan->term = survey->time;
+	/* No other replica may know the last term in which this one has stood or voted. */
+	*plan = (struct outline_plan){ OUTLINE_READY,
+				       .term = summary.term < survey->time ? survey->time : summary.term + 1 };
 	if (own->has_machine && machine_plan(plan, survey, &summary))
 		return;
-	plan->verdict = OUTLINE_LACKS;
+	plan->verdict = OUTLINE_REPAIR;
 	for (unsigned i = 1; i < survey->count; i++) {
-		const struct outline *other = &survey->outlines[i], *best = &survey->outlines[plan->source];
+		const struct outline *other = &survey->outlines[i];
 
-		if (other->rejoining || !other->has_machine || (best->has_machine && other->progress <= best->progress))
-			continue;
-		plan->verdict = OUTLINE_COPY;
-		plan->source = i;
+		if (!other->rejoining && other->has_machine &&
+		    other->progress > survey->outlines[plan->source].progress)
+			plan->source = i;
 	}
+	if (survey->count == 1 || !machine_plan(plan, survey, &summary))
+		plan->verdict = OUTLINE_LACKS;
 }
 
 /* ---- Encoding ---- */

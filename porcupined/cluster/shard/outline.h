@@ -34,13 +34,13 @@ struct outline {
 
 enum outline_verdict {
 	OUTLINE_READY,
-	OUTLINE_COPY,  /* the machine must first be replaced with a copy from 'source' */
-	OUTLINE_LACKS, /* no replica has some entry that may be committed */
+	OUTLINE_REPAIR, /* the same, but the machine is damaged or behind the base, and must be repaired first */
+	OUTLINE_LACKS,  /* no replica has some entry that may be committed */
 };
 
 struct outline_plan {
 	enum outline_verdict verdict;
-	unsigned source;
+	unsigned source;              /* the intact replica whose machine is furthest ahead, or 0 */
 	struct replica_snapshot base; /* the new log follows it */
 	uint64_t base_progress;
 	struct replica_position last; /* of the new log */

@@ -204,7 +204,9 @@ int shard_restore_append(struct journal *journal, uint64_t group, const void *en
 int shard_restore_end(struct journal *journal, uint64_t group, const struct outline_plan *plan)
 {
 	keel_assert(journal_group_state(journal_group_find(journal, group))->last == plan->last.index);
-	return shard_record_save(journal, group, &(struct shard_record){ .progress = plan->base_progress });
+	return shard_record_save(journal, group,
+				 &(struct shard_record){ .progress = plan->base_progress,
+							 .reach = SHARD_REACH_UNKNOWN });
 }
 
 bool shard_restore_is_complete(const struct journal *journal, uint64_t group)
