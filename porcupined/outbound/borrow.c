@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "porcupined/outbound/claim.h"
-#include "porcupined/outbound/loan.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ABANDONED_SECONDS 10 /* without a poll */
@@ -28,11 +27,13 @@ static void text_decode(struct keel_cursor *in, char *out, size_t size)
 	snprintf(out, size, "%.*s", text ? (int)len : 0, text ? (const char *)text : "");
 }
 
-void borrow_entry_encode(const struct item *item, struct keel_buffer *out)
+void borrow_entry_encode(const struct item *item, struct tls_need need, struct keel_buffer *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer envelope = { 0 };
 	const struct store_message *message = &item->message;
 
+	keel_buffer_putc(out, need.policy);
+	keel_buffer_putc(out, need.level);
 	keel_buffer_le16(out, item->queue->account.bucket);
 	keel_buffer_append(out, &message->mailbox, sizeof(message->mailbox));
 	keel_buffer_append(out, &message->id, sizeof(message->id));
@@ -51,12 +52,15 @@ void borrow_entry_encode(const struct item *item, struct keel_buffer *out)
 }
 
 /* Returns the sender with the recipient behind it, to free(); NULL if the entry is malformed or memory is short. */
-static char *entry_decode(struct keel_cursor *in, uint16_t *bucket, struct store_message *message)
+static char *entry_decode(struct keel_cursor *in, struct tls_need *need, uint16_t *bucket,
+			  struct store_message *message)
 {
 	const uint8_t *text;
 	char *envelope;
 	size_t len;
 
+	need->policy = keel_cursor_u8(in);
+	need->level = keel_cursor_u8(in);
 	*bucket = keel_cursor_le16(in);
 	keel_cursor_copy(in, &message->mailbox, sizeof(message->mailbox));
 	keel_cursor_copy(in, &message->id, sizeof(message->id));
@@ -141,7 +145,7 @@ static bool item_is_in_use(const struct item *item)
 
 /* Takes over the envelope. */
 static enum borrow_state entry_add(struct outbound *outbound, uint16_t bucket, const struct store_message *message,
-				   char *envelope)
+				   char *envelope, struct tls_need need)
 {
 	const uint64_t key = mail_queue_number(message) | DISPATCH_BORROWED;
 	struct outbound_queue *queue = queue_get(outbound, &message->mailbox, bucket);
@@ -160,6 +164,7 @@ static enum borrow_state entry_add(struct outbound *outbound, uint16_t bucket, c
 		return BORROW_UNTRIED;
 	item = dispatch_find(outbound, key);
 	item->polled = dispatch_now();
+	item->need = need;
 	/* The owner has applied its holds and limits. */
 	item->domain_held = false;
 	if (!item_is_in_use(item))
@@ -174,12 +179,13 @@ void borrow_answer_lend(struct outbound *outbound, struct keel_cursor *in, struc
 	keel_buffer_le64(answer, outbound->incarnation);
 	while (keel_cursor_left(in)) {
 		struct store_message message = { 0 };
+		struct tls_need need;
 		uint16_t bucket;
-		char *envelope = entry_decode(in, &bucket, &message);
+		char *envelope = entry_decode(in, &need, &bucket, &message);
 
 		if (!envelope)
 			break;
-		result_encode(answer, entry_add(outbound, bucket, &message, envelope), NULL);
+		result_encode(answer, entry_add(outbound, bucket, &message, envelope, need), NULL);
 	}
 	dispatch_soon(outbound);
 }
@@ -192,7 +198,7 @@ static enum borrow_state item_state(const struct item *item)
 		return BORROW_OPEN;
 	if (!item->reply)
 		return BORROW_UNTRIED;
-	return outcome_may_be_local(&item->reply->outcome) ? BORROW_FAILED : BORROW_DEFERRED;
+	return item->reply->outcome.code / 100 == 4 ? BORROW_DEFERRED : BORROW_FAILED;
 }
 
 void borrow_answer_results(struct outbound *outbound, struct keel_cursor *in, struct keel_buffer *answer)

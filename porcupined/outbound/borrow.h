@@ -14,7 +14,7 @@ enum borrow_state {
 	BORROW_OPEN,
 	BORROW_SETTLED,  /* delivered or bounced */
 	BORROW_DEFERRED, /* by a server */
-	BORROW_FAILED,   /* as at the owner */
+	BORROW_FAILED,   /* without a server's decision */
 	BORROW_UNTRIED,  /* such as after a lost claim */
 };
 
@@ -25,7 +25,7 @@ struct borrow_result {
 };
 
 /* For the owner: appends an entry to PEERS_LEND; takes the next result, or returns false if there is none. */
-void borrow_entry_encode(const struct item *item, struct keel_buffer *out);
+void borrow_entry_encode(const struct item *item, struct tls_need need, struct keel_buffer *out);
 bool borrow_result_decode(struct keel_cursor *in, struct borrow_result *result);
 
 /* PEERS_LEND has entries, PEERS_RESULTS their numbers. Both answers are this node's incarnation and a result for each. */

@@ -26,10 +26,17 @@
 /* In the key of an item that another node has lent. This node may follow the same queue itself. */
 #define DISPATCH_BORROWED (UINT64_C(1) << 63)
 
+/* What a connection must prove. Each node has its own settings, trust anchor and cache of policies. */
+struct tls_need {
+	uint8_t policy; /* enum verify_demand */
+	uint8_t level;  /* enum queue_tls */
+};
+
 /* What came of a try. */
 struct attempt {
 	struct smtp_outcome outcome;
-	char server[256]; /* "" = none was asked */
+	char server[256];     /* "" = none was asked */
+	struct tls_need need; /* of a failure that may be lent */
 };
 
 /* The queue's account, or the queue of one shard. It lasts as long as the outbound, for calls point to its account. */
@@ -77,6 +84,7 @@ struct item {
 	char *said; /* what came of the last try; NULL = none has failed */
 	/* Of a borrowed item. */
 	struct attempt *reply; /* that has deferred it, or NULL */
+	struct tls_need need;  /* the owner's */
 	uint64_t polled;       /* monotonic seconds */
 
 	bool busy;        /* a relay has it, or the store */
@@ -85,6 +93,12 @@ struct item {
 	bool gone;        /* an operator has removed it while it was busy */
 	bool over;        /* taken, or given up without a word to the sender: it only must be expunged */
 };
+
+/* Whether an operator has held or removed it. */
+static inline bool item_is_withdrawn(const struct item *item)
+{
+	return item->gone || item->message.flags & QUEUE_HELD || item->domain_held;
+}
 
 TAILQ_HEAD(item_list, item);
 

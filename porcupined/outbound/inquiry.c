@@ -112,6 +112,9 @@ static void item_collect(const void *node, VISIT visit, void *arg)
 	item->queue->claimed = true;
 	if (inquiry->n == ENTRIES_MAX)
 		return;
+	/* This node may have borrowed the entry before it became the leader. */
+	inquiry->claims[inquiry->n].in_use =
+		item_may_have_claim(dispatch_find(inquiry->outbound, item->number | DISPATCH_BORROWED));
 	inquiry->claims[inquiry->n].number = item->number;
 	inquiry->claims[inquiry->n++].modseq = item->message.modseq;
 	keel_buffer_le64(&inquiry->question, item->number);

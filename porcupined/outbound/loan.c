@@ -100,6 +100,10 @@ static size_t transaction_settle(struct loan *loan, size_t at)
 			dispatch_release(entry->item, dispatch_now() + EXPUNGE_SEEN_SECONDS);
 			continue;
 		}
+		if (!entry->reply && item_is_withdrawn(entry->item)) {
+			dispatch_release(entry->item, dispatch_now());
+			continue;
+		}
 		if (entry->reply)
 			server = entry->reply->server;
 		outcomes[n] = entry->reply ? entry->reply->outcome : loan->failure.outcome;
@@ -234,10 +238,17 @@ static bool question_send(struct loan *loan)
 	keel_buffer_clear(&loan->question);
 	keel_buffer_putc(&loan->question, lends ? PEERS_LEND : PEERS_RESULTS);
 	for (size_t i = 0; i < loan->n; i++) {
+		struct loan_entry *entry = &loan->entries[i];
+
+		/* The loan may have waited for others. */
+		if (lends && item_is_withdrawn(entry->item))
+			entry->state = BORROW_UNTRIED;
+		if (entry->state != BORROW_OPEN)
+			continue;
 		if (lends)
-			borrow_entry_encode(loan->entries[i].item, &loan->question);
-		else if (loan->entries[i].state == BORROW_OPEN)
-			keel_buffer_le64(&loan->question, loan->entries[i].item->number);
+			borrow_entry_encode(entry->item, loan->failure.need, &loan->question);
+		else
+			keel_buffer_le64(&loan->question, entry->item->number);
 	}
 	loan->job = (struct keel_worker_job){ .run = loan_ask, .done = loan_asked };
 	return peers_submit(loan->outbound, &loan->job);
@@ -268,6 +279,8 @@ static void loan_step(evutil_socket_t fd, short what, void *arg)
 static bool loan_takes(const struct loan *loan, size_t n, const struct attempt *failure, enum loan_scope scope)
 {
 	if (loan->phase != LOAN_WAITING || loan->n + n > ENTRIES_MAX)
+		return false;
+	if (memcmp(&loan->failure.need, &failure->need, sizeof(failure->need)) != 0)
 		return false;
 	return loan->scope == scope && !strcmp(loan->failure.outcome.text, failure->outcome.text);
 }

@@ -6,6 +6,8 @@
 #ifndef PORCUPINED_OUTBOUND_LOAN_H
 #define PORCUPINED_OUTBOUND_LOAN_H
 
+#include <string.h>
+
 #include "porcupined/outbound/dispatch.h"
 
 enum loan_scope {
@@ -13,10 +15,13 @@ enum loan_scope {
 	LOAN_DESTINATION, /* no server has begun a session */
 };
 
-/* Whether another node may do better. A server that has replied 4yz wants a pause, from any address. */
+/*
+ * Whether another node may do better. A server that has replied 4yz wants a pause, from any address. A failed check of
+ * TLS or DNSSEC (4.7.5) may be an attack, which another node must not give a further chance.
+ */
 static inline bool outcome_may_be_local(const struct smtp_outcome *outcome)
 {
-	return outcome->fate == SMTP_FATE_LATER && outcome->code / 100 != 4;
+	return outcome->fate == SMTP_FATE_LATER && outcome->code / 100 != 4 && strcmp(outcome->status, "4.7.5") != 0;
 }
 
 /* As settle() with one outcome for all items, but after another node has tried if that may help. */

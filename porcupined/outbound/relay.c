@@ -135,6 +135,7 @@ static void relay_fail(struct relay *r)
 	/* Some servers answer 421 to one connection too many: the other connections then take the message. */
 	const bool surplus = r->throttled && r->to->relays - r->to->detours > 1;
 
+	r->trouble.need = relay_tls_need(r);
 	/* A server has answered for this message, so the domain is not down. */
 	if (r->deferring_servers) {
 		relay_settle_deferred(r);

@@ -11,6 +11,7 @@
 #include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/loan.h"
 #include "porcupined/outbound/relay.h"
+#include "porcupined/outbound/relay_route.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -100,9 +101,22 @@ static void put_back(struct relay *r, int error, const char *unsigned_why)
 		outcomes[i] = outcomes[0];
 	/* A read uses every replica, but another node may have the key. */
 	if (unsigned_why)
-		loan_settle(r->o, r->items, r->n, &(struct attempt){ outcomes[0] }, LOAN_MESSAGE);
+		loan_settle(r->o, r->items, r->n, &(struct attempt){ outcomes[0], .need = relay_tls_need(r) },
+			    LOAN_MESSAGE);
 	else
 		settle(r->o, r->items, outcomes, r->n, "");
+	r->n = 0;
+}
+
+/* Otherwise, whoever breaks one node's connections could have the mail sent by a node that lacks the policy. */
+static void needs_refuse(struct relay *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		r->outcomes[i] =
+			(struct smtp_outcome){ .fate = SMTP_FATE_LATER,
+					       .status = "4.7.5",
+					       .text = "the queue's owner demands more of TLS than this node" };
+	settle(r->o, r->items, r->outcomes, r->n, "");
 	r->n = 0;
 }
 
@@ -112,7 +126,7 @@ static void drop_withdrawn(struct relay *r)
 	size_t left = 0;
 
 	for (size_t i = 0; i < r->n; i++)
-		if (r->items[i]->gone || r->items[i]->message.flags & QUEUE_HELD || r->items[i]->domain_held)
+		if (item_is_withdrawn(r->items[i]))
 			dispatch_release(r->items[i], dispatch_now());
 		else
 			r->items[left++] = r->items[i];
@@ -153,6 +167,10 @@ static void take_message(struct relay *r)
 			r->n = dispatch_take(r->o, r->to, r->items);
 		if (!r->n)
 			return;
+		if (!relay_meets_needs(r)) {
+			needs_refuse(r);
+			continue;
+		}
 		r->reader = reader_open(r);
 		if (!r->reader)
 			put_back(r, -ENOMEM, NULL);

@@ -25,6 +25,19 @@ enum queue_tls relay_tls(const struct relay *r)
 	return r->route && r->route->tls ? policies[r->route->tls] : r->rules->queue.tls;
 }
 
+struct tls_need relay_tls_need(const struct relay *r)
+{
+	return (struct tls_need){ (uint8_t)verification_strongest(&r->verification), (uint8_t)relay_tls(r) };
+}
+
+bool relay_meets_needs(const struct relay *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->items[i]->need.policy > r->verification.demand || r->items[i]->need.level > relay_tls(r))
+			return false;
+	return true;
+}
+
 const char *relay_user(const struct relay *r)
 {
 	const char *user = r->route ? r->route->user : r->rules->queue.smarthost_user;

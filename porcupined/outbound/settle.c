@@ -279,6 +279,12 @@ static void settlement_add(struct outbound *o, struct settlement **all, enum cou
 		(*s)->failures[(*s)->failures_n++] = *result;
 }
 
+/* A refusal without a server's reply may come from this node's resolver or settings alone. */
+static bool outcome_is_decision(const struct smtp_outcome *outcome)
+{
+	return outcome->fate == SMTP_FATE_TAKEN || (outcome->fate == SMTP_FATE_REFUSED && outcome->code);
+}
+
 /* The owner of a borrowed item decides on its next attempt, and on its end. */
 static void reply_keep(struct item *item, const struct smtp_outcome *outcome, const char *server)
 {
@@ -301,7 +307,7 @@ void settle(struct outbound *o, struct item **items, const struct smtp_outcome *
 		struct queue_failure result;
 		enum course course;
 
-		if (outcomes && outcomes[i].fate == SMTP_FATE_LATER && item->queue->borrowed) {
+		if (outcomes && item->queue->borrowed && !outcome_is_decision(&outcomes[i])) {
 			reply_keep(item, &outcomes[i], server);
 			continue;
 		}

@@ -339,6 +339,14 @@ bool sts_is_slow(const struct sts *sts, const char *name)
 	return domain && domain_wait(domain) && sts_now() - domain->started >= SLOW_MS;
 }
 
+bool sts_is_enforced(const struct sts *sts, const char *name)
+{
+	struct sts_domain *domain = domain_find(sts, name);
+	const struct sts_policy *policy = domain ? domain_policy(domain) : NULL;
+
+	return policy && policy->mode == STS_MODE_ENFORCE;
+}
+
 void sts_waiter_cancel(struct sts_waiter *waiter)
 {
 	if (!waiter->domain)

@@ -27,6 +27,8 @@ void sts_free(struct sts **sts);
 void sts_find(struct sts *sts, const char *domain, struct sts_waiter *waiter);
 /* True if sts_find() would wait now, for a discovery that takes unusually long. */
 bool sts_is_slow(const struct sts *sts, const char *domain);
+/* Whether the cache has a policy in enforce mode. Contacts nothing. */
+bool sts_is_enforced(const struct sts *sts, const char *domain);
 /* done will not run. */
 void sts_waiter_cancel(struct sts_waiter *waiter);
 

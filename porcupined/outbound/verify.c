@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "porcupined/node/rules.h"
 #include "porcupined/node/tls.h"
@@ -148,6 +149,7 @@ void verification_check_host(struct verification *v, const char *host,
 	keel_assert(!v->pending);
 	v->done = done;
 	v->pending = true;
+	v->strongest = MAX(v->strongest, v->demand);
 	v->demand = VERIFY_NOTHING;
 	snprintf(v->host, sizeof(v->host), "%s", host);
 	v->domain_checked |= !v->uses_dane;
@@ -155,6 +157,15 @@ void verification_check_host(struct verification *v, const char *host,
 		dane_host_find(&v->dane, host);
 	else
 		dane_domain_find(&v->dane);
+}
+
+enum verify_demand verification_strongest(const struct verification *v)
+{
+	const enum verify_demand seen = MAX(v->strongest, v->demand);
+
+	if (v->uses_sts && sts_is_enforced(v->verifier->sts, v->dane.domain))
+		return MAX(seen, VERIFY_STS);
+	return seen;
 }
 
 void verification_exit(struct verification *v)

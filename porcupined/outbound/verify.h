@@ -25,8 +25,9 @@ struct verification {
 	void (*done)(struct verification *verification, const char *refusal);
 	struct dane dane;
 	struct sts_waiter waiter;
-	enum verify_demand demand; /* for the last host */
-	bool enabled;              /* queue.dane or queue.mta_sts is set */
+	enum verify_demand demand;    /* for the last host */
+	enum verify_demand strongest; /* of the hosts before it */
+	bool enabled;                 /* queue.dane or queue.mta_sts is set */
 	bool excepted, uses_dane, uses_sts;
 	bool pending;        /* done is still to come */
 	bool domain_checked; /* the MX records have been validated, or need no validation */
@@ -52,6 +53,8 @@ void verification_check_absence(struct verification *v, void (*done)(struct veri
 /* Before each connection. */
 void verification_check_host(struct verification *v, const char *host,
 			     void (*done)(struct verification *, const char *));
+/* The strongest demand for any host so far; at least that of a cached policy, which applies while DNS fails too. */
+enum verify_demand verification_strongest(const struct verification *v);
 /* Cancels a pending check. */
 void verification_exit(struct verification *v);
 

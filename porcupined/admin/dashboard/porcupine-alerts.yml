@@ -39,6 +39,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} is far slower than those of the other nodes, which do its work."
+      - alert: PorcupineOutOfService
+        expr: max_over_time(porcupined_cluster_out_of_service[2m]) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The requests of {{ $labels.instance }} fail, so other nodes do its work; check its links."
+      - alert: PorcupineCannotSend
+        expr: porcupined_queue_unreachable_destinations > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot send mail that other nodes can; its log names the cause."
       - alert: PorcupineLinkDown
         expr: porcupined_cluster_peers_relayed > 0
         for: 5m

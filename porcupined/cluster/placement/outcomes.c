@@ -5,6 +5,7 @@
 #define COMPLETED_PER_FAILURE 4 /* at most, in a bad interval */
 /* The crash of another node fails the requests in flight, all at once. */
 #define SERIES_SPAN_MS 2000
+#define SERIES_INTERVALS 3
 #define SERIES_GAP_MS 15000
 #define HOLD_FIRST_MS 5000
 #define HOLD_MOST_MS 60000
@@ -45,12 +46,15 @@ void cluster_outcomes_update(struct cluster_outcomes *outcomes, const struct clu
 		outcomes->failed += sample->failed;
 	bad = interval_end(outcomes, now) || sample->links_fail;
 	if (bad) {
-		if (!outcomes->first_time || now > outcomes->last_time + SERIES_GAP_MS)
+		if (!outcomes->first_time || now > outcomes->last_time + SERIES_GAP_MS) {
 			outcomes->first_time = now;
+			outcomes->intervals = 0;
+		}
+		outcomes->intervals++;
 		outcomes->last_time = now;
 	}
-	lasting = sample->links_fail || relapse || now >= outcomes->first_time + SERIES_SPAN_MS;
-	if (bad && lasting && !outcomes->failing)
+	lasting = outcomes->intervals >= SERIES_INTERVALS && now >= outcomes->first_time + SERIES_SPAN_MS;
+	if (bad && (lasting || sample->links_fail) && !outcomes->failing)
 		failing_begin(outcomes, relapse);
 	/* A node that is out gets no clients, so only a return can show whether it works. */
 	if (outcomes->failing && now >= outcomes->last_time + outcomes->hold_ms) {

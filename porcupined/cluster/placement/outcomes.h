@@ -16,7 +16,8 @@ struct cluster_outcomes {
 	uint64_t completed, failed; /* in the current interval */
 	uint64_t interval_end;
 	uint64_t first_time, last_time; /* of the current series of bad intervals */
-	uint64_t return_time;           /* when it last stopped failing */
+	unsigned intervals;
+	uint64_t return_time; /* when it last stopped failing */
 	unsigned hold_ms;
 };
 

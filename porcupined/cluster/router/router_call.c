@@ -8,7 +8,8 @@
 
 #define CALL_AGAIN (MAIL_STARTED + 2)
 #define DELAY_MAX_MS 100
-#define RECHECK_MS 100 /* between looks at the deadline and the route of a call that waits */
+#define RECHECK_MS 100          /* between looks at the deadline and the route of a call that waits */
+#define COUNTED_TIMEOUT_MS 1000 /* a caller with less expects to give up at times */
 #define STALL_MS 1000
 #define SLOW_PEER_MS 1500 /* for which a command may still succeed at a node with a slow disk */
 #define STALLED_MAX (KEEL_WORKER_SPARES_MAX / 2)
@@ -74,16 +75,17 @@ static int call_results_copy(struct router_call *call)
 	return 0;
 }
 
-/* A read that succeeds may have needed no other node, and so shows nothing. */
+/* A synced call or a read of a body may need no other node, so its success shows nothing. */
 static void call_count(const struct router_call *call, int error)
 {
+	const struct mail_call *outer = call->outer;
 	struct mail_host *host = call->router->host;
 
-	if (!call->outer || call->outer->nowait)
+	if (!outer || outer->nowait || (outer->timeout_ms && outer->timeout_ms < COUNTED_TIMEOUT_MS))
 		return;
 	if (error == -ETIMEDOUT || error == -EAGAIN)
 		host->failed++;
-	else if (call->outer->op == MAIL_OP_SUBMIT || call->outer->op == MAIL_OP_SYNC)
+	else if (!outer->synced && outer->op != MAIL_OP_READ_OPEN && outer->op != MAIL_OP_READ_NEXT)
 		host->completed++;
 }
 

@@ -48,7 +48,8 @@ START_TEST(each_relapse_doubles_the_time_out)
 
 START_TEST(slow_client_is_enough)
 {
-	ck_assert(!change_await(failing, TICK_MS) && !change_await(idle, 5000));
+	for (unsigned i = 0; i < 2; i++)
+		ck_assert(!change_await(failing, TICK_MS) && !change_await(idle, 5000));
 	ck_assert(change_await(failing, TICK_MS) || change_await(idle, 500));
 }
 
