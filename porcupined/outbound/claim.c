@@ -18,14 +18,14 @@ struct claim {
 	struct outbound *outbound;
 	void (*done)(void *arg);
 	void *arg;
-	uint64_t borrowed; /* DISPATCH_BORROWED or 0 */
+	uint64_t delegated; /* DISPATCH_DELEGATED or 0 */
 	uint8_t outcomes[SMTP_CLIENT_RECIPIENTS];
 	struct store_message messages[];
 };
 
 static void claim_record(const struct claim *claim, size_t i)
 {
-	struct item *item = dispatch_find(claim->outbound, mail_queue_number(&claim->messages[i]) | claim->borrowed);
+	struct item *item = dispatch_find(claim->outbound, mail_queue_number(&claim->messages[i]) | claim->delegated);
 	const bool ended = !claim->submit.call.error;
 
 	if (!item)
@@ -92,7 +92,7 @@ static struct claim *claim_new(struct outbound *o, enum store_change how, size_t
 static void claim_add(struct claim *claim, const struct item *item)
 {
 	claim->submit.account = &item->queue->account;
-	claim->borrowed = item->key & DISPATCH_BORROWED;
+	claim->delegated = item->key & DISPATCH_DELEGATED;
 	claim->messages[claim->submit.n_messages++] = item->message;
 	if (item->message.modseq > claim->submit.unchanged_since)
 		claim->submit.unchanged_since = item->message.modseq;

@@ -60,7 +60,7 @@ static struct destination *destination_of(struct outbound *o, const struct route
 	TAILQ_INIT(&d->due);
 	TAILQ_INIT(&d->bulk);
 	TAILQ_INIT(&d->waiting);
-	TAILQ_INIT(&d->loans);
+	TAILQ_INIT(&d->delegations);
 	d->reach.turn = (unsigned)random();
 	d->soonest = UINT64_MAX;
 	d->most = 1;

@@ -11,7 +11,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/destination.h"
-#include "porcupined/outbound/loan.h"
+#include "porcupined/outbound/delegation.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -61,8 +61,8 @@ static bool item_is_parked(const struct item *item)
 /* When an item that waits is next looked at. */
 static uint64_t item_wake_time(const struct item *item)
 {
-	/* The owner of a borrowed item clears its claim. */
-	if (item_is_parked(item) || (item->queue->borrowed && item_is_claimed(item)))
+	/* The owner of a delegated item clears its claim. */
+	if (item_is_parked(item) || (item->queue->delegated && item_is_claimed(item)))
 		return UINT64_MAX;
 	return item_is_claimed(item) ? item->clear_due : is_held(item) ? UINT64_MAX : item->due;
 }
@@ -120,7 +120,7 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	if (d) {
 		*item = (struct item){ .message = *message,
 				       .number = mail_queue_number(message),
-				       .key = mail_queue_number(message) | (queue->borrowed ? DISPATCH_BORROWED : 0),
+				       .key = mail_queue_number(message) | (queue->delegated ? DISPATCH_DELEGATED : 0),
 				       .queue = queue,
 				       .sender = sender,
 				       .recipient = recipient,
@@ -140,7 +140,7 @@ int dispatch_add(struct outbound *o, struct outbound_queue *queue, const struct 
 	queue->items_n++;
 	if (message->lsn > queue->newest)
 		queue->newest = message->lsn;
-	keel_gauge_add(&node_metric.queued, !queue->borrowed);
+	keel_gauge_add(&node_metric.queued, !queue->delegated);
 	item->domain_held = holds_cover(o->rules, item);
 	item->message.flags = 0;
 	claim_observe(o, item, message);
@@ -169,7 +169,7 @@ void dispatch_record(struct item *item)
 /* A job waits for seconds only, and burdens no other server. */
 static bool item_needs_record(const struct item *item)
 {
-	if (item->queue->borrowed || queue_flags_job(item->message.flags))
+	if (item->queue->delegated || queue_flags_job(item->message.flags))
 		return false;
 	if (item->gone || item->over)
 		return false;
@@ -189,7 +189,7 @@ void dispatch_remove(struct outbound *o, struct item *item)
 	item->to->items_n--;
 	o->items_n--;
 	item->queue->items_n--;
-	keel_gauge_add(&node_metric.queued, item->queue->borrowed ? 0 : -1);
+	keel_gauge_add(&node_metric.queued, item->queue->delegated ? 0 : -1);
 	free_item(item);
 }
 
@@ -501,7 +501,7 @@ void dispatch_fail(struct outbound *o, struct destination *d, const struct attem
 	d->broken = 0;
 	/* the rest stays due: another connection decides on it */
 	while (o->settling < DISPATCH_SETTLING_MAX && (n = dispatch_take(o, d, items)))
-		loan_settle(o, items, n, attempt, LOAN_DESTINATION);
+		delegation_settle(o, items, n, attempt, DELEGATION_DESTINATION);
 }
 
 void dispatch_init(struct outbound *o)

@@ -23,8 +23,8 @@
 #define DISPATCH_LIST_JOBS_MAX 4 /* each of another list */
 
 #define DISPATCH_SETTLING_MAX 1000 /* transactions at one time: each holds a report in memory */
-/* In the key of an item that another node has lent. This node may follow the same queue itself. */
-#define DISPATCH_BORROWED (UINT64_C(1) << 63)
+/* In the key of an item that another node has delegated. This node may follow the same queue itself. */
+#define DISPATCH_DELEGATED (UINT64_C(1) << 63)
 
 /* What a connection must prove. Each node has its own settings, trust anchor and cache of policies. */
 struct tls_need {
@@ -36,7 +36,7 @@ struct tls_need {
 struct attempt {
 	struct smtp_outcome outcome;
 	char server[256];     /* "" = none was asked */
-	struct tls_need need; /* of a failure that may be lent */
+	struct tls_need need; /* of a failure that may be delegated */
 };
 
 /* The queue's account, or the queue of one shard. It lasts as long as the outbound, for calls point to its account. */
@@ -46,7 +46,7 @@ struct outbound_queue {
 	struct intake *intake;
 	uint64_t newest, ready; /* LSN of the last entry that came; of the last one that may be sent */
 	bool listing;           /* intake is working through a list of the queue, which may be out of date */
-	bool borrowed;          /* see borrow.h */
+	bool delegated;         /* see delegate.h */
 	bool owned;             /* this node leads its shard */
 	uint64_t term;          /* counts the changes of that */
 	bool parked;  /* not owned, or without its schedule yet: only results and own claims are attended to */
@@ -62,7 +62,7 @@ struct outbound_queue {
 struct item {
 	struct store_message message;
 	uint64_t number; /* mail_queue_number() */
-	uint64_t key;    /* the number, perhaps with DISPATCH_BORROWED */
+	uint64_t key;    /* the number, perhaps with DISPATCH_DELEGATED */
 	struct outbound_queue *queue;
 	char *sender, *recipient; /* one allocation, the sender's */
 	struct queue_entry entry; /* points there too */
@@ -82,7 +82,7 @@ struct item {
 	} schedule;
 	unsigned attempts;
 	char *said; /* what came of the last try; NULL = none has failed */
-	/* Of a borrowed item. */
+	/* Of a delegated item. */
 	struct attempt *reply; /* that has deferred it, or NULL */
 	struct tls_need need;  /* the owner's */
 	uint64_t polled;       /* monotonic seconds */
@@ -102,17 +102,17 @@ static inline bool item_is_withdrawn(const struct item *item)
 
 TAILQ_HEAD(item_list, item);
 
-TAILQ_HEAD(loan_list, loan);
+TAILQ_HEAD(delegation_list, delegation);
 
 /* See reach.h. Times are monotonic seconds. */
 struct reach {
 	unsigned rescues;        /* since this node last got a result */
 	bool suspected;          /* it has begun no session since the last of them */
-	struct attempt *failure; /* and has failed again, so its mail is lent without a try; else NULL */
+	struct attempt *failure; /* and has failed again, so its mail is delegated without a try; else NULL */
 	bool blamed;             /* as last logged */
 	unsigned probes;
 	uint64_t rescue_time, probe_due, shared_until;
-	uint64_t borrower; /* the node of the last rescue, or 0 */
+	uint64_t delegate; /* the node of the last rescue, or 0 */
 	unsigned turn;     /* selects one otherwise */
 };
 
@@ -123,14 +123,14 @@ struct destination {
 	struct item_list bulk;    /* the same with QUEUE_BULK, which follow those */
 	struct item_list waiting; /* for their time, or an operator */
 	size_t items_n, due_n;
-	uint64_t soonest;       /* nothing that waits is due before */
-	unsigned relays;        /* or running jobs */
-	unsigned most;          /* connections that make sense: see dispatch_served() */
-	unsigned leaving;       /* relays that are ending because they exceed most */
-	unsigned detours;       /* relays that carry a deferred message to further servers, and take no other mail */
-	uint64_t slow_until;    /* monotonic seconds until which most does not grow; 0 = it may */
-	unsigned broken;        /* messages in a row at which all servers went away */
-	struct loan_list loans; /* oldest first */
+	uint64_t soonest;    /* nothing that waits is due before */
+	unsigned relays;     /* or running jobs */
+	unsigned most;       /* connections that make sense: see dispatch_served() */
+	unsigned leaving;    /* relays that are ending because they exceed most */
+	unsigned detours;    /* relays that carry a deferred message to further servers, and take no other mail */
+	uint64_t slow_until; /* monotonic seconds until which most does not grow; 0 = it may */
+	unsigned broken;     /* messages in a row at which all servers went away */
+	struct delegation_list delegations; /* oldest first */
 	struct reach reach;
 	/* With the domain, it is the key. "": no route. */
 	char route[ROUTE_NAME_SIZE];
@@ -168,8 +168,8 @@ struct outbound {
 	const struct queue_transport *_Atomic transport; /* see peers.h */
 	struct keel_worker_pool *askers;                 /* NULL before the first question */
 	uint64_t inquiry_due;                            /* monotonic seconds */
-	struct outbound_queue *borrowed;
-	uint64_t incarnation; /* changes when borrowed items are lost */
+	struct outbound_queue *delegated;
+	uint64_t incarnation; /* changes when delegated items are lost */
 	uint64_t serial;
 	bool replicated;
 	bool draining, drained, halted;

@@ -36,7 +36,7 @@ void inquiry_answer(struct outbound *outbound, struct keel_cursor *in, struct ke
 
 		keel_buffer_putc(answer,
 				 item_may_have_claim(dispatch_find(outbound, number)) ||
-					 item_may_have_claim(dispatch_find(outbound, number | DISPATCH_BORROWED)));
+					 item_may_have_claim(dispatch_find(outbound, number | DISPATCH_DELEGATED)));
 	}
 }
 
@@ -66,7 +66,7 @@ static bool item_awaits_claim(const struct item *item)
 {
 	if (item->busy || item->gone || item->over)
 		return false;
-	return claim_is_foreign(item) && !item->queue->parked && !item->queue->borrowed;
+	return claim_is_foreign(item) && !item->queue->parked && !item->queue->delegated;
 }
 
 static void inquiry_free(struct inquiry *inquiry)
@@ -112,9 +112,9 @@ static void item_collect(const void *node, VISIT visit, void *arg)
 	item->queue->claimed = true;
 	if (inquiry->n == ENTRIES_MAX)
 		return;
-	/* This node may have borrowed the entry before it became the leader. */
+	/* This node may have been given the entry before it became the leader. */
 	inquiry->claims[inquiry->n].in_use =
-		item_may_have_claim(dispatch_find(inquiry->outbound, item->number | DISPATCH_BORROWED));
+		item_may_have_claim(dispatch_find(inquiry->outbound, item->number | DISPATCH_DELEGATED));
 	inquiry->claims[inquiry->n].number = item->number;
 	inquiry->claims[inquiry->n++].modseq = item->message.modseq;
 	keel_buffer_le64(&inquiry->question, item->number);

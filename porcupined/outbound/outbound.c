@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/outbound/borrow.h"
+#include "porcupined/outbound/delegate.h"
 #include "porcupined/outbound/dispatch.h"
 #include "porcupined/outbound/inquiry.h"
 #include "porcupined/outbound/intake.h"
-#include "porcupined/outbound/loan.h"
+#include "porcupined/outbound/delegation.h"
 #include "porcupined/outbound/peers.h"
 #include "porcupined/outbound/queues.h"
 #include "porcupined/outbound/reach.h"
@@ -59,7 +59,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 	if (dispatch_now() != o->reviewed) {
 		queues_review(o);
 		reach_review(o);
-		borrow_expire(o);
+		delegate_expire(o);
 	}
 	resolver_refresh(o->resolver);
 	resolver_refresh(o->hop_resolver);
@@ -259,9 +259,9 @@ void outbound_free(struct outbound **at)
 	resolver_free(&o->resolver);
 	resolver_free(&o->hop_resolver);
 	verifier_free(&o->verifier);
-	loans_free(o);
+	delegations_free(o);
 	dispatch_free(o);
-	borrow_exit(o);
+	delegate_exit(o);
 	queues_exit(o);
 	if (o->tick)
 		event_free(o->tick);

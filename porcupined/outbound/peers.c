@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/outbound/peers.h"
 
-#include "porcupined/outbound/borrow.h"
+#include "porcupined/outbound/delegate.h"
 #include "porcupined/outbound/inquiry.h"
 #include "tools/lib/keel/container.h"
 
@@ -55,11 +55,11 @@ static void question_answer(struct keel_post *post)
 	case PEERS_CLAIMS:
 		inquiry_answer(question->outbound, &question->in, question->answer);
 		break;
-	case PEERS_LEND:
-		borrow_answer_lend(question->outbound, &question->in, question->answer);
+	case PEERS_DELEGATE:
+		delegate_answer_entries(question->outbound, &question->in, question->answer);
 		break;
 	case PEERS_RESULTS:
-		borrow_answer_results(question->outbound, &question->in, question->answer);
+		delegate_answer_results(question->outbound, &question->in, question->answer);
 		break;
 	default: /* of a later release */
 		break;

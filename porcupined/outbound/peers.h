@@ -9,7 +9,7 @@
 /* The numbers are part of the protocol. */
 enum peers_question {
 	PEERS_CLAIMS = 1, /* see inquiry.h */
-	PEERS_LEND,       /* these two: see borrow.h */
+	PEERS_DELEGATE,   /* these two: see delegate.h */
 	PEERS_RESULTS,
 };
 

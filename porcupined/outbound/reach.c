@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "porcupined/node/metrics.h"
-#include "porcupined/outbound/loan.h"
+#include "porcupined/outbound/delegation.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -29,13 +29,13 @@ void reach_note_result(struct destination *to)
 	to->reach.shared_until = 0;
 }
 
-void reach_note_rescue(struct destination *to, uint64_t borrower)
+void reach_note_rescue(struct destination *to, uint64_t delegate)
 {
 	struct reach *reach = &to->reach;
 
 	reach->rescues++;
 	reach->rescue_time = dispatch_now();
-	reach->borrower = borrower;
+	reach->delegate = delegate;
 	if (!reach->suspected)
 		reach->probe_due = 0;
 	reach->suspected = true;
@@ -44,9 +44,9 @@ void reach_note_rescue(struct destination *to, uint64_t borrower)
 void reach_note_shared(const struct outbound *outbound, struct destination *to)
 {
 	reach_note_result(to);
-	/* The pauses are up to a fifth shorter than the setting, and each message's first retry is to get a borrower. */
+	/* The pauses are up to a fifth shorter than the setting, and a first retry is to get a delegate. */
 	to->reach.shared_until = dispatch_now() + outbound->rules->queue.retry_first / 2;
-	to->reach.borrower = 0;
+	to->reach.delegate = 0;
 	to->reach.turn++;
 }
 

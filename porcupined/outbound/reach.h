@@ -8,8 +8,8 @@
 
 #include "porcupined/outbound/dispatch.h"
 
-/* A server has answered the node that borrowed mail for the destination. */
-void reach_note_rescue(struct destination *to, uint64_t borrower);
+/* A server has answered the node that was given mail for the destination. */
+void reach_note_rescue(struct destination *to, uint64_t delegate);
 /* That node has reached no server either. */
 void reach_note_shared(const struct outbound *outbound, struct destination *to);
 /* This node has begun a session; has got the result for a message; has begun no session with any server. */

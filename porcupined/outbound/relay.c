@@ -16,7 +16,7 @@
 #include "porcupined/outbound/dispatch.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
-#include "porcupined/outbound/loan.h"
+#include "porcupined/outbound/delegation.h"
 #include "porcupined/outbound/reach.h"
 #include "porcupined/outbound/relay.h"
 #include "porcupined/outbound/relay_route.h"
@@ -153,7 +153,7 @@ static void relay_fail(struct relay *r)
 		if (r->dismissed)
 			settle(r->o, r->items, r->outcomes, r->n, r->trouble.server);
 		else
-			loan_settle(r->o, r->items, r->n, &r->trouble, LOAN_MESSAGE);
+			delegation_settle(r->o, r->items, r->n, &r->trouble, DELEGATION_MESSAGE);
 		r->n = 0;
 	}
 	end(r);

@@ -9,7 +9,7 @@
 
 #include "porcupined/message/message.h"
 #include "porcupined/outbound/claim.h"
-#include "porcupined/outbound/loan.h"
+#include "porcupined/outbound/delegation.h"
 #include "porcupined/outbound/relay.h"
 #include "porcupined/outbound/relay_route.h"
 #include "porcupined/mail/queue/queue.h"
@@ -101,8 +101,8 @@ static void put_back(struct relay *r, int error, const char *unsigned_why)
 		outcomes[i] = outcomes[0];
 	/* A read uses every replica, but another node may have the key. */
 	if (unsigned_why)
-		loan_settle(r->o, r->items, r->n, &(struct attempt){ outcomes[0], .need = relay_tls_need(r) },
-			    LOAN_MESSAGE);
+		delegation_settle(r->o, r->items, r->n, &(struct attempt){ outcomes[0], .need = relay_tls_need(r) },
+				  DELEGATION_MESSAGE);
 	else
 		settle(r->o, r->items, outcomes, r->n, "");
 	r->n = 0;

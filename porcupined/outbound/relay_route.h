@@ -10,7 +10,7 @@ const char *relay_next_hop(const struct relay *r);
 enum queue_tls relay_tls(const struct relay *r);
 /* What another node must demand at least, if it sends in place of this relay. */
 struct tls_need relay_tls_need(const struct relay *r);
-/* Whether this connection proves as much as the owner of each borrowed item demands. */
+/* Whether this connection proves as much as the owner of each delegated item demands. */
 bool relay_meets_needs(const struct relay *r);
 /* Returns the user to log in as, or NULL. */
 const char *relay_user(const struct relay *r);

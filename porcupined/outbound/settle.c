@@ -285,7 +285,7 @@ static bool outcome_is_decision(const struct smtp_outcome *outcome)
 	return outcome->fate == SMTP_FATE_TAKEN || (outcome->fate == SMTP_FATE_REFUSED && outcome->code);
 }
 
-/* The owner of a borrowed item decides on its next attempt, and on its end. */
+/* The owner of a delegated item decides on its next attempt, and on its end. */
 static void reply_keep(struct item *item, const struct smtp_outcome *outcome, const char *server)
 {
 	free(item->reply);
@@ -307,7 +307,7 @@ void settle(struct outbound *o, struct item **items, const struct smtp_outcome *
 		struct queue_failure result;
 		enum course course;
 
-		if (outcomes && item->queue->borrowed && !outcome_is_decision(&outcomes[i])) {
+		if (outcomes && item->queue->delegated && !outcome_is_decision(&outcomes[i])) {
 			reply_keep(item, &outcomes[i], server);
 			continue;
 		}

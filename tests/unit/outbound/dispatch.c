@@ -10,7 +10,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/outbound/claim.h"
-#include "porcupined/outbound/loan.h"
+#include "porcupined/outbound/delegation.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tests/unit/keel/suite.h"
 
@@ -59,8 +59,8 @@ void settle(struct outbound *out, struct item **items, const struct smtp_outcome
 		dispatch_release(items[i], now + 300);
 }
 
-void loan_settle(struct outbound *out, struct item **items, size_t n, const struct attempt *failure,
-		 enum loan_scope scope)
+void delegation_settle(struct outbound *out, struct item **items, size_t n, const struct attempt *failure,
+		       enum delegation_scope scope)
 {
 	settle(out, items, NULL, n, failure->server);
 }

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Mail that this node cannot send is lent to another node, which makes one attempt; see borrow.h for its side. The
- * items stay busy meanwhile, and both tries count as one attempt. Outbound thread only.
+ * Mail that this node cannot send is delegated to another node, which makes one attempt; see delegate.h for its side.
+ * The items stay busy meanwhile, and both tries count as one attempt. Outbound thread only.
  */
-#ifndef PORCUPINED_OUTBOUND_LOAN_H
-#define PORCUPINED_OUTBOUND_LOAN_H
+#ifndef PORCUPINED_OUTBOUND_DELEGATION_H
+#define PORCUPINED_OUTBOUND_DELEGATION_H
 
 #include <string.h>
 
 #include "porcupined/outbound/dispatch.h"
 
-enum loan_scope {
-	LOAN_MESSAGE,     /* the failure may be this message's alone */
-	LOAN_DESTINATION, /* no server has begun a session */
+enum delegation_scope {
+	DELEGATION_MESSAGE,     /* the failure may be this message's alone */
+	DELEGATION_DESTINATION, /* no server has begun a session */
 };
 
 /*
@@ -25,9 +25,9 @@ static inline bool outcome_may_be_local(const struct smtp_outcome *outcome)
 }
 
 /* As settle() with one outcome for all items, but after another node has tried if that may help. */
-void loan_settle(struct outbound *outbound, struct item **items, size_t n, const struct attempt *failure,
-		 enum loan_scope scope);
+void delegation_settle(struct outbound *outbound, struct item **items, size_t n, const struct attempt *failure,
+		       enum delegation_scope scope);
 /* After the post box has run for the last time, and before dispatch_free(). */
-void loans_free(struct outbound *outbound);
+void delegations_free(struct outbound *outbound);
 
 #endif

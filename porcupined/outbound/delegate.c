@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/outbound/borrow.h"
+#include "porcupined/outbound/delegate.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -27,7 +27,7 @@ static void text_decode(struct keel_cursor *in, char *out, size_t size)
 	snprintf(out, size, "%.*s", text ? (int)len : 0, text ? (const char *)text : "");
 }
 
-void borrow_entry_encode(const struct item *item, struct tls_need need, struct keel_buffer *out)
+void delegate_entry_encode(const struct item *item, struct tls_need need, struct keel_buffer *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer envelope = { 0 };
 	const struct store_message *message = &item->message;
@@ -79,15 +79,15 @@ static char *entry_decode(struct keel_cursor *in, struct tls_need *need, uint16_
 	return envelope ? memcpy(envelope, text, len) : NULL;
 }
 
-static void result_encode(struct keel_buffer *out, enum borrow_state state, const struct item *item)
+static void result_encode(struct keel_buffer *out, enum delegate_state state, const struct item *item)
 {
 	const struct smtp_outcome *outcome;
 
 	keel_buffer_putc(out, state);
-	if (state == BORROW_OPEN)
+	if (state == DELEGATE_OPEN)
 		return;
-	keel_buffer_le64(out, item && state != BORROW_SETTLED && claim_is_own(item) ? item->claimed_at : 0);
-	if (!item || state != BORROW_DEFERRED)
+	keel_buffer_le64(out, item && state != DELEGATE_SETTLED && claim_is_own(item) ? item->claimed_at : 0);
+	if (!item || state != DELEGATE_DEFERRED)
 		return;
 	outcome = &item->reply->outcome;
 	keel_buffer_le16(out, outcome->code);
@@ -96,17 +96,17 @@ static void result_encode(struct keel_buffer *out, enum borrow_state state, cons
 	text_encode(out, item->reply->server, strlen(item->reply->server));
 }
 
-bool borrow_result_decode(struct keel_cursor *in, struct borrow_result *result)
+bool delegate_result_decode(struct keel_cursor *in, struct delegate_result *result)
 {
 	struct smtp_outcome *outcome = &result->reply.outcome;
 	const unsigned state = keel_cursor_u8(in);
 
-	if (state > BORROW_UNTRIED)
+	if (state > DELEGATE_UNTRIED)
 		return false;
-	*result = (struct borrow_result){ .state = state, .reply.outcome.fate = SMTP_FATE_LATER };
-	if (state != BORROW_OPEN)
+	*result = (struct delegate_result){ .state = state, .reply.outcome.fate = SMTP_FATE_LATER };
+	if (state != DELEGATE_OPEN)
 		result->claimed_at = keel_cursor_le64(in);
-	if (state == BORROW_DEFERRED) {
+	if (state == DELEGATE_DEFERRED) {
 		outcome->code = keel_cursor_le16(in);
 		text_decode(in, outcome->status, sizeof(outcome->status));
 		text_decode(in, outcome->text, sizeof(outcome->text));
@@ -120,7 +120,7 @@ bool borrow_result_decode(struct keel_cursor *in, struct borrow_result *result)
 /* Returns NULL if out of memory. */
 static struct outbound_queue *queue_get(struct outbound *outbound, const struct store_id *id, uint16_t bucket)
 {
-	struct outbound_queue *queue = outbound->borrowed;
+	struct outbound_queue *queue = outbound->delegated;
 
 	while (queue && memcmp(&queue->account.id, id, sizeof(*id)) != 0)
 		queue = queue->next;
@@ -129,11 +129,11 @@ static struct outbound_queue *queue_get(struct outbound *outbound, const struct 
 	queue = malloc(sizeof(*queue));
 	if (!queue)
 		return NULL;
-	*queue = (struct outbound_queue){ .next = outbound->borrowed,
+	*queue = (struct outbound_queue){ .next = outbound->delegated,
 					  .account = { .id = *id, .bucket = bucket },
 					  .ready = UINT64_MAX,
-					  .borrowed = true };
-	outbound->borrowed = queue;
+					  .delegated = true };
+	outbound->delegated = queue;
 	return queue;
 }
 
@@ -144,24 +144,24 @@ static bool item_is_in_use(const struct item *item)
 }
 
 /* Takes over the envelope. */
-static enum borrow_state entry_add(struct outbound *outbound, uint16_t bucket, const struct store_message *message,
-				   char *envelope, struct tls_need need)
+static enum delegate_state entry_add(struct outbound *outbound, uint16_t bucket, const struct store_message *message,
+				     char *envelope, struct tls_need need)
 {
-	const uint64_t key = mail_queue_number(message) | DISPATCH_BORROWED;
+	const uint64_t key = mail_queue_number(message) | DISPATCH_DELEGATED;
 	struct outbound_queue *queue = queue_get(outbound, &message->mailbox, bucket);
 	struct item *item = dispatch_find(outbound, key);
 	int ret;
 
-	/* It is left from a loan that its owner has given up. */
+	/* It is left from a delegation that its owner has given up. */
 	if (item && !item_is_in_use(item))
 		dispatch_remove(outbound, item);
 	if (!queue) {
 		free(envelope);
-		return BORROW_UNTRIED;
+		return DELEGATE_UNTRIED;
 	}
 	ret = dispatch_add(outbound, queue, message, envelope, envelope + strlen(envelope) + 1);
 	if (ret && ret != -EEXIST)
-		return BORROW_UNTRIED;
+		return DELEGATE_UNTRIED;
 	item = dispatch_find(outbound, key);
 	item->polled = dispatch_now();
 	item->need = need;
@@ -169,10 +169,10 @@ static enum borrow_state entry_add(struct outbound *outbound, uint16_t bucket, c
 	item->domain_held = false;
 	if (!item_is_in_use(item))
 		dispatch_release(item, 0);
-	return BORROW_OPEN;
+	return DELEGATE_OPEN;
 }
 
-void borrow_answer_lend(struct outbound *outbound, struct keel_cursor *in, struct keel_buffer *answer)
+void delegate_answer_entries(struct outbound *outbound, struct keel_cursor *in, struct keel_buffer *answer)
 {
 	if (outbound->draining || mail_writable(outbound->node->mail) == -EROFS)
 		return;
@@ -190,36 +190,36 @@ void borrow_answer_lend(struct outbound *outbound, struct keel_cursor *in, struc
 	dispatch_soon(outbound);
 }
 
-static enum borrow_state item_state(const struct item *item)
+static enum delegate_state item_state(const struct item *item)
 {
 	if (!item || item->over)
-		return BORROW_SETTLED;
+		return DELEGATE_SETTLED;
 	if (item->busy || item->listed)
-		return BORROW_OPEN;
+		return DELEGATE_OPEN;
 	if (!item->reply)
-		return BORROW_UNTRIED;
-	return item->reply->outcome.code / 100 == 4 ? BORROW_DEFERRED : BORROW_FAILED;
+		return DELEGATE_UNTRIED;
+	return item->reply->outcome.code / 100 == 4 ? DELEGATE_DEFERRED : DELEGATE_FAILED;
 }
 
-void borrow_answer_results(struct outbound *outbound, struct keel_cursor *in, struct keel_buffer *answer)
+void delegate_answer_results(struct outbound *outbound, struct keel_cursor *in, struct keel_buffer *answer)
 {
 	keel_buffer_le64(answer, outbound->incarnation);
 	while (keel_cursor_left(in) >= sizeof(uint64_t)) {
-		struct item *item = dispatch_find(outbound, keel_cursor_le64(in) | DISPATCH_BORROWED);
-		const enum borrow_state state = item_state(item);
+		struct item *item = dispatch_find(outbound, keel_cursor_le64(in) | DISPATCH_DELEGATED);
+		const enum delegate_state state = item_state(item);
 
 		result_encode(answer, state, item);
 		if (!item)
 			continue;
 		item->polled = dispatch_now();
-		if (state != BORROW_OPEN && !item_is_in_use(item))
+		if (state != DELEGATE_OPEN && !item_is_in_use(item))
 			dispatch_remove(outbound, item);
 	}
 }
 
-void borrow_expire(struct outbound *outbound)
+void delegate_expire(struct outbound *outbound)
 {
-	for (const struct outbound_queue *queue = outbound->borrowed; queue; queue = queue->next) {
+	for (const struct outbound_queue *queue = outbound->delegated; queue; queue = queue->next) {
 		KEEL_AUTO_FREE struct item **items = NULL;
 		size_t n;
 
@@ -235,12 +235,12 @@ void borrow_expire(struct outbound *outbound)
 	}
 }
 
-void borrow_exit(struct outbound *outbound)
+void delegate_exit(struct outbound *outbound)
 {
-	while (outbound->borrowed) {
-		struct outbound_queue *queue = outbound->borrowed;
+	while (outbound->delegated) {
+		struct outbound_queue *queue = outbound->delegated;
 
-		outbound->borrowed = queue->next;
+		outbound->delegated = queue->next;
 		free(queue);
 	}
 }
