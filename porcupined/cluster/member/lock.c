@@ -12,7 +12,7 @@ struct member_lock {
 	struct member *member;
 	LIST_ENTRY(member_lock) link;
 	struct store_id account;
-	uint64_t group, number, deadline, sent_time;
+	uint64_t group, number, start_time, deadline, sent_time;
 	uint64_t awaited[CLUSTER_REPLICAS_MAX]; /* nodes; 0 once they have answered */
 	mail_cluster_done_fn done;
 	void *arg;
@@ -26,9 +26,12 @@ static void lock_end(struct member_lock *lock, int error)
 }
 
 /* A peer that is heard through a relay still answers. */
-static bool peer_may_answer(struct member_peer *peer)
+static bool peer_may_answer(struct member_peer *peer, uint64_t waited_ms)
 {
 	if (!peer || !member_peer_is_up(peer))
+		return false;
+	/* Such a node may go on sending statuses although it hears nothing. */
+	if (peer->report.flags & CLUSTER_NODE_OUT && waited_ms >= REPEAT_MS)
 		return false;
 	return member_peer_await(peer) || peer->contact.relayed;
 }
@@ -53,7 +56,7 @@ static void lock_review(struct member_lock *lock)
 	for (unsigned i = 0; i < CLUSTER_REPLICAS_MAX; i++) {
 		struct member_peer *peer = member_peer_find(lock->member, lock->awaited[i]);
 
-		if (!peer_may_answer(peer)) {
+		if (!peer_may_answer(peer, lock->member->now - lock->start_time)) {
 			lock->awaited[i] = 0;
 			continue;
 		}
@@ -73,6 +76,7 @@ static void lock_start(struct keel_post *post)
 
 	member_check_thread(member);
 	lock->number = ++member->lock_number; /* opaque to the peer */
+	lock->start_time = member->now;
 	lock->deadline = member->now + member->options.timeout_ms;
 	LIST_INSERT_HEAD(&member->locks, lock, link);
 	for (unsigned i = 0; placement && i < placement->count; i++)
