@@ -10,6 +10,7 @@ import sys
 
 import cluster_trial
 from cluster_aims import AimedFaults
+from cluster_damage import DamagingFaults
 from cluster_moves import MovingFaults
 from cluster_outbound import OutboundFaults
 from cluster_renames import RenamingFaults
@@ -35,6 +36,7 @@ SETTINGS = {
 	"store.compress": (False, False, True),
 	"loops": (1, 1, 2),
 }
+NEW_SETTINGS = {"store.scrub_period": (None, "60s")}  # that the previous release would refuse
 SIZES = (3, 3, 4, 5, 5)
 PAUSES = (0.3, 1, 1, 2)
 SIZE_WEIGHTS = ((1, 0, 0), (1, 0, 0), (97, 3, 0), (96, 3, 1))
@@ -47,8 +49,10 @@ KINDS_OTHER = 5  # a few kinds, each repeated, reach states that an even mix doe
 def faults_class_build(rng, nodes):
 	"""Returns the class, and the choices that it has."""
 	size, clients = rng.choice(SIZES), rng.choice(("mail", *CLIENTS))
-	bases = (*CLIENTS[clients], *([UpgradingFaults] if UpgradingFaults.PROGRAM else []), AimedFaults)
+	bases = (*CLIENTS[clients], UpgradingFaults if UpgradingFaults.PROGRAM else DamagingFaults, AimedFaults)
 	chosen = {name: rng.choice(values) for name, values in SETTINGS.items()}
+	if not UpgradingFaults.PROGRAM:
+		chosen.update({name: rng.choice(values) for name, values in NEW_SETTINGS.items()})
 	members = {"SIZE": nodes or size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
 		   "TIMED": rng.random() < TIMED_SHARE}
 	weights = {"SIZE_WEIGHTS": rng.choice(SIZE_WEIGHTS)}

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Faults that lose data which a node has synced. The node must get it back from its peers before the next fault."""
+import glob
+import json
+import os
+import shutil
+
+from cluster_changes import ChangingFaults
+from osnc import damage
+
+# The index is mapped, so damage under a running node may rightly end its process.
+FILES_IN_USE = ("log/*.seg", "log/*.seg", "journal/*.journal", "journal/*.journal", "MANIFEST", "cluster/map")
+FILES_AT_REST = (*FILES_IN_USE, "index/data.mdb")
+
+
+def place_choose(rng, node, pattern):
+	"""Returns a file that matches at any depth, and an offset before its trailing zeros; or None."""
+	places = []
+	for path in sorted(glob.glob(os.path.join(node.store, "**", pattern), recursive=True)):
+		with open(path, "rb") as file:
+			if used := len(file.read().rstrip(b"\0")):
+				places.append((path, rng.randrange(used)))
+	return rng.choice(places) if places else None
+
+
+class DamagingFaults(ChangingFaults):
+	KINDS = (*ChangingFaults.KINDS, "rot", "rollback")
+
+	def __init__(self, *arguments):
+		super().__init__(*arguments)
+		self.damagers = {}
+
+	def repair_await(self, victim):
+		def is_intact():
+			found = json.loads(victim.ctl("--json", "scrub", check=False).stdout or "{}")
+			return not found.get("findings", True) and not found["notes"]
+
+		self.cluster.wait_healthy()
+		self.cluster.wait(f"a clean scrub on {victim}", lambda: is_intact() or self.dwell(2))
+
+	def rot(self, victim):
+		"""Blocks of a running, stopped or killed node are damaged. Its start then examines what no client has read."""
+		state = self.rng.choice(("pause", "stop", "kill"))
+		patterns = FILES_IN_USE if state == "pause" else FILES_AT_REST
+		getattr(victim, state)()
+		if victim not in self.damagers:
+			self.damagers[victim] = damage.Disk(victim)
+		for _ in range(self.rng.randint(1, 3)):
+			kind = self.rng.choice(damage.KINDS)
+			if place := place_choose(self.rng, victim, self.rng.choice(patterns)):
+				print(f" [{state}, {kind} {os.path.relpath(place[0], victim.store)} at {place[1]}]", end="", flush=True)
+				self.damagers[victim].damage(kind, *place)
+		if state == "pause":
+			victim.resume()
+			self.dwell(3)
+			victim.stop()
+		self.disks[victim].shadow_reset()
+		victim.start()
+		self.repair_await(victim)
+
+	def rollback(self, victim):
+		"""The machine returns to a snapshot of its disk."""
+		snapshot = os.path.join(victim.directory, "snapshot")
+		victim.pause()
+		shutil.copytree(victim.store, snapshot)
+		victim.resume()
+		self.dwell(self.rng.choice((0.5, 5)))
+		victim.wipe()
+		shutil.copytree(snapshot, victim.store, dirs_exist_ok=True)
+		shutil.rmtree(snapshot)
+		self.disks[victim].shadow_reset()
+		victim.start()
+		self.repair_await(victim)
