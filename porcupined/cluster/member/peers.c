@@ -377,6 +377,7 @@ void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bo
 	peer_detach(peer, NULL);
 	peer->link = peer_link_new(member->base, stream, &ops, peer);
 	peer->dialed = dialed;
+	peer->version = 0; /* it may have returned to an earlier release */
 	peer->linked_time = peer->heard_time = member->now;
 	peer->expect_time = peer->map_time = peer->missed_time = 0;
 	member->routes_changed = true;
