@@ -134,10 +134,10 @@ static int candidate_read(struct matcher *matcher, struct candidate *candidate)
 	if (!ret)
 		ret = restore_message_digest(matcher->restore->admin->mail, matcher->account, &candidate->message,
 					     digest);
-	if (ret && ret != -ENOENT && ret != -EBADMSG && ret != -EIO)
+	if (ret && ret != -ENOENT && ret != -EBADMSG)
 		return ret;
 	candidate->digest = digest;
-	candidate->error = ret == -EIO ? -EBADMSG : ret;
+	candidate->error = ret;
 	return 0;
 }
 

@@ -118,8 +118,10 @@ static enum store_answer search_run(struct search *search)
 	for (size_t i = 0; !ret && i < n; i++) {
 		struct segment *segment = segment_pin(table, ids[i]);
 
-		if (!segment)
+		if (!segment) {
+			ret = errno == ENOENT || errno == EIO ? 0 : -errno;
 			continue;
+		}
 		ret = search_segment(search, segment);
 		segment_unpin(table, segment);
 	}
@@ -172,10 +174,12 @@ static enum store_answer part_answer(struct store *store, const struct index_bod
 		return STORE_ANSWER_UNKNOWN;
 	ret = segment_read(&store->segments, segment, body->offset + RECORD_HEADER + from, data->data + data->len, n);
 	segment_unpin(&store->segments, segment);
-	if (ret) {
+	if (ret == -EIO || ret == -EBADMSG) {
 		segment_suspect(&store->segments, body->segment);
 		return STORE_ANSWER_ABSENT;
 	}
+	if (ret)
+		return STORE_ANSWER_UNKNOWN;
 	data->len += n;
 	return STORE_ANSWER_FOUND;
 }

@@ -89,7 +89,7 @@ int store_reader_open(struct store *store, const struct store_message *message, 
 		}
 		if ((r == -ENOENT || r == -EIO) && store->config.peers)
 			r = 0;
-		if (r == -ENOENT || record_octets(reader->body.length) < 0)
+		if (r == -ENOENT || r == -EIO || record_octets(reader->body.length) < 0)
 			r = -EBADMSG;
 		if (r)
 			store_reader_free(&reader);
@@ -158,10 +158,8 @@ static int fill(struct store_reader *r, size_t n, bool may_block)
 			continue;
 		if (got < 0 && errno == EOPNOTSUPP && !may_block)
 			return -EAGAIN;
-		if (got < 0 && errno == EIO) {
-			damaged(r, "I/O error");
-			return -EIO;
-		}
+		if (got < 0 && errno == EIO)
+			return damaged(r, "I/O error");
 		if (got < 0)
 			return -errno;
 		if (!got)

@@ -98,13 +98,15 @@ static void repair_record_outcome(struct store *store, struct segment *segment, 
 
 static void repair_fail(struct store *store, struct segment_repair *repair, int error)
 {
+	const bool passes = error == -ENOMEM || error == -ENOSPC || error == -EDQUOT || error == -EMFILE;
+
 	keel_log(KEEL_LOG_ERROR, "store: cannot repair a segment", "store", store->path, "segment",
 		 KEEL_N(repair->segment.id), "error", strerror(-error), NULL);
 	if (repair->report)
 		keel_buffer_printf(repair->report, "segment %016" PRIx64 ": cannot be repaired: %s\n",
 				   repair->segment.id, strerror(-error));
 	/* A disk that refuses the write needs new files. */
-	repair->damage = (struct segment_damage){ .waiting = error == -ENOMEM, .gaps = error != -ENOMEM };
+	repair->damage = (struct segment_damage){ .waiting = passes, .gaps = !passes };
 	repair->found += !repair->found;
 	repair->repaired = 0;
 }

@@ -25,7 +25,7 @@ struct donor {
 struct donor_list {
 	uint64_t group;
 	struct keel_buffer donors;
-	bool opening; /* the group's store is about to be open */
+	bool opening; /* the group, or its open store, is still to come */
 };
 
 static void donors_get(struct member *member, void *arg)
@@ -41,15 +41,15 @@ static void donors_get(struct member *member, void *arg)
 			donor = (struct donor){ group->id, group->store->replica.store, &group->store->refs };
 		if (donor.store && !keel_buffer_append(&list->donors, &donor, sizeof(donor)))
 			++*donor.refs;
-		if (!donor.store && group->id == list->group)
-			list->opening = !active && !group->repair.unopened;
+		if (group->id == list->group)
+			list->opening = !donor.store && !active && !group->repair.unopened;
 	}
 }
 
 static enum store_answer request_perform(struct member *member, uint64_t group, const struct store_request *request,
 					 struct keel_buffer *data)
 {
-	struct donor_list list = { .group = group };
+	struct donor_list list = { .group = group, .opening = true };
 	const bool listed = member_call(member, donors_get, &list) && !list.donors.failed;
 	const struct donor *donors = (const void *)list.donors.data;
 	const size_t n = list.donors.len / sizeof(*donors);

@@ -58,25 +58,17 @@ static inline int imap_content_work(struct imap_content *c, uint64_t cost)
 	return c->backend->yield(c->arg);
 }
 
-/* After such an error the command must be repeated. */
+/* The command must be repeated. The other errors: the message is expunged, is damaged, or has an unknown encoding. */
 static inline bool imap_error_is_temporary(int error)
 {
-	return error == -ENOMEM || error == -EAGAIN || error == -ETIMEDOUT || error == -ENOTCONN || error == -EMFILE;
-}
-
-/* No replica has an intact copy of the message. */
-static inline bool imap_error_is_damage(int error)
-{
-	return error == -EBADMSG || error == -EIO;
+	return error && error != -ENOENT && error != -EBADMSG && error != -EILSEQ;
 }
 
 /* Notes the result of a read on which a match depends. Only an expunged message may be left out of a result. */
 static inline void imap_content_require(struct imap_content *c, int error)
 {
-	if (imap_error_is_temporary(error))
+	if (imap_error_is_temporary(error) || error == -EBADMSG)
 		c->error = error;
-	else if (imap_error_is_damage(error))
-		c->error = -EBADMSG;
 }
 
 #endif

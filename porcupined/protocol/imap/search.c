@@ -247,7 +247,7 @@ static int thread_match_add(struct imap_searching *q, uint32_t number)
 	ret = imap_item_append(&q->content, IMAP_ITEM_THREAD, &q->item);
 	if (imap_error_is_temporary(ret))
 		return ret;
-	q->content.damaged = imap_error_is_damage(ret);
+	q->content.damaged = ret == -EBADMSG;
 	q->threads.steps = 0;
 	ret = imap_threads_add(&q->threads, ret ? &unreadable : (const void *)q->item.data, number, &q->order);
 	q->content.read += q->threads.steps * TREE_STEP_COST;

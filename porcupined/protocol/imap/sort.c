@@ -54,7 +54,7 @@ int imap_sort_key_append(const struct imap_sort *sort, struct imap_content *cont
 
 		if (imap_error_is_temporary(ret))
 			return ret;
-		content->damaged |= imap_error_is_damage(ret);
+		content->damaged |= ret == -EBADMSG;
 		if (item >= IMAP_ITEM_SUBJECT)
 			keel_buffer_putc(out, '\0');
 		else if (ret)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "porcupined/store/repair.h"
@@ -420,6 +421,23 @@ START_TEST(a_copy_does_not_carry_damage)
 }
 END_TEST
 
+START_TEST(a_peer_without_descriptors_is_no_loss)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
+	const struct store_request request = { STORE_REQUEST_ROWS, 1, 1 };
+	enum store_answer answer;
+	struct rlimit limit;
+
+	keel_close_at(&second.store->segments.rows[0]->fd);
+	ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
+	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, limit.rlim_max });
+	answer = store_request_answer(second.store, &request, &data);
+	setrlimit(RLIMIT_NOFILE, &limit);
+	ck_assert_int_eq(answer, STORE_ANSWER_UNKNOWN);
+	ck_assert_int_eq(store_request_answer(second.store, &request, &data), STORE_ANSWER_FOUND);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("store repair");
@@ -436,6 +454,7 @@ int main(void)
 	tcase_add_loop_test(cases, the_active_segment_is_repaired, 0, 2);
 	tcase_add_test(cases, a_large_body_is_verified_before_its_first_byte);
 	tcase_add_test(cases, an_unreachable_peer_is_no_loss);
+	tcase_add_test(cases, a_peer_without_descriptors_is_no_loss);
 	tcase_add_test(cases, a_lost_body_counts_until_its_message_is_deleted);
 	tcase_add_loop_test(cases, compaction_repairs_what_it_meets, 0, 2);
 	tcase_add_test(cases, a_gap_in_a_compacted_segment_needs_a_copy);

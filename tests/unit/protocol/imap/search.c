@@ -94,10 +94,12 @@ static const struct dialogue dialogues[] = {
 	"C: a SEARCH RETURN (MAX SAVE MIN) UNSEEN\nS: * ESEARCH (TAG \"a\") MIN 2 MAX 4\nS: a OK Searched\n" FOUND("$", " 2 4")
 	"C: a SEARCH RETURN (SAVE MAX COUNT) UNSEEN\nS: * ESEARCH (TAG \"a\") MAX 4 COUNT 3\nS: a OK Searched\n" FOUND("$", " 2 3 4") LOGOUT },
 { "a text that cannot be read just now fails the search",
-	BEGIN "X: fail read 11 1\nC: a SEARCH BODY morning\nS: a NO [UNAVAILABLE] Try again later\n" LOGOUT },
+	BEGIN "X: fail read 11 1\nC: a SEARCH BODY morning\nS: a NO [UNAVAILABLE] Try again later\n"
+	"X: fail read 5\nC: a SEARCH BODY morning\nS: a NO [UNAVAILABLE] Try again later\n"
+	"X: fail read 23\nC: a SEARCH BODY morning\nS: a NO [UNAVAILABLE] Try again later\n" LOGOUT },
 { "3501-6.4.4 a damaged message fails the search; an expunged one matches nothing",
 	BEGIN "X: fail read 74\nC: a SEARCH BODY morning\nS: * NO The message with UID 1 is damaged\nS: a NO [SERVERBUG] A message is damaged\n"
-	"X: fail read 5\nC: a SEARCH NOT SUBJECT x\nS: * NO The message with UID 1 is damaged\nS: a NO [SERVERBUG] A message is damaged\n"
+	"X: fail read 74\nC: a SEARCH NOT SUBJECT x\nS: * NO The message with UID 1 is damaged\nS: a NO [SERVERBUG] A message is damaged\n"
 	"X: fail message 2\nC: a SEARCH LARGER 0\nS: * SEARCH 2 3 4\nS: a OK Searched\n" LOGOUT },
 };
 /* clang-format on */
