@@ -110,8 +110,10 @@ static void replica_search(struct member *member, void *arg)
 	struct replica_search *search = arg;
 	const struct cluster_shard *shard = cluster_map_find_bucket(&member->map, search->bucket);
 	const struct cluster_replica *replica = cluster_shard_find_node(shard, member->id);
+	const struct member_group *group = member_group_find(member, shard->group);
 
-	search->due = replica && replica->state == CLUSTER_REPLICA_READY;
+	/* The repair of a broken store may take long, and the status shows it. */
+	search->due = replica && replica->state == CLUSTER_REPLICA_READY && !(group && group->phase == GROUP_BROKEN);
 }
 
 bool member_replica_is_due(struct member *member, uint16_t bucket)
