@@ -249,26 +249,6 @@ static int call_base_find(const struct enforcement *e, struct keel_buffer *error
 	return e->programs->bss->call_base ? 0 : fail(error, "cannot find the symbol __bpf_call_base", -ENOENT);
 }
 
-/* The kernel attaches LSM programs even if it never calls them. Without securityfs, the self-test notices that. */
-static int lsm_check(struct keel_buffer *error)
-{
-	FILE *file = fopen("/sys/kernel/security/lsm", "re");
-	char active[512] = "", padded[sizeof(active) + 2];
-
-	if (!file)
-		return 0;
-	if (!fgets(active, sizeof(active), file))
-		*active = '\0';
-	fclose(file);
-	active[strcspn(active, "\n")] = '\0';
-	snprintf(padded, sizeof(padded), ",%s,", active);
-	if (!*active || strstr(padded, ",bpf,"))
-		return 0;
-	keel_buffer_printf(error, "the BPF LSM is not active; add lsm=%s,bpf to the kernel command line and reboot",
-			   active);
-	return -EOPNOTSUPP;
-}
-
 static void object_claim_maps(const struct bpf_object *object)
 {
 	struct bpf_map *map;
@@ -341,9 +321,7 @@ int enforcement_open(const char *pins, unsigned sids, const struct enforcement_f
 	libbpf_set_print(quiet);
 	e->folder = -1;
 	e->pins = strdup(pins);
-	ret = e->pins ? lsm_check(error) : -ENOMEM;
-	if (!ret)
-		ret = take_folder(e, pins, &st, error);
+	ret = e->pins ? take_folder(e, pins, &st, error) : -ENOMEM;
 	if (!ret)
 		ret = load(e, pins, sids, error);
 	if (!ret) {

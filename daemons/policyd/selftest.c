@@ -1,12 +1,36 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reports the results of trial.c in the log, the unit's state, a metric and the status. */
+#include <stdio.h>
+#include <string.h>
+
 #include "daemons/policyd/manager.h"
 #include "daemons/policyd/trial.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define REMEDY \
-	"check that /sys/kernel/security/lsm lists bpf, and restart policyd; if that does not help, boot another kernel"
+#define LSM_LIST_SIZE 256
+#define REMEDY_SIZE (LSM_LIST_SIZE + 128)
+
+/* The kernel attaches LSM programs even if it never calls them. The daemon stays, as spine.ko enforces all the same. */
+static void remedy_find(char remedy[REMEDY_SIZE])
+{
+	FILE *file = fopen("/sys/kernel/security/lsm", "re");
+	char active[LSM_LIST_SIZE] = "", padded[LSM_LIST_SIZE + 2];
+
+	if (file && !fgets(active, sizeof(active), file))
+		*active = '\0';
+	if (file)
+		fclose(file);
+	active[strcspn(active, "\n")] = '\0';
+	snprintf(padded, sizeof(padded), ",%s,", active);
+	if (!*active)
+		snprintf(remedy, REMEDY_SIZE, "check that the kernel parameter lsm= lists bpf, and restart policyd");
+	else if (!strstr(padded, ",bpf,"))
+		snprintf(remedy, REMEDY_SIZE,
+			 "the BPF LSM is not active; add lsm=%s,bpf to the kernel command line and reboot", active);
+	else
+		snprintf(remedy, REMEDY_SIZE, "restart policyd; if that does not help, boot another kernel");
+}
 
 static size_t selftest_count_failures(const struct manager *m)
 {
@@ -36,8 +60,11 @@ void selftest_run(struct manager *m)
 	}
 	keel_gauge_set(&manager_metric.selftest_failures, (int64_t)selftest_count_failures(m));
 	if (failed.len) {
-		keel_log(KEEL_LOG_ERROR, "the policy is not fully enforced", "remedy", REMEDY, NULL);
-		keel_service_status(m->service, "not enforcing:%s; " REMEDY, keel_buffer_text(&failed));
+		char remedy[REMEDY_SIZE];
+
+		remedy_find(remedy);
+		keel_log(KEEL_LOG_ERROR, "the policy is not fully enforced", "remedy", remedy, NULL);
+		keel_service_status(m->service, "not enforcing:%s; %s", keel_buffer_text(&failed), remedy);
 	} else {
 		keel_service_status(m->service, "self-test passed");
 	}
@@ -59,8 +86,12 @@ void selftest_describe(const struct manager *m, json_t *answer)
 		else
 			json_object_set(unenforced, kind, result);
 	}
-	if (json_object_size(unenforced))
-		json_object_set_new(answer, "remedy", json_string(REMEDY));
+	if (json_object_size(unenforced)) {
+		char remedy[REMEDY_SIZE];
+
+		remedy_find(remedy);
+		json_object_set_new(answer, "remedy", json_string(remedy));
+	}
 	json_object_set_new(answer, "enforced", enforced);
 	json_object_set_new(answer, "unenforced", unenforced);
 }

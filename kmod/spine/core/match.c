@@ -64,6 +64,14 @@ static __u32 flow_parse_ipv6(struct spine_flow *flow, const __u8 *ip, __u32 size
 	return at;
 }
 
+/* The host discards what follows the payload, so a sender could put harmless ports there. Jumbograms have length 0. */
+static __u32 ipv6_size(const __u8 *ip, __u32 size)
+{
+	const __u32 payload = size < IPV6_HEADER ? 0 : be16_read(ip + 4);
+
+	return payload && IPV6_HEADER + payload < size ? IPV6_HEADER + payload : size;
+}
+
 static int protocol_has_ports(__u8 protocol)
 {
 	return protocol == IPPROTO_UDP || protocol == IPPROTO_TCP || protocol == IPPROTO_SCTP ||
@@ -84,6 +92,8 @@ void spine_flow_parse(struct spine_flow *flow, const __u8 *frame, __u32 size, en
 			return;
 		type = be16_read(frame + at - 2);
 	}
+	if (type == ETH_P_IPV6)
+		size = at + ipv6_size(frame + at, size - at);
 	if (type == ETH_P_IP)
 		transport = flow_parse_ipv4(flow, frame + at, size - at, side);
 	else if (type == ETH_P_IPV6)

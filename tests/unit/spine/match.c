@@ -12,7 +12,7 @@
 
 #define MACS "020000000001020000000002"
 #define IPV4(first, fragment, protocol) "0800" first "0000200000" fragment "40" protocol "0000c0000201c0000282"
-#define IPV6(next) "86dd600000000010" next "4020010db800000000000000000000000120010db8000100000000000000000002"
+#define IPV6(next) "86dd600000000100" next "4020010db800000000000000000000000120010db8000100000000000000000002"
 #define PORTS "04d20035" /* 1234 to 53 */
 #define UDP4 MACS IPV4("45", "0000", "11") PORTS
 #define OPTIONS(next) next "00000000000000"
@@ -131,6 +131,20 @@ START_TEST(a_filter_sees_a_cut_chain)
 }
 END_TEST
 
+START_TEST(ports_behind_the_payload_do_not_count)
+{
+	static const uint8_t frame[14 + 40 + 16 + 4] = {
+		[12] = 0x86, 0xdd, 0x60, [14 + 5] = 8, 60, [14 + 40] = 17, 1, [14 + 56 + 3] = 54,
+	};
+	const struct spine_matches port = { 1, { { .port_min = 53, .port_max = 53 } } };
+	struct spine_flow flow;
+
+	spine_flow_parse(&flow, frame, sizeof(frame), SPINE_DESTINATION);
+	ck_assert_uint_eq(flow.port, 0);
+	ck_assert(spine_matches_may_accept(&port, &flow));
+}
+END_TEST
+
 START_TEST(a_text_is_read_or_refused)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out = { 0 };
@@ -170,6 +184,7 @@ int main(void)
 	tcase_add_loop_test(tc, a_frame_is_classified, 0, KEEL_COUNT(frames));
 	tcase_add_loop_test(tc, a_text_is_read_or_refused, 0, KEEL_COUNT(texts));
 	tcase_add_test(tc, a_filter_sees_a_cut_chain);
+	tcase_add_test(tc, ports_behind_the_payload_do_not_count);
 	tcase_add_test(tc, the_kernel_refuses_a_malformed_class);
 	return suite_run("spine_match", tc);
 }

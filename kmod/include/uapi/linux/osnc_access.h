@@ -153,6 +153,26 @@ struct osnc_access_vector {
 	X(dev_hash_map_redirect,           bpf_redirect_map) \
 	X(cpu_map_redirect,                bpf_redirect_map) \
 	X(xsk_map_redirect,                bpf_redirect_map) \
+	X(dev_map_lookup_elem,             bpf_map_lookup_elem) \
+	X(dev_map_hash_lookup_elem,        bpf_map_lookup_elem) \
+	X(xsk_map_lookup_elem,             bpf_map_lookup_elem) \
+	X(array_of_map_lookup_elem,        bpf_map_lookup_elem) \
+	X(htab_of_map_lookup_elem,         bpf_map_lookup_elem) \
+	X(sock_map_lookup,                 bpf_map_lookup_elem) \
+	X(sock_hash_lookup,                bpf_map_lookup_elem) \
+	X(queue_stack_map_push_elem,       bpf_map_push_elem) \
+	X(bloom_map_push_elem,             bpf_map_push_elem) \
+	X(queue_map_pop_elem,              bpf_map_pop_elem) \
+	X(stack_map_pop_elem,              bpf_map_pop_elem) \
+	X(queue_map_peek_elem,             bpf_map_peek_elem) \
+	X(stack_map_peek_elem,             bpf_map_peek_elem) \
+	X(bloom_map_peek_elem,             bpf_map_peek_elem) \
+	X(bpf_for_each_array_elem,         bpf_for_each_map_elem) \
+	X(bpf_for_each_hash_elem,          bpf_for_each_map_elem) \
+	X(bpf_xdp_sk_lookup_tcp,           bpf_sk_lookup_tcp) \
+	X(bpf_xdp_sk_lookup_udp,           bpf_sk_lookup_udp) \
+	X(bpf_xdp_skc_lookup_tcp,          bpf_skc_lookup_tcp) \
+	X(bpf_xdp_check_mtu,               bpf_check_mtu) \
 	X(bpf_xdp_fib_lookup,              bpf_fib_lookup) \
 	X(bpf_xdp_event_output,            bpf_perf_event_output)
 /* clang-format on */

@@ -7,11 +7,6 @@ set -euo pipefail
 part_before_policy() {
 	sysctl -qw kernel.kptr_restrict=2 net.core.bpf_jit_harden=2 kernel.unprivileged_bpf_disabled=1 \
 		kernel.perf_event_paranoid=3
-	echo lockdown,yama,apparmor >/run/lsm
-	mount --bind /run/lsm /sys/kernel/security/lsm
-	! build/default/bin/policyd --set policy=/none 2>/run/said || fail 'a start without the BPF LSM succeeds'
-	grep -q 'add lsm=lockdown,yama,apparmor,bpf to the kernel command line' /run/said || fail "$(cat /run/said)"
-	umount /sys/kernel/security/lsm
 }
 
 part_run() {
@@ -29,4 +24,9 @@ part_run() {
 	[[ $said == 'not fully enforcing'*'not enforced: symbol: a forbidden operation succeeded'*restart* ]] ||
 		fail "$said"
 	[[ $(metrics_read) == *'\npolicyd_selftest_failures 1'* ]] || fail 'no metric reports the failure'
+
+	echo lockdown,yama >/run/lsm
+	mount --bind /run/lsm /sys/kernel/security/lsm
+	[[ $(policyctl status) == *'add lsm=lockdown,yama,bpf to the kernel command line'* ]] || fail "$(policyctl status)"
+	umount /sys/kernel/security/lsm
 }
