@@ -91,8 +91,8 @@ static void evidence_check(struct sim_replica *witness)
 		}
 		shard_evidence_fill(witness->shard, &evidence);
 		if (shard_evidence_check(node->journal, witness->group->number, &evidence))
-			sim_violate(sim, "member %" PRIu64 " takes the journal of %" PRIu64 " for outdated", witness->id,
-				    other->id);
+			sim_violate(sim, "member %" PRIu64 " takes the journal of %" PRIu64 " for outdated",
+				    witness->id, other->id);
 	}
 }
 
