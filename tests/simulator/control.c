@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The scenario's orders, as syscall(SYS_control, NAME, A, B, VALUE). osnc.simulator describes them. */
+/* The scenario's orders, as syscall(SYS_control, NAME, A, B, VALUE). osnc.fault.world describes them. */
 #include <string.h>
 
 #include "tests/simulator/call.h"

@@ -124,7 +124,7 @@ long call_file_change(struct call *call)
 	return call_pass(call);
 }
 
-/* Also sendfile(), whose callers fall back to write() if the target is not a file. */
+/* Also sendfile(). */
 long call_copy_file_range(struct call *call)
 {
 	const int target = INTEGER(call->number == SYS_sendfile ? 0 : 2);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runs a program and all its descendants in virtual time, in namespaces of their own. osnc.simulator starts it.
+ * Runs a program and its descendants in virtual time, in namespaces of their own. osnc.fault.simulator starts it.
  *
  * usage: simulator LIBRARY DIRECTORY SEED SECONDS TRACE DEBUG_HOST DEBUG_NANOSECONDS [NAME=VALUE...] COMMAND...
  *

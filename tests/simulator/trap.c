@@ -92,6 +92,8 @@ static void crash_handle(int signal, siginfo_t *info, void *context)
 
 	/* The program may recover from a fault, such as a read of a damaged mapping. */
 	if ((void *)own != SIG_DFL && (void *)own != SIG_IGN) {
+		if (self->process->actions[signal].flags & SA_RESETHAND)
+			self->process->actions[signal].handler = SIG_DFL;
 		own(signal, info, context);
 		return;
 	}
