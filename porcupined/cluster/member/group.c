@@ -166,7 +166,8 @@ static bool group_break(struct member_group *group, int error)
 	keel_log(KEEL_LOG_WARNING, "cluster: a store is damaged and waits for its repair", "group", KEEL_N(group->id),
 		 "why", error == -ENODATA ? "segments are missing or truncated" : "the store has lost records", NULL);
 	group->phase = GROUP_BROKEN;
-	group->reopening = group->cancelled = false;
+	group->reopening = false;
+	group->cancelled = false;
 	return true;
 }
 

@@ -156,25 +156,25 @@ static void answer_receive(struct member_peer *peer, const struct peer_frame *fr
 	member_queries_review(peer->member);
 }
 
+static void text_answer(struct member *member, const char *question, struct keel_buffer *answer)
+{
+	if (member_recovery_answer(member, question, answer) || member_donor_answer(member, question, answer))
+		return;
+	if (!member_room_answer(question, answer) && !member_time_answer(question, answer))
+		member->options.answer(member->options.arg, question, answer);
+}
+
 static void answer_run(struct member_task *at)
 {
 	struct answer_task *task = KEEL_CONTAINER_OF(at, struct answer_task, task);
-	const struct member_options *options = &at->member->options;
 
 	if (task->type == PEER_ROOT)
 		member_root_answer(at->member, task->question.data + sizeof(uint64_t),
 				   task->question.len - sizeof(uint64_t), &task->answer);
 	else if (task->type == PEER_VIEW)
 		member_describe_answer(at->member, &task->answer);
-	else if (member_recovery_answer(at->member, keel_buffer_text(&task->question) + sizeof(uint64_t),
-					&task->answer))
-		return;
-	else if (member_donor_answer(at->member, keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
-		return;
-	else if (member_room_answer(keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
-		return;
-	else if (!member_time_answer(keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer))
-		options->answer(options->arg, keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer);
+	else
+		text_answer(at->member, keel_buffer_text(&task->question) + sizeof(uint64_t), &task->answer);
 }
 
 static void answer_send(struct member_task *at)
