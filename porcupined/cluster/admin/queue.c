@@ -36,25 +36,27 @@ static bool transport_list(struct node *node, struct keel_buffer *peers)
 static void transport_ask(struct node *node, uint64_t peer, const struct keel_buffer *question,
 			  struct keel_buffer *answer)
 {
-	KEEL_AUTO_FREE char *text = malloc(sizeof(THREAD_QUESTION) + 2 * question->len);
+	char *text = malloc(sizeof(THREAD_QUESTION) + 2 * question->len);
 
 	if (!text)
 		return;
 	keel_hex_encode(question->data, question->len, stpcpy(text, THREAD_QUESTION));
 	member_query_node(node->member, peer, text, answer);
+	free(text);
 }
 
 static void transport_answer(const char *text, struct keel_buffer *answer)
 {
 	const size_t len = strlen(text) / 2;
-	KEEL_AUTO_FREE uint8_t *question = malloc(len + 1);
+	uint8_t *question = malloc(len + 1);
 
-	if (!question || keel_hex_decode(text, len, question))
-		return;
-	pthread_mutex_lock(&published_lock);
-	if (published.answer)
-		published.answer(published.arg, question, len, answer);
-	pthread_mutex_unlock(&published_lock);
+	if (question && !keel_hex_decode(text, len, question)) {
+		pthread_mutex_lock(&published_lock);
+		if (published.answer)
+			published.answer(published.arg, question, len, answer);
+		pthread_mutex_unlock(&published_lock);
+	}
+	free(question);
 }
 
 void queue_peers_publish(struct admin_queue queue)
