@@ -11,6 +11,7 @@
 #include "porcupined/cluster/member/copy.h"
 #include "porcupined/cluster/member/files.h"
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -147,6 +148,7 @@ static void copy_attempt(struct repair_task *work)
 	ret = copy_receive(work, &error);
 	if (!ret) {
 		work->outcome = REPAIR_COPIED;
+		keel_count(&node_metric.cluster_snapshots);
 		return;
 	}
 	keel_log_limited(&limit, KEEL_LOG_WARNING, "cluster: cannot replace a damaged store", "group",
