@@ -18,7 +18,7 @@
 /* Beside the verdicts: the helper or symbol lacks a permission, and its other name has the last word. */
 #define VERDICT_UNLISTED (OSNC_ACCESS_PENDING + 1)
 
-static const char helper_names[OSNC_HELPER_COUNT][OSNC_ACCESS_FUNCTION] = { OSNC_HELPER_NAMES };
+static const char helper_names[OSNC_HELPER_COUNT][OSNC_ACCESS_FUNCTION] = { OSNC_HELPER_NAMES() };
 
 /* The address of __bpf_call_base(), to which the immediate of a verified call is relative. */
 __u64 call_base;

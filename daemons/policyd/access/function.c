@@ -9,7 +9,7 @@
 #define X(symbol, helper) #symbol,
 static const char *const helper_symbols[] = { OSNC_HELPER_SYMBOLS(X) };
 #undef X
-static const char *const helper_names[OSNC_HELPER_COUNT] = { OSNC_HELPER_NAMES };
+static const char *const helper_names[OSNC_HELPER_COUNT] = { OSNC_HELPER_NAMES() };
 
 bool access_function_is_helper(const char *name)
 {

@@ -119,9 +119,10 @@ struct osnc_access_vector {
 /* The initializers of an array of the helpers' names, by number. Needs <linux/bpf.h>. The list is frozen. */
 #define OSNC_HELPER_NAME(name) "bpf_" #name
 #ifdef ___BPF_FUNC_MAPPER /* since Linux 6.2 */
-#define OSNC_HELPER_NAMES __BPF_FUNC_MAPPER(OSNC_HELPER_NAME)
+#define OSNC_HELPER_NAMES() __BPF_FUNC_MAPPER(OSNC_HELPER_NAME)
 #else
-#define OSNC_HELPER_NAMES __BPF_FUNC_MAPPER(OSNC_HELPER_NAME)[210] = "bpf_cgrp_storage_get", "bpf_cgrp_storage_delete",
+#define OSNC_HELPER_NAMES() \
+	__BPF_FUNC_MAPPER(OSNC_HELPER_NAME)[210] = "bpf_cgrp_storage_get", "bpf_cgrp_storage_delete",
 #endif
 #define OSNC_HELPER_COUNT 212
 
