@@ -283,6 +283,11 @@ int BPF_PROG(on_program_load_6_1, struct bpf_prog_aux *aux)
 SEC("?fentry/bpf_prog_calc_tag")
 int BPF_PROG(on_program_text_6_1, struct bpf_prog *program)
 {
+	const struct helper_calls *calls = helper_calls_get(0);
+
+	/* The JIT calls it again for each function of the verified program. */
+	if (calls && calls->program)
+		return 0;
 	if (get_state())
 		helper_calls_scan(program);
 	return 0;

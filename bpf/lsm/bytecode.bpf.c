@@ -103,7 +103,8 @@ int BPF_PROG(on_instructions, struct bpf_prog *program)
 	if (!s || !unlisted_get(s->copy))
 		return 0;
 	load = load_get(BPF_LOCAL_STORAGE_GET_F_CREATE);
-	if (!load)
+	/* the JIT calls it again for each function of the verified program */
+	if (!load || load->program)
 		return 0;
 	load->follows_btf_load = false;
 	sha256_begin(&load->hash,

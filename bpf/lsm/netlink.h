@@ -108,8 +108,15 @@ enum setting {
 /* Sets *@device to the index of the one device that the buffer can affect, or to 0. */
 static enum setting read_setting(struct sk_buff *buffer, __u32 *device)
 {
-	struct walk walk = { .at = (__u64)BPF_CORE_READ(buffer, data) };
+	static const struct walk start = { 0 };
+	struct walk walk;
 
+	/*
+	 * Linux 6.1 verifies only the first call of a callback, and removes the branches that it does not take. Zeros
+	 * that the verifier cannot see keep those of the later calls.
+	 */
+	bpf_probe_read_kernel(&walk, sizeof(walk), &start);
+	walk.at = (__u64)BPF_CORE_READ(buffer, data);
 	walk.end = walk.at + BPF_CORE_READ(buffer, len);
 	bpf_loop(STEPS, step, &walk, 0);
 	*device = walk.done && !walk.vague ? walk.device : 0;

@@ -23,7 +23,8 @@ part_run() {
 	expect 'a message without an index' good "$(/run/attempt attach-named up0)"
 
 	[[ -d /sys/module/spine ]] || insmod "$modules/spine.ko"
-	activate 'domain own = extension; type network = device;' 'allow system, own network, bpf : *;'
+	# The program has a function, which the JIT hashes too.
+	activate 'domain own = extension; type network = device, bytecode;' 'allow system, own network, bpf : *;'
 	ip link add first link up0 type spine
 	ip link set first xdpdrv object build/bpf/tests/vm/xdp/lists.bpf.o section xdp 2>/run/said ||
 		fail "$(cat /run/said)"
