@@ -7,6 +7,7 @@
 #include "tools/lib/keel/cursor.h"
 
 #define MARK_HEAD_SIZE (sizeof(struct store_id) + 8) /* all but the time */
+#define AHEAD_SECONDS 3600
 
 struct mark {
 	uint32_t uidnext;
@@ -65,7 +66,7 @@ int retention_marks_renew(const struct keel_buffer *marks, const struct retentio
 		if (mark.uidnext <= covered)
 			continue;
 		/* The mark is from a clock that was ahead. */
-		if (mark.time > time->stamp + CLOCK_GAP_MIN)
+		if (mark.time > time->stamp + AHEAD_SECONDS)
 			mark.time = time->stamp;
 		mark_append(out, mailbox, &mark);
 		covered = mark.uidnext;

@@ -44,7 +44,7 @@ static enum job_outcome expiry_step(struct job_step *step)
 	if (!*has_waited) {
 		*has_waited = true;
 		/* Any other start waits only for the elections, or a node that restarts often would never erase. */
-		if (expiry.sweep.clock.now - expiry.sweep.clock.first > CLOCK_GAP_MIN)
+		if (expiry.sweep.clock.now - expiry.sweep.clock.first > INTERVAL_MAX_MS / 1000)
 			step->pause_ms = RETRY_MS;
 		return JOB_IDLE;
 	}

@@ -22,12 +22,17 @@ static void gap_append(struct clock_reading *reading, struct clock_gap gap)
 {
 	size_t shortest = 0;
 
-	if (gap_length(gap) <= CLOCK_GAP_MIN)
+	if (gap_length(gap) <= CLOCK_TOLERANCE)
 		return;
 	if (reading->n == CLOCK_GAPS_MAX) {
 		for (size_t i = 1; i < reading->n; i++)
 			if (gap_length(reading->gaps[i]) < gap_length(reading->gaps[shortest]))
 				shortest = i;
+		/* Moving a gap to a later time makes no age greater. */
+		if (shortest + 1 < reading->n)
+			reading->gaps[shortest + 1].from -= gap_length(reading->gaps[shortest]);
+		else
+			gap.from -= gap_length(reading->gaps[shortest]);
 		reading->n--;
 		memmove(reading->gaps + shortest, reading->gaps + shortest + 1, (reading->n - shortest) * sizeof(gap));
 	}

@@ -12,8 +12,8 @@
 
 #include "tools/lib/keel/buffer.h"
 
-#define CLOCK_GAP_MIN 3600 /* a restart or a correction up to this long counts as time */
-#define CLOCK_GAPS_MAX 16  /* then the shortest is forgotten */
+#define CLOCK_TOLERANCE 300 /* a restart, a correction or a skew up to this long counts as time */
+#define CLOCK_GAPS_MAX 16   /* then the shortest joins its successor */
 
 struct clock_gap {
 	uint64_t from, to;

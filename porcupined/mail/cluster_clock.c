@@ -6,8 +6,6 @@
 
 #include "tools/lib/keel/clock.h"
 
-#define TOLERANCE_SECONDS 300
-
 static _Atomic int64_t boot_time;     /* of this machine, by the cluster's time; 0: unknown */
 static _Atomic int64_t awaited_until; /* an uptime */
 
@@ -26,7 +24,7 @@ static int64_t skew_measure(int64_t now)
 {
 	const int64_t boot = boot_time, skew = now - (boot + uptime_read());
 
-	return boot && llabs(skew) > TOLERANCE_SECONDS ? skew : 0;
+	return boot && llabs(skew) > CLOCK_TOLERANCE ? skew : 0;
 }
 
 uint64_t cluster_clock_latest(void)

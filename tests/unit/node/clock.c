@@ -12,7 +12,7 @@ START_TEST(jump_ages_nothing_and_later_terms_run)
 
 	ck_assert_uint_eq(clock_reading_age(&clock, START), 0);
 	clock_reading_advance(&clock, START, 5);
-	clock_reading_advance(&clock, START + DAY, DAY - CLOCK_GAP_MIN);
+	clock_reading_advance(&clock, START + DAY, DAY - CLOCK_TOLERANCE);
 	ck_assert_uint_eq(clock_reading_age(&clock, START), DAY);
 	clock_reading_advance(&clock, START + 400 * DAY, 0);
 	clock_reading_advance(&clock, START + 402 * DAY, 2 * DAY);
@@ -23,6 +23,22 @@ START_TEST(jump_ages_nothing_and_later_terms_run)
 	clock_reading_advance(&clock, START + 9 * DAY, 6 * DAY);
 	ck_assert_uint_eq(clock_reading_age(&clock, START), 7 * DAY);
 	ck_assert_uint_eq(clock_reading_age(&clock, START + 401 * DAY), 0);
+}
+END_TEST
+
+START_TEST(small_steps_never_add_up_to_an_age)
+{
+	struct clock_reading clock = { START };
+	uint64_t times[4 * CLOCK_GAPS_MAX];
+	const size_t n = sizeof(times) / sizeof(*times);
+
+	for (size_t i = 0; i < n; i++) {
+		times[i] = clock.now;
+		clock_reading_advance(&clock, clock.now + 60 + 600 + i * 37 % 11 * 60, 60);
+	}
+	ck_assert_uint_eq(clock_reading_age(&clock, START), n * 60);
+	for (size_t i = 0; i < n; i++)
+		ck_assert_uint_le(clock_reading_age(&clock, times[i]), (n - i) * 60);
 }
 END_TEST
 
@@ -86,7 +102,7 @@ START_TEST(many_outages_keep_the_longest_gap_and_its_encoding)
 	clock_reading_advance(&clock, START + 400 * DAY, 0);
 	for (unsigned i = 0; i < 2 * CLOCK_GAPS_MAX; i++)
 		clock_reading_advance(&clock, clock.now + DAY, DAY / 2);
-	ck_assert_uint_lt(clock_reading_age(&clock, START), DAY * 2 * CLOCK_GAPS_MAX);
+	ck_assert_uint_eq(clock_reading_age(&clock, START), DAY * CLOCK_GAPS_MAX);
 	clock_reading_encode(&clock, &file);
 	ck_assert(clock_reading_decode(&read, file.data, file.len));
 	ck_assert_mem_eq(&read, &clock, sizeof(read));
@@ -104,6 +120,7 @@ int main(void)
 	TCase *tc = tcase_create("clock");
 
 	tcase_add_test(tc, jump_ages_nothing_and_later_terms_run);
+	tcase_add_test(tc, small_steps_never_add_up_to_an_age);
 	tcase_add_test(tc, correction_of_a_slow_clock_ages_nothing);
 	tcase_add_test(tc, only_time_that_no_node_has_measured_stays_a_gap);
 	tcase_add_test(tc, new_node_adopts_the_gaps_and_closes_none);
