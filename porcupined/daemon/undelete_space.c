@@ -22,6 +22,7 @@
 #define COUNT_EVERY_MS 5000
 #define UNUSED_COUNT_EVERY_MS 600000
 #define WARNING_MS 86400000
+#define RECLAIM_PAUSES 3
 #define COMPACT_MIN_DEAD 1     /* percent: deleted mail is spread thinly over old segments */
 #define HEADROOM_MIN (4 << 20) /* a member needs this above the reserve for its journal */
 
@@ -243,6 +244,7 @@ static enum job_outcome disk_relieve(struct job_step *step, struct space_job *jo
 	const bool was_short = job->shortfall;
 	/* Before the compaction, so that whatever another node erases meanwhile is chosen again, and nothing more. */
 	const int ret = was_short ? relief_survey(&relief) : 0;
+	const uint64_t start = mail_now();
 	uint64_t available;
 
 	step->pause_ms = SLOW_TICK_MS;
@@ -252,6 +254,8 @@ static enum job_outcome disk_relieve(struct job_step *step, struct space_job *jo
 	}
 	/* Space that is dead already costs no mail. */
 	undelete_stores_each(step->node, store_reclaim, &relief);
+	/* A pass of compaction reads each store's whole index. */
+	step->pause_ms = MAX(SLOW_TICK_MS, RECLAIM_PAUSES * (mail_now() - start));
 	available = disk_free();
 	/* While a backup or a copy of a replica pauses compaction, erasing would free nothing. */
 	if (available >= disk.needed || relief.compaction_error) {

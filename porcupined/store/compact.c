@@ -301,6 +301,7 @@ static int candidates(struct store *store, unsigned min_dead, struct keel_buffer
 		index_get(&store->index, txn, INDEX_SEGMENT, &ids[i], sizeof(ids[i]), &row, sizeof(row), NULL, NULL);
 		c = (struct candidate){ .id = ids[i],
 					.live = row.total > row.dead ? row.total - row.dead : 0,
+					.dead = row.dead,
 					.small = s->size < usual / 4 };
 		footer = s->size - s->trailer.data_end;
 		c.need = c.live + (c.live < footer ? c.live : footer);
@@ -383,9 +384,10 @@ static int run_with_repairs(struct run *run, uint64_t *freed)
 	}
 }
 
-static int compact_list(struct store *store, const struct keel_buffer *list, store_progress_fn progress, void *arg,
+static int compact_list(struct store *store, struct keel_buffer *list, store_progress_fn progress, void *arg,
 			uint64_t *freed)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer dead = { 0 };
 	const struct candidate *c = (const struct candidate *)(const void *)list->data;
 	uint64_t done = 0, total = 0;
 	size_t at = 0;
@@ -398,10 +400,17 @@ static int compact_list(struct store *store, const struct keel_buffer *list, sto
 		return -EBUSY;
 	if (store->compaction_stopped)
 		return -ESTALE;
+	r = compact_dead_find(store, list, progress, arg, &dead);
+	if (r == -EBADMSG) {
+		damaged = r;
+		r = 0;
+	}
 	for (size_t i = 0; i < list->len / sizeof(*c); i++)
 		total += c[i].live;
 	while (!r && at < list->len / sizeof(*c)) {
-		struct run run = { .store = store, .done = done, .total = total, .progress = progress, .arg = arg };
+		struct run run = {
+			.store = store, .dead = &dead, .done = done, .total = total, .progress = progress, .arg = arg
+		};
 
 		keel_buffer_init(&run.carries, 0);
 		keel_buffer_init(&run.payloads, 0);
@@ -478,6 +487,8 @@ int compact_if_worthwhile(struct store *store, unsigned min_dead, bool rationed,
 		small += c[i].small;
 	/* Small ones alone are worth a run only when there are many. */
 	worthwhile = !r && (n > small || small >= SMALL_MERGE);
+	if (worthwhile && !rationed)
+		worthwhile = compact_dead_is_affordable(store, &list);
 	if (worthwhile && rationed)
 		deferred = compact_ration(store, &list);
 	if (worthwhile)

@@ -16,6 +16,7 @@ struct carry {
 struct candidate {
 	uint64_t id;
 	uint64_t live; /* bytes of records that go on */
+	uint64_t dead; /* bytes that do not */
 	uint64_t need; /* bytes they take in the output, with their rows of its footer */
 	bool small;
 };
@@ -26,8 +27,9 @@ struct run {
 	size_t n;
 	struct keel_buffer carries; /* struct carry */
 	struct keel_buffer payloads;
-	struct keel_buffer counted; /* struct carry of mailboxes that lose entries: one COUNTER each */
-	struct footer_trailer top;  /* greatest LSN and clocks of the segments: no number is given out twice */
+	struct keel_buffer counted;     /* struct carry of mailboxes that lose entries: one COUNTER each */
+	const struct keel_buffer *dead; /* see compact_dead_find() */
+	struct footer_trailer top;      /* greatest LSN and clocks of the segments: no number is given out twice */
 	uint64_t done, total;
 	store_progress_fn progress;
 	void *arg;
@@ -36,6 +38,18 @@ struct run {
 /* live.c: fills carries, payloads and counted from the footers of the run's segments. 0 or -errno; -EBADMSG: one of them is damaged, and
  * marked so. */
 int compact_gather(struct run *run);
+/* live.c: appends the LSN of each record of the segment that the index calls dead. Fails like compact_gather(). */
+int compact_survey(struct store *store, uint64_t segment, struct keel_buffer *lsns);
+/*
+ * compact_dead.c: the sorted LSNs of the candidates' records that are certainly dead. The caller holds lock_compact.
+ * Returns 0, -ECANCELED, -EINPROGRESS (a split has begun) or -errno. After -EBADMSG the result is valid too, and the
+ * damaged candidates are removed. [blocks]
+ */
+int compact_dead_find(struct store *store, struct keel_buffer *candidates, store_progress_fn progress, void *arg,
+		      struct keel_buffer *lsns);
+bool compact_dead_has(const struct keel_buffer *lsns, uint64_t lsn);
+/* Whether compacting the candidates frees enough to pay for compact_dead_find(). */
+bool compact_dead_is_affordable(struct store *store, const struct keel_buffer *candidates);
 /*
  * compact.c: one pass over the segments that are so dead. The caller holds lock_compact. progress may be NULL.
  * -EINPROGRESS: a split has interrupted it, or compact_ration() has deferred some.

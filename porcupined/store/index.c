@@ -309,10 +309,11 @@ int index_begin(struct index *ix, MDB_txn **txn)
 /* Also an aborted transaction may have written pages. */
 static void writer_end(struct index *ix, bool committed)
 {
-	if (ix->scan && committed)
-		ix->scan->sum += ix->scan->change;
-	if (ix->scan)
-		ix->scan->change = 0;
+	for (struct index_scan *scan = ix->scans; scan; scan = scan->next) {
+		if (committed)
+			scan->sum += scan->change;
+		scan->change = 0;
+	}
 	ix->writer = NULL;
 	ix->signature = life_stamp(ix->dir);
 	ix->writes++;

@@ -63,6 +63,7 @@ struct index_scan {
 	size_t key_len;             /* 0 at the start of the table */
 	uint64_t sum;               /* of the rows up to there */
 	uint64_t change;            /* of that sum by the writer's transaction */
+	struct index_scan *next;
 };
 
 struct index {
@@ -86,8 +87,8 @@ struct index {
 
 	/* The writer's. */
 	MDB_txn *_Atomic writer;
-	struct index_meta meta; /* as of its transaction */
-	struct index_scan *scan;
+	struct index_meta meta;   /* as of its transaction */
+	struct index_scan *scans; /* the checks that are running */
 
 	_Atomic unsigned writes;     /* odd while this process may change the file */
 	_Atomic uint64_t signature;  /* of the file after that; see life_signature() */
@@ -197,6 +198,8 @@ int index_drop_orphans(struct index *ix, MDB_txn *txn, uint64_t *dropped);
 MDB_txn *index_read(struct index *ix);
 void index_read_end(struct index *ix, MDB_txn **txn);
 
+/* Returns -EIO, and marks the index as damaged, unless a whole table's checksums add up to this sum. */
+int index_table_verify(struct index *ix, MDB_txn *txn, enum index_table table, uint64_t sum);
 /* Leaves *meta alone before the first commit. */
 int index_meta_get(struct index *ix, MDB_txn *txn, struct index_meta *meta);
 

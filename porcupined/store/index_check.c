@@ -7,7 +7,9 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "porcupined/store/life.h"
 #include "porcupined/store/state.h"
 
 #define PART_BYTES (256u << 10)
@@ -50,25 +52,36 @@ static int rows_add(MDB_cursor *cursor, struct index_scan *scan, uint64_t *bytes
 	return code;
 }
 
-/* Advances the scan. At the end of its table it returns -ENOENT, with the sum that the table should have. */
-static int part_read(struct index *ix, struct index_scan *scan, uint64_t *bytes, uint64_t *expected)
+int index_table_verify(struct index *ix, MDB_txn *txn, enum index_table table, uint64_t sum)
+{
+	struct index_meta meta = { 0 };
+	const int r = index_meta_get(ix, txn, &meta);
+
+	if (r || sum == meta.sums[table])
+		return r;
+	index_damage(ix, "a table has missing or outdated rows");
+	return -EIO;
+}
+
+/* Advances the scan. If 'verifies', it compares the sum at the end of a table, and moves to the next one. */
+static int part_read(struct index *ix, struct index_scan *scan, uint64_t *bytes, bool verifies)
 {
 	MDB_txn *txn = index_read(ix);
-	struct index_meta meta = { 0 };
 	MDB_cursor *cursor;
 	int r;
 
 	if (!txn)
 		return -EAGAIN;
-	r = index_meta_get(ix, txn, &meta);
-	if (!r)
-		r = index_error(mdb_cursor_open(txn, ix->dbi[scan->table], &cursor));
+	r = index_error(mdb_cursor_open(txn, ix->dbi[scan->table], &cursor));
 	if (!r) {
 		r = index_error(index_code_review(ix, rows_add(cursor, scan, bytes)));
 		mdb_cursor_close(cursor);
 	}
+	if (r == -ENOENT && verifies) {
+		r = index_table_verify(ix, txn, scan->table, scan->sum);
+		*scan = (struct index_scan){ .table = scan->table + 1, .next = scan->next };
+	}
 	index_read_end(ix, &txn);
-	*expected = meta.sums[scan->table];
 	return r;
 }
 
@@ -76,37 +89,44 @@ static int part_check(struct store *store, struct index_scan *scan, uint64_t *by
 {
 	struct index *ix = &store->index;
 	struct index_scan ahead;
-	uint64_t expected;
 	int r;
 
 	/* This reading brings the pages into memory, so that the writer does not wait for the disk. */
 	pthread_mutex_lock(&store->lock_rows);
 	ahead = *scan;
 	pthread_mutex_unlock(&store->lock_rows);
-	part_read(ix, &ahead, bytes, &expected);
+	part_read(ix, &ahead, bytes, false);
 
 	pthread_mutex_lock(&store->lock_rows);
-	r = part_read(ix, scan, bytes, &expected);
-	if (r == -ENOENT) {
-		if (scan->sum != expected)
-			index_damage(ix, "a table has missing or outdated rows");
-		*scan = (struct index_scan){ .table = scan->table + 1 };
-		r = 0;
-	}
+	r = part_read(ix, scan, bytes, true);
 	pthread_mutex_unlock(&store->lock_rows);
 	return r;
 }
 
-static bool scan_switch(struct store *store, const struct index_scan *from, struct index_scan *to)
+static void scan_add(struct store *store, struct index_scan *scan)
 {
-	bool switched;
+	pthread_mutex_lock(&store->lock_rows);
+	scan->next = store->index.scans;
+	store->index.scans = scan;
+	pthread_mutex_unlock(&store->lock_rows);
+}
+
+static void scan_remove(struct store *store, const struct index_scan *scan)
+{
+	struct index_scan **at = &store->index.scans;
 
 	pthread_mutex_lock(&store->lock_rows);
-	switched = store->index.scan == from;
-	if (switched)
-		store->index.scan = to;
+	while (*at != scan)
+		at = &(*at)->next;
+	*at = scan->next;
 	pthread_mutex_unlock(&store->lock_rows);
-	return switched;
+}
+
+uint64_t store_index_size(const struct store *store)
+{
+	struct stat rows;
+
+	return fstatat(store->index.dir, LIFE_ROWS, &rows, 0) ? 0 : (uint64_t)rows.st_size;
 }
 
 int store_index_check(struct store *store, int (*pace)(void *arg, uint64_t bytes), void *arg)
@@ -114,8 +134,7 @@ int store_index_check(struct store *store, int (*pace)(void *arg, uint64_t bytes
 	struct index_scan scan = { .table = INDEX_META + 1 };
 	int r = 0;
 
-	if (!scan_switch(store, NULL, &scan))
-		return -EBUSY;
+	scan_add(store, &scan);
 	while (!r && scan.table < INDEX_TABLE_COUNT) {
 		uint64_t bytes = 0;
 
@@ -123,6 +142,6 @@ int store_index_check(struct store *store, int (*pace)(void *arg, uint64_t bytes
 		if (!r && pace)
 			r = pace(arg, bytes);
 	}
-	scan_switch(store, &scan, NULL);
+	scan_remove(store, &scan);
 	return store->index.damaged ? -EBADMSG : r;
 }

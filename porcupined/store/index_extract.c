@@ -215,15 +215,23 @@ static int table_copy(struct extraction *work, enum index_table table, row_copy_
 {
 	MDB_cursor *cursor;
 	MDB_val key, value;
+	uint64_t sum = 0;
 	int r = 0, code = mdb_cursor_open(work->job->rows, work->job->from->dbi[table], &cursor);
 
 	if (code)
 		return index_error(code);
 	work->table = table;
-	while (!r && !(code = index_cursor_get(cursor, &key, &value, MDB_NEXT)))
+	while (!r && !(code = index_cursor_get(cursor, &key, &value, MDB_NEXT))) {
+		sum += index_row_checksum(&value);
 		r = copy(work, &key, &value);
+	}
 	mdb_cursor_close(cursor);
-	return r || code == MDB_NOTFOUND ? r : index_error(code);
+	if (r)
+		return r;
+	if (code != MDB_NOTFOUND)
+		return index_error(code);
+	/* The new index gets sums of its own, which would vouch for outdated rows. */
+	return index_table_verify(work->job->from, work->job->rows, table, sum);
 }
 
 int index_extract(const struct index_extract *job)

@@ -38,8 +38,8 @@ int index_replace(struct index *ix, struct index *next)
 		index_damage(ix, "the index of a split is damaged");
 	ix->writes += 2;
 	ix->signature = next->signature;
-	if (ix->scan)
-		*ix->scan = (struct index_scan){ .table = ix->scan->table };
+	for (struct index_scan *scan = ix->scans; scan; scan = scan->next)
+		*scan = (struct index_scan){ .table = scan->table, .next = scan->next };
 	while (next->n_idle)
 		mdb_txn_abort(next->idle[--next->n_idle]);
 	mdb_env_set_userctx(next->env, ix);

@@ -222,15 +222,16 @@ uint32_t index_row_checksum(const MDB_val *value)
 static void sum_add(const struct access *row, int64_t change)
 {
 	struct index *ix = row->ix;
-	struct index_scan *scan = ix->scan;
 
 	if (row->table == INDEX_META)
 		return;
 	ix->meta.sums[row->table] += (uint64_t)change;
-	if (!scan || scan->table != row->table || !scan->key_len)
-		return;
-	if (mdb_cmp(row->txn, ix->dbi[row->table], &row->key, &(MDB_val){ scan->key_len, scan->key }) <= 0)
-		scan->change += (uint64_t)change;
+	for (struct index_scan *scan = ix->scans; scan; scan = scan->next) {
+		if (scan->table != row->table || !scan->key_len)
+			continue;
+		if (mdb_cmp(row->txn, ix->dbi[row->table], &row->key, &(MDB_val){ scan->key_len, scan->key }) <= 0)
+			scan->change += (uint64_t)change;
+	}
 }
 
 /* Opens a cursor at the row, and verifies that. */

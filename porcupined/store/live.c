@@ -197,7 +197,58 @@ static int is_live(struct run *run, MDB_txn *txn, uint64_t segment, const struct
 	}
 }
 
-static int gather_section(struct run *run, MDB_txn *txn, struct segment *s, enum footer_section section)
+/* The others are dead by the store's range, or by the segments that exist. */
+static bool index_decides(const struct run *run, const struct record *r)
+{
+	switch (r->type) {
+	case RECORD_EXPUNGE:
+	case RECORD_ACCOUNT_REMOVED:
+	case RECORD_DOMAIN_REMOVED:
+	case RECORD_ALIAS_REMOVED:
+	case RECORD_SUBSCRIPTION_REMOVED:
+	case RECORD_PROPERTY_REMOVED:
+	case RECORD_MAILBOX_REMOVED:
+	case RECORD_COUNTER:
+		return false;
+	default:
+		return !range_excludes(store_range(run->store), r);
+	}
+}
+
+typedef int (*row_visit_fn)(struct run *run, MDB_txn *txn, uint64_t segment, const struct footer_row *row);
+
+static int row_gather(struct run *run, MDB_txn *txn, uint64_t segment, const struct footer_row *row)
+{
+	const struct carry c = { row->record, segment, row->offset, run->payloads.len };
+	const size_t counted = run->counted.len;
+	const int live = is_live(run, txn, segment, row);
+
+	if (live < 0)
+		return live;
+	if (!live && (!index_decides(run, &row->record) || compact_dead_has(run->dead, row->record.lsn)))
+		return 0;
+	/* A record that has died since the index was verified waits for the next pass, and needs no COUNTER yet. */
+	if (!live)
+		run->counted.len = counted;
+	if (row->payload)
+		keel_buffer_append(&run->payloads, row->payload, row->record.length);
+	keel_buffer_append(&run->carries, &c, sizeof(c));
+	return run->carries.failed ? run->carries.failed : run->payloads.failed;
+}
+
+/* Appends to run->payloads. */
+static int row_survey(struct run *run, MDB_txn *txn, uint64_t segment, const struct footer_row *row)
+{
+	const int live = index_decides(run, &row->record) ? is_live(run, txn, segment, row) : 1;
+
+	keel_buffer_clear(&run->counted);
+	if (live)
+		return live < 0 ? live : 0;
+	return keel_buffer_append(&run->payloads, &row->record.lsn, sizeof(row->record.lsn));
+}
+
+static int section_walk(struct run *run, MDB_txn *txn, struct segment *s, enum footer_section section,
+			row_visit_fn visit)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer part;
 	const uint8_t *at, *end;
@@ -210,25 +261,45 @@ static int gather_section(struct run *run, MDB_txn *txn, struct segment *s, enum
 	at = part.data;
 	end = at + part.len;
 	while (!r && at < end) {
-		struct carry c = { .segment = s->id, .payload = run->payloads.len };
 		struct footer_row row;
-		int live;
 
 		r = footer_row_next(&at, end, s->salt, &row);
-		if (r)
-			break;
-		live = is_live(run, txn, s->id, &row);
-		if (live < 0)
-			return live;
-		if (!live)
-			continue;
-		c.record = row.record;
-		c.offset = row.offset;
-		if (row.payload)
-			keel_buffer_append(&run->payloads, row.payload, row.record.length);
-		keel_buffer_append(&run->carries, &c, sizeof(c));
-		r = run->carries.failed ? run->carries.failed : run->payloads.failed;
+		if (!r)
+			r = visit(run, txn, s->id, &row);
 	}
+	return r;
+}
+
+static int segment_walk(struct run *run, MDB_txn *txn, uint64_t id, row_visit_fn visit)
+{
+	struct segment *s = segment_pin(&run->store->segments, id);
+	int r = 0;
+
+	if (!s)
+		return -errno;
+	for (int section = 0; !r && section < FOOTER_DIRECTORY; section++)
+		r = section_walk(run, txn, s, section, visit);
+	if (r == -EBADMSG) {
+		segment_suspect(&run->store->segments, id);
+		keel_log(KEEL_LOG_ERROR, "store: damaged footer found by compaction; repairing its segment", "segment",
+			 KEEL_N(id), NULL);
+	}
+	segment_unpin(&run->store->segments, s);
+	return r;
+}
+
+int compact_survey(struct store *store, uint64_t segment, struct keel_buffer *lsns)
+{
+	struct run run = { .store = store, .payloads = *lsns };
+	MDB_txn *txn = index_read(&store->index);
+	int r;
+
+	if (!txn)
+		return -EAGAIN;
+	r = segment_walk(&run, txn, segment, row_survey);
+	index_read_end(&store->index, &txn);
+	*lsns = run.payloads;
+	keel_buffer_free(&run.counted);
 	return r;
 }
 
@@ -297,22 +368,8 @@ int compact_gather(struct run *run)
 
 	if (!txn)
 		return -EAGAIN;
-	for (size_t i = 0; !r && i < run->n; i++) {
-		struct segment *s = segment_pin(&run->store->segments, run->ids[i]);
-
-		if (!s) {
-			r = -errno;
-			break;
-		}
-		for (int section = 0; !r && section < FOOTER_DIRECTORY; section++)
-			r = gather_section(run, txn, s, section);
-		if (r == -EBADMSG) {
-			segment_suspect(&run->store->segments, s->id);
-			keel_log(KEEL_LOG_ERROR, "store: damaged footer found by compaction; repairing its segment",
-				 "segment", KEEL_N(s->id), NULL);
-		}
-		segment_unpin(&run->store->segments, s);
-	}
+	for (size_t i = 0; !r && i < run->n; i++)
+		r = segment_walk(run, txn, run->ids[i], row_gather);
 	if (!r)
 		r = add_counters(run, txn);
 	index_read_end(&run->store->index, &txn);

@@ -9,30 +9,38 @@
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 
+typedef int (*row_visit_fn)(struct index *ix, MDB_txn *txn, const MDB_val *k, const MDB_val *v, void *arg);
+
 /* Calls each() with the rows whose keys begin with id, borrowed; it returns nonzero to end it. */
-static int walk(struct store *store, enum index_table table, const struct store_id *id,
-		int (*each)(struct index *ix, MDB_txn *txn, const MDB_val *k, const MDB_val *v, void *arg), void *arg)
+static int rows_walk(struct index *ix, MDB_txn *txn, enum index_table table, const struct store_id *id,
+		     row_visit_fn each, void *arg)
 {
-	struct index *ix = &store->index;
 	MDB_val k = { sizeof(*id), (void *)id }, v;
-	MDB_txn *txn = index_read(ix);
 	MDB_cursor *cursor;
-	int code, r = 0;
+	int r = 0, code = mdb_cursor_open(txn, ix->dbi[table], &cursor);
+
+	if (code)
+		return index_error(code);
+	for (code = index_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code && !r;
+	     code = index_cursor_get(cursor, &k, &v, MDB_NEXT)) {
+		if (k.mv_size < sizeof(*id) || memcmp(k.mv_data, id, sizeof(*id)))
+			break;
+		r = each(ix, txn, &k, &v, arg);
+	}
+	mdb_cursor_close(cursor);
+	return r ? r : code == MDB_NOTFOUND ? 0 : index_error(code);
+}
+
+static int walk(struct store *store, enum index_table table, const struct store_id *id, row_visit_fn each, void *arg)
+{
+	MDB_txn *txn = index_read(&store->index);
+	int r;
 
 	if (!txn)
 		return -EAGAIN;
-	code = mdb_cursor_open(txn, ix->dbi[table], &cursor);
-	if (!code) {
-		for (code = index_cursor_get(cursor, &k, &v, MDB_SET_RANGE); !code && !r;
-		     code = index_cursor_get(cursor, &k, &v, MDB_NEXT)) {
-			if (k.mv_size < sizeof(*id) || memcmp(k.mv_data, id, sizeof(*id)))
-				break;
-			r = each(ix, txn, &k, &v, arg);
-		}
-		mdb_cursor_close(cursor);
-	}
-	index_read_end(ix, &txn);
-	return r ? r : code == MDB_NOTFOUND ? 0 : index_error(code);
+	r = rows_walk(&store->index, txn, table, id, each, arg);
+	index_read_end(&store->index, &txn);
+	return r;
 }
 
 static int add_usage(struct index *ix, MDB_txn *txn, const MDB_val *k, const MDB_val *v, void *arg)
@@ -61,6 +69,7 @@ int store_usage(struct store *store, const struct store_id *account, struct stor
 struct listing {
 	struct keel_buffer *messages;
 	struct keel_buffer *uidls; /* may be NULL */
+	struct index_mailbox sum;
 };
 
 static int add_uidl(struct index *ix, MDB_txn *txn, const struct index_entry_key *key, bool extended,
@@ -79,7 +88,7 @@ static int add_message(struct index *ix, MDB_txn *txn, const MDB_val *k, const M
 	struct index_entry_key key;
 	struct index_entry row;
 	struct store_message m;
-	const struct listing *l = arg;
+	struct listing *l = arg;
 	int r;
 
 	if (k->mv_size != sizeof(key) || v->mv_size < sizeof(row))
@@ -87,6 +96,9 @@ static int add_message(struct index *ix, MDB_txn *txn, const MDB_val *k, const M
 	memcpy(&key, k->mv_data, sizeof(key));
 	memcpy(&row, v->mv_data, sizeof(row));
 	m = index_message(&key.mailbox, __builtin_bswap64(key.lsn_be), &row);
+	l->sum.messages++;
+	l->sum.octets += row.size;
+	mailbox_count(&l->sum, row.flags, true);
 	r = keel_buffer_append(l->messages, &m, sizeof(m));
 	if (r || !l->uidls)
 		return r;
@@ -94,19 +106,46 @@ static int add_message(struct index *ix, MDB_txn *txn, const MDB_val *k, const M
 			l->uidls);
 }
 
-int store_mailbox_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n)
+/* A lost write leaves a page of intact but outdated entries. The mailbox's counters are on another page. */
+static int listing_verify(struct index *ix, MDB_txn *txn, const struct store_id *account,
+			  const struct store_id *mailbox, const struct index_mailbox *sum)
 {
-	return store_maildrop_list(store, mailbox, out, n, NULL);
+	struct index_mailbox box;
+	const int r = mailbox_get(ix, txn, account, mailbox, &box);
+
+	if (r)
+		return r == -ENOENT ? 0 : r;
+	if (box.messages == sum->messages && box.octets == sum->octets && box.unseen == sum->unseen &&
+	    box.deleted == sum->deleted)
+		return 0;
+	index_damage(ix, "a mailbox's counters differ from its messages");
+	return -EIO;
 }
 
-int store_maildrop_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n,
-			struct keel_buffer *uidls)
+int store_mailbox_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n)
+{
+	/* That is its account, if it is an INBOX. */
+	return store_maildrop_list(store, mailbox, mailbox, out, n, NULL);
+}
+
+int store_maildrop_list(struct store *store, const struct store_id *account, const struct store_id *mailbox,
+			struct store_message **out, size_t *n, struct keel_buffer *uidls)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
+	struct listing listing = { &list, uidls };
+	struct index *ix = &store->index;
+	MDB_txn *txn;
 	int r = store_barrier(store);
 
+	if (r)
+		return r;
+	txn = index_read(ix);
+	if (!txn)
+		return -EAGAIN;
+	r = rows_walk(ix, txn, INDEX_ENTRY, mailbox, add_message, &listing);
 	if (!r)
-		r = walk(store, INDEX_ENTRY, mailbox, add_message, &(struct listing){ &list, uidls });
+		r = listing_verify(ix, txn, account, mailbox, &listing.sum);
+	index_read_end(ix, &txn);
 	if (r)
 		return r;
 	*n = list.len / sizeof(**out);

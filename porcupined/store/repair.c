@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "porcupined/store/command.h"
+#include "porcupined/store/index_check.h"
 #include "porcupined/store/segment_repair.h"
 #include "porcupined/store/state.h"
 #include "porcupined/store/verify.h"
@@ -26,11 +27,13 @@ static pthread_mutex_t repair_lock = PTHREAD_MUTEX_INITIALIZER;
 struct store_repair {
 	struct segment_repair repair;
 	struct store *store;
+	bool index_verified;
 };
 
 static enum body_use body_use_find(struct segment_repair *repair, const struct record *record, uint64_t offset)
 {
-	struct store *store = KEEL_CONTAINER_OF(repair, struct store_repair, repair)->store;
+	struct store_repair *work = KEEL_CONTAINER_OF(repair, struct store_repair, repair);
+	struct store *store = work->store;
 	const uint64_t covered = __atomic_load_n(&store->index.covered, __ATOMIC_ACQUIRE);
 	const bool complete = !store->manifest.missing.len && !(store->incompat & FEATURE_DIVERGED);
 	MDB_txn *txn = complete && record->lsn <= covered ? index_read(&store->index) : NULL;
@@ -45,7 +48,12 @@ static enum body_use body_use_find(struct segment_repair *repair, const struct r
 	/* The index may be ahead of a replica's durable log. */
 	if (ret != -ENOENT || store_sync(store))
 		return BODY_LIVE;
-	return segment_is_shared(&store->segments, repair->segment.id, NULL) ? BODY_SHARED : BODY_DEAD;
+	if (store->splitting || segment_is_shared(&store->segments, repair->segment.id, NULL))
+		return BODY_SHARED;
+	/* An outdated page of the index may hide the row. */
+	if (!work->index_verified)
+		work->index_verified = !store_index_check(store, NULL, NULL);
+	return work->index_verified ? BODY_DEAD : BODY_LIVE;
 }
 
 static void repair_log(const struct store *store, const struct segment_repair *repair, struct segment_damage before)

@@ -11,12 +11,11 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "porcupined/store/compact.h"
+#include "porcupined/store/index_check.h"
 #include "porcupined/store/index_extract.h"
-#include "porcupined/store/life.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
@@ -218,11 +217,8 @@ void split_discard(struct store *store)
 uint64_t store_split_shortage(struct store *store)
 {
 	const uint64_t room = keeper_room(store);
-	uint64_t needed = store->config.reserve / 2;
-	struct stat rows;
+	const uint64_t needed = store->config.reserve / 2 + store_index_size(store);
 
-	if (!fstatat(store->index.dir, LIFE_ROWS, &rows, 0))
-		needed += (uint64_t)rows.st_size;
 	return needed > room ? needed - room : 0;
 }
 

@@ -236,9 +236,12 @@ int store_each_receipts(struct store *store, const struct store_id *account, int
 
 /* The messages of a mailbox in order of arrival, after a barrier: an array to free(). [blocks] */
 int store_mailbox_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n);
-/* The same. Unless uidls is NULL, it gets a string for each message: the imported UIDL, or "". [blocks] */
-int store_maildrop_list(struct store *store, const struct store_id *mailbox, struct store_message **out, size_t *n,
-			struct keel_buffer *uidls);
+/*
+ * The same, verified against the counters of that account's mailbox. Unless uidls is NULL, it gets a string for each
+ * message: the imported UIDL, or "". [blocks]
+ */
+int store_maildrop_list(struct store *store, const struct store_id *account, const struct store_id *mailbox,
+			struct store_message **out, size_t *n, struct keel_buffer *uidls);
 
 /* Counts the messages from that UID on, without a barrier. */
 int store_mailbox_count_from(struct store *store, const struct store_id *mailbox, uint32_t uid, size_t *n);

@@ -20,7 +20,6 @@
 #define ACCOUNTS 80
 #define MESSAGES 150 /* of the first account */
 #define PAGE 4096
-#define HEADER_ROW_COUNT 12 /* the offset in a page of the two bytes that give its number of rows */
 
 enum fault { FLIP, ZERO, TRUNCATE, STALE };
 
@@ -76,7 +75,7 @@ static void rows_write(const void *data, size_t len, size_t at)
 	life_stamp(f.store->index.dir);
 }
 
-static void answers_check(bool messages)
+static void answers_check(void)
 {
 	KEEL_AUTO_FREE struct store_message *list = NULL;
 	struct store_account found;
@@ -94,7 +93,7 @@ static void answers_check(bool messages)
 	ck_assert_int_ne(store_account_find(f.store, "user80@example.org", &found), 0);
 	r = store_mailbox_list(f.store, &accounts->id, &list, &count);
 	ck_assert(!r || store_index_is_damaged(f.store));
-	if (messages && !r)
+	if (!r)
 		ck_assert_uint_eq(count, MESSAGES);
 }
 
@@ -122,13 +121,8 @@ START_TEST(every_place)
 	rows_read(&file);
 	rows_write(file.data, 1, 0);
 	for (size_t at = 0; at < file.len; at += fault == FLIP ? 29 : PAGE) {
-		/* These can take rows away without a trace in the others. Only the whole check finds that. */
-		const bool loses = fault == STALE || (fault == FLIP && at % PAGE / 2 == HEADER_ROW_COUNT / 2);
-
 		fault_apply(fault, &file, at);
-		answers_check(!loses);
-		if (loses && !store_index_check(f.store, NULL, NULL))
-			answers_check(true);
+		answers_check();
 		found += store_index_is_damaged(f.store);
 		ck_assert_uint_eq(reports, found);
 		if (fault == FLIP)
@@ -166,7 +160,7 @@ START_TEST(an_open_rebuilds)
 	ck_assert_int_eq(store_account_find(f.store, accounts[8].address, &found), -EAGAIN);
 	fixture_close(&f);
 	fixture_open(&f);
-	answers_check(true);
+	answers_check();
 	ck_assert_int_eq(store_index_check(f.store, NULL, NULL), 0);
 }
 END_TEST
@@ -181,7 +175,7 @@ END_TEST
 
 static int rows_change(void *arg, uint64_t bytes)
 {
-	ck_assert_int_eq(store_index_check(f.store, NULL, NULL), -EBUSY);
+	ck_assert_int_eq(store_index_check(f.store, NULL, NULL), 0);
 	fixture_expunge(&f, accounts, 0);
 	ck_assert_int_eq(fixture_deliver(&f, accounts, 8, "text\r\n", 6), 0);
 	*(uint64_t *)arg += bytes;

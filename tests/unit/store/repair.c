@@ -11,9 +11,11 @@
 
 #include "porcupined/store/repair.h"
 #include "porcupined/store/command.h"
+#include "porcupined/store/index_check.h"
 #include "porcupined/store/snapshot.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/image.h"
+#include "tests/unit/store/stale.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -328,6 +330,68 @@ START_TEST(a_lost_body_counts_until_its_message_is_deleted)
 }
 END_TEST
 
+START_TEST(a_body_that_the_index_hides_gets_no_filler)
+{
+	message_damage(&first, 3, 20);
+	stale_row_hide(first.store, INDEX_BODY, 3);
+	peer_is_down = true;
+	scrub_in_steps();
+	fixture_close(&first);
+	peer_is_down = false;
+	fixture_open(&first);
+	messages_check();
+}
+END_TEST
+
+static int row_hide_late(uint64_t done, uint64_t total, void *hidden)
+{
+	if (total && !*(bool *)hidden)
+		stale_row_hide(first.store, INDEX_BODY, MESSAGES - 1);
+	*(bool *)hidden |= total > 0;
+	return 0;
+}
+
+/* _i: the row of a body, or that of an entry. */
+START_TEST(compaction_keeps_what_the_index_hides)
+{
+	uint64_t freed;
+
+	images_take();
+	stale_row_hide(first.store, _i ? INDEX_ENTRY : INDEX_BODY, 3);
+	ck_assert_int_eq(store_compact(first.store, 0, NULL, NULL, &freed), -EAGAIN);
+	fixture_close(&first);
+	fixture_open(&first);
+	messages_check();
+}
+END_TEST
+
+/* The page is lost after the first of several runs. */
+START_TEST(compaction_keeps_what_the_index_hides_later)
+{
+	bool hidden = false;
+	uint64_t freed;
+
+	first.config.segment_size = 8u << 10;
+	images_take();
+	ck_assert_int_eq(store_compact(first.store, 0, row_hide_late, &hidden, &freed), 0);
+	ck_assert(hidden);
+	fixture_close(&first);
+	image_lose_index(&first);
+	fixture_open(&first);
+	messages_check();
+}
+END_TEST
+
+START_TEST(a_split_keeps_what_the_index_hides)
+{
+	first.config.split_path = second.path;
+	images_take();
+	stale_row_hide(first.store, INDEX_BODY, 3);
+	ck_assert_int_eq(store_split_prepare(first.store, 700, 2, NULL), -EIO);
+	ck_assert(store_index_is_damaged(first.store));
+}
+END_TEST
+
 /* _i: the damage is in a body, or in a footer. */
 START_TEST(compaction_repairs_what_it_meets)
 {
@@ -456,7 +520,11 @@ int main(void)
 	tcase_add_test(cases, an_unreachable_peer_is_no_loss);
 	tcase_add_test(cases, a_peer_without_descriptors_is_no_loss);
 	tcase_add_test(cases, a_lost_body_counts_until_its_message_is_deleted);
+	tcase_add_test(cases, a_body_that_the_index_hides_gets_no_filler);
+	tcase_add_loop_test(cases, compaction_keeps_what_the_index_hides, 0, 2);
+	tcase_add_test(cases, compaction_keeps_what_the_index_hides_later);
 	tcase_add_loop_test(cases, compaction_repairs_what_it_meets, 0, 2);
+	tcase_add_test(cases, a_split_keeps_what_the_index_hides);
 	tcase_add_test(cases, a_gap_in_a_compacted_segment_needs_a_copy);
 	tcase_add_loop_test(cases, a_loss_is_found_without_the_manifest, 0, 2);
 	tcase_add_loop_test(cases, a_copy_does_not_carry_damage, 0, 2);
