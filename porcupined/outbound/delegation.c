@@ -11,7 +11,8 @@
 #include "tools/lib/keel/container.h"
 
 #define ENTRIES_MAX 500
-#define ACTIVE_MAX 4 /* delegations of a destination that only this node fails to reach; otherwise one */
+#define ACTIVE_MAX 4      /* delegations of a destination that only this node fails to reach; otherwise one */
+#define ATTEMPTS_PAUSED 2 /* after which a server that defers every session hears from another node */
 #define POLL_FIRST_MS 10
 #define POLL_MOST_MS 2000
 #define EXPUNGE_SEEN_SECONDS 60 /* within which the watch reports an entry that the delegate has removed */
@@ -122,8 +123,11 @@ static void delegation_finish(struct delegation *delegation)
 	bool served = false, failed = false;
 
 	for (size_t i = 0; i < delegation->n; i++) {
-		served |= delegation->entries[i].state == DELEGATE_SETTLED || delegation->entries[i].reply;
-		failed |= delegation->entries[i].state == DELEGATE_FAILED;
+		const struct delegation_entry *entry = &delegation->entries[i];
+		const bool same = entry->reply && entry->reply->outcome.code == delegation->failure.outcome.code;
+
+		served |= entry->state == DELEGATE_SETTLED || (entry->reply && !same);
+		failed |= entry->state == DELEGATE_FAILED || same;
 	}
 	if (served)
 		reach_note_rescue(to, delegation->delegate);
@@ -327,13 +331,26 @@ static bool items_may_be_delegated(const struct outbound *outbound, struct item 
 	return true;
 }
 
+/* A 4yz reply asks for a pause, from any address. If no session ever begins, it may be meant for this node alone. */
+static bool failure_may_be_delegated(const struct attempt *failure, enum delegation_scope scope,
+				     const struct item *item)
+{
+	if (!outcome_may_be_local(&failure->outcome))
+		return false;
+	if (failure->outcome.fate == SMTP_FATE_REFUSED)
+		return scope == DELEGATION_DESTINATION;
+	if (failure->outcome.code / 100 != 4)
+		return true;
+	return scope == DELEGATION_DESTINATION && (item->attempts >= ATTEMPTS_PAUSED || item->to->reach.failure);
+}
+
 void delegation_settle(struct outbound *outbound, struct item **items, size_t n, const struct attempt *failure,
 		       enum delegation_scope scope)
 {
 	struct smtp_outcome outcomes[SMTP_CLIENT_RECIPIENTS];
 	struct delegation *delegation = NULL;
 
-	if (outcome_may_be_local(&failure->outcome) && items_may_be_delegated(outbound, items, n))
+	if (failure_may_be_delegated(failure, scope, items[0]) && items_may_be_delegated(outbound, items, n))
 		delegation = delegation_get(outbound, items[0]->to, n, failure, scope);
 	if (delegation) {
 		for (size_t i = 0; i < n; i++)

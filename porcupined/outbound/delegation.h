@@ -16,12 +16,14 @@ enum delegation_scope {
 };
 
 /*
- * Whether another node may do better. A server that has replied 4yz wants a pause, from any address. A failed check of
- * TLS or DNSSEC (4.7.5) may be an attack, which another node must not give a further chance.
+ * Whether another node may do better. A refusal without a server's reply may come from this node's resolver. A failed
+ * check of TLS or DNSSEC (4.7.5) may be an attack, which another node must not give a further chance.
  */
 static inline bool outcome_may_be_local(const struct smtp_outcome *outcome)
 {
-	return outcome->fate == SMTP_FATE_LATER && outcome->code / 100 != 4 && strcmp(outcome->status, "4.7.5") != 0;
+	if (outcome->fate == SMTP_FATE_REFUSED)
+		return !outcome->code;
+	return outcome->fate == SMTP_FATE_LATER && strcmp(outcome->status, "4.7.5") != 0;
 }
 
 /* As settle() with one outcome for all items, but after another node has tried if that may help. */

@@ -30,6 +30,7 @@ class Remote:
 		self.messages = []
 		self.commands = []
 		self.sessions = 0
+		self.unwelcome = {}  # {client's address: the greeting after which its connection is closed}
 		self.lock = threading.Lock()
 		self.sock = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET)
 		self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -69,7 +70,11 @@ class Remote:
 	def serve(self, client):
 		try:
 			client.settimeout(60)
-			self.talk(client)
+			greeting = self.unwelcome.get(client.getpeername()[0])
+			if greeting:
+				client.sendall(f"{greeting}\r\n".encode())
+			else:
+				self.talk(client)
 		except (OSError, EOFError):
 			pass
 		finally:
