@@ -145,13 +145,14 @@ static int part_restore(struct restore *restore, struct store_range range)
 /* The queue comes last, because it is sent at once, and may have mail for the accounts and aliases. */
 static int restore_all(struct restore *restore)
 {
-	int ret = restore_domains(restore, NULL);
+	int ret = restore->mail_only ? 0 : restore_domains(restore, NULL);
 
 	restore->total = STORE_BUCKETS;
 	for (size_t i = 0; !ret && i < restore->set->n; i++)
 		ret = part_restore(restore, restore->set->parts[i].range);
-	if (!ret)
-		ret = restore_aliases(restore, NULL);
+	if (ret || restore->mail_only)
+		return ret;
+	ret = restore_aliases(restore, NULL);
 	return ret ? ret : restore_site(restore);
 }
 
@@ -235,7 +236,7 @@ static int restore_run(struct restore *restore, struct backup_job *job, json_t *
 	restore->set = &reader.set;
 	restore->saved = reader.saved;
 	/* First, because only a site without accounts takes them, and a run may be interrupted. */
-	if (!restore->address && reader.has_settings)
+	if (!restore->address && !restore->mail_only && reader.has_settings)
 		restore_settings(restore, job);
 	ret = restore->address ? restore_one(restore) : restore_all(restore);
 	if (ret)
@@ -246,13 +247,21 @@ static int restore_run(struct restore *restore, struct backup_job *job, json_t *
 
 static int request_parse(struct restore *restore, json_t *request, char address[STORE_ADDRESS_MAX])
 {
+	const bool all = json_is_true(json_object_get(request, "all"));
+	const bool damaged = json_is_true(json_object_get(request, "damaged"));
+	const bool missing = json_is_true(json_object_get(request, "missing"));
+	const bool named = json_object_get(request, "address") || json_object_get(request, "mailbox");
 	int ret;
 
-	if (json_is_true(json_object_get(request, "all"))) {
-		if (json_object_get(request, "address") || json_object_get(request, "mailbox"))
-			return admin_say(restore->error, -EINVAL, "\"all\" excludes \"address\" and \"mailbox\"");
+	if (all && named)
+		return admin_say(restore->error, -EINVAL, "\"all\" excludes \"address\" and \"mailbox\"");
+	if (all + damaged + missing + named > 1)
+		return admin_say(restore->error, -EINVAL,
+				 "\"address\", \"all\", \"damaged\" and \"missing\" exclude each other");
+	restore->mail_only = damaged || missing;
+	restore->extent = damaged ? RESTORE_DAMAGED : RESTORE_MISSING;
+	if (all || restore->mail_only)
 		return 0;
-	}
 	restore->address = address;
 	ret = admin_address(request, address, restore->error);
 	if (!ret && json_object_get(request, "mailbox"))

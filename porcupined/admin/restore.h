@@ -12,6 +12,13 @@
 
 #define RESTORE_KEY_PREFIX "restore/" /* of the properties that record a restore's progress */
 
+enum restore_extent {
+	RESTORE_MISSING,     /* into an account that is in use */
+	RESTORE_DAMAGED,     /* the same, but only in place of unreadable messages */
+	RESTORE_WHOLE,       /* empty mailboxes included, and with the backup's UIDs */
+	RESTORE_WHOLE_AGAIN, /* the same with new UIDs */
+};
+
 struct restore {
 	const struct admin *admin;
 	struct keel_buffer *error;
@@ -19,13 +26,16 @@ struct restore {
 	struct store_saved *saved;
 	const char *address; /* NULL: everything that is missing */
 	const char *mailbox; /* NULL: all */
-	bool found;          /* the backup has that address */
+	bool mail_only;      /* without an address: the mail of the accounts that still exist, and nothing else */
+	enum restore_extent extent; /* of that mail */
+	bool found;                 /* the backup has that address */
 	uint64_t done, total;
 
 	struct keel_buffer notes; /* lines */
 	uint64_t accounts, accounts_present, domains, aliases, keys, queued;
 	uint64_t messages, messages_present, messages_damaged;
 	uint64_t kept_accounts, kept_messages, kept_expired;
+	bool kept_waits; /* the last restore_kept() needs a format that waits for the end of the upgrade */
 };
 
 /* ---- restore.c ---- */
@@ -56,12 +66,6 @@ bool restore_term_is_over(struct kept_term term);
 int restore_kept(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account);
 
 /* ---- restore_mail.c ---- */
-
-enum restore_extent {
-	RESTORE_MISSING,     /* into an account that is in use */
-	RESTORE_WHOLE,       /* empty mailboxes included, and with the backup's UIDs */
-	RESTORE_WHOLE_AGAIN, /* the same with new UIDs */
-};
 
 /* Adds the missing mailboxes and messages. */
 int restore_mail(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,

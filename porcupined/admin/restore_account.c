@@ -16,6 +16,7 @@
 
 #define STATE_KEY RESTORE_KEY_PREFIX "state"
 #define STATE_PENDING "pending"
+#define STATE_KEPT_DUE "kept-due" /* done, but for the deleted mail */
 #define STATE_DONE "done"
 #define REVIVAL_KEY RESTORE_KEY_PREFIX "revived/" /* and the account's id in the backup */
 #define BATCH_PROPERTIES 50000
@@ -34,6 +35,7 @@ struct target {
 	const struct store_saved_account *saved;
 	struct store_account account;
 	enum target_kind kind;
+	bool kept_due;
 };
 
 /* A removed account has a hidden name. */
@@ -102,6 +104,7 @@ static int target_find(struct target *target)
 	}
 	if (!ret)
 		ret = restore_property_read(target->restore, &target->account, STATE_KEY, &state);
+	target->kept_due = !strcmp(keel_buffer_text(&state), STATE_KEPT_DUE);
 	if (!strcmp(keel_buffer_text(&state), STATE_PENDING))
 		target->kind = TARGET_PENDING;
 	else if (state.len || !memcmp(&saved->id, &target->account.id, sizeof(saved->id)))
@@ -241,7 +244,35 @@ static int target_finish(struct target *target)
 	target->account.created = saved->created;
 	if (!always_disabled && !(target->account.flags & STORE_ACCOUNT_SUSPENDED))
 		target->account.flags &= ~(uint32_t)STORE_ACCOUNT_DISABLED;
-	return target_put(target, STATE_DONE, &edits);
+	return target_put(target, target->kept_due ? STATE_KEPT_DUE : STATE_DONE, &edits);
+}
+
+static int target_restore_kept(struct target *target)
+{
+	struct restore *restore = target->restore;
+	struct store_account shown = target->account; /* commands go by its id, and notes by its address */
+	int ret;
+
+	snprintf(shown.address, sizeof(shown.address), "%s", account_address(&target->account));
+	restore->kept_waits = false;
+	ret = restore_kept(restore, target->saved, &shown);
+	target->kept_due = restore->kept_waits;
+	return ret;
+}
+
+/* Completes an account that was restored before the upgrade was finished. */
+static int target_resume_kept(struct target *target)
+{
+	static const struct store_property_edit done = { { STATE_KEY, STATE_DONE, sizeof(STATE_DONE) - 1 } };
+	struct mail_submit update = {
+		.command = MAIL_UPDATE, .account = &target->account, .properties = &done, .n_properties = 1
+	};
+	int ret;
+
+	if (!target->kept_due)
+		return 0;
+	ret = target_restore_kept(target);
+	return ret || target->kept_due ? ret : admin_submit(target->restore->admin->mail, &update);
 }
 
 static int target_subscribe(const struct target *target)
@@ -336,7 +367,7 @@ static int target_restore_whole(struct target *target)
 	if (!ret)
 		ret = restore_shares(restore, target->saved, &target->account);
 	if (!ret && !restore->address)
-		ret = restore_kept(restore, target->saved, &target->account);
+		ret = target_restore_kept(target);
 	if (!ret)
 		ret = revival_record(target, &revival);
 	if (!ret)
@@ -383,7 +414,7 @@ static int target_restore(struct target *target)
 	restore->accounts_present++;
 	/* Its owner has deleted the mail that it lacks, so only a restore that names it brings that back. */
 	if (target->kind == TARGET_ORIGINAL && !restore->address)
-		return 0;
+		return target_resume_kept(target);
 	ret = restore_mail(restore, target->saved, &target->account, RESTORE_MISSING);
 	if (!ret && !restore->address)
 		ret = restore_kept(restore, target->saved, &target->account);
@@ -413,7 +444,7 @@ static int removed_fill(struct target *target)
 	ret = restore_mail(target->restore, saved, &shown, RESTORE_WHOLE);
 	if (!ret)
 		ret = target_subscribe(target);
-	return ret ? ret : restore_kept(target->restore, saved, &shown);
+	return ret ? ret : target_restore_kept(target);
 }
 
 /* It gets its hidden name at once, so it never has an address, and ends its term as it would have. */
@@ -435,7 +466,7 @@ static int removed_restore(struct target *target, struct kept_term term)
 	/* One that was restored before has been undeleted or purged since. */
 	if (target->kind != TARGET_PENDING && (target->kind != TARGET_ABSENT || revival.repeated)) {
 		restore->accounts_present++;
-		return 0;
+		return target_resume_kept(target);
 	}
 	ret = target_begin(target);
 	if (!ret)
@@ -446,6 +477,21 @@ static int removed_restore(struct target *target, struct kept_term term)
 		ret = target_finish(target);
 	restore->kept_accounts += !ret;
 	return ret;
+}
+
+/* An account that was created again since the backup may be another person's. */
+static int target_restore_mail(struct target *target)
+{
+	struct restore *restore = target->restore;
+	int ret;
+
+	if (kept_account_is_name(target->saved->account.address))
+		return 0;
+	ret = target_find(target);
+	if (ret || target->kind != TARGET_ORIGINAL || kept_account_is_name(target->account.address))
+		return ret;
+	restore->accounts_present++;
+	return restore_mail(restore, target->saved, &target->account, restore->extent);
 }
 
 int restore_account(const struct store_saved_account *saved, void *arg)
@@ -460,6 +506,8 @@ int restore_account(const struct store_saved_account *saved, void *arg)
 		return 0;
 	restore->found = true;
 	ret = restore_progress(restore);
+	if (!ret && restore->mail_only)
+		return target_restore_mail(&target);
 	if (!ret && kept_account_parse(&saved->account, &term))
 		return restore->address ? 0 : removed_restore(&target, term);
 	if (!ret)

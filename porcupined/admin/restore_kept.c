@@ -298,9 +298,10 @@ static int copier_run(struct kept_copier *copier)
 		return ret;
 	if (copier->rows.len && mail_version(copier->mail) < CLUSTER_VERSION_RESTORE_KEPT) {
 		restore_note(copier->restore,
-			     "%s: %zu deleted messages and their mailboxes are not restored: porcupinectl upgrade "
-			     "finish must come before the account's first restore",
+			     "%s: %zu deleted messages and their mailboxes are not restored: repeat this command "
+			     "after porcupinectl upgrade finish",
 			     copier->account->address, UNDELETE_COUNT(copier->rows, struct kept_row));
+		copier->restore->kept_waits = true;
 		return 0;
 	}
 	ret = admin_list(copier->mail, &list);

@@ -25,6 +25,7 @@ struct copier {
 	struct mail *mail;
 	const struct store_saved_account *saved;
 	const struct store_account *account;
+	bool damaged_only;
 	bool whole, may_keep_uids;
 	struct keel_buffer mailboxes;      /* struct store_mailbox: the account's, at the start */
 	struct restore_match *matches;     /* for each saved message */
@@ -165,7 +166,9 @@ static int batch_add(struct copier *copier, const struct store_saved_message *me
 
 static bool message_is_present(const struct copier *copier, const struct store_saved_message *message)
 {
-	return match_of(copier, message)->present;
+	const struct restore_match *match = match_of(copier, message);
+
+	return match->present || (copier->damaged_only && !match->damaged.lsn);
 }
 
 /* Follows the commit of their replacements. */
@@ -195,7 +198,7 @@ static int messages_copy(struct copier *copier, const struct store_saved_message
 		if (copier->restore->address)
 			copier->restore->done++;
 		if (message_is_present(copier, &messages[i]))
-			copier->restore->messages_present++;
+			copier->restore->messages_present += match_of(copier, &messages[i])->present;
 		else
 			ret = batch_add(copier, &messages[i], keeps_uids ? messages[i].entry.uid : 0);
 	}
@@ -318,6 +321,8 @@ static int mailbox_restore(struct copier *copier, const struct store_saved_mailb
 		if (saved->messages[i].entry.uid)
 			numbered = i + 1;
 	}
+	if (!exists && !missing && copier->damaged_only)
+		return 0;
 	/* If all its mail is elsewhere, the user has renamed or merged the mailbox. */
 	if (!exists && saved->n && !missing && !copier->whole) {
 		copier->restore->messages_present += saved->n;
@@ -385,7 +390,8 @@ int restore_mail(struct restore *restore, const struct store_saved_account *save
 	copier->mail = restore->admin->mail;
 	copier->saved = saved;
 	copier->account = account;
-	copier->whole = extent != RESTORE_MISSING;
+	copier->whole = extent >= RESTORE_WHOLE;
+	copier->damaged_only = extent == RESTORE_DAMAGED;
 	/*
 	 * Only while logins are refused. A client that knows the old UIDVALIDITY would take a partial mailbox for deletions,
 	 * never ask for those UIDs again, and could meet new mail under one of them.

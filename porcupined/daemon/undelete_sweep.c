@@ -8,6 +8,7 @@
 #include "porcupined/daemon/undelete_choice.h"
 #include "porcupined/node/scheduler.h"
 #include "porcupined/store/handover.h"
+#include "porcupined/store/repair.h"
 #include "porcupined/store/split.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -116,6 +117,7 @@ static int account_sweep(const struct store_account *account, struct kept_term t
 /* Due messages of one bucket. */
 struct batch {
 	const struct undelete_sweep *sweep;
+	struct store *store;
 	struct store_message *messages; /* MAIL_MESSAGES_MAX */
 	size_t n;
 	uint16_t bucket;
@@ -129,7 +131,10 @@ static int batch_add(const struct store_hidden_entry *entry, void *arg)
 
 	if (batch->n && bucket != batch->bucket)
 		return WALK_PAUSED;
-	if (!kept_label_parse(entry->uidl, entry->uidl_len, &label) || !term_is_due(batch->sweep, label.term))
+	if (!kept_label_parse(entry->uidl, entry->uidl_len, &label))
+		return 0;
+	/* It cannot be undeleted, and would keep the node damaged and its backup refused. */
+	if (!term_is_due(batch->sweep, label.term) && !store_message_is_lost(batch->store, &entry->message))
 		return 0;
 	batch->bucket = bucket;
 	batch->messages[batch->n++] = entry->message;
@@ -139,7 +144,7 @@ static int batch_add(const struct store_hidden_entry *entry, void *arg)
 int undelete_sweep_run(struct undelete_sweep *sweep, struct store *store)
 {
 	KEEL_AUTO_FREE struct store_message *messages = malloc(MAIL_MESSAGES_MAX * sizeof(*messages));
-	struct batch batch = { .sweep = sweep, .messages = messages };
+	struct batch batch = { .sweep = sweep, .store = store, .messages = messages };
 
 	if (!messages)
 		return -ENOMEM;

@@ -65,6 +65,10 @@ struct store_damage {
 };
 
 struct store_damage store_damage(void);
+/* Whether a repair has found the message's body beyond repair, and no replica gives it now. [blocks] */
+bool store_message_is_lost(struct store *store, const struct store_message *message);
+/* Appends a line with the account, mailbox and UID of each such message. Returns 0 or -errno. [blocks] */
+int store_lost_report(struct store *store, struct keel_buffer *report);
 
 /* ---- Scrubbing in steps ---- */
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "porcupined/store/command.h"
+#include "porcupined/store/repair.h"
 #include "porcupined/store/segment_repair.h"
 #include "porcupined/store/state.h"
 
@@ -208,6 +209,8 @@ int store_scrub(struct store *store, store_progress_fn progress, void *arg, stru
 		scrub_documents(&w);
 		r = scrub_index(&w);
 	}
+	if (!r && w.sum.lost)
+		r = store_lost_report(store, report);
 	if (w.sum.index_errors)
 		index_distrust(&store->index);
 	pthread_mutex_unlock(&store->lock_compact);

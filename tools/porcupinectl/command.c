@@ -473,12 +473,13 @@ static const struct command rows[] = {
 	  "backup", fill_backup, show_backup, true },
 	{ { "restore", "DIR", "Restore an account, or replace all with a backup.",
 	    restore_rows, KEEL_COUNT(restore_rows), 1, 1,
-	    .details = "Without --account or --all, the command replaces the store of a node that is not in a cluster. "
+	    .details = "Without --account, --all, --damaged or --missing, the command replaces the store of a node "
+	               "that is not in a cluster. "
 	               "Mail and other changes since the backup are lost; the previous store is kept in "
 	               "replaced-TIME inside the store's directory. Every mailbox gets a new UIDVALIDITY, and mail "
 	               "that was queued in the backup is sent again. A running node switches to the restored store "
 	               "at its next start.\n\n"
-	               "With either option, it works on any running node, removes nothing, and can be repeated. "
+	               "With one of them, it works on any running node, removes nothing, and can be repeated. "
 	               "--all adds the missing domains, accounts, lists, aliases and DKIM keys, and into a new store "
 	               "or cluster also the queued mail.",
 	    .example = "porcupinectl restore /var/backups/porcupine --account=anna@example.org\n"

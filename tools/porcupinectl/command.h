@@ -47,7 +47,7 @@ struct given {
 	const char *format;
 	const char *mailbox;
 	const char *account;
-	bool all;
+	bool all, damaged, missing;
 	const char *domain;
 	const char *scheme;
 	const char *add;

@@ -128,6 +128,8 @@ static const struct keel_option restore_rows[] = {
 	{ "account", 0, KEEL_OPTION_STRING, AT(account), "ADDRESS", "Only add what this account or list lacks." },
 	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "With --account, restore only this mailbox." },
 	{ "all", 0, KEEL_OPTION_FLAG, AT(all), NULL, "Only add the missing accounts and other data." },
+	{ "damaged", 0, KEEL_OPTION_FLAG, AT(damaged), NULL, "Only replace the messages that cannot be read." },
+	{ "missing", 0, KEEL_OPTION_FLAG, AT(missing), NULL, "Only add the mail that existing accounts lack." },
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Restore the intact part of a damaged backup." },
 };
 static const struct keel_option token_rows[] = {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The command restore, which replaces the store or, with --account or --all, adds to it. */
+/* The command restore, which replaces the store or, with one of four options, adds to it. */
 #include <errno.h>
 #include <time.h>
 
@@ -14,19 +14,24 @@ static int usage_fail(struct keel_buffer *error, const char *why)
 /* A verb of its own, because an older node would ignore further members and replace its store. */
 int restore_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
 {
+	const char *scope = given->all ? "all" : NULL;
 	int ret = fill_backup(given, operands, n, request, error);
 
 	if (ret)
 		return ret;
 	if (given->account && given->all)
 		return usage_fail(error, "--account and --all exclude each other");
+	if (!!given->account + given->all + given->damaged + given->missing > 1)
+		return usage_fail(error, "--account, --all, --damaged and --missing exclude each other");
+	if (given->damaged || given->missing)
+		scope = given->damaged ? "damaged" : "missing";
 	if (given->mailbox && !given->account)
 		return usage_fail(error, "--mailbox needs --account");
-	if (!given->account && !given->all)
+	if (!given->account && !scope)
 		return 0;
 	json_object_set_new(request, "verb", json_string("restore.accounts"));
-	if (given->all)
-		return json_object_set_new(request, "all", json_true()) ? -ENOMEM : 0;
+	if (scope)
+		return json_object_set_new(request, scope, json_true()) ? -ENOMEM : 0;
 	ret = operand_set(request, "address", given->account, error);
 	if (!ret && given->mailbox)
 		ret = operand_set(request, "mailbox", given->mailbox, error);

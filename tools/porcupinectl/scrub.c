@@ -33,7 +33,9 @@ void scrub_show_node(json_t *scrub, const char *label, FILE *out)
 	pass_show((time_t)count_get(scrub, "last_pass"), out);
 	fputs("; ", out);
 	counts_show(scrub, out);
-	fputs(count_get(scrub, "lost") ? "; porcupinectl restore --all replaces messages from a backup\n" : "\n", out);
+	if (count_get(scrub, "lost"))
+		fputs("; porcupinectl scrub names the messages, and restore --damaged replaces them", out);
+	fputc('\n', out);
 }
 
 void scrub_show_cluster(json_t *status, FILE *out)

@@ -294,7 +294,7 @@ int show_scrub(json_t *answer, FILE *out)
 	if (N("bad_records"))
 		fprintf(out, "%llu repaired, %llu not repaired, of which %llu are beyond repair%s\n", N("repaired"),
 			N("unrepaired"), N("lost"),
-			N("lost") ? "; porcupinectl restore --all replaces messages from a backup" : "");
+			N("lost") ? "; porcupinectl restore --damaged replaces messages from a backup" : "");
 	if (member)
 		fprintf(out,
 			"%llu replicas on this node, %llu compared with others: %llu diverged, %llu being repaired\n",

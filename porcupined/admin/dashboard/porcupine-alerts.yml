@@ -101,7 +101,7 @@ groups:
         expr: porcupined_store_lost_records > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has records without an intact copy; run porcupinectl restore --all."
+          summary: "{{ $labels.instance }} has records without an intact copy; run porcupinectl restore --damaged."
       - alert: PorcupineScrubOverdue
         expr: time() - (porcupined_scrub_due_timestamp_seconds > 0) > 3600
         for: 1h
