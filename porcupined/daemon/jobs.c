@@ -13,6 +13,7 @@ static const struct job_type *const jobs[] = {
 	&acme_copy_job,
 	&acme_order_job,
 	&clock_job,
+	&compare_job,
 	&directory_probe_job,
 	&directory_sync_job,
 	&key_activation_job,

@@ -6,16 +6,15 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <linux/ioprio.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/daemon/jobs.h"
 #include "porcupined/daemon/scrub_pace.h"
+#include "porcupined/daemon/undelete_sweep.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/store/index_check.h"
 #include "porcupined/store/repair.h"
@@ -175,8 +174,11 @@ static bool stores_advance(struct scrub *scrub, struct job_step *step)
 	while (scrub->bucket < STORE_BUCKETS) {
 		replica = member_replica_get(node->member, (uint16_t)scrub->bucket);
 		if (replica) {
+			const unsigned bucket = scrub->bucket;
 			const bool advanced = store_advance(scrub, step, replica->store);
 
+			if (scrub->bucket != bucket && undelete_store_is_led(node, replica->store))
+				replica->doubts |= MAIL_DOUBT_ANY;
 			member_replica_put(node->member, replica);
 			return advanced;
 		}
@@ -188,18 +190,6 @@ static bool stores_advance(struct scrub *scrub, struct job_step *step)
 		scrub->cursor = (struct store_scrub_cursor){ 0 };
 	}
 	return true;
-}
-
-/* The same with the lowest I/O priority that cannot starve. Other jobs use the thread afterwards. */
-static bool stores_advance_gently(struct scrub *scrub, struct job_step *step)
-{
-	const long before = syscall(SYS_ioprio_get, IOPRIO_WHO_PROCESS, 0);
-	bool advanced;
-
-	syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0, IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, IOPRIO_BE_NR - 1));
-	advanced = stores_advance(scrub, step);
-	syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0, before);
-	return advanced;
 }
 
 /* ---- The job ---- */
@@ -245,7 +235,7 @@ static enum job_outcome pass_continue(struct scrub *scrub, struct job_step *step
 	scrub->reads = reads;
 	step->pause_ms = SCRUB_YIELD_MS;
 	job_progress(step, pace.done, pace.total);
-	if (!rate || !stores_advance_gently(scrub, step))
+	if (!rate || !stores_advance(scrub, step))
 		return JOB_CONTINUE;
 	keel_count_by(&node_metric.scrub_bytes, scrub->done - before);
 	if (scrub->bucket >= STORE_BUCKETS) {
@@ -301,7 +291,7 @@ static uint64_t scrub_interval(const struct rules *rules)
 
 const struct job_type scrub_job = {
 	.name = "scrub",
-	.summary = "verifies and repairs every byte of the stores",
+	.summary = "Verifies and repairs every byte of the stores.",
 	.unit = "bytes",
 	.interval_get = scrub_interval,
 	.delay_ms = 1000,

@@ -67,6 +67,11 @@ bool replica_answer(struct node *node, const char *question, struct keel_buffer 
 /* ---- replicas_scrub.c and replicas_backup.c ---- */
 
 int replicas_scrub(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
+/*
+ * The part of that verb which compares a replica with the others. With 'replaces', it has this replica replaced if it
+ * differs from the majority. Returns a result like the verb's, or NULL.
+ */
+json_t *replicas_compare(const struct admin *admin, struct mail_replica *replica, bool replaces);
 int replicas_backup(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 
 #endif

@@ -114,11 +114,16 @@ static unsigned digest_votes(const struct shard_check *check, unsigned i)
 	return votes;
 }
 
-static void replicas_compare(struct shard_check *check)
+static void digests_compare(struct shard_check *check)
 {
-	const int ret = check->n > 1 ? digests_collect(check) : 0;
 	unsigned answers = 0, most = 0;
+	struct mail_route route;
+	int ret;
 
+	member_route(check->scrub->node->member, check->bucket, &route);
+	for (unsigned i = 0; i < route.count; i++)
+		check->nodes[check->n++] = route.nodes[i];
+	ret = check->n > 1 ? digests_collect(check) : 0;
 	if (ret)
 		line_add(check, "notes", "replicas not compared: %s",
 			 ret == -EOPNOTSUPP ? "a node runs an older release" : "the shard has no majority");
@@ -198,17 +203,13 @@ static int shard_scrub(struct mail_replica *replica, void *arg)
 {
 	struct scrub *scrub = arg;
 	struct shard_check check = { scrub, replica, store_range(replica->store).first, 1, { REPLICA_LOCAL } };
-	struct mail_route route;
 	bool damaged;
 	const int ret = files_check(&check, &damaged);
 
 	if (ret)
 		return ret;
 	count_add(scrub, "replicas", 1);
-	member_route(scrub->node->member, check.bucket, &route);
-	for (unsigned i = 0; i < route.count; i++)
-		check.nodes[check.n++] = route.nodes[i];
-	replicas_compare(&check);
+	digests_compare(&check);
 	if (!damaged && !check.diverged[0] && !store_range_is_whole(store_range(replica->store)))
 		references_check(&check);
 	/* One at a time, so that the shard keeps its majority. */
@@ -222,6 +223,19 @@ static int shard_scrub(struct mail_replica *replica, void *arg)
 		return 0;
 	keel_buffer_puts(scrub->error, "cancelled");
 	return -ECANCELED;
+}
+
+json_t *replicas_compare(const struct admin *admin, struct mail_replica *replica, bool replaces)
+{
+	struct scrub scrub = { { admin }, admin->node, json_pack("{s:[], s:[]}", "findings", "notes") };
+	struct shard_check check = { &scrub, replica, store_range(replica->store).first, 1, { REPLICA_LOCAL } };
+
+	if (!scrub.result)
+		return NULL;
+	digests_compare(&check);
+	if (replaces && check.diverged[0])
+		replica_repair(&check, 0);
+	return scrub.result;
 }
 
 int replicas_scrub(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)

@@ -45,7 +45,7 @@ static int segment_check(struct journal_disk *disk, struct journal_position *pos
 	return 0;
 }
 
-int journal_check_run(const struct journal_check *check, char error[JOURNAL_ERROR_SIZE])
+int journal_check_run(struct journal_check *check, char error[JOURNAL_ERROR_SIZE])
 {
 	struct journal_position position = { check->id, check->last };
 	uint32_t end = check->end;
@@ -56,5 +56,20 @@ int journal_check_run(const struct journal_check *check, char error[JOURNAL_ERRO
 	if (err == -EBADMSG)
 		snprintf(error, JOURNAL_ERROR_SIZE, "journal segment %u is damaged at or after offset %u",
 			 position.segment, position.offset);
-	return err == -ENOENT ? 0 : err;
+	if (err != -ENOENT)
+		return err;
+	check->missing = position.segment;
+	return 0;
+}
+
+int journal_check_finish(const struct journal *journal, const struct journal_check *check,
+			 char error[JOURNAL_ERROR_SIZE])
+{
+	/* The batch in flight removes the segments before its 'keep'. */
+	const bool needed = check->missing >= journal->oldest && check->missing >= journal->written.keep;
+
+	if (!check->missing || journal->id != check->id || !needed)
+		return 0;
+	snprintf(error, JOURNAL_ERROR_SIZE, "journal segment %u is missing", check->missing);
+	return -EBADMSG;
 }

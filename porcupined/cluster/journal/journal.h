@@ -126,12 +126,16 @@ struct journal_check {
 	uint64_t id;
 	uint32_t first, last; /* segments */
 	uint32_t end;         /* of the durable batches in the last one */
+	uint32_t missing;     /* result: a segment that has no file, or 0 */
 };
 
 /* Describes what is durable now, but for the disk. */
 struct journal_check journal_check_prepare(const struct journal *journal);
-/* Any thread: reads that, except segments that were removed meanwhile. Returns 0, -EBADMSG with 'error', or -errno. */
-int journal_check_run(const struct journal_check *check, char error[JOURNAL_ERROR_SIZE]);
+/* Any thread: reads that, back to the first missing segment. Returns 0, -EBADMSG with 'error', or -errno. */
+int journal_check_run(struct journal_check *check, char error[JOURNAL_ERROR_SIZE]);
+/* Returns -EBADMSG with 'error' if the journal still needs the missing segment, which it may have removed meanwhile. */
+int journal_check_finish(const struct journal *journal, const struct journal_check *check,
+			 char error[JOURNAL_ERROR_SIZE]);
 
 /* ---- Trimming ---- */
 

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <openssl/err.h>
 
+#include "porcupined/cluster/member/spare.h"
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/number.h"
 
@@ -70,6 +71,8 @@ static void save_run(struct member_task *task)
 	if (err)
 		keel_log(KEEL_LOG_WARNING, "cluster: cannot write the new CA's files; the next start tries again",
 			 "why", strerror(-err), NULL);
+	else
+		member_spare_keys_reconcile(task->member->options.path);
 }
 
 static void save_done(struct member_task *task)

@@ -24,14 +24,21 @@ void member_evidence_collect(struct member_group *group)
 			member_peer_find(group->member, cluster_replica_node(placement->replicas[i].id));
 		const struct cluster_row *row = peer ? cluster_report_find(&peer->report, group->id) : NULL;
 
-		if (row && row->replica == placement->replicas[i].id)
+		if (!row || row->replica != placement->replicas[i].id)
+			continue;
+		/* The peer must first hear how far it had come before this link. */
+		if (member_peer_is_old(peer) || peer->evidence.given_time == peer->linked_time)
 			shard_sight(group->shard, row->replica, row->applied);
 	}
 }
 
 void member_evidence_encode(struct member *member, uint64_t node, struct keel_buffer *out)
 {
+	struct member_peer *peer = member_peer_find(member, node);
+
 	member_check_thread(member);
+	if (peer)
+		peer->evidence.given_time = peer->linked_time;
 	for (unsigned i = 0; i < member->group_count; i++) {
 		struct member_group *group = member->groups[i];
 		const struct cluster_shard *placement = member_placement(member, group->id);
@@ -61,7 +68,29 @@ static bool replica_is_kept(const struct member *member, uint64_t id, uint64_t r
 	return !member->rejoin.active;
 }
 
-static void evidence_judge(struct member *member, const struct cluster_node *witness, struct keel_cursor *in)
+/*
+ * A replica that has served without its only witness has overwritten a loss with new entries, perhaps in an earlier
+ * run. The witness then has the only copy of acknowledged mail, which only a comparison shows.
+ */
+static void late_evidence_judge(struct member_group *group, const struct cluster_node *witness,
+				const struct shard_evidence *evidence)
+{
+	if (!group || group->replica != evidence->id || !group->start_last || !evidence->applied)
+		return;
+	group->doubts |= MAIL_DOUBT_ANY;
+	/* At once, since the conflict of the logs may restart this node. The job "compare" reports a failure. */
+	member_doubts_mark(group->member->options.path, true);
+	if (evidence->applied <= group->start_last)
+		return;
+	keel_log(KEEL_LOG_WARNING,
+		 "cluster: this node has served with less of its journal than a peer had seen; "
+		 "if it was rolled back to a snapshot, acknowledged mail may be missing",
+		 "peer", witness->name, "group", KEEL_N(group->id), "seen", KEEL_N(evidence->applied), "at-start",
+		 KEEL_N(group->start_last), NULL);
+}
+
+static void evidence_judge(struct member *member, const struct cluster_node *witness, bool is_late,
+			   struct keel_cursor *in)
 {
 	while (keel_cursor_left(in)) {
 		const uint64_t group = keel_cursor_le64(in);
@@ -75,6 +104,8 @@ static void evidence_judge(struct member *member, const struct cluster_node *wit
 		if (!keel_cursor_ok(in))
 			return;
 		lost = shard_evidence_check(member->journal.journal, group, &evidence);
+		if (!lost && is_late && !*member->rejoin.why)
+			late_evidence_judge(member_group_find(member, group), witness, &evidence);
 		if (!lost || !replica_is_kept(member, group, evidence.id))
 			continue;
 		snprintf(why, sizeof(why),
@@ -110,7 +141,8 @@ static void evidence_done(struct member_task *task)
 	if (!answer.len || keel_cursor_u8(&in) != ANSWER_MARK)
 		return;
 	peer->evidence.answered = peer->evidence.linked_time == peer->linked_time;
-	evidence_judge(member, node, &in);
+	evidence_judge(member, node, member->recovery.fence.checked && !peer->evidence.ever_answered, &in);
+	peer->evidence.ever_answered = true;
 	if (!member->recovery.fence.checked)
 		member->tick_time = 0;
 }
@@ -124,7 +156,8 @@ void member_evidence_request(struct member_peer *peer)
 		return;
 	if (member_evidence_is_in(peer))
 		return;
-	*evidence = (struct member_peer_evidence){ .linked_time = peer->linked_time };
+	evidence->linked_time = peer->linked_time;
+	evidence->answered = false;
 	work = malloc(sizeof(*work));
 	if (!work)
 		return;

@@ -20,6 +20,7 @@
 #define MEMBER_MAP "map"
 #define MEMBER_RECOVER "recover" /* requests a forced recovery */
 #define MEMBER_REJOIN "rejoin"   /* the journals that a rejoin has set aside */
+#define MEMBER_DOUBT "doubt"     /* some replicas are yet to be compared, or differ */
 #define MEMBER_REMOVED "removed" /* a peer has reported this node's removal */
 #define MEMBER_SHARDS "shards"
 

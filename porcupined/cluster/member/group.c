@@ -203,6 +203,7 @@ static int group_load(struct member_group *group, uint64_t index, struct keel_bu
 
 int member_groups_load(struct member *member, struct keel_buffer *error)
 {
+	const bool in_doubt = member_file_exists(member->options.path, MEMBER_DIRECTORY, MEMBER_DOUBT);
 	const struct journal *journal = member->journal.journal;
 	int err = 0;
 
@@ -218,6 +219,8 @@ int member_groups_load(struct member *member, struct keel_buffer *error)
 		    !cluster_map_has_removed(&member->map, member->id))
 			continue;
 		group->phase = GROUP_STARTING;
+		group->start_last = state->last;
+		group->doubts = in_doubt ? MAIL_DOUBT_ANY : 0;
 		if (group->id != CLUSTER_ROOT_GROUP && state->snapshot_index)
 			err = group_load(group, state->snapshot_index, error);
 	}
@@ -370,6 +373,8 @@ static bool store_task_start(struct member_group *group, const char *thread_name
 
 static void group_stop(struct member_group *group)
 {
+	if (group->store)
+		group->doubts |= group->store->replica.doubts;
 	group->phase = GROUP_CLOSING;
 	group->cancelled = true;
 	group->fetch_from = 0;
@@ -399,8 +404,14 @@ void member_group_advance(struct member_group *group)
 		member_rejoin_start(group);
 	else if (group->phase == GROUP_REJOINING)
 		group_stop(group);
-	if (group->store && store_index_is_damaged(group->store->replica.store))
+	if (group->store && store_index_is_damaged(group->store->replica.store)) {
 		group->reopening = true;
+		group->doubts |= MAIL_DOUBT_INDEX;
+	}
+	if (group->doubts && group->store && group->phase == GROUP_RUNNING && !group->reopening) {
+		group->store->replica.doubts |= group->doubts;
+		group->doubts = 0;
+	}
 	if (((group->phase == GROUP_RUNNING || group->phase == GROUP_BROKEN) && (!listed || group->reopening)) ||
 	    (group->phase == GROUP_STARTING && !listed)) {
 		group_stop(group);

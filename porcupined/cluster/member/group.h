@@ -112,9 +112,11 @@ struct member_group {
 	struct member_idle idle;
 	struct member_repair repair;
 	struct member_rejoining rejoining;
-	bool leader_gone; /* the link to its last leader has closed */
-	bool placed;      /* it leads, and its placement asks for no change */
-	bool reopening;   /* a copy is to replace the store */
+	bool leader_gone;    /* the link to its last leader has closed */
+	bool placed;         /* it leads, and its placement asks for no change */
+	unsigned doubts;     /* enum mail_doubt; for the store that serves next */
+	uint64_t start_last; /* the end of its log at the start of the node; 0 if it had none */
+	bool reopening;      /* a copy is to replace the store */
 	bool checkpointing, damaged;
 	bool yielding;         /* it leads, is damaged, and has a successor */
 	uint64_t campaign_end; /* until when it stands for a new shard's first election without a timeout */

@@ -90,6 +90,10 @@ void member_files_check(struct member *member);
 bool member_replica_damaged(struct member *member, uint64_t group);
 /* Whether the map lists a ready replica of the bucket on this node, which member_replica_get() gives once it serves. */
 bool member_replica_is_due(struct member *member, uint16_t bucket);
+/* Records for the next start whether any replica has an enum mail_doubt. Returns 0 or -errno. [blocks] */
+int member_doubts_save(struct member *member);
+/* Whether all replicas of the group are ready, and their nodes up. */
+bool member_replicas_are_up(struct member *member, uint64_t group);
 /* The last pass of this node's scrub and its damage, for a status. Also for a lone node, and on any thread. */
 json_t *member_scrub_describe_own(void);
 /* The answer to cluster.status, for which a node outside the root group asks a member; NULL after member_halt(). */

@@ -294,12 +294,34 @@ static void rejoin_end(struct member *member)
 	remains_unload(&member->rejoin);
 	/* If this fails, the next start tries again. */
 	keel_disk_remove(member_path(from, member->options.path, REJOIN_DIRECTORY, ""));
+	for (unsigned i = 0; i < member->group_count; i++)
+		member->groups[i]->doubts |= MAIL_DOUBT_ANY;
 	keel_log(KEEL_LOG_NOTICE, "cluster: this node has rejoined all its groups", "why", member->rejoin.why, NULL);
+}
+
+static bool peer_can_help(const struct member_peer *peer)
+{
+	if (!member_peer_is_up(peer) || member_peer_is_old(peer) || peer->report.flags & CLUSTER_NODE_IMPAIRED)
+		return false;
+	for (unsigned i = 0; i < peer->report.count; i++)
+		if (peer->report.rows[i].flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED))
+			return false;
+	return true;
+}
+
+static bool peers_can_help(const struct member *member)
+{
+	for (unsigned i = 0; i < member->peer_count; i++)
+		if (member_peer_shares_group(member->peers[i]) && !peer_can_help(member->peers[i]))
+			return false;
+	return true;
 }
 
 void member_rejoin_tick(struct member *member)
 {
 	member_check_thread(member);
+	if (*member->rejoin.due && peers_can_help(member))
+		member_journal_lost(member, member->rejoin.due);
 	if (!member->rejoin.active)
 		return;
 	if (!member->rejoin.horizon && map_is_current(member))
@@ -315,6 +337,8 @@ void member_rejoin_describe(const struct member *member, char *text, size_t size
 	if (rejoin->active)
 		snprintf(text, size, "; this node is rejoining (%s)%s%s", rejoin->why, *rejoin->wait ? ": " : "",
 			 rejoin->wait);
+	else if (*rejoin->due)
+		snprintf(text, size, "; this node will rejoin when its peers are ready (%s)", rejoin->due);
 	else if (rejoin->end_time && member->now < rejoin->end_time + REPORTED_MS)
 		snprintf(text, size, "; this node has rejoined (%s)", rejoin->why);
 }

@@ -20,12 +20,15 @@ struct member_peer;
 struct member_peer_evidence {
 	uint64_t linked_time; /* of the link on which it was asked */
 	bool asking, answered;
+	bool ever_answered;  /* since this node's start */
+	uint64_t given_time; /* of the link on which it has asked in turn */
 };
 
 struct member_rejoin {
 	bool active;
 	char why[REPLICA_ERROR_SIZE];  /* of the last one in this run, or "" */
 	char wait[REPLICA_ERROR_SIZE]; /* why the last attempt has failed, or "" */
+	char due[REPLICA_ERROR_SIZE];  /* damage that the scrub has found, and that nothing has needed yet; or "" */
 	uint64_t end_time;
 	uint64_t horizon; /* the index of a map that the node had not passed before the loss; 0 until one is known */
 	unsigned tasks;
@@ -50,6 +53,9 @@ bool member_rejoin_is_calm(const struct member *member);
 void member_rejoin_tick(struct member *member);
 /* Appends to the summary of the node's status. */
 void member_rejoin_describe(const struct member *member, char *text, size_t size);
+
+/* scrub.c: creates or removes MEMBER_DOUBT. */
+int member_doubts_mark(const char *store, bool found);
 
 /* rejoin_group.c */
 /* Starts the next attempt to restore a replica, if that is due. */

@@ -161,6 +161,17 @@ static bool row_differs(const struct cluster_row *row, const struct cluster_row 
 	       row->members != old->members || row->voters != old->voters;
 }
 
+static bool replicas_differ(const struct member *member)
+{
+	for (unsigned i = 0; i < member->group_count; i++) {
+		const struct member_store *store = member->groups[i]->store;
+
+		if (store && store->replica.doubts & MAIL_DOUBT_FOUND)
+			return true;
+	}
+	return false;
+}
+
 bool member_report_update(struct member *member)
 {
 	struct cluster_report *report = &member->report;
@@ -169,6 +180,7 @@ bool member_report_update(struct member *member)
 			       cluster_outcomes_flags(&member->progress.outcomes) |
 			       (member_splits_lack_space(member) ? CLUSTER_NODE_NO_SPLIT_SPACE : 0) |
 			       (member_has_damage(member) ? CLUSTER_NODE_DAMAGED : 0) |
+			       (replicas_differ(member) ? CLUSTER_NODE_DIVERGED : 0) |
 			       (node_metric.handover_stuck ? CLUSTER_NODE_STUCK : 0) |
 			       (node_metric.queue_unreachable ? CLUSTER_NODE_UNSENT : 0);
 	const uint64_t unreachable = unreachable_find(member);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The figures of the nodes' scrubs. Each node sends its own when they change, as a question that needs no answer. */
 #include <string.h>
+#include <unistd.h>
 
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/node/metrics.h"
@@ -40,7 +41,7 @@ json_t *member_scrub_describe_node(struct member *member, uint64_t node)
 
 bool member_has_damage(const struct member *member)
 {
-	bool found = store_damage().unrepaired > 0;
+	bool found = store_damage().unrepaired || member->rejoin.active || *member->rejoin.due;
 
 	for (unsigned i = 0; i < member->group_count; i++)
 		found |= member->groups[i]->phase == GROUP_BROKEN;
@@ -122,4 +123,61 @@ bool member_replica_is_due(struct member *member, uint16_t bucket)
 
 	member_call(member, replica_search, &search);
 	return search.due;
+}
+
+struct replicas_search {
+	uint64_t group;
+	bool up;
+};
+
+static void replicas_search(struct member *member, void *arg)
+{
+	struct replicas_search *search = arg;
+	const struct cluster_shard *shard = member_placement(member, search->group);
+
+	search->up = shard != NULL;
+	for (unsigned i = 0; shard && i < shard->count; i++) {
+		const uint64_t node = cluster_replica_node(shard->replicas[i].id);
+		const struct member_peer *peer = member_peer_find(member, node);
+
+		search->up &= node == member->id || (peer && member_peer_is_up(peer));
+		search->up &= shard->replicas[i].state == CLUSTER_REPLICA_READY;
+	}
+}
+
+bool member_replicas_are_up(struct member *member, uint64_t group)
+{
+	struct replicas_search search = { group, false };
+
+	member_call(member, replicas_search, &search);
+	return search.up;
+}
+
+static void doubts_search(struct member *member, void *found)
+{
+	*(bool *)found = false;
+	for (unsigned i = 0; i < member->group_count; i++) {
+		const struct member_group *group = member->groups[i];
+
+		if (group->id != CLUSTER_ROOT_GROUP)
+			*(bool *)found |= group->doubts || (group->store && group->store->replica.doubts);
+	}
+}
+
+int member_doubts_mark(const char *store, bool found)
+{
+	char path[PATH_MAX];
+
+	if (found == member_file_exists(store, MEMBER_DIRECTORY, MEMBER_DOUBT))
+		return 0;
+	if (found)
+		return member_file_write(store, MEMBER_DIRECTORY, MEMBER_DOUBT, "", 0);
+	return unlink(member_path(path, store, MEMBER_DIRECTORY, MEMBER_DOUBT)) ? -errno : 0;
+}
+
+int member_doubts_save(struct member *member)
+{
+	bool found;
+
+	return member_call(member, doubts_search, &found) ? member_doubts_mark(member->options.path, found) : 0;
 }

@@ -146,7 +146,7 @@ static void credentials_restore(const char *store)
 	repair_log("a key or a certificate", err);
 }
 
-static void credentials_reconcile(const char *store)
+void member_spare_keys_reconcile(const char *store)
 {
 	KEEL_CLEANUP(peer_credentials_free) struct peer_credentials credentials = { 0 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer spare = { 0 };
@@ -162,13 +162,14 @@ static void credentials_reconcile(const char *store)
 void member_spares_reconcile(const char *store)
 {
 	map_reconcile(store);
-	credentials_reconcile(store);
+	member_spare_keys_reconcile(store);
 }
 
 /* ---- A running member ---- */
 
 struct files_call {
 	struct journal_check check;
+	int error;
 	char path[PATH_MAX], why[JOURNAL_ERROR_SIZE];
 };
 
@@ -182,9 +183,21 @@ static void files_reconcile(struct member *member, void *arg)
 		call->check = journal_check_prepare(member->journal.journal);
 }
 
-static void journal_condemn(struct member *member, void *arg)
+static void journal_review(struct member *member, void *arg)
 {
-	member_journal_lost(member, ((const struct files_call *)arg)->why);
+	struct files_call *call = arg;
+
+	if (!call->error)
+		call->error = journal_check_finish(member->journal.journal, &call->check, call->why);
+	if (!call->error) {
+		member->rejoin.due[0] = '\0';
+	} else if (call->error == -EBADMSG) {
+		snprintf(member->rejoin.due, sizeof(member->rejoin.due), "%s", call->why);
+		keel_log(KEEL_LOG_WARNING, "scrub: the journal is damaged; this node rejoins once its peers can help",
+			 "why", call->why, NULL);
+	} else {
+		keel_log(KEEL_LOG_WARNING, "scrub: cannot check the journal", "error", strerror(-call->error), NULL);
+	}
 }
 
 void member_files_check(struct member *member)
@@ -195,7 +208,7 @@ void member_files_check(struct member *member)
 	if (!member_call(member, files_reconcile, &call) || !call.check.id ||
 	    journal_directory_peek(&call.check.disk, call.path))
 		return;
-	if (journal_check_run(&call.check, call.why) == -EBADMSG)
-		member_call(member, journal_condemn, &call);
+	call.error = journal_check_run(&call.check, call.why);
+	member_call(member, journal_review, &call);
 	journal_directory_close(call.check.disk);
 }

@@ -12,5 +12,7 @@
 void member_spare_map_write(const char *store, const struct keel_buffer *map);
 /* Replaces a damaged or outdated file with its intact counterpart, in either direction. No other writer may run. */
 void member_spares_reconcile(const char *store);
+/* The same for the credentials alone. A replaced CA key must not stay in the spare. */
+void member_spare_keys_reconcile(const char *store);
 
 #endif

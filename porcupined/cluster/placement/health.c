@@ -20,6 +20,7 @@ static const struct {
 	{ CLUSTER_NODE_OUT, "is out of service because its requests fail" },
 	{ CLUSTER_NODE_UNSENT, "cannot send mail that other nodes can" },
 	{ CLUSTER_NODE_DAMAGED, "has damaged records" },
+	{ CLUSTER_NODE_DIVERGED, "has found replicas that differ (see porcupinectl jobs there)" },
 };
 
 struct tally {

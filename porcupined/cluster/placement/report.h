@@ -13,6 +13,7 @@ enum {
 	CLUSTER_NODE_ASKING = 16,         /* its peers are to probe their disks, for comparison */
 	CLUSTER_NODE_PROBED = 32,         /* it has done so for long enough that disk_ms is current */
 	CLUSTER_NODE_NO_SPLIT_SPACE = 64, /* a split waits, because its disk has no room for the new indexes */
+	CLUSTER_NODE_DIVERGED = 128, /* it has found that the replicas of a shard differ; older releases ignore it */
 	/* The flags from here on travel in the header of a status. Older releases send and see none of them. */
 	CLUSTER_NODE_UNSENT = 256,   /* it cannot send mail that other nodes can */
 	CLUSTER_NODE_FAILING = 512,  /* its own requests fail */

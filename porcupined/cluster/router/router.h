@@ -13,10 +13,18 @@
 #define MAIL_HOST_MESSAGE_MAX (1u << 20)
 
 /* A replica on this node. Its store stays open for as long as a reference is held. */
+/* Why the job "compare" is to compare a replica with the shard's others. */
+enum mail_doubt {
+	MAIL_DOUBT_ANY = 1,   /* any of them may differ */
+	MAIL_DOUBT_INDEX = 2, /* this one's index was damaged, so commands may have been applied to wrong rows */
+	MAIL_DOUBT_FOUND = 4, /* they differed at the last comparison */
+};
+
 struct mail_replica {
 	uint64_t group;
-	struct store *store; /* store_range() has its buckets */
-	struct mail *mail;   /* mail_replicated_new() on that store */
+	struct store *store;     /* store_range() has its buckets */
+	struct mail *mail;       /* mail_replicated_new() on that store */
+	_Atomic unsigned doubts; /* enum mail_doubt */
 };
 
 /* A hint from the map, which may be out of date. */

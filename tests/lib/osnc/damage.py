@@ -5,6 +5,7 @@ import contextlib
 import glob
 import mmap
 import os
+import re
 import struct
 
 from osnc import TOP, Failure
@@ -120,3 +121,37 @@ def segments_with(node, text):
 			if text in file.read():
 				found.append(Segment(path))
 	return found
+
+
+def files_with(directory, pattern, text):
+	def has(path):
+		with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+			return text.encode() in file.read()
+
+	return list(filter(has, glob.glob(f"{directory}/**/{pattern}", recursive=True)))
+
+
+def files_damage(directory, pattern, text):
+	"""Changes the last byte of every occurrence, in place."""
+	for path in files_with(directory, pattern, text):
+		with open(path, "r+b") as file:
+			for found in re.finditer(re.escape(text.encode()), file.read()):
+				os.pwrite(file.fileno(), b"~", found.end() - 1)
+
+
+PASSWORD_HASH = rb"\$y\$[!-~]{20}([!-~]{5})"
+# LMDB's node of a row of INDEX_MAILBOX: sizes, two IDs, and the LSN before the MODSEQ.
+MODSEQ = rb"(?s)\x3c\0\0\0\0\0\x20\0.{40}(.{5})"
+
+
+def index_forge(node, account, field=PASSWORD_HASH):
+	"""Changes a field throughout the account's index, as a lost write could: its checksums and times stay right."""
+	polynomial = bytes.fromhex("f176ec0501")  # of CRC32C
+	node.pause()
+	for path in files_with(node.store, "data.mdb", account):
+		status = os.stat(path)
+		with open(path, "r+b") as file:
+			for found in re.finditer(field, file.read()):
+				os.pwrite(file.fileno(), bytes(a ^ b for a, b in zip(found[1], polynomial)), found.start(1))
+		os.utime(path, ns=(status.st_atime_ns, status.st_mtime_ns))
+	node.resume()
