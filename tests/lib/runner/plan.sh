@@ -54,6 +54,28 @@ wanted() {
 	((found || !any)) && test_is_affected "$1/$2"
 }
 
+# One pattern for the tests of tests/extended. The name of a VM's test ends with its kernel.
+extended_tests="@($(awk '/^[^# ]/ { printf "|%s", $1 }' tests/extended))?(-6.1|-6.12)"
+
+# part_has_names PART: whether an argument selects some of its tests
+part_has_names() {
+	local word words
+	read -ra words <<<"${arguments[$1]:-}"
+	for word in "${words[@]}"; do
+		[[ $1 == vm && " ${KERNELS[*]} " == *" $word "* ]] || return 0
+	done
+	return 1
+}
+
+# extended_skip PART NAME: skips the test if it is an extended one that nothing has asked for
+extended_skip() {
+	((!long && !changed)) || return 1
+	# shellcheck disable=SC2053 # a pattern
+	[[ $1/$2 == $extended_tests ]] || return 1
+	! part_has_names "$1" || return 1
+	((list)) || skip_record "$1/$2" 0.00 'in tests/extended: name it, or use changed or long'
+}
+
 # job_add NAME LIMIT COMMAND...
 job_add() {
 	local name=$1
@@ -143,6 +165,7 @@ file_add() {
 		skip_record "$part/$name" 0.00 'only in tests/run long'
 		return
 	fi
+	! extended_skip "$part" "$name" || return 0
 	limit=${limit%% *}
 	((!long)) || limit=${header[long-limit]:-$((limit * 10))}
 	builds_add "$part" "$name"
@@ -238,7 +261,9 @@ unit_plan() {
 	local unit all units=() needs=''
 	all=$(made SAN=1 UNITS)
 	for unit in $all; do
-		! wanted unit "${unit##*/}" || units+=("$unit")
+		if wanted unit "${unit##*/}" && ! extended_skip unit "${unit##*/}"; then
+			units+=("$unit")
+		fi
 	done
 	files_plan unit "$1" tests/unit
 	((${#units[@]})) || return 0

@@ -10,11 +10,12 @@ CPU_TIMES=/proc/stat
 SAMPLE_SECONDS=0.5
 # Many tests wait for timers. One more job than CPUs always runs, and further ones start while CPUs are idle.
 POOL_MIN=$((jobs > 1 ? jobs + 1 : 1))
-POOL_MAX=$((jobs > 1 ? 2 * jobs + 1 : 1))
+POOL_MAX=$((jobs > 1 ? 4 * jobs + 1 : 1))
 
 queue=()           # the jobs that have not started, in order
 declare -A pool=() # name -> process of the running jobs
 busy_loops=()
+queue_is_blocked=0 # no job of the queue can start before another ends
 
 # queue_sort: the lanes first, since tests wait for them. A test without a recorded duration is judged by its limit.
 queue_sort() {
@@ -99,15 +100,17 @@ job_start() {
 	pool[$name]=$!
 }
 
-# pool_fill SIZE
+# pool_fill SIZE: a pass over the whole queue is too costly to repeat at each sample while the builds run
 pool_fill() {
-	local index
+	local index waiting=${#queue[@]}
+	((!queue_is_blocked)) || return 0
 	for index in "${!queue[@]}"; do
 		((${#pool[@]} < $1)) || return 0
 		job_is_ready "${queue[index]}" || continue
 		job_start "${queue[index]}"
 		unset "queue[index]"
 	done
+	((${#queue[@]} < waiting)) || queue_is_blocked=1
 }
 
 # pool_reap: waits until a job ends, or for the time of one sample
@@ -120,6 +123,7 @@ pool_reap() {
 		fi
 		wait "${pool[$name]}" || job_abort "$name"
 		unset "pool[$name]"
+		queue_is_blocked=0
 		result_record "$name"
 	done
 }
