@@ -21,7 +21,7 @@ TRACER = re.compile(r"^==\d+==LeakSanitizer has encountered a fatal error", re.M
 
 def untrusting():
 	"""TLS that takes any certificate: the node's is self-signed."""
-	context = ssl.create_default_context()
+	context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 	context.check_hostname = False
 	context.verify_mode = ssl.CERT_NONE
 	return context
