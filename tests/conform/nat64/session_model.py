@@ -241,7 +241,7 @@ class Model:
 			session.until = now + life[lifetime]
 
 	def subscriber(self, six):
-		return ipaddress.ip_network((six, self.settings.values["subscriber-length"]), strict=False)
+		return int(ipaddress.ip_address(six)) >> 128 - self.settings.values["subscriber-length"]
 
 	def room(self, six):
 		"""RFC 6888 REQ-4, REQ-5"""

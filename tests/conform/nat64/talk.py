@@ -7,6 +7,7 @@ from osnc.nat64 import dissect
 from osnc.nat64.oracle_config import Config
 from session_model import Model
 
+SWEEP_STEPS = 20
 LIFETIMES = {"udp": "udp", "icmp": "icmp", "established": "tcp_established", "opening": "tcp_opening", "closing": "tcp_closing",
 	     "incoming-syn": "tcp_incoming_syn"}
 
@@ -47,7 +48,9 @@ def play(flow, driver):
 	model, values = Model(flow.config), {}
 	driver.open(model)
 	for number, step in enumerate(flow.steps):
-		driver.ask(f"pass {step.at}")
+		# A sweep of the whole table costs far more than a packet, so a long burst within one second has only some.
+		if number < SWEEP_STEPS or number % SWEEP_STEPS == 0 or step.count or step.at != flow.steps[number - 1].at:
+			driver.ask(f"pass {step.at}")
 		if step.count:
 			counts = dict(word.split("=") for word in driver.ask("count").split())
 			model.expire(step.at)
