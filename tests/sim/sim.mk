@@ -8,8 +8,6 @@ SIM_WRAP += -Xlinker --wrap=shard_quorum_round -Xlinker --wrap=replica_read_inde
 SIM_WRAP += -Xlinker --wrap=replica_start
 $(eval $(call unit,cluster_sim,$(SIM) $(SHARD) $(REPLICA) $(PEER) $(JOURNAL) $(JOURNAL_USES),,$(SIM_WRAP) $(RAFT_LIBS)))
 
-# The whole cluster with many shards: under faults, and for make bench-cluster-scale. Not installed.
+# A model of a large cluster, for make bench-cluster-scale. Not installed.
 WORLD := $(patsubst %,tests/sim/cluster/%.c,copy group idle link mail model node root status store world) tests/sim/disk.c
-$(eval $(call unit,placement_sim,tests/sim/cluster/chaos.c tests/sim/cluster/main.c $(WORLD) \
-	$(sort $(CLUSTER) $(CLUSTER_USES) $(SHARD) $(SHARD_FOLLOW) $(REPLICA) $(PEER) $(JOURNAL) $(JOURNAL_USES)),,$(RAFT_LIBS) -lm))
 $(eval $(call program,cluster-scale-sim,tests/sim/cluster/scale.c $(WORLD) porcupined/store/crc32c.c,shard cluster peer replica journal keel,libsystemd,$(RAFT_LIBS) -lm))

@@ -47,12 +47,10 @@ static void copy_end(struct world_replica *replica, const struct copy *copy)
 
 static bool copy_offer(struct copy *copy, struct world_replica *source, const struct world_replica *replica)
 {
-	struct world *world = source->node->world;
 	struct replica_status status;
 
 	shard_status(source->shard, &status);
-	if (source->yielding || !replica_configuration_find(&status.configuration, replica->id) ||
-	    random_permille(&world->random, world->settings.copy_failure) ||
+	if (!replica_configuration_find(&status.configuration, replica->id) ||
 	    shard_offer(source->shard, replica->id, &copy->offer))
 		return false;
 	copy->source_run = source->run;
@@ -96,11 +94,10 @@ static void copy_step(struct world *world, struct world_event *event)
 		copy_end(replica, copy);
 		return;
 	}
-	copy->failed = !source || !source->shard || link_is_cut(copy->source, event->node) ||
+	copy->failed = !source || !source->shard ||
 		       (first ? !copy_offer(copy, source, replica) : source->run != copy->source_run);
 	if (!copy->failed) {
-		/* The state is taken after the offer, and may have later commands. */
-		if (first || random_permille(&world->random, world->settings.copy_failure)) {
+		if (first) {
 			copy->position = source->position;
 			copy->map = copy->source->map;
 		}

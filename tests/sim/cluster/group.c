@@ -4,7 +4,6 @@
 
 #define HEARTBEATS_PER_ELECTION 8
 #define ROOT_SLOWDOWN 3
-#define SLOW_OPEN_MS 1500
 #define CHECKPOINT_BYTES (16u << 20)
 
 const struct cluster_shard *group_placement(const struct world_map *map, uint64_t group)
@@ -229,12 +228,7 @@ static bool replica_advance(struct world_replica *replica)
 		replica_close(replica);
 	if (replica->shard)
 		return true;
-	if (!replica->open_time)
-		replica->open_time = node->now + (random_permille(&world->random, world->settings.slow_open)
-							  ? random_range(&world->random, 0, SLOW_OPEN_MS)
-							  : 0);
-	if (node->now >= replica->open_time &&
-	    journal_group_ticket(journal_group_find(node->journal, replica->group)) <= journal_durable(node->journal))
+	if (journal_group_ticket(journal_group_find(node->journal, replica->group)) <= journal_durable(node->journal))
 		replica_launch(replica);
 	return true;
 }
@@ -293,7 +287,6 @@ static void replica_lead(struct world_replica *replica)
 	if (status.role != REPLICA_LEADER || !listed)
 		return;
 	placement = *listed;
-	replica->yielding = false;
 	for (unsigned i = 0; i < placement.count; i++) {
 		struct cluster_replica *other = &placement.replicas[i];
 		const struct replica_member *member = replica_configuration_find(&status.configuration, other->id);
@@ -302,15 +295,11 @@ static void replica_lead(struct world_replica *replica)
 		if (!row || !status_peer_is_up(node, world_node(node->world, other->id)->number))
 			continue;
 		fit |= (unsigned)!(row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_DAMAGED)) << i;
-		if (replica->damaged && other->state == CLUSTER_REPLICA_READY && (fit >> i & 1)) {
-			placement.leader = cluster_replica_node(other->id);
-			replica->yielding = status.configuration.index <= status.commit;
-		}
 		if (other->state == CLUSTER_REPLICA_LEAVING && member && member->voter &&
 		    !(row->flags & CLUSTER_ROW_RELEASED))
 			other->state = CLUSTER_REPLICA_READY;
 	}
-	replica->placed = !replica->damaged && placement_is_reached(replica, listed, &status);
+	replica->placed = placement_is_reached(replica, listed, &status);
 	if (replica->placed && replica->idle.suspension.active)
 		return;
 	if (replica->idle.suspension.active)

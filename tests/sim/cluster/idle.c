@@ -135,7 +135,7 @@ static bool followers_agree(const struct world_replica *leader, const struct rep
 
 static bool group_may_idle(const struct world_replica *replica, const struct replica_status *status)
 {
-	if (replica->damaged || replica->reopening)
+	if (replica->reopening)
 		return false;
 	if (!status->leader || !group_is_connected(replica))
 		return false;

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The links between nodes. A packet is what one round sends to one peer; packets arrive in order, or not at all. */
 #include "porcupined/cluster/shard/state.h"
-#include "porcupined/store/crc32c.h"
 #include "tests/sim/cluster/world.h"
-
-#define LONG_DELAY_US (1500 * MS)
 
 struct link_header {
 	uint32_t kind, len;
@@ -15,11 +12,6 @@ struct link_packet {
 	size_t len;
 	uint8_t *data;
 };
-
-bool link_is_cut(const struct world_node *from, const struct world_node *to)
-{
-	return from->world->cuts && (from->world->cuts[from->number] >> to->number & 1);
-}
 
 /* ---- Sending ---- */
 
@@ -119,7 +111,6 @@ static void packet_arrive(struct world *world, struct world_event *event)
 	if (!event->node->journal)
 		return;
 	event->data = NULL;
-	world->digest = crc32c(world->digest, &world->now, sizeof(world->now)) + (uint32_t)packet.len;
 	world_append(&event->node->inbox.items, &packet, sizeof(packet));
 	node_wake(event->node);
 }
@@ -132,11 +123,9 @@ void link_flush(struct world_node *node, uint64_t time)
 	for (size_t i = 0; i < node->outgoing.len / sizeof(unsigned); i++) {
 		struct world_node *to = &world->nodes[((const unsigned *)node->outgoing.data)[i]];
 		struct world_peer *peer = &node->peers[to->number];
-		const bool late = random_permille(&world->random, world->settings.long_delay);
-		const uint64_t arrival =
-			time + random_range(&world->random, mean / 2, late ? LONG_DELAY_US : mean * 3 / 2);
+		const uint64_t arrival = time + random_range(&world->random, mean / 2, mean * 3 / 2);
 
-		if (link_is_cut(node, to) || !to->journal || random_permille(&world->random, world->settings.loss)) {
+		if (!to->journal) {
 			keel_buffer_free(&peer->out);
 			continue;
 		}

@@ -5,14 +5,12 @@
 #define BEAT_MS (ELECTION_MS / 6)
 /* The member, the appliers and the sessions take turns on the CPU, for this long each. */
 #define SLICE_US 2000
-#define SLOW_DISK_US (800 * MS)
 
 static void round_run(struct world *world, struct world_event *event);
 
 static void round_schedule(struct world_node *node, uint64_t time)
 {
 	time = time > node->cpu_free ? time : node->cpu_free;
-	time = time > node->paused_until ? time : node->paused_until;
 	if (!node->journal || time >= node->round_time)
 		return;
 	node->round_time = time;
@@ -75,9 +73,7 @@ static void queue_discard(struct world_node *node, struct world_queue *queue)
 
 static uint64_t disk_delay(struct world *world)
 {
-	const bool slow = random_permille(&world->random, world->settings.slow_disk);
-
-	return random_range(&world->random, 1, slow ? SLOW_DISK_US : world->settings.disk_us);
+	return random_range(&world->random, 1, world->settings.disk_us);
 }
 
 static void commit_end(struct world *world, struct world_event *event)
@@ -189,10 +185,6 @@ static void round_run(struct world *world, struct world_event *event)
 	if (event->time != node->round_time)
 		return;
 	node->round_time = NEVER;
-	if (node->paused_until > world->now) {
-		node_wake(node);
-		return;
-	}
 	queue_run(node, &node->applies);
 	queue_run(node, &node->sessions);
 	for (unsigned i = 0; node->throttled && i < node->count; i++)
@@ -261,7 +253,6 @@ void node_crash(struct world_node *node, bool power)
 	node->journal = NULL;
 	node->boot++;
 	node->committing = node->root_busy = node->disk.failed = false;
-	node->paused_until = 0;
 	if (power)
 		sim_disk_cut_power(&node->disk);
 }

@@ -146,16 +146,6 @@ static uint64_t root_term_led(const struct world_node *node)
 	return status.role == REPLICA_LEADER ? status.term : 0;
 }
 
-struct world_node *root_leader(struct world *world)
-{
-	struct world_node *leader = NULL;
-
-	for (struct world_node *node = world->nodes; node < world->nodes + world->node_count; node++)
-		if (root_term_led(node) > (leader ? root_term_led(leader) : 0))
-			leader = node;
-	return leader;
-}
-
 void root_tick(struct world_node *node)
 {
 	struct cluster_command command;

@@ -117,7 +117,6 @@ static struct cluster_row row_build(struct world_replica *replica)
 	const struct cluster_replica *listed = placement ? cluster_shard_find_node(placement, node->id) : NULL;
 	struct cluster_row row = { .group = replica->group,
 				   .replica = replica->id,
-				   .flags = replica->damaged ? CLUSTER_ROW_DAMAGED : 0,
 				   .last = replica->open ? replica->last : CLUSTER_BUCKETS - 1,
 				   .rate = replica->rate };
 

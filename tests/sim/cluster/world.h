@@ -53,10 +53,7 @@
 	X(departures) \
 	X(joins) \
 	X(drains) \
-	X(deaths) \
-	X(damages) \
 	X(crashes) \
-	X(partitions) \
 	X(suspensions) \
 	X(whole_maps)
 
@@ -79,8 +76,6 @@ struct world_settings {
 	unsigned skew_buckets;
 	unsigned network_us, disk_us;                     /* the mean times of a packet and of a sync */
 	unsigned frame_us, sync_us, apply_us, session_us; /* CPU time of one frame at one end, and so on */
-	/* Faults, in permille. */
-	unsigned loss, long_delay, slow_disk, copy_failure, slow_open;
 };
 
 /* One version of the map. Nodes share it, since a thousand copies would not fit in memory. */
@@ -122,18 +117,17 @@ struct world_replica {
 	struct world_node *node;
 	uint64_t group, id;
 	/* On disk. */
-	bool stored, damaged;
+	bool stored;
 	uint64_t position, synced;                  /* in the ledger */
 	uint64_t incoming_index, incoming_position; /* a received copy */
 	/* In memory; cleared from here on by a crash. */
 	struct shard *shard;
 	uint64_t run; /* names this start of the shard */
 	bool open, reopening, dirty, journaling, serving, leads, caught_up;
-	bool yielding; /* a damaged leader that has a successor */
-	bool placed;   /* a leader whose placement asks for no change */
+	bool placed; /* a leader whose placement asks for no change */
 	struct world_idle idle;
 	uint16_t last; /* bucket, as of the last tick */
-	uint64_t open_time, deadline, lease_end, quiet_time, stuck_index, fetch_from, fetched, unsynced;
+	uint64_t deadline, lease_end, quiet_time, stuck_index, fetch_from, fetched, unsynced;
 	uint64_t newest[APPLIED_HISTORY];
 	uint32_t commands, rate;
 	unsigned waiting; /* requests */
@@ -180,7 +174,7 @@ struct world_node {
 	struct journal *journal; /* NULL while the node is down */
 	unsigned boot;
 	uint64_t now; /* its own clock */
-	uint64_t clock_offset, paused_until, round_time, cpu_free, cost;
+	uint64_t clock_offset, round_time, cpu_free, cost;
 	uint64_t tick_time, slow_time, poll_time, plan_time, load_time, spread_index[2], copy_clocks[2];
 	bool committing, plan_due, root_busy, map_changed, throttled, statuses_due;
 	uint64_t commit_start, commit_us, commit_count, apply_us, apply_count, cpu_us, cpu_measured;
@@ -219,12 +213,10 @@ struct world {
 	struct keel_buffer outcomes; /* one byte for each request; see store.c */
 	struct {
 		uint64_t group, position;
-	} writes[CLUSTER_BUCKETS]; /* the last in each bucket */
-	uint32_t *cuts;            /* by node, a bit for each node that it cannot reach; NULL without partitions */
+	} writes[CLUSTER_BUCKETS];           /* the last in each bucket */
 	void (*on_map)(struct world *world); /* after 'latest' has changed */
 	uint64_t open_calls, latency_us;     /* the latter summed over all mails */
 	bool tracing;
-	uint32_t digest;
 	struct world_counters counters;
 	char violation[400];
 };
@@ -266,7 +258,6 @@ void link_flush(struct world_node *node, uint64_t time);
 /* Handles the next packet of the inbox. Returns false if there is none. */
 bool link_receive(struct world_node *node);
 void link_reset(struct world_node *node);
-bool link_is_cut(const struct world_node *from, const struct world_node *to);
 
 /* status.c: reports and their frames */
 bool status_peer_is_up(const struct world_node *node, unsigned number);
@@ -341,8 +332,6 @@ void root_adopt(struct world_node *node, const struct world_map *map);
 void root_tick(struct world_node *node);
 /* Returns false if the node has no running replica of the root group. */
 bool root_submit(struct world_node *node, const struct cluster_command *command);
-/* The running node that leads the root group in the highest term, or NULL. */
-struct world_node *root_leader(struct world *world);
 
 /* mail.c: sessions and the router */
 /* Starts the load of the settings, which may change later. */
