@@ -12,6 +12,9 @@ PASSES = "porcupined_scrub_passes_total"
 # The index is mapped, so damage under a running node may rightly end its process.
 FILES_IN_USE = ("log/*.seg", "log/*.seg", "journal/*.journal", "journal/*.journal", "MANIFEST", "cluster/map")
 FILES_AT_REST = (*FILES_IN_USE, "index/data.mdb")
+# Two of three replicas that lose the ends of their journals as well may rightly lose mail.
+STORE_FILES = ("log/*.seg", "log/*.seg", "log/*.seg", "MANIFEST")
+STATES = ("pause", "stop", "kill")
 
 
 def files_find(node, pattern):
@@ -29,35 +32,38 @@ def place_choose(rng, node, pattern):
 
 
 class DamagingFaults(ChangingFaults):
-	KINDS = (*ChangingFaults.KINDS, "rot", "rollback")
+	KINDS = (*ChangingFaults.KINDS, "rot", "rot_pair", "rollback")
 
 	def __init__(self, *arguments):
 		super().__init__(*arguments)
 		self.damagers = {}
 
-	def repair_await(self, victim):
+	def repair_await(self, *victims):
 		"""The background scrub must do all the work, so that the command, which also repairs, finds nothing."""
-		def is_verified():
+		def is_verified(victim):
 			found = json.loads(victim.ctl("--json", "scrub", check=False).stdout or "{}")
 			require(not found.get("findings"), f"{victim} has not repaired itself: {found}")
 			return found.get("notes") == []
 
-		period = victim.settings.get("store.scrub_period")
-		victim.settings["store.scrub_period"] = "1s"
-		victim.reload()
-		goal = victim.metric(PASSES) + 2  # the running pass may be beyond the damage
-		self.cluster.wait(f"two passes of the scrub on {victim}", lambda: victim.metric(PASSES) >= goal)
-		victim.settings["store.scrub_period"] = period
-		victim.reload()
-		self.cluster.wait_healthy()
-		self.cluster.wait(f"a complete scrub on {victim}", lambda: is_verified() or self.dwell(2))
+		def period_set(period):
+			for victim in victims:
+				victim.settings["store.scrub_period"] = period
+				victim.reload()
 
-	def rot(self, victim):
-		"""Blocks of a running, stopped or killed node are damaged."""
-		state = self.rng.choice(("pause", "stop", "kill"))
-		patterns = FILES_IN_USE if state == "pause" else FILES_AT_REST
+		usual = victims[0].settings.get("store.scrub_period")
+		period_set("1s")
+		goals = {victim: victim.metric(PASSES) + 2 for victim in victims}  # the running pass may be beyond the damage
+		for victim, goal in goals.items():
+			self.cluster.wait(f"two passes of the scrub on {victim}", lambda: victim.metric(PASSES) >= goal)
+		period_set(usual)
+		self.cluster.wait_healthy()
+		for victim in victims:
+			self.cluster.wait(f"a complete scrub on {victim}", lambda: is_verified(victim) or self.dwell(2))
+
+	def blocks_damage(self, victim, state, patterns, kinds):
+		"""The state is the node's method that halts it meanwhile."""
 		# The shim for EIO is loaded at the next start.
-		kinds = [kind for kind in damage.KINDS if kind != "eio" or state != "pause"]
+		kinds = [kind for kind in kinds if kind != "eio" or state != "pause"]
 		getattr(victim, state)()
 		if victim not in self.damagers:
 			self.damagers[victim] = damage.Disk(victim)
@@ -65,16 +71,36 @@ class DamagingFaults(ChangingFaults):
 			kind, pattern = self.rng.choice(kinds), self.rng.choice(patterns)
 			require(any(files_find(node, pattern) for node in self.cluster.nodes), f"no node has a file {pattern}")
 			if place := place_choose(self.rng, victim, pattern):
-				print(f" [{state}, {kind} {os.path.relpath(place[0], victim.store)} at {place[1]}]", end="", flush=True)
+				path = os.path.relpath(place[0], victim.store)
+				print(f" [{victim} {state}, {kind} {path} at {place[1]}]", end="", flush=True)
 				self.damagers[victim].damage(kind, *place)
 				self.count["damaged blocks"] += 1
+
+	def damaged_resume(self, victim, state):
 		if state == "pause":
 			victim.resume()
 		else:
 			self.disks[victim].shadow_reset()
 			victim.start()
+
+	def rot(self, victim):
+		"""Blocks of a running, stopped or killed node are damaged."""
+		state = self.rng.choice(STATES)
+		self.blocks_damage(victim, state, FILES_IN_USE if state == "pause" else FILES_AT_REST, damage.KINDS)
+		self.damaged_resume(victim, state)
 		self.dwell(2)
 		self.repair_await(victim)
+
+	def rot_pair(self, victim):
+		"""The stores of two nodes are damaged at once. The third replica of a shard may have the only intact record."""
+		states = {node: self.rng.choice(STATES) for node in (victim, self.rng.choice(self.cluster.others(victim)))}
+		self.cluster.wait_balanced()  # or a third replica might be about to leave
+		for node, state in states.items():
+			self.blocks_damage(node, state, STORE_FILES, damage.KINDS)
+		for node, state in states.items():
+			self.damaged_resume(node, state)
+		self.dwell(2)
+		self.repair_await(*states)
 
 	def rollback(self, victim):
 		"""The machine returns to a snapshot of its disk."""

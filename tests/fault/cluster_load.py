@@ -19,7 +19,6 @@ SENDER = "sender@client.example"
 FLAGS = ("\\Flagged", "\\Answered", "red", "green", "blue")
 KEPT = 12  # clients delete from a mailbox that has more messages
 LARGE = 1200 << 10
-HANDOVER_WAIT = 0.99  # seconds after which 250 may precede the arrival in another shard
 LIMIT = 20  # seconds until a client gives up
 ID_FETCH = "(UID BODY.PEEK[HEADER.FIELDS (X-Attempt)])"
 TEMPORARY = re.compile(r"\[(SYS/TEMP|IN-USE|UNAVAILABLE|EXPUNGEISSUED)\]|socket error")
@@ -108,7 +107,7 @@ class Smtp(Session):
 			except smtplib.SMTPDataError as error:
 				send["outcomes"] = dict.fromkeys(accounts, "refused")
 				self.require((error.smtp_code, error.smtp_error))
-			send["late"] = self.load.sharded and time.monotonic() - begin > HANDOVER_WAIT
+			send["late"] = self.load.sharded and time.monotonic() - begin > self.load.HANDOVER_WAIT
 			# 451 and 421 are how a node reports an unknown outcome; every other refusal must have no effect.
 			if reply[0] == 250 or (reply[0] >= 400 and reply[0] not in (421, 451)):
 				send["outcomes"] = dict.fromkeys(accounts, "ok" if reply[0] == 250 else "refused")
@@ -228,6 +227,7 @@ class Load:
 	"""Runs the clients while it is entered. The first account is an archive: none of its mail is deleted."""
 
 	SIZE_WEIGHTS = 96, 3, 1  # of small, medium and large messages
+	HANDOVER_WAIT = 0.99  # seconds after which 250 may precede the arrival in another shard
 
 	def __init__(self, nodes, accounts, path, seed, password=PASSWORD, pause=0.15, sharded=False):
 		self.nodes, self.password, self.pause, self.sharded = nodes, password, pause, sharded

@@ -37,6 +37,8 @@ SETTINGS = {
 	"loops": (1, 1, 2),
 }
 NEW_SETTINGS = {"store.scrub_period": (None, "60s")}  # that the previous release would refuse
+# The most by which a host's clocks are fast or slow. Leases allow for rates that differ by less than 10%.
+DRIFTS = (0, 100e-6, 0.04)
 SIZES = (3, 3, 4, 5, 5)
 PAUSES = (0.3, 1, 1, 2)
 SIZE_WEIGHTS = ((1, 0, 0), (1, 0, 0), (97, 3, 0), (96, 3, 1))
@@ -56,8 +58,11 @@ def faults_class_build(rng, nodes):
 	members = {"SIZE": nodes or size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
 		   "TIMED": rng.random() < TIMED_SHARE}
 	weights = {"SIZE_WEIGHTS": rng.choice(SIZE_WEIGHTS)}
-	description = {"clients": clients, **members, **weights, **chosen}
-	members["LOAD"] = type("SeededLoad", (bases[0].LOAD,), weights)
+	# The verdict on outbound mail counts on the length of a claim, which nodes compare with their calendars.
+	drift = 0 if clients == "outbound" else rng.choice(DRIFTS)
+	description = {"clients": clients, **members, **weights, **chosen, "drift": drift}
+	load = bases[0].LOAD
+	members["LOAD"] = type("SeededLoad", (load,), {**weights, "HANDOVER_WAIT": load.HANDOVER_WAIT / (1 + drift)})
 	members["SETTINGS"] = {**bases[0].SETTINGS, **chosen}
 	kinds = dict.fromkeys(kind for base in bases for kind in base.KINDS)
 	members["KINDS"] = [kind for kind in kinds if kind != "loss" or members["SIZE"] > 3]
@@ -72,6 +77,8 @@ def run(seed, nodes, total, kinds):
 		raise Failure(f"{unknown[0]} is not a kind of fault of this seed, which has {', '.join(faults_class.KINDS)}")
 	chosen = [*(kind for kind in AIMED if kind in faults_class.KINDS), *rng.sample(faults_class.KINDS, KINDS_OTHER)]
 	print(", ".join(f"{name.lower()} {value}" for name, value in {**description, **tuning}.items()))
+	for number in range(1, faults_class.SIZE + 1):
+		world.Host(number).drift(rng.uniform(-1, 1) * description["drift"])
 	plan = [(kinds[number % len(kinds)] if kinds else rng.choice(chosen), rng.random() < 0.5) for number in range(total)]
 	world.tune(**tuning)
 	gc.collect()  # or the length of the plan would shift the later collections, which close sockets

@@ -32,6 +32,17 @@ class Kernel(unittest.TestCase):
 			for reading in time.time(), libc.time(None), internal[0], os.fstat(file.fileno()).st_ctime:
 				self.assertAlmostEqual(reading, began + 3600, delta=1.1)
 
+	def test_the_clocks_of_a_host_drift(self):
+		program = ("import select, threading, time; began = time.monotonic(), time.time(); time.sleep(100);"
+			   "select.poll().poll(100e3); threading.Event().wait(100);"
+			   "print(round(time.monotonic() - began[0]), round(time.time() - began[1]))")
+		for number, share in (20, 0.25), (21, -0.25):
+			host, began = world.Host(number), time.monotonic()
+			host.drift(share)
+			with host.entered():
+				self.assertEqual(subprocess.check_output(["python3", "-BS", "-c", program]), b"300 300\n")
+			self.assertAlmostEqual(time.monotonic() - began, 300 / (1 + share), delta=0.5)
+
 	def test_a_timer_repeats(self):
 		timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
 		self.addCleanup(os.close, timer)

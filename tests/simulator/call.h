@@ -46,6 +46,9 @@ uint64_t clock_read(clockid_t clock);
 uint64_t timespec_to_time(const struct timespec *value);
 struct timespec timespec_from_time(uint64_t time);
 /* Returns NEVER for NULL. */
+/* The clocks of the caller's host may run faster or slower than the world's. Deadlines are times of the world. */
+uint64_t duration_to_host(uint64_t duration);
+uint64_t duration_from_host(uint64_t duration);
 uint64_t deadline_after(const struct timespec *duration);
 uint64_t deadline_at(clockid_t clock, const struct timespec *value);
 

@@ -27,27 +27,51 @@ static uint64_t clock_offset(clockid_t clock)
 	return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI ? world->epoch : 0;
 }
 
+static const struct host_clock *host_clock(void)
+{
+	return &world->clocks[self->process->host];
+}
+
+uint64_t duration_to_host(uint64_t duration)
+{
+	const uint64_t rate = (uint64_t)(MILLION + host_clock()->drift);
+
+	return duration / MILLION * rate + duration % MILLION * rate / MILLION;
+}
+
+/* Rounds up, so that no wait ends early by the host's clock. */
+uint64_t duration_from_host(uint64_t duration)
+{
+	const uint64_t rate = (uint64_t)(MILLION + host_clock()->drift);
+
+	return duration / rate * MILLION + (duration % rate * MILLION + rate - 1) / rate;
+}
+
 uint64_t clock_read(clockid_t clock)
 {
+	const uint64_t since = host_clock()->since;
+
 	world->now += READ_COST;
 	if (clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID)
 		return self->process->cpu_time;
-	return world->now + clock_offset(clock);
+	return since + duration_to_host(world->now - since) + clock_offset(clock);
 }
 
 uint64_t deadline_after(const struct timespec *duration)
 {
-	return duration ? world->now + timespec_to_time(duration) : NEVER;
+	return duration ? world->now + duration_from_host(timespec_to_time(duration)) : NEVER;
 }
 
 uint64_t deadline_at(clockid_t clock, const struct timespec *value)
 {
+	const uint64_t since = host_clock()->since;
 	uint64_t time;
 
 	if (!value)
 		return NEVER;
 	time = timespec_to_time(value);
-	return time - time_min(time, clock_offset(clock));
+	time -= time_min(time, clock_offset(clock) + since);
+	return since + duration_from_host(time);
 }
 
 /* These three spare the most frequent calls their trap; libc also binds the last two straight to the vDSO. */
@@ -94,7 +118,7 @@ static long sleep_until(uint64_t deadline, struct timespec *left)
 	if (thread_wait(THREAD_SLEEPING, deadline) != WAKE_SIGNAL)
 		return 0;
 	if (left)
-		*left = timespec_from_time(deadline - time_min(deadline, world->now));
+		*left = timespec_from_time(duration_to_host(deadline - time_min(deadline, world->now)));
 	return -EINTR;
 }
 

@@ -48,6 +48,16 @@ static long order_crash(const struct order *order)
 	return 0;
 }
 
+/* A process would see its clocks jump, and its pending waits would keep the old rate. */
+static long order_drift(const struct order *order)
+{
+	for (const struct process *each = world->processes; each < world->processes + PROCESSES_MAX; each++)
+		if (each->state == PROCESS_ALIVE && each->host == order->host)
+			world_fail("order drift: host %u already runs %s", order->host, each->name);
+	world->clocks[order->host] = (struct host_clock){ world->now, (int64_t)order->value };
+	return 0;
+}
+
 /* Returns the ID of the thread that it has chosen, or 0. */
 static long order_starve(const struct order *order)
 {
@@ -79,6 +89,7 @@ long call_control(struct call *call)
 		{ "delay", order_delay },
 		{ "reset", order_reset },
 		{ "crash", order_crash },
+		{ "drift", order_drift },
 		{ "starve", order_starve },
 		{ "wake_latency", .setting = &world->tuning.wake_latency },
 		{ "network_latency", .setting = &world->tuning.network_latency },

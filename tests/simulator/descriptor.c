@@ -134,7 +134,7 @@ long descriptor_wait(int fd, short events, uint64_t deadline)
 
 static uint64_t deadline_after_ms(int duration)
 {
-	return duration < 0 ? NEVER : world->now + (uint64_t)duration * MILLISECOND;
+	return duration < 0 ? NEVER : world->now + duration_from_host((uint64_t)duration * MILLISECOND);
 }
 
 /* Repeats a real call that does not wait, until it reports an event or the deadline has passed. */

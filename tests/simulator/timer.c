@@ -104,9 +104,10 @@ static struct timer *timer_require(const struct call *call)
 
 static void timer_describe(const struct timer *timer, struct itimerspec *value)
 {
-	*value = (struct itimerspec){ .it_interval = timespec_from_time(timer->interval) };
+	*value = (struct itimerspec){ .it_interval = timespec_from_time(duration_to_host(timer->interval)) };
 	if (timer->due != NEVER)
-		value->it_value = timespec_from_time(timer->due > world->now ? timer->due - world->now : 1);
+		value->it_value =
+			timespec_from_time(duration_to_host(timer->due - time_min(timer->due, world->now)) ?: 1);
 }
 
 long call_timerfd_gettime(struct call *call)
@@ -125,7 +126,7 @@ long call_timerfd_settime(struct call *call)
 		timer_describe(timer, POINTER(3));
 	descriptor_try(
 		&(struct call){ SYS_read, { { timer->fd }, { .pointer = &expirations }, { sizeof(expirations) } } });
-	timer->interval = timespec_to_time(&value->it_interval);
+	timer->interval = duration_from_host(timespec_to_time(&value->it_interval));
 	if (!timespec_to_time(&value->it_value))
 		timer->due = NEVER;
 	else if (INTEGER(1) & TFD_TIMER_ABSTIME)

@@ -19,6 +19,7 @@
 #define MILLISECOND UINT64_C(1000000)
 #define SECOND UINT64_C(1000000000)
 #define NEVER UINT64_MAX
+#define MILLION 1000000
 
 #define HOSTS_MAX 32 /* host 0 runs the scenario */
 #define PROCESSES_MAX 128
@@ -110,6 +111,12 @@ struct link {
 	uint64_t reset_at; /* older connections are reset */
 };
 
+/* From the time 'since' on, the clocks of a host advance by MILLION + drift for each MILLION of the world's. */
+struct host_clock {
+	uint64_t since;
+	int64_t drift;
+};
+
 /* The scenario chooses these. */
 struct tuning {
 	uint64_t wake_latency, network_latency, sync_latency; /* typical values; see world_latency() */
@@ -139,6 +146,7 @@ struct world {
 	} debug;
 
 	struct link links[HOSTS_MAX][HOSTS_MAX];
+	struct host_clock clocks[HOSTS_MAX];
 	uint64_t sends_until_crash[HOSTS_MAX];
 	uint32_t ports_bound, ports_connected;
 	unsigned int device_count, socket_count, inode_count, thread_count;

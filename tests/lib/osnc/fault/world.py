@@ -42,6 +42,10 @@ class Host:
 		"""Kills the process that makes the host's count-th send to another host; 0 cancels that."""
 		order("crash", self.number, value=count)
 
+	def drift(self, share):
+		"""Makes all clocks of the host faster by that share, or slower if it is negative. It must have no process."""
+		order("drift", self.number, value=round(share * 1e6))
+
 	def starve(self, seconds):
 		"""Delays each wake-up of one random thread by up to that long, and returns its ID; 0 ends that."""
 		return order("starve", self.number, value=seconds * 1e9)
