@@ -198,7 +198,7 @@ static enum delegate_state item_state(const struct item *item)
 		return DELEGATE_OPEN;
 	if (!item->reply)
 		return DELEGATE_UNTRIED;
-	return item->reply->outcome.code / 100 == 4 ? DELEGATE_DEFERRED : DELEGATE_FAILED;
+	return item->reply->outcome.fate == SMTP_FATE_LATER ? DELEGATE_DEFERRED : DELEGATE_FAILED;
 }
 
 void delegate_answer_results(struct outbound *outbound, struct keel_cursor *in, struct keel_buffer *answer)

@@ -13,8 +13,8 @@
 enum delegate_state {
 	DELEGATE_OPEN,
 	DELEGATE_SETTLED,  /* delivered or bounced */
-	DELEGATE_DEFERRED, /* by a server */
-	DELEGATE_FAILED,   /* without a server's decision */
+	DELEGATE_DEFERRED, /* by a server, or for want of one */
+	DELEGATE_FAILED,   /* refused without a server's reply */
 	DELEGATE_UNTRIED,  /* such as after a lost claim */
 };
 

@@ -21,7 +21,7 @@ struct delegation_entry {
 	struct item *item;
 	bool first; /* of the items of one transaction */
 	enum delegate_state state;
-	struct attempt *reply; /* of a server that has deferred it */
+	struct attempt *reply; /* with which the delegate has deferred it */
 };
 
 struct delegation {
@@ -124,9 +124,10 @@ static void delegation_finish(struct delegation *delegation)
 
 	for (size_t i = 0; i < delegation->n; i++) {
 		const struct delegation_entry *entry = &delegation->entries[i];
-		const bool same = entry->reply && entry->reply->outcome.code == delegation->failure.outcome.code;
+		const bool answered = entry->reply && entry->reply->outcome.code;
+		const bool same = answered && entry->reply->outcome.code == delegation->failure.outcome.code;
 
-		served |= entry->state == DELEGATE_SETTLED || (entry->reply && !same);
+		served |= entry->state == DELEGATE_SETTLED || (answered && !same);
 		failed |= entry->state == DELEGATE_FAILED || same;
 	}
 	if (served)
@@ -183,7 +184,8 @@ static void delegation_ask(struct keel_worker_job *job)
 						 &delegation->answer);
 }
 
-static void entry_update(struct delegation_entry *entry, const struct delegate_result *result)
+static void entry_update(struct delegation_entry *entry, const struct delegate_result *result,
+			 const struct attempt *failure)
 {
 	entry->state = result->state;
 	/* The delegate has no watch, so this node clears the claim as its own. */
@@ -193,6 +195,11 @@ static void entry_update(struct delegation_entry *entry, const struct delegate_r
 	}
 	if (result->state != DELEGATE_DEFERRED)
 		return;
+	/* Without a server's reply, the delegate's outcome only keeps this node from a bounce. */
+	if (result->reply.outcome.code / 100 != 4 && failure->outcome.fate != SMTP_FATE_REFUSED) {
+		entry->state = DELEGATE_FAILED;
+		return;
+	}
 	entry->reply = malloc(sizeof(*entry->reply));
 	if (entry->reply)
 		*entry->reply = result->reply;
@@ -218,7 +225,7 @@ static bool answer_take(struct delegation *delegation)
 			continue;
 		if (!delegate_result_decode(&in, &result))
 			return false;
-		entry_update(&delegation->entries[i], &result);
+		entry_update(&delegation->entries[i], &result, &delegation->failure);
 		open |= result.state == DELEGATE_OPEN;
 	}
 	return open;
