@@ -482,14 +482,18 @@ static int removed_restore(struct target *target, struct kept_term term)
 /* An account that was created again since the backup may be another person's. */
 static int target_restore_mail(struct target *target)
 {
+	const struct store_account *saved = &target->saved->account;
 	struct restore *restore = target->restore;
 	int ret;
 
-	if (kept_account_is_name(target->saved->account.address))
+	if (kept_account_is_name(saved->address))
 		return 0;
 	ret = target_find(target);
 	if (ret || target->kind != TARGET_ORIGINAL || kept_account_is_name(target->account.address))
 		return ret;
+	/* A restored account has a new ID, but the time of creation of its original. */
+	if (!account_is_same(saved, &target->account) && saved->created != target->account.created)
+		return 0;
 	restore->accounts_present++;
 	return restore_mail(restore, target->saved, &target->account, restore->extent);
 }

@@ -5,6 +5,7 @@
 #include "porcupined/daemon/jobs.h"
 #include "porcupined/daemon/undelete_sweep.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/store/repair.h"
 #include "tools/lib/keel/log.h"
 
 #define SWEEPS_PER_PERIOD 100
@@ -25,7 +26,8 @@ static int store_expire(struct store *store, void *arg)
 	struct expiry *expiry = arg;
 	int ret;
 
-	if (!undelete_store_is_led(expiry->step->node, store))
+	/* The leader may not have met a body that is beyond repair. Erasing twice does no harm. */
+	if (!undelete_store_is_led(expiry->step->node, store) && !store_damage().lost)
 		return 0;
 	ret = undelete_sweep_run(&expiry->sweep, store);
 	if (ret)
