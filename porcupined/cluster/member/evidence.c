@@ -6,8 +6,11 @@
 #include <inttypes.h>
 
 #include "porcupined/cluster/member/state.h"
+#include "tools/lib/keel/clock.h"
 
 #define EVIDENCE_VERSION 10
+#define ASKING_MS 2000 /* within which a peer asks for evidence on a new link, unless it runs 0.3.0 */
+#define TERM_MS 100
 
 struct evidence_task {
 	struct member_task task;
@@ -27,7 +30,8 @@ void member_evidence_collect(struct member_group *group)
 		if (!row || row->replica != placement->replicas[i].id)
 			continue;
 		/* The peer must first hear how far it had come before this link. */
-		if (member_peer_is_old(peer) || peer->evidence.given_time == peer->linked_time)
+		if (peer->evidence.given_time == peer->linked_time ||
+		    group->member->now >= peer->linked_time + ASKING_MS)
 			shard_sight(group->shard, row->replica, row->applied);
 	}
 }
@@ -176,6 +180,42 @@ bool member_peer_is_old(const struct member_peer *peer)
 bool member_evidence_is_in(const struct member_peer *peer)
 {
 	return member_peer_is_old(peer) || (peer->evidence.answered && peer->evidence.linked_time == peer->linked_time);
+}
+
+uint64_t member_term_fresh(void)
+{
+	return keel_clock_ms(CLOCK_REALTIME) / TERM_MS;
+}
+
+static bool witnesses_have_answered(struct member *member, const struct cluster_shard *placement)
+{
+	for (unsigned i = 0; i < placement->count; i++) {
+		const struct member_peer *peer =
+			member_peer_find(member, cluster_replica_node(placement->replicas[i].id));
+
+		if (peer && !member_evidence_is_in(peer))
+			return false;
+	}
+	return true;
+}
+
+/*
+ * After a rollback, the absent peer has entries of terms that this node has forgotten. If the group used those terms
+ * again, the peer could return as its leader, and truncate what the others have applied.
+ */
+void member_evidence_waive(struct member *member)
+{
+	member_check_thread(member);
+	for (unsigned i = 0; !member->rejoin.waived && i < member->group_count; i++) {
+		struct member_group *group = member->groups[i];
+		const struct cluster_shard *placement = member_placement(member, group->id);
+
+		if (!group->shard || !group->start_last || !placement || witnesses_have_answered(member, placement))
+			continue;
+		shard_skip_terms(group->shard, member_term_fresh(), member_clock());
+		group->dirty = true;
+	}
+	member->rejoin.waived = true;
 }
 
 /* ---- The node's own files ---- */

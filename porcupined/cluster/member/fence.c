@@ -95,8 +95,10 @@ void member_fence_tick(struct member *member)
 		fence->probed = peers_are_probed(member);
 	for (unsigned i = 0; i < member->peer_count; i++)
 		member_evidence_request(member->peers[i]);
-	if (!fence->checked)
-		fence->checked = journal_is_checked(member);
+	if (!fence->checked && journal_is_checked(member)) {
+		fence->checked = true;
+		member_evidence_waive(member);
+	}
 	if (fence->probed && fence->checked && !fence->confirmed)
 		fence->confirmed = majority_agrees(member);
 }

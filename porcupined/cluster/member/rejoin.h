@@ -29,6 +29,7 @@ struct member_rejoin {
 	char why[REPLICA_ERROR_SIZE];  /* of the last one in this run, or "" */
 	char wait[REPLICA_ERROR_SIZE]; /* why the last attempt has failed, or "" */
 	char due[REPLICA_ERROR_SIZE];  /* damage that the scrub has found, and that nothing has needed yet; or "" */
+	bool waived;                   /* see member_evidence_waive() */
 	uint64_t end_time;
 	uint64_t horizon; /* the index of a map that the node had not passed before the loss; 0 until one is known */
 	unsigned tasks;
@@ -53,6 +54,11 @@ bool member_rejoin_is_calm(const struct member *member);
 void member_rejoin_tick(struct member *member);
 /* Appends to the summary of the node's status. */
 void member_rejoin_describe(const struct member *member, char *text, size_t size);
+
+/* evidence.c: once after a start, when the node stops waiting for its peers' evidence. */
+void member_evidence_waive(struct member *member);
+/* A term above all that were in use before now, since no group has ten elections a second. */
+uint64_t member_term_fresh(void);
 
 /* scrub.c: creates or removes MEMBER_DOUBT. */
 int member_doubts_mark(const char *store, bool found);

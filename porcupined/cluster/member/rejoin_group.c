@@ -12,7 +12,6 @@
 #define RETRY_MS 300
 #define RETRY_LACKS_MS 2000
 #define BACKLOG_MAX (8u << 20)
-#define TERM_MS 100 /* less than any election takes */
 #define DURABLE_POLL_MS 5
 
 struct rejoin_task {
@@ -307,7 +306,7 @@ static void task_describe(struct rejoin_task *work, const struct cluster_shard *
 	}
 	work->survey = (struct outline_survey){ work->outlines, work->count, ready / 2 + 1,
 						ready == placement->count ? &work->configuration : NULL,
-						keel_clock_ms(CLOCK_REALTIME) / TERM_MS };
+						member_term_fresh() };
 }
 
 void member_rejoin_start(struct member_group *group)

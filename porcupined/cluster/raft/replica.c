@@ -33,11 +33,11 @@ int replica_found(struct journal *journal, uint64_t group, uint64_t id, const st
 	return err ? err : journal_group_add(journal, group, &state);
 }
 
-static int term_raise(struct replica *replica)
+static int term_raise(struct replica *replica, uint64_t term)
 {
 	struct journal_state state = *replica->state;
 
-	replica->raft.current_term = ++state.term;
+	replica->raft.current_term = state.term = term;
 	replica->raft.voted_for = state.vote = state.replica;
 	return replica_state_save(replica, &state);
 }
@@ -88,7 +88,7 @@ static int start_with_snapshot(struct replica *replica, struct raft_event *event
 	if (!replica_snapshot_load(state, &snapshot) || snapshot.term > state->term)
 		return replica_fail(replica, "the journal's snapshot %" PRIu64 " is invalid", state->snapshot_index);
 	if (replica_log_configuration(replica, state->last, &latest) ||
-	    (replica_rule_sole_voter(&latest, state->replica) && term_raise(replica)))
+	    (replica_rule_sole_voter(&latest, state->replica) && term_raise(replica, state->term + 1)))
 		return -ESHUTDOWN;
 	if (count) {
 		entries = raft_calloc(count, sizeof(*entries));
@@ -258,6 +258,17 @@ void replica_campaign(struct replica *replica)
 		replica->raft.election_timer_start = 0;
 }
 
+void replica_skip_terms(struct replica *replica, uint64_t term, uint64_t now)
+{
+	struct replica_status status;
+
+	if (replica_enter(replica, now))
+		return;
+	replica_status(replica, &status);
+	if (!status.leader && status.role != REPLICA_LEADER && status.term < term)
+		term_raise(replica, term);
+}
+
 void replica_resume(struct replica *replica, uint64_t pause_ms, uint64_t now)
 {
 	struct raft *raft = &replica->raft;
@@ -303,7 +314,7 @@ static int timeout_run(struct replica *replica)
 	/* A sole voter that has seen a higher term elects itself again when its timer expires. */
 	if (replica->raft.state == RAFT_FOLLOWER && replica->raft.last_stored == replica->state->last) {
 		replica_status(replica, &status);
-		if (replica_rule_sole_voter(&status.configuration, status.id) && term_raise(replica))
+		if (replica_rule_sole_voter(&status.configuration, status.id) && term_raise(replica, status.term + 1))
 			return -ESHUTDOWN;
 	}
 	return replica_step(replica, &event, NULL);

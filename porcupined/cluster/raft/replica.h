@@ -126,6 +126,8 @@ int replica_receive(struct replica *replica, const struct replica_message *messa
 void replica_pace(struct replica *replica, unsigned reluctance_ms, unsigned vote_ms);
 /* Lets the election timer expire at the next replica_poll(). */
 void replica_campaign(struct replica *replica);
+/* Moves to that term, with its vote used up, unless it knows a leader. No vote request of it may be in flight. */
+void replica_skip_terms(struct replica *replica, uint64_t term, uint64_t now);
 /* The caller has not run for 'pause_ms' before 'now'. Peers on the same machine may not have either, so they get that time again. */
 void replica_resume(struct replica *replica, uint64_t pause_ms, uint64_t now);
 /* Stops heartbeats and the election timer, which is always safe. A follower wakes with 'silent_ms' on its timer. */

@@ -288,6 +288,11 @@ void shard_campaign(struct shard *shard)
 	replica_campaign(shard->replica);
 }
 
+void shard_skip_terms(struct shard *shard, uint64_t term, uint64_t now)
+{
+	replica_skip_terms(shard->replica, term, now);
+}
+
 void shard_resume(struct shard *shard, uint64_t pause_ms, uint64_t now)
 {
 	replica_resume(shard->replica, pause_ms, now);

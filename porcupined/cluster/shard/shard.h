@@ -95,9 +95,10 @@ size_t shard_collected(const struct shard *shard);
 void shard_submit(struct shard *shard, struct shard_request *request);
 /* Ends all requests now, as their deadlines would. */
 void shard_abandon(struct shard *shard);
-/* As replica_pace(), replica_campaign() and replica_resume(). */
+/* As replica_pace(), replica_campaign(), replica_skip_terms() and replica_resume(). */
 void shard_pace(struct shard *shard, unsigned reluctance_ms, unsigned vote_ms);
 void shard_campaign(struct shard *shard);
+void shard_skip_terms(struct shard *shard, uint64_t term, uint64_t now);
 void shard_resume(struct shard *shard, uint64_t pause_ms, uint64_t now);
 /* Both return -EBADMSG, and change nothing, for a message that is invalid or meant for another member. */
 int shard_receive(struct shard *shard, const struct replica_message *message, uint64_t now);
