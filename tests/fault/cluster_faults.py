@@ -12,7 +12,6 @@ from osnc.fault.machine import Clock
 from osnc.fault.probe import Probes
 from osnc.wait import SCALE, wait_for
 
-JOURNAL_SIZE = 4 << 20
 SNAPSHOTS = "porcupined_cluster_snapshots_received_total"
 # Seconds that a client may wait. A cluster that does not notice a fault makes it wait for as long as the fault lasts.
 WAIT_LIMIT = 30 * SCALE
@@ -28,6 +27,7 @@ class Faults:
 	SIZE, ACCOUNTS = 3, 3
 	ROUND = 60  # faults that one cluster suffers
 	PAUSE = 0.15  # mean seconds between the sessions of a client
+	JOURNAL_SIZE = 4 << 20
 	SETTINGS = {}
 	LOAD = Load
 	PROGRAM = None  # of the first nodes, if it is not this build's
@@ -37,6 +37,7 @@ class Faults:
 		self.probed = cluster.accounts_add(*(f"probe{number}" for number in range(4 * self.ACCOUNTS)))
 		self.count = collections.Counter()
 		self.account = load.accounts[0]
+		self.filler_size = self.JOURNAL_SIZE * 3 // 10  # of the messages that overfill a journal
 
 	def prepare(self, kind, remaining):
 		"""May start a change of the cluster for the fault to disturb; returns its description."""
@@ -165,10 +166,10 @@ class Faults:
 	def lag(self, victim):
 		"""The victim misses more than the journal holds; half of the time it loses power while it catches up."""
 		victim.kill()
-		for _ in range(3 * JOURNAL_SIZE // LARGE):
+		for _ in range(3 * self.JOURNAL_SIZE // self.filler_size):
 			node = self.rng.choice(self.cluster.others(victim))
 			self.account = self.rng.choice(self.load.accounts)
-			self.cluster.wait(f"{node} to accept a large message", lambda: self.deliver(node, LARGE))
+			self.cluster.wait(f"{node} to accept a large message", lambda: self.deliver(node, self.filler_size))
 		if self.rng.random() < 0.5:
 			self.disks[victim].order(kill_in=self.rng.randrange(1, 300))
 			victim.launch()
@@ -252,8 +253,8 @@ class Faults:
 		"""The mail exceeds what a leader keeps unapplied, so it cannot go on without its disk."""
 		with self.stale_read_invited(victim), self.availability_required("stall", [victim]):
 			self.disks[victim].stall(writes)
-			for _ in range(JOURNAL_SIZE // LARGE + 1):
-				self.deliver(self.rng.choice(self.cluster.others(victim)), LARGE)
+			for _ in range(self.JOURNAL_SIZE // self.filler_size + 1):
+				self.deliver(self.rng.choice(self.cluster.others(victim)), self.filler_size)
 		if self.rng.random() < 0.3:
 			self.power_restore([victim])
 		else:

@@ -40,6 +40,7 @@ NEW_SETTINGS = {"store.scrub_period": (None, "60s")}  # that the previous releas
 # The most by which a host's clocks are fast or slow. Leases allow for rates that differ by less than 10%.
 DRIFTS = (0, 100e-6, 0.04)
 SIZES = (3, 3, 4, 5, 5)
+JOURNAL_SIZES = (1 << 20, 1 << 20, 1 << 20, 4 << 20)  # a fault that overfills the journal costs CPU time in proportion
 PAUSES = (0.3, 1, 1, 2)
 SIZE_WEIGHTS = ((1, 0, 0), (1, 0, 0), (97, 3, 0), (96, 3, 1))
 CLIENTS = {"mail": (), "renames": (RenamingFaults,), "moves": (MovingFaults,), "outbound": (OutboundFaults,)}
@@ -56,7 +57,7 @@ def faults_class_build(rng, nodes):
 	if not UpgradingFaults.PROGRAM:
 		chosen.update({name: rng.choice(values) for name, values in NEW_SETTINGS.items()})
 	members = {"SIZE": nodes or size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
-		   "TIMED": rng.random() < TIMED_SHARE}
+		   "JOURNAL_SIZE": rng.choice(JOURNAL_SIZES), "TIMED": rng.random() < TIMED_SHARE}
 	weights = {"SIZE_WEIGHTS": rng.choice(SIZE_WEIGHTS)}
 	# The verdict on outbound mail counts on the length of a claim, which nodes compare with their calendars.
 	drift = 0 if clients == "outbound" else rng.choice(DRIFTS)

@@ -3,7 +3,8 @@
 
 usage: TEST [SEED [FAULTS [KIND...]]]
 
-A long plan gets a new cluster for each round. The seed fixes the order of the faults, but not their timing.
+A long plan gets a new cluster for each round. The seed fixes the order of the faults, and with
+OSNC_CLOCK=virtual also their timing.
 """
 import collections
 import contextlib
@@ -16,14 +17,12 @@ import sys
 import time
 
 from cluster_disk import SHIM, Disk
-from cluster_faults import JOURNAL_SIZE
 from cluster_history import history_check
 from osnc import BIN, Failure, network
 from osnc.cluster import Cluster
-from osnc.fault import trial
+from osnc.fault import simulator, trial, world
 
-SETTINGS = {"cluster.timeout": "2s", "cluster.journal_size": JOURNAL_SIZE, "store.segment_size": "2M",
-	    "store.reserve": "8M", "loops": 1}
+SETTINGS = {"cluster.timeout": "2s", "store.segment_size": "2M", "store.reserve": "8M", "loops": 1}
 GRAY = ("stall", "freeze", "slow_disk", "slower_disk", "link", "one_way")  # the first of each hits a shard's leader
 
 
@@ -51,7 +50,8 @@ def faults_run(faults, plan):
 
 def round_run(directory, seed, plan, faults_class):
 	with contextlib.ExitStack() as stack:
-		cluster = Cluster(directory, 3, {**SETTINGS, **faults_class.SETTINGS}, namespaces=True)
+		settings = {**SETTINGS, "cluster.journal_size": faults_class.JOURNAL_SIZE, **faults_class.SETTINGS}
+		cluster = Cluster(directory, 3, settings, namespaces=True)
 		for node in cluster.nodes:
 			node.program = faults_class.PROGRAM or node.program
 		disks = {node: Disk(node) for node in cluster.nodes}
@@ -101,10 +101,12 @@ def plan_run(directory, seed, faults_class, long_total, short_kinds):
 
 def run(name, faults_class, long_total, short_kinds):
 	"""Exits with the test's status. The plain run has each of short_kinds once."""
-	if not network.namespaces_available():
-		print("needs root for network and mount namespaces")
-		sys.exit(77)
-	network.mounts_unshare()
+	simulator.test_divert("real")  # under this load virtual time costs more CPU time
+	if not world.SIMULATED:
+		if not network.namespaces_available():
+			print("needs root for network and mount namespaces")
+			sys.exit(77)
+		network.mounts_unshare()
 	signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
 	sys.exit(trial.run(name, lambda directory, seed: plan_run(directory, seed, faults_class, long_total, short_kinds),
 			   (os.path.join(BIN, "porcupined"), SHIM), trial.memory()))

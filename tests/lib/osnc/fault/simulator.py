@@ -2,14 +2,18 @@
 """Starts a Python program in the simulator, tests/simulator. osnc.fault.world is that program's view of it."""
 import dataclasses
 import os
+import shutil
 import subprocess
+import sys
 
-from osnc import TOP, Failure, require
+from osnc import LONG, TOP, Failure, require
+from osnc.fault import world
 
 BUILD = os.path.join(TOP, "build/default/simulator")
 UNAVAILABLE = 77
 LIMIT = 24 * 3600  # virtual seconds
-# Nothing of the caller's environment may reach a run.
+INHERITED = ("OSNC_LONG", "OSNC_TOPOLOGY", "OSNC_VARIANT")  # by a test that is diverted here
+# Nothing else of the caller's environment may reach a run.
 ENVIRONMENT = {
 	"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "TZ": "UTC", "TMPDIR": "/run/osnc",
 	"PYTHONPATH": "tests/lib:tests/fault", "PYTHONHASHSEED": "0", "OSNC_SIMULATED": "1",
@@ -57,3 +61,29 @@ def simulate(directory, seed, arguments, shown=False, trace=False, debug=(0, 0),
 	with open(result, encoding="ascii") as file:
 		digest, nanoseconds, steps = file.read().split()
 	return Run(directory, not done.returncode, digest, int(nanoseconds) / 1e9, int(steps))
+
+
+def test_divert(plain_clock):
+	"""Runs the calling test in virtual time and exits with its status; or returns, and the test runs in real time.
+
+	OSNC_CLOCK chooses. Without it, real time serves the long run, other builds, and a machine without the simulator.
+	"""
+	demanded = os.environ.get("OSNC_CLOCK")
+	clock = demanded or ("real" if LONG or "OSNC_VARIANT" in os.environ else plain_clock)
+	if clock not in ("real", "virtual"):
+		sys.exit(f"OSNC_CLOCK={clock}: expected real or virtual")
+	if world.SIMULATED or clock == "real":
+		return
+	seed = int(os.environ.get("OSNC_SEED") or 1)
+	inherited = {name: os.environ[name] for name in INHERITED if name in os.environ}
+	directory = os.path.join(BUILD, "runs", f"{os.path.basename(sys.argv[0])}-{inherited.get('OSNC_TOPOLOGY', seed)}")
+	shutil.rmtree(directory, ignore_errors=True)
+	try:
+		run = simulate(directory, seed, sys.argv, shown=True, environment=inherited)
+	except Unavailable as reason:
+		if demanded:
+			sys.exit(f"OSNC_CLOCK=virtual: {reason}")
+		print(f"running in real time: {reason}", flush=True)
+		return
+	print(f"OSNC_SEED={seed}: {run.seconds:.1f} virtual seconds; hash {run.hash}; merged log: {directory}/log")
+	sys.exit(not run.passed)
