@@ -16,34 +16,7 @@ struct scan {
 	struct jdk_index *index;
 	const json_t *previous;
 	const atomic_bool *cancel;
-	json_t *files; /* of the JDK that is being read */
 };
-
-static int file_describe(void *arg, const char *path, const char *name, const struct stat *status)
-{
-	static const char *const unneeded[] = { "demo", "docs", "jmods", "man", "lib/src.zip" };
-	const struct scan *scan = arg;
-	char sha256[WIRE_SHA256_SIZE];
-	int ret;
-
-	if (*scan->cancel)
-		return -ECANCELED;
-	for (size_t i = 0; i < KEEL_COUNT(unneeded); i++)
-		if (!strcmp(name, unneeded[i]))
-			return 1;
-	if (!S_ISREG(status->st_mode))
-		return 0;
-	ret = wire_file_sha256(path, sha256);
-	if (ret) {
-		keel_log(KEEL_LOG_WARNING, "cannot read a file of a JDK", "path", path, "why", strerror(-ret), NULL);
-		return ret;
-	}
-	if (json_array_append_new(scan->files,
-				  json_pack("{s:s, s:s, s:I, s:b}", "path", name, "sha256", sha256, "size",
-					    (json_int_t)status->st_size, "executable", !!(status->st_mode & S_IXUSR))))
-		return -EILSEQ;
-	return 0;
-}
 
 /* Returns 0, or -errno if the release file exists but cannot be read. */
 static int jdk_check_secured(const char *home, bool *secured)
@@ -96,6 +69,7 @@ static int jdk_add(struct scan *scan, const char *home, const char *name)
 {
 	const json_t *known = json_object_get(scan->previous, name);
 	char stamp[WIRE_SHA256_SIZE], sha256[WIRE_SHA256_SIZE];
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer unreadable = { 0 };
 	KEEL_AUTO_FREE char *manifest = NULL;
 	WIRE_AUTO_JSON json_t *files = NULL;
 	const json_int_t generation = jdk_generation(home);
@@ -108,9 +82,12 @@ static int jdk_add(struct scan *scan, const char *home, const char *name)
 	if (!strcmp(stamp, wire_text(known, "stamp"))) {
 		files = json_incref(json_object_get(known, "files"));
 	} else {
-		scan->files = files = json_array();
-		ret = wire_tree_walk(home, file_describe, scan);
+		files = json_array();
+		ret = wire_jdk_describe(home, scan->cancel, files, &unreadable);
 	}
+	if (unreadable.len)
+		keel_log(KEEL_LOG_WARNING, "cannot read a file of a JDK", "path", keel_buffer_text(&unreadable), "why",
+			 strerror(-ret), NULL);
 	manifest = json_dumps(files, JSON_COMPACT);
 	if (ret || !manifest)
 		return ret ?: -ENOMEM;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/broker/upstream.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -170,6 +171,45 @@ int upstream_check(const struct upstream *u, const char *name, const struct cach
 		return record->source == i && !strcmp(validator, record->validator) ? 0 : -ESTALE;
 	}
 	return -ENOENT;
+}
+
+static int entry_is_jar(const struct dirent *entry)
+{
+	const char *suffix = strrchr(entry->d_name, '.');
+
+	return suffix && *entry->d_name != '.' && (!strcmp(suffix, ".jar") || !strcmp(suffix, ".JAR"));
+}
+
+static void source_list_jars(const struct upstream *u, size_t source, const char *directory, struct keel_buffer *names)
+{
+	struct dirent **entries = NULL;
+	char path[PATH_MAX];
+	int n = 0;
+
+	if (snprintf(path, sizeof(path), "%s/%s", u->sources[source].location, directory) < (int)sizeof(path))
+		n = scandir(path, &entries, entry_is_jar, alphasort);
+	for (int i = 0; i < n; i++) {
+		KEEL_AUTO_FREE struct dirent *entry = entries[i];
+		KEEL_AUTO_CLOSE int fd = -1;
+		struct stat st;
+
+		snprintf(path, sizeof(path), "%s%s", directory, entry->d_name);
+		/* A name that could not be served must not be revealed either. */
+		if (routes_allow(u->routes, u->routes_n, path, source))
+			fd = directory_open(u->sources[source].location, u->roots, path, &st);
+		if (fd >= 0)
+			keel_buffer_append(names, path, strlen(path) + 1);
+	}
+	free(entries);
+}
+
+void upstream_list_jars(const struct upstream *u, const char *directory, struct keel_buffer *names)
+{
+	if (*directory == '.' || strstr(directory, "/."))
+		return;
+	for (size_t i = 0; i < u->n; i++)
+		if (!u->sources[i].remote)
+			source_list_jars(u, i, directory, names);
 }
 
 static int local_copy(int from, struct fetch_request *request)

@@ -46,6 +46,11 @@ void upstream_exit(struct upstream *u);
  * remote repositories may be reused. Returns 0 if it does, -ENOENT if no repository has the file, else -ESTALE.
  */
 int upstream_check(const struct upstream *u, const char *name, const struct cache_name *record, bool fresh);
+/*
+ * Appends the names of the JARs in a directory, which is "" or ends with a slash, each with its NUL. Only the
+ * repositories that are directories count.
+ */
+void upstream_list_jars(const struct upstream *u, const char *directory, struct keel_buffer *names);
 /* Copies a file from the first repository that has it. Returns a result of struct fetch_request, with error. */
 int upstream_get(const struct upstream *u, struct upstream_download *download, struct keel_buffer *error);
 

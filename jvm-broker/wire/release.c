@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/wire/release.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "jvm-broker/security/security.h"
+#include "jvm-broker/wire/tree.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* Copies the value of a line KEY="value"; it is empty if there is none. */
@@ -42,4 +44,41 @@ void wire_release_read(const char *jdk, struct wire_release *out)
 		if (*current && strcmp(copied, current) != 0)
 			memcpy(out->update, current, sizeof(current));
 	}
+}
+
+struct description {
+	const atomic_bool *cancel;
+	json_t *files;
+	struct keel_buffer *unreadable;
+};
+
+static int file_describe(void *arg, const char *path, const char *name, const struct stat *status)
+{
+	static const char *const unneeded[] = { "demo", "docs", "jmods", "man", "lib/src.zip" };
+	const struct description *description = arg;
+	char sha256[WIRE_SHA256_SIZE];
+	int ret;
+
+	if (description->cancel && *description->cancel)
+		return -ECANCELED;
+	for (size_t i = 0; i < KEEL_COUNT(unneeded); i++)
+		if (!strcmp(name, unneeded[i]))
+			return 1;
+	if (!S_ISREG(status->st_mode))
+		return 0;
+	ret = wire_file_sha256(path, sha256);
+	if (ret) {
+		keel_buffer_puts(description->unreadable, path);
+		return ret;
+	}
+	if (json_array_append_new(description->files,
+				  json_pack("{s:s, s:s, s:I, s:b}", "path", name, "sha256", sha256, "size",
+					    (json_int_t)status->st_size, "executable", !!(status->st_mode & S_IXUSR))))
+		return -EILSEQ;
+	return 0;
+}
+
+int wire_jdk_describe(const char *jdk, const atomic_bool *cancel, json_t *files, struct keel_buffer *unreadable)
+{
+	return wire_tree_walk(jdk, file_describe, &(struct description){ cancel, files, unreadable });
 }

@@ -129,3 +129,10 @@ bool wire_secret_equal(const char *a, const char *b)
 {
 	return strlen(a) == strlen(b) && !CRYPTO_memcmp(a, b, strlen(a));
 }
+
+bool wire_is_wildcard(const char *element)
+{
+	const char *slash = strrchr(element, '/');
+
+	return !strcmp(slash ? slash + 1 : element, "*");
+}

@@ -55,4 +55,7 @@ void wire_random(char out[WIRE_RANDOM_SIZE]);
 /* Compares in a time that does not depend on the content. */
 bool wire_secret_equal(const char *a, const char *b);
 
+/* Whether an element of a class path stands for the JARs of a directory. */
+bool wire_is_wildcard(const char *element);
+
 #endif

@@ -34,6 +34,7 @@ struct run {
 	json_t *request, *launch, *state;
 	struct keel_buffer sealed_launch; /* empty if the broker is down */
 	char *launch_name;                /* in the cache */
+	const char *local_jdk;            /* may be NULL */
 	char *jdk, *jars, *class_list;
 	char *jars_option, *archive_option, *class_path;
 	char **arguments;
@@ -89,8 +90,11 @@ static int request_build(struct run *run, const struct broker_options *options)
 	for (size_t i = 0; options->fetch && options->fetch[i]; i++)
 		if (json_array_append_new(files, json_string(options->fetch[i] + (*options->fetch[i] == '/'))))
 			leading = -1;
+	if (options->jdk && strchr(options->jdk, '/'))
+		run->local_jdk = options->jdk;
 	wire_random(nonce);
-	run->request = json_pack("{s:s, s:o, s:i, s:s, s:b}", "jdk", options->jdk ?: "", "files", files, "class_path",
+	run->request = json_pack("{s:s, s:o, s:i, s:s, s:b}", "jdk",
+				 run->local_jdk || !options->jdk ? "" : options->jdk, "files", files, "class_path",
 				 run->command.own_archive ? 0 : leading, "nonce", nonce, "aot",
 				 run->command.allows_aot);
 	return run->request && leading >= 0 ? 0 : run_fail(run, "the name of a JDK or a JAR is not UTF-8");
@@ -228,13 +232,25 @@ static void archive_obtain(struct run *run)
 	}
 }
 
+static char *jdk_obtain(struct run *run)
+{
+	const json_t *jdk = json_object_get(run->launch, "jdk");
+
+	if (run->local_jdk && cache_jdk_is_at(&run->cache, jdk, run->local_jdk))
+		return wire_printf("%s", run->local_jdk);
+	if (run->local_jdk)
+		fprintf(stderr, "dvm-run: %s is not a copy of the broker's JDK %s; using the broker's\n",
+			run->local_jdk, wire_text(jdk, "name"));
+	return cache_jdk(&run->cache, run_link(run), jdk, &run->error);
+}
+
 static int files_obtain(struct run *run)
 {
 	const json_t *files = json_object_get(run->launch, "files");
 	KEEL_AUTO_CLOSE int directory = -1;
 
 	free(run->jdk);
-	run->jdk = cache_jdk(&run->cache, run_link(run), json_object_get(run->launch, "jdk"), &run->error);
+	run->jdk = jdk_obtain(run);
 	run->jars = run->jdk ? cache_jars(&run->cache, run_link(run), files, &run->error) : NULL;
 	if (!run->jars)
 		return -EIO;

@@ -9,7 +9,7 @@ struct broker_options {
 	const char **urls; /* NULL-terminated */
 	const char *site;  /* NULL: the default file */
 	const char *cache; /* NULL: the default directory */
-	const char *jdk;   /* NULL: the broker's choice */
+	const char *jdk;   /* a name, or with a slash a local copy of the broker's choice; NULL: that choice */
 	const char **fetch;
 	enum landlock_scope landlock;
 };

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "jvm-broker/wire/release.h"
 #include "jvm-broker/wire/tree.h"
 #include "tools/dvm-run/revocation.h"
 #include "tools/lib/keel/cleanup.h"
@@ -397,6 +398,29 @@ char *cache_jdk(const struct cache *cache, struct link *link, const json_t *jdk,
 	if (!wire_tree_stamp(root, stamp))
 		keel_disk_replace(stamp_path, stamp, strlen(stamp), false);
 	return keel_take(root);
+}
+
+bool cache_jdk_is_at(const struct cache *cache, const json_t *jdk, const char *directory)
+{
+	KEEL_AUTO_FREE char *stamp_path = wire_printf("%s/jdks/%s.local", cache->path, wire_text(jdk, "sha256"));
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer checked = { 0 };
+	char stamp[WIRE_SHA256_SIZE], sha256[WIRE_SHA256_SIZE];
+	WIRE_AUTO_JSON json_t *files = json_array();
+	KEEL_AUTO_FREE char *manifest = NULL;
+
+	if (wire_tree_stamp(directory, stamp))
+		return false;
+	if (!keel_disk_read(AT_FDCWD, stamp_path, &checked) && !strcmp(stamp, keel_buffer_text(&checked) ?: ""))
+		return true;
+	if (wire_jdk_describe(directory, NULL, files, &checked))
+		return false;
+	manifest = json_dumps(files, JSON_COMPACT);
+	wire_sha256(manifest ?: "", strlen(manifest ?: ""), sha256);
+	if (strcmp(sha256, wire_text(jdk, "sha256")) != 0)
+		return false;
+	if (!wire_parents_create(stamp_path))
+		keel_disk_replace(stamp_path, stamp, strlen(stamp), false);
+	return true;
 }
 
 char *cache_jars(const struct cache *cache, struct link *link, const json_t *files, struct keel_buffer *error)

@@ -30,5 +30,7 @@ json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *
 char *cache_jdk(const struct cache *cache, struct link *link, const json_t *jdk, struct keel_buffer *error);
 char *cache_jars(const struct cache *cache, struct link *link, const json_t *files, struct keel_buffer *error);
 char *cache_archive(const struct cache *cache, struct link *link, const json_t *archive, struct keel_buffer *error);
+/* Whether a directory outside the cache has exactly the files of the launch document's JDK. */
+bool cache_jdk_is_at(const struct cache *cache, const json_t *jdk, const char *directory);
 
 #endif

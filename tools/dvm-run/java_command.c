@@ -135,9 +135,9 @@ int java_command_files(const struct java_command *command, json_t *files)
 	for (char *rest = elements; rest;) {
 		const char *element = strsep(&rest, ":");
 
-		if (element_is_local(element))
-			local = true;
-		else if (json_array_append_new(files, json_string(element)))
+		/* The order in which java expands a wildcard is not known, and an archive depends on it. */
+		local |= element_is_local(element) || wire_is_wildcard(element);
+		if (!element_is_local(element) && json_array_append_new(files, json_string(element)))
 			return -1;
 		leading += !local;
 	}

@@ -20,7 +20,10 @@ struct java_command {
 };
 
 void java_command_parse(struct java_command *command, char *const *arguments);
-/* Appends the repository paths. Returns how many of them precede the first local element, or -1 if one is not UTF-8. */
+/*
+ * Appends the repository paths. Returns how many of them precede the first local element or wildcard, or -1 if one is
+ * not UTF-8.
+ */
 int java_command_files(const struct java_command *command, json_t *files);
 /* The argument at class_path_at with its repository paths below directory, to free(). */
 char *java_command_localize(const struct java_command *command, const char *directory);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "jvm-broker/wire/wire.h"
 #include "tools/dvmctl/broker.h"
@@ -63,56 +64,123 @@ static void publication_report(const json_t *previous, const struct security_pol
 		fprintf(stderr, "the mode changes from %s to %s\n", wire_mode(previous), mode);
 }
 
+static void query_run(const struct given *given, json_t *query, json_t **answer)
+{
+	keel_control_request(given->socket ?: BROKER_SOCKET, query, NULL, NULL, BROKER_TIMEOUT_SECONDS, answer);
+}
+
+/* An urgent denial for the site does not reach a group that has its own policy. */
+static void groups_report_unreached(const struct given *given)
+{
+	WIRE_AUTO_JSON json_t *query = json_pack("{s:s}", "verb", "groups"), *answer = NULL;
+	json_t *group;
+	size_t i;
+
+	query_run(given, query, &answer);
+	json_array_foreach(json_object_get(answer, "groups"), i, group)
+		if (*wire_text(group, "mode"))
+			fprintf(stderr,
+				"warning: group %s keeps its own policy (%" JSON_INTEGER_FORMAT
+				" running); change it with --group %s\n",
+				wire_text(group, "name"), wire_number(group, "running"), wire_text(group, "name"));
+}
+
+static int publication_send(const struct given *given, const struct security_policy *policy)
+{
+	WIRE_AUTO_JSON json_t *query = request_for(given, "published", json_object()), *previous = NULL;
+	json_t *string = strlen(policy->text) == policy->len ? json_string(policy->text) : NULL;
+	int status;
+
+	if (!string) {
+		fprintf(stderr, "dvmctl: %s is not UTF-8 text\n", policy->name);
+		return EXIT_REFUSED;
+	}
+	/* If this fails, so does the next request, which reports it. */
+	query_run(given, query, &previous);
+	status = request_run(given,
+			     request_for(given, "publish",
+					 json_pack("{s:o, s:o, s:b, s:b}", "name", wire_printable(policy->name, 200),
+						   "text", string, "audit", policy->mode == SECURITY_AUDIT, "learn",
+						   policy->mode == SECURITY_LEARN)),
+			     serial_print);
+	if (status != EXIT_DONE)
+		return status;
+	publication_report(previous, policy);
+	if (!given->group)
+		groups_report_unreached(given);
+	return status;
+}
+
+static int publication_revert(const struct given *given)
+{
+	struct given plain = *given;
+	WIRE_AUTO_JSON json_t *previous = NULL;
+	const char *text;
+	int status, mode;
+
+	plain.json = false;
+	previous = broker_ask(&plain, request_for(given, "previous", json_object()), &status);
+	if (!previous)
+		return status;
+	text = wire_text(previous, "policy");
+	mode = security_mode_parse(wire_text(previous, "mode"));
+	return publication_send(given, &(struct security_policy){ "the previous policy", text, strlen(text),
+								  mode < 0 ? SECURITY_ENFORCE : mode });
+}
+
 int run_broker_publish(const struct given *given, char **operands, int n)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = POLICY_READ_MAX };
-	const int ret = strcmp(operands[0], "-") ? keel_disk_read(AT_FDCWD, operands[0], &text)
-						 : keel_disk_read_fd(0, &text);
-	WIRE_AUTO_JSON json_t *query = request_for(given, "published", json_object());
 	enum security_mode mode = given->audit ? SECURITY_AUDIT : SECURITY_ENFORCE;
-	WIRE_AUTO_JSON json_t *previous = NULL;
-	json_t *string;
-	int status;
+	int ret;
 
+	if (given->previous ? n || given->audit || given->learn : !n) {
+		fputs("dvmctl: give FILE, or --previous without --audit and --learn\n", stderr);
+		return EXIT_USAGE;
+	}
+	if (given->previous)
+		return publication_revert(given);
 	if (given->learn && (given->audit || !given->group)) {
 		fputs("dvmctl: --learn needs --group, and excludes --audit\n", stderr);
 		return EXIT_USAGE;
 	}
 	if (given->learn)
 		mode = SECURITY_LEARN;
+	if (strcmp(operands[0], "-") != 0)
+		ret = keel_disk_read(AT_FDCWD, operands[0], &text);
+	else
+		ret = keel_disk_read_fd(STDIN_FILENO, &text);
 	if (ret) {
 		fprintf(stderr, "dvmctl: cannot read %s: %s\n", operands[0], strerror(ret == -EMSGSIZE ? EFBIG : -ret));
 		return EXIT_UNREAD;
 	}
-	string = strlen(keel_buffer_text(&text) ?: "") == text.len ? json_string(keel_buffer_text(&text)) : NULL;
-	if (!string) {
-		fprintf(stderr, "dvmctl: %s is not UTF-8 text\n", operands[0]);
-		return EXIT_REFUSED;
-	}
-	/* If this fails, so does the next request, which reports it. */
-	keel_control_request(given->socket ?: BROKER_SOCKET, query, NULL, NULL, BROKER_TIMEOUT_SECONDS, &previous);
-	status = request_run(given,
-			     request_for(given, "publish",
-					 json_pack("{s:o, s:o, s:b, s:b}", "name", wire_printable(operands[0], 200),
-						   "text", string, "audit", given->audit, "learn", given->learn)),
-			     serial_print);
-	if (status == EXIT_DONE)
-		publication_report(previous,
-				   &(struct security_policy){ operands[0], keel_buffer_text(&text), text.len, mode });
-	return status;
+	return publication_send(given, &(struct security_policy){ operands[0], keel_buffer_text(&text) ?: "", text.len,
+								  mode });
+}
+
+static void nothing_print(json_t *answer)
+{
+}
+
+int run_broker_use(const struct given *given, char **operands, int n)
+{
+	return request_run(given,
+			   request_for(given, "use", json_pack("{s:o}", "jdk", wire_printable(operands[0], 200))),
+			   nothing_print);
 }
 
 /* The output is a valid policy file. */
 static void published_print(json_t *answer)
 {
-	const char *sha256;
+	const char *text = wire_text(answer, "policy"), *sha256;
+	const char *comment = security_is_java_policy(text, strlen(text)) ? "//" : "#";
 	json_t *entry;
 
-	fputs(wire_text(answer, "policy"), stdout);
-	printf("\n# serial %" JSON_INTEGER_FORMAT ", %s\n", wire_number(answer, "serial"),
+	fputs(text, stdout);
+	printf("\n%s serial %" JSON_INTEGER_FORMAT ", %s\n", comment, wire_number(answer, "serial"),
 	       json_is_string(json_object_get(answer, "policy")) ? wire_mode(answer) : "no policy");
 	json_object_foreach(json_object_get(answer, "revoked"), sha256, entry) {
-		printf("# revoked %s by %s at ", sha256, wire_text(entry, "by"));
+		printf("%s revoked %s by %s at ", comment, sha256, wire_text(entry, "by"));
 		time_print(wire_number(entry, "time"));
 		printf("%s%s\n", *wire_text(entry, "reason") ? ": " : "", wire_text(entry, "reason"));
 	}
@@ -140,9 +208,10 @@ static void groups_print(json_t *answer)
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "groups"), i, group)
-		printf("%s: %s, %" JSON_INTEGER_FORMAT " running\n", wire_text(group, "name"),
+		printf("%s: %s, %" JSON_INTEGER_FORMAT " running%s%s\n", wire_text(group, "name"),
 		       json_string_value(json_object_get(group, "mode")) ?: "the site's policy",
-		       wire_number(group, "running"));
+		       wire_number(group, "running"), *wire_text(group, "jdk") ? ", JDK " : "",
+		       wire_text(group, "jdk"));
 }
 
 int run_broker_groups(const struct given *given, char **operands, int n)
@@ -242,6 +311,9 @@ static void jdks_print(json_t *answer)
 
 	json_array_foreach(json_object_get(answer, "jdks"), i, jdk) {
 		printf("%s: Java %s", wire_text(jdk, "name"), wire_text(jdk, "version"));
+		if (json_array_size(json_object_get(answer, "jdks")) > 1 &&
+		    !strcmp(wire_text(jdk, "name"), wire_text(answer, "default")))
+			fputs(", the default", stdout);
 		if (*wire_text(jdk, "update"))
 			printf(", outdated by %s; run: dvmctl jdk secure %s %s", wire_text(jdk, "update"),
 			       wire_text(jdk, "source"), wire_text(jdk, "path"));

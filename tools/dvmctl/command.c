@@ -48,6 +48,11 @@ static const struct keel_option publish_rows[] = {
 	ROW_GROUP,
 	{ "learn", 0, KEEL_OPTION_FLAG, AT(learn), NULL, "Permit everything, and learn the group's policy." },
 	{ "audit", 0, KEEL_OPTION_FLAG, AT(audit), NULL, "Record violations without refusing them." },
+	{ "previous", 0, KEEL_OPTION_FLAG, AT(previous), NULL, "Return to the previous policy and mode." },
+};
+
+static const struct keel_option secure_rows[] = {
+	{ "javac", 0, KEEL_OPTION_STRING, AT(javac), "JDK", "Take javac from this JDK, for a JRE or runtime." },
 };
 
 static const struct keel_option revoke_rows[] = {
@@ -168,18 +173,19 @@ static const struct command rows[] = {
 	    .details = "The policy goes to standard output, and each entry without an equivalent to standard error.",
 	    .example = "dvmctl policy import -Dapp.home=/opt/app java.policy >app.policy" },
 	  run_policy_import },
-	{ { "jdk secure", "JDK OUT", "Copy a JDK and add the checks for dvm-run.", NULL, 0, 2, 2,
-	    .heading = "Central control", .details = "JDK must include javac. A secured JDK at OUT is replaced." },
+	{ { "jdk secure", "JDK OUT", "Copy a JDK and add the checks for dvm-run.", secure_rows, KEEL_COUNT(secure_rows),
+	    2, 2, .heading = "Central control",
+	    .details = "JDK may be a JRE or the output of jlink. A secured JDK at OUT is replaced." },
 	  run_jdk_secure },
 	{ { "broker enroll", "", "Print the site file that clients need.", enroll_rows, KEEL_COUNT(enroll_rows), 0, 0,
 	    .details =
 		    "The file holds the clients' secret token. A new group is created. After --renew, running clients get no updates "
 		    "until they restart with the new file." },
 	  run_broker_enroll },
-	{ { "broker publish", "FILE", "Send a security policy to all clients.", publish_rows, KEEL_COUNT(publish_rows),
-	    1, 1,
-	    .details = "The previous policy is replaced and not kept; 'dvmctl broker published' prints it. FILE "
-		       "may be - for standard input. Warnings and the rights that change go to standard error." },
+	{ { "broker publish", "[FILE]", "Send a security policy to all clients.", publish_rows,
+	    KEEL_COUNT(publish_rows), 0, 1,
+	    .details = "Only the policy that it replaces is kept. FILE may be a java.policy, and - "
+		       "for standard input. Warnings and the rights that change go to standard error." },
 	  run_broker_publish },
 	{ { "broker published", "", "Show the security policy and revocations.", published_rows,
 	    KEEL_COUNT(published_rows), 0, 0 },
@@ -204,6 +210,10 @@ static const struct command rows[] = {
 	{ { "broker jdks", "", "List the secured JDKs and their versions.", broker_rows, KEEL_COUNT(broker_rows), 0,
 	    0 },
 	  run_broker_jdks },
+	{ { "broker use", "JDK", "Choose the JDK of clients that name none.", published_rows,
+	    KEEL_COUNT(published_rows), 1, 1,
+	    .details = "It applies from each client's next start. An empty name withdraws the choice." },
+	  run_broker_use },
 	{ { "broker audit", "", "Show the newest audit records of clients.", broker_rows, KEEL_COUNT(broker_rows), 0,
 	    0 },
 	  run_broker_audit },

@@ -41,7 +41,8 @@ struct given {
 	const char *reason;                        /* of a revocation */
 	const char **properties;                   /* NAME=VALUE; NULL-terminated, or NULL */
 	const char *group;                         /* of clients; NULL = the site */
-	bool audit, learn, renew, remove;
+	const char *javac;                         /* the JDK that compiles the gate; NULL = the one being secured */
+	bool audit, learn, renew, remove, previous;
 };
 
 struct command {
@@ -57,6 +58,7 @@ int run_broker_flush(const struct given *given, char **operands, int n);
 int run_broker_policy(const struct given *given, char **operands, int n);
 int run_broker_status(const struct given *given, char **operands, int n);
 /* central.c */
+int run_broker_use(const struct given *given, char **operands, int n);
 int run_broker_audit(const struct given *given, char **operands, int n);
 int run_broker_clients(const struct given *given, char **operands, int n);
 int run_broker_enroll(const struct given *given, char **operands, int n);

@@ -318,7 +318,8 @@ static void serve_launch(struct call *call)
 	struct deferred_launch *deferred;
 
 	jdk_scan_refresh(call->central);
-	if (!jdk_scan_is_pending(call->central, wire_text(call->body, "jdk"))) {
+	if (!jdk_scan_is_pending(call->central,
+				 launch_choose_jdk(call->central, wire_text(call->body, "jdk"), call->group))) {
 		launch_serve(call->central, call->request, call->body, call->group);
 		return;
 	}

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "jvm-broker/broker/broker.h"
+#include "jvm-broker/broker/central/launch.h"
 #include "jvm-broker/broker/central/learning.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -71,6 +72,24 @@ static int verb_group_published(struct verb_call *call)
 	return verb_published(call);
 }
 
+static int verb_previous(struct verb_call *call)
+{
+	const int ret = group_check(call->state, call->group, &call->error);
+
+	if (ret)
+		return ret;
+	call->result = json_copy(group_previous(call->state, call->group));
+	if (call->result)
+		return 0;
+	keel_buffer_puts(&call->error, "no previous policy is kept: there has been at most one");
+	return -ENOENT;
+}
+
+static int verb_group_previous(struct verb_call *call)
+{
+	return verb_previous(call);
+}
+
 static int verb_group_remove(struct verb_call *call)
 {
 	return group_remove(call->state, call->group, call->actor, &call->error);
@@ -87,9 +106,9 @@ static int verb_groups(struct verb_call *call)
 		json_object_foreach(call->broker->central->roster.clients, id, client)
 			running += !strcmp(wire_text(client, "group"), name) &&
 				   !strcmp(roster_status(client), "running");
-		json_array_append_new(list, json_pack("{s:s, s:O?, s:I, s:I}", "name", name, "mode",
-						      json_object_get(group, "mode"), "serial",
-						      group_serial(call->state, name), "running", running));
+		json_array_append_new(list, json_pack("{s:s, s:s, s:O?, s:I, s:I}", "name", name, "jdk",
+						      wire_text(group, "jdk"), "mode", json_object_get(group, "mode"),
+						      "serial", group_serial(call->state, name), "running", running));
 	}
 	call->result = json_pack("{s:o}", "groups", list);
 	return call->result ? 0 : -ENOMEM;
@@ -177,8 +196,29 @@ static int verb_jdks(struct verb_call *call)
 	jdk_scan_refresh(central);
 	if (jdk_scan_is_pending(central, NULL))
 		return list_defer(call);
-	call->result = json_pack("{s:o}", "jdks", jdk_index_list(&central->jdks));
+	call->result = json_pack("{s:o, s:s}", "jdks", jdk_index_list(&central->jdks), "default",
+				 launch_choose_jdk(central, "", ""));
 	return call->result ? 0 : -ENOMEM;
+}
+
+static int verb_use(struct verb_call *call)
+{
+	struct central *central = call->broker->central;
+	const char *jdk = wire_text(call->request, "jdk");
+
+	jdk_scan_refresh(central);
+	if (jdk_scan_is_pending(central, NULL))
+		return list_defer(call);
+	if (*jdk && !jdk_index_find(&central->jdks, jdk)) {
+		keel_buffer_printf(&call->error, "JDK %s not found; dvmctl broker jdks lists them", jdk);
+		return -ENOENT;
+	}
+	return group_set_jdk(call->state, call->group, jdk, call->actor, &call->error);
+}
+
+static int verb_group_use(struct verb_call *call)
+{
+	return verb_use(call);
 }
 
 static int verb_audit(struct verb_call *call)

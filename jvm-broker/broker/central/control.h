@@ -12,6 +12,10 @@
 	X(group_published, "The policy and revocations of a group: group.") \
 	X(group_enroll, "The site file of a group, which is created if necessary: group, renew.") \
 	X(group_remove, "Remove a group: group.") \
+	X(previous,  "The policy and mode before the last publication.") \
+	X(group_previous, "The same for a group: group.") \
+	X(use,       "Choose the JDK of the clients that name none: jdk.") \
+	X(group_use, "The same for a group: group, jdk.") \
 	X(groups,    "The groups of clients.") \
 	X(learned,   "The policy that a group has learned: group.") \
 	X(published, "The published policy and revocations.") \

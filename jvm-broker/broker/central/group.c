@@ -157,9 +157,93 @@ int group_remove(struct state *state, const char *name, const char *actor, struc
 	return ret;
 }
 
+/* The site's own members are not in published.json, all of which goes to the clients. */
+static json_t *holder_find(const struct state *state, const char *name)
+{
+	return *name ? group_find(state, name) : json_object_get(state->groups, "site");
+}
+
+/* Stores a member that no running client needs. Takes the value's reference. */
+static int holder_note(struct state *state, const char *name, const char *key, json_t *value, struct keel_buffer *error)
+{
+	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->groups), *owned = value;
+	json_t *parent = *name ? json_object_get(next, "groups") : next;
+	const char *member = *name ? name : "site";
+
+	if (!json_object_get(parent, member) && json_object_set_new(parent, member, json_object()))
+		return -ENOMEM;
+	if (json_object_set(json_object_get(parent, member), key, owned))
+		return -ENOMEM;
+	return state_groups_note(state, next, error);
+}
+
+json_t *group_previous(const struct state *state, const char *name)
+{
+	return json_object_get(holder_find(state, name), "previous");
+}
+
+const char *group_jdk(const struct state *state, const char *name)
+{
+	const char *own = wire_text(holder_find(state, name), "jdk");
+
+	return *own ? own : wire_text(holder_find(state, ""), "jdk");
+}
+
+int group_set_jdk(struct state *state, const char *name, const char *jdk, const char *actor, struct keel_buffer *error)
+{
+	int ret = group_check(state, name, error);
+
+	if (!ret)
+		ret = holder_note(state, name, "jdk", json_string(jdk), error);
+	if (!ret)
+		keel_log(KEEL_LOG_NOTICE, "chose a JDK", "group", name, "name", jdk, "by", actor, NULL);
+	return ret;
+}
+
+const char *site_first_jdk(const struct state *state)
+{
+	return wire_text(holder_find(state, ""), "first_jdk");
+}
+
+void site_set_first_jdk(struct state *state, const char *jdk)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+
+	if (holder_note(state, "", "first_jdk", json_string(jdk), &error))
+		keel_log(KEEL_LOG_WARNING, "cannot record the default JDK; adding another may change it", "name", jdk,
+			 "why", keel_buffer_text(&error) ?: "", NULL);
+	else
+		keel_log(KEEL_LOG_NOTICE, "clients that name no JDK get this one from now on", "name", jdk, NULL);
+}
+
+/* The active publication, or NULL if there is none or the next one only repeats it. */
+static json_t *previous_build(const json_t *holder, const struct publication *next)
+{
+	const char *text = json_string_value(json_object_get(holder, "policy"));
+
+	if (!text || (!strcmp(text, next->text) && !strcmp(wire_text(holder, "mode"), next->mode)))
+		return NULL;
+	return json_pack("{s:s, s:s}", "policy", text, "mode", wire_text(holder, "mode"));
+}
+
+static int site_publish(struct state *state, const struct publication *publication, struct keel_buffer *error)
+{
+	WIRE_AUTO_JSON json_t *previous = previous_build(state->published, publication);
+	int ret = state_publish(state, publication->name, publication->text, !strcmp(publication->mode, "audit"),
+				publication->actor, error);
+
+	if (ret || !previous)
+		return ret;
+	ret = holder_note(state, "", "previous", keel_take(previous), error);
+	if (ret)
+		keel_buffer_puts(error, "; the policy is published, but the previous one is not kept");
+	return ret;
+}
+
 int group_publish(struct state *state, const struct publication *publication, struct keel_buffer *error)
 {
 	WIRE_AUTO_JSON json_t *group = json_copy(group_find(state, publication->group));
+	WIRE_AUTO_JSON json_t *previous = previous_build(group, publication);
 	const bool learns = !strcmp(publication->mode, "learn");
 	int ret = group_check(state, publication->group, error);
 
@@ -170,8 +254,9 @@ int group_publish(struct state *state, const struct publication *publication, st
 		return -EINVAL;
 	}
 	if (!*publication->group)
-		return state_publish(state, publication->name, publication->text, !strcmp(publication->mode, "audit"),
-				     publication->actor, error);
+		return site_publish(state, publication, error);
+	if (previous && json_object_set(group, "previous", previous))
+		return -ENOMEM;
 	ret = state_policy_set(group, publication->name, publication->text, publication->mode, error);
 	if (ret)
 		return ret;

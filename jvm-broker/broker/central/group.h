@@ -9,7 +9,10 @@
 
 #include "jvm-broker/broker/central/state.h"
 
-/* By name: token, serial, changed_by, policy, mode; learning_from and learning_since: of the last learn mode */
+/*
+ * By name: token, serial, changed_by, policy, mode; learning_from and learning_since: of the last learn mode; previous:
+ * policy and mode; jdk. The member "site" of the same file has the site's previous and jdk, and first_jdk.
+ */
 json_t *groups_get(const struct state *state);
 /* The name of the token's group, valid until the next change; NULL if the token is not valid. */
 const char *group_authenticate(const struct state *state, const char *token);
@@ -33,5 +36,15 @@ struct publication {
 };
 
 int group_publish(struct state *state, const struct publication *publication, struct keel_buffer *error);
+/* The policy and the mode before the last publication, or NULL. */
+json_t *group_previous(const struct state *state, const char *name);
+
+/* The JDK that the group, or else the site, has named; "" if neither has. */
+const char *group_jdk(const struct state *state, const char *name);
+/* The JDK "" withdraws the choice. */
+int group_set_jdk(struct state *state, const char *name, const char *jdk, const char *actor, struct keel_buffer *error);
+/* The JDK that the first client without a choice got, or "". Later ones keep it when another JDK is added. */
+const char *site_first_jdk(const struct state *state);
+void site_set_first_jdk(struct state *state, const char *jdk);
 
 #endif

@@ -22,6 +22,7 @@ struct launch {
 	struct evhttp_request *request;
 	char *group;
 	json_t *body, *jdk, *descriptions;
+	json_t *names; /* of the files, with wildcards expanded */
 	struct launch_file *files;
 	struct cached *objects; /* of the class path, kept open for an archive build */
 	size_t class_path_n;    /* the first files */
@@ -118,7 +119,8 @@ static void launch_put(struct launch *launch)
 		launch_reply(launch);
 	for (size_t i = 0; launch->objects && i < launch->class_path_n; i++)
 		cached_close(&launch->objects[i]);
-	launch->central->launch_files -= json_array_size(json_object_get(launch->body, "files"));
+	launch->central->launch_files -= json_array_size(launch->names);
+	json_decref(launch->names);
 	json_decref(launch->body);
 	json_decref(launch->jdk);
 	json_decref(launch->descriptions);
@@ -243,14 +245,82 @@ static void launch_order(struct launch *launch, const json_t *names)
 		file_order(launch, &launch->files[i]);
 }
 
+const char *launch_choose_jdk(const struct central *central, const char *wanted, const char *group)
+{
+	const char *chosen = *wanted ? wanted : group_jdk(&central->state, group);
+
+	if (*chosen)
+		return chosen;
+	chosen = site_first_jdk(&central->state);
+	if (*chosen && jdk_index_find(&central->jdks, chosen))
+		return chosen;
+	return wire_text(jdk_index_find(&central->jdks, ""), "name");
+}
+
+static bool names_have(const json_t *names, const char *name)
+{
+	const json_t *known;
+	size_t i;
+
+	json_array_foreach(names, i, known)
+		if (!strcmp(json_string_value(known) ?: "", name))
+			return true;
+	return false;
+}
+
+/* Appends the JARs that a final "*" stands for, as on a class path. Returns false if there are none. */
+static bool wildcard_expand(const struct site *site, const char *wildcard, const json_t *given, json_t *names)
+{
+	KEEL_AUTO_FREE char *directory = wire_printf("%.*s", (int)strlen(wildcard) - 1, wildcard);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
+
+	upstream_list_jars(&site->upstream, directory, &found);
+	for (size_t at = 0; at < found.len && json_array_size(names) <= WIRE_JARS_MAX;) {
+		const char *name = (const char *)found.data + at;
+
+		if (!names_have(given, name) && !names_have(names, name))
+			json_array_append_new(names, json_string(name));
+		at += strlen(name) + 1;
+	}
+	return found.len && !found.failed;
+}
+
+/* Returns NULL after a reply. */
+static json_t *names_expand(struct central *central, struct evhttp_request *request, const json_t *given)
+{
+	WIRE_AUTO_JSON json_t *names = json_array();
+	json_t *name;
+	size_t i;
+
+	json_array_foreach(given, i, name) {
+		const char *text = json_string_value(name) ?: "";
+
+		if (json_array_size(names) > WIRE_JARS_MAX)
+			break;
+		if (!wire_is_wildcard(text)) {
+			json_array_append(names, name);
+		} else if (!wildcard_expand(central->site, text, given, names)) {
+			WIRE_AUTO_JSON json_t *shown = wire_printable(text, 200);
+
+			central_reply_text(request, HTTP_NOTFOUND,
+					   "%s: no JAR found; only an upstream directory can be listed, not a URL",
+					   json_string_value(shown) ?: "");
+			return NULL;
+		}
+	}
+	return keel_take(names);
+}
+
 void launch_serve(struct central *central, struct evhttp_request *request, json_t *body, const char *group)
 {
-	const json_t *names = json_object_get(body, "files");
+	WIRE_AUTO_JSON json_t *names = names_expand(central, request, json_object_get(body, "files"));
 	const size_t class_path_n = (size_t)wire_number(body, "class_path");
-	const char *wanted = wire_text(body, "jdk");
+	const char *wanted = launch_choose_jdk(central, wire_text(body, "jdk"), group);
 	json_t *jdk = jdk_index_find(&central->jdks, wanted);
 	struct launch *launch;
 
+	if (!names)
+		return;
 	if (json_array_size(names) > WIRE_JARS_MAX || class_path_n > json_array_size(names)) {
 		central_reply_text(request, HTTP_BADREQUEST, "the request is malformed or names more than %d files",
 				   WIRE_JARS_MAX);
@@ -271,6 +341,9 @@ void launch_serve(struct central *central, struct evhttp_request *request, json_
 		central_reply_text(request, HTTP_SERVUNAVAIL, "too many files are being prepared; try again");
 		return;
 	}
+	if (!*wire_text(body, "jdk") && !*group_jdk(&central->state, group) &&
+	    strcmp(wanted, site_first_jdk(&central->state)) != 0)
+		site_set_first_jdk(&central->state, wanted);
 	launch = malloc(sizeof(*launch));
 	if (!launch) {
 		central_reply_text(request, HTTP_INTERNAL, "out of memory");
@@ -281,6 +354,7 @@ void launch_serve(struct central *central, struct evhttp_request *request, json_
 				   .group = wire_printf("%s", group),
 				   .body = json_incref(body),
 				   .jdk = json_incref(jdk),
+				   .names = json_incref(names),
 				   .descriptions = json_array(),
 				   .class_path_n = class_path_n,
 				   .pending = 1,

@@ -3,7 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <sys/resource.h>
 #include <time.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -48,10 +51,19 @@ static void records_load(struct roster *roster, const char *path)
 	}
 }
 
+/* A running client keeps a connection for its polls, and all connections get a third of the descriptors. */
+size_t roster_capacity(uint64_t descriptors)
+{
+	return MAX(ROSTER_CLIENTS_LEAST, MIN(descriptors, INT_MAX) / 3);
+}
+
 int roster_init(struct roster *roster, const char *directory)
 {
 	KEEL_AUTO_FREE char *rotated = wire_printf("%s/audit.jsonl.1", directory);
+	struct rlimit files = { 0 };
 
+	getrlimit(RLIMIT_NOFILE, &files);
+	roster->clients_max = roster_capacity(files.rlim_cur);
 	roster->clients = json_object();
 	roster->records = json_array();
 	roster->path = wire_printf("%s/audit.jsonl", directory);
@@ -130,7 +142,7 @@ int roster_register(struct roster *roster, const json_t *description, const char
 	/* a cancelled registration can arrive after the final one */
 	if (json_object_get(known, "exit_status"))
 		return 0;
-	if (!known && json_object_size(roster->clients) >= ROSTER_CLIENTS_MAX)
+	if (!known && json_object_size(roster->clients) >= roster->clients_max)
 		clients_evict(roster);
 	client = json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:o, s:o}", "id", id, "address", address, "pid",
 			   wire_number(description, "pid"), "started", wire_number(description, "started"), "seen",
@@ -147,7 +159,7 @@ int roster_register(struct roster *roster, const json_t *description, const char
 	if (json_object_set_new(roster->clients, id, client))
 		return -ENOMEM;
 	roster->jars = roster->jars - jars_before + client_jar_count(client);
-	while (roster->jars > ROSTER_JARS_MAX)
+	while (roster->jars > roster->clients_max * ROSTER_JARS_PER_CLIENT)
 		clients_evict(roster);
 	return 0;
 }

@@ -9,18 +9,20 @@
 #include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/buffer.h"
 
-#define ROSTER_CLIENTS_MAX 10000
-#define ROSTER_JARS_MAX 500000  /* of all clients together */
-#define ROSTER_RECORDS_MAX 1000 /* in memory */
+#define ROSTER_CLIENTS_LEAST 10000 /* that it lists; more if the descriptors admit more */
+#define ROSTER_JARS_PER_CLIENT 50  /* on average */
+#define ROSTER_RECORDS_MAX 1000    /* in memory */
 
 struct roster {
 	json_t *clients; /* by id, in order of registration */
 	json_t *records; /* oldest first */
 	char *path;      /* of the audit file */
 	uint64_t size_max;
-	size_t jars;
+	size_t jars, clients_max;
 };
 
+/* How many clients a broker lists whose limit on descriptors is this. */
+size_t roster_capacity(uint64_t descriptors);
 /* Reads the newest records of directory's audit file. Returns 0 or -ENOMEM. */
 int roster_init(struct roster *roster, const char *directory);
 void roster_exit(struct roster *roster);

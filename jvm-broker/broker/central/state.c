@@ -153,9 +153,14 @@ int state_policy_set(json_t *holder, const char *name, const char *text, const c
 	return policy_check(name, text, error);
 }
 
+int state_groups_note(struct state *state, json_t *next, struct keel_buffer *error)
+{
+	return file_store(state, STATE_GROUPS, &state->groups, next, error);
+}
+
 int state_groups_store(struct state *state, json_t *next, struct keel_buffer *error)
 {
-	const int ret = file_store(state, STATE_GROUPS, &state->groups, next, error);
+	const int ret = state_groups_note(state, next, error);
 
 	if (!ret && state->changed)
 		state->changed(state->arg);

@@ -16,7 +16,7 @@ struct state {
 	char *directory;
 	json_t *published; /* type, format, serial, policy (null before the first), policy_serial, mode, revoked, withdrawn */
 	json_t *access;             /* format, token, users */
-	json_t *groups;             /* format, serial, groups: group.h */
+	json_t *groups;             /* format, serial, groups, site: group.h */
 	void (*changed)(void *arg); /* the serial number has grown */
 	void *arg;
 };
@@ -43,6 +43,9 @@ json_int_t state_next_serial(const struct state *state);
 int state_policy_set(json_t *holder, const char *name, const char *text, const char *mode, struct keel_buffer *error);
 /* For group.c: replaces the groups. */
 int state_groups_store(struct state *state, json_t *next, struct keel_buffer *error);
+
+/* For group.c: replaces the groups by a value that differs in nothing that running clients get. */
+int state_groups_note(struct state *state, json_t *next, struct keel_buffer *error);
 
 /* Replaces the clients' token. */
 int state_token_renew(struct state *state, struct keel_buffer *error);
