@@ -1,7 +1,9 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
+import java.lang.invoke.MethodHandle;
 import java.nio.channels.CompletionHandler;
+import java.util.concurrent.Callable;
 
 /** A callback for a thread that all code shares. It runs in its submitter's context instead of the thread's. */
 abstract class DvmCallback {
@@ -9,6 +11,27 @@ abstract class DvmCallback {
 
 	final DvmThread.Task enter(DvmThread thread) {
 		return thread.push(this, submitter, true);
+	}
+
+	/** Passes on whatever the handle throws. */
+	static final class Invocation implements Callable<Object> {
+		private final MethodHandle target;
+		private final Object[] arguments;
+
+		Invocation(MethodHandle target, Object[] arguments) {
+			this.target = target;
+			this.arguments = arguments;
+		}
+
+		@Override
+		public Object call() {
+			try {
+				return target.invokeWithArguments(arguments);
+			} catch (Throwable thrown) {
+				Unsafe.getUnsafe().throwException(thrown);
+				return null;
+			}
+		}
 	}
 
 	static final class Event extends DvmCallback implements Runnable {

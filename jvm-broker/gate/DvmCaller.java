@@ -1,68 +1,81 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.lang.StackWalker.StackFrame;
-import java.util.Set;
-import java.util.function.Consumer;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
 
-/** Tells the settings that the JDK uses for itself, which it does everywhere, from those that other code asks for. */
-final class DvmCaller implements Consumer<StackFrame> {
-	/** The methods with a hook of DvmSettingHooks, and those that pass their caller's request on to one. */
-	private static final Set<String> RELAYS = Set.of("java.awt.Color#getColor", "java.awt.Font#getFont",
-		"java.lang.Boolean#getBoolean", "java.lang.Integer#getInteger", "java.lang.Long#getLong",
-		"java.lang.ProcessBuilder#environment", "java.lang.System#clearProperty", "java.lang.System#getProperties",
-		"java.lang.System#getProperty", "java.lang.System#getenv", "java.lang.System#setProperties",
-		"java.lang.System#setProperty", "java.security.Security#addProvider", "java.security.Security#insertProviderAt",
-		"java.security.Security#removeProvider", "java.security.Security#setProperty", "java.util.Locale#setDefault",
-		"java.util.TimeZone#setDefault", "javax.net.ssl.HttpsURLConnection#setDefaultHostnameVerifier",
-		"javax.net.ssl.HttpsURLConnection#setDefaultSSLSocketFactory", "javax.net.ssl.SSLContext#setDefault",
-		"sun.management.RuntimeImpl#getSystemProperties");
-	/** StackWalker.forEach() has no other way to stop, and walk() would need lambdas. */
-	private static final Found FOUND = new Found();
+/**
+ * Finds the caller of a hooked method. The JDK reads settings, reflects and starts threads for itself everywhere, so
+ * such a request counts only if other code makes it. A JDK method that passes a request on has a hook of its own.
+ */
+final class DvmCaller extends DvmWalk {
+	/** The caller of a method that the JDK has invoked by reflection, on behalf of any code on the stack. */
+	static final Class<?> UNKNOWN = DvmCaller.class;
 
-	private StackFrame caller;
+	private final boolean skipsLoaders;
+	private boolean passedHook, invoked;
+	private Class<?> caller;
 
-	@SuppressWarnings("serial")
-	private static final class Found extends RuntimeException {
-		Found() {
-			super(null, null, false, false);
-		}
+	private DvmCaller(boolean skipsLoaders) {
+		this.skipsLoaders = skipsLoaders;
 	}
-
-	private DvmCaller() {}
 
 	@Override
-	public void accept(StackFrame frame) {
+	boolean visit(StackFrame frame) {
 		Class<?> type = frame.getDeclaringClass();
-		if (DvmLabel.isSystem(type)) {
-			if (type.getName().startsWith("jdk.internal.misc.Dvm"))
-				return;
-			if (RELAYS.contains(type.getName() + "#" + frame.getMethodName()))
-				return;
+		if (!passedHook) {
+			passedHook = !isGate(type);
+			return true;
 		}
-		caller = frame;
-		throw FOUND;
+		if (isInvoker(type)) {
+			invoked = true;
+			caller = UNKNOWN;
+			return true;
+		}
+		if (!DvmClasses.isJdk(type)) {
+			caller = type;
+			return false;
+		}
+		return invoked ? type == Method.class || type == Constructor.class : skipsLoaders && isLoading(type);
 	}
 
-	/** Whether the JDK makes the running request for itself, or for the operator, as over JMX. */
-	static boolean isJdk() {
-		DvmCaller search = new DvmCaller();
-		try {
-			DvmStack.METHODS.forEach(search);
-		} catch (Found found) {
-			if (!DvmLabel.isJdk(search.caller.getDeclaringClass()))
-				return false;
-			if (!isInvoker(search.caller))
-				return true;
-		}
-		return DvmStack.captureAll().isEmpty();
+	private static boolean isLoading(Class<?> type) {
+		return ClassLoader.class.isAssignableFrom(type) || type == Class.class || type == Module.class;
 	}
 
 	/** Reflection and method handles call whatever they are told to. */
-	private static boolean isInvoker(StackFrame frame) {
-		Class<?> type = frame.getDeclaringClass();
-		if (!type.getName().startsWith("java.lang.invoke.") && !type.getName().startsWith("jdk.internal.reflect."))
+	private static boolean isInvoker(Class<?> type) {
+		if (DvmClasses.loader(type) != null)
 			return false;
-		return type.isHidden() || type.getName().endsWith("$Holder") || frame.getMethodName().startsWith("invoke");
+		String name = type.getName();
+		if (name.startsWith("java.lang.invoke."))
+			return type.isHidden() || name.endsWith("$Holder");
+		return name.startsWith("jdk.internal.reflect.") && (name.endsWith("Accessor") || name.endsWith("AccessorImpl"));
+	}
+
+	private static Class<?> find(boolean skipsLoaders) {
+		DvmThread thread = DvmThread.current();
+		// The walk itself reflects.
+		if (thread.findsCaller)
+			return null;
+		DvmCaller search = new DvmCaller(skipsLoaders);
+		try {
+			thread.findsCaller = true;
+			NEAREST.walk(search);
+		} finally {
+			thread.findsCaller = false;
+		}
+		return search.caller;
+	}
+
+	/** Returns null if the JDK has called the method for itself. */
+	static Class<?> find() {
+		return find(false);
+	}
+
+	/** Like find(), for a method of a class loader that other loaders and Class delegate to. */
+	static Class<?> findPastLoaders() {
+		return find(true);
 	}
 }

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.io.EOFException;
@@ -67,6 +67,11 @@ final class DvmChannel {
 	static DvmPolicy policy(long now) {
 		if (now - polled >= POLL_NANOS)
 			poll();
+		return policy;
+	}
+
+	/** The newest table, without a look for another. */
+	static DvmPolicy latest() {
 		return policy;
 	}
 

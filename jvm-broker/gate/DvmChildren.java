@@ -1,12 +1,10 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Method;
-import java.security.AccessController;
-import java.security.PrivilegedAction;
 import sun.nio.cs.UTF_8;
 
 /** Keeps secured JVMs among the descendants under the policy. A variable names the socket of tools/dvm-run/children.c. */
@@ -21,17 +19,17 @@ public final class DvmChildren {
 	private DvmChildren() {}
 
 	/** Hook: the variable is set also if the caller has cleared the environment. */
-	@SuppressWarnings("removal")
 	public static void starting(Object builder) {
-		if (!DvmGate.active || socket == null)
+		if (socket == null)
 			return;
-		// For a SecurityManager that runs beside the gate.
-		AccessController.doPrivileged(new PrivilegedAction<Object>() {
-			@Override
-			public Object run() {
-				return ((ProcessBuilder) builder).environment().put(VARIABLE, socket);
-			}
-		});
+		DvmThread thread = DvmThread.current();
+		boolean wasTrusted = thread.trusted;
+		try {
+			thread.trusted = true;
+			((ProcessBuilder) builder).environment().put(VARIABLE, socket);
+		} finally {
+			thread.trusted = wasTrusted;
+		}
 	}
 
 	private static Method method(String type, String name, Class<?>... parameters) throws ReflectiveOperationException {
@@ -52,7 +50,7 @@ public final class DvmChildren {
 	static void halt() {
 		try {
 			// A setting that reflection reads must not lead here again.
-			DvmThread.current().checksSetting = true;
+			DvmThread.current().checksSetting = DvmThread.current().trusted = true;
 			new FileOutputStream(FileDescriptor.err).write("dvm-run has exited; stopping this JVM\n".getBytes(UTF_8.INSTANCE));
 		} catch (IOException closed) {
 			// Its reader may have exited with dvm-run.

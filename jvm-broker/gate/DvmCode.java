@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.net.URL;
@@ -10,6 +10,8 @@ import sun.net.www.ParseUtil;
 final class DvmCode {
 	/** Stands for a thread on which only JDK code runs and which no application code created. */
 	static final DvmCode JDK = new DvmCode("jdk", null, new String[0], null);
+	/** Stands for the classes that a loader defines without a location. */
+	static final DvmCode MEMORY = new DvmCode("memory:", null, new String[0], null);
 	/** Stands for all sandboxes among the loaded code. */
 	private static final DvmCode SANDBOX = new DvmCode("sandbox", null, new String[0], new Permission[0]);
 
@@ -62,7 +64,7 @@ final class DvmCode {
 		return file == null ? null : new String[] { file, decode(entry) };
 	}
 
-	private static String decode(String path) {
+	static String decode(String path) {
 		try {
 			return ParseUtil.decode(path);
 		} catch (IllegalArgumentException | IndexOutOfBoundsException e) {
@@ -87,6 +89,13 @@ final class DvmCode {
 			}
 			return code;
 		}
+	}
+
+	static DvmCode memory() {
+		synchronized (known) {
+			loaded = loaded.with(MEMORY);
+		}
+		return MEMORY;
 	}
 
 	static DvmCode sandbox(Permission[] permissions) {

@@ -1,9 +1,9 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
-/** Private fields of JDK classes. jvm-broker/jdk/hooks.c lists those that must exist, and adds the one named ADDED. */
+/** Private fields of JDK classes. The hook tables list those that must exist, and add ADDED and MANAGER. */
 final class DvmFields {
-	static final String ADDED = "dvm$state";
+	static final String ADDED = "dvm$state", MANAGER = "dvm$manager";
 
 	private static final Unsafe UNSAFE = Unsafe.getUnsafe();
 
@@ -23,6 +23,15 @@ final class DvmFields {
 
 	static boolean setIfNull(Object object, long offset, Object value) {
 		return UNSAFE.compareAndSetReference(object, offset, null, value);
+	}
+
+	/** An object whose constructor, and so its hooks, has not run. */
+	static Object allocate(Class<?> type) {
+		try {
+			return UNSAFE.allocateInstance(type);
+		} catch (InstantiationException e) {
+			throw new InternalError(e);
+		}
 	}
 
 	/** The offset of a field of the object's class or of a superclass. */

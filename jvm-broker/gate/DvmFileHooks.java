@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import static jdk.internal.misc.DvmOperation.DELETE;
@@ -9,6 +9,7 @@ import static jdk.internal.misc.DvmOperation.STAT;
 import static jdk.internal.misc.DvmOperation.WRITE;
 
 import java.io.File;
+import java.io.FilePermission;
 
 /** Hooks for files and programs. A name is a String, a File or a Path. */
 public final class DvmFileHooks {
@@ -24,16 +25,33 @@ public final class DvmFileHooks {
 	private DvmFileHooks() {}
 
 	private static boolean isOff() {
-		return !DvmGate.active || DvmThread.current().busy;
+		return !DvmGate.active && DvmManager.checking == null || DvmThread.current().busy;
 	}
 
-	static void check(int operation, Object name, boolean follow) {
+	static Object nameOf(Object name) {
+		return name instanceof File ? DvmFields.get(name, FilePath.OFFSET) : name;
+	}
+
+	/** False for null, and for a Path whose file system makes its own checked calls. */
+	private static boolean isLocal(Object name) {
+		return name instanceof String || DvmPaths.isDefault(name);
+	}
+
+	/** A SecurityManager compares names as they are given, and a policy of types follows their links. */
+	private static void check(int operation, Object name, boolean follow) {
 		if (isOff())
 			return;
-		if (name instanceof File)
-			name = DvmFields.get(name, FilePath.OFFSET);
-		if (!(name instanceof String) && !DvmPaths.isDefault(name))
-			return; // null, or a Path whose file system makes its own checked calls
+		checkPolicy(operation, name, follow);
+		if (DvmManager.checking != null && isLocal(nameOf(name)))
+			DvmChecks.checkFile(operation & DvmOperation.ALL, nameOf(name).toString());
+	}
+
+	static void checkPolicy(int operation, Object file, boolean follow) {
+		if (!DvmGate.active || isOff())
+			return;
+		Object name = nameOf(file);
+		if (!isLocal(name))
+			return;
 		if ((operation & READ) != 0 && DvmPaths.isJdkFile(name))
 			return;
 		long now = System.nanoTime();
@@ -69,6 +87,12 @@ public final class DvmFileHooks {
 		check(STAT, name, false);
 	}
 
+	public static void readLink(Object name) {
+		checkPolicy(STAT, name, false);
+		if (DvmManager.checking != null)
+			DvmChecks.checkReadLink(name.toString());
+	}
+
 	public static void openRandomAccess(Object name, int mode) {
 		read(name);
 		if ((mode & RANDOM_ACCESS_RDWR) != 0)
@@ -99,20 +123,26 @@ public final class DvmFileHooks {
 		DvmPaths.suspendCache();
 	}
 
-	/** The target of a symbolic link is checked when the link is used. */
-	public static void symlink(Object link) {
+	private static void createLink(String kind, Object link) {
 		if (isOff())
 			return;
-		check(LINK, link, false);
+		checkPolicy(LINK, link, false);
+		if (DvmManager.checking != null)
+			DvmChecks.checkLinking(kind);
 		writeEntry(link);
 		DvmPaths.suspendCache();
 	}
 
+	/** The target of a symbolic link is checked when the link is used. */
+	public static void symlink(Object link) {
+		createLink("symbolic", link);
+	}
+
 	/** A hard link gives the file a second type. */
 	public static void link(Object existing, Object link) {
-		check(READ, existing, false);
+		checkPolicy(READ, existing, false);
 		writeEntry(existing);
-		symlink(link);
+		createLink("hard", link);
 	}
 
 	public static void openAt(int directory, Object name, int flags) {
@@ -163,6 +193,11 @@ public final class DvmFileHooks {
 		if (!wanted || isOff())
 			return wanted;
 		Object name = directory == null ? System.getProperty("java.io.tmpdir") : DvmFields.get(directory, FilePath.OFFSET);
+		if (DvmManager.checking != null
+			&& !DvmAccess.current().allows(new FilePermission(name + "/imageio1234567890.tmp", "read,write,delete")))
+			return false;
+		if (!DvmGate.active)
+			return true;
 		DvmTarget file = DvmPaths.target(name + "/imageio1234567890.tmp", true);
 		DvmPolicy policy = DvmChannel.policy(System.nanoTime());
 		DvmContext context = DvmStack.capture();
@@ -173,7 +208,11 @@ public final class DvmFileHooks {
 	public static void startProcess(Object command, Object directory) {
 		if (isOff())
 			return;
-		execute(DvmPaths.program(((String[]) command)[0], (String) directory));
+		String program = ((String[]) command)[0];
+		if (DvmManager.checking != null)
+			DvmChecks.checkFile(EXECUTE, program);
+		if (DvmGate.active)
+			checkPolicy(EXECUTE, DvmPaths.program(program, (String) directory), true);
 		DvmPaths.suspendCache();
 	}
 }

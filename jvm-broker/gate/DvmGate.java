@@ -1,6 +1,7 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
+import java.security.AccessControlException;
 import java.util.ArrayList;
 import jdk.internal.access.SharedSecrets;
 import jdk.internal.misc.DvmPolicy.Group;
@@ -11,7 +12,7 @@ import jdk.internal.misc.DvmPolicy.Rights;
  * The gate uses no lambda and no regular expression, and calls no method that an application can override.
  */
 public final class DvmGate {
-	/** Set once, before any application code runs. */
+	/** Set once, before any application code runs, under a policy of domains and types. */
 	static boolean active;
 
 	private DvmGate() {}
@@ -19,7 +20,9 @@ public final class DvmGate {
 	/** Hook: the module system is ready. */
 	public static void start() {
 		// These modules have hooks, but no export in some release.
-		for (String name : new String[] { "java.logging", "jdk.jfr", "jdk.management", "jdk.sctp" }) {
+		for (String name : new String[] { "java.logging", "java.management", "java.naming", "java.prefs", "java.rmi",
+			"java.sql", "java.sql.rowset", "java.xml", "jdk.httpserver", "jdk.jdi", "jdk.jfr", "jdk.management",
+			"jdk.management.jfr", "jdk.net", "jdk.sctp" }) {
 			Module module = ModuleLayer.boot().findModule(name).orElse(null);
 			try {
 				if (module != null)
@@ -30,7 +33,11 @@ public final class DvmGate {
 		}
 		String channel = System.clearProperty("dvm.channel"), modulePath = System.getProperty("jdk.module.path");
 		String offered = System.clearProperty("dvm.children"), inherited = System.getenv(DvmChildren.VARIABLE);
-		if (channel == null && inherited == null || runsNoApplication(inherited != null))
+		if (runsNoApplication(channel == null))
+			return;
+		if (channel == null && inherited == null)
+			inherited = DvmOptions.apply();
+		if (channel == null && inherited == null)
 			return;
 		// Build tools copy their own options to their children, so the variable counts first.
 		DvmChildren.socket = inherited != null ? inherited : offered;
@@ -41,7 +48,20 @@ public final class DvmGate {
 		DvmThread.current().launcher = true;
 		DvmLaunch.readProperties();
 		DvmPaths.target(System.getProperty("java.home"), true); // initializes the file system while hooks are off
-		DvmLabel.labelPreloaded();
+		boolean hasJavaPolicy = DvmChannel.latest().javaText != null;
+		DvmManager.enable(hasJavaPolicy);
+		if (hasJavaPolicy)
+			DvmVerdict.start(DvmChannel.latest());
+		// With an AOT cache (JEP 483), the JVM defines the application's classes before the gate starts.
+		Object preloaded = DvmFields.get(DvmClasses.APPLICATION, DvmFields.offset(ClassLoader.class, "classes"));
+		for (Object type : ((ArrayList<?>) preloaded).toArray()) {
+			if (hasJavaPolicy)
+				DvmVerdict.classDefined((Class<?>) type);
+			else
+				DvmLabel.classDefined((Class<?>) type);
+		}
+		if (hasJavaPolicy)
+			return;
 		DvmStack.captureAll();
 		if (modulePath != null)
 			DvmClassPath.addModulePath(modulePath);
@@ -58,8 +78,8 @@ public final class DvmGate {
 	}
 
 	/** With -XX:AOTCacheOutput, the JVM passes its options to a child that assembles the cache and runs no application. */
-	private static boolean runsNoApplication(boolean isChild) {
-		if (isChild && lastOption("-Xshare:").equals("dump"))
+	private static boolean runsNoApplication(boolean mayDump) {
+		if (mayDump && lastOption("-Xshare:").equals("dump"))
 			return true;
 		// An older JVM can be told to ignore the option.
 		return lastOption("-XX:AOTMode=").equals("create") && Runtime.version().feature() >= 25;
@@ -77,7 +97,7 @@ public final class DvmGate {
 		check(operation, target, System.nanoTime());
 	}
 
-	/** Throws SecurityException unless all code that takes part may perform the operation. */
+	/** Throws AccessControlException unless all code that takes part may perform the operation. */
 	static void check(int operation, DvmTarget target, long now) {
 		DvmPolicy policy = DvmChannel.policy(now);
 		if ((policy.commonOperations(policy.typeOf(target)) & operation) == 0)
@@ -110,6 +130,8 @@ public final class DvmGate {
 		if (code.permissions != null)
 			return DvmLimits.cover(code.permissions, operation, target);
 		Group domain = policy.domainOf(code);
+		if (target.kind == DvmTarget.PERMISSION)
+			return passesGuard(policy, domain, target);
 		if (target.kind == DvmTarget.PROPERTY && operation == DvmOperation.READ)
 			return policy.isStandard(target) && policy.denyingLine(domain, policy.typeOf(target), operation) == null;
 		if ((operation & DvmOperation.READ) != 0)
@@ -123,7 +145,16 @@ public final class DvmGate {
 		return false;
 	}
 
-	private static void decide(DvmPolicy policy, DvmContext context, int operation, DvmTarget target) {
+	private static boolean passesGuard(DvmPolicy policy, Group domain, DvmTarget permission) {
+		if (policy.denyingLine(domain, policy.typeOf(permission), DvmOperation.USE) != null)
+			return false;
+		for (DvmCode guarded : permission.owners.codes)
+			if (!policy.dominates(domain, policy.domainOf(guarded)))
+				return false;
+		return true;
+	}
+
+	static void decide(DvmPolicy policy, DvmContext context, int operation, DvmTarget target) {
 		Group type = policy.typeOf(target);
 		for (DvmCode code : context.codes)
 			if (policy.isRevoked(code))
@@ -176,7 +207,7 @@ public final class DvmGate {
 		String reason) {
 		Group domain = policy.domainOf(code);
 		record("refused", policy, code, operation, target, reason);
-		return new SecurityException((domain == null ? "code " + code.location : "domain " + domain.name) + " may not "
-			+ DvmOperation.name(operation) + " " + target + ": " + reason);
+		return new AccessControlException((domain == null ? "code " + code.location : "domain " + domain.name) + " may not "
+			+ DvmOperation.name(operation) + " " + target + ": " + reason, DvmPermissions.of(operation, target));
 	}
 }

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import static jdk.internal.misc.DvmOperation.DELETE;
@@ -100,19 +100,23 @@ final class DvmJdkWork {
 		this.target = target;
 	}
 
-	private static boolean startsWithAny(String name, String[] prefixes) {
+	static boolean startsWithAny(String name, String[] prefixes) {
 		for (String prefix : prefixes)
 			if (name.startsWith(prefix))
 				return true;
 		return false;
 	}
 
-	private static String nameOf(StackFrame frame) {
+	static boolean readsClassPath(String frame) {
+		return startsWithAny(frame, CLASS_PATH_READERS);
+	}
+
+	static String nameOf(StackFrame frame) {
 		return frame.getDeclaringClass().getName() + "#" + frame.getMethodName();
 	}
 
 	private static boolean isOwned(StackFrame frame) {
-		if (!DvmLabel.isSystem(frame.getDeclaringClass()))
+		if (!DvmClasses.isSystem(frame.getDeclaringClass()))
 			return false;
 		String name = nameOf(frame);
 		for (String owned : OWNED)
@@ -147,7 +151,7 @@ final class DvmJdkWork {
 			// The work above such a frame has a submitter.
 			if (type == DvmTaskHooks.class || type == ForkJoinTask.class || DvmCallback.class.isAssignableFrom(type))
 				return null;
-			if (!DvmLabel.isSystem(type) || type.getName().startsWith("jdk.internal.misc.Dvm"))
+			if (!DvmClasses.isSystem(type) || type.getName().startsWith("jdk.internal.misc.Dvm"))
 				continue;
 			String name = nameOf(frame);
 			if (isOwnOperation(name))
@@ -161,7 +165,7 @@ final class DvmJdkWork {
 				return DvmThread.current().owners[countOwned(frames) - 1];
 			if ((operation & READ) == 0)
 				continue;
-			DvmContext owner = startsWithAny(name, CLASS_PATH_READERS) ? DvmClassPath.owner(policy, target) : null;
+			DvmContext owner = readsClassPath(name) ? DvmClassPath.owner(policy, target) : null;
 			if (owner != null)
 				return owner;
 			opensJarUrl |= name.startsWith("sun.net.www.protocol.jar.JarURLConnection#");
@@ -183,11 +187,11 @@ final class DvmJdkWork {
 			return;
 		if (operation == DvmOperation.STAT && method.equals("implDelete"))
 			operation = DELETE;
-		else if (operation == DvmOperation.STAT && method.equals("move") || method.equals("setTimes"))
+		else if (operation == DvmOperation.STAT && (method.equals("move") || method.equals("copy")) || method.equals("setTimes"))
 			operation = WRITE;
 	}
 
-	private boolean usesOwnFile(String frame) {
+	boolean usesOwnFile(String frame) {
 		if (frame.startsWith("java.io.DeleteOnExitHook#")) // File.deleteOnExit() was checked
 			return true;
 		if ((operation & READ) != 0 && (frame.endsWith("#<clinit>") || startsWithAny(frame, SYSTEM_READERS)))

@@ -1,31 +1,26 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.security.CodeSource;
 import java.security.ProtectionDomain;
-import java.util.ArrayList;
 import java.util.IdentityHashMap;
-import jdk.internal.access.SharedSecrets;
-import jdk.internal.loader.ClassLoaders;
 
 /**
  * The code that bounds the rights of the classes with one loader and protection domain: their location, and the
- * creator of the loader, which could have claimed any location. Classes without a location have their definers instead.
+ * creator of the loader, which could have claimed any location. Classes without a location have their definers instead,
+ * and DvmCode.MEMORY. A domain with fixed permissions bounds its classes too.
  */
 final class DvmLabel {
 	private static final DvmLabel TRANSPARENT = new DvmLabel(null, DvmContext.EMPTY, false);
 	private static final long LOADER_FIELD = DvmFields.offset(ClassLoader.class, DvmFields.ADDED);
-	private static final ClassLoader PLATFORM = ClassLoaders.platformClassLoader();
-	private static final ClassLoader APPLICATION = ClassLoaders.appClassLoader();
-	/** Reported for classes without a protection domain, such as proxies, which only the JDK can define. */
-	private static final ProtectionDomain ABSENT = protectionDomain(Object.class);
+	private static final ClassLoader APPLICATION = DvmClasses.APPLICATION;
+	private static final ProtectionDomain ABSENT = DvmClasses.ABSENT;
 
 	private static final ClassValue<DvmLabel> CACHE = new ClassValue<>() {
 		@Override
 		protected DvmLabel computeValue(Class<?> type) {
-			return find(type.getClassLoader(), protectionDomain(type), false);
+			return find(DvmClasses.loader(type), DvmClasses.domain(type), false);
 		}
 	};
 
@@ -52,24 +47,8 @@ final class DvmLabel {
 		this.generated = generated;
 	}
 
-	private static ProtectionDomain protectionDomain(Class<?> type) {
-		return SharedSecrets.getJavaLangAccess().protectionDomain(type);
-	}
-
-	/** Whether the class comes from the boot or the platform loader. */
-	static boolean isSystem(Class<?> type) {
-		ClassLoader loader = type.getClassLoader();
-		return loader == null || loader == PLATFORM;
-	}
-
-	/** Like isSystem(), but includes the JDK's tool modules, which the application class loader defines. */
-	static boolean isJdk(Class<?> type) {
-		return isSystem(type) || type.getClassLoader() == APPLICATION && type.getModule().isNamed()
-			&& of(type) == TRANSPARENT;
-	}
-
 	static DvmLabel of(Class<?> type) {
-		return isSystem(type) ? TRANSPARENT : CACHE.get(type);
+		return DvmClasses.isSystem(type) ? TRANSPARENT : CACHE.get(type);
 	}
 
 	/** Returns null unless the protection domain is that of a defined class. */
@@ -95,7 +74,7 @@ final class DvmLabel {
 		if (DvmFields.get(loader, LOADER_FIELD) != null || isAccessorLoader(loader))
 			return;
 		// The JDK's URLClassLoader gives each class the URL that it came from.
-		boolean truthful = loader instanceof URLClassLoader && isSystem(loader.getClass());
+		boolean truthful = loader instanceof URLClassLoader && DvmClasses.isSystem(loader.getClass());
 		DvmContext creator = DvmStack.captureCreator(false, false);
 		DvmFields.set(loader, LOADER_FIELD, new Loader(creator, truthful ? DvmStack.captureCreator(false, true) : creator));
 	}
@@ -103,7 +82,7 @@ final class DvmLabel {
 	/** Any code can give a URL a handler that supplies other bytes, and the jar: handler may come from a factory. */
 	private static boolean isPlainFile(URL url) {
 		return url.getProtocol().equals("file")
-			&& isSystem(DvmFields.get(url, DvmFields.offset(URL.class, "handler")).getClass());
+			&& DvmClasses.isSystem(DvmFields.get(url, DvmFields.offset(URL.class, "handler")).getClass());
 	}
 
 	/** Keeps a loader from passing its classes off as the JDK's by copying their protection domain. */
@@ -114,22 +93,15 @@ final class DvmLabel {
 
 	/** Runs before the class can, so that the fast path knows all loaded code. */
 	static void classDefined(Class<?> type) {
-		if (isSystem(type) || isAccessorLoader(type.getClassLoader()))
+		if (DvmClasses.isSystem(type) || isAccessorLoader(DvmClasses.loader(type)))
 			return;
-		DvmLabel label = find(type.getClassLoader(), protectionDomain(type), false);
+		DvmLabel label = find(DvmClasses.loader(type), DvmClasses.domain(type), false);
 		if (!label.generated)
 			return;
 		DvmContext definer = DvmStack.captureCreator(true, false);
 		synchronized (label) {
 			label.context = label.context.with(definer);
 		}
-	}
-
-	/** With an AOT cache (JEP 483), the JVM defines the application's classes before the gate starts. */
-	static void labelPreloaded() {
-		Object classes = DvmFields.get(APPLICATION, DvmFields.offset(ClassLoader.class, "classes"));
-		for (Object type : ((ArrayList<?>) classes).toArray())
-			classDefined((Class<?>) type);
 	}
 
 	private static DvmLabel find(ClassLoader classLoader, ProtectionDomain domain, boolean claimed) {
@@ -144,22 +116,28 @@ final class DvmLabel {
 			return label;
 		if (domain == ABSENT && !claimed)
 			return TRANSPARENT;
-		label = create(classLoader, loader, domain.getCodeSource());
+		label = create(classLoader, loader, domain);
 		synchronized (loader) {
 			loader.labels.putIfAbsent(domain, label);
 			return loader.labels.get(domain);
 		}
 	}
 
-	private static DvmLabel create(ClassLoader classLoader, Loader loader, CodeSource source) {
-		URL location = source == null ? null : source.getLocation();
+	private static DvmLabel create(ClassLoader classLoader, Loader loader, ProtectionDomain domain) {
+		URL location = DvmClasses.location(domain);
 		boolean image = location != null && location.getProtocol().equals("jrt");
 		if (image && classLoader == APPLICATION)
 			return TRANSPARENT;
-		if (location == null || image)
-			return new DvmLabel(null, loader.creator, true);
-		DvmContext creator = isPlainFile(location) ? loader.privilegedCreator : loader.creator;
-		DvmCode code = DvmCode.of(location);
-		return new DvmLabel(code, DvmContext.EMPTY.with(code).with(creator), false);
+		boolean hasFixedRights = domain != ABSENT && domain.staticPermissionsOnly() && domain.getPermissions() != null;
+		DvmContext bound = hasFixedRights ? DvmSandbox.contextOf(domain) : DvmContext.EMPTY;
+		if (location != null && !image) {
+			DvmContext creator = isPlainFile(location) ? loader.privilegedCreator : loader.creator;
+			DvmCode code = DvmCode.of(location);
+			return new DvmLabel(code, DvmContext.EMPTY.with(code).with(creator).with(bound), false);
+		}
+		// The JDK's loaders define its own helpers: trampolines, and style sheets without calls into Java.
+		if (!hasFixedRights && !DvmClasses.isSystem(classLoader.getClass()))
+			bound = bound.with(DvmCode.memory());
+		return new DvmLabel(null, loader.creator.with(bound), true);
 	}
 }

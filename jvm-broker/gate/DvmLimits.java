@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.io.FilePermission;
@@ -10,8 +10,7 @@ import java.security.Permission;
 import java.util.Locale;
 import java.util.PropertyPermission;
 
-/** Compares an operation with the permissions of a limited doPrivileged() or a sandbox. It calls only final JDK classes. */
-@SuppressWarnings("removal")
+/** Compares an operation with the permissions of a limited doPrivileged() or a sandbox. */
 final class DvmLimits {
 	private DvmLimits() {}
 
@@ -26,6 +25,8 @@ final class DvmLimits {
 	}
 
 	private static boolean covers(Permission limit, int operation, DvmTarget target) {
+		if (target.kind == DvmTarget.PERMISSION)
+			return limit.getClass() == target.permission.getClass() && limit.implies(target.permission);
 		if (target.kind == DvmTarget.PROPERTY)
 			return limit instanceof PropertyPermission && !target.values[0].isEmpty()
 				&& limit.implies(new PropertyPermission(target.values[0], DvmOperation.name(operation)));

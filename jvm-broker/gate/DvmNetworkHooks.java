@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import static jdk.internal.misc.DvmOperation.CONNECT;
@@ -49,6 +49,8 @@ public final class DvmNetworkHooks {
 
 	public static void connect(Object address, int port) {
 		check(CONNECT, (InetAddress) address, port);
+		if (DvmManager.checking != null)
+			DvmNetworkChecks.checkConnect((InetAddress) address, port);
 	}
 
 	public static void send(Object socketAddress) {
@@ -68,13 +70,15 @@ public final class DvmNetworkHooks {
 	}
 
 	public static void probe(Object address) {
-		connect(address, ECHO_PORT);
+		check(CONNECT, (InetAddress) address, ECHO_PORT);
 	}
 
 	/** Clients bind to port 0 too. */
 	public static void bind(Object address, int port) {
 		if (port != 0)
 			check(LISTEN, (InetAddress) address, port);
+		if (DvmManager.checking != null)
+			DvmNetworkChecks.checkListen(port);
 	}
 
 	/** A server socket listens even on port 0. */
@@ -86,6 +90,7 @@ public final class DvmNetworkHooks {
 	}
 
 	private static void checkUnix(int operation, Object path) {
+		DvmChecks.checkAlways("java.net.NetPermission accessUnixDomainSocket");
 		if (DvmGate.active && DvmPaths.isDefault(path))
 			DvmGate.check(operation, new DvmTarget(DvmTarget.SOCKET, null, null, DvmPaths.target(path, true).path()));
 	}
@@ -101,6 +106,8 @@ public final class DvmNetworkHooks {
 	public static void resolve(Object host) {
 		if (DvmGate.active && !normalize((String) host).equals("localhost"))
 			checkName(RESOLVE, (String) host, null);
+		if (DvmManager.checking != null)
+			DvmNetworkChecks.checkConnect((String) host, -1);
 	}
 
 	public static void resolved(Object addresses, Object host) {
@@ -112,7 +119,7 @@ public final class DvmNetworkHooks {
 	/** For a request that may use a pooled connection or a proxy, and so makes no connect() to its host. */
 	private static void checkRequest(String host, int port) {
 		try {
-			connect(InetAddress.getByName(host), port);
+			check(CONNECT, InetAddress.getByName(host), port);
 		} catch (UnknownHostException e) {
 			checkName(CONNECT, host, Integer.toString(port));
 		}
@@ -120,12 +127,14 @@ public final class DvmNetworkHooks {
 
 	/** A connection or JAR is taken from a cache that all code shares. */
 	public static void reuse(Object location) {
+		URL url = (URL) location;
+		if (DvmManager.checking != null)
+			DvmNetworkChecks.checkCached(url);
 		if (!DvmGate.active)
 			return;
-		URL url = (URL) location;
 		String[] local = DvmCode.split(url);
 		if (local != null)
-			DvmFileHooks.read(local[0]);
+			DvmFileHooks.checkPolicy(DvmOperation.READ, local[0], true);
 		else if (url.getHost() != null && !url.getHost().isEmpty())
 			checkRequest(url.getHost(), url.getPort() >= 0 ? url.getPort() : defaultPort(url.getProtocol()));
 	}
@@ -137,14 +146,20 @@ public final class DvmNetworkHooks {
 	public static void requestSubmitted(Object multiExchange) {
 		if (DvmGate.active)
 			State.requesters.put(multiExchange, DvmStack.capture());
+		DvmNetworkChecks.requested(multiExchange);
 	}
 
 	/** HttpClient is about to send a request, a retry or a redirect, on a thread of its own. */
 	public static void requestSending(Object exchange) {
-		if (!DvmGate.active)
+		if (!DvmGate.active && DvmManager.checking == null)
 			return;
-		URI uri = (URI) DvmFields.get(DvmFields.get(exchange, "request"), "uri");
+		Object request = DvmFields.get(exchange, "request");
+		URI uri = (URI) DvmFields.get(request, "uri");
 		if (uri == null) // the CONNECT to a proxy, for a request that was checked
+			return;
+		if (DvmManager.checking != null)
+			DvmNetworkChecks.checkExchange(request, uri, DvmFields.get(exchange, "multi"));
+		if (!DvmGate.active)
 			return;
 		DvmThread thread = DvmThread.current();
 		DvmThread.Task task = thread.enter(exchange, State.requesters.get(DvmFields.get(exchange, "multi")), true);

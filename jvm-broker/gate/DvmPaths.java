@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.io.IOException;
@@ -107,6 +107,9 @@ final class DvmPaths {
 	/** The file that openat() finds. The name is a byte[], a Path, or null for the descriptor's own file. */
 	static Path at(int descriptor, Object name) {
 		Path base = descriptor < 0 ? FILES.getPath("").toAbsolutePath() : FILES.getPath("/proc/self/fd/" + descriptor);
+		// A SecurityManager follows no link.
+		if (descriptor >= 0 && DvmManager.checking != null)
+			base = FILES.getPath(target(base, true).path());
 		return name == null ? base : base.resolve(name instanceof byte[] bytes ? parse(bytes) : (Path) name);
 	}
 

@@ -1,7 +1,8 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -9,6 +10,11 @@ import java.util.List;
 /** One table from dvm-run. Only its caches change; their entries are immutable, so threads may race to fill them. */
 final class DvmPolicy {
 	final boolean enforcing, learning;
+	/** The text of a java.policy, or null. The table then has no group and no rule. */
+	final String javaText;
+	/** The file of that text, and whether it comes from a broker. */
+	final String javaFile;
+	final boolean isCentral;
 	final ArrayList<Rule> transfers = new ArrayList<>();
 	private final ArrayList<Group> groups = new ArrayList<>();
 	private final ArrayList<Rule> rules = new ArrayList<>();
@@ -45,6 +51,14 @@ final class DvmPolicy {
 			for (DvmMatcher matcher : matchers)
 				kinds |= 1 << matcher.kind;
 			return kinds;
+		}
+
+		/** The operations that its objects have. */
+		private int operations() {
+			int operations = 0;
+			for (DvmMatcher matcher : matchers)
+				operations |= DvmOperation.ofKind(matcher.kind);
+			return operations;
 		}
 
 		private synchronized Group part(Group linked) {
@@ -113,6 +127,8 @@ final class DvmPolicy {
 	DvmPolicy(List<String[]> lines) {
 		Group group = null;
 		DvmMatcher matcher = null;
+		String[] java = null;
+		StringBuilder text = new StringBuilder();
 		enforcing = lines.get(0)[1].equals("enforce");
 		learning = lines.get(0)[1].equals("learn");
 		for (int i = 1; i < lines.size(); i++) {
@@ -124,9 +140,14 @@ final class DvmPolicy {
 			case "rule" -> addRule(fields);
 			case "standard" -> standard.add(fields[1]);
 			case "revoked" -> revoked.add(fields[1]);
+			case "java" -> java = fields;
+			case "text" -> text.append(String.join("\t", Arrays.copyOfRange(fields, 1, fields.length))).append('\n');
 			default -> throw new IllegalArgumentException("unknown line in the policy table: " + fields[0]);
 			}
 		}
+		javaText = java == null ? null : text.toString();
+		javaFile = java == null ? null : java[2];
+		isCentral = java != null && java[1].equals("central");
 		int held = 0;
 		for (Group type : groups)
 			held |= type.kinds();
@@ -237,6 +258,10 @@ final class DvmPolicy {
 		return group != null && group.isDomain ? group : null;
 	}
 
+	boolean hasRevocations() {
+		return !revoked.isEmpty();
+	}
+
 	boolean isRevoked(DvmCode code) {
 		return membership(code.target).revoked;
 	}
@@ -266,15 +291,12 @@ final class DvmPolicy {
 		return operations;
 	}
 
-	/** Whether the rules give two domains the same rights, and no record but that of a refusal could tell them apart. */
-	boolean treatsAlike(Group one, Group other) {
-		for (Rule rule : rules)
-			if (!rule.effect.equals("allow") && (rule.hasSource(one) || rule.hasSource(other)))
+	/** Whether the first domain has every right of the second. Either may be null. */
+	boolean dominates(Group one, Group other) {
+		for (int i = 0; one != other && i < groups.size(); i++)
+			if ((rights(other, groups.get(i)).allowed & ~rights(one, groups.get(i)).allowed & groups.get(i).operations()) != 0)
 				return false;
-		for (Group type : groups)
-			if (rights(one, type).allowed != rights(other, type).allowed)
-				return false;
-		return enforcing;
+		return true;
 	}
 
 	/** Returns the line of a deny rule for the operation, or null. */

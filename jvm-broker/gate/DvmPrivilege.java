@@ -1,19 +1,22 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.security.AccessControlContext;
 import java.security.Permission;
 import java.security.PrivilegedAction;
 import java.security.PrivilegedExceptionAction;
+import java.util.concurrent.Callable;
 
 /** One running doPrivileged(). The n-th frame of these classes on a stack belongs to the n-th of the thread's list. */
-@SuppressWarnings({ "removal", "rawtypes" })
+@SuppressWarnings("rawtypes")
 abstract class DvmPrivilege {
-	/** The class whose method was called. */
+	/** The class whose method was called; null if the gate itself changes the access control context. */
 	final Class<?> entry;
 	final AccessControlContext context;
 	/** Null: unlimited. */
 	final Permission[] limits;
+	/** Where the gate keeps access control contexts: the one that replaces the callers'. */
+	DvmAccess assigned;
 	DvmPrivilege outer;
 	/** The task that was running at the call. */
 	DvmThread.Task task;
@@ -25,7 +28,7 @@ abstract class DvmPrivilege {
 	}
 
 	static boolean isMark(Class<?> type) {
-		return type == Plain.class || type == Throwing.class;
+		return type == Plain.class || type == Throwing.class || type == Calling.class;
 	}
 
 	/** The caller links it into the list, inside its try block, so that a stack overflow cannot leave it there. */
@@ -50,6 +53,27 @@ abstract class DvmPrivilege {
 			try {
 				thread.privilege = this;
 				return action.run();
+			} finally {
+				thread.privilege = outer;
+			}
+		}
+	}
+
+	static final class Calling<T> extends DvmPrivilege implements Callable<T> {
+		private final Callable<T> action;
+
+		Calling(Callable<T> action, DvmAccess assigned) {
+			super(null, null, null);
+			this.action = action;
+			this.assigned = assigned;
+		}
+
+		@Override
+		public T call() throws Exception {
+			DvmThread thread = prepare();
+			try {
+				thread.privilege = this;
+				return action.call();
 			} finally {
 				thread.privilege = outer;
 			}

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.lang.invoke.MethodHandle;
@@ -12,10 +12,12 @@ import java.security.Permission;
 import java.security.PrivilegedAction;
 import java.security.PrivilegedExceptionAction;
 import java.security.ProtectionDomain;
+import java.util.concurrent.Callable;
 import javax.security.auth.Subject;
+import javax.security.auth.SubjectDomainCombiner;
 
-/** Hooks for doPrivileged() and its relatives. They only mark the stack; DvmStack decides what a mark means. */
-@SuppressWarnings({ "removal", "rawtypes" })
+/** Hooks for doPrivileged() and its relatives. They only mark the stack; DvmMarks decides what a mark means. */
+@SuppressWarnings("rawtypes")
 public final class DvmPrivilegeHooks {
 	private static final class State {
 		static final long FIELD = DvmFields.offset(AccessControlContext.class, DvmFields.ADDED);
@@ -32,60 +34,132 @@ public final class DvmPrivilegeHooks {
 
 	/** On JDK 17 one variant calls another, and the mark of the first counts. */
 	private static boolean needsMark(Object action) {
-		return DvmGate.active && action != null && !(action instanceof DvmPrivilege);
+		return (DvmGate.active || DvmManager.keepsContexts) && action != null && !(action instanceof DvmPrivilege);
+	}
+
+	/** Null must not pass for "unlimited". */
+	private static Permission[] required(Permission[] limits) {
+		if (limits == null && DvmManager.keepsContexts)
+			throw new NullPointerException("null permissions parameter");
+		return limits;
+	}
+
+	private static DvmAccess withSubject(DvmAccess access, Subject subject) {
+		return access.withCombiner(subject == null ? null : new SubjectDomainCombiner(subject));
+	}
+
+	private static PrivilegedAction plain(PrivilegedAction action, AccessControlContext context,
+		Permission[] limits, boolean keepsCombiner) {
+		if (!needsMark(action))
+			return action;
+		DvmPrivilege.Plain mark = new DvmPrivilege.Plain(action, AccessController.class, context, limits);
+		if (DvmManager.keepsContexts)
+			mark.assigned = DvmAccess.assign(context, mark.limits, keepsCombiner);
+		return mark;
 	}
 
 	public static PrivilegedAction plain(PrivilegedAction action) {
-		return plainIn(action, null);
+		return plain(action, null, null, false);
+	}
+
+	public static PrivilegedAction plainCombined(PrivilegedAction action) {
+		return plain(action, null, null, true);
 	}
 
 	public static PrivilegedAction plainIn(PrivilegedAction action, AccessControlContext context) {
-		return plainLimited(action, context, null);
+		return plain(action, context, null, false);
 	}
 
 	public static PrivilegedAction plainLimited(PrivilegedAction action, AccessControlContext context,
 		Permission[] limits) {
-		return needsMark(action) ? new DvmPrivilege.Plain(action, AccessController.class, context, limits) : action;
+		return plain(action, context, required(limits), false);
 	}
 
-	public static PrivilegedAction plainAs(PrivilegedAction action, AccessControlContext context) {
-		return needsMark(action) ? new DvmPrivilege.Plain(action, Subject.class, context, null) : action;
+	public static PrivilegedAction plainLimitedCombined(PrivilegedAction action, AccessControlContext context,
+		Permission[] limits) {
+		return plain(action, context, required(limits), true);
+	}
+
+	public static PrivilegedAction plainAs(PrivilegedAction action, AccessControlContext context,
+		Subject subject) {
+		if (!needsMark(action))
+			return action;
+		DvmPrivilege.Plain mark = new DvmPrivilege.Plain(action, Subject.class, context, null);
+		if (DvmManager.keepsContexts)
+			mark.assigned = withSubject(DvmAccess.of(context), subject);
+		return mark;
+	}
+
+	private static PrivilegedExceptionAction throwing(PrivilegedExceptionAction action, AccessControlContext context,
+		Permission[] limits, boolean keepsCombiner) {
+		if (!needsMark(action))
+			return action;
+		DvmPrivilege.Throwing mark = new DvmPrivilege.Throwing(action, AccessController.class, context, limits);
+		if (DvmManager.keepsContexts)
+			mark.assigned = DvmAccess.assign(context, mark.limits, keepsCombiner);
+		return mark;
 	}
 
 	public static PrivilegedExceptionAction throwing(PrivilegedExceptionAction action) {
-		return throwingIn(action, null);
+		return throwing(action, null, null, false);
+	}
+
+	public static PrivilegedExceptionAction throwingCombined(PrivilegedExceptionAction action) {
+		return throwing(action, null, null, true);
 	}
 
 	public static PrivilegedExceptionAction throwingIn(PrivilegedExceptionAction action, AccessControlContext context) {
-		return throwingLimited(action, context, null);
+		return throwing(action, context, null, false);
 	}
 
-	public static PrivilegedExceptionAction throwingLimited(PrivilegedExceptionAction action,
-		AccessControlContext context, Permission[] limits) {
-		return needsMark(action) ? new DvmPrivilege.Throwing(action, AccessController.class, context, limits) : action;
+	public static PrivilegedExceptionAction throwingLimited(PrivilegedExceptionAction action, AccessControlContext context,
+		Permission[] limits) {
+		return throwing(action, context, required(limits), false);
 	}
 
-	public static PrivilegedExceptionAction throwingAs(PrivilegedExceptionAction action, AccessControlContext context) {
-		return needsMark(action) ? new DvmPrivilege.Throwing(action, Subject.class, context, null) : action;
+	public static PrivilegedExceptionAction throwingLimitedCombined(PrivilegedExceptionAction action, AccessControlContext context,
+		Permission[] limits) {
+		return throwing(action, context, required(limits), true);
+	}
+
+	public static PrivilegedExceptionAction throwingAs(PrivilegedExceptionAction action, AccessControlContext context,
+		Subject subject) {
+		if (!needsMark(action))
+			return action;
+		DvmPrivilege.Throwing mark = new DvmPrivilege.Throwing(action, Subject.class, context, null);
+		if (DvmManager.keepsContexts)
+			mark.assigned = withSubject(DvmAccess.of(context), subject);
+		return mark;
+	}
+
+	/** Since JDK 24, Subject.doAs() comes here too. */
+	public static Callable<Object> callingAs(Callable<Object> action, Subject subject) {
+		if (!DvmManager.keepsContexts || action == null)
+			return action;
+		return new DvmPrivilege.Calling<>(action, withSubject(DvmAccess.current(), subject));
 	}
 
 	/** Replaces the result of getContext(), which may be an object that earlier callers got too. */
 	public static AccessControlContext contextTaken(AccessControlContext context) {
+		if (DvmManager.keepsContexts)
+			context = DvmAccess.current().toContext();
 		if (!DvmGate.active)
 			return context;
 		DvmContext code = DvmStack.capture();
 		if (DvmFields.setIfNull(context, State.FIELD, code))
 			return context;
-		if (System.getSecurityManager() == null)
+		if (!DvmManager.evaluates)
 			context = new AccessControlContext(context,
 				(DomainCombiner) DvmFields.get(context, State.COMBINER_FIELD));
-		else // it would refuse the copy
+		else // a SecurityManager would refuse the copy
 			code = code.with(codeOf(context));
 		DvmFields.set(context, State.FIELD, code);
 		return context;
 	}
 
 	public static void contextCopied(Object context, AccessControlContext original) {
+		if (DvmManager.keepsContexts)
+			DvmAccess.authorize((AccessControlContext) context);
 		if (DvmGate.active)
 			DvmFields.set(context, State.FIELD, codeOf(original));
 	}
@@ -116,7 +190,9 @@ public final class DvmPrivilegeHooks {
 	 */
 	public static MethodHandle handleFound(MethodHandle handle, Object member, Lookup lookup)
 		throws ReflectiveOperationException {
-		if (!DvmGate.active || (lookup.lookupModes() & Lookup.ORIGINAL) == 0 || DvmLabel.isSystem(lookup.lookupClass()))
+		if (!DvmGate.active && !DvmManager.keepsContexts)
+			return handle;
+		if ((lookup.lookupModes() & Lookup.ORIGINAL) == 0 || DvmClasses.isSystem(lookup.lookupClass()))
 			return handle;
 		Class<?> type = ((Member) member).getDeclaringClass();
 		String name = ((Member) member).getName();

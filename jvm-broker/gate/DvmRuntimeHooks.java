@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.lang.invoke.MethodHandles.Lookup;
@@ -25,6 +25,8 @@ public final class DvmRuntimeHooks {
 	public static void classDefined(Object type) {
 		if (DvmGate.active)
 			DvmLabel.classDefined((Class<?>) type);
+		else if (DvmVerdict.isAttached())
+			DvmVerdict.classDefined((Class<?>) type);
 	}
 
 	public static void classPathConfigured(Object classPath) {
@@ -42,7 +44,14 @@ public final class DvmRuntimeHooks {
 			DvmGate.check(operation, new DvmTarget(DvmTarget.JVM));
 	}
 
-	public static void exit() {
+	public static void exit(int status) {
+		checkJvm(DvmOperation.EXIT);
+		SecurityManager manager = DvmChecks.manager();
+		if (manager != null)
+			manager.checkExit(status);
+	}
+
+	public static void raiseSignal() {
 		checkJvm(DvmOperation.EXIT);
 	}
 
@@ -55,27 +64,47 @@ public final class DvmRuntimeHooks {
 	}
 
 	/** A null caller is native code, which is beyond checks. */
+	private static boolean isApplication(Object caller) {
+		return caller != null && !DvmClasses.isJdk((Class<?>) caller);
+	}
+
 	private static boolean isChecked(Object caller) {
-		return DvmGate.active && caller != null && !DvmLabel.isJdk((Class<?>) caller);
+		return DvmGate.active && isApplication(caller);
+	}
+
+	private static void checkLink(Object caller, Object library) {
+		SecurityManager manager = DvmChecks.manager();
+		if (manager != null && isApplication(caller))
+			manager.checkLink((String) library);
 	}
 
 	public static void callRestricted(Object caller) {
 		if (isChecked(caller))
 			useNative();
+		// No SecurityManager has a permission for the foreign function API, which can call any library.
+		SecurityManager manager = DvmManager.evaluates && isApplication(caller) ? System.getSecurityManager() : null;
+		if (manager != null)
+			manager.checkLink("*");
 	}
 
 	/** Loading a JNI library has its own checks. */
-	public static void callRestrictedOrJni(Object caller, boolean jni) {
-		if (!jni)
+	public static void callRestrictedOrJni(Object caller, Object owner, boolean jni) {
+		if (jni)
+			return;
+		if (owner != System.class && owner != Runtime.class)
 			callRestricted(caller);
+		else if (isChecked(caller))
+			useNative();
 	}
 
 	public static void load(Object caller, Object path) {
+		checkLink(caller, path);
 		if (isChecked(caller))
-			DvmFileHooks.check(DvmOperation.LOAD, path, true);
+			DvmFileHooks.checkPolicy(DvmOperation.LOAD, path, true);
 	}
 
 	public static void loadLibrary(Object caller, Object name) {
+		checkLink(caller, name);
 		if (isChecked(caller))
 			DvmGate.check(DvmOperation.LOAD, new DvmTarget(DvmTarget.LIBRARY, (String) name));
 	}
@@ -112,6 +141,8 @@ public final class DvmRuntimeHooks {
 
 	/** The new class gets the label of the lookup class, and Lookup.in() reaches any class of the same package. */
 	public static void defineBeside(Object lookup) {
+		if (!((Lookup) lookup).hasFullPrivilegeAccess())
+			DvmChecks.check("java.lang.RuntimePermission defineClass");
 		if (!DvmGate.active || (((Lookup) lookup).lookupModes() & Lookup.ORIGINAL) != 0)
 			return;
 		Class<?> type = ((Lookup) lookup).lookupClass();
@@ -128,5 +159,14 @@ public final class DvmRuntimeHooks {
 	public static void eventHandler() {
 		if (DvmGate.active)
 			checkReflect("java.beans.EventHandler", DvmLabel.of(Object.class));
+		DvmChecks.checkAlways("java.lang.reflect.ReflectPermission suppressAccessChecks");
+	}
+
+	/** A serialized style sheet is bytecode, which the JDK defines with the rights of its reader. */
+	public static void templatesReading() {
+		boolean isGuarded = DvmGate.active || DvmManager.checking != null;
+		if (isGuarded && !Boolean.getBoolean("jdk.xml.enableTemplatesImplDeserialization"))
+			throw new UnsupportedOperationException("cannot deserialize a style sheet under a policy; "
+				+ "-Djdk.xml.enableTemplatesImplDeserialization=true allows it");
 	}
 }

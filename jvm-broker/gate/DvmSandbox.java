@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.lang.StackWalker.StackFrame;
@@ -12,7 +12,6 @@ import java.util.Collections;
 import java.util.Enumeration;
 
 /** Translates a ProtectionDomain that an application made for an AccessControlContext, as script engines do. */
-@SuppressWarnings("removal")
 final class DvmSandbox {
 	private DvmSandbox() {}
 
@@ -22,7 +21,7 @@ final class DvmSandbox {
 		for (StackFrame frame : DvmStack.frames()) {
 			Class<?> type = frame.getDeclaringClass();
 			if (passedConstructor)
-				return DvmLabel.isJdk(type) && type != Constructor.class && !DvmStack.isInvoker(type);
+				return DvmClasses.isJdk(type) && type != Constructor.class && !DvmMarks.isInvoker(type);
 			passedConstructor = type == AccessControlContext.class;
 		}
 		return false;

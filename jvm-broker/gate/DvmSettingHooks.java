@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import static jdk.internal.misc.DvmOperation.READ;
@@ -36,22 +36,41 @@ public final class DvmSettingHooks {
 	}
 
 	private static void check(DvmPolicy policy, int operation, DvmTarget target) {
-		if ((policy.commonOperations(policy.typeOf(target)) & operation) == 0 && !DvmCaller.isJdk())
+		if ((policy.commonOperations(policy.typeOf(target)) & operation) != 0)
+			return;
+		Class<?> caller = DvmCaller.find();
+		// The operator reads settings over JMX, by reflection and with no application code.
+		if (caller != null && (caller != DvmCaller.UNKNOWN || !DvmStack.captureAll().isEmpty()))
 			DvmGate.checkStack(policy, operation, target);
 	}
 
-	public static void readProperty(Object name) {
+	public static void readProperty(String name) {
 		check(PROPERTY, READ, name);
+		if (DvmManager.checking != null)
+			DvmChecks.checkProperty(name);
 	}
 
-	public static void writeProperty(Object name) {
+	/** Font.getFont() treats a property that it may not read as absent. */
+	public static String readFontProperty(String name) {
+		try {
+			readProperty(name);
+			return name;
+		} catch (SecurityException refused) {
+			return "dvm.absent";
+		}
+	}
+
+	public static void writeProperty(String name) {
 		check(PROPERTY, WRITE, name);
+		if (name != null && !name.isEmpty())
+			DvmChecks.checkSuffixed("java.util.PropertyPermission  write", name);
 	}
 
 	/** The caller gets or replaces the table itself. */
 	public static void takeProperties() {
-		readProperty(EVERY);
-		writeProperty(EVERY);
+		check(PROPERTY, READ, EVERY);
+		check(PROPERTY, WRITE, EVERY);
+		DvmChecks.checkProperties();
 	}
 
 	public static void setLocale() {
@@ -64,6 +83,7 @@ public final class DvmSettingHooks {
 
 	public static void readVariable(Object name) {
 		check(ENVIRONMENT, READ, name);
+		DvmChecks.checkSuffixed("java.lang.RuntimePermission getenv.", name);
 	}
 
 	public static void readVariables() {
@@ -72,26 +92,33 @@ public final class DvmSettingHooks {
 
 	public static void setTlsContext() {
 		check(TLS, WRITE, "context");
+		DvmChecks.check("javax.net.ssl.SSLPermission setDefaultSSLContext");
 	}
 
 	public static void setTlsFactory() {
 		check(TLS, WRITE, "factory");
+		DvmChecks.checkFactory();
 	}
 
 	public static void setTlsVerifier() {
 		check(TLS, WRITE, "verifier");
+		DvmChecks.check("javax.net.ssl.SSLPermission setHostnameVerifier");
 	}
 
-	public static void insertProvider() {
+	public static void insertProvider(Object provider) {
 		check(TLS, WRITE, "provider.insert");
+		DvmChecks.checkInsertProvider(provider);
 	}
 
-	public static void removeProvider() {
+	public static void removeProvider(Object name) {
 		check(TLS, WRITE, "provider.remove");
+		DvmChecks.checkSecurity("removeProvider.", name);
 	}
 
 	public static void setSecurityProperty(Object name) {
-		if (name != null)
-			check(TLS, WRITE, "property.".concat((String) name));
+		if (name == null)
+			return;
+		check(TLS, WRITE, "property.".concat((String) name));
+		DvmChecks.checkSecurity("setProperty.", name);
 	}
 }

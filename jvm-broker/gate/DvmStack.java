@@ -1,26 +1,18 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
-import java.lang.StackWalker.Option;
 import java.lang.StackWalker.StackFrame;
-import java.lang.reflect.Method;
 import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.function.Consumer;
 
-/** Finds the code that takes part in an operation. Hidden frames count: a method reference has no other. */
-final class DvmStack implements Consumer<StackFrame> {
-	static final StackWalker METHODS = walker(false), CLASSES = walker(true);
-
+/** Finds the code that takes part in an operation. */
+final class DvmStack extends DvmWalk {
 	private final DvmThread thread = DvmThread.current();
 	private final DvmPolicy policy;
 	private final ArrayList<StackFrame> frames;
 	private final ArrayList<DvmPolicy.Rule> transfers = new ArrayList<>(0);
 	private Class<?> previous;
-	/** The doPrivileged() of the next mark on the stack, and the one whose caller the walk is looking for. */
-	private DvmPrivilege nextPrivilege = thread.privilege, privilege;
-	/** The last frame since the mark's entry class, or null before that class. */
-	private Class<?> invoker;
+	private DvmContext previousCode;
+	private DvmMarks marks = new DvmMarks(thread.privilege, false);
 	private DvmTarget target;
 	/** The context is complete. */
 	private boolean ended;
@@ -33,28 +25,21 @@ final class DvmStack implements Consumer<StackFrame> {
 	private DvmStack(DvmPolicy policy) {
 		this.policy = policy;
 		frames = policy == null ? null : new ArrayList<>();
-		(policy == null ? CLASSES : METHODS).forEach(this);
-	}
-
-	private static StackWalker walker(boolean classesOnly) {
-		EnumSet<Option> options = EnumSet.of(Option.RETAIN_CLASS_REFERENCE, Option.SHOW_HIDDEN_FRAMES);
-		for (Option option : Option.values())
-			if (classesOnly && option.name().equals("DROP_METHOD_INFO")) // since JDK 22
-				options.add(option);
-		return StackWalker.getInstance(options, 32);
+		(policy == null ? CLASSES : METHODS).walk(this);
 	}
 
 	@Override
-	public void accept(StackFrame frame) {
+	boolean visit(StackFrame frame) {
+		if (frames != null)
+			return frames.add(frame);
 		Class<?> type = frame.getDeclaringClass();
-		if (frames != null) {
-			frames.add(frame);
-		} else if (!ended) {
-			if (type != previous)
-				context = context.with(DvmLabel.of(type).context);
-			followPrivilege(type);
+		if (type != previous) {
+			previous = type;
+			previousCode = DvmLabel.of(type).context;
+			context = context.with(previousCode);
 		}
-		previous = type;
+		followPrivilege(type, previousCode);
+		return !ended;
 	}
 
 	/** The frames of the current thread, innermost first. */
@@ -86,10 +71,10 @@ final class DvmStack implements Consumer<StackFrame> {
 	static DvmContext captureCreator(boolean ofClass, boolean endsAtPrivilege) {
 		DvmStack stack = new DvmStack(DvmChannel.policy(System.nanoTime()));
 		if (!endsAtPrivilege)
-			stack.nextPrivilege = null;
+			stack.marks = new DvmMarks(null, false);
 		for (StackFrame frame : stack.frames) {
 			Class<?> type = frame.getDeclaringClass();
-			if (stack.context.isEmpty() ? DvmLabel.isSystem(type) && frame.getMethodName().equals("<clinit>")
+			if (stack.context.isEmpty() ? DvmClasses.isSystem(type) && frame.getMethodName().equals("<clinit>")
 				: ofClass && type == ClassLoader.class && frame.getMethodName().equals("loadClass"))
 				return stack.context;
 			stack.addFrame(frame);
@@ -121,38 +106,13 @@ final class DvmStack implements Consumer<StackFrame> {
 		return context;
 	}
 
-	/**
-	 * Ends the walk at the caller of doPrivileged(), if that is application code. The JDK's own calls do not count: they
-	 * rely on earlier checks that only a SecurityManager makes.
-	 */
-	private void followPrivilege(Class<?> type) {
-		if (nextPrivilege != null && DvmPrivilege.isMark(type)) {
-			privilege = nextPrivilege;
-			nextPrivilege = privilege.outer;
-			invoker = null;
-			return;
-		}
-		if (privilege == null || invoker == null && type != privilege.entry)
-			return;
-		boolean direct = invoker == null || invoker == privilege.entry;
-		if (DvmLabel.of(type).context.isEmpty()) {
-			if (!(direct && type == privilege.entry) && !isInvoker(type))
-				privilege = null;
-			invoker = type;
-			return;
-		}
-		// A method handle has a caller only if it is bound to the class that looked it up.
-		if (direct || invoker == Method.class || type.isHidden() && type.getName().contains("$$InjectedInvoker"))
-			applyPrivilege();
-		privilege = null;
+	private void followPrivilege(Class<?> type, DvmContext code) {
+		DvmPrivilege privilege = marks.follow(type, !code.isEmpty());
+		if (privilege != null)
+			applyPrivilege(privilege);
 	}
 
-	static boolean isInvoker(Class<?> type) {
-		return type == Method.class || type.getName().startsWith("java.lang.invoke.")
-			|| type.getName().startsWith("jdk.internal.reflect.");
-	}
-
-	private void applyPrivilege() {
+	private void applyPrivilege(DvmPrivilege privilege) {
 		DvmContext given = DvmPrivilegeHooks.codeOf(privilege.context);
 		if (given == null)
 			return;
@@ -171,7 +131,7 @@ final class DvmStack implements Consumer<StackFrame> {
 			return;
 		DvmLabel label = DvmLabel.of(frame.getDeclaringClass());
 		add(label.context);
-		followPrivilege(frame.getDeclaringClass());
+		followPrivilege(frame.getDeclaringClass(), label.context);
 		if (label.code == null)
 			return;
 		for (DvmPolicy.Rule rule : policy.transfers)

@@ -1,18 +1,19 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 /** An object of the policy language: a class and its attributes, of which null is unknown. */
 final class DvmTarget {
 	static final int CODE = 0, FILE = 1, SOCKET = 2, LIBRARY = 3, CLASS = 4, JVM = 5, METHOD = 6, DOMAIN = 7;
-	static final int PROPERTY = 8, ENVIRONMENT = 9, TLS = 10;
+	static final int PROPERTY = 8, ENVIRONMENT = 9, TLS = 10, PERMISSION = 11;
 	static final int HOST = 0; // the first attribute of a socket
 	static final int SHA256 = 1; // the second attribute of code
 	private static final String[] NONE = {};
 
 	static final String[] KINDS = { "code", "file", "socket", "library", "class", "jvm", "method", "domain", "property",
-		"environment", "tls" };
+		"environment", "tls", "permission" };
 	static final String[][] ATTRIBUTES = { { "jar", "sha256" }, { "path" }, { "host", "port", "path" }, { "name" },
-		{ "name", "jar" }, {}, { "class", "name" }, { "name" }, { "name" }, { "name" }, { "name" } };
+		{ "name", "jar" }, {}, { "class", "name" }, { "name" }, { "name" }, { "name" }, { "name" },
+		{ "class", "name" } };
 
 	final int kind;
 	final String[] values;
@@ -20,8 +21,10 @@ final class DvmTarget {
 	String hostName;
 	/** CODE: the SHA-256 of its file and of each nested JAR that holds it. Each of them selects and revokes it. */
 	String[] digests = NONE;
-	/** CLASS: the code that bounds the rights of the class. */
+	/** CLASS: the code that bounds the rights of the class. PERMISSION: the code that it guards. */
 	DvmContext owners;
+	/** The permission that application code has asked for, or null. */
+	java.security.Permission permission;
 	/** Caches DvmPolicy.typeOf(). */
 	DvmPolicy.Membership membership;
 
@@ -35,6 +38,10 @@ final class DvmTarget {
 			if (names[i].equals(name))
 				return i;
 		throw new IllegalArgumentException("unknown name in the policy table: " + name);
+	}
+
+	DvmTarget copy() {
+		return new DvmTarget(kind, values);
 	}
 
 	String path() {

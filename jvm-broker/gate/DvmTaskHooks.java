@@ -1,10 +1,11 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.nio.channels.CompletionHandler;
+import java.security.ProtectionDomain;
 import java.util.TimerTask;
 import java.util.concurrent.CountedCompleter;
 import java.util.concurrent.ForkJoinPool;
@@ -25,8 +26,10 @@ public final class DvmTaskHooks {
 	private DvmTaskHooks() {}
 
 	public static void threadCreated(Object thread) {
-		if (DvmGate.active)
+		if (DvmGate.active || DvmManager.keepsContexts)
 			DvmThread.created((Thread) thread);
+		if (DvmManager.checking != null)
+			DvmThreadChecks.created((Thread) thread);
 	}
 
 	/** The launcher is done, and the handler that runs next is the application's. */
@@ -47,12 +50,6 @@ public final class DvmTaskHooks {
 	}
 
 	public static void submit(Object task) {
-		if (DvmGate.active && task != null)
-			enqueue(task, DvmSubmitter.capture());
-	}
-
-	/** A delayed or periodic task is likely to see another policy, so it always gets its exact context. */
-	public static void schedule(Object task) {
 		if (DvmGate.active && task != null)
 			enqueue(task, DvmStack.capture());
 	}
@@ -93,6 +90,8 @@ public final class DvmTaskHooks {
 	}
 
 	public static Runnable eventCreated(Runnable runnable) {
+		if (DvmManager.keepsContexts && runnable != null)
+			runnable = DvmThreadChecks.inCurrentContext(runnable);
 		return DvmGate.active && runnable != null ? new DvmCallback.Event(runnable) : runnable;
 	}
 
@@ -121,7 +120,7 @@ public final class DvmTaskHooks {
 			&& (task instanceof CountedCompleter || task instanceof RecursiveAction || task instanceof RecursiveTask);
 		if (splits && parent.subtasks == null)
 			parent.subtasks = DvmStack.capture();
-		addToField(task, State.FORK_JOIN_FIELD, splits ? parent.subtasks : DvmSubmitter.capture());
+		addToField(task, State.FORK_JOIN_FIELD, splits ? parent.subtasks : DvmStack.capture());
 	}
 
 	public static void forkJoinStart(Object task) {
@@ -149,20 +148,26 @@ public final class DvmTaskHooks {
 
 	/** An interface instance made from a handle has no frame of its creator, so the handle carries its context. */
 	public static MethodHandle bind(MethodHandle target) throws ReflectiveOperationException {
-		if (!DvmGate.active || target == null)
+		if (!DvmGate.active && !DvmManager.keepsContexts || target == null)
 			return target;
-		MethodHandle invoker = MethodHandles.lookup().findStatic(DvmTaskHooks.class, "invoke",
-			MethodType.methodType(Object.class, DvmContext.class, MethodHandle.class, Object[].class));
-		return MethodHandles.insertArguments(invoker, 0, DvmStack.capture(), target.asFixedArity())
+		Class<?> caller = DvmManager.keepsContexts ? DvmCaller.find() : null;
+		MethodHandle invoker = MethodHandles.lookup().findStatic(DvmTaskHooks.class, "invoke", MethodType.methodType(
+			Object.class, DvmContext.class, ProtectionDomain.class, MethodHandle.class, Object[].class));
+		return MethodHandles.insertArguments(invoker, 0, DvmGate.active ? DvmStack.capture() : null,
+			caller == null ? null : DvmClasses.checkedDomain(caller), target.asFixedArity())
 			.asCollector(Object[].class, target.type().parameterCount()).asType(target.type())
 			.withVarargs(target.isVarargsCollector());
 	}
 
-	private static Object invoke(DvmContext creator, MethodHandle target, Object[] arguments) throws Throwable {
+	/** The creator and its domain may be null. */
+	private static Object invoke(DvmContext creator, ProtectionDomain domain, MethodHandle target, Object[] arguments)
+		throws Throwable {
 		DvmThread thread = DvmThread.current();
 		DvmThread.Task task = thread.enter(target, creator, false);
 		try {
-			return target.invokeWithArguments(arguments);
+			if (domain == null)
+				return target.invokeWithArguments(arguments);
+			return DvmAccess.current().withDomain(domain).call(new DvmCallback.Invocation(target, arguments));
 		} finally {
 			thread.task = task.outer;
 		}

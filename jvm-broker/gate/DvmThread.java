@@ -1,5 +1,7 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
+
+import java.security.Permission;
 
 /** The gate's state of one thread. After the thread has started, only the thread itself uses it. */
 final class DvmThread {
@@ -17,9 +19,14 @@ final class DvmThread {
 	DvmPrivilege privilege;
 	/** The code that each frame of DvmJdkWork.OWNED acts for, outermost first; null where it is unknown. */
 	DvmContext[] owners;
-	/** DvmSubmitter's counts of stack walks and of tasks, and the time of the first task. */
-	int walks, tasks;
-	long windowStart;
+	/** The gate runs JDK code that no SecurityManager may refuse. No application code runs meanwhile. */
+	boolean trusted;
+	/** DvmCaller is walking the stack; DvmAccess is asking protection domains. */
+	boolean findsCaller, decides;
+	/** The permission that DvmCeiling is checking, or null. */
+	Permission ceiling;
+	/** The access control context of the thread's creator, or null. */
+	DvmAccess access;
 	private final DvmContext inherited;
 
 	static final class Task {
@@ -58,13 +65,14 @@ final class DvmThread {
 		// A native thread that attaches runs its own constructor.
 		if (thread == Thread.currentThread() || DvmFields.get(thread, FIELD) != null)
 			return;
-		DvmFields.set(thread, FIELD, new DvmThread(inheritance(thread.getClass())));
+		DvmThread state = new DvmThread(DvmGate.active ? inheritance(thread.getClass()) : DvmContext.EMPTY);
+		if (DvmManager.keepsContexts)
+			state.access = DvmAccess.inheritedBy(thread);
+		DvmFields.set(thread, FIELD, state);
 	}
 
 	private static DvmContext inheritance(Class<?> type) {
 		String name = type.getClassLoader() == null ? type.getName() : "";
-		if (name.equals("java.lang.VirtualThread"))
-			return DvmSubmitter.capture();
 		// JDK 25's scheduler of a ForkJoinPool runs or resubmits only tasks that have their submitter's context.
 		if (name.equals("java.util.concurrent.DelayScheduler"))
 			return DvmContext.EMPTY;

@@ -1,20 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Hooks sit as near to the system call as a method with bytecode does, after the JDK has copied its arguments. */
-#include "jvm-broker/jdk/hooks.h"
-
-#include "tools/lib/keel/cleanup.h"
-
-/* clang-format off */
-#define CLASS(name) { JDK_HOOK_CLASS, 0, name, "", NULL, NULL }
-#define ENTRY_IN(releases, member, parameters, hook, arguments) \
-	{ JDK_HOOK_ENTRY, releases, member, parameters, hook, arguments }
-#define ENTRY(member, parameters, hook, arguments) ENTRY_IN(JDK_ALL, member, parameters, hook, arguments)
-#define EXIT(member, parameters, hook, arguments) { JDK_HOOK_EXIT, JDK_ALL, member, parameters, hook, arguments }
-#define RUN(member, hook) { JDK_HOOK_RUN, JDK_ALL, member, "(", hook, "" }
-#define EXEMPT(member) { JDK_HOOK_EXEMPT, 0, member, "(", NULL, NULL }
-#define COMPLETE(type) { JDK_HOOK_COMPLETE, 0, "", type, NULL, NULL }
-#define FIELD(member) { JDK_HOOK_FIELD, JDK_ALL, member, "", NULL, NULL }
-#define ADD_FIELD { JDK_HOOK_ADD_FIELD, JDK_ALL, JDK_ADDED_FIELD, "", NULL, NULL }
+#include "jvm-broker/jdk/rows.h"
 
 #define FILES "DvmFileHooks."
 #define NETWORK "DvmNetworkHooks."
@@ -24,21 +10,8 @@
 #define SETTINGS "DvmSettingHooks."
 #define TASKS "DvmTaskHooks."
 
-#define ACTION "Ljava/security/PrivilegedAction;"
-#define ADDRESS "Ljava/net/InetAddress;"
-#define CONTEXT "Ljava/security/AccessControlContext;"
-#define DESCRIPTOR "Ljava/io/FileDescriptor;"
-#define FAMILY "Ljava/net/ProtocolFamily;"
-#define FORK_JOIN_TASK "Ljava/util/concurrent/ForkJoinTask;"
-#define JAVA_CLASS "Ljava/lang/Class;"
-#define PATH "Ljava/nio/file/Path;"
-#define SOCKET_ADDRESS "Ljava/net/SocketAddress;"
-#define STRING "Ljava/lang/String;"
-#define SUBJECT "Ljavax/security/auth/Subject;"
-#define THROWING_ACTION "Ljava/security/PrivilegedExceptionAction;"
-#define UNIX_PATH "Lsun/nio/fs/UnixPath;"
-
-const struct jdk_hook jdk_hooks[] = {
+/* clang-format off */
+static const struct jdk_hook rows[] = {
 	/* java.io */
 	CLASS("java.base/java/io/File"),
 	FIELD("path"),
@@ -88,7 +61,7 @@ const struct jdk_hook jdk_hooks[] = {
 	ENTRY("mkdir", "(" UNIX_PATH, FILES "writeEntry", "0"),
 	ENTRY("rename", "(" UNIX_PATH UNIX_PATH, FILES "rename", "01"),
 	ENTRY("renameat", "(I[BI[B", FILES "renameAt", "0123"),
-	ENTRY("readlink", "(" UNIX_PATH, FILES "statEntry", "0"),
+	ENTRY("readlink", "(" UNIX_PATH, FILES "readLink", "0"),
 	ENTRY("realpath", "(" UNIX_PATH, FILES "stat", "0"),
 	ENTRY("stat", "(" UNIX_PATH, FILES "stat", "0"),
 	ENTRY_IN(0, "stat2", "(" UNIX_PATH, FILES "stat", "0"),
@@ -188,9 +161,11 @@ const struct jdk_hook jdk_hooks[] = {
 	CLASS("java.net.http/jdk/internal/net/http/ResponseSubscribers$PathSubscriber"),
 	ENTRY("create", "(" PATH, FILES "write", "0"),
 
-	/* Settings of the whole JVM. DvmCaller.RELAYS names the same methods. */
+	/* Settings of the whole JVM. Only a method's direct caller counts, so each that relays a request has a row. */
 	CLASS("java.base/java/lang/System"),
 	ENTRY("initPhase3", "()", "DvmGate.start", ""),
+	EXIT("initPhase3", "()", "DvmManager.start", ""),
+	EXIT("getSecurityManager", "()", "DvmManager.visible", "r"),
 	ENTRY("getProperty", "(" STRING, SETTINGS "readProperty", "0"),
 	ENTRY("setProperty", "(" STRING, SETTINGS "writeProperty", "0"),
 	ENTRY("clearProperty", "(" STRING, SETTINGS "writeProperty", "0"),
@@ -198,8 +173,20 @@ const struct jdk_hook jdk_hooks[] = {
 	ENTRY("setProperties", "(", SETTINGS "takeProperties", ""),
 	ENTRY("getenv", "(" STRING, SETTINGS "readVariable", "0"),
 	ENTRY("getenv", "()", SETTINGS "readVariables", ""),
+	CLASS("java.base/java/lang/Boolean"),
+	ENTRY("getBoolean", "(" STRING, SETTINGS "readProperty", "0"),
+	CLASS("java.base/java/lang/Integer"),
+	ENTRY("getInteger", "(" STRING, SETTINGS "readProperty", "0"),
+	CLASS("java.base/java/lang/Long"),
+	ENTRY("getLong", "(" STRING, SETTINGS "readProperty", "0"),
+	CLASS("java.desktop/java/awt/Color"),
+	ENTRY("getColor", "(" STRING, SETTINGS "readProperty", "0"),
+	CLASS("java.desktop/java/awt/Font"),
+	ENTRY("getFont", "(" STRING, SETTINGS "readFontProperty", "0"),
+	CLASS("java.management/sun/management/RuntimeImpl"),
+	ENTRY("getSystemProperties", "()", SETTINGS "takeProperties", ""),
 	CLASS("java.base/java/util/Locale"),
-	ENTRY("setDefault", "(Ljava/util/Locale$Category;", SETTINGS "setLocale", ""),
+	ENTRY("setDefault", "(", SETTINGS "setLocale", ""),
 	CLASS("java.base/java/util/TimeZone"),
 	ENTRY("setDefault", "(", SETTINGS "setTimeZone", ""),
 	CLASS("java.base/javax/net/ssl/SSLContext"),
@@ -208,8 +195,9 @@ const struct jdk_hook jdk_hooks[] = {
 	ENTRY("setDefaultSSLSocketFactory", "(", SETTINGS "setTlsFactory", ""),
 	ENTRY("setDefaultHostnameVerifier", "(", SETTINGS "setTlsVerifier", ""),
 	CLASS("java.base/java/security/Security"),
-	ENTRY("insertProviderAt", "(", SETTINGS "insertProvider", ""),
-	ENTRY("removeProvider", "(", SETTINGS "removeProvider", ""),
+	ENTRY("insertProviderAt", "(", SETTINGS "insertProvider", "0"),
+	ENTRY("addProvider", "(", SETTINGS "insertProvider", "0"),
+	ENTRY("removeProvider", "(", SETTINGS "removeProvider", "0"),
 	ENTRY("setProperty", "(" STRING, SETTINGS "setSecurityProperty", "0"),
 
 	/* Processes, native code and the JVM */
@@ -222,16 +210,16 @@ const struct jdk_hook jdk_hooks[] = {
 	ENTRY("destroy", "()", RUNTIME "manage", ""),
 	ENTRY("destroyForcibly", "()", RUNTIME "manage", ""),
 	CLASS("java.base/java/lang/Runtime"),
-	ENTRY("exit", "(I)", RUNTIME "exit", ""),
-	ENTRY("halt", "(I)", RUNTIME "exit", ""),
+	ENTRY("exit", "(I)", RUNTIME "exit", "0"),
+	ENTRY("halt", "(I)", RUNTIME "exit", "0"),
 	ENTRY("load0", "(" JAVA_CLASS STRING, RUNTIME "load", "01"),
 	ENTRY("loadLibrary0", "(" JAVA_CLASS STRING, RUNTIME "loadLibrary", "01"),
 	CLASS("java.base/jdk/internal/misc/Signal"),
-	ENTRY("raise", "(", RUNTIME "exit", ""),
+	ENTRY("raise", "(", RUNTIME "raiseSignal", ""),
 	CLASS("java.base/jdk/internal/reflect/Reflection"),
 	ENTRY_IN(JDK_17, "ensureNativeAccess", "(" JAVA_CLASS ")", RUNTIME "callRestricted", "0"),
 	ENTRY_IN(JDK_21, "ensureNativeAccess", "(" JAVA_CLASS JAVA_CLASS STRING ")", RUNTIME "callRestricted", "0"),
-	ENTRY_IN(JDK_25, "ensureNativeAccess", "(" JAVA_CLASS JAVA_CLASS STRING "Z)", RUNTIME "callRestrictedOrJni", "03"),
+	ENTRY_IN(JDK_25, "ensureNativeAccess", "(" JAVA_CLASS JAVA_CLASS STRING "Z)", RUNTIME "callRestrictedOrJni", "013"),
 	CLASS("jdk.crypto.cryptoki/sun/security/pkcs11/wrapper/PKCS11"),
 	ENTRY("getInstance", "(" STRING, RUNTIME "useNative", ""),
 	CLASS("jdk.attach/sun/tools/attach/HotSpotVirtualMachine"),
@@ -243,8 +231,16 @@ const struct jdk_hook jdk_hooks[] = {
 	ENTRY("setVMOption", "(", RUNTIME "manage", ""),
 
 	/* Class loading and reflection */
+	CLASS("java.base/java/lang/Class"),
+	FIELD("classLoader"),
+	CLASS("java.base/java/security/ProtectionDomain"),
+	ADD_FIELD(JDK_MANAGER_FIELD),
+	CLASS("java.base/sun/security/util/PolicyUtil"),
+	ENTRY("getInputStream", "(" URL, "DvmVerdict.policyOpening", "0"),
+	CLASS("java.xml/com/sun/org/apache/xalan/internal/xsltc/trax/TemplatesImpl"),
+	ENTRY("readObject", "(", RUNTIME "templatesReading", ""),
 	CLASS("java.base/java/lang/ClassLoader"),
-	ADD_FIELD,
+	ADD_FIELD(JDK_ADDED_FIELD),
 	FIELD("classes"),
 	FIELD("parent"),
 	EXIT("<init>", "(Ljava/lang/Void;", RUNTIME "loaderCreated", "t"),
@@ -280,20 +276,20 @@ const struct jdk_hook jdk_hooks[] = {
 	ENTRY("doPrivileged", "(" THROWING_ACTION ")", PRIVILEGE "throwing", "0"),
 	ENTRY("doPrivileged", "(" THROWING_ACTION CONTEXT ")", PRIVILEGE "throwingIn", "01"),
 	ENTRY("doPrivileged", "(" THROWING_ACTION CONTEXT "[", PRIVILEGE "throwingLimited", "012"),
-	ENTRY("doPrivilegedWithCombiner", "(" ACTION ")", PRIVILEGE "plain", "0"),
-	ENTRY("doPrivilegedWithCombiner", "(" ACTION CONTEXT "[", PRIVILEGE "plainLimited", "012"),
-	ENTRY("doPrivilegedWithCombiner", "(" THROWING_ACTION ")", PRIVILEGE "throwing", "0"),
-	ENTRY("doPrivilegedWithCombiner", "(" THROWING_ACTION CONTEXT "[", PRIVILEGE "throwingLimited", "012"),
+	ENTRY("doPrivilegedWithCombiner", "(" ACTION ")", PRIVILEGE "plainCombined", "0"),
+	ENTRY("doPrivilegedWithCombiner", "(" ACTION CONTEXT "[", PRIVILEGE "plainLimitedCombined", "012"),
+	ENTRY("doPrivilegedWithCombiner", "(" THROWING_ACTION ")", PRIVILEGE "throwingCombined", "0"),
+	ENTRY("doPrivilegedWithCombiner", "(" THROWING_ACTION CONTEXT "[", PRIVILEGE "throwingLimitedCombined", "012"),
 	EXIT("getContext", "()", PRIVILEGE "contextTaken", "r"),
 	CLASS("java.base/java/security/AccessControlContext"),
-	ADD_FIELD,
+	ADD_FIELD(JDK_ADDED_FIELD),
 	FIELD("context"),
 	FIELD("combiner"),
 	EXIT("<init>", "([Ljava/security/ProtectionDomain;)", PRIVILEGE "contextBuilt", "t"),
 	EXIT("<init>", "(" CONTEXT "Ljava/security/DomainCombiner;)", PRIVILEGE "contextCopied", "t0"),
 	CLASS("java.base/javax/security/auth/Subject"),
-	ENTRY("doAsPrivileged", "(" SUBJECT ACTION, PRIVILEGE "plainAs", "12"),
-	ENTRY("doAsPrivileged", "(" SUBJECT THROWING_ACTION, PRIVILEGE "throwingAs", "12"),
+	ENTRY("doAsPrivileged", "(" SUBJECT ACTION, PRIVILEGE "plainAs", "120"),
+	ENTRY("doAsPrivileged", "(" SUBJECT THROWING_ACTION, PRIVILEGE "throwingAs", "120"),
 
 	/* Files that the JDK opens for itself or for an object's owner */
 	CLASS("java.desktop/com/sun/imageio/spi/InputStreamImageInputStreamSpi"),
@@ -322,24 +318,24 @@ const struct jdk_hook jdk_hooks[] = {
 	ENTRY("implRead", "(", TASKS "operationStarting", "6"),
 	ENTRY("implWrite", "(", TASKS "operationStarting", "6"),
 	CLASS("java.base/java/lang/Thread"),
-	ADD_FIELD,
+	ADD_FIELD(JDK_ADDED_FIELD),
 	EXIT("<init>", "(", TASKS "threadCreated", "t"),
 	ENTRY("dispatchUncaughtException", "(", TASKS "threadFailed", ""),
 	CLASS("java.base/java/lang/invoke/MethodHandleProxies"),
 	ENTRY("asInterfaceInstance", "(" JAVA_CLASS "Ljava/lang/invoke/MethodHandle;", TASKS "bind", "1"),
 	CLASS("java.base/java/util/Timer"),
-	ENTRY("sched", "(Ljava/util/TimerTask;", TASKS "schedule", "0"),
+	ENTRY("sched", "(Ljava/util/TimerTask;", TASKS "submit", "0"),
 	CLASS("java.base/java/util/TimerThread"),
 	RUN("mainLoop", TASKS "runTimer"),
 	CLASS("java.base/java/util/concurrent/FutureTask"),
-	ADD_FIELD,
+	ADD_FIELD(JDK_ADDED_FIELD),
 	CLASS("java.base/java/util/concurrent/ThreadPoolExecutor"),
 	ENTRY("execute", "(Ljava/lang/Runnable;", TASKS "submit", "0"),
 	RUN("runWorker", TASKS "run"),
 	CLASS("java.base/java/util/concurrent/ScheduledThreadPoolExecutor"),
-	ENTRY("delayedExecute", "(", TASKS "schedule", "0"),
+	ENTRY("delayedExecute", "(", TASKS "submit", "0"),
 	CLASS("java.base/java/util/concurrent/ForkJoinTask"),
-	ADD_FIELD,
+	ADD_FIELD(JDK_ADDED_FIELD),
 	ENTRY("doExec", "()", TASKS "forkJoinStart", "t"),
 	EXIT("doExec", "()", TASKS "forkJoinEnd", "t"),
 	CLASS("java.base/java/util/concurrent/ForkJoinPool"),
@@ -351,4 +347,4 @@ const struct jdk_hook jdk_hooks[] = {
 };
 /* clang-format on */
 
-const size_t jdk_hooks_count = KEEL_COUNT(jdk_hooks);
+const struct jdk_table jdk_shared_hooks = { JDK_ALL, rows, KEEL_COUNT(rows) };

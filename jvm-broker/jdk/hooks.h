@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of changes to the JDK's classes. */
+/* The tables of changes to the JDK's classes. */
 #ifndef JVM_BROKER_JDK_HOOKS_H
 #define JVM_BROKER_JDK_HOOKS_H
 
 #include <stddef.h>
 
 #define JDK_GATE_PACKAGE "jdk/internal/misc/"
-#define JDK_ADDED_FIELD "dvm$state" /* DvmFields.ADDED */
+#define JDK_ADDED_FIELD "dvm$state"     /* DvmFields.ADDED */
+#define JDK_MANAGER_FIELD "dvm$manager" /* DvmFields.MANAGER */
 
 enum jdk_hook_kind {
 	JDK_HOOK_CLASS,    /* the following rows are about this "module/binary name" */
 	JDK_HOOK_ENTRY,    /* call the hook first; a result replaces its first argument */
 	JDK_HOOK_EXIT,     /* call the hook before each return; a result replaces 'r' */
 	JDK_HOOK_RUN,      /* call the hook in place of each run() */
+	JDK_HOOK_BODY,     /* call the hook in place of the whole method */
+	JDK_HOOK_GUARDED,  /* the class sees the SecurityManager that applications see */
 	JDK_HOOK_EXEMPT,   /* the method needs no hook */
 	JDK_HOOK_COMPLETE, /* every method with the type in 'parameters' anywhere among its own must have a row */
 	JDK_HOOK_FIELD,    /* the gate reads this field */
@@ -27,10 +30,22 @@ struct jdk_hook {
 	const char *member;
 	const char *parameters; /* the start of the descriptor; the row applies to every overload that has it */
 	const char *hook;       /* "Class.method" in JDK_GATE_PACKAGE */
-	const char *arguments; /* a character each: a parameter's position, 't' for this, or first 'r' for the result */
+	/* A character each: a parameter's position, 't' for this, 'c' for the constant, or first 'r' for the result */
+	const char *arguments;
+	const char *constant;
 };
 
-extern const struct jdk_hook jdk_hooks[];
-extern const size_t jdk_hooks_count;
+struct jdk_table {
+	unsigned releases; /* to which it applies */
+	const struct jdk_hook *rows;
+	size_t n;
+};
+
+/* For both kinds of policy (hooks.c) */
+extern const struct jdk_table jdk_shared_hooks;
+/* For the JDK's own SecurityManager, and for the one that the gate provides in its place (manager.c) */
+extern const struct jdk_table jdk_observing_hooks, jdk_providing_hooks;
+/* The checks that JDK 24 removed (checks.c) */
+extern const struct jdk_table jdk_check_hooks;
 
 #endif

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Applies the hook table. Anything that would leave a hook out or ineffective is an error. */
+/* Applies the hook tables. Anything that would leave a hook out or ineffective is an error. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -7,7 +7,7 @@
 #include "jvm-broker/classfile/opcode.h"
 #include "jvm-broker/jdk/hooks.h"
 #include "jvm-broker/jdk/jdk.h"
-#include "jvm-broker/rewrite/rewrite.h"
+#include "jvm-broker/jdk/redirect.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NAME_SIZE 256
@@ -15,13 +15,19 @@
 
 const char jdk_releases[] = "17, 21 and 25";
 
+static const struct jdk_table *const tables[] = { &jdk_shared_hooks, &jdk_observing_hooks, &jdk_providing_hooks,
+						  &jdk_check_hooks };
+
 struct patch {
 	const struct archive *image;
 	struct archive_inflater *inflater;
 	struct keel_buffer *resources, *error;
 	struct keel_arena *arena;
-	unsigned release; /* a JDK_* bit */
-	const struct jdk_hook *class_row, *end;
+	unsigned release;                       /* a JDK_* bit */
+	const char *name;                       /* of the class, as "module/binary name" */
+	const struct jdk_hook *class_row, *end; /* the section that is being applied */
+	const struct jdk_table *table;          /* of that section */
+	bool guarded;
 	struct classfile class;
 	struct rewrite rewrite;
 };
@@ -30,6 +36,7 @@ struct patch {
 struct callee {
 	struct classfile_signature signature;
 	uint16_t constant;
+	uint16_t string; /* the row's constant */
 };
 
 struct call {
@@ -49,8 +56,9 @@ bool jdk_release_is_supported(unsigned release)
 
 static int patch_fail(struct patch *patch, const char *member, const char *why)
 {
-	keel_buffer_printf(patch->error, "cannot patch %s%s%s: %s", patch->class_row->member, *member ? "." : "",
-			   member, why);
+	if (patch->error->len)
+		keel_buffer_putc(patch->error, '\n');
+	keel_buffer_printf(patch->error, "cannot patch %s%s%s: %s", patch->name, *member ? "." : "", member, why);
 	return -EINVAL;
 }
 
@@ -76,6 +84,8 @@ static int callee_resolve(struct patch *patch, const struct jdk_hook *row, struc
 	char owner[NAME_SIZE], name[2 * NAME_SIZE], descriptor[NAME_SIZE];
 	struct classfile class;
 
+	if (row->constant)
+		out->string = classfile_pool_named(&patch->rewrite.pool, CLASSFILE_STRING, row->constant);
 	snprintf(owner, sizeof(owner), JDK_GATE_PACKAGE "%.*s", (int)(method - 1 - row->hook), row->hook);
 	snprintf(name, sizeof(name), "/java.base/%s.class", owner);
 	for (size_t i = 0; i < patch->resources->len / sizeof(*resources); i++) {
@@ -117,7 +127,7 @@ static bool argument_find(const struct classfile *class, const struct classfile_
 	}
 	if (which == 'r') {
 		*type = signature.result;
-		return type_is_reference(type);
+		return type_is_reference(type) || type->base == 'I' || type->base == 'Z';
 	}
 	*local = !(method->access & CLASSFILE_STATIC);
 	for (char position = '0'; classfile_signature_next(&signature, type); position++) {
@@ -128,11 +138,28 @@ static bool argument_find(const struct classfile *class, const struct classfile_
 	return false;
 }
 
-static void call_invoke(struct call *call, uint16_t constant)
+static void call_put(struct call *call, uint8_t opcode, uint16_t constant)
 {
-	call->code[call->len++] = CLASSFILE_OP_INVOKESTATIC;
+	call->code[call->len++] = opcode;
 	call->code[call->len++] = (uint8_t)(constant >> 8);
 	call->code[call->len++] = (uint8_t)constant;
+}
+
+static bool call_return(const struct classfile *class, const struct classfile_member *method,
+			const struct classfile_type *result, struct call *call)
+{
+	struct classfile_signature signature;
+	uint8_t opcode = CLASSFILE_OP_IRETURN;
+
+	if (classfile_signature_parse(classfile_utf8(class, method->descriptor), &signature))
+		return false;
+	if (result->base == 'V')
+		opcode = CLASSFILE_OP_RETURN;
+	else if (type_is_reference(result))
+		opcode = CLASSFILE_OP_ARETURN;
+	call->code[call->len++] = opcode;
+	call->stack++;
+	return classfile_text_equal(signature.result.text, result->text);
 }
 
 /* HotSpot does not verify these classes, so the types are checked here. */
@@ -146,6 +173,12 @@ static bool call_build(const struct classfile *class, const struct classfile_mem
 	if (callee.signature.parameters != call->stack)
 		return false;
 	for (const char *which = row->arguments; classfile_signature_next(&callee.signature, &wanted); which++) {
+		if (*which == 'c') {
+			call_put(call, CLASSFILE_OP_LDC_W, callee.string);
+			if (!CLASSFILE_TEXT_IS(wanted.text, "Ljava/lang/String;"))
+				return false;
+			continue;
+		}
 		if (!argument_find(class, method, *which, &given, &local))
 			return false;
 		if (!classfile_text_equal(given.text, wanted.text) &&
@@ -161,7 +194,9 @@ static bool call_build(const struct classfile *class, const struct classfile_mem
 		call->code[call->len++] = type_is_reference(&given) ? CLASSFILE_OP_ALOAD : CLASSFILE_OP_ILOAD;
 		call->code[call->len++] = (uint8_t)local;
 	}
-	call_invoke(call, callee.constant);
+	call_put(call, CLASSFILE_OP_INVOKESTATIC, callee.constant);
+	if (row->kind == JDK_HOOK_BODY)
+		return call_return(class, method, &callee.signature.result, call);
 	if (callee.signature.result.base != 'V' && *row->arguments != 'r') {
 		call->code[call->len++] = type_is_reference(&callee.signature.result) ? CLASSFILE_OP_ASTORE
 										      : CLASSFILE_OP_ISTORE;
@@ -220,6 +255,17 @@ static int method_hook_sites(struct patch *patch, uint16_t index, const struct j
 	return ret ? ret : sites;
 }
 
+static int method_replace(struct patch *patch, uint16_t index, const struct call *call)
+{
+	struct classfile_code code;
+	const int ret = classfile_code_read(&patch->class, &patch->class.methods[index], &code);
+
+	if (ret)
+		return ret;
+	return rewrite_replace(&patch->rewrite, index,
+			       &(struct rewrite_body){ (uint16_t)call->stack, code.max_locals, call->code, call->len });
+}
+
 static int method_hook(struct patch *patch, uint16_t index, const struct jdk_hook *row)
 {
 	const struct classfile_member *method = &patch->class.methods[index];
@@ -235,11 +281,13 @@ static int method_hook(struct patch *patch, uint16_t index, const struct jdk_hoo
 	if (ret)
 		return ret;
 	if (row->kind == JDK_HOOK_RUN)
-		call_invoke(&call, callee.constant);
+		call_put(&call, CLASSFILE_OP_INVOKESTATIC, callee.constant);
 	else if (!call_build(&patch->class, method, row, callee, &call))
 		return patch_fail(patch, row->member, "the method's parameters do not match the hook");
 	if (row->kind == JDK_HOOK_ENTRY)
 		ret = rewrite_insert(&patch->rewrite, index, 0, REWRITE_ENTRY, call.stack, call.code, call.len);
+	else if (row->kind == JDK_HOOK_BODY)
+		ret = method_replace(patch, index, &call);
 	else
 		ret = method_hook_sites(patch, index, row, &call) > 0 ? 0 : -EINVAL;
 	return ret ? patch_fail(patch, row->member, "cannot insert the hook into the method") : 0;
@@ -282,10 +330,13 @@ static int class_add_field(struct patch *patch, const char *name)
 static int row_apply(struct patch *patch, const struct jdk_hook *row)
 {
 	const struct classfile *class = &patch->class;
+	/* Such a check looks at the direct caller, which behind a bridge method is always the JDK. */
+	const bool takes_bridges = patch->table == &jdk_check_hooks && row->kind == JDK_HOOK_ENTRY;
 	bool found = false;
 	int ret = 0;
 
-	if (row->kind == JDK_HOOK_EXEMPT)
+	patch->guarded |= row->kind == JDK_HOOK_GUARDED;
+	if (row->kind == JDK_HOOK_EXEMPT || row->kind == JDK_HOOK_GUARDED)
 		return 0;
 	if (row->kind == JDK_HOOK_COMPLETE)
 		return class_check_complete(patch, row->parameters);
@@ -294,7 +345,8 @@ static int row_apply(struct patch *patch, const struct jdk_hook *row)
 	for (unsigned i = 0; row->kind == JDK_HOOK_FIELD && i < class->fields_n; i++)
 		found |= row_matches(row, class, &class->fields[i]);
 	for (uint16_t i = 0; row->kind != JDK_HOOK_FIELD && i < class->methods_n && !ret; i++) {
-		if (class->methods[i].access & CLASSFILE_BRIDGE || !row_matches(row, class, &class->methods[i]))
+		if ((class->methods[i].access & CLASSFILE_BRIDGE && !takes_bridges) ||
+		    !row_matches(row, class, &class->methods[i]))
 			continue;
 		found = true;
 		ret = method_hook(patch, i, row);
@@ -324,37 +376,94 @@ static int class_emit(struct patch *patch, const char *name)
 		       : 0;
 }
 
-/* A run-time image may lack a whole module, and a release a class for which it needs no row. */
-static bool class_may_be_absent(const struct patch *patch)
+/* Advances to the table's next section. Begin with patch->end at its first row. */
+static bool section_next(struct patch *patch, const struct jdk_table *table)
 {
-	const char *class = patch->class_row->member;
+	const struct jdk_hook *const last = table->rows + table->n;
+
+	if (patch->end == last || !(table->releases & patch->release))
+		return false;
+	patch->table = table;
+	patch->class_row = patch->end++;
+	while (patch->end < last && patch->end->kind != JDK_HOOK_CLASS)
+		patch->end++;
+	return true;
+}
+
+/* A run-time image may lack a whole module, and a release a class for which it needs no row. */
+static bool section_may_be_absent(const struct patch *patch)
+{
 	char name[NAME_SIZE];
 	unsigned required = 0;
 
 	for (const struct jdk_hook *row = patch->class_row; row < patch->end; row++)
 		required |= row->required;
-	snprintf(name, sizeof(name), "/%.*s/module-info.class", (int)strcspn(class, "/"), class);
+	snprintf(name, sizeof(name), "/%.*s/module-info.class", (int)strcspn(patch->name, "/"), patch->name);
 	return !(required & patch->release) || !archive_find(patch->image, name, strlen(name));
 }
 
-static int class_patch(struct patch *patch)
+/* Sets the flag of each entry of the image that a table names. */
+static int sections_find(struct patch *patch, bool *hooked)
 {
-	const struct archive_entry *entry;
-	const uint8_t *content;
-	char name[NAME_SIZE];
+	for (size_t i = 0; i < KEEL_COUNT(tables); i++) {
+		for (patch->end = tables[i]->rows; section_next(patch, tables[i]);) {
+			const struct archive_entry *entry;
+			char name[NAME_SIZE];
+
+			patch->name = patch->class_row->member;
+			snprintf(name, sizeof(name), "/%s.class", patch->name);
+			entry = archive_find(patch->image, name, strlen(name));
+			if (entry)
+				hooked[entry - patch->image->entries] = true;
+			else if (!section_may_be_absent(patch))
+				return patch_fail(patch, "", "this JDK has no such class");
+		}
+	}
+	return 0;
+}
+
+/* Goes on after a failure, so that a new release's differences are all reported. */
+static int sections_apply(struct patch *patch)
+{
 	int ret = 0;
 
-	snprintf(name, sizeof(name), "/%s.class", patch->class_row->member);
-	entry = archive_find(patch->image, name, strlen(name));
-	if (!entry)
-		return class_may_be_absent(patch) ? 0 : patch_fail(patch, "", "this JDK has no such class");
-	if (archive_read(patch->image, entry, patch->inflater, patch->arena, &content) ||
-	    classfile_parse(content, entry->size, patch->arena, &patch->class, NULL))
+	for (size_t i = 0; i < KEEL_COUNT(tables); i++) {
+		for (patch->end = tables[i]->rows; section_next(patch, tables[i]);) {
+			if (strcmp(patch->class_row->member, patch->name) != 0)
+				continue;
+			for (const struct jdk_hook *row = patch->class_row + 1; row < patch->end; row++)
+				ret = row_apply(patch, row) ?: ret;
+		}
+	}
+	return ret;
+}
+
+static int class_patch(struct patch *patch, const struct archive_entry *entry, bool hooked)
+{
+	const bool has_manager = patch->release & jdk_observing_hooks.releases;
+	const uint8_t *content;
+	char name[NAME_SIZE], class[NAME_SIZE];
+	int ret;
+
+	if (!hooked && !has_manager)
+		return 0;
+	snprintf(name, sizeof(name), "%.*s", (int)entry->name_len, entry->name);
+	if (strlen(name) <= strlen(".class") || strcmp(name + strlen(name) - strlen(".class"), ".class") != 0)
+		return 0;
+	snprintf(class, sizeof(class), "%.*s", (int)(strlen(name) - strlen("/.class")), name + 1);
+	patch->name = class;
+	if (archive_read(patch->image, entry, patch->inflater, patch->arena, &content))
+		return patch_fail(patch, "", "the class cannot be read");
+	if (!hooked && !jdk_may_ask_for_manager(content, entry->size))
+		return 0;
+	if (classfile_parse(content, entry->size, patch->arena, &patch->class, NULL))
 		return patch_fail(patch, "", "the class cannot be read");
 	if (rewrite_init(&patch->rewrite, patch->arena, &patch->class))
 		return patch_fail(patch, "", "out of memory");
-	for (const struct jdk_hook *row = patch->class_row + 1; row < patch->end && !ret; row++)
-		ret = row_apply(patch, row);
+	patch->guarded = false;
+	ret = sections_apply(patch);
+	if (!ret && has_manager && !patch->guarded && jdk_redirect_manager(&patch->rewrite))
+		ret = patch_fail(patch, "", "cannot redirect its calls of getSecurityManager()");
 	if (!ret)
 		ret = class_emit(patch, name);
 	rewrite_free(&patch->rewrite);
@@ -370,15 +479,13 @@ int jdk_patch(const struct archive *image, unsigned release, struct keel_buffer 
 			       .error = error,
 			       .arena = arena,
 			       .release = release_bit(release),
-			       .end = jdk_hooks };
-	int ret = 0;
+			       .name = "the image" };
+	bool *hooked = keel_arena_zeroed(arena, image->n, sizeof(*hooked));
+	int ret = hooked && patch.inflater ? sections_find(&patch, hooked) : patch_fail(&patch, "", "out of memory");
+	const bool found = !ret;
 
-	while (!ret && patch.end < jdk_hooks + jdk_hooks_count) {
-		patch.class_row = patch.end++;
-		while (patch.end < jdk_hooks + jdk_hooks_count && patch.end->kind != JDK_HOOK_CLASS)
-			patch.end++;
-		ret = patch.inflater ? class_patch(&patch) : patch_fail(&patch, "", "out of memory");
-	}
+	for (size_t i = 0; found && i < image->n; i++)
+		ret = class_patch(&patch, &image->entries[i], hooked[i]) ?: ret;
 	archive_inflater_free(&patch.inflater);
 	return ret;
 }

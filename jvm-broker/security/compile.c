@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "jvm-broker/security/java_policy.h"
 #include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -132,30 +133,80 @@ static void list_write(const struct policy_list *list, struct keel_buffer *table
 		keel_buffer_printf(table, "%u%s", list->group->index, list->next ? "," : "");
 }
 
-static void rule_write(const struct policy_rule *rule, struct keel_buffer *table)
+/* The gates of releases before the class permission reject its operation. */
+static void rule_write(const struct policy_rule *rule, unsigned n_classes, struct keel_buffer *table)
 {
 	keel_buffer_printf(table, "rule\t%s\t%u", policy_effect_word(rule->effect), rule->place.line);
 	list_write(rule->sources, table);
 	list_write(rule->targets, table);
 	if (rule->effect == POLICY_TRANSFER)
 		keel_buffer_printf(table, "\t%u", rule->domain->index);
-	for (unsigned i = 0; i < SECURITY_CLASS_COUNT && rule->effect != POLICY_TRANSFER; i++)
+	for (unsigned i = 0; i < n_classes && rule->effect != POLICY_TRANSFER; i++)
 		for (unsigned bit = 0; bit < security_vocabulary.classes[i].n_operations; bit++)
 			if (rule->operations[i] >> bit & 1)
 				keel_buffer_printf(table, "\t%s", security_vocabulary.classes[i].operations[bit]);
 	keel_buffer_putc(table, '\n');
 }
 
+static int rules_write(const struct security_policy *policy, struct keel_arena *arena, struct keel_buffer *table,
+		       struct keel_buffer *error)
+{
+	unsigned n_classes = SECURITY_CLASS_PERMISSION;
+	const struct policy *parsed;
+	const int ret = security_parse(policy, arena, &parsed, error);
+
+	if (ret)
+		return ret;
+	if (security_class_has_type(parsed, SECURITY_CLASS_PERMISSION))
+		n_classes = SECURITY_CLASS_COUNT;
+	keel_buffer_printf(table, "mode\t%s\n", security_mode_name(policy->mode));
+	for (const struct policy_group *group = parsed->groups; group; group = group->next)
+		group_write(group, table);
+	/* A domain is the target of no operation, so a rule about "self" has no effect. */
+	for (const struct policy_rule *rule = parsed->rules; rule; rule = rule->next)
+		if (!rule->self)
+			rule_write(rule, n_classes, table);
+	/* The gate of release 0.2.0 rejects this line, and the classes of settings. */
+	if (security_class_is_checked(parsed, SECURITY_CLASS_PROPERTY))
+		for (const char *const *name = security_standard_properties; *name; name++)
+			keel_buffer_printf(table, "standard\t%s\n", *name);
+	return 0;
+}
+
+/* The JVM evaluates the text. Java would ignore a whole file for one mistake, or for a byte order mark. */
+static int grants_write(const struct security_policy *policy, struct keel_arena *arena, struct keel_buffer *table,
+			struct keel_buffer *error)
+{
+	const char *const end = policy->text + policy->len;
+	struct java_grant *grants;
+	const int ret = java_policy_parse(policy, arena, &grants, error);
+
+	if (ret)
+		return ret;
+	if (policy->file && strpbrk(policy->file, "\t\n")) {
+		keel_buffer_printf(error, "cannot use %s: its path has a tab or a line break", policy->name);
+		return -EINVAL;
+	}
+	keel_buffer_printf(table, "mode\t%s\njava\t%s\t%s\ntext\t", security_mode_name(policy->mode),
+			   policy->file ? "local" : "central", policy->file ?: "");
+	for (const char *at = policy->text; at < end; at++) {
+		if ((size_t)(end - at) >= strlen(JAVA_BOM) && !memcmp(at, JAVA_BOM, strlen(JAVA_BOM)))
+			at += strlen(JAVA_BOM) - 1;
+		else if (*at == '\n')
+			keel_buffer_puts(table, "\ntext\t");
+		else
+			keel_buffer_putc(table, (uint8_t)*at);
+	}
+	keel_buffer_putc(table, '\n');
+	return 0;
+}
+
 int security_compile(const struct security_policy *policy, struct keel_buffer *table, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena;
-	const struct policy *parsed;
 	int ret;
 
 	keel_arena_init(&arena, ARENA_MAX);
-	ret = security_parse(policy, &arena, &parsed, error);
-	if (ret)
-		return ret;
 	for (size_t i = 0; i < policy->n_revoked; i++) {
 		if (!digest_is_valid(policy->revoked[i])) {
 			keel_buffer_printf(error, "cannot revoke \"%.80s\": a SHA-256 digest has 64 hexadecimal digits",
@@ -163,17 +214,12 @@ int security_compile(const struct security_policy *policy, struct keel_buffer *t
 			return -EINVAL;
 		}
 	}
-	keel_buffer_printf(table, "mode\t%s\n", security_mode_name(policy->mode));
-	for (const struct policy_group *group = parsed->groups; group; group = group->next)
-		group_write(group, table);
-	/* A domain is the target of no operation, so a rule about "self" has no effect. */
-	for (const struct policy_rule *rule = parsed->rules; rule; rule = rule->next)
-		if (!rule->self)
-			rule_write(rule, table);
-	/* The gate of release 0.2.0 rejects this line, and the classes of settings. */
-	if (security_class_is_checked(parsed, SECURITY_CLASS_PROPERTY))
-		for (const char *const *name = security_standard_properties; *name; name++)
-			keel_buffer_printf(table, "standard\t%s\n", *name);
+	if (policy->len <= SECURITY_POLICY_MAX && security_is_java_policy(policy->text, policy->len))
+		ret = grants_write(policy, &arena, table, error);
+	else
+		ret = rules_write(policy, &arena, table, error);
+	if (ret)
+		return ret;
 	for (size_t i = 0; i < policy->n_revoked; i++) {
 		keel_buffer_puts(table, "revoked\t");
 		lower_case_write(policy->revoked[i], table);

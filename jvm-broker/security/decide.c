@@ -317,6 +317,8 @@ static const char *question_implied(const struct question *question, const char 
 
 	if (security_class_is_setting(question->target.class))
 		return setting_implied(question, operation);
+	if (question->target.class == SECURITY_CLASS_PERMISSION)
+		return NULL;
 	if (!strcmp(operation, "read") && jar && first && !strncmp(jar, first, strlen(jar)) &&
 	    strchr("/", first[strlen(jar)]))
 		return "code may read its own files";

@@ -71,7 +71,7 @@ static unsigned actions_parse(const char *text, const char *const *names, size_t
 static enum outcome all_translate(struct translation *translation, const char *name, const char *actions)
 {
 	for (unsigned class = 0; class < SECURITY_CLASS_COUNT; class ++)
-		if (security_vocabulary.classes[class].n_operations)
+		if (security_vocabulary.classes[class].n_operations && class != SECURITY_CLASS_PERMISSION)
 			right_add(translation, (struct java_right){ .target = { class, JAVA_ALL, "" }, .all = true });
 	return OUTCOME_DONE;
 }
@@ -461,6 +461,7 @@ int security_import(struct security_import *import, const struct security_policy
 		(struct java_names){ import->properties, .arena = &translation.arena, .cause = &translation.cause };
 	java_names_set_defaults(&translation.names);
 	ret = translation_run(&translation, source, error);
+	import->is_local = translation.names.is_local;
 	if (ret == -ENOMEM)
 		keel_buffer_printf(error, "cannot import %s: out of memory", source->name);
 	if (ret == -E2BIG)

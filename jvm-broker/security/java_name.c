@@ -76,6 +76,14 @@ static const char *property_find(const struct java_names *names, const char *nam
 	return value;
 }
 
+static bool property_is_default(const struct java_names *names, const char *value)
+{
+	for (const char *const *property = names->defaults; *property; property++)
+		if (value == strchr(*property, '=') + 1)
+			return true;
+	return false;
+}
+
 const char *java_expand(struct java_names *names, const char *text)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer expanded = { .limit = EXPANDED_MAX };
@@ -89,6 +97,7 @@ const char *java_expand(struct java_names *names, const char *text)
 					   open + 2, len, open + 2);
 			return NULL;
 		}
+		names->is_local |= !strncmp(open + 2, "user.", strlen("user.")) && property_is_default(names, value);
 		keel_buffer_append(&expanded, text, (size_t)(open - text));
 		keel_buffer_puts(&expanded, value);
 	}

@@ -8,8 +8,6 @@
 #include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define BOM "\xef\xbb\xbf"
-
 enum token_kind { TOKEN_END, TOKEN_WORD, TOKEN_STRING, TOKEN_SYMBOL, TOKEN_BAD };
 
 struct parser {
@@ -53,8 +51,8 @@ static bool parser_skip_blanks(struct parser *parser)
 				if (parser->at == parser->end)
 					return false;
 			parser->at += 2;
-		} else if (parser_sees(parser, BOM)) { /* also between files that were concatenated */
-			parser->at += strlen(BOM);
+		} else if (parser_sees(parser, JAVA_BOM)) { /* also between files that were concatenated */
+			parser->at += strlen(JAVA_BOM);
 		} else if (parser->at < parser->end && *parser->at && (unsigned char)*parser->at <= ' ') {
 			parser_step(parser);
 		} else {
@@ -231,7 +229,6 @@ static int grant_parse(struct parser *parser, struct java_grant *grant)
 	return parser_expect(parser, ";", "';' after the grant");
 }
 
-/* A keystore matters only to the grants for signers and principals, which are left out. */
 static int keystore_parse(struct parser *parser)
 {
 	const char *ignored;

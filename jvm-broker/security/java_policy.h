@@ -5,6 +5,8 @@
 
 #include "jvm-broker/security/security.h"
 
+#define JAVA_BOM "\xef\xbb\xbf"
+
 struct java_permission {
 	unsigned line;
 	const char *class, *name, *actions; /* "" if absent */
@@ -54,7 +56,8 @@ struct java_names {
 	const char *defaults[8]; /* of the JVM, as NAME=VALUE */
 	struct keel_arena *arena;
 	struct keel_buffer *cause;
-	bool failed; /* out of memory */
+	bool failed;   /* out of memory */
+	bool is_local; /* a default of a user.* property was used */
 };
 
 void java_names_set_defaults(struct java_names *names);
@@ -65,6 +68,13 @@ bool java_file_parse(struct java_names *names, const char *name, bool follow, st
 bool java_code_base_parse(struct java_names *names, const char *url, struct java_scope *scope);
 /* Sets the target and the ports. */
 bool java_socket_parse(struct java_names *names, const char *name, struct java_right *right);
+
+/*
+ * Appends the base and the grants of learn mode, which the JVM has written: n texts, which it sorts. Returns 0, or
+ * -ENOMEM.
+ */
+int java_learned_write(const struct security_policy *base, const char **texts, size_t n, struct keel_arena *arena,
+		       struct keel_buffer *out);
 
 #define JAVA_GROUPS_MAX 4096
 

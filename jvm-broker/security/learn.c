@@ -8,18 +8,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "jvm-broker/security/java_policy.h"
 #include "jvm-broker/security/learner.h"
 #include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NEEDS_MAX 1000000
 #define NAME_LEN_MAX 32
-#define MISSING_RULE "missing rule"
 
 struct security_learner {
 	struct security_host host;
 	struct keel_arena arena;
-	struct keel_buffer needs; /* of struct learner_need */
+	struct keel_buffer needs;  /* of struct learner_need */
+	struct keel_buffer grants; /* of const char *, under a java.policy */
 };
 
 struct subject {
@@ -54,6 +55,7 @@ struct security_learner *security_learner_alloc(const struct security_host *host
 		learner->host = *host;
 		keel_arena_init(&learner->arena, 0);
 		keel_buffer_init(&learner->needs, NEEDS_MAX * sizeof(struct learner_need));
+		keel_buffer_init(&learner->grants, NEEDS_MAX * sizeof(const char *));
 	}
 	return learner;
 }
@@ -64,6 +66,7 @@ void security_learner_free(struct security_learner **learner)
 		return;
 	keel_arena_free(&(*learner)->arena);
 	keel_buffer_free(&(*learner)->needs);
+	keel_buffer_free(&(*learner)->grants);
 	free(keel_take(*learner));
 }
 
@@ -85,6 +88,18 @@ static const char *learner_escape(struct security_learner *learner, const char *
 	return pattern;
 }
 
+static void learner_add_grant(struct security_learner *learner, const char *text)
+{
+	char *copy = keel_arena_take(&learner->arena, strlen(text) + 1);
+
+	if (!copy) {
+		learner->grants.failed = -ENOMEM;
+		return;
+	}
+	memcpy(copy, text, strlen(text) + 1);
+	keel_buffer_append(&learner->grants, &copy, sizeof(copy));
+}
+
 void security_learner_add(struct security_learner *learner, const struct security_record *record)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored;
@@ -92,8 +107,11 @@ void security_learner_add(struct security_learner *learner, const struct securit
 	int ret;
 
 	keel_buffer_init(&ignored, 0);
-	if (record->verdict != SECURITY_PERMITTED || strncmp(record->reason, MISSING_RULE, strlen(MISSING_RULE)) != 0 ||
-	    learner->needs.failed)
+	if (record->verdict != SECURITY_PERMITTED || learner->needs.failed)
+		return;
+	if (!strncmp(record->reason, SECURITY_MISSING_GRANT, strlen(SECURITY_MISSING_GRANT)))
+		learner_add_grant(learner, record->reason + strlen(SECURITY_MISSING_GRANT));
+	if (strncmp(record->reason, SECURITY_MISSING_RULE, strlen(SECURITY_MISSING_RULE)) != 0)
 		return;
 	ret = policy_object_parse(&security_vocabulary, record->target, &learner->arena, &need.target, &ignored);
 	if (ret == -ENOMEM)
@@ -390,14 +408,32 @@ static int matrix_write(struct matrix *matrix, struct keel_buffer *out)
 	return ret;
 }
 
+static int learner_write_grants(struct security_learner *learner, const struct security_policy *base,
+				struct keel_buffer *out, struct keel_buffer *error)
+{
+	int ret = learner->grants.failed;
+
+	if (!ret)
+		ret = java_learned_write(base, (const char **)learner->grants.data,
+					 learner->grants.len / sizeof(const char *), &learner->arena, out);
+	if (ret == -EMSGSIZE)
+		keel_buffer_printf(error, "cannot learn more than %d operations; start from wider grants", NEEDS_MAX);
+	else if (ret)
+		keel_buffer_puts(error, "cannot write the learned policy: out of memory");
+	return ret;
+}
+
 int security_learner_write(struct security_learner *learner, const struct security_policy *base,
 			   struct keel_buffer *out, struct keel_buffer *error)
 {
 	struct learner_need *needs = (struct learner_need *)learner->needs.data;
 	const size_t n = learner->needs.len / sizeof(*needs);
 	struct matrix matrix = { .arena = &learner->arena };
-	int ret = security_parse(base, &learner->arena, &matrix.base, error);
+	int ret;
 
+	if (security_is_java_policy(base->text, base->len))
+		return learner_write_grants(learner, base, out, error);
+	ret = security_parse(base, &learner->arena, &matrix.base, error);
 	if (ret)
 		return ret;
 	keel_buffer_append(out, base->text, base->len);

@@ -19,6 +19,8 @@
 #define SECURITY_RELEASE_LINE "DVM_GATE=\"1\"\n"
 /* The line of a copy whose gate follows links in deny rules, checks settings and keeps child JVMs under the policy */
 #define SECURITY_RELEASE_LEVEL_LINE "DVM_LEVEL=\"2\"\n"
+/* The line of a copy whose gate evaluates a java.policy, and knows the class permission */
+#define SECURITY_RELEASE_MANAGER_LINE "DVM_MANAGER=\"1\"\n"
 /* The key of the line that names the stock JDK */
 #define SECURITY_RELEASE_SOURCE "DVM_SOURCE"
 
@@ -31,9 +33,10 @@ enum security_class {
 	SECURITY_CLASS_JVM,
 	SECURITY_CLASS_METHOD,
 	SECURITY_CLASS_DOMAIN,
-	SECURITY_CLASS_PROPERTY, /* this and the rest are settings: checked only if the policy has a type for them */
+	SECURITY_CLASS_PROPERTY, /* these three are settings: checked only if the policy has a type for them */
 	SECURITY_CLASS_ENVIRONMENT,
 	SECURITY_CLASS_TLS,
+	SECURITY_CLASS_PERMISSION,
 	SECURITY_CLASS_COUNT
 };
 
@@ -56,9 +59,11 @@ extern const char *const security_standard_properties[];
 
 static inline bool security_class_is_setting(unsigned class)
 {
-	return class >= SECURITY_CLASS_PROPERTY;
+	return class >= SECURITY_CLASS_PROPERTY && class <= SECURITY_CLASS_TLS;
 }
 
+/* Whether the policy has a type for objects of the class. */
+bool security_class_has_type(const struct policy *policy, unsigned class);
 /* False for a class of settings for which the policy has no type. */
 bool security_class_is_checked(const struct policy *policy, unsigned class);
 
@@ -75,12 +80,13 @@ struct security_policy {
 	enum security_mode mode;
 	const char *const *revoked; /* SHA-256 digests of JAR files, in hexadecimal */
 	size_t n_revoked;
+	const char *file; /* of a java.policy, as the JVM names it; NULL for a central one */
 };
 
 /* Parses the text into the arena. Returns 0, or -EINVAL or -ENOMEM with a message appended to error. */
 int security_parse(const struct security_policy *policy, struct keel_arena *arena, const struct policy **out,
 		   struct keel_buffer *error);
-/* Appends the gate's table. Returns 0, or -EINVAL or -ENOMEM with a message appended to error. */
+/* Appends the gate's table for either language. Returns 0, or -EINVAL or -ENOMEM with a message appended to error. */
 int security_compile(const struct security_policy *policy, struct keel_buffer *table, struct keel_buffer *error);
 
 enum security_check_flags {
@@ -149,6 +155,7 @@ struct security_import {
 	struct keel_buffer text;      /* the policy */
 	struct keel_buffer omitted;   /* a line for each entry whose rights the policy lacks */
 	struct keel_buffer unchecked; /* a line for each permission that the secured JDK has no check for */
+	bool is_local;                /* the text depends on the working directory or the user */
 };
 
 /* Whether the text begins as a java.policy file does. */
@@ -183,6 +190,10 @@ int security_record_parse(char *line, struct security_record *out);
 
 /* Learn mode: collects permitted operations and writes the rules that allow them. */
 struct security_learner;
+
+/* The start of the reason in a record that calls for a rule, or under a java.policy for the grant that follows it */
+#define SECURITY_MISSING_RULE "missing rule"
+#define SECURITY_MISSING_GRANT "missing grant: "
 
 /* The host on which the JVM runs. */
 struct security_host {

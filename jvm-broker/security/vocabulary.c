@@ -26,6 +26,7 @@ static const struct policy_class classes[SECURITY_CLASS_COUNT] = {
 	[SECURITY_CLASS_PROPERTY] = { .name = "property", FACTS("name"), OPERATIONS("read", "write") },
 	[SECURITY_CLASS_ENVIRONMENT] = { .name = "environment", FACTS("name"), OPERATIONS("read") },
 	[SECURITY_CLASS_TLS] = { .name = "tls", FACTS("name"), OPERATIONS("write") },
+	[SECURITY_CLASS_PERMISSION] = { .name = "permission", FACTS("class", "name"), OPERATIONS("use") },
 };
 
 /* clang-format off */
@@ -51,15 +52,18 @@ uint32_t security_operation(unsigned class, const char *name)
 	return bit < 0 ? 0 : 1u << bit;
 }
 
-bool security_class_is_checked(const struct policy *policy, unsigned class)
+bool security_class_has_type(const struct policy *policy, unsigned class)
 {
-	if (!security_class_is_setting(class))
-		return true;
 	for (const struct policy_group *group = policy->groups; group; group = group->next)
 		for (const struct policy_matcher *matcher = group->matchers; matcher; matcher = matcher->next)
 			if (matcher->class == class)
 				return true;
 	return false;
+}
+
+bool security_class_is_checked(const struct policy *policy, unsigned class)
+{
+	return !security_class_is_setting(class) || security_class_has_type(policy, class);
 }
 
 static const char *const mode_names[] = {

@@ -25,6 +25,7 @@ struct children {
 	struct event *listener;
 	struct channel *channels[CHILDREN_MAX];
 	size_t n;
+	bool admitted;
 };
 
 /* Frees the channels of the JVMs that have exited. */
@@ -66,6 +67,7 @@ static const char *children_admit(struct children *children, int fd, const struc
 		return strerror(-ret);
 	}
 	channel->pid = peer->pid;
+	children->admitted = true;
 	children->channels[children->n++] = keel_take(channel);
 	return NULL;
 }
@@ -134,6 +136,11 @@ int children_start(struct event_base *base, const struct keel_buffer *table, str
 const char *children_socket(const struct children *children)
 {
 	return children->address.sun_path + 1;
+}
+
+bool children_admitted(const struct children *children)
+{
+	return children->admitted;
 }
 
 /* A JVM outside this PID namespace has the process ID 0, which would mean the whole process group. */

@@ -16,6 +16,8 @@ struct children;
 int children_start(struct event_base *base, const struct keel_buffer *table, struct channel_sink sink,
 		   struct children **out);
 const char *children_socket(const struct children *children);
+/* Whether any JVM has ever connected. */
+bool children_admitted(const struct children *children);
 /* Sends the table, which has changed, to every JVM. */
 void children_update(struct children *children);
 /* Delivers the records that have arrived, and returns the number of JVMs that still run. */

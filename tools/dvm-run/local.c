@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +20,7 @@ struct local {
 	const struct local_options *options;
 	char *const *arguments;  /* of java */
 	struct keel_buffer text; /* of the active policy */
+	char file[PATH_MAX];     /* its path, as the JVM names it */
 	struct keel_buffer error;
 	struct session *session;
 	struct security_learner *learner;
@@ -65,9 +67,11 @@ static int local_read_policy(struct local *local, struct keel_buffer *text)
 	while (n > 0 && !keel_buffer_append(text, block, (size_t)n) && text->len <= SECURITY_POLICY_MAX);
 	if (n < 0 || text->failed)
 		return local_fail(local, "read policy", path, n < 0 ? errno : ENOMEM);
-	if (text->len && text->len <= SECURITY_POLICY_MAX && security_is_java_policy((char *)text->data, text->len))
-		return import_policy(path, local->options->jdk, local->arguments, text, &local->error);
-	return 0;
+	if (!text->len || text->len > SECURITY_POLICY_MAX || !security_is_java_policy((char *)text->data, text->len))
+		return 0;
+	if (session_jdk_evaluates(local->options->jdk) || !local->arguments)
+		return 0;
+	return import_policy(path, local->options->jdk, local->arguments, text, &local->error);
 }
 
 static struct security_policy local_policy(const struct local *local, const struct keel_buffer *text)
@@ -77,7 +81,8 @@ static struct security_policy local_policy(const struct local *local, const stru
 					  .text = text->len ? (const char *)text->data : "",
 					  .len = text->len,
 					  .mode = options->mode,
-					  .revoked = options->revoked };
+					  .revoked = options->revoked,
+					  .file = local->file };
 
 	while (options->revoked && options->revoked[policy.n_revoked])
 		policy.n_revoked++;
@@ -199,6 +204,9 @@ static int local_start(struct local *local)
 	}
 	if (ret)
 		return ret;
+	/* A pipe has no path. The JVM gets the text from the table in either case. */
+	if (!options->policy || !realpath(options->policy, local->file))
+		snprintf(local->file, sizeof(local->file), "/dev/null");
 	if (options->audit) {
 		local->audit = open(options->audit, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 		if (local->audit < 0)
@@ -221,6 +229,12 @@ int local_run(const struct local_options *options, char *const *arguments)
 	keel_buffer_init(&local.text, 0);
 	keel_buffer_init(&local.error, 0);
 	ret = local_start(&local);
+	if (!ret && !arguments) {
+		if (!session_announce(local.session))
+			return EXIT_LAUNCHER;
+		session_serve(local.session);
+		return 0;
+	}
 	if (!ret)
 		status = session_wait(local.session);
 	if (!ret && session_detach(local.session)) {

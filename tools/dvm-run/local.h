@@ -18,7 +18,10 @@ struct local_options {
 	enum landlock_scope landlock;
 };
 
-/* Runs java with the arguments. Returns its exit status, or EXIT_LAUNCHER after printing an error. */
+/*
+ * Runs java with the arguments, or if they are NULL serves the calling JVM in the background.
+ * Returns its exit status, or EXIT_LAUNCHER after printing an error.
+ */
 int local_run(const struct local_options *options, char *const *arguments);
 
 #endif

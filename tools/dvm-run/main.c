@@ -12,6 +12,7 @@ struct arguments {
 	struct local_options local;
 	struct broker_options broker;
 	const char *mode, *landlock;
+	bool serve;
 	const char **policies; /* a list, so that a repetition is not overlooked */
 };
 
@@ -25,6 +26,7 @@ static const struct keel_option option_rows[] = {
 	{ "audit", 'a', KEEL_OPTION_STRING, AT(local.audit), "FILE", "Append audit records to FILE as JSON lines." },
 	{ "revoke", 0, KEEL_OPTION_STRINGS, AT(local.revoked), "SHA256", "Deny the JAR with this digest every right." },
 	{ "landlock", 0, KEEL_OPTION_STRING, AT(landlock), "SCOPE", "Confine the process too: all, or only files." },
+	{ "serve", 0, KEEL_OPTION_FLAG, AT(serve), NULL, "Serve a JVM that was started with DVM_POLICY." },
 	{ "broker", 'b', KEEL_OPTION_STRINGS, AT(broker.urls), "URL", "Get the JDK, policy and JARs from a broker." },
 	{ "site", 0, KEEL_OPTION_STRING, AT(broker.site), "FILE", "Use this site file (dvmctl broker enroll)." },
 	{ "cache", 0, KEEL_OPTION_STRING, AT(broker.cache), "DIR", "Cache the broker's files in DIR." },
@@ -71,6 +73,8 @@ static int command_run(struct arguments *arguments, char **java_arguments)
 	if (arguments->policies && arguments->policies[1])
 		return usage_fail("--policy may be given only once");
 	local->policy = arguments->policies ? arguments->policies[0] : NULL;
+	if (arguments->serve && (arguments->broker.urls || arguments->landlock || local->output || *java_arguments))
+		return usage_fail("--serve excludes --broker, --landlock, --output and arguments for java");
 	if (arguments->broker.urls)
 		return command_run_broker(arguments, java_arguments);
 	if (arguments->broker.site || arguments->broker.cache || arguments->broker.fetch)
@@ -84,6 +88,8 @@ static int command_run(struct arguments *arguments, char **java_arguments)
 		return usage_fail("--policy is missing");
 	if (!local->output != (mode != SECURITY_LEARN))
 		return usage_fail("--mode learn and --output require each other");
+	if (arguments->serve)
+		return local_run(local, NULL);
 	if (!*java_arguments)
 		return usage_fail("the arguments for java are missing");
 	return local_run(local, java_arguments);

@@ -14,6 +14,7 @@
 
 #include "jvm-broker/wire/release.h"
 #include "tools/dvm-run/children.h"
+#include "tools/dvm-run/import.h"
 #include "tools/dvm-run/keeper.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -33,6 +34,7 @@ struct session {
 	struct security_reach reach; /* that Landlock admits */
 	int ruleset;                 /* of Landlock, or -1 */
 	bool old;                    /* release 0.2.0 secured the JDK */
+	bool is_java;                /* the policy is a java.policy */
 	pid_t pid;
 	int status; /* -1 while the JVM runs */
 	struct keeper keeper;
@@ -76,29 +78,38 @@ static void session_handle_signal(evutil_socket_t signal, short events, void *co
 			session->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+static bool jdk_has_line(const char *jdk, const char *wanted)
+{
+	char path[PATH_MAX], line[256];
+	bool found = false;
+	FILE *release;
+
+	snprintf(path, sizeof(path), "%s/release", jdk);
+	release = fopen(path, "re");
+	while (release && fgets(line, sizeof(line), release))
+		found |= !strcmp(line, wanted);
+	if (release)
+		fclose(release);
+	return found;
+}
+
+bool session_jdk_evaluates(const char *jdk)
+{
+	return jdk_has_line(jdk, SECURITY_RELEASE_MANAGER_LINE);
+}
+
 /* A stock JDK would ignore the policy without any sign. */
 static int jdk_check(const char *jdk, const char *java, bool *old, struct keel_buffer *error)
 {
-	char path[PATH_MAX], line[256];
-	bool secured = false;
-	FILE *release;
-
 	if (access(java, X_OK)) {
 		keel_buffer_printf(error, "cannot run %s: %s", java, strerror(errno));
 		return -ENOENT;
 	}
-	snprintf(path, sizeof(path), "%s/release", jdk);
-	release = fopen(path, "re");
-	*old = true;
-	while (release && fgets(line, sizeof(line), release)) {
-		secured |= !strcmp(line, SECURITY_RELEASE_LINE);
-		*old &= strcmp(line, SECURITY_RELEASE_LEVEL_LINE) != 0;
-	}
-	if (release)
-		fclose(release);
-	if (!secured)
-		keel_buffer_printf(error, "%s is not a secured JDK; create one with: dvmctl jdk secure JDK OUT", jdk);
-	return secured ? 0 : -EINVAL;
+	*old = !jdk_has_line(jdk, SECURITY_RELEASE_LEVEL_LINE);
+	if (jdk_has_line(jdk, SECURITY_RELEASE_LINE))
+		return 0;
+	keel_buffer_printf(error, "%s is not a secured JDK; create one with: dvmctl jdk secure JDK OUT", jdk);
+	return -EINVAL;
 }
 
 void session_check_jdk_source(const char *jdk)
@@ -166,6 +177,8 @@ static int session_connect(struct session *session, char *java)
 	KEEL_AUTO_CLOSE int theirs = -1;
 	int pair[2], ret;
 
+	if (!session->options.arguments)
+		return children_start(session->base, &session->table, sink, &session->children);
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
 		return -errno;
 	theirs = pair[1];
@@ -189,8 +202,11 @@ static int session_connect(struct session *session, char *java)
 static int session_check_classes(const struct session *session, const struct policy *parsed, const char *name,
 				 struct keel_buffer *error)
 {
-	for (unsigned i = 0; i < SECURITY_CLASS_COUNT && session->old; i++) {
-		if (!security_class_is_setting(i) || !security_class_is_checked(parsed, i))
+	for (unsigned i = SECURITY_CLASS_PROPERTY; i < SECURITY_CLASS_COUNT; i++) {
+		const bool known = security_class_is_setting(i) ? !session->old
+								: session_jdk_evaluates(session->options.jdk);
+
+		if (known || !security_class_has_type(parsed, i))
 			continue;
 		keel_buffer_printf(
 			error,
@@ -252,8 +268,7 @@ static void session_warn(struct session *session, const struct policy *parsed, c
 	keel_buffer_append(&session->findings, findings.data, findings.len);
 }
 
-static int session_check_policy(struct session *session, const struct security_policy *policy,
-				struct keel_buffer *error)
+static int session_check_rules(struct session *session, const struct security_policy *policy, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
 	const struct policy *parsed;
@@ -268,6 +283,46 @@ static int session_check_policy(struct session *session, const struct security_p
 	return ret;
 }
 
+/* Landlock needs files and ports, which only an import can name. */
+static int session_check_grants(struct session *session, const struct security_policy *policy,
+				struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct security_policy imported = *policy;
+	int ret;
+
+	if (!session_jdk_evaluates(session->options.jdk)) {
+		keel_buffer_printf(
+			error,
+			"%s is a java.policy, but %s is a copy of an earlier release; renew it with dvmctl jdk secure",
+			policy->name, session->options.jdk);
+		return -EINVAL;
+	}
+	if (session->options.landlock == LANDLOCK_OFF)
+		return 0;
+	keel_buffer_append(&text, policy->text, policy->len);
+	ret = import_policy(policy->name, session->options.jdk, session->options.arguments, &text, error);
+	if (ret)
+		return ret;
+	imported.text = (const char *)text.data;
+	imported.len = text.len;
+	return session_check_rules(session, &imported, error);
+}
+
+static int session_check_policy(struct session *session, const struct security_policy *policy,
+				struct keel_buffer *error)
+{
+	if (security_is_java_policy(policy->text, policy->len) != session->is_java) {
+		keel_buffer_printf(error,
+				   "%s is %s a java.policy, and a running JVM cannot change the language; restart it",
+				   policy->name, session->is_java ? "no longer" : "now");
+		return -EINVAL;
+	}
+	if (session->is_java)
+		return session_check_grants(session, policy, error);
+	return session_check_rules(session, policy, error);
+}
+
 int session_start(struct event_base *base, const struct session_options *options, const struct security_policy *policy,
 		  struct session **out, struct keel_buffer *error)
 {
@@ -280,6 +335,7 @@ int session_start(struct event_base *base, const struct session_options *options
 		return -ENOMEM;
 	}
 	*session = (struct session){ .base = base, .options = *options, .ruleset = -1, .status = -1 };
+	session->is_java = security_is_java_policy(policy->text, policy->len);
 	snprintf(java, sizeof(java), "%s/bin/java", options->jdk);
 	ret = security_compile(policy, &session->table, error);
 	if (!ret)
@@ -305,7 +361,7 @@ int session_set_policy(struct session *session, const struct security_policy *po
 		ret = session_check_policy(session, policy, error);
 	if (ret)
 		return ret;
-	if (channel_send(&session->channel, &table)) {
+	if (session->options.arguments && channel_send(&session->channel, &table)) {
 		keel_buffer_printf(error, "%s: out of memory", policy->name);
 		return -ENOMEM;
 	}
@@ -315,6 +371,38 @@ int session_set_policy(struct session *session, const struct security_policy *po
 	if (session->children)
 		children_update(session->children);
 	return 0;
+}
+
+bool session_announce(struct session *session)
+{
+	const pid_t pid = fork();
+
+	if (pid < 0)
+		fprintf(stderr, "dvm-run: cannot continue in the background: %s\n", strerror(errno));
+	if (pid > 0) {
+		puts(children_socket(session->children));
+		fflush(stdout);
+		/* Freeing the event loop would remove the child's events too. */
+		_exit(0);
+	}
+	if (pid)
+		return false;
+	/* The JVM reads to the end of the output, and a terminal's signals are for the JVM alone. */
+	dup2(STDERR_FILENO, STDOUT_FILENO);
+	setsid();
+	signal(SIGPIPE, SIG_IGN);
+	return !event_reinit(session->base);
+}
+
+void session_serve(struct session *session)
+{
+	event_base_loopexit(session->base, &(struct timeval){ .tv_sec = KEEPER_IDLE_SECONDS });
+	while (!children_admitted(session->children) && !event_base_got_exit(session->base))
+		if (event_base_loop(session->base, EVLOOP_ONCE) < 0)
+			return;
+	while (children_drain(session->children))
+		if (event_base_loop(session->base, EVLOOP_ONCE) < 0)
+			return;
 }
 
 pid_t session_pid(const struct session *session)

@@ -12,7 +12,7 @@ struct session;
 
 struct session_options {
 	const char *jdk;        /* the output of `dvmctl jdk secure` */
-	char *const *arguments; /* of java; NULL-terminated */
+	char *const *arguments; /* of java; NULL-terminated. NULL: start no JVM, but serve those that connect. */
 	/* Called on the event loop. The JVM's threads wait while it blocks. May be NULL. */
 	void (*record)(void *context, const struct security_record *record);
 	void *context;
@@ -34,6 +34,17 @@ int session_set_policy(struct session *session, const struct security_policy *po
 
 /* Warns on standard error if the stock JDK from which this one was copied has been updated. */
 void session_check_jdk_source(const char *jdk);
+
+/* Whether the JDK evaluates a java.policy. A copy of an earlier release needs it imported. */
+bool session_jdk_evaluates(const char *jdk);
+
+/*
+ * For a session without arguments: prints the name of its socket, and forks. Returns true in the child, which goes on to
+ * session_serve().
+ */
+bool session_announce(struct session *session);
+/* Runs the event loop until the last JVM that has connected has exited. */
+void session_serve(struct session *session);
 
 pid_t session_pid(const struct session *session);
 

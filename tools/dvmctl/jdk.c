@@ -55,8 +55,9 @@ static const struct {
 struct job {
 	char from[PATH_MAX]; /* the stock JDK, resolved */
 	char work[PATH_MAX]; /* a directory beside OUT; a broker does not take it for a JDK */
-	char to[PATH_MAX];   /* the directory in it that becomes OUT */
-	int lock;            /* on work: tells it from the directory of a run that was killed */
+	char javac[PATH_MAX + sizeof("/bin/javac")];
+	char to[PATH_MAX]; /* the directory in it that becomes OUT */
+	int lock;          /* on work: tells it from the directory of a run that was killed */
 	bool replaces;
 	unsigned release;
 	struct keel_arena arena;
@@ -124,23 +125,36 @@ static bool job_finds_secured(struct job *job, const char *home)
 	       strstr(keel_buffer_text(&text) ?: "", SECURITY_RELEASE_LINE);
 }
 
-static int job_identify(struct job *job, const char *jdk)
+/* Returns the feature release, or 0. */
+static unsigned job_read_release(struct job *job, const char *home, bool *secured)
 {
 	static const char version_key[] = "JAVA_VERSION=\"";
-	bool secured = false;
+	FILE *file = fopen(job_join(job, home, "/release"), "re");
+	unsigned release = 0;
 	char line[256];
-	FILE *release;
+
+	*secured = false;
+	while (file && fgets(line, sizeof(line), file)) {
+		*secured |= !strncmp(line, SECURITY_RELEASE_LINE, strcspn(SECURITY_RELEASE_LINE, "\""));
+		if (!strncmp(line, version_key, strlen(version_key)))
+			release = (unsigned)strtoul(line + strlen(version_key), NULL, 10);
+	}
+	if (file)
+		fclose(file);
+	return release;
+}
+
+static int job_identify(struct job *job, const char *jdk, const char *compiler)
+{
+	char resolved[PATH_MAX];
+	bool secured, ignored;
 
 	if (!realpath(jdk, job->from))
 		return job_fail(job, "open", jdk, errno);
-	release = fopen(job_join(job, job->from, "/release"), "re");
-	while (release && fgets(line, sizeof(line), release)) {
-		secured |= !strncmp(line, SECURITY_RELEASE_LINE, strcspn(SECURITY_RELEASE_LINE, "\""));
-		if (!strncmp(line, version_key, strlen(version_key)))
-			job->release = (unsigned)strtoul(line + strlen(version_key), NULL, 10);
-	}
-	if (release)
-		fclose(release);
+	if (!realpath(compiler, resolved))
+		return job_fail(job, "open", compiler, errno);
+	snprintf(job->javac, sizeof(job->javac), "%s/bin/javac", resolved);
+	job->release = job_read_release(job, job->from, &secured);
 	if (!job->release)
 		keel_buffer_printf(&job->error, "%s is not a JDK: it has no release file with JAVA_VERSION", jdk);
 	else if (secured)
@@ -148,8 +162,11 @@ static int job_identify(struct job *job, const char *jdk)
 	else if (!jdk_release_is_supported(job->release))
 		keel_buffer_printf(&job->error, "%s is Java %u; the supported releases are %s", jdk, job->release,
 				   jdk_releases);
-	else if (access(job_join(job, job->from, "/bin/javac"), X_OK))
-		keel_buffer_printf(&job->error, "%s has no bin/javac; install the JDK, not only the JRE", jdk);
+	else if (access(job->javac, X_OK))
+		keel_buffer_printf(&job->error, "%s has no bin/javac; name a JDK %u with --javac", compiler,
+				   job->release);
+	else if (job_read_release(job, resolved, &ignored) != job->release)
+		keel_buffer_printf(&job->error, "%s is not Java %u, as %s is", compiler, job->release, jdk);
 	return job->error.len ? -EINVAL : 0;
 }
 
@@ -273,12 +290,14 @@ static int job_add_class(struct job *job, const char *path, const char *relative
 static int job_compile_gate(struct job *job)
 {
 	char *directory = job_join(job, job->to, "/gate");
-	char *const options[] = { job_join(job, job->from, "/bin/javac"),
+	char *const options[] = { job->javac,
+				  job_join(job, "--system=", job->from),
 				  "-J-XX:TieredStopAtLevel=1",
 				  "-J-XX:+UseSerialGC",
 				  "-XDstringConcat=inline", /* the gate runs before method handles work */
 				  "-XDignore.symbol.file",
 				  "-proc:none",
+				  "-Xlint:-removal,-deprecation", /* the gate keeps that API alive */
 				  job_join(job, "--patch-module=java.base=", directory),
 				  "-d",
 				  directory };
@@ -428,15 +447,16 @@ static void job_set_umask(const struct job *job)
 		umask(S_IWGRP | S_IWOTH);
 }
 
-static int job_run(struct job *job, const char *jdk, const char *out)
+static int job_run(struct job *job, const char *jdk, const char *compiler, const char *out)
 {
 	KEEL_AUTO_CLOSE int start = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
-	int ret = job_identify(job, jdk);
+	int ret = job_identify(job, jdk, compiler);
 
 	unsetenv("JAVA_TOOL_OPTIONS");
 	unsetenv("JDK_JAVA_OPTIONS");
 	unsetenv("_JAVA_OPTIONS");
 	unsetenv("CLASSPATH");
+	unsetenv("DVM_POLICY");
 	if (!ret) {
 		job_set_umask(job);
 		ret = job_create_directory(job, out);
@@ -454,7 +474,8 @@ static int job_run(struct job *job, const char *jdk, const char *out)
 	if (!ret)
 		ret = job_extend(job, "/release",
 				 job_join(job, job_join(job, SECURITY_RELEASE_SOURCE "=\"", job->from),
-					  "\"\n" SECURITY_RELEASE_LEVEL_LINE SECURITY_RELEASE_LINE));
+					  "\"\n" SECURITY_RELEASE_LEVEL_LINE SECURITY_RELEASE_MANAGER_LINE
+						  SECURITY_RELEASE_LINE));
 	/* OUT is never absent. The old copy is removed with the work directory. */
 	if (!ret && renameat2(AT_FDCWD, job->to, start, out, job->replaces ? RENAME_EXCHANGE : 0))
 		ret = job_fail(job, job->replaces ? "replace" : "create", out, errno);
@@ -469,7 +490,7 @@ int run_jdk_secure(const struct given *given, char **operands, int n)
 	keel_arena_init(&job.arena, 0);
 	keel_buffer_init(&job.resources, 0);
 	keel_buffer_init(&job.error, 0);
-	ret = job_run(&job, operands[0], operands[1]);
+	ret = job_run(&job, operands[0], given->javac ?: operands[0], operands[1]);
 	if (!ret)
 		return EXIT_DONE;
 	fprintf(stderr, "dvmctl: jdk secure: %s\n", keel_buffer_text(&job.error));

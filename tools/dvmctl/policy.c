@@ -143,6 +143,11 @@ int run_policy_import(const struct given *given, char **operands, int n)
 	if (!status) {
 		fputs(keel_buffer_text(&import.unchecked) ?: "", stderr);
 		fputs(keel_buffer_text(&import.omitted) ?: "", stderr);
+		if (import.is_local)
+			fprintf(stderr,
+				"%s: warning: relative paths and user.* properties are those of this shell; for other hosts, "
+				"publish the java.policy itself\n",
+				source.name);
 		keel_buffer_append(&work.out, import.text.data, import.text.len);
 	}
 	return work_finish(&work, stdout, status);
@@ -151,8 +156,15 @@ int run_policy_import(const struct given *given, char **operands, int n)
 void policy_change_report(const struct security_policy *before, const struct security_policy *after)
 {
 	KEEL_CLEANUP(work_exit) struct work work = { 0 };
+	const bool is_java = security_is_java_policy(after->text, after->len);
 	const struct policy *parsed_before = NULL, *parsed_after;
 
+	/* Only a client can evaluate a java.policy. */
+	if (before && security_is_java_policy(before->text, before->len) != is_java)
+		fputs("warning: the language changes, so running clients keep the previous policy until they restart\n",
+		      stderr);
+	if (is_java || (before && security_is_java_policy(before->text, before->len)))
+		return;
 	if (!security_parse(after, &work.arena, &parsed_after, &work.error)) {
 		security_check(parsed_after, "", after->name, 0, &work.out);
 		if (!before || !security_parse(before, &work.arena, &parsed_before, &work.error))

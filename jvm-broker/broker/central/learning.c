@@ -13,7 +13,6 @@
 #include "tools/lib/keel/disk.h"
 
 #define LEARNING_TEXT_MAX 1024
-#define MISSING_RULE "missing rule"
 
 /* Each client has its own path to its cache. The learner escapes wildcards, so a mark stands for them until the end. */
 static const struct {
@@ -110,11 +109,16 @@ static int needs_get(json_t *known, const struct state *state, const char *group
 /* NULL if the record calls for no rule. The code counts only if it has no domain. */
 static char *need_format(const json_t *record)
 {
-	const char *domain = wire_text(record, "domain");
+	const char *domain = wire_text(record, "domain"), *reason = wire_text(record, "reason");
 	WIRE_AUTO_JSON json_t *need = NULL;
 
-	if (strcmp(wire_text(record, "verdict"), "permitted") != 0 ||
-	    strncmp(wire_text(record, "reason"), MISSING_RULE, strlen(MISSING_RULE)) != 0)
+	if (strcmp(wire_text(record, "verdict"), "permitted") != 0)
+		return NULL;
+	if (!strncmp(reason, SECURITY_MISSING_GRANT, strlen(SECURITY_MISSING_GRANT))) {
+		need = json_pack("{s:o}", "reason", wire_printable(reason, LEARNING_TEXT_MAX));
+		return json_dumps(need, JSON_COMPACT);
+	}
+	if (strncmp(reason, SECURITY_MISSING_RULE, strlen(SECURITY_MISSING_RULE)) != 0)
 		return NULL;
 	need = json_pack("{s:o, s:o, s:o, s:o, s:o}", "jar", text_mark(*domain ? "" : wire_text(record, "jar")),
 			 "domain", wire_printable(domain, LEARNING_TEXT_MAX), "operation",
@@ -171,6 +175,7 @@ static bool policy_has_name(const struct policy *policy, const char *name)
 	return !*name;
 }
 
+/* base is NULL for a java.policy. */
 static void learner_feed(struct security_learner *learner, const struct policy *base, json_t *needs)
 {
 	const char *line;
@@ -178,6 +183,7 @@ static void learner_feed(struct security_learner *learner, const struct policy *
 
 	json_object_foreach(needs, line, unused) {
 		WIRE_AUTO_JSON json_t *need = json_loads(line, 0, NULL);
+		const char *reason = json_string_value(json_object_get(need, "reason"));
 		const struct security_record record = { .verdict = SECURITY_PERMITTED,
 							.jar = wire_text(need, "jar"),
 							.sha256 = "",
@@ -185,10 +191,10 @@ static void learner_feed(struct security_learner *learner, const struct policy *
 							.operation = wire_text(need, "operation"),
 							.target = wire_text(need, "target"),
 							.type = wire_text(need, "type"),
-							.reason = MISSING_RULE };
+							.reason = reason ?: SECURITY_MISSING_RULE };
 
 		/* A record can be late, from a JVM that still had the previous policy. */
-		if (policy_has_name(base, record.domain) && policy_has_name(base, record.type))
+		if (!base || (policy_has_name(base, record.domain) && policy_has_name(base, record.type)))
 			security_learner_add(learner, &record);
 	}
 }
@@ -202,7 +208,8 @@ int learning_write(json_t *known, const struct state *state, const char *group, 
 	KEEL_CLEANUP(security_learner_free) struct security_learner *learner = security_learner_alloc(&host);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer marked = { 0 };
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
-	const struct policy *parsed;
+	const bool is_java = security_is_java_policy(base.text, base.len);
+	const struct policy *parsed = NULL;
 	json_t *needs;
 	int ret = group_check(state, group, error);
 
@@ -214,7 +221,7 @@ int learning_write(json_t *known, const struct state *state, const char *group, 
 		return -ENOENT;
 	}
 	ret = needs_get(known, state, group, &needs);
-	if (!ret)
+	if (!ret && !is_java)
 		ret = security_parse(&base, &arena, &parsed, error);
 	if (ret)
 		return ret;
@@ -225,7 +232,7 @@ int learning_write(json_t *known, const struct state *state, const char *group, 
 	text_unmark(keel_buffer_text(&marked) ?: "", out);
 	if (json_object_size(needs) > LEARNING_NEEDS_MAX)
 		keel_buffer_printf(
-			out, "# Incomplete: the limit of %d operations was reached. Learn again from this policy.\n",
-			LEARNING_NEEDS_MAX);
+			out, "%s Incomplete: the limit of %d operations was reached. Learn again from this policy.\n",
+			is_java ? "//" : "#", LEARNING_NEEDS_MAX);
 	return out->failed;
 }

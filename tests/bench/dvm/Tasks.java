@@ -5,7 +5,7 @@ import java.util.concurrent.*;
 
 /**
  * Prints the process's CPU microseconds for an empty task that is submitted 50 frames deep, after as many that warm
- * up. Arguments: executor, forkjoin or virtual; the number of tasks; and the classes to load first.
+ * up. Arguments: executor or forkjoin; the number of tasks; and the classes to load first.
  */
 public class Tasks {
 	static final int DEPTH = 50, BATCH = 1000;
@@ -24,11 +24,7 @@ public class Tasks {
 	}
 
 	public static void main(String[] arguments) throws Exception {
-		ExecutorService executor = switch (arguments[0]) {
-		case "executor" -> Executors.newFixedThreadPool(2);
-		case "forkjoin" -> new ForkJoinPool(2);
-		default -> (ExecutorService) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-		};
+		ExecutorService executor = arguments[0].equals("executor") ? Executors.newFixedThreadPool(2) : new ForkJoinPool(2);
 		int count = Integer.parseInt(arguments[1]);
 		for (int i = 2; i < arguments.length; i++)
 			Class.forName(arguments[i]);

@@ -166,6 +166,33 @@ START_TEST(full_trust_is_marked)
 }
 END_TEST
 
+/* Code in the JVM chooses the text of a record. */
+START_TEST(only_single_grants_are_learned)
+{
+	static const char *const reasons[] = {
+		SECURITY_MISSING_GRANT "grant codeBase \"file:/a\" { permission a.B \"y\"; };",
+		SECURITY_MISSING_GRANT "grant codeBase \"file:/a\" { permission a.B \"x\"; };",
+		SECURITY_MISSING_GRANT "grant codeBase \"file:/a\" { permission a.B \"x\"; };",
+		SECURITY_MISSING_GRANT "grant codeBase \"file:/b\" { permission a.B; }; grant { permission a.C; };",
+		SECURITY_MISSING_GRANT "grant codeBase \"file:/c\" { permission a.B \"cut",
+	};
+	const struct security_policy base = { .name = "base", .text = "grant {};", .len = strlen("grant {};") };
+	struct security_learner *learner = security_learner_alloc(&host);
+	struct keel_buffer text = { 0 };
+
+	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+		security_learner_add(learner, &(struct security_record){ SECURITY_PERMITTED, .domain = "",
+									 .reason = reasons[i] });
+	ck_assert_int_eq(security_learner_write(learner, &base, &text, &text), 0);
+	ck_assert_str_eq(strstr(keel_buffer_text(&text), "grant codeBase"),
+			 "grant codeBase \"file:/a\" {\n\tpermission a.B \"x\";\n\tpermission a.B \"y\";\n"
+			 "// Not learned: grant codeBase \"file:/b\" { permission a.B; }; grant { permission a.C; };\n"
+			 "// Not learned: grant codeBase \"file:/c\" { permission a.B \"cut\n};\n");
+	security_learner_free(&learner);
+	keel_buffer_free(&text);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
@@ -173,5 +200,6 @@ int main(void)
 	tcase_add_loop_test(tc, paths_are_generalized, 0, sizeof(rows) / sizeof(rows[0]));
 	tcase_add_loop_test(tc, second_run_is_admitted, 0, sizeof(reruns) / sizeof(reruns[0]));
 	tcase_add_loop_test(tc, full_trust_is_marked, 0, sizeof(grants) / sizeof(grants[0]));
+	tcase_add_test(tc, only_single_grants_are_learned);
 	return suite_run("learn", tc);
 }

@@ -95,9 +95,7 @@ def tomcat_running(top, stock, files, peer, options=()):
 	tomcat = Tomcat(f"{top}/instance")
 	shutil.copytree(f"{HOME}/skel/policy", f"{tomcat.base}/policy")
 	with open(f"{tomcat.base}/policy/catalina.policy", "a", encoding="utf-8") as policy:
-		policy.write(applications_install(tomcat.base, files, peer))
-		if not stock:
-			policy.write(DEBIAN_GRANT)
+		policy.write(applications_install(tomcat.base, files, peer) + DEBIAN_GRANT)
 	variables = environment(top, stock, CATALINA_BASE=tomcat.base, JAVA_OPTS=" ".join(options))
 	command = guide_command("Tomcat") if stock else [f"{HOME}/bin/catalina.sh", "run", "-security"]
 	with running(top, command, variables, "Server startup in") as process:

@@ -61,6 +61,6 @@ def client_show(site):
 	       stock.count(" opened\n") == len(targets), stock)
 	secured = site.run("desk", "./mailer", "--try", *targets)
 	quote(secured)
-	verify("from the broker, it is refused all of them", secured.count("SecurityException") == len(targets))
+	verify("from the broker, it is refused all of them", secured.count("AccessControlException") == len(targets))
 	verify("the broker has the audit records",
 	       wait_for("the audit records", lambda: "/etc/passwd" in site.run("services", "dvmctl", "broker", "audit")))

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
+package jdk.internal.misc;
+
+import java.io.FilePermission;
+import java.nio.file.LinkPermission;
+import java.security.Permission;
+import java.security.SecurityPermission;
+import java.util.PropertyPermission;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The checks that JDK 24 removed. A row of jvm-broker/jdk/checks.c names its permission as "CLASS NAME" or
+ * "CLASS NAME ACTIONS". No class of checks has an initializer.
+ */
+public final class DvmChecks {
+	private static final class State {
+		static final ConcurrentHashMap<String, Permission> constants = new ConcurrentHashMap<>();
+	}
+
+	private DvmChecks() {}
+
+	/** Appends the suffix to the name. */
+	static Permission create(String permission, String suffix) {
+		String[] words = permission.split(" ", -1);
+		try {
+			// A tool module's permission class is not visible from the platform loader.
+			Class<?> type = Class.forName(words[0], false, DvmClasses.APPLICATION);
+			if (words.length == 2)
+				return (Permission) type.getConstructor(String.class).newInstance(words[1] + suffix);
+			return (Permission) type.getConstructor(String.class, String.class).newInstance(words[1] + suffix, words[2]);
+		} catch (java.lang.reflect.InvocationTargetException e) {
+			throw (RuntimeException) e.getCause();
+		} catch (ReflectiveOperationException e) {
+			throw new SecurityException("cannot create the permission " + permission, e);
+		}
+	}
+
+	static Permission constant(String permission) {
+		Permission known = State.constants.get(permission);
+		if (known == null)
+			State.constants.put(permission, known = create(permission, ""));
+		return known;
+	}
+
+	/** The manager, or null if there is none or the gate itself is at work. */
+	static SecurityManager manager() {
+		SecurityManager manager = DvmManager.checking;
+		if (manager == null)
+			return null;
+		DvmThread thread = DvmThread.current();
+		return thread.busy || thread.trusted || DvmChannel.receiver == Thread.currentThread() ? null : manager;
+	}
+
+	/** The manager to ask about a method that the JDK calls for itself at will, or null. */
+	static SecurityManager direct() {
+		SecurityManager manager = manager();
+		return manager == null || DvmCaller.find() == null ? null : manager;
+	}
+
+	/** One walk without method names settles most checks. Inside a decision, it could lead to that decision again. */
+	private static boolean passes(SecurityManager manager, Permission permission) {
+		return DvmManager.isPlain(manager) && !DvmThread.current().decides && DvmAccess.current().allows(permission);
+	}
+
+	/** The manager to ask about an operation that the JDK performs for its callers, or null. See DvmOwnWork. */
+	static SecurityManager indirect(Permission permission, int kind, int operation) {
+		SecurityManager manager = manager();
+		if (manager == null || passes(manager, permission))
+			return null;
+		return DvmOwnWork.includes(kind, operation, permission.getName()) ? null : manager;
+	}
+
+	static void checkIndirect(Permission permission) {
+		SecurityManager manager = indirect(permission, DvmTarget.JVM, 0);
+		if (manager != null)
+			manager.checkPermission(permission);
+	}
+
+	/** The hook of most rows. */
+	public static void check(String permission) {
+		SecurityManager manager = DvmManager.checking == null ? null : direct();
+		if (manager != null)
+			manager.checkPermission(constant(permission));
+	}
+
+	/** A null suffix is for the method to reject. */
+	public static void checkSuffixed(String permission, Object suffix) {
+		SecurityManager manager = DvmManager.checking == null || suffix == null ? null : direct();
+		if (manager != null)
+			manager.checkPermission(create(permission, suffix.toString()));
+	}
+
+	public static void checkUnlessNull(String permission, Object argument) {
+		if (argument != null)
+			check(permission);
+	}
+
+	/** For a method that other JDK classes call on behalf of their callers. */
+	public static void checkAlways(String permission) {
+		if (DvmManager.checking != null)
+			checkIndirect(constant(permission));
+	}
+
+	public static void checkFactory() {
+		SecurityManager manager = direct();
+		if (manager != null)
+			manager.checkSetFactory();
+	}
+
+	public static void checkPrinting() {
+		SecurityManager manager = direct();
+		if (manager != null)
+			manager.checkPrintJobAccess();
+	}
+
+	public static void checkProperties() {
+		SecurityManager manager = direct();
+		if (manager != null)
+			manager.checkPropertiesAccess();
+	}
+
+	/** An empty name is for the method to reject. */
+	static void checkProperty(String name) {
+		SecurityManager manager = manager();
+		if (manager == null || name == null || name.isEmpty() || passes(manager, new PropertyPermission(name, "read")))
+			return;
+		if (DvmCaller.find() != null)
+			manager.checkPropertyAccess(name);
+	}
+
+	public static void checkSecurity(String target, Object suffix) {
+		SecurityManager manager = direct();
+		if (manager != null)
+			manager.checkSecurityAccess(target + suffix);
+	}
+
+	public static void checkProvider(String target, Object provider) {
+		if (DvmManager.checking != null && provider != null)
+			checkSecurity(target, DvmFields.get(provider, DvmFields.offset(java.security.Provider.class, "name")));
+	}
+
+	static void checkInsertProvider(Object provider) {
+		if (manager() == null || DvmAccess.current().allows(new SecurityPermission("insertProvider")))
+			return;
+		checkProvider("insertProvider.", provider);
+	}
+
+	public static void securityPropertySet(String name) {
+		if (DvmManager.keepsContexts && name.startsWith("package.")) {
+			DvmPackages.ACCESS.read();
+			DvmPackages.DEFINITION.read();
+		}
+	}
+
+	static void checkFile(int operation, String path) {
+		Permission permission = operation == DvmOperation.EXECUTE ? DvmManagerHooks.toExecute(path)
+			: new FilePermission(path, DvmOperation.name(operation));
+		SecurityManager manager = indirect(permission, DvmTarget.FILE, operation);
+		if (manager == null)
+			return;
+		switch (operation) {
+		case DvmOperation.READ -> manager.checkRead(path);
+		case DvmOperation.WRITE -> manager.checkWrite(path);
+		case DvmOperation.DELETE -> manager.checkDelete(path);
+		default -> manager.checkExec(path);
+		}
+	}
+
+	static void checkLinking(String kind) {
+		checkIndirect(new LinkPermission(kind));
+	}
+
+	static void checkReadLink(String path) {
+		Permission permission = new FilePermission(path, "readlink");
+		SecurityManager manager = indirect(permission, DvmTarget.FILE, DvmOperation.READ);
+		if (manager != null)
+			manager.checkPermission(permission);
+	}
+
+	/** The name is a File or a Path that is about to be made absolute. */
+	public static void checkWorkingDirectory(Object name) {
+		if (DvmManager.checking == null || DvmFileHooks.nameOf(name).toString().startsWith("/"))
+			return;
+		SecurityManager manager = direct();
+		if (manager != null)
+			manager.checkPropertyAccess("user.dir");
+	}
+
+	/** The steps of these methods are the JDK's own work. */
+	public static void checkPath(String operation, Object path) {
+		if (DvmManager.checking != null && DvmPaths.isDefault(path))
+			checkFile(DvmOperation.parse(operation), path.toString());
+	}
+
+	public static void checkName(String operation, String path) {
+		if (DvmManager.checking != null && path != null)
+			checkFile(DvmOperation.parse(operation), path);
+	}
+
+	public static void checkDescriptor(String operation, java.io.FileDescriptor descriptor) {
+		SecurityManager manager = descriptor == null ? null : direct();
+		if (manager != null && operation.equals("read"))
+			manager.checkRead(descriptor);
+		else if (manager != null)
+			manager.checkWrite(descriptor);
+	}
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
+package jdk.internal.misc;
+
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ReflectPermission;
+import java.net.URL;
+import java.security.CodeSource;
+import java.security.Permission;
+import java.security.PermissionCollection;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Enumeration;
+
+/** The checks on class loaders and reflection that JDK 24 removed. Most depend on the caller's class loader. */
+public final class DvmClassChecks {
+	private static final String GET_LOADER = "java.lang.RuntimePermission getClassLoader";
+
+	private DvmClassChecks() {}
+
+	/** Whether the caller's loader is the loader or one of its ancestors. */
+	private static boolean owns(Class<?> caller, ClassLoader loader) {
+		ClassLoader own = DvmClasses.loader(caller);
+		long parentField = DvmFields.offset(ClassLoader.class, "parent");
+		while (loader != null && loader != own)
+			loader = (ClassLoader) DvmFields.get(loader, parentField);
+		return loader != null;
+	}
+
+	public static void loaderCreating() {
+		SecurityManager manager = DvmChecks.direct();
+		if (manager != null)
+			manager.checkCreateClassLoader();
+	}
+
+	/** URLClassLoader.newInstance() needs no permission, but its loader reads with the rights of its creator. */
+	public static void loaderCreatingFor(URL[] urls) {
+		SecurityManager manager = urls == null ? null : DvmChecks.direct();
+		for (int i = 0; manager != null && i < urls.length; i++) {
+			String file = DvmGrant.fileOf(urls[i]);
+			if (file != null)
+				manager.checkPermission(DvmGrant.toRead(urls[i]));
+			else
+				manager.checkPermission(new RuntimePermission("createClassLoader"));
+		}
+	}
+
+	/** Takes the result of a method that reveals a loader. */
+	public static void loaderRevealed(ClassLoader loader) {
+		SecurityManager manager = loader == null ? null : DvmChecks.manager();
+		Class<?> caller = manager == null ? null : DvmCaller.find();
+		if (caller != null && !owns(caller, loader))
+			manager.checkPermission(DvmChecks.constant(GET_LOADER));
+	}
+
+	public static void bootLoaderNamed(ClassLoader loader) {
+		if (loader == null)
+			DvmChecks.check(GET_LOADER);
+	}
+
+	/** Takes the result of URLClassLoader.getPermissions(). */
+	public static void permissionsAssigned(PermissionCollection permissions, CodeSource source) {
+		URL location = DvmManager.enabled && source != null ? source.getLocation() : null;
+		Permission read = location == null ? null : DvmGrant.toRead(location);
+		if (read != null)
+			permissions.add(read);
+	}
+
+	public static void classLoading(Object loader, String name) {
+		SecurityManager manager = DvmChecks.manager();
+		int dot = manager == null || name == null || loader != DvmClasses.APPLICATION ? -1 : name.lastIndexOf('.');
+		if (dot <= 0 || !DvmPackages.ACCESS.restricts(name.substring(0, dot)))
+			return;
+		Class<?> caller = DvmCaller.findPastLoaders();
+		// The JDK lets a compiled style sheet link to its packages, whoever runs it.
+		if (caller != null && !isTranslet(caller))
+			manager.checkPackageAccess(name.substring(0, dot));
+	}
+
+	private static boolean isTranslet(Class<?> type) {
+		ClassLoader loader = DvmClasses.loader(type);
+		return loader != null && DvmClasses.isSystem(loader.getClass())
+			&& loader.getClass().getName().endsWith("$TransletClassLoader");
+	}
+
+	private static void checkPackage(SecurityManager manager, Class<?> caller, Class<?> type) {
+		boolean isProxy = java.lang.reflect.Proxy.class.isAssignableFrom(type);
+		if (!isProxy && !type.getPackageName().isEmpty() && !owns(caller, DvmClasses.loader(type)))
+			manager.checkPackageAccess(type.getPackageName());
+	}
+
+	public static void publicMembers(Object type) {
+		SecurityManager manager = DvmChecks.manager();
+		if (manager == null || !DvmPackages.ACCESS.restricts(((Class<?>) type).getPackageName()))
+			return;
+		Class<?> caller = DvmCaller.find();
+		if (caller != null)
+			checkPackage(manager, caller, (Class<?>) type);
+	}
+
+	public static void declaredMembers(Object type) {
+		SecurityManager manager = DvmChecks.manager();
+		Class<?> caller = manager == null ? null : DvmCaller.find();
+		if (caller == null)
+			return;
+		if (caller == DvmCaller.UNKNOWN || DvmClasses.loader(caller) != DvmClasses.loader((Class<?>) type))
+			manager.checkPermission(DvmChecks.constant("java.lang.RuntimePermission accessDeclaredMembers"));
+		checkPackage(manager, caller, (Class<?>) type);
+	}
+
+	/** A proxy of an interface that is not public is defined in that interface's package. */
+	public static void proxyCreating(ClassLoader loader, Class<?>[] interfaces) {
+		SecurityManager manager = interfaces == null ? null : DvmChecks.manager();
+		Class<?> caller = manager == null ? null : DvmCaller.find();
+		if (caller == null)
+			return;
+		if (loader == null)
+			manager.checkPermission(DvmChecks.constant(GET_LOADER));
+		for (Class<?> type : interfaces) {
+			checkPackage(manager, caller, type);
+			boolean beside = DvmClasses.loader(caller) == loader && caller.getPackageName().equals(type.getPackageName());
+			if (!Modifier.isPublic(type.getModifiers()) && !beside)
+				manager.checkPermission(new ReflectPermission("newProxyInPackage." + type.getPackageName()));
+		}
+	}
+
+	/** Replaces the result of findResource(): a resource that the caller may not read is not found. */
+	public static URL resourceFound(URL url) {
+		SecurityManager manager = url == null ? null : DvmChecks.manager();
+		String file = manager == null ? null : DvmGrant.fileOf(url);
+		if (file == null || DvmCaller.findPastLoaders() == null)
+			return url;
+		try {
+			manager.checkRead(file);
+			return url;
+		} catch (SecurityException refused) {
+			return null;
+		}
+	}
+
+	public static Enumeration<URL> resourcesFound(Enumeration<URL> urls) {
+		if (DvmChecks.manager() == null || DvmCaller.findPastLoaders() == null)
+			return urls;
+		ArrayList<URL> readable = new ArrayList<>();
+		for (URL url : Collections.list(urls))
+			if (resourceFound(url) != null)
+				readable.add(url);
+		return Collections.enumeration(readable);
+	}
+
+	/** A subclass that overrides one of the methods can bypass what its superclass guards. */
+	private static boolean overrides(Class<?> type, String... names) {
+		for (; !DvmClasses.isJdk(type); type = type.getSuperclass())
+			for (java.lang.reflect.Method method : type.getDeclaredMethods())
+				for (String name : names)
+					if (method.getName().equals(name))
+						return true;
+		return false;
+	}
+
+	public static void streamCreated(Object stream) {
+		if (DvmManager.checking != null
+			&& overrides(stream.getClass(), "readFields", "readUnshared", "putFields", "writeUnshared"))
+			DvmChecks.checkAlways("java.io.SerializablePermission enableSubclassImplementation");
+	}
+
+	static void checkThreadClass(Class<?> type) {
+		if (overrides(type, "getContextClassLoader", "setContextClassLoader"))
+			DvmChecks.checkAlways("java.lang.RuntimePermission enableContextClassLoaderOverride");
+	}
+
+	public static void substituting(boolean enables) {
+		if (enables)
+			DvmChecks.check("java.io.SerializablePermission enableSubstitution");
+	}
+}

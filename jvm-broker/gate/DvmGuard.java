@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
+package jdk.internal.misc;
+
+import java.io.FilePermission;
+import java.net.SocketPermission;
+import java.security.AccessControlContext;
+import java.security.Permission;
+import java.util.Locale;
+import java.util.PropertyPermission;
+
+/**
+ * The SecurityManager that application code sees under a policy of domains and types, so that a library's own checks
+ * still guard its doPrivileged(). The JDK does not see it.
+ */
+final class DvmGuard extends SecurityManager {
+	private static final class Holder {
+		static final DvmGuard INSTANCE = new DvmGuard();
+	}
+
+	private DvmGuard() {}
+
+	static SecurityManager instance() {
+		return Holder.INSTANCE;
+	}
+
+	@Override
+	public void checkPermission(Permission permission) {
+		check(permission, DvmStack.capture());
+	}
+
+	@Override
+	public void checkPermission(Permission permission, Object context) {
+		if (!(context instanceof AccessControlContext))
+			throw new SecurityException("the context is not an AccessControlContext");
+		check(permission, DvmPrivilegeHooks.codeOf((AccessControlContext) context));
+	}
+
+	/** A policy has no rules for packages, and class loaders ask on behalf of any code. */
+	@Override
+	public void checkPackageAccess(String name) {}
+
+	@Override
+	public void checkPackageDefinition(String name) {}
+
+	/** A null context is unknown, and has no right. */
+	static void check(Permission permission, DvmContext context) {
+		if (context == null)
+			context = DvmContext.EMPTY.with(DvmCode.sandbox(new Permission[0]));
+		DvmPolicy policy = DvmChannel.policy(System.nanoTime());
+		if (checkOperations(policy, permission, context))
+			return;
+		DvmContext stack = DvmStack.captureAll();
+		checkNamed(policy, permission, context, stack.isEmpty() ? stack : DvmContext.EMPTY.with(stack.codes[0]));
+	}
+
+	/** A manager or a Policy can refuse anything to any code. */
+	static void checkReplacing(Permission permission) {
+		checkNamed(DvmChannel.policy(System.nanoTime()), permission, DvmStack.capture(), DvmCode.loaded());
+	}
+
+	/** Without a rule, code passes a guard if it gains nothing by it: it has every right of the guarded code. */
+	private static void checkNamed(DvmPolicy policy, Permission permission, DvmContext context, DvmContext guarded) {
+		DvmTarget target = new DvmTarget(DvmTarget.PERMISSION, permission.getClass().getName(), permission.getName());
+		target.owners = guarded;
+		target.permission = permission;
+		DvmGate.decide(policy, context, DvmOperation.USE, target);
+	}
+
+	private static boolean checkActions(DvmPolicy policy, Permission permission, DvmContext context, DvmTarget target) {
+		target.permission = permission;
+		String actions = permission.getActions();
+		for (String action : actions.split(",")) {
+			// Every SocketPermission includes resolve.
+			if (action.equals("resolve") && actions.indexOf(',') >= 0)
+				continue;
+			if (action.equals("accept"))
+				return false;
+			DvmGate.decide(policy, context, DvmOperation.parse(action.equals("readlink") ? "read" : action), target);
+		}
+		return true;
+	}
+
+	/** Returns false if the permission does not stand for operations on one object that the policy checks. */
+	private static boolean checkOperations(DvmPolicy policy, Permission permission, DvmContext context) {
+		String name = permission.getName();
+		if (name == null || name.indexOf('*') >= 0)
+			return false;
+		if (permission instanceof FilePermission) {
+			boolean isPattern = name.equals("-") || name.endsWith("/-") || name.equals("<<ALL FILES>>");
+			return !isPattern && checkActions(policy, permission, context, DvmPaths.target(name, true).copy());
+		}
+		if (permission instanceof PropertyPermission)
+			return !policy.checks(DvmTarget.PROPERTY)
+				|| checkActions(policy, permission, context, new DvmTarget(DvmTarget.PROPERTY, name));
+		if (permission instanceof SocketPermission) {
+			DvmTarget socket = socketOf(name.toLowerCase(Locale.ROOT));
+			return socket != null && checkActions(policy, permission, context, socket);
+		}
+		if (!(permission instanceof RuntimePermission) || !name.startsWith("exitVM"))
+			return false;
+		DvmGate.decide(policy, context, DvmOperation.EXIT, new DvmTarget(DvmTarget.JVM));
+		return true;
+	}
+
+	/** Returns null for a range of ports. */
+	private static DvmTarget socketOf(String name) {
+		int colon = name.indexOf(':', name.indexOf(']') + 1);
+		String host = (colon < 0 ? name : name.substring(0, colon)).replace("[", "").replace("]", "");
+		String port = colon < 0 ? null : name.substring(colon + 1);
+		if (port != null && (port.isEmpty() || port.indexOf('-') >= 0))
+			return null;
+		DvmTarget target = new DvmTarget(DvmTarget.SOCKET, host, port, null);
+		target.hostName = host;
+		return target;
+	}
+}

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
+package jdk.internal.misc;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetPermission;
+import java.net.Proxy;
+import java.net.ProxySelector;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLPermission;
+import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.security.Permission;
+import java.util.Map;
+import sun.net.www.MessageHeader;
+import sun.nio.ch.IOStatus;
+
+/** The checks on sockets and URLs that JDK 24 removed. DvmNetworkHooks calls those that share a hook. */
+public final class DvmNetworkChecks {
+	private static final class State {
+		/** By MultiExchange or asynchronous server channel: the context of the code that waits for it. */
+		static final DvmWeakMap<DvmAccess> requesters = new DvmWeakMap<>();
+	}
+
+	private DvmNetworkChecks() {}
+
+	private static SecurityManager managerFor(Permission permission) {
+		return DvmChecks.indirect(permission, DvmTarget.SOCKET, 0);
+	}
+
+	/** The port -1 stands for a lookup. */
+	static void checkConnect(String host, int port) {
+		SecurityManager manager = DvmChecks.manager() == null ? null : managerFor(DvmManagerHooks.toConnect(host, port));
+		if (manager != null)
+			manager.checkConnect(host, port);
+	}
+
+	static void checkConnect(InetAddress address, int port) {
+		SecurityManager manager = address == null ? null : DvmChecks.manager();
+		if (manager != null && address.isMulticastAddress())
+			manager.checkMulticast(address);
+		else if (manager != null)
+			checkConnect(address.getHostAddress(), port);
+	}
+
+	static void checkListen(int port) {
+		SecurityManager manager = DvmChecks.manager() == null ? null : managerFor(DvmManagerHooks.toListen(port));
+		if (manager != null)
+			manager.checkListen(port);
+	}
+
+	private static void checkAccept(SocketAddress peer) {
+		if (!(peer instanceof InetSocketAddress)) {
+			DvmChecks.checkIndirect(new NetPermission("accessUnixDomainSocket"));
+			return;
+		}
+		String host = ((InetSocketAddress) peer).getAddress().getHostAddress();
+		int port = ((InetSocketAddress) peer).getPort();
+		SecurityManager manager = managerFor(DvmManagerHooks.toAccept(host, port));
+		if (manager != null)
+			manager.checkAccept(host, port);
+	}
+
+	private static Object invoke(Object object, Class<?> type, String name) {
+		try {
+			Method method = type.getDeclaredMethod(name);
+			method.setAccessible(true);
+			return method.invoke(object);
+		} catch (ReflectiveOperationException e) {
+			throw new SecurityException("cannot call " + name + "() for a check", e);
+		}
+	}
+
+	public static void socketAccepted(Object implementation) {
+		if (DvmManager.checking == null)
+			return;
+		try {
+			checkAccept(new InetSocketAddress((InetAddress) DvmFields.get(implementation, "address"),
+				DvmFields.getInt(implementation, "port")));
+		} catch (SecurityException refused) {
+			invoke(implementation, java.net.SocketImpl.class, "close");
+			throw refused;
+		}
+	}
+
+	private static void admit(Closeable channel, SocketAddress peer) throws IOException {
+		try {
+			checkAccept(peer);
+		} catch (SecurityException refused) {
+			channel.close();
+			throw refused;
+		}
+	}
+
+	public static void channelAccepted(SocketChannel channel) throws IOException {
+		if (DvmManager.checking != null)
+			admit(channel, channel.getRemoteAddress());
+	}
+
+	public static void requested(Object request) {
+		if (DvmManager.checking != null)
+			State.requesters.put(request, DvmAccess.current());
+	}
+
+	/** Runs on a thread of the JDK. A request from before the manager's installation has no context. */
+	private static void checkFor(Object request, Permission permission) {
+		SecurityManager manager = DvmManager.checking;
+		DvmAccess requester = State.requesters.get(request);
+		if (manager != null && requester != null)
+			manager.checkPermission(permission, requester.toContext());
+	}
+
+	public static void asynchronouslyAccepted(AsynchronousSocketChannel channel, Object server, InetSocketAddress peer)
+		throws IOException {
+		if (DvmManager.checking == null)
+			return;
+		try {
+			checkFor(server, DvmManagerHooks.toAccept(peer.getAddress().getHostAddress(), peer.getPort()));
+		} catch (SecurityException refused) {
+			channel.close();
+			throw refused;
+		}
+	}
+
+	/** Replaces the length of a datagram: one from a peer that may not be accepted is dropped. */
+	public static int received(int length, Object channel, ByteBuffer buffer, boolean connected) {
+		if (DvmManager.checking == null || connected || length < 0)
+			return length;
+		try {
+			checkAccept((SocketAddress) invoke(channel, channel.getClass(), "sourceSocketAddress"));
+			return length;
+		} catch (SecurityException refused) {
+			int start = buffer.position() - length;
+			buffer.put(start, new byte[length]).position(start);
+			return IOStatus.UNAVAILABLE;
+		}
+	}
+
+	private static boolean mayResolve(String host) {
+		try {
+			checkConnect(host, -1);
+			return true;
+		} catch (SecurityException refused) {
+			return false;
+		}
+	}
+
+	/** These replace a result that the caller may not look up. */
+	public static InetAddress localHost(InetAddress address) {
+		return DvmChecks.manager() == null || mayResolve(address.getHostName()) ? address : InetAddress.getLoopbackAddress();
+	}
+
+	public static String hostName(String name, InetAddress address) {
+		return DvmChecks.manager() == null || mayResolve(name) ? name : address.getHostAddress();
+	}
+
+	public static void channelInherited(Object channel) {
+		DvmChecks.checkUnlessNull("java.lang.RuntimePermission inheritedChannel", channel);
+	}
+
+	public static byte[] hardwareAddress(byte[] address) {
+		try {
+			DvmChecks.check("java.net.NetPermission getNetworkInformation");
+			return address;
+		} catch (SecurityException refused) {
+			return null;
+		}
+	}
+
+	/** HttpClient's sockets are the JDK's own work, so a selector that may name any proxy is checked in their place. */
+	public static void selectorChosen(ProxySelector selector) {
+		if (DvmManager.checking == null || selector == null)
+			return;
+		if (!DvmClasses.isSystem(selector.getClass()))
+			DvmChecks.check("java.net.NetPermission setProxySelector");
+		else if (selector.getClass().getEnclosingClass() == ProxySelector.class) // ProxySelector.of()
+			proxyChosen(selector.select(URI.create("http://localhost/")).get(0));
+	}
+
+	public static void proxyChosen(Proxy proxy) {
+		SecurityManager manager = proxy == null ? null : DvmChecks.direct();
+		if (manager == null || !(proxy.address() instanceof InetSocketAddress address))
+			return;
+		manager.checkConnect(address.isUnresolved() ? address.getHostName() : address.getAddress().getHostAddress(),
+			address.getPort());
+	}
+
+	/** A socket through a proxy makes no connect() to its peer. */
+	public static void proxiedConnecting(SocketAddress peer) {
+		if (DvmManager.checking != null && peer instanceof InetSocketAddress address)
+			checkConnect(address.isUnresolved() ? address.getHostName() : address.getAddress().getHostAddress(),
+				address.getPort());
+	}
+
+	private static Permission toRequest(String scheme, String host, int port, String path, String method, Map<?, ?> headers) {
+		StringBuilder actions = new StringBuilder(method);
+		char separator = ':';
+		for (Object name : headers.keySet()) {
+			if (name != null && name.toString().indexOf(' ') < 0) { // the request line is stored as a header
+				actions.append(separator).append(name);
+				separator = ',';
+			}
+		}
+		return new URLPermission(scheme + "://" + host + (port < 0 ? "" : ":" + port) + path, actions.toString());
+	}
+
+	/** A request needs a URLPermission, or the right to connect to its host. All of its sockets are then the JDK's own. */
+	public static void urlRequesting(Object connection, URL url) {
+		SecurityManager manager = DvmChecks.manager();
+		if (manager == null)
+			return;
+		Class<?> type = sun.net.www.protocol.http.HttpURLConnection.class;
+		Map<?, ?> headers = ((MessageHeader) invoke(connection, type, "getUserSetHeaders")).getHeaders();
+		try {
+			if (DvmAccess.current().allows(toRequest(url.getProtocol(), url.getHost(), url.getPort(), url.getPath(),
+				((HttpURLConnection) connection).getRequestMethod(), headers)))
+				return;
+		} catch (IllegalArgumentException unnameable) {
+			// No URLPermission covers this request.
+		}
+		if (!DvmOwnWork.includes(DvmTarget.CODE, 0, null))
+			manager.checkConnect(url.getHost(), url.getPort() < 0 ? url.getDefaultPort() : url.getPort());
+	}
+
+	/** A JAR from the cache that all code shares. A cached connection is the work of HttpURLConnection. */
+	static void checkCached(URL url) {
+		String file = DvmGrant.fileOf(url);
+		if (file != null)
+			DvmChecks.checkFile(DvmOperation.READ, file);
+		else if (!url.getHost().isEmpty())
+			checkConnect(url.getHost(), url.getPort() < 0 ? url.getDefaultPort() : url.getPort());
+	}
+
+	public static void urlConnecting(Object connection) {
+		if (DvmManager.checking != null)
+			urlRequesting(connection, ((HttpURLConnection) connection).getURL());
+	}
+
+	public static void methodChosen(String method) {
+		if ("TRACE".equals(method))
+			DvmChecks.check("java.net.NetPermission allowHttpTrace");
+	}
+
+	/** HttpClient needs a URLPermission for each request, retry and redirect. */
+	static void checkExchange(Object request, URI uri, Object multiExchange) {
+		Map<?, ?> headers = (Map<?, ?>) DvmFields.get(DvmFields.get(request, "userHeaders"), "headers");
+		checkFor(multiExchange, toRequest(uri.getScheme(), uri.getHost(), uri.getPort(), uri.getRawPath(),
+			(String) DvmFields.get(request, "method"), headers));
+	}
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
+package jdk.internal.misc;
+
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.security.AccessControlContext;
+import java.security.Permission;
+import java.util.Set;
+import javax.security.auth.AuthPermission;
+import javax.security.auth.PrivateCredentialPermission;
+import javax.security.auth.Subject;
+import javax.security.auth.SubjectDomainCombiner;
+
+/** The checks on subjects, loggers and MBeans that JDK 24 removed. */
+public final class DvmObjectChecks {
+	/** The values of Subject.SecureSet.which. */
+	private static final int PRINCIPALS = 1, PUBLIC_CREDENTIALS = 2, PRIVATE_CREDENTIALS = 3;
+
+	private DvmObjectChecks() {}
+
+	/** The body of Subject.getSubject(). */
+	public static Subject subjectOf(AccessControlContext context) {
+		if (!DvmManager.enabled)
+			throw new UnsupportedOperationException("getSubject is not supported");
+		DvmChecks.check("javax.security.auth.AuthPermission getSubject");
+		if (!DvmManager.keepsContexts)
+			return Subject.class.cast(currentSubject());
+		Object combiner = DvmAccess.of(java.util.Objects.requireNonNull(context)).combiner;
+		return combiner instanceof SubjectDomainCombiner ? ((SubjectDomainCombiner) combiner).getSubject() : null;
+	}
+
+	private static Object currentSubject() {
+		try {
+			return Subject.class.getMethod("current").invoke(null);
+		} catch (ReflectiveOperationException e) {
+			throw new InternalError(e);
+		}
+	}
+
+	public static void setChanging(Object set) {
+		if (DvmManager.checking == null)
+			return;
+		DvmChecks.checkIndirect(new AuthPermission(switch (DvmFields.getInt(set, "which")) {
+		case PRINCIPALS -> "modifyPrincipals";
+		case PUBLIC_CREDENTIALS -> "modifyPublicCredentials";
+		default -> "modifyPrivateCredentials";
+		}));
+	}
+
+	public static void elementRemoving(Object iterator) {
+		if (DvmManager.checking != null)
+			setChanging(DvmFields.get(iterator, "this$0"));
+	}
+
+	private static void checkCredential(Object credential, Subject subject) throws ReflectiveOperationException {
+		Constructor<PrivateCredentialPermission> create =
+			PrivateCredentialPermission.class.getDeclaredConstructor(String.class, Set.class);
+		create.setAccessible(true);
+		DvmChecks.checkIndirect(create.newInstance(credential.getClass().getName(), subject.getPrincipals()));
+	}
+
+	public static void elementRevealed(Object element, Object iterator) throws ReflectiveOperationException {
+		Object set = DvmManager.checking == null ? null : DvmFields.get(iterator, "this$0");
+		if (set != null && DvmFields.getInt(set, "which") == PRIVATE_CREDENTIALS)
+			checkCredential(element, (Subject) DvmFields.get(set, "subject"));
+	}
+
+	public static void credentialsRevealed(Set<Object> credentials, Object subject) throws ReflectiveOperationException {
+		if (DvmManager.checking != null)
+			for (Object credential : credentials)
+				checkCredential(credential, (Subject) subject);
+	}
+
+	/** A caller that brings its own configuration needs no permission. */
+	public static void loginStarting(Object context, String name) {
+		if (DvmManager.checking != null && name != null && DvmFields.get(context, "config") == null)
+			DvmChecks.checkIndirect(new AuthPermission("createLoginContext." + name));
+	}
+
+	/** Any code may configure an anonymous logger. */
+	public static void loggerChanging(Object logger) {
+		if (DvmManager.checking != null && !DvmFields.getBoolean(logger, "anonymous"))
+			DvmChecks.check("java.util.logging.LoggingPermission control ");
+	}
+
+	/** The gate is part of java.base, which does not read java.management. */
+	private static Class<?> management(String name) throws ClassNotFoundException {
+		return Class.forName("javax.management." + name, false, null);
+	}
+
+	private static void checkMBean(String type, Object member, Object name, String action)
+		throws ReflectiveOperationException {
+		DvmChecks.checkIndirect((Permission) management("MBeanPermission")
+			.getConstructor(String.class, String.class, management("ObjectName"), String.class)
+			.newInstance(type, member, name, action));
+	}
+
+	/** Returns null if no such MBean is registered, which the server goes on to report. */
+	private static String classOf(Object server, Object name) throws ReflectiveOperationException {
+		try {
+			Object instance = management("MBeanServer").getMethod("getObjectInstance", management("ObjectName"))
+				.invoke(DvmFields.get(server, "mbsInterceptor"), name);
+			return (String) management("ObjectInstance").getMethod("getClassName").invoke(instance);
+		} catch (InvocationTargetException absent) {
+			return null;
+		}
+	}
+
+	/** The member is a name or an Attribute. */
+	public static void mbeanMember(String action, Object server, Object name, Object member)
+		throws ReflectiveOperationException {
+		if (DvmManager.checking == null)
+			return;
+		if (member instanceof Object[] || member instanceof java.util.List) {
+			for (Object each : member instanceof Object[] array ? array : ((java.util.List<?>) member).toArray())
+				mbeanMember(action, server, name, each);
+			return;
+		}
+		if (member != null && !(member instanceof String))
+			member = management("Attribute").getMethod("getName").invoke(member);
+		checkMBean(classOf(server, name), member, name, action);
+	}
+
+	public static void mbean(String action, Object server, Object name) throws ReflectiveOperationException {
+		mbeanMember(action, server, name, null);
+	}
+
+	public static void mbeanServer(String action) throws ReflectiveOperationException {
+		if (DvmManager.checking != null)
+			checkMBean(null, null, null, action);
+	}
+
+	public static void mbeanClass(String action, String type) throws ReflectiveOperationException {
+		if (DvmManager.checking != null)
+			checkMBean(type, null, null, action);
+	}
+
+	/** An MBean runs on behalf of other code, so its class needs a permission of its own. */
+	public static void mbeanRegistering(Object mbean, Object name) throws ReflectiveOperationException {
+		if (DvmChecks.manager() == null || mbean == null)
+			return;
+		checkMBean(mbean instanceof String type ? type : mbean.getClass().getName(), null, name, "registerMBean");
+		Permission trust = DvmChecks.constant("javax.management.MBeanTrustPermission register");
+		DvmAccess own = DvmAccess.ALL.withDomain(DvmClasses.checkedDomain(mbean.getClass()));
+		DvmChecks.manager().checkPermission(trust, own.toContext());
+	}
+}

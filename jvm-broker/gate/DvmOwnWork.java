@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
+package jdk.internal.misc;
+
+import java.lang.StackWalker.StackFrame;
+
+/**
+ * Recognizes the places where JDK 17 calls doPrivileged() around a file, a socket or an MBean, on the releases that no
+ * longer do. Only the JDK's frames above all other code count. A frame is "class#method".
+ */
+final class DvmOwnWork extends DvmWalk {
+	/** Frames that have been checked at their start, or that use files of their own choice. */
+	private static final String[] FILE_USERS = { "java.util.logging.FileHandler#rotate", "java.util.prefs.",
+		"jdk.internal.net.http.", "jdk.jfr.internal.Repository", "sun.nio.fs.UnixFileAttributeViews$Basic#setTimes",
+		"sun.nio.fs.UnixFileAttributeViews$Posix#setMode", "sun.nio.fs.UnixFileAttributeViews$Posix#setOwners",
+		"sun.nio.fs.UnixFileSystemProvider#copy",
+		"sun.nio.fs.UnixFileSystemProvider#getFileStore", "sun.nio.fs.UnixFileSystemProvider#implDelete",
+		"sun.nio.fs.UnixFileSystemProvider#move", "sun.nio.fs.UnixPath#toRealPath", "sun.nio.fs.UnixFileStore#" };
+	/** Frames that read the files that the operator names in properties. */
+	private static final String[] READERS = { "java.net.InetAddress$HostsFile", "java.security.Security",
+		"javax.crypto.JceSecurity", "jdk.xml.internal.SecuritySupport#readConfig", "jdk.xml.internal.JdkXmlConfig",
+		"sun.security.jca.", "sun.security.krb5.Config", "sun.security.provider.ConfigFile",
+		"sun.security.ssl.SSLContextImpl$DefaultManagersHolder" };
+	private static final String[] SOCKET_USERS = { "java.net.InetAddress#getHostFromNameService",
+		"java.net.InetAddress#getLocalHost", "java.net.SocketPermission#", "java.net.SocksSocketImpl#",
+		"java.net.HttpConnectSocketImpl#", "jdk.internal.net.http.", "sun.net.www.protocol.http.HttpURLConnection#" };
+	private static final String[] OTHERS = { "com.sun.security.auth.module.",
+		"java.lang.management.ManagementFactory#getPlatformMBeanServer", "javax.security.auth.Subject#<init>",
+		"javax.security.auth.Subject#readObject", "javax.security.auth.Subject$ClassSet#", "sun.security.jgss.",
+		"sun.nio.fs.UnixFileSystemProvider#move" };
+	/** Frames that only pass a file's name on. */
+	private static final String[] FILE_API = { "java.io.", "java.nio.", "sun.nio." };
+
+	private final int kind, operation;
+	private final DvmJdkWork files;
+	private final boolean isJdkFile;
+	/** The frame of the hooked method, whose own check must not count as its work. */
+	private boolean passedHook;
+	private boolean own, reachedCaller;
+
+	private DvmOwnWork(int kind, int operation, String path) {
+		this.kind = kind;
+		this.operation = operation;
+		files = kind == DvmTarget.FILE ? new DvmJdkWork(null, operation, DvmPaths.target(path, true)) : null;
+		isJdkFile = files != null && operation == DvmOperation.READ && DvmPaths.isJdkFile(path);
+	}
+
+	/** Initializes the classes that a check needs while no hook asks a manager. */
+	static void prepare() {
+		DvmPackages.ACCESS.restricts("");
+		includes(DvmTarget.FILE, DvmOperation.READ, DvmLaunch.javaHome);
+		DvmCaller.find();
+	}
+
+	/** The kind is FILE, SOCKET, CODE for a URL, or JVM for any other object. Only a file has an operation and a path. */
+	static boolean includes(int kind, int operation, String path) {
+		DvmOwnWork work = new DvmOwnWork(kind, operation, path);
+		METHODS.walk(work);
+		// Such a thread has no permission, so JDK 17 does all its work there in doPrivileged().
+		return work.own || !work.reachedCaller && Thread.currentThread() instanceof InnocuousThread;
+	}
+
+	private boolean isOwn(String frame) {
+		if (kind == DvmTarget.FILE)
+			return isOwnFile(frame);
+		if (frame.endsWith("#<clinit>"))
+			return true;
+		if (kind == DvmTarget.CODE)
+			return DvmJdkWork.readsClassPath(frame);
+		if (kind == DvmTarget.SOCKET)
+			return DvmJdkWork.startsWithAny(frame, SOCKET_USERS) || DvmJdkWork.readsClassPath(frame);
+		return DvmJdkWork.startsWithAny(frame, OTHERS);
+	}
+
+	private boolean isOwnFile(String frame) {
+		if (DvmJdkWork.startsWithAny(frame, FILE_USERS) || files.usesOwnFile(frame))
+			return true;
+		if (operation != DvmOperation.READ)
+			return false;
+		if (isJdkFile && !DvmJdkWork.startsWithAny(frame, FILE_API))
+			return true;
+		return DvmJdkWork.readsClassPath(frame) || DvmJdkWork.startsWithAny(frame, READERS);
+	}
+
+	@Override
+	boolean visit(StackFrame frame) {
+		Class<?> type = frame.getDeclaringClass();
+		reachedCaller = !DvmClasses.isJdk(type) || DvmPrivilege.isMark(type);
+		if (reachedCaller)
+			return false;
+		if (isGate(type))
+			return true;
+		own = passedHook && isOwn(DvmJdkWork.nameOf(frame));
+		passedHook = true;
+		return !own;
+	}
+}

@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Lists the checks of JDK 17 that the hook tables lack, for dvm-manager.test.
+$(eval $(call program,manager-sites,tests/conform/manager/sites.c,jdk change archive classfile keel,libdeflate,))

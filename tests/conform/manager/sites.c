@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * manager-sites IMAGE: prints "module/class#method" for each method of a JDK 17 that asks for the SecurityManager or
+ * checks a permission, and that no row of the hook tables covers on JDK 25. A private method counts as its callers.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "jvm-broker/archive/archive.h"
+#include "jvm-broker/change/source.h"
+#include "jvm-broker/classfile/attribute.h"
+#include "jvm-broker/classfile/opcode.h"
+#include "jvm-broker/jdk/hooks.h"
+#include "tools/lib/keel/cleanup.h"
+
+static bool call_is_check(const struct classfile_reference_parts *call)
+{
+	if (CLASSFILE_TEXT_IS(call->owner_name, "java/lang/System"))
+		return CLASSFILE_TEXT_IS(call->name, "getSecurityManager");
+	if (CLASSFILE_TEXT_IS(call->owner_name, "java/lang/SecurityManager"))
+		return call->name.len > strlen("check") && !memcmp(call->name.data, "check", strlen("check"));
+	if (CLASSFILE_TEXT_IS(call->owner_name, "java/security/AccessController") ||
+	    CLASSFILE_TEXT_IS(call->owner_name, "java/security/AccessControlContext"))
+		return CLASSFILE_TEXT_IS(call->name, "checkPermission");
+	return false;
+}
+
+static bool call_is_helper(const struct classfile *class, const struct classfile_reference_parts *call,
+			   const bool *checks)
+{
+	if (!classfile_text_equal(call->owner_name, classfile_name_of(class, class->this_class)))
+		return false;
+	for (unsigned i = 0; i < class->methods_n; i++)
+		if (checks[i] && class->methods[i].access & CLASSFILE_PRIVATE &&
+		    class->methods[i].name == call->name_at)
+			return true;
+	return false;
+}
+
+static bool method_checks(const struct classfile *class, const struct classfile_member *method, const bool *checks)
+{
+	struct classfile_code code;
+
+	if (!method->code || classfile_code_read(class, method, &code))
+		return false;
+	for (uint32_t pc = 0; pc < code.len; pc += classfile_instruction_length(code.octets, pc, code.len)) {
+		struct classfile_reference_parts call;
+
+		if (code.octets[pc] < CLASSFILE_OP_INVOKEVIRTUAL || code.octets[pc] > CLASSFILE_OP_INVOKEINTERFACE)
+			continue;
+		if (classfile_reference(class, classfile_u16(code.octets + pc + 1), &call))
+			continue;
+		if (call_is_check(&call) || call_is_helper(class, &call, checks))
+			return true;
+	}
+	return false;
+}
+
+static bool method_has_row(const char *class, struct classfile_text name)
+{
+	static const struct jdk_table *const tables[] = { &jdk_shared_hooks, &jdk_providing_hooks, &jdk_check_hooks };
+
+	for (size_t i = 0; i < KEEL_COUNT(tables); i++) {
+		bool inside = false;
+
+		for (const struct jdk_hook *row = tables[i]->rows; row < tables[i]->rows + tables[i]->n; row++) {
+			if (row->kind == JDK_HOOK_CLASS)
+				inside = !strcmp(row->member, class);
+			else if (inside && row->hook && classfile_text_is(name, row->member, strlen(row->member)))
+				return true;
+		}
+	}
+	return false;
+}
+
+static void class_print(const char *name, const struct classfile *class, struct keel_arena *arena)
+{
+	bool *checks = keel_arena_zeroed(arena, class->methods_n + 1u, sizeof(*checks));
+	bool changed = true, has_entry = false;
+
+	if (!checks)
+		abort();
+	while (changed) {
+		changed = false;
+		for (unsigned i = 0; i < class->methods_n; i++) {
+			if (checks[i] || !method_checks(class, &class->methods[i], checks))
+				continue;
+			changed = checks[i] = true;
+			has_entry |= !(class->methods[i].access & CLASSFILE_PRIVATE);
+		}
+	}
+	for (unsigned i = 0; i < class->methods_n; i++) {
+		const struct classfile_text method = classfile_utf8(class, class->methods[i].name);
+
+		if (!checks[i] || (has_entry && class->methods[i].access & CLASSFILE_PRIVATE))
+			continue;
+		if (!method_has_row(name, method))
+			printf("%s#%.*s\n", name, (int)method.len, method.data);
+	}
+}
+
+int main(int argc, char **argv)
+{
+	KEEL_CLEANUP(archive_inflater_free) struct archive_inflater *inflater = archive_inflater_new();
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
+	struct archive image;
+	const uint8_t *data;
+	size_t size;
+
+	if (argc != 2 || source_map(argv[1], &data, &size) || archive_open(data, size, NULL, &arena, &image)) {
+		fputs("usage: manager-sites JDK/lib/modules\n", stderr);
+		return 2;
+	}
+	for (const struct archive_entry *entry = image.entries; entry < image.entries + image.n; entry++) {
+		const uint8_t *content;
+		struct classfile class;
+		char name[512], *suffix;
+
+		snprintf(name, sizeof(name), "%.*s", (int)entry->name_len, entry->name);
+		suffix = strrchr(name, '.');
+		if (!suffix || strcmp(suffix, ".class") != 0)
+			continue;
+		*suffix = '\0';
+		if (archive_read(&image, entry, inflater, &arena, &content) ||
+		    classfile_parse(content, entry->size, &arena, &class, NULL)) {
+			fprintf(stderr, "manager-sites: cannot read %s\n", name);
+			return 1;
+		}
+		class_print(name + 1, &class, &arena);
+	}
+	return 0;
+}
