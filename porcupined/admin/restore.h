@@ -62,6 +62,8 @@ int restore_account_is_pending(const struct admin *admin, const struct store_acc
 /* Whether restore_kept() is in charge of the property. */
 bool restore_key_is_kept(const char *key);
 bool restore_term_is_over(struct kept_term term);
+/* Whether the backup has deleted messages of the account. */
+bool restore_kept_exists(const struct store_saved_account *saved);
 /* After the account's mailboxes: adds the deleted messages and mailboxes that it kept, for undelete. */
 int restore_kept(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account);
 

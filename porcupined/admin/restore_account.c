@@ -416,8 +416,10 @@ static int target_restore(struct target *target)
 	if (target->kind == TARGET_ORIGINAL && !restore->address)
 		return target_resume_kept(target);
 	ret = restore_mail(restore, target->saved, &target->account, RESTORE_MISSING);
-	if (!ret && !restore->address)
-		ret = restore_kept(restore, target->saved, &target->account);
+	/* The address may have passed to another person, who must not undelete the former owner's mail. */
+	if (!ret && !restore->address && restore_kept_exists(target->saved))
+		restore_note(restore, "%s: the deleted mail of its former account is not restored",
+			     target->account.address);
 	if (ret || restore->mailbox)
 		return ret;
 	if (target->kind == TARGET_OTHER)

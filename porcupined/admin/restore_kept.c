@@ -226,6 +226,21 @@ static int row_compare(const void *a, const void *b)
 	return (y->message->entry.lsn > x->message->entry.lsn) - (y->message->entry.lsn < x->message->entry.lsn);
 }
 
+static bool message_is_of(const struct store_saved_message *message, const struct store_saved_account *saved,
+			  struct kept_label *label)
+{
+	return kept_label_parse(message->uidl, strlen(message->uidl), label) &&
+	       !id_compare(&label->account, &saved->account.id);
+}
+
+bool restore_kept_exists(const struct store_saved_account *saved)
+{
+	for (size_t i = 0; saved->kept && i < saved->kept->n_messages; i++)
+		if (message_is_of(&saved->kept->messages[i], saved, &(struct kept_label){ 0 }))
+			return true;
+	return false;
+}
+
 static int rows_collect(struct kept_copier *copier)
 {
 	const struct store_saved_account *saved = copier->saved;
@@ -233,9 +248,7 @@ static int rows_collect(struct kept_copier *copier)
 	for (size_t i = 0; saved->kept && i < saved->kept->n_messages; i++) {
 		struct kept_row row = { &saved->kept->messages[i], saved->kept->messages[i].entry.id };
 
-		if (!kept_label_parse(row.message->uidl, strlen(row.message->uidl), &row.label))
-			continue;
-		if (id_compare(&row.label.account, &saved->account.id))
+		if (!message_is_of(row.message, saved, &row.label))
 			continue;
 		row.label.account = copier->account->id;
 		if (restore_term_is_over(row.label.term))
