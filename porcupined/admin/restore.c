@@ -239,10 +239,10 @@ static int restore_run(struct restore *restore, struct backup_job *job, json_t *
 	if (!restore->address && !restore->mail_only && reader.has_settings)
 		restore_settings(restore, job);
 	ret = restore->address ? restore_one(restore) : restore_all(restore);
-	if (ret)
-		return restore_fail(restore, ret);
-	*result = restore_result(restore, job);
-	return 0;
+	if (!ret)
+		*result = restore_result(restore, job);
+	restore->set = NULL;
+	return ret ? restore_fail(restore, ret) : 0;
 }
 
 static int request_parse(struct restore *restore, json_t *request, char address[STORE_ADDRESS_MAX])
