@@ -14,6 +14,7 @@
 #include "porcupined/store/life.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/fixture.h"
+#include "tests/unit/store/stale.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -165,6 +166,17 @@ START_TEST(an_open_rebuilds)
 }
 END_TEST
 
+START_TEST(a_listing_misses_no_row)
+{
+	struct store_message *list;
+	size_t count;
+
+	stale_row_hide(f.store, INDEX_ENTRY, MESSAGES / 2);
+	ck_assert_int_eq(store_mailbox_list(f.store, &accounts->id, &list, &count), -EIO);
+	ck_assert_uint_eq(reports, 1);
+}
+END_TEST
+
 START_TEST(the_check_finds_unread_rows)
 {
 	address_damage();
@@ -241,6 +253,7 @@ int main(void)
 	tcase_set_timeout(t, 300);
 	tcase_add_loop_test(t, every_place, FLIP, STALE + 1);
 	tcase_add_test(t, an_open_rebuilds);
+	tcase_add_test(t, a_listing_misses_no_row);
 	tcase_add_test(t, the_check_finds_unread_rows);
 	tcase_add_test(t, the_check_follows_the_writer);
 	tcase_add_test(t, another_writer_is_noticed);
