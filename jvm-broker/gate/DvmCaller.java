@@ -15,6 +15,8 @@ final class DvmCaller extends DvmWalk {
 
 	private final boolean skipsLoaders;
 	private boolean passedHook, invoked;
+	/** The last frames were those of Class.forName(), which asks an application's loader on behalf of its caller. */
+	private boolean named;
 	private Class<?> caller;
 
 	private DvmCaller(boolean skipsLoaders) {
@@ -35,9 +37,18 @@ final class DvmCaller extends DvmWalk {
 		}
 		if (!DvmClasses.isJdk(type)) {
 			caller = type;
-			return false;
+			named = false;
+			return skipsLoaders && !invoked && ClassLoader.class.isAssignableFrom(type);
 		}
-		return invoked ? type == Method.class || type == Constructor.class : skipsLoaders && isLoading(type);
+		if (invoked)
+			return type == Method.class || type == Constructor.class;
+		if (skipsLoaders && isLoading(type)) {
+			named |= type == Class.class;
+			return true;
+		}
+		if (named)
+			caller = null;
+		return false;
 	}
 
 	private static boolean isLoading(Class<?> type) {

@@ -4,7 +4,7 @@ import java.lang.management.ThreadMXBean;
 
 /** Prints the CPU microseconds of System.getProperty() 50 frames deep, the least of five rounds. */
 public class Properties {
-	static final int DEPTH = 50, COUNT = 100_000;
+	static final int DEPTH = 50, COUNT = 40_000;
 
 	static double measure(int depth) {
 		if (depth > 3) // main(), this frame and Reader.read()
