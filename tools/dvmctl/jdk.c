@@ -298,6 +298,7 @@ static int job_compile_gate(struct job *job)
 				  "-XDignore.symbol.file",
 				  "-proc:none",
 				  "-Xlint:-removal,-deprecation", /* the gate keeps that API alive */
+				  "-XDsuppressNotes",
 				  job_join(job, "--patch-module=java.base=", directory),
 				  "-d",
 				  directory };
