@@ -69,7 +69,7 @@ __noinline int instruction_normalize(__u64 index)
 	return 0;
 }
 
-static long block_step(__u32 index, struct bytecode_load **context)
+static long block_step(__u32 index, struct bytecode_load *const *context)
 {
 	struct bytecode_load *load = *context;
 
@@ -110,7 +110,7 @@ int BPF_PROG(on_instructions, struct bpf_prog *program)
 	sha256_begin(&load->hash,
 		     (__u64)BPF_CORE_READ(program, aux, prog) + bpf_core_field_offset(struct bpf_prog, insnsi),
 		     BPF_CORE_READ(program, len) * INSTRUCTION_SIZE);
-	bpf_loop(load->hash.blocks, block_step, &(struct bytecode_load *){ load }, 0);
+	loop_with_context(load->hash.blocks, block_step, &(struct bytecode_load *){ load });
 	if (sha256_end(&load->hash, (__u32 *)load->key.digest))
 		load->program = (__u64)BPF_CORE_READ(program, aux);
 	return 0;

@@ -4,6 +4,7 @@
 #define OSNC_LSM_DEVICE_H
 
 #include "bpf/lsm/decision.h"
+#include "bpf/lsm/loop.h"
 #include "bpf/lsm/trial.h"
 
 #define DEVICE_BUCKETS 256    /* NETDEV_HASHENTRIES */
@@ -92,14 +93,14 @@ __noinline __u32 device_decide(__u64 net, __u32 index, __u32 operation)
 	request.state = *s;
 	barrier();
 	bpf_probe_read_kernel(&request.node, sizeof(request.node), bucket);
-	bpf_loop(DEVICE_CHAIN_MAX, device_search_step, &request, 0);
+	loop_with_state(DEVICE_CHAIN_MAX, device_search_step, &request);
 	if (request.name[0]) {
 		const __u32 sid = device_sid(&request);
 
 		return decide_function(&request.state, subject_get(), sid, operation, request.name);
 	}
 	request.verdict = decide(&request.state, subject_get(), OSNC_SID_DEVICE, operation);
-	bpf_loop(OSNC_DEVICE_ENTRIES_MAX, device_class_step, &request, 0);
+	loop_with_state(OSNC_DEVICE_ENTRIES_MAX, device_class_step, &request);
 	return request.verdict;
 }
 

@@ -7,6 +7,7 @@
 #include <bpf/bpf_core_read.h>
 #include <bpf/bpf_helpers.h>
 
+#include "bpf/lsm/loop.h"
 #include "kmod/include/uapi/linux/osnc_access.h"
 
 #define TEXT_LAST (OSNC_ACCESS_TEXT - 1) /* also the mask that shows the verifier the bound of an offset */
@@ -35,7 +36,7 @@ struct place {
 	char path[OSNC_ACCESS_TEXT];
 };
 
-/* The state of the loops is here, too: the verifier of Linux 6.1 takes the stack for unchanged by later rounds. */
+/* The state of the loops is here, too; see loop.h. */
 struct execution {
 	struct place place;
 	char cgroup[OSNC_ACCESS_TEXT];
@@ -66,7 +67,7 @@ static __always_inline __u32 dentry_sequence(const struct dentry *dentry)
 }
 
 /* Prepends one component, or crosses one mount point. bpf_d_path() would use the task's own mounts. */
-static long path_step(__u32 index, struct execution **context)
+static long path_step(__u32 index, struct execution *const *context)
 {
 	struct execution *execution = *context;
 	struct place *place = &execution->place;
@@ -116,7 +117,7 @@ static long path_step(__u32 index, struct execution **context)
 }
 
 /* Appends the name of one ancestor. A path that is too long is truncated, so that a pattern for its start matches. */
-static long cgroup_step(__u32 index, struct execution **context)
+static long cgroup_step(__u32 index, struct execution *const *context)
 {
 	struct execution *execution = *context;
 	const struct cgroup *ancestor;
@@ -150,7 +151,7 @@ static __always_inline void execution_read_cgroup(struct execution *execution, c
 	execution->cgroup[1] = '\0';
 	execution->cgroup_length = 0;
 	execution->ancestors = (__u64)cgroup + bpf_core_field_offset(struct cgroup, ancestors);
-	bpf_loop(BPF_CORE_READ(cgroup, level), cgroup_step, &(struct execution *){ execution }, 0);
+	loop_with_context(BPF_CORE_READ(cgroup, level), cgroup_step, &(struct execution *){ execution });
 }
 
 /* at_exec: the file is executed now. One that was deleted later, by an upgrade for example, keeps its path. */
@@ -176,7 +177,7 @@ static __always_inline void execution_read(struct execution *execution, const st
 	execution->mount = (__u64)mount;
 	execution->dentry = (__u64)dentry;
 	execution->complete = false;
-	bpf_loop(PATH_STEPS, path_step, &(struct execution *){ execution }, 0);
+	loop_with_context(PATH_STEPS, path_step, &(struct execution *){ execution });
 	if (!execution->complete)
 		place->start = TEXT_LAST;
 	execution_read_cgroup(execution, task);

@@ -7,6 +7,7 @@
 #define OSNC_LSM_FUNCTION_H
 
 #include "bpf/lsm/decision.h"
+#include "bpf/lsm/loop.h"
 #include "bpf/lsm/trial.h"
 
 #define AT_ONCE 8          /* instructions that are read together */
@@ -95,7 +96,7 @@ static __always_inline void helper_calls_scan(const struct bpf_prog *program)
 	if (!calls)
 		return;
 	__builtin_memset(calls, 0, offsetof(struct helper_calls, number));
-	bpf_loop(TEXT_MOST, helper_scan_step, &scan, 0);
+	loop_with_state(TEXT_MOST, helper_scan_step, &scan);
 	if (!scan.left)
 		calls->program = (__u64)BPF_CORE_READ(program, aux);
 }

@@ -8,6 +8,7 @@
 #include <bpf/bpf_helpers.h>
 #include <linux/elf.h>
 
+#include "bpf/lsm/loop.h"
 #include "kmod/include/uapi/linux/osnc_access.h"
 
 /* Must be in a map, like struct sha256. */
@@ -48,7 +49,7 @@ static __always_inline bool image_has_signature(const struct image *image)
 }
 
 /* Like the kernel, takes the first symbol table and the first allocated section of that name. */
-static long image_visit_section(__u32 index, struct image **context)
+static long image_visit_section(__u32 index, struct image *const *context)
 {
 	static const char wanted[] = ".gnu.linkonce.this_module";
 	struct image *image = *context;
@@ -85,7 +86,7 @@ static __always_inline bool image_parse(struct image *image, char name[OSNC_MODU
 	if (!image_read_section(image, header.e_shstrndx, &names))
 		return false;
 	image->section_names = names.sh_offset;
-	bpf_loop(header.e_shnum, image_visit_section, &(struct image *){ image }, 0);
+	loop_with_context(header.e_shnum, image_visit_section, &(struct image *){ image });
 	offset = image->this_module + bpf_core_field_offset(struct module, name);
 	return image->this_module && image->symbols && image->symbol_names && offset < image->size &&
 	       image->size - offset >= OSNC_MODULE_NAME_SIZE &&

@@ -122,7 +122,7 @@ static long helper_visit(__u32 index, struct inspection *i)
 	return 1;
 }
 
-static long helper_visit_unlisted(__u32 index, void *unused)
+static long helper_visit_unlisted(__u32 index, const struct inspection *unused)
 {
 	helper_decide(index, true);
 	return 0;
@@ -186,18 +186,18 @@ static __u32 inspect(const struct osnc_access_state *s, const struct bpf_prog *p
 		count(OSNC_ACCESS_COUNT_PENDING);
 		return s->permissive ? OSNC_ACCESS_PERMITTED : OSNC_ACCESS_PENDING;
 	}
-	bpf_loop(calls->count, helper_visit, &i, 0);
+	loop_with_state(calls->count, helper_visit, &i);
 	if (i.verdict == OSNC_ACCESS_ALLOWED)
-		bpf_loop(TEXT_MOST, read_text, &i, 0);
+		loop_with_state(TEXT_MOST, read_text, &i);
 	/* The symbol may belong to an allowed helper, so the records name the helpers that lack a permission. */
 	if (i.verdict == VERDICT_UNLISTED) {
-		bpf_loop(calls->count, helper_visit_unlisted, NULL, 0);
+		loop_with_context(calls->count, helper_visit_unlisted, &i);
 		return OSNC_ACCESS_REFUSED;
 	}
 	if (i.left && i.verdict == OSNC_ACCESS_ALLOWED)
 		return OSNC_ACCESS_REFUSED;
 	if (i.verdict == OSNC_ACCESS_ALLOWED)
-		bpf_loop(BPF_CORE_READ(aux, used_map_cnt), read_map, &i, 0);
+		loop_with_state(BPF_CORE_READ(aux, used_map_cnt), read_map, &i);
 	if (i.verdict == OSNC_ACCESS_ALLOWED)
 		read_target(&i, s, aux);
 	return i.verdict;

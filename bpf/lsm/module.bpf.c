@@ -219,7 +219,7 @@ __noinline __u32 import_decide(__u32 index)
 	return decide_function(&request->state, subject_get(), sid ? *sid : OSNC_SID_FUNCTION, OSNC_OP_IMPORT, name);
 }
 
-static long import_visit(__u32 index, struct module_request **context)
+static long import_visit(__u32 index, struct module_request *const *context)
 {
 	struct module_request *request = *context;
 	const __u32 verdict = import_decide(index);
@@ -265,7 +265,7 @@ __noinline __u32 load_decide(__u32 is_signed)
 		return verdict;
 	request->imports_done = 0;
 	request->imports_verdict = OSNC_ACCESS_REFUSED;
-	bpf_loop(request->image.n_symbols, import_visit, &(struct module_request *){ request }, 0);
+	loop_with_context(request->image.n_symbols, import_visit, &(struct module_request *){ request });
 	return request->imports_done == request->image.n_symbols ? verdict : request->imports_verdict;
 }
 

@@ -7,6 +7,8 @@
 #include <bpf/bpf_core_read.h>
 #include <bpf/bpf_helpers.h>
 
+#include "bpf/lsm/loop.h"
+
 #define STEPS 1024 /* messages and attributes that are looked at in one send */
 #define HEADER 16  /* of a message; also of struct ifinfomsg */
 #define INNER 8    /* attributes within IFLA_XDP that are looked at; the kernel knows of three to be set */
@@ -108,17 +110,10 @@ enum setting {
 /* Sets *@device to the index of the one device that the buffer can affect, or to 0. */
 static enum setting read_setting(struct sk_buff *buffer, __u32 *device)
 {
-	static const struct walk start = { 0 };
-	struct walk walk;
+	struct walk walk = { .at = (__u64)BPF_CORE_READ(buffer, data) };
 
-	/*
-	 * Linux 6.1 verifies only the first call of a callback, and removes the branches that it does not take. Zeros
-	 * that the verifier cannot see keep those of the later calls.
-	 */
-	bpf_probe_read_kernel(&walk, sizeof(walk), &start);
-	walk.at = (__u64)BPF_CORE_READ(buffer, data);
 	walk.end = walk.at + BPF_CORE_READ(buffer, len);
-	bpf_loop(STEPS, step, &walk, 0);
+	loop_with_state(STEPS, step, &walk);
 	*device = walk.done && !walk.vague ? walk.device : 0;
 	if (walk.foreign || !walk.done)
 		return SETS_ANY;

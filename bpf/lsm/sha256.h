@@ -7,10 +7,12 @@
 #include <bpf/bpf_endian.h>
 #include <bpf/bpf_helpers.h>
 
+#include "bpf/lsm/loop.h"
+
 #define SHA256_BLOCK 64
 #define SHA256_TRAILER 9 /* the least padding: a marker byte and the length */
 
-/* Must be in a map: the verifier of Linux 6.1 takes constants on the stack for unchanged by a loop's later rounds. */
+/* Must be in a map; see loop.h. */
 struct sha256 {
 	__u32 state[8];
 	union {
@@ -98,7 +100,7 @@ static __always_inline bool sha256_fill(struct sha256 *hash, __u32 index)
 	return true;
 }
 
-static inline long sha256_step(__u32 index, struct sha256 **context)
+static inline long sha256_step(__u32 index, struct sha256 *const *context)
 {
 	struct sha256 *hash = *context;
 
@@ -139,7 +141,7 @@ static __always_inline bool sha256_end(const struct sha256 *hash, __u32 digest[8
 static __always_inline bool sha256_digest(struct sha256 *hash, __u64 data, __u32 size, __u32 digest[8])
 {
 	sha256_begin(hash, data, size);
-	bpf_loop(hash->blocks, sha256_step, &(struct sha256 *){ hash }, 0);
+	loop_with_context(hash->blocks, sha256_step, &(struct sha256 *){ hash });
 	return sha256_end(hash, digest);
 }
 

@@ -17,7 +17,7 @@ struct waiting {
 	__u64 until;
 };
 
-static long look_again(__u32 i, struct waiting *w)
+static long look_again(__u32 i, const struct waiting *w)
 {
 	return label_take(w->subject) || bpf_ktime_get_ns() > w->until;
 }
@@ -29,7 +29,7 @@ static struct osnc_access_subject *patient_subject(const struct osnc_access_stat
 	if (subject && !subject->sid && bpf_ktime_get_ns() - s->beat < OSNC_ACCESS_BEAT_LATE) {
 		struct waiting waiting = { subject, bpf_ktime_get_ns() + PATIENCE };
 
-		bpf_loop(LOOKS, look_again, &waiting, 0);
+		loop_with_context(LOOKS, look_again, &waiting);
 	}
 	return subject;
 }

@@ -6,7 +6,9 @@ set -euo pipefail
 
 part_run() {
 	local way types='type uplink = device name="up?"|lo; type network = device;'
-	ip link add up0 type veth peer name uplift
+	ip link add up0 index 1000 type veth peer name uplift
+	# The search for up0 passes this device first, so it needs a second call of its callback.
+	ip link add decoy index 1256 type veth peer name decoy-end
 	activate "$types" 'allow system network : *;'
 	for way in link attach; do
 		expect "$way to a banned device" EPERM "$(/run/attempt $way up0)"
@@ -14,6 +16,11 @@ part_run() {
 	done
 	recorded 'verdict:refused*operation:attach,object:device name=up0,*device:up0'
 	expect 'a message without an index' EPERM "$(/run/attempt attach-named up0)"
+	activate 'type open = device name=a; type shut = device name=up0; type network = device;' 'allow system open, network : *;'
+	expect 'the same if the banned type is not the first' EPERM "$(/run/attempt attach-named up0)"
+	activate "$types" 'allow system uplink : *;'
+	expect 'an allowed device that is not first in its bucket' good "$(/run/attempt link up0)"
+	activate "$types" 'allow system network : *;'
 	policyctl revoke system 'device name=uplift' detach >/dev/null
 	expect 'a revoked device' EPERM "$(/run/attempt attach uplift)"
 
