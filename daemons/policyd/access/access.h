@@ -163,6 +163,24 @@ void access_matrix(const struct access_engine *engine, uint64_t since, uint32_t 
 		   struct osnc_access_vector *out);
 /* Sets the bits of the groups that hold the object; set has engine->words words. */
 void access_groups_find(const struct access_engine *engine, const struct policy_object *object, uint64_t *set);
+
+/* SIDs that each stand for all objects that the same groups hold. */
+struct access_classes {
+	struct access_engine *engine;
+	unsigned *sids, count;
+	uint64_t *groups; /* scratch */
+};
+
+/* For up to @capacity classes. Returns 0 or -ENOMEM. */
+int access_classes_init(struct access_classes *classes, struct access_engine *engine, unsigned capacity,
+			struct keel_arena *arena);
+/*
+ * Finds the SID of the object's class or, unless @may_share, of the object alone. Returns 1 if no earlier class has
+ * that SID, else 0; or -ENOSPC or -ENOMEM.
+ */
+int access_classes_label(struct access_classes *classes, const struct policy_object *object, bool may_share,
+			 unsigned *sid);
+
 /* False for an operation that the kernel does not check under this policy. */
 bool access_is_mediated(const struct access_engine *engine, unsigned class, unsigned operation);
 /* Whether their vectors are the same, with each source and each target. It may say no where they are. */

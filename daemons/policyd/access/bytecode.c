@@ -8,8 +8,7 @@
 struct compiler {
 	struct access_engine *engine;
 	struct access_module_table table; /* only counted while entries is NULL */
-	unsigned *shared, n_shared;       /* the SIDs that stand for several digests */
-	uint64_t *groups;                 /* scratch */
+	struct access_classes classes;
 };
 
 static bool digest_is_revoked(const struct access_engine *engine, const char *digest)
@@ -26,24 +25,10 @@ static bool digest_is_revoked(const struct access_engine *engine, const char *di
 static int compiler_label(struct compiler *compiler, const char *digest, unsigned *sid)
 {
 	const struct policy_object object = { ACCESS_BYTECODE, { digest } };
-	struct access_engine *engine = compiler->engine;
-	const bool may_share = !digest || !digest_is_revoked(engine, digest);
-	int ret;
+	const bool may_share = !digest || !digest_is_revoked(compiler->engine, digest);
+	const int ret = access_classes_label(&compiler->classes, &object, may_share, sid);
 
-	access_groups_find(engine, &object, compiler->groups);
-	for (unsigned i = 0; may_share && i < compiler->n_shared; i++) {
-		*sid = compiler->shared[i];
-		if (!memcmp(compiler->groups, engine->direct + (size_t)*sid * engine->words,
-			    engine->words * sizeof(uint64_t)))
-			return 0;
-	}
-	ret = access_label(engine->labels, &object, sid);
-	if (ret)
-		return ret;
-	access_engine_update(engine);
-	if (may_share)
-		compiler->shared[compiler->n_shared++] = *sid;
-	return 0;
+	return ret < 0 ? ret : 0;
 }
 
 /* digest NULL: those that are not listed. */
@@ -104,9 +89,7 @@ int access_bytecode_compile(struct access_engine *engine, struct keel_arena *are
 	if (compiler.table.count > OSNC_BYTECODE_DIGESTS_MAX + 1)
 		return -ENOSPC;
 	compiler.table.entries = keel_arena_zeroed(arena, compiler.table.count, sizeof(*compiler.table.entries));
-	compiler.shared = keel_arena_zeroed(arena, compiler.table.count, sizeof(*compiler.shared));
-	compiler.groups = keel_arena_zeroed(arena, engine->words, sizeof(*compiler.groups));
-	if (!compiler.table.entries || !compiler.shared || !compiler.groups)
+	if (!compiler.table.entries || access_classes_init(&compiler.classes, engine, compiler.table.count, arena))
 		return -ENOMEM;
 	ret = compiler_run(&compiler);
 	if (!ret)

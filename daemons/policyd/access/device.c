@@ -31,8 +31,8 @@ struct compiler {
 	unsigned n_tokens, words;
 	struct state *states;
 	unsigned n_states;
-	unsigned *shared, n_shared; /* the SIDs that stand for several names */
-	uint64_t *groups, *next;    /* scratch */
+	struct access_classes classes;
+	uint64_t *next; /* scratch */
 };
 
 typedef bool (*name_visitor)(const struct policy_value *value, bool is_revoked, void *arg);
@@ -220,23 +220,11 @@ static int compiler_add_steps(struct compiler *compiler, unsigned number)
 static int compiler_find_sid(struct compiler *compiler, const char *name, bool may_share, unsigned *sid)
 {
 	const struct policy_object object = { ACCESS_DEVICE, { name } };
-	struct access_engine *engine = compiler->engine;
+	const int ret = access_classes_label(&compiler->classes, &object, may_share, sid);
 	uint32_t *classes = &compiler->table.entries[0].value;
-	int ret;
 
-	access_groups_find(engine, &object, compiler->groups);
-	for (unsigned i = 0; may_share && i < compiler->n_shared; i++) {
-		*sid = compiler->shared[i];
-		if (!memcmp(compiler->groups, engine->direct + (size_t)*sid * engine->words,
-			    engine->words * sizeof(uint64_t)))
-			return 0;
-	}
-	ret = access_label(engine->labels, &object, sid);
-	if (ret)
+	if (ret <= 0)
 		return ret;
-	access_engine_update(engine);
-	if (may_share)
-		compiler->shared[compiler->n_shared++] = *sid;
 	return compiler_add_entry(compiler, OSNC_DEVICE_KEY_CLASS, (struct osnc_device_step){ (*classes)++, 0 }, *sid);
 }
 
@@ -267,12 +255,10 @@ static int compiler_init(struct compiler *compiler)
 	compiler->table.entries = keel_arena_zeroed(arena, OSNC_DEVICE_ENTRIES_MAX, sizeof(*compiler->table.entries));
 	compiler->tokens = keel_arena_zeroed(arena, TOKENS_MAX, sizeof(*compiler->tokens));
 	compiler->states = keel_arena_zeroed(arena, STATES_MAX, sizeof(*compiler->states));
-	compiler->shared = keel_arena_zeroed(arena, STATES_MAX, sizeof(*compiler->shared));
-	compiler->groups = keel_arena_zeroed(arena, compiler->engine->words, sizeof(*compiler->groups));
 	compiler->next = keel_arena_zeroed(arena, TOKENS_MAX / BITS + 1, sizeof(*compiler->next));
 	if (!compiler->table.entries || !compiler->tokens || !compiler->states)
 		return -ENOMEM;
-	if (!compiler->shared || !compiler->groups || !compiler->next)
+	if (!compiler->next || access_classes_init(&compiler->classes, compiler->engine, STATES_MAX, arena))
 		return -ENOMEM;
 	if (names_visit(compiler->engine, compiler_add_pattern, compiler))
 		return -ENOSPC;
