@@ -24,10 +24,11 @@ struct spine_flow {
 	__u16 port;
 	__u8 version;
 	__u8 protocol;
-	__u8 is_cut; /* IPv6 extension headers push the protocol or the ports out of the frame */
+	__u8 is_cut; /* extension headers push the protocol or the ports out of the frame */
+	__u8 has_ah;
 };
 
-/* Reads a frame of @size bytes, past up to two VLAN tags and all IPv6 extension headers. */
+/* Reads a frame of @size bytes, past all VLAN tags, IPv6 extension headers and authentication headers. */
 void spine_flow_parse(struct spine_flow *flow, const __u8 *frame, __u32 size, enum spine_side side);
 
 int spine_matches_accept(const struct spine_matches *matches, const struct spine_flow *flow);

@@ -11,11 +11,12 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define MACS "020000000001020000000002"
-#define IPV4(first, fragment, protocol) "0800" first "0000200000" fragment "40" protocol "0000c0000201c0000282"
+#define IPV4(first, fragment, protocol) "0800" first "0001000000" fragment "40" protocol "0000c0000201c0000282"
 #define IPV6(next) "86dd600000000100" next "4020010db800000000000000000000000120010db8000100000000000000000002"
 #define PORTS "04d20035" /* 1234 to 53 */
 #define UDP4 MACS IPV4("45", "0000", "11") PORTS
 #define OPTIONS(next) next "00000000000000"
+#define AH(next) next "0400000000010000000001" "000000000000000000000000"
 #define OPTIONS_4 OPTIONS("3c") OPTIONS("3c") OPTIONS("3c") OPTIONS("3c")
 
 /* clang-format off */
@@ -43,7 +44,14 @@ static const struct {
 	{ "port 53", MACS IPV4("45", "0001", "11") PORTS, SPINE_DESTINATION, 0 },
 	{ "udp", MACS IPV4("45", "0001", "11") PORTS, SPINE_DESTINATION, 1 },
 	{ "port 53", MACS "88a8000581000006" IPV4("45", "0000", "06") PORTS, SPINE_DESTINATION, 1 },
-	{ "ip", MACS "810000048100000581000006" IPV4("45", "0000", "06") PORTS, SPINE_DESTINATION, 0 },
+	{ "ip", MACS "810000048100000581000006" IPV4("45", "0000", "06") PORTS, SPINE_DESTINATION, 1 },
+	{ "udp port 53", MACS IPV4("45", "0000", "33") AH("11") PORTS, SPINE_DESTINATION, 1 },
+	{ "proto 51", MACS IPV4("45", "0000", "33") AH("11") PORTS, SPINE_DESTINATION, 1 },
+	{ "proto 51", MACS IPV4("45", "0001", "33") PORTS, SPINE_DESTINATION, 1 },
+	{ "proto 60", MACS IPV4("45", "0000", "3c") OPTIONS("11") PORTS, SPINE_DESTINATION, 1 },
+	{ "udp port 53", MACS IPV6("3c") OPTIONS("33") AH("3c") OPTIONS("11") PORTS, SPINE_DESTINATION, 1 },
+	{ "proto 51", MACS IPV6("33") AH("11") PORTS, SPINE_DESTINATION, 1 },
+	{ "tcp, port 54", MACS IPV6("33") AH("11") PORTS, SPINE_DESTINATION, 0 },
 	{ "udp dst 2001:db8:1::/48 port 53", MACS IPV6("11") PORTS, SPINE_DESTINATION, 1 },
 	{ "dst 2001:db8:1::/48", MACS IPV6("11") PORTS, SPINE_SOURCE, 0 },
 	{ "udp port 53", MACS IPV6("00") "2c01000000000000" "0000000000000000" "11ff000100000000" PORTS, SPINE_DESTINATION, 1 },
@@ -145,6 +153,33 @@ START_TEST(ports_behind_the_payload_do_not_count)
 }
 END_TEST
 
+START_TEST(ports_behind_an_ipv4_packet_do_not_count)
+{
+	static const uint8_t frame[14 + 20 + 16 + 4] = {
+		[12] = 0x08, 0x00, 0x45, [14 + 3] = 28, [14 + 9] = 51, [14 + 20] = 17, 2, [14 + 36 + 3] = 54,
+	};
+	const struct spine_matches port = { 1, { { .port_min = 53, .port_max = 53 } } };
+	struct spine_flow flow;
+
+	spine_flow_parse(&flow, frame, sizeof(frame), SPINE_DESTINATION);
+	ck_assert(spine_matches_may_accept(&port, &flow));
+}
+END_TEST
+
+START_TEST(a_filter_sees_a_later_fragment_of_unknown_protocol)
+{
+	static const uint8_t frame[14 + 40 + 8 + 8] = {
+		[12] = 0x86, 0xdd, 0x60, [14 + 6] = 44, [14 + 40] = 60, [14 + 43] = 8,
+	};
+	const struct spine_matches udp = { 1, { { .protocol = 17 } } };
+	struct spine_flow flow;
+
+	spine_flow_parse(&flow, frame, sizeof(frame), SPINE_DESTINATION);
+	ck_assert(spine_matches_may_accept(&udp, &flow));
+	ck_assert(!spine_matches_accept(&udp, &flow));
+}
+END_TEST
+
 START_TEST(a_text_is_read_or_refused)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer out = { 0 };
@@ -185,6 +220,8 @@ int main(void)
 	tcase_add_loop_test(tc, a_text_is_read_or_refused, 0, KEEL_COUNT(texts));
 	tcase_add_test(tc, a_filter_sees_a_cut_chain);
 	tcase_add_test(tc, ports_behind_the_payload_do_not_count);
+	tcase_add_test(tc, ports_behind_an_ipv4_packet_do_not_count);
+	tcase_add_test(tc, a_filter_sees_a_later_fragment_of_unknown_protocol);
 	tcase_add_test(tc, the_kernel_refuses_a_malformed_class);
 	return suite_run("spine_match", tc);
 }
