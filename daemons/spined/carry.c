@@ -215,10 +215,8 @@ static int carry_plan(struct bpf_object *object, const struct object_order *orde
 	}
 	if (!map_has_entries(old))
 		return 0;
-	if (!map) {
-		answer->dropped |= 1ull << index;
-		return 0;
-	}
+	if (!map)
+		return carry_give_up(order, index, "the new object has no map of this name", answer, error);
 	if (is_ambiguous)
 		return carry_give_up(order, index, "its whole name is not known, and several maps begin like this",
 				     answer, error);
