@@ -127,7 +127,7 @@ def policy_show(site):
 	refusal_verify(site, "a second extension of the tenant is refused",
 		       "as_tenant spinectl install spine0 /usr/local/lib/guessers.bpf.o --name second", 'name="second"')
 	refusal_verify(site, "other code under the admitted name is refused",
-		       "as_tenant spinectl replace spine0 guessers /usr/lib/spine/counter.bpf.o", "load bytecode")
+		       "as_tenant spinectl replace -D spine0 guessers /usr/lib/spine/counter.bpf.o", "load bytecode")
 	replaced = site.router("as_tenant spinectl replace spine0 guessers /usr/local/lib/guessers.bpf.o")
 	verify("the admitted code loads again", "1 map kept" in replaced, replaced)
 
