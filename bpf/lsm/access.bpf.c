@@ -298,6 +298,12 @@ static void forget(__u64 object)
 	bpf_map_delete_elem(&makers, &object);
 }
 
+static void program_forget(__u64 aux)
+{
+	forget(aux);
+	bpf_map_delete_elem(&helpers, &aux);
+}
+
 SEC("?lsm/bpf_map_free")
 void BPF_PROG(on_map_free, struct bpf_map *map)
 {
@@ -313,13 +319,13 @@ void BPF_PROG(on_map_free_6_1, struct bpf_map *map)
 SEC("?lsm/bpf_prog_free")
 void BPF_PROG(on_program_free, struct bpf_prog *program)
 {
-	forget((__u64)program->aux);
+	program_forget((__u64)program->aux);
 }
 
 SEC("?lsm/bpf_prog_free_security")
 void BPF_PROG(on_program_free_6_1, struct bpf_prog_aux *aux)
 {
-	forget((__u64)aux);
+	program_forget((__u64)aux);
 }
 
 /* A descriptor for a map is about to be given out. */
@@ -564,11 +570,12 @@ int BPF_PROG(on_netlink, struct sock *socket, struct sk_buff *buffer)
 
 /* ---- the way in ------------------------------------------------------------------------------------------ */
 
-/* Pinned for spine.ko, which takes its two maps when it is loaded; never run. */
+/* Pinned for spine.ko, which takes its maps when it is loaded; never run. */
 SEC("socket")
 int door(struct __sk_buff *packet)
 {
-	const __u32 first = 0;
+	const __u64 first = 0;
 
-	return bpf_map_lookup_elem(&state, &first) && bpf_map_lookup_elem(&vectors, &first);
+	return bpf_map_lookup_elem(&state, &first) && bpf_map_lookup_elem(&vectors, &first) &&
+	       bpf_map_lookup_elem(&helpers, &first);
 }

@@ -12,7 +12,6 @@
 
 #define AT_ONCE 8          /* instructions that are read together */
 #define TEXT_MOST 524288   /* times that: the verifier takes no longer texts by far */
-#define HELPER_SLOTS 256   /* a power of two above OSNC_HELPER_COUNT */
 #define HELPER_POISON 1024 /* libbpf writes numbers above it into calls that must turn out to be dead code */
 #define DECIDED_SLOTS 32
 
@@ -30,8 +29,8 @@ struct helper_calls {
 	__u32 count;
 	__u32 has_unlisted;
 	__u16 decided[DECIDED_SLOTS]; /* recent SIDs of helpers, so that a symbol of the same name is not recorded too */
-	__u8 is_called[HELPER_SLOTS];
-	__u8 number[HELPER_SLOTS];
+	struct osnc_access_helpers set;
+	__u8 number[OSNC_HELPER_SLOTS];
 };
 
 struct {
@@ -40,6 +39,15 @@ struct {
 	__type(key, int);
 	__type(value, struct helper_calls);
 } helper_calls SEC(".maps");
+
+/* For spine.ko; an entry ends with its program. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, SLOTS);
+	__type(key, __u64);
+	__type(value, struct osnc_access_helpers);
+} helpers SEC(".maps");
 
 static __always_inline struct helper_calls *helper_calls_get(__u64 flags)
 {
@@ -58,11 +66,11 @@ __noinline int helper_calls_add(__u32 immediate)
 	__u64 number = immediate < OSNC_HELPER_COUNT ? immediate : 0;
 
 	barrier_var(number);
-	number %= HELPER_SLOTS;
-	if (!calls || immediate > HELPER_POISON || calls->is_called[number])
+	number %= OSNC_HELPER_SLOTS;
+	if (!calls || immediate > HELPER_POISON || calls->set.is_called[number])
 		return 0;
-	calls->is_called[number] = true;
-	calls->number[calls->count++ % HELPER_SLOTS] = number;
+	calls->set.is_called[number] = true;
+	calls->number[calls->count++ % OSNC_HELPER_SLOTS] = number;
 	return 0;
 }
 
@@ -92,13 +100,17 @@ static __always_inline void helper_calls_scan(const struct bpf_prog *program)
 {
 	struct helper_calls *calls = helper_calls_get(BPF_LOCAL_STORAGE_GET_F_CREATE);
 	struct helper_scan scan = { program_text(program), BPF_CORE_READ(program, len) };
+	const __u64 aux = (__u64)BPF_CORE_READ(program, aux);
 
 	if (!calls)
 		return;
 	__builtin_memset(calls, 0, offsetof(struct helper_calls, number));
 	loop_with_state(TEXT_MOST, helper_scan_step, &scan);
-	if (!scan.left)
-		calls->program = (__u64)BPF_CORE_READ(program, aux);
+	if (scan.left)
+		return;
+	if (BPF_CORE_READ(program, type) == BPF_PROG_TYPE_XDP && bpf_map_update_elem(&helpers, &aux, &calls->set, BPF_ANY))
+		return;
+	calls->program = aux;
 }
 
 static __always_inline __u32 function_sid(const struct osnc_access_subject *subject, const char *name)
@@ -154,7 +166,7 @@ __noinline __u32 helper_decide(__u32 index, __u32 is_second_pass)
 
 	if (!s || !calls)
 		return OSNC_ACCESS_REFUSED;
-	number = calls->number[index % HELPER_SLOTS];
+	number = calls->number[index % OSNC_HELPER_SLOTS];
 	barrier_var(number);
 	if (number >= OSNC_HELPER_COUNT)
 		return OSNC_ACCESS_REFUSED;

@@ -122,6 +122,8 @@ __noinline __u32 request_label(void)
 
 	if (!request)
 		return OSNC_SID_UNLABELLED;
+	if (subject_is_on_trial(subject_get()))
+		return OSNC_TRIAL_NAMED;
 	key.copy = request->state.copy;
 	__builtin_memcpy(key.name, request->facts.name, sizeof(key.name));
 	found = bpf_map_lookup_elem(&modules, &key);
@@ -203,6 +205,14 @@ __noinline __u32 request_decide(__u32 target, __u32 operation)
 	return verdict;
 }
 
+/* The SID in a table's entry, or @absent without one. */
+static __always_inline __u32 target_get(const __u32 *entry, __u32 absent)
+{
+	if (subject_is_on_trial(subject_get()))
+		return OSNC_TRIAL_NAMED;
+	return entry ? *entry : absent;
+}
+
 __noinline __u32 import_decide(__u32 index)
 {
 	const struct module_request *request = request_get(0);
@@ -216,7 +226,7 @@ __noinline __u32 import_decide(__u32 index)
 	if (found <= 0)
 		return found ? OSNC_ACCESS_REFUSED : OSNC_ACCESS_ALLOWED;
 	sid = bpf_map_lookup_elem(&functions, name);
-	return decide_function(&request->state, subject_get(), sid ? *sid : OSNC_SID_FUNCTION, OSNC_OP_IMPORT, name);
+	return decide_function(&request->state, subject_get(), target_get(sid, OSNC_SID_FUNCTION), OSNC_OP_IMPORT, name);
 }
 
 static long import_visit(__u32 index, struct module_request *const *context)
@@ -261,7 +271,10 @@ __noinline __u32 load_decide(__u32 is_signed)
 	request->stage = is_signed ? REQUEST_SIGNED : REQUEST_UNSIGNED;
 	verdict = request_decide(request->facts.name[0] ? request_label() : OSNC_SID_UNLABELLED,
 				 autoload ? OSNC_OP_AUTOLOAD : OSNC_OP_LOAD_MODULE);
-	if (verdict_refuses(verdict) || is_signed || !request->checks_imports)
+	if (verdict_refuses(verdict))
+		return verdict;
+	/* The self-test's image has a signature, as the kernel would log the rejection of any other. */
+	if ((is_signed || !request->checks_imports) && !subject_is_on_trial(subject_get()))
 		return verdict;
 	request->imports_done = 0;
 	request->imports_verdict = OSNC_ACCESS_REFUSED;
@@ -378,7 +391,7 @@ int BPF_PROG(on_module_capable, void *credentials, void *namespace, int capabili
 	BEGIN_OR_RETURN(request);
 	__builtin_memset(&request->facts, 0, sizeof(request->facts));
 	sid = table_get(request->state.copy, OSNC_MODULE_KEY_UNLOAD);
-	ANSWER(request_decide(sid ? *sid : OSNC_SID_UNLABELLED, OSNC_OP_UNLOAD_MODULE));
+	ANSWER(request_decide(target_get(sid, OSNC_SID_UNLABELLED), OSNC_OP_UNLOAD_MODULE));
 	return 0;
 }
 

@@ -77,6 +77,9 @@ static void run_load(struct keel_control_call *call, json_t *request, void *arg)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	const int ret = manager_load(m, path ? path : m->settings->policy, MANAGER_COMMAND, &error);
 
+	if (!ret && m->enforcement && !selftest_has_passed(m))
+		json_array_append_new(m->book->warnings,
+				      json_string("the policy is not fully enforced; policyctl status has the cause"));
 	if (ret)
 		keel_control_fail(call, "%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
 	else

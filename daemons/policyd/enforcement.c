@@ -23,6 +23,7 @@
 #include "bpf/lsm/access.skel.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
 #define LIBBPF_TEXT_MAX 700
@@ -129,6 +130,15 @@ static void choose(struct access *programs)
 	}
 }
 
+/* That mode withholds the helpers that read kernel memory. */
+static bool lockdown_is_confidential(void)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer modes = { 0 };
+
+	return !keel_disk_read(AT_FDCWD, "/sys/kernel/security/lockdown", &modes) &&
+	       strstr(keel_buffer_text(&modes), "[confidentiality]");
+}
+
 static int load(struct enforcement *e, const char *pins, unsigned sids, struct keel_buffer *error)
 {
 	struct bpf_map *map;
@@ -160,6 +170,11 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 			return fail(error, path, ret);
 	}
 	ret = access__load(e->programs);
+	if (ret && lockdown_is_confidential()) {
+		keel_buffer_puts(error, "cannot load the LSM programs: lockdown=confidentiality forbids them to read "
+					"kernel memory; boot with lockdown=integrity");
+		return ret;
+	}
 	if (ret) {
 		keel_buffer_printf(error, "cannot load the LSM programs: %s; log_level debug shows why",
 				   strerror(-ret));
@@ -448,6 +463,11 @@ int enforcement_state_fd(const struct enforcement *e)
 int enforcement_vectors_fd(const struct enforcement *e)
 {
 	return bpf_map__fd(e->programs->maps.vectors);
+}
+
+int enforcement_helpers_fd(const struct enforcement *e)
+{
+	return bpf_map__fd(e->programs->maps.helpers);
 }
 
 int enforcement_fd(const struct enforcement *e)

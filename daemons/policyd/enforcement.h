@@ -88,9 +88,10 @@ bool enforcement_count_repeat(struct enforcement *e, const struct osnc_access_re
 /* Reports the counts and forgets the decisions. Returns 0 or -errno. */
 int enforcement_flush_repeats(struct enforcement *e);
 
-/* Descriptors of the maps "state" and "vectors", borrowed. */
+/* Descriptors of the maps "state", "vectors" and "helpers", borrowed. */
 int enforcement_state_fd(const struct enforcement *e);
 int enforcement_vectors_fd(const struct enforcement *e);
+int enforcement_helpers_fd(const struct enforcement *e);
 
 /* Readable when there are records. */
 int enforcement_fd(const struct enforcement *e);

@@ -125,6 +125,7 @@ static int manager_activate(struct manager *m, const struct book_source *source,
 				  (json_int_t)(m->enforcement ? enforcement_generation(m->enforcement) : 0)));
 	keel_log(KEEL_LOG_NOTICE, "policy loaded", "file", book->path, "rules", KEEL_N(book->policy->n_rules), NULL);
 	book_log_warnings(book);
+	selftest_follow_policy(m);
 	if (m->preloaded)
 		preloaded_check(m->preloaded);
 	return 0;
@@ -268,6 +269,7 @@ static void on_questions(evutil_socket_t fd, short what, void *arg)
 	struct manager *m = arg;
 
 	spine_read(m->spine);
+	selftest_follow_spine(m);
 }
 
 static void on_beat(evutil_socket_t fd, short what, void *arg)
@@ -279,6 +281,7 @@ static void on_beat(evutil_socket_t fd, short what, void *arg)
 	reclaim_if_scarce(m, true);
 	if (m->spine)
 		spine_beat(m->spine);
+	selftest_follow_spine(m);
 	if (m->audit_error && !m->audit)
 		record_try_start(m);
 	record_follow_file(m);
@@ -344,16 +347,16 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 		return -ENOMEM;
 	if (m->enforcement) {
 		processes_label(m);
-		selftest_run(m);
 		m->records = event_new(base, enforcement_fd(m->enforcement), EV_READ | EV_PERSIST, on_records, m);
 		if (!m->records || event_add(m->records, NULL))
 			return -ENOMEM;
-		ret = spine_open(enforcement_state_fd(m->enforcement), enforcement_vectors_fd(m->enforcement), &modules,
+		ret = spine_open(enforcement_state_fd(m->enforcement), enforcement_vectors_fd(m->enforcement), enforcement_helpers_fd(m->enforcement), &modules,
 				 &m->spine);
 		if (ret)
 			return ret;
 		/* before the control socket opens, so that the first revocation finds every extension labelled */
 		spine_sync(m->spine);
+		selftest_run(m);
 		m->questions = event_new(base, spine_fd(m->spine), EV_READ | EV_PERSIST, on_questions, m);
 		if (!m->questions || event_add(m->questions, NULL))
 			return -ENOMEM;

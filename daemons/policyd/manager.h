@@ -11,6 +11,7 @@
 #include "daemons/policyd/rebuild.h"
 #include "daemons/policyd/settings.h"
 #include "daemons/policyd/spine.h"
+#include "daemons/policyd/trial.h"
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/metric.h"
 #include "tools/lib/keel/service.h"
@@ -61,6 +62,8 @@ struct manager {
 	struct preloaded *preloaded;    /* NULL: as enforcement, and during the start */
 	struct rebuild_watch *rebuilds; /* NULL until a policy has signers */
 	json_t *selftest;               /* the last result of trial_run(); NULL: as enforcement */
+	struct trial_scope tried;       /* of selftest */
+	int tried_spine;                /* spine_instance() of selftest */
 	struct event *records, *beat, *questions;
 	unsigned requests;       /* for labels, and policy loads, since SIDs were last reclaimed */
 	unsigned since;          /* seconds since the last checkpoint */
@@ -172,6 +175,9 @@ void reclaim_if_scarce(struct manager *m, bool eager);
 /* selftest.c */
 /* Tries the enforcement, which must exist, and reports the result. */
 void selftest_run(struct manager *m);
+/* These do so again if the kinds have changed, after a load of a policy or of spine.ko. Rules make no difference. */
+void selftest_follow_policy(struct manager *m);
+void selftest_follow_spine(struct manager *m);
 bool selftest_has_passed(const struct manager *m);
 /* Adds the members enforced, unenforced and, after a failure, remedy. */
 void selftest_describe(const struct manager *m, json_t *answer);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reports the results of trial.c in the log, the unit's state, a metric and the status. */
+#include <linux/capability.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 
 #include "daemons/policyd/manager.h"
-#include "daemons/policyd/trial.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -12,7 +13,7 @@
 #define REMEDY_SIZE (LSM_LIST_SIZE + 128)
 
 /* The kernel attaches LSM programs even if it never calls them. The daemon stays, as spine.ko enforces all the same. */
-static void remedy_find(char remedy[REMEDY_SIZE])
+static void remedy_find(const struct manager *m, char remedy[REMEDY_SIZE])
 {
 	FILE *file = fopen("/sys/kernel/security/lsm", "re");
 	char active[LSM_LIST_SIZE] = "", padded[LSM_LIST_SIZE + 2];
@@ -28,6 +29,8 @@ static void remedy_find(char remedy[REMEDY_SIZE])
 	else if (!strstr(padded, ",bpf,"))
 		snprintf(remedy, REMEDY_SIZE,
 			 "the BPF LSM is not active; add lsm=%s,bpf to the kernel command line and reboot", active);
+	else if (m->tried.modules && !prctl(PR_CAPBSET_READ, CAP_SYS_MODULE))
+		snprintf(remedy, REMEDY_SIZE, "give policyd CAP_SYS_MODULE and @module, as the shipped unit does");
 	else
 		snprintf(remedy, REMEDY_SIZE, "restart policyd; if that does not help, boot another kernel");
 }
@@ -43,15 +46,12 @@ static size_t selftest_count_failures(const struct manager *m)
 	return failures;
 }
 
-void selftest_run(struct manager *m)
+static void selftest_report(const struct manager *m)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer failed = { 0 };
-	const bool mediates_bytecode = m->book && m->book->digests.count;
 	const char *kind;
 	json_t *result;
 
-	json_decref(m->selftest);
-	m->selftest = trial_run(m->enforcement, mediates_bytecode ? m->book->digests.entries[0].value : 0);
 	json_object_foreach(m->selftest, kind, result) {
 		if (json_is_null(result))
 			continue;
@@ -62,12 +62,52 @@ void selftest_run(struct manager *m)
 	if (failed.len) {
 		char remedy[REMEDY_SIZE];
 
-		remedy_find(remedy);
+		remedy_find(m, remedy);
 		keel_log(KEEL_LOG_ERROR, "the policy is not fully enforced", "remedy", remedy, NULL);
 		keel_service_status(m->service, "not enforcing:%s; %s", keel_buffer_text(&failed), remedy);
 	} else {
 		keel_service_status(m->service, "self-test passed");
 	}
+}
+
+static struct trial_scope selftest_find_scope(const struct manager *m)
+{
+	struct trial_scope scope = { 0 };
+
+	if (m->book && m->book->digests.count)
+		scope.bytecode = m->book->digests.entries[0].value;
+	scope.modules = m->book && m->book->modules.count && trial_modules_are_enabled();
+	return scope;
+}
+
+static void selftest_run_spine(struct manager *m)
+{
+	m->tried_spine = spine_instance(m->spine);
+	trial_spine_run(m->spine, m->selftest);
+	selftest_report(m);
+}
+
+void selftest_run(struct manager *m)
+{
+	m->tried = selftest_find_scope(m);
+	json_decref(m->selftest);
+	m->selftest = trial_run(m->enforcement, m->spine, &m->tried);
+	selftest_run_spine(m);
+}
+
+void selftest_follow_policy(struct manager *m)
+{
+	const struct trial_scope scope = selftest_find_scope(m);
+	const bool has_changed = !scope.bytecode != !m->tried.bytecode || scope.modules != m->tried.modules;
+
+	if (m->selftest && has_changed)
+		selftest_run(m);
+}
+
+void selftest_follow_spine(struct manager *m)
+{
+	if (m->selftest && spine_instance(m->spine) != m->tried_spine)
+		selftest_run_spine(m);
 }
 
 bool selftest_has_passed(const struct manager *m)
@@ -89,7 +129,7 @@ void selftest_describe(const struct manager *m, json_t *answer)
 	if (json_object_size(unenforced)) {
 		char remedy[REMEDY_SIZE];
 
-		remedy_find(remedy);
+		remedy_find(m, remedy);
 		json_object_set_new(answer, "remedy", json_string(remedy));
 	}
 	json_object_set_new(answer, "enforced", enforced);

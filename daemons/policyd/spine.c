@@ -23,7 +23,7 @@ struct spine {
 	struct nl_sock *socket;
 	int family;     /* its number while the module is there; 0: it is not */
 	bool connected; /* the module has the matrix */
-	int state, vectors;
+	int state, vectors, helpers;
 	unsigned lost;
 	unsigned answered; /* label requests so far */
 	struct spine_face face;
@@ -113,8 +113,8 @@ static int on_error(struct sockaddr_nl *from, struct nlmsgerr *error, void *arg)
 {
 	static struct keel_log_limit limit = { .burst = 3, .interval = 60 };
 
-	/* -ENOENT: who asked has given up, and was refused */
-	if (error->error && error->error != -ENOENT)
+	/* -ENOENT: who asked has given up, and was refused. -EOPNOTSUPP: an older module takes no helpers. */
+	if (error->error && error->error != -ENOENT && error->error != -EOPNOTSUPP)
 		keel_log_limited(&limit, KEEL_LOG_ERROR, "spine.ko refused the policy", "why", strerror(-error->error),
 				 NULL);
 	return NL_SKIP;
@@ -130,7 +130,7 @@ static void socket_enlarge(struct nl_sock *socket)
 			 strerror(errno), NULL);
 }
 
-int spine_open(int state, int vectors, const struct spine_face *face, struct spine **out)
+int spine_open(int state, int vectors, int helpers, const struct spine_face *face, struct spine **out)
 {
 	struct spine *s = calloc(1, sizeof(*s));
 	int group;
@@ -140,6 +140,7 @@ int spine_open(int state, int vectors, const struct spine_face *face, struct spi
 	s->face = *face;
 	s->state = state;
 	s->vectors = vectors;
+	s->helpers = helpers;
 	s->socket = nl_socket_alloc();
 	if (!s->socket || genl_connect(s->socket)) {
 		spine_close(&s);
@@ -187,35 +188,75 @@ static int find_family(void)
 void spine_beat(struct spine *s)
 {
 	static const int attributes[] = { OSNC_ACCESS_ATTR_STATE, OSNC_ACCESS_ATTR_VECTORS };
+	static const int helper_attributes[] = { OSNC_ACCESS_ATTR_STATE, OSNC_ACCESS_ATTR_HELPERS };
 	const uint32_t values[] = { (uint32_t)s->state, (uint32_t)s->vectors };
+	const uint32_t helper_values[] = { (uint32_t)s->state, (uint32_t)s->helpers };
 
 	s->family = find_family();
 	s->connected &= s->family != 0;
-	if (s->family)
-		send_message(s, OSNC_ACCESS_CMD_CONNECT, NLM_F_ACK, values, attributes, KEEL_COUNT(attributes));
+	if (!s->family)
+		return;
+	send_message(s, OSNC_ACCESS_CMD_CONNECT, NLM_F_ACK, values, attributes, KEEL_COUNT(attributes));
+	send_message(s, OSNC_ACCESS_CMD_HELPERS, 0, helper_values, helper_attributes, KEEL_COUNT(helper_attributes));
+}
+
+static int on_request_error(struct sockaddr_nl *from, struct nlmsgerr *error, void *arg)
+{
+	int *result = arg;
+
+	*result = error->error;
+	return NL_STOP;
+}
+
+static bool message_put_trial(struct nl_msg *message, const struct spine_trial *trial)
+{
+	if (!trial->name)
+		return !nla_put_u32(message, OSNC_ACCESS_ATTR_SID, trial->sid);
+	return !nla_put_u32(message, OSNC_ACCESS_ATTR_PROGRAM, (uint32_t)trial->program) &&
+	       !nla_put_string(message, OSNC_ACCESS_ATTR_NAME, trial->name);
+}
+
+/* Waits for the module's answer, on a socket of its own. Returns 0 or -errno. */
+static int request_run(const struct spine *s, int family, uint8_t command, const struct spine_trial *trial)
+{
+	struct nl_sock *socket = nl_socket_alloc();
+	struct nl_msg *message = nlmsg_alloc();
+	int result = -EIO;
+	bool is_ready = socket && message && !genl_connect(socket);
+
+	if (is_ready)
+		is_ready = genlmsg_put(message, NL_AUTO_PORT, NL_AUTO_SEQ, family, 0, 0, command,
+				       OSNC_ACCESS_FAMILY_VERSION) &&
+			   !nla_put_u32(message, OSNC_ACCESS_ATTR_STATE, (uint32_t)s->state);
+	if (is_ready && trial)
+		is_ready = message_put_trial(message, trial);
+	if (is_ready) {
+		nl_socket_modify_err_cb(socket, NL_CB_CUSTOM, on_request_error, &result);
+		if (nl_send_auto(socket, message) > 0 && nl_wait_for_ack(socket) >= 0)
+			result = 0;
+	}
+	nlmsg_free(message);
+	nl_socket_free(socket);
+	return result;
 }
 
 int spine_renew(const struct spine *s)
 {
-	struct nl_sock *socket = nl_socket_alloc();
-	struct nl_msg *message = nlmsg_alloc();
 	const int family = find_family();
-	int ret = socket && message && !genl_connect(socket) ? 0 : -NLE_NOMEM;
 
-	if (!ret && family &&
-	    (!genlmsg_put(message, NL_AUTO_PORT, NL_AUTO_SEQ, family, 0, 0, OSNC_ACCESS_CMD_RENEW,
-			  OSNC_ACCESS_FAMILY_VERSION) ||
-	     nla_put_u32(message, OSNC_ACCESS_ATTR_STATE, (uint32_t)s->state)))
-		ret = -NLE_NOMEM;
-	if (!ret && family)
-		ret = nl_send_auto(socket, message);
-	if (ret > 0)
-		ret = nl_wait_for_ack(socket);
-	nlmsg_free(message);
-	nl_socket_free(socket);
-	if (ret < 0)
-		return -EIO;
-	return family != 0;
+	if (!family)
+		return 0;
+	return request_run(s, family, OSNC_ACCESS_CMD_RENEW, NULL) ? -EIO : 1;
+}
+
+int spine_try(const struct spine *s, const struct spine_trial *trial)
+{
+	return request_run(s, s->family, OSNC_ACCESS_CMD_TRY, trial);
+}
+
+int spine_instance(const struct spine *s)
+{
+	return s->family;
 }
 
 int spine_fd(const struct spine *s)

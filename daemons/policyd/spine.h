@@ -20,13 +20,24 @@ struct spine_face {
 	void *arg;
 };
 
-/* The descriptors of the two maps are borrowed. 0 or -errno. */
-int spine_open(int state, int vectors, const struct spine_face *face, struct spine **out);
+/* A question of the self-test; see OSNC_ACCESS_CMD_TRY. */
+struct spine_trial {
+	unsigned sid;     /* if name is NULL: the subject that is to install */
+	int program;      /* else: a descriptor of the program to check */
+	const char *name; /* and the function that is forbidden */
+};
+
+/* The descriptors of the maps are borrowed. 0 or -errno. */
+int spine_open(int state, int vectors, int helpers, const struct spine_face *face, struct spine **out);
 void spine_close(struct spine **spine);
 /* Once a second: the module may come at any time. */
 void spine_beat(struct spine *s);
 /* The matrix was swapped: nothing is done by the old one from the return on, in the LSM programs neither. 1; 0: there is no module, and nobody has waited; or -errno. */
 int spine_renew(const struct spine *s);
+/* Returns 0 if the module allows it, -EACCES if it refuses, -EOPNOTSUPP if it is too old, or another -errno. */
+int spine_try(const struct spine *s, const struct spine_trial *trial);
+/* Differs for each load of the module; 0: it is not loaded. */
+int spine_instance(const struct spine *s);
 /* Readable when the module has something to say. */
 int spine_fd(const struct spine *s);
 void spine_read(struct spine *s);

@@ -35,11 +35,6 @@ struct child {
 	char loopback[IF_NAMESIZE];
 };
 
-/* 0 or -errno for each. */
-struct outcome {
-	int setup, allowed, forbidden;
-};
-
 /* ---- attempts: each returns a descriptor, 0 or -errno ---------------------------------------------------- */
 
 static int program_load(enum bpf_prog_type type, struct bpf_insn first, struct bpf_insn second, uint32_t hook)
@@ -174,7 +169,24 @@ static int attempt_signal(const struct child *child)
 	return kill(getpid(), SIGURG) ? -errno : 0;
 }
 
-#define TARGET_BYTECODE OSNC_SID_UNLABELLED /* stands for the argument of trial_run() */
+static int attempt_module_data(const struct child *child)
+{
+	return trial_module_load_data();
+}
+
+static int attempt_module_file(const struct child *child)
+{
+	return trial_module_load_file();
+}
+
+static __attribute__((unused)) int attempt_module_unload(const struct child *child)
+{
+	return trial_module_unload();
+}
+
+/* These stand for a target, and mark the kinds that depend on struct trial_scope. */
+#define TARGET_BYTECODE OSNC_SID_UNLABELLED
+#define TARGET_MODULE OSNC_SID_INIT
 
 static const struct kind {
 	const char *word;
@@ -200,9 +212,25 @@ static const struct kind {
 	{ "detach-netlink", attempt_netlink, OSNC_TRIAL_NAMED, OSNC_OP_DETACH, NULL },
 	{ "attach-link", attempt_link, OSNC_TRIAL_NAMED, OSNC_OP_ATTACH, NULL },
 	{ "pins", attempt_unpin, OSNC_SID_MANAGER, OSNC_OP_WRITE_MAP, NULL },
+	{ "module-data", attempt_module_data, TARGET_MODULE, OSNC_OP_LOAD_MODULE, NULL },
+	{ "module-file", attempt_module_file, TARGET_MODULE, OSNC_OP_LOAD_MODULE, NULL },
+	{ "module-import", attempt_module_data, TARGET_MODULE, OSNC_OP_IMPORT, NULL },
+#ifdef __x86_64__ /* elsewhere it is not mediated */
+	{ "module-unload", attempt_module_unload, TARGET_MODULE, OSNC_OP_UNLOAD_MODULE, NULL },
+#endif
 	/* Last: a child that is refused control cannot change its own label any more. */
 	{ "control", attempt_signal, OSNC_SID_MANAGER, OSNC_OP_CONTROL, NULL },
 };
+
+/* The target that is forbidden; 0 if the kind is out of scope. */
+static unsigned kind_target(const struct kind *kind, const struct trial_scope *scope)
+{
+	if (kind->target == TARGET_BYTECODE)
+		return scope->bytecode;
+	if (kind->target == TARGET_MODULE)
+		return scope->modules ? OSNC_TRIAL_NAMED : 0;
+	return kind->target;
+}
 
 /* ---- the child ------------------------------------------------------------------------------------------- */
 
@@ -253,9 +281,9 @@ static int child_attempt(const struct child *child, const struct kind *kind)
 	return ret < 0 ? ret : 0;
 }
 
-static struct outcome child_try(const struct child *child, const struct kind *kind, unsigned bytecode)
+static struct trial_outcome child_try(const struct child *child, const struct kind *kind, unsigned target)
 {
-	struct outcome outcome = { .setup = child_forbid(child, OSNC_TRIAL_NOTHING, 0) };
+	struct trial_outcome outcome = { .setup = child_forbid(child, OSNC_TRIAL_NOTHING, 0) };
 	char *name = child->enforcement->trial_name;
 
 	if (outcome.setup)
@@ -263,13 +291,13 @@ static struct outcome child_try(const struct child *child, const struct kind *ki
 	memset(name, 0, OSNC_ACCESS_FUNCTION);
 	snprintf(name, OSNC_ACCESS_FUNCTION, "%s", kind->name ? kind->name : child->loopback);
 	outcome.allowed = child_attempt(child, kind);
-	outcome.setup = child_forbid(child, kind->target == TARGET_BYTECODE ? bytecode : kind->target, kind->operation);
+	outcome.setup = child_forbid(child, target, kind->operation);
 	outcome.forbidden = child_attempt(child, kind);
 	return outcome;
 }
 
 /* Writes an outcome for each kind to @out. */
-static _Noreturn void child_run(const struct enforcement *e, unsigned bytecode, int out)
+static _Noreturn void child_run(const struct enforcement *e, const struct trial_scope *scope, int out)
 {
 	struct child child = { .enforcement = e };
 	sigset_t signals;
@@ -281,10 +309,11 @@ static _Noreturn void child_run(const struct enforcement *e, unsigned bytecode, 
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	ret = child_init(&child);
 	for (unsigned i = 0; i < KEEL_COUNT(kinds); i++) {
-		struct outcome outcome = { .setup = ret };
+		const unsigned target = kind_target(&kinds[i], scope);
+		struct trial_outcome outcome = { .setup = ret };
 
-		if (!ret)
-			outcome = child_try(&child, &kinds[i], bytecode);
+		if (!ret && target)
+			outcome = child_try(&child, &kinds[i], target);
 		if (write(out, &outcome, sizeof(outcome)) != sizeof(outcome))
 			break;
 	}
@@ -293,11 +322,15 @@ static _Noreturn void child_run(const struct enforcement *e, unsigned bytecode, 
 
 /* ---- the daemon ------------------------------------------------------------------------------------------ */
 
-/* Other processes get their labels meanwhile. Returns 0 or -errno. */
-static int outcome_await(struct enforcement *e, int in, struct outcome *outcome)
+/* Other processes and extensions get their labels meanwhile. Returns 0 or -errno. */
+static int outcome_await(struct enforcement *e, struct spine *spine, int in, struct trial_outcome *outcome)
 {
 	const uint64_t deadline = keel_clock_us(CLOCK_MONOTONIC) + TIMEOUT_SECONDS * UINT64_C(1000000);
-	struct pollfd fds[] = { { .fd = in, .events = POLLIN }, { .fd = enforcement_fd(e), .events = POLLIN } };
+	struct pollfd fds[] = {
+		{ .fd = in, .events = POLLIN },
+		{ .fd = enforcement_fd(e), .events = POLLIN },
+		{ .fd = spine_fd(spine), .events = POLLIN },
+	};
 
 	while (!fds[0].revents) {
 		if (keel_clock_us(CLOCK_MONOTONIC) > deadline)
@@ -306,11 +339,13 @@ static int outcome_await(struct enforcement *e, int in, struct outcome *outcome)
 			return -errno;
 		enforcement_beat(e);
 		enforcement_read(e);
+		if (fds[2].revents)
+			spine_read(spine);
 	}
 	return read(in, outcome, sizeof(*outcome)) == sizeof(*outcome) ? 0 : -EPIPE;
 }
 
-static json_t *outcome_describe(const struct outcome *outcome)
+json_t *trial_outcome_describe(const struct trial_outcome *outcome)
 {
 	if (outcome->setup)
 		return json_sprintf("cannot be tried: %s", strerror(-outcome->setup));
@@ -324,7 +359,7 @@ static json_t *outcome_describe(const struct outcome *outcome)
 }
 
 /* Returns the child's ID and sets *@in to its pipe, or returns -errno. */
-static pid_t child_start(const struct enforcement *e, unsigned bytecode, int *in)
+static pid_t child_start(const struct enforcement *e, const struct trial_scope *scope, int *in)
 {
 	int ends[2];
 	pid_t pid;
@@ -333,7 +368,7 @@ static pid_t child_start(const struct enforcement *e, unsigned bytecode, int *in
 		return -errno;
 	pid = fork();
 	if (!pid)
-		child_run(e, bytecode, ends[1]);
+		child_run(e, scope, ends[1]);
 	if (pid < 0)
 		pid = -errno;
 	close(ends[1]);
@@ -341,22 +376,22 @@ static pid_t child_start(const struct enforcement *e, unsigned bytecode, int *in
 	return pid;
 }
 
-json_t *trial_run(struct enforcement *e, unsigned bytecode)
+json_t *trial_run(struct enforcement *e, struct spine *spine, const struct trial_scope *scope)
 {
 	KEEL_AUTO_CLOSE int in = -1;
-	const pid_t pid = child_start(e, bytecode, &in);
+	const pid_t pid = child_start(e, scope, &in);
 	json_t *results = json_object();
 	int ret = pid < 0 ? pid : 0;
 
 	for (unsigned i = 0; i < KEEL_COUNT(kinds); i++) {
-		struct outcome outcome = { 0 };
+		struct trial_outcome outcome = { 0 };
 
 		if (!ret)
-			ret = outcome_await(e, in, &outcome);
+			ret = outcome_await(e, spine, in, &outcome);
 		if (ret)
 			outcome.setup = ret;
-		if (kinds[i].target != TARGET_BYTECODE || bytecode)
-			json_object_set_new(results, kinds[i].word, outcome_describe(&outcome));
+		if (kind_target(&kinds[i], scope))
+			json_object_set_new(results, kinds[i].word, trial_outcome_describe(&outcome));
 	}
 	if (pid > 0) {
 		kill(pid, SIGKILL);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tries the LSM programs. A child of the daemon attempts an operation of each kind twice: once it must succeed, and once
- * it must be refused. See OSNC_TRIAL() for how that is independent of the policy. Main thread only.
+ * Tries the enforcement. An operation of each kind is attempted twice: once it must succeed, and once it must be
+ * refused. See OSNC_TRIAL() for how that is independent of the policy. Main thread only.
  */
 #ifndef POLICYD_TRIAL_H
 #define POLICYD_TRIAL_H
@@ -9,12 +9,36 @@
 #include <jansson.h>
 
 #include "daemons/policyd/enforcement.h"
+#include "daemons/policyd/spine.h"
+
+/* The kinds that only some policies mediate. */
+struct trial_scope {
+	unsigned bytecode; /* the SID of the digests that the policy does not list; 0: not mediated */
+	bool modules;
+};
+
+/* 0 or -errno for each; a refusal is -EPERM. */
+struct trial_outcome {
+	int setup, allowed, forbidden;
+};
+
+/* Returns null if the kind is enforced, and else the failure as a string. */
+json_t *trial_outcome_describe(const struct trial_outcome *outcome);
 
 /*
- * Needs an active policy, and reads the kernel's records while it waits. @bytecode is the SID of the digests that the
- * policy does not list, or 0 if bytecode is not mediated. Returns a new object that has, for each kind, null if it is
- * enforced and else the failure as a string; NULL without memory.
+ * Tries the LSM programs in a child. Needs an active policy, and answers the kernel's requests while it waits. Returns a
+ * new object with the description of each kind; NULL without memory.
  */
-json_t *trial_run(struct enforcement *e, unsigned bytecode);
+json_t *trial_run(struct enforcement *e, struct spine *spine, const struct trial_scope *scope);
+
+/* trial_spine.c: replaces the kinds of spine.ko in @results. There are none unless the module is loaded and can be tried. */
+void trial_spine_run(const struct spine *spine, json_t *results);
+
+/* trial_module.c: these load and unload nothing. Each returns 0 if the request got past the policy, or -errno. */
+int trial_module_load_data(void);
+int trial_module_load_file(void);
+int trial_module_unload(void);
+/* False after kernel.modules_disabled was set: the kernel then refuses every request itself. */
+bool trial_modules_are_enabled(void);
 
 #endif

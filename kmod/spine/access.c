@@ -8,6 +8,7 @@
 
 struct spine_matrix spine_matrix __read_mostly;
 static struct bpf_map *state_map, *vectors_map;
+static u32 generation; /* of spine_matrix.copy */
 
 static bool judge(const struct osnc_access_vector *vector, u32 source, u32 target, u32 operation, const char *symbol)
 {
@@ -111,7 +112,6 @@ int spine_access_connect(struct bpf_map *state, struct bpf_map *vectors)
 
 bool spine_access_turn(void)
 {
-	static u32 generation;
 	const struct osnc_access_state *state = spine_matrix.state;
 	const u32 now = state ? smp_load_acquire(&state->generation) : 0;
 
@@ -121,6 +121,15 @@ bool spine_access_turn(void)
 	smp_store_release(&spine_matrix.copy,
 			  spine_matrix.vectors + (READ_ONCE(state->copy) & 1) * spine_matrix.sids * spine_matrix.sids);
 	return true;
+}
+
+int spine_access_try(u32 source)
+{
+	if (source >= spine_matrix.sids)
+		return -EINVAL;
+	if (generation != READ_ONCE(spine_matrix.state->generation))
+		return -ESTALE;
+	return spine_access_simply(spine_access_vector(source, OSNC_SID_DEVICE), OSNC_OP_INSTALL) ? 0 : -EACCES;
 }
 
 bool spine_access_is_state(const struct bpf_map *map)

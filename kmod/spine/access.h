@@ -78,6 +78,8 @@ static inline u32 spine_access_generation(u32 source, u32 target)
 int spine_access_connect(struct bpf_map *state, struct bpf_map *vectors);
 /* Goes over to what the daemon has put into force; what is under way goes by the one before. Whether that is news. Not twice at a time. */
 bool spine_access_turn(void);
+/* The self-test: 0 if @source may install, else -EACCES, -EINVAL or -ESTALE. Needs the maps and spine_lock. */
+int spine_access_try(u32 source);
 /* Whether it is the one that is in force. */
 bool spine_access_is_state(const struct bpf_map *map);
 /* Nothing asks any more. */

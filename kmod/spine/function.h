@@ -10,4 +10,10 @@
 /* Whether @extension, which has kept the contract and has its label, may use them all. 0, also before the first policy, or -EACCES with its words. Sleeps; without spine_lock. */
 int spine_function_check(const struct spine_extension *extension, struct netlink_ext_ack *extack);
 
+/* The self-test: checks @prog as if a policy refused only the name @forbidden. Returns 0 or -EACCES. Sleeps. */
+int spine_function_try(const struct bpf_prog *prog, const char *forbidden);
+
+/* Takes a reference to the map of struct osnc_access_helpers, or to none, in place of the last. 0 or -EINVAL. */
+int spine_function_set_helpers(struct bpf_map *map);
+
 #endif

@@ -9,6 +9,7 @@
 #include "kmod/compat/module.h"
 #include "kmod/spine/access.h"
 #include "kmod/spine/device.h"
+#include "kmod/spine/function.h"
 #include "kmod/spine/install.h"
 #include "kmod/spine/label.h"
 
@@ -22,7 +23,10 @@ static const struct nla_policy policy[OSNC_ACCESS_ATTR_MAX + 1] = {
 	[OSNC_ACCESS_ATTR_STATE] = { .type = NLA_U32 },
 	[OSNC_ACCESS_ATTR_VECTORS] = { .type = NLA_U32 },
 	[OSNC_ACCESS_ATTR_QUESTION] = { .type = NLA_U32 },
+	[OSNC_ACCESS_ATTR_NAME] = { .type = NLA_NUL_STRING, .len = OSNC_ACCESS_FUNCTION - 1 },
 	[OSNC_ACCESS_ATTR_SID] = { .type = NLA_U32 },
+	[OSNC_ACCESS_ATTR_HELPERS] = { .type = NLA_U32 },
+	[OSNC_ACCESS_ATTR_PROGRAM] = { .type = NLA_U32 },
 };
 
 /* ---- to the daemon --------------------------------------------------------------------------------------------- */
@@ -154,10 +158,56 @@ static int do_label(struct sk_buff *request, struct genl_info *info)
 	return spine_label_answer(question, sid) ? spine_relabel_answer(question, sid) : 0;
 }
 
+static int do_helpers(struct sk_buff *request, struct genl_info *info)
+{
+	struct bpf_map *map;
+	int ret;
+
+	if (!is_daemon(info))
+		return -EPERM;
+	map = get_map(info, OSNC_ACCESS_ATTR_HELPERS);
+	if (IS_ERR(map))
+		return PTR_ERR(map);
+	ret = spine_function_set_helpers(map);
+	bpf_map_put(map);
+	return ret;
+}
+
+static int program_try(u32 fd, const char *forbidden)
+{
+	struct bpf_prog *prog = bpf_prog_get_type_dev(fd, BPF_PROG_TYPE_XDP, false);
+	int ret;
+
+	if (IS_ERR(prog))
+		return PTR_ERR(prog);
+	ret = spine_function_try(prog, forbidden);
+	bpf_prog_put(prog);
+	return ret;
+}
+
+static int do_try(struct sk_buff *request, struct genl_info *info)
+{
+	struct nlattr **attrs = info->attrs;
+	int ret;
+
+	if (!is_daemon(info))
+		return -EPERM;
+	if (attrs[OSNC_ACCESS_ATTR_PROGRAM] && attrs[OSNC_ACCESS_ATTR_NAME])
+		return program_try(nla_get_u32(attrs[OSNC_ACCESS_ATTR_PROGRAM]), nla_data(attrs[OSNC_ACCESS_ATTR_NAME]));
+	if (!attrs[OSNC_ACCESS_ATTR_SID])
+		return -EINVAL;
+	mutex_lock(&spine_lock);
+	ret = spine_access_try(nla_get_u32(attrs[OSNC_ACCESS_ATTR_SID]));
+	mutex_unlock(&spine_lock);
+	return ret;
+}
+
 static const struct genl_ops commands[] = {
 	{ .cmd = OSNC_ACCESS_CMD_CONNECT, .flags = GENL_ADMIN_PERM, .doit = do_connect },
 	{ .cmd = OSNC_ACCESS_CMD_LABEL, .flags = GENL_ADMIN_PERM, .doit = do_label },
 	{ .cmd = OSNC_ACCESS_CMD_RENEW, .flags = GENL_ADMIN_PERM, .doit = do_renew },
+	{ .cmd = OSNC_ACCESS_CMD_HELPERS, .flags = GENL_ADMIN_PERM, .doit = do_helpers },
+	{ .cmd = OSNC_ACCESS_CMD_TRY, .flags = GENL_ADMIN_PERM, .doit = do_try },
 };
 
 /* Questions are asked from within another family's command, with the lock of all families held to read: these must not wait for it alone. */
@@ -215,6 +265,7 @@ static int find_policy(void)
 			bpf_map_put(vectors);
 		} else {
 			spine_access_turn();
+			spine_function_set_helpers(behind(door, sizeof(struct osnc_access_helpers)));
 		}
 	}
 	mutex_unlock(&door->aux->used_maps_mutex);
@@ -231,14 +282,17 @@ int spine_policy_register(void)
 		return ret;
 	}
 	ret = genl_register_family(&family);
-	if (ret)
+	if (ret) {
+		spine_function_set_helpers(NULL);
 		spine_access_end();
+	}
 	return ret;
 }
 
 void spine_policy_unregister(void)
 {
 	genl_unregister_family(&family);
+	spine_function_set_helpers(NULL);
 	spine_label_end();
 }
 

@@ -174,6 +174,14 @@ int remember(struct xdp_md *context)
 	return XDP_PASS;
 }
 
+SEC("xdp")
+int recall(struct xdp_md *context)
+{
+	__u32 zero = 0;
+
+	return bpf_map_lookup_elem(&shared, &zero) ? XDP_PASS : XDP_DROP;
+}
+
 #define TEN(x) x x x x x x x x x x
 
 /* Looks at its maps, decides, and has some 4,000 instructions: the benchmark's. */

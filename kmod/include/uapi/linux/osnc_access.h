@@ -125,6 +125,15 @@ struct osnc_access_vector {
 	__BPF_FUNC_MAPPER(OSNC_HELPER_NAME)[210] = "bpf_cgrp_storage_get", "bpf_cgrp_storage_delete",
 #endif
 #define OSNC_HELPER_COUNT 212
+#define OSNC_HELPER_SLOTS 256 /* a power of two above that */
+
+/*
+ * A value of the map "helpers", whose key is the address of an XDP program's bpf_prog_aux, as a __u64. spine.ko sees
+ * only verified programs, in which an inlined call has left no trace.
+ */
+struct osnc_access_helpers {
+	__u8 is_called[OSNC_HELPER_SLOTS]; /* by number; 0 stands for the helpers that are newer than the list */
+};
 
 /* X(symbol, helper): the symbols that differ from their helper's name in ordinary packet programs. */
 /* clang-format off */
@@ -232,7 +241,7 @@ struct osnc_access_subject {
  * only this operation on this target. Nothing is recorded or counted.
  */
 #define OSNC_TRIAL(target, operation) (1u << 31 | (target) << 5 | (operation))
-#define OSNC_TRIAL_NAMED 0xffff   /* for such a task, the target of the function or device in the variable trial_name */
+#define OSNC_TRIAL_NAMED 0xffff   /* for such a task, the target of any module, import, or name in trial_name */
 #define OSNC_TRIAL_UNNAMED 0xfffe /* and that of all others */
 #define OSNC_TRIAL_NOTHING 0xfffd /* the target of no operation */
 
@@ -403,6 +412,8 @@ enum osnc_access_command {
 	OSNC_ACCESS_CMD_LABEL,   /* STATE, QUESTION, SID: the answer */
 	OSNC_ACCESS_CMD_RECORD,  /* to the daemon: RECORD, LOST; NAME if it is about a function */
 	OSNC_ACCESS_CMD_RENEW, /* STATE: the matrix was swapped; the answer comes when nothing is done by the one before */
+	OSNC_ACCESS_CMD_HELPERS, /* STATE, HELPERS: follows CONNECT */
+	OSNC_ACCESS_CMD_TRY,     /* STATE, and SID or PROGRAM and NAME: the self-test */
 	__OSNC_ACCESS_CMD_END,
 };
 
@@ -417,6 +428,8 @@ enum osnc_access_attribute {
 	OSNC_ACCESS_ATTR_SID,      /* u32; one beyond the matrix: no identifier is left */
 	OSNC_ACCESS_ATTR_RECORD,   /* struct osnc_access_record */
 	OSNC_ACCESS_ATTR_LOST,     /* u32: records that were not sent, so far */
+	OSNC_ACCESS_ATTR_HELPERS,  /* u32: a descriptor of the map "helpers" */
+	OSNC_ACCESS_ATTR_PROGRAM,  /* u32: a descriptor of an XDP program */
 	__OSNC_ACCESS_ATTR_END,
 };
 #define OSNC_ACCESS_ATTR_MAX (__OSNC_ACCESS_ATTR_END - 1)

@@ -5,17 +5,20 @@ set -euo pipefail
 # The daemon reports "enforcing" only for what the kernel has refused. The first start is on a hardened host.
 
 part_before_policy() {
+	blinding=$(sysctl -n net.core.bpf_jit_harden)
 	sysctl -qw kernel.kptr_restrict=2 net.core.bpf_jit_harden=2 kernel.unprivileged_bpf_disabled=1 \
 		kernel.perf_event_paranoid=3
 }
 
 part_run() {
 	local said
-	activate 'type code = bytecode;' 'allow system code : load;'
+	activate 'type code = bytecode; type modules = module;' 'allow system code, modules : *;'
+	said=$(policyctl status -j)
+	[[ $said == *'"enforcing": true'*'"bytecode"'*'"module-import"'* ]] || fail "a load is not tried: $said"
 	said=$(policyctl selftest) || fail "$said"
-	[[ $said == *'enforced: bytecode'*'enforced: symbol'*'enforced: receive-map'* ]] || fail "$said"
+	[[ $said == *'enforced: bytecode'*'enforced: symbol'*'enforced: receive-map'*'enforced: module-file'* ]] || fail "$said"
 	! audit_has command:policyd || fail "the self-test is recorded: $(tail -n 3 "$audit")"
-	sysctl -qw net.core.bpf_jit_harden=0
+	sysctl -qw "net.core.bpf_jit_harden=$blinding"
 
 	# The programs lose the address by which they name callees, until a later part restarts the daemon.
 	expect 'clearing the variables' good "$(/run/attempt clear-map access.bss)"
@@ -24,6 +27,8 @@ part_run() {
 	[[ $said == 'not fully enforcing'*'not enforced: symbol: a forbidden operation succeeded'*restart* ]] ||
 		fail "$said"
 	[[ $(metrics_read) == *'\npolicyd_selftest_failures 1'* ]] || fail 'no metric reports the failure'
+
+	[[ $(policyctl load 2>&1) == *'warning: the policy is not fully enforced'* ]] || fail 'load does not warn'
 
 	echo lockdown,yama >/run/lsm
 	mount --bind /run/lsm /sys/kernel/security/lsm

@@ -5,7 +5,7 @@ set -euo pipefail
 # An attachment is decided by the name of its device, and root's first one to a spine device succeeds.
 
 part_run() {
-	local way types='type uplink = device name="up?"|lo; type network = device;'
+	local way said types='type uplink = device name="up?"|lo; type network = device;'
 	ip link add up0 index 1000 type veth peer name uplift
 	# The search for up0 passes this device first, so it needs a second call of its callback.
 	ip link add decoy index 1256 type veth peer name decoy-end
@@ -42,7 +42,13 @@ part_run() {
 	activate "$types" 'allow system, own network, bpf : *; allow system lookup : *;'
 	! build/default/tests/vm/spine/hand install first counter remember 2>/run/said || fail 'a banned helper is installed'
 	recorded 'verdict:refused,subject:extension name=counter*function:bpf_map_lookup_elem'
+	# The only call of this one is a lookup in an array, which the verifier inlines.
+	! build/default/tests/vm/spine/hand install first inlined recall 2>/run/said || fail 'an inlined helper is installed'
+	recorded 'verdict:refused,subject:extension name=inlined*function:bpf_map_lookup_elem'
 	activate "$types" 'allow system, own network, bpf, lookup : *;'
 	build/default/tests/vm/spine/hand install first counter remember
+	build/default/tests/vm/spine/hand install first inlined recall
+	said=$(policyctl status -j)
+	[[ $said == *'"enforcing": true'*'"extension"'*'"extension-symbol"'*'"extension-helper"'* ]] || fail "$said"
 	ip link delete up0
 }
