@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-ACCESS := $(patsubst %,daemons/policyd/access/%.c,bytecode cgroup classes device engine function label matrix module probe revoke vocabulary)
+ACCESS := $(patsubst %,daemons/policyd/access/%.c,bytecode call cgroup classes device engine function label matrix module probe revoke vocabulary)
 $(eval $(call library,access,$(ACCESS)))
 AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer)
 $(eval $(call library,audit,$(AUDIT)))

@@ -174,15 +174,48 @@ static void book_explain(struct book *book, unsigned source, const struct policy
 		*out = (struct access_answer){ .reason = ACCESS_REASON_OBJECT };
 }
 
+/* Reports the forms of a helper's calls that the kernel decides otherwise than @found. */
+static void exceptions_show(const struct access_call *calls, int count, const struct access_answer *found,
+			    const struct given *given, json_t *answer)
+{
+	json_t *exceptions = json_array();
+
+	json_object_set_new(answer, "exceptions", exceptions);
+	for (const struct access_call *call = calls; call < calls + count; call++) {
+		const char *verdict = access_verdict_word(call->answer.verdict);
+
+		if ((call->answer.verdict == OSNC_ACCESS_REFUSED) == (found->verdict == OSNC_ACCESS_REFUSED))
+			continue;
+		json_array_append_new(exceptions, json_pack("{s:s, s:s?}", "verdict", verdict, "symbol", call->symbol));
+		if (given->json)
+			continue;
+		if (call->symbol)
+			printf("but %s where the verifier resolves the call to %s\n", verdict, call->symbol);
+		else
+			puts("but allowed where the verifier inlines the call, if all symbols of the program are allowed; "
+			     "a deny rule bans it");
+	}
+}
+
 static int explain(struct book *book, const struct given *given, char **operands, json_t *answer)
 {
+	struct access_call calls[ACCESS_CALLS_MAX];
+	struct access_request request;
 	struct access_answer found;
 	unsigned source, target, operation;
+	int n_calls;
 
 	if (label(book, operands[0], &source, answer) || label(book, operands[1], &target, answer) ||
 	    find_operation(book, target, operands[2], &operation, answer))
 		return USAGE;
 	book_explain(book, source, &book->labels.objects[target], operation, &found);
+	request = (struct access_request){ book->labels.objects[source], book->labels.objects[target], operation };
+	n_calls = access_probe_calls(&book->probe, &request, calls);
+	if (n_calls < 0)
+		return complain(answer, strerror(-n_calls));
+	/* A symbol stands for one form of call. */
+	if (n_calls && strcmp(calls[0].helper, request.object.facts[ACCESS_FUNCTION_NAME]) != 0)
+		found = calls[0].answer;
 	json_object_set_new(answer, "verdict", json_string(access_verdict_word(found.verdict)));
 	json_object_set_new(answer, "reason", json_string(access_reason_word(found.reason)));
 	json_object_set_new(answer, "recorded", json_boolean(found.recorded));
@@ -194,6 +227,8 @@ static int explain(struct book *book, const struct given *given, char **operands
 			printf(" (%s:%u)", book->path, found.rule->place.line);
 		printf("%s\n", found.recorded ? "; recorded" : "");
 	}
+	if (n_calls)
+		exceptions_show(calls, n_calls, &found, given, answer);
 	return found.verdict == OSNC_ACCESS_REFUSED ? REFUSED : DONE;
 }
 

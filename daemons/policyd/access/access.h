@@ -324,4 +324,20 @@ int access_request_parse(const char *subject, const char *object, const char *op
 int access_probe_init(struct access_probe *probe, const struct access_engine *origin, struct keel_arena *arena);
 int access_probe_explain(struct access_probe *probe, const struct access_request *request, struct access_answer *out);
 
+/* A way in which the verifier compiles a call of a helper; see OSNC_FUNCTION_ORDINARY. */
+struct access_call {
+	const char *helper;
+	const char *symbol; /* NULL: the call is inlined */
+	struct access_answer answer;
+};
+
+#define ACCESS_CALLS_MAX 32
+
+/*
+ * For use-function on a helper or one of its symbols: lists the known forms of its calls, each with the kernel's
+ * decision. Returns their number, which is 0 for any other request, or -ENOMEM.
+ */
+int access_probe_calls(struct access_probe *probe, const struct access_request *request,
+		       struct access_call calls[ACCESS_CALLS_MAX]);
+
 #endif

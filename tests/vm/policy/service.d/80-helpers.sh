@@ -19,6 +19,14 @@ calls() {
 	done
 }
 
+# explains PATTERN FUNCTION: under the active policy
+explains() {
+	local said
+	said=$(policyctl explain system "function name=$2" use-function) || true
+	# shellcheck disable=SC2053 # a pattern
+	[[ $said == $1 ]] || fail "explain $2: $said"
+}
+
 # helpers_deny_some BIT: a ban on the helpers whose number has this bit refuses them and no other
 helpers_deny_some() {
 	local number names='' numbers=''
@@ -38,16 +46,20 @@ part_run() {
 	activate "type banned = function name=$(IFS='|' && echo "${renamed[*]}");" 'deny system banned : use-function;'
 	calls EPERM "${renamed[@]}"
 	calls good bpf_ktime_get_ns
+	explains 'refused: a rule denies it*; recorded' bpf_jiffies64
 	recorded 'verdict:refused*function:bpf_jiffies64,reason:denied'
 	activate 'type banned = function name=bpf_user_rnd_u32;'
 	calls EPERM bpf_get_prandom_u32
+	explains 'allowed*but refused where the verifier resolves the call to bpf_user_rnd_u32' bpf_get_prandom_u32
 
 	# allow lists: by helper, and by symbol as release 0.3.0 learned them
 	activate "type listed = function name=bpf_get_prandom_u32; $rest" 'allow system listed : *; deny system other : *;'
 	calls good bpf_get_prandom_u32
 	calls EPERM bpf_redirect bpf_get_current_task
+	explains 'allowed: a rule allows it*' bpf_user_rnd_u32
 	activate "type listed = function name=bpf_user_rnd_u32; $rest" 'allow system listed : *;'
 	calls good bpf_get_prandom_u32 bpf_jiffies64
+	explains 'refused*but allowed where the verifier inlines*' bpf_jiffies64
 	calls EPERM bpf_redirect
 	policyctl revoke system 'function name=bpf_get_prandom_u32' use-function >/dev/null
 	calls EPERM bpf_get_prandom_u32
