@@ -2,6 +2,7 @@
 #include "kmod/spine/device.h"
 
 #include <linux/etherdevice.h>
+#include <linux/ethtool.h>
 #include <linux/hashtable.h>
 #include <linux/if_arp.h>
 #include <linux/module.h>
@@ -17,6 +18,7 @@
 #include "kmod/spine/stack.h"
 
 #define BITS 6
+#define QUEUES_MIN 64 /* that a device has room for */
 
 DEFINE_MUTEX(spine_lock);
 u32 spine_generation = 1;
@@ -118,6 +120,31 @@ static const struct net_device_ops operations = {
 	.ndo_validate_addr = eth_validate_addr,
 };
 
+static unsigned int queues_max(void)
+{
+	return max_t(unsigned int, QUEUES_MIN, num_possible_cpus());
+}
+
+/* An AF_XDP socket of this device gets the packets of the lower device's queue with the same number. */
+static int queues_follow(const struct spine_device *device)
+{
+	struct net_device *dev = device->dev;
+	const unsigned int count = device->lower->real_num_rx_queues;
+
+	return netif_set_real_num_queues(dev, min(count, dev->num_tx_queues), min(count, dev->num_rx_queues));
+}
+
+/* libxdp sizes its map of sockets by this. */
+static void channels_get(struct net_device *dev, struct ethtool_channels *channels)
+{
+	channels->max_rx = dev->real_num_rx_queues;
+	channels->rx_count = dev->real_num_rx_queues;
+	channels->max_tx = dev->real_num_tx_queues;
+	channels->tx_count = dev->real_num_tx_queues;
+}
+
+static const struct ethtool_ops ethtool_operations = { .get_channels = channels_get };
+
 static bool is_ours(const struct net_device *dev)
 {
 	return dev->netdev_ops == &operations;
@@ -148,6 +175,7 @@ static void setup(struct net_device *dev)
 	ether_setup(dev);
 	SET_NETDEV_DEVTYPE(dev, &spine_device_type);
 	dev->netdev_ops = &operations;
+	dev->ethtool_ops = &ethtool_operations;
 	dev->priv_flags |= IFF_NO_QUEUE;
 	dev->priv_flags &= ~IFF_TX_SKB_SHARING;
 	compat_netdev_lockless(dev);
@@ -257,6 +285,7 @@ static int new_link(struct net *source, struct net_device *dev, struct nlattr *t
 	device->dev = dev;
 	device->lower = lower;
 	spine_cpu_init(device);
+	spin_lock_init(&device->socket_lock);
 	device->limit = data && data[OSNC_SPINE_LINK_LIMIT] ? nla_get_u32(data[OSNC_SPINE_LINK_LIMIT])
 							    : OSNC_SPINE_EXTENSIONS_MAX;
 	if (!tb[IFLA_ADDRESS]) {
@@ -267,7 +296,9 @@ static int new_link(struct net *source, struct net_device *dev, struct nlattr *t
 	if (!tb[IFLA_MTU])
 		dev->mtu = lower->mtu;
 	dev->needed_headroom = lower->needed_headroom;
-	ret = register_netdevice(dev);
+	ret = queues_follow(device);
+	if (!ret)
+		ret = register_netdevice(dev);
 	if (ret)
 		return ret;
 	ret = netdev_upper_dev_link(lower, dev, extack);
@@ -368,6 +399,8 @@ static struct rtnl_link_ops links __read_mostly = {
 	.get_size = link_size,
 	.fill_info = put_link,
 	.get_link_net = link_net,
+	.get_num_rx_queues = queues_max,
+	.get_num_tx_queues = queues_max,
 };
 
 /* A device goes with that below it, also when that moves to another namespace. */
@@ -393,6 +426,7 @@ static int on_event(struct notifier_block *block, unsigned long event, void *dat
 		netif_stacked_transfer_operstate(lower, device->dev);
 		fallthrough;
 	case NETDEV_FEAT_CHANGE:
+		queues_follow(device);
 		spine_cpu_repin(device);
 		break;
 	}

@@ -23,6 +23,7 @@ struct spine_device {
 	u32 heard;                              /* tick in which an Active Message came from the device below */
 	u32 limit;                              /* extensions that it may have */
 	atomic_long_t drop[__OSNC_SPINE_DROPS]; /* Active Messages for no endpoint of it, by reason */
+	spinlock_t socket_lock;                 /* over deliveries to its AF_XDP sockets */
 	/* with a dedicated CPU */
 	struct list_head dedicated;
 	bool was_threaded;          /* the lower device, before */

@@ -86,7 +86,7 @@ static u32 show(const struct spine_set *set, struct xdp_buff *packet)
 			if (likely(verdict == OSNC_SPINE_PASS))
 				continue;
 		}
-		verdict = spine_run_judge(&frame, at->handler, verdict);
+		verdict = spine_run_judge(&frame, at->handler, packet, verdict);
 		if (verdict != OSNC_SPINE_PASS)
 			break;
 	}

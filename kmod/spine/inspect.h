@@ -16,7 +16,7 @@ int spine_inspect_program(struct bpf_prog *prog, u32 most, struct spine_finding 
 /* Whether a program that has kept the contract calls functions of this module. */
 bool spine_inspect_reaches(const struct bpf_prog *prog);
 
-/* Whether a program that has kept the contract calls the helper with this kernel symbol. */
+/* Whether a verified program calls the helper with this kernel symbol. */
 bool spine_inspect_calls(const struct bpf_prog *prog, const char *helper);
 
 /* Sets the message of @extack, which may be NULL, to the word and the text of @refusal. */

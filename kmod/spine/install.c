@@ -9,6 +9,7 @@
 #include "kmod/spine/handle.h"
 #include "kmod/spine/inspect.h"
 #include "kmod/spine/label.h"
+#include "kmod/spine/loader.h"
 #include "kmod/spine/policy.h"
 #include "kmod/spine/share.h"
 
@@ -183,6 +184,8 @@ static int install_program(struct spine_device *device, struct bpf_prog *prog, s
 	extension->stock = true;
 	bpf_prog_inc(prog);
 	ret = spine_extension_add(extension, &handler, &finding, extack);
+	if (!ret)
+		ret = spine_loader_check(device, prog, extack);
 	if (!ret)
 		ret = spine_label_recall(extension, device, extack);
 	if (!ret)

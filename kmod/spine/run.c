@@ -4,6 +4,7 @@
 #include "kmod/compat/redirect.h"
 #include "kmod/spine/cpu.h"
 #include "kmod/spine/guard.h"
+#include "kmod/spine/loader.h"
 #include "kmod/spine/unbounded.h"
 
 #define SPINE_WITHIN_MAX 3 /* frames below that of a message: each has one on the stack */
@@ -57,7 +58,8 @@ static bool fault_drops_packet(const struct spine_handler *handler, enum spine_f
 	       (fault == SPINE_FAULT_ABORTED || fault == SPINE_FAULT_VERDICT);
 }
 
-u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handler, u32 answer)
+u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handler, const struct xdp_buff *packet,
+		    u32 answer)
 {
 	struct spine_extension *extension = handler->extension;
 	const u32 event = handler->event;
@@ -68,10 +70,9 @@ u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handl
 	fault = fault_of(frame, event, answer);
 	if (unlikely(fault == SPINE_FAULT_FORWARD) && handler->unbounded) {
 		/* it has told the kernel the target itself */
-		spine_unbounded_check_target(extension->device);
 		spine_extension_count(extension, PASSED, -1);
 		spine_extension_count(extension, FORWARDED, 1);
-		return answer;
+		return spine_loader_redirect(handler, packet);
 	}
 	frame->fault = fault;
 	spine_extension_count(extension, PASSED, -1);

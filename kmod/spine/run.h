@@ -81,7 +81,8 @@ static inline u32 spine_run_fallback(const struct spine_handler *handler)
 }
 
 /* The rarer end of spine_run(): with any answer but PASS, or after a fault. */
-u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handler, u32 answer);
+u32 spine_run_judge(struct spine_frame *frame, const struct spine_handler *handler, const struct xdp_buff *packet,
+		    u32 answer);
 
 /*
  * Runs @handler on @packet, if its extension's budget and conduct allow that, with @frame on top. The answer is one that this event may have; spine_run_fallback() after a
@@ -122,7 +123,7 @@ static __always_inline u32 spine_run(struct spine_frame *frame, const struct spi
 	}
 	if (likely(answer == OSNC_SPINE_PASS && !(handler->reaches && frame->fault)))
 		return OSNC_SPINE_PASS;
-	return spine_run_judge(frame, handler, answer);
+	return spine_run_judge(frame, handler, packet, answer);
 }
 
 /*

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/spine/unbounded.h"
 
-#include <net/xdp_sock.h>
-
 #include "kmod/compat/program.h"
-#include "kmod/compat/redirect.h"
 
 int spine_unbounded_check(const struct bpf_prog *prog, struct netlink_ext_ack *extack)
 {
@@ -19,20 +16,6 @@ int spine_unbounded_check(const struct bpf_prog *prog, struct netlink_ext_ack *e
 		return -EINVAL;
 	}
 	return 0;
-}
-
-void spine_unbounded_check_target(const struct spine_device *device)
-{
-#ifdef CONFIG_XDP_SOCKETS
-	const struct bpf_redirect_info *info = compat_redirect_info();
-	const struct xdp_sock *socket = info->tgt_value;
-
-	if (likely(info->map_type != BPF_MAP_TYPE_XSKMAP) || !socket || READ_ONCE(socket->dev) != device->dev)
-		return;
-	if (net_ratelimit())
-		netdev_notice(device->dev, "packet dropped: its AF_XDP socket must be bound to the lower device %s\n",
-			      device->lower->name);
-#endif
 }
 
 void spine_metadata_hide(struct xdp_buff *packet, struct spine_metadata *metadata)

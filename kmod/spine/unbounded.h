@@ -22,9 +22,6 @@ struct spine_metadata {
 /* Applies the kernel's rules for the XDP program of a device. Returns 0 or -EINVAL. */
 int spine_unbounded_check(const struct bpf_prog *prog, struct netlink_ext_ack *extack);
 
-/* After an unbounded handler has redirected a packet: logs a target that the kernel will refuse without a word. */
-void spine_unbounded_check_target(const struct spine_device *device);
-
 static inline bool spine_metadata_exists(const struct xdp_buff *packet)
 {
 	return packet->data_meta < packet->data;

@@ -14,4 +14,4 @@ $(XDP_LISTS): build/bpf/tests/vm/xdp/lists-%.bpf.o: tests/vm/xdp/lists.bpf.c bui
 	@mkdir -p $(@D)
 	$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -D$$(echo $* | tr a-z A-Z) -c -o $@ $<
 
-vm-programs: $(XDP_VARIANTS) $(XDP_LISTS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,kinds lists mistakes neighbours settable ticking)
+vm-programs: $(XDP_VARIANTS) $(XDP_LISTS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,forward kinds lists mistakes neighbours settable ticking)

@@ -2,15 +2,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The same frames meet the same programs as plain XDP on vr and under SPINE, and must arrive alike, byte for byte.
 
-usage: compare.py kinds OBJECT | filter OBJECT | bench"""
+usage: compare.py kinds OBJECT | filter OBJECT | socket | bench"""
 import ctypes
+import select
 import socket
 import struct
 import subprocess
 import sys
 
 from osnc.wait import wait_for
-from wire import Wire, XdpSocket
+from wire import LibxdpSocket, Wire, XdpSocket
 
 OUT, NATIVE = 77, 4
 # Where each frame of wire.py arrives: at the Host, Back at the sender, on the Other link, in the XDP socket, or not.
@@ -23,7 +24,7 @@ KINDS = {
 	"with_metadata": "HHHH", "mtu_check": "BHH-", "socket_lookup": "-HHH",
 }
 libbpf = ctypes.CDLL("libbpf.so.1")
-wire = Wire()
+wire = Wire(has_socket=sys.argv[1] == "kinds")
 
 
 def run(line):
@@ -108,11 +109,12 @@ def kinds_spine(path):
 			run(f"spinectl replace spine0 kind {path}")
 			observe("a devmap that a replacement keeps", KINDS[name])
 		if name == "to_socket":
-			astray = XdpSocket("spine0")
-			map_set("sockets", astray.fileno())
-			observe("a socket on the spine device", "-HH-")
-			assert "AF_XDP socket must be bound to the lower device vr" in run("dmesg")
-			astray.socket.close()
+			upper = XdpSocket("spine0")
+			wire.places[upper] = "X"
+			map_set("sockets", upper.fileno())
+			assert observe("a socket on the spine device", KINDS[name]) == results[name]
+			del wire.places[upper]
+			upper.socket.close()
 	run("spinectl remove spine0 kind")
 	return results
 
@@ -127,6 +129,19 @@ def filter_observe(device, path):
 	run(f"xdp-loader unload {device} --all")
 	results["after unloading"] = observe("no program", "HHHH")
 	return results
+
+
+def socket_observe(device):
+	"""As xdpsock does: libxdp loads its default program, and the socket receives and sends."""
+	stock = LibxdpSocket(device)
+	wire.places[stock] = "X"
+	arrived = observe("libxdp's default program", "XXXX")
+	stock.send(arrived[0][2])
+	assert select.select([wire.sender], [], [], 30)[0], "the socket sends nothing"
+	assert wire.sender.recv(2048) == arrived[0][2]
+	del wire.places[stock]
+	stock.close()
+	return {"AF_XDP": arrived}
 
 
 def bench_observe(device):
@@ -146,7 +161,7 @@ def main():
 	what, *path = sys.argv[1:]
 	run("spinectl device remove spine0")
 	assert "xdp" not in run("ip link show vr"), "the entry program has outlasted its device"
-	on_device = {"filter": filter_observe, "bench": bench_observe}.get(what)
+	on_device = {"filter": filter_observe, "socket": socket_observe, "bench": bench_observe}.get(what)
 	with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as listener:
 		listener.bind(("", 4000))
 		plain = on_device("vr", *path) if on_device else kinds_plain(*path)

@@ -58,6 +58,52 @@ class XdpSocket:
 		return self.memory[start:start + length], (None, None, socket.PACKET_HOST)
 
 
+class Ring(ctypes.Structure):
+	_fields_ = [("cached", ctypes.c_uint32 * 4), ("producer", ctypes.POINTER(ctypes.c_uint32)),
+		    ("consumer", ctypes.POINTER(ctypes.c_uint32)), ("slots", ctypes.POINTER(ctypes.c_uint64)),
+		    ("flags", ctypes.c_void_p)]
+
+
+class LibxdpSocket:
+	"""A socket with libxdp's defaults. No ring is used far enough to wrap."""
+	FRAME = 4096
+
+	def __init__(self, device):
+		self.libxdp = ctypes.CDLL("libxdp.so.1")
+		self.memory = mmap.mmap(-1, (SLOTS + 1) * self.FRAME)
+		self.umem, self.handle = ctypes.c_void_p(), ctypes.c_void_p()
+		self.fill, self.done, self.rx, self.tx = Ring(), Ring(), Ring(), Ring()
+		area = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(self.memory)))
+		assert not self.libxdp.xsk_umem__create(ctypes.byref(self.umem), area, ctypes.c_uint64(len(self.memory)),
+							ctypes.byref(self.fill), ctypes.byref(self.done), None)
+		error = self.libxdp.xsk_socket__create(ctypes.byref(self.handle), device.encode(), 0, self.umem,
+						       ctypes.byref(self.rx), ctypes.byref(self.tx), None)
+		assert not error, f"xsk_socket__create on {device}: {error}"
+		for slot in range(SLOTS):
+			self.fill.slots[slot] = slot * self.FRAME
+		self.fill.producer[0] = SLOTS
+
+	def fileno(self):
+		return self.libxdp.xsk_socket__fd(self.handle)
+
+	def recvfrom(self, size):
+		taken = self.rx.consumer[0]
+		start, length = self.rx.slots[2 * taken], self.rx.slots[2 * taken + 1] & 0xffffffff
+		self.rx.consumer[0] = taken + 1
+		return self.memory[start:start + length], (None, None, socket.PACKET_HOST)
+
+	def send(self, data):
+		start = SLOTS * self.FRAME
+		self.memory[start:start + len(data)] = data
+		self.tx.slots[0], self.tx.slots[1] = start, len(data)
+		self.tx.producer[0] = 1
+		assert ctypes.CDLL(None).send(self.fileno(), None, ctypes.c_size_t(0), socket.MSG_DONTWAIT) == 0
+
+	def close(self):
+		self.libxdp.xsk_socket__delete(self.handle)
+		self.libxdp.xsk_umem__delete(self.umem)
+
+
 def tap(device):
 	made = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, 0)
 	made.bind((device, 3))
@@ -65,11 +111,13 @@ def tap(device):
 
 
 class Wire:
-	def __init__(self):
+	def __init__(self, has_socket):
 		with inside("left"):
 			self.sender = tap("vl")
-		self.xdp_socket = XdpSocket("vr")
-		self.places = {tap("vr"): "H", self.sender: "B", tap("out-end"): "O", self.xdp_socket: "X"}
+		self.places = {tap("vr"): "H", self.sender: "B", tap("out-end"): "O"}
+		if has_socket:
+			self.xdp_socket = XdpSocket("vr")
+			self.places[self.xdp_socket] = "X"
 
 	def exchange(self, count):
 		"""Returns (number, place, bytes) of what arrives, once that is the end mark and `count` other frames."""

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "kmod/spine/loader.h"
+
+#include <linux/fdtable.h>
+#include <linux/filter.h>
+#include <net/xdp_sock.h>
+
+#include "kmod/compat/redirect.h"
+#include "kmod/spine/freplace.h"
+#include "kmod/spine/inspect.h"
+
+/* ---- forwarders ------------------------------------------------------------------------------------------------ */
+
+/* xdp-forward's programs. It enters a port only after the attachment, so their map is still empty then. */
+#define FORWARDER_PREFIX "xdp_fwd_f"
+#define FORWARDER_REFUSAL "its ports are spine devices, to which no route leads; use spinectl router start"
+
+/* A forwarder's map of ports has each device under its own index. */
+static bool map_has_port(struct bpf_map *map, const struct net_device *dev)
+{
+	u32 index = dev->ifindex;
+	const struct bpf_devmap_val *port;
+	bool found;
+
+	rcu_read_lock();
+	port = map->ops->map_lookup_elem(map, &index);
+	found = port && port->ifindex == index;
+	rcu_read_unlock();
+	return found;
+}
+
+static int map_lacks_lower_port(struct spine_device *device, void *map)
+{
+	return map_has_port(map, device->dev) && !map_has_port(map, device->lower);
+}
+
+/* bpf_fib_lookup() returns the index of a lower device, which such a program takes for no port of its own. */
+static bool program_routes_to_spine_devices(struct bpf_prog *prog)
+{
+	bool found = false;
+	u32 i;
+
+	if (!spine_inspect_calls(prog, "bpf_xdp_fib_lookup"))
+		return false;
+	mutex_lock(&prog->aux->used_maps_mutex);
+	for (i = 0; i < prog->aux->used_map_cnt && !found; i++) {
+		struct bpf_map *map = prog->aux->used_maps[i];
+
+		if (map->map_type == BPF_MAP_TYPE_DEVMAP || map->map_type == BPF_MAP_TYPE_DEVMAP_HASH)
+			found = str_has_prefix(prog->aux->name, FORWARDER_PREFIX) || spine_device_each(map_lacks_lower_port, map);
+	}
+	mutex_unlock(&prog->aux->used_maps_mutex);
+	return found;
+}
+
+static int descriptor_successor(const void *data, struct file *file, unsigned int fd)
+{
+	return fd + 1;
+}
+
+/* No exported function leads from libxdp's dispatcher to its members, but the loader has them open. */
+static bool members_route_to_spine_devices(void)
+{
+	bool found = false;
+	int next = 0;
+
+	while (!found && (next = iterate_fd(current->files, next, descriptor_successor, NULL))) {
+		struct bpf_prog *member = bpf_prog_get_type_dev(next - 1, BPF_PROG_TYPE_EXT, false);
+
+		if (IS_ERR(member))
+			continue;
+		found = program_routes_to_spine_devices(member);
+		bpf_prog_put(member);
+	}
+	return found;
+}
+
+int spine_loader_check(const struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack)
+{
+	bool is_futile = program_routes_to_spine_devices(prog);
+
+	if (!is_futile && spine_freplace_detect(prog))
+		is_futile = members_route_to_spine_devices();
+	if (!is_futile)
+		return 0;
+	NL_SET_ERR_MSG(extack, "the program would forward nothing: " FORWARDER_REFUSAL);
+	/* loaders other than ip(8) hide the extended acknowledgement */
+	if (net_ratelimit())
+		netdev_notice(device->dev, "XDP program refused, as it would forward nothing: " FORWARDER_REFUSAL "\n");
+	return -EXDEV;
+}
+
+/* ---- AF_XDP ---------------------------------------------------------------------------------------------------- */
+
+#ifdef CONFIG_XDP_SOCKETS
+/*
+ * The kernel delivers only to a socket of the packet's own device and queue, and the driver's buffer must keep those.
+ * So the redirect is completed here, for a copy that arrives on the spine device.
+ */
+static int socket_deliver(const struct spine_handler *handler, const struct xdp_buff *packet)
+{
+	struct spine_device *device = handler->extension->device;
+	const u32 metadata = packet->data_meta < packet->data ? packet->data - packet->data_meta : 0;
+	const u32 length = packet->data_end - packet->data;
+	const u32 size = SKB_DATA_ALIGN(metadata + length);
+	struct xdp_rxq_info queue = { .dev = device->dev,
+				      .queue_index = packet->rxq->queue_index,
+				      .mem.type = MEM_TYPE_PAGE_SHARED };
+	struct xdp_buff copy;
+	void *memory;
+	int ret;
+
+	if (xdp_buff_has_frags((struct xdp_buff *)packet) || size > PAGE_SIZE)
+		return -EMSGSIZE;
+	memory = napi_alloc_frag(size);
+	if (!memory)
+		return -ENOMEM;
+	memcpy(memory, packet->data - metadata, metadata + length);
+	xdp_init_buff(&copy, size, &queue);
+	xdp_prepare_buff(&copy, memory, metadata, length, true);
+	copy.data_meta = memory;
+	/* In generic mode several CPUs serve one queue, and the socket's ring has a single producer. */
+	spin_lock(&device->socket_lock);
+	ret = xdp_do_redirect(device->dev, &copy, handler->prog);
+	xdp_do_flush();
+	spin_unlock(&device->socket_lock);
+	if (ret)
+		page_frag_free(memory);
+	return ret;
+}
+
+u32 spine_loader_redirect(const struct spine_handler *handler, const struct xdp_buff *packet)
+{
+	const struct spine_device *device = handler->extension->device;
+	struct bpf_redirect_info *info = compat_redirect_info();
+	const struct xdp_sock *socket = info->tgt_value;
+
+	if (likely(info->map_type != BPF_MAP_TYPE_XSKMAP) || !socket || READ_ONCE(socket->dev) != device->dev)
+		return XDP_REDIRECT;
+	/* The socket's statistics count a full ring. */
+	if (socket_deliver(handler, packet) == -EMSGSIZE && net_ratelimit())
+		netdev_notice(device->dev, "packet dropped: for jumbo frames, bind the AF_XDP socket to %s\n",
+			      device->lower->name);
+	info->map_type = BPF_MAP_TYPE_UNSPEC;
+	info->map_id = 0;
+	return XDP_DROP;
+}
+#else
+u32 spine_loader_redirect(const struct spine_handler *handler, const struct xdp_buff *packet)
+{
+	return XDP_REDIRECT;
+}
+#endif

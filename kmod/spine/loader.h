@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A stock loader knows one device. It is given the spine device, while its program runs on the lower one. This file
+ * bridges that gap for AF_XDP sockets, and refuses the forwarders for which it cannot be bridged.
+ */
+#ifndef OSNC_SPINE_LOADER_H
+#define OSNC_SPINE_LOADER_H
+
+#include <net/xdp.h>
+
+#include "kmod/spine/device.h"
+
+/* Returns 0, or -EXDEV if @prog would get nothing to do on @device. In the loader's task, with spine_lock held. */
+int spine_loader_check(const struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack);
+
+/*
+ * After an unbounded @handler has redirected @packet. Returns XDP_REDIRECT, or XDP_DROP if the target is a socket of
+ * the spine device, which has then got a copy.
+ */
+u32 spine_loader_redirect(const struct spine_handler *handler, const struct xdp_buff *packet);
+
+#endif
