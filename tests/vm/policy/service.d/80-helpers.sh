@@ -6,6 +6,8 @@ set -euo pipefail
 
 helper_list=$(sed -n 's/^\tFN(\([a-z0-9_]*\)[,)].*/bpf_\1/p' /usr/include/linux/bpf.h)
 mapfile -t helper_names <<<"$helper_list"
+# The header of Linux 6.1 lacks the last two.
+((${#helper_names[@]} > 210)) || helper_names+=(bpf_cgrp_storage_get bpf_cgrp_storage_delete)
 declare -gA helper_numbers=()
 for number in "${!helper_names[@]}"; do
 	helper_numbers[${helper_names[number]}]=$number
