@@ -108,7 +108,8 @@ static __always_inline void helper_calls_scan(const struct bpf_prog *program)
 	loop_with_state(TEXT_MOST, helper_scan_step, &scan);
 	if (scan.left)
 		return;
-	if (BPF_CORE_READ(program, type) == BPF_PROG_TYPE_XDP && bpf_map_update_elem(&helpers, &aux, &calls->set, BPF_ANY))
+	if (BPF_CORE_READ(program, type) == BPF_PROG_TYPE_XDP &&
+	    bpf_map_update_elem(&helpers, &aux, &calls->set, BPF_ANY))
 		return;
 	calls->program = aux;
 }

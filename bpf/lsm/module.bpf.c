@@ -226,7 +226,8 @@ __noinline __u32 import_decide(__u32 index)
 	if (found <= 0)
 		return found ? OSNC_ACCESS_REFUSED : OSNC_ACCESS_ALLOWED;
 	sid = bpf_map_lookup_elem(&functions, name);
-	return decide_function(&request->state, subject_get(), target_get(sid, OSNC_SID_FUNCTION), OSNC_OP_IMPORT, name);
+	return decide_function(&request->state, subject_get(), target_get(sid, OSNC_SID_FUNCTION), OSNC_OP_IMPORT,
+			       name);
 }
 
 static long import_visit(__u32 index, struct module_request *const *context)

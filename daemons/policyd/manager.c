@@ -350,8 +350,8 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 		m->records = event_new(base, enforcement_fd(m->enforcement), EV_READ | EV_PERSIST, on_records, m);
 		if (!m->records || event_add(m->records, NULL))
 			return -ENOMEM;
-		ret = spine_open(enforcement_state_fd(m->enforcement), enforcement_vectors_fd(m->enforcement), enforcement_helpers_fd(m->enforcement), &modules,
-				 &m->spine);
+		ret = spine_open(enforcement_state_fd(m->enforcement), enforcement_vectors_fd(m->enforcement),
+				 enforcement_helpers_fd(m->enforcement), &modules, &m->spine);
 		if (ret)
 			return ret;
 		/* before the control socket opens, so that the first revocation finds every extension labelled */

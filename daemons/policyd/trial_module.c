@@ -48,7 +48,8 @@ static void image_init(struct image *image)
 							 .sh_offset = offsetof(struct image, symbols),
 							 .sh_size = sizeof(image->symbols),
 							 .sh_link = SECTION_STRINGS };
-	image->sections[SECTION_MODULE] = (Elf64_Shdr){ .sh_flags = SHF_ALLOC, .sh_offset = offsetof(struct image, module) };
+	image->sections[SECTION_MODULE] =
+		(Elf64_Shdr){ .sh_flags = SHF_ALLOC, .sh_offset = offsetof(struct image, module) };
 	/* The name's offset differs between kernels. */
 	memset(image->module, 'x', sizeof(image->module));
 	memset(image->signature_info, 0xff, sizeof(image->signature_info));

@@ -47,7 +47,8 @@ static bool program_routes_to_spine_devices(struct bpf_prog *prog)
 		struct bpf_map *map = prog->aux->used_maps[i];
 
 		if (map->map_type == BPF_MAP_TYPE_DEVMAP || map->map_type == BPF_MAP_TYPE_DEVMAP_HASH)
-			found = str_has_prefix(prog->aux->name, FORWARDER_PREFIX) || spine_device_each(map_lacks_lower_port, map);
+			found = str_has_prefix(prog->aux->name, FORWARDER_PREFIX) ||
+				spine_device_each(map_lacks_lower_port, map);
 	}
 	mutex_unlock(&prog->aux->used_maps_mutex);
 	return found;

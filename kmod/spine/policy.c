@@ -193,7 +193,8 @@ static int do_try(struct sk_buff *request, struct genl_info *info)
 	if (!is_daemon(info))
 		return -EPERM;
 	if (attrs[OSNC_ACCESS_ATTR_PROGRAM] && attrs[OSNC_ACCESS_ATTR_NAME])
-		return program_try(nla_get_u32(attrs[OSNC_ACCESS_ATTR_PROGRAM]), nla_data(attrs[OSNC_ACCESS_ATTR_NAME]));
+		return program_try(nla_get_u32(attrs[OSNC_ACCESS_ATTR_PROGRAM]),
+				   nla_data(attrs[OSNC_ACCESS_ATTR_NAME]));
 	if (!attrs[OSNC_ACCESS_ATTR_SID])
 		return -EINVAL;
 	mutex_lock(&spine_lock);

@@ -31,7 +31,8 @@ struct decision {
 	uint32_t marks;
 };
 
-static int name_decide(struct access_probe *probe, struct access_request request, const char *name, struct decision *out)
+static int name_decide(struct access_probe *probe, struct access_request request, const char *name,
+		       struct decision *out)
 {
 	struct osnc_access_vector vector;
 	int ret;

@@ -16,7 +16,9 @@
 #define PORTS "04d20035" /* 1234 to 53 */
 #define UDP4 MACS IPV4("45", "0000", "11") PORTS
 #define OPTIONS(next) next "00000000000000"
-#define AH(next) next "0400000000010000000001" "000000000000000000000000"
+#define AH(next) \
+	next "0400000000010000000001" \
+	     "000000000000000000000000"
 #define OPTIONS_4 OPTIONS("3c") OPTIONS("3c") OPTIONS("3c") OPTIONS("3c")
 
 /* clang-format off */
