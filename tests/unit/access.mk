@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-ACCESS_PARTS := $(patsubst %,daemons/policyd/access/%.c,bytecode cgroup device engine function label matrix module probe revoke vocabulary) \
+ACCESS_PARTS := $(patsubst %,daemons/policyd/access/%.c,bytecode cgroup classes device engine function label matrix module probe revoke vocabulary) \
 	$(patsubst %,tools/lib/policy/%.c,dte manifest match object parse token) $(patsubst %,tools/lib/keel/%.c,arena assert buffer cursor)
 $(eval $(call unit,access_property,tests/unit/access/property.c $(ACCESS_PARTS),,))
 $(eval $(call unit,access_audit,tests/unit/access/audit.c $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer) \
