@@ -190,10 +190,9 @@ static void exceptions_show(const struct access_call *calls, int count, const st
 		if (given->json)
 			continue;
 		if (call->symbol)
-			printf("but %s where the verifier resolves the call to %s\n", verdict, call->symbol);
+			printf("; but %s where the verifier resolves the call to %s", verdict, call->symbol);
 		else
-			puts("but allowed where the verifier inlines the call, if all symbols of the program are allowed; "
-			     "a deny rule bans it");
+			fputs("; but allowed where the verifier inlines the call and all symbols are allowed", stdout);
 	}
 }
 
@@ -225,10 +224,12 @@ static int explain(struct book *book, const struct given *given, char **operands
 		printf("%s: %s", access_verdict_word(found.verdict), access_reason_text(found.reason));
 		if (found.rule)
 			printf(" (%s:%u)", book->path, found.rule->place.line);
-		printf("%s\n", found.recorded ? "; recorded" : "");
+		fputs(found.recorded ? "; recorded" : "", stdout);
 	}
 	if (n_calls)
 		exceptions_show(calls, n_calls, &found, given, answer);
+	if (!given->json)
+		putchar('\n');
 	return found.verdict == OSNC_ACCESS_REFUSED ? REFUSED : DONE;
 }
 
