@@ -4,6 +4,7 @@
 #include <linux/fdtable.h>
 #include <linux/filter.h>
 #include <net/xdp_sock.h>
+#include <net/xdp_sock_drv.h>
 
 #include "kmod/compat/redirect.h"
 #include "kmod/spine/freplace.h"
@@ -13,7 +14,6 @@
 
 /* xdp-forward's programs. It enters a port only after the attachment, so their map is still empty then. */
 #define FORWARDER_PREFIX "xdp_fwd_f"
-#define FORWARDER_REFUSAL "its ports are spine devices, to which no route leads; use spinectl router start"
 
 /* A forwarder's map of ports has each device under its own index. */
 static bool map_has_port(struct bpf_map *map, const struct net_device *dev)
@@ -76,19 +76,41 @@ static bool members_route_to_spine_devices(void)
 	return found;
 }
 
-int spine_loader_check(const struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack)
-{
-	bool is_futile = program_routes_to_spine_devices(prog);
+/* ---- refusals -------------------------------------------------------------------------------------------------- */
 
-	if (!is_futile && spine_freplace_detect(prog))
-		is_futile = members_route_to_spine_devices();
-	if (!is_futile)
-		return 0;
-	NL_SET_ERR_MSG(extack, "the program would forward nothing: " FORWARDER_REFUSAL);
+#define NO_ROUTE "the program would forward nothing, as no route leads to a spine device; use spinectl router start"
+#define SOCKET_DOWN "an AF_XDP socket cannot poll or send while its spine device is down; set the device up"
+
+static bool device_has_socket(struct net_device *dev)
+{
+	u32 queue;
+
+	for (queue = 0; queue < dev->real_num_rx_queues; queue++)
+		if (xsk_get_pool_from_qid(dev, queue))
+			return true;
+	return false;
+}
+
+static int loader_refuse(const struct spine_device *device, const char *why, int error, struct netlink_ext_ack *extack)
+{
+	if (extack)
+		extack->_msg = why;
 	/* loaders other than ip(8) hide the extended acknowledgement */
 	if (net_ratelimit())
-		netdev_notice(device->dev, "XDP program refused, as it would forward nothing: " FORWARDER_REFUSAL "\n");
-	return -EXDEV;
+		netdev_notice(device->dev, "XDP program refused: %s\n", why);
+	return error;
+}
+
+int spine_loader_check(const struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack)
+{
+	/* libxdp binds the socket before it attaches its program. */
+	if (!netif_running(device->dev) && device_has_socket(device->dev))
+		return loader_refuse(device, SOCKET_DOWN, -ENETDOWN, extack);
+	if (program_routes_to_spine_devices(prog))
+		return loader_refuse(device, NO_ROUTE, -EXDEV, extack);
+	if (spine_freplace_detect(prog) && members_route_to_spine_devices())
+		return loader_refuse(device, NO_ROUTE, -EXDEV, extack);
+	return 0;
 }
 
 /* ---- AF_XDP ---------------------------------------------------------------------------------------------------- */
@@ -138,6 +160,8 @@ u32 spine_loader_redirect(const struct spine_handler *handler, const struct xdp_
 
 	if (likely(info->map_type != BPF_MAP_TYPE_XSKMAP) || !socket || READ_ONCE(socket->dev) != device->dev)
 		return XDP_REDIRECT;
+	if (!netif_running(device->dev) && net_ratelimit())
+		netdev_notice(device->dev, SOCKET_DOWN "\n");
 	/* The socket's statistics count a full ring. */
 	if (socket_deliver(handler, packet) == -EMSGSIZE && net_ratelimit())
 		netdev_notice(device->dev, "packet dropped: for jumbo frames, bind the AF_XDP socket to %s\n",

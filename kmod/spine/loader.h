@@ -10,7 +10,7 @@
 
 #include "kmod/spine/device.h"
 
-/* Returns 0, or -EXDEV if @prog would get nothing to do on @device. In the loader's task, with spine_lock held. */
+/* Returns 0, or -errno if @prog would be of no use on @device. In the loader's task, with RTNL and spine_lock held. */
 int spine_loader_check(const struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack);
 
 /*

@@ -4,11 +4,13 @@
 
 usage: compare.py kinds OBJECT | filter OBJECT | socket | bench"""
 import ctypes
+import errno
 import select
 import socket
 import struct
 import subprocess
 import sys
+import unittest
 
 from osnc.wait import wait_for
 from wire import LibxdpSocket, Wire, XdpSocket
@@ -85,6 +87,16 @@ def kind_observe(name):
 	return arrived, samples
 
 
+def socket_try(kind, device):
+	"""The kernel releases a closed socket's queue some time later."""
+	try:
+		return kind(device)
+	except OSError as error:
+		if error.errno != errno.EBUSY:
+			raise
+		return None
+
+
 def kinds_plain(path):
 	loaded, index, results = pointer("bpf_object__open_file", path.encode(), None), socket.if_nametoindex("vr"), {}
 	assert not libbpf.bpf_object__load(loaded)
@@ -110,11 +122,17 @@ def kinds_spine(path):
 			observe("a devmap that a replacement keeps", KINDS[name])
 		if name == "to_socket":
 			upper = XdpSocket("spine0")
+			map_set("sockets", upper.fileno())
+			wire.exchange(2)
+			assert "cannot poll or send while its spine device is down" in run("dmesg")
+			upper.close()
+			run("ip link set spine0 up")
+			upper = wait_for("the queue's release", lambda: socket_try(XdpSocket, "spine0"), 60)
 			wire.places[upper] = "X"
 			map_set("sockets", upper.fileno())
 			assert observe("a socket on the spine device", KINDS[name]) == results[name]
 			del wire.places[upper]
-			upper.socket.close()
+			upper.close()
 	run("spinectl remove spine0 kind")
 	return results
 
@@ -133,7 +151,11 @@ def filter_observe(device, path):
 
 def socket_observe(device):
 	"""As xdpsock does: libxdp loads its default program, and the socket receives and sends."""
-	stock = LibxdpSocket(device)
+	if device == "spine0":
+		with unittest.TestCase().assertRaisesRegex(OSError, "Network is down"):
+			LibxdpSocket(device)
+		run("ip link set spine0 up")
+	stock = wait_for("the queue's release", lambda: socket_try(LibxdpSocket, device), 60)
 	wire.places[stock] = "X"
 	arrived = observe("libxdp's default program", "XXXX")
 	stock.send(arrived[0][2])

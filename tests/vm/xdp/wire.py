@@ -2,6 +2,7 @@
 """Sends frames to vr and reports where each arrives. The other end, vl, is in the namespace "left"."""
 import ctypes
 import mmap
+import os
 import select
 import socket
 import struct
@@ -46,7 +47,8 @@ class XdpSocket:
 			struct.pack_into(f"{SLOTS}Q", fill, slots, *range(0, SLOTS * CHUNK, CHUNK))
 			struct.pack_into("I", fill, producer, SLOTS)
 		name = struct.pack("HHIII", AF_XDP, XDP_COPY, socket.if_nametoindex(device), 0, 0)
-		assert ctypes.CDLL(None).bind(self.fileno(), name, len(name)) == 0, f"cannot bind to {device}"
+		if ctypes.CDLL(None, use_errno=True).bind(self.fileno(), name, len(name)):
+			raise OSError(ctypes.get_errno(), f"cannot bind to {device}")
 
 	def fileno(self):
 		return self.socket.fileno()
@@ -56,6 +58,10 @@ class XdpSocket:
 		start, length = struct.unpack_from("QI", self.ring, self.slots + 16 * taken)
 		struct.pack_into("I", self.ring, self.consumer, taken + 1)
 		return self.memory[start:start + length], (None, None, socket.PACKET_HOST)
+
+	def close(self):
+		self.ring.close()
+		self.socket.close()
 
 
 class Ring(ctypes.Structure):
@@ -78,7 +84,9 @@ class LibxdpSocket:
 							ctypes.byref(self.fill), ctypes.byref(self.done), None)
 		error = self.libxdp.xsk_socket__create(ctypes.byref(self.handle), device.encode(), 0, self.umem,
 						       ctypes.byref(self.rx), ctypes.byref(self.tx), None)
-		assert not error, f"xsk_socket__create on {device}: {error}"
+		if error:
+			self.libxdp.xsk_umem__delete(self.umem)
+			raise OSError(-error, os.strerror(-error))
 		for slot in range(SLOTS):
 			self.fill.slots[slot] = slot * self.FRAME
 		self.fill.producer[0] = SLOTS
