@@ -78,6 +78,12 @@ static netdev_tx_t transmit(struct sk_buff *skb, struct net_device *dev)
 	const struct spine_device *device = netdev_priv(dev);
 	const unsigned int length = skb->len;
 
+	/* An AF_XDP socket leaves these unset, and the lower device's taps and classifiers need them. */
+	if (!skb->protocol && pskb_may_pull(skb, ETH_HLEN)) {
+		skb_reset_mac_header(skb);
+		skb_set_network_header(skb, ETH_HLEN);
+		skb->protocol = eth_hdr(skb)->h_proto;
+	}
 	skb->dev = device->lower;
 	if (dev_queue_xmit(skb) == NET_XMIT_SUCCESS)
 		dev_sw_netstats_tx_add(dev, 1, length);
