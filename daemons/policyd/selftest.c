@@ -29,6 +29,8 @@ static void remedy_find(const struct manager *m, char remedy[REMEDY_SIZE])
 	else if (!strstr(padded, ",bpf,"))
 		snprintf(remedy, REMEDY_SIZE,
 			 "the BPF LSM is not active; add lsm=%s,bpf to the kernel command line and reboot", active);
+	else if (json_is_string(json_object_get(m->selftest, "extension")))
+		snprintf(remedy, REMEDY_SIZE, "load the spine.ko of this release in place of the running one");
 	else if (m->tried.modules && !prctl(PR_CAPBSET_READ, CAP_SYS_MODULE))
 		snprintf(remedy, REMEDY_SIZE, "give policyd CAP_SYS_MODULE and @module, as the shipped unit does");
 	else

@@ -31,7 +31,7 @@ json_t *trial_outcome_describe(const struct trial_outcome *outcome);
  */
 json_t *trial_run(struct enforcement *e, struct spine *spine, const struct trial_scope *scope);
 
-/* trial_spine.c: replaces the kinds of spine.ko in @results. There are none unless the module is loaded and can be tried. */
+/* trial_spine.c: replaces the kinds of spine.ko in @results. There are none unless the module is loaded. */
 void trial_spine_run(const struct spine *spine, json_t *results);
 
 /* trial_module.c: these load and unload nothing. Each returns 0 if the request got past the policy, or -errno. */

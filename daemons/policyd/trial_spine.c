@@ -50,9 +50,12 @@ void trial_spine_run(const struct spine *spine, json_t *results)
 		struct trial_outcome outcome = { .setup = program < 0 ? program : 0 };
 
 		outcome.allowed = attempt(spine, kinds[i].allowed, program);
-		/* The module predates the self-test, or has just been unloaded. */
-		if (outcome.allowed == -EOPNOTSUPP || outcome.allowed == -ENOENT)
+		/* The module has just been unloaded. */
+		if (outcome.allowed == -ENOENT)
 			return;
+		/* An older one also ignores the helpers that the verifier inlines. */
+		if (outcome.allowed == -EOPNOTSUPP)
+			outcome.setup = outcome.allowed;
 		outcome.forbidden = attempt(spine, kinds[i].forbidden, program);
 		json_object_set_new(results, kinds[i].word, trial_outcome_describe(&outcome));
 	}

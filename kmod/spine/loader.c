@@ -34,6 +34,18 @@ static int map_lacks_lower_port(struct spine_device *device, void *map)
 	return map_has_port(map, device->dev) && !map_has_port(map, device->lower);
 }
 
+static int map_has_lower_port(struct spine_device *device, void *map)
+{
+	return map_has_port(map, device->lower);
+}
+
+static bool ports_are_spine_devices(const struct bpf_prog *prog, struct bpf_map *map)
+{
+	if (spine_device_each(map_lacks_lower_port, map))
+		return true;
+	return str_has_prefix(prog->aux->name, FORWARDER_PREFIX) && !spine_device_each(map_has_lower_port, map);
+}
+
 /* bpf_fib_lookup() returns the index of a lower device, which such a program takes for no port of its own. */
 static bool program_routes_to_spine_devices(struct bpf_prog *prog)
 {
@@ -47,8 +59,7 @@ static bool program_routes_to_spine_devices(struct bpf_prog *prog)
 		struct bpf_map *map = prog->aux->used_maps[i];
 
 		if (map->map_type == BPF_MAP_TYPE_DEVMAP || map->map_type == BPF_MAP_TYPE_DEVMAP_HASH)
-			found = str_has_prefix(prog->aux->name, FORWARDER_PREFIX) ||
-				spine_device_each(map_lacks_lower_port, map);
+			found = ports_are_spine_devices(prog, map);
 	}
 	mutex_unlock(&prog->aux->used_maps_mutex);
 	return found;
@@ -79,7 +90,8 @@ static bool members_route_to_spine_devices(void)
 /* ---- refusals -------------------------------------------------------------------------------------------------- */
 
 #define NO_ROUTE "the program would forward nothing, as no route leads to a spine device; use spinectl router start"
-#define SOCKET_DOWN "an AF_XDP socket cannot poll or send while its spine device is down; set the device up"
+#define SOCKET_DOWN \
+	"an AF_XDP socket cannot poll or send while its spine device is down; ip link set DEVICE addrgenmode none up"
 
 static bool device_has_socket(struct net_device *dev)
 {
