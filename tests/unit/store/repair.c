@@ -346,7 +346,7 @@ END_TEST
 static int row_hide_late(uint64_t done, uint64_t total, void *hidden)
 {
 	if (total && !*(bool *)hidden)
-		stale_row_hide(first.store, INDEX_BODY, MESSAGES - 1);
+		stale_row_hide(first.store, INDEX_BODY, 0);
 	*(bool *)hidden |= total > 0;
 	return 0;
 }
