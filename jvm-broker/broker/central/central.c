@@ -372,11 +372,18 @@ static void route_run(const struct route *route, struct call *call)
 void central_serve(struct central *central, struct evhttp_request *request, const char *address)
 {
 	const char *name = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request)) + strlen(WIRE_PREFIX);
-	const char *group = request_group(central, request);
+	const char *found = request_group(central, request);
+	KEEL_AUTO_FREE char *group = NULL;
 
 	evhttp_add_header(evhttp_request_get_output_headers(request), "Cache-Control", "no-store");
-	if (!group) {
+	if (!found) {
 		request_refuse_token(request);
+		return;
+	}
+	/* A route may store the groups, which frees their names. */
+	group = wire_printf("%s", found);
+	if (!group) {
+		central_reply_text(request, HTTP_INTERNAL, "out of memory");
 		return;
 	}
 	if (central->stopping) {
