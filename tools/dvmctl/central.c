@@ -85,6 +85,52 @@ static void groups_report_unreached(const struct given *given)
 				wire_text(group, "name"), wire_number(group, "running"), wire_text(group, "name"));
 }
 
+/* Whether a client of the group gets the site's policy. */
+static bool group_follows_site(const json_t *groups, const char *name)
+{
+	json_t *group;
+	size_t i;
+
+	json_array_foreach(groups, i, group)
+		if (!strcmp(wire_text(group, "name"), name))
+			return !*wire_text(group, "mode");
+	return true;
+}
+
+/* A JVM evaluates either a java.policy or one of domains, from its start on. */
+static void clients_report_unreached(const struct given *given)
+{
+	WIRE_AUTO_JSON json_t *groups_query = json_pack("{s:s}", "verb", "groups"), *groups = NULL;
+	WIRE_AUTO_JSON json_t *clients_query = json_pack("{s:s}", "verb", "clients"), *clients = NULL;
+	size_t i, running = 0;
+	json_t *client;
+
+	query_run(given, groups_query, &groups);
+	query_run(given, clients_query, &clients);
+	json_array_foreach(json_object_get(clients, "clients"), i, client) {
+		const char *group = wire_text(client, "group");
+
+		if (strcmp(wire_text(client, "status"), "running") != 0)
+			continue;
+		if (given->group)
+			running += !strcmp(group, given->group);
+		else
+			running += group_follows_site(json_object_get(groups, "groups"), group);
+	}
+	fputs("warning: the language changes, so clients keep the previous policy until they are restarted", stderr);
+	if (json_object_get(clients, "clients"))
+		fprintf(stderr, " (%zu running)", running);
+	fputs("; revocations still reach them\n", stderr);
+}
+
+static bool publication_changes_language(const json_t *previous, const struct security_policy *policy)
+{
+	const char *text = json_string_value(json_object_get(previous, "policy"));
+
+	return text &&
+	       security_is_java_policy(text, strlen(text)) != security_is_java_policy(policy->text, policy->len);
+}
+
 static int publication_send(const struct given *given, const struct security_policy *policy)
 {
 	WIRE_AUTO_JSON json_t *query = request_for(given, "published", json_object()), *previous = NULL;
@@ -106,6 +152,8 @@ static int publication_send(const struct given *given, const struct security_pol
 	if (status != EXIT_DONE)
 		return status;
 	publication_report(previous, policy);
+	if (publication_changes_language(previous, policy))
+		clients_report_unreached(given);
 	if (!given->group)
 		groups_report_unreached(given);
 	return status;

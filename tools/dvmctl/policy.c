@@ -160,9 +160,6 @@ void policy_change_report(const struct security_policy *before, const struct sec
 	const struct policy *parsed_before = NULL, *parsed_after;
 
 	/* Only a client can evaluate a java.policy. */
-	if (before && security_is_java_policy(before->text, before->len) != is_java)
-		fputs("warning: the language changes, so running clients keep the previous policy until they restart\n",
-		      stderr);
 	if (is_java || (before && security_is_java_policy(before->text, before->len)))
 		return;
 	if (!security_parse(after, &work.arena, &parsed_after, &work.error)) {
