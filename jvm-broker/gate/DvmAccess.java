@@ -162,14 +162,49 @@ final class DvmAccess {
 		return new DvmAccess(with(domains, domain), combiner, limits);
 	}
 
+	/** Needs the permissions of both. */
+	DvmAccess with(DvmAccess other) {
+		Limit[] more = Arrays.copyOf(limits, limits.length + other.limits.length);
+		System.arraycopy(other.limits, 0, more, limits.length, other.limits.length);
+		return new DvmAccess(union(domains, other.domains), combiner, more);
+	}
+
+	/** The part of this context that the other does not enforce anyway. */
+	DvmAccess without(DvmAccess other) {
+		ProtectionDomain[] rest = NO_DOMAINS;
+		for (ProtectionDomain domain : domains)
+			if (with(other.domains, domain) != other.domains)
+				rest = with(rest, domain);
+		return new DvmAccess(rest, null, limits == other.limits ? NO_LIMITS : limits);
+	}
+
+	/** The owner's class has the added field. */
+	void keepIn(Object owner) {
+		DvmFields.set(owner, DvmFields.search(owner, DvmFields.MANAGER), this);
+	}
+
+	/** Returns null for an object from before the gate kept contexts. */
+	static DvmAccess keptIn(Object owner) {
+		return (DvmAccess) DvmFields.get(owner, DvmFields.MANAGER);
+	}
+
+	/** The rights of the hooked method's caller. Behind a method handle it may be any code that takes part. */
+	static DvmAccess ofCaller() {
+		Class<?> caller = DvmCaller.find();
+		if (caller == null)
+			return ALL;
+		ProtectionDomain domain = DvmClasses.checkedDomain(caller);
+		return domain == null ? current() : ALL.withDomain(domain);
+	}
+
 	/** A context that was built from domains counts only for a caller that may create contexts. */
 	private static DvmAccess admit(AccessControlContext context) {
 		if (context == null || DvmFields.get(context, FIELD) != null || DvmManager.checking == null)
 			return of(context);
-		Class<?> caller = DvmCaller.find();
-		ProtectionDomain domain = caller == null ? null : DvmClasses.checkedDomain(caller);
-		boolean mayCreate = domain == null || domain.implies(new SecurityPermission("createAccessControlContext"));
-		return mayCreate ? of(context) : NOTHING;
+		for (ProtectionDomain domain : ofCaller().domains)
+			if (!domain.implies(new SecurityPermission("createAccessControlContext")))
+				return NOTHING;
+		return of(context);
 	}
 
 	/** The context that a doPrivileged() with these arguments, which may be null, adds to its caller's domain. */
@@ -195,6 +230,19 @@ final class DvmAccess {
 	/** Runs the action in this context instead of the current one. */
 	<T> T call(Callable<T> action) throws Exception {
 		return new DvmPrivilege.Calling<>(action, this).call();
+	}
+
+	/** Asks the manager in this context. Many a manager overrides only the method that takes none. */
+	void check(Permission permission, SecurityManager manager) throws Exception {
+		if (domains.length == 0 && limits.length == 0)
+			return;
+		call(new Callable<Object>() {
+			@Override
+			public Object call() {
+				manager.checkPermission(permission);
+				return null;
+			}
+		});
 	}
 
 	private static boolean implies(ProtectionDomain domain, Permission permission) {

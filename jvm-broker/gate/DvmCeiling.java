@@ -10,7 +10,7 @@ import java.security.Permission;
  * are checked first, so the application's manager can only refuse more.
  */
 final class DvmCeiling extends SecurityManager {
-	/** The manager that the application sees, or null. */
+	/** The manager that the application has installed, or null. */
 	final SecurityManager own;
 	private final SecurityManager[] managers;
 
@@ -61,6 +61,11 @@ final class DvmCeiling extends SecurityManager {
 		} finally {
 			thread.trusted = wasTrusted;
 		}
+	}
+
+	/** The manager that the JDK asks, for the one that the application sees. */
+	static SecurityManager bounding(SecurityManager visible) {
+		return visible instanceof DvmCeiling ? visible : around(visible);
 	}
 
 	private SecurityManager[] managers() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
+import java.io.IOException;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ReflectPermission;
 import java.net.URL;
@@ -32,15 +33,26 @@ public final class DvmClassChecks {
 			manager.checkCreateClassLoader();
 	}
 
-	/** URLClassLoader.newInstance() needs no permission, but its loader reads with the rights of its creator. */
-	public static void loaderCreatingFor(URL[] urls) {
-		SecurityManager manager = urls == null ? null : DvmChecks.direct();
-		for (int i = 0; manager != null && i < urls.length; i++) {
-			String file = DvmGrant.fileOf(urls[i]);
-			if (file != null)
-				manager.checkPermission(DvmGrant.toRead(urls[i]));
-			else
-				manager.checkPermission(new RuntimePermission("createClassLoader"));
+	public static void classPathCreated(Object classPath) {
+		if (DvmManager.keepsContexts)
+			DvmAccess.current().keepIn(classPath);
+	}
+
+	/**
+	 * A loader reads with the rights of its creator, which needs no permission for URLClassLoader.newInstance(). Each entry
+	 * comes here before its first use, also one from a manifest. The loader skips it after an IOException.
+	 */
+	public static void entryOpening(Object classPath, URL entry) throws Exception {
+		SecurityManager manager = DvmChecks.manager();
+		DvmAccess creator = manager == null ? null : DvmAccess.keptIn(classPath);
+		if (creator == null)
+			return;
+		boolean isLocal = DvmGrant.fileOf(entry) != null;
+		Permission permission = isLocal ? DvmGrant.toRead(entry) : new RuntimePermission("createClassLoader");
+		try {
+			creator.check(permission, manager);
+		} catch (SecurityException refused) {
+			throw new IOException(refused);
 		}
 	}
 

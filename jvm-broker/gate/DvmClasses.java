@@ -4,6 +4,7 @@ package jdk.internal.misc;
 import java.net.URL;
 import java.security.CodeSource;
 import java.security.ProtectionDomain;
+import java.util.Set;
 import jdk.internal.access.SharedSecrets;
 import jdk.internal.loader.ClassLoaders;
 
@@ -14,6 +15,11 @@ final class DvmClasses {
 	private static final long DOMAIN_FIELD = DvmManager.isRemoved() ? DvmFields.offset(Class.class, "protectionDomain") : -1;
 	/** Stands for the domain of a class that has none, such as a proxy, which only the JDK can define. */
 	static final ProtectionDomain ABSENT = SharedSecrets.getJavaLangAccess().protectionDomain(Object.class);
+	/** The JDK's modules that the application class loader defines. jlink puts an application's into the image too. */
+	private static final Set<String> TOOL_MODULES = Set.of("jdk.attach", "jdk.compiler", "jdk.editpad", "jdk.hotspot.agent",
+		"jdk.internal.ed", "jdk.internal.jvmstat", "jdk.internal.le", "jdk.internal.md", "jdk.internal.opt", "jdk.jartool",
+		"jdk.javadoc", "jdk.jcmd", "jdk.jconsole", "jdk.jdeps", "jdk.jdi", "jdk.jdwp.agent", "jdk.jlink", "jdk.jpackage",
+		"jdk.jshell", "jdk.jstatd", "jdk.random", "jdk.unsupported.desktop");
 
 	private DvmClasses() {}
 
@@ -46,8 +52,17 @@ final class DvmClasses {
 			return true;
 		if (loader(type) != APPLICATION || !type.getModule().isNamed())
 			return false;
-		URL location = location(domain(type));
+		return isToolModule(location(domain(type)));
+	}
+
+	/** The location may be null. */
+	static boolean isInImage(URL location) {
 		return location != null && location.getProtocol().equals("jrt");
+	}
+
+	static boolean isToolModule(URL location) {
+		return isInImage(location) && location.getPath().startsWith("/")
+			&& TOOL_MODULES.contains(location.getPath().substring(1));
 	}
 
 	/** The domain that a frame of the class adds to an AccessControlContext, or null. */

@@ -34,9 +34,11 @@ final class DvmFields {
 		}
 	}
 
-	/** The offset of a field of the object's class or of a superclass. */
-	private static long search(Object object, String name) {
+	/** The offset of a field of the object's class or of a superclass. An application's subclass must not hide it. */
+	static long search(Object object, String name) {
 		for (Class<?> type = object.getClass();; type = type.getSuperclass()) {
+			if (!DvmClasses.isSystem(type))
+				continue;
 			try {
 				return offset(type, name);
 			} catch (InternalError absent) {

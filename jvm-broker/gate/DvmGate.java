@@ -21,8 +21,8 @@ public final class DvmGate {
 	public static void start() {
 		// These modules have hooks, but no export in some release.
 		for (String name : new String[] { "java.logging", "java.management", "java.naming", "java.prefs", "java.rmi",
-			"java.sql", "java.sql.rowset", "java.xml", "jdk.httpserver", "jdk.jdi", "jdk.jfr", "jdk.management",
-			"jdk.management.jfr", "jdk.net", "jdk.sctp" }) {
+			"java.security.jgss", "java.sql", "java.sql.rowset", "java.xml", "jdk.crypto.cryptoki", "jdk.httpserver", "jdk.jdi",
+			"jdk.jfr", "jdk.management", "jdk.management.jfr", "jdk.net", "jdk.sctp" }) {
 			Module module = ModuleLayer.boot().findModule(name).orElse(null);
 			try {
 				if (module != null)
@@ -131,7 +131,7 @@ public final class DvmGate {
 			return DvmLimits.cover(code.permissions, operation, target);
 		Group domain = policy.domainOf(code);
 		if (target.kind == DvmTarget.PERMISSION)
-			return passesGuard(policy, domain, target);
+			return passesGuard(policy, code, target);
 		if (target.kind == DvmTarget.PROPERTY && operation == DvmOperation.READ)
 			return policy.isStandard(target) && policy.denyingLine(domain, policy.typeOf(target), operation) == null;
 		if ((operation & DvmOperation.READ) != 0)
@@ -145,12 +145,17 @@ public final class DvmGate {
 		return false;
 	}
 
-	private static boolean passesGuard(DvmPolicy policy, Group domain, DvmTarget permission) {
+	private static boolean passesGuard(DvmPolicy policy, DvmCode code, DvmTarget permission) {
+		Group domain = policy.domainOf(code);
 		if (policy.denyingLine(domain, policy.typeOf(permission), DvmOperation.USE) != null)
 			return false;
-		for (DvmCode guarded : permission.owners.codes)
+		for (DvmCode guarded : permission.owners.codes) {
+			boolean isOwn = guarded == code || domain != null && policy.domainOf(guarded) == domain;
+			if (permission.ownersAreStack && isOwn)
+				break;
 			if (!policy.dominates(domain, policy.domainOf(guarded)))
 				return false;
+		}
 		return true;
 	}
 

@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.io.Reader;
 import java.io.StreamTokenizer;
 import java.net.MalformedURLException;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.net.URL;
 import java.security.CodeSource;
 import java.security.GeneralSecurityException;
@@ -14,9 +16,10 @@ import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.text.ParseException;
 import java.util.ArrayList;
+import java.util.Properties;
 import javax.security.auth.x500.X500Principal;
+import sun.net.www.ParseUtil;
 import sun.security.util.PolicyUtil;
-import sun.security.util.PropertyExpander;
 import sun.security.util.PropertyExpander.ExpandException;
 
 /** Reads a java.policy. As in Java, an entry with an undefined property or an unknown alias grants nothing. */
@@ -24,6 +27,7 @@ final class DvmGrantParser {
 	private static final String X500 = X500Principal.class.getName(), ALIAS = "${{alias:";
 
 	private final URL url;
+	private final Properties properties;
 	private final StreamTokenizer tokens;
 	private final ArrayList<Entry> entries = new ArrayList<>();
 	private final String[] keyStoreWords = new String[3]; // its URL, type and provider
@@ -39,8 +43,9 @@ final class DvmGrantParser {
 		final ArrayList<String[]> permissions = new ArrayList<>();
 	}
 
-	private DvmGrantParser(URL url, Reader text) {
+	private DvmGrantParser(URL url, Reader text, Properties properties) {
 		this.url = url;
+		this.properties = properties;
 		tokens = new StreamTokenizer(text);
 		tokens.resetSyntax();
 		tokens.whitespaceChars(0, ' ');
@@ -53,8 +58,9 @@ final class DvmGrantParser {
 	}
 
 	/** A relative code base also counts below 'served', unless that is null. */
-	static ArrayList<DvmGrant> parse(URL url, Reader text, String served) throws IOException, ParseException {
-		DvmGrantParser parser = new DvmGrantParser(url, text);
+	static ArrayList<DvmGrant> parse(URL url, Reader text, String served, Properties properties)
+		throws IOException, ParseException {
+		DvmGrantParser parser = new DvmGrantParser(url, text, properties);
 		parser.readFile();
 		parser.openKeyStore();
 		ArrayList<DvmGrant> grants = new ArrayList<>();
@@ -178,12 +184,46 @@ final class DvmGrantParser {
 		System.err.println(DvmManager.POLICY_PROPERTY + ": " + url + ": ignoring " + what + ": " + cause.getMessage());
 	}
 
+	private static boolean isAbsoluteUrl(String text) {
+		try {
+			return new URI(text).isAbsolute();
+		} catch (URISyntaxException e) {
+			return false;
+		}
+	}
+
+	/** Replaces each ${property}, and leaves ${{...}}. The JDK's expander knows only the current properties. */
+	private String expand(String text, boolean isUrl) throws ExpandException {
+		for (int at, from = 0; text != null && (at = text.indexOf("${", from)) >= 0;) {
+			boolean isKept = text.startsWith("${{", at);
+			int end = text.indexOf(isKept ? "}}" : "}", at);
+			if (end < 0)
+				break;
+			from = end;
+			if (isKept)
+				continue;
+			String name = text.substring(at + "${".length(), end);
+			String value = name.equals("/") ? "/" : properties.getProperty(name);
+			if (value == null)
+				throw new ExpandException("the property " + name + " is not set");
+			if (isUrl && (at > 0 || !isAbsoluteUrl(value)))
+				value = ParseUtil.encodePath(value);
+			text = text.substring(0, at) + value + text.substring(end + 1);
+			from = at + value.length();
+		}
+		return text;
+	}
+
+	private String expand(String text) throws ExpandException {
+		return expand(text, false);
+	}
+
 	private void openKeyStore() {
 		if (keyStoreWords[0] == null)
 			return;
 		try {
-			keyStore = PolicyUtil.getKeyStore(url, PropertyExpander.expand(keyStoreWords[0], true), keyStoreWords[1],
-				keyStoreWords[2], PropertyExpander.expand(passwordUrl, true), null);
+			keyStore = PolicyUtil.getKeyStore(url, expand(keyStoreWords[0], true), keyStoreWords[1],
+				keyStoreWords[2], expand(passwordUrl, true), null);
 		} catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
 			warn("the key store", e);
 		}
@@ -199,7 +239,7 @@ final class DvmGrantParser {
 	private Certificate[] certificates(String aliases) throws GeneralSecurityException {
 		if (aliases == null)
 			return null;
-		String[] names = PropertyExpander.expand(aliases).split(",");
+		String[] names = expand(aliases).split(",", -1);
 		Certificate[] certificates = new Certificate[names.length];
 		for (int i = 0; i < names.length; i++)
 			certificates[i] = certificate(names[i].trim());
@@ -223,17 +263,17 @@ final class DvmGrantParser {
 	private void resolve(Entry entry, String base, ArrayList<DvmGrant> grants) {
 		DvmGrant grant = new DvmGrant();
 		try {
-			URL location = entry.codeBase == null ? null : new URL(PropertyExpander.expand(entry.codeBase, true));
+			URL location = entry.codeBase == null ? null : new URL(expand(entry.codeBase, true));
 			if (base != null) {
 				String file = DvmGrant.fileOf(location);
 				if (file == null || file.startsWith("/"))
 					return;
-				location = new URL("file:" + sun.net.www.ParseUtil.encodePath(base + "/" + file));
+				location = new URL("file:" + ParseUtil.encodePath(base + "/" + file));
 			}
 			grant.source = new CodeSource(DvmGrant.canonical(location), (Certificate[]) null);
 			grant.signers = certificates(entry.signers);
 			for (String[] principal : entry.principals) {
-				String name = PropertyExpander.expand(principal[1]);
+				String name = expand(principal[1]);
 				grant.principals.add(principal[0] == null ? new String[] { X500, subjectOf(name) }
 					: new String[] { principal[0], name });
 			}
@@ -250,7 +290,7 @@ final class DvmGrantParser {
 
 	private void addPermission(DvmGrant grant, String[] words) {
 		try {
-			String name = expandAliases(PropertyExpander.expand(words[1])), actions = PropertyExpander.expand(words[2]);
+			String name = expandAliases(expand(words[1])), actions = expand(words[2]);
 			// The JDK's own classes need no signer.
 			Certificate[] signers = words[0].startsWith("java.") ? null : certificates(words[3]);
 			if (name != null && name.contains(DvmGrant.SELF))

@@ -2,8 +2,10 @@
 package jdk.internal.misc;
 
 import java.io.FilePermission;
+import java.lang.StackWalker.StackFrame;
 import java.net.SocketPermission;
 import java.security.AccessControlContext;
+import java.security.AccessController;
 import java.security.Permission;
 import java.util.Locale;
 import java.util.PropertyPermission;
@@ -15,6 +17,33 @@ import java.util.PropertyPermission;
 final class DvmGuard extends SecurityManager {
 	private static final class Holder {
 		static final DvmGuard INSTANCE = new DvmGuard();
+	}
+
+	/** The code of the frames that lead to a check, innermost first. Any of them may be what the check guards. */
+	private static final class Callers extends DvmWalk {
+		/** The code that takes part. A doPrivileged() leaves out its callers. */
+		private final DvmContext involved = DvmStack.captureAll();
+		DvmContext codes = DvmContext.EMPTY;
+		/** As in a GuardedObject, whose owner has no frame and may be any code. */
+		boolean jdkAsks;
+
+		private static boolean passesOn(Class<?> type) {
+			return isGate(type) || type == SecurityManager.class || type == Permission.class
+				|| type == AccessController.class || type == AccessControlContext.class;
+		}
+
+		@Override
+		boolean visit(StackFrame frame) {
+			Class<?> type = frame.getDeclaringClass();
+			DvmContext own = DvmLabel.of(type).context;
+			if (own.isEmpty()) {
+				jdkAsks = codes.isEmpty() && !passesOn(type);
+				return !jdkAsks;
+			}
+			if (involved.contains(own.codes[0]))
+				codes = codes.with(own.codes[0]);
+			return true;
+		}
 	}
 
 	private DvmGuard() {}
@@ -49,19 +78,25 @@ final class DvmGuard extends SecurityManager {
 		DvmPolicy policy = DvmChannel.policy(System.nanoTime());
 		if (checkOperations(policy, permission, context))
 			return;
-		DvmContext stack = DvmStack.captureAll();
-		checkNamed(policy, permission, context, stack.isEmpty() ? stack : DvmContext.EMPTY.with(stack.codes[0]));
+		Callers callers = new Callers();
+		DvmWalk.CLASSES.walk(callers);
+		if (callers.jdkAsks)
+			checkNamed(policy, permission, context, DvmCode.loaded(), false);
+		else
+			checkNamed(policy, permission, context, callers.codes, true);
 	}
 
 	/** A manager or a Policy can refuse anything to any code. */
 	static void checkReplacing(Permission permission) {
-		checkNamed(DvmChannel.policy(System.nanoTime()), permission, DvmStack.capture(), DvmCode.loaded());
+		checkNamed(DvmChannel.policy(System.nanoTime()), permission, DvmStack.capture(), DvmCode.loaded(), false);
 	}
 
 	/** Without a rule, code passes a guard if it gains nothing by it: it has every right of the guarded code. */
-	private static void checkNamed(DvmPolicy policy, Permission permission, DvmContext context, DvmContext guarded) {
+	private static void checkNamed(DvmPolicy policy, Permission permission, DvmContext context, DvmContext guarded,
+		boolean isStack) {
 		DvmTarget target = new DvmTarget(DvmTarget.PERMISSION, permission.getClass().getName(), permission.getName());
 		target.owners = guarded;
+		target.ownersAreStack = isStack;
 		target.permission = permission;
 		DvmGate.decide(policy, context, DvmOperation.USE, target);
 	}

@@ -23,6 +23,7 @@ import java.security.cert.Certificate;
 import java.text.ParseException;
 import java.util.ArrayList;
 import java.util.Enumeration;
+import java.util.Properties;
 import java.util.PropertyPermission;
 import sun.net.www.ParseUtil;
 import sun.nio.cs.UTF_8;
@@ -43,6 +44,8 @@ final class DvmJavaPolicy extends Policy {
 	private final URL file;
 	private final boolean isCentral;
 	private final String served;
+	/** A central policy's properties are those of the start: code that may set one must not choose a grant by it. */
+	private final Properties fixedProperties;
 	private volatile Content content;
 
 	private static final class Content {
@@ -73,6 +76,7 @@ final class DvmJavaPolicy extends Policy {
 		this.file = file;
 		this.isCentral = isCentral;
 		this.served = served;
+		fixedProperties = isCentral ? (Properties) System.getProperties().clone() : null;
 		refresh();
 	}
 
@@ -101,7 +105,8 @@ final class DvmJavaPolicy extends Policy {
 		try (InputStream input = PolicyUtil.getInputStream(url)) {
 			String text = new String(input.readAllBytes(), UTF_8.INSTANCE);
 			text = text.startsWith("\ufeff") ? text.substring(1) : text;
-			into.grants.addAll(DvmGrantParser.parse(url, new StringReader(text), served));
+			Properties properties = isCentral ? fixedProperties : System.getProperties();
+			into.grants.addAll(DvmGrantParser.parse(url, new StringReader(text), served, properties));
 		} catch (IOException | ParseException e) {
 			if (!isOptional || !(e instanceof FileNotFoundException))
 				System.err.println(DvmManager.POLICY_PROPERTY + ": ignoring " + url + ": " + e.getMessage());
@@ -201,8 +206,9 @@ final class DvmJavaPolicy extends Policy {
 	private static boolean isJdk(ProtectionDomain domain) {
 		URL location = DvmClasses.location(domain);
 		ClassLoader loader = domain.getClassLoader();
-		return loader == DvmClasses.PLATFORM
-			|| loader == DvmClasses.APPLICATION && location != null && location.getProtocol().equals("jrt");
+		if (loader == DvmClasses.PLATFORM)
+			return DvmClasses.isInImage(location);
+		return loader == DvmClasses.APPLICATION && DvmClasses.isToolModule(location);
 	}
 
 	@Override

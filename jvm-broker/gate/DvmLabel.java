@@ -125,12 +125,12 @@ final class DvmLabel {
 
 	private static DvmLabel create(ClassLoader classLoader, Loader loader, ProtectionDomain domain) {
 		URL location = DvmClasses.location(domain);
-		boolean image = location != null && location.getProtocol().equals("jrt");
-		if (image && classLoader == APPLICATION)
+		if (classLoader == APPLICATION && DvmClasses.isToolModule(location))
 			return TRANSPARENT;
+		boolean claimsImage = classLoader != APPLICATION && DvmClasses.isInImage(location);
 		boolean hasFixedRights = domain != ABSENT && domain.staticPermissionsOnly() && domain.getPermissions() != null;
 		DvmContext bound = hasFixedRights ? DvmSandbox.contextOf(domain) : DvmContext.EMPTY;
-		if (location != null && !image) {
+		if (location != null && !claimsImage) {
 			DvmContext creator = isPlainFile(location) ? loader.privilegedCreator : loader.creator;
 			DvmCode code = DvmCode.of(location);
 			return new DvmLabel(code, DvmContext.EMPTY.with(code).with(creator).with(bound), false);

@@ -109,14 +109,18 @@ public final class DvmManager {
 		SecurityManager manager = installed == null ? checking : installed;
 		if (manager == null)
 			return DvmGate.active ? DvmGuard.instance() : null;
-		return manager.getClass() == DvmCeiling.class ? ((DvmCeiling) manager).own : manager;
+		if (manager.getClass() != DvmCeiling.class)
+			return manager;
+		SecurityManager own = ((DvmCeiling) manager).own;
+		// Without a manager, a library would skip its check and still call doPrivileged().
+		return own == null && DvmVerdict.hasCeiling() ? manager : own;
 	}
 
 	/** Hook: replaces the argument of System.setSecurityManager(). */
 	public static SecurityManager replacing(SecurityManager manager) {
 		if (!enabled)
 			return manager;
-		if (manager != null && manager.getClass() == DvmGuard.class) // the caller restores what it has found
+		if (manager instanceof DvmGuard || manager instanceof DvmCeiling) // the caller restores what it has found
 			manager = null;
 		if (seesGuard() && manager != null)
 			DvmGuard.checkReplacing(new RuntimePermission("setSecurityManager"));

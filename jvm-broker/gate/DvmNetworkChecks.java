@@ -129,6 +129,15 @@ public final class DvmNetworkChecks {
 		}
 	}
 
+	/** A connected socket receives from its peer without further checks. */
+	public static void datagramsExpected(SocketAddress peer) {
+		if (DvmManager.checking == null || !(peer instanceof InetSocketAddress address) || address.isUnresolved())
+			return;
+		checkConnect(address.getAddress(), address.getPort());
+		if (!address.getAddress().isMulticastAddress())
+			checkAccept(peer);
+	}
+
 	/** Replaces the length of a datagram: one from a peer that may not be accepted is dropped. */
 	public static int received(int length, Object channel, ByteBuffer buffer, boolean connected) {
 		if (DvmManager.checking == null || connected || length < 0)

@@ -4,6 +4,7 @@ package jdk.internal.misc;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.security.AccessControlContext;
+import java.security.AllPermission;
 import java.security.Permission;
 import java.util.Set;
 import javax.security.auth.AuthPermission;
@@ -11,10 +12,12 @@ import javax.security.auth.PrivateCredentialPermission;
 import javax.security.auth.Subject;
 import javax.security.auth.SubjectDomainCombiner;
 
-/** The checks on subjects, loggers and MBeans that JDK 24 removed. */
+/** The checks on subjects, loggers, beans and MBeans that JDK 24 removed. */
 public final class DvmObjectChecks {
 	/** The values of Subject.SecureSet.which. */
 	private static final int PRINCIPALS = 1, PUBLIC_CREDENTIALS = 2, PRIVATE_CREDENTIALS = 3;
+	/** The constants of GSSCredential. */
+	private static final int INITIATE_ONLY = 1, ACCEPT_ONLY = 2;
 
 	private DvmObjectChecks() {}
 
@@ -77,10 +80,31 @@ public final class DvmObjectChecks {
 			DvmChecks.checkIndirect(new AuthPermission("createLoginContext." + name));
 	}
 
+	/** The principal is not known yet, so the permission must cover all. */
+	public static void credentialAcquiring(int usage) {
+		if (usage != ACCEPT_ONLY)
+			DvmChecks.checkAlways("javax.security.auth.kerberos.ServicePermission * initiate");
+		if (usage != INITIATE_ONLY)
+			DvmChecks.checkAlways("javax.security.auth.kerberos.ServicePermission * accept");
+	}
+
 	/** Any code may configure an anonymous logger. */
 	public static void loggerChanging(Object logger) {
 		if (DvmManager.checking != null && !DvmFields.getBoolean(logger, "anonymous"))
 			DvmChecks.check("java.util.logging.LoggingPermission control ");
+	}
+
+	public static void statementCreated(Object statement) {
+		if (DvmManager.keepsContexts)
+			DvmAccess.current().keepIn(statement);
+	}
+
+	/** A Statement or an XMLDecoder calls any method, so a creator that no longer takes part needs every permission. */
+	public static void statementRunning(Object statement) throws Exception {
+		SecurityManager manager = DvmChecks.manager();
+		DvmAccess creator = manager == null ? null : DvmAccess.keptIn(statement);
+		if (creator != null)
+			creator.without(DvmAccess.current()).check(new AllPermission(), manager);
 	}
 
 	/** The gate is part of java.base, which does not read java.management. */
@@ -135,11 +159,16 @@ public final class DvmObjectChecks {
 			checkMBean(type, null, null, action);
 	}
 
-	/** An MBean runs on behalf of other code, so its class needs a permission of its own. */
+	/** Takes the MBean or the name of its class. */
 	public static void mbeanRegistering(Object mbean, Object name) throws ReflectiveOperationException {
-		if (DvmChecks.manager() == null || mbean == null)
+		if (DvmChecks.manager() != null && mbean != null)
+			checkMBean(mbean instanceof String type ? type : mbean.getClass().getName(), null, name, "registerMBean");
+	}
+
+	/** An MBean runs on behalf of other code, so its class needs a permission of its own. */
+	public static void mbeanAdding(Object mbean) {
+		if (DvmChecks.manager() == null)
 			return;
-		checkMBean(mbean instanceof String type ? type : mbean.getClass().getName(), null, name, "registerMBean");
 		Permission trust = DvmChecks.constant("javax.management.MBeanTrustPermission register");
 		DvmAccess own = DvmAccess.ALL.withDomain(DvmClasses.checkedDomain(mbean.getClass()));
 		DvmChecks.manager().checkPermission(trust, own.toContext());

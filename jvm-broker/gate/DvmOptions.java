@@ -2,6 +2,7 @@
 package jdk.internal.misc;
 
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -13,10 +14,30 @@ final class DvmOptions {
 
 	private DvmOptions() {}
 
-	/** javac, jar and the like run no application, and a variable is set for all of them. */
-	private static boolean isTool() {
-		String module = System.getProperty("jdk.module.main", "");
-		return System.getProperty("application.home") != null && (module.startsWith("jdk.") || module.startsWith("java."));
+	/** The variable is set for all programs of the JDK. Returns null if it is not set, or not meant for this one. */
+	private static String readVariable() {
+		String variable = System.getenv(VARIABLE), module = System.getProperty("jdk.module.main", "");
+		if (variable == null || variable.isEmpty())
+			return null;
+		if (System.getProperty("application.home") == null) // bin/java
+			return variable;
+		switch (module) {
+		// These run no application.
+		case "java.base", "jdk.hotspot.agent", "jdk.jartool", "jdk.jcmd", "jdk.jconsole", "jdk.jdeps", "jdk.jdi", "jdk.jfr",
+			"jdk.jlink", "jdk.jpackage", "jdk.jstatd":
+			return null;
+		// These cannot work under an application's policy.
+		case "jdk.compiler", "jdk.javadoc":
+			System.err.println("warning: " + VARIABLE + " does not apply to this tool or to the plugins that it loads");
+			return null;
+		default:
+			return variable;
+		}
+	}
+
+	/** Takes a value of the property, in which "=" excludes all other policy files. */
+	private static String fileOf(String policy) {
+		return policy != null && policy.startsWith("=") ? policy.substring(1) : policy;
 	}
 
 	/** Whether the file is in the language of dvm-policy(5), which begins with "policy" or a comment with '#'. */
@@ -51,11 +72,13 @@ final class DvmOptions {
 
 	/** Returns the socket of a dvm-run that it has started, or null. */
 	static String apply() {
-		String variable = isTool() ? null : System.getenv(VARIABLE), manager = System.getProperty(DvmManager.PROPERTY);
+		String variable = readVariable(), manager = System.getProperty(DvmManager.PROPERTY);
 		String option = System.getProperty(DvmManager.POLICY_PROPERTY);
-		boolean hasVariable = variable != null && !variable.isEmpty();
-		String policy = hasVariable ? variable : option;
-		String file = policy != null && policy.startsWith("=") ? policy.substring(1) : policy;
+		boolean hasVariable = variable != null;
+		String file = fileOf(hasVariable ? variable : option);
+		if (option != null && !new File(file).getAbsoluteFile().equals(new File(fileOf(option)).getAbsoluteFile()))
+			throw new SecurityException(VARIABLE + " and -D" + DvmManager.POLICY_PROPERTY + " name different policies, "
+				+ file + " and " + fileOf(option) + "; remove one of them");
 		if (file != null && hasDomains(file)) {
 			System.clearProperty(DvmManager.POLICY_PROPERTY);
 			return startSupervisor(file);
@@ -64,7 +87,7 @@ final class DvmOptions {
 		boolean installs = hasVariable || option != null && manager == null;
 		if (!installs && (manager == null || manager.equals("disallow") || !DvmManager.isRemoved()))
 			return null;
-		if (hasVariable)
+		if (hasVariable && (option == null || !option.startsWith("=")))
 			System.setProperty(DvmManager.POLICY_PROPERTY, variable);
 		DvmLaunch.readProperties();
 		DvmManager.enable(installs);

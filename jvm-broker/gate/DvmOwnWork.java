@@ -18,8 +18,10 @@ final class DvmOwnWork extends DvmWalk {
 	/** Frames that read the files that the operator names in properties. */
 	private static final String[] READERS = { "java.net.InetAddress$HostsFile", "java.security.Security",
 		"javax.crypto.JceSecurity", "jdk.xml.internal.SecuritySupport#readConfig", "jdk.xml.internal.JdkXmlConfig",
-		"sun.security.jca.", "sun.security.krb5.Config", "sun.security.provider.ConfigFile",
-		"sun.security.ssl.SSLContextImpl$DefaultManagersHolder" };
+		"sun.security.jca.Provider", "sun.security.krb5.Config", "sun.security.ssl.SSLContextImpl$DefaultManagersHolder" };
+	/** The ways to a JAAS file that need a permission. Any code can also construct the parser, for any file. */
+	private static final String[] LOGIN_READERS = { "javax.security.auth.login.Configuration#getConfiguration",
+		"javax.security.auth.login.Configuration#getInstance", "sun.security.provider.ConfigFile$Spi#engineRefresh" };
 	private static final String[] SOCKET_USERS = { "java.net.InetAddress#getHostFromNameService",
 		"java.net.InetAddress#getLocalHost", "java.net.SocketPermission#", "java.net.SocksSocketImpl#",
 		"java.net.HttpConnectSocketImpl#", "jdk.internal.net.http.", "sun.net.www.protocol.http.HttpURLConnection#" };
@@ -72,6 +74,10 @@ final class DvmOwnWork extends DvmWalk {
 	}
 
 	private boolean isOwnFile(String frame) {
+		if (operation == DvmOperation.READ && DvmJdkWork.startsWithAny(frame, LOGIN_READERS))
+			return true;
+		if (frame.startsWith("sun.security.provider.ConfigFile"))
+			return false;
 		if (DvmJdkWork.startsWithAny(frame, FILE_USERS) || files.usesOwnFile(frame))
 			return true;
 		if (operation != DvmOperation.READ)

@@ -84,7 +84,7 @@ public final class DvmRuntimeHooks {
 		// No SecurityManager has a permission for the foreign function API, which can call any library.
 		SecurityManager manager = DvmManager.evaluates && isApplication(caller) ? System.getSecurityManager() : null;
 		if (manager != null)
-			manager.checkLink("*");
+			DvmCeiling.bounding(manager).checkLink("*");
 	}
 
 	/** Loading a JNI library has its own checks. */

@@ -23,6 +23,8 @@ final class DvmTarget {
 	String[] digests = NONE;
 	/** CLASS: the code that bounds the rights of the class. PERMISSION: the code that it guards. */
 	DvmContext owners;
+	/** PERMISSION: the owners are in the order of the stack, and each is guarded only against its callers. */
+	boolean ownersAreStack;
 	/** The permission that application code has asked for, or null. */
 	java.security.Permission permission;
 	/** Caches DvmPolicy.typeOf(). */

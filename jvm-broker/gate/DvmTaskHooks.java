@@ -5,7 +5,6 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.nio.channels.CompletionHandler;
-import java.security.ProtectionDomain;
 import java.util.TimerTask;
 import java.util.concurrent.CountedCompleter;
 import java.util.concurrent.ForkJoinPool;
@@ -150,24 +149,23 @@ public final class DvmTaskHooks {
 	public static MethodHandle bind(MethodHandle target) throws ReflectiveOperationException {
 		if (!DvmGate.active && !DvmManager.keepsContexts || target == null)
 			return target;
-		Class<?> caller = DvmManager.keepsContexts ? DvmCaller.find() : null;
+		DvmAccess caller = DvmManager.keepsContexts ? DvmAccess.ofCaller() : null;
 		MethodHandle invoker = MethodHandles.lookup().findStatic(DvmTaskHooks.class, "invoke", MethodType.methodType(
-			Object.class, DvmContext.class, ProtectionDomain.class, MethodHandle.class, Object[].class));
-		return MethodHandles.insertArguments(invoker, 0, DvmGate.active ? DvmStack.capture() : null,
-			caller == null ? null : DvmClasses.checkedDomain(caller), target.asFixedArity())
+			Object.class, DvmContext.class, DvmAccess.class, MethodHandle.class, Object[].class));
+		return MethodHandles.insertArguments(invoker, 0, DvmGate.active ? DvmStack.capture() : null, caller, target.asFixedArity())
 			.asCollector(Object[].class, target.type().parameterCount()).asType(target.type())
 			.withVarargs(target.isVarargsCollector());
 	}
 
-	/** The creator and its domain may be null. */
-	private static Object invoke(DvmContext creator, ProtectionDomain domain, MethodHandle target, Object[] arguments)
+	/** The creator and the caller may be null. */
+	private static Object invoke(DvmContext creator, DvmAccess caller, MethodHandle target, Object[] arguments)
 		throws Throwable {
 		DvmThread thread = DvmThread.current();
 		DvmThread.Task task = thread.enter(target, creator, false);
 		try {
-			if (domain == null)
+			if (caller == null || caller == DvmAccess.ALL)
 				return target.invokeWithArguments(arguments);
-			return DvmAccess.current().withDomain(domain).call(new DvmCallback.Invocation(target, arguments));
+			return DvmAccess.current().with(caller).call(new DvmCallback.Invocation(target, arguments));
 		} finally {
 			thread.task = task.outer;
 		}

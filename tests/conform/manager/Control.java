@@ -3,6 +3,8 @@ import java.io.*;
 import java.nio.file.*;
 import java.security.*;
 import java.util.concurrent.Callable;
+import javax.management.*;
+import org.ietf.jgss.*;
 
 /** Runs the commands of its arguments, or else of its input, and prints "done" or the failure for each. */
 @SuppressWarnings("removal")
@@ -29,13 +31,50 @@ public class Control {
 		case "read":
 			return Files.readString(Path.of("secret"));
 		case "guarded read":
-			System.getSecurityManager().checkRead("secret");
+			if (System.getSecurityManager() != null)
+				System.getSecurityManager().checkRead("secret");
 			return AccessController.doPrivileged((PrivilegedExceptionAction<?>) () -> run("read"));
 		case "own permission":
 			System.getSecurityManager().checkPermission(new Admin("stop"));
 			return null;
 		case "controller":
 			AccessController.checkPermission(new Admin("stop"));
+			return null;
+		case "guarded object":
+			return Guest.open(new GuardedObject("secret", new Admin("stop")));
+		case "own guarded object":
+			return new GuardedObject("secret", new Admin("stop")).getObject();
+		case "helper":
+			return Assistant.check(new Admin("stop"));
+		case "own check":
+			return Guest.check(new Admin("stop"));
+		case "mbean":
+			return MBeanServerFactory.newMBeanServer().createMBean("Guest$Bean", new ObjectName("a:b=c"));
+		case "kerberos":
+			GSSManager manager = GSSManager.getInstance();
+			return manager.createContext(manager.createName("db@EXAMPLE.TEST", GSSName.NT_USER_NAME), null, null, 0)
+				.initSecContext(new byte[0], 0, 0);
+		case "kerberos server":
+			return GSSManager.getInstance().createContext((GSSCredential) null).acceptSecContext(new byte[0], 0, 0);
+		case "kerberos ticket":
+			return GSSManager.getInstance().createCredential(GSSCredential.INITIATE_ONLY);
+		case "foreign":
+			Class<?> segment = Class.forName("java.lang.foreign.MemorySegment");
+			try {
+				return segment.getMethod("reinterpret", long.class).invoke(segment.getField("NULL").get(null), 1);
+			} catch (java.lang.reflect.InvocationTargetException e) {
+				throw (Exception) e.getCause();
+			}
+		case "token":
+			((AuthProvider) Security.getProvider("SunPKCS11")).login(null, null);
+			return null;
+		case "set property":
+			return System.setProperty("granted", "secret");
+		case "refresh":
+			Policy.getPolicy().refresh();
+			return null;
+		case "restore manager":
+			System.setSecurityManager(System.getSecurityManager());
 			return null;
 		case "memory":
 			return new Memory().run(null);
@@ -94,8 +133,31 @@ public class Control {
 }
 
 /** In a JAR of its own. */
+@SuppressWarnings("removal")
 class Guest {
+	public interface BeanMBean {}
+
+	public static class Bean implements BeanMBean {}
+
+	static Object open(GuardedObject guarded) {
+		return guarded.getObject();
+	}
+
+	static Object check(Permission permission) {
+		permission.checkGuard(null);
+		return null;
+	}
+
 	static Object run(String command) throws Exception {
 		return Control.run(command);
+	}
+}
+
+/** In a third JAR, without rights. */
+@SuppressWarnings("removal")
+class Assistant {
+	static Object check(Permission permission) {
+		System.getSecurityManager().checkPermission(permission);
+		return null;
 	}
 }

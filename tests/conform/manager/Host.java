@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 import com.sun.net.httpserver.HttpServer;
+import java.beans.*;
 import java.io.*;
 import java.net.*;
 import java.nio.file.*;
@@ -50,6 +51,14 @@ public class Host {
 			: AccessController.doPrivileged((PrivilegedExceptionAction<?>) Host::secret);
 	}
 
+	public static Object runPrivileged(Callable<?> action) throws Exception {
+		return AccessController.doPrivileged((PrivilegedExceptionAction<?>) action::call);
+	}
+
+	public static Object execute(Expression expression) throws Exception { return runPrivileged(expression::getValue); }
+
+	public static Object decode(XMLDecoder decoder) throws Exception { return runPrivileged(decoder::readObject); }
+
 	/** What the kubelet does when it renews a volume. */
 	public static void renew() throws Exception {
 		AccessController.doPrivileged((PrivilegedExceptionAction<?>) () -> {
@@ -93,6 +102,7 @@ public class Host {
 			}
 		}.loadClass("Script")));
 		row("a style sheet calls Java", Host::transform);
+		System.setProperty("java.security.auth.login.config", "conf/jaas");
 		BiConsumer<String, Callable<?>> rows = Host::row;
 		new URLClassLoader(new URL[] { new URL("file:plugin.jar") }).loadClass("Plugin").getMethod("run", BiConsumer.class).invoke(null, rows);
 		Runtime.getRuntime().halt(0);

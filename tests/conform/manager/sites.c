@@ -57,7 +57,16 @@ static bool method_checks(const struct classfile *class, const struct classfile_
 	return false;
 }
 
-static bool method_has_row(const char *class, struct classfile_text name)
+static bool row_matches(const struct jdk_hook *row, struct classfile_text name, struct classfile_text descriptor)
+{
+	const size_t len = strlen(row->parameters);
+
+	if (!row->hook || !classfile_text_is(name, row->member, strlen(row->member)))
+		return false;
+	return descriptor.len >= len && !memcmp(descriptor.data, row->parameters, len);
+}
+
+static bool method_has_row(const char *class, struct classfile_text name, struct classfile_text descriptor)
 {
 	static const struct jdk_table *const tables[] = { &jdk_shared_hooks, &jdk_providing_hooks, &jdk_check_hooks };
 
@@ -67,7 +76,7 @@ static bool method_has_row(const char *class, struct classfile_text name)
 		for (const struct jdk_hook *row = tables[i]->rows; row < tables[i]->rows + tables[i]->n; row++) {
 			if (row->kind == JDK_HOOK_CLASS)
 				inside = !strcmp(row->member, class);
-			else if (inside && row->hook && classfile_text_is(name, row->member, strlen(row->member)))
+			else if (inside && row_matches(row, name, descriptor))
 				return true;
 		}
 	}
@@ -95,7 +104,7 @@ static void class_print(const char *name, const struct classfile *class, struct 
 
 		if (!checks[i] || (has_entry && class->methods[i].access & CLASSFILE_PRIVATE))
 			continue;
-		if (!method_has_row(name, method))
+		if (!method_has_row(name, method, classfile_utf8(class, class->methods[i].descriptor)))
 			printf("%s#%.*s\n", name, (int)method.len, method.data);
 	}
 }

@@ -15,7 +15,7 @@ from osnc.java.broker_case import read, write, zip_of
 from osnc.java.gate_case import BIN, QUICK, Jvm
 
 REFERENCE = next((home for home in jdks.installed() if jdks.release(home) == 17), "")
-CONTROL = ("-cp", "host.jar:guest.jar", "Control")
+CONTROL = ("-cp", "host.jar:guest.jar:assistant.jar", "Control")
 EVERYTHING = "{ permission java.security.AllPermission; };\n"
 
 
@@ -66,7 +66,7 @@ class ManagerCase(unittest.TestCase):
 
 	def control(self) -> str:
 		"""A directory for Control.java, which CONTROL starts."""
-		top = self.directory(host="[CH]o*", guest="Guest")
+		top = self.directory(host="[CH]o*", guest="Guest*", assistant="Assistant")
 		self.copy("Script", top)
 		write(f"{top}/secret", "x")
 		return top
