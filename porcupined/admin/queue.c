@@ -144,8 +144,9 @@ ADMIN_RUN(admin_queue_list)
 		return admin_say(error, ret, "cannot read the queue: %s", strerror(-ret));
 	}
 	*result = json_pack("{s:o}", "entries", list);
+	/* The page leaves out the entries that were sent since the listing. */
 	if (!after)
-		json_object_set_new(*result, "total", json_integer((json_int_t)e.n));
+		json_object_set_new(*result, "total", json_integer((json_int_t)(e.n - n + json_array_size(list))));
 	if (n < e.n)
 		json_object_set_new(*result, "next",
 				    json_pack("[II]", (json_int_t)e.messages[n - 1].date,
