@@ -18,6 +18,9 @@ enum access {
 	ACCESS_EVENTS = 1 << 7,  /* the answer has trace "events", which are reduced to the principal's domains */
 	ACCESS_PROOF = 1 << 8,   /* on the own account, it needs the current password */
 	ACCESS_LOCKS = 1 << 9,   /* it would lock the principal out of the own account */
+	ACCESS_LASTING =
+		1 << 10, /* its effect outlasts the session: with auth.fresh_proof, it needs the current password */
+	ACCESS_NAMES = 1 << 11, /* it creates the address that it is given */
 
 	ACCESS_LOCAL = ROLE_NONE, /* only the control socket and the node itself */
 	ACCESS_VIEW = ROLE_READ_ONLY | ACCESS_READS,

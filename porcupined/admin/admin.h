@@ -34,11 +34,17 @@ struct admin {
 	uint64_t default_quota;            /* bytes; 0 is unlimited */
 	uint32_t undelete_seconds;         /* for which removed accounts are kept; 0 offline */
 	bool has_directory;                /* an LDAP directory is configured; false offline */
+	bool strict_requests, fresh_proof; /* see the settings */
+	bool restore_checks_owner;         /* restore.check_owner; false offline */
+	const json_t *stored;              /* the cluster's settings; NULL offline */
 	bool hides_shares;                 /* imap.acl is off; false offline */
 	const char *store_path;            /* for backup, and for restore, which also works with store == NULL */
 	const char *password_file;         /* of the dashboard; NULL offline */
 	/* Stores what a new site lacks of the settings in that file of a backup, with lines for 'notes'. NULL offline. */
 	void (*settings_restore)(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);
+	/* Stores a setting of the cluster, or removes it for NULL. Returns 0, or -errno with error. NULL offline. */
+	int (*setting_store)(struct node *node, const char *name, const char *value, json_t *result,
+			     struct keel_buffer *error);
 	/* Fills in the rows that other nodes know. NULL offline. */
 	void (*queue_peers_ask)(const struct admin *admin, struct admin_attempt *rows, size_t n);
 	/* Holds a domain's later mail, or ends that; for all if domain is NULL. Returns 0 or -errno. NULL offline. */

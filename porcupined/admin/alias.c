@@ -5,6 +5,7 @@
 
 #include "porcupined/admin/alias_plan.h"
 #include "porcupined/admin/listing.h"
+#include "porcupined/admin/person.h"
 #include "porcupined/admin/rename.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
@@ -49,20 +50,15 @@ ADMIN_RUN(admin_alias_import)
 
 static json_t *alias_describe(const char *alias, const char *targets)
 {
+	const enum directory_alias_kind kind = alias_kind(targets);
+	char target[2 * STORE_ADDRESS_MAX];
 	json_t *list = json_array();
-	bool is_marked = false;
 
-	while (*targets) {
-		const char *comma = targets + alias_target_len(targets);
-
-		targets += *targets == *MAIL_ALIAS_FORWARD;
-		if (*targets == DIRECTORY_MARK_PREFIX)
-			is_marked = true;
-		else if (*targets != *MAIL_ALIAS_OVERRIDE)
-			json_array_append_new(list, json_stringn(targets, (size_t)(comma - targets)));
-		targets = *comma ? comma + 1 : comma;
-	}
-	return json_pack("{s:s, s:o, s:b}", "address", alias, "targets", list, "directory", is_marked);
+	while (alias_target_next(&targets, target))
+		if (!alias_target_is_marker(target))
+			json_array_append_new(list, json_string(target + (*target == *MAIL_ALIAS_FORWARD)));
+	return json_pack("{s:s, s:o, s:b}", "address", alias, "targets", list, "directory",
+			 kind != DIRECTORY_ALIAS_LOCAL && kind != DIRECTORY_ALIAS_OWN_GROUP);
 }
 
 ADMIN_RUN(admin_alias_list)
@@ -72,44 +68,30 @@ ADMIN_RUN(admin_alias_list)
 	return listing_run(admin, &aliases, request, result, error);
 }
 
-struct alias_match {
-	char name[STORE_ADDRESS_MAX];
-	bool is_route; /* the catch-all of route add --unknown-users */
-};
-
-static int match_take(const char *alias, const char *targets, void *arg)
+static int alias_check_removable(const struct admin *admin, const char *address, bool *is_group,
+				 struct keel_buffer *error)
 {
-	struct alias_match *match = arg;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
+	const int ret = alias_read(admin->mail, address, &targets);
+	const bool is_route = !ret && !strcmp(keel_buffer_text(&targets), MAIL_ALIAS_ROUTE);
 
-	snprintf(match->name, sizeof(match->name), "%s", alias);
-	match->is_route = !strncmp(alias, MAIL_ALIAS_ANY, strlen(MAIL_ALIAS_ANY)) && !strcmp(targets, MAIL_ALIAS_ROUTE);
-	return 0;
-}
-
-static int alias_check_removable(const struct admin *admin, const char *address, struct keel_buffer *error)
-{
-	const struct store_query query = { STORE_SET_ALIASES, .prefix = address, .limit = 1 };
-	struct alias_match first = { 0 };
-	struct mail_list list = { .kind = MAIL_LIST_ALIASES, .query = &query, .each_alias = match_take, .arg = &first };
-	const int ret = admin_list(admin->mail, &list);
-
-	if (ret)
-		return ret;
-	if (strcmp(first.name, address) != 0)
-		return admin_say(error, -ENOENT, "no such alias: %s", address);
-	if (first.is_route && admin->principal && admin->principal->role != ROLE_ADMINISTRATOR)
+	*is_group = !ret && alias_kind(keel_buffer_text(&targets)) == DIRECTORY_ALIAS_OWN_GROUP;
+	if (ret == -ENOENT)
+		return admin_say(error, ret, "no such alias: %s", address);
+	if (is_route && admin->principal && admin->principal->role != ROLE_ADMINISTRATOR)
 		return admin_say(error, -EACCES,
 				 "%s routes the domain's unknown users, so only an administrator may remove it",
 				 address);
-	return 0;
+	return ret;
 }
 
 ADMIN_RUN(admin_alias_remove)
 {
+	json_auto_t *answer = json_object();
 	struct mail_edit edits[2];
 	char address[STORE_ADDRESS_MAX];
 	struct store_account account;
-	bool restore = false;
+	bool restore = false, is_group = false;
 	int ret = alias_name(request, address, error);
 
 	if (ret)
@@ -117,17 +99,22 @@ ADMIN_RUN(admin_alias_remove)
 	pthread_mutex_lock(&admin_lock);
 	ret = admin_rename_release(admin, address, error);
 	if (!ret)
-		ret = alias_check_removable(admin, address, error);
+		ret = alias_check_removable(admin, address, &is_group, error);
 	edits[0] = admin_edit(MAIL_EDIT_ALIAS_REMOVE, address);
 	/* a domain is never without a postmaster: the account comes back */
 	edits[1] = admin_edit(MAIL_EDIT_ACCOUNT, address);
 	if (!ret && admin_is_postmaster(address))
 		restore = admin_account_find(admin->mail, address, &account) != 0;
+	if (!ret && is_group && !admin_is_postmaster(address))
+		ret = references_end_name(admin, address, answer);
 	if (!ret)
 		ret = admin_commit(admin, edits, restore ? 2 : 1, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "%s: %s", address, strerror(-ret));
-	*result = json_pack("{s:s}", "address", address);
+	json_object_set_new(answer, "address", json_string(address));
+	if (!is_group && admin_account_find(admin->mail, address, &account) == -ENOENT)
+		person_warn_named(admin, address, answer);
+	*result = json_incref(answer);
 	return 0;
 }

@@ -68,6 +68,8 @@ int rule_edit(struct plan *plan, struct rule *rule)
 	size_t n = 0;
 	int ret;
 
+	if (old && alias_kind(old) == DIRECTORY_ALIAS_OWN_GROUP)
+		return admin_say(plan->error, -EEXIST, "%s is a group: see porcupinectl group members", rule->name);
 	ret = plan_account(plan, rule->name, &account);
 	/* A virtual file names a user as its own target to exempt it from a catch-all, as every user is here. */
 	if (!ret && !old && json_array_size(rule->stored) == 1 && rule_names_itself(rule)) {

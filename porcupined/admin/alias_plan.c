@@ -35,24 +35,6 @@ static bool name_is_catch_all(const char *name)
 	return !strncmp(name, MAIL_ALIAS_ANY, strlen(MAIL_ALIAS_ANY));
 }
 
-bool alias_target_is_marker(const char *target)
-{
-	return (unsigned char)*target < ' ' && *target != *MAIL_ALIAS_FORWARD;
-}
-
-size_t alias_target_len(const char *targets)
-{
-	static const char *const words[] = { MAIL_ALIAS_DISCARD, MAIL_ALIAS_ROUTE };
-	const size_t first = strcspn(targets, ","), local = strcspn(targets, "@");
-
-	if (alias_target_is_marker(targets))
-		return first;
-	for (size_t i = 0; i < KEEL_COUNT(words); i++)
-		if (first == strlen(words[i]) && !strncmp(targets, words[i], first))
-			return first;
-	return local + strcspn(targets + local, ",");
-}
-
 int alias_name_parse(const char *text, char out[STORE_ADDRESS_MAX], struct keel_buffer *error)
 {
 	const int ret = *text == '@' ? address_canonical("*", text + 1, false, out) : address_parse(text, false, out);
@@ -339,7 +321,7 @@ static void plan_expand(const struct plan *plan, const char *name, json_t *pendi
 	while (stored && *stored) {
 		const size_t len = alias_target_len(stored);
 
-		if (*stored != DIRECTORY_MARK_PREFIX)
+		if (*stored != DIRECTORY_MARK_PREFIX && *stored != *MAIL_ALIAS_SENDER)
 			json_array_append_new(pending, json_stringn(stored, len));
 		stored += len + (stored[len] != '\0');
 	}

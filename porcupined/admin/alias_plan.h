@@ -4,6 +4,7 @@
 #define PORCUPINED_ADMIN_ALIAS_PLAN_H
 
 #include "porcupined/admin/admin.h"
+#include "porcupined/mail/alias.h"
 
 #define ALIAS_TARGETS_MAX 10000 /* named by one alias */
 
@@ -18,10 +19,6 @@ struct alias_request {
 /* Returns 0 with the counts, "notes" and "forwards" in *result, or -errno with error. */
 int alias_plan_run(const struct admin *admin, const struct alias_request *request, json_t **result,
 		   struct keel_buffer *error);
-/* Whether the stored target only describes its alias, as MAIL_ALIAS_OVERRIDE does. */
-bool alias_target_is_marker(const char *target);
-/* The length of the first of the targets that MAIL_LIST_ALIASES gives. A local-part may contain the separator. */
-size_t alias_target_len(const char *targets);
 /* The canonical name of an alias; "@DOMAIN" stands for "*@DOMAIN". Returns 0, or -errno with error. */
 int alias_name_parse(const char *text, char out[STORE_ADDRESS_MAX], struct keel_buffer *error);
 

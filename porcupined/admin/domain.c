@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/admin/domain_end.h"
 #include "porcupined/admin/listing.h"
-#include "porcupined/admin/undelete.h"
+#include "porcupined/admin/person.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "tools/lib/keel/cleanup.h"
@@ -38,6 +39,9 @@ static int add(const struct admin *admin, const char *domain, struct keel_buffer
 		return admin_say(error, -EEXIST, "domain %s is already local", domain);
 	if (ret)
 		return admin_say(error, ret, "domain %s: %s", domain, strerror(-ret));
+	ret = domain_history_end(admin, domain, true);
+	if (ret)
+		return admin_change_failed(admin, ret, "cannot close the history of the domain's former owner", error);
 	return admin_commit(admin, edits, found.n ? 1 : 2, error);
 }
 
@@ -114,8 +118,27 @@ static int removal_collect(struct mail *mail, struct removal *r)
 	return ret;
 }
 
+/* Rights end first, so that no failure leaves one to the domain's next owner. */
+static int removal_run(const struct admin *admin, const struct removal *r, json_t *ended, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(references_exit) struct references references = { admin, r->domain };
+	json_auto_t *rows = NULL;
+	int ret = domain_rights_end(admin, r->domain, ended);
+
+	if (!ret)
+		ret = domain_history_end(admin, r->domain, false);
+	if (ret)
+		return admin_change_failed(admin, ret, "cannot end the roles and tokens of the domain", error);
+	ret = persons_remove(&references, (struct mail_edit *)(void *)r->edits->data,
+			     r->edits->len / sizeof(struct mail_edit), &(uint64_t){ 0 }, error);
+	rows = references_publish(&references);
+	json_array_extend(ended, rows);
+	return ret;
+}
+
 ADMIN_RUN(admin_domain_remove)
 {
+	json_auto_t *ended = json_array();
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits;
 	char domain[256];
 	struct removal r = { .domain = domain, .edits = &edits };
@@ -142,8 +165,7 @@ ADMIN_RUN(admin_domain_remove)
 			domain, (unsigned long long)r.users, (unsigned long long)r.lists, (unsigned long long)r.aliases,
 			(unsigned long long)r.messages);
 	if (!ret)
-		ret = undelete_removal_commit(admin, (struct mail_edit *)(void *)edits.data,
-					      edits.len / sizeof(struct mail_edit), &(uint64_t){ 0 }, error);
+		ret = removal_run(admin, &r, ended, error);
 	/* Last, so that a domain that stays keeps signing. */
 	if (!ret && admin_dkim_remove(admin, domain) < 0)
 		ret = admin_say(error, -EAGAIN,
@@ -153,6 +175,8 @@ ADMIN_RUN(admin_domain_remove)
 		return error->len ? ret : admin_say(error, ret, "domain %s: %s", domain, strerror(-ret));
 	*result = json_pack("{s:s, s:I, s:I, s:I, s:I}", "domain", domain, "users", (json_int_t)r.users, "lists",
 			    (json_int_t)r.lists, "aliases", (json_int_t)r.aliases, "messages", (json_int_t)r.messages);
+	if (json_array_size(ended))
+		json_object_set(*result, "references", ended);
 	return 0;
 }
 

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "porcupined/admin/listing.h"
+#include "porcupined/admin/reference.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/srs.h"
 #include "tools/lib/keel/cleanup.h"
@@ -289,8 +290,10 @@ ADMIN_RUN(admin_list_remove)
 	if (strcmp(state.list.stem, state.list.name) != 0)
 		alias_remove_add(admin, stem_edit(MAIL_EDIT_ALIAS_REMOVE, &state.list), edits, &n);
 	ret = admin_commit(admin, edits, n, error);
-	pthread_mutex_unlock(&admin_lock);
 	if (!ret)
 		*result = json_pack("{s:s, s:I}", "address", state.list.address, "members", (json_int_t)members);
+	if (!ret && references_end_name(admin, state.list.address, *result))
+		admin_warn(*result, "aliases and forwards may still name %s", state.list.address);
+	pthread_mutex_unlock(&admin_lock);
 	return ret;
 }

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/link.h"
+#include "porcupined/admin/person.h"
 #include "porcupined/admin/rename_state.h"
 #include "porcupined/admin/restore.h"
 #include "tools/lib/keel/cleanup.h"
@@ -77,6 +78,11 @@ static int commit_try(struct rename_job *job, const struct store_account *accoun
 		ret = admin_link_put(mail, account, job->to);
 	if (!ret)
 		ret = admin_link_put(mail, account, job->from);
+	if (!ret && !job->is_renewed)
+		ret = addresses_release(mail, account, 1);
+	if (!ret && !job->is_renewed)
+		ret = address_take(mail, account, job->to);
+	job->is_renewed = !ret;
 	if (!ret)
 		ret = rename_intent_claim(job);
 	if (!ret)
@@ -139,7 +145,7 @@ static int job_run(struct rename_job *job, bool is_checked)
 	if (!ret)
 		ret = rename_aliases_move(job);
 	if (!ret)
-		ret = rename_accounts_visit(job);
+		ret = rename_references_move(job);
 	return ret ? ret : links_release(job);
 }
 

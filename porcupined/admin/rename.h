@@ -13,6 +13,17 @@
 int admin_rename(const struct admin *admin, const struct store_account *account, const char *address,
 		 struct keel_buffer *error);
 
+struct rename_request {
+	struct store_account account; /* of a directory's user, as it is stored */
+	const char *address;          /* canonical, in a local domain */
+};
+
+/*
+ * Renames many accounts in a few commands. None of their addresses, old or new, has an alias, and the new ones are free.
+ * After an error each rename is in some state from which admin_rename() completes it. Returns 0 or -errno.
+ */
+int admin_rename_many(const struct admin *admin, const struct rename_request *requests, size_t n);
+
 /* What one look at the interrupted renames leaves for the next. A zeroed one has seen none. */
 struct rename_survey {
 	uint64_t lsn;     /* renames that have not advanced beyond it are abandoned; UINT64_MAX takes all */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The record of a rename in flight. Its value is the runner, then the old and the new address, each with a NUL. */
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/random.h>
 
 #include "porcupined/admin/rename_state.h"
@@ -9,24 +10,10 @@
 
 #define KEY_SIZE (sizeof(RENAME_INTENT_KEY) + ACCOUNT_REF_SIZE)
 
-static int queue_provide(struct mail *mail, struct store_account *queue)
-{
-	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS } };
-	int ret = admin_account_find(mail, QUEUE_ADDRESS, queue);
-
-	if (ret != -ENOENT)
-		return ret;
-	/* No node has run on this store yet. */
-	ret = admin_submit(mail, &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
-	if (ret && ret != -EEXIST)
-		return ret;
-	return admin_account_find(mail, QUEUE_ADDRESS, queue);
-}
-
 int rename_intent_open(struct rename_job *job, const struct store_account *account)
 {
 	account_ref_format(account, job->ref);
-	return queue_provide(job->admin->mail, &job->queue);
+	return admin_site_account(job->admin->mail, &job->queue);
 }
 
 static int intent_parse(const struct store_property *property, void *arg)
@@ -80,6 +67,13 @@ static int intent_submit(const struct rename_job *job, const struct store_proper
 	return ret == -ESTALE || ret == -EEXIST ? -EBUSY : ret;
 }
 
+static void intent_format(const struct rename_job *job, const uint8_t *runner, struct keel_buffer *value)
+{
+	keel_buffer_append(value, runner, sizeof(job->runner));
+	keel_buffer_append(value, job->from, strlen(job->from) + 1);
+	keel_buffer_append(value, job->to, strlen(job->to) + 1);
+}
+
 int rename_intent_claim(struct rename_job *job)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
@@ -92,9 +86,7 @@ int rename_intent_claim(struct rename_job *job)
 
 	if (getrandom(runner, sizeof(runner), 0) != sizeof(runner))
 		return -EIO;
-	keel_buffer_append(&value, runner, sizeof(runner));
-	keel_buffer_append(&value, job->from, strlen(job->from) + 1);
-	keel_buffer_append(&value, job->to, strlen(job->to) + 1);
+	intent_format(job, runner, &value);
 	if (value.failed)
 		return value.failed;
 	edits[0].property = (struct store_property){ intent_key(job, key), value.data, value.len, .lsn = job->lsn };
@@ -121,6 +113,80 @@ int rename_intent_remove(struct rename_job *job)
 	if (!ret)
 		job->lsn = 0;
 	return ret;
+}
+
+/* ---- many at once ---- */
+
+int rename_intents_claim(struct rename_job *jobs, size_t n)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer values = { 0 };
+	KEEL_AUTO_FREE struct store_property_edit *edits = calloc(n + 1, sizeof(*edits));
+	KEEL_AUTO_FREE char *keys = calloc(n, KEY_SIZE);
+	uint8_t runner[sizeof(jobs->runner)];
+
+	if (!edits || !keys)
+		return -ENOMEM;
+	if (getrandom(runner, sizeof(runner), 0) != sizeof(runner))
+		return -EIO;
+	for (size_t i = 0; i < n; i++) {
+		const size_t start = values.len;
+
+		memcpy(jobs[i].runner, runner, sizeof(runner));
+		intent_format(&jobs[i], runner, &values);
+		edits[i] = (struct store_property_edit){
+			{ intent_key(&jobs[i], keys + i * KEY_SIZE), .len = values.len - start }, STORE_IF_ABSENT
+		};
+	}
+	if (values.failed)
+		return values.failed;
+	for (size_t i = 0, at = 0; i < n; at += edits[i++].property.len)
+		edits[i].property.value = values.data + at;
+	edits[n].property = (struct store_property){ RENAME_INTENT_KEY, "" };
+	return intent_submit(jobs, edits, n + 1);
+}
+
+struct own_intents {
+	const uint8_t *runner;
+	struct keel_buffer edits, keys;
+};
+
+static int own_intent_collect(const struct store_property *property, void *arg)
+{
+	const struct store_property_edit edit = { { .lsn = property->lsn }, STORE_IF_SAME, true };
+	const size_t size = sizeof(((struct rename_job *)NULL)->runner);
+	struct own_intents *own = arg;
+	char key[KEY_SIZE];
+
+	if (property->len < size || memcmp(property->value, own->runner, size) != 0)
+		return 0;
+	snprintf(key, sizeof(key), "%s", property->key);
+	keel_buffer_append(&own->keys, key, sizeof(key));
+	return keel_buffer_append(&own->edits, &edit, sizeof(edit));
+}
+
+static void own_intents_exit(struct own_intents *own)
+{
+	keel_buffer_free(&own->edits);
+	keel_buffer_free(&own->keys);
+}
+
+int rename_intents_remove(const struct rename_job *job)
+{
+	KEEL_CLEANUP(own_intents_exit) struct own_intents own = { job->runner };
+	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
+				  .account = &job->queue,
+				  .key = RENAME_INTENT_KEY,
+				  .each_property = own_intent_collect,
+				  .arg = &own };
+	const int ret = admin_list(job->admin->mail, &list);
+	struct store_property_edit *edits = (void *)own.edits.data;
+	const size_t n = own.edits.len / sizeof(*edits);
+
+	if (ret || own.keys.failed || !n)
+		return ret ? ret : own.keys.failed;
+	for (size_t i = 0; i < n; i++)
+		edits[i].property.key = (const char *)own.keys.data + i * KEY_SIZE;
+	return intent_submit(job, edits, n);
 }
 
 struct intents {

@@ -17,6 +17,8 @@ struct rename_job {
 	char ref[ACCOUNT_REF_SIZE];
 	char from[STORE_ADDRESS_MAX], to[STORE_ADDRESS_MAX];
 	uint64_t lsn;      /* of the intent, as last read or written; 0: there is none */
+	bool is_renewed;   /* address_take() has run */
+	uint64_t claimed;  /* mail_now() */
 	uint8_t runner[8]; /* random; the intent names the job that works on it */
 };
 
@@ -28,19 +30,19 @@ int rename_intent_read(struct rename_job *job);
 /* Stores the intent as this job's, which shows others that it is alive. Errors: -EBUSY if another job has done so. */
 int rename_intent_claim(struct rename_job *job);
 int rename_intent_remove(struct rename_job *job);
+/* Stores the intents of renames of different accounts in one command. -EBUSY: another job has one. */
+int rename_intents_claim(struct rename_job *jobs, size_t n);
+/* Takes one of those jobs, and removes the intents of all but the ones that another has taken over. */
+int rename_intents_remove(const struct rename_job *job);
 /* Appends a struct rename_job for each intent, from this node's state. */
 int rename_intents_list(const struct admin *admin, struct keel_buffer *jobs, bool *has_renamed);
 
 /* rename_members.c */
 /* Fails, with job->error, if job->to is an alias for anything but job->from. Needs every shard. */
 int rename_aliases_prepare(const struct rename_job *job);
-/* Replaces the old address in all aliases, and makes it an alias of the new one. */
+/* Makes the old address an alias of the new one, and moves the account's own forwarding alias. */
 int rename_aliases_move(struct rename_job *job);
-/* Replaces the old address in every role of every mailing list, and in all grants. */
-int rename_accounts_visit(struct rename_job *job);
-
-/* user_grant.c */
-/* Replaces the old address among the sender addresses that are granted to that account. */
-int rename_grants_move(const struct rename_job *job, const struct store_account *account);
+/* Replaces the old address wherever it is named. */
+int rename_references_move(struct rename_job *job);
 
 #endif

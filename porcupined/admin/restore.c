@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdarg.h>
 
+#include "porcupined/admin/rename.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/queue/queue.h"
@@ -29,20 +30,10 @@ int restore_progress(const struct restore *restore)
 	return admin->progress && admin->progress(restore->done, restore->total, admin->arg) ? -ECANCELED : 0;
 }
 
-static int property_take(const struct store_property *property, void *value)
-{
-	return keel_buffer_append(value, property->value, property->len);
-}
-
 int restore_property_read(const struct restore *restore, const struct store_account *account, const char *key,
 			  struct keel_buffer *value)
 {
-	struct mail_list list = {
-		.kind = MAIL_LIST_PROPERTY, .account = account, .key = key, .each_property = property_take, .arg = value
-	};
-	const int ret = admin_list(restore->admin->mail, &list);
-
-	return ret == -ENOENT ? 0 : ret;
+	return admin_property_read(restore->admin->mail, account, key, value, &(uint64_t){ 0 });
 }
 
 int restore_body_append(void *body, const void *data, size_t n)
@@ -113,7 +104,7 @@ static int restore_linked(struct restore *restore, uint16_t bucket)
 static int restore_one(struct restore *restore)
 {
 	const uint16_t bucket = address_bucket(restore->address);
-	int ret = restore_current(restore);
+	int ret = restore->into ? 0 : restore_current(restore);
 
 	if (!ret && !restore->found)
 		ret = restore_named(restore, restore->address, bucket);
@@ -234,6 +225,7 @@ static int restore_run(struct restore *restore, struct backup_job *job, json_t *
 	if (ret)
 		return ret;
 	restore->set = &reader.set;
+	restore->time = job->time;
 	restore->saved = reader.saved;
 	/* First, because only a site without accounts takes them, and a run may be interrupted. */
 	if (!restore->address && !restore->mail_only && reader.has_settings)
@@ -276,12 +268,17 @@ ADMIN_RUN(admin_restore_accounts)
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files = { .root = -1 };
 	struct restore restore = { .admin = admin, .error = error, .notes.limit = ADMIN_FINDINGS_MAX };
 	struct backup_job job = { .files = &files, .force = json_is_true(json_object_get(request, "force")) };
-	char address[STORE_ADDRESS_MAX];
+	char address[STORE_ADDRESS_MAX], into[STORE_ADDRESS_MAX];
 	const char *path;
 	int ret = admin_path(request, &path, error);
 
 	if (!ret)
 		ret = request_parse(&restore, request, address);
+	if (!ret && json_object_get(request, "new_address")) {
+		restore.into = into;
+		ret = restore.address ? admin_new_address(request, into, error)
+				      : admin_say(error, -EINVAL, "\"new_address\" needs \"address\"");
+	}
 	if (ret)
 		return ret;
 	if (pthread_mutex_trylock(&running))
@@ -290,5 +287,6 @@ ADMIN_RUN(admin_restore_accounts)
 	ret = restore_run(&restore, &job, result);
 	pthread_mutex_unlock(&running);
 	keel_buffer_free(&restore.notes);
+	json_decref(restore.successors);
 	return ret;
 }

@@ -26,9 +26,12 @@ struct restore {
 	struct store_saved *saved;
 	const char *address; /* NULL: everything that is missing */
 	const char *mailbox; /* NULL: all */
+	const char *into;    /* the account that gets the mail of 'address', whoever's it is; or NULL */
+	json_t *successors;  /* by address of the backup: the present one, or null */
 	bool mail_only;      /* without an address: the mail of the accounts that still exist, and nothing else */
 	enum restore_extent extent; /* of that mail */
 	bool found;                 /* the backup has that address */
+	uint64_t time;              /* of the backup, in Unix seconds */
 	uint64_t done, total;
 
 	struct keel_buffer notes; /* lines */
@@ -43,7 +46,7 @@ struct restore {
 void restore_note(struct restore *restore, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Reports progress. -ECANCELED: the client or the node has given the command up. */
 int restore_progress(const struct restore *restore);
-/* Appends the property's value. An absent one is no error. */
+/* Reads the property's value. An absent one is no error. */
 int restore_property_read(const struct restore *restore, const struct store_account *account, const char *key,
 			  struct keel_buffer *value);
 int restore_body_append(void *body, const void *data, size_t n);
@@ -54,6 +57,9 @@ struct store_delivery restore_delivery(const struct store_account *account, cons
 
 /* A visitor of store_saved_each_account(), whose arg is the restore. */
 int restore_account(const struct store_saved_account *saved, void *arg);
+/* Sets the present address of a person of the backup. -ENOENT: that person has no account. */
+int restore_account_follow(struct restore *restore, const struct store_saved_account *saved,
+			   char out[STORE_ADDRESS_MAX]);
 /* Whether a restore of the account has begun and not ended. Returns 1, 0 or -errno. */
 int restore_account_is_pending(const struct admin *admin, const struct store_account *account);
 
@@ -87,6 +93,18 @@ int restore_match(struct restore *restore, const struct store_saved_account *sav
 int restore_message_digest(struct mail *mail, const struct store_account *account, const struct store_message *message,
 			   uint8_t *digest);
 
+/* ---- restore_reference.c ---- */
+
+/* Adapts the references that a restored account holds to the renames and removals since the backup. */
+int restore_references_adapt(struct restore *restore, const struct store_account *account);
+/* The same for the targets of an alias. Returns 1 if none is left, 0 or -errno. */
+int restore_targets_adapt(struct restore *restore, const char *alias, json_t *targets);
+/* Whether the address is known to be that of the same person as in the backup. */
+bool restore_address_is_kept(struct restore *restore, const char *address);
+/* Brings back the references that ended with the backup's account. */
+int restore_references_return(struct restore *restore, const struct store_saved_account *saved,
+			      const struct store_account *account);
+
 /* ---- restore_share.c ---- */
 
 /* Whether restore_shares() is in charge of the property. */
@@ -102,5 +120,13 @@ int restore_domains(struct restore *restore, const char *name);
 int restore_aliases(struct restore *restore, const char *name);
 /* The DKIM keys, the SRS secret and the outbound queue. */
 int restore_site(struct restore *restore);
+/* Whether a restore of everything must leave the address out, because its domain has a new owner: 1, 0 or -errno. */
+int restore_domain_is_taken(const struct restore *restore, const char *address);
+/*
+ * Whether the account that has the saved one's address is another person's: 1, 0 or -errno. Without a directory's IDs,
+ * that is so if this site has seen the address change hands; on a new site, an operator has created the account again.
+ */
+int restore_account_is_stranger(const struct restore *restore, const struct store_account *saved,
+				const struct store_account *account, bool was_restored);
 
 #endif

@@ -6,12 +6,14 @@
 #include <errno.h>
 #include <time.h>
 
+#include "porcupined/admin/person.h"
 #include "porcupined/admin/restore.h"
 #include "porcupined/admin/role.h"
 #include "porcupined/admin/web_record.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/script/script.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define STATE_KEY RESTORE_KEY_PREFIX "state"
@@ -116,6 +118,29 @@ static int target_find(struct target *target)
 	return ret;
 }
 
+static int target_is_stranger(const struct target *target)
+{
+	if (target->kind < TARGET_ORIGINAL)
+		return 0;
+	return restore_account_is_stranger(target->restore, &target->saved->account, &target->account,
+					   target->kind == TARGET_ORIGINAL);
+}
+
+int restore_account_follow(struct restore *restore, const struct store_saved_account *saved,
+			   char out[STORE_ADDRESS_MAX])
+{
+	struct restore quiet = { .admin = restore->admin };
+	struct target target = { .restore = &quiet, .saved = saved };
+	int ret = target_find(&target);
+
+	keel_buffer_free(&quiet.notes);
+	if (ret || target.kind == TARGET_ABSENT)
+		return ret ? ret : -ENOENT;
+	ret = target_is_stranger(&target);
+	memcpy(out, target.account.address, STORE_ADDRESS_MAX);
+	return ret > 0 ? -ENOENT : ret;
+}
+
 /* Sets *conflict to the reason why the address cannot get the account, or NULL. */
 static int target_check(const struct target *target, const char **conflict)
 {
@@ -129,7 +154,12 @@ static int target_check(const struct target *target, const char **conflict)
 			*conflict = saved->flags & STORE_ACCOUNT_LIST
 					    ? "it is now a user, not a list; remove that first"
 					    : "it is now a list, not a user; remove that first";
-		return 0;
+		ret = *conflict ? 0 : target_is_stranger(target);
+		if (ret > 0)
+			*conflict =
+				"the address is another person's now; add an account for the mail, and name it with "
+				"porcupinectl restore --account ADDRESS --as OTHER";
+		return ret < 0 ? ret : 0;
 	}
 	ret = admin_resolve(target->restore->admin->mail, saved->address, &found);
 	if (target->restore->mailbox)
@@ -347,6 +377,13 @@ static void target_note_kept(const struct target *target)
 			     address);
 }
 
+static int target_adapt(struct target *target)
+{
+	const int ret = target_load(target);
+
+	return ret ? ret : restore_references_adapt(target->restore, &target->account);
+}
+
 static int target_restore_whole(struct target *target)
 {
 	struct restore *restore = target->restore;
@@ -359,6 +396,10 @@ static int target_restore_whole(struct target *target)
 		ret = target_begin(target);
 	if (!ret && restore->address)
 		ret = restore_aliases(restore, restore->address);
+	if (!ret)
+		ret = target_adapt(target);
+	if (!ret)
+		ret = restore_references_return(restore, target->saved, &target->account);
 	if (!ret)
 		ret = restore_mail(restore, target->saved, &target->account,
 				   revival.repeated ? RESTORE_WHOLE_AGAIN : RESTORE_WHOLE);
@@ -500,6 +541,19 @@ static int target_restore_mail(struct target *target)
 	return restore_mail(restore, target->saved, &target->account, restore->extent);
 }
 
+static int target_restore_into(struct target *target)
+{
+	struct restore *restore = target->restore;
+	const int ret = admin_account(restore->admin, restore->into, &target->account, restore->error);
+
+	if (ret == -ENOENT)
+		keel_buffer_puts(restore->error, "; add it first (porcupinectl user add)");
+	if (ret)
+		return ret;
+	restore->accounts_present++;
+	return restore_mail(restore, target->saved, &target->account, RESTORE_MISSING);
+}
+
 int restore_account(const struct store_saved_account *saved, void *arg)
 {
 	struct target target = { .restore = arg, .saved = saved };
@@ -514,6 +568,15 @@ int restore_account(const struct store_saved_account *saved, void *arg)
 	ret = restore_progress(restore);
 	if (!ret && restore->mail_only)
 		return target_restore_mail(&target);
+	if (!ret && restore->into)
+		return kept_account_is_name(saved->account.address) ? 0 : target_restore_into(&target);
+	if (!ret)
+		ret = restore_domain_is_taken(restore, account_address(&saved->account));
+	if (ret > 0) {
+		restore_note(restore, "%s is not restored: its domain has been removed and added again; use --account",
+			     account_address(&saved->account));
+		return 0;
+	}
 	if (!ret && kept_account_parse(&saved->account, &term))
 		return restore->address ? 0 : removed_restore(&target, term);
 	if (!ret)

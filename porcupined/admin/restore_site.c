@@ -2,6 +2,7 @@
 /* The parts of a backup that belong to no account: domains, aliases, keys and the outbound queue. */
 #include <endian.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/random.h>
 
 #include "porcupined/admin/restore.h"
@@ -89,28 +90,55 @@ static int domain_restore(const char *name, const char *const *targets, void *ar
 	return name_add(names->restore, &edit);
 }
 
+static int alias_add(struct restore *restore, const char *name, const char *const *saved)
+{
+	struct mail_edit edit = admin_edit(MAIL_EDIT_ALIAS, name);
+	KEEL_AUTO_FREE const char **list = NULL;
+	json_auto_t *targets = json_array();
+	int ret;
+
+	for (; *saved; saved++)
+		if (json_array_append_new(targets, json_string_nocheck(*saved)))
+			return -ENOMEM;
+	ret = restore_targets_adapt(restore, name, targets);
+	if (ret)
+		return ret > 0 ? 0 : ret;
+	list = (const char **)calloc(json_array_size(targets) + 1, sizeof(*list));
+	if (!list)
+		return -ENOMEM;
+	for (size_t i = 0; i < json_array_size(targets); i++)
+		list[i] = json_string_value(json_array_get(targets, i));
+	edit.targets = list;
+	restore->aliases++;
+	return name_add(restore, &edit);
+}
+
 static int alias_restore(const char *name, const char *const *targets, void *arg)
 {
 	const struct names *names = arg;
-	struct mail_edit edit = admin_edit(MAIL_EDIT_ALIAS, name);
 	struct store_account account;
 	int ret;
 
 	/* An account that is restored gets the bucket of its address, and needs no link. */
 	if (!targets || account_link_is_name(name) || !names_want(names, name))
 		return 0;
+	ret = restore_domain_is_taken(names->restore, name);
+	if (ret > 0)
+		restore_note(names->restore,
+			     "the alias %s is not restored: its domain has been removed and added again", name);
+	if (ret)
+		return ret > 0 ? 0 : ret;
 	ret = admin_account_find(names->restore->admin->mail, name, &account);
 	if (ret && ret != -ENOENT)
 		return ret;
-	if (!ret && (!*targets || strcmp(*targets, MAIL_ALIAS_OVERRIDE) != 0)) {
+	if (!ret && (!*targets || strcmp(*targets, MAIL_ALIAS_OVERRIDE) != 0 ||
+		     !restore_address_is_kept(names->restore, name))) {
 		restore_note(names->restore,
 			     "the alias %s is not restored: it is now an account (see porcupinectl alias add --force)",
 			     name);
 		return 0;
 	}
-	edit.targets = targets;
-	names->restore->aliases++;
-	return name_add(names->restore, &edit);
+	return alias_add(names->restore, name, targets);
 }
 
 int restore_domains(struct restore *restore, const char *name)

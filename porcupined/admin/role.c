@@ -178,19 +178,13 @@ int role_protect(const struct admin *admin, const struct admin_verb *verb, json_
 int role_index_add(struct mail *mail, const struct store_account *account)
 {
 	char key[INDEX_KEY_SIZE] = ROLE_INDEX_KEY;
-	struct mail_edit site = admin_edit(MAIL_EDIT_ACCOUNT, QUEUE_ADDRESS);
-	int ret = admin_account_find(mail, QUEUE_ADDRESS, &site.account);
+	struct store_account site;
+	const int ret = admin_site_account(mail, &site);
 
-	/* A restore can fill a store on which no node has run. */
-	if (ret == -ENOENT) {
-		site.account.flags = STORE_ACCOUNT_DISABLED;
-		ret = admin_submit(mail,
-				   &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &site, .n_edits = 1 });
-	}
 	if (ret)
 		return ret;
 	account_ref_format(account, key + strlen(ROLE_INDEX_KEY));
-	return admin_property_edit(mail, &site.account, &(struct store_property_edit){ { key, "" } });
+	return admin_property_edit(mail, &site, &(struct store_property_edit){ { key, "" } });
 }
 
 static int holder_add(struct mail *mail, const char *reference, json_t *rows)

@@ -5,11 +5,8 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
-#include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/share/share.h"
 #include "tools/lib/keel/cleanup.h"
-
-#define GROUPS_TIMEOUT_MS 1000
 
 static int owner_read(const struct admin *admin, json_t *request, struct store_account *owner,
 		      struct keel_buffer *error)
@@ -114,6 +111,13 @@ static int rows_add_received(struct mail *mail, const struct store_account *user
 	return ret;
 }
 
+int admin_shares_describe(struct mail *mail, const struct store_account *account, json_t *given, json_t *received)
+{
+	const int ret = rows_add(mail, account, NULL, given);
+
+	return ret ? ret : rows_add_received(mail, account, received);
+}
+
 /* An administrator may have nested another domain's group in an alias. Its members are that domain's data. */
 static bool party_is_visible(const struct admin *admin, const struct share_party *party)
 {
@@ -147,55 +151,11 @@ static int rows_add_of(const struct admin *admin, const struct store_account *ow
 
 /* ---- warnings ---- */
 
-static void warning_add(json_t *result, json_t *text)
-{
-	if (!json_object_get(result, "warnings"))
-		json_object_set_new(result, "warnings", json_array());
-	json_array_append_new(json_object_get(result, "warnings"), json_pack("{s:o}", "text", text));
-}
-
 static void setting_warn(const struct admin *admin, json_t *result)
 {
 	if (admin->hides_shares && json_array_size(json_object_get(result, "shares")))
-		warning_add(result, json_string("IMAP does not show shared mailboxes, because imap.acl is off: "
-						"turn it on (porcupinectl cluster set imap.acl true)"));
-}
-
-static int row_note(const struct store_property *property, void *found)
-{
-	*(bool *)found = true;
-	return 0;
-}
-
-/* A shard that does not answer must not delay the creation of an account in another. */
-static bool groups_have_shares(struct mail *mail)
-{
-	const struct mail_call quick = { .synced = true, .timeout_ms = GROUPS_TIMEOUT_MS };
-	struct store_account site;
-	bool found = false;
-	struct mail_list rows = {
-		quick, MAIL_LIST_KEYS, &site, .key = SHARE_INDEX_KEY, .each_property = row_note, .arg = &found
-	};
-
-	if (mail_account(mail, &(struct mail_account){ quick, QUEUE_ADDRESS, &site }) == MAIL_DONE)
-		mail_list(mail, &rows);
-	return found;
-}
-
-void admin_share_warn_inherited(const struct admin *admin, const struct store_account *account, json_t *result)
-{
-	json_auto_t *rows = json_array();
-
-	if (groups_have_shares(admin->mail))
-		rows_add_received(admin->mail, account, rows);
-	for (size_t i = 0; i < json_array_size(rows); i++) {
-		const json_t *row = json_array_get(rows, i);
-
-		warning_add(result, json_sprintf("%s has access to mail of %s, because the group %s already leads to "
-						 "this address (see porcupinectl alias list)",
-						 account->address, json_string_value(json_object_get(row, "owner")),
-						 json_string_value(json_object_get(row, "user"))));
-	}
+		admin_warn(result, "IMAP does not show shared mailboxes, because imap.acl is off: "
+				   "turn it on (porcupinectl cluster set imap.acl true)");
 }
 
 /* ---- verbs ---- */
@@ -248,9 +208,7 @@ ADMIN_RUN(admin_share_list)
 	if (*address)
 		ret = rows_add_of(admin, &owner, address, shares);
 	else
-		ret = rows_add(admin->mail, &owner, NULL, shares);
-	if (!ret && !*address)
-		ret = rows_add_received(admin->mail, &owner, received);
+		ret = admin_shares_describe(admin->mail, &owner, shares, received);
 	if (ret)
 		return admin_say(error, ret, "cannot list the shares of %s: %s", owner.address, strerror(-ret));
 	*result = json_pack("{s:O, s:O}", "shares", shares, "received", received);

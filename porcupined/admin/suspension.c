@@ -6,19 +6,34 @@
 #include "porcupined/admin/queue_change.h"
 #include "porcupined/admin/restore.h"
 #include "porcupined/admin/web_record.h"
+#include "porcupined/mail/script/preset.h"
 #include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ATTEMPTS_MAX 16
 #define COMMIT_WAIT_US 1000000 /* for messages that passed their last check of the account just before the change */
 
+/* A user who returns must not have the mail go on to a successor. */
+static int presets_remove(struct mail *mail, const struct store_account *account)
+{
+	struct store_property_edit edits[PRESET_KINDS];
+
+	for (enum preset_kind kind = 0; kind < PRESET_KINDS; kind++)
+		edits[kind] = (struct store_property_edit){ { preset_keys[kind], "" }, .remove = true };
+	return admin_submit(mail, &(struct mail_submit){ .command = MAIL_UPDATE,
+							 .account = account,
+							 .properties = edits,
+							 .n_properties = PRESET_KINDS });
+}
+
 int admin_suspension_clear(const struct admin *admin, struct store_account *account)
 {
 	const int restoring = restore_account_is_pending(admin, account);
+	const int ret = account->flags & STORE_ACCOUNT_LEFT ? presets_remove(admin->mail, account) : 0;
 
-	if (restoring < 0)
-		return restoring;
-	account->flags &= ~(uint32_t)(STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DEPARTED);
+	if (restoring < 0 || ret)
+		return ret ? ret : restoring;
+	account->flags &= ~(uint32_t)(STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DEPARTED | STORE_ACCOUNT_LEFT);
 	/* An unfinished restore keeps logins disabled. */
 	if (!restoring)
 		account->flags &= ~(uint32_t)STORE_ACCOUNT_DISABLED;
@@ -33,6 +48,8 @@ static int account_set(const struct admin *admin, const struct store_account *ac
 
 	/* An operator's suspension outlasts the user's return to the directory. */
 	edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_DEPARTED;
+	if (suspended && !(account->flags & STORE_ACCOUNT_SUSPENDED))
+		edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_LEFT;
 	if (suspended)
 		edit.account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED;
 	else if (account->flags & STORE_ACCOUNT_SUSPENDED)

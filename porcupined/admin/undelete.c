@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/admin/domain_end.h"
+#include "porcupined/admin/reference.h"
 #include "porcupined/admin/rename.h"
 #include "porcupined/mail/share/share.h"
 #include "tools/lib/keel/cleanup.h"
@@ -19,6 +21,7 @@ struct undeletion {
 	const char *mailbox;
 	char new_address[STORE_ADDRESS_MAX]; /* for a removed account; "" if it gets its own back */
 	bool dry_run;
+	bool created; /* a mailbox */
 
 	bool account_returns;
 	uint64_t account_removed; /* Unix seconds */
@@ -60,6 +63,7 @@ static int target_create(struct undeletion *job, struct undelete_target *target)
 	if (ret)
 		return ret;
 	target->id = create.mailbox;
+	job->created = true;
 	return job_count(job, target->name, 0, true);
 }
 
@@ -218,6 +222,34 @@ static int account_refuse_missing(const struct undeletion *job, const char *addr
 			 address);
 }
 
+/* The accounts of a domain's former owner do not exist for its present one. */
+static int removed_find(const struct admin *admin, const char *address, struct store_account *out,
+			struct kept_term *term)
+{
+	int ret = undelete_account_find(admin->mail, address, out, term);
+
+	if (!ret)
+		ret = domain_history_hides(admin, address, term->deleted);
+	return ret > 0 ? -ENOENT : ret;
+}
+
+/* Also for an account that is there, since an earlier command may have been interrupted. */
+static int references_restore(const struct undeletion *job, json_t *rows, struct keel_buffer *error)
+{
+	const struct admin *admin = job->admin;
+	int ret;
+
+	if (job->dry_run || (admin->principal && admin->principal->role == ROLE_USER))
+		return 0;
+	pthread_mutex_lock(&admin_lock);
+	ret = references_return(admin, &job->account.id, &job->account, rows);
+	pthread_mutex_unlock(&admin_lock);
+	if (!ret || !job->account_returns)
+		return 0;
+	return admin_say(error, ret, "%s is back, but not all of its memberships (%s): repeat the command for it",
+			 job->account.address, strerror(-ret));
+}
+
 static int account_open(struct undeletion *job, const char *address, struct keel_buffer *error)
 {
 	const struct admin *admin = job->admin;
@@ -228,7 +260,7 @@ static int account_open(struct undeletion *job, const char *address, struct keel
 	if (!ret)
 		return admin_account(admin, address, &job->account, error);
 	if (ret == -ENOENT)
-		ret = undelete_account_find(admin->mail, address, &job->account, &term);
+		ret = removed_find(admin, address, &job->account, &term);
 	if (ret == -ENOENT)
 		return account_refuse_missing(job, address, error);
 	if (ret)
@@ -309,7 +341,7 @@ static int result_build(const struct undeletion *job, json_t **result)
 	if (admin->principal && admin->principal->role == ROLE_USER)
 		return 0;
 	/* The operator may mean an earlier account of the address. This look needs every shard, so it is rare. */
-	if (!json_array_size(rows) && !undelete_account_find(admin->mail, job->account.address, &earlier, &term))
+	if (!json_array_size(rows) && !removed_find(admin, job->account.address, &earlier, &term))
 		return json_object_set_new(*result, "earlier_account_removed", json_integer((json_int_t)term.deleted));
 	return 0;
 }
@@ -329,6 +361,7 @@ static void job_log(const struct undeletion *job)
 ADMIN_RUN(admin_undelete)
 {
 	struct undeletion job = { .admin = admin };
+	json_auto_t *references = json_array();
 	char address[STORE_ADDRESS_MAX];
 	int ret = admin_address(request, address, error);
 
@@ -338,6 +371,8 @@ ADMIN_RUN(admin_undelete)
 		ret = admin_new_address(request, job.new_address, error);
 	if (!ret)
 		ret = account_open(&job, address, error);
+	if (!ret)
+		ret = references_restore(&job, references, error);
 	if (ret)
 		return ret;
 	job.mailboxes = json_object();
@@ -347,6 +382,10 @@ ADMIN_RUN(admin_undelete)
 	job_log(&job);
 	if (!ret && result_build(&job, result))
 		ret = admin_say(error, -ENOMEM, "out of memory");
+	if (!ret && json_array_size(references))
+		json_object_set(*result, "references", references);
+	if (!ret && job.created && !admin->hides_shares && admin->node)
+		admin_warn(*result, "a mailbox that is created again has no shares: set its rights again");
 	json_decref(job.mailboxes);
 	return ret;
 }

@@ -4,11 +4,14 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "porcupined/admin/domain_end.h"
 #include "porcupined/admin/link.h"
+#include "porcupined/admin/person.h"
 #include "porcupined/admin/restore.h"
 #include "porcupined/admin/role.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/admin/web_record.h"
+#include "porcupined/mail/alias.h"
 #include "porcupined/mail/cluster_clock.h"
 #include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
@@ -169,8 +172,10 @@ static int address_restore(const struct admin *admin, struct mail_edit *edit, st
 {
 	const char *address = edit->account.address;
 	const bool linked = admin_link_is_needed(&edit->account, address);
-	int ret = admin_link_drop_dangling(admin->mail, address);
+	int ret = address_take(admin->mail, &edit->account, address);
 
+	if (!ret)
+		ret = admin_link_drop_dangling(admin->mail, address);
 	if (ret >= 0 && linked)
 		ret = admin_link_put(admin->mail, &edit->account, address);
 	if (ret < 0)
@@ -185,33 +190,16 @@ static int address_restore(const struct admin *admin, struct mail_edit *edit, st
 	return ret ? admin_change_failed(admin, ret, "cannot confirm the address", error) : 0;
 }
 
-struct entry_search {
-	const char *id;
-	char address[STORE_ADDRESS_MAX];
-};
-
-static int entry_user_match(const struct store_account *account, const struct store_usage *usage, void *arg)
-{
-	struct entry_search *search = arg;
-	const char *id = directory_account_id(account);
-
-	if (id && !strcmp(id, search->id))
-		memcpy(search->address, account->address, sizeof(search->address));
-	return 0;
-}
-
 /* A synchronization gives a directory's user a new account after the removal, and an entry must not have two. */
 static int entry_check_free(const struct admin *admin, const struct store_account *account, struct keel_buffer *error)
 {
-	struct entry_search search = { .id = directory_account_id(account) };
-	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = entry_user_match, .arg = &search };
-	const int ret = search.id ? admin_list(admin->mail, &list) : 0;
+	const char *id = directory_account_id(account);
+	struct store_account other;
+	const int ret = id ? naming_entry_find(admin->mail, id, &other) : -ENOENT;
 
-	if (ret)
-		return admin_say(error, ret, "cannot list the accounts: %s", strerror(-ret));
-	if (*search.address)
-		return admin_say(error, -EEXIST, "this user of the directory has the new account %s", search.address);
-	return 0;
+	if (!ret)
+		return admin_say(error, -EEXIST, "this user of the directory has the new account %s", other.address);
+	return ret == -ENOENT ? 0 : admin_say(error, ret, "cannot list the accounts: %s", strerror(-ret));
 }
 
 /* A removed account from a backup has the name, and so the id, of the original. The restore finds it by that name. */
@@ -256,6 +244,8 @@ int undelete_account_restore(const struct admin *admin, struct store_account *ac
 		ret = entry_check_free(admin, &edit.account, error);
 	if (ret == -EEXIST)
 		keel_buffer_puts(error, ": remove that first, or give the removed account a free address with --as");
+	if (!ret)
+		ret = admin_domain_admit(admin, edit.account.address, account->quota, NULL, error);
 	if (!ret && !dry_run)
 		ret = address_restore(admin, &edit, error);
 	pthread_mutex_unlock(&admin_lock);

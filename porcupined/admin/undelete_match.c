@@ -16,6 +16,7 @@ struct candidate {
 	const struct store_message *message;
 	const struct store_account *owner;
 	size_t matched_in; /* 1 + the target of the message that has matched it last */
+	uint64_t deleted;  /* of a kept one: Unix seconds */
 	enum digest_state state;
 	uint8_t digest[STORE_SAVED_DIGEST_SIZE];
 };
@@ -92,23 +93,80 @@ static int present_match(struct mail *mail, const struct store_account *account,
 	return 0;
 }
 
+/* A message that was deleted, restored from a backup and deleted again is kept twice, with two bodies. */
+static int entry_match(struct mail *mail, struct undelete_entry *entry, const struct store_account *owner,
+		       struct candidate *kept, size_t n, struct store_id *body)
+{
+	struct candidate own = { .message = &entry->message, .owner = owner };
+	struct candidate *other = bsearch(&own, kept, n, sizeof(*kept), candidate_compare_outline);
+
+	while (other && other > kept && !candidate_compare_outline(&own, other - 1))
+		other--;
+	for (; other && other < kept + n && !candidate_compare_outline(&own, other); other++) {
+		int ret;
+
+		if (other->deleted >= entry->label.term.deleted || other->matched_in || !candidate_compare(&own, other))
+			continue;
+		ret = candidate_read(mail, &own);
+		if (!ret)
+			ret = candidate_read(mail, other);
+		if (ret || own.state != DIGEST_READ)
+			return ret;
+		if (other->state != DIGEST_READ || memcmp(other->digest, own.digest, sizeof(own.digest)) != 0)
+			continue;
+		other->matched_in = 1;
+		*body = other->message->body;
+		break;
+	}
+	return 0;
+}
+
+static size_t candidates_fill(const struct undelete_plan *plan, const struct store_account *owner,
+			      struct candidate *kept)
+{
+	const struct undelete_entry *entries = UNDELETE_ROWS(plan->entries, struct undelete_entry);
+	size_t n = 0;
+
+	for (size_t i = 0; i < UNDELETE_COUNT(plan->entries, struct undelete_entry); i++)
+		if (entries[i].label.term.deleted >= plan->since)
+			kept[n++] = (struct candidate){ &entries[i].message, owner,
+							.deleted = entries[i].label.term.deleted };
+	return candidates_sort(kept, n);
+}
+
+/* Gives each kept message that duplicates an earlier one the body of that. */
+static int entries_match(struct mail *mail, struct undelete_plan *plan, const struct store_account *owner,
+			 struct candidate *kept)
+{
+	struct undelete_entry *entries = UNDELETE_ROWS(plan->entries, struct undelete_entry);
+	const size_t n_entries = UNDELETE_COUNT(plan->entries, struct undelete_entry);
+	KEEL_AUTO_FREE struct store_id *bodies = calloc(n_entries + 1, sizeof(*bodies));
+	const size_t n = candidates_fill(plan, owner, kept);
+	int ret = bodies ? 0 : -ENOMEM;
+
+	for (size_t i = 0; !ret && i < n_entries; i++) {
+		bodies[i] = entries[i].message.body;
+		ret = entry_match(mail, &entries[i], owner, kept, n, &bodies[i]);
+	}
+	for (size_t i = 0; !ret && i < n_entries; i++)
+		entries[i].message.body = bodies[i];
+	return ret;
+}
+
 int undelete_duplicates_match(const struct admin *admin, const struct store_account *account,
 			      struct undelete_plan *plan)
 {
 	const struct store_account owner = store_hidden_account(STORE_KEPT, account->bucket);
-	const struct undelete_entry *entries = UNDELETE_ROWS(plan->entries, struct undelete_entry);
 	struct undelete_present *present = UNDELETE_ROWS(plan->present, struct undelete_present);
 	const size_t n_entries = UNDELETE_COUNT(plan->entries, struct undelete_entry);
 	KEEL_AUTO_FREE struct candidate *kept = calloc(n_entries + 1, sizeof(*kept));
-	size_t n = 0;
-	int ret = 0;
+	size_t n;
+	int ret;
 
 	if (!kept)
 		return -ENOMEM;
-	for (size_t i = 0; i < n_entries; i++)
-		if (entries[i].label.term.deleted >= plan->since)
-			kept[n++] = (struct candidate){ .message = &entries[i].message, .owner = &owner };
-	n = candidates_sort(kept, n);
+	ret = entries_match(admin->mail, plan, &owner, kept);
+	n = candidates_fill(plan, &owner, kept);
 	for (size_t i = 0; !ret && i < UNDELETE_COUNT(plan->present, struct undelete_present); i++) {
 		const bool reports = admin->progress && i % MAIL_MESSAGES_MAX == MAIL_MESSAGES_MAX - 1;
 

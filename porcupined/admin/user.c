@@ -3,10 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "porcupined/admin/person.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
+#include "porcupined/mail/alias.h"
 #include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -19,6 +21,9 @@ static int take_hash(const struct admin *admin, json_t *request, char out[STORE_
 	int ret;
 
 	out[0] = '\0';
+	if (json_is_true(json_object_get(request, "no_login")) &&
+	    (json_object_get(request, "hash") || json_object_get(request, "password")))
+		return admin_say(error, -EINVAL, "\"no_login\" excludes \"password\" and \"hash\"");
 	if (json_object_get(request, "hash")) {
 		ret = admin_text(request, "hash", &hash, error);
 		if (ret)
@@ -80,6 +85,25 @@ static int put(const struct admin *admin, struct store_account *account, struct 
 	return ret;
 }
 
+static int account_create(const struct admin *admin, struct store_account *account, struct keel_buffer *error)
+{
+	struct mail_edit undo = { MAIL_EDIT_ACCOUNT_REMOVE };
+	int ret = admin_domain_admit(admin, account->address, account->quota, NULL, error);
+
+	if (!ret)
+		ret = put(admin, account, error);
+	if (ret)
+		return ret;
+	/* Other nodes may have admitted accounts at the same time. */
+	if (admin_domain_admit(admin, account->address, account->quota, NULL, error) != -EDQUOT) {
+		keel_buffer_clear(error);
+		return 0;
+	}
+	undo.account = *account;
+	admin_submit(admin->mail, &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &undo, .n_edits = 1 });
+	return -EDQUOT;
+}
+
 ADMIN_RUN(admin_user_add)
 {
 	struct store_account account = { 0 };
@@ -97,29 +121,37 @@ ADMIN_RUN(admin_user_add)
 	pthread_mutex_lock(&admin_lock);
 	ret = admin_address_check_free(admin, account.address, false, error);
 	if (!ret)
-		ret = put(admin, &account, error);
+		ret = account_create(admin, &account, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return ret;
 	admin_id_text(&account.id, id);
 	*result = json_pack("{s:s, s:s, s:i}", "address", account.address, "id", id, "bucket", account.bucket);
-	admin_share_warn_inherited(admin, &account, *result);
+	person_warn_inherited(admin, &account, *result);
 	return 0;
 }
 
 /* An alias of the same name forwards the account's mail, and must not outlive it. */
 static int account_remove(const struct admin *admin, const struct store_account *account, uint64_t *kept_until,
-			  struct keel_buffer *error)
+			  json_t **ended, struct keel_buffer *error)
 {
+	KEEL_CLEANUP(references_exit) struct references references = { admin };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
 	struct mail_edit edits[] = { { MAIL_EDIT_ACCOUNT_REMOVE, *account },
 				     admin_edit(MAIL_EDIT_ALIAS_REMOVE, account->address) };
-	struct mail_resolve found;
+	int ret = alias_read(admin->mail, account->address, &targets);
 
-	admin_resolve(admin->mail, account->address, &found);
-	return undelete_removal_commit(admin, edits, found.alias ? 2 : 1, kept_until, error);
+	if (ret && ret != -ENOENT)
+		return admin_say(error, ret, "cannot remove %s: %s", account->address,
+				 ret == -EAGAIN ? "a shard does not answer (see porcupinectl cluster status)"
+						: strerror(-ret));
+	ret = persons_remove(&references, edits, ret ? 1 : 2, kept_until, error);
+	*ended = references_publish(&references);
+	return ret;
 }
 
-static int account_purge(const struct admin *admin, const struct store_account *account, struct keel_buffer *error)
+static int account_purge(const struct admin *admin, const struct store_account *account, json_t **ended,
+			 struct keel_buffer *error)
 {
 	struct admin erasing = *admin;
 	/* First, so that a command that fails can be repeated. */
@@ -127,7 +159,7 @@ static int account_purge(const struct admin *admin, const struct store_account *
 
 	erasing.undelete_seconds = 0;
 	if (!ret)
-		ret = account_remove(&erasing, account, &(uint64_t){ 0 }, error);
+		ret = account_remove(&erasing, account, &(uint64_t){ 0 }, ended, error);
 	/* A session may have expunged more meanwhile. */
 	return ret ? ret : undelete_entries_purge(admin->mail, account);
 }
@@ -160,6 +192,7 @@ ADMIN_RUN(admin_user_remove)
 	struct store_usage usage = { 0 };
 	char address[STORE_ADDRESS_MAX];
 	const bool purge = json_is_true(json_object_get(request, "purge"));
+	json_auto_t *ended = NULL;
 	struct kept_term earlier;
 	uint64_t kept_until = 0;
 	int ret = admin_address(request, address, error);
@@ -181,13 +214,15 @@ ADMIN_RUN(admin_user_remove)
 	if (ret == -ENOENT && purge)
 		ret = removed_purge(admin, address, &usage.messages, error);
 	else if (!ret && purge)
-		ret = account_purge(admin, &account, error);
+		ret = account_purge(admin, &account, &ended, error);
 	else if (!ret)
-		ret = account_remove(admin, &account, &kept_until, error);
+		ret = account_remove(admin, &account, &kept_until, &ended, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return error->len ? ret : admin_say(error, ret, "%s: %s", address, strerror(-ret));
 	*result = json_pack("{s:s, s:I}", "address", address, "messages", (json_int_t)usage.messages);
+	if (json_array_size(ended))
+		json_object_set(*result, "references", ended);
 	if (kept_until)
 		json_object_set_new(*result, "kept_until", json_integer((json_int_t)kept_until));
 	/* An operator who must erase a person's mail would otherwise believe that it is gone. */
@@ -246,6 +281,27 @@ ADMIN_RUN(admin_user_passwd)
 	return ret;
 }
 
+static int quota_store(const struct admin *admin, const char *address, uint64_t quota, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	struct store_account before;
+	int ret = admin_account(admin, address, &before, error);
+
+	if (!ret)
+		ret = admin_domain_admit(admin, address, quota, &before, error);
+	if (!ret)
+		ret = account_update(admin, address, NULL, &quota, error);
+	if (ret)
+		return ret;
+	/* Other commands may have raised quotas at the same time. */
+	if (admin_domain_admit(admin, address, quota, &before, error) != -EDQUOT) {
+		keel_buffer_clear(error);
+		return 0;
+	}
+	account_update(admin, address, NULL, &before.quota, &ignored);
+	return -EDQUOT;
+}
+
 ADMIN_RUN(admin_quota_set)
 {
 	uint64_t quota = 0;
@@ -257,7 +313,7 @@ ADMIN_RUN(admin_quota_set)
 	if (!ret)
 		ret = take_quota(request, &quota, error);
 	if (!ret)
-		ret = account_update(admin, address, NULL, &quota, error);
+		ret = quota_store(admin, address, quota, error);
 	if (!ret)
 		*result = json_pack("{s:s, s:I}", "address", address, "quota", (json_int_t)quota);
 	return ret;

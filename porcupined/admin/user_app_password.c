@@ -99,10 +99,13 @@ static int change_try(const struct admin *admin, json_t *request, const char *na
 {
 	KEEL_CLEANUP(passwords_exit) struct passwords passwords = { .rows = json_array() };
 	char key[APP_PASSWORD_KEY_SIZE], value[APP_PASSWORD_VALUE_SIZE] = "", chosen[APP_PASSWORD_NAME_MAX + 1];
-	struct store_property_edit property = { { key, value }, .remove = !password };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer stored = { 0 };
+	char former_key[APP_PASSWORD_FORMER_KEY_SIZE];
+	struct store_property_edit properties[2] = { { { key, value }, .remove = !password } };
+	struct app_password former;
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT };
 	struct mail_submit submit = {
-		.command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1, .properties = &property, .n_properties = 1
+		.command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1, .properties = properties, .n_properties = 1
 	};
 	int ret = passwords_read(admin, request, &passwords, error);
 
@@ -114,7 +117,15 @@ static int change_try(const struct admin *admin, json_t *request, const char *na
 		return ret;
 	snprintf(key, sizeof(key), APP_PASSWORD_KEY "%s", name);
 	if (password)
-		property.property.len = app_password_format(password, value);
+		properties->property.len = app_password_format(password, value);
+	else
+		ret = admin_property_read(admin->mail, &passwords.account, key, &stored, &(uint64_t){ 0 });
+	if (ret)
+		return admin_change_failed(admin, ret, "not removed", error);
+	if (app_password_parse(stored.data, stored.len, &former))
+		properties[submit.n_properties++].property =
+			(struct store_property){ app_password_former_key(former.digest, former_key), "",
+						 .expires = (uint64_t)time(NULL) + APP_PASSWORD_FORMER_SECONDS };
 	edit.account = passwords.account;
 	edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_APP_PASSWORDS;
 	if (password || json_array_size(passwords.rows) > 1)

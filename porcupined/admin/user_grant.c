@@ -3,14 +3,12 @@
 #include <errno.h>
 #include <string.h>
 
-#include "porcupined/admin/rename_state.h"
+#include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define GRANTS_MAX 200
-#define RENAME_TRIES 20
-
 struct grants {
 	json_t *names;
 	uint64_t lsn; /* 0 if the property is absent */
@@ -117,33 +115,6 @@ static int grants_store(struct mail *mail, const struct store_account *account, 
 	}
 	ret = admin_submit(mail, &submit);
 	return ret == -EEXIST ? -ESTALE : ret;
-}
-
-static int grants_move_try(const struct rename_job *job, const struct store_account *account)
-{
-	KEEL_CLEANUP(grants_exit) struct grants grants = { json_array() };
-	const int ret = grants_read(job->admin->mail, account, &grants);
-	const size_t n = json_array_size(grants.names), at = grants_find(&grants, job->from);
-
-	if (ret || at == n)
-		return ret;
-	if (grants_find(&grants, job->to) < n)
-		json_array_remove(grants.names, at);
-	else if (json_array_set_new(grants.names, at, json_string(job->to)))
-		return -ENOMEM;
-	return grants_store(job->admin->mail, account, &grants);
-}
-
-int rename_grants_move(const struct rename_job *job, const struct store_account *account)
-{
-	int ret = -ESTALE;
-
-	for (unsigned i = 0; ret == -ESTALE && i < RENAME_TRIES; i++)
-		ret = grants_move_try(job, account);
-	/* The account has been removed since the listing. */
-	if (ret == -ENOENT)
-		return 0;
-	return ret == -ESTALE ? -EAGAIN : ret;
 }
 
 static int grants_run(const struct admin *admin, json_t *request, bool revoke, json_t **result,

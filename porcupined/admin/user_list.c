@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/listing.h"
+#include "porcupined/admin/person.h"
 #include "porcupined/store/directory_id.h"
 #include "porcupined/store/kept.h"
 
@@ -53,7 +54,18 @@ ADMIN_RUN(admin_user_show)
 	json_object_set_new(*result, "effective_quota",
 			    json_integer((json_int_t)account_effective_quota(admin, &account)));
 	json_object_set_new(*result, "master", json_boolean(account.flags & STORE_ACCOUNT_MASTER));
-	return *result ? 0 : -ENOMEM;
+	if (!*result)
+		return -ENOMEM;
+	if (!json_is_true(json_object_get(request, "details")))
+		return 0;
+	/* Another account's forward and a list's staff are not the user's business. */
+	if (admin->principal && admin->principal->role == ROLE_USER)
+		return admin_say(error, -EACCES, "\"details\" needs the role read-only");
+	json_object_set_new(*result, "left",
+			    json_boolean(account.flags & STORE_ACCOUNT_SUSPENDED &&
+					 account.flags & (STORE_ACCOUNT_LEFT | STORE_ACCOUNT_DEPARTED)));
+	ret = person_describe(admin, &account, *result);
+	return ret ? admin_say(error, ret, "cannot read all about %s: %s", address, strerror(-ret)) : 0;
 }
 
 static json_t *removed_describe(const struct store_account *account, const struct store_usage *usage)

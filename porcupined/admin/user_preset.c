@@ -7,6 +7,8 @@
 #include <time.h>
 
 #include "porcupined/admin/pasted.h"
+#include "porcupined/admin/person.h"
+#include "porcupined/admin/user_preset.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/script/script.h"
@@ -38,13 +40,37 @@ static int preset_read(const struct admin *admin, json_t *request, struct preset
 	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret)) : 0;
 }
 
-static int preset_write(const struct admin *admin, const struct preset *preset, struct keel_buffer *error)
+static bool preset_is_stopped(const struct preset *preset)
 {
+	const uint32_t flags = preset->account.flags;
+
+	return flags & STORE_ACCOUNT_SUSPENDED && !(flags & STORE_ACCOUNT_LEFT) &&
+	       preset_is_enabled(preset->changed.data, preset->changed.len);
+}
+
+/* For a user who has left the directory, only the presets that an operator sets from now on run. */
+static int preset_write(const struct admin *admin, struct preset *preset, struct keel_buffer *error)
+{
+	const bool takes_over = preset_is_stopped(preset) && preset->account.flags & STORE_ACCOUNT_DEPARTED;
 	int ret = preset->changed.failed;
 
+	if (!ret && takes_over)
+		ret = person_filters_end(admin, &preset->account);
 	if (!ret)
 		ret = script_preset_put(admin->mail, &preset->account, preset->kind, &preset->changed);
+	if (!ret && takes_over)
+		ret = person_mark_left(admin, &preset->account, false);
 	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
+}
+
+static void preset_warn(const struct preset *preset, json_t *result)
+{
+	if (preset_is_stopped(preset))
+		admin_warn(
+			result,
+			"%s is suspended, so this takes effect only after porcupinectl user resume; for a person who "
+			"has gone, use porcupinectl user leave",
+			preset->account.address);
 }
 
 /* A node of release 0.2.0 clears the flag with the active script, and deliveries then read no preset. */
@@ -144,6 +170,7 @@ static int vacation_report(const struct preset *preset, const struct preset_vaca
 	*result = json_pack("{s:s, s:b, s:s, s:s, s:s, s:s, s:s}", "address", preset->account.address, "enabled",
 			    vacation->enabled, "state", state, "subject", vacation->reply.subject, "text",
 			    vacation->reply.text, "start", vacation->start, "end", vacation->end);
+	preset_warn(preset, *result);
 	return *result ? 0 : -ENOMEM;
 }
 
@@ -188,6 +215,18 @@ ADMIN_RUN(admin_user_vacation_set)
 	if (ret)
 		return ret;
 	return vacation_report(&preset, &vacation, result);
+}
+
+int preset_reply_build(json_t *text, struct keel_buffer *value, struct keel_buffer *error)
+{
+	json_auto_t *request = json_pack("{s:b, s:O}", "enabled", true, "text", text);
+	struct preset_vacation vacation = { false, "", "", { "", "", "" } };
+	const int ret = request ? vacation_take(request, &vacation, error) : -ENOMEM;
+	char handle[24];
+
+	snprintf(handle, sizeof(handle), "%" PRIu64, keel_clock_us(CLOCK_REALTIME));
+	vacation.reply.handle = handle;
+	return ret ? ret : preset_vacation_format(value, &vacation);
 }
 
 /* ---- forwarding ---- */
@@ -265,6 +304,16 @@ static int targets_take(const struct admin *admin, const struct store_account *a
 	return 0;
 }
 
+int preset_forward_build(const struct admin *admin, const struct store_account *account, const json_t *targets,
+			 struct keel_buffer *value, struct keel_buffer *error)
+{
+	struct sieve_forward forward = { .keep = true };
+	char addresses[SIEVE_REDIRECTS_MAX][ADDRESS_MAX];
+	const int ret = targets_take(admin, account, targets, addresses, &forward, error);
+
+	return ret ? ret : preset_forward_format(value, &forward);
+}
+
 static int forward_report(const struct preset *preset, const struct keel_buffer *value, json_t **result)
 {
 	const struct sieve_forward forward = preset_forward_parse(value);
@@ -274,6 +323,7 @@ static int forward_report(const struct preset *preset, const struct keel_buffer 
 		json_array_append_new(targets, json_string(forward.targets[i]));
 	*result = json_pack("{s:s, s:o, s:b}", "address", preset->account.address, "targets", targets, "keep",
 			    forward.keep);
+	preset_warn(preset, *result);
 	return *result ? 0 : -ENOMEM;
 }
 

@@ -70,6 +70,8 @@ ADMIN_RUN(admin_user_rename)
 	/* An account that an operator has suspended does not record that its user has left the directory. */
 	if (!ret && !(account.flags & STORE_ACCOUNT_SUSPENDED))
 		ret = admin_account_check_local(admin, &account, "address", error);
+	if (!ret && strcmp(query_name_domain(account.address), query_name_domain(to)) != 0)
+		ret = admin_domain_admit(admin, to, account.quota, NULL, error);
 	if (!ret)
 		ret = admin_rename(admin, &account, to, error);
 	if (!ret)

@@ -43,6 +43,15 @@ int admin_usage(struct mail *mail, const struct store_account *account, struct s
 int admin_list(struct mail *mail, struct mail_list *request);
 int admin_submit(struct mail *mail, struct mail_submit *request);
 int admin_property_edit(struct mail *mail, const struct store_account *account, const struct store_property_edit *edit);
+/* Replaces *value. An absent property is no error, and has the LSN 0. */
+int admin_property_read(struct mail *mail, const struct store_account *account, const char *key,
+			struct keel_buffer *value, uint64_t *lsn);
+/* Finds the queue's account, which has the site's properties, and creates it if no node has run on the store. */
+int admin_site_account(struct mail *mail, struct store_account *out);
+/* Creates the secret for the senders of forwarded mail, unless the site has it. */
+int admin_forwarding_prepare(struct mail *mail);
+/* Appends to the result's "warnings". */
+void admin_warn(json_t *result, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* An edit that needs only an address or a domain. */
 struct mail_edit admin_edit(enum mail_edit_kind kind, const char *name);
 /* Applies edits atomically. Returns 0, or -errno with error. */
@@ -52,10 +61,16 @@ int admin_change_failed(const struct admin *admin, int ret, const char *what, st
 /* Fails if the LDAP directory decides on that part of the account, such as its "password". */
 int admin_account_check_local(const struct admin *admin, const struct store_account *account, const char *part,
 			      struct keel_buffer *error);
-/* Takes the suspension out of the flags, and stores nothing. Returns 0 or -errno. */
+/* Takes the suspension out of the flags, which the caller stores, and removes the presets of a leaver. Returns 0 or -errno. */
 int admin_suspension_clear(const struct admin *admin, struct store_account *account);
-/* Adds "warnings" to the result if a new account has shares through groups that named its address before. */
-void admin_share_warn_inherited(const struct admin *admin, const struct store_account *account, json_t *result);
+/* Appends the shares that the account gives and receives to the arrays. Returns 0 or -errno. */
+int admin_shares_describe(struct mail *mail, const struct store_account *account, json_t *given, json_t *received);
+/*
+ * Fails with -EDQUOT if the domain of the address has no capacity for an account with that quota. 'present' is the
+ * account as it is now, or NULL.
+ */
+int admin_domain_admit(const struct admin *admin, const char *address, uint64_t quota,
+		       const struct store_account *present, struct keel_buffer *error);
 /* True if it is the postmaster of a domain. */
 bool admin_is_postmaster(const char *canonical);
 void admin_id_text(const struct store_id *id, char out[33]);
@@ -82,6 +97,7 @@ ADMIN_RUN(admin_user_master_list);
 ADMIN_RUN(admin_user_master_remove);
 ADMIN_RUN(admin_user_suspend);
 ADMIN_RUN(admin_user_resume);
+ADMIN_RUN(admin_user_leave);
 ADMIN_RUN(admin_user_limit);
 ADMIN_RUN(admin_user_grant);
 ADMIN_RUN(admin_user_revoke);
@@ -89,12 +105,20 @@ ADMIN_RUN(admin_undelete);
 ADMIN_RUN(admin_quota_set);
 ADMIN_RUN(admin_domain_add);
 ADMIN_RUN(admin_domain_dkim);
+ADMIN_RUN(admin_domain_limit);
 ADMIN_RUN(admin_domain_list);
 ADMIN_RUN(admin_domain_remove);
 ADMIN_RUN(admin_alias_add);
 ADMIN_RUN(admin_alias_import);
 ADMIN_RUN(admin_alias_list);
 ADMIN_RUN(admin_alias_remove);
+ADMIN_RUN(admin_group_add);
+ADMIN_RUN(admin_group_list);
+ADMIN_RUN(admin_group_show);
+ADMIN_RUN(admin_group_set);
+ADMIN_RUN(admin_group_remove);
+ADMIN_RUN(admin_group_members_add);
+ADMIN_RUN(admin_group_members_remove);
 ADMIN_RUN(admin_share_add);
 ADMIN_RUN(admin_share_list);
 ADMIN_RUN(admin_share_remove);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An account's web sessions and second factor: properties that hold a JSON object. All calls block. */
+/* Properties that hold a JSON object, such as an account's web sessions and second factor. All calls block. */
 #ifndef PORCUPINED_ADMIN_WEB_RECORD_H
 #define PORCUPINED_ADMIN_WEB_RECORD_H
 

@@ -41,6 +41,12 @@ bool app_password_digest(const char *password, char out[APP_PASSWORD_DIGEST_SIZE
 	return true;
 }
 
+const char *app_password_former_key(const char *digest, char out[APP_PASSWORD_FORMER_KEY_SIZE])
+{
+	snprintf(out, APP_PASSWORD_FORMER_KEY_SIZE, APP_PASSWORD_FORMER_KEY "%s", digest);
+	return out;
+}
+
 size_t app_password_format(const struct app_password *password, char out[APP_PASSWORD_VALUE_SIZE])
 {
 	const int len = snprintf(out, APP_PASSWORD_VALUE_SIZE, "%s %" PRIu64 " %" PRIu64, password->digest,

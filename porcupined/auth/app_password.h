@@ -16,6 +16,11 @@
 #define APP_PASSWORD_DIGEST_SIZE 65 /* hexadecimal, with its NUL */
 #define APP_PASSWORD_VALUE_SIZE 128
 #define APP_PASSWORDS_MAX 100 /* of one account */
+/* A removed password leaves its digest, so that a device which keeps trying it does not lock its user out of a directory. */
+#define APP_PASSWORD_FAMILY "app-password" /* begins both kinds of keys */
+#define APP_PASSWORD_FORMER_KEY APP_PASSWORD_FAMILY "-removed/"
+#define APP_PASSWORD_FORMER_KEY_SIZE (sizeof(APP_PASSWORD_FORMER_KEY) + APP_PASSWORD_DIGEST_SIZE)
+#define APP_PASSWORD_FORMER_SECONDS (UINT64_C(10) * 365 * 86400)
 
 struct app_password {
 	char digest[APP_PASSWORD_DIGEST_SIZE];
@@ -26,6 +31,8 @@ struct app_password {
 bool app_password_name_is_valid(const char *name);
 /* Returns false if the text cannot be an application password. */
 bool app_password_digest(const char *password, char out[APP_PASSWORD_DIGEST_SIZE]);
+/* Returns out. */
+const char *app_password_former_key(const char *digest, char out[APP_PASSWORD_FORMER_KEY_SIZE]);
 /* Returns the length of the value. */
 size_t app_password_format(const struct app_password *password, char out[APP_PASSWORD_VALUE_SIZE]);
 /* Returns false if the value is damaged. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/access.h"
+#include "porcupined/admin/guard.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -60,6 +61,15 @@ int console_command_run(struct node *node, const struct principal *principal, js
 	json_decref(request);
 	*answer = waiter.answer;
 	return console_command_status(error);
+}
+
+bool console_command_is_lasting(const struct node *node, const char *verb, json_t *request)
+{
+	const struct admin_verb *row = node->commands->find(verb);
+
+	if (!row)
+		return false;
+	return request ? guard_is_lasting(row, request) : row->access & ACCESS_LASTING;
 }
 
 bool console_command_is_offered(const struct node *node, const struct principal *principal, const char *verb)

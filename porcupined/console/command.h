@@ -35,5 +35,7 @@ int console_command_status(int error);
 int console_command_run(struct node *node, const struct principal *principal, json_t *request, json_t **answer);
 /* Whether the principal's role has the command for any arguments: for menus and buttons. Any thread. */
 bool console_command_is_offered(const struct node *node, const struct principal *principal, const char *verb);
+/* As guard_is_lasting(); without a request, whether that holds for some. */
+bool console_command_is_lasting(const struct node *node, const char *verb, json_t *request);
 
 #endif

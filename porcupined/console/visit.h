@@ -12,6 +12,8 @@ struct history;
 struct node;
 struct rules;
 
+#define VISIT_OPENID_PATH "/login/openid"
+
 struct visit {
 	struct node *node; /* for console_command_run(); its settings and rules belong to the main thread */
 	struct principal principal;

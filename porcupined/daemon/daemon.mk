@@ -17,6 +17,8 @@ $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(N
 	queue.dane=true queue.mta_sts=true mta_sts.mode=testing 'autoconfig.https_listen=*:443' \
 	limits.memory_per_user=512M imap.acl=true \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
+	submission.members_send_as_group=false limits.count_alias_targets=true auth.fresh_proof=true \
+	dashboard.strict_requests=true directory.outside_members=true directory.max_shrink=50 restore.check_owner=true \
 	submission.require_own_from=true forward.spam=false forward.keep_refused=true limits.replies_per_sender=10 \
 	limits.guesses_per_client=10 limits.guesses_per_account=80 limits.nat64_prefixes=64:ff9b::/96 \
 	limits.reserved_connections=100 limits.login_timeout=60 limits.least_rate=500 \

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "porcupined/admin/guard.h"
 #include "porcupined/admin/role.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/queue.h"
@@ -20,6 +21,7 @@
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/key_job.h"
+#include "porcupined/daemon/owner_notice.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/outbound/outbound.h"
@@ -52,14 +54,9 @@ struct order {
 	pthread_t thread;
 	struct keel_post ended;
 	_Atomic bool cancel;
-	uint64_t told; /* monotonic ms of the last progress line */
-	uint64_t default_quota;
-	unsigned cost; /* of password hashes; the rules are the main thread's */
-	struct store_mailbox_names mailboxes;
+	uint64_t told;       /* monotonic ms of the last progress line */
+	struct rules *rules; /* a reference */
 	char password_file[PATH_MAX];
-	char site_account[STORE_ADDRESS_MAX];
-	bool has_directory;
-	bool hides_shares;
 	int channel; /* to the client that performs the verb's file operations, or -1 */
 };
 
@@ -109,24 +106,31 @@ static void run_order(struct order *o)
 		.queue = &queue,
 		.principal = o->principal,
 		.node = o->node,
-		.cost = o->cost,
-		.mailboxes = &o->mailboxes,
-		.default_quota = o->default_quota,
+		.cost = o->rules->auth_cost,
+		.mailboxes = &o->rules->default_mailboxes,
+		.default_quota = o->rules->quota,
 		.undelete_seconds = o->node->undelete_seconds,
-		.has_directory = o->has_directory,
-		.hides_shares = o->hides_shares,
+		.has_directory = o->rules->directory.n_servers > 0,
+		.strict_requests = o->rules->strict_requests,
+		.fresh_proof = o->rules->fresh_proof,
+		.restore_checks_owner = o->rules->restore_checks_owner,
+		.stored = o->rules->stored,
+		.hides_shares = !o->rules->imap.acl,
 		.progress = o->verb->is_long ? on_progress : NULL,
 		.arg = o,
 		.store_path = o->node->member_options->path,
 		.password_file = o->password_file,
 		.settings_restore = settings_restore,
+		.setting_store = settings_store,
 		.queue_peers_ask = queue_peers_ask,
 		.queue_domain_hold = queue_domain_hold,
 		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
 
 	if (o->principal)
-		o->ret = role_protect(&admin, o->verb, o->request, o->site_account, &o->error);
+		o->ret = role_protect(&admin, o->verb, o->request, o->rules->sieve_site_account, &o->error);
+	if (!o->ret && o->principal)
+		o->ret = guard_request(&admin, o->verb, o->request, &o->error);
 	if (!o->ret)
 		o->ret = upgrade_gate_check(o->node, o->verb, o->request, &o->error);
 	if (o->ret)
@@ -136,7 +140,11 @@ static void run_order(struct order *o)
 	else
 		o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
 	if (!o->ret && o->principal)
+		o->ret = guard_result(&admin, o->result, &o->error);
+	if (!o->ret && o->principal) {
 		access_filter(o->verb, o->principal, o->result);
+		owner_notice_send(&admin, o->rules, o->verb, o->request, o->result);
+	}
 	empty_review(o->node);
 	/* A member looks for changes by itself, and its look can wait for a dead shard. */
 	if (o->verb->domains && (!o->node->member || json_is_true(json_object_get(o->result, "changed"))))
@@ -181,6 +189,7 @@ static void end_order(struct order *o)
 	json_decref(o->request);
 	json_decref(o->result);
 	keel_buffer_free(&o->error);
+	rules_put(&o->rules);
 	free(o);
 }
 
@@ -294,13 +303,8 @@ void order_start(struct node *node, const struct admin_verb *verb, json_t *reque
 	o->remote = remote;
 	o->principal = remote ? remote->principal : NULL;
 	o->channel = -1;
-	o->cost = node->rules->auth_cost;
-	o->mailboxes = node->rules->default_mailboxes;
-	o->default_quota = node->settings->quota;
-	o->has_directory = node->rules->directory.n_servers > 0;
-	o->hides_shares = !node->rules->imap.acl;
+	o->rules = rules_get(node->rules);
 	snprintf(o->password_file, sizeof(o->password_file), "%s", node->settings->dashboard_password_file);
-	snprintf(o->site_account, sizeof(o->site_account), "%s", node->rules->sieve_site_account);
 	o->cluster = cluster_verb_find(verb->name);
 	o->verb = verb;
 	o->request = json_incref(request);

@@ -64,7 +64,8 @@ int author_is_granted(struct mail *mail, const struct store_account *account, co
 	return ret ? ret : share_may_send_as(mail, account, address);
 }
 
-int author_verify(struct mail *mail, const struct store_account *account, const char *local, const char *domain)
+int author_verify(struct mail *mail, const struct rules *rules, const struct store_account *account, const char *local,
+		  const char *domain)
 {
 	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
 	struct mail_resolve found = { .call.timeout_ms = TIMEOUT_MS, .local_part = local, .targets = &targets };
@@ -74,7 +75,7 @@ int author_verify(struct mail *mail, const struct store_account *account, const 
 		return ret;
 	if (!strcmp(found.address, account->address))
 		return 1;
-	if (mail_resolve(mail, &found) == MAIL_DONE && author_is_recipient(account, &found))
+	if (mail_resolve(mail, &found) == MAIL_DONE && author_is_recipient(rules, account, &found))
 		return 1;
 	if (found.call.error && found.call.error != -E2BIG)
 		return found.call.error;

@@ -10,6 +10,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/srs.h"
 #include "porcupined/delivery/author.h"
+#include "porcupined/delivery/domain_charge.h"
 #include "porcupined/delivery/filter_owner.h"
 #include "porcupined/filter/dkim/dkim.h"
 #include "porcupined/mail/resolve.h"
@@ -87,6 +88,11 @@ static int entry_add(struct owner *owner, struct envelope_queued queued, const c
 		return ret;
 	if (delay > OWNER_DELAY_MAX) {
 		owner->note = "not sent: the account's limit is used up for more than a day";
+		owner->withheld |= redirect;
+		return 0;
+	}
+	if (!local && !domain_admit_forwarded(owner->filter->node, owner->filter->rules, owner->account.address, 1)) {
+		owner->note = "not sent: the domain's limit is used up";
 		owner->withheld |= redirect;
 		return 0;
 	}
@@ -229,7 +235,8 @@ static int author_check(const struct owner *owner, const struct keel_buffer *tex
 
 	if (dkim_author_find(text->data, text->len, &author))
 		return 0;
-	ret = author_verify(owner->filter->node->mail, &owner->account, author.local, author.domain);
+	ret = author_verify(owner->filter->node->mail, owner->filter->rules, &owner->account, author.local,
+			    author.domain);
 	if (ret > 0 && address_domain(author.domain, signer))
 		return 0;
 	return ret;

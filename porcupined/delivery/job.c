@@ -47,6 +47,9 @@ static int job_refuse(struct job *job, int error)
 	if (error == -ENOENT) {
 		job->status = "5.1.1";
 		job->cause = "no such user here";
+	} else if (error == -EACCES) {
+		job->status = "5.7.1";
+		job->cause = "the group does not accept mail from this sender";
 	} else if (error == -EDQUOT) {
 		job->status = "5.2.2";
 		job->cause = "the mailbox is full";
@@ -66,6 +69,8 @@ static int job_post(struct job *job, struct mail_submit *update)
 		job->sender,
 		entry->fields,
 		{ queue_flags_ret(flags), queue_flags_notify(flags), entry->envid, entry->orcpt },
+		/* A redirect passes on the mail of anyone. */
+		entry->alias && *entry->alias ? NULL : entry->account,
 	};
 	struct posting_message message = { .id = entry->id,
 					   .message_id = entry->message_id,

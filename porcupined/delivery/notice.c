@@ -10,6 +10,7 @@
 #include "porcupined/message/message.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/number.h"
 
 static void mailbox_append(struct keel_buffer *out, const char *address)
@@ -46,7 +47,7 @@ static int notice_append(struct keel_buffer *out, const struct notice *notice, c
 /* An attacker must not silence a notice by filling the mailbox first. */
 static int notice_address(const struct notice *notice, struct posting *posting)
 {
-	struct posting_recipient recipient = { .sender = "", .ignores_quota = true };
+	struct posting_recipient recipient = { .sender = "", .is_appointed = true, .ignores_quota = true };
 	bool addressed = false;
 	int ret = -ENOENT;
 
@@ -116,4 +117,30 @@ int notice_send(struct node *node, const struct rules *rules, const struct notic
 	if (notice_is_sent(node, account, notice->key, false) > 0)
 		return -EEXIST;
 	return notice_commit(node, rules, notice, account);
+}
+
+int notice_store(struct node *node, const struct rules *rules, const struct notice *notice)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	KEEL_CLEANUP(mail_body_close) struct mail_body body = { 0 };
+	const struct store_account *account = notice->account;
+	struct store_delivery delivery = { account->id, account->bucket, .return_path = "", .delivered_to = "" };
+	struct mail_submit append = {
+		.command = MAIL_APPEND, .account = account, .body = &body, .deliveries = &delivery, .n_deliveries = 1
+	};
+	char message_id[448];
+	int ret;
+
+	snprintf(message_id, sizeof(message_id), "<%s.%" PRIx64 "@%s>", notice->id, keel_clock_us(CLOCK_REALTIME),
+		 rules->hostname);
+	ret = notice_append(&text, notice, message_id, (uint64_t)time(NULL));
+	if (!ret)
+		ret = mail_body_open_accepted(node->mail, &body);
+	if (!ret)
+		ret = mail_body_append(&body, text.data, text.len);
+	if (ret)
+		return ret;
+	delivery.size = text.len;
+	mail_submit(node->mail, &append);
+	return append.call.error;
 }

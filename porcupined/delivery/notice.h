@@ -30,5 +30,7 @@ int notice_is_sent(struct node *node, const struct store_account *account, const
  * gets one copy. Returns 0 if any recipient has it, -EEXIST if it has been sent already, or -errno.
  */
 int notice_send(struct node *node, const struct rules *rules, const struct notice *notice);
+/* Blocks. Stores the notice in the account's INBOX, where no script or forward can divert it. Returns 0 or -errno. */
+int notice_store(struct node *node, const struct rules *rules, const struct notice *notice);
 
 #endif

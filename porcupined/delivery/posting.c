@@ -32,6 +32,7 @@ struct posting {
 struct lookup {
 	struct recipient found;
 	struct smtp_path path;
+	struct mail_author author;
 	char *local;
 };
 
@@ -112,6 +113,8 @@ static void lookup_run(const struct posting *posting, const struct posting_recip
 	lookup->found.mail = posting->node->mail;
 	lookup->found.rules = posting->rules;
 	lookup->found.resolve.sender = recipient->sender;
+	lookup->author = (struct mail_author){ recipient->sender, recipient->account };
+	lookup->found.resolve.author = recipient->is_appointed ? NULL : &lookup->author;
 	lookup->found.ignores_quota = recipient->ignores_quota;
 	if (lookup->local)
 		recipient_find(&lookup->found, &lookup->path, 0);
@@ -131,6 +134,8 @@ static int lookup_take(struct posting *posting, const struct posting_recipient *
 		break;
 	case SMTP_REASON_NO_SUCH_USER:
 		return -ENOENT;
+	case SMTP_REASON_GROUP_CLOSED:
+		return -EACCES;
 	case SMTP_REASON_OVER_QUOTA:
 		return -EDQUOT;
 	case SMTP_REASON_TOO_MANY_RECIPIENTS:
@@ -187,7 +192,7 @@ static int batch_add(struct posting *posting, const struct posting_recipient *re
 
 		if (results)
 			results[i] = result;
-		if (result != -ENOENT && result != -EDQUOT)
+		if (result != -ENOENT && result != -EDQUOT && result != -EACCES)
 			ret = result;
 		mail_targets_free(&lookups[i].found.targets);
 		free(lookups[i].local);

@@ -20,6 +20,8 @@ struct posting_recipient {
 	const char *sender;  /* the return path; "" is null */
 	const char *fields;  /* this recipient's own, as in struct queue_entry; may be NULL */
 	struct smtp_dsn dsn; /* ret and envid of the first recipient count for all */
+	const char *account; /* whose script sends the message, for a group that limits its senders; may be NULL */
+	bool is_appointed;   /* by the site, as a list's member or the postmaster: such a group accepts the message */
 	bool ignores_quota;  /* only for mail whose amount has a bound of its own */
 };
 
@@ -35,11 +37,11 @@ struct posting_message {
 int posting_new(struct node *node, const struct rules *rules, struct posting **out);
 void posting_free(struct posting **posting);
 /*
- * Returns 0; -ENOENT for an unknown local address or -EDQUOT for a full one, which leave the posting usable; -E2BIG; or the
- * error of a look-up. For mail with the null sender, an account is full only at 16 MiB over its quota.
+ * Returns 0; -ENOENT for an unknown local address, -EDQUOT for a full one or -EACCES for a closed group, which leave the
+ * posting usable; -E2BIG; or the error of a look-up. For mail with the null sender, an account is full only at 16 MiB over its quota.
  */
 int posting_add(struct posting *posting, const struct posting_recipient *recipient);
-/* The same with overlapping look-ups. results (optional) gets 0, -ENOENT or -EDQUOT for each; other errors are returned. */
+/* The same with overlapping look-ups. results (optional) gets 0 or one of the three for each; other errors are returned. */
 int posting_add_many(struct posting *posting, const struct posting_recipient *recipients, size_t n, int *results);
 /*
  * Submits update as a MAIL_UPDATE that also delivers the message. The caller sets its account, and the messages and properties

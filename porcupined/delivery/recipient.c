@@ -65,6 +65,8 @@ bool recipient_resume(struct recipient *r)
 	const bool root = address && r->from_program && r->domain == rules->origin &&
 			  !strcmp(found->local_part, "root");
 
+	if (found->call.error == -EACCES)
+		return recipient_end(r, SMTP_REASON_GROUP_CLOSED);
 	if (found->call.error)
 		return recipient_end(r, trouble(found->address, found->call.error));
 	if (address && !found->local && r->domain != rules->origin && is_localhost(r->domain))

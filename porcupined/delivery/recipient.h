@@ -20,7 +20,7 @@ struct recipient {
 };
 
 /*
- * The caller zeroes r and sets resolve.call, resolve.sender, mail and rules. True: a call is pending, and its done()
+ * The caller zeroes r and sets resolve.call, resolve.sender, resolve.author, mail and rules. True: a call is pending, and its done()
  * goes on with recipient_resume().
  * False: reason is SMTP_REASON_NONE with resolve filled, or why not.
  *

@@ -53,12 +53,16 @@ struct directory_entry {
 	const char *id;  /* see store/directory_id.h; NULL if the entry has none, several, or too long a one */
 	struct directory_texts mail, aliases, logins;
 	struct directory_texts members, member_logins; /* of a group */
+	const char *name, *quota;                      /* of a user; may be NULL */
+	const char *lock;                              /* why the user may not log in at all, or NULL */
 };
 
 /* A zeroed one is empty. */
 struct directory_listing {
 	struct keel_arena arena;
 	struct keel_buffer users, groups; /* struct directory_entry */
+	struct keel_buffer others;        /* the same: entries with mail that are no users, such as contacts */
+	struct keel_buffer referrals;     /* const char *: the URLs of the branches that the server does not have */
 	char server[DIRECTORY_URL_SIZE];  /* that has answered */
 };
 
@@ -74,7 +78,12 @@ int directory_list(struct directory *directory, struct directory_listing *out, s
 /* Lists the users, at most two, that have this login name or address. */
 int directory_find(struct directory *directory, const char *name, struct directory_listing *out,
 		   struct keel_buffer *error);
-/* Binds as the user with that ID. Errors: -EACCES, a wrong or empty password; -ENOENT, no single such user. */
+/* Returns -EEXIST if an entry with a login name has this name or address, and directory.user_filter excludes it. */
+int directory_find_excluded(struct directory *directory, const char *name, struct keel_buffer *error);
+/* Lists the user with that ID. Errors: -EPERM if the entry exists, but directory.user_filter excludes it. */
+int directory_find_id(struct directory *directory, const char *id, struct directory_listing *out,
+		      struct keel_buffer *error);
+/* Binds as the user with that ID. Errors: -EACCES, a wrong or empty password, or a lock; -ENOENT, no single such user. */
 int directory_authenticate(struct directory *directory, const char *id, const char *password,
 			   struct keel_buffer *error);
 /* Sets a text that changes with that user's password, or "" if the server shows none. */
@@ -82,6 +91,9 @@ int directory_stamp_read(struct directory *directory, const char *id, struct kee
 			 struct keel_buffer *error);
 
 /* ---- account.c ---- */
+
+/* Turns an ID as an OpenID provider writes it into that of store/directory_id.h. Returns false if it cannot be one. */
+bool directory_id_parse(const struct directory_config *config, const char *text, struct keel_buffer *out);
 
 /* Finds the account that belongs to the user. Blocks. Returns 0, -ENOENT or a temporary error. */
 int directory_account_find(struct mail *mail, const struct directory_entry *user, struct store_account *out);

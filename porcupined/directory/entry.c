@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <time.h>
+#include <unicase.h>
 #include <unistr.h>
 
 #include "porcupined/directory/session.h"
@@ -55,8 +57,7 @@ static bool value_is_text(const char *value, size_t len)
 	return !u8_check((const uint8_t *)value, len);
 }
 
-/* Copies a value without the spaces around it. Returns NULL if memory is short. */
-static char *text_copy(struct keel_arena *arena, const char *value, size_t len)
+char *entry_text_copy(struct keel_arena *arena, const char *value, size_t len)
 {
 	char *copy;
 
@@ -76,15 +77,22 @@ static char *text_copy(struct keel_arena *arena, const char *value, size_t len)
 	return copy;
 }
 
-static char *text_fold(char *text)
+/* RFC 4518 2: case folding, NFKC, and single spaces. */
+static const char *text_fold(struct keel_arena *arena, const char *text)
 {
-	for (char *at = text; at && *at; at++)
-		if (*at >= 'A' && *at <= 'Z')
-			*at += 'a' - 'A';
-	return text;
+	size_t len = 0, n = 0;
+	KEEL_AUTO_FREE uint8_t *folded =
+		text ? u8_casefold((const uint8_t *)text, strlen(text), NULL, UNINORM_NFKC, NULL, &len) : NULL;
+
+	if (!folded)
+		return NULL;
+	for (size_t i = 0; i < len; i++)
+		if (folded[i] != ' ' || !n || folded[n - 1] != ' ')
+			folded[n++] = folded[i];
+	return entry_text_copy(arena, (const char *)folded, n);
 }
 
-/* One spelling for the DNs that differ in spaces, escapes or the case of ASCII letters. */
+/* One spelling for the DNs that a server takes for equal. */
 static const char *key_copy(struct keel_arena *arena, const struct berval *value)
 {
 	struct berval dn = *value, normal = { 0 };
@@ -94,9 +102,11 @@ static const char *key_copy(struct keel_arena *arena, const struct berval *value
 	/* A uniqueMember may end in a bit string (RFC 4517 3.3.21). */
 	if (uid)
 		dn.bv_len = (ber_len_t)(uid - dn.bv_val);
-	if (!ldap_bv2dn(&dn, &parsed, LDAP_DN_FORMAT_LDAP) && !ldap_dn2bv(parsed, &normal, LDAP_DN_FORMAT_LDAPV3))
+	/* The pretty form leaves UTF-8 unescaped. */
+	if (!ldap_bv2dn(&dn, &parsed, LDAP_DN_FORMAT_LDAP) &&
+	    !ldap_dn2bv(parsed, &normal, LDAP_DN_FORMAT_LDAPV3 | LDAP_DN_PRETTY))
 		dn = normal;
-	key = text_fold(text_copy(arena, dn.bv_len ? dn.bv_val : "", dn.bv_len));
+	key = text_fold(arena, entry_text_copy(arena, dn.bv_len ? dn.bv_val : "", dn.bv_len));
 	ldap_dnfree(parsed);
 	ber_memfree(normal.bv_val);
 	return key;
@@ -122,7 +132,7 @@ static int texts_finish(struct keel_arena *arena, const struct keel_buffer *text
 /* proxyAddresses has TYPE:ADDRESS, also for types other than mail. */
 static int alias_add(struct reader *reader, const struct berval *value)
 {
-	const char *text = text_copy(reader->arena, value->bv_val, value->bv_len);
+	const char *text = entry_text_copy(reader->arena, value->bv_val, value->bv_len);
 
 	if (text && !strncasecmp(text, "smtp:", strlen("smtp:")))
 		return texts_add(&reader->aliases, text + strlen("smtp:"));
@@ -139,7 +149,7 @@ static int id_set(struct reader *reader, const struct berval *values)
 		return 0;
 	entry_escape(&id, values->bv_val, values->bv_len);
 	if (!id.failed)
-		reader->entry->id = text_copy(reader->arena, (const char *)id.data, id.len);
+		reader->entry->id = entry_text_copy(reader->arena, (const char *)id.data, id.len);
 	return reader->entry->id ? 0 : -ENOMEM;
 }
 
@@ -168,16 +178,38 @@ static int value_read(struct reader *reader, const char *name, const struct berv
 	int ret = 0;
 
 	if (attribute_is(name, config->mail_attribute))
-		ret = texts_add(&reader->mail, text_copy(arena, value->bv_val, value->bv_len));
+		ret = texts_add(&reader->mail, entry_text_copy(arena, value->bv_val, value->bv_len));
 	else if (attribute_is(name, config->alias_attribute))
 		ret = alias_add(reader, value);
 	else if (attribute_is(name, "member") || attribute_is(name, "uniqueMember"))
 		ret = texts_add(&reader->members, key_copy(arena, value));
 	else if (attribute_is(name, "memberUid"))
-		ret = texts_add(&reader->member_logins, text_copy(arena, value->bv_val, value->bv_len));
+		ret = texts_add(&reader->member_logins, entry_text_copy(arena, value->bv_val, value->bv_len));
 	if (!ret && attribute_is(name, config->login_attribute))
-		ret = texts_add(&reader->logins, text_copy(arena, value->bv_val, value->bv_len));
+		ret = texts_add(&reader->logins, entry_text_copy(arena, value->bv_val, value->bv_len));
 	return ret;
+}
+
+/* Of the attributes that have one value. */
+static int detail_read(struct reader *reader, const char *name, const struct berval *value)
+{
+	const struct directory_config *config = &reader->session->config;
+	struct directory_entry *entry = reader->entry;
+	const char *text = value_is_text(value->bv_val, value->bv_len)
+				   ? entry_text_copy(reader->arena, value->bv_val, value->bv_len)
+				   : "";
+
+	if (!text)
+		return -ENOMEM;
+	if (!*text)
+		return 0;
+	if (!strcasecmp(name, config->name_attribute) || (!entry->name && !strcasecmp(name, "cn")))
+		entry->name = text;
+	if (!strcasecmp(name, config->quota_attribute))
+		entry->quota = text;
+	if (!entry->lock)
+		entry->lock = lock_describe(name, text, time(NULL));
+	return 0;
 }
 
 static int attribute_read(struct reader *reader, const struct berval *description, const struct berval *values)
@@ -192,6 +224,8 @@ static int attribute_read(struct reader *reader, const struct berval *descriptio
 		range_note(reader, name);
 	if (attribute_is(name, reader->session->config.id_attribute))
 		ret = id_set(reader, values);
+	if (!ret && values->bv_val)
+		ret = detail_read(reader, name, values);
 	for (const struct berval *value = values; !ret && value->bv_val; value++)
 		ret = value_read(reader, name, value);
 	return ret;
@@ -205,7 +239,7 @@ static int attributes_read(struct session *session, LDAPMessage *message, void *
 	int result = ldap_get_dn_ber(session->ldap, message, &ber, &dn), ret = 0;
 
 	if (!result && !reader->entry->dn) {
-		reader->entry->dn = text_copy(reader->arena, dn.bv_val, dn.bv_len);
+		reader->entry->dn = entry_text_copy(reader->arena, dn.bv_val, dn.bv_len);
 		reader->entry->key = key_copy(reader->arena, &dn);
 		ret = reader->entry->dn && reader->entry->key ? 0 : -ENOMEM;
 	}

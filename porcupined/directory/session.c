@@ -16,6 +16,7 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define PAGE_ENTRIES 500 /* slapd's default limit; Active Directory's is 1000 */
+#define PAGE_HALVINGS_MAX 6
 #define PAGES_MAX 100000
 
 int session_fail(struct session *session, const char *format, ...)
@@ -155,6 +156,17 @@ static int socket_connect(struct session *session, const struct directory_server
 	return ret ? session_fail(session, "cannot connect: %s", strerror(-ret)) : 0;
 }
 
+static bool library_uses_gnutls(void)
+{
+	char *package = NULL;
+	bool is_gnutls;
+
+	ldap_get_option(NULL, LDAP_OPT_X_TLS_PACKAGE, (void *)&package);
+	is_gnutls = package && !strcmp(package, "GnuTLS");
+	ldap_memfree(package);
+	return is_gnutls;
+}
+
 /* ldap.conf and the environment set defaults for all of these. */
 static bool options_set(LDAP *ldap, const char *ca_file)
 {
@@ -179,6 +191,10 @@ static bool options_set(LDAP *ldap, const char *ca_file)
 	failed |= ldap_set_option(ldap, LDAP_OPT_REFERRALS, LDAP_OPT_OFF);
 	failed |= ldap_set_option(ldap, LDAP_OPT_RESTART, LDAP_OPT_ON);
 	failed |= ldap_set_option(ldap, LDAP_OPT_X_TLS_CACERTFILE, ca_file);
+	/* With GnuTLS, libldap ignores LDAP_OPT_X_TLS_PROTOCOL_MIN. */
+	if (library_uses_gnutls())
+		failed |= ldap_set_option(ldap, LDAP_OPT_X_TLS_CIPHER_SUITE,
+					  "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2");
 	return !failed;
 }
 
@@ -221,10 +237,11 @@ static int tls_start(struct session *session, const struct directory_server *ser
 	if (session->timed_out || result != LDAP_CONNECT_ERROR)
 		return request_fail(session, server->implicit_tls ? "TLS" : "StartTLS", result);
 	/* libldap does not report which of these is the cause. */
-	return session_fail(session,
-			    "TLS failed: the server must have a current certificate for %s from a CA in %s "
-			    "(directory.ca_file)",
-			    server->host, session->config.ca_file);
+	return session_fail(
+		session,
+		"TLS failed: the server must offer TLS 1.2 or later, and have a current certificate for %s from a CA in %s "
+		"(directory.ca_file)",
+		server->host, session->config.ca_file);
 }
 
 void session_library_init(void)
@@ -341,11 +358,28 @@ static int cookie_read(struct session *session, LDAPMessage *page, struct berval
 	return result ? request_fail(session, "search", result) : 0;
 }
 
+static int referrals_read(struct session *session, const struct session_search *search, LDAPMessage *page)
+{
+	int ret = 0;
+
+	for (LDAPMessage *at = ldap_first_reference(session->ldap, page); !ret && at;
+	     at = ldap_next_reference(session->ldap, at)) {
+		char **urls = NULL;
+
+		if (!ldap_parse_reference(session->ldap, at, &urls, NULL, 0) && urls && *urls)
+			ret = search->refer(*urls, search->arg);
+		ber_memvfree((void **)urls);
+	}
+	return ret;
+}
+
+/* Returns -E2BIG if the server may accept a smaller first page. */
 static int page_read(struct session *session, const struct session_search *search, struct berval *cookie)
 {
+	const int entries = PAGE_ENTRIES >> session->page_halvings;
 	KEEL_CLEANUP(message_free) LDAPMessage *page = NULL;
 	LDAPControl *controls[] = { NULL, NULL };
-	int result = search->limit ? 0 : ldap_create_page_control(session->ldap, PAGE_ENTRIES, cookie, 0, controls);
+	int result = search->limit ? 0 : ldap_create_page_control(session->ldap, entries, cookie, 0, controls);
 
 	if (result)
 		return request_fail(session, "search", result);
@@ -358,6 +392,9 @@ static int page_read(struct session *session, const struct session_search *searc
 	if (result == LDAP_SIZELIMIT_EXCEEDED && search->limit &&
 	    ldap_count_entries(session->ldap, page) == search->limit)
 		result = LDAP_SUCCESS;
+	if (result == LDAP_ADMINLIMIT_EXCEEDED && !search->limit && !cookie->bv_len &&
+	    session->page_halvings < PAGE_HALVINGS_MAX)
+		return -E2BIG;
 	/* The other searches are a synchronization's, which may fail while logins work. */
 	if (search->limit && search->base == session->config.base)
 		session->is_broken |= result_stops_logins(result);
@@ -369,6 +406,8 @@ static int page_read(struct session *session, const struct session_search *searc
 		if (ret)
 			return ret;
 	}
+	if (search->refer && referrals_read(session, search, page))
+		return -ENOMEM;
 	return search->limit ? 0 : cookie_read(session, page, cookie);
 }
 
@@ -379,6 +418,10 @@ int session_search(struct session *session, const struct session_search *search)
 
 	for (unsigned pages = 1; !ret; pages++) {
 		ret = page_read(session, search, &cookie);
+		while (ret == -E2BIG) {
+			session->page_halvings++;
+			ret = page_read(session, search, &cookie);
+		}
 		if (ret || !cookie.bv_len)
 			break;
 		if (pages == PAGES_MAX)

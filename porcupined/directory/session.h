@@ -22,6 +22,7 @@ struct session {
 	bool may_search; /* the last bind was that of directory.bind_dn */
 	bool is_broken;  /* the server has failed, not just one request */
 	bool timed_out;
+	unsigned page_halvings; /* the server has refused larger pages */
 	char error[SESSION_ERROR_SIZE];
 
 	struct session *next; /* while idle */
@@ -37,6 +38,8 @@ struct session_search {
 	/* A nonzero result ends the search, which returns it. */
 	int (*visit)(struct session *session, LDAPMessage *message, void *arg);
 	void *arg;
+	/* Optional: the same for the URL of a branch that another server has. */
+	int (*refer)(const char *url, void *arg);
 };
 
 /* session.c. Before the first session, with one thread using libldap. */
@@ -63,7 +66,17 @@ int session_run(struct directory *directory, enum session_urgency urgency,
 /* entry.c */
 /* Fills *out with texts in the arena, and fetches the remaining ranges of a large group's members. */
 int entry_read(struct session *session, LDAPMessage *message, struct keel_arena *arena, struct directory_entry *out);
+/* Copies a value without the spaces around it, or a placeholder if it is not text. Returns NULL if memory is short. */
+char *entry_text_copy(struct keel_arena *arena, const char *value, size_t len);
 /* Appends bytes as the value of a search filter (RFC 4515 3). */
 void entry_escape(struct keel_buffer *out, const void *value, size_t len);
+
+/* lock.c */
+
+#define LOCK_ATTRIBUTES \
+	"pwdAccountLockedTime", "pwdEndTime", "accountExpires", "userAccountControl", "nsAccountLock", "krbPrincipalExpiration"
+
+/* Returns a static text if that value of that attribute bars every login at the time now; else NULL. Pure. */
+const char *lock_describe(const char *attribute, const char *value, time_t now);
 
 #endif

@@ -84,14 +84,31 @@ static int local_list_messages(struct store *store, struct mail_list *request)
 	return ret;
 }
 
+struct property_page {
+	const struct mail_list *request;
+	uint64_t rows;
+	bool is_full;
+};
+
+static int local_property_visit(const struct store_property *property, void *arg)
+{
+	struct property_page *page = arg;
+	const int ret = page->request->each_property(property, page->request->arg);
+
+	page->is_full = !ret && ++page->rows == page->request->until;
+	return page->is_full ? 1 : ret;
+}
+
 static int local_list_properties(struct store *store, const struct mail_list *request)
 {
+	struct property_page page = { request };
 	const struct store_property_query query = { .key = request->key ? request->key : "",
 						    .prefix = request->kind != MAIL_LIST_PROPERTY,
 						    .keys_only = request->kind == MAIL_LIST_KEYS,
 						    .now = (uint64_t)time(NULL) };
+	const int ret = store_each_property(store, &request->account->id, &query, local_property_visit, &page);
 
-	return store_each_property(store, &request->account->id, &query, request->each_property, request->arg);
+	return page.is_full ? 0 : ret;
 }
 
 /* The kinds that wait for the index to catch up, or may walk many of its rows. */

@@ -109,6 +109,9 @@ enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call);
 /* Besides canonical local addresses, the stored targets of an alias are these. */
 #define MAIL_ALIAS_FORWARD "\1"  /* prefix of an address whose domain was not local when it was added */
 #define MAIL_ALIAS_OVERRIDE "\2" /* first target of an alias that comes before the account of its name */
+#define MAIL_ALIAS_SENDER "\6"   /* alone: the group limits its senders; else the prefix of one of them */
+#define MAIL_SENDER_MEMBERS "members"
+#define MAIL_SENDER_SITE "site"
 #define MAIL_ALIAS_DISCARD "/dev/null"
 /* The alias "*@DOMAIN" is the domain's catch-all. If its only target is "*@OTHER", mail goes to the same name there. */
 #define MAIL_ALIAS_ANY "*@"
@@ -116,6 +119,8 @@ enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call);
 #define MAIL_ALIAS_ROUTE "/route"
 /* The flag of a MAIL_TARGET_FORWARD that is such an address. */
 #define MAIL_TARGET_ROUTED (1u << 31)
+/* The flag of a MAIL_TARGET_ACCOUNT that gets the mail through a group. */
+#define MAIL_TARGET_MEMBER (1u << 30)
 
 /* An account's quota that sets no limit; 0 there selects the default. */
 #define MAIL_QUOTA_UNLIMITED ((uint64_t)INT64_MAX)
@@ -123,7 +128,7 @@ enum mail_outcome mail_sync(struct mail *mail, struct mail_call *call);
 /* The flags of an account that matter to a delivery. The script of a suspended account may be a thief's. */
 static inline uint32_t mail_target_flags(const struct store_account *account)
 {
-	if (account->flags & STORE_ACCOUNT_SUSPENDED)
+	if (account->flags & STORE_ACCOUNT_SUSPENDED && !(account->flags & STORE_ACCOUNT_LEFT))
 		return account->flags & STORE_ACCOUNT_LIST;
 	return account->flags & (STORE_ACCOUNT_SCRIPTED | STORE_ACCOUNT_LIST);
 }
@@ -159,6 +164,13 @@ static inline void mail_targets_free(struct mail_targets *targets)
 	keel_buffer_free(&targets->texts);
 }
 
+/* The origin of a message, for the groups that limit their senders. */
+struct mail_author {
+	const char *sender;  /* of the envelope; not quoted */
+	const char *account; /* canonical: has logged in, or its script sends the message; may be NULL */
+	bool is_trusted;     /* a program on a node, or a client that may relay */
+};
+
 struct mail_resolve {
 	struct mail_call call;
 	char address[STORE_ADDRESS_MAX]; /* canonical; a bare domain asks only whether it is local */
@@ -167,8 +179,14 @@ struct mail_resolve {
 	const char *sender;  /* optional, not quoted: is rewritten for forwarded copies, unless its domain is local */
 	struct mail_targets *targets; /* optional; its content is replaced */
 	bool check_quota;
-	uint64_t size;          /* with check_quota: bytes about to be delivered */
-	uint64_t default_quota; /* with check_quota: for accounts without their own; 0 is unlimited */
+	uint64_t size;                    /* with check_quota: bytes about to be delivered */
+	uint64_t default_quota;           /* with check_quota: for accounts without their own; 0 is unlimited */
+	const struct mail_author *author; /* optional: -EACCES if a group on the way does not accept it */
+	/*
+	 * Optional: asks only whether the account with this address is a member. Other members may be missing from the
+	 * targets, and no account's mail is redirected.
+	 */
+	const char *member;
 
 	bool local; /* the domain is local */
 	bool alias; /* the answer is not just the account of that name */
@@ -372,7 +390,9 @@ static inline enum mail_list_kind mail_query_kind(const struct store_query *quer
 {
 	if (query->set == STORE_SET_DOMAINS)
 		return MAIL_LIST_DOMAINS;
-	return query->set == STORE_SET_ALIASES ? MAIL_LIST_ALIASES : MAIL_LIST_ACCOUNTS;
+	if (query->set == STORE_SET_ALIASES || query->set == STORE_SET_NAMING_ALIASES)
+		return MAIL_LIST_ALIASES;
+	return MAIL_LIST_ACCOUNTS;
 }
 
 struct mail_list {
@@ -385,7 +405,7 @@ struct mail_list {
 	char (*keywords)[STORE_KEYWORD_MAX]; /* STORE_KEYWORDS names; "" is unused */
 	struct store_message_extras *extras;
 	uint64_t since;
-	uint64_t until;
+	uint64_t until; /* for properties: unless it is 0, the listing may end after so many */
 	const char *key;
 	bool kept;                 /* MAIL_LIST_ACCOUNTS: instead, the removed ones that are kept; see kept.h */
 	bool may_lag;              /* MAIL_LIST_MAILBOXES with nowait: commands that were not visible may be missing */

@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "porcupined/auth/srs.h"
+#include "porcupined/mail/group.h"
 #include "porcupined/mail/name.h"
 #include "porcupined/mail/quota.h"
 #include "porcupined/mail/queue/queue.h"
@@ -24,11 +25,18 @@ struct expansion {
 	struct keel_buffer pending; /* stored targets, each with a NUL */
 	void *seen;                 /* tsearch(3) tree of names */
 	size_t full, forwards;
+	struct keel_buffer spans; /* struct span: the parts of pending that a group has led to, in order */
+	bool in_group;            /* the target that is being visited */
+};
+
+struct span {
+	size_t start, end;
 };
 
 static void expansion_exit(struct expansion *e)
 {
 	keel_buffer_free(&e->pending);
+	keel_buffer_free(&e->spans);
 	tdestroy(e->seen, free);
 }
 
@@ -100,6 +108,8 @@ static int expansion_add_account(struct expansion *e, const struct owner *owner)
 
 	target.flags = mail_target_flags(account);
 	target.revision = target.flags ? account->lsn : 0;
+	if (e->in_group)
+		target.flags |= MAIL_TARGET_MEMBER;
 	target.full = request->check_quota && e->source->is_full(e->source, owner->key, account, request);
 	return expansion_add(e, target, account->address);
 }
@@ -124,6 +134,34 @@ static int expansion_add_linked(struct expansion *e, const struct owner *owner)
 	return expansion_add_account(e, owner);
 }
 
+/* Applies the rules of a group to the targets that pending has got from start on. */
+static int expansion_enter_alias(struct expansion *e, size_t start)
+{
+	const struct group_targets targets = { (const char *)e->pending.data + start, e->pending.len - start };
+	const struct mail_resolve *request = e->request;
+	const bool is_group = group_is_marked(targets);
+
+	if (is_group && request->member) {
+		const char *member = group_target_find(targets, request->member);
+
+		/* The marker keeps the alias from counting as absent. */
+		e->pending.len = start;
+		if (keel_buffer_append(&e->pending, MAIL_ALIAS_SENDER, sizeof(MAIL_ALIAS_SENDER)))
+			return -ENOMEM;
+		return member ? keel_buffer_append(&e->pending, request->member, strlen(request->member) + 1) : 0;
+	}
+	if (is_group && group_limits_senders(targets)) {
+		/* Only the node that asks knows the author. */
+		if (request->call.routed)
+			return -EXDEV;
+		if (request->author && !group_accepts(targets, request->author))
+			return -EACCES;
+	}
+	if (!is_group && !e->in_group)
+		return 0;
+	return keel_buffer_append(&e->spans, &(struct span){ start, e->pending.len }, sizeof(struct span));
+}
+
 /* Adds the account, or queues the targets of the alias. Returns -ENOENT if the name is neither. */
 static int expansion_visit_name(struct expansion *e, const char *name)
 {
@@ -139,15 +177,18 @@ static int expansion_visit_name(struct expansion *e, const char *name)
 	if (absent && absent != -ENOENT && absent != -ENODATA)
 		return absent;
 	ret = e->source->alias(e->source, name, &e->pending);
-	if (absent || (ret && ret != -ENOENT && ret != -ENODATA))
+	if (ret && (absent || (ret != -ENOENT && ret != -ENODATA)))
 		return ret;
 	overrides = !ret && !strcmp((const char *)e->pending.data + start, MAIL_ALIAS_OVERRIDE);
-	if (!ret && !overrides && !owner.is_named)
-		return 0;
-	if (!overrides)
+	if (!ret && (absent || (!overrides && !owner.is_named)))
+		return expansion_enter_alias(e, start);
+	if (!overrides || e->request->member) {
 		e->pending.len = start;
-	else if (!pending_has(&e->pending, start, name))
-		return 0;
+	} else {
+		ret = expansion_enter_alias(e, start);
+		if (ret || !pending_has(&e->pending, start, name))
+			return ret;
+	}
 	return owner.is_named ? expansion_add_account(e, &owner) : expansion_add_linked(e, &owner);
 }
 
@@ -189,7 +230,7 @@ static int expansion_visit_unknown(struct expansion *e, const char *name)
 	int ret;
 
 	/* Mail for targets that exist must not depend on the shard of the catch-all. */
-	if (e->source->is_waiting && e->source->is_waiting(e->source))
+	if (e->request->member || (e->source->is_waiting && e->source->is_waiting(e->source)))
 		return -ENOENT;
 	snprintf(any, sizeof(any), MAIL_ALIAS_ANY "%s", at + 1);
 	ret = e->source->alias(e->source, any, &targets);
@@ -203,8 +244,11 @@ static int expansion_visit_unknown(struct expansion *e, const char *name)
 /* Visits a stored target, unless it has been visited. */
 static int expansion_visit(struct expansion *e, const char *target)
 {
-	int ret = expansion_mark(e, &target);
+	int ret;
 
+	if (*target == *MAIL_ALIAS_SENDER)
+		return 0;
+	ret = expansion_mark(e, &target);
 	e->source->revisited |= ret == -EEXIST;
 	if (ret)
 		return ret == -EEXIST ? 0 : ret;
@@ -220,13 +264,22 @@ static int expansion_visit(struct expansion *e, const char *target)
 
 static int expansion_drain(struct expansion *e)
 {
-	for (size_t at = 0; at < e->pending.len; at += strlen((const char *)e->pending.data + at) + 1) {
-		const int ret = expansion_visit(e, (const char *)e->pending.data + at);
+	size_t next = 0;
 
+	for (size_t at = 0; at < e->pending.len; at += strlen((const char *)e->pending.data + at) + 1) {
+		const struct span *spans = (const void *)e->spans.data;
+		const size_t n = e->spans.len / sizeof(*spans);
+		int ret;
+
+		while (next < n && spans[next].end <= at)
+			next++;
+		e->in_group = next < n && spans[next].start <= at;
+		ret = expansion_visit(e, (const char *)e->pending.data + at);
 		/* A target that is gone does not take the mail of the others with it. */
 		if (ret && ret != -ENOENT)
 			return ret;
 	}
+	e->in_group = false;
 	return 0;
 }
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/mail/domain_limit.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -119,8 +120,14 @@ static int stored_apply(struct node_configuration *configuration, const char *na
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer canonical = { 0 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
 	const bool route = route_is_name(name);
-	const int err = route ? route_check(name, value, &why)
-			      : node_configuration_check(name, value, &canonical, &why);
+	int err;
+
+	if (domain_limit_is_name(name) && domain_limit_parse(value, &(struct domain_limit){ { 0 } }))
+		return 0;
+	if (route)
+		err = route_check(name, value, &why);
+	else
+		err = node_configuration_check(name, value, &canonical, &why);
 
 	if (!err && route)
 		return 0;

@@ -41,6 +41,8 @@ static const struct text_setting texts[] = {
 	{ TEXT(login_attribute), TEXT_ATTRIBUTE, { "uid", "sAMAccountName" } },
 	{ TEXT(mail_attribute), TEXT_ATTRIBUTE, { "mail", "mail" } },
 	{ TEXT(alias_attribute), TEXT_ATTRIBUTE, { "mailLocalAddress", "proxyAddresses" } },
+	{ TEXT(name_attribute), TEXT_ATTRIBUTE, { "displayName", "displayName" } },
+	{ TEXT(quota_attribute), TEXT_ATTRIBUTE, { "", "" } },
 };
 /* clang-format on */
 
@@ -162,7 +164,9 @@ void directory_config_fill(struct directory_config *config, const struct node_se
 	}
 	if (settings->directory_preset == DIRECTORY_PRESET_ACTIVE_DIRECTORY)
 		snprintf(config->principal_attribute, sizeof(config->principal_attribute), "userPrincipalName");
+	config->outside_members = settings->directory_outside_members;
 	config->interval = settings->directory_interval;
 	config->timeout = settings->directory_timeout;
+	config->max_shrink = settings->directory_max_shrink;
 	config->max_missing = settings->directory_max_missing;
 }

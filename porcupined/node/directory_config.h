@@ -18,15 +18,17 @@ struct directory_server {
 };
 
 struct directory_config {
-	uint64_t n_servers;         /* 0: there is no directory */
-	uint64_t interval, timeout; /* seconds */
-	uint64_t max_missing;       /* per cent */
+	uint64_t n_servers;               /* 0: there is no directory */
+	uint64_t interval, timeout;       /* seconds */
+	uint64_t max_missing, max_shrink; /* per cent */
 	struct directory_server servers[DIRECTORY_SERVERS_MAX];
 	char base[DIRECTORY_TEXT_SIZE], bind_dn[DIRECTORY_TEXT_SIZE], bind_password[DIRECTORY_TEXT_SIZE];
 	char ca_file[DIRECTORY_TEXT_SIZE];
 	char user_filter[DIRECTORY_FILTER_SIZE], group_filter[DIRECTORY_FILTER_SIZE];
 	char id_attribute[DIRECTORY_ATTRIBUTE_SIZE], login_attribute[DIRECTORY_ATTRIBUTE_SIZE];
 	char mail_attribute[DIRECTORY_ATTRIBUTE_SIZE], alias_attribute[DIRECTORY_ATTRIBUTE_SIZE];
+	char name_attribute[DIRECTORY_ATTRIBUTE_SIZE], quota_attribute[DIRECTORY_ATTRIBUTE_SIZE];
+	bool outside_members;
 	char principal_attribute[DIRECTORY_ATTRIBUTE_SIZE]; /* a login name with a domain; "" = none */
 };
 

@@ -69,7 +69,7 @@ static char *challenge_format(const struct oauth_config *config)
 #define STRINGS(config)                                                                                                \
 	{ &(config)->issuer,    &(config)->audience,      &(config)->scope,  &(config)->username_claim,                \
 	  &(config)->client_id, &(config)->client_secret, &(config)->ca_file, &(config)->web_client_id,                 \
-	  &(config)->web_client_secret }
+	  &(config)->web_client_secret, &(config)->id_claim }
 
 int oauth_rules_init(struct oauth_rules *rules, const struct oauth_config *settings)
 {

@@ -222,6 +222,13 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->sieve_messages_per_hour = s->sieve_messages_per_hour;
 	r->sieve_replies_per_sender = s->sieve_replies_per_sender;
 	r->require_own_from = s->require_own_from;
+	r->members_send_as_group = s->members_send_as_group;
+	r->count_alias_targets = s->count_alias_targets;
+	r->restore_checks_owner = s->restore_checks_owner;
+	r->strict_requests = s->strict_requests;
+	r->fresh_proof = s->fresh_proof;
+	r->own_password = (enum own_password)s->own_password;
+	r->stored = json_incref(s->stored);
 	r->forward_spam = s->forward_spam;
 	r->keep_refused_redirects = s->keep_refused_redirects;
 	r->postmaster_set = *s->postmaster;
@@ -253,6 +260,7 @@ void rules_put(struct rules **at)
 	tls_free(&r->tls);
 	oauth_rules_exit(&r->oauth);
 	routes_exit(&r->routes);
+	json_decref(r->stored);
 	free(r->queue.held_domains);
 	keel_networks_free(&r->relay_networks);
 	keel_networks_free(&r->dkim_networks);

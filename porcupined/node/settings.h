@@ -63,6 +63,8 @@ struct node_settings {
 	bool exempt_loopback;
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t sieve_messages_per_hour, sieve_replies_per_sender;
+	bool members_send_as_group, count_alias_targets, strict_requests, fresh_proof, restore_checks_owner;
+	int own_password; /* enum own_password */
 	bool require_own_from, forward_spam, keep_refused_redirects;
 	uint64_t outside_recipients_per_hour, outside_recipients_per_day;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
@@ -94,7 +96,9 @@ struct node_settings {
 	char *directory_base, *directory_bind_dn, *directory_bind_password, *directory_ca_file;
 	char *directory_user_filter, *directory_group_filter;
 	char *directory_id_attribute, *directory_login_attribute, *directory_mail_attribute, *directory_alias_attribute;
-	uint64_t directory_interval, directory_timeout, directory_max_missing;
+	char *directory_name_attribute, *directory_quota_attribute;
+	bool directory_outside_members;
+	uint64_t directory_interval, directory_timeout, directory_max_missing, directory_max_shrink;
 
 	char *default_domain;
 	uint64_t auth_cost, cache_entries, cache_seconds;
@@ -103,6 +107,7 @@ struct node_settings {
 };
 
 enum directory_preset { DIRECTORY_PRESET_OPENLDAP, DIRECTORY_PRESET_ACTIVE_DIRECTORY };
+enum own_password { OWN_PASSWORD_ALWAYS, OWN_PASSWORD_WEB, OWN_PASSWORD_NEVER };
 enum milter_failure { MILTER_FAILURE_DEFER, MILTER_FAILURE_ACCEPT };
 extern const char *const node_sts_modes[];
 

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/mail/used_name.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/keyring.h"
 #include "porcupined/node/metrics.h"
@@ -34,6 +35,7 @@ struct dsn {
 	struct keel_buffer address; /* the sender, not quoted */
 	char *local_part;
 	struct mail_resolve sender;
+	struct used_name_request used; /* of the sender's address */
 	struct mail_targets targets;
 	struct envelope envelope;
 	struct mail_read read;
@@ -336,9 +338,9 @@ static void dsn_drop(struct dsn *dsn)
 	dsn->done(dsn->submit, 0);
 }
 
-static void sender_resolved(struct mail_call *call)
+static void dsn_address(struct dsn *dsn)
 {
-	struct dsn *dsn = KEEL_CONTAINER_OF(call, struct dsn, sender.call);
+	const struct mail_call *call = &dsn->sender.call;
 	const struct mail_resolve *sender = &dsn->sender;
 	const struct store_account *queue = &dsn->item->queue->account;
 	int ret = call->error;
@@ -370,6 +372,44 @@ static void sender_resolved(struct mail_call *call)
 					.lsn = dsn->item->message.lsn };
 	if (mail_read_open(dsn->outbound->node->mail, &dsn->read) != MAIL_PENDING)
 		header_read(&dsn->read.call);
+}
+
+/* Whether the address has gone to another person while the message was queued. */
+static bool sender_is_heir(const struct dsn *dsn)
+{
+	const struct used_name *mark = &dsn->used.mark;
+	size_t n;
+	const struct mail_target *targets = mail_targets_get(&dsn->targets, &n);
+
+	if (used_name_time(mark) <= (uint64_t)dsn->item->message.date)
+		return false;
+	for (size_t i = 0; i < n; i++)
+		if (!memcmp(&targets[i].account, &mark->owner, sizeof(mark->owner)))
+			return false;
+	return true;
+}
+
+static void mark_found(struct mail_call *call)
+{
+	struct dsn *dsn = KEEL_CONTAINER_OF(call, struct dsn, used.call);
+
+	dsn->sender.call.error = call->error;
+	if (sender_is_heir(dsn)) {
+		dsn->sender.n = 0;
+		dsn->sender.local = true;
+	}
+	dsn_address(dsn);
+}
+
+static void sender_resolved(struct mail_call *call)
+{
+	struct dsn *dsn = KEEL_CONTAINER_OF(call, struct dsn, sender.call);
+
+	dsn->used.call = (struct mail_call){ .box = call->box, .done = mark_found };
+	if (call->error || !dsn->sender.n)
+		dsn_address(dsn);
+	else if (used_name_find(dsn->outbound->node->mail, dsn->sender.address, &dsn->used) != MAIL_PENDING)
+		mark_found(&dsn->used.call);
 }
 
 static int sender_parse(struct dsn *dsn, const char *path, const char *at)

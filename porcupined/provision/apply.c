@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Stores the changes of a plan: renames one by one, the others in atomic batches of one shard each. */
+/* Stores the changes of a plan: in batches of one shard each, except for the renames that meet other changes. */
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/admin/person.h"
 #include "porcupined/admin/queue_change.h"
 #include "porcupined/admin/rename.h"
 #include "porcupined/admin/verb.h"
@@ -15,6 +16,8 @@
 
 #define BATCH_EDITS 500 /* an account with 16 mailboxes has 34 records */
 #define BATCH_TARGETS 20000
+#define BATCH_RENAMES 2500
+#define RENAMES_FEW 4 /* for which a batch does not pay */
 
 struct step {
 	const struct plan_change *change;
@@ -55,6 +58,8 @@ static struct store_account account_build(const struct plan_change *change)
 						  known->quota, known->created, known->lsn };
 	snprintf(account.address, sizeof(account.address), "%s", known ? change->from : change->address);
 	directory_account_set_id(&account, change->id);
+	if (change->quota)
+		account.quota = change->quota;
 	return account;
 }
 
@@ -74,17 +79,45 @@ static int edits_submit(const struct sync *sync, struct mail_edit *edits, size_t
 static int alias_edit_build(const struct plan_change *change, struct keel_arena *arena, struct mail_edit *edit)
 {
 	const size_t n = change->targets.n;
-	const char **targets = (const char **)keel_arena_zeroed(arena, n + 2, sizeof(*targets));
+	const char **targets = (const char **)keel_arena_zeroed(arena, n + change->senders.n + 2, sizeof(*targets));
 	char *mark = keel_arena_take(arena, DIRECTORY_MARK_SIZE);
 
 	if (!targets || !mark)
 		return -ENOMEM;
 	memcpy((void *)targets, (const void *)change->targets.at, n * sizeof(*targets));
 	directory_mark_format(change->kind, change->id, mark);
-	targets[n] = mark;
+	for (size_t i = 0; i < change->senders.n; i++)
+		targets[n + i] = change->senders.at[i];
+	targets[n + change->senders.n] = mark;
 	*edit = admin_edit(MAIL_EDIT_ALIAS, change->address);
+	edit->account.lsn = change->digest;
 	edit->targets = targets;
 	return 0;
+}
+
+/* Shares and references have meant the former owner of the alias at the address, and must not pass to the next one. */
+static int address_clear(const struct sync *sync, const struct plan_change *change)
+{
+	KEEL_CLEANUP(references_exit)
+	struct references references = { sync->admin, .moves_only_routes = !change->keeps_rights };
+	struct store_account account;
+	int ret;
+
+	if (!change->ends_shares)
+		return 0;
+	ret = shares_forget_group(sync->admin->mail, change->address);
+	if (ret || change->is_gone)
+		return ret;
+	ret = admin_account_find(sync->admin->mail, change->address, &account);
+	/* An account has hidden the alias, and the references mean that. */
+	if (ret != -ENOENT)
+		return ret;
+	ret = references_add(&references, change->address, change->former ? REFERENCE_MOVED : REFERENCE_ENDED,
+			     change->former);
+	if (!ret)
+		ret = references_apply(&references);
+	references_log(&references, "a reference has moved or ended, because its address changes hands");
+	return ret;
 }
 
 /* ---- renames ---- */
@@ -104,7 +137,7 @@ static int alias_take(const struct sync *sync, const struct plan_change *rename)
 	/* The rename that should have left the alias has failed. admin_rename() reports that. */
 	if (ret != -ENOENT)
 		return ret;
-	ret = rename->ends_shares ? shares_forget_group(sync->admin->mail, rename->address) : 0;
+	ret = address_clear(sync, rename);
 	if (!ret)
 		ret = alias_edit_build(&alias, &arena, &edit);
 	return ret ? ret : edits_submit(sync, &edit, 1, true);
@@ -127,13 +160,50 @@ static int rename_apply(struct sync *sync, const struct plan_change *change)
 	return ret == -EAGAIN || ret == -ETIMEDOUT ? ret : 0;
 }
 
+/* Returns the number of renames that it has put into requests, and advances *next. */
+static size_t renames_gather(const struct plan_change *changes, size_t n, size_t *next, struct rename_request *requests)
+{
+	size_t size = 0;
+
+	for (; *next < n && size < BATCH_RENAMES; ++*next)
+		if (changes[*next].is_plain)
+			requests[size++] =
+				(struct rename_request){ account_build(&changes[*next]), changes[*next].address };
+	return size;
+}
+
+/* Nothing stands in the way of the plain renames, so they go first. One by one, they also complete a failed batch. */
+static int renames_apply(struct sync *sync, const struct plan_change *changes, size_t n)
+{
+	KEEL_AUTO_FREE struct rename_request *requests = calloc(BATCH_RENAMES, sizeof(*requests));
+	int ret = requests ? 0 : -ENOMEM;
+
+	for (size_t next = 0; !ret && next < n;) {
+		const size_t first = next, size = renames_gather(changes, n, &next, requests);
+		bool is_done;
+
+		ret = sync_continue(sync);
+		is_done = !ret && size > RENAMES_FEW && !admin_rename_many(sync->admin, requests, size);
+		for (size_t i = first; !ret && i < next; i++) {
+			if (changes[i].is_plain && is_done)
+				change_record(sync, &changes[i], NULL);
+			else if (changes[i].is_plain)
+				ret = rename_apply(sync, &changes[i]);
+		}
+	}
+	for (size_t i = 0; !ret && i < n; i++)
+		if (!changes[i].is_plain)
+			ret = rename_apply(sync, &changes[i]);
+	return ret;
+}
+
 /* ---- batches ---- */
 
 static bool change_resumes(const struct plan_change *change)
 {
 	const bool is_return = change->action == PLAN_RESUME || change->action == PLAN_ADOPT;
 
-	return is_return && change->account->flags & STORE_ACCOUNT_DEPARTED;
+	return is_return && !change->strips && change->account->flags & STORE_ACCOUNT_DEPARTED;
 }
 
 /* A batch cannot remove the properties of its accounts, so the suspension has left the web sessions. */
@@ -146,10 +216,20 @@ static int account_resume(const struct sync *sync, struct store_account *account
 	return admin_suspension_clear(sync->admin, account);
 }
 
+/* The former user's queued mail stays held. */
+static int account_hand_over(const struct sync *sync, const struct plan_change *change, struct store_account *account)
+{
+	const bool is_barred = account->flags & STORE_ACCOUNT_SUSPENDED && !(account->flags & STORE_ACCOUNT_DEPARTED);
+	const int ret = person_strip(sync->admin, account);
+
+	directory_account_set_id(account, change->id);
+	return ret || is_barred ? ret : account_resume(sync, account);
+}
+
 static int edit_build(const struct sync *sync, const struct plan_change *change, struct keel_arena *arena,
 		      struct mail_edit *edit)
 {
-	const int ret = change->ends_shares ? shares_forget_group(sync->admin->mail, change->address) : 0;
+	const int ret = address_clear(sync, change);
 
 	if (ret)
 		return ret;
@@ -157,11 +237,16 @@ static int edit_build(const struct sync *sync, const struct plan_change *change,
 		return alias_edit_build(change, arena, edit);
 	if (change->action == PLAN_ALIAS_REMOVE) {
 		*edit = admin_edit(MAIL_EDIT_ALIAS_REMOVE, change->address);
+		edit->account.lsn = change->digest;
 		return 0;
 	}
 	*edit = (struct mail_edit){ MAIL_EDIT_ACCOUNT, account_build(change), .mailboxes = sync->admin->mailboxes };
-	if (change->action == PLAN_SUSPEND)
+	if (change->action == PLAN_SUSPEND) {
 		edit->account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED | STORE_ACCOUNT_DEPARTED;
+		edit->account.flags &= ~(uint32_t)STORE_ACCOUNT_LEFT;
+	}
+	if (change->strips)
+		return account_hand_over(sync, change, &edit->account);
 	return change_resumes(change) ? account_resume(sync, &edit->account) : 0;
 }
 
@@ -266,12 +351,10 @@ int sync_apply(struct sync *sync, const struct plan *plan, enum plan_action firs
 		size_t n;
 		const struct plan_change *changes = plan_changes_get(plan, action, &n);
 
-		if (action != PLAN_RENAME) {
+		if (action == PLAN_RENAME)
+			ret = renames_apply(sync, changes, n);
+		else
 			ret = batches_apply(sync, changes, n);
-			continue;
-		}
-		for (size_t i = 0; !ret && i < n; i++)
-			ret = rename_apply(sync, &changes[i]);
 	}
 	return ret;
 }

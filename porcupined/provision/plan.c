@@ -4,6 +4,7 @@
 #include <stdarg.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/mail/alias.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/provision/plan_state.h"
 #include "tools/lib/keel/cleanup.h"
@@ -98,17 +99,35 @@ void plan_alias_set(struct plan *plan, struct plan_alias alias)
 		plan_map(plan, &plan->groups_by_id, copy->id, copy);
 }
 
+/* The markers of a group's senders come after its members. Returns where they begin. */
+static const char *senders_parse(struct plan *plan, const char *targets, const char *end, struct directory_texts *out)
+{
+	const char *first = memchr(targets, *MAIL_ALIAS_SENDER, (size_t)(end - targets));
+	char marker[2 * STORE_ADDRESS_MAX];
+
+	if (!first)
+		return end;
+	out->at = (const char **)plan_alloc(plan, (size_t)(end - first), sizeof(*out->at));
+	for (const char *at = first; out->at && at < end && alias_target_next(&at, marker);)
+		out->at[out->n++] = plan_text(plan, "%s", marker);
+	return first;
+}
+
 int plan_add_alias(const char *name, const char *targets, void *arg)
 {
 	struct plan *plan = arg;
-	struct plan_alias alias = { plan_text(plan, "%s", name), .id = "" };
+	struct plan_alias alias = { plan_text(plan, "%s", name), .id = "", .digest = alias_digest(targets) };
 	const char *comma = strrchr(targets, ','), *last = comma ? comma + 1 : targets;
 	size_t len = strlen(targets);
 
 	if (*last == DIRECTORY_MARK_PREFIX && last[1]) {
-		alias.kind = (enum directory_alias_kind)last[1];
-		alias.id = plan_text(plan, "%s", last + 2);
-		len = comma ? (size_t)(comma - targets) : 0;
+		const char *end = senders_parse(plan, targets, last, &alias.senders);
+
+		if (last[1] != DIRECTORY_ALIAS_OWN_GROUP) {
+			alias.kind = (enum directory_alias_kind)last[1];
+			alias.id = plan_text(plan, "%s", last + 2);
+			len = end > targets ? (size_t)(end - targets) - 1 : 0;
+		}
 	}
 	alias.targets = plan_text(plan, "%.*s", (int)len, targets);
 	plan_alias_set(plan, alias);
@@ -121,6 +140,25 @@ int plan_add_shared(const char *alias, void *arg)
 
 	plan_map(plan, &plan->shared, plan_text(plan, "%s", alias), plan);
 	return plan->failed;
+}
+
+int plan_add_named(const char *alias, void *arg)
+{
+	struct plan *plan = arg;
+
+	plan_map(plan, &plan->named, plan_text(plan, "%s", alias), plan);
+	return plan->failed;
+}
+
+/* The references to a further address follow the one person whom it has reached, but not their rights. */
+void plan_alias_displace(struct plan_change *change, const struct plan_alias *alias)
+{
+	const bool is_single = alias->kind != DIRECTORY_ALIAS_GROUP && strchr(alias->targets, '@') &&
+			       !strchr(alias->targets, ',');
+
+	change->ends_shares = true;
+	change->former = is_single ? alias->targets : NULL;
+	change->keeps_rights = alias->kind == DIRECTORY_ALIAS_FORMER;
 }
 
 /* ---- the directory ---- */
@@ -238,8 +276,14 @@ static void party_init(struct plan *plan, struct party *party, const struct dire
 	if (twin && !strcmp(twin->entry->key, entry->key))
 		return;
 	plan_map(plan, &plan->parties_by_key, entry->key, party);
-	if (!entry->mail.n)
+	if (!is_group && entry->lock && entry->id)
+		plan_map(plan, &plan->locked, entry->id, (void *)entry);
+	if (!entry->mail.n || (!is_group && entry->lock)) {
+		/* A group that names it by memberUid has not lost a member. */
+		for (size_t i = 0; i < entry->logins.n; i++)
+			plan_map(plan, &plan->others_by_login, entry->logins.at[i], (void *)entry);
 		return;
+	}
 	if (!entry->id) {
 		plan_skip(plan, entry->dn, "the entry has no single, readable value of directory.id_attribute");
 		return;
@@ -270,6 +314,35 @@ static bool entry_is_known_group(const struct plan *plan, const struct directory
 	return entry->id && name_map_get(&plan->groups_by_id, entry->id);
 }
 
+static void others_map(struct plan *plan, const struct directory_listing *listing)
+{
+	size_t n;
+	const struct directory_entry *others = directory_entries_get(&listing->others, &n);
+
+	for (const struct directory_entry *entry = others; entry < others + n; entry++) {
+		plan_map(plan, &plan->others_by_key, entry->key, (void *)entry);
+		for (size_t i = 0; i < entry->logins.n; i++)
+			plan_map(plan, &plan->others_by_login, entry->logins.at[i], (void *)entry);
+	}
+}
+
+/* Active Directory refers to its own partitions from the root of every domain. */
+static void referrals_report(struct plan *plan, const struct directory_listing *listing)
+{
+	static const char *const partitions[] = { "/CN=Configuration,", "/DC=DomainDnsZones,", "/DC=ForestDnsZones," };
+	const char *const *urls = (const char *const *)(const void *)listing->referrals.data;
+
+	for (size_t i = 0; i < listing->referrals.len / sizeof(*urls); i++) {
+		bool has_people = true;
+
+		for (size_t k = 0; k < KEEL_COUNT(partitions); k++)
+			has_people &= !strcasestr(urls[i], partitions[k]);
+		if (has_people)
+			plan_skip(plan, urls[i],
+				  "this referral is not followed, so the people behind it get no account");
+	}
+}
+
 int plan_make(struct plan *plan, const struct directory_listing *listing)
 {
 	size_t n_groups;
@@ -287,6 +360,8 @@ int plan_make(struct plan *plan, const struct directory_listing *listing)
 	for (size_t i = 0; !plan->failed && i < n_groups; i++)
 		if (!entry_is_known_group(plan, &groups[i]))
 			party_init(plan, &plan->parties[plan->n_users + i], &groups[i], true);
+	others_map(plan, listing);
+	referrals_report(plan, listing);
 	if (!plan->failed)
 		plan_accounts(plan);
 	if (!plan->failed)
@@ -296,10 +371,11 @@ int plan_make(struct plan *plan, const struct directory_listing *listing)
 
 void plan_exit(struct plan *plan)
 {
-	struct name_map *const maps[] = { &plan->domains,       &plan->accounts,       &plan->aliases,
-					  &plan->claims,        &plan->accounts_by_id, &plan->groups_by_id,
-					  &plan->parties_by_id, &plan->parties_by_key, &plan->users_by_login,
-					  &plan->shared };
+	struct name_map *const maps[] = { &plan->domains,         &plan->accounts,       &plan->aliases,
+					  &plan->claims,          &plan->accounts_by_id, &plan->groups_by_id,
+					  &plan->parties_by_id,   &plan->parties_by_key, &plan->users_by_login,
+					  &plan->shared,          &plan->locked,         &plan->others_by_key,
+					  &plan->others_by_login, &plan->named };
 
 	for (size_t i = 0; i < KEEL_COUNT(maps); i++)
 		name_map_free(maps[i]);
@@ -322,12 +398,20 @@ size_t plan_changes_count(const struct plan *plan, enum plan_action first, enum 
 	return n;
 }
 
+bool plan_has_account(const struct plan *plan, const char *id)
+{
+	const struct party *party = name_map_get(&plan->parties_by_id, id);
+
+	return (party && party->account) || name_map_get(&plan->accounts_by_id, id);
+}
+
 const char *plan_action_name(enum plan_action action)
 {
 	static const char *const names[PLAN_ACTIONS] = {
 		[PLAN_SUSPEND] = "suspend",
 		[PLAN_RESUME] = "resume",
 		[PLAN_ADOPT] = "adopt",
+		[PLAN_QUOTA] = "quota",
 		[PLAN_RENAME] = "rename",
 		[PLAN_CREATE] = "create",
 		[PLAN_ALIAS_ADD] = "alias-add",

@@ -1,14 +1,61 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Matches the directory's users with accounts, and orders the renames so that each finds its address free. */
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+
+#include "porcupined/mail/mail.h"
 #include "porcupined/provision/plan_state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
-static void account_emit(struct plan *plan, enum plan_action action, const struct plan_account *account,
-			 const char *why)
+static struct plan_change account_change(enum plan_action action, struct plan_account *account, const char *why)
 {
-	plan_emit(plan, (struct plan_change){ action, account->address, why, account->directory_id, account,
-					      account->address });
+	account->is_changed = true;
+	return (struct plan_change){ action, account->address, why, account->directory_id, account, account->address };
+}
+
+static void account_emit(struct plan *plan, enum plan_action action, struct plan_account *account, const char *why)
+{
+	plan_emit(plan, account_change(action, account, why));
+}
+
+/* Returns the quota for the account's record, or 0 if the entry gives none. */
+static uint64_t quota_parse(struct plan *plan, const struct party *user)
+{
+	static const char units[] = "BKMGT";
+	const char *text = user->entry->quota, *unit;
+	uint64_t count;
+	char *rest;
+
+	if (!text)
+		return 0;
+	errno = 0;
+	count = strtoull(text, &rest, 10);
+	rest += strspn(rest, " ");
+	unit = *rest ? strchr(units, toupper((unsigned char)*rest++)) : units;
+	if (unit && unit > units && (!strcasecmp(rest, "B") || !strcasecmp(rest, "iB")))
+		rest += strlen(rest);
+	if (isdigit((unsigned char)*text) && !errno && unit && !*rest &&
+	    count <= MAIL_QUOTA_UNLIMITED >> 10 * (unit - units))
+		return count ? count << 10 * (unit - units) : MAIL_QUOTA_UNLIMITED;
+	plan_skip(plan, user->address,
+		  plan_text(plan, "%s: the quota \"%s\" is not a size, such as 5G", user->entry->dn, text));
+	return 0;
+}
+
+/* An account that has another change gets its quota from the next synchronization. */
+static void quota_plan(struct plan *plan, const struct party *user)
+{
+	const uint64_t quota = user->account && !user->account->is_changed ? quota_parse(plan, user) : 0;
+	struct plan_change change;
+
+	if (!quota || quota == user->account->quota)
+		return;
+	change = account_change(PLAN_QUOTA, user->account,
+				plan_text(plan, "%s has the quota %s", user->entry->dn, user->entry->quota));
+	change.quota = quota;
+	plan_emit(plan, change);
 }
 
 static void user_attach(struct party *user, struct plan_account *account)
@@ -43,6 +90,26 @@ static void user_match(struct plan *plan, struct party *user)
 	user->state = PARTY_MOVING;
 }
 
+/* Several people may have a role's address first, and their own after it. */
+static void addresses_choose(struct plan *plan)
+{
+	KEEL_CLEANUP(name_map_free) struct name_map owners = { NULL };
+	struct party *const end = plan->parties + plan->n_users;
+
+	for (struct party *user = plan->parties; user < end; user++)
+		for (size_t i = 0; i < user->n_mail; i++)
+			plan_map(plan, &owners, user->addresses.at[i],
+				 name_map_get(&owners, user->addresses.at[i]) ? (void *)plan : user);
+	for (struct party *user = plan->parties; user < end; user++) {
+		size_t i = 0;
+
+		while (user->wanted && i < user->n_mail && name_map_get(&owners, user->addresses.at[i]) != user)
+			i++;
+		if (user->wanted && i < user->n_mail)
+			user->wanted = user->addresses.at[i];
+	}
+}
+
 /* Neither of two users who ask for one address gets it: the order of a listing must not decide who reads the mail. */
 static void contests_refuse(struct plan *plan)
 {
@@ -62,21 +129,46 @@ static void contests_refuse(struct plan *plan)
 	}
 }
 
+static bool directory_is_rebuilt(const struct plan *plan)
+{
+	size_t n, active = 0, orphaned = 0;
+	void **accounts = plan_pointers_get(&plan->all_accounts, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct plan_account *account = accounts[i];
+		const bool is_active = account->directory_id && !(account->flags & STORE_ACCOUNT_SUSPENDED);
+
+		active += is_active;
+		orphaned += is_active && !account->user;
+	}
+	return orphaned > 1 && 2 * orphaned > active;
+}
+
 static void user_adopt(struct plan *plan, struct party *user)
 {
 	for (size_t i = 0; i < user->n_mail; i++) {
 		struct plan_account *account = name_map_get(&plan->accounts, user->addresses.at[i]);
+		const bool is_vouched = account && plan->same_person && !strcmp(account->address, plan->same_person);
+		struct plan_change change;
 		const char *former;
+		bool strips;
 
 		if (!account || account->user || account->flags & STORE_ACCOUNT_LIST)
 			continue;
 		/* The new entry may be a namesake of the user who has left. */
-		if (account->directory_id && !plan->reassigns)
+		if (!is_vouched && (!plan->adopts || (account->directory_id && !plan->reassigns)))
 			continue;
+		/* The users of a directory that has been rebuilt were never seen to leave. */
+		strips = !is_vouched && account->directory_id &&
+			 (account->flags & STORE_ACCOUNT_SUSPENDED || !plan->is_rebuilt);
 		former = account->directory_id ? "was the account of another entry" : "was a local account";
 		account->directory_id = user->entry->id;
-		account_emit(plan, PLAN_ADOPT, account,
-			     plan_text(plan, "%s; now belongs to %s", former, user->entry->dn));
+		change = account_change(
+			PLAN_ADOPT, account,
+			plan_text(plan, "%s; now belongs to %s%s", former, user->entry->dn,
+				  strips ? ", with its mail but without its passwords, rights and filters" : ""));
+		change.strips = strips;
+		plan_emit(plan, change);
 		account->is_adopted = true;
 		user_attach(user, account);
 		user->state = PARTY_SETTLED;
@@ -92,7 +184,8 @@ static void suspensions_plan(struct plan *plan)
 	void **accounts = plan_pointers_get(&plan->all_accounts, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		const struct plan_account *account = accounts[i];
+		struct plan_account *account = accounts[i];
+		const struct directory_entry *locked = name_map_get(&plan->locked, account->directory_id);
 
 		if (account->user && !account->is_adopted && account->flags & STORE_ACCOUNT_DEPARTED)
 			account_emit(plan, PLAN_RESUME, account,
@@ -102,8 +195,10 @@ static void suspensions_plan(struct plan *plan)
 		tally->present++;
 		if (account->user)
 			continue;
-		tally->missing++;
-		account_emit(plan, PLAN_SUSPEND, account, "is no longer a user with an address in the directory");
+		tally->missing += !locked;
+		account_emit(plan, PLAN_SUSPEND, account,
+			     locked ? plan_text(plan, "%s %s", locked->dn, locked->lock)
+				    : "is no longer a user with an address in the directory");
 	}
 }
 
@@ -123,9 +218,16 @@ static const char *obstacle_describe(struct plan *plan, const struct party *user
 	if (account && user->account)
 		return "another account has the address; rename or remove that";
 	if (account && account->directory_id)
-		return "the account of a user who has left has the address; rename or remove it, or use --adopt --force";
+		return plan_text(
+			plan,
+			"the account of a user who has left has the address; for a new person run porcupinectl "
+			"user remove %s, for the same one porcupinectl directory sync --same-person %s",
+			account->address, account->address);
 	if (account)
-		return "a local account has the address; rename or remove it, or use --adopt";
+		return plan_text(plan,
+				 "a local account has the address; for another person run porcupinectl user remove %s, "
+				 "for the same one use --adopt or --same-person %s",
+				 account->address, account->address);
 	if (defence)
 		return defence;
 	if (!alias || alias->kind != DIRECTORY_ALIAS_LOCAL)
@@ -142,7 +244,10 @@ static void user_rename(struct plan *plan, struct party *user, const char *to, c
 	struct plan_change change = { PLAN_RENAME, to, why, user->entry->id, account, account->address };
 
 	change.takes_alias = alias && alias->kind != DIRECTORY_ALIAS_LOCAL;
-	change.ends_shares = change.takes_alias && strcmp(alias->id, user->entry->id) != 0;
+	if (change.takes_alias && strcmp(alias->id, user->entry->id) != 0)
+		plan_alias_displace(&change, alias);
+	change.is_plain = !alias && !account->is_changed && !name_map_get(&plan->aliases, account->address);
+	account->is_changed = true;
 	plan_emit(plan, change);
 	plan_map(plan, &plan->aliases, to, NULL);
 	plan_alias_set(plan, (struct plan_alias){ account->address, to, DIRECTORY_ALIAS_FORMER, user->entry->id });
@@ -153,14 +258,22 @@ static void user_rename(struct plan *plan, struct party *user, const char *to, c
 
 static void user_create(struct plan *plan, struct party *user)
 {
+	const struct plan_alias *alias = name_map_get(&plan->aliases, user->wanted);
 	struct plan_account *account = plan_alloc(plan, 1, sizeof(*account));
+	struct plan_change change;
 
 	if (!account)
 		return;
-	*account = (struct plan_account){ .address = user->wanted, .directory_id = user->entry->id };
+	*account =
+		(struct plan_account){ .address = user->wanted, .directory_id = user->entry->id, .is_changed = true };
 	user_attach(user, account);
 	plan_map(plan, &plan->accounts, account->address, account);
-	plan_emit(plan, (struct plan_change){ PLAN_CREATE, account->address, user->entry->dn, user->entry->id });
+	change = (struct plan_change){ PLAN_CREATE, account->address, user->entry->dn, user->entry->id };
+	change.quota = quota_parse(plan, user);
+	/* The alias of another user or group yields to the account. */
+	if (alias && alias->kind != DIRECTORY_ALIAS_LOCAL && strcmp(alias->id, change.id) != 0)
+		plan_alias_displace(&change, alias);
+	plan_emit(plan, change);
 }
 
 static void user_move(struct plan *plan, struct party *user)
@@ -215,12 +328,16 @@ void plan_accounts(struct plan *plan)
 			user_match(plan, user);
 	if (plan->only_aliases)
 		return;
+	addresses_choose(plan);
 	contests_refuse(plan);
-	for (struct party *user = plan->parties; plan->adopts && user < end; user++)
+	plan->is_rebuilt = directory_is_rebuilt(plan);
+	for (struct party *user = plan->parties; user < end; user++)
 		if (user->state == PARTY_MOVING && !user->account)
 			user_adopt(plan, user);
 	suspensions_plan(plan);
 	for (struct party *user = plan->parties; !plan->failed && user < end; user++)
 		if (user->state == PARTY_MOVING)
 			chain_move(plan, user);
+	for (const struct party *user = plan->parties; user < end; user++)
+		quota_plan(plan, user);
 }

@@ -2,6 +2,7 @@
 /* Works out the aliases that the directory's entries claim, and compares them with the site's. */
 #include <stdlib.h>
 
+#include "porcupined/mail/alias.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/provision/plan_state.h"
 #include "tools/lib/keel/cleanup.h"
@@ -53,53 +54,13 @@ static bool claim_is_possible(struct plan *plan, const struct party *party, cons
 
 /* ---- groups ---- */
 
-static void member_visit(struct plan *plan, struct claim *claim, struct party *member, struct keel_buffer *pending)
-{
-	if (!member || member->last_group == claim->party)
-		return;
-	member->last_group = claim->party;
-	if (member->is_group)
-		plan_append(plan, pending, member);
-	else if (member->address)
-		plan_append(plan, &claim->targets, member->address);
-}
-
-static void login_visit(struct plan *plan, struct claim *claim, const char *login, struct keel_buffer *pending)
-{
-	struct party *member = name_map_get(&plan->users_by_login, login);
-
-	if (member && !member->entry)
-		plan_skip(plan, claim->name,
-			  plan_text(plan, "%s: several users have the memberUid %s", claim->party->entry->dn, login));
-	else
-		member_visit(plan, claim, member, pending);
-}
-
-/* Nested groups are flattened, since they need not have an address. */
-static void group_expand(struct plan *plan, struct claim *claim, struct party *group)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer pending = { 0 };
-
-	member_visit(plan, claim, group, &pending);
-	for (size_t next = 0; next < pending.len / sizeof(void *); next++) {
-		size_t n;
-		const struct party *nested = plan_pointers_get(&pending, &n)[next];
-		const struct directory_entry *entry = nested->entry;
-
-		for (size_t i = 0; i < entry->members.n; i++)
-			member_visit(plan, claim, name_map_get(&plan->parties_by_key, entry->members.at[i]), &pending);
-		for (size_t i = 0; i < entry->member_logins.n; i++)
-			login_visit(plan, claim, entry->member_logins.at[i], &pending);
-	}
-}
-
 static void group_place(struct plan *plan, struct party *group, const char *address)
 {
 	struct claim *claim = claim_add(plan, address, DIRECTORY_ALIAS_GROUP, group);
 
 	group->address = address;
 	if (claim)
-		group_expand(plan, claim, group);
+		plan_members(plan, group, address, &claim->targets);
 }
 
 /* Returns the address at which the site has the group, if that can stay; or NULL. */
@@ -175,25 +136,29 @@ static struct plan_tally *alias_tally(struct plan *plan, const struct plan_alias
 	return &plan->tallies[alias->kind == DIRECTORY_ALIAS_GROUP ? PLAN_GROUPS : PLAN_ADDRESSES];
 }
 
-static void alias_remove(struct plan *plan, const struct plan_alias *alias, const char *why)
+static void alias_remove(struct plan *plan, const struct plan_alias *alias, const char *why, bool is_gone)
 {
-	plan_emit(plan, (struct plan_change){ PLAN_ALIAS_REMOVE, alias->name, why, .ends_shares = true });
+	struct plan_change change = { PLAN_ALIAS_REMOVE, alias->name, why, .digest = alias->digest,
+				      .is_gone = is_gone };
+
+	plan_alias_displace(&change, alias);
+	plan_emit(plan, change);
 }
 
-/* The group may be missing only from this listing, and its shares cannot be copied from the directory again. */
+/* The entry may be missing only from this listing, and the directory has no copy of shares and references. */
 static void alias_empty(struct plan *plan, const struct plan_alias *alias)
 {
-	const bool is_group = alias->kind == DIRECTORY_ALIAS_GROUP;
-
 	if (!*alias->targets) {
-		plan->tallies[PLAN_GROUPS].present -= is_group;
+		alias_tally(plan, alias)->present -= alias->kind != DIRECTORY_ALIAS_FORMER;
 		return;
 	}
-	plan->tallies[PLAN_GROUPS].missing += is_group;
-	plan_emit(plan,
-		  (struct plan_change){ PLAN_ALIAS_CHANGE, alias->name,
-					"the directory no longer has the address; it keeps its shares, without members",
-					alias->id, .kind = alias->kind });
+	alias_tally(plan, alias)->missing += alias->kind != DIRECTORY_ALIAS_FORMER;
+	plan_emit(
+		plan,
+		(struct plan_change){
+			PLAN_ALIAS_CHANGE, alias->name,
+			"the directory no longer has the address; it keeps its shares and references, without members",
+			alias->id, .kind = alias->kind, .senders = alias->senders, .digest = alias->digest });
 }
 
 static bool address_is_parking(const char *address)
@@ -213,9 +178,9 @@ static void alias_review(struct plan *plan, const struct plan_alias *alias)
 	const bool is_former = alias->kind != DIRECTORY_ALIAS_FURTHER;
 
 	if (name_map_get(&plan->accounts, alias->name)) {
-		alias_remove(plan, alias, "an account now has the address");
+		alias_remove(plan, alias, "an account now has the address", false);
 	} else if (is_former && address_is_parking(alias->name)) {
-		alias_remove(plan, alias, "the swap of addresses is complete");
+		alias_remove(plan, alias, "the swap of addresses is complete", false);
 	} else if (is_former && party && party->address) {
 		struct claim *claim = claim_add(plan, alias->name, DIRECTORY_ALIAS_FORMER, party);
 
@@ -224,11 +189,12 @@ static void alias_review(struct plan *plan, const struct plan_alias *alias)
 	} else if (account && !account->user) {
 		/* A user who has left still receives mail at all addresses. */
 		return;
-	} else if (is_former && name_map_get(&plan->shared, alias->name)) {
+	} else if (name_map_get(&plan->named, alias->name) || (is_former && name_map_get(&plan->shared, alias->name)) ||
+		   alias->senders.n) {
 		alias_empty(plan, alias);
 	} else {
 		alias_tally(plan, alias)->missing += party || alias->kind == DIRECTORY_ALIAS_GROUP;
-		alias_remove(plan, alias, "the directory no longer has the address");
+		alias_remove(plan, alias, "the directory no longer has the address", true);
 	}
 }
 
@@ -274,6 +240,48 @@ static bool claim_displaces(struct plan *plan, const struct claim *claim, const 
 	return !plan_alias_incumbent(plan, alias, NULL);
 }
 
+static size_t targets_count(const char *targets)
+{
+	size_t n = *targets != '\0';
+
+	for (; *targets; targets++)
+		n += *targets == ',';
+	return n;
+}
+
+/* Returns false if the group keeps its members. All other changes go on, since a suspension must not wait for it. */
+static bool shrinking_check(struct plan *plan, const struct plan_alias *alias, size_t after)
+{
+	const size_t before = targets_count(alias->targets);
+
+	/* The server may have stopped showing members. */
+	if (before && !after)
+		plan->tallies[PLAN_GROUPS].missing++;
+	if (before <= after + PLAN_MEMBERS_FEW || 100 * (before - after) <= plan->max_shrink * before)
+		return true;
+	plan_skip(
+		plan, alias->name,
+		plan_text(
+			plan,
+			"the group would shrink from %zu members to %zu, more than directory.max_shrink allows; if that "
+			"is intended, run porcupinectl directory sync --force",
+			before, after));
+	return false;
+}
+
+/* A group keeps the limit on its senders at a new address, and a local group keeps it in an adoption. */
+static struct directory_texts claim_senders(const struct plan *plan, const struct claim *claim,
+					    const struct plan_alias *alias)
+{
+	const struct plan_alias *own = name_map_get(&plan->groups_by_id, claim->party->entry->id);
+
+	if (claim->kind == DIRECTORY_ALIAS_GROUP && own)
+		return own->senders;
+	if (claim->kind == DIRECTORY_ALIAS_GROUP && alias && (plan->adopts || alias->kind == DIRECTORY_ALIAS_LOCAL))
+		return alias->senders;
+	return (struct directory_texts){ NULL };
+}
+
 static void claim_compare(struct plan *plan, const struct claim *claim)
 {
 	const struct plan_alias *alias = name_map_get(&plan->aliases, claim->name);
@@ -297,10 +305,13 @@ static void claim_compare(struct plan *plan, const struct claim *claim)
 	if (alias && alias->kind == claim->kind && !strcmp(alias->id, change.id) &&
 	    targets_match(targets, alias->targets))
 		return;
-	/* The server may have stopped showing members. */
-	if (alias && alias->kind == DIRECTORY_ALIAS_GROUP && *alias->targets && !targets->n)
-		plan->tallies[PLAN_GROUPS].missing++;
-	change.ends_shares = alias && claim_displaces(plan, claim, alias);
+	if (alias && alias->kind == DIRECTORY_ALIAS_GROUP && claim->kind == DIRECTORY_ALIAS_GROUP &&
+	    !strcmp(alias->id, change.id) && !shrinking_check(plan, alias, targets->n))
+		return;
+	change.senders = claim_senders(plan, claim, alias);
+	change.digest = alias ? alias->digest : alias_digest("");
+	if (alias && claim_displaces(plan, claim, alias))
+		plan_alias_displace(&change, alias);
 	change.why = claim_describe(plan, claim, targets->n);
 	plan_emit(plan, change);
 }

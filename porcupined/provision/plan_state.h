@@ -12,6 +12,8 @@ struct plan_alias {
 	const char *targets; /* separated by commas, without the mark */
 	enum directory_alias_kind kind;
 	const char *id; /* "" for a local alias */
+	struct directory_texts senders;
+	uint64_t digest;
 };
 
 enum party_state { PARTY_SETTLED, PARTY_MOVING, PARTY_VISITED };
@@ -42,6 +44,8 @@ void plan_emit(struct plan *plan, struct plan_change change);
 void plan_skip(struct plan *plan, const char *address, const char *why);
 /* Creates or replaces an alias in the plan's picture of the site. */
 void plan_alias_set(struct plan *plan, struct plan_alias alias);
+/* Notes in the change that the alias passes to another user or group. */
+void plan_alias_displace(struct plan_change *change, const struct plan_alias *alias);
 /* Whether the directory's mail attribute has the address. */
 bool party_has_mail(const struct party *party, const char *address);
 /* Returns an entry other than the rival that receives mail through the alias and still has its address; or NULL. */
@@ -57,6 +61,10 @@ static inline void **plan_pointers_get(const struct keel_buffer *pointers, size_
 
 /* plan_accounts.c. Sets the address of each user that has or gets an account. */
 void plan_accounts(struct plan *plan);
+/* plan_members.c */
+/* Appends the pointer to each target of the group with that address, and reports the members that get no mail. */
+void plan_members(struct plan *plan, struct party *group, const char *address, struct keel_buffer *targets);
+
 /* plan_aliases.c */
 void plan_aliases(struct plan *plan);
 

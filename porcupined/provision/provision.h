@@ -7,8 +7,9 @@
 
 struct provision_options {
 	bool dry_run;
-	bool force; /* apply a listing that lacks many entries */
-	bool adopt; /* see struct plan */
+	bool force;              /* apply a listing that lacks many entries */
+	bool adopt;              /* see struct plan */
+	const char *same_person; /* the same; may be NULL */
 };
 
 enum provision_outcome {

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "porcupined/admin/person.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/share/share.h"
 #include "porcupined/node/metrics.h"
@@ -12,7 +13,7 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define ROWS_MAX 1000 /* of changes, and as many of skips and failures: a line of the control socket holds a MiB */
-#define ROW_TEXT_MAX 200
+#define ROW_TEXT_MAX 500
 #define BUSY_POLL_US 200000
 
 /* Cuts at a character's boundary. */
@@ -64,7 +65,7 @@ static void changes_report(struct sync *sync, const struct plan *plan, enum plan
 	}
 }
 
-static int plan_load(struct plan *plan, struct mail *mail, const struct directory_listing *listing)
+static int plan_try(struct plan *plan, struct mail *mail, const struct directory_listing *listing)
 {
 	struct mail_list lists[] = { { .kind = MAIL_LIST_DOMAINS, .each_name = plan_add_domain, .arg = plan },
 				     { .kind = MAIL_LIST_ACCOUNTS, .each_account = plan_add_account, .arg = plan },
@@ -76,6 +77,28 @@ static int plan_load(struct plan *plan, struct mail *mail, const struct director
 			return lists[i].call.error;
 	ret = shares_list_groups(mail, plan_add_shared, plan);
 	return ret ? ret : plan_make(plan, listing);
+}
+
+/* An alias that is gone from the directory stays while references name it, which takes a second plan. */
+static int plan_load(struct plan *plan, const struct admin *admin, const struct directory_listing *listing)
+{
+	KEEL_CLEANUP(references_exit) struct references references = { admin };
+	const struct plan options = *plan;
+	int ret = plan_try(plan, admin->mail, listing);
+	size_t n;
+	const struct plan_change *removals = plan_changes_get(plan, PLAN_ALIAS_REMOVE, &n);
+
+	for (size_t i = 0; !ret && i < n; i++)
+		if (removals[i].is_gone)
+			ret = references_add(&references, removals[i].address, REFERENCE_LISTED, NULL);
+	if (!ret && references.fates)
+		ret = references_find(&references);
+	if (ret || !references.rows)
+		return ret;
+	plan_exit(plan);
+	*plan = options;
+	ret = references_each_named(&references, plan_add_named, plan);
+	return ret ? ret : plan_try(plan, admin->mail, listing);
 }
 
 /* Returns the number of missing entries if they are too many, with error; else 0. */
@@ -101,17 +124,34 @@ static size_t plan_check_missing(const struct plan *plan, struct directory *dire
 	return 0;
 }
 
+static bool plan_rewrites_aliases(const struct plan *plan)
+{
+	size_t n;
+	const struct plan_change *created = plan_changes_get(plan, PLAN_CREATE, &n);
+	bool rewrites = plan_changes_count(plan, PLAN_ADOPT, PLAN_QUOTA) ||
+			plan_changes_count(plan, PLAN_RENAME, PLAN_CREATE);
+
+	for (size_t i = 0; i < n; i++)
+		rewrites |= created[i].ends_shares;
+	return rewrites;
+}
+
 static int plan_apply(struct sync *sync, const struct plan *plan, const struct directory_listing *listing)
 {
-	KEEL_CLEANUP(plan_exit) struct plan aliases = { .adopts = plan->adopts, .only_aliases = true };
-	int ret = sync_apply(sync, plan, PLAN_SUSPEND, PLAN_ALIAS_ADD);
+	KEEL_CLEANUP(plan_exit)
+	struct plan aliases = {
+		.adopts = plan->adopts, .only_aliases = true, .forwards = plan->forwards, .max_shrink = plan->max_shrink
+	};
+	int ret = plan->has_forwards ? admin_forwarding_prepare(sync->admin->mail) : 0;
 
+	if (!ret)
+		ret = sync_apply(sync, plan, PLAN_SUSPEND, PLAN_ALIAS_ADD);
 	if (ret)
 		return ret;
-	if (!sync->failed && !sync->counts[PLAN_RENAME])
+	if (!sync->failed && !plan_rewrites_aliases(plan))
 		return sync_apply(sync, plan, PLAN_ALIAS_ADD, PLAN_SKIP);
 	/* A rename rewrites aliases too, and a failure leaves an account at another address than planned. */
-	ret = plan_load(&aliases, sync->admin->mail, listing);
+	ret = plan_load(&aliases, sync->admin, listing);
 	sync->total = sync->done + plan_changes_count(&aliases, PLAN_ALIAS_ADD, PLAN_SKIP);
 	return ret ? ret : sync_apply(sync, &aliases, PLAN_ALIAS_ADD, PLAN_SKIP);
 }
@@ -131,10 +171,11 @@ static json_t *report_build(const struct sync *sync, const struct plan *plan, co
 
 	for (enum plan_action action = 0; action < PLAN_ACTIONS; action++)
 		json_object_set_new(counts, plan_action_name(action), json_integer((json_int_t)sync->counts[action]));
-	return json_pack("{s:b, s:s, s:I, s:I, s:I, s:I, s:I, s:o, s:O}", "dry_run", dry_run, "server", server, "users",
-			 (json_int_t)plan->users, "groups", (json_int_t)plan->groups, "changed",
+	return json_pack("{s:b, s:s, s:I, s:I, s:I, s:I, s:I, s:o, s:O, s:O*}", "dry_run", dry_run, "server", server,
+			 "users", (json_int_t)plan->users, "groups", (json_int_t)plan->groups, "changed",
 			 (json_int_t)sync_count_changes(sync), "skipped", (json_int_t)sync->counts[PLAN_SKIP], "failed",
-			 (json_int_t)sync->failed, "counts", counts, "changes", sync->changes);
+			 (json_int_t)sync->failed, "counts", counts, "changes", sync->changes, "inherited",
+			 sync->inherited);
 }
 
 /* Returns -EBUSY without a report if another synchronization runs, or has run since this one began. */
@@ -145,16 +186,24 @@ static int sync_try(struct sync *sync, const struct provision_options *options, 
 	struct directory *directory = sync->admin->node->directory;
 	struct mail *mail = sync->admin->mail;
 	int ret = options->dry_run ? 0 : sync_lease_read(&sync->lease, mail);
+	struct directory_config config;
 	bool applies;
 
+	directory_config_get(directory, &config);
+	plan.forwards = config.outside_members;
+	plan.max_shrink = options->force ? 100 : config.max_shrink;
+	plan.same_person = options->same_person;
 	if (!ret)
 		ret = directory_list(directory, &listing, sync->error);
 	if (!ret)
-		ret = plan_load(&plan, mail, &listing);
+		ret = plan_load(&plan, sync->admin, &listing);
 	if (ret)
 		return ret;
 	sync->missing = options->force ? 0 : plan_check_missing(&plan, directory, sync->error);
 	applies = !options->dry_run && !sync->missing;
+	ret = sync_inherited_find(sync, &plan, applies);
+	if (ret)
+		return ret;
 	sync->total = plan_changes_count(&plan, PLAN_SUSPEND, PLAN_SKIP);
 	if (applies && sync->total) {
 		ret = sync_lease_take(&sync->lease);
@@ -163,6 +212,8 @@ static int sync_try(struct sync *sync, const struct provision_options *options, 
 		ret = plan_apply(sync, &plan, &listing);
 		sync_lease_release(&sync->lease);
 	}
+	if (applies && !ret)
+		ret = sync_names_store(sync, &plan, &listing);
 	changes_report(sync, &plan, applies ? PLAN_SKIP : PLAN_SUSPEND);
 	*report = report_build(sync, &plan, listing.server, !applies);
 	return ret;
@@ -223,5 +274,6 @@ enum provision_outcome provision_sync(const struct admin *admin, const struct pr
 	}
 	if (!options->dry_run)
 		metrics_record(&sync, outcome, *report != NULL);
+	json_decref(sync.inherited);
 	return outcome;
 }

@@ -23,6 +23,7 @@ struct sync {
 	struct keel_buffer *error;
 	struct sync_lease lease;
 	json_t *changes;              /* the report's rows */
+	json_t *inherited;            /* the references that name its new accounts already; may be NULL */
 	size_t rows[2], row_bytes[2]; /* of changes, and of skips and failures */
 	size_t counts[PLAN_ACTIONS];
 	size_t failed;
@@ -40,6 +41,11 @@ void sync_lease_release(struct sync_lease *lease);
 
 /* apply.c. Goes on after a change that the store refuses, and counts it as failed. */
 int sync_apply(struct sync *sync, const struct plan *plan, enum plan_action first, enum plan_action end);
+
+/* details.c */
+int sync_names_store(const struct sync *sync, const struct plan *plan, const struct directory_listing *listing);
+/* Sets sync->inherited, before the accounts are created. */
+int sync_inherited_find(struct sync *sync, const struct plan *plan, bool logs);
 
 /* sync.c */
 /* Adds a row to the report. cause is NULL unless the change has failed. */

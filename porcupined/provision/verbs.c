@@ -3,10 +3,13 @@
 #include <errno.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/auth/address.h"
 #include "porcupined/directory/directory.h"
 #include "porcupined/node/node.h"
 #include "porcupined/provision/provision.h"
 #include "tools/lib/keel/cleanup.h"
+
+#define SKIPS_MAX 20 /* that a check shows */
 
 static int configuration_check(const struct admin *admin, struct keel_buffer *error)
 {
@@ -26,14 +29,19 @@ static void answer_fail(json_t *answer, struct keel_buffer *cause)
 static ADMIN_RUN(sync_run)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	const char *person = json_string_value(json_object_get(request, "same_person"));
+	char address[ADDRESS_MAX];
 	const struct provision_options options = { json_is_true(json_object_get(request, "dry_run")),
 						   json_is_true(json_object_get(request, "force")),
-						   json_is_true(json_object_get(request, "adopt")) };
+						   json_is_true(json_object_get(request, "adopt")),
+						   person ? address : NULL };
 	const int ret = configuration_check(admin, error);
 	enum provision_outcome outcome;
 
 	if (ret)
 		return ret;
+	if (person && address_parse(person, false, address))
+		return admin_say(error, -EINVAL, "%s is not an address (name@domain)", person);
 	outcome = provision_sync(admin, &options, result, &cause);
 	if (!*result)
 		return admin_say(error, -EIO, "%s", cause.len ? keel_buffer_text(&cause) : strerror(ENOMEM));
@@ -65,6 +73,16 @@ static size_t servers_check(struct directory *directory, json_t *answer)
 	return working;
 }
 
+static json_t *skips_select(const json_t *changes)
+{
+	json_t *skips = json_array();
+
+	for (size_t i = 0; i < json_array_size(changes) && json_array_size(skips) < SKIPS_MAX; i++)
+		if (!strcmp(json_string_value(json_object_get(json_array_get(changes, i), "action")), "skip"))
+			json_array_append(skips, json_array_get(changes, i));
+	return skips;
+}
+
 static void listing_check(const struct admin *admin, json_t *answer)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
@@ -75,6 +93,7 @@ static void listing_check(const struct admin *admin, json_t *answer)
 
 	for (size_t i = 0; report && i < KEEL_COUNT(keys); i++)
 		json_object_set(answer, keys[i], json_object_get(report, keys[i]));
+	json_object_set_new(answer, "skips", skips_select(json_object_get(report, "changes")));
 	if (outcome == PROVISION_DONE && !json_integer_value(json_object_get(report, "users")))
 		keel_buffer_puts(
 			&cause,
@@ -95,6 +114,8 @@ static const char *login_describe(const struct admin *admin, const struct direct
 	if (n != 1)
 		return n ? "several users of the directory have this name" : "no user of the directory has this name";
 	json_object_set_new(login, "dn", json_string(user->dn));
+	if (user->lock)
+		return "the entry is locked or has expired";
 	if (!user->mail.n)
 		return "the entry has no address";
 	json_object_set_new(login, "address", json_string(*user->mail.at));
@@ -150,7 +171,7 @@ const struct admin_verb provision_verbs[] = {
 	  "test the directory's servers and searches: optional name of a login", "name",
 	  ACCESS_HELP_DESK | ACCESS_READS },
 	{ "directory.sync", sync_run, true, false,
-	  "copy the directory's users and groups now: optional dry_run, force, adopt",
-	  "dry_run:flag force:flag adopt:flag", ACCESS_SITE },
+	  "copy the directory's users and groups now: optional dry_run, force, adopt, same_person (an address)",
+	  "dry_run:flag force:flag adopt:flag same_person", ACCESS_SITE },
 };
 const size_t provision_verbs_n = KEEL_COUNT(provision_verbs);

@@ -21,6 +21,7 @@ struct app_login {
 	struct app_password password;
 	char key[APP_PASSWORD_KEY_SIZE]; /* empty until the password is found */
 	char value[APP_PASSWORD_VALUE_SIZE];
+	bool is_former;
 	struct store_property_edit edit;
 	struct mail_list list;
 	struct mail_submit submit;
@@ -78,8 +79,11 @@ static int use_record(struct app_login *login, uint64_t now)
 static int app_login_compare(const struct store_property *property, void *arg)
 {
 	struct app_login *login = arg;
+	const size_t prefix = strlen(APP_PASSWORD_FORMER_KEY);
 	struct app_password stored;
 
+	if (!strncmp(property->key, APP_PASSWORD_FORMER_KEY, prefix))
+		login->is_former |= !strcmp(property->key + prefix, login->password.digest);
 	if (!app_password_parse(property->value, property->len, &stored))
 		return 0;
 	if (CRYPTO_memcmp(stored.digest, login->password.digest, sizeof(stored.digest)) != 0)
@@ -97,7 +101,7 @@ static int app_login_continue(struct app_login *login)
 	if (login->list.call.error)
 		return login->list.call.error;
 	if (!*login->key)
-		return -ENOENT;
+		return login->is_former ? -EKEYREVOKED : -ENOENT;
 	if (!login->request.records_use || !app_password_use_is_due(&login->password, now))
 		return 0;
 	return use_record(login, now);
@@ -126,7 +130,7 @@ int app_login_find(struct loop *loop, const struct app_login_request *request)
 	login->list = (struct mail_list){ .call = { .box = loop->box, .done = app_login_listed },
 					  .kind = MAIL_LIST_PROPERTIES,
 					  .account = &login->account,
-					  .key = APP_PASSWORD_KEY,
+					  .key = APP_PASSWORD_FAMILY,
 					  .each_property = app_login_compare,
 					  .arg = login };
 	if (mail_list(loop->node->mail, &login->list) == MAIL_PENDING)

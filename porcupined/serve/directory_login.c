@@ -5,6 +5,7 @@
 
 #include "porcupined/directory/directory.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -31,6 +32,24 @@ int directory_login_find(struct login *l)
 	if (ret)
 		return outage_note(l, ret, &cause);
 	return n == 1 ? directory_account_find(node->mail, user, &l->account) : -ENOENT;
+}
+
+/* After a failure the bind decides, so that the answer is charged as a guess. */
+int directory_login_find_name(struct login *l)
+{
+	KEEL_CLEANUP(directory_listing_free) struct directory_listing found = { .server = "" };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	const struct node *node = l->connection->loop->node;
+	const int ret = directory_find(node->directory, l->name, &found, &cause);
+	size_t n;
+	const struct directory_entry *user = directory_entries_get(&found.users, &n);
+	struct store_account account;
+
+	if (ret || n != 1 || !user->id || !strcmp(user->id, directory_account_id(&l->account)))
+		return 0;
+	if (!directory_account_find(node->mail, user, &account))
+		l->account = account;
+	return 0;
 }
 
 int directory_login_verify(struct login *l, const char *id)

@@ -9,6 +9,7 @@
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
+#include "porcupined/serve/domain_sending.h"
 #include "porcupined/serve/filtering.h"
 #include "porcupined/serve/hold_notice.h"
 #include "porcupined/serve/flag.h"
@@ -74,6 +75,7 @@ void incoming_free(struct incoming **at)
 	free(in->reply);
 	free(in->signer);
 	free(in->sending);
+	keel_buffer_free(&in->domain_charges);
 	free(in);
 }
 
@@ -293,6 +295,7 @@ static bool (*const stages[])(struct incoming *in) = {
 	signer_decide,
 	stage_seal,
 	sending_admit,
+	domain_sending_admit,
 	incoming_scripts_run,
 	stage_submit,
 	incoming_scripts_remember,
@@ -354,6 +357,8 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 	}
 	if (in->sending && result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
 		sending_refund(in);
+	if (result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
+		domain_sending_refund(in);
 	if (result == SMTP_REASON_NONE && (in->held || envelope_holds_spam(&in->envelope, &in->message)))
 		hold_notice_start(in);
 	smtp_trace_message(in, result);

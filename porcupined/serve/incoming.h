@@ -41,6 +41,7 @@ struct incoming {
 	struct envelope_message message; /* as the earlier stages have left it */
 	struct incoming_scripts *scripts;
 	struct sending *sending; /* allocated, optional */
+	struct keel_buffer domain_charges;
 	/* Set by the stages. */
 	enum smtp_reason refusal; /* of the whole message: no further stage runs */
 	char *reply;              /* allocated, optional: for refusal, as smtp_session_commit_replies() takes it */

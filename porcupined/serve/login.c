@@ -7,7 +7,6 @@
 #include <time.h>
 
 #include "porcupined/directory/directory.h"
-#include "porcupined/mail/queue/queue.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/app_login.h"
@@ -170,9 +169,22 @@ static void answer_resume(evutil_socket_t fd, short what, void *arg)
 	login_answer(arg);
 }
 
+static bool own_password_is_off(const struct login *l)
+{
+	const enum own_password setting = l->connection->rules->own_password;
+
+	return setting == OWN_PASSWORD_NEVER || (setting == OWN_PASSWORD_WEB && !web_login_owns(l->connection));
+}
+
+/* Whether the password fails without a look at the account's own, and so never reaches a directory. */
+static bool password_is_barred(const struct login *l)
+{
+	return l->account.flags & STORE_ACCOUNT_DISABLED || l->is_former || own_password_is_off(l);
+}
+
 static const char *login_hash(const struct login *l)
 {
-	return l->found && !(l->account.flags & STORE_ACCOUNT_DISABLED) ? l->account.hash : "";
+	return l->found && !password_is_barred(l) ? l->account.hash : "";
 }
 
 /* Returns NULL unless the directory decides on the password. */
@@ -327,6 +339,8 @@ static void try_resume(evutil_socket_t fd, short what, void *arg)
 		l->done(l->connection, login_defer(l, ret));
 }
 
+static bool login_submit_name(struct login *l);
+
 /* Continues after the look-up, which ended with error. Returns 0 if done() will run. */
 static int login_check(struct login *l, int error)
 {
@@ -346,9 +360,11 @@ static int login_check(struct login *l, int error)
 	if (c->loop->node->empty)
 		return login_defer(l, -EAGAIN);
 	l->found = !error;
+	if (login_submit_name(l))
+		return 0;
 	request.user = l->found ? l->account.address : l->user;
 	/* An application password that was refused during a suspension is right again afterwards. */
-	request.hash = l->found && l->account.flags & STORE_ACCOUNT_DISABLED ? "!" : login_hash(l);
+	request.hash = l->found && password_is_barred(l) && !l->is_app ? "!" : login_hash(l);
 	guess_init(&l->guess, c->loop->node->tally, &request, loop_monotonic_ms());
 	ret = login_try(l);
 	return ret ? login_defer(l, ret) : 0;
@@ -358,7 +374,8 @@ static int login_check(struct login *l, int error)
 static int login_check_app(struct login *l, int error)
 {
 	l->is_app = !error;
-	return login_check(l, error == -ENOENT ? 0 : error);
+	l->is_former = error == -EKEYREVOKED;
+	return login_check(l, error == -ENOENT || l->is_former ? 0 : error);
 }
 
 static void login_app_found(void *arg, int error)
@@ -396,6 +413,29 @@ static void login_searched(struct keel_worker_job *job)
 		l->done(l->connection, ret);
 }
 
+static void name_search(struct keel_worker_job *job)
+{
+	struct login *l = KEEL_CONTAINER_OF(job, struct login, job);
+
+	l->result = directory_login_find_name(l);
+}
+
+/*
+ * A name without a domain may be one user's login name in the directory, and another's address in auth.default_domain.
+ * The login name decides, as for a token. Returns whether the search has begun.
+ */
+static bool login_submit_name(struct login *l)
+{
+	const struct connection *c = l->connection;
+	const bool is_ambiguous = l->found && *l->name && !strchr(l->name, '@') && directory_account_id(&l->account);
+
+	if (!is_ambiguous || l->is_former || password_is_known(l) || login_check_failures(l, limits_left))
+		return false;
+	l->job = (struct keel_worker_job){ .run = name_search, .done = login_searched, .back = c->loop->box };
+	l->job.owner = c->key;
+	return !directory_is_down(c->loop->node->directory) && directory_submit(c->loop->node->directory, &l->job);
+}
+
 /* The directory may know a name that is no account's address. Returns 0 if done() will run. */
 static int login_submit_search(struct login *l)
 {
@@ -419,7 +459,9 @@ static int login_find_app(struct login *l, int error)
 		return login_submit_search(l);
 	if (error || l->connection->dead)
 		return login_check(l, error);
-	if (!(l->account.flags & STORE_ACCOUNT_APP_PASSWORDS) || l->account.flags & STORE_ACCOUNT_DISABLED)
+	if (l->account.flags & STORE_ACCOUNT_DISABLED)
+		return login_check(l, 0);
+	if (!(l->account.flags & STORE_ACCOUNT_APP_PASSWORDS) && !directory_account_id(&l->account))
 		return login_check(l, 0);
 	if (!app_password_digest(l->password, l->digest))
 		return login_check(l, 0);
@@ -434,24 +476,6 @@ static void login_looked_up(struct mail_call *call)
 
 	if (ret)
 		l->done(l->connection, ret);
-}
-
-bool login_account_is_user(const struct store_account *account)
-{
-	return !(account->flags & STORE_ACCOUNT_LIST) && strcmp(account->address, QUEUE_ADDRESS) != 0;
-}
-
-int login_name_parse(const struct connection *c, const char *name, bool keep_detail, char out[ADDRESS_MAX])
-{
-	int ret;
-
-	if (strchr(name, '@'))
-		ret = address_parse(name, keep_detail, out);
-	else
-		ret = address_canonical(name, c->rules->login_domain, keep_detail, out);
-	if (ret)
-		out[0] = '\0';
-	return ret;
 }
 
 /*
@@ -511,6 +535,8 @@ int login_begin(struct login *l, struct connection *c, const struct keel_sasl *c
 	/* Until a token is validated, the limits and the log have only the client's word. */
 	login_name_parse(c, l->is_token ? credentials->identity : name, false, l->user);
 	l->key = c->rules->failed_logins_per_user ? user_key(l->user, c->key) : 0;
+	if (l->is_token && strlen(credentials->identity) < sizeof(l->name))
+		snprintf(l->name, sizeof(l->name), "%s", credentials->identity);
 	if (l->is_token)
 		ret = token_login_start(l, credentials->secret);
 	else
@@ -525,6 +551,10 @@ static const char *login_describe_failure(const struct login *l)
 {
 	if (l->found && (l->account.flags & STORE_ACCOUNT_SUSPENDED))
 		return "account suspended";
+	if (l->is_former)
+		return "a removed application password";
+	if (l->found && own_password_is_off(l))
+		return "not an application password (auth.own_password)";
 	return l->repeated ? "wrong user or password, as before" : "wrong user or password";
 }
 

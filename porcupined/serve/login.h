@@ -27,8 +27,9 @@ struct login {
 	bool cached; /* the password needs no hashing */
 	bool is_app; /* it is an application password, with this digest */
 	char digest[APP_PASSWORD_DIGEST_SIZE];
-	bool repeated; /* it has been wrong before */
-	bool checked;  /* the password was looked at */
+	bool is_former; /* it is an application password that has been removed */
+	bool repeated;  /* it has been wrong before */
+	bool checked;   /* the password was looked at */
 	unsigned paused_ms;
 	struct event *timer; /* while it waits for other logins */
 	struct loop_wait wait;

@@ -86,6 +86,10 @@ static bool lookup_start(struct lookup_queue *queue, struct lookup **link, const
 	lookup->next = *link;
 	*link = lookup;
 	lookup->found.from_program = origin->from_program;
+	lookup->author = (struct mail_author){ lookup->found.resolve.sender, .is_trusted = origin->is_trusted };
+	if (origin->account)
+		lookup->author.account = strcpy(lookup->account, origin->account);
+	lookup->found.resolve.author = &lookup->author;
 	if (recipient_find(&lookup->found, &lookup->path, smtp_session_declared_size(origin->session))) {
 		queue->pending++;
 		loop_pending++;

@@ -17,6 +17,8 @@ struct lookup {
 	unsigned command; /* of RCPT: see smtp_session_command() */
 	/* Copies for the call, since the transaction may end while that is pending. */
 	struct smtp_path path;
+	struct mail_author author;
+	char account[STORE_ADDRESS_MAX];
 	char texts[];
 };
 
@@ -35,6 +37,8 @@ struct lookup_origin {
 	const char *sender;
 	bool from_program;
 	struct keel_cursor input; /* that the engine has not consumed */
+	const char *account;      /* that has logged in, or NULL */
+	bool is_trusted;
 };
 
 /* Returns NULL if out of memory. */

@@ -65,13 +65,8 @@ struct store_message *mailstore_identify(const struct mailstore *m, const struct
 /* Sets all but the name, as for a mailbox of the user. */
 void mailstore_mailbox_counts(const struct store_mailbox *stored, struct imap_mailbox *out);
 
-/* In bytes; 0 is unlimited. */
-static inline uint64_t mailstore_quota(const struct mailstore *m, const struct store_account *account)
-{
-	const uint64_t limit = account->quota ? account->quota : m->default_quota;
-
-	return limit == MAIL_QUOTA_UNLIMITED ? 0 : limit;
-}
+/* In bytes; 0 is unlimited. The session's own is read again, if that needs no wait. */
+uint64_t mailstore_quota(struct mailstore *m, const struct store_account *account);
 
 static inline struct store_id mailstore_id(const struct imap_mailbox *mailbox)
 {

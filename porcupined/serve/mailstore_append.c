@@ -18,6 +18,18 @@ void mailstore_body_drop(void *arg)
 	m->bodies = 0;
 }
 
+uint64_t mailstore_quota(struct mailstore *m, const struct store_account *account)
+{
+	struct store_account current;
+	struct mail_account find = { { .nowait = true, .synced = true }, m->account.address, &current };
+	uint64_t limit;
+
+	if (account == &m->account && mail_account(m->mail, &find) == MAIL_DONE && account_is_same(&current, account))
+		m->account.quota = current.quota;
+	limit = account->quota ? account->quota : m->default_quota;
+	return limit == MAIL_QUOTA_UNLIMITED ? 0 : limit;
+}
+
 /* Returns 0 if the messages that come fit with that size, -EDQUOT, or the error of the call. */
 static int quota_check(struct mailstore *m, const struct store_account *account, uint64_t octets, bool nowait)
 {

@@ -179,6 +179,9 @@ static int shared_mailboxes(void *arg, int (*each)(const struct imap_mailbox *ma
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer choices = { 0 };
 	KEEL_CLEANUP(shared_visit_exit)
 	struct shared_visit visit = { .choices = &choices, .each = each, .arg = each_arg };
+	/* This node's memory of who has had shared mailboxes; users with one slot can only mislead it during an outage. */
+	static _Atomic bool memory[1u << 16];
+	_Atomic bool *has_shares = &memory[m->account.id.octet[0] << 8 | m->account.id.octet[1]];
 	bool incomplete = share_owners_list(m->mail, &m->account, &accounts);
 	int ret = accounts.len ? mailstore_choices_load(m, &choices) : 0;
 
@@ -190,7 +193,13 @@ static int shared_mailboxes(void *arg, int (*each)(const struct imap_mailbox *ma
 			ret = 0;
 		}
 	}
-	return !ret && incomplete ? -EAGAIN : ret;
+	if (ret)
+		return ret;
+	if (accounts.len || !incomplete)
+		*has_shares = accounts.len > 0;
+	if (!incomplete)
+		return 0;
+	return *has_shares ? -EREMOTEIO : -EAGAIN;
 }
 
 static int shared_review(void *arg, uint32_t *rights)

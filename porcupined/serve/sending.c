@@ -216,7 +216,7 @@ static bool limit_check(struct sending *sending)
 
 static bool app_password_check(struct sending *sending, int error)
 {
-	if (error != -ENOENT)
+	if (error != -ENOENT && error != -EKEYREVOKED)
 		return limit_check(sending);
 	sending->in->refusal = SMTP_REASON_REVOKED;
 	return false;
@@ -266,15 +266,16 @@ static void account_found(struct mail_call *call)
 		incoming_resume(sending->in);
 }
 
-/* The targets of aliases, lists and scripts are not the client's choice, and do not count. */
-static uint64_t envelope_count_outside(const struct envelope *envelope)
+/* The targets of lists and scripts have limits of their own. */
+static uint64_t envelope_count_outside(const struct envelope *envelope, bool with_aliases)
 {
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(envelope, &n);
 	uint64_t count = 0;
 
 	for (size_t i = 0; i < n; i++)
-		count += targets[i].kind == ENVELOPE_REMOTE && !targets[i].repeated;
+		if (targets[i].kind == ENVELOPE_REMOTE || (with_aliases && targets[i].kind == ENVELOPE_FORWARD))
+			count += !targets[i].repeated;
 	return count;
 }
 
@@ -295,7 +296,7 @@ bool sending_admit(struct incoming *in)
 		.tally = loop->node->tally,
 		/* Not the session's rules: a thief must not keep a limit that the operator has lowered. */
 		.limit = loop->rules->sending_limit,
-		.recipients = envelope_count_outside(&in->envelope),
+		.recipients = envelope_count_outside(&in->envelope, loop->rules->count_alias_targets),
 		.find = { .call = { .box = loop->box, .done = account_found, .timeout_ms = LOOKUP_TIMEOUT_MS },
 			  .address = in->account,
 			  .account = &sending->account },

@@ -141,7 +141,8 @@ static int signer_choose(struct signer *signer)
 	ret = signer->trusted;
 	why = "the client is not in dkim.trusted_users or dkim.trusted_networks";
 	if (signer->logged_in) {
-		ret = author_verify(signer->node->mail, &signer->login, author.local, author.domain);
+		ret = author_verify(signer->node->mail, signer->in->c->rules, &signer->login, author.local,
+				    author.domain);
 		why = "the From address does not belong to the login; the postmaster can grant it";
 	}
 	if (ret < 0)

@@ -158,7 +158,8 @@ static bool sender_check(struct smtp_server *s, struct lookup *lookup, enum smtp
 
 	*reason = SMTP_REASON_STORAGE;
 	if (lookup)
-		*reason = submission_sender(s->submission, smtp_session_sender(s->session), &lookup->found.resolve);
+		*reason = submission_sender(s->submission, s->c.rules, smtp_session_sender(s->session),
+					    &lookup->found.resolve);
 	if (*reason == SMTP_REASON_NOT_YOUR_ADDRESS) {
 		pending = grant_start(s, lookup->found.resolve.address);
 		*reason = SMTP_REASON_STORAGE;
@@ -253,6 +254,9 @@ static bool recipient_start(struct smtp_server *s, const uint8_t *at, const uint
 		s->incoming = incoming_new(&s->c, s->session, s->submission, server_user(s));
 	if (s->incoming)
 		origin.sender = (const char *)s->incoming->sender.data;
+	if (smtp_session_logged_in(s->session))
+		origin.account = s->submission->login.account.address;
+	origin.is_trusted = s->trusted || origin.from_program;
 	s->lookups.done = recipient_done;
 	if (s->incoming && lookup_queue_start(&s->lookups, &origin)) {
 		connection_hold(&s->c);

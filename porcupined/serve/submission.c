@@ -41,14 +41,14 @@ bool submission_sender_find(struct mail *mail, const struct smtp_path *from, str
 	return *found->address && mail_resolve(mail, found) == MAIL_PENDING;
 }
 
-enum smtp_reason submission_sender(const struct submission *s, const struct smtp_path *from,
+enum smtp_reason submission_sender(const struct submission *s, const struct rules *rules, const struct smtp_path *from,
 				   const struct mail_resolve *found)
 {
 	if (!*from->domain)
 		return SMTP_REASON_NONE;
 	if (found->call.error)
 		return SMTP_REASON_STORAGE;
-	return author_is_recipient(&s->login.account, found) ? SMTP_REASON_NONE : SMTP_REASON_NOT_YOUR_ADDRESS;
+	return author_is_recipient(rules, &s->login.account, found) ? SMTP_REASON_NONE : SMTP_REASON_NOT_YOUR_ADDRESS;
 }
 
 /* ---- the message ------------------------------------------------------------------------------------------- */

@@ -27,7 +27,7 @@ void submission_free(struct submission **s);
 bool submission_sender_find(struct mail *mail, const struct smtp_path *from, struct mail_resolve *found);
 /* May he send as that? An address whose mail he gets, one without a domain, which is replaced by his, or the null path,
  * which notifications about his mail need (RFC 8098 3). */
-enum smtp_reason submission_sender(const struct submission *s, const struct smtp_path *from,
+enum smtp_reason submission_sender(const struct submission *s, const struct rules *rules, const struct smtp_path *from,
 				   const struct mail_resolve *found);
 
 /* A message begins. */

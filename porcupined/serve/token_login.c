@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/directory/directory.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/login.h"
+#include "porcupined/serve/token_user.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
@@ -29,6 +31,8 @@ struct token_login {
 	struct rules *rules; /* a reference to the loop's, which may be newer than the session's */
 	struct keel_worker_job job;
 	struct oauth_check check;
+	struct token_user user;
+	int error; /* of its search */
 	char token[];
 };
 
@@ -123,61 +127,77 @@ static void token_login_fail(struct token_login *t, int error, const char *why)
 	l->done(l->connection, error);
 }
 
+static void token_login_admit(struct token_login *t)
+{
+	struct login *l = t->login;
+
+	keel_count(&node_metric.tokens_valid);
+	token_login_free(t);
+	memcpy(l->user, l->account.address, sizeof(l->user));
+	l->found = l->checked = true;
+	login_admit(l);
+}
+
+static void account_decide(struct token_login *t, int error, const char *why)
+{
+	const struct connection *c = t->login->connection;
+
+	if (c->dead || c->loop->node->empty)
+		token_login_fail(t, -EAGAIN, "the client has gone, or this node has no cluster and no account");
+	else if (why)
+		token_login_fail(t, error == -EAGAIN ? -EAGAIN : -EKEYREJECTED, why);
+	else
+		token_login_admit(t);
+}
+
 static void account_found(struct mail_call *call)
 {
 	struct login *l = KEEL_CONTAINER_OF(call, struct login, find.call);
 	struct token_login *t = keel_take(l->token);
 
-	if (l->connection->dead || l->connection->loop->node->empty) {
-		token_login_fail(t, -EAGAIN, "the client has gone, or this node has no cluster and no account");
-	} else if (call->error && call->error != -ENOENT) {
-		token_login_fail(t, -EAGAIN, "the store is unavailable");
-	} else if (call->error || !login_account_is_user(&l->account)) {
-		token_login_fail(t, -EKEYREJECTED,
-				 "the token is valid, but its user has no account; an alias is not one");
-	} else if (l->account.flags & STORE_ACCOUNT_DISABLED) {
-		token_login_fail(t, -EKEYREJECTED, "account suspended");
-	} else if (!*l->account.hash) {
-		token_login_fail(t, -EKEYREJECTED, "the account has no login: set one with user passwd --generate");
-	} else {
-		keel_count(&node_metric.tokens_valid);
-		token_login_free(t);
-		l->found = l->checked = true;
-		login_admit(l);
-	}
+	if (call->error && call->error != -ENOENT)
+		account_decide(t, -EAGAIN, "the store is unavailable");
+	else
+		account_decide(t, 0, token_account_refuse(call->error ? NULL : &l->account));
 }
 
-static bool local_part_is_ascii(const char *name)
+/* On a thread of the directory. A client may send any of its user's names as the identity. */
+static void user_search(struct keel_worker_job *job)
 {
-	const char *end = strrchr(name, '@') ?: name + strlen(name);
+	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
+	struct login *l = t->login;
 
-	for (; name < end; name++)
-		if (*name & 0x80)
-			return false;
-	return true;
+	t->error = token_user_find(&t->user);
+	if (t->error || !l->has_identity || !strcmp(l->identity, l->account.address))
+		return;
+	if (!strcmp(l->name, t->check.user) || token_user_has_name(&t->user, l->name))
+		l->has_identity = false;
 }
 
-int token_user_parse(const struct connection *c, const char *user, char out[ADDRESS_MAX])
+static void user_searched(struct keel_worker_job *job)
 {
-	/* At the provider, anna+x is another user than anna. */
-	const int ret = login_name_parse(c, user, true, out);
+	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
+	char why[sizeof(t->user.why)];
 
-	if (ret)
-		return ret;
-	/* So is a name with U+017F or U+212A, which case folding turns into s and k. */
-	if (local_part_is_ascii(out) && !local_part_is_ascii(user)) {
-		out[0] = '\0';
-		return -EINVAL;
-	}
-	return 0;
+	memcpy(why, t->user.why, sizeof(why));
+	account_decide(t, t->error, t->error ? why : NULL);
 }
 
 static void account_find(struct token_login *t)
 {
 	struct login *l = t->login;
 	const struct connection *c = l->connection;
+	const int ret = token_user_parse(c, t->check.user, l->user);
 
-	if (token_user_parse(c, t->check.user, l->user)) {
+	if (directory_is_configured(c->loop->node->directory)) {
+		t->user = (struct token_user){ c, &t->check, &l->account };
+		t->job.run = user_search;
+		t->job.done = user_searched;
+		if (!directory_submit(c->loop->node->directory, &t->job))
+			token_login_fail(t, -EAGAIN, "too many logins wait for the directory");
+		return;
+	}
+	if (ret) {
 		token_login_fail(t, -EKEYREJECTED,
 				 "the value of oauth.username_claim is not an address or a login name");
 		return;

@@ -3,7 +3,6 @@
 #ifndef PORCUPINED_SERVE_TOKEN_LOGIN_H
 #define PORCUPINED_SERVE_TOKEN_LOGIN_H
 
-#include "porcupined/auth/address.h"
 #include "porcupined/node/scheduler.h"
 
 struct connection;
@@ -20,8 +19,5 @@ void token_logins_free(struct token_logins **logins);
 
 /* On the loop, for login_begin(). Returns 0 if l->done() will run, else -EAGAIN. The token is copied. */
 int token_login_start(struct login *l, const char *token);
-
-/* Any thread. The address of the account that the provider's user name stands for. Returns 0, or -errno if none. */
-int token_user_parse(const struct connection *c, const char *user, char out[ADDRESS_MAX]);
 
 #endif

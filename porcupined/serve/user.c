@@ -110,7 +110,7 @@ static void app_record_result(struct connection *c, int error)
 		return;
 	if (!error)
 		user->app_lsn = user->asked_lsn;
-	user->app_is_removed = error == -ENOENT;
+	user->app_is_removed = error == -ENOENT || error == -EKEYREVOKED;
 	user->asked_lsn = 0;
 	review_again(c->loop);
 }

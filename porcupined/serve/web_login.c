@@ -8,7 +8,7 @@
 #include "porcupined/node/trace/event.h"
 #include "porcupined/serve/login.h"
 #include "porcupined/serve/login_recorder.h"
-#include "porcupined/serve/token_login.h"
+#include "porcupined/serve/token_user.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
@@ -111,19 +111,14 @@ int web_login_verify(const struct web_client *client, const char *name, const ch
 	return 0;
 }
 
-int web_login_find(const struct web_client *client, const char *name, struct store_account *account)
+int web_login_find(const struct web_client *client, const struct oauth_check *check, struct store_account *account)
 {
-	char address[ADDRESS_MAX];
-	struct mail_account find = { .address = address, .account = account, .current = true };
+	struct token_user user = { &client->connection, check, account };
+	const int ret = token_user_find(&user);
 
-	if (token_user_parse(&client->connection, name, address))
-		return -ENOENT;
-	mail_account(client->connection.loop->node->mail, &find);
-	if (find.call.error)
-		return find.call.error;
-	if (!login_account_is_user(account) || account->flags & STORE_ACCOUNT_DISABLED || !*account->hash)
-		return -ENOENT;
-	return 0;
+	if (ret == -ENOENT)
+		web_login_note_refusal(client, check->user, user.why, false);
+	return ret;
 }
 
 void web_login_note(const struct web_client *client, const struct store_account *account, bool by_token)

@@ -6,6 +6,7 @@
 #include "porcupined/net/connection.h"
 
 struct node;
+struct oauth_check;
 struct store_account;
 
 /* Stands in for the connection of a mail client. It has no socket. */
@@ -24,8 +25,8 @@ bool web_login_owns(const struct connection *c);
  */
 int web_login_verify(const struct web_client *client, const char *name, const char *password,
 		     struct store_account *account);
-/* Finds the account of a user for whom the OpenID provider vouches. Blocks. -ENOENT: there is none that may log in. */
-int web_login_find(const struct web_client *client, const char *name, struct store_account *account);
+/* Finds the account of a user for whom the OpenID provider vouches. Blocks. -ENOENT, reported: there is none. */
+int web_login_find(const struct web_client *client, const struct oauth_check *check, struct store_account *account);
 /* Any thread: counts and logs a complete login. */
 void web_login_note(const struct web_client *client, const struct store_account *account, bool by_token);
 /* Any thread: logs and traces a refusal. fail2ban counts those that are guesses. */

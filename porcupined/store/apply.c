@@ -6,6 +6,7 @@
 
 #include "porcupined/store/apply.h"
 #include "porcupined/store/link.h"
+#include "porcupined/store/naming_index.h"
 #include "porcupined/store/property.h"
 #include "porcupined/store/query_index.h"
 #include "tools/lib/keel/cleanup.h"
@@ -26,8 +27,10 @@ int index_count_segment(struct index *ix, MDB_txn *txn, uint64_t segment, uint64
 static int account_row_put(struct index *ix, MDB_txn *txn, struct record_text address, const struct index_account *row,
 			   const void *hash)
 {
-	const int error = query_index_account(ix, txn, address, row);
+	int error = query_index_account(ix, txn, address, row);
 
+	if (!error)
+		error = naming_index_account(ix, txn, address, row, hash);
 	if (error)
 		return error;
 	return index_put(ix, txn, INDEX_ACCOUNT, address.at, address.len, row, sizeof(*row), hash, row->hash_len);
@@ -35,8 +38,10 @@ static int account_row_put(struct index *ix, MDB_txn *txn, struct record_text ad
 
 static int account_row_delete(struct index *ix, MDB_txn *txn, struct record_text address)
 {
-	const int error = query_index_account(ix, txn, address, NULL);
+	int error = query_index_account(ix, txn, address, NULL);
 
+	if (!error)
+		error = naming_index_account(ix, txn, address, NULL, NULL);
 	if (error)
 		return error;
 	return index_delete(ix, txn, INDEX_ACCOUNT, address.at, address.len);
@@ -204,13 +209,22 @@ static int apply_named(struct index *ix, MDB_txn *txn, const struct record *r, e
 static int apply_alias(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload)
 {
 	const bool removed = r->type == RECORD_ALIAS_REMOVED;
-	struct record_alias alias;
+	struct record_alias alias = { .n = 0 };
+	uint64_t lsn = 0;
 	int error;
 
 	if (removed)
 		error = record_get_text(payload, r->length, &alias.alias);
 	else
 		error = record_get_alias(payload, r->length, &alias);
+	if (error)
+		return error;
+	error = index_get(ix, txn, INDEX_ALIAS, alias.alias.at, alias.alias.len, &lsn, sizeof(lsn), NULL, NULL);
+	if (error && error != -ENOENT)
+		return error;
+	if (!error && lsn >= r->lsn)
+		return 0;
+	error = naming_index_alias(ix, txn, &alias);
 	if (!error)
 		error = apply_named(ix, txn, r, INDEX_ALIAS, alias.alias.at, alias.alias.len, removed, payload,
 				    r->length);

@@ -23,9 +23,15 @@
 enum directory_alias_kind {
 	DIRECTORY_ALIAS_LOCAL = 0, /* without a mark */
 	DIRECTORY_ALIAS_GROUP = 'g',
-	DIRECTORY_ALIAS_FURTHER = 'a', /* a further address of a user or a group */
-	DIRECTORY_ALIAS_FORMER = 'f',  /* the address before a rename */
+	DIRECTORY_ALIAS_FURTHER = 'a',   /* a further address of a user or a group */
+	DIRECTORY_ALIAS_FORMER = 'f',    /* the address before a rename */
+	DIRECTORY_ALIAS_OWN_GROUP = 'l', /* a group of the site itself, with a random ID */
 };
+
+static inline bool directory_kind_is_group(enum directory_alias_kind kind)
+{
+	return kind == DIRECTORY_ALIAS_GROUP || kind == DIRECTORY_ALIAS_OWN_GROUP;
+}
 
 /* Returns NULL for a local account. */
 static inline const char *directory_account_id(const struct store_account *account)

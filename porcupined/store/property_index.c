@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "porcupined/store/apply.h"
+#include "porcupined/store/naming_index.h"
 #include "porcupined/store/property.h"
 
 #define ID_SIZE sizeof(struct store_id)
@@ -132,8 +133,10 @@ static int dead_count(struct index *ix, MDB_txn *txn, uint64_t segment, uint64_t
 static int property_drop(struct index *ix, MDB_txn *txn, const struct property_found *found)
 {
 	struct row_key key;
-	int r = found->row.expires ? expiry_set(ix, txn, found, false) : 0;
+	int r = naming_index_property(ix, txn, found, false);
 
+	if (!r && found->row.expires)
+		r = expiry_set(ix, txn, found, false);
 	row_key_build(&key, INDEX_PROPERTY, found);
 	if (!r)
 		r = index_delete(ix, txn, INDEX_PROPERTY, key.bytes, key.len);
@@ -166,6 +169,10 @@ int property_apply(struct index *ix, MDB_txn *txn, const struct record *record, 
 	row_key_build(&key, INDEX_PROPERTY, &found);
 	r = index_put(ix, txn, INDEX_PROPERTY, key.bytes, key.len, &found.row, sizeof(found.row), property.value,
 		      property.len);
+	found.value = property.value;
+	found.len = property.len;
+	if (!r)
+		r = naming_index_property(ix, txn, &found, true);
 	return r || !property.expires ? r : expiry_set(ix, txn, &found, true);
 }
 

@@ -56,6 +56,8 @@ bool query_matches(const struct store_query *query, const char *name)
 	char buffer[STORE_ADDRESS_MAX];
 	const char *position = query_name_position(name, buffer);
 
+	if (query_is_naming(query))
+		return true;
 	if (query->domain && strcmp(query_name_domain(name), query->domain) != 0)
 		return false;
 	if (query->prefix && strncmp(position, query->prefix, strlen(query->prefix)) != 0)

@@ -21,6 +21,12 @@ enum store_set {
 	STORE_SET_MASTERS,
 	STORE_SET_GRANTEES, /* with STORE_ACCOUNT_GRANTS */
 	STORE_SET_LINKED,   /* not in the bucket of their address */
+	/*
+	 * The aliases, or the accounts, that may hold one of the keys of store/naming.h. The query has these in its
+	 * prefix, in hexadecimal, and no other condition.
+	 */
+	STORE_SET_NAMING_ALIASES,
+	STORE_SET_NAMING_ACCOUNTS,
 	STORE_SETS
 };
 
@@ -32,6 +38,11 @@ struct store_query {
 	const char *after;  /* only greater positions */
 	uint32_t limit;     /* rows; 0 is unlimited */
 };
+
+static inline bool query_is_naming(const struct store_query *query)
+{
+	return query->set >= STORE_SET_NAMING_ALIASES;
+}
 
 /* These are pure. Names are shorter than STORE_ADDRESS_MAX. */
 

@@ -12,6 +12,7 @@
 
 #include "porcupined/store/account_ref.h"
 #include "porcupined/store/crc32c.h"
+#include "porcupined/store/naming_index.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
@@ -172,11 +173,23 @@ static int cursor_walk(struct index *ix, MDB_cursor *cursor, const struct store_
 	return code == MDB_NOTFOUND ? 0 : index_error(code);
 }
 
-int store_query_run(struct store *store, const struct store_query *query, const struct store_visitor *visitor)
+static int set_walk(struct index *ix, MDB_txn *txn, const struct store_query *query,
+		    const struct store_visitor *visitor)
 {
 	const enum index_table table = query->set == STORE_SET_DOMAINS ? INDEX_DOMAIN : INDEX_SET;
-	struct index *ix = &store->index;
 	MDB_cursor *cursor;
+	int ret = index_error(mdb_cursor_open(txn, ix->dbi[table], &cursor));
+
+	if (ret)
+		return ret;
+	ret = cursor_walk(ix, cursor, query, visitor);
+	mdb_cursor_close(cursor);
+	return ret;
+}
+
+int store_query_run(struct store *store, const struct store_query *query, const struct store_visitor *visitor)
+{
+	struct index *ix = &store->index;
 	MDB_txn *txn;
 	int ret = store_barrier(store);
 
@@ -185,11 +198,10 @@ int store_query_run(struct store *store, const struct store_query *query, const 
 	txn = index_read(ix);
 	if (!txn)
 		return -EAGAIN;
-	ret = index_error(mdb_cursor_open(txn, ix->dbi[table], &cursor));
-	if (!ret) {
-		ret = cursor_walk(ix, cursor, query, visitor);
-		mdb_cursor_close(cursor);
-	}
+	if (query_is_naming(query))
+		ret = naming_index_visit(ix, txn, query, visitor);
+	else
+		ret = set_walk(ix, txn, query, visitor);
 	index_read_end(ix, &txn);
 	return ret;
 }

@@ -51,6 +51,7 @@ enum store_account_flag {
 	STORE_ACCOUNT_APP_PASSWORDS = 1 << 5, /* has properties below APP_PASSWORD_KEY */
 	STORE_ACCOUNT_DEPARTED = 1 << 6,      /* is suspended only because its user has left the LDAP directory */
 	STORE_ACCOUNT_MASTER = 1 << 7,        /* may log in as any other account */
+	STORE_ACCOUNT_LEFT = 1 << 8,          /* while it is suspended: its presets are an operator's, and run */
 };
 
 struct store_account {

@@ -36,6 +36,8 @@
 	X(SENDERS, 9, "an account's sending limit and sender addresses", "user.limit user.grant") \
 	X(ACME, 9, "automatic certificates", "acme.enable acme.renew") \
 	X(RESTORE_KEPT, 10, "deleted mail in restore --all", "") \
+	X(GROUPS, 10, "local groups, and groups that limit their senders", "group.add group.set") \
+	X(DOMAIN_LIMITS, 10, "limits of a domain", "domain.limit") \
 	X(FINISH, 10, "a map, stores and backups that earlier releases refuse", "")
 
 enum {

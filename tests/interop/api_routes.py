@@ -7,6 +7,7 @@ LOCAL = {"user.import", "sieve.import", "backup", "restore", "restore.accounts",
 ANY = None  # the result depends on the topology, or on objects that the test lacks
 DISRUPTIVE = object()  # is authorized, but not run
 USER, LIST, DOMAIN = {"address": "a@DOMAIN"}, {"address": "list@DOMAIN"}, {"domain": "DOMAIN"}
+GROUP = {"address": "group@DOMAIN"}
 NAMED = USER | {"name": "main"}
 MEMBERS = LIST | {"addresses": ["member@elsewhere.test"]}
 
@@ -40,6 +41,14 @@ ROUTES = [
 	("alias.add", TENANT, {"address": "alias@DOMAIN", "targets": ["a@DOMAIN"]}),
 	("alias.remove", TENANT, {"address": "alias@DOMAIN"}),
 	("alias.import", ROOT, {"aliases": []}, ANY),
+	("group.add", TENANT, GROUP),
+	*((f"group.members.{action}", TENANT, GROUP | {"members": ["a@DOMAIN"]}) for action in ("add", "remove")),
+	("group.set", TENANT, GROUP | {"senders": ["site"]}),
+	("group.show", READER, GROUP),
+	("group.list", READER, DOMAIN),
+	("group.remove", TENANT, GROUP),
+	("domain.limit", ROOT, DOMAIN | {"accounts": 0}),
+	("domain.limit", READER, DOMAIN),
 	("list.create", TENANT, LIST),
 	("list.set", TENANT, LIST | {"post": "anyone"}),
 	*((f"list.members.{action}", TENANT, MEMBERS) for action in ("add", "import", "remove")),
@@ -47,6 +56,7 @@ ROUTES = [
 	("list.held.list", DESK, LIST),
 	*((route, DESK, LIST | {"ids": ["1"]}, ANY) for route in ("list.approve", "list.reject")),
 	("list.remove", TENANT, LIST),
+	("user.leave", TENANT, USER),
 	("user.rename", TENANT, USER | {"new_address": "renamed@DOMAIN"}),
 	("user.remove", TENANT, {"address": "renamed@DOMAIN"}),
 	*((route, READER, DOMAIN) for route in ("user.list", "alias.list", "list.list", "domain.dns", "domain.check")),

@@ -141,6 +141,15 @@ static const struct command rows[] = {
 	{ { "user list", "[DOMAIN]", "List accounts with their usage and quota.",
 	    user_list_rows, KEEL_COUNT(user_list_rows), 0, 1 },
 	  "user.list", undelete_fill_users, undelete_show_users, true },
+	{ { "user show", "ADDRESS", "Show an account's addresses, rights and mail route.", NULL, 0, 1, 1 },
+	  "user.show", person_fill_show, person_show, true },
+	{ { "user leave", "ADDRESS", "End a person's logins and rights; keep the mail.",
+	    user_leave_rows, KEEL_COUNT(user_leave_rows), 1, 1,
+	    .details = "The account's passwords, second factor, role, grants, memberships and the shares that it has are "
+	               "permanently lost, and its script and presets are turned off. Mail keeps arriving at all of its "
+	               "addresses. A repeated command sets --forward and --reply again.",
+	    .example = "porcupinectl user leave anna@example.org --forward=ben@example.org" },
+	  "user.leave", person_fill_leave, person_show_left, true },
 	{ { "user rename", "OLD NEW", "Give an account another address.", NULL, 0, 2, 2,
 	    .details = "The account keeps its mail, passwords, scripts, shares and memberships, and OLD becomes an "
 	               "alias of NEW. Its sessions are closed, and clients must log in as NEW.",
@@ -151,6 +160,7 @@ static const struct command rows[] = {
 	    .details = "'porcupinectl undelete' restores the account for the time of the setting undelete.period. "
 	               "After it, without it, with --purge and with --store, the mail is permanently lost, unless a "
 	               "backup has it: see 'porcupinectl restore --help'. 'porcupinectl export' saves it first.\n\n"
+	               "Aliases, groups, lists, forwards and grants stop naming the account; undelete brings that back. "
 	               "If no user has ADDRESS, --purge erases the removed accounts that had it." },
 	  "user.remove", undelete_fill_removal, restore_show_user_removed, true },
 	{ { "undelete", "ADDRESS", "Restore deleted mail or a removed account.",
@@ -262,9 +272,15 @@ static const struct command rows[] = {
 	    .details = "Prints the record that fixes each finding. The exit status is 1 after an error, or if DNS gave "
 	               "no answer within 15 seconds." },
 	  "domain.check", fill_domain, domain_check_show, false },
+	{ { "domain limit", "DOMAIN", "Show or set a domain's limits.",
+	    domain_limit_rows, KEEL_COUNT(domain_limit_rows), 1, 1,
+	    .details = "COUNT and SIZE may be 'unlimited'. The domain's administrators cannot change the limits.",
+	    .example = "porcupinectl domain limit example.org --accounts=50 --storage=500G" },
+	  "domain.limit", limit_fill_domain, limit_show_domain, false },
 	{ { "domain remove", "DOMAIN", "Delete a local domain and its DKIM keys.",
 	    force_rows, KEEL_COUNT(force_rows), 1, 1,
-	    .details = "The keys are permanently lost. With --force, so are the domain's lists and aliases, and "
+	    .details = "The keys, and the roles and API tokens for the domain, are permanently lost. "
+	               "With --force, so are the domain's lists and aliases, and "
 	               "after the time of the setting undelete.period also its accounts and mail." },
 	  "domain.remove", fill_domain, show_removed, true },
 
@@ -285,6 +301,27 @@ static const struct command rows[] = {
 	{ { "alias remove", "ADDRESS", "Delete an alias.", NULL, 0, 1, 1 },
 	  "alias.remove", fill_address, show_removed, true },
 
+	{ { "group add", "GROUP [MEMBER...]", "Create a group.", group_rows, KEEL_COUNT(group_rows), 1, -1,
+	    .heading = "Groups",
+	    .details = "GROUP is the group's address. A MEMBER is a user, or an address in another domain.",
+	    .example = "porcupinectl group add staff@example.org anna@example.org --sender=site" },
+	  "group.add", group_fill, group_show, true },
+	{ { "group list", "[DOMAIN]", "List the groups, also those of the directory.", NULL, 0, 0, 1 },
+	  "group.list", fill_domain, group_show_all, true },
+	{ { "group show", "GROUP", "Show a group's senders and members.", NULL, 0, 1, 1 },
+	  NULL, group_fill, group_show, .run = group_run_show },
+	{ { "group set", "GROUP SENDER...", "Set who may write to a group.", NULL, 0, 2, -1,
+	    .details = "SENDER is anyone, site (all who have logged in or may relay), members, an address or @DOMAIN. "
+	               "Other mail is refused, also through an alias.",
+	    .example = "porcupinectl group set staff@example.org members news@example.net" },
+	  "group.set", group_fill_senders, group_show, true },
+	{ { "group members add", "GROUP MEMBER...", "Add members to a group.", NULL, 0, 2, -1 },
+	  "group.members.add", group_fill, group_show, true },
+	{ { "group members remove", "GROUP MEMBER...", "Remove members from a group.", NULL, 0, 2, -1 },
+	  "group.members.remove", group_fill, group_show, true },
+	{ { "group remove", "GROUP", "Delete a group and its shares.", NULL, 0, 1, 1,
+	    .details = "The member list, the shares and all references to the group are permanently lost." },
+	  "group.remove", fill_address, show_removed, true },
 	{ { "role set", "ADDRESS ROLE", "Let an account log in to the console.", api_token_rows, 1, 2, 2,
 	    .heading = "Roles and API tokens",
 	    .details = "ROLE is administrator, domain-administrator, help-desk or read-only, and replaces an earlier "
@@ -334,7 +371,7 @@ static const struct command rows[] = {
 	{ { "share add", "OWNER USER", "Give a user or a group access to an account.",
 	    share_add_rows, KEEL_COUNT(share_add_rows), 2, 2,
 	    .heading = "Shared mailboxes",
-	    .details = "USER is an account, or an alias that stands for the accounts that receive its mail. The share "
+	    .details = "USER is an account, a group, or an alias that stands for the accounts that it names. The share "
 	               "covers all mailboxes of OWNER, also later ones. A repeated command sets its options again.",
 	    .example = "porcupinectl share add --send-as support@example.org helpdesk@example.org" },
 	  "share.add", share_fill, share_show, false },

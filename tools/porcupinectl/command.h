@@ -71,6 +71,10 @@ struct given {
 	} vacation;
 	bool no_copy;
 	struct {
+		const char **forward, **share_with, **senders;
+		const char *reply, *same_person, *accounts, *storage;
+	} person;
+	struct {
 		bool accept_terms, new_account;
 		const char *email, *ca_file;
 		const char **names, **skip;
@@ -189,6 +193,8 @@ int list_show_held(json_t *answer, FILE *out);
 /* limit.c */
 int limit_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int limit_show(json_t *answer, FILE *out);
+int limit_fill_domain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int limit_show_domain(json_t *answer, FILE *out);
 
 /* app_password.c */
 int app_password_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
@@ -207,6 +213,23 @@ int forward_show(json_t *answer, FILE *out);
 int share_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int share_show(json_t *answer, FILE *out);
 int share_show_removed(json_t *answer, FILE *out);
+
+/* person.c */
+int person_fill_show(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int person_fill_leave(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int person_show(json_t *answer, FILE *out);
+int person_show_left(json_t *answer, FILE *out);
+/* Prints a line for each of the answer's "references" to standard error, so that scripts read what they did before. */
+void references_show(json_t *answer);
+/* Sets an array from n texts, or for a negative n up to NULL; nothing for NULL. Returns 0, or -EINVAL with error. */
+int operands_set(json_t *request, const char *name, const char *const *texts, int n, struct keel_buffer *error);
+
+/* group.c */
+int group_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int group_fill_senders(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int group_run_show(const struct global *global, json_t *request, json_t **answer);
+int group_show(json_t *answer, FILE *out);
+int group_show_all(json_t *answer, FILE *out);
 
 /* rename.c */
 int rename_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);

@@ -37,6 +37,21 @@ static const struct keel_option user_list_rows[] = {
 static const struct keel_option user_remove_rows[] = {
 	{ "purge", 0, KEEL_OPTION_FLAG, AT(purge), NULL, "Erase at once, so that undelete cannot restore it." },
 };
+static const struct keel_option user_leave_rows[] = {
+	{ "forward", 0, KEEL_OPTION_STRINGS, AT(person.forward), "TO", "Forward new mail to TO; repeatable." },
+	{ "reply", 0, KEEL_OPTION_STRING, AT(person.reply), "TEXT", "Answer new mail with TEXT." },
+	{ "share-with", 0, KEEL_OPTION_STRINGS, AT(person.share_with), "USER",
+	  "Share the mail with USER; repeatable." },
+};
+static const struct keel_option group_rows[] = {
+	{ "sender", 0, KEEL_OPTION_STRINGS, AT(person.senders), "SENDER", "Accept only mail from SENDER; repeatable." },
+};
+static const struct keel_option domain_limit_rows[] = {
+	{ "accounts", 0, KEEL_OPTION_STRING, AT(person.accounts), "COUNT", "Accounts besides the postmaster." },
+	{ "storage", 0, KEEL_OPTION_STRING, AT(person.storage), "SIZE", "Sum of the accounts' quotas." },
+	{ "per-hour", 0, KEEL_OPTION_STRING, AT(per_hour), "COUNT", "Outside recipients at once and per hour." },
+	{ "per-day", 0, KEEL_OPTION_STRING, AT(per_day), "COUNT", "Outside recipients at once and per day." },
+};
 static const struct keel_option undelete_rows[] = {
 	{ "since", 0, KEEL_OPTION_STRING, AT(since), "TIME", "Restore only what was deleted since TIME." },
 	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Restore only this mailbox and those below it." },
@@ -79,6 +94,8 @@ static const struct keel_option directory_sync_rows[] = {
 	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show the changes, and make none." },
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Go on although many entries are missing." },
 	{ "adopt", 0, KEEL_OPTION_FLAG, AT(adopt), NULL, "Take over accounts and aliases that are in the way." },
+	{ "same-person", 0, KEEL_OPTION_STRING, AT(person.same_person), "ADDRESS",
+	  "Give this account to its user's new entry." },
 };
 static const struct keel_option share_add_rows[] = {
 	{ "read-only", 0, KEEL_OPTION_FLAG, AT(read_only), NULL, "Allow only reading; flags do not change." },
@@ -127,6 +144,7 @@ static const struct keel_option backup_rows[] = {
 static const struct keel_option restore_rows[] = {
 	{ "account", 0, KEEL_OPTION_STRING, AT(account), "ADDRESS", "Only add what this account or list lacks." },
 	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "With --account, restore only this mailbox." },
+	{ "as", 0, KEEL_OPTION_STRING, AT(new_address), "OTHER", "With --account, add its mail to OTHER." },
 	{ "all", 0, KEEL_OPTION_FLAG, AT(all), NULL, "Only add the missing accounts and other data." },
 	{ "damaged", 0, KEEL_OPTION_FLAG, AT(damaged), NULL, "Only replace the messages that cannot be read." },
 	{ "missing", 0, KEEL_OPTION_FLAG, AT(missing), NULL, "Only add the mail that existing accounts lack." },

@@ -10,6 +10,8 @@ int directory_fill(const struct given *given, char **operands, int n, json_t *re
 		json_object_set_new(request, "force", json_true());
 	if (given->adopt)
 		json_object_set_new(request, "adopt", json_true());
+	if (given->person.same_person)
+		return operand_set(request, "same_person", given->person.same_person, error);
 	return n ? operand_set(request, "name", operands[0], error) : 0;
 }
 
@@ -54,6 +56,9 @@ int directory_show_sync(json_t *answer, FILE *out)
 		fprintf(out, "%-12s  %-32s  %s%s\n", text_of(row, "action"), text_of(row, "address"),
 			*error ? "failed: " : text_of(row, "why"), error);
 	}
+	json_array_foreach(json_object_get(answer, "inherited"), i, row)
+		fprintf(out, "%-12s  %-32s  was named before it existed, by %s (%s)\n", "note", text_of(row, "address"),
+			text_of(row, "holder"), text_of(row, "kind"));
 	if (all > (long long)json_array_size(rows))
 		fprintf(out, "... and %lld more\n", all - (long long)json_array_size(rows));
 	summary_show(answer, !json_is_true(json_object_get(answer, "dry_run")), out);
@@ -74,6 +79,8 @@ int directory_show_check(json_t *answer, FILE *out)
 	}
 	if (json_object_get(answer, "users"))
 		summary_show(answer, false, out);
+	json_array_foreach(json_object_get(answer, "skips"), i, row)
+		fprintf(out, "skipped %s: %s\n", text_of(row, "address"), text_of(row, "why"));
 	if (*text_of(login, "dn"))
 		fprintf(out, "%s: entry %s\n", text_of(login, "name"), text_of(login, "dn"));
 	if (*text_of(login, "account"))

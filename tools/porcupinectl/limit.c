@@ -49,3 +49,49 @@ int limit_show(json_t *answer, FILE *out)
 	period_show(json_object_get(answer, "per_day"), "day", out);
 	return 0;
 }
+
+int limit_fill_domain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const char *const counts[][2] = { { "accounts", given->person.accounts },
+					  { "per_hour", given->per_hour },
+					  { "per_day", given->per_day } };
+	const char *storage = given->person.storage;
+	uint64_t number = 0;
+
+	for (size_t i = 0; i < sizeof(counts) / sizeof(*counts); i++) {
+		if (!counts[i][1])
+			continue;
+		number = 0;
+		if (strcasecmp(counts[i][1], "unlimited") != 0 &&
+		    keel_number_parse(counts[i][1], KEEL_DECIMAL, QUEUE_LIMIT_MAX, &number)) {
+			keel_buffer_printf(error, "'%s' is not a limit: use a number up to %d, or unlimited",
+					   counts[i][1], QUEUE_LIMIT_MAX);
+			return -EINVAL;
+		}
+		json_object_set_new(request, counts[i][0], json_integer((json_int_t)number));
+	}
+	if (storage && (size_parse(storage, &number) || !number)) {
+		keel_buffer_printf(error, "'%s' is not a size: use one such as 500G, or unlimited", storage);
+		return -EINVAL;
+	}
+	if (storage)
+		json_object_set_new(request, "storage", json_integer(number == INT64_MAX ? 0 : (json_int_t)number));
+	return fill_domain(given, operands, n, request, error);
+}
+
+int limit_show_domain(json_t *answer, FILE *out)
+{
+	const json_int_t accounts = json_integer_value(json_object_get(answer, "accounts"));
+	const uint64_t storage = (uint64_t)json_integer_value(json_object_get(answer, "storage"));
+	const uint64_t used = (uint64_t)json_integer_value(json_object_get(answer, "storage_used"));
+	char text[24] = "unlimited", sum[24];
+
+	if (accounts)
+		snprintf(text, sizeof(text), "%lld", accounts);
+	fprintf(out, "accounts: %lld of %s\n", json_integer_value(json_object_get(answer, "accounts_used")), text);
+	fprintf(out, "sum of quotas: %s of %s\n", size_show(used, sum),
+		storage ? size_show(storage, text) : "unlimited");
+	limit_show(answer, out);
+	settings_show_warnings(answer, out);
+	return 0;
+}

@@ -64,6 +64,7 @@ int vacation_show(json_t *answer, FILE *out)
 	static const char *const members[] = { "state", "start", "end", "subject" };
 	const char *text = text_of(answer, "text");
 
+	settings_show_warnings(answer, out);
 	for (size_t i = 0; i < KEEL_COUNT(members); i++)
 		if (*text_of(answer, members[i]))
 			fprintf(out, "%s: %s\n", members[i], text_of(answer, members[i]));
@@ -92,6 +93,7 @@ int forward_show(json_t *answer, FILE *out)
 {
 	const json_t *targets = json_object_get(answer, "targets");
 
+	settings_show_warnings(answer, out);
 	if (!json_array_size(targets)) {
 		fputs("mail is not forwarded\n", out);
 		return 0;

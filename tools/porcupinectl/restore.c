@@ -27,12 +27,16 @@ int restore_fill(const struct given *given, char **operands, int n, json_t *requ
 		scope = given->damaged ? "damaged" : "missing";
 	if (given->mailbox && !given->account)
 		return usage_fail(error, "--mailbox needs --account");
+	if (given->new_address && !given->account)
+		return usage_fail(error, "--as needs --account");
 	if (!given->account && !scope)
 		return 0;
 	json_object_set_new(request, "verb", json_string("restore.accounts"));
 	if (scope)
 		return json_object_set_new(request, scope, json_true()) ? -ENOMEM : 0;
 	ret = operand_set(request, "address", given->account, error);
+	if (!ret && given->new_address)
+		ret = operand_set(request, "new_address", given->new_address, error);
 	if (!ret && given->mailbox)
 		ret = operand_set(request, "mailbox", given->mailbox, error);
 	return ret;

@@ -161,6 +161,8 @@ int show_removed(json_t *answer, FILE *out)
 {
 	const char *address = text_of(answer, "address");
 
+	references_show(answer);
+	settings_show_warnings(answer, stderr);
 	fprintf(out, "removed %s", *address ? address : text_of(answer, "domain"));
 	if (json_object_get(answer, "messages"))
 		fprintf(out, " and %llu messages", N("messages"));

@@ -185,6 +185,8 @@ int undelete_show(json_t *answer, FILE *out)
 	const bool account = json_is_true(json_object_get(answer, "account"));
 	size_t i;
 
+	references_show(answer);
+	settings_show_warnings(answer, stderr);
 	if (account)
 		fprintf(out, "%s the account %s with %lld messages\n", verb, text_of(answer, "address"),
 			number_of(answer, "account_messages"));

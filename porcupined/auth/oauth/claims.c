@@ -24,6 +24,24 @@ const char *oauth_claim_text(const json_t *object, const char *name)
 	return text ? text : "";
 }
 
+/* A name with dots, such as a URL, is tried whole first. Sets *parent to the object that has the claim. */
+static const json_t *claim_find(const json_t *claims, const char *path, const json_t **parent)
+{
+	*parent = claims;
+	while (*parent && !json_object_get(*parent, path) && strchr(path, '.')) {
+		const size_t len = strcspn(path, ".");
+
+		*parent = json_object_getn(*parent, path, len);
+		path += len + 1;
+	}
+	return json_object_get(*parent, path);
+}
+
+bool oauth_claim_exists(const json_t *claims, const char *path)
+{
+	return claim_find(claims, path, &(const json_t *){ NULL }) != NULL;
+}
+
 static bool words_contain(const char *words, const char *word)
 {
 	while (*words) {
@@ -52,6 +70,8 @@ static bool issuer_check(struct oauth_check *check, const json_t *claims)
 	const char *issuer = oauth_claim_text(claims, "iss");
 
 	if (!strcmp(issuer, check->config->issuer))
+		return true;
+	if (check->access_issuer && *issuer && !strcmp(issuer, check->access_issuer))
 		return true;
 	return oauth_check_fail(check, OAUTH_INVALID, "the token's issuer \"%.200s\" is not oauth.issuer", issuer);
 }
@@ -109,10 +129,27 @@ static bool email_is_unverified(const json_t *claims)
 	       !strcmp(oauth_claim_text(claims, "email_verified"), "false");
 }
 
+static bool id_read(struct oauth_check *check, const json_t *claims)
+{
+	const char *name = check->config->id_claim;
+	const char *id = json_string_value(claim_find(claims, *name ? name : "sub", &(const json_t *){ NULL })) ?: "";
+
+	if (strlen(id) >= sizeof(check->id))
+		id = "";
+	if (*name && !*id)
+		return oauth_check_fail(check, OAUTH_INVALID, "the token lacks the claim \"%.200s\" of oauth.id_claim",
+					name);
+	memcpy(check->id, id, strlen(id) + 1);
+	check->issued = (int64_t)json_number_value(json_object_get(claims, "iat"));
+	return true;
+}
+
 bool oauth_user_read(struct oauth_check *check, const json_t *claims)
 {
-	const char *name = check->config->username_claim;
-	const char *user = oauth_claim_text(claims, name);
+	const char *name = check->config->username_claim, *dot = strrchr(name, '.');
+	const json_t *parent;
+	const char *user = json_string_value(claim_find(claims, name, &parent)) ?: "";
+	const bool is_email = !strcmp(dot ? dot + 1 : name, "email");
 
 	if (!*user)
 		return oauth_check_fail(check, OAUTH_INVALID,
@@ -120,10 +157,30 @@ bool oauth_user_read(struct oauth_check *check, const json_t *claims)
 	if (strlen(user) >= sizeof(check->user))
 		return oauth_check_fail(check, OAUTH_INVALID, "the token's claim \"%.200s\" is too long", name);
 	/* Some providers let a user enter any address. */
-	if (!strcmp(name, "email") && email_is_unverified(claims))
+	if (is_email && email_is_unverified(parent) && !check->config->trust_unverified_email)
 		return oauth_check_fail(check, OAUTH_INVALID, "the provider has not verified the address %s", user);
 	memcpy(check->user, user, strlen(user) + 1);
-	return true;
+	return id_read(check, claims);
+}
+
+/* RFC 8725 3.11: the provider signs and reports other kinds of tokens with the same key and claims. */
+static bool kind_check(struct oauth_check *check, const json_t *claims)
+{
+	static const char *const others[] = { "ID", "Refresh", "Offline", "Logout" }; /* Keycloak's "typ" */
+	const char *use = oauth_claim_text(claims, "token_use"), *type = oauth_claim_text(claims, "typ");
+	const char *kind = NULL;
+
+	if (*use && strcasecmp(use, "access") != 0 && strcasecmp(use, "access_token") != 0)
+		kind = use;
+	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+		if (!strcasecmp(type, others[i]))
+			kind = type;
+	/* RFC 8417 2.2; a logout token need not have its type in the header. */
+	if (json_is_object(json_object_get(claims, "events")))
+		kind = "security event";
+	if (!kind)
+		return true;
+	return oauth_check_fail(check, OAUTH_INVALID, "a token of type \"%.200s\" is not an access token", kind);
 }
 
 static bool grant_check(struct oauth_check *check, const json_t *claims, int64_t now)
@@ -131,7 +188,7 @@ static bool grant_check(struct oauth_check *check, const json_t *claims, int64_t
 	/* RFC 7800: such a token is valid only with a proof of possession, which SASL does not carry. */
 	if (json_object_size(json_object_get(claims, "cnf")))
 		return oauth_check_fail(check, OAUTH_INVALID, "the token is bound to a key, and is not a bearer token");
-	if (!start_check(check, claims, now) || !scope_check(check, claims))
+	if (!kind_check(check, claims) || !start_check(check, claims, now) || !scope_check(check, claims))
 		return false;
 	return oauth_user_read(check, claims);
 }
@@ -150,6 +207,8 @@ bool oauth_introspection_check(struct oauth_check *check, const json_t *answer, 
 {
 	const json_t *active = json_object_get(answer, "active");
 	const char *type = oauth_claim_text(answer, "token_type");
+	const json_t *audience = json_object_get(answer, "aud");
+	const bool has_audience = json_is_array(audience) ? json_array_size(audience) > 0 : audience != NULL;
 
 	if (!json_is_boolean(active))
 		return oauth_check_fail(check, OAUTH_UNAVAILABLE, "the answer to the introspection lacks \"active\"");
@@ -160,7 +219,7 @@ bool oauth_introspection_check(struct oauth_check *check, const json_t *answer, 
 					type);
 	if (json_object_get(answer, "iss") && !issuer_check(check, answer))
 		return false;
-	if (!audience_check(check, answer, json_object_get(answer, "aud") ? "aud" : "client_id"))
+	if (!audience_check(check, answer, has_audience ? "aud" : "client_id"))
 		return false;
 	if (json_object_get(answer, "exp") && !expiry_check(check, answer, now))
 		return false;

@@ -20,5 +20,7 @@ bool oauth_user_read(struct oauth_check *check, const json_t *claims);
 bool oauth_identity_check(struct oauth_check *check, const json_t *claims, const char *nonce, int64_t now);
 /* Returns "" unless the member is a string. */
 const char *oauth_claim_text(const json_t *object, const char *name);
+/* The path may lead into objects, with dots between the names. */
+bool oauth_claim_exists(const json_t *claims, const char *path);
 
 #endif

@@ -63,6 +63,9 @@ bool oauth_flow_begin(struct oauth_flow *flow, struct keel_buffer *url)
 	parameter_append(url, "scope", by_email ? "openid email" : "openid email profile");
 	parameter_append(url, "state", flow->state);
 	parameter_append(url, "nonce", flow->nonce);
+	/* OpenID Connect Core 3.1.2.1: max_age makes auth_time a required claim. */
+	if (flow->reauthenticates)
+		keel_buffer_puts(url, "&prompt=login&max_age=0");
 	parameter_append(url, "code_challenge", challenge);
 	parameter_append(url, "code_challenge_method", "S256");
 	return true;
@@ -133,7 +136,9 @@ bool oauth_flow_finish(struct oauth_flow *flow, const char *code)
 	oauth_provider_verify(flow->provider, check, &jwt);
 	if (check->verdict != OAUTH_VALID)
 		return false;
-	if (json_object_get(jwt.claims, flow->config.username_claim))
+	flow->authenticated = (int64_t)json_number_value(json_object_get(jwt.claims, "auth_time"));
+	if (oauth_claim_exists(jwt.claims, flow->config.username_claim) &&
+	    (!*flow->config.id_claim || oauth_claim_exists(jwt.claims, flow->config.id_claim)))
 		return oauth_user_read(check, jwt.claims);
 	return user_fetch(flow, discovery, tokens, jwt.claims);
 }

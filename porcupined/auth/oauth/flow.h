@@ -12,10 +12,12 @@ struct oauth_flow {
 	/* The caller sets these after the init, alike for both steps. */
 	char state[OAUTH_FLOW_VALUE_SIZE], nonce[OAUTH_FLOW_VALUE_SIZE], verifier[OAUTH_FLOW_VALUE_SIZE];
 	char redirect_uri[320];
+	bool reauthenticates; /* the provider must not rely on its own session */
 
 	struct oauth_provider *provider;
 	struct oauth_config config;
 	struct oauth_check check;
+	int64_t authenticated; /* Unix seconds at which the user has last proved itself to the provider; 0 if unknown */
 };
 
 /* Borrows both. The provider must not also check access tokens, whose settings differ. */

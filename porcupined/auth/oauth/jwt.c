@@ -6,6 +6,7 @@
 #include <jose/jws.h>
 #include <openssl/err.h>
 #include <string.h>
+#include <strings.h>
 
 #define BASE64URL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
@@ -19,6 +20,16 @@ static bool algorithm_is_allowed(const char *name)
 		if (!strcmp(name, allowed[i]))
 			return true;
 	return false;
+}
+
+/* RFC 7515 4.1.9, RFC 8725 3.11, RFC 9068 2.1 */
+static bool type_is_allowed(const char *type)
+{
+	const size_t prefix = strlen("application/");
+
+	if (!strncasecmp(type, "application/", prefix))
+		type += prefix;
+	return !strchr(type, '+') || !strcasecmp(type, "at+jwt");
 }
 
 static json_t *parts_split(const char *token)
@@ -49,6 +60,9 @@ bool oauth_jwt_init(struct oauth_jwt *jwt, struct oauth_check *check)
 	if (!algorithm_is_allowed(algorithm))
 		return oauth_check_fail(check, OAUTH_INVALID,
 					"the token's algorithm \"%.20s\" is not one of RSA or ECDSA", algorithm);
+	if (!type_is_allowed(oauth_claim_text(jwt->header, "typ")))
+		return oauth_check_fail(check, OAUTH_INVALID, "a token of type \"%.200s\" is not for a login",
+					oauth_claim_text(jwt->header, "typ"));
 	/* RFC 7515 4.1.11 */
 	if (json_object_get(jwt->header, "crit"))
 		return oauth_check_fail(check, OAUTH_INVALID, "the token needs an unsupported extension of JWS");

@@ -17,10 +17,11 @@ struct oauth_config {
 	char *issuer; /* "" = off */
 	char *audience;
 	char *scope;
-	char *username_claim;
+	char *username_claim, *id_claim;
 	char *client_id, *client_secret;
 	char *web_client_id, *web_client_secret;
 	char *ca_file;
+	bool trust_unverified_email;
 	int validation;                 /* enum oauth_validation */
 	uint64_t timeout, key_lifetime; /* seconds */
 };
@@ -35,10 +36,13 @@ enum oauth_verdict {
 struct oauth_check {
 	const struct oauth_config *config;
 	const char *token;
-	uint64_t began; /* monotonic ms; config->timeout runs from here */
+	const char *access_issuer; /* the provider's other name in access tokens, or NULL */
+	uint64_t began;            /* monotonic ms; config->timeout runs from here */
 
 	enum oauth_verdict verdict;
 	char user[ADDRESS_MAX];  /* OAUTH_VALID: the claim's value, an address or a name without a domain */
+	char id[ADDRESS_MAX];    /* the same for oauth.id_claim, or else for "sub"; "" if the token has none */
+	int64_t issued;          /* Unix seconds; 0 if the token does not say */
 	char why[OAUTH_WHY_MAX]; /* the cause of another verdict, for the operator; it never holds the token */
 };
 

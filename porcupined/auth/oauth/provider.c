@@ -251,6 +251,20 @@ static bool config_check(struct oauth_check *check)
 	return true;
 }
 
+/* AD FS announces another issuer for its access tokens than for its ID tokens. */
+static bool access_claims_check(struct oauth_check *check, const struct oauth_jwt *jwt, const json_t *discovery)
+{
+	bool is_valid;
+
+	check->access_issuer = oauth_claim_text(discovery, "access_token_issuer");
+	/* Until the metadata is here, the issuer cannot be refused. */
+	if (!discovery)
+		check->access_issuer = oauth_claim_text(jwt->claims, "iss");
+	is_valid = oauth_claims_check(check, jwt->claims, time(NULL));
+	check->access_issuer = NULL;
+	return is_valid;
+}
+
 void oauth_check_cached(struct oauth_provider *provider, struct oauth_check *check)
 {
 	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
@@ -266,9 +280,9 @@ void oauth_check_cached(struct oauth_provider *provider, struct oauth_check *che
 	if (check->config->validation == OAUTH_VALIDATION_INTROSPECTION)
 		return;
 	/* The claims come first, so that an expired or foreign token causes no download. */
-	if (!oauth_jwt_init(&jwt, check) || !oauth_claims_check(check, jwt.claims, time(NULL)))
-		return;
 	metadata_get(provider, check->config, &metadata);
+	if (!oauth_jwt_init(&jwt, check) || !access_claims_check(check, &jwt, metadata.discovery))
+		return;
 	if (oauth_jwt_verify(&jwt, metadata.keys))
 		check->verdict = OAUTH_VALID;
 }
@@ -297,10 +311,19 @@ void oauth_provider_verify(struct oauth_provider *provider, struct oauth_check *
 
 static void signature_check(struct oauth_provider *provider, struct oauth_check *check)
 {
+	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
 	KEEL_CLEANUP(oauth_jwt_exit) struct oauth_jwt jwt = { 0 };
 
-	if (oauth_jwt_init(&jwt, check) && oauth_claims_check(check, jwt.claims, time(NULL)))
-		oauth_provider_verify(provider, check, &jwt);
+	if (!oauth_jwt_init(&jwt, check))
+		return;
+	oauth_provider_verify(provider, check, &jwt);
+	if (check->verdict != OAUTH_VALID)
+		return;
+	metadata_get(provider, check->config, &metadata);
+	if (metadata.source)
+		access_claims_check(check, &jwt, metadata.discovery);
+	else
+		oauth_check_fail(check, OAUTH_UNAVAILABLE, "the settings have just changed");
 }
 
 static void introspection_check(struct oauth_provider *provider, struct oauth_check *check)

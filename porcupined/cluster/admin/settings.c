@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/member/settings.h"
+#include "porcupined/mail/domain_limit.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -236,6 +237,8 @@ static int setting_restore(struct node *node, json_t *report, const char *name, 
 	if (route_is_name(name)) {
 		if (route_check(name, value, why))
 			return -EINVAL;
+	} else if (domain_limit_is_name(name)) {
+		return settings_store(node, name, value, outcome, why);
 	} else if (strcmp(name, NODE_PASSWORD_NAME) != 0 && node_configuration_check(name, value, &canonical, why)) {
 		return -EINVAL;
 	}

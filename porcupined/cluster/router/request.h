@@ -7,7 +7,7 @@
 #include "porcupined/mail/facts.h"
 
 /* Rises with any new field, command or kind of listing. A request has the lowest that can express it. */
-#define REQUEST_VERSION 6
+#define REQUEST_VERSION 7
 #define PART_AHEAD_MAX 64
 
 /* MAIL_OP_PART: the next bytes of a message. */

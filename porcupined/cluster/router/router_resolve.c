@@ -227,6 +227,11 @@ int router_resolve_start(struct router *router, struct mail_resolve *request)
 		return -ENOMEM;
 	*r = (struct resolution){ router, request, *request, .began = mail_now() };
 	facts_init(&r->facts);
+	/* The home would not know of the member, and expand every target. */
+	if (request->member) {
+		r->home.call.error = -EXDEV;
+		return resolution_end(r, home_end(r));
+	}
 	r->home.call = step_call(r, MAIL_OP_RESOLVE, request->call.bucket, home_done);
 	return mail_call_run(&router->core, &r->home.call) == MAIL_PENDING ? MAIL_STARTED
 									   : resolution_end(r, home_end(r));

@@ -93,6 +93,8 @@ static const char *creation_prepare(struct visit *visit, json_t *request)
 
 	if (cause)
 		return cause;
+	if (!view_holds(request, "password"))
+		json_object_set_new(request, "no_login", json_true());
 	return quota_prepare(visit, request);
 }
 

@@ -19,6 +19,7 @@ struct exchange {
 	struct web_client client;
 	struct store_account account;    /* of the session */
 	char stamp[EXCHANGE_STAMP_SIZE]; /* see stamp.h; may be empty */
+	int64_t authenticated;           /* the ID token's auth_time, or 0 */
 	struct oauth_provider *provider; /* NULL unless single sign-on is offered */
 	char host[272];                  /* as the browser names the server */
 

@@ -5,7 +5,7 @@
 
 #include "porcupined/console/login/exchange.h"
 
-#define LOGIN_OPENID_PATH "/login/openid"
+#define LOGIN_OPENID_PATH VISIT_OPENID_PATH
 #define LOGIN_RETURN_PATH "/login/openid/return"
 
 /* Any thread. Returns NULL if the listener has no such page. */

@@ -45,6 +45,7 @@ void openid_begin_serve(struct visit *visit)
 	keel_web_secret_generate(exchange->flow_cookie);
 	if (!flow_prepare(exchange, &flow))
 		return;
+	flow.reauthenticates = *visit_field(visit, "again");
 	if (!oauth_flow_begin(&flow, &visit->location))
 		flow_fail(exchange, &flow.check);
 }
@@ -70,12 +71,11 @@ static bool flow_finish(const struct visit *visit, struct oauth_flow *flow)
 	return oauth_flow_finish(flow, visit_field(visit, "code"));
 }
 
-static void user_enter(struct exchange *exchange, const char *user)
+static void user_enter(struct exchange *exchange, const struct oauth_check *check)
 {
-	const int ret = web_login_find(&exchange->client, user, &exchange->account);
+	const int ret = web_login_find(&exchange->client, check, &exchange->account);
 
 	if (ret == -ENOENT) {
-		web_login_note_refusal(&exchange->client, user, "the user has no account that may log in", false);
 		login_show(exchange, HTTP_FORBIDDEN, "Your user has no active mail account here.");
 	} else if (ret) {
 		login_show(exchange, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
@@ -98,8 +98,10 @@ void openid_return_serve(struct visit *visit)
 		return;
 	}
 	*exchange->flow_cookie = '\0';
-	if (flow_finish(visit, &flow))
-		user_enter(exchange, flow.check.user);
-	else
+	if (!flow_finish(visit, &flow)) {
 		flow_fail(exchange, &flow.check);
+		return;
+	}
+	exchange->authenticated = flow.authenticated;
+	user_enter(exchange, &flow.check);
 }

@@ -8,6 +8,7 @@
 #include "porcupined/auth/password.h"
 #include "tools/lib/keel/number.h"
 
+#define FRESH_SECONDS 300
 #define ACTIVE_SECONDS (12 * 3600)
 #define CODE_SECONDS 300
 #define SESSIONS_MAX 32 /* of an account */
@@ -88,6 +89,9 @@ enum session_state session_load(struct exchange *exchange)
 	if (!session_is_valid(exchange, session))
 		return SESSION_ABSENT;
 	exchange->visit.by_token = json_is_true(json_object_get(session, "token"));
+	exchange->authenticated = json_integer_value(json_object_get(session, "authenticated"));
+	/* The provider has only just checked the user, who may have no password to give. */
+	exchange->visit.principal.has_proof = exchange->authenticated > time(NULL) - FRESH_SECONDS;
 	snprintf(exchange->stamp, sizeof(exchange->stamp), "%s",
 		 json_string_value(json_object_get(session, "stamp")) ?: "");
 	return json_is_true(json_object_get(session, "active")) ? SESSION_ACTIVE : SESSION_AWAITS_CODE;
@@ -121,9 +125,9 @@ static int sessions_add(json_t *sessions, void *arg)
 	const struct exchange *exchange = start->exchange;
 	const bool active = start->state == SESSION_ACTIVE;
 	const json_int_t expires = time(NULL) + (active ? ACTIVE_SECONDS : CODE_SECONDS);
-	json_t *session = json_pack("{s:I, s:o, s:b, s:b, s:s}", "expires", expires, "credential",
+	json_t *session = json_pack("{s:I, s:o, s:b, s:b, s:s, s:I}", "expires", expires, "credential",
 				    credential_new(exchange), "active", active, "token", exchange->visit.by_token,
-				    "stamp", exchange->stamp);
+				    "stamp", exchange->stamp, "authenticated", (json_int_t)exchange->authenticated);
 	char name[KEEL_WEB_DIGEST_SIZE];
 
 	/* One that awaits the code stays until it expires, since its form may come twice. */

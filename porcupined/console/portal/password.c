@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The change of the account's password. */
-#include "porcupined/console/portal/password_quality.h"
+#include "porcupined/auth/password_quality.h"
 #include "porcupined/console/portal/portal.h"
 #include "porcupined/node/rules.h"
 

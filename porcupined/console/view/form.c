@@ -2,6 +2,7 @@
 /* The life of a form: its button, its page, its command and the result. */
 #include "porcupined/console/command.h"
 #include "porcupined/console/view/value.h"
+#include "porcupined/node/rules.h"
 
 /* The URL of the page that has the form's button. */
 static const char *form_origin(struct keel_buffer *url, const struct visit *visit, const struct view_form *form)
@@ -58,6 +59,33 @@ static void form_begin(struct visit *visit, const struct view_form *form)
 	view_begin(visit, view_expand(&title, visit, form->title, NULL));
 }
 
+static bool proof_is_due(const struct visit *visit, const struct view_form *form, json_t *request)
+{
+	return visit->rules->fresh_proof && !visit->principal.has_proof &&
+	       console_command_is_lasting(visit->node, form->verb, request);
+}
+
+static void proof_append(struct visit *visit)
+{
+	const struct view_field fields[] = { { "proof", "Your current password", VIEW_INPUT_PASSWORD,
+					       "It confirms that the change is yours.", .keep_empty = true },
+					     { 0 } };
+
+	view_fields(visit, fields);
+	if (visit->by_token)
+		view_append(visit,
+			    "<p class=hint>Or <a href='" VISIT_OPENID_PATH "?again=1'>log in again</a>, and make "
+			    "the change within five minutes.</p>");
+}
+
+static const char *proof_check(struct visit *visit)
+{
+	if (*visit_field(visit, "proof"))
+		return visit_password_verify(visit, visit_field(visit, "proof"));
+	visit->status = 403;
+	return "Enter your current password to confirm this change.";
+}
+
 static void form_append(struct visit *visit, const struct view_form *form)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 }, url = { 0 };
@@ -68,6 +96,9 @@ static void form_append(struct visit *visit, const struct view_form *form)
 	if (form->text)
 		view_append(visit, "<p>%s</p>", view_expand(&text, visit, form->text, NULL));
 	view_fields(visit, form->fields);
+	/* A form that comes back with an error needs its proof again. */
+	if (proof_is_due(visit, form, NULL) || *visit_field(visit, "proof"))
+		proof_append(visit);
 	view_append(visit, "<div class=actions><button class='primary%s'>%s</button>", form->danger ? " danger" : "",
 		    form->label);
 	if (form->name)
@@ -133,6 +164,8 @@ static void form_submit(struct visit *visit, const struct view_form *form)
 		cause = value_text(&error);
 	else if (form->prepare)
 		cause = form->prepare(visit, request);
+	if (!cause && proof_is_due(visit, form, request))
+		cause = proof_check(visit);
 	if (cause) {
 		form_refuse(visit, form, visit->status == 200 ? 400 : visit->status, cause);
 		return;

@@ -2,8 +2,10 @@
 /* Posts: the decision, and the one command that delivers to all members. */
 #include <errno.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "porcupined/auth/address.h"
+#include "porcupined/delivery/domain_charge.h"
 #include "porcupined/filter/dkim/dkim.h"
 #include "porcupined/delivery/list/task.h"
 #include "porcupined/node/keyring.h"
@@ -60,7 +62,8 @@ static int audience_read(const struct task *task, struct audience *audience)
 	for (size_t i = 0; i < audience->n; i++) {
 		const char *fields = text + strlen(text) + 1;
 
-		audience->recipients[i] = (struct posting_recipient){ rows[i].person.address, text, fields, dsn };
+		audience->recipients[i] =
+			(struct posting_recipient){ rows[i].person.address, text, fields, dsn, .is_appointed = true };
 		text = fields + strlen(fields) + 1;
 	}
 	return 0;
@@ -134,6 +137,20 @@ static int post_compose(const struct task *task, struct keel_buffer *out)
 	return out->failed;
 }
 
+/* Returns -E2BIG if the domain's sending limit has no room for the members in other domains. */
+static int audience_charge(const struct task *task, const struct audience *audience)
+{
+	const struct list *list = &task->state.list;
+	uint64_t outside = 0;
+
+	for (size_t i = 0; i < audience->n; i++) {
+		const char *at = strrchr(audience->recipients[i].address, '@');
+
+		outside += at && strcasecmp(at + 1, list->domain) != 0;
+	}
+	return domain_admit_forwarded(task->job->node, task->job->rules, list->address, outside) ? 0 : -E2BIG;
+}
+
 int task_distribute(struct task *task)
 {
 	struct audience audience = { 0 };
@@ -146,6 +163,8 @@ int task_distribute(struct task *task)
 		ret = post_compose(task, &text);
 	if (!ret)
 		ret = audience_read(task, &audience);
+	if (!ret)
+		ret = audience_charge(task, &audience);
 	if (!ret)
 		ret = posting_add_many(posting, audience.recipients, audience.n, audience.results);
 	if (!ret)

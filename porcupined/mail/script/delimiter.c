@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "porcupined/mail/script/script.h"
+#include "porcupined/mail/script/token.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int name_append(const struct store_mailbox *mailbox, void *names)
@@ -18,37 +19,6 @@ static bool names_contain(const struct keel_buffer *names, const char *name)
 		if (!strcmp((const char *)names->data + at, name))
 			return true;
 	return false;
-}
-
-static const char *text_skip_past(const char *at, const char *mark)
-{
-	const char *found = strstr(at, mark);
-
-	return found ? found + strlen(mark) : at + strlen(at);
-}
-
-/* Returns the end of the comment, string, word or other character at the start of a text (RFC 5228 8.1). */
-static const char *token_end(const char *at)
-{
-	size_t word;
-
-	if (*at == '#')
-		return text_skip_past(at, "\n");
-	if (!strncmp(at, "/*", 2))
-		return text_skip_past(at + 2, "*/");
-	if (*at == '"') {
-		for (at++; *at && *at != '"'; at++)
-			at += *at == '\\' && at[1];
-		return at + (*at == '"');
-	}
-	if (!strncasecmp(at, "text:", 5)) {
-		do
-			at = text_skip_past(at, "\n.");
-		while (*at && *at != '\r' && *at != '\n');
-		return at;
-	}
-	word = strspn(at, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
-	return at + (word ? word : 1);
 }
 
 /* Whether a mailbox is the first level of the name, or lies below that level. */
@@ -100,7 +70,7 @@ int script_delimiters_adapt(struct mail *mail, const struct store_account *accou
 		bool is_mailbox;
 		size_t len;
 
-		end = token_end(at);
+		end = script_token_end(at);
 		len = (size_t)(end - at);
 		fileinto = *at != ';' && (fileinto || (len == 8 && !strncasecmp(at, "fileinto", len)));
 		/* The mailbox is the last argument. */

@@ -140,22 +140,31 @@ int shares_remove_party(struct mail *mail, const struct store_account *owner, co
 	return ret;
 }
 
-int shares_forget_mailbox(struct mail *mail, const struct store_account *owner, const struct store_id *mailbox)
+static int shares_forget_below(struct mail *mail, const struct store_account *owner, const char *prefix)
 {
 	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
-	char prefix[STORE_PROPERTY_KEY_MAX];
-	const struct share *rows;
+	int ret = shares_read(mail, owner, prefix, &shares);
 	size_t n;
-	int ret;
+	const struct share *rows = shares_get(&shares, &n);
 
-	share_key_begin(mailbox, prefix);
-	ret = shares_read(mail, owner, prefix, &shares);
-	rows = shares_get(&shares, &n);
 	if (!ret)
 		ret = shares_remove(mail, owner, rows, n);
 	for (size_t i = 0; !ret && i < n; i++)
 		share_index_trim(mail, owner, &rows[i].party);
 	return ret;
+}
+
+int shares_forget_mailbox(struct mail *mail, const struct store_account *owner, const struct store_id *mailbox)
+{
+	char prefix[STORE_PROPERTY_KEY_MAX];
+
+	share_key_begin(mailbox, prefix);
+	return shares_forget_below(mail, owner, prefix);
+}
+
+int shares_forget_owner(struct mail *mail, const struct store_account *owner)
+{
+	return shares_forget_below(mail, owner, SHARE_KEY);
 }
 
 int share_store_dormant(struct mail *mail, const struct store_account *owner, const struct share *share)

@@ -7,12 +7,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/mail/alias.h"
+#include "porcupined/mail/feature.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/share/state.h"
+#include "porcupined/store/kept.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PREFIX_LEN (sizeof(SHARE_INDEX_KEY) - 1)
 #define REF_LEN (ACCOUNT_REF_SIZE - 1)
+#define GROUPS_FEW 16 /* rows; beyond it, the way up from a user is shorter than a test of each group */
 
 _Static_assert(sizeof(SHARE_INDEX_KEY) + ACCOUNT_REF_SIZE + STORE_ADDRESS_MAX <= STORE_PROPERTY_KEY_MAX, "a key fits");
 
@@ -75,22 +79,24 @@ static int rows_take(const struct store_property *property, void *rows)
 
 /* Appends the rows that the key selects. */
 static int rows_read(struct mail *mail, const struct store_account *home, enum mail_list_kind kind, const char *key,
-		     struct keel_buffer *rows)
+		     uint64_t limit, struct keel_buffer *rows)
 {
-	struct mail_list list = { .kind = kind, .account = home, .key = key, .each_property = rows_take, .arg = rows };
+	struct mail_list list = {
+		.kind = kind, .account = home, .key = key, .until = limit, .each_property = rows_take, .arg = rows
+	};
 
 	mail_list(mail, &list);
 	return share_list_error(&list);
 }
 
-static int rows_read_groups(struct mail *mail, struct keel_buffer *rows)
+static int rows_read_groups(struct mail *mail, uint64_t limit, struct keel_buffer *rows)
 {
 	struct store_account site;
 	const int ret = site_find(mail, &site);
 
 	if (ret == -ENOENT) /* no node has run on this store yet */
 		return 0;
-	return ret ? ret : rows_read(mail, &site, MAIL_LIST_PROPERTIES, SHARE_INDEX_KEY, rows);
+	return ret ? ret : rows_read(mail, &site, MAIL_LIST_PROPERTIES, SHARE_INDEX_KEY, limit, rows);
 }
 
 static int row_edit(struct mail *mail, const struct store_account *home, const struct store_property_edit *edit)
@@ -128,7 +134,7 @@ int share_index_trim(struct mail *mail, const struct store_account *owner, const
 	row_key_format(owner, party, key);
 	/* The row is read first: a share that is added after the check rewrites it, which fails the removal. */
 	if (!ret)
-		ret = rows_read(mail, &home, MAIL_LIST_PROPERTY, key, &rows);
+		ret = rows_read(mail, &home, MAIL_LIST_PROPERTY, key, 0, &rows);
 	if (ret || !rows.len)
 		return ret;
 	ret = shares_read(mail, owner, SHARE_KEY, &shares);
@@ -163,15 +169,51 @@ static int account_compare(const void *a, const void *b)
 	return strcmp(((const struct store_account *)a)->address, ((const struct store_account *)b)->address);
 }
 
+static int owner_collect(const struct store_account *account, const struct store_usage *usage, void *rows)
+{
+	const struct row row = { share_party_of(account) };
+
+	return kept_account_is_name(account->address) ? 0 : keel_buffer_append(rows, &row, sizeof(row));
+}
+
+/* Appends a row, without its group, for each owner that may share something with a group of the user. */
+static int rows_find_upward(struct mail *mail, const struct store_account *user, struct keel_buffer *rows)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 }, groups = { 0 };
+	const struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = owner_collect, .arg = rows };
+	int ret = alias_groups_find(mail, user->address, &names);
+
+	for (size_t at = 0; !ret && at < names.len; at += strlen((const char *)names.data + at) + 1)
+		ret = keel_buffer_append(&groups, (const void *)&(const uint8_t *){ names.data + at }, sizeof(char *));
+	if (ret || !groups.len)
+		return ret;
+	return naming_list(mail, &list, NAMING_SHARE, (const char *const *)(const void *)groups.data,
+			   groups.len / sizeof(char *));
+}
+
+/* Appends the rows of the groups that the user may be in. */
+static int rows_find_groups(struct mail *mail, const struct store_account *user, struct keel_buffer *rows)
+{
+	const size_t start = rows->len;
+	/* A node of an earlier release would answer the way up with all of its accounts. */
+	const bool has_index = mail_version(mail) >= CLUSTER_VERSION_GROUPS;
+	const int ret = rows_read_groups(mail, has_index ? GROUPS_FEW : 0, rows);
+
+	if (ret || !has_index || rows->len - start < GROUPS_FEW * sizeof(struct row))
+		return ret;
+	rows->len = start;
+	return rows_find_upward(mail, user, rows);
+}
+
 int share_owners_list(struct mail *mail, const struct store_account *user, struct keel_buffer *accounts)
 {
 	KEEL_CLEANUP(share_groups_exit) struct share_groups groups = { mail, user };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
-	int ret = rows_read(mail, user, MAIL_LIST_PROPERTIES, SHARE_INDEX_KEY, &found);
+	int ret = rows_read(mail, user, MAIL_LIST_PROPERTIES, SHARE_INDEX_KEY, 0, &found);
 	const struct row *rows;
 
 	if (!ret)
-		ret = rows_read_groups(mail, &found);
+		ret = rows_find_groups(mail, user, &found);
 	rows = (const void *)found.data;
 	for (size_t i = 0; !ret && i < found.len / sizeof(*rows); i++) {
 		int applies = 1;
@@ -193,7 +235,7 @@ int share_owners_list(struct mail *mail, const struct store_account *user, struc
 int shares_list_groups(struct mail *mail, int (*each)(const char *address, void *arg), void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
-	int ret = rows_read_groups(mail, &found);
+	int ret = rows_read_groups(mail, 0, &found);
 	const struct row *rows = (const void *)found.data;
 
 	for (size_t i = 0; !ret && i < found.len / sizeof(*rows); i++)
@@ -206,7 +248,7 @@ static int group_dissolve(struct mail *mail, const char *address, const struct s
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
 	struct share_party group = { .group = true };
-	int ret = rows_read_groups(mail, &found);
+	int ret = rows_read_groups(mail, 0, &found);
 	const struct row *rows = (const void *)found.data;
 
 	snprintf(group.address, sizeof(group.address), "%s", address);
@@ -221,6 +263,23 @@ static int group_dissolve(struct mail *mail, const char *address, const struct s
 			ret = shares_transfer(mail, &owner, &group, user);
 		else
 			ret = shares_remove_party(mail, &owner, &group, &removed);
+	}
+	return ret;
+}
+
+int shares_forget_user(struct mail *mail, const struct store_account *user, size_t *removed)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
+	const struct share_party party = share_party_of(user);
+	int ret = rows_read(mail, user, MAIL_LIST_PROPERTIES, SHARE_INDEX_KEY, 0, &found);
+	const struct row *rows = (const void *)found.data;
+
+	for (size_t i = 0; !ret && i < found.len / sizeof(*rows); i++) {
+		const struct store_account owner = { .id = rows[i].owner.id, .bucket = rows[i].owner.bucket };
+		size_t n;
+
+		ret = shares_remove_party(mail, &owner, &party, &n);
+		*removed += n;
 	}
 	return ret;
 }

@@ -109,7 +109,7 @@ static int group_compare(const void *a, const void *b)
 static int group_resolve(const struct share_groups *groups, const char *address)
 {
 	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
-	struct mail_resolve request = { .targets = &targets };
+	struct mail_resolve request = { .targets = &targets, .member = groups->user->address };
 	const int ret = address_resolve(groups->mail, address, &request);
 	size_t n;
 	const struct mail_target *rows = mail_targets_get(&targets, &n);

@@ -131,6 +131,10 @@ int shares_inherit(struct mail *mail, const struct store_account *owner, const s
 		   const struct store_id *child);
 /* Removes the shares of a mailbox that has been deleted. Ids are not reused, so after a failure they only take space. */
 int shares_forget_mailbox(struct mail *mail, const struct store_account *owner, const struct store_id *mailbox);
+/* Removes all shares that name the user, and adds their number to *removed. */
+int shares_forget_user(struct mail *mail, const struct store_account *user, size_t *removed);
+/* Removes all shares that the owner gives. */
+int shares_forget_owner(struct mail *mail, const struct store_account *owner);
 /* Removes all shares with a group. Precedes the removal of its alias, so that a later one of that name gets none. */
 int shares_forget_group(struct mail *mail, const char *address);
 /* The same, but the user gets them. For an alias whose only member takes its address. */

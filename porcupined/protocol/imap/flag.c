@@ -102,12 +102,39 @@ void imap_flags_append(const struct imap_session *s, const struct imap_entry *e,
 		     e->recent && !s->rev2 ? "\\Recent" : "", out);
 }
 
+static bool shown_add(struct imap_session *s, const struct imap_flags *flags)
+{
+	struct imap_flags *shown = &s->view.shown;
+	bool grows = flags->bits & ~shown->bits & ~(IMAP_KEYWORD_FIRST - 1u) & ~(1u << 31);
+
+	shown->bits |= flags->bits;
+	for (size_t i = 0; i < sizeof(shown->keywords); i++) {
+		grows |= flags->keywords[i] & ~shown->keywords[i];
+		shown->keywords[i] |= flags->keywords[i];
+	}
+	return grows;
+}
+
+bool imap_keywords_show(struct imap_session *s, const struct imap_entry *e)
+{
+	struct imap_flags flags;
+
+	if (!s->view.shared || (e->flags < IMAP_KEYWORD_FIRST && !e->keyword_digest))
+		return false;
+	entry_flags(s, e, &flags);
+	return shown_add(s, &flags);
+}
+
 void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out)
 {
 	struct imap_flags flags;
 	bool room = keyword_count(s) < IMAP_KEYWORDS;
 
 	memset(&flags, 0xff, sizeof(flags));
+	/* The owner's other keywords are those of private mail. */
+	if (s->view.shared)
+		flags = s->view.shown;
+	flags.bits |= IMAP_KEYWORD_FIRST - 1;
 	keel_buffer_puts(out, "* FLAGS ");
 	append_names(s, &flags, keyword_count(s), "", out);
 	for (unsigned i = 0; i < keyword_count(s); i++)
@@ -257,8 +284,11 @@ int imap_flags_take(struct imap_session *s, struct imap_cursor *c, enum imap_new
 {
 	struct flag_list list = { .policy = policy, .flags = flags };
 	const int ret = flag_list_take(s, c, &list);
+	const bool is_shared = s->state == IMAP_STATE_SELECTED && s->view.shared;
 
-	if (list.added && s->state == IMAP_STATE_SELECTED)
+	if (policy == IMAP_NEW_KEYWORD_SKIP)
+		return ret;
+	if (is_shared ? !ret && shown_add(s, flags) : list.added && s->state == IMAP_STATE_SELECTED)
 		imap_flags_announce(s, out);
 	return ret;
 }

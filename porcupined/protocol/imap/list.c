@@ -49,6 +49,7 @@ struct imap_listing {
 	struct keel_buffer mailboxes;     /* struct imap_mailbox */
 	struct keel_buffer subscriptions; /* names with their NULs */
 	struct keel_buffer rows;          /* point into both */
+	bool is_incomplete;               /* mailboxes that are shared with the user are missing */
 	size_t steps;                     /* since the last yield */
 };
 
@@ -192,6 +193,10 @@ static int gather_shared(struct imap_session *s, struct imap_listing *l, struct 
 	if (!any_shared || l->request.only_special)
 		return 0;
 	ret = s->backend->sharing->mailboxes(s->arg, add_mailbox, &l->mailboxes);
+	/* A client takes a name that a successful LIST omits for deleted. */
+	l->is_incomplete = ret == -EREMOTEIO;
+	if (l->is_incomplete)
+		return 0;
 	if (ret != -EAGAIN || all_shared)
 		return ret;
 	/* The failure of another user's shard must not keep a client from the user's own mailboxes. */
@@ -412,6 +417,8 @@ static void run(struct imap_session *s, struct imap_cursor *c, bool lsub, struct
 	}
 	if (ret)
 		imap_fail(s, ret, out);
+	else if (s->listing->is_incomplete)
+		imap_refuse(s, IMAP_REASON_LIST_INCOMPLETE, out);
 	else
 		imap_done(s, NULL, "Listed", out);
 }

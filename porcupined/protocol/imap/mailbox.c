@@ -68,6 +68,8 @@ static void describe(struct imap_session *s, const char *name, struct keel_buffe
 	size_t n, first = 0;
 	const struct imap_entry *e = imap_view_entries(v, &n);
 
+	for (size_t i = 0; s->view.shared && i < n; i++)
+		imap_keywords_show(s, &e[i]);
 	imap_flags_announce(s, out);
 	keel_buffer_printf(out, "* %zu EXISTS\r\n", n);
 	imap_recent_announce(s, out);

@@ -91,15 +91,25 @@ static int keywords_catch_up(struct imap_session *s, struct keel_buffer *out)
 	size_t n, end;
 	const struct imap_entry *e = imap_view_entries(&s->view, &n);
 	uint32_t known = IMAP_KEYWORD_FIRST - 1, flags = 0, digests = 0;
+	bool shows = false;
 
 	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++)
 		if (e[i].changed) {
 			flags |= e[i].flags;
 			digests |= e[i].keyword_digest;
+			shows |= imap_keywords_show(s, &e[i]);
 		}
 	for (size_t i = s->view.told; i < n; i++) {
 		flags |= e[i].flags;
 		digests |= e[i].keyword_digest;
+		shows |= imap_keywords_show(s, &e[i]);
+	}
+	if (shows) {
+		const int ret = imap_keywords_load(s);
+
+		if (!ret)
+			imap_flags_announce(s, out);
+		return ret;
 	}
 	for (unsigned i = 0; i < IMAP_FLAG_KEYWORDS && flags >= IMAP_KEYWORD_FIRST; i++)
 		known |= *imap_keyword(s, i) ? IMAP_KEYWORD_FIRST << i : 0;

@@ -238,6 +238,8 @@ void imap_recent_save(struct imap_session *s);
 /* "(\Seen $Forwarded)" */
 void imap_flags_append(const struct imap_session *s, const struct imap_entry *e, struct keel_buffer *out);
 /* "* FLAGS (...)" and PERMANENTFLAGS */
+/* In another user's mailbox: returns whether the entry has a keyword that FLAGS must now list. */
+bool imap_keywords_show(struct imap_session *s, const struct imap_entry *e);
 void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out);
 /* What imap_flags_take() does with a keyword that the account does not have yet. */
 enum imap_new_keyword {

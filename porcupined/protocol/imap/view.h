@@ -42,13 +42,14 @@ struct imap_view {
 	size_t told;  /* messages that the client knows of: the first ones */
 	bool changed; /* flags, and the client has not been told */
 	bool removed;
-	bool read_only;       /* by EXAMINE, or for lack of rights */
-	bool examined;        /* opened by EXAMINE */
-	bool shared;          /* another user's */
-	bool reviewed;        /* rights has been confirmed for this command, or for this report during IDLE */
-	uint32_t rights;      /* enum imap_right; after EXAMINE, without those that change the mailbox */
-	int error;            /* of imap_changes_pending(); ends the session at the next report */
-	uint64_t review_time; /* Unix seconds */
+	bool read_only;          /* by EXAMINE, or for lack of rights */
+	bool examined;           /* opened by EXAMINE */
+	bool shared;             /* another user's */
+	struct imap_flags shown; /* with shared: the keywords that its messages have had */
+	bool reviewed;           /* rights has been confirmed for this command, or for this report during IDLE */
+	uint32_t rights;         /* enum imap_right; after EXAMINE, without those that change the mailbox */
+	int error;               /* of imap_changes_pending(); ends the session at the next report */
+	uint64_t review_time;    /* Unix seconds */
 };
 
 static inline struct imap_entry *imap_view_entries(const struct imap_view *v, size_t *n)

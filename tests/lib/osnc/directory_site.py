@@ -21,12 +21,13 @@ def at(name):
 class Site(unittest.TestCase):
 	"""The cases share a site and a directory, and each has people of its own."""
 	ldif = ""
+	extra = {}
 
 	@classmethod
 	def setUpClass(cls):
 		cls.top = cls.enterClassContext(tempfile.TemporaryDirectory())
 		cls.slapd = cls.enterClassContext(Slapd(os.path.join(cls.top, "slapd"), ldif=cls.ldif))
-		cls.cluster = cls.enterClassContext(Deployment(cls.top, SETTINGS))
+		cls.cluster = cls.enterClassContext(Deployment(cls.top, SETTINGS | cls.extra))
 		cls.admin, cls.other = cls.cluster.start().nodes[0], cls.cluster.nodes[-1]
 		cls.admin.ask("domain.add", domain=DOMAIN)
 		cls.settings = {"base": cls.slapd.base, "bind_dn": cls.slapd.reader, "bind_password": PASSWORD,

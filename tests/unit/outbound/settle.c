@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/mail/used_name.h"
 #include "porcupined/node/keyring.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/outbound/claim.h"
@@ -57,6 +58,12 @@ enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request)
 	request->n = !resolved;
 	request->local = !domain;
 	return call_end(&request->call, resolved != -ENOENT ? resolved : domain != -ENOENT ? domain : 0);
+}
+
+/* No address has changed hands. */
+enum mail_outcome used_name_find(struct mail *mail, const char *name, struct used_name_request *request)
+{
+	return MAIL_DONE;
 }
 
 enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request)

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "porcupined/node/rules.h"
 #include "tests/unit/keel/suite.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -42,7 +43,7 @@ static enum smtp_reason sender_check(const struct submission *s, const struct sm
 	struct mail_resolve found = { .targets = &targets };
 
 	ck_assert(!submission_sender_find(NULL, from, &found));
-	return submission_sender(s, from, &found);
+	return submission_sender(s, &(struct rules){ .members_send_as_group = true }, from, &found);
 }
 
 void password_wipe(void *memory, size_t n)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/console/portal/password_quality.h"
+#include "porcupined/auth/password_quality.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/admin/guard.h"
+
+#include <errno.h>
+
+#include "porcupined/admin/parameter.h"
+#include "porcupined/admin/verb.h"
+#include "porcupined/auth/password_quality.h"
+
+static const char *member_text(json_t *request, const char *name)
+{
+	return json_string_value(json_object_get(request, name));
+}
+
+static bool verb_takes(const struct admin_verb *verb, const char *name)
+{
+	return parameter_find(verb->parameters, name, &(struct parameter){ .is_scoped = false });
+}
+
+/* The end of a forward needs no proof, so that an owner can always stop a thief's. */
+bool guard_is_lasting(const struct admin_verb *verb, json_t *request)
+{
+	static const char *const routes[] = { "targets", "forward" };
+
+	for (size_t i = 0; i < sizeof(routes) / sizeof(*routes); i++)
+		if (verb_takes(verb, routes[i]) && !json_array_size(json_object_get(request, routes[i])))
+			return false;
+	return verb->access & ACCESS_LASTING;
+}
+
+static int proof_check(const struct admin *admin, const struct admin_verb *verb, json_t *request,
+		       struct keel_buffer *error)
+{
+	const struct principal *principal = admin->principal;
+	const bool is_token = !strchr(principal->name, '@');
+
+	if (!admin->fresh_proof || is_token || principal->has_proof || !guard_is_lasting(verb, request))
+		return 0;
+	return admin_say(error, -EACCES, "%s must give its current password for this change (auth.fresh_proof)",
+			 principal->name);
+}
+
+static int password_check(const struct admin_verb *verb, json_t *request, struct keel_buffer *error)
+{
+	const char *password = member_text(request, "password"), *cause;
+	const bool has_secret = password || json_object_get(request, "hash");
+	char address[STORE_ADDRESS_MAX];
+
+	if (!has_secret && !json_is_true(json_object_get(request, "no_login")))
+		return admin_say(error, -EINVAL,
+				 "\"password\" is missing: for an account without a login, set \"no_login\"");
+	if (!password || !access_subject(verb, request, address))
+		return 0;
+	cause = password_quality_check(password, address);
+	return cause ? admin_say(error, -EINVAL, "%s", cause) : 0;
+}
+
+/* RFC 5321 allows such a local part, but it is nearly always a pasted name or a list. */
+static int name_check(const struct admin_verb *verb, json_t *request, struct keel_buffer *error)
+{
+	const char *text = member_text(request, verb_takes(verb, "new_address") ? "new_address" : "address");
+
+	if (!text || (!strpbrk(text, " \t,;<>") && strchr(text, '@') == strrchr(text, '@')))
+		return 0;
+	return admin_say(error, -EINVAL, "'%s' is not one address without spaces, such as name@example.org", text);
+}
+
+static int strict_check(const struct admin *admin, const struct admin_verb *verb, json_t *request,
+			struct keel_buffer *error)
+{
+	const bool is_unlimited = json_integer_value(json_object_get(request, "quota")) == MAIL_QUOTA_UNLIMITED;
+	int ret = 0;
+
+	if (is_unlimited && *admin->principal->domains)
+		return admin_say(error, -EACCES, "an unlimited quota needs a role for the whole site");
+	if (verb->access & ACCESS_NAMES)
+		ret = name_check(verb, request, error);
+	if (!ret && verb_takes(verb, "no_login"))
+		ret = password_check(verb, request, error);
+	return ret;
+}
+
+int guard_request(const struct admin *admin, const struct admin_verb *verb, json_t *request, struct keel_buffer *error)
+{
+	const int ret = proof_check(admin, verb, request, error);
+
+	if (ret || !admin->strict_requests)
+		return ret;
+	return strict_check(admin, verb, request, error);
+}

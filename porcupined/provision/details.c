@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* What a synchronization does besides its plan: it stores display names, and reports what new accounts inherit. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "porcupined/admin/person.h"
+#include "porcupined/admin/verb.h"
+#include "porcupined/provision/sync.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define NAME_MAX_BYTES 512
+#define BATCH_NAMES 5000
+
+static int name_collect(const struct store_property *property, void *names)
+{
+	return json_object_set_new_nocheck(names, property->key, json_stringn_nocheck(property->value, property->len))
+		       ? -ENOMEM
+		       : 0;
+}
+
+/* Leaves in 'names' those to store, and null for those to remove. A leaver's stays while the account does. */
+static int names_compare(const struct plan *plan, const struct directory_listing *listing, json_t *stored,
+			 json_t *names)
+{
+	size_t n;
+	const struct directory_entry *users = directory_entries_get(&listing->users, &n);
+	const char *key;
+	json_t *name;
+
+	for (const struct directory_entry *user = users; user < users + n; user++) {
+		const char *text = user->name && strlen(user->name) <= NAME_MAX_BYTES ? user->name : "";
+		char own[STORE_PROPERTY_KEY_MAX];
+
+		if (!user->id || !plan_has_account(plan, user->id))
+			continue;
+		snprintf(own, sizeof(own), PERSON_NAME_KEY "%s", user->id);
+		if (strcmp(text, json_string_value(json_object_get(stored, own)) ?: "") != 0 &&
+		    json_object_set_new(names, own, *text ? json_string(text) : json_null()))
+			return -ENOMEM;
+	}
+	json_object_foreach(stored, key, name)
+		if (!plan_has_account(plan, key + strlen(PERSON_NAME_KEY)) &&
+		    json_object_set_new(names, key, json_null()))
+			return -ENOMEM;
+	return 0;
+}
+
+int sync_names_store(const struct sync *sync, const struct plan *plan, const struct directory_listing *listing)
+{
+	KEEL_AUTO_FREE struct store_property_edit *edits = calloc(BATCH_NAMES, sizeof(*edits));
+	struct mail_submit update = { .command = MAIL_UPDATE, .account = &sync->lease.queue, .properties = edits };
+	json_auto_t *stored = json_object(), *names = json_object();
+	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
+				  .account = update.account,
+				  .key = PERSON_NAME_KEY,
+				  .each_property = name_collect,
+				  .arg = stored };
+	int ret = edits ? admin_list(sync->admin->mail, &list) : -ENOMEM;
+
+	if (!ret)
+		ret = names_compare(plan, listing, stored, names);
+	for (void *at = json_object_iter(names); !ret && at;) {
+		const json_t *name = json_object_iter_value(at);
+
+		edits[update.n_properties++] = (struct store_property_edit){
+			{ json_object_iter_key(at), json_string_value(name) ?: "", json_string_length(name) },
+			.remove = json_is_null(name)
+		};
+		at = json_object_iter_next(names, at);
+		if (at && update.n_properties < BATCH_NAMES)
+			continue;
+		ret = admin_submit(sync->admin->mail, &update);
+		update.n_properties = 0;
+	}
+	return ret;
+}
+
+int sync_inherited_find(struct sync *sync, const struct plan *plan, bool logs)
+{
+	KEEL_CLEANUP(references_exit) struct references references = { sync->admin };
+	size_t n;
+	const struct plan_change *created = plan_changes_get(plan, PLAN_CREATE, &n);
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < n; i++)
+		if (!created[i].ends_shares)
+			ret = references_add(&references, created[i].address, REFERENCE_LISTED, NULL);
+	if (!ret && n)
+		ret = references_find(&references);
+	if (logs)
+		references_log(&references, "a new account was named before it existed");
+	json_decref(sync->inherited);
+	sync->inherited = references_publish(&references);
+	return ret;
+}
