@@ -155,7 +155,9 @@ static void cpu_pin(void)
 	CPU_ZERO(&cpus);
 	CPU_SET(sched_getcpu(), &cpus);
 	sched_setaffinity(0, sizeof(cpus), &cpus);
-	sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){ 0 });
+	/* SCHED_IDLE, of a search in the background, has that effect too. */
+	if (sched_getscheduler(0) != SCHED_IDLE)
+		sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){ 0 });
 }
 
 static void command_run(const char *const *command)
