@@ -202,7 +202,7 @@ static void dirty(struct file *f, off_t from, off_t to)
 
 static void copy_range(int from, int to, off_t at, off_t end)
 {
-	static __thread char buffer[1 << 18];
+	char buffer[1 << 15];
 
 	while (at < end) {
 		size_t want = end - at < (off_t)sizeof(buffer) ? (size_t)(end - at) : sizeof(buffer);

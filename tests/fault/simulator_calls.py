@@ -43,6 +43,29 @@ class Kernel(unittest.TestCase):
 				self.assertEqual(subprocess.check_output(["python3", "-BS", "-c", program]), b"300 300\n")
 			self.assertAlmostEqual(time.monotonic() - began, 300 / (1 + share), delta=0.5)
 
+	def test_the_calendar_of_a_host_shifts(self):
+		program = "import time; print(time.time(), time.monotonic())"
+		for seconds in 3600, -3600:
+			host = world.Host(22)
+			host.calendar_shift(seconds)
+			with host.entered():
+				calendar, monotonic = map(float, subprocess.check_output(["python3", "-BS", "-c", program]).split())
+			self.assertAlmostEqual(calendar, time.time() + seconds, delta=0.1)
+			self.assertAlmostEqual(monotonic, time.monotonic(), delta=0.1)
+
+	def test_a_read_blocks_by_the_present_flag(self):
+		reader, writer = os.pipe()
+		counter = os.eventfd(0)
+		for descriptor in reader, writer, counter:
+			self.addCleanup(os.close, descriptor)
+		data = bytes([1] * 8)
+		for source, sink in (reader, writer), (counter, counter):
+			os.set_blocking(source, False)
+			self.assertRaises(BlockingIOError, os.read, source, 8)
+			os.set_blocking(source, True)
+			threading.Timer(1, os.write, (sink, data)).start()
+			self.assertEqual(os.read(source, 8), data)
+
 	def test_a_timer_repeats(self):
 		timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
 		self.addCleanup(os.close, timer)
@@ -133,6 +156,15 @@ class Network(unittest.TestCase):
 		self.assertFalse(is_readable(server, 60))
 		network.heal()
 		self.assertEqual(server.recv(10, socket.MSG_WAITALL), b"held")
+
+	def test_a_link_returns_with_the_last_of_its_faults(self):
+		client, server = self.pair()
+		network.drop([self.forth, self.forth])
+		client.sendall(b"held")
+		network.restore([self.forth])
+		self.assertFalse(is_readable(server, 60))
+		network.restore([self.forth])
+		self.assertEqual(server.recv(10), b"held")
 
 	def test_a_reset_reaches_both_ends(self):
 		client, server = self.pair()

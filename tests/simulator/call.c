@@ -32,8 +32,8 @@ static const struct {
 	PASS(access), PASS(faccessat), PASS(faccessat2), PASS(readlink), PASS(readlinkat), PASS(getdents64),
 	PASS(lseek), PASS(statfs), PASS(fstatfs), PASS(chmod), PASS(fchmod), PASS(fchmodat), PASS(chown), PASS(fchown),
 	PASS(lchown), PASS(fchownat), PASS(getxattr), PASS(lgetxattr), PASS(fgetxattr), PASS(listxattr),
-	PASS(llistxattr), PASS(flistxattr), PASS(fadvise64), PASS(readahead), PASS(ioctl), PASS(dup), PASS(pipe),
-	PASS(pipe2), PASS(socketpair), PASS(eventfd2), PASS(memfd_create), PASS(epoll_create), PASS(epoll_create1),
+	PASS(llistxattr), PASS(flistxattr), PASS(fadvise64), PASS(readahead), PASS(dup), PASS(pipe),
+	PASS(pipe2), PASS(socketpair), PASS(memfd_create), PASS(epoll_create), PASS(epoll_create1),
 	PASS(umount2), PASS(rseq), PASS(getsid), PASS(setxattr), PASS(fsetxattr),
 
 	/* Their callers fall back to calls of this table. */
@@ -61,6 +61,7 @@ static const struct {
 	STEP(tgkill, call_tgkill),
 
 	ON_FD(close, call_close), STEP(close_range, call_close_range), STEP(dup2, call_dup2), STEP(dup3, call_dup2),
+	QUIET(ioctl, call_ioctl), QUIET(eventfd2, call_eventfd),
 	STEP(poll, call_poll), STEP(ppoll, call_ppoll), STEP(pselect6, call_select), STEP(epoll_ctl, call_pass),
 	STEP(epoll_wait, call_epoll_wait), STEP(epoll_pwait, call_epoll_wait),
 
@@ -131,15 +132,34 @@ static bool call_is_step(const struct call *call)
 	return calls[call->number].step == STEP_ALWAYS;
 }
 
+/* Whether the step may make a descriptor ready. Looking for that costs a real call at the next switch. */
+static bool call_may_wake(const struct call *call)
+{
+	switch (call->number) {
+	case SYS_futex:
+	case SYS_epoll_wait:
+	case SYS_poll:
+	case SYS_fsync:
+	case SYS_fdatasync:
+	case SYS_clock_nanosleep:
+	case SYS_timerfd_settime:
+		return false;
+	default:
+		return calls[call->number].step == STEP_ALWAYS || descriptor_get(INTEGER(0))->kind != DESCRIPTOR_FILE;
+	}
+}
+
 static long call_run(struct call *call)
 {
+	bool may_wake;
 	long result;
 
 	if (!call_is_step(call))
 		return calls[call->number].function(call);
 	schedule_step();
+	may_wake = call_may_wake(call);
 	result = calls[call->number].function(call);
-	if (call->number != SYS_futex)
+	if (may_wake && result != -EAGAIN)
 		world->descriptors_changed = true;
 	world_hash((uint64_t)result * COUNT(calls) + (uint64_t)call->number);
 	if (world->tracing)

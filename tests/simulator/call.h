@@ -38,6 +38,8 @@ _Noreturn void call_refuse(const struct call *call, const char *detail, long val
 /* Starts to intercept the calls of the calling thread. */
 void trap_enable(void);
 void trap_action_set(int signal, void *handler);
+/* Carries out a call, and puts its result in the context. */
+void trap_enter(struct call *call);
 
 /* clock.c */
 call_fn call_clock_gettime, call_gettimeofday, call_time, call_nanosleep, call_clock_nanosleep, call_sched_yield,
@@ -79,11 +81,15 @@ struct descriptor {
 		DESCRIPTOR_PIPE, /* or another object of the kernel that can block */
 		DESCRIPTOR_SOCKET,
 	} kind;
+	bool is_counter;       /* an eventfd, to which a write never blocks */
+	bool watched;          /* by schedule_watch() */
 	struct inode *inode;   /* of a file */
 	struct socket *socket; /* NULL for a Unix socket */
+	uint64_t nonblocking;  /* 1 + world->flag_changes, when O_NONBLOCK was last seen */
 };
 
-call_fn call_close, call_close_range, call_dup2, call_poll, call_ppoll, call_select, call_epoll_wait;
+call_fn call_close, call_close_range, call_dup2, call_eventfd, call_ioctl, call_poll, call_ppoll, call_select,
+	call_epoll_wait;
 const struct descriptor *descriptor_get(int fd);
 void descriptor_forget(int fd);
 bool descriptor_blocks(int fd);

@@ -22,14 +22,16 @@ struct timespec timespec_from_time(uint64_t time)
 	return (struct timespec){ (time_t)(time / SECOND), (long)(time % SECOND) };
 }
 
-static uint64_t clock_offset(clockid_t clock)
-{
-	return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI ? world->epoch : 0;
-}
-
 static const struct host_clock *host_clock(void)
 {
 	return &world->clocks[self->process->host];
+}
+
+static uint64_t clock_offset(clockid_t clock)
+{
+	if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI)
+		return world->epoch + host_clock()->shift;
+	return 0;
 }
 
 uint64_t duration_to_host(uint64_t duration)

@@ -58,6 +58,12 @@ static long order_drift(const struct order *order)
 	return 0;
 }
 
+static long order_shift(const struct order *order)
+{
+	world->clocks[order->host].shift = order->value;
+	return 0;
+}
+
 /* Returns the ID of the thread that it has chosen, or 0. */
 static long order_starve(const struct order *order)
 {
@@ -90,6 +96,7 @@ long call_control(struct call *call)
 		{ "reset", order_reset },
 		{ "crash", order_crash },
 		{ "drift", order_drift },
+		{ "shift", order_shift },
 		{ "starve", order_starve },
 		{ "wake_latency", .setting = &world->tuning.wake_latency },
 		{ "network_latency", .setting = &world->tuning.network_latency },

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/select.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -30,7 +31,7 @@ static struct descriptor descriptor_classify(const struct stat *status)
 	case S_IFDIR:
 		if (world_has_device(status->st_dev))
 			return (struct descriptor){ DESCRIPTOR_FILE,
-						    world_inode(status->st_dev, status->st_ino, true) };
+						    .inode = world_inode(status->st_dev, status->st_ino, true) };
 		return (struct descriptor){ DESCRIPTOR_FOREIGN };
 	default:
 		return (struct descriptor){ DESCRIPTOR_PIPE };
@@ -96,18 +97,49 @@ long call_dup2(struct call *call)
 	return call_pass(call);
 }
 
+long call_eventfd(struct call *call)
+{
+	const long fd = call_pass(call);
+
+	if (fd >= 0 && fd < DESCRIPTORS_MAX)
+		descriptors[fd] = (struct descriptor){ DESCRIPTOR_PIPE, .is_counter = true };
+	return fd;
+}
+
+long call_ioctl(struct call *call)
+{
+	if (INTEGER(1) == FIONBIO)
+		world->flag_changes++;
+	return call_pass(call);
+}
+
+/* Returns NULL if the descriptor is not open. */
+static struct descriptor *descriptor_find(int fd)
+{
+	if (fd < 0 || fd >= DESCRIPTORS_MAX || descriptor_get(fd) != &descriptors[fd])
+		return NULL;
+	return &descriptors[fd];
+}
+
 bool descriptor_blocks(int fd)
 {
-	return !(KERNEL(fcntl, fd, F_GETFL) & O_NONBLOCK);
+	struct descriptor *descriptor = descriptor_find(fd);
+
+	if (!descriptor || descriptor->nonblocking == 1 + world->flag_changes)
+		return false;
+	if (!(KERNEL(fcntl, fd, F_GETFL) & O_NONBLOCK))
+		return true;
+	descriptor->nonblocking = 1 + world->flag_changes;
+	return false;
 }
 
 long descriptor_try(struct call *call)
 {
-	const long flags = KERNEL(fcntl, INTEGER(0), F_GETFL);
-	long result;
+	long flags, result;
 
-	if (flags & O_NONBLOCK)
+	if (!descriptor_blocks(INTEGER(0)))
 		return call_pass(call);
+	flags = KERNEL(fcntl, INTEGER(0), F_GETFL);
 	KERNEL(fcntl, INTEGER(0), F_SETFL, flags | O_NONBLOCK);
 	result = call_pass(call);
 	KERNEL(fcntl, INTEGER(0), F_SETFL, flags);
@@ -118,6 +150,8 @@ uint64_t descriptor_deadline(int fd, short events)
 {
 	struct timeval limit = { 0 };
 
+	if (descriptor_get(fd)->kind != DESCRIPTOR_SOCKET)
+		return NEVER;
 	KERNEL(getsockopt, fd, SOL_SOCKET, events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &limit,
 	       &(socklen_t){ sizeof(limit) });
 	if (!timerisset(&limit))
@@ -125,11 +159,24 @@ uint64_t descriptor_deadline(int fd, short events)
 	return deadline_after(&(struct timespec){ limit.tv_sec, limit.tv_usec * 1000 });
 }
 
+static enum wake_cause descriptors_wait(const struct pollfd *watched, size_t count, uint64_t deadline)
+{
+	for (size_t i = 0; i < count; i++) {
+		struct descriptor *descriptor = descriptor_find(watched[i].fd);
+
+		if (descriptor && !descriptor->watched) {
+			schedule_watch(watched[i].fd);
+			descriptor->watched = true;
+		}
+	}
+	return thread_wait_descriptors(watched, count, deadline);
+}
+
 long descriptor_wait(int fd, short events, uint64_t deadline)
 {
 	static const long results[] = { [WAKE_TIMEOUT] = -EAGAIN, [WAKE_EVENT] = 0, [WAKE_SIGNAL] = -ERESTARTSYS };
 
-	return results[thread_wait_descriptors(&(struct pollfd){ fd, events }, 1, deadline)];
+	return results[descriptors_wait(&(struct pollfd){ fd, events }, 1, deadline)];
 }
 
 static uint64_t deadline_after_ms(int duration)
@@ -142,14 +189,16 @@ static long events_await(struct call *attempt, const struct pollfd *watched, siz
 {
 	for (;;) {
 		const long result = call_pass(attempt);
+		enum wake_cause cause;
 
 		/* EINTR is the effect of a debugger. */
 		if (result == -EINTR)
 			continue;
 		if (result || world->now >= deadline)
 			return result;
-		if (thread_wait_descriptors(watched, count, deadline) == WAKE_SIGNAL)
-			return -EINTR;
+		cause = descriptors_wait(watched, count, deadline);
+		if (cause != WAKE_EVENT)
+			return cause == WAKE_SIGNAL ? -EINTR : 0;
 	}
 }
 

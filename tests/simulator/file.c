@@ -160,6 +160,8 @@ long call_flock(struct call *call)
 
 long call_fcntl(struct call *call)
 {
+	if (INTEGER(1) == F_SETFL)
+		world->flag_changes++;
 	if (INTEGER(1) == F_SETLKW)
 		return lock_await(&(struct call){ SYS_fcntl, { { VALUE(0) }, { F_SETLK }, { VALUE(2) } } });
 	if (INTEGER(1) == F_OFD_SETLKW)

@@ -98,6 +98,7 @@ void init_run(char **command)
 	self = thread_alloc(&world->processes[0]);
 	world->running = self;
 	network.fd = network_init();
+	schedule_watch(network.fd);
 	scenario_start(command);
 	while (!world->failed) {
 		if (world->ending.thread)

@@ -15,6 +15,7 @@
 #define CONGESTION_WINDOW (16 << 10) /* bytes that arrive while the acknowledgements are dropped */
 #define CONNECT_LIMIT (127 * SECOND) /* as in Linux, like the next */
 #define RETRANSMIT_MAX (120 * SECOND)
+#define OVERTAKEN_ONE_IN 8 /* segments, by those of other connections */
 
 struct segment {
 	STAILQ_ENTRY(segment) next;
@@ -33,8 +34,9 @@ struct side {
 	size_t flight_size, unacknowledged;
 	uint64_t held_since; /* 0 unless a partition holds the first segment */
 	bool readable, full, hung_up;
-	bool closed;   /* its last segment has been sent */
-	bool finished; /* and has arrived */
+	bool shut_down; /* the end of the file follows its data */
+	bool closed;    /* its last segment has been sent */
+	bool finished;  /* and has arrived */
 };
 
 struct connection {
@@ -61,14 +63,17 @@ static struct link *side_link(const struct side *side)
 	return &world->links[side->socket->host][side->far->socket->host];
 }
 
+/* In addition to the latency with which process 1 has woken up. */
 static uint64_t side_latency(const struct side *side)
 {
+	if (world_random_below(OVERTAKEN_ONE_IN))
+		return side_link(side)->delay;
 	return side_link(side)->delay + world_latency(world->tuning.network_latency);
 }
 
 static void side_watch(struct side *side, int operation)
 {
-	struct epoll_event event = { EPOLLET | EPOLLIN | (side->full ? EPOLLOUT : 0), { .ptr = side } };
+	struct epoll_event event = { EPOLLET | EPOLLIN | EPOLLRDHUP | (side->full ? EPOLLOUT : 0), { .ptr = side } };
 
 	if (epoll_ctl(events, operation, side->fd, &event))
 		world_fail("cannot watch a connection: %m");
@@ -102,14 +107,16 @@ static void side_read(struct side *side)
 	while (side->readable && !side->closed && side->flight_size < WINDOW) {
 		const ssize_t size = read(side->fd, buffer, sizeof(buffer));
 
-		if (size > 0)
+		if (size > 0) {
 			side_send(side, SEGMENT_DATA, buffer, (size_t)size);
-		else if (!size)
+			side->readable = size == sizeof(buffer) || side->shut_down;
+		} else if (!size) {
 			side_send(side, SEGMENT_FIN, "", 0);
-		else if (errno == EAGAIN)
+		} else if (errno == EAGAIN) {
 			side->readable = false;
-		else
+		} else {
 			side_send(side, SEGMENT_RESET, "", 0);
+		}
 	}
 }
 
@@ -235,8 +242,11 @@ static uint64_t connection_run(struct connection *connection)
 		connection->ended = true;
 		return NEVER;
 	}
+	side_read(client);
+	side_read(server);
 	side_deliver(connection, client);
 	side_deliver(connection, server);
+	/* The window may have opened. */
 	side_read(client);
 	side_read(server);
 	if (client->finished && server->finished)
@@ -281,7 +291,7 @@ static void connections_accept(void)
 
 static void events_collect(void)
 {
-	struct epoll_event ready[256];
+	static struct epoll_event ready[DESCRIPTORS_MAX];
 	const int count = epoll_wait(events, ready, COUNT(ready), 0);
 
 	for (int i = 0; i < count; i++) {
@@ -292,6 +302,7 @@ static void events_collect(void)
 			continue;
 		}
 		side->readable = true;
+		side->shut_down = ready[i].events & (EPOLLRDHUP | EPOLLHUP);
 		side->hung_up = ready[i].events & EPOLLHUP;
 		if (side->full && ready[i].events & (EPOLLOUT | EPOLLHUP)) {
 			side->full = false;

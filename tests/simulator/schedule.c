@@ -20,6 +20,9 @@ static uint64_t *thread_due(const struct thread *thread)
 
 static uint64_t thread_latency(const struct thread *thread)
 {
+	/* Process 1 takes the network's latency to wake up, so that one turn of it can relay many segments. */
+	if (thread == INIT_THREAD)
+		return world_latency(world->tuning.network_latency);
 	return world_latency(world->tuning.wake_latency) + world_random_below(thread->starvation);
 }
 
@@ -101,7 +104,7 @@ int thread_wake_futex(const struct process *process, uintptr_t futex, uint32_t b
 	return woken;
 }
 
-/* Returns the events of the descriptor for which the thread waits; they include POLLERR if it waits at all. */
+/* Returns the events of the descriptor for which the thread waits; they include errors if it waits at all. */
 static uint32_t thread_watches(const struct thread *thread, int fd)
 {
 	uint32_t events = 0;
@@ -110,7 +113,7 @@ static uint32_t thread_watches(const struct thread *thread, int fd)
 		return 0;
 	for (unsigned int i = 0; i < thread->watched_count; i++)
 		if (thread->watched[i].fd == fd)
-			events |= (uint16_t)thread->watched[i].events | POLLERR;
+			events |= (uint16_t)thread->watched[i].events | POLLERR | POLLHUP;
 	return events;
 }
 
@@ -130,27 +133,24 @@ static void wakeups_collect(void)
 			const uint64_t key = events[i].data.u64;
 
 			for (struct thread *each = world->threads; each < world->threads + world->thread_count; each++)
-				if (thread_watches(each, (int)key) && each->process->host == key >> 32)
+				if (thread_watches(each, (int)key) & events[i].events &&
+				    each->process->host == key >> 32)
 					thread_wake(each, WAKE_EVENT);
 		}
 	} while (count == COUNT(events));
 }
 
-static void wakeup_arm(const struct pollfd *watched)
+void schedule_watch(int fd)
 {
 	/* Processes that have inherited a descriptor share its entry, so the key names their host. */
-	struct epoll_event event = { .events = EPOLLONESHOT | (uint16_t)watched->events,
-				     .data.u64 = (uint64_t)self->process->host << 32 | (uint32_t)watched->fd };
-	long ret;
+	struct epoll_event event = { .events = EPOLLET | EPOLLIN | EPOLLOUT | EPOLLPRI | EPOLLRDHUP,
+				     .data.u64 = (uint64_t)self->process->host << 32 | (uint32_t)fd };
+	long ret = KERNEL(epoll_ctl, FD_WAKEUPS, EPOLL_CTL_ADD, fd, &event);
 
-	for (struct thread *each = world->threads; each < world->threads + world->thread_count; each++)
-		if (each->process == self->process)
-			event.events |= thread_watches(each, watched->fd);
-	ret = KERNEL(epoll_ctl, FD_WAKEUPS, EPOLL_CTL_MOD, watched->fd, &event);
-	if (ret == -ENOENT)
-		ret = KERNEL(epoll_ctl, FD_WAKEUPS, EPOLL_CTL_ADD, watched->fd, &event);
+	if (ret == -EEXIST)
+		ret = KERNEL(epoll_ctl, FD_WAKEUPS, EPOLL_CTL_MOD, fd, &event);
 	if (ret)
-		world_fail("cannot wait for descriptor %d: %s", watched->fd, strerrorname_np((int)-ret));
+		world_fail("cannot wait for descriptor %d: %s", fd, strerrorname_np((int)-ret));
 }
 
 static struct thread *schedule_pick(void)
@@ -200,7 +200,6 @@ enum wake_cause thread_wait_descriptors(const struct pollfd *watched, size_t cou
 		if (self->watched_count == WATCHED_MAX)
 			world_fail("unsupported: a wait for more than %d descriptors", WATCHED_MAX);
 		self->watched[self->watched_count++] = watched[i];
-		wakeup_arm(&watched[i]);
 	}
 	return thread_wait(THREAD_ON_DESCRIPTORS, deadline);
 }

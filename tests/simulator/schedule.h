@@ -16,6 +16,7 @@ void thread_park(void);
 /* Lets other threads run until the deadline, a thread_wake() or, unless state is THREAD_READY, a signal. */
 enum wake_cause thread_wait(enum thread_state state, uint64_t deadline);
 /* Returns WAKE_EVENT when one of the descriptors may be ready. */
+/* schedule_watch() must have been called once for each descriptor. */
 enum wake_cause thread_wait_descriptors(const struct pollfd *watched, size_t count, uint64_t deadline);
 /* Does nothing if the thread is not waiting. */
 void thread_wake(struct thread *thread, enum wake_cause cause);
@@ -26,5 +27,6 @@ int thread_wake_futex(const struct process *process, uintptr_t futex, uint32_t b
 
 /* Charges the caller for a call, and may preempt it. */
 void schedule_step(void);
+void schedule_watch(int fd);
 /* Hands the turn to process 1. The caller must then exit or park. */
 void schedule_leave(void);

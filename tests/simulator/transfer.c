@@ -48,6 +48,10 @@ static long transfer_try(const struct transfer *transfer, struct msghdr *message
 	const int fd = transfer->fd, flags = (transfer->flags | MSG_DONTWAIT) & ~MSG_WAITALL;
 	const bool reads = transfer->events == POLLIN;
 
+	if (descriptor->is_counter && reads)
+		return KERNEL(preadv2, fd, message->msg_iov, message->msg_iovlen, -1, 0, RWF_NOWAIT);
+	if (descriptor->is_counter)
+		return KERNEL(writev, fd, message->msg_iov, message->msg_iovlen);
 	if (descriptor->kind != DESCRIPTOR_SOCKET)
 		return descriptor_try(
 			&(struct call){ reads ? SYS_readv : SYS_writev,

@@ -66,6 +66,14 @@ static void debugger_await(void)
 		KERNEL(nanosleep, &(struct timespec){ .tv_nsec = 50 * MILLISECOND });
 }
 
+void trap_enter(struct call *call)
+{
+	if (world->now >= world->debug.at && self->process->host == world->debug.host)
+		if (!strcmp(self->process->name, "porcupined"))
+			debugger_await();
+	call_dispatch(call);
+}
+
 static void trap_handle(int signal, siginfo_t *info, void *pointer)
 {
 	ucontext_t *context = pointer;
@@ -79,10 +87,7 @@ static void trap_handle(int signal, siginfo_t *info, void *pointer)
 			       { registers[REG_R9] } },
 			     context };
 
-	if (world->now >= world->debug.at && self->process->host == world->debug.host)
-		if (!strcmp(self->process->name, "porcupined"))
-			debugger_await();
-	call_dispatch(&call);
+	trap_enter(&call);
 }
 
 static void crash_handle(int signal, siginfo_t *info, void *context)

@@ -115,6 +115,7 @@ struct link {
 struct host_clock {
 	uint64_t since;
 	int64_t drift;
+	uint64_t shift; /* of the calendar time; it wraps around if that is behind */
 };
 
 /* The scenario chooses these. */
@@ -129,6 +130,7 @@ struct world {
 	uint64_t random, hash, steps;
 	bool tracing, failed;
 	bool descriptors_changed; /* since the scheduler last looked for wake-ups */
+	uint64_t flag_changes;    /* of O_NONBLOCK, on any descriptor */
 	struct tuning tuning;
 	char library[1024];
 

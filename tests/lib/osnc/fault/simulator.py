@@ -18,6 +18,7 @@ ENVIRONMENT = {
 	"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "TZ": "UTC", "TMPDIR": "/run/osnc",
 	"PYTHONPATH": "tests/lib:tests/fault", "PYTHONHASHSEED": "0", "OSNC_SIMULATED": "1",
 	"GLIBC_TUNABLES": "glibc.pthread.rseq=0",  # or libc would know the real CPU
+	"OPENSSL_CONF": "/dev/null",  # the machine's file would choose the algorithms of each handshake
 	# These two halve the cost of starting a node.
 	"SSL_CERT_FILE": "/dev/null", "MALLOC_ARENA_MAX": "1",
 }

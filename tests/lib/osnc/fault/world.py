@@ -46,6 +46,10 @@ class Host:
 		"""Makes all clocks of the host faster by that share, or slower if it is negative. It must have no process."""
 		order("drift", self.number, value=round(share * 1e6))
 
+	def calendar_shift(self, seconds):
+		"""Puts the host's calendar time ahead of the true one. Waits that have begun keep their length."""
+		order("shift", self.number, value=seconds * 1e9)
+
 	def starve(self, seconds):
 		"""Delays each wake-up of one random thread by up to that long, and returns its ID; 0 ends that."""
 		return order("starve", self.number, value=seconds * 1e9)
@@ -73,10 +77,19 @@ class Network:
 		self.hosts[host.address] = host
 		return host
 
+	def link_update(self, pair):
+		order("drop", *(self.hosts.get(address, OUTSIDE).number for address in pair), pair in self.dropped)
+
 	def drop(self, pairs):
-		for source, destination in pairs:
-			self.dropped.append([self.hosts.get(address, OUTSIDE).number for address in (source, destination)])
-			order("drop", *self.dropped[-1], True)
+		for pair in pairs:
+			self.dropped.append(pair)
+			self.link_update(pair)
+
+	def restore(self, pairs):
+		"""Undoes one drop() of each pair."""
+		for pair in pairs:
+			self.dropped.remove(pair)
+			self.link_update(pair)
 
 	@contextlib.contextmanager
 	def delayed(self, seconds):
@@ -88,8 +101,7 @@ class Network:
 			source.delay(destination, 0)
 
 	def heal(self):
-		while self.dropped:
-			order("drop", *self.dropped.pop(), False)
+		self.restore(list(self.dropped))
 
 	def close(self):
 		pass
