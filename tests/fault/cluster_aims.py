@@ -1,45 +1,60 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Faults that need the simulator, or that are worth their cost only there: aimed crashes, and overlapping faults."""
+"""Faults that need the simulator, or that are worth their cost only there, one at a time."""
 import contextlib
-import itertools
-import math
 import os
-import time
 
-from cluster_changes import ChangingFaults
+from cluster_tangles import TangledFaults
 from osnc import Failure
+from osnc.fault import wire
+from osnc.wait import wait_for
 
 AIM_SECONDS = 3  # after which a crash that has not come is cancelled
 AIM_STEPS = 400  # the largest n of a crash at the n-th send or disk operation
+SILENCING = ("pause", "partition", "vanish", "stall")  # as availability_required() names them
+TIMED_SHARE = 0.3  # of the faults whose availability can be judged, which multiplies their cost
 
 
-class AimedFaults(ChangingFaults):
-	KINDS = (*ChangingFaults.KINDS, "crash", "starve", "reset", "distance", "disk_error", "tangle")
+class AimedFaults(TangledFaults):
+	KINDS = (*TangledFaults.KINDS, "crash", "starve", "reset", "distance", "disk_error", "tangle")
 	OPERATIONS = ("load", "boot", "catch_up", "move", "backup", "compact", "rotate")
-	TIMED = False  # whether clients measure availability, which costs most of a run's CPU time
 
 	def __init__(self, *arguments):
 		super().__init__(*arguments)
 		self.backups = []
 
 	def prepare(self, kind, remaining):
-		"""The faults that remain have no say, so that a shorter run is the beginning of a longer one."""
+		"""The cluster grows at once, whatever remains, so that a shorter run is the beginning of a longer one."""
+		self.count["recoveries"] += 1
 		self.dwell(1)
-		return super().prepare(kind, math.inf) if self.SIZE > 3 else ""
+		return super().prepare(kind, 0) if self.SIZE > 3 else ""
 
 	@contextlib.contextmanager
 	def availability_required(self, kind, victims=(), suspects=()):
-		with super().availability_required(kind, victims, suspects) if self.TIMED else contextlib.nullcontext():
+		if self.rng.random() < TIMED_SHARE:
+			judge = super().availability_required(kind, victims, suspects)
+		elif kind in SILENCING and victims[0] is not self.drained:
+			judge = self.unlock_required(victims[0])
+		else:
+			judge = contextlib.nullcontext()
+		with judge:
 			yield
+			for node in (*victims, *suspects):
+				self.clients_aim(node)
 			self.dwell(self.rng.choice((0.3, 1, 5)))
 
-	def revive(self, victim):
-		"""The victim's process has ended, or ends now; half of the time, so has its power."""
-		if self.rng.random() < 0.5:
-			self.power_restore([victim])
-		else:
-			victim.kill()
-			victim.start()
+	@contextlib.contextmanager
+	def unlock_required(self, victim):
+		"""A POP3 session on the victim must not keep its maildrop from the clients of the other nodes."""
+		account, other = self.rng.choice(self.probed), self.rng.choice(self.cluster.others(victim))
+
+		def login(node):
+			with contextlib.suppress(OSError, wire.Broken, wire.Refused):
+				return self.load.pop3_connect(node, account)
+			return None
+
+		with contextlib.closing(self.cluster.wait(f"a login of {account} on {victim}", lambda: login(victim))):
+			yield
+			wait_for(f"{other} to unlock {account}", lambda: login(other), interval=0.5).close()
 
 	def operation_load(self, victim):
 		"""The clients' own: deliveries, hand-overs, renames and moves of messages."""
@@ -79,74 +94,13 @@ class AimedFaults(ChangingFaults):
 
 	def crash(self, victim):
 		"""The victim dies at its n-th send or disk operation after an operation has begun."""
-		operation, is_send = self.rng.choice(self.OPERATIONS), self.rng.random() < 0.5
-		steps = round(AIM_STEPS ** self.rng.random())
-		print(f" [{operation}, {'send' if is_send else 'disk operation'} {steps}]", end="", flush=True)
+		operation = self.rng.choice(self.OPERATIONS)
+		print(f" [{operation}]", end="", flush=True)
 		getattr(self, f"operation_{operation}")(victim)
-		if is_send:
-			victim.namespace.crash_at_send(steps)
-		else:
-			self.disks[victim].order(kill_in=steps)
-		deadline = time.monotonic() + AIM_SECONDS
-		while victim.running() and time.monotonic() < deadline:
-			time.sleep(0.01)
-		victim.namespace.crash_at_send(0)
-		self.disks[victim].order(kill_in=0)
-		if victim.process.poll() != -9:
-			victim.check_alive()
+		self.crash_await(victim, AIM_SECONDS, AIM_STEPS)
 		self.count[f"aimed at {operation}"] += 1
 		self.dwell(self.rng.choice((0, 2)))
 		self.revive(victim)
-
-	@contextlib.contextmanager
-	def starved(self, victim):
-		seconds = self.rng.choice((0.005, 0.05, 0.5, 2))
-		print(f" [{victim} thread {victim.namespace.starve(seconds)} waits up to {seconds} s]", end="", flush=True)
-		yield
-		victim.namespace.starve(0)
-
-	@contextlib.contextmanager
-	def distant(self, victim):
-		"""Its packets, or those to it, are late by a different time for each peer."""
-		links = [(victim.namespace, other.namespace)[::self.rng.choice((1, -1))] for other in self.cluster.others(victim)]
-		for source, destination in links:
-			source.delay(destination, self.rng.choice((0.02, 0.2, 1, 3)))
-		yield
-		for source, destination in links:
-			source.delay(destination, 0)
-
-	@contextlib.contextmanager
-	def disconnected(self, victim):
-		for other in self.rng.sample(self.cluster.others(victim), self.rng.randint(1, 2)):
-			victim.namespace.connections_reset(other.namespace)
-		yield
-
-	@contextlib.contextmanager
-	def partitioned(self, victim):
-		"""Loses a random half of the directions between it and its peers."""
-		for source, destination in itertools.permutations(self.cluster.nodes, 2):
-			if victim in (source, destination) and self.rng.random() < 0.5:
-				self.cluster.drop([source], [destination])
-		yield
-		self.cluster.heal()
-
-	@contextlib.contextmanager
-	def dead(self, victim):
-		victim.kill()
-		yield
-		self.revive(victim)
-
-	@contextlib.contextmanager
-	def paused(self, victim):
-		victim.pause()
-		yield
-		victim.resume()
-
-	@contextlib.contextmanager
-	def slowed(self, victim):
-		self.disks[victim].slow(self.rng.choice((30, 300, 1500)))
-		yield
-		self.disks[victim].heal()
 
 	def starve(self, victim):
 		for _ in range(4):
@@ -163,31 +117,8 @@ class AimedFaults(ChangingFaults):
 				self.dwell(0.5)
 
 	def disk_error(self, victim):
-		order = self.rng.choice(("eio_syncs", "eio_writes"))
-		self.disks[victim].order(**{order: self.rng.choice((1, 3, 1000))})
-		self.dwell(3)
-		self.disks[victim].order(**{order: 0})
-		self.dwell(1)
-		self.revive(victim)
-
-	def tangle(self, victim):
-		"""Several faults begin and end in a random order. Each has a node of its own."""
-		kinds = self.starved, self.distant, self.disconnected, self.partitioned, self.dead, self.paused, self.slowed
-		active = {}
-		for _ in range(self.rng.randint(4, 12)):
-			if victim in active:
-				print(f" -{victim}", end="", flush=True)
-				active.pop(victim).close()
-			else:
-				kind = self.rng.choice(kinds)
-				print(f" +{victim} {kind.__name__}", end="", flush=True)
-				active[victim] = contextlib.ExitStack()
-				active[victim].enter_context(kind(victim))
-				self.count["faults within tangles"] += 1
-			self.dwell(self.rng.choice((0.05, 1.5)))
-			victim = self.rng.choice(self.cluster.nodes)
-		for fault in active.values():
-			fault.close()
+		with self.failing(victim):
+			self.dwell(4)
 
 	def rest_check(self):
 		super().rest_check()

@@ -36,6 +36,7 @@ class Faults:
 		self.cluster, self.disks, self.load, self.rng = cluster, disks, load, rng
 		self.probed = cluster.accounts_add(*(f"probe{number}" for number in range(4 * self.ACCOUNTS)))
 		self.count = collections.Counter()
+		self.faults_left = 0  # of the plan
 		self.account = load.accounts[0]
 		self.filler_size = self.JOURNAL_SIZE * 3 // 10  # of the messages that overfill a journal
 
@@ -49,10 +50,14 @@ class Faults:
 	def rest_check(self):
 		"""Checks the cluster after the clients have stopped."""
 
+	def fault_count(self):
+		self.count[f"faults on {len(self.cluster.nodes)} nodes"] += 1
+		self.faults_left -= 1
+
 	def inject(self, kind, victim):
 		self.account = self.rng.choice(self.load.accounts)
 		getattr(self, kind)(victim)
-		self.count[f"faults on {len(self.cluster.nodes)} nodes"] += 1
+		self.fault_count()
 		self.cluster.wait_healthy()
 		self.service_require(self.cluster.nodes)
 
@@ -71,6 +76,9 @@ class Faults:
 	def refusal_require(self, node):
 		if self.deliver(node):
 			raise Failure(f"{node} acknowledged a message without a majority")
+
+	def unavailability_require(self, node):
+		wait_for(f"{node} to fail /health", lambda: node.get("/health")[0] == 503, interval=0.2)
 
 	@contextlib.contextmanager
 	def availability_required(self, kind, victims=(), suspects=()):
@@ -131,6 +139,7 @@ class Faults:
 			self.service_require(others)
 		if incoming and outgoing:
 			self.refusal_require(victim)
+			self.unavailability_require(victim)
 		self.cluster.heal()
 
 	def partition(self, victim):

@@ -16,7 +16,6 @@ from osnc.topology import bucket
 from osnc.wait import wait_for
 
 MESSAGES = 16
-SIZES = (500, 3000, 20_000, 300_000)
 COPIES_MAX = 40
 
 
@@ -57,7 +56,7 @@ class Clerk(Imap):
 		return [row[:2] for row in rows]
 
 	def put(self, rng):
-		ident, message = self.load.message_build(rng, [self.account], rng.choice(SIZES))
+		ident, message = self.load.message_build(rng, [self.account], rng.choice(self.load.MOVED_SIZES))
 		with self.change("put", id=ident, outcome="unknown") as put:
 			reply = self.client.append(self.inbox(self.account), f"(\\Flagged tag-{ident})", rng.randrange(1 << 30), message)
 			put["outcome"] = "ok" if reply[0] == "OK" else "refused"
@@ -79,6 +78,8 @@ class Clerk(Imap):
 
 
 class MovingLoad(Load):
+	MOVED_SIZES = (500, 3000, 20_000, 300_000)
+
 	def __enter__(self):
 		node = self.nodes[0]
 		self.clerk, self.shelf = account_name("clerk", 0), account_name("shelf", 1)

@@ -2,8 +2,10 @@
 """Outbound mail in the simulator: a submitting client, the DNS and mail servers of another site, and the verdict."""
 import collections
 import contextlib
+import itertools
 import random
 import smtplib
+import threading
 import time
 
 from cluster_changes import ChangingFaults
@@ -17,48 +19,65 @@ from osnc.sink import Remote
 DOMAINS = ("one.example", "two.example")
 CLAIM_TIMEOUT = 20  # seconds
 DEFERRED_SHARE = 0.1  # of the remote server's replies to RCPT, and to the final dot
+# The sender is the process that has made the connection; alive are those of all nodes at the final dot.
+Dot = collections.namedtuple("Dot", ("time", "sender", "alive"))
 
 
 def violations_find(submissions, arrivals):
-	"""An arrival is (time, recipient, text). A message may arrive twice only after a node's claim on it has expired."""
+	"""An arrival is (Dot, recipient, text).
+
+	A message may arrive twice only after a node's claim on it has expired, or the process that sent it has ended.
+	"""
 	arrived = collections.defaultdict(list)
-	for at, recipient, text in arrivals:
-		arrived[recipient].append(at)
+	for dot, recipient, text in arrivals:
+		arrived[recipient].append(dot)
 		submission = submissions.get(recipient.partition("@")[0])
 		if not submission or submission["outcome"] == "refused" or recipient not in submission["recipients"]:
-			yield f"PHANTOM mail for {recipient} at {at:.3f}"
+			yield f"PHANTOM mail for {recipient} at {dot.time:.3f}"
 		elif not text.endswith(submission["message"]):
-			yield f"ALTERED mail for {recipient} at {at:.3f}"
+			yield f"ALTERED mail for {recipient} at {dot.time:.3f}"
 	for submission in submissions.values():
 		is_stored = submission["outcome"] == "ok" or any(arrived[each] for each in submission["recipients"])
 		for recipient in submission["recipients"]:
-			times = arrived[recipient]
-			if is_stored and not times:
+			dots = arrived[recipient]
+			if is_stored and not dots:
 				yield f"LOST mail for {recipient}, submitted at {submission['begin']:.3f}"
-			if len(times) > 1 and times[1] < submission["begin"] + CLAIM_TIMEOUT:
-				yield f"DOUBLED mail for {recipient} at {times[0]:.3f} and {times[1]:.3f}"
+			for first, second in itertools.pairwise(dots):
+				if second.time < submission["begin"] + CLAIM_TIMEOUT and first.sender in second.alive:
+					yield f"DOUBLED mail for {recipient} at {first.time:.3f} and {second.time:.3f}"
+
+
+class Site(Remote):
+	"""The mail server of the other site. It defers some mail, and has a Dot for each of its messages."""
+
+	def __init__(self, nodes, rng):
+		self.nodes, self.rng = nodes, rng
+		self.dots, self.session = [], threading.local()
+		super().__init__(world.OUTSIDE.address, 25, {"RCPT": self.reply_choose, "END": self.dot_reply})
+
+	def talk(self, client):
+		self.session.sender = next(node.process for node in self.nodes if node.host == client.getpeername()[0])
+		super().talk(client)
+
+	def reply_choose(self, line):
+		return "451 4.3.0 later" if self.rng.random() < DEFERRED_SHARE else "250 2.0.0 OK"
+
+	def dot_reply(self, line):
+		self.dots.append(Dot(time.monotonic(), self.session.sender, [node.process for node in self.nodes if node.process]))
+		return self.reply_choose(line)
 
 
 class Outbound:
 	def __init__(self, cluster, load):
 		self.cluster, self.load = cluster, load
-		self.rng = random.Random(f"{load.seed} outbound")
 		self.sender, = cluster.accounts_add("outbound")
 		self.submissions = {}  # by id
-		self.end_times = []  # of each of remote.messages
 		zone = {domain: [("MX", 10, f"mx.{domain}")] for domain in DOMAINS}
 		zone.update({f"mx.{domain}": [("A", world.OUTSIDE.address)] for domain in DOMAINS})
 		with world.OUTSIDE.entered():
 			self.names = Names(zone, world.OUTSIDE.address, 53)
-			self.remote = Remote(world.OUTSIDE.address, 25, {"RCPT": self.reply, "END": self.end_reply})
+			self.remote = Site(cluster.nodes, random.Random(f"{load.seed} outbound"))
 		load.spawn(load.client_repeat, self.submit, random.Random(f"{load.seed} submissions"))
-
-	def reply(self, line):
-		return "451 4.3.0 later" if self.rng.random() < DEFERRED_SHARE else "250 2.0.0 OK"
-
-	def end_reply(self, line):
-		self.end_times.append(time.monotonic())
-		return self.reply(line)
 
 	def submit(self, rng, node):
 		ident = f"out{len(self.submissions)}"
@@ -84,8 +103,8 @@ class Outbound:
 	def check(self):
 		"""Call it after the load has stopped. Returns the number of acknowledged submissions."""
 		self.cluster.wait("an empty outbound queue", self.queue_is_empty)
-		arrivals = [(at, recipient, text)
-			    for at, (_, recipients, text, reply) in zip(self.end_times, self.remote.messages, strict=True)
+		arrivals = [(dot, recipient, text)
+			    for dot, (_, recipients, text, reply) in zip(self.remote.dots, self.remote.messages, strict=True)
 			    if reply.startswith("250") for recipient in recipients]
 		if violations := list(violations_find(self.submissions, arrivals)):
 			raise Failure("\n".join((f"{len(violations)} violations in outbound mail:", *violations[:10])))

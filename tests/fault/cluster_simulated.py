@@ -23,13 +23,13 @@ TUNING = {
 	"wake_latency": (2e-6, 20e-6, 200e-6),
 	"network_latency": (30e-6, 300e-6, 3e-3),
 	"sync_latency": (50e-6, 1e-3, 8e-3),
-	"preempt_one_in": (10, 100, 1000),
-	"socket_buffer": (4 << 10, 100 << 10, 100 << 10),
+	"preempt_one_in": (10, 100, 100, 1000, 1000, 1000),
+	"socket_buffer": (4 << 10, 16 << 10, 100 << 10, 100 << 10, 100 << 10, 100 << 10),
 }
 SETTINGS = {
 	"cluster.timeout": ("2s", "2s", "10s"),
 	"cluster.replace_after": ("4s", "4s", "30s"),
-	"cluster.shards_per_node": (1, 2, 4),
+	"cluster.shards_per_node": (1, 1, 2, 2, 4),
 	"cluster.spread": (1, 4, 4),
 	"cluster.copy_rate": ("2M", "64M"),
 	"store.segment_size": ("1M", "2M"),
@@ -39,13 +39,14 @@ SETTINGS = {
 NEW_SETTINGS = {"store.scrub_period": (None, "60s")}  # that the previous release would refuse
 # The most by which a host's clocks are fast or slow. Leases allow for rates that differ by less than 10%.
 DRIFTS = (0, 100e-6, 0.04)
-SIZES = (3, 3, 4, 5, 5)
+SIZES = (3, 3, 4, 5, 5, 5, 5, 6)
 JOURNAL_SIZES = (1 << 20, 1 << 20, 1 << 20, 4 << 20)  # a fault that overfills the journal costs CPU time in proportion
-PAUSES = (0.3, 1, 1, 2)
+PAUSES = (0.5, 1, 2, 2, 4)
 SIZE_WEIGHTS = ((1, 0, 0), (1, 0, 0), (97, 3, 0), (96, 3, 1))
+LARGEST_MOVED = (500, 500, 500, 300_000)  # bytes, which each survey reads
 CLIENTS = {"mail": (), "renames": (RenamingFaults,), "moves": (MovingFaults,), "outbound": (OutboundFaults,)}
-TIMED_SHARE = 0.1  # of the seeds
-AIMED = ("crash", "crash", "tangle", "dns", "firewall")  # every seed has those that its clients allow
+# Every seed has those that its clients allow.
+AIMED = ("crash", "tangle", "tangle", "tangle", "tangle", "dns", "firewall")
 KINDS_OTHER = 5  # a few kinds, each repeated, reach states that an even mix does not
 
 
@@ -57,15 +58,18 @@ def faults_class_build(rng, nodes):
 	if not UpgradingFaults.PROGRAM:
 		chosen.update({name: rng.choice(values) for name, values in NEW_SETTINGS.items()})
 	members = {"SIZE": nodes or size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
-		   "JOURNAL_SIZE": rng.choice(JOURNAL_SIZES), "TIMED": rng.random() < TIMED_SHARE}
-	weights = {"SIZE_WEIGHTS": rng.choice(SIZE_WEIGHTS)}
+		   "JOURNAL_SIZE": rng.choice(JOURNAL_SIZES)}
+	weights = {"SIZE_WEIGHTS": rng.choice(SIZE_WEIGHTS), "MOVED_SIZES": (500, 3000, 20_000, rng.choice(LARGEST_MOVED))}
 	# The verdict on outbound mail counts on the length of a claim, which nodes compare with their calendars.
 	drift = 0 if clients == "outbound" else rng.choice(DRIFTS)
+	strands = [kind for kind in AimedFaults.STRANDS if kind != "skewed" or clients != "outbound"]
 	description = {"clients": clients, **members, **weights, **chosen, "drift": drift}
 	load = bases[0].LOAD
 	members["LOAD"] = type("SeededLoad", (load,), {**weights, "HANDOVER_WAIT": load.HANDOVER_WAIT / (1 + drift)})
+	members["STRANDS"] = strands
 	members["SETTINGS"] = {**bases[0].SETTINGS, **chosen}
 	kinds = dict.fromkeys(kind for base in bases for kind in base.KINDS)
+	del kinds["storm"]  # a tangle does its work
 	members["KINDS"] = [kind for kind in kinds if kind != "loss" or members["SIZE"] > 3]
 	return type("SeededFaults", bases, members), description
 

@@ -3,8 +3,8 @@
 
 usage: TEST [SEED [FAULTS [KIND...]]]
 
-A long plan gets a new cluster for each round. The seed fixes the order of the faults, and with
-OSNC_CLOCK=virtual also their timing.
+A long plan gets a new cluster for each round. The seed fixes the order of the faults, and in virtual
+time also their timing.
 """
 import collections
 import contextlib
@@ -35,11 +35,15 @@ def leader_find(faults, kind):
 
 
 def faults_run(faults, plan):
-	for number, (kind, hits_leader) in enumerate(plan):
+	"""A kind may cause several faults. The plan then loses as many of its last entries."""
+	faults.faults_left = len(plan)
+	for kind, hits_leader in plan:
+		if not faults.faults_left:
+			break
 		begin = time.monotonic()
 		print(f"{time.strftime('%T', time.gmtime())} ({begin:.3f})", end="", flush=True)
 		try:
-			print(faults.prepare(kind, len(plan) - number), end="", flush=True)
+			print(faults.prepare(kind, faults.faults_left), end="", flush=True)
 			leader = leader_find(faults, kind)
 			victim = leader if hits_leader else faults.rng.choice(faults.cluster.others(leader))
 			print(f" {kind} {victim}, leader {leader}", end="", flush=True)
@@ -99,9 +103,9 @@ def plan_run(directory, seed, faults_class, long_total, short_kinds):
 	return f"{total} faults; " + ", ".join(f"{name}: {number}" for name, number in sorted(count.items()))
 
 
-def run(name, faults_class, long_total, short_kinds):
+def run(name, faults_class, long_total, short_kinds, plain_clock="virtual"):
 	"""Exits with the test's status. The plain run has each of short_kinds once."""
-	simulator.test_divert("real")  # under this load virtual time costs more CPU time
+	simulator.test_divert(plain_clock)
 	if not world.SIMULATED:
 		if not network.namespaces_available():
 			print("needs root for network and mount namespaces")

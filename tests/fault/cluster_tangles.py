@@ -1,0 +1,194 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Short faults that overlap, in the simulator. They cost a fraction of a fault that waits for its recovery."""
+import contextlib
+import itertools
+import random
+import time
+
+from cluster_changes import ChangingFaults
+from cluster_faults import HOUR
+from cluster_load import Pop3
+
+AIM_SECONDS, AIM_STEPS = 0.5, 60  # see crash_await()
+TANGLE_FAULTS = 4, 30
+WIDTHS = (1, 2, 2, 3)  # the most faults that are active at once
+GAPS = (0.3, 0.6, 1, 2)  # the most seconds between the beginnings of two faults
+LONG_GAP, LONG_SHARE = 8, 0.04  # after which links are closed and nodes replaced
+END_SHARE = 0.25  # of the active faults, which end early before the next one begins
+NOTICE_SHARE = 0.2  # of the isolations, which last until the node has noticed
+LOSS_SHARE = 0.15  # of the tangles, which begin with the loss of a node's disk
+
+
+class TangledFaults(ChangingFaults):
+	"""Each name in STRANDS is a context manager, within which one node has a fault."""
+
+	STRANDS = ("dead", "crashed", "crashed", "replaying", "paused", "isolated", "partitioned", "partitioned", "distant",
+		   "disconnected", "starved", "slowed", "failing", "skewed")
+
+	def clients_aim(self, node):
+		"""Sessions begin at the moment at which the node's state changes; the load's own rarely do."""
+		account = self.rng.choice(self.load.accounts)
+		self.load.spawn(self.load.mailbox_read, Pop3, node, account)
+		self.load.spawn(self.load.deliver, random.Random(self.rng.random()), node, [account, self.load.archive])
+
+	def revive(self, victim):
+		"""The victim's process has ended, or ends now; half of the time, so has its power."""
+		if self.rng.random() < 0.5:
+			self.power_restore([victim])
+		else:
+			victim.kill()
+			victim.start()
+		self.clients_aim(victim)
+
+	def crash_await(self, victim, seconds, most):
+		"""The victim dies at its n-th send or disk operation, unless that takes longer than the seconds."""
+		is_send, steps = self.rng.random() < 0.5, round(most ** self.rng.random())
+		print(f" [{'send' if is_send else 'disk operation'} {steps}]", end="", flush=True)
+		if is_send:
+			victim.namespace.crash_at_send(steps)
+		else:
+			self.disks[victim].order(kill_in=steps)
+		deadline = time.monotonic() + seconds
+		while victim.running() and time.monotonic() < deadline:
+			time.sleep(0.02)
+		victim.namespace.crash_at_send(0)
+		self.disks[victim].order(kill_in=0)
+		if victim.process.poll() != -9:
+			victim.check_alive()
+
+	@contextlib.contextmanager
+	def dead(self, victim):
+		victim.kill()
+		yield
+		self.revive(victim)
+
+	@contextlib.contextmanager
+	def crashed(self, victim):
+		self.clients_aim(victim)
+		self.crash_await(victim, AIM_SECONDS, AIM_STEPS)
+		with self.dead(victim):
+			yield
+
+	@contextlib.contextmanager
+	def replaying(self, victim):
+		"""It returns from a power cut with a slow disk, or its replay of the journal would take no time."""
+		victim.kill()
+		self.disks[victim].cut(self.rng)
+		self.disks[victim].slow(30, 10)
+		victim.start()
+		self.clients_aim(victim)
+		yield
+		self.disks[victim].heal()
+
+	@contextlib.contextmanager
+	def paused(self, victim):
+		victim.pause()
+		yield
+		self.clients_aim(victim)
+		victim.resume()
+
+	@contextlib.contextmanager
+	def links_dropped(self, links):
+		pairs = [(source.host, destination.host) for source, destination in links]
+		self.cluster.network.drop(pairs)
+		yield
+		self.cluster.network.restore(pairs)
+
+	def links_list(self, victim):
+		return [link for link in itertools.permutations(self.cluster.nodes, 2) if victim in link]
+
+	@contextlib.contextmanager
+	def isolated(self, victim):
+		self.clients_aim(victim)
+		self.dwell(self.rng.choice((0.002, 0.02, 0.2)))
+		with self.links_dropped(self.links_list(victim)):
+			self.clients_aim(victim)
+			if self.rng.random() < NOTICE_SHARE:
+				self.unavailability_require(victim)
+			yield
+
+	def partitioned(self, victim):
+		"""Loses some of the directions between it and its peers."""
+		links = self.links_list(victim)
+		return self.links_dropped(self.rng.sample(links, self.rng.randrange(1, len(links))))
+
+	@contextlib.contextmanager
+	def distant(self, victim):
+		"""Its packets, or those to it, are late by a different time for each peer."""
+		links = [(victim.namespace, other.namespace)[::self.rng.choice((1, -1))] for other in self.cluster.others(victim)]
+		for source, destination in links:
+			source.delay(destination, self.rng.choice((0.02, 0.2, 1, 3)))
+		yield
+		for source, destination in links:
+			source.delay(destination, 0)
+
+	@contextlib.contextmanager
+	def disconnected(self, victim):
+		for other in self.rng.sample(self.cluster.others(victim), self.rng.randint(1, 2)):
+			victim.namespace.connections_reset(other.namespace)
+		yield
+
+	@contextlib.contextmanager
+	def starved(self, victim):
+		seconds = self.rng.choice((0.005, 0.05, 0.5, 2))
+		print(f" [{victim} thread {victim.namespace.starve(seconds)} waits up to {seconds} s]", end="", flush=True)
+		yield
+		victim.namespace.starve(0)
+
+	@contextlib.contextmanager
+	def slowed(self, victim):
+		self.disks[victim].slow(self.rng.choice((30, 300, 1500, 60_000)))
+		yield
+		self.disks[victim].heal()
+
+	@contextlib.contextmanager
+	def failing(self, victim):
+		"""Syncs or writes fail with EIO. The node stays out of service until it restarts."""
+		order = self.rng.choice(("eio_syncs", "eio_writes"))
+		self.disks[victim].order(**{order: self.rng.choice((1, 3, 1000))})
+		yield
+		self.disks[victim].order(**{order: 0})
+		self.revive(victim)
+
+	@contextlib.contextmanager
+	def skewed(self, victim):
+		victim.namespace.calendar_shift(self.rng.choice((HOUR, -HOUR, 5, -5)))
+		self.clients_aim(victim)
+		yield
+		victim.namespace.calendar_shift(0)
+
+	@contextlib.contextmanager
+	def lost(self, victim):
+		victim.wipe()
+		yield
+		self.wipe(victim)
+
+	def strand_begin(self, kind, victim):
+		print(f" +{victim} {kind}", end="", flush=True)
+		strand = contextlib.ExitStack()
+		strand.enter_context(getattr(self, kind)(victim))
+		return strand
+
+	def tangle(self, victim):
+		"""Faults begin and end in a random order. Each has a node of its own, and counts as a fault of the run."""
+		width, gap = self.rng.choice(WIDTHS), self.rng.choice(GAPS)
+		total = min(self.rng.randint(*TANGLE_FAULTS), self.faults_left)
+		nodes, active, loss = list(self.cluster.nodes), {}, contextlib.ExitStack()
+		nodes += [self.drained] * 2 if self.drained else []  # all of its replicas are moving
+		if self.rng.random() < LOSS_SHARE:
+			loss = self.strand_begin("lost", victim)
+			nodes = [node for node in nodes if node is not victim]
+		else:
+			active[victim] = self.strand_begin(self.rng.choice(self.STRANDS), victim)
+		for _ in range(total - 1):
+			self.dwell(LONG_GAP if self.rng.random() < LONG_SHARE else gap)
+			victim = self.rng.choice(nodes)
+			for node in list(active):
+				if node is victim or len(active) == width or self.rng.random() < END_SHARE:
+					print(f" -{node}", end="", flush=True)
+					active.pop(node).close()
+			active[victim] = self.strand_begin(self.rng.choice(self.STRANDS), victim)
+			self.fault_count()
+		self.dwell(gap)
+		for strand in (*active.values(), loss):
+			strand.close()
