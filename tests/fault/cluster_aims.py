@@ -23,7 +23,7 @@ class AimedFaults(TangledFaults):
 		self.backups = []
 
 	def prepare(self, kind, remaining):
-		"""The cluster grows at once, whatever remains, so that a shorter run is the beginning of a longer one."""
+		"""The faults that remain have no say, so that a shorter run is the beginning of a longer one."""
 		self.count["recoveries"] += 1
 		self.dwell(1)
 		return super().prepare(kind, 0) if self.SIZE > 3 else ""
@@ -52,20 +52,26 @@ class AimedFaults(TangledFaults):
 				return self.load.pop3_connect(node, account)
 			return None
 
+		def is_locked():
+			if session := login(other):
+				session.close()
+			return not session
+
 		with contextlib.closing(self.cluster.wait(f"a login of {account} on {victim}", lambda: login(victim))):
+			self.cluster.wait(f"{other} to refuse a second login of {account}", is_locked)
 			yield
-			wait_for(f"{other} to unlock {account}", lambda: login(other), interval=0.5).close()
+			wait_for(f"{other} to unlock {account}", lambda: not is_locked(), interval=0.5)
 
 	def operation_load(self, victim):
 		"""The clients' own: deliveries, hand-overs, renames and moves of messages."""
 
 	def operation_boot(self, victim):
-		victim.kill()
+		self.halt(victim)
 		victim.launch()
 
 	def operation_catch_up(self, victim):
 		other = self.rng.choice(self.cluster.others(victim))
-		other.kill()
+		self.halt(other)
 		self.dwell(2)
 		other.start()
 

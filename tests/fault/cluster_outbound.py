@@ -19,14 +19,14 @@ from osnc.sink import Remote
 DOMAINS = ("one.example", "two.example")
 CLAIM_TIMEOUT = 20  # seconds
 DEFERRED_SHARE = 0.1  # of the remote server's replies to RCPT, and to the final dot
-# The sender is the process that has made the connection; alive are those of all nodes at the final dot.
-Dot = collections.namedtuple("Dot", ("time", "sender", "alive"))
+# The sender is the (name, incarnation) of the node that has connected; current are those of all nodes at the final dot.
+Dot = collections.namedtuple("Dot", ("time", "sender", "current"))
 
 
 def violations_find(submissions, arrivals):
 	"""An arrival is (Dot, recipient, text).
 
-	A message may arrive twice only after a node's claim on it has expired, or the process that sent it has ended.
+	A message may arrive twice only after a node's claim on it has expired, or that node has restarted or been wiped.
 	"""
 	arrived = collections.defaultdict(list)
 	for dot, recipient, text in arrivals:
@@ -43,7 +43,7 @@ def violations_find(submissions, arrivals):
 			if is_stored and not dots:
 				yield f"LOST mail for {recipient}, submitted at {submission['begin']:.3f}"
 			for first, second in itertools.pairwise(dots):
-				if second.time < submission["begin"] + CLAIM_TIMEOUT and first.sender in second.alive:
+				if second.time < submission["begin"] + CLAIM_TIMEOUT and first.sender in second.current:
 					yield f"DOUBLED mail for {recipient} at {first.time:.3f} and {second.time:.3f}"
 
 
@@ -56,14 +56,16 @@ class Site(Remote):
 		super().__init__(world.OUTSIDE.address, 25, {"RCPT": self.reply_choose, "END": self.dot_reply})
 
 	def talk(self, client):
-		self.session.sender = next(node.process for node in self.nodes if node.host == client.getpeername()[0])
+		node = next(node for node in self.nodes if node.host == client.getpeername()[0])
+		self.session.sender = node.name, node.incarnation
 		super().talk(client)
 
 	def reply_choose(self, line):
 		return "451 4.3.0 later" if self.rng.random() < DEFERRED_SHARE else "250 2.0.0 OK"
 
 	def dot_reply(self, line):
-		self.dots.append(Dot(time.monotonic(), self.session.sender, [node.process for node in self.nodes if node.process]))
+		current = [(node.name, node.incarnation) for node in self.nodes]
+		self.dots.append(Dot(time.monotonic(), self.session.sender, current))
 		return self.reply_choose(line)
 
 
@@ -77,7 +79,9 @@ class Outbound:
 		with world.OUTSIDE.entered():
 			self.names = Names(zone, world.OUTSIDE.address, 53)
 			self.remote = Site(cluster.nodes, random.Random(f"{load.seed} outbound"))
-		load.spawn(load.client_repeat, self.submit, random.Random(f"{load.seed} submissions"))
+		rng = random.Random(f"{load.seed} submissions")
+		cluster.wait("a first submission", lambda: self.submit(rng, cluster.nodes[0]) or self.acknowledged_count())
+		load.spawn(load.client_repeat, self.submit, rng)
 
 	def submit(self, rng, node):
 		ident = f"out{len(self.submissions)}"
@@ -100,15 +104,17 @@ class Outbound:
 		listings = [node.ask("queue.list") for node in self.cluster.nodes]
 		return not any(listing["total"] or listing.get("unreadable_queues") for listing in listings)
 
+	def acknowledged_count(self):
+		return sum(submission["outcome"] == "ok" for submission in self.submissions.values())
+
 	def check(self):
-		"""Call it after the load has stopped. Returns the number of acknowledged submissions."""
+		"""Call it after the load has stopped."""
 		self.cluster.wait("an empty outbound queue", self.queue_is_empty)
 		arrivals = [(dot, recipient, text)
 			    for dot, (_, recipients, text, reply) in zip(self.remote.dots, self.remote.messages, strict=True)
 			    if reply.startswith("250") for recipient in recipients]
 		if violations := list(violations_find(self.submissions, arrivals)):
 			raise Failure("\n".join((f"{len(violations)} violations in outbound mail:", *violations[:10])))
-		return sum(submission["outcome"] == "ok" for submission in self.submissions.values())
 
 
 class OutboundFaults(ChangingFaults):
@@ -132,5 +138,6 @@ class OutboundFaults(ChangingFaults):
 		self.cluster.heal()
 
 	def rest_check(self):
-		self.count["outbound"] += self.outbound.check()
+		self.outbound.check()
+		self.count["outbound"] += self.outbound.acknowledged_count()
 		super().rest_check()

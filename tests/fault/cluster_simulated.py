@@ -15,7 +15,7 @@ from cluster_moves import MovingFaults
 from cluster_outbound import OutboundFaults
 from cluster_renames import RenamingFaults
 from cluster_upgrades import UpgradingFaults
-from osnc import Failure
+from osnc import Failure, require
 from osnc.fault import world
 
 # Each seed takes one value of each row.
@@ -39,6 +39,9 @@ SETTINGS = {
 NEW_SETTINGS = {"store.scrub_period": (None, "60s")}  # that the previous release would refuse
 # The most by which a host's clocks are fast or slow. Leases allow for rates that differ by less than 10%.
 DRIFTS = (0, 100e-6, 0.04)
+# The verdict on outbound mail counts on the length of a claim, which nodes compare with their calendars. So those
+# clients have neither these faults nor drift.
+CALENDAR_KINDS = ("clock", "skewed")
 SIZES = (3, 3, 4, 5, 5, 5, 5, 6)
 JOURNAL_SIZES = (1 << 20, 1 << 20, 1 << 20, 4 << 20)  # a fault that overfills the journal costs CPU time in proportion
 PAUSES = (0.5, 1, 2, 2, 4)
@@ -50,37 +53,48 @@ AIMED = ("crash", "tangle", "tangle", "tangle", "tangle", "dns", "firewall")
 KINDS_OTHER = 5  # a few kinds, each repeated, reach states that an even mix does not
 
 
-def faults_class_build(rng, nodes):
-	"""Returns the class, and the choices that it has."""
-	size, clients = rng.choice(SIZES), rng.choice(("mail", *CLIENTS))
-	bases = (*CLIENTS[clients], UpgradingFaults if UpgradingFaults.PROGRAM else DamagingFaults, AimedFaults)
+def bases_list(clients):
+	return *CLIENTS[clients], UpgradingFaults if UpgradingFaults.PROGRAM else DamagingFaults, AimedFaults
+
+
+def kinds_list(size, clients):
+	excluded = CALENDAR_KINDS * (clients == "outbound") + ("loss",) * (size == 3)
+	return list(dict.fromkeys(kind for base in bases_list(clients) for kind in base.KINDS if kind not in excluded))
+
+
+def faults_class_build(rng, nodes, kinds):
+	"""Returns a class that has the kinds, and the choices that it has."""
+	shapes = [(nodes or size, clients) for size in SIZES for clients in ("mail", *CLIENTS)]
+	known = sorted({kind for shape in shapes for kind in kinds_list(*shape)})
+	if unknown := [kind for kind in kinds if kind not in known]:
+		raise Failure(f"{unknown[0]} is not a kind of fault of this search, which has {', '.join(known)}")
+	shapes = [shape for shape in shapes if set(kinds) <= set(kinds_list(*shape))]
+	require(shapes, f"no clients allow all of {', '.join(kinds)}")
+	size, clients = rng.choice(shapes)
+	bases = bases_list(clients)
 	chosen = {name: rng.choice(values) for name, values in SETTINGS.items()}
 	if not UpgradingFaults.PROGRAM:
 		chosen.update({name: rng.choice(values) for name, values in NEW_SETTINGS.items()})
-	members = {"SIZE": nodes or size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
+	members = {"SIZE": size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
 		   "JOURNAL_SIZE": rng.choice(JOURNAL_SIZES)}
 	weights = {"SIZE_WEIGHTS": rng.choice(SIZE_WEIGHTS), "MOVED_SIZES": (500, 3000, 20_000, rng.choice(LARGEST_MOVED))}
-	# The verdict on outbound mail counts on the length of a claim, which nodes compare with their calendars.
 	drift = 0 if clients == "outbound" else rng.choice(DRIFTS)
-	strands = [kind for kind in AimedFaults.STRANDS if kind != "skewed" or clients != "outbound"]
+	strands = [kind for kind in AimedFaults.STRANDS if kind not in CALENDAR_KINDS or clients != "outbound"]
 	description = {"clients": clients, **members, **weights, **chosen, "drift": drift}
 	load = bases[0].LOAD
 	members["LOAD"] = type("SeededLoad", (load,), {**weights, "HANDOVER_WAIT": load.HANDOVER_WAIT / (1 + drift)})
 	members["STRANDS"] = strands
 	members["SETTINGS"] = {**bases[0].SETTINGS, **chosen}
-	kinds = dict.fromkeys(kind for base in bases for kind in base.KINDS)
-	del kinds["storm"]  # a tangle does its work
-	members["KINDS"] = [kind for kind in kinds if kind != "loss" or members["SIZE"] > 3]
+	members["KINDS"] = kinds_list(size, clients)
 	return type("SeededFaults", bases, members), description
 
 
 def run(seed, nodes, total, kinds):
 	rng = random.Random(f"{seed} scenario")
 	tuning = {name: rng.choice(values) for name, values in TUNING.items()}
-	faults_class, description = faults_class_build(rng, nodes)
-	if unknown := [kind for kind in kinds if kind not in faults_class.KINDS]:
-		raise Failure(f"{unknown[0]} is not a kind of fault of this seed, which has {', '.join(faults_class.KINDS)}")
-	chosen = [*(kind for kind in AIMED if kind in faults_class.KINDS), *rng.sample(faults_class.KINDS, KINDS_OTHER)]
+	faults_class, description = faults_class_build(rng, nodes, kinds)
+	others = [kind for kind in faults_class.KINDS if kind != "storm"]  # a tangle does its work
+	chosen = [*(kind for kind in AIMED if kind in faults_class.KINDS), *rng.sample(others, KINDS_OTHER)]
 	print(", ".join(f"{name.lower()} {value}" for name, value in {**description, **tuning}.items()))
 	for number in range(1, faults_class.SIZE + 1):
 		world.Host(number).drift(rng.uniform(-1, 1) * description["drift"])

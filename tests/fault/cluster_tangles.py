@@ -3,14 +3,19 @@
 import contextlib
 import itertools
 import random
+import signal
 import time
 
 from cluster_changes import ChangingFaults
 from cluster_faults import HOUR
 from cluster_load import Pop3
+from osnc import require
+from osnc.fault import disk
 
 AIM_SECONDS, AIM_STEPS = 0.5, 60  # see crash_await()
+MISSES_MAX = 20  # of a kind of aim without any hit, which shows that it is broken
 TANGLE_FAULTS = 4, 30
+GROWING_FAULTS = 3  # in a tangle, while nodes have yet to join
 WIDTHS = (1, 2, 2, 3)  # the most faults that are active at once
 GAPS = (0.3, 0.6, 1, 2)  # the most seconds between the beginnings of two faults
 LONG_GAP, LONG_SHARE = 8, 0.04  # after which links are closed and nodes replaced
@@ -31,14 +36,27 @@ class TangledFaults(ChangingFaults):
 		self.load.spawn(self.load.mailbox_read, Pop3, node, account)
 		self.load.spawn(self.load.deliver, random.Random(self.rng.random()), node, [account, self.load.archive])
 
+	def halt(self, victim):
+		"""Kills the victim, unless an aimed crash has. Any other end of its process is a failure."""
+		if victim.process and victim.process.poll() != -signal.SIGKILL:
+			victim.check_alive()
+		victim.kill()
+
 	def revive(self, victim):
 		"""The victim's process has ended, or ends now; half of the time, so has its power."""
+		self.halt(victim)
 		if self.rng.random() < 0.5:
 			self.power_restore([victim])
 		else:
-			victim.kill()
 			victim.start()
 		self.clients_aim(victim)
+
+	def hit_await(self, name, seconds, has_hit):
+		deadline = time.monotonic() + seconds
+		while not has_hit() and time.monotonic() < deadline:
+			time.sleep(0.02)
+		self.count[name if has_hit() else f"missed {name}"] += 1
+		require(self.count[name] or self.count[f"missed {name}"] < MISSES_MAX, f"{name} never happen")
 
 	def crash_await(self, victim, seconds, most):
 		"""The victim dies at its n-th send or disk operation, unless that takes longer than the seconds."""
@@ -48,17 +66,14 @@ class TangledFaults(ChangingFaults):
 			victim.namespace.crash_at_send(steps)
 		else:
 			self.disks[victim].order(kill_in=steps)
-		deadline = time.monotonic() + seconds
-		while victim.running() and time.monotonic() < deadline:
-			time.sleep(0.02)
+		self.hit_await("crashes at a send" if is_send else "crashes at a disk operation", seconds,
+			       lambda: not victim.running())
 		victim.namespace.crash_at_send(0)
 		self.disks[victim].order(kill_in=0)
-		if victim.process.poll() != -9:
-			victim.check_alive()
 
 	@contextlib.contextmanager
 	def dead(self, victim):
-		victim.kill()
+		self.halt(victim)
 		yield
 		self.revive(victim)
 
@@ -72,7 +87,7 @@ class TangledFaults(ChangingFaults):
 	@contextlib.contextmanager
 	def replaying(self, victim):
 		"""It returns from a power cut with a slow disk, or its replay of the journal would take no time."""
-		victim.kill()
+		self.halt(victim)
 		self.disks[victim].cut(self.rng)
 		self.disks[victim].slow(30, 10)
 		victim.start()
@@ -110,6 +125,7 @@ class TangledFaults(ChangingFaults):
 	def partitioned(self, victim):
 		"""Loses some of the directions between it and its peers."""
 		links = self.links_list(victim)
+		self.clients_aim(victim)
 		return self.links_dropped(self.rng.sample(links, self.rng.randrange(1, len(links))))
 
 	@contextlib.contextmanager
@@ -118,6 +134,7 @@ class TangledFaults(ChangingFaults):
 		links = [(victim.namespace, other.namespace)[::self.rng.choice((1, -1))] for other in self.cluster.others(victim)]
 		for source, destination in links:
 			source.delay(destination, self.rng.choice((0.02, 0.2, 1, 3)))
+		self.clients_aim(victim)
 		yield
 		for source, destination in links:
 			source.delay(destination, 0)
@@ -138,16 +155,22 @@ class TangledFaults(ChangingFaults):
 	@contextlib.contextmanager
 	def slowed(self, victim):
 		self.disks[victim].slow(self.rng.choice((30, 300, 1500, 60_000)))
+		self.clients_aim(victim)
+		time.sleep(0.3)
 		yield
 		self.disks[victim].heal()
 
 	@contextlib.contextmanager
 	def failing(self, victim):
 		"""Syncs or writes fail with EIO. The node stays out of service until it restarts."""
-		order = self.rng.choice(("eio_syncs", "eio_writes"))
+		order, shadow = self.rng.choice(("eio_syncs", "eio_writes")), self.disks[victim].shadow
+		earlier = disk.counts(shadow)["eios"]
 		self.disks[victim].order(**{order: self.rng.choice((1, 3, 1000))})
+		self.clients_aim(victim)
+		self.hit_await("disk errors", AIM_SECONDS, lambda: disk.counts(shadow)["eios"] > earlier)
 		yield
 		self.disks[victim].order(**{order: 0})
+		self.dwell(self.rng.choice((0, 1)))
 		self.revive(victim)
 
 	@contextlib.contextmanager
@@ -159,6 +182,7 @@ class TangledFaults(ChangingFaults):
 
 	@contextlib.contextmanager
 	def lost(self, victim):
+		self.halt(victim)
 		victim.wipe()
 		yield
 		self.wipe(victim)
@@ -173,6 +197,8 @@ class TangledFaults(ChangingFaults):
 		"""Faults begin and end in a random order. Each has a node of its own, and counts as a fault of the run."""
 		width, gap = self.rng.choice(WIDTHS), self.rng.choice(GAPS)
 		total = min(self.rng.randint(*TANGLE_FAULTS), self.faults_left)
+		if len(self.cluster.nodes) < self.SIZE:
+			total = min(total, GROWING_FAULTS)
 		nodes, active, loss = list(self.cluster.nodes), {}, contextlib.ExitStack()
 		nodes += [self.drained] * 2 if self.drained else []  # all of its replicas are moving
 		if self.rng.random() < LOSS_SHARE:

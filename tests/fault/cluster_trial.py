@@ -41,7 +41,8 @@ def faults_run(faults, plan):
 		if not faults.faults_left:
 			break
 		begin = time.monotonic()
-		print(f"{time.strftime('%T', time.gmtime())} ({begin:.3f})", end="", flush=True)
+		number = len(plan) - faults.faults_left + 1
+		print(f"{time.strftime('%T', time.gmtime())} ({begin:.3f}) #{number}", end="", flush=True)
 		try:
 			print(faults.prepare(kind, faults.faults_left), end="", flush=True)
 			leader = leader_find(faults, kind)
@@ -105,12 +106,14 @@ def plan_run(directory, seed, faults_class, long_total, short_kinds):
 
 def run(name, faults_class, long_total, short_kinds, plain_clock="virtual"):
 	"""Exits with the test's status. The plain run has each of short_kinds once."""
-	simulator.test_divert(plain_clock)
+	simulator.test_divert(plain_clock, next(filter(str.isdecimal, sys.argv[1:2]), None))
 	if not world.SIMULATED:
 		if not network.namespaces_available():
 			print("needs root for network and mount namespaces")
 			sys.exit(77)
 		network.mounts_unshare()
 	signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
+	# The simulator itself saves TMPDIR after a failure.
+	place = {"keeps": False} if world.SIMULATED else {"where": trial.memory()}
 	sys.exit(trial.run(name, lambda directory, seed: plan_run(directory, seed, faults_class, long_total, short_kinds),
-			   (os.path.join(BIN, "porcupined"), SHIM), trial.memory()))
+			   (os.path.join(BIN, "porcupined"), SHIM), **place))

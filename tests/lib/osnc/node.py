@@ -148,12 +148,14 @@ class Daemon(Endpoint):
 		self.program, self.arguments = os.path.join(BIN, "porcupined"), []
 		self.wrapper, self.environment = [], {}
 		self.process = None
+		self.incarnation = 0  # grows with each launch and wipe
 
 	def command(self):
 		return [*self.wrapper, self.program, "--config", self.config, *self.arguments]
 
 	def launch(self, **options):
 		"""Starts the process without waiting for it. The options are for subprocess.Popen."""
+		self.incarnation += 1
 		environment = {**os.environ, **self.environment}
 		# Parsing the bundle is half of a start, which only a benchmark must pay. Each root is also in /etc/ssl/certs.
 		if "OSNC_RUNNER" in environment and environment.get("SSL_CERT_FILE", SYSTEM_ROOTS) == SYSTEM_ROOTS:
@@ -286,5 +288,6 @@ class Node(Daemon):
 
 	def wipe(self):
 		self.kill()
+		self.incarnation += 1
 		for entry in os.scandir(self.store):
 			(shutil.rmtree if entry.is_dir() else os.unlink)(entry.path)

@@ -52,6 +52,7 @@ children_cpu_read() {
 job_execute() {
 	local name=$1 limit=${job_limit[$1]} log=$LOGS/$1.log status=0 begin seconds left session scratch cpu
 	eval "set -- ${job_command[$name]}"
+	[[ $name != *#* ]] || set -- env "OSNC_ROUND=${name##*#}" "$@"
 	if ((has_namespaces)) && [[ ! -v job_is_online[$name] ]]; then
 		# shellcheck disable=SC2016 # for the other shell
 		set -- unshare --net sh -c 'ip link set lo up && exec "$@"' sh "$@"

@@ -64,7 +64,7 @@ def simulate(directory, seed, arguments, shown=False, trace=False, debug=(0, 0),
 	return Run(directory, not done.returncode, digest, int(nanoseconds) / 1e9, int(steps))
 
 
-def test_divert(plain_clock):
+def test_divert(plain_clock, seed=None):
 	"""Runs the calling test in virtual time and exits with its status; or returns, and the test runs in real time.
 
 	OSNC_CLOCK chooses. Without it, real time serves the long run, other builds, and a machine without the simulator.
@@ -75,7 +75,8 @@ def test_divert(plain_clock):
 		sys.exit(f"OSNC_CLOCK={clock}: expected real or virtual")
 	if world.SIMULATED or clock == "real":
 		return
-	seed = int(os.environ.get("OSNC_SEED") or 1)
+	# The rounds of tests/run --repeat would otherwise all be the same run.
+	seed = int(seed or os.environ.get("OSNC_SEED") or 1) + int(os.environ.get("OSNC_ROUND", "1")) - 1
 	inherited = {name: os.environ[name] for name in INHERITED if name in os.environ}
 	directory = os.path.join(BUILD, "runs", f"{os.path.basename(sys.argv[0])}-{inherited.get('OSNC_TOPOLOGY', seed)}")
 	shutil.rmtree(directory, ignore_errors=True)
@@ -87,4 +88,6 @@ def test_divert(plain_clock):
 		print(f"running in real time: {reason}", flush=True)
 		return
 	print(f"OSNC_SEED={seed}: {run.seconds:.1f} virtual seconds; hash {run.hash}; merged log: {directory}/log")
+	if not run.passed:
+		print(f"the run's files: {directory}/files")
 	sys.exit(not run.passed)

@@ -35,7 +35,7 @@ def keep(folder, name, seed):
 	return place
 
 
-def run(name, trial, programs, where=None):
+def run(name, trial, programs, where=None, keeps=True):
 	"""trial(folder, seed) returns the summary or raises Failure. The seed is the first argument, OSNC_SEED, or random."""
 	seed = sys.argv[1] if len(sys.argv) > 1 else os.environ.get("OSNC_SEED") or str(random.SystemRandom().randrange(1 << 32))
 	absent = next((path for path in programs if not os.path.exists(path)), None)
@@ -48,7 +48,9 @@ def run(name, trial, programs, where=None):
 	try:
 		summary = trial(folder, seed)
 	except Failure as failure:
-		print(f"FAIL {name}: seed {seed}: {failure}\nall of it is kept in {keep(folder, name, seed)}")
+		print(f"FAIL {name}: seed {seed}: {failure}", flush=True)
+		if keeps:
+			print(f"all of it is kept in {keep(folder, name, seed)}")
 		return 1
 	shutil.rmtree(folder)
 	print(f"{name}: {summary}, {time.monotonic() - began:.0f} s")
