@@ -6,6 +6,7 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/store/store.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
 static const char *target_get(const json_t *targets, size_t i)
@@ -66,7 +67,8 @@ int alias_targets_insert(json_t *targets, const char *target)
 int alias_targets_store(struct mail *mail, const char *alias, const char *stored, const json_t *targets,
 			bool skips_lease)
 {
-	KEEL_AUTO_FREE const char **list = (const char **)calloc(json_array_size(targets) + 1, sizeof(*list));
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	const char **list = (const char **)keel_arena_zeroed(&arena, json_array_size(targets) + 1, sizeof(*list));
 	struct mail_edit edit = admin_edit(targets ? MAIL_EDIT_ALIAS : MAIL_EDIT_ALIAS_REMOVE, alias);
 	struct mail_submit submit = {
 		.command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1, .skips_lease = skips_lease

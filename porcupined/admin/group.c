@@ -118,7 +118,7 @@ static int members_add(struct group *group, const json_t *members)
 	for (size_t i = 0; i < json_array_size(group->targets); i++)
 		json_object_set_new(present, json_string_value(json_array_get(group->targets, i)), json_true());
 	for (size_t i = 0; i < json_array_size(members); i++) {
-		char target[STORE_ADDRESS_MAX];
+		char target[STORE_ADDRESS_MAX] = "";
 		int ret = party_parse(group, json_array_get(members, i), target);
 
 		if (ret)

@@ -12,6 +12,7 @@
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/used_name.h"
 #include "porcupined/store/directory_id.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define AHEAD_MAX_SECONDS 5 /* a value that is further ahead of the clock has been imported */
@@ -66,8 +67,9 @@ static struct store_property_edit mark_edit(struct mark *mark, const struct stor
 static int marks_store(struct mail *mail, const struct store_account *site, const struct store_account *accounts,
 		       size_t n)
 {
-	KEEL_AUTO_FREE struct store_property_edit *edits = calloc(2 * n, sizeof(*edits));
-	KEEL_AUTO_FREE struct mark *marks = calloc(2 * n, sizeof(*marks));
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	struct store_property_edit *edits = keel_arena_zeroed(&arena, 2 * n, sizeof(*edits));
+	struct mark *marks = keel_arena_zeroed(&arena, 2 * n, sizeof(*marks));
 	struct mail_submit update = { .command = MAIL_UPDATE, .account = site, .properties = edits };
 
 	if (!edits || !marks)

@@ -252,11 +252,14 @@ static int alias_begin(const struct admin *admin, const json_t *row, json_t *tar
 	return 0;
 }
 
-static bool alias_is_same(const json_t *row, const json_t *targets)
+static bool alias_is_same(const json_t *row, const json_t *targets, bool is_back)
 {
+	const bool was_redirect = !strcmp(reference_member(row, "kind"), "redirect");
 	const json_t *others = json_object_get(row, "others");
 	bool has_witness = !json_array_size(others);
 
+	if (!is_back && alias_targets_override(targets) != was_redirect)
+		return false;
 	for (size_t i = 0; i < json_array_size(others); i++)
 		has_witness |= alias_targets_find(targets, json_string_value(json_array_get(others, i)) ?: "") <
 			       json_array_size(targets);
@@ -278,10 +281,7 @@ int reference_alias_return(const struct admin *admin, const json_t *row, const c
 		return 0;
 	if (ret == -ENOENT && has_ended)
 		ret = alias_begin(admin, row, targets);
-	else if (!ret && (has_ended || !alias_is_same(row, targets)))
-		ret = -ENOENT;
-	else if (!ret && !is_back &&
-		 alias_targets_override(targets) != !strcmp(reference_member(row, "kind"), "redirect"))
+	else if (!ret && (has_ended || !alias_is_same(row, targets, is_back)))
 		ret = -ENOENT;
 	if (ret)
 		return ret;

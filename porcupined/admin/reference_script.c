@@ -54,7 +54,7 @@ static int redirect_rewrite(struct references *references, const struct store_ac
 		ret = reference_note(references, &reference, "script", NULL, holder, NULL);
 	if (ret)
 		return ret;
-	if (reference.fate < REFERENCE_MOVED)
+	if (!redirect.string_end || reference.fate < REFERENCE_MOVED)
 		return keel_buffer_append(out, at, (size_t)(redirect.end - at));
 	/* An address that needs quoting could end the string. */
 	if (reference.fate == REFERENCE_ENDED || strpbrk(reference.moved, "\"\\ $"))

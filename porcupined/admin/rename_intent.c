@@ -6,6 +6,7 @@
 
 #include "porcupined/admin/rename_state.h"
 #include "porcupined/mail/queue/queue.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define KEY_SIZE (sizeof(RENAME_INTENT_KEY) + ACCOUNT_REF_SIZE)
@@ -120,8 +121,9 @@ int rename_intent_remove(struct rename_job *job)
 int rename_intents_claim(struct rename_job *jobs, size_t n)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer values = { 0 };
-	KEEL_AUTO_FREE struct store_property_edit *edits = calloc(n + 1, sizeof(*edits));
-	KEEL_AUTO_FREE char *keys = calloc(n, KEY_SIZE);
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	struct store_property_edit *edits = keel_arena_zeroed(&arena, n + 1, sizeof(*edits));
+	char *keys = keel_arena_zeroed(&arena, n, KEY_SIZE);
 	uint8_t runner[sizeof(jobs->runner)];
 
 	if (!edits || !keys)

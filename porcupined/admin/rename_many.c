@@ -13,6 +13,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/store/directory_id.h"
 #include "porcupined/store/store.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/thread.h"
 
@@ -195,11 +196,12 @@ static int bulk_run(struct bulk *bulk, struct rename_job *jobs, const struct sto
 
 int admin_rename_many(const struct admin *admin, const struct rename_request *requests, size_t n)
 {
-	KEEL_AUTO_FREE struct rename_job *jobs = calloc(n, sizeof(*jobs));
-	KEEL_AUTO_FREE struct store_account *accounts = calloc(n, sizeof(*accounts));
-	KEEL_AUTO_FREE struct item *items = calloc(n, sizeof(*items));
-	KEEL_AUTO_FREE struct mail_edit *edits = calloc(n, sizeof(*edits));
-	KEEL_AUTO_FREE size_t *starts = calloc(n + 1, sizeof(*starts));
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	struct rename_job *jobs = keel_arena_zeroed(&arena, n, sizeof(*jobs));
+	struct store_account *accounts = keel_arena_zeroed(&arena, n, sizeof(*accounts));
+	struct item *items = keel_arena_zeroed(&arena, n, sizeof(*items));
+	struct mail_edit *edits = keel_arena_zeroed(&arena, n, sizeof(*edits));
+	size_t *starts = keel_arena_zeroed(&arena, n + 1, sizeof(*starts));
 	struct bulk bulk = { admin->mail, items, n, edits, starts };
 	struct store_account site;
 	int ret;

@@ -10,6 +10,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/filter/dkim/ring.h"
 #include "porcupined/mail/queue/queue.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
@@ -93,7 +94,8 @@ static int domain_restore(const char *name, const char *const *targets, void *ar
 static int alias_add(struct restore *restore, const char *name, const char *const *saved)
 {
 	struct mail_edit edit = admin_edit(MAIL_EDIT_ALIAS, name);
-	KEEL_AUTO_FREE const char **list = NULL;
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	const char **list;
 	json_auto_t *targets = json_array();
 	int ret;
 
@@ -103,7 +105,7 @@ static int alias_add(struct restore *restore, const char *name, const char *cons
 	ret = restore_targets_adapt(restore, name, targets);
 	if (ret)
 		return ret > 0 ? 0 : ret;
-	list = (const char **)calloc(json_array_size(targets) + 1, sizeof(*list));
+	list = (const char **)keel_arena_zeroed(&arena, json_array_size(targets) + 1, sizeof(*list));
 	if (!list)
 		return -ENOMEM;
 	for (size_t i = 0; i < json_array_size(targets); i++)

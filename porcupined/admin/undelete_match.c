@@ -8,6 +8,7 @@
 
 #include "porcupined/admin/restore.h"
 #include "porcupined/admin/undelete.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
 enum digest_state { DIGEST_UNREAD, DIGEST_READ, DIGEST_UNREADABLE };
@@ -140,7 +141,8 @@ static int entries_match(struct mail *mail, struct undelete_plan *plan, const st
 {
 	struct undelete_entry *entries = UNDELETE_ROWS(plan->entries, struct undelete_entry);
 	const size_t n_entries = UNDELETE_COUNT(plan->entries, struct undelete_entry);
-	KEEL_AUTO_FREE struct store_id *bodies = calloc(n_entries + 1, sizeof(*bodies));
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	struct store_id *bodies = keel_arena_zeroed(&arena, n_entries + 1, sizeof(*bodies));
 	const size_t n = candidates_fill(plan, owner, kept);
 	int ret = bodies ? 0 : -ENOMEM;
 

@@ -11,6 +11,7 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/share/share.h"
 #include "porcupined/provision/sync.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -175,7 +176,8 @@ static size_t renames_gather(const struct plan_change *changes, size_t n, size_t
 /* Nothing stands in the way of the plain renames, so they go first. One by one, they also complete a failed batch. */
 static int renames_apply(struct sync *sync, const struct plan_change *changes, size_t n)
 {
-	KEEL_AUTO_FREE struct rename_request *requests = calloc(BATCH_RENAMES, sizeof(*requests));
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	struct rename_request *requests = keel_arena_zeroed(&arena, BATCH_RENAMES, sizeof(*requests));
 	int ret = requests ? 0 : -ENOMEM;
 
 	for (size_t next = 0; !ret && next < n;) {

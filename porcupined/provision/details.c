@@ -6,6 +6,7 @@
 #include "porcupined/admin/person.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/provision/sync.h"
+#include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NAME_MAX_BYTES 512
@@ -47,7 +48,8 @@ static int names_compare(const struct plan *plan, const struct directory_listing
 
 int sync_names_store(const struct sync *sync, const struct plan *plan, const struct directory_listing *listing)
 {
-	KEEL_AUTO_FREE struct store_property_edit *edits = calloc(BATCH_NAMES, sizeof(*edits));
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	struct store_property_edit *edits = keel_arena_zeroed(&arena, BATCH_NAMES, sizeof(*edits));
 	struct mail_submit update = { .command = MAIL_UPDATE, .account = &sync->lease.queue, .properties = edits };
 	json_auto_t *stored = json_object(), *names = json_object();
 	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
