@@ -14,7 +14,7 @@ from osnc.wait import LIMIT
 
 BALANCER = "127.0.0.9"
 with open(os.path.join(TOP, "porcupined/daemon/daemon.mk"), encoding="ascii") as rules:
-	SHIPPED = {name: int(value) if value.isdigit() else value
+	SHIPPED = {name: json.loads(value) if re.fullmatch(r"\d+|true|false", value) else value
 		   for name, value in re.findall(r"(limits\.\w+)=(\w+)(?=[ )])", rules.read())}
 
 
