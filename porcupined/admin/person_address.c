@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
+#include <string.h>
 
 #include "porcupined/admin/person.h"
 #include "porcupined/admin/verb.h"
@@ -14,6 +15,7 @@
 #include "porcupined/store/directory_id.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
+#include "porcupined/auth/app_password.h"
 
 #define AHEAD_MAX_SECONDS 5 /* a value that is further ahead of the clock has been imported */
 #define POLL_US 50000
@@ -82,6 +84,73 @@ static int marks_store(struct mail *mail, const struct store_account *site, cons
 	return admin_submit(mail, &update);
 }
 
+struct digests {
+	const struct store_account *account;
+	struct keel_buffer marks; /* struct mark */
+};
+
+static int digest_collect(const struct store_property *property, void *arg)
+{
+	const size_t prefix = strlen(APP_PASSWORD_FORMER_KEY);
+	struct digests *digests = arg;
+	struct app_password password;
+	struct mark mark;
+
+	if (!strncmp(property->key, APP_PASSWORD_FORMER_KEY, prefix))
+		mark_edit(&mark, digests->account, property->key + prefix);
+	else if (app_password_parse(property->value, property->len, &password))
+		mark_edit(&mark, digests->account, password.digest);
+	else
+		return 0;
+	return keel_buffer_append(&digests->marks, &mark, sizeof(mark));
+}
+
+/* A device that keeps trying an application password at the address must not lock its next owner out of a directory. */
+static int digests_store(struct mail *mail, const struct store_account *site, const struct store_account *accounts,
+			 size_t n)
+{
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	struct digests digests = { .account = NULL };
+	struct store_property_edit *edits = NULL;
+	const struct mark *marks;
+	size_t count;
+	int ret = 0;
+
+	for (size_t i = 0; i < n && !ret; i++) {
+		struct mail_list list = { .call.synced = n > 1,
+					  .kind = MAIL_LIST_PROPERTIES,
+					  .account = &accounts[i],
+					  .key = APP_PASSWORD_FAMILY,
+					  .each_property = digest_collect,
+					  .arg = &digests };
+
+		digests.account = &accounts[i];
+		ret = admin_list(mail, &list);
+		if (ret == -ENOENT)
+			ret = 0;
+	}
+	marks = (const void *)digests.marks.data;
+	count = digests.marks.len / sizeof(*marks);
+	if (!ret && count) {
+		edits = keel_arena_zeroed(&arena, count, sizeof(*edits));
+		ret = edits ? 0 : -ENOMEM;
+	}
+	for (size_t i = 0; !ret && i < count; i++)
+		edits[i].property =
+			(struct store_property){ marks[i].key, &marks[i].value, sizeof(marks[i].value),
+						 .expires = (uint64_t)time(NULL) + APP_PASSWORD_FORMER_SECONDS };
+	for (size_t at = 0; !ret && at < count; at += MARKS_MAX) {
+		struct mail_submit update = { .command = MAIL_UPDATE,
+					      .account = site,
+					      .properties = edits + at,
+					      .n_properties = count - at < MARKS_MAX ? count - at : MARKS_MAX };
+
+		ret = admin_submit(mail, &update);
+	}
+	keel_buffer_free(&digests.marks);
+	return ret;
+}
+
 int addresses_release(struct mail *mail, const struct store_account *accounts, size_t n)
 {
 	struct store_account site;
@@ -89,6 +158,8 @@ int addresses_release(struct mail *mail, const struct store_account *accounts, s
 
 	for (size_t at = 0; !ret && at < n; at += MARKS_MAX)
 		ret = marks_store(mail, &site, accounts + at, n - at < MARKS_MAX ? n - at : MARKS_MAX);
+	if (!ret)
+		ret = digests_store(mail, &site, accounts, n);
 	/* A node of release 0.1.0 has no properties. */
 	if (ret && ret != -EOPNOTSUPP)
 		return ret;

@@ -31,7 +31,7 @@ struct used_name_request {
 	struct mail_list list;
 };
 
-/* name is a canonical address, or the password hash that stands for an entry. */
+/* name is a canonical address, the password hash that stands for an entry, or an application password's digest. */
 const char *used_name_key(const char *name, char out[USED_NAME_KEY_SIZE]);
 /* As a call of the mail interface, for which the caller sets only 'call'. */
 enum mail_outcome used_name_find(struct mail *mail, const char *name, struct used_name_request *request);

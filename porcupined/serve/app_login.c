@@ -11,6 +11,8 @@
 #include "porcupined/net/loop.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
+#include "porcupined/mail/used_name.h"
+#include "porcupined/store/directory_id.h"
 
 #define RECORD_TIMEOUT_MS 2000 /* a login succeeds also if its use cannot be recorded */
 
@@ -25,6 +27,7 @@ struct app_login {
 	struct store_property_edit edit;
 	struct mail_list list;
 	struct mail_submit submit;
+	struct used_name_request used;
 };
 
 static void app_login_finish(struct app_login *login, int error)
@@ -94,6 +97,31 @@ static int app_login_compare(const struct store_property *property, void *arg)
 	return 0;
 }
 
+static int mark_result(const struct app_login *login)
+{
+	if (login->used.call.error)
+		return login->used.call.error;
+	return used_name_time(&login->used.mark) ? -EKEYREVOKED : -ENOENT;
+}
+
+static void mark_found(struct mail_call *call)
+{
+	struct app_login *login = KEEL_CONTAINER_OF(call, struct app_login, used.call);
+
+	app_login_finish(login, mark_result(login));
+}
+
+/* The password may be that of a former owner of the address, and must then not reach the directory. */
+static int mark_find(struct app_login *login)
+{
+	if (!directory_account_id(&login->account))
+		return -ENOENT;
+	login->used.call = (struct mail_call){ .box = login->loop->box, .done = mark_found };
+	if (used_name_find(login->loop->node->mail, login->password.digest, &login->used) == MAIL_PENDING)
+		return -EINPROGRESS;
+	return mark_result(login);
+}
+
 static int app_login_continue(struct app_login *login)
 {
 	const uint64_t now = (uint64_t)time(NULL);
@@ -101,7 +129,7 @@ static int app_login_continue(struct app_login *login)
 	if (login->list.call.error)
 		return login->list.call.error;
 	if (!*login->key)
-		return login->is_former ? -EKEYREVOKED : -ENOENT;
+		return login->is_former ? -EKEYREVOKED : mark_find(login);
 	if (!login->request.records_use || !app_password_use_is_due(&login->password, now))
 		return 0;
 	return use_record(login, now);

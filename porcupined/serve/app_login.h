@@ -12,7 +12,10 @@ struct app_login_request {
 	const struct store_account *account;
 	const char *digest;
 	bool records_use;
-	/* error is 0, -ENOENT if the account has no such password, -EKEYREVOKED if it has had it, or another -errno if that is not known. */
+	/*
+	 * error is 0, -ENOENT if the account has no such password, -EKEYREVOKED if it or an account that gave up an
+	 * address has had it, or another -errno if that is not known.
+	 */
 	void (*done)(void *arg, int error);
 	void *arg;
 };
