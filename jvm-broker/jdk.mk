@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-JDK := $(patsubst %,jvm-broker/jdk/%.c,checks hooks image manager patch redirect sources)
+JDK := $(patsubst %,jvm-broker/jdk/%.c,checks desktop hooks image manager patch redirect sources wrap)
 $(eval $(call library,jdk,$(JDK)))
 
 # The gate's sources, as pairs of NUL-terminated name and content. The JDK that is being secured compiles them.

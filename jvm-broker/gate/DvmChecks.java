@@ -54,7 +54,7 @@ public final class DvmChecks {
 	/** The manager to ask about a method that the JDK calls for itself at will, or null. */
 	static SecurityManager direct() {
 		SecurityManager manager = manager();
-		return manager == null || DvmCaller.find() == null ? null : manager;
+		return manager == null || !DvmCaller.isApplication() ? null : manager;
 	}
 
 	/** One walk without method names settles most checks. Inside a decision, it could lead to that decision again. */
@@ -124,8 +124,14 @@ public final class DvmChecks {
 		SecurityManager manager = manager();
 		if (manager == null || name == null || name.isEmpty() || passes(manager, new PropertyPermission(name, "read")))
 			return;
-		if (DvmCaller.find() != null)
+		if (DvmCaller.isApplication())
 			manager.checkPropertyAccess(name);
+	}
+
+	/** The JDK reads the property that names an XML factory, and its error shows the value. */
+	public static void checkFactoryId(String standard, String id) {
+		if (DvmManager.checking != null && !standard.equals(id))
+			checkProperty(id);
 	}
 
 	public static void checkSecurity(String target, Object suffix) {

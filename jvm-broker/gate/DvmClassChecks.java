@@ -2,6 +2,9 @@
 package jdk.internal.misc;
 
 import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodHandles.Lookup;
+import java.lang.reflect.Member;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ReflectPermission;
 import java.net.URL;
@@ -31,11 +34,6 @@ public final class DvmClassChecks {
 		SecurityManager manager = DvmChecks.direct();
 		if (manager != null)
 			manager.checkCreateClassLoader();
-	}
-
-	public static void classPathCreated(Object classPath) {
-		if (DvmManager.keepsContexts)
-			DvmAccess.current().keepIn(classPath);
 	}
 
 	/**
@@ -117,6 +115,45 @@ public final class DvmClassChecks {
 		if (caller == DvmCaller.UNKNOWN || DvmClasses.loader(caller) != DvmClasses.loader((Class<?>) type))
 			manager.checkPermission(DvmChecks.constant("java.lang.RuntimePermission accessDeclaredMembers"));
 		checkPackage(manager, caller, (Class<?>) type);
+	}
+
+	public static void moduleNamed(Module module) {
+		SecurityManager manager = module == null ? null : DvmChecks.manager();
+		Class<?> caller = manager == null ? null : DvmCaller.find();
+		if (caller != null && caller.getModule() != module)
+			manager.checkPermission(DvmChecks.constant(GET_LOADER));
+	}
+
+	public static void handlerRevealed(Object handler) {
+		publicMembers(handler.getClass());
+	}
+
+	public static void lookupRevealed(Lookup lookup) {
+		if (lookup != MethodHandles.publicLookup())
+			DvmChecks.check("java.lang.RuntimePermission dynalink.getLookup");
+	}
+
+	public static void lookingInto(Object lookup, Class<?> type) {
+		if (DvmManager.checking == null || type == null || !DvmPackages.ACCESS.restricts(type.getPackageName()))
+			return;
+		boolean isOwn = ((Lookup) lookup).hasFullPrivilegeAccess() && owns(((Lookup) lookup).lookupClass(), DvmClasses.loader(type));
+		SecurityManager manager = isOwn ? null : DvmChecks.direct();
+		if (manager != null)
+			manager.checkPackageAccess(type.getPackageName());
+	}
+
+	public static void classLookedUp(Object lookup, Class<?> type) {
+		lookingInto(lookup, type);
+		if (DvmManager.checking != null && !((Lookup) lookup).hasFullPrivilegeAccess())
+			DvmChecks.check(GET_LOADER);
+	}
+
+	/** Lookup.in() reaches the classes of a package, or of a nest, that the caller has no Lookup of. */
+	public static void memberLookedUp(Object lookup, Object member) {
+		if (DvmManager.checking == null || ((Lookup) lookup).hasFullPrivilegeAccess())
+			return;
+		if (!Modifier.isPublic(((Member) member).getModifiers()))
+			DvmChecks.check("java.lang.RuntimePermission accessDeclaredMembers");
 	}
 
 	/** A proxy of an interface that is not public is defined in that interface's package. */

@@ -21,8 +21,9 @@ public final class DvmGate {
 	public static void start() {
 		// These modules have hooks, but no export in some release.
 		for (String name : new String[] { "java.logging", "java.management", "java.naming", "java.prefs", "java.rmi",
-			"java.security.jgss", "java.sql", "java.sql.rowset", "java.xml", "jdk.crypto.cryptoki", "jdk.httpserver", "jdk.jdi",
-			"jdk.jfr", "jdk.management", "jdk.management.jfr", "jdk.net", "jdk.sctp" }) {
+			"java.security.jgss", "java.sql", "java.sql.rowset", "java.xml", "jdk.accessibility", "jdk.crypto.cryptoki",
+			"jdk.dynalink", "jdk.httpserver", "jdk.jdi", "jdk.jfr", "jdk.management", "jdk.management.jfr", "jdk.net",
+			"jdk.sctp", "jdk.security.jgss" }) {
 			Module module = ModuleLayer.boot().findModule(name).orElse(null);
 			try {
 				if (module != null)

@@ -2,6 +2,7 @@
 package jdk.internal.misc;
 
 import java.io.Closeable;
+import java.io.FilePermission;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.net.HttpURLConnection;
@@ -174,15 +175,6 @@ public final class DvmNetworkChecks {
 		DvmChecks.checkUnlessNull("java.lang.RuntimePermission inheritedChannel", channel);
 	}
 
-	public static byte[] hardwareAddress(byte[] address) {
-		try {
-			DvmChecks.check("java.net.NetPermission getNetworkInformation");
-			return address;
-		} catch (SecurityException refused) {
-			return null;
-		}
-	}
-
 	/** HttpClient's sockets are the JDK's own work, so a selector that may name any proxy is checked in their place. */
 	public static void selectorChosen(ProxySelector selector) {
 		if (DvmManager.checking == null || selector == null)
@@ -247,9 +239,33 @@ public final class DvmNetworkChecks {
 			checkConnect(url.getHost(), url.getPort() < 0 ? url.getDefaultPort() : url.getPort());
 	}
 
+	/** RMI takes a connection from a pool that all code shares. */
+	public static void remoteCalling(Object channel) {
+		Object endpoint = DvmManager.checking == null ? null : DvmFields.get(channel, "ep");
+		if (endpoint != null)
+			checkConnect((String) DvmFields.get(endpoint, "host"), DvmFields.getInt(endpoint, "port"));
+	}
+
 	public static void urlConnecting(Object connection) {
 		if (DvmManager.checking != null)
 			urlRequesting(connection, ((HttpURLConnection) connection).getURL());
+	}
+
+	/** The server chooses the file's name. */
+	public static void downloading(Object directory) {
+		if (DvmManager.checking == null || !DvmPaths.isDefault(directory))
+			return;
+		DvmChecks.checkIndirect(new FilePermission(directory + "/*", "write"));
+		DvmChecks.checkIndirect(new FilePermission(directory.toString(), "read"));
+	}
+
+	/** JDK 17 does not find a jrt: resource for a caller without the permission. */
+	public static void imageConnecting() throws IOException {
+		try {
+			DvmChecks.check("java.lang.RuntimePermission accessSystemModules");
+		} catch (SecurityException refused) {
+			throw new IOException("the resource of the run-time image is not found", refused);
+		}
 	}
 
 	public static void methodChosen(String method) {

@@ -94,11 +94,6 @@ public final class DvmObjectChecks {
 			DvmChecks.check("java.util.logging.LoggingPermission control ");
 	}
 
-	public static void statementCreated(Object statement) {
-		if (DvmManager.keepsContexts)
-			DvmAccess.current().keepIn(statement);
-	}
-
 	/** A Statement or an XMLDecoder calls any method, so a creator that no longer takes part needs every permission. */
 	public static void statementRunning(Object statement) throws Exception {
 		SecurityManager manager = DvmChecks.manager();

@@ -29,8 +29,16 @@ final class DvmOwnWork extends DvmWalk {
 		"java.lang.management.ManagementFactory#getPlatformMBeanServer", "javax.security.auth.Subject#<init>",
 		"javax.security.auth.Subject#readObject", "javax.security.auth.Subject$ClassSet#", "sun.security.jgss.",
 		"sun.nio.fs.UnixFileSystemProvider#move" };
-	/** Frames that only pass a file's name on. */
-	private static final String[] FILE_API = { "java.io.", "java.nio.", "sun.nio." };
+	/** Frames that read files below java.home. */
+	private static final String[] HOME_READERS = { "com.sun.media.sound.JSSecurityManager",
+		"com.sun.media.sound.SoftSynthesizer", "com.sun.naming.internal.", "com.sun.org.apache.xerces.internal.jaxp.datatype.",
+		"com.sun.tools.", "java.awt.Toolkit#initAssistiveTechnologies", "java.time.", "java.util.Currency",
+		"java.util.TimeZone", "javax.swing.UIManager", "jdk.internal.agent.", "jdk.internal.jimage.", "jdk.internal.jrtfs.",
+		"jdk.internal.misc.CDS", "jdk.internal.module.SystemModuleFinders", "jdk.jfr.internal.jfc.JFC$",
+		"jdk.jfr.internal.jfc.JFC#getPredefined", "jdk.jshell.", "jdk.tools.",
+		"sun.font.", "sun.net.NetProperties", "sun.print.PSPrinterJob", "sun.security.util.AnchorCertificates",
+		"sun.security.util.DomainName", "sun.security.util.UntrustedCertificates", "sun.security.validator.CAD",
+		"sun.util." };
 
 	private final int kind, operation;
 	private final DvmJdkWork files;
@@ -50,7 +58,8 @@ final class DvmOwnWork extends DvmWalk {
 	static void prepare() {
 		DvmPackages.ACCESS.restricts("");
 		includes(DvmTarget.FILE, DvmOperation.READ, DvmLaunch.javaHome);
-		DvmCaller.find();
+		DvmRelays.areIn(Object.class);
+		DvmCaller.isApplication();
 	}
 
 	/** The kind is FILE, SOCKET, CODE for a URL, or JVM for any other object. Only a file has an operation and a path. */
@@ -82,7 +91,7 @@ final class DvmOwnWork extends DvmWalk {
 			return true;
 		if (operation != DvmOperation.READ)
 			return false;
-		if (isJdkFile && !DvmJdkWork.startsWithAny(frame, FILE_API))
+		if (isJdkFile && DvmJdkWork.startsWithAny(frame, HOME_READERS))
 			return true;
 		return DvmJdkWork.readsClassPath(frame) || DvmJdkWork.startsWithAny(frame, READERS);
 	}

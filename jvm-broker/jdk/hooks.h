@@ -15,6 +15,7 @@ enum jdk_hook_kind {
 	JDK_HOOK_EXIT,     /* call the hook before each return; a result replaces 'r' */
 	JDK_HOOK_RUN,      /* call the hook in place of each run() */
 	JDK_HOOK_BODY,     /* call the hook in place of the whole method */
+	JDK_HOOK_AROUND,   /* the hook gets the method as a handle, and its arguments as an array (wrap.h) */
 	JDK_HOOK_GUARDED,  /* the class sees the SecurityManager that applications see */
 	JDK_HOOK_EXEMPT,   /* the method needs no hook */
 	JDK_HOOK_COMPLETE, /* every method with the type in 'parameters' anywhere among its own must have a row */
@@ -45,7 +46,7 @@ struct jdk_table {
 extern const struct jdk_table jdk_shared_hooks;
 /* For the JDK's own SecurityManager, and for the one that the gate provides in its place (manager.c) */
 extern const struct jdk_table jdk_observing_hooks, jdk_providing_hooks;
-/* The checks that JDK 24 removed (checks.c) */
-extern const struct jdk_table jdk_check_hooks;
+/* The checks that JDK 24 removed (checks.c, desktop.c) */
+extern const struct jdk_table jdk_check_hooks, jdk_desktop_hooks;
 
 #endif

@@ -8,6 +8,7 @@
 #include "jvm-broker/jdk/hooks.h"
 #include "jvm-broker/jdk/jdk.h"
 #include "jvm-broker/jdk/redirect.h"
+#include "jvm-broker/jdk/wrap.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NAME_SIZE 256
@@ -16,7 +17,7 @@
 const char jdk_releases[] = "17, 21 and 25";
 
 static const struct jdk_table *const tables[] = { &jdk_shared_hooks, &jdk_observing_hooks, &jdk_providing_hooks,
-						  &jdk_check_hooks };
+						  &jdk_check_hooks, &jdk_desktop_hooks };
 
 struct patch {
 	const struct archive *image;
@@ -282,12 +283,14 @@ static int method_hook(struct patch *patch, uint16_t index, const struct jdk_hoo
 		return ret;
 	if (row->kind == JDK_HOOK_RUN)
 		call_put(&call, CLASSFILE_OP_INVOKESTATIC, callee.constant);
-	else if (!call_build(&patch->class, method, row, callee, &call))
+	else if (row->kind != JDK_HOOK_AROUND && !call_build(&patch->class, method, row, callee, &call))
 		return patch_fail(patch, row->member, "the method's parameters do not match the hook");
 	if (row->kind == JDK_HOOK_ENTRY)
 		ret = rewrite_insert(&patch->rewrite, index, 0, REWRITE_ENTRY, call.stack, call.code, call.len);
 	else if (row->kind == JDK_HOOK_BODY)
 		ret = method_replace(patch, index, &call);
+	else if (row->kind == JDK_HOOK_AROUND)
+		ret = jdk_wrap_method(&patch->rewrite, method, callee.constant);
 	else
 		ret = method_hook_sites(patch, index, row, &call) > 0 ? 0 : -EINVAL;
 	return ret ? patch_fail(patch, row->member, "cannot insert the hook into the method") : 0;

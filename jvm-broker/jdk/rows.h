@@ -23,6 +23,9 @@
 	{ JDK_HOOK_BODY, JDK_ALL, member, parameters, hook, arguments, constant }
 #define ENTRY_WITH(member, parameters, hook, arguments, constant) \
 	{ JDK_HOOK_ENTRY, JDK_ALL, member, parameters, hook, arguments, constant }
+#define EXIT_WITH(member, parameters, hook, arguments, constant) \
+	{ JDK_HOOK_EXIT, JDK_ALL, member, parameters, hook, arguments, constant }
+#define AROUND(member, parameters, hook) { JDK_HOOK_AROUND, JDK_ALL, member, parameters, hook, "" }
 
 /* clang-format on */
 

@@ -88,7 +88,8 @@ public class Needs {
 		}
 		if (!seen.add(name))
 			throw new AssertionError(name);
-		System.out.println(name + "\t" + texts.toString().replace(":" + port, ":PORT").replace(System.getProperty("user.dir"), "HERE"));
+		System.out.println(name + "\t" + texts.toString().replace(":" + port, ":PORT").replace(System.getProperty("user.dir"), "HERE")
+			.replace(System.getProperty("java.home"), "JDK"));
 	}
 
 	static void refuseIf(boolean hidden, Permission permission) {

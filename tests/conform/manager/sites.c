@@ -68,7 +68,8 @@ static bool row_matches(const struct jdk_hook *row, struct classfile_text name, 
 
 static bool method_has_row(const char *class, struct classfile_text name, struct classfile_text descriptor)
 {
-	static const struct jdk_table *const tables[] = { &jdk_shared_hooks, &jdk_providing_hooks, &jdk_check_hooks };
+	static const struct jdk_table *const tables[] = { &jdk_shared_hooks, &jdk_providing_hooks, &jdk_check_hooks,
+							  &jdk_desktop_hooks };
 
 	for (size_t i = 0; i < KEEL_COUNT(tables); i++) {
 		bool inside = false;

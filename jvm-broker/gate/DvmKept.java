@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
+package jdk.internal.misc;
+
+import java.lang.invoke.MethodHandle;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.concurrent.Callable;
+
+/** Objects that JDK 17 runs later in the access control context of their creator. */
+public final class DvmKept {
+	/** Stands for a listener in the JDK's list, so it equals another for the same listener. */
+	private static final class Listener implements InvocationHandler {
+		private final DvmAccess creator = DvmAccess.current();
+		private final Object listener;
+
+		Listener(Object listener) {
+			this.listener = listener;
+		}
+
+		private boolean standsFor(Object other) {
+			if (other != null && Proxy.isProxyClass(other.getClass()) && Proxy.getInvocationHandler(other) instanceof Listener same)
+				return same.listener == listener;
+			return other == listener;
+		}
+
+		@Override
+		public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+			if (method.getName().equals("equals"))
+				return standsFor(arguments[0]);
+			try {
+				return creator.call(new Callable<Object>() {
+					@Override
+					public Object call() throws ReflectiveOperationException {
+						return method.invoke(listener, arguments);
+					}
+				});
+			} catch (InvocationTargetException e) {
+				throw e.getCause();
+			}
+		}
+	}
+
+	private DvmKept() {}
+
+	/** The owner's class has the added field. */
+	public static void keep(Object owner) {
+		if (DvmManager.keepsContexts)
+			DvmAccess.current().keepIn(owner);
+	}
+
+	private static Object call(DvmAccess access, MethodHandle method, Object[] arguments) throws Throwable {
+		if (access == null)
+			return method.invokeWithArguments(arguments);
+		return access.call(new DvmCallback.Invocation(method, arguments));
+	}
+
+	private static DvmAccess withCurrent(DvmAccess kept) {
+		return kept == null ? null : DvmAccess.current().with(kept);
+	}
+
+	/** Wraps a method that a thread of the JDK calls: only the creator of its object counts. */
+	public static Object asCreator(MethodHandle method, Object[] arguments) throws Throwable {
+		return call(DvmAccess.keptIn(arguments[0]), method, arguments);
+	}
+
+	/** Wraps a method that any code may call: the callers and the creator of its object count. */
+	public static Object withCreator(MethodHandle method, Object[] arguments) throws Throwable {
+		return call(withCurrent(DvmAccess.keptIn(arguments[0])), method, arguments);
+	}
+
+	/** Wraps the dispatch of an event, which is the first parameter. */
+	public static Object withSender(MethodHandle method, Object[] arguments) throws Throwable {
+		return call(withCurrent(DvmAccess.keptIn(arguments[1])), method, arguments);
+	}
+
+	/** Replaces the argument of a method that adds or removes a FlightRecorderListener. */
+	public static Object recorderListener(Object listener) throws ClassNotFoundException {
+		if (!DvmManager.keepsContexts || listener == null || DvmClasses.isJdk(listener.getClass()))
+			return listener;
+		Class<?> type = Class.forName("jdk.jfr.FlightRecorderListener", false, null);
+		return Proxy.newProxyInstance(null, new Class<?>[] { type }, new Listener(listener));
+	}
+
+	/** The task finds the hook by a key of its own, so its field can be replaced. */
+	public static void periodicEventAdded(Object task, Runnable hook) {
+		if (DvmManager.keepsContexts && !DvmClasses.isJdk(hook.getClass()))
+			DvmFields.set(task, DvmFields.search(task, "runnable"), DvmThreadChecks.inCurrentContext(hook));
+	}
+}
