@@ -52,7 +52,30 @@ bool nat64_conntrack_finish(const struct nat64_pass *pass, struct sk_buff *skb)
 	return true;
 }
 
+/* Of the properties that make "flow add" skip an entry, only this bit needs no extension. */
+void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
+{
+	enum ip_conntrack_info info;
+	struct nf_conn *ct = nf_ct_get(skb, &info);
+
+	if (!ct || nf_ct_is_template(ct))
+		return;
+	if (!test_bit(IPS_NAT_CLASH_BIT, &ct->status))
+		set_bit(IPS_NAT_CLASH_BIT, &ct->status);
+	/* The bit also keeps conntrack from assuring a UDP stream, which a full table would then evict. */
+	if (nf_ct_protonum(ct) != IPPROTO_UDP)
+		return;
+	if ((READ_ONCE(ct->status) & (IPS_SEEN_REPLY | IPS_ASSURED)) != IPS_SEEN_REPLY)
+		return;
+	if (time_after(jiffies, ct->proto.udp.stream_ts))
+		set_bit(IPS_ASSURED_BIT, &ct->status);
+}
+
 #else
+
+void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
+{
+}
 
 bool nat64_conntrack_finish(const struct nat64_pass *pass, struct sk_buff *skb)
 {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Conntrack's work in IPv6 POSTROUTING, for packets that leave as IPv4 and never get there. */
+/* The conntrack entries of translated flows. The module does not depend on nf_conntrack, so it calls none of it. */
 #ifndef OSNC_NAT64_CONNTRACK_H
 #define OSNC_NAT64_CONNTRACK_H
 
+#include <linux/netfilter.h>
 #include <linux/skbuff.h>
 
 #include "kmod/nat64/path.h"
@@ -12,5 +13,20 @@
  * sent it; a helper may move its data. Returns false if the packet must be dropped. Requires rcu_read_lock().
  */
 bool nat64_conntrack_finish(const struct nat64_pass *pass, struct sk_buff *skb);
+
+void __nat64_conntrack_forbid_offload(const struct sk_buff *skb);
+
+/*
+ * Keeps the packet's flow out of flowtables, which would forward it untranslated. Call it before each forward chain.
+ * A machine without ingress hooks has no flowtable.
+ */
+static inline void nat64_conntrack_forbid_offload(const struct sk_buff *skb)
+{
+#ifdef CONFIG_JUMP_LABEL
+	if (!static_key_enabled(&nf_hooks_needed[NFPROTO_NETDEV][NF_NETDEV_INGRESS]))
+		return;
+#endif
+	__nat64_conntrack_forbid_offload(skb);
+}
 
 #endif

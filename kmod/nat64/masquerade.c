@@ -86,6 +86,23 @@ static bool nat64_masquerade_is_mapped(const struct nat64_snapshot *snapshot, en
 	return false;
 }
 
+/* A wide pool never assigns a reserved port, so other flows may keep it. */
+static bool nat64_masquerade_is_spared(struct net *net, const struct nat64_snapshot *snapshot, __be32 address,
+				       __be16 port)
+{
+	u32 i;
+
+	if (!inet_is_local_reserved_port(net, ntohs(port)))
+		return false;
+	for (i = 0; i < snapshot->count; i++) {
+		const struct nat64_rules *rules = snapshot->entry[i].rules;
+
+		if (!rules->policy.wide_last_port && nat64_pool4_covers(rules->pool4, address, port))
+			return false;
+	}
+	return true;
+}
+
 /* The protocol of a flow whose port can be moved, or -1. */
 static int nat64_masquerade_l4(const struct nf_conntrack_tuple *reply)
 {
@@ -154,6 +171,10 @@ static noinline void nat64_masquerade_move(struct net *net, struct sk_buff *skb,
 		/* A flow of the router's own. Under NAT, a helper would need state that can no longer be added. */
 		if (nf_ct_ext_exist(ct, NF_CT_EXT_HELPER) ||
 		    !nat64_masquerade_is_mapped(snapshot, l4, reply->dst.u3.ip, *assigned))
+			return;
+	} else if (nat64_masquerade_is_spared(net, snapshot, reply->dst.u3.ip, *assigned)) {
+		/* A mapping can be older than the reservation. */
+		if (!nat64_masquerade_is_mapped(snapshot, l4, reply->dst.u3.ip, *assigned))
 			return;
 	}
 	port = nat64_masquerade_pick(net, snapshot, l4, reply);

@@ -11,6 +11,7 @@
 #include <net/xfrm.h>
 
 #include "kmod/compat/route.h"
+#include "kmod/nat64/conntrack.h"
 #include "kmod/nat64/control.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/route.h"
@@ -103,6 +104,7 @@ static int behind_prerouting(struct net *net, struct sock *sk, struct sk_buff *s
 	skb = l3mdev_ip6_rcv(skb);
 	if (!skb)
 		return 0;
+	nat64_conntrack_forbid_offload(skb);
 	if (!skb_valid_dst(skb))
 		compat_ip6_route_input(skb);
 	return dst_input(skb);
@@ -231,14 +233,28 @@ NAT64_FAST_PATH unsigned int nat64_path46(const struct nat64_snapshot *snapshot,
 	return go(snapshot, span, skb, &pass, verdict);
 }
 
+/*
+ * Whether a packet for a customer edge came out of its device, matched no flow or host, and was routed back in. Source
+ * NAT has made it look like one of the edge's own, for a customer that shares the address.
+ */
+static bool nat64_path46_is_stray(const struct nat64_pass *pass, const struct sk_buff *skb)
+{
+	const struct nat64_mapt *mapt = pass->entry->rules->core.mapt;
+
+	return mapt && skb->skb_iif == pass->in->ifindex && nat64_mapt_is_own_4(mapt, ip_hdr(skb)->daddr);
+}
+
 unsigned int nat64_path46_device(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
 				 struct sk_buff *skb, const struct nf_hook_state *state)
 {
 	struct nat64_pass pass = {
 		.net = state->net, .in = state->in, .device = true, .entry = &snapshot->entry[span->first]
 	};
-	const enum nat64_verdict verdict = nat64_path_find4(snapshot, span, skb, &pass);
+	enum nat64_verdict verdict;
 
+	if (unlikely(nat64_path46_is_stray(&pass, skb)))
+		return nat64_path_refuse(&pass, skb, 4, NAT64_MAP_STRAY);
+	verdict = nat64_path_find4(snapshot, span, skb, &pass);
 	/* it was routed here: there is nobody else to leave it to */
 	return go(snapshot, span, skb, &pass, verdict == NAT64_NOT_OURS ? NAT64_DESTINATION_UNMAPPED : verdict);
 }

@@ -144,7 +144,7 @@ static void enter4(struct sk_buff *skb, unsigned int frag_max_size)
 		IPCB(skb)->frag_max_size = frag_max_size + SHRINK - sizeof(struct frag_hdr);
 }
 
-/* To be filtered in IPv4's OUTPUT or INPUT as well, but neither tracked nor translated there, nor taken for invalid. */
+/* To be filtered in IPv4's chains as well, but neither tracked nor translated there, nor taken for invalid. */
 static void untrack(struct sk_buff *skb)
 {
 #if IS_ENABLED(CONFIG_NF_CONNTRACK)
@@ -162,8 +162,8 @@ static void send(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *ro
 	skb_dst_drop(skb);
 	skb_dst_set(skb, &route->dst);
 	skb_set_transport_header(skb, sizeof(struct iphdr));
+	untrack(skb);
 	if (unlikely(is_local(route) && !pass->local)) {
-		untrack(skb);
 		dst_input(skb);
 		return;
 	}
@@ -181,7 +181,6 @@ static void send(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *ro
 		return;
 	}
 	IPCB(skb)->flags = 0;
-	untrack(skb);
 	ip_local_out(pass->net, pass->sk, skb);
 }
 
@@ -316,6 +315,7 @@ static noinline unsigned int filter(struct nat64_pass *pass, struct sk_buff *skb
 	struct net_device *master = l3mdev_master_dev_rcu(pass->in);
 
 	NAT64_CB(skb)->instance_id = pass->entry->instance->id;
+	nat64_conntrack_forbid_offload(skb);
 	if (unlikely(pass->flow.outer.flags & NAT64_F_FRAGMENTED))
 		nat64_fragment_note(skb, &pass->flow);
 	/* What looks at a forwarded packet's route (reject, for one) must find one of IPv6's; this one leads nowhere. */

@@ -307,6 +307,13 @@ int nat64_mapt_covers_4(const struct nat64_config *config, __be32 destination)
 	return config->mapt->basic || mapt_range_find(config->mapt, NAT64_MAPT_V4, __be32_to_cpu(destination));
 }
 
+int nat64_mapt_is_own_4(const struct nat64_mapt *table, __be32 address)
+{
+	struct nat64_in6 unused;
+
+	return table->basic && mapt_own_to6(table, address, MAPT_PORT_HIDDEN, NULL, &unused) == NAT64_OK;
+}
+
 int nat64_mapt_covers_6(const struct nat64_config *config, const struct nat64_in6 *destination)
 {
 	__be16 port = 0;

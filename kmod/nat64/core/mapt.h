@@ -82,6 +82,8 @@ enum nat64_verdict nat64_mapt_46(const struct nat64_config *config, const struct
 enum nat64_verdict nat64_mapt_64(const struct nat64_config *config, const struct nat64_flow *flow, __u32 error_hash,
 				 struct nat64_map *map);
 
+/* 1 if the table is a CE's, and the address is one of that CE's own. */
+int nat64_mapt_is_own_4(const struct nat64_mapt *table, __be32 address);
 /* 1 if this fragment cannot be translated without the ports or the length of its whole datagram (RFC 7599 10.2). */
 int nat64_mapt_needs_datagram(const struct nat64_config *config, const struct nat64_flow *flow);
 

@@ -77,7 +77,8 @@
 	X(PORTS_CLOSING,       "ports_closing",       "a SYN that must wait up to 4 seconds for the port of a closed connection: the sender retransmits it") \
 	/* MAP-T (RFC 7599 8) */ \
 	X(MAP_SOURCE,          "map_source",          "the source address or port is not one that the MAP rule gives the sender") \
-	X(MAP_PORT,            "map_port",            "the destination port is in no port set or, at a customer edge, in another's")
+	X(MAP_PORT,            "map_port",            "the destination port is in no port set or, at a customer edge, in another's") \
+	X(MAP_STRAY,           "map_stray",           "a packet for a customer edge that matched no flow, port forward or host there")
 /* clang-format on */
 
 enum nat64_verdict {

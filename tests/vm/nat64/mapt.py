@@ -201,6 +201,15 @@ def test_foreign_ports():
 	until(lambda: counter("nat", "map_port") == 1)
 
 
+def test_stray():
+	"""The port 2256 is the edge's. Its packed form, 1028, is another customer's."""
+	sent = counter("edge", "packets_46")
+	udp("server").sendto(b"x", (SHARED, 2256))
+	until(lambda: counter("edge", "map_stray") or counter("edge", "packets_46") > sent)
+	assert 'osnc_nat64_map_stray_total{instance="edge"} 1\n' in run("edge", "nat64ctl stats --prometheus")
+	assert counter("edge", "packets_46") == sent
+
+
 def checksum(data):
 	total = sum(struct.unpack(f"!{len(data) // 2}H", data)) % 0xffff
 	return 0xffff - total
@@ -240,6 +249,7 @@ def test_many_rules():
 def main():
 	test_guide()
 	test_refused_files()
+	test_stray()
 	test_traffic()
 	test_errors()
 	test_foreign_ports()

@@ -36,6 +36,7 @@ def wide():
 		assert ask(server, other, SERVER) not in ports
 	for host, port in zip(hosts[:2], ports):
 		assert ask(server, host, POOL6 + SERVER) == port
+	assert ask(server, opened("client", socket.AF_INET, socket.SOCK_DGRAM, bind=("", 1030)), SERVER) == 1030
 	unmapped = opened("nat", socket.AF_INET, socket.SOCK_DGRAM, bind=(ROUTER, 1032))
 	assert ask(server, unmapped, SERVER) == 1032
 
