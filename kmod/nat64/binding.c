@@ -280,6 +280,8 @@ static enum nat64_verdict session_make(struct nat64_table *table, const struct n
 	session->pool_port = bib->pool_port;
 	session->l4 = bib->l4;
 	session->hairpin = nat64_pool_has(READ_ONCE(table->pool), be32_to_cpu(request->key.remote));
+	/* The peer has checked the flow of a replica, and conntrackd may have brought its entry. */
+	session->tracked = !!(flags & NAT64_LIFE_REPLICA);
 	session->bib = bib;
 	/* The SYN from the other side came first (RFC 5382 REQ-4): both have opened. */
 	if (request->from6 && step.state == NAT64_STATE_V6_INIT &&

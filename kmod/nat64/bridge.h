@@ -20,6 +20,9 @@ static inline bool nat64_bridge_is_otherhost(const struct sk_buff *skb)
 #endif
 }
 
+/* Whether such a packet is for one of the router's devices on top of the bridge. Requires rcu_read_lock(). */
+bool nat64_bridge_is_for_upper(struct sk_buff *skb, struct net_device *bridge);
+
 /*
  * The PREROUTING verdict for such a packet: that of path, unless the frame is only passing through. The hooks end with
  * this call, so that other packets pay for no stack frame. Requires rcu_read_lock().

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/nat64/conntrack.h"
 
+#include <net/ip.h>
 #include <net/netfilter/nf_conntrack.h>
 #include <net/netfilter/nf_conntrack_helper.h>
 
@@ -52,6 +53,76 @@ bool nat64_conntrack_finish(const struct nat64_pass *pass, struct sk_buff *skb)
 	return true;
 }
 
+/* from is the entry's tuple whose source is in pool4. False for a protocol that has no sessions. */
+static bool nat64_conntrack_read_tuple(const struct nf_conntrack_tuple *from, struct nat64_tuple4 *tuple)
+{
+	*tuple = (struct nat64_tuple4){
+		.pool = from->src.u3.ip,
+		.remote = from->dst.u3.ip,
+		.pool_port = from->src.u.all,
+		.remote_port = from->dst.u.all,
+	};
+	switch (from->dst.protonum) {
+	case IPPROTO_TCP:
+		tuple->l4 = NAT64_L4_TCP;
+		return true;
+	case IPPROTO_UDP:
+		tuple->l4 = NAT64_L4_UDP;
+		return true;
+	case IPPROTO_ICMP:
+		tuple->l4 = NAT64_L4_ICMP;
+		tuple->remote_port = 0;
+		return true;
+	default:
+		return false;
+	}
+}
+
+bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff *skb, u8 family)
+{
+	const struct nat64_stateful *stateful = entry->instance->stateful;
+	enum ip_conntrack_info info;
+	struct nf_conn *ct = nf_ct_get(skb, &info);
+	enum ip_conntrack_dir direction;
+	struct nat64_tuple4 tuple;
+	bool is_new;
+
+	if (!stateful || !ct || nf_ct_is_template(ct))
+		return true;
+	direction = CTINFO2DIR(info);
+	is_new = !nf_ct_is_confirmed(ct);
+	if (family == 4) {
+		/* POSTROUTING has confirmed a new entry, but the rules have seen it as new. */
+		is_new = info == IP_CT_NEW || info == IP_CT_RELATED;
+		direction = !direction;
+	}
+	/* An ICMP error has the entry of the packet that it quotes, and the table has found that packet's session. */
+	if (ip_hdr(skb)->protocol == IPPROTO_ICMP && (info == IP_CT_RELATED || info == IP_CT_RELATED_REPLY))
+		return true;
+	if (!nat64_conntrack_read_tuple(&ct->tuplehash[direction].tuple, &tuple))
+		return true;
+	if (nat64_table_claim(stateful->table, &tuple, is_new))
+		return true;
+	/* The router's own flows have no sessions, even if pool4 has its address by mistake. */
+	if (inet_addr_type(nf_ct_net(ct), tuple.pool) == RTN_LOCAL)
+		return true;
+	/* The next lookup removes an expired entry. A packet on another CPU must not refresh it until then. */
+	set_bit(IPS_FIXED_TIMEOUT_BIT, &ct->status);
+	WRITE_ONCE(ct->timeout, nfct_time_stamp);
+	return false;
+}
+
+void nat64_conntrack_restore_source(struct sk_buff *skb)
+{
+	enum ip_conntrack_info info;
+	const struct nf_conn *ct = nf_ct_get(skb, &info);
+
+	if (!ct || !(ct->status & IPS_NAT_MASK) || skb_ensure_writable(skb, ip_hdrlen(skb)))
+		return;
+	ip_hdr(skb)->saddr = ct->tuplehash[CTINFO2DIR(info)].tuple.src.u3.ip;
+	ip_send_check(ip_hdr(skb));
+}
+
 /* Of the properties that make "flow add" skip an entry, only this bit needs no extension. */
 void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
 {
@@ -72,6 +143,15 @@ void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
 }
 
 #else
+
+bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff *skb, u8 family)
+{
+	return true;
+}
+
+void nat64_conntrack_restore_source(struct sk_buff *skb)
+{
+}
 
 void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
 {

@@ -14,6 +14,16 @@
  */
 bool nat64_conntrack_finish(const struct nat64_pass *pass, struct sk_buff *skb);
 
+/*
+ * For transit mode: whether the IPv4 packet's entry, if any, belongs to its session. An entry can outlive its session,
+ * and would let the port's next owner pass as established. Such an entry is removed, and the packet must be dropped.
+ * family is 6 for a packet from pool4, and 4 for one to pool4 that has passed POSTROUTING.
+ */
+bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff *skb, u8 family);
+
+/* Undoes NAT of an IPv4 packet's source address, so that an ICMP error reaches its sender. */
+void nat64_conntrack_restore_source(struct sk_buff *skb);
+
 void __nat64_conntrack_forbid_offload(const struct sk_buff *skb);
 
 /*

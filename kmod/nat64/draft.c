@@ -12,6 +12,7 @@
 #include "kmod/nat64/mapt_rules.h"
 #include "kmod/nat64/masquerade.h"
 #include "kmod/nat64/stateful.h"
+#include "kmod/nat64/transit.h"
 #include "kmod/nat64/uplink.h"
 
 /* ---- snapshots ------------------------------------------------------------------------------------------------- */
@@ -181,6 +182,7 @@ void nat64_draft_defaults(const struct nat64_net *nn, u8 mode, struct nat64_sett
 	if (mode != OSNC_NAT64_STATEFUL) {
 		settings->value[OSNC_NAT64_SETTING_FTP_ALG] = 0;
 		settings->value[OSNC_NAT64_SETTING_FAILOVER] = 0;
+		settings->value[OSNC_NAT64_SETTING_TRANSIT] = 0;
 	}
 }
 
@@ -308,13 +310,15 @@ static int plan_fronts(struct nat64_net *nn, const struct nat64_draft *draft, st
 	}
 	for (i = 0; i < draft->count; i++) {
 		const u32 *value = draft->entry[i]->settings.value;
+		int priority4 = (int)value[OSNC_NAT64_SETTING_PRIORITY4];
 		int ret;
 
 		front[i] = NAT64_FRONTS_MAX;
 		if (!value[OSNC_NAT64_SETTING_HOOKS])
 			continue;
-		ret = choose_front(nn, plan, (int)value[OSNC_NAT64_SETTING_PRIORITY6],
-				   (int)value[OSNC_NAT64_SETTING_PRIORITY4]);
+		if (value[OSNC_NAT64_SETTING_TRANSIT])
+			priority4 = NAT64_TRANSIT_PRIORITY;
+		ret = choose_front(nn, plan, (int)value[OSNC_NAT64_SETTING_PRIORITY6], priority4);
 		if (ret < 0) {
 			NL_SET_ERR_MSG(extack,
 				       "priority6, priority4: more than 4 distinct pairs, counting old and new ones");

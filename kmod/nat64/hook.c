@@ -10,6 +10,7 @@
 #include "kmod/nat64/bridge.h"
 #include "kmod/nat64/dstcache.h"
 #include "kmod/nat64/path.h"
+#include "kmod/nat64/transit.h"
 
 /* What passes the quick filter: out of the way of what does not. */
 static noinline unsigned int enter6(const struct nat64_front_view *view, struct sk_buff *skb,
@@ -57,7 +58,19 @@ static const struct nf_hook_ops templates[] = {
 	{ .hook = from4, .pf = NFPROTO_IPV4, .hooknum = NF_INET_PRE_ROUTING },
 	/* behind everybody: what is in OUTPUT filters, marks and tracks the packet as it is */
 	{ .hook = from6, .pf = NFPROTO_IPV6, .hooknum = NF_INET_LOCAL_OUT, .priority = NF_IP6_PRI_LAST },
+	/* only in transit mode */
+	{ .pf = NFPROTO_IPV4, .hooknum = NF_INET_LOCAL_OUT, .priority = NAT64_TRANSIT_PRIORITY },
 };
+
+static bool nat64_front_is_transit(const struct nat64_front *front)
+{
+	return front->priority4 == NAT64_TRANSIT_PRIORITY;
+}
+
+static unsigned int nat64_front_hook_count(const struct nat64_front *front)
+{
+	return ARRAY_SIZE(templates) - !nat64_front_is_transit(front);
+}
 
 int nat64_hook_register(struct nat64_front *front)
 {
@@ -72,10 +85,12 @@ int nat64_hook_register(struct nat64_front *front)
 		return -ENOMEM;
 	for (i = 0; i < ARRAY_SIZE(templates); i++) {
 		ops[i].priv = front;
+		if (ops[i].pf == NFPROTO_IPV4 && nat64_front_is_transit(front))
+			ops[i].hook = nat64_transit_hook;
 		if (ops[i].hooknum != NF_INET_LOCAL_OUT)
 			ops[i].priority = ops[i].pf == NFPROTO_IPV6 ? front->priority6 : front->priority4;
 	}
-	ret = nf_register_net_hooks(front->nn->net, ops, ARRAY_SIZE(templates));
+	ret = nf_register_net_hooks(front->nn->net, ops, nat64_front_hook_count(front));
 	if (ret) {
 		kfree(ops);
 		return ret;
@@ -89,7 +104,7 @@ int nat64_hook_register(struct nat64_front *front)
 void nat64_hook_unregister(struct nat64_front *front)
 {
 	WRITE_ONCE(front->nn->fronts, front->nn->fronts - 1);
-	nf_unregister_net_hooks(front->nn->net, front->ops, ARRAY_SIZE(templates));
+	nf_unregister_net_hooks(front->nn->net, front->ops, nat64_front_hook_count(front));
 	/* Who lists hooks may still read them; a packet that was in one may have been queued since, to go on in this module. */
 	synchronize_net();
 	nf_queue_nf_hook_drop(front->nn->net);

@@ -372,7 +372,12 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	rules->own_syn = settings->value[OSNC_NAT64_SETTING_OWN_SYN];
 	rules->ftp_alg = settings->value[OSNC_NAT64_SETTING_FTP_ALG];
 	rules->ftp_connections = settings->value[OSNC_NAT64_SETTING_FTP_CONNECTIONS];
+	rules->transit = settings->value[OSNC_NAT64_SETTING_TRANSIT];
 	ret = nat64_settings_check(settings, extack);
+	if (!ret && rules->transit && (mode != OSNC_NAT64_STATEFUL || !settings->value[OSNC_NAT64_SETTING_HOOKS])) {
+		NL_SET_ERR_MSG(extack, "transit: needs a stateful instance with hooks");
+		ret = -EINVAL;
+	}
 	if (!ret && rules->ftp_alg && mode != OSNC_NAT64_STATEFUL) {
 		NL_SET_ERR_MSG(extack, "ftp-alg: needs a stateful instance");
 		ret = -EINVAL;

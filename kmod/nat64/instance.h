@@ -91,6 +91,7 @@ struct nat64_rules {
 	u8 embed_destinations;
 	u8 own_syn; /* 1: SYNs that nobody asked for are held at the router's own address, too */
 	u8 ftp_alg; /* 1: FTP control connections that begin are followed */
+	u8 transit; /* 1: see transit.h */
 	u16 lowest_ipv6_mtu;
 	u32 ftp_connections;
 	refcount_t users;

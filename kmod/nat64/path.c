@@ -4,6 +4,7 @@
 #include <linux/tcp.h>
 
 #include "kmod/nat64/core/table.h"
+#include "kmod/nat64/conntrack.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/hostport.h"
 #include "kmod/nat64/native.h"
@@ -179,6 +180,8 @@ unsigned int nat64_path_refuse(struct nat64_pass *pass, struct sk_buff *skb, u8 
 	    pass->entry->rules->settings.value[OSNC_NAT64_SETTING_TCP_RESET])
 		nat64_reset_send(pass->net, skb);
 	pass->fault.device = pass->device;
+	if (family == 4 && pass->entry->rules->transit)
+		nat64_conntrack_restore_source(skb);
 	if (!nat64_path_is_silent(pass->entry->rules, verdict))
 		nat64_error_send(skb, family, instance, verdict, &pass->fault);
 	kfree_skb(skb);

@@ -72,7 +72,7 @@ static enum nat64_verdict admit(struct nat64_pass *pass, struct sk_buff *skb, st
 		return NAT64_FORWARDING_OFF;
 	if (unlikely(skb_warn_if_lro(skb)))
 		return NAT64_LRO;
-	if (!pass->device && !xfrm4_policy_check(NULL, XFRM_POLICY_FWD, skb))
+	if (!pass->device && !rules->transit && !xfrm4_policy_check(NULL, XFRM_POLICY_FWD, skb))
 		return NAT64_XFRM;
 	verdict = nat64_check_46(&rules->core, &pass->flow);
 	if (unlikely(verdict != NAT64_OK))
@@ -231,6 +231,23 @@ NAT64_FAST_PATH unsigned int nat64_path46(const struct nat64_snapshot *snapshot,
 	if (verdict == NAT64_NOT_OURS)
 		return NF_ACCEPT;
 	return go(snapshot, span, skb, &pass, verdict);
+}
+
+void nat64_path46_transit(const struct nat64_snapshot *snapshot, const struct nat64_entry *entry, struct sk_buff *skb)
+{
+	const struct nat64_span span = { entry - snapshot->entry, 1 };
+	struct nat64_pass pass __uninitialized;
+	enum nat64_verdict verdict;
+
+	nat64_pass_begin(&pass, dev_net(skb->dev), skb->dev);
+	pass.entry = entry;
+	verdict = nat64_path_find4(snapshot, &span, skb, &pass);
+	/* A chain has changed the packet's mark or destination. */
+	if (verdict == NAT64_NOT_OURS)
+		verdict = NAT64_DESTINATION_UNMAPPED;
+	if (verdict == NAT64_OK && !nat64_conntrack_claim(entry, skb, 4))
+		verdict = NAT64_STALE_FLOW;
+	go(snapshot, &span, skb, &pass, verdict);
 }
 
 /*

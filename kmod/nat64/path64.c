@@ -20,6 +20,7 @@
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
+#include "kmod/nat64/transit.h"
 
 #define SHRINK ((int)sizeof(struct iphdr) - (int)sizeof(struct ipv6hdr))
 
@@ -70,7 +71,8 @@ static enum nat64_verdict admit(struct nat64_pass *pass, struct sk_buff *skb, st
 	verdict = nat64_check_64(&pass->entry->rules->core, &pass->flow);
 	if (unlikely(verdict != NAT64_OK))
 		return verdict;
-	if (unlikely(pass->map.hairpin)) {
+	/* In transit mode, the router's own packet needs a route for IPv4's OUTPUT. */
+	if (unlikely(pass->map.hairpin) && !(pass->local && pass->entry->rules->transit)) {
 		*route = NULL;
 		/* a device's is looked at on the way back */
 		return pass->flow.outer.ttl > 1 || pass->device ? NAT64_OK : NAT64_HOP_LIMIT;
@@ -181,6 +183,8 @@ static void send(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *ro
 		return;
 	}
 	IPCB(skb)->flags = 0;
+	if (pass->entry->rules->transit)
+		nf_reset_ct(skb);
 	ip_local_out(pass->net, pass->sk, skb);
 }
 
@@ -223,12 +227,13 @@ static unsigned int leave(struct nat64_pass *pass, struct sk_buff *skb, struct r
 	const unsigned int mtu_out = route ? pass->mtu4 : 0;
 	const unsigned int frag_max_size = IP6CB(skb)->frag_max_size, length = skb->len;
 	const unsigned int wire_length = nat64_skb_wire_length(skb, &pass->flow, sizeof(struct iphdr));
+	const bool transit = rules->transit && !pass->local && !pass->device;
 	const struct nat64_way way = {
 		.mtu_in = READ_ONCE(pass->in->mtu),
 		.mtu_out = mtu_out,
 		.identification = length <= IPV6_MIN_MTU ? identification() : 0,
 		/* what turns back is forwarded by IPv6, which takes its one off */
-		.hops = route && !is_local(route) && !pass->local && !pass->device,
+		.hops = route && !is_local(route) && !pass->local && !pass->device && !transit,
 	};
 	enum nat64_verdict verdict = NAT64_NO_MEMORY;
 
@@ -244,13 +249,22 @@ static unsigned int leave(struct nat64_pass *pass, struct sk_buff *skb, struct r
 	verdict = nat64_rewrite_64(&rules->core, &pass->flow, &pass->map, &way, &pass->packet);
 	if (unlikely(verdict != NAT64_OK))
 		goto refuse;
-	nat64_skb_apply(skb, &pass->packet, htons(ETH_P_IP));
+	if (unlikely(transit))
+		nat64_transit_apply(skb, &pass->packet);
+	else
+		nat64_skb_apply(skb, &pass->packet, htons(ETH_P_IP));
 	nat64_count(instance, packets_64);
 	nat64_count_by(instance, octets_64, length);
 	nat64_count(instance, verdict[NAT64_OK]);
 	if (unlikely(skb_is_gso(skb) || frag_max_size))
 		may_fragment(skb, wire_length, frag_max_size);
 	enter4(skb, frag_max_size);
+	if (unlikely(transit)) {
+		if (route)
+			ip_rt_put(route);
+		nat64_transit_receive(pass, skb);
+		return NF_STOLEN;
+	}
 	if (unlikely(!route))
 		return turn_back(pass, skb);
 	send(pass, skb, route);
@@ -314,6 +328,9 @@ static noinline unsigned int filter(struct nat64_pass *pass, struct sk_buff *skb
 	/* of a VRF: IPv6 has let it come by that since PREROUTING */
 	struct net_device *master = l3mdev_master_dev_rcu(pass->in);
 
+	/* Port forwards may lead elsewhere, so the packet is for the zone of the router's address, not for lo. */
+	if (pass->entry->rules->transit && route && is_local(route))
+		out = __ip_dev_find(pass->net, pass->map.outer.destination.v4, false) ?: out;
 	NAT64_CB(skb)->instance_id = pass->entry->instance->id;
 	nat64_conntrack_forbid_offload(skb);
 	if (unlikely(pass->flow.outer.flags & NAT64_F_FRAGMENTED))

@@ -21,11 +21,16 @@ struct nat64_cb {
 		struct inet6_skb_parm h6;
 	};
 	u32 instance_id;
-	/* of a fragment, what its datagram's first one told: fragment.c */
-	__be16 source_port;
 	union {
-		__be16 destination_port;
-		u16 total;
+		/* of an IPv6 fragment, what its datagram's first one told: fragment.c */
+		struct {
+			__be16 source_port;
+			union {
+				__be16 destination_port;
+				u16 total;
+			};
+		};
+		int ifindex; /* of the input device of an IPv4 packet: transit.c */
 	};
 };
 

@@ -34,7 +34,8 @@ struct nat64_session {
 	__be32 pool;
 	__be16 pool_port;
 	u8 l4;
-	u8 hairpin; /* remote is a pool address */
+	u8 hairpin : 1; /* remote is a pool address */
+	u8 tracked : 1; /* nat64_table_claim() */
 	struct nat64_bib *bib;
 	u64 id;
 

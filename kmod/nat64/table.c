@@ -398,6 +398,40 @@ enum nat64_verdict nat64_table_foresee_46(struct nat64_table *table, const struc
 	return pass_46(table, visit, flow, map, foresight);
 }
 
+/* ---- transit mode ----------------------------------------------------------------------------- */
+
+bool nat64_table_find_host(struct nat64_table *table, const struct nat64_flow *flow, struct nat64_in6 *host)
+{
+	const bool is_error = flow->outer.upper == NAT64_ERROR;
+	const int l4 = l4_of(is_error ? &flow->inner : &flow->outer);
+	const struct nat64_bib *bib;
+
+	if (l4 < 0)
+		return false;
+	bib = nat64_bib_find4(table, l4, flow->outer.destination.v4,
+			      is_error ? flow->inner.source_port : flow->outer.destination_port);
+	if (bib)
+		*host = bib->host;
+	return bib;
+}
+
+bool nat64_table_claim(struct nat64_table *table, const struct nat64_tuple4 *tuple, bool is_new)
+{
+	const struct nat64_request request = {
+		.l4 = tuple->l4,
+		.pool = tuple->pool,
+		.pool_port = tuple->pool_port,
+		.key = { .remote = tuple->remote, .remote_port = tuple->remote_port },
+	};
+	struct nat64_session *session = find4(table, &request);
+
+	if (!session)
+		return is_new;
+	if (is_new && !session->tracked)
+		session->tracked = 1;
+	return session->tracked;
+}
+
 /* ---- SYNs that wait --------------------------------------------------------------------------- */
 
 int nat64_table_hold(struct nat64_table *table, const struct nat64_visit *visit, const struct nat64_flow *flow,

@@ -178,6 +178,22 @@ enum nat64_verdict nat64_table_foresee_46(struct nat64_table *table, const struc
 /* Whether a dynamic BIB entry has this port. A packet call. */
 bool nat64_table_maps(struct nat64_table *table, enum nat64_l4 l4, __be32 address, __be16 port);
 
+/* The IPv6 host whose mapping an IPv4 packet, or an ICMP error, is for. False if there is none. A packet call. */
+bool nat64_table_find_host(struct nat64_table *table, const struct nat64_flow *flow, struct nat64_in6 *host);
+
+/* A session as IPv4 sees it. An echo has the remote port 0. */
+struct nat64_tuple4 {
+	__be32 pool, remote;
+	__be16 pool_port, remote_port;
+	u8 l4;
+};
+
+/*
+ * Whether another tracker's entry for this tuple belongs to the current session: it is_new, or one was earlier in the
+ * session's life. Any other entry is left from an earlier session, perhaps another subscriber's. A packet call.
+ */
+bool nat64_table_claim(struct nat64_table *table, const struct nat64_tuple4 *tuple, bool is_new);
+
 /* Keeps an unsolicited SYN. 0: it is the table's now; -ENOSPC, -EEXIST: it is still the caller's (drop it). */
 int nat64_table_hold(struct nat64_table *table, const struct nat64_visit *visit, const struct nat64_flow *flow,
 		     void *packet);

@@ -11,6 +11,8 @@
 
 bool nat64_uplink_wanted(u8 mode, const struct nat64_settings *settings, const struct nat64_pool4 *configured)
 {
+	if (settings->value[OSNC_NAT64_SETTING_TRANSIT])
+		return false;
 	/* The router's address cannot be routed into a device, nor move to a fail-over peer. */
 	return mode == OSNC_NAT64_STATEFUL && !configured->count && settings->pool6.length &&
 	       settings->value[OSNC_NAT64_SETTING_HOOKS] && !settings->value[OSNC_NAT64_SETTING_FAILOVER];

@@ -178,6 +178,7 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	own->failover = instance_setting(attrs, OSNC_NAT64_SETTING_FAILOVER);
 	own->wide_pool = instance_setting(attrs, OSNC_NAT64_SETTING_WIDE_POOL);
 	own->tcp_reset = instance_setting(attrs, OSNC_NAT64_SETTING_TCP_RESET);
+	own->transit = instance_setting(attrs, OSNC_NAT64_SETTING_TRANSIT);
 	own->subscriber_length = instance_setting(attrs, OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH);
 	own->block_size = instance_setting(attrs, OSNC_NAT64_SETTING_BLOCK_SIZE);
 	own->automatic = instance_setting(attrs, OSNC_NAT64_SETTING_UPLINK_FIRST_PORT);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/check_bypass.h"
 #include "tools/nat64ctl/check_uplink.h"
 #include "tools/nat64ctl/entries.h"
 #include "tools/nat64ctl/nft.h"
@@ -149,6 +150,23 @@ static unsigned pool4_check_device_route(const struct pool4_check *check, const 
 	return 1;
 }
 
+static unsigned pool4_check_transit(const struct pool4_check *check, const struct pool4_entry *entry, const char *text)
+{
+	const char *owner = pool4_owner(check, entry);
+
+	if (owner) {
+		printf("instance %s: pool4 %s has an address of %s, which IPv4 rejects as a source in transit mode: "
+		       "use unused addresses and masquerading\n",
+		       check->instance->name, text, owner);
+		return 1;
+	}
+	if (!way4(check->route, 0, 0, pool4_address(entry)).device)
+		printf("note: instance %s: the router's own replies and ICMP errors need a route to pool4, such as the "
+		       "default route: ip route add %s dev lo\n",
+		       check->instance->name, text);
+	return 0;
+}
+
 /* One address whose ports start above the local port range: the form of an entry for the router's own address. */
 static bool pool4_was_own(const struct pool4_check *check)
 {
@@ -182,7 +200,7 @@ static void pool4_note_blocks(const struct pool4_check *check)
 static unsigned pool4_check_entries(struct keel_netlink *kernel, const struct pool4_check *check)
 {
 	const struct own *instance = check->instance;
-	const bool was_own = instance->hooks && pool4_was_own(check);
+	const bool was_own = instance->hooks && !instance->transit && pool4_was_own(check);
 	char text[PREFIX_TEXT];
 	unsigned found = 0, unanswered;
 
@@ -190,7 +208,9 @@ static unsigned pool4_check_entries(struct keel_netlink *kernel, const struct po
 		const struct pool4_entry *entry = &check->entries.entry[i].pool4;
 
 		prefix4_show(&entry->prefix.address, entry->prefix.length, text);
-		if (instance->hooks)
+		if (instance->transit)
+			found += pool4_check_transit(check, entry, text);
+		else if (instance->hooks)
 			found += pool4_check_shared_ports(check, entry, text) + pool4_check_private(check, entry, text);
 		else if (instance->device[0])
 			found += pool4_check_device_route(check, entry, text);
@@ -225,6 +245,7 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	struct pool4_check check = { .instance = instance, .route = keel_rtnetlink_open() };
+	const bool automatic = instance->automatic && instance->hooks && !instance->failover && !instance->transit;
 	unsigned found = 1;
 
 	if (!check.route || getifaddrs(&check.addresses) ||
@@ -232,7 +253,7 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 			     OSNC_NAT64_ATTR_MAX, pool4_collect, &check.entries, &error)) {
 		printf("instance %s: cannot read its pool4 or the router's addresses: %s\n", instance->name,
 		       error.len ? keel_buffer_text(&error) : strerror(errno));
-	} else if (!check.entries.count && instance->automatic && instance->hooks && !instance->failover) {
+	} else if (!check.entries.count && automatic) {
 		if_indextoname(way4(check.route, 0, 0, WAY4_ANY_GLOBAL_ADDRESS).device, check.uplink);
 		found = check_uplink(kernel, instance, check.addresses, check.uplink);
 	} else if (!check.entries.count) {
@@ -246,6 +267,8 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 	}
 	if (instance->hooks)
 		pool6_note_local(instance, check.addresses);
+	if (instance->hooks && (automatic || check.entries.count))
+		found += check_bypass(instance, &check.entries);
 	free(check.entries.entry);
 	freeifaddrs(check.addresses);
 	nl_socket_free(check.route);

@@ -155,6 +155,8 @@ static bool words_allow_automatic(char **words, int n)
 		return false;
 	if (!strchr(words_value(words, n, "pool6", ""), ':'))
 		return false;
+	if (!word_is_off(words_value(words, n, "transit", "0")))
+		return false;
 	return !word_is_off(words_value(words, n, "hooks", "1")) && word_is_off(words_value(words, n, "failover", "0"));
 }
 
@@ -262,8 +264,9 @@ static int state_bib(struct load *load, char **words, int n, struct keel_buffer 
 		return ret;
 	/* The module would refuse these only after the commit. */
 	if (entry.bib.pool.s_addr == INADDR_ANY && !load->automatic[entry.instance]) {
-		keel_buffer_puts(error,
-				 "0.0.0.0 needs a stateful instance with a pool6, with hooks and without failover");
+		keel_buffer_puts(
+			error,
+			"0.0.0.0 needs a stateful instance with a pool6, with hooks and without failover or transit");
 		return -EINVAL;
 	}
 	if (!entry.bib.pool_port) {

@@ -29,12 +29,12 @@ struct nft_dump {
 	size_t count;
 };
 
-static struct nlattr *nft_find(const struct nlattr *nest, int type)
+struct nlattr *nft_find(const struct nlattr *nest, int type)
 {
 	return nest ? nla_find(nla_data(nest), nla_len(nest), type) : NULL;
 }
 
-static uint32_t nft_get_u32(const struct nlattr *nest, int type)
+uint32_t nft_get_u32(const struct nlattr *nest, int type)
 {
 	const struct nlattr *attr = nft_find(nest, type);
 
@@ -145,7 +145,7 @@ static int nft_parse_rule(struct nl_msg *message, void *arg)
 	return NL_OK;
 }
 
-static void nft_dump(int command, int (*parse)(struct nl_msg *message, void *arg), void *arg)
+void nft_dump(int command, int (*parse)(struct nl_msg *message, void *arg), void *arg)
 {
 	const struct nfgenmsg header = { .nfgen_family = NFPROTO_UNSPEC, .version = NFNETLINK_V0 };
 	const int type = NFNL_SUBSYS_NFTABLES << 8 | command;
@@ -244,8 +244,7 @@ struct nft_search {
 	bool admitted;
 };
 
-/* The data of an expression of this kind, or NULL. */
-static const struct nlattr *nft_expression_data(const struct nlattr *expression, const char *kind)
+const struct nlattr *nft_expression_data(const struct nlattr *expression, const char *kind)
 {
 	const struct nlattr *name = nft_find(expression, NFTA_EXPR_NAME);
 

@@ -12,6 +12,18 @@
 
 #define NFT_SNAT_MAX 256
 
+struct nl_msg;
+struct nlattr;
+
+/* Calls parse for each object of an NFT_MSG_GET* command. Calls nothing if nftables cannot be read. */
+void nft_dump(int command, int (*parse)(struct nl_msg *message, void *arg), void *arg);
+/* An attribute within nest, or NULL. In this and the next two, the first argument may be NULL. */
+struct nlattr *nft_find(const struct nlattr *nest, int type);
+/* A big-endian attribute within nest, or UINT32_MAX. */
+uint32_t nft_get_u32(const struct nlattr *nest, int type);
+/* The data of an expression of this kind, or NULL. */
+const struct nlattr *nft_expression_data(const struct nlattr *expression, const char *kind);
+
 struct nft_snat {
 	char device[IF_NAMESIZE]; /* output interface that the rule matches; empty: any */
 	bool device_is_prefix;

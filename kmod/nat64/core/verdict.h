@@ -78,7 +78,9 @@
 	/* MAP-T (RFC 7599 8) */ \
 	X(MAP_SOURCE,          "map_source",          "the source address or port is not one that the MAP rule gives the sender") \
 	X(MAP_PORT,            "map_port",            "the destination port is in no port set or, at a customer edge, in another's") \
-	X(MAP_STRAY,           "map_stray",           "a packet for a customer edge that matched no flow, port forward or host there")
+	X(MAP_STRAY,           "map_stray",           "a packet for a customer edge that matched no flow, port forward or host there") \
+	/* transit mode */ \
+	X(STALE_FLOW,          "stale_flow",          "in transit mode, a packet that matched the conntrack entry of an earlier session: that entry is removed")
 /* clang-format on */
 
 enum nat64_verdict {

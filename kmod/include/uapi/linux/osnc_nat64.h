@@ -315,7 +315,8 @@ struct osnc_nat64_map_edge {
 	X(UPLINK_LAST_PORT, "uplink-last-port", NUMBER, 1, 65535, 65535, "Last port that a stateful instance without a pool4 uses on the router's addresses.") \
 	X(FAILOVER, "failover", FAILOVER, 0, 2, 0, "Place in a fail-over pair: off, first or second; each router of a pair assigns ports from its own half of the port blocks.") \
 	X(WIDE_POOL, "wide-pool", FLAG, 0, 1, 0, "Also give a stateful instance without a pool4 the ports from 1024 up to net.ipv4.ip_local_port_range.") \
-	X(TCP_RESET, "tcp-reset", FLAG, 0, 1, 0, "Answer a TCP segment from IPv6 that has no session with a reset, so that the host reconnects at once; not for a fail-over pair, whose sessions can arrive late.")
+	X(TCP_RESET, "tcp-reset", FLAG, 0, 1, 0, "Answer a TCP segment from IPv6 that has no session with a reset, so that the host reconnects at once; not for a fail-over pair, whose sessions can arrive late.") \
+	X(TRANSIT, "transit", FLAG, 0, 1, 0, "Hand translated packets to the IPv4 stack as received on their input interface, so that its firewall, NAT and policy routing apply (stateful only; needs a pool4).")
 
 #define OSNC_NAT64_CHOICES_FAILOVER(X) X("off") X("first") X("second")
 #define OSNC_NAT64_CHOICES_ERROR_SOURCE(X) X("router") X("destination")

@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "kmod/nat64/transit.h"
+
+#include <linux/if_arp.h>
+#include <linux/if_ether.h>
+#include <net/dst_metadata.h>
+#include <net/l3mdev.h>
+#include <net/xfrm.h>
+
+#include "kmod/compat/route.h"
+#include "kmod/nat64/core/address.h"
+#include "kmod/nat64/bridge.h"
+#include "kmod/nat64/conntrack.h"
+#include "kmod/nat64/route.h"
+#include "kmod/nat64/skb.h"
+
+/* ---- from IPv6 ---- */
+
+void nat64_transit_apply(struct sk_buff *skb, const struct nat64_packet *packet)
+{
+	const bool framed = skb->dev->type == ARPHRD_ETHER && skb_mac_header_was_set(skb) &&
+			    skb_mac_header_len(skb) == ETH_HLEN;
+	struct ethhdr header;
+
+	if (framed)
+		header = *eth_hdr(skb);
+	nat64_skb_apply(skb, packet, htons(ETH_P_IP));
+	if (!framed)
+		return;
+	/* The IP header has shrunk by more than this, and the bytes that it left are writable. */
+	header.h_proto = htons(ETH_P_IP);
+	skb_set_mac_header(skb, -ETH_HLEN);
+	skb->mac_len = ETH_HLEN;
+	*eth_hdr(skb) = header;
+}
+
+/* No route leads to the packet's source, so rp_filter would reject it. The kernel exempts packets with a secpath. */
+static int nat64_transit_route_input(struct sk_buff *skb)
+{
+	const struct iphdr *header = ip_hdr(skb);
+	int ret;
+
+#ifdef CONFIG_XFRM
+	struct in_device *device = __in_dev_get_rcu(skb->dev);
+
+	if (device && IN_DEV_RPFILTER(device) && !secpath_set(skb))
+		return -ENOMEM;
+#endif
+	ret = compat_ip_route_input_noref(skb, header->daddr, header->saddr, header->tos, skb->dev);
+	secpath_reset(skb);
+	return ret;
+}
+
+static int nat64_transit_after_prerouting(struct net *net, struct sock *sk, struct sk_buff *skb)
+{
+	skb = l3mdev_ip_rcv(skb);
+	if (!skb)
+		return 0;
+	if (!skb_valid_dst(skb) && nat64_transit_route_input(skb)) {
+		kfree_skb(skb);
+		return 0;
+	}
+	IPCB(skb)->flags &= ~IPSKB_DOREDIRECT;
+	return dst_input(skb);
+}
+
+void nat64_transit_receive(const struct nat64_pass *pass, struct sk_buff *skb)
+{
+	/* An IPv6 notrack rule or IPsec state says nothing about the IPv4 packet. */
+	nf_reset_ct(skb);
+	secpath_reset(skb);
+	skb_dst_drop(skb);
+	skb_set_transport_header(skb, sizeof(struct iphdr));
+	IPCB(skb)->flags = 0;
+	NF_HOOK(NFPROTO_IPV4, NF_INET_PRE_ROUTING, pass->net, NULL, skb, pass->in, NULL,
+		nat64_transit_after_prerouting);
+}
+
+/* ---- to IPv6. A chain may queue the packet, so each step finds the instance and the input device in skb->cb. ---- */
+
+static int nat64_transit_translate(struct net *net, struct sock *sk, struct sk_buff *skb)
+{
+	const struct nat64_snapshot *snapshot = rcu_dereference(nat64_net(net)->snapshot);
+	const struct nat64_entry *entry = nat64_path_entry(snapshot, NAT64_CB(skb)->instance_id);
+	struct net_device *in = dev_get_by_index_rcu(net, NAT64_CB(skb)->ifindex);
+
+	/* Either may have been removed while the packet was queued. */
+	if (!entry || !in) {
+		kfree_skb(skb);
+		return 0;
+	}
+	skb->dev = in;
+	skb_dst_drop(skb);
+	secpath_reset(skb);
+	nat64_path46_transit(snapshot, entry, skb);
+	return 0;
+}
+
+static int nat64_transit_after_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
+{
+	struct net_device *in = skb->dev;
+
+	skb->dev = skb_dst(skb)->dev;
+	return NF_HOOK(NFPROTO_IPV4, NF_INET_POST_ROUTING, net, NULL, skb, in, skb->dev, nat64_transit_translate);
+}
+
+/* Gives the packet an IPv4 route through dev, which need have neither an IPv4 address nor a route to pool4. */
+static bool nat64_transit_set_route(struct sk_buff *skb, struct net_device *dev)
+{
+	struct rtable *route = rt_dst_alloc(dev, 0, RTN_UNICAST, true);
+
+	if (!route)
+		return false;
+	skb_dst_drop(skb);
+	skb_dst_set(skb, &route->dst);
+	return true;
+}
+
+/* The IPv6 route to the host that has the packet's destination port, without a reference; or NULL. */
+static const struct dst_entry *nat64_transit_host_route(struct nat64_pass *pass, struct sk_buff *skb)
+{
+	const struct nat64_stateful *stateful = pass->entry->instance->stateful;
+	struct nat64_in6 source, host;
+	const struct dst_entry *dst;
+
+	if (!stateful || nat64_skb_parse(skb, 4, &pass->packet, &pass->flow) != NAT64_OK)
+		return NULL;
+	if (!nat64_table_find_host(stateful->table, &pass->flow, &host))
+		return NULL;
+	nat64_embed(&pass->entry->rules->core.pool6, ip_hdr(skb)->saddr, &source);
+	dst = nat64_route6_between(pass->net, skb, pass->in, &source, &host);
+	return dst->error ? NULL : dst;
+}
+
+/* A packet that the router has sent to pool4 has passed OUTPUT and POSTROUTING. */
+static void nat64_transit_take_own(struct net *net, struct sk_buff *skb)
+{
+	struct iphdr *header = ip_hdr(skb);
+
+	/* The router accepts no Fragmentation Needed from itself. TCP's segments fit because of the MSS. */
+	if (header->protocol != IPPROTO_TCP && !skb_ensure_writable(skb, sizeof(*header))) {
+		header = ip_hdr(skb);
+		header->frag_off &= ~htons(IP_DF);
+		ip_send_check(header);
+	}
+	nat64_transit_translate(net, NULL, skb);
+}
+
+/* Does the work of ip_forward(), which no route could make use the IPv6 host's device. */
+static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buff *skb)
+{
+	const struct dst_entry *dst = nat64_transit_host_route(pass, skb);
+	struct net_device *in = l3mdev_master_dev_rcu(pass->in) ?: pass->in;
+	struct net_device *out = dst ? dst->dev : pass->net->loopback_dev;
+
+	/* A pool4 that has an address of the router by mistake must not cut the router off. */
+	if (!dst && nat64_route_local4(pass->net, pass->in, ip_hdr(skb)->daddr))
+		return NF_ACCEPT;
+	NAT64_CB(skb)->instance_id = pass->entry->instance->id;
+	NAT64_CB(skb)->ifindex = pass->in->ifindex;
+	if (pass->in->flags & IFF_LOOPBACK) {
+		nat64_transit_take_own(pass->net, skb);
+		return NF_STOLEN;
+	}
+	if (!xfrm4_policy_check(NULL, XFRM_POLICY_FWD, skb))
+		return nat64_path_refuse(pass, skb, 4, NAT64_XFRM);
+	if (!nat64_transit_set_route(skb, out))
+		return nat64_path_refuse(pass, skb, 4, NAT64_NO_MEMORY);
+	nat64_conntrack_forbid_offload(skb);
+	if (dst && ((const struct rt6_info *)dst)->rt6i_flags & RTF_LOCAL)
+		NF_HOOK(NFPROTO_IPV4, NF_INET_LOCAL_IN, pass->net, NULL, skb, in, NULL, nat64_transit_translate);
+	else
+		NF_HOOK(NFPROTO_IPV4, NF_INET_FORWARD, pass->net, NULL, skb, in, out, nat64_transit_after_forward);
+	return NF_STOLEN;
+}
+
+/* ---- the hook ---- */
+
+static bool nat64_transit_has_mark(const struct nat64_entry *entry, const struct sk_buff *skb)
+{
+	return !((skb->mark ^ entry->rules->mark) & entry->rules->mark_mask);
+}
+
+/* The instance whose pool4 has the address, or NULL. One with the packet's mark takes precedence. */
+static const struct nat64_entry *nat64_transit_find(const struct nat64_front_view *view, const struct sk_buff *skb,
+						    __be32 address)
+{
+	const struct nat64_entry *found = NULL;
+	u32 i;
+
+	for (i = 0; i < view->entries.count; i++) {
+		const struct nat64_entry *entry = &view->snapshot->entry[view->entries.first + i];
+
+		if (!nat64_pool4_has(entry->rules->pool4, address))
+			continue;
+		if (nat64_transit_has_mark(entry, skb))
+			return entry;
+		found = entry;
+	}
+	return found;
+}
+
+static unsigned int nat64_transit_from_pool(const struct nat64_front_view *view, struct sk_buff *skb,
+					    const struct nf_hook_state *state)
+{
+	struct nat64_pass pass __uninitialized;
+
+	nat64_pass_begin(&pass, state->net, state->in);
+	pass.entry = nat64_transit_find(view, skb, ip_hdr(skb)->saddr);
+	if (!pass.entry)
+		return NF_ACCEPT;
+	if (!nat64_conntrack_claim(pass.entry, skb, 6))
+		return nat64_path_refuse(&pass, skb, 4, NAT64_STALE_FLOW);
+	nat64_conntrack_forbid_offload(skb);
+	return NF_ACCEPT;
+}
+
+static unsigned int nat64_transit_to_pool(const struct nat64_front_view *view, struct sk_buff *skb,
+					  const struct nf_hook_state *state)
+{
+	struct nat64_pass pass __uninitialized;
+
+	nat64_pass_begin(&pass, state->net, state->in);
+	pass.entry = nat64_transit_find(view, skb, ip_hdr(skb)->daddr);
+	if (!pass.entry)
+		return NF_ACCEPT;
+	if (state->hook == NF_INET_LOCAL_OUT) {
+		/* The loopback device brings it to PREROUTING, outside the locks of its socket. */
+		if (skb_dst(skb)->dev->flags & IFF_LOOPBACK || nat64_transit_set_route(skb, pass.net->loopback_dev))
+			return NF_ACCEPT;
+		return nat64_path_refuse(&pass, skb, 4, NAT64_NO_MEMORY);
+	}
+	if (skb->pkt_type != PACKET_HOST || !nat64_transit_has_mark(pass.entry, skb))
+		return NF_ACCEPT;
+	if (nat64_bridge_is_otherhost(skb) && !nat64_bridge_is_for_upper(skb, state->in))
+		return NF_ACCEPT;
+	return nat64_transit_forward(&pass, skb);
+}
+
+unsigned int nat64_transit_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
+{
+	const struct nat64_front_view *view = rcu_dereference(((const struct nat64_front *)private)->view);
+
+	if (nat64_filter_quick4(&view->filter4, ip_hdr(skb)->saddr)) {
+		if (nat64_transit_from_pool(view, skb, state) == NF_STOLEN)
+			return NF_STOLEN;
+	}
+	if (!nat64_filter_quick4(&view->filter4, ip_hdr(skb)->daddr))
+		return NF_ACCEPT;
+	return nat64_transit_to_pool(view, skb, state);
+}

@@ -1,0 +1,310 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Drives the shipped configuration in the network of tests/vm/nat64/transit.
+
+Each IPv6 host has an IPv4 twin, which must get the same verdict. Refusals are rejects or are followed by a packet that
+passes, so no step waits for silence.
+
+usage: transit.py NAT64CTL
+"""
+import os
+import re
+import select
+import socket
+import struct
+import subprocess
+import sys
+import time
+import traceback
+
+from osnc.vm.netns import carried, inside, opened
+
+NAT64CTL = sys.argv[1]
+POOL6, POOL4, UPLINK, SERVER, PRINTER = "2001:db8:64::", "198.19.64.64", "198.51.100.1", "203.0.113.5", "192.168.1.50"
+HOST6, BOTH = "2001:db8:1::2", ("", POOL6)
+STREAM, DATAGRAM = socket.SOCK_STREAM, socket.SOCK_DGRAM
+with open("tools/nat64ctl/nat64.conf", encoding="utf-8") as shipped:
+	SHIPPED = shipped.read().replace("64:ff9b::", POOL6)
+
+
+def run(command, given=None, status=0, namespace="nat"):
+	with inside(namespace):
+		done = subprocess.run(command.replace("nat64ctl", NAT64CTL, 1).split(), input=given, stdout=subprocess.PIPE,
+				      stderr=subprocess.STDOUT, text=True)
+	assert done.returncode == status, f"{command}: status {done.returncode}: {done.stdout}"
+	return done.stdout
+
+
+def rules(first="", forward="", prerouting="", postrouting="", more=""):
+	"""Replies pass only towards the hosts' interfaces."""
+	run("nft -f -", f"""flush ruleset
+		table inet filter {{
+			{more}
+			chain forward {{ type filter hook forward priority filter; policy drop
+				{first}
+				ct state established,related oifname {{ "n6", "wifi" }} accept
+				ct state established,related iifname {{ "n6", "wifi" }} accept
+				{forward}
+				iifname {{ "n6", "wifi" }} oifname != "lo" accept
+				ct status dnat accept
+			}}
+			chain leak {{ type filter hook postrouting priority 200; oifname "n4" ct state invalid drop; }}
+		}}
+		table ip nat {{
+			chain prerouting {{ type nat hook prerouting priority dstnat
+				{prerouting}
+			}}
+			chain postrouting {{ type nat hook postrouting priority srcnat
+				{postrouting}
+				oifname {{ "n4", "lte" }} masquerade
+			}}
+		}}\n""")
+
+
+def endpoint(namespace, address, port=0, kind=DATAGRAM):
+	made = opened(namespace, socket.AF_INET6 if ":" in address else socket.AF_INET, kind, bind=(address, port))
+	if kind == STREAM:
+		made.listen()
+	return made
+
+
+def host(prefix, namespace="client", port=0):
+	return endpoint(namespace, "::" if prefix else "0.0.0.0", port)
+
+
+def ask(client, server, address, size=9):
+	"""A datagram and its answer. Returns the client's endpoint as the server sees it."""
+	client.sendto(bytes(size), (address, server.getsockname()[1]))
+	seen = server.recvfrom(size)[1]
+	server.sendto(bytes(size), seen)
+	assert len(client.recv(size + 1)) == size
+	return seen[:2]
+
+
+def connect(namespace, listener, address, port=None):
+	"""Returns the client's address as the server sees it, or None if the connection is refused."""
+	with opened(namespace, socket.AF_INET6 if ":" in address else socket.AF_INET, STREAM) as near:
+		try:
+			near.connect((address, port or listener.getsockname()[1]))
+		except ConnectionRefusedError:
+			return None
+		far, seen = listener.accept()
+		with far:
+			far.settimeout(20)
+			for sender, sink in ((near, far), (far, near)):
+				sender.sendall(bytes(10000))
+				assert len(sink.makefile("rb").read(10000)) == 10000
+	return seen[0]
+
+
+def test_ordinary_traffic():
+	rules()
+	assert run("nat64ctl check") == ""
+	server, listener = endpoint("server", SERVER), endpoint("server", SERVER, kind=STREAM)
+	assert ask(host("", port=10004), server, SERVER) == (UPLINK, 10004)
+	for namespace in ("client", "nat"):
+		assert connect(namespace, listener, POOL6 + SERVER) == UPLINK
+		assert ask(host(POOL6, namespace), server, POOL6 + SERVER, 4000)[0] == UPLINK
+	assert "ttl=63" in run(f"ping -n -c 1 -w 20 {POOL6}{SERVER}", namespace="client")
+	server.setsockopt(socket.IPPROTO_IP, 12, 1)  # IP_RECVTTL
+	host(POOL6).sendto(b"x", (POOL6 + SERVER, server.getsockname()[1]))
+	assert struct.unpack("i", server.recvmsg(1, 64)[1][0][2]) == (63,)
+
+
+def test_errors():
+	client, server = host(POOL6), endpoint("server", SERVER)
+	server.connect(ask(client, server, POOL6 + SERVER))
+	server.setsockopt(socket.IPPROTO_IP, 10, 2)  # IP_MTU_DISCOVER, IP_PMTUDISC_DO
+	server.send(bytes(1472))
+	assert select.select([server], [], [], 20)[0]
+	assert server.getsockopt(socket.IPPROTO_IP, 14) == 1480  # IP_MTU
+	server.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
+	client.connect((POOL6 + SERVER, 9))
+	for end in (client, server):
+		end.send(b"x")
+		try:
+			end.recv(1)
+			raise AssertionError("a closed port answered")
+		except ConnectionRefusedError:
+			end.close()
+
+
+def test_closed_networks():
+	rules(forward='iifname "wifi" ip daddr 192.168.1.0/24 tcp dport 443 reject with tcp reset\n'
+		      "ether saddr 02:00:00:00:00:02 ip daddr 203.0.113.5 tcp dport 25 reject with tcp reset",
+	      more='chain input { type filter hook input priority 0; iifname != "n6" tcp dport 22 reject with tcp reset; }')
+	web, ssh = endpoint("client", PRINTER, 443, STREAM), endpoint("nat", "192.168.1.1", 22, STREAM)
+	mail = endpoint("server", SERVER, 25, STREAM)
+	for prefix in BOTH:
+		assert not connect("guest", web, prefix + PRINTER)
+		assert not connect("guest", ssh, prefix + "192.168.1.1")
+		assert not connect("client", mail, prefix + SERVER)
+		assert connect("guest", mail, prefix + SERVER) == UPLINK
+		assert connect("client", ssh, prefix + "192.168.1.1").startswith("198.19.64." if prefix else "192.168.1.")
+	ask(host(POOL6), endpoint("nat", "192.168.1.1"), POOL6 + "192.168.1.1", 1460)
+
+
+def test_port_forwards():
+	run("nat64ctl load -", SHIPPED.replace("# bib ", "bib "))
+	rules(prerouting=f"ip daddr {UPLINK} tcp dport 443 dnat to {PRINTER}\n"
+			 f"ip daddr {UPLINK} tcp dport 8080 dnat to {POOL4}",
+	      postrouting='iifname "n6" oifname "n6" ct status dnat masquerade',
+	      forward=f'ip6 daddr {HOST6} tcp dport 80 accept')
+	web, web6 = endpoint("client", PRINTER, 443, STREAM), endpoint("client", HOST6, 80, STREAM)
+	for namespace, prefix in (("client", ""), ("client", POOL6), ("guest", POOL6), ("server", "")):
+		assert connect(namespace, web, prefix + UPLINK)
+		assert connect(namespace, web6, prefix + UPLINK, 8080).startswith(POOL6)
+
+
+def test_flowtable():
+	if "-osnc-debug-" in os.uname().release:
+		print("skipped: this kernel has no flowtables")
+		return
+	rules(more="flowtable fast { hook ingress priority 0; devices = { n6, n4 }; }",
+	      first="meta l4proto { tcp, udp } flow add @fast")
+	server, listener = endpoint("server", SERVER), endpoint("server", SERVER, kind=STREAM)
+	for prefix in BOTH:
+		client = host(prefix)
+		assert len({ask(client, server, prefix + SERVER) for _ in range(4)}) == 1
+		assert connect("client", listener, prefix + SERVER) == UPLINK
+
+
+def test_uplinks():
+	rules()
+	server, printer = endpoint("server", SERVER), endpoint("client", PRINTER)
+	for prefix in BOTH:
+		client, target = host(prefix), (prefix + SERVER, server.getsockname()[1])
+		ask(client, printer, prefix + PRINTER)
+		assert ask(client, server, prefix + SERVER)[0] == UPLINK
+		run("ip route del default metric 1")
+		client.sendto(b"lost while masquerading notices", target)
+		assert carried(client, target, server, b"x")[0] == "192.0.2.1"
+		run("ip route add default via 198.51.100.2 metric 1")
+	rules(more=f"chain steer {{ type filter hook prerouting priority mangle; ip daddr {SERVER} meta mark set 7; }}")
+	run("ip -batch -", "route add default via 192.0.2.2 table 7\nrule add fwmark 7 iif n6 lookup 7\n")
+	server = endpoint("server", SERVER)
+	for prefix in BOTH:
+		assert ask(host(prefix), server, prefix + SERVER)[0] == "192.0.2.1"
+	run("ip rule del lookup 7")
+
+
+def test_packet_types():
+	"""Of frames to the broadcast address, a multicast one, another host and the router, only the last is forwarded."""
+	rules(forward=f"ip daddr {POOL4}/29 accept\nip6 daddr {HOST6} accept")
+	client, server, printer = host(POOL6), endpoint("server", SERVER), endpoint("client", PRINTER)
+	mapped = ask(client, printer, POOL6 + PRINTER)
+	raw = opened("client", socket.AF_PACKET, DATAGRAM)
+	addresses6 = socket.inet_pton(socket.AF_INET6, HOST6) + socket.inet_pton(socket.AF_INET6, POOL6 + SERVER)
+
+	def checksum(data):
+		return struct.pack("!H", 0xffff - sum(struct.unpack(f"!{len(data) // 2}H", data)) % 0xffff)
+
+	for number, mac in enumerate(("ffffffffffff", "333300000001", "020000000099", "020000000001")):
+		data, header = bytes([0, number]), struct.pack("!HHH", 9, server.getsockname()[1], 10)
+		udp = header + checksum(addresses6 + struct.pack("!HH", 17, 10) + header + data) + data
+		raw.sendto(struct.pack("!IHBB", 6 << 28, 10, 17, 64) + addresses6 + udp, ("c6", 0x86dd, 0, 0, bytes.fromhex(mac)))
+		header = struct.pack("!BBHIBB", 0x45, 0, 30, 0, 64, 17)
+		addresses = socket.inet_aton(PRINTER) + socket.inet_aton(mapped[0])
+		raw.sendto(header + checksum(header + addresses) + addresses + struct.pack("!HHHH", 9, mapped[1], 10, 0) + data,
+			   ("c6", 0x0800, 0, 0, bytes.fromhex(mac)))
+	assert (server.recv(2), client.recv(2)) == (b"\0\3", b"\0\3")
+
+
+def test_next_owner():
+	"""The pool has one port. The guest gets it while conntrack still has the LAN's established flow."""
+	rules(forward=f'iifname "wifi" ip daddr {PRINTER} drop')
+	printer, server = endpoint("client", PRINTER), endpoint("server", SERVER)
+	one_port = SHIPPED.replace(f"pool4 lan {POOL4}/29", f"pool4 lan {POOL4} 5000-5000")
+
+	def restart():
+		run("nat64ctl load /dev/null")
+		run("nat64ctl load -", one_port)
+
+	restart()
+	lan, guest = host(POOL6), host(POOL6, "guest")
+	mapped = ask(lan, printer, POOL6 + PRINTER)
+	restart()
+	for _ in range(2):
+		guest.sendto(b"guest", (POOL6 + PRINTER, printer.getsockname()[1]))
+	ask(guest, server, POOL6 + SERVER)
+	assert 'osnc_nat64_stale_flow_total{instance="lan"} 1\n' in run("nat64ctl stats --prometheus")
+	assert not select.select([printer], [], [], 0)[0]
+
+	# The other direction, where no IPv6 rule would stop a late reply.
+	restart()
+	printer = endpoint("client", PRINTER)
+	ask(lan, printer, POOL6 + PRINTER)
+	rules(first="meta nfproto ipv6 accept")
+	restart()
+	server = endpoint("server", SERVER)
+	ask(guest, server, POOL6 + SERVER)
+	printer.sendto(b"for the LAN", mapped)
+	ask(guest, server, POOL6 + SERVER)
+	assert 'osnc_nat64_stale_flow_total{instance="lan"} 1\n' in run("nat64ctl stats --prometheus")
+	run("nat64ctl load /dev/null")
+	run("nat64ctl load -", SHIPPED)
+
+
+def named(said):
+	"""The comments of the rules whose handles check has printed."""
+	listed = run("nft -a list ruleset")
+	handles = re.findall(r"the rule (\w+ \w+) \w+ handle (\d+)", said)
+	return sorted(re.search(rf'table {table} .*?comment "(\w+)" # handle {handle}\n', listed, re.S)[1]
+		      for table, handle in handles)
+
+
+def test_check():
+	rules(forward=f"""ip saddr 192.168.2.0/24 ip daddr 192.168.1.0/24 drop comment "guests"
+		ip saddr {{ 192.168.2.0/23, 10.0.0.1 }} accept comment "set"
+		ip saddr {{ 192.168.2.0/23, {POOL4}/29 }} accept comment "mended"
+		ip saddr 198.18.0.0/15 accept comment "covered"
+		ip6 saddr 2001:db8:2::/64 drop comment "six"
+		ip daddr 10.0.0.0/8 jump closed comment "jump\"""",
+	      prerouting=f'tcp dport 443 dnat to {PRINTER} comment "forward"',
+	      more="""chain closed { tcp dport 25 drop comment "both"; }
+		chain ssh { ip saddr != 192.168.1.0/24 drop comment "ssh"; ip daddr 10.0.0.1 drop comment "input"; }
+		chain input { type filter hook input priority 0; tcp dport 22 jump ssh; }""")
+	run("ip -batch -", "rule add from 192.168.2.0/24 lookup 7 priority 77\n"
+	    "xfrm policy add src 192.168.1.0/24 dst 10.9.0.0/16 dir out tmpl dst 198.51.100.2 proto esp mode tunnel\n")
+	said = run("nat64ctl check", status=4)
+	assert named(said) == ["guests", "set", "ssh"], said
+	assert "routing rule 77 selects the source 192.168.2.0/24" in said, said
+	assert "IPsec policy from 192.168.1.0/24 to 10.9.0.0/16" in said, said
+	run(f"ip xfrm policy add src {POOL4}/29 dst 10.0.0.0/8 dir out action block")
+	assert "IPsec" not in run("nat64ctl check")
+
+	run("nat64ctl load /dev/null")
+	run("nat64ctl load -", f"instance lan mode=stateful pool6={POOL6}/96\n")
+	run("nft add chain ip nat closed { type filter hook forward priority 0 ; policy drop ; }")
+	said = run("nat64ctl check")
+	assert named(said) == ["forward", "guests", "jump", "ssh"], said
+	assert all(words in said for words in ("policy of ip nat closed", "routing rule 77", "IPsec policy from 192")), said
+	run("ip -batch -", "rule del priority 77\nxfrm policy flush\n")
+
+	run("nat64ctl load /dev/null")
+	run("nat64ctl load -", SHIPPED)
+	run("nft -f -", "flush ruleset\ntable ip nat { chain post { type nat hook postrouting priority srcnat\n"
+	    "ip saddr 192.168.1.0/24 masquerade; }; }\n")
+	assert f"no source NAT applies to {POOL4}/29" in run("nat64ctl check", status=4)
+	run("nat64ctl pool4 add lan 192.168.1.1 61000-65535")
+	assert "has an address of n6" in run("nat64ctl check", status=4)
+	ask(host(""), endpoint("nat", "192.168.1.1"), "192.168.1.1")
+	assert "transit: needs a stateful instance" in run("nat64ctl instance set lan hooks=0", status=1)
+
+
+def main():
+	failed = False
+	run("nat64ctl load -", SHIPPED)
+	for name, test in list(globals().items()):
+		if not name.startswith("test_"):
+			continue
+		print(f"---- {name}, at {time.monotonic():.0f} s", flush=True)
+		try:
+			test()
+		except (AssertionError, OSError):
+			traceback.print_exc()
+			print(run("nat64ctl stats"), flush=True)
+			failed = True
+	sys.exit(failed)
+
+
+main()

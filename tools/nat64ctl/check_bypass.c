@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/nat64ctl/check_bypass.h"
+
+#include <arpa/inet.h>
+#include <inttypes.h>
+#include <linux/fib_rules.h>
+#include <linux/netfilter.h>
+#include <linux/rtnetlink.h>
+#include <linux/xfrm.h>
+#include <stdio.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/rtnetlink.h"
+#include "tools/nat64ctl/nft_rules4.h"
+#include "tools/nat64ctl/text.h"
+
+#define BYPASS_ADDRESSES_MAX 1024 /* entries of a pool4 */
+#define BYPASS_SKIPPED_HOOKS (1U << NF_INET_PRE_ROUTING | 1U << NF_INET_FORWARD)
+#define BYPASS_REMEDY "see \"Transit mode\" in nat64(7)"
+
+struct bypass {
+	const struct own *instance;
+	uint32_t addresses[BYPASS_ADDRESSES_MAX]; /* the first of each pool4 entry, in host order */
+	size_t count;
+	char source[PREFIX_TEXT + 32]; /* of translated packets, for messages */
+	bool legacy;                   /* iptables-legacy has tables */
+};
+
+static bool bypass_prefix_has_pool(const struct bypass *bypass, uint32_t prefix, unsigned length)
+{
+	for (size_t i = 0; i < bypass->count; i++)
+		if (!((uint64_t)(bypass->addresses[i] ^ ntohl(prefix)) >> (32 - length)))
+			return true;
+	return false;
+}
+
+/* ---- nftables ---- */
+
+/* Whether the rule restricts or redirects IPv4 packets in a hook that only transit mode passes. */
+static bool bypass_rule_is_skipped(const struct nft_rule4 *rule)
+{
+	if (!rule->only_ipv4 || !(rule->hooks & BYPASS_SKIPPED_HOOKS))
+		return false;
+	/* The rules behind a jump in an ip table are reported themselves. */
+	if (rule->action == NFT_ACTION_JUMP)
+		return rule->family == NFPROTO_INET || !rule->target[0];
+	return rule->action == NFT_ACTION_DROP || rule->action == NFT_ACTION_MARK || rule->action == NFT_ACTION_DNAT;
+}
+
+static bool bypass_rule_misses_source(const struct bypass *bypass, const struct nft_rule4 *rule)
+{
+	if (!rule->reads_source || rule->names_address || rule->action == NFT_ACTION_NONE)
+		return false;
+	if (bypass->instance->transit)
+		return rule->hooks & ~(1U << NF_INET_LOCAL_OUT);
+	return rule->action != NFT_ACTION_SNAT && rule->hooks & (1U << NF_INET_LOCAL_IN | 1U << NF_INET_POST_ROUTING);
+}
+
+static void bypass_print_rule(const struct bypass *bypass, const struct nft_rule4 *rule)
+{
+	printf("note: instance %s: the %s %s %s %s", bypass->instance->name, rule->handle ? "rule" : "policy of",
+	       rule->family == NFPROTO_INET ? "inet" : "ip", rule->table, rule->chain);
+	if (rule->handle)
+		printf(" handle %" PRIu64, rule->handle);
+}
+
+/* RFC 2544's addresses, which the guide uses. No upstream router expects them. */
+static bool bypass_is_benchmarking(uint32_t address)
+{
+	return address >> 17 == 0xc612 >> 1;
+}
+
+static unsigned bypass_check_source_nat(const struct bypass *bypass, const struct nft_rule4 *rules, size_t count)
+{
+	const uint32_t address = bypass->addresses[0];
+	const bool certain = bypass_is_benchmarking(address) && !bypass->legacy;
+
+	if (!bypass_is_benchmarking(address) && !prefix4_is_private(address))
+		return 0;
+	for (const struct nft_rule4 *rule = rules; rule < rules + count; rule++)
+		if (rule->action == NFT_ACTION_SNAT && (!rule->reads_source || rule->names_address != rule->negated))
+			return 0;
+	printf("%sinstance %s: no source NAT applies to %s, so its packets cannot reach the Internet: add to an IPv4 "
+	       "postrouting chain: oifname UPLINK masquerade\n",
+	       certain ? "" : "note: ", bypass->instance->name, bypass->source);
+	return certain;
+}
+
+static unsigned bypass_check_nftables(const struct bypass *bypass)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
+	const struct nft_rule4 *rules;
+	size_t count;
+
+	nft_rules4_read(&list, bypass->addresses, bypass->count);
+	rules = (const void *)list.data;
+	count = list.len / sizeof(*rules);
+	for (size_t i = 0; i < count; i++) {
+		if (!bypass->instance->transit && bypass_rule_is_skipped(&rules[i])) {
+			bypass_print_rule(bypass, &rules[i]);
+			printf(" is for IPv4, and translated packets bypass it: " BYPASS_REMEDY "\n");
+		} else if (bypass_rule_misses_source(bypass, &rules[i])) {
+			bypass_print_rule(bypass, &rules[i]);
+			printf(" selects by source address, and IPv6 hosts have %s: match their input interface\n",
+			       bypass->source);
+		}
+	}
+	if (bypass->legacy)
+		printf("note: instance %s: the rules of iptables-legacy cannot be checked: " BYPASS_REMEDY "\n",
+		       bypass->instance->name);
+	return bypass->instance->transit ? bypass_check_source_nat(bypass, rules, count) : 0;
+}
+
+/* ---- policy routing ---- */
+
+static int bypass_note_routing_rule(struct nl_msg *message, void *arg)
+{
+	struct nlmsghdr *header = nlmsg_hdr(message);
+	const struct fib_rule_hdr *rule = nlmsg_data(header);
+	const struct nlattr *source = nlmsg_find_attr(header, sizeof(*rule), FRA_SRC);
+	const struct nlattr *priority = nlmsg_find_attr(header, sizeof(*rule), FRA_PRIORITY);
+	const struct bypass *bypass = arg;
+	char text[PREFIX_TEXT];
+
+	if (source && !bypass_prefix_has_pool(bypass, nla_get_u32(source), rule->src_len))
+		printf("note: instance %s: the routing rule %u selects the source %s, and IPv6 hosts have %s: "
+		       "add a rule with iif for them\n",
+		       bypass->instance->name, priority ? nla_get_u32(priority) : 0,
+		       prefix4_show(nla_data(source), rule->src_len, text), bypass->source);
+	return NL_OK;
+}
+
+static void bypass_note_routing(struct bypass *bypass)
+{
+	const struct fib_rule_hdr header = { .family = AF_INET };
+	struct nl_sock *socket = keel_rtnetlink_open();
+
+	if (socket)
+		keel_rtnetlink_ask(socket, keel_rtnetlink_message(RTM_GETRULE, NLM_F_DUMP, &header, sizeof(header)),
+				   bypass_note_routing_rule, bypass, NULL);
+	nl_socket_free(socket);
+}
+
+/* ---- IPsec ---- */
+
+/* Collects the selectors of the IPv4 output policies that encrypt or block. */
+static int bypass_collect_selector(struct nl_msg *message, void *arg)
+{
+	struct nlmsghdr *header = nlmsg_hdr(message);
+	struct xfrm_userpolicy_info policy;
+
+	if (nlmsg_datalen(header) < (int)sizeof(policy))
+		return NL_OK;
+	memcpy(&policy, nlmsg_data(header), sizeof(policy));
+	if (policy.dir != XFRM_POLICY_OUT || policy.sel.family != AF_INET)
+		return NL_OK;
+	if (policy.action == XFRM_POLICY_BLOCK || nlmsg_find_attr(header, sizeof(policy), XFRMA_TMPL))
+		keel_buffer_append(arg, &policy.sel, sizeof(policy.sel));
+	return NL_OK;
+}
+
+/* Whether a policy takes the packets from pool4 to all destinations of this one. */
+static bool bypass_selector_is_covered(const struct bypass *bypass, const struct xfrm_selector *wanted,
+				       const struct xfrm_selector *selectors, size_t count)
+{
+	for (const struct xfrm_selector *other = selectors; other < selectors + count; other++) {
+		if (other->prefixlen_s && !bypass_prefix_has_pool(bypass, other->saddr.a4, other->prefixlen_s))
+			continue;
+		if (other != wanted && (other->proto || other->prefixlen_d > wanted->prefixlen_d))
+			continue;
+		if (!((uint64_t)ntohl(other->daddr.a4 ^ wanted->daddr.a4) >> (32 - other->prefixlen_d)))
+			return true;
+	}
+	return false;
+}
+
+static unsigned bypass_check_ipsec(const struct bypass *bypass)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
+	const struct xfrm_userpolicy_id header = { 0 };
+	struct nl_sock *socket = nl_socket_alloc();
+	char source[PREFIX_TEXT], destination[PREFIX_TEXT];
+	const struct xfrm_selector *selectors;
+	unsigned found = 0;
+	size_t count;
+
+	if (socket && !nl_connect(socket, NETLINK_XFRM))
+		keel_rtnetlink_ask(socket,
+				   keel_rtnetlink_message(XFRM_MSG_GETPOLICY, NLM_F_DUMP, &header, sizeof(header)),
+				   bypass_collect_selector, &list, NULL);
+	nl_socket_free(socket);
+	selectors = (const void *)list.data;
+	count = list.len / sizeof(*selectors);
+	for (size_t i = 0; i < count; i++) {
+		if (bypass_selector_is_covered(bypass, &selectors[i], selectors, count))
+			continue;
+		printf("%sinstance %s: the IPsec policy from %s to %s misses IPv6 hosts, which have %s, so their packets "
+		       "can leave unencrypted: add a policy for that source that encrypts or blocks them\n",
+		       bypass->instance->transit ? "" : "note: ", bypass->instance->name,
+		       prefix4_show(&selectors[i].saddr, selectors[i].prefixlen_s, source),
+		       prefix4_show(&selectors[i].daddr, selectors[i].prefixlen_d, destination), bypass->source);
+		found += bypass->instance->transit;
+	}
+	return found;
+}
+
+unsigned check_bypass(const struct own *instance, const struct entries *pool4)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer tables = { 0 }, ignored = { 0 };
+	struct bypass bypass = { .instance = instance, .source = "the router's address" };
+	char text[PREFIX_TEXT];
+	unsigned found;
+
+	for (; bypass.count < pool4->count && bypass.count < BYPASS_ADDRESSES_MAX; bypass.count++)
+		bypass.addresses[bypass.count] = ntohl(pool4->entry[bypass.count].pool4.prefix.address.s_addr);
+	if (pool4->count) {
+		const struct prefix4 *first = &pool4->entry[0].pool4.prefix;
+
+		snprintf(bypass.source, sizeof(bypass.source), "%s%s",
+			 prefix4_show(&first->address, first->length, text),
+			 pool4->count > 1 ? " and the rest of pool4" : "");
+	}
+	bypass.legacy = !text_read("/proc/net/ip_tables_names", &tables, &ignored) && tables.len;
+	found = bypass_check_nftables(&bypass);
+	bypass_note_routing(&bypass);
+	return found + bypass_check_ipsec(&bypass);
+}

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/nat64ctl/nft_rules4.h"
+
+#include <arpa/inet.h>
+#include <endian.h>
+#include <linux/if_ether.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables_compat.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <netinet/ip.h>
+#include <netlink/attr.h>
+#include <netlink/netlink.h>
+#include <string.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/rtnetlink.h"
+#include "tools/nat64ctl/nft.h"
+
+/* What the preceding expressions have loaded. */
+enum rules4_operand { RULES4_OTHER, RULES4_SOURCE, RULES4_NFPROTO, RULES4_ETHERTYPE };
+
+struct rules4_reader {
+	struct keel_buffer *rules;
+	const uint32_t *addresses;
+	size_t count;
+	/* of the current rule */
+	struct nft_rule4 rule;
+	enum rules4_operand operand;
+	uint32_t mask; /* of the source address */
+	bool only_ipv6;
+};
+
+/* Expressions, and targets of iptables-nft, whose name tells their action. */
+static const struct {
+	const char *name;
+	enum nft_action action;
+} rules4_actions[] = {
+	{ "reject", NFT_ACTION_DROP },   { "REJECT", NFT_ACTION_DROP },     { "queue", NFT_ACTION_DROP },
+	{ "NFQUEUE", NFT_ACTION_DROP },  { "DNAT", NFT_ACTION_DNAT },       { "redir", NFT_ACTION_DNAT },
+	{ "REDIRECT", NFT_ACTION_DNAT }, { "tproxy", NFT_ACTION_DNAT },     { "TPROXY", NFT_ACTION_DNAT },
+	{ "masq", NFT_ACTION_SNAT },     { "MASQUERADE", NFT_ACTION_SNAT }, { "SNAT", NFT_ACTION_SNAT },
+	{ "MARK", NFT_ACTION_MARK },     { "CONNMARK", NFT_ACTION_MARK },
+};
+
+/* A value of up to four bytes, as the leading ones of an address in host order. */
+static uint32_t rules4_get_address(const struct nlattr *data, int type)
+{
+	const struct nlattr *value = nft_find(nft_find(data, type), NFTA_DATA_VALUE);
+	uint32_t address = 0;
+
+	if (value)
+		nla_memcpy(&address, value, sizeof(address));
+	return ntohl(address);
+}
+
+static void rules4_match_range(struct rules4_reader *reader, uint32_t first, uint32_t last)
+{
+	for (size_t i = 0; i < reader->count; i++) {
+		const uint32_t address = reader->addresses[i] & reader->mask;
+
+		reader->rule.names_address |= first <= address && address <= last;
+	}
+}
+
+static bool rules4_set_contains(const struct nft_rule4 *rule, const char *set, uint32_t address)
+{
+	const struct nfgenmsg header = { .nfgen_family = rule->family, .version = NFNETLINK_V0 };
+	const int type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETSETELEM;
+	struct nl_msg *message = keel_rtnetlink_message(type, 0, &header, sizeof(header));
+	static const int path[] = { NFTA_SET_ELEM_LIST_ELEMENTS, NFTA_LIST_ELEM, NFTA_SET_ELEM_KEY };
+	struct nl_sock *socket = nl_socket_alloc();
+	struct nlattr *nests[KEEL_COUNT(path)];
+	bool contains = false;
+
+	if (message && socket && !nl_connect(socket, NETLINK_NETFILTER)) {
+		/* Two names and an address always fit. */
+		nla_put_string(message, NFTA_SET_ELEM_LIST_TABLE, rule->table);
+		nla_put_string(message, NFTA_SET_ELEM_LIST_SET, set);
+		for (size_t i = 0; i < KEEL_COUNT(path); i++)
+			nests[i] = nla_nest_start(message, path[i] | NLA_F_NESTED);
+		nla_put_u32(message, NFTA_DATA_VALUE, htonl(address));
+		for (size_t i = KEEL_COUNT(path); i > 0; i--)
+			nla_nest_end(message, nests[i - 1]);
+		contains = !keel_rtnetlink_ask(socket, message, NULL, NULL, NULL);
+	} else {
+		nlmsg_free(message);
+	}
+	nl_socket_free(socket);
+	return contains;
+}
+
+static void rules4_parse_lookup(struct rules4_reader *reader, const struct nlattr *data)
+{
+	const struct nlattr *set = nft_find(data, NFTA_LOOKUP_SET);
+
+	if (nft_get_u32(data, NFTA_LOOKUP_DREG) == NFT_REG_VERDICT)
+		reader->rule.action = NFT_ACTION_JUMP;
+	if (reader->operand != RULES4_SOURCE || !set)
+		return;
+	reader->rule.negated = nft_get_u32(data, NFTA_LOOKUP_FLAGS) == NFT_LOOKUP_F_INV;
+	for (size_t i = 0; i < reader->count && !reader->rule.names_address; i++)
+		reader->rule.names_address =
+			rules4_set_contains(&reader->rule, nla_get_string(set), reader->addresses[i] & reader->mask);
+}
+
+static void rules4_parse_cmp(struct rules4_reader *reader, const struct nlattr *data)
+{
+	const uint32_t value = rules4_get_address(data, NFTA_CMP_DATA), operation = nft_get_u32(data, NFTA_CMP_OP);
+	const bool is_nfproto = reader->operand == RULES4_NFPROTO;
+
+	if (reader->operand == RULES4_SOURCE && operation <= NFT_CMP_NEQ) {
+		reader->rule.negated = operation == NFT_CMP_NEQ;
+		rules4_match_range(reader, value, value);
+	} else if ((is_nfproto || reader->operand == RULES4_ETHERTYPE) && operation == NFT_CMP_EQ) {
+		reader->rule.only_ipv4 = is_nfproto ? value >> 24 == NFPROTO_IPV4 : value >> 16 == ETH_P_IP;
+		reader->only_ipv6 = !reader->rule.only_ipv4;
+	}
+}
+
+static void rules4_parse_verdict(struct nft_rule4 *rule, const struct nlattr *data)
+{
+	const struct nlattr *verdict = nft_find(nft_find(data, NFTA_IMMEDIATE_DATA), NFTA_DATA_VERDICT);
+	const struct nlattr *chain = nft_find(verdict, NFTA_VERDICT_CHAIN);
+
+	if (chain)
+		nla_strlcpy(rule->target, chain, sizeof(rule->target));
+	/* "meta mark set 1 accept" is about the mark. */
+	if (!verdict || rule->action != NFT_ACTION_NONE)
+		return;
+	if (chain)
+		rule->action = NFT_ACTION_JUMP;
+	else
+		rule->action = nft_get_u32(verdict, NFTA_VERDICT_CODE) == NF_DROP ? NFT_ACTION_DROP : NFT_ACTION_ACCEPT;
+}
+
+static void rules4_parse_action(struct nft_rule4 *rule, const struct nlattr *name, const struct nlattr *data)
+{
+	if (!nla_strcmp(name, "immediate")) {
+		rules4_parse_verdict(rule, data);
+	} else if (!nla_strcmp(name, "nat")) {
+		rule->action = nft_get_u32(data, NFTA_NAT_TYPE) == NFT_NAT_SNAT ? NFT_ACTION_SNAT : NFT_ACTION_DNAT;
+		rule->only_ipv4 |= nft_get_u32(data, NFTA_NAT_FAMILY) == NFPROTO_IPV4;
+	} else if (!nla_strcmp(name, "meta") && nft_find(data, NFTA_META_SREG)) {
+		rule->action = NFT_ACTION_MARK;
+	} else if (!nla_strcmp(name, "ct") && nft_get_u32(data, NFTA_CT_KEY) == NFT_CT_MARK) {
+		if (nft_find(data, NFTA_CT_SREG))
+			rule->action = NFT_ACTION_MARK;
+	} else if (!nla_strcmp(name, "target")) {
+		name = nft_find(data, NFTA_TARGET_NAME);
+	}
+	for (size_t i = 0; name && i < KEEL_COUNT(rules4_actions); i++)
+		if (!nla_strcmp(name, rules4_actions[i].name))
+			rule->action = rules4_actions[i].action;
+}
+
+static enum rules4_operand rules4_parse_load(struct rules4_reader *reader, const struct nlattr *expression)
+{
+	const struct nlattr *payload = nft_expression_data(expression, "payload");
+	const struct nlattr *match = nft_find(nft_expression_data(expression, "match"), NFTA_MATCH_NAME);
+	const uint32_t key = nft_get_u32(nft_expression_data(expression, "meta"), NFTA_META_KEY);
+	const uint32_t length = nft_get_u32(payload, NFTA_PAYLOAD_LEN);
+
+	reader->mask = UINT32_MAX;
+	if (key == NFT_META_NFPROTO)
+		return RULES4_NFPROTO;
+	if (key == NFT_META_PROTOCOL)
+		return RULES4_ETHERTYPE;
+	if (nft_get_u32(nft_expression_data(expression, "ct"), NFTA_CT_KEY) == NFT_CT_SRC_IP) {
+		reader->rule.only_ipv4 = true;
+		return RULES4_SOURCE;
+	}
+	/* Their addresses are not read, so the rule is reported. */
+	if (match && (!nla_strcmp(match, "set") || !nla_strcmp(match, "iprange") || !nla_strcmp(match, "rpfilter")))
+		return RULES4_SOURCE;
+	if (nft_get_u32(payload, NFTA_PAYLOAD_BASE) != NFT_PAYLOAD_NETWORK_HEADER ||
+	    nft_get_u32(payload, NFTA_PAYLOAD_OFFSET) != offsetof(struct iphdr, saddr))
+		return RULES4_OTHER;
+	/* nft loads only the whole bytes of a prefix. */
+	if (length < sizeof(uint32_t))
+		reader->mask = ~(UINT32_MAX >> 8 * length);
+	return RULES4_SOURCE;
+}
+
+static void rules4_parse_expression(struct rules4_reader *reader, const struct nlattr *expression)
+{
+	const struct nlattr *name = nft_find(expression, NFTA_EXPR_NAME), *data = nft_find(expression, NFTA_EXPR_DATA);
+
+	if (!name)
+		return;
+	if (!nla_strcmp(name, "bitwise")) {
+		reader->mask &= rules4_get_address(data, NFTA_BITWISE_MASK);
+	} else if (!nla_strcmp(name, "cmp")) {
+		rules4_parse_cmp(reader, data);
+	} else if (!nla_strcmp(name, "lookup")) {
+		rules4_parse_lookup(reader, data);
+	} else if (!nla_strcmp(name, "range") && reader->operand == RULES4_SOURCE) {
+		reader->rule.negated = nft_get_u32(data, NFTA_RANGE_OP) == NFT_RANGE_NEQ;
+		rules4_match_range(reader, rules4_get_address(data, NFTA_RANGE_FROM_DATA),
+				   rules4_get_address(data, NFTA_RANGE_TO_DATA));
+	} else {
+		reader->operand = rules4_parse_load(reader, expression);
+		reader->rule.reads_source |= reader->operand == RULES4_SOURCE;
+		rules4_parse_action(&reader->rule, name, data);
+	}
+}
+
+static struct nlattr *rules4_find(struct nl_msg *message, int type)
+{
+	return nlmsg_find_attr(nlmsg_hdr(message), sizeof(struct nfgenmsg), type);
+}
+
+/* False if the message is not about an ip or inet table. */
+static bool rules4_begin(struct rules4_reader *reader, struct nl_msg *message, int table_type, int chain_type)
+{
+	const struct nlattr *table = rules4_find(message, table_type), *chain = rules4_find(message, chain_type);
+	const uint8_t family = ((const struct nfgenmsg *)nlmsg_data(nlmsg_hdr(message)))->nfgen_family;
+
+	if (!table || !chain || (family != NFPROTO_IPV4 && family != NFPROTO_INET))
+		return false;
+	reader->rule = (struct nft_rule4){ .family = family, .only_ipv4 = family == NFPROTO_IPV4 };
+	reader->operand = RULES4_OTHER;
+	reader->only_ipv6 = false;
+	nla_strlcpy(reader->rule.table, table, sizeof(reader->rule.table));
+	nla_strlcpy(reader->rule.chain, chain, sizeof(reader->rule.chain));
+	return true;
+}
+
+static int rules4_parse_chain(struct nl_msg *message, void *arg)
+{
+	const uint32_t hook = nft_get_u32(rules4_find(message, NFTA_CHAIN_HOOK), NFTA_HOOK_HOOKNUM);
+	const struct nlattr *policy = rules4_find(message, NFTA_CHAIN_POLICY);
+	struct rules4_reader *reader = arg;
+
+	if (hook > NF_INET_INGRESS || !rules4_begin(reader, message, NFTA_CHAIN_TABLE, NFTA_CHAIN_NAME))
+		return NL_OK;
+	reader->rule.hooks = 1U << hook;
+	reader->rule.action = policy && ntohl(nla_get_u32(policy)) == NF_DROP ? NFT_ACTION_DROP : NFT_ACTION_ACCEPT;
+	memcpy(reader->rule.target, reader->rule.chain, sizeof(reader->rule.target));
+	keel_buffer_append(reader->rules, &reader->rule, sizeof(reader->rule));
+	return NL_OK;
+}
+
+static int rules4_parse_rule(struct nl_msg *message, void *arg)
+{
+	struct nlattr *list = rules4_find(message, NFTA_RULE_EXPRESSIONS), *expression;
+	const struct nlattr *handle = rules4_find(message, NFTA_RULE_HANDLE);
+	struct rules4_reader *reader = arg;
+	int left;
+
+	if (!list || !handle || !rules4_begin(reader, message, NFTA_RULE_TABLE, NFTA_RULE_CHAIN))
+		return NL_OK;
+	reader->rule.handle = be64toh(nla_get_u64(handle));
+	nla_for_each_nested(expression, list, left) rules4_parse_expression(reader, expression);
+	if (!reader->only_ipv6)
+		keel_buffer_append(reader->rules, &reader->rule, sizeof(reader->rule));
+	return NL_OK;
+}
+
+/* Passes the hooks of a base chain or a jump on to the rules of its target. The kernel refuses loops of jumps. */
+static void rules4_spread_hooks(struct nft_rule4 *rules, size_t count, const struct nft_rule4 *from)
+{
+	for (struct nft_rule4 *rule = rules; from->target[0] && rule < rules + count; rule++) {
+		if (rule->family != from->family || (rule->hooks & from->hooks) == from->hooks)
+			continue;
+		if (strcmp(rule->chain, from->target) != 0 || strcmp(rule->table, from->table) != 0)
+			continue;
+		rule->hooks |= from->hooks;
+		rules4_spread_hooks(rules, count, rule);
+	}
+}
+
+void nft_rules4_read(struct keel_buffer *rules, const uint32_t *addresses, size_t count)
+{
+	struct rules4_reader reader = { .rules = rules, .addresses = addresses, .count = count };
+	struct nft_rule4 *list;
+	size_t length;
+
+	nft_dump(NFT_MSG_GETCHAIN, rules4_parse_chain, &reader);
+	nft_dump(NFT_MSG_GETRULE, rules4_parse_rule, &reader);
+	list = (void *)rules->data;
+	length = rules->len / sizeof(*list);
+	for (size_t i = 0; i < length && !list[i].handle; i++)
+		rules4_spread_hooks(list, length, &list[i]);
+	/* A verdict map, whose elements are not read, may lead to the remaining chains from any hook. */
+	for (size_t i = 0; i < length; i++) {
+		if (list[i].hooks)
+			continue;
+		list[i].hooks = UINT32_MAX;
+		rules4_spread_hooks(list, length, &list[i]);
+	}
+}

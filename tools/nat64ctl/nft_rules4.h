@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A summary of each nftables rule that can see IPv4 packets, for telling which ones translated packets miss. */
+#ifndef NAT64CTL_NFT_RULES4_H
+#define NAT64CTL_NFT_RULES4_H
+
+#include <linux/netfilter/nf_tables.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "tools/lib/keel/buffer.h"
+
+enum nft_action {
+	NFT_ACTION_NONE, /* counts or logs */
+	NFT_ACTION_ACCEPT,
+	NFT_ACTION_DROP, /* or rejects, or queues */
+	NFT_ACTION_JUMP, /* or has a verdict map */
+	NFT_ACTION_MARK,
+	NFT_ACTION_DNAT,
+	NFT_ACTION_SNAT,
+};
+
+struct nft_rule4 {
+	char table[NFT_NAME_MAXLEN], chain[NFT_NAME_MAXLEN];
+	char target[NFT_NAME_MAXLEN]; /* of a jump, or empty */
+	uint64_t handle;              /* 0: this stands for a base chain, and action is its policy */
+	unsigned hooks;               /* 1 << NF_INET_*, for each hook that may reach the rule */
+	enum nft_action action;
+	uint8_t family;
+	bool only_ipv4;
+	bool reads_source;
+	bool names_address; /* its source match has one of the caller's addresses, even if it is negated */
+	bool negated;
+};
+
+/* Appends the chains and rules to an array of struct nft_rule4. addresses are in host order. */
+void nft_rules4_read(struct keel_buffer *rules, const uint32_t *addresses, size_t count);
+
+#endif
