@@ -2,7 +2,7 @@
 #include "kmod/nat64/datagram.h"
 
 #define WAYS 8
-#define SETS (NAT64_DATAGRAMS_MAX / WAYS)
+#define SHARES 256 /* of the queue; customers are hashed to them */
 
 struct datagram_key {
 	union nat64_addr source, destination;
@@ -19,7 +19,9 @@ struct datagram_range {
 
 struct datagram {
 	struct datagram_key key;
-	u32 end; /* when it is forgotten */
+	u32 end;      /* when it is forgotten */
+	u32 customer; /* a hash */
+	u32 serial;   /* of its set, when it was created */
 	u8 used;
 	u8 first; /* has come: upper and ports */
 	u8 bad;   /* fragments overlapped: what still comes is dropped */
@@ -37,37 +39,53 @@ struct slot {
 	void *packet;
 	u32 octets;
 	u16 next;
+	u16 share;
+};
+
+struct nat64_datagram_usage {
+	u32 slots, octets;
 };
 
 struct nat64_datagram_set {
 	spinlock_t lock ____cacheline_aligned;
+	u32 serial;
 	struct datagram datagram[WAYS];
 };
 
 struct nat64_datagrams {
 	hsiphash_key_t secret;
-	struct nat64_datagram_set set[SETS];
+	u32 sets;
+	u32 sweep;       /* the set that the next sweep starts with */
 	spinlock_t lock; /* of what follows, which only fragments that wait need; inside a set's lock */
-	u32 octets;
+	u32 octets, slots;
 	u16 free;
+	struct nat64_datagram_usage share[SHARES];
 	struct slot slot[NAT64_DATAGRAM_HELD_ALL];
+	struct nat64_datagram_set set[];
 };
 
-struct nat64_datagrams *nat64_datagrams_new(void)
+struct nat64_datagrams *nat64_datagrams_new(u32 size)
 {
-	struct nat64_datagrams *datagrams = kvzalloc(sizeof(*datagrams), GFP_KERNEL_ACCOUNT);
+	struct nat64_datagrams *datagrams =
+		kvzalloc(sizeof(*datagrams) + size / WAYS * sizeof(datagrams->set[0]), GFP_KERNEL_ACCOUNT);
 	u32 i;
 
 	if (!datagrams)
 		return NULL;
 	spin_lock_init(&datagrams->lock);
-	for (i = 0; i < SETS; i++)
+	datagrams->sets = size / WAYS;
+	for (i = 0; i < datagrams->sets; i++)
 		spin_lock_init(&datagrams->set[i].lock);
 	get_random_bytes(&datagrams->secret, sizeof(datagrams->secret));
 	for (i = 0; i < NAT64_DATAGRAM_HELD_ALL; i++)
 		datagrams->slot[i].next = i;
 	datagrams->free = NAT64_DATAGRAM_HELD_ALL;
 	return datagrams;
+}
+
+u32 nat64_datagrams_size(const struct nat64_datagrams *datagrams)
+{
+	return datagrams->sets * WAYS;
 }
 
 void nat64_datagrams_free(struct nat64_datagrams *datagrams, void (*release)(void *packet))
@@ -97,6 +115,15 @@ static void key_of(const struct nat64_flow *flow, struct datagram_key *key)
 	key->protocol = flow->outer.protocol;
 }
 
+/* The IPv6 sender's /64, or the IPv4 destination: only a first fragment has the port that would tell more. */
+static u32 nat64_datagram_customer(const struct nat64_datagrams *datagrams, const struct datagram_key *key)
+{
+	const u32 high = (__force u32)(key->family == 4 ? key->destination.v4 : key->source.v6.word[0]);
+	const u32 low = key->family == 4 ? 0 : (__force u32)key->source.v6.word[1];
+
+	return hsiphash_3u32(high, low, key->family, &datagrams->secret);
+}
+
 static int over(const struct datagram *datagram, u32 now)
 {
 	return !datagram->used || (s32)(datagram->end - now) <= 0;
@@ -104,8 +131,21 @@ static int over(const struct datagram *datagram, u32 now)
 
 /* ---- fragments that wait ---------------------------------------------------------------------- */
 
+/* With the queue's lock held. */
+static bool nat64_datagram_queue_admits(const struct nat64_datagrams *datagrams,
+					const struct nat64_datagram_usage *share, const struct nat64_arrival *arrival)
+{
+	const u32 free_slots = NAT64_DATAGRAM_HELD_ALL - datagrams->slots;
+	const u32 free_octets = NAT64_DATAGRAM_OCTETS - datagrams->octets;
+
+	if (!free_slots || arrival->octets > free_octets)
+		return false;
+	return !arrival->rationed || (share->slots < free_slots && share->octets < free_octets);
+}
+
 static int hold(struct nat64_datagrams *datagrams, struct datagram *datagram, const struct nat64_arrival *arrival)
 {
+	const u16 share = datagram->customer % SHARES;
 	struct slot *slot;
 	u16 number;
 
@@ -113,14 +153,17 @@ static int hold(struct nat64_datagrams *datagrams, struct datagram *datagram, co
 		return -1;
 	spin_lock_bh(&datagrams->lock);
 	number = datagrams->free;
-	if (!number || arrival->octets > NAT64_DATAGRAM_OCTETS - datagrams->octets) {
+	if (!nat64_datagram_queue_admits(datagrams, &datagrams->share[share], arrival)) {
 		spin_unlock_bh(&datagrams->lock);
 		return -1;
 	}
 	slot = &datagrams->slot[number - 1];
 	datagrams->free = slot->next;
 	WRITE_ONCE(datagrams->octets, datagrams->octets + arrival->octets);
-	*slot = (struct slot){ .packet = arrival->packet, .octets = arrival->octets };
+	datagrams->slots++;
+	datagrams->share[share].slots++;
+	datagrams->share[share].octets += arrival->octets;
+	*slot = (struct slot){ .packet = arrival->packet, .octets = arrival->octets, .share = share };
 	if (datagram->waiting)
 		datagrams->slot[datagram->waiting_last - 1].next = number;
 	else
@@ -150,6 +193,9 @@ void *nat64_datagram_take(struct nat64_datagrams *datagrams, struct nat64_waitin
 	packet = slot->packet;
 	waiting->next = slot->next;
 	WRITE_ONCE(datagrams->octets, datagrams->octets - slot->octets);
+	datagrams->slots--;
+	datagrams->share[slot->share].slots--;
+	datagrams->share[slot->share].octets -= slot->octets;
 	*slot = (struct slot){ .next = datagrams->free };
 	datagrams->free = number;
 	spin_unlock_bh(&datagrams->lock);
@@ -158,9 +204,34 @@ void *nat64_datagram_take(struct nat64_datagrams *datagrams, struct nat64_waitin
 
 /* ---- datagrams -------------------------------------------------------------------------------- */
 
-/* The datagram, a new one if there is room, or NULL. One that is over and has fragments waiting is left to the sweep. */
-static struct datagram *find(struct nat64_datagram_set *set, const struct datagram_key *key, u32 now, u32 lifetime)
+/*
+ * Of a full set, the oldest datagram of the customer that has the most there, so that a flood displaces itself. One
+ * with queued fragments stays, as the queue has its own limits. NULL if all have some.
+ */
+static struct datagram *nat64_datagram_choose_victim(struct nat64_datagram_set *set)
 {
+	struct datagram *victim = NULL, *candidate, *other;
+	u64 highest = 0;
+
+	for (candidate = set->datagram; candidate < set->datagram + WAYS; candidate++) {
+		u64 count = 0, rank;
+
+		for (other = set->datagram; other < set->datagram + WAYS; other++)
+			count += other->customer == candidate->customer;
+		rank = count << 32 | (u32)(set->serial - candidate->serial);
+		if (!candidate->waiting && rank > highest) {
+			highest = rank;
+			victim = candidate;
+		}
+	}
+	return victim;
+}
+
+/* The datagram, a new one, or NULL. One that is over and has fragments waiting is left to the sweep. */
+static struct datagram *find(const struct nat64_datagrams *datagrams, struct nat64_datagram_set *set,
+			     const struct datagram_key *key, const struct nat64_arrival *arrival, bool *evicted)
+{
+	const u32 now = arrival->now;
 	struct datagram *first = set->datagram, *room = NULL;
 	u32 way;
 
@@ -170,11 +241,17 @@ static struct datagram *find(struct nat64_datagram_set *set, const struct datagr
 		if (over(&first[way], now) && !first[way].waiting)
 			room = &first[way];
 	}
+	if (!room) {
+		room = nat64_datagram_choose_victim(set);
+		*evicted = room;
+	}
 	if (room) {
 		memset(room, 0, sizeof(*room));
 		room->used = 1;
 		room->key = *key;
-		room->end = now + lifetime;
+		room->end = now + arrival->lifetime;
+		room->customer = nat64_datagram_customer(datagrams, key);
+		room->serial = set->serial++;
 	}
 	return room;
 }
@@ -299,11 +376,11 @@ enum nat64_verdict nat64_datagram_see(struct nat64_datagrams *datagrams, struct 
 	struct datagram_key key;
 
 	BUILD_BUG_ON(sizeof(key) % 8);
-	waiting->next = 0;
+	*waiting = (struct nat64_waiting){ 0 };
 	key_of(flow, &key);
-	set = &datagrams->set[hsiphash(&key, sizeof(key), &datagrams->secret) % SETS];
+	set = &datagrams->set[hsiphash(&key, sizeof(key), &datagrams->secret) & (datagrams->sets - 1)];
 	spin_lock_bh(&set->lock);
-	datagram = find(set, &key, arrival->now, arrival->lifetime);
+	datagram = find(datagrams, set, &key, arrival, &waiting->evicted);
 	if (datagram)
 		verdict = see(datagrams, datagram, flow, arrival, waiting);
 	spin_unlock_bh(&set->lock);
@@ -312,17 +389,20 @@ enum nat64_verdict nat64_datagram_see(struct nat64_datagrams *datagrams, struct 
 
 void nat64_datagrams_sweep(struct nat64_datagrams *datagrams, u32 now, struct nat64_waiting *waiting)
 {
-	struct nat64_datagram_set *set;
-	u32 way;
+	u32 index = READ_ONCE(datagrams->sweep), left, way;
 
 	waiting->next = 0;
 	if (!READ_ONCE(datagrams->octets))
 		return;
-	for (set = datagrams->set; set < datagrams->set + SETS && !waiting->next; set++) {
+	/* Each call returns one datagram, so a large table must not be searched from its start every time. */
+	for (left = datagrams->sets; left && !waiting->next; left--) {
+		struct nat64_datagram_set *set = &datagrams->set[index++ & (datagrams->sets - 1)];
+
 		spin_lock_bh(&set->lock);
 		for (way = 0; way < WAYS && !waiting->next; way++)
 			if (over(&set->datagram[way], now))
 				let_go(&set->datagram[way], waiting);
 		spin_unlock_bh(&set->lock);
 	}
+	WRITE_ONCE(datagrams->sweep, index);
 }

@@ -12,6 +12,7 @@
 #include "kmod/nat64/primitive.h"
 
 #define NAT64_DATAGRAMS_MAX 512         /* under way at a time, in sets of 8 */
+#define NAT64_DATAGRAMS_RELAY_MAX 65536 /* the same at the largest border relay */
 #define NAT64_DATAGRAM_HELD 128         /* fragments of one that wait */
 #define NAT64_DATAGRAM_HELD_ALL 1024    /* of all */
 #define NAT64_DATAGRAM_OCTETS (4 << 20) /* memory that those take */
@@ -19,8 +20,9 @@
 
 struct nat64_datagrams;
 
-/* NULL: no memory. May sleep. */
-struct nat64_datagrams *nat64_datagrams_new(void);
+/* size is a power of two, NAT64_DATAGRAMS_MAX or more. NULL: no memory. May sleep. */
+struct nat64_datagrams *nat64_datagrams_new(u32 size);
+u32 nat64_datagrams_size(const struct nat64_datagrams *datagrams);
 /* Fragments that wait are given to release(). NULL: nothing to do. */
 void nat64_datagrams_free(struct nat64_datagrams *datagrams, void (*release)(void *packet));
 
@@ -30,11 +32,13 @@ struct nat64_arrival {
 	u32 octets;
 	u32 now;
 	u32 lifetime;
+	bool rationed; /* its customer may take only half of the queue space that the others leave */
 };
 
 /* Fragments that wait no longer: the caller's, who has to take them all. */
 struct nat64_waiting {
-	u16 next; /* 0: none */
+	u16 next;     /* 0: none */
+	bool evicted; /* nat64_datagram_see() has forgotten an incomplete datagram to make space */
 };
 
 /*

@@ -20,11 +20,28 @@ static void release(void *packet)
 	kfree_skb(skb);
 }
 
+int nat64_fragment_reserve(struct nat64_net *nn, u64 wanted)
+{
+	const u32 size = roundup_pow_of_two(clamp_t(u64, wanted, NAT64_DATAGRAMS_MAX, NAT64_DATAGRAMS_RELAY_MAX));
+	struct nat64_datagrams *old = nn->datagrams, *datagrams;
+
+	if (old && nat64_datagrams_size(old) >= size)
+		return 0;
+	datagrams = nat64_datagrams_new(size);
+	if (!datagrams)
+		return -ENOMEM;
+	/* Readers load the pointer once, under RCU. */
+	smp_store_release(&nn->datagrams, datagrams);
+	if (old) {
+		synchronize_rcu();
+		nat64_datagrams_free(old, release);
+	}
+	return 0;
+}
+
 int nat64_fragment_begin(struct nat64_net *nn)
 {
-	if (!nn->datagrams)
-		nn->datagrams = nat64_datagrams_new();
-	return nn->datagrams ? 0 : -ENOMEM;
+	return nat64_fragment_reserve(nn, 0);
 }
 
 void nat64_fragment_end(struct nat64_net *nn)
@@ -46,24 +63,27 @@ static void drop(struct nat64_net *nn, struct sk_buff *skb, enum nat64_verdict v
 	release(skb);
 }
 
-static void drop_all(struct nat64_net *nn, struct nat64_waiting *waiting, enum nat64_verdict verdict)
+static void drop_all(struct nat64_net *nn, struct nat64_datagrams *datagrams, struct nat64_waiting *waiting,
+		     enum nat64_verdict verdict)
 {
 	struct sk_buff *skb;
 
-	while ((skb = nat64_datagram_take(nn->datagrams, waiting)))
+	while ((skb = nat64_datagram_take(datagrams, waiting)))
 		drop(nn, skb, verdict);
 }
 
 void nat64_fragment_sweep(struct nat64_net *nn)
 {
+	struct nat64_datagrams *datagrams;
 	struct nat64_waiting waiting;
 
 	rcu_read_lock();
+	datagrams = READ_ONCE(nn->datagrams);
 	for (;;) {
-		nat64_datagrams_sweep(nn->datagrams, nat64_stateful_now(), &waiting);
+		nat64_datagrams_sweep(datagrams, nat64_stateful_now(), &waiting);
 		if (!waiting.next)
 			break;
-		drop_all(nn, &waiting, NAT64_FRAGMENT_UNKNOWN);
+		drop_all(nn, datagrams, &waiting, NAT64_FRAGMENT_UNKNOWN);
 	}
 	rcu_read_unlock();
 }
@@ -135,12 +155,14 @@ enum nat64_verdict nat64_fragment_map(const struct nat64_snapshot *snapshot, con
 {
 	const struct nat64_entry *entry = pass->entry;
 	struct nat64_net *nn = snapshot->nn;
+	struct nat64_datagrams *datagrams;
 	struct net_device *dev = skb->dev;
 	const struct nat64_arrival arrival = {
 		.packet = skb,
 		.octets = skb->truesize,
 		.now = nat64_stateful_now(),
 		.lifetime = entry->rules->policy.lifetimes.fragment + 1,
+		.rationed = entry->rules->core.mapt && !entry->rules->core.mapt->basic,
 	};
 	struct nat64_waiting waiting;
 	enum nat64_verdict verdict;
@@ -155,16 +177,19 @@ enum nat64_verdict nat64_fragment_map(const struct nat64_snapshot *snapshot, con
 	NAT64_CB(skb)->instance_id = entry->instance->id;
 	skb_dst_force(skb);
 	dev_hold(dev);
-	verdict = nat64_datagram_see(nn->datagrams, &pass->flow, &arrival, &waiting);
+	datagrams = READ_ONCE(nn->datagrams);
+	verdict = nat64_datagram_see(datagrams, &pass->flow, &arrival, &waiting);
+	if (waiting.evicted)
+		nat64_count(entry->instance, datagrams_evicted);
 	if (verdict == NAT64_FRAGMENT_HELD)
 		return verdict;
 	dev_put(dev);
 	if (verdict != NAT64_OK) {
-		drop_all(nn, &waiting, verdict);
+		drop_all(nn, datagrams, &waiting, verdict);
 		return verdict;
 	}
 	verdict = map_piece(skb, pass);
-	while ((skb = nat64_datagram_take(nn->datagrams, &waiting)))
+	while ((skb = nat64_datagram_take(datagrams, &waiting)))
 		go_on(snapshot, span, pass->net, skb);
 	return verdict;
 }

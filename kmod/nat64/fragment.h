@@ -10,6 +10,8 @@
 
 /* With the namespace's lock held: what follows its datagrams, with the first stateful instance, until the last is gone and no packet knows it. */
 int nat64_fragment_begin(struct nat64_net *nn);
+/* The same, with space for so many datagrams, within the limits of datagram.h. Growing forgets those in flight. */
+int nat64_fragment_reserve(struct nat64_net *nn, u64 wanted);
 void nat64_fragment_end(struct nat64_net *nn);
 /* Drops what has waited in vain. May be called from anywhere. */
 void nat64_fragment_sweep(struct nat64_net *nn);

@@ -6,6 +6,7 @@
 
 #include "kmod/nat64/fragment.h"
 
+#define CUSTOMERS_PER_DATAGRAM 4 /* for the size of the fragment table */
 #define EXPIRY_INTERVAL HZ
 
 static struct nat64_mapt_rules *mapt_rules_alloc(u32 capacity)
@@ -95,6 +96,17 @@ int nat64_mapt_rules_remove(struct nat64_draft_entry *entry, const struct nat64_
 	return 0;
 }
 
+/* Those that a border relay serves; 0 for a customer edge. */
+static u64 mapt_count_customers(const struct nat64_mapt *table)
+{
+	u64 count = 0;
+	u32 i;
+
+	for (i = 0; !table->basic && i < table->count; i++)
+		count += 1ULL << table->slot[i].rule.ea_length;
+	return count;
+}
+
 int nat64_mapt_rules_attach(struct nat64_net *nn, struct nat64_rules *rules, struct nat64_mapt_rules *mapt,
 			    struct netlink_ext_ack *extack)
 {
@@ -116,7 +128,7 @@ int nat64_mapt_rules_attach(struct nat64_net *nn, struct nat64_rules *rules, str
 	rules->core.mapt = mapt->table;
 	rules->mode = NAT64_MODE_MAPT;
 	rules->embed_destinations = 0;
-	return nat64_fragment_begin(nn);
+	return nat64_fragment_reserve(nn, mapt_count_customers(mapt->table) / CUSTOMERS_PER_DATAGRAM);
 }
 
 void nat64_mapt_rules_plan(const struct nat64_mapt *table, struct nat64_filter_plan *plan4)

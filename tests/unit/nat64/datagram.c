@@ -18,7 +18,7 @@ static void release(void *packet)
 static void begin(void)
 {
 	twin_seed(1);
-	all = nat64_datagrams_new();
+	all = nat64_datagrams_new(NAT64_DATAGRAMS_MAX);
 	ck_assert_ptr_nonnull(all);
 	released = 0;
 }
@@ -307,6 +307,64 @@ START_TEST(it_is_bounded)
 }
 END_TEST
 
+static enum nat64_verdict neighbour(unsigned int id, unsigned int offset, int flags, bool *evicted)
+{
+	const struct nat64_arrival arrival = { "x", 8, 10, LIFETIME, true };
+	struct nat64_flow flow = fragment(id, offset, 800);
+	struct nat64_waiting waiting;
+	enum nat64_verdict verdict;
+
+	flow.outer.destination.v4 = cpu_to_be32(id ? 0x05060709 : 0x0506070a);
+	flow.outer.flags |= flags;
+	verdict = nat64_datagram_see(all, &flow, &arrival, &waiting);
+	*evicted = waiting.evicted;
+	take_all(&waiting);
+	return verdict;
+}
+
+/* Another customer's datagram outlasts a flood of first fragments, of which the latest are kept. */
+START_TEST(a_flood_displaces_itself)
+{
+	unsigned int i;
+	bool evicted;
+
+	begin();
+	ck_assert_int_eq(neighbour(1, 0, NAT64_F_MORE, &evicted), NAT64_OK);
+	ck_assert(!evicted);
+	for (i = 0; i < 10 * NAT64_DATAGRAMS_MAX; i++)
+		ck_assert_int_eq(first(i, 800, 10), NAT64_OK);
+	ck_assert_int_eq(neighbour(2, 0, NAT64_F_MORE, &evicted), NAT64_OK);
+	ck_assert(evicted);
+	ck_assert_int_eq(neighbour(1, 800, 0, &evicted), NAT64_OK);
+	for (i = 1; i <= 6; i++)
+		ck_assert_int_eq(last(10 * NAT64_DATAGRAMS_MAX - i, 800, 8, 10), NAT64_OK);
+	ck_assert_int_eq(last(0, 800, 8, 10), NAT64_FRAGMENT_HELD);
+	end();
+}
+END_TEST
+
+START_TEST(a_customer_gets_half_of_the_queue)
+{
+	unsigned int i, held, round;
+	bool evicted;
+
+	begin();
+	nat64_datagrams_free(all, release);
+	all = nat64_datagrams_new(16384);
+	for (round = 0; round < 2; round++) {
+		for (i = 1, held = 0; i < 2000; i++)
+			held += neighbour(i + 2000 * round, 800, 0, &evicted) == NAT64_FRAGMENT_HELD;
+		ck_assert_uint_eq(held, NAT64_DATAGRAM_HELD_ALL / 2);
+		while (!round && sweep(12))
+			;
+	}
+	ck_assert_int_eq(neighbour(0, 800, 0, &evicted), NAT64_FRAGMENT_HELD);
+	ck_assert_int_eq(neighbour(0, 0, NAT64_F_MORE, &evicted), NAT64_OK);
+	ck_assert_uint_eq(taken_count, 1);
+	end();
+}
+END_TEST
+
 /* Fragments, and the memory they take, of all datagrams together. */
 START_TEST(all_are_bounded)
 {
@@ -382,6 +440,8 @@ int main(void)
 	tcase_add_test(tests, icmp_waits_for_its_length);
 	tcase_add_test(tests, it_is_forgotten_in_time);
 	tcase_add_test(tests, it_is_bounded);
+	tcase_add_test(tests, a_flood_displaces_itself);
+	tcase_add_test(tests, a_customer_gets_half_of_the_queue);
 	tcase_add_test(tests, all_are_bounded);
 	tcase_add_test(tests, many_pieces);
 	tcase_add_test(tests, a_missing_checksum_marks_every_fragment);

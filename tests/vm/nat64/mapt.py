@@ -228,6 +228,21 @@ def test_fragments_out_of_order():
 	until(lambda: counter("nat", "fragment_unknown"))
 
 
+def test_fragments_beside_a_flood():
+	"""Another customer gets 2000 datagrams without their last fragments."""
+	listener, sender = udp("server", SERVER), udp("home")
+	seen = carried(sender, listener.getsockname(), listener, b"x")
+	raw = opened("server", socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW)
+	rest = socket.inet_aton(SERVER) + socket.inet_aton("192.0.2.77") + struct.pack("!HHHH", 53, 4000, 2000, 1)
+	for number in range(1, 2001):
+		raw.sendto(struct.pack("!BBHHHBBH", 0x45, 0, 0, number, 0x2000, 64, 17, 0) + rest, ("192.0.2.77", 0))
+		if number % 100 == 0:
+			listener.sendto(bytes(2000), seen)
+			assert len(sender.recv(3000)) == 2000
+	assert counter("nat", "fragment_limit") == 0
+	assert counter("nat", "datagrams_evicted") < 20
+
+
 def test_between_edges(port, through_relay):
 	run("neighbour", f"nft add rule ip nat prerouting udp dport 1024 dnat to {HOME}:{port}")
 	before = counter("nat", "packets_64")
@@ -257,6 +272,7 @@ def main():
 	run("nat", "nat64ctl instance add other mode=stateful pool6=64:ff9b::/96")
 	run("nat", "nat64ctl instance remove other")
 	test_fragments_out_of_order()
+	test_fragments_beside_a_flood()
 	test_between_edges(5000, through_relay=True)
 	test_many_rules()
 	run("nat", "nft add table inet filter { chain forward { type filter hook forward priority 0 ; } ; }")
