@@ -53,6 +53,13 @@ bool nat64_conntrack_finish(const struct nat64_pass *pass, struct sk_buff *skb)
 	return true;
 }
 
+/* The next lookup removes an expired entry. A packet on another CPU must not refresh it until then. */
+static void nat64_conntrack_expire(struct nf_conn *ct)
+{
+	set_bit(IPS_FIXED_TIMEOUT_BIT, &ct->status);
+	WRITE_ONCE(ct->timeout, nfct_time_stamp);
+}
+
 /* from is the entry's tuple whose source is in pool4. False for a protocol that has no sessions. */
 static bool nat64_conntrack_read_tuple(const struct nf_conntrack_tuple *from, struct nat64_tuple4 *tuple)
 {
@@ -106,10 +113,17 @@ bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff
 	/* The router's own flows have no sessions, even if pool4 has its address by mistake. */
 	if (inet_addr_type(nf_ct_net(ct), tuple.pool) == RTN_LOCAL)
 		return true;
-	/* The next lookup removes an expired entry. A packet on another CPU must not refresh it until then. */
-	set_bit(IPS_FIXED_TIMEOUT_BIT, &ct->status);
-	WRITE_ONCE(ct->timeout, nfct_time_stamp);
+	nat64_conntrack_expire(ct);
 	return false;
+}
+
+void nat64_conntrack_forget_source_nat(const struct sk_buff *skb)
+{
+	enum ip_conntrack_info info;
+	struct nf_conn *ct = nf_ct_get(skb, &info);
+
+	if (ct && ct->status & IPS_SRC_NAT && nf_ct_is_confirmed(ct))
+		nat64_conntrack_expire(ct);
 }
 
 void nat64_conntrack_restore_source(struct sk_buff *skb)
@@ -143,6 +157,10 @@ void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
 }
 
 #else
+
+void nat64_conntrack_forget_source_nat(const struct sk_buff *skb)
+{
+}
 
 bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff *skb, u8 family)
 {

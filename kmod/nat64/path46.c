@@ -272,6 +272,9 @@ unsigned int nat64_path46_device(const struct nat64_snapshot *snapshot, const st
 	if (unlikely(nat64_path46_is_stray(&pass, skb)))
 		return nat64_path_refuse(&pass, skb, 4, NAT64_MAP_STRAY);
 	verdict = nat64_path_find4(snapshot, span, skb, &pass);
+	/* After a change of prefix, a customer edge's flows still have its former address or ports. */
+	if (unlikely(verdict == NAT64_SOURCE_UNMAPPED || verdict == NAT64_MAP_SOURCE) && pass.entry->rules->mapt)
+		nat64_conntrack_forget_source_nat(skb);
 	/* it was routed here: there is nobody else to leave it to */
 	return go(snapshot, span, skb, &pass, verdict == NAT64_NOT_OURS ? NAT64_DESTINATION_UNMAPPED : verdict);
 }

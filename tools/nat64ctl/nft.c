@@ -70,6 +70,8 @@ static void nft_parse_cmp(struct nft_rule *rule, const struct nlattr *data)
 	if (rule->meta_key == NFT_META_OIFNAME) {
 		nla_memcpy(rule->snat.device, value, IF_NAMESIZE - 1);
 		rule->snat.device_is_prefix = !memchr(nla_data(value), 0, (size_t)nla_len(value));
+	} else if (rule->meta_key == NFT_META_L4PROTO) {
+		rule->snat.protocol = nla_get_u8(value);
 	} else if (rule->meta_key == NFT_META_OIF && nla_len(value) == sizeof(uint32_t)) {
 		if_indextoname(nla_get_u32(value), rule->snat.device);
 	}

@@ -27,6 +27,7 @@ const struct nlattr *nft_expression_data(const struct nlattr *expression, const 
 struct nft_snat {
 	char device[IF_NAMESIZE]; /* output interface that the rule matches; empty: any */
 	bool device_is_prefix;
+	uint8_t protocol;     /* the only one that the rule matches; 0: any, or a set */
 	uint32_t address;     /* SNAT address in host order; 0: masquerade */
 	uint16_t first, last; /* ports that the rule assigns; first is 0 if it names none */
 };

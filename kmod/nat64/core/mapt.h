@@ -64,7 +64,7 @@ struct nat64_mapt {
 /* ---- The table: mapt_rule.c ---- */
 
 /* Adds the rule; the table must have memory for one more slot. Returns NULL, or the reason for refusing it. */
-const char *nat64_mapt_add(struct nat64_mapt *table, const struct nat64_mapt_rule *rule);
+const char *nat64_mapt_add(struct nat64_mapt *table, const struct nat64_mapt_rule *given);
 /* Each returns 1 and the CE that has this IPv4 address and port, or whose prefix contains these bits; or 0. */
 int nat64_mapt_edge_of_port(const struct nat64_mapt *table, __u32 address, __u16 port, struct nat64_mapt_edge *edge);
 int nat64_mapt_edge_of_prefix(const struct nat64_mapt *table, __u64 prefix, struct nat64_mapt_edge *edge);

@@ -29,6 +29,21 @@ static const char *mapt_rule_check_ports(const struct nat64_mapt_rule *rule)
 	return NULL;
 }
 
+/* A DHCPv6 server may repeat the PSID that the EA bits give (RFC 7598 4.5). Such a rule is kept without it. */
+static const char *mapt_rule_drop_repeated_psid(struct nat64_mapt_rule *rule)
+{
+	const int embedded = rule->length4 + rule->ea_length - 32;
+	const unsigned int length = rule->length6 + rule->ea_length;
+
+	if (!rule->end_user_length || !rule->psid_length || rule->psid_length != embedded)
+		return NULL;
+	if (rule->psid != (rule->end_user >> (64 - length) & mapt_low_bits(embedded)))
+		return "map: psid differs from the one in end-user-prefix";
+	rule->psid = 0;
+	rule->psid_length = 0;
+	return NULL;
+}
+
 static const char *mapt_rule_check_end_user(const struct nat64_mapt_rule *rule)
 {
 	const unsigned int length = rule->length6 + rule->ea_length;
@@ -61,10 +76,12 @@ static const char *mapt_rule_check_conflict(const struct nat64_mapt_rule *rule, 
 	return NULL;
 }
 
-static const char *mapt_rule_check(const struct nat64_mapt *table, const struct nat64_mapt_rule *rule)
+static const char *mapt_rule_check(const struct nat64_mapt *table, struct nat64_mapt_rule *rule)
 {
 	const char *reason = mapt_rule_check_prefixes(rule);
 
+	if (!reason)
+		reason = mapt_rule_drop_repeated_psid(rule);
 	if (!reason)
 		reason = mapt_rule_check_ports(rule);
 	if (!reason)
@@ -98,8 +115,9 @@ static void mapt_range_insert(struct nat64_mapt *table, enum nat64_mapt_family f
 	}
 }
 
-const char *nat64_mapt_add(struct nat64_mapt *table, const struct nat64_mapt_rule *rule)
+const char *nat64_mapt_add(struct nat64_mapt *table, const struct nat64_mapt_rule *given)
 {
+	struct nat64_mapt_rule copy = *given, *rule = &copy;
 	const char *reason = mapt_rule_check(table, rule);
 	const int embedded = rule->length4 + rule->ea_length - 32;
 	struct nat64_mapt_slot *slot;

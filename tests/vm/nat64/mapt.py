@@ -60,6 +60,13 @@ def test_guide():
 	assert "snat to 192.0.2.18:1024-1275" in run("edge", "nat64ctl check")
 	run("edge", "nft -f -", example("nat").replace("1275", "1276"))
 	assert "no source NAT on map0 keeps to" in run("edge", "nat64ctl check", status=4)
+	for right, wrong in (("{ tcp, udp, icmp }", "tcp"), (f"snat to {SHARED}", "masquerade to ")):
+		run("edge", "nft -f -", "flush ruleset\n" + example("nat").replace(right, wrong))
+		assert "no source NAT on map0 keeps to" in run("edge", "nat64ctl check", status=4)
+	repeated = example("edge").replace("=1", "=1 psid-length=8 psid=52")
+	run("edge", "nat64ctl load -", repeated)
+	assert "psid 52\n" in run("edge", "nat64ctl map lookup edge")
+	assert "psid differs" in run("edge", "nat64ctl load -", repeated.replace("=52", "=53"), status=1)
 	run("edge", "nat64ctl load -", example("edge").replace("pack-ports=1", ""))
 	for ports, status in (("1025-1275", 4), ("2256-2260", 4), ("2256-2259", 0)):
 		run("edge", "nft -f -", "flush ruleset\n" + example("nat").replace("1025-1275", ports))
@@ -251,6 +258,17 @@ def test_between_edges(port, through_relay):
 	assert (counter("nat", "packets_64") > before) == through_relay
 
 
+def test_new_prefix():
+	"""A socket that keeps sending follows the edge to its new address."""
+	listener, sender = udp("server", SERVER), udp("home")
+	assert carried(sender, listener.getsockname(), listener, b"old")[0] == SHARED
+	for old, new in (("12", "13"), ("13", "12")):
+		address = f"192.0.2.{int(new, 16)}"
+		run("edge", "nat64ctl load -", example("edge").replace(":12:", f":{new}:").replace(":212:", f":2{new}:"))
+		run("edge", "nft -f -", "flush ruleset\n" + example("nat").replace(SHARED, address))
+		assert carried(sender, listener.getsockname(), listener, old.encode())[0] == address
+
+
 def test_many_rules():
 	text = example("relay")
 	text += "".join(f"map relay 2001:db9:{i:x}::/48 10.{i // 256}.{i % 256}.0/24 16\n" for i in range(1, 300))
@@ -274,6 +292,7 @@ def main():
 	test_fragments_out_of_order()
 	test_fragments_beside_a_flood()
 	test_between_edges(5000, through_relay=True)
+	test_new_prefix()
 	test_many_rules()
 	run("nat", "nft add table inet filter { chain forward { type filter hook forward priority 0 ; } ; }")
 	test_traffic()
