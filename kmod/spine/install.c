@@ -185,7 +185,7 @@ static int install_program(struct spine_device *device, struct bpf_prog *prog, s
 	bpf_prog_inc(prog);
 	ret = spine_extension_add(extension, &handler, &finding, extack);
 	if (!ret)
-		ret = spine_loader_check(device, prog, extack);
+		ret = spine_loader_prepare(device, prog, extack);
 	if (!ret)
 		ret = spine_label_recall(extension, device, extack);
 	if (!ret)

@@ -3,6 +3,7 @@
 
 #include <linux/fdtable.h>
 #include <linux/filter.h>
+#include <linux/nsproxy.h>
 #include <net/xdp_sock.h>
 #include <net/xdp_sock_drv.h>
 
@@ -12,16 +13,28 @@
 
 /* ---- forwarders ------------------------------------------------------------------------------------------------ */
 
-/* xdp-forward's programs. It enters a port only after the attachment, so their map is still empty then. */
+/*
+ * A forwarder's map of ports has each device under its own index. bpf_fib_lookup() returns the index of a lower device,
+ * so that one must be a port wherever its spine device is.
+ */
+
+/* xdp-forward's programs. It enters each device that it has attached to, and never deletes a port. */
 #define FORWARDER_PREFIX "xdp_fwd_f"
 
-/* A forwarder's map of ports has each device under its own index. */
+/* A map takes an index for one in the namespace of the task that writes it. */
+static bool device_is_visible(const struct net_device *dev)
+{
+	return net_eq(dev_net(dev), current->nsproxy->net_ns);
+}
+
 static bool map_has_port(struct bpf_map *map, const struct net_device *dev)
 {
 	u32 index = dev->ifindex;
 	const struct bpf_devmap_val *port;
 	bool found;
 
+	if (!device_is_visible(dev))
+		return false;
 	rcu_read_lock();
 	port = map->ops->map_lookup_elem(map, &index);
 	found = port && port->ifindex == index;
@@ -29,40 +42,50 @@ static bool map_has_port(struct bpf_map *map, const struct net_device *dev)
 	return found;
 }
 
+/* Returns whether @dev is a port afterwards. */
+static bool map_add_port(struct bpf_map *map, const struct net_device *dev)
+{
+	struct bpf_devmap_val port = { .ifindex = dev->ifindex };
+
+	if (map_has_port(map, dev))
+		return true;
+	if (!device_is_visible(dev) || READ_ONCE(map->frozen))
+		return false;
+	rcu_read_lock();
+	map->ops->map_update_elem(map, &port.ifindex, &port, BPF_ANY);
+	rcu_read_unlock();
+	return map_has_port(map, dev);
+}
+
 static int map_lacks_lower_port(struct spine_device *device, void *map)
 {
 	return map_has_port(map, device->dev) && !map_has_port(map, device->lower);
 }
 
-static int map_has_lower_port(struct spine_device *device, void *map)
+/* Returns false if a lower device is missing. Other loaders may delete a port, and would not delete its lower device. */
+static bool map_complete_ports(struct bpf_map *map, const struct bpf_prog *prog, const struct spine_device *device)
 {
-	return map_has_port(map, device->lower);
+	if (str_has_prefix(prog->aux->name, FORWARDER_PREFIX))
+		return map_add_port(map, device->lower);
+	return !spine_device_each(map_lacks_lower_port, map);
 }
 
-static bool ports_are_spine_devices(const struct bpf_prog *prog, struct bpf_map *map)
+static bool program_complete_ports(struct bpf_prog *prog, const struct spine_device *device)
 {
-	if (spine_device_each(map_lacks_lower_port, map))
-		return true;
-	return str_has_prefix(prog->aux->name, FORWARDER_PREFIX) && !spine_device_each(map_has_lower_port, map);
-}
-
-/* bpf_fib_lookup() returns the index of a lower device, which such a program takes for no port of its own. */
-static bool program_routes_to_spine_devices(struct bpf_prog *prog)
-{
-	bool found = false;
+	bool is_complete = true;
 	u32 i;
 
 	if (!spine_inspect_calls(prog, "bpf_xdp_fib_lookup"))
-		return false;
+		return true;
 	mutex_lock(&prog->aux->used_maps_mutex);
-	for (i = 0; i < prog->aux->used_map_cnt && !found; i++) {
+	for (i = 0; i < prog->aux->used_map_cnt && is_complete; i++) {
 		struct bpf_map *map = prog->aux->used_maps[i];
 
 		if (map->map_type == BPF_MAP_TYPE_DEVMAP || map->map_type == BPF_MAP_TYPE_DEVMAP_HASH)
-			found = ports_are_spine_devices(prog, map);
+			is_complete = map_complete_ports(map, prog, device);
 	}
 	mutex_unlock(&prog->aux->used_maps_mutex);
-	return found;
+	return is_complete;
 }
 
 static int descriptor_successor(const void *data, struct file *file, unsigned int fd)
@@ -71,25 +94,25 @@ static int descriptor_successor(const void *data, struct file *file, unsigned in
 }
 
 /* No exported function leads from libxdp's dispatcher to its members, but the loader has them open. */
-static bool members_route_to_spine_devices(void)
+static bool members_complete_ports(const struct spine_device *device)
 {
-	bool found = false;
+	bool is_complete = true;
 	int next = 0;
 
-	while (!found && (next = iterate_fd(current->files, next, descriptor_successor, NULL))) {
+	while (is_complete && (next = iterate_fd(current->files, next, descriptor_successor, NULL))) {
 		struct bpf_prog *member = bpf_prog_get_type_dev(next - 1, BPF_PROG_TYPE_EXT, false);
 
 		if (IS_ERR(member))
 			continue;
-		found = program_routes_to_spine_devices(member);
+		is_complete = program_complete_ports(member, device);
 		bpf_prog_put(member);
 	}
-	return found;
+	return is_complete;
 }
 
 /* ---- refusals -------------------------------------------------------------------------------------------------- */
 
-#define NO_ROUTE "the program would forward nothing, as no route leads to a spine device; use spinectl router start"
+#define NO_ROUTE "the program would forward nothing, as no route leads to a spine device; make the lower device a port"
 #define SOCKET_DOWN \
 	"an AF_XDP socket cannot poll or send while its spine device is down; ip link set DEVICE addrgenmode none up"
 
@@ -113,14 +136,14 @@ static int loader_refuse(const struct spine_device *device, const char *why, int
 	return error;
 }
 
-int spine_loader_check(const struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack)
+int spine_loader_prepare(const struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack)
 {
 	/* libxdp binds the socket before it attaches its program. */
 	if (!netif_running(device->dev) && device_has_socket(device->dev))
 		return loader_refuse(device, SOCKET_DOWN, -ENETDOWN, extack);
-	if (program_routes_to_spine_devices(prog))
+	if (!program_complete_ports(prog, device))
 		return loader_refuse(device, NO_ROUTE, -EXDEV, extack);
-	if (spine_freplace_detect(prog) && members_route_to_spine_devices())
+	if (spine_freplace_detect(prog) && !members_complete_ports(device))
 		return loader_refuse(device, NO_ROUTE, -EXDEV, extack);
 	return 0;
 }

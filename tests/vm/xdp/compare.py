@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The same frames meet the same programs as plain XDP on vr and under SPINE, and must arrive alike, byte for byte.
 
-usage: compare.py kinds OBJECT | filter OBJECT | socket | bench"""
+usage: compare.py kinds OBJECT | filter OBJECT | forward OBJECT | socket | bench"""
 import ctypes
 import errno
 import select
@@ -62,9 +62,9 @@ def map_open(name):
 	raise AssertionError(f"no map {name}")
 
 
-def map_set(name, value):
+def map_set(name, value, key=0):
 	fd = map_open(name)
-	assert not libbpf.bpf_map_update_elem(fd, bytes(4), struct.pack("I", value), ctypes.c_uint64(0)), name
+	assert not libbpf.bpf_map_update_elem(fd, struct.pack("I", key), struct.pack("I", value), ctypes.c_uint64(0)), name
 	ctypes.CDLL(None).close(fd)
 
 
@@ -166,6 +166,26 @@ def socket_observe(device):
 	return {"AF_XDP": arrived}
 
 
+def forward_observe(device, path):
+	"""As xdp-forward does: libxdp attaches one program to each device, which then becomes a port."""
+	libxdp = ctypes.CDLL("libxdp.so.1")
+	libxdp.xdp_program__open_file.restype = ctypes.c_void_p
+	ports = ["vr", "out"] if device == "vr" else [device, "spine-out"]
+	if device != "vr":
+		run("spinectl device add spine-out out")
+	program = ctypes.c_void_p(libxdp.xdp_program__open_file(path.encode(), b"xdp", None))
+	for index, wanted in zip(map(socket.if_nametoindex, ports), ("HHHH", "OOHO")):
+		assert not libxdp.xdp_program__attach(program, index, 1, 0), index
+		map_set("exits", index, key=index)
+		arrived = observe("a forwarder", wanted)
+	libxdp.xdp_program__close(program)
+	for port in ports:
+		run(f"xdp-loader unload {port} --all")
+	if device != "vr":
+		run("spinectl device remove spine-out")
+	return {"xdp-forward": arrived}
+
+
 def bench_observe(device):
 	results = {}
 	for command, wanted in (["tx", device], "BBBB"), (["redirect", device, "out"], "OOOO"):
@@ -183,7 +203,8 @@ def main():
 	what, *path = sys.argv[1:]
 	run("spinectl device remove spine0")
 	assert "xdp" not in run("ip link show vr"), "the entry program has outlasted its device"
-	on_device = {"filter": filter_observe, "socket": socket_observe, "bench": bench_observe}.get(what)
+	on_device = {"filter": filter_observe, "forward": forward_observe, "socket": socket_observe,
+		     "bench": bench_observe}.get(what)
 	with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as listener:
 		listener.bind(("", 4000))
 		plain = on_device("vr", *path) if on_device else kinds_plain(*path)
