@@ -49,10 +49,10 @@ static bool bytes_are_zero(const uint8_t *bytes, size_t size)
 	return !size || (!*bytes && !memcmp(bytes, bytes + 1, size - 1));
 }
 
-typedef int (*entry_visitor)(const void *key, const void *value, int fd);
+typedef int (*entry_visitor)(const void *key, const void *value, void *arg);
 
 /* @buffer has room for a value of @size bytes, and then a key. */
-static int entries_walk(const struct object_map *map, uint8_t *buffer, size_t size, entry_visitor visit, int fd)
+static int entries_walk(const struct object_map *map, uint8_t *buffer, size_t size, entry_visitor visit, void *arg)
 {
 	uint8_t *value = buffer, *key = buffer + size;
 
@@ -66,7 +66,7 @@ static int entries_walk(const struct object_map *map, uint8_t *buffer, size_t si
 		if (ret == -ENOENT)
 			continue;
 		if (!ret && !(type_is_array(map->type) && bytes_are_zero(value, size)))
-			ret = visit(key, value, fd);
+			ret = visit(key, value, arg);
 		if (ret)
 			return ret;
 	}
@@ -74,7 +74,7 @@ static int entries_walk(const struct object_map *map, uint8_t *buffer, size_t si
 }
 
 /* Calls @visit until it returns nonzero, and returns that, 0 or -errno. An array's zero elements are not entries. */
-static int entries_visit(const struct object_map *map, entry_visitor visit, int fd)
+static int entries_visit(const struct object_map *map, entry_visitor visit, void *arg)
 {
 	const size_t cpus = type_is_per_cpu(map->type) ? (size_t)libbpf_num_possible_cpus() : 1;
 	const size_t size = ((map->value_size + 7ul) & ~7ul) * cpus;
@@ -83,49 +83,74 @@ static int entries_visit(const struct object_map *map, entry_visitor visit, int 
 
 	if (!buffer)
 		return -ENOMEM;
-	ret = entries_walk(map, buffer, size, visit, fd);
+	ret = entries_walk(map, buffer, size, visit, arg);
 	free(buffer);
 	return ret;
 }
 
-static int entry_notice(const void *key, const void *value, int fd)
+static int entry_notice(const void *key, const void *value, void *arg)
 {
 	return 1;
 }
 
-static int entry_copy(const void *key, const void *value, int fd)
+struct copy {
+	int fd; /* of the new map */
+	bool is_lru;
+	uint64_t entries; /* that an LRU map must have */
+};
+
+static int entry_copy(const void *key, const void *value, void *arg)
 {
-	return bpf_map_update_elem(fd, key, value, BPF_ANY);
+	struct copy *copy = arg;
+	const int ret = bpf_map_update_elem(copy->fd, key, value, copy->is_lru ? BPF_NOEXIST : BPF_ANY);
+
+	copy->entries += !ret;
+	/* A restarted iteration visits a key again. */
+	return ret == -EEXIST ? 0 : ret;
 }
 
-/* Returns 1 if the entry did not arrive. */
-static int entry_miss(const void *key, const void *value, int fd)
+static int entry_count(const void *key, const void *value, void *arg)
 {
-	return bpf_map_update_elem(fd, key, value, BPF_EXIST) != 0;
+	uint64_t *count = arg;
+
+	++*count;
+	return 0;
+}
+
+static bool type_is_event_buffer(uint32_t type)
+{
+	return type == BPF_MAP_TYPE_RINGBUF || type == BPF_MAP_TYPE_PERF_EVENT_ARRAY;
 }
 
 /* A map that cannot be read may have some. Event buffers keep nothing. */
 static bool map_has_entries(const struct object_map *map)
 {
-	if (map->type == BPF_MAP_TYPE_RINGBUF || map->type == BPF_MAP_TYPE_PERF_EVENT_ARRAY)
+	if (type_is_event_buffer(map->type))
 		return false;
-	return !map->key_size || entries_visit(map, entry_notice, -1);
+	return !map->key_size || entries_visit(map, entry_notice, NULL);
 }
 
 /* Returns NULL, or why the entries are not all in the new map. */
 static const char *entries_copy(const struct object_map *old, const struct bpf_map *map)
 {
-	const int ret = entries_visit(old, entry_copy, bpf_map__fd(map));
+	struct copy copy = { .fd = bpf_map__fd(map), .is_lru = type_is_lru(old->type) };
+	struct object_map successor = *old;
+	uint64_t arrived = 0;
+	int ret = entries_visit(old, entry_copy, &copy);
 
 	if (ret == -E2BIG || ret == -ENOSPC)
 		return "the new map is too small for them";
 	if (ret)
 		return strerror(-ret);
-	/* An LRU map makes room without an error. One that has grown loses no more than the old one would. */
-	if (type_is_lru(old->type) && bpf_map__max_entries(map) < old->max_entries &&
-	    entries_visit(old, entry_miss, bpf_map__fd(map)))
-		return "the new map is too small for them";
-	return NULL;
+	if (!copy.is_lru)
+		return NULL;
+	/* An LRU map evicts without an error, and before it is full: each CPU has a share of the free elements. */
+	successor.fd = copy.fd;
+	successor.max_entries = bpf_map__max_entries(map);
+	ret = entries_visit(&successor, entry_count, &arrived);
+	if (ret)
+		return strerror(-ret);
+	return arrived < copy.entries ? "the new LRU map has evicted some; make it larger" : NULL;
 }
 
 /* ---- pairs ----------------------------------------------------------------------------------------------------- */
@@ -213,6 +238,9 @@ static int carry_plan(struct bpf_object *object, const struct object_order *orde
 		answer->copied |= 1ull << index;
 		return 0;
 	}
+	/* Its consumer would wait on the old one for ever. */
+	if (map && type_is_event_buffer(old->type))
+		answer->dropped |= 1ull << index;
 	if (!map_has_entries(old))
 		return 0;
 	if (!map)

@@ -15,6 +15,7 @@
 struct maps {
 	struct object_map *map;
 	size_t n;
+	int error; /* why a map is missing, or 0 */
 };
 
 static void open_one(uint32_t id, struct maps *maps)
@@ -26,13 +27,15 @@ static void open_one(uint32_t id, struct maps *maps)
 	for (size_t i = 0; i < maps->n; i++)
 		if (maps->map[i].id == id)
 			return;
-	if (maps->n == OBJECT_MAPS_MAX)
+	if (maps->n == OBJECT_MAPS_MAX) {
+		maps->error = -E2BIG;
 		return;
+	}
 	*map = (struct object_map){ .fd = bpf_map_get_fd_by_id(id) };
-	if (map->fd < 0)
-		return;
-	if (bpf_obj_get_info_by_fd(map->fd, &info, &size)) {
-		close(map->fd);
+	if (map->fd < 0 || bpf_obj_get_info_by_fd(map->fd, &info, &size)) {
+		maps->error = -errno;
+		if (map->fd >= 0)
+			close(map->fd);
 		return;
 	}
 	snprintf(map->name, sizeof(map->name), "%s", info.name);
@@ -53,13 +56,17 @@ static void open_those_of(uint32_t program, struct maps *maps)
 	struct bpf_prog_info info = { .nr_map_ids = OBJECT_MAPS_MAX, .map_ids = (uintptr_t)id };
 	uint32_t size = sizeof(info);
 
-	if (fd < 0 || bpf_obj_get_info_by_fd(fd, &info, &size))
+	if (fd < 0 || bpf_obj_get_info_by_fd(fd, &info, &size)) {
+		maps->error = -errno;
 		return;
+	}
+	if (info.nr_map_ids > OBJECT_MAPS_MAX)
+		maps->error = -E2BIG;
 	for (uint32_t i = 0; i < info.nr_map_ids && i < OBJECT_MAPS_MAX; i++)
 		open_one(id[i], maps);
 }
 
-size_t maps_open(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX])
+int maps_open_all(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX], size_t *n)
 {
 	struct maps maps = { .map = map };
 	json_t *handler;
@@ -67,7 +74,16 @@ size_t maps_open(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX]
 
 	json_array_foreach(json_object_get(extension, "handlers"), i, handler)
 		open_those_of((uint32_t)json_integer_value(json_object_get(handler, "program")), &maps);
-	return maps.n;
+	*n = maps.n;
+	return maps.error;
+}
+
+size_t maps_open(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX])
+{
+	size_t n;
+
+	maps_open_all(extension, map, &n);
+	return n;
 }
 
 size_t maps_open_program(uint32_t program, struct object_map map[OBJECT_MAPS_MAX])

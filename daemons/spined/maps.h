@@ -10,7 +10,9 @@
 
 /* extension: one of kernel_extensions(). Opens its maps, each once; the descriptors are the caller's. At most OBJECT_MAPS_MAX. */
 size_t maps_open(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX]);
-/* The same for the program with this ID. */
+/* The same, with their number in *@n. Returns -errno if one is missing, as an access policy can withhold it; else 0. */
+int maps_open_all(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX], size_t *n);
+/* Like maps_open(), for the program with this ID. */
 size_t maps_open_program(uint32_t program, struct object_map map[OBJECT_MAPS_MAX]);
 /* Returns a new object for the member "maps" of a note: the names that the kernel may have cut, by map ID. */
 json_t *maps_record_names(const struct object_answer *answer);

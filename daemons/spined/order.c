@@ -229,6 +229,27 @@ static void order_keep_options(struct order *order, const json_t *old, json_t *s
 						  "user's, or were not recorded"));
 }
 
+/* The successor of a map that cannot be opened would start empty. */
+static int order_open_maps(struct order *order, const json_t *old, struct object_map *map, size_t *n,
+			   struct keel_buffer *error)
+{
+	const int ret = maps_open_all(old, map, n);
+	const char *why = ret == -E2BIG ? "there are too many" : strerror(-ret);
+
+	if (!ret)
+		return 0;
+	if (json_is_true(json_object_get(order->request, "discard_maps"))) {
+		json_array_append_new(order->warnings,
+				      json_sprintf("the entries of some maps are not kept: cannot open them: %s", why));
+		return 0;
+	}
+	keel_buffer_printf(error,
+			   "cannot open all maps of the running extension: %s; --discard-maps replaces the extension "
+			   "without their entries",
+			   why);
+	return ret;
+}
+
 int order_inherit(struct order *order, struct object_map *map, size_t *n, struct keel_buffer *error)
 {
 	const char *name = json_string_value(json_object_get(order->request, "name"));
@@ -259,7 +280,9 @@ int order_inherit(struct order *order, struct object_map *map, size_t *n, struct
 		keel_buffer_printf(error, "%s: the extension belongs to another owner", name);
 		return -EPERM;
 	}
-	*n = maps_open(old, map);
+	ret = order_open_maps(order, old, map, n, error);
+	if (ret)
+		return ret;
 	note = kernel_note(&order->spined->kernel, old);
 	maps_restore_names(map, *n, note);
 	for (i = 0; i < *n; i++)

@@ -14,4 +14,11 @@ $(XDP_LISTS): build/bpf/tests/vm/xdp/lists-%.bpf.o: tests/vm/xdp/lists.bpf.c bui
 	@mkdir -p $(@D)
 	$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -D$$(echo $* | tr a-z A-Z) -c -o $@ $<
 
-vm-programs: $(XDP_VARIANTS) $(XDP_LISTS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,forward kinds lists mistakes neighbours settable ticking)
+XDP_LRUS := $(patsubst %,build/bpf/tests/vm/xdp/lru-%.bpf.o,290 300 4096)
+
+$(XDP_LRUS): build/bpf/tests/vm/xdp/lru-%.bpf.o: tests/vm/xdp/lists.bpf.c build/bpf/vmlinux.h
+	$(say) BPF $@
+	@mkdir -p $(@D)
+	$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -DLRU=$* -c -o $@ $<
+
+vm-programs: $(XDP_VARIANTS) $(XDP_LISTS) $(XDP_LRUS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,forward kinds lists mistakes neighbours settable ticking)

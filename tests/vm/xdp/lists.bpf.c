@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* An allow list and a deny list whose names agree in 15 bytes. LARGER, SMALLER and WIDER change the deny list. */
+/* An allow list and a deny list whose names agree in 15 bytes. Each macro changes the deny list. */
 #define BPF_NO_PRESERVE_ACCESS_INDEX
 #include "vmlinux.h"
 #include <bpf/bpf_helpers.h>
@@ -12,8 +12,14 @@ struct {
 } firewall_rules_allow SEC(".maps");
 
 struct {
+#ifdef LRU
+	__uint(type, BPF_MAP_TYPE_LRU_HASH);
+#else
 	__uint(type, BPF_MAP_TYPE_HASH);
-#if defined(LARGER)
+#endif
+#if defined(LRU)
+	__uint(max_entries, LRU);
+#elif defined(LARGER)
 	__uint(max_entries, 64);
 #elif defined(SMALLER)
 	__uint(max_entries, 1);
