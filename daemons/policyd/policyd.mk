@@ -9,7 +9,7 @@ $(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image
 # The programs for the kernel are part of the daemon: without what makes them (bpf/bpf.mk) there is no policyd.
 ifneq ($(HAVE_BPF),)
 POLICYD := $(patsubst %,daemons/policyd/%.c,book control enforcement enforcement_label enforcement_module enforcement_repeat main manager \
-	meeting mounts preloaded rebuild reclaim record revocation saved selftest settings spine trial trial_module trial_spine)
+	meeting mounts preloaded rebuild reclaim record revocation saved selftest settings spine trial trial_callback trial_module trial_spine)
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement_module.o,bpf/lsm/bytecode bpf/lsm/module))
 $(eval $(call program,policyd,$(POLICYD),audit policylint policymodule access policy keel,\

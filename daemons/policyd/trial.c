@@ -86,6 +86,11 @@ static int attempt_call(const struct child *child)
 	return program_load(BPF_PROG_TYPE_XDP, call, filler, 0);
 }
 
+static int attempt_callback(const struct child *child)
+{
+	return trial_callback_load();
+}
+
 static int attempt_hook(const struct child *child)
 {
 	return program_load(BPF_PROG_TYPE_LSM, filler, filler, child->hook_id);
@@ -201,6 +206,7 @@ static const struct kind {
 	{ "use-map", attempt_map_use, OSNC_SID_MAP + BPF_MAP_TYPE_ARRAY, OSNC_OP_USE_MAP, NULL },
 	{ "helper", attempt_call, OSNC_TRIAL_NAMED, OSNC_OP_USE_FUNCTION, "bpf_get_prandom_u32" },
 	{ "symbol", attempt_call, OSNC_TRIAL_NAMED, OSNC_OP_USE_FUNCTION, "bpf_user_rnd_u32" },
+	{ "callback", attempt_callback, OSNC_SID_PROGRAM + BPF_PROG_TYPE_XDP, OSNC_OP_CALLBACK, NULL },
 	{ "hook", attempt_hook, OSNC_TRIAL_NAMED, OSNC_OP_HOOK, "bpf_lsm_task_kill" },
 	{ "open-map", attempt_map_open, OSNC_SID_MANAGER, OSNC_OP_WRITE_MAP, NULL },
 	{ "open-program", attempt_program_open, OSNC_SID_MANAGER, OSNC_OP_USE_PROGRAM, NULL },

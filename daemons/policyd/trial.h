@@ -34,6 +34,9 @@ json_t *trial_run(struct enforcement *e, struct spine *spine, const struct trial
 /* trial_spine.c: replaces the kinds of spine.ko in @results. There are none unless the module is loaded. */
 void trial_spine_run(const struct spine *spine, json_t *results);
 
+/* trial_callback.c: returns the descriptor of an XDP program that has a callback, or -errno. */
+int trial_callback_load(void);
+
 /* trial_module.c: these load and unload nothing. Each returns 0 if the request got past the policy, or -errno. */
 int trial_module_load_data(void);
 int trial_module_load_file(void);

@@ -16,7 +16,8 @@ part_run() {
 	said=$(policyctl status -j)
 	[[ $said == *'"enforcing": true'*'"bytecode"'*'"module-import"'* ]] || fail "a load is not tried: $said"
 	said=$(policyctl selftest) || fail "$said"
-	[[ $said == *'enforced: bytecode'*'enforced: symbol'*'enforced: receive-map'*'enforced: module-file'* ]] || fail "$said"
+	[[ $said == *'enforced: bytecode'*'enforced: symbol'*'enforced: callback'*'enforced: receive-map'*'enforced: module-file'* ]] ||
+		fail "$said"
 	! audit_has command:policyd || fail "the self-test is recorded: $(tail -n 3 "$audit")"
 	sysctl -qw "net.core.bpf_jit_harden=$blinding"
 
