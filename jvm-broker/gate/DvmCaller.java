@@ -104,6 +104,11 @@ final class DvmCaller extends DvmWalk {
 		return new DvmCaller(false).search(NEAREST).caller;
 	}
 
+	/** The JDK's class that has called the method. Returns null if there is none. */
+	static Class<?> findInJdk() {
+		return new DvmCaller(false).search(NEAREST).last;
+	}
+
 	/** Like find(), for a method of a class loader that other loaders and Class delegate to. */
 	static Class<?> findPastLoaders() {
 		return new DvmCaller(true).search(NEAREST).caller;

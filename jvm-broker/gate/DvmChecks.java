@@ -4,6 +4,8 @@ package jdk.internal.misc;
 import java.io.FilePermission;
 import java.nio.file.LinkPermission;
 import java.security.Permission;
+import java.security.Provider;
+import java.security.Security;
 import java.security.SecurityPermission;
 import java.util.PropertyPermission;
 import java.util.concurrent.ConcurrentHashMap;
@@ -140,9 +142,17 @@ public final class DvmChecks {
 			manager.checkSecurityAccess(target + suffix);
 	}
 
+	private static boolean managesProviders(Class<?> type) {
+		if (type == null || Provider.class.isAssignableFrom(type.getNestHost()) || type.getNestHost() == Security.class)
+			return true;
+		return type.getName().startsWith("sun.security.") || type.getName().startsWith("com.sun.security.");
+	}
+
+	/** A provider is a Map, so any of the JDK's classes may change it for a caller: Properties, for one. */
 	public static void checkProvider(String target, Object provider) {
-		if (DvmManager.checking != null && provider != null)
-			checkSecurity(target, DvmFields.get(provider, DvmFields.offset(java.security.Provider.class, "name")));
+		SecurityManager manager = provider == null ? null : manager();
+		if (manager != null && (DvmCaller.isApplication() || !managesProviders(DvmCaller.findInJdk())))
+			manager.checkSecurityAccess(target + DvmFields.get(provider, DvmFields.offset(Provider.class, "name")));
 	}
 
 	static void checkInsertProvider(Object provider) {

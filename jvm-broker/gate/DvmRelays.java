@@ -49,6 +49,7 @@ final class DvmRelays {
 		"sun.security.ssl.SSLSocketImpl#getLocalSocketAddress",
 		// The session key of a SASL exchange
 		"com.sun.security.sasl.gsskerb.GssKrb5Base#getNegotiatedProperty",
+		"com.sun.security.sasl.gsskerb.GssKrb5Server#getNegotiatedProperty",
 		// Logging and management
 		"java.rmi.server.RemoteServer#setLog", "java.util.logging.Logging#setLoggerLevel",
 		"java.util.logging.MemoryHandler#close", "java.util.logging.SocketHandler#close",

@@ -54,6 +54,11 @@ public class Detours extends Needs {
 		return AccessController.doPrivileged(action);
 	}
 
+	@SuppressWarnings("unchecked")
+	static Map<String, Object> asMap(Object map) {
+		return (Map<String, Object>) map;
+	}
+
 	static void relayed() throws Exception {
 		needs("FileReader of a descriptor", () -> new FileReader(FileDescriptor.in));
 		needs("FileWriter of a descriptor", () -> new FileWriter(FileDescriptor.err));
@@ -123,6 +128,10 @@ public class Detours extends Needs {
 		needs("findClass", () -> MethodHandles.publicLookup().findClass("java.lang.String"));
 		Class<?> unsafe = Class.forName("sun.misc.Unsafe");
 		needs("a handle in a restricted package", () -> MethodHandles.publicLookup().findVirtual(unsafe, "pageSize", MethodType.methodType(int.class)));
+		Provider provider = new Provider("Mine", "1", "") {};
+		needs("a provider as Properties", () -> provider.setProperty("a", "b"));
+		needs("a provider behind a Map", () -> Collections.synchronizedMap(provider).remove("a"));
+		needs("a provider behind Bindings", () -> new javax.script.SimpleBindings(asMap(provider)).put("a", "b"));
 		needs("a Signer", () -> new Signer() {}.getPrivateKey());
 		needs("an Identity", () -> new Identity() {}.setInfo(""));
 		needs("a ValueDescriptor", () -> new ValueDescriptor(int.class, "a"));
@@ -251,6 +260,7 @@ public class Detours extends Needs {
 		needs("currencies", () -> Currency.getInstance("EUR"));
 		needs("the Hijrah calendar", () -> java.time.chrono.HijrahDate.of(1440, 1, 1));
 		needs("trusted certificates", () -> javax.net.ssl.TrustManagerFactory.getInstance("PKIX").init((KeyStore) null));
+		needs("all providers", Security::getProviders);
 		needs("ciphers", () -> javax.crypto.Cipher.getInstance("AES"));
 		needs("XML", () -> javax.xml.parsers.DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(new ByteArrayInputStream("<a/>".getBytes())));
 		needs("XML types", javax.xml.datatype.DatatypeFactory::newInstance);
