@@ -51,10 +51,10 @@ static void lookups_run(const struct acme_view *view, struct lookup *lookups, si
 		return;
 	for (size_t i = 0; i < SERVERS_MAX; i++)
 		servers[i] = json_string_value(json_array_get(json_object_get(view->settings, "dns"), i));
-	if (!event_base_loopexit(base, &timeout) && !resolver_new(base, (char *const *)servers, false, &resolver)) {
+	if (!event_base_loopexit(base, &timeout) && !resolver_new(base, (char *const *)servers, &resolver)) {
 		for (size_t i = 0; i < n; i++) {
 			lookups[i].pending = &pending;
-			resolver_addresses(resolver, lookups[i].name, 0, lookup_end, &lookups[i]);
+			resolver_addresses(resolver, RESOLVER_DNS, lookups[i].name, 0, lookup_end, &lookups[i]);
 		}
 		while (pending && !event_base_got_exit(base))
 			event_base_loop(base, EVLOOP_ONCE);

@@ -31,6 +31,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
+#include "porcupined/outbound/resolver_watch.h"
 
 /* ---- the node itself ------------------------------------------------------------------------------------ */
 
@@ -83,15 +84,15 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	json_object_set_new(store, "scrub", member_scrub_describe_own());
 	if (node->member)
 		json_object_set_new(store, "replicas", json_integer(replicas));
-	keel_control_ok(call,
-			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o, s:o, s:o}", "version",
-				  OSNC_VERSION, "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
-				  (json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
-				  (json_int_t)capacity_sessions(node->capacity), "received",
-				  (json_int_t)node_metric.received, "retrieved", (json_int_t)node_metric.retrieved,
-				  "loops", (int)node->n_loops, "ports", ports, "store", store, "milter_failures",
-				  milter_watch_failures(), "certificate_problems", acme_problems(node->acme),
-				  "undelete_warnings", undelete_space_warnings()));
+	keel_control_ok(call, json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o, s:o, s:o, s:o}",
+					"version", OSNC_VERSION, "hostname", node->rules->hostname, "pid",
+					(int)getpid(), "uptime", (json_int_t)((uint64_t)time(NULL) - node->started),
+					"sessions", (json_int_t)capacity_sessions(node->capacity), "received",
+					(json_int_t)node_metric.received, "retrieved",
+					(json_int_t)node_metric.retrieved, "loops", (int)node->n_loops, "ports", ports,
+					"store", store, "milter_failures", milter_watch_failures(),
+					"certificate_problems", acme_problems(node->acme), "undelete_warnings",
+					undelete_space_warnings(), "resolver_problems", resolver_watch_problems()));
 }
 
 static void run_metrics(struct keel_control_call *call, json_t *request, void *arg)

@@ -16,8 +16,9 @@
 #include "porcupined/zone/zone.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
+#include "porcupined/net/dns_probe.h"
 
-#define CHECK_SECONDS 15
+#define CHECK_SECONDS (DNS_DEADLINE_SECONDS + 1) /* the probe of the resolver ends first */
 #define CHECKS_MAX 32
 #define STAFF_CHECKS_MAX 16 /* of all roles below administrator */
 #define OWN_CHECKS_MAX 8    /* of one such account or token */
@@ -34,6 +35,9 @@ struct domain_check {
 	struct zone_facts facts;
 	json_t *answers;
 	struct resolver *resolver;
+	struct dns *prober;
+	struct dns_query *probe;
+	bool validates;
 	struct event *round, *deadline;
 	struct keel_networks nat64;
 	struct tls *tls;
@@ -151,10 +155,8 @@ static json_t *certificate_verify(struct domain_check *check, const char *name)
 
 /* ---- queries ---- */
 
-/* Takes over the answer. */
-static void answer_store(struct domain_check *check, const char *key, json_t *answer)
+static void query_count_end(struct domain_check *check)
 {
-	json_object_set_new(check->answers, key, answer);
 	if (!--check->in_flight)
 		event_active(check->round, EV_TIMEOUT, 0);
 	else if (!evtimer_pending(check->round, NULL))
@@ -162,6 +164,47 @@ static void answer_store(struct domain_check *check, const char *key, json_t *an
 }
 
 /* DNS64 adds AAAA records that the zone lacks, and that other sites do not see. */
+/* Takes over the answer. */
+static void answer_store(struct domain_check *check, const char *key, json_t *answer)
+{
+	json_object_set_new(check->answers, key, answer);
+	query_count_end(check);
+}
+
+static void probe_end(void *arg, struct dns_answer *answer)
+{
+	struct domain_check *check = arg;
+	struct dns_verdict verdict;
+
+	check->probe = NULL;
+	dns_probe_evaluate(answer, check->validates, &verdict);
+	snprintf(check->facts.resolver_fault, sizeof(check->facts.resolver_fault), "%s", verdict.text);
+	check->facts.resolver_fails = verdict.health == DNS_HEALTH_FAILING;
+	query_count_end(check);
+}
+
+/* Mail through a smarthost needs no answer about other domains, and an internal resolver may give none. */
+static int probe_start(struct domain_check *check, const struct node *node)
+{
+	struct dns *plain;
+
+	if (*check->facts.smarthost)
+		return 0;
+	check->validates = node->rules->queue.dane;
+	check->prober = dns_new(node->base, node->settings->queue_dns);
+	if (check->prober && check->validates) {
+		plain = check->prober;
+		check->prober = dns_new_validating(plain, node->settings->queue_trust_anchor);
+		dns_free(&plain);
+	}
+	if (check->prober)
+		check->probe = dns_probe_start(check->prober, probe_end, check);
+	if (!check->probe)
+		return -ENOMEM;
+	check->in_flight++;
+	return 0;
+}
+
 static bool record_is_synthesized(const struct query *query, const char *record)
 {
 	const struct in6_addr address = keel_networks_address_parse(record);
@@ -224,6 +267,8 @@ static void check_free(struct domain_check *check)
 {
 	*check->slot = NULL;
 	resolver_free(&check->resolver);
+	dns_query_cancel(&check->probe);
+	dns_free(&check->prober);
 	if (check->round)
 		event_free(check->round);
 	if (check->deadline)
@@ -291,8 +336,10 @@ static int check_init(struct domain_check *check, const struct node *node, const
 		return -ENOMEM;
 	if (evtimer_add(check->deadline, &(struct timeval){ .tv_sec = CHECK_SECONDS }))
 		return -ENOMEM;
+	if (probe_start(check, node))
+		return -ENOMEM;
 	/* Its own resolver has nothing cached, and can be cancelled. */
-	return resolver_new(node->base, node->settings->queue_dns, false, &check->resolver);
+	return resolver_new(node->base, node->settings->queue_dns, &check->resolver);
 }
 
 static bool remote_is_staff(const struct remote *remote)

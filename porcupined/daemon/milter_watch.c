@@ -66,8 +66,8 @@ static void lookup_run(struct lookup *lookup, const struct milter_socket *filter
 		return;
 	for (size_t i = 0; i < NAME_SERVERS_MAX && *probe.name_servers[i]; i++)
 		servers[i] = probe.name_servers[i];
-	if (!event_base_loopexit(base, &timeout) && !resolver_new(base, servers, true, &resolver)) {
-		resolver_addresses(resolver, filter->host, filter->port, lookup_take, lookup);
+	if (!event_base_loopexit(base, &timeout) && !resolver_new(base, servers, &resolver)) {
+		resolver_addresses(resolver, RESOLVER_HOSTS, filter->host, filter->port, lookup_take, lookup);
 		while (!lookup->done && !event_base_got_exit(base))
 			if (event_base_loop(base, EVLOOP_ONCE))
 				break;

@@ -44,14 +44,6 @@ void client_name_stop(struct client_name **handle)
 		lookup_detach(*handle, "");
 }
 
-static bool address_equal(const struct resolver_address *a, const struct resolver_address *b)
-{
-	if (a->to.any.sa_family != b->to.any.sa_family)
-		return false;
-	return a->to.any.sa_family == AF_INET ? a->to.in.sin_addr.s_addr == b->to.in.sin_addr.s_addr
-					      : IN6_ARE_ADDR_EQUAL(&a->to.in6.sin6_addr, &b->to.in6.sin6_addr);
-}
-
 static void lookup_confirm(struct client_name *lookup, int result);
 
 static void lookup_take_addresses(void *arg, int result, const struct resolver_address *list, size_t n)
@@ -59,7 +51,7 @@ static void lookup_take_addresses(void *arg, int result, const struct resolver_a
 	struct client_name *lookup = arg;
 
 	for (size_t i = 0; i < n; i++) {
-		if (address_equal(&list[i], &lookup->address)) {
+		if (resolver_address_equal(&list[i], &lookup->address)) {
 			lookup_end(lookup, lookup->names[lookup->tried - 1]);
 			return;
 		}
@@ -72,8 +64,8 @@ static void lookup_confirm(struct client_name *lookup, int result)
 	if (!lookup->c || result == -ECANCELED || lookup->tried == lookup->n)
 		lookup_end(lookup, "");
 	else
-		resolver_addresses(lookup->c->loop->resolver, lookup->names[lookup->tried++], 0, lookup_take_addresses,
-				   lookup);
+		resolver_addresses(lookup->c->loop->resolver, RESOLVER_HOSTS, lookup->names[lookup->tried++], 0,
+				   lookup_take_addresses, lookup);
 }
 
 /* The address's owner chooses the name. One that reads as an address would confirm itself. */
@@ -113,7 +105,6 @@ int client_name_start(struct connection *c, struct client_name **handle, void (*
 		lookup_end(lookup, "");
 		return 0;
 	}
-	resolver_refresh(c->loop->resolver);
 	resolver_names(c->loop->resolver, address, lookup_take_names, lookup);
 	return 0;
 }

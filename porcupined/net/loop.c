@@ -330,7 +330,7 @@ int loop_new(struct node *node, unsigned index, struct rules *rules, struct loop
 	if (!ret)
 		ret = linger_new(loop->base, &loop->linger);
 	if (!ret)
-		ret = resolver_new(loop->base, node->settings->queue_dns, true, &loop->resolver);
+		ret = resolver_new(loop->base, node->settings->queue_dns, &loop->resolver);
 	if (ret)
 		goto fail;
 	ret = -ENOMEM;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/net/records.h"
 
-#define CARES_NO_DEPRECATED
-#include <ares.h>
 #include <arpa/inet.h>
 #include <arpa/nameser.h>
 #include <ctype.h>
@@ -10,12 +8,6 @@
 
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/cursor.h"
-
-struct response {
-	const uint8_t *data;
-	size_t len;
-};
 
 int records_type(const char *name)
 {
@@ -34,18 +26,88 @@ int records_type(const char *name)
 }
 
 /* out may be NULL. */
-static bool name_read(const struct response *response, struct keel_cursor *cursor, struct keel_buffer *out)
+static bool name_read(const struct records *records, struct keel_cursor *cursor, struct keel_buffer *out)
 {
-	const uint8_t *start = keel_cursor_take(cursor, 1);
-	char *name;
-	long len;
+	const uint8_t *start = keel_cursor_take(cursor, 1), *end = records->response + records->len;
+	char name[NS_MAXDNAME];
+	const int len = start ? ns_name_uncompress(records->response, end, start, name, sizeof(name)) : -1;
 
-	if (!start || ares_expand_name(start, response->data, (int)response->len, &name, &len) != ARES_SUCCESS)
+	if (len < 1)
 		return false;
-	for (const char *at = name; out && *at; at++)
+	for (const char *at = strcmp(name, ".") ? name : ""; out && *at; at++)
 		keel_buffer_putc(out, *at > ' ' && *at <= '~' ? (uint8_t)tolower(*at) : '?');
-	ares_free_string(name);
 	return keel_cursor_skip(cursor, (size_t)len - 1);
+}
+
+static bool records_fail(struct records *records)
+{
+	records->left = 0;
+	keel_cursor_skip(&records->cursor, records->len + 1);
+	return false;
+}
+
+/* Returns the number of records in the authority section. */
+static unsigned records_begin(struct records *records, const uint8_t *response, size_t len)
+{
+	struct keel_cursor *cursor = &records->cursor;
+	unsigned questions, authorities;
+
+	*records = (struct records){ .response = response, .len = len };
+	keel_cursor_init(cursor, response, len);
+	if (!len)
+		return 0;
+	keel_cursor_skip(cursor, 4); /* ID and flags */
+	questions = keel_cursor_be16(cursor);
+	records->left = keel_cursor_be16(cursor);
+	authorities = keel_cursor_be16(cursor);
+	keel_cursor_skip(cursor, 2);
+	for (; questions; questions--) {
+		if (name_read(records, cursor, NULL) && keel_cursor_skip(cursor, NS_QFIXEDSZ))
+			continue;
+		records_fail(records);
+		return 0;
+	}
+	return authorities;
+}
+
+void records_init(struct records *records, const uint8_t *response, size_t len)
+{
+	records_begin(records, response, len);
+}
+
+bool records_next(struct records *records, int type, struct keel_cursor *data)
+{
+	struct keel_cursor *cursor = &records->cursor;
+
+	while (records->left) {
+		const uint8_t *start;
+		uint16_t found, size;
+
+		records->left--;
+		if (!name_read(records, cursor, NULL))
+			return records_fail(records);
+		found = keel_cursor_be16(cursor);
+		keel_cursor_skip(cursor, 6); /* class and TTL */
+		size = keel_cursor_be16(cursor);
+		start = keel_cursor_take(cursor, size);
+		if (!keel_cursor_ok(cursor))
+			return records_fail(records);
+		if (found != type)
+			continue;
+		keel_cursor_init(data, start, size);
+		return true;
+	}
+	return false;
+}
+
+bool records_have_signature(const uint8_t *response, size_t len)
+{
+	struct records records;
+	struct keel_cursor data;
+	const unsigned authorities = records_begin(&records, response, len);
+
+	records.left += authorities;
+	return records_next(&records, RECORDS_RRSIG, &data);
 }
 
 static bool address_read(struct keel_cursor *data, int family, size_t size, struct keel_buffer *out)
@@ -72,7 +134,7 @@ static bool strings_read(struct keel_cursor *data, struct keel_buffer *out)
 	return keel_cursor_ok(data);
 }
 
-static bool record_read(const struct response *response, struct keel_cursor *data, int type, struct keel_buffer *out)
+static bool record_read(const struct records *records, struct keel_cursor *data, int type, struct keel_buffer *out)
 {
 	if (type == ns_t_a)
 		return address_read(data, AF_INET, NS_INADDRSZ, out);
@@ -82,42 +144,19 @@ static bool record_read(const struct response *response, struct keel_cursor *dat
 		return strings_read(data, out);
 	for (int numbers = type == ns_t_srv ? 3 : type == ns_t_mx; numbers; numbers--)
 		keel_buffer_printf(out, "%u ", keel_cursor_be16(data));
-	return name_read(response, data, out);
+	return name_read(records, data, out);
 }
 
-int records_format(const uint8_t *bytes, size_t len, int type, struct keel_buffer *out)
+int records_format(const uint8_t *response, size_t len, int type, struct keel_buffer *out)
 {
-	const struct response response = { bytes, len };
-	struct keel_cursor cursor, data;
-	unsigned questions, answers;
+	struct records records;
+	struct keel_cursor data;
 
-	keel_cursor_init(&cursor, bytes, len);
-	keel_cursor_skip(&cursor, 4); /* ID and flags */
-	questions = keel_cursor_be16(&cursor);
-	answers = keel_cursor_be16(&cursor);
-	if (!keel_cursor_skip(&cursor, 4)) /* the other counts */
-		return -EBADMSG;
-	for (; questions; questions--)
-		if (!name_read(&response, &cursor, NULL) || !keel_cursor_skip(&cursor, NS_QFIXEDSZ))
-			return -EBADMSG;
-	for (; answers; answers--) {
-		const uint8_t *start;
-		uint16_t found, size;
-
-		if (!name_read(&response, &cursor, NULL))
-			return -EBADMSG;
-		found = keel_cursor_be16(&cursor);
-		keel_cursor_skip(&cursor, 6); /* class and TTL */
-		size = keel_cursor_be16(&cursor);
-		start = keel_cursor_take(&cursor, size);
-		if (!keel_cursor_ok(&cursor))
-			return -EBADMSG;
-		if (found != type)
-			continue;
-		keel_cursor_init(&data, start, size);
-		if (!record_read(&response, &data, type, out))
+	records_init(&records, response, len);
+	while (records_next(&records, type, &data)) {
+		if (!record_read(&records, &data, type, out))
 			return -EBADMSG;
 		keel_buffer_putc(out, '\0');
 	}
-	return out->failed;
+	return keel_cursor_ok(&records.cursor) ? out->failed : -EBADMSG;
 }

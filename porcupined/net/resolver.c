@@ -1,465 +1,297 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/net/resolver.h"
 
-#define CARES_NO_DEPRECATED /* the replacements of ares_query() and its parsers are missing in Debian 12 */
-#include <ares.h>
 #include <arpa/nameser.h>
 #include <errno.h>
-#include <event2/event.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
+#include <sys/queue.h>
 
+#include "porcupined/net/dns_lookup.h"
+#include "porcupined/net/host_addresses.h"
 #include "porcupined/net/records.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define RESOLV_CONF "/etc/resolv.conf"
 #define EXCHANGES_MOST 32 /* of a domain; others are not looked at */
-#define ADDRESSES_MOST 8  /* of a server */
 #define NAMES_MAX 8       /* of an address */
+#define PARTS_MAX 2
 
-/* A socket of c-ares that is watched. */
-struct watched {
-	struct watched *next;
-	struct event *event;
-	ares_socket_t fd;
-};
-
-struct resolver {
-	struct event_base *base;
-	ares_channel channel;
-	struct event *timer;
-	struct watched *first;
-	unsigned generation;
-	bool local;
-	bool follows;     /* the servers are those of RESOLV_CONF */
-	bool replacing;   /* the previous channel is being destroyed */
-	struct stat conf; /* when the channel was made; zero if there was no file */
+/* One look-up of a question. */
+struct part {
+	struct question *question;
+	struct dns_lookup *lookup;
+	int type, result;
+	bool is_signed;
+	struct keel_buffer texts; /* of records_format() */
 };
 
 struct question {
-	struct resolver *resolver;
-	resolver_exchanges_fn exchanges;
-	resolver_addresses_fn addresses;
-	resolver_names_fn names;
-	struct resolver_address address; /* whose names are asked for */
-	resolver_texts_fn texts;
+	LIST_ENTRY(question) link;
+	void (*deliver)(const struct question *question);
+	union {
+		resolver_exchanges_fn exchanges;
+		resolver_addresses_fn addresses;
+		resolver_names_fn names;
+		resolver_texts_fn texts;
+	};
 	void *arg;
 	unsigned port;
-	int family, type;
-	bool in_doubt; /* one family could not be asked for */
-	char name[];
+	struct part parts[PARTS_MAX]; /* an unused one has no type */
 };
 
-/* ---- c-ares on libevent --------------------------------------------------------------------------------------- */
+struct resolver {
+	struct dns_lookups *lookups;
+	LIST_HEAD(, question) questions;
+};
 
-/* When c-ares wants to look at its own timeouts. */
-static void arm(struct resolver *r)
+/* ---- questions ---- */
+
+static void question_finish(struct question *question)
 {
-	struct timeval room, *next = ares_timeout(r->channel, NULL, &room);
-
-	if (next)
-		event_add(r->timer, next);
-	else
-		event_del(r->timer);
+	LIST_REMOVE(question, link);
+	question->deliver(question);
+	for (size_t i = 0; i < PARTS_MAX; i++)
+		keel_buffer_free(&question->parts[i].texts);
+	free(question);
 }
 
-static void on_timer(evutil_socket_t fd, short what, void *arg)
+static bool question_is_open(const struct question *question)
 {
-	struct resolver *r = arg;
-
-	ares_process_fd(r->channel, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
-	arm(r);
+	return question->parts[0].lookup || question->parts[1].lookup;
 }
 
-static void on_socket(evutil_socket_t fd, short what, void *arg)
+static int part_read(struct part *part, const struct dns_answer *answer)
 {
-	struct resolver *r = arg;
-
-	ares_process_fd(r->channel, what & EV_READ ? fd : ARES_SOCKET_BAD, what & EV_WRITE ? fd : ARES_SOCKET_BAD);
-	arm(r);
+	if (answer->status == DNS_BOGUS)
+		return -EBADMSG;
+	if (answer->status == DNS_FAILED)
+		return -EAGAIN;
+	if (answer->is_nxdomain)
+		return -ENOENT;
+	if (records_format(answer->response.data, answer->response.len, part->type, &part->texts))
+		return -EAGAIN;
+	return part->texts.len ? 0 : -ENODATA;
 }
 
-static void on_state(void *arg, ares_socket_t fd, int readable, int writable)
+static void part_answered(void *arg, struct dns_answer *answer)
 {
-	const short what = (short)((readable ? EV_READ : 0) | (writable ? EV_WRITE : 0));
-	struct resolver *r = arg;
-	struct watched **at = &r->first, *w;
+	struct part *part = arg;
 
-	while (*at && (*at)->fd != fd)
-		at = &(*at)->next;
-	w = *at;
-	if (w) {
-		event_free(w->event);
-		*at = w->next;
-	} else {
-		w = malloc(sizeof(*w));
-	}
-	if (!what || !w) { /* without memory the question times out */
-		free(w);
+	part->lookup = NULL;
+	part->is_signed = answer->status == DNS_SECURE;
+	part->result = part_read(part, answer);
+	if (!question_is_open(part->question))
+		question_finish(part->question);
+}
+
+static void question_start(struct resolver *resolver, struct question *model, const char *name, bool validate)
+{
+	struct question *question = malloc(sizeof(*question));
+
+	for (size_t i = 0; i < PARTS_MAX; i++)
+		model->parts[i].result = -EAGAIN;
+	if (!question) {
+		model->deliver(model);
 		return;
 	}
-	*w = (struct watched){ r->first, event_new(r->base, fd, what | EV_PERSIST, on_socket, r), fd };
-	if (!w->event || event_add(w->event, NULL)) {
-		if (w->event)
-			event_free(w->event);
-		free(w);
-		return;
+	*question = *model;
+	LIST_INSERT_HEAD(&resolver->questions, question, link);
+	for (struct part *part = question->parts; part < question->parts + PARTS_MAX && part->type; part++) {
+		part->question = question;
+		part->lookup = dns_lookup_start(resolver->lookups, name, part->type, validate, part_answered, part);
 	}
-	r->first = w;
+	if (!question_is_open(question))
+		question_finish(question);
 }
 
-static int set_servers(struct resolver *r, char *const *servers)
+/* Iterates over the texts of a part that has succeeded. text is NULL at first, and at the end. */
+static const char *part_next(const struct part *part, const char *text)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list;
-	const char *text;
+	const char *first = (const char *)part->texts.data;
 
-	keel_buffer_init(&list, 0);
-	for (size_t i = 0; servers && servers[i]; i++)
-		keel_buffer_printf(&list, "%s%s", i ? "," : "", servers[i]);
-	text = keel_buffer_text(&list);
+	if (part->result || !part->texts.len)
+		return NULL;
 	if (!text)
-		return -ENOMEM;
-	return *text && ares_set_servers_ports_csv(r->channel, text) != ARES_SUCCESS ? -EINVAL : 0;
+		return first;
+	text += strlen(text) + 1;
+	return text < first + part->texts.len ? text : NULL;
 }
 
-static struct stat conf_stat(void)
+/* ---- types ---- */
+
+static void exchanges_deliver(const struct question *question)
 {
-	struct stat st;
+	const struct part *part = question->parts;
+	struct queue_exchange list[EXCHANGES_MOST];
+	size_t n = 0;
 
-	return stat(RESOLV_CONF, &st) ? (struct stat){ 0 } : st;
-}
+	for (const char *text = part_next(part, NULL); text && n < EXCHANGES_MOST; text = part_next(part, text)) {
+		char *host;
 
-static bool channel_open(struct resolver *r, ares_channel *out)
-{
-	/* names are whole: no search list */
-	struct ares_options options = { .flags = ARES_FLAG_NOSEARCH,
-					.timeout = 3000,
-					.tries = 3,
-					.lookups = (char *)(r->local ? "fb" : "b"),
-					.sock_state_cb = on_state,
-					.sock_state_cb_data = r };
-	const int mask = ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_LOOKUPS |
-			 ARES_OPT_SOCK_STATE_CB | ARES_OPT_DOMAINS;
-	const struct stat conf = conf_stat();
-
-	if (ares_init_options(out, &options, mask) != ARES_SUCCESS)
-		return false;
-	r->conf = conf;
-	return true;
-}
-
-/* c-ares reads the file only for a new channel. */
-void resolver_refresh(struct resolver *r)
-{
-	ares_channel previous = r->channel, channel;
-	struct stat conf;
-
-	if (!r->follows)
-		return;
-	conf = conf_stat();
-	if ((conf.st_dev == r->conf.st_dev && conf.st_ino == r->conf.st_ino && conf.st_size == r->conf.st_size &&
-	     conf.st_ctim.tv_sec == r->conf.st_ctim.tv_sec && conf.st_ctim.tv_nsec == r->conf.st_ctim.tv_nsec) ||
-	    !channel_open(r, &channel))
-		return;
-	r->channel = channel;
-	r->generation++;
-	r->replacing = true;
-	ares_destroy(previous);
-	r->replacing = false;
-	arm(r);
-}
-
-unsigned resolver_generation(const struct resolver *r)
-{
-	return r->generation;
-}
-
-int resolver_new(struct event_base *base, char *const *servers, bool local, struct resolver **out)
-{
-	struct resolver *r = calloc(1, sizeof(*r));
-	int ret = -ENOMEM;
-
-	if (!r)
-		return ret;
-	r->base = base;
-	r->local = local;
-	r->follows = !servers || !*servers;
-	if (ares_library_init(ARES_LIB_INIT_ALL) != ARES_SUCCESS) {
-		free(r);
-		return ret;
+		list[n].preference = (uint16_t)strtoul(text, &host, 10);
+		if (strlen(++host) >= sizeof(list[n].name))
+			continue;
+		memcpy(list[n].name, host, strlen(host) + 1);
+		n++;
 	}
-	r->timer = evtimer_new(base, on_timer, r);
-	if (r->timer && channel_open(r, &r->channel))
-		ret = set_servers(r, servers);
-	if (ret)
-		resolver_free(&r);
-	else
-		*out = r;
-	return ret;
+	question->exchanges(question->arg, !part->result && !n ? -ENODATA : part->result, list, n, part->is_signed);
 }
 
-void resolver_cancel(struct resolver *r)
+void resolver_exchanges(struct resolver *resolver, enum resolver_source source, const char *domain,
+			resolver_exchanges_fn done, void *arg)
 {
-	ares_cancel(r->channel);
-	arm(r);
+	struct question model = {
+		.deliver = exchanges_deliver, .exchanges = done, .arg = arg, .parts[0].type = ns_t_mx
+	};
+
+	question_start(resolver, &model, domain, source == RESOLVER_VALIDATED);
+}
+
+/* A host has no address only if both families say so. */
+static int addresses_result(const struct question *question)
+{
+	static const int precedence[] = { -ECANCELED, 0, -EBADMSG, -EAGAIN, -ENODATA };
+
+	for (size_t i = 0; i < KEEL_COUNT(precedence); i++)
+		if (question->parts[0].result == precedence[i] || question->parts[1].result == precedence[i])
+			return precedence[i];
+	return -ENOENT;
+}
+
+static void addresses_deliver(const struct question *question)
+{
+	const int result = addresses_result(question);
+	struct resolver_address list[HOST_ADDRESSES_MAX];
+	struct host_addresses found = { .n = { 0 } };
+
+	for (const struct part *part = question->parts; !result && part < question->parts + PARTS_MAX; part++)
+		for (const char *text = part_next(part, NULL); text; text = part_next(part, text))
+			host_addresses_add(&found, text);
+	question->addresses(question->arg, result, list, host_addresses_sort(&found, question->port, list));
+}
+
+void resolver_addresses(struct resolver *resolver, enum resolver_source source, const char *name, unsigned port,
+			resolver_addresses_fn done, void *arg)
+{
+	struct question model = { .deliver = addresses_deliver,
+				  .addresses = done,
+				  .arg = arg,
+				  .port = port,
+				  .parts = { { .type = ns_t_a }, { .type = ns_t_aaaa } } };
+	struct resolver_address list[HOST_ADDRESSES_MAX];
+	struct host_addresses found = { .n = { 0 } };
+
+	if (host_addresses_add(&found, name) || (source == RESOLVER_HOSTS && host_addresses_read(&found, name)))
+		done(arg, 0, list, host_addresses_sort(&found, port, list));
+	else
+		question_start(resolver, &model, name, source == RESOLVER_VALIDATED);
+}
+
+static void texts_deliver(const struct question *question)
+{
+	question->texts(question->arg, question->parts[0].result, &question->parts[0].texts);
+}
+
+void resolver_records(struct resolver *resolver, const char *type, const char *name, resolver_texts_fn done, void *arg)
+{
+	struct question model = {
+		.deliver = texts_deliver, .texts = done, .arg = arg, .parts[0].type = records_type(type)
+	};
+
+	question_start(resolver, &model, name, false);
+}
+
+void resolver_texts(struct resolver *resolver, const char *name, resolver_texts_fn done, void *arg)
+{
+	resolver_records(resolver, "TXT", name, done, arg);
+}
+
+static void names_deliver(const struct question *question)
+{
+	const struct part *part = question->parts;
+	const char *names[NAMES_MAX];
+	size_t n = 0;
+
+	for (const char *text = part_next(part, NULL); text && n < NAMES_MAX; text = part_next(part, text))
+		names[n++] = text;
+	question->names(question->arg, part->result, names, n);
+}
+
+static void reverse_name_format(const struct resolver_address *address, struct keel_buffer *out)
+{
+	const uint8_t *four = (const uint8_t *)&address->to.in.sin_addr, *six = address->to.in6.sin6_addr.s6_addr;
+
+	if (address->to.any.sa_family == AF_INET) {
+		keel_buffer_printf(out, "%u.%u.%u.%u.in-addr.arpa", four[3], four[2], four[1], four[0]);
+		return;
+	}
+	for (int i = NS_IN6ADDRSZ - 1; i >= 0; i--)
+		keel_buffer_printf(out, "%x.%x.", six[i] & 15, six[i] >> 4);
+	keel_buffer_puts(out, "ip6.arpa");
+}
+
+void resolver_names(struct resolver *resolver, const struct resolver_address *address, resolver_names_fn done,
+		    void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer texts = { 0 };
+	struct question model = { .deliver = names_deliver, .names = done, .arg = arg, .parts[0].type = ns_t_ptr };
+
+	host_names_read(address, &texts);
+	if (texts.len) {
+		model.parts[0].texts = texts;
+		names_deliver(&model);
+		return;
+	}
+	reverse_name_format(address, &texts);
+	if (keel_buffer_text(&texts))
+		question_start(resolver, &model, keel_buffer_text(&texts), false);
+	else
+		done(arg, -EAGAIN, NULL, 0);
+}
+
+/* ---- the resolver ---- */
+
+int resolver_new(struct event_base *base, char *const *servers, struct resolver **out)
+{
+	struct resolver *resolver = calloc(1, sizeof(*resolver));
+
+	if (!resolver)
+		return -ENOMEM;
+	resolver->lookups = dns_lookups_new(base, servers);
+	if (!resolver->lookups) {
+		free(resolver);
+		return -ENOMEM;
+	}
+	*out = resolver;
+	return 0;
+}
+
+struct dns_lookups *resolver_lookups(struct resolver *resolver)
+{
+	return resolver->lookups;
+}
+
+void resolver_cancel(struct resolver *resolver)
+{
+	struct question *question;
+
+	while ((question = LIST_FIRST(&resolver->questions))) {
+		for (size_t i = 0; i < PARTS_MAX; i++) {
+			dns_lookup_cancel(&question->parts[i].lookup);
+			question->parts[i].result = -ECANCELED;
+		}
+		question_finish(question);
+	}
 }
 
 void resolver_free(struct resolver **at)
 {
-	struct resolver *r = keel_take(*at);
+	struct resolver *resolver = keel_take(*at);
 
-	if (!r)
+	if (!resolver)
 		return;
-	if (r->channel)
-		ares_destroy(r->channel);
-	while (r->first) {
-		struct watched *w = r->first;
-
-		r->first = w->next;
-		event_free(w->event);
-		free(w);
-	}
-	if (r->timer)
-		event_free(r->timer);
-	free(r);
-	ares_library_cleanup();
-}
-
-/* ---- questions ---------------------------------------------------------------------------------------------------- */
-
-static int result_of(int status)
-{
-	switch (status) {
-	case ARES_SUCCESS:
-		return 0;
-	case ARES_ENODATA:
-		return -ENODATA;
-	case ARES_ENOTFOUND:
-	case ARES_EBADNAME:
-		return -ENOENT;
-	case ARES_ECANCELLED:
-	case ARES_EDESTRUCTION:
-		return -ECANCELED;
-	default:
-		return -EAGAIN;
-	}
-}
-
-static void on_exchanges(void *arg, int status, int timeouts, unsigned char *answer, int len)
-{
-	struct question q = *(struct question *)arg;
-	struct queue_exchange list[EXCHANGES_MOST];
-	struct ares_mx_reply *found = NULL;
-	size_t n = 0;
-
-	if (status == ARES_EDESTRUCTION && q.resolver->replacing) {
-		ares_query(q.resolver->channel, ((struct question *)arg)->name, ns_c_in, ns_t_mx, on_exchanges, arg);
-		return;
-	}
-	free(arg);
-	if (status == ARES_SUCCESS)
-		status = ares_parse_mx_reply(answer, len, &found);
-	for (const struct ares_mx_reply *mx = found; mx && n < EXCHANGES_MOST; mx = mx->next) {
-		if (strlen(mx->host) >= sizeof(list[n].name))
-			continue;
-		strcpy(list[n].name, mx->host);
-		list[n++].preference = mx->priority;
-	}
-	if (found)
-		ares_free_data(found);
-	/* an alias alone, whose target has none */
-	if (status == ARES_SUCCESS && !n)
-		status = ARES_ENODATA;
-	q.exchanges(q.arg, result_of(status), list, n);
-}
-
-static void ask_addresses(struct question *q, int family);
-
-/* Of both families c-ares tells only how the last question went: an address that cannot be had now is none that is not there. True: asks for one
- * after the other. */
-static bool ask_again(struct question *q, int result)
-{
-	if (result != -ENODATA && result != -ENOENT && result != -EAGAIN)
-		return false;
-	if (q->family == AF_UNSPEC && result != -EAGAIN) {
-		ask_addresses(q, AF_INET);
-		return true;
-	}
-	q->in_doubt |= result == -EAGAIN;
-	if (q->family != AF_INET)
-		return false;
-	ask_addresses(q, AF_INET6);
-	return true;
-}
-
-static const struct ares_addrinfo_node *first_of(const struct ares_addrinfo_node *node, int family)
-{
-	while (node && node->ai_family != family)
-		node = node->ai_next;
-	return node;
-}
-
-/* The families in turn, the preferred one first (RFC 8305 4): only the first few are tried. */
-static size_t take_addresses(const struct question *q, const struct ares_addrinfo *found, struct resolver_address *list)
-{
-	const struct ares_addrinfo_node *best = found ? found->nodes : NULL;
-	const struct ares_addrinfo_node *next[] = { first_of(best, AF_INET), first_of(best, AF_INET6) };
-	size_t n = 0;
-
-	for (bool six = best == next[1]; (next[0] || next[1]) && n < ADDRESSES_MOST; six = !six) {
-		const struct ares_addrinfo_node *node = next[six];
-
-		if (!node)
-			continue;
-		next[six] = first_of(node->ai_next, node->ai_family);
-		list[n] = (struct resolver_address){ .len = node->ai_addrlen };
-		memcpy(&list[n].to, node->ai_addr, node->ai_addrlen);
-		if (node->ai_family == AF_INET)
-			list[n].to.in.sin_port = htons((in_port_t)q->port);
-		else
-			list[n].to.in6.sin6_port = htons((in_port_t)q->port);
-		n++;
-	}
-	return n;
-}
-
-static void on_addresses(void *arg, int status, int timeouts, struct ares_addrinfo *found)
-{
-	struct question *q = arg;
-	struct resolver_address list[ADDRESSES_MOST];
-	const size_t n = take_addresses(q, found, list);
-	int result = status == ARES_SUCCESS && !n ? -ENODATA : result_of(status);
-
-	if (found)
-		ares_freeaddrinfo(found);
-	if (status == ARES_EDESTRUCTION && q->resolver->replacing) {
-		ask_addresses(q, q->family);
-		return;
-	}
-	if (ask_again(q, result))
-		return;
-	if (q->in_doubt && !n && result != -ECANCELED)
-		result = -EAGAIN;
-	q->addresses(q->arg, result, list, n);
-	free(q);
-}
-
-static void ask_addresses(struct question *q, int family)
-{
-	const struct ares_addrinfo_hints hints = { .ai_family = family, .ai_socktype = SOCK_STREAM };
-
-	q->family = family;
-	ares_getaddrinfo(q->resolver->channel, q->name, NULL, &hints, on_addresses, q);
-}
-
-static void on_texts(void *arg, int status, int timeouts, unsigned char *answer, int len)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer records = { 0 };
-	struct question *q = arg;
-
-	if (status == ARES_EDESTRUCTION && q->resolver->replacing) {
-		ares_query(q->resolver->channel, q->name, ns_c_in, q->type, on_texts, q);
-		return;
-	}
-	if (status == ARES_SUCCESS && records_format(answer, (size_t)len, q->type, &records))
-		status = ARES_EBADRESP;
-	if (status == ARES_SUCCESS && !records.len)
-		status = ARES_ENODATA;
-	q->texts(q->arg, records.failed ? -EAGAIN : result_of(status), &records);
-	free(q);
-}
-
-void resolver_records(struct resolver *r, const char *type, const char *name, resolver_texts_fn done, void *arg)
-{
-	struct question *q = malloc(sizeof(*q) + strlen(name) + 1);
-
-	if (!q) {
-		done(arg, -EAGAIN, NULL);
-		return;
-	}
-	*q = (struct question){ .resolver = r, .texts = done, .arg = arg, .type = records_type(type) };
-	strcpy(q->name, name);
-	ares_query(r->channel, name, ns_c_in, q->type, on_texts, q);
-	arm(r);
-}
-
-void resolver_texts(struct resolver *r, const char *name, resolver_texts_fn done, void *arg)
-{
-	resolver_records(r, "TXT", name, done, arg);
-}
-
-void resolver_exchanges(struct resolver *r, const char *domain, resolver_exchanges_fn done, void *arg)
-{
-	struct question *q = malloc(sizeof(*q) + strlen(domain) + 1);
-
-	if (!q) {
-		done(arg, -EAGAIN, NULL, 0);
-		return;
-	}
-	*q = (struct question){ .resolver = r, .exchanges = done, .arg = arg };
-	strcpy(q->name, domain);
-	ares_query(r->channel, domain, ns_c_in, ns_t_mx, on_exchanges, q);
-	arm(r);
-}
-
-void resolver_addresses(struct resolver *r, const char *name, unsigned port, resolver_addresses_fn done, void *arg)
-{
-	struct question *q = malloc(sizeof(*q) + strlen(name) + 1);
-
-	if (!q) {
-		done(arg, -EAGAIN, NULL, 0);
-		return;
-	}
-	*q = (struct question){ .resolver = r, .addresses = done, .arg = arg, .port = port };
-	strcpy(q->name, name);
-	ask_addresses(q, AF_UNSPEC);
-	arm(r);
-}
-
-static void names_ask(struct question *q);
-
-static void names_take(void *arg, int status, int timeouts, struct hostent *found)
-{
-	struct question *q = arg;
-	const char *names[NAMES_MAX];
-	size_t n = 0;
-
-	if (status == ARES_EDESTRUCTION && q->resolver->replacing) {
-		names_ask(q);
-		return;
-	}
-	if (status == ARES_SUCCESS && found->h_name) {
-		names[n++] = found->h_name;
-		for (char **alias = found->h_aliases; alias && *alias && n < NAMES_MAX; alias++)
-			if (strcmp(*alias, found->h_name) != 0)
-				names[n++] = *alias;
-	}
-	q->names(q->arg, status == ARES_SUCCESS && !n ? -ENODATA : result_of(status), names, n);
-	free(q);
-}
-
-static void names_ask(struct question *q)
-{
-	const struct resolver_address *a = &q->address;
-
-	if (a->to.any.sa_family == AF_INET)
-		ares_gethostbyaddr(q->resolver->channel, &a->to.in.sin_addr, 4, AF_INET, names_take, q);
-	else
-		ares_gethostbyaddr(q->resolver->channel, &a->to.in6.sin6_addr, 16, AF_INET6, names_take, q);
-}
-
-void resolver_names(struct resolver *r, const struct resolver_address *address, resolver_names_fn done, void *arg)
-{
-	struct question *q = malloc(sizeof(*q));
-
-	if (!q) {
-		done(arg, -EAGAIN, NULL, 0);
-		return;
-	}
-	*q = (struct question){ .resolver = r, .names = done, .address = *address, .arg = arg };
-	names_ask(q);
-	arm(r);
+	resolver_cancel(resolver);
+	dns_lookups_free(&resolver->lookups);
+	free(resolver);
 }

@@ -69,7 +69,8 @@
 	X(GAUGE,     queued,           "porcupined_queue_recipients", NULL, "Remote recipients in the outbound queue.") \
 	X(GAUGE,     queue_unreachable, "porcupined_queue_unreachable_destinations", NULL, "Destinations to which this node cannot send mail although another node can.") \
 	X(GAUGE,     relays,           "porcupined_queue_connections", NULL, "Open outbound connections.") \
-	X(GAUGE,     dane_unavailable, "porcupined_dane_unavailable", NULL, "1 if the DNS root's keys did not validate at the last check, so that mail is sent without DANE.") \
+	X(GAUGE,     dane_unavailable, "porcupined_dane_unavailable", NULL, "1 if the resolver removes DNSSEC signatures or the trust anchor is missing, so that mail is sent without DANE.") \
+	X(GAUGE,     resolver_failing, "porcupined_resolver_failing", NULL, "1 if the DNS resolver fails for all domains, so that outbound mail is deferred.") \
 	X(COUNTER,   sts_failures,     "porcupined_mta_sts_failures_total", NULL, "MTA-STS policies that could not be fetched or were invalid.") \
 	X(COUNTER,   dkim_signatures,  "porcupined_dkim_signatures_total", NULL, "DKIM signatures created.") \
 	X(COUNTER,   dkim_hashed,      "porcupined_dkim_bodies_hashed_total", NULL, "Messages read and hashed for DKIM signatures.") \

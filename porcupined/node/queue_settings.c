@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "porcupined/auth/address.h"
 #include "porcupined/node/settings.h"
@@ -21,14 +22,23 @@ static int smarthost_check(const char *text, struct keel_buffer *error)
 	return -EINVAL;
 }
 
+int queue_exception_parse(const char *text, char out[QUEUE_EXCEPTION_SIZE])
+{
+	const size_t len = strlen(QUEUE_EXCEPTION_HOST);
+
+	if (strncasecmp(text, QUEUE_EXCEPTION_HOST, len) != 0)
+		return address_domain(text, out);
+	return address_domain(text + len, stpcpy(out, QUEUE_EXCEPTION_HOST));
+}
+
 static int tls_exceptions_check(char *const *list, struct keel_buffer *error)
 {
-	char domain[256];
+	char exception[QUEUE_EXCEPTION_SIZE];
 
 	for (size_t i = 0; list && list[i]; i++) {
-		if (!address_domain(list[i], domain))
+		if (!queue_exception_parse(list[i], exception))
 			continue;
-		keel_buffer_printf(error, "queue.tls_exceptions: \"%s\" is not a domain", list[i]);
+		keel_buffer_printf(error, "queue.tls_exceptions: \"%s\" is not a domain or mx:HOST", list[i]);
 		return -EINVAL;
 	}
 	return 0;

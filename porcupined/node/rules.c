@@ -13,6 +13,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/secret.h"
+#include "porcupined/node/queue_settings.h"
 
 /* The first line of the file. */
 static int read_password(const char *path, char *out, size_t room)
@@ -47,6 +48,7 @@ static int take_queue(const struct node_settings *s, struct rules_queue *q)
 		.tls = (enum queue_tls)s->queue_tls,
 		.dane = s->queue_dane,
 		.mta_sts = s->queue_mta_sts,
+		.tls_required_header = s->queue_tls_required_header,
 		.port = (unsigned)s->queue_port,
 		.connections = (unsigned)s->queue_connections,
 		.connections_per_domain = (unsigned)s->queue_connections_per_domain,
@@ -61,9 +63,9 @@ static int take_queue(const struct node_settings *s, struct rules_queue *q)
 	if (!q->held_domains)
 		return -ENOMEM;
 	for (size_t i = 0; s->queue_tls_exceptions && s->queue_tls_exceptions[i]; i++) {
-		char domain[256];
+		char domain[QUEUE_EXCEPTION_SIZE];
 
-		ret = address_domain(s->queue_tls_exceptions[i], domain);
+		ret = queue_exception_parse(s->queue_tls_exceptions[i], domain);
 		if (!ret)
 			ret = keel_buffer_append(&q->tls_exceptions, domain, strlen(domain) + 1);
 		if (ret)

@@ -74,8 +74,8 @@ struct rules {
 	struct rules_queue {
 		char smarthost_user[320], smarthost_password[512]; /* "" = nobody logs in */
 		enum queue_tls tls;
-		bool dane, mta_sts;
-		struct keel_buffer tls_exceptions; /* canonical domains, each with a NUL */
+		bool dane, mta_sts, tls_required_header;
+		struct keel_buffer tls_exceptions; /* of queue_exception_parse(), each with a NUL */
 		unsigned port, connections, connections_per_domain;
 		unsigned timeout;
 		char *held_domains; /* see mail/queue/domains.h */

@@ -73,7 +73,7 @@ struct node_settings {
 	char **queue_dns;
 	char *smarthost, *smarthost_user, *smarthost_password_file;
 	int queue_tls; /* enum queue_tls */
-	bool queue_dane, queue_mta_sts;
+	bool queue_dane, queue_mta_sts, queue_tls_required_header;
 	char **queue_tls_exceptions, *queue_trust_anchor;
 	uint64_t queue_port, queue_connections, queue_connections_per_domain;
 	uint64_t queue_timeout, queue_retry_first, queue_retry_most, queue_warn_after, queue_give_up_after;

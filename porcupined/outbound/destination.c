@@ -11,7 +11,11 @@ static int by_domain(const void *a, const void *b)
 	const struct destination *x = a, *y = b;
 	const int order = strcmp(x->domain, y->domain);
 
-	return order ? order : strcmp(x->route, y->route);
+	if (order)
+		return order;
+	if (x->tls_optional != y->tls_optional)
+		return x->tls_optional - y->tls_optional;
+	return strcmp(x->route, y->route);
 }
 
 /* The sender is the one that the next server sees. A bounce or a reply has none, and counts as its signer's. */
@@ -39,8 +43,10 @@ static const char *entry_domain(const struct outbound *o, const struct route *ro
 	return has_hop || !at ? "" : at + 1;
 }
 
-static struct destination *destination_of(struct outbound *o, const struct route *route, const char *domain, bool jobs)
+static struct destination *destination_of(struct outbound *o, const struct route *route, const char *domain,
+					  uint32_t flags)
 {
+	const bool jobs = queue_flags_job(flags);
 	const size_t n = jobs ? strcspn(domain, " ") : strlen(domain);
 	struct destination *d = calloc(1, sizeof(*d) + jobs + n + 1), **found;
 
@@ -50,6 +56,8 @@ static struct destination *destination_of(struct outbound *o, const struct route
 		memcpy(d->route, route->name, sizeof(d->route));
 	if (jobs)
 		*d->domain = DESTINATION_JOBS;
+	/* Such mail must not share a connection with mail that needs a verified one. */
+	d->tls_optional = flags & QUEUE_TLS_OPTIONAL && !jobs && !queue_flags_notice(flags) && *domain;
 	for (size_t i = 0; i < n; i++)
 		d->domain[jobs + i] = (char)tolower((unsigned char)domain[i]);
 	found = tsearch(d, &o->domains, by_domain);
@@ -73,7 +81,7 @@ struct destination *destination_get(struct outbound *o, const char *sender, cons
 {
 	const struct route *route = entry_route(o, sender, recipient, entry, flags);
 
-	return destination_of(o, route, entry_domain(o, route, recipient, entry, flags), queue_flags_job(flags));
+	return destination_of(o, route, entry_domain(o, route, recipient, entry, flags), flags);
 }
 
 void destination_free(void *at)

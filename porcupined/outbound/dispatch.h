@@ -132,7 +132,10 @@ struct destination {
 	unsigned broken;     /* messages in a row at which all servers went away */
 	struct delegation_list delegations; /* oldest first */
 	struct reach reach;
-	/* With the domain, it is the key. "": no route. */
+	bool tls_broken;      /* the last session with opportunistic TLS was lost before any reply about a message */
+	uint64_t plain_until; /* monotonic seconds until which opportunistic TLS is not tried */
+	bool tls_optional;    /* QUEUE_TLS_OPTIONAL */
+	/* With the domain and tls_optional, it is the key. "": no route. */
 	char route[ROUTE_NAME_SIZE];
 	char domain[]; /* lower case */
 };
@@ -146,7 +149,6 @@ struct outbound {
 	struct keel_post_box *box;
 	struct event *tick, *soon; /* each second; when something has changed */
 	struct resolver *resolver;
-	struct resolver *hop_resolver; /* for the next hops of routes: reads /etc/hosts first */
 	struct verifier *verifier;
 	struct signing *signing; /* NULL until the first signature */
 	SSL_CTX *tls, *tls_verified;

@@ -18,6 +18,19 @@ static void nobody(struct hosts *h, const char *status, const char *text)
 	h->found(h, NULL);
 }
 
+static void trouble_set_bogus(struct hosts *h, const char *type)
+{
+	h->trouble = (struct smtp_outcome){ .fate = SMTP_FATE_LATER, .status = "4.7.5" };
+	snprintf(h->trouble.text, sizeof(h->trouble.text),
+		 "DANE: DNSSEC validation failed for the %s records of %.180s", type, h->name);
+}
+
+/* RFC 7672 2.2.1: nothing about a host can be trusted if the MX records that name it are not signed. */
+static enum resolver_source addresses_source(const struct hosts *h)
+{
+	return h->source == RESOLVER_VALIDATED && !h->is_signed ? RESOLVER_DNS : h->source;
+}
+
 static void on_addresses(void *arg, int result, const struct resolver_address *list, size_t n)
 {
 	struct hosts *h = arg;
@@ -31,6 +44,8 @@ static void on_addresses(void *arg, int result, const struct resolver_address *l
 		h->trouble = (struct smtp_outcome){ .fate = SMTP_FATE_LATER, .status = "4.4.3" };
 		snprintf(h->trouble.text, sizeof(h->trouble.text), "no DNS server answers for %.200s", h->name);
 	}
+	if (result == -EBADMSG)
+		trouble_set_bogus(h, "address");
 	h->addresses_n = h->address_at = 0;
 	for (size_t i = 0; i < n && h->addresses_n < HOSTS_ADDRESSES; i++)
 		if (!h->family || list[i].to.any.sa_family == h->family)
@@ -52,7 +67,7 @@ void hosts_next(struct hosts *h)
 		h->found(h, &h->addresses[h->address_at++]);
 	} else if (h->at < h->n) {
 		snprintf(h->name, sizeof(h->name), "%s", h->exchanges[h->at++].name);
-		resolver_addresses(h->resolver, h->name, h->port, on_addresses, h);
+		resolver_addresses(h->resolver, addresses_source(h), h->name, h->port, on_addresses, h);
 	} else if (!h->any && h->trouble.fate == SMTP_FATE_OPEN) {
 		nobody(h, "5.4.4", "no server of the domain has an address");
 	} else {
@@ -67,11 +82,17 @@ static void use(struct hosts *h, const char *name)
 	hosts_next(h);
 }
 
-static void on_exchanges(void *arg, int result, const struct queue_exchange *list, size_t n)
+static void on_exchanges(void *arg, int result, const struct queue_exchange *list, size_t n, bool is_signed)
 {
 	struct hosts *h = arg;
 	struct queue_exchange *sorted;
 
+	h->is_signed = is_signed;
+	if (result == -EBADMSG) {
+		trouble_set_bogus(h, "MX");
+		h->found(h, NULL);
+		return;
+	}
 	if (result == -ENODATA) {
 		/* the domain's name is still there: its own host it is */
 		use(h, h->name);
@@ -136,7 +157,7 @@ void hosts_begin(struct hosts *h, const char *domain, const char *smarthost)
 	struct smarthost parsed;
 
 	h->n = h->at = h->addresses_n = h->address_at = 0;
-	h->any = false;
+	h->any = h->is_signed = false;
 	h->trouble = (struct smtp_outcome){ .fate = SMTP_FATE_OPEN };
 	if (smarthost && smarthost_parse(smarthost, &parsed)) {
 		domain = parsed.name;
@@ -153,6 +174,6 @@ void hosts_begin(struct hosts *h, const char *domain, const char *smarthost)
 	} else if (smarthost) {
 		use(h, domain);
 	} else {
-		resolver_exchanges(h->resolver, h->name, on_exchanges, h);
+		resolver_exchanges(h->resolver, h->source, h->name, on_exchanges, h);
 	}
 }

@@ -14,6 +14,7 @@
 
 struct hosts {
 	struct resolver *resolver;
+	enum resolver_source source;
 	const char *hostname; /* ours; borrowed */
 	/* Optional: whether name is another node of the cluster. */
 	bool (*is_peer)(void *arg, const char *name);
@@ -24,6 +25,7 @@ struct hosts {
 	size_t n, at;
 	struct resolver_address addresses[HOSTS_ADDRESSES];
 	size_t addresses_n, address_at;
+	bool is_signed;              /* the domain's MX records, or their absence, are proven */
 	bool any;                    /* an address was found */
 	char name[256];              /* of the server that was found last */
 	struct smtp_outcome trouble; /* why one could not be found; fate OPEN: all were */
@@ -31,7 +33,7 @@ struct hosts {
 	void (*found)(struct hosts *hosts, const struct resolver_address *address);
 };
 
-/* The fields resolver, hostname, port and found are set. domain: A-labels or a literal; smarthost: the setting, NULL = none. */
+/* The fields resolver, source, hostname, port and found are set. domain: A-labels or a literal; smarthost: the setting, NULL = none. */
 void hosts_begin(struct hosts *h, const char *domain, const char *smarthost);
 void hosts_next(struct hosts *h);
 

@@ -26,6 +26,8 @@
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/thread.h"
+#include "porcupined/outbound/resolver_watch.h"
+#include "porcupined/net/dns_lookup.h"
 
 int outbound_account(struct node *node)
 {
@@ -61,8 +63,6 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 		reach_review(o);
 		delegate_expire(o);
 	}
-	resolver_refresh(o->resolver);
-	resolver_refresh(o->hop_resolver);
 	relay_end_waiting(o);
 	schedule_run(o);
 	inquiry_run(o);
@@ -81,8 +81,6 @@ static void on_gathered(evutil_socket_t fd, short what, void *arg)
 	queues_follow_leaders(o);
 	for (struct outbound_queue *queue = &o->queue; queue; queue = queue->next)
 		queue->ready = intake_complete(queue->intake);
-	resolver_refresh(o->resolver);
-	resolver_refresh(o->hop_resolver);
 	dispatch_run(o);
 }
 
@@ -112,7 +110,6 @@ static void run_drain(struct keel_post *post)
 	relay_end_idle(o, false);
 	/* who looks for a server hears of it so */
 	resolver_cancel(o->resolver);
-	resolver_cancel(o->hop_resolver);
 	dispatch_soon(o);
 }
 
@@ -129,7 +126,6 @@ static void run_halt(struct keel_post *post)
 	o->draining = true;
 	relay_end_idle(o, true);
 	resolver_free(&o->resolver);
-	resolver_free(&o->hop_resolver);
 	event_base_loopbreak(o->base);
 }
 
@@ -150,9 +146,9 @@ static void run_rules(struct keel_post *post)
 		SSL_CTX_free(n->o->tls_verified);
 		n->o->tls_verified = verified;
 	}
-	/* No further check of the root's keys would end the alert. */
-	if (!n->rules->queue.dane)
-		keel_gauge_set(&node_metric.dane_unavailable, 0);
+	/* A node that stops has no resolver left. */
+	if (n->o->resolver)
+		dns_lookups_set_validation(resolver_lookups(n->o->resolver), n->rules->queue.dane);
 	holds_review(n->o, n->rules);
 	rules_put(&n->o->rules);
 	n->o->rules = n->rules;
@@ -196,13 +192,12 @@ static int set_up(struct outbound *o)
 	if (!ret)
 		ret = queues_init(o);
 	if (!ret)
-		ret = resolver_new(o->base, s->queue_dns, o->smarthost != NULL, &o->resolver);
+		ret = resolver_new(o->base, s->queue_dns, &o->resolver);
 	if (!ret)
-		ret = resolver_new(o->base, s->queue_dns, true, &o->hop_resolver);
-	if (ret == -EINVAL)
-		keel_log(KEEL_LOG_ERROR, "queue.dns: not ADDRESS or ADDRESS:PORT", NULL);
+		ret = resolver_watch(o->resolver, s->queue_trust_anchor);
 	if (ret)
 		return ret;
+	dns_lookups_set_validation(resolver_lookups(o->resolver), o->rules->queue.dane);
 	o->verifier = verifier_new(o->base, o->resolver, s);
 	return o->verifier ? 0 : -ENOMEM;
 }
@@ -257,7 +252,6 @@ void outbound_free(struct outbound **at)
 		return;
 	keel_post_box_free(&o->box);
 	resolver_free(&o->resolver);
-	resolver_free(&o->hop_resolver);
 	verifier_free(&o->verifier);
 	delegations_free(o);
 	dispatch_free(o);

@@ -48,7 +48,7 @@ static void disconnect(struct relay *r)
 	smtp_client_free(&r->client);
 	if (bev)
 		bufferevent_free(bev);
-	r->connected = r->securing = r->sending = r->ended = r->moving = false;
+	r->connected = r->securing = r->sending = r->ended = r->moving = r->answered = r->timed_out = false;
 }
 
 static void end(struct relay *r)
@@ -159,11 +159,23 @@ static void relay_fail(struct relay *r)
 	end(r);
 }
 
+static void reconnect_plain(struct relay *r, const char *why)
+{
+	keel_log(KEEL_LOG_INFO, "TLS failed; retrying without TLS", "server", r->shown, "why", why, NULL);
+	disconnect(r);
+	r->plain = true;
+	connect_to(r);
+}
+
 /* The session is over. */
 static void closed(struct relay *r)
 {
 	const struct smtp_outcome *trouble = smtp_client_trouble(r->client);
 
+	if (relay_fall_back(r)) {
+		reconnect_plain(r, trouble->text);
+		return;
+	}
 	if (trouble->code == 421)
 		dispatch_slow_down(r->to);
 	if (r->moving) {
@@ -207,6 +219,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 	} else if (r->securing) {
 		tls_failed(r, "timed out waiting for a reply");
 	} else {
+		r->timed_out = true;
 		smtp_client_lost(r->client, "timed out waiting for a reply");
 		run(r);
 	}
@@ -268,10 +281,7 @@ static void tls_failed(struct relay *r, const char *why)
 		give_up_server(r, "4.7.5", text);
 		return;
 	}
-	keel_log(KEEL_LOG_INFO, "TLS failed; retrying without TLS", "server", r->shown, "why", text, NULL);
-	disconnect(r);
-	r->plain = true;
-	connect_to(r);
+	reconnect_plain(r, text);
 }
 
 /* A server that has had enough of a message says so and closes: writing fails, and what it said has not been read yet. */
@@ -436,7 +446,6 @@ static void connect_to(struct relay *r)
 
 	snprintf(r->shown, sizeof(r->shown), "%s[%s]", r->hosts.name, peer);
 	r->config = (struct smtp_client_config){ .hostname = r->rules->hostname,
-						 .starttls = !r->plain,
 						 .tls_needed = relay_tls(r) != QUEUE_TLS_MAY || (login && !loopback),
 						 .implicit_tls = relay_has_implicit_tls(r),
 						 .user = relay_user(r),
@@ -444,6 +453,7 @@ static void connect_to(struct relay *r)
 						 .is_peer = relay_is_peer,
 						 .arg = r->o->node->mail };
 	r->config.tls_needed |= r->verification.demand != VERIFY_NOTHING;
+	r->config.starttls = !r->plain || r->config.tls_needed;
 	r->client = smtp_client_new(&r->config);
 	r->bev = bufferevent_socket_new(r->o->base, -1, BEV_OPT_CLOSE_ON_FREE);
 	if (!r->client || !r->bev) {
@@ -473,22 +483,6 @@ static void relay_host_checked(struct verification *verification, const char *re
 	give_up_server(r, "4.7.5", refusal);
 }
 
-static void relay_absence_checked(struct verification *verification, const char *refusal)
-{
-	struct relay *r = KEEL_CONTAINER_OF(verification, struct relay, verification);
-
-	if (refusal) {
-		r->trouble.outcome = (struct smtp_outcome){ .fate = SMTP_FATE_LATER, .status = "4.7.5" };
-		snprintf(r->trouble.outcome.text, sizeof(r->trouble.outcome.text), "%s", refusal);
-	}
-	relay_fail(r);
-}
-
-static bool status_denies_hosts(const char *status)
-{
-	return !strcmp(status, "5.1.2") || !strcmp(status, "5.1.10") || !strcmp(status, "5.4.4");
-}
-
 static void on_host(struct hosts *hosts, const struct resolver_address *address)
 {
 	struct relay *r = KEEL_CONTAINER_OF(hosts, struct relay, hosts);
@@ -499,18 +493,14 @@ static void on_host(struct hosts *hosts, const struct resolver_address *address)
 	}
 	if (address) {
 		r->address = *address;
-		r->plain = false;
-		verification_check_host(&r->verification, hosts->name, relay_host_checked);
+		r->plain = r->to->tls_broken && dispatch_now() < r->to->plain_until;
+		verification_check_host(&r->verification, hosts->name, hosts->is_signed, relay_host_checked);
 		return;
 	}
 	/* what a server said tells more than that another one was not found */
 	if (r->trouble.outcome.fate == SMTP_FATE_OPEN)
 		r->trouble.outcome = hosts->trouble;
-	/* The answer that denies the domain or its hosts was not validated, and a bounce cannot be undone. */
-	if (status_denies_hosts(hosts->trouble.status))
-		verification_check_absence(&r->verification, relay_absence_checked);
-	else
-		relay_fail(r);
+	relay_fail(r);
 }
 
 void relay_start(struct outbound *o, struct destination *d)
@@ -518,7 +508,7 @@ void relay_start(struct outbound *o, struct destination *d)
 	struct relay *r;
 
 	/* A later tick starts the relay, so that no connection is kept from other mail meanwhile. */
-	if (verifier_is_waiting(o->verifier, d->domain))
+	if (!d->tls_optional && verifier_is_waiting(o->verifier, d->domain))
 		return;
 	r = calloc(1, sizeof(*r));
 	if (r)
@@ -530,6 +520,7 @@ void relay_start(struct outbound *o, struct destination *d)
 	r->o = o;
 	r->to = d;
 	r->read_done = on_mail_read;
+	r->may_fall_back = d->tls_broken;
 	r->rules = rules_get(o->rules);
 	r->route = routes_get(&r->rules->routes, d->route);
 	r->next = o->relays;
@@ -539,14 +530,19 @@ void relay_start(struct outbound *o, struct destination *d)
 	o->relays_n++;
 	d->relays++;
 	keel_gauge_add(&node_metric.relays, 1);
-	r->hosts = (struct hosts){ .resolver = r->route && *r->route->hop ? o->hop_resolver : o->resolver,
+	r->hosts = (struct hosts){ .resolver = o->resolver,
 				   .family = r->route ? r->route->family : AF_UNSPEC,
 				   .hostname = r->rules->hostname,
 				   .port = r->rules->queue.port,
 				   .found = on_host,
 				   .is_peer = relay_is_peer,
 				   .arg = o->node->mail };
-	verification_init(&r->verification, o->verifier, &r->rules->queue, relay_next_hop(r) ? NULL : d->domain);
+	verification_init(&r->verification, o->verifier, &r->rules->queue, relay_next_hop(r) ? NULL : d->domain,
+			  d->tls_optional);
+	if (relay_next_hop(r))
+		r->hosts.source = RESOLVER_HOSTS;
+	else if (r->verification.uses_dane)
+		r->hosts.source = RESOLVER_VALIDATED;
 	hosts_begin(&r->hosts, d->domain, relay_next_hop(r));
 }
 

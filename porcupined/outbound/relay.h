@@ -60,8 +60,11 @@ struct relay {
 	void (*read_done)(struct relay *r); /* a pending call of the reader has ended */
 	bool sending;                       /* of its body, there is more */
 	bool connected;
-	bool securing;   /* the handshake is under way */
-	bool ended;      /* nothing more comes from the server */
+	bool securing;      /* the handshake is under way */
+	bool ended;         /* nothing more comes from the server */
+	bool may_fall_back; /* an earlier relay has lost a session with opportunistic TLS */
+	bool answered;      /* the server of this session has replied about a message */
+	bool timed_out;
 	bool plain;      /* TLS has failed with this server: without it */
 	bool unreadable; /* the message under way is: that is not the server's fault */
 	bool throttled;  /* the last server that was offered the message answered 421 */
@@ -81,6 +84,8 @@ void relay_body_end(struct relay *r, struct keel_buffer *out);
 void relay_message_done(struct relay *r);
 /* No further server has decided on a deferred message: records the replies that deferred it. */
 void relay_settle_deferred(struct relay *r);
+/* At the end of a session: notes whether its TLS has worked. True: connect to the server again, without TLS. */
+bool relay_fall_back(struct relay *r);
 void relay_reader_close(struct relay_reader **at);
 
 #endif

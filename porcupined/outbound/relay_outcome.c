@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <event2/bufferevent_ssl.h>
 
 #include "porcupined/outbound/claim.h"
 #include "porcupined/outbound/reach.h"
@@ -10,6 +11,7 @@
 
 /* Servers that may defer a message in one attempt. Greylisting would otherwise cost a connection to each address. */
 #define DEFERRING_SERVERS_MAX 3
+#define PLAIN_SECONDS 600 /* without opportunistic TLS, after it has broken twice */
 
 void relay_body_end(struct relay *r, struct keel_buffer *out)
 {
@@ -137,6 +139,7 @@ void relay_message_done(struct relay *r)
 		bool stays = outcome_is_open(r, &outcome) || (again && outcome_is_recipient_limit(&outcome));
 
 		rate_limited |= outcome_is_rate_limit(&outcome);
+		r->answered |= outcome.code != 0;
 		if (!stays && next_server && outcome_needs_next_server(r, &outcome))
 			stays = deferred = true;
 		if (stays) {
@@ -177,4 +180,24 @@ void relay_settle_deferred(struct relay *r)
 	if (r->n)
 		settle(r->o, r->items, r->outcomes, r->n, r->deferred_by);
 	r->n = 0;
+}
+
+/* RFC 7435 3. One lost session may be a restart of the server, so only a later attempt gives TLS up. */
+bool relay_fall_back(struct relay *r)
+{
+	const struct smtp_outcome *trouble = smtp_client_trouble(r->client);
+	const bool is_lost = (r->ended || r->timed_out) && trouble->fate == SMTP_FATE_LATER && !trouble->code;
+
+	if (r->config.tls_needed || r->config.implicit_tls || !bufferevent_openssl_get_ssl(r->bev))
+		return false;
+	if (r->answered)
+		r->to->tls_broken = false;
+	if (r->answered || !is_lost)
+		return false;
+	r->to->tls_broken = true;
+	if (!r->may_fall_back)
+		return false;
+	r->to->plain_until = dispatch_now() + PLAIN_SECONDS;
+	/* After the final dot, the message has had its attempt. */
+	return !r->progress && !r->moving && !r->o->draining;
 }

@@ -20,6 +20,7 @@
 #define SLOW_MS 500          /* from the start of a discovery: then mail waits without a connection */
 #define RECORD_MS 60000      /* between two look-ups of the TXT record */
 #define FAILURE_MS 300000    /* before a failed download is repeated (RFC 8461 3.3) */
+#define FAILING_MS 300000    /* after a failure: mail does not wait for the discovery */
 #define REFRESH_MS 86400000u /* before a policy with an unchanged id is downloaded again */
 #define SAVE_SECONDS 2       /* from a change to the write of the file */
 #define DOMAINS_MAX 20000
@@ -36,7 +37,7 @@ struct sts_domain {
 	bool delays;                                /* mail waits for that discovery, up to WAIT_MS */
 	char id[STS_ID_SIZE], next_id[STS_ID_SIZE]; /* of the policy; of the download in flight */
 	bool busy;                                  /* a discovery is in flight */
-	bool failing;                               /* the last download failed, or the last look-up timed out */
+	uint64_t failing_until; /* a download has failed, or a look-up has timed out, and mail does not wait again */
 	char name[];
 };
 
@@ -205,7 +206,7 @@ static void policy_fetched(void *arg, char *text, const char *error)
 
 	if (!error)
 		error = sts_policy_parse(text, &policy);
-	domain->failing = error != NULL;
+	domain->failing_until = error ? sts_now() + FAILING_MS : 0;
 	if (error) {
 		failure_report(domain, error);
 		discovery_end(domain, FAILURE_MS);
@@ -254,19 +255,20 @@ static void record_answered(void *arg, int result, const struct keel_buffer *rec
 	/* A cached policy stays: whoever can suppress the record must not be able to remove it (RFC 8461 10.2). */
 	if (result == -EAGAIN) {
 		/* A name server that never answers delays mail once; a brief failure does not turn the wait off. */
-		domain->failing |= sts_now() >= domain->started + WAIT_MS;
+		if (sts_now() >= domain->started + WAIT_MS)
+			domain->failing_until = sts_now() + FAILING_MS;
 		failure_report(domain, "no DNS server answers for the TXT record");
 		discovery_end(domain, 0);
 		return;
 	}
 	announced = !result && sts_record_parse(records, domain->next_id);
 	if (!announced || (!strcmp(domain->id, domain->next_id) && sts_now() < domain->refresh_due)) {
-		domain->failing = false;
+		domain->failing_until = 0;
 		discovery_end(domain, RECORD_MS);
 		return;
 	}
 	snprintf(host, sizeof(host), "mta-sts.%s", domain->name);
-	resolver_addresses(domain->sts->resolver, host, STS_FETCH_PORT, addresses_answered, domain);
+	resolver_addresses(domain->sts->resolver, RESOLVER_DNS, host, STS_FETCH_PORT, addresses_answered, domain);
 }
 
 static void discovery_start(struct sts_domain *domain)
@@ -275,8 +277,8 @@ static void discovery_start(struct sts_domain *domain)
 
 	domain->busy = true;
 	domain->started = sts_now();
-	/* A dead policy host delays mail once. A cached policy is refreshed in the background. */
-	domain->delays = !domain->failing && !domain_policy(domain);
+	/* A dead policy host delays mail once in FAILING_MS. A cached policy is refreshed in the background. */
+	domain->delays = domain->started >= domain->failing_until && !domain_policy(domain);
 	snprintf(name, sizeof(name), "_mta-sts.%s", domain->name);
 	resolver_texts(domain->sts->resolver, name, record_answered, domain);
 }

@@ -13,9 +13,12 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
+#include "porcupined/node/queue_settings.h"
+
+#define EXCEPTED "TLS not verified: queue.tls_exceptions"
 
 struct verifier {
-	struct dnssec *dnssec;
+	struct dns_lookups *lookups;
 	struct sts *sts;
 	SSL_CTX *dane; /* trusts no authority */
 };
@@ -26,10 +29,10 @@ struct verifier *verifier_new(struct event_base *base, struct resolver *resolver
 
 	if (!verifier)
 		return NULL;
-	verifier->dnssec = dnssec_new(base, resolver, settings->queue_dns, settings->queue_trust_anchor);
+	verifier->lookups = resolver_lookups(resolver);
 	verifier->sts = sts_new(base, resolver, settings->store_path);
 	verifier->dane = tls_client_new(false);
-	if (!verifier->dnssec || !verifier->sts || !verifier->dane || SSL_CTX_dane_enable(verifier->dane) <= 0)
+	if (!verifier->sts || !verifier->dane || SSL_CTX_dane_enable(verifier->dane) <= 0)
 		verifier_free(&verifier);
 	return verifier;
 }
@@ -40,7 +43,6 @@ void verifier_free(struct verifier **at)
 
 	if (!verifier)
 		return;
-	dnssec_free(&verifier->dnssec);
 	sts_free(&verifier->sts);
 	SSL_CTX_free(verifier->dane);
 	free(verifier);
@@ -67,7 +69,8 @@ static void verification_sts_found(struct sts_waiter *waiter, const struct sts_p
 		verification_finish(v, "MTA-STS: the domain's policy does not list this MX host");
 		return;
 	}
-	if (mode == STS_MODE_ENFORCE)
+	/* The policy must list an excepted host too, or a forged MX record could lead any domain to it. */
+	if (mode == STS_MODE_ENFORCE && !v->host_waiver)
 		v->demand = VERIFY_STS;
 	else if (unlisted)
 		keel_log(KEEL_LOG_INFO, "MTA-STS policy in testing mode does not list the MX host", "domain",
@@ -83,15 +86,6 @@ static void verification_dane_found(struct dane *dane, enum dane_result result)
 		verification_finish(v, dane->why);
 		return;
 	}
-	if (!*v->host) {
-		verification_finish(v, NULL);
-		return;
-	}
-	if (!v->domain_checked) {
-		v->domain_checked = true;
-		dane_host_find(dane, v->host);
-		return;
-	}
 	if (result == DANE_AUTHENTICATE)
 		v->demand = VERIFY_DANE;
 	else if (result == DANE_ENCRYPT)
@@ -103,22 +97,23 @@ static void verification_dane_found(struct dane *dane, enum dane_result result)
 		verification_finish(v, NULL);
 }
 
-static bool domain_is_excepted(const struct keel_buffer *exceptions, const char *domain)
+static bool exceptions_contain(const struct keel_buffer *exceptions, const char *prefix, const char *name)
 {
 	const char *all = (const char *)exceptions->data;
+	const size_t len = strlen(prefix);
 
 	for (size_t at = 0; at < exceptions->len; at += strlen(all + at) + 1)
-		if (!strcmp(all + at, domain))
+		if (!strncmp(all + at, prefix, len) && !strcmp(all + at + len, name))
 			return true;
 	return false;
 }
 
 void verification_init(struct verification *v, struct verifier *verifier, const struct rules_queue *rules,
-		       const char *domain)
+		       const char *domain, bool is_optional)
 {
 	*v = (struct verification){
 		.verifier = verifier,
-		.dane = { .dnssec = verifier->dnssec,
+		.dane = { .lookups = verifier->lookups,
 			  .domain = domain,
 			  .port = rules->port,
 			  .done = verification_dane_found },
@@ -127,23 +122,16 @@ void verification_init(struct verification *v, struct verifier *verifier, const 
 	};
 	if (!domain || *domain == '[')
 		return;
-	v->excepted = domain_is_excepted(&rules->tls_exceptions, domain);
-	v->uses_dane = rules->dane && !v->excepted;
-	v->uses_sts = rules->mta_sts && !v->excepted;
+	v->exceptions = &rules->tls_exceptions;
+	if (is_optional)
+		v->waiver = "TLS not verified: the message says TLS-Required: No";
+	if (exceptions_contain(v->exceptions, "", domain))
+		v->waiver = EXCEPTED;
+	v->uses_dane = rules->dane && !v->waiver;
+	v->uses_sts = rules->mta_sts && !v->waiver;
 }
 
-void verification_check_absence(struct verification *v, void (*done)(struct verification *, const char *))
-{
-	keel_assert(!v->pending && !*v->host);
-	v->done = done;
-	v->pending = true;
-	if (v->uses_dane)
-		dane_absence_confirm(&v->dane);
-	else
-		verification_finish(v, NULL);
-}
-
-void verification_check_host(struct verification *v, const char *host,
+void verification_check_host(struct verification *v, const char *host, bool is_signed,
 			     void (*done)(struct verification *, const char *))
 {
 	keel_assert(!v->pending);
@@ -152,11 +140,13 @@ void verification_check_host(struct verification *v, const char *host,
 	v->strongest = MAX(v->strongest, v->demand);
 	v->demand = VERIFY_NOTHING;
 	snprintf(v->host, sizeof(v->host), "%s", host);
-	v->domain_checked |= !v->uses_dane;
-	if (v->domain_checked)
+	v->host_waiver = v->waiver;
+	if (v->exceptions && exceptions_contain(v->exceptions, QUEUE_EXCEPTION_HOST, host))
+		v->host_waiver = EXCEPTED;
+	if (v->uses_dane && is_signed && !v->host_waiver)
 		dane_host_find(&v->dane, host);
 	else
-		dane_domain_find(&v->dane);
+		verification_dane_found(&v->dane, DANE_NONE);
 }
 
 enum verify_demand verification_strongest(const struct verification *v)
@@ -225,5 +215,5 @@ const char *verification_describe(const struct verification *v, const SSL *ssl)
 		return "TLS verified by host name";
 	if (v->demand == VERIFY_ENCRYPTED)
 		return "TLS not verified: no usable TLSA record";
-	return v->excepted ? "TLS not verified: queue.tls_exceptions" : "TLS not verified";
+	return v->host_waiver ? v->host_waiver : "TLS not verified";
 }

@@ -21,16 +21,18 @@ enum verify_demand {
 /* The state of one relay. All zero: no demand, and nothing to report. */
 struct verification {
 	struct verifier *verifier;
-	/* refusal: NULL, or why the domain or host must not be used now. The callee may free the structure. */
+	/* refusal: NULL, or why the host must not be used now. The callee may free the structure. */
 	void (*done)(struct verification *verification, const char *refusal);
 	struct dane dane;
 	struct sts_waiter waiter;
-	enum verify_demand demand;    /* for the last host */
-	enum verify_demand strongest; /* of the hosts before it */
-	bool enabled;                 /* queue.dane or queue.mta_sts is set */
-	bool excepted, uses_dane, uses_sts;
-	bool pending;        /* done is still to come */
-	bool domain_checked; /* the MX records have been validated, or need no validation */
+	enum verify_demand demand;            /* for the last host */
+	enum verify_demand strongest;         /* of the hosts before it */
+	bool enabled;                         /* queue.dane or queue.mta_sts is set */
+	const struct keel_buffer *exceptions; /* queue.tls_exceptions */
+	const char *waiver;                   /* NULL, or the description of a connection that need not be verified */
+	const char *host_waiver;              /* the same for the last host */
+	bool uses_dane, uses_sts;
+	bool pending; /* done is still to come */
 	char host[256];
 };
 
@@ -41,17 +43,14 @@ void verifier_free(struct verifier **verifier);
 /* True while a check of one of the domain's hosts would wait for an MTA-STS policy that is slow to come. */
 bool verifier_is_waiting(const struct verifier *verifier, const char *domain);
 
-/* domain: borrowed until the exit; NULL for a fixed next hop, to which neither DANE nor MTA-STS applies. */
-void verification_init(struct verification *v, struct verifier *verifier, const struct rules_queue *rules,
-		       const char *domain);
 /*
- * Both checks follow an answer of the resolver: one that is down must not be taken for one without DNSSEC.
- * done runs once, perhaps before the call returns.
+ * rules and domain are borrowed until the exit. domain is NULL for a fixed next hop, to which neither DANE nor MTA-STS
+ * applies. is_optional: the messages say "TLS-Required: No".
  */
-/* Before a bounce because the domain does not exist, has a null MX, or has no host with an address. */
-void verification_check_absence(struct verification *v, void (*done)(struct verification *, const char *));
-/* Before each connection. */
-void verification_check_host(struct verification *v, const char *host,
+void verification_init(struct verification *v, struct verifier *verifier, const struct rules_queue *rules,
+		       const char *domain, bool is_optional);
+/* Before each connection. is_signed: the MX records are. done runs once, perhaps before the call returns. */
+void verification_check_host(struct verification *v, const char *host, bool is_signed,
 			     void (*done)(struct verification *, const char *));
 /* The strongest demand for any host so far; at least that of a cached policy, which applies while DNS fails too. */
 enum verify_demand verification_strongest(const struct verification *v);

@@ -245,9 +245,8 @@ void filter_call_start(struct filter_call *call)
 	if (!call->question)
 		return;
 	call->question->call = call;
-	resolver_refresh(call->loop->resolver);
-	resolver_addresses(call->loop->resolver, call->socket->host, call->socket->port, call_take_addresses,
-			   call->question);
+	resolver_addresses(call->loop->resolver, RESOLVER_HOSTS, call->socket->host, call->socket->port,
+			   call_take_addresses, call->question);
 }
 
 void filter_call_stop(struct filter_call *call)

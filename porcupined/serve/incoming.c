@@ -19,6 +19,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
+#include "porcupined/message/field.h"
 
 #define FIELDS_MAX (128u << 10) /* bytes of a header that are searched */
 
@@ -238,6 +239,25 @@ static bool stage_check_spam(struct incoming *in)
 	return false;
 }
 
+/* RFC 8689 3 */
+static bool header_waives_tls(const struct keel_buffer *fields)
+{
+	struct keel_cursor header, value;
+	struct message_field field;
+	struct message_token token;
+
+	keel_cursor_init(&header, fields->data, fields->len);
+	while (message_field_next(&header, &field)) {
+		if (!message_text_is(field.name, "TLS-Required"))
+			continue;
+		keel_cursor_init(&value, field.value.at, field.value.len);
+		while (message_token_next(&value, &token))
+			if (token.kind != MESSAGE_TOKEN_COMMENT)
+				return message_text_is(token.text, "No");
+	}
+	return false;
+}
+
 static bool stage_seal(struct incoming *in)
 {
 	in->message = (struct envelope_message){
@@ -259,6 +279,8 @@ static bool stage_seal(struct incoming *in)
 	};
 	if (in->foreign_author)
 		in->message.queue_flags |= QUEUE_FOREIGN_AUTHOR;
+	if (in->envelope.queued && in->c->rules->queue.tls_required_header && header_waives_tls(&in->fields))
+		in->message.queue_flags |= QUEUE_TLS_OPTIONAL;
 	return stage_fail(in, envelope_seal(&in->envelope, &in->message));
 }
 

@@ -8,11 +8,20 @@
 
 #define TXT_STRING_MAX 255
 
+static void zone_check_resolver(struct zone_check *check)
+{
+	const struct zone_facts *facts = check->facts;
+
+	if (*facts->resolver_fault)
+		zone_report(check, facts->resolver_fails ? ZONE_ERROR : ZONE_WARNING, "%s", facts->resolver_fault);
+}
+
 /* A check may use the results of those before it. */
 static const struct {
 	const char *subject;
 	void (*run)(struct zone_check *check);
 } checks[] = {
+	{ "resolver", zone_check_resolver },
 	{ "A", zone_check_addresses },
 	{ "PTR", zone_check_ptr },
 	{ "MX", zone_check_mx },

@@ -29,6 +29,8 @@ struct zone_facts {
 	json_t *route_sources; /* those that the domain's route prescribes */
 	struct dkim_ring ring;
 	bool ring_unknown;
+	char resolver_fault[512]; /* of this node's resolver, or "" */
+	bool resolver_fails;      /* for all domains */
 };
 
 /* Returns the answer of "domain.check", or NULL if out of memory. */

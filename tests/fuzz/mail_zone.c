@@ -24,6 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 				abort(); /* not UTF-8 */
 		json_object_set(answers, json_string_value(key), records);
 	}
+	records_have_signature(data, size);
 	spf_evaluate(answers, "a.b", "192.0.2.1");
 	spf_evaluate(answers, "a.b", "2001:db8::1");
 	return 0;

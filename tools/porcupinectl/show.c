@@ -61,6 +61,8 @@ int show_status(json_t *answer, FILE *out)
 		fprintf(out, "TLS        %s\n", json_string_value(failure));
 	json_array_foreach(json_object_get(answer, "undelete_warnings"), i, failure)
 		fprintf(out, "UNDELETE   %s\n", json_string_value(failure));
+	json_array_foreach(json_object_get(answer, "resolver_problems"), i, failure)
+		fprintf(out, "DNS        %s\n", json_string_value(failure));
 	return 0;
 }
 

@@ -135,6 +135,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot validate the DNS root's keys and sends mail without DANE; see its log."
+      - alert: PorcupineResolverFailing
+        expr: porcupined_resolver_failing > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The DNS resolver of {{ $labels.instance }} fails for all domains; see porcupinectl status."
       - alert: PorcupineAccountGuessed
         expr: sum by (job) (increase(porcupined_guesses_refused_total{limit="account"}[10m])) > 0
         for: 15m

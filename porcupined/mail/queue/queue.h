@@ -36,6 +36,7 @@ enum queue_flag {
 	QUEUE_HELD_ALSO = 1 << 22,      /* with that: an operator or a filter holds it too */
 	QUEUE_FOREIGN_AUTHOR = 1 << 23, /* the login that has submitted the message may not use its From address */
 	QUEUE_KEEP = 1 << 24,           /* if it fails, the account that alias names gets the message, not a DSN */
+	QUEUE_TLS_OPTIONAL = 1 << 25,   /* the message says "TLS-Required: No" */
 };
 
 /* Fields in the flags above those. */

@@ -27,6 +27,7 @@ class Remote:
 		self.extensions = list(extensions)
 		self.tls = tls
 		self.polite = True  # reads on after a refusal within a message, until the client has gone
+		self.drops_in_tls = None  # the verb at which a session with TLS is closed
 		self.messages = []
 		self.commands = []
 		self.sessions = 0
@@ -102,6 +103,8 @@ class Remote:
 			line = line.rstrip(b"\r\n").decode("utf-8", "replace")
 			verb = line.split(" ")[0].upper()
 			self.commands.append(line)
+			if verb == self.drops_in_tls and isinstance(client, ssl.SSLSocket):
+				raise EOFError
 			if verb == "EHLO":
 				lines = ["remote.example", *self.extensions, *(["STARTTLS"] if self.tls and not isinstance(client, ssl.SSLSocket) else [])]
 				send("EHLO", line, "\r\n".join(f"250{' ' if i == len(lines) - 1 else '-'}{text}" for i, text in enumerate(lines)))

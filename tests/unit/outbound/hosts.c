@@ -18,14 +18,15 @@ static struct {
 static char tried[4096];
 static bool over;
 
-void resolver_exchanges(struct resolver *resolver, const char *domain, resolver_exchanges_fn done, void *arg)
+void resolver_exchanges(struct resolver *resolver, enum resolver_source source, const char *domain,
+			resolver_exchanges_fn done, void *arg)
 {
-	done(arg, dns.exchanges, dns.list, dns.n);
+	done(arg, dns.exchanges, dns.list, dns.n, false);
 }
 
 /* "aN" has N addresses, 10.0.0.1 and on; other names have none. */
-void resolver_addresses(struct resolver *resolver, const char *name, unsigned port, resolver_addresses_fn done,
-			void *arg)
+void resolver_addresses(struct resolver *resolver, enum resolver_source source, const char *name, unsigned port,
+			resolver_addresses_fn done, void *arg)
 {
 	struct resolver_address list[8] = { 0 };
 	const size_t n = name[0] == 'a' ? (size_t)(name[1] - '0') : 0;
