@@ -10,7 +10,15 @@
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/container.h"
 
+#define QUEUE_FACTOR 10 /* connections of a client that may wait, for each that it may have */
+#define QUEUE_MS 50
 #define PROGRESS_BYTES (64u << 10) /* of mail, after which a session counts as new */
+
+static const char *const reasons[] = {
+	[CAPACITY_CLIENT_FULL] = "too many connections (limits.connections_per_address)",
+	[CAPACITY_TOTAL_FULL] = "too many connections (limits.connections)",
+	[CAPACITY_NO_DESCRIPTORS] = "too many connections for the limit on descriptors (LimitNOFILE)",
+};
 
 void admission_report(const struct connection *c, const char *reason)
 {
@@ -45,10 +53,77 @@ static void victims_notify(struct capacity_owner *owner)
 	keel_post_send(loop->box, &loop->victims_post);
 }
 
-void admission_init(struct loop *loop)
+/* ---- connections that wait for their turn ---- */
+
+static void queue_leave(struct connection *c)
+{
+	if (c->queued_until)
+		TAILQ_REMOVE(&c->loop->queued, c, queue_link);
+	c->queued_until = 0;
+}
+
+static void queue_schedule(struct loop *loop)
+{
+	if (!TAILQ_EMPTY(&loop->queued) && !evtimer_pending(loop->queue_timer, NULL))
+		evtimer_add(loop->queue_timer, &(struct timeval){ .tv_usec = QUEUE_MS * 1000L });
+}
+
+/* Sessions end and log in on every loop, so a timer looks for room. */
+static void queue_review(evutil_socket_t fd, short what, void *arg)
+{
+	const uint64_t now = loop_monotonic_ms();
+	struct loop *loop = arg;
+
+	for (struct connection *c = TAILQ_FIRST(&loop->queued), *next; c; c = next) {
+		const enum capacity_verdict verdict = capacity_move(loop->node->capacity, &c->slot, &c->client,
+								    c->rules->connections_per_address, now);
+
+		next = TAILQ_NEXT(c, queue_link);
+		loop_touch(loop, c, LOOP_BRIEF);
+		if (verdict == CAPACITY_CLIENT_FULL && now < c->queued_until)
+			continue;
+		queue_leave(c);
+		if (verdict == CAPACITY_GRANTED)
+			deadline_init(c);
+		else
+			admission_report(c, reasons[verdict]);
+		connection_admit(c, verdict == CAPACITY_GRANTED ? ADMISSION_GRANTED : ADMISSION_REFUSED);
+	}
+	queue_schedule(loop);
+}
+
+/* A waiting connection counts like any without a login, but for the complement of its address, which no client has. */
+static bool queue_enter(struct connection *c, struct capacity_request request)
+{
+	if (!c->rules->connection_wait)
+		return false;
+	for (size_t i = 0; i < sizeof(request.client.s6_addr); i++)
+		request.client.s6_addr[i] ^= 0xff;
+	request.client_max *= QUEUE_FACTOR;
+	if (capacity_get(c->loop->node->capacity, &c->slot, &request) != CAPACITY_GRANTED)
+		return false;
+	deadline_exit(c);
+	c->queued_until = request.now + c->rules->connection_wait * 1000;
+	TAILQ_INSERT_TAIL(&c->loop->queued, c, queue_link);
+	queue_schedule(c->loop);
+	return true;
+}
+
+/* ---- admission ---- */
+
+int admission_init(struct loop *loop)
 {
 	loop->sessions.notify = victims_notify;
 	loop->victims_post.run = victims_end;
+	TAILQ_INIT(&loop->queued);
+	loop->queue_timer = evtimer_new(loop->base, queue_review, loop);
+	return loop->queue_timer ? 0 : -ENOMEM;
+}
+
+void admission_exit(struct loop *loop)
+{
+	if (loop->queue_timer)
+		event_free(loop->queue_timer);
 }
 
 /* A balancer's own loopback is not this host's: 'via_local' tells whether the socket's peer is on this host. */
@@ -66,11 +141,6 @@ void admission_identify(struct connection *c, const struct sockaddr *address, bo
 
 static enum admission client_count(struct connection *c, uint64_t per_address)
 {
-	static const char *const reasons[] = {
-		[CAPACITY_CLIENT_FULL] = "too many connections (limits.connections_per_address)",
-		[CAPACITY_TOTAL_FULL] = "too many connections (limits.connections)",
-		[CAPACITY_NO_DESCRIPTORS] = "too many connections for the limit on descriptors (LimitNOFILE)",
-	};
 	const struct capacity_request request = {
 		.owner = &c->loop->sessions,
 		.client = c->client,
@@ -87,6 +157,8 @@ static enum admission client_count(struct connection *c, uint64_t per_address)
 
 	if (verdict == CAPACITY_GRANTED)
 		return ADMISSION_GRANTED;
+	if (verdict == CAPACITY_CLIENT_FULL && queue_enter(c, request))
+		return ADMISSION_QUEUED;
 	admission_report(c, reasons[verdict]);
 	return ADMISSION_REFUSED;
 }
@@ -144,6 +216,7 @@ bool admission_login(struct connection *c, uint64_t user_key)
 
 void admission_end(struct connection *c)
 {
+	queue_leave(c);
 	deadline_exit(c);
 	capacity_put(c->loop->node->capacity, &c->slot);
 	if (c->counted)

@@ -9,10 +9,15 @@ enum admission {
 	ADMISSION_GRANTED,
 	ADMISSION_REFUSED, /* a limit was reached; the protocol may say so */
 	ADMISSION_PENDING, /* call admission_continue() when the socket is readable */
+	ADMISSION_QUEUED,  /* it waits for its turn, and connection_admit() follows */
 	ADMISSION_FAILED,  /* close without a reply */
 };
 
-void admission_init(struct loop *loop);
+/* Returns 0 or -ENOMEM. */
+int admission_init(struct loop *loop);
+void admission_exit(struct loop *loop);
+/* connection.c: opens or refuses the session. */
+void connection_admit(struct connection *c, enum admission admission);
 /* Sets the connection's description of its client, by its rules. Any thread. */
 void admission_identify(struct connection *c, const struct sockaddr *address, bool via_local);
 enum admission admission_start(struct connection *c, const struct sockaddr *peer);

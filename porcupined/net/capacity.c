@@ -190,6 +190,32 @@ enum capacity_verdict capacity_get(struct capacity *capacity, struct capacity_sl
 	return verdict;
 }
 
+static enum capacity_verdict slot_move(struct capacity *capacity, struct capacity_slot *slot,
+				       const struct in6_addr *client, uint64_t client_max, uint64_t now)
+{
+	/* A victim is about to be closed. */
+	if (slot->state != SLOT_HELD || keel_share_count(&capacity->clients, client) >= client_max)
+		return CAPACITY_CLIENT_FULL;
+	keel_share_put(&capacity->clients, &slot->share);
+	if (keel_share_get(&capacity->clients, &slot->share, client, true) != KEEL_SHARE_GRANTED)
+		return CAPACITY_NO_DESCRIPTORS;
+	slot->since = now;
+	slot->share.class = slot->protocol;
+	keel_share_set_preemptible(&slot->share, true);
+	return CAPACITY_GRANTED;
+}
+
+enum capacity_verdict capacity_move(struct capacity *capacity, struct capacity_slot *slot,
+				    const struct in6_addr *client, uint64_t client_max, uint64_t now)
+{
+	enum capacity_verdict verdict;
+
+	pthread_mutex_lock(&capacity->lock);
+	verdict = slot_move(capacity, slot, client, client_max, now);
+	pthread_mutex_unlock(&capacity->lock);
+	return verdict;
+}
+
 void capacity_put(struct capacity *capacity, struct capacity_slot *slot)
 {
 	pthread_mutex_lock(&capacity->lock);

@@ -65,6 +65,9 @@ void capacity_free(struct capacity **capacity);
 /* May make another session a victim. */
 enum capacity_verdict capacity_get(struct capacity *capacity, struct capacity_slot *slot,
 				   const struct capacity_request *request);
+/* Counts the session for another client from now on, unless that has client_max. */
+enum capacity_verdict capacity_move(struct capacity *capacity, struct capacity_slot *slot,
+				    const struct in6_addr *client, uint64_t client_max, uint64_t now);
 /* Does nothing if the slot holds nothing. */
 void capacity_put(struct capacity *capacity, struct capacity_slot *slot);
 /* The session has logged in, and no longer gives way. Unless 'counted', it no longer counts for its client either. */

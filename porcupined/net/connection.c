@@ -323,13 +323,17 @@ static void take_input(struct connection *c)
 	connection_drop(c);
 }
 
-static void connection_admit(struct connection *c, enum admission admission)
+void connection_admit(struct connection *c, enum admission admission)
 {
 	const bool refuse = admission == ADMISSION_REFUSED;
 
 	c->admitting = admission == ADMISSION_PENDING;
 	if (c->admitting) {
 		read_on(c);
+		return;
+	}
+	if (admission == ADMISSION_QUEUED) {
+		read_off(c);
 		return;
 	}
 	if (admission == ADMISSION_FAILED || (refuse && c->secure)) {
@@ -477,6 +481,20 @@ void connection_expire(struct connection *c, enum connection_end why)
 	keel_buffer_clear(&c->loop->out);
 	c->kind->expire(c, why, &c->loop->out);
 	step(c, NULL, NULL);
+}
+
+/* The session's idle time goes on. */
+void connection_keep_alive(struct connection *c)
+{
+	struct keel_buffer *out = connection_answer(c);
+	const bool is_busy = c->waiting || c->flushing || c->starting || c->closing || c->output.len;
+
+	c->kept_alive = c->loop->now;
+	if (!c->user || is_busy)
+		return;
+	c->kind->keep_alive(c, out);
+	if (put_out(c, out))
+		connection_close(c);
 }
 
 void connection_end(struct connection *c, enum connection_end why)

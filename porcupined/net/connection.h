@@ -58,6 +58,8 @@ struct connection_kind {
 	void (*secured)(struct connection *c, struct keel_buffer *out);
 	/* Says goodbye: step() closes afterwards. */
 	void (*expire)(struct connection *c, enum connection_end why, struct keel_buffer *out);
+	/* Of LOOP_IMAP: appends a reply that means nothing, if the client expects one at any time. */
+	void (*keep_alive)(struct connection *c, struct keel_buffer *out);
 	/* Frees what open() and step() made. */
 	void (*close)(struct connection *c);
 };
@@ -76,6 +78,9 @@ struct connection {
 	struct in6_addr client;             /* that the limits count; see keel_networks_client() */
 	uint64_t key;                       /* the same for limits.h */
 	uint64_t user_key;                  /* under which the session is counted */
+	uint64_t kept_alive;                /* loop seconds */
+	uint64_t queued_until;              /* monotonic ms; 0 unless it waits for its turn */
+	TAILQ_ENTRY(connection) queue_link;
 	struct capacity_slot slot;
 	struct deadline deadline;
 	size_t progress;              /* bytes of input since capacity_renew() */
@@ -109,6 +114,7 @@ void connection_hold(struct connection *c);
 bool connection_drop(struct connection *c);
 /* Ends it as time or the node wants: says so if it can, waits for what is being stored. */
 void connection_expire(struct connection *c, enum connection_end why);
+void connection_keep_alive(struct connection *c);
 /* Closes it now, with a goodbye if the protocol is between two commands and the socket takes it. */
 void connection_end(struct connection *c, enum connection_end why);
 /* Ends the session at once. A socket that has taken its last answers stays until they have arrived (linger.h). */

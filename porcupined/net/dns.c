@@ -74,7 +74,7 @@ static uint64_t context_lifetime(const struct dns *dns)
 	return dns->trust_anchor ? VALIDATING_CONTEXT_MS : CONTEXT_MS;
 }
 
-static void contexts_retire(struct dns *dns)
+void dns_forget(struct dns *dns)
 {
 	for (size_t i = 0; i < ATTEMPTS_MAX; i++)
 		dns_context_put(&dns->contexts[i]);
@@ -82,7 +82,7 @@ static void contexts_retire(struct dns *dns)
 
 static void contexts_expire(evutil_socket_t fd, short what, void *dns)
 {
-	contexts_retire(dns);
+	dns_forget(dns);
 }
 
 static void servers_refresh(struct dns *dns)
@@ -98,7 +98,7 @@ static void servers_refresh(struct dns *dns)
 	if (dns->trust_anchor)
 		name_servers_bypass_stub(&servers);
 	if (servers.n != dns->servers.n || memcmp(servers.address, dns->servers.address, sizeof(servers.address)) != 0)
-		contexts_retire(dns);
+		dns_forget(dns);
 	dns->servers = servers;
 }
 
@@ -333,7 +333,7 @@ void dns_free(struct dns **at)
 	if (!dns)
 		return;
 	keel_assert(!dns->queries_n);
-	contexts_retire(dns);
+	dns_forget(dns);
 	if (dns->idle)
 		event_free(dns->idle);
 	free(dns->trust_anchor);

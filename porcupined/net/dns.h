@@ -46,6 +46,8 @@ struct dns *dns_new(struct event_base *base, char *const *servers);
 struct dns *dns_new_validating(const struct dns *plain, const char *trust_anchor);
 /* No query may be in flight. */
 void dns_free(struct dns **dns);
+/* Later queries get no answer from the cache. */
+void dns_forget(struct dns *dns);
 /* Whether the last query has gone past the stub of systemd-resolved, and so past the names that only it knows. */
 bool dns_bypasses_stub(const struct dns *dns);
 

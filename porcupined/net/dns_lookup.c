@@ -211,6 +211,11 @@ void dns_lookups_set_validation(struct dns_lookups *lookups, bool validates)
 	}
 }
 
+void dns_lookups_forget(struct dns_lookups *lookups)
+{
+	dns_forget(lookups->plain);
+}
+
 void dns_lookups_free(struct dns_lookups **at)
 {
 	struct dns_lookups *lookups = keel_take(*at);

@@ -23,6 +23,9 @@ int dns_lookups_watch(struct dns_lookups *lookups, const char *trust_anchor, dns
 /* After dns_lookups_watch(). Validation is off at first. */
 void dns_lookups_set_validation(struct dns_lookups *lookups, bool validates);
 
+/* Later plain look-ups get no answer from the cache. */
+void dns_lookups_forget(struct dns_lookups *lookups);
+
 /* As dns_query_start(). While validation is off, 'validate' has no effect. */
 struct dns_lookup *dns_lookup_start(struct dns_lookups *lookups, const char *name, int type, bool validate,
 				    dns_done_fn done, void *arg);

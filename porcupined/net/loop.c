@@ -24,6 +24,8 @@ static uint64_t seconds(void)
 	return loop_monotonic_ms() / 1000;
 }
 
+#define KEEPALIVE_STEPS 30 /* walks in one interval */
+
 /* ---- timeouts: a list for each length, the longest idle first ----------------------------------------- */
 
 void loop_forget(struct loop *loop, struct connection *c)
@@ -123,6 +125,21 @@ static void sessions_review(struct loop *loop)
 	}
 }
 
+static void sessions_keep_alive(struct loop *loop)
+{
+	const uint64_t interval = loop->rules->imap_keepalive;
+
+	/* The walk passes all sessions that have been idle for the interval. */
+	if (!interval || loop->now % (interval / KEEPALIVE_STEPS + 1))
+		return;
+	for (struct connection *c = loop->chains[LOOP_IMAP].first, *next; c && c->active + interval <= loop->now;
+	     c = next) {
+		next = c->next;
+		if (c->kept_alive + interval <= loop->now)
+			connection_keep_alive(c);
+	}
+}
+
 static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct loop *loop = arg;
@@ -139,6 +156,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 		}
 	}
 	deadline_tick(loop);
+	sessions_keep_alive(loop);
 	if (loop->review_due)
 		sessions_review(loop);
 	linger_tick(loop->linger, loop->now);
@@ -315,7 +333,6 @@ int loop_new(struct node *node, unsigned index, struct rules *rules, struct loop
 		goto fail;
 	loop->node = node;
 	loop->index = index;
-	admission_init(loop);
 	loop->now = seconds();
 	loop->beat = loop->now;
 	keel_buffer_init(&loop->out, 0);
@@ -327,6 +344,8 @@ int loop_new(struct node *node, unsigned index, struct rules *rules, struct loop
 	if (!loop->base || !loop->input)
 		goto fail;
 	ret = keel_post_box_new(loop->base, &loop->box);
+	if (!ret)
+		ret = admission_init(loop);
 	if (!ret)
 		ret = linger_new(loop->base, &loop->linger);
 	if (!ret)
@@ -384,6 +403,7 @@ void loop_free(struct loop **at)
 			free(l);
 		}
 	free(loop->listening);
+	admission_exit(loop);
 	linger_free(&loop->linger);
 	resolver_free(&loop->resolver);
 	if (loop->tick)

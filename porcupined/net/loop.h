@@ -36,6 +36,8 @@ struct loop {
 	struct resolver *resolver;
 	LIST_HEAD(, loop_wait) waits;
 	LIST_HEAD(, connection) deadlines;
+	TAILQ_HEAD(, connection) queued; /* for their turn, oldest first */
+	struct event *queue_timer;
 	struct capacity_owner sessions;
 	struct event *tick;
 	struct event **listening; /* one for each listener */

@@ -205,6 +205,9 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->connections_per_address = s->connections_per_address;
 	r->reserved_connections = s->reserved_connections;
 	r->login_timeout = s->login_timeout;
+	r->login_wait = s->login_wait;
+	r->connection_wait = s->connection_wait;
+	r->imap_keepalive = s->imap_keepalive;
 	r->least_rate = s->least_rate;
 	r->rate_grace = s->rate_grace;
 	r->guesses_per_client = s->guesses_per_client;

@@ -341,10 +341,13 @@ static void texts_ask(struct keel_post *post)
 {
 	struct texts_question *question = (struct texts_question *)(void *)post;
 
-	if (question->o->draining)
+	if (question->o->draining) {
 		texts_answer(question, -ECANCELED, NULL);
-	else
-		resolver_texts(question->o->resolver, question->name, texts_answer, question);
+		return;
+	}
+	/* The operator may just have published the record. */
+	dns_lookups_forget(resolver_lookups(question->o->resolver));
+	resolver_texts(question->o->resolver, question->name, texts_answer, question);
 }
 
 static int texts_find(void *arg, const char *name, struct keel_buffer *records)

@@ -543,6 +543,19 @@ static void expire(struct connection *c, enum connection_end why, struct keel_bu
 	imap_session_expire(server_of(c)->session, reasons[why], out);
 }
 
+static void keep_alive(struct connection *c, struct keel_buffer *out)
+{
+	struct imap_server *p = server_of(c);
+
+	if (!imap_session_idling(p->session))
+		return;
+	keel_buffer_puts(out, "* OK Still here\r\n");
+	if (!p->compress)
+		return;
+	compress_output(p->compress, out, 0);
+	compress_trim(p->compress);
+}
+
 static void close_session(struct connection *c)
 {
 	struct imap_server *p = server_of(c);
@@ -568,5 +581,6 @@ const struct connection_kind imap_server_kind = {
 	.step = step,
 	.secured = secured,
 	.expire = expire,
+	.keep_alive = keep_alive,
 	.close = close_session,
 };

@@ -21,6 +21,7 @@
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
+#include "porcupined/serve/login_limit.h"
 
 #define LOGINS_WAITING 1000 /* logins that may wait for hashing; a worker does some 30 a second */
 #define PAUSE_MIN_MS 10
@@ -51,43 +52,12 @@ static int login_defer(struct login *l, int error)
 		why = l->obstacle;
 	if (error == -EPERM)
 		why = l->limit;
+	guess_leave(&l->guess);
 	password_wipe(l->password, sizeof(l->password));
 	keel_log_limited(&limit, KEEL_LOG_INFO, "login deferred", "protocol", c->kind->name, "client",
 			 *c->peer ? c->peer : "local", "user", l->user, "why", why, NULL);
 	login_trace(l, "login-deferred", why);
 	return error;
-}
-
-/* ---- limits ---- */
-
-/* The limits of this node alone. 'ask' is limits_left() or limits_take(). Returns 0 or -EPERM. */
-static int login_check_failures(struct login *l, typeof(limits_take) *ask)
-{
-	const struct connection *c = l->connection;
-	struct limits *limits = c->loop->node->limits;
-	const uint64_t now = loop_monotonic_ms();
-
-	if (!ask(limits, l->key, LIMITS_FAILURES, now, c->rules->failed_logins_per_user))
-		l->limit = "limits.failed_logins_per_user";
-	else if (!c->exempt && !ask(limits, c->key, LIMITS_FAILURES, now, c->rules->failed_logins_per_minute))
-		l->limit = "limits.failed_logins_per_minute";
-	return l->limit ? -EPERM : 0;
-}
-
-/* Returns -EPERM if the verdict is a refusal, else 0. */
-static int verdict_check(struct login *l, enum guess_verdict verdict)
-{
-	if (verdict == GUESS_CLIENT_EXCEEDED) {
-		l->limit = "limits.guesses_per_client";
-		keel_count(&node_metric.guesses_client);
-		return -EPERM;
-	}
-	if (verdict == GUESS_ACCOUNT_EXCEEDED) {
-		l->limit = "limits.guesses_per_account";
-		keel_count(&node_metric.guesses_account);
-		return -EPERM;
-	}
-	return 0;
 }
 
 /* ---- waiting for other logins, which may run on any node ---- */
@@ -103,6 +73,7 @@ static void pause_cancel(struct loop_wait *wait)
 	struct login *l = KEEL_CONTAINER_OF(wait, struct login, wait);
 
 	pause_end(l);
+	guess_leave(&l->guess);
 	password_wipe(l->password, sizeof(l->password));
 	l->done(l->connection, -EAGAIN);
 }
@@ -153,7 +124,7 @@ static void login_answer(struct login *l)
 		if (!ret)
 			return;
 	}
-	if (verdict_check(l, verdict))
+	if (login_limit_apply(l, verdict))
 		ret = -EPERM;
 	if (ret) {
 		l->done(l->connection, ret);
@@ -196,24 +167,16 @@ static const char *login_directory_id(const struct login *l)
 /* An answer that tells a cached password from another is a guess, and is charged as one. */
 static void overload_charge(struct login *l)
 {
-	const struct connection *c = l->connection;
-
 	guess_end(&l->guess, GUESS_UNCACHED, loop_monotonic_ms());
-	if (!c->exempt)
-		limits_take(c->loop->node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
-			    c->rules->failed_logins_per_minute);
 }
 
 /* The account's cached password now fails too; so the answer reveals nothing, and is not charged as a guess. */
 static void obstacle_charge(struct login *l)
 {
-	const struct connection *c = l->connection;
-
-	guess_end(&l->guess, GUESS_UNCHARGED, loop_monotonic_ms());
 	/* A server that works must not be flooded with searches. */
-	if (!c->exempt && !directory_is_down(c->loop->node->directory))
-		limits_take(c->loop->node->limits, c->key, LIMITS_FAILURES, loop_monotonic_ms(),
-			    c->rules->failed_logins_per_minute);
+	const bool is_down = directory_is_down(l->connection->loop->node->directory);
+
+	guess_end(&l->guess, is_down ? GUESS_UNCHARGED : GUESS_UNDECIDED, loop_monotonic_ms());
 }
 
 /* On a worker. */
@@ -254,9 +217,6 @@ static void login_verified(struct keel_worker_job *job)
 		l->done(l->connection, l->result);
 		return;
 	}
-	/* Parallel guesses all passed login_try(). Those beyond a limit get one answer, right or wrong. */
-	if (login_check_failures(l, wrong ? limits_take : limits_left))
-		l->result = -EPERM;
 	guess_end(&l->guess, wrong ? GUESS_WRONG : GUESS_UNCHARGED, loop_monotonic_ms());
 	login_answer(l);
 }
@@ -307,13 +267,11 @@ static int login_try(struct login *l)
 
 	if (c->dead)
 		return -EAGAIN;
-	if (login_check_failures(l, limits_left))
-		return -EPERM;
 	l->cached = password_is_known(l);
 	verdict = guess_begin(&l->guess, l->cached, loop_monotonic_ms());
 	if (verdict == GUESS_WAIT)
 		return pause_begin(l, try_resume);
-	if (verdict_check(l, verdict))
+	if (login_limit_apply(l, verdict))
 		return -EPERM;
 	l->repeated = verdict == GUESS_REPEATED;
 	l->job = (struct keel_worker_job){ .run = login_verify, .done = login_verified, .back = c->loop->box };
@@ -345,12 +303,6 @@ static bool login_submit_name(struct login *l);
 static int login_check(struct login *l, int error)
 {
 	struct connection *c = l->connection;
-	struct guess_request request = {
-		.limits = { c->rules->guesses_per_client, c->rules->guesses_per_account },
-		.client = c->client,
-		.trusted = c->exempt,
-		.password = l->password,
-	};
 	int ret;
 
 	/* A failed look-up says nothing about the password. At shutdown, connections are closed before the workers go. */
@@ -362,10 +314,7 @@ static int login_check(struct login *l, int error)
 	l->found = !error;
 	if (login_submit_name(l))
 		return 0;
-	request.user = l->found ? l->account.address : l->user;
-	/* An application password that was refused during a suspension is right again afterwards. */
-	request.hash = l->found && password_is_barred(l) && !l->is_app ? "!" : login_hash(l);
-	guess_init(&l->guess, c->loop->node->tally, &request, loop_monotonic_ms());
+	login_limit_init(l, l->found && password_is_barred(l) ? "!" : login_hash(l));
 	ret = login_try(l);
 	return ret ? login_defer(l, ret) : 0;
 }
@@ -402,12 +351,10 @@ static void login_searched(struct keel_worker_job *job)
 	struct login *l = KEEL_CONTAINER_OF(job, struct login, job);
 	int ret;
 
-	*l->name = '\0';
+	l->is_searched = true;
 	/* All names of an account share its limits. */
-	if (!l->result) {
+	if (!l->result)
 		memcpy(l->user, l->account.address, sizeof(l->user));
-		l->key = l->key ? user_key(l->user, l->connection->key) : 0;
-	}
 	ret = login_find_app(l, l->result);
 	if (ret)
 		l->done(l->connection, ret);
@@ -420,6 +367,11 @@ static void name_search(struct keel_worker_job *job)
 	l->result = directory_login_find_name(l);
 }
 
+static bool name_needs_search(const struct login *l)
+{
+	return *l->name && !l->is_searched;
+}
+
 /*
  * A name without a domain may be one user's login name in the directory, and another's address in auth.default_domain.
  * The login name decides, as for a token. Returns whether the search has begun.
@@ -427,9 +379,10 @@ static void name_search(struct keel_worker_job *job)
 static bool login_submit_name(struct login *l)
 {
 	const struct connection *c = l->connection;
-	const bool is_ambiguous = l->found && *l->name && !strchr(l->name, '@') && directory_account_id(&l->account);
+	const bool is_ambiguous = l->found && name_needs_search(l) && !strchr(l->name, '@') &&
+				  directory_account_id(&l->account);
 
-	if (!is_ambiguous || l->is_former || password_is_known(l) || login_check_failures(l, limits_left))
+	if (!is_ambiguous || l->is_former || password_is_known(l) || login_limit_check_rates(l))
 		return false;
 	l->job = (struct keel_worker_job){ .run = name_search, .done = login_searched, .back = c->loop->box };
 	l->job.owner = c->key;
@@ -441,7 +394,7 @@ static int login_submit_search(struct login *l)
 {
 	const struct connection *c = l->connection;
 
-	if (login_check_failures(l, limits_left))
+	if (login_limit_check_rates(l))
 		return login_defer(l, -EPERM);
 	l->job = (struct keel_worker_job){ .run = login_search, .done = login_searched, .back = c->loop->box };
 	l->job.owner = c->key;
@@ -455,7 +408,7 @@ static int login_find_app(struct login *l, int error)
 	const struct app_login_request request = { &l->account, l->digest, records_use, login_app_found, l };
 	int ret;
 
-	if (error == -ENOENT && *l->name && directory_is_configured(l->connection->loop->node->directory))
+	if (error == -ENOENT && name_needs_search(l) && directory_is_configured(l->connection->loop->node->directory))
 		return login_submit_search(l);
 	if (error || l->connection->dead)
 		return login_check(l, error);
@@ -534,7 +487,6 @@ int login_begin(struct login *l, struct connection *c, const struct keel_sasl *c
 	name = identity_take(l, credentials);
 	/* Until a token is validated, the limits and the log have only the client's word. */
 	login_name_parse(c, l->is_token ? credentials->identity : name, false, l->user);
-	l->key = c->rules->failed_logins_per_user ? user_key(l->user, c->key) : 0;
 	if (l->is_token && strlen(credentials->identity) < sizeof(l->name))
 		snprintf(l->name, sizeof(l->name), "%s", credentials->identity);
 	if (l->is_token)

@@ -36,7 +36,6 @@ struct login {
 	struct guess guess;
 	const char *limit; /* the setting that has refused it, or NULL */
 	uint64_t began;
-	uint64_t key; /* for the limits: the user at the client's address */
 	struct connection *connection;
 	void (*done)(struct connection *c, int result);
 	union {
@@ -46,7 +45,8 @@ struct login {
 			int result;
 		};
 	};
-	char name[ADDRESS_MAX]; /* as the client has sent it, until the directory has been searched for it */
+	char name[ADDRESS_MAX]; /* as the client has sent it */
+	bool is_searched;       /* the directory has been searched for that name */
 	const char *obstacle;   /* why the directory could not decide, or NULL */
 };
 

@@ -79,15 +79,29 @@ static int body_replace_start(struct signer *signer, size_t replaced, const stru
 	return 0;
 }
 
+/* Returns 1 if the login sends another's message on under an address of its own, 0 if not, or -errno. */
+static int resender_verify(const struct signer *signer, const struct keel_buffer *header)
+{
+	struct dkim_author resender;
+
+	if (!dkim_resender_find(header->data, header->len, &resender))
+		return 0;
+	return author_verify(signer->node->mail, signer->in->c->rules, &signer->login, resender.local, resender.domain);
+}
+
 /* The message has no verified author. */
-static int signer_decline(const struct signer *signer, const char *why)
+static int signer_decline(const struct signer *signer, const struct keel_buffer *header, const char *why)
 {
 	struct incoming *in = signer->in;
 	char *reply;
+	int ret;
 
 	in->foreign_author = signer->logged_in;
 	if (!signer->required)
 		return 0;
+	ret = resender_verify(signer, header);
+	if (ret)
+		return ret < 0 ? ret : 0;
 	if (asprintf(&reply, "550 5.7.1 Cannot send this message: %s\r\n", why) < 0)
 		return -ENOMEM;
 	free(in->reply);
@@ -135,7 +149,7 @@ static int signer_choose(struct signer *signer)
 	if (why) {
 		if (keyring_may_sign(keyring, NULL))
 			signer_report(signer, why);
-		return signer_decline(signer, why);
+		return signer_decline(signer, &header, why);
 	}
 	signs = signer->may_leave && !address_domain(author.domain, domain) && keyring_may_sign(keyring, domain);
 	ret = signer->trusted;
@@ -150,10 +164,10 @@ static int signer_choose(struct signer *signer)
 	if (!ret && signs)
 		signer_report(signer, why);
 	if (!ret)
-		return signer_decline(signer, why);
+		return signer_decline(signer, &header, why);
 	/* From stays as it is, and a list could read another address in it than the one that was verified. */
 	if (repaired.len && !signs && !signer->required)
-		return signer_decline(signer, "the name in From is not quoted");
+		return signer_decline(signer, &header, "the name in From is not quoted");
 	ret = repaired.len ? body_replace_start(signer, header.len, &repaired) : 0;
 	if (ret || !signs)
 		return ret;

@@ -15,6 +15,7 @@
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
+#include "porcupined/serve/login_limit.h"
 
 #define PROVIDER_THREADS 16
 #define PROVIDER_WAITING_MAX 1000
@@ -135,6 +136,8 @@ static void token_login_admit(struct token_login *t)
 	token_login_free(t);
 	memcpy(l->user, l->account.address, sizeof(l->user));
 	l->found = l->checked = true;
+	login_limit_init(l, "");
+	guess_remember(&l->guess, loop_monotonic_ms());
 	login_admit(l);
 }
 
@@ -225,26 +228,6 @@ static void check_finish(struct token_login *t)
 	}
 }
 
-/*
- * Keeps one client from flooding the provider. The counts are apart from those of passwords, which stale tokens must
- * not lock out. 'ask' is limits_left() or limits_take(). Returns the setting that is exceeded, or NULL.
- */
-static const char *refusals_check(const struct login *l, typeof(limits_take) *ask)
-{
-	const struct connection *c = l->connection;
-	struct limits *limits = c->loop->node->limits;
-	const uint64_t now = loop_monotonic_ms();
-	/* Logins without a name are not those of one user. */
-	const uint64_t per_user = *l->user ? c->rules->failed_logins_per_user : 0;
-	const uint64_t per_client = c->exempt ? 0 : c->rules->failed_logins_per_minute;
-
-	if (!ask(limits, ~l->key, LIMITS_FAILURES, now, per_user))
-		return "limits.failed_logins_per_user";
-	if (!ask(limits, ~c->key, LIMITS_FAILURES, now, per_client))
-		return "limits.failed_logins_per_minute";
-	return NULL;
-}
-
 static void online_run(struct keel_worker_job *job)
 {
 	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
@@ -257,17 +240,17 @@ static void online_done(struct keel_worker_job *job)
 	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
 
 	if (t->check.verdict == OAUTH_INVALID)
-		refusals_check(t->login, limits_take);
+		guess_rates_charge(&t->login->guess, loop_monotonic_ms());
 	check_finish(t);
 }
 
 static void online_start(struct token_login *t)
 {
 	struct keel_worker_pool *pool = provider_pool(t->logins);
-	const char *limit = refusals_check(t->login, limits_left);
 
-	if (limit) {
-		token_login_fail(t, -EPERM, limit);
+	/* One client must not flood the provider. */
+	if (login_limit_check_rates(t->login)) {
+		token_login_fail(t, -EPERM, t->login->limit);
 		return;
 	}
 	if (!pool || keel_worker_waiting(pool, KEEL_WORKER_SLOW) >= PROVIDER_WAITING_MAX) {

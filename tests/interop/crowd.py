@@ -16,6 +16,8 @@ BALANCER = "127.0.0.9"
 with open(os.path.join(TOP, "porcupined/daemon/daemon.mk"), encoding="ascii") as rules:
 	SHIPPED = {name: json.loads(value) if re.fullmatch(r"\d+|true|false", value) else value
 		   for name, value in re.findall(r"(limits\.\w+)=(\w+)(?=[ )])", rules.read())}
+# These only delay the refusals that most tests expect.
+WAITS = {name: SHIPPED.pop(name) for name in ("limits.connection_wait", "limits.login_wait")}
 
 
 class Line:

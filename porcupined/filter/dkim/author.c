@@ -143,3 +143,15 @@ const char *dkim_author_find(const void *header, size_t n, struct dkim_author *o
 	}
 	return from.name.len ? mailbox_parse(&from, out) : "the header has no From field";
 }
+
+bool dkim_resender_find(const void *header, size_t n, struct dkim_author *out)
+{
+	struct message_field field;
+	struct keel_cursor cursor;
+
+	keel_cursor_init(&cursor, header, n);
+	while (message_field_next(&cursor, &field) && field_is_well_formed(&field))
+		if (message_text_is(field.name, "Resent-From"))
+			return !mailbox_parse(&field, out);
+	return false;
+}

@@ -90,12 +90,15 @@ struct dkim_author {
  * field, with one plain mailbox. Returns NULL, or the reason for refusing.
  */
 const char *dkim_author_find(const void *header, size_t n, struct dkim_author *out);
+/* The same for the first Resent-From field, which is the latest (RFC 5322 3.6.6). */
+bool dkim_resender_find(const void *header, size_t n, struct dkim_author *out);
 
 /* ---- repair.c ---- */
 
 /*
- * Appends the text, which starts with a header, with the name in From quoted. A missing From gets the address fallback
- * (optional). Returns false if neither applies, or if out has failed. The result still needs dkim_author_find().
+ * Appends the text, which starts with a header, with the name in From quoted. With the address 'fallback', it also repairs
+ * what devices send: a From that is missing or lacks an address or its brackets, and text that follows the fields without
+ * an empty line. Returns false if it cannot, or if out has failed. The result still needs dkim_author_find().
  */
 bool dkim_author_repair(const void *header, size_t n, const char *fallback, struct keel_buffer *out);
 

@@ -55,56 +55,98 @@ static void name_append(struct keel_buffer *out, const char *name)
 		keel_buffer_putc(out, '"');
 }
 
-/* Such a name may be a second author, whom quotes would hide. */
 static bool name_has_address(const char *name)
 {
 	for (const char *at = strchr(name, '@'); at; at = strchr(at + 1, '@'))
 		if (at > name && !strchr(" \t", at[-1]) && !strchr(" \t", at[1]))
 			return true;
-	return strpbrk(name, "<>");
+	return false;
 }
 
-static bool field_repair(struct keel_buffer *out, struct message_text value)
+/* A name with an address may be a second author, whom quotes would hide. Programs name themselves USER@HOST. */
+static bool name_is_harmless(const char *name, bool is_lenient)
+{
+	const char *host = strchr(name, '@');
+
+	if (strpbrk(name, "<>"))
+		return false;
+	return !name_has_address(name) || (is_lenient && !strpbrk(name, ",;:") && !strchr(host, '.'));
+}
+
+/* Ends the name in 'text'. Returns the address, which may be followed by '>' and more, or NULL. */
+static const char *address_split(char *text, const char *fallback)
+{
+	char *bracket = strrchr(text, '<'), *word = text + strlen(text);
+
+	if (bracket) {
+		*bracket = '\0';
+		return fallback && !strchr(bracket + 1, '@') && !strchr(text, '@') ? fallback : bracket + 1;
+	}
+	if (!fallback || !strchr(text, '@'))
+		return fallback;
+	while (word > text && !strchr(" \t", word[-1]))
+		word--;
+	if (word == text || !strchr(word, '@'))
+		return NULL;
+	word[-1] = '\0';
+	return word;
+}
+
+static bool field_repair(struct keel_buffer *out, struct message_text value, const char *fallback)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	char *name, *address;
+	const char *address;
+	bool has_bracket;
+	char *name;
 
-	if (message_field_unfold(&text, value) || !keel_buffer_text(&text))
+	if (message_field_unfold(&text, value) || keel_buffer_putc(&text, '\0'))
 		return false;
 	name = (char *)text.data;
-	address = name ? strrchr(name, '<') : NULL;
-	if (!address || strlen(name) != text.len)
+	if (strlen(name) + 1 != text.len)
 		return false;
-	*address++ = '\0';
-	if (name_has_address(name))
+	has_bracket = strchr(name, '<');
+	address = address_split(name, fallback);
+	if (!address || !name_is_harmless(name, fallback))
 		return false;
 	keel_buffer_puts(out, "From:");
 	name_append(out, name);
-	keel_buffer_printf(out, " <%s\r\n", address);
+	keel_buffer_printf(out, " <%s%s\r\n", address, has_bracket && address != fallback ? "" : ">");
 	return true;
+}
+
+static bool field_is_plain(const struct message_field *field)
+{
+	struct dkim_author author;
+
+	return !dkim_author_find(field->lines.at, field->lines.len, &author);
 }
 
 bool dkim_author_repair(const void *header, size_t n, const char *fallback, struct keel_buffer *out)
 {
 	struct message_field field;
 	struct keel_cursor cursor;
-	bool found = false;
+	bool found = false, has_text = false;
 	size_t end = 0;
 
 	keel_cursor_init(&cursor, header, n);
 	while (message_field_next(&cursor, &field)) {
+		const bool is_from = message_text_is(field.name, "From");
+
+		has_text = fallback && !field.name.len;
+		if (has_text)
+			break;
 		end += field.lines.len;
-		if (!message_text_is(field.name, "From")) {
+		found |= is_from;
+		if (!is_from || field_is_plain(&field))
 			keel_buffer_append(out, field.lines.at, field.lines.len);
-			continue;
-		}
-		if (!field_repair(out, field.value))
+		else if (!field_repair(out, field.value, fallback))
 			return false;
-		found = true;
 	}
 	if (!found && !fallback)
 		return false;
 	if (!found)
 		keel_buffer_printf(out, "From: <%s>\r\n", fallback);
+	if (has_text)
+		keel_buffer_puts(out, "\r\n");
 	return !keel_buffer_append(out, (const uint8_t *)header + end, n - end);
 }

@@ -14,6 +14,8 @@ static struct tally *nodes[NODES];
 static uint64_t now;
 static const char *hash;
 static bool trusted;
+static struct limits *buckets;
+static uint64_t wait_ms;
 
 static void wake(void *arg)
 {
@@ -25,6 +27,8 @@ static void setup(void)
 	now = 1000;
 	hash = "hash";
 	trusted = false;
+	wait_ms = 0;
+	ck_assert_int_eq(limits_new(&buckets), 0);
 	for (int i = 0; i < NODES; i++) {
 		ck_assert_int_eq(tally_new(&nodes[i]), 0);
 		tally_watch(nodes[i], wake, NULL);
@@ -33,6 +37,7 @@ static void setup(void)
 
 static void teardown(void)
 {
+	limits_free(&buckets);
 	for (int i = 0; i < NODES; i++)
 		tally_free(&nodes[i]);
 }
@@ -56,6 +61,8 @@ static enum guess_verdict begin(struct guess *guess, int node, int client, const
 	char text[16];
 	struct guess_request request = { { PER_CLIENT, PER_ACCOUNT }, .trusted = trusted, user, hash, text };
 
+	request.buckets = buckets;
+	request.wait_ms = wait_ms;
 	request.client.s6_addr[0] = (uint8_t)client;
 	snprintf(text, sizeof(text), "%d", password);
 	guess_init(guess, nodes[node % NODES], &request, now);
@@ -141,6 +148,27 @@ START_TEST(webmail_has_a_limit_for_each_account)
 }
 END_TEST
 
+START_TEST(a_few_logins_wait_if_their_turn_is_near)
+{
+	struct guess guesses[5];
+
+	for (int i = 1; i <= PER_CLIENT; i++)
+		ck_assert(login(1, "anna", i));
+	wait_ms = 45000;
+	ck_assert_int_eq(begin(&guesses[0], 0, 1, "bert", 0), GUESS_CLIENT_EXCEEDED);
+	now += 20000;
+	ck_assert_int_eq(begin(&guesses[0], 0, 1, "anna", 1), GUESS_CLIENT_EXCEEDED);
+	for (int i = 0; i < 5; i++)
+		ck_assert_int_eq(begin(&guesses[i], 0, 1, "bert", i), i < 4 ? GUESS_WAIT : GUESS_CLIENT_EXCEEDED);
+	now += 41000;
+	ck_assert_int_eq(guess_begin(&guesses[1], false, now), GUESS_GRANTED);
+	guess_end(&guesses[1], GUESS_WRONG, now);
+	for (int i = 2; i < 4; i++)
+		ck_assert_int_eq(guess_begin(&guesses[i], false, now), GUESS_CLIENT_EXCEEDED);
+	guess_leave(&guesses[0]);
+}
+END_TEST
+
 START_TEST(logins_in_flight_make_others_wait)
 {
 	struct guess guesses[PER_CLIENT + 1], *last = &guesses[PER_CLIENT];
@@ -201,6 +229,7 @@ int main(void)
 	tcase_add_test(tc, the_owner_passes_the_limit_of_the_account);
 	tcase_add_test(tc, a_stale_password_counts_once);
 	tcase_add_test(tc, webmail_has_a_limit_for_each_account);
+	tcase_add_test(tc, a_few_logins_wait_if_their_turn_is_near);
 	tcase_add_test(tc, logins_in_flight_make_others_wait);
 	tcase_add_test(tc, one_guess_on_each_node_at_once);
 	tcase_add_test(tc, fast_hashes_on_four_nodes);
