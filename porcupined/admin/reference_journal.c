@@ -4,10 +4,13 @@
  * a restore needs it after the account is erased; so a row names the account only by an empty "address".
  */
 #include <errno.h>
+#include <time.h>
 
 #include "porcupined/admin/reference_state.h"
 #include "porcupined/admin/web_record.h"
 #include "tools/lib/keel/cleanup.h"
+#include "porcupined/admin/domain_end.h"
+#include "porcupined/mail/used_name.h"
 
 #define JOURNAL_KEY "references/" /* and the account's id */
 #define KEY_SIZE (sizeof(JOURNAL_KEY) + 2 * sizeof(struct store_id))
@@ -29,6 +32,7 @@ static int row_record(json_t *rows, const json_t *found, const char *address)
 	json_auto_t *row = json_copy((json_t *)found), *key = NULL;
 
 	json_object_del(row, "origin");
+	json_object_set_new(row, "time", json_integer(time(NULL)));
 	if (!strcmp(reference_member(row, "address"), address))
 		json_object_set_new(row, "address", json_string(""));
 	key = json_sprintf("%s %s %s%s", reference_member(row, "kind"), reference_member(row, "holder"),
@@ -54,6 +58,22 @@ int references_record(const struct references *references, const struct store_ac
 		return 0;
 	ret = admin_site_account(mail, &site);
 	return ret ? ret : web_record_update(mail, &site, journal_key(&account->id, key), journal_extend, rows);
+}
+
+/* Returns -ENOENT if the alias's domain or address has been another's since the row was recorded. */
+static int alias_check_history(const struct admin *admin, const json_t *row, const struct store_id *id)
+{
+	const uint64_t since = (uint64_t)json_integer_value(json_object_get(row, "time"));
+	const char *alias = reference_member(row, "holder");
+	struct used_name mark;
+	int ret = domain_has_ended(admin, query_name_domain(alias), since, NULL);
+
+	if (ret)
+		return ret < 0 ? ret : -ENOENT;
+	ret = used_name_read(admin->mail, alias, &mark);
+	if (ret || !used_name_time(&mark) || used_name_time(&mark) < since)
+		return ret;
+	return memcmp(&mark.owner, id, sizeof(*id)) != 0 ? -ENOENT : 0;
 }
 
 /* 'back' has the aliases that exist again. */
@@ -95,7 +115,9 @@ int references_return(const struct admin *admin, const struct store_id *id, cons
 	json_object_foreach(journal, name, row) {
 		json_t *shown;
 
-		ret = row_return(admin, row, account->address, back);
+		ret = json_object_get(row, "account") ? 0 : alias_check_history(admin, row, id);
+		if (!ret)
+			ret = row_return(admin, row, account->address, back);
 		if (ret && ret != -ENOENT)
 			return ret;
 		shown = reference_publish(admin, row);

@@ -93,12 +93,28 @@ static void queue_review(evutil_socket_t fd, short what, void *arg)
 }
 
 /* A waiting connection counts like any without a login, but for the complement of its address, which no client has. */
+static struct in6_addr queue_client(struct in6_addr client)
+{
+	for (size_t i = 0; i < sizeof(client.s6_addr); i++)
+		client.s6_addr[i] ^= 0xff;
+	return client;
+}
+
+/* A newcomer must not take the place that an earlier connection waits for. */
+static bool queue_is_ahead(const struct connection *c, const struct capacity_request *request)
+{
+	const struct in6_addr client = queue_client(request->client);
+
+	if (!c->rules->connection_wait || !request->client_max)
+		return false;
+	return capacity_client_sessions(c->loop->node->capacity, &client) > 0;
+}
+
 static bool queue_enter(struct connection *c, struct capacity_request request)
 {
 	if (!c->rules->connection_wait)
 		return false;
-	for (size_t i = 0; i < sizeof(request.client.s6_addr); i++)
-		request.client.s6_addr[i] ^= 0xff;
+	request.client = queue_client(request.client);
 	request.client_max *= QUEUE_FACTOR;
 	if (capacity_get(c->loop->node->capacity, &c->slot, &request) != CAPACITY_GRANTED)
 		return false;
@@ -153,8 +169,10 @@ static enum admission client_count(struct connection *c, uint64_t per_address)
 		.client_max = c->exempt ? 0 : per_address,
 		.reserved = c->rules->reserved_connections,
 	};
-	const enum capacity_verdict verdict = capacity_get(c->loop->node->capacity, &c->slot, &request);
+	enum capacity_verdict verdict = CAPACITY_CLIENT_FULL;
 
+	if (!queue_is_ahead(c, &request))
+		verdict = capacity_get(c->loop->node->capacity, &c->slot, &request);
 	if (verdict == CAPACITY_GRANTED)
 		return ADMISSION_GRANTED;
 	if (verdict == CAPACITY_CLIENT_FULL && queue_enter(c, request))

@@ -265,6 +265,16 @@ struct capacity_slot *capacity_victim_take(struct capacity *capacity, struct cap
 	return slot;
 }
 
+size_t capacity_client_sessions(struct capacity *capacity, const struct in6_addr *client)
+{
+	size_t sessions;
+
+	pthread_mutex_lock(&capacity->lock);
+	sessions = keel_share_count(&capacity->clients, client);
+	pthread_mutex_unlock(&capacity->lock);
+	return sessions;
+}
+
 size_t capacity_sessions(struct capacity *capacity)
 {
 	size_t sessions;

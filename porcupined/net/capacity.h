@@ -76,6 +76,7 @@ void capacity_settle(struct capacity *capacity, struct capacity_slot *slot, bool
 void capacity_renew(struct capacity *capacity, struct capacity_slot *slot, uint64_t now);
 /* The next session that the owner must end, or NULL. Call it until then. */
 struct capacity_slot *capacity_victim_take(struct capacity *capacity, struct capacity_owner *owner);
+size_t capacity_client_sessions(struct capacity *capacity, const struct in6_addr *client);
 size_t capacity_sessions(struct capacity *capacity);
 
 #endif

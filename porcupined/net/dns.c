@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unbound-event.h>
 #include <unbound.h>
+#include <errno.h>
+#include <unistd.h>
 
 #include "porcupined/net/dns_context.h"
 #include "porcupined/net/name_servers.h"
@@ -117,6 +119,7 @@ static int context_get(struct dns *dns, unsigned index, struct dns_context **out
 	}
 	if (ret)
 		return ret;
+	keel_assert(*slot);
 	(*slot)->references++;
 	*out = *slot;
 	return 0;
@@ -150,6 +153,12 @@ static void attempt_answered(void *arg, int error, void *packet, int len, int se
 	attempt_end(attempt);
 }
 
+/* libunbound reports a shortage of descriptors or memory with the same error. */
+static bool anchor_is_missing(const struct dns *dns)
+{
+	return dns->trust_anchor && access(dns->trust_anchor, R_OK) && (errno == ENOENT || errno == EACCES);
+}
+
 static void attempt_start(struct dns_query *query)
 {
 	const unsigned index = query->attempts_n++;
@@ -159,7 +168,7 @@ static void attempt_start(struct dns_query *query)
 	query->due = dns_now() + ATTEMPT_MS;
 	attempt->query = query;
 	attempt->is_open = true;
-	attempt->answer.lacks_anchor = ret == UB_INITFAIL && query->dns->trust_anchor;
+	attempt->answer.lacks_anchor = ret == UB_INITFAIL && anchor_is_missing(query->dns);
 	if (!ret)
 		ret = ub_resolve_event(attempt->context->unbound, query->name, query->type, ns_c_in, attempt,
 				       attempt_answered, &attempt->id);
@@ -192,8 +201,7 @@ static struct dns_answer *server_answer(struct dns_query *query, unsigned server
 	return NULL;
 }
 
-/* An answer without signatures can turn DANE off, so any other failure takes precedence. */
-static bool answer_is_stripped(const struct dns_answer *answer)
+bool dns_is_stripped(const struct dns_answer *answer)
 {
 	return answer->status == DNS_BOGUS && !records_have_signature(answer->response.data, answer->response.len);
 }
@@ -211,7 +219,8 @@ static struct dns_answer *query_answer(struct dns_query *query)
 
 		if (!answer)
 			return NULL;
-		if (!worst || answer->status == DNS_FAILED || answer_is_stripped(worst))
+		/* An answer without signatures can turn DANE off, so any other failure takes precedence. */
+		if (!worst || answer->status == DNS_FAILED || dns_is_stripped(worst))
 			worst = answer;
 	}
 	return worst;

@@ -27,7 +27,7 @@ enum dns_status {
 struct dns_answer {
 	enum dns_status status;
 	bool is_nxdomain;            /* also for a name that DNS cannot express */
-	bool lacks_anchor;           /* DNS_FAILED, since the trust anchor cannot be loaded */
+	bool lacks_anchor;           /* DNS_FAILED, since the trust anchor's file is missing or forbidden */
 	struct keel_buffer response; /* in the wire format; may be empty */
 	char why[200];               /* for DNS_BOGUS */
 };
@@ -36,6 +36,9 @@ static inline bool dns_is_answered(const struct dns_answer *answer)
 {
 	return answer->status == DNS_INSECURE || answer->status == DNS_SECURE;
 }
+
+/* DNS_BOGUS, and without any signature. */
+bool dns_is_stripped(const struct dns_answer *answer);
 
 /* The query is gone. The answer lasts for the call, and the callee may take its response. */
 typedef void (*dns_done_fn)(void *arg, struct dns_answer *answer);

@@ -21,6 +21,7 @@ struct dns_lookup {
 	void *arg;
 	int type;
 	bool is_validated;
+	bool is_unsigned; /* the failure shows no sign of DNSSEC */
 	char name[];
 };
 
@@ -37,6 +38,14 @@ struct dns_lookups {
 
 static void lookup_conclude(struct dns_lookup *lookup);
 
+static void lookup_stop_waiting(struct dns_lookup *lookup)
+{
+	if (!lookup->link.le_prev)
+		return;
+	LIST_REMOVE(lookup, link);
+	lookup->link.le_prev = NULL;
+}
+
 /* ---- the probe ---- */
 
 static void probe_answered(void *arg, struct dns_answer *answer)
@@ -51,8 +60,11 @@ static void probe_answered(void *arg, struct dns_answer *answer)
 	if (strcmp(before.text, lookups->verdict.text) != 0)
 		lookups->report(lookups->arg, &lookups->verdict);
 	/* A callback may cancel any look-up. None is added, since that needs a probe. */
-	while ((lookup = LIST_FIRST(&lookups->waiting)))
+	while ((lookup = LIST_FIRST(&lookups->waiting))) {
+		lookup_stop_waiting(lookup);
+		keel_assert(LIST_FIRST(&lookups->waiting) != lookup);
 		lookup_conclude(lookup);
+	}
 }
 
 static void probe_start(struct dns_lookups *lookups)
@@ -95,21 +107,13 @@ static void lookup_repeat_plain(struct dns_lookup *lookup)
 		lookup_finish(lookup, &failure);
 }
 
-static void lookup_stop_waiting(struct dns_lookup *lookup)
-{
-	if (!lookup->link.le_prev)
-		return;
-	LIST_REMOVE(lookup, link);
-	lookup->link.le_prev = NULL;
-}
-
 /* Validation has failed, and the verdict is as recent as it gets. */
 static void lookup_conclude(struct dns_lookup *lookup)
 {
 	struct dns_answer failure = lookup->failure;
 
-	lookup_stop_waiting(lookup);
-	if (lookup->lookups->verdict.health == DNS_HEALTH_UNSIGNED)
+	/* The probe alone is not proof: a filtering resolver may answer for its name itself. */
+	if (lookup->is_unsigned && lookup->lookups->verdict.health == DNS_HEALTH_UNSIGNED)
 		lookup_repeat_plain(lookup);
 	else
 		lookup_finish(lookup, &failure);
@@ -136,6 +140,7 @@ static void lookup_answered(void *arg, struct dns_answer *answer)
 		return;
 	}
 	lookup->failure.status = answer->status;
+	lookup->is_unsigned = answer->lacks_anchor || dns_is_stripped(answer);
 	if (lookups->probe)
 		LIST_INSERT_HEAD(&lookups->waiting, lookup, link);
 	else
@@ -151,10 +156,9 @@ struct dns_lookup *dns_lookup_start(struct dns_lookups *lookups, const char *nam
 		return NULL;
 	*lookup = (struct dns_lookup){ .lookups = lookups, .done = done, .arg = arg, .type = type };
 	memcpy(lookup->name, name, strlen(name) + 1);
-	if (validate && lookups->validates) {
+	lookup->is_validated = validate && lookups->validates;
+	if (lookup->is_validated)
 		probe_start(lookups);
-		lookup->is_validated = lookups->probe || lookups->verdict.health != DNS_HEALTH_UNSIGNED;
-	}
 	lookup->query = dns_query_start(lookup->is_validated ? lookups->validating : lookups->plain, name, type,
 					lookup_answered, lookup);
 	if (!lookup->query)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * DNS look-ups that know the state of the resolver. A validated look-up falls back to a plain one only while the resolver
- * is proven to be without DNSSEC. Everything belongs to the thread of the event base.
+ * DNS look-ups that know the state of the resolver. A validated look-up falls back to a plain one only if both it and the
+ * probe get an answer without signatures. Everything belongs to the thread of the event base.
  */
 #ifndef PORCUPINED_NET_DNS_LOOKUP_H
 #define PORCUPINED_NET_DNS_LOOKUP_H

@@ -30,14 +30,14 @@ void dns_probe_evaluate(const struct dns_answer *answer, bool validated, struct 
 	} else if (answer->status == DNS_FAILED) {
 		verdict_set(verdict, DNS_HEALTH_FAILING,
 			    "the resolver fails or does not answer a DS query for " PROBE_NAME DEFERRED
-			    "check the servers of queue.dns or /etc/resolv.conf");
+			    "check the servers of queue.dns or /etc/resolv.conf, and the file queue.trust_anchor");
 	} else if (answer->status == DNS_SECURE || !validated) {
 		verdict_set(verdict, DNS_HEALTH_GOOD, "");
 	} else if (answer->status == DNS_INSECURE) {
 		verdict_set(verdict, DNS_HEALTH_UNSIGNED,
 			    "queue.trust_anchor has no key for the root" UNVERIFIED
 			    "install the package dns-root-data");
-	} else if (!records_have_signature(answer->response.data, answer->response.len)) {
+	} else if (dns_is_stripped(answer)) {
 		verdict_set(verdict, DNS_HEALTH_UNSIGNED,
 			    "the resolver removes DNSSEC signatures" UNVERIFIED
 			    "set queue.dns to a resolver that passes them");

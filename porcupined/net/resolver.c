@@ -12,6 +12,7 @@
 #include "porcupined/net/host_addresses.h"
 #include "porcupined/net/records.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/assert.h"
 
 #define EXCHANGES_MOST 32 /* of a domain; others are not looked at */
 #define NAMES_MAX 8       /* of an address */
@@ -28,6 +29,7 @@ struct part {
 
 struct question {
 	LIST_ENTRY(question) link;
+	struct resolver *resolver;
 	void (*deliver)(const struct question *question);
 	union {
 		resolver_exchanges_fn exchanges;
@@ -47,9 +49,10 @@ struct resolver {
 
 /* ---- questions ---- */
 
-static void question_finish(struct question *question)
+static void question_finish(struct resolver *resolver, struct question *question)
 {
 	LIST_REMOVE(question, link);
+	keel_assert(LIST_FIRST(&resolver->questions) != question);
 	question->deliver(question);
 	for (size_t i = 0; i < PARTS_MAX; i++)
 		keel_buffer_free(&question->parts[i].texts);
@@ -82,7 +85,7 @@ static void part_answered(void *arg, struct dns_answer *answer)
 	part->is_signed = answer->status == DNS_SECURE;
 	part->result = part_read(part, answer);
 	if (!question_is_open(part->question))
-		question_finish(part->question);
+		question_finish(part->question->resolver, part->question);
 }
 
 static void question_start(struct resolver *resolver, struct question *model, const char *name, bool validate)
@@ -96,13 +99,14 @@ static void question_start(struct resolver *resolver, struct question *model, co
 		return;
 	}
 	*question = *model;
+	question->resolver = resolver;
 	LIST_INSERT_HEAD(&resolver->questions, question, link);
 	for (struct part *part = question->parts; part < question->parts + PARTS_MAX && part->type; part++) {
 		part->question = question;
 		part->lookup = dns_lookup_start(resolver->lookups, name, part->type, validate, part_answered, part);
 	}
 	if (!question_is_open(question))
-		question_finish(question);
+		question_finish(resolver, question);
 }
 
 /* Iterates over the texts of a part that has succeeded. text is NULL at first, and at the end. */
@@ -276,12 +280,13 @@ void resolver_cancel(struct resolver *resolver)
 {
 	struct question *question;
 
+	/* A callback may ask again. */
 	while ((question = LIST_FIRST(&resolver->questions))) {
 		for (size_t i = 0; i < PARTS_MAX; i++) {
 			dns_lookup_cancel(&question->parts[i].lookup);
 			question->parts[i].result = -ECANCELED;
 		}
-		question_finish(question);
+		question_finish(resolver, question);
 	}
 }
 

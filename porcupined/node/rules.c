@@ -205,6 +205,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->connections_per_address = s->connections_per_address;
 	r->reserved_connections = s->reserved_connections;
 	r->login_timeout = s->login_timeout;
+	r->allow_resent = s->allow_resent;
 	r->login_wait = s->login_wait;
 	r->connection_wait = s->connection_wait;
 	r->imap_keepalive = s->imap_keepalive;

@@ -51,6 +51,7 @@ struct rules {
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t connection_wait, login_wait, imap_keepalive;
+	bool allow_resent;
 	uint64_t quota, memory_per_user;
 	uint64_t quota_warn_percent;
 	uint64_t retention_trash, retention_junk; /* seconds; 0 = off */

@@ -58,6 +58,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Listen addresses for authenticated submission with implicit TLS." },
 	{ "submission.require_own_from", KEEL_SETTING_BOOL, AT(require_own_from), "false", .flags = ALIKE,
 	  .help = "Refuse a login's message unless its From address is the account's, an alias of it, or granted by porcupinectl user grant. A message without From gets the account's address." },
+	{ "submission.allow_resent", KEEL_SETTING_BOOL, AT(allow_resent), "false", .flags = ALIKE,
+	  .help = "With submission.require_own_from, accept a message from another site's author if its first Resent-From is the login's address; it gets no signature." },
 	{ "submission.members_send_as_group", KEEL_SETTING_BOOL, AT(members_send_as_group), "true", .flags = ALIKE,
 	  .help = "Let the members of a group use its address as their sender; false = only with porcupinectl user grant." },
 	{ "submission.plaintext_on_loopback", KEEL_SETTING_BOOL, AT(submission_plaintext), "false",

@@ -69,6 +69,7 @@ struct node_settings {
 	uint64_t outside_recipients_per_hour, outside_recipients_per_day;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t connection_wait, login_wait, imap_keepalive;
+	bool allow_resent;
 	char **trusted_networks, **proxy_networks, **nat64_prefixes;
 
 	char **queue_dns;

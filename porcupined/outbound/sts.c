@@ -16,7 +16,7 @@
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
-#define WAIT_MS 10000        /* from the start of a discovery: then mail goes on, and the download too */
+#define WAIT_MS 10000        /* from the start of a download: then mail goes on, and the download too */
 #define SLOW_MS 500          /* from the start of a discovery: then mail waits without a connection */
 #define RECORD_MS 60000      /* between two look-ups of the TXT record */
 #define FAILURE_MS 300000    /* before a failed download is repeated (RFC 8461 3.3) */
@@ -33,8 +33,9 @@ struct sts_domain {
 	struct sts_policy policy;
 	uint64_t expires, refresh_due; /* of the policy */
 	uint64_t discovery_due;
-	uint64_t started;                           /* of the last discovery */
-	bool delays;                                /* mail waits for that discovery, up to WAIT_MS */
+	uint64_t started;       /* of the last discovery */
+	uint64_t fetch_started; /* of its download; 0 during the look-ups, which have deadlines of their own */
+	bool delays;            /* mail waits for that discovery, up to WAIT_MS */
 	char id[STS_ID_SIZE], next_id[STS_ID_SIZE]; /* of the policy; of the download in flight */
 	bool busy;                                  /* a discovery is in flight */
 	uint64_t failing_until; /* a download has failed, or a look-up has timed out, and mail does not wait again */
@@ -237,6 +238,7 @@ static void addresses_answered(void *arg, int result, const struct resolver_addr
 		policy_fetched(domain, NULL, "no address found for the policy host");
 		return;
 	}
+	domain->fetch_started = sts_now();
 	if (!sts->fetcher)
 		sts->fetcher = sts_fetcher_new(sts->base);
 	snprintf(host, sizeof(host), "mta-sts.%s", domain->name);
@@ -277,16 +279,17 @@ static void discovery_start(struct sts_domain *domain)
 
 	domain->busy = true;
 	domain->started = sts_now();
+	domain->fetch_started = 0;
 	/* A dead policy host delays mail once in FAILING_MS. A cached policy is refreshed in the background. */
 	domain->delays = domain->started >= domain->failing_until && !domain_policy(domain);
 	snprintf(name, sizeof(name), "_mta-sts.%s", domain->name);
 	resolver_texts(domain->sts->resolver, name, record_answered, domain);
 }
 
-/* Returns the milliseconds for which mail still waits. */
+/* Returns the milliseconds for which mail waits at least. */
 static uint64_t domain_wait(const struct sts_domain *domain)
 {
-	const uint64_t elapsed = sts_now() - domain->started;
+	const uint64_t elapsed = domain->fetch_started ? sts_now() - domain->fetch_started : 0;
 
 	return domain->busy && domain->delays && elapsed < WAIT_MS ? WAIT_MS - elapsed : 0;
 }
@@ -301,11 +304,21 @@ static void waiter_answer(struct sts_waiter *waiter, struct sts_domain *domain)
 	waiter->done(waiter, domain_policy(domain));
 }
 
+static void waiter_sleep(struct sts_waiter *waiter, uint64_t ms)
+{
+	event_add(waiter->event, &(struct timeval){ (time_t)(ms / 1000), (suseconds_t)(ms % 1000 * 1000) });
+}
+
 static void waiter_wake(evutil_socket_t fd, short what, void *arg)
 {
 	struct sts_waiter *waiter = arg;
 	struct sts_domain *domain = waiter->domain;
+	const uint64_t wait = domain_wait(domain);
 
+	if (wait) {
+		waiter_sleep(waiter, wait);
+		return;
+	}
 	sts_waiter_cancel(waiter);
 	waiter_answer(waiter, domain);
 }
@@ -331,7 +344,7 @@ void sts_find(struct sts *sts, const char *name, struct sts_waiter *waiter)
 	}
 	waiter->domain = domain;
 	LIST_INSERT_HEAD(&domain->waiters, waiter, link);
-	event_add(waiter->event, &(struct timeval){ (time_t)(wait / 1000), (suseconds_t)(wait % 1000 * 1000) });
+	waiter_sleep(waiter, wait);
 }
 
 bool sts_is_slow(const struct sts *sts, const char *name)

@@ -27,6 +27,7 @@
 #define PAUSE_MIN_MS 10
 #define PAUSE_MAX_MS 200
 #define PAUSED_MAX_MS 60000
+#define STALE_MS 1000 /* of waiting, after which the account is read again */
 
 static void login_trace(const struct login *l, const char *kind, const char *reason)
 {
@@ -114,6 +115,33 @@ void login_admit(struct login *l)
 		l->done(l->connection, user_attach(l->connection, &l->account, l->is_app ? l->digest : NULL, NULL));
 }
 
+static void account_compare(struct mail_call *call)
+{
+	struct login *l = KEEL_CONTAINER_OF(call, struct login, find.call);
+
+	if (call->error || l->account.lsn != l->checked_lsn ||
+	    memcmp(&l->account.id, &l->checked_id, sizeof(l->checked_id)) != 0)
+		l->done(l->connection, -EAGAIN);
+	else
+		login_admit(l);
+}
+
+/* The password may have changed during the wait, or the account may have been suspended. */
+static void account_reread(struct login *l)
+{
+	const struct loop *loop = l->connection->loop;
+
+	l->checked_id = l->account.id;
+	l->checked_lsn = l->account.lsn;
+	memcpy(l->name, l->account.address, sizeof(l->name));
+	l->find = (struct mail_account){ .call = { .box = loop->box, .done = account_compare },
+					 .address = l->name,
+					 .account = &l->account,
+					 .current = true };
+	if (mail_account(loop->node->mail, &l->find) != MAIL_PENDING)
+		account_compare(&l->find.call);
+}
+
 static void login_answer(struct login *l)
 {
 	const enum guess_verdict verdict = guess_release(&l->guess, loop_monotonic_ms());
@@ -131,7 +159,10 @@ static void login_answer(struct login *l)
 		return;
 	}
 	guess_remember(&l->guess, loop_monotonic_ms());
-	login_admit(l);
+	if (l->paused_ms > STALE_MS)
+		account_reread(l);
+	else
+		login_admit(l);
 }
 
 static void answer_resume(evutil_socket_t fd, short what, void *arg)

@@ -31,6 +31,8 @@ struct login {
 	bool repeated;  /* it has been wrong before */
 	bool checked;   /* the password was looked at */
 	unsigned paused_ms;
+	struct store_id checked_id; /* these two: the account whose password has been checked */
+	uint64_t checked_lsn;
 	struct event *timer; /* while it waits for other logins */
 	struct loop_wait wait;
 	struct guess guess;

@@ -79,14 +79,24 @@ static int body_replace_start(struct signer *signer, size_t replaced, const stru
 	return 0;
 }
 
-/* Returns 1 if the login sends another's message on under an address of its own, 0 if not, or -errno. */
+/*
+ * Returns 1 if the login sends an outsider's message on under an address of its own, 0 if not, or -errno. Readers show
+ * only From, so that must not be one of the site's addresses.
+ */
 static int resender_verify(const struct signer *signer, const struct keel_buffer *header)
 {
-	struct dkim_author resender;
+	const struct rules *rules = signer->in->c->rules;
+	struct dkim_author author, resender;
+	struct mail_resolve found = { .local = false };
 
-	if (!dkim_resender_find(header->data, header->len, &resender))
+	if (!rules->allow_resent || !dkim_resender_find(header->data, header->len, &resender))
 		return 0;
-	return author_verify(signer->node->mail, signer->in->c->rules, &signer->login, resender.local, resender.domain);
+	if (dkim_author_find(header->data, header->len, &author) || address_domain(author.domain, found.address))
+		return 0;
+	mail_resolve(signer->node->mail, &found);
+	if (found.call.error || found.local)
+		return found.call.error;
+	return author_verify(signer->node->mail, rules, &signer->login, resender.local, resender.domain);
 }
 
 /* The message has no verified author. */

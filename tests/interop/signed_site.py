@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A signed root zone on nsd, its domains' mail servers, a policy host and a resolver, in namespaces with only loopback."""
+"""A signed root zone on nsd, its domains' mail servers, a policy host and a resolver, on loopback in namespaces."""
 import contextlib
 import hashlib
 import http.server
@@ -30,7 +30,8 @@ if "--inside" not in sys.argv:
 	if os.getuid():
 		print("needs root")
 		sys.exit(77)
-	os.execvp("unshare", ["unshare", "--net", "--mount", "--propagation", "private", sys.argv[0], "--inside", *sys.argv[1:]])
+	os.execvp("unshare", ["unshare", "--net", "--mount", "--propagation", "private", sys.argv[0], "--inside",
+			      *sys.argv[1:]])
 
 NAME_SERVER, STRIPPING_SERVER, POLICY_HOST, DEAD_HOST = "127.0.0.63", "127.0.0.64", "127.0.0.80", "127.0.0.81"
 RESOLVER = "127.0.0.55"
@@ -113,7 +114,7 @@ class PolicyHandler(http.server.BaseHTTPRequestHandler):
 
 class ResolverHandler(socketserver.BaseRequestHandler):
 	"""Forwards to nsd, and forges some answers."""
-	faults = {}  # {pattern of a question: "fail", "drop", or the seconds by which every answer is late}
+	faults = {}  # {pattern of a question: "fail", "drop", "deny", or the seconds by which every answer is late}
 	unmuted = threading.Event()
 
 	def handle(self):
@@ -131,7 +132,7 @@ class ResolverHandler(socketserver.BaseRequestHandler):
 		answer = dns.message.make_response(query, recursion_available=True)
 		if fault == "fail" or mute or question == "mx.failing-host.example. IN A":
 			answer.set_rcode(dns.rcode.SERVFAIL)
-		elif denied:
+		elif denied or fault == "deny":
 			answer.set_rcode(dns.rcode.NXDOMAIN)
 		elif question == "forged.example. IN MX":
 			answer.answer.append(dns.rrset.from_text("forged.example.", 300, "IN", "MX", "10 mx.plain.example."))
