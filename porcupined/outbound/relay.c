@@ -123,6 +123,9 @@ static void give_up_domain(struct relay *r)
 		outcome->fate = SMTP_FATE_LATER;
 		strcpy(outcome->status, "4.3.5");
 	}
+	/* The operator may correct DNS and retry at once. */
+	if (!r->hosts.any)
+		dns_lookups_forget(resolver_lookups(r->o->resolver));
 	if (r->to->relays - r->to->detours <= 1)
 		reach_note_failure(r->to, &r->trouble);
 	dispatch_fail(r->o, r->to, &r->trouble);

@@ -59,7 +59,8 @@ def steps_run(host, stack, before, after):
 	names.publish(dns.records_parse("\n".join(host.printed)))
 	host.run(f"password={printed(host, 'Password:')} console={printed(host, 'Console:')}")
 	host.run("export SWAKS_OPT_auth_password=$password")
-	host.blocks_follow(after.replace("letsencrypt", pebble.url))
+	# The one warning is about this resolver, which has no DNSSEC.
+	host.blocks_follow(after.replace("letsencrypt", pebble.url).replace("warnings: 0", "warnings: 1"))
 
 	wait_for("the message", lambda: remote.messages)
 	assert dkim.verify(remote.messages[0][2], dnsfunc=lambda name, **_: "".join(ZONE[name.decode()[:-1]][0][1:]).encode())
@@ -73,4 +74,5 @@ def steps_run(host, stack, before, after):
 	assert host.has_printed(f"{HOST}. IN A 192.0.2.7\nerror...does not authorize 192.0.2.7...")
 	host.run("ip address add 10.0.0.2 dev eth0; ip route replace default via 192.0.2.25 src 10.0.0.2")
 	host.run("porcupinectl domain check example.org")
-	assert host.has_printed("...warnings: 0...")
+	assert host.has_printed("warning...the resolver removes DNSSEC signatures...")
+	assert host.has_printed("...warnings: 1...")
