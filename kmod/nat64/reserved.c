@@ -21,9 +21,11 @@ static int reserve_in_bucket(struct nat64_table *table, u32 bucket, const struct
 	return error;
 }
 
-static void unlist(struct nat64_table *table, enum nat64_l4 l4, u32 address, u16 port)
+/* Returns an id below those of the blocks that are created without the reservation. */
+static u64 unlist(struct nat64_table *table, enum nat64_l4 l4, u32 address, u16 port)
 {
 	struct nat64_reserved **at, *reserved;
+	u64 limit;
 
 	spin_lock_bh(&table->pool_lock);
 	for (at = &table->reserved; *at; at = &(*at)->next)
@@ -32,8 +34,10 @@ static void unlist(struct nat64_table *table, enum nat64_l4 l4, u32 address, u16
 	reserved = *at;
 	if (reserved)
 		*at = reserved->next;
+	limit = nat64_table_new_block_id(table);
 	spin_unlock_bh(&table->pool_lock);
 	kfree(reserved);
+	return limit;
 }
 
 /* -EEXIST: it is listed already. Else *limit is what blocks made from now on have a higher id than. */
@@ -82,10 +86,10 @@ int nat64_subscriber_reserve(struct nat64_table *table, enum nat64_l4 l4, __be32
 void nat64_subscriber_unreserve(struct nat64_table *table, const struct nat64_policy *policy, enum nat64_l4 l4,
 				__be32 address, __be16 port, u32 now)
 {
+	const u64 limit = unlist(table, l4, be32_to_cpu(address), be16_to_cpu(port));
 	struct nat64_subscriber *subscriber;
 	u32 bucket;
 
-	unlist(table, l4, be32_to_cpu(address), be16_to_cpu(port));
 	for (bucket = 0; bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++) {
 		spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 
@@ -94,7 +98,8 @@ void nat64_subscriber_unreserve(struct nat64_table *table, const struct nat64_po
 			struct nat64_block *block =
 				nat64_subscriber_block(subscriber, be32_to_cpu(address), be16_to_cpu(port));
 
-			if (block)
+			/* A block that is created during this walk does not have the port reserved. */
+			if (block && block->id < limit)
 				nat64_ports_release(&block->ports, l4, be16_to_cpu(port) - block->first, now,
 						    policy->lifetimes.hold_down);
 		}
