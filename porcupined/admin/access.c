@@ -205,11 +205,24 @@ static int privilege_check(const struct admin_verb *verb, json_t *request, struc
 	return 0;
 }
 
+static bool request_names_own_domain(const struct principal *principal, json_t *request)
+{
+	const char *text = json_string_value(json_object_get(request, "domain")), *at = strrchr(principal->name, '@');
+	char domain[256];
+
+	return text && at && !address_domain(text, domain) && !strcmp(domain, at + 1);
+}
+
 static int self_check(const struct admin_verb *verb, const struct principal *principal, json_t *request,
 		      struct keel_buffer *error)
 {
 	char subject[STORE_ADDRESS_MAX];
 
+	if (request_names_own_domain(principal, request) && verb->access & ACCESS_LOCKS)
+		return admin_say(error, -EACCES,
+				 "%s would lock itself out with its domain: use the login of an administrator in "
+				 "another domain",
+				 principal->name);
 	if (!access_subject(verb, request, subject) || strcmp(subject, principal->name) != 0)
 		return 0;
 	/* A stolen session must not become a stolen account. */

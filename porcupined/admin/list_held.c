@@ -5,6 +5,7 @@
 
 #include "porcupined/admin/list.h"
 #include "porcupined/message/charset.h"
+#include "porcupined/message/readable.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define TEXT_MAX (64u << 10) /* bytes of a message that are shown */
@@ -43,6 +44,15 @@ static json_t *text_describe(struct message_text text)
 	return json_string(keel_buffer_text(&utf8));
 }
 
+static json_t *content_describe(struct message_text message)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer content = { 0 };
+
+	if (message_readable_append(&content, message) || !keel_buffer_text(&content))
+		return NULL;
+	return text_describe((struct message_text){ content.data, content.len });
+}
+
 static int held_describe(const struct list_state *state, struct list_held *held, bool whole, json_t *rows)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -57,8 +67,10 @@ static int held_describe(const struct list_state *state, struct list_held *held,
 	row = json_pack("{s:s, s:I, s:I, s:s, s:o, s:o}", "id", held->id, "date", (json_int_t)held->message.date,
 			"size", (json_int_t)held->message.size, "reason", list_reasons[held->reason].key, "from",
 			line_describe(message.from), "subject", line_describe(message.subject));
-	if (whole)
+	if (whole) {
 		json_object_set_new(row, "text", text_describe(message.text));
+		json_object_set_new(row, "content", content_describe(message.text));
+	}
 	return json_array_append_new(rows, row) ? -ENOMEM : 0;
 }
 

@@ -32,6 +32,13 @@ void person_warn_named(const struct admin *admin, const char *address, json_t *r
 
 /* Adds the members that user.show has with "details". */
 int person_describe(const struct admin *admin, const struct store_account *account, json_t *result);
+/* Adds only the member "route": where the account's new mail goes. */
+int person_route_describe(const struct admin *admin, const struct store_account *account, json_t *result);
+
+/* ---- reference_script.c ---- */
+
+/* Appends the addresses of the redirects in a script's source to an array, each once. */
+void person_redirects_list(const char *source, json_t *addresses);
 
 /* ---- person_address.c ---- */
 

@@ -182,7 +182,7 @@ static int request_run(const struct admin *admin, json_t *request, const struct 
 /* Whether it selects all mail of one domain, or all mail. */
 static bool selection_is_whole(const struct queue_selection *selection)
 {
-	return !selection->entry && !*selection->account && !selection->sender;
+	return !selection->entry && !*selection->account && !selection->sender && !selection->address;
 }
 
 /* Returns a note for the operator. The queued entries are held even if the setting cannot be stored. */

@@ -34,25 +34,34 @@ static int domain_parse(json_t *request, char out[256], struct keel_buffer *erro
 	return 0;
 }
 
+static int pattern_read(json_t *request, const char *name, const char **out, struct keel_buffer *error)
+{
+	const int ret = member_read(request, name, out, error);
+
+	if (ret || !*out || !strcmp(*out, "<>") || strchr(*out, '@'))
+		return ret;
+	return admin_say(error, -EINVAL, "the %s %s is not an address, @DOMAIN or <>", name, *out);
+}
+
 static int origin_parse(json_t *request, struct queue_selection *out, struct keel_buffer *error)
 {
 	const char *account = NULL;
 	int ret = member_read(request, "account", &account, error);
 
 	if (!ret)
-		ret = member_read(request, "sender", &out->sender, error);
+		ret = pattern_read(request, "sender", &out->sender, error);
+	if (!ret)
+		ret = pattern_read(request, "address", &out->address, error);
 	if (ret)
 		return ret;
 	if (account && address_parse(account, false, out->account))
 		return admin_say(error, -EINVAL, "the account %s is not an address (name@domain)", account);
-	if (out->sender && strcmp(out->sender, "<>") != 0 && !strchr(out->sender, '@'))
-		return admin_say(error, -EINVAL, "the sender %s is not an address, @DOMAIN or <>", out->sender);
 	return 0;
 }
 
 static bool selection_needs_envelope(const struct queue_selection *selection)
 {
-	return *selection->domain || *selection->account || selection->sender;
+	return *selection->domain || *selection->account || selection->sender || selection->address;
 }
 
 int queue_selection_parse(json_t *request, bool harmless, struct queue_selection *out, struct keel_buffer *error)
@@ -99,17 +108,26 @@ static bool address_has_domain(const char *address, const char *domain)
 	return at && !strcasecmp(at + 1, domain);
 }
 
-static bool sender_matches(const char *wanted, const char *sender)
+static bool pattern_matches(const char *wanted, const char *address)
 {
-	const size_t len = strlen(sender);
+	const size_t len = strlen(address);
 
 	if (!wanted)
 		return true;
 	if (*wanted == '@')
-		return address_has_domain(sender, wanted + 1);
+		return address_has_domain(address, wanted + 1);
 	if (*wanted == '<')
-		return !strncasecmp(wanted + 1, sender, len) && !strcmp(wanted + 1 + len, ">");
-	return !strcasecmp(wanted, sender);
+		return !strncasecmp(wanted + 1, address, len) && !strcmp(wanted + 1 + len, ">");
+	return !strcasecmp(wanted, address);
+}
+
+static bool envelope_matches(const struct queue_selection *selection, const char *sender, const char *recipient)
+{
+	if (*selection->domain && !address_has_domain(recipient, selection->domain))
+		return false;
+	if (!pattern_matches(selection->sender, sender))
+		return false;
+	return pattern_matches(selection->address, sender) || pattern_matches(selection->address, recipient);
 }
 
 static int former_collect(const struct store_property *property, void *addresses)
@@ -175,10 +193,8 @@ static int entry_match(const struct admin *admin, const struct queue_selection *
 	queue_entry_split(recipient, &entry);
 	if (*selection->account && !account_matches(selection->account, &entries->former, entry.account))
 		*match = MATCH_OTHER_ACCOUNT;
-	else if (*selection->domain && !address_has_domain(recipient, selection->domain))
-		*match = MATCH_NO;
 	else
-		*match = sender_matches(selection->sender, read.return_path) ? MATCH_YES : MATCH_NO;
+		*match = envelope_matches(selection, read.return_path, recipient) ? MATCH_YES : MATCH_NO;
 	mail_read_close(&read);
 	return 0;
 }
@@ -188,7 +204,7 @@ static int entry_match(const struct admin *admin, const struct queue_selection *
 int queue_entries_filter(const struct admin *admin, const struct queue_selection *selection,
 			 struct queue_entries *entries, size_t first, size_t limit)
 {
-	const bool by_account = *selection->account && !*selection->domain && !selection->sender;
+	const bool by_account = *selection->account && !*selection->domain && !selection->sender && !selection->address;
 	enum match match = selection_needs_envelope(selection) ? MATCH_GONE : MATCH_YES;
 	struct store_id body = { 0 };
 	size_t kept = first;

@@ -11,6 +11,7 @@ struct queue_selection {
 	char domain[256];                /* of the recipient */
 	char account[STORE_ADDRESS_MAX]; /* canonical; it need not exist */
 	const char *sender;              /* "ADDRESS", "<ADDRESS>", "@DOMAIN" or "<>"; borrowed, or NULL */
+	const char *address;             /* the same, of the sender or the recipient */
 };
 
 /* A zeroed one is empty. */

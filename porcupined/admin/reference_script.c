@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <strings.h>
 
+#include "porcupined/admin/person.h"
 #include "porcupined/admin/reference_state.h"
 #include "porcupined/mail/script/script.h"
 #include "porcupined/mail/script/token.h"
@@ -32,6 +33,43 @@ static struct redirect redirect_parse(const char *at)
 	return redirect;
 }
 
+static bool redirect_begins(const char *at, const char *end)
+{
+	return (size_t)(end - at) == strlen(COMMAND) && !strncasecmp(at, COMMAND, strlen(COMMAND));
+}
+
+/* Returns the address, which lies in bare, or NULL. */
+static const char *redirect_address(const struct redirect *redirect, struct keel_buffer *bare)
+{
+	char text[2 * STORE_ADDRESS_MAX] = "";
+
+	if (redirect->string && *redirect->end)
+		snprintf(text, sizeof(text), "%.*s", (int)(redirect->string_end - redirect->string - 2),
+			 redirect->string + 1);
+	return sieve_recipient_parse(text, bare);
+}
+
+void person_redirects_list(const char *source, json_t *addresses)
+{
+	json_auto_t *seen = json_object();
+
+	for (const char *at = source, *end; *at; at = end) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer bare = { 0 };
+		struct redirect redirect;
+		const char *address;
+
+		end = script_token_end(at);
+		if (!redirect_begins(at, end))
+			continue;
+		redirect = redirect_parse(at);
+		address = redirect_address(&redirect, &bare);
+		if (!address || json_object_get(seen, address))
+			continue;
+		json_object_set_new(seen, address, json_true());
+		json_array_append_new(addresses, json_string(address));
+	}
+}
+
 /* Appends what becomes of the command at the start of a text, and sets *end. */
 static int redirect_rewrite(struct references *references, const struct store_account *holder, const char *at,
 			    const char **end, struct keel_buffer *out)
@@ -39,15 +77,10 @@ static int redirect_rewrite(struct references *references, const struct store_ac
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer bare = { 0 };
 	const struct redirect redirect = redirect_parse(at);
 	struct reference reference = { REFERENCE_IGNORED };
-	char text[2 * STORE_ADDRESS_MAX] = "";
-	const char *address;
+	const char *address = redirect_address(&redirect, &bare);
 	int ret = 0;
 
 	*end = redirect.end;
-	if (redirect.string && *redirect.end)
-		snprintf(text, sizeof(text), "%.*s", (int)(redirect.string_end - redirect.string - 2),
-			 redirect.string + 1);
-	address = sieve_recipient_parse(text, &bare);
 	if (address)
 		ret = reference_decide(references, address, &reference);
 	if (!ret && reference.fate != REFERENCE_IGNORED)
@@ -71,7 +104,7 @@ static int source_rewrite(struct references *references, const struct store_acco
 
 	for (const char *at = source, *end; !ret && *at; at = end) {
 		end = script_token_end(at);
-		if ((size_t)(end - at) == strlen(COMMAND) && !strncasecmp(at, COMMAND, strlen(COMMAND)))
+		if (redirect_begins(at, end))
 			ret = redirect_rewrite(references, holder, at, &end, out);
 		else
 			ret = keel_buffer_append(out, at, (size_t)(end - at));

@@ -128,15 +128,29 @@ static int targets_add(const struct details *details, json_t *route, bool *is_fi
 			json_array_append_new(redirected, json_string(address));
 		}
 	}
-	json_object_update_new(route, json_pack("{s:b, s:o, s:[], s:n}", "kept", is_kept, "redirected", redirected,
-						"forwarded", "script"));
+	json_object_update_new(route, json_pack("{s:b, s:o, s:[], s:n, s:[]}", "kept", is_kept, "redirected",
+						redirected, "forwarded", "script", "script_redirects"));
 	return found.call.error;
+}
+
+static int script_add(const struct details *details, json_t *route)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer active = { 0 };
+	const int ret = admin_property_read(details->admin->mail, details->account, SCRIPT_KEY_ACTIVE, &active,
+					    &(uint64_t){ 0 });
+	const char *name = keel_buffer_text(&active);
+
+	if (ret || !name || !*name)
+		return ret;
+	json_object_set_new(route, "script", json_string(name));
+	if (strlen(name) < active.len)
+		person_redirects_list(name + strlen(name) + 1, json_object_get(route, "script_redirects"));
+	return 0;
 }
 
 static int route_add(const struct details *details)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer stored = { 0 };
-	struct script_list scripts = { .n = 0 };
 	struct mail *mail = details->admin->mail;
 	json_auto_t *route = json_object();
 	struct sieve_forward forward;
@@ -151,12 +165,12 @@ static int route_add(const struct details *details)
 	for (size_t i = 0; i < forward.n; i++)
 		json_array_append_new(json_object_get(route, "forwarded"), json_string(forward.targets[i]));
 	json_object_set_new(route, "kept", json_boolean(forward.keep));
-	if (!ret)
-		ret = script_list(mail, details->account, &scripts);
-	for (size_t i = 0; i < scripts.n; i++)
-		if (scripts.rows[i].active)
-			json_object_set_new(route, "script", json_string(scripts.rows[i].name));
-	return ret;
+	return ret ? ret : script_add(details, route);
+}
+
+int person_route_describe(const struct admin *admin, const struct store_account *account, json_t *result)
+{
+	return route_add(&(struct details){ admin, account, result });
 }
 
 int person_describe(const struct admin *admin, const struct store_account *account, json_t *result)

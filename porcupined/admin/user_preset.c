@@ -12,6 +12,7 @@
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/script/script.h"
+#include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 
@@ -314,13 +315,27 @@ int preset_forward_build(const struct admin *admin, const struct store_account *
 	return ret ? ret : preset_forward_format(value, &forward);
 }
 
+/* A stored target is not quoted, and "a,b@example.org" would be no address if it were submitted again. */
+static json_t *target_describe(const char *target)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const char *at = strrchr(target, '@');
+	char local[ADDRESS_MAX];
+
+	if (!at)
+		return json_string(target);
+	snprintf(local, sizeof(local), "%.*s", (int)(at - target), target);
+	message_address_append(&text, local, at + 1);
+	return json_string(keel_buffer_text(&text));
+}
+
 static int forward_report(const struct preset *preset, const struct keel_buffer *value, json_t **result)
 {
 	const struct sieve_forward forward = preset_forward_parse(value);
 	json_t *targets = json_array();
 
 	for (size_t i = 0; i < forward.n; i++)
-		json_array_append_new(targets, json_string(forward.targets[i]));
+		json_array_append_new(targets, target_describe(forward.targets[i]));
 	*result = json_pack("{s:s, s:o, s:b}", "address", preset->account.address, "targets", targets, "keep",
 			    forward.keep);
 	preset_warn(preset, *result);
@@ -330,13 +345,18 @@ static int forward_report(const struct preset *preset, const struct keel_buffer 
 ADMIN_RUN(admin_user_forward_show)
 {
 	KEEL_CLEANUP(preset_exit) struct preset preset = { PRESET_FORWARD };
-	const int ret = preset_read(admin, request, &preset, error);
+	int ret = preset_read(admin, request, &preset, error);
 
 	if (ret)
 		return ret;
 	if (!preset_is_read(&preset))
 		keel_buffer_clear(&preset.stored);
-	return forward_report(&preset, &preset.stored, result);
+	ret = forward_report(&preset, &preset.stored, result);
+	if (ret || !json_is_true(json_object_get(request, "route")))
+		return ret;
+	ret = person_route_describe(admin, &preset.account, *result);
+	return ret ? admin_say(error, ret, "cannot follow the mail of %s: %s", preset.account.address, strerror(-ret))
+		   : 0;
 }
 
 ADMIN_RUN(admin_user_forward_set)

@@ -137,5 +137,7 @@ int person_show(json_t *answer, FILE *out)
 	names_show(json_object_get(route, "forwarded"), "new mail: is forwarded to ", "", out);
 	if (*text_of(route, "script"))
 		fprintf(out, "new mail: is filtered by the script %s\n", text_of(route, "script"));
+	names_show(json_object_get(route, "script_redirects"), "new mail: may be redirected by that script to ", "",
+		   out);
 	return 0;
 }

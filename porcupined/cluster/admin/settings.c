@@ -170,6 +170,15 @@ static int unit_check(const struct keel_setting *row, const char *value, struct 
 	return -EINVAL;
 }
 
+/* The name goes into CNAME and SRV records and into certificates. A settings file that has an address still loads. */
+static int host_check(const char *name, const char *value, struct keel_buffer *error)
+{
+	if (strcmp(name, "autoconfig.host") != 0 || !*value || value[strspn(value, "0123456789.")])
+		return 0;
+	keel_buffer_printf(error, "%s is an IP address; use a host name that leads to it", value);
+	return -EINVAL;
+}
+
 bool settings_name_is_path(const char *name)
 {
 	return !fnmatch("*_file", name, 0);
@@ -198,6 +207,8 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 	err = node_configuration_check(name, value, &canonical, error);
 	if (!err)
 		err = unit_check(node_configuration_row(name, error), value, error);
+	if (!err)
+		err = host_check(name, value, error);
 	if (err)
 		return err;
 	value = keel_buffer_text(&canonical);

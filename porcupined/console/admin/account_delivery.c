@@ -63,18 +63,44 @@ static const struct view_form forwarding_forms[] = {
 	{ 0 },
 };
 
+void page_route_show(struct visit *visit, const json_t *answer)
+{
+	static const struct {
+		const char *when, *text;
+	} steps[] = {
+		{ "redirected", "An alias with this address sends it to {redirected}." },
+		{ "script", "The Sieve script \"{script}\" filters it." },
+		{ "script_redirects", "That script can redirect it to {script_redirects}." },
+		{ "forwarded", "It is forwarded to {forwarded}." },
+		{ "kept", "It is stored in this account." },
+		{ "!kept", "No copy is stored in this account." },
+	};
+	const json_t *route = json_object_get(answer, "route");
+
+	view_append(visit, "<section class=card><h2>New mail</h2><ul>");
+	for (size_t i = 0; i < KEEL_COUNT(steps); i++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+		if (view_holds(route, steps[i].when))
+			view_append(visit, "<li>%s", view_expand(&text, visit, steps[i].text, route));
+	}
+	view_append(visit, "</ul></section>");
+}
+
 static void forwarding_show(struct visit *visit, json_t *request)
 {
-	json_auto_t *answer = view_query(visit, request);
+	json_auto_t *answer = NULL;
 
+	json_object_set_new(request, "route", json_true());
+	answer = view_query(visit, request);
 	if (!answer)
 		return;
+	page_route_show(visit, answer);
 	if (view_holds(answer, "targets"))
 		view_facts(visit, VIEW_COLUMNS({ "Forwards to", "targets" }, { "Keeps a copy", "keep" }), answer);
 	else
-		view_append(visit, "<p class='card empty'>Forwarding is off.</p>");
+		view_append(visit, "<p class='card empty'>The account has no forwarding address of its own.</p>");
 	view_buttons(visit, forwarding_forms, answer, false);
-	view_append(visit, "<p class=hint>The account's own Sieve script can also redirect mail.</p>");
 }
 
 const struct page forwarding_page = { "{address}",  "user.forward.show", "address",

@@ -84,7 +84,9 @@ static void post_show(struct visit *visit, json_t *request)
 	view_row_buttons(visit, "/lists/held", forms, post);
 	if (view_integer(post, "size") > TEXT_SHOWN_BYTES)
 		view_notice(visit, VIEW_WARNING, "Only the first 64 KiB of the message are shown.");
-	view_append(visit, "<pre class=card>%s</pre>", view_text(post, "text"));
+	view_append(visit,
+		    "<pre class=card>%s</pre><details><summary>Source</summary><pre class=card>%s</pre></details>",
+		    view_text(post, "content"), view_text(post, "text"));
 }
 
 const struct page post_page = { "{address}", "list.held.list", "address", list_tabs, NULL, post_show };

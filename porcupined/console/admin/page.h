@@ -75,6 +75,8 @@ const char *page_search(struct visit *visit);
 json_t *page_address_parse(const char *search);
 /* Shows the listing of a command that has "prefix". Takes over request. */
 void page_list_by_prefix(struct visit *visit, const struct view_listing *listing, json_t *request);
+/* Appends a card that follows an account's new mail, from the "route" of an answer. */
+void page_route_show(struct visit *visit, const json_t *answer);
 void page_secret_show(struct visit *visit, const char *secret);
 /* Shows the warning, a template, if the answer meets the condition. */
 void page_warn_if(struct visit *visit, const json_t *answer, const char *condition, const char *warning);

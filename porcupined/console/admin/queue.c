@@ -6,6 +6,7 @@
 #include "tools/lib/keel/number.h"
 
 #define ACCOUNT_PREFIX "account:"
+#define SENDER_PREFIX "from:"
 
 static void search_apply(struct visit *visit, json_t *request)
 {
@@ -13,8 +14,10 @@ static void search_apply(struct visit *visit, json_t *request)
 
 	if (!strncmp(search, ACCOUNT_PREFIX, strlen(ACCOUNT_PREFIX)))
 		json_object_set_new(request, "account", page_address_parse(search + strlen(ACCOUNT_PREFIX)));
+	else if (!strncmp(search, SENDER_PREFIX, strlen(SENDER_PREFIX)))
+		json_object_set_new(request, "sender", page_address_parse(search + strlen(SENDER_PREFIX)));
 	else if (strpbrk(search, "@<"))
-		json_object_set_new(request, "sender", page_address_parse(search));
+		json_object_set_new(request, "address", page_address_parse(search));
 	else if (*search)
 		json_object_set_new(request, "domain", json_string(search));
 }
@@ -152,7 +155,7 @@ static void queue_show(struct visit *visit, json_t *request)
 	};
 	static const struct view_listing listing = {
 		.table = { "entries", columns, "The queue is empty.", entry_derive, forms },
-		.search = "Sender, or recipient's domain",
+		.search = "Address, or recipient's domain",
 		.filename = "queue.csv",
 		.command_pages = true,
 		.gap = "unreadable_queues",

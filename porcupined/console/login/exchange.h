@@ -25,7 +25,7 @@ struct exchange {
 
 	/* The server sends these cookies if they have changed. */
 	char cookie[EXCHANGE_COOKIE_SIZE];      /* a secret, and after a login the address in hexadecimal */
-	char flow_cookie[KEEL_WEB_COOKIE_SIZE]; /* the secret of a login at the provider */
+	char flow_cookie[EXCHANGE_COOKIE_SIZE]; /* the secret of a login at the provider, and its destination */
 };
 
 static inline struct exchange *exchange_of(struct visit *visit)

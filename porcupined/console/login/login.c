@@ -5,6 +5,7 @@
 #include <event2/http.h>
 
 #include "porcupined/admin/pasted.h"
+#include "porcupined/console/login/landing.h"
 #include "porcupined/console/login/second_factor.h"
 #include "porcupined/console/login/session.h"
 #include "porcupined/console/login/stamp.h"
@@ -15,6 +16,7 @@
 #include "tools/lib/keel/log.h"
 
 #define CODE_PATH "/login/code"
+#define LANDING_INPUT "<input type=hidden name=next value='%s'>"
 #define NO_ROLE "This account has no role in the console. An administrator assigns one on the page Roles."
 
 static void form_begin(struct visit *visit, int status, const char *title, const char *error)
@@ -28,22 +30,25 @@ static void form_begin(struct visit *visit, int status, const char *title, const
 
 void login_show(struct exchange *exchange, int status, const char *error)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
 	struct visit *visit = &exchange->visit;
 
 	form_begin(visit, status, "Log in", error);
 	if (*visit_field(visit, "ended"))
 		view_notice(visit, VIEW_WARNING, "Your session has ended, so the form had no effect. Log in again.");
 	view_append(visit,
-		    "<form class=card method=post action=/login>%f<div class=field><label for=user>Address</label>"
+		    "<form class=card method=post action=/login>%f" LANDING_INPUT
+		    "<div class=field><label for=user>Address</label>"
 		    "<input id=user type=text name=user value='%s' inputmode=email autocomplete=username "
 		    "autocapitalize=none spellcheck=false autofocus%s></div>"
 		    "<div class=field><label for=password>Password</label>"
 		    "<input id=password type=password name=password autocomplete=current-password required></div>"
 		    "<div class=actions><button class=primary>Log in</button>",
-		    visit_field(visit, "user"), visit->is_portal ? " required" : "");
+		    landing_get(visit), visit_field(visit, "user"), visit->is_portal ? " required" : "");
 	/* A link, since the policy form-action would also forbid a form's redirection to the provider. */
 	if (exchange->provider)
-		view_append(visit, "<a class=button href=" LOGIN_OPENID_PATH ">Use single sign-on</a>");
+		view_append(visit, "<a class=button href='%s'>Use single sign-on</a>",
+			    landing_url(&url, visit, LOGIN_OPENID_PATH));
 	view_append(visit, "</div></form>");
 	if (!visit->is_portal)
 		view_append(visit, "<p class=hint>For the overview alone, leave the address empty and enter the "
@@ -92,9 +97,12 @@ static void login_enter(struct exchange *exchange, enum session_state state)
 		login_defer(exchange, ret);
 		return;
 	}
-	if (state == SESSION_ACTIVE)
-		web_login_note(&exchange->client, &exchange->account, exchange->visit.by_token);
-	exchange_redirect(exchange, state == SESSION_ACTIVE ? "/" : CODE_PATH);
+	if (state != SESSION_ACTIVE) {
+		landing_url(&exchange->visit.location, &exchange->visit, CODE_PATH);
+		return;
+	}
+	web_login_note(&exchange->client, &exchange->account, exchange->visit.by_token);
+	exchange_redirect(exchange, landing_get(&exchange->visit));
 }
 
 void login_continue(struct exchange *exchange)
@@ -194,12 +202,15 @@ static bool session_require(struct exchange *exchange, enum session_state wanted
 	}
 	if (state == wanted)
 		return true;
+	if (wanted == SESSION_ACTIVE && !exchange->visit.post)
+		landing_take(&exchange->visit);
 	if (state == SESSION_UNKNOWN)
 		outage_show(exchange);
 	else if (state == SESSION_ACTIVE)
-		exchange_redirect(exchange, "/");
+		exchange_redirect(exchange, landing_get(&exchange->visit));
 	else
-		exchange_redirect(exchange, exchange->visit.post ? "/login?ended=1" : "/login");
+		landing_url(&exchange->visit.location, &exchange->visit,
+			    exchange->visit.post ? "/login?ended=1" : "/login");
 	return false;
 }
 
@@ -218,10 +229,12 @@ static void code_serve(struct visit *visit)
 	}
 	form_begin(visit, visit->status, "Second factor", error);
 	view_append(visit,
-		    "<form class=card method=post action=" CODE_PATH ">%f" SECOND_FACTOR_INPUT " autofocus></div>"
+		    "<form class=card method=post action=" CODE_PATH ">%f" LANDING_INPUT SECOND_FACTOR_INPUT
+		    " autofocus></div>"
 		    "<div class=actions><button class=primary>Log in</button></div></form>"
 		    "<p class=hint>If you have lost the device, ask your administrator to remove the second "
-		    "factor.</p>");
+		    "factor.</p>",
+		    landing_get(visit));
 	view_end(visit);
 }
 

@@ -5,20 +5,26 @@
 #include <openssl/crypto.h>
 
 #include "porcupined/auth/oauth/flow.h"
+#include "porcupined/console/login/landing.h"
 #include "porcupined/console/login/login.h"
 #include "tools/lib/keel/log.h"
+
+#define SECRET_LENGTH (KEEL_WEB_COOKIE_SIZE - 1)
 
 /* Returns false with a reply. */
 static bool flow_prepare(struct exchange *exchange, struct oauth_flow *flow)
 {
+	char secret[KEEL_WEB_COOKIE_SIZE];
+
 	if (!exchange->provider) {
 		login_show(exchange, HTTP_NOTFOUND, "This site has no single sign-on.");
 		return false;
 	}
 	oauth_flow_init(flow, exchange->provider, &exchange->visit.rules->oauth.config);
-	exchange_derive("state", exchange->flow_cookie, flow->state);
-	exchange_derive("nonce", exchange->flow_cookie, flow->nonce);
-	exchange_derive("verifier", exchange->flow_cookie, flow->verifier);
+	snprintf(secret, sizeof(secret), "%.*s", SECRET_LENGTH, exchange->flow_cookie);
+	exchange_derive("state", secret, flow->state);
+	exchange_derive("nonce", secret, flow->nonce);
+	exchange_derive("verifier", secret, flow->verifier);
 	/* The client chooses the host, but the provider accepts only the registered URIs. */
 	snprintf(flow->redirect_uri, sizeof(flow->redirect_uri), "https://%s" LOGIN_RETURN_PATH, exchange->host);
 	return true;
@@ -40,9 +46,12 @@ static void flow_fail(struct exchange *exchange, const struct oauth_check *check
 void openid_begin_serve(struct visit *visit)
 {
 	struct exchange *exchange = exchange_of(visit);
+	const char *destination = landing_get(visit);
 	struct oauth_flow flow;
 
 	keel_web_secret_generate(exchange->flow_cookie);
+	if (SECRET_LENGTH + strlen(destination) < sizeof(exchange->flow_cookie))
+		memcpy(exchange->flow_cookie + SECRET_LENGTH, destination, strlen(destination) + 1);
 	if (!flow_prepare(exchange, &flow))
 		return;
 	flow.reauthenticates = *visit_field(visit, "again");
@@ -55,7 +64,7 @@ static bool flow_is_own(const struct exchange *exchange, const struct oauth_flow
 	const char *state = visit_field(&exchange->visit, "state");
 
 	/* Anyone can compute the state of a browser that has begun no login. */
-	if (strlen(exchange->flow_cookie) != KEEL_WEB_COOKIE_SIZE - 1)
+	if (strlen(exchange->flow_cookie) < SECRET_LENGTH)
 		return false;
 	return strlen(state) == strlen(flow->state) && !CRYPTO_memcmp(state, flow->state, strlen(state));
 }
@@ -97,6 +106,7 @@ void openid_return_serve(struct visit *visit)
 			   "This login has expired or began in another browser. Start again.");
 		return;
 	}
+	json_object_set_new(visit->fields, "next", json_string(exchange->flow_cookie + SECRET_LENGTH));
 	*exchange->flow_cookie = '\0';
 	if (!flow_finish(visit, &flow)) {
 		flow_fail(exchange, &flow.check);

@@ -63,7 +63,7 @@ void portal_app_passwords_serve(struct visit *visit)
 		    "<div class=toolbar>");
 	view_buttons(visit, forms, NULL, false);
 	view_append(visit, "</div>");
-	answer = portal_query(visit, "user.app_password.list");
+	answer = portal_query(visit, "user.app_password.list", NULL);
 	view_table(visit, &table, answer);
 	view_end(visit);
 }

@@ -49,7 +49,7 @@ void portal_clients_serve(struct visit *visit)
 		    "<dl class=card><dt>User name<dd><code>%s</code>"
 		    "<dt>Password<dd>Your own, or an <a href=/app-passwords>app password</a></dl>",
 		    visit->principal.name);
-	answer = portal_query(visit, "user.client.show");
+	answer = portal_query(visit, "user.client.show", NULL);
 	view_table(visit, &servers, answer);
 	if (view_holds(answer, "profile"))
 		view_append(visit, "<section class=card><h2>iPhone, iPad and Mac</h2>"
@@ -65,7 +65,7 @@ void portal_profile_serve(struct visit *visit)
 
 	if (!portal_begin(visit, "Mail apps"))
 		return;
-	answer = portal_query(visit, "user.client.show");
+	answer = portal_query(visit, "user.client.show", NULL);
 	if (!answer) {
 		view_end(visit);
 		return;
@@ -98,7 +98,7 @@ void portal_logins_serve(struct visit *visit)
 			   "<a href=/app-passwords>app passwords</a>.</p>"
 			   "<form class=toolbar method=post action=/logout/others>%f"
 			   "<button>Log out other browsers</button></form>");
-	answer = portal_query(visit, "user.login.list");
+	answer = portal_query(visit, "user.login.list", NULL);
 	view_table(visit, &logins, answer);
 	view_append(visit, "<p class=hint>The list has up to 50 entries from the last 30 days. Repeated logins share "
 			   "one entry, which is updated about once an hour.</p>");

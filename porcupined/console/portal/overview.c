@@ -9,6 +9,7 @@ struct card {
 	const char *title, *verb;
 	void (*describe)(struct visit *visit, const json_t *answer);
 	const char *href, *label;
+	const char *flag; /* of the command, or NULL */
 };
 
 static void storage_describe(struct visit *visit, const json_t *user)
@@ -52,7 +53,7 @@ static const struct card cards[] = {
 	{ "Storage", "user.show", storage_describe, "/recover", "Recover deleted mail" },
 	{ "Mail apps", "user.app_password.list", apps_describe, "/clients", "Set up an app" },
 	{ "Vacation reply", "user.vacation.show", portal_vacation_describe, "/vacation", "Change the reply" },
-	{ "Forwarding", "user.forward.show", portal_forwarding_describe, "/forwarding", "Change forwarding" },
+	{ "Forwarding", "user.forward.show", portal_forwarding_describe, "/forwarding", "Change forwarding", "route" },
 };
 
 void portal_overview_serve(struct visit *visit)
@@ -61,7 +62,7 @@ void portal_overview_serve(struct visit *visit)
 		return;
 	view_append(visit, "<div class=cards>");
 	for (const struct card *card = cards; card < cards + KEEL_COUNT(cards); card++) {
-		json_auto_t *answer = portal_query(visit, card->verb);
+		json_auto_t *answer = portal_query(visit, card->verb, card->flag);
 
 		/* The others would wait for the same shard. */
 		if (!answer)

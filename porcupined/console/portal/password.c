@@ -20,7 +20,7 @@ static void directory_explain(struct visit *visit)
 
 static bool password_load(struct visit *visit)
 {
-	json_auto_t *user = portal_query(visit, "user.show");
+	json_auto_t *user = portal_query(visit, "user.show", NULL);
 
 	if (!user)
 		return false;

@@ -5,8 +5,8 @@
 
 #include "porcupined/console/view/view.h"
 
-/* Runs a command that takes only the visitor's address. The result is as for view_query(). */
-json_t *portal_query(struct visit *visit, const char *verb);
+/* Runs a command with the visitor's address and a flag, which may be NULL. The result is as for view_query(). */
+json_t *portal_query(struct visit *visit, const char *verb, const char *flag);
 /* The hook prepare() of a form: adds that address. */
 const char *portal_request_prepare(struct visit *visit, json_t *request);
 /* Begins a page that has nothing to submit. Returns false after it has refused a POST. */

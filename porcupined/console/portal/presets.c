@@ -24,7 +24,7 @@ void portal_vacation_describe(struct visit *visit, const json_t *vacation)
 
 static bool vacation_load(struct visit *visit)
 {
-	json_auto_t *vacation = portal_query(visit, "user.vacation.show");
+	json_auto_t *vacation = portal_query(visit, "user.vacation.show", NULL);
 
 	if (!vacation)
 		return false;
@@ -58,20 +58,33 @@ void portal_vacation_serve(struct visit *visit)
 
 void portal_forwarding_describe(struct visit *visit, const json_t *forwarding)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 }, redirected = { 0 }, scripted = { 0 };
+	const json_t *route = json_object_get(forwarding, "route");
+	const bool is_diverted = !view_holds(route, "kept") && !view_holds(route, "forwarded");
 
-	if (!view_holds(forwarding, "targets")) {
+	if (view_holds(route, "redirected"))
+		view_append(visit,
+			    "<p><span class='badge warn'>Redirected</span> Your administrator sends your mail to "
+			    "<b>%s</b>.</p>",
+			    view_expand(&redirected, visit, "{redirected}", route));
+	if (is_diverted)
+		view_append(visit, "<p>No new mail reaches your inbox, so your own forwarding has no effect.</p>");
+	else if (view_holds(forwarding, "targets"))
+		view_append(visit, "<p><span class='badge good'>On</span> Your mail goes to <b>%s</b>. %s</p>",
+			    view_expand(&targets, visit, "{targets}", forwarding),
+			    view_holds(forwarding, "keep") ? "A copy stays here." : "No copy stays in your inbox.");
+	else if (!view_holds(route, "redirected") && !view_holds(route, "script_redirects"))
 		view_append(visit, "<p><span class=badge>Off</span> No forwarding address is set.</p>");
-		return;
-	}
-	view_append(visit, "<p><span class='badge good'>On</span> Your mail goes to <b>%s</b>. %s</p>",
-		    view_expand(&targets, visit, "{targets}", forwarding),
-		    view_holds(forwarding, "keep") ? "A copy stays here." : "No copy stays in your inbox.");
+	if (view_holds(route, "script_redirects"))
+		view_append(
+			visit,
+			"<p><span class='badge warn'>Filter</span> Your filter rules can send mail to <b>%s</b>.</p>",
+			view_expand(&scripted, visit, "{script_redirects}", route));
 }
 
 static bool forwarding_load(struct visit *visit)
 {
-	json_auto_t *forwarding = portal_query(visit, "user.forward.show");
+	json_auto_t *forwarding = portal_query(visit, "user.forward.show", "route");
 
 	if (!forwarding)
 		return false;

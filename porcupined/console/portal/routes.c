@@ -27,9 +27,13 @@ const struct view_link portal_menu[] = {
 	{ 0 },
 };
 
-json_t *portal_query(struct visit *visit, const char *verb)
+json_t *portal_query(struct visit *visit, const char *verb, const char *flag)
 {
-	return view_query(visit, json_pack("{s:s, s:s}", "verb", verb, "address", visit->principal.name));
+	json_t *request = json_pack("{s:s, s:s}", "verb", verb, "address", visit->principal.name);
+
+	if (flag)
+		json_object_set_new(request, flag, json_true());
+	return view_query(visit, request);
 }
 
 const char *portal_request_prepare(struct visit *visit, json_t *request)

@@ -2,6 +2,8 @@
 /* Rows and single objects, by a list of columns. */
 #include "porcupined/console/view/value.h"
 
+#define WORD_BYTES_MAX 44
+
 static const char *state_class(const char *state)
 {
 	static const struct {
@@ -45,6 +47,19 @@ static void value_append(struct visit *visit, const struct view_column *column, 
 		view_append(visit, "</a>");
 }
 
+/* Ordinary addresses stay on one line, but a longer word would push the row's buttons out of sight. */
+static bool cell_has_long_word(const struct view_column *column, const json_t *row)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer buffer = { 0 };
+
+	for (const char *at = value_format(&buffer, value_get(row, column->key), " "); *at; at += strspn(at, " ")) {
+		if (strcspn(at, " ") > WORD_BYTES_MAX)
+			return true;
+		at += strcspn(at, " ");
+	}
+	return false;
+}
+
 static void cell_append(struct visit *visit, const struct view_column *column, const json_t *row)
 {
 	if (!column->detail) {
@@ -85,7 +100,7 @@ void view_table(struct visit *visit, const struct view_table *table, const json_
 		view_append(visit, "<p class='card empty'>%s</p>", table->empty);
 		return;
 	}
-	view_append(visit, "<div class=scroll><table class=rows><thead><tr>");
+	view_append(visit, "<div class=scroll tabindex=0><table class=rows><thead><tr>");
 	for (const struct view_column *column = table->columns; column->label; column++)
 		view_append(visit, "<th scope=col%s>%s", column_class(column), column->label);
 	view_append(visit, has_buttons ? "<th scope=col aria-label=Actions><tbody>" : "<tbody>");
@@ -94,7 +109,8 @@ void view_table(struct visit *visit, const struct view_table *table, const json_
 			table->derive(row);
 		view_append(visit, "<tr>");
 		for (const struct view_column *column = table->columns; column->label; column++) {
-			view_append(visit, "<td data-label='%s'%s>", column->label, column_class(column));
+			view_append(visit, "<td data-label='%s'%s>", column->label,
+				    cell_has_long_word(column, row) ? " class=long" : column_class(column));
 			cell_append(visit, column, row);
 		}
 		if (has_buttons) {
