@@ -25,6 +25,17 @@ json_t *acme_problems(struct acme *acme);
 /* Whether the site stores keys, also while ACME is disabled. Any thread; never waits. */
 bool acme_has_keys(struct acme *acme);
 
+/* ABANDONED: the name's certificate is served until it expires, and not renewed. */
+enum acme_use { ACME_USE_NONE, ACME_USE_RENEWED, ACME_USE_ABANDONED };
+
+/* Any thread; never waits. */
+enum acme_use acme_name_use(struct acme *acme, const char *name);
+/*
+ * The authority as CAA records name it: a new object with "identities" and "account", each if known; NULL while ACME is
+ * disabled. Any thread; never waits.
+ */
+json_t *acme_issuer(struct acme *acme);
+
 extern const struct job_type acme_copy_job, acme_order_job;
 extern const struct admin_verb acme_verbs[];
 extern const size_t acme_verbs_n;

@@ -111,6 +111,23 @@ bool acme_has_keys(struct acme *acme)
 	return json_object_get(view.records, ACME_ACCOUNT) != NULL;
 }
 
+enum acme_use acme_name_use(struct acme *acme, const char *name)
+{
+	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(acme);
+	const int64_t not_after = acme_number(json_object_get(view.records, name), "not_after");
+
+	if (name_state(&view, name) <= NAME_VALID)
+		return ACME_USE_RENEWED;
+	return view.account && not_after > view.now ? ACME_USE_ABANDONED : ACME_USE_NONE;
+}
+
+json_t *acme_issuer(struct acme *acme)
+{
+	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(acme);
+
+	return view.account ? json_object() : NULL;
+}
+
 static json_t *name_describe(const struct acme_view *view, const char *name, enum name_state state)
 {
 	const struct acme_history history = acme_view_history(view, name);

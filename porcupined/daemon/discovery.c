@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <time.h>
 
 #include "porcupined/auth/address.h"
@@ -23,14 +24,18 @@ static void hosts_list(const struct node *node, struct site *site)
 	const struct node_settings *settings = node->settings;
 	json_auto_t *nodes = json_array();
 	struct cluster_health health = { 0 };
+	unsigned namesakes = 0;
 	json_t *row;
 	size_t i;
 
 	site->exchangers = json_array();
 	if (node->member)
 		member_health(node->member, &health, nodes);
-	json_array_foreach(nodes, i, row)
+	json_array_foreach(nodes, i, row) {
 		site_host_add(site->exchangers, json_string_value(row));
+		namesakes += !strcasecmp(json_string_value(row), node->rules->hostname);
+	}
+	site->hostname_is_shared = namesakes > 1;
 	if (!json_array_size(nodes)) {
 		site->incomplete = node->member != NULL;
 		site_host_add(site->exchangers, node->rules->hostname);
@@ -135,10 +140,9 @@ static void dkim_records_add(json_t *answer, const struct node *node, const char
 
 		if (dkim_key_is_expired(key, now) || dkim_key_record(key, true, &value))
 			continue;
-		json_array_append_new(json_object_get(answer, "records"),
-				      json_pack("{s:o, s:s, s:s}", "name",
-						json_sprintf("%s._domainkey.%s.", key->selector, domain), "type", "TXT",
-						"value", keel_buffer_text(&value)));
+		site_records_require(json_object_get(answer, "records"), "DKIM",
+				     json_sprintf("%s._domainkey.%s.", key->selector, domain), "TXT",
+				     json_string(keel_buffer_text(&value)));
 	}
 	if (!ring.n)
 		json_array_append_new(notes,

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/domain_check.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <event2/event.h>
-#include <openssl/err.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/acme/acme.h"
 #include "porcupined/daemon/discovery.h"
+#include "porcupined/daemon/domain_facts.h"
 #include "porcupined/daemon/domain_state.h"
-#include "porcupined/net/resolver.h"
-#include "porcupined/node/keyring.h"
-#include "porcupined/node/smarthost.h"
-#include "porcupined/node/tls.h"
-#include "porcupined/zone/zone.h"
-#include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/endpoint.h"
+#include "porcupined/daemon/domain_tls.h"
 #include "porcupined/net/dns_probe.h"
+#include "porcupined/net/resolver.h"
+#include "porcupined/node/tls.h"
+#include "porcupined/outbound/sts_fetch.h"
+#include "tools/lib/keel/cleanup.h"
 
 #define CHECK_SECONDS (DNS_DEADLINE_SECONDS + 1) /* the probe of the resolver ends first */
 #define CHECKS_MAX 32
@@ -24,9 +24,8 @@
 #define OWN_CHECKS_MAX 8    /* of one such account or token */
 #define QUERIES_IN_FLIGHT_MAX 64
 #define QUERIES_MAX 256 /* of one check, and for each node: */
-#define QUERIES_PER_NODE 8
+#define QUERIES_PER_NODE 16
 #define ROUND_US 100000 /* between runs of zone_check() while answers are outstanding */
-#define HANDSHAKE_ROUNDS 16
 
 struct domain_check {
 	struct domain_check **slot;
@@ -41,6 +40,9 @@ struct domain_check {
 	struct event *round, *deadline;
 	struct keel_networks nat64;
 	struct tls *tls;
+	struct acme *acme;
+	struct sts_fetcher *fetcher;
+	const char *policy_key; /* of answers; a check fetches one policy */
 	size_t in_flight, queries_left;
 };
 
@@ -50,108 +52,6 @@ struct query {
 };
 
 static struct domain_check *checks[CHECKS_MAX];
-static SSL_CTX *verifier; /* shared while checks overlap, since the system's authorities are slow to load */
-
-/* ---- facts ---- */
-
-static void source_add(json_t *sources, const struct sockaddr_storage *address, sa_family_t family)
-{
-	char text[KEEL_ENDPOINT_TEXT];
-	uint64_t key;
-
-	if (family != AF_UNSPEC && family != address->ss_family)
-		return;
-	keel_endpoint_peer((const struct sockaddr *)address, text, &key);
-	json_array_append_new(sources, json_string(text));
-}
-
-/* Connecting a UDP socket selects a route, and sends nothing. */
-static void source_find(json_t *sources, const char *destination, sa_family_t family)
-{
-	struct sockaddr_storage source = { 0 };
-	socklen_t len = sizeof(source);
-	struct keel_endpoint endpoint;
-	KEEL_AUTO_CLOSE int fd = -1;
-
-	if (keel_endpoint_parse(destination, &endpoint))
-		return;
-	fd = socket(endpoint.address.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0 || connect(fd, &endpoint.address.any, endpoint.len))
-		return;
-	if (!getsockname(fd, (struct sockaddr *)&source, &len))
-		source_add(sources, &source, family);
-}
-
-static void facts_init(struct zone_facts *facts, const struct node *node, const char *domain)
-{
-	const struct route *route = routes_select(&node->rules->routes, NULL, domain);
-	const sa_family_t family = route ? route->family : AF_UNSPEC;
-	struct smarthost smarthost;
-
-	snprintf(facts->domain, sizeof(facts->domain), "%s", domain);
-	site_host_normalize(node->rules->hostname, facts->hostname);
-	if (smarthost_parse(route ? route->hop : node->settings->smarthost, &smarthost))
-		snprintf(facts->smarthost, sizeof(facts->smarthost), "%s", smarthost.name);
-	facts->site = discovery_site(node);
-	facts->ring_unknown = keyring_ring(node->keyring, domain, &facts->ring) != 0;
-	facts->route_sources = json_array();
-	for (size_t i = 0; route && i < route->n_sources; i++)
-		source_add(facts->route_sources, &route->sources[i], family);
-	/* Documentation addresses, which take the default routes. */
-	facts->own_sources = json_array();
-	source_find(facts->own_sources, "198.51.100.1:25", family);
-	source_find(facts->own_sources, "[2001:db8:ffff::1]:25", family);
-}
-
-static void facts_exit(struct zone_facts *facts)
-{
-	site_exit(&facts->site);
-	dkim_ring_wipe(&facts->ring);
-	json_decref(facts->own_sources);
-	json_decref(facts->route_sources);
-}
-
-/* ---- certificates ---- */
-
-static json_t *handshake_run(SSL *client, SSL *server)
-{
-	BIO *near, *far;
-
-	if (!client || !server || !BIO_new_bio_pair(&near, 0, &far, 0))
-		return json_false();
-	SSL_set_bio(client, near, near);
-	SSL_set_bio(server, far, far);
-	for (unsigned i = 0; i < HANDSHAKE_ROUNDS; i++) {
-		if (SSL_connect(client) == 1)
-			return json_array();
-		if (SSL_get_verify_result(client) != X509_V_OK)
-			return json_pack("[s]", X509_verify_cert_error_string(SSL_get_verify_result(client)));
-		SSL_accept(server);
-	}
-	return json_pack("[s]", "the TLS handshake fails");
-}
-
-/* A handshake in memory gets the chain that a client would get, and verifies it with the system's authorities. */
-static json_t *certificate_verify(struct domain_check *check, const char *name)
-{
-	const struct sockaddr_storage none = { .ss_family = AF_UNIX };
-	SSL *client, *server;
-	json_t *faults;
-
-	if (!check->tls)
-		return json_pack("[s]", "TLS is off");
-	if (!verifier)
-		verifier = tls_client_new(true);
-	if (!verifier)
-		return json_false();
-	client = tls_client_session(verifier, name, (const struct sockaddr *)&none);
-	server = tls_session(check->tls, -1);
-	faults = handshake_run(client, server);
-	SSL_free(client);
-	SSL_free(server);
-	ERR_clear_error();
-	return faults;
-}
 
 /* ---- queries ---- */
 
@@ -163,7 +63,6 @@ static void query_count_end(struct domain_check *check)
 		evtimer_add(check->round, &(struct timeval){ .tv_usec = ROUND_US });
 }
 
-/* DNS64 adds AAAA records that the zone lacks, and that other sites do not see. */
 /* Takes over the answer. */
 static void answer_store(struct domain_check *check, const char *key, json_t *answer)
 {
@@ -205,6 +104,7 @@ static int probe_start(struct domain_check *check, const struct node *node)
 	return 0;
 }
 
+/* DNS64 adds AAAA records that the zone lacks, and that other sites do not see. */
 static bool record_is_synthesized(const struct query *query, const char *record)
 {
 	const struct in6_addr address = keel_networks_address_parse(record);
@@ -230,18 +130,86 @@ static void query_end(void *arg, int result, const struct keel_buffer *records)
 	answer_store(query->check, query->key, answer);
 }
 
+static void policy_end(void *arg, char *text, const char *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer own = { 0 };
+	struct domain_check *check = arg;
+
+	site_sts_append(&check->facts.site, &own);
+	if (!keel_buffer_text(&own))
+		error = strerror(ENOMEM);
+	if (!error && strcmp(text, keel_buffer_text(&own)) != 0)
+		error = "the server has another policy";
+	/* libcurl may quote a certificate, which need not be UTF-8. */
+	answer_store(check, check->policy_key, error ? json_pack("[o]", json_string_nocheck(error)) : json_array());
+}
+
+static void policy_start(struct domain_check *check, const char *key, const char *text)
+{
+	struct resolver_address address = { .to.any.sa_family = strchr(text, ':') ? AF_INET6 : AF_INET };
+	char host[sizeof(check->facts.domain) + 16];
+
+	if (address.to.any.sa_family == AF_INET6)
+		inet_pton(AF_INET6, text, &address.to.in6.sin6_addr);
+	else
+		inet_pton(AF_INET, text, &address.to.in.sin_addr);
+	/* A late answer about another node may change the address that the check asks for. */
+	if (check->fetcher) {
+		sts_fetcher_free(&check->fetcher);
+		if (json_is_false(json_object_get(check->answers, check->policy_key)))
+			query_count_end(check);
+	}
+	check->policy_key = key;
+	check->fetcher = sts_fetcher_new(event_get_base(check->round));
+	if (!check->fetcher) {
+		answer_store(check, key, json_false());
+		return;
+	}
+	snprintf(host, sizeof(host), "mta-sts.%s", check->facts.domain);
+	sts_fetch_start(check->fetcher, host, &address, 1, policy_end, check);
+}
+
+static json_t *use_describe(enum acme_use use)
+{
+	if (use == ACME_USE_NONE)
+		return json_array();
+	return json_pack("[s]", use == ACME_USE_RENEWED ? ZONE_RENEWED : ZONE_ABANDONED);
+}
+
+/* Returns NULL for a type that needs I/O. */
+static json_t *query_answer(struct domain_check *check, const char *type, const char *name)
+{
+	const bool only_rsa = !strcmp(type, ZONE_DANE_RSA);
+	char key[ZONE_DOMAIN_MAX + 32];
+
+	if (!strcmp(type, ZONE_TLS))
+		return domain_tls_verify(check->tls, name);
+	if (!strcmp(type, ZONE_ACME))
+		return use_describe(acme_name_use(check->acme, name));
+	if (!only_rsa && strcmp(type, ZONE_DANE) != 0)
+		return NULL;
+	snprintf(key, sizeof(key), "TLSA " ZONE_TLSA_PREFIX "%s", name);
+	return domain_tls_match(check->tls, name, check->facts.domain, json_object_get(check->answers, key), only_rsa);
+}
+
 static void query_start(struct domain_check *check, const char *key)
 {
 	const char *name = strchr(key, ' ') + 1;
 	struct query *query;
-	char type[8];
+	json_t *answer;
+	char type[16];
 
 	snprintf(type, sizeof(type), "%.*s", (int)(name - key - 1), key);
 	json_object_set_new(check->answers, key, json_false());
 	check->in_flight++;
 	check->queries_left--;
-	if (!strcmp(type, ZONE_TLS)) {
-		answer_store(check, key, certificate_verify(check, name));
+	if (!strcmp(type, ZONE_POLICY)) {
+		policy_start(check, key, name);
+		return;
+	}
+	answer = query_answer(check, type, name);
+	if (answer) {
+		answer_store(check, key, answer);
 		return;
 	}
 	query = malloc(sizeof(*query));
@@ -260,7 +228,7 @@ static void verifier_release(void)
 	for (size_t i = 0; i < CHECKS_MAX; i++)
 		if (checks[i])
 			return;
-	SSL_CTX_free(keel_take(verifier));
+	domain_tls_release();
 }
 
 static void check_free(struct domain_check *check)
@@ -269,6 +237,7 @@ static void check_free(struct domain_check *check)
 	resolver_free(&check->resolver);
 	dns_query_cancel(&check->probe);
 	dns_free(&check->prober);
+	sts_fetcher_free(&check->fetcher);
 	if (check->round)
 		event_free(check->round);
 	if (check->deadline)
@@ -277,7 +246,7 @@ static void check_free(struct domain_check *check)
 	tls_free(&check->tls);
 	keel_networks_free(&check->nat64);
 	json_decref(check->answers);
-	facts_exit(&check->facts);
+	domain_facts_exit(&check->facts);
 	free(check);
 }
 
@@ -324,9 +293,10 @@ static void check_advance(evutil_socket_t fd, short what, void *arg)
 
 static int check_init(struct domain_check *check, const struct node *node, const char *domain)
 {
-	facts_init(&check->facts, node, domain);
+	domain_facts_init(&check->facts, node, domain);
 	check->queries_left = QUERIES_MAX + QUERIES_PER_NODE * json_array_size(check->facts.site.exchangers);
 	check->tls = tls_get(node->rules->tls);
+	check->acme = node->acme;
 	check->answers = json_object();
 	check->round = evtimer_new(node->base, check_advance, check);
 	check->deadline = evtimer_new(node->base, check_finish, check);

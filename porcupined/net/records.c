@@ -14,8 +14,9 @@ int records_type(const char *name)
 	static const struct {
 		const char *name;
 		int number;
-	} types[] = { { "A", ns_t_a },     { "AAAA", ns_t_aaaa }, { "CNAME", ns_t_cname }, { "MX", ns_t_mx },
-		      { "PTR", ns_t_ptr }, { "SRV", ns_t_srv },   { "TXT", ns_t_txt } };
+	} types[] = { { "A", ns_t_a },     { "AAAA", ns_t_aaaa },  { "CNAME", ns_t_cname },
+		      { "MX", ns_t_mx },   { "PTR", ns_t_ptr },    { "SRV", ns_t_srv },
+		      { "TXT", ns_t_txt }, { "CAA", RECORDS_CAA }, { "TLSA", RECORDS_TLSA } };
 	int number = 0;
 
 	for (size_t i = 0; i < KEEL_COUNT(types); i++)
@@ -121,16 +122,40 @@ static bool address_read(struct keel_cursor *data, int family, size_t size, stru
 	return true;
 }
 
+static void text_read(struct keel_cursor *data, size_t len, struct keel_buffer *out)
+{
+	for (; len; len--) {
+		const uint8_t byte = keel_cursor_u8(data);
+		const bool is_space = byte == '\t' || byte == '\r' || byte == '\n';
+
+		keel_buffer_putc(out, is_space || (byte >= ' ' && byte <= '~') ? byte : '?');
+	}
+}
+
 static bool strings_read(struct keel_cursor *data, struct keel_buffer *out)
 {
-	while (keel_cursor_left(data)) {
-		for (unsigned left = keel_cursor_u8(data); left; left--) {
-			const uint8_t byte = keel_cursor_u8(data);
-			const bool is_space = byte == '\t' || byte == '\r' || byte == '\n';
+	while (keel_cursor_left(data))
+		text_read(data, keel_cursor_u8(data), out);
+	return keel_cursor_ok(data);
+}
 
-			keel_buffer_putc(out, is_space || (byte >= ' ' && byte <= '~') ? byte : '?');
-		}
-	}
+/* RFC 8659 4.1 */
+static bool caa_read(struct keel_cursor *data, struct keel_buffer *out)
+{
+	keel_buffer_printf(out, "%u ", keel_cursor_u8(data));
+	text_read(data, keel_cursor_u8(data), out);
+	keel_buffer_putc(out, ' ');
+	text_read(data, keel_cursor_left(data), out);
+	return keel_cursor_ok(data);
+}
+
+/* RFC 6698 2.1 */
+static bool tlsa_read(struct keel_cursor *data, struct keel_buffer *out)
+{
+	for (int numbers = 3; numbers; numbers--)
+		keel_buffer_printf(out, "%u ", keel_cursor_u8(data));
+	while (keel_cursor_left(data))
+		keel_buffer_printf(out, "%02x", keel_cursor_u8(data));
 	return keel_cursor_ok(data);
 }
 
@@ -142,6 +167,10 @@ static bool record_read(const struct records *records, struct keel_cursor *data,
 		return address_read(data, AF_INET6, NS_IN6ADDRSZ, out);
 	if (type == ns_t_txt)
 		return strings_read(data, out);
+	if (type == RECORDS_CAA)
+		return caa_read(data, out);
+	if (type == RECORDS_TLSA)
+		return tlsa_read(data, out);
 	for (int numbers = type == ns_t_srv ? 3 : type == ns_t_mx; numbers; numbers--)
 		keel_buffer_printf(out, "%u ", keel_cursor_be16(data));
 	return name_read(records, data, out);

@@ -6,7 +6,7 @@
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cursor.h"
 
-enum { RECORDS_DS = 43, RECORDS_RRSIG = 46, RECORDS_TLSA = 52 };
+enum { RECORDS_DS = 43, RECORDS_RRSIG = 46, RECORDS_TLSA = 52, RECORDS_CAA = 257 };
 
 /* Borrows the response. */
 struct records {
@@ -23,7 +23,7 @@ bool records_next(struct records *records, int type, struct keel_cursor *data);
 /* In the answer or the authority section. */
 bool records_have_signature(const uint8_t *response, size_t len);
 
-/* Returns the number of A, AAAA, CNAME, MX, PTR, SRV or TXT. */
+/* Returns the number of A, AAAA, CAA, CNAME, MX, PTR, SRV, TLSA or TXT. */
 int records_type(const char *name);
 /* Appends the answers of one type, as resolver_records() describes them. Returns 0, -EBADMSG or -ENOMEM. */
 int records_format(const uint8_t *response, size_t len, int type, struct keel_buffer *out);

@@ -67,8 +67,9 @@ void resolver_addresses(struct resolver *resolver, enum resolver_source source, 
 typedef void (*resolver_texts_fn)(void *arg, int result, const struct keel_buffer *records);
 void resolver_texts(struct resolver *resolver, const char *name, resolver_texts_fn done, void *arg);
 /*
- * The same for the types A, AAAA, CNAME, MX, PTR, SRV and TXT, from DNS alone. Fields are separated by a space. Names
- * are in lower case and lack the final dot. '?' replaces a byte that is neither printable ASCII nor white space.
+ * The same for the types of records_type(), from DNS alone. Fields are separated by a space. Names are in lower case
+ * and lack the final dot, and TLSA's data is hexadecimal. '?' replaces a byte that is neither printable ASCII nor white
+ * space.
  */
 void resolver_records(struct resolver *resolver, const char *type, const char *name, resolver_texts_fn done, void *arg);
 

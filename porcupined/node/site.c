@@ -3,18 +3,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <strings.h>
 
 #include "porcupined/auth/address.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 #include "tools/lib/keel/sha256.h"
-
-static const char *const services[] = {
-#define X(listener, element, type, implicit_tls) #listener,
-	SITE_SERVICES(X)
-#undef X
-};
 
 void site_exit(struct site *site)
 {
@@ -124,102 +117,4 @@ void site_sts_id(const struct site *site, char id[SITE_STS_ID_SIZE])
 void site_record_add(json_t *records, json_t *name, const char *type, json_t *value)
 {
 	json_array_append_new(records, json_pack("{s:o, s:s, s:o}", "name", name, "type", type, "value", value));
-}
-
-static void host_note(json_t *notes, const char *host, const char *needs)
-{
-	json_array_append_new(notes, site_host_is_full(host)
-					     ? json_sprintf("%s needs %s", host, needs)
-					     : json_sprintf("%s is not a full host name: set hostname", host));
-}
-
-static void alias_add(json_t *records, const struct site *site, const char *label, const char *domain)
-{
-	site_record_add(records, json_sprintf("%s.%s.", label, domain), "CNAME",
-			json_sprintf("%s.", site_host(site, 0)));
-}
-
-static void web_records_add(json_t *records, const struct site *site, const char *domain)
-{
-	char id[SITE_STS_ID_SIZE];
-
-	if (site->https || site->autoconfig_port)
-		alias_add(records, site, "autoconfig", domain);
-	if (site_has_autodiscover(site))
-		alias_add(records, site, "autodiscover", domain);
-	if (!site->sts_mode)
-		return;
-	alias_add(records, site, "mta-sts", domain);
-	site_sts_id(site, id);
-	site_record_add(records, json_sprintf("_mta-sts.%s.", domain), "TXT", json_sprintf("\"v=STSv1; id=%s\"", id));
-}
-
-/* The address is in the domain itself, so that no further record must authorize it. */
-static void report_records_add(json_t *records, const struct site *site, const char *domain)
-{
-	const char *account = site->report_account;
-
-	if (!*account) {
-		site_record_add(records, json_sprintf("_dmarc.%s.", domain), "TXT",
-				json_string("\"v=DMARC1; p=none\""));
-		return;
-	}
-	site_record_add(records, json_sprintf("_dmarc.%s.", domain), "TXT",
-			json_sprintf("\"v=DMARC1; p=none; rua=mailto:%s@%s\"", account, domain));
-	site_record_add(records, json_sprintf("_smtp._tls.%s.", domain), "TXT",
-			json_sprintf("\"v=TLSRPTv1; rua=mailto:%s@%s\"", account, domain));
-}
-
-json_t *site_records(const struct site *site, const char *domain)
-{
-	json_t *records = json_array(), *notes = json_array(), *exchanger;
-	bool host_noted = false;
-	size_t n;
-
-	json_array_foreach(site->exchangers, n, exchanger) {
-		const char *host = json_string_value(exchanger);
-
-		site_record_add(records, json_sprintf("%s.", domain), "MX", json_sprintf("10 %s.", host));
-		host_note(notes, host, "an A or AAAA record, and its address a PTR record with that name");
-		/* Receivers check mail with the null sender against the name in EHLO (RFC 7208 10.1.3). */
-		if (site_host_is_full(host) && strcasecmp(host, domain) != 0)
-			site_record_add(records, json_sprintf("%s.", host), "TXT", json_string("\"v=spf1 a ~all\""));
-		host_noted |= !strcasecmp(host, site_host(site, 0));
-	}
-	if (!host_noted)
-		host_note(notes, site_host(site, 0), "an A or AAAA record");
-	if (json_array_size(site->hosts) > 1)
-		json_array_append_new(
-			notes, json_sprintf("most clients keep one host name, and lose service with that node: give "
-					    "mail.%s the addresses of all nodes, add it to their certificates, "
-					    "and run porcupinectl cluster set autoconfig.host mail.%s",
-					    domain, domain));
-	site_record_add(records, json_sprintf("%s.", domain), "TXT", json_string("\"v=spf1 mx ~all\""));
-	if (json_array_size(site->exchangers) > SITE_SPF_MX_MAX)
-		json_array_append_new(notes,
-				      json_string("SPF follows at most 10 MX records: "
-						  "porcupinectl domain check prints a record with the addresses"));
-	if (site->smarthost)
-		json_array_append_new(notes,
-				      json_string("add queue.smarthost to the SPF record, as its provider says"));
-	report_records_add(records, site, domain);
-	/* RFC 6186 and RFC 8314 5.1 */
-	for (unsigned i = 0; i < SITE_SERVICE_COUNT; i++)
-		for (n = 0; site->ports[i] && n < json_array_size(site->hosts); n++)
-			site_record_add(records, json_sprintf("_%s._tcp.%s.", services[i], domain), "SRV",
-					json_sprintf("%u 1 %u %s.", 10 * i, site->ports[i], site_host(site, n)));
-	for (n = 0; site->managesieve_port && n < json_array_size(site->hosts); n++) /* RFC 5804 1.8 */
-		site_record_add(records, json_sprintf("_sieve._tcp.%s.", domain), "SRV",
-				json_sprintf("0 1 %u %s.", site->managesieve_port, site_host(site, n)));
-	web_records_add(records, site, domain);
-	if (site->https && !site->https_port)
-		json_array_append_new(notes,
-				      json_string("another server has the port of autoconfig.https_listen: "
-						  "let it forward the CNAME records' names to autoconfig.listen"));
-	if (!site->https && site->autoconfig_port && site->autoconfig_port != 80)
-		json_array_append_new(
-			notes, json_sprintf("clients connect to autoconfig.%s on port 80: forward that to port %u, "
-					    "or set autoconfig.listen = \"*:80\"",
-					    domain, site->autoconfig_port));
-	return json_pack("{s:s, s:o, s:o}", "domain", domain, "records", records, "notes", notes);
 }

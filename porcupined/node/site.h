@@ -31,6 +31,7 @@ enum site_service {
 struct site {
 	json_t *exchangers;                 /* the nodes' host names, sorted */
 	bool incomplete;                    /* other nodes may be missing there */
+	bool hostname_is_shared;            /* another node has this node's host name */
 	json_t *hosts;                      /* to which clients connect, sorted: one for the site, or each node's */
 	unsigned ports[SITE_SERVICE_COUNT]; /* 0: not offered */
 	unsigned managesieve_port;
@@ -62,8 +63,12 @@ void site_sts_append(const struct site *site, struct keel_buffer *out);
 void site_sts_id(const struct site *site, char id[SITE_STS_ID_SIZE]);
 /* Takes over name and value. */
 void site_record_add(json_t *records, json_t *name, const char *type, json_t *value);
-/* A new object: "records" (name, type, value) and "notes". */
+
+/* site_records.c */
+/* A new object: "notes", and "records" (name, type, value, optional, purpose), the necessary ones first. */
 json_t *site_records(const struct site *site, const char *domain);
+/* Adds a necessary record to those. Takes over name and value. */
+void site_records_require(json_t *records, const char *purpose, json_t *name, const char *type, json_t *value);
 
 /* site_client.c; addresses are canonical */
 /* A new array of objects with "protocol", "host", "port" and "security". */

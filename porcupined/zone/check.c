@@ -33,6 +33,8 @@ static const struct {
 	{ "SRV", zone_check_srv },
 	{ "autoconfig", zone_check_autoconfig },
 	{ "certificate", zone_check_certificates },
+	{ "TLSA", zone_check_tlsa },
+	{ "CAA", zone_check_caa },
 };
 
 const char *zone_select(struct zone_check *check, const char *prefix, const char *name)
@@ -109,10 +111,12 @@ json_t *zone_check(const struct zone_facts *facts, json_t *answers)
 {
 	json_auto_t *expected = site_records(&facts->site, facts->domain), *addresses = json_array();
 	json_auto_t *senders = json_object(), *tls_names = json_object(), *aliases = json_array();
+	json_auto_t *strays = json_array();
 	struct zone_check check = { .facts = facts,
 				    .answers = answers,
 				    .expected = json_object_get(expected, "records"),
 				    .addresses = addresses,
+				    .strays = strays,
 				    .senders = senders,
 				    .tls_names = tls_names,
 				    .aliases = aliases,

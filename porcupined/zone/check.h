@@ -14,6 +14,7 @@ struct zone_check {
 	json_t *answers;
 	json_t *expected;  /* the records of site_records() */
 	json_t *addresses; /* of all nodes, and of the clients' host */
+	json_t *strays;    /* the other addresses under this node's name, which have their finding */
 	json_t *senders;   /* the public addresses from which mail leaves, each with its node's name or "" */
 	json_t *tls_names; /* that lead to this node, each with whether mail needs its certificate */
 	json_t *aliases;   /* the hosts of MX and SRV records among them that are not names of the site */
@@ -60,6 +61,8 @@ bool zone_target_report_stray(struct zone_check *check, const char *host);
 void zone_target_note_alias(struct zone_check *check, const char *host, bool needed);
 void zone_check_addresses(struct zone_check *check);
 void zone_check_ptr(struct zone_check *check);
+
+/* mx.c */
 void zone_check_mx(struct zone_check *check);
 
 /* sender.c */
@@ -72,8 +75,12 @@ void zone_check_sts(struct zone_check *check);
 void zone_check_tlsrpt(struct zone_check *check);
 void zone_check_srv(struct zone_check *check);
 void zone_check_autoconfig(struct zone_check *check);
-void zone_check_certificates(struct zone_check *check);
 /* Whether the host is a node, or matches mta_sts.mx. */
 bool zone_mx_is_declared(const struct site *site, const char *host);
+
+/* certificates.c */
+void zone_check_certificates(struct zone_check *check);
+void zone_check_tlsa(struct zone_check *check);
+void zone_check_caa(struct zone_check *check);
 
 #endif

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The nodes' addresses, their reverse names, and the MX records. */
+/* The nodes' addresses and their reverse names. */
 #include <stdio.h>
 
 #include "porcupined/zone/check.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/networks.h"
-#include "tools/lib/keel/number.h"
 
 #define STRAY_REMEDY "remove that record, unless it leads here"
 
-static bool address_is_private(const char *text)
+bool zone_address_is_private(const char *text)
 {
 	static const char *const ranges[] = { "0.0.0.0/8",
 					      "10.0.0.0/8",
@@ -66,7 +65,7 @@ bool zone_target_report_stray(struct zone_check *check, const char *host)
 	if (check->addresses_unknown)
 		return false;
 	ZONE_EACH(addresses, address) {
-		if (zone_contains(check->addresses, address))
+		if (zone_contains(check->addresses, address) || zone_contains(check->strays, address))
 			continue;
 		zone_report(check, ZONE_WARNING, "%s also has %s, which is not an address of a node: " STRAY_REMEDY,
 			    host, address);
@@ -101,13 +100,41 @@ static bool shared_address_is_stray(struct zone_check *check, const char *host, 
 	return zone_intersects(zone_lookup(check->answers, address_type(address), host), check->addresses);
 }
 
+/* A machine with a private source in the address's family is behind NAT, and any address may be its router's. */
+static bool own_address_is_stray(const struct zone_facts *facts, const char *address)
+{
+	bool is_public = false;
+	const char *source;
+
+	if (facts->site.hostname_is_shared || zone_contains(facts->own_addresses, address))
+		return false;
+	ZONE_EACH(facts->own_sources, source) {
+		if (!zone_address_is_private(source))
+			is_public = true;
+		else if (!strcmp(address_type(source), address_type(address)))
+			return false;
+	}
+	return is_public;
+}
+
+/* Returns false if the address is not the site's. If the name has no other, it may be a router's, and counts. */
+static bool own_address_check(struct zone_check *check, json_t *addresses, const char *address)
+{
+	zone_report(check, ZONE_WARNING,
+		    "%s is not an address of this machine, so mail may reach another server: " STRAY_REMEDY, address);
+	if (!zone_intersects(addresses, check->facts->own_addresses))
+		return true;
+	json_array_append_new(check->strays, json_string(address));
+	return false;
+}
+
 static void host_report_missing(struct zone_check *check, json_t *candidates)
 {
 	const char *address;
 
 	zone_report(check, ZONE_ERROR, "no A or AAAA record: publish its public address (behind NAT, the router's)");
 	ZONE_EACH(candidates, address)
-		if (!address_is_private(address))
+		if (!zone_address_is_private(address))
 			zone_fix(check, address_type(address), json_string(address));
 }
 
@@ -120,7 +147,7 @@ static void sources_check(struct zone_check *check, json_t *addresses)
 	if (*facts->smarthost || json_array_size(facts->route_sources))
 		return;
 	ZONE_EACH(facts->own_sources, source) {
-		if (address_is_private(source) || zone_contains(addresses, source))
+		if (zone_address_is_private(source) || zone_contains(addresses, source))
 			continue;
 		zone_report(check, ZONE_WARNING, "this node sends from %s, which is not an address of its name",
 			    source);
@@ -159,18 +186,23 @@ static void host_check(struct zone_check *check, const char *host, bool is_node)
 			zone_report(check, ZONE_WARNING, "%s is not an address of a node: " STRAY_REMEDY, address);
 			continue;
 		}
-		if (address_is_private(address)) {
+		if (zone_address_is_private(address)) {
 			zone_report(check, ZONE_WARNING,
 				    "%s is a private address; if other sites see another, set queue.dns to a resolver "
 				    "with their view",
 				    address);
 			continue;
 		}
-		zone_report(check, ZONE_OK, "%s", address);
+		if (!is_self || !own_address_is_stray(check->facts, address))
+			zone_report(check, ZONE_OK, "%s", address);
+		else if (!own_address_check(check, addresses, address))
+			continue;
 		if (is_node)
 			json_object_set_new(check->senders, address, json_string(host));
 	}
-	json_array_extend(check->addresses, addresses);
+	ZONE_EACH(addresses, address)
+		if (!zone_contains(check->strays, address))
+			json_array_append_new(check->addresses, json_string(address));
 	if (is_self)
 		sources_check(check, addresses);
 }
@@ -187,7 +219,7 @@ void zone_check_addresses(struct zone_check *check)
 		if (!zone_contains(facts->site.exchangers, host))
 			host_check(check, host, false);
 	ZONE_EACH(facts->route_sources, source)
-		if (!address_is_private(source))
+		if (!zone_address_is_private(source))
 			json_object_set_new(sources, source, json_string(""));
 	if (json_object_size(sources)) {
 		json_object_update_existing(sources, check->senders);
@@ -259,112 +291,4 @@ void zone_check_ptr(struct zone_check *check)
 	}
 	json_object_foreach(check->senders, address, host)
 		ptr_check(check, address, json_string_value(host));
-}
-
-/* ---- MX ---- */
-
-static uint64_t mx_preference(const char *record)
-{
-	uint64_t preference = 0;
-
-	keel_number_read(&record, KEEL_DECIMAL, UINT16_MAX, &preference);
-	return preference;
-}
-
-static void mx_check_ours(struct zone_check *check, const char *record)
-{
-	const char *host = zone_record_host(record);
-
-	zone_target_note_alias(check, host, true);
-	if (zone_target_report_stray(check, host))
-		return;
-	if (json_array_size(zone_lookup(check->answers, "CNAME", host)))
-		zone_report(check, ZONE_WARNING, "%s is a CNAME, which some senders refuse: give it A or AAAA records",
-			    host);
-	else
-		zone_report(check, ZONE_OK, "%s", record);
-}
-
-/* best: the lowest preference that may lead here. */
-static void mx_check(struct zone_check *check, const char *record, uint64_t best)
-{
-	const char *host = zone_record_host(record);
-	const enum zone_target target = zone_target_classify(check, host);
-
-	if (!*host)
-		zone_report(check, ZONE_ERROR, "the null MX record refuses all mail: remove it");
-	else if (target == ZONE_TARGET_OURS)
-		mx_check_ours(check, record);
-	else if (target == ZONE_TARGET_UNKNOWN)
-		zone_report(check, ZONE_UNKNOWN, "DNS gave no answer on whether %s is a node", host);
-	else if (target == ZONE_TARGET_MISSING)
-		zone_report(check, ZONE_WARNING, "%s has no address: remove its MX record", host);
-	else if (zone_mx_is_declared(&check->facts->site, host))
-		zone_report(check, ZONE_OK, "%s, listed in mta_sts.mx", record);
-	else
-		zone_report(check, mx_preference(record) <= best ? ZONE_ERROR : ZONE_WARNING,
-			    "%s is not a node: remove its MX record, or list it in mta_sts.mx if it forwards mail here",
-			    host);
-}
-
-static bool nodes_have_address(struct zone_check *check, json_t *addresses)
-{
-	const char *node;
-
-	ZONE_EACH(check->facts->site.exchangers, node) {
-		json_auto_t *own = zone_lookup_addresses(check->answers, node);
-
-		if (zone_intersects(own, addresses))
-			return true;
-	}
-	return false;
-}
-
-void zone_check_mx(struct zone_check *check)
-{
-	const struct site *site = &check->facts->site;
-	json_t *records = zone_lookup(check->answers, "MX", check->name);
-	json_auto_t *reached = json_array(); /* names and addresses */
-	uint64_t best = UINT64_MAX;
-	bool indirect = false;
-	const char *record, *node;
-
-	if (!records) {
-		zone_report_unknown(check, check->name);
-		return;
-	}
-	ZONE_EACH(records, record) {
-		const char *host = zone_record_host(record);
-		const enum zone_target target = zone_target_classify(check, host);
-		json_auto_t *addresses = NULL;
-
-		if (target == ZONE_TARGET_MISSING || (target == ZONE_TARGET_OTHER && !zone_mx_is_declared(site, host)))
-			continue;
-		addresses = zone_lookup_addresses(check->answers, host);
-		json_array_append_new(reached, json_string(host));
-		json_array_extend(reached, addresses);
-		/* A gateway or a load balancer may reach every node. */
-		if (!zone_contains(site->exchangers, host))
-			indirect |= check->addresses_unknown || !nodes_have_address(check, addresses);
-		if (mx_preference(record) < best)
-			best = mx_preference(record);
-	}
-	ZONE_EACH(records, record)
-		mx_check(check, record, best);
-	if (best == UINT64_MAX) {
-		zone_report(check, ZONE_ERROR, "no MX record leads to this site");
-		zone_fix_expected(check, "MX");
-		return;
-	}
-	ZONE_EACH(site->exchangers, node) {
-		json_auto_t *addresses = zone_lookup_addresses(check->answers, node);
-
-		if (zone_contains(reached, node) || zone_intersects(addresses, reached))
-			continue;
-		check->mx_differs = true;
-		if (indirect || json_array_size(records) >= SITE_SPF_MX_MAX)
-			continue;
-		zone_report(check, ZONE_WARNING, "the node %s has no MX record", node);
-		zone_fix(check, "MX", json_sprintf("%u %s.", (unsigned)best, node));
-	}
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* MTA-STS, the records for mail clients, and the certificates of the names that lead here. */
+/* MTA-STS, TLS reports, and the records for mail clients. */
 #include <stdio.h>
 
 #include "porcupined/outbound/sts_policy.h"
@@ -65,6 +65,35 @@ static void sts_hosts_check(struct zone_check *check, bool enforced)
 	}
 }
 
+/* Without a listener of the node, only a request can tell whether a web server forwards the name. */
+static void sts_service_check(struct zone_check *check, bool published)
+{
+	json_auto_t *addresses = zone_lookup_addresses(check->answers, check->name);
+	const char *address, *fault;
+	json_t *faults;
+	bool is_certain;
+
+	if (check->facts->site.https_port)
+		return;
+	ZONE_EACH(addresses, address)
+		if (zone_contains(check->addresses, address))
+			break;
+	if (!address)
+		return;
+	faults = zone_lookup(check->answers, ZONE_POLICY, address);
+	if (faults && !json_array_size(faults)) {
+		zone_report(check, ZONE_OK, "%s serves the policy", address);
+		return;
+	}
+	fault = faults ? json_string_value(json_array_get(faults, 0)) : "no answer in time";
+	/* Many routers do not forward a connection from the inside to their own public address. */
+	is_certain = faults && zone_contains(check->facts->own_addresses, address);
+	zone_report(check, published && is_certain ? ZONE_ERROR : ZONE_WARNING,
+		    "cannot fetch the policy from %s (%s): set autoconfig.https_listen, or let the web server on "
+		    "port 443 forward this name to autoconfig.listen",
+		    address, fault);
+}
+
 void zone_check_sts(struct zone_check *check)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer texts = { 0 };
@@ -91,8 +120,10 @@ void zone_check_sts(struct zone_check *check)
 	}
 	enforced = published && !strcmp(site->sts_mode, "enforce");
 	served = web_name_check(check, "mta-sts.", enforced);
-	if (served)
+	if (served) {
+		sts_service_check(check, published);
 		sts_hosts_check(check, enforced);
+	}
 	zone_select(check, "_mta-sts.", domain);
 	ZONE_EACH(records, record)
 		keel_buffer_append(&texts, record, strlen(record) + 1);
@@ -219,29 +250,4 @@ void zone_check_autoconfig(struct zone_check *check)
 		web_name_check(check, "autoconfig.", false);
 	if (site_has_autodiscover(site))
 		web_name_check(check, "autodiscover.", false);
-}
-
-void zone_check_certificates(struct zone_check *check)
-{
-	const char *name;
-	json_t *needed;
-
-	json_object_foreach(check->tls_names, name, needed) {
-		json_t *faults = zone_lookup(check->answers, ZONE_TLS, zone_select(check, "", name));
-		const char *fault = json_string_value(json_array_get(faults, 0));
-		const enum zone_result failure = json_is_true(needed) ? ZONE_ERROR : ZONE_WARNING;
-
-		if (!faults)
-			zone_report(check, ZONE_UNKNOWN, "the certificate could not be verified in time");
-		else if (fault && zone_contains(check->aliases, name))
-			zone_report(check, failure,
-				    "%s: add --name %s to porcupinectl acme enable, or the name to tls.certificate",
-				    fault, name);
-		else if (fault)
-			zone_report(check, failure,
-				    "%s: get a certificate for this name (porcupinectl acme, or tls.certificate)",
-				    fault);
-		else
-			zone_report(check, ZONE_OK, "valid on this node");
-	}
 }

@@ -8,7 +8,13 @@
  *   false     there is no answer, or none yet
  *   an array  the records, as resolver_records() formats them; empty if there are none
  * The type ZONE_NAME has one record unless the name does not exist at all (RFC 8020).
- * The type ZONE_TLS stands for the certificate that this node presents under the name. Its array has the fault, if any.
+ *
+ * The node answers further types itself. Their arrays have one text at most:
+ *   ZONE_TLS       the fault of the certificate that this node presents under the name
+ *   ZONE_DANE      the record that the name's TLSA records lack for that certificate; "" if the handshake fails
+ *   ZONE_DANE_RSA  the same for a client that accepts only RSA, if this node has such a certificate
+ *   ZONE_ACME      ZONE_RENEWED or ZONE_ABANDONED, if the name has a certificate by ACME or is to get one
+ *   ZONE_POLICY    why the address, which stands for the name, does not serve the site's MTA-STS policy
  */
 #ifndef PORCUPINED_ZONE_ZONE_H
 #define PORCUPINED_ZONE_ZONE_H
@@ -20,6 +26,13 @@
 
 #define ZONE_NAME "NAME"
 #define ZONE_TLS "TLS"
+#define ZONE_DANE "DANE"
+#define ZONE_DANE_RSA "DANE-RSA"
+#define ZONE_ACME "ACME"
+#define ZONE_POLICY "POLICY"
+#define ZONE_RENEWED "renewed"
+#define ZONE_ABANDONED "abandoned"
+#define ZONE_TLSA_PREFIX "_25._tcp."
 #define ZONE_DOMAIN_MAX 253
 
 /* Whether the table has a query for the caller to answer. */
@@ -28,6 +41,8 @@ bool zone_has_queries(json_t *answers);
 bool zone_name_is_valid(const char *name);
 /* Whether the name is the domain or below it. Both are in lower case. */
 bool zone_name_is_within(const char *name, const char *domain);
+/* Whether other sites cannot reach the address. */
+bool zone_address_is_private(const char *address);
 
 /* Names are lower-case A-labels. Addresses are texts of inet_ntop(). */
 struct zone_facts {
@@ -35,8 +50,10 @@ struct zone_facts {
 	char hostname[256];  /* of this node */
 	char smarthost[256]; /* through which the domain's mail leaves, or "" */
 	struct site site;
+	json_t *own_addresses; /* of this machine's interfaces */
 	json_t *own_sources;   /* the source addresses of this machine's default routes */
 	json_t *route_sources; /* those that the domain's route prescribes */
+	json_t *issuer;        /* see acme_issuer() */
 	struct dkim_ring ring;
 	bool ring_unknown;
 	char resolver_fault[512]; /* of this node's resolver, or "" */

@@ -122,15 +122,32 @@ int show_masters(json_t *answer, FILE *out)
 	return lines_show(json_object_get(answer, "masters"), out);
 }
 
-int show_records(json_t *answer, FILE *out)
+static void records_show(json_t *records, bool optional, FILE *out)
 {
+	const char *purpose = "";
 	json_t *row;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "records"), i, row)
+	json_array_foreach(records, i, row) {
+		if (json_is_true(json_object_get(row, "optional")) != optional)
+			continue;
+		if (optional && strcmp(purpose, text_of(row, "purpose")) != 0)
+			fprintf(out, "%s; Optional: %s\n", *purpose ? "" : "\n", text_of(row, "purpose"));
+		purpose = text_of(row, "purpose");
 		fprintf(out, "%-39s IN %-5s %s\n", text_of(row, "name"), text_of(row, "type"), text_of(row, "value"));
-	json_array_foreach(json_object_get(answer, "notes"), i, row)
-		fprintf(out, "; %s\n", json_string_value(row));
+	}
+}
+
+int show_records(json_t *answer, FILE *out)
+{
+	json_t *note;
+	size_t i;
+
+	fputs("; Necessary\n", out);
+	records_show(json_object_get(answer, "records"), false, out);
+	json_array_foreach(json_object_get(answer, "notes"), i, note)
+		fprintf(out, "; %s\n", json_string_value(note));
+	records_show(json_object_get(answer, "records"), true, out);
 	return 0;
 }
 

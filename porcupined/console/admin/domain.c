@@ -143,10 +143,16 @@ static void domain_show(struct visit *visit, json_t *request)
 
 const struct page domain_page = { "{domain}", "domain.check", "domain", domain_tabs, NULL, domain_show };
 
+static void purpose_append(struct visit *visit, const json_t *record)
+{
+	view_append(visit, "<div class=hint>%s: %s</div>", view_holds(record, "optional") ? "Optional" : "Necessary",
+		    view_text(record, "purpose"));
+}
+
 static void records_show(struct visit *visit, json_t *request)
 {
 	static const struct view_column columns[] = {
-		{ "Name", "name", VIEW_CELL_WORD },
+		{ "Name", "name", VIEW_CELL_WORD, .detail = purpose_append },
 		{ "Type", "type", VIEW_CELL_WORD },
 		{ "Value", "value", VIEW_CELL_CODE },
 		{ 0 },

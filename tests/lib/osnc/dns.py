@@ -7,7 +7,7 @@ import socket
 import struct
 import threading
 
-TYPES = {"A": 1, "CNAME": 5, "PTR": 12, "MX": 15, "TXT": 16, "AAAA": 28, "SRV": 33}
+TYPES = {"A": 1, "CNAME": 5, "PTR": 12, "MX": 15, "TXT": 16, "AAAA": 28, "SRV": 33, "TLSA": 52, "CAA": 257}
 
 
 def packed(name):
@@ -59,6 +59,8 @@ class Names:
 		kind, *value = row
 		data = {"A": lambda: socket.inet_aton(value[0]), "AAAA": lambda: socket.inet_pton(socket.AF_INET6, value[0]),
 			"SRV": lambda: struct.pack(">HHH", *value[:3]) + packed(value[3]),
+			"TLSA": lambda: bytes(value[:3]) + bytes.fromhex(value[3]),
+			"CAA": lambda: bytes([value[0], len(value[1])]) + (value[1] + value[2].strip('"')).encode(),
 			"PTR": lambda: packed(value[0]),
 			"TXT": lambda: b"".join(bytes([len(text.encode())]) + text.encode() for text in value),
 			"CNAME": lambda: packed(value[0]), "MX": lambda: struct.pack(">H", value[0]) + packed(value[1])}[kind]()

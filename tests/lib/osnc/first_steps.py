@@ -68,6 +68,12 @@ def steps_run(host, stack, before, after):
 	host.run("curl -fsS https://mta-sts.example.org/.well-known/mta-sts.txt")
 	assert host.has_printed(f"mx: {HOST}")
 
+	# A former server's address, which mail no longer leaves from.
+	ZONE[HOST].append(("A", "192.0.2.99"))
+	host.run("porcupinectl domain check example.org")
+	assert host.has_printed("warning...192.0.2.99 is not an address of this machine...\n...errors: 0, warnings: 2...")
+	ZONE[HOST].pop()
+
 	# The machine's own addresses: one that DNS lacks, and a private one behind NAT.
 	host.run("ip address add 192.0.2.7 dev eth0; ip route replace default via 192.0.2.25 src 192.0.2.7")
 	host.run("! porcupinectl domain check example.org")
