@@ -23,7 +23,7 @@ $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(N
 	submission.require_own_from=true forward.spam=false forward.keep_refused=true limits.replies_per_sender=10 \
 	limits.guesses_per_client=10 limits.guesses_per_account=80 limits.nat64_prefixes=64:ff9b::/96 \
 	limits.reserved_connections=100 limits.login_timeout=60 limits.least_rate=500 \
-	limits.connection_wait=30 limits.login_wait=45 imap.keepalive=2m submission.allow_resent=true \
+	limits.connections_per_address=200 limits.connection_wait=30 limits.login_wait=45 imap.keepalive=2m submission.allow_resent=true \
 	dashboard.listen=127.0.0.1:9727 'unsubscribe.listen=*:9729' 'managesieve.listen=*:4190' \
 	'portal.listen=*:9730' undelete.period=14d store.scrub_period=14d auth.login_history=true \
 	sendmail.listen=unix:/run/porcupine/sendmail trace.path=/var/lib/porcupine/trace trace.expunges=true \

@@ -18,6 +18,8 @@ with open(os.path.join(TOP, "porcupined/daemon/daemon.mk"), encoding="ascii") as
 		   for name, value in re.findall(r"(limits\.\w+)=(\w+)(?=[ )])", rules.read())}
 # These only delay the refusals that most tests expect.
 WAITS = {name: SHIPPED.pop(name) for name in ("limits.connection_wait", "limits.login_wait")}
+# The default of 50 is cheaper to reach.
+OFFICE = {name: SHIPPED.pop(name) for name in ["limits.connections_per_address"]}
 
 
 class Line:
