@@ -22,6 +22,7 @@
 #include "porcupined/daemon/jobs.h"
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/order.h"
+#include "porcupined/daemon/problem_watch.h"
 #include "porcupined/daemon/reload.h"
 #include "porcupined/daemon/undelete_space.h"
 #include "porcupined/delivery/list/list.h"
@@ -158,6 +159,7 @@ static const struct own_verb {
 	    ACCESS_LOCAL | ACCESS_READS } },
 	{ run_metrics, { "metrics", .help = "report all metrics as Prometheus text", "", ACCESS_VIEW } },
 	{ jobs_run, { "jobs", .help = "list this node's background jobs", "", ACCESS_VIEW } },
+	{ problems_run, { "problems", .help = "list the cluster's problems, with their remedies", "", ACCESS_VIEW } },
 	{ reload_run, { "reload", .help = "reload the settings and the certificate", "", ACCESS_SITE } },
 	{ run_stop, { "stop", .help = "stop the node", "", ACCESS_SITE } },
 	{ run_log_level,

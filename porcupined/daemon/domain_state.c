@@ -112,6 +112,14 @@ static bool domain_is_host(const struct site *site, const json_t *domain)
 	return !strchr(json_string_value(domain), '.');
 }
 
+bool domain_state_is_host(const struct node *node, const char *domain)
+{
+	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
+	json_auto_t *name = json_string(domain);
+
+	return name && domain_is_host(&site, name);
+}
+
 /* The row shares no value with the states, since another thread reads it. */
 static json_t *row_build(const char *domain, bool is_host)
 {

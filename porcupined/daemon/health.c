@@ -8,6 +8,7 @@
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/milter_watch.h"
+#include "porcupined/daemon/problem_watch.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
@@ -70,6 +71,7 @@ static void health_tick(evutil_socket_t fd, short what, void *arg)
 	if (node->stopping)
 		return;
 	milter_watch_tick(node);
+	problem_gauges_update(node);
 	probe_review(node);
 	part = stall_find(node);
 	if (part && !node_metric.stalled)

@@ -2,6 +2,7 @@
 #include "porcupined/daemon/jobs.h"
 
 #include "porcupined/acme/acme.h"
+#include "porcupined/daemon/problem_watch.h"
 #include "porcupined/daemon/undelete_space.h"
 #include "porcupined/directory/directory.h"
 #include "porcupined/serve/token_login.h"
@@ -19,6 +20,10 @@ static const struct job_type *const jobs[] = {
 	&key_activation_job,
 	&key_copy_job,
 	&token_keys_job,
+	&problem_domain_job,
+	&problem_mail_job,
+	&problem_outside_job,
+	&problem_watch_job,
 	&quota_warning_job,
 	&rename_job,
 	&retention_job,

@@ -21,6 +21,7 @@
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/health.h"
 #include "porcupined/daemon/known_clients.h"
+#include "porcupined/daemon/problem_watch.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/daemon/services.h"
 #include "tools/lib/keel/endpoint.h"
@@ -117,6 +118,7 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 		return -ENOMEM;
 	*state = node;
 	node->service = service;
+	node->problems_answer = problem_watch_answer;
 	node->settings = node->file = settings;
 	node->control_fd = node->metrics_fd = node->autoconfig_fd = -1;
 	node->started = (uint64_t)time(NULL);

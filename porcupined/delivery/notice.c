@@ -27,7 +27,12 @@ static void mailbox_append(struct keel_buffer *out, const char *address)
 
 static int notice_append(struct keel_buffer *out, const struct notice *notice, const char *message_id, uint64_t now)
 {
-	keel_buffer_printf(out, "From: Mail system <postmaster@%s>\r\n", notice->domain);
+	keel_buffer_puts(out, "From: Mail system ");
+	if (notice->from)
+		mailbox_append(out, notice->from);
+	else
+		keel_buffer_printf(out, "<postmaster@%s>", notice->domain);
+	keel_buffer_puts(out, "\r\n");
 	for (size_t i = 0; i < NOTICE_RECIPIENTS_MAX && notice->to[i]; i++) {
 		keel_buffer_puts(out, i ? ", " : "To: ");
 		mailbox_append(out, notice->to[i]);
@@ -48,12 +53,21 @@ static int notice_append(struct keel_buffer *out, const struct notice *notice, c
 static int notice_address(const struct notice *notice, struct posting *posting)
 {
 	struct posting_recipient recipient = { .sender = "", .is_appointed = true, .ignores_quota = true };
+	const struct keel_buffer *more = notice->more_recipients;
 	bool addressed = false;
 	int ret = -ENOENT;
 
 	for (size_t i = 0; i < NOTICE_RECIPIENTS_MAX && notice->recipients[i]; i++) {
 		recipient.address = notice->recipients[i];
 		ret = posting_add(posting, &recipient);
+		addressed |= !ret;
+	}
+	for (size_t at = 0; more && at < more->len; at += strlen(recipient.address) + 1) {
+		recipient.address = (const char *)more->data + at;
+		ret = posting_add(posting, &recipient);
+		/* A later attempt can reach all of them. */
+		if (ret && ret != -ENOENT)
+			return ret;
 		addressed |= !ret;
 	}
 	return addressed ? 0 : ret;
@@ -66,7 +80,7 @@ static int notice_commit(struct node *node, const struct rules *rules, const str
 	KEEL_CLEANUP(posting_free) struct posting *posting = NULL;
 	const uint64_t now = (uint64_t)time(NULL), expires = notice->seconds ? now + notice->seconds : 0;
 	const struct store_property_edit once = { { notice->key, "", 0, expires }, STORE_IF_ABSENT };
-	struct mail_submit update = { .account = account, .properties = &once, .n_properties = 1 };
+	struct mail_submit update = { .account = account, .properties = notice->edit ?: &once, .n_properties = 1 };
 	char owner[2 * sizeof(account->id) + 1], message_id[448];
 	struct posting_message message = { .message_id = message_id };
 	int ret;
@@ -114,9 +128,18 @@ int notice_send(struct node *node, const struct rules *rules, const struct notic
 	if (!notice->account && mail_account(node->mail, &lookup) != MAIL_DONE)
 		return lookup.call.error;
 	/* The command tests this again. A look first spares the recipients' scripts a run. */
-	if (notice_is_sent(node, account, notice->key, false) > 0)
+	if (!notice->edit && notice_is_sent(node, account, notice->key, false) > 0)
 		return -EEXIST;
 	return notice_commit(node, rules, notice, account);
+}
+
+int notice_format(struct keel_buffer *out, const struct rules *rules, const struct notice *notice)
+{
+	char message_id[448];
+
+	snprintf(message_id, sizeof(message_id), "<%s.%" PRIx64 "@%s>", notice->id, keel_clock_us(CLOCK_REALTIME),
+		 rules->hostname);
+	return notice_append(out, notice, message_id, (uint64_t)time(NULL));
 }
 
 int notice_store(struct node *node, const struct rules *rules, const struct notice *notice)
@@ -128,12 +151,8 @@ int notice_store(struct node *node, const struct rules *rules, const struct noti
 	struct mail_submit append = {
 		.command = MAIL_APPEND, .account = account, .body = &body, .deliveries = &delivery, .n_deliveries = 1
 	};
-	char message_id[448];
-	int ret;
+	int ret = notice_format(&text, rules, notice);
 
-	snprintf(message_id, sizeof(message_id), "<%s.%" PRIx64 "@%s>", notice->id, keel_clock_us(CLOCK_REALTIME),
-		 rules->hostname);
-	ret = notice_append(&text, notice, message_id, (uint64_t)time(NULL));
 	if (!ret)
 		ret = mail_body_open_accepted(node->mail, &body);
 	if (!ret)

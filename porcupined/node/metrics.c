@@ -23,6 +23,17 @@ static const struct keel_metric rows[] = {
 #undef X
 };
 
+static const struct keel_metric problem_rows[] = {
+#define X(NAME, name_, ...)                                                                                            \
+	{ .name = "porcupined_problems",                                                                               \
+	  .label = "kind=\"" name_ "\"",                                                                               \
+	  .help = "Problems of the whole cluster that need a person, by kind.",                                        \
+	  .kind = KEEL_GAUGE,                                                                                          \
+	  .gauge = &node_metric.problems[PROBLEM_##NAME] },
+	PROBLEM_KINDS(X)
+#undef X
+};
+
 static const struct keel_metric smtp_rows[] = {
 #define X(name_, code_, status_, text_, counter_, glue_, description_) \
 	{ .name = "porcupined_smtp_refused_total", \
@@ -77,6 +88,7 @@ int node_metrics_write(struct keel_buffer *out)
 	store = mail_metrics(&n);
 	/* the first row of each list is NONE: no refusal */
 	keel_metric_write(rows, KEEL_COUNT(rows), out);
+	keel_metric_write(problem_rows, KEEL_COUNT(problem_rows), out);
 	keel_metric_write(smtp_rows + 1, KEEL_COUNT(smtp_rows) - 1, out);
 	keel_metric_write(pop3_rows + 1, KEEL_COUNT(pop3_rows) - 1, out);
 	keel_metric_write(imap_rows + 1, KEEL_COUNT(imap_rows) - 1, out);

@@ -3,6 +3,7 @@
 #ifndef PORCUPINED_NODE_METRICS_H
 #define PORCUPINED_NODE_METRICS_H
 
+#include "porcupined/problem/kind.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/protocol/managesieve/managesieve.h"
 #include "porcupined/protocol/pop3/pop3.h"
@@ -171,6 +172,7 @@ struct node_metrics {
 #define X(kind, field, name, label, help) NODE_FIELD_##kind(field)
 	NODE_METRICS(X)
 #undef X
+	_Atomic int64_t problems[PROBLEM_KIND_COUNT];
 	_Atomic uint64_t smtp_refused[SMTP_REASON_COUNT];
 	_Atomic uint64_t pop3_refused[POP3_REASON_COUNT];
 	_Atomic uint64_t managesieve_refused[MANAGESIEVE_REASON_COUNT];

@@ -67,6 +67,8 @@ struct node {
 	struct keyring *keyring;    /* and signs it with these */
 	/* Any thread; see callout.h. NULL once the outbound has halted, when only the main thread is left. */
 	void (*callout_submit)(struct outbound *outbound, struct callout *callout);
+	/* Any thread. Returns false unless the peer's question is about the list of problems. */
+	bool (*problems_answer)(const char *question, struct keel_buffer *answer);
 	struct keel_worker_pool *workers;
 	struct keel_worker_pool *script_workers; /* apart, so that slow scripts delay no reader */
 	struct script_cache *scripts;

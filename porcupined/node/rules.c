@@ -135,6 +135,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	if (!ret)
 		ret = verify_rules_init(&r->verify, s, NULL);
 	if (!ret)
+		ret = problem_rules_init(&r->problems, s, NULL);
+	if (!ret)
 		ret = oauth_rules_init(&r->oauth, &s->oauth);
 	if (!ret)
 		ret = keel_networks_parse(s->trusted_networks, &r->trusted, NULL, NULL);
@@ -272,6 +274,7 @@ void rules_put(struct rules **at)
 	oauth_rules_exit(&r->oauth);
 	routes_exit(&r->routes);
 	verify_rules_exit(&r->verify);
+	problem_rules_exit(&r->problems);
 	json_decref(r->stored);
 	free(r->queue.held_domains);
 	keel_networks_free(&r->relay_networks);

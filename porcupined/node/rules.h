@@ -15,6 +15,7 @@
 #include "porcupined/node/directory_config.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/oauth_settings.h"
+#include "porcupined/node/problem_rules.h"
 #include "porcupined/node/route.h"
 #include "porcupined/node/settings.h"
 #include "porcupined/node/verify_rules.h"
@@ -75,6 +76,7 @@ struct rules {
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 	bool pop3_junk;
 	struct verify_rules verify;
+	struct problem_rules problems;
 	struct oauth_rules oauth;
 	struct routes routes;
 	struct directory_config directory;

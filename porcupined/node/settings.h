@@ -106,6 +106,11 @@ struct node_settings {
 	bool directory_outside_members;
 	uint64_t directory_interval, directory_timeout, directory_max_missing, directory_max_shrink;
 
+	bool problems_mail, problems_check_domains;
+	uint64_t problems_delay, problems_queue_recipients;
+	char **problems_ignore;
+	char *problems_outside_address, *problems_outside_server, *problems_webhook;
+
 	char *default_domain;
 	uint64_t auth_cost, cache_entries, cache_seconds;
 	bool login_history;

@@ -11,6 +11,7 @@
 #include "porcupined/node/directory_config.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/oauth_settings.h"
+#include "porcupined/node/problem_rules.h"
 #include "porcupined/node/queue_settings.h"
 #include "porcupined/node/retention_settings.h"
 #include "porcupined/node/settings.h"
@@ -311,6 +312,8 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 	if (retention_settings_check(s, error))
 		return -EINVAL;
 	if (directory_config_check(s, error))
+		return -EINVAL;
+	if (problem_settings_check(s, error))
 		return -EINVAL;
 	if (!*s->store_path) {
 		keel_buffer_puts(error, "store.path: must not be empty");

@@ -9,7 +9,11 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -18,6 +22,8 @@
 struct delays {
 	_Atomic uint32_t sync_ms;
 	_Atomic uint32_t write_ms;
+	_Atomic uint32_t job_ms;      /* of a statvfs() in a background job */
+	_Atomic uint32_t job_read_ms; /* likewise of a pread() */
 };
 
 static struct delays *delays;
@@ -25,6 +31,8 @@ static typeof(fsync) *next_fsync;
 static typeof(fdatasync) *next_fdatasync;
 static typeof(pwrite) *next_pwrite;
 static typeof(pwritev) *next_pwritev;
+static typeof(statvfs) *next_statvfs;
+static typeof(pread) *next_pread;
 
 __attribute__((constructor)) static void shim_init(void)
 {
@@ -40,6 +48,8 @@ __attribute__((constructor)) static void shim_init(void)
 	next_fdatasync = dlsym(RTLD_NEXT, "fdatasync");
 	next_pwrite = dlsym(RTLD_NEXT, "pwrite");
 	next_pwritev = dlsym(RTLD_NEXT, "pwritev");
+	next_statvfs = dlsym(RTLD_NEXT, "statvfs");
+	next_pread = dlsym(RTLD_NEXT, "pread");
 	close(fd);
 }
 
@@ -71,4 +81,27 @@ ssize_t pwritev(int fd, const struct iovec *vector, int count, off_t offset)
 {
 	delay_wait(&delays->write_ms);
 	return next_pwritev(fd, vector, count, offset);
+}
+
+static void job_wait(const _Atomic uint32_t *delay_ms)
+{
+	char thread[16] = "";
+
+	if (*delay_ms && !prctl(PR_GET_NAME, thread) && !strncmp(thread, "jobs", strlen("jobs")))
+		delay_wait(delay_ms);
+}
+
+int statvfs(const char *path, struct statvfs *out)
+{
+	job_wait(&delays->job_ms);
+	return next_statvfs(path, out);
+}
+
+/* The constructor of another preloaded library may read before this one's has run. */
+ssize_t pread(int fd, void *data, size_t size, off_t offset)
+{
+	if (!next_pread)
+		return syscall(SYS_pread64, fd, data, size, offset);
+	job_wait(&delays->job_read_ms);
+	return next_pread(fd, data, size, offset);
 }

@@ -40,6 +40,10 @@ static const struct command rows[] = {
 	  NULL, setup_fill, setup_show, .run = setup_run },
 	{ { "metrics", "", "Print the node's Prometheus metrics.", NULL, 0, 0, 0 },
 	  "metrics", NULL, show_metrics, false },
+	{ { "problems", "", "List what needs a person in the whole cluster.", NULL, 0, 0, 0,
+	    .details = "Each problem comes with its remedy. The exit status is 1 if there is one. A pending "
+	               "condition has not lasted long enough to be a problem." },
+	  "problems", NULL, problems_show, false },
 	{ { "jobs", "", "List the node's background jobs.", NULL, 0, 0, 0,
 	    .details = "Each line has a job's state, last run and progress since the node's start. The error of a "
 	               "failed run follows." },

@@ -330,6 +330,9 @@ int restore_show_user_removed(json_t *answer, FILE *out);
 /* jobs.c */
 int jobs_show(json_t *answer, FILE *out);
 
+/* problems.c */
+int problems_show(json_t *answer, FILE *out);
+
 /* stuck.c */
 void stuck_show(json_t *status, FILE *out);
 

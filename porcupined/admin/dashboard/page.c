@@ -86,7 +86,8 @@ static void nodes_append(struct dashboard_page *page, const json_t *nodes)
 	const json_t *node;
 	size_t i;
 
-	page_append(page, "<h2>Nodes</h2><div class=scroll><table id=nodes><tr><th>Node<th>State<th>Address<th>Zone"
+	page_append(page, "<h2>Nodes</h2><div class=scroll tabindex=0 role=region aria-label=Nodes>"
+			  "<table id=nodes><tr><th>Node<th>State<th>Address<th>Zone"
 			  "<th class=number>Replicas<th class=number>Leads<th class=number>Stored<th class=number>Free"
 			  "<th class=number>Changes/s<th class=number>Busy<th class=number>Delay");
 	json_array_foreach(nodes, i, node)
@@ -118,7 +119,8 @@ static void scrub_append(struct dashboard_page *page, const json_t *status)
 	size_t i;
 
 	page_append(page,
-		    "<h2>Scrub</h2><div class=scroll><table id=scrub><tr><th>Node<th>Last whole pass"
+		    "<h2>Scrub</h2><div class=scroll tabindex=0 role=region aria-label=Scrub>"
+		    "<table id=scrub><tr><th>Node<th>Last whole pass"
 		    "<th class=number>Records repaired<th class=number>Not repaired<th class=number>Beyond repair");
 	if (!json_array_size(nodes))
 		scrub_row_append(page, status);
@@ -132,7 +134,8 @@ static void repairs_append(struct dashboard_page *page, const json_t *repairs)
 	const json_t *repair;
 	size_t i;
 
-	page_append(page, "<h2>Repairs</h2><div class=scroll><table id=repairs><tr><th>Shard<th>To node<th>Progress"
+	page_append(page, "<h2>Repairs</h2><div class=scroll tabindex=0 role=region aria-label=Repairs>"
+			  "<table id=repairs><tr><th>Shard<th>To node<th>Progress"
 			  "<th class=number>Copied<th class=number>Total");
 	json_array_foreach(repairs, i, repair) {
 		const json_int_t copied = integer_get(repair, "copied_bytes"),
@@ -183,11 +186,11 @@ static void shard_table_append(struct dashboard_page *page, const json_t *shards
 
 	if (!count)
 		return;
-	page_append(
-		page,
-		"<details id=%s%s><summary>%d %s</summary><div class=scroll><table><tr><th>Shard<th>Buckets<th>State<th>Leader"
-		"<th>Replicas<th class=number>Stored<th class=number>Changes/s",
-		state, strcmp(state, "healthy") ? " open" : "", (json_int_t)count, state);
+	page_append(page,
+		    "<details id=%s%s><summary>%d %s</summary><div class=scroll tabindex=0>"
+		    "<table><tr><th>Shard<th>Buckets<th>State<th>Leader"
+		    "<th>Replicas<th class=number>Stored<th class=number>Changes/s",
+		    state, strcmp(state, "healthy") ? " open" : "", (json_int_t)count, state);
 	json_array_foreach(shards, i, shard)
 		if (!strcmp(text_get(shard, "state"), state) && rows++ < SHARD_ROWS_MAX)
 			shard_append(page, shard);
@@ -239,13 +242,64 @@ static void history_append(struct dashboard_page *page, const struct history *hi
 	page_append(page, "</div>");
 }
 
+static void problem_append(struct dashboard_page *page, const json_t *problem, const char *tone, const char *state)
+{
+	const char *subject = text_get(problem, "subject");
+	const time_t since = (time_t)integer_get(problem, "since");
+	char date[32] = "";
+	struct tm tm;
+
+	if (gmtime_r(&since, &tm))
+		strftime(date, sizeof(date), "%Y-%m-%d %H:%M UTC", &tm);
+	page_append(page,
+		    "<div class='notice %s'><strong>%s%s%s</strong> <small>%s, since %s</small><br>%s<br>%s</div>",
+		    tone, text_get(problem, "title"), *subject ? ": " : "", subject, state, date,
+		    text_get(problem, "text"), text_get(problem, "remedy"));
+}
+
+static void problems_append(struct dashboard_page *page)
+{
+	const json_t *problems = json_object_get(page->problems, "problems"), *problem;
+	size_t i;
+
+	page_append(page, "<section id=problems aria-label=Problems>");
+	if (!problems)
+		page_append(page, "<p class='notice warn'>The list of problems is not available yet.</p>");
+	else if (!json_array_size(problems))
+		page_append(page, "<p>No problem needs attention.</p>");
+	json_array_foreach(problems, i, problem) {
+		const char *severity = text_get(problem, "severity");
+
+		problem_append(page, problem, strcmp(severity, "critical") ? "warn" : "error", severity);
+	}
+	json_array_foreach(json_object_get(page->problems, "pending"), i, problem)
+		problem_append(page, problem, "", "pending");
+	page_append(page, "</section>");
+}
+
+static bool problems_have_text(const json_t *rows, const char *warning)
+{
+	const json_t *problem;
+	size_t i;
+
+	json_array_foreach(rows, i, problem)
+		if (strstr(text_get(problem, "text"), warning))
+			return true;
+	return false;
+}
+
 static void warnings_append(struct dashboard_page *page, const json_t *warnings)
 {
 	const json_t *warning;
 	size_t i;
 
-	json_array_foreach(warnings, i, warning)
-		page_append(page, "<p class='notice warn'>Warning: %s</p>", text_get(warning, "text"));
+	json_array_foreach(warnings, i, warning) {
+		const char *text = text_get(warning, "text");
+
+		if (!problems_have_text(json_object_get(page->problems, "problems"), text) &&
+		    !problems_have_text(json_object_get(page->problems, "pending"), text))
+			page_append(page, "<p class='notice warn'>Warning: %s</p>", text);
+	}
 }
 
 void dashboard_page_overview(struct dashboard_page *page, const json_t *status, const struct history *history,
@@ -262,6 +316,7 @@ void dashboard_page_overview(struct dashboard_page *page, const json_t *status, 
 	page_append(page, "<h1 class='%s'>%s%s</h1>", colour,
 		    status ? text_get(status, "summary") : "unavailable: this node is stopping or reopening its store",
 		    refuses ? "; its store is full or read-only" : "");
+	problems_append(page);
 	warnings_append(page, json_object_get(status, "warnings"));
 	if (json_array_size(nodes))
 		nodes_append(page, nodes);

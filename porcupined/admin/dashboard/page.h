@@ -9,6 +9,7 @@
 #include "tools/lib/keel/buffer.h"
 
 struct dashboard_page {
+	const json_t *problems; /* the answer to the command, or NULL */
 	enum history_span span;
 	struct keel_buffer *html;
 };

@@ -1,217 +1,264 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Prometheus alert rules for porcupined. Scrape every node's metrics.listen in a job whose name begins with
-# "porcupine", one job for each cluster. Every node reports on the whole cluster, so those alerts are by job.
+# "porcupine", one job for each cluster. The cluster decides what is a problem, and every node exports its list.
 groups:
   - name: porcupine
     rules:
-      - alert: PorcupineNodeDown
-        expr: up{job=~"porcupine.*"} == 0
-        for: 2m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} does not answer."
       - alert: PorcupineAllNodesDown
         expr: max by (job) (up{job=~"porcupine.*"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No node of {{ $labels.job }} answers."
+      - alert: PorcupineNodeDown
+        expr: max by (job) (porcupined_problems{kind="node-down"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A node is down."
+          description: "Start the node. If it is gone for good, run porcupinectl cluster remove NODE. porcupinectl problems has the details."
       - alert: PorcupineNodeCannotServe
-        expr: porcupined_cluster_available == 0 and porcupined_cluster_nodes > 0
-        for: 5m
+        expr: max by (job) (porcupined_problems{kind="no-majority"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot serve all mail; see porcupinectl cluster status."
+          summary: "A node cannot reach the majority of its cluster."
+          description: "Start the other nodes, or restore the network. If they are gone for good, run porcupinectl cluster recover. porcupinectl problems has the details."
       - alert: PorcupineShardsUnavailable
-        expr: max by (job) (porcupined_cluster_shards_unavailable) > 0
-        for: 1m
+        expr: max by (job) (porcupined_problems{kind="shards-unavailable"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} shards have no majority; their users get temporary failures."
-      - alert: PorcupineNodeStalled
-        expr: porcupined_stalled == 1
-        labels: {severity: critical}
-        annotations:
-          summary: "The disk or a thread of {{ $labels.instance }} makes no progress; /health names it."
-      - alert: PorcupineDiskSlow
-        expr: porcupined_disk_slow == 1
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "The disk of {{ $labels.instance }} is far slower than those of the other nodes, which do its work."
-      - alert: PorcupineOutOfService
-        expr: max_over_time(porcupined_cluster_out_of_service[2m]) == 1
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "The requests of {{ $labels.instance }} fail, so other nodes do its work; check its links."
-      - alert: PorcupineCannotSend
-        expr: porcupined_queue_unreachable_destinations > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} cannot send mail that other nodes can; its log names the cause."
+          summary: "Some accounts cannot be served."
+          description: "Start the nodes that are down. If they are gone for good, run porcupinectl cluster recover. porcupinectl problems has the details."
       - alert: PorcupineLinkDown
-        expr: porcupined_cluster_peers_relayed > 0
-        for: 5m
+        expr: max by (job) (porcupined_problems{kind="link-down"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reaches {{ $value }} nodes only through a third; see porcupinectl cluster status."
-      - alert: PorcupineShardsDegraded
-        expr: max by (job) (porcupined_cluster_shards_degraded) > 0 unless max by (job) (porcupined_cluster_repairs) > 0
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $value }} shards lack a replica and no repair runs; add a node or free disk space."
-      - alert: PorcupineRepairSlow
-        expr: max by (job) (porcupined_cluster_shards_degraded) > 0 and max by (job) (porcupined_cluster_repairs) > 0
-        for: 6h
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $value }} shards still lack a replica after 6 hours; check cluster.copy_rate."
+          summary: "Two nodes reach each other only through a third."
+          description: "Check the network and the firewalls between them. porcupinectl problems has the details."
       - alert: PorcupineClusterUnhealthy
-        expr: max by (job) (porcupined_cluster_healthy and porcupined_cluster_nodes > 0) == 0
-        for: 30m
+        expr: max by (job) (porcupined_problems{kind="cluster-unhealthy"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A node of {{ $labels.job }} is down, full or behind; see porcupinectl cluster status."
-      - alert: PorcupineHandoverLate
-        expr: max by (job) (porcupined_handover_oldest_seconds) > 300
-        for: 1m
+          summary: "The cluster is not healthy, and no repair is running."
+          description: "See porcupinectl cluster status. If replicas are missing, add a node or disk space. porcupinectl problems has the details."
+      - alert: PorcupineRepairSlow
+        expr: max by (job) (porcupined_problems{kind="repair-slow"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Accepted mail has waited {{ $value }} seconds for its recipient's shard."
-      - alert: PorcupineBodyMissing
-        expr: increase(porcupined_dangling_references_total[1h]) > 0
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.instance }} could not find a message's body in another shard; run porcupinectl scrub."
-      - alert: PorcupineStoreDamaged
-        expr: increase(porcupined_store_damaged_total[1h]) > 0
+          summary: "Replicas are still being copied."
+          description: "Raise cluster.copy_rate, or check the network and the disks. porcupinectl problems has the details."
+      - alert: PorcupineUpgradeUnfinished
+        expr: max by (job) (porcupined_problems{kind="upgrade-unfinished"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has found damaged records; check its disk."
-      - alert: PorcupineRecordsUnrepaired
-        expr: porcupined_store_unrepaired_records > porcupined_store_lost_records
-        for: 10m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.instance }} has damaged records that it cannot repair yet; run porcupinectl scrub."
-      - alert: PorcupineRecordsLost
-        expr: porcupined_store_lost_records > 0
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.instance }} has records without an intact copy; run porcupinectl restore --damaged."
-      - alert: PorcupineScrubOverdue
-        expr: time() - (porcupined_scrub_due_timestamp_seconds > 0) > 3600
-        for: 1h
+          summary: "An upgrade is not finished."
+          description: "Upgrade every node, then run porcupinectl upgrade finish. porcupinectl problems has the details."
+      - alert: PorcupineSettingInactive
+        expr: max by (job) (porcupined_problems{kind="setting-inactive"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has not ended its scrub in time; see porcupinectl jobs."
-      - alert: PorcupineStoreWritesFail
-        expr: increase(porcupined_store_failures_total[15m]) > 0
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.instance }} cannot write to its disk."
+          summary: "A setting is not the same and active on all nodes."
+          description: "Follow the warning of porcupinectl cluster settings. porcupinectl problems has the details."
       - alert: PorcupineQueueLarge
-        expr: sum by (job) (porcupined_queue_recipients) > 1000
-        for: 1h
+        expr: max by (job) (porcupined_problems{kind="queue-large"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} recipients wait in the outbound queue; see porcupinectl queue list."
+          summary: "The outbound queue is large."
+          description: "Find the cause with porcupinectl queue list, fix it, and run porcupinectl queue retry all. porcupinectl problems has the details."
+      - alert: PorcupineDiskLow
+        expr: max by (job) (porcupined_problems{kind="disk-low"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk is nearly full."
+          description: "Add disk space, or run porcupinectl compact on the node. porcupinectl problems has the details."
+      - alert: PorcupineDiskFull
+        expr: max by (job) (porcupined_problems{kind="disk-full"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A node has no disk space for new mail."
+          description: "Add disk space, or run porcupinectl compact on the node. porcupinectl problems has the details."
+      - alert: PorcupineStoreWritesFail
+        expr: max by (job) (porcupined_problems{kind="writes-fail"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A node cannot write to its disk."
+          description: "See the logs of the node and its kernel, and repair or replace the disk. porcupinectl problems has the details."
+      - alert: PorcupineNodeStalled
+        expr: max by (job) (porcupined_problems{kind="node-stalled"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A disk or a thread has made no progress for 10 seconds."
+          description: "See the logs of the node and its kernel, and check the disk. porcupinectl problems has the details."
+      - alert: PorcupineDiskSlow
+        expr: max by (job) (porcupined_problems{kind="disk-slow"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk is far slower than those of the other nodes."
+          description: "Stop what else uses the disk, or replace it. porcupinectl problems has the details."
+      - alert: PorcupineOutOfService
+        expr: max by (job) (porcupined_problems{kind="out-of-service"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A node is out of service because its requests fail."
+          description: "Check the node's links to the other nodes. porcupinectl problems has the details."
+      - alert: PorcupineCannotSend
+        expr: max by (job) (porcupined_problems{kind="cannot-send"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A node cannot send mail that other nodes can."
+          description: "Check the node's firewall, routes and resolver; its log names the cause. porcupinectl problems has the details."
+      - alert: PorcupineHandoverLate
+        expr: max by (job) (porcupined_problems{kind="mail-stuck"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Accepted mail waits for its recipient's shard."
+          description: "See porcupinectl cluster status for that shard and its nodes. porcupinectl problems has the details."
+      - alert: PorcupineStoreDamaged
+        expr: max by (job) (porcupined_problems{kind="damage-repaired"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A node has found and repaired damaged records."
+          description: "Check the disk, and replace it if this recurs. porcupinectl problems has the details."
+      - alert: PorcupineRecordsUnrepaired
+        expr: max by (job) (porcupined_problems{kind="records-unrepaired"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Damaged records wait for an intact copy."
+          description: "Start all nodes, and run porcupinectl scrub. porcupinectl problems has the details."
+      - alert: PorcupineRecordsLost
+        expr: max by (job) (porcupined_problems{kind="records-lost"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Damaged records have no intact copy."
+          description: "Run porcupinectl restore BACKUP --damaged. porcupinectl problems has the details."
+      - alert: PorcupineBodyMissing
+        expr: max by (job) (porcupined_problems{kind="body-missing"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A message's body was not found in another shard."
+          description: "Run porcupinectl scrub, and restore the accounts that it names. porcupinectl problems has the details."
+      - alert: PorcupineScrubOverdue
+        expr: max by (job) (porcupined_problems{kind="scrub-overdue"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The scrub has not ended its pass in time."
+          description: "See porcupinectl jobs on the node. If the disk is too slow, raise store.scrub_period. porcupinectl problems has the details."
       - alert: PorcupineDeletedMailErased
-        expr: increase(porcupined_undelete_erased_total{reason="space"}[1h]) > 0
+        expr: max by (job) (porcupined_problems{kind="deleted-mail-erased"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has erased deleted mail before the end of undelete.period; add disk space."
+          summary: "Deleted mail was erased before the end of undelete.period."
+          description: "Add disk space, or shorten undelete.period. porcupinectl problems has the details."
       - alert: PorcupineJobFailing
-        expr: porcupined_jobs_failing > 0
-        for: 30m
+        expr: max by (job) (porcupined_problems{kind="job-failing"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A background job of {{ $labels.instance }} fails or is stuck; see porcupinectl jobs."
-      - alert: PorcupineDaneUnavailable
-        expr: porcupined_dane_unavailable > 0
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} cannot validate the DNS root's keys and sends mail without DANE; see its log."
+          summary: "A background job fails or is stuck."
+          description: "Fix the cause that porcupinectl jobs shows on the node. porcupinectl problems has the details."
       - alert: PorcupineResolverFailing
-        expr: porcupined_resolver_failing > 0
-        for: 5m
+        expr: max by (job) (porcupined_problems{kind="resolver-failing"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "The DNS resolver of {{ $labels.instance }} fails for all domains; see porcupinectl status."
-      - alert: PorcupineAccountGuessed
-        expr: sum by (job) (increase(porcupined_guesses_refused_total{limit="account"}[10m])) > 0
-        for: 15m
+          summary: "The DNS resolver fails for all domains."
+          description: "Repair the resolver, or set queue.dns to another. porcupinectl problems has the details."
+      - alert: PorcupineDaneUnavailable
+        expr: max by (job) (porcupined_problems{kind="dane-unavailable"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Many addresses guess the password of one account; the log's lines \"login deferred\" name it."
-      - alert: PorcupineSendingLimit
-        expr: sum by (job) (increase(porcupined_smtp_refused_total{reason="sending_limit"}[1h])) > 0
+          summary: "Mail is sent without DANE."
+          description: "Set queue.dns to a resolver that passes DNSSEC signatures on, and check queue.trust_anchor. porcupinectl problems has the details."
+      - alert: PorcupineDomainCheckFails
+        expr: max by (job) (porcupined_problems{kind="domain-check-fails"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "An account has reached its sending limit and may be stolen; the postmaster's mail names it."
-      - alert: PorcupineDirectoryServerDown
-        expr: porcupined_directory_servers_down > 0
-        for: 2m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} cannot use an LDAP server; logins fail if it was the last. See porcupinectl directory check."
+          summary: "The DNS records of a domain have errors."
+          description: "Publish the records that porcupinectl domain check DOMAIN prints. porcupinectl problems has the details."
       - alert: PorcupineCertificateFailing
-        expr: porcupined_certificates_failing > 0
-        for: 30m
+        expr: max by (job) (porcupined_problems{kind="certificate-failing"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A certificate cannot be obtained or renewed; see porcupinectl certificate list."
+          summary: "A certificate cannot be obtained or renewed."
+          description: "Fix the cause that porcupinectl certificate list shows, and run porcupinectl acme renew. porcupinectl problems has the details."
       - alert: PorcupineCertificateExpiring
-        expr: (porcupined_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400 and porcupined_certificates_failing > 0
-        for: 30m
+        expr: max by (job) (porcupined_problems{kind="certificate-expiring"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Orders fail, and a certificate expires within a week; see porcupinectl certificate list."
+          summary: "A certificate is about to expire."
+          description: "Renew it: see porcupinectl certificate list, or replace tls.certificate and run porcupinectl reload. porcupinectl problems has the details."
+      - alert: PorcupineCertificateExpired
+        expr: max by (job) (porcupined_problems{kind="certificate-expired"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A certificate has expired."
+          description: "Renew it: see porcupinectl certificate list, or replace tls.certificate and run porcupinectl reload. porcupinectl problems has the details."
+      - alert: PorcupineDirectoryServerDown
+        expr: max by (job) (porcupined_problems{kind="directory-server-down"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "An LDAP server cannot be used."
+          description: "Fix the cause that porcupinectl directory check shows. porcupinectl problems has the details."
       - alert: PorcupineDirectorySyncFailing
-        expr: porcupined_directory_sync_failing > 0
-        for: 15m
+        expr: max by (job) (porcupined_problems{kind="directory-sync-failing"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Changes in the directory do not reach the accounts; see porcupinectl directory sync."
+          summary: "Changes in the directory do not reach the accounts."
+          description: "Fix the cause that porcupinectl directory sync shows. porcupinectl problems has the details."
       - alert: PorcupineDirectoryAccountsMissing
-        expr: porcupined_directory_missing > 0
+        expr: max by (job) (porcupined_problems{kind="directory-accounts-missing"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Many entries are missing from the directory, so nothing is synchronized; see porcupinectl directory sync --dry-run."
+          summary: "Many entries are missing from the directory, so nothing is synchronized."
+          description: "Correct the directory or its filters, or accept the loss with porcupinectl directory sync --force. porcupinectl problems has the details."
       - alert: PorcupineTokensDeferred
-        expr: increase(porcupined_token_checks_total{result="deferred"}[5m]) > 0
-        for: 5m
+        expr: max by (job) (porcupined_problems{kind="tokens-deferred"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot check tokens with the OpenID provider; see its log."
+          summary: "Tokens cannot be checked with the OpenID provider."
+          description: "Restore the provider, or correct the settings oauth.*; the node's log names the cause. porcupinectl problems has the details."
       - alert: PorcupineMilterDown
-        expr: porcupined_milters_down > 0
-        for: 1m
+        expr: max by (job) (porcupined_problems{kind="milter-down"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A milter of {{ $labels.instance }} is down, so mail is deferred or unfiltered; see porcupinectl status."
+          summary: "A milter is down, so mail is deferred or unfiltered."
+          description: "Start the milter that porcupinectl status names. porcupinectl problems has the details."
       - alert: PorcupineMilterFails
-        expr: increase(porcupined_milter_results_total{result="failed"}[10m]) > 0
-        for: 15m
+        expr: max by (job) (porcupined_problems{kind="milter-fails"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A milter of {{ $labels.instance }} fails on messages; the log's lines \"filter failed\" name it."
-      - alert: PorcupineMailHeld
-        expr: sum by (job) (increase(porcupined_milter_spam_total{action="held"}[1h])) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: "A milter has marked submitted mail, which waits for an operator; see porcupinectl queue list."
+          summary: "A milter fails on messages."
+          description: "See the lines 'filter failed' in the node's log, and the milter's own log. porcupinectl problems has the details."
       - alert: PorcupineTrainingFails
-        expr: increase(porcupined_spam_training_total{result="failed"}[1h]) > 0
+        expr: max by (job) (porcupined_problems{kind="training-fails"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot train rspamd; the log's lines \"cannot train rspamd\" give the cause."
+          summary: "rspamd cannot be trained."
+          description: "See the lines 'cannot train rspamd' in the node's log. porcupinectl problems has the details."
+      - alert: PorcupineMailHeld
+        expr: max by (job) (porcupined_problems{kind="mail-held"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A milter has held submitted mail."
+          description: "Release or remove it; see porcupinectl queue list. porcupinectl problems has the details."
+      - alert: PorcupineSendingLimit
+        expr: max by (job) (porcupined_problems{kind="sending-limit"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "An account has reached its sending limit and may be stolen."
+          description: "Follow the message to the postmaster, which names the account. porcupinectl problems has the details."
+      - alert: PorcupineAccountGuessed
+        expr: max by (job) (porcupined_problems{kind="account-guessed"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Many addresses are guessing the password of one account."
+          description: "Make sure that it has a strong password; the lines 'login deferred' in the node's log name it. porcupinectl problems has the details."
       - alert: PorcupineDeliverySlow
-        expr: rate(porcupined_accept_seconds_sum[5m]) / rate(porcupined_accept_seconds_count[5m]) > 1
-        for: 15m
+        expr: max by (job) (porcupined_problems{kind="delivery-slow"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} takes more than a second to acknowledge a message."
+          summary: "Acknowledging a message takes more than a second."
+          description: "Check the disks, the milters and the resolver, or add a node. porcupinectl problems has the details."
+      - alert: PorcupineProblemListStale
+        expr: max by (job) (porcupined_problems{kind="list-stale"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A node no longer reports its problems."
+          description: "See porcupinectl jobs on the node, and restart it if a thread is stuck. porcupinectl problems has the details."

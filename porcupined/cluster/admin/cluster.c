@@ -70,6 +70,8 @@ static void member_answer(void *node, const char *question, struct keel_buffer *
 {
 	if (settings_report_answer(question, answer))
 		return;
+	if (((struct node *)node)->problems_answer(question, answer))
+		return;
 	if (queue_peers_answer(question, answer))
 		return;
 	if (!replica_answer(node, question, answer) && !stuck_answer(node, question, answer))

@@ -133,6 +133,8 @@ static void cluster_describe(struct member *member, void *result)
 		json_t *row = node_describe(&map->nodes[i], &nodes[i], &view.sightings[i], first.leader);
 
 		json_object_update_new(row, faults_describe(&view, map->nodes[i].id));
+		json_object_set_new(row, "out_of_service",
+				    json_boolean(view.sightings[i].report->flags & CLUSTER_NODE_OUT));
 		json_object_set_new(row, "stuck", json_boolean(view.sightings[i].report->flags & CLUSTER_NODE_STUCK));
 		json_object_set_new(row, "scrub", member_scrub_describe_node(member, map->nodes[i].id));
 		json_array_append_new(rows, row);

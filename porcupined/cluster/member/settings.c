@@ -211,6 +211,7 @@ static void digests_fill(struct member *member, void *arg)
 
 		row->node = node->id;
 		memcpy(row->name, node->name, sizeof(row->name));
+		row->version = node->version;
 		row->self = node->id == member->id;
 		row->up = row->self || (peer && member_peer_is_up(peer));
 		row->digest = peer ? peer->settings_digest : 0;

@@ -39,6 +39,7 @@ struct member_digest {
 	uint64_t node;
 	char name[CLUSTER_NAME_SIZE];
 	bool self, up;
+	unsigned version;
 	uint64_t digest; /* as last announced from the node's options; 0 if it has announced none */
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The first page: the cluster's health and this node's load. */
+/* The first page: the cluster's problems and health, and this node's load. */
 #include <time.h>
 
 #include "porcupined/admin/dashboard/page.h"
@@ -11,7 +11,7 @@
 void overview_serve(struct visit *visit)
 {
 	struct dashboard_page page = { .span = history_span_find(visit_field(visit, "span")), .html = &visit->body };
-	json_auto_t *status = NULL;
+	json_auto_t *status = NULL, *problems = NULL;
 
 	if (!view_is_offered(visit, "cluster.status")) {
 		view_redirect(visit, "/accounts", NULL, NULL);
@@ -22,6 +22,8 @@ void overview_serve(struct visit *visit)
 	console_command_run(visit->node, &visit->principal, page_request(visit, "cluster.status", NULL), &status);
 	if (!view_holds(status, "ok"))
 		json_decref(keel_take(status));
+	console_command_run(visit->node, &visit->principal, page_request(visit, "problems", NULL), &problems);
+	page.problems = problems;
 	view_frame_begin(visit, status ? view_text(status, "state") : "unavailable",
 			 *visit_field(visit, "paused") ? 0 : RELOAD_SECONDS);
 	dashboard_page_overview(&page, status, visit->history, time(NULL));

@@ -32,13 +32,13 @@ class SlowDisk:
 	def __init__(self, node):
 		self.path = os.path.join(node.directory, "disk-delays")
 		with open(self.path, "wb") as file:
-			file.write(bytes(8))
+			file.write(bytes(16))
 		node.environment["OSNC_DISK_DELAYS"] = self.path
 		preload_add(node, SLOW_DISK)
 
-	def slow(self, sync_ms, write_ms=0):
+	def slow(self, sync_ms, write_ms=0, job_ms=0, job_read_ms=0):
 		with open(self.path, "r+b") as file:
-			file.write(struct.pack("=II", sync_ms, write_ms))
+			file.write(struct.pack("=IIII", sync_ms, write_ms, job_ms, job_read_ms))
 
 	def stall(self, writes=False):
 		"""No sync returns, as on a hung controller. With writes, no write does either, as on a frozen file system."""
