@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The two jobs of every node: one copies the records, the other orders what is due. */
+#include <curl/curl.h>
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/acme/client.h"
 #include "porcupined/acme/state.h"
 #include "porcupined/node/tls_names.h"
 #include "tools/lib/keel/cleanup.h"
@@ -79,7 +79,7 @@ static enum job_outcome order_step(struct job_step *step)
 	}
 	round->step = step;
 	schedule_survey(schedule, (uint64_t)acme_number(view.settings, "dns_period") * 1000);
-	if (!acme_round_is_due(round) || !acme_client_is_installed())
+	if (!acme_round_is_due(round))
 		return JOB_IDLE;
 	ret = round_run(round);
 	if (ret == -EBUSY || ret == -ECANCELED)
@@ -114,11 +114,12 @@ void acme_notify(struct node *node)
 
 	for (size_t i = 0; from->queue_dns && from->queue_dns[i]; i++)
 		json_array_append_new(servers, json_string(from->queue_dns[i]));
-	settings = json_pack("{s:o*, s:o*, s:s, s:s, s:b, s:o, s:I}", "hostname", host_normalize(node->rules->hostname),
-			     "client_host", host_normalize(from->autoconfig_host), "node",
+	settings = json_pack("{s:o*, s:o*, s:s, s:s, s:b, s:o, s:I, s:b}", "hostname",
+			     host_normalize(node->rules->hostname), "client_host",
+			     host_normalize(from->autoconfig_host), "node",
 			     *from->cluster_name ? from->cluster_name : node->rules->hostname, "listen",
 			     from->acme_listen, "tls", node->rules->tls != NULL, "dns", servers, "dns_period",
-			     (json_int_t)from->queue_retry_first);
+			     (json_int_t)from->queue_retry_first, "sts", from->sts_mode != 0);
 	if (settings)
 		acme_value_replace(acme, &acme->settings, settings);
 	acme->records_stale = true;
@@ -128,6 +129,7 @@ void acme_notify(struct node *node)
 int acme_start(struct node *node, void (*hosts_list)(struct node *node, json_t *hosts))
 {
 	struct acme *acme = node->acme;
+	char scratch[PATH_MAX];
 	int ret = 0;
 
 	/* The listener and the copy outlast a restart of the services. */
@@ -137,7 +139,9 @@ int acme_start(struct node *node, void (*hosts_list)(struct node *node, json_t *
 		return ret;
 	acme->hosts_list = hosts_list;
 	acme_notify(node);
-	keel_disk_remove(acme->scratch_path);
+	/* An order that release 0.3.0 did not complete has left the account's key there. */
+	snprintf(scratch, sizeof(scratch), "%s/acme-orders", node->settings->store_path);
+	keel_disk_remove(scratch);
 	if (!mail_replicated(node->mail))
 		acme_copy_refresh(acme);
 	else if (!acme->records)
@@ -151,12 +155,13 @@ int acme_alloc(struct node *node)
 	const struct node_settings *settings = node->settings;
 	struct acme *acme = malloc(sizeof(*acme));
 
-	if (!acme)
+	if (!acme || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+		free(acme);
 		return -ENOMEM;
+	}
 	*acme = (struct acme){ node, .lock = PTHREAD_MUTEX_INITIALIZER, .copying = PTHREAD_MUTEX_INITIALIZER,
 			       .surveying = PTHREAD_MUTEX_INITIALIZER, .fd = -1 };
 	snprintf(acme->copy_path, sizeof(acme->copy_path), "%s/certificates", settings->store_path);
-	snprintf(acme->scratch_path, sizeof(acme->scratch_path), "%s/acme-orders", settings->store_path);
 	/* A failure is reported when the port is needed. */
 	if (*settings->acme_listen)
 		acme->was_in_use = keel_endpoint_bind(settings->acme_listen, &acme->fd, &error) == -EADDRINUSE;
@@ -178,4 +183,5 @@ void acme_free(struct node *node)
 	json_decref(acme->names);
 	json_decref(acme->listen_error);
 	free(acme);
+	curl_global_cleanup();
 }

@@ -1,261 +1,281 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/acme/client.h"
 
-#include <errno.h>
-#include <signal.h>
-#include <spawn.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <string.h>
+#include <sys/param.h>
+#include <time.h>
 
 #include "porcupined/acme/key.h"
-#include "porcupined/acme/record.h"
-#include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/disk.h"
+#include "porcupined/acme/view.h"
 
-#define TIMEOUT_SECONDS 300
-#define OUTPUT_MAX 16384
-#define ERROR_MAX 800
-#define REQUEST_FILE "request.pem"
-#define CA_FILE "ca.pem"
+#define POLL_FIRST_MS 100
+#define POLL_MAX_MS 3000
 
-static const char *program_find(void)
+/* ---- the account (RFC 8555 7.3) ---- */
+
+/* RFC 8555 7.3.4 */
+static json_t *binding_sign(const struct acme_session *session, const char *url)
 {
-	static const char *const paths[] = { "/usr/bin/lego", "/usr/local/bin/lego" };
+	const json_t *account = session->account;
+	json_auto_t *header =
+		json_pack("{s:s, s:s, s:s}", "alg", "HS256", "kid", acme_text(account, "eab_id"), "url", url);
+	json_auto_t *secret = json_pack("{s:s, s:s}", "kty", "oct", "k", acme_text(account, "eab_key"));
+	json_auto_t *key = acme_jwk_public(session->jwk);
 
-	for (size_t i = 0; i < KEEL_COUNT(paths); i++)
-		if (!access(paths[i], X_OK))
-			return paths[i];
-	return NULL;
+	return acme_jws_sign(header, key, secret);
 }
 
-bool acme_client_is_installed(void)
+static bool account_create(struct acme_session *session, const char *url)
 {
-	return program_find() != NULL;
+	const bool needs_binding = acme_flag(json_object_get(session->directory, "meta"), "externalAccountRequired");
+	json_auto_t *payload = json_pack("{s:b, s:[s+]}", "termsOfServiceAgreed", true, "contact",
+					 "mailto:", acme_text(session->account, "email"));
+
+	if (*acme_text(session->account, "eab_id"))
+		json_object_set_new(payload, "externalAccountBinding", binding_sign(session, url));
+	else if (needs_binding)
+		return acme_session_fail(session, "externalAccountRequired: get a key from the authority, and repeat "
+						  "porcupinectl acme enable with --eab-id and --eab-key-file");
+	return acme_session_post(session, url, payload);
 }
 
-/* ---- its files ---- */
-
-/* Also creates the directories in name. */
-static int file_write(const struct acme_client *client, const char *name, const char *text)
+/* The look-up comes first, since some authorities accept a binding only once. */
+static bool account_find(struct acme_session *session)
 {
-	char path[PATH_MAX];
+	const char *url = acme_text(session->directory, "newAccount");
+	json_auto_t *payload = json_pack("{s:b}", "onlyReturnExisting", true);
+	bool found = acme_session_post(session, url, payload);
 
-	if (snprintf(path, sizeof(path), "%s/%s", client->directory, name) >= (int)sizeof(path))
-		return -ENAMETOOLONG;
-	for (char *slash = path + strlen(client->directory); (slash = strchr(slash + 1, '/'));) {
-		*slash = '\0';
-		if (mkdir(path, 0700))
-			return -errno;
-		*slash = '/';
-	}
-	return keel_disk_replace(path, text, strlen(text), false);
+	if (!found && !strcmp(acme_problem_type(session->answer), "accountDoesNotExist"))
+		found = account_create(session, url);
+	if (found && !session->location)
+		found = acme_session_fail(session, "the authority does not name the account");
+	if (found)
+		session->account_url = json_incref(session->location);
+	session->is_down = !found;
+	return found;
 }
 
-/* lego registers the key in every run; an authority answers with the account that it has (RFC 8555 7.3.1). */
-static int account_write(const struct acme_client *client, const json_t *account)
-{
-	const char *email = acme_text(account, "email");
-	char host[300], name[PATH_MAX];
+/* ---- orders (RFC 8555 7.4) ---- */
 
-	if (sscanf(acme_text(account, "authority"), "https://%299[^/?#]", host) != 1)
-		return -EINVAL;
-	for (char *colon = host; (colon = strchr(colon, ':'));)
-		*colon = '_';
-	snprintf(name, sizeof(name), "accounts/%s/%s/keys/%s.key", host, email, email);
-	return file_write(client, name, acme_text(account, "key"));
+static bool status_is(const json_t *resource, const char *status)
+{
+	return !strcmp(acme_text(resource, "status"), status);
 }
 
-static int directory_create(struct acme_client *client, const char *scratch)
+/* Leaves the resource in session->answer. */
+static bool resource_await(struct acme_session *session, const char *url, const char *busy)
 {
-	char path[PATH_MAX];
-
-	if (mkdir(scratch, 0700) && errno != EEXIST)
-		return -errno;
-	snprintf(path, sizeof(path), "%s/XXXXXX", scratch);
-	if (!mkdtemp(path))
-		return -errno;
-	memcpy(client->directory, path, strlen(path) + 1);
-	return 0;
-}
-
-/* ---- the process ---- */
-
-static bool variable_is_passed(const char *variable)
-{
-	static const char *const prefixes[] = { "https_proxy=", "no_proxy=", "SSL_CERT_FILE=", "SSL_CERT_DIR=" };
-
-	for (size_t i = 0; i < KEEL_COUNT(prefixes); i++)
-		if (!strncasecmp(variable, prefixes[i], strlen(prefixes[i])))
+	for (int64_t ms = POLL_FIRST_MS; acme_session_post(session, url, NULL); ms = MIN(2 * ms, POLL_MAX_MS)) {
+		if (!status_is(session->answer, busy))
 			return true;
+		if (!acme_session_wait(session,
+				       (uint64_t)MAX(ms, 1000 * MIN(session->retry_seconds, ACME_WAIT_SECONDS_MAX))))
+			return false;
+	}
 	return false;
 }
 
-static int process_spawn(struct acme_client *client, const char *const *words, const char *const *variables, int output)
+/* Notes session->error for the name of an authorization or a subproblem. */
+static void refusal_note(const struct acme_session *session, const struct acme_request *request, const json_t *subject)
 {
-	posix_spawn_file_actions_t actions;
-	int error = posix_spawn_file_actions_init(&actions);
+	const char *name = acme_text(json_object_get(subject, "identifier"), "value");
 
-	if (error)
-		return -error;
-	error = posix_spawn_file_actions_addchdir_np(&actions, client->directory);
-	for (int fd = STDOUT_FILENO; !error && fd <= STDERR_FILENO; fd++)
-		error = posix_spawn_file_actions_adddup2(&actions, output, fd);
-	if (!error)
-		error = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-	if (!error)
-		error = posix_spawn(&client->pid, words[0], &actions, NULL, (char *const *)words,
-				    (char *const *)variables);
-	posix_spawn_file_actions_destroy(&actions);
-	return -error;
+	if (acme_contains(request->names, name))
+		json_object_set_new(request->refusals, name, json_string(session->error));
 }
 
-/* The web root is never read: see challenge.c. If the daemon is killed, the broken pipe ends the process. */
-static int process_start(struct acme_client *client, const json_t *account)
+/* RFC 8555 6.7.1. A limit that one name has reached is not a verdict on where that name leads. */
+static void subproblems_note(struct acme_session *session, const struct acme_request *request, const json_t *problem)
 {
-	const char *const words[] = { program_find(),
-				      "--server",
-				      acme_text(account, "authority"),
-				      "--email",
-				      acme_text(account, "email"),
-				      "--accept-tos",
-				      "--path=.",
-				      "--csr",
-				      REQUEST_FILE,
-				      "--http",
-				      "--http.webroot=.",
-				      "--cert.timeout=90",
-				      "run",
-				      NULL };
-	const char *variables[8] = { NULL };
-	KEEL_AUTO_CLOSE int output = -1;
-	size_t n = 0;
-	int ends[2];
+	const json_t *subproblem;
+	size_t i;
 
-	if (!words[0])
-		return -ENOENT;
-	if (*acme_text(account, "ca"))
-		variables[n++] = "LEGO_CA_CERTIFICATES=" CA_FILE;
-	for (char **variable = environ; *variable && n + 1 < KEEL_COUNT(variables); variable++)
-		if (variable_is_passed(*variable))
-			variables[n++] = *variable;
-	if (pipe2(ends, O_CLOEXEC))
-		return -errno;
-	client->fd = ends[0];
-	output = ends[1];
-	if (fcntl(client->fd, F_SETFL, O_NONBLOCK))
-		return -errno;
-	return process_spawn(client, words, variables, output);
-}
-
-int acme_client_start(struct acme_client *client, const char *scratch, const json_t *account, const char *name,
-		      const char *key)
-{
-	json_auto_t *request = acme_key_request(key, name);
-	int ret;
-
-	*client = (struct acme_client){ name, .fd = -1, .deadline = mail_now() + UINT64_C(1000) * TIMEOUT_SECONDS };
-	if (!request)
-		return -EKEYREJECTED;
-	ret = directory_create(client, scratch);
-	if (!ret)
-		ret = account_write(client, account);
-	if (!ret)
-		ret = file_write(client, REQUEST_FILE, json_string_value(request));
-	if (!ret)
-		ret = file_write(client, CA_FILE, acme_text(account, "ca"));
-	if (!ret)
-		ret = process_start(client, account);
-	return ret;
-}
-
-void acme_client_stop(struct acme_client *client)
-{
-	if (client->pid) {
-		kill(client->pid, SIGKILL);
-		TEMP_FAILURE_RETRY(waitpid(client->pid, NULL, 0));
-	}
-	keel_close_at(&client->fd);
-	keel_buffer_free(&client->output);
-	if (*client->directory)
-		keel_disk_remove(client->directory);
-	*client = (struct acme_client){ .fd = -1 };
-}
-
-/* ---- its result ---- */
-
-static void output_read(struct acme_client *client)
-{
-	char data[OUTPUT_MAX];
-	ssize_t n;
-
-	while ((n = read(client->fd, data, sizeof(data))) > 0) {
-		keel_buffer_append(&client->output, data, (size_t)n);
-		if (client->output.len > OUTPUT_MAX)
-			keel_buffer_drop(&client->output, client->output.len - OUTPUT_MAX);
-	}
-}
-
-/* The cause is in the last entry of the log, which may have several lines; best of all, it is the authority's own. */
-static const char *output_find_cause(const char *output)
-{
-	static const char urn[] = "urn:ietf:params:acme:error:";
-	const char *entry = output, *problem;
-
-	for (const char *line = output; *line; line = strchrnul(line + 1, '\n')) {
-		int stamp_len = 0;
-
-		if (sscanf(line, " %*[0-9/] %*[0-9:] %n", &stamp_len) != EOF && stamp_len)
-			entry = line + stamp_len;
-	}
-	problem = strstr(entry, urn);
-	return problem ? problem + strlen(urn) : entry;
-}
-
-static void failure_explain(struct acme_client *client, int status, struct keel_buffer *out)
-{
-	const char *output = keel_buffer_text(&client->output);
-	bool gap = false;
-
-	if (WIFSIGNALED(status)) {
-		keel_buffer_printf(out, "lego was killed by signal %d", WTERMSIG(status));
+	if (!strcmp(acme_problem_type(problem), "rateLimited"))
 		return;
+	json_array_foreach(json_object_get(problem, "subproblems"), i, subproblem) {
+		acme_session_fail_problem(session, subproblem);
+		refusal_note(session, request, subproblem);
 	}
-	for (const char *at = output_find_cause(output ? output : ""); *at && out->len < ERROR_MAX; at++) {
-		const bool is_visible = *at > ' ' && *at <= '~';
-
-		if (is_visible)
-			keel_buffer_printf(out, "%s%c", gap && out->len ? " " : "", *at);
-		gap = !is_visible;
-	}
-	if (!out->len)
-		keel_buffer_printf(out, "lego exited with status %d", WEXITSTATUS(status));
 }
 
-int acme_client_poll(struct acme_client *client, struct keel_buffer *out)
+static const json_t *challenge_find(const json_t *authorization)
 {
-	char path[2 * PATH_MAX];
-	int status = 0, ret;
+	const json_t *challenge;
+	size_t i;
 
-	/* The call fails, and leaves no status, if the daemon has inherited an ignored SIGCHLD. */
-	if (waitpid(client->pid, &status, WNOHANG))
-		client->pid = 0;
-	output_read(client);
-	if (client->pid && mail_now() < client->deadline)
-		return -EINPROGRESS;
-	if (client->pid) {
-		keel_buffer_printf(out, "the authority has not completed the order in %d seconds", TIMEOUT_SECONDS);
-		return -ETIMEDOUT;
+	json_array_foreach(json_object_get(authorization, "challenges"), i, challenge)
+		if (!strcmp(acme_text(challenge, "type"), "http-01"))
+			return challenge;
+	return NULL;
+}
+
+/* The nodes answer any token, so there is nothing to prepare: see challenge.c. */
+static bool authorization_start(struct acme_session *session, const char *url)
+{
+	json_auto_t *authorization = NULL, *empty = json_object();
+	const json_t *challenge;
+
+	if (!acme_session_post(session, url, NULL))
+		return false;
+	authorization = json_incref(session->answer);
+	if (!status_is(authorization, "pending"))
+		return true;
+	challenge = challenge_find(authorization);
+	if (!challenge)
+		return acme_session_fail(session, "the authority does not offer the challenge http-01");
+	if (!status_is(challenge, "pending"))
+		return true;
+	return acme_session_post(session, acme_text(challenge, "url"), empty);
+}
+
+/* All names are decided before a refusal ends the order, so that one further order suffices for the others. */
+static bool authorizations_complete(struct acme_session *session, const struct acme_request *request,
+				    const json_t *urls)
+{
+	bool valid = true;
+	const json_t *url;
+	size_t i;
+
+	json_array_foreach(urls, i, url)
+		if (json_is_string(url) && !authorization_start(session, json_string_value(url)))
+			return false;
+	json_array_foreach(urls, i, url) {
+		if (!json_is_string(url))
+			continue;
+		if (!resource_await(session, json_string_value(url), "pending"))
+			return false;
+		if (status_is(session->answer, "valid"))
+			continue;
+		valid = acme_session_fail_problem(session, json_object_get(challenge_find(session->answer), "error"));
+		refusal_note(session, request, session->answer);
 	}
-	snprintf(path, sizeof(path), "%s/certificates/%s.crt", client->directory, client->name);
-	ret = -EIO;
-	if (!status)
-		ret = keel_disk_read(AT_FDCWD, path, out);
-	if (ret) {
-		keel_buffer_clear(out);
-		failure_explain(client, status, out);
+	return valid;
+}
+
+static bool order_create(struct acme_session *session, const struct acme_request *request)
+{
+	const char *url = acme_text(session->directory, "newOrder");
+	json_auto_t *payload = json_pack("{s:[]}", "identifiers");
+	json_t *name;
+	size_t i;
+
+	json_array_foreach(request->names, i, name)
+		json_array_append_new(json_object_get(payload, "identifiers"),
+				      json_pack("{s:s, s:O}", "type", "dns", "value", name));
+	if (*acme_text(session->directory, "renewalInfo"))
+		json_object_set_new(payload, "replaces", acme_chain_identify(request->previous));
+	if (acme_session_post(session, url, payload))
+		return true;
+	/* RFC 9773 5: another order may have replaced that certificate, or another account may have ordered it. */
+	if (session->status / 100 != 4 || !strcmp(acme_problem_type(session->answer), "rateLimited"))
+		return false;
+	if (json_object_del(payload, "replaces"))
+		return false;
+	return acme_session_post(session, url, payload);
+}
+
+/* Leaves the order in session->answer. */
+static bool order_finalize(struct acme_session *session, const struct acme_request *request, const char *url)
+{
+	json_auto_t *order = json_incref(session->answer);
+	json_auto_t *payload = json_pack("{s:o}", "csr", acme_key_request(request->key, request->names));
+
+	if (!payload)
+		return acme_session_fail(session, "cannot sign the request with the certificate's key");
+	if (!acme_session_post(session, acme_text(order, "finalize"), payload))
+		return false;
+	if (!status_is(session->answer, "processing"))
+		return true;
+	return resource_await(session, url, "processing");
+}
+
+/* Leaves the chain in session->body. */
+static bool order_run(struct acme_session *session, const struct acme_request *request)
+{
+	json_auto_t *url = NULL, *created = NULL, *completed = NULL;
+
+	if (!order_create(session, request))
+		return false;
+	url = json_incref(session->location);
+	created = json_incref(session->answer);
+	if (!url)
+		return acme_session_fail(session, "the authority does not name the order");
+	if (status_is(created, "pending")) {
+		if (!authorizations_complete(session, request, json_object_get(created, "authorizations")))
+			return false;
+		if (!resource_await(session, json_string_value(url), "pending"))
+			return false;
 	}
-	return ret;
+	if (status_is(session->answer, "ready") && !order_finalize(session, request, json_string_value(url)))
+		return false;
+	completed = json_incref(session->answer);
+	if (status_is(completed, "valid"))
+		return acme_session_post(session, acme_text(completed, "certificate"), NULL);
+	acme_session_fail_problem(session, json_object_get(completed, "error"));
+	subproblems_note(session, request, json_object_get(completed, "error"));
+	return false;
+}
+
+json_t *acme_client_order(struct acme_session *session, const struct acme_request *request)
+{
+	json_t *chain;
+
+	if (!acme_session_begin(session))
+		return NULL;
+	if (!session->account_url && !account_find(session))
+		return NULL;
+	if (!order_run(session, request)) {
+		subproblems_note(session, request, session->answer);
+		return NULL;
+	}
+	chain = keel_buffer_text(&session->body) ? acme_chain_extract(keel_buffer_text(&session->body)) : NULL;
+	if (!chain)
+		acme_session_fail(session, "the authority's answer contains no certificate");
+	return chain;
+}
+
+/* ---- renewal information (RFC 9773 4) ---- */
+
+/* RFC 3339. Returns 0 for any other text. */
+static int64_t time_parse(const char *text)
+{
+	struct tm fields = { 0 };
+	const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &fields);
+	int64_t offset;
+
+	if (rest && *rest == '.')
+		rest += 1 + strspn(rest + 1, "0123456789");
+	if (rest)
+		rest = strptime(rest, "%z", &fields);
+	if (!rest || *rest)
+		return 0;
+	offset = fields.tm_gmtoff; /* which timegm() clears */
+	return timegm(&fields) - offset;
+}
+
+bool acme_client_window(struct acme_session *session, const char *chain, struct acme_window *window)
+{
+	json_auto_t *id = acme_chain_identify(chain), *url = NULL;
+	const json_t *suggested;
+	const char *base;
+	int64_t start, end;
+
+	if (!acme_session_begin(session))
+		return false;
+	base = acme_text(session->directory, "renewalInfo");
+	if (!*base || !id)
+		return true;
+	url = json_sprintf("%s%s%s", base, base[strlen(base) - 1] == '/' ? "" : "/", json_string_value(id));
+	if (!url)
+		return acme_session_fail(session, "out of memory");
+	if (!acme_session_get(session, json_string_value(url)))
+		return false;
+	suggested = json_object_get(session->answer, "suggestedWindow");
+	start = time_parse(acme_text(suggested, "start"));
+	end = time_parse(acme_text(suggested, "end"));
+	if (start <= 0 || end <= start)
+		return acme_session_fail(session, "the authority suggests an invalid window");
+	*window = (struct acme_window){ start, end };
+	return true;
 }

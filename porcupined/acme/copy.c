@@ -20,7 +20,7 @@ struct acme_view acme_view_get(struct acme *acme)
 	view.names = json_incref(acme->names);
 	view.listen_error = json_incref(acme->listen_error);
 	pthread_mutex_unlock(&acme->lock);
-	if (acme_records_enabled(view.records))
+	if (acme_flag(json_object_get(view.records, ACME_ACCOUNT), "enabled"))
 		view.account = json_object_get(view.records, ACME_ACCOUNT);
 	return view;
 }
@@ -31,34 +31,6 @@ void acme_view_put(struct acme_view *view)
 	json_decref(view->records);
 	json_decref(view->names);
 	json_decref(view->listen_error);
-}
-
-struct acme_history acme_view_history(const struct acme_view *view, const char *name)
-{
-	const json_t *record = json_object_get(view->records, name);
-	struct acme_history history = { .attempted = acme_number(record, "attempted"),
-					.attempts = acme_number(record, "attempts") };
-
-	history.rate_limited = !strncmp(acme_text(record, "error"), "rateLimited", strlen("rateLimited"));
-	if (!strcmp(acme_text(record, "authority"), acme_text(view->account, "authority"))) {
-		history.not_before = acme_number(record, "not_before");
-		history.not_after = acme_number(record, "not_after");
-	}
-	return history;
-}
-
-int64_t acme_view_budget(const struct acme_view *view)
-{
-	int64_t budget = ACME_ORDERS_PER_HOUR;
-	const char *name;
-	json_t *record;
-
-	json_object_foreach(view->records, name, record) {
-		const struct acme_history history = acme_view_history(view, name);
-
-		budget -= acme_plan_recent_orders(&history, view->now);
-	}
-	return budget;
 }
 
 void acme_value_replace(struct acme *acme, json_t **place, json_t *value)
@@ -72,6 +44,14 @@ void acme_value_replace(struct acme *acme, json_t **place, json_t *value)
 	json_decref(previous);
 }
 
+static json_t *record_serve(const struct acme_view *view, json_t *record)
+{
+	json_t *rsa = acme_flag(view->account, "rsa") ? acme_slot(record, ACME_RSA) : NULL;
+
+	return json_pack("{s:O, s:O, s:O*}", "chain", json_object_get(record, "chain"), "key",
+			 json_object_get(record, "key"), "rsa", rsa);
+}
+
 static void copy_serve(struct acme *acme)
 {
 	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(acme);
@@ -83,7 +63,7 @@ static void copy_serve(struct acme *acme)
 		return;
 	json_object_foreach(view.records, name, record)
 		if (view.account && json_object_get(record, "chain"))
-			json_object_set(served, name, record);
+			json_object_set_new(served, name, record_serve(&view, record));
 	/* Clients without SNI are mostly mail servers, which have the host name from an MX record. */
 	record = json_object_get(served, acme_text(view.settings, "hostname"));
 	if (!record)

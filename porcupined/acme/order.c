@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* A round of orders, by the holder of the lease. Each name has an order of its own, so that it fails alone. */
+/* One order and its records. A name that the authority refuses leaves the order, and the others go on. */
 #include <errno.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "porcupined/acme/client.h"
 #include "porcupined/acme/key.h"
@@ -12,296 +11,219 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define ORDERS_AT_ONCE 8
-#define POLL_US 100000
-#define SPREAD_MS 2500 /* for all nodes to read a new account, and to open acme.listen */
-#define UNUSED_KEPT_SECONDS 86400
-#define CHAIN_MAX 65536
+#define STORE_PAUSE_MS 100
 
 struct order {
-	const char *name; /* NULL: the slot is free */
-	json_t *record, *key;
-	struct acme_client client;
-	bool ended, issued; /* record is the result, and is not stored yet */
-};
-
-struct run {
 	struct acme_round *round;
-	struct mail *mail;
-	struct acme_view view; /* from the start */
-	json_t *due;           /* names */
-	size_t started, ended;
-	int error; /* no further order starts */
-	struct order orders[ORDERS_AT_ONCE];
+	struct acme_session *session;
+	const struct acme_view *view; /* from before the order */
+	enum acme_kind kind;
+	json_t *records; /* copies, of the names that have no result yet */
 };
 
-/* ---- what is due ---- */
+static const char *const kind_names[] = { [ACME_ECDSA] = "ECDSA", [ACME_RSA] = "RSA" };
 
-static bool name_is_due(const struct acme_round *round, const struct acme_view *view, const char *name)
+static void flag_set(json_t *slot, const char *member, bool value)
 {
-	const struct acme_history history = acme_view_history(view, name);
-	const json_t *tried = json_object_get(json_object_get(view->records, name), "tried");
-	const int64_t delay = acme_turn_delay(tried, acme_text(view->settings, "node"));
-	json_t *skipped;
-	size_t i;
-
-	/* The survey of the names may be older than the account. */
-	json_array_foreach(json_object_get(view->account, "skip"), i, skipped)
-		if (json_is_string(skipped) && !strcmp(json_string_value(skipped), name))
-			return false;
-	if (history.attempts && round->admin)
-		return true;
-	return view->now >= acme_plan_due(&history, view->now) + delay;
+	if (value)
+		json_object_set_new(slot, member, json_true());
+	else
+		json_object_del(slot, member);
 }
 
-/* Mail needs these two names, so they do not wait behind the web names of many domains. */
-static bool name_is_own(const struct acme_view *view, const char *name)
+/* The first name stands for the order in the site's budget. */
+static int order_store(struct order *order, struct acme_lease *lease, json_t *records)
 {
-	return !strcmp(name, acme_text(view->settings, "hostname")) ||
-	       !strcmp(name, acme_text(view->settings, "client_host"));
-}
-
-static json_t *due_list(const struct acme_round *round, const struct acme_view *view)
-{
-	int64_t budget = acme_view_budget(view);
-	json_t *due = json_array(), *value;
-	const char *name;
-
-	if (!view->account)
-		return due;
-	if (round->forced) {
-		json_array_append_new(due, json_string(round->forced));
-		return due;
-	}
-	json_object_foreach(view->names, name, value) {
-		/* After a fix, the failures that it ends must not keep the operator waiting. */
-		const bool is_retry = round->admin && acme_view_history(view, name).attempts;
-
-		if (!json_is_true(value) || !name_is_due(round, view, name))
-			continue;
-		if (budget > 0 || is_retry || name_is_own(view, name))
-			json_array_append_new(due, json_string(name));
-		budget--;
-	}
-	return due;
-}
-
-/* A name that comes back soon keeps its certificate and its pause. */
-static bool record_is_obsolete(const struct acme_view *view, const char *name, const json_t *record)
-{
-	const int64_t attempted = acme_number(record, "attempted");
-
-	if (!attempted || !view->names || json_object_get(view->names, name))
-		return false;
-	return view->now > acme_number(record, "not_after") && view->now > attempted + UNUSED_KEPT_SECONDS;
-}
-
-bool acme_round_is_due(const struct acme_round *round)
-{
-	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(round->acme);
-	json_auto_t *due = due_list(round, &view);
+	bool is_first = true;
 	const char *name;
 	json_t *record;
 
-	json_object_foreach(view.records, name, record)
-		if (record_is_obsolete(&view, name, record))
-			return true;
-	return json_array_size(due) > 0;
-}
-
-/* ---- one order ---- */
-
-static void order_exit(struct order *order)
-{
-	if (!order->name)
-		return;
-	acme_client_stop(&order->client);
-	json_decref(order->record);
-	json_decref(order->key);
-	*order = (struct order){ NULL };
-}
-
-static void order_fail(struct order *order, const char *why)
-{
-	order->ended = true;
-	json_object_set_new(order->record, "error", json_string(why));
-	json_object_set_new(order->record, "attempted", json_integer(time(NULL)));
-	keel_count(&node_metric.acme_failed);
-	keel_log(KEEL_LOG_ERROR, "cannot obtain a certificate", "name", order->name, "why", why, NULL);
-}
-
-/* The attempt is stored first, so that it counts even if this node dies. */
-static int order_start(struct run *run, struct order *order, const char *name)
-{
-	json_t *previous = json_object_get(run->view.records, name);
-	const char *node = acme_text(run->view.settings, "node");
-	char why[128];
-	int ret;
-
-	*order = (struct order){ name, .client.fd = -1 };
-	order->record = json_pack("{s:I, s:I, s:s, s:o}", "attempted", (json_int_t)time(NULL), "attempts",
-				  (json_int_t)acme_number(previous, "attempts") + 1, "node", node, "tried",
-				  acme_turn_record(json_object_get(previous, "tried"), node));
-	json_object_update_missing(order->record, previous);
-	if (run->round->forced)
-		json_object_set_new(order->record, "new_key", json_true());
-	/* TLSA records may name the key. */
-	if (!json_object_get(order->record, "new_key"))
-		order->key = json_incref(json_object_get(previous, "key"));
-	if (!order->key)
-		order->key = acme_key_generate();
-	if (!order->record || !order->key)
-		return -ENOMEM;
-	ret = acme_record_store(run->mail, &run->round->lease, name, order->record);
-	if (ret)
-		return ret;
-	keel_log(KEEL_LOG_NOTICE, "ordering a certificate", "name", name, NULL);
-	ret = acme_client_start(&order->client, run->round->acme->scratch_path, run->view.account, name,
-				json_string_value(order->key));
-	if (ret) {
-		snprintf(why, sizeof(why), "cannot run lego: %s", strerror(-ret));
-		order_fail(order, why);
+	json_object_foreach(records, name, record) {
+		flag_set(acme_slot(record, order->kind), "follower", !is_first);
+		is_first = false;
 	}
+	order->round->acme->records_stale = true;
+	return acme_records_store(order->round->acme->node->mail, lease, records);
+}
+
+static int order_add(struct order *order, const char *name)
+{
+	const json_t *previous = json_object_get(order->view->records, name);
+	const char *node = acme_text(order->view->settings, "node");
+	json_t *record = previous ? json_deep_copy(previous) : json_object(), *slot;
+
+	if (json_object_set_new(order->records, name, record))
+		return -ENOMEM;
+	if (!acme_slot(record, order->kind))
+		json_object_set_new(record, "rsa", json_object());
+	if (order->round->forced && order->kind == ACME_ECDSA) {
+		flag_set(record, "new_key", true);
+		flag_set(acme_slot(record, ACME_RSA), "new_key", true);
+	}
+	slot = acme_slot(record, order->kind);
+	json_object_del(slot, "retry_after");
+	if (json_object_update_new(slot,
+				   json_pack("{s:I, s:I, s:s, s:o}", "attempted", (json_int_t)time(NULL), "attempts",
+					     (json_int_t)acme_number(slot, "attempts") + 1, "node", node, "tried",
+					     acme_turn_record(json_object_get(slot, "tried"), node))))
+		return -ENOMEM;
+	keel_log(KEEL_LOG_NOTICE, "ordering a certificate", "name", name, "key", kind_names[order->kind], NULL);
 	return 0;
 }
 
-static void order_poll(struct run *run, struct order *order)
+/* Such an error is about one of the names, and does not say which. */
+static bool error_blames_name(const char *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer result = { .limit = CHAIN_MAX };
-	const int ret = acme_client_poll(&order->client, &result);
-	const char *text = keel_buffer_text(&result);
+	return !strncmp(error, "rejectedIdentifier:", strlen("rejectedIdentifier:")) ||
+	       !strncmp(error, "caa:", strlen("caa:"));
+}
+
+static void slot_fail(struct order *order, const char *name, json_t *slot, const char *refusal)
+{
+	const struct acme_session *session = order->session;
+	const char *why = *refusal ? refusal : session->error;
+	const json_int_t now = time(NULL);
+
+	json_object_set_new(slot, "error",
+			    json_sprintf("%s%s", why, order->kind == ACME_RSA ? " (RSA certificate)" : ""));
+	json_object_set_new(slot, "attempted", json_integer(now));
+	if (*refusal)
+		flag_set(slot, "refused", true);
+	else if (error_blames_name(why) && json_object_size(order->records) > 1)
+		flag_set(slot, "alone", true);
+	if (session->retry_seconds && session->status / 100 != 2)
+		json_object_set_new(slot, "retry_after", json_integer(now + session->retry_seconds));
+	keel_log(KEEL_LOG_ERROR, "cannot obtain a certificate", "name", name, "key", kind_names[order->kind], "why",
+		 why, NULL);
+}
+
+/* Ends the order for the refused names, or for all if there is none. */
+static int order_fail(struct order *order, const json_t *refusals)
+{
+	json_auto_t *failed = json_object();
+	const char *name;
 	json_t *record;
 
-	if (ret == -EINPROGRESS)
-		return;
-	if (ret || !text) {
-		order_fail(order, text ? text : "out of memory");
-		return;
+	keel_count(&node_metric.acme_failed);
+	json_object_foreach(order->records, name, record) {
+		if (json_object_size(refusals) && !json_object_get(refusals, name))
+			continue;
+		slot_fail(order, name, acme_slot(record, order->kind), acme_text(refusals, name));
+		if (json_object_set(failed, name, record))
+			return -ENOMEM;
 	}
-	record = acme_chain_describe(text, json_string_value(order->key), order->name);
-	if (!record) {
-		order_fail(order, "the authority's certificate does not match the request");
-		return;
+	json_object_foreach(failed, name, record)
+		json_object_del(order->records, name);
+	return order_store(order, &order->round->lease, failed);
+}
+
+/* The authority counts a certificate against the registered domain unless it has issued one for the same names. */
+static json_t *record_counted(const struct order *order, const char *name, const json_t *record)
+{
+	const int64_t size = acme_number(record, "size");
+
+	if (!acme_view_history(order->view, name, ACME_ECDSA).not_after)
+		return json_integer(time(NULL));
+	if ((size ? size : 1) != (int64_t)json_object_size(order->records))
+		return json_integer(time(NULL));
+	return json_incref(json_object_get(record, "counted"));
+}
+
+static json_t *record_certify(const struct order *order, const char *name, json_t *record, json_t *certificate)
+{
+	const json_t *previous = acme_slot(record, order->kind);
+	json_t *slot = json_copy(certificate), *result;
+
+	json_object_set(slot, "authority", json_object_get(order->view->account, "authority"));
+	json_object_set(slot, "attempted", json_object_get(previous, "attempted"));
+	json_object_set(slot, "node", json_object_get(previous, "node"));
+	if (order->kind == ACME_RSA) {
+		result = json_copy(record);
+		json_object_set_new(result, "rsa", slot);
+		return result;
 	}
-	json_object_set(record, "authority", json_object_get(run->view.account, "authority"));
-	json_object_set(record, "attempted", json_object_get(order->record, "attempted"));
-	json_object_set(record, "node", json_object_get(order->record, "node"));
-	json_decref(order->record);
-	order->record = record;
-	order->ended = order->issued = true;
-	keel_count(&node_metric.acme_issued);
-	keel_log(KEEL_LOG_NOTICE, "obtained a certificate", "name", order->name, "issuer", acme_text(record, "issuer"),
-		 NULL);
+	json_object_set(slot, "rsa", json_object_get(record, "rsa"));
+	json_object_set_new(slot, "size", json_integer((json_int_t)json_object_size(order->records)));
+	if (!strcmp(name, json_object_iter_key(json_object_iter(order->records))))
+		json_object_set_new(slot, "counted", record_counted(order, name, record));
+	return slot;
 }
 
 /* Authorities limit duplicates, so a certificate is stored even without the lease, and outlasts an election. */
-static void order_store(struct run *run, struct order *order)
+static int order_succeed(struct order *order, json_t *certificate)
 {
-	const int ret =
-		acme_record_store(run->mail, order->issued ? NULL : &run->round->lease, order->name, order->record);
-
-	if (ret && order->issued && mail_now() < order->client.deadline)
-		return;
-	if (ret)
-		run->error = ret;
-	run->round->acme->records_stale = true;
-	run->ended++;
-	order_exit(order);
-}
-
-/* ---- the round ---- */
-
-static bool run_has_more(const struct run *run)
-{
-	return !run->error && run->started < json_array_size(run->due);
-}
-
-static bool run_is_cancelled(const struct run *run)
-{
-	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(run->round->acme);
-	const struct admin *admin = run->round->admin;
-
-	if (scheduler_is_cancelled(run->round->acme->node->scheduler) || !view.account)
-		return true;
-	if (run->round->step)
-		job_progress(run->round->step, run->ended, json_array_size(run->due));
-	return admin && admin->progress(run->ended, json_array_size(run->due), admin->arg);
-}
-
-/* A certificate from the authority shows that it knows the account. */
-static bool run_has_account(const struct run *run)
-{
+	json_auto_t *records = json_object();
 	const char *name;
 	json_t *record;
+	int ret;
 
-	json_object_foreach(run->view.records, name, record)
-		if (acme_view_history(&run->view, name).not_after)
-			return true;
-	return false;
-}
-
-static void run_advance(struct run *run, struct order *order)
-{
-	if (!order->name && run_has_more(run)) {
-		run->error = order_start(run, order, json_string_value(json_array_get(run->due, run->started)));
-		if (run->error)
-			order_exit(order);
-		else
-			run->started++;
+	keel_count(&node_metric.acme_issued);
+	json_object_foreach(order->records, name, record) {
+		if (json_object_set_new(records, name, record_certify(order, name, record, certificate)))
+			return -ENOMEM;
+		keel_log(KEEL_LOG_NOTICE, "obtained a certificate", "name", name, "key", kind_names[order->kind],
+			 "issuer", acme_text(certificate, "issuer"), NULL);
 	}
-	if (order->name && !order->ended)
-		order_poll(run, order);
-	if (order->ended)
-		order_store(run, order);
+	json_object_clear(order->records);
+	do {
+		ret = order_store(order, NULL, records);
+	} while (ret && acme_session_wait(order->session, STORE_PAUSE_MS));
+	return ret;
 }
 
-static int run_orders(struct run *run)
+/* TLSA records may name the key, so it stays. */
+static json_t *key_choose(const struct order *order, const json_t *slot)
 {
-	const bool has_account = !run->round->new_account && run_has_account(run);
-	uint64_t renewed = mail_now(), start = renewed;
-
-	if (mail_replicated(run->mail) && run->round->admin)
-		start += SPREAD_MS;
-	while (run_has_more(run) || run->ended < run->started) {
-		/* Clients that register one key at once could get an account each. */
-		const size_t slots = has_account || run->ended ? ORDERS_AT_ONCE : 1;
-
-		if (run_is_cancelled(run))
-			return -ECANCELED;
-		for (size_t i = 0; i < slots && mail_now() >= start; i++)
-			run_advance(run, &run->orders[i]);
-		/* If the lease is lost, the next change of a record reports it. */
-		if (mail_now() >= renewed + ACME_LEASE_RENEW_MS) {
-			acme_lease_take(run->mail, &run->round->lease);
-			renewed = mail_now();
-		}
-		usleep(POLL_US);
-	}
-	return run->error;
+	if (json_object_get(slot, "key") && !acme_flag(slot, "new_key"))
+		return json_incref(json_object_get(slot, "key"));
+	return acme_key_generate(order->kind == ACME_RSA);
 }
 
-int acme_round_run(struct acme_round *round)
+static int order_attempt(struct order *order)
 {
-	struct run run = { round, round->acme->node->mail };
-	int ret = acme_copy_refresh(round->acme);
-	const char *name;
+	const char *first = json_object_iter_key(json_object_iter(order->records)), *name;
+	const json_t *slot = acme_slot(json_object_get(order->records, first), order->kind);
+	json_auto_t *names = json_array(), *refusals = json_object(), *key = key_choose(order, slot);
+	json_auto_t *chain = NULL, *certificate = NULL;
+	struct acme_request request = { names, json_string_value(key), "", refusals };
+	struct acme_session *session = order->session;
 	json_t *record;
 
-	keel_assert(round->lease.held);
-	if (ret)
-		return ret;
-	run.view = acme_view_get(round->acme);
-	run.due = due_list(round, &run.view);
-	ret = run_orders(&run);
-	json_object_foreach(run.view.records, name, record)
-		if (!ret && record_is_obsolete(&run.view, name, record))
-			ret = acme_record_store(run.mail, &round->lease, name, NULL);
-	for (size_t i = 0; i < ORDERS_AT_ONCE; i++)
-		order_exit(&run.orders[i]);
-	json_decref(run.due);
-	acme_view_put(&run.view);
-	round->acme->records_stale = true;
-	if (ret)
-		return ret;
-	return acme_copy_refresh(round->acme);
+	json_object_foreach(order->records, name, record)
+		if (json_array_append_new(names, json_string(name)))
+			return -ENOMEM;
+	if (!key || !refusals)
+		return -ENOMEM;
+	if (acme_view_history(order->view, first, order->kind).not_after)
+		request.previous = acme_text(slot, "chain");
+	chain = acme_client_order(session, &request);
+	if (chain)
+		certificate = acme_chain_describe(json_string_value(chain), request.key, names);
+	if (certificate)
+		return order_succeed(order, certificate);
+	if (!session->tick(session->arg))
+		return -ECANCELED;
+	if (chain)
+		acme_session_fail(session, "the authority's certificate does not match the request");
+	return order_fail(order, refusals);
+}
+
+int acme_order_run(struct acme_round *round, struct acme_session *session, const struct acme_view *view,
+		   const json_t *names, enum acme_kind kind)
+{
+	json_auto_t *records = json_object();
+	struct order order = { round, session, view, kind, records };
+	const json_t *name;
+	size_t i;
+	int ret = 0;
+
+	json_array_foreach(names, i, name)
+		if (!ret)
+			ret = order_add(&order, json_string_value(name));
+	/* The attempt is stored first, so that it counts even if this node dies. */
+	if (!ret)
+		ret = order_store(&order, &round->lease, records);
+	while (!ret && json_object_size(records))
+		ret = order_attempt(&order);
+	return ret;
 }

@@ -9,6 +9,7 @@
 #define DAY (24 * HOUR)
 #define ATTEMPTS_PER_HOUR 4 /* by the pauses below; Let's Encrypt allows a name five failures */
 #define RETRIES_PER_LIFETIME 100
+#define RETRY_AFTER_MAX (7 * DAY) /* the longest period of Let's Encrypt's limits */
 
 static int64_t history_pause(const struct acme_history *history, int64_t now)
 {
@@ -16,6 +17,9 @@ static int64_t history_pause(const struct acme_history *history, int64_t now)
 	const int64_t lifetime = history->not_after - history->not_before;
 	int64_t pause;
 
+	/* Only the authority's request makes a certificate due that early, as before a revocation. */
+	if (history->attempts <= 0 && history->renew_at && history->renew_at < history->not_before + lifetime / 3)
+		return MIN(HOUR, lifetime / RETRIES_PER_LIFETIME);
 	/* To a clock that is far ahead, every new certificate is due at once. */
 	if (history->attempts <= 0)
 		return lifetime / 3;
@@ -25,6 +29,8 @@ static int64_t history_pause(const struct acme_history *history, int64_t now)
 	/* Clients fail from the expiry on. A name that still fails a week later has probably left the site. */
 	if (now > history->not_after - DAY && now < history->not_after + 7 * DAY)
 		pause = MIN(pause, HOUR);
+	if (history->retry_after > history->attempted)
+		return MAX(pause, MIN(history->retry_after - history->attempted, RETRY_AFTER_MAX));
 	return history->rate_limited ? MAX(pause, 3 * HOUR) : pause;
 }
 
@@ -36,8 +42,12 @@ static bool history_is_ahead(const struct acme_history *history, int64_t now)
 
 int64_t acme_plan_due(const struct acme_history *history, int64_t now)
 {
-	int64_t due = history->not_after - (history->not_after - history->not_before) / 3;
+	const int64_t lifetime = history->not_after - history->not_before;
+	int64_t due = history->not_after - lifetime / 3;
 
+	/* A late window must leave time to repeat a failed order. */
+	if (history->renew_at)
+		due = MIN(history->renew_at, history->not_after - lifetime / 5);
 	/* An early renewal that the operator has requested is repeated too. */
 	if (history->attempts > 0)
 		due = 0;

@@ -10,9 +10,11 @@
 
 struct acme_history {
 	int64_t not_before, not_after; /* of the certificate; 0 without one from the present authority */
+	int64_t renew_at;              /* within the window that the authority suggests (RFC 9773), or 0 */
 	int64_t attempted;             /* the last order */
 	int64_t attempts;              /* orders since the last one that succeeded */
 	bool rate_limited;             /* the authority's answer to the last order */
+	int64_t retry_after;           /* the time in that answer, or 0 */
 };
 
 /* Returns the time of the next order. */

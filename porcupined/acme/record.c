@@ -5,29 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/acme/batch.h"
 #include "porcupined/mail/queue/queue.h"
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PREFIX "acme/"
 #define LEASE_KEY "acme-lease"
 #define LEASE_MS 10000
-
-const char *acme_text(const json_t *record, const char *member)
-{
-	const char *text = json_string_value(json_object_get(record, member));
-
-	return text ? text : "";
-}
-
-int64_t acme_number(const json_t *record, const char *member)
-{
-	return json_integer_value(json_object_get(record, member));
-}
-
-bool acme_records_enabled(const json_t *records)
-{
-	return json_is_true(json_object_get(json_object_get(records, ACME_ACCOUNT), "enabled"));
-}
 
 /* ---- properties of the site ---- */
 
@@ -166,23 +151,60 @@ int acme_records_fetch(struct mail *mail, const json_t *known, json_t **out)
 	return ret;
 }
 
-int acme_record_store(struct mail *mail, struct acme_lease *lease, const char *key, const json_t *record)
-{
-	KEEL_AUTO_FREE char *text = json_dumps(record, JSON_COMPACT);
-	char property[STORE_PROPERTY_KEY_MAX];
-	uint8_t stamp[16];
-	struct store_property_edit edits[3] = { { { property, text, text ? strlen(text) : 0 }, .remove = !record },
-						{ { PREFIX ACME_STAMP, stamp, sizeof(stamp) } } };
-	size_t n = 2;
-	int ret = 0;
+struct update {
+	struct store_property_edit edits[ACME_BATCH_NAMES_MAX + 2]; /* with the stamp and the lease */
+	char keys[ACME_BATCH_NAMES_MAX][STORE_PROPERTY_KEY_MAX];
+	char *texts[ACME_BATCH_NAMES_MAX];
+	size_t n;
+};
 
-	if (record && !text)
+static void update_exit(struct update *update)
+{
+	for (size_t i = 0; i < KEEL_COUNT(update->texts); i++)
+		free(update->texts[i]);
+}
+
+static int update_add(struct update *update, const char *key, const json_t *record)
+{
+	const size_t i = update->n++;
+	struct store_property_edit *edit = &update->edits[i];
+
+	keel_assert(i < KEEL_COUNT(update->keys));
+	snprintf(update->keys[i], sizeof(update->keys[i]), PREFIX "%s", key);
+	*edit = (struct store_property_edit){ { update->keys[i] }, .remove = json_is_null(record) };
+	if (edit->remove)
+		return 0;
+	update->texts[i] = json_dumps(record, JSON_COMPACT);
+	if (!update->texts[i])
 		return -ENOMEM;
-	snprintf(property, sizeof(property), PREFIX "%s", key);
+	edit->property.value = update->texts[i];
+	edit->property.len = strlen(update->texts[i]);
+	return 0;
+}
+
+int acme_records_store(struct mail *mail, struct acme_lease *lease, json_t *records)
+{
+	KEEL_CLEANUP(update_exit) struct update update = { 0 };
+	int ret = records ? 0 : -ENOMEM;
+	uint8_t stamp[16];
+	const char *key;
+	json_t *record;
+
+	json_object_foreach(records, key, record)
+		if (!ret)
+			ret = update_add(&update, key, record);
 	arc4random_buf(stamp, sizeof(stamp));
-	if (lease)
-		ret = lease_prepare(mail, lease, &edits[n++]);
+	update.edits[update.n++] = (struct store_property_edit){ { PREFIX ACME_STAMP, stamp, sizeof(stamp) } };
+	if (!ret && lease)
+		ret = lease_prepare(mail, lease, &update.edits[update.n++]);
 	if (ret)
 		return ret;
-	return site_update(mail, edits, n);
+	return site_update(mail, update.edits, update.n);
+}
+
+int acme_record_store(struct mail *mail, struct acme_lease *lease, const char *key, json_t *record)
+{
+	json_auto_t *records = json_pack("{s:O?}", key, record);
+
+	return acme_records_store(mail, lease, records);
 }

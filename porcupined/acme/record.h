@@ -5,14 +5,11 @@
 
 #include <jansson.h>
 
+#include "porcupined/acme/view.h"
 #include "porcupined/mail/mail.h"
 
 #define ACME_CALL_TIMEOUT_MS 10000
 #define ACME_LEASE_RENEW_MS 2000
-
-/* Keys of records. All others are host names. */
-#define ACME_STAMP ""
-#define ACME_ACCOUNT "@account"
 
 /* The right to order. It is taken over when its holder stops renewing it, so no two clocks need to agree. */
 struct acme_lease {
@@ -21,15 +18,15 @@ struct acme_lease {
 	uint64_t seen_lsn, seen_time; /* of another holder's last renewal, by mail_now() */
 };
 
-/* A missing member is "" or 0. */
-const char *acme_text(const json_t *record, const char *member);
-int64_t acme_number(const json_t *record, const char *member);
-bool acme_records_enabled(const json_t *records);
-
 /* *out is an object of all records by key, or NULL if known is still current. */
 int acme_records_fetch(struct mail *mail, const json_t *known, json_t **out);
-/* A NULL record is removed. With a lease, this renews it too, and fails with -EBUSY if it is lost. */
-int acme_record_store(struct mail *mail, struct acme_lease *lease, const char *key, const json_t *record);
+/*
+ * Stores an object of records by key, all or none; one that is null is removed. With a lease, this renews it too, and
+ * fails with -EBUSY if it is lost.
+ */
+int acme_records_store(struct mail *mail, struct acme_lease *lease, json_t *records);
+/* The same for one. NULL removes it. */
+int acme_record_store(struct mail *mail, struct acme_lease *lease, const char *key, json_t *record);
 
 void acme_lease_init(struct acme_lease *lease);
 /* Also renews it. -EBUSY: it has another holder. */

@@ -6,20 +6,20 @@
 #include <limits.h>
 
 #include "porcupined/acme/acme.h"
-#include "porcupined/acme/plan.h"
 #include "porcupined/acme/record.h"
 #include "porcupined/node/node.h"
 
 struct acme {
 	struct node *node;
 	void (*hosts_list)(struct node *node, json_t *hosts);
-	char copy_path[PATH_MAX], scratch_path[PATH_MAX];
+	char copy_path[PATH_MAX];
 	_Atomic bool records_stale, names_stale;
+	_Atomic bool ordering; /* a round runs on this node */
 
 	pthread_mutex_t lock; /* of the JSON values */
 	json_t *settings;     /* see acme_notify() */
 	json_t *records;      /* this node's copy */
-	json_t *names;        /* those that need a certificate: true, or false while they are not in DNS */
+	json_t *names;        /* see struct acme_view */
 	json_t *listen_error;
 
 	pthread_mutex_t surveying; /* so that an earlier survey cannot replace a later one */
@@ -35,19 +35,9 @@ struct acme {
 	struct event *listen_review;        /* any thread may activate it */
 };
 
-/* One consistent set of references. */
-struct acme_view {
-	json_t *settings, *records, *names, *listen_error;
-	json_t *account; /* borrowed from records; NULL while ACME is disabled */
-	int64_t now;
-};
-
 /* copy.c */
 struct acme_view acme_view_get(struct acme *acme);
 void acme_view_put(struct acme_view *view);
-struct acme_history acme_view_history(const struct acme_view *view, const char *name);
-/* The orders that the site may start now; none unless positive. */
-int64_t acme_view_budget(const struct acme_view *view);
 /* Takes over value. */
 void acme_value_replace(struct acme *acme, json_t **place, json_t *value);
 void acme_copy_load(struct acme *acme);
@@ -61,10 +51,10 @@ void acme_listener_free(struct acme *acme);
 /* names.c */
 /* Returns 0, or -EINVAL unless text is a host name with a dot. */
 int acme_name_parse(const char *text, char out[256]);
-/* Renews acme->names. Blocks. again: also looks up the names that were not in DNS before. */
+/* Renews acme->names. Blocks. again: also repeats the look-ups that have a result. */
 int acme_names_survey(struct acme *acme, bool again);
 
-/* order.c */
+/* round.c */
 struct acme_round {
 	struct acme *acme;
 	struct acme_lease lease;
@@ -72,12 +62,25 @@ struct acme_round {
 	struct job_step *step;     /* of the job; else NULL */
 	const char *forced;        /* the only name to order, with a new key; or NULL */
 	bool new_account;          /* the account gets another key */
+	uint64_t checked;          /* mail_now() of its last check of all renewal information */
 };
 
-/* Whether, by this node's copy, there is anything to order or remove. */
+/* Whether, by this node's copy, there is anything to order, check or remove. */
 bool acme_round_is_due(const struct acme_round *round);
 /* Needs the lease. A failed order is recorded, and is no error here. */
 int acme_round_run(struct acme_round *round);
+
+/* order.c */
+struct acme_session;
+
+/* Runs the order of acme_batch_next(), and stores its result. Returns an error of the store, or -ECANCELED. */
+int acme_order_run(struct acme_round *round, struct acme_session *session, const struct acme_view *view,
+		   const json_t *names, enum acme_kind kind);
+
+/* renewal.c */
+bool acme_renewal_is_due(const struct acme_round *round, const struct acme_view *view);
+/* Asks when to renew all certificates, or those without an answer yet. Returns as acme_order_run(). */
+int acme_renewal_check(struct acme_round *round, struct acme_session *session, bool all);
 
 /* report.c */
 /* The answer of certificate.list. */

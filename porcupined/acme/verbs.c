@@ -2,9 +2,9 @@
 /* The verbs acme.enable, acme.renew, acme.disable and certificate.list. */
 #include <errno.h>
 #include <event2/http.h>
+#include <jose/b64.h>
 #include <unistd.h>
 
-#include "porcupined/acme/client.h"
 #include "porcupined/acme/key.h"
 #include "porcupined/acme/state.h"
 #include "porcupined/admin/verb.h"
@@ -14,6 +14,8 @@
 
 #define LEASE_POLL_US 250000
 #define NAMES_MAX 1000
+#define BINDING_BYTES_MIN 32 /* RFC 7518 3.2 */
+#define BINDING_BYTES_MAX 512
 #define STAGING_NAME "letsencrypt-staging"
 #define STAGING_URL "https://acme-staging-v02.api.letsencrypt.org/directory"
 
@@ -115,7 +117,7 @@ static int email_parse(const struct admin *admin, const struct acme_view *view, 
 		admin_postmaster(admin->mail, hostname, ACME_CALL_TIMEOUT_MS, postmaster);
 		text = postmaster;
 	}
-	/* lego uses the address as a file name. */
+	/* Release 0.3.0 uses the address as a file name. */
 	if (address_parse(text, true, email) || strchr(email, '/'))
 		return admin_say(error, -EINVAL, "\"%s\" is not a contact address: give one with --email", text);
 	/* It would be stored, and a public authority would refuse every order. */
@@ -125,6 +127,36 @@ static int email_parse(const struct admin *admin, const struct acme_view *view, 
 			"the contact address %s has no full domain: give one with --email, or run porcupinectl setup first",
 			email);
 	return json_object_set_new(options, "email", json_string(email)) ? -ENOMEM : 0;
+}
+
+/* Authorities show the key in either alphabet of base64, with or without padding. */
+static int binding_parse(json_t *request, json_t *options, struct keel_buffer *error)
+{
+	const char *id = acme_text(request, "eab_id"), *text = acme_text(request, "eab_key");
+	uint8_t bytes[BINDING_BYTES_MAX];
+	char key[2 * BINDING_BYTES_MAX];
+	size_t len = 0, size;
+
+	if (!*id && !*text)
+		return 0;
+	if (!*id || !*text)
+		return admin_say(error, -EINVAL, "an external account needs both --eab-id and --eab-key-file");
+	for (; *text && len < sizeof(key); text++) {
+		if (*text == '+')
+			key[len++] = '-';
+		else if (*text == '/')
+			key[len++] = '_';
+		else if (!strchr("= \t\r\n", *text))
+			key[len++] = *text;
+	}
+	size = jose_b64_dec_buf(key, len, bytes, sizeof(bytes));
+	explicit_bzero(bytes, sizeof(bytes));
+	if (size < BINDING_BYTES_MIN || size > BINDING_BYTES_MAX)
+		return admin_say(error, -EINVAL, "the external account's key is not the base64 of %d to %d bytes",
+				 BINDING_BYTES_MIN, BINDING_BYTES_MAX);
+	if (json_object_update_new(options, json_pack("{s:s, s:s#}", "eab_id", id, "eab_key", key, (int)len)))
+		return -ENOMEM;
+	return 0;
 }
 
 static int options_parse(const struct admin *admin, json_t *request, json_t *options, struct keel_buffer *error)
@@ -138,6 +170,8 @@ static int options_parse(const struct admin *admin, json_t *request, json_t *opt
 		ret = names_parse(request, "names", options, error);
 	if (!ret)
 		ret = names_parse(request, "skip", options, error);
+	if (!ret)
+		ret = binding_parse(request, options, error);
 	if (!ret)
 		ret = email_parse(admin, &view, request, options, error);
 	if (ret)
@@ -162,7 +196,7 @@ static int account_store(struct acme_round *round, json_t *account)
 	if (!round->new_account)
 		key = json_incref(json_object_get(json_object_get(view.records, ACME_ACCOUNT), "key"));
 	if (!key)
-		key = acme_key_generate();
+		key = acme_key_generate(false);
 	json_object_set_new(account, "key", key);
 	if (json_object_set_new(account, "thumbprint", acme_key_thumbprint(acme_text(account, "key"))))
 		return -EKEYREJECTED;
@@ -207,16 +241,15 @@ static int round_attempt(struct acme_round *round, json_t *account)
 /* Orders on this node, and reports. account, if any, is stored first. */
 static int round_command(struct acme_round *round, json_t *account, json_t **result, struct keel_buffer *error)
 {
-	int ret;
+	int ret = round_attempt(round, account);
 
-	if (!acme_client_is_installed())
-		return admin_say(error, -ENOENT, ACME_CLIENT_MISSING);
-	ret = round_attempt(round, account);
 	/* This node has stalled, and another has taken the lease. */
 	if (ret == -EBUSY)
 		ret = round_attempt(round, account);
 	if (ret)
 		return admin_change_failed(round->admin, ret, "cannot order certificates", error);
+	/* It tells which of the refused names lead elsewhere. */
+	acme_names_survey(round->acme, false);
 	acme_gauges_update(round->acme);
 	*result = acme_report(round->acme);
 	return 0;
@@ -225,7 +258,7 @@ static int round_command(struct acme_round *round, json_t *account, json_t **res
 static ADMIN_RUN(enable_run)
 {
 	struct acme_round round = { admin->node->acme, .admin = admin };
-	json_auto_t *account = json_pack("{s:b}", "enabled", true);
+	json_auto_t *account = json_pack("{s:b, s:b}", "enabled", true, "rsa", !acme_flag(request, "no_rsa"));
 	const int ret = options_parse(admin, request, account, error);
 
 	if (ret)
@@ -284,8 +317,9 @@ static ADMIN_RUN(list_run)
 
 const struct admin_verb acme_verbs[] = {
 	{ "acme.enable", enable_run, true, false,
-	  "obtain and renew certificates: authority, accept_terms, optional email, ca, names, skip, new_account",
-	  "authority! accept_terms:flag! email ca:secret names:texts skip:texts new_account:flag", ACCESS_SITE },
+	  "obtain and renew certificates: authority, accept_terms, optional email, ca, names, skip, new_account, no_rsa, eab_id, eab_key",
+	  "authority! accept_terms:flag! email ca:secret names:texts skip:texts new_account:flag no_rsa:flag eab_id eab_key:secret",
+	  ACCESS_SITE },
 	{ "acme.renew", renew_run, true, false,
 	  "repeat failed orders now, or replace a key and certificate: optional name", "name", ACCESS_SITE },
 	{ "acme.disable", disable_run, false, false, "stop ordering certificates, and serve tls.certificate", "",

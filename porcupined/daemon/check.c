@@ -3,8 +3,7 @@
 
 #include <errno.h>
 
-#include "porcupined/node/settings.h"
-#include "porcupined/node/tls.h"
+#include "porcupined/daemon/identity.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/secret.h"
 
@@ -15,7 +14,7 @@ static int tls_check(const struct keel_preflight *check, const struct node_setti
 	if (!*s->tls_certificate)
 		return 0;
 	if (!s->tls_self_signed || !keel_preflight_key_pair_is_absent(s->tls_certificate, s->tls_key))
-		return tls_new(s->tls_certificate, s->tls_key, &tls, check->error);
+		return identity_read(s, &tls, check->error);
 	return keel_preflight_key_pair_creatable(check, "tls.certificate", s->tls_certificate)
 		       ?: keel_preflight_key_pair_creatable(check, "tls.key", s->tls_key);
 }

@@ -4,7 +4,7 @@ NODE := $(sources)
 NODE_PARTS := console cluster_admin acme member handover router transport peer shard cluster replica journal \
 	dashboard provision admin transfer serve zone report outbound directory list_job delivery net node problem trace list_state share script mail queue \
 	store list dkim sieve milter managesieve smtp pop3 imap oauth auth message keel
-NODE_PKGS := libcurl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose liboath libqrencode jansson libsystemd zlib expat libzip
+NODE_PKGS := libcurl libpsl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose liboath libqrencode jansson libsystemd zlib expat libzip
 NODE_LIBS := -lldap -llber -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
@@ -15,7 +15,7 @@ NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
 $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
 	quota.warn_percent=90 'acme.listen=*:80' smtp.verify_routed=true reports.account=mail-reports \
 	queue.dane=true queue.mta_sts=true queue.tls_required_header=true mta_sts.mode=testing 'autoconfig.https_listen=*:443' \
-	verify.mode=junk pop3.junk=true problems.mail=true problems.check_domains=true \
+	verify.mode=junk pop3.junk=true problems.mail=true problems.check_domains=true tls_rsa.self_signed=true \
 	limits.memory_per_user=512M imap.acl=true \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
 	submission.members_send_as_group=false limits.count_alias_targets=true auth.fresh_proof=true \

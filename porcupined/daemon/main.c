@@ -334,8 +334,13 @@ static void on_end(struct keel_service *service, void *state)
 
 int main(int argc, char **argv)
 {
-	static const char *const secrets[] = { "tls.certificate", "tls.key", "queue.smarthost_password_file",
-					       "milter.rspamd_password_file", NULL };
+	static const char *const secrets[] = { "tls.certificate",
+					       "tls.key",
+					       "tls_rsa.certificate",
+					       "tls_rsa.key",
+					       "queue.smarthost_password_file",
+					       "milter.rspamd_password_file",
+					       NULL };
 	static const struct keel_service_face face = {
 		.name = "porcupined",
 		.summary = "Mail server for SMTP, LMTP, submission, POP3 and IMAP.",

@@ -15,6 +15,7 @@
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/domain_check.h"
+#include "porcupined/daemon/identity.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/health.h"
 #include "porcupined/daemon/jobs.h"
@@ -35,7 +36,6 @@
 #include "porcupined/node/tls.h"
 #include "porcupined/outbound/outbound.h"
 #include "porcupined/store/store.h"
-#include "tools/lib/keel/certificate.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/log.h"
@@ -68,34 +68,11 @@ static int open_store(struct node *node, struct keel_buffer *error)
 	return member_open(node->member_options, &config, &node->member, &node->store, error);
 }
 
-static int load_tls(const struct node_settings *s, struct tls **out, struct keel_buffer *error)
-{
-	char hostname[256] = "";
-	bool made = false;
-	int ret = 0;
-
-	*out = NULL;
-	if (!*s->tls_certificate)
-		return 0;
-	if (*s->hostname)
-		snprintf(hostname, sizeof(hostname), "%s", s->hostname);
-	else
-		gethostname(hostname, sizeof(hostname) - 1);
-	if (s->tls_self_signed)
-		ret = keel_certificate_make(s->tls_certificate, s->tls_key, KEEL_CERTIFICATE_SERVER,
-					    *hostname ? hostname : "localhost", &made, error);
-	if (made)
-		keel_log(KEEL_LOG_NOTICE,
-			 "created a self-signed certificate: replace it with one that clients can verify",
-			 "certificate", s->tls_certificate, "key", s->tls_key, NULL);
-	return ret ? ret : tls_new(s->tls_certificate, s->tls_key, out, error);
-}
-
 int services_rules_new(struct node *node, const struct node_settings *s, struct rules **out, struct keel_buffer *error)
 {
 	struct rules *rules;
 	struct tls *tls;
-	int ret = load_tls(s, &tls, error);
+	int ret = identity_load(s, &tls, error);
 
 	if (ret)
 		return ret;

@@ -134,6 +134,12 @@ static const struct keel_setting rows[] = {
 	  .help = "Create a self-signed certificate if neither tls.certificate nor tls.key exists." },
 	{ "tls.timeout", KEEL_SETTING_SECONDS, AT(tls_timeout), "1m", 1, 3600, .flags = CLUSTER,
 	  .help = "Timeout of a TLS handshake." },
+	{ "tls_rsa.certificate", KEEL_SETTING_STRING, AT(tls_rsa_certificate), "",
+	  .help = "Certificate chain file (PEM) with an RSA key, for clients that cannot use the ECDSA key of tls.certificate; empty = none." },
+	{ "tls_rsa.key", KEEL_SETTING_STRING, AT(tls_rsa_key), "",
+	  .help = "Private key file (PEM) of tls_rsa.certificate." },
+	{ "tls_rsa.self_signed", KEEL_SETTING_BOOL, AT(tls_rsa_self_signed), "false",
+	  .help = "While tls.certificate is self-signed and tls_rsa.certificate is empty, create and serve a self-signed RSA pair, in the files of tls.certificate and tls.key with the suffix .rsa." },
 	{ "acme.listen", KEEL_SETTING_STRING, AT(acme_listen), "", .restart = true,
 	  .help = "HTTP listen address for the challenges of an ACME authority, which arrive on port 80; open only after porcupinectl acme enable; empty = only autoconfig.listen answers them." },
 

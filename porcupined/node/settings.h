@@ -45,6 +45,8 @@ struct node_settings {
 	char *acme_listen;
 	char *tls_certificate, *tls_key;
 	bool tls_self_signed;
+	char *tls_rsa_certificate, *tls_rsa_key;
+	bool tls_rsa_self_signed;
 
 	uint64_t message_size, text_line;
 	bool require_crlf, smtp_dsn, verify_routed;

@@ -323,6 +323,11 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		keel_buffer_puts(error, "tls.certificate, tls.key: set both or neither");
 		return -EINVAL;
 	}
+	if (!*s->tls_rsa_certificate != !*s->tls_rsa_key || (*s->tls_rsa_key && !*s->tls_key)) {
+		keel_buffer_puts(
+			error, "tls_rsa.certificate, tls_rsa.key: set both or neither, and only with tls.certificate");
+		return -EINVAL;
+	}
 	if (clients_check(s, error) || check_cluster(s, error) || queue_settings_check(s, error) ||
 	    verify_settings_check(s, error) || dashboard_check(s, error) || unsubscribe_check(s, error) ||
 	    oauth_settings_check(&s->oauth, error))

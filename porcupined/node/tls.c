@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,36 +20,137 @@ struct tls {
 	SSL_CTX *context;
 };
 
+static int rsa_index; /* of a context's RSA pair: sessions keep the context beyond its struct tls */
+
 static bool certificate_is_expired(const X509 *certificate)
 {
 	return X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
 }
 
-/* Returns false if the client gets the certificate of the file, which context has. name is NULL without SNI. */
-static bool pair_choose(SSL_CTX *context, const char *name, struct keel_key_pair *pair)
+static bool context_has_rsa(SSL_CTX *context)
 {
-	X509 *file = SSL_CTX_get0_certificate(context);
-	const bool file_is_good = !(X509_get_extension_flags(file) & EXFLAG_SS) && !certificate_is_expired(file);
-
-	if (name && tls_names_find(name, pair)) {
-		if (!file_is_good || !certificate_is_expired(pair->certificate))
-			return true;
-		return X509_check_host(file, name, 0, 0, NULL) != 1;
-	}
-	if (file_is_good)
-		return false;
-	return tls_names_find(TLS_NAMES_DEFAULT, pair);
+	return EVP_PKEY_is_a(SSL_CTX_get0_privatekey(context), "RSA");
 }
 
-static int session_certify(SSL *ssl, void *arg)
+static bool context_is_self_signed(SSL_CTX *context)
+{
+	return X509_get_extension_flags(SSL_CTX_get0_certificate(context)) & EXFLAG_SS;
+}
+
+/* Returns the name of the pair, or NULL if the client gets the file's, which context has. name is NULL without SNI. */
+static const char *pair_choose(SSL_CTX *context, const char *name, struct keel_key_pair *pair)
+{
+	X509 *file = SSL_CTX_get0_certificate(context);
+	const bool file_is_good = !context_is_self_signed(context) && !certificate_is_expired(file);
+
+	if (name && tls_names_find(name, false, pair)) {
+		if (!file_is_good || !certificate_is_expired(pair->certificate))
+			return name;
+		return X509_check_host(file, name, 0, 0, NULL) != 1 ? name : NULL;
+	}
+	if (file_is_good)
+		return NULL;
+	return tls_names_find(TLS_NAMES_DEFAULT, false, pair) ? TLS_NAMES_DEFAULT : NULL;
+}
+
+static bool client_accepts_ecdsa(SSL *ssl)
+{
+	const STACK_OF(SSL_CIPHER) *ciphers = SSL_get_client_ciphers(ssl);
+	bool has_cipher = SSL_version(ssl) >= TLS1_3_VERSION;
+	int algorithm;
+
+	for (int i = 0; !has_cipher && i < sk_SSL_CIPHER_num(ciphers); i++)
+		has_cipher = SSL_CIPHER_get_auth_nid(sk_SSL_CIPHER_value(ciphers, i)) == NID_auth_ecdsa;
+	for (int i = 0; has_cipher && SSL_get_sigalgs(ssl, i, NULL, NULL, &algorithm, NULL, NULL); i++)
+		if (algorithm == NID_ecdsa_with_SHA256)
+			return true;
+	return false;
+}
+
+static int session_use(SSL *ssl, const struct keel_key_pair *pair)
+{
+	return SSL_use_cert_and_key(ssl, pair->certificate, pair->key, pair->chain, 1);
+}
+
+static int session_add_rsa(SSL *ssl, const char *name, const struct keel_key_pair *file)
 {
 	KEEL_CLEANUP(keel_key_pair_free) struct keel_key_pair pair = { 0 };
 
-	if (!pair_choose(SSL_get_SSL_CTX(ssl), SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name), &pair))
-		return 1;
+	if (name && tls_names_find(name, true, &pair) && !certificate_is_expired(pair.certificate))
+		return session_use(ssl, &pair);
+	return file ? session_use(ssl, file) : 1;
+}
+
+/* Only a client that cannot use ECDSA gets a second choice, since TLSA records may name the first key alone. */
+static int session_certify(SSL *ssl, void *rsa)
+{
+	KEEL_CLEANUP(keel_key_pair_free) struct keel_key_pair pair = { 0 };
+	const char *name = pair_choose(SSL_get_SSL_CTX(ssl), SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name), &pair);
+	const bool accepts_ecdsa = client_accepts_ecdsa(ssl);
+
 	/* OpenSSL keeps a certificate for each type of key, and could prefer that of the file. */
-	SSL_certs_clear(ssl);
-	return SSL_use_cert_and_key(ssl, pair.certificate, pair.key, pair.chain, 1);
+	if (name && accepts_ecdsa)
+		SSL_certs_clear(ssl);
+	if (name && !session_use(ssl, &pair))
+		return 0;
+	return accepts_ecdsa ? 1 : session_add_rsa(ssl, name, rsa);
+}
+
+static void rsa_free(void *context, void *pair, CRYPTO_EX_DATA *data, int index, long number, void *arg)
+{
+	if (pair)
+		keel_key_pair_free(pair);
+	free(pair);
+}
+
+static void rsa_index_alloc(void)
+{
+	rsa_index = SSL_CTX_get_ex_new_index(0, NULL, NULL, NULL, rsa_free);
+}
+
+bool tls_lacks_self_signed_rsa(const struct tls *tls)
+{
+	return context_is_self_signed(tls->context) && !context_has_rsa(tls->context);
+}
+
+static const char *rsa_fault(struct tls *tls, const struct keel_key_pair *pair)
+{
+	SSL *trial;
+	bool is_usable;
+
+	if (!EVP_PKEY_is_a(pair->key, "RSA"))
+		return "does not have an RSA key";
+	if (context_has_rsa(tls->context))
+		return "is not needed, since tls.certificate has an RSA key";
+	trial = SSL_new(tls->context);
+	is_usable = trial && session_use(trial, pair) == 1;
+	SSL_free(trial);
+	ERR_clear_error();
+	return is_usable ? NULL : "has a key or a signature that is too weak for OpenSSL";
+}
+
+int tls_add_rsa(struct tls *tls, const char *certificate, const char *key, struct keel_buffer *error)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	struct keel_key_pair *pair = calloc(1, sizeof(*pair));
+	const char *fault;
+	int ret;
+
+	pthread_once(&once, rsa_index_alloc);
+	if (!pair || rsa_index < 0 || !SSL_CTX_set_ex_data(tls->context, rsa_index, pair)) {
+		free(pair);
+		return -ENOMEM;
+	}
+	ret = keel_key_pair_load("tls_rsa", certificate, key, pair, error);
+	if (ret)
+		return ret;
+	fault = rsa_fault(tls, pair);
+	if (fault) {
+		keel_buffer_printf(error, "tls_rsa.certificate: %s %s", certificate, fault);
+		return -EINVAL;
+	}
+	SSL_CTX_set_cert_cb(tls->context, session_certify, pair);
+	return 0;
 }
 
 int tls_new(const char *certificate, const char *key, struct tls **out, struct keel_buffer *error)

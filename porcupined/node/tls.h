@@ -13,6 +13,10 @@ struct tls;
 
 /* Reads chain and key (PEM). 0, or -errno with error. */
 int tls_new(const char *certificate, const char *key, struct tls **out, struct keel_buffer *error);
+/* Whether its certificate is self-signed, and of no use to a client that accepts only RSA. */
+bool tls_lacks_self_signed_rsa(const struct tls *tls);
+/* Adds the pair for such clients, before the first session. Returns as tls_new(). */
+int tls_add_rsa(struct tls *tls, const char *certificate, const char *key, struct keel_buffer *error);
 /* One more reference; NULL stays NULL. */
 struct tls *tls_get(struct tls *tls);
 /* Drops a reference. */

@@ -6,9 +6,14 @@
 #include <stdlib.h>
 #include <strings.h>
 
-struct entry {
-	const char *name, *chain, *key;
+struct identity {
+	const char *chain, *key;   /* NULL if there is none */
 	struct keel_key_pair pair; /* parsed at its first use: a site may have thousands */
+};
+
+struct entry {
+	const char *name;
+	struct identity first, rsa;
 };
 
 struct table {
@@ -25,6 +30,12 @@ static int entry_compare(const void *a, const void *b)
 	return strcasecmp(((const struct entry *)a)->name, ((const struct entry *)b)->name);
 }
 
+static struct identity identity_read(const json_t *value)
+{
+	return (struct identity){ json_string_value(json_object_get(value, "chain")),
+				  json_string_value(json_object_get(value, "key")) };
+}
+
 static int table_init(struct table *table, json_t *names)
 {
 	const char *name;
@@ -37,20 +48,19 @@ static int table_init(struct table *table, json_t *names)
 	if (!table->entries)
 		return -ENOMEM;
 	table->names = json_incref(names);
-	json_object_foreach(names, name, value) {
-		struct entry entry = { name };
-
-		if (!json_unpack(value, "{s:s, s:s}", "chain", &entry.chain, "key", &entry.key))
-			table->entries[table->n++] = entry;
-	}
+	json_object_foreach(names, name, value)
+		table->entries[table->n++] =
+			(struct entry){ name, identity_read(value), identity_read(json_object_get(value, "rsa")) };
 	qsort(table->entries, table->n, sizeof(*table->entries), entry_compare);
 	return 0;
 }
 
 static void table_exit(struct table *table)
 {
-	for (size_t i = 0; i < table->n; i++)
-		keel_key_pair_free(&table->entries[i].pair);
+	for (size_t i = 0; i < table->n; i++) {
+		keel_key_pair_free(&table->entries[i].first.pair);
+		keel_key_pair_free(&table->entries[i].rsa.pair);
+	}
 	free(table->entries);
 	json_decref(table->names);
 }
@@ -70,21 +80,27 @@ int tls_names_replace(json_t *names)
 	return 0;
 }
 
-bool tls_names_find(const char *name, struct keel_key_pair *pair)
+static void identity_get(struct identity *identity, struct keel_key_pair *pair)
+{
+	if (!identity->pair.key && identity->chain && identity->key)
+		keel_key_pair_parse(identity->chain, identity->key, &identity->pair);
+	if (!identity->pair.key)
+		return;
+	*pair = identity->pair;
+	EVP_PKEY_up_ref(pair->key);
+	X509_up_ref(pair->certificate);
+	pair->chain = X509_chain_up_ref(pair->chain);
+}
+
+bool tls_names_find(const char *name, bool rsa, struct keel_key_pair *pair)
 {
 	struct entry *entry = NULL;
 
 	pthread_mutex_lock(&lock);
 	if (active.n)
 		entry = bsearch(&(struct entry){ name }, active.entries, active.n, sizeof(*entry), entry_compare);
-	if (entry && !entry->pair.key)
-		keel_key_pair_parse(entry->chain, entry->key, &entry->pair);
-	if (entry && entry->pair.key) {
-		*pair = entry->pair;
-		EVP_PKEY_up_ref(pair->key);
-		X509_up_ref(pair->certificate);
-		pair->chain = X509_chain_up_ref(pair->chain);
-	}
+	if (entry)
+		identity_get(rsa ? &entry->rsa : &entry->first, pair);
 	pthread_mutex_unlock(&lock);
 	return pair->key != NULL;
 }

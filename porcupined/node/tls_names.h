@@ -9,9 +9,12 @@
 
 #define TLS_NAMES_DEFAULT "" /* for clients that send no name, or an unknown one */
 
-/* names: { NAME: { "chain": PEM, "key": PEM } }, which must not change afterwards; or NULL. Returns 0 or -ENOMEM. */
+/*
+ * names: { NAME: { "chain": PEM, "key": PEM, "rsa": the same, optional } }, which must not change afterwards; or NULL.
+ * Returns 0 or -ENOMEM.
+ */
 int tls_names_replace(json_t *names);
 /* Fills an empty pair with references of its own. */
-bool tls_names_find(const char *name, struct keel_key_pair *pair);
+bool tls_names_find(const char *name, bool rsa, struct keel_key_pair *pair);
 
 #endif

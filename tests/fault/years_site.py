@@ -2,7 +2,6 @@
 """The cluster of years.test, with its clock and the servers around it."""
 import contextlib
 import email.utils
-import glob
 import itertools
 import json
 import os
@@ -104,9 +103,9 @@ class Site(Deployment):
 
 	def is_quiet(self):
 		"""A step of the clock would make transfers and orders time out."""
-		if any(glob.glob(f"{node.store}/acme-orders/*") for node in self.running):
-			return False
 		with contextlib.suppress(Refused):
+			if any(node.ask("certificate.list")["ordering"] for node in self.running):
+				return False
 			queue = self.node.ask("queue.list")
 			return not queue.get("unreadable_queues") and all("busy@" in str(entry) for entry in queue["entries"])
 

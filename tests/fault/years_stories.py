@@ -158,7 +158,7 @@ def own_certificates(site):
 def acme(site):
 	"""The authority is down when the third certificate is due."""
 	authority = site.authority
-	site.ctl("acme", "enable", f"{authority.url}/dir", "--accept-terms", "--ca-file", authority.ca_file)
+	site.ctl("acme", "enable", f"{authority.url}/dir", "--accept-terms", "--no-rsa", "--ca-file", authority.ca_file)
 	while True:
 		left = days_left(site, authority.issued[-1])
 		require(left > 0, "the certificate has expired")

@@ -4,6 +4,7 @@ $(eval $(call unit,node_settings,tests/unit/node/settings.c porcupined/node/sett
 	tools/lib/keel/setting.c tools/lib/keel/setting_file.c tools/lib/keel/disk.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libconfig libidn2 libcrypto,-lunistring))
 $(eval $(call unit,node_tls,tests/unit/node/tls.c porcupined/node/tls.c porcupined/node/tls_names.c porcupined/node/tls_tickets.c tools/lib/keel/certificate.c tools/lib/keel/key_pair.c tools/lib/keel/secret.c tools/lib/keel/endpoint.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libssl libcrypto jansson,))
 $(eval $(call unit,node_acme_plan,tests/unit/node/acme_plan.c porcupined/acme/plan.c,,))
+$(eval $(call unit,node_acme_batch,tests/unit/node/acme_batch.c $(patsubst %,porcupined/acme/%.c,batch plan turn view),jansson libpsl,))
 $(eval $(call unit,node_acme_turn,tests/unit/node/acme_turn.c porcupined/acme/turn.c,jansson,))
 $(eval $(call unit,node_site_records,tests/unit/node/site_records.c porcupined/node/site.c porcupined/node/site_records.c \
 	porcupined/auth/address.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup credential),jansson libidn2 libcrypto,-lunistring))

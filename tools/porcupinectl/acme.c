@@ -29,6 +29,12 @@ int acme_fill_enable(const struct given *given, char **operands, int n, json_t *
 	json_object_set_new(request, "new_account", json_boolean(given->acme.new_account));
 	if (!ret && given->acme.email)
 		ret = operand_set(request, "email", given->acme.email, error);
+	if (given->acme.no_rsa)
+		json_object_set_new(request, "no_rsa", json_true());
+	if (!ret && given->acme.eab_id)
+		ret = operand_set(request, "eab_id", given->acme.eab_id, error);
+	if (!ret && given->acme.eab_key_file)
+		ret = pem_set(request, "eab_key", "key", given->acme.eab_key_file, error);
 	if (!ret && given->acme.ca_file)
 		ret = pem_set(request, "ca", "certificates", given->acme.ca_file, error);
 	if (!ret)
@@ -58,7 +64,7 @@ static const char *time_format(json_t *row, const char *member, char out[32])
 
 static void rows_show(json_t *rows, FILE *out)
 {
-	bool has_unpublished = false;
+	bool has_unpublished = false, has_elsewhere = false;
 	char expires[32], next[32];
 	int width = 0;
 	json_t *row;
@@ -74,7 +80,11 @@ static void rows_show(json_t *rows, FILE *out)
 		if (*text_of(row, "error"))
 			fprintf(out, "  %s\n", text_of(row, "error"));
 		has_unpublished |= !strcmp(text_of(row, "state"), "unpublished");
+		has_elsewhere |= !strcmp(text_of(row, "state"), "elsewhere");
 	}
+	if (has_elsewhere)
+		fputs("A name that leads elsewhere needs no certificate here. If a proxy forwards it, add it with --name.\n",
+		      out);
 	if (has_unpublished)
 		fputs("An unpublished name gets its certificate once it has an address in DNS.\n", out);
 }

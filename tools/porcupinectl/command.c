@@ -360,7 +360,7 @@ static const struct command rows[] = {
 	    .example = "porcupinectl acme enable letsencrypt --accept-terms" },
 	  "acme.enable", acme_fill_enable, acme_show, false },
 	{ { "acme renew", "[HOST]", "Repeat failed certificate orders now.", NULL, 0, 0, 1,
-	    .details = "With HOST, the command replaces the key and the certificate of that name." },
+	    .details = "With HOST, the command replaces the keys and certificates of that name." },
 	  "acme.renew", acme_fill_renew, acme_show, false },
 	{ { "acme disable", "", "Stop ACME, and serve tls.certificate again." }, "acme.disable", NULL, acme_show, false },
 	{ { "certificate list", "", "List the site's names and their certificates." },

@@ -76,8 +76,8 @@ struct given {
 		const char *reply, *same_person, *accounts, *storage;
 	} person;
 	struct {
-		bool accept_terms, new_account;
-		const char *email, *ca_file;
+		bool accept_terms, new_account, no_rsa;
+		const char *email, *ca_file, *eab_id, *eab_key_file;
 		const char **names, **skip;
 	} acme;
 	uint64_t min_dead;

@@ -92,6 +92,10 @@ static const struct keel_option acme_rows[] = {
 	{ "skip", 0, KEEL_OPTION_STRINGS, AT(acme.skip), "HOST", "Obtain no certificate for HOST; repeatable." },
 	{ "new-account", 0, KEEL_OPTION_FLAG, AT(acme.new_account), NULL,
 	  "Replace the account's key, as after a theft." },
+	{ "no-rsa", 0, KEEL_OPTION_FLAG, AT(acme.no_rsa), NULL, "Obtain no RSA certificates for old clients." },
+	{ "eab-id", 0, KEEL_OPTION_STRING, AT(acme.eab_id), "ID", "Key ID of your account at the authority." },
+	{ "eab-key-file", 0, KEEL_OPTION_STRING, AT(acme.eab_key_file), "FILE",
+	  "File with that account's HMAC key in base64." },
 };
 static const struct keel_option directory_sync_rows[] = {
 	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show the changes, and make none." },

@@ -58,7 +58,7 @@ json_t *secrets_list(const struct admin *admin)
 		{ "the dashboard's password", "porcupinectl dashboard password" },
 		{ "the accounts' passwords, of which it has hashes", "porcupinectl user passwd ADDRESS" },
 		{ "the second factors of web logins", "porcupinectl user totp remove ADDRESS" },
-		{ "its tls.key and queue.smarthost_password_file, if other nodes use the same", NULL },
+		{ "its tls.key, tls_rsa.key and queue.smarthost_password_file, if other nodes use the same", NULL },
 	};
 	json_t *secrets = json_array();
 

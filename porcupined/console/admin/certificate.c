@@ -4,7 +4,7 @@
 
 static const struct view_form forms[] = {
 	{ "renew", "Renew", "acme.renew", "Renew the certificate for {name}?",
-	  "This orders it now, with a new key. If the name has TLSA records, withdraw them first, or senders that use DANE "
+	  "This orders it now with a new key, for all names that share it. If the name has TLSA records, withdraw them first, or senders that use DANE "
 	  "defer their mail. Authorities limit how often a name can be ordered.",
 	  VIEW_FIELDS({ "name", .input = VIEW_INPUT_HIDDEN }),
 	  .done = "The order has ended. The list shows its result.", .when = "!state=unused", .per_row = true },

@@ -7,7 +7,7 @@
 #define DAY (24 * HOUR)
 #define START INT64_C(1800000000)
 
-static const struct acme_history issued = { START, START + 90 * DAY, START };
+static const struct acme_history issued = { START, START + 90 * DAY, .attempted = START };
 
 /* Returns the number of orders, all of which fail, from now until end. */
 static int failures_count(struct acme_history history, int64_t now, int64_t end)
@@ -34,7 +34,7 @@ END_TEST
 
 START_TEST(renewal_has_a_third_of_the_lifetime)
 {
-	const struct acme_history brief = { START, START + 6 * DAY, START };
+	const struct acme_history brief = { START, START + 6 * DAY, .attempted = START };
 
 	ck_assert_int_eq(acme_plan_due(&issued, START), START + 60 * DAY);
 	ck_assert_int_ge(failures_count(issued, START, issued.not_after), 30);
@@ -73,6 +73,31 @@ START_TEST(orders_count_for_an_hour)
 }
 END_TEST
 
+START_TEST(the_authority_moves_a_renewal)
+{
+	struct acme_history history = issued;
+
+	history.renew_at = START + 40 * DAY;
+	ck_assert_int_eq(acme_plan_due(&history, START), history.renew_at);
+	history.renew_at = START + 89 * DAY;
+	ck_assert_int_eq(acme_plan_due(&history, START), START + 72 * DAY);
+	/* An authority that always says "now" gets an order an hour. */
+	history.renew_at = START - DAY;
+	ck_assert_int_eq(acme_plan_due(&history, START), START + HOUR);
+}
+END_TEST
+
+START_TEST(retry_after_lengthens_a_pause_up_to_a_week)
+{
+	struct acme_history history = { .attempted = START, .attempts = 2, .rate_limited = true };
+
+	history.retry_after = START + 1;
+	ck_assert_int_eq(acme_plan_due(&history, START), START + 120);
+	history.retry_after = START + 400 * DAY;
+	ck_assert_int_eq(acme_plan_due(&history, START), START + 7 * DAY);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("plan");
@@ -82,5 +107,7 @@ int main(void)
 	tcase_add_test(tc, expiry_is_retried_hourly_for_a_week);
 	tcase_add_test(tc, wrong_clock_neither_repeats_nor_delays);
 	tcase_add_test(tc, orders_count_for_an_hour);
+	tcase_add_test(tc, the_authority_moves_a_renewal);
+	tcase_add_test(tc, retry_after_lengthens_a_pause_up_to_a_week);
 	return suite_run("node_acme_plan", tc);
 }

@@ -77,6 +77,7 @@ static const struct {
 	{ "metrics: { listen = \"9725\"; };", "metrics.listen: \"9725\" is not" },
 	{ "lmtp: { listen = \"lmtp\"; };", "lmtp.listen: \"lmtp\" is not" },
 	{ "pop3: { listen = \"*:x\"; };", "pop3.listen: \"*:x\" is not" },
+	{ "tls_rsa: { key = \"/k\"; };", "tls_rsa.certificate, tls_rsa.key: set both or neither" },
 	{ "tls: { key = \"\"; };", "tls.certificate, tls.key: set both or neither" },
 	{ "postmaster = \"nobody\";", "postmaster: \"nobody\" is not an address" },
 	{ "store: { path = \"\"; };", "store.path: must not be empty" },

@@ -16,6 +16,7 @@
 
 #define VALID_SECONDS (3650l * 86400)
 #define RSA_BITS 3072
+#define SERVER_RSA_BITS 2048
 #define COMMON_NAME_MOST 64 /* ub-common-name, RFC 5280 appendix A */
 
 static void free_key(EVP_PKEY **key)
@@ -56,9 +57,16 @@ static int add_use(X509 *x, enum keel_certificate_use use, const char *name)
 	return add_extension(x, NID_subject_alt_name, names) ?: add_extension(x, NID_ext_key_usage, "serverAuth");
 }
 
+static EVP_PKEY *key_generate(enum keel_certificate_use use)
+{
+	if (use == KEEL_CERTIFICATE_SERVER)
+		return EVP_EC_gen("P-256");
+	return EVP_RSA_gen(use == KEEL_CERTIFICATE_CODE ? RSA_BITS : SERVER_RSA_BITS);
+}
+
 static int make(enum keel_certificate_use use, const char *hostname, EVP_PKEY **key, X509 **out)
 {
-	KEEL_CLEANUP(free_key) EVP_PKEY *k = use == KEEL_CERTIFICATE_CODE ? EVP_RSA_gen(RSA_BITS) : EVP_EC_gen("P-256");
+	KEEL_CLEANUP(free_key) EVP_PKEY *k = key_generate(use);
 	KEEL_CLEANUP(free_certificate) X509 *x = X509_new();
 	char common[COMMON_NAME_MOST + 1];
 	unsigned char serial[16];

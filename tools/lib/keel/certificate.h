@@ -8,7 +8,8 @@
 #include "tools/lib/keel/buffer.h"
 
 enum keel_certificate_use {
-	KEEL_CERTIFICATE_SERVER, /* of TLS: a P-256 key, for a host's name */
+	KEEL_CERTIFICATE_SERVER,     /* of TLS: a P-256 key, for a host's name */
+	KEEL_CERTIFICATE_SERVER_RSA, /* the same with an RSA key of 2048 bits */
 	KEEL_CERTIFICATE_CODE, /* signs code: an RSA key of 3072 bits, whose signatures of the same octets are the same */
 };
 
