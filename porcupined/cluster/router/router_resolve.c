@@ -8,8 +8,6 @@
 #include "porcupined/cluster/router/router_state.h"
 #include "porcupined/mail/name.h"
 
-#define FACTS_FRESH_MS 250 /* less than a rename takes, with its waits for leases */
-
 struct resolution {
 	struct router *router;
 	struct mail_resolve *request;
@@ -17,8 +15,8 @@ struct resolution {
 	struct facts facts;
 	unsigned pending;
 	int error;
-	uint64_t began;
 	bool restarted;
+	size_t previous_n; /* the targets before the last restart */
 };
 
 struct fetch {
@@ -132,14 +130,18 @@ static void round_fetch(struct resolution *r)
 }
 
 /*
- * Facts from before and after a rename back show two addresses that lead to each other, and no account. So a slow
- * expansion that has met a name twice is repeated, once. Returns whether it has dropped the facts.
+ * Facts from before and after a rename back show two addresses that lead to each other, and no account. A few commands
+ * between two rounds suffice for that. So an expansion that has met a name twice is repeated, until it finds no fewer
+ * targets than the one before. Returns whether it has dropped the facts.
  */
 static bool resolution_restart(struct resolution *r)
 {
-	if (r->restarted || !r->facts.source.revisited || mail_now() < r->began + FACTS_FRESH_MS)
+	if (!r->facts.source.revisited)
+		return false;
+	if (r->restarted && r->request->n >= r->previous_n)
 		return false;
 	r->restarted = true;
+	r->previous_n = r->request->n;
 	facts_exit(&r->facts);
 	facts_init(&r->facts);
 	return true;
@@ -225,7 +227,7 @@ int router_resolve_start(struct router *router, struct mail_resolve *request)
 
 	if (!r)
 		return -ENOMEM;
-	*r = (struct resolution){ router, request, *request, .began = mail_now() };
+	*r = (struct resolution){ router, request, *request };
 	facts_init(&r->facts);
 	/* The home would not know of the member, and expand every target. */
 	if (request->member) {

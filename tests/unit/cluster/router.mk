@@ -2,7 +2,8 @@
 ROUTER_USES := $(MAIL_SRCS) $(store_SRCS) porcupined/auth/address.c porcupined/auth/srs.c \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk log metric post thread worker workqueue)
 WRAP_MAIL_read := -Xlinker --wrap=store_account_find -Xlinker --wrap=getrusage
-$(foreach name,router hold read,$(eval $(call unit,mail_$(name),$(patsubst %,tests/unit/cluster/router/%.c,$(name) site) \
+WRAP_MAIL_rename := -Xlinker --wrap=facts_add
+$(foreach name,router hold read rename,$(eval $(call unit,mail_$(name),$(patsubst %,tests/unit/cluster/router/%.c,$(name) site) \
 	$(ROUTER_SRCS) $(ROUTER_USES),$(store_PKGS) libevent libidn2 libsystemd,$(WRAP_MAIL_$(name)) -lunistring)))
 $(eval $(call unit,mail_rows,tests/unit/cluster/router/rows.c \
 	$(patsubst %,porcupined/%.c,auth/address cluster/router/rows mail/codec store/query) \
