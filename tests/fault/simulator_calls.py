@@ -129,6 +129,12 @@ class Network(unittest.TestCase):
 	def pair(self):
 		return self.connect(), self.enterContext(self.listener.accept()[0])
 
+	def test_a_shutdown_ends_a_waiting_accept(self):
+		threading.Timer(1, self.listener.shutdown, [socket.SHUT_RDWR]).start()
+		with self.assertRaises(OSError) as raised:
+			self.listener.accept()
+		self.assertEqual(raised.exception.errno, errno.EINVAL)
+
 	def test_data_takes_the_latency_and_ends_with_a_fin(self):
 		client, server = self.pair()
 		self.assertEqual(server.getpeername()[:2], (f"::ffff:{self.near.address}", client.getsockname()[1]))

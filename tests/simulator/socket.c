@@ -203,9 +203,13 @@ static long accept_await(struct call *attempt)
 {
 	const int fd = attempt->argument[0].integer;
 	const uint64_t deadline = descriptor_deadline(fd, POLLIN);
+	struct pollfd shut = { fd, POLLRDHUP };
 	long ret;
 
 	while ((ret = descriptor_try(attempt)) == -EAGAIN && descriptor_blocks(fd)) {
+		/* A Unix socket reports its shutdown only to an accept() that blocks in the kernel. */
+		if (KERNEL(poll, &shut, 1, 0))
+			return -EINVAL;
 		ret = descriptor_wait(fd, POLLIN, deadline);
 		if (ret)
 			break;
