@@ -11,12 +11,12 @@ import shutil
 
 from osnc.fault import disk, trial
 from osnc.fault.machine import SlowDisk
-from osnc.network import libc_call
+from osnc.network import libc_call, unmount
 
 SHIM = os.path.join(trial.BUILD, "fault/liar.so")
 INDEX = "index"  # never synced, and not tracked by the shim
 CAPACITY = 2 << 30
-MS_REMOUNT, MNT_DETACH = 32, 2
+MS_REMOUNT = 32
 
 
 class Disk(SlowDisk):
@@ -35,7 +35,7 @@ class Disk(SlowDisk):
 	def unmount(self):
 		"""Leaves a copy of the files in place."""
 		shutil.copytree(self.top, self.top + ".copy")
-		libc_call("umount2", self.top.encode(), MNT_DETACH)
+		unmount(self.top)
 		os.rename(self.top + ".copy", self.top)
 		shutil.rmtree(self.shadow)
 

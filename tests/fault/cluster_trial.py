@@ -109,11 +109,10 @@ def plan_run(directory, seed, faults_class, long_total, short_kinds):
 def run(name, faults_class, long_total, short_kinds, plain_clock="virtual"):
 	"""Exits with the test's status. The plain run has each of short_kinds once."""
 	simulator.test_divert(plain_clock, next(filter(str.isdecimal, sys.argv[1:2]), None))
-	if not world.SIMULATED:
-		if not network.namespaces_available():
-			print("needs root for network and mount namespaces")
-			sys.exit(77)
-		network.mounts_unshare()
+	if not network.namespaces_available():
+		print("needs root for network and mount namespaces")
+		sys.exit(77)
+	network.mounts_unshare()
 	signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
 	# The simulator itself saves TMPDIR after a failure.
 	place = {"keeps": False} if world.SIMULATED else {"where": trial.memory()}

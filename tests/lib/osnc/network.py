@@ -9,9 +9,11 @@ import os
 import subprocess
 
 from osnc.delay import DelayLine
+from osnc.fault import world
 
 CLONE_NEWNS = 0x00020000
 CLONE_NEWNET = 0x40000000
+MNT_DETACH = 2
 OWN_NAMESPACE = "/proc/thread-self/ns/net"
 libc = ctypes.CDLL(None, use_errno=True)
 
@@ -23,11 +25,21 @@ def libc_call(name, *arguments):
 
 def mounts_unshare():
 	"""Makes the caller's later mounts private. Call it before starting a thread."""
+	if world.SIMULATED:
+		return
 	libc_call("unshare", CLONE_NEWNS)
 	subprocess.run(["mount", "--make-rprivate", "/"], check=True)
 
 
+def unmount(path):
+	"""Files that are open stay usable."""
+	libc_call("umount2", path.encode(), MNT_DETACH)
+
+
 def namespaces_available():
+	"""The simulator has hosts in the place of network namespaces, and private mounts."""
+	if world.SIMULATED:
+		return True
 	return subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True).returncode == 0
 
 

@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import sys
+import unittest
 
 from osnc import LONG, TOP, Failure, require
 from osnc.fault import world
@@ -64,8 +65,8 @@ def simulate(directory, seed, arguments, shown=False, trace=False, debug=(0, 0),
 	return Run(directory, not done.returncode, digest, int(nanoseconds) / 1e9, int(steps))
 
 
-def test_divert(plain_clock, seed=None):
-	"""Runs the calling test in virtual time and exits with its status; or returns, and the test runs in real time.
+def test_simulate(plain_clock, seed=None):
+	"""Runs the calling test in virtual time and returns whether it has passed; or returns None, for real time.
 
 	OSNC_CLOCK chooses. Without it, real time serves the long run, other builds, and a machine without the simulator.
 	"""
@@ -74,7 +75,7 @@ def test_divert(plain_clock, seed=None):
 	if clock not in ("real", "virtual"):
 		sys.exit(f"OSNC_CLOCK={clock}: expected real or virtual")
 	if world.SIMULATED or clock == "real":
-		return
+		return None
 	# The rounds of tests/run --repeat would otherwise all be the same run.
 	seed = int(seed or os.environ.get("OSNC_SEED") or 1) + int(os.environ.get("OSNC_ROUND", "1")) - 1
 	inherited = {name: os.environ[name] for name in INHERITED if name in os.environ}
@@ -86,8 +87,51 @@ def test_divert(plain_clock, seed=None):
 		if demanded:
 			sys.exit(f"OSNC_CLOCK=virtual: {reason}")
 		print(f"running in real time: {reason}", flush=True)
-		return
+		return None
 	print(f"OSNC_SEED={seed}: {run.seconds:.1f} virtual seconds; hash {run.hash}; merged log: {directory}/log")
 	if not run.passed:
 		print(f"the run's files: {directory}/files")
-	sys.exit(not run.passed)
+	return run.passed
+
+
+def test_divert(plain_clock, seed=None):
+	"""Exits with the status of test_simulate(); or returns, and the test runs in real time."""
+	if (passed := test_simulate(plain_clock, seed)) is not None:
+		sys.exit(not passed)
+
+
+def real_time(reason):
+	"""Marks a case that cannot run in the simulator, or shows less there. See unittest_main()."""
+	def mark(method):
+		method.real_time_reason = reason
+		return method
+	return mark
+
+
+def cases_list(suite):
+	if not isinstance(suite, unittest.TestSuite):
+		return [suite]
+	return [case for part in suite for case in cases_list(part)]
+
+
+def case_needs_real_time(case):
+	return hasattr(getattr(case, case.id().rpartition(".")[2], None), "real_time_reason")
+
+
+class Program(unittest.TestProgram):
+	def runTests(self):
+		cases, passed = cases_list(self.test), None
+		real = [case for case in cases if case_needs_real_time(case)]
+		if world.SIMULATED:
+			cases = [case for case in cases if case not in real]
+		elif cases != real:
+			passed = test_simulate("virtual")
+		if passed is not None and not (passed and real):
+			sys.exit(not passed)
+		self.test = unittest.TestSuite(real if passed else cases)
+		super().runTests()
+
+
+def unittest_main():
+	"""Takes the place of unittest.main(). The cases marked real_time() follow those in virtual time."""
+	Program()
