@@ -1,13 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Faults that need the simulator, or that are worth their cost only there, one at a time."""
 import contextlib
+import itertools
 import json
 import os
+import random
+import smtplib
+import threading
 import time
 
 from cluster_departures import DepartingFaults
+from cluster_faults import HOUR
 from osnc import Failure, require
 from osnc.fault import wire
+from osnc.topology import bucket
 from osnc.wait import wait_for
 
 AIM_SECONDS = 3  # after which a crash that has not come is cancelled
@@ -15,17 +21,29 @@ AIM_STEPS = 400  # the largest n of a crash at the n-th send or disk operation
 SILENCING = ("pause", "partition", "vanish", "stall")  # as availability_required() names them
 PROMPT_SECONDS = 3.5  # for a login beside a silent node; no busy machine stretches virtual time
 PROMPT_LOGINS = 4
-TIMED_SHARE = 0.3  # of the faults whose availability can be judged, which multiplies their cost
+TAKEOVER_SECONDS = 0.6  # from an election until the new leader has accepted a message
+SILENCES = ("pause", "partition", "deaf", "mute", "vanish", "stall", "freeze")
+AMBUSH_CUTS, AMBUSH_SESSIONS, AMBUSH_SECONDS = 3, 4, 10
+TIMED_SHARE = 0.15  # of the faults whose availability can be judged, which multiplies their cost
+
+
+def shard_has(shard, account):
+	return shard["first"] <= bucket(account) <= shard["last"]
+
+
+def replicas_list(shard):
+	return {replica["node"] for replica in shard["replicas"]}
 
 
 class AimedFaults(DepartingFaults):
 	KINDS = (*DepartingFaults.KINDS, "crash", "starve", "reset", "distance", "disk_error", "tangle", "silence",
-		 "departure")
+		 "departure", "eviction", "ambush")
 	OPERATIONS = ("load", "boot", "catch_up", "move", "backup", "compact", "rotate", "administer")
 
 	def __init__(self, *arguments):
 		super().__init__(*arguments)
 		self.backups, self.revoked_tokens = [], set()
+		self.silences = itertools.cycle(self.rng.sample(SILENCES, len(SILENCES)))
 
 	def prepare(self, kind, remaining):
 		"""The faults that remain have no say, so that a shorter run is the beginning of a longer one."""
@@ -42,10 +60,41 @@ class AimedFaults(DepartingFaults):
 		else:
 			judge = contextlib.nullcontext()
 		with judge:
-			yield
+			with self.takeover_required(victims[0]) if kind in ("pause", "vanish") else contextlib.nullcontext():
+				yield
 			for node in (*victims, *suspects):
 				self.clients_aim(node)
 			self.dwell(self.rng.choice((0.3, 1, 5)))
+
+	@contextlib.contextmanager
+	def takeover_required(self, victim):
+		"""The next leader of one of the victim's shards must work at once. The time of its election is not judged."""
+		status = victim.status()
+		led = [(shard, account) for shard in status.get("shards", []) for account in self.probed
+		       if shard.get("leader") == victim.name and shard_has(shard, account)]
+		yield
+		if not led or not status["balanced"]:
+			return
+		shard, account = self.rng.choice(led)
+		replicas = [node for node in self.cluster.others(victim) if node.name in replicas_list(shard)]
+
+		def leads(node):
+			return any(each["first"] == shard["first"] and each.get("leader") == node.name
+				   for each in node.status().get("shards", []))
+
+		def accepts():
+			with contextlib.suppress(OSError, smtplib.SMTPException):
+				leader.send(account)
+				return True
+			return False
+
+		leader = wait_for(f"a successor of {victim}", lambda: next(filter(leads, replicas), None), interval=0.1)
+		begin = time.monotonic()
+		wait_for(f"{leader} to accept mail for {account}", accepts)
+		waited = time.monotonic() - begin
+		print(f" [takeover {waited:.2f} s]", end="", flush=True)
+		require(waited < TAKEOVER_SECONDS, f"mail for {account} has waited {waited:.1f} s at the new leader {leader}")
+		self.count["takeovers"] += 1
 
 	@contextlib.contextmanager
 	def unlock_required(self, victim):
@@ -134,9 +183,46 @@ class AimedFaults(DepartingFaults):
 		self.revive(victim)
 
 	def silence(self, victim):
-		kind = self.rng.choice(("pause", "partition", "deaf", "deaf", "mute", "vanish", "stall", "freeze"))
+		kind = next(self.silences)
 		print(f" [{kind}]", end="", flush=True)
 		getattr(self, kind)(victim)
+
+	def deliveries_begin(self, node, account):
+		"""Returns an event, for which some sessions wait between RCPT and DATA."""
+		event = threading.Event()
+		for _ in range(AMBUSH_SESSIONS):
+			self.load.spawn(self.load.deliver, random.Random(self.rng.random()), node, [account], None,
+					lambda: event.wait(AMBUSH_SECONDS))
+		time.sleep(0.3)
+		return event
+
+	def route_choose(self, victim):
+		"""Returns another node and an account; if possible, only the victim has a replica of the account."""
+		routes = list(itertools.product(self.cluster.others(victim), (self.load.archive, *self.load.accounts)))
+		shards = victim.status().get("shards", [])
+		remote = [(node, account) for node, account in routes for shard in shards
+			  if shard_has(shard, account) and {victim.name, node.name} & replicas_list(shard) == {victim.name}]
+		return self.rng.choice(remote or routes)
+
+	def ambush(self, victim):
+		"""All nodes but one lose power, repeatedly. Its sessions send their mail when the victim has returned alone."""
+		survivor, account = self.route_choose(victim)
+		if "skewed" in self.STRANDS:
+			victim.namespace.calendar_shift(self.rng.choice((HOUR, HOUR, -HOUR)))
+			self.load.deliver(self.rng, victim, [account])
+			victim.namespace.calendar_shift(0)
+			victim.stop()
+			victim.start()
+		for _ in range(AMBUSH_CUTS):
+			self.cluster.wait(f"{survivor} to accept mail", lambda: self.load.deliver(self.rng, survivor, [account]))
+			returned = self.deliveries_begin(survivor, account)
+			for node in self.cluster.others(survivor):
+				self.halt(node)
+			self.power_restore([victim])
+			self.dwell(1)
+			returned.set()
+			self.dwell(0.3)
+			self.power_restore(self.cluster.others(survivor, victim))
 
 	def starve(self, victim):
 		for _ in range(4):

@@ -31,8 +31,24 @@ def place_choose(rng, node, pattern):
 	return rng.choice(places) if places else None
 
 
+def snapshot_take(node):
+	snapshot = os.path.join(node.directory, "snapshot")
+	shutil.rmtree(snapshot, ignore_errors=True)
+	node.pause()
+	shutil.copytree(node.store, snapshot)
+	node.resume()
+	return snapshot
+
+
+def is_follower(node):
+	"""Whether the node knows another leader for the root group and for each shard."""
+	status = node.status()
+	leaders = {group.get("leader") for group in (status, *status.get("shards", []))}
+	return not leaders & {None, node.name}
+
+
 class DamagingFaults(ChangingFaults):
-	KINDS = (*ChangingFaults.KINDS, "rot", "rot_pair", "rollback")
+	KINDS = (*ChangingFaults.KINDS, "rot", "rot_pair", "rollback", "amnesia")
 
 	def __init__(self, *arguments):
 		super().__init__(*arguments)
@@ -105,20 +121,42 @@ class DamagingFaults(ChangingFaults):
 	def rollback(self, victim):
 		"""The machine returns to a snapshot of its disk. At times, a node that was down lacks the same mail."""
 		absent = self.rng.sample(self.cluster.others(victim), self.rng.randint(0, 1))
-		snapshot = os.path.join(victim.directory, "snapshot")
-		victim.pause()
-		shutil.copytree(victim.store, snapshot)
-		victim.resume()
+		snapshot = snapshot_take(victim)
 		for node in absent:
 			print(f" [{node} down]", end="", flush=True)
 			node.kill()
 		self.dwell(self.rng.choice((0.5, 5)))
 		self.service_require(self.cluster.others(*absent))
-		victim.wipe()
-		shutil.copytree(snapshot, victim.store, dirs_exist_ok=True)
-		shutil.rmtree(snapshot)
-		self.disks[victim].shadow_reset()
+		self.snapshot_restore(victim, snapshot)
 		self.dwell(self.rng.choice((0, 2)))
 		for node in (*absent, victim):
 			node.start()
 		self.repair_await(victim)
+
+	def snapshot_restore(self, victim, snapshot):
+		victim.wipe()
+		shutil.copytree(snapshot, victim.store, dirs_exist_ok=True)
+		self.disks[victim].shadow_reset()
+
+	def follower_roll_back(self, node, entry):
+		"""The last entries of a leader have no witness, so the node must not have become one."""
+		snapshot = snapshot_take(node)
+		self.deliver(entry)
+		if not is_follower(node):
+			return
+		print(f" [{node} forgets]", end="", flush=True)
+		self.snapshot_restore(node, snapshot)
+		self.count["short rollbacks"] += 1
+		self.dwell(4)
+
+	def amnesia(self, victim):
+		"""While the victim is down, a follower forgets its last milliseconds. Only its leaders know of them."""
+		others = self.cluster.others(victim)
+		victim.kill()
+		self.service_require(others)
+		self.dwell(2)
+		if followers := list(filter(is_follower, others)):
+			self.follower_roll_back(self.rng.choice(followers), self.rng.choice(others))
+		for node in self.rng.sample(self.cluster.nodes, len(self.cluster.nodes)):
+			if not node.process:
+				node.start()

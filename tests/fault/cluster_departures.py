@@ -9,6 +9,7 @@ from cluster_tangles import TangledFaults
 from osnc import require
 
 AIM_SECONDS, AIM_STEPS = 2, 200  # see crash_await()
+EVICTION_SECONDS = 4
 SILENCE_SECONDS = 6  # after which cluster recover abandons a node
 
 
@@ -51,6 +52,32 @@ class DepartingFaults(TangledFaults):
 		self.wipe(victim)
 		if is_double:
 			self.wipe(second)
+
+	def eviction(self, victim):
+		"""The victim is drained while another node is down, and restarts whenever a replica of its own is leaving."""
+		cluster = self.cluster
+		if self.drained:
+			self.undrain()
+		member, absent = self.rng.sample(cluster.others(victim), 2)
+
+		def states_list():
+			return [replica["state"] for shard in member.status().get("shards", []) for replica in shard["replicas"]
+				if replica["node"] == victim.name]
+
+		print(f" [{absent} down]", end="", flush=True)
+		self.halt(absent)
+		cluster.command(member, "drain", victim.name)
+		self.drained = victim
+		deadline = time.monotonic() + EVICTION_SECONDS
+		while time.monotonic() < deadline and (states := states_list()):
+			if "leaving" in states:
+				self.halt(victim)
+				victim.start()
+				self.count["restarts of a leaving replica"] += 1
+				self.dwell(0.5)
+			time.sleep(0.05)
+		absent.start()
+		cluster.wait(f"{victim} to be empty", lambda: cluster.row(victim, member).get("replicas") == 0)
 
 	def lost_choose(self):
 		"""Returns a majority of one shard, and at times a third node; each shard keeps a replica."""

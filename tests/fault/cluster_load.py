@@ -93,13 +93,15 @@ class Smtp(Session):
 		if reply[0] != 250:
 			raise Ended
 
-	def send(self, rng, accounts, size=None):
+	def send(self, rng, accounts, size=None, before_data=None):
 		self.account = accounts[0]
 		ident, message = self.load.message_build(rng, accounts, size)
 		with self.change("send", id=ident, sha=record.digest(message), outcomes=dict.fromkeys(accounts, "refused")) as send:
 			self.require(self.client.mail(SENDER, ["BODY=8BITMIME"]))
 			for account in accounts:
 				self.require(self.client.rcpt(self.load.recipient(account)))
+			if before_data:
+				before_data()
 			send["outcomes"] = dict.fromkeys(accounts, "unknown")
 			begin = time.monotonic()
 			try:
@@ -330,11 +332,11 @@ class Load:
 					break
 				session.poll()
 
-	def deliver(self, rng, node, accounts, size=None):
+	def deliver(self, rng, node, accounts, size=None, before_data=None):
 		"""Makes one attempt; returns whether it was acknowledged."""
 		with Smtp(self, node) as session:
 			session.open()
-			session.send(rng, accounts, size)
+			session.send(rng, accounts, size, before_data)
 			return True
 		return False
 

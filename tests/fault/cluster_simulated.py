@@ -4,6 +4,7 @@
 usage, in the simulator: cluster_simulated.py NODES FAULTS [KIND...]; the seed chooses the number of nodes if it is 0
 """
 import gc
+import itertools
 import os
 import random
 import sys
@@ -49,9 +50,10 @@ SIZE_WEIGHTS = ((1, 0, 0), (1, 0, 0), (97, 3, 0), (96, 3, 1))
 LARGEST_MOVED = (500, 500, 500, 300_000)  # bytes, which each survey reads
 CLIENTS = {"mail": (), "renames": (RenamingFaults,), "moves": (MovingFaults,), "outbound": (OutboundFaults,)}
 # Every seed has those that its clients allow.
-AIMED = (*["tangle"] * 5, "crash", "silence", "silence", "departure", "rollback", "dns", "firewall")
+AIMED = (*["silence"] * 4, *["tangle", "departure"] * 2, "crash", "ambush", "eviction", "amnesia", "rollback", "rot",
+	 "dns", "firewall")
 RECOVERY_SHARE = 0.5  # of the seeds, which end with the loss of a majority
-KINDS_OTHER = 4  # a few kinds, each repeated, reach states that an even mix does not
+KINDS_OTHER = 3  # a few kinds, each repeated, reach states that an even mix does not
 
 
 def bases_list(clients):
@@ -59,7 +61,7 @@ def bases_list(clients):
 
 
 def kinds_list(size, clients):
-	excluded = CALENDAR_KINDS * (clients == "outbound") + ("loss", "departure") * (size == 3)
+	excluded = CALENDAR_KINDS * (clients == "outbound") + ("loss", "departure", "eviction") * (size == 3)
 	return list(dict.fromkeys(kind for base in bases_list(clients) for kind in base.KINDS if kind not in excluded))
 
 
@@ -90,6 +92,12 @@ def faults_class_build(rng, nodes, kinds):
 	return type("SeededFaults", bases, members), description
 
 
+def kinds_deal(rng, kinds):
+	"""A run has time for few faults besides its tangles, and independent choices would leave some kinds out."""
+	while True:
+		yield from rng.sample(kinds, len(kinds))
+
+
 def run(seed, nodes, total, kinds):
 	rng = random.Random(f"{seed} scenario")
 	tuning = {name: rng.choice(values) for name, values in TUNING.items()}
@@ -99,7 +107,8 @@ def run(seed, nodes, total, kinds):
 	print(", ".join(f"{name.lower()} {value}" for name, value in {**description, **tuning}.items()))
 	for number in range(1, faults_class.SIZE + 1):
 		world.Host(number).drift(rng.uniform(-1, 1) * description["drift"])
-	plan = [(kinds[number % len(kinds)] if kinds else rng.choice(chosen), rng.random() < 0.5) for number in range(total)]
+	order = itertools.cycle(kinds) if kinds else kinds_deal(rng, chosen)
+	plan = [(kind, rng.random() < 0.5) for kind in itertools.islice(order, total)]
 	world.tune(**tuning)
 	gc.collect()  # or the length of the plan would shift the later collections, which close sockets
 	count = cluster_trial.round_run(os.path.join(os.environ["TMPDIR"], "cluster"), seed, plan, faults_class)

@@ -22,7 +22,8 @@ WIDTHS = (1, 2, 2, 3)  # the most faults that are active at once
 GAPS = (0.3, 0.6, 1, 2)  # the most seconds between the beginnings of two faults
 LONG_GAP, LONG_SHARE = 8, 0.04  # after which links are closed and nodes replaced
 END_SHARE = 0.25  # of the active faults, which end early before the next one begins
-NOTICE_SHARE = 0.2  # of the isolations, which last until the node has noticed
+NOTICE_SHARE = 0.4  # of the isolations, which last until the node has noticed
+NOTICE_SECONDS = 6  # a silent peer is down after 3.5 s
 LOSS_SHARE = 0.15  # of the tangles, which begin with the loss of a node's disk
 EXIT_SECONDS = 0.3  # from the last error of a disk until a node logs that it could not reopen its stores
 REOPEN_FAILED, REOPEN_LINES = re.compile("error: cannot open the store .*Input/output error"), 5
@@ -39,6 +40,11 @@ class TangledFaults(ChangingFaults):
 		account = self.rng.choice(self.load.accounts)
 		self.load.spawn(self.load.mailbox_read, Pop3, node, account)
 		self.load.spawn(self.load.deliver, random.Random(self.rng.random()), node, [account, self.load.archive])
+
+	def unavailability_require(self, node):
+		begin = time.monotonic()
+		wait_for(f"{node} to fail /health", lambda: node.get("/health")[0] == 503, NOTICE_SECONDS, interval=0.2)
+		print(f" [noticed {time.monotonic() - begin:.1f} s]", end="", flush=True)
 
 	def halt(self, victim):
 		"""Kills the victim, unless an aimed crash has. Any other end of its process is a failure."""
