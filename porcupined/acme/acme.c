@@ -118,7 +118,8 @@ void acme_notify(struct node *node)
 			     host_normalize(node->rules->hostname), "client_host",
 			     host_normalize(from->autoconfig_host), "node",
 			     *from->cluster_name ? from->cluster_name : node->rules->hostname, "listen",
-			     from->acme_listen, "tls", node->rules->tls != NULL, "dns", servers, "dns_period",
+			     *from->acme_listen ? from->acme_listen : from->web_http_listen, "tls",
+			     node->rules->tls != NULL, "dns", servers, "dns_period",
 			     (json_int_t)from->queue_retry_first, "sts", from->sts_mode != 0);
 	if (settings)
 		acme_value_replace(acme, &acme->settings, settings);
@@ -149,7 +150,7 @@ int acme_start(struct node *node, void (*hosts_list)(struct node *node, json_t *
 	return 0;
 }
 
-int acme_alloc(struct node *node)
+int acme_alloc(struct node *node, bool is_served)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	const struct node_settings *settings = node->settings;
@@ -163,7 +164,8 @@ int acme_alloc(struct node *node)
 			       .surveying = PTHREAD_MUTEX_INITIALIZER, .fd = -1 };
 	snprintf(acme->copy_path, sizeof(acme->copy_path), "%s/certificates", settings->store_path);
 	/* A failure is reported when the port is needed. */
-	if (*settings->acme_listen)
+	acme->listens = *settings->acme_listen && !is_served;
+	if (acme->listens)
 		acme->was_in_use = keel_endpoint_bind(settings->acme_listen, &acme->fd, &error) == -EADDRINUSE;
 	node->acme = acme;
 	return 0;

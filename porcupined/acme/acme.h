@@ -9,8 +9,11 @@
 struct acme;
 struct evhttp_request;
 
-/* Sets node->acme and binds acme.listen, before privileges are dropped. A port in use is no error. 0 or -ENOMEM. */
-int acme_alloc(struct node *node);
+/*
+ * Sets node->acme and binds acme.listen, before privileges are dropped. A port in use is no error. 0 or -ENOMEM.
+ * is_served: the web server has that address, and answers the challenges.
+ */
+int acme_alloc(struct node *node, bool is_served);
 /* After scheduler_stop(). */
 void acme_free(struct node *node);
 /* With the node's services. hosts_list() appends the host names of a cluster, and may block. Returns 0 or -errno. */

@@ -115,7 +115,7 @@ int acme_listener_start(struct acme *acme)
 	acme->listen_review = evtimer_new(acme->node->base, listener_review, acme);
 	if (!acme->listen_review)
 		return -ENOMEM;
-	if (!*acme->node->settings->acme_listen)
+	if (!acme->listens)
 		return 0;
 	acme->http = node_http_new(acme->node, HTTP_TIMEOUT_SECONDS, false);
 	if (!acme->http)

@@ -14,36 +14,46 @@
 #include "tools/lib/keel/web.h"
 
 #define THREADS 4
-#define PORTAL_BODY_MAX (128 << 10)
 #define JOIN_STEP_US 1000
 #define PAGE_METHODS (EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST)
 
-int console_server_bind(struct node *node, bool is_portal, struct console_server **out, struct keel_buffer *error)
+static struct console_server *server_alloc(struct node *node, bool is_portal)
 {
-	const char *address = is_portal ? node->settings->portal_listen : node->settings->dashboard_listen;
 	struct console_server *server = malloc(sizeof(*server));
+
+	if (server)
+		*server = (struct console_server){ .node = node, .is_portal = is_portal, .fd = -1 };
+	return server;
+}
+
+struct console_server *console_server_alloc_portal(struct node *node)
+{
+	return server_alloc(node, true);
+}
+
+int console_server_bind(struct node *node, struct console_server **out, struct keel_buffer *error)
+{
+	struct console_server *server = *out = server_alloc(node, false);
 	int ret;
 
 	if (!server)
 		return -ENOMEM;
-	*server = (struct console_server){ .node = node, .is_portal = is_portal, .fd = -1 };
-	*out = server;
-	ret = keel_endpoint_listen(address, &server->fd, error);
+	ret = keel_endpoint_listen(node->settings->dashboard_listen, &server->fd, error);
 	if (!ret)
 		server->port = keel_endpoint_port(server->fd);
 	return ret;
 }
 
-static struct evhttp *server_http_new(const struct console_server *server)
+static bool server_listen(struct console_server *server)
 {
-	struct evhttp *http;
-
-	if (!server->is_portal)
-		return node_http_new_console(server->node, SERVER_IDLE_SECONDS);
-	http = node_http_new(server->node, SERVER_IDLE_SECONDS, true);
-	if (http)
-		evhttp_set_max_body_size(http, PORTAL_BODY_MAX);
-	return http;
+	server->http = node_http_new_console(server->node, SERVER_IDLE_SECONDS);
+	if (!server->http || !keel_http_add_socket(server->http, server->fd))
+		return false;
+	server->fd = -1;
+	evhttp_set_allowed_methods(server->http, PAGE_METHODS);
+	evhttp_set_gencb(server->http, console_server_serve, server);
+	keel_log(KEEL_LOG_NOTICE, "listening", "protocol", "dashboard", "port", KEEL_N(server->port), NULL);
+	return true;
 }
 
 int console_server_start(struct console_server *server, const struct history *history)
@@ -57,14 +67,10 @@ int console_server_start(struct console_server *server, const struct history *hi
 	snprintf(cookie, sizeof(cookie), "porcupine_%.8s_%u", hash, server->port);
 	server->history = history;
 	server->web = keel_web_alloc(cookie, true);
-	server->http = server_http_new(server);
-	if (!server->web || !server->http || !keel_http_add_socket(server->http, server->fd))
+	if (!server->web)
 		return -ENOMEM;
-	server->fd = -1;
-	evhttp_set_allowed_methods(server->http, PAGE_METHODS);
-	evhttp_set_gencb(server->http, server_request_serve, server);
-	keel_log(KEEL_LOG_NOTICE, "listening", "protocol", server->is_portal ? "portal" : "dashboard", "port",
-		 KEEL_N(server->port), NULL);
+	if (!server->is_portal && !server_listen(server))
+		return -ENOMEM;
 	return keel_worker_pool_new_named(server->is_portal ? "portal" : "console", THREADS, &server->pool);
 }
 

@@ -5,10 +5,15 @@
 
 #include "porcupined/node/node.h"
 
+struct evhttp_request;
 struct history;
 
-/* Opens the listener. Returns 0, or -errno with error; console_server_free() is due either way. */
-int console_server_bind(struct node *node, bool is_portal, struct console_server **out, struct keel_buffer *error);
+/* Opens the console's listener. Returns 0, or -errno with error; console_server_free() is due either way. */
+int console_server_bind(struct node *node, struct console_server **out, struct keel_buffer *error);
+/* The portal has no listener of its own. Returns NULL if out of memory. */
+struct console_server *console_server_alloc_portal(struct node *node);
+/* For evhttp_set_gencb(). */
+void console_server_serve(struct evhttp_request *http, void *server);
 /* history is borrowed, and NULL for the portal. Returns 0 or -errno. */
 int console_server_start(struct console_server *server, const struct history *history);
 /* The services are about to halt: requests that have not begun are refused. */

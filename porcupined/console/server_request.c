@@ -9,6 +9,7 @@
 #include "porcupined/console/login/login.h"
 #include "porcupined/console/server_state.h"
 #include "porcupined/console/view/view.h"
+#include "porcupined/node/http.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/http_admission.h"
 #include "tools/lib/keel/log.h"
@@ -266,13 +267,13 @@ static struct oauth_provider *server_provider(struct console_server *server)
 static void request_init(struct server_request *request, struct console_server *server, struct evhttp_request *http)
 {
 	const char *host = evhttp_find_header(evhttp_request_get_input_headers(http), "Host");
+	const struct sockaddr_in6 client = node_http_client(server->node, http);
 	struct exchange *exchange = &request->exchange;
 
 	request->server = server;
 	memcpy(request->node_name, server->node->member_options->name, sizeof(request->node_name));
 	keel_web_visit_init_bare(&request->web, server->web, http);
-	web_client_init(&exchange->client, server->node, server->is_portal,
-			evhttp_connection_get_addr(evhttp_request_get_connection(http)));
+	web_client_init(&exchange->client, server->node, server->is_portal, (const struct sockaddr *)&client);
 	exchange->visit = (struct visit){ .node = server->node,
 					  .is_portal = server->is_portal,
 					  .post = request->web.post,
@@ -310,7 +311,7 @@ static void page_serve(struct console_server *server, struct evhttp_request *htt
 	request_submit(request);
 }
 
-void server_request_serve(struct evhttp_request *http, void *arg)
+void console_server_serve(struct evhttp_request *http, void *arg)
 {
 	struct console_server *server = arg;
 	const char *path = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(http)) ?: "";

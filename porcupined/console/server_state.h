@@ -24,7 +24,4 @@ struct console_server {
 	atomic_bool cancelled;
 };
 
-/* For evhttp_set_gencb(). */
-void server_request_serve(struct evhttp_request *http, void *server);
-
 #endif

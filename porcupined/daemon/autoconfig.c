@@ -2,28 +2,16 @@
 /* No reply depends on the store: none reveals an account, and all are served without a majority. */
 #include "porcupined/daemon/autoconfig.h"
 
-#include <errno.h>
 #include <event2/buffer.h>
 #include <event2/http.h>
 #include <event2/keyvalq_struct.h>
 
-#include "porcupined/acme/acme.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/daemon/discovery.h"
-#include "porcupined/node/http.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/http.h"
-#include "tools/lib/keel/log.h"
 
-#define HTTP_TIMEOUT_SECONDS 30
 #define TYPE_XML "text/xml; charset=utf-8"
-
-static struct {
-	int fd;
-	unsigned port;
-	struct evhttp *http;
-} https = { .fd = -1 };
 
 static void request_refuse(struct evhttp_request *request, int status, const char *text)
 {
@@ -124,61 +112,13 @@ static const struct {
 	{ "/.well-known/mta-sts.txt", policy_reply },
 };
 
-static int server_start(struct node *node, int *fd, bool tls, struct evhttp **http)
+bool autoconfig_serve(struct evhttp_request *request, const char *path, struct node *node)
 {
-	if (*fd < 0)
-		return 0;
-	*http = node_http_new(node, HTTP_TIMEOUT_SECONDS, tls);
-	if (!*http)
-		return -ENOMEM;
-	evhttp_set_allowed_methods(*http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST);
-	evhttp_set_gencb(*http, acme_challenge_reply, node);
-	for (size_t i = 0; i < KEEL_COUNT(routes); i++)
-		if (evhttp_set_cb(*http, routes[i].path, routes[i].reply, node))
-			return -ENOMEM;
-	if (!keel_http_add_socket(*http, *fd))
-		return -ENOMEM;
-	*fd = -1;
-	return 0;
-}
-
-int autoconfig_bind_https(const struct node *node, struct keel_buffer *error)
-{
-	const char *endpoint = node->settings->autoconfig_https_listen;
-	int ret;
-
-	if (!*endpoint)
-		return 0;
-	ret = keel_endpoint_listen(endpoint, &https.fd, error);
-	if (ret != -EADDRINUSE)
-		return ret;
-	keel_buffer_clear(error);
-	keel_log(KEEL_LOG_WARNING, "autoconfig.https_listen is in use: let that server forward to autoconfig.listen",
-		 "address", endpoint, NULL);
-	return 0;
-}
-
-int autoconfig_start(struct node *node)
-{
-	int ret;
-
-	node->autoconfig_port = keel_endpoint_port(node->autoconfig_fd);
-	https.port = keel_endpoint_port(https.fd);
-	ret = server_start(node, &node->autoconfig_fd, false, &node->autoconfig);
-	if (ret)
-		return ret;
-	return server_start(node, &https.fd, true, &https.http);
-}
-
-void autoconfig_stop(struct node *node)
-{
-	keel_http_free(keel_take(node->autoconfig));
-	keel_http_free(keel_take(https.http));
-	keel_close_at(&node->autoconfig_fd);
-	keel_close_at(&https.fd);
-}
-
-unsigned autoconfig_https_port(void)
-{
-	return https.port;
+	for (size_t i = 0; i < KEEL_COUNT(routes); i++) {
+		if (!strcmp(path, routes[i].path)) {
+			routes[i].reply(request, node);
+			return true;
+		}
+	}
+	return false;
 }

@@ -13,7 +13,6 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/audit.h"
 #include "porcupined/console/server.h"
-#include "porcupined/daemon/autoconfig.h"
 #include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/domain_reports.h"
@@ -25,7 +24,7 @@
 #include "porcupined/daemon/problem_watch.h"
 #include "porcupined/daemon/reload.h"
 #include "porcupined/daemon/undelete_space.h"
-#include "porcupined/delivery/list/list.h"
+#include "porcupined/daemon/web.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/provision/provision.h"
@@ -72,16 +71,9 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	}
 	if (node->metrics_port)
 		json_object_set_new(ports, "metrics", json_integer(node->metrics_port));
-	if (node->autoconfig_port)
-		json_object_set_new(ports, "autoconfig", json_integer(node->autoconfig_port));
-	if (autoconfig_https_port())
-		json_object_set_new(ports, "autoconfig_https", json_integer(autoconfig_https_port()));
+	web_ports_describe(ports);
 	if (dashboard_port(node))
 		json_object_set_new(ports, "dashboard", json_integer(dashboard_port(node)));
-	if (node->portal)
-		json_object_set_new(ports, "portal", json_integer(console_server_port(node->portal)));
-	if (unsubscribe_port(node))
-		json_object_set_new(ports, "unsubscribe", json_integer(unsubscribe_port(node)));
 	store = store_part(&s);
 	json_object_set_new(store, "scrub", member_scrub_describe_own());
 	if (node->member)

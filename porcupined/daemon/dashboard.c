@@ -27,14 +27,7 @@ int dashboard_bind(struct node *node, struct keel_buffer *error)
 	node->dashboard = calloc(1, sizeof(*node->dashboard));
 	if (!node->dashboard)
 		return -ENOMEM;
-	return console_server_bind(node, false, &node->dashboard->server, error);
-}
-
-int dashboard_bind_portal(struct node *node, struct keel_buffer *error)
-{
-	if (!*node->settings->portal_listen)
-		return 0;
-	return console_server_bind(node, true, &node->portal, error);
+	return console_server_bind(node, &node->dashboard->server, error);
 }
 
 int dashboard_start(struct node *node)

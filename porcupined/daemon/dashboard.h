@@ -7,8 +7,6 @@
 
 /* Opens dashboard.listen, if it is set. Returns 0, or -errno with error. */
 int dashboard_bind(struct node *node, struct keel_buffer *error);
-/* The same for portal.listen. */
-int dashboard_bind_portal(struct node *node, struct keel_buffer *error);
 /* Returns 0 or -errno. */
 int dashboard_start(struct node *node);
 /* For services_halt(): see console_server_cancel() and console_server_join(). */

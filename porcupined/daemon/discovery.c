@@ -9,14 +9,15 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/cluster/member/member.h"
-#include "porcupined/daemon/autoconfig.h"
 #include "porcupined/daemon/domain_check.h"
+#include "porcupined/daemon/web.h"
 #include "porcupined/net/listener.h"
 #include "porcupined/node/keyring.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
 
+#define HTTPS_PORT 443
 #define ACCOUNT_MS 3000 /* for which domain.dns waits to learn whether the account for reports exists */
 
 static void hosts_list(const struct node *node, struct site *site)
@@ -54,9 +55,9 @@ static void hosts_list(const struct node *node, struct site *site)
 struct site discovery_site(const struct node *node)
 {
 	const struct node_settings *settings = node->settings;
-	struct site site = { .autoconfig_port = node->autoconfig_port,
-			     .https = *settings->autoconfig_https_listen,
-			     .https_port = autoconfig_https_port(),
+	struct site site = { .autoconfig_port = web_port(WEB_FILES, false),
+			     .https = *settings->web_listen || *settings->autoconfig_https_listen,
+			     .https_port = web_port(WEB_FILES, true),
 			     .smarthost = *settings->smarthost,
 			     .sts_mode = settings->sts_mode ? node_sts_modes[settings->sts_mode] : NULL,
 			     .sts_max_age = settings->sts_max_age };
@@ -107,7 +108,10 @@ static unsigned url_set(json_t *answer, const char *name, const char *listen, co
 		json_object_set_new(answer, name, json_sprintf("https://%s/", listen));
 		return port;
 	}
-	json_object_set_new(answer, name, json_sprintf("https://%s:%u/", host, port));
+	if (port == HTTPS_PORT)
+		json_object_set_new(answer, name, json_sprintf("https://%s/", host));
+	else
+		json_object_set_new(answer, name, json_sprintf("https://%s:%u/", host, port));
 	return 0;
 }
 
@@ -121,6 +125,8 @@ void discovery_site_run(struct keel_control_call *call, json_t *request, void *a
 	if (port)
 		json_object_set_new(answer, "console_loopback_port", json_integer(port));
 	url_set(answer, "portal", node->settings->portal_listen, host);
+	if (web_port(WEB_PORTAL, true) == web_port(WEB_FILES, true) && web_port(WEB_FILES, true))
+		url_set(answer, "portal", node->settings->web_listen, host);
 	keel_control_ok(call, answer);
 }
 

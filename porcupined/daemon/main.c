@@ -11,9 +11,7 @@
 #include <unistd.h>
 
 #include "porcupined/acme/acme.h"
-#include "porcupined/delivery/list/list.h"
 #include "porcupined/message/charset.h"
-#include "porcupined/daemon/autoconfig.h"
 #include "porcupined/daemon/check.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/configuration.h"
@@ -24,6 +22,7 @@
 #include "porcupined/daemon/problem_watch.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/daemon/services.h"
+#include "porcupined/daemon/web.h"
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/http.h"
@@ -120,31 +119,20 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	node->service = service;
 	node->problems_answer = problem_watch_answer;
 	node->settings = node->file = settings;
-	node->control_fd = node->metrics_fd = node->autoconfig_fd = -1;
+	node->control_fd = node->metrics_fd = -1;
 	node->started = (uint64_t)time(NULL);
 	ret = give_directories(node->settings, &error);
 	if (!ret)
-		ret = acme_alloc(node);
+		ret = web_bind(node, &error);
+	if (!ret)
+		ret = acme_alloc(node, web_has_address(node->settings->acme_listen));
 	if (!ret)
 		ret = listeners_bind(node, kinds, KEEL_COUNT(kinds), &error);
 	if (ret)
 		return services_fail("cannot serve", ret, &error);
-	if (*node->settings->autoconfig_listen)
-		ret = keel_endpoint_listen(node->settings->autoconfig_listen, &node->autoconfig_fd, &error);
-	if (ret)
-		return services_fail("cannot serve autoconfig.listen", ret, &error);
 	ret = dashboard_bind(node, &error);
 	if (ret)
 		return services_fail("cannot serve dashboard.listen", ret, &error);
-	ret = dashboard_bind_portal(node, &error);
-	if (ret)
-		return services_fail("cannot serve portal.listen", ret, &error);
-	ret = unsubscribe_bind(node, &error);
-	if (ret)
-		return services_fail("cannot serve unsubscribe.listen", ret, &error);
-	ret = autoconfig_bind_https(node, &error);
-	if (ret)
-		return services_fail("cannot serve autoconfig.https_listen", ret, &error);
 	node->metrics_fd = keel_service_inherited(service, "metrics", 0);
 	if (node->metrics_fd >= 0)
 		node->metrics_fd = dup(node->metrics_fd);
@@ -238,11 +226,9 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	ret = services_start(node, &error);
 	if (ret)
 		return ret;
-	ret = autoconfig_start(node);
+	ret = web_start();
 	if (!ret)
 		ret = dashboard_start(node);
-	if (!ret)
-		ret = unsubscribe_start(node);
 	if (!ret)
 		ret = control_start(node, &error);
 	if (ret)
@@ -312,9 +298,8 @@ static void on_end(struct keel_service *service, void *state)
 	services_free(node);
 	trace_close(&node->trace);
 	message_charsets_release(&node->charsets);
-	autoconfig_stop(node);
+	web_stop();
 	dashboard_free(node);
-	unsubscribe_free(node);
 	metrics_end(&node->metrics);
 	acme_free(node);
 	node_http_exit(node);

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "porcupined/net/loop.h"
-#include "porcupined/net/proxy.h"
+#include "porcupined/node/proxy.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/origin.h"
 #include "porcupined/node/trace/event.h"

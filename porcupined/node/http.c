@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/node/forwarded.h"
 #include "porcupined/node/http.h"
 
 #include <errno.h>
 #include <event2/bufferevent.h>
 #include <event2/http.h>
+#include <event2/keyvalq_struct.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
 #include "porcupined/node/origin.h"
+#include "porcupined/node/proxy.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
@@ -17,7 +21,8 @@
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/web.h"
 
-#define SERVERS_MAX 8
+#define SERVERS_MAX 12
+#define FORWARDED_LINES_MAX 8
 #define CONSOLE_SHARE 4 /* it has one in so many connections */
 
 struct node_http {
@@ -40,7 +45,7 @@ static bool address_is_local(const struct in6_addr *address)
 	return IN6_IS_ADDR_LOOPBACK(address) || IN6_IS_ADDR_UNSPECIFIED(address);
 }
 
-/* A load balancer sends no PROXY header to these ports, so it stands for all its clients. */
+/* A proxy that names no client for the connection stands for all of them. */
 static bool client_identify(void *arg, struct in6_addr *address)
 {
 	const struct rules *rules = ((const struct node *)arg)->rules;
@@ -49,9 +54,60 @@ static bool client_identify(void *arg, struct in6_addr *address)
 	if (!rules) /* a restart has failed */
 		return false;
 	exempt = rules->exempt_loopback && address_is_local(address);
-	exempt |= origin_is_trusted(rules, address) || keel_networks_contain(&rules->proxies, address);
+	exempt |= origin_is_trusted(rules, address) || rules_is_proxy(rules, address);
 	*address = keel_networks_client(address, &rules->nat64);
 	return exempt;
+}
+
+static enum keel_http_preamble_result preamble_parse(const uint8_t *data, size_t len, size_t *size,
+						     struct in6_addr *client)
+{
+	struct proxy_header header;
+	const enum proxy_result result = proxy_header_parse(data, len, &header);
+
+	if (result == PROXY_INCOMPLETE)
+		return KEEL_HTTP_PREAMBLE_PARTIAL;
+	if (result == PROXY_INVALID)
+		return proxy_header_begins(data, len) ? KEEL_HTTP_PREAMBLE_INVALID : KEEL_HTTP_PREAMBLE_DONE;
+	*size = header.size;
+	if (header.client.any.sa_family != AF_UNSPEC)
+		*client = keel_networks_address(&header.client.any);
+	return KEEL_HTTP_PREAMBLE_DONE;
+}
+
+static keel_http_preamble_parse_fn *preamble_find(void *arg, const struct in6_addr *peer)
+{
+	const struct rules *rules = ((const struct node *)arg)->rules;
+
+	return rules && keel_networks_contain(&rules->web_proxies, peer) ? preamble_parse : NULL;
+}
+
+struct sockaddr_in6 node_http_client(const struct node *node, struct evhttp_request *request)
+{
+	struct sockaddr_in6 client = { .sin6_family = AF_INET6, .sin6_addr = keel_http_request_client(request) };
+	const char *lines[FORWARDED_LINES_MAX];
+	const struct evkeyval *field = evhttp_request_get_input_headers(request)->tqh_first;
+	size_t n = 0;
+
+	/* Only the last lines count, since the client may have sent any number. */
+	for (; field; field = field->next.tqe_next)
+		if (!strcasecmp(field->key, "X-Forwarded-For"))
+			lines[n++ % FORWARDED_LINES_MAX] = field->value;
+	for (size_t i = 1; i <= n && i <= FORWARDED_LINES_MAX; i++)
+		if (!forwarded_follow(lines[(n - i) % FORWARDED_LINES_MAX], &node->rules->web_proxies,
+				      &client.sin6_addr))
+			break;
+	return client;
+}
+
+bool node_http_was_secure(const struct node *node, struct evhttp_request *request)
+{
+	const struct in6_addr peer = keel_http_request_client(request);
+	const char *scheme = evhttp_find_header(evhttp_request_get_input_headers(request), "X-Forwarded-Proto");
+
+	if (!node->rules || !keel_networks_contain(&node->rules->web_proxies, &peer))
+		return false;
+	return scheme && !strcasecmp(scheme, "https");
 }
 
 static void closure_report(void *arg, enum keel_http_closure why, const char *address)
@@ -136,7 +192,7 @@ void node_http_configure(struct node *node)
 
 int node_http_init(struct node *node, size_t total_max)
 {
-	const struct keel_http_policy policy = { client_identify, closure_report, node };
+	const struct keel_http_policy policy = { client_identify, closure_report, node, preamble_find };
 
 	node->http = calloc(1, sizeof(*node->http));
 	if (!node->http)

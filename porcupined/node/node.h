@@ -41,7 +41,6 @@ struct store;
 struct tally;
 struct token_logins;
 struct trace;
-struct unsubscribe;
 
 struct node {
 	struct keel_service *service;
@@ -95,12 +94,8 @@ struct node {
 	int metrics_fd; /* bound, not yet served, or -1 */
 	unsigned metrics_port;
 	struct evhttp *metrics;
-	int autoconfig_fd; /* like metrics_fd */
-	unsigned autoconfig_port;
-	struct evhttp *autoconfig;
 	struct dashboard *dashboard;
 	struct console_server *portal;
-	struct unsubscribe *unsubscribe;
 	const struct commands *commands;   /* console/command.h */
 	struct order *orders;              /* the commands that have a thread of their own */
 	uint64_t started;                  /* Unix seconds */

@@ -103,6 +103,25 @@ static int training_rules_fill(const struct node_settings *s, struct rules_train
 	return ret;
 }
 
+static int web_proxies_parse(const struct node_settings *settings, struct keel_networks *out)
+{
+	char *const *const lists[] = { settings->proxy_web_networks,
+				       settings->proxy_web ? settings->proxy_networks : NULL };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer texts = { 0 };
+
+	for (size_t i = 0; i < KEEL_COUNT(lists); i++)
+		for (char *const *text = lists[i]; text && *text; text++)
+			keel_buffer_append(&texts, (const void *)text, sizeof(*text));
+	if (keel_buffer_append(&texts, (const void *)&(char *){ NULL }, sizeof(char *)))
+		return texts.failed;
+	return keel_networks_parse((char *const *)(void *)texts.data, out, "proxy.web_networks", NULL);
+}
+
+bool rules_is_proxy(const struct rules *rules, const struct in6_addr *address)
+{
+	return keel_networks_contain(&rules->proxies, address) || keel_networks_contain(&rules->web_proxies, address);
+}
+
 int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *tls, struct rules **out)
 {
 	struct rules *r = calloc(1, sizeof(*r));
@@ -136,6 +155,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		ret = verify_rules_init(&r->verify, s, NULL);
 	if (!ret)
 		ret = problem_rules_init(&r->problems, s, NULL);
+	if (!ret)
+		ret = web_proxies_parse(s, &r->web_proxies);
 	if (!ret)
 		ret = oauth_rules_init(&r->oauth, &s->oauth);
 	if (!ret)
@@ -275,6 +296,7 @@ void rules_put(struct rules **at)
 	routes_exit(&r->routes);
 	verify_rules_exit(&r->verify);
 	problem_rules_exit(&r->problems);
+	keel_networks_free(&r->web_proxies);
 	json_decref(r->stored);
 	free(r->queue.held_domains);
 	keel_networks_free(&r->relay_networks);

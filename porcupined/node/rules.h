@@ -51,6 +51,7 @@ struct rules {
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
 	uint64_t sessions_per_user, failed_logins_per_user;
 	struct keel_networks trusted, proxies, nat64;
+	struct keel_networks web_proxies; /* may name the client of an HTTP request */
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t connection_wait, login_wait, imap_keepalive;
@@ -103,6 +104,8 @@ struct rules {
 
 /* message_size: the most a session takes, whatever the settings say. tls: a reference that is taken over on success, or NULL. 0 or -errno. */
 int rules_new(const struct node_settings *settings, uint64_t message_size, struct tls *tls, struct rules **out);
+/* Whether the address stands for many clients of the HTTP ports. */
+bool rules_is_proxy(const struct rules *rules, const struct in6_addr *address);
 struct rules *rules_get(struct rules *rules);
 /* *rules is NULL afterwards. */
 void rules_put(struct rules **rules);

@@ -29,6 +29,9 @@ struct node_settings {
 	char **sts_mx;
 	char *report_account;
 	char *dashboard_listen, *dashboard_password_file, *portal_listen;
+	char *web_listen, *web_http_listen;
+	bool proxy_web;
+	char **proxy_web_networks;
 	char *unsubscribe_listen, *unsubscribe_url;
 	bool unsubscribe_tls;
 	char *sieve_site_account;

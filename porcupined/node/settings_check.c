@@ -189,6 +189,13 @@ static int dashboard_check(const struct node_settings *s, struct keel_buffer *er
 		keel_buffer_puts(error, "dashboard.password_file: must not be empty");
 		return -EINVAL;
 	}
+	if (web_listener_check(s, "web.listen", s->web_listen, error))
+		return -EINVAL;
+	if (*s->web_http_listen &&
+	    check_endpoints("web.http_listen", (char *const[]){ s->web_http_listen, NULL }, error))
+		return -EINVAL;
+	if (keel_networks_check(s->proxy_web_networks, "proxy.web_networks", error))
+		return -EINVAL;
 	if (web_listener_check(s, "portal.listen", s->portal_listen, error))
 		return -EINVAL;
 	return web_listener_check(s, "autoconfig.https_listen", s->autoconfig_https_listen, error);

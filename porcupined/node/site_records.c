@@ -169,8 +169,9 @@ static void autoconfig_add(struct listing *listing)
 	if (site_has_autodiscover(site))
 		alias_add(listing, purpose, "autodiscover.");
 	if (site->https && !site->https_port)
-		listing_note(listing, json_string("another server has the port of autoconfig.https_listen: "
-						  "let it forward the CNAME records' names to autoconfig.listen"));
+		listing_note(listing,
+			     json_string("another server has the port of web.listen or autoconfig.https_listen: "
+					 "let it forward the CNAME records' names to autoconfig.listen"));
 	if (!site->https && site->autoconfig_port && site->autoconfig_port != 80)
 		listing_note(listing,
 			     json_sprintf("clients connect to autoconfig.%s on port 80: forward that to port %u, "

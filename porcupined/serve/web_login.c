@@ -34,8 +34,8 @@ void web_client_init(struct web_client *client, struct node *node, bool is_porta
 						  .fd = -1,
 						  .secure = true };
 	admission_identify(&client->connection, address, true);
-	/* A load balancer sends no PROXY header to these ports, so it stands for all its clients. */
-	client->connection.exempt |= keel_networks_contain(&node->rules->proxies, &client->connection.address);
+	/* A proxy that names no client stands for all of them. */
+	client->connection.exempt |= rules_is_proxy(node->rules, &client->connection.address);
 }
 
 void web_client_exit(struct web_client *client)

@@ -243,9 +243,10 @@ void zone_check_autoconfig(struct zone_check *check)
 	const struct site *site = &check->facts->site;
 
 	if (site->https && !site->https_port)
-		zone_report(check, ZONE_WARNING,
-			    "another server has the port of autoconfig.https_listen: let it forward the names mta-sts, "
-			    "autoconfig and autodiscover to autoconfig.listen, and clear that setting");
+		zone_report(
+			check, ZONE_WARNING,
+			"another server has the port of web.listen or autoconfig.https_listen: let it forward the names mta-sts, "
+			"autoconfig and autodiscover to autoconfig.listen, and clear that setting");
 	if (site->https || site->autoconfig_port)
 		web_name_check(check, "autoconfig.", false);
 	if (site_has_autodiscover(site))

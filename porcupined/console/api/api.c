@@ -10,6 +10,7 @@
 
 #include "porcupined/console/api/openapi.h"
 #include "porcupined/console/api/request.h"
+#include "porcupined/node/http.h"
 #include "porcupined/node/node.h"
 #include "porcupined/node/origin.h"
 #include "tools/lib/keel/cleanup.h"
@@ -146,8 +147,8 @@ static void call_admit(void *arg, int error, json_t *answer)
 
 static void call_identify(struct call *call)
 {
-	const struct sockaddr *peer = evhttp_connection_get_addr(evhttp_request_get_connection(call->http));
-	const struct origin origin = origin_identify(call->node->rules, peer);
+	const struct sockaddr_in6 client = node_http_client(call->node, call->http);
+	const struct origin origin = origin_identify(call->node->rules, (const struct sockaddr *)&client);
 
 	snprintf(call->principal.client, sizeof(call->principal.client), "%s", origin.text);
 	call->client = origin.key;

@@ -3,19 +3,13 @@
 #ifndef PORCUPINED_DELIVERY_LIST_LIST_H
 #define PORCUPINED_DELIVERY_LIST_LIST_H
 
-#include "tools/lib/keel/buffer.h"
-
+struct evhttp_request;
 struct job;
-struct node;
 
 /* Handles a message to a list, and returns 0 if its entry is gone. */
 int list_job_run(struct job *job);
 
-/* The listener for one-click unsubscription (RFC 8058). All are for the main thread, and do nothing if it is off. */
-int unsubscribe_bind(struct node *node, struct keel_buffer *error);
-int unsubscribe_start(struct node *node);
-/* Follows the end of the workers. */
-void unsubscribe_free(struct node *node);
-unsigned unsubscribe_port(const struct node *node);
+/* An HTTP callback of the main thread, for one-click unsubscription (RFC 8058). */
+void unsubscribe_serve(struct evhttp_request *request, void *node);
 
 #endif

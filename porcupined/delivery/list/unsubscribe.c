@@ -10,30 +10,22 @@
 
 #include "porcupined/delivery/list/list.h"
 #include "porcupined/mail/list/state.h"
-#include "porcupined/node/http.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
-#include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/html.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/web.h"
 
-#define TIMEOUT_SECONDS 10
 #define CLICKS_MAX 64 /* in flight */
 
-struct unsubscribe {
-	struct node *node;
-	int fd; /* until http has taken it over */
-	unsigned port, clicks;
-	struct evhttp *http;
-};
+static unsigned clicks;
 
 struct click {
 	struct keel_worker_job job;
-	struct unsubscribe *server;
+	const struct node *node;
 	struct evhttp_request *request;
 	struct mail *mail;
 	char list[LIST_ADDRESS_SIZE], token[LIST_TOKEN_SIZE];
@@ -109,7 +101,7 @@ static void click_answer(struct keel_worker_job *job)
 		failure_reply(click->request, click->ret);
 	else
 		page_reply(click->request, HTTP_OK, "<p>You are no longer a member of %s.\n", click->list);
-	click->server->clicks--;
+	clicks--;
 	free(click);
 }
 
@@ -143,10 +135,8 @@ static bool body_asks(struct evhttp_request *request)
 
 static void click_start(const struct click *parsed)
 {
-	struct unsubscribe *server = parsed->server;
-	const struct node *node = server->node;
-	struct click *click = node->stopping || node->broken || server->clicks == CLICKS_MAX ? NULL
-											     : malloc(sizeof(*click));
+	const struct node *node = parsed->node;
+	struct click *click = node->stopping || node->broken || clicks == CLICKS_MAX ? NULL : malloc(sizeof(*click));
 
 	if (!click) {
 		failure_reply(parsed->request, -EAGAIN);
@@ -155,18 +145,18 @@ static void click_start(const struct click *parsed)
 	*click = *parsed;
 	click->job = (struct keel_worker_job){ .run = click_run, .done = click_answer, .back = node->box };
 	click->mail = node->mail;
-	server->clicks++;
+	clicks++;
 	keel_worker_submit(node->workers, KEEL_WORKER_QUICK, &click->job);
 }
 
 /* Scanners follow the links in mail, so a GET only shows a form. */
-static void unsubscribe_serve(struct evhttp_request *request, void *arg)
+void unsubscribe_serve(struct evhttp_request *request, void *arg)
 {
 	static const char form[] =
 		"<form method=\"post\"><p>Leave the mailing list %s?\n"
 		"<p><button name=\"List-Unsubscribe\" value=\"One-Click\">Unsubscribe</button></form>\n";
 	const bool post = evhttp_request_get_command(request) == EVHTTP_REQ_POST;
-	struct click click = { .server = arg, .request = request };
+	struct click click = { .node = arg, .request = request };
 
 	if (!path_parse(&click))
 		failure_reply(request, -ENOENT);
@@ -174,50 +164,4 @@ static void unsubscribe_serve(struct evhttp_request *request, void *arg)
 		page_reply(request, post ? HTTP_BADREQUEST : HTTP_OK, form, click.list);
 	else
 		click_start(&click);
-}
-
-int unsubscribe_bind(struct node *node, struct keel_buffer *error)
-{
-	int fd, ret;
-
-	if (!*node->settings->unsubscribe_listen)
-		return 0;
-	node->unsubscribe = malloc(sizeof(*node->unsubscribe));
-	if (!node->unsubscribe)
-		return -ENOMEM;
-	ret = keel_endpoint_listen(node->settings->unsubscribe_listen, &fd, error);
-	*node->unsubscribe = (struct unsubscribe){ node, ret ? -1 : fd, ret ? 0 : keel_endpoint_port(fd) };
-	return ret;
-}
-
-int unsubscribe_start(struct node *node)
-{
-	struct unsubscribe *server = node->unsubscribe;
-
-	if (!server)
-		return 0;
-	server->http = node_http_new(node, TIMEOUT_SECONDS, node->settings->unsubscribe_tls);
-	if (!server->http || !keel_http_add_socket(server->http, server->fd))
-		return -ENOMEM;
-	server->fd = -1;
-	evhttp_set_allowed_methods(server->http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST);
-	evhttp_set_gencb(server->http, unsubscribe_serve, server);
-	keel_log(KEEL_LOG_NOTICE, "listening", "protocol", "unsubscribe", "port", KEEL_N(server->port), NULL);
-	return 0;
-}
-
-void unsubscribe_free(struct node *node)
-{
-	struct unsubscribe *server = keel_take(node->unsubscribe);
-
-	if (!server)
-		return;
-	keel_http_free(server->http);
-	keel_close_at(&server->fd);
-	free(server);
-}
-
-unsigned unsubscribe_port(const struct node *node)
-{
-	return node->unsubscribe ? node->unsubscribe->port : 0;
 }

@@ -40,7 +40,7 @@ sign_on_check() {
 }
 
 portal_check() {
-	local browse=(curl -fsSL -b "$TMPDIR/cookies" -c "$TMPDIR/cookies") portal=https://mail.example.org:9730 token
+	local browse=(curl -fsSL -b "$TMPDIR/cookies" -c "$TMPDIR/cookies") portal=https://mail.example.org token
 	token=$("${browse[@]}" "$portal" | grep -oP 'name=token value=\K\w+' | sed -n 1p)
 	"${browse[@]}" -d "token=$token&user=$carla&password=secret" "$portal/login" | grep -o /logout ||
 		fail 'no login to the portal'

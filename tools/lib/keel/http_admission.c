@@ -24,6 +24,7 @@ struct keel_http_peer {
 	struct evhttp *paused;                /* the server that accepts no more until this one is adopted, or NULL */
 	struct evhttp_connection *connection; /* NULL while it is fresh */
 	int fd;
+	struct keel_http_preamble preamble; /* its client is set for every connection */
 	struct keel_share share;
 	struct keel_rate rate;
 	bool answering;    /* from a complete request to the end of its response */
@@ -67,6 +68,7 @@ static void peer_on_closed(struct evhttp_connection *connection, void *arg)
 {
 	struct keel_http_peer *peer = arg;
 
+	keel_http_preamble_cancel(&peer->preamble);
 	peer_end_response(peer, false);
 	keel_share_put(&peer->admission->connections, &peer->share);
 	peer->admission->by_fd[peer->fd] = NULL;
@@ -108,11 +110,12 @@ static struct keel_share *victim_find(const struct keel_http_admission *admissio
 	return keel_share_find_oldest(&admission->connections, 0);
 }
 
-static void peer_admit(struct keel_http_peer *peer)
+/* Returns false if the peer has been dropped, and so freed. */
+static bool peer_admit(struct keel_http_peer *peer)
 {
 	struct keel_http_admission *admission = peer->admission;
 	struct keel_share_pool *pool = &admission->connections;
-	struct in6_addr address = keel_networks_address(evhttp_connection_get_addr(peer->connection));
+	struct in6_addr address = peer->preamble.client;
 	const bool exempt = admission->policy.identify(admission->policy.arg, &address);
 	enum keel_share_verdict verdict = keel_share_get(pool, &peer->share, &address, exempt);
 	struct keel_share *victim = verdict == KEEL_SHARE_FULL ? victim_find(admission, &address) : NULL;
@@ -127,6 +130,33 @@ static void peer_admit(struct keel_http_peer *peer)
 		peer_drop(peer, KEEL_HTTP_CLOSED_FULL);
 	else
 		keel_share_set_preemptible(&peer->share, true);
+	return verdict != KEEL_SHARE_EXCEEDED && verdict != KEEL_SHARE_FULL;
+}
+
+static void peer_on_preamble(struct keel_http_preamble *preamble, bool failed)
+{
+	struct keel_http_peer *peer = KEEL_CONTAINER_OF(preamble, struct keel_http_peer, preamble);
+
+	if (failed) {
+		stream_abort(peer->stream);
+		return;
+	}
+	keel_share_put(&peer->admission->connections, &peer->share);
+	peer_admit(peer);
+}
+
+static void peer_begin(struct keel_http_peer *peer)
+{
+	const struct keel_http_policy *policy = &peer->admission->policy;
+	const struct in6_addr address = keel_networks_address(evhttp_connection_get_addr(peer->connection));
+
+	peer->preamble = (struct keel_http_preamble){ peer->stream, .done = peer_on_preamble, .client = address };
+	if (policy->preamble_find)
+		peer->preamble.parse = policy->preamble_find(policy->arg, &address);
+	if (!peer_admit(peer) || !peer->preamble.parse)
+		return;
+	if (!keel_http_preamble_start(&peer->preamble))
+		stream_abort(peer->stream);
 }
 
 static bool table_reserve(struct keel_http_admission *admission, size_t fd)
@@ -198,7 +228,7 @@ static void admission_adopt(evutil_socket_t fd, short what, void *arg)
 		if (peer->paused)
 			evhttp_foreach_bound_socket(peer->paused, socket_resume, NULL);
 		if (peer_attach(peer))
-			peer_admit(peer);
+			peer_begin(peer);
 		else
 			free(peer);
 		bufferevent_decref(stream);
@@ -297,6 +327,16 @@ void keel_http_request_begin(struct evhttp_request *request)
 	keel_share_set_preemptible(&peer->share, false);
 	keel_share_set_preemptible(&peer->share, true);
 	evhttp_request_set_on_complete_cb(request, peer_on_sent, peer);
+}
+
+struct in6_addr keel_http_request_client(struct evhttp_request *request)
+{
+	const struct keel_http_peer *peer = peer_find(request);
+	struct evhttp_connection *connection = evhttp_request_get_connection(request);
+
+	if (peer)
+		return peer->preamble.client;
+	return connection ? keel_networks_address(evhttp_connection_get_addr(connection)) : in6addr_any;
 }
 
 bool keel_http_response_follow(struct keel_http_response *response, struct evhttp_request *request)

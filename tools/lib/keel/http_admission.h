@@ -6,6 +6,7 @@
 #ifndef KEEL_HTTP_ADMISSION_H
 #define KEEL_HTTP_ADMISSION_H
 
+#include "tools/lib/keel/http_preamble.h"
 #include "tools/lib/keel/networks.h"
 #include "tools/lib/keel/share.h"
 
@@ -34,6 +35,8 @@ struct keel_http_policy {
 	/* A connection is about to be reset. */
 	void (*closing)(void *arg, enum keel_http_closure why, const char *address);
 	void *arg;
+	/* Optional. Returns the parser of the preamble in which that peer may name its client, or NULL. */
+	keel_http_preamble_parse_fn *(*preamble_find)(void *arg, const struct in6_addr *peer);
 };
 
 /* A response that its server follows to the end. */
@@ -58,6 +61,8 @@ void keel_http_admission_forget(const struct evhttp *http);
 
 /* The request is complete, so the client now waits for the server. keel_http_reply() calls it at the latest. */
 void keel_http_request_begin(struct evhttp_request *request);
+/* The client that the connection's preamble has named, or else the peer; "::" if the connection is gone. */
+struct in6_addr keel_http_request_client(struct evhttp_request *request);
 /* Before the response is sent; ended() runs once after it. False, without that call, if the client is gone. */
 bool keel_http_response_follow(struct keel_http_response *response, struct evhttp_request *request);
 /* For a response that is being sent: resets the connection, and so ends it; gives the address of the client. */

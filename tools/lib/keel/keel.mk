@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # libkeel: what links it names the packages of the parts it uses (setting: libconfig; control: libevent, jansson;
-# http, http_admission, post, worker: libevent; certificate: libcrypto; key_pair: libssl; web: libevent_openssl, libssl, jansson;
+# http, http_admission, http_preamble, post, worker: libevent; certificate: libcrypto; key_pair: libssl; web: libevent_openssl, libssl, jansson;
 # log, service: libsystemd; extack, netlink, rtnetlink: libnl-genl-3.0, whose headers have a folder of their own).
 KEEL := $(sources)
 $(eval $(call library,keel,$(KEEL)))

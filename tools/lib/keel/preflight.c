@@ -127,7 +127,8 @@ static int group_check(const struct keel_preflight *check, const char *name)
 static int setting_check(const struct keel_preflight *check, const struct keel_setting *row, const void *value)
 {
 	const char *last = strrchr(row->name, '.');
-	const bool listens = last && (!strcmp(last, ".listen") || !strcmp(last, ".https_listen"));
+	const bool listens =
+		last && (!strcmp(last, ".listen") || !strcmp(last, ".https_listen") || !strcmp(last, ".http_listen"));
 	int ret = 0;
 
 	if (row->type == KEEL_SETTING_STRINGS && listens)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/net/proxy.h"
+#include "porcupined/node/proxy.h"
 
 #include <arpa/inet.h>
 #include <stdbool.h>
@@ -94,4 +94,10 @@ enum proxy_result proxy_header_parse(const uint8_t *data, size_t len, struct pro
 	if (signature_fits(data, len, V2_SIGNATURE, sizeof(V2_SIGNATURE) - 1))
 		return v2_parse(data, len, header);
 	return PROXY_INVALID;
+}
+
+bool proxy_header_begins(const uint8_t *data, size_t len)
+{
+	return signature_fits(data, len, V1_SIGNATURE, sizeof(V1_SIGNATURE) - 1) ||
+	       signature_fits(data, len, V2_SIGNATURE, sizeof(V2_SIGNATURE) - 1);
 }

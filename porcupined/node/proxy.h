@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The header of HAProxy's PROXY protocol, versions 1 and 2, by which a load balancer names its client. No I/O. */
-#ifndef PORCUPINED_NET_PROXY_H
-#define PORCUPINED_NET_PROXY_H
+#ifndef PORCUPINED_NODE_PROXY_H
+#define PORCUPINED_NODE_PROXY_H
 
 #include <netinet/in.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -23,5 +24,7 @@ struct proxy_header {
 
 /* Parses the header at the start of 'data'. After PROXY_INCOMPLETE, all of 'data' belongs to the header. */
 enum proxy_result proxy_header_parse(const uint8_t *data, size_t len, struct proxy_header *header);
+/* Whether the data starts as a header does, valid or not. */
+bool proxy_header_begins(const uint8_t *data, size_t len);
 
 #endif
