@@ -40,6 +40,10 @@ struct admin {
 	bool hides_shares;                 /* imap.acl is off; false offline */
 	const char *store_path;            /* for backup, and for restore, which also works with store == NULL */
 	const char *password_file;         /* of the dashboard; NULL offline */
+	uint64_t history_seconds;          /* for which changes are recorded; 0 offline */
+	const char *author;                /* of the changes, as the log names it; NULL offline */
+	const char *site_account;          /* the canonical sieve.site_account; NULL offline */
+	const char *portal_url;            /* with a final slash; "" without a portal, and NULL offline */
 	const char *report_account;        /* the setting reports.account; NULL offline */
 	/* Stores what a new site lacks of the settings in that file of a backup, with lines for 'notes'. NULL offline. */
 	void (*settings_restore)(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);

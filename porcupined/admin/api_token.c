@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The bearer tokens of the HTTP API. A token is "porcupine_NAME_SECRET", and only its SHA-256 is stored. */
 #include <errno.h>
-#include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -11,24 +10,30 @@
 #include "porcupined/auth/password.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/number.h"
-#include "tools/lib/keel/sha256.h"
 
 #define TOKEN_PREFIX "porcupine_"
 #define TOKEN_NAME_MAX 64
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 #define KEY_SIZE (sizeof(API_TOKEN_KEY) + TOKEN_NAME_MAX)
-#define DIGEST_SIZE 65
+#define LIFETIME_MAX ((json_int_t)3650 * 86400)
+#define USE_SECONDS 600 /* between the records of a token's use */
+#define USE_TIMEOUT_MS 1000
 #define READ_TIMEOUT_MS 15000 /* outlasts an election */
 
-static int token_digest(const char *token, char out[DIGEST_SIZE])
+/* Release 0.3.0 knows no expiry. It finds no digest in such a row, and so refuses the token instead of prolonging it. */
+static const char *row_digest_key(const json_t *row)
 {
-	unsigned char digest[DIGEST_SIZE / 2];
+	return json_object_get(row, "expires") ? "expiring_digest" : "digest";
+}
 
-	if (!EVP_Digest(token, strlen(token), digest, NULL, keel_sha256(), NULL))
-		return -ENOMEM;
-	keel_hex_encode(digest, sizeof(digest), out);
-	return 0;
+static json_int_t row_time(const json_t *row, const char *key)
+{
+	return json_integer_value(json_object_get(row, key));
+}
+
+static bool row_has_expired(const json_t *row)
+{
+	return json_object_get(row, "expires") && row_time(row, "expires") <= time(NULL);
 }
 
 static bool key_build(const char *name, size_t len, char out[KEY_SIZE])
@@ -75,7 +80,9 @@ static int tokens_load(const struct admin *admin, const char *prefix, struct sto
 /* Turns a stored row into that of an answer, and returns a new reference. */
 static json_t *row_publish(json_t *row, const char *key)
 {
-	json_object_del(row, "digest");
+	json_object_del(row, row_digest_key(row));
+	if (row_has_expired(row))
+		json_object_set_new(row, "expired", json_true());
 	json_object_set_new(row, "name", json_string(key_name(key)));
 	return json_incref(row);
 }
@@ -84,7 +91,8 @@ ADMIN_RUN(admin_api_token_add)
 {
 	json_auto_t *row = json_pack("{s:I, s:s?}", "created", (json_int_t)time(NULL), "created_by",
 				     admin->principal ? admin->principal->name : NULL);
-	char key[KEY_SIZE], secret[PASSWORD_GENERATED], digest[DIGEST_SIZE];
+	char key[KEY_SIZE], secret[PASSWORD_GENERATED], digest[ADMIN_DIGEST_SIZE];
+	json_int_t lifetime = 0;
 	json_auto_t *token = NULL;
 	struct store_account site;
 	int ret = key_read(request, key, error);
@@ -92,13 +100,17 @@ ADMIN_RUN(admin_api_token_add)
 	if (!ret)
 		ret = role_parse(admin, request, NULL, row, error);
 	if (!ret)
+		ret = admin_lifetime(request, LIFETIME_MAX, &lifetime, error);
+	if (!ret)
 		ret = password_generate(secret);
 	if (ret)
 		return ret;
-	token = json_sprintf(TOKEN_PREFIX "%s_%s", key_name(key), secret);
-	if (!token || token_digest(json_string_value(token), digest))
+	if (lifetime && json_object_set_new(row, "expires", json_integer(time(NULL) + lifetime)))
 		return -ENOMEM;
-	if (json_object_set_new(row, "digest", json_string(digest)))
+	token = json_sprintf(TOKEN_PREFIX "%s_%s", key_name(key), secret);
+	if (!token || admin_digest(json_string_value(token), digest))
+		return -ENOMEM;
+	if (json_object_set_new(row, row_digest_key(row), json_string(digest)))
 		return -ENOMEM;
 	ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
 	if (!ret)
@@ -158,27 +170,62 @@ static bool token_key(const char *token, char out[KEY_SIZE])
 	return key_build(token + prefix, strlen(token) - around, out);
 }
 
+static int lsn_take(const struct store_property *property, void *arg)
+{
+	struct store_property *stored = arg;
+
+	if (property->len == stored->len && !memcmp(property->value, stored->value, stored->len))
+		stored->lsn = property->lsn;
+	return 0;
+}
+
+/* The conditions keep it from reviving a token that was removed or changed meanwhile. A failure costs only the record. */
+static void use_record(struct mail *mail, const struct store_account *site, const char *key, json_t *row)
+{
+	const struct mail_call call = { .timeout_ms = USE_TIMEOUT_MS };
+	KEEL_AUTO_FREE char *before = json_dumps(row, JSON_COMPACT);
+	KEEL_AUTO_FREE char *after = NULL;
+	struct store_property_edit edit = { { key, before }, STORE_IF_SAME };
+	struct mail_list list = { call,       MAIL_LIST_PROPERTY,        site,
+				  .key = key, .each_property = lsn_take, .arg = &edit.property };
+
+	json_object_set_new(row, "last_used", json_integer(time(NULL)));
+	after = json_dumps(row, JSON_COMPACT);
+	if (!before || !after)
+		return;
+	edit.property.len = strlen(before);
+	if (admin_list(mail, &list) || !edit.property.lsn)
+		return;
+	edit.property.value = after;
+	edit.property.len = strlen(after);
+	admin_submit(mail, &(struct mail_submit){ call, MAIL_UPDATE, site, .properties = &edit, .n_properties = 1 });
+}
+
 ADMIN_RUN(admin_api_token_verify)
 {
 	const char *token = json_string_value(json_object_get(request, "token")) ?: "";
-	char key[KEY_SIZE], digest[DIGEST_SIZE];
+	char key[KEY_SIZE], digest[ADMIN_DIGEST_SIZE];
 	json_auto_t *rows = json_object();
 	struct store_account site;
-	const json_t *stored;
+	json_t *row;
 	int ret;
 
 	if (!token_key(token, key))
 		return admin_say(error, -EACCES,
 				 "this is not an API token: create one (porcupinectl api-token add NAME)");
-	ret = token_digest(token, digest);
+	ret = admin_digest(token, digest);
 	if (!ret)
 		ret = tokens_load(admin, key, &site, rows, error);
 	if (ret)
 		return ret;
-	stored = json_object_get(json_object_get(rows, key), "digest");
-	if (json_string_length(stored) != DIGEST_SIZE - 1 ||
-	    CRYPTO_memcmp(json_string_value(stored), digest, DIGEST_SIZE))
+	row = json_object_get(rows, key);
+	if (!admin_digest_equals(json_object_get(row, row_digest_key(row)), digest))
 		return admin_say(error, -EACCES, "the API token is wrong, or has been removed");
-	*result = row_publish(json_object_get(rows, key), key);
+	if (row_has_expired(row))
+		return admin_say(error, -EACCES, "the API token %s has expired: remove it, and add a new one",
+				 key_name(key));
+	if (row_time(row, "last_used") <= time(NULL) - USE_SECONDS)
+		use_record(admin->mail, &site, key, row);
+	*result = row_publish(row, key);
 	return 0;
 }

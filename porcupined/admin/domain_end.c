@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "porcupined/admin/change_log.h"
 #include "porcupined/admin/guard.h"
 #include "porcupined/admin/role.h"
 #include "porcupined/admin/verb.h"
@@ -121,6 +122,11 @@ static int end_read(const struct admin *admin, const char *domain, uint64_t *end
 	return ret == -ENOENT ? 0 : ret;
 }
 
+int domain_end_read(const struct admin *admin, const char *domain, uint64_t *end)
+{
+	return end_read(admin, domain, end, NULL);
+}
+
 int domain_history_end(const struct admin *admin, const char *domain, bool is_return)
 {
 	char key[STORE_PROPERTY_KEY_MAX], value[32];
@@ -137,6 +143,8 @@ int domain_history_end(const struct admin *admin, const char *domain, bool is_re
 					     is_return ? " added" : "");
 	if (!ret)
 		ret = admin_property_edit(admin->mail, &site, &edit);
+	if (!ret)
+		ret = change_log_end(admin->mail, &site, domain);
 	if (ret)
 		return ret == -EOPNOTSUPP ? 0 : ret;
 	ret = setting_drop(admin, DOMAIN_LIMIT_PREFIX, domain);

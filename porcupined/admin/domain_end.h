@@ -12,6 +12,8 @@ int domain_rights_end(const struct admin *admin, const char *domain, json_t *row
  * is_return, the domain is about to be added, and nothing happens unless it has been removed before.
  */
 int domain_history_end(const struct admin *admin, const char *domain, bool is_return);
+/* Sets *end to the Unix time of that end, or to 0. */
+int domain_end_read(const struct admin *admin, const char *domain, uint64_t *end);
 /* Whether something of that address and time, in Unix seconds, is from before that end. Returns 1, 0 or -errno. */
 int domain_history_hides(const struct admin *admin, const char *address, uint64_t time);
 /* Whether the domain has been removed since that time: 1, 0 or -errno. is_added, if given: and an operator has added it. */

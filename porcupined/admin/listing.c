@@ -72,6 +72,14 @@ int listing_page_parse(struct listing_page *page, json_t *request, bool of_domai
 	return prefix_parse(&page->prefix, prefix ? prefix : "", of_domains);
 }
 
+/* The beginning of a term is folded already. */
+static void term_parse(struct prefix *prefix, json_t *request)
+{
+	*prefix = (struct prefix){ .n_ranges = 1 };
+	snprintf(prefix->ranges[0], sizeof(prefix->ranges[0]), "%s",
+		 json_string_value(json_object_get(request, "prefix")) ?: "");
+}
+
 /* *scope is an object whose keys are domains, or NULL for all. Intersects it with an array of names, and releases that. */
 static int scope_narrow(json_t **scope, json_t *names, struct keel_buffer *error)
 {
@@ -259,6 +267,8 @@ int listing_run(const struct admin *admin, const struct listing_type *type, json
 	json_auto_t *scope = NULL;
 	int ret = listing_page_parse(&listing.page, request, type->set == STORE_SET_DOMAINS, error);
 
+	if (!ret && type->set == STORE_SET_NAMED)
+		term_parse(&listing.page.prefix, request);
 	if (!ret)
 		ret = scope_parse(&listing, request, &scope, error);
 	if (ret)

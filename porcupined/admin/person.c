@@ -65,7 +65,7 @@ static int app_password_remove(const struct store_property *property, void *remo
 /* One command, on the condition that no password has been added since the account was read. */
 static int credentials_end(struct mail *mail, const struct store_account *account)
 {
-	static const char *const keys[] = { WEB_SESSIONS_KEY, WEB_TOTP_KEY, ROLE_KEY, QUEUE_GRANTS_KEY };
+	static const char *const keys[] = { WEB_SESSIONS_KEY, WEB_TOTP_KEY, WEB_RESET_KEY, ROLE_KEY, QUEUE_GRANTS_KEY };
 	KEEL_CLEANUP(removals_exit) struct removals removals = { .arena = { NULL } };
 	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
 				  .account = account,

@@ -7,8 +7,7 @@
 #define PORCUPINED_ADMIN_PERSON_H
 
 #include "porcupined/admin/reference.h"
-
-#define PERSON_NAME_KEY "directory/name/" /* and a directory's ID; a property of the queue's account */
+#include "porcupined/store/display_name.h"
 
 /* ---- person.c; each reads *account again by its id ---- */
 
@@ -27,6 +26,16 @@ void person_warn_inherited(const struct admin *admin, const struct store_account
 
 /* Adds "warnings" if anything still names an alias that has been removed. An alias is a role, which may return. */
 void person_warn_named(const struct admin *admin, const char *address, json_t *result);
+
+/* ---- person_name.c ---- */
+
+/* Splits UTF-8 into words without case and accents. Of more than DISPLAY_WORDS_MAX, the last takes the last place. */
+void person_name_fold(const char *text, char words[DISPLAY_WORDS_SIZE]);
+/* Fills *out from a name as it is typed; the address stays empty. Errors come with their text. */
+int person_name_parse(const char *text, struct display_name *out, struct keel_buffer *error);
+/* Leaves *out empty if the account has no name. The directory's comes first, and has an address. */
+int person_name_read(struct mail *mail, struct mail_call mode, const struct store_account *account,
+		     struct display_name *out);
 
 /* ---- user_details.c ---- */
 

@@ -187,7 +187,7 @@ static int properties_gather(const struct target *target, size_t *next, struct k
 		if (!target->restore->address && restore_key_is_kept(edit.property.key))
 			continue;
 		/* These may have ended since the backup. */
-		if (!strcmp(edit.property.key, WEB_SESSIONS_KEY))
+		if (!strcmp(edit.property.key, WEB_SESSIONS_KEY) || !strcmp(edit.property.key, WEB_RESET_KEY))
 			continue;
 		bytes += edit.property.len + strlen(edit.property.key);
 		keel_buffer_append(edits, &edit, sizeof(edit));

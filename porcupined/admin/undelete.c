@@ -11,14 +11,18 @@
 #include "porcupined/mail/share/share.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/number.h"
 
 #define PLAN_TRIES 8
+#define IDS_MAX 1000
 
 struct undeletion {
 	const struct admin *admin;
 	struct store_account account;
 	uint64_t since;
 	const char *mailbox;
+	uint64_t ids[IDS_MAX];
+	size_t n_ids;
 	char new_address[STORE_ADDRESS_MAX]; /* for a removed account; "" if it gets its own back */
 	bool dry_run;
 	bool created; /* a mailbox */
@@ -156,7 +160,10 @@ static int entries_restore(struct undeletion *job, const struct undelete_plan *p
 
 static int mail_restore_try(struct undeletion *job, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(undelete_plan_exit) struct undelete_plan plan = { .since = job->since, .mailbox = job->mailbox };
+	KEEL_CLEANUP(undelete_plan_exit)
+	struct undelete_plan plan = {
+		.since = job->since, .mailbox = job->mailbox, .ids = job->n_ids ? job->ids : NULL, .n_ids = job->n_ids
+	};
 	int ret = undelete_plan_load(job->admin, &job->account, &plan);
 
 	if (ret)
@@ -191,6 +198,25 @@ static int mail_restore(struct undeletion *job, struct keel_buffer *error)
 
 /* ---- the verb ---- */
 
+/* An empty array must not select everything. */
+static int ids_parse(struct undeletion *job, const json_t *ids, struct keel_buffer *error)
+{
+	if (!ids)
+		return 0;
+	job->n_ids = json_array_size(ids);
+	if (!job->n_ids || job->n_ids > IDS_MAX)
+		return admin_say(error, -EINVAL, "\"ids\" is not an array of 1 to %d IDs", IDS_MAX);
+	for (size_t i = 0; i < job->n_ids; i++) {
+		const char *text = json_string_value(json_array_get(ids, i)) ?: "";
+
+		if (keel_number_parse(text, KEEL_DECIMAL, UINT64_MAX, &job->ids[i]))
+			return admin_say(error, -EINVAL,
+					 "'%s' is not the ID of a deleted message (see porcupinectl user deleted)",
+					 text);
+	}
+	return 0;
+}
+
 static int query_parse(struct undeletion *job, json_t *request, struct keel_buffer *error)
 {
 	const json_t *since = json_object_get(request, "since"), *dry_run = json_object_get(request, "dry_run");
@@ -199,6 +225,8 @@ static int query_parse(struct undeletion *job, json_t *request, struct keel_buff
 		return admin_say(error, -EINVAL, "\"since\" is not a time in Unix seconds");
 	if (dry_run && !json_is_boolean(dry_run))
 		return admin_say(error, -EINVAL, "\"dry_run\" is not true or false");
+	if (ids_parse(job, json_object_get(request, "ids"), error))
+		return -EINVAL;
 	job->since = (uint64_t)json_integer_value(since);
 	job->dry_run = json_is_true(dry_run);
 	if (!json_object_get(request, "mailbox"))
@@ -257,7 +285,9 @@ static int account_open(struct undeletion *job, const char *address, struct keel
 	struct kept_term term;
 	int ret = new_address ? -ENOENT : admin_account_find(admin->mail, address, &job->account);
 
-	if (!ret)
+	if (job->n_ids && new_address)
+		return admin_say(error, -EINVAL, "\"ids\" excludes \"new_address\"");
+	if (!ret || job->n_ids)
 		return admin_account(admin, address, &job->account, error);
 	if (ret == -ENOENT)
 		ret = removed_find(admin, address, &job->account, &term);
@@ -346,6 +376,39 @@ static int result_build(const struct undeletion *job, json_t **result)
 	return 0;
 }
 
+/* The staff may exceed the quota. An owner who could would store any amount, by deleting and restoring. */
+static int owner_check_quota(const struct undeletion *job, struct keel_buffer *error)
+{
+	const struct admin *admin = job->admin;
+	const uint64_t quota = job->account.quota ? job->account.quota : admin->default_quota;
+	json_auto_t *mailboxes = json_object();
+	struct undeletion trial = *job;
+	struct store_usage usage;
+	int ret;
+
+	if (job->dry_run || !quota || !admin->principal || admin->principal->role >= ROLE_HELP_DESK)
+		return 0;
+	trial.dry_run = true;
+	trial.mailboxes = mailboxes;
+	ret = mail_restore(&trial, error);
+	if (!ret)
+		ret = admin_usage(admin->mail, &job->account, &usage);
+	if (ret || usage.octets + trial.bytes < quota)
+		return ret;
+	return admin_say(error, -EDQUOT,
+			 "your account lacks the space for these messages: choose fewer, or contact your help desk");
+}
+
+static int ids_check_found(const struct undeletion *job, struct keel_buffer *error)
+{
+	if (!job->n_ids || job->messages + job->skipped >= job->n_ids)
+		return 0;
+	return admin_say(error, -ENOENT,
+			 "%" PRIu64
+			 " of %zu messages are no longer among the deleted ones: they are back already, or erased",
+			 job->n_ids - job->messages - job->skipped, job->n_ids);
+}
+
 /* Also after a failure, which may have restored a part. */
 static void job_log(const struct undeletion *job)
 {
@@ -373,6 +436,8 @@ ADMIN_RUN(admin_undelete)
 		ret = account_open(&job, address, error);
 	if (!ret)
 		ret = references_restore(&job, references, error);
+	if (!ret)
+		ret = owner_check_quota(&job, error);
 	if (ret)
 		return ret;
 	job.mailboxes = json_object();
@@ -380,6 +445,8 @@ ADMIN_RUN(admin_undelete)
 	if (!job.account_returns || job.since || job.mailbox)
 		ret = mail_restore(&job, error);
 	job_log(&job);
+	if (!ret)
+		ret = ids_check_found(&job, error);
 	if (!ret && result_build(&job, result))
 		ret = admin_say(error, -ENOMEM, "out of memory");
 	if (!ret && json_array_size(references))

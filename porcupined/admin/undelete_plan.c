@@ -128,7 +128,8 @@ static int mailboxes_place(struct undelete_plan *plan)
 		rows[i].target = target_resolve(plan, &rows[i].kept.id);
 		if (rows[i].target == TARGET_NONE)
 			return -ENOMEM;
-		rows[i].wanted = rows[i].kept.term.deleted >= plan->since && query_names(plan, rows[i].target);
+		rows[i].wanted = !plan->ids && rows[i].kept.term.deleted >= plan->since &&
+				 query_names(plan, rows[i].target);
 		target_get(plan, rows[i].target)->wanted |= rows[i].wanted;
 		rows[i].erased = rows[i].kept.messages; /* until entries_place() finds them */
 	}
@@ -207,6 +208,14 @@ static int entries_place(struct undelete_plan *plan)
 	return 0;
 }
 
+static bool query_has_id(const struct undelete_plan *plan, uint64_t lsn)
+{
+	for (size_t i = 0; i < plan->n_ids; i++)
+		if (plan->ids[i] == lsn)
+			return true;
+	return !plan->ids;
+}
+
 /*
  * A deleted mailbox comes back whole. An expunged message comes back only if the account has no copy of it, because many
  * clients move by COPY and EXPUNGE. The entries from first to this one have the same body.
@@ -219,6 +228,8 @@ static enum undelete_action entry_decide(const struct undelete_plan *plan, const
 	const enum undelete_action surplus = whole ? UNDELETE_SUPERSEDED : UNDELETE_SKIP;
 
 	if (entry->label.term.deleted < plan->since || !query_names(plan, entry->target))
+		return UNDELETE_UNWANTED;
+	if (!query_has_id(plan, entry->message.lsn))
 		return UNDELETE_UNWANTED;
 	if (plan->present.len && bsearch(&key, plan->present.data, plan->present.len / sizeof(key), sizeof(key),
 					 whole ? present_compare : present_compare_body))

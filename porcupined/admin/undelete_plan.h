@@ -49,6 +49,8 @@ struct undelete_present {
 struct undelete_plan {
 	uint64_t since;      /* Unix seconds */
 	const char *mailbox; /* with those below it; NULL: all */
+	const uint64_t *ids; /* the LSNs of the only entries that are wanted; NULL: all */
+	size_t n_ids;
 
 	struct keel_buffer targets;   /* struct undelete_target; the plan adds the missing ones */
 	struct keel_buffer mailboxes; /* struct undelete_mailbox */

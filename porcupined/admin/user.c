@@ -85,12 +85,30 @@ static int put(const struct admin *admin, struct store_account *account, struct 
 	return ret;
 }
 
-static int account_create(const struct admin *admin, struct store_account *account, struct keel_buffer *error)
+static int account_put_named(const struct admin *admin, struct store_account *account, const struct display_name *name,
+			     struct keel_buffer *error)
+{
+	char value[sizeof(*name)];
+	const struct store_property_edit property = { { DISPLAY_NAME_KEY, value, display_name_format(name, value) } };
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account, .mailboxes = admin->mailboxes };
+	struct mail_submit submit = {
+		.command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1, .properties = &property, .n_properties = 1
+	};
+	const int ret = admin_submit(admin->mail, &submit);
+
+	*account = edit.account;
+	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
+}
+
+static int account_create(const struct admin *admin, struct store_account *account, const struct display_name *name,
+			  struct keel_buffer *error)
 {
 	struct mail_edit undo = { MAIL_EDIT_ACCOUNT_REMOVE };
 	int ret = admin_domain_admit(admin, account->address, account->quota, NULL, error);
 
-	if (!ret)
+	if (!ret && *name->shown)
+		ret = account_put_named(admin, account, name, error);
+	else if (!ret)
 		ret = put(admin, account, error);
 	if (ret)
 		return ret;
@@ -107,9 +125,12 @@ static int account_create(const struct admin *admin, struct store_account *accou
 ADMIN_RUN(admin_user_add)
 {
 	struct store_account account = { 0 };
+	struct display_name name;
 	char id[33];
 	int ret = admin_address(request, account.address, error);
 
+	if (!ret)
+		ret = person_name_parse(json_string_value(json_object_get(request, "name")) ?: "", &name, error);
 	if (!ret)
 		ret = take_quota(request, &account.quota, error);
 	if (!ret)
@@ -121,7 +142,7 @@ ADMIN_RUN(admin_user_add)
 	pthread_mutex_lock(&admin_lock);
 	ret = admin_address_check_free(admin, account.address, false, error);
 	if (!ret)
-		ret = account_create(admin, &account, error);
+		ret = account_create(admin, &account, &name, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return ret;

@@ -29,16 +29,10 @@ static bool address_is_visible(const struct admin *admin, const char *address)
 
 static int name_add(const struct details *details)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer name = { 0 };
-	const char *id = directory_account_id(details->account);
-	char key[STORE_PROPERTY_KEY_MAX];
-	struct store_account site;
-	int ret = id ? admin_site_account(details->admin->mail, &site) : 0;
+	struct display_name name;
+	const int ret = person_name_read(details->admin->mail, (struct mail_call){ 0 }, details->account, &name);
 
-	snprintf(key, sizeof(key), PERSON_NAME_KEY "%s", id ? id : "");
-	if (!ret && id)
-		ret = admin_property_read(details->admin->mail, &site, key, &name, &(uint64_t){ 0 });
-	json_object_set_new(details->result, "name", name.len ? json_string(keel_buffer_text(&name)) : json_null());
+	json_object_set_new(details->result, "name", *name.shown ? json_string(name.shown) : json_null());
 	return ret;
 }
 

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "porcupined/admin/account_sheet.h"
 #include "porcupined/admin/passwd_file.h"
+#include "porcupined/admin/user_import_csv.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
@@ -101,6 +103,13 @@ static int file_read(struct user_import *import)
 				 ret == -EMSGSIZE ? "the file is larger than 64 MiB"
 				 : ret == -ESPIPE ? "not a regular file"
 						  : strerror(-ret));
+	return 0;
+}
+
+static int text_prepare(struct user_import *import)
+{
+	struct keel_buffer *text = &import->text;
+
 	if (keel_text_normalize(text))
 		return admin_say(import->error, -EILSEQ, "%s: " KEEL_TEXT_UTF16, import->path);
 	if (text->len && memchr(text->data, '\0', text->len))
@@ -146,11 +155,12 @@ static int line_parse(struct user_import *import, unsigned number, char *text)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer dropped = { 0 };
 	struct user user = { .line = number };
 	struct passwd_line line;
+	const char *hint = strchr(text, ':') ? "" : "; a CSV file needs " ACCOUNT_SHEET_HEADING;
 	const char *cause = passwd_line_parse(text, &line, &dropped);
 	int ret;
 
 	if (cause || !line.user)
-		return cause ? line_refuse(import, number, -EINVAL, "%s", cause) : 0;
+		return cause ? line_refuse(import, number, -EINVAL, "%s%s", cause, hint) : 0;
 	ret = user_address_set(import, line.user, &user);
 	if (!ret && line.password)
 		ret = user_hash_set(import, line.password, &user);
@@ -259,6 +269,14 @@ ADMIN_RUN(admin_user_import)
 
 	if (!ret)
 		ret = file_read(&import);
+	if (ret)
+		return admin_say(error, ret, "; no account was created");
+	ret = user_import_sheet(admin, &import.text, request, result, error);
+	if (!ret)
+		json_object_set_new(*result, "path", json_string(import.path));
+	if (ret != -ENOMSG)
+		return ret;
+	ret = text_prepare(&import);
 	if (!ret)
 		ret = lines_parse(&import);
 	if (!ret) {

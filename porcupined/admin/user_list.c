@@ -14,7 +14,7 @@ static bool account_can_log_in(const struct store_account *account)
 	return account->hash[0] || account->flags & STORE_ACCOUNT_APP_PASSWORDS;
 }
 
-static json_t *account_describe(const struct store_account *account, const struct store_usage *usage)
+json_t *admin_account_describe(const struct store_account *account, const struct store_usage *usage)
 {
 	char id[33];
 
@@ -50,7 +50,7 @@ ADMIN_RUN(admin_user_show)
 	ret = admin_usage(admin->mail, &account, &usage);
 	if (ret)
 		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
-	*result = account_describe(&account, &usage);
+	*result = admin_account_describe(&account, &usage);
 	json_object_set_new(*result, "effective_quota",
 			    json_integer((json_int_t)account_effective_quota(admin, &account)));
 	json_object_set_new(*result, "master", json_boolean(account.flags & STORE_ACCOUNT_MASTER));
@@ -79,7 +79,7 @@ static json_t *removed_describe(const struct store_account *account, const struc
 
 ADMIN_RUN(admin_user_list)
 {
-	static const struct listing_type users = { STORE_SET_USERS, "users", account_describe };
+	static const struct listing_type users = { STORE_SET_USERS, "users", admin_account_describe };
 	static const struct listing_type removed = { STORE_SET_REMOVED, "removed_users", removed_describe };
 
 	return listing_run(admin, json_is_true(json_object_get(request, "removed")) ? &removed : &users, request,

@@ -3,6 +3,7 @@
 #include "porcupined/admin/verb.h"
 
 #include <errno.h>
+#include <openssl/crypto.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
+#include "tools/lib/keel/sha256.h"
 
 pthread_mutex_t admin_lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -250,4 +252,32 @@ bool admin_is_postmaster(const char *canonical)
 void admin_id_text(const struct store_id *id, char out[33])
 {
 	keel_hex_encode(id->octet, sizeof(id->octet), out);
+}
+
+int admin_digest(const char *secret, char out[ADMIN_DIGEST_SIZE])
+{
+	unsigned char digest[ADMIN_DIGEST_SIZE / 2];
+
+	if (!EVP_Digest(secret, strlen(secret), digest, NULL, keel_sha256(), NULL))
+		return -ENOMEM;
+	keel_hex_encode(digest, sizeof(digest), out);
+	return 0;
+}
+
+bool admin_digest_equals(const json_t *stored, const char digest[ADMIN_DIGEST_SIZE])
+{
+	return json_string_length(stored) == ADMIN_DIGEST_SIZE - 1 &&
+	       !CRYPTO_memcmp(json_string_value(stored), digest, ADMIN_DIGEST_SIZE);
+}
+
+int admin_lifetime(json_t *request, json_int_t max, json_int_t *out, struct keel_buffer *error)
+{
+	const json_t *lifetime = json_object_get(request, "lifetime");
+
+	if (!lifetime)
+		return 0;
+	*out = json_integer_value(lifetime);
+	if (*out < 1 || *out > max)
+		return admin_say(error, -EINVAL, "the lifetime is not between 1 second and %lld days", max / 86400);
+	return 0;
 }

@@ -13,6 +13,8 @@
 	"segments of the store are missing (porcupinectl scrub lists them); put them back, restore a backup or run " \
 	"porcupinectl accept-loss"
 
+#define ADMIN_DIGEST_SIZE 65
+
 /* Verbs look first and change then: one at a time. */
 extern pthread_mutex_t admin_lock;
 
@@ -76,10 +78,24 @@ int admin_domain_admit(const struct admin *admin, const char *address, uint64_t 
 /* True if it is the postmaster of a domain. */
 bool admin_is_postmaster(const char *canonical);
 void admin_id_text(const struct store_id *id, char out[33]);
+/* The SHA-256 of a generated secret, in hexadecimal. Returns 0 or -ENOMEM. */
+int admin_digest(const char *secret, char out[ADMIN_DIGEST_SIZE]);
+/* Compares in constant time. stored may be NULL. */
+bool admin_digest_equals(const json_t *stored, const char digest[ADMIN_DIGEST_SIZE]);
+/* The member "lifetime", in seconds from 1 to max. Leaves *out as it is without one. */
+int admin_lifetime(json_t *request, json_int_t max, json_int_t *out, struct keel_buffer *error);
+/* The row of an account in user.list. */
+json_t *admin_account_describe(const struct store_account *account, const struct store_usage *usage);
 
 ADMIN_RUN(admin_user_add);
 ADMIN_RUN(admin_user_import);
+ADMIN_RUN(admin_user_import_csv);
 ADMIN_RUN(admin_user_list);
+ADMIN_RUN(admin_user_search);
+ADMIN_RUN(admin_user_name_set);
+ADMIN_RUN(admin_user_reset);
+ADMIN_RUN(admin_user_reset_use);
+ADMIN_RUN(admin_history);
 ADMIN_RUN(admin_user_show);
 ADMIN_RUN(admin_user_remove);
 ADMIN_RUN(admin_user_rename);
@@ -104,6 +120,7 @@ ADMIN_RUN(admin_user_limit);
 ADMIN_RUN(admin_user_grant);
 ADMIN_RUN(admin_user_revoke);
 ADMIN_RUN(admin_undelete);
+ADMIN_RUN(admin_undelete_list);
 ADMIN_RUN(admin_quota_set);
 ADMIN_RUN(admin_domain_add);
 ADMIN_RUN(admin_domain_dkim);
@@ -132,6 +149,7 @@ ADMIN_RUN(admin_script_deactivate);
 ADMIN_RUN(admin_script_remove);
 ADMIN_RUN(admin_script_import);
 ADMIN_RUN(admin_queue_list);
+ADMIN_RUN(admin_queue_destinations);
 ADMIN_RUN(admin_queue_show);
 ADMIN_RUN(admin_queue_hold);
 ADMIN_RUN(admin_queue_retry);

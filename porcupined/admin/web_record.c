@@ -106,10 +106,13 @@ int web_record_remove(struct mail *mail, const struct store_account *account, co
 
 int web_sessions_end(struct mail *mail, struct mail_edit *edit)
 {
-	static const struct store_property_edit removal = { { WEB_SESSIONS_KEY, "" }, .remove = true };
-	struct mail_submit submit = {
-		.command = MAIL_DIRECTORY, .edits = edit, .n_edits = 1, .properties = &removal, .n_properties = 1
-	};
+	static const struct store_property_edit removals[] = { { { WEB_SESSIONS_KEY, "" }, .remove = true },
+							       { { WEB_RESET_KEY, "" }, .remove = true } };
+	struct mail_submit submit = { .command = MAIL_DIRECTORY,
+				      .edits = edit,
+				      .n_edits = 1,
+				      .properties = removals,
+				      .n_properties = KEEL_COUNT(removals) };
 
 	return admin_submit(mail, &submit);
 }

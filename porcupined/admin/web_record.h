@@ -9,6 +9,7 @@
 
 #define WEB_SESSIONS_KEY "web-sessions"
 #define WEB_TOTP_KEY "totp"
+#define WEB_RESET_KEY "reset"
 #define WEB_RECORD_TIMEOUT_MS 15000 /* outlasts the election of a leader */
 
 /* Sets *record, which is empty if the property is absent. Returns 0 or -errno. */
@@ -21,7 +22,7 @@ int web_record_update(struct mail *mail, const struct store_account *account, co
 		      int (*edit)(json_t *record, void *arg), void *arg);
 /* Writes nothing if the record is absent. Returns 0 or -errno. */
 int web_record_remove(struct mail *mail, const struct store_account *account, const char *key);
-/* Applies the edit of an account, and ends its sessions in the same step. Returns 0 or -errno. */
+/* Applies the edit of an account, and ends its sessions and its reset link in the same step. Returns 0 or -errno. */
 int web_sessions_end(struct mail *mail, struct mail_edit *edit);
 
 #endif

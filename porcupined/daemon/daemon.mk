@@ -25,6 +25,6 @@ $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(N
 	limits.reserved_connections=100 limits.login_timeout=60 limits.least_rate=500 \
 	limits.connections_per_address=200 limits.connection_wait=30 limits.login_wait=45 imap.keepalive=2m submission.allow_resent=true \
 	dashboard.listen=127.0.0.1:9727 'unsubscribe.listen=*:9729' 'managesieve.listen=*:4190' \
-	'portal.listen=*:9730' undelete.period=14d store.scrub_period=14d auth.login_history=true \
+	'portal.listen=*:9730' undelete.period=14d store.scrub_period=14d auth.login_history=true history.period=400d \
 	sendmail.listen=unix:/run/porcupine/sendmail trace.path=/var/lib/porcupine/trace trace.expunges=true \
 	limits.outside_recipients_per_hour=1500 limits.outside_recipients_per_day=3000))

@@ -115,9 +115,8 @@ static unsigned url_set(json_t *answer, const char *name, const char *listen, co
 	return 0;
 }
 
-void discovery_site_run(struct keel_control_call *call, json_t *request, void *arg)
+json_t *discovery_site_describe(const struct node *node)
 {
-	const struct node *node = arg;
 	const char *shared = node->settings->autoconfig_host, *host = *shared ? shared : node->rules->hostname;
 	json_t *answer = json_pack("{s:s}", "hostname", node->rules->hostname);
 	const unsigned port = url_set(answer, "console", node->settings->dashboard_listen, host);
@@ -127,7 +126,12 @@ void discovery_site_run(struct keel_control_call *call, json_t *request, void *a
 	url_set(answer, "portal", node->settings->portal_listen, host);
 	if (web_port(WEB_PORTAL, true) == web_port(WEB_FILES, true) && web_port(WEB_FILES, true))
 		url_set(answer, "portal", node->settings->web_listen, host);
-	keel_control_ok(call, answer);
+	return answer;
+}
+
+void discovery_site_run(struct keel_control_call *call, json_t *request, void *node)
+{
+	keel_control_ok(call, discovery_site_describe(node));
 }
 
 static void dkim_records_add(json_t *answer, const struct node *node, const char *domain)

@@ -18,5 +18,7 @@ void discovery_check_start(struct keel_control_call *call, json_t *request, cons
 			   struct remote *remote);
 void discovery_client_run(struct keel_control_call *call, json_t *request, void *node);
 void discovery_site_run(struct keel_control_call *call, json_t *request, void *node);
+/* Main thread: the answer of site.show. */
+json_t *discovery_site_describe(const struct node *node);
 
 #endif

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "porcupined/admin/change_log.h"
 #include "porcupined/admin/guard.h"
 #include "porcupined/admin/role.h"
 #include "porcupined/cluster/admin/cluster.h"
@@ -19,6 +20,7 @@
 #include "porcupined/daemon/audit.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
+#include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/key_job.h"
 #include "porcupined/daemon/owner_notice.h"
@@ -57,7 +59,9 @@ struct order {
 	uint64_t told;       /* monotonic ms of the last progress line */
 	struct rules *rules; /* a reference */
 	char password_file[PATH_MAX];
-	int channel; /* to the client that performs the verb's file operations, or -1 */
+	char user[24]; /* "uid:N" of the control socket's peer */
+	json_t *site;  /* the answer of site.show, for the verb that needs it */
+	int channel;   /* to the client that performs the verb's file operations, or -1 */
 };
 
 struct progress {
@@ -121,6 +125,10 @@ static void run_order(struct order *o)
 		.store_path = o->node->member_options->path,
 		.password_file = o->password_file,
 		.report_account = o->rules->report_account,
+		.history_seconds = o->rules->history_seconds,
+		.author = o->principal ? o->principal->name : o->user,
+		.site_account = o->rules->sieve_site_account,
+		.portal_url = json_string_value(json_object_get(o->site, "portal")) ?: "",
 		.settings_restore = settings_restore,
 		.setting_store = settings_store,
 		.queue_peers_ask = queue_peers_ask,
@@ -146,6 +154,8 @@ static void run_order(struct order *o)
 		access_filter(o->verb, o->principal, o->result);
 		owner_notice_send(&admin, o->rules, o->verb, o->request, o->result);
 	}
+	if (!o->ret && *admin.author)
+		change_log_record(&admin, o->verb, o->request, o->result);
 	empty_review(o->node);
 	/* A member looks for changes by itself, and its look can wait for a dead shard. */
 	if (o->verb->domains && (!o->node->member || json_is_true(json_object_get(o->result, "changed"))))
@@ -189,6 +199,7 @@ static void end_order(struct order *o)
 		keel_control_ok(o->call, keel_take(o->result));
 	json_decref(o->request);
 	json_decref(o->result);
+	json_decref(o->site);
 	keel_buffer_free(&o->error);
 	rules_put(&o->rules);
 	free(o);
@@ -317,6 +328,10 @@ void order_start(struct node *node, const struct admin_verb *verb, json_t *reque
 		end_order(o);
 		return;
 	}
+	if (!remote)
+		snprintf(o->user, sizeof(o->user), "uid:%u", (unsigned)keel_control_uid(call));
+	if (!strcmp(verb->name, "user.reset"))
+		o->site = discovery_site_describe(node);
 	if (!strcmp(verb->name, "backup"))
 		configuration_copy_check(node);
 	/* Remote commands come many at once, and would occupy the workers while they wait for admin_lock. */

@@ -34,5 +34,7 @@ int retention_settings_check(const struct node_settings *s, struct keel_buffer *
 		ret = retention_check("retention.junk", s->retention_junk, error);
 	if (!ret)
 		ret = retention_check("store.scrub_period", s->scrub_period, error);
+	if (!ret)
+		ret = retention_check("history.period", s->history_period, error);
 	return ret ? ret : retention_check("undelete.period", s->undelete_period, error);
 }

@@ -250,6 +250,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	retention_settings_parse(s->retention_junk, &r->retention_junk);
 	retention_settings_parse(s->undelete_period, &r->undelete_seconds);
 	retention_settings_parse(s->scrub_period, &r->scrub_seconds);
+	retention_settings_parse(s->history_period, &r->history_seconds);
 	r->memory_per_user = s->memory_per_user;
 	r->sending_limit = (struct queue_limit){ { s->outside_recipients_per_hour, s->outside_recipients_per_day } };
 	r->sieve_messages_per_hour = s->sieve_messages_per_hour;
@@ -261,6 +262,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->strict_requests = s->strict_requests;
 	r->fresh_proof = s->fresh_proof;
 	r->own_password = (enum own_password)s->own_password;
+	r->second_factor = (enum second_factor)s->second_factor;
 	r->stored = json_incref(s->stored);
 	r->forward_spam = s->forward_spam;
 	r->keep_refused_redirects = s->keep_refused_redirects;

@@ -65,6 +65,7 @@ struct rules {
 	bool verify_routed;
 	bool members_send_as_group, count_alias_targets, strict_requests, fresh_proof, restore_checks_owner;
 	enum own_password own_password;
+	enum second_factor second_factor;
 	json_t *stored;      /* the cluster's settings, for domain_limit_find(); may be NULL */
 	bool postmaster_set; /* by the setting */
 	uint64_t cache_seconds;
@@ -72,6 +73,7 @@ struct rules {
 	char password_url[2048];
 	bool trace_expunges;
 	uint64_t undelete_seconds; /* fits 32 bits */
+	uint64_t history_seconds;  /* 0: off */
 	uint64_t scrub_seconds;    /* 0: off */
 	bool exempt_loopback;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;

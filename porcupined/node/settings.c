@@ -17,6 +17,7 @@ static const char *const directory_presets[] = { "openldap", "active-directory",
 static const char *const failure_actions[] = { "defer", "accept", NULL };
 static const char *const verify_modes[] = { "off", "record", "junk", "refuse", NULL };
 static const char *const own_passwords[] = { "always", "web", "never", NULL };
+static const char *const second_factors[] = { "optional", "console", "always", NULL };
 static const char *const validations[] = { "signature", "introspection", NULL };
 static const char *const levels[] = { "error", "warning", "notice", "info", "debug", NULL };
 
@@ -281,6 +282,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Address of rspamd's controller, as HOST:PORT or unix:PATH, which learns from messages that users move into or out of Junk." },
 	{ "milter.rspamd_password_file", KEEL_SETTING_STRING, AT(milter_rspamd_password_file), "",
 	  .help = "File whose first line is the password of rspamd's controller; empty = the controller has the node in secure_ip." },
+	{ "history.period", KEEL_SETTING_STRING, AT(history_period), "0", .flags = ALIKE,
+	  .help = "Time for which the cluster keeps who has changed what, for porcupinectl history and the console, with the unit d, h or s, such as 400d; 0 = changes are only logged." },
 	{ "undelete.period", KEEL_SETTING_STRING, AT(undelete_period), "0", .flags = CLUSTER,
 	  .help = "Time for which porcupinectl undelete can restore expunged messages, deleted mailboxes and removed accounts, with the unit d, h or s, such as 14d; 0 = they are erased at once. A shorter time also applies to earlier deletions; a longer one or 0 does not." },
 	{ "restore.check_owner", KEEL_SETTING_BOOL, AT(restore_checks_owner), "false", .flags = ALIKE,
@@ -327,6 +330,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Page on which users of the directory change their password; the portal links to it." },
 	{ "auth.own_password", KEEL_SETTING_CHOICE, AT(own_password), "always", .choices = own_passwords, .flags = ALIKE,
 	  .help = "Where an account's own password, or the directory's, logs in: always, web (only the portal and the console) or never. Tokens and application passwords are not affected." },
+	{ "auth.second_factor", KEEL_SETTING_CHOICE, AT(second_factor), "optional", .choices = second_factors, .flags = ALIKE,
+	  .help = "Where a login by password needs a second factor: optional, console, or always (also the portal). An account without one can then open only the page that sets it up." },
 	{ "auth.fresh_proof", KEEL_SETTING_BOOL, AT(fresh_proof), "false", .flags = ALIKE,
 	  .help = "In the portal and the console, ask for the current password before an application password, an API token or a forward is created, and notify the account's owner." },
 	{ "auth.login_history", KEEL_SETTING_BOOL, AT(login_history), "false", .restart = true,

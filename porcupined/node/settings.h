@@ -58,7 +58,7 @@ struct node_settings {
 	char *queue_held_domains;
 	uint64_t quota, quota_warn_percent;
 	char *retention_trash, *retention_junk;
-	char *undelete_period, *scrub_period;
+	char *undelete_period, *scrub_period, *history_period;
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
 	uint64_t imap_cache_size, memory_per_user;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
@@ -70,7 +70,8 @@ struct node_settings {
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t sieve_messages_per_hour, sieve_replies_per_sender;
 	bool members_send_as_group, count_alias_targets, strict_requests, fresh_proof, restore_checks_owner;
-	int own_password; /* enum own_password */
+	int own_password;  /* enum own_password */
+	int second_factor; /* enum second_factor */
 	bool require_own_from, forward_spam, keep_refused_redirects;
 	uint64_t outside_recipients_per_hour, outside_recipients_per_day;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
@@ -124,6 +125,7 @@ struct node_settings {
 
 enum directory_preset { DIRECTORY_PRESET_OPENLDAP, DIRECTORY_PRESET_ACTIVE_DIRECTORY };
 enum own_password { OWN_PASSWORD_ALWAYS, OWN_PASSWORD_WEB, OWN_PASSWORD_NEVER };
+enum second_factor { SECOND_FACTOR_OPTIONAL, SECOND_FACTOR_CONSOLE, SECOND_FACTOR_ALWAYS };
 enum verify_mode { VERIFY_OFF, VERIFY_RECORD, VERIFY_JUNK, VERIFY_REFUSE };
 enum milter_failure { MILTER_FAILURE_DEFER, MILTER_FAILURE_ACCEPT };
 extern const char *const node_sts_modes[];

@@ -9,7 +9,6 @@
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define NAME_MAX_BYTES 512
 #define BATCH_NAMES 5000
 
 static int name_collect(const struct store_property *property, void *names)
@@ -19,31 +18,52 @@ static int name_collect(const struct store_property *property, void *names)
 		       : 0;
 }
 
+/* Returns the value of the property, or null for an entry without a name or an account. */
+static json_t *name_build(const struct plan *plan, const char *id, const char *shown)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	const char *address = plan_account_address(plan, id);
+	struct display_name name;
+	char value[sizeof(name)];
+
+	if (!address || !shown || person_name_parse(shown, &name, &cause) || !*name.shown)
+		return json_null();
+	snprintf(name.address, sizeof(name.address), "%s", address);
+	return json_stringn_nocheck(value, display_name_format(&name, value));
+}
+
+/* Moves the key from 'stored' to 'names' if its value changes, and else only drops it. */
+static int name_compare(const struct plan *plan, const char *key, const char *shown, json_t *stored, json_t *names)
+{
+	json_auto_t *value = name_build(plan, key + strlen(DISPLAY_NAME_ENTRY_KEY), shown);
+	const bool is_same = json_equal(value, json_object_get(stored, key) ?: json_null());
+
+	if (!is_same && json_object_set(names, key, value))
+		return -ENOMEM;
+	json_object_del(stored, key);
+	return 0;
+}
+
 /* Leaves in 'names' those to store, and null for those to remove. A leaver's stays while the account does. */
 static int names_compare(const struct plan *plan, const struct directory_listing *listing, json_t *stored,
 			 json_t *names)
 {
 	size_t n;
 	const struct directory_entry *users = directory_entries_get(&listing->users, &n);
-	const char *key;
-	json_t *name;
+	char key[STORE_PROPERTY_KEY_MAX];
+	int ret = 0;
 
-	for (const struct directory_entry *user = users; user < users + n; user++) {
-		const char *text = user->name && strlen(user->name) <= NAME_MAX_BYTES ? user->name : "";
-		char own[STORE_PROPERTY_KEY_MAX];
-
-		if (!user->id || !plan_has_account(plan, user->id))
+	for (const struct directory_entry *user = users; !ret && user < users + n; user++) {
+		if (!user->id)
 			continue;
-		snprintf(own, sizeof(own), PERSON_NAME_KEY "%s", user->id);
-		if (strcmp(text, json_string_value(json_object_get(stored, own)) ?: "") != 0 &&
-		    json_object_set_new(names, own, *text ? json_string(text) : json_null()))
-			return -ENOMEM;
+		snprintf(key, sizeof(key), DISPLAY_NAME_ENTRY_KEY "%s", user->id);
+		ret = name_compare(plan, key, user->name, stored, names);
 	}
-	json_object_foreach(stored, key, name)
-		if (!plan_has_account(plan, key + strlen(PERSON_NAME_KEY)) &&
-		    json_object_set_new(names, key, json_null()))
-			return -ENOMEM;
-	return 0;
+	for (void *at = json_object_iter(stored); !ret && at; at = json_object_iter(stored)) {
+		snprintf(key, sizeof(key), "%s", json_object_iter_key(at));
+		ret = name_compare(plan, key, json_string_value(json_object_iter_value(at)), stored, names);
+	}
+	return ret;
 }
 
 int sync_names_store(const struct sync *sync, const struct plan *plan, const struct directory_listing *listing)
@@ -54,7 +74,7 @@ int sync_names_store(const struct sync *sync, const struct plan *plan, const str
 	json_auto_t *stored = json_object(), *names = json_object();
 	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
 				  .account = update.account,
-				  .key = PERSON_NAME_KEY,
+				  .key = DISPLAY_NAME_ENTRY_KEY,
 				  .each_property = name_collect,
 				  .arg = stored };
 	int ret = edits ? admin_list(sync->admin->mail, &list) : -ENOMEM;

@@ -398,11 +398,14 @@ size_t plan_changes_count(const struct plan *plan, enum plan_action first, enum 
 	return n;
 }
 
-bool plan_has_account(const struct plan *plan, const char *id)
+const char *plan_account_address(const struct plan *plan, const char *id)
 {
 	const struct party *party = name_map_get(&plan->parties_by_id, id);
+	const struct plan_account *account = name_map_get(&plan->accounts_by_id, id);
 
-	return (party && party->account) || name_map_get(&plan->accounts_by_id, id);
+	if (party && party->account)
+		account = party->account;
+	return account ? account->address : NULL;
 }
 
 const char *plan_action_name(enum plan_action action)

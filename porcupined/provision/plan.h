@@ -114,8 +114,8 @@ static inline const struct plan_change *plan_changes_get(const struct plan *plan
 
 /* The number of changes with actions from first up to, but without, end. */
 size_t plan_changes_count(const struct plan *plan, enum plan_action first, enum plan_action end);
-/* Whether the entry with that ID has an account, or gets one. */
-bool plan_has_account(const struct plan *plan, const char *id);
+/* The address of the account that the entry with that ID has after the changes, or NULL. */
+const char *plan_account_address(const struct plan *plan, const char *id);
 const char *plan_action_name(enum plan_action action);
 /* Whether so much is missing that the listing is more likely wrong than right. */
 bool plan_tally_is_suspect(const struct plan_tally *tally, uint64_t max_percent);

@@ -6,6 +6,7 @@
 
 #include "porcupined/store/apply.h"
 #include "porcupined/store/link.h"
+#include "porcupined/store/display_name_index.h"
 #include "porcupined/store/naming_index.h"
 #include "porcupined/store/property.h"
 #include "porcupined/store/query_index.h"
@@ -31,6 +32,8 @@ static int account_row_put(struct index *ix, MDB_txn *txn, struct record_text ad
 
 	if (!error)
 		error = naming_index_account(ix, txn, address, row, hash);
+	if (!error)
+		error = display_index_account(ix, txn, address, row);
 	if (error)
 		return error;
 	return index_put(ix, txn, INDEX_ACCOUNT, address.at, address.len, row, sizeof(*row), hash, row->hash_len);
@@ -42,6 +45,8 @@ static int account_row_delete(struct index *ix, MDB_txn *txn, struct record_text
 
 	if (!error)
 		error = naming_index_account(ix, txn, address, NULL, NULL);
+	if (!error)
+		error = display_index_account(ix, txn, address, NULL);
 	if (error)
 		return error;
 	return index_delete(ix, txn, INDEX_ACCOUNT, address.at, address.len);

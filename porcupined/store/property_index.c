@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "porcupined/store/apply.h"
+#include "porcupined/store/display_name_index.h"
 #include "porcupined/store/naming_index.h"
 #include "porcupined/store/property.h"
 
@@ -129,11 +130,19 @@ static int dead_count(struct index *ix, MDB_txn *txn, uint64_t segment, uint64_t
 	return r == -ENOENT ? 0 : r ? r : index_count_segment(ix, txn, segment, 0, bytes);
 }
 
+/* Only one of the two kinds of rows has any for a key, so no write precedes the reading of a borrowed value. */
+static int derived_write(struct index *ix, MDB_txn *txn, const struct property_found *found, bool is_present)
+{
+	const int r = naming_index_property(ix, txn, found, is_present);
+
+	return r ? r : display_index_property(ix, txn, found, is_present);
+}
+
 /* The key must not be borrowed from the index. */
 static int property_drop(struct index *ix, MDB_txn *txn, const struct property_found *found)
 {
 	struct row_key key;
-	int r = naming_index_property(ix, txn, found, false);
+	int r = derived_write(ix, txn, found, false);
 
 	if (!r && found->row.expires)
 		r = expiry_set(ix, txn, found, false);
@@ -172,7 +181,7 @@ int property_apply(struct index *ix, MDB_txn *txn, const struct record *record, 
 	found.value = property.value;
 	found.len = property.len;
 	if (!r)
-		r = naming_index_property(ix, txn, &found, true);
+		r = derived_write(ix, txn, &found, true);
 	return r || !property.expires ? r : expiry_set(ix, txn, &found, true);
 }
 

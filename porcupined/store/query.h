@@ -27,6 +27,11 @@ enum store_set {
 	 */
 	STORE_SET_NAMING_ALIASES,
 	STORE_SET_NAMING_ACCOUNTS,
+	/*
+	 * The terms of store/display_name.h. A row comes as an account that has only the bucket of the name's holder, and
+	 * the position as its address. A reader checks what it finds.
+	 */
+	STORE_SET_NAMED,
 	STORE_SETS
 };
 
@@ -41,7 +46,7 @@ struct store_query {
 
 static inline bool query_is_naming(const struct store_query *query)
 {
-	return query->set >= STORE_SET_NAMING_ALIASES;
+	return query->set == STORE_SET_NAMING_ALIASES || query->set == STORE_SET_NAMING_ACCOUNTS;
 }
 
 /* These are pure. Names are shorter than STORE_ADDRESS_MAX. */

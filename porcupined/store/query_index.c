@@ -9,6 +9,7 @@
 #include "porcupined/store/query_index.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 #include "porcupined/store/account_ref.h"
 #include "porcupined/store/crc32c.h"
@@ -53,8 +54,7 @@ static int name_copy(const char *text, size_t len, char out[STORE_ADDRESS_MAX])
 
 /* ---- changes ---- */
 
-/* Deletes the rows if bucket is NULL. */
-static int rows_write(struct index *ix, MDB_txn *txn, enum store_set set, const char *name, const uint16_t *bucket)
+int query_index_write(struct index *ix, MDB_txn *txn, enum store_set set, const char *name, const uint16_t *bucket)
 {
 	const char *const domains[] = { NULL, query_name_domain(name) };
 	char buffer[STORE_ADDRESS_MAX];
@@ -97,9 +97,9 @@ int query_index_account(struct index *ix, MDB_txn *txn, struct record_text name,
 	ret = 0;
 	for (enum store_set set = STORE_SET_USERS; !ret && set < STORE_SETS; set++) {
 		if (after & 1u << set)
-			ret = rows_write(ix, txn, set, text, &row->bucket);
+			ret = query_index_write(ix, txn, set, text, &row->bucket);
 		else if (before & 1u << set)
-			ret = rows_write(ix, txn, set, text, NULL);
+			ret = query_index_write(ix, txn, set, text, NULL);
 	}
 	return ret;
 }
@@ -116,7 +116,7 @@ int query_index_alias(struct index *ix, MDB_txn *txn, struct record_text name)
 	if (ret && ret != -ENOENT)
 		return ret;
 	bucket = query_name_bucket(text);
-	return rows_write(ix, txn, STORE_SET_ALIASES, text, ret ? NULL : &bucket);
+	return query_index_write(ix, txn, STORE_SET_ALIASES, text, ret ? NULL : &bucket);
 }
 
 /* ---- queries ---- */
@@ -143,6 +143,17 @@ static void query_bounds(const struct store_query *query, struct set_key *range,
 	key_init(start, query->set, query->domain, position);
 }
 
+static int term_visit(const char *position, const MDB_val *value, const struct store_visitor *visitor)
+{
+	struct store_account row = { 0 };
+
+	if (value->mv_size < sizeof(row.bucket))
+		return -EIO;
+	memcpy(&row.bucket, value->mv_data, sizeof(row.bucket));
+	snprintf(row.address, sizeof(row.address), "%s", position);
+	return visitor->account(&row, visitor->arg);
+}
+
 static int cursor_walk(struct index *ix, MDB_cursor *cursor, const struct store_query *query,
 		       const struct store_visitor *visitor)
 {
@@ -165,7 +176,10 @@ static int cursor_walk(struct index *ix, MDB_cursor *cursor, const struct store_
 			return ret;
 		if (!query_matches(query, name))
 			continue;
-		ret = address_visit(ix, mdb_cursor_txn(cursor), query->set, name, visitor);
+		if (query->set == STORE_SET_NAMED)
+			ret = term_visit(name, &value, visitor);
+		else
+			ret = address_visit(ix, mdb_cursor_txn(cursor), query->set, name, visitor);
 		visited++;
 		if (ret || visited == query->limit)
 			return ret;

@@ -14,5 +14,7 @@ int query_index_alias(struct index *ix, MDB_txn *txn, struct record_text name);
 /* address.c: passes the domain, alias or account of that name to the visitor. -EIO: it has no row. */
 int address_visit(struct index *ix, MDB_txn *txn, enum store_set set, const char *name,
 		  const struct store_visitor *visitor);
+/* Adds the rows of a member of a set, or deletes them if bucket is NULL. */
+int query_index_write(struct index *ix, MDB_txn *txn, enum store_set set, const char *name, const uint16_t *bucket);
 
 #endif

@@ -2,7 +2,7 @@
 """The rights that guide/api.md promises, for every command."""
 ROLES = READER, DESK, TENANT, ROOT = "read-only", "help-desk", "domain-administrator", "administrator"
 LOCAL = {"user.import", "sieve.import", "backup", "restore", "restore.accounts", "export", "import", "api_token.verify",
-	 "site.show",
+	 "site.show", "user.reset.use",
 	 "domain.states"}
 ANY = None  # the result depends on the topology, or on objects that the test lacks
 DISRUPTIVE = object()  # is authorized, but not run
@@ -16,6 +16,13 @@ MEMBERS = LIST | {"addresses": ["member@elsewhere.test"]}
 ROUTES = [
 	("user.add", TENANT, USER),
 	("user.passwd", DESK, USER | {"password": "changed"}),
+	("user.name.set", DESK, NAMED),
+	("user.reset", DESK, USER, ANY),
+	("undelete.list", DESK, USER),
+	("user.import_csv", TENANT, {"text": "Address\nimported@DOMAIN"}),
+	("user.search", READER, DOMAIN),
+	("history", READER, USER),
+	("history", READER, DOMAIN),
 	("quota.set", TENANT, USER | {"quota": 1000000}),
 	("user.limit", ROOT, USER | {"per_hour": 10}),
 	("user.grant", TENANT, USER | {"from": ["@DOMAIN"]}),
@@ -68,6 +75,7 @@ ROUTES = [
 	*((route, READER, {}) for route in (
 		"status", "metrics", "log_level", "cluster.status", "cluster.settings", "route.list", "queue.list",
 		"user.master.list", "certificate.list", "jobs", "problems", "upgrade.status")),
+	("queue.destinations", READER, {}),
 	("queue.show", DESK, {"entry": 1}, 404),
 	("directory.check", DESK, {}, ANY),
 	*((f"queue.{action}", ROOT, {"all": True}) for action in ("hold", "retry", "remove")),

@@ -17,7 +17,7 @@ MARKUP = "'\"><img src=x>"
 def site_run():
 	names = Names({})
 	settings = {"queue.dns": [names.address], "queue.smarthost": f"127.0.0.1:{port_allocate()}",
-		    "undelete.period": "14d", "imap.acl": True, "auth.login_history": True}
+		    "undelete.period": "14d", "imap.acl": True, "auth.login_history": True, "history.period": "400d"}
 	with tempfile.TemporaryDirectory() as directory, Deployment(directory, settings) as site:
 		for node in site.nodes:
 			console_enable(node)
@@ -58,9 +58,10 @@ def mail_queue(site, node, domain, count):
 	return site.wait("deferred mail", deferred)
 
 
-def mail_delete(site, node, address):
-	node.send(address)
-	site.wait("the message", lambda: node.messages(address))
+def mail_delete(site, node, address, *subjects):
+	for subject in subjects or ["test"]:
+		node.send(address, f"From: Guest <guest@guest.example>\r\nSubject: {subject}\r\n\r\ntext\r\n".encode())
+	site.wait("the messages", lambda: len(node.messages(address)) >= max(len(subjects), 1))
 	with node.imap(address) as imap:
 		imap.select()
 		imap.store("1:*", "+FLAGS", "\\Deleted")

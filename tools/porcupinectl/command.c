@@ -138,13 +138,23 @@ static const struct command rows[] = {
 	               "password, or reads it from standard input.",
 	    .example = "porcupinectl user add --generate --quota=2G anna@example.org" },
 	  "user.add", fill_user_add, show_added, true },
-	{ { "user import", "FILE", "Create accounts from a Dovecot passwd-file.",
+	{ { "user import", "FILE", "Create accounts from CSV or a Dovecot passwd-file.",
 	    user_import_rows, KEEL_COUNT(user_import_rows), 1, 1,
-	    .details = "If a line has an error, no account is created. Existing accounts are kept." },
+	    .details = "A CSV file has a heading with the column Address or Email, and may have Name, Password and Quota. "
+	               "If a line has an error, no account is created. Existing accounts are kept." },
 	  "user.import", fill_user_import, show_user_import, true },
 	{ { "user list", "[DOMAIN]", "List accounts with their usage and quota.",
 	    user_list_rows, KEEL_COUNT(user_list_rows), 0, 1 },
 	  "user.list", undelete_fill_users, undelete_show_users, true },
+	{ { "user search", "TEXT...", "Find accounts by name, address or alias.", NULL, 0, 1, -1,
+	    .details = "TEXT is the start of an address or alias, or words of a name in any order. Case and accents do "
+	               "not matter.",
+	    .example = "porcupinectl user search berg" },
+	  "user.search", search_fill, search_show, true },
+	{ { "user name", "ADDRESS NAME", "Set an account's display name.", NULL, 0, 2, 2,
+	    .details = "An empty NAME removes it.",
+	    .example = "porcupinectl user name anna@example.org 'Anna Berg'" },
+	  "user.name.set", name_fill, NULL, true },
 	{ { "user show", "ADDRESS", "Show an account's addresses, rights and mail route.", NULL, 0, 1, 1 },
 	  "user.show", person_fill_show, person_show, true },
 	{ { "user leave", "ADDRESS", "End a person's logins and rights; keep the mail.",
@@ -167,6 +177,11 @@ static const struct command rows[] = {
 	               "Aliases, groups, lists, forwards and grants stop naming the account; undelete brings that back. "
 	               "If no user has ADDRESS, --purge erases the removed accounts that had it." },
 	  "user.remove", undelete_fill_removal, restore_show_user_removed, true },
+	{ { "user deleted", "ADDRESS [TEXT]", "List the messages that undelete can restore.",
+	    deleted_rows, KEEL_COUNT(deleted_rows), 1, 2,
+	    .details = "Each line has a message's ID, the time of its deletion, its mailbox, sender and subject. TEXT is a "
+	               "part of the sender or the subject. 'porcupinectl undelete --id' restores single messages." },
+	  "undelete.list", undelete_fill_list, undelete_show_list, true },
 	{ { "undelete", "ADDRESS", "Restore deleted mail or a removed account.",
 	    undelete_rows, KEEL_COUNT(undelete_rows), 1, 1,
 	    .details = "Messages return to their mailboxes with their flags and dates, for the time of the setting "
@@ -189,6 +204,11 @@ static const struct command rows[] = {
 	    .details = "Without a password option, the command prompts for the password, or reads it from standard "
 	               "input. The account's sessions are closed. Its application passwords stay valid." },
 	  "user.passwd", fill_passwd, NULL, true },
+	{ { "user reset", "ADDRESS", "Print a link at which the user sets a password.",
+	    reset_rows, KEEL_COUNT(reset_rows), 1, 1,
+	    .details = "The link is the last line. It leads to the portal, works once, and replaces an earlier one.",
+	    .example = "porcupinectl user reset anna@example.org --lifetime=2h" },
+	  "user.reset", reset_fill, reset_show, false },
 	{ { "user app-password add", "ADDRESS [NAME]", "Generate a password for one client.", NULL, 0, 1, 2,
 	    .details = "The password is printed only once, on the last line. The default NAME is client-N.",
 	    .example = "porcupinectl user app-password add anna@example.org phone" },
@@ -345,7 +365,7 @@ static const struct command rows[] = {
 	{ { "api-token add", "NAME", "Generate and print a token for the HTTP API.",
 	    api_token_rows, KEEL_COUNT(api_token_rows), 1, 1,
 	    .details = "ROLE is administrator, domain-administrator, help-desk or read-only. The token is the last "
-	               "line of the output, and works on all nodes until it is removed.",
+	               "line of the output, and works on all nodes until it expires or is removed.",
 	    .example = "porcupinectl api-token add monitoring --role=read-only" },
 	  "api_token.add", api_token_fill, api_token_show, false },
 	{ { "api-token list", "", "List the API tokens with their roles.", NULL, 0, 0, 0 },
@@ -459,6 +479,9 @@ static const struct command rows[] = {
 	    .heading = "Outbound queue",
 	    .details = "Each recipient has one entry, whose number is the ENTRY of the other commands." },
 	  "queue.list", queue_fill_list, show_queue, true },
+	{ { "queue destinations", "", "Sum up the queue by the recipients' domains.", NULL, 0, 0, 0,
+	    .details = "The longest comes first, with the last answer for its oldest entry." },
+	  "queue.destinations", NULL, queue_show_destinations, true },
 	{ { "queue show", "ENTRY", "Show a queue entry and its message header.", NULL, 0, 1, 1 },
 	  "queue.show", fill_entries, show_entry, true },
 	{ { "queue retry", "[ENTRY|DOMAIN|all]", "Send queued mail now, held mail included.",
@@ -498,6 +521,11 @@ static const struct command rows[] = {
 	               "porcupinectl trace @example.org\n"
 	               "porcupinectl trace 192.0.2.7" },
 	  "trace", trace_fill, trace_show, false },
+	{ { "history", "[ADDRESS|DOMAIN]", "Show who has changed what, the newest first.", NULL, 0, 0, 1,
+	    .details = "Without an argument, the command shows the changes of settings, tokens, routes, domains and the "
+	               "queue. It needs the setting history.period.",
+	    .example = "porcupinectl history anna@example.org" },
+	  "history", history_fill, history_show, false },
 
 	{ { "scrub", "", "Verify the checksums and index of the store.", NULL, 0, 0, 0,
 	    .heading = "Store maintenance",

@@ -31,6 +31,8 @@ struct given {
 	const char *quota;
 	const char *per_hour, *per_day;
 	const char *days;
+	const char *name, *period;
+	const char **ids;
 	bool force;
 	bool cancel;
 	bool wait;
@@ -228,6 +230,15 @@ void references_show(json_t *answer);
 /* Sets an array from n texts, or for a negative n up to NULL; nothing for NULL. Returns 0, or -EINVAL with error. */
 int operands_set(json_t *request, const char *name, const char *const *texts, int n, struct keel_buffer *error);
 
+/* desk.c */
+int search_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int name_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int reset_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int history_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int search_show(json_t *answer, FILE *out);
+int reset_show(json_t *answer, FILE *out);
+int history_show(json_t *answer, FILE *out);
+
 /* group.c */
 int group_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int group_fill_senders(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
@@ -244,6 +255,8 @@ int undelete_fill(const struct given *given, char **operands, int n, json_t *req
 int undelete_fill_removal(const struct given *given, char **operands, int n, json_t *request,
 			  struct keel_buffer *error);
 int undelete_fill_users(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int undelete_fill_list(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int undelete_show_list(json_t *answer, FILE *out);
 int undelete_show(json_t *answer, FILE *out);
 int undelete_show_users(json_t *answer, FILE *out);
 /* Prints how to undo the removal of an account. Returns false if the account is not kept. */
@@ -266,6 +279,7 @@ int grant_show(json_t *answer, FILE *out);
 /* queue.c */
 int queue_fill_list(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
 int queue_fill_change(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error);
+int queue_show_destinations(json_t *answer, FILE *out);
 int queue_show_suspension(json_t *answer, FILE *out);
 
 /* route.c */
@@ -362,6 +376,15 @@ void delegate_exit(struct delegate *delegate);
 /* secret.c: the password that the options ask for: from a file, generated (then *made is true), typed twice on a terminal, or a line
  * of stdin. out holds PASSWORD_MAX octets. 0 or -errno with error. */
 int secret_get(const struct given *given, char *out, bool *made, struct keel_buffer *error);
+
+/* time.c */
+#define DATE_SIZE 32
+/* Reads a duration such as "90m" or "3d". */
+bool duration_parse(const char *text, time_t *seconds);
+/* Sets the member "lifetime" from --lifetime, if that is given. Returns 0, or -EINVAL with error. */
+int lifetime_set(const struct given *given, json_t *request, struct keel_buffer *error);
+/* A member in Unix seconds as a time in UTC; returns out. */
+const char *time_of(json_t *object, const char *name, char out[DATE_SIZE]);
 
 /* size.c: "1048576", "1M", "2G", "default" (0), or "0" or "unlimited" (MAIL_QUOTA_UNLIMITED). 0 or -EINVAL. */
 int size_parse(const char *text, uint64_t *out);

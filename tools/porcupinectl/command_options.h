@@ -19,6 +19,7 @@ static const struct keel_option prefix_rows[] = {
 static const struct keel_option user_add_rows[] = {
 	ROW_PASSWORD,
 	{ "quota", 'q', KEEL_OPTION_STRING, AT(quota), "SIZE", "Storage quota: 500M, 2G, unlimited or default." },
+	{ "name", 0, KEEL_OPTION_STRING, AT(name), "TEXT", "The person's display name." },
 };
 static const struct keel_option setup_rows[] = {
 	{ "password-file", 0, KEEL_OPTION_STRING, AT(password_file), "FILE",
@@ -58,8 +59,16 @@ static const struct keel_option domain_limit_rows[] = {
 static const struct keel_option undelete_rows[] = {
 	{ "since", 0, KEEL_OPTION_STRING, AT(since), "TIME", "Restore only what was deleted since TIME." },
 	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "Restore only this mailbox and those below it." },
+	{ "id", 0, KEEL_OPTION_STRINGS, AT(ids), "ID", "Restore only this message; repeatable." },
 	{ "as", 0, KEEL_OPTION_STRING, AT(new_address), "NEW", "Give the removed account this address." },
 	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show what would be restored, and change nothing." },
+};
+static const struct keel_option deleted_rows[] = {
+	{ "since", 0, KEEL_OPTION_STRING, AT(since), "TIME", "List only what was deleted since TIME." },
+	{ "mailbox", 'm', KEEL_OPTION_STRING, AT(mailbox), "NAME", "List only this mailbox and those below it." },
+};
+static const struct keel_option reset_rows[] = {
+	{ "lifetime", 0, KEEL_OPTION_STRING, AT(period), "TIME", "Validity of the link, up to 30d (default: 1d)." },
 };
 static const struct keel_option vacation_rows[] = {
 	{ "subject", 0, KEEL_OPTION_STRING, AT(vacation.subject), "TEXT", "Subject of the reply." },
@@ -112,6 +121,7 @@ static const struct keel_option api_token_rows[] = {
 	{ "domain", 0, KEEL_OPTION_STRINGS, AT(access.domains), "DOMAIN",
 	  "Limit the role to this domain; repeatable." },
 	{ "role", 0, KEEL_OPTION_STRING, AT(access.role), "ROLE", "The token's role (default: administrator)." },
+	{ "lifetime", 0, KEEL_OPTION_STRING, AT(period), "TIME", "Let the token expire after TIME, such as 90d." },
 };
 static const struct keel_option script_rows[] = {
 	{ "activate", 'a', KEEL_OPTION_FLAG, AT(activate), NULL, "Also activate the script." },

@@ -12,10 +12,8 @@
 static const struct {
 	const char *verb, *key;
 } paged[] = {
-	{ "user.list", "users" },
-	{ "alias.list", "aliases" },
-	{ "list.list", "lists" },
-	{ "domain.list", "domains" },
+	{ "user.list", "users" },     { "alias.list", "aliases" },     { "list.list", "lists" },
+	{ "domain.list", "domains" }, { "undelete.list", "messages" }, { "history", "changes" },
 };
 
 void listing_init(struct listing *listing, const struct command *command, bool json, json_t *request)

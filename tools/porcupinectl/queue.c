@@ -50,6 +50,27 @@ int queue_fill_change(const struct given *given, char **operands, int n, json_t 
 	return origin_fill(given, request, error);
 }
 
+int queue_show_destinations(json_t *answer, FILE *out)
+{
+	char date[DATE_SIZE], size[24];
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "destinations"), i, row) {
+		fprintf(out, "%-32s %7lld entries %7lld held %10s, since %s\n", text_of(row, "domain"),
+			json_integer_value(json_object_get(row, "entries")),
+			json_integer_value(json_object_get(row, "held")),
+			size_show((uint64_t)json_integer_value(json_object_get(row, "bytes")), size),
+			time_of(row, "oldest", date));
+		if (*text_of(row, "last_answer"))
+			fprintf(out, "    %s\n", text_of(row, "last_answer"));
+	}
+	settings_show_warnings(answer, out);
+	if (json_object_get(answer, "unreadable_queues"))
+		fputs("some of the shards' queues cannot be read; see porcupinectl cluster status\n", out);
+	return 0;
+}
+
 int queue_show_suspension(json_t *answer, FILE *out)
 {
 	const bool suspended = !strcmp(text_of(answer, "state"), "suspended");

@@ -64,6 +64,8 @@ int fill_user_add(const struct given *given, char **operands, int n, json_t *req
 
 	if (!ret && given->quota)
 		ret = fill_quota(given->quota, request, error);
+	if (!ret && given->name)
+		ret = operand_set(request, "name", given->name, error);
 	return ret ? ret : fill_password(given, request, error);
 }
 

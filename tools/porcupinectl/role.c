@@ -29,7 +29,9 @@ int role_fill(const struct given *given, char **operands, int n, json_t *request
 
 int api_token_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
 {
-	return holder_fill(given, "name", operands[0], given->access.role, request, error);
+	const int ret = holder_fill(given, "name", operands[0], given->access.role, request, error);
+
+	return ret ? ret : lifetime_set(given, request, error);
 }
 
 static void domains_show(json_t *row, FILE *out)
@@ -44,12 +46,19 @@ static void domains_show(json_t *row, FILE *out)
 
 static int rows_show(json_t *rows, const char *heading, const char *key, FILE *out)
 {
+	char date[DATE_SIZE];
+
 	fprintf(out, "%-31s %-21s %s\n", heading, "ROLE", "DOMAINS");
 	for (size_t i = 0; i < json_array_size(rows); i++) {
 		json_t *row = json_array_get(rows, i);
 
 		fprintf(out, "%-31s %-21s ", text_of(row, key), text_of(row, "role"));
 		domains_show(row, out);
+		if (json_object_get(row, "expires"))
+			fprintf(out, "; %s %s", json_object_get(row, "expired") ? "expired" : "expires",
+				time_of(row, "expires", date));
+		if (json_object_get(row, "last_used"))
+			fprintf(out, "; last used %s", time_of(row, "last_used", date));
 		fputc('\n', out);
 	}
 	return 0;
@@ -70,8 +79,12 @@ int role_show_list(json_t *answer, FILE *out)
 
 int api_token_show(json_t *answer, FILE *out)
 {
+	char date[DATE_SIZE];
+
 	fprintf(out, "API token %s with the role %s for ", text_of(answer, "name"), text_of(answer, "role"));
 	domains_show(answer, out);
+	if (json_object_get(answer, "expires"))
+		fprintf(out, " until %s", time_of(answer, "expires", date));
 	fprintf(out, ", shown only now:\n%s\n", text_of(answer, "token"));
 	return 0;
 }

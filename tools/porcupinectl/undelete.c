@@ -5,27 +5,7 @@
 #include <time.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
-
-#define DATE_SIZE 32
-
-/* "90m" is that long ago. */
-static bool age_parse(const char *text, time_t now, time_t *out)
-{
-	static const char units[] = "smhdw";
-	static const time_t seconds[] = { 1, 60, 3600, 86400, 604800 };
-	const char *unit;
-	uint64_t count;
-
-	if (keel_number_read(&text, KEEL_DECIMAL, UINT32_MAX, &count) || strlen(text) != 1)
-		return false;
-	unit = strchr(units, *text);
-	if (!unit)
-		return false;
-	*out = now - (time_t)count * seconds[unit - units];
-	return true;
-}
 
 static bool date_parse(const char *text, time_t *out)
 {
@@ -63,7 +43,9 @@ static int since_set(json_t *request, const char *text, struct keel_buffer *erro
 	const time_t now = time(NULL);
 	time_t since;
 
-	if (!age_parse(text, now, &since) && !date_parse(text, &since)) {
+	if (duration_parse(text, &since)) {
+		since = now - since;
+	} else if (!date_parse(text, &since)) {
 		keel_buffer_printf(
 			error, "--since: %s is not a time: write an age such as 30m, 2h or 3d, or YYYY-MM-DD [HH:MM]",
 			text);
@@ -92,7 +74,16 @@ int undelete_fill(const struct given *given, char **operands, int n, json_t *req
 	}
 	if (given->dry_run && json_object_set_new(request, "dry_run", json_true()))
 		return -ENOMEM;
+	if (operands_set(request, "ids", given->ids, -1, error))
+		return -EINVAL;
 	return fill_address(given, operands, n, request, error);
+}
+
+int undelete_fill_list(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	const int ret = undelete_fill(given, operands, n, request, error);
+
+	return ret || n < 2 ? ret : operand_set(request, "text", operands[1], error);
 }
 
 int undelete_fill_removal(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
@@ -114,14 +105,16 @@ static long long number_of(json_t *object, const char *name)
 	return json_integer_value(json_object_get(object, name));
 }
 
-static const char *date_of(json_t *object, const char *name, char out[DATE_SIZE])
+int undelete_show_list(json_t *answer, FILE *out)
 {
-	const time_t when = (time_t)number_of(object, name);
-	struct tm fields;
+	char date[DATE_SIZE];
+	json_t *message;
+	size_t i;
 
-	if (!gmtime_r(&when, &fields) || !strftime(out, DATE_SIZE, "%F %T UTC", &fields))
-		return "?";
-	return out;
+	json_array_foreach(json_object_get(answer, "messages"), i, message)
+		fprintf(out, "%-8s %s  %s  %s: %s\n", text_of(message, "id"), time_of(message, "deleted", date),
+			text_of(message, "mailbox"), text_of(message, "from"), text_of(message, "subject"));
+	return 0;
 }
 
 int undelete_show_users(json_t *answer, FILE *out)
@@ -135,7 +128,7 @@ int undelete_show_users(json_t *answer, FILE *out)
 	json_array_foreach(users, i, user)
 		fprintf(out, "%-40s %8lld messages %10s, removed at %s\n", text_of(user, "address"),
 			number_of(user, "messages"), size_show((uint64_t)number_of(user, "octets"), size),
-			date_of(user, "removed", date));
+			time_of(user, "removed", date));
 	return 0;
 }
 
@@ -145,7 +138,7 @@ static void account_notes_print(json_t *answer)
 	json_t *owner;
 	size_t i;
 
-	fprintf(stderr, "this is the account that was removed at %s\n", date_of(answer, "account_removed", date));
+	fprintf(stderr, "this is the account that was removed at %s\n", time_of(answer, "account_removed", date));
 	if (json_is_true(json_object_get(answer, "login")))
 		fputs("its passwords return with it: porcupinectl user suspend refuses its logins\n", stderr);
 	if (json_is_true(json_object_get(answer, "master")))
@@ -173,7 +166,7 @@ static void notes_print(json_t *answer)
 			address);
 	if (json_object_get(answer, "earlier_account_removed"))
 		fprintf(stderr, "an earlier account %s was removed at %s; --as NEW restores it under another address\n",
-			address, date_of(answer, "earlier_account_removed", date));
+			address, time_of(answer, "earlier_account_removed", date));
 	if (!number_of(answer, "period") && !number_of(answer, "messages"))
 		fputs("deleted mail is kept only by a running node with the setting undelete.period\n", stderr);
 }
@@ -210,10 +203,10 @@ bool undelete_advise(json_t *answer)
 	if (json_object_get(answer, "earlier_account_removed"))
 		fprintf(stderr,
 			"an earlier account %s, removed at %s, is still kept; repeat the command to erase it too\n",
-			text_of(answer, "address"), date_of(answer, "earlier_account_removed", date));
+			text_of(answer, "address"), time_of(answer, "earlier_account_removed", date));
 	if (!json_object_get(answer, "kept_until"))
 		return false;
-	fprintf(stderr, "to undo this until %s: porcupinectl undelete %s\n", date_of(answer, "kept_until", date),
+	fprintf(stderr, "to undo this until %s: porcupinectl undelete %s\n", time_of(answer, "kept_until", date),
 		text_of(answer, "address"));
 	return true;
 }

@@ -355,7 +355,7 @@ static uint16_t request_version(const union mail_request *request)
 	if (request->call.op == MAIL_OP_SUBMIT)
 		return request_submit_version(&request->submit);
 	if (request->call.op == MAIL_OP_LIST && request->list.query)
-		return query_is_naming(request->list.query) ? 7 : 6;
+		return request->list.query->set >= STORE_SET_NAMING_ALIASES ? 7 : 6;
 	if (request->call.op == MAIL_OP_LIST && request->list.kept)
 		return 5;
 	return request->call.op == MAIL_OP_LIST && request->list.kind >= MAIL_LIST_PROPERTY ? 2 : 1;

@@ -75,7 +75,7 @@ static int shard_list(const struct mail_list *request, struct rows_shard *shard)
 	query = *request->query;
 	query.limit = shard_limit(router_of(request->call.mail)->host, shard->first, query.limit);
 	ret = shard_request(request, &query, false, shard);
-	if (ret != -EOPNOTSUPP)
+	if (ret != -EOPNOTSUPP || query.set == STORE_SET_NAMED)
 		return ret;
 	/* An older node can only list all rows; the merge selects from them. */
 	return shard_request(request, NULL, query.set == STORE_SET_REMOVED, shard);

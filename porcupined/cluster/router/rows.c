@@ -180,7 +180,7 @@ static bool row_is_selected(const struct mail_list *request, const struct rows_s
 		return true; /* row_visit() reports it */
 	if (account.bucket < shard->first || account.bucket > shard->last)
 		return false;
-	if (!query || query_is_naming(query))
+	if (!query || query_is_naming(query) || query->set == STORE_SET_NAMED)
 		return true;
 	return query_account_sets(row->name, account.flags, account.bucket) & 1u << query->set;
 }

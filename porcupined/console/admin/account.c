@@ -1,216 +1,158 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The list of accounts, and the first page of one. */
-#include <ctype.h>
-#include <stdlib.h>
-
+/* The search for people, and the page of one. */
 #include "porcupined/console/admin/page.h"
-#include "porcupined/mail/mail.h"
-
-#define QUOTA_FIELD \
-	{ "quota", "Quota", .hint = "A size such as 500M or 10G, \"default\" or \"unlimited\".", .value = "default" }
-
-static const char units[] = "BKMGT";
-
-/* A unit is required: a bare 10 would be ten bytes, and the account would refuse all mail. */
-static bool size_parse(const char *text, json_int_t *out)
-{
-	char *rest;
-	double bytes = strtod(text, &rest);
-	const char *unit;
-
-	if (rest != text + strspn(text, "0123456789."))
-		return false;
-	rest += strspn(rest, " ");
-	unit = strchr(units, toupper((uint8_t)*rest));
-	if (!*rest || !unit)
-		return false;
-	if (rest[1] && strcasecmp(rest + 1, "B") != 0 && strcasecmp(rest + 1, "iB") != 0)
-		return false;
-	bytes *= (double)(UINT64_C(1) << 10 * (unit - units));
-	if (bytes < 1 || bytes >= (double)MAIL_QUOTA_UNLIMITED)
-		return false;
-	*out = (json_int_t)bytes;
-	return true;
-}
-
-static const char *quota_prepare(struct visit *visit, json_t *request)
-{
-	const char *text = view_text(request, "quota");
-	json_int_t bytes = 0;
-
-	if (!strcasecmp(text, "unlimited"))
-		bytes = MAIL_QUOTA_UNLIMITED;
-	else if (strcasecmp(text, "default") != 0 && !size_parse(text, &bytes))
-		return "Quota: write a size with its unit, such as 500M or 10G, or \"default\" or \"unlimited\".";
-	json_object_set_new(request, "quota", json_integer(bytes));
-	return NULL;
-}
-
-static void quota_name(json_t *account, const char *key, const char *zero)
-{
-	if (!view_integer(account, key))
-		json_object_set_new(account, key, json_string(zero));
-	else if (view_integer(account, key) == MAIL_QUOTA_UNLIMITED)
-		json_object_set_new(account, key, json_string("unlimited"));
-}
-
-static bool quota_load(struct visit *visit)
-{
-	json_auto_t *account = view_query(visit, page_request(visit, "user.show", "address"));
-	const char *unit = units;
-	json_int_t count;
-
-	if (!account)
-		return false;
-	quota_name(account, "quota", "default");
-	for (count = view_integer(account, "quota"); count % 1024 == 0 && unit[1]; unit++)
-		count /= 1024;
-	if (count)
-		json_object_set_new(account, "quota", json_sprintf("%lld%c", count, *unit));
-	view_fields_preset(visit, account);
-	return true;
-}
-
-static bool password_load(struct visit *visit)
-{
-	if (strcmp(visit_field(visit, "address"), visit->principal.name) != 0)
-		return true;
-	view_redirect(visit, "/password", NULL, NULL);
-	return false;
-}
-
-static const char *password_prepare(struct visit *visit, json_t *request)
-{
-	if (strcmp(view_text(request, "password"), view_text(request, "repeated")) != 0)
-		return "The two passwords differ.";
-	json_object_del(request, "repeated");
-	return NULL;
-}
-
-static const char *creation_prepare(struct visit *visit, json_t *request)
-{
-	const char *cause = password_prepare(visit, request);
-
-	if (cause)
-		return cause;
-	if (!view_holds(request, "password"))
-		json_object_set_new(request, "no_login", json_true());
-	return quota_prepare(visit, request);
-}
 
 static void account_derive(json_t *account)
 {
 	const char *state = view_holds(account, "login") ? "active" : "no login";
 
-	json_object_set_new(account, "state", json_string(view_holds(account, "suspended") ? "suspended" : state));
-	quota_name(account, "quota", "default");
+	if (view_holds(account, "suspended"))
+		state = view_holds(account, "left") ? "left" : "suspended";
+	json_object_set_new(account, "state", json_string(state));
+	page_quota_name(account, "quota", "default");
 }
 
-static const struct view_field creation_fields[] = {
-	{ "address", "Address", VIEW_INPUT_ADDRESS, "With its domain, as in anna@example.org." },
-	{ "password", "Password", VIEW_INPUT_NEW_PASSWORD, "A shared mailbox needs none.", .optional = true },
-	{ "repeated", "Password again", VIEW_INPUT_NEW_PASSWORD, .optional = true },
-	QUOTA_FIELD,
-	{ 0 },
-};
+/* ---- the list ---- */
 
-static const struct view_form accounts_forms[] = {
-	{ "add", "Create account", "user.add", "New account", .fields = creation_fields, .prepare = creation_prepare,
-	  .done = "Created {address}.", .next = ACCOUNT_HREF },
-	{ 0 },
-};
+static void name_append(struct visit *visit, const json_t *account)
+{
+	if (view_holds(account, "name"))
+		view_append(visit, "<div>%s</div>", view_text(account, "name"));
+	if (view_holds(account, "alias"))
+		view_append(visit, "<div class=hint>Has the alias %s</div>", view_text(account, "alias"));
+}
+
+static void link_append(struct visit *visit, const char *href, const json_t *row)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
+
+	view_append(visit, "<a href='%s'>%s</a>", view_url(&url, visit, href, row), view_text(row, "address"));
+}
+
+static void aliases_append(struct visit *visit, const json_t *answer)
+{
+	const json_t *alias;
+	size_t i;
+
+	if (!view_holds(answer, "aliases"))
+		return;
+	view_append(visit, "<p>Aliases and groups that match: ");
+	json_array_foreach(json_object_get(answer, "aliases"), i, alias) {
+		view_append(visit, i ? ", " : "");
+		link_append(visit, "/aliases?q={address}", alias);
+	}
+	view_append(visit, "</p>");
+}
 
 static void accounts_show(struct visit *visit, json_t *request)
 {
 	static const struct view_column columns[] = {
-		{ "Address", "address", .href = ACCOUNT_HREF }, { "State", "state", VIEW_CELL_STATE },
-		{ "Messages", "messages", VIEW_CELL_NUMBER },   { "Used", "octets", VIEW_CELL_SIZE },
-		{ "Quota", "quota", VIEW_CELL_SIZE },           { 0 },
+		{ "Address", "address", .href = ACCOUNT_HREF, .detail = name_append },
+		{ "State", "state", VIEW_CELL_STATE },
+		{ "Messages", "messages", VIEW_CELL_NUMBER },
+		{ "Used", "octets", VIEW_CELL_SIZE },
+		{ "Quota", "quota", VIEW_CELL_SIZE },
+		{ "Name", "name", .is_export_only = true },
+		{ 0 },
 	};
 	static const struct view_listing listing = {
-		.table = { "users", columns, "No accounts.", account_derive, accounts_forms },
-		.search = "Start of an address",
+		.table = { "users", columns, "No accounts.", account_derive, accounts_forms, "address" },
+		.search = "Name, address or alias",
 		.filename = "accounts.csv",
 		.command_pages = true,
 		.by_domain = true,
+		.no_match = "No account matches the search.",
+		.summarize = aliases_append,
 	};
 
-	page_list_by_prefix(visit, &listing, request);
+	page_list_by_text(visit, &listing, request);
 }
 
-const struct page accounts_page = { "Accounts", "user.list", NULL, accounts_tabs, accounts_forms, accounts_show };
+const struct page accounts_page = { "Accounts", "user.search", NULL, accounts_tabs, accounts_forms, accounts_show };
 
-static void removal_report(struct visit *visit, const json_t *answer)
+/* ---- one person ---- */
+
+static void memberships_show(struct visit *visit, const json_t *person)
 {
-	if (view_holds(answer, "kept_until"))
-		view_append(visit, "<p>It can be <a href='/accounts/removed'>restored</a> until %t UTC.</p>",
-			    view_integer(answer, "kept_until"));
-	else
-		view_append(visit, "<p>Only a backup can restore it.</p>");
-	page_warn_if(visit, answer, "earlier_account_removed", "An earlier account {address} is still kept.");
+	static const struct {
+		const char *title, *key, *text, *href; /* the last two are templates */
+	} parts[] = {
+		{ "Addresses", "addresses", "{address}" },
+		{ "Groups", "groups", "{address}", "/aliases?q={address}" },
+		{ "Lists", "lists", "{address} ({role})", "/lists/show?address={address}" },
+		{ "Has access to", "received", "{owner}", "/accounts/shares?address={owner}" },
+		{ "Shared with", "shares", "{user}" },
+		{ "Named by", "references", "{holder} ({kind})" },
+	};
+
+	view_append(visit, "<section class=card><h2>Addresses and memberships</h2>");
+	for (size_t part = 0; part < KEEL_COUNT(parts); part++) {
+		const json_t *row;
+		size_t i;
+
+		if (!view_holds(person, parts[part].key))
+			continue;
+		view_append(visit, "<h3>%s</h3><ul>", parts[part].title);
+		json_array_foreach(json_object_get(person, parts[part].key), i, row) {
+			KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 }, text = { 0 };
+			const char *label = view_expand(&text, visit, parts[part].text, row);
+
+			if (parts[part].href)
+				view_append(visit, "<li><a href='%s'>%s</a>",
+					    view_url(&url, visit, parts[part].href, row), label);
+			else
+				view_append(visit, "<li>%s", label);
+		}
+		view_append(visit, "</ul>");
+	}
+	view_append(visit, "</section>");
 }
 
-static bool removal_load(struct visit *visit)
-{
-	json_auto_t *account = view_query(visit, page_request(visit, "user.show", "address"));
-
-	page_warn_if(visit, account, "messages", "Messages in this account: {messages}.");
-	return account != NULL;
-}
-
-static const struct view_form account_forms[] = {
-	{ "password", "Set password", "user.passwd", "New password for {address}",
-	  "Application passwords stay valid. If the account was stolen, remove them too.",
-	  VIEW_FIELDS(ADDRESS_KEY, { "password", "Password", VIEW_INPUT_NEW_PASSWORD },
-		      { "repeated", "Password again", VIEW_INPUT_NEW_PASSWORD }),
-	  .load = password_load, .prepare = password_prepare, .done = "Changed the password.", .when = "!directory" },
-	{ "quota", "Set quota", "quota.set", "Quota of {address}", .fields = VIEW_FIELDS(ADDRESS_KEY, QUOTA_FIELD),
-	  .load = quota_load, .prepare = quota_prepare, .done = "Changed the quota." },
-	{ "rename", "Rename", "user.rename", "Rename {address}",
-	  "The old address becomes an alias. The account's sessions end.",
-	  VIEW_FIELDS(ADDRESS_KEY, { "new_address", "New address", VIEW_INPUT_ADDRESS, .value = "{address}" }),
-	  .done = "Renamed {old_address} to {address}.", .next = ACCOUNT_HREF, .when = "!directory" },
-	{ "resume", "Resume", "user.resume", "Resume {address}?",
-	  "The account can log in again, and its queued mail is sent.", VIEW_FIELDS(ADDRESS_KEY),
-	  .done = "Resumed the account.", .when = "suspended" },
-	{ "second-factor", "Reset second factor", "user.totp.remove", "Reset the second factor of {address}?",
-	  "The password alone then opens the account's pages. Make sure that the request comes from its owner.",
-	  VIEW_FIELDS(ADDRESS_KEY), .done = "Removed the second factor.", .when = "second_factor", .danger = true },
-	{ "suspend", "Suspend", "user.suspend", "Suspend {address}?",
-	  "This ends the account's sessions, refuses its logins and holds its queued mail. Mail for it keeps arriving.",
-	  VIEW_FIELDS(ADDRESS_KEY), .done = "Suspended the account.", .when = "!suspended", .danger = true },
-	{ "remove", "Remove account", "user.remove", "Remove {address}?",
-	  "This removes the account with all its mail. If the site keeps deleted mail, it can be restored for a time.",
-	  VIEW_FIELDS(ADDRESS_KEY, { "purge", "Erase it at once, so that it cannot be restored", VIEW_INPUT_CHECK,
-				     .optional = true, .role = ROLE_ADMINISTRATOR }),
-	  .load = removal_load, .report = removal_report, .done = "Removed {address}.", .next = "/accounts",
-	  .danger = true },
-	{ 0 },
-};
-
-static void account_show(struct visit *visit, json_t *request)
+static void facts_show(struct visit *visit, json_t *account)
 {
 	static const struct view_column facts[] = {
-		{ "State", "state", VIEW_CELL_STATE },    { "Messages", "messages" },
-		{ "Used", "octets", VIEW_CELL_SIZE },     { "Quota", "effective_quota", VIEW_CELL_SIZE },
-		{ "Second factor", "second_factor" },     { "From the directory", "directory" },
-		{ "Created", "created", VIEW_CELL_TIME }, { 0 },
+		{ "Name", "name" },
+		{ "State", "state", VIEW_CELL_STATE },
+		{ "Role", "role" },
+		{ "Messages", "messages" },
+		{ "Used", "octets", VIEW_CELL_SIZE },
+		{ "Quota", "effective_quota", VIEW_CELL_SIZE },
+		{ "Second factor", "second_factor" },
+		{ "From the directory", "directory" },
+		{ "Created", "created", VIEW_CELL_TIME },
+		{ 0 },
 	};
-	json_auto_t *account = view_query(visit, request), *factor = NULL;
+	json_auto_t *factor = view_query(visit, page_request(visit, "user.totp.show", "address"));
 	const json_int_t quota = view_integer(account, "effective_quota");
 
-	if (!account)
-		return;
 	if (quota && view_integer(account, "octets") >= quota)
 		view_notice(visit, VIEW_WARNING, "The account has reached its quota and receives no mail.");
 	page_warn_if(visit, account, "master", "This is a master user: it can log in as any other account.");
-	if (view_is_offered(visit, "user.totp.show"))
-		factor = view_query(visit, page_request(visit, "user.totp.show", "address"));
 	json_object_set(account, "second_factor", json_object_get(factor, "enabled"));
+	if (json_object_set(account, "role", json_object_get(json_object_get(account, "role"), "role")))
+		json_object_del(account, "role");
 	account_derive(account);
-	quota_name(account, "effective_quota", "unlimited");
+	page_quota_name(account, "effective_quota", "unlimited");
 	view_facts(visit, facts, account);
 	view_buttons(visit, account_forms, account, false);
+}
+
+/* The details need every shard. Without them, the page still has its buttons. */
+static void account_show(struct visit *visit, json_t *request)
+{
+	json_auto_t *account = view_query(visit, request), *person = NULL;
+
+	if (!account)
+		return;
+	person = page_preview(visit, page_request(visit, "user.show", "address"), "details");
+	facts_show(visit, person ? person : account);
+	if (!person)
+		return;
+	view_append(visit, "<div class='cards whole'>");
+	memberships_show(visit, person);
+	page_route_show(visit, person);
+	view_append(visit, "</div>");
+	page_changes_show(visit);
 }
 
 const struct page account_page = { "{address}", "user.show", "address", account_tabs, account_forms, account_show };

@@ -52,6 +52,10 @@ static const struct view_form forms[] = {
 	  "Its targets no longer receive mail for this address.",
 	  VIEW_FIELDS({ "address", .input = VIEW_INPUT_HIDDEN }), .done = "Removed {address}.", .when = "!directory",
 	  .per_row = true, .danger = true },
+	{ "remove-selected", "Remove", "alias.remove", "Remove the selected aliases?",
+	  "Their targets no longer receive mail for these addresses.",
+	  VIEW_FIELDS({ "address", .input = VIEW_INPUT_HIDDEN }), .done = "Removed.", .per_selection = true,
+	  .danger = true },
 	{ 0 },
 };
 
@@ -69,7 +73,7 @@ static void aliases_show(struct visit *visit, json_t *request)
 		{ 0 },
 	};
 	static const struct view_listing listing = {
-		.table = { "aliases", columns, "No aliases.", alias_derive, forms },
+		.table = { "aliases", columns, "No aliases.", alias_derive, forms, "address" },
 		.search = "Start of an address",
 		.filename = "aliases.csv",
 		.command_pages = true,

@@ -20,6 +20,7 @@ const struct view_link domain_tabs[] = {
 	{ "Accounts", "/accounts?domain={domain}", "user.list" },
 	{ "Aliases", "/aliases?domain={domain}", "alias.list" },
 	{ "Lists", "/lists?domain={domain}", "list.list" },
+	{ "History", "/domains/history?domain={domain}", "history" },
 	{ 0 },
 };
 

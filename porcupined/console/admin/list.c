@@ -45,8 +45,9 @@ static void lists_show(struct visit *visit, json_t *request)
 	static const struct view_column columns[] = {
 		{ "Address", "address", .href = LIST_HREF },
 		{ "Description", "description" },
-		{ "Members", "members", VIEW_CELL_NUMBER, "/lists/members?address={address}" },
-		{ "Held posts", "held", VIEW_CELL_NUMBER, "/lists/held?address={address}", .verb = "list.held.list" },
+		{ "Members", "members", VIEW_CELL_NUMBER, .href = "/lists/members?address={address}" },
+		{ "Held posts", "held", VIEW_CELL_NUMBER, .href = "/lists/held?address={address}",
+		  .verb = "list.held.list" },
 		{ 0 },
 	};
 	static const struct view_listing listing = {

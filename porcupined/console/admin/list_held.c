@@ -59,13 +59,19 @@ static const struct view_form forms[] = {
 	{ "reject", "Reject", "list.reject", "Reject this message?", "The list {address} deletes it.", fields,
 	  .load = decision_load, .prepare = decision_prepare, .done = "Rejected the message.", .per_row = true,
 	  .danger = true },
+	{ "approve-selected", "Approve", "list.approve", "Approve the selected messages?",
+	  "The list {address} accepts them. This cannot be undone.", fields, .load = decision_load,
+	  .prepare = decision_prepare, .done = "Approved.", .per_selection = true },
+	{ "reject-selected", "Reject", "list.reject", "Reject the selected messages?",
+	  "The list {address} deletes them.", fields, .load = decision_load, .prepare = decision_prepare,
+	  .done = "Rejected.", .per_selection = true, .danger = true },
 	{ 0 },
 };
 
 static void held_show(struct visit *visit, json_t *request)
 {
 	static const struct view_listing listing = {
-		.table = { "held", columns, "No posts are held.", post_derive, forms },
+		.table = { "held", columns, "No posts are held.", post_derive, forms, "id" },
 		.search = "Sender or subject",
 		.filename = "held.csv",
 	};

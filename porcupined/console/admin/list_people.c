@@ -27,6 +27,9 @@ static const struct view_form member_forms[] = {
 	{ "remove", "Remove", "list.members.remove", "Remove {addresses}?",
 	  "It no longer receives the posts of {address}.", VIEW_FIELDS(ADDRESS_KEY, PERSON_FIELD),
 	  .prepare = person_prepare, .done = "Removed {addresses}.", .per_row = true, .danger = true },
+	{ "remove-selected", "Remove", "list.members.remove", "Remove the selected members?",
+	  "They no longer receive the posts of {address}.", VIEW_FIELDS(ADDRESS_KEY, PERSON_FIELD),
+	  .prepare = person_prepare, .done = "Removed.", .per_selection = true, .danger = true },
 	{ 0 },
 };
 
@@ -45,7 +48,7 @@ static void members_show(struct visit *visit, json_t *request)
 		{ 0 },
 	};
 	static const struct view_listing listing = {
-		.table = { "members", columns, "No members.", member_derive, member_forms },
+		.table = { "members", columns, "No members.", member_derive, member_forms, "address" },
 		.search = "Start of an address",
 		.filename = "members.csv",
 		.command_pages = true,

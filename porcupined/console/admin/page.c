@@ -2,6 +2,7 @@
 #include "porcupined/console/admin/page.h"
 
 #include "porcupined/admin/pasted.h"
+#include "tools/lib/keel/number.h"
 
 json_t *page_request(const struct visit *visit, const char *verb, const char *key)
 {
@@ -70,12 +71,34 @@ json_t *page_address_parse(const char *search)
 	return copy ? json_string(pasted_address(copy)) : NULL;
 }
 
-void page_list_by_prefix(struct visit *visit, const struct view_listing *listing, json_t *request)
+static void listing_search(struct visit *visit, const struct view_listing *listing, json_t *request, const char *member)
 {
-	json_object_set_new(request, "prefix", json_string(page_search(visit)));
+	json_object_set_new(request, member, json_string(page_search(visit)));
 	if (listing->by_domain && *field_trim(visit, "domain"))
 		json_object_set(request, "domain", json_object_get(visit->fields, "domain"));
 	view_listing(visit, listing, request);
+}
+
+void page_list_by_prefix(struct visit *visit, const struct view_listing *listing, json_t *request)
+{
+	listing_search(visit, listing, request, "prefix");
+}
+
+void page_list_by_text(struct visit *visit, const struct view_listing *listing, json_t *request)
+{
+	listing_search(visit, listing, request, "text");
+}
+
+const char *page_lifetime_prepare(struct visit *visit, json_t *request)
+{
+	uint64_t seconds;
+
+	if (!view_holds(request, "lifetime"))
+		return NULL;
+	if (keel_number_parse(view_text(request, "lifetime"), KEEL_DECIMAL, INT64_MAX, &seconds))
+		return "Choose a lifetime from the list.";
+	json_object_set_new(request, "lifetime", json_integer((json_int_t)seconds));
+	return NULL;
 }
 
 void page_secret_show(struct visit *visit, const char *secret)

@@ -13,6 +13,7 @@
 	X("/domains/records", records_page) \
 	X("/domains/dkim", dkim_page) \
 	X("/domains/reports", reports_page) \
+	X("/domains/history", domain_history_page) \
 	X("/certificates", certificates_page) \
 	X("/accounts", accounts_page) \
 	X("/accounts/removed", removed_page) \
@@ -23,6 +24,8 @@
 	X("/accounts/shares", shares_page) \
 	X("/accounts/logins", logins_page) \
 	X("/accounts/deleted", deleted_page) \
+	X("/accounts/messages", messages_page) \
+	X("/accounts/history", account_history_page) \
 	X("/aliases", aliases_page) \
 	X("/lists", lists_page) \
 	X("/lists/show", list_page) \
@@ -31,10 +34,12 @@
 	X("/lists/held", held_page) \
 	X("/lists/held/show", post_page) \
 	X("/queue", queue_page) \
+	X("/queue/destinations", destinations_page) \
 	X("/queue/show", entry_page) \
 	X("/trace", trace_page) \
 	X("/nodes", nodes_page) \
 	X("/settings", settings_page) \
+	X("/history", site_history_page) \
 	X("/roles", roles_page) \
 	X("/tokens", tokens_page)
 
@@ -58,7 +63,8 @@ ADMIN_PAGES(X)
 	}
 #define ACCOUNT_HREF "/accounts/show?address={address}"
 
-extern const struct view_link accounts_tabs[], account_tabs[], domain_tabs[], list_tabs[];
+extern const struct view_link accounts_tabs[], account_tabs[], domain_tabs[], list_tabs[], queue_tabs[];
+extern const struct view_form accounts_forms[], account_forms[];
 
 void page_serve(struct visit *visit, const struct page *page);
 void overview_serve(struct visit *visit);
@@ -75,6 +81,14 @@ const char *page_search(struct visit *visit);
 json_t *page_address_parse(const char *search);
 /* Shows the listing of a command that has "prefix". Takes over request. */
 void page_list_by_prefix(struct visit *visit, const struct view_listing *listing, json_t *request);
+/* The same for a command that has "text". */
+void page_list_by_text(struct visit *visit, const struct view_listing *listing, json_t *request);
+/* The hook prepare() of a form whose field "lifetime" is a choice of seconds. */
+const char *page_lifetime_prepare(struct visit *visit, json_t *request);
+/* Replaces a quota of 0 with that text, and an unlimited one with "unlimited". */
+void page_quota_name(json_t *account, const char *key, const char *zero);
+/* Appends the latest changes of the account that the field "address" names. */
+void page_changes_show(struct visit *visit);
 /* Appends a card that follows an account's new mail, from the "route" of an answer. */
 void page_route_show(struct visit *visit, const json_t *answer);
 void page_secret_show(struct visit *visit, const char *secret);

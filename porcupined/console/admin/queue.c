@@ -129,6 +129,14 @@ static const struct view_form forms[] = {
 	{ "remove", "Delete", "queue.remove", "Delete this message?",
 	  "It is lost for this recipient, and its sender is not notified.", by_entry, .load = entry_load,
 	  .prepare = entry_prepare, .done = "Entries deleted: {entries}.", .per_row = true, .danger = true },
+	{ "retry-selected", "Retry", "queue.retry", "Send the selected messages now?",
+	  "This also releases those that are held.", by_entry, .load = entry_load, .prepare = entry_prepare,
+	  .done = "To be sent now.", .per_selection = true },
+	{ "hold-selected", "Hold", "queue.hold", "Hold the selected messages?", "They wait until you retry them.",
+	  by_entry, .load = entry_load, .prepare = entry_prepare, .done = "Held.", .per_selection = true },
+	{ "remove-selected", "Delete", "queue.remove", "Delete the selected messages?",
+	  "They are lost for these recipients, and their senders are not notified.", by_entry, .load = entry_load,
+	  .prepare = entry_prepare, .done = "Deleted.", .per_selection = true, .danger = true },
 	{ 0 },
 };
 
@@ -154,7 +162,7 @@ static void queue_show(struct visit *visit, json_t *request)
 		{ 0 },
 	};
 	static const struct view_listing listing = {
-		.table = { "entries", columns, "The queue is empty.", entry_derive, forms },
+		.table = { "entries", columns, "The queue is empty.", entry_derive, forms, "entry" },
 		.search = "Address, or recipient's domain",
 		.filename = "queue.csv",
 		.command_pages = true,
@@ -166,7 +174,42 @@ static void queue_show(struct visit *visit, json_t *request)
 	view_listing(visit, &listing, request);
 }
 
-const struct page queue_page = { "Outbound queue", "queue.list", .forms = forms, .show = queue_show };
+const struct page queue_page = { "Outbound queue", "queue.list", NULL, queue_tabs, forms, queue_show };
+
+static const struct view_field by_domain[] = { { "domain", .input = VIEW_INPUT_HIDDEN }, { 0 } };
+
+static const struct view_form destination_forms[] = {
+	{ "retry", "Retry", "queue.retry", "Retry all mail for {domain}?", "This also releases held mail.", by_domain,
+	  .report = retry_report, .done = "Entries to be sent now: {entries}.", .per_row = true },
+	{ "hold", "Hold", "queue.hold", "Hold all mail for {domain}?",
+	  "It waits, as does later mail, until you retry it.", by_domain, .done = "Entries held: {entries}.",
+	  .per_row = true },
+	{ 0 },
+};
+
+static void destinations_show(struct visit *visit, json_t *request)
+{
+	static const struct view_column columns[] = {
+		{ "Destination", "domain", .href = "/queue?q={domain}", .detail = answer_append },
+		{ "Recipients", "entries", VIEW_CELL_NUMBER },
+		{ "Held", "held", VIEW_CELL_NUMBER },
+		{ "Size", "bytes", VIEW_CELL_SIZE },
+		{ "Oldest", "oldest", VIEW_CELL_TIME },
+		{ "Last answer", "last_answer", .is_export_only = true },
+		{ 0 },
+	};
+	static const struct view_listing listing = {
+		.table = { "destinations", columns, "The queue is empty.", .forms = destination_forms },
+		.search = "Domain or answer",
+		.filename = "destinations.csv",
+		.gap = "unreadable_queues",
+	};
+
+	view_listing(visit, &listing, request);
+}
+
+const struct page destinations_page = { "Outbound queue", "queue.destinations", NULL,
+					queue_tabs,       destination_forms,    destinations_show };
 
 static void entry_show(struct visit *visit, json_t *request)
 {

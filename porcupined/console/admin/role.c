@@ -76,11 +76,34 @@ static void token_report(struct visit *visit, const json_t *answer)
 	page_secret_show(visit, view_text(answer, "token"));
 }
 
+static const struct view_choice lifetimes[] = {
+	{ "2592000", "30 days" },
+	{ "7776000", "90 days" },
+	{ "31536000", "1 year" },
+	{ "", "Until it is removed" },
+	{ 0 },
+};
+
+static void token_derive(json_t *token)
+{
+	reach_derive(token);
+	json_object_set_new(token, "state", json_string(view_holds(token, "expired") ? "expired" : "valid"));
+}
+
+static void expiry_append(struct visit *visit, const json_t *token)
+{
+	if (view_holds(token, "expires"))
+		view_append(visit, "<div class=hint>%s %t</div>", view_holds(token, "expired") ? "since" : "until",
+			    view_integer(token, "expires"));
+}
+
 static const struct view_form token_forms[] = {
 	{ "add", "Create token", "api_token.add", "New API token",
 	  .fields = VIEW_FIELDS({ "name", "Name", .hint = "The log shows it with each change." }, ROLE_FIELD,
-				DOMAINS_FIELD),
-	  .done = "Created the token {name}.", .report = token_report },
+				DOMAINS_FIELD,
+				{ "lifetime", "Valid for", VIEW_INPUT_CHOICE, .value = "31536000", .choices = lifetimes,
+				  .optional = true }),
+	  .prepare = page_lifetime_prepare, .done = "Created the token {name}.", .report = token_report },
 	{ "remove", "Remove", "api_token.remove", "Remove the token {name}?", "Programs that use it lose access.",
 	  VIEW_FIELDS({ "name", .input = VIEW_INPUT_HIDDEN }), .done = "Removed the token {name}.", .per_row = true,
 	  .danger = true },
@@ -94,10 +117,13 @@ static void tokens_show(struct visit *visit, json_t *request)
 		{ "Role", "role", VIEW_CELL_STATE },
 		{ "Domains", "domains" },
 		{ "Created", "created", VIEW_CELL_TIME },
+		{ "Last used", "last_used", VIEW_CELL_TIME },
+		{ "State", "state", VIEW_CELL_STATE, .detail = expiry_append },
+		{ "Expires", "expires", VIEW_CELL_TIME, .is_export_only = true },
 		{ 0 },
 	};
 	static const struct view_listing listing = {
-		.table = { "tokens", columns, "No API tokens.", reach_derive, token_forms },
+		.table = { "tokens", columns, "No API tokens.", token_derive, token_forms },
 		.search = "Name, role or domain",
 		.filename = "tokens.csv",
 	};

@@ -19,7 +19,7 @@ const struct page_route admin_routes[] = { { "/", overview_serve },
 const struct view_link admin_menu[] = {
 	{ "Overview", "/", "cluster.status" },
 	{ "Domains", "/domains", "domain.list" },
-	{ "Accounts", "/accounts", "user.list" },
+	{ "Accounts", "/accounts", "user.search" },
 	{ "Aliases", "/aliases", "alias.list" },
 	{ "Lists", "/lists", "list.list" },
 	{ "Queue", "/queue", "queue.list" },
@@ -27,6 +27,7 @@ const struct view_link admin_menu[] = {
 	{ "Nodes", "/nodes", "cluster.status" },
 	{ "Certificates", "/certificates", "certificate.list" },
 	{ "Settings", "/settings", "cluster.settings" },
+	{ "History", "/history", "role.list" },
 	{ "Roles", "/roles", "role.list" },
 	{ "API tokens", "/tokens", "api_token.list" },
 	{ "Password", "/password" },
@@ -48,6 +49,7 @@ const struct view_link account_tabs[] = {
 	{ "Shares", "/accounts/shares?address={address}", "share.list" },
 	{ "Logins", "/accounts/logins?address={address}", "user.login.list" },
 	{ "Deleted mail", "/accounts/deleted?address={address}", "undelete" },
+	{ "History", "/accounts/history?address={address}", "history" },
 	{ "Trace", "/trace?q={address}", "trace" },
 	{ 0 },
 };
@@ -57,5 +59,11 @@ const struct view_link list_tabs[] = {
 	{ "Members", "/lists/members?address={address}", "list.members.list" },
 	{ "Staff", "/lists/staff?address={address}" },
 	{ "Held posts", "/lists/held?address={address}", "list.held.list" },
+	{ 0 },
+};
+
+const struct view_link queue_tabs[] = {
+	{ "Messages", "/queue" },
+	{ "Destinations", "/queue/destinations" },
 	{ 0 },
 };

@@ -4,6 +4,7 @@
 
 #include "porcupined/console/admin/page.h"
 #include "porcupined/console/command.h"
+#include "porcupined/console/view/deleted.h"
 #include "tools/lib/keel/number.h"
 
 static void losses_report(struct visit *visit, const json_t *answer)
@@ -121,6 +122,7 @@ static void deleted_show(struct visit *visit, json_t *request)
 	};
 	static const struct view_table table = { "mailboxes", columns, "No deleted mail is kept.",
 						 .forms = deleted_forms };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
 	json_auto_t *answer = page_preview(visit, request, "dry_run");
 
 	page_warn_if(visit, answer, "!period",
@@ -130,6 +132,27 @@ static void deleted_show(struct visit *visit, json_t *request)
 	losses_report(visit, answer);
 	view_table(visit, &table, answer);
 	view_buttons(visit, deleted_forms, answer, false);
+	if (view_holds(answer, "messages") && !view_holds(answer, "account"))
+		view_append(visit, "<p><a href='%s'>Choose single messages</a></p>",
+			    view_url(&url, visit, "/accounts/messages?address={address}", NULL));
 }
 
 const struct page deleted_page = { "{address}", "undelete", "address", account_tabs, deleted_forms, deleted_show };
+
+static const struct view_form message_forms[] = {
+	{ "restore-selected", "Restore", "undelete", "Restore messages of {address}",
+	  "They return to the mailboxes from which they were deleted.",
+	  VIEW_FIELDS(ADDRESS_KEY, { "id", .input = VIEW_INPUT_HIDDEN }), .load = deleted_load,
+	  .prepare = deleted_prepare, .done = "Restored.", .per_selection = true },
+	{ 0 },
+};
+
+static void messages_show(struct visit *visit, json_t *request)
+{
+	view_append(visit, "<h2>Deleted messages</h2>");
+	deleted_list_show(visit, message_forms, request);
+}
+
+const struct page messages_page = {
+	"{address}", "undelete.list", "address", account_tabs, message_forms, messages_show
+};

@@ -36,7 +36,10 @@ static inline struct exchange *exchange_of(struct visit *visit)
 /* Derives a value for one purpose from a secret, alike on all nodes. */
 void exchange_derive(const char *purpose, const char *secret, char out[KEEL_WEB_DIGEST_SIZE]);
 void exchange_redirect(struct exchange *exchange, const char *location);
-/* Adds the fields of a query or a form to the visit. False if one is not text in UTF-8, or if there are too many. */
+/*
+ * Adds the fields of a query or a form to the visit; a file of a multipart form becomes base64.
+ * False if one is not text in UTF-8, or if there are too many.
+ */
 bool exchange_add_fields(struct exchange *exchange, const char *encoded, size_t len);
 
 #endif

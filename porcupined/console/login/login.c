@@ -266,6 +266,7 @@ static const struct page_route public_routes[] = {
 	{ CODE_PATH, code_serve },
 	{ LOGIN_OPENID_PATH, openid_begin_serve },
 	{ LOGIN_RETURN_PATH, openid_return_serve },
+	{ LOGIN_RESET_PATH, reset_serve },
 	{ "/logout", logout_serve },
 	{ NULL },
 };
@@ -323,15 +324,21 @@ static bool overview_admit(struct exchange *exchange)
 
 static bool account_admit(struct exchange *exchange)
 {
+	const bool enrols = !strcmp(exchange->visit.path, SECOND_FACTOR_PATH);
+	bool has_factor = true;
 	int ret;
 
 	if (!session_require(exchange, SESSION_ACTIVE))
 		return false;
 	ret = principal_set(exchange);
+	if (!ret && !enrols && second_factor_is_required(&exchange->visit))
+		ret = second_factor_find(exchange, &has_factor);
 	if (ret == -EACCES)
 		login_show(exchange, HTTP_FORBIDDEN, NO_ROLE);
 	else if (ret)
 		outage_show(exchange);
+	else if (!has_factor)
+		exchange_redirect(exchange, SECOND_FACTOR_PATH);
 	else if (*exchange->visit.principal.domains && visit_is_overview(&exchange->visit))
 		exchange_redirect(exchange, "/accounts");
 	else

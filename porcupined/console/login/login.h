@@ -6,6 +6,7 @@
 #include "porcupined/console/login/exchange.h"
 
 #define LOGIN_OPENID_PATH VISIT_OPENID_PATH
+#define LOGIN_RESET_PATH "/reset"
 #define LOGIN_RETURN_PATH "/login/openid/return"
 
 /* Any thread. Returns NULL if the listener has no such page. */
@@ -26,6 +27,8 @@ void login_continue(struct exchange *exchange);
 /* The pages at the two paths above. */
 void openid_begin_serve(struct visit *visit);
 void openid_return_serve(struct visit *visit);
+/* The page of a reset link. */
+void reset_serve(struct visit *visit);
 
 /* ---- the dashboard's password, which needs no store; main thread ---- */
 

@@ -6,11 +6,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/admin/change_log.h"
 #include "porcupined/admin/web_record.h"
 #include "porcupined/console/login/qr.h"
 #include "porcupined/console/login/session.h"
 #include "porcupined/console/login/totp.h"
 #include "porcupined/console/view/view.h"
+#include "porcupined/node/rules.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -26,6 +28,15 @@ struct attempt {
 	enum totp_verdict verdict;
 	char form[KEEL_WEB_DIGEST_SIZE]; /* of the code and the browser's cookie */
 };
+
+bool second_factor_is_required(const struct visit *visit)
+{
+	const enum second_factor setting = visit->rules->second_factor;
+
+	if (visit->by_token)
+		return false;
+	return setting == SECOND_FACTOR_ALWAYS || (setting == SECOND_FACTOR_CONSOLE && !visit->is_portal);
+}
 
 int second_factor_find(const struct exchange *exchange, bool *enabled)
 {
@@ -131,6 +142,9 @@ static const char *second_factor_enrol(struct exchange *exchange)
 
 static const char *second_factor_change(struct visit *visit)
 {
+	const struct admin admin = { .mail = visit->node->mail,
+				     .history_seconds = visit->rules->history_seconds,
+				     .author = visit->principal.name };
 	const bool enrols = *visit_field(visit, "secret");
 	const char *error = visit_password_verify(visit, visit_field(visit, "password"));
 
@@ -144,6 +158,8 @@ static const char *second_factor_change(struct visit *visit)
 		return error;
 	keel_log(KEEL_LOG_NOTICE, enrols ? "second factor added" : "second factor removed", "user",
 		 visit->principal.name, "client", visit->principal.client, NULL);
+	change_log_note(&admin, &exchange_of(visit)->account, NULL, enrols ? "user.totp.add" : "user.totp.remove",
+			visit->principal.client);
 	view_redirect(visit, SECOND_FACTOR_PATH, NULL,
 		      enrols ? "The second factor is on, and your other browsers are logged out."
 			     : "The second factor is off.");
@@ -200,6 +216,9 @@ void second_factor_serve(struct visit *visit)
 	view_begin(visit, "Second factor");
 	if (error)
 		view_notice(visit, VIEW_ERROR, error);
+	if (!enabled && second_factor_is_required(visit))
+		view_notice(visit, VIEW_WARNING,
+			    "This site requires a second factor. Set it up to open the other pages.");
 	if (visit->by_token && !enabled)
 		view_notice(visit, VIEW_WARNING,
 			    "This needs the password of your mail account. If you use only single sign-on, "

@@ -11,6 +11,8 @@
 	"<div class=field><label for=code>Code from your authenticator app</label>" \
 	"<input id=code type=text name=code inputmode=numeric autocomplete=one-time-code required"
 
+/* By auth.second_factor. A login at the OpenID provider follows the provider's rules. Does not block. */
+bool second_factor_is_required(const struct visit *visit);
 /* Returns 0 or -errno. */
 int second_factor_find(const struct exchange *exchange, bool *enabled);
 /* Uses up the field "code". Returns NULL; or a sentence for the user, and sets the visit's status. */

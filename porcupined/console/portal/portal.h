@@ -20,6 +20,7 @@ void portal_overview_serve(struct visit *visit);
 void portal_vacation_serve(struct visit *visit);
 void portal_forwarding_serve(struct visit *visit);
 void portal_recovery_serve(struct visit *visit);
+void portal_messages_serve(struct visit *visit);
 void portal_clients_serve(struct visit *visit);
 void portal_profile_serve(struct visit *visit);
 void portal_app_passwords_serve(struct visit *visit);

@@ -2,8 +2,8 @@
 /* The recovery of deleted mail: a search, which is a dry run, and then the command. */
 #include <time.h>
 
-#include "porcupined/console/command.h"
 #include "porcupined/console/portal/portal.h"
+#include "porcupined/console/view/deleted.h"
 #include "porcupined/node/rules.h"
 #include "tools/lib/keel/number.h"
 
@@ -19,36 +19,15 @@ static const struct view_choice periods[] = {
 	{ 0 },
 };
 
-/* The command ignores the quota, so a user could store any amount by deleting and recovering. */
-static const char *recovery_check(struct visit *visit, json_t *request)
-{
-	json_auto_t *trial = json_copy(request), *answer = NULL;
-
-	if (json_object_set_new(trial, "dry_run", json_true()))
-		visit->status = 500;
-	else
-		visit->status = console_command_run(visit->node, &visit->principal, json_incref(trial), &answer);
-	if (!view_holds(answer, "ok"))
-		return "These messages cannot be recovered right now. Search again in a minute.";
-	if (view_holds(answer, "over_quota"))
-		return "Your account lacks the space for these messages. Choose a shorter period or one folder, "
-		       "or contact your help desk.";
-	return NULL;
-}
-
 /* The search has fixed the time, so that the command restores what it has found. */
 static const char *recovery_prepare(struct visit *visit, json_t *request)
 {
-	const char *cause;
 	uint64_t since;
 
 	if (keel_number_parse(visit_field(visit, "since"), KEEL_DECIMAL, INT64_MAX, &since))
 		return PERIOD_INVALID;
 	json_object_set_new(request, "since", json_integer((json_int_t)since));
-	cause = portal_request_prepare(visit, request);
-	if (cause)
-		return cause;
-	return recovery_check(visit, request);
+	return portal_request_prepare(visit, request);
 }
 
 static const struct view_column columns[] = {
@@ -144,8 +123,42 @@ void portal_recovery_serve(struct visit *visit)
 	period_describe(visit, (long long)visit->rules->undelete_seconds);
 	view_append(visit, "</p>");
 	view_fields(visit, VIEW_FIELDS({ "hours", "Deleted", VIEW_INPUT_CHOICE, .value = "24", .choices = periods }));
-	view_append(visit, "<button class=primary>Search</button></form>");
+	view_append(visit, "<div class=actions><button class=primary>Search</button>"
+			   "<a class=button href=/recover/messages>Choose single messages</a></div></form>");
 	if (*visit_field(visit, "hours"))
 		search_run(visit);
+	view_end(visit);
+}
+
+static const char *message_prepare(struct visit *visit, json_t *request)
+{
+	deleted_prepare(visit, request);
+	return portal_request_prepare(visit, request);
+}
+
+static const struct view_form message_forms[] = {
+	{
+		.name = "selected",
+		.label = "Recover",
+		.verb = "undelete",
+		.title = "Recover deleted messages",
+		.text = "They return to the folders from which they were deleted.",
+		.fields = VIEW_FIELDS({ "id", .input = VIEW_INPUT_HIDDEN }),
+		.done = "Recovered.",
+		.per_selection = true,
+		.load = deleted_load,
+		.prepare = message_prepare,
+	},
+	{ 0 },
+};
+
+void portal_messages_serve(struct visit *visit)
+{
+	json_object_del(visit->fields, "address");
+	if (view_forms_serve(visit, message_forms))
+		return;
+	view_begin(visit, "Deleted messages");
+	deleted_list_show(visit, message_forms,
+			  json_pack("{s:s, s:s}", "verb", "undelete.list", "address", visit->principal.name));
 	view_end(visit);
 }

@@ -6,6 +6,7 @@ const struct page_route portal_routes[] = {
 	{ "/vacation", portal_vacation_serve },
 	{ "/forwarding", portal_forwarding_serve },
 	{ "/recover", portal_recovery_serve },
+	{ "/recover/messages", portal_messages_serve },
 	{ "/clients", portal_clients_serve },
 	{ "/clients/apple", portal_profile_serve },
 	{ "/password", portal_password_serve },

@@ -49,6 +49,10 @@ static void control_append(struct visit *visit, const struct view_field *field, 
 		control_begin(visit, field, "input type=checkbox");
 		view_append(visit, " value=yes%s>", *value ? " checked" : "");
 		break;
+	case VIEW_INPUT_FILE:
+		control_begin(visit, field, "input type=file");
+		view_append(visit, ">");
+		break;
 	case VIEW_INPUT_CHOICE:
 		control_begin(visit, field, "select");
 		view_append(visit, ">");

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The life of a form: its button, its page, its command and the result. */
+#include "porcupined/console/view/form.h"
+
 #include "porcupined/console/command.h"
-#include "porcupined/console/view/value.h"
 #include "porcupined/node/rules.h"
 
-/* The URL of the page that has the form's button. */
-static const char *form_origin(struct keel_buffer *url, const struct visit *visit, const struct view_form *form)
+const char *form_origin(struct keel_buffer *url, const struct visit *visit, const struct view_form *form)
 {
 	keel_buffer_puts(url, visit->path);
 	for (const struct view_field *field = form->fields; field && field->name; field++)
@@ -34,11 +34,16 @@ static void button_append(struct visit *visit, const struct view_form *form, con
 		    value_query_add(&url, "action", form->name), form->label);
 }
 
+static bool form_has_button(const struct view_form *form, const json_t *row, bool per_row)
+{
+	return !form->per_selection && form->per_row == per_row && view_holds(row, form->when);
+}
+
 void view_buttons(struct visit *visit, const struct view_form *forms, const json_t *row, bool per_row)
 {
 	view_append(visit, "<div class=actions>");
 	for (const struct view_form *form = forms; form && form->name; form++)
-		if (form->per_row == per_row && view_holds(row, form->when) && view_is_offered(visit, form->verb))
+		if (form_has_button(form, row, per_row) && view_is_offered(visit, form->verb))
 			button_append(visit, form, row);
 	view_append(visit, "</div>");
 }
@@ -52,7 +57,7 @@ void view_row_buttons(struct visit *visit, const char *path, const struct view_f
 	visit->path = own;
 }
 
-static void form_begin(struct visit *visit, const struct view_form *form)
+void form_page_begin(struct visit *visit, const struct view_form *form)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer title = { 0 };
 
@@ -86,15 +91,26 @@ static const char *proof_check(struct visit *visit)
 	return "Enter your current password to confirm this change.";
 }
 
-static void form_append(struct visit *visit, const struct view_form *form)
+static bool form_has_file(const struct view_form *form)
+{
+	for (const struct view_field *field = form->fields; field && field->name; field++)
+		if (field->input == VIEW_INPUT_FILE)
+			return true;
+	return false;
+}
+
+void form_append(struct visit *visit, const struct view_form *form)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 }, url = { 0 };
 
-	view_append(visit, "<form class=card method=post action='%s'>%f", visit->path);
+	view_append(visit, "<form class=card method=post action='%s'%s>%f", visit->path,
+		    form_has_file(form) ? " enctype=multipart/form-data" : "");
 	if (form->name)
 		view_append(visit, "<input type=hidden name=action value='%s'>", form->name);
 	if (form->text)
 		view_append(visit, "<p>%s</p>", view_expand(&text, visit, form->text, NULL));
+	if (form->per_selection)
+		selection_rows_append(visit, form);
 	view_fields(visit, form->fields);
 	/* A form that comes back with an error needs its proof again. */
 	if (proof_is_due(visit, form, NULL) || *visit_field(visit, "proof"))
@@ -109,7 +125,7 @@ static void form_append(struct visit *visit, const struct view_form *form)
 static void form_refuse(struct visit *visit, const struct view_form *form, int status, const char *cause)
 {
 	visit->status = status;
-	form_begin(visit, form);
+	form_page_begin(visit, form);
 	view_notice(visit, VIEW_ERROR, cause);
 	form_append(visit, form);
 	view_end(visit);
@@ -140,7 +156,7 @@ static void form_finish(struct visit *visit, const struct view_form *form, const
 	if (strchr(form->title, '?'))
 		view_begin(visit, "Done");
 	else
-		form_begin(visit, form);
+		form_page_begin(visit, form);
 	view_notice(visit, VIEW_GOOD, value_text(&notice));
 	for (size_t i = 0; i < json_array_size(warnings); i++)
 		warning_show(visit, view_text(json_array_get(warnings, i), "text"));
@@ -153,12 +169,11 @@ static void form_finish(struct visit *visit, const struct view_form *form, const
 	view_end(visit);
 }
 
-static void form_submit(struct visit *visit, const struct view_form *form)
+json_t *form_request_build(struct visit *visit, const struct view_form *form)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	json_auto_t *request = json_pack("{s:s}", "verb", form->verb), *answer = NULL;
+	json_auto_t *request = json_pack("{s:s}", "verb", form->verb);
 	const char *cause = NULL;
-	int status;
 
 	if (!view_fields_read(visit, form->fields, request, &error))
 		cause = value_text(&error);
@@ -166,11 +181,22 @@ static void form_submit(struct visit *visit, const struct view_form *form)
 		cause = form->prepare(visit, request);
 	if (!cause && proof_is_due(visit, form, request))
 		cause = proof_check(visit);
-	if (cause) {
-		form_refuse(visit, form, visit->status == 200 ? 400 : visit->status, cause);
+	if (!cause)
+		return keel_take(request);
+	form_refuse(visit, form, visit->status == 200 ? 400 : visit->status, cause);
+	return NULL;
+}
+
+static void form_submit(struct visit *visit, const struct view_form *form)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	json_t *request = form_request_build(visit, form);
+	json_auto_t *answer = NULL;
+	int status;
+
+	if (!request)
 		return;
-	}
-	status = console_command_run(visit->node, &visit->principal, keel_take(request), &answer);
+	status = console_command_run(visit->node, &visit->principal, request, &answer);
 	if (view_holds(answer, "ok"))
 		form_finish(visit, form, answer);
 	else
@@ -187,12 +213,17 @@ static void form_clear(struct visit *visit, const struct view_form *form)
 
 void view_form_serve(struct visit *visit, const struct view_form *form)
 {
+	if (!visit->post)
+		form_clear(visit, form);
+	if (form->per_selection) {
+		selection_serve(visit, form);
+		return;
+	}
 	if (visit->post) {
 		form_submit(visit, form);
 		return;
 	}
-	form_clear(visit, form);
-	form_begin(visit, form);
+	form_page_begin(visit, form);
 	if (!form->load || form->load(visit))
 		form_append(visit, form);
 	view_end(visit);

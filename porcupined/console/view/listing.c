@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Search, paging and export around a table. */
 #include "porcupined/console/view/csv.h"
-#include "porcupined/console/view/value.h"
+#include "porcupined/console/view/form.h"
 #include "tools/lib/keel/number.h"
 
 #define PAGE_ROWS 50
@@ -45,6 +45,8 @@ static void toolbar_append(struct visit *visit, const struct view_listing *listi
 	else if (listing->by_domain)
 		view_append(visit, "<input name=domain value='%s' placeholder='All domains' aria-label=Domain>",
 			    visit_field(visit, "domain"));
+	else if (*visit_field(visit, "domain"))
+		view_append(visit, "<input type=hidden name=domain value='%s'>", visit_field(visit, "domain"));
 	view_append(visit, "<button>Search</button></form>");
 	view_buttons(visit, listing->table.forms, visit->fields, false);
 	view_append(visit, "</div>");
@@ -171,6 +173,7 @@ static json_t *position_parse(const char *text)
 
 static void listing_show(struct visit *visit, const struct view_listing *listing, json_t *request)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
 	json_auto_t *after = position_parse(visit_field(visit, "after"));
 	json_auto_t *answer = page_fetch(visit, listing, request, after, PAGE_ROWS);
 	struct view_table table = listing->table;
@@ -185,8 +188,12 @@ static void listing_show(struct visit *visit, const struct view_listing *listing
 		listing->summarize(visit, answer);
 	table.derive = NULL;
 	if (*visit_field(visit, "q"))
-		table.empty = "Nothing matches the search.";
+		table.empty = listing->no_match ?: "Nothing matches the search.";
 	view_table(visit, &table, answer);
+	if (view_holds(answer, table.key) && selection_is_offered(visit, &table)) {
+		listing_url(&url, visit, "after", visit_field(visit, "after"));
+		selection_bar_append(visit, &table, value_query_add(&url, "select", "all"));
+	}
 	pager_append(visit, json_object_get(answer, "next"), view_holds(answer, table.key));
 }
 

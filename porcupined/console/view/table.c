@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Rows and single objects, by a list of columns. */
-#include "porcupined/console/view/value.h"
+#include "porcupined/console/view/form.h"
 
 #define WORD_BYTES_MAX 44
 
@@ -10,7 +10,8 @@ static const char *state_class(const char *state)
 		const char *class, *states[12];
 	} tones[] = {
 		{ "good", { "active", "ok", "up", "valid", "published", "delivered", "sent", "on" } },
-		{ "warn", { "held", "deferred", "pending", "warning", "draining", "joining", "leaving", "full" } },
+		{ "warn",
+		  { "held", "deferred", "pending", "warning", "left", "draining", "joining", "leaving", "full" } },
 		{ "bad",
 		  { "suspended", "down", "failed", "error", "missing", "failing", "expired", "bounced", "refused" } },
 	};
@@ -87,10 +88,34 @@ static bool table_has_buttons(const struct visit *visit, const struct view_table
 	return false;
 }
 
+static bool column_is_shown(const struct view_column *column)
+{
+	return column->label && !column->is_export_only;
+}
+
+static void row_append(struct visit *visit, const struct view_table *table, const json_t *row, size_t index,
+		       bool has_box)
+{
+	view_append(visit, "<tr>");
+	for (const struct view_column *column = table->columns; column_is_shown(column); column++) {
+		const bool is_boxed = has_box && column == table->columns;
+
+		view_append(visit, "<td data-label='%s'%s>", column->label,
+			    cell_has_long_word(column, row) ? " class=long" : column_class(column));
+		if (is_boxed) {
+			view_append(visit, "<div class=boxed>");
+			selection_box_append(visit, table, row, index);
+		}
+		cell_append(visit, column, row);
+		if (is_boxed)
+			view_append(visit, "</div>");
+	}
+}
+
 void view_table(struct visit *visit, const struct view_table *table, const json_t *answer)
 {
 	const json_t *rows = json_object_get(answer, table->key);
-	const bool has_buttons = table_has_buttons(visit, table);
+	const bool has_buttons = table_has_buttons(visit, table), has_boxes = selection_is_offered(visit, table);
 	json_t *row;
 	size_t i;
 
@@ -101,18 +126,13 @@ void view_table(struct visit *visit, const struct view_table *table, const json_
 		return;
 	}
 	view_append(visit, "<div class=scroll tabindex=0><table class=rows><thead><tr>");
-	for (const struct view_column *column = table->columns; column->label; column++)
+	for (const struct view_column *column = table->columns; column_is_shown(column); column++)
 		view_append(visit, "<th scope=col%s>%s", column_class(column), column->label);
 	view_append(visit, has_buttons ? "<th scope=col aria-label=Actions><tbody>" : "<tbody>");
 	json_array_foreach(rows, i, row) {
 		if (table->derive)
 			table->derive(row);
-		view_append(visit, "<tr>");
-		for (const struct view_column *column = table->columns; column->label; column++) {
-			view_append(visit, "<td data-label='%s'%s>", column->label,
-				    cell_has_long_word(column, row) ? " class=long" : column_class(column));
-			cell_append(visit, column, row);
-		}
+		row_append(visit, table, row, i, has_boxes);
 		if (has_buttons) {
 			view_append(visit, "<td>");
 			view_buttons(visit, table->forms, row, true);

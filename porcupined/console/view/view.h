@@ -70,6 +70,7 @@ enum view_input {
 	VIEW_INPUT_DATE,         /* a string, YYYY-MM-DD */
 	VIEW_INPUT_CHECK,        /* a boolean */
 	VIEW_INPUT_CHOICE,
+	VIEW_INPUT_FILE,   /* a string with its bytes in base64 */
 	VIEW_INPUT_KEY,    /* hidden; names the object of the page that has the form */
 	VIEW_INPUT_HIDDEN, /* names the row */
 };
@@ -101,6 +102,11 @@ struct view_form {
 	const char *next; /* the same for the page after success; NULL is PATH with the key fields */
 	const char *when; /* condition of the button that opens it */
 	bool per_row;     /* that button is in each row of the table */
+	/*
+	 * That button is below a listing, and the command runs once for each selected row. The row's member "selection" of
+	 * the table goes into the form's hidden field. load() shows one row; done is the outcome of one.
+	 */
+	bool per_selection;
 	bool danger;
 
 	/* Optional. Runs below the heading on GET, to preset fields or to show a preview; false omits the form. */
@@ -142,6 +148,7 @@ enum view_cell {
 struct view_column {
 	const char *label, *key;
 	enum view_cell cell;
+	bool is_export_only;                                    /* such columns come last */
 	const char *href;                                       /* template, or NULL */
 	void (*detail)(struct visit *visit, const json_t *row); /* optional: appends markup below the value */
 	const char *verb; /* optional: the value is a link only if this command is offered */
@@ -153,6 +160,7 @@ struct view_table {
 	const char *empty;             /* the text for no rows */
 	void (*derive)(json_t *row);   /* optional: adds computed members */
 	const struct view_form *forms; /* optional */
+	const char *selection;         /* optional: the member that names a row for the forms with per_selection */
 };
 
 #define VIEW_COLUMNS(...) ((const struct view_column[]){ __VA_ARGS__, { 0 } })
@@ -169,8 +177,9 @@ struct view_listing {
 	const char *filename; /* of the export */
 	/* The command has "after" and "next", and the request has the search. Otherwise the view does both. */
 	bool command_pages;
-	bool by_domain;  /* the search also has the field "domain" */
-	const char *gap; /* optional: the condition under which an answer is incomplete */
+	bool by_domain;       /* the search also has the field "domain" */
+	const char *no_match; /* optional: the text for no rows after a search */
+	const char *gap;      /* optional: the condition under which an answer is incomplete */
 	void (*summarize)(struct visit *visit, const json_t *answer); /* optional: appends markup above the table */
 	void (*extend)(struct visit *visit, json_t *answer);          /* optional: adds the data of another command */
 };

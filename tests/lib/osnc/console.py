@@ -24,12 +24,12 @@ class Visitor:
 		self.response, self.text, self.location = None, "", None
 
 	def send(self, path, form=None, **headers):
-		"""Returns the connection without waiting for the answer. A form makes it a POST."""
+		"""Returns the connection without waiting for the answer. A form, or its bytes, makes it a POST."""
 		context = ssl.create_default_context(cafile=self.node.settings["tls.certificate"])
 		context.check_hostname = False
 		connection = http.client.HTTPSConnection("127.0.0.1", self.node.ports[self.listener], context=context,
 							 source_address=(self.source, 0), timeout=300)
-		body = None if form is None else urllib.parse.urlencode({"token": self.token, **form})
+		body = urllib.parse.urlencode({"token": self.token, **form}) if isinstance(form, dict) else form
 		cookies = "; ".join(f"{name}={value}" for name, value in self.cookies.items())
 		connection.request("GET" if form is None else "POST", path, body, {"Cookie": cookies, **headers})
 		return connection
