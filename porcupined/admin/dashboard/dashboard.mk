@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 DASHBOARD := $(sources)
 $(eval $(call library,dashboard,$(DASHBOARD)))
-$(eval $(call install,porcupined/admin/dashboard/porcupine-alerts.yml,$(DATADIR)/osnc,644))
+$(eval $(call install,$(addprefix porcupined/admin/dashboard/porcupine-,alerts.yml grafana.json),$(DATADIR)/osnc,644))

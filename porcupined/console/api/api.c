@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/console/api/api.h"
+#include "porcupined/console/api/error.h"
 
 #include <errno.h>
 #include <event2/buffer.h>
@@ -28,6 +29,7 @@ struct call {
 	LIST_ENTRY(call) link;
 	struct node *node;
 	struct evhttp_request *http;
+	const struct admin_verb *verb;
 	uint64_t client;
 	struct principal principal;
 };
@@ -37,11 +39,14 @@ static LIST_HEAD(, call) calls;
 /* Takes over answer, which is NULL if out of memory. */
 static void answer_send(struct evhttp_request *http, int status, json_t *answer)
 {
-	static const char no_memory[] = "{\"ok\":false,\"error\":\"out of memory\"}\n";
+	static const char no_memory[] = "{\"ok\":false,\"error\":\"out of memory\",\"code\":\"internal\"}\n";
 	struct evkeyvalq *fields = evhttp_request_get_output_headers(http);
-	KEEL_AUTO_FREE char *text = json_dumps(answer, JSON_COMPACT);
+	KEEL_AUTO_FREE char *text = NULL;
 	size_t len;
 
+	if (status != HTTP_OK && !json_object_get(answer, "code"))
+		api_error_set_code(answer, status, 0);
+	text = json_dumps(answer, JSON_COMPACT);
 	json_decref(answer);
 	evhttp_add_header(fields, "Cache-Control", "no-store");
 	evhttp_add_header(fields, "X-Content-Type-Options", "nosniff");
@@ -67,9 +72,16 @@ static void call_end(struct call *call, int status, json_t *answer)
 	free(call);
 }
 
-static void call_answer(void *call, int error, json_t *answer)
+static void call_answer(void *arg, int error, json_t *answer)
 {
-	call_end(call, console_command_status(error), answer);
+	const int status = console_command_status(error);
+	struct call *call = arg;
+
+	if (error) {
+		api_error_set_code(answer, status, error);
+		api_error_translate(answer, call->verb);
+	}
+	call_end(call, status, answer);
 }
 
 /* Returns the part of the path after API_PATH, or "". */
@@ -110,6 +122,7 @@ static void call_run(struct call *call)
 		call_end(call, HTTP_NOTFOUND, keel_control_refusal("unknown command: see " API_PATH "openapi.json"));
 		return;
 	}
+	call->verb = verb;
 	request = request_read(call->http, verb, &error);
 	if (!request)
 		call_end(call, HTTP_BADREQUEST,

@@ -6,6 +6,9 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/admin/parameter.h"
 #include "porcupined/console/api/api.h"
+#include "porcupined/console/api/error.h"
+#include "porcupined/console/api/schema.h"
+#include "tools/lib/keel/cleanup.h"
 
 static const char frame[] =
 	"{\"openapi\": \"3.0.3\","
@@ -21,17 +24,33 @@ static json_t *content_build(json_t *schema)
 	return json_pack("{s:{s:o}}", "application/json", "schema", schema);
 }
 
-static json_t *response_build(const char *description)
+static json_t *response_build(const char *description, json_t *schema)
 {
-	return json_pack("{s:s, s:o}", "description", description, "content",
-			 content_build(json_pack("{s:s}", "$ref", "#/components/schemas/Answer")));
+	return json_pack("{s:s, s:o}", "description", description, "content", content_build(schema));
 }
 
-static json_t *schema_build(const struct parameter *parameter)
+static json_t *result_build(const struct admin_verb *verb)
 {
-	json_t *schema = json_pack("{s:s*, s:s*}", "type", parameter->schema, "description",
-				   parameter->is_privileged ? "Only for the role administrator." : NULL);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer type = { 0 };
+	const char *members = schema_row_find(schema_results, verb->name);
 
+	if (!members)
+		return json_pack("{s:s}", "$ref", "#/components/schemas/Answer");
+	/* A result's own member of the same name replaces the general one. */
+	keel_buffer_printf(&type, "{ok:bool warnings?:[Warning] %s}", members);
+	return keel_buffer_text(&type) ? schema_build(keel_buffer_text(&type)) : NULL;
+}
+
+static json_t *parameter_build(const struct admin_verb *verb, const struct parameter *parameter)
+{
+	const struct schema_parameter *row = schema_parameter_find(verb->name, parameter->name);
+	const char *type = row && row->type ? schema_row_find(schema_types, row->type) : NULL;
+	json_t *schema = type ? schema_build(type) : json_pack("{s:s*}", "type", parameter->schema);
+
+	if (row)
+		json_object_set_new(schema, "description",
+				    json_sprintf("%s%s", row->description,
+						 parameter->is_privileged ? " Only for the role administrator." : ""));
 	if (parameter->schema && !strcmp(parameter->schema, "array"))
 		json_object_set_new(schema, "items", json_pack("{s:s}", "type", "string"));
 	return schema;
@@ -44,7 +63,7 @@ static json_t *body_build(const struct admin_verb *verb)
 	json_t *schema;
 
 	for (const char *at = verb->parameters; parameter_next(&at, &parameter);) {
-		json_object_set_new(properties, parameter.name, schema_build(&parameter));
+		json_object_set_new(properties, parameter.name, parameter_build(verb, &parameter));
 		if (parameter.is_required)
 			json_array_append_new(required, json_string(parameter.name));
 	}
@@ -60,9 +79,9 @@ static json_t *query_build(const struct admin_verb *verb)
 	struct parameter parameter;
 
 	for (const char *at = verb->parameters; parameter_next(&at, &parameter);)
-		json_array_append_new(rows,
-				      json_pack("{s:s, s:s, s:b, s:o}", "name", parameter.name, "in", "query",
-						"required", parameter.is_required, "schema", schema_build(&parameter)));
+		json_array_append_new(rows, json_pack("{s:s, s:s, s:b, s:o}", "name", parameter.name, "in", "query",
+						      "required", parameter.is_required, "schema",
+						      parameter_build(verb, &parameter)));
 	return rows;
 }
 
@@ -76,15 +95,20 @@ static json_t *operation_build(const struct admin_verb *verb, const char *prefix
 	return json_pack("{s:s+, s:[s%], s:s, s:o, s:o, s:{s:o, s:o}}", "operationId", prefix, verb->name, "tags",
 			 verb->name, strcspn(verb->name, "."), "summary", verb->help, "description",
 			 json_sprintf("Least role: %s%s.", role, scope), input_key, input, "responses", "200",
-			 response_build("The result, as porcupinectl --json prints it."), "default",
-			 response_build("The command has failed; \"error\" has the cause."));
+			 response_build("The result, as porcupinectl --json prints it.", result_build(verb)), "default",
+			 response_build("The command has failed; \"error\" has the cause.",
+					json_pack("{s:s}", "$ref", "#/components/schemas/Error")));
 }
 
 json_t *openapi_build(const struct commands *commands)
 {
 	json_auto_t *document = json_loads(frame, 0, NULL);
+	json_t *schemas = json_object_get(json_object_get(document, "components"), "schemas");
 	const struct admin_verb *verb;
 
+	json_object_set_new(schemas, "Error", api_error_schema());
+	for (const struct schema_row *row = schema_types; row->names; row++)
+		json_object_set_new(schemas, row->names, schema_build(row->text));
 	for (size_t i = 0; (verb = commands->at(i)); i++) {
 		char path[128];
 		json_t *item;

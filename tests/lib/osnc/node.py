@@ -37,6 +37,14 @@ def settings_format(settings):
 	return "\n".join(lines + [f"{group} = {{ {' '.join(rows)} }};" for group, rows in groups.items()]) + "\n"
 
 
+def answer_record(verb, answer):
+	"""For Api.test_recorded_answers of tests/interop/api.test."""
+	if "OSNC_ANSWERS" in os.environ:
+		with open(os.path.join(os.environ["OSNC_ANSWERS"], f"{verb}.{os.getpid()}"), "a", encoding="ascii") as file:
+			if file.tell() < 1 << 20:
+				file.write(json.dumps(answer) + "\n")
+
+
 class Endpoint:
 	"""The client's view of a node: ports on 127.0.0.1 of its namespace, and the control socket."""
 
@@ -58,6 +66,7 @@ class Endpoint:
 			with connection.makefile("rb") as lines:
 				for answer in map(json.loads, lines):
 					if answer.get("ok"):
+						answer_record(verb, answer)
 						return answer
 					if "ok" in answer:
 						raise Refused(f"{self.name}: {verb}: {answer['error']}")
