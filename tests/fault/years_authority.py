@@ -48,7 +48,7 @@ class Authority(http.server.ThreadingHTTPServer):
 		self.ca_file, key_file = (os.path.join(directory, name) for name in ("authority.pem", "authority.key"))
 		subprocess.run([
 			"openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=years",
-			"-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key_file, "-out", self.ca_file],
+			"-days", "3650", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key_file, "-out", self.ca_file],
 			check=True, capture_output=True)
 		with open(key_file, "rb") as key, open(self.ca_file, "rb") as root:
 			self.key, self.root = serialization.load_pem_private_key(key.read(), None), root.read()
