@@ -71,10 +71,13 @@ class RenamingLoad(Load):
 			self.login(session, lambda address: session.client.login(address, self.password), rng.choice(names(account)))
 
 	def rename_try(self, node, old, new):
+		incarnation, was_member = node.incarnation, bool(node.status().get("nodes"))
 		try:
 			return node.ask("user.rename", LIMIT, address=old, new_address=new)
 		except Refused as error:
-			if not any(text in str(error) for text in TEMPORARY):
+			# A node that was wiped has no accounts until it has joined again.
+			is_member = was_member and node.incarnation == incarnation
+			if is_member and not any(text in str(error) for text in TEMPORARY):
 				raise
 		except (OSError, ValueError):  # the node has died
 			pass
