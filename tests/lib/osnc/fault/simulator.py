@@ -79,7 +79,9 @@ def test_simulate(plain_clock, seed=None):
 	# The rounds of tests/run --repeat would otherwise all be the same run.
 	seed = int(seed or os.environ.get("OSNC_SEED") or 1) + int(os.environ.get("OSNC_ROUND", "1")) - 1
 	inherited = {name: os.environ[name] for name in INHERITED if name in os.environ}
-	directory = os.path.join(BUILD, "runs", f"{os.path.basename(sys.argv[0])}-{inherited.get('OSNC_TOPOLOGY', seed)}")
+	# Tests of two parts may have the same name, and run at once.
+	name = "-".join(os.path.abspath(sys.argv[0]).split("/")[-2:])
+	directory = os.path.join(BUILD, "runs", f"{name}-{inherited.get('OSNC_TOPOLOGY', seed)}")
 	shutil.rmtree(directory, ignore_errors=True)
 	try:
 		run = simulate(directory, seed, sys.argv, shown=True, environment=inherited)
