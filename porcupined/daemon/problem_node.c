@@ -207,16 +207,14 @@ static time_t asn1_seconds(const ASN1_TIME *time)
 }
 
 /* Another program renews the file, at the latest when a sixth of a short lifetime is left. */
-static void certificate_file_examine(const struct examination *at)
+static void certificate_file_examine(const struct examination *at, bool is_added_rsa)
 {
-	SSL *session = at->rules->tls ? tls_session(at->rules->tls, -1) : NULL;
-	const X509 *certificate = session ? SSL_get_certificate(session) : NULL;
+	const X509 *certificate = at->rules->tls ? tls_certificate(at->rules->tls, is_added_rsa) : NULL;
 	const time_t start = certificate ? asn1_seconds(X509_get0_notBefore(certificate)) : 0;
 	const time_t end = certificate ? asn1_seconds(X509_get0_notAfter(certificate)) : 0;
 
-	SSL_free(session);
 	if (end && end - time(NULL) < MIN(FILE_WARNING_SECONDS, (end - start) / 6))
-		expiry_note(at, "tls.certificate", end);
+		expiry_note(at, is_added_rsa ? "tls_rsa.certificate" : "tls.certificate", end);
 }
 
 static void certificates_examine(const struct examination *at)
@@ -226,10 +224,12 @@ static void certificates_examine(const struct examination *at)
 
 	if (lines)
 		examination_note(at, PROBLEM_CERTIFICATE_FAILING, line_first(lines));
-	if (!expiry)
-		certificate_file_examine(at);
-	else if (lines && expiry - time(NULL) < ACME_WARNING_SECONDS)
+	if (!expiry) {
+		certificate_file_examine(at, false);
+		certificate_file_examine(at, true);
+	} else if (lines && expiry - time(NULL) < ACME_WARNING_SECONDS) {
 		expiry_note(at, "a certificate of the ACME authority", expiry);
+	}
 }
 
 static bool job_has_own_kind(const char *job)

@@ -291,7 +291,8 @@ static void reporter_step(struct job_step *step, json_t *report)
 
 	if (!status)
 		return;
-	problem_domains_examine(&assessment.findings);
+	if (step->rules->problems.checks_domains)
+		problem_domains_examine(&assessment.findings);
 	pthread_mutex_lock(&lock);
 	if (!watch.is_reporter)
 		watch.settled = mail_now() + SETTLE_TICKS * problem_tick_ms(step->rules);

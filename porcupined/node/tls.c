@@ -18,6 +18,7 @@
 struct tls {
 	_Atomic unsigned references;
 	SSL_CTX *context;
+	const X509 *added_rsa; /* the context owns it */
 };
 
 static int rsa_index; /* of a context's RSA pair: sessions keep the context beyond its struct tls */
@@ -150,7 +151,13 @@ int tls_add_rsa(struct tls *tls, const char *certificate, const char *key, struc
 		return -EINVAL;
 	}
 	SSL_CTX_set_cert_cb(tls->context, session_certify, pair);
+	tls->added_rsa = pair->certificate;
 	return 0;
+}
+
+const X509 *tls_certificate(const struct tls *tls, bool is_added_rsa)
+{
+	return is_added_rsa ? tls->added_rsa : SSL_CTX_get0_certificate(tls->context);
 }
 
 int tls_new(const char *certificate, const char *key, struct tls **out, struct keel_buffer *error)

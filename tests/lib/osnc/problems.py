@@ -13,7 +13,6 @@ import unittest
 
 from osnc import TOP
 from osnc.cluster import Cluster
-from osnc.fault import world
 from osnc.node import Node, Refused
 from osnc.wait import LIMIT
 
@@ -60,13 +59,6 @@ def hook_start(case, status):
 	threading.Thread(target=hook.serve_forever, daemon=True).start()
 	case.addCleanup(hook.shutdown)
 	return hook
-
-
-def server_open(case, server):
-	"""In the simulator, nothing ends a thread's accept()."""
-	if not world.SIMULATED:
-		case.addCleanup(server.close)
-	return server
 
 
 class ProblemCase(unittest.TestCase):
