@@ -55,6 +55,16 @@ static const char *name_error(const struct acme_view *view, const char *name)
 	return acme_number(rsa, "attempts") > 2 ? "orders were interrupted (RSA certificate)" : NULL;
 }
 
+/* Without a public view, a refusal is the only sign. But a name that has had a certificate may be in use. */
+static bool name_seems_elsewhere(const struct acme_view *view, const char *name)
+{
+	const json_t *record = json_object_get(view->records, name);
+
+	if (acme_number(record, "not_after") || !strncmp(acme_text(record, "error"), "caa:", strlen("caa:")))
+		return false;
+	return acme_view_is_refused(view, name);
+}
+
 static enum name_state name_state(const struct acme_view *view, const char *name)
 {
 	const int64_t not_after = acme_number(json_object_get(view->records, name), "not_after");
@@ -64,7 +74,7 @@ static enum name_state name_state(const struct acme_view *view, const char *name
 	/* Until the first survey, every certificate counts as used. */
 	if (!view->account || (view->names && target == ACME_TARGET_NONE))
 		return NAME_UNUSED;
-	if (target == ACME_TARGET_ELSEWHERE || (target == ACME_TARGET_UNSURE && is_refused))
+	if (target == ACME_TARGET_ELSEWHERE || (target == ACME_TARGET_UNSURE && name_seems_elsewhere(view, name)))
 		return NAME_ELSEWHERE;
 	if (target == ACME_TARGET_ABSENT || (!not_after && !acme_view_is_ordered(view, name, ACME_ECDSA)))
 		return NAME_UNPUBLISHED;
