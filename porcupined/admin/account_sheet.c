@@ -217,6 +217,8 @@ static int password_take(const struct reader *reader, json_t *request)
 	if (text_is_unsure(reader, password))
 		return row_refuse(reader, "the password is not ASCII, and the file is not UTF-8: save it as CSV UTF-8",
 				  "");
+	if (*password && reader->sheet.is_padded[reader->places[PASSWORD] - 1])
+		return row_refuse(reader, "the password begins or ends with a space", "");
 	if (!fnmatch("@({+([A-Z0-9.-])}?*|$+([a-z0-9])$*$*)", password, FNM_EXTMATCH))
 		return row_refuse(reader, "the password is a hash: import hashes from a passwd-file", "");
 	if (!fnmatch("[0-9][.,]+([0-9])E[+]+([0-9])", password, FNM_EXTMATCH))
@@ -260,7 +262,7 @@ static int row_take(struct reader *reader)
 	json_auto_t *request = json_object();
 	int ret;
 
-	if (row_is_comment(sheet) && strchr(cell_get(reader, reader->address), '@'))
+	if (row_is_comment(sheet) && (sheet->n > 1 || strchr(sheet->cells[0], '@')))
 		json_array_append_new(reader->notes,
 				      json_sprintf("line %u begins with #, and is ignored", sheet->line));
 	if (!sheet->n || row_is_comment(sheet) || row_is_heading(reader))
@@ -269,6 +271,9 @@ static int row_take(struct reader *reader)
 		return row_refuse(reader,
 				  "the row has more cells than the heading: quote a cell that contains the separator",
 				  "");
+	for (size_t i = 0; i < sheet->n; i++)
+		if (column_is_used(reader, i + 1) && strchr(sheet->cells[i], '\n'))
+			return row_refuse(reader, "a cell has several lines: a quote may not be closed", "");
 	if (json_array_size(reader->rows) == ACCOUNT_SHEET_ROWS_MAX)
 		return admin_say(reader->error, -E2BIG, "the file has more than %d accounts: split it",
 				 ACCOUNT_SHEET_ROWS_MAX);
@@ -295,7 +300,7 @@ static int rows_read(struct reader *reader)
 			return ret;
 	}
 	if (ret == -EINVAL)
-		return row_refuse(reader, "a quote is not closed", "");
+		return row_refuse(reader, "a quote is not closed at the end of its cell", "");
 	if (ret == -E2BIG)
 		return row_refuse(reader, "the row has more cells than the heading", "");
 	return ret;

@@ -46,16 +46,23 @@ static int quoted_read(struct sheet *sheet)
 	return 0;
 }
 
-/* A quote has its meaning only at the start of a cell. */
-static int cell_read(struct sheet *sheet)
+/* A quote has its meaning only at the start of a cell. Text after its end betrays a stray one, which has taken in rows. */
+static int cell_read(struct sheet *sheet, size_t index)
 {
 	const char ends[] = { sheet->separator, '\n', '\0' };
+	bool is_quoted, is_padded;
 	size_t len;
 
 	sheet->at += strspn(sheet->at, " ");
-	if (*sheet->at == '"' && quoted_read(sheet))
+	is_quoted = *sheet->at == '"';
+	is_padded = is_quoted && sheet->at[1] == ' ';
+	if (is_quoted && quoted_read(sheet))
 		return -EINVAL;
+	if (index < SHEET_COLUMNS_MAX)
+		sheet->is_padded[index] = is_padded || (is_quoted && sheet->at[-2] == ' ');
 	len = strcspn(sheet->at, ends);
+	if (is_quoted && strspn(sheet->at, " \t") < len)
+		return -EINVAL;
 	keel_buffer_append(&sheet->text, sheet->at, len);
 	sheet->at += len;
 	return keel_buffer_putc(&sheet->text, '\0');
@@ -87,7 +94,7 @@ int sheet_next(struct sheet *sheet)
 	sheet->line = ++sheet->lines;
 	if (!*sheet->at)
 		return 0;
-	while (!(ret = cell_read(sheet)) && *sheet->at == sheet->separator)
+	for (size_t i = 0; !(ret = cell_read(sheet, i)) && *sheet->at == sheet->separator; i++)
 		sheet->at++;
 	if (ret)
 		return ret;

@@ -23,11 +23,15 @@ struct sheet {
 	/* The last row. */
 	unsigned line;
 	size_t n;
-	char *cells[SHEET_COLUMNS_MAX]; /* without quotes and surrounding white space */
+	char *cells[SHEET_COLUMNS_MAX];    /* without quotes and surrounding white space */
+	bool is_padded[SHEET_COLUMNS_MAX]; /* the cell had spaces just inside its quotes */
 	struct keel_buffer text;
 };
 
-/* Returns 1 for a row; 0 at the end; -EINVAL for a quote that is not closed; -E2BIG for too many cells; -ENOMEM. */
+/*
+ * Returns 1 for a row; 0 at the end; -EINVAL for a quote that is not closed, or not at the end of its cell; -E2BIG for
+ * too many cells; -ENOMEM.
+ */
 int sheet_next(struct sheet *sheet);
 void sheet_exit(struct sheet *sheet);
 
