@@ -6,6 +6,7 @@
 #include "porcupined/admin/change_log_state.h"
 #include "porcupined/admin/domain_end.h"
 #include "porcupined/admin/listing.h"
+#include "porcupined/auth/address.h"
 #include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -74,11 +75,24 @@ static int entry_is_hidden(const struct reading *reading, const json_t *entry, j
 	return entry_time(entry) < end;
 }
 
-/* A limited role learns who has acted, but not where another domain's staff are. */
+/* A limited role learns who has acted, but not where another domain's staff are, or which other domains exist. */
 static void entry_redact(const struct principal *principal, json_t *entry)
 {
-	if (principal && !principal_has_domain(principal, query_name_domain(member_text(entry, "by"))))
+	static const char *const addresses[] = { "address", "new_address" };
+	json_t *arguments = json_object_get(entry, "arguments");
+
+	if (!principal || !*principal->domains)
+		return;
+	if (!principal_has_domain(principal, query_name_domain(member_text(entry, "by"))))
 		json_object_set_new(entry, "client", json_string(""));
+	json_object_del(arguments, "domains");
+	for (size_t i = 0; i < KEEL_COUNT(addresses); i++) {
+		char address[STORE_ADDRESS_MAX];
+
+		if (address_parse(member_text(arguments, addresses[i]), false, address) ||
+		    !principal_has_domain(principal, query_name_domain(address)))
+			json_object_del(arguments, addresses[i]);
+	}
 }
 
 static int stamp_compare(const void *a, const void *b)

@@ -200,12 +200,15 @@ void change_log_note(const struct admin *admin, const struct store_account *acco
 /* ---- commands ---- */
 
 /* Those on nodes and their files are only logged: they often run while the store takes no changes. */
-static bool verb_concerns_site(const struct admin_verb *verb)
+static bool verb_concerns_site(const struct admin *admin, const struct admin_verb *verb)
 {
 	static const char *const starts[] = { "acme.",         "alias.import", "api_token.",    "cluster.set",
 					      "cluster.unset", "domain.add",   "domain.remove", "queue.",
 					      "route.",        "user.import" };
 
+	/* A role that is limited to domains must not displace the site's entries. */
+	if (admin->principal && *admin->principal->domains)
+		return false;
 	for (size_t i = 0; i < KEEL_COUNT(starts); i++)
 		if (!strncmp(verb->name, starts[i], strlen(starts[i])))
 			return true;
@@ -267,6 +270,22 @@ static void object_find(const struct admin_verb *verb, json_t *request, json_t *
 		*out = '\0';
 }
 
+/* An account that moves to another domain would otherwise vanish from its old one without an entry. */
+static int departure_record(const struct admin *admin, const struct admin_verb *verb, json_t *request,
+			    const char *object)
+{
+	char former[STORE_ADDRESS_MAX];
+	json_auto_t *entry = NULL;
+
+	if (strcmp(verb->name, "user.rename") != 0 || !access_subject(verb, request, former))
+		return 0;
+	if (!strcmp(query_name_domain(former), query_name_domain(object)))
+		return 0;
+	entry = entry_new(admin, "user.rename.away", former, NULL);
+	arguments_add(entry, verb, request);
+	return ring_add_at(admin, QUEUE_ADDRESS, query_name_domain(former), entry);
+}
+
 void change_log_record(const struct admin *admin, const struct admin_verb *verb, json_t *request, json_t *result)
 {
 	json_auto_t *entry = NULL;
@@ -276,16 +295,18 @@ void change_log_record(const struct admin *admin, const struct admin_verb *verb,
 	if (!admin->history_seconds || !access_is_change(verb, request))
 		return;
 	object_find(verb, request, result, object);
-	if (!*object && !verb_concerns_site(verb))
+	if (!*object && !verb_concerns_site(admin, verb))
 		return;
 	entry = entry_new(admin, verb->name, object, NULL);
 	arguments_add(entry, verb, request);
-	if (verb_concerns_site(verb))
+	if (verb_concerns_site(admin, verb))
 		ret = ring_add_at(admin, QUEUE_ADDRESS, CHANGE_RING_SITE, entry);
 	else if (strchr(object, '@'))
 		ret = address_record(admin, request, object, entry);
 	else
 		ret = ring_add_at(admin, QUEUE_ADDRESS, object, entry);
+	if (!ret && strchr(object, '@'))
+		ret = departure_record(admin, verb, request, object);
 	if (!ret)
 		return;
 	failure_log(verb->name, object, ret);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/admin/web_record.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/kept.h"
@@ -234,6 +235,9 @@ ADMIN_RUN(admin_role_set)
 		return ret;
 	/* The index comes first, so that a failure leaves no unlisted administrator. */
 	ret = role_index_add(admin->mail, &account);
+	/* The issuer of a link may have fewer rights than the new role. */
+	if (!ret)
+		ret = web_reset_link_end(admin->mail, &account);
 	if (!ret)
 		ret = role_row_store(admin->mail, &account, ROLE_KEY, row, STORE_IF_ANY);
 	if (ret)

@@ -6,6 +6,7 @@
 #include "porcupined/admin/person.h"
 #include "porcupined/admin/undelete.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/admin/web_record.h"
 #include "porcupined/auth/address.h"
 #include "porcupined/auth/password.h"
 #include "porcupined/mail/alias.h"
@@ -295,8 +296,13 @@ ADMIN_RUN(admin_user_passwd)
 		ret = admin_account_check_local(admin, &account, "password", error);
 	if (!ret)
 		ret = take_hash(admin, request, hash, error);
-	if (!ret)
-		ret = account_update(admin, address, hash, NULL, error);
+	if (ret)
+		return ret;
+	/* A link is bound to the hash, and this is the only one that can occur twice. */
+	ret = *hash ? 0 : web_reset_link_end(admin->mail, &account);
+	if (ret)
+		return admin_change_failed(admin, ret, "not stored", error);
+	ret = account_update(admin, address, hash, NULL, error);
 	if (!ret)
 		*result = json_pack("{s:s}", "address", address);
 	return ret;

@@ -4,6 +4,7 @@
 
 #include "porcupined/admin/rename.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/admin/web_record.h"
 #include "tools/lib/keel/cleanup.h"
 
 int admin_new_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error)
@@ -72,8 +73,13 @@ ADMIN_RUN(admin_user_rename)
 		ret = admin_account_check_local(admin, &account, "address", error);
 	if (!ret && strcmp(query_name_domain(account.address), query_name_domain(to)) != 0)
 		ret = admin_domain_admit(admin, to, account.quota, NULL, error);
-	if (!ret)
-		ret = admin_rename(admin, &account, to, error);
+	if (ret)
+		return ret;
+	/* The link would work again after a rename back. */
+	ret = web_reset_link_end(admin->mail, &account);
+	if (ret)
+		return admin_change_failed(admin, ret, "not renamed", error);
+	ret = admin_rename(admin, &account, to, error);
 	if (!ret)
 		*result = json_pack("{s:s, s:s}", "address", to, "old_address", from);
 	return ret;

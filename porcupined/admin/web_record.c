@@ -104,6 +104,16 @@ int web_record_remove(struct mail *mail, const struct store_account *account, co
 	return web_record_update(mail, account, key, record_clear, NULL);
 }
 
+int web_reset_link_end(struct mail *mail, const struct store_account *account)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer digest = { 0 };
+	const struct store_property_edit removal = { { WEB_RESET_KEY, "" }, .remove = true };
+	uint64_t lsn;
+	const int ret = admin_property_read(mail, account, WEB_RESET_KEY, &digest, &lsn);
+
+	return ret || !lsn ? ret : admin_property_edit(mail, account, &removal);
+}
+
 int web_sessions_end(struct mail *mail, struct mail_edit *edit)
 {
 	static const struct store_property_edit removals[] = { { { WEB_SESSIONS_KEY, "" }, .remove = true },

@@ -22,6 +22,8 @@ int web_record_update(struct mail *mail, const struct store_account *account, co
 		      int (*edit)(json_t *record, void *arg), void *arg);
 /* Writes nothing if the record is absent. Returns 0 or -errno. */
 int web_record_remove(struct mail *mail, const struct store_account *account, const char *key);
+/* Writes nothing unless the account has a reset link. Returns 0 or -errno. */
+int web_reset_link_end(struct mail *mail, const struct store_account *account);
 /* Applies the edit of an account, and ends its sessions and its reset link in the same step. Returns 0 or -errno. */
 int web_sessions_end(struct mail *mail, struct mail_edit *edit);
 

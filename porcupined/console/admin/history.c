@@ -58,6 +58,7 @@ static const struct {
 	{ "user.passwd", "Set the password of" },
 	{ "user.remove", "Removed the account" },
 	{ "user.rename", "Renamed an account to" },
+	{ "user.rename.away", "Moved to another domain the account" },
 	{ "user.reset", "Created a reset link for" },
 	{ "user.reset.use", "Used a reset link to set the password of" },
 	{ "user.resume", "Resumed" },
