@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "porcupined/admin/change_log.h"
+#include "porcupined/admin/role.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/admin/web_record.h"
 #include "porcupined/auth/address.h"
@@ -21,13 +22,19 @@
 #define SECRET_LENGTH (PASSWORD_GENERATED - 1)
 #define KEY_SIZE (PASSWORD_GENERATED + 2 * ADDRESS_MAX)
 #define ATTEMPTS_MAX 16
+#define PRIVILEGED " privileged"
 
-static int key_digest(const char *key, const struct store_account *account, char out[ADMIN_DIGEST_SIZE])
+/* The help desk may not reset an account that has a role, so a link from before the role must not do so either. */
+static int key_digest(struct mail *mail, const char *key, const struct store_account *account,
+		      char out[ADMIN_DIGEST_SIZE])
 {
-	char text[KEY_SIZE + STORE_HASH_MAX];
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer role = { 0 };
+	const int ret = admin_property_read(mail, account, ROLE_KEY, &role, &(uint64_t){ 0 });
+	const bool is_privileged = role.len || account->flags & STORE_ACCOUNT_MASTER;
+	char text[KEY_SIZE + STORE_HASH_MAX + sizeof(PRIVILEGED)];
 
-	snprintf(text, sizeof(text), "%.*s %s", KEY_SIZE - 1, key, account->hash);
-	return admin_digest(text, out);
+	snprintf(text, sizeof(text), "%.*s %s%s", KEY_SIZE - 1, key, account->hash, is_privileged ? PRIVILEGED : "");
+	return ret ? ret : admin_digest(text, out);
 }
 
 static int account_check(const struct admin *admin, const struct store_account *account, struct keel_buffer *error)
@@ -60,7 +67,7 @@ ADMIN_RUN(admin_user_reset)
 		return ret;
 	keel_hex_encode(address, strlen(address), key + SECRET_LENGTH);
 	edit.property.expires = (uint64_t)(time(NULL) + lifetime);
-	ret = key_digest(key, &account, digest);
+	ret = key_digest(admin->mail, key, &account, digest);
 	if (!ret)
 		ret = admin_property_edit(admin->mail, &account, &edit);
 	if (ret)
@@ -101,7 +108,7 @@ static int link_find(const struct admin *admin, const char *key, struct link *li
 		return find.call.error == -ENOENT ? -EACCES : find.call.error;
 	ret = admin_property_read(admin->mail, &link->account, WEB_RESET_KEY, &value, &link->lsn);
 	if (!ret)
-		ret = key_digest(key, &link->account, digest);
+		ret = key_digest(admin->mail, key, &link->account, digest);
 	if (ret)
 		return ret;
 	stored = json_string(keel_buffer_text(&value));
