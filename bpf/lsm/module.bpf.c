@@ -30,6 +30,7 @@ char LICENSE[] SEC("license") = "GPL";
 #define NR_DELETE_MODULE_32 129
 #define X32_SYSCALL_BIT 0x40000000u
 #define HELPER_DEPTH_MAX 8 /* processes from a loader up to a kernel thread */
+#define TRIAL_DEPTH_MAX 64 /* from the self-test up to process 1 */
 #define FILE_NAME_SIZE 72  /* of a module's name with its suffixes */
 
 /* The values are relocated to those of the running kernel. */
@@ -250,11 +251,29 @@ static long import_visit(__u32 index, struct module_request *const *context)
 	return 0;
 }
 
+static __always_inline bool subject_tries_autoload(const struct osnc_access_subject *subject)
+{
+	if (!subject_is_on_trial(subject))
+		return false;
+	return subject->reserved == OSNC_TRIAL(OSNC_TRIAL_NOTHING, OSNC_OP_AUTOLOAD) ||
+	       subject->reserved == OSNC_TRIAL(OSNC_TRIAL_NAMED, OSNC_OP_AUTOLOAD);
+}
+
+/* The self-test cannot have the kernel start a loader. Process 1 stands in for it, as the child of a kernel thread. */
+static __always_inline bool trial_is_autoloading(const struct task_struct *task)
+{
+	for (int depth = 0; depth < TRIAL_DEPTH_MAX && BPF_CORE_READ(task, tgid) != 1; depth++)
+		task = BPF_CORE_READ(task, real_parent);
+	return BPF_CORE_READ(task, real_parent, flags) & PF_KTHREAD;
+}
+
 /* The kernel starts modprobe, and an install command of modprobe.d(5) puts a shell and another modprobe below that. */
 __noinline int task_is_autoloading(void)
 {
 	const struct task_struct *task = bpf_get_current_task_btf();
 
+	if (subject_tries_autoload(subject_get()))
+		return trial_is_autoloading(task);
 	for (int depth = 0; depth < HELPER_DEPTH_MAX; depth++) {
 		task = BPF_CORE_READ(task, real_parent);
 		/* the parent of process 1 is a kernel thread, too */

@@ -230,6 +230,7 @@ static const struct kind {
 	{ "module-file", attempt_module_file, TARGET_MODULE, OSNC_OP_LOAD_MODULE, NULL },
 	{ "module-signature", attempt_module_signature, TARGET_UNTRUSTED, OSNC_OP_LOAD_MODULE, NULL },
 	{ "module-import", attempt_module_data, TARGET_MODULE, OSNC_OP_IMPORT, NULL },
+	{ "module-autoload", attempt_module_file, TARGET_MODULE, OSNC_OP_AUTOLOAD, NULL },
 #ifdef __x86_64__ /* elsewhere it is not mediated */
 	{ "module-unload", attempt_module_unload, TARGET_MODULE, OSNC_OP_UNLOAD_MODULE, NULL },
 #endif
@@ -300,7 +301,7 @@ static int child_attempt(const struct child *child, const struct kind *kind)
 
 static struct trial_outcome child_try(struct child *child, const struct kind *kind, unsigned target)
 {
-	struct trial_outcome outcome = { .setup = child_forbid(child, OSNC_TRIAL_NOTHING, 0) };
+	struct trial_outcome outcome = { .setup = child_forbid(child, OSNC_TRIAL_NOTHING, kind->operation) };
 	char *name = child->enforcement->trial_name;
 
 	if (outcome.setup)

@@ -14,7 +14,7 @@ part_run() {
 	local said
 	activate 'type code = bytecode; type modules = module;' 'allow system code, modules : *;'
 	said=$(policyctl status -j)
-	[[ $said == *'"enforcing": true'*'"bytecode"'*'"module-import"'* ]] || fail "a load is not tried: $said"
+	[[ $said == *'"enforcing": true'*'"bytecode"'*'"module-import"'*'"module-autoload"'* ]] || fail "a load is not tried: $said"
 	said=$(policyctl selftest) || fail "$said"
 	[[ $said == *'enforced: bytecode'*'enforced: symbol'*'enforced: callback'*'enforced: receive-map'*'enforced: module-file'* ]] ||
 		fail "$said"
