@@ -91,6 +91,8 @@ void app_fail_region(const struct spine_region_settings *settings, int error)
 		cause = "it exceeds the limit of locked memory (ulimit -l)";
 	else if (error == -EBUSY)
 		cause = "the frame buffer is in use by a driver or another program";
+	else if (error == -EPERM && settings->pci)
+		cause = APP_PCI_FORBIDDEN;
 	else if (error == -ENXIO || (error == -EINVAL && settings->pci))
 		cause = "that is not the PCI address of a display device; see lspci -D";
 	errx(EXIT_FAILURE, "cannot create region %s on %s%s%s: %s", settings->name, settings->device,

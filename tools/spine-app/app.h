@@ -14,6 +14,7 @@
 #include "tools/lib/spine/spine.h"
 
 #define EXIT_USAGE 2
+#define APP_PCI_FORBIDDEN "a frame buffer needs root, and a kernel that is not in lockdown"
 
 struct options {
 	const char *device; /* NULL with --socket */

@@ -2,6 +2,7 @@
 #include "tools/spine-app/screen.h"
 
 #include <err.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -45,6 +46,8 @@ static void *pci_map(const char *pci, const char *file, uint64_t *size)
 
 	if (!fstat(fd, &status))
 		memory = mmap(NULL, (size_t)status.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (memory == MAP_FAILED && errno == EPERM)
+		errx(EXIT_FAILURE, "cannot map %s of %s: " APP_PCI_FORBIDDEN, file, pci);
 	if (memory == MAP_FAILED)
 		err(EXIT_FAILURE, "cannot map %s of %s (is it in use by a driver or another program?)", file, pci);
 	close(fd);
