@@ -418,6 +418,7 @@ def enter_first():
 def main():
 	resource.setrlimit(resource.RLIMIT_NOFILE, (4096, 4096))
 	run("insmod", MODULE)
+	run("tests/vm/lockdown")
 	entries = lay()
 	start = time.monotonic()
 	for what, part in (("host programs of one machine", lambda: converse("left", SAME)), ("of two machines", lambda: converse("right", RIGHT)),

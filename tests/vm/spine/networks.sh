@@ -43,6 +43,7 @@ networks() {
 	mkdir -p /run/bpf
 	mount -t bpf bpf /run/bpf
 	insmod "$1"
+	tests/vm/lockdown
 	for name in left router right; do
 		ip netns add $name
 		ip -n $name link set lo up

@@ -36,7 +36,7 @@ flood_check() {
 
 part_run() {
 	local said
-	insmod "$modules/spine.ko"
+	[[ -d /sys/module/spine ]] || insmod "$modules/spine.ko"
 	mkdir -p /run/bpf && mount -t bpf bpf /run/bpf # hand pins a map there
 	ip link add wire0 type veth peer name wire1
 	ip link add spine0 link wire0 type spine

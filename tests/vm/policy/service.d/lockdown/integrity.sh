@@ -6,11 +6,10 @@ set -euo pipefail
 
 part_run() {
 	local said
-	expect 'constant blinding' 2 "$(sysctl -n net.core.bpf_jit_harden)"
 	insmod "$modules/spine.ko"
-	echo integrity >/sys/kernel/security/lockdown
+	tests/vm/lockdown
 	policyd_stop
 	policyd_run
 	said=$(policyctl selftest) || fail "$said"
-	[[ $said == *'enforced: module-import'*'enforced: extension-helper'* ]] || fail "$said"
+	[[ $said == *'enforced: module-import'*'enforced: module-autoload'*'enforced: extension-helper'* ]] || fail "$said"
 }
