@@ -17,6 +17,10 @@ part_run() {
 	$spinectl install listed $lists
 	$spinectl map set listed lists firewall_rules_deny 192.0.2.1 1
 	activate "$types" "$rule deny system system : write-map;"
+	said=$($spinectl map list listed lists 2>&1) || fail "$said"
+	[[ $said == *'maps are missing: the access policy'* ]] || fail "map list: $said"
+	said=$($spinectl map dump listed lists firewall_rules_deny 2>&1) && fail "a withheld map is read: $said"
+	[[ $said == *'map firewall_rules_deny: '*'the access policy forbids'* ]] || fail "$said"
 	said=$($spinectl replace listed lists $lists 2>&1) && fail "the list is lost: $said"
 	[[ $said == *'cannot open all maps'*--discard-maps* ]] || fail "$said"
 	said=$($spinectl replace listed lists $lists --discard-maps 2>&1) || fail "$said"
