@@ -6,7 +6,7 @@ set -euo pipefail
 
 # As at the first build by DKMS, neither the certificate nor the directory exists when the policy is loaded.
 part_run() {
-	local directory sign=(/lib/modules/*/build/scripts/sign-file) hash
+	local directory sign=(/usr/lib/linux-kbuild-*/scripts/sign-file) hash
 	directory=/lib/modules/$(uname -r)/updates/local
 	activate 'type own = module signer="/run/signer.der"; type rest = module;' 'allow system own : *;' 2>/dev/null
 	openssl req -x509 -nodes -subj /CN=builder -newkey rsa:1024 -keyout /run/signer.key -outform DER -out /run/signer.der 2>/dev/null
