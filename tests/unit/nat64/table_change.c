@@ -121,6 +121,51 @@ START_TEST(a_new_table_repeats_no_id)
 }
 END_TEST
 
+static void blocks_expire(void)
+{
+	nat64_table_flush(world.table, &world.policy, world.now);
+	for (int pass = 0; pass < 3; pass++)
+		world_pass(&world, 3600);
+}
+
+static void block_replace(void)
+{
+	twin_lock_observer = NULL;
+	blocks_expire();
+	ck_assert_uint_eq(world.blocks_gone, 1);
+	session_open(&world);
+}
+
+/* Another CPU can replace the block as soon as its subscriber is unlocked. */
+static void block_replace_before_withdrawal(const spinlock_t *lock)
+{
+	if (lock == &world.table->pool_lock && world.table->reserved && !packet.subscriber_lock->held)
+		block_replace();
+}
+
+START_TEST(a_refused_static_port_leaves_no_reservation)
+{
+	const struct nat64_pool_line one_block = { POOL, 1, 1024, 1024 + 63, 0 };
+	struct nat64_fixed fixed = { .l4 = UDP, .host = world_host(9, 9), .host_port = cpu_to_be16(1) };
+	const struct nat64_session *session;
+
+	world_destroy(&world);
+	world_defaults(&world);
+	ck_assert_int_eq(world_create(&world, &one_block, 1), 0);
+	session = session_open(&world);
+	fixed.pool = session->bib->pool;
+	fixed.pool_port = session->pool_port;
+	packet.subscriber_lock =
+		nat64_subscriber_lock(world.table, nat64_subscriber_bucket(world.table, session->bib->subscriber));
+	twin_lock_observer = block_replace_before_withdrawal;
+	ck_assert_int_eq(nat64_table_fix(world.table, &world.policy, &fixed, world.now), -EEXIST);
+	if (twin_lock_observer)
+		block_replace();
+	blocks_expire();
+	ck_assert_uint_eq(world.blocks_gone, 2);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("nat64_table_change");
@@ -133,6 +178,7 @@ int main(void)
 	tcase_add_checked_fixture(tests, setup, teardown);
 	tcase_add_test(tests, a_block_outlives_its_last_bib_entry);
 	tcase_add_test(tests, a_new_table_repeats_no_id);
+	tcase_add_test(tests, a_refused_static_port_leaves_no_reservation);
 	suite_add_tcase(suite, tests);
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);
