@@ -204,6 +204,27 @@ static int holder_add(struct mail *mail, const char *reference, json_t *rows)
 	return json_array_insert(rows, at, row) ? -ENOMEM : 0;
 }
 
+int role_holders_list(struct mail *mail, bool is_partial, json_t *rows)
+{
+	json_auto_t *keys = json_object();
+	struct store_account site;
+	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
+				  .account = &site,
+				  .key = ROLE_INDEX_KEY,
+				  .each_property = role_row_take,
+				  .arg = keys };
+	int ret = admin_account_find(mail, QUEUE_ADDRESS, &site);
+
+	if (!ret)
+		ret = admin_list(mail, &list);
+	for (void *at = json_object_iter(keys); !ret && at; at = json_object_iter_next(keys, at)) {
+		ret = holder_add(mail, json_object_iter_key(at) + strlen(ROLE_INDEX_KEY), rows);
+		if (is_partial && ret != -ENOMEM)
+			ret = 0;
+	}
+	return ret;
+}
+
 /* ---- verbs ---- */
 
 static int holder_find(const struct admin *admin, json_t *request, struct store_account *out, struct keel_buffer *error)
@@ -249,19 +270,9 @@ ADMIN_RUN(admin_role_set)
 
 ADMIN_RUN(admin_role_list)
 {
-	json_auto_t *keys = json_object(), *rows = json_array();
-	struct store_account site;
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = &site,
-				  .key = ROLE_INDEX_KEY,
-				  .each_property = role_row_take,
-				  .arg = keys };
-	int ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
+	json_auto_t *rows = json_array();
+	const int ret = role_holders_list(admin->mail, false, rows);
 
-	if (!ret)
-		ret = admin_list(admin->mail, &list);
-	for (void *at = json_object_iter(keys); !ret && at; at = json_object_iter_next(keys, at))
-		ret = holder_add(admin->mail, json_object_iter_key(at) + strlen(ROLE_INDEX_KEY), rows);
 	if (ret)
 		return admin_say(error, ret, "cannot list the roles: %s", strerror(-ret));
 	*result = json_pack("{s:O}", "roles", rows);

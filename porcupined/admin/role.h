@@ -21,6 +21,8 @@ int role_row_store(struct mail *mail, const struct store_account *account, const
 		   enum store_condition condition);
 /* Makes role.list find the account. */
 int role_index_add(struct mail *mail, const struct store_account *account);
+/* Appends the rows of role.list. With is_partial, it leaves out the accounts that cannot be read now. */
+int role_holders_list(struct mail *mail, bool is_partial, json_t *rows);
 /* Returns -EACCES if admin->principal could gain rights by changing the account, as by setting its password. */
 int role_protect_account(const struct admin *admin, const struct store_account *account, struct keel_buffer *error);
 /* The same for a principal's request. site_account is the canonical value of sieve.site_account. */

@@ -126,6 +126,9 @@ json_t *discovery_site_describe(const struct node *node)
 	url_set(answer, "portal", node->settings->portal_listen, host);
 	if (web_port(WEB_PORTAL, true) == web_port(WEB_FILES, true) && web_port(WEB_FILES, true))
 		url_set(answer, "portal", node->settings->web_listen, host);
+	/* A web server in front has port 443. */
+	else if (!*node->settings->web_listen && web_port(WEB_REDIRECT, false) && *node->settings->proxy_web_networks)
+		json_object_set_new(answer, "portal", json_sprintf("https://%s/", host));
 	return answer;
 }
 

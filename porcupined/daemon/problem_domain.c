@@ -37,6 +37,19 @@ struct domain_job {
 	uint64_t done;
 };
 
+static const char *text_get(const json_t *finding, const char *key)
+{
+	return json_string_value(json_object_get(finding, key)) ?: "";
+}
+
+/* Other servers' names may fail without harm, but a domain whose own DNS fails gets no mail. */
+static bool finding_is_error(const json_t *finding)
+{
+	if (!strcmp(text_get(finding, "result"), "unknown"))
+		return !strcmp(text_get(finding, "check"), "MX");
+	return !strcmp(text_get(finding, "result"), "error");
+}
+
 /* A resolver that fails has its own problem, and leaves the domain's state unknown. */
 static json_t *error_find(json_t *report, bool *is_known)
 {
@@ -45,12 +58,11 @@ static json_t *error_find(json_t *report, bool *is_known)
 
 	*is_known = json_is_true(json_object_get(report, "passed"));
 	json_array_foreach(json_object_get(report, "findings"), i, finding) {
-		const char *subject = json_string_value(json_object_get(finding, "check")) ?: "";
-
-		if (strcmp(json_string_value(json_object_get(finding, "result")) ?: "", "error") != 0)
+		if (!finding_is_error(finding))
 			continue;
-		*is_known = strcmp(subject, "resolver") != 0;
-		return json_sprintf("%s: %s", subject, json_string_value(json_object_get(finding, "message")) ?: "");
+		*is_known = strcmp(text_get(finding, "check"), "resolver") != 0;
+		return json_sprintf("%s of %s: %s", text_get(finding, "check"), text_get(finding, "name"),
+				    text_get(finding, "message"));
 	}
 	return NULL;
 }

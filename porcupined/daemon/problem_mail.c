@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
+#include "porcupined/admin/role.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/daemon/problem_watch.h"
 #include "porcupined/delivery/notice.h"
@@ -46,22 +47,38 @@ static int stored_read(struct node *node, struct mail_job *job, struct store_acc
 	return 0;
 }
 
-/* An administrator of some domains must not learn of the others. */
+static bool shards_are_unavailable(void)
+{
+	KEEL_CLEANUP(problem_list_exit) struct problem_list list = { 0 };
+	const struct problem *problem;
+
+	problem_watch_get(&list);
+	problem = problem_set_find(&list.problems, PROBLEM_SHARDS_UNAVAILABLE, "");
+	return problem && problem_is_present(&list, problem);
+}
+
+/*
+ * An administrator of some domains must not learn of the others. A message waits for all administrators during an
+ * election, but only for one of them during an outage.
+ */
 static int administrators_list(struct node *node, struct keel_buffer *addresses)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	json_auto_t *request = json_object(), *result = NULL;
-	const int ret = admin_role_list(&(struct admin){ .mail = node->mail }, request, &result, &error);
+	const bool is_partial = shards_are_unavailable();
+	json_auto_t *rows = json_array();
+	const int ret = role_holders_list(node->mail, is_partial, rows);
 	json_t *row;
 	size_t i;
 
-	json_array_foreach(json_object_get(result, "roles"), i, row) {
+	json_array_foreach(rows, i, row) {
 		const char *address = json_string_value(json_object_get(row, "address"));
 		const char *role = json_string_value(json_object_get(row, "role")) ?: "";
 
 		if (address && !strcmp(role, "administrator"))
 			keel_buffer_append(addresses, address, strlen(address) + 1);
 	}
+	/* This fails unless the site has none. */
+	if (!ret && is_partial && !addresses->len)
+		return role_holders_list(node->mail, false, rows);
 	return ret ?: addresses->failed;
 }
 

@@ -83,6 +83,12 @@ static bool path_begins(const char *path, const char *prefix)
 	return !strncmp(path, prefix, strlen(prefix));
 }
 
+/* Links that were sent for unsubscribe.listen have any path before their list's address. */
+static bool path_unsubscribes(const char *path)
+{
+	return path_begins(path, UNSUBSCRIBE_PATH) || strchr(path, '@');
+}
+
 static void request_serve(struct evhttp_request *request, void *arg)
 {
 	const struct web_listener *listener = arg;
@@ -96,7 +102,7 @@ static void request_serve(struct evhttp_request *request, void *arg)
 		services = WEB_ALL;
 	if (services & WEB_FILES && autoconfig_serve(request, path, node))
 		return;
-	if (services == WEB_UNSUBSCRIBE || (services & WEB_UNSUBSCRIBE && path_begins(path, UNSUBSCRIBE_PATH)))
+	if (services == WEB_UNSUBSCRIBE || (services & WEB_UNSUBSCRIBE && path_unsubscribes(path)))
 		unsubscribe_serve(request, node);
 	else if (services & WEB_CHALLENGE && path_begins(path, CHALLENGE_PATH))
 		acme_challenge_reply(request, node);

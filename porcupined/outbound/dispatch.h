@@ -110,6 +110,8 @@ struct reach {
 	bool suspected;          /* it has begun no session since the last of them */
 	struct attempt *failure; /* and has failed again, so its mail is delegated without a try; else NULL */
 	bool blamed;             /* as last logged */
+	bool has_failed;         /* since its last session */
+	uint64_t sessions;       /* of the node, at that failure */
 	unsigned probes;
 	uint64_t rescue_time, probe_due, shared_until;
 	uint64_t delegate; /* the node of the last rescue, or 0 */
@@ -157,6 +159,7 @@ struct outbound {
 	struct event *gathered;       /* a moment after a new entry */
 	struct outbound_queue queue;  /* that of the account; the shards' follow it */
 	struct store_account account; /* QUEUE_ADDRESS; its id is zero until schedule.c has found it */
+	uint64_t sessions;            /* that have begun, with any destination */
 	uint64_t reviewed;            /* monotonic seconds: see queues_review() */
 	bool sharded;
 	void *items; /* tsearch(3) tree of struct item, by key */

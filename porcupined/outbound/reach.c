@@ -8,7 +8,8 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define RESCUES_BLAMED 3 /* in a row, for failures that a probe does not show, such as within a message */
+#define RESCUES_BLAMED 3      /* in a row, for failures that a probe does not show, such as within a message */
+#define BLOCKED_DOMAINS_MIN 3 /* fewer may well be down themselves */
 #define PROBE_FIRST_SECONDS 2
 /* Without a further rescue, the destination may have gone for all nodes. */
 #define RESCUE_SECONDS 3600
@@ -52,6 +53,8 @@ void reach_note_shared(const struct outbound *outbound, struct destination *to)
 
 void reach_note_session(struct outbound *outbound, struct destination *to)
 {
+	outbound->sessions++;
+	to->reach.has_failed = false;
 	to->reach.suspected = false;
 	if (!to->reach.failure)
 		return;
@@ -62,10 +65,12 @@ void reach_note_session(struct outbound *outbound, struct destination *to)
 			other->reach.probe_due = other->reach.probes = 0;
 }
 
-void reach_note_failure(struct destination *to, const struct attempt *failure)
+void reach_note_failure(const struct outbound *outbound, struct destination *to, const struct attempt *failure)
 {
 	struct reach *reach = &to->reach;
 
+	reach->has_failed = true;
+	reach->sessions = outbound->sessions;
 	if (!reach->suspected)
 		return;
 	if (!outcome_may_be_local(&failure->outcome)) {
@@ -106,6 +111,22 @@ static void blame_update(struct destination *to)
 	reach->blamed = blamed;
 }
 
+/* Counts the smarthost and the routes that fail, and the domains if several do and no session has begun since. */
+static int64_t blocked_count(const struct outbound *outbound)
+{
+	int64_t servers = 0, domains = 0;
+
+	for (struct destination *to = TAILQ_FIRST(&outbound->destinations); to; to = TAILQ_NEXT(to, link)) {
+		if (!to->items_n || !to->reach.has_failed || to->reach.rescues)
+			continue;
+		if (*to->domain)
+			domains += to->reach.sessions == outbound->sessions;
+		else
+			servers++;
+	}
+	return servers + (domains >= BLOCKED_DOMAINS_MIN ? domains : 0);
+}
+
 void reach_review(struct outbound *outbound)
 {
 	const uint64_t now = dispatch_now();
@@ -123,4 +144,5 @@ void reach_review(struct outbound *outbound)
 		blamed += reach->blamed;
 	}
 	keel_gauge_set(&node_metric.queue_unreachable, blamed);
+	keel_gauge_set(&node_metric.queue_blocked, blocked_count(outbound));
 }

@@ -127,7 +127,7 @@ static void give_up_domain(struct relay *r)
 	if (!r->hosts.any)
 		dns_lookups_forget(resolver_lookups(r->o->resolver));
 	if (r->to->relays - r->to->detours <= 1)
-		reach_note_failure(r->to, &r->trouble);
+		reach_note_failure(r->o, r->to, &r->trouble);
 	dispatch_fail(r->o, r->to, &r->trouble);
 }
 

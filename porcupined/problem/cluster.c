@@ -114,6 +114,9 @@ void problem_cluster_examine(struct problem_set *findings, json_t *status)
 	json_t *nodes = json_object_get(status, "nodes"), *node;
 	size_t i;
 
+	/* It is no part of the site any more, and no all-clear could follow. */
+	if (!strcmp(text_get(status, "state"), "removed"))
+		return;
 	if (problem_node_is_isolated(status)) {
 		problem_note(findings, PROBLEM_NO_MAJORITY, text_get(status, "name"), "", "%s",
 			     text_get(status, "summary"));

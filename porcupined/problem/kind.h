@@ -74,6 +74,9 @@ enum {
 	X(CANNOT_SEND, "cannot-send", "CannotSend", WARNING, NODE, 3, PROBLEM_EXPLAINS, \
 	  "A node cannot send mail that other nodes can", \
 	  "Check the node's firewall, routes and resolver; its log names the cause.") \
+	X(SENDING_FAILS, "sending-fails", "SendingFails", WARNING, SHARED, 15, 0, \
+	  "Mail does not leave the site", \
+	  "Fix the cause that porcupinectl queue destinations shows, and run porcupinectl queue retry all.") \
 	X(MAIL_STUCK, "mail-stuck", "HandoverLate", WARNING, NODE, 3, PROBLEM_EXPLAINS, \
 	  "Accepted mail waits for its recipient's shard", \
 	  "See porcupinectl cluster status for that shard and its nodes.") \
@@ -105,8 +108,8 @@ enum {
 	  "Mail is sent without DANE", \
 	  "Set queue.dns to a resolver that passes DNSSEC signatures on, and check queue.trust_anchor.") \
 	X(DOMAIN_CHECK_FAILS, "domain-check-fails", "DomainCheckFails", WARNING, DOMAIN, 3, 0, \
-	  "The DNS records of a domain have errors", \
-	  "Publish the records that porcupinectl domain check DOMAIN prints.") \
+	  "The check of a domain finds errors", \
+	  "Do what porcupinectl domain check DOMAIN advises.") \
 	X(CERTIFICATE_FAILING, "certificate-failing", "CertificateFailing", WARNING, SHARED, 15, 0, \
 	  "A certificate cannot be obtained or renewed", \
 	  "Fix the cause that porcupinectl certificate list shows, and run porcupinectl acme renew.") \
@@ -146,6 +149,9 @@ enum {
 	X(ACCOUNT_GUESSED, "account-guessed", "AccountGuessed", WARNING, SHARED, 8, 0, \
 	  "Many addresses are guessing the password of one account", \
 	  "Make sure that it has a strong password; the lines 'login deferred' in the node's log name it.") \
+	X(PROXY_NAMES_NO_CLIENT, "proxy-names-no-client", "ProxyNamesNoClient", WARNING, SHARED, 1, 0, \
+	  "A balancer does not name its web clients", \
+	  "Let it send PROXY or X-Forwarded-For to the web ports, and run porcupinectl reload on each node.") \
 	X(DELIVERY_SLOW, "delivery-slow", "DeliverySlow", WARNING, SHARED, 8, 0, \
 	  "Acknowledging a message takes more than a second", \
 	  "Check the disks, the milters and the resolver, or add a node.") \

@@ -89,8 +89,8 @@ static void sts_service_check(struct zone_check *check, bool published)
 	/* Many routers do not forward a connection from the inside to their own public address. */
 	is_certain = faults && zone_contains(check->facts->own_addresses, address);
 	zone_report(check, published && is_certain ? ZONE_ERROR : ZONE_WARNING,
-		    "cannot fetch the policy from %s (%s): set autoconfig.https_listen, or let the web server on "
-		    "port 443 forward this name to autoconfig.listen",
+		    "cannot fetch the policy from %s (%s): set web.listen, or let the web server on "
+		    "port 443 forward this name to web.http_listen",
 		    address, fault);
 }
 
@@ -246,7 +246,7 @@ void zone_check_autoconfig(struct zone_check *check)
 		zone_report(
 			check, ZONE_WARNING,
 			"another server has the port of web.listen or autoconfig.https_listen: let it forward the names mta-sts, "
-			"autoconfig and autodiscover to autoconfig.listen, and clear that setting");
+			"autoconfig and autodiscover to web.http_listen, and clear that setting");
 	if (site->https || site->autoconfig_port)
 		web_name_check(check, "autoconfig.", false);
 	if (site_has_autodiscover(site))

@@ -106,6 +106,12 @@ groups:
         annotations:
           summary: "A node cannot send mail that other nodes can."
           description: "Check the node's firewall, routes and resolver; its log names the cause. porcupinectl problems has the details."
+      - alert: PorcupineSendingFails
+        expr: max by (job) (porcupined_problems{kind="sending-fails"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Mail does not leave the site."
+          description: "Fix the cause that porcupinectl queue destinations shows, and run porcupinectl queue retry all. porcupinectl problems has the details."
       - alert: PorcupineHandoverLate
         expr: max by (job) (porcupined_problems{kind="mail-stuck"}) > 0
         labels: {severity: warning}
@@ -170,8 +176,8 @@ groups:
         expr: max by (job) (porcupined_problems{kind="domain-check-fails"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The DNS records of a domain have errors."
-          description: "Publish the records that porcupinectl domain check DOMAIN prints. porcupinectl problems has the details."
+          summary: "The check of a domain finds errors."
+          description: "Do what porcupinectl domain check DOMAIN advises. porcupinectl problems has the details."
       - alert: PorcupineCertificateFailing
         expr: max by (job) (porcupined_problems{kind="certificate-failing"}) > 0
         labels: {severity: warning}
@@ -250,6 +256,12 @@ groups:
         annotations:
           summary: "Many addresses are guessing the password of one account."
           description: "Make sure that it has a strong password; the lines 'login deferred' in the node's log name it. porcupinectl problems has the details."
+      - alert: PorcupineProxyNamesNoClient
+        expr: max by (job) (porcupined_problems{kind="proxy-names-no-client"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A balancer does not name its web clients."
+          description: "Let it send PROXY or X-Forwarded-For to the web ports, and run porcupinectl reload on each node. porcupinectl problems has the details."
       - alert: PorcupineDeliverySlow
         expr: max by (job) (porcupined_problems{kind="delivery-slow"}) > 0
         labels: {severity: warning}
