@@ -57,6 +57,8 @@ void member_evidence_encode(struct member *member, uint64_t node, struct keel_bu
 		keel_buffer_le64(out, evidence.applied);
 		keel_buffer_le64(out, evidence.term);
 		keel_buffer_le64(out, evidence.match);
+		keel_buffer_le64(out, evidence.last.index);
+		keel_buffer_le64(out, evidence.last.term);
 	}
 }
 
@@ -93,23 +95,30 @@ static void late_evidence_judge(struct member_group *group, const struct cluster
 		 KEEL_N(group->start_last), NULL);
 }
 
-static void evidence_judge(struct member *member, const struct cluster_node *witness, bool is_late,
+static void evidence_judge(struct member *member, const struct cluster_node *witness, bool is_first,
 			   struct keel_cursor *in)
 {
+	const bool is_late = is_first && member->recovery.fence.checked;
+
 	while (keel_cursor_left(in)) {
 		const uint64_t group = keel_cursor_le64(in);
 		struct shard_evidence evidence = { .id = keel_cursor_le64(in) };
+		struct member_group *own = member_group_find(member, group);
 		char why[REPLICA_ERROR_SIZE];
 		uint64_t lost;
 
 		evidence.applied = keel_cursor_le64(in);
 		evidence.term = keel_cursor_le64(in);
 		evidence.match = keel_cursor_le64(in);
+		evidence.last.index = keel_cursor_le64(in);
+		evidence.last.term = keel_cursor_le64(in);
 		if (!keel_cursor_ok(in))
 			return;
+		if (is_first && own && own->shard)
+			shard_evidence_heed(own->shard, &evidence, member->now);
 		lost = shard_evidence_check(member->journal.journal, group, &evidence);
 		if (!lost && is_late && !*member->rejoin.why)
-			late_evidence_judge(member_group_find(member, group), witness, &evidence);
+			late_evidence_judge(own, witness, &evidence);
 		if (!lost || !replica_is_kept(member, group, evidence.id))
 			continue;
 		snprintf(why, sizeof(why),
@@ -145,7 +154,7 @@ static void evidence_done(struct member_task *task)
 	if (!answer.len || keel_cursor_u8(&in) != ANSWER_MARK)
 		return;
 	peer->evidence.answered = peer->evidence.linked_time == peer->linked_time;
-	evidence_judge(member, node, member->recovery.fence.checked && !peer->evidence.ever_answered, &in);
+	evidence_judge(member, node, !peer->evidence.ever_answered, &in);
 	peer->evidence.ever_answered = true;
 	if (!member->recovery.fence.checked)
 		member->tick_time = 0;

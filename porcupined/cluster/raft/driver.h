@@ -48,6 +48,9 @@ struct replica {
 	bool suspended;
 	struct replica_contact contacts[REPLICA_MEMBERS_MAX];
 
+	struct replica_position rival; /* see replica_rival_note() */
+	uint64_t rival_deadline;
+
 	bool fetching;
 	uint64_t install_ticket; /* covers the received snapshot */
 
@@ -86,6 +89,11 @@ int replica_log_configuration(struct replica *replica, uint64_t index, struct re
 int replica_log_append(struct replica *replica, uint64_t index, const struct raft_entry *entries, unsigned count);
 /* Brings replica->stored up to date with the journal's commits. */
 void replica_log_collect(struct replica *replica);
+
+/* rival.c */
+
+/* Whether that request for a vote is to be dropped, because a better candidate is known. */
+bool replica_rival_excels(const struct replica *replica, const struct replica_message *request);
 
 /* send.c */
 

@@ -120,6 +120,8 @@ static int vote_receive(struct replica *replica, const struct replica_message *m
 	struct raft_server *standby;
 	int err;
 
+	if (replica_rival_excels(replica, message))
+		return 0;
 	out.request_vote = (struct raft_request_vote){
 		.version = VOTE_VERSION,
 		.term = message->term,
@@ -212,8 +214,10 @@ int replica_receive(struct replica *replica, const struct replica_message *messa
 	if (!replica_accepts(replica, message))
 		return -EBADMSG;
 	replica_contact_record(replica, message->from);
-	if (message_from_leader(message) && message->term >= replica->raft.current_term)
+	if (message_from_leader(message) && message->term >= replica->raft.current_term) {
 		replica->leader_time = replica->now;
+		replica->rival_deadline = 0;
+	}
 	err = message_dispatch(replica, message);
 	return err ? err : replica_advance(replica);
 }

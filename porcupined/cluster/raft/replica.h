@@ -154,6 +154,13 @@ int replica_change(struct replica *replica, enum replica_change change, uint64_t
  * timeouts. It needs neither this replica's journal nor its machine.
  */
 int replica_transfer(struct replica *replica, uint64_t id, uint64_t now);
+/* The end of this replica's log if it can be elected, or else zeros. */
+struct replica_position replica_rival_offer(struct replica *replica);
+/*
+ * Takes another replica's offer, after a start. Until it hears a leader, but for a limited time, this replica neither
+ * stands nor votes for a log that ends earlier.
+ */
+void replica_rival_note(struct replica *replica, const struct replica_position *last, uint64_t now);
 
 /* ---- Reads ---- */
 

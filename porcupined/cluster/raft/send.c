@@ -152,6 +152,8 @@ int replica_send(struct replica *replica, struct raft_message *in)
 		out.vote.last_term = in->request_vote.last_log_term;
 		out.vote.pre_vote = in->request_vote.pre_vote;
 		out.vote.disrupt_leader = in->request_vote.disrupt_leader;
+		if (replica_rival_excels(replica, &out))
+			return 0;
 		break;
 	case RAFT_REQUEST_VOTE_RESULT:
 		out.type = REPLICA_VOTE_RESULT;

@@ -31,12 +31,19 @@ void shard_evidence_fill(struct shard *shard, struct shard_evidence *evidence)
 	for (unsigned i = 0; i < REPLICA_MEMBERS_MAX; i++)
 		if (shard->record.sightings[i].id == evidence->id)
 			evidence->applied = shard->record.sightings[i].applied;
+	evidence->last = replica_rival_offer(shard->replica);
 	replica_status(shard->replica, &status);
 	member = replica_configuration_find(&status.configuration, evidence->id);
 	if (status.role != REPLICA_LEADER || !member)
 		return;
 	evidence->term = status.term;
 	evidence->match = status.match[member - status.configuration.members];
+}
+
+void shard_evidence_heed(struct shard *shard, const struct shard_evidence *evidence, uint64_t now)
+{
+	if (evidence->id == shard->id)
+		replica_rival_note(shard->replica, &evidence->last, now);
 }
 
 uint64_t shard_evidence_check(const struct journal *journal, uint64_t group, const struct shard_evidence *evidence)
