@@ -60,7 +60,7 @@ static netdev_tx_t transmit(struct sk_buff *skb, struct net_device *dev)
 		nat64_path_again(true, v6 ? 6 : 4)(snapshot, &span, skb, &state);
 	} else {
 		dev_core_stats_tx_dropped_inc(dev);
-		kfree_skb(skb);
+		kfree_skb_reason(skb, SKB_DROP_REASON_DEV_READY);
 	}
 	rcu_read_unlock();
 	return NETDEV_TX_OK;
@@ -121,6 +121,13 @@ static const struct net_device_ops operations = {
 bool nat64_device_is(const struct net_device *dev)
 {
 	return dev->netdev_ops == &operations;
+}
+
+const struct nat64_entry *nat64_device_entry(const struct net_device *dev)
+{
+	const struct nat64_device *device = netdev_priv(dev);
+
+	return nat64_path_entry(rcu_dereference(device->home->snapshot), READ_ONCE(device->instance_id));
 }
 
 struct nat64_net *nat64_device_net(const struct net_device *dev)
@@ -413,7 +420,7 @@ static int put_link(struct sk_buff *message, const struct net_device *dev)
 	int ret = 0;
 
 	rcu_read_lock();
-	entry = nat64_path_entry(rcu_dereference(device->home->snapshot), READ_ONCE(device->instance_id));
+	entry = nat64_device_entry(dev);
 	settings = entry ? &entry->rules->settings : NULL;
 	if (nla_put_string(message, OSNC_NAT64_LINK_INSTANCE, device->name) ||
 	    (device->owns && settings &&

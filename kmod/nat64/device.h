@@ -23,6 +23,8 @@ void nat64_device_commit(struct nat64_net *nn, const struct nat64_snapshot *snap
 
 /* Whether it is one of ours. */
 bool nat64_device_is(const struct net_device *dev);
+/* Under RCU: the instance of one of ours, or NULL. */
+const struct nat64_entry *nat64_device_entry(const struct net_device *dev);
 /* A packet that was translated comes in by it; skb is gone. */
 void nat64_device_receive(struct net_device *dev, struct sk_buff *skb);
 

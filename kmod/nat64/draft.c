@@ -6,6 +6,7 @@
 #include <linux/workqueue.h>
 
 #include "kmod/compat/workqueue.h"
+#include "kmod/nat64/amend.h"
 #include "kmod/nat64/device.h"
 #include "kmod/nat64/event.h"
 #include "kmod/nat64/hook.h"
@@ -482,6 +483,7 @@ static void swap_snapshot(struct nat64_net *nn, struct nat64_snapshot *snapshot,
 	unregister_fronts(nn);
 	nat64_device_commit(nn, snapshot);
 	nat64_mapt_rules_commit(nn, snapshot);
+	nat64_amend_commit(nn, snapshot);
 	nat64_stateful_commit(nn, old, snapshot);
 	nat64_masquerade_update(nn);
 	if (!refresh)

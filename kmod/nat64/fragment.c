@@ -6,6 +6,7 @@
 
 #include "kmod/compat/route.h"
 #include "kmod/nat64/datagram.h"
+#include "kmod/nat64/drop.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
 #include "kmod/nat64/trace.h"
@@ -17,7 +18,7 @@ static void release(void *packet)
 	struct sk_buff *skb = packet;
 
 	dev_put(skb->dev);
-	kfree_skb(skb);
+	nat64_drop(skb, NAT64_FRAGMENT_UNKNOWN);
 }
 
 int nat64_fragment_reserve(struct nat64_net *nn, u64 wanted)
@@ -131,7 +132,7 @@ static void to_host(struct sk_buff *skb)
 
 	if (skb->protocol != htons(ETH_P_IP) ||
 	    compat_ip_route_input_noref(skb, header->daddr, header->saddr, header->tos, skb->dev))
-		kfree_skb(skb);
+		kfree_skb_reason(skb, SKB_DROP_REASON_IP_INNOROUTES);
 	else
 		dst_input(skb);
 }

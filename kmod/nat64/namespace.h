@@ -80,6 +80,7 @@ struct nat64_net {
 	struct nat64_datagrams *datagrams;         /* fragments under way; NULL: no stateful or MAP-T instance */
 	struct delayed_work mapt_expiry;           /* of those fragments, while mapt_active */
 	bool mapt_active;
+	bool amends; /* the hook of amend.c is registered */
 	u32 max_instances;
 	u32 max_eamt;
 	u32 max_transactions;

@@ -5,6 +5,7 @@
 
 #include "kmod/nat64/core/table.h"
 #include "kmod/nat64/conntrack.h"
+#include "kmod/nat64/drop.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/hostport.h"
 #include "kmod/nat64/native.h"
@@ -184,7 +185,7 @@ unsigned int nat64_path_refuse(struct nat64_pass *pass, struct sk_buff *skb, u8 
 		nat64_conntrack_restore_source(skb);
 	if (!nat64_path_is_silent(pass->entry->rules, verdict))
 		nat64_error_send(skb, family, instance, verdict, &pass->fault);
-	kfree_skb(skb);
+	nat64_drop(skb, verdict);
 	return NF_STOLEN;
 }
 
@@ -212,7 +213,7 @@ unsigned int nat64_path_segments(const struct nat64_snapshot *snapshot, const st
 	{
 		skb_mark_not_on_list(segment);
 		if (path(snapshot, span, segment, &state) != NF_STOLEN)
-			kfree_skb(segment);
+			nat64_drop(segment, NAT64_NOT_OURS);
 	}
 	return NF_STOLEN;
 }

@@ -15,6 +15,7 @@
 #include "kmod/nat64/core/identification.h"
 #include "kmod/nat64/conntrack.h"
 #include "kmod/nat64/control.h"
+#include "kmod/nat64/drop.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/native.h"
 #include "kmod/nat64/route.h"
@@ -175,7 +176,7 @@ static void send(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *ro
 	}
 	if (unlikely(!xfrm4_route_forward(skb))) {
 		nat64_count(pass->entry->instance, verdict[NAT64_XFRM]);
-		kfree_skb(skb);
+		nat64_drop(skb, NAT64_XFRM);
 		return;
 	}
 	if (likely(!pass->local)) {
@@ -304,7 +305,7 @@ static int behind_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
 	nat64_pass_begin(&pass, net, skb->dev);
 	pass.entry = nat64_path_entry(snapshot, NAT64_CB(skb)->instance_id);
 	if (!pass.entry) {
-		kfree_skb(skb);
+		nat64_drop(skb, NAT64_NOT_OURS);
 		return 0;
 	}
 	skb_dst_drop(skb);

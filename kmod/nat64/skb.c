@@ -9,6 +9,7 @@
 #include <net/ipv6.h>
 
 #include "kmod/compat/gso.h"
+#include "kmod/nat64/drop.h"
 
 static_assert(sizeof(struct nat64_cb) <= 32, "GSO and NFQUEUE own the rest of skb->cb");
 
@@ -45,7 +46,7 @@ struct sk_buff *nat64_skb_segment(struct sk_buff *skb)
 	struct sk_buff *segments = skb_gso_segment(skb, 0);
 
 	if (IS_ERR_OR_NULL(segments)) {
-		kfree_skb(skb);
+		nat64_drop(skb, NAT64_BIG_TCP);
 		return segments ? segments : ERR_PTR(-EINVAL);
 	}
 	consume_skb(skb);
@@ -134,7 +135,7 @@ static struct sk_buff *fragment(const struct sk_buff *skb, unsigned int at, unsi
 	skb_reset_network_header(piece);
 	skb_put_data(piece, skb->data, FRONT);
 	if (skb_copy_bits(skb, FRONT + at, skb_put(piece, len), len)) {
-		kfree_skb(piece);
+		nat64_drop(piece, NAT64_NO_MEMORY);
 		return NULL;
 	}
 	header = (struct frag_hdr *)(piece->data + sizeof(struct ipv6hdr));
@@ -173,6 +174,6 @@ int nat64_skb_fragment6(struct sk_buff *skb, unsigned int limit, unsigned int re
 	return 0;
 fail:
 	__skb_queue_purge(list);
-	kfree_skb(skb);
+	nat64_drop(skb, NAT64_NO_MEMORY);
 	return -ENOMEM;
 }

@@ -6,6 +6,7 @@
 #include <net/ip.h>
 
 #include "kmod/nat64/core/octets.h"
+#include "kmod/nat64/drop.h"
 #include "kmod/nat64/error.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/hostport.h"
@@ -42,7 +43,7 @@ static void on_release(void *owner, void *packet, int expired)
 	if (expired)
 		nat64_error_send(skb, 4, stateful->instance, NAT64_SYN_HELD, &fault);
 	dev_put(skb->dev);
-	kfree_skb(skb);
+	nat64_drop(skb, NAT64_SYN_HELD);
 }
 
 static void on_probe(void *owner, const struct nat64_event *session)
@@ -472,7 +473,7 @@ unsigned int nat64_stateful_hold(const struct nat64_entry *entry, struct sk_buff
 	local_bh_disable();
 	if (nat64_table_hold(entry->instance->stateful->table, &visit, flow, skb)) {
 		dev_put(skb->dev);
-		kfree_skb(skb);
+		nat64_drop(skb, NAT64_SYN_HELD);
 	}
 	local_bh_enable();
 	return NF_STOLEN;

@@ -11,6 +11,7 @@
 #include "kmod/nat64/core/address.h"
 #include "kmod/nat64/bridge.h"
 #include "kmod/nat64/conntrack.h"
+#include "kmod/nat64/drop.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 
@@ -57,7 +58,7 @@ static int nat64_transit_after_prerouting(struct net *net, struct sock *sk, stru
 	if (!skb)
 		return 0;
 	if (!skb_valid_dst(skb) && nat64_transit_route_input(skb)) {
-		kfree_skb(skb);
+		kfree_skb_reason(skb, SKB_DROP_REASON_IP_INNOROUTES);
 		return 0;
 	}
 	IPCB(skb)->flags &= ~IPSKB_DOREDIRECT;
@@ -86,7 +87,7 @@ static int nat64_transit_translate(struct net *net, struct sock *sk, struct sk_b
 
 	/* Either may have been removed while the packet was queued. */
 	if (!entry || !in) {
-		kfree_skb(skb);
+		nat64_drop(skb, NAT64_NOT_OURS);
 		return 0;
 	}
 	skb->dev = in;

@@ -4,6 +4,7 @@
 usage: mapt.py NAT64CTL
 """
 import json
+import pathlib
 import random
 import re
 import socket
@@ -20,6 +21,7 @@ SERVER, SHARED, HOME = "198.51.100.2", "192.0.2.18", "192.168.1.2"
 EDGE6, SERVER6 = "2001:db8:12:3400:0:c000:212:34", "2001:db8:ffff:0:c6:3364:200:0"
 PORTS = [1232 + 1024 * i + j for i in range(63) for j in range(4)]
 STREAM, DATAGRAM = socket.SOCK_STREAM, socket.SOCK_DGRAM
+SO_NO_CHECK = 11
 
 
 def example(name):
@@ -149,6 +151,23 @@ def test_traffic():
 	assert transfer("server", "home", (HOME, 80), (SHARED, 1232))[0] == SERVER
 
 
+def test_no_checksum():
+	"""As IPsec through NAT sends. The stack fragments the datagram before the device sees it."""
+	listener = udp("server", SERVER)
+	for namespace in ("home", "neighbour"):
+		sender = udp(namespace)
+		sender.setsockopt(socket.SOL_SOCKET, SO_NO_CHECK, 1)
+		for size in (1, 2001, 9000):
+			carried(sender, listener.getsockname(), listener, random.randbytes(size))
+		assert counter("edge", "udp_zero_fragment") == 0
+	run("edge", "nat64ctl instance set edge amend-udp-checksum-zero=0")
+	sender = udp("home")
+	sender.setsockopt(socket.SOL_SOCKET, SO_NO_CHECK, 1)
+	sender.sendto(bytes(2000), listener.getsockname())
+	until(lambda: counter("edge", "udp_zero_fragment"))
+	run("edge", "nat64ctl instance set edge amend-udp-checksum-zero=1")
+
+
 def test_all_ports_serve():
 	"""Netfilter tries only some ports of a range for each packet, so the last few need several."""
 	run("edge", "sysctl -w net.netfilter.nf_conntrack_udp_timeout=3600")
@@ -211,8 +230,13 @@ def test_foreign_ports():
 def test_stray():
 	"""The port 2256 is the edge's. Its packed form, 1028, is another customer's."""
 	sent = counter("edge", "packets_46")
+	switch = pathlib.Path("/sys/kernel/tracing/events/skb/kfree_skb/enable")
+	switch.write_text("1")
 	udp("server").sendto(b"x", (SHARED, 2256))
 	until(lambda: counter("edge", "map_stray") or counter("edge", "packets_46") > sent)
+	switch.write_text("0")
+	drops = pathlib.Path("/sys/kernel/tracing/trace").read_text()
+	assert re.search("protocol=2048 .* reason: NO_SOCKET", drops), drops
 	assert 'osnc_nat64_map_stray_total{instance="edge"} 1\n' in run("edge", "nat64ctl stats --prometheus")
 	assert counter("edge", "packets_46") == sent
 
@@ -285,6 +309,7 @@ def main():
 	test_stray()
 	test_traffic()
 	test_errors()
+	test_no_checksum()
 	test_foreign_ports()
 	# The last stateful instance must leave the fragments of MAP-T alone.
 	run("nat", "nat64ctl instance add other mode=stateful pool6=64:ff9b::/96")
@@ -303,4 +328,5 @@ def main():
 	run("nat", "nat64ctl load /dev/null")
 
 
-main()
+if __name__ == "__main__":
+	main()
