@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2154,SC2034 # it shares its variables with tools/setup
-# The part of tools/setup that installs the translator's companions: radvd, and the IPFIX collector of nfdump.
+# The part of tools/setup that installs the translator's companions: radvd, the IPFIX collector of nfdump, and Kea.
 set -euo pipefail
 
 radvd_oldest=1:2.20 # the first with PREF64; Debian 12 has it in its backports
 nfdump_unpacked=0
+kea_unpacked=0
 
 # radvd_offered: the newest version in apt's package lists; fails if it is too old
 radvd_offered() {
@@ -44,4 +45,21 @@ nfdump_unpack() {
 			"$(uname -m)-linux-gnu" "$program" >"/usr/local/bin/$program"
 		chmod 755 "/usr/local/bin/$program"
 	done
+}
+
+# kea_divert: this package would enable a service, too
+kea_divert() {
+	[[ " ${lacking[*]} " == *' kea-dhcp6-server '* ]] || return 0
+	lacking=("${lacking[@]/#kea-dhcp6-server/kea-common}")
+	kea_unpacked=1
+}
+
+kea_unpack() {
+	local directory
+	directory=$(mktemp -d)
+	(cd "$directory" && "${apt[@]}" -q -o APT::Sandbox::User=root download kea-dhcp6-server) ||
+		die 'cannot download the package kea-dhcp6-server; the lines above say why'
+	dpkg-deb -x "$directory"/kea-dhcp6-server_*.deb "$directory/root"
+	install -t /usr/local/bin "$directory/root/usr/sbin/kea-dhcp6"
+	rm -rf -- "$directory"
 }

@@ -10,8 +10,6 @@
 #include "tools/nat64ctl/text.h"
 
 #define RADVD_FILE "/etc/radvd.conf"
-#define UNBOUND_FILES "/etc/unbound/{unbound.conf,unbound.conf.d/*.conf}"
-#define DNSMASQ_FILES "/etc/{dnsmasq.conf,dnsmasq.d/*}"
 #define SEPARATORS " \t\"';{}=,"
 #define UNBOUND_DEFAULT_PREFIX "64:ff9b::/96"
 
@@ -49,7 +47,7 @@ static void network_read(struct network *network, const char *pattern, network_v
 {
 	glob_t files;
 
-	if (glob(pattern, GLOB_BRACE, NULL, &files))
+	if (glob(pattern, 0, NULL, &files))
 		return;
 	for (size_t i = 0; i < files.gl_pathc; i++)
 		network_read_file(network, files.gl_pathv[i], visit);
@@ -116,8 +114,10 @@ void check_network(const struct own *instances, size_t count)
 	if (!network.pool6[0])
 		return;
 	network_read(&network, RADVD_FILE, network_visit_radvd);
-	network_read(&network, UNBOUND_FILES, network_visit_unbound);
-	network_read(&network, DNSMASQ_FILES, network_visit_dnsmasq);
+	network_read(&network, "/etc/unbound/unbound.conf", network_visit_unbound);
+	network_read(&network, "/etc/unbound/unbound.conf.d/*.conf", network_visit_unbound);
+	network_read(&network, "/etc/dnsmasq.conf", network_visit_dnsmasq);
+	network_read(&network, "/etc/dnsmasq.d/*", network_visit_dnsmasq);
 	if (network.has_dns64_module && !network.has_dns64_prefix)
 		network_compare_prefix(&network, "Unbound", "dns64-prefix:", UNBOUND_DEFAULT_PREFIX);
 	if (network.has_dns64_prefix && !network.has_dns64_module)

@@ -2,6 +2,7 @@
 #include "tools/nat64ctl/command.h"
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/map/dhcp.h"
 
 static const struct keel_option stats_rows[] = {
 	{ "prometheus", 'p', KEEL_OPTION_FLAG, offsetof(struct given, prometheus), NULL,
@@ -137,6 +138,13 @@ static const struct command rows[] = {
 	{ { "map lookup", "NAME [IPV6-PREFIX|IPV4#PORT]", "Print a customer's address and ports.", NULL, 0, 1, 2,
 	    .example = "nat64ctl map lookup relay 192.0.2.18#1232" },
 	  false, run_map_lookup },
+	{ { "edge up", "DEVICE OPTION95 PREFIX...", "Set up a customer edge from a lease.", NULL, 0, 3, 2 + MAP_DELEGATED_MAX,
+	    .details = "Creates or updates DEVICE with its rules, routes and source NAT. OPTION95 is the content of the "
+		       "DHCPv6 option 95 in hexadecimal, and PREFIX a delegated prefix." },
+	  false, run_edge_up },
+	{ { "edge down", "DEVICE", "Remove such a customer edge.", NULL, 0, 1, 1,
+	    .details = "Its IPv4 connections break." },
+	  true, run_edge_down },
 	{ { "device add", "NAME instance=INSTANCE|prefix=PREFIX [lowest-ipv6-mtu=MTU] [mtu=MTU]", "Create a nat64 device.", NULL, 0, 2, 4,
 	    .heading = "Devices",
 	    .details = "With instance=, the device uses an existing instance. With prefix=, it owns a stateless "
@@ -181,7 +189,7 @@ static const struct command rows[] = {
 	{ { "log record", "DIRECTORY", "Log port block assignments.", record_rows, KEEL_COUNT(record_rows), 1, 1,
 	    .details = "With --keep, older log files are deleted for good." },
 	  false, run_log_record },
-	{ { "log export", "ADDRESS:PORT", "Send NAT events by IPFIX.", export_rows, KEEL_COUNT(export_rows), 1, 1,
+	{ { "log export", "HOST:PORT", "Send NAT events by IPFIX.", export_rows, KEEL_COUNT(export_rows), 1, 1,
 	    .example = "nat64ctl log export 192.0.2.200:4739" },
 	  false, run_log_export },
 	{ { "log who-had", "DIRECTORY IPV4#PORT TIME [PROTOCOL]", "Find a port's subscriber.", NULL, 0, 3, 4,

@@ -133,6 +133,15 @@ int run_map_list(struct keel_netlink *kernel, const struct given *given, char **
 int run_map_lookup(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
 		   struct keel_buffer *error);
 
+/* map/edge.c */
+int run_edge_up(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		struct keel_buffer *error);
+int run_edge_down(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
+		  struct keel_buffer *error);
+
+/* load.c: applies the text of a file, which it overwrites, but removes no other instance or device. */
+int load_beside(struct keel_netlink *kernel, char *text, struct keel_buffer *error);
+
 /* sync.c */
 int run_sync(struct keel_netlink *kernel, const struct given *given, char **operands, int n, struct keel_buffer *error);
 

@@ -51,8 +51,14 @@ static int route_survey_visit(const struct fib_route *route, void *arg)
 	struct route_statement *stated = device_file_find_route(file, route);
 	char text[PREFIX_TEXT];
 
-	if (route->table != RT_TABLE_MAIN || (device && !device_file_find(file, device->name)))
+	if (route->table != RT_TABLE_MAIN)
 		return 0;
+	if (device && !device_file_find(file, device->name)) {
+		/* The route goes with its device, or else is in the way like any other. */
+		if (!file->is_partial)
+			return 0;
+		device = NULL;
+	}
 	if (stated && device && !strcmp(file->device[stated->device].device.name, device->name)) {
 		stated->active = true;
 		return 0;
@@ -169,7 +175,7 @@ int device_file_apply(struct device_file *file, struct keel_buffer *error)
 		return 0;
 	file->line = 0;
 	for (size_t i = 0; i < file->existing.count && !ret; i++)
-		if (!device_file_find(file, file->existing.device[i].name))
+		if (!file->is_partial && !device_file_find(file, file->existing.device[i].name))
 			ret = link_remove(file->socket, file->existing.device[i].name, error);
 	for (size_t i = 0; i < file->devices && !ret; i++) {
 		file->line = file->device[i].line;

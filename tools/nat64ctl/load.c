@@ -345,7 +345,7 @@ static int state(struct load *load, char *line, struct keel_buffer *error)
 
 static int remove_rest(struct load *load, struct keel_buffer *error)
 {
-	for (size_t i = 0; i < load->there.n; i++) {
+	for (size_t i = 0; i < load->there.n && !load->devices.is_partial; i++) {
 		int ret;
 
 		if (has_name(&load->stated, load->there.name[i]))
@@ -469,6 +469,26 @@ static int load_apply(struct load *load, char *text, struct keel_buffer *error)
 	return ret ? ret : follow_bibs(load, error);
 }
 
+static void load_exit(struct load *load)
+{
+	free_names(&load->there);
+	free_names(&load->stateful);
+	free_names(&load->stated);
+	free(load->eamt.entry);
+	free(load->pool4.entry);
+	free(load->bib.entry);
+	device_file_exit(&load->devices);
+}
+
+int load_beside(struct keel_netlink *kernel, char *text, struct keel_buffer *error)
+{
+	struct load load = { .kernel = kernel, .devices.is_partial = true };
+	const int ret = load_apply(&load, text, error);
+
+	load_exit(&load);
+	return ret;
+}
+
 static int load_text(struct keel_netlink *kernel, const char *path, char *text, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
@@ -481,13 +501,7 @@ static int load_text(struct keel_netlink *kernel, const char *path, char *text, 
 			keel_buffer_printf(error, ":%u", load.line);
 		keel_buffer_printf(error, ": %s", why.len ? keel_buffer_text(&why) : strerror(-ret));
 	}
-	free_names(&load.there);
-	free_names(&load.stateful);
-	free_names(&load.stated);
-	free(load.eamt.entry);
-	free(load.pool4.entry);
-	free(load.bib.entry);
-	device_file_exit(&load.devices);
+	load_exit(&load);
 	return ret;
 }
 

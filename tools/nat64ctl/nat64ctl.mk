@@ -1,6 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 NAT64CTL := $(sort $(wildcard tools/nat64ctl/*.c tools/nat64ctl/*/*.c tools/nat64ctl/*/core/*.c))
-$(eval $(call program,nat64ctl,$(NAT64CTL),keel,libcares libnl-genl-3.0 jansson libsystemd libevent libevent_openssl libssl libcrypto,))
+NAT64CTL_PACKAGES := libcares libnl-genl-3.0 jansson libevent libevent_openssl libssl libcrypto
+ifeq ($(SYSTEMD),0)
+# For small routers: only nat64ctl builds so, from the parts of libkeel that it uses.
+override CPPFLAGS += -I tools/lib/keel/standalone
+NAT64CTL += $(patsubst %,tools/lib/keel/%.c,buffer cleanup credential cursor disk endpoint extack log netlink option \
+	rtnetlink subcommand subcommand_help subcommand_nearest)
+$(eval $(call program,nat64ctl,$(NAT64CTL),,$(NAT64CTL_PACKAGES),))
+else
+$(eval $(call program,nat64ctl,$(NAT64CTL),keel,$(NAT64CTL_PACKAGES) libsystemd,))
+endif
 $(eval $(call install_program,nat64ctl,$(SBINDIR)))
 $(eval $(call install,tools/nat64ctl/nat64.service tools/nat64ctl/nat64-log.service,$(UNITDIR),644))
 $(eval $(call install,tools/nat64ctl/nat64-ipfix.service,$(UNITDIR),644))

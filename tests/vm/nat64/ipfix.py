@@ -40,8 +40,8 @@ def logged(process, text):
 	raise AssertionError(f"{process.args} ended without '{text}'")
 
 
-def exporter_start(*options):
-	process = start(NAT64CTL, "log", "export", *options, "%s:%d" % COLLECTOR)
+def exporter_start(*options, host=COLLECTOR[0]):
+	process = start(NAT64CTL, "log", "export", *options, f"{host}:{COLLECTOR[1]}")
 	logged(process, "exporting")
 	return process
 
@@ -133,6 +133,24 @@ def test_sessions():
 		assert began - 1 <= time.mktime(time.strptime(flow["t_event"][:19], "%Y-%m-%dT%H:%M:%S")) <= time.time(), flow
 
 
+def hosts_write(*addresses):
+	with open("/etc/hosts", "w", encoding="ascii") as file:
+		file.writelines(f"{address} collector\n" for address in addresses)
+
+
+def test_name():
+	"""The collector's name gets other addresses, of which only the IPv4 one listens."""
+	capture = Capture()
+	hosts_write("127.0.0.2")
+	exporter = exporter_start(host="collector")
+	logged(exporter, "the collector is unreachable")
+	hosts_write("::1", COLLECTOR[0])
+	logged(exporter, "reachable again")
+	capture.until(lambda records: having(records, 10))
+	stop(exporter)
+	capture.socket.close()
+
+
 def test_bad_day():
 	"""The collector starts late, the exporter falls behind, and the instance is removed."""
 	exporter = exporter_start("--buffer=4")
@@ -159,10 +177,13 @@ def test_bad_day():
 
 
 def test_bad_address():
-	done = subprocess.run([NAT64CTL, "log", "export", "collector"], stderr=subprocess.PIPE, text=True)
-	assert done.returncode == 1 and "is not IPV4:PORT or [IPV6]:PORT" in done.stderr, done
+	invalid = "is not NAME:PORT, IPV4:PORT or [IPV6]:PORT"
+	for name, words in (("collector", invalid), ("10.1:4739", invalid), ("nowhere.invalid:4739", "cannot resolve")):
+		done = subprocess.run([NAT64CTL, "log", "export", name], stderr=subprocess.PIPE, text=True)
+		assert done.returncode == 1 and words in done.stderr, done
 
 
 test_sessions()
+test_name()
 test_bad_day()
 test_bad_address()

@@ -8,7 +8,7 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/entries.h"
-#include "tools/nat64ctl/import/import.h"
+#include "tools/nat64ctl/import/jool.h"
 #include "tools/nat64ctl/import/pool4.h"
 
 #define JOOL_DEFAULT_PORTS "61001-65535"
@@ -43,8 +43,7 @@ static const struct jool_global {
 	{ "tcp-trans-timeout", JOOL_NAT64, JOOL_TIMEOUT, "lifetime-tcp-closing", NULL, NULL, 240 },
 };
 
-/* Jool ignores the case of keys. */
-static json_t *jool_get(json_t *object, const char *name)
+json_t *jool_get(json_t *object, const char *name)
 {
 	const char *key;
 	json_t *value;
@@ -55,8 +54,7 @@ static json_t *jool_get(json_t *object, const char *name)
 	return NULL;
 }
 
-/* The string member, or "", which no parser accepts. */
-static const char *jool_get_string(json_t *object, const char *name)
+const char *jool_get_string(json_t *object, const char *name)
 {
 	const char *text = json_string_value(jool_get(object, name));
 
@@ -71,8 +69,7 @@ static void jool_note_unknown(struct import *import, const char *section, const 
 		import_note(import, "no equivalent: %s%s = %s", section, key, text ? text : "");
 }
 
-/* Notes the members of object whose keys are not in known, a NULL-terminated list. */
-static void jool_note_rest(struct import *import, const char *section, json_t *object, const char *const *known)
+void jool_note_rest(struct import *import, const char *section, json_t *object, const char *const *known)
 {
 	const char *key;
 	json_t *value;
@@ -219,6 +216,8 @@ static int jool_convert_globals(struct import *import, json_t *globals, struct k
 
 		while (global < end && strcasecmp(global->name, key) != 0)
 			global++;
+		if (jool_mapt_has_global(key))
+			continue;
 		if (global == end) {
 			jool_note_unknown(import, "global.", key, value);
 			continue;
@@ -320,7 +319,7 @@ static int jool_find_mode(struct import *import, json_t *root, const char *file,
 		siit |= jool_globals[i].mode == JOOL_SIIT;
 		nat64 |= jool_globals[i].mode == JOOL_NAT64;
 	}
-	siit |= mode && !strcmp(mode, "stateless");
+	siit |= jool_mapt_is_used(root) || (mode && !strcmp(mode, "stateless"));
 	nat64 |= mode && !strcmp(mode, "stateful");
 	if (!siit && !nat64) {
 		const char *slash = strrchr(file, '/'), *name = slash ? slash + 1 : file;
@@ -341,7 +340,7 @@ static int jool_find_mode(struct import *import, json_t *root, const char *file,
 static int jool_convert(struct import *import, json_t *root, const char *file, const char *mode,
 			struct keel_buffer *error)
 {
-	static const char *const known[] = { "instance", "framework", "global", "pool4", "bib", "eamt", NULL };
+	static const char *const known[] = { "instance", "framework", "global", "pool4", "bib", "eamt", "fmrt", NULL };
 	json_t *globals = jool_get(root, "global");
 	struct entries by_l4[OSNC_NAT64_L4_ICMP + 1] = { 0 }, pool4 = { 0 }, bib = { 0 };
 	int ret;
@@ -357,6 +356,12 @@ static int jool_convert(struct import *import, json_t *root, const char *file, c
 	if (!strcasecmp(jool_get_string(root, "framework"), "iptables"))
 		import_note(import, "no equivalent: framework iptables; select packets with mark and mark-mask");
 	jool_note_rest(import, "", root, known);
+	if (jool_mapt_is_used(root) && jool_get(root, "eamt")) {
+		keel_buffer_puts(error, "MAP-T options and an eamt are mixed");
+		return -EINVAL;
+	}
+	if (jool_mapt_is_used(root))
+		return jool_mapt_convert(import, root, error);
 	if (!import->stateful)
 		return jool_read_table(import, root, "eamt", jool_read_eam, NULL, error);
 	ret = jool_read_table(import, root, "pool4", jool_read_pool4, by_l4, error);

@@ -83,10 +83,13 @@ static void assignment_end(struct exporter *exporter, struct assignment *assignm
 	free(assignment);
 }
 
-static void assignment_collect(const void *node, VISIT order, void *list)
+/* twalk() passes no argument, and musl lacks twalk_r(). */
+static struct keel_buffer *collected;
+
+static void assignment_collect(const void *node, VISIT order, int depth)
 {
 	if (order == postorder || order == leaf)
-		keel_buffer_append(list, node, sizeof(struct assignment *));
+		keel_buffer_append(collected, node, sizeof(struct assignment *));
 }
 
 enum exporter_sweep { SWEEP_UNLISTED, SWEEP_INSTANCE, SWEEP_REPEAT };
@@ -97,7 +100,9 @@ static int exporter_sweep(struct exporter *exporter, enum exporter_sweep sweep, 
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
 	struct assignment **all;
 
-	twalk_r(exporter->assignments, assignment_collect, &list);
+	collected = &list;
+	twalk(exporter->assignments, assignment_collect);
+	collected = NULL;
 	if (list.failed)
 		return -ENOMEM;
 	all = (struct assignment **)list.data;

@@ -90,18 +90,28 @@ int map_list(struct keel_netlink *kernel, const char *instance, struct keel_buff
 	return map_tolerate_old_module(ret, error);
 }
 
+static int map_text_print(struct keel_buffer *text, FILE *out)
+{
+	const char *lines = keel_buffer_text(text);
+
+	if (!lines || text->failed)
+		return -ENOMEM;
+	fputs(lines, out);
+	return 0;
+}
+
 int map_save(struct keel_netlink *kernel, const char *instance, const char *name, FILE *out, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
 	const int ret = map_list(kernel, instance, &list, error);
 	const struct map_entry *entry = (const void *)list.data;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 
-	for (size_t i = 0; !ret && i < list.len / sizeof(*entry); i++) {
-		fprintf(out, "map %s ", name);
-		map_rule_print(&entry[i].rule, out);
-		fputc('\n', out);
-	}
-	return ret;
+	if (ret)
+		return ret;
+	for (size_t i = 0; i < list.len / sizeof(*entry); i++)
+		map_rule_state(name, &entry[i].rule, &text);
+	return map_text_print(&text, out);
 }
 
 static int map_json_print(json_t *value)
@@ -138,11 +148,13 @@ int run_map_list(struct keel_netlink *kernel, const struct given *given, char **
 	if (ret)
 		return ret;
 	if (!given->json) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
 		for (size_t i = 0; i < list.len / sizeof(*entry); i++) {
-			map_rule_print(&entry[i].rule, stdout);
-			putchar('\n');
+			map_rule_show(&entry[i].rule, &text);
+			keel_buffer_putc(&text, '\n');
 		}
-		return 0;
+		return map_text_print(&text, stdout);
 	}
 	array = json_array();
 	for (size_t i = 0; i < list.len / sizeof(*entry); i++) {

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/nat64ctl/map/rule.h"
 
+#include <arpa/inet.h>
+#include <endian.h>
 #include <errno.h>
 #include <string.h>
 
 #include "tools/nat64ctl/text.h"
 
-#define DEFAULT_PSID_OFFSET 6
+#define MAP_IPV4_OFFSET 80 /* of the IPv4 address within a MAP address, in bits */
 
 static int map_number_parse(const char *name, const char *text, long long most, long long *value,
 			    struct keel_buffer *error)
@@ -28,7 +30,7 @@ static int map_flag_parse(const char *name, const char *text, uint8_t flag, stru
 	return 0;
 }
 
-static int map_end_user_parse(const char *text, struct osnc_nat64_map_rule *rule, struct keel_buffer *error)
+int map_end_user_parse(const char *text, struct osnc_nat64_map_rule *rule, struct keel_buffer *error)
 {
 	struct prefix6 prefix;
 
@@ -75,7 +77,7 @@ static int map_option_parse(const char *word, struct osnc_nat64_map_rule *rule, 
 
 int map_rule_parse(char **words, int count, struct osnc_nat64_map_rule *rule, struct keel_buffer *error)
 {
-	struct osnc_nat64_map_rule parsed = { .psid_offset = DEFAULT_PSID_OFFSET };
+	struct osnc_nat64_map_rule parsed = { .psid_offset = MAP_DEFAULT_PSID_OFFSET };
 	struct prefix4 v4;
 	struct prefix6 v6;
 	long long ea_length;
@@ -95,22 +97,65 @@ int map_rule_parse(char **words, int count, struct osnc_nat64_map_rule *rule, st
 	return 0;
 }
 
-void map_rule_print(const struct osnc_nat64_map_rule *rule, FILE *out)
+void map_rule_show(const struct osnc_nat64_map_rule *rule, struct keel_buffer *out)
 {
 	char v4[PREFIX_TEXT], v6[PREFIX_TEXT];
 
-	fprintf(out, "%s %s %u", prefix6_show(rule->prefix6, rule->length6, v6),
-		prefix4_show(&rule->prefix4, rule->length4, v4), rule->ea_length);
-	if (rule->psid_offset != DEFAULT_PSID_OFFSET)
-		fprintf(out, " psid-offset=%u", rule->psid_offset);
+	keel_buffer_printf(out, "%s %s %u", prefix6_show(rule->prefix6, rule->length6, v6),
+			   prefix4_show(&rule->prefix4, rule->length4, v4), rule->ea_length);
+	if (rule->psid_offset != MAP_DEFAULT_PSID_OFFSET)
+		keel_buffer_printf(out, " psid-offset=%u", rule->psid_offset);
 	if (rule->psid_length)
-		fprintf(out, " psid-length=%u psid=%u", rule->psid_length, rule->psid);
+		keel_buffer_printf(out, " psid-length=%u psid=%u", rule->psid_length, rule->psid);
 	if (rule->end_user_length)
-		fprintf(out, " end-user-prefix=%s", prefix6_show(rule->end_user, rule->end_user_length, v6));
+		keel_buffer_printf(out, " end-user-prefix=%s", prefix6_show(rule->end_user, rule->end_user_length, v6));
 	if (rule->flags & OSNC_NAT64_MAP_F_MESH)
-		fputs(" mesh=1", out);
+		keel_buffer_puts(out, " mesh=1");
 	if (rule->flags & OSNC_NAT64_MAP_F_PACK_PORTS)
-		fputs(" pack-ports=1", out);
+		keel_buffer_puts(out, " pack-ports=1");
+}
+
+void map_rule_state(const char *instance, const struct osnc_nat64_map_rule *rule, struct keel_buffer *out)
+{
+	keel_buffer_printf(out, "map %s ", instance);
+	map_rule_show(rule, out);
+	keel_buffer_putc(out, '\n');
+}
+
+struct osnc_nat64_map_edge map_edge_of(const struct osnc_nat64_map_rule *basic)
+{
+	const int psid_bits = basic->length4 + basic->ea_length - 32; /* negative: the edge has an IPv4 prefix */
+	struct osnc_nat64_map_edge edge = { .length4 = 32, .psid = basic->psid, .psid_length = basic->psid_length };
+	uint64_t half[2], bits = 0;
+	uint32_t address;
+
+	memcpy(half, basic->end_user, sizeof(half));
+	if (basic->ea_length && basic->length6 < 64)
+		bits = be64toh(half[0]) << basic->length6 >> (64 - basic->ea_length);
+	if (psid_bits > 0) {
+		edge.psid_length = psid_bits;
+		edge.psid = bits & ((UINT64_C(1) << psid_bits) - 1);
+		bits >>= psid_bits;
+	} else {
+		edge.length4 += psid_bits;
+		bits <<= -psid_bits;
+	}
+	address = ntohl(basic->prefix4) | (uint32_t)bits;
+	edge.address4 = htonl(address);
+	half[1] = htobe64((uint64_t)address << 16 | edge.psid);
+	memcpy(edge.address6, half, sizeof(half));
+	return edge;
+}
+
+void map_edge_state_routes(const char *device, const struct osnc_nat64_map_rule *basic, struct keel_buffer *out)
+{
+	struct osnc_nat64_map_edge edge = map_edge_of(basic);
+	/* Each address of an IPv4 prefix has its own MAP address. */
+	const uint8_t length = edge.length4 < 32 ? MAP_IPV4_OFFSET + edge.length4 : 128;
+	char text[PREFIX_TEXT];
+
+	keel_buffer_printf(out, "route %s 0.0.0.0/0\nroute %s %s\n", device, device,
+			   prefix6_show(edge.address6, length, text));
 }
 
 struct map_ports map_ports_of(const struct osnc_nat64_map_rule *rule, const struct osnc_nat64_map_edge *edge)

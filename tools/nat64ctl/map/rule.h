@@ -8,12 +8,22 @@
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 #include "tools/nat64ctl/prefix.h"
 
+#define MAP_DEFAULT_PSID_OFFSET 6
 #define MAP_RULE_USAGE "IPV6-PREFIX IPV4-PREFIX EA-BITS [OPTION=VALUE]..."
 
 /* words follow MAP_RULE_USAGE. Returns 0, or -EINVAL with error. The module validates the values. */
 int map_rule_parse(char **words, int count, struct osnc_nat64_map_rule *rule, struct keel_buffer *error);
-/* In the same form, without the line's end. */
-void map_rule_print(const struct osnc_nat64_map_rule *rule, FILE *out);
+/* Sets the rule's end-user prefix; the same results. */
+int map_end_user_parse(const char *text, struct osnc_nat64_map_rule *rule, struct keel_buffer *error);
+/* Appends the rule in the form of MAP_RULE_USAGE. */
+void map_rule_show(const struct osnc_nat64_map_rule *rule, struct keel_buffer *out);
+/* Appends it as a line of a configuration file. */
+void map_rule_state(const char *instance, const struct osnc_nat64_map_rule *rule, struct keel_buffer *out);
+
+/* What a basic mapping rule gives its CE (RFC 7597 5.2, RFC 7599 6). Meaningless if the module refuses the rule. */
+struct osnc_nat64_map_edge map_edge_of(const struct osnc_nat64_map_rule *basic);
+/* Appends that CE's route statements. */
+void map_edge_state_routes(const char *device, const struct osnc_nat64_map_rule *basic, struct keel_buffer *out);
 
 /* A CE's port set (RFC 7597 5.1): ranges of size ports, step apart. */
 struct map_ports {
