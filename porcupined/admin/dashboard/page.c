@@ -257,7 +257,7 @@ static void problem_append(struct dashboard_page *page, const json_t *problem, c
 		    text_get(problem, "text"), text_get(problem, "remedy"));
 }
 
-static void problems_append(struct dashboard_page *page)
+static void problems_append(struct dashboard_page *page, const json_t *status)
 {
 	const json_t *problems = json_object_get(page->problems, "problems"), *problem;
 	size_t i;
@@ -265,7 +265,8 @@ static void problems_append(struct dashboard_page *page)
 	page_append(page, "<section id=problems aria-label=Problems>");
 	if (!problems)
 		page_append(page, "<p class='notice warn'>The list of problems is not available yet.</p>");
-	else if (!json_array_size(problems))
+	else if (!json_array_size(problems) && !json_array_size(json_object_get(page->problems, "pending")) &&
+		 flag_get(status, "healthy"))
 		page_append(page, "<p>No problem needs attention.</p>");
 	json_array_foreach(problems, i, problem) {
 		const char *severity = text_get(problem, "severity");
@@ -316,7 +317,7 @@ void dashboard_page_overview(struct dashboard_page *page, const json_t *status, 
 	page_append(page, "<h1 class='%s'>%s%s</h1>", colour,
 		    status ? text_get(status, "summary") : "unavailable: this node is stopping or reopening its store",
 		    refuses ? "; its store is full or read-only" : "");
-	problems_append(page);
+	problems_append(page, status);
 	warnings_append(page, json_object_get(status, "warnings"));
 	if (json_array_size(nodes))
 		nodes_append(page, nodes);

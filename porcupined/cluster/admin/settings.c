@@ -131,6 +131,23 @@ static unsigned long replicas_survey(struct node *node, const char *name)
 	return greatest;
 }
 
+/* A node stores a setting of a later release without applying it, which must not pass for a rule in force. */
+static void ignorers_note(struct node *node, const char *name, json_t *answer)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
+	json_auto_t *reports = node->member ? settings_reports_gather(node) : NULL;
+	const char *node_name;
+	json_t *report;
+
+	json_object_foreach(reports, node_name, report)
+		if (json_object_get(json_object_get(report, "ignored"), name))
+			keel_buffer_printf(&names, "%s%s", names.len ? ", " : "", node_name);
+	if (names.len)
+		json_object_set_new(answer, "note",
+				    json_sprintf("%s has no effect on %s: see porcupinectl cluster status", name,
+						 keel_buffer_text(&names) ?: ""));
+}
+
 static int change_run(struct node *node, const char *name, const char *value, json_t **result,
 		      struct keel_buffer *error)
 {
@@ -142,6 +159,8 @@ static int change_run(struct node *node, const char *name, const char *value, js
 
 	if (err)
 		return err;
+	if (value)
+		ignorers_note(node, name, answer);
 	after = value && before ? strtoul(value, NULL, 10) : replicas_survey(node, name);
 	if (after && after < before)
 		json_object_set_new(answer, "note",
