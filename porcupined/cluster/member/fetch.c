@@ -24,7 +24,7 @@ struct source {
 	uint64_t node;
 	struct member_group *group; /* NULL: only the address is wanted */
 	char address[PEER_ADDRESS_SIZE];
-	bool resumes, listed, serving;
+	bool resumes, listed, serving, is_stalled;
 };
 
 struct fetch_task {
@@ -37,6 +37,7 @@ struct fetch_task {
 	bool lasting;      /* the error is unlikely to be gone in a moment */
 	bool complete;     /* see copy_must_be_complete() */
 	struct peer_stream stream;
+	uint64_t stream_node;
 	struct peer_frame offer;
 	struct cluster_map map;
 	uint64_t progress;
@@ -59,6 +60,7 @@ static void source_describe(struct member *member, void *arg)
 	source->resumes = node && node->version >= CLUSTER_VERSION_GROWTH;
 	source->listed = replica && replica->state == CLUSTER_REPLICA_READY;
 	source->serving = row && !(row->flags & unfit) && member_peer_is_linked(peer);
+	source->is_stalled = peer && peer->report.flags & CLUSTER_NODE_STALLED;
 }
 
 /* The source of the copy that the directory holds, or 0. */
@@ -110,7 +112,7 @@ static int source_choose(struct fetch_task *work)
 	    work->failures >= SOURCE_FAILURES_MAX)
 		return 0;
 	while (member_call(member, source_describe, &last)) {
-		if (!last.listed || !last.resumes)
+		if (!last.listed || !last.resumes || last.is_stalled)
 			return 0;
 		if (last.serving)
 			work->source = last;
@@ -124,6 +126,15 @@ static int source_choose(struct fetch_task *work)
 
 /* ---- Transfers ---- */
 
+/* The shard's majority may need this copy, since the sender no longer counts. */
+static bool sender_is_stalled(struct peer_stream *stream)
+{
+	const struct fetch_task *work = KEEL_CONTAINER_OF(stream, struct fetch_task, stream);
+	struct source sender = { .node = work->stream_node };
+
+	return member_call(work->task.member, source_describe, &sender) && sender.is_stalled;
+}
+
 static int request_send(struct fetch_task *work, const struct source *source, uint64_t flags)
 {
 	int err;
@@ -132,6 +143,8 @@ static int request_send(struct fetch_task *work, const struct source *source, ui
 	peer_stream_init(&work->stream, work->task.member->cancel, HANDSHAKE_MS);
 	err = member_connect(work->task.member, &work->stream, source->node, source->address, PEER_SERVICE_COPY);
 	work->stream.timeout_ms = work->group->id == CLUSTER_ROOT_GROUP ? HANDSHAKE_MS : COPY_TIMEOUT_MS;
+	work->stream.is_hopeless = sender_is_stalled;
+	work->stream_node = source->node;
 	return err ? err : copy_number_send(&work->stream, work->group->id | flags);
 }
 

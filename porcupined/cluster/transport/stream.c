@@ -15,6 +15,7 @@
 #include "tools/lib/keel/number.h"
 
 #define STREAM_FRAME_MAX 65536
+#define REVIEW_MS 1000
 #define CONNECT_TIMEOUT_MS 2000 /* a fresh attempt ends a partition sooner than TCP's backoff */
 
 static const char *const protocols[] = {
@@ -101,13 +102,16 @@ static int64_t clock_ms(void)
 static int stream_wait(struct peer_stream *stream, short events, int64_t deadline)
 {
 	struct pollfd fds[] = { { .fd = stream->fd, .events = events }, { .fd = stream->cancel, .events = POLLIN } };
+	bool goes_on;
 	int ready;
 
 	do {
 		const int64_t left = deadline - clock_ms();
+		const bool is_part = stream->is_hopeless && left > REVIEW_MS;
 
-		ready = left > 0 ? poll(fds, KEEL_COUNT(fds), (int)left) : 0;
-	} while (ready < 0 && errno == EINTR);
+		ready = left > 0 ? poll(fds, KEEL_COUNT(fds), is_part ? REVIEW_MS : (int)left) : 0;
+		goes_on = ready < 0 ? errno == EINTR : !ready && is_part && !stream->is_hopeless(stream);
+	} while (goes_on);
 	if (ready > 0 && !fds[1].revents)
 		return 0;
 	return stream_fail_errno(stream, ready > 0 ? -ECANCELED : -ETIMEDOUT);

@@ -29,6 +29,7 @@ struct peer_stream {
 	SSL *ssl;
 	int cancel;          /* borrowed: while it is readable, every wait ends with -ECANCELED; -1 for none */
 	unsigned timeout_ms; /* for a handshake or a frame as a whole, and for each read or write */
+	bool (*is_hopeless)(struct peer_stream *stream); /* optional: ends a wait early; asked every second */
 	enum peer_service service;
 	char address[PEER_ADDRESS_SIZE];
 	char error[PEER_ERROR_SIZE];
