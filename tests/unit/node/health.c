@@ -7,6 +7,7 @@
 
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/daemon/milter_watch.h"
+#include "porcupined/daemon/problem_watch.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
@@ -32,6 +33,10 @@ int mail_writable(struct mail *mail)
 }
 
 void milter_watch_tick(struct node *watched)
+{
+}
+
+void problem_gauges_update(const struct node *watched)
 {
 }
 
