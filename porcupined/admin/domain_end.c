@@ -135,8 +135,15 @@ int domain_history_end(const struct admin *admin, const char *domain, bool is_re
 	uint64_t end = 0;
 	int ret = is_return ? end_read(admin, domain, &end, NULL) : 0;
 
-	if (is_return && !end)
+	if (is_return && ret)
 		return ret == -EOPNOTSUPP ? 0 : ret;
+	/* A node of release 0.3.0 removes a domain without recording its end. */
+	if (is_return && !end) {
+		ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
+		if (!ret)
+			ret = change_log_end(admin->mail, &site, domain);
+		return ret == -ENOENT || ret == -EOPNOTSUPP ? 0 : ret;
+	}
 	ret = admin_site_account(admin->mail, &site);
 	snprintf(key, sizeof(key), END_KEY "%s", domain);
 	edit.property.len = (size_t)snprintf(value, sizeof(value), "%" PRIu64 "%s", cluster_clock_latest(),

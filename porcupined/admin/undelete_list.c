@@ -9,6 +9,7 @@
 #include "porcupined/admin/undelete.h"
 #include "porcupined/message/text.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 
 #define ROWS_DEFAULT 100
 #define HEADER_BYTES_MAX (64u << 10)
@@ -161,6 +162,10 @@ ADMIN_RUN(admin_undelete_list)
 	if (ret)
 		return admin_say(error, ret, "cannot list the deleted mail of %s: %s", browsing.account.address,
 				 strerror(-ret));
+	/* The log of changes has no reads, but this one shows subjects. */
+	if (admin->principal && strcmp(admin->principal->name, browsing.account.address) != 0)
+		keel_log(KEEL_LOG_NOTICE, "deleted mail listed", "user", browsing.account.address, "by",
+			 admin->principal->name, "client", admin->principal->client, NULL);
 	*result = keel_take(answer);
 	return 0;
 }

@@ -45,8 +45,11 @@ static const char *text_get(const json_t *finding, const char *key)
 /* Other servers' names may fail without harm, but a domain whose own DNS fails gets no mail. */
 static bool finding_is_error(const json_t *finding)
 {
+	const char *asked = strrchr(text_get(finding, "message"), ' ');
+
 	if (!strcmp(text_get(finding, "result"), "unknown"))
-		return !strcmp(text_get(finding, "check"), "MX");
+		return !strcmp(text_get(finding, "check"), "MX") && asked &&
+		       !strcmp(asked + 1, text_get(finding, "name"));
 	return !strcmp(text_get(finding, "result"), "error");
 }
 

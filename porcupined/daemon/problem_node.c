@@ -58,6 +58,7 @@ static const struct metric_rule {
 	{ PROBLEM_MAIL_HELD, 30, "it waits in the queue", .counter = &node_metric.milter_held },
 	{ PROBLEM_SENDING_LIMIT, 30, "its further mail is deferred",
 	  .counter = &node_metric.smtp_refused[SMTP_REASON_SENDING_LIMIT] },
+	{ PROBLEM_PROXY_NAMES_NO_CLIENT, 30, "the log names the balancer", .counter = &node_metric.unnamed_clients },
 	{ PROBLEM_ACCOUNT_GUESSED, 5, "logins from new addresses are deferred",
 	  .counter = &node_metric.guesses_account },
 };
@@ -182,8 +183,6 @@ static void services_examine(const struct examination *at)
 		examination_note(at, PROBLEM_DANE_UNAVAILABLE, line_first(resolver));
 	if (node_metric.milters_down)
 		examination_note(at, PROBLEM_MILTER_DOWN, line_first(json_object_get(report, "milter_failures")));
-	if (at->rules->balancer_is_mute)
-		examination_note(at, PROBLEM_PROXY_NAMES_NO_CLIENT, "the log names the balancer");
 	if (unapplied)
 		examination_note(at, PROBLEM_SETTING_INACTIVE, unapplied);
 }

@@ -83,27 +83,21 @@ static keel_http_preamble_parse_fn *preamble_find(void *arg, const struct in6_ad
 	return rules && keel_networks_contain(&rules->web_proxies, peer) ? preamble_parse : NULL;
 }
 
-static const struct keel_networks *fields_sources(const struct rules *rules)
-{
-	return rules->balancer_is_mute ? &rules->web_networks : &rules->web_proxies;
-}
-
 /*
- * A balancer for mail may pass the web ports' TLS through as it is, and its clients then write the header fields. The
- * first ordinary login shows that. Health checks name no client either, but they post nothing.
+ * A balancer for mail may pass the web ports' TLS through as it is, so that no limit can tell its clients apart. Health
+ * checks name no client either, but they post nothing.
  */
-static void balancer_judge(struct rules *rules, struct evhttp_request *request, const struct in6_addr *peer)
+static void balancer_check(const struct rules *rules, struct evhttp_request *request, const struct in6_addr *peer)
 {
+	static struct keel_log_limit limit = { .burst = 1, .interval = 600 };
 	char address[INET6_ADDRSTRLEN] = "";
 
-	if (rules->balancer_is_mute || evhttp_request_get_command(request) != EVHTTP_REQ_POST)
+	if (evhttp_request_get_command(request) != EVHTTP_REQ_POST || !keel_networks_contain(&rules->proxies, peer))
 		return;
-	if (!keel_networks_contain(&rules->web_proxies, peer) || keel_networks_contain(&rules->web_networks, peer))
-		return;
-	rules->balancer_is_mute = true;
+	keel_count(&node_metric.unnamed_clients);
 	inet_ntop(AF_INET6, peer, address, sizeof(address));
-	keel_log(KEEL_LOG_WARNING, "a balancer names no client, so X-Forwarded-For is ignored from proxy.networks",
-		 "balancer", address, NULL);
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "a balancer has not named its web client", "balancer", address,
+			 NULL);
 }
 
 struct sockaddr_in6 node_http_client(const struct node *node, struct evhttp_request *request)
@@ -117,10 +111,10 @@ struct sockaddr_in6 node_http_client(const struct node *node, struct evhttp_requ
 	for (; field; field = field->next.tqe_next)
 		if (!strcasecmp(field->key, "X-Forwarded-For"))
 			lines[n++ % FORWARDED_LINES_MAX] = field->value;
-	if (!n)
-		balancer_judge(node->rules, request, &client.sin6_addr);
+	if (!n && keel_networks_contain(&node->rules->web_proxies, &client.sin6_addr))
+		balancer_check(node->rules, request, &client.sin6_addr);
 	for (size_t i = 1; i <= n && i <= FORWARDED_LINES_MAX; i++)
-		if (!forwarded_follow(lines[(n - i) % FORWARDED_LINES_MAX], fields_sources(node->rules),
+		if (!forwarded_follow(lines[(n - i) % FORWARDED_LINES_MAX], &node->rules->web_proxies,
 				      &client.sin6_addr))
 			break;
 	return client;
@@ -131,7 +125,7 @@ bool node_http_was_secure(const struct node *node, struct evhttp_request *reques
 	const struct in6_addr peer = keel_http_request_client(request);
 	const char *scheme = evhttp_find_header(evhttp_request_get_input_headers(request), "X-Forwarded-Proto");
 
-	if (!node->rules || !keel_networks_contain(fields_sources(node->rules), &peer))
+	if (!node->rules || !keel_networks_contain(&node->rules->web_proxies, &peer))
 		return false;
 	return scheme && !strcasecmp(scheme, "https");
 }

@@ -28,6 +28,7 @@
 	X(COUNTER,   closed_login, "porcupined_connections_closed_total", "reason=\"login\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
 	X(COUNTER,   closed_slow, "porcupined_connections_closed_total", "reason=\"slow\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
 	X(COUNTER,   closed_address, "porcupined_connections_closed_total", "reason=\"address\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
+	X(COUNTER,   unnamed_clients,  "porcupined_web_unnamed_clients_total", NULL, "POST requests to the console, the portal or the API from a balancer of proxy.networks that has not named its client.") \
 	X(COUNTER,   tls_handshakes,   "porcupined_tls_handshakes_total", "result=\"done\"", "TLS handshakes, by result.") \
 	X(COUNTER,   tls_failures,     "porcupined_tls_handshakes_total", "result=\"failed\"", "TLS handshakes, by result.") \
 	X(COUNTER,   acme_issued,      "porcupined_acme_orders_total", "result=\"issued\"", "Certificate orders of this node, by result.") \

@@ -51,9 +51,7 @@ struct rules {
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
 	uint64_t sessions_per_user, failed_logins_per_user;
 	struct keel_networks trusted, proxies, nat64;
-	struct keel_networks web_proxies;  /* may name the client of an HTTP request */
-	struct keel_networks web_networks; /* those of them that proxy.web_networks lists */
-	_Atomic bool balancer_is_mute;     /* one of the others has passed on a request without naming its client */
+	struct keel_networks web_proxies; /* may name the client of an HTTP request */
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t connection_wait, login_wait, imap_keepalive;

@@ -171,7 +171,7 @@ static void autoconfig_add(struct listing *listing)
 	if (site->https && !site->https_port)
 		listing_note(listing,
 			     json_string("another server has the port of web.listen or autoconfig.https_listen: "
-					 "let it forward the CNAME records' names to autoconfig.listen"));
+					 "let it forward the CNAME records' names to web.http_listen"));
 	if (!site->https && site->autoconfig_port && site->autoconfig_port != 80)
 		listing_note(listing,
 			     json_sprintf("clients connect to autoconfig.%s on port 80: forward that to port %u, "

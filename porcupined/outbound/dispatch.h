@@ -159,7 +159,7 @@ struct outbound {
 	struct event *gathered;       /* a moment after a new entry */
 	struct outbound_queue queue;  /* that of the account; the shards' follow it */
 	struct store_account account; /* QUEUE_ADDRESS; its id is zero until schedule.c has found it */
-	uint64_t sessions;            /* that have begun, with any destination */
+	uint64_t sessions;            /* that have begun with the servers of domains */
 	uint64_t reviewed;            /* monotonic seconds: see queues_review() */
 	bool sharded;
 	void *items; /* tsearch(3) tree of struct item, by key */

@@ -53,7 +53,7 @@ void reach_note_shared(const struct outbound *outbound, struct destination *to)
 
 void reach_note_session(struct outbound *outbound, struct destination *to)
 {
-	outbound->sessions++;
+	outbound->sessions += *to->domain != '\0';
 	to->reach.has_failed = false;
 	to->reach.suspected = false;
 	if (!to->reach.failure)
