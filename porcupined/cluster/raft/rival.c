@@ -6,7 +6,8 @@
  */
 #include "porcupined/cluster/raft/driver.h"
 
-#define RIVAL_ELECTIONS 15 /* election timeouts; the rival may die before it is elected */
+/* In election timeouts. The rival may die before it is elected, but may also stand late, as after stepping back. */
+#define RIVAL_ELECTIONS 30
 
 static bool position_precedes(const struct replica_position *one, const struct replica_position *other)
 {
