@@ -14,8 +14,8 @@ const struct schema_row schema_types[] = {
 	{ "Level", "(error|warning|notice|info|debug)" },
 	{ "Account",
 	  "{address id bucket:int quota:int messages:int octets:int created:int login:bool suspended:bool "
-	  "own_sending_limit:bool directory:bool name?}" },
-	{ "Reference", "{kind holder address last?:bool}" },
+	  "own_sending_limit:bool directory:bool name?:text~}" },
+	{ "Reference", "{kind holder address last?:bool restored?:bool}" },
 	{ "Route", "{kept:bool redirected:[text] forwarded:[text] script:text~ script_redirects:[text]}" },
 	{ "Share", "{owner user group:bool mailbox:text~ rights read_only:bool send_as:bool}" },
 	{ "Group", "{address directory:bool size:int senders:[text]}" },
@@ -112,7 +112,8 @@ const struct schema_row schema_results[] = {
 	{ "domain.list", "domains:[text] next?" },
 	{ "domain.remove", "domain users:int lists:int aliases:int messages:int references?:[Reference]" },
 	{ "domain.limit",
-	  "domain accounts_used:int storage_used:int accounts:int storage:int per_hour:int per_day:int" },
+	  "domain accounts_used:int storage_used:int accounts:int storage:int per_hour:int per_day:int "
+	  "restart?:[text] unconfirmed?:[text] failed?:[text]" },
 	{ "domain.dkim",
 	  "domain changed:bool keys:[{selector algorithm bits:int state since:int until?:int dns name text "
 	  "value}]" },
