@@ -4,6 +4,7 @@
  *
  * usage: simulator LIBRARY DIRECTORY SEED SECONDS TRACE DEBUG_HOST DEBUG_NANOSECONDS [NAME=VALUE...] COMMAND...
  *
+ * The run sees the working directory as /run/tree, and LIBRARY is relative to it.
  * DIRECTORY receives the files log, result and, if TRACE is 1, trace; after a failure also a copy of /run/osnc.
  * The exit status is the program's, 1 if the simulator has ended the run, and 77 if this machine cannot run it.
  */
@@ -31,6 +32,7 @@
 
 #define UNAVAILABLE 77
 #define FILES "/run/osnc"
+#define TREE "/run/tree"
 #define START (1000 * SECOND)
 #define EPOCH (1798761600 * SECOND) /* 2027; each seed begins at another time of that year */
 #define YEAR (365 * 86400 * SECOND)
@@ -79,6 +81,9 @@ static void namespaces_enter(void)
 	}
 	if (mkdir(FILES, 0755) || sethostname("simulator", strlen("simulator")))
 		err(1, "cannot prepare the namespaces");
+	/* Paths reach logs and the heap. With one path for every checkout, a seed that fails in CI fails at home. */
+	if (mkdir(TREE, 0755) || mount(".", TREE, NULL, MS_BIND | MS_REC, NULL) || chdir(TREE))
+		err(UNAVAILABLE, "cannot mount the tree on " TREE);
 }
 
 static void descriptor_place(int fd, int number, const char *name)
@@ -111,7 +116,7 @@ static void world_create(char **arguments, int directory)
 	descriptor_place(dup(STDOUT_FILENO), FD_CONSOLE, "standard output");
 	if (ftruncate(FD_WORLD, sizeof(*world)) || !world_map())
 		err(1, "cannot map the shared memory");
-	snprintf(world->library, sizeof(world->library), "%s", arguments[LIBRARY]);
+	snprintf(world->library, sizeof(world->library), TREE "/%s", arguments[LIBRARY]);
 	world->random = number_parse(arguments[SEED]);
 	world->now = START;
 	world->limit = START + number_parse(arguments[SECONDS]) * SECOND;
@@ -221,10 +226,8 @@ int main(int count, char **arguments)
 		err(1, "cannot open %s", arguments[DIRECTORY]);
 	world_create(arguments, directory);
 	namespaces_enter();
-	if (access(world->library, R_OK) || strpbrk(world->library, " :"))
-		errx(1,
-		     "cannot preload %s: move the tree to a path outside /run and /dev/shm, without a space or colon",
-		     world->library);
+	if (access(world->library, R_OK))
+		err(1, "cannot preload %s", arguments[LIBRARY]);
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	init = (pid_t)KERNEL(clone, CLONE_NEWPID | SIGCHLD);
 	if (init < 0)

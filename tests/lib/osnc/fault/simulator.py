@@ -52,7 +52,7 @@ def simulate(directory, seed, arguments, shown=False, trace=False, debug=(0, 0),
 	os.makedirs(directory)
 	numbers = seed, LIMIT, int(trace), debug[0], round(debug[1] * 1e9)
 	variables = {**ENVIRONMENT, "OSNC_SEED": str(seed), **(environment or {})}
-	command = [f"{BUILD}/simulator", f"{BUILD}/simulator.so", directory, *map(str, numbers),
+	command = [f"{BUILD}/simulator", os.path.relpath(f"{BUILD}/simulator.so", TOP), directory, *map(str, numbers),
 		   *(f"{name}={value}" for name, value in variables.items()), "/usr/bin/python3", "-BSu", *arguments]
 	with open(os.path.join(directory, "output"), "wb") as output:
 		done = subprocess.run(command, cwd=TOP, stdout=None if shown else output,
@@ -83,8 +83,9 @@ def test_simulate(plain_clock, seed=None):
 	name = "-".join(os.path.abspath(sys.argv[0]).split("/")[-2:])
 	directory = os.path.join(BUILD, "runs", f"{name}-{inherited.get('OSNC_TOPOLOGY', seed)}")
 	shutil.rmtree(directory, ignore_errors=True)
+	arguments = [os.path.relpath(sys.argv[0], TOP), *sys.argv[1:]]
 	try:
-		run = simulate(directory, seed, sys.argv, shown=True, environment=inherited)
+		run = simulate(directory, seed, arguments, shown=True, environment=inherited)
 	except Unavailable as reason:
 		if demanded:
 			sys.exit(f"OSNC_CLOCK=virtual: {reason}")
