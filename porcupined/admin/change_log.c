@@ -242,11 +242,19 @@ static int all_named_add(const struct admin *admin, json_t *request, const char 
 	return ret;
 }
 
+/* A role that reaches an account only as its owner must not displace the entries of that account's domain. */
+static bool principal_acts_as_owner(const struct principal *principal, const char *address)
+{
+	if (!principal)
+		return false;
+	return principal->role < ROLE_HELP_DESK || !principal_has_domain(principal, query_name_domain(address));
+}
+
 static int address_record(const struct admin *admin, json_t *request, const char *object, const json_t *entry)
 {
 	int ret, domain_ret;
 
-	if (admin->principal && admin->principal->role == ROLE_USER)
+	if (principal_acts_as_owner(admin->principal, object))
 		return ring_add_at(admin, object, CHANGE_RING_OWN, entry);
 	ret = ring_add_at(admin, object, CHANGE_RING_STAFF, entry);
 	domain_ret = ring_add_at(admin, QUEUE_ADDRESS, query_name_domain(object), entry);

@@ -24,13 +24,14 @@
 #define ATTEMPTS_MAX 16
 #define PRIVILEGED " privileged"
 
-/* The help desk may not reset an account that has a role, so a link from before the role must not do so either. */
-static int key_digest(struct mail *mail, const char *key, const struct store_account *account,
+/* The help desk may not reset an account with rights of its own, so a link from before them must not do so either. */
+static int key_digest(const struct admin *admin, const char *key, const struct store_account *account,
 		      char out[ADMIN_DIGEST_SIZE])
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer role = { 0 };
-	const int ret = admin_property_read(mail, account, ROLE_KEY, &role, &(uint64_t){ 0 });
-	const bool is_privileged = role.len || account->flags & STORE_ACCOUNT_MASTER;
+	const int ret = admin_property_read(admin->mail, account, ROLE_KEY, &role, &(uint64_t){ 0 });
+	const bool has_site_scripts = admin->site_account && !strcmp(account->address, admin->site_account);
+	const bool is_privileged = role.len || account->flags & STORE_ACCOUNT_MASTER || has_site_scripts;
 	char text[KEY_SIZE + STORE_HASH_MAX + sizeof(PRIVILEGED)];
 
 	snprintf(text, sizeof(text), "%.*s %s%s", KEY_SIZE - 1, key, account->hash, is_privileged ? PRIVILEGED : "");
@@ -67,7 +68,7 @@ ADMIN_RUN(admin_user_reset)
 		return ret;
 	keel_hex_encode(address, strlen(address), key + SECRET_LENGTH);
 	edit.property.expires = (uint64_t)(time(NULL) + lifetime);
-	ret = key_digest(admin->mail, key, &account, digest);
+	ret = key_digest(admin, key, &account, digest);
 	if (!ret)
 		ret = admin_property_edit(admin->mail, &account, &edit);
 	if (ret)
@@ -108,7 +109,7 @@ static int link_find(const struct admin *admin, const char *key, struct link *li
 		return find.call.error == -ENOENT ? -EACCES : find.call.error;
 	ret = admin_property_read(admin->mail, &link->account, WEB_RESET_KEY, &value, &link->lsn);
 	if (!ret)
-		ret = key_digest(admin->mail, key, &link->account, digest);
+		ret = key_digest(admin, key, &link->account, digest);
 	if (ret)
 		return ret;
 	stored = json_string(keel_buffer_text(&value));
