@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/daemon/discovery.h"
@@ -19,7 +20,7 @@
 #define RECHECKS_MAX (PROBLEM_SUBJECTS_MAX + 1) /* further domains with errors wait for a turn */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-/* By domain, the oldest check first: an object with an "error". One without is kept while a problem is listed. */
+/* By domain, the oldest check first: an object with "errors" and a "count". One without is kept while a problem is listed. */
 static json_t *results;
 /* It is static because the main thread may end it after the job has stopped. */
 static struct {
@@ -45,53 +46,103 @@ static const char *text_get(const json_t *finding, const char *key)
 /* Other servers' names may fail without harm, but a domain whose own DNS fails gets no mail. */
 static bool finding_is_error(const json_t *finding)
 {
-	const char *asked = strrchr(text_get(finding, "message"), ' ');
-
-	if (!strcmp(text_get(finding, "result"), "unknown"))
-		return !strcmp(text_get(finding, "check"), "MX") && asked &&
-		       !strcmp(asked + 1, text_get(finding, "name"));
-	return !strcmp(text_get(finding, "result"), "error");
+	if (!strcmp(text_get(finding, "result"), "error"))
+		return true;
+	return !strcmp(text_get(finding, "check"), "MX") &&
+	       !strcmp(text_get(finding, "unanswered"), text_get(finding, "name"));
 }
 
-/* A resolver that fails has its own problem, and leaves the domain's state unknown. */
-static json_t *error_find(json_t *report, bool *is_known)
+/* Returns the errors of a report as an array of texts for each check that has any. */
+static json_t *errors_collect(const json_t *report)
+{
+	json_t *errors = json_object(), *finding;
+	size_t i;
+
+	json_array_foreach(json_object_get(report, "findings"), i, finding) {
+		const char *name = text_get(finding, "check");
+
+		if (!finding_is_error(finding))
+			continue;
+		if (!json_object_get(errors, name))
+			json_object_set_new(errors, name, json_array());
+		json_array_append_new(json_object_get(errors, name),
+				      json_sprintf("%s of %s: %s", name, text_get(finding, "name"),
+						   text_get(finding, "message")));
+	}
+	return errors;
+}
+
+/* A check without an answer keeps its errors, or their return would be reported as new. */
+static void errors_keep_unknown(json_t *errors, const json_t *report, const json_t *previous)
 {
 	json_t *finding;
 	size_t i;
 
-	*is_known = json_is_true(json_object_get(report, "passed"));
 	json_array_foreach(json_object_get(report, "findings"), i, finding) {
-		if (!finding_is_error(finding))
+		const char *name = text_get(finding, "check");
+		json_t *before = json_object_get(previous, name);
+
+		if (strcmp(text_get(finding, "result"), "unknown") != 0)
 			continue;
-		*is_known = strcmp(text_get(finding, "check"), "resolver") != 0;
-		return json_sprintf("%s of %s: %s", text_get(finding, "check"), text_get(finding, "name"),
-				    text_get(finding, "message"));
+		if (json_array_size(before) > json_array_size(json_object_get(errors, name)))
+			json_object_set(errors, name, before);
 	}
-	return NULL;
 }
 
-static void result_store(const char *domain, json_t *error, bool is_known)
+static size_t errors_count(json_t *errors)
 {
-	json_auto_t *result = NULL;
+	const char *name;
+	size_t count = 0;
+	json_t *texts;
+
+	json_object_foreach(errors, name, texts)
+		count += json_array_size(texts);
+	return count;
+}
+
+/* Returns NULL if the domain's state is unknown. A resolver that fails has its own problem. */
+static json_t *result_build(const json_t *report, const json_t *previous)
+{
+	json_auto_t *errors = errors_collect(report);
+	json_t *before = json_object_get(previous, "errors");
+	size_t count;
+
+	if (json_is_true(json_object_get(report, "passed")))
+		return json_object();
+	if (!json_object_size(errors) || json_object_get(errors, "resolver"))
+		return NULL;
+	errors_keep_unknown(errors, report, before);
+	count = errors_count(errors);
+	/* A further error counts from the second check that finds it, so that one bad answer sends no message. */
+	if (before)
+		count = MIN(count, errors_count(before));
+	return json_pack("{s:O, s:I}", "errors", errors, "count", (json_int_t)count);
+}
+
+/* report is NULL if the check could not run. */
+static void result_store(const char *domain, const json_t *report)
+{
+	json_t *result;
 
 	pthread_mutex_lock(&lock);
 	if (!results)
 		results = json_object();
-	result = is_known ? json_pack("{s:O*}", "error", error) : json_incref(json_object_get(results, domain));
+	result = result_build(report, json_object_get(results, domain));
+	if (!result)
+		result = json_incref(json_object_get(results, domain));
 	json_object_del(results, domain);
 	if (result)
-		json_object_set_new(results, domain, json_deep_copy(result));
+		json_object_set_new(results, domain, result);
 	check.is_running = false;
 	pthread_mutex_unlock(&lock);
 }
 
 static void check_end(void *arg, json_t *answer)
 {
-	bool is_known;
-	json_auto_t *report = answer, *error = error_find(report, &is_known);
+	json_auto_t *report = answer;
 	struct node *node = check.node;
 
-	result_store(check.domain, error, is_known);
+	result_store(check.domain, report);
 	scheduler_wake(node->scheduler, &problem_domain_job);
 }
 
@@ -108,7 +159,7 @@ static void check_start(struct keel_post *post)
 	if (call)
 		domain_check_start(call, NULL, check.node, check.domain);
 	else
-		result_store(check.domain, NULL, false);
+		result_store(check.domain, NULL);
 }
 
 static enum job_outcome check_request(struct job_step *step, const char *domain)
@@ -119,7 +170,9 @@ static enum job_outcome check_request(struct job_step *step, const char *domain)
 	if (ret)
 		return job_fail(step, "cannot look up the domain %s: %s", domain, strerror(-ret));
 	if (!resolve.local) {
-		result_store(domain, NULL, true);
+		json_auto_t *report = json_pack("{s:b}", "passed", true);
+
+		result_store(domain, report);
 		return JOB_CONTINUE;
 	}
 	pthread_mutex_lock(&lock);
@@ -139,6 +192,29 @@ static bool problem_is_listed(const struct problem_list *list, const char *domai
 	return problem && !problem->ended;
 }
 
+/* The text has the first error, and names the other checks that fail. */
+static void result_note(struct problem_set *findings, const char *domain, const json_t *result)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer others = { 0 };
+	const char *first = NULL, *name;
+	struct problem *finding;
+	json_t *texts;
+
+	json_object_foreach(json_object_get(result, "errors"), name, texts) {
+		if (!first)
+			first = json_string_value(json_array_get(texts, 0));
+		else
+			keel_buffer_printf(&others, "%s%s", others.len ? ", " : "; further errors: ", name);
+	}
+	if (!first)
+		return;
+	problem_note(findings, PROBLEM_DOMAIN_CHECK_FAILS, domain, "", "%.400s%s", first,
+		     keel_buffer_text(&others) ?: "");
+	finding = problem_set_find(findings, PROBLEM_DOMAIN_CHECK_FAILS, domain);
+	if (finding)
+		finding->count = (unsigned)json_integer_value(json_object_get(result, "count"));
+}
+
 void problem_domains_examine(struct problem_set *findings)
 {
 	KEEL_CLEANUP(problem_list_exit) struct problem_list list = { 0 };
@@ -150,12 +226,11 @@ void problem_domains_examine(struct problem_set *findings)
 	/* Those that are listed come first, or the ones beyond the limit would keep displacing them. */
 	for (int pass = 0; pass < 2; pass++) {
 		json_object_foreach(results, domain, result) {
-			const char *error = json_string_value(json_object_get(result, "error"));
 			const bool is_old = problem_is_listed(&list, domain) ||
 					    problem_set_find(&list.pending, PROBLEM_DOMAIN_CHECK_FAILS, domain);
 
-			if (error && is_old == !pass)
-				problem_note(findings, PROBLEM_DOMAIN_CHECK_FAILS, domain, "", "%s", error);
+			if (is_old == !pass)
+				result_note(findings, domain, result);
 		}
 	}
 	pthread_mutex_unlock(&lock);
@@ -184,9 +259,9 @@ static json_t *rechecks_list(const struct problem_list *list)
 		    !json_object_get(results, problem->subject) && strcmp(problem->subject, PROBLEM_OTHERS) != 0)
 			json_array_append_new(domains, json_string(problem->subject));
 	json_object_foreach_safe(results, next, domain, result) {
-		if (json_object_get(result, "error") && json_array_size(domains) < RECHECKS_MAX)
+		if (json_object_get(result, "errors") && json_array_size(domains) < RECHECKS_MAX)
 			json_array_append_new(domains, json_string(domain));
-		else if (!json_object_get(result, "error") && !problem_is_listed(list, domain))
+		else if (!json_object_get(result, "errors") && !problem_is_listed(list, domain))
 			json_object_del(results, domain);
 	}
 	pthread_mutex_unlock(&lock);

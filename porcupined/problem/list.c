@@ -38,12 +38,30 @@ static void problem_begin(struct problem_list *list, const struct problem *pendi
 	*previous = problem;
 }
 
+/* A domain's problem has any number of causes, and one that is left unfixed must not hide the next. */
+static bool problem_has_grown(const struct problem *problem, const struct problem *finding)
+{
+	if (problem_types[problem->kind].scope != PROBLEM_DOMAIN || !strcmp(problem->subject, PROBLEM_OTHERS))
+		return false;
+	return finding->count > problem->count;
+}
+
+/* Makes it a later occurrence, which replaces the other copies and is reported again. */
+static void problem_renew(struct problem *problem, int64_t now)
+{
+	problem->previous_ended = MAX(problem->since, now - 1);
+	problem->since = problem->previous_ended + 1;
+	memset(problem->notices, PROBLEM_UNREPORTED, sizeof(problem->notices));
+}
+
 static void finding_apply(struct problem_list *list, const struct problem *finding, const struct problem_review *review)
 {
 	struct problem *problem = problem_set_find(&list->problems, finding->kind, finding->subject);
 	const int64_t wait = problem_types[finding->kind].wait * review->delay;
 
 	if (problem && !problem->ended) {
+		if (problem_has_grown(problem, finding))
+			problem_renew(problem, review->now);
 		problem_refresh(problem, finding, review->now);
 		return;
 	}

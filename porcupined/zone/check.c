@@ -65,6 +65,8 @@ void zone_report(struct zone_check *check, enum zone_result result, const char *
 void zone_report_unknown(struct zone_check *check, const char *name)
 {
 	zone_report(check, ZONE_UNKNOWN, "DNS gave no answer for %s", name);
+	json_object_set_new(json_array_get(check->findings, json_array_size(check->findings) - 1), "unanswered",
+			    json_string(name));
 }
 
 void zone_fix(struct zone_check *check, const char *type, json_t *value)

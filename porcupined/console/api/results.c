@@ -120,7 +120,7 @@ const struct schema_row schema_results[] = {
 	{ "domain.dns", "domain records:[Record] notes:[text] report_account? report_account_missing?:bool" },
 	{ "domain.check",
 	  "domain passed:bool errors:int warnings:int unknown:int findings:[{check name "
-	  "result:(ok|warning|error|unknown) message records:[Record]}]" },
+	  "result:(ok|warning|error|unknown) message records:[Record] unanswered?}]" },
 	{ "domain.reports",
 	  "domain days:int account problem? messages:int duplicates:int broken:int broken_messages:[Message] "
 	  "ignored:int ignored_messages:[Message] dmarc:{+Reports sources:[{address from passed:int failed:int "
