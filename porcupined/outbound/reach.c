@@ -8,8 +8,9 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define RESCUES_BLAMED 3      /* in a row, for failures that a probe does not show, such as within a message */
-#define BLOCKED_DOMAINS_MIN 3 /* fewer may well be down themselves */
+#define RESCUES_BLAMED 3          /* in a row, for failures that a probe does not show, such as within a message */
+#define BLOCKED_DOMAINS_MIN 3     /* fewer may well be down themselves */
+#define BLOCKED_RECIPIENTS_MIN 10 /* but a small site may send all its mail to one provider */
 #define PROBE_FIRST_SECONDS 2
 /* Without a further rescue, the destination may have gone for all nodes. */
 #define RESCUE_SECONDS 3600
@@ -111,20 +112,25 @@ static void blame_update(struct destination *to)
 	reach->blamed = blamed;
 }
 
-/* Counts the smarthost and the routes that fail, and the domains if several do and no session has begun since. */
+/* Counts the smarthost and the routes that fail, and the domains if much fails and no session has begun since. */
 static int64_t blocked_count(const struct outbound *outbound)
 {
 	int64_t servers = 0, domains = 0;
+	size_t recipients = 0;
 
 	for (struct destination *to = TAILQ_FIRST(&outbound->destinations); to; to = TAILQ_NEXT(to, link)) {
 		if (!to->items_n || !to->reach.has_failed || to->reach.rescues)
 			continue;
-		if (*to->domain)
-			domains += to->reach.sessions == outbound->sessions;
-		else
+		if (!*to->domain) {
 			servers++;
+		} else if (to->reach.sessions == outbound->sessions) {
+			domains++;
+			recipients += to->items_n;
+		}
 	}
-	return servers + (domains >= BLOCKED_DOMAINS_MIN ? domains : 0);
+	if (domains < BLOCKED_DOMAINS_MIN && recipients < BLOCKED_RECIPIENTS_MIN)
+		return servers;
+	return servers + domains;
 }
 
 void reach_review(struct outbound *outbound)
