@@ -217,8 +217,12 @@ static void certificate_file_examine(const struct examination *at, bool is_added
 	const time_t start = certificate ? asn1_seconds(X509_get0_notBefore(certificate)) : 0;
 	const time_t end = certificate ? asn1_seconds(X509_get0_notAfter(certificate)) : 0;
 
-	if (end && end - time(NULL) < MIN(FILE_WARNING_SECONDS, (end - start) / 6))
-		expiry_note(at, is_added_rsa ? "tls_rsa.certificate" : "tls.certificate", end);
+	if (!end || end - time(NULL) >= MIN(FILE_WARNING_SECONDS, (end - start) / 6))
+		return;
+	/* A file that ACME has replaced may expire. */
+	if (node_metric.certificate_expiry && !tls_certificate_is_needed(at->rules->tls, is_added_rsa))
+		return;
+	expiry_note(at, is_added_rsa ? "tls_rsa.certificate" : "tls.certificate", end);
 }
 
 static void certificates_examine(const struct examination *at)
@@ -228,12 +232,10 @@ static void certificates_examine(const struct examination *at)
 
 	if (lines)
 		examination_note(at, PROBLEM_CERTIFICATE_FAILING, line_first(lines));
-	if (!expiry) {
-		certificate_file_examine(at, false);
-		certificate_file_examine(at, true);
-	} else if (lines && expiry - time(NULL) < ACME_WARNING_SECONDS) {
+	if (expiry && lines && expiry - time(NULL) < ACME_WARNING_SECONDS)
 		expiry_note(at, "a certificate of the ACME authority", expiry);
-	}
+	certificate_file_examine(at, false);
+	certificate_file_examine(at, true);
 }
 
 static bool job_has_own_kind(const char *job)

@@ -160,6 +160,30 @@ const X509 *tls_certificate(const struct tls *tls, bool is_added_rsa)
 	return is_added_rsa ? tls->added_rsa : SSL_CTX_get0_certificate(tls->context);
 }
 
+static bool name_needs_file(const GENERAL_NAME *entry, bool rsa)
+{
+	KEEL_CLEANUP(keel_key_pair_free) struct keel_key_pair pair = { 0 };
+
+	if (entry->type != GEN_DNS)
+		return entry->type == GEN_IPADD;
+	return !tls_names_find((const char *)ASN1_STRING_get0_data(entry->d.dNSName), rsa, &pair);
+}
+
+bool tls_certificate_is_needed(const struct tls *tls, bool is_added_rsa)
+{
+	X509 *certificate = (X509 *)tls_certificate(tls, is_added_rsa);
+	GENERAL_NAMES *names;
+	bool is_needed = false;
+
+	if (!certificate || X509_get_extension_flags(certificate) & EXFLAG_SS)
+		return false;
+	names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+	for (int i = 0; !is_needed && i < sk_GENERAL_NAME_num(names); i++)
+		is_needed = name_needs_file(sk_GENERAL_NAME_value(names, i), is_added_rsa);
+	GENERAL_NAMES_free(names);
+	return is_needed;
+}
+
 int tls_new(const char *certificate, const char *key, struct tls **out, struct keel_buffer *error)
 {
 	static const unsigned char session_id[] = "porcupined";

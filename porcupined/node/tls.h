@@ -19,6 +19,8 @@ bool tls_lacks_self_signed_rsa(const struct tls *tls);
 int tls_add_rsa(struct tls *tls, const char *certificate, const char *key, struct keel_buffer *error);
 /* Returns the certificate of tls_new(), or that of tls_add_rsa() if there is one. It lasts as long as tls. */
 const X509 *tls_certificate(const struct tls *tls, bool is_added_rsa);
+/* Whether an authority has signed that certificate for a name that tls_names lacks. */
+bool tls_certificate_is_needed(const struct tls *tls, bool is_added_rsa);
 /* One more reference; NULL stays NULL. */
 struct tls *tls_get(struct tls *tls);
 /* Drops a reference. */
