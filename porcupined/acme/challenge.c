@@ -102,7 +102,7 @@ static void listener_review(evutil_socket_t fd, short what, void *arg)
 	if (ret) {
 		error = json_sprintf(
 			"acme.listen: cannot listen on %s: %s; a web server on that port must forward " PATH_PREFIX
-			" to autoconfig.listen, and acme.listen should then be empty",
+			" to web.http_listen, and acme.listen should then be empty",
 			acme->node->settings->acme_listen, listener_explain(acme, ret));
 	}
 	if (error && !view.listen_error)

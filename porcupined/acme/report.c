@@ -141,7 +141,7 @@ static json_t *node_problems(const struct acme_view *view)
 		json_array_append_new(
 			lines,
 			json_string(
-				"acme.listen is empty: set it to \"*:80\", unless port 80 leads to autoconfig.listen"));
+				"acme.listen is empty: set it to \"*:80\", unless port 80 leads to web.http_listen"));
 	if (acme_view_budget(view) <= 0)
 		json_array_append_new(
 			lines,

@@ -146,7 +146,7 @@ static const struct keel_setting rows[] = {
 	{ "tls_rsa.self_signed", KEEL_SETTING_BOOL, AT(tls_rsa_self_signed), "false",
 	  .help = "While tls.certificate is self-signed and tls_rsa.certificate is empty, create and serve a self-signed RSA pair, in the files of tls.certificate and tls.key with the suffix .rsa." },
 	{ "acme.listen", KEEL_SETTING_STRING, AT(acme_listen), "", .restart = true,
-	  .help = "HTTP listen address for the challenges of an ACME authority, which arrive on port 80; open only after porcupinectl acme enable; empty = only autoconfig.listen answers them." },
+	  .help = "HTTP listen address for the challenges of an ACME authority, which arrive on port 80; open only after porcupinectl acme enable; empty = only the other web listeners, such as web.http_listen, answer them." },
 
 	{ "limits.connections", KEEL_SETTING_NUMBER, AT(connections), "20000", 1, 1000000,
 	  .help = "Maximum number of concurrent sessions on the mail ports; at the limit, an old session without a login gives way to a new one." },

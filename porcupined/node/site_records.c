@@ -175,7 +175,7 @@ static void autoconfig_add(struct listing *listing)
 	if (!site->https && site->autoconfig_port && site->autoconfig_port != 80)
 		listing_note(listing,
 			     json_sprintf("clients connect to autoconfig.%s on port 80: forward that to port %u, "
-					  "or set autoconfig.listen = \"*:80\"",
+					  "or set web.listen = \"*:443\" and web.http_listen = \"*:80\"",
 					  listing->domain, site->autoconfig_port));
 }
 
