@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Each input as a UID list, a UIDL format, a compressed message, and a passwd-file with its hashes. */
+/* Each input as a UID list, a UIDL format, a compressed message, a passwd-file with its hashes, and a CSV file. */
 #include <errno.h>
 #include <stdlib.h>
+#include <unistr.h>
 
 #include "porcupined/admin/passwd_file.h"
+#include "porcupined/admin/pasted.h"
+#include "porcupined/admin/sheet.h"
 #include "porcupined/auth/password.h"
 #include "porcupined/admin/transfer/decompress.h"
 #include "porcupined/admin/transfer/uidlist.h"
@@ -68,11 +71,40 @@ static void line_check(char *text)
 		require(!password_import(stored, 1, again) && !strcmp(stored, again));
 }
 
+static void row_check(const struct sheet *sheet)
+{
+	for (size_t i = 0; i < sheet->n; i++) {
+		const char *address = pasted_address(sheet->cells[i]);
+		int64_t bytes;
+
+		require(!u8_check((const uint8_t *)address, strlen(address)));
+		require(!pasted_size(address, 'M', &bytes) || bytes > 0);
+	}
+}
+
+static void sheet_check(const uint8_t *data, size_t size)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	bool is_guessed;
+
+	if (sheet_decode(data, size, &text, &is_guessed))
+		return;
+	for (const char *separator = SHEET_SEPARATORS; *separator; separator++) {
+		KEEL_CLEANUP(sheet_exit) struct sheet sheet = { keel_buffer_text(&text), *separator };
+		int ret;
+
+		while ((ret = sheet_next(&sheet)) > 0)
+			row_check(&sheet);
+		require(ret || !*sheet.at);
+	}
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char *text = strndup((const char *)data, size);
 
 	uidlist_check(data, size);
+	sheet_check(data, size);
 	if (size)
 		decompress_check(data, size);
 	for (char *rest = text; rest;)
