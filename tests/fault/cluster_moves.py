@@ -89,7 +89,7 @@ class MovingLoad(Load):
 		node.ask("user.add", address=self.clerk, password=self.password)
 		node.ask("alias.add", address=f"clerks@{DOMAIN}", targets=[self.clerk])
 		for number, account in enumerate((self.shelf, *self.desks)):
-			node.ask("user.add", address=account)
+			node.ask("user.add", address=account, password=self.password)  # for the comparison after a recovery
 			node.ask("share.add", address=account, user=self.clerk if number % 2 else f"clerks@{DOMAIN}")
 		rng = random.Random(f"{self.seed} messages")
 		for number in range(MESSAGES):
