@@ -208,6 +208,7 @@ void member_host_init(struct member *member)
 	member->host = (struct mail_host){ .box = member->box,
 					   .base = member->base,
 					   .timeout_ms = member->options.timeout_ms,
+					   .election_ms = member->options.election_ms,
 					   .post = host_post,
 					   .replica_get = host_replica_get,
 					   .replica_put = host_replica_put,

@@ -47,6 +47,7 @@ struct mail_host {
 	struct event_base *base;   /* of that thread, and for that thread only */
 	struct keel_owner owner;   /* claimed by that thread while it runs */
 	unsigned timeout_ms;       /* for which a call may look for a replica */
+	unsigned election_ms;      /* the unit of the waits for a node that may be deaf; 0: none is suspected */
 	/* The router counts the outcomes of this node's calls that depend on other nodes; the host resets the counts. */
 	_Atomic uint64_t completed, failed;
 

@@ -403,6 +403,21 @@ static void call_cancel(struct router_call *call, int error)
 	call_end(call, call->state == CALL_REMOTE ? router_try_abandon(call, error, true) : error);
 }
 
+/* A node that hears nothing goes on sending its status, so it stays in the route until its link closes. */
+static bool call_evades_deaf(const struct router_call *call, const struct mail_route *route, uint64_t now)
+{
+	if (router_call_changes(call))
+		return false;
+	router_link_await(call->router, call->entry.node, call->sent_time, now);
+	if (!router_link_is_deaf(call->router, call->entry.node, now))
+		return false;
+	/* If all seem deaf, the fault may be this node's, and moving would only lose a late reply. */
+	for (unsigned i = 0; i < route->count; i++)
+		if (!router_link_is_deaf(call->router, route->nodes[i], now))
+			return true;
+	return false;
+}
+
 /* The map reports a node as down before its link closes. */
 static bool call_is_astray(const struct router_call *call, uint64_t now)
 {
@@ -412,7 +427,7 @@ static bool call_is_astray(const struct router_call *call, uint64_t now)
 	call->router->host->route(call->router->host, call->request.call.bucket, &route);
 	for (unsigned i = 0; i < route.count; i++)
 		if (route.nodes[i] == call->entry.node)
-			return false;
+			return call_evades_deaf(call, &route, now);
 	if (!route.count)
 		return false;
 	if (!router_call_changes(call) || call->message)

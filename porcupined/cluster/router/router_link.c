@@ -8,6 +8,7 @@
 #define WINDOW_BYTES (1u << 20)
 #define ACKNOWLEDGE_BYTES (WINDOW_BYTES / 4)
 #define BLOCKED_MS 5
+#define DEAF_ELECTIONS 2 /* election timeouts from a ping */
 
 struct router_message {
 	TAILQ_ENTRY(router_message) link;
@@ -40,6 +41,8 @@ struct router_peer {
 	LIST_HEAD(, arrival) arrivals;
 	size_t backlog;              /* bytes of the heads in the queue */
 	uint64_t in_flight, unacked; /* bytes that the peer has not acknowledged, and that this node has not */
+	uint64_t reply_time;         /* of the last sign that the peer hears this node */
+	uint64_t ping_time;          /* of a ping since then, or 0 */
 };
 
 static void peer_flush(evutil_socket_t fd, short what, void *arg);
@@ -257,6 +260,31 @@ bool router_links_are_idle(struct router *router)
 	return !peer;
 }
 
+/* ---- deaf peers ---- */
+
+void router_link_await(struct router *router, uint64_t node, uint64_t since, uint64_t now)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ping = { 0 };
+	struct router_peer *peer = peer_find(router, node);
+	const unsigned patience = router->host->election_ms;
+
+	if (!peer || !patience || peer->ping_time)
+		return;
+	if (now < since + patience || now < peer->reply_time + patience)
+		return;
+	/* Every release refuses a request of version 0 at once, whatever its disk does. */
+	keel_buffer_le16(&ping, 0);
+	if (!ping.failed && !router_send(router, node, ROUTER_REQUEST, ++router->last_id, &ping, NULL, NULL))
+		peer->ping_time = now;
+}
+
+bool router_link_is_deaf(struct router *router, uint64_t node, uint64_t now)
+{
+	const struct router_peer *peer = peer_find(router, node);
+
+	return peer && peer->ping_time && now >= peer->ping_time + (uint64_t)DEAF_ELECTIONS * router->host->election_ms;
+}
+
 /* ---- receiving ---- */
 
 static struct arrival *arrival_find(struct router_peer *peer, enum router_message_type type, uint64_t id)
@@ -360,6 +388,11 @@ bool mail_router_receive(struct mail *mail, uint64_t node, const void *data, siz
 	peer = codec_ok(&c) ? peer_get(router, node) : NULL;
 	if (!peer)
 		return false;
+	/* On a busy link, a ping waits behind other messages. */
+	if (type == ROUTER_REPLY || type == ROUTER_REPLY_MORE || type == ROUTER_ACKNOWLEDGE) {
+		peer->reply_time = mail_now();
+		peer->ping_time = 0;
+	}
 	peer->unacked += type == ROUTER_ACKNOWLEDGE ? 0 : len;
 	if (peer->unacked >= ACKNOWLEDGE_BYTES)
 		router_timer_set(&peer->flush, 0);

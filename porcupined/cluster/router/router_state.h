@@ -372,6 +372,10 @@ int router_send(struct router *router, uint64_t node, enum router_message_type t
 void router_message_cancel(struct router_message *message);
 /* The bytes that wait for the node. */
 size_t router_link_backlog(struct router *router, uint64_t node);
+/* A call has waited for the node since that time. Pings the node if that is long, and it has replied to nothing else. */
+void router_link_await(struct router *router, uint64_t node, uint64_t since, uint64_t now);
+/* Whether the node has left a ping unanswered. */
+bool router_link_is_deaf(struct router *router, uint64_t node, uint64_t now);
 bool router_links_are_idle(struct router *router);
 void router_links_halt(struct router *router);
 

@@ -104,4 +104,4 @@ class Network:
 		self.restore(list(self.dropped))
 
 	def close(self):
-		pass
+		self.heal()  # the next cluster gets the same hosts
