@@ -224,14 +224,18 @@ static const char *failure_describe(const struct admin *admin, int ret)
 	return strerror(-ret);
 }
 
+int admin_rename_refuse(const struct admin *admin, int ret, const char *address, struct keel_buffer *error)
+{
+	return admin_say(error, ret, "cannot rename %s: %s", address, failure_describe(admin, ret));
+}
+
 static int rename_perform(struct rename_job *job, const struct store_account *account, const char *address)
 {
 	const struct admin *admin = job->admin;
 	int ret = job_prepare(job, account, address);
 
 	if (ret && !job->error->len)
-		return admin_say(job->error, ret, "cannot rename %s: %s", account->address,
-				 failure_describe(admin, ret));
+		return admin_rename_refuse(admin, ret, account->address, job->error);
 	if (ret || !strcmp(job->from, job->to))
 		return ret;
 	ret = job_run(job, true);

@@ -12,6 +12,8 @@
  */
 int admin_rename(const struct admin *admin, const struct store_account *account, const char *address,
 		 struct keel_buffer *error);
+/* Explains an error of the store or the cluster that has kept a rename from beginning. Returns ret. */
+int admin_rename_refuse(const struct admin *admin, int ret, const char *address, struct keel_buffer *error);
 
 struct rename_request {
 	struct store_account account; /* of a directory's user, as it is stored */

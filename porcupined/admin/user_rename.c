@@ -49,7 +49,7 @@ static int account_select(const struct admin *admin, const char *from, const cha
 	if (ret == -ENOENT)
 		return admin_say(error, ret, "no such user: %s", from);
 	if (ret)
-		return admin_say(error, ret, "cannot rename %s: %s", from, strerror(-ret));
+		return admin_rename_refuse(admin, ret, from, error);
 	if (out->flags & STORE_ACCOUNT_LIST)
 		return admin_say(error, -ENOENT, "%s is a mailing list, not a user", from);
 	return 0;
@@ -78,7 +78,7 @@ ADMIN_RUN(admin_user_rename)
 	/* The link would work again after a rename back. */
 	ret = web_reset_link_end(admin->mail, &account);
 	if (ret)
-		return admin_change_failed(admin, ret, "not renamed", error);
+		return admin_rename_refuse(admin, ret, from, error);
 	ret = admin_rename(admin, &account, to, error);
 	if (!ret)
 		*result = json_pack("{s:s, s:s}", "address", to, "old_address", from);

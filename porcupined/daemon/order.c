@@ -38,6 +38,7 @@
 #define USER_ORDERS_MAX 8  /* of one account */
 #define USER_LONG_MAX 2    /* of those; a double click starts two */
 #define PROGRESS_MS 250
+#define STOPPING "the node is stopping"
 
 /* A request under way. */
 struct order {
@@ -173,10 +174,23 @@ static bool order_is_internal(const struct order *order)
 	return order->remote && !order->principal && access_is_local(order->verb);
 }
 
+/* A verb knows only that its calls were given up, not why. */
+static const char *order_failure_describe(struct order *o)
+{
+	const bool is_given_up = o->ret == -ECANCELED || o->ret == -EAGAIN || o->ret == -ETIMEDOUT;
+	const bool is_interrupted = is_given_up && o->node->stopping;
+
+	if (!o->error.len)
+		return is_interrupted ? STOPPING : strerror(-o->ret);
+	if (is_interrupted && !strstr(keel_buffer_text(&o->error) ?: "", STOPPING))
+		keel_buffer_puts(&o->error, "; " STOPPING " or reopening its store");
+	return keel_buffer_text(&o->error) ?: strerror(-o->ret);
+}
+
 /* Main thread: answers and frees. */
 static void end_order(struct order *o)
 {
-	const char *why = o->error.len ? keel_buffer_text(&o->error) : NULL;
+	const char *why = order_failure_describe(o);
 	const bool changes = access_is_change(o->verb, o->request);
 
 	keel_close_at(&o->channel);
@@ -188,8 +202,6 @@ static void end_order(struct order *o)
 		o->node->restart_commit = o->cluster->commit;
 		event_active(o->node->restart, 0, 0);
 	}
-	if (!why)
-		why = strerror(-o->ret);
 	if (changes && !order_is_internal(o))
 		audit_log(o->ret ? AUDIT_FAILED : AUDIT_SUCCEEDED, o->verb, o->request, o->call, o->principal, why);
 	remote_set_error(o->remote, o->ret);
@@ -322,8 +334,7 @@ void order_start(struct node *node, const struct admin_verb *verb, json_t *reque
 	o->request = json_incref(request);
 	keel_buffer_init(&o->error, 0);
 	if (node->stopping || order_is_surplus(o) || order_conflicts(o)) {
-		keel_buffer_puts(&o->error, node->stopping ? "the node is stopping"
-							   : "too many commands of this kind are running");
+		keel_buffer_puts(&o->error, node->stopping ? STOPPING : "too many commands of this kind are running");
 		o->ret = -EBUSY;
 		end_order(o);
 		return;

@@ -457,6 +457,17 @@ fail:
 	return ret;
 }
 
+/* The loop has ended, but the commands that the stop has interrupted have answers. It waits for no reader. */
+static void connection_flush(struct connection *c)
+{
+	struct evbuffer *output = bufferevent_get_output(c->bev);
+	const size_t len = evbuffer_get_length(output);
+	const void *data = len ? evbuffer_pullup(output, -1) : NULL;
+
+	if (data)
+		send(bufferevent_getfd(c->bev), data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 void keel_control_free(struct keel_control **at)
 {
 	struct keel_control *control = *at;
@@ -468,6 +479,7 @@ void keel_control_free(struct keel_control **at)
 	*at = NULL;
 	for (c = LIST_FIRST(&control->connections); c; c = next) {
 		next = LIST_NEXT(c, link);
+		connection_flush(c);
 		connection_free(c);
 	}
 	if (control->listener)
