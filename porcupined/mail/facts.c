@@ -41,14 +41,14 @@ static void fact_code(struct codec *c, struct fact *fact)
 	codec_require(c, fact->alias_error || (fact->targets_len && !fact->targets[fact->targets_len - 1]));
 }
 
-static void fact_gather(struct store *store, const struct mail_facts *request, const char *name)
+static void fact_gather(const struct store_view *view, const struct mail_facts *request, const char *name)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
 	struct codec c = codec_writer(request->rows);
 	struct store_account account;
 	char ref[ACCOUNT_REF_SIZE];
-	struct fact fact = { name, store_account_locate(store, name, &account), store_alias_find(store, name, &targets),
-			     store_domain_find(store, name) };
+	struct fact fact = { name, store_view_account_locate(view, name, &account),
+			     store_view_alias_find(view, name, &targets), store_view_domain_find(view, name) };
 
 	fact.targets = targets.data;
 	fact.targets_len = targets.len;
@@ -61,7 +61,7 @@ static void fact_gather(struct store *store, const struct mail_facts *request, c
 		fact.flags = mail_target_flags(&account);
 		fact.revision = account.lsn;
 		fact.full = request->check_quota &&
-			    quota_refuses(store, &account, request->default_quota, request->size);
+			    quota_refuses(view->store, &account, request->default_quota, request->size);
 		fact.detail = strcmp(name, QUEUE_ADDRESS) ? "" : account.hash;
 		if (account_ref_is_valid(name))
 			fact.detail = account.address;
@@ -71,14 +71,18 @@ static void fact_gather(struct store *store, const struct mail_facts *request, c
 
 int facts_gather(struct store *store, struct mail_facts *request)
 {
+	KEEL_CLEANUP(store_view_close) struct store_view view = { 0 };
 	const struct store_range range = store_range(store);
+	const int ret = store_view_open(store, &view);
 
+	if (ret)
+		return ret;
 	for (size_t at = 0; at < request->names_len; at += strlen((const char *)request->names + at) + 1) {
 		const char *name = (const char *)request->names + at;
 		const uint16_t bucket = mail_name_bucket(name);
 
 		if (bucket >= range.first && bucket <= range.last)
-			fact_gather(store, request, name);
+			fact_gather(&view, request, name);
 	}
 	return request->rows->failed;
 }

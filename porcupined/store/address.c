@@ -66,41 +66,67 @@ static int account_get_by_name(struct index *ix, MDB_txn *txn, const char *name,
 	return account_get(ix, txn, name, len, out);
 }
 
-int store_account_locate(struct store *store, const char *address, struct store_account *out)
+int store_view_open(struct store *store, struct store_view *view)
+{
+	*view = (struct store_view){ store, index_read(&store->index) };
+	return view->txn ? 0 : -EAGAIN;
+}
+
+void store_view_close(struct store_view *view)
+{
+	if (view->txn)
+		index_read_end(&view->store->index, &view->txn);
+}
+
+static int view_account_find(const struct store_view *view, const char *address, struct store_account *out)
+{
+	return absence_qualify(view->store, account_get_by_name(&view->store->index, view->txn, address, out));
+}
+
+int store_view_account_locate(const struct store_view *view, const char *address, struct store_account *out)
 {
 	char link[STORE_ADDRESS_MAX];
-	const int r = store_account_find(store, address, out);
+	const int r = view_account_find(view, address, out);
 
 	if (r != -ENOENT)
 		return r;
 	account_link_name(address, link);
-	return store_account_find(store, link, out);
+	return view_account_find(view, link, out);
+}
+
+int store_view_domain_find(const struct store_view *view, const char *domain)
+{
+	struct index *ix = &view->store->index;
+	uint64_t lsn;
+	int r = -ENOENT;
+
+	if (*domain)
+		r = index_get(ix, view->txn, INDEX_DOMAIN, domain, strlen(domain), &lsn, sizeof(lsn), NULL, NULL);
+	return absence_qualify(view->store, r);
+}
+
+int store_account_locate(struct store *store, const char *address, struct store_account *out)
+{
+	KEEL_CLEANUP(store_view_close) struct store_view view = { 0 };
+	const int r = store_view_open(store, &view);
+
+	return r ? r : store_view_account_locate(&view, address, out);
 }
 
 int store_account_find(struct store *store, const char *address, struct store_account *out)
 {
-	MDB_txn *txn = index_read(&store->index);
-	int r;
+	KEEL_CLEANUP(store_view_close) struct store_view view = { 0 };
+	const int r = store_view_open(store, &view);
 
-	if (!txn)
-		return -EAGAIN;
-	r = account_get_by_name(&store->index, txn, address, out);
-	index_read_end(&store->index, &txn);
-	return absence_qualify(store, r);
+	return r ? r : view_account_find(&view, address, out);
 }
 
 int store_domain_find(struct store *store, const char *domain)
 {
-	MDB_txn *txn = index_read(&store->index);
-	uint64_t lsn;
-	int r;
+	KEEL_CLEANUP(store_view_close) struct store_view view = { 0 };
+	const int r = store_view_open(store, &view);
 
-	if (!txn)
-		return -EAGAIN;
-	r = *domain ? index_get(&store->index, txn, INDEX_DOMAIN, domain, strlen(domain), &lsn, sizeof(lsn), NULL, NULL)
-		    : -ENOENT;
-	index_read_end(&store->index, &txn);
-	return absence_qualify(store, r);
+	return r ? r : store_view_domain_find(&view, domain);
 }
 
 /* Appends each target and the separator. */
@@ -150,23 +176,27 @@ int alias_guard(struct index *ix, MDB_txn *txn, struct record_text name, uint64_
 	return store_alias_digest(targets.len ? (const char *)targets.data : "") == digest ? 0 : -ESTALE;
 }
 
-int store_alias_find(struct store *store, const char *address, struct keel_buffer *targets)
+int store_view_alias_find(const struct store_view *view, const char *address, struct keel_buffer *targets)
 {
-	MDB_txn *txn = index_read(&store->index);
+	struct index *ix = &view->store->index;
 	const uint8_t *payload;
 	size_t len;
 	uint64_t lsn;
 	int r = -ENOENT;
 
-	if (!txn)
-		return -EAGAIN;
 	if (*address)
-		r = index_get(&store->index, txn, INDEX_ALIAS, address, strlen(address), &lsn, sizeof(lsn), &payload,
-			      &len);
+		r = index_get(ix, view->txn, INDEX_ALIAS, address, strlen(address), &lsn, sizeof(lsn), &payload, &len);
 	if (!r)
 		r = alias_targets_append(payload, len, '\0', targets);
-	index_read_end(&store->index, &txn);
-	return absence_qualify(store, r);
+	return absence_qualify(view->store, r);
+}
+
+int store_alias_find(struct store *store, const char *address, struct keel_buffer *targets)
+{
+	KEEL_CLEANUP(store_view_close) struct store_view view = { 0 };
+	const int r = store_view_open(store, &view);
+
+	return r ? r : store_view_alias_find(&view, address, targets);
 }
 
 /* Places the cursor at the first key above after. */

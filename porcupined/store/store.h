@@ -75,6 +75,20 @@ int store_account_locate(struct store *store, const char *address, struct store_
 /* Appends the targets of an alias as they were stored, each with a NUL. */
 int store_alias_find(struct store *store, const char *address, struct keel_buffer *targets);
 int store_domain_find(struct store *store, const char *domain);
+
+/* The addresses at one moment, for look-ups that must agree. It delays the reuse of the index's pages: close it soon. */
+struct store_view {
+	struct store *store;
+	struct MDB_txn *txn;
+};
+
+/* Returns 0 or -EAGAIN. A view that is zeroed or has failed to open may be closed. */
+int store_view_open(struct store *store, struct store_view *view);
+void store_view_close(struct store_view *view);
+int store_view_account_locate(const struct store_view *view, const char *address, struct store_account *out);
+int store_view_alias_find(const struct store_view *view, const char *address, struct keel_buffer *targets);
+int store_view_domain_find(const struct store_view *view, const char *domain);
+
 /* Messages and octets of all mailboxes of an account, as far as the index has come. */
 int store_usage(struct store *store, const struct store_id *account, struct store_usage *out);
 /* Octets of the account's mail that is durable and store_usage() does not count yet; now and then with another account's: ask it first. */

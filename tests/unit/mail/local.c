@@ -13,8 +13,10 @@
 #include "porcupined/auth/address.h"
 #include "porcupined/store/store.h"
 #include "tests/unit/keel/suite.h"
+#include "tools/lib/keel/cleanup.h"
 
 #define ADDRESS "anna@example.org"
+#define FORMER "former@example.org"
 #define WORKERS 2
 
 static char directory[4096];
@@ -24,7 +26,8 @@ static struct keel_post_box *box;
 static struct keel_worker_pool *workers;
 static struct mail *mail;
 static struct store_account anna;
-static unsigned ended; /* calls of done() */
+static unsigned ended;    /* calls of done() */
+static bool renames_back; /* before the next look-up of an alias */
 
 static void call_done(struct mail_call *call)
 {
@@ -258,6 +261,45 @@ START_TEST(stop_ends_pending_calls_and_refuses_new_ones)
 }
 END_TEST
 
+static void edits_submit(struct mail_edit *edits, size_t n)
+{
+	struct mail_submit submit = { .command = MAIL_DIRECTORY, .edits = edits, .n_edits = n };
+
+	ck_assert_int_eq(mail_submit(mail, &submit), MAIL_DONE);
+}
+
+int __real_store_view_alias_find(const struct store_view *view, const char *address, struct keel_buffer *targets);
+int __wrap_store_view_alias_find(const struct store_view *view, const char *address, struct keel_buffer *targets);
+
+int __wrap_store_view_alias_find(const struct store_view *view, const char *address, struct keel_buffer *targets)
+{
+	struct mail_edit edits[] = { { MAIL_EDIT_ACCOUNT, anna }, { MAIL_EDIT_ALIAS_REMOVE, { .address = FORMER } } };
+
+	if (renames_back) {
+		renames_back = false;
+		strcpy(edits[0].account.address, FORMER);
+		edits_submit(edits, KEEL_COUNT(edits));
+	}
+	return __real_store_view_alias_find(view, address, targets);
+}
+
+/* The address is no account when that is looked up, and no longer an alias a moment later. */
+START_TEST(a_rename_between_two_look_ups_hides_no_account)
+{
+	struct mail_edit edits[] = {
+		{ MAIL_EDIT_DOMAIN, { .address = "example.org" } },
+		{ MAIL_EDIT_ALIAS, { .address = FORMER }, .targets = (const char *[]){ ADDRESS, NULL } }
+	};
+	struct mail_resolve resolve = { .address = FORMER };
+
+	edits_submit(edits, KEEL_COUNT(edits));
+	renames_back = true;
+	ck_assert_int_eq(mail_resolve(mail, &resolve), MAIL_DONE);
+	ck_assert(!renames_back);
+	ck_assert_uint_eq(resolve.n, 1);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
@@ -271,5 +313,6 @@ int main(void)
 	tcase_add_test(tc, a_call_past_its_deadline_is_refused_without_effect);
 	tcase_add_test(tc, only_the_holder_releases_a_lock);
 	tcase_add_test(tc, stop_ends_pending_calls_and_refuses_new_ones);
+	tcase_add_test(tc, a_rename_between_two_look_ups_hides_no_account);
 	return suite_run("mail_local", tc);
 }
