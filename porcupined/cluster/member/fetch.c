@@ -24,7 +24,7 @@ struct source {
 	uint64_t node;
 	struct member_group *group; /* NULL: only the address is wanted */
 	char address[PEER_ADDRESS_SIZE];
-	bool resumes, listed, serving, is_stalled;
+	bool resumes, listed, serving, is_stalled, is_down;
 };
 
 struct fetch_task {
@@ -61,6 +61,7 @@ static void source_describe(struct member *member, void *arg)
 	source->listed = replica && replica->state == CLUSTER_REPLICA_READY;
 	source->serving = row && !(row->flags & unfit) && member_peer_is_linked(peer);
 	source->is_stalled = peer && peer->report.flags & CLUSTER_NODE_STALLED;
+	source->is_down = peer && !member_peer_is_up(peer);
 }
 
 /* The source of the copy that the directory holds, or 0. */
@@ -127,12 +128,12 @@ static int source_choose(struct fetch_task *work)
 /* ---- Transfers ---- */
 
 /* The shard's majority may need this copy, since the sender no longer counts. */
-static bool sender_is_stalled(struct peer_stream *stream)
+static bool sender_has_failed(struct peer_stream *stream)
 {
 	const struct fetch_task *work = KEEL_CONTAINER_OF(stream, struct fetch_task, stream);
 	struct source sender = { .node = work->stream_node };
 
-	return member_call(work->task.member, source_describe, &sender) && sender.is_stalled;
+	return member_call(work->task.member, source_describe, &sender) && (sender.is_stalled || sender.is_down);
 }
 
 static int request_send(struct fetch_task *work, const struct source *source, uint64_t flags)
@@ -143,7 +144,7 @@ static int request_send(struct fetch_task *work, const struct source *source, ui
 	peer_stream_init(&work->stream, work->task.member->cancel, HANDSHAKE_MS);
 	err = member_connect(work->task.member, &work->stream, source->node, source->address, PEER_SERVICE_COPY);
 	work->stream.timeout_ms = work->group->id == CLUSTER_ROOT_GROUP ? HANDSHAKE_MS : COPY_TIMEOUT_MS;
-	work->stream.is_hopeless = sender_is_stalled;
+	work->stream.is_hopeless = sender_has_failed;
 	work->stream_node = source->node;
 	return err ? err : copy_number_send(&work->stream, work->group->id | flags);
 }
