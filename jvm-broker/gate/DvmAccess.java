@@ -24,7 +24,7 @@ final class DvmAccess {
 	private static final long COMBINER_FIELD = DvmFields.offset(AccessControlContext.class, "combiner");
 
 	static final DvmAccess ALL = new DvmAccess(NO_DOMAINS, null, NO_LIMITS);
-	private static final DvmAccess NOTHING = only();
+	static final DvmAccess NOTHING = only();
 
 	private final ProtectionDomain[] domains;
 	final DomainCombiner combiner;

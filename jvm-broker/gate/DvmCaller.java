@@ -69,6 +69,10 @@ final class DvmCaller extends DvmWalk {
 	}
 
 	private boolean visitRelay(StackFrame frame, Class<?> type) {
+		if (!invoked && DvmRelays.isUnprivileged(frame)) {
+			caller = UNKNOWN;
+			return false;
+		}
 		if (!invoked)
 			return type.isHidden() || DvmRelays.include(frame);
 		if (INSTANTIATORS.contains(type.getName()))

@@ -173,6 +173,7 @@ public final class DvmChecks {
 		if (DvmManager.keepsContexts && name.startsWith("package.")) {
 			DvmPackages.ACCESS.read();
 			DvmPackages.DEFINITION.read();
+			DvmLinkTable.restrictionsChanged();
 		}
 	}
 

@@ -3,6 +3,7 @@ package jdk.internal.misc;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.invoke.MethodHandleInfo;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodHandles.Lookup;
 import java.lang.module.ModuleReference;
@@ -132,6 +133,14 @@ public final class DvmClassChecks {
 		if (DvmManager.checking == null || ((Lookup) lookup).hasFullPrivilegeAccess())
 			return;
 		if (!Modifier.isPublic(((Member) member).getModifiers()))
+			DvmChecks.check("java.lang.RuntimePermission accessDeclaredMembers");
+	}
+
+	public static void handleRevealed(MethodHandleInfo member, Object lookup) {
+		if (DvmManager.checking == null)
+			return;
+		DvmPackageChecks.lookingInto(lookup, member.getDeclaringClass());
+		if (!((Lookup) lookup).hasFullPrivilegeAccess() && !Modifier.isPublic(member.getModifiers()))
 			DvmChecks.check("java.lang.RuntimePermission accessDeclaredMembers");
 	}
 

@@ -52,6 +52,11 @@ final class DvmFields {
 		return get(object, search(object, name));
 	}
 
+	static Object getStatic(Class<?> declaring, String name) throws NoSuchFieldException {
+		java.lang.reflect.Field field = declaring.getDeclaredField(name);
+		return get(UNSAFE.staticFieldBase(field), UNSAFE.staticFieldOffset(field));
+	}
+
 	static int getInt(Object object, String name) {
 		return UNSAFE.getInt(object, search(object, name));
 	}

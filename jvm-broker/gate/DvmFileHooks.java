@@ -215,4 +215,9 @@ public final class DvmFileHooks {
 			checkPolicy(EXECUTE, DvmPaths.program(program, (String) directory), true);
 		DvmPaths.suspendCache();
 	}
+
+	public static void writeTemporary(Object file, Object directory) throws ReflectiveOperationException {
+		DvmHiding.temporaryNamed(file, directory, "java.io.File$TempDirectory#TMPDIR");
+		writeEntry(file);
+	}
 }

@@ -25,7 +25,7 @@ public final class DvmGate {
 		for (String name : new String[] { "java.datatransfer", "java.logging", "java.management", "java.naming", "java.prefs",
 			"java.rmi", "java.security.jgss", "java.sql", "java.sql.rowset", "java.xml", "jdk.accessibility",
 			"jdk.crypto.cryptoki", "jdk.dynalink", "jdk.httpserver", "jdk.jdi", "jdk.jfr", "jdk.management",
-			"jdk.management.jfr", "jdk.net", "jdk.sctp", "jdk.security.jgss" }) {
+			"jdk.management.jfr", "jdk.net", "jdk.sctp", "jdk.security.auth", "jdk.security.jgss" }) {
 			Module module = ModuleLayer.boot().findModule(name).orElse(null);
 			try {
 				if (module != null)

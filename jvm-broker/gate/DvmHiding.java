@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import jdk.internal.util.StaticProperty;
 
-/** Hooks that replace a result which JDK 17 hides from a caller without the permission: local addresses and mounts. */
+/** Hooks that replace a result which JDK 17 hides from a caller without the permission: addresses and paths. */
 public final class DvmHiding {
 	private static final class State {
 		/** The first "name/address" in the text of a socket: IPv6 in brackets, IPv4, or a ServerSocket's IPv6. */
@@ -116,7 +117,46 @@ public final class DvmHiding {
 		return lacks("java.net.NetPermission getNetworkInformation") ? null : address;
 	}
 
+	private static boolean mayRead(SecurityManager manager, String path) {
+		try {
+			manager.checkRead(path);
+			return true;
+		} catch (SecurityException refused) {
+			return false;
+		}
+	}
+
 	public static Iterable<FileStore> fileStores(Iterable<FileStore> all) {
-		return lacks("java.lang.RuntimePermission getFileStoreAttributes") ? List.of() : all;
+		SecurityManager manager = DvmChecks.direct();
+		if (manager == null)
+			return all;
+		if (lacks("java.lang.RuntimePermission getFileStoreAttributes"))
+			return List.of();
+		ArrayList<FileStore> visible = new ArrayList<>();
+		for (FileStore store : all)
+			if (mayRead(manager, DvmFields.get(store, "file").toString()))
+				visible.add(store);
+		return visible;
+	}
+
+	/** Takes the new name, and "class#field" for the default directory, which a refusal must not show. */
+	public static void temporaryNamed(Object name, Object directory, String standard) throws ReflectiveOperationException {
+		if (DvmChecks.manager() == null)
+			return;
+		String[] field = standard.split("#");
+		if (directory != DvmFields.getStatic(Class.forName(field[0]), field[1]))
+			return;
+		try {
+			DvmChecks.checkFile(DvmOperation.WRITE, name.toString());
+		} catch (SecurityException naming) {
+			throw new SecurityException("cannot create a temporary file without a FilePermission to write in java.io.tmpdir");
+		}
+	}
+
+	/** Replaces the name of a font's file in a message. */
+	public static String fontFile(String name) {
+		if (DvmManager.checking == null || name == null || !name.startsWith(StaticProperty.javaIoTmpDir()))
+			return name;
+		return DvmDesktopChecks.offered(true, "java.util.PropertyPermission java.io.tmpdir read") ? name : "temp file";
 	}
 }

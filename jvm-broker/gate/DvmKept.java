@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
+import java.io.ObjectStreamClass;
 import java.lang.invoke.MethodHandle;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 
 /** Objects that JDK 17 runs later in the access control context of their creator. */
@@ -73,9 +76,48 @@ public final class DvmKept {
 		return call(withCurrent(DvmAccess.keptIn(arguments[0])), method, arguments);
 	}
 
-	/** Wraps the dispatch of an event, which is the first parameter. */
-	public static Object withSender(MethodHandle method, Object[] arguments) throws Throwable {
-		return call(withCurrent(DvmAccess.keptIn(arguments[1])), method, arguments);
+	/** Returns null unless the source of an event is a component, a menu or an icon in the tray. */
+	private static DvmAccess creatorOf(Object source) {
+		for (Class<?> type = source == null ? null : source.getClass(); type != null; type = type.getSuperclass()) {
+			String name = type.getName();
+			if (name.equals("java.awt.Component") || name.equals("java.awt.MenuComponent") || name.equals("java.awt.TrayIcon"))
+				return DvmAccess.keptIn(source);
+		}
+		return null;
+	}
+
+	private static Object callForEvent(MethodHandle method, Object[] arguments, Object source) throws Throwable {
+		if (!DvmManager.keepsContexts)
+			return call(null, method, arguments);
+		DvmAccess sender = DvmAccess.keptIn(arguments[1]), creator = creatorOf(source);
+		// A deserialized event has no sender.
+		DvmAccess access = withCurrent(sender == null ? DvmAccess.NOTHING : sender);
+		return call(creator == null ? access : access.with(creator), method, arguments);
+	}
+
+	/** Wraps the dispatch of an event to its source, which are the parameters. The creators of both count. */
+	public static Object dispatching(MethodHandle method, Object[] arguments) throws Throwable {
+		return callForEvent(method, arguments, arguments[2]);
+	}
+
+	/** The same for a method that takes only the event. */
+	public static Object handling(MethodHandle method, Object[] arguments) throws Throwable {
+		return callForEvent(method, arguments, DvmFields.get(Objects.requireNonNull(arguments[1]), "source"));
+	}
+
+	/** Wraps ObjectStreamClass.newInstance(), which runs the constructor of a superclass with no frame of the class. */
+	public static Object deserializing(MethodHandle method, Object[] arguments) throws Throwable {
+		Constructor<?> constructor = DvmManager.checking == null ? null : (Constructor<?>) DvmFields.get(arguments[0], "cons");
+		DvmAccess subclasses = DvmAccess.ALL;
+		if (constructor != null && constructor.getDeclaringClass() != Object.class) {
+			Class<?> type = (Class<?>) DvmFields.get(arguments[0], "cl");
+			for (; type != null && type != constructor.getDeclaringClass(); type = type.getSuperclass())
+				if (!DvmClasses.isJdk(type))
+					subclasses = subclasses.withDomain(DvmClasses.checkedDomain(type));
+		}
+		if (subclasses == DvmAccess.ALL)
+			return (Object) method.invoke((ObjectStreamClass) arguments[0]);
+		return call(withCurrent(subclasses), method, arguments);
 	}
 
 	/** Replaces a task for the threads of an AsynchronousChannelGroup, which is an Executor to code that casts it. */

@@ -5,89 +5,40 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.classfile.constantpool.ConstantPoolException;
 import java.lang.invoke.MethodHandles.Lookup;
-import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.security.ProtectionDomain;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
 /**
  * JDK 17's JVM checks package access when a class first links to another. JDK 25's does not, so a class that links to a
- * package which its domain may lack is defined with a check before each such instruction.
+ * restricted package is defined with a check before each such instruction. DvmLinkTable makes the checks.
  */
 public final class DvmLinkChecks {
 	private static final class State {
 		static final long CLASSES_FIELD = DvmFields.offset(ClassLoader.class, "classes");
 		static final long DOMAIN_FIELD = DvmFields.offset(ClassLoader.class, "defaultDomain");
-		/** The index in 'links' by domain and package. */
-		static final DvmWeakMap<Map<String, Integer>> indexes = new DvmWeakMap<>();
 		/** The names of the application class loader's first 'named' classes. Its list of classes is the lock. */
 		static final Set<String> defined = new HashSet<>();
-		static int named, count;
-		static volatile Link[] links = new Link[16];
-	}
-
-	private static final class Link {
-		/** A class that holds the index keeps the domain alive. */
-		final WeakReference<ProtectionDomain> domain;
-		final String name;
-		boolean passed;
-
-		Link(ProtectionDomain domain, String name) {
-			this.domain = new WeakReference<>(domain);
-			this.name = name;
-		}
+		static int named;
 	}
 
 	private DvmLinkChecks() {}
 
-	/** The body of System.dvm$link(). An archive may hold a class with an index from another run. */
-	public static void link(int index) {
-		Link[] links = State.links;
-		Link link = index >= 0 && index < links.length ? links[index] : null;
-		if (link == null || link.passed || DvmManager.checking == null)
-			return;
-		ProtectionDomain domain = link.domain.get();
-		link.passed = domain != null && DvmPackageChecks.checkDomain(domain, link.name);
-	}
-
-	private static synchronized int indexOf(ProtectionDomain domain, String name) {
-		Map<String, Integer> indexes = State.indexes.get(domain);
-		if (indexes == null)
-			State.indexes.put(domain, indexes = new HashMap<>());
-		if (!indexes.containsKey(name)) {
-			Link[] links = State.count < State.links.length ? State.links : Arrays.copyOf(State.links, 2 * State.count);
-			links[State.count] = new Link(domain, name);
-			State.links = links;
-			indexes.put(name, State.count++);
-		}
-		return indexes.get(name);
-	}
-
-	/** An application's manager or Policy is not asked in advance: it could need the class that is being defined. */
-	private static boolean isGranted(ProtectionDomain domain, String name) {
-		SecurityManager manager = DvmChecks.manager();
-		if (manager == null || !DvmManager.isPlain(manager) || DvmThread.current().decides)
-			return false;
-		return DvmAccess.ALL.withDomain(domain).allows(new RuntimePermission("accessClassInPackage.".concat(name)));
-	}
-
 	private static byte[] withChecks(byte[] bytes, ProtectionDomain domain) {
+		if (DvmLinkWriter.isTooNew(bytes)) // the JVM throws UnsupportedClassVersionError
+			return bytes;
 		try {
 			DvmLinkWriter writer = new DvmLinkWriter(bytes);
-			Map<String, Integer> links = new HashMap<>();
-			for (String name : writer.packages())
-				if (DvmPackageChecks.concerns(name) && !isGranted(domain, name))
-					links.put(name, indexOf(domain, name));
+			Map<String, Integer> links = DvmLinkTable.classDefining(domain, writer.className(), writer.targets());
 			if (links.isEmpty())
 				return bytes;
-			for (String name : writer.inheritedPackages())
+			for (String name : writer.supertypes())
 				if (links.containsKey(name))
-					link(links.get(name));
+					DvmLinkTable.link(links.get(name));
 			return writer.write(links);
 		} catch (IllegalArgumentException | IndexOutOfBoundsException e) {
 			// The JVM must not get a class that it reads and the gate does not.
@@ -99,9 +50,7 @@ public final class DvmLinkChecks {
 	private static boolean isExempt(ClassLoader loader, ProtectionDomain domain) {
 		if (loader == DvmClasses.PLATFORM || DvmClasses.loadsTrampoline(loader) || DvmPackageChecks.loadsTranslets(loader))
 			return true;
-		if (loader == DvmClasses.APPLICATION && DvmClasses.isToolModule(DvmClasses.location(domain)))
-			return true;
-		return isGranted(domain, "*");
+		return loader == DvmClasses.APPLICATION && DvmClasses.isToolModule(DvmClasses.location(domain));
 	}
 
 	/** Replaces the array of ClassLoader.defineClass(), which goes on to reject invalid arguments. */
@@ -138,7 +87,7 @@ public final class DvmLinkChecks {
 		if (!DvmManager.keepsContexts || bytes == null)
 			return bytes;
 		ProtectionDomain domain = DvmClasses.checkedDomain(((Lookup) lookup).lookupClass());
-		return domain == null || isGranted(domain, "*") ? bytes : withChecks(bytes.clone(), domain);
+		return domain == null ? bytes : withChecks(bytes.clone(), domain);
 	}
 
 	private static ArrayList<?> applicationClasses() {
@@ -157,26 +106,22 @@ public final class DvmLinkChecks {
 		}
 	}
 
-	private static void checkPreloaded(Class<?> type, ProtectionDomain domain) throws IOException {
+	private static void readPreloaded(Class<?> type, ProtectionDomain domain) throws IOException {
 		try (InputStream input = type.getModule().getResourceAsStream(type.getName().replace('.', '/').concat(".class"))) {
 			if (input == null)
 				throw new IOException("cannot find the class file of " + type.getName() + " from the AOT cache");
-			for (String name : new DvmLinkWriter(input.readAllBytes()).packages())
-				if (DvmPackages.ACCESS.restricts(name))
-					DvmPackageChecks.checkDomain(domain, name);
-		} catch (SecurityException refused) {
-			throw new SecurityException(type.getName() + " from the AOT cache links to a restricted package: "
-				+ refused.getMessage() + "; grant the permission, or start without the cache");
+			DvmLinkTable.classCached(domain, type.getName(), new DvmLinkWriter(input.readAllBytes()).targets());
 		}
 	}
 
 	/** Hook: the manager of the start is installed. The classes of an AOT cache (JEP 483) are defined already. */
 	public static void started() throws IOException {
-		for (int i = 0; DvmManager.checking != null && i < DvmGate.preloaded; i++) {
+		for (int i = 0; DvmManager.keepsContexts && i < DvmGate.preloaded; i++) {
 			Class<?> type = (Class<?>) applicationClasses().get(i);
 			ProtectionDomain domain = DvmClasses.checkedDomain(type);
-			if (domain != null && !isGranted(domain, "*"))
-				checkPreloaded(type, domain);
+			if (domain != null && !type.isHidden() && !DvmLinkTable.isTrusted(domain))
+				readPreloaded(type, domain);
 		}
+		DvmLinkTable.restrictionsChanged();
 	}
 }

@@ -8,28 +8,40 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeModel;
+import java.lang.classfile.Instruction;
+import java.lang.classfile.Label;
 import java.lang.classfile.MethodModel;
+import java.lang.classfile.attribute.StackMapFrameInfo;
+import java.lang.classfile.attribute.StackMapFrameInfo.UninitializedVerificationTypeInfo;
+import java.lang.classfile.attribute.StackMapFrameInfo.VerificationTypeInfo;
 import java.lang.classfile.attribute.StackMapTableAttribute;
 import java.lang.classfile.constantpool.ClassEntry;
 import java.lang.classfile.constantpool.DynamicConstantPoolEntry;
 import java.lang.classfile.constantpool.MemberRefEntry;
 import java.lang.classfile.constantpool.MethodHandleEntry;
+import java.lang.classfile.constantpool.MethodTypeEntry;
 import java.lang.classfile.constantpool.PoolEntry;
 import java.lang.classfile.instruction.ConstantInstruction.LoadConstantInstruction;
 import java.lang.classfile.instruction.FieldInstruction;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.NewMultiArrayInstruction;
 import java.lang.classfile.instruction.NewObjectInstruction;
+import java.lang.classfile.instruction.NewReferenceArrayInstruction;
 import java.lang.classfile.instruction.TypeCheckInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Reads the packages that a class file links to, and puts a call of System.dvm$link() before the links to some. */
+/** Reads the classes that a class file links to, and puts a call of System.dvm$link() before the links to some. */
 final class DvmLinkWriter {
 	/** Computing stack maps would load classes. The inserted code has no branch, so the old frames still hold. */
 	private static final ClassFile FORMAT = ClassFile.of(ClassFile.StackMapsOption.DROP_STACK_MAPS);
@@ -42,46 +54,64 @@ final class DvmLinkWriter {
 		model = FORMAT.parse(bytes);
 	}
 
-	/** The packages of all classes in the constant pool. */
-	Set<String> packages() {
-		Set<String> packages = new HashSet<>();
+	static boolean isTooNew(byte[] bytes) {
+		return bytes.length >= 8 && ((bytes[6] & 0xff) << 8 | bytes[7] & 0xff) > ClassFile.latestMajorVersion();
+	}
+
+	String className() {
+		return model.thisClass().asInternalName().replace('/', '.');
+	}
+
+	/** The classes that any constant resolves, without those of the unnamed package. */
+	Set<String> targets() {
+		Set<String> targets = new HashSet<>();
+		Set<Integer> seen = new HashSet<>();
 		for (PoolEntry entry : model.constantPool())
-			if (entry instanceof ClassEntry type)
-				addPackage(type, packages);
-		return packages;
+			if (!(entry instanceof MemberRefEntry)) // its class has an entry of its own
+				addTargets(entry, targets, seen);
+		return targets;
 	}
 
-	/** The packages of the superclass and the interfaces. */
-	Set<String> inheritedPackages() {
-		Set<String> packages = new TreeSet<>();
+	Set<String> supertypes() {
+		Set<String> targets = new TreeSet<>();
 		if (model.superclass().isPresent())
-			addPackage(model.superclass().get(), packages);
+			addClass(model.superclass().get().asInternalName(), targets);
 		for (ClassEntry type : model.interfaces())
-			addPackage(type, packages);
-		return packages;
+			addClass(type.asInternalName(), targets);
+		return targets;
 	}
 
-	private void addPackage(ClassEntry type, Set<String> packages) {
-		String name = type.asInternalName();
-		int slash = name.lastIndexOf('/');
-		if (slash < 0 || name.equals(model.thisClass().asInternalName()))
-			return;
-		int start = name.startsWith("[") ? name.lastIndexOf('[') + 2 : 0;
-		packages.add(name.substring(start, slash).replace('/', '.'));
+	private void addClass(String name, Set<String> targets) {
+		if (name.startsWith("["))
+			addDescriptor(name, targets);
+		else if (name.indexOf('/') >= 0 && !name.equals(model.thisClass().asInternalName()))
+			targets.add(name.replace('/', '.'));
+	}
+
+	private void addDescriptor(String descriptor, Set<String> targets) {
+		for (int start = descriptor.indexOf('L'); start >= 0;) {
+			int end = descriptor.indexOf(';', start);
+			addClass(descriptor.substring(start + 1, end), targets);
+			start = descriptor.indexOf('L', end);
+		}
 	}
 
 	/** A dynamic constant may be its own argument, hence the set of those seen. */
-	private void addPackages(PoolEntry entry, Set<String> packages, Set<Integer> seen) {
+	private void addTargets(PoolEntry entry, Set<String> targets, Set<Integer> seen) {
 		if (entry instanceof ClassEntry type) {
-			addPackage(type, packages);
+			addClass(type.asInternalName(), targets);
 		} else if (entry instanceof MemberRefEntry member) {
-			addPackage(member.owner(), packages);
+			addClass(member.owner().asInternalName(), targets);
+		} else if (entry instanceof MethodTypeEntry type) {
+			addDescriptor(type.descriptor().stringValue(), targets);
 		} else if (entry instanceof MethodHandleEntry handle) {
-			addPackage(handle.reference().owner(), packages);
+			addTargets(handle.reference(), targets, seen);
+			addDescriptor(handle.reference().type().stringValue(), targets);
 		} else if (entry instanceof DynamicConstantPoolEntry dynamic && seen.add(entry.index())) {
-			addPackages(dynamic.bootstrap().bootstrapMethod(), packages, seen);
+			addDescriptor(dynamic.type().stringValue(), targets);
+			addTargets(dynamic.bootstrap().bootstrapMethod(), targets, seen);
 			for (PoolEntry argument : dynamic.bootstrap().arguments())
-				addPackages(argument, packages, seen);
+				addTargets(argument, targets, seen);
 		}
 	}
 
@@ -97,45 +127,66 @@ final class DvmLinkWriter {
 			return load.constantEntry();
 		if (element instanceof NewObjectInstruction creation)
 			return creation.className();
+		if (element instanceof NewReferenceArrayInstruction creation)
+			return creation.componentType();
+		if (element instanceof NewMultiArrayInstruction creation)
+			return creation.arrayType();
 		return element instanceof TypeCheckInstruction test ? test.type() : null;
 	}
 
-	private Set<String> checkedPackages(CodeElement element, Map<String, Integer> links) {
+	private Set<String> checkedTargets(CodeElement element, Map<String, Integer> links) {
 		PoolEntry constant = constantOf(element);
 		if (constant == null)
 			return Set.of();
-		Set<String> packages = new TreeSet<>();
-		addPackages(constant, packages, new HashSet<>());
-		packages.retainAll(links.keySet());
-		return packages;
+		Set<String> targets = new TreeSet<>();
+		addTargets(constant, targets, new HashSet<>());
+		targets.retainAll(links.keySet());
+		return targets;
 	}
 
 	private boolean needsChecks(MethodModel method, Map<String, Integer> links) {
 		if (method.code().isEmpty())
 			return false;
 		for (CodeElement element : method.code().get())
-			if (!checkedPackages(element, links).isEmpty())
+			if (!checkedTargets(element, links).isEmpty())
 				return true;
 		return false;
 	}
 
-	private void writeCode(CodeBuilder builder, CodeModel code, Map<String, Integer> links) {
-		for (CodeElement element : code) {
-			// A stack map names a new object by the label of its instruction, so nothing may come between them.
-			boolean precedesCheck = element instanceof NewObjectInstruction;
-			if (precedesCheck)
-				builder.with(element);
-			for (String name : checkedPackages(element, links))
-				builder.loadConstant(links.get(name).intValue()).invokestatic(SYSTEM, "dvm$link", CHECK);
-			if (!precedesCheck)
-				builder.with(element);
+	private static List<VerificationTypeInfo> relabel(List<VerificationTypeInfo> types, Map<Label, Label> moved) {
+		List<VerificationTypeInfo> result = new ArrayList<>();
+		for (VerificationTypeInfo type : types) {
+			Label label = type instanceof UninitializedVerificationTypeInfo object ? moved.get(object.newTarget()) : null;
+			result.add(label == null ? type : UninitializedVerificationTypeInfo.of(label));
 		}
-		StackMapTableAttribute frames = code.findAttribute(Attributes.stackMapTable()).orElse(null);
-		if (frames != null)
-			builder.with(StackMapTableAttribute.of(frames.entries()));
+		return result;
 	}
 
-	/** Takes the argument of System.dvm$link() for each package to check. It runs after the boot, so lambdas work. */
+	private void writeCode(CodeBuilder builder, CodeModel code, Map<String, Integer> links) {
+		// A stack map names a new object by the label of its instruction. The old label stays before the check.
+		Map<Label, Label> moved = new HashMap<>();
+		Label label = null;
+		for (CodeElement element : code) {
+			for (String name : checkedTargets(element, links))
+				builder.loadConstant(links.get(name).intValue()).invokestatic(SYSTEM, "dvm$link", CHECK);
+			if (element instanceof NewObjectInstruction && label != null)
+				moved.put(label, builder.newBoundLabel());
+			if (element instanceof LabelTarget target)
+				label = target.label();
+			else if (element instanceof Instruction)
+				label = null;
+			builder.with(element);
+		}
+		StackMapTableAttribute table = code.findAttribute(Attributes.stackMapTable()).orElse(null);
+		if (table == null)
+			return;
+		List<StackMapFrameInfo> frames = new ArrayList<>();
+		for (StackMapFrameInfo frame : table.entries())
+			frames.add(StackMapFrameInfo.of(frame.target(), relabel(frame.locals(), moved), relabel(frame.stack(), moved)));
+		builder.with(StackMapTableAttribute.of(frames));
+	}
+
+	/** Takes the argument of System.dvm$link() for each class to check. It runs after the boot, so lambdas work. */
 	byte[] write(Map<String, Integer> links) {
 		return FORMAT.transformClass(model, ClassTransform.transformingMethods(method -> needsChecks(method, links),
 			(builder, element) -> {

@@ -145,6 +145,7 @@ public final class DvmManager {
 		SecurityManager replacement = replacing(manager);
 		DvmPackageChecks.managerChosen(manager);
 		checking = replacement;
+		DvmLinkTable.restrictionsChanged();
 	}
 
 	/** The Policy since JDK 24. It reads its files when it is first used. */

@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.security.Permission;
+import java.util.List;
 import java.util.Map;
 import sun.net.www.MessageHeader;
 import sun.nio.ch.IOStatus;
@@ -269,7 +270,12 @@ public final class DvmNetworkChecks {
 	/** HttpClient needs a URLPermission for each request, retry and redirect. */
 	static void checkExchange(Object request, URI uri, Object multiExchange) {
 		Map<?, ?> headers = (Map<?, ?>) DvmFields.get(DvmFields.get(request, "userHeaders"), "headers");
-		checkFor(multiExchange, toRequest(uri.getScheme(), uri.getHost(), uri.getPort(), uri.getRawPath(),
-			(String) DvmFields.get(request, "method"), headers));
+		String method = (String) DvmFields.get(request, "method");
+		checkFor(multiExchange, toRequest(uri.getScheme(), uri.getHost(), uri.getPort(), uri.getRawPath(), method, headers));
+		// The operator may allow this header, which selects another site at the same address.
+		List<?> hosts = (List<?>) headers.get("Host");
+		String host = hosts == null ? uri.getHost() : (String) hosts.get(0);
+		if (!host.equalsIgnoreCase(uri.getHost()))
+			checkFor(multiExchange, toRequest(uri.getScheme(), host, -1, uri.getRawPath(), method, headers));
 	}
 }

@@ -146,6 +146,16 @@ public final class DvmObjectChecks {
 			DvmChecks.check("java.util.logging.LoggingPermission control ");
 	}
 
+	/** Logger.getLogger() gives a bundle to a logger that has none, also to one of the JDK. */
+	public static void bundleNamed(Object logger, String name, Module caller) {
+		if (DvmManager.checking == null || name == null || caller == null || !DvmFields.getBoolean(logger, "isSystemLogger"))
+			return;
+		ClassLoader loader = caller.getClassLoader();
+		boolean hasBundle = DvmFields.get(DvmFields.get(logger, "loggerBundle"), "resourceBundleName") != null;
+		if (!hasBundle && loader != null && loader != DvmClasses.PLATFORM)
+			DvmChecks.checkAlways("java.util.logging.LoggingPermission control ");
+	}
+
 	/** A Statement or an XMLDecoder calls any method, so a creator that no longer takes part needs every permission. */
 	public static void statementRunning(Object statement) throws Exception {
 		SecurityManager manager = DvmChecks.manager();
@@ -167,10 +177,10 @@ public final class DvmObjectChecks {
 	}
 
 	/** Returns null if no such MBean is registered, which the server goes on to report. */
-	private static String classOf(Object server, Object name) throws ReflectiveOperationException {
+	private static String classOf(Object interceptor, Object name) throws ReflectiveOperationException {
 		try {
 			Object instance = management("MBeanServer").getMethod("getObjectInstance", management("ObjectName"))
-				.invoke(DvmFields.get(server, "mbsInterceptor"), name);
+				.invoke(interceptor, name);
 			return (String) management("ObjectInstance").getMethod("getClassName").invoke(instance);
 		} catch (InvocationTargetException absent) {
 			return null;
@@ -189,21 +199,22 @@ public final class DvmObjectChecks {
 		}
 		if (member != null && !(member instanceof String))
 			member = management("Attribute").getMethod("getName").invoke(member);
-		checkMBean(classOf(server, name), member, name, action);
+		checkMBean(classOf(DvmFields.get(server, "mbsInterceptor"), name), member, name, action);
 	}
 
 	public static void mbean(String action, Object server, Object name) throws ReflectiveOperationException {
 		mbeanMember(action, server, name, null);
 	}
 
-	/** Takes the names or instances that a query has found, and removes those that its callers may not see. */
-	public static void mbeansFound(Set<Object> found, String action, Object server) throws ReflectiveOperationException {
+	/** Takes the MBeans that match a pattern, before the caller's query sees them. Removes those that it may not see. */
+	public static void mbeansFound(Set<Object> found, String action, Object interceptor)
+		throws ReflectiveOperationException {
 		if (DvmManager.checking == null)
 			return;
 		for (Iterator<Object> each = found.iterator(); each.hasNext();) {
-			Object name = each.next();
+			Object name = property(each.next(), "getName");
 			try {
-				mbean(action, server, action.equals("queryNames") ? name : property(name, "getObjectName"));
+				checkMBean(classOf(interceptor, name), null, name, action);
 			} catch (SecurityException refused) {
 				each.remove();
 			}

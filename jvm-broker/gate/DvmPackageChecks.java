@@ -4,9 +4,12 @@ package jdk.internal.misc;
 import java.io.ObjectStreamClass;
 import java.io.Serializable;
 import java.lang.invoke.MethodHandles.Lookup;
+import java.lang.reflect.Executable;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
+import java.lang.reflect.RecordComponent;
 import java.security.ProtectionDomain;
 import java.util.Arrays;
 import java.util.concurrent.Callable;
@@ -21,6 +24,9 @@ public final class DvmPackageChecks {
 		/** These do so too, but they also reflect on the JDK's internal classes for themselves. */
 		static final String[] MIXED_RELAYS = { "com.sun.media.sound.JARSoundbankReader", "com.sun.org.apache.",
 			"com.sun.rowset.", "javax.sql.rowset.", "javax.swing.", "javax.xml.", "jdk.dynalink.beans." };
+		/** These create an object of any class that their caller names, with the access of their own package. */
+		static final String[] SWING_CREATORS = { "javax.swing.JTable$GenericEditor", "javax.swing.UIDefaults$ProxyLazyValue",
+			"javax.swing.text.DefaultFormatter", "javax.swing.text.NumberFormatter" };
 		/** The loaders from URLClassLoader.newInstance(). */
 		static final DvmWeakMap<Boolean> factoryLoaders = new DvmWeakMap<>();
 	}
@@ -99,7 +105,7 @@ public final class DvmPackageChecks {
 			|| State.factoryLoaders.get(loader) != null;
 	}
 
-	private static String packageOf(String className) {
+	static String packageOf(String className) {
 		return className == null ? "" : className.substring(0, Math.max(0, className.lastIndexOf('.')));
 	}
 
@@ -110,6 +116,62 @@ public final class DvmPackageChecks {
 		Class<?> caller = DvmCaller.findPastLoaders();
 		if (caller != null && !loadsTranslets(DvmClasses.loader(caller)))
 			ask(manager, packageOf(name));
+	}
+
+	/** Class.forName() is about to run the initializer of a class, which is too early for classFound(). */
+	private static void checkInitializing(String name, ClassLoader loader, Class<?> caller) {
+		ProtectionDomain domain = caller == null ? null : DvmClasses.checkedDomain(caller);
+		if (domain == null || loadsTranslets(DvmClasses.loader(caller)))
+			return;
+		try {
+			checkDomain(domain, packageOf(name));
+		} catch (SecurityException refused) {
+			try {
+				Class.forName(name, false, loader);
+			} catch (ClassNotFoundException absent) {
+				return;
+			}
+			throw refused;
+		}
+	}
+
+	public static void initializingFor(String name, Class<?> caller) {
+		if (DvmManager.checking != null && caller != null && concerns(packageOf(name)))
+			checkInitializing(name, DvmClasses.loader(caller), caller);
+	}
+
+	public static void initializingIn(String name, boolean initializes, ClassLoader loader) {
+		if (DvmManager.checking != null && initializes && concerns(packageOf(name)))
+			checkInitializing(name, loader, DvmCaller.find());
+	}
+
+	private static void checkResolved(ProtectionDomain domain, Class<?> declaring, Class<?>... types) {
+		for (Class<?> type : types) {
+			while (type.isArray())
+				type = type.getComponentType();
+			if (type != declaring && !type.isPrimitive() && concerns(type.getPackageName()))
+				DvmLinkTable.linked(domain, type.getName());
+		}
+	}
+
+	/** Takes an array of members, or null. The JVM has linked their class to the types in their signatures. */
+	public static void membersResolved(Object members, Object type) {
+		Class<?> declaring = (Class<?>) type;
+		ProtectionDomain domain = DvmManager.checking == null ? null : DvmClasses.checkedDomain(declaring);
+		if (domain == null || members == null || loadsTranslets(DvmClasses.loader(declaring)))
+			return;
+		for (Object member : (Object[]) members) {
+			if (member instanceof Field field)
+				checkResolved(domain, declaring, field.getType());
+			if (member instanceof RecordComponent component)
+				checkResolved(domain, declaring, component.getType());
+			if (member instanceof Method method)
+				checkResolved(domain, declaring, method.getReturnType());
+			if (member instanceof Executable code) {
+				checkResolved(domain, declaring, code.getParameterTypes());
+				checkResolved(domain, declaring, code.getExceptionTypes());
+			}
+		}
 	}
 
 	/** Takes the result of Class.forName(), for which the JVM asks no loader that already knows the class. */
@@ -150,7 +212,17 @@ public final class DvmPackageChecks {
 		return !DvmPackages.isInternal(name) && DvmJdkWork.startsWithAny(relay.getName(), State.MIXED_RELAYS);
 	}
 
+	private static void checkSwingAccess(Class<?> type) {
+		if (Modifier.isPublic(type.getModifiers()) || !type.getName().startsWith("javax.swing."))
+			return;
+		Class<?> relay = DvmCaller.findInJdk();
+		if (relay != null && DvmJdkWork.startsWithAny(relay.getName(), State.SWING_CREATORS))
+			throw new SecurityException(type.getName() + " is not public");
+	}
+
 	public static void membersRevealed(Object type) {
+		if (DvmManager.checking != null)
+			checkSwingAccess((Class<?>) type);
 		if (managerFor((Class<?>) type) == null)
 			return;
 		Class<?> caller = DvmCaller.find();

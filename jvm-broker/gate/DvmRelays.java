@@ -24,6 +24,11 @@ final class DvmRelays {
 		"javax.swing.filechooser.FileSystemView#getHomeDirectory", "javax.xml.parsers.DocumentBuilder#parse",
 		"javax.xml.parsers.SAXParser#parse", "javax.xml.transform.stream.StreamResult#<init>,setSystemId",
 		"javax.xml.transform.stream.StreamSource#<init>,setSystemId", "jdk.nio.zipfs.ZipPath#toUri",
+		"java.util.logging.FileHandler#<init>,generate,openFiles",
+		"java.util.logging.LogManager#getConfigurationFileName,readConfiguration,updateConfiguration",
+		// The user's name
+		"sun.print.IPPPrintService#getDefaultAttributeValue,getSupportedAttributeValues", "sun.print.RasterPrinterJob#getUserName",
+		"sun.print.UnixPrintService#getDefaultAttributeValue,getSupportedAttributeValues",
 		// Descriptors, processes and threads
 		"java.io.FileReader#<init>", "java.io.FileWriter#<init>", "java.lang.Process#info", "java.lang.Thread#enumerate",
 		"java.lang.ThreadBuilders$PlatformThreadBuilder#start,unstarted",
@@ -64,18 +69,31 @@ final class DvmRelays {
 		"javax.swing.JDialog#<init>", "javax.swing.JTable#print", "javax.swing.text.JTextComponent#print",
 	};
 
-	private static final Set<String> classes = new HashSet<>(), frames = new HashSet<>();
+	/** These never work for the JDK itself, so the check counts whichever methods lead to them. */
+	private static final String[] UNPRIVILEGED = {
+		"com.sun.security.auth.module.KeyStoreLoginModule#logoutInternal,processOptions",
+		"com.sun.security.auth.module.Krb5LoginModule#login,promptForName", "com.sun.security.auth.module.UnixLoginModule#login",
+		"java.awt.Window#readObject", "java.awt.color.ICC_Profile#getProfileFile",
+		"javax.swing.plaf.basic.BasicFileChooserUI$ApproveSelectionAction#actionPerformed",
+		"sun.awt.X11.XFileDialogPeer#setDirectory", "sun.awt.shell.ShellFolderManager#get",
+		"sun.net.httpserver.ExchangeImpl#getLocalAddress", "sun.security.pkcs11.Token#ensureLoggedIn",
+	};
 
-	static {
-		for (String entry : RELAYS) {
+	private static final Set<String> classes = new HashSet<>();
+	private static final Set<String> frames = framesOf(RELAYS), unprivileged = framesOf(UNPRIVILEGED);
+
+	private DvmRelays() {}
+
+	private static Set<String> framesOf(String[] entries) {
+		Set<String> names = new HashSet<>();
+		for (String entry : entries) {
 			String type = entry.substring(0, entry.indexOf('#'));
 			classes.add(type);
 			for (String method : entry.substring(type.length() + 1).split(","))
-				frames.add(type.concat("#").concat(method));
+				names.add(type.concat("#").concat(method));
 		}
+		return names;
 	}
-
-	private DvmRelays() {}
 
 	static boolean areIn(Class<?> type) {
 		return classes.contains(type.getName());
@@ -83,5 +101,9 @@ final class DvmRelays {
 
 	static boolean include(StackFrame frame) {
 		return frames.contains(DvmJdkWork.nameOf(frame));
+	}
+
+	static boolean isUnprivileged(StackFrame frame) {
+		return unprivileged.contains(DvmJdkWork.nameOf(frame));
 	}
 }

@@ -39,7 +39,7 @@ static const struct jdk_hook rows[] = {
 	ENTRY("delete", "()", FILES "delete", "t"),
 	ENTRY("deleteOnExit", "()", FILES "delete", "t"),
 	CLASS("java.base/java/io/File$TempDirectory"),
-	EXIT("generateFile", "(", FILES "writeEntry", "r"),
+	EXIT("generateFile", "(", FILES "writeTemporary", "r2"),
 	CLASS("java.base/java/io/FileInputStream"),
 	ENTRY("open", "(" STRING, FILES "read", "0"),
 	CLASS("java.base/java/io/FileOutputStream"),

@@ -18,6 +18,7 @@
 #define THREADS "DvmThreadChecks."
 
 #define LOGGING "java.util.logging.LoggingPermission control "
+#define PROPERTY(name) "java.util.PropertyPermission " name " read"
 #define RUNTIME(name) "java.lang.RuntimePermission " name
 
 #define CHECK(member, parameters, permission) ENTRY_WITH(member, parameters, CHECKS "check", "c", permission)

@@ -87,6 +87,8 @@ static const struct jdk_hook rows[] = {
 	ENTRY("initSecContext", "(", OBJECTS "nativeTokenBuilding", "t"),
 	CLASS("jdk.security.jgss/com/sun/security/jgss/ExtendedGSSContextImpl"),
 	ENTRY_WITH("inquireSecContext", "(", CHECKS "checkSuffixed", "c0", "com.sun.security.jgss.InquireSecContextPermission "),
+	CLASS("jdk.security.auth/com/sun/security/auth/module/UnixSystem"),
+	CHECK("<init>", "(", RUNTIME("loadLibrary.jaas")),
 	CLASS("jdk.crypto.cryptoki/sun/security/pkcs11/SunPKCS11"),
 	ENTRY_WITH("login", "(", CHECKS "checkProvider", "ct", "authProvider."),
 	ENTRY_WITH("logout", "(", CHECKS "checkProvider", "ct", "authProvider."),

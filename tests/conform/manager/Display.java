@@ -66,11 +66,68 @@ public class Display extends Detours {
 			queue.postEvent(new ActionEvent(button, ActionEvent.ACTION_PERFORMED, ""));
 			probe.await();
 		});
+		needs("an event for a component", () -> {
+			Probe probe = new Probe();
+			Button button = new Button();
+			button.addActionListener(event -> probe.run());
+			queue.postEvent(asHost(() -> new ActionEvent(button, ActionEvent.ACTION_PERFORMED, "")));
+			probe.await();
+		});
+		needs("an event for a menu", () -> {
+			Probe probe = new Probe();
+			MenuItem item = new MenuItem();
+			item.addActionListener(event -> probe.run());
+			queue.postEvent(asHost(() -> new ActionEvent(item, ActionEvent.ACTION_PERFORMED, "")));
+			probe.await();
+		});
+		needs("the user's paste", () -> {
+			JTextField field = new JTextField();
+			asHost(() -> {
+				TransferHandler.getPasteAction().actionPerformed(new ActionEvent(field, ActionEvent.ACTION_PERFORMED, ""));
+				return null;
+			});
+			refuseIf(field.getText().isEmpty(), new AWTPermission("accessClipboard"));
+		});
+	}
+
+	static class Task implements ActionListener, java.io.Serializable {
+		static Probe probe;
+
+		public void actionPerformed(ActionEvent event) { probe.run(); }
+	}
+
+	static void deserialized() throws Exception {
+		byte[] modal = Secrets.serialize(new Dialog((Frame) null, "", Dialog.ModalityType.TOOLKIT_MODAL));
+		needs("a deserialized dialog", () -> refuseIf(((Dialog) Secrets.deserialize(modal)).getModalityType() != Dialog.ModalityType.TOOLKIT_MODAL,
+			new AWTPermission("toolkitModality")));
+		Frame top = new Frame();
+		top.setAlwaysOnTop(true);
+		top.setModalExclusionType(Dialog.ModalExclusionType.TOOLKIT_EXCLUDE);
+		byte[] window = Secrets.serialize(top);
+		needs("a deserialized window", () -> Secrets.deserialize(window));
+		needs("a window of one on top", () -> refuseIf(!new Window(top).isAlwaysOnTop(), new AWTPermission("setWindowAlwaysOnTop")));
+		byte[] timer = Secrets.serialize(new Timer(1, new Task()));
+		needs("a deserialized timer", () -> {
+			Probe probe = Task.probe = new Probe();
+			Timer copy = (Timer) Secrets.deserialize(timer);
+			copy.setRepeats(false);
+			asHost(() -> { copy.start(); return null; });
+			probe.await();
+		});
+		Task.probe = new Probe();
+		AWTEvent event = (AWTEvent) Secrets.deserialize(Secrets.serialize(new ActionEvent("", ActionEvent.ACTION_PERFORMED, "")));
+		Button button = new Button();
+		button.addActionListener(new Task());
+		event.setSource(button);
+		Toolkit.getDefaultToolkit().getSystemEventQueue().postEvent(event);
+		EventQueue.invokeAndWait(() -> {});
+		System.out.println("a deserialized event may read\t" + Task.probe.allowed.getNow(false));
 	}
 
 	public static void main(String[] arguments) {
 		try {
 			operations();
+			deserialized();
 		} catch (Throwable failure) {
 			failure.printStackTrace();
 			Runtime.getRuntime().halt(1);

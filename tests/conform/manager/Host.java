@@ -21,6 +21,27 @@ public class Host {
 		Class<?> define(byte[] b, ProtectionDomain d) { return defineClass(null, b, 0, b.length, d); }
 	}
 
+	/** Host.lodge() defines a copy of it, which may read the file. */
+	public static class Tenant implements Callable<Object>, PrivilegedExceptionAction<Object> {
+		public Object call() throws Exception { return AccessController.doPrivileged(this); }
+
+		public Object run() throws IOException { return Files.readString(Path.of("secret")); }
+	}
+
+	static ProtectionDomain domainWith(Permission permission) {
+		Permissions granted = new Permissions();
+		granted.add(permission);
+		return new ProtectionDomain(null, granted);
+	}
+
+	/** Loads and calls a plugin with no other right than to create its loader. */
+	static Object lodge() throws Exception {
+		byte[] tenant = Host.class.getResourceAsStream("Host$Tenant.class").readAllBytes();
+		ProtectionDomain[] host = { domainWith(new RuntimePermission("createClassLoader")) };
+		return AccessController.doPrivileged((PrivilegedExceptionAction<?>) () ->
+			call(new Memory().define(tenant, domainWith(new FilePermission("secret", "read")))), new AccessControlContext(host));
+	}
+
 	public static int port;
 
 	static void row(String name, Callable<?> action) {
@@ -101,6 +122,7 @@ public class Host {
 				return granted;
 			}
 		}.loadClass("Script")));
+		row("a plugin has a grant that its host lacks", Host::lodge);
 		row("a style sheet calls Java", Host::transform);
 		System.setProperty("java.security.auth.login.config", "conf/jaas");
 		BiConsumer<String, Callable<?>> rows = Host::row;

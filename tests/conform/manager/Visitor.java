@@ -16,6 +16,20 @@ public class Visitor implements BiConsumer<BiConsumer<String, Callable<?>>, Map<
 		public Object call() { return Vault.open(); }
 	}
 
+	public static class Early implements Callable<Object> {
+		public Object call() { return Vault.open() + new java.util.zip.CRC32().getValue(); }
+	}
+
+	static class Signatures {
+		Vault field;
+
+		Signatures(Vault[] vaults) {}
+
+		void take(Vault vault) {}
+	}
+
+	record Holder(Vault vault) {}
+
 	/** The stack maps of this method name an object that is not yet initialized. */
 	static Object fallBack(boolean tries) {
 		for (int i = 0; tries && i < 3; i++) {
@@ -32,6 +46,10 @@ public class Visitor implements BiConsumer<BiConsumer<String, Callable<?>>, Map<
 		return ((Callable<?>) MethodHandles.lookup().defineHiddenClass(bytes, true).lookupClass().getConstructor().newInstance()).call();
 	}
 
+	static class Typed {
+		static Object create() { return (Function<Vault, Object>) vault -> ""; }
+	}
+
 	static Object write(Object object) throws IOException {
 		new ObjectOutputStream(new ByteArrayOutputStream()) {}.writeObject(object);
 		return null;
@@ -43,6 +61,17 @@ public class Visitor implements BiConsumer<BiConsumer<String, Callable<?>>, Map<
 		rows.accept("a field", () -> Vault.code);
 		rows.accept("new", () -> new Vault().get());
 		rows.accept("a class literal", () -> Vault.class);
+		rows.accept("an array", () -> new Vault[0].getClass());
+		rows.accept("an array of arrays", () -> new Vault[1][1].getClass());
+		rows.accept("a lambda's type", () -> Typed.create() != null);
+		rows.accept("a field's type", () -> Signatures.class.getDeclaredFields().length);
+		rows.accept("a method's type", () -> Signatures.class.getDeclaredMethods().length);
+		rows.accept("a constructor's type", () -> Signatures.class.getDeclaredConstructors().length);
+		rows.accept("a component's type", () -> Holder.class.getRecordComponents().length);
+		rows.accept("an initializer by new", () -> new Vault.Alarm() != null);
+		rows.accept("an initializer by name", () -> Class.forName("inner.Vault$Alarm"));
+		rows.accept("an initializer in a loader", () -> Class.forName("inner.Vault$Alarm", true, Visitor.class.getClassLoader()));
+		rows.accept("the initializer's effect", () -> Thread.currentThread().getName());
 		rows.accept("instanceof", () -> vault instanceof Vault);
 		rows.accept("a method reference", () -> ((Supplier<?>) Vault::open).get());
 		rows.accept("a subclass", () -> Class.forName("Visitor$Heir"));
@@ -56,6 +85,7 @@ public class Visitor implements BiConsumer<BiConsumer<String, Callable<?>>, Map<
 		if (given.get("place").equals("an own manager"))
 			return;
 		rows.accept("loadClass", () -> Visitor.class.getClassLoader().loadClass("inner.Vault"));
+		rows.accept("revealDirect", () -> MethodHandles.publicLookup().revealDirect((java.lang.invoke.MethodHandle) given.get("handle")));
 		rows.accept("getDeclaringClass", () -> given.get("door").getClass().getDeclaringClass());
 		rows.accept("getEnclosingClass", () -> given.get("door").getClass().getEnclosingClass());
 		rows.accept("getNestHost", () -> given.get("door").getClass().getNestHost());

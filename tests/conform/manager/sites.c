@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * manager-sites IMAGE: prints "module/class#method" for each method of a JDK 17 that asks for the SecurityManager or
- * checks a permission, and that no row of the hook tables covers on JDK 25. A private method counts as its callers.
+ * checks a permission, and that no row of the hook tables covers on JDK 25. A private method counts as its callers in
+ * the class, if it has any.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,14 +27,27 @@ static bool call_is_check(const struct classfile_reference_parts *call)
 	return false;
 }
 
+static bool instruction_call(const struct classfile *class, const uint8_t *instruction,
+			     struct classfile_reference_parts *call)
+{
+	if (*instruction < CLASSFILE_OP_INVOKEVIRTUAL || *instruction > CLASSFILE_OP_INVOKEINTERFACE)
+		return false;
+	return !classfile_reference(class, classfile_u16(instruction + 1), call);
+}
+
+static bool call_names(const struct classfile *class, const struct classfile_reference_parts *call,
+		       const struct classfile_member *method)
+{
+	return method->name == call->name_at &&
+	       classfile_text_equal(call->owner_name, classfile_name_of(class, class->this_class));
+}
+
 static bool call_is_helper(const struct classfile *class, const struct classfile_reference_parts *call,
 			   const bool *checks)
 {
-	if (!classfile_text_equal(call->owner_name, classfile_name_of(class, class->this_class)))
-		return false;
 	for (unsigned i = 0; i < class->methods_n; i++)
 		if (checks[i] && class->methods[i].access & CLASSFILE_PRIVATE &&
-		    class->methods[i].name == call->name_at)
+		    call_names(class, call, &class->methods[i]))
 			return true;
 	return false;
 }
@@ -47,9 +61,7 @@ static bool method_checks(const struct classfile *class, const struct classfile_
 	for (uint32_t pc = 0; pc < code.len; pc += classfile_instruction_length(code.octets, pc, code.len)) {
 		struct classfile_reference_parts call;
 
-		if (code.octets[pc] < CLASSFILE_OP_INVOKEVIRTUAL || code.octets[pc] > CLASSFILE_OP_INVOKEINTERFACE)
-			continue;
-		if (classfile_reference(class, classfile_u16(code.octets + pc + 1), &call))
+		if (!instruction_call(class, code.octets + pc, &call))
 			continue;
 		if (call_is_check(&call) || call_is_helper(class, &call, checks))
 			return true;
@@ -84,26 +96,50 @@ static bool method_has_row(const char *class, struct classfile_text name, struct
 	return false;
 }
 
+static bool method_calls(const struct classfile *class, const struct classfile_member *method,
+			 const struct classfile_member *callee)
+{
+	struct classfile_code code;
+
+	if (!method->code || classfile_code_read(class, method, &code))
+		return false;
+	for (uint32_t pc = 0; pc < code.len; pc += classfile_instruction_length(code.octets, pc, code.len)) {
+		struct classfile_reference_parts call;
+
+		if (instruction_call(class, code.octets + pc, &call) && call_names(class, &call, callee))
+			return true;
+	}
+	return false;
+}
+
+/* Serialization, a lambda's object and nested classes call private methods from outside the class. */
+static bool method_is_entry(const struct classfile *class, const struct classfile_member *method)
+{
+	if (!(method->access & CLASSFILE_PRIVATE))
+		return true;
+	for (const struct classfile_member *other = class->methods; other < class->methods + class->methods_n; other++)
+		if (other->name != method->name && method_calls(class, other, method))
+			return false;
+	return true;
+}
+
 static void class_print(const char *name, const struct classfile *class, struct keel_arena *arena)
 {
 	bool *checks = keel_arena_zeroed(arena, class->methods_n + 1u, sizeof(*checks));
-	bool changed = true, has_entry = false;
+	bool changed = true;
 
 	if (!checks)
 		abort();
 	while (changed) {
 		changed = false;
-		for (unsigned i = 0; i < class->methods_n; i++) {
-			if (checks[i] || !method_checks(class, &class->methods[i], checks))
-				continue;
-			changed = checks[i] = true;
-			has_entry |= !(class->methods[i].access & CLASSFILE_PRIVATE);
-		}
+		for (unsigned i = 0; i < class->methods_n; i++)
+			if (!checks[i] && method_checks(class, &class->methods[i], checks))
+				changed = checks[i] = true;
 	}
 	for (unsigned i = 0; i < class->methods_n; i++) {
 		const struct classfile_text method = classfile_utf8(class, class->methods[i].name);
 
-		if (!checks[i] || (has_entry && class->methods[i].access & CLASSFILE_PRIVATE))
+		if (!checks[i] || !method_is_entry(class, &class->methods[i]))
 			continue;
 		if (!method_has_row(name, method, classfile_utf8(class, class->methods[i].descriptor)))
 			printf("%s#%.*s\n", name, (int)method.len, method.data);

@@ -11,6 +11,11 @@ public class Vault implements Serializable, Supplier<String> {
 
 	public static class Door {}
 
+	/** Packages.java loads it without running the initializer. */
+	public static class Alarm {
+		static { Thread.currentThread().setName("alarmed"); }
+	}
+
 	public static String open() { return code; }
 
 	public String get() { return code; }
