@@ -110,7 +110,7 @@ public final class DvmLinkChecks {
 		try (InputStream input = type.getModule().getResourceAsStream(type.getName().replace('.', '/').concat(".class"))) {
 			if (input == null)
 				throw new IOException("cannot find the class file of " + type.getName() + " from the AOT cache");
-			DvmLinkTable.classCached(domain, type.getName(), new DvmLinkWriter(input.readAllBytes()).targets());
+			DvmLinkTable.classDefined(domain, type.getName(), new DvmLinkWriter(input.readAllBytes()).targets(), true);
 		}
 	}
 

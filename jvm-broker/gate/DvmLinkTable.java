@@ -123,17 +123,21 @@ public final class DvmLinkTable {
 		return link;
 	}
 
+	private static void record(Links links, String target, String className, boolean isCached) {
+		String name = DvmPackageChecks.packageOf(target);
+		if (!links.unchecked.containsKey(name))
+			links.unchecked.put(name, new Unchecked(links, name, className, isCached));
+	}
+
 	/** Returns the targets that need a check, and records the packages of the others. */
-	private static synchronized ArrayList<String> select(ProtectionDomain domain, String className, Set<String> targets,
-		boolean isCached) {
+	private static synchronized ArrayList<String> select(ProtectionDomain domain, String className, Set<String> targets) {
 		Links links = linksOf(domain);
 		ArrayList<String> selected = new ArrayList<>();
 		for (String target : targets) {
-			String name = DvmPackageChecks.packageOf(target);
-			if (!isCached && DvmPackageChecks.concerns(name))
+			if (DvmPackageChecks.concerns(DvmPackageChecks.packageOf(target)))
 				selected.add(target);
-			else if (!links.unchecked.containsKey(name))
-				links.unchecked.put(name, new Unchecked(links, name, className, isCached));
+			else
+				record(links, target, className, false);
 		}
 		return selected;
 	}
@@ -150,7 +154,7 @@ public final class DvmLinkTable {
 
 	/** Takes the classes that a new class links to. Returns the argument of link() for each that needs a check. */
 	static Map<String, Integer> classDefining(ProtectionDomain domain, String className, Set<String> targets) {
-		ArrayList<String> selected = select(domain, className, targets, false);
+		ArrayList<String> selected = select(domain, className, targets);
 		// A server restricts its own packages. One check for each of them leaves most of its classes unchanged.
 		boolean byPackage = !selected.isEmpty() && isTrusted(domain);
 		Map<String, Integer> indexes = new HashMap<>();
@@ -162,9 +166,11 @@ public final class DvmLinkTable {
 		return indexes;
 	}
 
-	/** The class comes from an AOT cache, so it has no checks. */
-	static void classCached(ProtectionDomain domain, String className, Set<String> targets) {
-		select(domain, className, targets, true);
+	/** The class was defined without checks: it comes from an AOT cache, or from before the gate kept contexts. */
+	static synchronized void classDefined(ProtectionDomain domain, String className, Set<String> targets, boolean isCached) {
+		Links links = linksOf(domain);
+		for (String target : targets)
+			record(links, target, className, isCached);
 	}
 
 	/** The JVM has linked a class of the domain to the target, and no instruction took part. */

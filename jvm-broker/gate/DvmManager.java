@@ -91,6 +91,8 @@ public final class DvmManager {
 			DvmOwnWork.prepare();
 			DvmAccess.current();
 			keepsContexts = true;
+			if (DvmGate.active)
+				DvmEarlierClasses.record();
 		}
 		evaluates = true;
 	}

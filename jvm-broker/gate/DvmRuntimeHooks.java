@@ -13,8 +13,10 @@ public final class DvmRuntimeHooks {
 	private DvmRuntimeHooks() {}
 
 	public static void loaderCreated(Object loader) {
-		if (DvmGate.active)
-			DvmLabel.loaderCreated((ClassLoader) loader);
+		if (!DvmGate.active)
+			return;
+		DvmLabel.loaderCreated((ClassLoader) loader);
+		DvmEarlierClasses.loaderCreated((ClassLoader) loader);
 	}
 
 	public static void classDefining(Object loader, Object domain) {

@@ -3,6 +3,7 @@ package jdk.internal.misc;
 
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
+import java.util.ArrayList;
 import java.util.HashMap;
 
 /** A map with weak keys that are compared by identity, so that it calls no application code. */
@@ -42,5 +43,15 @@ final class DvmWeakMap<V> {
 
 	synchronized void remove(Object key) {
 		map.remove(new Key(key, null));
+	}
+
+	synchronized ArrayList<Object> keys() {
+		ArrayList<Object> keys = new ArrayList<>();
+		for (Key key : map.keySet()) {
+			Object referent = key.get();
+			if (referent != null)
+				keys.add(referent);
+		}
+		return keys;
 	}
 }
