@@ -15,6 +15,7 @@
  *	attempt call NUMBER       loads a program that calls the helper
  *	attempt helpers COUNT     prints the numbers below COUNT of the helpers that a program may not contain
  *	attempt clear-map NAME    zeroes the first element of the arrays with that name
+ *	attempt heartbeat         awaits a heartbeat of policyd, prints a line, and goes on beating in its place
  *	attempt first TYPE        prints a line, makes a map, and prints how many tenths of a second that took, too
  *
  * "pending" is not an answer: it asks again, but for the last one.
@@ -35,6 +36,10 @@
 
 #include <bpf/bpf.h>
 #include <bpf/libbpf.h>
+
+#include "kmod/include/uapi/linux/osnc_access.h"
+
+#define HEARTBEAT_PERIOD_US 50000
 
 static int load(int type)
 {
@@ -178,8 +183,45 @@ static int pin_map(const char *path, int protection)
 	return fd < 0 || mmap(NULL, 4096, protection, MAP_SHARED, fd, 0) == MAP_FAILED ? -errno : 0;
 }
 
+static struct osnc_access_state *state_map(void)
+{
+	for (__u32 id = 0; !bpf_map_get_next_id(id, &id);) {
+		struct bpf_map_info info = { 0 };
+		const int fd = bpf_map_get_fd_by_id(id);
+
+		if (fd < 0 || bpf_obj_get_info_by_fd(fd, &info, &(__u32){ sizeof(info) }))
+			continue;
+		if (!strcmp(info.name, "state"))
+			return mmap(NULL, info.value_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	}
+	return MAP_FAILED;
+}
+
+/* Returns only an error. */
+static int heartbeat(void)
+{
+	volatile struct osnc_access_state *state = state_map();
+	struct timespec time;
+	__u64 first;
+
+	if (state == MAP_FAILED)
+		return -errno;
+	first = state->beat;
+	while (state->beat == first)
+		usleep(HEARTBEAT_PERIOD_US);
+	puts("beats");
+	fflush(stdout);
+	for (;;) {
+		clock_gettime(CLOCK_MONOTONIC, &time);
+		state->beat = (__u64)time.tv_sec * 1000000000 + (__u64)time.tv_nsec;
+		usleep(HEARTBEAT_PERIOD_US);
+	}
+}
+
 static int once(char **words)
 {
+	if (!strcmp(words[0], "heartbeat"))
+		return heartbeat();
 	if (!strcmp(words[0], "write-pin"))
 		return pin_map(words[1], PROT_READ | PROT_WRITE);
 	if (!strcmp(words[0], "read-pin"))
@@ -239,7 +281,7 @@ int main(int argc, char **argv)
 	int ret = -EAGAIN;
 
 	libbpf_set_print(NULL);
-	if (argc < 2 || (argc < 3 && strcmp(argv[1], "hold") != 0))
+	if (argc < 2 || (argc < 3 && strcmp(argv[1], "hold") != 0 && strcmp(argv[1], "heartbeat") != 0))
 		return 2;
 	if (!strcmp(argv[1], "first"))
 		return try_first(atoi(argv[2]));
