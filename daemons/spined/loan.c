@@ -63,9 +63,11 @@ static int open_loan(struct keel_netlink *kernel, const struct borrower *borrowe
 	lender = find_lender(all, from, borrower->device);
 	ret = lender && lends(lender, name, borrower->owner) ? maps_take(lender, name, out) : -ENOENT;
 	json_decref(all);
-	if (ret) /* the same words for each cause: what others have is not to be found out */
+	if (ret == -ENOENT) /* the same words for each cause: what others have is not to be found out */
 		keel_buffer_printf(error, "extension %s not found, or it does not share map %s with owner %u", from,
 				   name, borrower->owner);
+	else if (ret)
+		keel_buffer_printf(error, "cannot open the maps of extension %s: %s", from, maps_explain_missing(ret));
 	return ret;
 }
 

@@ -38,11 +38,11 @@ static struct spine_map_info map_describe(const struct object_map *map)
 }
 
 /*
- * Opens the maps of the extension that the request names. Returns their number, or -errno with @error. *@withheld tells
- * whether the access policy has kept any from the daemon.
+ * Opens the maps of the extension that the request names. Returns their number, or -errno with @error. *@missing is
+ * the result of maps_open_all().
  */
 static int request_open_maps(struct spined *spined, uid_t uid, const json_t *request,
-			     struct object_map map[OBJECT_MAPS_MAX], bool *withheld, struct keel_buffer *error)
+			     struct object_map map[OBJECT_MAPS_MAX], int *missing, struct keel_buffer *error)
 {
 	json_auto_t *found = NULL, *note = NULL;
 	size_t count;
@@ -56,7 +56,7 @@ static int request_open_maps(struct spined *spined, uid_t uid, const json_t *req
 	ret = control_find(spined, uid, request, &found, error);
 	if (ret)
 		return ret;
-	*withheld = maps_open_all(json_array_get(found, 0), map, &count) == -EPERM;
+	*missing = maps_open_all(json_array_get(found, 0), map, &count);
 	note = kernel_note(&spined->kernel, json_array_get(found, 0));
 	maps_restore_names(map, count, note);
 	return (int)count;
@@ -66,8 +66,8 @@ void map_list_run(struct keel_control_call *call, json_t *request, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	struct object_map map[OBJECT_MAPS_MAX] = { 0 };
-	bool withheld = false;
-	const int count = request_open_maps(arg, keel_control_uid(call), request, map, &withheld, &error);
+	int missing = 0;
+	const int count = request_open_maps(arg, keel_control_uid(call), request, map, &missing, &error);
 	json_t *maps, *answer;
 
 	if (count < 0) {
@@ -83,10 +83,9 @@ void map_list_run(struct keel_control_call *call, json_t *request, void *arg)
 						      (json_int_t)map[i].max_entries));
 	maps_close(map, (size_t)count);
 	answer = json_pack("{s:o}", "maps", maps);
-	if (withheld)
+	if (missing)
 		json_object_set_new(answer, "warnings",
-				    json_pack("[s]",
-					      "maps are missing: the access policy forbids spined to open them"));
+				    json_pack("[s+]", "maps are missing: ", maps_explain_missing(missing)));
 	keel_control_ok(call, answer);
 }
 
@@ -185,17 +184,14 @@ void map_open_run(struct keel_control_call *call, json_t *request, void *arg)
 	struct object_map map[OBJECT_MAPS_MAX] = { 0 };
 	const struct object_map *found = NULL;
 	struct spine_map_hello hello = { 0 };
-	bool withheld = false;
-	int count, index;
+	int count, index, missing = 0;
 
 	if (sock < 0) {
 		keel_control_fail(call, "cannot open a channel: %s", strerror(-sock));
 		return;
 	}
-	count = request_open_maps(arg, uid, request, map, &withheld, &error);
-	index = count < 0 ? count : maps_select(map, (size_t)count, name ? name : "");
-	if (index == -ENOENT && withheld)
-		index = -EPERM;
+	count = request_open_maps(arg, uid, request, map, &missing, &error);
+	index = count < 0 ? count : maps_select(map, (size_t)count, missing, name ? name : "");
 	if (index >= 0) {
 		found = &map[index];
 		hello.info = map_describe(found);

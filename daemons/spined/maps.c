@@ -101,12 +101,11 @@ int maps_open_all(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX
 	return maps.error;
 }
 
-size_t maps_open(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX])
+const char *maps_explain_missing(int missing)
 {
-	size_t n;
-
-	maps_open_all(extension, map, &n);
-	return n;
+	if (missing == -EPERM)
+		return "the access policy forbids spined to open them";
+	return missing == -E2BIG ? "there are too many" : strerror(-missing);
 }
 
 size_t maps_open_program(uint32_t program, struct object_map map[OBJECT_MAPS_MAX])
@@ -153,13 +152,16 @@ const char *maps_name(const struct object_map *map)
 	return dot ? dot : map->name;
 }
 
-int maps_select(const struct object_map *map, size_t n, const char *name)
+int maps_select(const struct object_map *map, size_t n, int missing, const char *name)
 {
 	int found = -ENOENT;
 
 	for (size_t i = 0; i < n; i++)
 		if (!map[i].is_cut && !strcmp(maps_name(&map[i]), name))
 			return (int)i;
+	/* A missing map can begin with the same bytes as one that is open. */
+	if (missing)
+		return missing;
 	for (size_t i = 0; i < n; i++) {
 		const bool is_either_cut = map[i].is_cut || strlen(name) == OBJECT_MAP_CUT;
 
@@ -178,8 +180,9 @@ void maps_close(struct object_map *map, size_t n)
 int maps_take(const json_t *extension, const char *name, struct object_map *out)
 {
 	struct object_map map[OBJECT_MAPS_MAX];
-	size_t n = maps_open(extension, map);
-	int ret = -ENOENT;
+	size_t n;
+	const int missing = maps_open_all(extension, map, &n);
+	int ret = missing ? missing : -ENOENT;
 
 	for (size_t i = 0; i < n && ret; i++) {
 		if (map[i].is_cut || strcmp(map[i].name, name) != 0)
@@ -190,12 +193,4 @@ int maps_take(const json_t *extension, const char *name, struct object_map *out)
 	}
 	maps_close(map, n);
 	return ret;
-}
-
-int maps_find(const json_t *extension, const char *name)
-{
-	struct object_map map;
-	const int ret = maps_take(extension, name, &map);
-
-	return ret ? ret : map.fd;
 }

@@ -234,7 +234,7 @@ static int order_open_maps(struct order *order, const json_t *old, struct object
 			   struct keel_buffer *error)
 {
 	const int ret = maps_open_all(old, map, n);
-	const char *why = ret == -E2BIG ? "there are too many" : strerror(-ret);
+	const char *why = maps_explain_missing(ret);
 
 	if (!ret)
 		return 0;

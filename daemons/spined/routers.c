@@ -177,10 +177,12 @@ typedef void (*visit_fn)(struct spined *spined, const struct task *task, int dat
 
 static void visit(struct spined *spined, const json_t *extension, visit_fn visit, void *arg)
 {
+	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
 	const char *device = json_string_value(json_object_get(extension, "device"));
 	struct object_map map[OBJECT_MAPS_MAX];
-	const size_t n = maps_open(extension, map);
+	size_t n;
+	const int missing = maps_open_all(extension, map, &n);
 	const struct object_map *data = find_map(map, n, sizeof(struct router), 1);
 	const struct object_map *blocks = find_map(map, n, sizeof(struct router_block), ROUTER_BLOCKS);
 	struct task task;
@@ -188,6 +190,11 @@ static void visit(struct spined *spined, const json_t *extension, visit_fn visit
 
 	keel_buffer_init(&error, 0);
 	memset(&task, 0, sizeof(task)); /* it is compared, with what is between its members */
+	if (missing && (!data || !blocks))
+		keel_log_limited(&limit, KEEL_LOG_WARNING,
+				 "cannot open an extension's maps; if it is a router, it gets no routes", "extension",
+				 json_string_value(json_object_get(extension, "name")), "why",
+				 maps_explain_missing(missing), NULL);
 	if (data && blocks && device && !link_find(device, &link, &error) && !link.elsewhere) {
 		task.device = link.lower;
 		task.data = number_of(data->fd);

@@ -38,6 +38,8 @@ static int session_report(const struct session *session, int ret)
 		return 0;
 	if (ret == -ENOENT)
 		reason = "no such key";
+	else if (ret == -E2BIG && !session->info)
+		reason = "the extension has more maps than spined can open";
 	else if (ret == -E2BIG || ret == -ENOSPC)
 		reason = array ? "the index is out of range for the array" : "the map is full";
 	else if (ret == -EINVAL && array)
