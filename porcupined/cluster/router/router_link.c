@@ -8,6 +8,7 @@
 #define WINDOW_BYTES (1u << 20)
 #define ACKNOWLEDGE_BYTES (WINDOW_BYTES / 4)
 #define BLOCKED_MS 5
+#define PINGS_PER_ELECTION 3
 #define DEAF_ELECTIONS 2 /* election timeouts from a ping */
 
 struct router_message {
@@ -266,7 +267,7 @@ void router_link_await(struct router *router, uint64_t node, uint64_t since, uin
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ping = { 0 };
 	struct router_peer *peer = peer_find(router, node);
-	const unsigned patience = router->host->election_ms;
+	const unsigned patience = router->host->election_ms / PINGS_PER_ELECTION;
 
 	if (!peer || !patience || peer->ping_time)
 		return;
