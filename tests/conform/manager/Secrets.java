@@ -180,7 +180,11 @@ public class Secrets extends Detours {
 		HttpRequest request = HttpRequest.newBuilder(url.toURI()).header("host", "other.test").build();
 		needs("a Host header", () -> client.send(request, HttpResponse.BodyHandlers.discarding()));
 		javax.net.ssl.SSLSocketFactory.getDefault();
-		needs("the ciphers of RMI", () -> new javax.rmi.ssl.SslRMIClientSocketFactory().createSocket("127.0.0.1", port).close());
+		needs("the ciphers of RMI", () -> {
+			// Only later updates of each release read this one.
+			AccessController.checkPermission(new PropertyPermission("jdk.rmi.ssl.client.enableEndpointIdentification", "read"));
+			new javax.rmi.ssl.SslRMIClientSocketFactory().createSocket("127.0.0.1", port).close();
+		});
 		Toolkit toolkit = Toolkit.getDefaultToolkit();
 		Image fetched = toolkit.createImage(url);
 		if (!hasPixels(fetched)) // the fetching thread gets the host's context
