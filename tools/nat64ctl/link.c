@@ -189,6 +189,7 @@ static int link_address_collect(struct nl_msg *message, void *list)
 	address = (struct link_address){ .family = header->ifa_family,
 					 .length = header->ifa_prefixlen,
 					 .flags = header->ifa_flags,
+					 .scope = header->ifa_scope,
 					 .protocol = attrs[IFA_PROTO] ? nla_get_u8(attrs[IFA_PROTO]) : 0,
 					 .device = header->ifa_index };
 	nla_memcpy(&address.local, local, sizeof(address.local));

@@ -20,6 +20,7 @@ struct link_state {
 /* An IPv4 address fills the first four bytes of its field. */
 struct link_address {
 	uint8_t family, length, flags;
+	uint8_t scope;    /* when listing: RT_SCOPE_* */
 	uint8_t protocol; /* marks the address's origin, as for routes; 0: none */
 	unsigned device;
 	struct in6_addr local;

@@ -173,7 +173,33 @@ def test_bad_day():
 	ctl("instance remove lab")
 	records = capture.until(lambda records: static_ports(records, 11) == ports and having(records, 17))
 	stop(exporter)
+	capture.socket.close()
 	assert len(having(records, 11)) == len(ports) and not having(records, 6)
+
+
+def forwarded(records, event):
+	return sorted(record["postNATSourceIPv4Address"] for record in having(records, event))
+
+
+def test_port_forward():
+	"""A forward on every address has a record for each, and follows the router's addresses."""
+	first, second, third = "198.51.100.1", "198.51.100.3", "198.51.100.4"
+	forward = f"lab tcp {CLIENT}#443 0.0.0.0#443"
+	ctl("instance add lab mode=stateful pool6=2001:db8:64::/96")
+	run("ip", "address", "add", f"{second}/32", "dev", "n4")
+	ctl(f"bib add {forward}")
+	capture, exporter = Capture(), exporter_start()
+	assert forwarded(capture.until(lambda records: having(records, 10)), 10) == [first, second]
+	run("ip", "address", "add", f"{third}/32", "dev", "n4")
+	run("ip", "address", "delete", f"{second}/32", "dev", "n4")
+	records = capture.until(lambda records: having(records, 11))
+	assert (forwarded(records, 10), forwarded(records, 11)) == ([first, second, third], [second]), records
+	ctl(f"bib remove {forward}")
+	ctl(f"bib add {forward}")
+	records = capture.until(lambda records: len(having(records, 10)) == 5)
+	assert forwarded(records, 10) == [first, first, second, third, third], records
+	assert forwarded(records, 11) == [first, second, third], records
+	stop(exporter)
 
 
 def test_bad_address():
@@ -186,4 +212,5 @@ def test_bad_address():
 test_sessions()
 test_name()
 test_bad_day()
+test_port_forward()
 test_bad_address()

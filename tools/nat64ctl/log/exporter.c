@@ -4,6 +4,7 @@
  * end those of a removed instance, which has no events for them, and repair the collector's view after a loss.
  */
 #include <errno.h>
+#include <linux/rtnetlink.h>
 #include <search.h>
 #include <stdlib.h>
 #include <systemd/sd-daemon.h>
@@ -12,6 +13,7 @@
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 #include "tools/nat64ctl/arrival.h"
+#include "tools/nat64ctl/link.h"
 #include "tools/nat64ctl/log/collector.h"
 #include "tools/nat64ctl/log/holding.h"
 
@@ -28,7 +30,9 @@ struct exporter {
 	struct keel_netlink requests; /* another socket than the one that listens */
 	struct keel_buffer *error;
 	struct arrival arrival;
-	void *assignments; /* a tsearch() tree */
+	void *assignments;            /* a tsearch() tree */
+	struct keel_buffer addresses; /* struct in_addr: the router's, once there has been a port forward */
+	bool has_forwards;
 	uint64_t ticked_at;
 	uint32_t lost;    /* events, since the last tick */
 	bool is_behind;   /* events were lost, so the assignments must be compared with the module's */
@@ -43,6 +47,8 @@ static int assignment_compare(const void *left, const void *right)
 		return a->instance < b->instance ? -1 : 1;
 	if (a->holding.id != b->holding.id)
 		return a->holding.id < b->holding.id ? -1 : 1;
+	if (a->holding.pool.s_addr != b->holding.pool.s_addr)
+		return ntohl(a->holding.pool.s_addr) < ntohl(b->holding.pool.s_addr) ? -1 : 1;
 	return (int)a->subject - (int)b->subject;
 }
 
@@ -81,6 +87,72 @@ static void assignment_end(struct exporter *exporter, struct assignment *assignm
 	assignment->event.time = keel_clock_ms(CLOCK_REALTIME);
 	collector_put(&exporter->collector, &assignment->event);
 	free(assignment);
+}
+
+/* Appends the addresses of an automatic pool to @addresses. Returns 0, or -errno with error. */
+static int router_list_addresses(struct keel_buffer *addresses, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
+	struct nl_sock *socket = keel_rtnetlink_open();
+	const int ret = socket ? link_address_list(socket, &list, error) : -ENOMEM;
+	const struct link_address *all = (const void *)list.data;
+
+	nl_socket_free(socket);
+	for (size_t i = 0; i < list.len / sizeof(*all); i++)
+		if (all[i].family == AF_INET && all[i].scope < RT_SCOPE_HOST &&
+		    !IN_MULTICAST(ntohl(all[i].local.s6_addr32[0])))
+			keel_buffer_append(addresses, &all[i].local, sizeof(struct in_addr));
+	return addresses->failed ? -ENOMEM : ret;
+}
+
+/* Returns whether the router's addresses have changed. After a failure the old ones stay until the next tick. */
+static bool exporter_read_addresses(struct exporter *exporter)
+{
+	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer read = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const struct keel_buffer old = exporter->addresses;
+	const int ret = router_list_addresses(&read, &error);
+
+	if (ret) {
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot read the addresses of the port forwards", "why",
+				 error.len ? keel_buffer_text(&error) : strerror(-ret), NULL);
+		return false;
+	}
+	if (read.len == old.len && (!read.len || !memcmp(read.data, old.data, read.len)))
+		return false;
+	exporter->addresses = read;
+	read = old;
+	return true;
+}
+
+static int exporter_assign_address(struct exporter *exporter, const struct ipfix_event *event, bool listed)
+{
+	struct assignment *assignment;
+
+	if (!event->ended)
+		return assignment_begin(exporter, event, listed);
+	assignment = assignment_find(exporter, event);
+	if (assignment)
+		assignment_end(exporter, assignment);
+	return 0;
+}
+
+/* Begins or ends an assignment. A port forward, whose address is 0, is one for each address of the router. */
+static int exporter_assign(struct exporter *exporter, struct ipfix_event event, bool listed)
+{
+	int ret = 0;
+
+	if (event.holding.pool.s_addr)
+		return exporter_assign_address(exporter, &event, listed);
+	if (!exporter->has_forwards)
+		exporter_read_addresses(exporter);
+	exporter->has_forwards = true;
+	for (size_t at = 0; at < exporter->addresses.len && !ret; at += sizeof(event.holding.pool)) {
+		memcpy(&event.holding.pool, exporter->addresses.data + at, sizeof(event.holding.pool));
+		ret = exporter_assign_address(exporter, &event, listed);
+	}
+	return ret;
 }
 
 /* twalk() passes no argument, and musl lacks twalk_r(). */
@@ -128,7 +200,7 @@ static int exporter_on_listed(struct record *record, void *exporter)
 					   .instance = record->instance,
 					   .holding = record->holding };
 
-	return assignment_begin(exporter, &event, true);
+	return exporter_assign(exporter, event, true);
 }
 
 static int exporter_compare(struct exporter *exporter)
@@ -155,6 +227,8 @@ static int exporter_tick(struct exporter *exporter)
 		exporter->lost = 0;
 		exporter->is_behind = true;
 	}
+	if (exporter->has_forwards && exporter_read_addresses(exporter))
+		exporter->is_behind = true;
 	if (exporter->is_behind)
 		ret = exporter_compare(exporter);
 	if (!ret && collector_tick(&exporter->collector))
@@ -189,22 +263,15 @@ static int exporter_export(struct exporter *exporter, struct nlattr **attrs)
 {
 	struct ipfix_event event = { .time = keel_clock_ms(CLOCK_REALTIME),
 				     .instance = nla_get_u32(attrs[OSNC_NAT64_ATTR_INSTANCE_ID]) };
-	struct assignment *assignment;
 	bool is_assignment;
 
 	if (nla_get_u8(attrs[OSNC_NAT64_ATTR_EVENT]) == OSNC_NAT64_EVENT_INSTANCE_REMOVED)
 		return exporter_sweep(exporter, SWEEP_INSTANCE, event.instance);
 	if (!exporter_read(attrs, &event, &is_assignment))
 		return 0;
-	if (!is_assignment) {
-		collector_put(&exporter->collector, &event);
-		return 0;
-	}
-	if (!event.ended)
-		return assignment_begin(exporter, &event, false);
-	assignment = assignment_find(exporter, &event);
-	if (assignment)
-		assignment_end(exporter, assignment);
+	if (is_assignment)
+		return exporter_assign(exporter, event, false);
+	collector_put(&exporter->collector, &event);
 	return 0;
 }
 
@@ -287,6 +354,7 @@ int run_log_export(struct keel_netlink *kernel, const struct given *given, char 
 	if (ret == -ENODEV)
 		exporter_sweep(&exporter, SWEEP_UNLISTED, 0);
 	collector_exit(&exporter.collector);
+	keel_buffer_free(&exporter.addresses);
 	tdestroy(exporter.assignments, free);
 	return ret;
 }
