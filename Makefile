@@ -72,6 +72,9 @@ here = $(lastword $(MAKEFILE_LIST))
 # The C files beside that .mk.
 sources = $(sort $(wildcard $(dir $(here))*.c))
 
+# The same, with those of the named subdirectories.
+sources_with = $(sources) $(sort $(wildcard $(patsubst %,$(dir $(here))%/*.c,$(1))))
+
 # $(call objs,SOURCES): the objects of a list of .c files in this variant
 objs = $(patsubst %.c,$(B)/%.o,$(1))
 
@@ -138,7 +141,8 @@ $(B)/lib/%.a:
 	$(Q)rm -f $@ && ar rcs $@ $(filter %.o,$^)
 
 pkglibs = $(if $(strip $(PKGS)),$(shell pkg-config --libs $(PKGS)))
-link = $(Q)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(pkglibs) $(LIBS)
+link = $(Q)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) \
+	-Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(pkglibs) $(LIBS)
 
 $(B)/bin/%:
 	$(say) LD $@

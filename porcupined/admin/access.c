@@ -6,7 +6,7 @@
 
 #include "porcupined/admin/parameter.h"
 #include "porcupined/admin/verb.h"
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
 static enum role verb_role(const struct admin_verb *verb)

@@ -1,3 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-ADMIN := $(sources)
-$(eval $(call library,admin,$(ADMIN)))
+$(eval $(call library,admin,$(call sources_with,alias backup domain list person queue rename role undelete user)))

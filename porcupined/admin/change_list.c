@@ -4,11 +4,11 @@
 #include <stdlib.h>
 
 #include "porcupined/admin/change_log_state.h"
-#include "porcupined/admin/domain_end.h"
+#include "porcupined/admin/domain/domain_end.h"
 #include "porcupined/admin/listing.h"
-#include "porcupined/auth/address.h"
 #include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ROWS_DEFAULT 100

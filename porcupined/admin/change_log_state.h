@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 
 #define CHANGE_KEY "history/"
 /* Of an account. A user's own changes cannot displace those of the staff. */

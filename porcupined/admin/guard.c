@@ -3,9 +3,9 @@
 
 #include <errno.h>
 
+#include "porcupined/account/password_quality.h"
 #include "porcupined/admin/parameter.h"
 #include "porcupined/admin/verb.h"
-#include "porcupined/auth/password_quality.h"
 
 static const char *member_text(json_t *request, const char *name)
 {

@@ -5,7 +5,7 @@
 
 #include "porcupined/admin/prefix.h"
 #include "porcupined/admin/verb.h"
-#include "porcupined/store/query.h"
+#include "porcupined/mail/value/query.h"
 
 #define LISTING_LIMIT_MAX 1000
 

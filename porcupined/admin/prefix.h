@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 
 #define PREFIX_LABEL_SIZE 256
 

@@ -6,7 +6,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 
 struct mail;
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "porcupined/admin/verb.h"
-#include "porcupined/auth/address.h"
 #include "porcupined/mail/share/share.h"
+#include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int owner_read(const struct admin *admin, json_t *request, struct store_account *owner,

@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "porcupined/admin/link.h"
-#include "porcupined/auth/address.h"
-#include "porcupined/auth/srs.h"
+#include "porcupined/admin/rename/link.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/share/share.h"
-#include "porcupined/store/directory_id.h"
+#include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/directory_id.h"
+#include "porcupined/store/local/srs.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"

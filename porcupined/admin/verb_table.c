@@ -2,7 +2,7 @@
 /* The table of verbs. */
 #include <string.h>
 
-#include "porcupined/admin/list.h"
+#include "porcupined/admin/list/list.h"
 #include "porcupined/admin/verb.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -3,13 +3,13 @@
 
 #include <errno.h>
 
-#include "porcupined/acme/acme.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/services.h"
-#include "porcupined/daemon/undelete_space.h"
-#include "porcupined/node/http.h"
+#include "porcupined/front/net/http.h"
+#include "porcupined/jobs/undelete_space.h"
+#include "porcupined/keys/acme/acme.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-NODE := $(sources)
-# In link order: each library comes before those that it uses.
-NODE_PARTS := console cluster_admin acme member handover router transport peer shard cluster replica journal \
-	dashboard provision admin transfer serve zone report outbound directory list_job delivery net node problem trace list_state share script mail queue \
-	store list dkim sieve milter managesieve smtp pop3 imap oauth auth message keel
+NODE := $(call sources_with,domain)
+NODE_PARTS := jobs cluster_admin member handover router transport peer shard cluster replica journal \
+	provision admin transfer zone acme keys account openid ldap_client local store \
+	web dashboard client_access inbound outbound list_job delivery net node problem trace \
+	list_state share script mail queue value report origin list dkim sieve sts milter managesieve smtp pop3 imap message keel
 NODE_PKGS := libcurl libpsl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose liboath libqrencode jansson libsystemd zlib expat libzip
 NODE_LIBS := -lldap -llber -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
-$(eval $(call install,$(wildcard porcupined/daemon/porcupined*.service porcupined/daemon/porcupined*.socket),$(UNITDIR),644))
-$(eval $(call install,porcupined/daemon/porcupine.conf,$(SYSUSERSDIR),644))
-$(eval $(call install,porcupined/daemon/porcupine-fail2ban.conf,$(DATADIR)/osnc,644))
+$(eval $(call install,$(wildcard porcupined/daemon/units/porcupined*.service porcupined/daemon/units/porcupined*.socket),$(UNITDIR),644))
+$(eval $(call install,porcupined/daemon/units/porcupine.conf,$(SYSUSERSDIR),644))
+$(eval $(call install,porcupined/daemon/units/porcupine-fail2ban.conf,$(DATADIR)/osnc,644))
 NODE_MAILBOXES := imap.default_mailboxes=Sent,Drafts,Trash,Junk,Archive
 $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(NODE_MAILBOXES) smtp.dsn=true \
 	quota.warn_percent=90 'acme.listen=*:80' smtp.verify_routed=true reports.account=mail-reports \

@@ -5,8 +5,8 @@
 #include <event2/event.h>
 #include <stdlib.h>
 
-#include "porcupined/console/server.h"
 #include "porcupined/daemon/sampler.h"
+#include "porcupined/front/web/server.h"
 #include "tools/lib/keel/cleanup.h"
 
 struct dashboard {

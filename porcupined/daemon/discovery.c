@@ -6,13 +6,13 @@
 #include <strings.h>
 #include <time.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/cluster/member/member.h"
-#include "porcupined/daemon/domain_check.h"
-#include "porcupined/daemon/web.h"
-#include "porcupined/net/listener.h"
-#include "porcupined/node/keyring.h"
+#include "porcupined/daemon/domain/domain_check.h"
+#include "porcupined/front/web/web.h"
+#include "porcupined/front/net/listener.h"
+#include "porcupined/keys/keyring.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"

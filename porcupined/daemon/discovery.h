@@ -4,7 +4,7 @@
 #define PORCUPINED_DAEMON_DISCOVERY_H
 
 #include "porcupined/node/node.h"
-#include "porcupined/node/site.h"
+#include "porcupined/node/site/site.h"
 
 struct remote;
 

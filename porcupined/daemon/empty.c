@@ -6,9 +6,9 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "porcupined/auth/address.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

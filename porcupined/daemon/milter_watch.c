@@ -9,7 +9,7 @@
 
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/configuration.h"
-#include "porcupined/net/resolver.h"
+#include "porcupined/node/dns/resolver.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

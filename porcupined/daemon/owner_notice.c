@@ -2,7 +2,7 @@
 #include "porcupined/daemon/owner_notice.h"
 
 #include "porcupined/admin/guard.h"
-#include "porcupined/delivery/notice.h"
+#include "porcupined/front/delivery/notice.h"
 #include "porcupined/node/rules.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

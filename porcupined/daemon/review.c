@@ -3,9 +3,9 @@
 
 #include <stdatomic.h>
 
+#include "porcupined/front/access/user.h"
+#include "porcupined/front/net/loop.h"
 #include "porcupined/mail/mail.h"
-#include "porcupined/net/loop.h"
-#include "porcupined/serve/user.h"
 
 static struct {
 	struct mail_call sync; /* a replica's index can lag behind the change that it has reported */

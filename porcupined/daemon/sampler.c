@@ -4,7 +4,7 @@
 #include <math.h>
 #include <time.h>
 
-#include "porcupined/net/loop.h"
+#include "porcupined/front/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/clock.h"
 

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_DAEMON_SAMPLER_H
 #define PORCUPINED_DAEMON_SAMPLER_H
 
-#include "porcupined/admin/dashboard/history.h"
+#include "porcupined/front/web/dashboard/history.h"
 
 /* A zeroed one is ready. */
 struct sampler {

@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "porcupined/auth/address.h"
-#include "porcupined/store/kept.h"
+#include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/kept.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -7,8 +7,8 @@
 #define PORCUPINED_MAIL_ALIAS_H
 
 #include "porcupined/mail/mail.h"
-#include "porcupined/store/directory_id.h"
-#include "porcupined/store/naming.h"
+#include "porcupined/mail/value/directory_id.h"
+#include "porcupined/mail/value/naming.h"
 
 /* Whether the stored target only describes its alias, as MAIL_ALIAS_OVERRIDE does. */
 bool alias_target_is_marker(const char *target);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Look-ups in the table of store/version.h, and the active version. */
+/* Look-ups in the table of mail/value/version.h, and the active version. */
 #ifndef PORCUPINED_MAIL_FEATURE_H
 #define PORCUPINED_MAIL_FEATURE_H
 
 #include <stddef.h>
 
-#include "porcupined/store/version.h"
+#include "porcupined/mail/value/version.h"
 
 struct mail;
 

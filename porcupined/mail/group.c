@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/mail/group.h"
 
-#include "porcupined/auth/address.h"
-#include "porcupined/store/directory_id.h"
+#include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/directory_id.h"
 
 bool group_is_marked(struct group_targets targets)
 {

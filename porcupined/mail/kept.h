@@ -7,7 +7,7 @@
 #define PORCUPINED_MAIL_KEPT_H
 
 #include "porcupined/mail/mail.h"
-#include "porcupined/store/kept.h"
+#include "porcupined/mail/value/kept.h"
 
 #define KEPT_MAILBOX_KEY "deleted/" /* and the mailbox's id in hexadecimal */
 

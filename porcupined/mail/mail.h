@@ -13,10 +13,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "porcupined/store/account_ref.h"
-#include "porcupined/store/hidden.h"
-#include "porcupined/store/query.h"
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/account_ref.h"
+#include "porcupined/mail/value/hidden.h"
+#include "porcupined/mail/value/query.h"
+#include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/post.h"
 #include "tools/lib/keel/thread.h"
@@ -201,7 +201,7 @@ enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request);
 
 struct mail_account {
 	struct mail_call call;
-	const char *address; /* canonical; or a reference, or a link's name: see store/account_ref.h */
+	const char *address; /* canonical; or a reference, or a link's name: see mail/value/account_ref.h */
 	struct store_account *account;
 	bool current; /* refuse an account whose latest changes may be missing */
 
@@ -295,7 +295,7 @@ enum mail_command {
 
 /*
  * The directory is the set of domains, accounts and aliases. An account that is replaced with another address is renamed;
- * admin/rename.h keeps it reachable. The edit of an alias that is a link is as store_txn_link(), with the lsn in account.
+ * admin/rename/rename.h keeps it reachable. The edit of an alias that is a link is as store_txn_link(), with the lsn in account.
  * For any other alias, an lsn other than 0 is the digest of store_txn_alias_if().
  */
 enum mail_edit_kind {

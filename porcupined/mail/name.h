@@ -3,8 +3,8 @@
 #ifndef PORCUPINED_MAIL_NAME_H
 #define PORCUPINED_MAIL_NAME_H
 
-#include "porcupined/auth/address.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/mail/value/address.h"
 
 /* The bucket of an address, a domain, an account's reference or a link's name. */
 static inline uint16_t mail_name_bucket(const char *name)

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_NODE_METRICS_H
 #define PORCUPINED_NODE_METRICS_H
 
-#include "porcupined/problem/kind.h"
+#include "porcupined/node/problem/kind.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/protocol/managesieve/managesieve.h"
 #include "porcupined/protocol/pop3/pop3.h"

@@ -6,12 +6,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "porcupined/auth/login_cache.h"
+#include "porcupined/account/login_cache.h"
 #include "tools/lib/keel/post.h"
 #include "porcupined/node/rules.h"
 #include "porcupined/node/settings.h"
 #include "tools/lib/keel/worker.h"
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/service.h"
 
@@ -96,7 +96,7 @@ struct node {
 	struct evhttp *metrics;
 	struct dashboard *dashboard;
 	struct console_server *portal;
-	const struct commands *commands;   /* console/command.h */
+	const struct commands *commands;   /* front/web/command.h */
 	struct order *orders;              /* the commands that have a thread of their own */
 	uint64_t started;                  /* Unix seconds */
 	uint64_t message_size;             /* what the store was opened with: it stays until a restart */

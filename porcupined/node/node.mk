@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call library,node,$(sources)))
+$(eval $(call library,node,$(call sources_with,dns site)))

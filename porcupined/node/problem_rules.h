@@ -3,9 +3,9 @@
 #ifndef PORCUPINED_NODE_PROBLEM_RULES_H
 #define PORCUPINED_NODE_PROBLEM_RULES_H
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
+#include "porcupined/node/problem/kind.h"
 #include "porcupined/node/settings.h"
-#include "porcupined/problem/kind.h"
 
 #define PROBLEM_URL_MAX 1000
 

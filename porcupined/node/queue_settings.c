@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/node/settings.h"
 #include "porcupined/node/smarthost.h"
 #include "tools/lib/keel/buffer.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 
 static int name_compare(const void *name, const void *route)
 {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/node/route.h"
 #include "porcupined/node/smarthost.h"
 #include "tools/lib/keel/cleanup.h"

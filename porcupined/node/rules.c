@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/node/retention_settings.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"

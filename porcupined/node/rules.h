@@ -22,7 +22,7 @@
 #include "porcupined/protocol/managesieve/managesieve.h"
 #include "porcupined/protocol/pop3/pop3.h"
 #include "porcupined/protocol/smtp/smtp.h"
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/networks.h"
 
 struct tls;

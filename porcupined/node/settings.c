@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/node/settings.h"
 
-#include "porcupined/auth/password.h"
+#include "porcupined/account/password.h"
 #include "porcupined/mail/queue/limit.h"
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define AT(field) offsetof(struct node_settings, field)

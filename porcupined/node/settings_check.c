@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/directory_config.h"
 #include "porcupined/node/milters.h"
@@ -16,7 +16,7 @@
 #include "porcupined/node/retention_settings.h"
 #include "porcupined/node/settings.h"
 #include "porcupined/node/verify_rules.h"
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/networks.h"

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int domains_parse(char *const *texts, struct keel_buffer *out, const char *setting, struct keel_buffer *error)

@@ -11,10 +11,10 @@
 #include <stdatomic.h>
 #include <openssl/evp.h>
 
-#include "porcupined/store/index.h"
-#include "porcupined/store/manifest.h"
-#include "porcupined/store/segment.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/index/index.h"
+#include "porcupined/store/log/manifest.h"
+#include "porcupined/store/log/segment.h"
+#include "porcupined/store/replica/split.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/workqueue.h"
 

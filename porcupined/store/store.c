@@ -14,9 +14,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "porcupined/store/command.h"
-#include "porcupined/store/crc32c.h"
-#include "porcupined/store/document.h"
+#include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/log/document.h"
+#include "porcupined/store/replica/command.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"

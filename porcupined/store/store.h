@@ -13,9 +13,9 @@
 #include <sys/queue.h>
 #include <sys/types.h>
 
-#include "porcupined/store/kept.h"
-#include "porcupined/store/types.h"
-#include "porcupined/store/version.h"
+#include "porcupined/mail/value/kept.h"
+#include "porcupined/mail/value/types.h"
+#include "porcupined/mail/value/version.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/metric.h"
 
@@ -68,7 +68,7 @@ const char *store_strerror(const struct store *store, int error);
 
 /* ---- addresses ---------------------------------------------------------------------------------- */
 
-/* All take canonical addresses (auth/address.h), lower-case domains. -ENOENT if there is none. */
+/* All take canonical addresses (mail/value/address.h), lower-case domains. -ENOENT if there is none. */
 int store_account_find(struct store *store, const char *address, struct store_account *out);
 /* That also accepts a reference or a link's name (account_ref.h). This gives an address's link if it has no account here. */
 int store_account_locate(struct store *store, const char *address, struct store_account *out);

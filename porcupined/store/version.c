@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The active version of a store, which its file STORE records so that an earlier release refuses the store. */
-#include "porcupined/store/version.h"
+#include "porcupined/mail/value/version.h"
 
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/assert.h"

@@ -16,7 +16,7 @@
 #include <time.h>
 
 #include "porcupined/mail/backend.h"
-#include "porcupined/mail/local.h"
+#include "porcupined/store/local/local.h"
 
 int __real_mail_local_new(struct store *store, struct keel_worker_pool *workers, struct mail **out);
 int __wrap_mail_local_new(struct store *store, struct keel_worker_pool *workers, struct mail **out);

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <unistr.h>
 
-#include "porcupined/admin/passwd_file.h"
+#include "porcupined/admin/user/passwd_file.h"
 #include "porcupined/admin/pasted.h"
-#include "porcupined/admin/sheet.h"
-#include "porcupined/auth/password.h"
+#include "porcupined/admin/user/sheet.h"
+#include "porcupined/account/password.h"
 #include "porcupined/admin/transfer/decompress.h"
 #include "porcupined/admin/transfer/uidlist.h"
 #include "tools/lib/keel/cleanup.h"

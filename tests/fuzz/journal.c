@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "porcupined/cluster/journal/format.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 #include "tests/sim/disk.h"
 
 #define ID 1

@@ -2,9 +2,9 @@
 /* The input as a login name, a recipient, the list of an unsubscription link, and the header that the trace reads. */
 #include <stdlib.h>
 
-#include "porcupined/auth/address.h"
-#include "porcupined/delivery/header_keys.h"
 #include "porcupined/filter/list/list.h"
+#include "porcupined/front/delivery/header_keys.h"
+#include "porcupined/mail/value/address.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
 /* A received message and, after each NUL, a TXT record. Every name has these records. */
 #include <stdlib.h>
 
-#include "porcupined/zone/origin.h"
+#include "porcupined/filter/origin/origin.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ROUNDS_MAX 160 /* each enters a query, and the limits of the three protocols allow fewer */

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "porcupined/report/report.h"
+#include "porcupined/filter/report/report.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -2,8 +2,8 @@
 /* A DNS response of every type. Its records are the answers for a domain, whose SPF is then evaluated. */
 #include <stdlib.h>
 
-#include "porcupined/net/records.h"
-#include "porcupined/zone/spf.h"
+#include "porcupined/filter/origin/spf.h"
+#include "porcupined/node/dns/records.h"
 #include "tools/lib/keel/cleanup.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

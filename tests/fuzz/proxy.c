@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/node/proxy.h"
+#include "porcupined/front/net/proxy.h"
 #include "porcupined/node/trace/record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

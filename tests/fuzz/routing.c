@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/auth/srs.h"
+#include "porcupined/store/local/srs.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/alias_file.h"
 #include "tools/sendmail/compose.h"

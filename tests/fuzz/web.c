@@ -14,7 +14,7 @@
 
 #include "jvm-broker/broker/access.h"
 #include "jvm-broker/broker/digest.h"
-#include "porcupined/console/login/exchange.h"
+#include "porcupined/front/web/login/exchange.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/web.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The actions of clients and of an administrator, and the liveness check. */
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 #include "tests/sim/shard.h"
 
 #define PROGRESS_LIMIT_MS 20000

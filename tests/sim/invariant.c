@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The safety properties, checked as the replicas act. */
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 #include "tests/sim/sim.h"
 
 uint64_t group_committed(const struct sim_group *group)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The state machine, a running checksum of its entries, and the copying of its state between nodes. */
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 #include "tests/sim/shard.h"
 
 static struct sim_event machine_event(const struct sim_replica *replica, enum sim_event_type type)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The network: every message travels as a frame, and may be lost, delayed, reordered or duplicated. */
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 #include "tests/sim/sim.h"
 
 #define LONG_DELAY_MS 3000

@@ -10,4 +10,4 @@ $(eval $(call unit,cluster_sim,$(SIM) $(SHARD) $(REPLICA) $(PEER) $(JOURNAL) $(J
 
 # A model of a large cluster, for make bench-cluster-scale. Not installed.
 WORLD := $(patsubst %,tests/sim/cluster/%.c,copy group idle link mail model node root status store world) tests/sim/disk.c
-$(eval $(call program,cluster-scale-sim,tests/sim/cluster/scale.c $(WORLD) porcupined/store/crc32c.c,shard cluster peer replica journal keel,libsystemd,$(RAFT_LIBS) -lm))
+$(eval $(call program,cluster-scale-sim,tests/sim/cluster/scale.c $(WORLD) porcupined/mail/value/crc32c.c,shard cluster peer replica journal keel,libsystemd,$(RAFT_LIBS) -lm))

@@ -4,7 +4,7 @@ store_KEEL := $(addprefix tools/lib/keel/,assert.c base64.c buffer.c cleanup.c c
 	log.c metric.c thread.c workqueue.c)
 store_MESSAGE := $(addprefix porcupined/message/,charset.c date.c header.c trace.c transfer.c utf7.c utf8.c word.c)
 
-store_ARCHIVES := $(patsubst %,$(B)/lib/lib%.a,mail auth keel)
+store_ARCHIVES := $(patsubst %,$(B)/lib/lib%.a,local mail account value keel)
 
 # $(call store_unit,NAME,FILES of tests/unit/store,LDLIBS): a test of the store as a whole
 store_unit = $(eval $(call unit,store_$(1),$(addprefix tests/unit/store/,$(2) fixture.c) $(store_SRCS) $(TRANSFER) $(store_KEEL) $(store_MESSAGE),$(store_PKGS) jansson libevent libidn2 libsystemd,$(TRANSFER_LIBS) -lunistring $(3))) \
@@ -49,7 +49,7 @@ $(call store_unit,room,room.c,$(addprefix -Wl$(COMMA)--wrap=,fstatvfs index_move
 $(call store_unit,seal,seal.c,-Wl$(COMMA)--wrap=sync_file_range)
 
 $(eval $(call unit,store_folder,tests/unit/store/folder.c porcupined/admin/transfer/folder.c $(patsubst %,porcupined/message/%.c,utf7 utf8) $(addprefix tools/lib/keel/,buffer.c cleanup.c)))
-$(eval $(call unit,store_scan,tests/unit/store/scan.c $(addprefix porcupined/store/,crc32c.c footer.c record.c scan.c) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
-$(eval $(call unit,store_record,tests/unit/store/record.c porcupined/store/record.c porcupined/store/crc32c.c $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
-$(eval $(call unit,store_footer,tests/unit/store/footer.c $(addprefix porcupined/store/,crc32c.c footer.c record.c) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
-$(eval $(call unit,store_life,tests/unit/store/life.c porcupined/store/life.c porcupined/store/crc32c.c $(addprefix tools/lib/keel/,cleanup.c),,-Wl$(COMMA)--wrap=sync_file_range))
+$(eval $(call unit,store_scan,tests/unit/store/scan.c porcupined/mail/value/crc32c.c $(patsubst %,porcupined/store/log/%.c,footer record scan) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
+$(eval $(call unit,store_record,tests/unit/store/record.c porcupined/store/log/record.c porcupined/mail/value/crc32c.c $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
+$(eval $(call unit,store_footer,tests/unit/store/footer.c porcupined/mail/value/crc32c.c $(patsubst %,porcupined/store/log/%.c,footer record) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
+$(eval $(call unit,store_life,tests/unit/store/life.c porcupined/store/index/life.c porcupined/mail/value/crc32c.c $(addprefix tools/lib/keel/,cleanup.c),,-Wl$(COMMA)--wrap=sync_file_range))

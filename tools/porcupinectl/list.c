@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "porcupined/auth/address.h"
 #include "porcupined/filter/list/list.h"
+#include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/log.h"

@@ -13,7 +13,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/admin/gate.h"
 #include "porcupined/mail/feature.h"
-#include "porcupined/mail/local.h"
+#include "porcupined/store/local/local.h"
 #include "porcupined/store/store.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"

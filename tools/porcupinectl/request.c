@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/auth/password.h"
+#include "porcupined/account/password.h"
 #include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
 

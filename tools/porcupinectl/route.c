@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "porcupined/auth/password.h"
+#include "porcupined/account/password.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 

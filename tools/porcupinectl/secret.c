@@ -6,7 +6,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "porcupined/auth/password.h"
+#include "porcupined/account/password.h"
 #include "tools/lib/keel/text.h"
 #include "tools/porcupinectl/command.h"
 

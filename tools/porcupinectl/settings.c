@@ -2,7 +2,7 @@
 /* Requests and output of the commands for the cluster's settings. */
 #include <string.h>
 
-#include "porcupined/auth/password.h"
+#include "porcupined/account/password.h"
 #include "tools/porcupinectl/command.h"
 
 static int secret_fill(const struct given *given, json_t *request, struct keel_buffer *error)

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <strings.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_ADMIN_TRANSFER_BACKUP_H
 #define PORCUPINED_ADMIN_TRANSFER_BACKUP_H
 
-#include "porcupined/store/saved.h"
+#include "porcupined/store/backup/saved.h"
 #include "tools/lib/keel/files.h"
 
 struct backup_job {

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_ADMIN_TRANSFER_BACKUP_DIRECTORY_H
 #define PORCUPINED_ADMIN_TRANSFER_BACKUP_DIRECTORY_H
 
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
 #include "porcupined/admin/transfer/backup.h"
 
 #define DESCRIPTION "BACKUP"

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_ADMIN_TRANSFER_MBOX_H
 #define PORCUPINED_ADMIN_TRANSFER_MBOX_H
 
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/buffer.h"
 
 #define MBOX_EXPORT_SENDER "MAILER-DAEMON"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reading an account through the mail interface, since its mailboxes and bodies may be on other nodes. */
-#include "porcupined/mail/local.h"
+#include "porcupined/store/local/local.h"
 #include "porcupined/admin/transfer/transfer.h"
 
 int transfer_source_init(struct transfer *t, struct mail **own)

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_ADMIN_TRANSFER_UIDLIST_H
 #define PORCUPINED_ADMIN_TRANSFER_UIDLIST_H
 
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/buffer.h"
 
 #define UIDL_FORMAT_DEFAULT "%08Xu%08Xv" /* Dovecot's pop3_uidl_format */

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "porcupined/acme/acme.h"
+#include "porcupined/keys/acme/acme.h"
 #include "porcupined/cluster/admin/queue.h"
 #include "porcupined/cluster/admin/recover.h"
 #include "porcupined/cluster/admin/replicas.h"
@@ -19,7 +19,7 @@
 #include "porcupined/cluster/admin/upgrade.h"
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/mail/queue/queue.h"
-#include "porcupined/store/repair.h"
+#include "porcupined/store/upkeep/repair.h"
 #include "tools/lib/keel/cleanup.h"
 #include "porcupined/admin/transfer/backup.h"
 

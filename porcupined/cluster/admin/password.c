@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "porcupined/auth/password.h"
+#include "porcupined/account/password.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"

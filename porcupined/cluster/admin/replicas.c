@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "porcupined/auth/address.h"
 #include "porcupined/cluster/admin/recover.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 

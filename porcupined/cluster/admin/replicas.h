@@ -5,8 +5,8 @@
 
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/member/member.h"
-#include "porcupined/store/command.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/replica/command.h"
+#include "porcupined/store/replica/split.h"
 
 /* ---- replicas.c ---- */
 

@@ -12,7 +12,7 @@
 
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/node/node.h"
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"

@@ -8,8 +8,8 @@
 
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/node/node.h"
-#include "porcupined/store/handover.h"
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
+#include "porcupined/store/txn/handover.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/cluster/admin/secrets.h"
 
-#include "porcupined/acme/acme.h"
 #include "porcupined/cluster/admin/route.h"
-#include "porcupined/node/keyring.h"
+#include "porcupined/keys/acme/acme.h"
+#include "porcupined/keys/keyring.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -5,7 +5,7 @@
 
 #include "porcupined/cluster/handover/state.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/replica/split.h"
 #include "tools/lib/keel/cleanup.h"
 
 void leader_put(struct leader *leader)

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_CLUSTER_HANDOVER_PLAN_H
 #define PORCUPINED_CLUSTER_HANDOVER_PLAN_H
 
-#include "porcupined/store/hidden.h"
+#include "porcupined/mail/value/hidden.h"
 #include "tools/lib/keel/buffer.h"
 
 #define HANDOVER_NO_BUCKET UINT16_MAX

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/assert.h"
 
 static struct handover_lane *schedule_lanes(const struct handover_schedule *schedule, size_t *n)

@@ -11,7 +11,7 @@
 #include "porcupined/cluster/handover/handover.h"
 #include "porcupined/cluster/handover/schedule.h"
 #include "porcupined/mail/backend.h"
-#include "porcupined/store/handover.h"
+#include "porcupined/store/txn/handover.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/thread.h"
 

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 
 static const uint8_t segment_magic[8] = { 'P', 'O', 'R', 'C', 'J', 'R', 'N', 'L' };
 static const uint8_t batch_magic[4] = { 0xb7, 'J', 'B', 0x1a };

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "porcupined/cluster/journal/state.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 
 #define SLOT_SIZE sizeof(struct journal_slot)
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "porcupined/cluster/journal/format.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define BLOCK_SIZE 4096

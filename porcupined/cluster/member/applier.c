@@ -4,7 +4,7 @@
  * through them. A command of the shard is a store command followed by one byte of STORE_PROPOSAL_ flags.
  */
 #include "porcupined/cluster/member/state.h"
-#include "porcupined/store/index_check.h"
+#include "porcupined/store/index/index_check.h"
 
 #define APPLYING_MAX 4096
 #define APPLYING_BYTES_MAX (16u << 20)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The checkpoints that keep the journal short. Its oldest segment stays for as long as any group has an entry in it. */
 #include "porcupined/cluster/member/state.h"
-#include "porcupined/store/index_check.h"
+#include "porcupined/store/index/index_check.h"
 
 #define CHECKPOINT_BYTES (16u << 20)
 #define CHECKPOINT_ENTRIES 50000

@@ -10,7 +10,7 @@
 #define PORCUPINED_CLUSTER_MEMBER_COPY_H
 
 #include "porcupined/cluster/member/state.h"
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
 
 /* Flags in the request. */
 #define COPY_PLAIN (UINT64_C(1) << 63) /* only the store, from any replica */

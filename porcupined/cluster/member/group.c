@@ -10,7 +10,7 @@
 #include "porcupined/cluster/member/copy.h"
 #include "porcupined/cluster/member/spill.h"
 #include "porcupined/cluster/member/state.h"
-#include "porcupined/store/index_check.h"
+#include "porcupined/store/index/index_check.h"
 
 /* Heartbeats wait for a common beat, a sixth of the election timeout, so they must be due before the next one. */
 #define HEARTBEATS_PER_ELECTION 8

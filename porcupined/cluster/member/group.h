@@ -10,8 +10,8 @@
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/cluster/shard/follow.h"
 #include "porcupined/cluster/shard/suspend.h"
-#include "porcupined/store/command.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/replica/command.h"
+#include "porcupined/store/replica/split.h"
 #include "porcupined/cluster/transport/stream.h"
 
 #define APPLIED_HISTORY 6 /* slow ticks by which a replica may lag and still count as current */

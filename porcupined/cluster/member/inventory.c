@@ -2,7 +2,7 @@
 /* What a node tells the one that plans a forced recovery: its replicas, and their accounts. */
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/mail/queue/queue.h"
-#include "porcupined/store/refound.h"
+#include "porcupined/store/replica/refound.h"
 #include "tools/lib/keel/number.h"
 
 #define ACCOUNTS_PER_ANSWER 2000

@@ -8,7 +8,7 @@
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/cluster/member/spare.h"
 #include "porcupined/cluster/member/state.h"
-#include "porcupined/store/index_check.h"
+#include "porcupined/store/index/index_check.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/endpoint.h"
 

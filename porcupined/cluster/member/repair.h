@@ -6,7 +6,7 @@
 #include <jansson.h>
 #include <stdatomic.h>
 
-#include "porcupined/store/repair.h"
+#include "porcupined/store/upkeep/repair.h"
 
 #define MEMBER_REPAIR_VERSION 10u /* of a peer that answers requests for records, also before the upgrade is finished */
 

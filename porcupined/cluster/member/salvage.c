@@ -5,7 +5,7 @@
 
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/cluster/shard/salvage.h"
-#include "porcupined/store/refound.h"
+#include "porcupined/store/replica/refound.h"
 #include "tools/lib/keel/disk.h"
 
 static int command_apply(struct store *store, uint64_t index, const void *command, size_t len)

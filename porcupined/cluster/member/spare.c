@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/member/state.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 #include "tools/lib/keel/disk.h"
 
 #define SPARE_MAP "map.spare"

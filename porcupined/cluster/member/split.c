@@ -7,7 +7,7 @@
 #include <inttypes.h>
 
 #include "porcupined/cluster/member/state.h"
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
 #include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/number.h"
 

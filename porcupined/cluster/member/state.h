@@ -159,7 +159,7 @@ struct member {
 
 	_Atomic int writable;
 	_Atomic bool forked;                    /* see member_fork_find() */
-	_Atomic unsigned version;               /* the active one; see store/version.h */
+	_Atomic unsigned version;               /* the active one; see mail/value/version.h */
 	_Atomic uint64_t apply_us, apply_count; /* of the commands that stores applied since the last slow tick */
 	_Atomic uint64_t copy_clocks[2];        /* pace the bytes that copies receive and send */
 	_Atomic uint64_t directory_count;       /* changes of the directory that local stores have applied */

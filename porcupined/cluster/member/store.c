@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/member/state.h"
-#include "porcupined/store/index_check.h"
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
+#include "porcupined/store/index/index_check.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/number.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "porcupined/cluster/placement/map.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 #include "tools/lib/keel/cursor.h"
 
 #define MAP_MAGIC "PORCCMAP"

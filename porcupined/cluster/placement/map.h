@@ -4,7 +4,7 @@
 #define PORCUPINED_CLUSTER_PLACEMENT_MAP_H
 
 #include "porcupined/cluster/placement/record.h"
-#include "porcupined/store/version.h"
+#include "porcupined/mail/value/version.h"
 #include "tools/lib/keel/buffer.h"
 
 #define CLUSTER_NODES_MAX 1024
@@ -26,7 +26,7 @@ struct cluster_node {
 	bool leaving;                     /* is to lose its replicas, and then its membership */
 	bool draining;                    /* is to lose its replicas, and stays a member */
 	bool replaced;                    /* has been silent for too long; like draining, until it returns */
-	uint16_t version;                 /* the greatest that it supports; see store/version.h */
+	uint16_t version;                 /* the greatest that it supports; see mail/value/version.h */
 	uint8_t key[CLUSTER_DIGEST_SIZE]; /* SHA-256 of its public key */
 	char name[CLUSTER_NAME_SIZE];
 	char host[CLUSTER_NAME_SIZE];       /* in its SMTP greeting */

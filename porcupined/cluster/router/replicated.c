@@ -6,9 +6,9 @@
 #include <time.h>
 
 #include "porcupined/mail/fault_gate.h"
-#include "porcupined/mail/local_state.h"
-#include "porcupined/mail/maildrop.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/local/local_state.h"
+#include "porcupined/store/local/maildrop.h"
+#include "porcupined/store/replica/split.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"

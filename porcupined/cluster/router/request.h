@@ -4,7 +4,7 @@
 #define PORCUPINED_CLUSTER_ROUTER_REQUEST_H
 
 #include "porcupined/mail/codec.h"
-#include "porcupined/mail/facts.h"
+#include "porcupined/store/local/facts.h"
 
 /* Rises with any new field, command or kind of listing. A request has the lowest that can express it. */
 #define REQUEST_VERSION 7

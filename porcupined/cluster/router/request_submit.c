@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/cluster/router/request.h"
-#include "porcupined/store/kept.h"
+#include "porcupined/mail/value/kept.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* Lower bounds of the encodings, which limit the memory that a count can claim. */

@@ -2,8 +2,8 @@
 /* The router as a backend: selects the handling of each call, and passes on the host's events. */
 #include <unistd.h>
 
-#include "porcupined/auth/address.h"
-#include "porcupined/mail/maildrop.h"
+#include "porcupined/mail/value/address.h"
+#include "porcupined/store/local/maildrop.h"
 #include "porcupined/cluster/router/router_state.h"
 #include "porcupined/mail/queue/queue.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Holds in general, and the simplest kind: POP3 locks. */
-#include "porcupined/mail/maildrop.h"
+#include "porcupined/store/local/maildrop.h"
 #include "porcupined/cluster/router/router_state.h"
 
 #define ACCOUNT_IDLE_MS 5000 /* without a question, after which a cached account is dropped */

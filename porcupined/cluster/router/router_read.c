@@ -5,7 +5,7 @@
  * a watched mailbox in order also fetch the next messages.
  */
 #include "porcupined/cluster/router/router_state.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 
 #define AHEAD_BYTES (256u << 10)
 #define RUN_STEP_MAX 4 /* messages by which a read may advance and still count as in order */

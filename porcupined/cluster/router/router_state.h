@@ -11,7 +11,7 @@
 #include <sys/queue.h>
 
 #include "porcupined/mail/backend.h"
-#include "porcupined/mail/mirror.h"
+#include "porcupined/store/local/mirror.h"
 #include "porcupined/cluster/router/request.h"
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/cluster/router/router_admission.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Cuts a message at a local replica into parts. */
 #include "porcupined/cluster/router/router_state.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 
 #define FIRST_PART_SIZE (ROUTER_PART_SIZE - 4096) /* many reads want only the header */
 #define LATER_PART_SIZE (512u << 10)

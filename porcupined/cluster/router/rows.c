@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/auth/address.h"
 #include "porcupined/mail/codec.h"
+#include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
 struct row {

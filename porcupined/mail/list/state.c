@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int properties_visit(struct mail *mail, const struct store_account *account, enum mail_list_kind kind,

@@ -5,7 +5,7 @@
 
 #include "porcupined/mail/share/copy_state.h"
 #include "porcupined/mail/share/state.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define SYSTEM_FLAGS ((1u << STORE_KEYWORD_SHIFT) - 1)

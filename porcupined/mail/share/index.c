@@ -11,7 +11,7 @@
 #include "porcupined/mail/feature.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/share/state.h"
-#include "porcupined/store/kept.h"
+#include "porcupined/mail/value/kept.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PREFIX_LEN (sizeof(SHARE_INDEX_KEY) - 1)

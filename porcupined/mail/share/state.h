@@ -6,7 +6,7 @@
 #include <errno.h>
 
 #include "porcupined/mail/share/share.h"
-#include "porcupined/store/account_ref.h"
+#include "porcupined/mail/value/account_ref.h"
 
 /* A read has no outcome to be unknown, and -ETIMEDOUT would make the caller report one. */
 static inline int share_read_error(const struct mail_call *call)

@@ -23,7 +23,7 @@ BEGAN, ENDED, PASSED = "Problem", "Resolved", "Past problem"
 
 
 def kinds_read():
-	with open(os.path.join(TOP, "porcupined/problem/kind.h"), encoding="ascii") as file:
+	with open(os.path.join(TOP, "porcupined/node/problem/kind.h"), encoding="ascii") as file:
 		rows = re.findall(r'\tX\(\w+, "(.*?)", "(.*?)", (\w+), \w+, (\d+), \w+, \\\s+"(.*?)", \\\s+"(.*?)"\)', file.read())
 	return {name: Kind(name, alert, severity.lower(), int(wait), *texts) for name, alert, severity, wait, *texts in rows}
 

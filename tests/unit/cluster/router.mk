@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-ROUTER_USES := $(MAIL_SRCS) $(store_SRCS) porcupined/auth/address.c porcupined/auth/srs.c \
+ROUTER_USES := $(MAIL_SRCS) $(LOCAL_SRCS) $(store_SRCS) porcupined/mail/value/address.c \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk log metric post thread worker workqueue)
 WRAP_MAIL_read := -Xlinker --wrap=store_account_find -Xlinker --wrap=getrusage
 WRAP_MAIL_rename := -Xlinker --wrap=facts_add

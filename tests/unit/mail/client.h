@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "porcupined/auth/address.h"
+#include "porcupined/mail/value/address.h"
 #include "tests/unit/cluster/router/site.h"
 #include "tools/lib/keel/cleanup.h"
 

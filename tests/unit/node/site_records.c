@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <stdio.h>
 
-#include "porcupined/node/site.h"
+#include "porcupined/node/site/site.h"
 #include "tests/unit/keel/suite.h"
 
 static json_t *records_list(unsigned nodes, const char *shared)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/store/index.h"
+#include "porcupined/store/index/index.h"
 #include "tools/lib/keel/cleanup.h"
 
 static struct index ix;

@@ -14,8 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "porcupined/store/bucket.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/log/bucket.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/image.h"
 #include "tools/lib/keel/cleanup.h"

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "porcupined/store/segment.h"
+#include "porcupined/store/log/segment.h"
 #include "tests/unit/store/image.h"
 #include "tests/unit/store/model.h"
 #include "tools/lib/keel/cleanup.h"

@@ -5,7 +5,7 @@
 #include <semaphore.h>
 #include <stdlib.h>
 
-#include "porcupined/store/command.h"
+#include "porcupined/store/replica/command.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/box.h"
 #include "tools/lib/keel/thread.h"

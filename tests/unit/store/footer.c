@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/store/crc32c.h"
-#include "porcupined/store/footer.h"
+#include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/log/footer.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
 

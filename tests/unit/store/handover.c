@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Receiving hand-overs on a replica: marks, references and shared bodies, after each kind of start. */
-#include "porcupined/store/handover.h"
+#include "porcupined/store/txn/handover.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <semaphore.h>
 
-#include "porcupined/store/command.h"
+#include "porcupined/store/replica/command.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/keel/suite.h"
 #include "tests/unit/store/image.h"

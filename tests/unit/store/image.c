@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/store/segment.h"
+#include "porcupined/store/log/segment.h"
 
 #define SALT_AT 40 /* in the header page */
 

@@ -3,7 +3,7 @@
 #ifndef TESTS_UNIT_STORE_IMAGE_H
 #define TESTS_UNIT_STORE_IMAGE_H
 
-#include "porcupined/store/footer.h"
+#include "porcupined/store/log/footer.h"
 #include "tests/unit/store/fixture.h"
 
 struct image {

@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "porcupined/store/index_check.h"
-#include "porcupined/store/life.h"
+#include "porcupined/store/index/index_check.h"
+#include "porcupined/store/index/life.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/fixture.h"
 #include "tests/unit/store/stale.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/store/life.h"
+#include "porcupined/store/index/life.h"
 
 static const struct store_id ours = { { 1, 2, 3 } }, theirs = { { 1, 2, 4 } };
 static int dir;

@@ -11,9 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/store/handover.h"
-#include "porcupined/store/saved.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/txn/handover.h"
+#include "porcupined/store/backup/saved.h"
+#include "porcupined/store/replica/split.h"
 #include "porcupined/store/state.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "tests/unit/store/proposer.h"

@@ -14,8 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "porcupined/store/crc32c.h"
-#include "porcupined/store/segment.h"
+#include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/log/segment.h"
 #include "tests/unit/store/image.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

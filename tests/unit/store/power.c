@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/store/document.h"
+#include "porcupined/store/log/document.h"
 #include "tests/unit/store/disk.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"

@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "porcupined/store/split.h"
+#include "porcupined/store/replica/split.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/keel/suite.h"
 #include "tests/unit/store/disk.h"

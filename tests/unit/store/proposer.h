@@ -3,7 +3,7 @@
 #ifndef TESTS_UNIT_STORE_PROPOSER_H
 #define TESTS_UNIT_STORE_PROPOSER_H
 
-#include "porcupined/store/command.h"
+#include "porcupined/store/replica/command.h"
 #include "tests/unit/store/fixture.h"
 
 #define PROPOSER_MESSAGES 4 /* of one command, at most */

@@ -11,8 +11,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "porcupined/store/compact.h"
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
+#include "porcupined/store/upkeep/compact.h"
 #include "tests/unit/store/proposer.h"
 #include "tools/lib/keel/log.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/store/record.h"
+#include "porcupined/store/log/record.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define SALT 0x0123456789abcdefull

@@ -9,10 +9,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "porcupined/store/repair.h"
-#include "porcupined/store/command.h"
-#include "porcupined/store/index_check.h"
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/upkeep/repair.h"
+#include "porcupined/store/replica/command.h"
+#include "porcupined/store/index/index_check.h"
+#include "porcupined/store/backup/snapshot.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/image.h"
 #include "tests/unit/store/stale.h"

@@ -12,8 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "porcupined/store/command.h"
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/replica/command.h"
+#include "porcupined/store/backup/snapshot.h"
 #include "porcupined/store/state.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "tests/unit/store/disk.h"

@@ -12,8 +12,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "porcupined/store/command.h"
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
+#include "porcupined/store/replica/command.h"
 #include "tests/unit/store/fixture.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/store/crc32c.h"
-#include "porcupined/store/footer.h"
-#include "porcupined/store/scan.h"
+#include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/log/footer.h"
+#include "porcupined/store/log/scan.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define SALT 0x1122334455667788ull

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
-#include "porcupined/store/segment.h"
+#include "porcupined/store/log/segment.h"
 #include "tests/unit/store/fixture.h"
 #include "tools/lib/keel/cleanup.h"
 

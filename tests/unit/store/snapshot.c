@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Snapshots, backups and restores, interrupted at every disk call. */
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
 
 #include <check.h>
 #include <errno.h>
@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "porcupined/store/manifest.h"
+#include "porcupined/store/log/manifest.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/fixture.h"

@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "porcupined/store/snapshot.h"
+#include "porcupined/store/backup/snapshot.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/image.h"

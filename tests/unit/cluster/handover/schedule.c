@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/cluster/handover/schedule.h"
 
-#include "porcupined/store/types.h"
+#include "porcupined/mail/value/types.h"
 #include "tests/unit/keel/suite.h"
 
 #define ITEMS 5000

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 #include "porcupined/node/metrics.h"
-#include "porcupined/store/command.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/replica/command.h"
+#include "porcupined/store/replica/split.h"
 #include "tests/unit/store/fixture.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "porcupined/cluster/placement/health.h"
-#include "porcupined/store/crc32c.h"
+#include "porcupined/mail/value/crc32c.h"
 
 #define NODES 5
 #define VERSION 4 /* of the nodes */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* An account returns to its former address between two rounds of a look-up. */
-#include "porcupined/mail/facts.h"
-#include "porcupined/store/account_ref.h"
+#include "porcupined/mail/value/account_ref.h"
+#include "porcupined/store/local/facts.h"
 #include "tests/unit/keel/suite.h"
 #include "tests/unit/mail/client.h"
 

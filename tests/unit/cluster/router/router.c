@@ -3,9 +3,9 @@
 #include <event2/event.h>
 #include <signal.h>
 
-#include "porcupined/auth/srs.h"
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/store/local/srs.h"
 #include "tests/unit/keel/suite.h"
 #include "tests/unit/mail/client.h"
 

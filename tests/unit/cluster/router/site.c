@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/router/router_state.h"
-#include "porcupined/store/command.h"
-#include "porcupined/store/split.h"
+#include "porcupined/store/replica/command.h"
+#include "porcupined/store/replica/split.h"
 
 #define SHARDS 2
 #define LOG_MAX 8192

@@ -1,3 +1,3 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "porcupined/store/store.h"
-#include "porcupined/store/segment.h"
+#include "porcupined/store/state.h"

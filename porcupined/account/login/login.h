@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A client's attempt to log in, whatever protocol it speaks: the account is looked up, then its password checked on a worker. */
+#ifndef PORCUPINED_ACCOUNT_LOGIN_LOGIN_H
+#define PORCUPINED_ACCOUNT_LOGIN_LOGIN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "porcupined/account/app_password.h"
+#include "porcupined/account/login/guess.h"
+#include "porcupined/account/password.h"
+#include "porcupined/front/net/loop.h"
+#include "porcupined/mail/mail.h"
+#include "porcupined/mail/value/address.h"
+#include "tools/lib/keel/sasl.h"
+
+struct login {
+	struct store_account account; /* if found */
+	char user[ADDRESS_MAX];       /* canonical, or "" */
+	char identity[ADDRESS_MAX];   /* the same for the account that the client requests */
+	bool has_identity;
+	bool is_master; /* a master user has entered that account */
+	bool is_token;
+	struct token_login *token; /* during the look-up of its account */
+	char password[PASSWORD_MAX];
+	bool found;
+	bool cached; /* the password needs no hashing */
+	bool is_app; /* it is an application password, with this digest */
+	char digest[APP_PASSWORD_DIGEST_SIZE];
+	bool is_former; /* it is an application password that has been removed */
+	bool repeated;  /* it has been wrong before */
+	bool checked;   /* the password was looked at */
+	unsigned paused_ms;
+	struct store_id checked_id; /* these two: the account whose password has been checked */
+	uint64_t checked_lsn;
+	struct event *timer; /* while it waits for other logins */
+	struct loop_wait wait;
+	struct guess guess;
+	const char *limit; /* the setting that has refused it, or NULL */
+	uint64_t began;
+	struct connection *connection;
+	void (*done)(struct connection *c, int result);
+	union {
+		struct mail_account find;
+		struct {
+			struct keel_worker_job job;
+			int result;
+		};
+	};
+	char name[ADDRESS_MAX]; /* as the client has sent it */
+	bool is_searched;       /* the directory has been searched for that name */
+	const char *obstacle;   /* why the directory could not decide, or NULL */
+};
+
+/*
+ * Returns 0 and holds the connection: done() runs later on the loop and drops it. Otherwise returns the error at once.
+ * Errors: -EACCES, wrong user or password; -EAGAIN, a temporary failure; -EPERM, too many failures of the client or account;
+ * -EUSERS, too many sessions of this user; -EKEYREJECTED, a refused token; -ENOKEY, the requested identity is denied.
+ * The credentials are copied.
+ */
+int login_begin(struct login *l, struct connection *c, const struct keel_sasl *credentials,
+		void (*done)(struct connection *c, int result));
+/* On the loop, once it is answered: counts, traces and logs it. result: 0 or -errno; why: its reason's name. */
+void login_note(const struct login *l, const struct connection *c, int result, const char *why);
+
+/* ---- for the ways of logging in, on the loop ---- */
+
+/* Canonicalizes an address, or a name in auth.default_domain. Returns 0, or -errno with "" in 'out'. */
+int login_name_parse(const struct connection *c, const char *name, bool keep_detail, char out[ADDRESS_MAX]);
+/* False for the accounts of lists and of the queue. */
+bool login_account_is_user(const struct store_account *account);
+/* The client has proved to be l->account. Calls done(), now or later. */
+void login_admit(struct login *l);
+
+#endif

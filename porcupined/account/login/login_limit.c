@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/account/login/login_limit.h"
+
+#include <errno.h>
+
+#include "porcupined/node/metrics.h"
+
+static void bounds_select(struct login *l, const char *user, const char *hash)
+{
+	const struct connection *c = l->connection;
+	const struct rules *rules = c->rules;
+	struct guess_request request = {
+		.client = c->client,
+		.trusted = c->exempt,
+		.user = user,
+		.hash = hash,
+		.password = l->password,
+		.buckets = c->loop->node->limits,
+		.wait_ms = rules->login_wait * 1000,
+		.is_token = l->is_token,
+	};
+
+	/* The next login with this name must get as far as the search that leads to the account. */
+	if (l->is_searched && l->found)
+		request.name = l->name;
+	/* Nobody guesses the 120 random bits of an application password, so no limit applies to one that is right. */
+	if (!l->is_app) {
+		request.limits[GUESS_CLIENT] = rules->guesses_per_client;
+		request.limits[GUESS_ACCOUNT] = rules->guesses_per_account;
+		request.rates[GUESS_CLIENT] = rules->failed_logins_per_minute;
+		request.rates[GUESS_ACCOUNT] = rules->failed_logins_per_user;
+	}
+	guess_init(&l->guess, c->loop->node->tally, &request, loop_monotonic_ms());
+}
+
+void login_limit_init(struct login *l, const char *hash)
+{
+	bounds_select(l, l->found ? l->account.address : l->user, hash);
+}
+
+int login_limit_apply(struct login *l, enum guess_verdict verdict)
+{
+	l->limit = guess_verdict_setting(verdict);
+	if (verdict == GUESS_CLIENT_EXCEEDED)
+		keel_count(&node_metric.guesses_client);
+	if (verdict == GUESS_ACCOUNT_EXCEEDED)
+		keel_count(&node_metric.guesses_account);
+	return l->limit ? -EPERM : 0;
+}
+
+int login_limit_check_rates(struct login *l)
+{
+	const bool is_unresolved = !l->found && !l->is_token;
+
+	bounds_select(l, is_unresolved ? l->name : l->user, "");
+	return login_limit_apply(l, guess_rates_check(&l->guess, loop_monotonic_ms()));
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* From the user of a valid token to the account, for mail clients and browsers. See Documentation/design/sign-on.md. */
+#ifndef PORCUPINED_ACCOUNT_LOGIN_TOKEN_USER_H
+#define PORCUPINED_ACCOUNT_LOGIN_TOKEN_USER_H
+
+#include "porcupined/account/openid/oauth.h"
+#include "porcupined/mail/mail.h"
+
+struct connection;
+
+struct token_user {
+	const struct connection *connection; /* for its node and rules */
+	const struct oauth_check *check;
+	struct store_account *account;
+	char why[OAUTH_WHY_MAX]; /* after an error, for the operator */
+};
+
+/* Any thread. The address that the provider's user name stands for without a directory. Returns 0, or -errno if none. */
+int token_user_parse(const struct connection *c, const char *name, char out[ADDRESS_MAX]);
+/* Blocks, also for the directory. Fills *account. Returns 0, -ENOENT or -EAGAIN. */
+int token_user_find(struct token_user *user);
+/* Blocks. Whether the directory knows the account's user by that name. */
+bool token_user_has_name(const struct token_user *user, const char *name);
+/* Returns why a token does not open the account, or NULL. */
+const char *token_account_refuse(const struct store_account *account);
+
+#endif

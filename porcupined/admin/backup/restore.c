@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The verb restore.accounts: one account, one mailbox or everything that is missing, from a backup. */
+#include "porcupined/admin/backup/restore.h"
+
+#include <errno.h>
+#include <stdarg.h>
+
+#include "porcupined/admin/rename/rename.h"
+#include "porcupined/admin/transfer/backup.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/value/address.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define STEP_BUCKETS 128 /* whose rows are in memory together */
+
+void restore_note(struct restore *restore, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	keel_buffer_vprintf(&restore->notes, format, arguments);
+	va_end(arguments);
+	keel_buffer_putc(&restore->notes, '\n');
+}
+
+int restore_progress(const struct restore *restore)
+{
+	const struct admin *admin = restore->admin;
+
+	return admin->progress && admin->progress(restore->done, restore->total, admin->arg) ? -ECANCELED : 0;
+}
+
+int restore_property_read(const struct restore *restore, const struct store_account *account, const char *key,
+			  struct keel_buffer *value)
+{
+	return admin_property_read(restore->admin->mail, account, key, value, &(uint64_t){ 0 });
+}
+
+int restore_body_append(void *body, const void *data, size_t n)
+{
+	return mail_body_append(body, data, n);
+}
+
+struct store_delivery restore_delivery(const struct store_account *account, const struct store_saved_message *message)
+{
+	return (struct store_delivery){ .account = account->id,
+					.bucket = account->bucket,
+					.date = message->entry.date,
+					.dated = true,
+					.size = message->entry.size,
+					.flags = message->entry.flags,
+					.return_path = message->return_path,
+					.delivered_to = message->delivered_to };
+}
+
+static int restore_named(struct restore *restore, const char *name, uint16_t bucket)
+{
+	const struct store_saved_query query = { { bucket, bucket }, name };
+
+	return store_saved_each_account(restore->saved, &query, restore_account, restore);
+}
+
+/* The account may have had another address at the time of the backup, and this one may have been another account's. */
+static int restore_current(struct restore *restore)
+{
+	char ref[ACCOUNT_REF_SIZE];
+	struct store_account account;
+	const int ret = admin_account_find(restore->admin->mail, restore->address, &account);
+
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	account_ref_format(&account, ref);
+	return restore_named(restore, ref, account.bucket);
+}
+
+struct saved_link {
+	char name[STORE_ADDRESS_MAX];
+	struct store_account target;
+	bool found;
+};
+
+static int saved_link_match(const char *name, const char *const *targets, void *arg)
+{
+	struct saved_link *link = arg;
+
+	if (targets && *targets && !strcmp(name, link->name))
+		link->found = account_ref_parse(*targets, &link->target);
+	return 0;
+}
+
+/* The account was renamed before the backup, which has it in the bucket of its first address. */
+static int restore_linked(struct restore *restore, uint16_t bucket)
+{
+	struct saved_link link = { .found = false };
+	int ret;
+
+	account_link_name(restore->address, link.name);
+	ret = store_saved_each_name(restore->saved, (struct store_range){ bucket, bucket }, saved_link_match, &link);
+	if (ret || !link.found)
+		return ret;
+	return restore_named(restore, restore->address, link.target.bucket);
+}
+
+static int restore_one(struct restore *restore)
+{
+	const uint16_t bucket = address_bucket(restore->address);
+	int ret = restore->into ? 0 : restore_current(restore);
+
+	if (!ret && !restore->found)
+		ret = restore_named(restore, restore->address, bucket);
+	if (!ret && !restore->found)
+		ret = restore_linked(restore, bucket);
+	if (ret || restore->found)
+		return ret;
+	return admin_say(restore->error, -ENOENT, "the backup has no account or list %s", restore->address);
+}
+
+static int part_restore(struct restore *restore, struct store_range range)
+{
+	int ret = 0;
+
+	for (unsigned first = range.first; !ret && first <= range.last; first += STEP_BUCKETS) {
+		const unsigned last = first + STEP_BUCKETS - 1;
+		const struct store_saved_query query = {
+			{ (uint16_t)first, (uint16_t)(last < range.last ? last : range.last) }, .kept = true
+		};
+
+		restore->done = first;
+		ret = restore_progress(restore);
+		if (!ret)
+			ret = store_saved_each_account(restore->saved, &query, restore_account, restore);
+	}
+	return ret;
+}
+
+/* The queue comes last, because it is sent at once, and may have mail for the accounts and aliases. */
+static int restore_all(struct restore *restore)
+{
+	int ret = restore->mail_only ? 0 : restore_domains(restore, NULL);
+
+	restore->total = STORE_BUCKETS;
+	for (size_t i = 0; !ret && i < restore->set->n; i++)
+		ret = part_restore(restore, restore->set->parts[i].range);
+	if (ret || restore->mail_only)
+		return ret;
+	ret = restore_aliases(restore, NULL);
+	return ret ? ret : restore_site(restore);
+}
+
+/* Accounts that have existed since the backup are a pass of their own. */
+static int restore_lost(struct restore *restore)
+{
+	int ret;
+
+	restore->mail_only = true;
+	ret = restore_all(restore);
+	restore->mail_only = false;
+	return ret ? ret : restore_all(restore);
+}
+
+static int restore_fail(const struct restore *restore, int ret)
+{
+	const char *cause = strerror(-ret);
+
+	if (restore->error->len)
+		return ret;
+	if (ret == -EOPNOTSUPP)
+		cause = "a node runs release 0.2.0; upgrade it";
+	else if (ret == -EAGAIN || ret == -ETIMEDOUT)
+		cause = "a shard does not answer (see porcupinectl cluster status)";
+	return admin_say(restore->error, ret, "cannot finish the restore: %s; repeat the command to continue", cause);
+}
+
+static json_t *restore_result(struct restore *restore, const struct backup_job *job)
+{
+	json_t *result = json_pack("{s:s, s:s*}", "path", job->files->path, "address", restore->address);
+	const struct {
+		const char *key;
+		uint64_t value;
+	} numbers[] = {
+		{ "time", job->time },
+		{ "accounts", restore->accounts },
+		{ "accounts_present", restore->accounts_present },
+		{ "messages", restore->messages },
+		{ "messages_present", restore->messages_present },
+		{ "messages_damaged", restore->messages_damaged },
+		{ "kept_accounts", restore->kept_accounts },
+		{ "kept_messages", restore->kept_messages },
+		{ "kept_expired", restore->kept_expired },
+		{ "domains", restore->domains },
+		{ "aliases", restore->aliases },
+		{ "dkim_domains", restore->keys },
+		{ "queued", restore->queued },
+		{ "damaged_segments", job->damaged_segments },
+		{ "read_bytes", store_saved_bytes_read(restore->saved) },
+	};
+
+	for (size_t i = 0; i < KEEL_COUNT(numbers); i++)
+		json_object_set_new(result, numbers[i].key, json_integer((json_int_t)numbers[i].value));
+	json_object_set_new(result, "notes", admin_findings(&restore->notes));
+	json_object_set_new(result, "changed", json_boolean(restore->domains || restore->keys));
+	return result;
+}
+
+static int account_is_added(const struct store_account *account, const struct store_usage *usage, void *arg)
+{
+	return strcmp(account->address, QUEUE_ADDRESS) != 0 &&
+	       strncmp(account->address, "postmaster@", strlen("postmaster@")) != 0;
+}
+
+static bool site_is_new(struct mail *mail)
+{
+	struct mail_list list = { .kind = MAIL_LIST_ACCOUNTS, .each_account = account_is_added };
+
+	return !admin_list(mail, &list);
+}
+
+static void restore_settings(struct restore *restore, const struct backup_job *job)
+{
+	KEEL_AUTO_CLOSE int fd = keel_files_open(job->files, "SETTINGS");
+
+	if (fd >= 0 && restore->admin->settings_restore)
+		restore->admin->settings_restore(restore->admin, fd, site_is_new(restore->admin->mail),
+						 &restore->notes);
+	else
+		restore_note(restore,
+			     "the cluster's settings in %s/SETTINGS are not applied; see porcupinectl cluster set",
+			     job->files->path);
+}
+
+static int restore_run(struct restore *restore, struct backup_job *job, json_t **result)
+{
+	KEEL_CLEANUP(backup_reader_exit) struct backup_reader reader;
+	int ret = backup_reader_init(&reader, job, restore->error);
+
+	if (ret)
+		return ret;
+	restore->set = &reader.set;
+	restore->time = job->time;
+	restore->saved = reader.saved;
+	/* First, because only a site without accounts takes them, and a run may be interrupted. */
+	if (!restore->address && !restore->mail_only && reader.has_settings)
+		restore_settings(restore, job);
+	if (restore->lost)
+		ret = restore_lost(restore);
+	else
+		ret = restore->address ? restore_one(restore) : restore_all(restore);
+	if (!ret)
+		*result = restore_result(restore, job);
+	restore->set = NULL;
+	return ret ? restore_fail(restore, ret) : 0;
+}
+
+static int request_parse(struct restore *restore, json_t *request, char address[STORE_ADDRESS_MAX])
+{
+	const bool all = json_is_true(json_object_get(request, "all"));
+	const bool damaged = json_is_true(json_object_get(request, "damaged"));
+	const bool missing = json_is_true(json_object_get(request, "missing"));
+	const bool named = json_object_get(request, "address") || json_object_get(request, "mailbox");
+	int ret;
+
+	if (all && named)
+		return admin_say(restore->error, -EINVAL, "\"all\" excludes \"address\" and \"mailbox\"");
+	restore->lost = json_is_true(json_object_get(request, "lost"));
+	if (all + damaged + missing + restore->lost + named > 1)
+		return admin_say(restore->error, -EINVAL,
+				 "\"address\", \"all\", \"damaged\", \"missing\" and \"lost\" exclude each other");
+	restore->mail_only = damaged || missing;
+	restore->extent = damaged ? RESTORE_DAMAGED : RESTORE_MISSING;
+	if (all || restore->lost || restore->mail_only)
+		return 0;
+	restore->address = address;
+	ret = admin_address(request, address, restore->error);
+	if (!ret && json_object_get(request, "mailbox"))
+		ret = admin_text(request, "mailbox", &restore->mailbox, restore->error);
+	return ret;
+}
+
+ADMIN_RUN(admin_restore_accounts)
+{
+	/* Two runs would both find the same messages missing. */
+	static pthread_mutex_t running = PTHREAD_MUTEX_INITIALIZER;
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files = { .root = -1 };
+	struct restore restore = { .admin = admin, .error = error, .notes.limit = ADMIN_FINDINGS_MAX };
+	struct backup_job job = { .files = &files, .force = json_is_true(json_object_get(request, "force")) };
+	char address[STORE_ADDRESS_MAX], into[STORE_ADDRESS_MAX];
+	const char *path;
+	int ret = admin_path(request, &path, error);
+
+	if (!ret)
+		ret = request_parse(&restore, request, address);
+	if (!ret && json_object_get(request, "new_address")) {
+		restore.into = into;
+		ret = restore.address ? admin_new_address(request, into, error)
+				      : admin_say(error, -EINVAL, "\"new_address\" needs \"address\"");
+	}
+	if (ret)
+		return ret;
+	if (pthread_mutex_trylock(&running))
+		return admin_say(error, -EBUSY, "another restore is running on this node");
+	keel_files_init(&files, path, KEEL_FILES_READ, admin->channel ? *admin->channel : -1);
+	ret = restore_run(&restore, &job, result);
+	pthread_mutex_unlock(&running);
+	keel_buffer_free(&restore.notes);
+	json_decref(restore.successors);
+	return ret;
+}

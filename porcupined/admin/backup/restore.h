@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Restoring into a running node, through the mail interface. Every step adds only what is missing, so a run can be
+ * repeated. Functions that return int return 0 or -errno. See Documentation/design/restore.md.
+ */
+#ifndef PORCUPINED_ADMIN_BACKUP_RESTORE_H
+#define PORCUPINED_ADMIN_BACKUP_RESTORE_H
+
+#include "porcupined/admin/verb.h"
+#include "porcupined/mail/value/kept.h"
+#include "porcupined/store/backup/saved.h"
+
+#define RESTORE_KEY_PREFIX "restore/" /* of the properties that record a restore's progress */
+
+enum restore_extent {
+	RESTORE_MISSING,     /* into an account that is in use */
+	RESTORE_DAMAGED,     /* the same, but only in place of unreadable messages */
+	RESTORE_WHOLE,       /* empty mailboxes included, and with the backup's UIDs */
+	RESTORE_WHOLE_AGAIN, /* the same with new UIDs */
+};
+
+struct restore {
+	const struct admin *admin;
+	struct keel_buffer *error;
+	const struct store_snapshot_set *set;
+	struct store_saved *saved;
+	const char *address; /* NULL: everything that is missing */
+	const char *mailbox; /* NULL: all */
+	const char *into;    /* the account that gets the mail of 'address', whoever's it is; or NULL */
+	json_t *successors;  /* by address of the backup: the present one, or null */
+	bool lost;           /* the site itself has lost changes that the backup has, queued mail included */
+	bool mail_only;      /* without an address: the mail of the accounts that still exist, and nothing else */
+	enum restore_extent extent; /* of that mail */
+	bool found;                 /* the backup has that address */
+	uint64_t time;              /* of the backup, in Unix seconds */
+	uint64_t done, total;
+
+	struct keel_buffer notes; /* lines */
+	uint64_t accounts, accounts_present, domains, aliases, keys, queued;
+	uint64_t messages, messages_present, messages_damaged;
+	uint64_t kept_accounts, kept_messages, kept_expired;
+	bool kept_waits; /* the last restore_kept() needs a format that waits for the end of the upgrade */
+};
+
+/* ---- restore.c ---- */
+
+void restore_note(struct restore *restore, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Reports progress. -ECANCELED: the client or the node has given the command up. */
+int restore_progress(const struct restore *restore);
+/* Reads the property's value. An absent one is no error. */
+int restore_property_read(const struct restore *restore, const struct store_account *account, const char *key,
+			  struct keel_buffer *value);
+int restore_body_append(void *body, const void *data, size_t n);
+/* With the account and the envelope of the message; the strings are borrowed. */
+struct store_delivery restore_delivery(const struct store_account *account, const struct store_saved_message *message);
+
+/* ---- restore_account.c ---- */
+
+/* A visitor of store_saved_each_account(), whose arg is the restore. */
+int restore_account(const struct store_saved_account *saved, void *arg);
+/* Sets the present address of a person of the backup. -ENOENT: that person has no account. */
+int restore_account_follow(struct restore *restore, const struct store_saved_account *saved,
+			   char out[STORE_ADDRESS_MAX]);
+/* Whether a restore of the account has begun and not ended. Returns 1, 0 or -errno. */
+int restore_account_is_pending(const struct admin *admin, const struct store_account *account);
+
+/* ---- restore_kept.c ---- */
+
+/* Whether restore_kept() is in charge of the property. */
+bool restore_key_is_kept(const char *key);
+bool restore_term_is_over(struct kept_term term);
+/* Whether the backup has deleted messages of the account. */
+bool restore_kept_exists(const struct store_saved_account *saved);
+/* After the account's mailboxes: adds the deleted messages and mailboxes that it kept, for undelete. */
+int restore_kept(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account);
+
+/* ---- restore_mail.c ---- */
+
+/* Adds the missing mailboxes and messages. */
+int restore_mail(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
+		 enum restore_extent extent);
+
+/* ---- restore_match.c ---- */
+
+struct restore_match {
+	bool present;                 /* in any mailbox, and readable */
+	struct store_message damaged; /* its unreadable copy, unless lsn is 0 */
+};
+
+/* Fills a zeroed match for each message of the backup, from the account's n mailboxes. */
+int restore_match(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
+		  const struct store_mailbox *mailboxes, size_t n, struct restore_match *matches);
+/* Reads a message of the account, for the STORE_SAVED_DIGEST_SIZE bytes of its SHA-256. -ENOENT, -EBADMSG. */
+int restore_message_digest(struct mail *mail, const struct store_account *account, const struct store_message *message,
+			   uint8_t *digest);
+
+/* ---- restore_reference.c ---- */
+
+/* Adapts the references that a restored account holds to the renames and removals since the backup. */
+int restore_references_adapt(struct restore *restore, const struct store_account *account);
+/* The same for the targets of an alias. Returns 1 if none is left, 0 or -errno. */
+int restore_targets_adapt(struct restore *restore, const char *alias, json_t *targets);
+/* Whether the address is known to be that of the same person as in the backup. */
+bool restore_address_is_kept(struct restore *restore, const char *address);
+/* Brings back the references that ended with the backup's account. */
+int restore_references_return(struct restore *restore, const struct store_saved_account *saved,
+			      const struct store_account *account);
+
+/* ---- restore_share.c ---- */
+
+/* Whether restore_shares() is in charge of the property. */
+bool restore_key_is_share(const char *key);
+/* For an account that is restored whole, after its mailboxes: the shares that it gives, and those that it has. */
+int restore_shares(struct restore *restore, const struct store_saved_account *saved,
+		   const struct store_account *account);
+
+/* ---- restore_site.c: what belongs to no account ---- */
+
+/* Both add the missing one of that name or, for NULL, all. */
+int restore_domains(struct restore *restore, const char *name);
+int restore_aliases(struct restore *restore, const char *name);
+/* The DKIM keys, the SRS secret and the outbound queue. */
+int restore_site(struct restore *restore);
+/* Whether a restore of everything must leave the address out, because its domain has a new owner: 1, 0 or -errno. */
+int restore_domain_is_taken(const struct restore *restore, const char *address);
+/*
+ * Whether the account that has the saved one's address is another person's: 1, 0 or -errno. Without a directory's IDs,
+ * that is so if this site has seen the address change hands; on a new site, an operator has created the account again.
+ */
+int restore_account_is_stranger(const struct restore *restore, const struct store_account *saved,
+				const struct store_account *account, bool was_restored);
+
+#endif

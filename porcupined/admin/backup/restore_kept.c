@@ -1,0 +1,340 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The deleted messages and mailboxes that an account kept at the time of the backup. They stay deleted. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "porcupined/admin/backup/restore.h"
+#include "porcupined/admin/undelete/undelete.h"
+#include "porcupined/mail/cluster_clock.h"
+#include "porcupined/mail/feature.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define BATCH_MESSAGES 200
+#define BATCH_BYTES (1u << 20)
+
+struct kept_row {
+	const struct store_saved_message *message;
+	struct store_id origin; /* its former mailbox, on this site */
+	struct kept_label label;
+};
+
+struct kept_copier {
+	struct restore *restore;
+	struct mail *mail;
+	const struct store_saved_account *saved;
+	const struct store_account *account;
+	struct keel_buffer mailboxes;      /* struct store_mailbox: the account's */
+	struct keel_buffer present;        /* struct undelete_entry, from an earlier run */
+	struct keel_buffer live;           /* struct store_id: the bodies of the saved account's messages */
+	struct keel_buffer rows;           /* struct kept_row */
+	uint16_t keywords[STORE_KEYWORDS]; /* 1 + the account's index for each of the backup's; 0: not looked up */
+
+	struct mail_body body;
+	struct store_delivery deliveries[BATCH_MESSAGES];
+	struct store_keyword_set sets[BATCH_MESSAGES];
+	char labels[BATCH_MESSAGES][KEPT_LABEL_LENGTH + 1];
+	size_t n;
+};
+
+static void copier_free(struct kept_copier *copier)
+{
+	mail_body_close(&copier->body);
+	keel_buffer_free(&copier->mailboxes);
+	keel_buffer_free(&copier->present);
+	keel_buffer_free(&copier->live);
+	keel_buffer_free(&copier->rows);
+	free(copier);
+}
+
+bool restore_term_is_over(struct kept_term term)
+{
+	return kept_term_is_over(term, 0, cluster_clock_age(term.deleted));
+}
+
+static void rows_sort(struct keel_buffer *rows, size_t size, int (*compare)(const void *a, const void *b))
+{
+	if (rows->len)
+		qsort(rows->data, rows->len / size, size, compare);
+}
+
+static bool rows_have(const struct keel_buffer *rows, const void *key, size_t size,
+		      int (*compare)(const void *a, const void *b))
+{
+	return rows->len && bsearch(key, rows->data, rows->len / size, size, compare);
+}
+
+static int id_compare(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct store_id));
+}
+
+/* ---- mailboxes ---- */
+
+static int mailbox_collect(const struct store_mailbox *mailbox, void *mailboxes)
+{
+	return keel_buffer_append(mailboxes, mailbox, sizeof(*mailbox));
+}
+
+/* A restored mailbox has a new id. A deleted one keeps its id, which is the key of its property. */
+static struct store_id mailbox_follow(const struct kept_copier *copier, struct store_id id)
+{
+	const struct store_mailbox *copies = UNDELETE_ROWS(copier->mailboxes, struct store_mailbox);
+	const char *name = NULL;
+
+	for (size_t i = 0; i < copier->saved->n_mailboxes; i++)
+		if (!id_compare(&copier->saved->mailboxes[i].id, &id))
+			name = copier->saved->mailboxes[i].name;
+	for (size_t i = 0; name && i < UNDELETE_COUNT(copier->mailboxes, struct store_mailbox); i++)
+		if (!strcmp(copies[i].name, name))
+			return copies[i].id;
+	return id;
+}
+
+static int deleted_mailbox_restore(const struct kept_copier *copier, const struct store_property *property)
+{
+	struct kept_mailbox_edit note;
+	struct kept_mailbox kept;
+	int ret;
+
+	if (!restore_key_is_kept(property->key) || !kept_mailbox_parse(property, &kept))
+		return 0;
+	if (restore_term_is_over(kept.term))
+		return 0;
+	kept.successor = mailbox_follow(copier, kept.successor);
+	kept_mailbox_format(&kept, &note);
+	note.edit.condition = STORE_IF_ABSENT;
+	ret = admin_property_edit(copier->mail, copier->account, &note.edit);
+	return ret == -EEXIST ? 0 : ret;
+}
+
+bool restore_key_is_kept(const char *key)
+{
+	return !strncmp(key, KEPT_MAILBOX_KEY, strlen(KEPT_MAILBOX_KEY));
+}
+
+/* ---- messages ---- */
+
+/* Sets *index to the account's for that one of the backup; to STORE_KEYWORDS if the account has too many. */
+static int keyword_follow(struct kept_copier *copier, unsigned *index)
+{
+	struct mail_submit submit = { .command = MAIL_KEYWORD,
+				      .account = copier->account,
+				      .name = copier->saved->keywords[*index] };
+	uint16_t *known = &copier->keywords[*index];
+
+	if (!*known) {
+		const int ret = admin_submit(copier->mail, &submit);
+
+		if (ret && ret != -ENOSPC)
+			return ret;
+		*known = (uint16_t)(1 + (ret ? STORE_KEYWORDS : submit.keyword));
+	}
+	*index = *known - 1u;
+	return 0;
+}
+
+static int keywords_follow(struct kept_copier *copier, const struct store_saved_message *message, uint32_t *flags,
+			   struct store_keyword_set *set)
+{
+	*set = (struct store_keyword_set){ 0 };
+	*flags &= ~(((1u << STORE_FLAG_KEYWORDS) - 1) << STORE_KEYWORD_SHIFT);
+	for (unsigned i = 0; copier->saved->keywords && i < STORE_KEYWORDS; i++) {
+		const bool is_set = i < STORE_FLAG_KEYWORDS
+					    ? message->entry.flags >> (STORE_KEYWORD_SHIFT + i) & 1
+					    : message->keywords && message->keywords->bits[i / 8] >> i % 8 & 1;
+		unsigned index = i;
+		int ret;
+
+		if (!is_set || !copier->saved->keywords[i])
+			continue;
+		ret = keyword_follow(copier, &index);
+		if (ret)
+			return ret;
+		if (index < STORE_FLAG_KEYWORDS)
+			*flags |= 1u << (STORE_KEYWORD_SHIFT + index);
+		else if (index < STORE_KEYWORDS)
+			set->bits[index / 8] |= (uint8_t)(1u << index % 8);
+	}
+	return 0;
+}
+
+static int batch_flush(struct kept_copier *copier)
+{
+	const struct store_account owner = store_hidden_account(STORE_KEPT, copier->account->bucket);
+	struct mail_submit submit = { .command = MAIL_RESTORE,
+				      .account = &owner,
+				      .body = &copier->body,
+				      .deliveries = copier->deliveries,
+				      .n_deliveries = copier->n };
+	const int ret = copier->n ? admin_submit(copier->mail, &submit) : 0;
+
+	mail_body_close(&copier->body);
+	copier->n = 0;
+	if (ret)
+		return ret;
+	copier->restore->kept_messages += submit.n_deliveries;
+	return restore_progress(copier->restore);
+}
+
+static int batch_add(struct kept_copier *copier, const struct kept_row *row)
+{
+	const struct store_account owner = store_hidden_account(STORE_KEPT, copier->account->bucket);
+	struct store_delivery *delivery = &copier->deliveries[copier->n];
+	int ret = copier->body.spool ? 0 : mail_body_open_accepted(copier->mail, &copier->body);
+
+	*delivery = restore_delivery(&owner, row->message);
+	if (!ret)
+		ret = keywords_follow(copier, row->message, &delivery->flags, &copier->sets[copier->n]);
+	if (ret)
+		return ret;
+	delivery->origin.start = copier->body.size;
+	ret = store_saved_read(copier->restore->saved, &row->message->body, restore_body_append, &copier->body);
+	if (ret == -EBADMSG) {
+		copier->restore->messages_damaged++;
+		restore_note(copier->restore, "%s: a deleted message is damaged in the backup",
+			     copier->account->address);
+		return 0;
+	}
+	if (ret)
+		return ret;
+	kept_label_format(&row->label, copier->labels[copier->n]);
+	delivery->origin.length = copier->body.size - delivery->origin.start;
+	delivery->mailbox = &row->origin;
+	delivery->keywords = &copier->sets[copier->n];
+	delivery->uidl = copier->labels[copier->n++];
+	return copier->n == BATCH_MESSAGES || copier->body.size >= BATCH_BYTES ? batch_flush(copier) : 0;
+}
+
+static int entry_compare(const void *a, const void *b)
+{
+	const struct undelete_entry *x = a, *y = b;
+	const int order = id_compare(&x->message.id, &y->message.id);
+
+	return order ? order : (x->label.uid > y->label.uid) - (x->label.uid < y->label.uid);
+}
+
+/* By body; then as undelete prefers them: those of deleted mailboxes, and then the latest. */
+static int row_compare(const void *a, const void *b)
+{
+	const struct kept_row *x = a, *y = b;
+	int order = id_compare(&x->message->body.id, &y->message->body.id);
+
+	if (!order)
+		order = y->label.with_mailbox - x->label.with_mailbox;
+	if (order)
+		return order;
+	return (y->message->entry.lsn > x->message->entry.lsn) - (y->message->entry.lsn < x->message->entry.lsn);
+}
+
+static bool message_is_of(const struct store_saved_message *message, const struct store_saved_account *saved,
+			  struct kept_label *label)
+{
+	return kept_label_parse(message->uidl, strlen(message->uidl), label) &&
+	       !id_compare(&label->account, &saved->account.id);
+}
+
+bool restore_kept_exists(const struct store_saved_account *saved)
+{
+	for (size_t i = 0; saved->kept && i < saved->kept->n_messages; i++)
+		if (message_is_of(&saved->kept->messages[i], saved, &(struct kept_label){ 0 }))
+			return true;
+	return false;
+}
+
+static int rows_collect(struct kept_copier *copier)
+{
+	const struct store_saved_account *saved = copier->saved;
+
+	for (size_t i = 0; saved->kept && i < saved->kept->n_messages; i++) {
+		struct kept_row row = { &saved->kept->messages[i], saved->kept->messages[i].entry.id };
+
+		if (!message_is_of(row.message, saved, &row.label))
+			continue;
+		row.label.account = copier->account->id;
+		if (restore_term_is_over(row.label.term))
+			copier->restore->kept_expired++;
+		else
+			keel_buffer_append(&copier->rows, &row, sizeof(row));
+	}
+	rows_sort(&copier->rows, sizeof(struct kept_row), row_compare);
+	return copier->rows.failed;
+}
+
+/* Copies lose their common body here, so an expunged one that undelete would skip is left out. */
+static bool row_is_surplus(const struct kept_copier *copier, const struct kept_row *row,
+			   const struct kept_row *previous)
+{
+	const struct store_id *body = &row->message->body.id;
+
+	if (row->label.with_mailbox)
+		return false;
+	if (previous && !id_compare(&previous->message->body.id, body))
+		return true;
+	return rows_have(&copier->live, body, sizeof(*body), id_compare);
+}
+
+static int rows_copy(struct kept_copier *copier)
+{
+	struct kept_row *rows = UNDELETE_ROWS(copier->rows, struct kept_row);
+	int ret = undelete_entries_load(copier->mail, copier->account, &copier->present);
+
+	rows_sort(&copier->present, sizeof(struct undelete_entry), entry_compare);
+	for (size_t i = 0; !ret && i < copier->saved->n_messages; i++)
+		ret = keel_buffer_append(&copier->live, &copier->saved->messages[i].body.id, sizeof(struct store_id));
+	rows_sort(&copier->live, sizeof(struct store_id), id_compare);
+	for (size_t i = 0; !ret && i < UNDELETE_COUNT(copier->rows, struct kept_row); i++) {
+		const struct undelete_entry key = { .message.id = mailbox_follow(copier, rows[i].origin),
+						    .label = rows[i].label };
+
+		rows[i].origin = key.message.id;
+		if (row_is_surplus(copier, &rows[i], i ? &rows[i - 1] : NULL))
+			continue;
+		if (!rows_have(&copier->present, &key, sizeof(key), entry_compare))
+			ret = batch_add(copier, &rows[i]);
+	}
+	return ret ? ret : batch_flush(copier);
+}
+
+static int copier_run(struct kept_copier *copier)
+{
+	const struct store_saved_account *saved = copier->saved;
+	struct mail_list list = { .kind = MAIL_LIST_MAILBOXES,
+				  .account = copier->account,
+				  .each_mailbox = mailbox_collect,
+				  .arg = &copier->mailboxes };
+	bool has_mailboxes = false;
+	int ret = rows_collect(copier);
+
+	for (size_t i = 0; i < saved->n_properties; i++)
+		has_mailboxes |= restore_key_is_kept(saved->properties[i].key);
+	if (ret || (!copier->rows.len && !has_mailboxes))
+		return ret;
+	if (copier->rows.len && mail_version(copier->mail) < CLUSTER_VERSION_RESTORE_KEPT) {
+		restore_note(copier->restore,
+			     "%s: %zu deleted messages and their mailboxes are not restored: repeat this command "
+			     "after porcupinectl upgrade finish",
+			     copier->account->address, UNDELETE_COUNT(copier->rows, struct kept_row));
+		copier->restore->kept_waits = true;
+		return 0;
+	}
+	ret = admin_list(copier->mail, &list);
+	for (size_t i = 0; !ret && i < saved->n_properties; i++)
+		ret = deleted_mailbox_restore(copier, &saved->properties[i]);
+	return ret ? ret : rows_copy(copier);
+}
+
+int restore_kept(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account)
+{
+	struct kept_copier *copier = calloc(1, sizeof(*copier));
+	int ret;
+
+	if (!copier)
+		return -ENOMEM;
+	copier->restore = restore;
+	copier->mail = restore->admin->mail;
+	copier->saved = saved;
+	copier->account = account;
+	ret = copier_run(copier);
+	copier_free(copier);
+	return ret;
+}

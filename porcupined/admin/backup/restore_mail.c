@@ -1,0 +1,406 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The mailboxes and messages of one account. A UID never names another message than it did before. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <time.h>
+
+#include "porcupined/admin/backup/restore.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define BATCH_MESSAGES 500
+#define BATCH_BYTES (1u << 20)
+#define SYSTEM_FLAGS ((1u << STORE_KEYWORD_SHIFT) - 1)
+/*
+ * Clients know the UIDs of mail that came after the backup, so new mail continues this far above the backup's UIDs,
+ * and one further for each second of its age.
+ */
+#define UID_GAP 100000u
+#define UID_GAP_AGE_MAX (1u << 28)
+#define UID_KEPT_MAX (STORE_IMPORTED_MAX - UID_GAP - UID_GAP_AGE_MAX)
+
+struct copier {
+	struct restore *restore;
+	struct mail *mail;
+	const struct store_saved_account *saved;
+	const struct store_account *account;
+	bool damaged_only;
+	bool whole, may_keep_uids;
+	struct keel_buffer mailboxes;      /* struct store_mailbox: the account's, at the start */
+	struct restore_match *matches;     /* for each saved message */
+	uint16_t keywords[STORE_KEYWORDS]; /* 1 + the account's index for each of the backup's; 0: not looked up */
+
+	struct store_mailbox target;
+	struct mail_body body;
+	struct store_delivery deliveries[BATCH_MESSAGES];
+	struct store_keyword_set sets[BATCH_MESSAGES];
+	size_t n;
+};
+
+static void copier_free(struct copier *copier)
+{
+	mail_body_close(&copier->body);
+	keel_buffer_free(&copier->mailboxes);
+	free(copier->matches);
+	free(copier);
+}
+
+static int target_command(const struct copier *copier, enum mail_command command, uint32_t uid)
+{
+	return admin_submit(copier->mail, &(struct mail_submit){ .command = command,
+								 .account = copier->account,
+								 .mailbox = copier->target.id,
+								 .name = copier->target.name,
+								 .uid = uid });
+}
+
+/* ---- messages ---- */
+
+static bool message_has_keyword(const struct store_saved_message *message, unsigned index)
+{
+	if (index < STORE_FLAG_KEYWORDS)
+		return message->entry.flags >> (STORE_KEYWORD_SHIFT + index) & 1;
+	return message->keywords && message->keywords->bits[index / 8] >> index % 8 & 1;
+}
+
+/* The account may have given the index to another name. One without a free index is marked with STORE_KEYWORDS. */
+static int keyword_look_up(struct copier *copier, unsigned index)
+{
+	struct mail_submit submit = { .command = MAIL_KEYWORD,
+				      .account = copier->account,
+				      .name = copier->saved->keywords[index] };
+	const int ret = admin_submit(copier->mail, &submit);
+
+	if (ret == -ENOSPC) {
+		restore_note(copier->restore, "%s: the keyword %s is dropped, because the account has %d",
+			     copier->account->address, submit.name, STORE_KEYWORDS);
+		submit.keyword = STORE_KEYWORDS;
+	} else if (ret) {
+		return ret;
+	}
+	copier->keywords[index] = (uint16_t)(submit.keyword + 1);
+	return 0;
+}
+
+static int keywords_translate(struct copier *copier, const struct store_saved_message *message, uint32_t *flags,
+			      struct store_keyword_set *set)
+{
+	const unsigned end = message->keywords ? STORE_KEYWORDS : STORE_FLAG_KEYWORDS;
+
+	*set = (struct store_keyword_set){ 0 };
+	*flags &= ~(((1u << STORE_FLAG_KEYWORDS) - 1) << STORE_KEYWORD_SHIFT);
+	for (unsigned i = 0; copier->saved->keywords && i < end; i++) {
+		unsigned index;
+		int ret;
+
+		if (!message_has_keyword(message, i) || !copier->saved->keywords[i])
+			continue;
+		ret = copier->keywords[i] ? 0 : keyword_look_up(copier, i);
+		if (ret)
+			return ret;
+		index = copier->keywords[i] - 1u;
+		if (index < STORE_FLAG_KEYWORDS)
+			*flags |= 1u << (STORE_KEYWORD_SHIFT + index);
+		else if (index < STORE_KEYWORDS)
+			set->bits[index / 8] |= (uint8_t)(1u << index % 8);
+	}
+	return 0;
+}
+
+static int batch_flush(struct copier *copier)
+{
+	struct mail_submit submit = { .command = MAIL_RESTORE,
+				      .account = copier->account,
+				      .body = &copier->body,
+				      .deliveries = copier->deliveries,
+				      .n_deliveries = copier->n };
+	const int ret = copier->n ? admin_submit(copier->mail, &submit) : 0;
+
+	mail_body_close(&copier->body);
+	copier->n = 0;
+	if (ret)
+		return ret;
+	copier->restore->messages += submit.n_deliveries;
+	return restore_progress(copier->restore);
+}
+
+static struct restore_match *match_of(const struct copier *copier, const struct store_saved_message *message)
+{
+	return &copier->matches[message - copier->saved->messages];
+}
+
+static int batch_add(struct copier *copier, const struct store_saved_message *message, uint32_t uid)
+{
+	struct store_delivery delivery = restore_delivery(copier->account, message);
+	int ret = 0;
+
+	if (copier->n == BATCH_MESSAGES || (copier->body.spool && copier->body.size + delivery.size > BATCH_BYTES))
+		ret = batch_flush(copier);
+	if (!ret && !copier->body.spool)
+		ret = mail_body_open_accepted(copier->mail, &copier->body);
+	if (!ret)
+		ret = keywords_translate(copier, message, &delivery.flags, &copier->sets[copier->n]);
+	if (ret)
+		return ret;
+	delivery.origin.start = copier->body.size;
+	ret = store_saved_read(copier->restore->saved, &message->body, restore_body_append, &copier->body);
+	if (ret == -EBADMSG) {
+		match_of(copier, message)->damaged.lsn = 0; /* it stays */
+		copier->restore->messages_damaged++;
+		restore_note(copier->restore, "%s: %s: the message with UID %" PRIu32 " is damaged in the backup",
+			     copier->account->address, copier->target.name, message->entry.uid);
+		return 0;
+	}
+	delivery.origin.length = copier->body.size - delivery.origin.start;
+	delivery.mailbox = &copier->target.id;
+	delivery.keywords = &copier->sets[copier->n];
+	delivery.uid = uid;
+	if (match_of(copier, message)->damaged.lsn)
+		delivery.flags = (delivery.flags & ~SYSTEM_FLAGS) |
+				 (match_of(copier, message)->damaged.flags & SYSTEM_FLAGS);
+	delivery.uidl = message->uidl;
+	copier->deliveries[copier->n++] = delivery;
+	return ret;
+}
+
+static bool message_is_present(const struct copier *copier, const struct store_saved_message *message)
+{
+	const struct restore_match *match = match_of(copier, message);
+
+	return match->present || (copier->damaged_only && !match->damaged.lsn);
+}
+
+/* Follows the commit of their replacements. */
+static int damaged_expunge(struct copier *copier, const struct store_saved_message *messages, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct store_message *damaged = &match_of(copier, &messages[i])->damaged;
+		struct mail_submit submit = {
+			.command = MAIL_EXPUNGE, .account = copier->account, .messages = damaged, .n_messages = 1
+		};
+		const int ret = damaged->lsn ? admin_submit(copier->mail, &submit) : 0;
+
+		if (ret)
+			return ret;
+		if (damaged->lsn)
+			restore_note(copier->restore, "%s: %s: replaced the unreadable message with UID %" PRIu32,
+				     copier->account->address, copier->target.name, damaged->uid);
+	}
+	return 0;
+}
+
+static int messages_copy(struct copier *copier, const struct store_saved_message *messages, size_t n, bool keeps_uids)
+{
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < n; i++) {
+		if (copier->restore->address)
+			copier->restore->done++;
+		if (message_is_present(copier, &messages[i]))
+			copier->restore->messages_present += match_of(copier, &messages[i])->present;
+		else
+			ret = batch_add(copier, &messages[i], keeps_uids ? messages[i].entry.uid : 0);
+	}
+	if (!ret)
+		ret = batch_flush(copier);
+	return ret ? ret : damaged_expunge(copier, messages, n);
+}
+
+/* ---- UIDs ---- */
+
+/* Sets *keeps if the target has the backup's UIDVALIDITY from a restore, and has not yet passed the gap. */
+static int uids_adopt(struct copier *copier, const struct store_saved_mailbox *saved, bool *keeps)
+{
+	const struct store_mailbox *target = &copier->target;
+	int ret;
+
+	*keeps = false;
+	if (saved->uidnext > UID_KEPT_MAX || !saved->uidvalidity || saved->uidvalidity > STORE_IMPORTED_MAX)
+		return 0;
+	if (target->uidnext != 1) {
+		*keeps = target->uidvalidity == saved->uidvalidity && target->uidnext < saved->uidnext + UID_GAP;
+		return 0;
+	}
+	ret = target_command(copier, MAIL_MAILBOX_ADOPT, saved->uidvalidity);
+	*keeps = !ret;
+	return ret == -ENOTEMPTY || ret == -ESTALE ? 0 : ret;
+}
+
+/* Sets *intact if every message below the UID 'end' is the one that had its UID in the backup. */
+static int uids_verify(const struct copier *copier, const struct store_saved_mailbox *saved, uint32_t end, bool *intact)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer uidls = { 0 };
+	struct mail_list list = {
+		.kind = MAIL_LIST_MESSAGES, .account = copier->account, .mailbox = copier->target.id, .uidls = &uidls
+	};
+	const int ret = admin_list(copier->mail, &list);
+	const char *uidl = (const char *)uidls.data;
+	size_t k = 0;
+
+	if (ret)
+		return ret;
+	*intact = true;
+	for (size_t i = 0; *intact && i < list.n && list.messages[i].uid < end; i++, uidl += strlen(uidl) + 1) {
+		while (k < saved->n && saved->messages[k].entry.uid != list.messages[i].uid)
+			k++;
+		*intact = k < saved->n && !strcmp(saved->messages[k].uidl, uidl);
+	}
+	free(list.messages);
+	return 0;
+}
+
+static int uids_finish(struct copier *copier, const struct store_saved_mailbox *saved)
+{
+	const uint64_t now = (uint64_t)time(NULL), taken = copier->restore->set->parts->time;
+	const uint64_t age = now > taken ? now - taken : 0;
+	const uint32_t next = saved->uidnext + UID_GAP + (uint32_t)(age < UID_GAP_AGE_MAX ? age : UID_GAP_AGE_MAX);
+	bool intact;
+	/* The check comes before the raise, which a repeat takes for the end; and after it, for mail in between. */
+	int ret = uids_verify(copier, saved, next, &intact);
+
+	if (!ret && intact && saved->first_recent)
+		ret = target_command(copier, MAIL_MAILBOX_RECENT, saved->first_recent);
+	if (!ret && intact)
+		ret = target_command(copier, MAIL_MAILBOX_RAISE, next);
+	if (!ret && intact)
+		ret = uids_verify(copier, saved, next, &intact);
+	if (ret || intact)
+		return ret;
+	restore_note(copier->restore,
+		     "%s: %s: new mail has taken UIDs of the backup, so the mailbox got a new UIDVALIDITY; "
+		     "IMAP clients will download it again",
+		     copier->account->address, copier->target.name);
+	return target_command(copier, MAIL_MAILBOX_RENEW, 0);
+}
+
+/* ---- mailboxes ---- */
+
+static int mailbox_note(const struct store_mailbox *mailbox, void *mailboxes)
+{
+	return keel_buffer_append(mailboxes, mailbox, sizeof(*mailbox));
+}
+
+/* A mailbox that was renamed since the backup still has its id. */
+static bool target_find(struct copier *copier, const struct store_saved_mailbox *saved)
+{
+	const struct store_mailbox *all = (const void *)copier->mailboxes.data, *found = NULL;
+
+	for (size_t i = 0; i < copier->mailboxes.len / sizeof(*all); i++)
+		if (!memcmp(&all[i].id, &saved->id, sizeof(saved->id)) || (!found && !strcmp(all[i].name, saved->name)))
+			found = &all[i];
+	if (found)
+		copier->target = *found;
+	return found;
+}
+
+static int target_create(struct copier *copier, const struct store_saved_mailbox *saved)
+{
+	struct mail_submit create = {
+		.command = MAIL_MAILBOX_CREATE, .account = copier->account, .name = saved->name, .uses = saved->uses
+	};
+	int ret = admin_submit(copier->mail, &create);
+
+	copier->target = (struct store_mailbox){ .id = create.mailbox, .uidnext = 1 };
+	snprintf(copier->target.name, sizeof(copier->target.name), "%s", saved->name);
+	for (size_t i = 0; !ret && !copier->whole && i < copier->saved->n_subscriptions; i++)
+		if (!strcmp(copier->saved->subscriptions[i], saved->name))
+			ret = target_command(copier, MAIL_SUBSCRIBE, 0);
+	return ret;
+}
+
+static int mailbox_restore(struct copier *copier, const struct store_saved_mailbox *saved)
+{
+	const bool exists = target_find(copier, saved);
+	size_t missing = 0, numbered = 0;
+	bool keeps_uids = false;
+	int ret = 0;
+
+	for (size_t i = 0; i < saved->n; i++) {
+		missing += !message_is_present(copier, &saved->messages[i]);
+		if (saved->messages[i].entry.uid)
+			numbered = i + 1;
+	}
+	if (!exists && !missing && copier->damaged_only)
+		return 0;
+	/* If all its mail is elsewhere, the user has renamed or merged the mailbox. */
+	if (!exists && saved->n && !missing && !copier->whole) {
+		copier->restore->messages_present += saved->n;
+		return 0;
+	}
+	if (!exists)
+		ret = target_create(copier, saved);
+	if (!ret && copier->may_keep_uids)
+		ret = uids_adopt(copier, saved, &keeps_uids);
+	if (!ret)
+		ret = messages_copy(copier, saved->messages, numbered, keeps_uids);
+	if (!ret && keeps_uids)
+		ret = uids_finish(copier, saved);
+	if (!ret && numbered < saved->n)
+		ret = messages_copy(copier, saved->messages + numbered, saved->n - numbered, false);
+	return ret;
+}
+
+static bool mailbox_is_wanted(const struct restore *restore, const struct store_saved_mailbox *saved)
+{
+	if (!restore->mailbox)
+		return true;
+	return !strcmp(saved->name, strcasecmp(restore->mailbox, "INBOX") ? restore->mailbox : "INBOX");
+}
+
+/* INBOX comes first, so that new mail has the least time to take its UIDs. */
+static int copier_run(struct copier *copier)
+{
+	struct restore *restore = copier->restore;
+	const struct store_saved_account *saved = copier->saved;
+	struct mail_list list = { .kind = MAIL_LIST_MAILBOXES,
+				  .account = copier->account,
+				  .each_mailbox = mailbox_note,
+				  .arg = &copier->mailboxes };
+	size_t wanted = 0;
+	int ret = admin_list(copier->mail, &list);
+
+	if (!ret)
+		ret = restore_match(restore, saved, copier->account, (const void *)copier->mailboxes.data,
+				    copier->mailboxes.len / sizeof(struct store_mailbox), copier->matches);
+	for (size_t i = 0; !ret && i < saved->n_mailboxes; i++) {
+		if (!mailbox_is_wanted(restore, &saved->mailboxes[i]))
+			continue;
+		wanted++;
+		ret = mailbox_restore(copier, &saved->mailboxes[i]);
+	}
+	if (ret || wanted)
+		return ret;
+	admin_say(restore->error, -ENOENT, "the backup of %s has no mailbox %s; it has ", saved->account.address,
+		  restore->mailbox);
+	for (size_t i = 0; i < saved->n_mailboxes; i++)
+		keel_buffer_printf(restore->error, "%s%s", i ? ", " : "", saved->mailboxes[i].name);
+	return -ENOENT;
+}
+
+int restore_mail(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
+		 enum restore_extent extent)
+{
+	struct copier *copier = calloc(1, sizeof(*copier));
+	int ret;
+
+	if (!copier)
+		return -ENOMEM;
+	copier->restore = restore;
+	copier->mail = restore->admin->mail;
+	copier->saved = saved;
+	copier->account = account;
+	copier->whole = extent >= RESTORE_WHOLE;
+	copier->damaged_only = extent == RESTORE_DAMAGED;
+	/*
+	 * Only while logins are refused. A client that knows the old UIDVALIDITY would take a partial mailbox for deletions,
+	 * never ask for those UIDs again, and could meet new mail under one of them.
+	 */
+	copier->may_keep_uids = extent == RESTORE_WHOLE;
+	copier->matches = calloc(saved->n_messages + 1, sizeof(*copier->matches));
+	if (restore->address)
+		restore->total = saved->n_messages;
+	ret = copier->matches ? copier_run(copier) : -ENOMEM;
+	copier_free(copier);
+	return ret;
+}

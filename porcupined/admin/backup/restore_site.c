@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The parts of a backup that belong to no account: domains, aliases, keys and the outbound queue. */
+#include <endian.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/random.h>
+
+#include "porcupined/admin/backup/restore.h"
+#include "porcupined/admin/role/role.h"
+#include "porcupined/filter/dkim/ring.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/value/address.h"
+#include "tools/lib/keel/arena.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/number.h"
+
+#define ENTRIES_MAX 500 /* of one command */
+
+/* ---- domains and aliases ---- */
+
+struct names {
+	struct restore *restore;
+	const char *only; /* may be NULL */
+	json_t *present;  /* an object with those that the node has */
+};
+
+static int domain_note(const char *name, void *present)
+{
+	return json_object_set_new_nocheck(present, name, json_true()) ? -ENOMEM : 0;
+}
+
+static int alias_note(const char *name, const char *targets, void *present)
+{
+	return domain_note(name, present);
+}
+
+/* One name is looked up on its own, since a listing needs every shard. */
+static int names_restore(struct restore *restore, const char *only, enum mail_list_kind kind,
+			 int (*each)(const char *name, const char *const *targets, void *arg))
+{
+	struct names names = { restore, only, json_object() };
+	struct mail_list list = { .kind = kind, .each_name = domain_note, .each_alias = alias_note };
+	int ret;
+
+	if (!names.present)
+		return -ENOMEM;
+	if (only) {
+		const uint16_t bucket = address_bucket(only);
+
+		ret = store_saved_each_name(restore->saved, (struct store_range){ bucket, bucket }, each, &names);
+	} else {
+		list.arg = names.present;
+		ret = admin_list(restore->admin->mail, &list);
+	}
+	for (size_t i = 0; !ret && !only && i < restore->set->n; i++)
+		ret = store_saved_each_name(restore->saved, restore->set->parts[i].range, each, &names);
+	json_decref(names.present);
+	return ret;
+}
+
+static bool names_want(const struct names *names, const char *name)
+{
+	return names->only ? !strcmp(names->only, name) : !json_object_get(names->present, name);
+}
+
+/* A wait for the leases after each of many names would take minutes, and only orders mail that arrives meanwhile. */
+static int name_add(const struct restore *restore, struct mail_edit *edit)
+{
+	struct mail_submit submit = { .command = MAIL_DIRECTORY, .edits = edit, .n_edits = 1 };
+	const int ret = restore_progress(restore);
+
+	submit.skips_lease = !restore->address;
+	return ret ? ret : admin_submit(restore->admin->mail, &submit);
+}
+
+static int domain_restore(const char *name, const char *const *targets, void *arg)
+{
+	const struct names *names = arg;
+	struct mail_edit edit = admin_edit(MAIL_EDIT_DOMAIN, name);
+	struct mail_resolve found;
+	int ret;
+
+	if (targets || !names_want(names, name))
+		return 0;
+	ret = admin_resolve(names->restore->admin->mail, name, &found);
+	if (ret || found.local)
+		return ret;
+	if (names->only)
+		restore_note(names->restore, "%s is a local domain again; restore its postmaster too", name);
+	names->restore->domains++;
+	return name_add(names->restore, &edit);
+}
+
+static int alias_add(struct restore *restore, const char *name, const char *const *saved)
+{
+	struct mail_edit edit = admin_edit(MAIL_EDIT_ALIAS, name);
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
+	const char **list;
+	json_auto_t *targets = json_array();
+	int ret;
+
+	for (; *saved; saved++)
+		if (json_array_append_new(targets, json_string_nocheck(*saved)))
+			return -ENOMEM;
+	ret = restore_targets_adapt(restore, name, targets);
+	if (ret)
+		return ret > 0 ? 0 : ret;
+	list = (const char **)keel_arena_zeroed(&arena, json_array_size(targets) + 1, sizeof(*list));
+	if (!list)
+		return -ENOMEM;
+	for (size_t i = 0; i < json_array_size(targets); i++)
+		list[i] = json_string_value(json_array_get(targets, i));
+	edit.targets = list;
+	restore->aliases++;
+	return name_add(restore, &edit);
+}
+
+static int alias_restore(const char *name, const char *const *targets, void *arg)
+{
+	const struct names *names = arg;
+	struct store_account account;
+	int ret;
+
+	/* An account that is restored gets the bucket of its address, and needs no link. */
+	if (!targets || account_link_is_name(name) || !names_want(names, name))
+		return 0;
+	ret = restore_domain_is_taken(names->restore, name);
+	if (ret > 0)
+		restore_note(names->restore,
+			     "the alias %s is not restored: its domain has been removed and added again", name);
+	if (ret)
+		return ret > 0 ? 0 : ret;
+	ret = admin_account_find(names->restore->admin->mail, name, &account);
+	if (ret && ret != -ENOENT)
+		return ret;
+	if (!ret && (!*targets || strcmp(*targets, MAIL_ALIAS_OVERRIDE) != 0 ||
+		     !restore_address_is_kept(names->restore, name))) {
+		restore_note(names->restore,
+			     "the alias %s is not restored: it is now an account (see porcupinectl alias add --force)",
+			     name);
+		return 0;
+	}
+	return alias_add(names->restore, name, targets);
+}
+
+int restore_domains(struct restore *restore, const char *name)
+{
+	return names_restore(restore, name, MAIL_LIST_DOMAINS, domain_restore);
+}
+
+int restore_aliases(struct restore *restore, const char *name)
+{
+	return names_restore(restore, name, MAIL_LIST_ALIASES, alias_restore);
+}
+
+/* ---- the queue's account ---- */
+
+struct site {
+	struct restore *restore;
+	struct store_account account; /* QUEUE_ADDRESS on this node */
+	struct store_id saved;        /* its id in the backup; zero if that has none */
+};
+
+static int site_secret_restore(struct site *site, const struct store_account *saved)
+{
+	struct mail *mail = site->restore->admin->mail;
+	struct mail_edit edit = admin_edit(MAIL_EDIT_ACCOUNT, QUEUE_ADDRESS);
+	int ret = admin_account_find(mail, QUEUE_ADDRESS, &edit.account);
+
+	if (ret == -ENOENT || (!ret && !*edit.account.hash && *saved->hash)) {
+		edit.account.flags |= STORE_ACCOUNT_DISABLED;
+		memcpy(edit.account.hash, saved->hash, sizeof(saved->hash));
+		ret = admin_submit(mail,
+				   &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
+	}
+	site->account = edit.account;
+	return ret;
+}
+
+/* A name that has keys keeps them. The nodes notice new ones by the stamp, whose key is the prefix. */
+static int site_keys_restore(const struct site *site, const char *prefix, const struct store_property *keys)
+{
+	uint8_t stamp[16];
+	const struct store_property_edit edits[] = { { *keys, STORE_IF_ABSENT }, { { prefix, stamp, sizeof(stamp) } } };
+	struct mail_submit update = { .command = MAIL_UPDATE,
+				      .account = &site->account,
+				      .properties = edits,
+				      .n_properties = KEEL_COUNT(edits) };
+	int ret;
+
+	if (strncmp(keys->key, prefix, strlen(prefix)) != 0 || !strcmp(keys->key, prefix))
+		return 0;
+	if (getrandom(stamp, sizeof(stamp), 0) != sizeof(stamp))
+		return -EIO;
+	ret = admin_submit(site->restore->admin->mail, &update);
+	site->restore->keys += !ret && !strcmp(prefix, DKIM_PROPERTY);
+	return ret == -EEXIST ? 0 : ret;
+}
+
+/* Queues the entries, which have one body, and in the same command sets the cursor to the last one. */
+static int entries_restore(const struct site *site, const char *key, const struct store_saved_message *entries,
+			   size_t n)
+{
+	struct store_delivery deliveries[ENTRIES_MAX];
+	KEEL_CLEANUP(mail_body_close) struct mail_body body = { 0 };
+	struct restore *restore = site->restore;
+	const uint64_t lsn = htole64(entries[n - 1].entry.lsn);
+	const struct store_property_edit cursor = { { key, &lsn, sizeof(lsn) } };
+	struct mail_submit update = { .command = MAIL_UPDATE,
+				      .account = &site->account,
+				      .body = &body,
+				      .deliveries = deliveries,
+				      .n_deliveries = n,
+				      .properties = &cursor,
+				      .n_properties = 1 };
+	int ret = mail_body_open_accepted(restore->admin->mail, &body);
+
+	if (!ret)
+		ret = store_saved_read(restore->saved, &entries->body, restore_body_append, &body);
+	if (ret == -EBADMSG) {
+		restore->messages_damaged += n;
+		restore_note(restore, "a queued message from <%s> is damaged in the backup", entries->return_path);
+		return 0;
+	}
+	for (size_t i = 0; !ret && i < n; i++) {
+		deliveries[i] = restore_delivery(&site->account, &entries[i]);
+		deliveries[i].flags &= ~(uint32_t)QUEUE_CLAIMED;
+		deliveries[i].queued = true;
+	}
+	if (!ret)
+		ret = admin_submit(restore->admin->mail, &update);
+	if (ret)
+		return ret;
+	restore->queued += n;
+	return restore_progress(restore);
+}
+
+/* Sent entries leave no trace to compare with, so a cursor for each queue of the backup keeps a repeat from adding them. */
+static int queue_restore(const struct store_saved_account *queue, void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cursor = { 0 };
+	const struct store_saved_message *entries = queue->messages;
+	const struct site *site = arg;
+	char key[STORE_PROPERTY_KEY_MAX], origin[33], id[33];
+	uint64_t restored = 0;
+	int ret;
+
+	admin_id_text(&site->saved, origin);
+	admin_id_text(&queue->account.id, id);
+	snprintf(key, sizeof(key), RESTORE_KEY_PREFIX "queue/%s/%s", origin, id);
+	ret = restore_property_read(site->restore, &site->account, key, &cursor);
+	if (cursor.len == sizeof(restored))
+		memcpy(&restored, cursor.data, sizeof(restored));
+	for (size_t first = 0, end = 1; !ret && first < queue->n_messages; first = end++) {
+		if (entries[first].entry.lsn <= le64toh(restored))
+			continue;
+		while (end < queue->n_messages && end - first < ENTRIES_MAX &&
+		       !memcmp(&entries[end].body.id, &entries[first].body.id, sizeof(struct store_id)))
+			end++;
+		ret = entries_restore(site, key, &entries[first], end - first);
+	}
+	return ret;
+}
+
+static bool site_is_another(const struct site *site)
+{
+	return !store_id_is_zero(&site->saved) && memcmp(&site->saved, &site->account.id, sizeof(site->saved)) != 0;
+}
+
+/* The backup's own store has sent its queue since, or still has it, unless it has lost changes. */
+static bool site_wants_queue(const struct site *site)
+{
+	return site->restore->lost || site_is_another(site);
+}
+
+/* Only for a new site: in the backup's own, a missing token has been removed on purpose. */
+static int site_tokens_restore(const struct site *site, const struct store_saved_account *saved)
+{
+	for (size_t i = 0; i < saved->n_properties; i++) {
+		const struct store_property_edit edit = { saved->properties[i], STORE_IF_ABSENT };
+		int ret;
+
+		if (strncmp(edit.property.key, API_TOKEN_KEY, strlen(API_TOKEN_KEY)) != 0)
+			continue;
+		ret = admin_property_edit(site->restore->admin->mail, &site->account, &edit);
+		if (ret && ret != -EEXIST)
+			return ret;
+		if (!ret)
+			restore_note(site->restore, "the API token %s is valid again",
+				     edit.property.key + strlen(API_TOKEN_KEY));
+	}
+	return 0;
+}
+
+static int site_restore(const struct store_saved_account *saved, void *arg)
+{
+	struct site *site = arg;
+	int ret = site_secret_restore(site, &saved->account);
+
+	site->saved = saved->account.id;
+	for (size_t i = 0; !ret && i < saved->n_properties; i++) {
+		ret = site_keys_restore(site, DKIM_PROPERTY, &saved->properties[i]);
+		if (!ret)
+			ret = site_keys_restore(site, "acme/", &saved->properties[i]);
+	}
+	if (ret || !site_wants_queue(site))
+		return ret;
+	ret = site_is_another(site) ? site_tokens_restore(site, saved) : 0;
+	return ret ? ret : queue_restore(saved, site);
+}
+
+int restore_site(struct restore *restore)
+{
+	const uint16_t bucket = address_bucket(QUEUE_ADDRESS);
+	struct store_saved_query query = { { bucket, bucket }, QUEUE_ADDRESS };
+	struct site site = { .restore = restore };
+	int ret = store_saved_each_account(restore->saved, &query, site_restore, &site);
+
+	/* The backup of one shard may have a queue, but not the site's account. */
+	if (!ret && restore->lost && store_id_is_zero(&site.saved))
+		ret = admin_account_find(restore->admin->mail, QUEUE_ADDRESS, &site.account);
+	for (size_t i = 0; !ret && site_wants_queue(&site) && i < restore->set->n; i++) {
+		const uint16_t first = restore->set->parts[i].range.first;
+
+		query = (struct store_saved_query){ { first, first }, .queue = true };
+		ret = store_saved_each_account(restore->saved, &query, queue_restore, &site);
+	}
+	return ret;
+}

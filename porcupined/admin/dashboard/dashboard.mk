@@ -1,4 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-DASHBOARD := $(sources)
-$(eval $(call library,dashboard,$(DASHBOARD)))
-$(eval $(call install,$(addprefix porcupined/admin/dashboard/porcupine-,alerts.yml grafana.json),$(DATADIR)/osnc,644))

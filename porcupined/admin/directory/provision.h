@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Copying a directory's users and groups into the store. See Documentation/design/directory.md. */
+#ifndef PORCUPINED_ADMIN_DIRECTORY_PROVISION_H
+#define PORCUPINED_ADMIN_DIRECTORY_PROVISION_H
+
+#include "porcupined/admin/admin.h"
+
+struct provision_options {
+	bool dry_run;
+	bool force;              /* apply a listing that lacks many entries */
+	bool adopt;              /* see struct plan */
+	const char *same_person; /* the same; may be NULL */
+};
+
+enum provision_outcome {
+	PROVISION_DONE,
+	PROVISION_FAILED,  /* some changes may have been made */
+	PROVISION_REFUSED, /* too much is missing; nothing has changed */
+};
+
+/*
+ * Blocks, also while another node or thread synchronizes. Needs mail, node, mailboxes and progress of admin. Sets *report,
+ * a new reference, once there is a plan; and error unless the outcome is PROVISION_DONE.
+ */
+enum provision_outcome provision_sync(const struct admin *admin, const struct provision_options *options,
+				      json_t **report, struct keel_buffer *error);
+
+/* The verbs directory.check and directory.sync, for a running node. */
+extern const struct admin_verb provision_verbs[];
+extern const size_t provision_verbs_n;
+
+#endif

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Ends the credentials, rights and filters of an account's user. */
+#include "porcupined/admin/person/person.h"
+
+#include <errno.h>
+#include <time.h>
+
+#include "porcupined/account/app_password.h"
+#include "porcupined/admin/role/role.h"
+#include "porcupined/admin/verb.h"
+#include "porcupined/admin/web_record.h"
+#include "porcupined/mail/alias.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/script/script.h"
+#include "porcupined/mail/share/share.h"
+#include "tools/lib/keel/arena.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define ATTEMPTS_MAX 16
+#define INHERITED_TIMEOUT_MS 1000
+#define RIGHT_FLAGS (STORE_ACCOUNT_MASTER | STORE_ACCOUNT_GRANTS | STORE_ACCOUNT_APP_PASSWORDS | STORE_ACCOUNT_LEFT)
+
+static int account_reload(struct mail *mail, struct store_account *account)
+{
+	char ref[ACCOUNT_REF_SIZE];
+
+	account_ref_format(account, ref);
+	return admin_account_find(mail, ref, account);
+}
+
+struct removals {
+	struct keel_arena arena;
+	struct keel_buffer edits; /* struct store_property_edit */
+};
+
+static void removals_exit(struct removals *removals)
+{
+	keel_arena_free(&removals->arena);
+	keel_buffer_free(&removals->edits);
+}
+
+static int removals_add(struct removals *removals, const char *key, uint64_t kept_until)
+{
+	char *copy = keel_arena_take(&removals->arena, strlen(key) + 1);
+	struct store_property_edit edit = { { copy, "", .expires = kept_until }, .remove = !kept_until };
+
+	if (!copy)
+		return -ENOMEM;
+	strcpy(copy, key);
+	return keel_buffer_append(&removals->edits, &edit, sizeof(edit));
+}
+
+static int app_password_remove(const struct store_property *property, void *removals)
+{
+	char key[APP_PASSWORD_FORMER_KEY_SIZE];
+	struct app_password password;
+
+	if (app_password_parse(property->value, property->len, &password) &&
+	    removals_add(removals, app_password_former_key(password.digest, key),
+			 (uint64_t)time(NULL) + APP_PASSWORD_FORMER_SECONDS))
+		return -ENOMEM;
+	return removals_add(removals, property->key, 0);
+}
+
+/* One command, on the condition that no password has been added since the account was read. */
+static int credentials_end(struct mail *mail, const struct store_account *account)
+{
+	static const char *const keys[] = { WEB_SESSIONS_KEY, WEB_TOTP_KEY, WEB_RESET_KEY, ROLE_KEY, QUEUE_GRANTS_KEY };
+	KEEL_CLEANUP(removals_exit) struct removals removals = { .arena = { NULL } };
+	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
+				  .account = account,
+				  .key = APP_PASSWORD_KEY,
+				  .each_property = app_password_remove,
+				  .arg = &removals };
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
+	struct mail_submit submit = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
+	int ret = admin_list(mail, &list);
+
+	for (size_t i = 0; !ret && i < KEEL_COUNT(keys); i++)
+		ret = removals_add(&removals, keys[i], 0);
+	if (ret)
+		return ret;
+	edit.account.flags &= ~(uint32_t)RIGHT_FLAGS;
+	edit.account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED;
+	if (!directory_account_id(account))
+		memset(edit.account.hash, 0, sizeof(edit.account.hash));
+	submit.properties = (const void *)removals.edits.data;
+	submit.n_properties = removals.edits.len / sizeof(*submit.properties);
+	return admin_submit(mail, &submit);
+}
+
+static int left_store(struct mail *mail, const struct store_account *account)
+{
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
+
+	/* Another command has resumed the account. */
+	if (!(account->flags & STORE_ACCOUNT_SUSPENDED))
+		return -EAGAIN;
+	edit.account.flags |= STORE_ACCOUNT_LEFT;
+	return admin_submit(mail, &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
+}
+
+static int left_store_final(struct mail *mail, const struct store_account *account)
+{
+	struct store_account final = *account;
+
+	final.flags &= ~(uint32_t)STORE_ACCOUNT_DEPARTED;
+	return left_store(mail, &final);
+}
+
+static int account_change(struct mail *mail, struct store_account *account,
+			  int (*change)(struct mail *mail, const struct store_account *account))
+{
+	int ret = -ESTALE;
+
+	for (unsigned i = 0; ret == -ESTALE && i < ATTEMPTS_MAX; i++) {
+		ret = account_reload(mail, account);
+		if (!ret)
+			ret = change(mail, account);
+	}
+	return ret ? ret : account_reload(mail, account);
+}
+
+int person_rights_end(const struct admin *admin, struct store_account *account)
+{
+	const int ret = account_change(admin->mail, account, credentials_end);
+
+	return ret ? ret : shares_forget_user(admin->mail, account, &(size_t){ 0 });
+}
+
+int person_mark_left(const struct admin *admin, struct store_account *account, bool is_final)
+{
+	return account_change(admin->mail, account, is_final ? left_store_final : left_store);
+}
+
+int person_filters_end(const struct admin *admin, struct store_account *account)
+{
+	const struct keel_buffer off = { .data = (uint8_t *)"off", .len = sizeof("off") };
+	int ret = account_reload(admin->mail, account);
+
+	if (ret || !(account->flags & STORE_ACCOUNT_SCRIPTED))
+		return ret;
+	ret = script_activate(admin->mail, account, "");
+	for (enum preset_kind kind = 0; !ret && kind < PRESET_KINDS; kind++)
+		ret = script_preset_put(admin->mail, account, kind, &off);
+	return ret ? ret : account_reload(admin->mail, account);
+}
+
+int person_redirect_end(struct mail *mail, const struct store_account *account)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
+	struct mail_edit edit = admin_edit(MAIL_EDIT_ALIAS_REMOVE, account->address);
+	const int ret = alias_read(mail, account->address, &targets);
+
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	return admin_submit(mail, &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
+}
+
+int person_strip(const struct admin *admin, struct store_account *account)
+{
+	KEEL_CLEANUP(references_exit) struct references references = { admin };
+	int ret = person_rights_end(admin, account);
+
+	if (!ret)
+		ret = person_filters_end(admin, account);
+	if (!ret)
+		ret = shares_forget_owner(admin->mail, account);
+	if (!ret)
+		ret = person_redirect_end(admin->mail, account);
+	if (!ret)
+		ret = addresses_release(admin->mail, account, 1);
+	if (!ret)
+		ret = references_add(&references, account->address, REFERENCE_ENDED, NULL);
+	if (!ret)
+		ret = references_apply(&references);
+	references_log(&references, "a reference has ended, because its account changes hands");
+	return ret;
+}
+
+static int holder_count(const char *alias, const char *targets, void *n)
+{
+	++*(size_t *)n;
+	return 0;
+}
+
+static int holder_count_account(const struct store_account *account, const struct store_usage *usage, void *n)
+{
+	return holder_count(account->address, "", n);
+}
+
+/* A shard that does not answer must not delay the creation of an account in another. */
+static bool address_may_be_named(struct mail *mail, const char *address)
+{
+	size_t n = 0;
+	struct mail_list list = { { .synced = true, .timeout_ms = INHERITED_TIMEOUT_MS },
+				  MAIL_LIST_ALIASES,
+				  .each_alias = holder_count,
+				  .each_account = holder_count_account,
+				  .arg = &n };
+
+	if (naming_list(mail, &list, NAMING_ADDRESS, &address, 1))
+		return false;
+	list.kind = MAIL_LIST_ACCOUNTS;
+	return !naming_list(mail, &list, NAMING_ADDRESS, &address, 1) && n;
+}
+
+/* Returns NULL if they are not known. */
+static json_t *address_references(const struct admin *admin, const char *address)
+{
+	KEEL_CLEANUP(references_exit) struct references references = { admin };
+
+	if (!address_may_be_named(admin->mail, address))
+		return NULL;
+	if (references_add(&references, address, REFERENCE_LISTED, NULL) || references_find(&references))
+		return NULL;
+	return references_publish(&references);
+}
+
+void person_warn_inherited(const struct admin *admin, const struct store_account *account, json_t *result)
+{
+	json_auto_t *rows = address_references(admin, account->address), *given = json_array(),
+		    *received = json_array();
+	json_t *row;
+	size_t i;
+
+	if (!json_array_size(rows))
+		return;
+	json_object_set(result, "references", rows);
+	admin_shares_describe(admin->mail, account, given, received);
+	json_array_foreach(received, i, row)
+		admin_warn(result,
+			   "%s has access to mail of %s, because the group %s already leads to this address (see "
+			   "porcupinectl alias list)",
+			   account->address, json_string_value(json_object_get(row, "owner")),
+			   json_string_value(json_object_get(row, "user")));
+	json_array_foreach(rows, i, row)
+		admin_warn(result, "%s was named before it existed, by %s (%s)", account->address,
+			   json_string_value(json_object_get(row, "holder")),
+			   json_string_value(json_object_get(row, "kind")));
+}
+
+void person_warn_named(const struct admin *admin, const char *address, json_t *result)
+{
+	json_auto_t *rows = address_references(admin, address);
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+		admin_warn(result, "%s (%s) still names %s, and will mean its next owner",
+			   json_string_value(json_object_get(row, "holder")),
+			   json_string_value(json_object_get(row, "kind")), address);
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The references that have ended with an account, as a JSON object of rows. It is a property of the queue's account, since
+ * a restore needs it after the account is erased; so a row names the account only by an empty "address".
+ */
+#include <errno.h>
+#include <time.h>
+
+#include "porcupined/admin/person/reference_state.h"
+#include "porcupined/admin/web_record.h"
+#include "tools/lib/keel/cleanup.h"
+#include "porcupined/admin/domain/domain_end.h"
+#include "porcupined/mail/used_name.h"
+
+#define JOURNAL_KEY "references/" /* and the account's id */
+#define KEY_SIZE (sizeof(JOURNAL_KEY) + 2 * sizeof(struct store_id))
+
+static const char *journal_key(const struct store_id *id, char out[KEY_SIZE])
+{
+	admin_id_text(id, stpcpy(out, JOURNAL_KEY));
+	return out;
+}
+
+/* An interrupted removal has recorded the rows that it has ended already. */
+static int journal_extend(json_t *journal, void *rows)
+{
+	return json_object_update(journal, rows) ? -ENOMEM : 0;
+}
+
+static int row_record(json_t *rows, const json_t *found, const char *address)
+{
+	json_auto_t *row = json_copy((json_t *)found), *key = NULL;
+
+	json_object_del(row, "origin");
+	json_object_set_new(row, "time", json_integer(time(NULL)));
+	if (!strcmp(reference_member(row, "address"), address))
+		json_object_set_new(row, "address", json_string(""));
+	key = json_sprintf("%s %s %s%s", reference_member(row, "kind"), reference_member(row, "holder"),
+			   reference_member(row, "address"), reference_member(row, "extension"));
+	return json_object_set(rows, json_string_value(key), row) ? -ENOMEM : 0;
+}
+
+int references_record(const struct references *references, const struct store_account *account)
+{
+	struct mail *mail = references->admin->mail;
+	json_auto_t *rows = json_object();
+	struct store_account site;
+	const char *name;
+	char key[KEY_SIZE];
+	json_t *row;
+	int ret;
+
+	json_object_foreach(references->rows, name, row)
+		if (!strcmp(reference_member(row, "origin"), account->address) &&
+		    row_record(rows, row, account->address))
+			return -ENOMEM;
+	if (!json_object_size(rows))
+		return 0;
+	ret = admin_site_account(mail, &site);
+	return ret ? ret : web_record_update(mail, &site, journal_key(&account->id, key), journal_extend, rows);
+}
+
+/* Returns -ENOENT if the alias's domain or address has been another's since the row was recorded. */
+static int alias_check_history(const struct admin *admin, const json_t *row, const struct store_id *id)
+{
+	const uint64_t since = (uint64_t)json_integer_value(json_object_get(row, "time"));
+	const char *alias = reference_member(row, "holder");
+	struct used_name mark;
+	int ret = domain_has_ended(admin, query_name_domain(alias), since, NULL);
+
+	if (ret)
+		return ret < 0 ? ret : -ENOENT;
+	ret = used_name_read(admin->mail, alias, &mark);
+	if (ret || !used_name_time(&mark) || used_name_time(&mark) < since)
+		return ret;
+	return memcmp(&mark.owner, id, sizeof(*id)) != 0 ? -ENOENT : 0;
+}
+
+/* 'back' has the aliases that exist again. */
+static int row_return(const struct admin *admin, const json_t *row, const char *own, json_t *back)
+{
+	const char *address = reference_member(row, "address"), *holder = reference_member(row, "holder");
+	int ret = -ESTALE;
+
+	/* The row names an alias that had ended too, and whose name may be another's now. */
+	if (*address && !json_object_get(back, address))
+		return -ENOENT;
+	if (!*address)
+		address = own;
+	for (unsigned i = 0; ret == -ESTALE && i < REFERENCE_TRIES; i++) {
+		if (json_object_get(row, "account"))
+			ret = reference_account_return(admin, row, address);
+		else
+			ret = reference_alias_return(admin, row, address, json_object_get(back, holder) != NULL);
+	}
+	if (!ret && !json_object_get(row, "account") && json_object_set_new(back, holder, json_true()))
+		return -ENOMEM;
+	return ret;
+}
+
+int references_return(const struct admin *admin, const struct store_id *id, const struct store_account *account,
+		      json_t *rows)
+{
+	json_auto_t *journal = NULL, *back = json_object();
+	struct store_account site;
+	const char *name;
+	char key[KEY_SIZE];
+	json_t *row;
+	int ret = admin_site_account(admin->mail, &site);
+
+	if (!ret)
+		ret = web_record_read(admin->mail, &site, journal_key(id, key), &journal);
+	if (ret || !json_object_size(journal))
+		return ret;
+	json_object_foreach(journal, name, row) {
+		json_t *shown;
+
+		ret = json_object_get(row, "account") ? 0 : alias_check_history(admin, row, id);
+		if (!ret)
+			ret = row_return(admin, row, account->address, back);
+		if (ret && ret != -ENOENT)
+			return ret;
+		shown = reference_publish(admin, row);
+		if (!shown)
+			continue;
+		if (!*reference_member(shown, "address"))
+			json_object_set_new(shown, "address", json_string(account->address));
+		json_object_set_new(shown, "restored", json_boolean(!ret));
+		json_array_append_new(rows, shown);
+	}
+	return web_record_remove(admin->mail, &site, key);
+}

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The bearer tokens of the HTTP API. A token is "porcupine_NAME_SECRET", and only its SHA-256 is stored. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "porcupined/account/password.h"
+#include "porcupined/admin/role/role.h"
+#include "porcupined/admin/verb.h"
+#include "porcupined/mail/queue/queue.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define TOKEN_PREFIX "porcupine_"
+#define TOKEN_NAME_MAX 64
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+#define KEY_SIZE (sizeof(API_TOKEN_KEY) + TOKEN_NAME_MAX)
+#define LIFETIME_MAX ((json_int_t)3650 * 86400)
+#define USE_SECONDS 600 /* between the records of a token's use */
+#define USE_TIMEOUT_MS 1000
+#define READ_TIMEOUT_MS 15000 /* outlasts an election */
+
+/* Release 0.3.0 knows no expiry. It finds no digest in such a row, and so refuses the token instead of prolonging it. */
+static const char *row_digest_key(const json_t *row)
+{
+	return json_object_get(row, "expires") ? "expiring_digest" : "digest";
+}
+
+static json_int_t row_time(const json_t *row, const char *key)
+{
+	return json_integer_value(json_object_get(row, key));
+}
+
+static bool row_has_expired(const json_t *row)
+{
+	return json_object_get(row, "expires") && row_time(row, "expires") <= time(NULL);
+}
+
+static bool key_build(const char *name, size_t len, char out[KEY_SIZE])
+{
+	if (!len || len > TOKEN_NAME_MAX || strspn(name, NAME_CHARACTERS) < len)
+		return false;
+	snprintf(out, KEY_SIZE, API_TOKEN_KEY "%.*s", (int)len, name);
+	return true;
+}
+
+static int key_read(json_t *request, char out[KEY_SIZE], struct keel_buffer *error)
+{
+	const char *name;
+	const int ret = admin_text(request, "name", &name, error);
+
+	if (ret || key_build(name, strlen(name), out))
+		return ret;
+	return admin_say(error, -EINVAL, "'%s' is not a token's name: use up to %d letters, digits, '.', '_' and '-'",
+			 name, TOKEN_NAME_MAX);
+}
+
+static const char *key_name(const char *key)
+{
+	return key + strlen(API_TOKEN_KEY);
+}
+
+/* Adds the tokens whose keys begin with prefix to rows. */
+static int tokens_load(const struct admin *admin, const char *prefix, struct store_account *site, json_t *rows,
+		       struct keel_buffer *error)
+{
+	const struct mail_call call = { .timeout_ms = READ_TIMEOUT_MS };
+	struct mail_account find = { call, QUEUE_ADDRESS, site };
+	struct mail_list list = { call,          MAIL_LIST_PROPERTIES,           site,
+				  .key = prefix, .each_property = role_row_take, .arg = rows };
+	int ret;
+
+	mail_account(admin->mail, &find);
+	ret = find.call.error;
+	if (!ret)
+		ret = admin_list(admin->mail, &list);
+	return ret ? admin_say(error, -EAGAIN, "cannot read the API tokens: %s", strerror(-ret)) : 0;
+}
+
+/* Turns a stored row into that of an answer, and returns a new reference. */
+static json_t *row_publish(json_t *row, const char *key)
+{
+	json_object_del(row, row_digest_key(row));
+	if (row_has_expired(row))
+		json_object_set_new(row, "expired", json_true());
+	json_object_set_new(row, "name", json_string(key_name(key)));
+	return json_incref(row);
+}
+
+ADMIN_RUN(admin_api_token_add)
+{
+	json_auto_t *row = json_pack("{s:I, s:s?}", "created", (json_int_t)time(NULL), "created_by",
+				     admin->principal ? admin->principal->name : NULL);
+	char key[KEY_SIZE], secret[PASSWORD_GENERATED], digest[ADMIN_DIGEST_SIZE];
+	json_int_t lifetime = 0;
+	json_auto_t *token = NULL;
+	struct store_account site;
+	int ret = key_read(request, key, error);
+
+	if (!ret)
+		ret = role_parse(admin, request, NULL, row, error);
+	if (!ret)
+		ret = admin_lifetime(request, LIFETIME_MAX, &lifetime, error);
+	if (!ret)
+		ret = password_generate(secret);
+	if (ret)
+		return ret;
+	if (lifetime && json_object_set_new(row, "expires", json_integer(time(NULL) + lifetime)))
+		return -ENOMEM;
+	token = json_sprintf(TOKEN_PREFIX "%s_%s", key_name(key), secret);
+	if (!token || admin_digest(json_string_value(token), digest))
+		return -ENOMEM;
+	if (json_object_set_new(row, row_digest_key(row), json_string(digest)))
+		return -ENOMEM;
+	ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
+	if (!ret)
+		ret = role_row_store(admin->mail, &site, key, row, STORE_IF_ABSENT);
+	if (ret == -EEXIST)
+		return admin_say(error, ret, "API token %s exists: remove it, or use another name", key_name(key));
+	if (ret)
+		return admin_change_failed(admin, ret, "not stored", error);
+	*result = row_publish(row, key);
+	json_object_set(*result, "token", token);
+	return 0;
+}
+
+ADMIN_RUN(admin_api_token_list)
+{
+	json_auto_t *rows = json_object(), *tokens = json_array();
+	struct store_account site;
+	const int ret = tokens_load(admin, API_TOKEN_KEY, &site, rows, error);
+	const char *key;
+	json_t *row;
+
+	if (ret)
+		return ret;
+	json_object_foreach(rows, key, row)
+		if (json_array_append_new(tokens, row_publish(row, key)))
+			return -ENOMEM;
+	*result = json_pack("{s:O}", "tokens", tokens);
+	return 0;
+}
+
+ADMIN_RUN(admin_api_token_remove)
+{
+	json_auto_t *rows = json_object();
+	struct store_account site;
+	char key[KEY_SIZE];
+	int ret = key_read(request, key, error);
+
+	if (!ret)
+		ret = tokens_load(admin, key, &site, rows, error);
+	if (ret)
+		return ret;
+	if (!json_object_get(rows, key))
+		return admin_say(error, -ENOENT, "API token %s not found", key_name(key));
+	ret = admin_property_edit(admin->mail, &site, &(struct store_property_edit){ { key, "" }, .remove = true });
+	if (ret)
+		return admin_change_failed(admin, ret, "not removed", error);
+	*result = json_pack("{s:s}", "name", key_name(key));
+	return 0;
+}
+
+static bool token_key(const char *token, char out[KEY_SIZE])
+{
+	const size_t prefix = strlen(TOKEN_PREFIX), around = prefix + PASSWORD_GENERATED;
+
+	if (strlen(token) <= around || strncmp(token, TOKEN_PREFIX, prefix) != 0)
+		return false;
+	return key_build(token + prefix, strlen(token) - around, out);
+}
+
+static int lsn_take(const struct store_property *property, void *arg)
+{
+	struct store_property *stored = arg;
+
+	if (property->len == stored->len && !memcmp(property->value, stored->value, stored->len))
+		stored->lsn = property->lsn;
+	return 0;
+}
+
+/* The conditions keep it from reviving a token that was removed or changed meanwhile. A failure costs only the record. */
+static void use_record(struct mail *mail, const struct store_account *site, const char *key, json_t *row)
+{
+	const struct mail_call call = { .timeout_ms = USE_TIMEOUT_MS };
+	KEEL_AUTO_FREE char *before = json_dumps(row, JSON_COMPACT);
+	KEEL_AUTO_FREE char *after = NULL;
+	struct store_property_edit edit = { { key, before }, STORE_IF_SAME };
+	struct mail_list list = { call,       MAIL_LIST_PROPERTY,        site,
+				  .key = key, .each_property = lsn_take, .arg = &edit.property };
+
+	json_object_set_new(row, "last_used", json_integer(time(NULL)));
+	after = json_dumps(row, JSON_COMPACT);
+	if (!before || !after)
+		return;
+	edit.property.len = strlen(before);
+	if (admin_list(mail, &list) || !edit.property.lsn)
+		return;
+	edit.property.value = after;
+	edit.property.len = strlen(after);
+	admin_submit(mail, &(struct mail_submit){ call, MAIL_UPDATE, site, .properties = &edit, .n_properties = 1 });
+}
+
+ADMIN_RUN(admin_api_token_verify)
+{
+	const char *token = json_string_value(json_object_get(request, "token")) ?: "";
+	char key[KEY_SIZE], digest[ADMIN_DIGEST_SIZE];
+	json_auto_t *rows = json_object();
+	struct store_account site;
+	json_t *row;
+	int ret;
+
+	if (!token_key(token, key))
+		return admin_say(error, -EACCES,
+				 "this is not an API token: create one (porcupinectl api-token add NAME)");
+	ret = admin_digest(token, digest);
+	if (!ret)
+		ret = tokens_load(admin, key, &site, rows, error);
+	if (ret)
+		return ret;
+	row = json_object_get(rows, key);
+	if (!admin_digest_equals(json_object_get(row, row_digest_key(row)), digest))
+		return admin_say(error, -EACCES, "the API token is wrong, or has been removed");
+	if (row_has_expired(row))
+		return admin_say(error, -EACCES, "the API token %s has expired: remove it, and add a new one",
+				 key_name(key));
+	if (row_time(row, "last_used") <= time(NULL) - USE_SECONDS)
+		use_record(admin->mail, &site, key, row);
+	*result = row_publish(row, key);
+	return 0;
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Reads what the plan of an undeletion needs from an account. */
+#include <stdlib.h>
+
+#include "porcupined/admin/undelete/undelete.h"
+#include "porcupined/mail/share/share.h"
+
+static int target_collect(const struct store_mailbox *mailbox, void *targets)
+{
+	struct undelete_target target = { .id = mailbox->id, .uses = mailbox->uses };
+
+	memcpy(target.name, mailbox->name, sizeof(target.name));
+	return keel_buffer_append(targets, &target, sizeof(target));
+}
+
+static int mailbox_collect(const struct store_property *property, void *mailboxes)
+{
+	struct undelete_mailbox mailbox = { 0 };
+
+	if (!kept_mailbox_parse(property, &mailbox.kept))
+		return 0;
+	return keel_buffer_append(mailboxes, &mailbox, sizeof(mailbox));
+}
+
+static int present_load(struct mail *mail, const struct store_account *account, struct undelete_plan *plan,
+			size_t target)
+{
+	struct mail_list list = { .kind = MAIL_LIST_MESSAGES,
+				  .account = account,
+				  .mailbox = UNDELETE_ROWS(plan->targets, struct undelete_target)[target].id };
+	int ret = admin_list(mail, &list);
+
+	for (size_t i = 0; !ret && i < list.n; i++) {
+		const struct undelete_present row = { list.messages[i], target };
+
+		ret = keel_buffer_append(&plan->present, &row, sizeof(row));
+	}
+	free(list.messages);
+	return ret;
+}
+
+/* The key tells the mailbox. A look-up of the share's user would need further shards, and miss a removed one. */
+static int share_mark(const struct store_property *property, void *arg)
+{
+	const struct undelete_plan *plan = arg;
+	struct undelete_target *rows = UNDELETE_ROWS(plan->targets, struct undelete_target);
+	struct store_id mailbox;
+
+	if (keel_hex_decode(property->key + strlen(SHARE_KEY), sizeof(mailbox.octet), mailbox.octet))
+		return 0;
+	for (size_t i = 0; i < UNDELETE_COUNT(plan->targets, struct undelete_target); i++)
+		rows[i].shared |= !memcmp(&rows[i].id, &mailbox, sizeof(mailbox));
+	return 0;
+}
+
+/* The kept messages are read first. One that another command restores meanwhile is then either present, or refused. */
+int undelete_plan_load(const struct admin *admin, const struct store_account *account, struct undelete_plan *plan)
+{
+	struct mail *mail = admin->mail;
+	struct mail_list live = {
+		.kind = MAIL_LIST_MAILBOXES, .account = account, .each_mailbox = target_collect, .arg = &plan->targets
+	};
+	struct mail_list deleted = { .kind = MAIL_LIST_PROPERTIES,
+				     .account = account,
+				     .key = KEPT_MAILBOX_KEY,
+				     .each_property = mailbox_collect,
+				     .arg = &plan->mailboxes };
+	struct mail_list shares = { .kind = MAIL_LIST_PROPERTIES,
+				    .account = account,
+				    .key = SHARE_KEY,
+				    .each_property = share_mark,
+				    .arg = plan };
+	int ret = undelete_entries_load(mail, account, &plan->entries);
+
+	if (!ret)
+		ret = admin_list(mail, &live);
+	if (!ret)
+		ret = admin_list(mail, &deleted);
+	if (!ret)
+		ret = admin_list(mail, &shares);
+	for (size_t i = 0; !ret && plan->entries.len && i < UNDELETE_COUNT(plan->targets, struct undelete_target); i++)
+		ret = present_load(mail, account, plan, i);
+	if (!ret)
+		ret = undelete_duplicates_match(admin, account, plan);
+	return ret ? ret : undelete_plan_decide(plan);
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/admin/user/sheet.h"
+
+#include <errno.h>
+#include <unistr.h>
+
+#include "porcupined/admin/pasted.h"
+#include "porcupined/message/charset.h"
+#include "tools/lib/keel/text.h"
+
+int sheet_decode(const void *data, size_t n, struct keel_buffer *text, bool *is_guessed)
+{
+	const bool is_utf16 = keel_text_is_utf16(data, n);
+	const char *name = is_utf16 ? "utf-16" : "utf-8";
+	struct message_charset charset;
+	int ret;
+
+	*is_guessed = n && !is_utf16 && u8_check(data, n);
+	ret = message_charset_init(&charset, *is_guessed ? "windows-1252" : name);
+	if (ret)
+		return ret;
+	if (n)
+		ret = message_charset_feed(&charset, data, n, text);
+	if (!ret)
+		ret = message_charset_end(&charset, text);
+	message_charset_free(&charset);
+	if (ret)
+		return ret;
+	if (keel_text_normalize(text) || (text->len && memchr(text->data, '\0', text->len)))
+		return -EILSEQ;
+	/* DOS ends a text file with this byte. */
+	text->len -= text->len && text->data[text->len - 1] == 0x1a;
+	return keel_buffer_text(text) ? 0 : -ENOMEM;
+}
+
+static int quoted_read(struct sheet *sheet)
+{
+	for (sheet->at++; *sheet->at != '"' || sheet->at[1] == '"'; sheet->at++) {
+		if (!*sheet->at)
+			return -EINVAL;
+		sheet->at += *sheet->at == '"';
+		sheet->lines += *sheet->at == '\n';
+		keel_buffer_putc(&sheet->text, (uint8_t)*sheet->at);
+	}
+	sheet->at++;
+	return 0;
+}
+
+/* A quote has its meaning only at the start of a cell. Text after its end betrays a stray one, which has taken in rows. */
+static int cell_read(struct sheet *sheet, size_t index)
+{
+	const char ends[] = { sheet->separator, '\n', '\0' };
+	bool is_quoted, is_padded;
+	size_t len;
+
+	sheet->at += strspn(sheet->at, " ");
+	is_quoted = *sheet->at == '"';
+	is_padded = is_quoted && sheet->at[1] == ' ';
+	if (is_quoted && quoted_read(sheet))
+		return -EINVAL;
+	if (index < SHEET_COLUMNS_MAX)
+		sheet->is_padded[index] = is_padded || (is_quoted && sheet->at[-2] == ' ');
+	len = strcspn(sheet->at, ends);
+	if (is_quoted && strspn(sheet->at, " \t") < len)
+		return -EINVAL;
+	keel_buffer_append(&sheet->text, sheet->at, len);
+	sheet->at += len;
+	return keel_buffer_putc(&sheet->text, '\0');
+}
+
+/* Empty cells beyond the limit are dropped: a spreadsheet pads each row to its widest. */
+static int cells_split(struct sheet *sheet)
+{
+	char *const end = (char *)sheet->text.data + sheet->text.len;
+
+	for (char *cell = (char *)sheet->text.data, *next; cell < end; cell = next) {
+		next = cell + strlen(cell) + 1;
+		if (sheet->n < SHEET_COLUMNS_MAX)
+			sheet->cells[sheet->n++] = pasted_trim(cell);
+		else if (*cell)
+			return -E2BIG;
+	}
+	while (sheet->n && !*sheet->cells[sheet->n - 1])
+		sheet->n--;
+	return 1;
+}
+
+int sheet_next(struct sheet *sheet)
+{
+	int ret;
+
+	keel_buffer_clear(&sheet->text);
+	sheet->n = 0;
+	sheet->line = ++sheet->lines;
+	if (!*sheet->at)
+		return 0;
+	for (size_t i = 0; !(ret = cell_read(sheet, i)) && *sheet->at == sheet->separator; i++)
+		sheet->at++;
+	if (ret)
+		return ret;
+	sheet->at += *sheet->at == '\n';
+	return cells_split(sheet);
+}
+
+void sheet_exit(struct sheet *sheet)
+{
+	keel_buffer_free(&sheet->text);
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tables as spreadsheets save them: RFC 4180 with any separator, encoding and line end. No I/O. */
+#ifndef PORCUPINED_ADMIN_USER_SHEET_H
+#define PORCUPINED_ADMIN_USER_SHEET_H
+
+#include "tools/lib/keel/buffer.h"
+
+#define SHEET_COLUMNS_MAX 256
+#define SHEET_SEPARATORS ",;\t|"
+
+/*
+ * Appends the file as UTF-8 with LF. It is UTF-16 if it has that byte order mark, and else Windows-1252, with
+ * *is_guessed, if it is not UTF-8. Returns 0, -EILSEQ if it is not text, or -errno.
+ */
+int sheet_decode(const void *data, size_t n, struct keel_buffer *text, bool *is_guessed);
+
+/* The caller sets at and separator, and zeroes the rest. */
+struct sheet {
+	const char *at;
+	char separator;
+	unsigned lines; /* that have been passed */
+
+	/* The last row. */
+	unsigned line;
+	size_t n;
+	char *cells[SHEET_COLUMNS_MAX];    /* without quotes and surrounding white space */
+	bool is_padded[SHEET_COLUMNS_MAX]; /* the cell had spaces just inside its quotes */
+	struct keel_buffer text;
+};
+
+/*
+ * Returns 1 for a row; 0 at the end; -EINVAL for a quote that is not closed, or not at the end of its cell; -E2BIG for
+ * too many cells; -ENOMEM.
+ */
+int sheet_next(struct sheet *sheet);
+void sheet_exit(struct sheet *sheet);
+
+#endif

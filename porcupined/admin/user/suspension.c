@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Suspending and resuming an account. See Documentation/design/queue.md. */
+#include <errno.h>
+#include <unistd.h>
+
+#include "porcupined/admin/backup/restore.h"
+#include "porcupined/admin/queue/queue_change.h"
+#include "porcupined/admin/web_record.h"
+#include "porcupined/mail/script/preset.h"
+#include "porcupined/mail/value/directory_id.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define ATTEMPTS_MAX 16
+#define COMMIT_WAIT_US 1000000 /* for messages that passed their last check of the account just before the change */
+
+/* A user who returns must not have the mail go on to a successor. */
+static int presets_remove(struct mail *mail, const struct store_account *account)
+{
+	struct store_property_edit edits[PRESET_KINDS];
+
+	for (enum preset_kind kind = 0; kind < PRESET_KINDS; kind++)
+		edits[kind] = (struct store_property_edit){ { preset_keys[kind], "" }, .remove = true };
+	return admin_submit(mail, &(struct mail_submit){ .command = MAIL_UPDATE,
+							 .account = account,
+							 .properties = edits,
+							 .n_properties = PRESET_KINDS });
+}
+
+int admin_suspension_clear(const struct admin *admin, struct store_account *account)
+{
+	const int restoring = restore_account_is_pending(admin, account);
+	const int ret = account->flags & STORE_ACCOUNT_LEFT ? presets_remove(admin->mail, account) : 0;
+
+	if (restoring < 0 || ret)
+		return ret ? ret : restoring;
+	account->flags &= ~(uint32_t)(STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DEPARTED | STORE_ACCOUNT_LEFT);
+	/* An unfinished restore keeps logins disabled. */
+	if (!restoring)
+		account->flags &= ~(uint32_t)STORE_ACCOUNT_DISABLED;
+	return 0;
+}
+
+/* Returns 0 or -errno; -ESTALE if another change of the account came first. */
+static int account_set(const struct admin *admin, const struct store_account *account, bool suspended)
+{
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
+	int ret = 0;
+
+	/* An operator's suspension outlasts the user's return to the directory. */
+	edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_DEPARTED;
+	if (suspended && !(account->flags & STORE_ACCOUNT_SUSPENDED))
+		edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_LEFT;
+	if (suspended)
+		edit.account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED;
+	else if (account->flags & STORE_ACCOUNT_SUSPENDED)
+		ret = admin_suspension_clear(admin, &edit.account);
+	if (ret || edit.account.flags == account->flags)
+		return ret;
+	/* A thief's browser must not get back in when the account is resumed. */
+	return web_sessions_end(admin->mail, &edit);
+}
+
+static bool account_has_left(const struct admin *admin, const struct store_account *account)
+{
+	return admin->has_directory && directory_account_id(account) && account->flags & STORE_ACCOUNT_DEPARTED;
+}
+
+/* A client with the password can change the record too, by activating a script. */
+static int suspension_set(const struct admin *admin, const char *address, bool suspended, struct keel_buffer *error)
+{
+	int ret = -ESTALE;
+
+	for (unsigned attempt = 0; ret == -ESTALE && attempt < ATTEMPTS_MAX; attempt++) {
+		struct store_account account;
+
+		ret = admin_account(admin, address, &account, error);
+		if (ret)
+			return ret;
+		/* The user's application passwords would work until the next synchronization. */
+		if (!suspended && account_has_left(admin, &account))
+			return admin_say(
+				error, -EPERM,
+				"%s has left the directory: restore the entry and run porcupinectl directory sync, "
+				"or first make the account local with porcupinectl user passwd",
+				address);
+		ret = account_set(admin, &account, suspended);
+	}
+	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
+}
+
+/* The account has changed; ret and cause are the result for its queued mail. */
+static int suspension_finish(const char *address, const char *state, size_t entries, int ret, struct keel_buffer *cause,
+			     json_t **result, struct keel_buffer *error)
+{
+	if (ret)
+		return admin_say(error, ret,
+				 "%s is %s, but not all its queued mail has changed, so repeat the command: %s",
+				 address, state, keel_buffer_text(cause));
+	*result = json_pack("{s:s, s:s, s:I}", "address", address, "state", state, "entries", (json_int_t)entries);
+	return 0;
+}
+
+ADMIN_RUN(admin_user_suspend)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	char address[STORE_ADDRESS_MAX];
+	size_t entries = 0;
+	int ret = admin_address(request, address, error);
+
+	if (!ret)
+		ret = suspension_set(admin, address, true, error);
+	if (ret)
+		return ret;
+	ret = queue_account_suspend(admin, address, &entries, &cause);
+	if (!ret && admin->queue) {
+		keel_worker_wait_begin();
+		usleep(COMMIT_WAIT_US);
+		keel_worker_wait_end();
+		ret = queue_account_suspend(admin, address, &entries, &cause);
+	}
+	return suspension_finish(address, "suspended", entries, ret, &cause, result, error);
+}
+
+ADMIN_RUN(admin_user_resume)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	char address[STORE_ADDRESS_MAX];
+	size_t entries = 0;
+	int ret = admin_address(request, address, error);
+
+	if (!ret)
+		ret = suspension_set(admin, address, false, error);
+	if (ret)
+		return ret;
+	ret = queue_account_resume(admin, address, &entries, &cause);
+	return suspension_finish(address, "active", entries, ret, &cause, result, error);
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Shows and lists accounts. */
+#include <errno.h>
+
+#include "porcupined/admin/listing.h"
+#include "porcupined/admin/person/person.h"
+#include "porcupined/mail/value/directory_id.h"
+#include "porcupined/mail/value/kept.h"
+
+static bool account_can_log_in(const struct store_account *account)
+{
+	if (account->flags & STORE_ACCOUNT_DISABLED)
+		return false;
+	return account->hash[0] || account->flags & STORE_ACCOUNT_APP_PASSWORDS;
+}
+
+json_t *admin_account_describe(const struct store_account *account, const struct store_usage *usage)
+{
+	char id[33];
+
+	admin_id_text(&account->id, id);
+	return json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b}", "address", account->address, "id",
+			 id, "bucket", account->bucket, "quota", (json_int_t)account->quota, "messages",
+			 (json_int_t)usage->messages, "octets", (json_int_t)usage->octets, "created",
+			 (json_int_t)account->created, "login", account_can_log_in(account), "suspended",
+			 (account->flags & STORE_ACCOUNT_SUSPENDED) != 0, "own_sending_limit",
+			 (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0, "directory",
+			 directory_account_id(account) != NULL);
+}
+
+/* Bytes; 0 is unlimited. */
+static uint64_t account_effective_quota(const struct admin *admin, const struct store_account *account)
+{
+	if (account->quota == MAIL_QUOTA_UNLIMITED)
+		return 0;
+	return account->quota ? account->quota : admin->default_quota;
+}
+
+ADMIN_RUN(admin_user_show)
+{
+	char address[STORE_ADDRESS_MAX];
+	struct store_account account;
+	struct store_usage usage;
+	int ret = admin_address(request, address, error);
+
+	if (!ret)
+		ret = admin_account(admin, address, &account, error);
+	if (ret)
+		return ret;
+	ret = admin_usage(admin->mail, &account, &usage);
+	if (ret)
+		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	*result = admin_account_describe(&account, &usage);
+	json_object_set_new(*result, "effective_quota",
+			    json_integer((json_int_t)account_effective_quota(admin, &account)));
+	json_object_set_new(*result, "master", json_boolean(account.flags & STORE_ACCOUNT_MASTER));
+	if (!*result)
+		return -ENOMEM;
+	if (!json_is_true(json_object_get(request, "details")))
+		return 0;
+	/* Another account's forward and a list's staff are not the user's business. */
+	if (admin->principal && admin->principal->role == ROLE_USER)
+		return admin_say(error, -EACCES, "\"details\" needs the role read-only");
+	json_object_set_new(*result, "left",
+			    json_boolean(account.flags & STORE_ACCOUNT_SUSPENDED &&
+					 account.flags & (STORE_ACCOUNT_LEFT | STORE_ACCOUNT_DEPARTED)));
+	ret = person_describe(admin, &account, *result);
+	return ret ? admin_say(error, ret, "cannot read all about %s: %s", address, strerror(-ret)) : 0;
+}
+
+static json_t *removed_describe(const struct store_account *account, const struct store_usage *usage)
+{
+	struct kept_term term = { 0 };
+	const char *address = kept_account_parse(account, &term);
+
+	return json_pack("{s:s, s:I, s:I, s:I}", "address", address, "messages", (json_int_t)usage->messages, "octets",
+			 (json_int_t)usage->octets, "removed", (json_int_t)term.deleted);
+}
+
+ADMIN_RUN(admin_user_list)
+{
+	static const struct listing_type users = { STORE_SET_USERS, "users", admin_account_describe };
+	static const struct listing_type removed = { STORE_SET_REMOVED, "removed_users", removed_describe };
+
+	return listing_run(admin, json_is_true(json_object_get(request, "removed")) ? &removed : &users, request,
+			   result, error);
+}

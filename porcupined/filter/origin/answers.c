@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The table of DNS answers. */
+#include <stdio.h>
+
+#include "porcupined/admin/domain/zone/check.h"
+
+#define LABEL_MAX 63
+
+json_t *zone_lookup(json_t *answers, const char *type, const char *name)
+{
+	char key[ZONE_NAME_SIZE];
+	json_t *answer;
+
+	snprintf(key, sizeof(key), "%s %s", type, name);
+	answer = json_object_get(answers, key);
+	if (!answer)
+		json_object_set_new(answers, key, json_null());
+	return json_is_array(answer) ? answer : NULL;
+}
+
+json_t *zone_lookup_addresses(json_t *answers, const char *name)
+{
+	json_t *four = zone_lookup(answers, "A", name), *six = zone_lookup(answers, "AAAA", name), *both;
+
+	if (!four || !six)
+		return NULL;
+	both = json_copy(four);
+	json_array_extend(both, six);
+	return both;
+}
+
+json_t *zone_lookup_texts(json_t *answers, const char *name, bool (*matches)(const char *text))
+{
+	json_t *records = zone_lookup(answers, "TXT", name), *selected;
+	const char *text;
+
+	if (!records)
+		return NULL;
+	selected = json_array();
+	ZONE_EACH(records, text)
+		if (matches(text))
+			json_array_append_new(selected, json_string(text));
+	return selected;
+}
+
+bool zone_contains(json_t *texts, const char *text)
+{
+	const char *known;
+
+	ZONE_EACH(texts, known)
+		if (!strcmp(known, text))
+			return true;
+	return false;
+}
+
+bool zone_intersects(json_t *texts, json_t *others)
+{
+	const char *text;
+
+	ZONE_EACH(texts, text)
+		if (zone_contains(others, text))
+			return true;
+	return false;
+}
+
+const char *zone_record_host(const char *record)
+{
+	const char *space = strrchr(record, ' ');
+
+	return space ? space + 1 : record;
+}
+
+bool zone_name_is_valid(const char *name)
+{
+	size_t label = 0, len = 0;
+
+	for (; name[len]; len++) {
+		if (name[len] < ' ' || name[len] > '~' || name[len] == '\\')
+			return false;
+		if (name[len] == '.' && !label)
+			return false;
+		label = name[len] == '.' ? 0 : label + 1;
+		if (label > LABEL_MAX)
+			return false;
+	}
+	return label && len <= ZONE_DOMAIN_MAX;
+}
+
+bool zone_name_is_within(const char *name, const char *domain)
+{
+	const size_t len = strlen(name), domain_len = strlen(domain);
+
+	if (len < domain_len || strcmp(name + len - domain_len, domain) != 0)
+		return false;
+	return len == domain_len || name[len - domain_len - 1] == '.';
+}
+
+bool zone_has_queries(json_t *answers)
+{
+	const char *key;
+	json_t *answer;
+
+	json_object_foreach(answers, key, answer)
+		if (json_is_null(answer))
+			return true;
+	return false;
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/front/access/imap/allowance.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <search.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/lib/keel/cleanup.h"
+
+struct allowance_sum {
+	struct store_id account; /* first: the key */
+	size_t holders;          /* under sums_lock */
+	_Atomic size_t bytes;
+};
+
+static pthread_mutex_t sums_lock = PTHREAD_MUTEX_INITIALIZER;
+static void *sums;
+
+static int sum_compare(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct store_id));
+}
+
+int allowance_init(struct allowance *allowance, const struct store_id *account, size_t limit)
+{
+	struct allowance_sum *fresh, **found;
+
+	*allowance = (struct allowance){ .limit = limit };
+	if (!limit)
+		return 0;
+	fresh = calloc(1, sizeof(*fresh));
+	if (!fresh)
+		return -ENOMEM;
+	fresh->account = *account;
+	pthread_mutex_lock(&sums_lock);
+	found = tsearch(fresh, &sums, sum_compare);
+	if (found) {
+		allowance->sum = *found;
+		allowance->sum->holders++;
+	}
+	pthread_mutex_unlock(&sums_lock);
+	if (allowance->sum != fresh)
+		free(fresh);
+	return found ? 0 : -ENOMEM;
+}
+
+void allowance_exit(struct allowance *allowance)
+{
+	struct allowance_sum *sum;
+
+	allowance_set(allowance, 0);
+	sum = keel_take(allowance->sum);
+	if (!sum)
+		return;
+	pthread_mutex_lock(&sums_lock);
+	if (!--sum->holders) {
+		tdelete(sum, &sums, sum_compare);
+		free(sum);
+	}
+	pthread_mutex_unlock(&sums_lock);
+}
+
+void allowance_set(struct allowance *allowance, size_t held)
+{
+	if (!allowance->sum || held == allowance->held)
+		return;
+	atomic_fetch_add(&allowance->sum->bytes, held - allowance->held); /* wraps around for a decrease */
+	allowance->held = held;
+}
+
+bool allowance_reserve(struct allowance *allowance, size_t more)
+{
+	size_t bytes;
+
+	if (!allowance->sum)
+		return true;
+	bytes = atomic_load(&allowance->sum->bytes);
+	do {
+		if (bytes >= allowance->limit)
+			return false;
+	} while (!atomic_compare_exchange_weak(&allowance->sum->bytes, &bytes, bytes + more));
+	allowance->held += more;
+	return true;
+}
+
+bool allowance_is_spent(const struct allowance *allowance)
+{
+	return allowance->sum && atomic_load(&allowance->sum->bytes) >= allowance->limit;
+}

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/front/access/imap/removal.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "porcupined/front/access/user.h"
+#include "porcupined/front/delivery/header_keys.h"
+#include "porcupined/front/net/loop.h"
+#include "porcupined/mail/kept.h"
+#include "porcupined/node/trace/event.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+
+#define NAMED_MAX 1000u /* messages of one command that get an event each: the newest */
+
+struct removed {
+	struct store_message message;
+	char sender[HEADER_KEY_SIZE], message_id[HEADER_KEY_SIZE], header_from[HEADER_KEY_SIZE];
+};
+
+struct removal {
+	struct mail *mail;
+	const struct mail_submit *request;
+	struct store_id source;
+	char source_name[STORE_NAME_MAX], target_name[STORE_NAME_MAX];
+	struct keel_buffer named; /* struct removed */
+	size_t unnamed;
+};
+
+struct removal_job {
+	struct keel_worker_job job;
+	const struct connection *c;
+	struct mail_submit *request;
+	bool traced;
+};
+
+/* ---- before the command ---- */
+
+static int mailbox_name_take(const struct store_mailbox *mailbox, void *arg)
+{
+	struct removal *removal = arg;
+
+	if (!memcmp(&mailbox->id, &removal->source, sizeof(mailbox->id)))
+		memcpy(removal->source_name, mailbox->name, sizeof(mailbox->name));
+	if (!memcmp(&mailbox->id, &removal->request->mailbox, sizeof(mailbox->id)))
+		memcpy(removal->target_name, mailbox->name, sizeof(mailbox->name));
+	return 0;
+}
+
+static void removal_read_names(struct removal *removal)
+{
+	const struct mail_submit *request = removal->request;
+	const bool inbox = !memcmp(&removal->source, &request->account->id, sizeof(removal->source));
+	struct mail_list list = { .call.synced = true,
+				  .kind = MAIL_LIST_MAILBOXES,
+				  .account = request->account,
+				  .each_mailbox = mailbox_name_take,
+				  .arg = removal };
+
+	snprintf(removal->source_name, sizeof(removal->source_name), "%s", inbox ? "INBOX" : "?");
+	snprintf(removal->target_name, sizeof(removal->target_name), "?");
+	if (!inbox || request->command == MAIL_MOVE)
+		mail_list(removal->mail, &list);
+}
+
+/* Only the first part of the body is searched. Returns 0 or -errno. */
+static int removal_read_message(struct removal *removal, const struct store_message *message)
+{
+	KEEL_CLEANUP(mail_read_close)
+	struct mail_read read = { .account = removal->request->account,
+				  .mailbox = message->mailbox,
+				  .lsn = message->lsn };
+	struct removed row = { .message = *message };
+
+	if (mail_read_open(removal->mail, &read) != MAIL_DONE || mail_read_next(&read) != MAIL_DONE)
+		return read.call.error;
+	/* A message that a client has appended has no envelope. */
+	if (*read.delivered_to)
+		snprintf(row.sender, sizeof(row.sender), "%s", *read.return_path ? read.return_path : "<>");
+	header_message_id_read(read.data, read.len, row.message_id);
+	header_from_read(read.data, read.len, row.header_from);
+	return keel_buffer_append(&removal->named, &row, sizeof(row));
+}
+
+static void removal_read_messages(struct removal *removal, const struct store_message *messages, size_t n)
+{
+	removal->unnamed = n > NAMED_MAX ? n - NAMED_MAX : 0;
+	for (size_t i = removal->unnamed; i < n; i++) {
+		const int ret = keel_worker_yield() ? removal_read_message(removal, &messages[i]) : -ECANCELED;
+
+		if (!ret || ret == -ENOENT)
+			continue;
+		/* After any other error, each further read could wait for its timeout. */
+		if (ret != -EBADMSG) {
+			removal->unnamed += n - i;
+			return;
+		}
+		removal->unnamed++;
+	}
+}
+
+static void removal_read(struct removal *removal)
+{
+	const struct mail_submit *request = removal->request;
+	struct mail_list list = { .call.synced = true,
+				  .kind = MAIL_LIST_MESSAGES,
+				  .account = request->account,
+				  .mailbox = request->mailbox };
+
+	removal->source = request->command == MAIL_MAILBOX_REMOVE ? request->mailbox : request->messages->mailbox;
+	removal_read_names(removal);
+	if (request->command != MAIL_MAILBOX_REMOVE)
+		removal_read_messages(removal, request->messages, request->n_messages);
+	else if (mail_list(removal->mail, &list) == MAIL_DONE)
+		removal_read_messages(removal, list.messages, list.n);
+	free(list.messages);
+}
+
+/* ---- after the command ---- */
+
+/* A purge skips a message that has lost \Deleted meanwhile. The session's watch makes this look-up a local one. */
+static bool removal_has_spared(const struct removal *removal, struct store_message message)
+{
+	struct mail_list list = { .call = { .nowait = true, .synced = true },
+				  .kind = MAIL_LIST_SIZE,
+				  .account = removal->request->account,
+				  .messages = &message };
+
+	return removal->request->command == MAIL_PURGE && mail_list(removal->mail, &list) == MAIL_DONE;
+}
+
+static void removal_describe(const struct removal *removal, struct keel_buffer *out)
+{
+	const struct mail_submit *request = removal->request;
+
+	if (request->command == MAIL_MOVE)
+		keel_buffer_printf(out, "from %s to %s", removal->source_name, removal->target_name);
+	else if (request->command == MAIL_UPDATE)
+		keel_buffer_printf(out, "from %s to %s", removal->source_name, request->new_name);
+	else if (request->command == MAIL_MAILBOX_REMOVE)
+		keel_buffer_printf(out, "with the mailbox %s", removal->source_name);
+	else
+		keel_buffer_printf(out, "from %s", removal->source_name);
+	if (request->call.outcome == MAIL_UNKNOWN)
+		keel_buffer_puts(out, ", not confirmed");
+}
+
+static void removal_trace(const struct removal *removal, const struct connection *c, const struct store_account *user)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer reason = { 0 };
+	const struct removed *rows = (const struct removed *)(const void *)removal->named.data;
+	const bool moved = removal->request->command == MAIL_MOVE || removal->request->command == MAIL_UPDATE;
+	struct trace_event event = { .kind = moved ? "moved" : "expunged",
+				     .protocol = c->kind->name,
+				     .client = *c->peer ? c->peer : "local",
+				     .account = user->address };
+
+	if (!account_is_same(user, removal->request->account))
+		event.mailbox = removal->request->account->address;
+	if (removal->unnamed) {
+		keel_buffer_printf(&reason, "%zu further messages ", removal->unnamed);
+		removal_describe(removal, &reason);
+		event.reason = keel_buffer_text(&reason);
+		trace_event(c->loop->node->trace, &event);
+		keel_buffer_clear(&reason);
+	}
+	removal_describe(removal, &reason);
+	event.reason = keel_buffer_text(&reason);
+	for (size_t i = 0; i < removal->named.len / sizeof(*rows); i++) {
+		if (removal_has_spared(removal, rows[i].message))
+			continue;
+		event.sender = rows[i].sender;
+		event.message_id = rows[i].message_id;
+		event.header_from = rows[i].header_from;
+		trace_event(c->loop->node->trace, &event);
+	}
+}
+
+/* ---- the command ---- */
+
+static bool request_is_traced(const struct connection *c, const struct mail_submit *request)
+{
+	if (!c->rules->trace_expunges || !trace_is_on(c->loop->node->trace))
+		return false;
+	switch (request->command) {
+	case MAIL_EXPUNGE:
+	case MAIL_PURGE:
+	case MAIL_MOVE:
+	case MAIL_UPDATE: /* a move to another account */
+		return request->n_messages;
+	default:
+		return request->command == MAIL_MAILBOX_REMOVE;
+	}
+}
+
+static enum mail_outcome request_submit(const struct connection *c, struct mail_submit *request)
+{
+	return kept_submit(c->loop->node->mail, request, c->loop->node->undelete_seconds);
+}
+
+static void removal_run(const struct connection *c, const struct store_account *user, struct mail_submit *request)
+{
+	struct removal removal = { .mail = c->loop->node->mail, .request = request };
+
+	removal_read(&removal);
+	if (request_submit(c, request) != MAIL_REFUSED)
+		removal_trace(&removal, c, user);
+	keel_buffer_free(&removal.named);
+}
+
+enum mail_outcome removal_submit(const struct connection *c, const struct store_account *user,
+				 struct mail_submit *request)
+{
+	if (!request_is_traced(c, request))
+		return request_submit(c, request);
+	removal_run(c, user, request);
+	return request->call.outcome;
+}
+
+static void removal_job_run(struct keel_worker_job *job)
+{
+	const struct removal_job *removal = KEEL_CONTAINER_OF(job, struct removal_job, job);
+	struct mail_submit blocking = *removal->request;
+
+	blocking.call = (struct mail_call){ 0 };
+	if (removal->traced)
+		removal_run(removal->c, blocking.account, &blocking);
+	else
+		request_submit(removal->c, &blocking);
+	removal->request->call.outcome = blocking.call.outcome;
+	removal->request->call.error = blocking.call.error;
+}
+
+static void removal_job_done(struct keel_worker_job *job)
+{
+	KEEL_AUTO_FREE struct removal_job *removal = KEEL_CONTAINER_OF(job, struct removal_job, job);
+
+	removal->request->call.done(&removal->request->call);
+}
+
+enum mail_outcome removal_start(const struct connection *c, struct mail_submit *request)
+{
+	struct node *node = c->loop->node;
+	const bool traced = request_is_traced(c, request), kept = node->undelete_seconds && kept_applies(request);
+	/* At a shutdown the workers end before the last callbacks run. */
+	struct removal_job *removal = node->workers && (traced || kept) ? malloc(sizeof(*removal)) : NULL;
+
+	if (!removal && kept) {
+		request->call.error = node->workers ? -ENOMEM : -ECANCELED;
+		request->call.outcome = MAIL_REFUSED;
+		return MAIL_REFUSED;
+	}
+	if (!removal)
+		return mail_submit(node->mail, request);
+	*removal = (struct removal_job){
+		.job = { .run = removal_job_run,
+			 .done = removal_job_done,
+			 .back = request->call.box,
+			 .owner = user_owner(request->account) },
+		.c = c,
+		.request = request,
+		.traced = traced,
+	};
+	keel_worker_submit(node->workers, KEEL_WORKER_QUICK, &removal->job);
+	return MAIL_PENDING;
+}

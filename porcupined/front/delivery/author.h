@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The addresses in whose name an account may write: those whose mail it receives, and those granted to it. */
+#ifndef PORCUPINED_FRONT_DELIVERY_AUTHOR_H
+#define PORCUPINED_FRONT_DELIVERY_AUTHOR_H
+
+#include <string.h>
+
+#include "porcupined/mail/mail.h"
+#include "porcupined/node/rules.h"
+
+/* Whether the account may use an address that has been looked up, with its targets, because it receives that mail. */
+static inline bool author_is_recipient(const struct rules *rules, const struct store_account *account,
+				       const struct mail_resolve *found)
+{
+	size_t n;
+	const struct mail_target *targets = mail_targets_get(found->targets, &n);
+
+	/* An alias may forward all mail of the account. */
+	if (found->alias && found->n && !strcmp(found->address, account->address))
+		return true;
+	for (size_t i = 0; i < n; i++)
+		if (targets[i].kind == MAIL_TARGET_ACCOUNT &&
+		    !memcmp(&targets[i].account, &account->id, sizeof(account->id)))
+			return rules->members_send_as_group || !(targets[i].flags & MAIL_TARGET_MEMBER);
+	return false;
+}
+
+/* Whether a grant or a share gives the account a canonical address. Blocks. Returns 1, 0 or -errno. */
+int author_is_granted(struct mail *mail, const struct store_account *account, const char *address);
+/* Applies both rules. Blocks. Returns 1, 0 or -errno. */
+int author_verify(struct mail *mail, const struct rules *rules, const struct store_account *account, const char *local,
+		  const char *domain);
+
+#endif

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* How a sender learns of rejections (RFC 5429): from the reply to the message, or from a report. */
+#include <errno.h>
+#include <openssl/sha.h>
+
+#include "porcupined/front/delivery/filter_owner.h"
+#include "porcupined/mail/value/address.h"
+#include "porcupined/message/message.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define REPLY_LINE_MAX 400u /* octets of a reason in a line (RFC 5321 4.5.3.1.5) */
+#define REPLY_LINES_MAX 20u
+#define REPORT_SECONDS 3600 /* between two reports of an account to one sender, who may be forged */
+
+/* Returns NULL if out of memory. */
+static const char *reply_build(struct envelope *envelope, const char *reason)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer reply = { 0 };
+	size_t last = 0;
+
+	if (!reason[strspn(reason, " \t\r\n")] || message_has_eight_bit(reason, strlen(reason)))
+		reason = smtp_reason_text(SMTP_REASON_SIEVE);
+	for (unsigned line = 0; line < REPLY_LINES_MAX && reason[strspn(reason, " \t\r\n")]; line++) {
+		last = reply.len;
+		keel_buffer_puts(&reply, "550-5.7.1 ");
+		for (unsigned n = 0; *reason && *reason != '\r' && *reason != '\n' && n < REPLY_LINE_MAX; n++, reason++)
+			keel_buffer_putc(&reply, *reason < ' ' || *reason == 0x7f ? ' ' : (uint8_t)*reason);
+		keel_buffer_puts(&reply, "\r\n");
+		reason += *reason == '\r';
+		reason += *reason == '\n';
+	}
+	if (keel_buffer_putc(&reply, '\0'))
+		return NULL;
+	reply.data[last + 3] = ' ';
+	return envelope_keep(envelope, reply.data, reply.len);
+}
+
+/* Returns the reason with which the target can be refused, or NULL. */
+static const char *target_refusal(const struct filter *filter, const struct envelope_target *target)
+{
+	const struct rejection *rows = (const struct rejection *)(void *)filter->rejections.data;
+	const bool reportable = *filter->message->sender && !filter->message->spam;
+
+	for (size_t i = 0; target->outcome == ENVELOPE_REJECTED && i < filter->rejections.len / sizeof(*rows); i++) {
+		const struct sieve_action *action = &rows[i].action;
+
+		/* reject must deliver its text unchanged, which takes a report if that is not ASCII. */
+		if (rows[i].target == target)
+			return action->kind == SIEVE_REJECT && reportable &&
+					       message_has_eight_bit(action->text, strlen(action->text))
+				       ? NULL
+				       : action->text;
+	}
+	return NULL;
+}
+
+/* Sets replies for the recipients whose targets all reject the message, as far as the protocol can refuse them. */
+static int recipients_refuse(struct filter *filter)
+{
+	struct envelope *envelope = filter->envelope;
+	const char **replies = keel_arena_zeroed(&envelope->memory, envelope->recipients, sizeof(*replies));
+	size_t n, count = 0;
+	const struct envelope_target *rows = envelope_targets(envelope, &n);
+
+	if (!replies)
+		return -ENOMEM;
+	for (size_t first = 0, end; first < n; first = end) {
+		const unsigned index = rows[first].index;
+		const char *reason = NULL;
+		bool all = filter->answers == FILTER_ANSWERS_ALL || index < filter->answered;
+
+		for (end = first; end < n && rows[end].index == index; end++) {
+			if (!all || rows[end].notice == QUEUE_NOTICE_DELIVERED)
+				continue;
+			reason = target_refusal(filter, envelope_original(envelope, &rows[end]));
+			all = reason;
+		}
+		if (!all || !reason)
+			continue;
+		replies[index] = reply_build(envelope, reason);
+		if (!replies[index])
+			return -ENOMEM;
+		count++;
+	}
+	filter->refused = count == envelope->recipients;
+	filter->replies = filter->refused || (count && filter->answers == FILTER_ANSWERS_EACH) ? replies : NULL;
+	return 0;
+}
+
+/* Addresses that differ in case, dots or detail often share a mailbox. Invalid ones all share a key. */
+static void report_key_derive(const char *sender, uint8_t key[SIEVE_KEY_SIZE])
+{
+	uint8_t digest[SHA256_DIGEST_LENGTH];
+	char canonical[ADDRESS_MAX];
+	size_t n = 0;
+
+	if (address_parse(sender, false, canonical))
+		*canonical = '\0';
+	for (const char *at = canonical; *at; at++)
+		if (*at != '.')
+			canonical[n++] = *at;
+	SHA256((const uint8_t *)canonical, n, digest);
+	memcpy(key, digest, SIEVE_KEY_SIZE);
+}
+
+static int rejection_report(struct filter *filter, const struct rejection *rejection)
+{
+	KEEL_CLEANUP(owner_exit) struct owner owner = { 0 };
+	const size_t deliveries = filter->envelope->deliveries.len;
+	struct sieve_action action = rejection->action;
+	int ret = owner_init(&owner, filter, rejection->target);
+
+	action.address = owner.input.sender;
+	action.seconds = REPORT_SECONDS;
+	report_key_derive(envelope_sender(filter->envelope, rejection->target), action.key);
+	if (!ret)
+		ret = owner_send(&owner, &action);
+	if (ret)
+		filter->envelope->deliveries.len = deliveries;
+	return ret == OWNER_FAILED ? owner_keep(&owner) : ret;
+}
+
+int filter_rejections_settle(struct filter *filter)
+{
+	const struct rejection *rows = (const struct rejection *)(void *)filter->rejections.data;
+	const size_t n = filter->rejections.len / sizeof(*rows);
+	int ret = filter->answers == FILTER_ANSWERS_NONE ? 0 : recipients_refuse(filter);
+
+	if (!ret && filter->nowait && !filter->refused)
+		return FILTER_WOULD_BLOCK;
+	for (size_t i = n; !ret && i--;) {
+		if (filter->replies && filter->replies[rows[i].target->index])
+			rows[i].target->outcome = ENVELOPE_REFUSED;
+		else
+			ret = rejection_report(filter, &rows[i]);
+		if (!ret)
+			filter->rejections.len -= sizeof(*rows);
+	}
+	return ret;
+}
+
+/* A report of success must not claim a delivery that a script has rejected or passed on. A discard is silent (RFC 5228 4.4). */
+void filter_notices_correct(struct envelope *envelope)
+{
+	size_t n, targets = 0, rejections = 0, forwards = 0;
+	struct envelope_target *rows = envelope_targets(envelope, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const enum envelope_outcome outcome = envelope_original(envelope, &rows[i])->outcome;
+
+		if (i && rows[i].index != rows[i - 1].index)
+			targets = rejections = forwards = 0;
+		if (rows[i].notice == QUEUE_NOTICE_DELIVERED && rejections == targets)
+			rows[i].kind = ENVELOPE_DISCARD;
+		else if (rows[i].notice == QUEUE_NOTICE_DELIVERED && rejections + forwards)
+			rows[i].notice = QUEUE_NOTICE_EXPANDED;
+		targets++;
+		rejections += outcome == ENVELOPE_REJECTED || outcome == ENVELOPE_REFUSED;
+		forwards += outcome == ENVELOPE_FORWARDED;
+	}
+}

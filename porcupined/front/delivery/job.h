@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The jobs of the queue (enum queue_job). They run on workers and may block. A job is repeated until its entry is gone, and two
+ * nodes may run it at once, so each of its commands needs a condition: the entry's presence, or a property.
+ */
+#ifndef PORCUPINED_FRONT_DELIVERY_JOB_H
+#define PORCUPINED_FRONT_DELIVERY_JOB_H
+
+#include "porcupined/front/delivery/posting.h"
+
+struct job {
+	struct node *node;
+	const struct rules *rules;
+	const struct store_account *queue;
+	struct store_message message;   /* the entry */
+	const char *sender, *recipient; /* not quoted; the recipient as accepted, with its detail */
+	struct queue_entry entry;
+	/* If a job that fails sets these, its entry bounces at once. */
+	const char *status, *cause; /* RFC 3463; printable ASCII. Both are static */
+};
+
+/* Appends the entry's message. Returns 0 or -errno; -ENOENT: the job is done. */
+int job_read(const struct job *job, struct keel_buffer *out);
+/* The command that expunges the entry, for posting_commit() or mail_submit(). -ENOENT from it: the job was done before. */
+struct mail_submit job_update(struct job *job);
+/* Submits job_update(). Returns 0 if the entry is gone. */
+int job_finish(struct job *job);
+
+/* A job's function returns 0 if the entry is gone; after an error the job is due again later. */
+int job_route(struct job *job);
+/* The argument is "SECONDS KEY ACCOUNT": the key is set in the account for so long. */
+int job_once(struct job *job);
+
+#endif

@@ -1,0 +1,508 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/front/inbound/smtp_server.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "porcupined/mail/mail.h"
+#include "porcupined/front/inbound/incoming.h"
+#include "porcupined/front/inbound/lookup.h"
+#include "porcupined/front/net/loop.h"
+#include "porcupined/node/metrics.h"
+#include "porcupined/front/net/plaintext.h"
+#include "porcupined/front/delivery/recipient.h"
+#include "porcupined/front/inbound/smtp_trace.h"
+#include "porcupined/front/inbound/submission/submission.h"
+#include "porcupined/front/access/user.h"
+#include "porcupined/protocol/smtp/smtp.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/log.h"
+
+#define SCRIPTED_MAX 256 /* accounts with a script, after which a message takes no further one */
+
+struct smtp_server {
+	struct connection c;
+	struct smtp_session *session;
+	struct submission *submission; /* NULL unless the client logs in, or may relay without a login */
+	struct incoming *incoming;     /* from the first RCPT of a transaction on */
+	struct lookup_queue lookups;
+	bool trusted;  /* the client may relay without a login */
+	char user[16]; /* on the sendmail socket: "uid N" */
+};
+
+static const char *server_user(const struct smtp_server *s)
+{
+	return *s->user ? s->user : NULL;
+}
+
+static const char *server_account(const struct smtp_server *s)
+{
+	return smtp_session_logged_in(s->session) ? s->submission->login.account.address : NULL;
+}
+
+/* Every refusal of a session passes here. */
+static void server_refused(void *arg, const struct smtp_refusal *refusal)
+{
+	struct smtp_server *s = arg;
+
+	keel_count(&node_metric.smtp_refused[refusal->reason]);
+	if (refusal->reason == SMTP_REASON_LOGIN_NEEDS_TLS ||
+	    (refusal->reason == SMTP_REASON_LOGIN_FIRST && !s->c.ssl &&
+	     !(s->c.local && s->c.rules->submission_plaintext)))
+		plaintext_refusal_log(&s->c, "submission.plaintext_on_loopback");
+	/* The connection traces its own limits, and the end of an idle session refuses no mail. */
+	if (refusal->reason != SMTP_REASON_CONNECTIONS &&
+	    (refusal->sender || (refusal->reason != SMTP_REASON_TIMEOUT && refusal->reason != SMTP_REASON_SHUTDOWN)))
+		smtp_trace_refusal(&s->c, server_user(s), server_account(s), s->incoming, refusal);
+}
+
+/* Ends a wait that has been answered. */
+static void server_resume(struct smtp_server *s)
+{
+	if (connection_drop(&s->c))
+		connection_resume(&s->c);
+}
+
+/* ---- messages ---- */
+
+static enum smtp_reason message_begin(struct smtp_server *s)
+{
+	if (!s->c.exempt && !limits_take(s->c.loop->node->limits, s->c.key, LIMITS_MESSAGES, loop_monotonic_ms(),
+					 s->c.rules->messages_per_minute))
+		return SMTP_REASON_RATE;
+	return incoming_begin(s->incoming);
+}
+
+static void message_answer(struct smtp_server *s, struct keel_buffer *out)
+{
+	incoming_finish(s->incoming, out);
+	incoming_free(&s->incoming);
+}
+
+static void message_stored(struct incoming *in)
+{
+	struct smtp_server *s = KEEL_CONTAINER_OF(in->c, struct smtp_server, c);
+
+	message_answer(s, connection_answer(&s->c));
+	server_resume(s);
+}
+
+/* True: the answer will come. */
+static bool message_commit(struct smtp_server *s, struct keel_buffer *out)
+{
+	const bool pending = incoming_commit(s->incoming, message_stored);
+
+	if (pending)
+		connection_hold(&s->c);
+	else
+		message_answer(s, out);
+	return pending;
+}
+
+/* ---- senders and recipients ---------------------------------------------------------------------------- */
+
+/* The search for a sender among the login's grants and shares, which may ask several shards. */
+struct grant_job {
+	struct keel_worker_job job;
+	struct smtp_server *server;
+	char address[STORE_ADDRESS_MAX];
+	int result;
+};
+
+static void grant_run(struct keel_worker_job *job)
+{
+	struct grant_job *grant = KEEL_CONTAINER_OF(job, struct grant_job, job);
+	const struct smtp_server *s = grant->server;
+
+	grant->result = author_is_granted(s->c.loop->node->mail, &s->submission->login.account, grant->address);
+}
+
+static void grant_done(struct keel_worker_job *job)
+{
+	KEEL_AUTO_FREE struct grant_job *grant = KEEL_CONTAINER_OF(job, struct grant_job, job);
+	struct smtp_server *s = grant->server;
+	enum smtp_reason reason = grant->result ? SMTP_REASON_NONE : SMTP_REASON_NOT_YOUR_ADDRESS;
+
+	if (grant->result < 0)
+		reason = SMTP_REASON_STORAGE;
+	smtp_session_mail(s->session, reason, connection_answer(&s->c));
+	server_resume(s);
+}
+
+static bool grant_start(struct smtp_server *s, const char address[STORE_ADDRESS_MAX])
+{
+	struct keel_worker_pool *workers = s->c.loop->node->workers;
+	/* At a shutdown the workers end before the last callbacks run. */
+	struct grant_job *grant = workers ? calloc(1, sizeof(*grant)) : NULL;
+
+	if (!grant)
+		return false;
+	grant->job = (struct keel_worker_job){ .run = grant_run,
+					       .done = grant_done,
+					       .back = s->c.loop->box,
+					       .owner = user_owner(&s->submission->login.account) };
+	grant->server = s;
+	memcpy(grant->address, address, sizeof(grant->address));
+	keel_worker_submit(workers, KEEL_WORKER_QUICK, &grant->job);
+	return true;
+}
+
+/* Frees the look-up. True: the account's grants and shares decide, and the answer will come. */
+static bool sender_check(struct smtp_server *s, struct lookup *lookup, enum smtp_reason *reason)
+{
+	bool pending = false;
+
+	*reason = SMTP_REASON_STORAGE;
+	if (lookup)
+		*reason = submission_sender(s->submission, s->c.rules, smtp_session_sender(s->session),
+					    &lookup->found.resolve);
+	if (*reason == SMTP_REASON_NOT_YOUR_ADDRESS) {
+		pending = grant_start(s, lookup->found.resolve.address);
+		*reason = SMTP_REASON_STORAGE;
+	}
+	lookup_free(lookup);
+	return pending;
+}
+
+static void sender_done(struct mail_call *call)
+{
+	struct lookup *lookup = (struct lookup *)(void *)call;
+	struct smtp_server *s = KEEL_CONTAINER_OF(lookup->queue, struct smtp_server, lookups);
+	enum smtp_reason reason;
+
+	if (sender_check(s, lookup, &reason))
+		return;
+	smtp_session_mail(s->session, reason, connection_answer(&s->c));
+	server_resume(s);
+}
+
+/* True: the answer will come. */
+static bool sender_start(struct smtp_server *s, struct keel_buffer *out)
+{
+	struct lookup *lookup = lookup_new(&s->lookups, &s->c, smtp_session_sender(s->session), "", sender_done);
+	bool pending = lookup && submission_sender_find(lookup->found.mail, &lookup->path, &lookup->found.resolve);
+	enum smtp_reason reason = SMTP_REASON_NONE;
+
+	if (!pending)
+		pending = sender_check(s, lookup, &reason);
+	if (pending)
+		connection_hold(&s->c);
+	else
+		smtp_session_mail(s->session, reason, out);
+	return pending;
+}
+
+static bool targets_have_script(const struct mail_targets *targets)
+{
+	size_t n;
+	const struct mail_target *rows = mail_targets_get(targets, &n);
+
+	while (n && !(rows[n - 1].flags & STORE_ACCOUNT_SCRIPTED))
+		n--;
+	return n;
+}
+
+static enum smtp_reason take_recipient(struct smtp_server *s, const struct recipient *found)
+{
+	struct envelope *envelope = &s->incoming->envelope;
+	enum smtp_reason reason;
+
+	if (envelope->scripted >= SCRIPTED_MAX && found->reason == SMTP_REASON_NONE &&
+	    targets_have_script(&found->targets))
+		return SMTP_REASON_TOO_MANY_RECIPIENTS;
+	/* Other clients reach other domains only through aliases. */
+	reason = recipient_take(found, smtp_session_recipient(s->session),
+				s->trusted || smtp_session_logged_in(s->session), smtp_session_dsn(s->session),
+				envelope);
+	/* The address may exist in the store or the cluster that this node lacks (RFC 5321 4.2.1). */
+	if (s->incoming->c->loop->node->empty &&
+	    (reason == SMTP_REASON_NOT_LOCAL || reason == SMTP_REASON_NO_SUCH_USER))
+		return SMTP_REASON_EMPTY_NODE;
+	return reason;
+}
+
+static void recipient_answer(struct smtp_server *s, struct keel_buffer *out)
+{
+	struct lookup *lookup = lookup_queue_take(&s->lookups, smtp_session_command(s->session));
+
+	smtp_session_rcpt(s->session, lookup && s->incoming ? take_recipient(s, &lookup->found) : SMTP_REASON_STORAGE,
+			  out);
+	lookup_free(lookup);
+	/* A transaction without a recipient ends without SMTP_EVENT_ABORT. */
+	if (s->incoming && !s->incoming->envelope.recipients)
+		incoming_free(&s->incoming);
+}
+
+/* True: the next hop decides. The site's own senders get a bounce instead, and can send while that server is down. */
+static bool recipient_verify(struct smtp_server *s)
+{
+	if (!s->c.rules->verify_routed || s->submission || !s->incoming)
+		return false;
+	return lookup_queue_verify(&s->lookups, &s->c, smtp_session_command(s->session));
+}
+
+static void recipient_done(struct lookup_queue *lookups)
+{
+	struct smtp_server *s = KEEL_CONTAINER_OF(lookups, struct smtp_server, lookups);
+
+	if (recipient_verify(s))
+		return;
+	recipient_answer(s, connection_answer(&s->c));
+	server_resume(s);
+}
+
+/* True: the answer will come. */
+static bool recipient_start(struct smtp_server *s, const uint8_t *at, const uint8_t *end, struct keel_buffer *out)
+{
+	struct lookup_origin origin = { &s->c, s->session, NULL, *s->user, { .at = at, .end = end } };
+
+	if (!s->incoming)
+		s->incoming = incoming_new(&s->c, s->session, s->submission, server_user(s));
+	if (s->incoming)
+		origin.sender = (const char *)s->incoming->sender.data;
+	if (smtp_session_logged_in(s->session))
+		origin.account = s->submission->login.account.address;
+	origin.is_trusted = s->trusted || origin.from_program;
+	s->lookups.done = recipient_done;
+	if (s->incoming && lookup_queue_start(&s->lookups, &origin)) {
+		connection_hold(&s->c);
+		return true;
+	}
+	if (recipient_verify(s)) {
+		connection_hold(&s->c);
+		return true;
+	}
+	recipient_answer(s, out);
+	return false;
+}
+
+/* ---- logins --------------------------------------------------------------------------------------------- */
+
+static enum smtp_reason login_reason(int result)
+{
+	if (result == -EKEYREJECTED)
+		return SMTP_REASON_BAD_TOKEN;
+	if (result == -ENOKEY)
+		return SMTP_REASON_OTHER_IDENTITY;
+	if (result == -EUSERS)
+		return SMTP_REASON_USER_SESSIONS;
+	return !result ? SMTP_REASON_NONE : result == -EACCES ? SMTP_REASON_LOGIN_FAILED : SMTP_REASON_LOGIN_LATER;
+}
+
+static void login_done(struct connection *c, int result)
+{
+	struct smtp_server *s = KEEL_CONTAINER_OF(c, struct smtp_server, c);
+	const enum smtp_reason reason = login_reason(result);
+
+	login_note(&s->submission->login, c, result, smtp_reason_name(reason));
+	smtp_session_login(s->session, reason, connection_answer(c));
+	server_resume(s);
+}
+
+/* True: the answer will come. */
+static bool login(struct smtp_server *s, struct keel_buffer *out)
+{
+	const int ret = login_begin(&s->submission->login, &s->c, smtp_session_credentials(s->session), login_done);
+
+	if (ret)
+		smtp_session_login(s->session, login_reason(ret), out);
+	return !ret;
+}
+
+/* ---- a connection's protocol ------------------------------------------------------------------------- */
+
+static struct smtp_server *server_of(struct connection *c)
+{
+	return (struct smtp_server *)(void *)c;
+}
+
+static bool open_session(struct connection *c, bool refuse, const struct smtp_config *config, struct keel_buffer *out)
+{
+	struct smtp_server *s = server_of(c);
+
+	s->session = smtp_session_new(config);
+	if (!s->session)
+		return false;
+	smtp_session_observe(s->session, server_refused, s);
+	smtp_session_wire(s->session, c->ssl != NULL, c->local && c->rules->submission_plaintext);
+	smtp_session_greet(s->session, refuse ? SMTP_REASON_CONNECTIONS : SMTP_REASON_NONE, out);
+	return true;
+}
+
+static bool open_submitting(struct connection *c, bool refuse, const struct smtp_config *config, bool trusted_author,
+			    struct keel_buffer *out)
+{
+	struct smtp_server *s = server_of(c);
+
+	s->submission = submission_new();
+	s->trusted = !config->submission;
+	if (s->submission)
+		s->submission->trusted_author = trusted_author;
+	if (s->submission && open_session(c, refuse, config, out))
+		return true;
+	submission_free(&s->submission);
+	return false;
+}
+
+static bool open_smtp(struct connection *c, bool refuse, struct keel_buffer *out)
+{
+	if (keel_networks_contain(&c->rules->relay_networks, &c->address))
+		return open_submitting(c, refuse, &c->rules->smtp,
+				       keel_networks_contain(&c->rules->dkim_networks, &c->address), out);
+	return open_session(c, refuse, &c->rules->smtp, out);
+}
+
+static bool open_submission(struct connection *c, bool refuse, struct keel_buffer *out)
+{
+	return open_submitting(c, refuse, &c->rules->submission, false, out);
+}
+
+/* Serves only Unix sockets, whatever systemd has passed under that name. */
+static bool open_sendmail(struct connection *c, bool refuse, struct keel_buffer *out)
+{
+	struct smtp_server *s = server_of(c);
+	struct ucred peer;
+	socklen_t len = sizeof(peer);
+	bool trusted = false;
+
+	if (*c->peer || getsockopt(c->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len))
+		return false;
+	snprintf(s->user, sizeof(s->user), "uid %u", (unsigned)peer.uid);
+	for (size_t at = 0; at < c->rules->dkim_users.len; at += sizeof(peer.uid))
+		trusted |= !memcmp(c->rules->dkim_users.data + at, &peer.uid, sizeof(peer.uid));
+	return open_submitting(c, refuse, &c->rules->sendmail, trusted, out);
+}
+
+static bool open_lmtp(struct connection *c, bool refuse, struct keel_buffer *out)
+{
+	return open_session(c, refuse, &c->rules->lmtp, out);
+}
+
+static enum connection_verdict run_session(struct smtp_server *s, const uint8_t **at, const uint8_t *end,
+					   struct keel_buffer *out)
+{
+	for (;;) {
+		switch (smtp_session_step(s->session, at, end, out)) {
+		case SMTP_EVENT_INPUT:
+			if (s->lookups.first)
+				lookup_queue_clear(&s->lookups);
+			return CONNECTION_READ;
+		case SMTP_EVENT_WAIT:
+			return CONNECTION_WAIT;
+		case SMTP_EVENT_LOGIN:
+			if (login(s, out))
+				return CONNECTION_WAIT;
+			break;
+		case SMTP_EVENT_MAIL:
+			if (sender_start(s, out))
+				return CONNECTION_WAIT;
+			break;
+		case SMTP_EVENT_RCPT:
+			if (recipient_start(s, *at, end, out))
+				return CONNECTION_WAIT;
+			break;
+		case SMTP_EVENT_BEGIN:
+			smtp_session_begin(s->session, message_begin(s), out);
+			break;
+		case SMTP_EVENT_BODY:
+			incoming_write(s->incoming);
+			break;
+		case SMTP_EVENT_COMMIT:
+			if (message_commit(s, out))
+				return CONNECTION_WAIT;
+			break;
+		case SMTP_EVENT_ABORT:
+			incoming_free(&s->incoming);
+			break;
+		case SMTP_EVENT_TLS:
+			return CONNECTION_TLS;
+		case SMTP_EVENT_CLOSE:
+			return CONNECTION_CLOSE;
+		}
+	}
+}
+
+static enum connection_verdict step(struct connection *c, const uint8_t **at, const uint8_t *end,
+				    struct keel_buffer *out)
+{
+	return run_session(server_of(c), at, end, out);
+}
+
+static void secured(struct connection *c, struct keel_buffer *out)
+{
+	smtp_session_secured(server_of(c)->session);
+}
+
+static void expire(struct connection *c, enum connection_end why, struct keel_buffer *out)
+{
+	static const enum smtp_reason reasons[] = CONNECTION_END_REASONS(SMTP_REASON_);
+
+	smtp_session_expire(server_of(c)->session, reasons[why], out);
+}
+
+static void close_session(struct connection *c)
+{
+	struct smtp_server *s = server_of(c);
+
+	lookup_queue_clear(&s->lookups);
+	incoming_free(&s->incoming);
+	smtp_session_free(&s->session);
+	submission_free(&s->submission);
+}
+
+const struct connection_kind smtp_server_kind = {
+	.name = "smtp",
+	.size = sizeof(struct smtp_server),
+	.list = LOOP_SMTP,
+	.taken = &node_metric.smtp_connections,
+	.sessions = &node_metric.smtp_sessions,
+	.open = open_smtp,
+	.step = step,
+	.secured = secured,
+	.expire = expire,
+	.close = close_session,
+};
+
+const struct connection_kind lmtp_server_kind = {
+	.name = "lmtp",
+	.size = sizeof(struct smtp_server),
+	.list = LOOP_SMTP,
+	.taken = &node_metric.lmtp_connections,
+	.sessions = &node_metric.lmtp_sessions,
+	.open = open_lmtp,
+	.step = step,
+	.secured = secured,
+	.expire = expire,
+	.close = close_session,
+};
+
+const struct connection_kind submission_server_kind = {
+	.name = "submission",
+	.size = sizeof(struct smtp_server),
+	.list = LOOP_SMTP,
+	.secret = true,
+	.taken = &node_metric.submission_connections,
+	.sessions = &node_metric.submission_sessions,
+	.open = open_submission,
+	.step = step,
+	.secured = secured,
+	.expire = expire,
+	.close = close_session,
+};
+
+const struct connection_kind sendmail_server_kind = {
+	.name = "sendmail",
+	.size = sizeof(struct smtp_server),
+	.list = LOOP_SMTP,
+	.taken = &node_metric.smtp_connections,
+	.sessions = &node_metric.smtp_sessions,
+	.open = open_sendmail,
+	.step = step,
+	.secured = secured,
+	.expire = expire,
+	.close = close_session,
+};

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The log lines and trace events of SMTP sessions. */
+#ifndef PORCUPINED_FRONT_INBOUND_SMTP_TRACE_H
+#define PORCUPINED_FRONT_INBOUND_SMTP_TRACE_H
+
+#include "porcupined/front/inbound/incoming.h"
+
+/* Gives one event for each recipient. */
+void smtp_trace_recipients(struct incoming *in, const char *kind, const char *reason);
+/* user and in may be NULL. The refusal of a message gives one event for each recipient. */
+void smtp_trace_refusal(const struct connection *c, const char *user, const char *account, struct incoming *in,
+			const struct smtp_refusal *refusal);
+/* Logs the result of storing a message and, if that succeeded, gives one event for each target. */
+void smtp_trace_message(const struct incoming *in, enum smtp_reason reason);
+
+#endif

@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/front/inbound/submission/sending.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "porcupined/account/login/app_login.h"
+#include "porcupined/front/delivery/filter_limit.h"
+#include "porcupined/front/inbound/incoming.h"
+#include "porcupined/front/inbound/submission/sending_alert.h"
+#include "porcupined/front/net/loop.h"
+#include "porcupined/node/tally.h"
+#include "tools/lib/keel/container.h"
+
+#define LOOKUP_TIMEOUT_MS 5000
+#define UNCONFIRMED_MAX 50 /* recipients of an account, at once and in a second, that do not wait for the other nodes */
+#define ALERT_PAUSE (60 * TALLY_SECOND) /* between attempts; a property of the account limits the alerts */
+
+/* The scope of a period's bucket is above these. */
+enum { SCOPE_UNCONFIRMED, SCOPE_ALERT };
+
+static const struct {
+	const char *name;
+	uint64_t length;
+} periods[QUEUE_PERIODS] = { { "hour", 3600 * TALLY_SECOND }, { "day", 86400 * TALLY_SECOND } };
+
+struct sending {
+	struct incoming *in;
+	struct tally *tally;
+	struct store_account account;
+	struct queue_limit limit;
+	uint64_t recipients;
+	uint64_t charged[QUEUE_PERIODS];
+	struct mail_account find;
+	struct mail_list list;
+	struct event timer;
+	struct loop_wait wait;
+};
+
+/* ---- buckets ---- */
+
+static uint64_t sending_key(const struct sending *sending, uint64_t scope)
+{
+	return tally_key(scope, sending->account.id.octet, sizeof(sending->account.id.octet));
+}
+
+/* A level has a meaning only for its limit, so a changed limit starts with an empty bucket. */
+static uint64_t period_key(const struct sending *sending, enum queue_period period)
+{
+	return sending_key(sending, sending->limit.recipients[period] * QUEUE_PERIODS + period);
+}
+
+/* The account's scripts get only the part of the limit that its submissions leave. */
+static void scripts_charge(const struct sending *sending, enum queue_period period, int64_t cost)
+{
+	if (cost)
+		tally_add(sending->tally, TALLY_SENDING,
+			  filter_limit_key(&sending->account.id, &sending->limit, period), cost, loop_monotonic_ms());
+}
+
+void sending_refund(struct incoming *in)
+{
+	struct sending *sending = in->sending;
+
+	for (enum queue_period period = 0; period < QUEUE_PERIODS; period++) {
+		if (sending->charged[period])
+			tally_add(sending->tally, TALLY_SENDING, period_key(sending, period),
+				  -(int64_t)sending->charged[period], loop_monotonic_ms());
+		scripts_charge(sending, period, -(int64_t)sending->charged[period]);
+		sending->charged[period] = 0;
+	}
+}
+
+static void sending_defer(struct sending *sending, enum queue_period period)
+{
+	const unsigned long long limit = sending->limit.recipients[period];
+	struct incoming *in = sending->in;
+	char *reply;
+
+	sending_refund(in);
+	in->refusal = SMTP_REASON_SENDING_LIMIT;
+	if (asprintf(&reply, "450 4.7.1 This account may send to %llu outside recipients per %s; %s\r\n", limit,
+		     periods[period].name,
+		     sending->recipients > limit ? "the message has more" : "try again later") >= 0) {
+		free(in->reply);
+		in->reply = reply;
+	}
+	if (tally_take(sending->tally, TALLY_SENDING, sending_key(sending, SCOPE_ALERT), ALERT_PAUSE, ALERT_PAUSE,
+		       loop_monotonic_ms()))
+		sending_alert_start(in->c, &sending->account, limit, periods[period].name);
+}
+
+/* Returns false if the message is deferred. */
+static bool sending_take(struct sending *sending)
+{
+	for (enum queue_period period = 0; period < QUEUE_PERIODS; period++) {
+		const uint64_t limit = sending->limit.recipients[period], length = periods[period].length;
+		const uint64_t cost = limit ? sending->recipients * length / limit : 0;
+
+		if (cost && !tally_take(sending->tally, TALLY_SENDING, period_key(sending, period), cost, length,
+					loop_monotonic_ms())) {
+			sending_defer(sending, period);
+			return false;
+		}
+		sending->charged[period] = cost;
+		scripts_charge(sending, period, (int64_t)cost);
+	}
+	return true;
+}
+
+/* ---- other nodes ---- */
+
+/* The levels now include what other nodes were charging at the same moment. They see this charge, too. */
+static void confirmation_end(evutil_socket_t fd, short what, void *arg)
+{
+	struct sending *sending = arg;
+
+	loop_wait_end(&sending->wait);
+	for (enum queue_period period = 0; period < QUEUE_PERIODS; period++) {
+		if (!sending->charged[period])
+			continue;
+		if (tally_level(sending->tally, TALLY_SENDING, period_key(sending, period), loop_monotonic_ms()) >
+		    periods[period].length)
+			sending_defer(sending, period);
+	}
+	incoming_resume(sending->in);
+}
+
+static void confirmation_cancel(struct loop_wait *wait)
+{
+	struct sending *sending = KEEL_CONTAINER_OF(wait, struct sending, wait);
+
+	loop_wait_end(wait);
+	event_del(&sending->timer);
+	sending->in->refusal = SMTP_REASON_SHUTDOWN;
+	incoming_resume(sending->in);
+}
+
+/* Without this wait, a burst to all nodes at once would get the whole limit from each. */
+static bool confirmation_start(struct sending *sending)
+{
+	static const struct timeval delay = { TALLY_DELAY_MS / 1000, TALLY_DELAY_MS % 1000 * 1000L };
+	struct loop *loop = sending->in->c->loop;
+
+	if (!mail_replicated(loop->node->mail) ||
+	    tally_take(sending->tally, TALLY_SENDING, sending_key(sending, SCOPE_UNCONFIRMED),
+		       sending->recipients * (TALLY_SECOND / UNCONFIRMED_MAX), TALLY_SECOND, loop_monotonic_ms()))
+		return false;
+	tally_flush(sending->tally);
+	evtimer_assign(&sending->timer, loop->base, confirmation_end, sending);
+	if (loop->draining || evtimer_add(&sending->timer, &delay)) {
+		sending->in->refusal = loop->draining ? SMTP_REASON_SHUTDOWN : SMTP_REASON_STORAGE;
+		return false;
+	}
+	loop_wait_begin(loop, &sending->wait, confirmation_cancel);
+	return true;
+}
+
+/* ---- the stage: each step returns true if incoming_resume() follows ---- */
+
+static bool sending_charge(struct sending *sending)
+{
+	const int error = sending->list.call.error;
+
+	if (error && error != -ENOENT) {
+		sending->in->refusal = SMTP_REASON_STORAGE;
+		return false;
+	}
+	if (!sending->limit.recipients[QUEUE_HOUR] && !sending->limit.recipients[QUEUE_DAY])
+		return false;
+	return sending_take(sending) && confirmation_start(sending);
+}
+
+static int limit_take(const struct store_property *property, void *limit)
+{
+	queue_limit_parse(property->value, property->len, limit);
+	return 0;
+}
+
+static void limit_listed(struct mail_call *call)
+{
+	struct sending *sending = KEEL_CONTAINER_OF(call, struct sending, list.call);
+
+	if (!sending_charge(sending))
+		incoming_resume(sending->in);
+}
+
+static bool account_has_changed(const struct store_account *now, const struct store_account *login)
+{
+	if (now->flags & STORE_ACCOUNT_DISABLED)
+		return true;
+	return memcmp(&now->id, &login->id, sizeof(now->id)) != 0 || strcmp(now->hash, login->hash) != 0;
+}
+
+static bool limit_check(struct sending *sending)
+{
+	struct incoming *in = sending->in;
+
+	if (!sending->recipients)
+		return false;
+	if (!(sending->account.flags & STORE_ACCOUNT_SENDING_LIMIT))
+		return sending_charge(sending);
+	sending->list = (struct mail_list){
+		.call = { .box = in->c->loop->box, .done = limit_listed, .timeout_ms = LOOKUP_TIMEOUT_MS },
+		.kind = MAIL_LIST_PROPERTY,
+		.account = &sending->account,
+		.key = QUEUE_LIMIT_KEY,
+		.each_property = limit_take,
+		.arg = &sending->limit,
+	};
+	if (mail_list(in->c->loop->node->mail, &sending->list) == MAIL_PENDING)
+		return true;
+	return sending_charge(sending);
+}
+
+static bool app_password_check(struct sending *sending, int error)
+{
+	if (error != -ENOENT && error != -EKEYREVOKED)
+		return limit_check(sending);
+	sending->in->refusal = SMTP_REASON_REVOKED;
+	return false;
+}
+
+static void app_password_found(void *arg, int error)
+{
+	struct sending *sending = arg;
+
+	if (!app_password_check(sending, error))
+		incoming_resume(sending->in);
+}
+
+/* The review of sessions comes seconds after the removal of a password, in which a thief could send much. */
+static bool app_password_find(struct sending *sending)
+{
+	const struct login *login = &sending->in->submission->login;
+	const struct app_login_request request = { &sending->account, login->digest, false, app_password_found,
+						   sending };
+	int ret = 0;
+
+	if (login->is_app && sending->account.lsn != login->account.lsn)
+		ret = app_login_find(sending->in->c->loop, &request);
+	return ret == -EINPROGRESS || app_password_check(sending, ret);
+}
+
+static bool account_check(struct sending *sending)
+{
+	struct incoming *in = sending->in;
+	const int error = sending->find.call.error;
+
+	/* A shard that cannot answer stops no mail, as it ends no session. */
+	if (error)
+		sending->account = in->submission->login.account;
+	if (error == -ENOENT || account_has_changed(&sending->account, &in->submission->login.account)) {
+		in->refusal = SMTP_REASON_REVOKED;
+		return false;
+	}
+	return app_password_find(sending);
+}
+
+static void account_found(struct mail_call *call)
+{
+	struct sending *sending = KEEL_CONTAINER_OF(call, struct sending, find.call);
+
+	if (!account_check(sending))
+		incoming_resume(sending->in);
+}
+
+/* The targets of lists and scripts have limits of their own. */
+static uint64_t envelope_count_outside(const struct envelope *envelope, bool with_aliases)
+{
+	size_t n;
+	const struct envelope_target *targets = envelope_targets(envelope, &n);
+	uint64_t count = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (targets[i].kind == ENVELOPE_REMOTE || (with_aliases && targets[i].kind == ENVELOPE_FORWARD))
+			count += !targets[i].repeated;
+	return count;
+}
+
+bool sending_admit(struct incoming *in)
+{
+	const struct loop *loop = in->c->loop;
+	struct sending *sending;
+
+	if (!in->account || !in->envelope.queued)
+		return false;
+	sending = in->sending = malloc(sizeof(*sending));
+	if (!sending) {
+		in->refusal = SMTP_REASON_STORAGE;
+		return false;
+	}
+	*sending = (struct sending){
+		.in = in,
+		.tally = loop->node->tally,
+		/* Not the session's rules: a thief must not keep a limit that the operator has lowered. */
+		.limit = loop->rules->sending_limit,
+		.recipients = envelope_count_outside(&in->envelope, loop->rules->count_alias_targets),
+		.find = { .call = { .box = loop->box, .done = account_found, .timeout_ms = LOOKUP_TIMEOUT_MS },
+			  .address = in->account,
+			  .account = &sending->account },
+	};
+	if (mail_account(loop->node->mail, &sending->find) == MAIL_PENDING)
+		return true;
+	return account_check(sending);
+}

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The loop's part of a verification: its start, the turns of workers and DNS, and its effect. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "porcupined/admin/domain/zone/zone.h"
+#include "porcupined/front/inbound/smtp_server.h"
+#include "porcupined/front/inbound/smtp_trace.h"
+#include "porcupined/front/inbound/verification/verification_state.h"
+#include "porcupined/node/metrics.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+
+#define DEADLINE_MS 30000 /* for all look-ups of a message; RFC 7208 4.6.4 asks for at least 20 s */
+#define QUERIES_MAX 200   /* SPF may need 111 */
+#define ANSWER_BYTES_MAX (128u << 10)
+
+/* An LMTP client is a mail server in front of this one: only it knows the real client. */
+static bool client_is_stranger(const struct incoming *in)
+{
+	const struct connection *c = in->c;
+
+	if (c->kind == &lmtp_server_kind || !*c->peer || smtp_session_logged_in(in->session))
+		return false;
+	/* A gateway brings strangers' mail, whatever else it is trusted with. */
+	if (keel_networks_contain(&c->rules->verify.gateways, &c->address))
+		return true;
+	return !in->submission && !(c->local && c->rules->exempt_loopback);
+}
+
+bool verification_prepare(struct incoming *in)
+{
+	const struct connection *c = in->c;
+	const struct verify_rules *rules = &c->rules->verify;
+	struct verification *verification;
+
+	/* A filter may add a recipient. */
+	if (!client_is_stranger(in) ||
+	    (rules->mode == VERIFY_OFF && !incoming_may_leave(in) && !c->rules->milter.inbound.n))
+		return false;
+	in->verification = verification = calloc(1, sizeof(*verification));
+	if (!verification) {
+		in->refusal = SMTP_REASON_STORAGE;
+		return false;
+	}
+	verification->in = in;
+	verification->node = c->loop->node;
+	verification->rules = rules;
+	verification->via_gateway = keel_networks_contain(&rules->gateways, &c->address);
+	snprintf(verification->origin.address, sizeof(verification->origin.address), "%.*s", (int)strcspn(c->peer, "%"),
+		 c->peer);
+	snprintf(verification->origin.helo, sizeof(verification->origin.helo), "%s",
+		 smtp_session_peer_name(in->session));
+	verification->round.answers = json_object();
+	if (keel_buffer_append(&verification->sender, in->sender.data, in->sender.len) || !verification->round.answers)
+		in->refusal = SMTP_REASON_STORAGE;
+	return false;
+}
+
+void verification_filtered(struct incoming *in, const struct milter_header *header)
+{
+	struct verification *verification = in->verification;
+	struct message_field field;
+
+	if (!verification)
+		return;
+	verification->is_filtered = true;
+	for (size_t i = 0; i < milter_header_count(header); i++) {
+		if (milter_header_get(header, i, &field) != MILTER_ORIGIN_FILTER ||
+		    !milter_field_has_results(&field, incoming_host_is_ours, in))
+			continue;
+		keel_buffer_append(&verification->results, field.value.at, field.value.len);
+		keel_buffer_putc(&verification->results, ';');
+	}
+}
+
+void verification_keep_body(struct incoming *in)
+{
+	if (!in->verification)
+		return;
+	in->verification->received = in->body;
+	in->body = (struct mail_body){ 0 };
+}
+
+void verification_free(struct verification **at)
+{
+	struct verification *verification = keel_take(*at);
+
+	if (!verification)
+		return;
+	json_decref(verification->round.answers);
+	mail_body_close(&verification->received);
+	keel_buffer_free(&verification->results);
+	keel_buffer_free(&verification->sender);
+	milter_header_free(&verification->header);
+	free(verification);
+}
+
+/* ---- The effect ---- */
+
+static void verdict_trace(const struct verification *verification, const char *action)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	if (!trace_is_on(verification->node->trace))
+		return;
+	keel_buffer_puts(&text, action);
+	if (verification->fate != ORIGIN_ACCEPT)
+		keel_buffer_printf(&text, ": %s", verification->why);
+	if (verification->source == VERIFICATION_OWN)
+		origin_results_write(&verification->origin, "; ", &text);
+	else
+		keel_buffer_puts(&text, "; by a milter's results");
+	if (keel_buffer_text(&text))
+		smtp_trace_recipients(verification->in, "verified", keel_buffer_text(&text));
+}
+
+/* Genuine mail would leave with a sender that the next server may refuse for good, so that waits in any mode. */
+static bool copies_are_in_doubt(const struct verification *verification)
+{
+	const struct incoming *in = verification->in;
+
+	return verification->fate == ORIGIN_UNKNOWN && in->envelope.forwarded &&
+	       in->origin_flags & QUEUE_ALIGNED_SENDER;
+}
+
+/* Returns the action's name. */
+static const char *fate_apply(const struct verification *verification)
+{
+	struct incoming *in = verification->in;
+
+	if (verification->fate == ORIGIN_ACCEPT) {
+		keel_count(&node_metric.verify_accepted);
+		return "accepted";
+	}
+	if (verification->is_exempt ||
+	    (verification->rules->mode == VERIFY_RECORD && !copies_are_in_doubt(verification))) {
+		keel_count(&node_metric.verify_excused);
+		return verification->is_exempt ? "exempt" : "only recorded";
+	}
+	if (verification->fate == ORIGIN_UNKNOWN) {
+		keel_count(&node_metric.verify_deferred);
+		in->refusal = SMTP_REASON_FROM_UNVERIFIED;
+		return "deferred";
+	}
+	if (verification->fate == ORIGIN_REJECT && verification->rules->mode == VERIFY_REFUSE) {
+		keel_count(&node_metric.verify_refused);
+		in->refusal = SMTP_REASON_FORGED;
+		return "refused";
+	}
+	keel_count(&node_metric.verify_junk);
+	in->spam = true;
+	return "spam";
+}
+
+static void verification_end(struct verification *verification, enum smtp_reason refusal)
+{
+	struct incoming *in = verification->in;
+
+	in->refusal = refusal;
+	if (refusal == SMTP_REASON_NONE &&
+	    (verification->rules->mode != VERIFY_OFF || copies_are_in_doubt(verification)))
+		verdict_trace(verification, fate_apply(verification));
+	verification_free(&in->verification);
+	incoming_resume(in);
+}
+
+/* ---- The turns ---- */
+
+static void job_run(struct keel_worker_job *job)
+{
+	struct verification *verification = KEEL_CONTAINER_OF(job, struct verification, job);
+
+	verification->error = verification_work(verification);
+}
+
+static void job_done(struct keel_worker_job *job)
+{
+	struct verification *verification = KEEL_CONTAINER_OF(job, struct verification, job);
+
+	if (verification->error == -E2BIG)
+		verification_end(verification, SMTP_REASON_MILTER_HEADER);
+	else if (verification->error || !zone_has_queries(verification->round.answers))
+		verification_end(verification, incoming_reason(verification->error));
+	else if (verification->round.loop->draining)
+		verification_end(verification, SMTP_REASON_SHUTDOWN);
+	else
+		dns_round_start(&verification->round);
+}
+
+/* Returns false if the node is stopping. */
+static bool job_submit(struct verification *verification)
+{
+	const struct incoming *in = verification->in;
+
+	if (!verification->node->workers)
+		return false;
+	verification->job = (struct keel_worker_job){ .run = job_run, .done = job_done, .back = in->c->loop->box };
+	/* A client's large messages share one turn. Small ones need not, or a gateway's mail would go one at a time. */
+	if (in->body.size > MAIL_BODY_SMALL)
+		verification->job.owner = in->c->key;
+	keel_worker_submit(verification->node->workers, KEEL_WORKER_QUICK, &verification->job);
+	return true;
+}
+
+static void round_done(struct dns_round *round, bool cancelled)
+{
+	struct verification *verification = KEEL_CONTAINER_OF(round, struct verification, round);
+
+	if (cancelled || !job_submit(verification))
+		verification_end(verification, SMTP_REASON_SHUTDOWN);
+}
+
+bool verification_start(struct incoming *in)
+{
+	struct verification *verification = in->verification;
+
+	if (!verification)
+		return false;
+	verification->may_leave = incoming_may_leave(in);
+	if (verification->rules->mode == VERIFY_OFF && !verification->may_leave) {
+		verification_free(&in->verification);
+		return false;
+	}
+	verification->round.loop = in->c->loop;
+	verification->round.deadline_ms = loop_monotonic_ms() + DEADLINE_MS;
+	verification->round.queries_left = QUERIES_MAX;
+	verification->round.bytes_left = ANSWER_BYTES_MAX;
+	verification->round.done = round_done;
+	if (job_submit(verification))
+		return true;
+	in->refusal = SMTP_REASON_SHUTDOWN;
+	return false;
+}

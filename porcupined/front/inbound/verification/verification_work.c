@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The worker's part of a verification: it reads the message, judges it, and records the results in it. */
+#include <errno.h>
+#include <time.h>
+
+#include "porcupined/admin/domain/zone/zone.h"
+#include "porcupined/front/inbound/received.h"
+#include "porcupined/front/inbound/verification/verification_state.h"
+#include "tools/lib/keel/cleanup.h"
+
+/* ---- Reading ---- */
+
+static const struct mail_body *body_received(const struct verification *verification)
+{
+	return verification->received.spool ? &verification->received : &verification->in->body;
+}
+
+static int body_feed(const void *data, size_t n, void *body)
+{
+	dkim_body_feed(body, data, n);
+	return 0;
+}
+
+static int body_check(struct verification *verification, bool simple)
+{
+	KEEL_CLEANUP(dkim_body_exit) struct dkim_body body = { 0 };
+	int ret;
+
+	if (!dkim_claims_need_body(&verification->origin.claims, simple))
+		return 0;
+	ret = dkim_body_init(&body);
+	body.simple = simple;
+	if (!ret)
+		ret = received_each(body_received(verification), verification->header_len, body_feed, &body);
+	return ret ? ret : dkim_claims_check_body(&verification->origin.claims, &body);
+}
+
+static int signatures_read(struct verification *verification, const uint8_t *header)
+{
+	int ret =
+		dkim_claims_read(&verification->origin.claims, header, verification->header_len, (uint64_t)time(NULL));
+
+	if (!ret)
+		ret = body_check(verification, false);
+	return ret ? ret : body_check(verification, true);
+}
+
+/* Returns 1 if the filters' results do, 0 or -errno. They know neither the site's domains nor its exemptions. */
+static int results_adopt(struct verification *verification, const uint8_t *header)
+{
+	const struct message_text value = { verification->results.data, verification->results.len };
+	const struct origin_author *author = verification->origin.authors;
+	int ret;
+
+	if (!verification->rules->trusts_milter || verification->via_gateway || !value.len)
+		return 0;
+	if (!origin_results_adopt(&verification->origin, value,
+				  (struct message_text){ header, verification->header_len }))
+		return 0;
+	if (author->verdict.result == DMARC_FAIL)
+		return !verification->rules->exempt_forwarders.len;
+	if (author->verdict.result == DMARC_PASS)
+		return 1;
+	ret = verification_domain_is_local(verification, author->domain);
+	if (!ret && verification->may_leave)
+		ret = verification_may_vouch(verification);
+	return ret < 0 ? ret : !ret;
+}
+
+static int source_choose(struct verification *verification, const uint8_t *header)
+{
+	int ret = verification->rules->mode == VERIFY_OFF ? verification_may_vouch(verification) : 1;
+
+	verification->source = VERIFICATION_NEEDLESS;
+	if (ret <= 0)
+		return ret;
+	ret = results_adopt(verification, header);
+	verification->source = ret ? VERIFICATION_ADOPTED : VERIFICATION_OWN;
+	return ret < 0 ? ret : 0;
+}
+
+static int header_parse(struct verification *verification, struct keel_buffer *start)
+{
+	struct message_header parser = { 0 };
+	const int ret = received_header_read(body_received(verification), start, &verification->header_len);
+
+	if (ret)
+		return ret == -EMSGSIZE ? -E2BIG : ret;
+	message_header_feed(&parser, start->data, verification->header_len);
+	verification->has_body = parser.ended;
+	return milter_header_parse(&verification->header, start->data, verification->header_len);
+}
+
+static int message_read(struct verification *verification)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer start = { .limit = 2 * (size_t)MILTER_HEADER_MAX };
+	struct origin *origin = &verification->origin;
+	int ret = header_parse(verification, &start);
+
+	if (ret)
+		return ret;
+	origin_authors_read(origin, start.data, verification->header_len);
+	if (verification->via_gateway)
+		origin_gateways_skip(origin, start.data, verification->header_len, &verification->rules->gateways);
+	origin_sender_set(origin, (const char *)verification->sender.data);
+	ret = source_choose(verification, start.data);
+	if (ret || verification->source != VERIFICATION_OWN)
+		return ret;
+	return signatures_read(verification, start.data);
+}
+
+/* ---- Judging ---- */
+
+static bool authors_are_listed(const struct origin *origin, const struct keel_buffer *domains)
+{
+	unsigned listed = 0;
+
+	for (unsigned i = 0; i < origin->author_count; i++) {
+		const char *domain = verify_domain_next(domains, NULL);
+
+		while (domain && !zone_name_is_within(origin->authors[i].domain, domain))
+			domain = verify_domain_next(domains, domain);
+		listed += domain != NULL;
+	}
+	return listed && listed == origin->author_count && !origin->is_unclear;
+}
+
+static bool message_is_exempt(const struct verification *verification)
+{
+	const struct verify_rules *rules = verification->rules;
+	const struct origin *origin = &verification->origin;
+	const struct in6_addr address = keel_networks_address_parse(origin->address);
+
+	if (keel_networks_contain(&rules->exempt_networks, &address))
+		return true;
+	for (const char *domain = NULL; (domain = verify_domain_next(&rules->exempt_forwarders, domain));)
+		if (origin_is_from(origin, domain))
+			return true;
+	return authors_are_listed(origin, &rules->exempt_authors);
+}
+
+static int message_judge(struct verification *verification)
+{
+	struct origin *origin = &verification->origin;
+
+	for (struct origin_author *author = origin->authors; author < origin->authors + origin->author_count;
+	     author++) {
+		const int ret = author->verdict.is_proven ? 0
+							  : verification_domain_is_local(verification, author->domain);
+
+		if (ret < 0)
+			return ret;
+		author->is_local = ret;
+	}
+	verification->fate = origin_judge(origin, &verification->why);
+	verification->is_exempt = message_is_exempt(verification);
+	if (verification->rules->mode == VERIFY_OFF)
+		return 0;
+	if (verification->is_exempt ||
+	    (verification->rules->mode == VERIFY_RECORD && verification->source == VERIFICATION_OWN))
+		verification->in->origin_flags |= QUEUE_EXCUSED;
+	return 0;
+}
+
+/* ---- Recording ---- */
+
+/* The field stands above this node's Received field, like any that is added after the receipt (RFC 8601 5). */
+static int results_insert(struct verification *verification)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer start = { 0 };
+	KEEL_CLEANUP(mail_body_close) struct mail_body other = { 0 };
+	struct incoming *in = verification->in;
+	uint64_t replaced = 0;
+	int ret;
+
+	keel_buffer_printf(&start, "Authentication-Results: %s", in->c->rules->hostname);
+	origin_results_write(&verification->origin, ";\r\n\t", &start);
+	keel_buffer_puts(&start, "\r\n");
+	if (!verification->is_filtered)
+		milter_header_remove_results(&verification->header, incoming_host_is_ours, in);
+	if (verification->header.changed) {
+		milter_header_write(&verification->header, &start);
+		keel_buffer_puts(&start, verification->has_body ? "\r\n" : "");
+		replaced = verification->header_len;
+	}
+	ret = start.failed ? start.failed : mail_body_open_accepted(verification->node->mail, &other);
+	return ret ? ret : received_start_replace(&in->body, replaced, &start, &other);
+}
+
+int verification_work(struct verification *verification)
+{
+	json_t *answers = verification->round.answers;
+	int ret = verification->source == VERIFICATION_UNREAD ? message_read(verification) : 0;
+
+	/* A header that is too large to be read hides its From. */
+	if (ret == -E2BIG && verification->rules->mode == VERIFY_OFF) {
+		verification->in->origin_flags = QUEUE_UNPROVEN | QUEUE_ALIGNED_SENDER;
+		return 0;
+	}
+	if (!ret && verification->source == VERIFICATION_OWN)
+		ret = origin_evaluate(&verification->origin, answers);
+	if (ret || verification->source == VERIFICATION_NEEDLESS || zone_has_queries(answers))
+		return ret;
+	if (verification->may_leave)
+		ret = verification_flags_find(verification, &verification->in->origin_flags);
+	if (ret || zone_has_queries(answers))
+		return ret;
+	ret = message_judge(verification);
+	if (ret || verification->source == VERIFICATION_ADOPTED || verification->rules->mode == VERIFY_OFF)
+		return ret;
+	return results_insert(verification);
+}

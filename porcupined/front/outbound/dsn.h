@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Prepares a delivery status notification (RFC 3464) for submission: finds its recipients and spools its body. */
+#ifndef PORCUPINED_FRONT_OUTBOUND_DSN_H
+#define PORCUPINED_FRONT_OUTBOUND_DSN_H
+
+#include "porcupined/front/outbound/dispatch.h"
+#include "porcupined/mail/queue/queue.h"
+
+struct dsn;
+
+/*
+ * Returns a DSN about the message of item, which must outlive it, or NULL if out of memory. failures are copied, except
+ * their recipients and orcpts, which are xtext. delay: the DSN is a warning, and delivery continues.
+ */
+struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const struct queue_failure *failures, size_t n,
+		    bool delay);
+void dsn_free(struct dsn **dsn);
+
+/*
+ * Adds the DSN to submit, as body and deliveries; leaves submit unchanged if the sender no longer exists. done() runs
+ * once on the outbound thread, possibly before this function returns. The DSN must outlive the submission. For a failed
+ * entry with QUEUE_KEEP, it adds a copy of the message for the redirecting account instead.
+ */
+void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struct mail_submit *submit, int error));
+/* After the submission has succeeded. */
+void dsn_trace(const struct dsn *dsn);
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The parameters of a connection: those of its route, or else the settings. Outbound thread. */
+#ifndef PORCUPINED_FRONT_OUTBOUND_RELAY_RELAY_ROUTE_H
+#define PORCUPINED_FRONT_OUTBOUND_RELAY_RELAY_ROUTE_H
+
+#include "porcupined/front/outbound/relay/relay.h"
+
+/* Returns the route's next hop or the smarthost; NULL if the domain's MX records apply. */
+const char *relay_next_hop(const struct relay *r);
+enum queue_tls relay_tls(const struct relay *r);
+/* What another node must demand at least, if it sends in place of this relay. */
+struct tls_need relay_tls_need(const struct relay *r);
+/* Whether this connection proves as much as the owner of each delegated item demands. */
+bool relay_meets_needs(const struct relay *r);
+
+/* The rest also serves probes. route may be NULL. */
+enum queue_tls route_tls_policy(const struct route *route, const struct rules *rules);
+/* Whether name is another node of the cluster. */
+bool route_is_peer(void *mail, const char *name);
+/* The result points into route and rules, and leaves starttls to the caller. */
+struct smtp_client_config route_client_config(const struct outbound *o, const struct route *route,
+					      const struct rules *rules, const struct resolver_address *server);
+/* Replaces *bev with one that does the handshake. Takes ssl, which may be NULL. Returns false if out of memory. */
+bool route_tls_begin(struct bufferevent **bev, SSL *ssl);
+/*
+ * Gives bev a socket with the first source address of the route that this node has, if the route has any. Returns
+ * false with the cause in why.
+ */
+bool route_bind(const struct route *route, const struct rules *rules, struct bufferevent *bev,
+		const struct resolver_address *server, char *why, size_t size);
+
+#endif

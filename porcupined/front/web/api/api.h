@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The HTTP API: the control socket's commands for the holders of bearer tokens. See Documentation/guide/api.md. */
+#ifndef PORCUPINED_FRONT_WEB_API_API_H
+#define PORCUPINED_FRONT_WEB_API_API_H
+
+#define API_PATH "/api/v1/"
+
+struct evhttp_request;
+struct node;
+
+/* Main thread. Answers a request for any path below /api/, now or at the latest during services_halt(). */
+void api_serve(struct node *node, struct evhttp_request *request);
+
+#endif

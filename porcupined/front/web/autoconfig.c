@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* No reply depends on the store: none reveals an account, and all are served without a majority. */
+#include "porcupined/front/web/autoconfig.h"
+
+#include <event2/buffer.h>
+#include <event2/http.h>
+#include <event2/keyvalq_struct.h>
+
+#include "porcupined/daemon/discovery.h"
+#include "porcupined/mail/value/address.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/http.h"
+
+#define TYPE_XML "text/xml; charset=utf-8"
+
+static void request_refuse(struct evhttp_request *request, int status, const char *text)
+{
+	keel_http_reply(request, status, "text/plain", text, strlen(text));
+}
+
+static void request_answer(struct evhttp_request *request, const char *type, const struct keel_buffer *body)
+{
+	if (body->failed)
+		request_refuse(request, HTTP_INTERNAL, "Out of memory.\n");
+	else
+		keel_http_reply(request, HTTP_OK, type, body->data, body->len);
+}
+
+static void thunderbird_reply(struct evhttp_request *request, void *node)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
+	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
+
+	site_autoconfig_append(&site, &body);
+	request_answer(request, TYPE_XML, &body);
+}
+
+static void outlook_reply(struct evhttp_request *request, void *node)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 }, typed = { .limit = ADDRESS_MAX };
+	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
+	struct evbuffer *input = evhttp_request_get_input_buffer(request);
+	const char *text = NULL;
+	char address[ADDRESS_MAX] = "";
+
+	if (!evbuffer_add(input, "", 1))
+		text = (const char *)evbuffer_pullup(input, -1);
+	if (!text) {
+		request_refuse(request, HTTP_INTERNAL, "Out of memory.\n");
+		return;
+	}
+	if (strstr(text, "/mobilesync/")) {
+		request_refuse(request, HTTP_NOTFOUND, "This site does not offer ActiveSync.\n");
+		return;
+	}
+	site_autodiscover_parse(text, &typed);
+	if (typed.failed || (typed.len && address_parse(keel_buffer_text(&typed), false, address))) {
+		request_refuse(request, HTTP_BADREQUEST, "EMailAddress is not a mail address.\n");
+		return;
+	}
+	site_autodiscover_append(&site, address, &body);
+	request_answer(request, TYPE_XML, &body);
+}
+
+static void apple_reply(struct evhttp_request *request, void *node)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
+	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
+	KEEL_CLEANUP(evhttp_clear_headers) struct evkeyvalq fields = { 0 };
+	const char *query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(request)), *typed = NULL;
+	char address[ADDRESS_MAX];
+
+	if (query && !evhttp_parse_query_str(query, &fields))
+		typed = evhttp_find_header(&fields, "emailaddress");
+	if (!typed || address_parse(typed, false, address))
+		request_refuse(request, HTTP_BADREQUEST, "Append ?emailaddress= and your mail address to the URL.\n");
+	else if (site_profile_append(&site, address, &body))
+		request_refuse(request, HTTP_NOTFOUND, "A profile needs IMAP and submission with TLS.\n");
+	else
+		request_answer(request, "application/x-apple-aspen-config", &body);
+}
+
+static void policy_reply(struct evhttp_request *request, void *arg)
+{
+	const struct node *node = arg;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
+	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
+
+	if (!site.sts_mode) {
+		request_refuse(request, HTTP_NOTFOUND, "Policy not found: mta_sts.mode is off.\n");
+		return;
+	}
+	/* Senders would keep a policy that lacks the other nodes. An empty node may be about to join them. */
+	if (site.incomplete || node->empty) {
+		request_refuse(request, HTTP_SERVUNAVAIL, "This node does not know the site's hosts.\n");
+		return;
+	}
+	site_sts_append(&site, &body);
+	request_answer(request, "text/plain", &body);
+}
+
+static const struct {
+	const char *path;
+	void (*reply)(struct evhttp_request *request, void *node);
+} routes[] = {
+	{ "/mail/config-v1.1.xml", thunderbird_reply },
+	{ "/.well-known/autoconfig/mail/config-v1.1.xml", thunderbird_reply },
+	{ "/autodiscover/autodiscover.xml", outlook_reply },
+	{ "/Autodiscover/Autodiscover.xml", outlook_reply },
+	{ "/AutoDiscover/AutoDiscover.xml", outlook_reply },
+	{ "/mail.mobileconfig", apple_reply },
+	{ "/.well-known/mta-sts.txt", policy_reply },
+};
+
+bool autoconfig_serve(struct evhttp_request *request, const char *path, struct node *node)
+{
+	for (size_t i = 0; i < KEEL_COUNT(routes); i++) {
+		if (!strcmp(path, routes[i].path)) {
+			routes[i].reply(request, node);
+			return true;
+		}
+	}
+	return false;
+}

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The forms that create and change accounts. */
+#include "porcupined/admin/pasted.h"
+#include "porcupined/front/web/console/page.h"
+#include "porcupined/mail/mail.h"
+
+#define SELECTED_ADDRESS \
+	{ \
+		"address", .input = VIEW_INPUT_HIDDEN \
+	}
+#define LIFETIME_FIELD \
+	{ \
+		"lifetime", "Valid for", VIEW_INPUT_CHOICE, .value = "86400", .choices = lifetimes \
+	}
+#define SUSPENSION_TEXT \
+	"This ends the account's sessions, refuses its logins and holds its queued mail. Mail for it keeps arriving."
+#define REMOVAL_TEXT \
+	"This removes the account with all its mail. If the site keeps deleted mail, it can be restored for a time."
+#define QUOTA_FIELD \
+	{ "quota", "Quota", .hint = "A size such as 500M or 10G, \"default\" or \"unlimited\".", .value = "default" }
+
+static const char units[] = "BKMGT";
+
+static const struct view_choice lifetimes[] = {
+	{ "3600", "1 hour" }, { "86400", "1 day" }, { "604800", "7 days" }, { "2592000", "30 days" }, { 0 },
+};
+
+static const char *quota_prepare(struct visit *visit, json_t *request)
+{
+	const char *text = view_text(request, "quota");
+	int64_t bytes = 0;
+
+	if (!strcasecmp(text, "unlimited"))
+		bytes = MAIL_QUOTA_UNLIMITED;
+	else if (strcasecmp(text, "default") != 0 && !pasted_size(text, '\0', &bytes))
+		return "Quota: write a size with its unit, such as 500M or 10G, or \"default\" or \"unlimited\".";
+	json_object_set_new(request, "quota", json_integer(bytes));
+	return NULL;
+}
+
+void page_quota_name(json_t *account, const char *key, const char *zero)
+{
+	if (!view_integer(account, key))
+		json_object_set_new(account, key, json_string(zero));
+	else if (view_integer(account, key) == MAIL_QUOTA_UNLIMITED)
+		json_object_set_new(account, key, json_string("unlimited"));
+}
+
+static bool quota_load(struct visit *visit)
+{
+	json_auto_t *account = view_query(visit, page_request(visit, "user.show", "address"));
+	const char *unit = units;
+	json_int_t count;
+
+	if (!account)
+		return false;
+	page_quota_name(account, "quota", "default");
+	for (count = view_integer(account, "quota"); count % 1024 == 0 && unit[1]; unit++)
+		count /= 1024;
+	if (count)
+		json_object_set_new(account, "quota", json_sprintf("%lld%c", count, *unit));
+	view_fields_preset(visit, account);
+	return true;
+}
+
+static bool password_load(struct visit *visit)
+{
+	if (strcmp(visit_field(visit, "address"), visit->principal.name) != 0)
+		return true;
+	view_redirect(visit, "/password", NULL, NULL);
+	return false;
+}
+
+static const char *password_prepare(struct visit *visit, json_t *request)
+{
+	if (strcmp(view_text(request, "password"), view_text(request, "repeated")) != 0)
+		return "The two passwords differ.";
+	json_object_del(request, "repeated");
+	return NULL;
+}
+
+static const char *creation_prepare(struct visit *visit, json_t *request)
+{
+	const char *cause = password_prepare(visit, request);
+
+	if (cause)
+		return cause;
+	if (!view_holds(request, "password"))
+		json_object_set_new(request, "no_login", json_true());
+	return quota_prepare(visit, request);
+}
+
+static const struct view_field creation_fields[] = {
+	{ "address", "Address", VIEW_INPUT_ADDRESS, "With its domain, as in anna@example.org." },
+	{ "name", "Name", .hint = "The person's name, by which a search finds the account.", .optional = true },
+	{ "password", "Password", VIEW_INPUT_NEW_PASSWORD,
+	  "A shared mailbox needs none, nor does a user who gets a reset link.", .optional = true },
+	{ "repeated", "Password again", VIEW_INPUT_NEW_PASSWORD, .optional = true },
+	QUOTA_FIELD,
+	{ 0 },
+};
+
+static const struct view_field import_fields[] = {
+	{ "base64", "CSV file", VIEW_INPUT_FILE, "Up to 1 MB, as a spreadsheet saves it." },
+	{ "domain", "Domain", .hint = "For user names without one.", .optional = true },
+	{ "dry_run", "Only check the file", VIEW_INPUT_CHECK },
+	{ 0 },
+};
+
+static void import_report(struct visit *visit, const json_t *answer)
+{
+	static const struct view_column columns[] = { { "Notes", "note" }, { 0 } };
+
+	page_warn_if(visit, answer, "dry_run", "This was only a check: nothing has changed.");
+	if (view_holds(answer, "notes"))
+		view_table(visit, &(struct view_table){ "notes", columns, "" }, answer);
+}
+
+const struct view_form accounts_forms[] = {
+	{ "add", "Create account", "user.add", "New account", .fields = creation_fields, .prepare = creation_prepare,
+	  .done = "Created {address}.", .next = ACCOUNT_HREF },
+	{ "import", "Import", "user.import_csv", "Accounts from a spreadsheet",
+	  "The file needs a heading with the column Address or Email. It may also have Name (or First name and Last "
+	  "name), Password and Quota. If a row has an error, no account is created.",
+	  import_fields, .report = import_report, .done = "New accounts: {users}. Existing ones: {skipped}." },
+	{ "reset-selected", "Create reset links", "user.reset", "Reset links",
+	  "Each link lets its holder choose that account's password, once.",
+	  VIEW_FIELDS(SELECTED_ADDRESS, LIFETIME_FIELD), .prepare = page_lifetime_prepare, .done = "{url}",
+	  .per_selection = true },
+	{ "quota-selected", "Set quota", "quota.set", "Quota of the selected accounts",
+	  .fields = VIEW_FIELDS(SELECTED_ADDRESS, QUOTA_FIELD), .prepare = quota_prepare, .done = "Changed the quota.",
+	  .per_selection = true },
+	{ "resume-selected", "Resume", "user.resume", "Resume the selected accounts?",
+	  "They can log in again, and their queued mail is sent.", VIEW_FIELDS(SELECTED_ADDRESS), .done = "Resumed.",
+	  .per_selection = true },
+	{ "suspend-selected", "Suspend", "user.suspend", "Suspend the selected accounts?", SUSPENSION_TEXT,
+	  VIEW_FIELDS(SELECTED_ADDRESS), .done = "Suspended.", .per_selection = true, .danger = true },
+	{ "remove-selected", "Remove", "user.remove", "Remove the selected accounts?", REMOVAL_TEXT,
+	  VIEW_FIELDS(SELECTED_ADDRESS), .done = "Removed. Messages: {messages}.", .per_selection = true,
+	  .danger = true },
+	{ 0 },
+};
+
+static void references_report(struct visit *visit, const json_t *answer)
+{
+	static const struct view_column columns[] = { { "No longer in", "holder" }, { "As", "kind" }, { 0 } };
+
+	if (view_holds(answer, "references"))
+		view_table(visit, &(struct view_table){ "references", columns, "" }, answer);
+}
+
+static void removal_report(struct visit *visit, const json_t *answer)
+{
+	if (view_holds(answer, "kept_until"))
+		view_append(visit, "<p>It can be <a href='/accounts/removed'>restored</a> until %t UTC.</p>",
+			    view_integer(answer, "kept_until"));
+	else
+		view_append(visit, "<p>Only a backup can restore it.</p>");
+	page_warn_if(visit, answer, "earlier_account_removed", "An earlier account {address} is still kept.");
+	references_report(visit, answer);
+}
+
+static bool removal_load(struct visit *visit)
+{
+	json_auto_t *account = view_query(visit, page_request(visit, "user.show", "address"));
+
+	page_warn_if(visit, account, "messages", "Messages in this account: {messages}.");
+	return account != NULL;
+}
+
+static void reset_report(struct visit *visit, const json_t *answer)
+{
+	page_secret_show(visit, view_text(answer, "url"));
+	view_append(visit,
+		    "<p>Give it to the user by another route than this mailbox. It works once, until %t UTC.</p>",
+		    view_integer(answer, "expires"));
+}
+
+static bool name_load(struct visit *visit)
+{
+	json_auto_t *account = page_preview(visit, page_request(visit, "user.show", "address"), "details");
+
+	view_fields_preset(visit, account);
+	return account != NULL;
+}
+
+static const struct view_field leaving_fields[] = {
+	ADDRESS_KEY,
+	{ "forward", "Forward new mail to", VIEW_INPUT_LIST, "One address a line.", .optional = true },
+	{ "reply", "Automatic reply", VIEW_INPUT_AREA, .optional = true },
+	{ "share_with", "Share the mail with", VIEW_INPUT_LIST, "Accounts or groups, one a line.", .optional = true },
+	{ 0 },
+};
+
+const struct view_form account_forms[] = {
+	{ "reset", "Create reset link", "user.reset", "Reset link for {address}",
+	  "Its holder can choose the account's password, once. It replaces an earlier link, and the present password "
+	  "works until then.",
+	  VIEW_FIELDS(ADDRESS_KEY, LIFETIME_FIELD), .load = password_load, .prepare = page_lifetime_prepare,
+	  .report = reset_report, .done = "Created the link.", .when = "!directory" },
+	{ "password", "Set password", "user.passwd", "New password for {address}",
+	  "Application passwords stay valid. If the account was stolen, remove them too.",
+	  VIEW_FIELDS(ADDRESS_KEY, { "password", "Password", VIEW_INPUT_NEW_PASSWORD },
+		      { "repeated", "Password again", VIEW_INPUT_NEW_PASSWORD }),
+	  .load = password_load, .prepare = password_prepare, .done = "Changed the password.", .when = "!directory" },
+	{ "quota", "Set quota", "quota.set", "Quota of {address}", .fields = VIEW_FIELDS(ADDRESS_KEY, QUOTA_FIELD),
+	  .load = quota_load, .prepare = quota_prepare, .done = "Changed the quota." },
+	{ "name", "Set name", "user.name.set", "Name of {address}",
+	  .fields = VIEW_FIELDS(ADDRESS_KEY, { "name", "Name", .keep_empty = true }), .load = name_load,
+	  .done = "Changed the name.", .when = "!directory" },
+	{ "rename", "Rename", "user.rename", "Rename {address}",
+	  "The old address becomes an alias. The account's sessions end.",
+	  VIEW_FIELDS(ADDRESS_KEY, { "new_address", "New address", VIEW_INPUT_ADDRESS, .value = "{address}" }),
+	  .done = "Renamed {old_address} to {address}.", .next = ACCOUNT_HREF, .when = "!directory" },
+	{ "resume", "Resume", "user.resume", "Resume {address}?",
+	  "The account can log in again, and its queued mail is sent.", VIEW_FIELDS(ADDRESS_KEY),
+	  .done = "Resumed the account.", .when = "suspended" },
+	{ "second-factor", "Reset second factor", "user.totp.remove", "Reset the second factor of {address}?",
+	  "The password alone then opens the account's pages. Make sure that the request comes from its owner.",
+	  VIEW_FIELDS(ADDRESS_KEY), .done = "Removed the second factor.", .when = "second_factor", .danger = true },
+	{ "suspend", "Suspend", "user.suspend", "Suspend {address}?", SUSPENSION_TEXT, VIEW_FIELDS(ADDRESS_KEY),
+	  .done = "Suspended the account.", .when = "!suspended", .danger = true },
+	{ "leave", "Leaves the organisation", "user.leave", "{address} leaves the organisation",
+	  "This ends the person's sessions, passwords, second factor, role, memberships and access to shared mail for "
+	  "good. The account keeps its mail and its addresses.",
+	  leaving_fields, .report = references_report, .done = "{address} has left.", .danger = true },
+	{ "remove", "Remove account", "user.remove", "Remove {address}?", REMOVAL_TEXT,
+	  VIEW_FIELDS(ADDRESS_KEY, { "purge", "Erase it at once, so that it cannot be restored", VIEW_INPUT_CHECK,
+				     .optional = true, .role = ROLE_ADMINISTRATOR }),
+	  .load = removal_load, .report = removal_report, .done = "Removed {address}.", .next = "/accounts",
+	  .danger = true },
+	{ 0 },
+};

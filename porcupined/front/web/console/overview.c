@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The first page: the cluster's problems and health, and this node's load. */
+#include <time.h>
+
+#include "porcupined/front/web/command.h"
+#include "porcupined/front/web/console/page.h"
+#include "porcupined/front/web/dashboard/page.h"
+
+#define RELOAD_SECONDS 10
+
+void overview_serve(struct visit *visit)
+{
+	struct dashboard_page page = { .span = history_span_find(visit_field(visit, "span")), .html = &visit->body };
+	json_auto_t *status = NULL, *problems = NULL;
+
+	if (!view_is_offered(visit, "cluster.status")) {
+		view_redirect(visit, "/accounts", NULL, NULL);
+		return;
+	}
+	if (view_forms_serve(visit, NULL))
+		return;
+	console_command_run(visit->node, &visit->principal, page_request(visit, "cluster.status", NULL), &status);
+	if (!view_holds(status, "ok"))
+		json_decref(keel_take(status));
+	console_command_run(visit->node, &visit->principal, page_request(visit, "problems", NULL), &problems);
+	page.problems = problems;
+	view_frame_begin(visit, status ? view_text(status, "state") : "unavailable",
+			 *visit_field(visit, "paused") ? 0 : RELOAD_SECONDS);
+	dashboard_page_overview(&page, status, visit->history, time(NULL));
+	view_append(visit, "<p class=hint>As of %t UTC. ", (long long)time(NULL));
+	if (*visit_field(visit, "paused"))
+		view_append(visit, "<a href='/'>Resume reloading</a></p>");
+	else
+		view_append(visit, "The page reloads every %d seconds. <a href='/?paused=yes'>Pause</a></p>",
+			    (long long)RELOAD_SECONDS);
+	view_end(visit);
+}

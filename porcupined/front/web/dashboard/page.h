@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The contents of the console's overview. No I/O and no clock. */
+#ifndef PORCUPINED_FRONT_WEB_DASHBOARD_PAGE_H
+#define PORCUPINED_FRONT_WEB_DASHBOARD_PAGE_H
+
+#include <jansson.h>
+
+#include "porcupined/front/web/dashboard/history.h"
+#include "tools/lib/keel/buffer.h"
+
+struct dashboard_page {
+	const json_t *problems; /* the answer to the command, or NULL */
+	enum history_span span;
+	struct keel_buffer *html;
+};
+
+/* status is the answer to cluster.status, or NULL if there was none; now is in Unix seconds. */
+void dashboard_page_overview(struct dashboard_page *page, const json_t *status, const struct history *history,
+			     int64_t now);
+
+#endif

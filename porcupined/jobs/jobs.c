@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/jobs/jobs.h"
+
+#include "porcupined/account/ldap/directory.h"
+#include "porcupined/account/login/token_login.h"
+#include "porcupined/jobs/problem/problem_watch.h"
+#include "porcupined/jobs/undelete_space.h"
+#include "porcupined/keys/acme/acme.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+/* clang-format off */
+static const struct job_type *const jobs[] = {
+	&acme_copy_job,
+	&acme_order_job,
+	&clock_job,
+	&compare_job,
+	&directory_probe_job,
+	&directory_sync_job,
+	&key_activation_job,
+	&key_copy_job,
+	&token_keys_job,
+	&problem_domain_job,
+	&problem_mail_job,
+	&problem_outside_job,
+	&problem_watch_job,
+	&quota_warning_job,
+	&rename_job,
+	&retention_job,
+	&scrub_job,
+	&undelete_expiry_job,
+	&undelete_space_job,
+};
+/* clang-format on */
+
+/* Returns true if the directory's settings have changed. */
+static bool directory_update(struct node *node)
+{
+	struct directory_config config;
+	const uint64_t generation = directory_config_get(node->directory, &config);
+	const int ret = directory_configure(node->directory, &node->rules->directory);
+
+	if (ret)
+		keel_log(KEEL_LOG_ERROR, "cannot start the directory's client", "why", strerror(-ret), NULL);
+	return directory_config_get(node->directory, &config) != generation;
+}
+
+int jobs_start(struct node *node)
+{
+	directory_update(node);
+	undelete_space_init(node);
+	return scheduler_new(node, jobs, KEEL_COUNT(jobs), &node->scheduler);
+}
+
+void jobs_configure(struct node *node)
+{
+	const bool has_new_directory = directory_update(node);
+
+	scheduler_configure(node->scheduler, node->rules);
+	scheduler_wake(node->scheduler, &token_keys_job);
+	if (!has_new_directory)
+		return;
+	scheduler_wake(node->scheduler, &directory_probe_job);
+	scheduler_wake(node->scheduler, &directory_sync_job);
+}
+
+void jobs_run(struct keel_control_call *call, json_t *request, void *arg)
+{
+	const struct node *node = arg;
+
+	keel_control_ok(call, json_pack("{s:o}", "jobs", scheduler_report(node->scheduler)));
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of the node's background jobs. */
+#ifndef PORCUPINED_JOBS_JOBS_H
+#define PORCUPINED_JOBS_JOBS_H
+
+#include "porcupined/jobs/scheduler.h"
+#include "porcupined/node/node.h"
+
+extern const struct job_type clock_job;
+extern const struct job_type directory_probe_job, directory_sync_job;
+extern const struct job_type key_activation_job, key_copy_job;
+extern const struct job_type quota_warning_job, retention_job;
+extern const struct job_type compare_job, rename_job, scrub_job;
+extern const struct job_type undelete_expiry_job, undelete_space_job;
+
+/* Main thread, like the others. Precedes every use of mail/cluster_clock.h. */
+void clock_job_init(struct node *node);
+/* Sets node->scheduler; the services must be ready. Returns 0 or -errno. */
+int jobs_start(struct node *node);
+/* Passes node->rules to the jobs. */
+void jobs_configure(struct node *node);
+/* The verb "jobs". */
+void jobs_run(struct keel_control_call *call, json_t *request, void *node);
+
+#endif

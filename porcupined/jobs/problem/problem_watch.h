@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* This node's copy of the cluster's list of problems. See Documentation/design/problems.md. Any thread, unless stated. */
+#ifndef PORCUPINED_JOBS_PROBLEM_PROBLEM_WATCH_H
+#define PORCUPINED_JOBS_PROBLEM_PROBLEM_WATCH_H
+
+#include "porcupined/jobs/scheduler.h"
+#include "porcupined/node/node.h"
+#include "porcupined/node/problem/list.h"
+
+extern const struct job_type problem_watch_job, problem_mail_job, problem_outside_job, problem_domain_job;
+
+/* The interval of these jobs. */
+uint64_t problem_tick_ms(const struct rules *rules);
+/* For struct node. */
+bool problem_watch_answer(const char *question, struct keel_buffer *answer);
+/*
+ * Copies the list. Returns this node's place among those that are up: 0 for the reporter, and UINT_MAX while the list
+ * may lack what other nodes know.
+ */
+unsigned problem_watch_get(struct problem_list *list);
+void problem_watch_merge(const struct problem_set *problems);
+/* Also counts a list that is no longer updated as a problem. Main thread. Returns false before the first update. */
+bool problem_watch_get_present(const struct node *node, struct problem_list *list);
+
+/* problem_domain.c, for the reporter */
+void problem_domains_examine(struct problem_set *findings);
+bool problem_domain_is_unknown(const char *domain);
+
+/* problem_verb.c; main thread */
+void problem_gauges_update(const struct node *node);
+/* The verb "problems". */
+void problems_run(struct keel_control_call *call, json_t *request, void *node);
+
+#endif

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Walks over the kept messages and accounts of the node's stores. Erasing goes through the mail interface, and so applies
+ * to all replicas. The functions block; those that return int return 0 or -errno.
+ */
+#ifndef PORCUPINED_JOBS_UNDELETE_SWEEP_H
+#define PORCUPINED_JOBS_UNDELETE_SWEEP_H
+
+#include "porcupined/mail/cluster_clock.h"
+#include "porcupined/mail/kept.h"
+#include "porcupined/node/node.h"
+#include "porcupined/store/store.h"
+
+struct undelete_sweep {
+	struct mail *mail;
+	struct clock_reading clock;
+	uint64_t period; /* see kept_term_is_over() */
+
+	uint64_t messages, accounts; /* erased so far; the former without those of the latter */
+};
+
+struct undelete_total {
+	uint64_t messages, bytes; /* with those of the accounts */
+	uint64_t accounts;
+};
+
+/* The kept mail of some stores. A zeroed one is empty. */
+struct undelete_inventory {
+	struct keel_buffer items;    /* struct undelete_item, whose index is one of the next two's */
+	struct keel_buffer messages; /* struct store_message */
+	struct keel_buffer accounts; /* struct store_account */
+};
+
+/* Calls each() for the local stores until it returns nonzero, which is returned. -ECANCELED: the jobs are stopping. */
+int undelete_stores_each(struct node *node, int (*each)(struct store *store, void *arg), void *arg);
+/* A hint: two nodes that erase the same mail do no harm. */
+bool undelete_store_is_led(struct node *node, struct store *store);
+
+/* Erases what has expired. */
+int undelete_sweep_run(struct undelete_sweep *sweep, struct store *store);
+/* Adds the store's figures, without reading each message's row. */
+int undelete_total_add(struct store *store, struct undelete_total *total);
+
+/* See struct undelete_item for is_protected. */
+int undelete_inventory_add(struct undelete_inventory *inventory, struct store *store, bool is_protected);
+/* Erases the first n items, and counts them in the sweep. */
+int undelete_inventory_erase(const struct undelete_inventory *inventory, size_t n, struct undelete_sweep *sweep);
+void undelete_inventory_exit(struct undelete_inventory *inventory);
+
+#endif

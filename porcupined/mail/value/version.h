@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The one table of what each version adds. A node announces the greatest version that it supports. The active version
+ * of a cluster is the least of those, and stays at CLUSTER_VERSION_AUTOMATIC until the operator finishes the upgrade.
+ * See Documentation/design/cluster.md.
+ */
+#ifndef PORCUPINED_MAIL_VALUE_VERSION_H
+#define PORCUPINED_MAIL_VALUE_VERSION_H
+
+/* X(greatest version, release) */
+#define CLUSTER_RELEASES(X) \
+	X(4, "0.2.0") \
+	X(9, "0.3.0") \
+	X(10, "0.4.0")
+
+#define CLUSTER_VERSION_AUTOMATIC 9u /* up to here, a version is active as soon as all nodes support it */
+#define CLUSTER_VERSION_LATEST 10u
+
+/* X(name, version, description for operators, the verbs that are refused below that version) */
+#define CLUSTER_FEATURES(X) \
+	X(ATTRIBUTES, 2, "imported attributes, and several bodies in one transaction", "") \
+	X(SHARDS, 3, "several shards", "") \
+	X(PROPERTIES, 4, "scripts, keys and mailing lists", "") \
+	X(TOKENS, 5, "revoking a join token", "cluster.tokens.revoke") \
+	X(RECORDS, 6, "stored settings, routes, a new CA, and recovery in place", \
+	  "cluster.set cluster.unset cluster.ca.rotate route.add route.remove") \
+	X(DEFERRALS, 6, "hand-overs that pass a large one", "") \
+	X(READS, 7, "reads without a write to the journal, and idle groups", "") \
+	X(GROWTH, 7, "prepared splits, and copies that resume", "") \
+	X(TALLY, 7, "limits that count on all nodes", "") \
+	X(LINKS, 8, "renames and shared mailboxes", "user.rename share.add") \
+	X(KEPT, 9, "undelete, and restoring accounts", "undelete restore.accounts") \
+	X(PRESETS, 9, "forwarding and vacation replies without a script", "user.forward.set user.vacation.set") \
+	X(LOGINS, 9, "application passwords, master users and directory accounts", \
+	  "user.app_password.add user.master.add directory.sync") \
+	X(SENDERS, 9, "an account's sending limit and sender addresses", "user.limit user.grant") \
+	X(ACME, 9, "automatic certificates", "acme.enable acme.renew") \
+	X(RESTORE_KEPT, 10, "deleted mail in restore --all", "") \
+	X(GROUPS, 10, "local groups, and groups that limit their senders", "group.add group.set") \
+	X(DOMAIN_LIMITS, 10, "limits of a domain", "domain.limit") \
+	X(FINISH, 10, "a map, stores and backups that earlier releases refuse", "")
+
+enum {
+#define X(name, version, description, verbs) CLUSTER_VERSION_##name = (version),
+	CLUSTER_FEATURES(X)
+#undef X
+};
+
+#endif

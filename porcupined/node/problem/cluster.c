@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/node/problem/cluster.h"
+
+#include <stdio.h>
+
+static const char *text_get(const json_t *object, const char *key)
+{
+	return json_string_value(json_object_get(object, key)) ?: "";
+}
+
+static bool flag_get(const json_t *object, const char *key)
+{
+	return json_is_true(json_object_get(object, key));
+}
+
+bool problem_node_is_isolated(json_t *status)
+{
+	json_t *nodes = json_object_get(status, "nodes"), *node;
+	const char *state = text_get(status, "state");
+	size_t i, up = 0;
+
+	if (!strcmp(state, "removed"))
+		return true;
+	json_array_foreach(nodes, i, node)
+		up += flag_get(node, "up");
+	return !strcmp(state, "unavailable") && 2 * up <= json_array_size(nodes);
+}
+
+/* The operator has emptied it, and may well have stopped it. */
+static bool node_is_drained(const json_t *node)
+{
+	return !strcmp(text_get(node, "state"), "draining") && !json_integer_value(json_object_get(node, "replicas"));
+}
+
+/* Both ends report a link. */
+static void link_note(struct problem_set *findings, const char *one, const char *other)
+{
+	const bool in_order = strcmp(one, other) < 0;
+	char subject[sizeof(((struct problem *)NULL)->subject)];
+
+	snprintf(subject, sizeof(subject), "%.120s and %.120s", in_order ? one : other, in_order ? other : one);
+	if (!problem_set_find(findings, PROBLEM_LINK_DOWN, subject))
+		problem_note(findings, PROBLEM_LINK_DOWN, subject, "", "the link between %s is down", subject);
+}
+
+static void node_examine(struct problem_set *findings, const json_t *node)
+{
+	const char *name = text_get(node, "name"), *far = text_get(node, "unreachable");
+
+	if (!flag_get(node, "up")) {
+		if (!node_is_drained(node))
+			problem_note(findings, PROBLEM_NODE_DOWN, name, "", "%s does not serve at %s", name,
+				     text_get(node, "address"));
+		return;
+	}
+	if (flag_get(node, "full"))
+		problem_note(findings, PROBLEM_DISK_FULL, name, name, "%lld MiB are free, which is below store.reserve",
+			     json_integer_value(json_object_get(node, "free_bytes")) >> 20);
+	/* Such a node may be unable to say so itself. */
+	if (flag_get(node, "out_of_service"))
+		problem_note(findings, PROBLEM_OUT_OF_SERVICE, name, "", "other nodes do its work");
+	if (*far)
+		link_note(findings, name, far);
+}
+
+static size_t shards_count(json_t *status, const char *state)
+{
+	json_t *shard;
+	size_t i, count = 0;
+
+	json_array_foreach(json_object_get(status, "shards"), i, shard)
+		count += !strcmp(text_get(shard, "state"), state);
+	return count;
+}
+
+bool problem_cluster_is_explained(const struct problem_set *findings)
+{
+	problem_set_foreach(findings, finding)
+		if (problem_types[finding->kind].flags & PROBLEM_EXPLAINS)
+			return true;
+	return false;
+}
+
+static void health_examine(struct problem_set *findings, json_t *status)
+{
+	const bool repairs = json_array_size(json_object_get(status, "repairs"));
+	const char *summary = text_get(status, "summary");
+
+	if (shards_count(status, "unavailable"))
+		problem_note(findings, PROBLEM_SHARDS_UNAVAILABLE, "", "", "%s", summary);
+	if (flag_get(status, "healthy"))
+		return;
+	if (repairs)
+		problem_note(findings, PROBLEM_REPAIR_SLOW, "", "", "%s", summary);
+	else if (!problem_cluster_is_explained(findings))
+		problem_note(findings, PROBLEM_CLUSTER_UNHEALTHY, "", "", "%s", summary);
+}
+
+static void configuration_examine(struct problem_set *findings, json_t *status)
+{
+	json_t *upgrade = json_object_get(status, "upgrade"), *warning;
+	size_t i;
+
+	if (upgrade && strcmp(text_get(upgrade, "state"), "finished") != 0)
+		problem_note(findings, PROBLEM_UPGRADE_UNFINISHED, "", "", "%s", text_get(upgrade, "summary"));
+	json_array_foreach(json_object_get(status, "warnings"), i, warning)
+		if (*text_get(warning, "setting"))
+			problem_note(findings, PROBLEM_SETTING_INACTIVE, text_get(warning, "setting"), "", "%s",
+				     text_get(warning, "text"));
+}
+
+void problem_cluster_examine(struct problem_set *findings, json_t *status)
+{
+	json_t *nodes = json_object_get(status, "nodes"), *node;
+	size_t i;
+
+	/* It is no part of the site any more, and no all-clear could follow. */
+	if (!strcmp(text_get(status, "state"), "removed"))
+		return;
+	if (problem_node_is_isolated(status)) {
+		problem_note(findings, PROBLEM_NO_MAJORITY, text_get(status, "name"), "", "%s",
+			     text_get(status, "summary"));
+		return;
+	}
+	json_array_foreach(nodes, i, node)
+		node_examine(findings, node);
+	if (json_array_size(nodes))
+		health_examine(findings, status);
+	configuration_examine(findings, status);
+}

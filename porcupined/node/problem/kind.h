@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The conditions that need a person. See Documentation/design/problems.md. */
+#ifndef PORCUPINED_NODE_PROBLEM_KIND_H
+#define PORCUPINED_NODE_PROBLEM_KIND_H
+
+#include <stdbool.h>
+
+enum problem_severity { PROBLEM_WARNING, PROBLEM_CRITICAL };
+
+/* Where a kind is detected, and so what must be known before it can end. */
+enum problem_scope {
+	PROBLEM_CLUSTER, /* by the reporter, in the cluster's status */
+	PROBLEM_NODE,    /* by each node, which is the subject */
+	PROBLEM_SHARED,  /* by each node; the cause is common, so all nodes have one problem */
+	PROBLEM_DOMAIN,  /* by the reporter's check of the domain that is the subject */
+};
+
+enum {
+	PROBLEM_EXPLAINS = 1,   /* can be the reason why the cluster is not healthy */
+	PROBLEM_HAS_NOTICE = 2, /* the postmaster gets a message about each case, and needs no second one */
+};
+
+/*
+ * X(NAME, name, alert, severity, scope, wait, flags, title, remedy). A condition becomes a problem after 'wait' times
+ * problems.delay. After a change, run tests/unit/alerts.test --write.
+ */
+/* clang-format off */
+#define PROBLEM_KINDS(X) \
+	X(NODE_DOWN, "node-down", "NodeDown", WARNING, CLUSTER, 1, PROBLEM_EXPLAINS, \
+	  "A node is down", \
+	  "Start the node. If it is gone for good, run porcupinectl cluster remove NODE.") \
+	X(NO_MAJORITY, "no-majority", "NodeCannotServe", CRITICAL, CLUSTER, 1, PROBLEM_EXPLAINS, \
+	  "A node cannot reach the majority of its cluster", \
+	  "Start the other nodes, or restore the network. If they are gone for good, run porcupinectl cluster recover.") \
+	X(SHARDS_UNAVAILABLE, "shards-unavailable", "ShardsUnavailable", CRITICAL, CLUSTER, 1, PROBLEM_EXPLAINS, \
+	  "Some accounts cannot be served", \
+	  "Start the nodes that are down. If they are gone for good, run porcupinectl cluster recover.") \
+	X(LINK_DOWN, "link-down", "LinkDown", WARNING, CLUSTER, 3, PROBLEM_EXPLAINS, \
+	  "Two nodes reach each other only through a third", \
+	  "Check the network and the firewalls between them.") \
+	X(CLUSTER_UNHEALTHY, "cluster-unhealthy", "ClusterUnhealthy", WARNING, CLUSTER, 8, 0, \
+	  "The cluster is not healthy, and no repair is running", \
+	  "See porcupinectl cluster status. If replicas are missing, add a node or disk space.") \
+	X(REPAIR_SLOW, "repair-slow", "RepairSlow", WARNING, CLUSTER, 180, 0, \
+	  "Replicas are still being copied", \
+	  "Raise cluster.copy_rate, or check the network and the disks.") \
+	X(UPGRADE_UNFINISHED, "upgrade-unfinished", "UpgradeUnfinished", WARNING, CLUSTER, 30, 0, \
+	  "An upgrade is not finished", \
+	  "Upgrade every node, then run porcupinectl upgrade finish.") \
+	X(SETTING_INACTIVE, "setting-inactive", "SettingInactive", WARNING, CLUSTER, 15, 0, \
+	  "A setting is not the same and active on all nodes", \
+	  "Follow the warning of porcupinectl cluster settings.") \
+	X(QUEUE_LARGE, "queue-large", "QueueLarge", WARNING, CLUSTER, 30, 0, \
+	  "The outbound queue is large", \
+	  "Find the cause with porcupinectl queue list, fix it, and run porcupinectl queue retry all.") \
+	X(DISK_LOW, "disk-low", "DiskLow", WARNING, NODE, 1, 0, \
+	  "A disk is nearly full", \
+	  "Add disk space, or run porcupinectl compact on the node.") \
+	X(DISK_FULL, "disk-full", "DiskFull", CRITICAL, CLUSTER, 1, PROBLEM_EXPLAINS, \
+	  "A node has no disk space for new mail", \
+	  "Add disk space, or run porcupinectl compact on the node.") \
+	X(WRITES_FAIL, "writes-fail", "StoreWritesFail", CRITICAL, NODE, 1, PROBLEM_EXPLAINS, \
+	  "A node cannot write to its disk", \
+	  "See the logs of the node and its kernel, and repair or replace the disk.") \
+	X(NODE_STALLED, "node-stalled", "NodeStalled", CRITICAL, NODE, 1, PROBLEM_EXPLAINS, \
+	  "A disk or a thread has made no progress for 10 seconds", \
+	  "See the logs of the node and its kernel, and check the disk.") \
+	X(DISK_SLOW, "disk-slow", "DiskSlow", WARNING, NODE, 3, PROBLEM_EXPLAINS, \
+	  "A disk is far slower than those of the other nodes", \
+	  "Stop what else uses the disk, or replace it.") \
+	X(OUT_OF_SERVICE, "out-of-service", "OutOfService", WARNING, CLUSTER, 3, PROBLEM_EXPLAINS, \
+	  "A node is out of service because its requests fail", \
+	  "Check the node's links to the other nodes.") \
+	X(CANNOT_SEND, "cannot-send", "CannotSend", WARNING, NODE, 3, PROBLEM_EXPLAINS, \
+	  "A node cannot send mail that other nodes can", \
+	  "Check the node's firewall, routes and resolver; its log names the cause.") \
+	X(SENDING_FAILS, "sending-fails", "SendingFails", WARNING, SHARED, 15, 0, \
+	  "Mail does not leave the site", \
+	  "Fix the cause that porcupinectl queue destinations shows, and run porcupinectl queue retry all.") \
+	X(MAIL_STUCK, "mail-stuck", "HandoverLate", WARNING, NODE, 3, PROBLEM_EXPLAINS, \
+	  "Accepted mail waits for its recipient's shard", \
+	  "See porcupinectl cluster status for that shard and its nodes.") \
+	X(DAMAGE_REPAIRED, "damage-repaired", "StoreDamaged", WARNING, NODE, 1, 0, \
+	  "A node has found and repaired damaged records", \
+	  "Check the disk, and replace it if this recurs.") \
+	X(RECORDS_UNREPAIRED, "records-unrepaired", "RecordsUnrepaired", CRITICAL, NODE, 5, PROBLEM_EXPLAINS, \
+	  "Damaged records wait for an intact copy", \
+	  "Start all nodes, and run porcupinectl scrub.") \
+	X(RECORDS_LOST, "records-lost", "RecordsLost", CRITICAL, NODE, 1, PROBLEM_EXPLAINS, \
+	  "Damaged records have no intact copy", \
+	  "Run porcupinectl restore BACKUP --damaged.") \
+	X(BODY_MISSING, "body-missing", "BodyMissing", CRITICAL, NODE, 1, 0, \
+	  "A message's body was not found in another shard", \
+	  "Run porcupinectl scrub, and restore the accounts that it names.") \
+	X(SCRUB_OVERDUE, "scrub-overdue", "ScrubOverdue", WARNING, NODE, 30, 0, \
+	  "The scrub has not ended its pass in time", \
+	  "See porcupinectl jobs on the node. If the disk is too slow, raise store.scrub_period.") \
+	X(DELETED_MAIL_ERASED, "deleted-mail-erased", "DeletedMailErased", WARNING, SHARED, 1, 0, \
+	  "Deleted mail was erased before the end of undelete.period", \
+	  "Add disk space, or shorten undelete.period.") \
+	X(JOB_FAILING, "job-failing", "JobFailing", WARNING, SHARED, 15, PROBLEM_EXPLAINS, \
+	  "A background job fails or is stuck", \
+	  "Fix the cause that porcupinectl jobs shows on the node.") \
+	X(RESOLVER_FAILING, "resolver-failing", "ResolverFailing", CRITICAL, SHARED, 3, 0, \
+	  "The DNS resolver fails for all domains", \
+	  "Repair the resolver, or set queue.dns to another.") \
+	X(DANE_UNAVAILABLE, "dane-unavailable", "DaneUnavailable", WARNING, SHARED, 1, 0, \
+	  "Mail is sent without DANE", \
+	  "Set queue.dns to a resolver that passes DNSSEC signatures on, and check queue.trust_anchor.") \
+	X(DOMAIN_CHECK_FAILS, "domain-check-fails", "DomainCheckFails", WARNING, DOMAIN, 3, 0, \
+	  "The check of a domain finds errors", \
+	  "Do what porcupinectl domain check DOMAIN advises.") \
+	X(CERTIFICATE_FAILING, "certificate-failing", "CertificateFailing", WARNING, SHARED, 15, 0, \
+	  "A certificate cannot be obtained or renewed", \
+	  "Fix the cause that porcupinectl certificate list shows, and run porcupinectl acme renew.") \
+	X(CERTIFICATE_EXPIRING, "certificate-expiring", "CertificateExpiring", CRITICAL, SHARED, 1, 0, \
+	  "A certificate is about to expire", \
+	  "Renew it: see porcupinectl certificate list, or replace tls.certificate and run porcupinectl reload.") \
+	X(CERTIFICATE_EXPIRED, "certificate-expired", "CertificateExpired", CRITICAL, SHARED, 1, 0, \
+	  "A certificate has expired", \
+	  "Renew it: see porcupinectl certificate list, or replace tls.certificate and run porcupinectl reload.") \
+	X(DIRECTORY_SERVER_DOWN, "directory-server-down", "DirectoryServerDown", WARNING, SHARED, 1, 0, \
+	  "An LDAP server cannot be used", \
+	  "Fix the cause that porcupinectl directory check shows.") \
+	X(DIRECTORY_SYNC_FAILING, "directory-sync-failing", "DirectorySyncFailing", WARNING, SHARED, 8, 0, \
+	  "Changes in the directory do not reach the accounts", \
+	  "Fix the cause that porcupinectl directory sync shows.") \
+	X(DIRECTORY_ACCOUNTS_MISSING, "directory-accounts-missing", "DirectoryAccountsMissing", CRITICAL, SHARED, 1, 0, \
+	  "Many entries are missing from the directory, so nothing is synchronized", \
+	  "Correct the directory or its filters, or accept the loss with porcupinectl directory sync --force.") \
+	X(TOKENS_DEFERRED, "tokens-deferred", "TokensDeferred", WARNING, SHARED, 5, 0, \
+	  "Tokens cannot be checked with the OpenID provider", \
+	  "Restore the provider, or correct the settings oauth.*; the node's log names the cause.") \
+	X(MILTER_DOWN, "milter-down", "MilterDown", CRITICAL, SHARED, 1, 0, \
+	  "A milter is down, so mail is deferred or unfiltered", \
+	  "Start the milter that porcupinectl status names.") \
+	X(MILTER_FAILS, "milter-fails", "MilterFails", WARNING, SHARED, 5, 0, \
+	  "A milter fails on messages", \
+	  "See the lines 'filter failed' in the node's log, and the milter's own log.") \
+	X(TRAINING_FAILS, "training-fails", "TrainingFails", WARNING, SHARED, 1, 0, \
+	  "rspamd cannot be trained", \
+	  "See the lines 'cannot train rspamd' in the node's log.") \
+	X(MAIL_HELD, "mail-held", "MailHeld", WARNING, SHARED, 1, PROBLEM_HAS_NOTICE, \
+	  "A milter has held submitted mail", \
+	  "Release or remove it; see porcupinectl queue list.") \
+	X(SENDING_LIMIT, "sending-limit", "SendingLimit", WARNING, SHARED, 1, PROBLEM_HAS_NOTICE, \
+	  "An account has reached its sending limit and may be stolen", \
+	  "Follow the message to the postmaster, which names the account.") \
+	X(ACCOUNT_GUESSED, "account-guessed", "AccountGuessed", WARNING, SHARED, 8, 0, \
+	  "Many addresses are guessing the password of one account", \
+	  "Make sure that it has a strong password; the lines 'login deferred' in the node's log name it.") \
+	X(PROXY_NAMES_NO_CLIENT, "proxy-names-no-client", "ProxyNamesNoClient", WARNING, SHARED, 1, 0, \
+	  "A balancer does not name its web clients", \
+	  "Let it send PROXY or X-Forwarded-For to the web ports, or no limit can tell its clients apart.") \
+	X(DELIVERY_SLOW, "delivery-slow", "DeliverySlow", WARNING, SHARED, 8, 0, \
+	  "Acknowledging a message takes more than a second", \
+	  "Check the disks, the milters and the resolver, or add a node.") \
+	X(LIST_STALE, "list-stale", "ProblemListStale", CRITICAL, CLUSTER, 2, 0, \
+	  "A node no longer reports its problems", \
+	  "See porcupinectl jobs on the node, and restart it if a thread is stuck.")
+/* clang-format on */
+
+enum problem_kind {
+#define X(NAME, ...) PROBLEM_##NAME,
+	PROBLEM_KINDS(X)
+#undef X
+		PROBLEM_KIND_COUNT
+};
+
+struct problem_type {
+	const char *name;
+	enum problem_severity severity;
+	enum problem_scope scope;
+	unsigned wait, flags;
+	const char *title, *remedy;
+};
+
+extern const struct problem_type problem_types[PROBLEM_KIND_COUNT];
+
+bool problem_kind_find(const char *name, enum problem_kind *kind);
+const char *problem_severity_name(enum problem_severity severity);
+
+#endif

@@ -1,0 +1,376 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The files of a backup: rows by the directories of the footers, and bodies. */
+#include <errno.h>
+#include <stdlib.h>
+#include <zstd.h>
+
+#include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/backup/saved_state.h"
+#include "porcupined/store/log/scan.h"
+#include "porcupined/store/log/segment.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/cursor.h"
+#include "tools/lib/keel/disk.h"
+
+#define BODY_CHUNK (256u << 10)
+
+/* The rows of a segment without an intact footer, gathered once from its records. */
+struct saved_draft {
+	struct saved_draft *next;
+	const struct store_snapshot_segment *segment;
+	struct footer_draft footer;
+};
+
+struct walk {
+	struct store_saved *saved;
+	const struct store_snapshot_segment *segment;
+	enum footer_section section;
+	struct store_range range;
+	saved_row_fn each;
+	void *arg;
+};
+
+int store_saved_new(const struct store_saved_source *source, struct store_saved **out)
+{
+	*out = malloc(sizeof(**out));
+	if (!*out)
+		return -ENOMEM;
+	**out = (struct store_saved){ .source = *source, .fd = -1 };
+	return 0;
+}
+
+void store_saved_free(struct store_saved **at)
+{
+	struct store_saved *saved = keel_take(*at);
+
+	if (!saved)
+		return;
+	while (saved->drafts) {
+		struct saved_draft *draft = saved->drafts;
+
+		saved->drafts = draft->next;
+		footer_draft_free(&draft->footer);
+		free(draft);
+	}
+	keel_close_at(&saved->fd);
+	keel_buffer_free(&saved->outboxes);
+	keel_arena_free(&saved->arena);
+	free(saved);
+}
+
+uint64_t store_saved_bytes_read(const struct store_saved *saved)
+{
+	return saved->bytes_read;
+}
+
+size_t saved_part_find(const struct store_saved *saved, uint16_t bucket)
+{
+	size_t part = 0;
+
+	while (part + 1 < saved->source.set->n && saved->source.set->parts[part].range.last < bucket)
+		part++;
+	return part;
+}
+
+/* Replaces the content of out. -ENOENT: the file is absent; -EBADMSG: it is too short. */
+static int file_read(struct store_saved *saved, const struct store_snapshot_segment *segment, uint64_t offset,
+		     uint64_t n, struct keel_buffer *out)
+{
+	int r;
+
+	if (offset > segment->size || n > segment->size - offset)
+		return -EBADMSG;
+	if (saved->open != segment) {
+		keel_close_at(&saved->fd);
+		saved->open = NULL;
+		r = saved->source.open(segment, saved->source.arg);
+		if (r < 0)
+			return r;
+		saved->fd = r;
+		saved->open = segment;
+	}
+	keel_buffer_clear(out);
+	r = keel_buffer_reserve(out, n);
+	if (!r)
+		r = keel_disk_pread(saved->fd, out->data, n, (off_t)offset);
+	if (r)
+		return r == -ENODATA ? -EBADMSG : r;
+	out->len = n;
+	saved->bytes_read += n;
+	return 0;
+}
+
+/* ---- segments without a footer ---- */
+
+/* Follows the headers, so that no body is read. */
+static int draft_follow(struct store_saved *saved, struct saved_draft *draft)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
+	const struct store_snapshot_segment *segment = draft->segment;
+	struct record record;
+
+	for (uint64_t at = SEGMENT_HEADER; at < segment->end; at += record_space(record.length)) {
+		int r = file_read(saved, segment, at, RECORD_HEADER, &data);
+
+		if (!r)
+			r = record_decode(data.data, segment->salt, &record);
+		if (!r && record.type != RECORD_BODY) {
+			r = file_read(saved, segment, at + RECORD_HEADER, record.length, &data);
+			if (!r && crc32c(0, data.data, data.len) != record.payload_crc)
+				r = -EBADMSG;
+		}
+		if (!r)
+			r = footer_draft_add(&draft->footer, segment->salt, &record, at, data.data);
+		if (r)
+			return r;
+	}
+	return 0;
+}
+
+/* Adds the intact records after a damaged one. */
+static int draft_salvage(struct store_saved *saved, struct saved_draft *draft)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
+	KEEL_CLEANUP(scan_free) struct scan scan;
+	const struct store_snapshot_segment *segment = draft->segment;
+	const struct scan_record *records;
+	size_t n;
+	int r = file_read(saved, segment, 0, segment->end, &data);
+
+	scan_init(&scan);
+	if (r)
+		return r == -ENOENT || r == -EBADMSG ? 0 : r;
+	r = scan_segment(&scan, data.data, data.len, SEGMENT_HEADER, segment->salt, 0);
+	records = scan_records(&scan, &n);
+	for (size_t i = 0; !r && i < n; i++)
+		r = footer_draft_add(&draft->footer, segment->salt, &records[i].record, records[i].offset,
+				     data.data + records[i].offset + RECORD_HEADER);
+	return r;
+}
+
+static int draft_add(struct store_saved *saved, const struct store_snapshot_segment *segment)
+{
+	struct saved_draft *draft = malloc(sizeof(*draft));
+	int r;
+
+	if (!draft)
+		return -ENOMEM;
+	*draft = (struct saved_draft){ .next = saved->drafts, .segment = segment };
+	footer_draft_init(&draft->footer, segment->id);
+	saved->drafts = draft;
+	r = draft_follow(saved, draft);
+	if (r != -ENOENT && r != -EBADMSG)
+		return r;
+	r = saved->source.damaged(segment, r, saved->source.arg);
+	return r ? r : draft_salvage(saved, draft);
+}
+
+/* ---- rows ---- */
+
+static int walk_rows(const struct walk *walk, const struct keel_buffer *rows)
+{
+	const uint8_t *at = rows->data;
+	int r = 0;
+
+	while (!r && rows->len && at < rows->data + rows->len) {
+		struct footer_row row;
+
+		r = footer_row_next(&at, rows->data + rows->len, walk->segment->salt, &row);
+		if (!r && store_range_has(walk->range, row.record.bucket))
+			r = walk->each(&row, walk->segment, walk->arg);
+	}
+	return r;
+}
+
+static int walk_footer(const struct walk *walk)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
+	const struct store_snapshot_segment *segment = walk->segment;
+	struct footer_trailer trailer;
+	const struct footer_part *directory = &trailer.part[FOOTER_DIRECTORY];
+	uint64_t start = UINT64_MAX, end = 0;
+	struct keel_cursor in;
+	int r = file_read(walk->saved, segment, segment->size - FOOTER_TRAILER, FOOTER_TRAILER, &data);
+
+	if (!r)
+		r = footer_trailer_decode(data.data, segment->salt, segment->size, &trailer);
+	if (!r)
+		r = file_read(walk->saved, segment, directory->offset, directory->length, &data);
+	if (!r && data.len)
+		r = footer_part_check(&trailer, FOOTER_DIRECTORY, data.data);
+	if (r)
+		return r;
+	/* The rows are sorted by bucket, so those of a range are adjacent. */
+	keel_cursor_init(&in, data.data, data.len);
+	while (keel_cursor_left(&in) >= FOOTER_DIRECTORY_ROW) {
+		const uint32_t key = (uint32_t)keel_cursor_le64(&in);
+		const uint64_t offset = keel_cursor_le32(&in);
+		const uint64_t length = keel_cursor_le32(&in);
+
+		if ((key & 0xff) != walk->section || !store_range_has(walk->range, (uint16_t)(key >> 8)))
+			continue;
+		start = offset < start ? offset : start;
+		end = offset + length > end ? offset + length : end;
+	}
+	if (!end)
+		return 0;
+	r = file_read(walk->saved, segment, trailer.part[walk->section].offset + start, end - start, &data);
+	return r ? r : walk_rows(walk, &data);
+}
+
+static int walk_segment(const struct walk *walk)
+{
+	const struct saved_draft *draft = walk->saved->drafts;
+	int r;
+
+	while (draft && draft->segment != walk->segment)
+		draft = draft->next;
+	if (draft)
+		return walk_rows(walk, &draft->footer.rows[walk->section]);
+	if (walk->segment->size > walk->segment->end) {
+		r = walk_footer(walk);
+		if (r != -EBADMSG && r != -ENOENT)
+			return r;
+	}
+	r = draft_add(walk->saved, walk->segment);
+	return r ? r : walk_rows(walk, &walk->saved->drafts->footer.rows[walk->section]);
+}
+
+int saved_walk(struct store_saved *saved, size_t part, enum footer_section section, struct store_range range,
+	       saved_row_fn each, void *arg)
+{
+	const struct store_snapshot *snapshot = &saved->source.set->parts[part];
+	int r = 0;
+
+	for (size_t i = 0; !r && i < snapshot->n; i++)
+		r = walk_segment(&(struct walk){ saved, &snapshot->segments[i], section, range, each, arg });
+	return r;
+}
+
+static int row_keep(const struct footer_row *row, const struct store_snapshot_segment *segment, void *arg)
+{
+	struct saved_rows *rows = arg;
+	struct footer_row kept = *row;
+	uint8_t *payload;
+
+	if (rows->wanted && !rows->wanted(&row->record))
+		return 0;
+	payload = keel_arena_take(rows->arena, row->record.length + 1u);
+	if (!payload)
+		return -ENOMEM;
+	kept.payload = memcpy(payload, row->payload, row->record.length);
+	return keel_buffer_append(&rows->buffer, &kept, sizeof(kept));
+}
+
+static int row_compare(const void *a, const void *b)
+{
+	const struct record *x = &((const struct footer_row *)a)->record, *y = &((const struct footer_row *)b)->record;
+	const int order = memcmp(&x->account, &y->account, sizeof(x->account));
+
+	return order ? order : (x->lsn > y->lsn) - (x->lsn < y->lsn);
+}
+
+int saved_rows_load(struct saved_rows *rows, struct store_saved *saved, struct store_range range, bool entries)
+{
+	const size_t part = saved_part_find(saved, range.first);
+	int r = saved_walk(saved, part, FOOTER_STATE, range, row_keep, rows);
+
+	if (!r && entries)
+		r = saved_walk(saved, part, FOOTER_ENTRIES, range, row_keep, rows);
+	if (!r && rows->buffer.len)
+		qsort(rows->buffer.data, rows->buffer.len / sizeof(struct footer_row), sizeof(struct footer_row),
+		      row_compare);
+	return r;
+}
+
+void saved_rows_exit(struct saved_rows *rows)
+{
+	keel_buffer_free(&rows->buffer);
+}
+
+const struct footer_row *saved_rows_find(const struct saved_rows *rows, const struct store_id *account, size_t *n)
+{
+	const struct footer_row *all = (const void *)rows->buffer.data;
+	const size_t count = rows->buffer.len / sizeof(*all);
+	size_t low = 0;
+
+	for (size_t high = count; low < high;) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (memcmp(&all[middle].record.account, account, sizeof(*account)) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	*n = 0;
+	while (low + *n < count && !memcmp(&all[low + *n].record.account, account, sizeof(*account)))
+		++*n;
+	return *n ? &all[low] : NULL;
+}
+
+/* ---- bodies ---- */
+
+static int body_fetch(struct store_saved *saved, const struct store_saved_body *body, uint64_t at, uint64_t n,
+		      struct keel_buffer *out)
+{
+	int r;
+
+	if (!body->segment || body->length < RECORD_DIGEST)
+		return -EBADMSG;
+	r = file_read(saved, body->segment, body->offset + RECORD_HEADER + at, n, out);
+	return r == -ENOENT ? -EBADMSG : r;
+}
+
+static int body_decompress(const struct store_saved_body *body, struct keel_buffer *data)
+{
+	const uint64_t size = (uint64_t)record_octets(body->raw);
+	struct keel_buffer plain = { 0 };
+
+	if (size > STORE_MESSAGE_MAX)
+		return -EBADMSG;
+	if (keel_buffer_reserve(&plain, size))
+		return -ENOMEM;
+	plain.len = ZSTD_decompress(plain.data, size, data->data, data->len);
+	keel_buffer_free(data);
+	*data = plain;
+	return plain.len == size ? 0 : -EBADMSG;
+}
+
+int store_saved_read(struct store_saved *saved, const struct store_saved_body *body,
+		     int (*each)(void *arg, const void *data, size_t n), void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
+	uint64_t at = 0;
+	uint32_t crc = 0;
+	int r;
+
+	for (; !body->compressed && body->length - at > BODY_CHUNK + RECORD_DIGEST; at += BODY_CHUNK) {
+		r = body_fetch(saved, body, at, BODY_CHUNK, &data);
+		if (r)
+			return r;
+		crc = crc32c(crc, data.data, data.len);
+		r = each(arg, data.data, data.len);
+		if (r)
+			return r;
+	}
+	r = body_fetch(saved, body, at, body->length - at, &data);
+	if (r)
+		return r;
+	if (crc32c(crc, data.data, data.len) != body->crc)
+		return -EBADMSG;
+	data.len -= RECORD_DIGEST;
+	if (body->compressed)
+		r = body_decompress(body, &data);
+	return r ? r : each(arg, data.data, data.len);
+}
+
+int store_saved_digest(struct store_saved *saved, const struct store_saved_body *body,
+		       uint8_t digest[STORE_SAVED_DIGEST_SIZE])
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
+	const int r = body_fetch(saved, body, body->length - RECORD_DIGEST, RECORD_DIGEST, &data);
+
+	if (!r)
+		memcpy(digest, data.data, STORE_SAVED_DIGEST_SIZE);
+	return r;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the parts of index_apply() share. All return 0 or -errno; -ENOENT of a mailbox means that its account is gone, or it is. */
+#ifndef PORCUPINED_STORE_INDEX_APPLY_H
+#define PORCUPINED_STORE_INDEX_APPLY_H
+
+#include "porcupined/store/index/index.h"
+
+/* apply.c: deletes the rows whose keys begin with prefix. */
+int index_drop_prefix(struct index *ix, MDB_txn *txn, enum index_table table, const void *prefix, size_t n);
+
+/* attribute.c */
+int attribute_apply(struct index *ix, MDB_txn *txn, const struct record *record, const uint8_t *payload);
+/* Completes a mailbox whose id and account are set. */
+int attributes_read(struct index *ix, MDB_txn *txn, struct store_mailbox *mailbox);
+
+/* expunged.c */
+int expunged_add(struct index *ix, MDB_txn *txn, const struct store_id *mailbox, uint64_t modseq, uint32_t uid);
+
+/* apply_mailbox.c */
+int mailbox_get(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
+		struct index_mailbox *row);
+int mailbox_put(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
+		const struct index_mailbox *row);
+int mailbox_rescue_inbox(struct index *ix, MDB_txn *txn, const struct store_id *account, uint64_t created);
+int mailbox_rescue(struct index *ix, MDB_txn *txn, const struct store_id *account, const struct store_id *mailbox,
+		   struct index_mailbox *row);
+int mailbox_gone(struct index *ix, MDB_txn *txn, const struct store_id *account, uint32_t uidvalidity);
+void mailbox_count(struct index_mailbox *box, uint32_t flags, bool comes);
+int apply_mailbox(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload);
+int apply_mailbox_removed(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload);
+int apply_counter(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload);
+
+/* apply_message.c */
+int mailbox_empty(struct index *ix, MDB_txn *txn, const struct store_id *mailbox);
+int apply_body(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t segment, uint64_t offset);
+int apply_entry(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload);
+int apply_expunge(struct index *ix, MDB_txn *txn, const struct record *r, const uint8_t *payload);
+int apply_flags(struct index *ix, MDB_txn *txn, const struct record *r, uint64_t segment, const uint8_t *payload);
+
+#endif

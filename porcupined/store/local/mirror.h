@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the owner of a watch has been told of its mailbox. The mirror answers questions that cannot wait for another
+ * node, and finds the changes that the watch has missed while it moved. Not thread-safe.
+ */
+#ifndef PORCUPINED_STORE_LOCAL_MIRROR_H
+#define PORCUPINED_STORE_LOCAL_MIRROR_H
+
+#include "porcupined/mail/mail.h"
+
+struct store;
+
+struct mirror_row {
+	uint64_t lsn, date;
+	uint32_t size; /* MIRROR_EXPUNGED until the rows are compacted */
+	uint32_t keyword_digest;
+};
+
+#define MIRROR_EXPUNGED UINT32_MAX
+
+/* A zeroed one is empty. */
+struct mirror {
+	struct keel_buffer rows; /* in order of LSNs */
+	size_t expunged;
+	struct keel_buffer sets;  /* keyword sets, in order of their digests */
+	struct keel_buffer names; /* see mirror_names_read() */
+	uint64_t seen;            /* the highest MODSEQ that the owner knows of */
+	uint64_t floor;           /* the highest MODSEQ at the last comparison */
+	bool compared;
+	bool failed; /* out of memory: rows are missing */
+};
+
+void mirror_exit(struct mirror *mirror);
+/* Adds a listing that the owner gets. */
+void mirror_fill(struct mirror *mirror, const struct store_message *messages, size_t n);
+/* Returns false for a change that a comparison has covered. */
+bool mirror_apply(struct mirror *mirror, enum store_event event, const struct store_message *message);
+/* Notifies the watch of each difference from a newer listing, and takes that over. */
+void mirror_compare(struct mirror *mirror, const struct store_message *messages, size_t n, struct mail_watch *watch);
+
+/* Returns the row of a message that is not expunged, or NULL. */
+const struct mirror_row *mirror_find(const struct mirror *mirror, uint64_t lsn);
+/* The same for the message after row. */
+const struct mirror_row *mirror_next(const struct mirror *mirror, const struct mirror_row *row);
+
+/* sets is an array of struct store_keyword_set. */
+void mirror_sets_add(struct mirror *mirror, const uint8_t *sets, size_t len);
+/* Returns false if the set of the row's message is not known. */
+bool mirror_set_get(const struct mirror *mirror, const struct mirror_row *row, struct store_keyword_set *out);
+/* Sets the name of a keyword, unless it is known. */
+void mirror_name_add(struct mirror *mirror, size_t index, const char *name);
+
+/* Appends each distinct keyword set of the messages, unless all that had it have changed since. */
+void mirror_sets_read(struct store *store, const struct store_message *messages, size_t n, struct keel_buffer *sets);
+/* Replaces names by the account's keywords, STORE_KEYWORD_MAX bytes each, up to the last one in use. */
+int mirror_names_read(struct store *store, const struct store_id *account, struct keel_buffer *names);
+
+#endif

@@ -1,0 +1,492 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Expands an address breadth first. Each name is visited once, so cycles and shared aliases cost nothing. */
+#include "porcupined/store/local/resolve.h"
+
+#include <errno.h>
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "porcupined/store/local/srs.h"
+#include "porcupined/mail/group.h"
+#include "porcupined/mail/name.h"
+#include "porcupined/store/local/quota.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/store/replica/split.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+
+#define DOMAIN_HOPS_MAX 8 /* of catch-alls that name another domain */
+
+struct expansion {
+	struct resolve_source *source;
+	struct mail_resolve *request;
+	struct keel_buffer pending; /* stored targets, each with a NUL */
+	void *seen;                 /* tsearch(3) tree of names */
+	size_t full, forwards;
+	struct keel_buffer spans; /* struct span: the parts of pending that a group has led to, in order */
+	bool in_group;            /* the target that is being visited */
+};
+
+struct span {
+	size_t start, end;
+};
+
+static void expansion_exit(struct expansion *e)
+{
+	keel_buffer_free(&e->pending);
+	keel_buffer_free(&e->spans);
+	tdestroy(e->seen, free);
+}
+
+static int name_compare(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* Returns 0, and points *name to a copy that does not move; -EEXIST from the second time on; or -ENOMEM. */
+static int expansion_mark(struct expansion *e, const char **name)
+{
+	char *copy = strdup(*name), **found = copy ? tsearch(copy, &e->seen, name_compare) : NULL;
+
+	if (found && *found == copy) {
+		*name = copy;
+		return 0;
+	}
+	free(copy);
+	return found ? -EEXIST : -ENOMEM;
+}
+
+static int expansion_add(struct expansion *e, struct mail_target target, const char *address)
+{
+	struct mail_targets *targets = e->request->targets;
+
+	if (++e->request->n > MAIL_TARGETS_MAX)
+		return -E2BIG;
+	e->full += target.full;
+	e->forwards += target.kind == MAIL_TARGET_FORWARD && !(target.flags & MAIL_TARGET_ROUTED);
+	if (!targets)
+		return 0;
+	target.address = targets->texts.len;
+	keel_buffer_append(&targets->texts, address, strlen(address) + 1);
+	return targets->texts.failed ? targets->texts.failed
+				     : keel_buffer_append(&targets->rows, &target, sizeof(target));
+}
+
+/* The account that a name leads to. */
+struct owner {
+	struct store_account account;
+	const char *key; /* by which the source has found it: the name, or ref */
+	char ref[ACCOUNT_REF_SIZE];
+	bool is_named; /* the name is its address; a link may also be from before or after a rename */
+};
+
+/* Returns -EINPROGRESS if the answer depends on a shard that has not answered yet. */
+static int owner_find(struct resolve_source *source, const char *name, struct owner *owner)
+{
+	int ret = source->account(source, name, &owner->account);
+
+	owner->key = name;
+	owner->is_named = true;
+	if (ret || !(owner->account.flags & STORE_ACCOUNT_LINK))
+		return ret;
+	account_ref_format(&owner->account, owner->ref);
+	owner->key = owner->ref;
+	ret = source->account(source, owner->ref, &owner->account);
+	if (ret == -ENOENT && source->is_waiting && source->is_waiting(source))
+		return -EINPROGRESS;
+	owner->is_named = !ret && !strcmp(owner->account.address, name);
+	return ret;
+}
+
+static int expansion_add_account(struct expansion *e, const struct owner *owner)
+{
+	const struct store_account *account = &owner->account;
+	const struct mail_resolve *request = e->request;
+	struct mail_target target = { .kind = MAIL_TARGET_ACCOUNT, .account = account->id, .bucket = account->bucket };
+
+	target.flags = mail_target_flags(account);
+	target.revision = target.flags ? account->lsn : 0;
+	if (e->in_group)
+		target.flags |= MAIL_TARGET_MEMBER;
+	target.full = request->check_quota && e->source->is_full(e->source, owner->key, account, request);
+	return expansion_add(e, target, account->address);
+}
+
+static bool pending_has(const struct keel_buffer *pending, size_t at, const char *name)
+{
+	for (; at < pending->len; at += strlen((const char *)pending->data + at) + 1)
+		if (!strcmp((const char *)pending->data + at, name))
+			return true;
+	return false;
+}
+
+/* During a rename both addresses lead to the account, and an alias may name both. */
+static int expansion_add_linked(struct expansion *e, const struct owner *owner)
+{
+	const char *address = owner->account.address;
+	const int ret = expansion_mark(e, &address);
+
+	e->request->alias = true;
+	e->source->revisited |= ret == -EEXIST;
+	if (ret)
+		return ret == -EEXIST ? 0 : ret;
+	return expansion_add_account(e, owner);
+}
+
+/* Applies the rules of a group to the targets that pending has got from start on. */
+static int expansion_enter_alias(struct expansion *e, size_t start)
+{
+	const struct group_targets targets = { (const char *)e->pending.data + start, e->pending.len - start };
+	const struct mail_resolve *request = e->request;
+	const bool is_group = group_is_marked(targets);
+
+	if (is_group && request->member) {
+		const char *member = group_target_find(targets, request->member);
+
+		/* The marker keeps the alias from counting as absent. */
+		e->pending.len = start;
+		if (keel_buffer_append(&e->pending, MAIL_ALIAS_SENDER, sizeof(MAIL_ALIAS_SENDER)))
+			return -ENOMEM;
+		return member ? keel_buffer_append(&e->pending, request->member, strlen(request->member) + 1) : 0;
+	}
+	if (is_group && group_limits_senders(targets)) {
+		/* Only the node that asks knows the author. */
+		if (request->call.routed)
+			return -EXDEV;
+		if (request->author && !group_accepts(targets, request->author))
+			return -EACCES;
+	}
+	if (!is_group && !e->in_group)
+		return 0;
+	return keel_buffer_append(&e->spans, &(struct span){ start, e->pending.len }, sizeof(struct span));
+}
+
+/* Adds the account, or queues the targets of the alias. Returns -ENOENT if the name is neither. */
+static int expansion_visit_name(struct expansion *e, const char *name)
+{
+	const size_t start = e->pending.len;
+	struct owner owner;
+	const int absent = owner_find(e->source, name, &owner);
+	bool overrides;
+	int ret;
+
+	/* The next round starts again. Until then the name must not count as unknown, which would need further shards. */
+	if (absent == -EINPROGRESS)
+		return 0;
+	if (absent && absent != -ENOENT && absent != -ENODATA)
+		return absent;
+	ret = e->source->alias(e->source, name, &e->pending);
+	if (ret && (absent || (ret != -ENOENT && ret != -ENODATA)))
+		return ret;
+	overrides = !ret && !strcmp((const char *)e->pending.data + start, MAIL_ALIAS_OVERRIDE);
+	if (!ret && (absent || (!overrides && !owner.is_named)))
+		return expansion_enter_alias(e, start);
+	if (!overrides || e->request->member) {
+		e->pending.len = start;
+	} else {
+		ret = expansion_enter_alias(e, start);
+		if (ret || !pending_has(&e->pending, start, name))
+			return ret;
+	}
+	return owner.is_named ? expansion_add_account(e, &owner) : expansion_add_linked(e, &owner);
+}
+
+/* The domain of a forwarding target may have become local since. */
+static int expansion_visit_forward(struct expansion *e, const char *address)
+{
+	char name[ADDRESS_MAX];
+	int ret = address_domain(strrchr(address, '@') + 1, name) ? -ENOENT : e->source->domain(e->source, name);
+
+	if (ret == -ENOENT)
+		return expansion_add(e, (struct mail_target){ .kind = MAIL_TARGET_FORWARD }, address);
+	if (ret)
+		return ret;
+	ret = address_parse(address, false, name);
+	if (ret)
+		return ret == -ENOMEM ? ret : 0;
+	return keel_buffer_append(&e->pending, name, strlen(name) + 1);
+}
+
+static int expansion_add_routed(struct expansion *e, const char *local_part, size_t len, const char *domain)
+{
+	char address[2 * ADDRESS_MAX];
+
+	/* The other server trusts this site, and would relay "user%elsewhere" for any client. */
+	if (strcspn(local_part, "%!@") < len)
+		return -ENOENT;
+	if (snprintf(address, sizeof(address), "%.*s@%s", (int)len, local_part, domain) >= (int)sizeof(address))
+		return -ENOENT;
+	return expansion_add(e, (struct mail_target){ .kind = MAIL_TARGET_FORWARD, .flags = MAIL_TARGET_ROUTED },
+			     address);
+}
+
+/* Visits a target that is neither an account nor an alias. Returns -ENOENT unless its domain routes such names. */
+static int expansion_visit_unknown(struct expansion *e, const char *name)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
+	const char *at = strrchr(name, '@');
+	char any[2 * ADDRESS_MAX];
+	int ret;
+
+	/* Mail for targets that exist must not depend on the shard of the catch-all. */
+	if (e->request->member || (e->source->is_waiting && e->source->is_waiting(e->source)))
+		return -ENOENT;
+	snprintf(any, sizeof(any), MAIL_ALIAS_ANY "%s", at + 1);
+	ret = e->source->alias(e->source, any, &targets);
+	if (ret)
+		return ret;
+	if (strcmp((const char *)targets.data, MAIL_ALIAS_ROUTE) != 0)
+		return -ENOENT;
+	return expansion_add_routed(e, name, (size_t)(at - name), at + 1);
+}
+
+/* Visits a stored target, unless it has been visited. */
+static int expansion_visit(struct expansion *e, const char *target)
+{
+	int ret;
+
+	if (*target == *MAIL_ALIAS_SENDER)
+		return 0;
+	ret = expansion_mark(e, &target);
+	e->source->revisited |= ret == -EEXIST;
+	if (ret)
+		return ret == -EEXIST ? 0 : ret;
+	if (!strcmp(target, MAIL_ALIAS_DISCARD))
+		return expansion_add(e, (struct mail_target){ .kind = MAIL_TARGET_DISCARD }, target);
+	if (!strchr(target, '@'))
+		return 0;
+	if (*target == *MAIL_ALIAS_FORWARD)
+		return expansion_visit_forward(e, target + 1);
+	ret = expansion_visit_name(e, target);
+	return ret == -ENOENT ? expansion_visit_unknown(e, target) : ret;
+}
+
+static int expansion_drain(struct expansion *e)
+{
+	size_t next = 0;
+
+	for (size_t at = 0; at < e->pending.len; at += strlen((const char *)e->pending.data + at) + 1) {
+		const struct span *spans = (const void *)e->spans.data;
+		const size_t n = e->spans.len / sizeof(*spans);
+		int ret;
+
+		while (next < n && spans[next].end <= at)
+			next++;
+		e->in_group = next < n && spans[next].start <= at;
+		ret = expansion_visit(e, (const char *)e->pending.data + at);
+		/* A target that is gone does not take the mail of the others with it. */
+		if (ret && ret != -ENOENT)
+			return ret;
+	}
+	e->in_group = false;
+	return 0;
+}
+
+static int expansion_run(struct expansion *e, const char *name)
+{
+	struct owner owner;
+	int ret = expansion_visit_name(e, name);
+
+	if (ret || !e->pending.len)
+		return ret;
+	e->request->alias = true;
+	ret = expansion_mark(e, &name);
+	if (!ret)
+		ret = expansion_drain(e);
+	/* An account keeps its mail when its alias leads nowhere. */
+	if (!ret && !e->request->n && !owner_find(e->source, name, &owner))
+		ret = expansion_add_account(e, &owner);
+	return ret;
+}
+
+/* Fills queue->hash. Returns -ENOENT if no alias has ever forwarded mail. */
+static int secret_find(struct resolve_source *source, struct store_account *queue)
+{
+	const int ret = source->account(source, QUEUE_ADDRESS, queue);
+
+	return ret || *queue->hash ? ret : -ENOENT;
+}
+
+static int expansion_run_srs(struct expansion *e)
+{
+	struct store_account queue;
+	int ret = secret_find(e->source, &queue);
+
+	if (ret)
+		return ret;
+	keel_buffer_puts(&e->pending, MAIL_ALIAS_FORWARD);
+	ret = srs_reverse(queue.hash, (uint64_t)time(NULL), e->request->local_part, &e->pending);
+	if (!ret)
+		ret = keel_buffer_putc(&e->pending, '\0');
+	if (ret == -EINVAL)
+		keel_buffer_clear(&e->pending);
+	return ret == -EINVAL ? -ENOENT : ret ? ret : expansion_drain(e);
+}
+
+/* at: the '@' in the request's address, or NULL if the local-part cannot be a name. */
+static int expansion_run_catch_all(struct expansion *e, const char *at, const char *domain)
+{
+	const char *address = e->request->address;
+	char any[2 * ADDRESS_MAX], name[2 * ADDRESS_MAX];
+
+	snprintf(any, sizeof(any), MAIL_ALIAS_ANY "%s", domain);
+	for (unsigned hop = 0; hop < DOMAIN_HOPS_MAX; hop++) {
+		int ret = e->source->alias(e->source, any, &e->pending);
+		const char *first = (const char *)e->pending.data;
+
+		if (ret)
+			return ret;
+		/* The other server may distinguish case and extensions. */
+		if (!strcmp(first, MAIL_ALIAS_ROUTE))
+			return expansion_add_routed(e, e->request->local_part, strlen(e->request->local_part),
+						    any + strlen(MAIL_ALIAS_ANY));
+		if (strncmp(first, MAIL_ALIAS_ANY, strlen(MAIL_ALIAS_ANY)) != 0 || strlen(first) + 1 != e->pending.len)
+			return expansion_drain(e);
+		snprintf(any, sizeof(any), "%s", first);
+		snprintf(name, sizeof(name), "%.*s%s", at ? (int)(at - address) : 0, address, first + 1);
+		e->pending.len = 0;
+		ret = at && strlen(name) < ADDRESS_MAX ? expansion_run(e, name) : -ENOENT;
+		if (ret != -ENOENT)
+			return ret;
+	}
+	return -ENOENT;
+}
+
+int resolve_sender_rewrite(struct resolve_source *source, const char *sender, const char *domain,
+			   struct keel_buffer *out)
+{
+	const char *at = strrchr(sender, '@');
+	struct store_account queue;
+	char origin[256];
+	int ret;
+
+	if (!at)
+		return 0;
+	ret = address_domain(at + 1, origin) ? -ENOENT : source->domain(source, origin);
+	if (ret != -ENOENT)
+		return ret;
+	ret = secret_find(source, &queue);
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	ret = srs_forward(queue.hash, (uint64_t)time(NULL), sender, domain, out);
+	return ret ? ret : keel_buffer_putc(out, '\0');
+}
+
+static int sender_rewrite(struct resolve_source *source, const struct mail_resolve *request, const char *domain)
+{
+	struct mail_targets *targets = request->targets;
+	const size_t start = targets->texts.len;
+	const int ret = resolve_sender_rewrite(source, request->sender, domain, &targets->texts);
+
+	if (targets->texts.len > start)
+		targets->srs_sender = start;
+	return ret;
+}
+
+static void request_clear(struct mail_resolve *request)
+{
+	request->alias = false;
+	request->n = 0;
+	if (!request->targets)
+		return;
+	keel_buffer_clear(&request->targets->rows);
+	keel_buffer_clear(&request->targets->texts);
+	request->targets->srs_sender = 0;
+}
+
+int resolve_run(struct resolve_source *source, struct mail_resolve *request)
+{
+	KEEL_CLEANUP(expansion_exit) struct expansion e = { .source = source, .request = request };
+	const char *at = strrchr(request->address, '@'), *domain = at ? at + 1 : request->address;
+	int ret = source->partial ? -ENOENT : source->domain(source, domain);
+	bool unknown;
+
+	if (ret && ret != -ENOENT)
+		return ret;
+	request->local = !ret;
+	request_clear(request);
+	ret = at ? expansion_run(&e, request->address) : -ENOENT;
+	unknown = ret == -ENOENT;
+	/* A domain is added before its addresses and removed after them, so an address proves that it is local. */
+	if (source->partial && !unknown) {
+		request->local = strcmp(request->address, QUEUE_ADDRESS) != 0;
+	} else if (source->partial) {
+		ret = source->domain(source, domain);
+		request->local = !ret;
+		ret = ret ? ret : -ENOENT;
+	}
+	if (ret == -ENOENT && request->local && request->local_part) {
+		request->alias = true;
+		if (srs_is_rewritten(request->local_part))
+			ret = expansion_run_srs(&e);
+		if (ret == -ENOENT)
+			ret = expansion_run_catch_all(&e, at, domain);
+	}
+	if (!ret && e.forwards && request->sender && request->targets)
+		ret = sender_rewrite(source, request, domain);
+	request->full = request->n && e.full == request->n;
+	if (ret)
+		request->n = 0;
+	return ret == -ENOENT ? 0 : ret == -EXDEV && unknown ? -ENXIO : ret;
+}
+
+/* ---- a store as the source ---- */
+
+struct store_source {
+	struct resolve_source source;
+	const struct store_view *view;
+	struct store_range range;
+};
+
+/* Returns NULL if the name belongs to another shard. */
+static const struct store_view *source_view(struct resolve_source *source, const char *name)
+{
+	const struct store_source *own = KEEL_CONTAINER_OF(source, struct store_source, source);
+
+	return !source->partial || store_range_has(own->range, mail_name_bucket(name)) ? own->view : NULL;
+}
+
+static int source_account(struct resolve_source *source, const char *name, struct store_account *out)
+{
+	const struct store_view *view = source_view(source, name);
+
+	return view ? store_view_account_locate(view, name, out) : -EXDEV;
+}
+
+static int source_alias(struct resolve_source *source, const char *name, struct keel_buffer *targets)
+{
+	const struct store_view *view = source_view(source, name);
+
+	return view ? store_view_alias_find(view, name, targets) : -EXDEV;
+}
+
+static int source_domain(struct resolve_source *source, const char *name)
+{
+	const struct store_view *view = source_view(source, name);
+
+	return view ? store_view_domain_find(view, name) : -EXDEV;
+}
+
+static bool source_is_full(struct resolve_source *source, const char *name, const struct store_account *account,
+			   const struct mail_resolve *request)
+{
+	return quota_refuses(KEEL_CONTAINER_OF(source, struct store_source, source)->view->store, account,
+			     request->default_quota, request->size);
+}
+
+int resolve_at_store(struct store *store, struct mail_resolve *request)
+{
+	KEEL_CLEANUP(store_view_close) struct store_view view = { 0 };
+	struct store_source own = { { source_account, source_alias, source_domain, source_is_full },
+				    &view,
+				    store_range(store) };
+	/* Between two separate look-ups, a rename could turn an alias into an account, and both would miss it. */
+	const int ret = store_view_open(store, &view);
+
+	if (ret)
+		return ret;
+	own.source.partial = !store_range_is_whole(own.range);
+	return resolve_run(&own.source, request);
+}

@@ -1,3 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call unit,problem_list,tests/unit/problem/list.c $(wildcard porcupined/problem/*.c) \
-	tools/lib/keel/assert.c tools/lib/keel/buffer.c,jansson,))

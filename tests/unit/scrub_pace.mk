@@ -1,2 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call unit,scrub_pace,tests/unit/scrub_pace.c,,))
