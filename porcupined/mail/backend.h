@@ -10,6 +10,17 @@
 /* Returned by start() for a call that ends later. No visitor returns this value. */
 #define MAIL_STARTED INT_MIN
 
+/* MAIL_OP_FACTS */
+struct mail_facts {
+	struct mail_call call;
+	const uint8_t *names; /* each with a NUL */
+	size_t names_len;
+	bool check_quota; /* these three as in struct mail_resolve */
+	uint64_t size, default_quota;
+
+	struct keel_buffer *rows; /* gets a fact for each name in the shard's range */
+};
+
 struct mail_backend {
 	/*
 	 * Starts a call; call->op gives the type of the request that begins with it. Returns 0 (done), -ETIMEDOUT

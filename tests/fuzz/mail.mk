@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 $(eval $(call fuzzer,mail_request,tests/fuzz/mail_request.c $(store_SRCS) porcupined/mail/value/address.c porcupined/store/local/srs.c \
 	$(patsubst %,porcupined/mail/%.c,codec group) $(patsubst %,porcupined/store/local/%.c,facts quota resolve) \
-	$(patsubst %,porcupined/cluster/router/%.c,request request_submit rows) \
+	$(MAIL_WIRE) \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk log metric thread workqueue),$(store_PKGS) libidn2 libsystemd,-lunistring))

@@ -5,8 +5,9 @@
  */
 #include <stdlib.h>
 
-#include "porcupined/cluster/router/request.h"
-#include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/wire/request.h"
+#include "porcupined/mail/wire/rows.h"
+#include "porcupined/store/local/facts.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
  * no further thread. All other tries start on the host's thread.
  */
 #include "porcupined/cluster/router/router_state.h"
-#include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/wire/rows.h"
 
 #define CALL_AGAIN (MAIL_STARTED + 2)
 #define DELAY_MAX_MS 100

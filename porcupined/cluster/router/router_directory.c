@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The calls that concern several shards. Each makes blocking calls, one shard after the other. */
 #include "porcupined/cluster/router/router_state.h"
-#include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/wire/rows.h"
 #include "porcupined/mail/name.h"
 #include "porcupined/mail/queue/queue.h"
 

@@ -4,7 +4,7 @@
  * unfinished read outlive their reply, until the caller releases them, the link closes or the replica stops serving.
  */
 #include "porcupined/cluster/router/router_state.h"
-#include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/wire/rows.h"
 #include "porcupined/store/store.h"
 
 #define BACKLOG_MAX (64u << 20) /* bytes for one node, or of one watch, at which a watch is dropped */

@@ -12,10 +12,11 @@
 
 #include "porcupined/mail/backend.h"
 #include "porcupined/store/local/mirror.h"
-#include "porcupined/cluster/router/request.h"
+#include "porcupined/mail/wire/request.h"
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/cluster/router/router_admission.h"
 #include "porcupined/mail/spool.h"
+#include "porcupined/store/local/facts.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 

@@ -4,7 +4,7 @@
  * mirror; the events that have come meanwhile follow.
  */
 #include "porcupined/cluster/router/router_state.h"
-#include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/wire/rows.h"
 
 void router_watch_free(struct router_watch *watch)
 {

@@ -2,7 +2,7 @@
 /* The table of DNS answers. */
 #include <stdio.h>
 
-#include "porcupined/admin/domain/zone/check.h"
+#include "porcupined/filter/origin/answers.h"
 
 #define LABEL_MAX 63
 

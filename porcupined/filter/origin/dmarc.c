@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/filter/dkim/dkim.h"
+#include "porcupined/filter/origin/answers.h"
 #include "porcupined/filter/origin/dmarc.h"
 
 #include <stdio.h>
 #include <strings.h>
 
-#include "porcupined/admin/domain/zone/check.h"
 
 #define RECORD_SIZE 2048  /* the rest is ignored */
 #define WALK_LABELS_MAX 7 /* of the second name of a tree walk (4.10) */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/filter/origin/answers.h"
 #include "porcupined/filter/origin/origin.h"
 
 #include <stdio.h>
 
-#include "porcupined/admin/domain/zone/check.h"
 
 /* ---- Evaluation ---- */
 

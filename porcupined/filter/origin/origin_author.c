@@ -7,7 +7,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "porcupined/admin/domain/zone/zone.h"
+#include "porcupined/filter/origin/answers.h"
 #include "porcupined/filter/origin/origin.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/message/address.h"

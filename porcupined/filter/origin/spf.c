@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/filter/origin/answers.h"
 #include "porcupined/filter/origin/spf.h"
 
 #include <ctype.h>
 #include <stdio.h>
 
-#include "porcupined/admin/domain/zone/check.h"
 #include "porcupined/filter/origin/spf_term.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/networks.h"
@@ -83,9 +83,9 @@ static enum spf_result records_match(struct evaluation *evaluation, const struct
 	}
 	if (term->kind == SPF_EXISTS)
 		return MATCH;
-	if (json_array_size(records) > SITE_SPF_MX_MAX)
+	if (json_array_size(records) > SPF_MX_HOSTS_MAX)
 		return evaluation_fail(evaluation, SPF_PERMERROR, "%s has more than %d MX records", name,
-				       SITE_SPF_MX_MAX);
+				       SPF_MX_HOSTS_MAX);
 	/* The caller gets all queries at once. */
 	ZONE_EACH(records, record)
 		if (*zone_record_host(record))

@@ -6,6 +6,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#define SPF_MX_HOSTS_MAX 10 /* RFC 7208 4.6.4 */
+
 enum spf_result { SPF_NONE, SPF_PASS, SPF_FAIL, SPF_SOFTFAIL, SPF_NEUTRAL, SPF_PERMERROR, SPF_TEMPERROR };
 
 struct spf_query {

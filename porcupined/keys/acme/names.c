@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <event2/event.h>
 
-#include "porcupined/admin/domain/zone/zone.h"
+#include "porcupined/filter/origin/answers.h"
 #include "porcupined/keys/acme/state.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/dns/resolver.h"

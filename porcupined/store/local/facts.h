@@ -3,19 +3,9 @@
 #ifndef PORCUPINED_STORE_LOCAL_FACTS_H
 #define PORCUPINED_STORE_LOCAL_FACTS_H
 
+#include "porcupined/mail/backend.h"
 #include "porcupined/store/local/resolve.h"
 #include "tools/lib/keel/arena.h"
-
-/* MAIL_OP_FACTS */
-struct mail_facts {
-	struct mail_call call;
-	const uint8_t *names; /* each with a NUL */
-	size_t names_len;
-	bool check_quota; /* these three as in struct mail_resolve */
-	uint64_t size, default_quota;
-
-	struct keel_buffer *rows; /* gets a fact for each name in the shard's range */
-};
 
 /* Answers the request from the store's index, without blocking. */
 int facts_gather(struct store *store, struct mail_facts *request);

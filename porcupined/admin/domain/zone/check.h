@@ -5,8 +5,6 @@
 
 #include "porcupined/admin/domain/zone/zone.h"
 
-#define ZONE_NAME_SIZE 400 /* a domain with any of our prefixes */
-
 enum zone_result { ZONE_OK, ZONE_WARNING, ZONE_ERROR, ZONE_UNKNOWN, ZONE_RESULTS };
 
 struct zone_check {
@@ -28,20 +26,6 @@ struct zone_check {
 };
 
 enum zone_target { ZONE_TARGET_OURS, ZONE_TARGET_OTHER, ZONE_TARGET_MISSING, ZONE_TARGET_UNKNOWN };
-
-#define ZONE_EACH(array, text)                                                                                         \
-	for (size_t text##_index = 0; ((text) = json_string_value(json_array_get(array, text##_index))); text##_index++)
-
-/* answers.c: NULL means that DNS has not answered. */
-/* The array stays the table's. */
-json_t *zone_lookup(json_t *answers, const char *type, const char *name);
-/* Both return a new array: the A and AAAA records; the TXT records that 'matches' accepts. */
-json_t *zone_lookup_addresses(json_t *answers, const char *name);
-json_t *zone_lookup_texts(json_t *answers, const char *name, bool (*matches)(const char *text));
-bool zone_contains(json_t *texts, const char *text);
-bool zone_intersects(json_t *texts, json_t *others);
-/* The host of an MX or SRV record; "" for the root. */
-const char *zone_record_host(const char *record);
 
 /* check.c */
 /* Sets check->name, and returns it. */

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/filter/origin/answers.h"
 #include "porcupined/front/inbound/verification/dns_round.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/admin/domain/zone/zone.h"
 #include "porcupined/node/dns/resolver.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"

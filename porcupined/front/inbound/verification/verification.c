@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/admin/domain/zone/zone.h"
+#include "porcupined/filter/origin/answers.h"
 #include "porcupined/front/inbound/smtp_server.h"
 #include "porcupined/front/inbound/smtp_trace.h"
 #include "porcupined/front/inbound/verification/verification_state.h"

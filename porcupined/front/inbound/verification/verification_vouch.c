@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 
-#include "porcupined/admin/domain/zone/zone.h"
+#include "porcupined/filter/origin/answers.h"
 #include "porcupined/front/inbound/verification/verification_state.h"
 #include "porcupined/mail/value/address.h"
 

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <time.h>
 
-#include "porcupined/admin/domain/zone/zone.h"
+#include "porcupined/filter/origin/answers.h"
 #include "porcupined/front/inbound/received.h"
 #include "porcupined/front/inbound/verification/verification_state.h"
 #include "tools/lib/keel/cleanup.h"

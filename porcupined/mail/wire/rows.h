@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The rows of a listing in a buffer, so that a listing can travel, or be repeated, before its visitor sees any. Pure. */
-#ifndef PORCUPINED_CLUSTER_ROUTER_ROWS_H
-#define PORCUPINED_CLUSTER_ROUTER_ROWS_H
+#ifndef PORCUPINED_MAIL_WIRE_ROWS_H
+#define PORCUPINED_MAIL_WIRE_ROWS_H
 
 #include "porcupined/mail/mail.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* A row is its name, then the rest as a slice, so that rows of any kind can be sorted and skipped. */
-#include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/wire/rows.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/cluster/router/request.h"
+#include "porcupined/mail/wire/request.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/wire/rows.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define TARGET_BYTES 24 /* a lower bound of the encoding */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The merge of a page from two shards, whatever rows their replicas have sent. */
-#include "porcupined/cluster/router/rows.h"
+#include "porcupined/mail/wire/rows.h"
 
 #include "tests/unit/keel/suite.h"
 #include "tools/lib/keel/cleanup.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/cluster/router/request.h"
+#include "porcupined/mail/wire/request.h"
 #include "porcupined/mail/value/kept.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The requests of the mail interface and their results, on the wire. Pure. */
-#ifndef PORCUPINED_CLUSTER_ROUTER_REQUEST_H
-#define PORCUPINED_CLUSTER_ROUTER_REQUEST_H
+#ifndef PORCUPINED_MAIL_WIRE_REQUEST_H
+#define PORCUPINED_MAIL_WIRE_REQUEST_H
 
+#include "porcupined/mail/backend.h"
 #include "porcupined/mail/codec.h"
-#include "porcupined/store/local/facts.h"
 
 /* Rises with any new field, command or kind of listing. A request has the lowest that can express it. */
 #define REQUEST_VERSION 7
