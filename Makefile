@@ -52,6 +52,17 @@ override CFLAGS += -std=gnu11 $(OPT) $(WARN) -fno-common -fno-omit-frame-pointer
 override LDFLAGS += $(SANFLAGS) -pthread
 CFLAGS += -pthread
 
+# The hardening of Debian's packages. Sanitizers see less through _FORTIFY_SOURCE, which also needs optimization.
+ifeq ($(SANFLAGS),)
+MACHINE := $(shell $(CC) -dumpmachine)
+HARDENING := -fstack-clash-protection $(if $(filter x86_64-%,$(MACHINE)),-fcf-protection) \
+	$(if $(filter aarch64-%,$(MACHINE)),-mbranch-protection=standard)
+ifeq ($(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS))$(filter -O0,$(lastword -O0 $(filter -O%,$(CFLAGS)))),)
+HARDENING += -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
+endif
+override LDFLAGS += -Wl,-z,relro,-z,now
+endif
+
 ifeq ($(V),1)
 Q :=
 say = @:
@@ -123,7 +134,7 @@ include $(sort $(wildcard tools/lib/*/*.mk) $(shell find porcupined tests/unit -
 
 # ---- rules ------------------------------------------------------------------------------------
 # Objects depend on their sources and on the command that made them.
-COMMAND := $(CC) $(CPPFLAGS) $(CFLAGS) $(LDFLAGS)
+COMMAND := $(CC) $(CPPFLAGS) $(CFLAGS) $(HARDENING) $(LDFLAGS)
 ifneq ($(file <$(B)/command),$(COMMAND))
 $(shell mkdir -p $(B))
 $(file >$(B)/command,$(COMMAND))
@@ -133,7 +144,7 @@ $(B)/command: ;
 $(B)/%.o: %.c $(B)/command
 	$(say) CC $<
 	@mkdir -p $(@D)
-	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
+	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c $(HARDENING) -o $@ $<
 
 $(B)/lib/%.a:
 	$(say) AR $@

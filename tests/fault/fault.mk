@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The library that lies between a server and its disk. It is built once, without sanitizers: the server brings those.
 LIAR := build/default/fault/liar.so
-$(LIAR): tests/fault/liar.c tests/fault/liar.h Makefile tests/fault/fault.mk
+$(LIAR): tests/fault/liar.c tests/fault/liar_fortified.c tests/fault/liar.h Makefile tests/fault/fault.mk
 	$(say) LD $@
 	@mkdir -p $(@D)
-	$(Q)gcc -std=gnu11 -D_GNU_SOURCE -iquote . -O2 -g $(WARN) -fPIC -shared -pthread -o $@ $< -ldl
+	$(Q)gcc -std=gnu11 -D_GNU_SOURCE -iquote . -O2 -g $(WARN) -fPIC -shared -pthread -o $@ $(filter %.c,$^) -ldl
 
 ifeq ($(VARIANT),default)
 PROGRAMS += $(LIAR)
