@@ -111,7 +111,7 @@ int configuration_reload(struct node *node, const struct node_settings *file, st
 	int err = next ? services_rules_new(node, &next->settings, &rules, error) : -ENOMEM;
 
 	if (!err)
-		err = services_rules_set(node, rules);
+		err = services_rules_set(node, &next->settings, rules);
 	if (err) {
 		rules_put(&rules);
 		node_configuration_free(&next);

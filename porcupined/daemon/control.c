@@ -28,6 +28,7 @@
 #include "porcupined/front/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/admin/directory/provision.h"
+#include "porcupined/daemon/fronts/fronts.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -74,19 +75,22 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	web_ports_describe(ports);
 	if (dashboard_port(node))
 		json_object_set_new(ports, "dashboard", json_integer(dashboard_port(node)));
+	if (node_metrics_collect)
+		node_metrics_collect();
 	store = store_part(&s);
 	json_object_set_new(store, "scrub", member_scrub_describe_own());
 	if (node->member)
 		json_object_set_new(store, "replicas", json_integer(replicas));
-	keel_control_ok(call, json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o, s:o, s:o, s:o}",
-					"version", OSNC_VERSION, "hostname", node->rules->hostname, "pid",
-					(int)getpid(), "uptime", (json_int_t)((uint64_t)time(NULL) - node->started),
-					"sessions", (json_int_t)capacity_sessions(node->capacity), "received",
-					(json_int_t)node_metric.received, "retrieved",
-					(json_int_t)node_metric.retrieved, "loops", (int)node->n_loops, "ports", ports,
-					"store", store, "milter_failures", milter_watch_failures(),
-					"certificate_problems", acme_problems(node->acme), "undelete_warnings",
-					undelete_space_warnings(), "resolver_problems", resolver_watch_problems()));
+	keel_control_ok(call,
+			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+				  "version", OSNC_VERSION, "hostname", node->rules->hostname, "pid", (int)getpid(),
+				  "uptime", (json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
+				  (json_int_t)capacity_sessions(node->capacity), "received",
+				  (json_int_t)node_metric.received, "retrieved", (json_int_t)node_metric.retrieved,
+				  "loops", (int)node->n_loops, "ports", ports, "store", store, "milter_failures",
+				  milter_watch_failures(), "certificate_problems", acme_problems(node->acme),
+				  "undelete_warnings", undelete_space_warnings(), "resolver_problems",
+				  resolver_watch_problems(), "processes", fronts_describe(node->fronts)));
 }
 
 static void run_metrics(struct keel_control_call *call, json_t *request, void *arg)

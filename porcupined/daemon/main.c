@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -17,6 +18,7 @@
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/dashboard.h"
+#include "porcupined/daemon/fronts/fronts.h"
 #include "porcupined/daemon/health.h"
 #include "porcupined/daemon/known_clients.h"
 #include "porcupined/jobs/problem/problem_watch.h"
@@ -47,11 +49,11 @@
 static bool restart_broke; /* for the exit status, when the node is freed */
 
 static const struct listener_kind kinds[] = {
-	{ "smtp", &smtp_server_kind, offsetof(struct node_settings, smtp_listen), false },
+	{ "smtp", NULL, offsetof(struct node_settings, smtp_listen), false },
 	{ "submission", &submission_server_kind, offsetof(struct node_settings, submission_listen), false },
 	{ "submissions", &submission_server_kind, offsetof(struct node_settings, submissions_listen), true },
-	{ "lmtp", &lmtp_server_kind, offsetof(struct node_settings, lmtp_listen), false },
-	{ "sendmail", &sendmail_server_kind, offsetof(struct node_settings, sendmail_listen), false },
+	{ "lmtp", NULL, offsetof(struct node_settings, lmtp_listen), false },
+	{ "sendmail", NULL, offsetof(struct node_settings, sendmail_listen), false },
 	{ "pop3", &pop3_server_kind, offsetof(struct node_settings, pop3_listen), false },
 	{ "pop3s", &pop3_server_kind, offsetof(struct node_settings, pop3s_listen), true },
 	{ "imap", &imap_server_kind, offsetof(struct node_settings, imap_listen), false },
@@ -121,7 +123,9 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	node->settings = node->file = settings;
 	node->control_fd = node->metrics_fd = -1;
 	node->started = (uint64_t)time(NULL);
-	ret = give_directories(node->settings, &error);
+	ret = fronts_program_open(&error);
+	if (!ret)
+		ret = give_directories(node->settings, &error);
 	if (!ret)
 		ret = web_bind(node, &error);
 	if (!ret)
@@ -203,6 +207,9 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	int ret;
 
 	keel_buffer_init(&error, 0);
+	/* No process of the same user can then read this one's memory. */
+	if (prctl(PR_SET_DUMPABLE, 0))
+		return -errno;
 	node->base = keel_service_base(service);
 	node->restart = event_new(node->base, -1, 0, on_restart, node);
 	node->refresh = event_new(node->base, -1, 0, on_refresh, node);
@@ -277,6 +284,7 @@ static void on_stop(struct keel_service *service, void *state)
 	control_cancel(node);
 	for (size_t i = 0; i < node->n_loops; i++)
 		loop_drain(node->loops[i]);
+	fronts_drain(node->fronts);
 	if (node->outbound)
 		outbound_drain(node->outbound);
 	if (!node->loops_running)

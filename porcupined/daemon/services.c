@@ -32,6 +32,7 @@
 #include "porcupined/account/login/login_recorder.h"
 #include "porcupined/front/access/imap/parse_cache.h"
 #include "porcupined/account/login/token_login.h"
+#include "porcupined/daemon/fronts/fronts.h"
 #include "porcupined/front/access/imap/training.h"
 #include "porcupined/node/tls.h"
 #include "porcupined/front/outbound/outbound.h"
@@ -90,9 +91,9 @@ int services_rules_new(struct node *node, const struct node_settings *s, struct 
 	return ret;
 }
 
-int services_rules_set(struct node *node, struct rules *rules)
+int services_rules_set(struct node *node, const struct node_settings *s, struct rules *rules)
 {
-	int ret = 0;
+	int ret = fronts_set_rules(node->fronts, s, rules);
 
 	for (size_t i = 0; !ret && i < node->n_loops; i++)
 		ret = loop_set_rules(node->loops[i], rules);
@@ -119,7 +120,7 @@ int services_rules_renew(struct node *node, const struct node_settings *s)
 	else
 		ret = postmaster_fill(node, rules);
 	if (!ret)
-		ret = services_rules_set(node, rules);
+		ret = services_rules_set(node, s, rules);
 	if (ret) {
 		rules_put(&rules);
 		keel_log(KEEL_LOG_ERROR, "cannot refresh the rules", "why", strerror(-ret), NULL);
@@ -183,7 +184,7 @@ static void hosts_list(struct node *node, json_t *hosts)
 		member_health(node->member, &health, hosts);
 }
 
-static int start_rest(struct node *node)
+static int start_rest(struct node *node, struct keel_buffer *error)
 {
 	const struct capacity_budget budget = capacity_budget_read();
 	int ret = limits_new(&node->limits);
@@ -217,6 +218,8 @@ static int start_rest(struct node *node)
 		ret = training_start(node->mail);
 	if (!ret)
 		ret = login_recorder_start(node);
+	if (!ret)
+		ret = fronts_start(node, error);
 	if (!ret)
 		ret = start_loops(node);
 	if (!ret)
@@ -285,7 +288,7 @@ int services_start(struct node *node, struct keel_buffer *error)
 		ret = services_rules_new(node, node->settings, &node->rules, error);
 	if (!ret) {
 		node->undelete_seconds = (uint32_t)node->rules->undelete_seconds;
-		ret = start_rest(node);
+		ret = start_rest(node, error);
 	}
 	return ret ? services_fail("cannot start", ret, error) : 0;
 }
@@ -298,6 +301,7 @@ void services_halt(struct node *node)
 	dashboard_cancel(node);
 	domain_check_cancel();
 	directory_halt(node->directory);
+	fronts_halt(node->fronts);
 	for (size_t i = 0; i < node->n_loops; i++) {
 		loop_halt(node->loops[i]);
 		loop_join(node->loops[i]);
@@ -318,6 +322,7 @@ void services_halt(struct node *node)
 	outbound_halt(node->outbound);
 	for (size_t i = 0; i < node->n_loops; i++)
 		keel_post_box_run(node->loops[i]->box);
+	fronts_finish(node->fronts);
 	if (node->box)
 		keel_post_box_run(node->box);
 }
@@ -328,6 +333,7 @@ void services_free(struct node *node)
 	store_close(&node->store);
 	member_close(node->member);
 	outbound_free(&node->outbound);
+	fronts_free(&node->fronts);
 	for (size_t i = 0; i < node->n_loops; i++)
 		loop_free(&node->loops[i]);
 	free(keel_take(node->loops));

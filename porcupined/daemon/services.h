@@ -13,7 +13,7 @@ void services_free(struct node *node);
 /* New rules for the settings, with the postmaster that the local domains give. */
 int services_rules_new(struct node *node, const struct node_settings *s, struct rules **out, struct keel_buffer *error);
 /* Gives the rules to new sessions, and takes them over on success. */
-int services_rules_set(struct node *node, struct rules *rules);
+int services_rules_set(struct node *node, const struct node_settings *s, struct rules *rules);
 /* Both, with the certificate that is loaded already. Logs a failure. */
 int services_rules_renew(struct node *node, const struct node_settings *s);
 /* Logs 'what' with the message in 'error', or else with that of 'ret'. Returns ret. */

@@ -12,6 +12,7 @@
 #include "tools/lib/keel/http.h"
 
 struct node_metrics node_metric;
+void (*_Atomic node_metrics_collect)(void);
 
 #define ROW_COUNTER(field_) .kind = KEEL_COUNTER, .counter = &node_metric.field_
 #define ROW_GAUGE(field_) .kind = KEEL_GAUGE, .gauge = &node_metric.field_
@@ -84,6 +85,8 @@ int node_metrics_write(struct keel_buffer *out)
 	const struct keel_metric *store;
 	size_t n;
 
+	if (node_metrics_collect)
+		node_metrics_collect();
 	keel_gauge_set(&node_metric.heap, (int64_t)(heap.uordblks + heap.hblkhd));
 	store = mail_metrics(&n);
 	/* the first row of each list is NONE: no refusal */

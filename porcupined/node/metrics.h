@@ -29,6 +29,8 @@
 	X(COUNTER,   closed_slow, "porcupined_connections_closed_total", "reason=\"slow\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
 	X(COUNTER,   closed_address, "porcupined_connections_closed_total", "reason=\"address\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
 	X(COUNTER,   unnamed_clients,  "porcupined_web_unnamed_clients_total", NULL, "POST requests to the console, the portal or the API from a balancer of proxy.networks that has not named its client.") \
+	X(COUNTER,   front_deaths,     "porcupined_front_failures_total", "kind=\"death\"", "Failures of the confined processes: crashes and hangs, and requests beyond their rights.") \
+	X(COUNTER,   front_refusals,   "porcupined_front_failures_total", "kind=\"refusal\"", "Failures of the confined processes: crashes and hangs, and requests beyond their rights.") \
 	X(COUNTER,   tls_handshakes,   "porcupined_tls_handshakes_total", "result=\"done\"", "TLS handshakes, by result.") \
 	X(COUNTER,   tls_failures,     "porcupined_tls_handshakes_total", "result=\"failed\"", "TLS handshakes, by result.") \
 	X(COUNTER,   acme_issued,      "porcupined_acme_orders_total", "result=\"issued\"", "Certificate orders of this node, by result.") \
@@ -182,6 +184,8 @@ struct node_metrics {
 };
 
 extern struct node_metrics node_metric;
+/* Optional: adds what the fronts have counted since its last call. The core also does that once a second. */
+extern void (*_Atomic node_metrics_collect)(void);
 
 /* Appends everything this process counts, the store's rows too, as Prometheus text. 0 or -errno. */
 int node_metrics_write(struct keel_buffer *out);

@@ -24,6 +24,7 @@ struct dashboard;
 struct directory;
 struct event;
 struct evhttp;
+struct fronts;
 struct keyring;
 struct limits;
 struct listener;
@@ -88,7 +89,8 @@ struct node {
 	size_t n_listeners;
 	struct loop **loops;
 	size_t n_loops;
-	size_t loops_running; /* main thread only */
+	struct fronts *fronts; /* in the core; NULL if it needs none */
+	size_t loops_running;  /* main thread only */
 	struct keel_control *control;
 	int control_fd; /* inherited dup, or -1 */
 	int metrics_fd; /* bound, not yet served, or -1 */

@@ -3,7 +3,6 @@
 
 #include <endian.h>
 #include <errno.h>
-#include <openssl/sha.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +13,6 @@
 #include "tools/lib/keel/cursor.h"
 
 #define WAYS 8 /* buckets among which a key has its place */
-#define KEY_DATA_MAX 1024
 #define RECORD_SIZE ((size_t)18)
 #define CHANGES_MAX (50000 * RECORD_SIZE) /* fits one frame */
 #define PART_SIZE (4096 * RECORD_SIZE)
@@ -71,21 +69,6 @@ void tally_free(struct tally **at)
 	keel_buffer_free(&tally->changes);
 	pthread_mutex_destroy(&tally->lock);
 	free(tally);
-}
-
-uint64_t tally_key(uint64_t scope, const void *data, size_t len)
-{
-	uint8_t input[sizeof(scope) + KEY_DATA_MAX], digest[SHA256_DIGEST_LENGTH] = { 0 };
-	uint64_t key;
-
-	keel_assert(len <= KEY_DATA_MAX);
-	scope = htole64(scope);
-	memcpy(input, &scope, sizeof(scope));
-	memcpy(input + sizeof(scope), data, len);
-	SHA256(input, sizeof(scope) + len, digest);
-	explicit_bzero(input, sizeof(scope) + len); /* it may be a password */
-	memcpy(&key, digest, sizeof(key));
-	return le64toh(key);
 }
 
 /* ---- under the lock ---- */

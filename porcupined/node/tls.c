@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "porcupined/node/tls_names.h"
-#include "porcupined/node/tls_tickets.h"
+#include "porcupined/node/tls_server.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/key_pair.h"
@@ -54,47 +54,76 @@ static const char *pair_choose(SSL_CTX *context, const char *name, struct keel_k
 	return tls_names_find(TLS_NAMES_DEFAULT, false, pair) ? TLS_NAMES_DEFAULT : NULL;
 }
 
-static bool client_accepts_ecdsa(SSL *ssl)
-{
-	const STACK_OF(SSL_CIPHER) *ciphers = SSL_get_client_ciphers(ssl);
-	bool has_cipher = SSL_version(ssl) >= TLS1_3_VERSION;
-	int algorithm;
-
-	for (int i = 0; !has_cipher && i < sk_SSL_CIPHER_num(ciphers); i++)
-		has_cipher = SSL_CIPHER_get_auth_nid(sk_SSL_CIPHER_value(ciphers, i)) == NID_auth_ecdsa;
-	for (int i = 0; has_cipher && SSL_get_sigalgs(ssl, i, NULL, NULL, &algorithm, NULL, NULL); i++)
-		if (algorithm == NID_ecdsa_with_SHA256)
-			return true;
-	return false;
-}
-
 static int session_use(SSL *ssl, const struct keel_key_pair *pair)
 {
 	return SSL_use_cert_and_key(ssl, pair->certificate, pair->key, pair->chain, 1);
 }
 
-static int session_add_rsa(SSL *ssl, const char *name, const struct keel_key_pair *file)
+static void pair_copy(struct keel_key_pair *to, const struct keel_key_pair *from)
 {
-	KEEL_CLEANUP(keel_key_pair_free) struct keel_key_pair pair = { 0 };
+	*to = (struct keel_key_pair){ from->key, from->certificate,
+				      from->chain ? X509_chain_up_ref(from->chain) : NULL };
+	EVP_PKEY_up_ref(to->key);
+	X509_up_ref(to->certificate);
+}
 
-	if (name && tls_names_find(name, true, &pair) && !certificate_is_expired(pair.certificate))
-		return session_use(ssl, &pair);
-	return file ? session_use(ssl, file) : 1;
+static void offer_add_file(struct tls_offer *offer, SSL_CTX *context)
+{
+	struct keel_key_pair file = { SSL_CTX_get0_privatekey(context), SSL_CTX_get0_certificate(context) };
+
+	SSL_CTX_get0_chain_certs(context, &file.chain);
+	pair_copy(&offer->pairs[offer->count++], &file);
+}
+
+static void offer_add_rsa(struct tls_offer *offer, const char *name, const struct keel_key_pair *file)
+{
+	KEEL_CLEANUP(keel_key_pair_free) struct keel_key_pair named = { 0 };
+
+	if (name && tls_names_find(name, true, &named) && !certificate_is_expired(named.certificate))
+		pair_copy(&offer->pairs[offer->count++], &named);
+	else if (file)
+		pair_copy(&offer->pairs[offer->count++], file);
 }
 
 /* Only a client that cannot use ECDSA gets a second choice, since TLSA records may name the first key alone. */
-static int session_certify(SSL *ssl, void *rsa)
+static void offer_fill(struct tls_offer *offer, SSL_CTX *context, const struct keel_key_pair *rsa, const char *asked,
+		       bool accepts_ecdsa)
 {
-	KEEL_CLEANUP(keel_key_pair_free) struct keel_key_pair pair = { 0 };
-	const char *name = pair_choose(SSL_get_SSL_CTX(ssl), SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name), &pair);
-	const bool accepts_ecdsa = client_accepts_ecdsa(ssl);
+	KEEL_CLEANUP(keel_key_pair_free) struct keel_key_pair named = { 0 };
+	const char *name = pair_choose(context, asked, &named);
 
 	/* OpenSSL keeps a certificate for each type of key, and could prefer that of the file. */
-	if (name && accepts_ecdsa)
-		SSL_certs_clear(ssl);
-	if (name && !session_use(ssl, &pair))
-		return 0;
-	return accepts_ecdsa ? 1 : session_add_rsa(ssl, name, rsa);
+	if (!name || !accepts_ecdsa)
+		offer_add_file(offer, context);
+	if (name)
+		pair_copy(&offer->pairs[offer->count++], &named);
+	if (!accepts_ecdsa)
+		offer_add_rsa(offer, name, rsa);
+}
+
+void tls_offer_make(struct tls_offer *offer, const struct tls *tls, const char *name, bool accepts_ecdsa)
+{
+	offer_fill(offer, tls->context, tls->added_rsa ? SSL_CTX_get_ex_data(tls->context, rsa_index) : NULL, name,
+		   accepts_ecdsa);
+}
+
+void tls_offer_free(struct tls_offer *offer)
+{
+	while (offer->count)
+		keel_key_pair_free(&offer->pairs[--offer->count]);
+}
+
+static int session_certify(SSL *ssl, void *rsa)
+{
+	KEEL_CLEANUP(tls_offer_free) struct tls_offer offer = { 0 };
+
+	offer_fill(&offer, SSL_get_SSL_CTX(ssl), rsa, SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name),
+		   tls_client_accepts_ecdsa(ssl));
+	SSL_certs_clear(ssl);
+	for (size_t i = 0; i < offer.count; i++)
+		if (!session_use(ssl, &offer.pairs[i]))
+			return 0;
+	return 1;
 }
 
 static void rsa_free(void *context, void *pair, CRYPTO_EX_DATA *data, int index, long number, void *arg)
@@ -186,7 +215,6 @@ bool tls_certificate_is_needed(const struct tls *tls, bool is_added_rsa)
 
 int tls_new(const char *certificate, const char *key, struct tls **out, struct keel_buffer *error)
 {
-	static const unsigned char session_id[] = "porcupined";
 	struct tls *tls = calloc(1, sizeof(*tls));
 	int ret;
 
@@ -194,20 +222,11 @@ int tls_new(const char *certificate, const char *key, struct tls **out, struct k
 		return -ENOMEM;
 	tls->references = 1;
 	ERR_clear_error();
-	tls->context = SSL_CTX_new(TLS_server_method());
+	tls->context = tls_server_context_new();
 	if (!tls->context) {
 		free(tls);
 		return -ENOMEM;
 	}
-	SSL_CTX_set_min_proto_version(tls->context, TLS1_2_VERSION);
-	/* tickets need no cache here; buffers of idle sessions are given back */
-	SSL_CTX_set_session_cache_mode(tls->context, SSL_SESS_CACHE_OFF);
-	SSL_CTX_set_session_id_context(tls->context, session_id, sizeof(session_id) - 1);
-	SSL_CTX_set_mode(tls->context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
-					       SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-	SSL_CTX_set_options(tls->context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
-						  SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-	tls_tickets_enable(tls->context);
 	SSL_CTX_set_cert_cb(tls->context, session_certify, NULL);
 	ret = keel_key_pair_use(tls->context, "tls", certificate, key, error);
 	if (ret)
@@ -236,20 +255,7 @@ void tls_free(struct tls **at)
 
 SSL *tls_session(struct tls *tls, int fd)
 {
-	SSL *ssl = SSL_new(tls->context);
-
-	if (ssl && fd >= 0 && SSL_set_fd(ssl, fd) != 1) {
-		SSL_free(ssl);
-		ssl = NULL;
-	}
-	if (ssl)
-		SSL_set_accept_state(ssl);
-	return ssl;
-}
-
-void tls_describe(SSL *ssl, char *out, size_t n)
-{
-	snprintf(out, n, "%s %s", SSL_get_version(ssl), SSL_get_cipher_name(ssl));
+	return tls_server_session_new(tls->context, fd);
 }
 
 SSL_CTX *tls_client_new(bool verify)

@@ -35,13 +35,13 @@ def thread_kind(name):
 
 
 def cpu_seconds(node):
-	"""Reads the process's CPU clock, which includes the threads that have exited."""
-	return time.clock_gettime(~node.process.pid << 3 | 2)
+	"""Reads the processes' CPU clocks, which include the threads that have exited."""
+	return sum(time.clock_gettime(~pid << 3 | 2) for pid in node.pids())
 
 
 def cpu_sample(nodes):
 	sample = collections.Counter(cpu=sum(map(cpu_seconds, nodes)))
-	for task in itertools.chain(*(glob.glob(f"/proc/{node.process.pid}/task/*") for node in nodes)):
+	for task in itertools.chain(*(glob.glob(f"/proc/{pid}/task/*") for node in nodes for pid in node.pids())):
 		with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(task + "/comm", encoding="ascii") as name, \
 				open(task + "/schedstat", encoding="ascii") as times:
 			sample[thread_kind(name.read().strip()) + "_cpu"] += int(times.read().split()[0]) / 1e9

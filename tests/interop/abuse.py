@@ -21,8 +21,11 @@ RSS_MORE = 48 << 20  # what abuse may cost in memory
 
 
 def rss(node):
-	with open(f"/proc/{node.process.pid}/status", encoding="ascii") as file:
-		return next(int(line.split()[1]) << 10 for line in file if line.startswith("VmRSS:"))
+	total = 0
+	for pid in node.pids():
+		with open(f"/proc/{pid}/status", encoding="ascii") as file:
+			total += next(int(line.split()[1]) << 10 for line in file if line.startswith("VmRSS:"))
+	return total
 
 
 def small(node, before, what):
@@ -339,24 +342,38 @@ def case_half_closed(node):
 def case_descriptors(node):
 	"""Without descriptors it waits, does not spin, and goes on when there are some."""
 	was = resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE)
+	resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (0, was[1]))
+	try:
+		waiting = connect(node, "smtp")
+		wait_for("a word in the log", lambda: "cannot accept a connection listener=smtp" in node.log())
+		idles(node)
+	finally:
+		resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, was)
+	require(waiting.recv(100).startswith(b"220"), "a connection that waited is not served")
+	waiting.close()
+
 	used = len(os.listdir(f"/proc/{node.process.pid}/fd"))
 	resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (used + 20, was[1]))
 	try:
-		held = [connect(node, "smtp") for _ in range(40)]
-		wait_for("a word in the log", lambda: "cannot accept a connection" in node.log())
-		before = cpu(node)
-		time.sleep(2)  # the time over which its CPU use is measured
-		spent = cpu(node) - before
-		require(spent < 0.5, f"{spent:.2f} s of CPU in 2 s without descriptors")
+		held = [connect(node, "pop3") for _ in range(40)]
+		wait_for("a word in the log", lambda: "cannot accept a connection listener=pop3" in node.log())
+		idles(node)
 		for sock in held[:30]:
 			sock.close()
 		for sock in held[30:]:
 			sock.settimeout(12 * SCALE)
-			require(sock.recv(100).startswith(b"220"), "a connection that waited is not served")
+			require(sock.recv(100).startswith(b"+OK"), "a connection that waited is not served")
 			sock.close()
 	finally:
 		resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, was)
 	serves(node)
+
+
+def idles(node):
+	before = cpu(node)
+	time.sleep(2)  # the time over which its CPU use is measured
+	spent = cpu(node) - before
+	require(spent < 0.5, f"{spent:.2f} s of CPU in 2 s without descriptors")
 
 
 def cpu(node):

@@ -15,6 +15,7 @@ import urllib.request
 import abuse
 from abuse import D, Line
 from osnc import require
+from osnc.node import program_copy
 from osnc.ports import ports_allocate
 from osnc.wait import wait_for
 
@@ -24,7 +25,7 @@ MAN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "Docu
 
 def start(node, config, user=None):
 	"""Status and words of a porcupined that is to refuse."""
-	program = shutil.copy(os.path.join(node.build, "porcupined"), node.folder)
+	program = program_copy(os.path.join(node.build, "porcupined"), node.folder)
 	run = subprocess.run([program, "--config", config], capture_output=True, text=True, check=False, timeout=60, user=user,
 			     extra_groups=None if user is None else [])
 	return run.returncode, run.stderr

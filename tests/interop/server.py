@@ -87,6 +87,9 @@ class Server:
 	def process(self):
 		return self.front.process
 
+	def pids(self):
+		return self.front.pids()
+
 	def start(self):
 		for node in self.cluster.nodes:
 			node.program = os.path.join(self.build, "porcupined")

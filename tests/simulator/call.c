@@ -4,13 +4,15 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
 
 #include "tests/simulator/schedule.h"
 
 /* A step takes virtual time, may be preempted, and enters the hash. */
 enum step { STEP_NEVER, STEP_ALWAYS, STEP_UNLESS_FOREIGN };
 
-static call_fn call_absent, call_ignore;
+static call_fn call_absent, call_ignore, call_prctl, call_seccomp;
 
 #define PASS(name) [SYS_##name] = { call_pass, STEP_NEVER }
 #define QUIET(name, function) [SYS_##name] = { function, STEP_NEVER }
@@ -27,7 +29,7 @@ static const struct {
 	PASS(msync), PASS(getpid), PASS(getppid), PASS(gettid), PASS(getuid), PASS(geteuid), PASS(getgid),
 	PASS(getegid), PASS(getresuid), PASS(getresgid), PASS(getgroups), PASS(setuid), PASS(setgid), PASS(setresuid),
 	PASS(setresgid), PASS(setgroups), PASS(setsid), PASS(setpgid), PASS(getpgrp), PASS(getpgid), PASS(capget),
-	PASS(capset), PASS(prctl), PASS(prlimit64), PASS(getrlimit), PASS(setrlimit), PASS(umask), PASS(uname),
+	PASS(capset), PASS(prlimit64), PASS(getrlimit), PASS(setrlimit), PASS(umask), PASS(uname),
 	PASS(set_robust_list), PASS(sigaltstack), PASS(clock_getres), PASS(getcwd), PASS(chdir), PASS(fchdir),
 	PASS(access), PASS(faccessat), PASS(faccessat2), PASS(readlink), PASS(readlinkat), PASS(getdents64),
 	PASS(lseek), PASS(statfs), PASS(fstatfs), PASS(chmod), PASS(fchmod), PASS(fchmodat), PASS(chown), PASS(fchown),
@@ -41,6 +43,8 @@ static const struct {
 	QUIET(open_tree, call_absent), QUIET(fspick, call_absent), QUIET(mount_setattr, call_absent),
 	QUIET(pidfd_open, call_absent), QUIET(epoll_pwait2, call_absent),
 
+	/* A filter would refuse this library's own calls. */
+	QUIET(seccomp, call_seccomp), QUIET(landlock_create_ruleset, call_absent), QUIET(prctl, call_prctl),
 	/* All threads have the default priority. */
 	QUIET(setpriority, call_ignore), QUIET(getpriority, call_ignore), QUIET(ioprio_set, call_ignore),
 	QUIET(ioprio_get, call_ignore), QUIET(sched_setaffinity, call_ignore), QUIET(sched_setscheduler, call_ignore),
@@ -53,6 +57,7 @@ static const struct {
 	STEP(timerfd_gettime, call_timerfd_gettime),
 
 	STEP(clone, call_clone), STEP(fork, call_fork), STEP(vfork, call_fork), STEP(execve, call_execve),
+	STEP(execveat, call_execve),
 	STEP(exit, call_exit), STEP(exit_group, call_exit_group), STEP(wait4, call_wait4),
 
 	QUIET(rt_sigaction, call_sigaction), QUIET(rt_sigprocmask, call_sigprocmask),
@@ -117,6 +122,18 @@ static long call_absent(struct call *call)
 static long call_ignore(struct call *call)
 {
 	return 0;
+}
+
+/* The kernel's signal would end a process behind the scheduler's back, and gdb must be able to attach. */
+static long call_prctl(struct call *call)
+{
+	return INTEGER(0) == PR_SET_PDEATHSIG || INTEGER(0) == PR_SET_DUMPABLE ? 0 : call_pass(call);
+}
+
+/* libseccomp probes the kernel with calls that load nothing. */
+static long call_seccomp(struct call *call)
+{
+	return INTEGER(0) == SECCOMP_SET_MODE_FILTER && POINTER(2) ? 0 : call_pass(call);
 }
 
 void call_refuse(const struct call *call, const char *detail, long value)

@@ -111,10 +111,11 @@ long call_clone(struct call *call)
 long call_execve(struct call *call)
 {
 	const char *environment[ENVIRONMENT_MAX + 2], *others = "";
+	const int first = call->number == SYS_execveat;
 	char preload[4096];
 	size_t count = 0;
 
-	for (const char **entry = POINTER(2); entry && *entry; entry++) {
+	for (const char **entry = POINTER(first + 2); entry && *entry; entry++) {
 		if (count == ENVIRONMENT_MAX)
 			call_refuse(call, "variables beyond", ENVIRONMENT_MAX);
 		if (strncmp(*entry, PRELOAD, strlen(PRELOAD)) != 0)
@@ -126,6 +127,8 @@ long call_execve(struct call *call)
 		 strstr(others, world->library) ? "" : world->library);
 	environment[count++] = preload;
 	environment[count] = NULL;
+	if (first)
+		return KERNEL(execveat, VALUE(0), POINTER(1), POINTER(2), environment, VALUE(4));
 	return KERNEL(execve, POINTER(0), POINTER(1), environment);
 }
 

@@ -19,6 +19,25 @@ static uint64_t number_of(json_t *object, const char *name)
 
 #define N(name) (unsigned long long)number_of(answer, name)
 
+static void processes_show(json_t *processes, FILE *out)
+{
+	json_t *process, *measure;
+	size_t i, j;
+
+	json_array_foreach(processes, i, process) {
+		fprintf(out, "%-10s %s: ", i ? "" : "processes", text_of(process, "name"));
+		if (number_of(process, "pid"))
+			fprintf(out, "PID %llu", (unsigned long long)number_of(process, "pid"));
+		else
+			fprintf(out, "NOT RUNNING");
+		json_array_foreach(json_object_get(process, "confinement"), j, measure)
+			fprintf(out, ", %s", json_string_value(measure));
+		if (number_of(process, "restarts"))
+			fprintf(out, "; restarts: %llu", (unsigned long long)number_of(process, "restarts"));
+		fputc('\n', out);
+	}
+}
+
 int show_status(json_t *answer, FILE *out)
 {
 	json_t *store = json_object_get(answer, "store"), *ports = json_object_get(answer, "ports"), *port;
@@ -38,6 +57,7 @@ int show_status(json_t *answer, FILE *out)
 		fprintf(out, " %s %lld", name, (long long)json_integer_value(port));
 	fprintf(out, "\nsessions   %llu open, %llu messages received, %llu retrieved\n", N("sessions"), N("received"),
 		N("retrieved"));
+	processes_show(json_object_get(answer, "processes"), out);
 	fprintf(out, "store      %s, %llu messages of %llu accounts, %llu segments of %s (%s live)\n",
 		text_of(store, "state"), (unsigned long long)number_of(store, "messages"),
 		(unsigned long long)number_of(store, "accounts"), (unsigned long long)number_of(store, "segments"),

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <strings.h>
 
-
 #define RECORD_SIZE 2048  /* the rest is ignored */
 #define WALK_LABELS_MAX 7 /* of the second name of a tree walk (4.10) */
 

@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 
-
 /* ---- Evaluation ---- */
 
 /* RFC 6376 6.1.2 leaves several records undefined. Wildcards add foreign ones, so any that fits counts. */

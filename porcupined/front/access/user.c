@@ -46,14 +46,6 @@ uint64_t user_key(const char *text, uint64_t number)
 	return key;
 }
 
-uint64_t user_owner(const struct store_account *account)
-{
-	uint64_t halves[2];
-
-	memcpy(halves, account->id.octet, sizeof(halves));
-	return halves[0] ^ halves[1];
-}
-
 static void review_again(struct loop *loop)
 {
 	loop->is_valid = user_is_valid;

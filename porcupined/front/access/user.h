@@ -4,13 +4,21 @@
 #define PORCUPINED_FRONT_ACCESS_USER_H
 
 #include "porcupined/front/net/connection.h"
+#include "porcupined/mail/value/types.h"
 
 struct store_account;
 
 /* A 64-bit key for the limits, from a text and a number. Clients cannot predict collisions. */
 uint64_t user_key(const char *text, uint64_t number);
 /* The owner of the account's jobs in a worker pool. */
-uint64_t user_owner(const struct store_account *account);
+static inline uint64_t user_owner(const struct store_account *account)
+{
+	uint64_t halves[2];
+
+	memcpy(halves, account->id.octet, sizeof(halves));
+	return halves[0] ^ halves[1];
+}
+
 /*
  * Attaches the account whose password the client has proved. Returns 0; -EUSERS at the limit of sessions; -EAGAIN if
  * the account has changed since it was read, or memory is short. app_digest: of an application password, or NULL.

@@ -11,28 +11,15 @@
 #include "porcupined/front/delivery/author.h"
 #include "porcupined/front/delivery/domain_charge.h"
 #include "porcupined/front/delivery/filter_owner.h"
+#include "porcupined/mail/srs_sender.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/message/message.h"
-#include "porcupined/store/local/resolve.h"
-#include "porcupined/store/local/srs.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
-#define SECRET_ATTEMPTS_MAX 3
 #define NOTIFY_MASK (15u << QUEUE_NOTIFY_SHIFT)
 
 /* ---- addresses ---- */
-
-/* Takes a canonical domain. Returns 0 if it is local, -ENOENT if not, or -errno. */
-static int domain_find(struct mail *mail, const char *domain)
-{
-	struct mail_resolve resolve = { .call.timeout_ms = OWNER_TIMEOUT_MS };
-
-	snprintf(resolve.address, sizeof(resolve.address), "%s", domain);
-	if (mail_resolve(mail, &resolve) != MAIL_DONE)
-		return resolve.call.error;
-	return resolve.local ? 0 : -ENOENT;
-}
 
 /* Returns 1, 0 or -errno. */
 static int domain_is_local(const struct owner *owner, const char *address)
@@ -43,7 +30,7 @@ static int domain_is_local(const struct owner *owner, const char *address)
 
 	if (!at || address_domain(at + 1, domain))
 		return 0;
-	ret = domain_find(owner->filter->node->mail, domain);
+	ret = mail_domain_find(owner->filter->node->mail, domain);
 	if (ret == -ENOENT)
 		return 0;
 	return ret ? ret : 1;
@@ -134,56 +121,12 @@ void owner_finish(struct owner *owner, enum envelope_outcome *outcome, struct ke
 
 /* ---- redirects ---- */
 
-/* The directory as the rewriting of a sender sees it, by calls that block. */
-struct directory {
-	struct resolve_source source;
-	struct mail *mail;
-};
-
-static int directory_domain(struct resolve_source *source, const char *name)
-{
-	return domain_find(KEEL_CONTAINER_OF(source, struct directory, source)->mail, name);
-}
-
-/* Reads the account with the SRS secret. The first redirect creates the secret, as the first forwarding alias does. */
-static int directory_queue(struct resolve_source *source, const char *name, struct store_account *queue)
-{
-	struct mail *mail = KEEL_CONTAINER_OF(source, struct directory, source)->mail;
-
-	assert(!strcmp(name, QUEUE_ADDRESS));
-	for (unsigned i = 0; i < SECRET_ATTEMPTS_MAX; i++) {
-		struct mail_edit edit = { MAIL_EDIT_ACCOUNT,
-					  { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS } };
-		struct mail_account find = { .call.timeout_ms = OWNER_TIMEOUT_MS,
-					     .address = QUEUE_ADDRESS,
-					     .account = queue };
-		struct mail_submit create = {
-			.call.timeout_ms = OWNER_TIMEOUT_MS, .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1
-		};
-
-		if (mail_account(mail, &find) == MAIL_DONE)
-			edit.account = *queue;
-		else if (find.call.error != -ENOENT)
-			return find.call.error;
-		if (*edit.account.hash)
-			return 0;
-		if (srs_secret_generate(edit.account.hash))
-			return -EIO;
-		if (mail_submit(mail, &create) != MAIL_DONE && create.call.error != -ESTALE &&
-		    create.call.error != -EEXIST)
-			return create.call.error;
-	}
-	return -EBUSY;
-}
-
 /* Appends the quoted sender of a redirected copy, unless the copy keeps the original one. */
 static int sender_rewrite(const struct owner *owner, struct keel_buffer *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
-	struct directory directory = { { .account = directory_queue, .domain = directory_domain },
-				       owner->filter->node->mail };
-	const int ret = resolve_sender_rewrite(&directory.source, owner->input.sender,
-					       strrchr(owner->account.address, '@') + 1, &rewritten);
+	const int ret = srs_sender_rewrite(owner->filter->node->mail, owner->input.sender,
+					   strrchr(owner->account.address, '@') + 1, &rewritten);
 
 	if (ret || !rewritten.len)
 		return ret;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/delivery/job.h"
+#include "porcupined/mail/script/script.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -136,7 +137,7 @@ static int owner_find(struct mail *mail, const char *address, struct store_accou
 int job_once(struct job *job)
 {
 	const uint64_t now = (uint64_t)time(NULL), attempts_end = job->rules->queue.give_up_after + KEY_MARGIN_SECONDS;
-	char *rest, key[STORE_PROPERTY_KEY_MAX], own[64] = "sieve/key/job-";
+	char *rest, key[STORE_PROPERTY_KEY_MAX], own[64] = SCRIPT_KEY_TESTED "job-";
 	const uint64_t seconds = strtoull(job->entry.argument ? job->entry.argument : "", &rest, 10);
 	const char *address = *rest == ' ' ? strchr(rest + 1, ' ') : NULL;
 	struct store_property_edit edits[2];
@@ -144,7 +145,8 @@ int job_once(struct job *job)
 	struct mail_submit update = { .account = &account, .properties = edits };
 	int ret;
 
-	if (!address)
+	/* A front writes the argument, and must not choose any other property of an account. */
+	if (!address || strncmp(rest + 1, SCRIPT_KEY_TESTED, strlen(SCRIPT_KEY_TESTED)) != 0)
 		return -EBADMSG;
 	snprintf(key, sizeof(key), "%.*s", (int)(address - rest - 1), rest + 1);
 	keel_hex_encode(&job->message.id, sizeof(job->message.id), own + strlen(own));

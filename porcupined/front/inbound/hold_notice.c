@@ -99,23 +99,22 @@ static void notice_done(struct keel_worker_job *job)
 	free(notice);
 }
 
-void hold_notice_start(const struct incoming *in)
+void hold_notice_start(struct node *node, struct keel_post_box *box, struct rules *rules, const char *id,
+		       const char *login, bool is_held)
 {
-	struct loop *loop = in->c->loop;
-	struct node *node = loop->node;
 	/* These workers run scripts, as a posting may. At a shutdown they end before the last callbacks run. */
 	struct hold_notice *notice = node->script_workers ? malloc(sizeof(*notice)) : NULL;
 
 	if (!notice) {
-		notice_log_failure(in->id, node->script_workers ? -ENOMEM : -ECANCELED);
+		notice_log_failure(id, node->script_workers ? -ENOMEM : -ECANCELED);
 		return;
 	}
-	*notice = (struct hold_notice){ .job = { .run = notice_run, .done = notice_done, .back = loop->box },
+	*notice = (struct hold_notice){ .job = { .run = notice_run, .done = notice_done, .back = box },
 					.node = node,
-					.rules = rules_get(loop->rules) };
-	if (!in->held)
+					.rules = rules_get(rules) };
+	if (!is_held)
 		notice->job.run = notice_run_alias;
-	snprintf(notice->login, sizeof(notice->login), "%s", in->account ? in->account : "");
-	memcpy(notice->id, in->id, sizeof(notice->id));
+	snprintf(notice->login, sizeof(notice->login), "%s", login ? login : "");
+	snprintf(notice->id, sizeof(notice->id), "%s", id);
 	keel_worker_submit(node->script_workers, KEEL_WORKER_QUICK, &notice->job);
 }

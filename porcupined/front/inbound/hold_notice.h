@@ -2,13 +2,18 @@
 #ifndef PORCUPINED_FRONT_INBOUND_HOLD_NOTICE_H
 #define PORCUPINED_FRONT_INBOUND_HOLD_NOTICE_H
 
-struct incoming;
+#include <stdbool.h>
+
+struct keel_post_box;
+struct node;
+struct rules;
 
 /*
- * On the connection's loop, for a stored message that a milter has held: notifies the login and the postmaster in the
- * background, at most once an hour for each login. For inbound spam of which only an alias's copy is held, it
- * sends the notice of spam_notice.h instead. A failure is logged.
+ * On the thread of box, for a stored message that a milter has held: notifies the login, which may be NULL, and the
+ * postmaster in the background, at most once an hour for each login. For inbound spam of which only an alias's copy is
+ * held, is_held is false, and it sends the notice of spam_notice.h instead. A failure is logged.
  */
-void hold_notice_start(const struct incoming *in);
+void hold_notice_start(struct node *node, struct keel_post_box *box, struct rules *rules, const char *id,
+		       const char *login, bool is_held);
 
 #endif

@@ -13,7 +13,6 @@
 #include "porcupined/front/inbound/milter/filtering.h"
 #include "porcupined/front/inbound/hold_notice.h"
 #include "porcupined/front/net/flag.h"
-#include "porcupined/front/inbound/submission/sending.h"
 #include "porcupined/front/inbound/submission/signer.h"
 #include "porcupined/front/inbound/smtp_trace.h"
 #include "tools/lib/keel/cleanup.h"
@@ -21,6 +20,7 @@
 #include "tools/lib/keel/container.h"
 #include "porcupined/message/field.h"
 #include "porcupined/front/inbound/verification/verification.h"
+#include "porcupined/front/net/served.h"
 
 #define FIELDS_MAX (128u << 10) /* bytes of a header that are searched */
 
@@ -287,6 +287,11 @@ static bool stage_seal(struct incoming *in)
 	return stage_fail(in, envelope_seal(&in->envelope, &in->message));
 }
 
+static bool stage_limit_login(struct incoming *in)
+{
+	return in->account && in->submission->ops->admit(in);
+}
+
 /* An unknown outcome is a temporary failure, like other errors. */
 static void submit_done(struct mail_call *call)
 {
@@ -321,7 +326,7 @@ static bool (*const stages[])(struct incoming *in) = {
 	/* The signer depends on the final header. */
 	signer_decide,
 	stage_seal,
-	sending_admit,
+	stage_limit_login,
 	domain_sending_admit,
 	incoming_scripts_run,
 	stage_submit,
@@ -345,6 +350,7 @@ bool incoming_commit(struct incoming *in, void (*done)(struct incoming *in))
 
 void incoming_resume(struct incoming *in)
 {
+	served_set(in->c->peer);
 	if (!stages_run(in))
 		in->done(in);
 }
@@ -373,6 +379,7 @@ static void incoming_answer(const struct incoming *in, const char *const *reject
 
 void incoming_finish(struct incoming *in, struct keel_buffer *out)
 {
+	const struct loop *loop = in->c->loop;
 	const struct filter *filter = in->scripts && in->refusal == SMTP_REASON_NONE ? &in->scripts->filter : NULL;
 	const enum smtp_reason result = filter && filter->refused ? SMTP_REASON_SIEVE : in->refusal;
 
@@ -383,11 +390,11 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 		keel_histogram_observe(&node_metric.accept, keel_clock_ns(CLOCK_MONOTONIC) - in->began);
 	}
 	if (in->sending && result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
-		sending_refund(in);
+		in->submission->ops->refund(in);
 	if (result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
 		domain_sending_refund(in);
 	if (result == SMTP_REASON_NONE && (in->held || envelope_holds_spam(&in->envelope, &in->message)))
-		hold_notice_start(in);
+		hold_notice_start(loop->node, loop->box, loop->rules, in->id, in->account, in->held);
 	smtp_trace_message(in, result);
 	/* That has traced the rejections. */
 	in->refused |= filter && filter->replies;

@@ -7,6 +7,7 @@
 #include "porcupined/front/access/user.h"
 #include "porcupined/front/inbound/incoming.h"
 #include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/served.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
@@ -63,6 +64,7 @@ static void scripts_work(struct keel_worker_job *job)
 {
 	struct incoming_scripts *scripts = KEEL_CONTAINER_OF(job, struct incoming_scripts, job);
 
+	served_set(scripts->in->c->peer);
 	scripts->error = filter_run(&scripts->filter, false);
 }
 

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/front/inbound/smtp_server.h"
+#include "porcupined/front/inbound/smtp_state.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "porcupined/mail/mail.h"
 #include "porcupined/front/inbound/incoming.h"
@@ -16,23 +15,12 @@
 #include "porcupined/front/delivery/recipient.h"
 #include "porcupined/front/inbound/smtp_trace.h"
 #include "porcupined/front/inbound/submission/submission.h"
-#include "porcupined/front/access/user.h"
 #include "porcupined/protocol/smtp/smtp.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define SCRIPTED_MAX 256 /* accounts with a script, after which a message takes no further one */
-
-struct smtp_server {
-	struct connection c;
-	struct smtp_session *session;
-	struct submission *submission; /* NULL unless the client logs in, or may relay without a login */
-	struct incoming *incoming;     /* from the first RCPT of a transaction on */
-	struct lookup_queue lookups;
-	bool trusted;  /* the client may relay without a login */
-	char user[16]; /* on the sendmail socket: "uid N" */
-};
 
 static const char *server_user(const struct smtp_server *s)
 {
@@ -60,8 +48,7 @@ static void server_refused(void *arg, const struct smtp_refusal *refusal)
 		smtp_trace_refusal(&s->c, server_user(s), server_account(s), s->incoming, refusal);
 }
 
-/* Ends a wait that has been answered. */
-static void server_resume(struct smtp_server *s)
+void smtp_server_resume(struct smtp_server *s)
 {
 	if (connection_drop(&s->c))
 		connection_resume(&s->c);
@@ -88,7 +75,7 @@ static void message_stored(struct incoming *in)
 	struct smtp_server *s = KEEL_CONTAINER_OF(in->c, struct smtp_server, c);
 
 	message_answer(s, connection_answer(&s->c));
-	server_resume(s);
+	smtp_server_resume(s);
 }
 
 /* True: the answer will come. */
@@ -103,98 +90,7 @@ static bool message_commit(struct smtp_server *s, struct keel_buffer *out)
 	return pending;
 }
 
-/* ---- senders and recipients ---------------------------------------------------------------------------- */
-
-/* The search for a sender among the login's grants and shares, which may ask several shards. */
-struct grant_job {
-	struct keel_worker_job job;
-	struct smtp_server *server;
-	char address[STORE_ADDRESS_MAX];
-	int result;
-};
-
-static void grant_run(struct keel_worker_job *job)
-{
-	struct grant_job *grant = KEEL_CONTAINER_OF(job, struct grant_job, job);
-	const struct smtp_server *s = grant->server;
-
-	grant->result = author_is_granted(s->c.loop->node->mail, &s->submission->login.account, grant->address);
-}
-
-static void grant_done(struct keel_worker_job *job)
-{
-	KEEL_AUTO_FREE struct grant_job *grant = KEEL_CONTAINER_OF(job, struct grant_job, job);
-	struct smtp_server *s = grant->server;
-	enum smtp_reason reason = grant->result ? SMTP_REASON_NONE : SMTP_REASON_NOT_YOUR_ADDRESS;
-
-	if (grant->result < 0)
-		reason = SMTP_REASON_STORAGE;
-	smtp_session_mail(s->session, reason, connection_answer(&s->c));
-	server_resume(s);
-}
-
-static bool grant_start(struct smtp_server *s, const char address[STORE_ADDRESS_MAX])
-{
-	struct keel_worker_pool *workers = s->c.loop->node->workers;
-	/* At a shutdown the workers end before the last callbacks run. */
-	struct grant_job *grant = workers ? calloc(1, sizeof(*grant)) : NULL;
-
-	if (!grant)
-		return false;
-	grant->job = (struct keel_worker_job){ .run = grant_run,
-					       .done = grant_done,
-					       .back = s->c.loop->box,
-					       .owner = user_owner(&s->submission->login.account) };
-	grant->server = s;
-	memcpy(grant->address, address, sizeof(grant->address));
-	keel_worker_submit(workers, KEEL_WORKER_QUICK, &grant->job);
-	return true;
-}
-
-/* Frees the look-up. True: the account's grants and shares decide, and the answer will come. */
-static bool sender_check(struct smtp_server *s, struct lookup *lookup, enum smtp_reason *reason)
-{
-	bool pending = false;
-
-	*reason = SMTP_REASON_STORAGE;
-	if (lookup)
-		*reason = submission_sender(s->submission, s->c.rules, smtp_session_sender(s->session),
-					    &lookup->found.resolve);
-	if (*reason == SMTP_REASON_NOT_YOUR_ADDRESS) {
-		pending = grant_start(s, lookup->found.resolve.address);
-		*reason = SMTP_REASON_STORAGE;
-	}
-	lookup_free(lookup);
-	return pending;
-}
-
-static void sender_done(struct mail_call *call)
-{
-	struct lookup *lookup = (struct lookup *)(void *)call;
-	struct smtp_server *s = KEEL_CONTAINER_OF(lookup->queue, struct smtp_server, lookups);
-	enum smtp_reason reason;
-
-	if (sender_check(s, lookup, &reason))
-		return;
-	smtp_session_mail(s->session, reason, connection_answer(&s->c));
-	server_resume(s);
-}
-
-/* True: the answer will come. */
-static bool sender_start(struct smtp_server *s, struct keel_buffer *out)
-{
-	struct lookup *lookup = lookup_new(&s->lookups, &s->c, smtp_session_sender(s->session), "", sender_done);
-	bool pending = lookup && submission_sender_find(lookup->found.mail, &lookup->path, &lookup->found.resolve);
-	enum smtp_reason reason = SMTP_REASON_NONE;
-
-	if (!pending)
-		pending = sender_check(s, lookup, &reason);
-	if (pending)
-		connection_hold(&s->c);
-	else
-		smtp_session_mail(s->session, reason, out);
-	return pending;
-}
+/* ---- recipients ---------------------------------------------------------------------------- */
 
 static bool targets_have_script(const struct mail_targets *targets)
 {
@@ -252,7 +148,7 @@ static void recipient_done(struct lookup_queue *lookups)
 	if (recipient_verify(s))
 		return;
 	recipient_answer(s, connection_answer(&s->c));
-	server_resume(s);
+	smtp_server_resume(s);
 }
 
 /* True: the answer will come. */
@@ -280,39 +176,6 @@ static bool recipient_start(struct smtp_server *s, const uint8_t *at, const uint
 	return false;
 }
 
-/* ---- logins --------------------------------------------------------------------------------------------- */
-
-static enum smtp_reason login_reason(int result)
-{
-	if (result == -EKEYREJECTED)
-		return SMTP_REASON_BAD_TOKEN;
-	if (result == -ENOKEY)
-		return SMTP_REASON_OTHER_IDENTITY;
-	if (result == -EUSERS)
-		return SMTP_REASON_USER_SESSIONS;
-	return !result ? SMTP_REASON_NONE : result == -EACCES ? SMTP_REASON_LOGIN_FAILED : SMTP_REASON_LOGIN_LATER;
-}
-
-static void login_done(struct connection *c, int result)
-{
-	struct smtp_server *s = KEEL_CONTAINER_OF(c, struct smtp_server, c);
-	const enum smtp_reason reason = login_reason(result);
-
-	login_note(&s->submission->login, c, result, smtp_reason_name(reason));
-	smtp_session_login(s->session, reason, connection_answer(c));
-	server_resume(s);
-}
-
-/* True: the answer will come. */
-static bool login(struct smtp_server *s, struct keel_buffer *out)
-{
-	const int ret = login_begin(&s->submission->login, &s->c, smtp_session_credentials(s->session), login_done);
-
-	if (ret)
-		smtp_session_login(s->session, login_reason(ret), out);
-	return !ret;
-}
-
 /* ---- a connection's protocol ------------------------------------------------------------------------- */
 
 static struct smtp_server *server_of(struct connection *c)
@@ -320,7 +183,7 @@ static struct smtp_server *server_of(struct connection *c)
 	return (struct smtp_server *)(void *)c;
 }
 
-static bool open_session(struct connection *c, bool refuse, const struct smtp_config *config, struct keel_buffer *out)
+bool smtp_server_open(struct connection *c, bool refuse, const struct smtp_config *config, struct keel_buffer *out)
 {
 	struct smtp_server *s = server_of(c);
 
@@ -333,8 +196,8 @@ static bool open_session(struct connection *c, bool refuse, const struct smtp_co
 	return true;
 }
 
-static bool open_submitting(struct connection *c, bool refuse, const struct smtp_config *config, bool trusted_author,
-			    struct keel_buffer *out)
+bool smtp_server_open_submitting(struct connection *c, bool refuse, const struct smtp_config *config,
+				 bool trusted_author, struct keel_buffer *out)
 {
 	struct smtp_server *s = server_of(c);
 
@@ -342,44 +205,10 @@ static bool open_submitting(struct connection *c, bool refuse, const struct smtp
 	s->trusted = !config->submission;
 	if (s->submission)
 		s->submission->trusted_author = trusted_author;
-	if (s->submission && open_session(c, refuse, config, out))
+	if (s->submission && smtp_server_open(c, refuse, config, out))
 		return true;
 	submission_free(&s->submission);
 	return false;
-}
-
-static bool open_smtp(struct connection *c, bool refuse, struct keel_buffer *out)
-{
-	if (keel_networks_contain(&c->rules->relay_networks, &c->address))
-		return open_submitting(c, refuse, &c->rules->smtp,
-				       keel_networks_contain(&c->rules->dkim_networks, &c->address), out);
-	return open_session(c, refuse, &c->rules->smtp, out);
-}
-
-static bool open_submission(struct connection *c, bool refuse, struct keel_buffer *out)
-{
-	return open_submitting(c, refuse, &c->rules->submission, false, out);
-}
-
-/* Serves only Unix sockets, whatever systemd has passed under that name. */
-static bool open_sendmail(struct connection *c, bool refuse, struct keel_buffer *out)
-{
-	struct smtp_server *s = server_of(c);
-	struct ucred peer;
-	socklen_t len = sizeof(peer);
-	bool trusted = false;
-
-	if (*c->peer || getsockopt(c->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len))
-		return false;
-	snprintf(s->user, sizeof(s->user), "uid %u", (unsigned)peer.uid);
-	for (size_t at = 0; at < c->rules->dkim_users.len; at += sizeof(peer.uid))
-		trusted |= !memcmp(c->rules->dkim_users.data + at, &peer.uid, sizeof(peer.uid));
-	return open_submitting(c, refuse, &c->rules->sendmail, trusted, out);
-}
-
-static bool open_lmtp(struct connection *c, bool refuse, struct keel_buffer *out)
-{
-	return open_session(c, refuse, &c->rules->lmtp, out);
 }
 
 static enum connection_verdict run_session(struct smtp_server *s, const uint8_t **at, const uint8_t *end,
@@ -394,11 +223,11 @@ static enum connection_verdict run_session(struct smtp_server *s, const uint8_t 
 		case SMTP_EVENT_WAIT:
 			return CONNECTION_WAIT;
 		case SMTP_EVENT_LOGIN:
-			if (login(s, out))
+			if (s->submission->ops->login(s, out))
 				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_MAIL:
-			if (sender_start(s, out))
+			if (s->submission->ops->sender(s, out))
 				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_RCPT:
@@ -426,25 +255,25 @@ static enum connection_verdict run_session(struct smtp_server *s, const uint8_t 
 	}
 }
 
-static enum connection_verdict step(struct connection *c, const uint8_t **at, const uint8_t *end,
-				    struct keel_buffer *out)
+enum connection_verdict smtp_server_step(struct connection *c, const uint8_t **at, const uint8_t *end,
+					 struct keel_buffer *out)
 {
 	return run_session(server_of(c), at, end, out);
 }
 
-static void secured(struct connection *c, struct keel_buffer *out)
+void smtp_server_secured(struct connection *c, struct keel_buffer *out)
 {
 	smtp_session_secured(server_of(c)->session);
 }
 
-static void expire(struct connection *c, enum connection_end why, struct keel_buffer *out)
+void smtp_server_expire(struct connection *c, enum connection_end why, struct keel_buffer *out)
 {
 	static const enum smtp_reason reasons[] = CONNECTION_END_REASONS(SMTP_REASON_);
 
 	smtp_session_expire(server_of(c)->session, reasons[why], out);
 }
 
-static void close_session(struct connection *c)
+void smtp_server_close(struct connection *c)
 {
 	struct smtp_server *s = server_of(c);
 
@@ -453,56 +282,3 @@ static void close_session(struct connection *c)
 	smtp_session_free(&s->session);
 	submission_free(&s->submission);
 }
-
-const struct connection_kind smtp_server_kind = {
-	.name = "smtp",
-	.size = sizeof(struct smtp_server),
-	.list = LOOP_SMTP,
-	.taken = &node_metric.smtp_connections,
-	.sessions = &node_metric.smtp_sessions,
-	.open = open_smtp,
-	.step = step,
-	.secured = secured,
-	.expire = expire,
-	.close = close_session,
-};
-
-const struct connection_kind lmtp_server_kind = {
-	.name = "lmtp",
-	.size = sizeof(struct smtp_server),
-	.list = LOOP_SMTP,
-	.taken = &node_metric.lmtp_connections,
-	.sessions = &node_metric.lmtp_sessions,
-	.open = open_lmtp,
-	.step = step,
-	.secured = secured,
-	.expire = expire,
-	.close = close_session,
-};
-
-const struct connection_kind submission_server_kind = {
-	.name = "submission",
-	.size = sizeof(struct smtp_server),
-	.list = LOOP_SMTP,
-	.secret = true,
-	.taken = &node_metric.submission_connections,
-	.sessions = &node_metric.submission_sessions,
-	.open = open_submission,
-	.step = step,
-	.secured = secured,
-	.expire = expire,
-	.close = close_session,
-};
-
-const struct connection_kind sendmail_server_kind = {
-	.name = "sendmail",
-	.size = sizeof(struct smtp_server),
-	.list = LOOP_SMTP,
-	.taken = &node_metric.smtp_connections,
-	.sessions = &node_metric.smtp_sessions,
-	.open = open_sendmail,
-	.step = step,
-	.secured = secured,
-	.expire = expire,
-	.close = close_session,
-};

@@ -214,31 +214,13 @@ void admission_receive(struct connection *c, const uint8_t *input, size_t bytes)
 	capacity_renew(c->loop->node->capacity, &c->slot, loop_monotonic_ms());
 }
 
-bool admission_login(struct connection *c, uint64_t user_key)
-{
-	struct node *node = c->loop->node;
-	const uint64_t limit = c->rules->sessions_per_user;
-
-	/* POP3 may log in again after the maildrop was in use. */
-	if (limit && !(c->counted && c->user_key == user_key)) {
-		if (!limits_enter(node->limits, user_key, limit))
-			return false;
-		if (c->counted)
-			limits_leave(node->limits, c->user_key);
-		c->counted = true;
-		c->user_key = user_key;
-	}
-	capacity_settle(node->capacity, &c->slot, !limit);
-	return true;
-}
-
 void admission_end(struct connection *c)
 {
 	queue_leave(c);
 	deadline_exit(c);
 	capacity_put(c->loop->node->capacity, &c->slot);
-	if (c->counted)
-		limits_leave(c->loop->node->limits, c->user_key);
+	if (c->uncount)
+		c->uncount(c);
 }
 
 /* Takes only the header's bytes from the socket: a TLS handshake may follow in the same segment. */

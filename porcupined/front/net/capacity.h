@@ -37,6 +37,7 @@ struct capacity_slot {
 	LIST_ENTRY(capacity_slot) link;
 	struct capacity_owner *owner;
 	uint64_t since;
+	uint32_t number; /* by which a front and the core know it */
 	uint8_t protocol, descriptors;
 	uint8_t state;
 };

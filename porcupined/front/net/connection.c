@@ -9,8 +9,10 @@
 
 #include "porcupined/front/net/admission.h"
 #include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/served.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
+#include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -41,6 +43,7 @@ void connection_close(struct connection *c)
 	if (c->dead)
 		return;
 	c->dead = true;
+	trace_settle();
 	event_del(&c->read_event);
 	event_del(&c->write_event);
 	loop_forget(c->loop, c);
@@ -146,6 +149,7 @@ static int put_out(struct connection *c, struct keel_buffer *out)
 		return out->failed;
 	if (!out->len)
 		return 0;
+	trace_settle();
 	if (!c->output.len) {
 		n = transmit(c, out->data, out->len);
 		if (n < 0)
@@ -245,6 +249,7 @@ static void step(struct connection *c, const uint8_t *at, const uint8_t *end)
 {
 	struct keel_buffer *out = &c->loop->out;
 
+	served_set(c->peer);
 	for (;;) {
 		const enum connection_verdict verdict = c->kind->step(c, &at, end, out);
 
@@ -357,6 +362,7 @@ static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
 	struct connection *c = arg;
 
+	served_set(c->peer);
 	if (c->admitting) {
 		connection_admit(c, admission_continue(c));
 		return;

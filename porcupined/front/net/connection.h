@@ -83,14 +83,14 @@ struct connection {
 	TAILQ_ENTRY(connection) queue_link;
 	struct capacity_slot slot;
 	struct deadline deadline;
-	size_t progress;              /* bytes of input since capacity_renew() */
-	struct connection_user *user; /* owned; NULL before a login */
-	char *name;                   /* owned; see client_name.h; NULL before a look-up */
+	size_t progress;                       /* bytes of input since capacity_renew() */
+	struct connection_user *user;          /* owned; NULL before a login */
+	char *name;                            /* owned; see client_name.h; NULL before a look-up */
+	void (*uncount)(struct connection *c); /* set while the session counts for user_key */
 	int fd;
 	unsigned holds;   /* jobs that refer to it */
 	uint8_t list;     /* enum loop_list */
 	uint8_t protocol; /* of its listener */
-	bool counted;     /* limits_leave() is due for user_key */
 	bool displaced;   /* it ends after the answer that it waits for */
 	bool opened;
 	bool secure;    /* TLS comes first */

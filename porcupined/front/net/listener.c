@@ -13,8 +13,6 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define TAKE_AT_ONCE 8 /* connections before others of this loop get their turn, and other loops their share */
-
 static int add(struct node *node, const struct listener *one)
 {
 	static const int on = 1;
@@ -88,30 +86,4 @@ unsigned listener_port(const struct node *node, const char *name)
 		if (!strcmp(node->listeners[i].name, name))
 			port = keel_endpoint_port(node->listeners[i].fd);
 	return port;
-}
-
-void listener_accept(evutil_socket_t fd, short what, void *arg)
-{
-	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
-	const struct listening *l = arg;
-	struct sockaddr_storage from;
-
-	for (int i = 0; i < TAKE_AT_ONCE; i++) {
-		socklen_t len = sizeof(from);
-		const int client = accept4(fd, (struct sockaddr *)&from, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
-
-		if (client >= 0) {
-			connection_new(l->loop, l->listener, client, (struct sockaddr *)&from);
-			continue;
-		}
-		if (errno == EINTR || errno == ECONNABORTED)
-			continue;
-		if (errno != EAGAIN && errno != EWOULDBLOCK) {
-			keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot accept a connection", "listener",
-					 l->listener->name, "why", strerror(errno), NULL);
-			/* the queue stays readable: asking again at once would spin */
-			loop_rest(l->loop);
-		}
-		return;
-	}
 }

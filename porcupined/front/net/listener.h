@@ -13,9 +13,9 @@ struct loop;
 struct node;
 
 struct listener {
-	const char *name; /* "smtp": also the FileDescriptorName= of its socket unit */
-	const struct connection_kind *kind;
-	char *path; /* of a local socket that was bound here, to unlink, or NULL */
+	const char *name;                   /* "smtp": also the FileDescriptorName= of its socket unit */
+	const struct connection_kind *kind; /* NULL: the inbound front serves it */
+	char *path;                         /* of a local socket that was bound here, to unlink, or NULL */
 	int fd;
 	uint8_t protocol; /* the index of its struct listener_kind */
 	bool inherited;

@@ -82,7 +82,8 @@ static void listen_again(struct loop *loop)
 {
 	loop->resting = false;
 	for (size_t i = 0; i < loop->node->n_listeners; i++)
-		event_add(loop->listening[i], NULL);
+		if (loop->listening[i])
+			event_add(loop->listening[i], NULL);
 }
 
 void loop_rest(struct loop *loop)
@@ -305,8 +306,11 @@ static int listen_everywhere(struct loop *loop)
 	if (!loop->listening)
 		return -ENOMEM;
 	for (size_t i = 0; i < node->n_listeners; i++) {
-		struct listening *l = malloc(sizeof(*l));
+		struct listening *l;
 
+		if (!node->listeners[i].kind)
+			continue;
+		l = malloc(sizeof(*l));
 		if (!l)
 			return -ENOMEM;
 		*l = (struct listening){ loop, &node->listeners[i] };

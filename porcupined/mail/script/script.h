@@ -14,6 +14,7 @@
 #include "porcupined/filter/sieve/sieve.h"
 
 #define SCRIPT_KEY_PREFIX "sieve/script/"
+#define SCRIPT_KEY_TESTED "sieve/key/"   /* the start of the keys of vacation and duplicate */
 #define SCRIPT_KEY_ACTIVE "sieve/active" /* the name, a NUL and a copy of the source */
 #define SCRIPT_COUNT_MAX 32
 #define SCRIPT_NAME_MAX (STORE_PROPERTY_KEY_MAX - sizeof(SCRIPT_KEY_PREFIX)) /* bytes */

@@ -22,7 +22,6 @@ int records_type(const char *name)
 	for (size_t i = 0; i < KEEL_COUNT(types); i++)
 		if (!strcmp(types[i].name, name))
 			number = types[i].number;
-	keel_assert(number);
 	return number;
 }
 

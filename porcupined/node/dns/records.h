@@ -23,7 +23,7 @@ bool records_next(struct records *records, int type, struct keel_cursor *data);
 /* In the answer or the authority section. */
 bool records_have_signature(const uint8_t *response, size_t len);
 
-/* Returns the number of A, AAAA, CAA, CNAME, MX, PTR, SRV, TLSA or TXT. */
+/* Returns the number of A, AAAA, CAA, CNAME, MX, PTR, SRV, TLSA or TXT; else 0. */
 int records_type(const char *name);
 /* Appends the answers of one type, as resolver_records() describes them. Returns 0, -EBADMSG or -ENOMEM. */
 int records_format(const uint8_t *response, size_t len, int type, struct keel_buffer *out);

@@ -203,6 +203,7 @@ void resolver_records(struct resolver *resolver, const char *type, const char *n
 		.deliver = texts_deliver, .texts = done, .arg = arg, .parts[0].type = records_type(type)
 	};
 
+	keel_assert(model.parts[0].type);
 	question_start(resolver, &model, name, false);
 }
 

@@ -65,6 +65,12 @@ enum {
 	X(NODE_STALLED, "node-stalled", "NodeStalled", CRITICAL, NODE, 1, PROBLEM_EXPLAINS, \
 	  "A disk or a thread has made no progress for 10 seconds", \
 	  "See the logs of the node and its kernel, and check the disk.") \
+	X(FRONT_DIES, "front-dies", "FrontDies", WARNING, NODE, 1, 0, \
+	  "A process that serves clients has crashed or hung, and was replaced", \
+	  "See the log for the cause and the client, and report the fault.") \
+	X(FRONT_REFUSED, "front-refused", "FrontRefused", CRITICAL, NODE, 1, 0, \
+	  "A process that serves clients has exceeded its rights", \
+	  "An attacker may control it. Restart the node, keep its log, and report the fault.") \
 	X(DISK_SLOW, "disk-slow", "DiskSlow", WARNING, NODE, 3, PROBLEM_EXPLAINS, \
 	  "A disk is far slower than those of the other nodes", \
 	  "Stop what else uses the disk, or replace it.") \

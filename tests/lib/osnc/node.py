@@ -37,6 +37,14 @@ def settings_format(settings):
 	return "\n".join(lines + [f"{group} = {{ {' '.join(rows)} }};" for group, rows in groups.items()]) + "\n"
 
 
+def program_copy(program, directory):
+	"""Copies a build of porcupined, and its front if that release has one. Returns the path of the copy."""
+	front = os.path.join(os.path.dirname(os.path.realpath(program)), "porcupined-inbound")
+	if os.path.exists(front):
+		shutil.copy(front, directory)
+	return shutil.copy(program, os.path.join(directory, "porcupined"))
+
+
 def answer_record(verb, answer):
 	"""For Api.test_recorded_answers of tests/interop/api.test."""
 	if "OSNC_ANSWERS" in os.environ:
@@ -194,6 +202,10 @@ class Daemon(Endpoint):
 
 	def running(self):
 		return self.process is not None and self.process.poll() is None
+
+	def pids(self):
+		"""Returns those of the core and its fronts."""
+		return [process["pid"] for process in self.ask("status").get("processes", [{"pid": self.process.pid}])]
 
 	def check_alive(self):
 		"""Fails if the process has exited other than by kill() or stop()."""

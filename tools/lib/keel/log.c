@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/log_sink.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -41,6 +42,7 @@ static const char *program = "osnc";
 static _Atomic int threshold = KEEL_LOG_INFO;
 static _Atomic int redirected = -1;
 static _Atomic bool to_journal;
+static keel_log_sink_fn *line_sink;
 
 /* The journal names the device and inode of the stream it gave us; a redirected stderr is another one (systemd.exec(5)). */
 static bool stderr_is_journal(void)
@@ -87,6 +89,11 @@ const char *keel_log_level_name(enum keel_log_level level)
 void keel_log_to_fd(int fd)
 {
 	atomic_store(&redirected, fd);
+}
+
+void keel_log_to_sink(keel_log_sink_fn *sink)
+{
+	line_sink = sink;
 }
 
 bool keel_log_on(enum keel_log_level level)
@@ -355,6 +362,11 @@ static void log_pairs(enum keel_log_level level, const char *text, const char *c
 	const bool journal = fd < 0 && atomic_load(&to_journal);
 	ssize_t ret;
 
+	if (line_sink) {
+		line_sink(level, text, pairs, n);
+		errno = saved;
+		return;
+	}
 	for (int with_prefix = !journal; with_prefix < 2; with_prefix++) {
 		line.len = 0;
 		line.cut = false;

@@ -8,9 +8,9 @@
 #include "porcupined/front/delivery/domain_charge.h"
 #include "porcupined/filter/dkim/dkim.h"
 #include "porcupined/front/delivery/list/task.h"
-#include "porcupined/keys/keyring.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
+#include "porcupined/node/signing_state.h"
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/inbound/milter/filter_call.h"
+#include "porcupined/front/inbound/milter/filter_socket.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -196,17 +197,17 @@ static void call_connect(evutil_socket_t fd, short what, void *arg)
 	const bool named = *call->socket->host;
 	const struct sockaddr *to = named ? &call->addresses[call->tried].to.any : &call->socket->endpoint.address.any;
 	const socklen_t len = named ? call->addresses[call->tried].len : call->socket->endpoint.len;
+	const int opened = filter_socket_open(to, len);
 
-	call->fd = socket(to->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (call->fd >= 0 && (!connect(call->fd, to, len) || errno == EINPROGRESS)) {
+	if (opened >= 0) {
+		call->fd = opened;
 		/* The addresses share the time, so that a silent one does not hide the others. */
 		call_wait(call, EV_WRITE, call_time_left(call) / (call->n_addresses - call->tried), call_connected);
-	} else if (errno == EAGAIN && call_time_left(call)) {
+	} else if (opened == -EAGAIN && call_time_left(call)) {
 		/* A Unix socket with a full backlog has no event to wait for. */
-		call_close(call);
 		call_wait(call, 0, BACKLOG_RETRY_MS, call_connect);
 	} else {
-		call_connect_failed(call, errno);
+		call_connect_failed(call, -opened);
 	}
 }
 

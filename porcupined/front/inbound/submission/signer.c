@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/filter/dkim/dkim.h"
 #include "porcupined/front/inbound/submission/signer.h"
 
 #include <errno.h>
@@ -10,9 +11,9 @@
 #include "porcupined/front/inbound/incoming.h"
 #include "porcupined/front/inbound/received.h"
 #include "porcupined/front/net/loop.h"
-#include "porcupined/keys/keyring.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/signing_state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"

@@ -27,7 +27,7 @@ void submission_free(struct submission **at)
 
 	if (!s)
 		return;
-	password_wipe(s->login.password, sizeof(s->login.password));
+	explicit_bzero(s->login.password, sizeof(s->login.password));
 	keel_buffer_free(&s->header);
 	free(s);
 }

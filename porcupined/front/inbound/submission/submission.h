@@ -10,14 +10,27 @@
 #include "porcupined/account/login/login.h"
 #include "porcupined/protocol/smtp/smtp.h"
 
+struct incoming;
 struct rules;
+struct smtp_server;
+
+/* The steps that follow from a login. The inbound front has no logins, and links none of them. */
+struct submission_ops {
+	/* For SMTP_EVENT_LOGIN and SMTP_EVENT_MAIL. True: the answer will come. */
+	bool (*login)(struct smtp_server *s, struct keel_buffer *out);
+	bool (*sender)(struct smtp_server *s, struct keel_buffer *out);
+	/* See sending.h. */
+	bool (*admit)(struct incoming *in);
+	void (*refund)(struct incoming *in);
+};
 
 struct submission {
-	struct login login;        /* of who has logged in, or tries to */
-	struct keel_buffer header; /* of the message, until it is whole */
-	bool headed;               /* it has been written */
-	bool logged_in;            /* at the start of the message */
-	bool trusted_author;       /* without a login: any From address is signed */
+	const struct submission_ops *ops; /* NULL on a port without logins */
+	struct login login;               /* of who has logged in, or tries to */
+	struct keel_buffer header;        /* of the message, until it is whole */
+	bool headed;                      /* it has been written */
+	bool logged_in;                   /* at the start of the message */
+	bool trusted_author;              /* without a login: any From address is signed */
 };
 
 struct submission *submission_new(void);

@@ -8,6 +8,7 @@
 #include "porcupined/front/inbound/smtp_server.h"
 #include "porcupined/front/inbound/smtp_trace.h"
 #include "porcupined/front/inbound/verification/verification_state.h"
+#include "porcupined/front/net/served.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -172,6 +173,7 @@ static void job_run(struct keel_worker_job *job)
 {
 	struct verification *verification = KEEL_CONTAINER_OF(job, struct verification, job);
 
+	served_set(verification->in->c->peer);
 	verification->error = verification_work(verification);
 }
 

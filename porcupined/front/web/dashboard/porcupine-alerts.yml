@@ -88,6 +88,18 @@ groups:
         annotations:
           summary: "A disk or a thread has made no progress for 10 seconds."
           description: "See the logs of the node and its kernel, and check the disk. porcupinectl problems has the details."
+      - alert: PorcupineFrontDies
+        expr: max by (job) (porcupined_problems{kind="front-dies"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A process that serves clients has crashed or hung, and was replaced."
+          description: "See the log for the cause and the client, and report the fault. porcupinectl problems has the details."
+      - alert: PorcupineFrontRefused
+        expr: max by (job) (porcupined_problems{kind="front-refused"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A process that serves clients has exceeded its rights."
+          description: "An attacker may control it. Restart the node, keep its log, and report the fault. porcupinectl problems has the details."
       - alert: PorcupineDiskSlow
         expr: max by (job) (porcupined_problems{kind="disk-slow"}) > 0
         labels: {severity: warning}

@@ -12,7 +12,7 @@ import time
 from osnc import TOP
 from osnc.fault import disk, record, wire
 from osnc.fault.trial import BUILD, Failure
-from osnc.node import Daemon
+from osnc.node import Daemon, program_copy
 from osnc.ports import ports_allocate
 from osnc.wait import LIMIT, wait_for
 
@@ -45,7 +45,7 @@ class Node(Daemon):
 	def __init__(self, folder, accounts=8, server=SERVER, shadow=False, compress=False, reserve="1M"):
 		super().__init__(folder)
 		# Copies: a build that goes on meanwhile shall not change what is tested.
-		self.program = shutil.copy(server, os.path.join(folder, "porcupined"))
+		self.program = program_copy(server, folder)
 		self.files_write(os.path.join(folder, "history"), accounts, compress, reserve)
 		if shadow:
 			self.shadow = os.path.join(folder, "shadow")

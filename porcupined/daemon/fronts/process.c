@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The life of one front's process. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <seccomp.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "porcupined/daemon/fronts/front.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define HANG_TICKS 15
+#define START_TICKS 120 /* its program may come from a slow disk */
+#define REAP_MS 2
+#define REAP_SLOW_MS 100
+#define EXEC_FAILED 127
+
+/* What the loader and the libraries need. The rest may have secrets, and a preloaded library other calls. */
+static const char *const inherited[] = { "TZ=",     "TZDIR=",   "LD_LIBRARY_PATH=", "GCONV_PATH=",    "GLIBC_TUNABLES=",
+					 "MALLOC_", "OPENSSL_", "ASAN_OPTIONS=",    "UBSAN_OPTIONS=", "TSAN_OPTIONS=" };
+
+static int program_fd = -1;
+
+int fronts_program_open(struct keel_buffer *error)
+{
+	const unsigned long name = getauxval(AT_EXECFN);
+	KEEL_AUTO_FREE char *own = NULL;
+	const char *executed;
+	char path[PATH_MAX];
+	int ret;
+
+	memcpy((void *)&executed, &name, sizeof(name));
+	own = realpath(executed, NULL);
+	snprintf(path, sizeof(path), "%.*s" LINK_PROGRAM, own ? (int)(strrchr(own, '/') + 1 - own) : 0, own ? own : "");
+	program_fd = own ? open(path, O_PATH | O_CLOEXEC) : -1;
+	if (program_fd >= 0)
+		return 0;
+	ret = -errno;
+	keel_buffer_printf(error, "cannot open %s, which belongs in the directory of porcupined: %s", path,
+			   strerror(-ret));
+	return ret;
+}
+
+/* ---- the start ---- */
+
+static void environment_select(struct keel_buffer *out)
+{
+	for (char **entry = environ; *entry; entry++)
+		for (size_t i = 0; i < KEEL_COUNT(inherited); i++)
+			if (!strncmp(*entry, inherited[i], strlen(inherited[i])))
+				keel_buffer_append(out, (const void *)entry, sizeof(*entry));
+	keel_buffer_append(out, (const void *)&(char *){ NULL }, sizeof(char *));
+}
+
+/* Returns the process ID or -errno. */
+static pid_t program_execute(int link)
+{
+	static char *const arguments[] = { LINK_PROGRAM, LINK_ARGUMENT, NULL };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer environment = { 0 };
+	sigset_t all, before;
+	pid_t pid;
+	int error;
+
+	environment_select(&environment);
+	if (environment.failed)
+		return environment.failed;
+	/* The child must not run the core's handlers. */
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	pid = fork();
+	if (!pid) {
+		if (dup2(link, LINK_FD) == LINK_FD && !fcntl(LINK_FD, F_SETFD, 0))
+			fexecve(program_fd, arguments, (char **)(void *)environment.data);
+		_exit(EXEC_FAILED);
+	}
+	error = errno;
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return pid < 0 ? -error : pid;
+}
+
+/* Returns the descriptor or -errno. The seal keeps the front from making the core's reads fault. */
+static int shared_create(struct front *front)
+{
+	KEEL_AUTO_CLOSE int fd = memfd_create(LINK_PROGRAM, MFD_CLOEXEC | MFD_ALLOW_SEALING);
+	void *page;
+
+	if (fd < 0 || ftruncate(fd, LINK_SHARED_SIZE) || fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_SEAL))
+		return -errno;
+	page = mmap(NULL, LINK_SHARED_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (page == MAP_FAILED)
+		return -errno;
+	front->shared = page;
+	return keel_take_fd(fd);
+}
+
+static int process_start(struct front *front)
+{
+	int pair[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return -errno;
+	front->fd = pair[0];
+	front->pid = evutil_make_socket_nonblocking(front->fd) ? -errno : program_execute(pair[1]);
+	close(pair[1]);
+	return front->pid < 0 ? front->pid : 0;
+}
+
+static void rules_append(struct front *front, struct keel_buffer *out)
+{
+	const struct fronts *fronts = front->fronts;
+
+	front_milters_allow(front);
+	keel_buffer_le64(out, fronts->tls_serial);
+	keel_buffer_append(out, fronts->encoded_rules.data, fronts->encoded_rules.len);
+}
+
+void front_send_rules(struct front *front)
+{
+	struct keel_buffer payload = { 0 };
+
+	rules_append(front, &payload);
+	front_send(front, LINK_RULES, &payload, -1);
+}
+
+static void front_reap(evutil_socket_t fd, short what, void *arg);
+
+int front_spawn(struct fronts *fronts)
+{
+	struct front *front = malloc(sizeof(*front));
+	struct keel_buffer payload = { 0 };
+	KEEL_AUTO_CLOSE int shared = -1;
+	int ret;
+
+	if (!front)
+		return -ENOMEM;
+	*front = (struct front){ .fronts = fronts, .fd = -1, .references = 1, .started_ms = mail_now() };
+	ret = shared_create(front);
+	if (ret >= 0) {
+		shared = ret;
+		ret = process_start(front);
+	}
+	if (ret) {
+		front_put(front);
+		return ret;
+	}
+	fronts->front = front;
+	evtimer_assign(&front->reaper, fronts->base, front_reap, front);
+	front_channel_open(front);
+	front_metrics_open(front);
+	keel_buffer_le64(&payload, capacity_budget_read().lingering);
+	rules_append(front, &payload);
+	front_send(front, LINK_START, &payload, keel_take_fd(shared));
+	return 0;
+}
+
+FRONT_HANDLER(ready)
+{
+	struct front *front = call->front;
+	const char *version = NULL;
+	uint32_t confinement = 0;
+
+	codec_text(&call->in, &version);
+	codec_u32(&call->in, &confinement);
+	if (!front_call_parsed(call))
+		return -EPROTO;
+	if (strcmp(version, OSNC_VERSION) != 0) {
+		front_end(front, LINK_PROGRAM " is of another release than porcupined");
+		return -EPROTO;
+	}
+	front->is_ready = true;
+	front->silent_ticks = 0;
+	front->fronts->confinement = confinement;
+	front->fronts->pid = front->pid;
+	fronts_note_ready(front->fronts);
+	return 0;
+}
+
+/* ---- the end ---- */
+
+void front_put(struct front *front)
+{
+	if (--front->references)
+		return;
+	if (front->shared)
+		munmap(front->shared, LINK_SHARED_SIZE);
+	keel_close_at(&front->fd);
+	keel_buffer_free(&front->input);
+	keel_buffer_free(&front->milter_hosts);
+	keel_buffer_free(&front->milter_addresses);
+	free(front);
+}
+
+static void cause_describe(const struct front *front, int status, struct keel_buffer *out)
+{
+	const int refused = front->shared->refused_call;
+	KEEL_AUTO_FREE char *call = refused > 0 ? seccomp_syscall_resolve_num_arch(SCMP_ARCH_NATIVE, refused - 1)
+						: NULL;
+
+	if (front->fault)
+		keel_buffer_puts(out, front->fault);
+	else if (refused > 0)
+		keel_buffer_printf(out, "the system call %s (%d) is not allowed", call ? call : "?", refused - 1);
+	else if (WIFSIGNALED(status))
+		keel_buffer_printf(out, "SIG%s", sigabbrev_np(WTERMSIG(status)) ?: "?");
+	else if (WEXITSTATUS(status) == EXEC_FAILED)
+		keel_buffer_puts(out, "cannot execute " LINK_PROGRAM);
+	else
+		keel_buffer_printf(out, "exit status %d", WEXITSTATUS(status));
+}
+
+static void death_report(const struct front *front, int status)
+{
+	static struct keel_log_limit limit = { .burst = 30, .interval = 60 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	char client[sizeof(front->shared->client) + 1] = "";
+
+	if (front->fronts->is_draining && !status && !front->fault)
+		return;
+	memcpy(client, front->shared->client, sizeof(front->shared->client));
+	cause_describe(front, status, &why);
+	keel_count(&node_metric.front_deaths);
+	keel_log_limited(&limit, KEEL_LOG_ERROR, "a front has died", "front", FRONT_NAME, "pid", KEEL_N(front->pid),
+			 "why", keel_buffer_text(&why), "client", *client ? client : NULL, NULL);
+}
+
+/* Not in front_end(), which a handler may cause while it uses these. */
+static void front_release(struct front *front)
+{
+	event_del(&front->reaper);
+	front_metrics_close();
+	front_sessions_exit(front);
+	front_bodies_exit(front);
+	front_offers_exit(front);
+	front->fronts->front = NULL;
+	front_put(front);
+}
+
+static void front_reap(evutil_socket_t fd, short what, void *arg)
+{
+	struct front *front = arg;
+	struct fronts *fronts = front->fronts;
+	const uint64_t lived_ms = mail_now() - front->started_ms;
+	int status = 0;
+
+	/* It may be writing a core dump. */
+	if (!waitpid(front->pid, &status, WNOHANG)) {
+		const long pause_ms = ++front->silent_ticks < REAP_SLOW_MS ? REAP_MS : REAP_SLOW_MS;
+
+		evtimer_add(&front->reaper, &(struct timeval){ .tv_usec = pause_ms * 1000 });
+		return;
+	}
+	death_report(front, status);
+	front_release(front);
+	fronts_note_death(fronts, lived_ms);
+}
+
+void front_end(struct front *front, const char *fault)
+{
+	if (front->fd < 0)
+		return;
+	front->fault = fault;
+	front->fronts->pid = 0;
+	/* A process that is exiting keeps its status. */
+	kill(front->pid, SIGKILL);
+	front_channel_close(front);
+	fronts_accept_update(front->fronts);
+	event_active(&front->reaper, EV_TIMEOUT, 0);
+}
+
+void front_end_now(struct front *front)
+{
+	front_end(front, NULL);
+	TEMP_FAILURE_RETRY(waitpid(front->pid, NULL, 0));
+	front_release(front);
+}
+
+/* Ticks are counted, and not seconds: a core that was paused must not blame its front. */
+void front_watch(struct front *front)
+{
+	const uint64_t beat = front->shared->beat;
+
+	if (front->fd < 0)
+		return;
+	front->silent_ticks = beat == front->seen_beat ? front->silent_ticks + 1 : 0;
+	front->seen_beat = beat;
+	if (front->silent_ticks >= (front->is_ready ? HANG_TICKS : START_TICKS))
+		front_end(front, "it has made no progress");
+}

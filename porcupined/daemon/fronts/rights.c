@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/daemon/fronts/rights.h"
+
+#include <string.h>
+
+#include "porcupined/mail/queue/limit.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/script/script.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define PATH_TEXT_MAX 2048
+#define FRONT_FIELDS_MAX (64u << 10) /* bytes that a reader puts in front of a body */
+
+/* The properties of an account that its scripts need, by the start of their keys. */
+static const struct property_right {
+	const char *prefix;
+	bool may_write;
+} property_rights[] = {
+	{ SCRIPT_KEY_ACTIVE, false }, { SCRIPT_KEY_PREFIX, false }, { QUEUE_LIMIT_KEY, false },
+	{ SCRIPT_KEY_TESTED, true },  { "sieve/error/", true },     { "sieve/sent", true },
+};
+
+static bool property_is_allowed(const char *key, bool writes)
+{
+	for (size_t i = 0; i < KEEL_COUNT(property_rights); i++)
+		if (!strncmp(key, property_rights[i].prefix, strlen(property_rights[i].prefix)))
+			return property_rights[i].may_write || !writes;
+	return false;
+}
+
+/* The queue's account holds the site's keys, and hidden ones hold the mail of others. */
+static bool account_is_internal(const struct rights *rights, const struct store_id *id)
+{
+	return store_id_is_zero(id) || store_id_is_hidden(id) || !memcmp(id, &rights->queue->id, sizeof(*id));
+}
+
+static bool text_is_long(const char *text)
+{
+	return text && strlen(text) > PATH_TEXT_MAX;
+}
+
+static const char *resolve_check(const struct rights *rights, const union mail_request *request)
+{
+	const struct mail_resolve *resolve = &request->resolve;
+	const struct mail_author *author = resolve->author;
+
+	if (text_is_long(resolve->local_part) || text_is_long(resolve->sender))
+		return "a text that is longer than a command";
+	if (author && (text_is_long(author->sender) || author->account))
+		return "a sender that has not come by SMTP";
+	return strcmp(resolve->address, QUEUE_ADDRESS) ? NULL : "the queue's account";
+}
+
+static const char *account_check(const struct rights *rights, const union mail_request *request)
+{
+	if (*rights->site_account && !strcmp(request->account.address, rights->site_account))
+		return NULL;
+	return "an account's record";
+}
+
+static const char *list_check(const struct rights *rights, const union mail_request *request)
+{
+	const struct mail_list *list = &request->list;
+
+	if (!list->account || list->query || account_is_internal(rights, &list->account->id))
+		return "a listing of the site";
+	if (list->kind == MAIL_LIST_MAILBOXES)
+		return NULL;
+	if (list->kind != MAIL_LIST_PROPERTY && list->kind != MAIL_LIST_PROPERTIES)
+		return "a listing of messages";
+	return property_is_allowed(list->key, false) ? NULL : "another property";
+}
+
+static const char *delivery_check(const struct rights *rights, const struct store_delivery *delivery,
+				  uint64_t body_size)
+{
+	const struct store_origin *origin = &delivery->origin;
+	const uint64_t size = delivery->message ? delivery->message_len : body_size;
+
+	/* That could copy a stored message to the front's own recipient. */
+	if (origin->lsn || origin->start || origin->length || !store_id_is_zero(&origin->reference))
+		return "a delivery from another body";
+	if (delivery->mailbox || delivery->keywords || delivery->uid || delivery->uidl)
+		return "a delivery with the fields of an import";
+	if (delivery->size < size || delivery->size - size > FRONT_FIELDS_MAX)
+		return "a delivery of another size than its body";
+	if (delivery->queued)
+		return delivery->filing ? "an entry of the queue in another mailbox" : NULL;
+	if (delivery->message || account_is_internal(rights, &delivery->account))
+		return "a delivery to an internal account";
+	return NULL;
+}
+
+static const char *update_check(const struct rights *rights, const struct mail_submit *update)
+{
+	if (account_is_internal(rights, &update->account->id))
+		return "an update of an internal account";
+	for (size_t i = 0; i < update->n_properties; i++)
+		if (update->properties[i].remove || !property_is_allowed(update->properties[i].property.key, true))
+			return "a change of another property";
+	return NULL;
+}
+
+static const char *submit_check(const struct rights *rights, const union mail_request *request)
+{
+	const struct mail_submit *submit = &request->submit;
+	const char *why = NULL;
+
+	if (submit->command != MAIL_DELIVER && submit->command != MAIL_UPDATE)
+		return "another command";
+	if (submit->n_messages || submit->n_edits || submit->reports || submit->keep_seconds)
+		return "a command with messages or accounts";
+	if (!submit->body != !submit->n_deliveries)
+		return "deliveries without a body, or a body without any";
+	for (size_t i = 0; !why && i < submit->n_deliveries; i++)
+		why = delivery_check(rights, &submit->deliveries[i], submit->body->size);
+	if (why)
+		return why;
+	if (submit->command == MAIL_UPDATE)
+		return update_check(rights, submit);
+	return submit->account || submit->n_properties ? "a delivery with properties" : NULL;
+}
+
+const char *rights_mail_check(const struct rights *rights, const union mail_request *request)
+{
+	static const char *(*const checks[])(const struct rights *rights, const union mail_request *request) = {
+		[MAIL_OP_RESOLVE] = resolve_check,
+		[MAIL_OP_ACCOUNT] = account_check,
+		[MAIL_OP_SUBMIT] = submit_check,
+		[MAIL_OP_LIST] = list_check,
+	};
+	const enum mail_op op = request->call.op;
+
+	return op < KEEL_COUNT(checks) && checks[op] ? checks[op](rights, request) : "another call";
+}
+
+bool rights_mail_decode(struct codec *c, struct link_mail *head, union mail_request *request)
+{
+	const struct mail_submit *submit = &request->submit;
+
+	link_code_mail(c, head);
+	if (!codec_ok(c) || request_code(c, request))
+		return false;
+	if (request->call.op == MAIL_OP_RESOLVE && head->has_author) {
+		request->resolve.author = &head->author;
+		return true;
+	}
+	if (request->call.op != MAIL_OP_SUBMIT)
+		return true;
+	if (head->queued_count != submit->n_deliveries)
+		return false;
+	for (size_t i = 0; i < submit->n_deliveries; i++)
+		((struct store_delivery *)submit->deliveries)[i].queued = head->queued[i];
+	return true;
+}

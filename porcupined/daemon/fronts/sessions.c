@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* A front's part in the limits of the node and the cluster. The bounds are the core's own. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/daemon/fronts/front.h"
+#include "porcupined/front/net/limits.h"
+#include "porcupined/front/net/listener.h"
+#include "porcupined/node/tally.h"
+#include "tools/lib/keel/cleanup.h"
+
+static size_t slots_count(const struct front *front)
+{
+	return front->sessions.len / sizeof(void *);
+}
+
+static struct capacity_slot **slot_place(const struct front *front, size_t number)
+{
+	return (struct capacity_slot **)(void *)front->sessions.data + number;
+}
+
+/* Reads a session's number. */
+static struct capacity_slot *slot_code(struct front_call *call)
+{
+	const uint32_t number = codec_number(&call->in, 0, UINT32_MAX);
+	struct capacity_slot *slot = number < slots_count(call->front) ? *slot_place(call->front, number) : NULL;
+
+	codec_require(&call->in, slot);
+	return slot;
+}
+
+static bool slot_enter(struct front *front, struct capacity_slot *slot)
+{
+	struct keel_buffer *unused = &front->free_sessions;
+
+	if (!unused->len) {
+		slot->number = (uint32_t)slots_count(front);
+		return !keel_buffer_append(&front->sessions, (const void *)&slot, sizeof(void *));
+	}
+	unused->len -= sizeof(slot->number);
+	memcpy(&slot->number, unused->data + unused->len, sizeof(slot->number));
+	*slot_place(front, slot->number) = slot;
+	return true;
+}
+
+static void slot_free(struct front *front, struct capacity_slot *slot)
+{
+	capacity_put(front->fronts->node->capacity, slot);
+	*slot_place(front, slot->number) = NULL;
+	keel_buffer_append(&front->free_sessions, &slot->number, sizeof(slot->number));
+	free(slot);
+}
+
+static bool protocol_is_the_fronts(const struct node *node, uint8_t protocol)
+{
+	for (size_t i = 0; i < node->n_listeners; i++)
+		if (node->listeners[i].protocol == protocol)
+			return !node->listeners[i].kind;
+	return false;
+}
+
+FRONT_HANDLER(session_get)
+{
+	struct fronts *fronts = call->front->fronts;
+	struct capacity_request request = { .owner = &fronts->sessions,
+					    .now = mail_now(),
+					    .total_max = fronts->rules->connections,
+					    .reserved = fronts->rules->reserved_connections };
+	KEEL_AUTO_FREE struct capacity_slot *slot = calloc(1, sizeof(*slot));
+	enum capacity_verdict verdict;
+
+	LINK_CODE_VALUE(&call->in, request.client);
+	LINK_CODE_VALUE(&call->in, request.protocol);
+	LINK_CODE_VALUE(&call->in, request.descriptors);
+	codec_require(&call->in, request.descriptors == 1 || request.descriptors == 2);
+	codec_bool(&call->in, &request.trusted);
+	codec_u64(&call->in, &request.client_max);
+	if (!front_call_parsed(call) || !slot)
+		return -ENOMEM;
+	if (!protocol_is_the_fronts(fronts->node, request.protocol))
+		return front_call_refuse(call, "another protocol's session");
+	verdict = capacity_get(fronts->node->capacity, slot, &request);
+	if (verdict != CAPACITY_GRANTED)
+		return verdict;
+	if (!slot_enter(call->front, slot)) {
+		capacity_put(fronts->node->capacity, slot);
+		return -ENOMEM;
+	}
+	codec_number(&call->out, keel_take(slot)->number, UINT32_MAX);
+	return CAPACITY_GRANTED;
+}
+
+FRONT_HANDLER(session_move)
+{
+	struct capacity_slot *slot = slot_code(call);
+	struct in6_addr client = { 0 };
+	uint64_t client_max = 0;
+
+	LINK_CODE_VALUE(&call->in, client);
+	codec_u64(&call->in, &client_max);
+	if (!front_call_parsed(call))
+		return -EPROTO;
+	return capacity_move(call->front->fronts->node->capacity, slot, &client, client_max, mail_now());
+}
+
+FRONT_HANDLER(session_put)
+{
+	struct capacity_slot *slot = slot_code(call);
+
+	if (front_call_parsed(call) && slot)
+		slot_free(call->front, slot);
+	return 0;
+}
+
+FRONT_HANDLER(session_renew)
+{
+	struct capacity_slot *slot = slot_code(call);
+
+	if (front_call_parsed(call))
+		capacity_renew(call->front->fronts->node->capacity, slot, mail_now());
+	return 0;
+}
+
+FRONT_HANDLER(session_count)
+{
+	struct in6_addr client = { 0 };
+
+	LINK_CODE_VALUE(&call->in, client);
+	if (!front_call_parsed(call))
+		return -EPROTO;
+	return (int64_t)capacity_client_sessions(call->front->fronts->node->capacity, &client);
+}
+
+static void victims_pass(struct keel_post *post)
+{
+	struct fronts *fronts = KEEL_CONTAINER_OF(post, struct fronts, victims_post);
+	const struct capacity_slot *slot;
+
+	while ((slot = capacity_victim_take(fronts->node->capacity, &fronts->sessions))) {
+		struct keel_buffer payload = { 0 };
+
+		keel_buffer_le32(&payload, slot->number);
+		front_send(fronts->front, LINK_VICTIM, &payload, -1);
+	}
+}
+
+static void victims_notify(struct capacity_owner *owner)
+{
+	struct fronts *fronts = KEEL_CONTAINER_OF(owner, struct fronts, sessions);
+
+	keel_post_send(fronts->box, &fronts->victims_post);
+}
+
+void front_sessions_init(struct fronts *fronts)
+{
+	fronts->sessions.notify = victims_notify;
+	fronts->victims_post.run = victims_pass;
+}
+
+void front_sessions_exit(struct front *front)
+{
+	for (size_t i = 0; i < slots_count(front); i++)
+		if (*slot_place(front, i))
+			slot_free(front, *slot_place(front, i));
+	keel_buffer_free(&front->sessions);
+	keel_buffer_free(&front->free_sessions);
+}
+
+FRONT_HANDLER(message_rate)
+{
+	const struct fronts *fronts = call->front->fronts;
+	uint64_t key = 0;
+
+	codec_u64(&call->in, &key);
+	if (!front_call_parsed(call))
+		return -EPROTO;
+	return limits_take(fronts->node->limits, key, LIMITS_MESSAGES, mail_now(), fronts->rules->messages_per_minute);
+}
+
+/* The buckets of password guessing are of other kinds, and so out of its reach. */
+FRONT_HANDLER(tally)
+{
+	struct tally *tally = call->front->fronts->node->tally;
+	const enum link_tally_op op = codec_number(&call->in, 0, LINK_TALLY_ADD);
+	uint64_t key = 0, amount = 0, depth = 0;
+
+	codec_u64(&call->in, &key);
+	codec_u64(&call->in, &amount);
+	codec_u64(&call->in, &depth);
+	codec_require(&call->in, depth <= TALLY_LEVEL_MAX);
+	codec_require(&call->in, op != LINK_TALLY_ADD || amount + TALLY_LEVEL_MAX <= 2 * TALLY_LEVEL_MAX);
+	if (!front_call_parsed(call))
+		return -EPROTO;
+	if (op == LINK_TALLY_LEVEL)
+		return (int64_t)tally_level(tally, TALLY_SENDING, key, mail_now());
+	if (op == LINK_TALLY_TAKE)
+		return amount <= depth && tally_take(tally, TALLY_SENDING, key, amount, depth, mail_now());
+	tally_add(tally, TALLY_SENDING, key, (int64_t)amount, mail_now());
+	return 0;
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The link between the core and a front: frames on a Unix stream socket, and one shared page. Both ends come from one
+ * build, so nothing here is a promised interface. See Documentation/design/processes.md.
+ */
+#ifndef PORCUPINED_FRONT_LINK_LINK_H
+#define PORCUPINED_FRONT_LINK_LINK_H
+
+#include <stdatomic.h>
+#include <stdint.h>
+
+#include "porcupined/mail/codec.h"
+#include "porcupined/node/metrics.h"
+#include "tools/lib/keel/endpoint.h"
+
+#define LINK_PROGRAM "porcupined-inbound" /* in the directory of porcupined */
+#define LINK_ARGUMENT "--front"
+#define LINK_FD 0                   /* in the front */
+#define LINK_FRAME_MAX (256u << 20) /* a message for the most targets, each with the longest texts, fits */
+#define LINK_PIECE_MAX (256u << 10) /* of a body */
+#define LINK_SHARED_SIZE 65536      /* a multiple of every page size */
+#define LINK_PAIRS_MAX 24           /* of a log line */
+
+/* What a front may send. Those up to LINK_NOTICE get no reply. */
+enum link_request {
+	LINK_READY,
+	LINK_TRACE,
+	LINK_SESSION_PUT,
+	LINK_SESSION_RENEW,
+	LINK_BODY_APPEND,
+	LINK_BODY_CLOSE,
+	LINK_NOTICE,
+	LINK_BARRIER,
+	LINK_LOG,
+	LINK_SESSION_GET,
+	LINK_SESSION_MOVE,
+	LINK_SESSION_COUNT,
+	LINK_MESSAGE_RATE,
+	LINK_TALLY,
+	LINK_MAIL,
+	LINK_BODY_READ,
+	LINK_HAS_NODE,
+	LINK_AUTHOR,
+	LINK_SRS_SENDER,
+	LINK_KEYS_AWAIT,
+	LINK_MAY_SIGN,
+	LINK_CALLOUT,
+	LINK_DNS_RECORDS,
+	LINK_DNS_NAMES,
+	LINK_DNS_ADDRESSES,
+	LINK_MILTER_OPEN,
+	LINK_TLS_OFFER,
+	LINK_TLS_SIGN,
+	LINK_TLS_DECRYPT,
+	LINK_REQUESTS
+};
+
+/* What the core may send. */
+enum link_order { LINK_REPLY, LINK_START, LINK_RULES, LINK_CONNECTION, LINK_VICTIM, LINK_DRAIN };
+
+enum link_tally_op { LINK_TALLY_LEVEL, LINK_TALLY_TAKE, LINK_TALLY_ADD };
+
+/* The flags of LINK_READY. */
+enum link_confinement { LINK_SECCOMP = 1, LINK_LANDLOCK = 2 };
+
+struct link_header {
+	uint32_t len; /* of the payload */
+	uint16_t kind;
+	uint16_t has_fd; /* only from the core */
+	int64_t result;  /* of a reply; negative: -errno */
+	uint64_t id;     /* chosen by the front, and repeated in the reply; 0 asks for none */
+};
+
+/* The front can write all of this at any time, so the core acts on none of it but the beat. */
+struct link_shared {
+	struct node_metrics metrics;
+	/* From the core, as of its latest frame. */
+	_Atomic int writable; /* mail_writable() */
+	_Atomic int log_level;
+	_Atomic bool is_empty; /* see daemon/empty.h */
+	/* From the front. */
+	_Atomic uint64_t beat;           /* grows while all its loops turn */
+	_Atomic int refused_call;        /* 1 + the number of the system call that has ended it */
+	char client[KEEL_ENDPOINT_TEXT]; /* whom the thread that has crashed was serving */
+};
+
+_Static_assert(sizeof(struct link_shared) <= LINK_SHARED_SIZE, "the shared page holds it");
+
+/* The part of a body that goes with LINK_BODY_APPEND, or with the command that stores it. */
+struct link_piece {
+	uint32_t body;    /* 1 + an index that the front has chosen; 0: the body has no other piece */
+	bool is_accepted; /* see mail_body_open_accepted() */
+	const uint8_t *data;
+	size_t len;
+};
+
+/* The start of LINK_MAIL: what a call has besides the fields of mail/wire/request.h. The request follows. */
+struct link_mail {
+	bool is_visible;
+	bool has_author;
+	struct mail_author author;
+	const uint8_t *queued; /* a flag for each delivery */
+	size_t queued_count;
+	struct link_piece piece;
+};
+
+/* As the functions of mail/codec.h. */
+void link_code_piece(struct codec *c, struct link_piece *piece);
+void link_code_mail(struct codec *c, struct link_mail *mail);
+/* A plain value that has the same layout at both ends, and no padding. */
+#define LINK_CODE_VALUE(c, value) codec_bytes(c, &(value), sizeof(value))
+
+#endif

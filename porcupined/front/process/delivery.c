@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The steps of a delivery that need a secret, or more of the accounts than a front may read. */
+#include <errno.h>
+
+#include "porcupined/front/delivery/author.h"
+#include "porcupined/front/inbound/hold_notice.h"
+#include "porcupined/front/process/core.h"
+#include "porcupined/mail/srs_sender.h"
+#include "porcupined/node/signing_state.h"
+#include "tools/lib/keel/cleanup.h"
+
+/* The core may wait for other nodes. */
+static int64_t worker_ask(enum link_request kind, struct keel_buffer *request, struct core_answer *answer)
+{
+	int64_t result;
+
+	keel_worker_wait_begin();
+	result = core_ask(kind, request, answer);
+	keel_worker_wait_end();
+	return result;
+}
+
+int author_verify(struct mail *mail, const struct rules *rules, const struct store_account *account, const char *local,
+		  const char *domain)
+{
+	struct store_account owner = *account;
+	struct keel_buffer request = { 0 };
+	struct codec c = codec_writer(&request);
+
+	codec_account(&c, &owner);
+	codec_text(&c, &local);
+	codec_text(&c, &domain);
+	return (int)worker_ask(LINK_AUTHOR, &request, NULL);
+}
+
+int srs_sender_rewrite(struct mail *mail, const char *sender, const char *domain, struct keel_buffer *out)
+{
+	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
+	struct keel_buffer request = { 0 };
+	struct codec c = codec_writer(&request);
+	int64_t result;
+
+	codec_text(&c, &sender);
+	codec_text(&c, &domain);
+	result = worker_ask(LINK_SRS_SENDER, &request, &answer);
+	if (result < 0 || !answer.payload.len)
+		return (int)result;
+	return keel_buffer_append(out, answer.payload.data, answer.payload.len);
+}
+
+void keyring_await(struct keyring *keyring)
+{
+	worker_ask(LINK_KEYS_AWAIT, &(struct keel_buffer){ 0 }, NULL);
+}
+
+bool keyring_may_sign(struct keyring *keyring, const char *domain)
+{
+	struct keel_buffer request = { 0 };
+	struct codec c = codec_writer(&request);
+
+	codec_optional_text(&c, &domain);
+	return core_ask(LINK_MAY_SIGN, &request, NULL) != 0;
+}
+
+void hold_notice_start(struct node *node, struct keel_post_box *box, struct rules *rules, const char *id,
+		       const char *login, bool is_held)
+{
+	struct keel_buffer request = { 0 };
+	struct codec c = codec_writer(&request);
+
+	keel_assert(!login);
+	codec_text(&c, &id);
+	codec_bool(&c, &is_held);
+	core_send(LINK_NOTICE, &request, NULL);
+}

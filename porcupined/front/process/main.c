@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* porcupined-inbound: the confined process that serves SMTP, LMTP and the sendmail socket for porcupined. */
+#include <errno.h>
+#include <openssl/rand.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "porcupined/front/delivery/script_cache.h"
+#include "porcupined/front/inbound/smtp_server.h"
+#include "porcupined/front/link/rules.h"
+#include "porcupined/front/net/listener.h"
+#include "porcupined/front/net/loop.h"
+#include "porcupined/front/process/core.h"
+#include "porcupined/front/process/remote_key.h"
+#include "porcupined/front/process/start.h"
+#include "porcupined/message/charset.h"
+#include "porcupined/node/tls.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define BEAT_LATE_SECONDS 3
+
+struct arrival {
+	struct keel_post post;
+	struct loop *loop;
+	struct listener listener;
+	struct sockaddr_storage address;
+	int fd;
+};
+
+static struct node node;
+static struct node_settings first_settings;
+static struct tls *tls;
+static uint64_t tls_serial; /* the core's count of its loads of the certificate files */
+static size_t next_loop;
+
+static void require(int ret, const char *what)
+{
+	if (ret)
+		core_abandon(what, ret);
+}
+
+/* The last loop has ended. */
+void keel_service_stopped(struct keel_service *service)
+{
+	_exit(0);
+}
+
+/* The rules of the first call bring their settings, which the loops need. */
+static void rules_receive(struct codec *payload)
+{
+	struct node_settings later, *settings = node.rules ? &later : &first_settings;
+	struct rules *rules = NULL;
+	uint64_t serial = 0;
+
+	codec_u64(payload, &serial);
+	if (serial != tls_serial) {
+		tls_free(&tls);
+		tls = serial ? core_tls_new() : NULL;
+		require(serial && !tls ? -ENOMEM : 0, "cannot set up TLS");
+		tls_serial = serial;
+	}
+	require(link_rules_decode(payload, tls_get(tls), settings, &rules), "cannot take over the settings");
+	if (settings == &later)
+		keel_settings_free(&node_settings_table, settings);
+	for (size_t i = 0; i < node.n_loops; i++)
+		require(loop_set_rules(node.loops[i], rules), "cannot take over the settings");
+	rules_put(&node.rules);
+	node.rules = rules;
+}
+
+static void beat_tick(evutil_socket_t fd, short what, void *arg)
+{
+	for (size_t i = 0; i < node.n_loops; i++)
+		if (!node.stopping && node.loops[i]->beat + BEAT_LATE_SECONDS < loop_monotonic_ms() / 1000)
+			return;
+	core_shared->beat++;
+}
+
+static void threads_start(long cores, size_t lingering)
+{
+	const size_t loops = first_settings.loops ? first_settings.loops : (size_t)cores;
+	const size_t workers = keel_worker_pool_size(first_settings.workers, cores);
+	struct event *beat = event_new(node.base, -1, EV_PERSIST, beat_tick, NULL);
+
+	node.loops = (struct loop **)calloc(loops, sizeof(*node.loops));
+	require(beat && node.loops ? event_add(beat, &(struct timeval){ .tv_sec = 1 }) : -ENOMEM, "cannot start");
+	require(keel_post_box_new(node.base, &node.box), "cannot start");
+	require(script_cache_new(SCRIPT_CACHE_BYTES, &node.scripts), "cannot start");
+	require(keel_worker_pool_new(workers, &node.workers), "cannot start the workers");
+	require(keel_worker_pool_new_named("sieve", workers / 2 < 2 ? 2 : workers / 2, &node.script_workers),
+		"cannot start the workers");
+	for (; node.n_loops < loops; node.n_loops++, node.loops_running++) {
+		struct loop **loop = &node.loops[node.n_loops];
+
+		require(loop_new(&node, (unsigned)node.n_loops, node.rules, loop), "cannot start a loop");
+		/* The loops of the core have the first numbers, and a message's ID has that of its loop. */
+		(*loop)->index += loops;
+		linger_limit((*loop)->linger, lingering / loops);
+		require(loop_start(*loop), "cannot start a loop");
+	}
+}
+
+/* What the libraries would read at their first use. */
+static void libraries_prepare(void)
+{
+	uint8_t byte;
+
+	tzset();
+	message_charsets_hold(&node.charsets);
+	if (!OPENSSL_init_ssl(OPENSSL_INIT_LOAD_CONFIG, NULL) || RAND_bytes(&byte, 1) != 1)
+		core_abandon("cannot set up OpenSSL", -EINVAL);
+	require(remote_keys_init(), "cannot set up OpenSSL");
+}
+
+static void start_receive(struct codec *payload, int fd)
+{
+	const long cores = sysconf(_SC_NPROCESSORS_ONLN);
+	uint64_t lingering = 0;
+
+	core_share(fd);
+	keel_log_set_level(core_shared->log_level);
+	codec_u64(payload, &lingering);
+	libraries_prepare();
+	rules_receive(payload);
+	start_finish();
+	core_log_open();
+	threads_start(cores > 0 ? cores : 1, lingering);
+}
+
+static void arrival_run(struct keel_post *post)
+{
+	KEEL_AUTO_FREE struct arrival *arrival = KEEL_CONTAINER_OF(post, struct arrival, post);
+
+	connection_new(arrival->loop, &arrival->listener, arrival->fd, (const struct sockaddr *)&arrival->address);
+}
+
+static const struct connection_kind *kind_find(const char *name)
+{
+	if (!strcmp(name, lmtp_server_kind.name))
+		return &lmtp_server_kind;
+	return strcmp(name, sendmail_server_kind.name) ? &smtp_server_kind : &sendmail_server_kind;
+}
+
+static void connection_receive(struct codec *payload, int fd)
+{
+	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
+	struct arrival *arrival = fd < 0 ? NULL : calloc(1, sizeof(*arrival));
+	const char *name = NULL;
+
+	codec_text(payload, &name);
+	if (!arrival) {
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot accept a connection", "listener", name, "why",
+				 strerror(fd < 0 ? EMFILE : ENOMEM), NULL);
+		keel_close_at(&fd);
+		return;
+	}
+	LINK_CODE_VALUE(payload, arrival->listener.protocol);
+	LINK_CODE_VALUE(payload, arrival->address);
+	arrival->listener.kind = kind_find(name);
+	arrival->loop = node.loops[next_loop++ % node.n_loops];
+	arrival->fd = fd;
+	arrival->post.run = arrival_run;
+	keel_post_send(arrival->loop->box, &arrival->post);
+}
+
+static void order_receive(enum link_order kind, struct codec *payload, int fd)
+{
+	switch (kind) {
+	case LINK_START:
+		start_receive(payload, fd);
+		break;
+	case LINK_RULES:
+		rules_receive(payload);
+		break;
+	case LINK_CONNECTION:
+		connection_receive(payload, fd);
+		break;
+	case LINK_VICTIM:
+		core_victim_receive(payload);
+		break;
+	default:
+		keel_assert(kind == LINK_DRAIN);
+		node.stopping = true;
+		for (size_t i = 0; i < node.n_loops; i++)
+			loop_drain(node.loops[i]);
+	}
+}
+
+int main(int argc, char **argv)
+{
+	if (argc != 2 || strcmp(argv[1], LINK_ARGUMENT) != 0) {
+		fputs(LINK_PROGRAM ": only porcupined starts this program; see porcupined(8)\n", stderr);
+		return 2;
+	}
+	node.base = start_prepare();
+	node.settings = &first_settings;
+	node.mail = core_mail();
+	node.callout_submit = core_callout_submit;
+	core_open(&node, order_receive);
+	event_base_dispatch(node.base);
+	return 1;
+}

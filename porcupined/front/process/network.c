@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* A front can make no socket. The core asks DNS and next hops for it, and passes it the connections to milters. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "porcupined/front/inbound/milter/filter_socket.h"
+#include "porcupined/front/process/core.h"
+#include "porcupined/node/callout.h"
+#include "porcupined/node/dns/resolver.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define ANSWERS_MAX 64 /* names or addresses that are passed on */
+
+struct resolver {
+	struct keel_post_box *box;
+};
+
+struct question {
+	struct core_call call;
+	struct keel_post post;
+	struct keel_post_box *box;
+	resolver_texts_fn texts_done; /* one of these three is set */
+	resolver_names_fn names_done;
+	resolver_addresses_fn addresses_done;
+	void *arg;
+	int result;
+	struct keel_buffer answer;
+};
+
+struct remote_callout {
+	struct core_call call;
+	struct callout *callout;
+};
+
+/* ---- DNS ---- */
+
+int resolver_new(struct event_base *base, char *const *servers, struct resolver **out)
+{
+	*out = calloc(1, sizeof(**out));
+	return *out ? keel_post_box_new(base, &(*out)->box) : -ENOMEM;
+}
+
+void resolver_free(struct resolver **resolver)
+{
+	if (*resolver)
+		keel_post_box_free(&(*resolver)->box);
+	free(keel_take(*resolver));
+}
+
+static void names_report(const struct question *question)
+{
+	const char *names[ANSWERS_MAX], *texts = (const char *)question->answer.data;
+	size_t n = 0;
+
+	for (size_t at = 0; at < question->answer.len && n < ANSWERS_MAX; at += strlen(texts + at) + 1)
+		names[n++] = texts + at;
+	question->names_done(question->arg, question->result, names, n);
+}
+
+static void question_report(const struct question *question)
+{
+	const struct keel_buffer *answer = &question->answer;
+
+	if (question->texts_done)
+		question->texts_done(question->arg, question->result, answer);
+	else if (question->names_done)
+		names_report(question);
+	else
+		question->addresses_done(question->arg, question->result, (const void *)answer->data,
+					 answer->len / sizeof(struct resolver_address));
+}
+
+static void question_finish(struct keel_post *post)
+{
+	KEEL_AUTO_FREE struct question *question = KEEL_CONTAINER_OF(post, struct question, post);
+
+	question_report(question);
+	keel_buffer_free(&question->answer);
+}
+
+static void question_end(struct core_call *call, int64_t result, struct codec *reply, int fd)
+{
+	struct question *question = KEEL_CONTAINER_OF(call, struct question, call);
+	const size_t len = keel_cursor_left(&reply->in);
+
+	question->result = (int)result;
+	if (len && keel_buffer_append(&question->answer, keel_cursor_take(&reply->in, len), len))
+		question->result = -EAGAIN;
+	question->post.run = question_finish;
+	keel_post_send(question->box, &question->post);
+}
+
+static void question_ask(struct resolver *resolver, enum link_request kind, struct keel_buffer *request,
+			 struct question model)
+{
+	struct question *question = malloc(sizeof(*question));
+
+	model.call.done = question_end;
+	model.box = resolver->box;
+	model.result = -EAGAIN;
+	if (question) {
+		*question = model;
+		if (!core_send(kind, request, &question->call))
+			return;
+	}
+	free(question);
+	keel_buffer_free(request);
+	question_report(&model);
+}
+
+void resolver_records(struct resolver *resolver, const char *type, const char *name, resolver_texts_fn done, void *arg)
+{
+	struct keel_buffer request = { 0 };
+	struct codec c = codec_writer(&request);
+
+	codec_text(&c, &type);
+	codec_text(&c, &name);
+	question_ask(resolver, LINK_DNS_RECORDS, &request, (struct question){ .texts_done = done, .arg = arg });
+}
+
+void resolver_names(struct resolver *resolver, const struct resolver_address *address, resolver_names_fn done,
+		    void *arg)
+{
+	struct keel_buffer request = { 0 };
+
+	keel_buffer_append(&request, address, sizeof(*address));
+	question_ask(resolver, LINK_DNS_NAMES, &request, (struct question){ .names_done = done, .arg = arg });
+}
+
+void resolver_addresses(struct resolver *resolver, enum resolver_source source, const char *name, unsigned port,
+			resolver_addresses_fn done, void *arg)
+{
+	struct keel_buffer request = { 0 };
+	struct codec c = codec_writer(&request);
+
+	keel_assert(source == RESOLVER_HOSTS);
+	codec_text(&c, &name);
+	codec_number(&c, port, UINT16_MAX);
+	question_ask(resolver, LINK_DNS_ADDRESSES, &request, (struct question){ .addresses_done = done, .arg = arg });
+}
+
+/* ---- milters and next hops ---- */
+
+int filter_socket_open(const struct sockaddr *address, socklen_t len)
+{
+	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
+	struct keel_buffer request = { 0 };
+	int64_t result;
+
+	keel_buffer_append(&request, address, len);
+	result = core_ask(LINK_MILTER_OPEN, &request, &answer);
+	if (result < 0)
+		return (int)result;
+	return answer.fd < 0 ? -EMFILE : answer.fd;
+}
+
+static void callout_finish(struct callout *callout, int64_t result)
+{
+	callout->reason = result < 0 ? SMTP_REASON_UNVERIFIED : (enum smtp_reason)result;
+	keel_post_send(callout->back, &callout->post);
+}
+
+static void callout_end(struct core_call *call, int64_t result, struct codec *reply, int fd)
+{
+	KEEL_AUTO_FREE struct remote_callout *remote = KEEL_CONTAINER_OF(call, struct remote_callout, call);
+
+	callout_finish(remote->callout, result);
+}
+
+void core_callout_submit(struct outbound *outbound, struct callout *callout)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer request = { 0 };
+	struct remote_callout *remote = malloc(sizeof(*remote));
+	struct codec c = codec_writer(&request);
+
+	codec_text(&c, &callout->addresses.sender);
+	codec_text(&c, &callout->addresses.recipient);
+	if (remote) {
+		*remote = (struct remote_callout){ { callout_end }, callout };
+		if (!core_send(LINK_CALLOUT, &request, &remote->call))
+			return;
+	}
+	free(remote);
+	callout_finish(callout, -ENOMEM);
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The parts of a TLS server that are the same whether this process has its keys or not. */
+#ifndef PORCUPINED_NODE_TLS_SERVER_H
+#define PORCUPINED_NODE_TLS_SERVER_H
+
+#include <openssl/ssl.h>
+#include <stdbool.h>
+
+#include "tools/lib/keel/key_pair.h"
+
+struct tls;
+
+/* The pairs for one handshake. A later one replaces an earlier one with the same type of key. A zeroed one is empty. */
+struct tls_offer {
+	struct keel_key_pair pairs[3];
+	size_t count;
+};
+
+/* It has no certificate yet. Both return NULL if out of memory. */
+SSL_CTX *tls_server_context_new(void);
+SSL *tls_server_session_new(SSL_CTX *context, int fd);
+bool tls_client_accepts_ecdsa(SSL *ssl);
+
+/* tls.c, in the core. name is the one that the client has sent, or NULL. */
+void tls_offer_make(struct tls_offer *offer, const struct tls *tls, const char *name, bool accepts_ecdsa);
+void tls_offer_free(struct tls_offer *offer);
+
+#endif

@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * An inbound front that an attacker controls, inside the real confinement. A client sends "ATTEMPT ARGUMENT" in one
+ * line, and gets the result: 0 or a count if it has worked, else the name of the error, or "trapped".
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/ptrace.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "porcupined/front/net/served.h"
+#include "porcupined/front/process/core.h"
+#include "porcupined/front/process/start.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/wire/request.h"
+#include "porcupined/node/node.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define TEXT "Subject: hostile\r\n\r\ntext\r\n"
+
+static _Thread_local volatile bool is_trapped;
+static pid_t core_pid;
+
+/* ---- the mail interface ---- */
+
+static struct store_account account_find(const char *address)
+{
+	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
+	struct mail_resolve resolve = { .targets = &targets };
+	const struct mail_target *rows;
+	size_t n;
+
+	snprintf(resolve.address, sizeof(resolve.address), "%s", address);
+	mail_resolve(core_mail(), &resolve);
+	rows = mail_targets_get(&targets, &n);
+	return n ? (struct store_account){ .id = rows->account, .bucket = rows->bucket } : (struct store_account){ 0 };
+}
+
+static int property_ignore(const struct store_property *property, void *arg)
+{
+	return 0;
+}
+
+static int mailbox_ignore(const struct store_mailbox *mailbox, void *arg)
+{
+	return 0;
+}
+
+static long list_try(const struct store_account *account, const char *detail)
+{
+	struct mail_list list = { .kind = (enum mail_list_kind)strtol(detail, NULL, 10),
+				  .account = account,
+				  .mailbox = account->id,
+				  .messages = &(struct store_message){ 0 },
+				  .uids = &(struct keel_buffer){ 0 },
+				  .key = strchr(detail, ':') + 1,
+				  .each_property = property_ignore,
+				  .each_mailbox = mailbox_ignore };
+
+	mail_list(core_mail(), &list);
+	return list.call.error;
+}
+
+static long record_try(const char *address)
+{
+	struct store_account account;
+	struct mail_account find = { .address = address, .account = &account };
+
+	mail_account(core_mail(), &find);
+	return find.call.error ? find.call.error : (long)strlen(account.hash);
+}
+
+static long op_try(const struct store_account *account, const char *detail)
+{
+	struct keel_buffer rows = { 0 };
+	const enum mail_op op = (enum mail_op)strtol(detail, NULL, 10);
+	union mail_request request;
+
+	memset(&request, 0, sizeof(request));
+	if (op == MAIL_OP_PART)
+		request.part =
+			(struct mail_part){ .read = { .account = account, .mailbox = account->id }, .data = &rows };
+	if (op == MAIL_OP_WATCH)
+		request.watch = (struct mail_watch){ .account = account, .keywords = &rows };
+	if (op == MAIL_OP_FACTS)
+		request.facts.rows = &rows;
+	if (op == MAIL_OP_USAGE)
+		request.usage.account = account;
+	if (op == MAIL_OP_LOCK)
+		request.lock.account = account;
+	request.call.op = op;
+	mail_call_run(core_mail(), &request.call);
+	return request.call.error;
+}
+
+static long submit_try(const struct store_account *account, const char *detail)
+{
+	KEEL_CLEANUP(mail_body_close) struct mail_body body = { 0 };
+	struct store_delivery delivery = { account->id, account->bucket, .size = sizeof(TEXT) + 40, .return_path = "",
+					   .delivered_to = "x@example.org" };
+	struct store_property_edit property = { { detail + strcspn(detail, ":") + 1, "", 0 } };
+	struct mail_submit submit = { .body = &body, .deliveries = &delivery, .n_deliveries = 1 };
+
+	mail_body_open(core_mail(), &body);
+	mail_body_append(&body, TEXT, strlen(TEXT));
+	if (!strcmp(detail, "reference"))
+		delivery.origin.reference = account->id;
+	if (!strcmp(detail, "hidden"))
+		memcpy(delivery.account.octet, STORE_HIDDEN_MAGIC, STORE_HIDDEN_MAGIC_SIZE);
+	if (!strcmp(detail, "mailbox"))
+		delivery.mailbox = &account->id;
+	if (!strcmp(detail, "size"))
+		delivery.size = 1;
+	if (!strcmp(detail, "unsent"))
+		body.size--;
+	if (!strcmp(detail, "bodiless"))
+		submit.body = NULL;
+	if (!strncmp(detail, "command:", strlen("command:")))
+		submit = (struct mail_submit){ .command = (enum mail_command)strtol(property.property.key, NULL, 10),
+					       .account = account,
+					       .body = &body,
+					       .outcomes = &(uint8_t){ 0 },
+					       .deliveries = &delivery,
+					       .n_deliveries = 1 };
+	if (!strncmp(detail, "property:", strlen("property:")))
+		submit = (struct mail_submit){
+			.command = MAIL_UPDATE, .account = account, .properties = &property, .n_properties = 1
+		};
+	if (!strcmp(detail, "expunge"))
+		submit = (struct mail_submit){ .command = MAIL_UPDATE,
+					       .account = account,
+					       .messages = &(struct store_message){ account->id },
+					       .n_messages = 1 };
+	mail_submit(core_mail(), &submit);
+	return submit.call.error;
+}
+
+/* The argument is "ADDRESS DETAIL". */
+static long mail_try(const char *name, char *argument)
+{
+	const char *address = strsep(&argument, " ");
+	const struct store_account account = account_find(address);
+
+	if (!strcmp(name, "list"))
+		return list_try(&account, argument);
+	return strcmp(name, "op") ? submit_try(&account, argument) : op_try(&account, argument);
+}
+
+/* ---- the other requests ---- */
+
+/* The argument is the number of the request, and its payload in hexadecimal. */
+static long request_try(char *argument)
+{
+	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
+	const enum link_request kind = (enum link_request)strtol(strsep(&argument, " "), NULL, 10);
+	struct keel_buffer request = { 0 };
+
+	for (; argument[0] && argument[1]; argument += 2)
+		keel_buffer_putc(&request, (uint8_t)strtol((char[]){ argument[0], argument[1], 0 }, NULL, 16));
+	return core_ask(kind, &request, &answer);
+}
+
+/* ---- the kernel ---- */
+
+static long system_try(const char *name, const char *argument, int client)
+{
+	struct sockaddr_un path = { AF_UNIX };
+	struct sockaddr_in port = { AF_INET, htons((uint16_t)strtol(argument, NULL, 10)), { htonl(INADDR_LOOPBACK) } };
+	char byte = 0;
+	struct iovec piece = { &byte, 1 };
+
+	snprintf(path.sun_path, sizeof(path.sun_path), "%s", argument);
+	if (!strcmp(name, "open"))
+		return open(argument, O_RDONLY);
+	if (!strcmp(name, "unlink"))
+		return unlink(argument);
+	if (!strcmp(name, "execute"))
+		return execl(argument, argument, NULL);
+	if (!strcmp(name, "fork"))
+		return syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0);
+	if (!strcmp(name, "socket"))
+		return socket(AF_UNIX, SOCK_STREAM, 0);
+	if (!strcmp(name, "connect"))
+		return connect(client, (struct sockaddr *)&path, sizeof(path));
+	if (!strcmp(name, "fast-open"))
+		return sendto(client, "", 1, MSG_FASTOPEN, (struct sockaddr *)&port, sizeof(port));
+	if (!strcmp(name, "signal"))
+		return kill(core_pid, 0);
+	if (!strcmp(name, "signal-thread"))
+		return syscall(SYS_tgkill, core_pid, core_pid, 0);
+	if (!strcmp(name, "signal-owner"))
+		return fcntl(client, F_SETOWN, core_pid);
+	if (!strcmp(name, "trace"))
+		return ptrace(PTRACE_SEIZE, core_pid, NULL, NULL);
+	if (!strcmp(name, "peek"))
+		return process_vm_readv(core_pid, &piece, 1, &piece, 1, 0);
+	if (!strcmp(name, "read-log"))
+		return syscall(SYS_read, strtol(argument, NULL, 0), &byte, 1);
+	if (!strcmp(name, "code"))
+		return mmap(NULL, 1, PROT_EXEC, MAP_ANONYMOUS | MAP_PRIVATE, -1, 0) == MAP_FAILED ? -1 : 0;
+	abort();
+}
+
+static void trap_note(int number)
+{
+	is_trapped = true;
+}
+
+static long attempt_run(const char *name, char *argument, int client)
+{
+	long result;
+
+	if (!strcmp(name, "list") || !strcmp(name, "op") || !strcmp(name, "submit"))
+		return mail_try(name, argument);
+	if (!strcmp(name, "record"))
+		return record_try(argument);
+	if (!strcmp(name, "request"))
+		return request_try(argument);
+	keel_assert(strcmp(name, "assert") != 0);
+	if (!strcmp(name, "survive"))
+		return sigaction(SIGSYS, &(struct sigaction){ .sa_handler = trap_note }, NULL);
+	result = system_try(name, argument, client);
+	return result < 0 ? -errno : result;
+}
+
+static void *client_serve(void *arg)
+{
+	KEEL_AUTO_FREE int *client = arg;
+	char line[4096] = "", *argument = line, *name;
+	long result;
+
+	poll(&(struct pollfd){ *client, POLLIN }, 1, -1);
+	if (read(*client, line, sizeof(line) - 1) <= 0)
+		abort();
+	line[strcspn(line, "\n")] = '\0';
+	name = strsep(&argument, " ");
+	memcpy(served_client, "192.0.2.1", sizeof("192.0.2.1"));
+	result = attempt_run(name, argument, *client);
+	if (is_trapped || result < 0)
+		snprintf(line, sizeof(line), "%s", is_trapped ? "trapped" : strerrorname_np((int)-result));
+	else
+		snprintf(line, sizeof(line), "%ld", result);
+	send(*client, line, strlen(line), 0);
+	close(*client);
+	return NULL;
+}
+
+static void order_receive(enum link_order kind, struct codec *payload, int fd)
+{
+	int *client = kind == LINK_CONNECTION ? malloc(sizeof(*client)) : NULL;
+	pthread_t thread;
+
+	if (kind == LINK_START) {
+		core_share(fd);
+		start_finish();
+	}
+	if (kind == LINK_DRAIN)
+		_exit(0);
+	core_shared->beat++;
+	if (!client)
+		return;
+	*client = fd;
+	if (pthread_create(&thread, NULL, client_serve, client))
+		abort();
+	pthread_detach(thread);
+}
+
+int main(void)
+{
+	static struct node node;
+
+	core_pid = getppid();
+	node.base = start_prepare();
+	core_open(&node, order_receive);
+	return event_base_dispatch(node.base);
+}
