@@ -72,12 +72,14 @@ def cluster_count(cluster, group):
 
 
 @contextlib.contextmanager
-def counted_cluster_open(work, accounts, size=3):
+def counted_cluster_open(work, accounts, size=3, program=None):
 	"""Yields the nodes, and the Server that counts their CPU. One node stays a lone node."""
 	group = mailserver.Group("cluster")
 	try:
 		with cluster_open(work, size, SETTINGS if size > 1 else {**SETTINGS, **LONE}) as cluster:
 			cluster_count(cluster, group)
+			for node in cluster.nodes if program else ():
+				node.program = program
 			if size > 1:
 				cluster.form()
 			else:
@@ -113,7 +115,10 @@ def baseline_build(work, commit):
 
 
 def instructions_count(work, program, messages, read=None, settings=None, **options):
-	"""read(node, accounts, messages) runs after the load."""
+	"""Counts the core alone: a front cannot confine itself under valgrind.
+
+	read(node, accounts, messages) runs after the load.
+	"""
 	counts = os.path.join(work, "cachegrind.out")
 	with cluster_open(work, 1, {**LONE, **(settings or {})}) as lone:
 		node, = lone.nodes

@@ -2,6 +2,7 @@
 """Short faults that overlap, in the simulator. They cost a fraction of a fault that waits for its recovery."""
 import contextlib
 import itertools
+import os
 import random
 import re
 import signal
@@ -12,6 +13,7 @@ from cluster_faults import HOUR
 from cluster_load import Pop3
 from osnc import require
 from osnc.fault import disk
+from osnc.node import Refused
 from osnc.wait import wait_for
 
 AIM_SECONDS, AIM_STEPS = 0.5, 60  # see crash_await()
@@ -29,11 +31,17 @@ EXIT_SECONDS = 0.3  # from the last error of a disk until a node logs that it co
 REOPEN_FAILED, REOPEN_LINES = re.compile("error: cannot open the store .*Input/output error"), 5
 
 
+def signals_send(pids, number):
+	for pid in pids:
+		with contextlib.suppress(ProcessLookupError):
+			os.kill(pid, number)
+
+
 class TangledFaults(ChangingFaults):
 	"""Each name in STRANDS is a context manager, within which one node has a fault."""
 
 	STRANDS = ("dead", "crashed", "crashed", "replaying", "paused", "isolated", "partitioned", "partitioned", "distant",
-		   "disconnected", "starved", "slowed", "failing", "skewed")
+		   "disconnected", "starved", "slowed", "failing", "skewed", "front_failed")
 
 	def clients_aim(self, node):
 		"""Sessions begin at the moment at which the node's state changes; the load's own rarely do."""
@@ -111,6 +119,19 @@ class TangledFaults(ChangingFaults):
 		yield
 		self.clients_aim(victim)
 		victim.resume()
+
+	@contextlib.contextmanager
+	def front_failed(self, victim):
+		"""Its front is killed or hangs, in the middle of a delivery. A node of an earlier release has none."""
+		fronts, hangs = [], self.rng.random() < 0.5
+		with contextlib.suppress(OSError, Refused):
+			fronts = [pid for pid in victim.pids()[1:] if pid]
+		self.clients_aim(victim)
+		time.sleep(self.rng.random() * self.rng.choice((0.001, 0.01, 0.1)))
+		signals_send(fronts, signal.SIGSTOP if hangs else signal.SIGKILL)
+		yield
+		if hangs:
+			signals_send(fronts, self.rng.choice((signal.SIGCONT, signal.SIGKILL)))
 
 	@contextlib.contextmanager
 	def links_dropped(self, links):
