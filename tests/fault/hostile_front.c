@@ -120,6 +120,8 @@ static long submit_try(const struct store_account *account, const char *detail)
 		memcpy(delivery.account.octet, STORE_HIDDEN_MAGIC, STORE_HIDDEN_MAGIC_SIZE);
 	if (!strcmp(detail, "mailbox"))
 		delivery.mailbox = &account->id;
+	if (!strcmp(detail, "line-end"))
+		delivery.delivered_to = "x@example.org>\r\nRSET";
 	if (!strcmp(detail, "size"))
 		delivery.size = 1;
 	if (!strcmp(detail, "unsent"))

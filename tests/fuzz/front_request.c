@@ -18,8 +18,10 @@ static void submit_verify(const struct mail_submit *submit)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	static uint8_t site[STORE_ADDRESS_MAX] = "s@x";
 	KEEL_CLEANUP(codec_memory_free) struct codec_memory memory = { 0 };
-	const struct rights rights = { "s@x", &(struct store_account){ .id = { { 1 } } } };
+	const struct rights rights = { &(struct keel_buffer){ .data = site, .len = sizeof(site) },
+				       &(struct store_account){ .id = { { 1 } } } };
 	struct codec c = codec_reader(data, size, &memory);
 	struct link_mail head = { 0 };
 	union mail_request request;

@@ -64,7 +64,7 @@ struct front {
 	size_t call_bytes; /* of the calls that have not ended */
 
 	struct keel_buffer sessions, free_sessions;        /* sessions.c */
-	struct keel_buffer bodies;                         /* mail.c */
+	struct keel_buffer bodies, site_accounts;          /* mail.c */
 	struct keel_buffer milter_hosts, milter_addresses; /* network.c */
 	EVP_PKEY **offers;                                 /* tls.c */
 	uint64_t offer_count;
@@ -131,7 +131,8 @@ void front_sessions_exit(struct front *front);
 void front_bodies_exit(struct front *front);
 void front_offers_exit(struct front *front);
 void front_sessions_init(struct fronts *fronts);
-/* Lets the front reach the milters of the present rules, besides those that its older sessions use. */
+/* Each allows what the present rules name, besides what the front's older sessions use. */
+void front_site_account_allow(struct front *front);
 void front_milters_allow(struct front *front);
 
 #define FRONT_HANDLER(name) int64_t front_##name(struct front_call *call)

@@ -214,10 +214,21 @@ static enum mail_outcome call_run(struct front_mail_call *state)
 	return mail_list(fronts->node->mail, &request->list);
 }
 
+void front_site_account_allow(struct front *front)
+{
+	const struct rules *rules = front->fronts->rules;
+	struct keel_buffer *known = &front->site_accounts;
+	const char *last = known->len ? (const char *)known->data + known->len - STORE_ADDRESS_MAX : "";
+
+	_Static_assert(sizeof(rules->sieve_site_account) == STORE_ADDRESS_MAX, "a row is the whole array");
+	if (*rules->sieve_site_account && strcmp(rules->sieve_site_account, last) != 0)
+		keel_buffer_append(known, rules->sieve_site_account, STORE_ADDRESS_MAX);
+}
+
 static int call_prepare(struct front_mail_call *state)
 {
 	const struct fronts *fronts = state->call.front->fronts;
-	const struct rights rights = { fronts->rules->sieve_site_account, &fronts->node->queue };
+	const struct rights rights = { &state->call.front->site_accounts, &fronts->node->queue };
 	const char *why;
 
 	state->call.in.memory = &state->memory;

@@ -119,6 +119,7 @@ static void rules_append(struct front *front, struct keel_buffer *out)
 	const struct fronts *fronts = front->fronts;
 
 	front_milters_allow(front);
+	front_site_account_allow(front);
 	keel_buffer_le64(out, fronts->tls_serial);
 	keel_buffer_append(out, fronts->encoded_rules.data, fronts->encoded_rules.len);
 }
@@ -194,6 +195,7 @@ void front_put(struct front *front)
 		munmap(front->shared, LINK_SHARED_SIZE);
 	keel_close_at(&front->fd);
 	keel_buffer_free(&front->input);
+	keel_buffer_free(&front->site_accounts);
 	keel_buffer_free(&front->milter_hosts);
 	keel_buffer_free(&front->milter_addresses);
 	free(front);

@@ -48,13 +48,16 @@ static const char *resolve_check(const struct rights *rights, const union mail_r
 		return "a text that is longer than a command";
 	if (author && (text_is_long(author->sender) || author->account))
 		return "a sender that has not come by SMTP";
-	return strcmp(resolve->address, QUEUE_ADDRESS) ? NULL : "the queue's account";
+	return NULL;
 }
 
 static const char *account_check(const struct rights *rights, const union mail_request *request)
 {
-	if (*rights->site_account && !strcmp(request->account.address, rights->site_account))
-		return NULL;
+	const struct keel_buffer *known = rights->site_accounts;
+
+	for (size_t at = 0; at < known->len; at += STORE_ADDRESS_MAX)
+		if (!strcmp(request->account.address, (const char *)known->data + at))
+			return NULL;
 	return "an account's record";
 }
 
@@ -80,6 +83,9 @@ static const char *delivery_check(const struct rights *rights, const struct stor
 	/* That could copy a stored message to the front's own recipient. */
 	if (origin->lsn || origin->start || origin->length || !store_id_is_zero(&origin->reference))
 		return "a delivery from another body";
+	/* They go into the commands of the core's own SMTP sessions. */
+	if (strpbrk(delivery->return_path, "\r\n") || strpbrk(delivery->delivered_to, "\r\n"))
+		return "an address with a line end";
 	if (delivery->mailbox || delivery->keywords || delivery->uid || delivery->uidl)
 		return "a delivery with the fields of an import";
 	if (delivery->size < size || delivery->size - size > FRONT_FIELDS_MAX)
@@ -141,6 +147,9 @@ bool rights_mail_decode(struct codec *c, struct link_mail *head, union mail_requ
 	link_code_mail(c, head);
 	if (!codec_ok(c) || request_code(c, request))
 		return false;
+	/* Any stranger can spell it, so this is no offence. Its domain alone has no targets, and gives no ID away. */
+	if (request->call.op == MAIL_OP_RESOLVE && !strcmp(request->resolve.address, QUEUE_ADDRESS))
+		memcpy(request->resolve.address, "!", sizeof("!"));
 	if (request->call.op == MAIL_OP_RESOLVE && head->has_author) {
 		request->resolve.author = &head->author;
 		return true;

@@ -7,8 +7,8 @@
 #include "porcupined/mail/wire/request.h"
 
 struct rights {
-	const char *site_account;          /* sieve.site_account, or "" */
-	const struct store_account *queue; /* its ID is zero if this node does not know it */
+	const struct keel_buffer *site_accounts; /* each in STORE_ADDRESS_MAX bytes: sieve.site_account, now and before */
+	const struct store_account *queue;       /* its ID is zero if this node does not know it */
 };
 
 /*

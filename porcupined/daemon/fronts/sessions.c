@@ -34,12 +34,14 @@ static bool slot_enter(struct front *front, struct capacity_slot *slot)
 {
 	struct keel_buffer *unused = &front->free_sessions;
 
-	if (!unused->len) {
+	if (unused->len) {
+		unused->len -= sizeof(slot->number);
+		memcpy(&slot->number, unused->data + unused->len, sizeof(slot->number));
+	} else {
 		slot->number = (uint32_t)slots_count(front);
-		return !keel_buffer_append(&front->sessions, (const void *)&slot, sizeof(void *));
+		if (keel_buffer_append(&front->sessions, (const void *)&(void *){ NULL }, sizeof(void *)))
+			return false;
 	}
-	unused->len -= sizeof(slot->number);
-	memcpy(&slot->number, unused->data + unused->len, sizeof(slot->number));
 	*slot_place(front, slot->number) = slot;
 	return true;
 }
@@ -60,6 +62,27 @@ static bool protocol_is_the_fronts(const struct node *node, uint8_t protocol)
 	return false;
 }
 
+/* Returns the verdict, or -ENOMEM. */
+static int slot_grant(struct front_call *call, const struct capacity_request *request)
+{
+	struct capacity *capacity = call->front->fronts->node->capacity;
+	struct capacity_slot *slot = calloc(1, sizeof(*slot));
+	int result;
+
+	if (!slot)
+		return -ENOMEM;
+	result = (int)capacity_get(capacity, slot, request);
+	if (result == CAPACITY_GRANTED && !slot_enter(call->front, slot)) {
+		capacity_put(capacity, slot);
+		result = -ENOMEM;
+	}
+	if (result == CAPACITY_GRANTED)
+		codec_number(&call->out, slot->number, UINT32_MAX);
+	else
+		free(slot);
+	return result;
+}
+
 FRONT_HANDLER(session_get)
 {
 	struct fronts *fronts = call->front->fronts;
@@ -67,8 +90,6 @@ FRONT_HANDLER(session_get)
 					    .now = mail_now(),
 					    .total_max = fronts->rules->connections,
 					    .reserved = fronts->rules->reserved_connections };
-	KEEL_AUTO_FREE struct capacity_slot *slot = calloc(1, sizeof(*slot));
-	enum capacity_verdict verdict;
 
 	LINK_CODE_VALUE(&call->in, request.client);
 	LINK_CODE_VALUE(&call->in, request.protocol);
@@ -76,19 +97,11 @@ FRONT_HANDLER(session_get)
 	codec_require(&call->in, request.descriptors == 1 || request.descriptors == 2);
 	codec_bool(&call->in, &request.trusted);
 	codec_u64(&call->in, &request.client_max);
-	if (!front_call_parsed(call) || !slot)
-		return -ENOMEM;
+	if (!front_call_parsed(call))
+		return -EPROTO;
 	if (!protocol_is_the_fronts(fronts->node, request.protocol))
 		return front_call_refuse(call, "another protocol's session");
-	verdict = capacity_get(fronts->node->capacity, slot, &request);
-	if (verdict != CAPACITY_GRANTED)
-		return verdict;
-	if (!slot_enter(call->front, slot)) {
-		capacity_put(fronts->node->capacity, slot);
-		return -ENOMEM;
-	}
-	codec_number(&call->out, keel_take(slot)->number, UINT32_MAX);
-	return CAPACITY_GRANTED;
+	return slot_grant(call, &request);
 }
 
 FRONT_HANDLER(session_move)

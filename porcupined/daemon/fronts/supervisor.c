@@ -259,7 +259,7 @@ static int events_create(struct fronts *fronts)
 
 	fronts->tick = event_new(fronts->base, -1, EV_PERSIST, tick_run, fronts);
 	fronts->respawn = evtimer_new(fronts->base, respawn_run, fronts);
-	fronts->accepting = (struct event **)calloc(node->n_listeners, sizeof(*fronts->accepting));
+	fronts->accepting = (struct event **)calloc(node->n_listeners, sizeof(struct event *));
 	if (!fronts->tick || !fronts->respawn || !fronts->accepting)
 		return -ENOMEM;
 	for (size_t i = 0; i < node->n_listeners; i++) {

@@ -57,7 +57,7 @@ FRONT_HANDLER(tls_offer)
 	if (!front_call_parsed(call) || !front->fronts->rules->tls)
 		return -ENOKEY;
 	if (!front->offers)
-		front->offers = (EVP_PKEY **)calloc(FRONT_OFFERS, sizeof(*front->offers));
+		front->offers = (EVP_PKEY **)calloc(FRONT_OFFERS, sizeof(EVP_PKEY *));
 	if (!front->offers)
 		return -ENOMEM;
 	tls_offer_make(&offer, front->fronts->rules->tls, name, accepts_ecdsa);
@@ -88,10 +88,7 @@ static EVP_PKEY *offer_code(struct front_call *call)
 
 /* ---- keys ---- */
 
-/*
- * Whether a server signs such a text: RFC 8446 4.4.3, or RFC 8422 5.4. So a front gets no signature on a certificate
- * request, or on a revocation.
- */
+/* Whether a server signs such a text: RFC 8446 4.4.3, or RFC 8422 5.4, which fixes only two bytes of a short one. */
 static bool text_is_handshake(const uint8_t *text, size_t len)
 {
 	const uint8_t *rest = text + RANDOMS_SIZE;

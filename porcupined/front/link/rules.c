@@ -47,6 +47,9 @@ static int settings_select(const struct node_settings *all, const char *hostname
 	for (size_t i = 0; !ret && i < table->n; i++)
 		if (setting_is_shared(table->rows[i].name))
 			ret = keel_setting_copy(&table->rows[i], selected, all);
+	/* The front gets their IDs. With the default, it would look up a user itself. */
+	if (!ret)
+		ret = keel_settings_set(table, selected, "dkim.trusted_users=", NULL);
 	return ret ? ret : keel_setting_parse(keel_settings_row(table, "hostname", NULL), selected, hostname, NULL);
 }
 

@@ -86,7 +86,7 @@ static void threads_start(long cores, size_t lingering)
 	const size_t workers = keel_worker_pool_size(first_settings.workers, cores);
 	struct event *beat = event_new(node.base, -1, EV_PERSIST, beat_tick, NULL);
 
-	node.loops = (struct loop **)calloc(loops, sizeof(*node.loops));
+	node.loops = (struct loop **)calloc(loops, sizeof(struct loop *));
 	require(beat && node.loops ? event_add(beat, &(struct timeval){ .tv_sec = 1 }) : -ENOMEM, "cannot start");
 	require(keel_post_box_new(node.base, &node.box), "cannot start");
 	require(script_cache_new(SCRIPT_CACHE_BYTES, &node.scripts), "cannot start");
@@ -99,6 +99,8 @@ static void threads_start(long cores, size_t lingering)
 		require(loop_new(&node, (unsigned)node.n_loops, node.rules, loop), "cannot start a loop");
 		/* The loops of the core have the first numbers, and a message's ID has that of its loop. */
 		(*loop)->index += loops;
+		/* The front before this one may have given out IDs in the same second. */
+		require(getentropy(&(*loop)->serial, sizeof((*loop)->serial)) ? -errno : 0, "cannot start a loop");
 		linger_limit((*loop)->linger, lingering / loops);
 		require(loop_start(*loop), "cannot start a loop");
 	}

@@ -66,7 +66,7 @@ static void question_report(const struct question *question)
 		question->texts_done(question->arg, question->result, answer);
 	else if (question->names_done)
 		names_report(question);
-	else
+	else if (question->addresses_done)
 		question->addresses_done(question->arg, question->result, (const void *)answer->data,
 					 answer->len / sizeof(struct resolver_address));
 }

@@ -37,7 +37,7 @@ static struct keel_buffer slot_request(uint32_t number)
 static void slot_enter(struct capacity_slot *slot, uint32_t number)
 {
 	pthread_mutex_lock(&lock);
-	while (!slot_place(number))
+	for (size_t count = slots.len / sizeof(void *); count <= number; count++)
 		if (keel_buffer_append(&slots, (const void *)&(void *){ NULL }, sizeof(void *)))
 			core_abandon("cannot count a session", -ENOMEM);
 	*slot_place(number) = slot;
