@@ -11,6 +11,7 @@ import java.lang.classfile.CodeModel;
 import java.lang.classfile.Instruction;
 import java.lang.classfile.Label;
 import java.lang.classfile.MethodModel;
+import java.lang.classfile.attribute.CodeAttribute;
 import java.lang.classfile.attribute.StackMapFrameInfo;
 import java.lang.classfile.attribute.StackMapFrameInfo.UninitializedVerificationTypeInfo;
 import java.lang.classfile.attribute.StackMapFrameInfo.VerificationTypeInfo;
@@ -47,6 +48,8 @@ final class DvmLinkWriter {
 	private static final ClassFile FORMAT = ClassFile.of(ClassFile.StackMapsOption.DROP_STACK_MAPS);
 	private static final ClassDesc SYSTEM = ClassDesc.of("java.lang.System");
 	private static final MethodTypeDesc CHECK = MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_int);
+	/** The most bytes that a check adds to a method: an index, a call, and the padding of a later switch. */
+	private static final int CHECK_LENGTH = 9;
 
 	private final ClassModel model;
 
@@ -162,13 +165,32 @@ final class DvmLinkWriter {
 		return result;
 	}
 
+	private static void writeChecks(CodeBuilder builder, Set<String> targets, Map<String, Integer> links) {
+		for (String name : targets)
+			builder.loadConstant(links.get(name).intValue()).invokestatic(SYSTEM, "dvm$link", CHECK);
+	}
+
+	/** Checks all over a long method, such as a JSP's, could exceed the range of a jump or the length of a method. */
+	private void writeMethod(CodeBuilder builder, CodeModel code, Map<String, Integer> links) {
+		Set<String> all = new TreeSet<>();
+		int length = ((CodeAttribute) code).codeLength();
+		for (CodeElement element : code) {
+			Set<String> targets = checkedTargets(element, links);
+			all.addAll(targets);
+			length += CHECK_LENGTH * targets.size();
+		}
+		boolean checksAtStart = length > Short.MAX_VALUE;
+		if (checksAtStart)
+			writeChecks(builder, all, links);
+		writeCode(builder, code, checksAtStart ? Map.of() : links);
+	}
+
 	private void writeCode(CodeBuilder builder, CodeModel code, Map<String, Integer> links) {
 		// A stack map names a new object by the label of its instruction. The old label stays before the check.
 		Map<Label, Label> moved = new HashMap<>();
 		Label label = null;
 		for (CodeElement element : code) {
-			for (String name : checkedTargets(element, links))
-				builder.loadConstant(links.get(name).intValue()).invokestatic(SYSTEM, "dvm$link", CHECK);
+			writeChecks(builder, checkedTargets(element, links), links);
 			if (element instanceof NewObjectInstruction && label != null)
 				moved.put(label, builder.newBoundLabel());
 			if (element instanceof LabelTarget target)
@@ -191,7 +213,7 @@ final class DvmLinkWriter {
 		return FORMAT.transformClass(model, ClassTransform.transformingMethods(method -> needsChecks(method, links),
 			(builder, element) -> {
 				if (element instanceof CodeModel code)
-					builder.withCode(codeBuilder -> writeCode(codeBuilder, code, links));
+					builder.withCode(codeBuilder -> writeMethod(codeBuilder, code, links));
 				else
 					builder.with(element);
 			}));

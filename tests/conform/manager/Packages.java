@@ -133,6 +133,10 @@ public class Packages {
 			withdraw();
 			return;
 		}
+		if (mode.equals("page")) {
+			row("a long method", () -> ((Callable<?>) Class.forName("Page").getConstructor().newInstance()).call());
+			return;
+		}
 		if (mode.equals("own")) {
 			System.setSecurityManager(new Strict());
 			visit("an own manager", new URLClassLoader(urls, null));
