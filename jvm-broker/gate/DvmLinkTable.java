@@ -207,8 +207,10 @@ public final class DvmLinkTable {
 			return;
 		for (Unchecked link : findRestricted()) {
 			ProtectionDomain domain = link.owner.domain.get();
+			if (domain == null || !DvmPackageChecks.overrulesPolicy(domain) && hasAllPermission(domain))
+				continue;
 			try {
-				if (domain != null && !hasAllPermission(domain) && DvmPackageChecks.checkDomain(domain, link.packageName))
+				if (DvmPackageChecks.checkDomain(domain, link.packageName))
 					forget(link);
 			} catch (SecurityException refused) {
 				throw explain(link, refused);

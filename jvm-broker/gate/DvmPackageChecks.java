@@ -33,12 +33,20 @@ public final class DvmPackageChecks {
 
 	/** The application's manager overrides checkPackageAccess(), so it may refuse any package. */
 	private static volatile boolean asksAll;
+	/** The domain of that manager's class, or null. */
+	private static volatile ProtectionDomain managerDomain;
 
 	private DvmPackageChecks() {}
 
 	/** The manager may be null. */
 	static void managerChosen(SecurityManager manager) {
 		asksAll = manager != null && DvmClassChecks.overrides(manager.getClass(), "checkPackageAccess");
+		managerDomain = asksAll ? DvmClasses.checkedDomain(manager.getClass()) : null;
+	}
+
+	/** Whether the manager may refuse a package whatever the policy grants, and the domain is not its own. */
+	static boolean overrulesPolicy(ProtectionDomain domain) {
+		return asksAll && domain != managerDomain;
 	}
 
 	/** Whether the manager may refuse the package. */
