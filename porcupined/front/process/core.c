@@ -30,7 +30,8 @@ static union {
 	struct link_shared shared;
 	char page[LINK_SHARED_SIZE];
 } area __attribute__((aligned(LINK_SHARED_SIZE)));
-extern struct node_metrics node_metric __attribute__((alias("area")));
+/* Without the alignment, ASan would put a red zone behind the alias, in the middle of the page. */
+extern struct node_metrics node_metric __attribute__((alias("area"), aligned(LINK_SHARED_SIZE)));
 struct link_shared *const core_shared = &area.shared;
 
 static pthread_mutex_t send_lock = PTHREAD_MUTEX_INITIALIZER;
