@@ -16,30 +16,68 @@ static u32 program_id(const struct bpf_prog *prog)
 	return prog ? prog->aux->id : 0;
 }
 
-bool spine_generic_is_running(const struct spine_device *device)
+/* Returns the handler that a stock loader has installed, or NULL. The caller is an RCU reader. */
+static const struct spine_handler *generic_handler(const struct spine_device *device)
 {
-	const u32 id = READ_ONCE(device->generic.id);
-	const struct spine_set *set;
-	bool is_running = false;
+	const struct spine_set *set = rcu_dereference_check(device->set, rcu_read_lock_bh_held());
 	u32 i;
 
+	for (i = 0; set && i < set->count; i++)
+		if (set->extension[i]->stock)
+			return &set->extension[i]->handler[0];
+	return NULL;
+}
+
+bool spine_generic_is_running(const struct spine_device *device)
+{
+	const struct spine_handler *handler;
+	bool is_running;
+
 	rcu_read_lock();
-	set = rcu_dereference(device->set);
-	for (i = 0; id && set && i < set->count; i++)
-		is_running |= set->extension[i]->stock && program_id(set->extension[i]->handler[0].prog) == id;
+	handler = generic_handler(device);
+	is_running = handler && program_id(handler->prog) == READ_ONCE(device->generic.id);
 	rcu_read_unlock();
 	return is_running;
 }
 
-/* libxdp unlinks the members of a dispatcher that it has replaced, so the predecessor would pass what they filter. */
+/*
+ * A loader dismantles the program that it has replaced: libxdp unlinks a dispatcher's members, and the kernel empties
+ * a program array that is closed. That program would pass what they filtered.
+ */
+static bool generic_must_drop(const struct spine_device *device)
+{
+	const u32 attached = program_id(rcu_dereference_check(device->dev->xdp_prog, rcu_read_lock_bh_held()));
+	const struct spine_handler *handler = generic_handler(device);
+
+	if (!attached || !handler || attached == program_id(handler->prog))
+		return false;
+	/* The replacement awaits the poll. */
+	if (attached != READ_ONCE(device->generic.id))
+		return true;
+	/* It was refused. A predecessor that keeps the contract has neither members nor tail calls, and is intact. */
+	return handler->unbounded;
+}
+
 u32 spine_generic_guard(const struct spine_device *device)
 {
-	const u32 id = program_id(rcu_dereference_bh(device->dev->xdp_prog));
-
-	if (!id || id == READ_ONCE(device->generic.id) || !spine_generic_is_running(device))
+	if (!generic_must_drop(device))
 		return OSNC_SPINE_PASS;
 	dev_core_stats_rx_dropped_inc(device->dev);
 	return OSNC_SPINE_CONSUME;
+}
+
+/* Has its own rate limit, because the refusal's messages may have used up net_ratelimit(). */
+static void generic_report_drops(const struct spine_device *device)
+{
+	bool is_dropping;
+
+	rcu_read_lock();
+	is_dropping = generic_must_drop(device);
+	rcu_read_unlock();
+	if (is_dropping)
+		dev_warn_ratelimited(&device->dev->dev,
+				     "all packets of %s are dropped; replace or detach the refused XDP program\n",
+				     device->lower->name);
 }
 
 static void generic_report(const struct spine_device *device, const struct bpf_prog *prog, const char *why)
@@ -71,8 +109,8 @@ static void generic_forget(struct spine_device *device)
 
 /*
  * The task that has replaced the program is unknown, so the first loader's credentials serve. They must give nothing to
- * another user, or to a namespace that has only the spine device. After a refusal the predecessor stays, as in native
- * mode.
+ * another user, or to a namespace that has only the spine device. After a refusal the predecessor stays installed;
+ * see generic_must_drop().
  */
 static void generic_replace(struct spine_device *device, struct bpf_prog *prog)
 {
@@ -107,6 +145,7 @@ void spine_generic_update(struct spine_device *device)
 		return;
 	generic_replace(device, prog);
 	WRITE_ONCE(device->generic.id, program_id(prog));
+	generic_report_drops(device);
 }
 
 void spine_generic_attach(struct spine_device *device)
