@@ -4,67 +4,10 @@
 #include <errno.h>
 #include <string.h>
 
-#include "porcupined/admin/parameter.h"
+#include "porcupined/node/command/parameter.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
-
-static enum role verb_role(const struct admin_verb *verb)
-{
-	return verb->access & ACCESS_ROLE_MASK;
-}
-
-bool access_is_local(const struct admin_verb *verb)
-{
-	return verb_role(verb) == ROLE_NONE;
-}
-
-/* Whether a verb that can change something is only asked to show it. */
-static bool request_only_shows(const struct admin_verb *verb, json_t *request)
-{
-	struct parameter parameter;
-	bool has_option = false;
-
-	for (const char *at = verb->parameters; parameter_next(&at, &parameter);) {
-		const json_t *value = json_object_get(request, parameter.name);
-
-		if (parameter.only_shows && json_is_true(value))
-			return true;
-		has_option |= value && !parameter.is_required;
-	}
-	return verb->access & ACCESS_SHOWS && !has_option;
-}
-
-bool access_is_change(const struct admin_verb *verb, json_t *request)
-{
-	struct parameter parameter;
-
-	if (verb->access & ACCESS_READS || request_only_shows(verb, request))
-		return false;
-	return !parameter_find(verb->parameters, "dry_run", &parameter) ||
-	       !json_is_true(json_object_get(request, "dry_run"));
-}
-
-static bool verb_is_site_wide(const struct admin_verb *verb)
-{
-	struct parameter parameter;
-
-	for (const char *at = verb->parameters; parameter_next(&at, &parameter);)
-		if (parameter.is_scoped)
-			return false;
-	return true;
-}
-
-bool access_is_offered(const struct admin_verb *verb, const struct principal *principal)
-{
-	if (access_is_local(verb))
-		return false;
-	if (principal->role == ROLE_USER)
-		return verb->access & ACCESS_OWNER;
-	if (*principal->domains && verb_is_site_wide(verb))
-		return false;
-	return principal->role >= verb_role(verb);
-}
 
 bool access_subject(const struct admin_verb *verb, json_t *request, char out[STORE_ADDRESS_MAX])
 {
@@ -184,7 +127,7 @@ static int scope_check(const struct admin_verb *verb, const struct principal *pr
 static int role_check(const struct admin_verb *verb, const struct principal *principal, json_t *request,
 		      struct keel_buffer *error)
 {
-	const enum role least = request_only_shows(verb, request) ? ROLE_READ_ONLY : verb_role(verb);
+	const enum role least = access_only_shows(verb, request) ? ROLE_READ_ONLY : verb_role(verb);
 
 	if (principal->role < least || principal->role == ROLE_USER)
 		return admin_say(error, -EACCES, "%s needs the role %s, and %s has the role %s", verb->name,

@@ -56,17 +56,6 @@ struct admin {
 	int (*queue_domain_hold)(const struct admin *admin, const char *domain, bool held, struct keel_buffer *error);
 };
 
-struct admin_verb {
-	const char *name; /* "user.add" */
-	/* 0 with *result (a new reference, or NULL), or -errno with error. request is borrowed. */
-	int (*run)(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
-	bool is_long; /* minutes: has progress, can be cancelled */
-	bool domains; /* changes which domains are local */
-	const char *help;
-	const char *parameters; /* see parameter.h */
-	unsigned access;        /* enum access */
-};
-
 /* NULL if there is none. */
 const struct admin_verb *admin_find(const char *name);
 extern const struct admin_verb admin_verbs[];

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/change_log_state.h"
-#include "porcupined/admin/parameter.h"
+#include "porcupined/node/command/parameter.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/queue/queue.h"

@@ -3,29 +3,12 @@
 
 #include <errno.h>
 
-#include "porcupined/account/password_quality.h"
-#include "porcupined/admin/parameter.h"
+#include "porcupined/node/command/password_quality.h"
 #include "porcupined/admin/verb.h"
 
 static const char *member_text(json_t *request, const char *name)
 {
 	return json_string_value(json_object_get(request, name));
-}
-
-static bool verb_takes(const struct admin_verb *verb, const char *name)
-{
-	return parameter_find(verb->parameters, name, &(struct parameter){ .is_scoped = false });
-}
-
-/* The end of a forward needs no proof, so that an owner can always stop a thief's. */
-bool guard_is_lasting(const struct admin_verb *verb, json_t *request)
-{
-	static const char *const routes[] = { "targets", "forward" };
-
-	for (size_t i = 0; i < sizeof(routes) / sizeof(*routes); i++)
-		if (verb_takes(verb, routes[i]) && !json_array_size(json_object_get(request, routes[i])))
-			return false;
-	return verb->access & ACCESS_LASTING;
 }
 
 static int proof_check(const struct admin *admin, const struct admin_verb *verb, json_t *request,
@@ -34,7 +17,7 @@ static int proof_check(const struct admin *admin, const struct admin_verb *verb,
 	const struct principal *principal = admin->principal;
 	const bool is_token = !strchr(principal->name, '@');
 
-	if (!admin->fresh_proof || is_token || principal->has_proof || !guard_is_lasting(verb, request))
+	if (!admin->fresh_proof || is_token || principal->has_proof || !access_is_lasting(verb, request))
 		return 0;
 	return admin_say(error, -EACCES, "%s must give its current password for this change (auth.fresh_proof)",
 			 principal->name);

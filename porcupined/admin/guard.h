@@ -5,8 +5,6 @@
 
 #include "porcupined/admin/admin.h"
 
-/* Whether the request creates a credential or a route of mail that outlasts the session. No I/O. */
-bool guard_is_lasting(const struct admin_verb *verb, json_t *request);
 /* Applies auth.fresh_proof and dashboard.strict_requests. No I/O. */
 int guard_request(const struct admin *admin, const struct admin_verb *verb, json_t *request, struct keel_buffer *error);
 /* domain_end.c: removes what a former owner of the principal's domains has left from a result. Blocks. */

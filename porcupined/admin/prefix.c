@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unicase.h>
 
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ACE_PREFIX "xn--"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/audit.h"
 
-#include "porcupined/admin/parameter.h"
+#include "porcupined/node/command/parameter.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

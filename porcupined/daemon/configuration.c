@@ -7,7 +7,6 @@
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/daemon/services.h"
-#include "porcupined/front/net/http.h"
 #include "porcupined/jobs/undelete_space.h"
 #include "porcupined/keys/acme/acme.h"
 #include "tools/lib/keel/cleanup.h"
@@ -82,7 +81,6 @@ static void configuration_switch(struct node *node, struct node_configuration *n
 	node_configuration_free(&node->configuration);
 	node->configuration = next;
 	node->settings = &next->settings;
-	node_http_configure(node);
 	if (node->rules)
 		acme_notify(node);
 	milter_watch_reset();

@@ -12,8 +12,6 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/audit.h"
-#include "porcupined/front/web/server.h"
-#include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/domain/domain_reports.h"
 #include "porcupined/daemon/domain/domain_state.h"
@@ -24,7 +22,7 @@
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/daemon/reload.h"
 #include "porcupined/jobs/undelete_space.h"
-#include "porcupined/front/web/web.h"
+#include "porcupined/daemon/web/web.h"
 #include "porcupined/front/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/admin/directory/provision.h"
@@ -70,11 +68,7 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		if (port)
 			json_object_set_new(ports, node->listeners[i].name, json_integer(port));
 	}
-	if (node->metrics_port)
-		json_object_set_new(ports, "metrics", json_integer(node->metrics_port));
 	web_ports_describe(ports);
-	if (dashboard_port(node))
-		json_object_set_new(ports, "dashboard", json_integer(dashboard_port(node)));
 	if (node_metrics_collect)
 		node_metrics_collect();
 	store = store_part(&s);
@@ -162,7 +156,7 @@ static const struct own_verb {
 	  { "log_level", .help = "show the log level, or set it: level", "level", ACCESS_SITE | ACCESS_SHOWS } },
 };
 
-static const struct admin_verb *verb_at(size_t index)
+const struct admin_verb *control_verb_at(size_t index)
 {
 	const struct {
 		const struct admin_verb *first;
@@ -182,11 +176,11 @@ static const struct admin_verb *verb_at(size_t index)
 	return NULL;
 }
 
-static const struct admin_verb *verb_find(const char *name)
+const struct admin_verb *control_verb_find(const char *name)
 {
 	const struct admin_verb *verb;
 
-	for (size_t i = 0; name && (verb = verb_at(i)); i++)
+	for (size_t i = 0; name && (verb = control_verb_at(i)); i++)
 		if (!strcmp(verb->name, name))
 			return verb;
 	return NULL;
@@ -194,7 +188,7 @@ static const struct admin_verb *verb_find(const char *name)
 
 static const struct admin_verb *request_verb(json_t *request)
 {
-	return verb_find(json_string_value(json_object_get(request, "verb")));
+	return control_verb_find(json_string_value(json_object_get(request, "verb")));
 }
 
 static void verb_start(struct node *node, const struct admin_verb *verb, json_t *request,
@@ -251,8 +245,8 @@ static int remote_admit(const struct node *node, const struct admin_verb *verb, 
 	return ret;
 }
 
-static void remote_start(struct node *node, const struct principal *principal, json_t *request, command_done_fn *done,
-			 void *arg)
+void control_command_start(struct node *node, const struct principal *principal, json_t *request, command_done_fn *done,
+			   void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	json_auto_t *kept = json_incref(request); /* done() may release the caller's reference at once */
@@ -276,8 +270,6 @@ static void remote_start(struct node *node, const struct principal *principal, j
 	verb_start(node, verb, kept, call, remote);
 }
 
-static const struct commands commands = { verb_at, verb_find, remote_start };
-
 /* ---- the socket ---- */
 
 static struct keel_control_verb *all;
@@ -290,13 +282,13 @@ static void socket_run(struct keel_control_call *call, json_t *request, void *no
 static int make_table(size_t *n)
 {
 	*n = KEEL_COUNT(own);
-	while (verb_at(*n))
+	while (control_verb_at(*n))
 		++*n;
 	all = calloc(*n, sizeof(*all));
 	if (!all)
 		return -ENOMEM;
 	for (size_t i = 0; i < *n; i++)
-		all[i] = (struct keel_control_verb){ verb_at(i)->name, socket_run, verb_at(i)->help };
+		all[i] = (struct keel_control_verb){ control_verb_at(i)->name, socket_run, control_verb_at(i)->help };
 	return 0;
 }
 
@@ -322,7 +314,6 @@ int control_start(struct node *node, struct keel_buffer *error)
 	size_t n;
 	int ret;
 
-	node->commands = &commands;
 	ret = find_group(node->settings->control_group, &gid);
 	if (ret) {
 		keel_buffer_printf(error, "control.group: no such group: %s", node->settings->control_group);

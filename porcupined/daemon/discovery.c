@@ -10,7 +10,7 @@
 #include "porcupined/mail/mail.h"
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/daemon/domain/domain_check.h"
-#include "porcupined/front/web/web.h"
+#include "porcupined/daemon/web/web.h"
 #include "porcupined/front/net/listener.h"
 #include "porcupined/keys/keyring.h"
 #include "tools/lib/keel/cleanup.h"

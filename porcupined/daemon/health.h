@@ -8,7 +8,7 @@
 /* Call the first once the loops run. It returns 0 or -ENOMEM. */
 int health_start(struct node *node);
 void health_stop(void);
-/* The answer to /health, for metrics_serve(). */
+/* The answer to /health. */
 bool health_answer(void *node, struct keel_buffer *text);
 /* For struct keel_service_face. */
 bool health_is_alive(struct keel_service *service, void *node);

@@ -17,7 +17,6 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
-#include "porcupined/daemon/dashboard.h"
 #include "porcupined/daemon/fronts/fronts.h"
 #include "porcupined/daemon/health.h"
 #include "porcupined/daemon/known_clients.h"
@@ -25,10 +24,9 @@
 #include "porcupined/daemon/review.h"
 #include "porcupined/daemon/services.h"
 #include "porcupined/front/link/link.h"
-#include "porcupined/front/web/web.h"
+#include "porcupined/daemon/web/web.h"
 #include "tools/lib/keel/endpoint.h"
 #include "porcupined/front/net/loop.h"
-#include "porcupined/front/net/http.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
 #include "porcupined/node/tally.h"
@@ -118,7 +116,7 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	node->service = service;
 	node->problems_answer = problem_watch_answer;
 	node->settings = node->file = settings;
-	node->control_fd = node->metrics_fd = -1;
+	node->control_fd = -1;
 	node->started = (uint64_t)time(NULL);
 	ret = fronts_program_open(&error);
 	if (!ret)
@@ -126,19 +124,15 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 	if (!ret)
 		ret = web_bind(node, &error);
 	if (!ret)
-		ret = acme_alloc(node, web_has_address(node->settings->acme_listen));
+		ret = acme_alloc(node, web_has_address(node->settings->acme_listen), web_challenge_listen);
 	if (!ret)
 		ret = listeners_bind(node, kinds, KEEL_COUNT(kinds), &error);
 	if (ret)
 		return services_fail("cannot serve", ret, &error);
-	ret = dashboard_bind(node, &error);
+	ret = web_bind_console(node, &error);
 	if (ret)
 		return services_fail("cannot serve dashboard.listen", ret, &error);
-	node->metrics_fd = keel_service_inherited(service, "metrics", 0);
-	if (node->metrics_fd >= 0)
-		node->metrics_fd = dup(node->metrics_fd);
-	else if (*node->settings->metrics_listen)
-		ret = keel_endpoint_listen(node->settings->metrics_listen, &node->metrics_fd, &error);
+	ret = web_bind_metrics(node, &error);
 	return ret ? services_fail("cannot serve metrics", ret, &error) : 0;
 }
 
@@ -214,8 +208,6 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	if (!ret)
 		ret = tally_new(&node->tally);
 	if (!ret)
-		ret = node_http_init(node, capacity_budget_read().http);
-	if (!ret)
 		ret = cluster_options_init(node);
 	if (ret)
 		return ret;
@@ -230,9 +222,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	ret = services_start(node, &error);
 	if (ret)
 		return ret;
-	ret = web_start();
-	if (!ret)
-		ret = dashboard_start(node);
+	ret = web_start(node);
 	if (!ret)
 		ret = control_start(node, &error);
 	if (ret)
@@ -240,6 +230,8 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	for (size_t i = 0; i < node->n_listeners; i++) {
 		const struct listener *l = &node->listeners[i];
 
+		if (l->kind->is_unannounced)
+			continue;
 		keel_log(KEEL_LOG_NOTICE, "listening", "protocol", l->name, l->path ? "path" : "port",
 			 l->path ? l->path : KEEL_N(keel_endpoint_port(l->fd)), NULL);
 	}
@@ -296,19 +288,15 @@ static void on_end(struct keel_service *service, void *state)
 	node->stopping = true;
 	restart_broke = node->broken;
 	services_halt(node);
+	web_stop(node);
 	control_stop(node);
 	if (node->mail)
 		known_clients_save(node->tally, node->settings->store_path);
 	services_free(node);
 	trace_close(&node->trace);
 	message_charsets_release(&node->charsets);
-	web_stop();
-	dashboard_free(node);
-	metrics_end(&node->metrics);
+	web_free(node);
 	acme_free(node);
-	node_http_exit(node);
-	if (node->metrics_fd >= 0)
-		close(node->metrics_fd);
 	keel_post_box_free(&node->box);
 	if (node->restart)
 		event_free(node->restart);

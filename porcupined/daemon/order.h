@@ -4,7 +4,7 @@
 #define PORCUPINED_DAEMON_ORDER_H
 
 #include "porcupined/admin/admin.h"
-#include "porcupined/front/web/command.h"
+#include "porcupined/daemon/control.h"
 #include "porcupined/node/node.h"
 
 /* The caller of a command from the console or the API. It is freed when its call ends. */

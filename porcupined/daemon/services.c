@@ -13,7 +13,7 @@
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
-#include "porcupined/daemon/dashboard.h"
+#include "porcupined/daemon/web/web.h"
 #include "porcupined/daemon/domain/domain_check.h"
 #include "porcupined/daemon/identity.h"
 #include "porcupined/daemon/empty.h"
@@ -26,7 +26,6 @@
 #include "porcupined/cluster/handover/handover.h"
 #include "porcupined/store/local/local.h"
 #include "porcupined/front/net/loop.h"
-#include "porcupined/front/net/http.h"
 #include "porcupined/keys/keyring.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/account/login/login_recorder.h"
@@ -37,10 +36,8 @@
 #include "porcupined/front/outbound/outbound.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/log.h"
 
-#define METRICS_TIMEOUT_SECONDS 30
 #define TRACE_ROOM 65536 /* for the trace field in front of the largest message */
 
 int services_fail(const char *what, int ret, struct keel_buffer *error)
@@ -195,14 +192,6 @@ static int start_rest(struct node *node, struct keel_buffer *error)
 		ret = fronts_start(node, error);
 	if (!ret)
 		ret = health_start(node);
-	if (!ret && node->metrics_fd >= 0) {
-		node->metrics_port = keel_endpoint_port(node->metrics_fd);
-		evutil_make_socket_nonblocking(node->metrics_fd);
-		node->metrics = node_http_new(node, METRICS_TIMEOUT_SECONDS, false);
-		ret = node->metrics ? metrics_serve(node->metrics, node->metrics_fd, health_answer, node) : -ENOMEM;
-		if (!ret)
-			node->metrics_fd = -1;
-	}
 	return ret;
 }
 
@@ -269,7 +258,7 @@ void services_halt(struct node *node)
 	health_stop();
 	scheduler_cancel(node->scheduler);
 	control_cancel(node);
-	dashboard_cancel(node);
+	web_cancel(node);
 	domain_check_cancel();
 	directory_halt(node->directory);
 	fronts_halt(node);
@@ -277,7 +266,7 @@ void services_halt(struct node *node)
 	member_halt(node->member);
 	control_join(node);
 	mail_stop(node->mail);
-	dashboard_join(node);
+	web_join(node);
 	keel_worker_pool_free(&node->script_workers);
 	token_logins_stop(node->token_logins);
 	scheduler_stop(node->scheduler);

@@ -2,6 +2,7 @@
 #include "porcupined/node/configuration.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 
 #include "porcupined/mail/domain_limit.h"
@@ -29,6 +30,11 @@ bool node_configuration_is_secret(const char *name)
 		if (!strcmp(name, node_settings_table.rows[i].name))
 			return node_settings_table.rows[i].flags & NODE_SETTING_SECRET;
 	return false;
+}
+
+bool node_configuration_is_path(const char *name)
+{
+	return !fnmatch("*_file", name, 0);
 }
 
 /* A bracket may also enclose an IPv6 address, or part of a mailbox's name. */

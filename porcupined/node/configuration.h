@@ -25,6 +25,8 @@ struct node_configuration {
 const struct keel_setting *node_configuration_row(const char *name, struct keel_buffer *error);
 /* Whether the value must not be shown. */
 bool node_configuration_is_secret(const char *name);
+/* Only the control socket may set such a setting. */
+bool node_configuration_is_path(const char *name);
 /*
  * Checks a value independently of any machine, and appends its usual spelling to 'canonical'. Returns 0, or -errno with
  * the cause in 'error'.

@@ -2,14 +2,11 @@
 #include "porcupined/node/metrics.h"
 
 #include <errno.h>
-#include <event2/event.h>
-#include <event2/http.h>
 #include <malloc.h>
 #include <stdlib.h>
 
 #include "porcupined/mail/mail.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/http.h"
 
 struct node_metrics node_metric;
 void (*_Atomic node_metrics_collect)(void);
@@ -98,46 +95,4 @@ int node_metrics_write(struct keel_buffer *out)
 	keel_metric_write(managesieve_rows + 1, KEEL_COUNT(managesieve_rows) - 1, out);
 	keel_metric_write(store, n, out);
 	return out->failed;
-}
-
-struct health {
-	bool (*healthy)(void *arg, struct keel_buffer *text);
-	void *arg;
-};
-
-static void on_metrics(struct evhttp_request *request, void *arg)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
-
-	keel_buffer_init(&text, 0);
-	if (node_metrics_write(&text))
-		keel_http_reply(request, HTTP_INTERNAL, "text/plain", "", 0);
-	else
-		keel_http_reply(request, HTTP_OK, "text/plain; version=0.0.4", text.data, text.len);
-}
-
-static void on_health(struct evhttp_request *request, void *arg)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const struct health *h = arg;
-	const bool healthy = h->healthy(h->arg, &text);
-
-	keel_http_reply(request, healthy ? HTTP_OK : HTTP_SERVUNAVAIL, "text/plain", text.data, text.len);
-}
-
-int metrics_serve(struct evhttp *http, int fd, bool (*healthy)(void *arg, struct keel_buffer *text), void *arg)
-{
-	static struct health health;
-
-	health = (struct health){ healthy, arg };
-	if (evhttp_set_cb(http, "/metrics", on_metrics, NULL) || evhttp_set_cb(http, "/health", on_health, &health) ||
-	    !keel_http_add_socket(http, fd))
-		return -ENOMEM;
-	return 0;
-}
-
-void metrics_end(struct evhttp **http)
-{
-	if (*http)
-		keel_http_free(keel_take(*http));
 }

@@ -191,9 +191,4 @@ extern void (*_Atomic node_metrics_collect)(void);
 /* Appends everything this process counts, the store's rows too, as Prometheus text. 0 or -errno. */
 int node_metrics_write(struct keel_buffer *out);
 
-struct evhttp;
-/* Serves /metrics and /health on fd (taken over). healthy() is asked on the server's thread, and appends the reply's body. 0 or -errno. */
-int metrics_serve(struct evhttp *http, int fd, bool (*healthy)(void *arg, struct keel_buffer *text), void *arg);
-void metrics_end(struct evhttp **http);
-
 #endif

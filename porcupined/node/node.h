@@ -18,12 +18,8 @@
 struct acme;
 struct callout;
 struct capacity;
-struct commands;
-struct console_server;
-struct dashboard;
 struct directory;
 struct event;
-struct evhttp;
 struct fronts;
 struct keyring;
 struct limits;
@@ -33,7 +29,6 @@ struct mail;
 struct member;
 struct member_options;
 struct node_configuration;
-struct node_http;
 struct outbound;
 struct parse_cache;
 struct scheduler;
@@ -42,6 +37,7 @@ struct store;
 struct tally;
 struct token_logins;
 struct trace;
+struct web;
 
 struct node {
 	struct keel_service *service;
@@ -77,7 +73,6 @@ struct node {
 	struct scheduler *scheduler;
 	struct limits *limits;
 	struct capacity *capacity;
-	struct node_http *http;
 	struct tally *tally; /* outlasts a restart of the services */
 	struct trace *trace; /* NULL: events are only logged */
 	struct login_cache *logins;
@@ -92,13 +87,9 @@ struct node {
 	struct fronts *fronts; /* in the core: one for each loop */
 	size_t loops_running;  /* main thread only */
 	struct keel_control *control;
-	int control_fd; /* inherited dup, or -1 */
-	int metrics_fd; /* bound, not yet served, or -1 */
-	unsigned metrics_port;
-	struct evhttp *metrics;
-	struct dashboard *dashboard;
-	struct console_server *portal;
-	const struct commands *commands;   /* front/web/command.h */
+	int control_fd;                    /* inherited dup, or -1 */
+	struct web *web;                   /* outlasts a restart of the services */
+	bool has_console;                  /* dashboard.listen was set at the start */
 	struct order *orders;              /* the commands that have a thread of their own */
 	uint64_t started;                  /* Unix seconds */
 	uint64_t message_size;             /* what the store was opened with: it stays until a restart */

@@ -5,7 +5,7 @@
 #include <unistr.h>
 
 #include "porcupined/admin/user/passwd_file.h"
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "porcupined/admin/user/sheet.h"
 #include "porcupined/account/password.h"
 #include "porcupined/admin/transfer/decompress.h"

@@ -9,6 +9,7 @@
 #include <event2/http.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/un.h>
 #include <unistd.h>
 

@@ -82,8 +82,9 @@ class HostileCase(FrontCase):
 	PORT = "smtp"
 
 	def capture(self, honest=()):
+		"""The console serves the metrics, so it stays honest unless it is the subject."""
 		program = self.programs_copy()
-		for kind in honest:
+		for kind in {*honest, "console"} - {self.KIND}:
 			shutil.copy(program, f"{program}-{kind}")
 		shutil.copy(os.path.join(BIN, "hostile-front"), program)
 
@@ -94,6 +95,13 @@ class HostileCase(FrontCase):
 
 	def request(self, name, payload):
 		return self.attempt("request", self.REQUESTS.get(name, name), payload.hex())
+
+	def answer(self, *words):
+		result, _, data = self.attempt(*words).partition(" ")
+		return result, bytes.fromhex(data)
+
+	def ask(self, name, payload):
+		return self.answer("ask", self.REQUESTS[name], payload.hex())
 
 	def check(self, result, *words):
 		with self.subTest(words):

@@ -4,7 +4,7 @@
 #include <unictype.h>
 #include <unistr.h>
 
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/queue/queue.h"

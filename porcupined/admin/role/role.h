@@ -28,5 +28,7 @@ int role_protect_account(const struct admin *admin, const struct store_account *
 /* The same for a principal's request. site_account is the canonical value of sieve.site_account. */
 int role_protect(const struct admin *admin, const struct admin_verb *verb, json_t *request, const char *site_account,
 		 struct keel_buffer *error);
+/* Sets all but client, with ROLE_USER for an account that has no role. Blocks. Returns 0 or -errno. */
+int principal_load(struct mail *mail, const struct store_account *account, struct principal *out);
 
 #endif

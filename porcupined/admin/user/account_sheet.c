@@ -6,7 +6,7 @@
 #include <fnmatch.h>
 #include <strings.h>
 
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/user/sheet.h"
 #include "porcupined/admin/verb.h"

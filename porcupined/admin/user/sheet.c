@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <unistr.h>
 
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "porcupined/message/charset.h"
 #include "tools/lib/keel/text.h"
 

@@ -6,7 +6,7 @@
 #include <strings.h>
 #include <time.h>
 
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/user/user_preset.h"
 #include "porcupined/admin/verb.h"

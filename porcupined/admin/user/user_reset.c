@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "porcupined/account/password.h"
-#include "porcupined/account/password_quality.h"
+#include "porcupined/node/command/password_quality.h"
 #include "porcupined/admin/change_log.h"
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/verb.h"

@@ -6,7 +6,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/listing.h"
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "porcupined/admin/person/person.h"
 #include "porcupined/mail/alias.h"
 #include "tools/lib/keel/cleanup.h"

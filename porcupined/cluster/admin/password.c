@@ -93,7 +93,7 @@ int settings_password_adopt(const struct admin *admin, json_t *stored, struct ke
 	json_auto_t *outcome = json_object();
 	char hash[KEEL_WEB_DIGEST_SIZE];
 
-	if (!admin->node->dashboard || json_object_get(stored, NODE_PASSWORD_NAME))
+	if (!admin->node->has_console || json_object_get(stored, NODE_PASSWORD_NAME))
 		return 0;
 	if (settings_password_get(admin->password_file, stored, hash))
 		return 0;
@@ -106,7 +106,7 @@ int settings_password_run(const struct admin *admin, json_t *request, json_t **r
 	json_auto_t *answer = NULL;
 	int err;
 
-	if (!admin->node->dashboard) {
+	if (!admin->node->has_console) {
 		keel_buffer_puts(error, "the dashboard is off; set dashboard.listen and restart the node");
 		return -EINVAL;
 	}

@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <event2/event.h>
-#include <fnmatch.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -198,11 +197,6 @@ static int host_check(const char *name, const char *value, struct keel_buffer *e
 	return -EINVAL;
 }
 
-bool settings_name_is_path(const char *name)
-{
-	return !fnmatch("*_file", name, 0);
-}
-
 int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer canonical = { 0 };
@@ -215,7 +209,7 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 		return -EINVAL;
 	}
 	keel_buffer_printf(error, "cannot set %s: ", name);
-	if (admin->principal && settings_name_is_path(name)) {
+	if (admin->principal && node_configuration_is_path(name)) {
 		keel_buffer_puts(error, "it names a path on the server; run porcupinectl cluster set on a node");
 		return -EACCES;
 	}

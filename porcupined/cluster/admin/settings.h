@@ -34,8 +34,6 @@ int settings_store(struct node *node, const char *name, const char *value, json_
 /* The same for a value that is derived from the map of that index; see member_setting_put(). */
 int settings_store_at(struct node *node, const char *name, const char *value, uint64_t index, json_t *result,
 		      struct keel_buffer *error);
-/* Only the control socket may set such a setting. */
-bool settings_name_is_path(const char *name);
 int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 int settings_unset_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 int settings_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The core's end of a link. It never waits for the front, and takes no descriptor from it. */
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -136,8 +137,11 @@ void front_shared_update(const struct front *front)
 {
 	const struct node *node = front->fronts->node;
 
-	front->shared->writable = mail_writable(node->mail);
 	front->shared->log_level = keel_log_get_level();
+	/* A web front outlasts the store. */
+	if (!front->fronts->loop)
+		return;
+	front->shared->writable = mail_writable(node->mail);
 	front->shared->is_empty = node->empty;
 	front->shared->is_replicated = mail_replicated(node->mail);
 	front->shared->is_tracing = trace_is_on(node->trace);
@@ -210,7 +214,7 @@ void front_call_end(struct front_call *call, int64_t result)
 	keel_close_at(&call->reply_fd);
 	keel_buffer_free(&call->reply);
 	front->call_bytes -= call->size;
-	if (call->kind == LINK_LOGIN)
+	if (link_request_is_secret(call->kind))
 		explicit_bzero(call, call->size);
 	free(call);
 	front_put(front);
@@ -261,7 +265,7 @@ static void call_start(struct front *front, const struct link_header *header, ui
 		.front = front, .kind = header->kind, .id = header->id, .size = size, .reply_fd = -1
 	};
 	memcpy((char *)call + request->size, payload, header->len);
-	if (header->kind == LINK_LOGIN)
+	if (link_request_is_secret(header->kind))
 		explicit_bzero(payload, header->len);
 	call->out = codec_writer(&call->reply);
 	front->call_bytes += size;
@@ -319,6 +323,20 @@ static void link_readable(evutil_socket_t fd, short what, void *arg)
 	}
 	front->input.len += (size_t)n;
 	input_dispatch(front);
+}
+
+void front_channel_finish(struct front *front, unsigned ms)
+{
+	const uint64_t deadline = mail_now() + ms;
+
+	for (uint64_t now; front->fd >= 0 && (now = mail_now()) < deadline;) {
+		struct pollfd link = { front->fd, STAILQ_EMPTY(&front->output) ? POLLIN : POLLIN | POLLOUT };
+
+		if (poll(&link, 1, (int)(deadline - now)) > 0)
+			link_readable(front->fd, EV_READ, front);
+		if (front->fd >= 0)
+			output_write(front);
+	}
 }
 
 void front_channel_open(struct front *front)

@@ -34,8 +34,8 @@ struct fronts {
 	struct node *node;
 	enum link_front kind;
 	const char *name;
-	struct loop *loop;
-	struct event_base *base; /* these two are the loop's */
+	struct loop *loop;       /* NULL for a web front, whose supervisor runs on the main thread */
+	struct event_base *base; /* these two are that thread's */
 	struct keel_post_box *box;
 	struct rules *rules;
 	struct keel_buffer encoded_rules;
@@ -94,6 +94,7 @@ struct front {
 	bool allows_shares; /* imap.acl has been on */
 	void *accounts;     /* accounts.c: tsearch(3) */
 	LIST_HEAD(, front_grant) grants;
+	struct link_table visits;      /* web/visits.c */
 	LIST_HEAD(, front_task) tasks; /* that run */
 	size_t task_count;
 	unsigned idle_ticks; /* with a task, and without a call */
@@ -127,9 +128,17 @@ struct front_request {
 extern const struct front_request front_requests[LINK_REQUESTS];
 bool front_is_one_of(const struct front *front, unsigned askers);
 
+/* fronts.c: main thread, and while the supervisor's thread does not run. The exit is due after an error too. */
+int fronts_init(struct fronts *fronts, struct node *node, enum link_front kind, struct loop *loop);
+void fronts_exit(struct fronts *fronts);
+/* Main thread. Returns NULL while there is no such supervisor. */
+struct fronts *fronts_find(const struct node *node, enum link_front kind);
+
 /* channel.c */
 void front_channel_open(struct front *front);
 void front_channel_close(struct front *front);
+/* For a thread whose event loop has ended: serves the link until the front closes it, or for that long. */
+void front_channel_finish(struct front *front, unsigned ms);
 /* Takes over the payload's memory, and fd unless it is -1. A failure ends the front. */
 void front_send(struct front *front, enum link_order kind, struct keel_buffer *payload, int fd);
 void front_shared_update(const struct front *front);
@@ -155,6 +164,8 @@ void front_watch(struct front *front);
 
 /* supervisor.c */
 void fronts_listener_readable(evutil_socket_t fd, short what, void *fronts);
+/* Follows the socket of node->listeners[index], which may be -1. Returns 0 or -ENOMEM. */
+int fronts_listener_watch(struct fronts *fronts, size_t index);
 void fronts_respawn(evutil_socket_t fd, short what, void *fronts);
 void fronts_tick(evutil_socket_t fd, short what, void *fronts);
 void fronts_review_now(struct fronts *fronts);
@@ -196,6 +207,7 @@ void front_grants_review(struct front *front);
 
 /* Each frees what the front has held. */
 void front_holds_exit(struct front *front);
+void front_visits_exit(struct front *front);
 void front_tasks_exit(struct front *front);
 void front_logins_exit(struct front *front);
 void front_sessions_exit(struct front *front);
@@ -259,5 +271,15 @@ FRONT_HANDLER(shares_list);
 FRONT_HANDLER(share_owners);
 FRONT_HANDLER(share_party);
 FRONT_HANDLER(share_change);
+FRONT_HANDLER(web_setup);
+FRONT_HANDLER(visit_open);
+FRONT_HANDLER(visit_call);
+FRONT_HANDLER(visit_close);
+FRONT_HANDLER(history);
+FRONT_HANDLER(metrics);
+FRONT_HANDLER(health);
+FRONT_HANDLER(site);
+FRONT_HANDLER(challenge);
+FRONT_HANDLER(unsubscribe);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "porcupined/daemon/fronts/front.h"
+#include "porcupined/daemon/web/state.h"
 #include "porcupined/front/link/rules.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -45,7 +46,7 @@ static int supervisor_set_rules(struct fronts *fronts, const struct node_setting
 		return -ENOMEM;
 	c = codec_writer(&next->encoded);
 	link_rules_encode(&c, settings, rules);
-	if (!codec_ok(&c) || loop_set_rules(fronts->loop, rules)) {
+	if (!codec_ok(&c) || (fronts->loop && loop_set_rules(fronts->loop, rules))) {
 		keel_buffer_free(&next->encoded);
 		return -ENOMEM;
 	}
@@ -56,12 +57,23 @@ static int supervisor_set_rules(struct fronts *fronts, const struct node_setting
 	return 0;
 }
 
+struct fronts *fronts_find(const struct node *node, enum link_front kind)
+{
+	if (kind >= LINK_WEB)
+		return node->web ? &node->web->fronts[kind - LINK_WEB] : NULL;
+	return kind < node->n_loops ? &node->fronts[kind] : NULL;
+}
+
 int fronts_set_rules(struct node *node, const struct node_settings *settings, struct rules *rules)
 {
 	int ret = 0;
 
-	for (size_t i = 0; !ret && i < node->n_loops; i++)
-		ret = supervisor_set_rules(&node->fronts[i], settings, rules);
+	for (enum link_front kind = 0; !ret && kind < LINK_FRONTS; kind++) {
+		struct fronts *fronts = fronts_find(node, kind);
+
+		if (fronts)
+			ret = supervisor_set_rules(fronts, settings, rules);
+	}
 	return ret;
 }
 
@@ -120,48 +132,50 @@ void fronts_halt(struct node *node)
 static int listeners_watch(struct fronts *fronts)
 {
 	const struct node *node = fronts->node;
+	int ret = 0;
 
 	fronts->accepting = (struct event **)calloc(node->n_listeners + 1, sizeof(struct event *));
 	if (!fronts->accepting)
 		return -ENOMEM;
-	for (size_t i = 0; i < node->n_listeners; i++) {
+	for (size_t i = 0; !ret && i < node->n_listeners; i++) {
 		if (node->listeners[i].kind->front != fronts->kind)
 			continue;
-		fronts->is_needed = true;
-		fronts->accepting[i] = event_new(fronts->base, node->listeners[i].fd, EV_READ | EV_PERSIST,
-						 fronts_listener_readable, fronts);
-		if (!fronts->accepting[i])
-			return -ENOMEM;
+		fronts->is_needed = fronts->kind < LINK_WEB;
+		ret = fronts_listener_watch(fronts, i);
 	}
-	return 0;
+	return ret;
 }
 
-static int supervisor_create(struct node *node, enum link_front kind)
+int fronts_init(struct fronts *fronts, struct node *node, enum link_front kind, struct loop *loop)
 {
-	struct fronts *fronts = &node->fronts[kind];
-	struct loop *loop;
-	int ret = loop_new(node, kind, node->rules, &loop);
-
-	if (ret)
-		return ret;
-	node->loops[node->n_loops++] = loop;
 	*fronts = (struct fronts){ .node = node,
 				   .kind = kind,
 				   .name = link_front_names[kind],
 				   .loop = loop,
-				   .base = loop->base,
-				   .box = loop->box,
+				   .base = loop ? loop->base : node->base,
+				   .box = loop ? loop->box : node->box,
 				   .start_post.run = start_run,
 				   .drain_post.run = drain_run,
 				   .halt_post.run = halt_run,
 				   .review_post.run = review_run };
 	front_sessions_init(fronts);
 	front_events_init(fronts);
-	event_assign(&fronts->tick, loop->base, -1, EV_PERSIST, fronts_tick, fronts);
-	evtimer_assign(&fronts->respawn, loop->base, fronts_respawn, fronts);
-	ret = event_add(&fronts->tick, &(struct timeval){ .tv_sec = 1 }) ? -ENOMEM : listeners_watch(fronts);
-	if (!ret)
-		ret = supervisor_set_rules(fronts, node->settings, node->rules);
+	event_assign(&fronts->tick, fronts->base, -1, EV_PERSIST, fronts_tick, fronts);
+	evtimer_assign(&fronts->respawn, fronts->base, fronts_respawn, fronts);
+	if (event_add(&fronts->tick, &(struct timeval){ .tv_sec = 1 }) || listeners_watch(fronts))
+		return -ENOMEM;
+	return supervisor_set_rules(fronts, node->settings, node->rules);
+}
+
+static int supervisor_create(struct node *node, enum link_front kind)
+{
+	struct loop *loop;
+	int ret = loop_new(node, kind, node->rules, &loop);
+
+	if (ret)
+		return ret;
+	node->loops[node->n_loops++] = loop;
+	ret = fronts_init(&node->fronts[kind], node, kind, loop);
 	if (!ret)
 		ret = loop_start(loop);
 	node->loops_running += !ret;
@@ -171,10 +185,10 @@ static int supervisor_create(struct node *node, enum link_front kind)
 /* They load at the same time. */
 int fronts_start(struct node *node, struct keel_buffer *error)
 {
-	struct keel_completion started[LINK_FRONTS];
+	struct keel_completion started[LINK_MAIL_FRONTS];
 	int ret = 0;
 
-	for (size_t i = 0; i < LINK_FRONTS; i++) {
+	for (size_t i = 0; i < LINK_MAIL_FRONTS; i++) {
 		struct fronts *fronts = &node->fronts[i];
 
 		keel_completion_init(&started[i]);
@@ -185,7 +199,7 @@ int fronts_start(struct node *node, struct keel_buffer *error)
 			keel_completion_end(&started[i], 0);
 		}
 	}
-	for (size_t i = 0; i < LINK_FRONTS; i++)
+	for (size_t i = 0; i < LINK_MAIL_FRONTS; i++)
 		ret = keel_completion_wait(&started[i]) ?: ret;
 	if (ret == -ECHILD)
 		keel_buffer_puts(error, LINK_PROGRAM " did not start; the lines above have the cause");
@@ -196,18 +210,21 @@ int fronts_create(struct node *node)
 {
 	int ret = 0;
 
-	node->fronts = calloc(LINK_FRONTS, sizeof(*node->fronts));
-	node->loops = (struct loop **)calloc(LINK_FRONTS, sizeof(struct loop *));
+	node->fronts = calloc(LINK_MAIL_FRONTS, sizeof(*node->fronts));
+	node->loops = (struct loop **)calloc(LINK_MAIL_FRONTS, sizeof(struct loop *));
 	if (!node->fronts || !node->loops)
 		return -ENOMEM;
-	for (enum link_front kind = 0; !ret && kind < LINK_FRONTS; kind++)
+	for (enum link_front kind = 0; !ret && kind < LINK_MAIL_FRONTS; kind++)
 		ret = supervisor_create(node, kind);
 	if (!ret)
 		front_tasks_open(&node->fronts[LINK_JOBS]);
+	/* The web fronts have outlasted a restart. */
+	for (enum link_front kind = LINK_WEB; !ret && node->web && kind < LINK_FRONTS; kind++)
+		ret = supervisor_set_rules(fronts_find(node, kind), node->settings, node->rules);
 	return ret;
 }
 
-static void supervisor_free(struct fronts *fronts)
+void fronts_exit(struct fronts *fronts)
 {
 	keel_post_box_run(fronts->box);
 	for (size_t i = 0; fronts->accepting && i < fronts->node->n_listeners; i++)
@@ -224,7 +241,7 @@ static void supervisor_free(struct fronts *fronts)
 void fronts_free(struct node *node)
 {
 	for (size_t i = 0; i < node->n_loops; i++)
-		supervisor_free(&node->fronts[i]);
+		fronts_exit(&node->fronts[i]);
 	free(keel_take(node->fronts));
 	free((void *)keel_take(node->loops));
 	node->n_loops = 0;

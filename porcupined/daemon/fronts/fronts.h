@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The core's supervisors of its fronts. Each has one of node->loops. See Documentation/design/processes.md. Main thread. */
+/* The core's supervisors of its fronts. Those for mail have one of node->loops each; daemon/web/ starts the others. See
+ * Documentation/design/processes.md. Main thread. */
 #ifndef PORCUPINED_DAEMON_FRONTS_FRONTS_H
 #define PORCUPINED_DAEMON_FRONTS_FRONTS_H
 

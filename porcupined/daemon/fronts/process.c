@@ -244,6 +244,7 @@ static void front_release(struct front *front)
 	front_holds_exit(front);
 	front_logins_exit(front);
 	front_tasks_exit(front);
+	front_visits_exit(front);
 	front_sessions_exit(front);
 	front_bodies_exit(front);
 	front_offers_exit(front);

@@ -23,58 +23,24 @@ static const struct field {
 	size_t offset, size;
 	bool is_gauge;
 } fields[] = {
-	FIELD(smtp_sessions, true),
-	FIELD(lmtp_sessions, true),
-	FIELD(smtp_connections, false),
-	FIELD(lmtp_connections, false),
-	FIELD(closed_full, false),
-	FIELD(closed_login, false),
-	FIELD(closed_slow, false),
-	FIELD(tls_handshakes, false),
-	FIELD(tls_failures, false),
-	FIELD(received, false),
-	FIELD(received_octets, false),
-	FIELD(deliveries, false),
-	FIELD(accept, false),
-	FIELD(smtp_refused, false),
-	FIELD(dkim_declined, false),
-	FIELD(milter, false),
-	FIELD(milter_accepted, false),
-	FIELD(milter_rejected, false),
-	FIELD(milter_deferred, false),
-	FIELD(milter_discarded, false),
-	FIELD(milter_failed, false),
-	FIELD(milter_junk, false),
-	FIELD(milter_held, false),
-	FIELD(scripts_run, false),
-	FIELD(scripts_failed, false),
-	FIELD(verify_accepted, false),
-	FIELD(verify_excused, false),
-	FIELD(verify_junk, false),
-	FIELD(verify_deferred, false),
-	FIELD(verify_refused, false),
-	FIELD(list_commands, false),
-	FIELD(list_dropped, false),
-	FIELD(list_held, false),
-	FIELD(list_posts, false),
-	FIELD(list_suspensions, false),
-	FIELD(submission_sessions, true),
-	FIELD(pop3_sessions, true),
-	FIELD(imap_sessions, true),
-	FIELD(managesieve_sessions, true),
-	FIELD(submission_connections, false),
-	FIELD(pop3_connections, false),
-	FIELD(imap_connections, false),
-	FIELD(managesieve_connections, false),
-	FIELD(pop3_refused, false),
-	FIELD(imap_refused, false),
-	FIELD(managesieve_refused, false),
-	FIELD(retrieved, false),
-	FIELD(retrieved_octets, false),
-	FIELD(deleted, false),
-	FIELD(imap_on_loop, false),
-	FIELD(imap_on_worker, false),
-	FIELD(imap_cache_hits, false),
+	FIELD(smtp_sessions, true),      FIELD(lmtp_sessions, true),        FIELD(smtp_connections, false),
+	FIELD(lmtp_connections, false),  FIELD(closed_full, false),         FIELD(closed_address, false),
+	FIELD(unnamed_clients, false),   FIELD(closed_login, false),        FIELD(closed_slow, false),
+	FIELD(tls_handshakes, false),    FIELD(tls_failures, false),        FIELD(received, false),
+	FIELD(received_octets, false),   FIELD(deliveries, false),          FIELD(accept, false),
+	FIELD(smtp_refused, false),      FIELD(dkim_declined, false),       FIELD(milter, false),
+	FIELD(milter_accepted, false),   FIELD(milter_rejected, false),     FIELD(milter_deferred, false),
+	FIELD(milter_discarded, false),  FIELD(milter_failed, false),       FIELD(milter_junk, false),
+	FIELD(milter_held, false),       FIELD(scripts_run, false),         FIELD(scripts_failed, false),
+	FIELD(verify_accepted, false),   FIELD(verify_excused, false),      FIELD(verify_junk, false),
+	FIELD(verify_deferred, false),   FIELD(verify_refused, false),      FIELD(list_commands, false),
+	FIELD(list_dropped, false),      FIELD(list_held, false),           FIELD(list_posts, false),
+	FIELD(list_suspensions, false),  FIELD(submission_sessions, true),  FIELD(pop3_sessions, true),
+	FIELD(imap_sessions, true),      FIELD(managesieve_sessions, true), FIELD(submission_connections, false),
+	FIELD(pop3_connections, false),  FIELD(imap_connections, false),    FIELD(managesieve_connections, false),
+	FIELD(pop3_refused, false),      FIELD(imap_refused, false),        FIELD(managesieve_refused, false),
+	FIELD(retrieved, false),         FIELD(retrieved_octets, false),    FIELD(deleted, false),
+	FIELD(imap_on_loop, false),      FIELD(imap_on_worker, false),      FIELD(imap_cache_hits, false),
 	FIELD(imap_cache_misses, false),
 };
 
@@ -205,8 +171,11 @@ json_t *fronts_describe(const struct node *node)
 	json_t *processes = json_pack("[{s:s, s:i, s:[s*], s:i}]", "name", "core", "pid", (int)getpid(), "confinement",
 				      prctl(PR_GET_DUMPABLE) == 1 ? NULL : "not-dumpable", "restarts", 0);
 
-	for (size_t i = 0; i < node->n_loops; i++)
-		if (node->fronts[i].is_needed)
-			json_array_append_new(processes, front_describe(&node->fronts[i]));
+	for (enum link_front kind = 0; kind < LINK_FRONTS; kind++) {
+		const struct fronts *fronts = fronts_find(node, kind);
+
+		if (fronts && fronts->is_needed)
+			json_array_append_new(processes, front_describe(fronts));
+	}
 	return processes;
 }

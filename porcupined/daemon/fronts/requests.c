@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/daemon/fronts/calls.h"
+#include "porcupined/daemon/web/state.h"
 
 #define ROW(kind, name, state, askers) [LINK_##kind] = { #name, front_##name, sizeof(struct state), askers }
 #define ACCESS (1u << LINK_ACCESS)
@@ -7,11 +8,14 @@
 #define SERVERS (1u << LINK_INBOUND | ACCESS)
 #define OUTBOUND (1u << LINK_OUTBOUND)
 #define MAIL_USERS (SERVERS | JOBS)
-#define ALL (MAIL_USERS | OUTBOUND)
+#define WEB (1u << LINK_WEB)
+#define CONSOLE (1u << LINK_CONSOLE)
+#define PAGES (WEB | CONSOLE)
+#define ALL (MAIL_USERS | OUTBOUND | PAGES)
 #define RECEIVERS (1u << LINK_INBOUND | FRONT_SUBMITTER)
 #define DELIVERERS FRONT_DELIVERERS
 
-/* rights.c narrows LINK_MAIL, and accounts.c each request that names an account. */
+/* rights.c narrows LINK_MAIL, and accounts.c each request that names an account; web/visits.c LINK_VISIT_CALL. */
 const struct front_request front_requests[LINK_REQUESTS] = {
 	ROW(READY, ready, front_call, ALL),
 	ROW(BARRIER, barrier, front_call, ALL),
@@ -44,9 +48,9 @@ const struct front_request front_requests[LINK_REQUESTS] = {
 	ROW(DNS_ADDRESSES, dns_addresses, front_dns_call, RECEIVERS),
 	ROW(MILTER_OPEN, milter_open, front_call, RECEIVERS),
 
-	ROW(TLS_OFFER, tls_offer, front_call, SERVERS),
-	ROW(TLS_SIGN, tls_sign, front_call, SERVERS),
-	ROW(TLS_DECRYPT, tls_decrypt, front_call, SERVERS),
+	ROW(TLS_OFFER, tls_offer, front_call, SERVERS | PAGES),
+	ROW(TLS_SIGN, tls_sign, front_call, SERVERS | PAGES),
+	ROW(TLS_DECRYPT, tls_decrypt, front_call, SERVERS | PAGES),
 
 	ROW(TASK_PROGRESS, task_progress, front_call, JOBS),
 	ROW(TASK_END, task_end, front_call, JOBS),
@@ -76,6 +80,17 @@ const struct front_request front_requests[LINK_REQUESTS] = {
 	ROW(SHARE_OWNERS, share_owners, front_share_call, ACCESS),
 	ROW(SHARE_PARTY, share_party, front_share_call, ACCESS),
 	ROW(SHARE_CHANGE, share_change, front_share_call, ACCESS),
+
+	ROW(WEB_SETUP, web_setup, front_call, PAGES),
+	ROW(VISIT_OPEN, visit_open, front_call, PAGES),
+	ROW(VISIT_CALL, visit_call, web_visit_call, PAGES),
+	ROW(VISIT_CLOSE, visit_close, front_call, PAGES),
+	ROW(HISTORY, history, front_call, CONSOLE),
+	ROW(METRICS, metrics, front_call, CONSOLE),
+	ROW(HEALTH, health, front_call, CONSOLE),
+	ROW(SITE, site, front_call, WEB),
+	ROW(CHALLENGE, challenge, front_call, WEB),
+	ROW(UNSUBSCRIBE, unsubscribe, web_click_call, WEB),
 };
 
 bool front_is_one_of(const struct front *front, unsigned askers)

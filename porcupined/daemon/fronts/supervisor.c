@@ -37,7 +37,25 @@ static void accepting_set(struct fronts *fronts, bool is_accepting)
 
 void fronts_accept_update(struct fronts *fronts)
 {
-	accepting_set(fronts, fronts->pid && !fronts->is_draining && !front_is_congested(fronts->front));
+	const bool awaits_first_client = fronts->kind >= LINK_WEB && !fronts->is_running;
+	const bool has_capacity = fronts->pid && !front_is_congested(fronts->front);
+
+	accepting_set(fronts, !fronts->is_draining && (awaits_first_client || has_capacity));
+}
+
+int fronts_listener_watch(struct fronts *fronts, size_t index)
+{
+	const int fd = fronts->node->listeners[index].fd;
+	struct event **event = &fronts->accepting[index];
+
+	if (*event)
+		event_free(keel_take(*event));
+	if (fd < 0)
+		return 0;
+	*event = event_new(fronts->base, fd, EV_READ | EV_PERSIST, fronts_listener_readable, fronts);
+	if (!*event)
+		return -ENOMEM;
+	return fronts->is_accepting && event_add(*event, NULL) ? -ENOMEM : 0;
 }
 
 static void client_pass(struct fronts *fronts, const struct listener *listener, int fd,
@@ -50,7 +68,8 @@ static void client_pass(struct fronts *fronts, const struct listener *listener, 
 	memcpy(&ticket.peer, address, sizeof(ticket.peer.in6));
 	ticket.code = front_ticket_code(fronts->front, &ticket);
 	codec_text(&c, &(const char *){ listener->kind->service });
-	codec_flag(&c, listener->kind->secure);
+	codec_flag(&c, listener->secure);
+	codec_number(&c, listener->services, UINT8_MAX);
 	LINK_CODE_VALUE(&c, ticket);
 	front_send(fronts->front, LINK_CONNECTION, &payload, fd);
 }
@@ -61,6 +80,11 @@ void fronts_listener_readable(evutil_socket_t fd, short what, void *arg)
 	struct fronts *fronts = arg;
 	const struct listener *listener = fronts->node->listeners;
 
+	if (!fronts->is_running) {
+		fronts_run(fronts);
+		fronts_accept_update(fronts);
+		return;
+	}
 	while (listener->fd != fd)
 		listener++;
 	for (int i = 0; i < ACCEPTS_AT_ONCE && fronts->is_accepting; i++) {
@@ -96,7 +120,8 @@ void fronts_run(struct fronts *fronts)
 		return;
 	fronts->is_running = true;
 	fronts->is_needed = true;
-	fronts->loop->connections++;
+	if (fronts->loop)
+		fronts->loop->connections++;
 	fronts_respawn(-1, 0, fronts);
 }
 
@@ -112,6 +137,8 @@ void fronts_stop(struct fronts *fronts)
 	event_del(&fronts->respawn);
 	if (fronts->front)
 		front_end_now(fronts->front);
+	if (!fronts->loop)
+		return;
 	resolver_cancel(fronts->loop->resolver);
 	loop_one_less(fronts->loop);
 }
@@ -173,7 +200,7 @@ void fronts_tick(evutil_socket_t fd, short what, void *arg)
 	struct fronts *fronts = arg;
 
 	front_metrics_collect();
-	if (fronts->loop->review_due)
+	if (fronts->loop && fronts->loop->review_due)
 		fronts_review_now(fronts);
 	if (fronts->pid)
 		front_grants_review(fronts->front);

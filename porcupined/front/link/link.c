@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/link/link.h"
 
-const char *const link_front_names[LINK_FRONTS] = { "inbound", "access", "jobs", "outbound" };
+const char *const link_front_names[LINK_FRONTS] = { "inbound", "access", "jobs", "outbound", "web", "console" };
 
 void link_code_piece(struct codec *c, struct link_piece *piece)
 {

@@ -22,7 +22,9 @@
 #define LINK_PAIRS_MAX 24               /* of a log line */
 
 /* The name of a kind is the program's argument. */
-enum link_front { LINK_INBOUND, LINK_ACCESS, LINK_JOBS, LINK_OUTBOUND, LINK_FRONTS };
+enum link_front { LINK_INBOUND, LINK_ACCESS, LINK_JOBS, LINK_OUTBOUND, LINK_WEB, LINK_CONSOLE, LINK_FRONTS };
+
+#define LINK_MAIL_FRONTS LINK_WEB /* these stop and start with the store */
 
 extern const char *const link_front_names[LINK_FRONTS];
 
@@ -39,6 +41,7 @@ enum link_request {
 	LINK_LOGOUT,
 	LINK_JUNK_REVIEW,
 	LINK_TASK_END,
+	LINK_VISIT_CLOSE,
 	LINK_NOTICE,
 	LINK_BARRIER,
 	LINK_LOG,
@@ -80,6 +83,15 @@ enum link_request {
 	LINK_SHARE_OWNERS,
 	LINK_SHARE_PARTY,
 	LINK_SHARE_CHANGE,
+	LINK_WEB_SETUP,
+	LINK_VISIT_OPEN,
+	LINK_VISIT_CALL,
+	LINK_HISTORY,
+	LINK_METRICS,
+	LINK_HEALTH,
+	LINK_SITE,
+	LINK_CHALLENGE,
+	LINK_UNSUBSCRIBE,
 	LINK_REQUESTS
 };
 
@@ -160,6 +172,12 @@ struct link_event {
 	bool has_message;
 	struct store_message message;
 };
+
+/* Both ends wipe such a request. */
+static inline bool link_request_is_secret(enum link_request kind)
+{
+	return kind == LINK_LOGIN || kind == LINK_VISIT_OPEN || kind == LINK_VISIT_CALL;
+}
 
 /* As the functions of mail/codec.h. */
 void link_code_event(struct codec *c, struct link_event *event);

@@ -14,7 +14,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-static int add(struct node *node, const struct listener *one)
+int listeners_add(struct node *node, const struct listener *one)
 {
 	static const int on = 1;
 	struct listener *more = realloc(node->listeners, (node->n_listeners + 1) * sizeof(*more));
@@ -32,7 +32,7 @@ int listeners_bind(struct node *node, const struct listener_kind *kinds, size_t 
 {
 	for (size_t k = 0; k < n; k++) {
 		char *const *list = *(char **const *)(const void *)((const char *)node->settings + kinds[k].list);
-		struct listener one = { .name = kinds[k].name, .kind = &kinds[k] };
+		struct listener one = { .name = kinds[k].name, .kind = &kinds[k], .secure = kinds[k].secure };
 		size_t inherited = 0;
 		int ret;
 
@@ -41,7 +41,7 @@ int listeners_bind(struct node *node, const struct listener_kind *kinds, size_t 
 			inherited++;
 			one.inherited = true;
 			evutil_make_socket_nonblocking(one.fd);
-			ret = add(node, &one);
+			ret = listeners_add(node, &one);
 			if (ret)
 				return ret;
 		}
@@ -53,7 +53,7 @@ int listeners_bind(struct node *node, const struct listener_kind *kinds, size_t 
 				return ret;
 			/* a copy: a reload frees the settings */
 			one.path = strncmp(list[i], "unix:", 5) ? NULL : strdup(list[i] + 5);
-			ret = add(node, &one);
+			ret = listeners_add(node, &one);
 			if (ret) {
 				close(one.fd);
 				free(one.path);

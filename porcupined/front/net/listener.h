@@ -16,6 +16,7 @@ struct listener_kind {
 	uint8_t front;       /* enum link_front */
 	size_t list;         /* offset of the setting */
 	bool secure;         /* TLS from the first octet */
+	bool is_unannounced; /* in the log */
 };
 
 struct listener {
@@ -24,11 +25,15 @@ struct listener {
 	char *path; /* of a local socket that was bound here, to unlink, or NULL */
 	int fd;
 	uint8_t protocol; /* the index of its kind */
+	uint8_t services; /* enum web_service */
+	bool secure;
 	bool inherited;
 };
 
 /* Fills node->listeners. 0, or -errno with error. */
 int listeners_bind(struct node *node, const struct listener_kind *kinds, size_t n, struct keel_buffer *error);
+/* Takes over the socket unless it is inherited. Returns 0 or -ENOMEM. */
+int listeners_add(struct node *node, const struct listener *one);
 void listeners_free(struct node *node);
 /* The first port of listeners of that name, 0 if none has one. */
 unsigned listener_port(const struct node *node, const char *name);

@@ -92,7 +92,7 @@ static const char *const allowed[] = {
 	"send",
 };
 /* Not on standard error, which may be a terminal or a log that is open for reading. */
-static const char *const reading[] = { "read", "recv", "recvfrom", "recvmsg" };
+static const char *const reading[] = { "read", "readv", "recv", "recvfrom", "recvmsg" };
 /* Libraries probe for files that they can do without. */
 static const char *const failing[] = { "open",   "openat",    "stat",       "fstat",    "newfstatat", "statx",
 				       "access", "faccessat", "faccessat2", "readlink", "readlinkat" };
@@ -110,11 +110,13 @@ static const struct conditional {
 	{ "prctl", 1, { ARGUMENT_IS(0, PR_SET_NAME) } },
 	{ "prctl", 1, { ARGUMENT_IS(0, PR_GET_NAME) } },
 	{ "ioctl", 1, { ARGUMENT_IS(1, SIOCOUTQ) } },
+	{ "ioctl", 1, { ARGUMENT_IS(1, FIONREAD) } },
 	{ "fcntl", 1, { ARGUMENT_IS(1, F_GETFD) } },
 	{ "fcntl", 1, { ARGUMENT_IS(1, F_SETFD) } },
 	{ "fcntl", 1, { ARGUMENT_IS(1, F_GETFL) } },
 	{ "setsockopt", 2, { ARGUMENT_IS(1, IPPROTO_TCP), ARGUMENT_IS(2, TCP_NODELAY) } },
 	{ "setsockopt", 2, { ARGUMENT_IS(1, IPPROTO_TCP), ARGUMENT_IS(2, TCP_QUICKACK) } },
+	{ "setsockopt", 2, { ARGUMENT_IS(1, SOL_SOCKET), ARGUMENT_IS(2, SO_LINGER) } },
 };
 
 /* struct landlock_ruleset_attr of Linux 6.12. An older kernel accepts it while the fields that it lacks are zero. */

@@ -85,7 +85,7 @@ int core_send(enum link_request kind, struct keel_buffer *request, struct core_c
 		pieces_write(pieces, KEEL_COUNT(pieces));
 		pthread_mutex_unlock(&send_lock);
 	}
-	if (kind == LINK_LOGIN && request->len)
+	if (link_request_is_secret(kind) && request->len)
 		explicit_bzero(request->data, request->len);
 	keel_buffer_free(request);
 	return ret;

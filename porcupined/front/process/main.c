@@ -21,17 +21,21 @@
 #include "porcupined/front/process/remote_key.h"
 #include "porcupined/front/process/start.h"
 #include "porcupined/front/process/task.h"
+#include "porcupined/front/web/http.h"
+#include "porcupined/front/web/web.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 #define BEAT_LATE_SECONDS 3
+#define PAGE_THREADS 4
 
 struct arrival {
 	struct keel_post post;
 	struct loop *loop;
 	struct connection_arrival connection;
+	unsigned services; /* of an HTTP port */
 };
 
 struct server_arrival {
@@ -103,6 +107,19 @@ static void workers_start(long cores)
 		"cannot start the workers");
 }
 
+static void web_run(struct keel_post *post)
+{
+	require(web_front_start(node.loops[0], front == LINK_WEB), "cannot start the pages");
+}
+
+static void pages_start(void)
+{
+	static struct keel_post post = { .run = web_run };
+
+	require(keel_worker_pool_new(PAGE_THREADS, &node.workers), "cannot start the workers");
+	keel_post_send(node.loops[0]->box, &post);
+}
+
 static void threads_start(long cores, size_t lingering)
 {
 	const size_t serving = first_settings.loops ? first_settings.loops : (size_t)cores;
@@ -112,7 +129,7 @@ static void threads_start(long cores, size_t lingering)
 	node.loops = (struct loop **)calloc(loops, sizeof(struct loop *));
 	require(beat && node.loops ? event_add(beat, &(struct timeval){ .tv_sec = 1 }) : -ENOMEM, "cannot start");
 	require(keel_post_box_new(node.base, &node.box), "cannot start");
-	if (front != LINK_OUTBOUND)
+	if (front < LINK_OUTBOUND)
 		workers_start(cores);
 	for (; node.n_loops < loops; node.n_loops++, node.loops_running++) {
 		struct loop **loop = &node.loops[node.n_loops];
@@ -125,6 +142,8 @@ static void threads_start(long cores, size_t lingering)
 		linger_limit((*loop)->linger, lingering / loops);
 		require(loop_start(*loop), "cannot start a loop");
 	}
+	if (front >= LINK_WEB)
+		pages_start();
 }
 
 /* What the libraries would read at their first use. */
@@ -133,7 +152,8 @@ static void libraries_prepare(void)
 	uint8_t byte;
 
 	tzset();
-	message_charsets_hold(&node.charsets);
+	if (front < LINK_WEB)
+		message_charsets_hold(&node.charsets);
 	if (!OPENSSL_init_ssl(OPENSSL_INIT_LOAD_CONFIG, NULL) || RAND_bytes(&byte, 1) != 1)
 		core_abandon("cannot set up OpenSSL", -EINVAL);
 	require(remote_keys_init(), "cannot set up OpenSSL");
@@ -159,7 +179,10 @@ static void arrival_run(struct keel_post *post)
 {
 	KEEL_AUTO_FREE struct arrival *arrival = KEEL_CONTAINER_OF(post, struct arrival, post);
 
-	connection_new(arrival->loop, &arrival->connection);
+	if (arrival->services)
+		http_connection_add(&arrival->connection, arrival->services);
+	else
+		connection_new(arrival->loop, &arrival->connection);
 }
 
 static const struct connection_kind *kind_find(const char *name)
@@ -188,8 +211,11 @@ static void connection_receive(struct codec *payload, int fd)
 		keel_close_at(&fd);
 		return;
 	}
-	arrival->connection = (struct connection_arrival){ .kind = kind_find(name), .fd = fd };
+	arrival->connection = (struct connection_arrival){ .fd = fd };
 	codec_bool(payload, &arrival->connection.secure);
+	arrival->services = codec_number(payload, 0, UINT8_MAX);
+	if (!arrival->services)
+		arrival->connection.kind = kind_find(name);
 	LINK_CODE_VALUE(payload, arrival->connection.ticket);
 	arrival->loop = node.loops[next_loop++ % node.n_loops];
 	arrival->post.run = arrival_run;

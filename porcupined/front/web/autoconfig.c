@@ -3,42 +3,34 @@
 #include "porcupined/front/web/autoconfig.h"
 
 #include <event2/buffer.h>
-#include <event2/http.h>
 #include <event2/keyvalq_struct.h>
 
-#include "porcupined/daemon/discovery.h"
+#include "porcupined/front/web/remote.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/http.h"
 
 #define TYPE_XML "text/xml; charset=utf-8"
 
-static void request_refuse(struct evhttp_request *request, int status, const char *text)
-{
-	keel_http_reply(request, status, "text/plain", text, strlen(text));
-}
-
 static void request_answer(struct evhttp_request *request, const char *type, const struct keel_buffer *body)
 {
 	if (body->failed)
-		request_refuse(request, HTTP_INTERNAL, "Out of memory.\n");
+		http_text_reply(request, HTTP_INTERNAL, "Out of memory.\n");
 	else
 		keel_http_reply(request, HTTP_OK, type, body->data, body->len);
 }
 
-static void thunderbird_reply(struct evhttp_request *request, void *node)
+static void thunderbird_reply(struct evhttp_request *request, const struct site *site)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
-	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
 
-	site_autoconfig_append(&site, &body);
+	site_autoconfig_append(site, &body);
 	request_answer(request, TYPE_XML, &body);
 }
 
-static void outlook_reply(struct evhttp_request *request, void *node)
+static void outlook_reply(struct evhttp_request *request, const struct site *site)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 }, typed = { .limit = ADDRESS_MAX };
-	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
 	struct evbuffer *input = evhttp_request_get_input_buffer(request);
 	const char *text = NULL;
 	char address[ADDRESS_MAX] = "";
@@ -46,26 +38,25 @@ static void outlook_reply(struct evhttp_request *request, void *node)
 	if (!evbuffer_add(input, "", 1))
 		text = (const char *)evbuffer_pullup(input, -1);
 	if (!text) {
-		request_refuse(request, HTTP_INTERNAL, "Out of memory.\n");
+		http_text_reply(request, HTTP_INTERNAL, "Out of memory.\n");
 		return;
 	}
 	if (strstr(text, "/mobilesync/")) {
-		request_refuse(request, HTTP_NOTFOUND, "This site does not offer ActiveSync.\n");
+		http_text_reply(request, HTTP_NOTFOUND, "This site does not offer ActiveSync.\n");
 		return;
 	}
 	site_autodiscover_parse(text, &typed);
 	if (typed.failed || (typed.len && address_parse(keel_buffer_text(&typed), false, address))) {
-		request_refuse(request, HTTP_BADREQUEST, "EMailAddress is not a mail address.\n");
+		http_text_reply(request, HTTP_BADREQUEST, "EMailAddress is not a mail address.\n");
 		return;
 	}
-	site_autodiscover_append(&site, address, &body);
+	site_autodiscover_append(site, address, &body);
 	request_answer(request, TYPE_XML, &body);
 }
 
-static void apple_reply(struct evhttp_request *request, void *node)
+static void apple_reply(struct evhttp_request *request, const struct site *site)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
-	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
 	KEEL_CLEANUP(evhttp_clear_headers) struct evkeyvalq fields = { 0 };
 	const char *query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(request)), *typed = NULL;
 	char address[ADDRESS_MAX];
@@ -73,35 +64,33 @@ static void apple_reply(struct evhttp_request *request, void *node)
 	if (query && !evhttp_parse_query_str(query, &fields))
 		typed = evhttp_find_header(&fields, "emailaddress");
 	if (!typed || address_parse(typed, false, address))
-		request_refuse(request, HTTP_BADREQUEST, "Append ?emailaddress= and your mail address to the URL.\n");
-	else if (site_profile_append(&site, address, &body))
-		request_refuse(request, HTTP_NOTFOUND, "A profile needs IMAP and submission with TLS.\n");
+		http_text_reply(request, HTTP_BADREQUEST, "Append ?emailaddress= and your mail address to the URL.\n");
+	else if (site_profile_append(site, address, &body))
+		http_text_reply(request, HTTP_NOTFOUND, "A profile needs IMAP and submission with TLS.\n");
 	else
 		request_answer(request, "application/x-apple-aspen-config", &body);
 }
 
-static void policy_reply(struct evhttp_request *request, void *arg)
+static void policy_reply(struct evhttp_request *request, const struct site *site)
 {
-	const struct node *node = arg;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
-	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
 
-	if (!site.sts_mode) {
-		request_refuse(request, HTTP_NOTFOUND, "Policy not found: mta_sts.mode is off.\n");
+	if (!site->sts_mode) {
+		http_text_reply(request, HTTP_NOTFOUND, "Policy not found: mta_sts.mode is off.\n");
 		return;
 	}
-	/* Senders would keep a policy that lacks the other nodes. An empty node may be about to join them. */
-	if (site.incomplete || node->empty) {
-		request_refuse(request, HTTP_SERVUNAVAIL, "This node does not know the site's hosts.\n");
+	/* Senders would keep a policy that lacks the other nodes. */
+	if (site->incomplete) {
+		http_text_reply(request, HTTP_SERVUNAVAIL, "This node does not know the site's hosts.\n");
 		return;
 	}
-	site_sts_append(&site, &body);
+	site_sts_append(site, &body);
 	request_answer(request, "text/plain", &body);
 }
 
 static const struct {
 	const char *path;
-	void (*reply)(struct evhttp_request *request, void *node);
+	void (*reply)(struct evhttp_request *request, const struct site *site);
 } routes[] = {
 	{ "/mail/config-v1.1.xml", thunderbird_reply },
 	{ "/.well-known/autoconfig/mail/config-v1.1.xml", thunderbird_reply },
@@ -112,13 +101,19 @@ static const struct {
 	{ "/.well-known/mta-sts.txt", policy_reply },
 };
 
-bool autoconfig_serve(struct evhttp_request *request, const char *path, struct node *node)
+bool autoconfig_serve(struct evhttp_request *request, const char *path)
 {
-	for (size_t i = 0; i < KEEL_COUNT(routes); i++) {
-		if (!strcmp(path, routes[i].path)) {
-			routes[i].reply(request, node);
-			return true;
-		}
-	}
-	return false;
+	KEEL_CLEANUP(site_exit) struct site site = { 0 };
+	size_t i = 0;
+
+	while (i < KEEL_COUNT(routes) && strcmp(path, routes[i].path) != 0)
+		i++;
+	if (i == KEEL_COUNT(routes))
+		return false;
+	if (remote_site_read(&site))
+		http_text_reply(request, HTTP_SERVUNAVAIL,
+				"The server is stopping or out of memory. Try again shortly.\n");
+	else
+		routes[i].reply(request, &site);
+	return true;
 }

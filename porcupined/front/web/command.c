@@ -2,21 +2,31 @@
 #include "porcupined/front/web/command.h"
 
 #include <errno.h>
+#include <stdlib.h>
+#include <string.h>
 
-#include "porcupined/admin/access.h"
-#include "porcupined/admin/guard.h"
-#include "porcupined/node/node.h"
+#include "porcupined/front/web/remote.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/container.h"
-#include "tools/lib/keel/thread.h"
+#include "tools/lib/keel/control.h"
 
-struct waiter {
-	struct keel_post post;
-	struct keel_completion completion;
-	struct node *node;
-	const struct principal *principal;
-	json_t *request, *answer;
-};
+struct keel_buffer console_commands;
+
+const struct admin_verb *console_command_at(size_t index)
+{
+	if (index >= console_commands.len / sizeof(struct admin_verb))
+		return NULL;
+	return (const struct admin_verb *)(const void *)console_commands.data + index;
+}
+
+const struct admin_verb *console_command_find(const char *name)
+{
+	const struct admin_verb *verb;
+
+	for (size_t i = 0; name && (verb = console_command_at(i)); i++)
+		if (!strcmp(verb->name, name))
+			return verb;
+	return NULL;
+}
 
 int console_command_status(int error)
 {
@@ -35,46 +45,50 @@ int console_command_status(int error)
 	return 400;
 }
 
-static void waiter_wake(void *arg, int error, json_t *answer)
+int console_op_run(uint64_t visit, struct visit_request request, json_t **answer)
 {
-	struct waiter *waiter = arg;
+	struct visit_reply reply;
 
-	waiter->answer = answer;
-	keel_completion_end(&waiter->completion, error);
+	remote_visit_call(visit, request, &reply);
+	*answer = json_loadb((const char *)reply.text.data, reply.text.len, JSON_ALLOW_NUL, NULL);
+	keel_buffer_free(&reply.text);
+	if (reply.verdict == VISIT_OK)
+		return *answer ? reply.error : -ENOMEM;
+	json_decref(*answer);
+	if (reply.verdict == VISIT_UNAVAILABLE) {
+		*answer = keel_control_refusal("the node is stopping, or cannot check the login now");
+		return -EBUSY;
+	}
+	*answer = keel_control_refusal("the session has ended: log in again");
+	return -EACCES;
 }
 
-static void waiter_start(struct keel_post *post)
+int console_request_run(uint64_t visit, enum visit_op op, json_t *request, json_t **answer)
 {
-	struct waiter *waiter = KEEL_CONTAINER_OF(post, struct waiter, post);
+	KEEL_AUTO_FREE char *text = json_dumps(request, JSON_COMPACT);
 
-	waiter->node->commands->start(waiter->node, waiter->principal, waiter->request, waiter_wake, waiter);
-}
-
-int console_command_run(struct node *node, const struct principal *principal, json_t *request, json_t **answer)
-{
-	struct waiter waiter = { .post.run = waiter_start, .node = node, .principal = principal, .request = request };
-	int error;
-
-	keel_completion_init(&waiter.completion);
-	keel_post_send(node->box, &waiter.post);
-	error = keel_completion_wait(&waiter.completion);
 	json_decref(request);
-	*answer = waiter.answer;
-	return console_command_status(error);
+	*answer = NULL;
+	return text ? console_op_run(visit, (struct visit_request){ op, { text } }, answer) : -ENOMEM;
 }
 
-bool console_command_is_lasting(const struct node *node, const char *verb, json_t *request)
+int console_command_run(uint64_t visit, json_t *request, json_t **answer)
 {
-	const struct admin_verb *row = node->commands->find(verb);
+	return console_command_status(console_request_run(visit, VISIT_COMMAND, request, answer));
+}
+
+bool console_command_is_lasting(const char *verb, json_t *request)
+{
+	const struct admin_verb *row = console_command_find(verb);
 
 	if (!row)
 		return false;
-	return request ? guard_is_lasting(row, request) : row->access & ACCESS_LASTING;
+	return request ? access_is_lasting(row, request) : row->access & ACCESS_LASTING;
 }
 
-bool console_command_is_offered(const struct node *node, const struct principal *principal, const char *verb)
+bool console_command_is_offered(const struct principal *principal, const char *verb)
 {
-	const struct admin_verb *row = node->commands->find(verb);
+	const struct admin_verb *row = console_command_find(verb);
 
 	return row && access_is_offered(row, principal);
 }

@@ -3,39 +3,31 @@
 #ifndef PORCUPINED_FRONT_WEB_COMMAND_H
 #define PORCUPINED_FRONT_WEB_COMMAND_H
 
-#include <jansson.h>
+#include "porcupined/node/command/verb.h"
+#include "porcupined/node/command/visit.h"
 
-#include "porcupined/admin/principal.h"
+/* Of struct admin_verb; constant once the front has started. */
+extern struct keel_buffer console_commands;
 
-struct admin_verb;
-struct node;
-
-/* Runs on the main thread, perhaps before start() returns. error is 0 or -errno. Takes over answer, which may be NULL. */
-typedef void command_done_fn(void *arg, int error, json_t *answer);
-
-/* The daemon's table of commands. */
-struct commands {
-	/* These return NULL if there is no such command. Any thread. */
-	const struct admin_verb *(*at)(size_t index);
-	const struct admin_verb *(*find)(const char *name);
-	/* Main thread. The principal must stay valid until done(). The request is borrowed, and may be changed. */
-	void (*start)(struct node *node, const struct principal *principal, json_t *request, command_done_fn *done,
-		      void *arg);
-};
-
+/* These return NULL if there is no such command. */
+const struct admin_verb *console_command_at(size_t index);
+const struct admin_verb *console_command_find(const char *name);
 /* The HTTP status of a command's error. */
 int console_command_status(int error);
 
 /*
- * Authorizes, runs and logs request["verb"]. Blocks until the main thread has answered, so it runs on a thread for which
- * the main thread waits only while it runs node->box. A NULL principal is the node itself, which may run any command.
- * Takes over request. Sets *answer to the control socket's answer, with "ok" and perhaps "error", or to NULL if out of
- * memory. Returns the HTTP status.
+ * Has the core run one of the ops that lead to a command, for the visit with that number. Blocks. Sets *answer to the
+ * control socket's answer, with "ok" and perhaps "error", or to NULL if out of memory. Returns 0 or -errno.
  */
-int console_command_run(struct node *node, const struct principal *principal, json_t *request, json_t **answer);
-/* Whether the principal's role has the command for any arguments: for menus and buttons. Any thread. */
-bool console_command_is_offered(const struct node *node, const struct principal *principal, const char *verb);
-/* As guard_is_lasting(); without a request, whether that holds for some. */
-bool console_command_is_lasting(const struct node *node, const char *verb, json_t *request);
+int console_op_run(uint64_t visit, struct visit_request request, json_t **answer);
+/* The same for an op whose argument is a command's request, which it takes over. */
+int console_request_run(uint64_t visit, enum visit_op op, json_t *request, json_t **answer);
+/* The same for request["verb"], which the core authorizes and logs. Returns the HTTP status. */
+int console_command_run(uint64_t visit, json_t *request, json_t **answer);
+
+/* Whether the principal's role has the command for any arguments: for menus and buttons. */
+bool console_command_is_offered(const struct principal *principal, const char *verb);
+/* As access_is_lasting(); without a request, whether that holds for some. */
+bool console_command_is_lasting(const char *verb, json_t *request);
 
 #endif

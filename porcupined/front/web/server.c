@@ -1,117 +1,293 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/front/web/server_state.h"
+/* The life of a request: the loop reads and answers it, and a worker renders the page. */
+#include "porcupined/front/web/server.h"
 
 #include <errno.h>
+#include <event2/buffer.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#include "porcupined/cluster/member/member.h"
-#include "porcupined/front/net/http.h"
-#include "porcupined/front/net/loop.h"
-#include "tools/lib/keel/cleanup.h"
+#include "porcupined/front/web/login/login.h"
+#include "porcupined/front/web/remote.h"
+#include "porcupined/front/web/view/view.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
-#include "tools/lib/keel/web.h"
 
-#define THREADS 4
-#define JOIN_STEP_US 1000
-#define PAGE_METHODS (EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST)
+#define REQUESTS_MAX 128
+#define CLIENT_REQUESTS_MAX 16
+/* The prefix keeps other hosts of the domain from setting them. */
+#define CONSOLE_COOKIE "__Host-porcupine_console"
+#define PORTAL_COOKIE "__Host-porcupine_portal"
+#define FLOW_COOKIE "__Host-porcupine_openid"
 
-static struct console_server *server_alloc(struct node *node, bool is_portal)
+struct server_request {
+	LIST_ENTRY(server_request) link;
+	struct keel_worker_job job;
+	struct keel_web_visit web;
+	struct http_client client;
+	struct rules *rules;
+	const struct page_route *route;
+	char node_name[WEB_NODE_NAME_SIZE];
+	struct exchange exchange;
+};
+
+static struct {
+	struct loop *loop;
+	bool is_portal;
+	struct keel_web *web;                 /* the sessions of the dashboard's password */
+	LIST_HEAD(, server_request) requests; /* that the workers have */
+} server;
+
+static const char *server_cookie_name(void)
 {
-	struct console_server *server = malloc(sizeof(*server));
-
-	if (server)
-		*server = (struct console_server){ .node = node, .is_portal = is_portal, .fd = -1 };
-	return server;
+	return server.is_portal ? PORTAL_COOKIE : CONSOLE_COOKIE;
 }
 
-struct console_server *console_server_alloc_portal(struct node *node)
+static void header_add(const struct server_request *request, const char *name, const char *value)
 {
-	return server_alloc(node, true);
+	evhttp_add_header(evhttp_request_get_output_headers(request->web.request), name, value);
 }
 
-int console_server_bind(struct node *node, struct console_server **out, struct keel_buffer *error)
+/* With SameSite=Strict, a link from another site and the return from the provider would come without the cookie. */
+static void cookie_send(const struct server_request *request, const char *name, const char *value)
 {
-	struct console_server *server = *out = server_alloc(node, false);
-	int ret;
+	char received[VISIT_COOKIE_SIZE], field[VISIT_COOKIE_SIZE + 128];
 
-	if (!server)
-		return -ENOMEM;
-	ret = keel_endpoint_listen(node->settings->dashboard_listen, &server->fd, error);
-	if (!ret)
-		server->port = keel_endpoint_port(server->fd);
-	return ret;
+	keel_web_cookie_get(&request->web, name, received, sizeof(received));
+	if (!strcmp(received, value))
+		return;
+	snprintf(field, sizeof(field), "%s=%s; Path=/; HttpOnly; SameSite=Lax; Secure%s", name, value,
+		 *value ? "" : "; Max-Age=0");
+	header_add(request, "Set-Cookie", field);
 }
 
-static bool server_listen(struct console_server *server)
+static void request_free(struct server_request *request)
 {
-	server->http = node_http_new_console(server->node, SERVER_IDLE_SECONDS);
-	if (!server->http || !keel_http_add_socket(server->http, server->fd))
+	struct visit *visit = &request->exchange.visit;
+
+	json_decref(visit->fields);
+	keel_buffer_free(&visit->body);
+	keel_buffer_free(&visit->location);
+	if (visit->number)
+		remote_visit_close(visit->number);
+	rules_put(&request->rules);
+	keel_web_visit_exit(&request->web);
+	free(request);
+}
+
+/* libevent keeps the request of a client that has gone until this reply. */
+static void request_answer(struct server_request *request)
+{
+	struct visit *visit = &request->exchange.visit;
+	struct evhttp_request *http = request->web.request;
+	char field[256];
+
+	http_answer_await(http, false);
+	cookie_send(request, server_cookie_name(), request->exchange.cookie);
+	cookie_send(request, FLOW_COOKIE, request->exchange.flow_cookie);
+	header_add(request, "Referrer-Policy", "same-origin");
+	if (visit->filename) {
+		snprintf(field, sizeof(field), "attachment; filename=\"%s\"", visit->filename);
+		header_add(request, "Content-Disposition", field);
+	}
+	if (visit->body.failed || visit->location.failed)
+		keel_http_reply(http, HTTP_INTERNAL, "text/plain", "", 0);
+	else if (visit->location.len)
+		keel_web_redirect(&request->web, keel_buffer_text(&visit->location));
+	else if (visit->type)
+		keel_http_reply(http, visit->status, visit->type, visit->body.data, visit->body.len);
+	else
+		keel_web_reply(http, visit->status, &visit->body);
+	request_free(request);
+}
+
+static void request_run(struct keel_worker_job *job)
+{
+	struct server_request *request = KEEL_CONTAINER_OF(job, struct server_request, job);
+
+	/* A spare thread takes this one's place, so that a command or a shard that hangs blocks no other visitor. */
+	keel_worker_wait_begin();
+	login_serve(&request->exchange, request->route);
+	keel_worker_wait_end();
+}
+
+static void request_done(struct keel_worker_job *job)
+{
+	struct server_request *request = KEEL_CONTAINER_OF(job, struct server_request, job);
+
+	LIST_REMOVE(request, link);
+	request_answer(request);
+}
+
+/* Unlike the limits on connections, these also count the requests of clients that have gone. */
+static bool request_admit(const struct server_request *request)
+{
+	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
+	const struct http_client *client = &request->client;
+	const struct server_request *other;
+	unsigned all = 0, own = 0;
+
+	LIST_FOREACH(other, &server.requests, link)
+	{
+		/* The dashboard's password must work while the requests of accounts wait for the store. */
+		if (other->exchange.visit.overview_only != request->exchange.visit.overview_only)
+			continue;
+		all++;
+		own += other->client.origin.key == client->origin.key;
+	}
+	if (all < REQUESTS_MAX && (client->is_exempt || own < CLIENT_REQUESTS_MAX))
+		return true;
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "too many web requests in flight", "protocol",
+			 server.is_portal ? "portal" : "console", "client", client->origin.text, "of_client",
+			 KEEL_N(own), "total", KEEL_N(all), NULL);
+	return false;
+}
+
+static void request_submit(struct server_request *request)
+{
+	request->job = (struct keel_worker_job){
+		.run = request_run, .done = request_done, .back = server.loop->box, .owner = request->client.origin.key
+	};
+	LIST_INSERT_HEAD(&server.requests, request, link);
+	keel_worker_submit(server.loop->node->workers, KEEL_WORKER_QUICK, &request->job);
+}
+
+static bool request_read_fields(struct server_request *request)
+{
+	const char *query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(request->web.request)) ?: "";
+	struct evbuffer *body = evhttp_request_get_input_buffer(request->web.request);
+	const char *form = (const char *)evbuffer_pullup(body, -1) ?: "";
+
+	if (!exchange_add_fields(&request->exchange, query, strlen(query)))
 		return false;
-	server->fd = -1;
-	evhttp_set_allowed_methods(server->http, PAGE_METHODS);
-	evhttp_set_gencb(server->http, console_server_serve, server);
-	keel_log(KEEL_LOG_NOTICE, "listening", "protocol", "dashboard", "port", KEEL_N(server->port), NULL);
+	return !request->web.post || exchange_add_fields(&request->exchange, form, evbuffer_get_length(body));
+}
+
+/* Sets the token of forms. Returns false if there is no cookie to derive it from. */
+static bool request_identify(struct server_request *request)
+{
+	struct exchange *exchange = &request->exchange;
+	const char *secret = exchange->cookie;
+
+	exchange->visit.overview_only = overview_login_is_valid(&exchange->visit, &request->web);
+	if (exchange->visit.overview_only)
+		secret = request->web.cookie;
+	if (strlen(secret) < KEEL_WEB_COOKIE_SIZE - 1) {
+		/* A form of another site comes without the cookie, and must not replace it. */
+		if (request->web.post)
+			return false;
+		keel_web_secret_generate(exchange->cookie);
+	}
+	visit_derive("form", secret, request->web.token);
 	return true;
 }
 
-int console_server_start(struct console_server *server, const struct history *history)
+static bool request_is_own(struct server_request *request)
 {
-	char cookie[32], hash[KEEL_WEB_DIGEST_SIZE];
-
-	if (!server)
-		return 0;
-	/* Browsers share cookies among the ports of a host, such as SSH tunnels to several nodes. */
-	keel_web_password_hash(server->node->member_options->name, hash);
-	snprintf(cookie, sizeof(cookie), "porcupine_%.8s_%u", hash, server->port);
-	server->history = history;
-	server->web = keel_web_alloc(cookie, true);
-	if (!server->web)
-		return -ENOMEM;
-	if (!server->is_portal && !server_listen(server))
-		return -ENOMEM;
-	return keel_worker_pool_new_named(server->is_portal ? "portal" : "console", THREADS, &server->pool);
+	if (!request_identify(request))
+		return false;
+	return !request->web.post ||
+	       keel_web_token_is_own(&request->web, visit_field(&request->exchange.visit, "token"));
 }
 
-void console_server_cancel(struct console_server *server)
+/* Returns true if the pool must serve it. Otherwise its reply is ready. */
+static bool request_screen(struct server_request *request)
 {
-	if (!server)
-		return;
-	server->cancelled = true;
-	if (server->provider)
-		oauth_provider_stop(server->provider);
+	struct exchange *exchange = &request->exchange;
+	struct visit *visit = &exchange->visit;
+	const bool logs_in = visit->post && !strcmp(visit->path, "/login");
+
+	if (!request->route)
+		login_show_error(exchange, HTTP_NOTFOUND, "This page does not exist.");
+	else if (!request_read_fields(request))
+		login_show_error(exchange, HTTP_BADREQUEST,
+				 "The form has too many fields, or one that is not text in UTF-8.");
+	else if (!request_is_own(request))
+		login_show_error(exchange, HTTP_FORBIDDEN,
+				 "The form has expired or came from another site. This site needs cookies.");
+	else if (logs_in && !visit->is_portal && !*visit_field(visit, "user"))
+		overview_login_submit(exchange, &request->web);
+	else if (!visit->post && !strcmp(visit->path, "/login"))
+		login_show(exchange, HTTP_OK, NULL);
+	else if (!request_admit(request))
+		login_show_error(exchange, HTTP_SERVUNAVAIL,
+				 "The server has too many requests. Nothing has changed; try again shortly.");
+	else
+		return true;
+	return false;
 }
 
-void console_server_join(struct console_server *server)
+/* A logout ends the session of the dashboard's password, and so does the start of an account's login. */
+static void request_leave_overview(struct server_request *request)
 {
-	if (!server)
+	struct exchange *exchange = &request->exchange;
+
+	if (!exchange->visit.overview_only || !login_route_is_public(request->route))
 		return;
-	/* Commands wait for this thread, and logins for the first loop, whose thread has ended. */
-	while (!LIST_EMPTY(&server->requests)) {
-		usleep(JOIN_STEP_US);
-		keel_post_box_run(server->node->loops[0]->box);
-		keel_post_box_run(server->node->box);
+	keel_web_logout(&request->web);
+	if (!*exchange->cookie)
+		keel_web_secret_generate(exchange->cookie);
+	request_identify(request);
+}
+
+/* Returns false if the core does not serve visits now. */
+static bool request_init(struct server_request *request, struct evhttp_request *http)
+{
+	const char *host = evhttp_find_header(evhttp_request_get_input_headers(http), "Host");
+	struct exchange *exchange = &request->exchange;
+
+	keel_web_visit_init_bare(&request->web, server.web, http);
+	request->client = http_client_identify(http);
+	request->rules = rules_get(server.loop->rules);
+	exchange->visit = (struct visit){ .is_portal = server.is_portal,
+					  .post = request->web.post,
+					  .rules = request->rules,
+					  .node_name = request->node_name,
+					  .path = request->web.path,
+					  .token = request->web.token,
+					  .fields = json_object(),
+					  .status = HTTP_OK };
+	snprintf(exchange->host, sizeof(exchange->host), "%s", host ?: "");
+	keel_web_cookie_get(&request->web, server_cookie_name(), exchange->cookie, sizeof(exchange->cookie));
+	keel_web_cookie_get(&request->web, FLOW_COOKIE, exchange->flow_cookie, sizeof(exchange->flow_cookie));
+	request->route = login_route_find(&exchange->visit);
+	return !remote_visit_open(&request->client.ticket, &request->client.origin.address, exchange->cookie,
+				  &exchange->visit.number, request->node_name);
+}
+
+static void page_serve(struct evhttp_request *http)
+{
+	struct server_request *request = calloc(1, sizeof(*request));
+
+	if (!request || !request_init(request, http)) {
+		if (request)
+			request_free(request);
+		http_text_reply(http, HTTP_SERVUNAVAIL,
+				"The server is stopping or out of memory. Try again shortly.\n");
+		return;
 	}
-	oauth_provider_free(&server->provider);
-	server->cancelled = false;
-}
-
-void console_server_free(struct console_server **at)
-{
-	struct console_server *server = keel_take(*at);
-
-	if (!server)
+	if (!request_screen(request)) {
+		request_answer(request);
 		return;
-	keel_assert(LIST_EMPTY(&server->requests));
-	keel_worker_pool_free(&server->pool);
-	keel_http_free(server->http);
-	keel_web_free(&server->web);
-	keel_close_at(&server->fd);
-	free(server);
+	}
+	request_leave_overview(request);
+	http_answer_await(http, true);
+	request_submit(request);
 }
 
-unsigned console_server_port(const struct console_server *server)
+void server_serve(struct evhttp_request *http)
 {
-	return server ? server->port : 0;
+	const char *path = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(http)) ?: "";
+
+	if (!strcmp(path, VIEW_STYLE_PATH))
+		keel_http_reply(http, HTTP_OK, "text/css", view_style, strlen(view_style));
+	else
+		page_serve(http);
+}
+
+int server_start(struct loop *loop, bool is_portal, const char *overview_cookie)
+{
+	server.loop = loop;
+	server.is_portal = is_portal;
+	server.web = keel_web_alloc(overview_cookie, true);
+	return server.web ? 0 : -ENOMEM;
 }

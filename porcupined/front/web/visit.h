@@ -1,28 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A request for a page. Its handler runs on a console thread, after the checks of the session and of the form's token. */
+/* A request for a page. Its handler runs on a worker, after the checks of the session and of the form's token. */
 #ifndef PORCUPINED_FRONT_WEB_VISIT_H
 #define PORCUPINED_FRONT_WEB_VISIT_H
 
 #include <jansson.h>
 
-#include "porcupined/admin/principal.h"
+#include "porcupined/node/command/principal.h"
 #include "tools/lib/keel/buffer.h"
 
-struct history;
-struct node;
 struct rules;
 
 #define VISIT_OPENID_PATH "/login/openid"
 
 struct visit {
-	struct node *node; /* for console_command_run(); its settings and rules belong to the main thread */
-	struct principal principal;
-	bool is_portal;     /* on the users' listener, where every account has ROLE_USER */
-	bool overview_only; /* logged in with the dashboard's password, and so without a name */
-	bool by_token;      /* the session began at the OpenID provider */
+	uint64_t number;            /* by which the core knows it; 0 if it does not */
+	struct principal principal; /* a copy of the core's, for what the page offers */
+	bool is_portal;             /* on the users' listener, where every account has ROLE_USER */
+	bool overview_only;         /* logged in with the dashboard's password, and so without a name */
+	bool by_token;              /* the session began at the OpenID provider */
 	bool post;
 	const struct rules *rules;
-	const struct history *history; /* for the console's "/" only */
 	const char *node_name;
 	const char *path;
 	const char *token; /* for forms: %f of keel_html_vappend() */

@@ -150,7 +150,7 @@ int acme_start(struct node *node, void (*hosts_list)(struct node *node, json_t *
 	return 0;
 }
 
-int acme_alloc(struct node *node, bool is_served)
+int acme_alloc(struct node *node, bool is_served, acme_listener_fn *listener_set)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	const struct node_settings *settings = node->settings;
@@ -160,8 +160,12 @@ int acme_alloc(struct node *node, bool is_served)
 		free(acme);
 		return -ENOMEM;
 	}
-	*acme = (struct acme){ node, .lock = PTHREAD_MUTEX_INITIALIZER, .copying = PTHREAD_MUTEX_INITIALIZER,
-			       .surveying = PTHREAD_MUTEX_INITIALIZER, .fd = -1 };
+	*acme = (struct acme){ node,
+			       .lock = PTHREAD_MUTEX_INITIALIZER,
+			       .copying = PTHREAD_MUTEX_INITIALIZER,
+			       .surveying = PTHREAD_MUTEX_INITIALIZER,
+			       .fd = -1,
+			       .listener_set = listener_set };
 	snprintf(acme->copy_path, sizeof(acme->copy_path), "%s/certificates", settings->store_path);
 	/* A failure is reported when the port is needed. */
 	acme->listens = *settings->acme_listen && !is_served;

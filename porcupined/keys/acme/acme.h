@@ -7,13 +7,15 @@
 #include "porcupined/jobs/scheduler.h"
 
 struct acme;
-struct evhttp_request;
+
+/* Has the challenges answered on that listening socket, which stays the caller's; or on none for -1. Returns 0 or -errno. */
+typedef int acme_listener_fn(struct node *node, int fd);
 
 /*
  * Sets node->acme and binds acme.listen, before privileges are dropped. A port in use is no error. 0 or -ENOMEM.
  * is_served: the web server has that address, and answers the challenges.
  */
-int acme_alloc(struct node *node, bool is_served);
+int acme_alloc(struct node *node, bool is_served, acme_listener_fn *listener_set);
 /* After scheduler_stop(). */
 void acme_free(struct node *node);
 /* With the node's services. hosts_list() appends the host names of a cluster, and may block. Returns 0 or -errno. */
@@ -21,8 +23,8 @@ int acme_start(struct node *node, void (*hosts_list)(struct node *node, json_t *
 /* The settings, the domains or the records may have changed. */
 void acme_notify(struct node *node);
 
-/* An HTTP callback that answers challenges, and all other requests with 404. */
-void acme_challenge_reply(struct evhttp_request *request, void *node);
+/* The thumbprint of the account's key, with which challenges are answered. Returns false while ACME is disabled. */
+bool acme_thumbprint_append(struct acme *acme, struct keel_buffer *out);
 /* Returns an array of lines for the operator. Any thread; never waits. */
 json_t *acme_problems(struct acme *acme);
 /* Whether the site stores keys, also while ACME is disabled. Any thread; never waits. */

@@ -5,51 +5,27 @@
  */
 #include <errno.h>
 #include <event2/event.h>
-#include <event2/http.h>
-#include <fcntl.h>
 
-#include "porcupined/front/net/http.h"
 #include "porcupined/keys/acme/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
-#include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
 
 #define PATH_PREFIX "/.well-known/acme-challenge/"
-#define BASE64URL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
-#define TOKEN_MAX 255
-#define HTTP_TIMEOUT_SECONDS 30
 
-static const char *token_find(struct evhttp_request *request)
+bool acme_thumbprint_append(struct acme *acme, struct keel_buffer *out)
 {
-	const char *path = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request)), *token;
-	size_t len;
+	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(acme);
 
-	if (!path || strncmp(path, PATH_PREFIX, strlen(PATH_PREFIX)) != 0)
-		return NULL;
-	token = path + strlen(PATH_PREFIX);
-	len = strspn(token, BASE64URL);
-	return len && len <= TOKEN_MAX && !token[len] ? token : NULL;
-}
-
-void acme_challenge_reply(struct evhttp_request *request, void *node)
-{
-	KEEL_CLEANUP(acme_view_put) struct acme_view view = acme_view_get(((struct node *)node)->acme);
-	const char *token = token_find(request);
-	char answer[2 * TOKEN_MAX] = "not found\n";
-	int status = HTTP_NOTFOUND;
-
-	if (token && view.account) {
-		snprintf(answer, sizeof(answer), "%s.%s", token, acme_text(view.account, "thumbprint"));
-		status = HTTP_OK;
-	}
-	keel_http_reply(request, status, "text/plain", answer, strlen(answer));
+	if (view.account)
+		keel_buffer_puts(out, acme_text(view.account, "thumbprint"));
+	return view.account != NULL;
 }
 
 static int listener_open(struct acme *acme)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	int ret = 0, fd;
+	int ret = 0;
 
 	if (acme->fd < 0)
 		ret = keel_endpoint_bind(acme->node->settings->acme_listen, &acme->fd, &error);
@@ -57,20 +33,16 @@ static int listener_open(struct acme *acme)
 		return ret;
 	if (listen(acme->fd, SOMAXCONN))
 		return -errno;
-	fd = fcntl(acme->fd, F_DUPFD_CLOEXEC, 0);
-	if (fd < 0)
-		return -errno;
-	acme->socket = keel_http_add_socket(acme->http, fd);
-	if (acme->socket)
-		return 0;
-	keel_close_at(&fd);
-	return -ENOMEM;
+	ret = acme->listener_set(acme->node, acme->fd);
+	acme->is_open = !ret;
+	return ret;
 }
 
 /* The socket stays bound, since the node may lack the privilege to bind it again. */
 static void listener_close(struct acme *acme)
 {
-	keel_http_remove_socket(acme->http, keel_take(acme->socket));
+	acme->listener_set(acme->node, -1);
+	acme->is_open = false;
 	shutdown(acme->fd, SHUT_RD);
 }
 
@@ -93,11 +65,11 @@ static void listener_review(evutil_socket_t fd, short what, void *arg)
 	json_t *error = NULL;
 	int ret = 0;
 
-	if (!acme->http)
+	if (!acme->listens)
 		return;
-	if (!view.account && acme->socket)
+	if (!view.account && acme->is_open)
 		listener_close(acme);
-	if (view.account && !acme->socket)
+	if (view.account && !acme->is_open)
 		ret = listener_open(acme);
 	if (ret) {
 		error = json_sprintf(
@@ -113,21 +85,12 @@ static void listener_review(evutil_socket_t fd, short what, void *arg)
 int acme_listener_start(struct acme *acme)
 {
 	acme->listen_review = evtimer_new(acme->node->base, listener_review, acme);
-	if (!acme->listen_review)
-		return -ENOMEM;
-	if (!acme->listens)
-		return 0;
-	acme->http = node_http_new(acme->node, HTTP_TIMEOUT_SECONDS, false);
-	if (!acme->http)
-		return -ENOMEM;
-	evhttp_set_gencb(acme->http, acme_challenge_reply, acme->node);
-	return 0;
+	return acme->listen_review ? 0 : -ENOMEM;
 }
 
 void acme_listener_free(struct acme *acme)
 {
 	if (acme->listen_review)
 		event_free(acme->listen_review);
-	keel_http_free(acme->http);
 	keel_close_at(&acme->fd);
 }

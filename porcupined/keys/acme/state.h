@@ -31,9 +31,9 @@ struct acme {
 	int fd;          /* bound to acme.listen, or -1 */
 	bool was_in_use; /* acme.listen, at the start */
 	bool listens;    /* on acme.listen */
-	struct evhttp *http;
-	struct evhttp_bound_socket *socket; /* NULL: not listening */
-	struct event *listen_review;        /* any thread may activate it */
+	bool is_open;
+	acme_listener_fn *listener_set;
+	struct event *listen_review; /* any thread may activate it */
 };
 
 /* copy.c */

@@ -365,6 +365,14 @@ bool keel_http_admission_is_full(const struct keel_http_admission *admission)
 	return pool->total_max && pool->total >= pool->total_max && !victim_find(admission, NULL);
 }
 
+bool keel_http_admission_is_answering(const struct keel_http_admission *admission)
+{
+	for (const struct keel_http_peer *peer = TAILQ_FIRST(&admission->peers); peer; peer = TAILQ_NEXT(peer, link))
+		if (peer->answering)
+			return true;
+	return false;
+}
+
 void keel_http_admission_configure(struct keel_http_admission *admission, const struct keel_http_limits *limits)
 {
 	admission->limits = *limits;

@@ -52,6 +52,8 @@ void keel_http_admission_free(struct keel_http_admission **admission);
 void keel_http_admission_configure(struct keel_http_admission *admission, const struct keel_http_limits *limits);
 /* Whether a client that holds nothing would be refused now. */
 bool keel_http_admission_is_full(const struct keel_http_admission *admission);
+/* Whether a client waits for a response, or for the rest of one. */
+bool keel_http_admission_is_answering(const struct keel_http_admission *admission);
 
 /* For evhttp_set_bevcb(): watches the connection that 'http' gives this stream. Returns the stream; NULL stays NULL. */
 struct bufferevent *keel_http_admission_watch(struct keel_http_admission *admission, struct evhttp *http,

@@ -9,32 +9,37 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#include "porcupined/front/net/http.h"
+#include "porcupined/front/web/http.h"
 #include "porcupined/front/web/api/openapi.h"
 #include "porcupined/front/web/api/request.h"
-#include "porcupined/node/node.h"
-#include "porcupined/node/origin.h"
+#include "porcupined/front/web/remote.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/http.h"
 #include "tools/lib/keel/log.h"
 
 /* Each call in flight has a thread. */
 #define CALLS_MAX 128
 #define CALLS_PER_CLIENT_MAX 32
+#define THREADS 2
 #define BEARER "Bearer "
 #define STATUS_UNAUTHORIZED 401
 #define STATUS_TOO_MANY 429
 
 struct call {
 	LIST_ENTRY(call) link;
-	struct node *node;
+	struct keel_worker_job job;
 	struct evhttp_request *http;
 	const struct admin_verb *verb;
 	uint64_t client;
-	struct principal principal;
+	uint64_t visit; /* 0 until the core knows it */
+	char *token;
+	json_t *request, *answer;
+	int error;
 };
 
 static LIST_HEAD(, call) calls;
+static struct keel_worker_pool *pool; /* apart from that of the pages, so that neither uses up the other's threads */
 
 /* Takes over answer, which is NULL if out of memory. */
 static void answer_send(struct evhttp_request *http, int status, json_t *answer)
@@ -69,19 +74,40 @@ static void call_end(struct call *call, int status, json_t *answer)
 {
 	LIST_REMOVE(call, link);
 	answer_send(call->http, status, answer);
+	if (call->visit)
+		remote_visit_close(call->visit);
+	if (call->token)
+		explicit_bzero(call->token, strlen(call->token));
+	free(call->token);
 	free(call);
 }
 
-static void call_answer(void *arg, int error, json_t *answer)
+static void call_submit(struct call *call, void (*run)(struct keel_worker_job *job),
+			void (*done)(struct keel_worker_job *job))
 {
-	const int status = console_command_status(error);
-	struct call *call = arg;
+	call->job = (struct keel_worker_job){ .run = run, .done = done, .back = call->job.back, .owner = call->client };
+	keel_worker_submit(pool, KEEL_WORKER_QUICK, &call->job);
+}
 
-	if (error) {
-		api_error_set_code(answer, status, error);
-		api_error_translate(answer, call->verb);
+static void command_run(struct keel_worker_job *job)
+{
+	struct call *call = KEEL_CONTAINER_OF(job, struct call, job);
+
+	keel_worker_wait_begin();
+	call->error = console_request_run(call->visit, VISIT_COMMAND, keel_take(call->request), &call->answer);
+	keel_worker_wait_end();
+}
+
+static void command_done(struct keel_worker_job *job)
+{
+	struct call *call = KEEL_CONTAINER_OF(job, struct call, job);
+	const int status = console_command_status(call->error);
+
+	if (call->error) {
+		api_error_set_code(call->answer, status, call->error);
+		api_error_translate(call->answer, call->verb);
 	}
-	call_end(call, status, answer);
+	call_end(call, status, call->answer);
 }
 
 /* Returns the part of the path after API_PATH, or "". */
@@ -114,7 +140,7 @@ static json_t *request_read(struct evhttp_request *http, const struct admin_verb
 static void call_run(struct call *call)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	const struct admin_verb *verb = call->node->commands->find(route_get(call->http));
+	const struct admin_verb *verb = console_command_find(route_get(call->http));
 	const bool post = evhttp_request_get_command(call->http) == EVHTTP_REQ_POST;
 	json_auto_t *request = NULL;
 
@@ -124,47 +150,45 @@ static void call_run(struct call *call)
 	}
 	call->verb = verb;
 	request = request_read(call->http, verb, &error);
-	if (!request)
+	if (!request) {
 		call_end(call, HTTP_BADREQUEST,
 			 error.len ? keel_control_refusal("%s", keel_buffer_text(&error)) : NULL);
-	else if (!post && access_is_change(verb, request))
+	} else if (!post && access_is_change(verb, request)) {
 		call_end(call, HTTP_BADMETHOD, keel_control_refusal("%s changes the site: use POST", verb->name));
+	} else {
+		call->request = keel_take(request);
+		call_submit(call, command_run, command_done);
+	}
+}
+
+static void call_defer(struct call *call)
+{
+	call_end(call, HTTP_SERVUNAVAIL,
+		 keel_control_refusal(
+			 "this node cannot check tokens now: try another, or see porcupinectl cluster status"));
+}
+
+static void token_run(struct keel_worker_job *job)
+{
+	struct call *call = KEEL_CONTAINER_OF(job, struct call, job);
+
+	keel_worker_wait_begin();
+	call->error =
+		console_op_run(call->visit, (struct visit_request){ VISIT_TOKEN, { call->token } }, &call->answer);
+	keel_worker_wait_end();
+}
+
+static void token_done(struct keel_worker_job *job)
+{
+	struct call *call = KEEL_CONTAINER_OF(job, struct call, job);
+	json_auto_t *answer = keel_take(call->answer);
+
+	if (call->error == -EACCES)
+		call_end(call, STATUS_UNAUTHORIZED, keel_take(answer));
+	else if (call->error)
+		call_defer(call);
 	else
-		call->node->commands->start(call->node, &call->principal, request, call_answer, call);
-}
-
-static void call_admit(void *arg, int error, json_t *answer)
-{
-	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
-	json_auto_t *token = answer;
-	struct call *call = arg;
-
-	if (error)
-		keel_log_limited(&limit, KEEL_LOG_WARNING, "API token refused", "client", call->principal.client, "why",
-				 json_string_value(json_object_get(token, "error")) ?: "", NULL);
-	if (error == -EACCES) {
-		call_end(call, STATUS_UNAUTHORIZED, keel_take(token));
-		return;
-	}
-	/* The cause names nodes, and the client is not authenticated. */
-	if (error || !principal_decode(token, &call->principal)) {
-		call_end(call, HTTP_SERVUNAVAIL,
-			 keel_control_refusal(
-				 "this node cannot check tokens now: try another, or see porcupinectl cluster status"));
-		return;
-	}
-	snprintf(call->principal.name, sizeof(call->principal.name), "token:%s",
-		 json_string_value(json_object_get(token, "name")));
-	call_run(call);
-}
-
-static void call_identify(struct call *call)
-{
-	const struct sockaddr_in6 client = node_http_client(call->node, call->http);
-	const struct origin origin = origin_identify(call->node->rules, (const struct sockaddr *)&client);
-
-	snprintf(call->principal.client, sizeof(call->principal.client), "%s", origin.text);
-	call->client = origin.key;
+		call_run(call);
 }
 
 static bool call_is_surplus(const struct call *call)
@@ -178,38 +202,56 @@ static bool call_is_surplus(const struct call *call)
 	return all > CALLS_MAX || own > CALLS_PER_CLIENT_MAX;
 }
 
-/* Returns the command that verifies the request's token, or NULL if it has none. */
-static json_t *verification_build(struct evhttp_request *http)
+/* Returns the start of the request's token, or NULL if it has none. */
+static const char *token_find(struct evhttp_request *http)
 {
 	const char *field = evhttp_find_header(evhttp_request_get_input_headers(http), "Authorization");
 
 	if (!field || strncasecmp(field, BEARER, strlen(BEARER)) != 0)
 		return NULL;
 	field += strlen(BEARER);
-	field += strspn(field, " ");
-	return json_pack("{s:s, s:s%}", "verb", "api_token.verify", "token", field, strcspn(field, " \t\r"));
+	return field + strspn(field, " ");
 }
 
-void api_serve(struct node *node, struct evhttp_request *request)
+static void call_start(struct call *call, const char *token)
 {
 	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
-	json_auto_t *verification = verification_build(request);
-	struct call *call;
+	const struct http_client client = http_client_identify(call->http);
+	char node_name[WEB_NODE_NAME_SIZE];
 
-	_Static_assert(KEEL_ENDPOINT_TEXT <= sizeof(call->principal.client), "a client's address fits");
-	if (!strcmp(route_get(request), "openapi.json")) {
-		answer_send(request, HTTP_OK, openapi_build(node->commands));
+	call->client = client.origin.key;
+	LIST_INSERT_HEAD(&calls, call, link);
+	if (call_is_surplus(call)) {
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "too many API requests", "client", client.origin.text, NULL);
+		call_end(call, STATUS_TOO_MANY,
+			 keel_control_refusal("a node runs %d requests of a client at once, and %d in all",
+					      CALLS_PER_CLIENT_MAX, CALLS_MAX));
 		return;
 	}
-	if (!verification) {
+	call->token = strndup(token, strcspn(token, " \t\r"));
+	if (!call->token || (!pool && keel_worker_pool_new_named("api", THREADS, &pool)))
+		call_end(call, HTTP_INTERNAL, NULL);
+	else if (remote_visit_open(&client.ticket, &client.origin.address, "", &call->visit, node_name))
+		call_defer(call);
+	else
+		call_submit(call, token_run, token_done);
+}
+
+void api_serve(struct evhttp_request *request, struct loop *loop)
+{
+	const char *token = token_find(request);
+	struct call *call;
+
+	http_answer_await(request, true);
+	if (!strcmp(route_get(request), "openapi.json")) {
+		answer_send(request, HTTP_OK, openapi_build());
+		return;
+	}
+	if (!token) {
 		answer_send(
 			request, STATUS_UNAUTHORIZED,
 			keel_control_refusal(
 				"the request needs 'Authorization: Bearer TOKEN' (porcupinectl api-token add NAME)"));
-		return;
-	}
-	if (!node->rules) { /* a restart has failed */
-		answer_send(request, HTTP_SERVUNAVAIL, keel_control_refusal("the node is stopping"));
 		return;
 	}
 	call = malloc(sizeof(*call));
@@ -217,16 +259,6 @@ void api_serve(struct node *node, struct evhttp_request *request)
 		answer_send(request, HTTP_INTERNAL, NULL);
 		return;
 	}
-	*call = (struct call){ .node = node, .http = request };
-	call_identify(call);
-	LIST_INSERT_HEAD(&calls, call, link);
-	if (call_is_surplus(call)) {
-		keel_log_limited(&limit, KEEL_LOG_WARNING, "too many API requests", "client", call->principal.client,
-				 NULL);
-		call_end(call, STATUS_TOO_MANY,
-			 keel_control_refusal("a node runs %d requests of a client at once, and %d in all",
-					      CALLS_PER_CLIENT_MAX, CALLS_MAX));
-		return;
-	}
-	node->commands->start(node, NULL, verification, call_admit, call);
+	*call = (struct call){ .job.back = loop->box, .http = request };
+	call_start(call, token);
 }

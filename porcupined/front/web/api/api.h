@@ -6,9 +6,9 @@
 #define API_PATH "/api/v1/"
 
 struct evhttp_request;
-struct node;
+struct loop;
 
-/* Main thread. Answers a request for any path below /api/, now or at the latest during services_halt(). */
-void api_serve(struct node *node, struct evhttp_request *request);
+/* On the thread of the loop. Answers a request for any path below /api/, now or later. */
+void api_serve(struct evhttp_request *request, struct loop *loop);
 
 #endif

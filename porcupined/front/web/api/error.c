@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "porcupined/admin/admin.h"
-#include "porcupined/admin/parameter.h"
+#include "porcupined/node/command/verb.h"
+#include "porcupined/node/command/parameter.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define OPTION_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-"

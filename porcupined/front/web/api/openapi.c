@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "porcupined/admin/admin.h"
-#include "porcupined/admin/parameter.h"
+#include "porcupined/node/command/verb.h"
+#include "porcupined/node/command/parameter.h"
 #include "porcupined/front/web/api/api.h"
 #include "porcupined/front/web/api/error.h"
 #include "porcupined/front/web/api/schema.h"
@@ -100,7 +100,7 @@ static json_t *operation_build(const struct admin_verb *verb, const char *prefix
 					json_pack("{s:s}", "$ref", "#/components/schemas/Error")));
 }
 
-json_t *openapi_build(const struct commands *commands)
+json_t *openapi_build(void)
 {
 	json_auto_t *document = json_loads(frame, 0, NULL);
 	json_t *schemas = json_object_get(json_object_get(document, "components"), "schemas");
@@ -109,7 +109,7 @@ json_t *openapi_build(const struct commands *commands)
 	json_object_set_new(schemas, "Error", api_error_schema());
 	for (const struct schema_row *row = schema_types; row->names; row++)
 		json_object_set_new(schemas, row->names, schema_build(row->text));
-	for (size_t i = 0; (verb = commands->at(i)); i++) {
+	for (size_t i = 0; (verb = console_command_at(i)); i++) {
 		char path[128];
 		json_t *item;
 

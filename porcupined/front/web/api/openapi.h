@@ -6,6 +6,6 @@
 #include "porcupined/front/web/command.h"
 
 /* Returns a new reference, or NULL if out of memory. */
-json_t *openapi_build(const struct commands *commands);
+json_t *openapi_build(void);
 
 #endif

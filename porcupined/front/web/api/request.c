@@ -5,7 +5,7 @@
 #include <event2/keyvalq_struct.h>
 #include <string.h>
 
-#include "porcupined/admin/parameter.h"
+#include "porcupined/node/command/parameter.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define BOM "\xef\xbb\xbf"

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_FRONT_WEB_API_REQUEST_H
 #define PORCUPINED_FRONT_WEB_API_REQUEST_H
 
-#include "porcupined/admin/admin.h"
+#include "porcupined/node/command/verb.h"
 
 /* These return a new reference, or NULL with error. */
 json_t *api_request_from_query(const struct admin_verb *verb, const char *query, struct keel_buffer *error);

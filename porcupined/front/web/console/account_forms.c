@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The forms that create and change accounts. */
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "porcupined/front/web/console/page.h"
 #include "porcupined/mail/mail.h"
 

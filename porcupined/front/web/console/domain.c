@@ -50,17 +50,17 @@ static const struct view_form domains_forms[] = {
 	{ 0 },
 };
 
-/* Runs as the node, since domain.list has authorized these names. Slow name servers delay the page by only a second. */
+/* Slow name servers delay the page by only a second. */
 static void states_add(struct visit *visit, json_t *answer)
 {
 	const bool refresh = !*visit_field(visit, "format");
 	json_auto_t *states = NULL;
 
 	for (unsigned poll = 0;; poll++) {
-		json_t *request = json_pack("{s:s, s:O, s:b}", "verb", "domain.states", "domains",
-					    json_object_get(answer, "domains"), "refresh", refresh);
+		json_t *request =
+			json_pack("{s:O, s:b}", "domains", json_object_get(answer, "domains"), "refresh", refresh);
 
-		console_command_run(visit->node, NULL, request, &states);
+		console_request_run(visit->number, VISIT_DOMAIN_STATES, request, &states);
 		if (!refresh || !view_holds(states, "checking") || poll == STATE_POLLS)
 			break;
 		json_decref(keel_take(states));

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The first page: the cluster's problems and health, and this node's load. */
+#include <stdlib.h>
 #include <time.h>
 
 #include "porcupined/front/web/command.h"
 #include "porcupined/front/web/console/page.h"
 #include "porcupined/front/web/dashboard/page.h"
+#include "porcupined/front/web/remote.h"
+#include "tools/lib/keel/cleanup.h"
 
 #define RELOAD_SECONDS 10
 
@@ -12,6 +15,7 @@ void overview_serve(struct visit *visit)
 {
 	struct dashboard_page page = { .span = history_span_find(visit_field(visit, "span")), .html = &visit->body };
 	json_auto_t *status = NULL, *problems = NULL;
+	KEEL_AUTO_FREE struct history *history = NULL;
 
 	if (!view_is_offered(visit, "cluster.status")) {
 		view_redirect(visit, "/accounts", NULL, NULL);
@@ -19,14 +23,19 @@ void overview_serve(struct visit *visit)
 	}
 	if (view_forms_serve(visit, NULL))
 		return;
-	console_command_run(visit->node, &visit->principal, page_request(visit, "cluster.status", NULL), &status);
+	history = malloc(sizeof(*history));
+	if (!history || remote_history_read(history)) {
+		view_error_page(visit, 503, "The server is out of memory. Try again shortly.");
+		return;
+	}
+	console_command_run(visit->number, page_request(visit, "cluster.status", NULL), &status);
 	if (!view_holds(status, "ok"))
 		json_decref(keel_take(status));
-	console_command_run(visit->node, &visit->principal, page_request(visit, "problems", NULL), &problems);
+	console_command_run(visit->number, page_request(visit, "problems", NULL), &problems);
 	page.problems = problems;
 	view_frame_begin(visit, status ? view_text(status, "state") : "unavailable",
 			 *visit_field(visit, "paused") ? 0 : RELOAD_SECONDS);
-	dashboard_page_overview(&page, status, visit->history, time(NULL));
+	dashboard_page_overview(&page, status, history, time(NULL));
 	view_append(visit, "<p class=hint>As of %t UTC. ", (long long)time(NULL));
 	if (*visit_field(visit, "paused"))
 		view_append(visit, "<a href='/'>Resume reloading</a></p>");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/web/console/page.h"
 
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "tools/lib/keel/number.h"
 
 json_t *page_request(const struct visit *visit, const char *verb, const char *key)

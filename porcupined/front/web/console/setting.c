@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The settings that the cluster stores for all nodes. */
-#include "porcupined/cluster/admin/settings.h"
 #include "porcupined/front/web/console/page.h"
 #include "porcupined/node/configuration.h"
 #include "porcupined/node/settings.h"
@@ -72,7 +71,7 @@ static void setting_derive(json_t *setting)
 
 	if (node_configuration_is_secret(view_text(setting, "name")))
 		json_object_set_new(setting, "kind", json_string("secret"));
-	else if (!is_hidden && !settings_name_is_path(view_text(setting, "name")))
+	else if (!is_hidden && !node_configuration_is_path(view_text(setting, "name")))
 		json_object_set_new(setting, "kind", json_string("plain"));
 	if (is_hidden)
 		json_object_set_new(setting, "value", json_string("(hidden)"));

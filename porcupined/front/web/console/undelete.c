@@ -22,8 +22,7 @@ static const char *account_prepare(struct visit *visit, json_t *request)
 
 	if (view_holds(request, "new_address"))
 		return NULL;
-	status = console_command_run(visit->node, &visit->principal, page_request(visit, "user.show", "address"),
-				     &answer);
+	status = console_command_run(visit->number, page_request(visit, "user.show", "address"), &answer);
 	if (status == 404)
 		return NULL;
 	if (status == 200)

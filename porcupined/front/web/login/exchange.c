@@ -2,27 +2,17 @@
 #include "porcupined/front/web/login/exchange.h"
 
 #include <event2/http.h>
-#include <openssl/hmac.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/number.h"
 
 #define FIELDS_MAX 2000
 #define DELIMITER_MAX 80
 #define PART_HEADER_MAX 2048
 #define PART_NAME "; name=\""
-
-void exchange_derive(const char *purpose, const char *secret, char out[KEEL_WEB_DIGEST_SIZE])
-{
-	unsigned char mac[EVP_MAX_MD_SIZE];
-
-	if (!HMAC(EVP_sha256(), secret, (int)strlen(secret), (const unsigned char *)purpose, strlen(purpose), mac,
-		  NULL))
-		abort();
-	keel_hex_encode(mac, KEEL_WEB_DIGEST_SIZE / 2, out);
-}
 
 void exchange_redirect(struct exchange *exchange, const char *location)
 {

@@ -1,23 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/web/login/login.h"
 
-#include <errno.h>
 #include <event2/http.h>
 
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "porcupined/front/web/login/landing.h"
 #include "porcupined/front/web/login/second_factor.h"
-#include "porcupined/front/web/login/session.h"
-#include "porcupined/front/web/login/stamp.h"
+#include "porcupined/front/web/login/step.h"
 #include "porcupined/front/web/view/view.h"
-#include "porcupined/mail/value/account_ref.h"
+#include "porcupined/node/rules.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/log.h"
 
 #define CODE_PATH "/login/code"
 #define LANDING_INPUT "<input type=hidden name=next value='%s'>"
-#define NO_ROLE "This account has no role in the console. An administrator assigns one on the page Roles."
 
 static void form_begin(struct visit *visit, int status, const char *title, const char *error)
 {
@@ -26,6 +22,11 @@ static void form_begin(struct visit *visit, int status, const char *title, const
 	view_begin(visit, title);
 	if (error)
 		view_notice(visit, VIEW_ERROR, error);
+}
+
+bool login_has_provider(const struct visit *visit)
+{
+	return *visit->rules->oauth.config.issuer && *visit->rules->oauth.config.web_client_id;
 }
 
 void login_show(struct exchange *exchange, int status, const char *error)
@@ -46,7 +47,7 @@ void login_show(struct exchange *exchange, int status, const char *error)
 		    "<div class=actions><button class=primary>Log in</button>",
 		    landing_get(visit), visit_field(visit, "user"), visit->is_portal ? " required" : "");
 	/* A link, since the policy form-action would also forbid a form's redirection to the provider. */
-	if (exchange->provider)
+	if (login_has_provider(visit))
 		view_append(visit, "<a class=button href='%s'>Use single sign-on</a>",
 			    landing_url(&url, visit, LOGIN_OPENID_PATH));
 	view_append(visit, "</div></form>");
@@ -63,119 +64,50 @@ void login_show_error(struct exchange *exchange, int status, const char *text)
 	view_end(&exchange->visit);
 }
 
-static void login_defer(struct exchange *exchange, int error)
+static void login_refuse(struct exchange *exchange, enum visit_verdict verdict)
 {
-	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
+	const char *error = step_explain(&exchange->visit, verdict);
 
-	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot start a web session", "user", exchange->account.address,
-			 "why", strerror(-error), NULL);
-	login_show(exchange, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
+	if (verdict == VISIT_PASSWORD_WRONG)
+		error = "The address or the password is wrong.";
+	login_show(exchange, exchange->visit.status, error);
 }
 
-/* Returns 0 or -errno; -EACCES at the console for an account without a role. */
-static int principal_set(struct exchange *exchange)
+void login_continue(struct exchange *exchange, enum visit_verdict verdict)
 {
-	struct principal *principal = &exchange->visit.principal;
-	int ret;
-
-	if (exchange->visit.is_portal) {
-		principal->role = ROLE_USER;
-		memcpy(principal->name, exchange->account.address, sizeof(principal->name));
-		return 0;
-	}
-	ret = principal_load(exchange->visit.node->mail, &exchange->account, principal);
-	if (ret)
-		return ret;
-	return principal->role > ROLE_USER ? 0 : -EACCES;
-}
-
-static void login_enter(struct exchange *exchange, enum session_state state)
-{
-	const int ret = session_start(exchange, state);
-
-	if (ret) {
-		login_defer(exchange, ret);
-		return;
-	}
-	if (state != SESSION_ACTIVE) {
+	if (verdict == VISIT_OK)
+		exchange_redirect(exchange, landing_get(&exchange->visit));
+	else if (verdict == VISIT_AWAITS_CODE)
 		landing_url(&exchange->visit.location, &exchange->visit, CODE_PATH);
-		return;
-	}
-	web_login_note(&exchange->client, &exchange->account, exchange->visit.by_token);
-	exchange_redirect(exchange, landing_get(&exchange->visit));
-}
-
-void login_continue(struct exchange *exchange)
-{
-	bool needs_code = true;
-	int ret = principal_set(exchange);
-
-	if (ret == -EACCES) {
-		web_login_note_refusal(&exchange->client, exchange->account.address, "the account has no role", false);
-		login_show(exchange, HTTP_FORBIDDEN, NO_ROLE);
-		return;
-	}
-	if (exchange->visit.by_token)
-		stamp_take_by_token(exchange);
-	if (!ret)
-		ret = second_factor_find(exchange, &needs_code);
-	if (ret)
-		login_defer(exchange, ret);
 	else
-		login_enter(exchange, needs_code ? SESSION_AWAITS_CODE : SESSION_ACTIVE);
-}
-
-/* For an error of web_login_verify(). Sets the visit's status. */
-static const char *refusal_explain(struct visit *visit, int error, const char *wrong)
-{
-	switch (error) {
-	case -EACCES:
-		visit->status = HTTP_FORBIDDEN;
-		return wrong;
-	case -ENOKEY:
-		visit->status = HTTP_FORBIDDEN;
-		return "Application passwords and master logins work only in mail clients. Use the account's own password.";
-	case -EPERM:
-		visit->status = HTTP_TOO_MANY_REQUESTS;
-		return "There have been too many wrong passwords. Try again in a few minutes.";
-	default:
-		visit->status = HTTP_SERVUNAVAIL;
-		return EXCHANGE_UNAVAILABLE;
-	}
+		login_refuse(exchange, verdict);
 }
 
 const char *visit_password_verify(struct visit *visit, const char *password)
 {
-	const struct exchange *exchange = exchange_of(visit);
-	struct store_account account;
-	int ret = web_login_verify(&exchange->client, exchange->account.address, password, &account);
+	const enum visit_verdict verdict =
+		step_take(exchange_of(visit), (struct visit_request){ VISIT_PROVE, { password } }, NULL);
 
-	/* A rename has just given the address to another account. */
-	if (!ret && !account_is_same(&account, &exchange->account))
-		ret = -EAGAIN;
-	visit->principal.has_proof = !ret;
-	return ret ? refusal_explain(visit, ret, "The current password is wrong.") : NULL;
+	return verdict == VISIT_OK ? NULL : step_explain(visit, verdict);
+}
+
+void visit_session_keep(struct visit *visit, const char *password)
+{
+	step_take(exchange_of(visit), (struct visit_request){ VISIT_KEEP, { password } }, NULL);
 }
 
 static void password_serve(struct visit *visit)
 {
-	struct exchange *exchange = exchange_of(visit);
 	KEEL_AUTO_FREE char *name = strdup(visit_field(visit, "user"));
-	const char *error;
-	int ret = -ENOMEM;
+	struct visit_request request = { VISIT_LOGIN, { NULL, visit_field(visit, "password") } };
+	enum visit_verdict verdict = VISIT_UNAVAILABLE;
 
 	keel_assert(visit->post);
-	if (name)
-		ret = web_login_verify(&exchange->client, pasted_trim(name), visit_field(visit, "password"),
-				       &exchange->account);
-	if (!ret)
-		ret = stamp_take(exchange, visit_field(visit, "password"));
-	if (!ret) {
-		login_continue(exchange);
-		return;
+	if (name) {
+		request.arguments[0] = pasted_trim(name);
+		verdict = step_take(exchange_of(visit), request, NULL);
 	}
-	error = refusal_explain(visit, ret, "The address or the password is wrong.");
-	login_show(exchange, visit->status, error);
+	login_continue(exchange_of(visit), verdict);
 }
 
 /* The console offers its login form, since the dashboard's password still works. */
@@ -190,43 +122,47 @@ static void outage_show(struct exchange *exchange)
 		login_show(exchange, HTTP_SERVUNAVAIL, text);
 }
 
-/* Returns false with a reply unless the session is in that state. */
-static bool session_require(struct exchange *exchange, enum session_state wanted)
+static void login_demand(struct visit *visit)
 {
-	enum session_state state = session_load(exchange);
+	landing_url(&visit->location, visit, visit->post ? "/login?ended=1" : "/login");
+}
 
-	/* It is removed, or it would return during an outage of the directory. */
-	if (stamp_is_outdated(exchange)) {
-		session_end(exchange);
-		state = SESSION_ABSENT;
-	}
-	if (state == wanted)
-		return true;
-	if (wanted == SESSION_ACTIVE && !exchange->visit.post)
-		landing_take(&exchange->visit);
-	if (state == SESSION_UNKNOWN)
+/* Returns false with a reply unless the session awaits the code. */
+static bool code_admit(struct exchange *exchange)
+{
+	const enum visit_verdict verdict = step_take(exchange, (struct visit_request){ VISIT_ADMIT }, NULL);
+
+	if (verdict == VISIT_UNAVAILABLE)
 		outage_show(exchange);
-	else if (state == SESSION_ACTIVE)
-		exchange_redirect(exchange, landing_get(&exchange->visit));
-	else
-		landing_url(&exchange->visit.location, &exchange->visit,
-			    exchange->visit.post ? "/login?ended=1" : "/login");
-	return false;
+	else if (verdict == VISIT_NO_SESSION)
+		login_demand(&exchange->visit);
+	else if (verdict != VISIT_AWAITS_CODE)
+		login_continue(exchange, VISIT_OK);
+	return verdict == VISIT_AWAITS_CODE;
+}
+
+/* Returns NULL with a reply, or the cause of a refusal. */
+static const char *code_submit(struct exchange *exchange)
+{
+	const struct visit_request request = { VISIT_CODE, { visit_field(&exchange->visit, "code") } };
+	const enum visit_verdict verdict = step_take(exchange, request, NULL);
+
+	if (verdict != VISIT_OK)
+		return step_explain(&exchange->visit, verdict);
+	login_continue(exchange, verdict);
+	return NULL;
 }
 
 static void code_serve(struct visit *visit)
 {
-	struct exchange *exchange = exchange_of(visit);
 	const char *error = NULL;
 
-	if (!session_require(exchange, SESSION_AWAITS_CODE))
+	if (!code_admit(exchange_of(visit)))
 		return;
 	if (visit->post)
-		error = second_factor_verify(exchange);
-	if (visit->post && !error) {
-		login_enter(exchange, SESSION_ACTIVE);
+		error = code_submit(exchange_of(visit));
+	if (visit->post && !error)
 		return;
-	}
 	form_begin(visit, visit->status, "Second factor", error);
 	view_append(visit,
 		    "<form class=card method=post action=" CODE_PATH ">%f" LANDING_INPUT SECOND_FACTOR_INPUT
@@ -238,11 +174,18 @@ static void code_serve(struct visit *visit)
 	view_end(visit);
 }
 
+/* Also after an error, the next user of this browser must not find the session. */
+static bool logout_take(struct exchange *exchange)
+{
+	keel_web_secret_generate(exchange->cookie);
+	return step_take(exchange, (struct visit_request){ VISIT_LOGOUT }, NULL) == VISIT_OK;
+}
+
 static void logout_serve(struct visit *visit)
 {
 	struct exchange *exchange = exchange_of(visit);
 
-	if (session_end(exchange))
+	if (!logout_take(exchange))
 		login_show_error(exchange, HTTP_SERVUNAVAIL,
 				 "This browser is logged out, but the server could not record that. A copy of its "
 				 "cookie would work until the session expires or the password changes.");
@@ -252,12 +195,10 @@ static void logout_serve(struct visit *visit)
 
 static void logout_others_serve(struct visit *visit)
 {
-	if (session_end_others(exchange_of(visit))) {
+	if (step_take(exchange_of(visit), (struct visit_request){ VISIT_LOGOUT_OTHERS }, NULL) != VISIT_OK) {
 		view_error_page(visit, HTTP_SERVUNAVAIL, EXCHANGE_UNAVAILABLE);
 		return;
 	}
-	keel_log(KEEL_LOG_NOTICE, "other web sessions ended", "user", visit->principal.name, "client",
-		 visit->principal.client, NULL);
 	view_redirect(visit, "/", NULL, "Your other browsers are logged out.");
 }
 
@@ -265,7 +206,7 @@ static const struct page_route public_routes[] = {
 	{ "/login", password_serve },
 	{ CODE_PATH, code_serve },
 	{ LOGIN_OPENID_PATH, openid_begin_serve },
-	{ LOGIN_RETURN_PATH, openid_return_serve },
+	{ VISIT_RETURN_PATH, openid_return_serve },
 	{ LOGIN_RESET_PATH, reset_serve },
 	{ "/logout", logout_serve },
 	{ NULL },
@@ -324,22 +265,22 @@ static bool overview_admit(struct exchange *exchange)
 
 static bool account_admit(struct exchange *exchange)
 {
-	const bool enrols = !strcmp(exchange->visit.path, SECOND_FACTOR_PATH);
-	bool has_factor = true;
-	int ret;
+	const enum visit_verdict verdict = step_take(exchange, (struct visit_request){ VISIT_ADMIT }, NULL);
+	const bool lacks_session = verdict == VISIT_NO_SESSION || verdict == VISIT_AWAITS_CODE;
+	struct visit *visit = &exchange->visit;
 
-	if (!session_require(exchange, SESSION_ACTIVE))
-		return false;
-	ret = principal_set(exchange);
-	if (!ret && !enrols && second_factor_is_required(&exchange->visit))
-		ret = second_factor_find(exchange, &has_factor);
-	if (ret == -EACCES)
-		login_show(exchange, HTTP_FORBIDDEN, NO_ROLE);
-	else if (ret)
+	exchange->needs_factor = verdict == VISIT_NEEDS_FACTOR;
+	if (!visit->post && (lacks_session || verdict == VISIT_UNAVAILABLE))
+		landing_take(visit);
+	if (lacks_session)
+		login_demand(visit);
+	else if (verdict == VISIT_UNAVAILABLE)
 		outage_show(exchange);
-	else if (!has_factor)
+	else if (verdict == VISIT_NO_ROLE)
+		login_refuse(exchange, verdict);
+	else if (exchange->needs_factor && strcmp(visit->path, SECOND_FACTOR_PATH) != 0)
 		exchange_redirect(exchange, SECOND_FACTOR_PATH);
-	else if (*exchange->visit.principal.domains && visit_is_overview(&exchange->visit))
+	else if (*visit->principal.domains && visit_is_overview(visit))
 		exchange_redirect(exchange, "/accounts");
 	else
 		return true;
@@ -357,7 +298,6 @@ void login_serve(struct exchange *exchange, const struct page_route *route)
 		admitted = overview_admit(exchange);
 	else
 		admitted = account_admit(exchange);
-	snprintf(visit->principal.client, sizeof(visit->principal.client), "%s", exchange->client.connection.peer);
 	if (admitted)
 		route->serve(visit);
 }

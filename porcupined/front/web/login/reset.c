@@ -6,14 +6,13 @@
 #include "porcupined/front/web/login/login.h"
 #include "porcupined/front/web/view/view.h"
 
-/* Runs as the node: the key is the authorization. Without a password, it only checks the key. */
+/* Without a password, it only checks the key. Returns the HTTP status. */
 static int command_run(struct visit *visit, const char *password, json_t **answer)
 {
-	json_t *request = json_pack("{s:s, s:s, s:s*, s:s, s:b}", "verb", "user.reset.use", "key",
-				    visit_field(visit, "key"), "password", password, "client", visit->principal.client,
-				    "dry_run", !password);
+	const struct visit_request request = { password ? VISIT_RESET_USE : VISIT_RESET_CHECK,
+					       { visit_field(visit, "key"), password } };
 
-	return console_command_run(visit->node, NULL, request, answer);
+	return console_command_status(console_op_run(visit->number, request, answer));
 }
 
 static void form_show(struct visit *visit, const char *address, const char *error)

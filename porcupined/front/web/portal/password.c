@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The change of the account's password. */
-#include "porcupined/account/password_quality.h"
+#include "porcupined/node/command/password_quality.h"
 #include "porcupined/front/web/portal/portal.h"
 #include "porcupined/node/rules.h"
 

@@ -2,7 +2,7 @@
 /* The fields of a form: their markup, and their conversion to and from JSON. */
 #include <ctype.h>
 
-#include "porcupined/admin/pasted.h"
+#include "porcupined/node/command/pasted.h"
 #include "porcupined/front/web/view/value.h"
 #include "tools/lib/keel/number.h"
 

@@ -67,7 +67,7 @@ void form_page_begin(struct visit *visit, const struct view_form *form)
 static bool proof_is_due(const struct visit *visit, const struct view_form *form, json_t *request)
 {
 	return visit->rules->fresh_proof && !visit->principal.has_proof &&
-	       console_command_is_lasting(visit->node, form->verb, request);
+	       console_command_is_lasting(form->verb, request);
 }
 
 static void proof_append(struct visit *visit)
@@ -196,7 +196,7 @@ static void form_submit(struct visit *visit, const struct view_form *form)
 
 	if (!request)
 		return;
-	status = console_command_run(visit->node, &visit->principal, request, &answer);
+	status = console_command_run(visit->number, request, &answer);
 	if (view_holds(answer, "ok"))
 		form_finish(visit, form, answer);
 	else

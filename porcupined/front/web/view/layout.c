@@ -21,7 +21,7 @@ void view_append(struct visit *visit, const char *markup, ...)
 
 bool view_is_offered(const struct visit *visit, const char *verb)
 {
-	return !verb || console_command_is_offered(visit->node, &visit->principal, verb);
+	return !verb || console_command_is_offered(&visit->principal, verb);
 }
 
 void view_notice(struct visit *visit, enum view_tone tone, const char *text)
@@ -36,7 +36,7 @@ json_t *view_query(struct visit *visit, json_t *request)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	json_auto_t *answer = NULL;
-	const int status = console_command_run(visit->node, &visit->principal, request, &answer);
+	const int status = console_command_run(visit->number, request, &answer);
 
 	if (view_holds(answer, "ok"))
 		return keel_take(answer);

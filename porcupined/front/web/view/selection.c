@@ -101,7 +101,7 @@ static json_t *row_run(struct visit *visit, const struct view_form *form, json_t
 	const json_t *warning;
 	size_t i;
 
-	*status = console_command_run(visit->node, &visit->principal, request, &answer);
+	*status = console_command_run(visit->number, request, &answer);
 	if (!view_holds(answer, "ok"))
 		return json_pack("{s:O, s:s, s:s}", "row", value, "state", "failed", "text",
 				 value_error(&buffer, visit, *status, answer));

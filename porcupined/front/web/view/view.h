@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The parts that the console's pages are made of. All functions run on a console thread, append to visit->body, and
+ * The parts that the console's pages are made of. All functions run on a worker, append to visit->body, and
  * escape every value. Arrays end with a zeroed element.
  *
  * In a template, {key} stands for that member of a row, or else for that field of the visit. A row that is a string has

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What the web fronts ask the core; front/process/web.c implements it. All calls block. Only those that say so wait for
+ * more than the core's main thread, and are therefore not for the front's loop.
+ */
+#ifndef PORCUPINED_FRONT_WEB_REMOTE_H
+#define PORCUPINED_FRONT_WEB_REMOTE_H
+
+#include "porcupined/front/link/web.h"
+#include "porcupined/front/net/connection.h"
+
+struct history;
+
+/* Appends a struct admin_verb for each command to verbs. Its failure ends the process. */
+void remote_setup_read(struct web_setup *setup, struct keel_buffer *verbs);
+
+/* Each of these returns 0 or -errno. */
+
+/* The core believes 'client' only if the ticket's peer is a proxy. */
+int remote_visit_open(const struct connection_ticket *ticket, const struct in6_addr *client, const char *cookie,
+		      uint64_t *visit, char node_name[WEB_NODE_NAME_SIZE]);
+int remote_history_read(struct history *history);
+int remote_metrics_read(struct keel_buffer *text);
+int remote_health_read(struct keel_buffer *text, bool *is_healthy);
+/* Into a zeroed site. site_exit() is due either way. */
+int remote_site_read(struct site *site);
+/* -ENOENT while ACME is disabled. */
+int remote_thumbprint_read(struct keel_buffer *thumbprint);
+/* May wait for the store. -ENOENT: the link is not valid. */
+int remote_unsubscribe(const char *list, const char *token);
+
+/* One call at a time for a visit. May wait for the store, except for the overview's ops. The caller frees reply->text. */
+void remote_visit_call(uint64_t visit, struct visit_request request, struct visit_reply *reply);
+void remote_visit_close(uint64_t visit);
+
+#endif
