@@ -6,7 +6,7 @@
 #include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/buffer.h"
 
-enum confined_kind { CONFINED_JOB, CONFINED_REPORTS, CONFINED_DIGEST };
+enum confined_kind { CONFINED_JOB, CONFINED_REPORTS, CONFINED_DIGEST, CONFINED_TOKEN };
 
 struct confined_task {
 	enum confined_kind kind;

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_NODE_OAUTH_SETTINGS_H
 #define PORCUPINED_NODE_OAUTH_SETTINGS_H
 
-#include "porcupined/account/openid/oauth.h"
+#include "porcupined/filter/token/check.h"
 #include "tools/lib/keel/buffer.h"
 
 struct oauth_rules {

@@ -5,7 +5,7 @@
 
 #include <sys/types.h>
 
-#include "porcupined/account/openid/oauth.h"
+#include "porcupined/filter/token/check.h"
 #include "tools/lib/keel/setting.h"
 
 #define NODE_URL_MAX 200

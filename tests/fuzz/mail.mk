@@ -9,3 +9,5 @@ $(eval $(call fuzzer,front_request,tests/fuzz/front_request.c $(patsubst %,porcu
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor),libcrypto libidn2,-lunistring))
 $(eval $(call fuzzer,front_session,tests/fuzz/front_session.c porcupined/front/link/session.c porcupined/mail/codec.c \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor),,))
+$(eval $(call fuzzer,sts_download,tests/fuzz/sts_download.c porcupined/front/link/download.c porcupined/mail/codec.c \
+	$(patsubst %,porcupined/protocol/sts/sts_%.c,policy response) $(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor),,))

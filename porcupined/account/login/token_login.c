@@ -269,10 +269,35 @@ static void cached_run(struct keel_worker_job *job)
 	oauth_check_cached(t->logins->provider, &t->check);
 }
 
+static void screen_run(struct keel_worker_job *job)
+{
+	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
+
+	oauth_check_screen(t->logins->provider, &t->check);
+}
+
+/* Not on the node's workers, since the front may be busy for long. */
+static void screen_start(struct token_login *t)
+{
+	struct keel_worker_pool *pool = provider_pool(t->logins);
+
+	if (!pool || keel_worker_waiting(pool, KEEL_WORKER_QUICK) >= PROVIDER_WAITING_MAX) {
+		token_login_fail(t, -EAGAIN, "too many unknown tokens wait for their check");
+		return;
+	}
+	t->job.run = screen_run;
+	keel_worker_submit(pool, KEEL_WORKER_QUICK, &t->job);
+}
+
+/* Also follows the screen. */
 static void cached_done(struct keel_worker_job *job)
 {
 	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
 
+	if (t->check.verdict == OAUTH_NEEDS_SCREEN && !t->login->connection->dead) {
+		screen_start(t);
+		return;
+	}
 	/* At shutdown, connections are closed before the pool is stopped. */
 	if (t->check.verdict != OAUTH_NEEDS_PROVIDER || t->login->connection->dead) {
 		check_finish(t);

@@ -133,7 +133,7 @@ bool oauth_flow_finish(struct oauth_flow *flow, const char *code)
 	check->token = oauth_claim_text(tokens, "id_token");
 	if (!oauth_jwt_init(&jwt, check) || !oauth_identity_check(check, jwt.claims, flow->nonce, time(NULL)))
 		return false;
-	oauth_provider_verify(flow->provider, check, &jwt);
+	oauth_provider_verify(flow->provider, check);
 	if (check->verdict != OAUTH_VALID)
 		return false;
 	flow->authenticated = (int64_t)json_number_value(json_object_get(jwt.claims, "auth_time"));

@@ -7,7 +7,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "porcupined/account/openid/claims.h"
+#include "porcupined/account/openid/oauth.h"
+#include "porcupined/filter/token/claims.h"
 
 #define OAUTH_HTTPS_IDLE_MAX 16
 

@@ -251,18 +251,19 @@ static bool config_check(struct oauth_check *check)
 	return true;
 }
 
-/* AD FS announces another issuer for its access tokens than for its ID tokens. */
-static bool access_claims_check(struct oauth_check *check, const struct oauth_jwt *jwt, const json_t *discovery)
+static const char *access_issuer_get(const struct metadata *metadata)
 {
-	bool is_valid;
+	return oauth_claim_text(metadata->discovery, "access_token_issuer");
+}
 
-	check->access_issuer = oauth_claim_text(discovery, "access_token_issuer");
-	/* Until the metadata is here, the issuer cannot be refused. */
-	if (!discovery)
-		check->access_issuer = oauth_claim_text(jwt->claims, "iss");
-	is_valid = oauth_claims_check(check, jwt->claims, time(NULL));
-	check->access_issuer = NULL;
-	return is_valid;
+bool oauth_provider_access_issuer(struct oauth_provider *provider, const struct oauth_config *config,
+				  struct keel_buffer *out)
+{
+	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
+
+	metadata_get(provider, config, &metadata);
+	keel_buffer_puts(out, access_issuer_get(&metadata));
+	return metadata.source != NULL;
 }
 
 void oauth_check_cached(struct oauth_provider *provider, struct oauth_check *check)
@@ -279,15 +280,28 @@ void oauth_check_cached(struct oauth_provider *provider, struct oauth_check *che
 	check->verdict = OAUTH_NEEDS_PROVIDER;
 	if (check->config->validation == OAUTH_VALIDATION_INTROSPECTION)
 		return;
-	/* The claims come first, so that an expired or foreign token causes no download. */
 	metadata_get(provider, check->config, &metadata);
-	if (!oauth_jwt_init(&jwt, check) || !access_claims_check(check, &jwt, metadata.discovery))
+	if (!oauth_token_is_signed(check->token, metadata.keys)) {
+		check->verdict = OAUTH_NEEDS_SCREEN;
+		return;
+	}
+	if (!oauth_jwt_init(&jwt, check) ||
+	    !oauth_jwt_check_access(&jwt, check, access_issuer_get(&metadata), time(NULL)))
 		return;
 	if (oauth_jwt_verify(&jwt, metadata.keys))
 		check->verdict = OAUTH_VALID;
 }
 
-void oauth_provider_verify(struct oauth_provider *provider, struct oauth_check *check, const struct oauth_jwt *jwt)
+static bool token_verify(const struct oauth_check *check, const json_t *keys)
+{
+	KEEL_CLEANUP(oauth_jwt_exit) struct oauth_jwt jwt = { 0 };
+	struct oauth_check trial = *check;
+
+	return oauth_token_is_signed(check->token, keys) && oauth_jwt_init(&jwt, &trial) &&
+	       oauth_jwt_verify(&jwt, keys);
+}
+
+void oauth_provider_verify(struct oauth_provider *provider, struct oauth_check *check)
 {
 	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
 	enum download download;
@@ -298,7 +312,7 @@ void oauth_provider_verify(struct oauth_provider *provider, struct oauth_check *
 		if (download == DOWNLOAD_FAILED)
 			return;
 		metadata_get(provider, check->config, &metadata);
-		if (oauth_jwt_verify(jwt, metadata.keys)) {
+		if (token_verify(check, metadata.keys)) {
 			check->verdict = OAUTH_VALID;
 			return;
 		}
@@ -314,14 +328,12 @@ static void signature_check(struct oauth_provider *provider, struct oauth_check 
 	KEEL_CLEANUP(metadata_exit) struct metadata metadata = { 0 };
 	KEEL_CLEANUP(oauth_jwt_exit) struct oauth_jwt jwt = { 0 };
 
-	if (!oauth_jwt_init(&jwt, check))
-		return;
-	oauth_provider_verify(provider, check, &jwt);
-	if (check->verdict != OAUTH_VALID)
+	oauth_provider_verify(provider, check);
+	if (check->verdict != OAUTH_VALID || !oauth_jwt_init(&jwt, check))
 		return;
 	metadata_get(provider, check->config, &metadata);
 	if (metadata.source)
-		access_claims_check(check, &jwt, metadata.discovery);
+		oauth_jwt_check_access(&jwt, check, access_issuer_get(&metadata), time(NULL));
 	else
 		oauth_check_fail(check, OAUTH_UNAVAILABLE, "the settings have just changed");
 }

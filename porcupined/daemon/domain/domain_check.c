@@ -40,6 +40,7 @@ struct domain_check {
 	struct event *round, *deadline;
 	struct keel_networks nat64;
 	struct tls *tls;
+	const struct node *node;
 	struct acme *acme;
 	struct sts_fetcher *fetcher;
 	const char *policy_key; /* of answers; a check fetches one policy */
@@ -130,18 +131,20 @@ static void query_end(void *arg, int result, const struct keel_buffer *records)
 	answer_store(query->check, query->key, answer);
 }
 
-static void policy_end(void *arg, char *text, const char *error)
+static void policy_end(void *arg, struct download_result *result)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer own = { 0 };
+	const char *error = result->error;
 	struct domain_check *check = arg;
 
 	site_sts_append(&check->facts.site, &own);
 	if (!keel_buffer_text(&own))
 		error = strerror(ENOMEM);
-	if (!error && strcmp(text, keel_buffer_text(&own)) != 0)
+	if (!error && strcmp(result->text, keel_buffer_text(&own)) != 0)
 		error = "the server has another policy";
-	/* libcurl may quote a certificate, which need not be UTF-8. */
-	answer_store(check, check->policy_key, error ? json_pack("[o]", json_string_nocheck(error)) : json_array());
+	answer_store(check, check->policy_key,
+		     error ? json_pack("[o]", json_string(error) ?: json_string("the download has failed"))
+			   : json_array());
 }
 
 static void policy_start(struct domain_check *check, const char *key, const char *text)
@@ -160,7 +163,7 @@ static void policy_start(struct domain_check *check, const char *key, const char
 			query_count_end(check);
 	}
 	check->policy_key = key;
-	check->fetcher = sts_fetcher_new(event_get_base(check->round));
+	check->fetcher = sts_fetcher_new(check->node, event_get_base(check->round));
 	if (!check->fetcher) {
 		answer_store(check, key, json_false());
 		return;
@@ -296,6 +299,7 @@ static int check_init(struct domain_check *check, const struct node *node, const
 	domain_facts_init(&check->facts, node, domain);
 	check->queries_left = QUERIES_MAX + QUERIES_PER_NODE * json_array_size(check->facts.site.exchangers);
 	check->tls = tls_get(node->rules->tls);
+	check->node = node;
 	check->acme = node->acme;
 	check->answers = json_object();
 	check->round = evtimer_new(node->base, check_advance, check);

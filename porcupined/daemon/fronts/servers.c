@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The connections to other mail servers, on their way from the outbound thread to its front. */
+/* The connections to other servers, on their way to the front "outbound". */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,6 +10,7 @@
 
 struct descriptors {
 	int server, session;
+	enum confined_protocol protocol;
 };
 
 struct server_post {
@@ -41,7 +42,8 @@ void front_servers_pass(struct fronts *fronts)
 
 	while (fronts->pid && waiting_take(fronts, &next)) {
 		front_send(fronts->front, LINK_SERVER, &(struct keel_buffer){ 0 }, next.server);
-		front_send(fronts->front, LINK_SESSION, &(struct keel_buffer){ 0 }, next.session);
+		front_send(fronts->front, next.protocol == CONFINED_SMTP ? LINK_SESSION : LINK_DOWNLOAD,
+			   &(struct keel_buffer){ 0 }, next.session);
 	}
 }
 
@@ -67,9 +69,9 @@ static void server_arrive(struct keel_post *post)
 	front_servers_pass(fronts);
 }
 
-void confined_session_start(struct node *node, int server, int session)
+void confined_session_start(const struct node *node, enum confined_protocol protocol, int server, int session)
 {
-	const struct descriptors descriptors = { server, session };
+	const struct descriptors descriptors = { server, session, protocol };
 	struct server_post *arrival = malloc(sizeof(*arrival));
 
 	if (!arrival) {

@@ -3,6 +3,7 @@
 #ifndef PORCUPINED_DAEMON_WEB_STATE_H
 #define PORCUPINED_DAEMON_WEB_STATE_H
 
+#include "porcupined/account/openid/oauth.h"
 #include "porcupined/admin/session/visitor.h"
 #include "porcupined/daemon/fronts/front.h"
 #include "porcupined/daemon/web/sampler.h"

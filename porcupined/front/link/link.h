@@ -105,8 +105,9 @@ enum link_order {
 	LINK_REVOKE,
 	LINK_EVENTS,
 	LINK_TASK,
-	LINK_SERVER,  /* a connection to another mail server */
-	LINK_SESSION, /* follows that with its socket of front/link/session.h */
+	LINK_SERVER,   /* a connection to another server */
+	LINK_SESSION,  /* follows that with its socket of front/link/session.h */
+	LINK_DOWNLOAD, /* or of front/link/download.h */
 	LINK_DRAIN
 };
 

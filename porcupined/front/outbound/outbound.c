@@ -193,7 +193,7 @@ static int set_up(struct outbound *o)
 	if (ret)
 		return ret;
 	dns_lookups_set_validation(resolver_lookups(o->resolver), o->rules->queue.dane);
-	o->verifier = verifier_new(o->base, o->resolver, s);
+	o->verifier = verifier_new(o->node, o->base, o->resolver, s);
 	o->callouts = callouts_new(o);
 	return o->verifier && o->callouts ? 0 : -ENOMEM;
 }

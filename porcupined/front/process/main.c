@@ -17,6 +17,7 @@
 #include "porcupined/front/link/rules.h"
 #include "porcupined/front/net/loop.h"
 #include "porcupined/front/outbound/session/dialogue.h"
+#include "porcupined/front/outbound/session/download.h"
 #include "porcupined/front/process/core.h"
 #include "porcupined/front/process/remote_key.h"
 #include "porcupined/front/process/start.h"
@@ -40,6 +41,7 @@ struct arrival {
 
 struct server_arrival {
 	struct keel_post post;
+	void (*start)(struct loop *loop, int server, int core);
 	int server, session;
 };
 
@@ -226,11 +228,11 @@ static void server_arrival_run(struct keel_post *post)
 {
 	KEEL_AUTO_FREE struct server_arrival *arrival = KEEL_CONTAINER_OF(post, struct server_arrival, post);
 
-	dialogue_start(node.loops[0], arrival->server, arrival->session);
+	arrival->start(node.loops[0], arrival->server, arrival->session);
 }
 
 /* The core notices a session that this process has no room for by its end. */
-static void session_receive(int fd)
+static void session_receive(int fd, void (*start)(struct loop *loop, int server, int core))
 {
 	struct server_arrival *arrival = fd < 0 || next_server < 0 ? NULL : malloc(sizeof(*arrival));
 
@@ -239,7 +241,7 @@ static void session_receive(int fd)
 		keel_close_at(&fd);
 		return;
 	}
-	*arrival = (struct server_arrival){ { .run = server_arrival_run }, keel_take_fd(next_server), fd };
+	*arrival = (struct server_arrival){ { .run = server_arrival_run }, start, keel_take_fd(next_server), fd };
 	keel_post_send(node.loops[0]->box, &arrival->post);
 }
 
@@ -268,7 +270,10 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 		next_server = fd;
 		break;
 	case LINK_SESSION:
-		session_receive(fd);
+		session_receive(fd, dialogue_start);
+		break;
+	case LINK_DOWNLOAD:
+		session_receive(fd, download_start);
 		break;
 	case LINK_EVENTS:
 		core_events_receive(payload);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/filter/token/jwt.h"
 #include "porcupined/front/process/task.h"
 
 #include <errno.h>
@@ -10,6 +11,7 @@
 #include "porcupined/mail/cluster_clock.h"
 #include "porcupined/node/confined_task.h"
 #include "porcupined/node/node.h"
+#include "porcupined/node/token_screen.h"
 #include "tools/lib/keel/cleanup.h"
 
 struct running_task {
@@ -79,12 +81,26 @@ static void digest_answer(const struct running_task *task, struct codec *request
 	keel_buffer_free(&digest.value.fields);
 }
 
+static void token_answer(const struct running_task *task, struct codec *request, struct codec *reply)
+{
+	KEEL_CLEANUP(oauth_jwt_exit) struct oauth_jwt jwt = { 0 };
+	struct token_screen screen = { 0 };
+	struct oauth_check check = { .config = &screen.config };
+
+	token_screen_code(request, &screen);
+	check.token = screen.token;
+	if (!oauth_jwt_init(&jwt, &check) ||
+	    !oauth_jwt_check_access(&jwt, &check, screen.access_issuer, (int64_t)screen.now))
+		codec_bytes(reply, check.why, strlen(check.why));
+}
+
 static void task_work(struct keel_worker_job *job)
 {
 	static void (*const answers[])(const struct running_task *task, struct codec *request, struct codec *reply) = {
 		[CONFINED_JOB] = job_answer,
 		[CONFINED_REPORTS] = reports_answer,
 		[CONFINED_DIGEST] = digest_answer,
+		[CONFINED_TOKEN] = token_answer,
 	};
 	struct running_task *task = KEEL_CONTAINER_OF(job, struct running_task, job);
 	struct codec request = codec_reader(task->request, task->len, NULL);

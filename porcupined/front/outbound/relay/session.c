@@ -250,7 +250,7 @@ static bool front_attach(struct session_link *link)
 		close(pair[1]);
 		return false;
 	}
-	confined_session_start(outbound->node, keel_take_fd(link->server), pair[1]);
+	confined_session_start(outbound->node, CONFINED_SMTP, keel_take_fd(link->server), pair[1]);
 	bufferevent_setcb(link->front, front_readable, front_drained, front_ended, link);
 	bufferevent_set_max_single_write(link->front, OUTPUT_HIGH);
 	return !bufferevent_enable(link->front, EV_READ | EV_WRITE);

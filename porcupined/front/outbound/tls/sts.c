@@ -45,6 +45,7 @@ struct sts_domain {
 struct sts {
 	struct event_base *base;
 	struct resolver *resolver;
+	const struct node *node;
 	struct sts_fetcher *fetcher;      /* NULL before the first download */
 	void *names;                      /* tsearch(3) tree of sts_domain.name */
 	TAILQ_HEAD(, sts_domain) domains; /* least recently used first */
@@ -199,14 +200,13 @@ static void discovery_end(struct sts_domain *domain, uint64_t pause)
 	event_active(waiter->event, EV_TIMEOUT, 0);
 }
 
-static void policy_fetched(void *arg, char *text, const char *error)
+static void policy_fetched(void *arg, struct download_result *result)
 {
+	const char *error = result->error ? result->error : result->invalid;
+	const struct sts_policy policy = result->policy;
 	struct sts_domain *domain = arg;
-	struct sts_policy policy = { 0 };
 	uint64_t lifetime;
 
-	if (!error)
-		error = sts_policy_parse(text, &policy);
 	domain->failing_until = error ? sts_now() + FAILING_MS : 0;
 	if (error) {
 		failure_report(domain, error);
@@ -215,6 +215,7 @@ static void policy_fetched(void *arg, char *text, const char *error)
 	}
 	keel_buffer_free(&domain->policy.patterns);
 	domain->policy = policy;
+	result->policy = (struct sts_policy){ 0 };
 	memcpy(domain->id, domain->next_id, sizeof(domain->id));
 	/* A policy must outlast the pause before the next discovery, however small its max_age. */
 	lifetime = policy.max_age * 1000 > RECORD_MS ? policy.max_age * 1000 : RECORD_MS;
@@ -228,30 +229,30 @@ static void addresses_answered(void *arg, int result, const struct resolver_addr
 {
 	struct sts_domain *domain = arg;
 	struct sts *sts = domain->sts;
-	char host[280];
+	char host[DOWNLOAD_HOST_MAX];
 
 	if (result == -ECANCELED) {
 		discovery_end(domain, 0);
 		return;
 	}
 	if (result) {
-		policy_fetched(domain, NULL, "no address found for the policy host");
+		policy_fetched(domain, &(struct download_result){ "no address found for the policy host" });
 		return;
 	}
 	domain->fetch_started = sts_now();
 	if (!sts->fetcher)
-		sts->fetcher = sts_fetcher_new(sts->base);
+		sts->fetcher = sts_fetcher_new(sts->node, sts->base);
 	snprintf(host, sizeof(host), "mta-sts.%s", domain->name);
 	if (sts->fetcher)
 		sts_fetch_start(sts->fetcher, host, list, n, policy_fetched, domain);
 	else
-		policy_fetched(domain, NULL, "out of memory");
+		policy_fetched(domain, &(struct download_result){ "out of memory" });
 }
 
 static void record_answered(void *arg, int result, const struct keel_buffer *records)
 {
 	struct sts_domain *domain = arg;
-	char host[280];
+	char host[DOWNLOAD_HOST_MAX];
 	bool announced;
 
 	/* A cached policy stays: whoever can suppress the record must not be able to remove it (RFC 8461 10.2). */
@@ -371,12 +372,13 @@ void sts_waiter_cancel(struct sts_waiter *waiter)
 	waiter->domain = NULL;
 }
 
-struct sts *sts_new(struct event_base *base, struct resolver *resolver, const char *directory)
+struct sts *sts_new(const struct node *node, struct event_base *base, struct resolver *resolver, const char *directory)
 {
 	struct sts *sts = calloc(1, sizeof(*sts));
 
 	if (!sts)
 		return NULL;
+	sts->node = node;
 	sts->base = base;
 	sts->resolver = resolver;
 	TAILQ_INIT(&sts->domains);

@@ -8,6 +8,7 @@
 #include "porcupined/node/dns/resolver.h"
 #include "porcupined/protocol/sts/sts_policy.h"
 
+struct node;
 struct sts;
 
 struct sts_waiter {
@@ -20,7 +21,7 @@ struct sts_waiter {
 };
 
 /* Reads the policies that are saved in the directory. NULL if out of memory. */
-struct sts *sts_new(struct event_base *base, struct resolver *resolver, const char *directory);
+struct sts *sts_new(const struct node *node, struct event_base *base, struct resolver *resolver, const char *directory);
 /* After the resolver has been freed and all waiters are cancelled. */
 void sts_free(struct sts **sts);
 /* domain: lower case. Calls waiter->done once, perhaps before it returns; never later than 10 s. */

@@ -1,230 +1,261 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/outbound/tls/sts_fetch.h"
 
-#include <arpa/inet.h>
-#include <curl/curl.h>
 #include <errno.h>
 #include <event2/event.h>
-#include <openssl/err.h>
-#include <openssl/x509.h>
+#include <event2/event_struct.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
+#include <sys/param.h>
 #include <sys/queue.h>
 
+#include "porcupined/node/confined_session.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define FETCH_SECONDS 60L
-#define POLICY_BYTES_MAX (64u << 10)
-#define CONNECTIONS_MAX 256L /* further downloads wait */
-#define MEDIA_TYPE "text/plain"
+#define FETCH_SECONDS 60
+#define RUNNING_MAX 256 /* further downloads wait */
+#define ADDRESSES_MAX 16
+#define STAGGER_SECONDS 1 /* after which the next address is tried beside the last (RFC 8305 5) */
+#define READ_SIZE (16u << 10)
 
 struct sts_fetch {
-	LIST_ENTRY(sts_fetch) link;
-	CURL *easy;
-	struct curl_slist *addresses;
-	struct keel_buffer body;
+	TAILQ_ENTRY(sts_fetch) link;
+	struct sts_fetcher *fetcher;
 	sts_fetch_done_fn done;
 	void *arg;
-	char error[CURL_ERROR_SIZE];
+	char host[DOWNLOAD_HOST_MAX];
+	struct resolver_address addresses[ADDRESSES_MAX];
+	size_t address_count, tried;
+	bool is_running;
+	int error; /* of the last connection that has failed */
+	struct event deadline, stagger;
+	struct event attempts[2], session; /* each owns its socket, unless that is -1 */
+	struct keel_buffer result;
 };
 
 struct sts_fetcher {
+	const struct node *node;
 	struct event_base *base;
-	CURLM *multi;
-	struct event *timer;
-	LIST_HEAD(, sts_fetch) fetches;
+	TAILQ_HEAD(, sts_fetch) fetches; /* the running ones come first */
+	unsigned running;
 };
 
-static void fetch_free(struct sts_fetcher *fetcher, struct sts_fetch *fetch)
+/* Returns the event's socket, which may be -1. */
+static int socket_take(struct event *event)
 {
-	LIST_REMOVE(fetch, link);
-	curl_multi_remove_handle(fetcher->multi, fetch->easy);
-	curl_easy_cleanup(fetch->easy);
-	curl_slist_free_all(fetch->addresses);
-	keel_buffer_free(&fetch->body);
+	const int fd = event_get_fd(event);
+
+	event_del(event);
+	event_assign(event, event_get_base(event), -1, 0, NULL, NULL);
+	return fd;
+}
+
+static void socket_close(struct event *event)
+{
+	keel_close_at(&(int){ socket_take(event) });
+}
+
+static void attempts_stop(struct sts_fetch *fetch)
+{
+	event_del(&fetch->stagger);
+	for (size_t i = 0; i < KEEL_COUNT(fetch->attempts); i++)
+		socket_close(&fetch->attempts[i]);
+}
+
+static void fetch_free(struct sts_fetch *fetch)
+{
+	TAILQ_REMOVE(&fetch->fetcher->fetches, fetch, link);
+	fetch->fetcher->running -= fetch->is_running;
+	attempts_stop(fetch);
+	socket_close(&fetch->session);
+	event_del(&fetch->deadline);
+	keel_buffer_free(&fetch->result);
 	free(fetch);
 }
 
-static bool media_type_is_plain(const char *type)
+static void waiting_start(struct sts_fetcher *fetcher)
 {
-	return type && strcspn(type, "; \t") == strlen(MEDIA_TYPE) &&
-	       !strncasecmp(type, MEDIA_TYPE, strlen(MEDIA_TYPE));
+	struct sts_fetch *fetch = TAILQ_FIRST(&fetcher->fetches);
+
+	while (fetch && fetch->is_running)
+		fetch = TAILQ_NEXT(fetch, link);
+	if (!fetch || fetcher->running == RUNNING_MAX)
+		return;
+	fetch->is_running = true;
+	fetcher->running++;
+	event_active(&fetch->stagger, EV_TIMEOUT, 0);
 }
 
-/* Returns NULL if the body is a candidate for a policy. */
-static const char *fetch_error(struct sts_fetch *fetch, CURLcode code)
+static void fetch_end(struct sts_fetch *fetch, struct download_result *result)
 {
-	char *type = NULL;
-	long status = 0;
+	struct sts_fetcher *fetcher = fetch->fetcher;
 
-	if (fetch->body.failed)
-		return "the policy is larger than 64 KiB";
-	if (code != CURLE_OK)
-		return *fetch->error ? fetch->error : curl_easy_strerror(code);
-	curl_easy_getinfo(fetch->easy, CURLINFO_RESPONSE_CODE, &status);
-	if (status != 200) {
-		snprintf(fetch->error, sizeof(fetch->error), "HTTP status %ld", status);
-		return fetch->error;
+	fetch->done(fetch->arg, result);
+	fetch_free(fetch);
+	waiting_start(fetcher);
+}
+
+static void fetch_fail(struct sts_fetch *fetch, const char *what, int error)
+{
+	char text[128];
+
+	snprintf(text, sizeof(text), "%s: %s", what, strerror(error));
+	fetch_end(fetch, &(struct download_result){ text });
+}
+
+static void fetch_expire(evutil_socket_t fd, short what, void *fetch)
+{
+	fetch_fail(fetch, "the download has not ended", ETIMEDOUT);
+}
+
+/* ---- the session with the front ---- */
+
+static void result_parse(struct sts_fetch *fetch)
+{
+	struct codec c = codec_reader(fetch->result.data, fetch->result.len, NULL);
+	struct download_result result = { 0 };
+
+	link_code_download(&c, &result);
+	if (codec_finish(&c))
+		result.error = "the front \"outbound\" has failed";
+	fetch_end(fetch, &result);
+	keel_buffer_free(&result.policy.patterns);
+}
+
+static void session_readable(evutil_socket_t fd, short what, void *arg)
+{
+	struct sts_fetch *fetch = arg;
+	struct keel_buffer *result = &fetch->result;
+	ssize_t n;
+
+	if (keel_buffer_reserve(result, READ_SIZE)) {
+		fetch_fail(fetch, "cannot read the policy", ENOMEM);
+		return;
 	}
-	curl_easy_getinfo(fetch->easy, CURLINFO_CONTENT_TYPE, &type);
-	if (!media_type_is_plain(type))
-		return "the policy's media type is not " MEDIA_TYPE;
-	return keel_buffer_putc(&fetch->body, '\0') ? "out of memory" : NULL;
+	n = recv(fd, result->data + result->len, READ_SIZE, MSG_DONTWAIT);
+	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return;
+	result->len += (size_t)MAX(n, 0);
+	if (n <= 0 || result->len > DOWNLOAD_RESULT_MAX)
+		result_parse(fetch);
 }
 
-static void fetcher_run(evutil_socket_t fd, short what, void *arg)
+/* Takes over the connection. Returns 0 or -errno. */
+static int session_start(struct sts_fetch *fetch, int connection)
 {
-	const int ready = (what & EV_READ ? CURL_CSELECT_IN : 0) | (what & EV_WRITE ? CURL_CSELECT_OUT : 0);
-	struct sts_fetcher *fetcher = arg;
-	const CURLMsg *message;
-	int count;
+	KEEL_AUTO_CLOSE int server = connection, far = -1;
+	int pair[2];
 
-	curl_multi_socket_action(fetcher->multi, ready ? fd : CURL_SOCKET_TIMEOUT, ready, &count);
-	while ((message = curl_multi_info_read(fetcher->multi, &count))) {
-		struct sts_fetch *fetch;
-		const char *error;
-		char *private;
-
-		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &private);
-		fetch = (struct sts_fetch *)(void *)private;
-		error = fetch_error(fetch, message->data.result);
-		fetch->done(fetch->arg, error ? NULL : (char *)fetch->body.data, error);
-		fetch_free(fetcher, fetch);
-	}
-	/* Other code on this thread shares OpenSSL's error queue. */
-	ERR_clear_error();
-}
-
-static int fetcher_watch(CURL *easy, curl_socket_t fd, int what, void *arg, void *previous)
-{
-	const short events = (short)((what & CURL_POLL_IN ? EV_READ : 0) | (what & CURL_POLL_OUT ? EV_WRITE : 0));
-	struct sts_fetcher *fetcher = arg;
-	struct event *event = NULL;
-
-	if (previous)
-		event_free(previous);
-	if (events)
-		event = event_new(fetcher->base, fd, (short)(events | EV_PERSIST), fetcher_run, fetcher);
-	/* Without an event the download times out. */
-	if (event)
-		event_add(event, NULL);
-	curl_multi_assign(fetcher->multi, fd, event);
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return -errno;
+	far = pair[1];
+	event_assign(&fetch->session, fetch->fetcher->base, pair[0], EV_READ | EV_PERSIST, session_readable, fetch);
+	if (send(pair[0], fetch->host, strlen(fetch->host), MSG_DONTWAIT) < 0)
+		return -errno;
+	if (event_add(&fetch->session, NULL))
+		return -ENOMEM;
+	confined_session_start(fetch->fetcher->node, CONFINED_DOWNLOAD, keel_take_fd(server), keel_take_fd(far));
 	return 0;
 }
 
-static int fetcher_arm(CURLM *multi, long ms, void *arg)
-{
-	struct sts_fetcher *fetcher = arg;
+/* ---- connections ---- */
 
-	if (ms < 0)
-		return event_del(fetcher->timer);
-	return event_add(fetcher->timer, &(struct timeval){ .tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000 });
+static void attempt_end(evutil_socket_t fd, short what, void *arg)
+{
+	struct sts_fetch *fetch = arg;
+	struct event *attempt = &fetch->attempts[event_get_fd(&fetch->attempts[0]) != fd];
+	int error = 0;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof(error) }))
+		error = errno;
+	if (error) {
+		fetch->error = error;
+		socket_close(attempt);
+		event_active(&fetch->stagger, EV_TIMEOUT, 0);
+		return;
+	}
+	socket_take(attempt);
+	attempts_stop(fetch);
+	error = session_start(fetch, fd);
+	if (error)
+		fetch_fail(fetch, "cannot start the download", -error);
 }
 
-static size_t fetch_write(char *data, size_t size, size_t n, void *arg)
+/* It takes a free place, or else that of the older attempt. Returns 0 or -errno. */
+static int attempt_start(struct sts_fetch *fetch, struct resolver_address *address)
+{
+	const bool is_ipv4 = address->to.any.sa_family == AF_INET;
+	KEEL_AUTO_CLOSE int fd = socket(address->to.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	struct event *attempt = &fetch->attempts[fetch->tried % 2];
+
+	if (is_ipv4)
+		address->to.in.sin_port = htons(STS_FETCH_PORT);
+	else
+		address->to.in6.sin6_port = htons(STS_FETCH_PORT);
+	if (fd < 0)
+		return -errno;
+	if (connect(fd, &address->to.any, is_ipv4 ? sizeof(address->to.in) : sizeof(address->to.in6)) &&
+	    errno != EINPROGRESS)
+		return -errno;
+	if (event_get_fd(attempt) >= 0 && event_get_fd(&fetch->attempts[(fetch->tried + 1) % 2]) < 0)
+		attempt = &fetch->attempts[(fetch->tried + 1) % 2];
+	socket_close(attempt);
+	event_assign(attempt, fetch->fetcher->base, keel_take_fd(fd), EV_WRITE, attempt_end, fetch);
+	return event_add(attempt, NULL) ? -ENOMEM : 0;
+}
+
+static void attempts_advance(evutil_socket_t fd, short what, void *arg)
 {
 	struct sts_fetch *fetch = arg;
 
-	if (fetch->body.len + n > POLICY_BYTES_MAX)
-		fetch->body.failed = -EFBIG;
-	if (fetch->body.failed || keel_buffer_append(&fetch->body, data, n))
-		return 0;
-	return n;
-}
+	while (fetch->tried < fetch->address_count) {
+		const int ret = attempt_start(fetch, &fetch->addresses[fetch->tried++]);
 
-/* The entry for CURLOPT_RESOLVE, which keeps libcurl from using the system's resolver. "+" lets it expire. */
-static struct curl_slist *addresses_format(const char *host, const struct resolver_address *addresses, size_t n)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entry = { 0 };
-	char text[INET6_ADDRSTRLEN];
-
-	keel_buffer_printf(&entry, "+%s:%d:", host, STS_FETCH_PORT);
-	for (size_t i = 0; i < n; i++) {
-		const struct resolver_address *a = &addresses[i];
-
-		if (i)
-			keel_buffer_putc(&entry, ',');
-		if (a->to.any.sa_family == AF_INET)
-			keel_buffer_puts(&entry, inet_ntop(AF_INET, &a->to.in.sin_addr, text, sizeof(text)));
-		else
-			keel_buffer_printf(&entry, "[%s]",
-					   inet_ntop(AF_INET6, &a->to.in6.sin6_addr, text, sizeof(text)));
+		if (!ret) {
+			event_add(&fetch->stagger, &(struct timeval){ .tv_sec = STAGGER_SECONDS });
+			return;
+		}
+		fetch->error = -ret;
 	}
-	if (!keel_buffer_text(&entry))
-		return NULL;
-	return curl_slist_append(NULL, (const char *)entry.data);
-}
-
-static bool fetch_configure(struct sts_fetch *fetch, const char *host)
-{
-	const char *file = getenv(X509_get_default_cert_file_env());
-	const char *directory = getenv(X509_get_default_cert_dir_env());
-	CURL *easy = fetch->easy;
-	bool failed = false;
-	char url[320];
-
-	snprintf(url, sizeof(url), "https://%s/.well-known/mta-sts.txt", host);
-	failed |= curl_easy_setopt(easy, CURLOPT_URL, url);
-	failed |= curl_easy_setopt(easy, CURLOPT_RESOLVE, fetch->addresses);
-	failed |= curl_easy_setopt(easy, CURLOPT_PROXY, "");
-	failed |= curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-	failed |= curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
-	failed |= curl_easy_setopt(easy, CURLOPT_TIMEOUT, FETCH_SECONDS);
-	failed |= curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-	failed |= curl_easy_setopt(easy, CURLOPT_USERAGENT, "porcupined");
-	failed |= curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, fetch_write);
-	failed |= curl_easy_setopt(easy, CURLOPT_WRITEDATA, fetch);
-	failed |= curl_easy_setopt(easy, CURLOPT_PRIVATE, fetch);
-	failed |= curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, fetch->error);
-	/* The same authorities as for MX hosts. The directory spares parsing the whole bundle on the event loop. */
-	failed |= curl_easy_setopt(easy, CURLOPT_CAINFO, file);
-	failed |= curl_easy_setopt(easy, CURLOPT_CAPATH, directory ? directory : X509_get_default_cert_dir());
-	return !failed;
+	if (event_get_fd(&fetch->attempts[0]) < 0 && event_get_fd(&fetch->attempts[1]) < 0)
+		fetch_fail(fetch, "cannot connect", fetch->error);
 }
 
 void sts_fetch_start(struct sts_fetcher *fetcher, const char *host, const struct resolver_address *addresses, size_t n,
 		     sts_fetch_done_fn done, void *arg)
 {
-	struct sts_fetch *fetch = calloc(1, sizeof(*fetch));
+	struct sts_fetch *fetch = malloc(sizeof(*fetch));
 
 	if (!fetch) {
-		done(arg, NULL, "out of memory");
+		done(arg, &(struct download_result){ "out of memory" });
 		return;
 	}
-	LIST_INSERT_HEAD(&fetcher->fetches, fetch, link);
-	fetch->done = done;
-	fetch->arg = arg;
-	fetch->easy = curl_easy_init();
-	fetch->addresses = addresses_format(host, addresses, n);
-	if (fetch->easy && fetch->addresses && fetch_configure(fetch, host) &&
-	    curl_multi_add_handle(fetcher->multi, fetch->easy) == CURLM_OK)
-		return;
-	fetch_free(fetcher, fetch);
-	done(arg, NULL, "libcurl cannot start the download");
+	*fetch = (struct sts_fetch){ .fetcher = fetcher,
+				     .done = done,
+				     .arg = arg,
+				     .address_count = MIN(n, ADDRESSES_MAX),
+				     .error = EDESTADDRREQ };
+	snprintf(fetch->host, sizeof(fetch->host), "%s", host);
+	memcpy(fetch->addresses, addresses, fetch->address_count * sizeof(*addresses));
+	evtimer_assign(&fetch->deadline, fetcher->base, fetch_expire, fetch);
+	evtimer_assign(&fetch->stagger, fetcher->base, attempts_advance, fetch);
+	evtimer_assign(&fetch->session, fetcher->base, NULL, NULL);
+	for (size_t i = 0; i < KEEL_COUNT(fetch->attempts); i++)
+		evtimer_assign(&fetch->attempts[i], fetcher->base, NULL, NULL);
+	TAILQ_INSERT_TAIL(&fetcher->fetches, fetch, link);
+	if (event_add(&fetch->deadline, &(struct timeval){ .tv_sec = FETCH_SECONDS }))
+		fetch_fail(fetch, "cannot start the download", ENOMEM);
+	else
+		waiting_start(fetcher);
 }
 
-struct sts_fetcher *sts_fetcher_new(struct event_base *base)
+struct sts_fetcher *sts_fetcher_new(const struct node *node, struct event_base *base)
 {
-	struct sts_fetcher *fetcher = calloc(1, sizeof(*fetcher));
+	struct sts_fetcher *fetcher = malloc(sizeof(*fetcher));
 
-	if (!fetcher || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-		free(fetcher);
-		return NULL;
-	}
-	fetcher->base = base;
-	fetcher->timer = evtimer_new(base, fetcher_run, fetcher);
-	fetcher->multi = curl_multi_init();
-	if (!fetcher->timer || !fetcher->multi) {
-		sts_fetcher_free(&fetcher);
-		return NULL;
-	}
-	curl_multi_setopt(fetcher->multi, CURLMOPT_SOCKETFUNCTION, fetcher_watch);
-	curl_multi_setopt(fetcher->multi, CURLMOPT_SOCKETDATA, fetcher);
-	curl_multi_setopt(fetcher->multi, CURLMOPT_TIMERFUNCTION, fetcher_arm);
-	curl_multi_setopt(fetcher->multi, CURLMOPT_TIMERDATA, fetcher);
-	curl_multi_setopt(fetcher->multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, CONNECTIONS_MAX);
+	if (fetcher)
+		*fetcher = (struct sts_fetcher){ node, base, TAILQ_HEAD_INITIALIZER(fetcher->fetches) };
 	return fetcher;
 }
 
@@ -234,13 +265,9 @@ void sts_fetcher_free(struct sts_fetcher **at)
 
 	if (!fetcher)
 		return;
-	for (struct sts_fetch *fetch = LIST_FIRST(&fetcher->fetches), *next; fetch; fetch = next) {
-		next = LIST_NEXT(fetch, link);
-		fetch_free(fetcher, fetch);
+	for (struct sts_fetch *fetch = TAILQ_FIRST(&fetcher->fetches), *next; fetch; fetch = next) {
+		next = TAILQ_NEXT(fetch, link);
+		fetch_free(fetch);
 	}
-	curl_multi_cleanup(fetcher->multi);
-	if (fetcher->timer)
-		event_free(fetcher->timer);
 	free(fetcher);
-	curl_global_cleanup();
 }

@@ -20,14 +20,15 @@ struct verifier {
 	struct sts *sts;
 };
 
-struct verifier *verifier_new(struct event_base *base, struct resolver *resolver, const struct node_settings *settings)
+struct verifier *verifier_new(const struct node *node, struct event_base *base, struct resolver *resolver,
+			      const struct node_settings *settings)
 {
 	struct verifier *verifier = calloc(1, sizeof(*verifier));
 
 	if (!verifier)
 		return NULL;
 	verifier->lookups = resolver_lookups(resolver);
-	verifier->sts = sts_new(base, resolver, settings->store_path);
+	verifier->sts = sts_new(node, base, resolver, settings->store_path);
 	if (!verifier->sts)
 		verifier_free(&verifier);
 	return verifier;

@@ -9,6 +9,7 @@
 
 struct node_settings;
 struct rules_queue;
+struct node;
 struct verifier;
 
 /* In rising order of strength. */
@@ -38,7 +39,8 @@ struct verification {
 };
 
 /* Contacts nothing. NULL if out of memory. */
-struct verifier *verifier_new(struct event_base *base, struct resolver *resolver, const struct node_settings *settings);
+struct verifier *verifier_new(const struct node *node, struct event_base *base, struct resolver *resolver,
+			      const struct node_settings *settings);
 /* After the resolver has been freed and all verifications have exited. */
 void verifier_free(struct verifier **verifier);
 /* True while a check of one of the domain's hosts would wait for an MTA-STS policy that is slow to come. */

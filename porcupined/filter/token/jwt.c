@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/account/openid/jwt.h"
+#include "porcupined/filter/token/jwt.h"
 
 #include <jose/b64.h>
-#include <jose/cfg.h>
-#include <jose/jws.h>
-#include <openssl/err.h>
 #include <string.h>
 #include <strings.h>
 
@@ -76,34 +73,13 @@ void oauth_jwt_exit(struct oauth_jwt *jwt)
 	json_decref(jwt->claims);
 }
 
-/* By default, libjose prints to standard error. */
-static void error_ignore(void *arg, const char *file, int line, uint64_t error, const char *format, va_list arguments)
+/* AD FS announces another issuer for its access tokens than for its ID tokens. */
+bool oauth_jwt_check_access(const struct oauth_jwt *jwt, struct oauth_check *check, const char *issuer, int64_t now)
 {
-}
+	bool is_valid;
 
-static bool key_is_candidate(const struct oauth_jwt *jwt, const json_t *key)
-{
-	const json_t *wanted = json_object_get(jwt->header, "kid");
-	const json_t *id = json_object_get(key, "kid");
-
-	return json_is_object(key) && (!wanted || !id || json_equal(wanted, id));
-}
-
-bool oauth_jwt_verify(const struct oauth_jwt *jwt, const json_t *keys)
-{
-	jose_cfg_t *config = jose_cfg();
-	bool verified = false;
-
-	if (!config)
-		return false;
-	jose_cfg_set_err_func(config, error_ignore, NULL);
-	for (size_t i = 0; !verified && i < json_array_size(keys); i++) {
-		const json_t *key = json_array_get(keys, i);
-
-		if (key_is_candidate(jwt, key))
-			verified = jose_jws_ver(config, jwt->parts, NULL, key, false);
-	}
-	jose_cfg_decref(config);
-	ERR_clear_error();
-	return verified;
+	check->access_issuer = issuer ? issuer : oauth_claim_text(jwt->claims, "iss");
+	is_valid = oauth_claims_check(check, jwt->claims, now);
+	check->access_issuer = NULL;
+	return is_valid;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/account/openid/claims.h"
+#include "porcupined/filter/token/claims.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The rules for a token's claims. No I/O; 'now' is in Unix seconds. */
-#ifndef PORCUPINED_ACCOUNT_OPENID_CLAIMS_H
-#define PORCUPINED_ACCOUNT_OPENID_CLAIMS_H
+#ifndef PORCUPINED_FILTER_TOKEN_CLAIMS_H
+#define PORCUPINED_FILTER_TOKEN_CLAIMS_H
 
 #include <jansson.h>
 
-#include "porcupined/account/openid/oauth.h"
+#include "porcupined/filter/token/check.h"
 
 #define OAUTH_CLOCK_SKEW_SECONDS 60
 
