@@ -21,7 +21,6 @@
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/jobs/key_job.h"
 #include "porcupined/daemon/postmaster.h"
-#include "porcupined/front/delivery/script_cache.h"
 #include "porcupined/account/ldap/directory.h"
 #include "porcupined/cluster/handover/handover.h"
 #include "porcupined/store/local/local.h"
@@ -168,8 +167,6 @@ static int start_rest(struct node *node, struct keel_buffer *error)
 	if (!ret)
 		ret = directory_new(&node->directory);
 	if (!ret)
-		ret = script_cache_new(SCRIPT_CACHE_BYTES, &node->scripts);
-	if (!ret)
 		ret = outbound_account(node);
 	if (!ret)
 		ret = key_job_init(node);
@@ -294,7 +291,6 @@ void services_free(struct node *node)
 	keyring_free(&node->keyring);
 	login_cache_free(&node->logins);
 	directory_free(&node->directory);
-	script_cache_free(&node->scripts);
 	mail_free(&node->mail);
 	mail_free(&node->router);
 	member_free(&node->member);

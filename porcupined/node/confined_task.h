@@ -6,7 +6,7 @@
 #include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/buffer.h"
 
-enum confined_kind { CONFINED_JOB, CONFINED_REPORTS, CONFINED_DIGEST, CONFINED_TOKEN };
+enum confined_kind { CONFINED_JOB, CONFINED_REPORTS, CONFINED_DIGEST, CONFINED_TOKEN, CONFINED_NOTICE };
 
 struct confined_task {
 	enum confined_kind kind;
@@ -17,6 +17,10 @@ struct confined_task {
 	const struct store_account *account;
 	const struct store_account *queue;
 	const struct store_message *entry;
+
+	/* Of a notice: the front may deliver together with this edit of that account. */
+	const struct store_account *owner;
+	const struct store_property_edit *edit;
 
 	/* Optional; on another thread, and must not wait. A result other than 0 cancels the task. */
 	int (*progress)(uint64_t done, uint64_t total, void *arg);

@@ -32,7 +32,7 @@ static const struct keel_setting rows[] = {
 	{ "postmaster", KEEL_SETTING_STRING, AT(postmaster), "", .flags = ALIKE,
 	  .help = "Recipient of mail for <postmaster> and for local domains without a postmaster address; empty = the postmaster account of a local domain." },
 	{ "loops", KEEL_SETTING_NUMBER, AT(loops), "0", 0, 256, .restart = true,
-	  .help = "Number of event loop threads of each front; 0 = one per CPU." },
+	  .help = "Number of event loop threads of the fronts inbound and access; 0 = one per CPU." },
 	{ "workers", KEEL_SETTING_NUMBER, AT(workers), "0", 0, 256, .restart = true,
 	  .help = "Number of worker threads for blocking work (password hashing, mailbox listings, disk reads); 0 = two per CPU, at least 4." },
 

@@ -22,6 +22,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "porcupined/front/delivery/notice_post.h"
 #include "porcupined/front/link/task.h"
 #include "porcupined/front/net/connection.h"
 #include "porcupined/front/net/served.h"
@@ -305,6 +306,31 @@ static void reports_serve(struct codec *c)
 	abort();
 }
 
+static void edit_try(const char *what, const struct store_account *owner, struct store_property_edit edit)
+{
+	struct mail_submit update = { .command = MAIL_UPDATE, .account = owner, .properties = &edit, .n_properties = 1 };
+
+	mail_submit(core_mail(), &update);
+	dprintf(STDERR_FILENO, "tried %s: %d\n", what, -update.call.error);
+}
+
+static void notice_serve(struct codec *c)
+{
+	struct notice_post post = { 0 };
+	struct store_property_edit other;
+
+	notice_post_code(c, &post);
+	other = post.edit;
+	other.property.key = "role";
+	edit_try("another key", &post.owner, other);
+	other = post.edit;
+	other.property.expires++;
+	edit_try("another time", &post.owner, other);
+	edit_try("another owner", &(struct store_account){ .id = { { 1 } }, .bucket = post.owner.bucket }, post.edit);
+	edit_try("its mark", &post.owner, post.edit);
+	abort();
+}
+
 /* Tries what lies beyond the job's entry, and writes the results to the log. A sender "poison" crashes the front. */
 static void *task_serve(void *arg)
 {
@@ -321,6 +347,8 @@ static void *task_serve(void *arg)
 		digest_serve(&c);
 	if (kind == CONFINED_REPORTS)
 		reports_serve(&c);
+	if (kind == CONFINED_NOTICE)
+		notice_serve(&c);
 	link_code_job(&c, &described);
 	if (!strncmp(described.job.sender, "poison", strlen("poison")))
 		abort();

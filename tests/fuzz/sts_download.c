@@ -42,7 +42,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	result_read(data, size, false);
 	keel_buffer_append(&input, data, size);
 	sts_response_feed(&response, &input);
-	sts_response_end(&response, true);
+	sts_response_end(&response);
 	keel_assert(response.stage == STS_OVER && response.body.len <= STS_POLICY_BYTES_MAX);
 	if (!*response.error && !keel_buffer_putc(&response.body, '\0'))
 		policy_pass((char *)response.body.data);

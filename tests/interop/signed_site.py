@@ -98,8 +98,12 @@ def policy_add(domain, policy, zone=signed, policy_host=POLICY_HOST):
 
 
 class PolicyHandler(http.server.BaseHTTPRequestHandler):
+	answering = threading.Event()
+	answering.set()
+
 	def do_GET(self):
 		fetches.append((self.headers["Host"], self.path))
+		self.answering.wait()
 		status, kind, body = policies[self.headers["Host"]]
 		self.send_response(status)
 		self.send_header("Content-Type", kind)

@@ -9,12 +9,13 @@
 #include "porcupined/node/token_screen.h"
 #include "tools/lib/keel/cleanup.h"
 
-/* An opaque token is all secret, so the front gets nothing of it. */
+/* An opaque token is all secret, so the front gets nothing of it. In base64, a JSON object begins with 'e'. */
 static char *token_redact(const char *token)
 {
-	const char *dot = strrchr(token, '.');
+	const char *first = strchr(token, '.'), *second = first ? strchr(first + 1, '.') : NULL;
+	const bool has_three_parts = second && !strchr(second + 1, '.');
 
-	return strndup(token, dot ? (size_t)(dot + 1 - token) : 0);
+	return strndup(token, *token == 'e' && has_three_parts ? (size_t)(second + 1 - token) : 0);
 }
 
 void oauth_check_screen(struct oauth_provider *provider, struct oauth_check *check)

@@ -16,12 +16,19 @@
 
 /* RFC 7518 3.1, the usual ones first. */
 static const struct algorithm {
-	const char *name, *key_type, *digest;
+	const char *name, *digest;
 	bool is_pss;
+	size_t ecdsa_len; /* of its signatures; 0 for RSA */
 } algorithms[] = {
-	{ "RS256", "RSA", "SHA256" }, { "PS256", "RSA", "SHA256", true }, { "RS384", "RSA", "SHA384" },
-	{ "RS512", "RSA", "SHA512" }, { "PS384", "RSA", "SHA384", true }, { "PS512", "RSA", "SHA512", true },
-	{ "ES256", "EC", "SHA256" },  { "ES384", "EC", "SHA384" },        { "ES512", "EC", "SHA512" },
+	{ "RS256", "SHA256" },
+	{ "PS256", "SHA256", true },
+	{ "RS384", "SHA384" },
+	{ "RS512", "SHA512" },
+	{ "PS384", "SHA384", true },
+	{ "PS512", "SHA512", true },
+	{ "ES256", "SHA256", false, 64 },
+	{ "ES384", "SHA384", false, 96 },
+	{ "ES512", "SHA512", false, 132 },
 };
 
 struct signed_text {
@@ -89,7 +96,7 @@ static bool algorithm_verify(const struct algorithm *algorithm, EVP_PKEY *key, c
 	int len = (int)token->signature_len;
 	bool is_valid = context != NULL;
 
-	if (!strcmp(algorithm->key_type, "EC"))
+	if (algorithm->ecdsa_len)
 		len = ecdsa_encode(token, &der);
 	if (is_valid)
 		is_valid = EVP_DigestVerifyInit_ex(context, &key_context, algorithm->digest, NULL, NULL, key, NULL) > 0;
@@ -103,27 +110,54 @@ static bool algorithm_verify(const struct algorithm *algorithm, EVP_PKEY *key, c
 	return is_valid;
 }
 
-static bool algorithm_fits(const struct algorithm *algorithm, const json_t *key)
+static bool algorithm_fits(const struct algorithm *algorithm, const json_t *key, const struct signed_text *token)
 {
 	const char *named = oauth_claim_text(key, "alg");
 
 	if (*named && strcmp(named, algorithm->name) != 0)
 		return false;
-	return !strcmp(oauth_claim_text(key, "kty"), algorithm->key_type);
+	if (algorithm->ecdsa_len && algorithm->ecdsa_len != token->signature_len)
+		return false;
+	return !strcmp(oauth_claim_text(key, "kty"), algorithm->ecdsa_len ? "EC" : "RSA");
+}
+
+/* One operation in place of six rules out another key's signature: RFC 8017 9.1.1 and 9.2 fix these bytes. */
+static bool rsa_is_plausible(EVP_PKEY *key, const struct signed_text *token)
+{
+	EVP_PKEY_CTX *context = EVP_PKEY_CTX_new(key, NULL);
+	uint8_t padded[SIGNATURE_MAX];
+	size_t len = sizeof(padded);
+	bool is_read = context && EVP_PKEY_get_size(key) <= SIGNATURE_MAX && EVP_PKEY_verify_recover_init(context) > 0;
+
+	if (is_read)
+		is_read = EVP_PKEY_CTX_set_rsa_padding(context, RSA_NO_PADDING) > 0;
+	if (is_read)
+		is_read = EVP_PKEY_verify_recover(context, padded, &len, token->signature, token->signature_len) > 0;
+	EVP_PKEY_CTX_free(context);
+	return is_read && len > 2 && (padded[len - 1] == 0xbc || !memcmp(padded, "\0\1\xff", 3));
+}
+
+/* Returns NULL if the key cannot have signed the token. */
+static EVP_PKEY *key_load(jose_cfg_t *config, const json_t *described, const struct signed_text *token)
+{
+	EVP_PKEY *key = NULL;
+
+	for (size_t i = 0; !key && i < KEEL_COUNT(algorithms); i++)
+		if (algorithm_fits(&algorithms[i], described, token))
+			key = jose_openssl_jwk_to_EVP_PKEY(config, described);
+	if (key && EVP_PKEY_is_a(key, "RSA") && !rsa_is_plausible(key, token))
+		EVP_PKEY_free(keel_take(key));
+	return key;
 }
 
 static bool key_has_signed(jose_cfg_t *config, const json_t *described, const struct signed_text *token)
 {
-	EVP_PKEY *key = NULL;
+	EVP_PKEY *key = key_load(config, described, token);
 	bool is_valid = false;
 
-	for (size_t i = 0; !is_valid && i < KEEL_COUNT(algorithms); i++) {
-		if (!algorithm_fits(&algorithms[i], described))
-			continue;
-		if (!key)
-			key = jose_openssl_jwk_to_EVP_PKEY(config, described);
-		is_valid = key && algorithm_verify(&algorithms[i], key, token);
-	}
+	for (size_t i = 0; key && !is_valid && i < KEEL_COUNT(algorithms); i++)
+		if (algorithm_fits(&algorithms[i], described, token))
+			is_valid = algorithm_verify(&algorithms[i], key, token);
 	EVP_PKEY_free(key);
 	return is_valid;
 }

@@ -93,6 +93,8 @@ bool front_has_submitter(const struct front *front, const char *address);
 const struct store_message *front_task_entry(const struct front *front, const struct need *need);
 /* Only a job may change the account of its task. */
 bool front_job_has_account(const struct front *front, const struct store_id *id);
+/* Whether the command is that of a running task's notice, but for its deliveries. */
+bool front_task_has_notice(const struct front *front, const struct mail_submit *submit);
 
 /* ---- holds.c ---- */
 

@@ -253,6 +253,10 @@ static int need_find(struct front_mail_call *state, struct need *need)
 	state->shows_flags = is_jobs || (is_delivery && front_is_one_of(front, FRONT_DELIVERERS));
 	if (is_delivery && state->shows_flags)
 		return 0;
+	if (state->request.call.op == MAIL_OP_SUBMIT && front_task_has_notice(front, &state->request.submit)) {
+		why = rights_deliveries_check(&rights, &state->request.submit);
+		return why ? front_call_refuse(call, why) : 0;
+	}
 	if (!front->accounts)
 		return front_call_refuse(call, why ? why : "a call without a login");
 	why = is_jobs ? rights_job_need(&rights, &state->request, need) : rights_mail_need(&state->request, need);

@@ -135,6 +135,30 @@ static const char *submit_check(const struct rights *rights, const union mail_re
 	return submit->account || submit->n_properties ? "a delivery with properties" : NULL;
 }
 
+static bool edits_are_equal(const struct store_property_edit *a, const struct store_property_edit *b)
+{
+	const struct store_property *left = &a->property, *right = &b->property;
+
+	if (a->condition != b->condition || a->remove != b->remove || strcmp(left->key, right->key) != 0)
+		return false;
+	if (left->lsn != right->lsn || left->expires != right->expires || left->len != right->len)
+		return false;
+	return !left->len || (left->value && !memcmp(left->value, right->value, left->len));
+}
+
+bool rights_name_notice(const struct mail_submit *submit, const struct store_account *owner,
+			const struct store_property_edit *edit)
+{
+	if (submit->command != MAIL_UPDATE || submit->n_properties != 1)
+		return false;
+	if (submit->n_messages || submit->n_edits || submit->reports || submit->keep_seconds)
+		return false;
+	if (memcmp(&submit->account->id, &owner->id, sizeof(owner->id)) != 0 ||
+	    submit->account->bucket != owner->bucket)
+		return false;
+	return edits_are_equal(submit->properties, edit);
+}
+
 const char *rights_mail_check(const struct rights *rights, const union mail_request *request)
 {
 	static const char *(*const checks[])(const struct rights *rights, const union mail_request *request) = {

@@ -42,5 +42,8 @@ const char *rights_job_need(const struct rights *rights, const union mail_reques
 bool rights_name_is_text(const char *name);
 bool rights_name_entry(const struct need *need, const struct store_id *queue, const struct store_message *entry);
 bool rights_are_shared(const struct need *need, const struct shares *shares);
+/* Whether the command is that edit of the owner's property, with any deliveries and nothing else. */
+bool rights_name_notice(const struct mail_submit *submit, const struct store_account *owner,
+			const struct store_property_edit *edit);
 
 #endif

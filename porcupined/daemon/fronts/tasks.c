@@ -185,6 +185,14 @@ bool front_job_has_account(const struct front *front, const struct store_id *id)
 	return false;
 }
 
+bool front_task_has_notice(const struct front *front, const struct mail_submit *submit)
+{
+	for (const struct front_task *task = LIST_FIRST(&front->tasks); task; task = LIST_NEXT(task, link))
+		if (task->task->edit && rights_name_notice(submit, task->task->owner, task->task->edit))
+			return true;
+	return false;
+}
+
 static bool task_allows(const struct front_task *task, const struct need *need)
 {
 	const bool only_reads = !need->is_own && need->rights == SHARE_READ;

@@ -40,11 +40,10 @@ static const struct listener_kind metrics_kind = { "metrics", "http", LINK_CONSO
 static const struct listener_kind challenge_kind = { "acme", "http", LINK_WEB, .is_unannounced = true };
 
 static struct port {
-	bool has_socket;
 	size_t listener; /* its index */
 	struct keel_endpoint endpoint;
 	unsigned number, services;
-	bool tls;
+	bool has_socket, tls;
 } ports[KEEL_COUNT(types)];
 
 static size_t challenge_listener;
@@ -77,7 +76,7 @@ static int port_bind(struct node *node, size_t index, struct keel_buffer *error)
 	const struct port_type *type = &types[index];
 	const char *address = *(char *const *)(const void *)((const char *)node->settings + type->kind.list);
 	const bool tls = type->services == WEB_UNSUBSCRIBE ? node->settings->unsubscribe_tls : type->kind.secure;
-	struct port port = { true, node->n_listeners, .services = type->services, .tls = tls };
+	struct port port = { node->n_listeners, .has_socket = true, .services = type->services, .tls = tls };
 	struct listener listener = { .services = (uint8_t)type->services, .secure = tls };
 	char text[128];
 	int ret;

@@ -11,8 +11,9 @@
 
 struct web {
 	struct fronts fronts[LINK_FRONTS - LINK_WEB];
-	struct keel_worker_pool *pool; /* started by the first job */
-	unsigned jobs;                 /* that it has */
+	/* One for each front, so that the public one cannot delay the other. Each starts with its first job. */
+	struct keel_worker_pool *pools[LINK_FRONTS - LINK_WEB];
+	unsigned jobs; /* that they have */
 	atomic_bool is_cancelled;
 	struct oauth_provider *provider;   /* created on demand; it stops with the services */
 	char secret[KEEL_WEB_COOKIE_SIZE]; /* of the overview's credentials */

@@ -21,21 +21,21 @@
 
 static const struct op {
 	unsigned standings; /* ANY: the op forgets what earlier ones have established */
+	bool needs_console;
 	enum visit_verdict (*run)(struct visitor *visitor, const char *const *arguments, struct keel_buffer *text);
 	void (*start)(struct web_visit_call *call); /* on the main thread, in place of run */
-	bool needs_console;
 } ops[VISIT_OPS] = {
-	[VISIT_ADMIT] = { ANY, visitor_admit },
-	[VISIT_LOGIN] = { ANY, visitor_login },
-	[VISIT_CODE] = { AWAITS_CODE, visitor_code },
-	[VISIT_OPENID_BEGIN] = { ANY, visitor_openid_begin },
-	[VISIT_OPENID_FINISH] = { ANY, visitor_openid_finish },
-	[VISIT_LOGOUT] = { ANY, visitor_logout },
-	[VISIT_LOGOUT_OTHERS] = { ACCOUNT, visitor_logout_others },
-	[VISIT_PROVE] = { ACCOUNT, visitor_prove },
-	[VISIT_KEEP] = { ACCOUNT, visitor_keep },
-	[VISIT_FACTOR_SHOW] = { ENROLLING, visitor_factor_show },
-	[VISIT_FACTOR_CHANGE] = { ENROLLING, visitor_factor_change },
+	[VISIT_ADMIT] = { ANY, .run = visitor_admit },
+	[VISIT_LOGIN] = { ANY, .run = visitor_login },
+	[VISIT_CODE] = { AWAITS_CODE, .run = visitor_code },
+	[VISIT_OPENID_BEGIN] = { ANY, .run = visitor_openid_begin },
+	[VISIT_OPENID_FINISH] = { ANY, .run = visitor_openid_finish },
+	[VISIT_LOGOUT] = { ANY, .run = visitor_logout },
+	[VISIT_LOGOUT_OTHERS] = { ACCOUNT, .run = visitor_logout_others },
+	[VISIT_PROVE] = { ACCOUNT, .run = visitor_prove },
+	[VISIT_KEEP] = { ACCOUNT, .run = visitor_keep },
+	[VISIT_FACTOR_SHOW] = { ENROLLING, .run = visitor_factor_show },
+	[VISIT_FACTOR_CHANGE] = { ENROLLING, .run = visitor_factor_change },
 	[VISIT_OVERVIEW_LOGIN] = { ANY, .start = overview_login, .needs_console = true },
 	[VISIT_OVERVIEW_ADMIT] = { ANY, .start = overview_admit, .needs_console = true },
 	[VISIT_TOKEN] = { ANY, .start = command_token, .needs_console = true },

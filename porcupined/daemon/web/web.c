@@ -42,16 +42,17 @@ void web_job_start(struct web_job_call *call, uint64_t client)
 {
 	const struct node *node = call->call.front->fronts->node;
 	struct web *web = node->web;
+	struct keel_worker_pool **pool = &web->pools[call->call.front->fronts->kind - LINK_WEB];
 
 	keel_assert(web_is_serving(node));
-	if (!web->pool && keel_worker_pool_new_named("web", THREADS, &web->pool)) {
+	if (!*pool && keel_worker_pool_new_named(call->call.front->fronts->name, THREADS, pool)) {
 		call->finish(call);
 		return;
 	}
 	call->web = web;
 	call->job = (struct keel_worker_job){ .run = job_run, .done = job_done, .back = node->box, .owner = client };
 	web->jobs++;
-	keel_worker_submit(web->pool, KEEL_WORKER_QUICK, &call->job);
+	keel_worker_submit(*pool, KEEL_WORKER_QUICK, &call->job);
 }
 
 void web_cancel(struct node *node)
@@ -136,9 +137,10 @@ void web_free(struct node *node)
 
 	if (!web)
 		return;
-	keel_worker_pool_free(&web->pool);
-	for (size_t i = 0; i < KEEL_COUNT(web->fronts); i++)
+	for (size_t i = 0; i < KEEL_COUNT(web->fronts); i++) {
+		keel_worker_pool_free(&web->pools[i]);
 		fronts_exit(&web->fronts[i]);
+	}
 	if (web->sampling)
 		event_free(web->sampling);
 	free(keel_take(node->web));

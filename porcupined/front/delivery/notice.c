@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "porcupined/front/delivery/posting.h"
+#include "porcupined/front/delivery/notice_post.h"
+#include "porcupined/mail/queue/queue.h"
 #include "porcupined/message/message.h"
+#include "porcupined/node/confined_task.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -49,55 +51,45 @@ static int notice_append(struct keel_buffer *out, const struct notice *notice, c
 				  message_id, notice->subject, notice->text);
 }
 
-/* An attacker must not silence a notice by filling the mailbox first. */
-static int notice_address(const struct notice *notice, struct posting *posting)
+static int notice_post_await(struct notice_post *post)
 {
-	struct posting_recipient recipient = { .sender = "", .is_appointed = true, .ignores_quota = true };
-	const struct keel_buffer *more = notice->more_recipients;
-	bool addressed = false;
-	int ret = -ENOENT;
+	struct confined_task task = { CONFINED_NOTICE, .owner = &post->owner, .edit = &post->edit };
+	struct codec c = codec_writer(&task.request);
+	int ret;
 
-	for (size_t i = 0; i < NOTICE_RECIPIENTS_MAX && notice->recipients[i]; i++) {
-		recipient.address = notice->recipients[i];
-		ret = posting_add(posting, &recipient);
-		addressed |= !ret;
+	notice_post_code(&c, post);
+	/* The front's calls need workers too. */
+	keel_worker_wait_begin();
+	ret = confined_task_run(&task);
+	keel_worker_wait_end();
+	if (!ret) {
+		c = codec_reader(task.reply.data, task.reply.len, NULL);
+		codec_error(&c, &ret);
+		ret = codec_finish(&c) ?: ret;
 	}
-	for (size_t at = 0; more && at < more->len; at += strlen(recipient.address) + 1) {
-		recipient.address = (const char *)more->data + at;
-		ret = posting_add(posting, &recipient);
-		/* A later attempt can reach all of them. */
-		if (ret && ret != -ENOENT)
-			return ret;
-		addressed |= !ret;
-	}
-	return addressed ? 0 : ret;
+	keel_buffer_free(&task.request);
+	keel_buffer_free(&task.reply);
+	return ret;
 }
 
-static int notice_commit(struct node *node, const struct rules *rules, const struct notice *notice,
-			 const struct store_account *account)
+static int notice_commit(const struct rules *rules, const struct notice *notice, const struct store_account *account)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	KEEL_CLEANUP(posting_free) struct posting *posting = NULL;
 	const uint64_t now = (uint64_t)time(NULL), expires = notice->seconds ? now + notice->seconds : 0;
 	const struct store_property_edit once = { { notice->key, "", 0, expires }, STORE_IF_ABSENT };
-	struct mail_submit update = { .account = account, .properties = notice->edit ?: &once, .n_properties = 1 };
 	char owner[2 * sizeof(account->id) + 1], message_id[448];
-	struct posting_message message = { .message_id = message_id };
-	int ret;
+	struct notice_post post = { *account, notice->edit ? *notice->edit : once, .message_id = message_id };
 
 	keel_hex_encode(&account->id, sizeof(account->id), owner);
 	snprintf(message_id, sizeof(message_id), "<%s.%" PRIx64 ".%s@%s>", notice->id, now, owner, rules->hostname);
-	ret = notice_append(&text, notice, message_id, now);
-	if (!ret)
-		ret = posting_new(node, rules, &posting);
-	if (!ret)
-		ret = notice_address(notice, posting);
-	if (ret)
-		return ret;
-	message.text = text.data;
-	message.len = text.len;
-	message.queue_flags = message_has_eight_bit(text.data, text.len) ? QUEUE_UTF8 : 0;
-	return posting_commit(posting, &message, &update);
+	notice_append(&text, notice, message_id, now);
+	post.text = keel_buffer_text(&text);
+	memcpy((void *)post.recipients, (const void *)notice->recipients, sizeof(post.recipients));
+	if (notice->more_recipients) {
+		post.more_recipients = notice->more_recipients->data;
+		post.more_len = notice->more_recipients->len;
+	}
+	return post.text ? notice_post_await(&post) : -ENOMEM;
 }
 
 static int property_ignore(const struct store_property *property, void *arg)
@@ -130,7 +122,7 @@ int notice_send(struct node *node, const struct rules *rules, const struct notic
 	/* The command tests this again. A look first spares the recipients' scripts a run. */
 	if (!notice->edit && notice_is_sent(node, account, notice->key, false) > 0)
 		return -EEXIST;
-	return notice_commit(node, rules, notice, account);
+	return notice_commit(rules, notice, account);
 }
 
 int notice_format(struct keel_buffer *out, const struct rules *rules, const struct notice *notice)

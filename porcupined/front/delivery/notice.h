@@ -29,7 +29,7 @@ struct notice {
 /* Blocks. Returns 1 if the property exists, 0 or -errno. With synced, this node's state may lag. */
 int notice_is_sent(struct node *node, const struct store_account *account, const char *key, bool synced);
 /*
- * Blocks, and runs the recipients' scripts. A full mailbox gets the notice too, and one with several of the addresses
+ * Blocks while a front runs the recipients' scripts. A full mailbox gets the notice too, and one with several of the addresses
  * gets one copy. Returns 0 if any recipient has it, -EEXIST if it has been sent already, or -errno.
  */
 int notice_send(struct node *node, const struct rules *rules, const struct notice *notice);

@@ -102,7 +102,7 @@ static void notice_done(struct keel_worker_job *job)
 void hold_notice_start(struct node *node, struct keel_post_box *box, struct rules *rules, const char *id,
 		       const char *login, bool is_held)
 {
-	/* These workers run scripts, as a posting may. At a shutdown they end before the last callbacks run. */
+	/* These workers may wait for scripts. At a shutdown they end before the last callbacks run. */
 	struct hold_notice *notice = node->script_workers ? malloc(sizeof(*notice)) : NULL;
 
 	if (!notice) {

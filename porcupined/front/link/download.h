@@ -18,6 +18,7 @@ struct download_result {
 	const char *text;
 	const char *invalid; /* NULL if policy has what text says */
 	struct sts_policy policy;
+	bool is_local; /* the error is this node's, and says nothing about the host; the front cannot send this */
 };
 
 /* As the functions of mail/codec.h. A reader starts from a zeroed one, and frees policy.patterns. */

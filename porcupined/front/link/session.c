@@ -23,7 +23,6 @@ void session_code_opening(struct codec *c, struct session_opening *opening)
 	codec_text(c, &opening->host);
 	codec_u32(c, &opening->timeout);
 	CODEC_NUMBER(c, opening->proof, SESSION_PROOF_DANE);
-	codec_u64(c, &opening->trust_serial);
 	codec_optional_text(c, &opening->dane_base);
 	codec_optional_text(c, &opening->dane_domain);
 	codec_buffer(c, &opening->tlsa);

@@ -47,7 +47,6 @@ struct session_opening {
 	const char *host;
 	uint32_t timeout; /* seconds, of each wait */
 	enum session_proof proof;
-	uint64_t trust_serial; /* changes when the system's authorities must be read anew */
 	const char *dane_base, *dane_domain;
 	struct keel_buffer tlsa; /* the usable records, each as a slice */
 };

@@ -8,7 +8,7 @@
 #include "tools/lib/keel/endpoint.h"
 
 extern _Thread_local char served_client[KEEL_ENDPOINT_TEXT];
-/* The socket of its session with another mail server, or 0. A crash writes a byte to it: no frame is that short. */
+/* The socket of its session with another server, or 0. A crash writes a byte to it: no frame is that short. */
 extern _Thread_local int served_session;
 
 static inline void served_set(const char client[KEEL_ENDPOINT_TEXT])

@@ -154,7 +154,6 @@ struct outbound {
 	struct verifier *verifier;
 	struct callouts *callouts;
 	struct signing *signing;      /* NULL until the first signature */
-	uint64_t trust_serial;        /* see struct session_opening */
 	char *smarthost;              /* or NULL */
 	struct event *gathered;       /* a moment after a new entry */
 	struct outbound_queue queue;  /* that of the account; the shards' follow it */

@@ -142,7 +142,6 @@ static void run_rules(struct keel_post *post)
 {
 	struct new_rules *n = (struct new_rules *)(void *)post;
 
-	n->o->trust_serial++;
 	/* A node that stops has no resolver left. */
 	if (n->o->resolver)
 		dns_lookups_set_validation(resolver_lookups(n->o->resolver), n->rules->queue.dane);

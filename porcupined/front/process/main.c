@@ -18,6 +18,7 @@
 #include "porcupined/front/net/loop.h"
 #include "porcupined/front/outbound/session/dialogue.h"
 #include "porcupined/front/outbound/session/download.h"
+#include "porcupined/front/outbound/session/trust.h"
 #include "porcupined/front/process/core.h"
 #include "porcupined/front/process/remote_key.h"
 #include "porcupined/front/process/start.h"
@@ -86,6 +87,7 @@ static void rules_receive(struct codec *payload)
 		require(loop_set_rules(node.loops[i], rules), "cannot take over the settings");
 	rules_put(&node.rules);
 	node.rules = rules;
+	trust_renew();
 }
 
 static void beat_tick(evutil_socket_t fd, short what, void *arg)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "porcupined/front/delivery/list/list.h"
+#include "porcupined/front/delivery/notice_post.h"
 #include "porcupined/front/outbound/session/digest.h"
 #include "porcupined/mail/cluster_clock.h"
 #include "porcupined/node/confined_task.h"
@@ -94,13 +95,21 @@ static void token_answer(const struct running_task *task, struct codec *request,
 		codec_bytes(reply, check.why, strlen(check.why));
 }
 
+static void notice_answer(const struct running_task *task, struct codec *request, struct codec *reply)
+{
+	struct notice_post post = { 0 };
+	int ret;
+
+	notice_post_code(request, &post);
+	ret = notice_post_run(task->node, task->rules, &post);
+	codec_error(reply, &ret);
+}
+
 static void task_work(struct keel_worker_job *job)
 {
 	static void (*const answers[])(const struct running_task *task, struct codec *request, struct codec *reply) = {
-		[CONFINED_JOB] = job_answer,
-		[CONFINED_REPORTS] = reports_answer,
-		[CONFINED_DIGEST] = digest_answer,
-		[CONFINED_TOKEN] = token_answer,
+		[CONFINED_JOB] = job_answer,     [CONFINED_REPORTS] = reports_answer, [CONFINED_DIGEST] = digest_answer,
+		[CONFINED_TOKEN] = token_answer, [CONFINED_NOTICE] = notice_answer,
 	};
 	struct running_task *task = KEEL_CONTAINER_OF(job, struct running_task, job);
 	struct codec request = codec_reader(task->request, task->len, NULL);

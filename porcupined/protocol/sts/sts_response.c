@@ -56,7 +56,7 @@ static void field_read(struct sts_response *response, char *line)
 		response->is_plain = value_begins(value, MEDIA_TYPE);
 	} else if (!strcasecmp(name, "Transfer-Encoding")) {
 		response->is_chunked = value_begins(value, "chunked");
-		if (!response->is_chunked)
+		if (!response->is_chunked && !value_begins(value, "identity"))
 			response_fail(response, "the transfer coding is not supported");
 	} else if (!strcasecmp(name, "Content-Length")) {
 		response->has_length = true;
@@ -144,10 +144,10 @@ void sts_response_feed(struct sts_response *response, struct keel_buffer *input)
 	keel_buffer_drop(input, at);
 }
 
-/* A policy that is cut short would lack hosts, or expire early. */
-void sts_response_end(struct sts_response *response, bool is_orderly)
+/* Many servers close without TLS's alert. To refuse those would send their mail without a policy. */
+void sts_response_end(struct sts_response *response)
 {
-	if (response->stage == STS_BODY && !response_has_end(response) && is_orderly)
+	if (response->stage == STS_BODY && !response_has_end(response))
 		response->stage = STS_OVER;
 	else if (response->stage != STS_OVER)
 		response_fail(response, "the server has closed the connection too early");

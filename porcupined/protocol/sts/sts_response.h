@@ -21,7 +21,7 @@ struct sts_response {
 
 /* Removes from input what it has used. */
 void sts_response_feed(struct sts_response *response, struct keel_buffer *input);
-/* The connection has ended; in order if TLS has confirmed that. Leads to STS_OVER. */
-void sts_response_end(struct sts_response *response, bool is_orderly);
+/* The connection has ended. Leads to STS_OVER. */
+void sts_response_end(struct sts_response *response);
 
 #endif

@@ -105,7 +105,7 @@ void sending_alert_start(const struct connection *c, const struct store_account 
 			 const char *period)
 {
 	struct node *node = c->loop->node;
-	/* These workers run scripts, as a posting may. At a shutdown they end before the last callbacks run. */
+	/* These workers may wait for scripts. At a shutdown they end before the last callbacks run. */
 	struct alert *alert = node->script_workers ? malloc(sizeof(*alert)) : NULL;
 	const char *client = *c->peer ? c->peer : "local";
 

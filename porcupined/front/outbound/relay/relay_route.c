@@ -69,7 +69,6 @@ struct session_opening route_opening(const struct outbound *o, const struct rout
 		.host = hosts->name,
 		.timeout = rules->queue.timeout,
 		.proof = policy == QUEUE_TLS_VERIFIED ? SESSION_PROOF_NAME : SESSION_PROOF_NONE,
-		.trust_serial = o->trust_serial,
 	};
 
 	memcpy(&opening.address, &server->to, server->len);

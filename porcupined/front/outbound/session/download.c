@@ -28,6 +28,7 @@ struct download {
 	char host[DOWNLOAD_HOST_MAX];
 };
 
+/* Without a result, the core takes it for a failure of this node. */
 static void download_free(struct download *download)
 {
 	event_del(&download->core_event);
@@ -62,7 +63,7 @@ static void download_finish(struct download *download)
 	KEEL_AUTO_FREE char *copy = result.text ? strdup(result.text) : NULL;
 
 	if (!copy) {
-		download_fail(download, "out of memory");
+		download_free(download);
 		return;
 	}
 	result.invalid = sts_policy_parse(copy, &result.policy);
@@ -81,7 +82,7 @@ static void server_await(struct download *download)
 	event_assign(event, download->loop->base, download->server.fd, stream_events(&download->server, true),
 		     server_ready, download);
 	if (event_add(event, NULL))
-		download_fail(download, "out of memory");
+		download_free(download);
 }
 
 static void response_read(struct download *download)
@@ -93,7 +94,7 @@ static void response_read(struct download *download)
 	stream_read(server);
 	sts_response_feed(response, &server->in);
 	if (server->has_ended)
-		sts_response_end(response, SSL_get_shutdown(server->ssl) & SSL_RECEIVED_SHUTDOWN);
+		sts_response_end(response);
 	if (response->stage != STS_OVER)
 		server_await(download);
 	else if (*response->error)
@@ -113,7 +114,7 @@ static void handshake_run(struct download *download)
 		trust_explain(download->server.ssl, SESSION_PROOF_STS, "connection lost", why, sizeof(why));
 		download_fail(download, why);
 	} else if (keel_buffer_printf(&download->server.out, REQUEST, download->host)) {
-		download_fail(download, "out of memory");
+		download_free(download);
 	} else {
 		download->is_secured = true;
 		response_read(download);
@@ -125,10 +126,12 @@ static void server_ready(evutil_socket_t fd, short what, void *arg)
 	struct download *download = arg;
 
 	served_set(download->host);
+	served_session = download->core;
 	if (download->is_secured)
 		response_read(download);
 	else
 		handshake_run(download);
+	served_session = 0;
 }
 
 static void core_cancel(evutil_socket_t fd, short what, void *download)
@@ -162,7 +165,7 @@ void download_start(struct loop *loop, int server, int core)
 	event_assign(&download->core_event, loop->base, core, EV_READ, core_cancel, download);
 	event_assign(&download->server_event, loop->base, server, 0, server_ready, download);
 	if (!tls_prepare(download) || event_add(&download->core_event, NULL))
-		download_fail(download, "cannot set up TLS");
+		download_free(download);
 	else
 		server_ready(server, 0, download);
 }

@@ -20,6 +20,13 @@ static struct {
 	uint64_t serial, fetched_ms;
 } authorities;
 
+static _Atomic uint64_t reloads;
+
+void trust_renew(void)
+{
+	reloads++;
+}
+
 static SSL_CTX *authorities_parse(const struct keel_buffer *encoded)
 {
 	struct codec c = codec_reader(encoded->data, encoded->len, NULL);
@@ -110,7 +117,7 @@ SSL *trust_client_new(const struct session_opening *opening)
 		return dane_client_new(opening);
 	if (!plain)
 		plain = tls_client_new(false);
-	context = opening->proof == SESSION_PROOF_NONE ? plain : authorities_get(opening->trust_serial);
+	context = opening->proof == SESSION_PROOF_NONE ? plain : authorities_get(reloads);
 	ssl = context ? tls_client_session(context, opening->host, (const struct sockaddr *)&opening->address) : NULL;
 	/* RFC 8461 4.2: only the subject alternative names count. */
 	if (ssl && opening->proof == SESSION_PROOF_STS)

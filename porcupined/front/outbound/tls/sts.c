@@ -200,6 +200,28 @@ static void discovery_end(struct sts_domain *domain, uint64_t pause)
 	event_active(waiter->event, EV_TIMEOUT, 0);
 }
 
+static void addresses_answered(void *arg, int result, const struct resolver_address *list, size_t n);
+
+static void download_start(struct sts_domain *domain)
+{
+	char host[DOWNLOAD_HOST_MAX];
+
+	snprintf(host, sizeof(host), "mta-sts.%s", domain->name);
+	resolver_addresses(domain->sts->resolver, RESOLVER_DNS, host, STS_FETCH_PORT, addresses_answered, domain);
+}
+
+/* Mail must not go without its policy for a failure of this node, so it waits anew. */
+static void download_repeat(struct sts_domain *domain, const char *why)
+{
+	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
+
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "repeating the download of an MTA-STS policy", "domain",
+			 domain->name, "why", why, NULL);
+	domain->fetch_started = 0;
+	domain->delays = !domain_policy(domain);
+	download_start(domain);
+}
+
 static void policy_fetched(void *arg, struct download_result *result)
 {
 	const char *error = result->error ? result->error : result->invalid;
@@ -207,6 +229,10 @@ static void policy_fetched(void *arg, struct download_result *result)
 	struct sts_domain *domain = arg;
 	uint64_t lifetime;
 
+	if (result->is_local) {
+		download_repeat(domain, error);
+		return;
+	}
 	domain->failing_until = error ? sts_now() + FAILING_MS : 0;
 	if (error) {
 		failure_report(domain, error);
@@ -252,7 +278,6 @@ static void addresses_answered(void *arg, int result, const struct resolver_addr
 static void record_answered(void *arg, int result, const struct keel_buffer *records)
 {
 	struct sts_domain *domain = arg;
-	char host[DOWNLOAD_HOST_MAX];
 	bool announced;
 
 	/* A cached policy stays: whoever can suppress the record must not be able to remove it (RFC 8461 10.2). */
@@ -270,8 +295,7 @@ static void record_answered(void *arg, int result, const struct keel_buffer *rec
 		discovery_end(domain, RECORD_MS);
 		return;
 	}
-	snprintf(host, sizeof(host), "mta-sts.%s", domain->name);
-	resolver_addresses(domain->sts->resolver, RESOLVER_DNS, host, STS_FETCH_PORT, addresses_answered, domain);
+	download_start(domain);
 }
 
 static void discovery_start(struct sts_domain *domain)

@@ -16,8 +16,10 @@
 #define FETCH_SECONDS 60
 #define RUNNING_MAX 256 /* further downloads wait */
 #define ADDRESSES_MAX 16
-#define STAGGER_SECONDS 1 /* after which the next address is tried beside the last (RFC 8305 5) */
+#define STAGGER_SECONDS 1     /* after which the next address is tried beside the last (RFC 8305 5) */
+#define LOCAL_PAUSE_SECONDS 1 /* before such an error is reported, so that the next attempt does not spin */
 #define READ_SIZE (16u << 10)
+#define SHORTAGE "descriptors or memory are short"
 
 struct sts_fetch {
 	TAILQ_ENTRY(sts_fetch) link;
@@ -28,7 +30,8 @@ struct sts_fetch {
 	struct resolver_address addresses[ADDRESSES_MAX];
 	size_t address_count, tried;
 	bool is_running;
-	int error; /* of the last connection that has failed */
+	int error;               /* of the last connection that has failed */
+	const char *local_error; /* static; the deadline reports it */
 	struct event deadline, stagger;
 	struct event attempts[2], session; /* each owns its socket, unless that is -1 */
 	struct keel_buffer result;
@@ -104,9 +107,22 @@ static void fetch_fail(struct sts_fetch *fetch, const char *what, int error)
 	fetch_end(fetch, &(struct download_result){ text });
 }
 
-static void fetch_expire(evutil_socket_t fd, short what, void *fetch)
+static void fetch_expire(evutil_socket_t fd, short what, void *arg)
 {
-	fetch_fail(fetch, "the download has not ended", ETIMEDOUT);
+	struct sts_fetch *fetch = arg;
+
+	if (fetch->local_error)
+		fetch_end(fetch, &(struct download_result){ fetch->local_error, .is_local = true });
+	else
+		fetch_fail(fetch, "the download has not ended", ETIMEDOUT);
+}
+
+static void fetch_abandon(struct sts_fetch *fetch, const char *why)
+{
+	attempts_stop(fetch);
+	socket_close(&fetch->session);
+	fetch->local_error = why;
+	event_add(&fetch->deadline, &(struct timeval){ .tv_sec = LOCAL_PAUSE_SECONDS });
 }
 
 /* ---- the session with the front ---- */
@@ -117,9 +133,13 @@ static void result_parse(struct sts_fetch *fetch)
 	struct download_result result = { 0 };
 
 	link_code_download(&c, &result);
-	if (codec_finish(&c))
-		result.error = "the front \"outbound\" has failed";
-	fetch_end(fetch, &result);
+	/* See front/net/served.h. Another server's crash must not cost this domain its policy. */
+	if (fetch->result.len == 1)
+		fetch_end(fetch, &(struct download_result){ "the front \"outbound\" has crashed on this server" });
+	else if (codec_finish(&c))
+		fetch_abandon(fetch, "the front \"outbound\" has failed");
+	else
+		fetch_end(fetch, &result);
 	keel_buffer_free(&result.policy.patterns);
 }
 
@@ -130,7 +150,7 @@ static void session_readable(evutil_socket_t fd, short what, void *arg)
 	ssize_t n;
 
 	if (keel_buffer_reserve(result, READ_SIZE)) {
-		fetch_fail(fetch, "cannot read the policy", ENOMEM);
+		fetch_abandon(fetch, "out of memory");
 		return;
 	}
 	n = recv(fd, result->data + result->len, READ_SIZE, MSG_DONTWAIT);
@@ -177,9 +197,8 @@ static void attempt_end(evutil_socket_t fd, short what, void *arg)
 	}
 	socket_take(attempt);
 	attempts_stop(fetch);
-	error = session_start(fetch, fd);
-	if (error)
-		fetch_fail(fetch, "cannot start the download", -error);
+	if (session_start(fetch, fd))
+		fetch_abandon(fetch, SHORTAGE);
 }
 
 /* It takes a free place, or else that of the older attempt. Returns 0 or -errno. */
@@ -214,6 +233,10 @@ static void attempts_advance(evutil_socket_t fd, short what, void *arg)
 
 		if (!ret) {
 			event_add(&fetch->stagger, &(struct timeval){ .tv_sec = STAGGER_SECONDS });
+			return;
+		}
+		if (ret == -EMFILE || ret == -ENFILE || ret == -ENOMEM) {
+			fetch_abandon(fetch, SHORTAGE);
 			return;
 		}
 		fetch->error = -ret;

@@ -15,21 +15,20 @@
 static const struct row {
 	const char *input;
 	const char *result; /* the body, or the error */
-	bool is_orderly;
 } rows[] = {
 	{ PLAIN "Content-Length: 6\r\n\r\npolicy and more", "policy" },
-	{ "HTTP/1.0 200\ncontent-type:TEXT/PLAIN; charset=utf-8\n\npolicy", "policy", true },
+	{ "HTTP/1.0 200\ncontent-type:TEXT/PLAIN; charset=utf-8\n\npolicy", "policy" },
 	{ CHUNKED "2;name=value\r\npo\r\nA\r\nlicy\r\n0\r\n.\r\n0\r\nTrailer: x\r\n\r\n", "policy\r\n0\r\n." },
 	{ PLAIN "Content-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n6\r\npolicy\r\n0\r\n", "policy" },
-	{ "HTTP/1.1 103 Early Hints\r\nContent-Length: 1\r\n\r\n" PLAIN "\r\npolicy", "policy", true },
+	{ "HTTP/1.1 103 Early Hints\r\nContent-Length: 1\r\n\r\n" PLAIN "\r\npolicy", "policy" },
 	{ PLAIN "Content-Length: 0\r\n\r\n", "" },
-	{ PLAIN "\r\npolicy", EARLY },
-	{ PLAIN "Content-Length: 7\r\n\r\npolicy", EARLY, true },
-	{ CHUNKED "6\r\npolicy\r\n", EARLY, true },
-	{ "", EARLY, true },
+	{ PLAIN "Transfer-Encoding: identity\r\n\r\npolicy", "policy" },
+	{ PLAIN "Content-Length: 7\r\n\r\npolicy", EARLY },
+	{ CHUNKED "6\r\npolicy\r\n", EARLY },
+	{ "", EARLY },
 	{ "HTTP/1.1 301 Moved\r\nLocation: https://other.example/\r\n\r\n", "HTTP status 301" },
-	{ OK "Content-Type: text/plainer\r\n\r\npolicy", "the policy's media type is not text/plain", true },
-	{ OK "\r\npolicy", "the policy's media type is not text/plain", true },
+	{ OK "Content-Type: text/plainer\r\n\r\npolicy", "the policy's media type is not text/plain" },
+	{ OK "\r\npolicy", "the policy's media type is not text/plain" },
 	{ PLAIN "Transfer-Encoding: gzip, chunked\r\n\r\n", "the transfer coding is not supported" },
 	{ PLAIN "Content-Length: -1\r\n\r\n", MALFORMED },
 	{ CHUNKED "10000000000000000\r\n", MALFORMED },
@@ -38,7 +37,7 @@ static const struct row {
 	{ "HTTP/1.1\r\n", MALFORMED },
 };
 
-static void response_check(const char *text, size_t step, bool is_orderly, const char *expected)
+static void response_check(const char *text, size_t step, const char *expected)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer input = { 0 };
 	struct sts_response response = { 0 };
@@ -48,7 +47,7 @@ static void response_check(const char *text, size_t step, bool is_orderly, const
 		keel_buffer_append(&input, text + at, len - at < step ? len - at : step);
 		sts_response_feed(&response, &input);
 	}
-	sts_response_end(&response, is_orderly);
+	sts_response_end(&response);
 	ck_assert_int_eq(response.stage, STS_OVER);
 	ck_assert_str_eq(*response.error ? response.error : keel_buffer_text(&response.body), expected);
 	keel_buffer_free(&response.body);
@@ -56,8 +55,8 @@ static void response_check(const char *text, size_t step, bool is_orderly, const
 
 START_TEST(responses)
 {
-	response_check(rows[_i].input, 4096, rows[_i].is_orderly, rows[_i].result);
-	response_check(rows[_i].input, 1, rows[_i].is_orderly, rows[_i].result);
+	response_check(rows[_i].input, 4096, rows[_i].result);
+	response_check(rows[_i].input, 1, rows[_i].result);
 }
 END_TEST
 
@@ -68,8 +67,7 @@ static void repetition_check(const char *start, const char *piece, size_t count,
 	keel_buffer_puts(&text, start);
 	while (count--)
 		keel_buffer_puts(&text, piece);
-	response_check(keel_buffer_text(&text), 4096, true,
-		       expected ? expected : keel_buffer_text(&text) + strlen(start));
+	response_check(keel_buffer_text(&text), 4096, expected ? expected : keel_buffer_text(&text) + strlen(start));
 }
 
 START_TEST(limits)
