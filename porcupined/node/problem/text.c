@@ -55,7 +55,7 @@ void problem_subject_format(char line[PROBLEM_SUBJECT_LINE_SIZE], const struct p
 {
 	const size_t count = problem_set_size(news);
 	const struct problem *first = problem_set_next(news, NULL);
-	char more[32] = "";
+	char more[40] = "";
 
 	keel_assert(first);
 	problem_set_foreach(news, problem)
