@@ -6,6 +6,7 @@
 #include <linux/in6.h>
 
 #define VLAN_TAG 4
+#define VLAN_HEADER_USUAL (ETH_HLEN + 2 * VLAN_TAG) /* every first buffer has the IP header behind it */
 #define IPV4_HEADER 20
 #define IPV4_OFFSET_MASK 0x1fff
 #define IPV6_HEADER 40
@@ -124,8 +125,10 @@ void spine_flow_parse(struct spine_flow *flow, const __u8 *frame, __u32 size, en
 	/* The host strips any number of tags with VLAN ID 0. */
 	for (type = be16_read(frame + at - 2); type == ETH_P_8021Q || type == ETH_P_8021AD;) {
 		at += VLAN_TAG;
-		if (at > size)
+		if (at > size) {
+			flow->is_cut = 1;
 			return;
+		}
 		type = be16_read(frame + at - 2);
 	}
 	if (type == ETH_P_IP) {
@@ -134,8 +137,15 @@ void spine_flow_parse(struct spine_flow *flow, const __u8 *frame, __u32 size, en
 	} else if (type == ETH_P_IPV6) {
 		size = at + ipv6_size(frame + at, size - at);
 		transport = flow_parse_ipv6(flow, frame + at, size - at, side);
+	} else {
+		return;
 	}
-	if (transport && at + transport + PORTS <= size && protocol_has_ports(flow->protocol))
+	if (!transport || at + transport + PORTS > size) {
+		/* Tags can fill the first buffer of a jumbo frame. */
+		flow->is_cut |= at > VLAN_HEADER_USUAL;
+		return;
+	}
+	if (protocol_has_ports(flow->protocol))
 		flow->port = be16_read(frame + at + transport + 2 * side);
 }
 
@@ -182,6 +192,9 @@ int spine_matches_may_accept(const struct spine_matches *matches, const struct s
 
 	if (!flow->is_cut)
 		return spine_matches_accept(matches, flow);
+	/* The address is out of reach, too. */
+	if (!flow->version)
+		return 1;
 	for (i = 0; i < matches->count; i++)
 		if (match_accept_address(&matches->match[i], flow))
 			return 1;

@@ -24,7 +24,7 @@ struct spine_flow {
 	__u16 port;
 	__u8 version;
 	__u8 protocol;
-	__u8 is_cut; /* extension headers push the protocol or the ports out of the frame */
+	__u8 is_cut; /* tags or extension headers push the protocol or the ports out of the frame */
 	__u8 has_ah;
 };
 

@@ -141,6 +141,26 @@ START_TEST(a_filter_sees_a_cut_chain)
 }
 END_TEST
 
+/* Tags with VLAN ID 0 can fill the first buffer of a jumbo frame. */
+START_TEST(a_filter_sees_a_packet_behind_cut_tags)
+{
+	static const uint8_t frame[14 + 12 + 20 + 4] = {
+		[12] = 0x81, [16] = 0x81, [20] = 0x81, [24] = 0x08, 0x00, 0x45, [26 + 9] = 17, [26 + 23] = 53,
+	};
+	const struct spine_matches port = { 1, { { .version = 4, .port_min = 53, .port_max = 53 } } };
+	const struct spine_matches other_port = { 1, { { .port_min = 54, .port_max = 54 } } };
+
+	for (uint32_t size = 14 + 8; size <= sizeof(frame); size++) {
+		struct spine_flow flow;
+
+		spine_flow_parse(&flow, frame, size, SPINE_DESTINATION);
+		ck_assert(spine_matches_may_accept(&port, &flow));
+		ck_assert_int_eq(spine_matches_accept(&port, &flow), size == sizeof(frame));
+		ck_assert_int_eq(spine_matches_may_accept(&other_port, &flow), size < sizeof(frame));
+	}
+}
+END_TEST
+
 START_TEST(ports_behind_the_payload_do_not_count)
 {
 	static const uint8_t frame[14 + 40 + 16 + 4] = {
@@ -221,6 +241,7 @@ int main(void)
 	tcase_add_loop_test(tc, a_frame_is_classified, 0, KEEL_COUNT(frames));
 	tcase_add_loop_test(tc, a_text_is_read_or_refused, 0, KEEL_COUNT(texts));
 	tcase_add_test(tc, a_filter_sees_a_cut_chain);
+	tcase_add_test(tc, a_filter_sees_a_packet_behind_cut_tags);
 	tcase_add_test(tc, ports_behind_the_payload_do_not_count);
 	tcase_add_test(tc, ports_behind_an_ipv4_packet_do_not_count);
 	tcase_add_test(tc, a_filter_sees_a_later_fragment_of_unknown_protocol);
