@@ -26,7 +26,8 @@ TAKEOVER_WATCH_SECONDS = 1.5  # from its election; by then its predecessor count
 ISOLATIONS = 5
 ISOLATED_SECONDS = 4  # a silent peer is down after 3.5 s, and /health follows within 0.5 s
 ELECTION_TIMEOUTS = (100, 100, 1000)  # milliseconds; most timers scale with it, but not the ticks and statuses
-SILENCES = ("pause", "partition", "deaf", "mute", "vanish", "stall", "freeze")
+# A deaf node is the hardest to notice, since its peers still hear it.
+SILENCES = ("pause", "partition", "deaf", "deaf", "deaf", "mute", "vanish", "stall", "freeze")
 AMBUSH_CUTS, AMBUSH_SESSIONS, AMBUSH_SECONDS = 3, 4, 10
 TIMED_SHARE = 0.15  # of the faults whose availability can be judged, which multiplies their cost
 

@@ -9,6 +9,8 @@ import time
 
 from cluster_tangles import TangledFaults
 from osnc import require
+from osnc.fault import world
+from osnc.wait import LIMIT
 
 AIM_SECONDS, AIM_STEPS = 2, 200  # see crash_await()
 LATE_LOSS_SHARE = 0.7  # of the losses beside a removal, which wait for its first move
@@ -16,6 +18,9 @@ EVICTION_SECONDS = 6
 GENERATIONS = 4  # their machines are more than any table of a group's members holds
 RENEWAL_REPLICAS = (3, 5, 5, 5, 5)
 RENEWAL_LATENCIES = (0, 0.05, 0.05, 0.05, 0.05)  # seconds in each direction; the defaults allow for 0.1
+IDLE_SHARE = 0.7  # of the generations; requests refresh what a replica knows of its peers, and so hide stale state
+RENEWAL_BUFFER = 100 << 10  # TCP widens its window on such a link; 4 KiB would carry 80 KiB/s
+RENEWAL_RATE = 500_000  # bytes per second, a quarter of the lowest cluster.copy_rate
 SILENCE_SECONDS = 6  # after which cluster recover abandons a node
 
 
@@ -115,7 +120,7 @@ class DepartingFaults(TangledFaults):
 		self.count["restarts of a leaving replica"] += 1
 		self.dwell(1)
 
-	def shards_read(self, node, replicas):
+	def shards_read(self, node, replicas, limit):
 		"""Reads each shard as soon as it has all its replicas. No fault is active, so the first attempt must succeed."""
 		def read(account):
 			try:
@@ -134,16 +139,22 @@ class DepartingFaults(TangledFaults):
 
 		reads = {}
 		with concurrent.futures.ThreadPoolExecutor(len(self.probed)) as pool:
-			self.cluster.wait(f"{replicas} replicas of each shard", all_begun)
+			self.cluster.wait(f"{replicas} replicas of each shard", all_begun, limit)
 		for each in reads.values():
 			each.result()
 
+	def copy_limit(self, node, replicas):
+		"""Returns the seconds for a wait in which one node may have to send all mail to all replicas."""
+		shards = self.cluster.wait(f"the status of {node}", node.status)["shards"]
+		return LIMIT + replicas * sum(shard["bytes"] for shard in shards) // RENEWAL_RATE
+
 	def generation_replace(self, survivor, replicas):
 		cluster, others = self.cluster, self.cluster.others(survivor)
+		limit = self.copy_limit(survivor, replicas)
 		for node in others:
 			self.load.spawn(is_removed, node, survivor)
 		for node in others:
-			cluster.wait(f"the removal of {node}", lambda: is_removed(node, survivor))
+			cluster.wait(f"the removal of {node}", lambda: is_removed(node, survivor), limit)
 		for node in others:
 			node.wipe()
 			self.disks[node].shadow_reset()
@@ -151,21 +162,27 @@ class DepartingFaults(TangledFaults):
 		tokens = {node: cluster.command(survivor, "token") for node in others}
 		with concurrent.futures.ThreadPoolExecutor(len(others)) as pool:
 			joins = [pool.submit(node.ctl, "cluster", "join", survivor.address, token) for node, token in tokens.items()]
-			self.shards_read(survivor, min(replicas, len(cluster.nodes)))
+			self.shards_read(survivor, replicas, limit)
 		for join in joins:
 			join.result()
-		cluster.wait_healthy()
+		cluster.wait_healthy(limit=limit)
+		self.shards_read(survivor, replicas, limit)
 
 	def renewal(self, victim):
 		"""The cluster shrinks to the victim, and new machines join all at once, several times over."""
 		if self.drained:
 			self.undrain()
-		replicas, latency = self.rng.choice(RENEWAL_REPLICAS), self.rng.choice(RENEWAL_LATENCIES)
-		print(f" [{replicas} replicas, latency {latency} s]", end="", flush=True)
+		while len(self.cluster.nodes) < self.SIZE:
+			self.join()
+		replicas = min(self.rng.choice(RENEWAL_REPLICAS), self.SIZE)
+		print(f" [{replicas} replicas]", end="", flush=True)
 		self.cluster.command(victim, "set", "cluster.replicas", str(replicas))
-		self.shards_read(victim, min(replicas, len(self.cluster.nodes)))
-		with self.cluster.network.delayed(latency):
-			for _ in self.rounds(GENERATIONS):
+		self.shards_read(victim, replicas, self.copy_limit(victim, replicas))
+		for _ in self.rounds(GENERATIONS):
+			latency, is_idle = self.rng.choice(RENEWAL_LATENCIES), self.rng.random() < IDLE_SHARE
+			print(f" [latency {latency} s{', idle' * is_idle}]", end="", flush=True)
+			clients = self.load.suspended() if is_idle else contextlib.nullcontext()
+			with clients, self.cluster.network.delayed(latency), world.socket_buffers(RENEWAL_BUFFER):
 				self.generation_replace(victim, replicas)
 		self.cluster.command(victim, "unset", "cluster.replicas")
 		self.cluster.wait_balanced()

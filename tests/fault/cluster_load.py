@@ -239,6 +239,7 @@ class Load:
 		self.acknowledged = 0
 		self.serial = itertools.count()
 		self.stopping = threading.Event()
+		self.gate = threading.Lock()  # see suspended()
 
 	def __enter__(self):
 		for number, client in enumerate((self.smtp_run, self.pop3_run, self.imap_run) * 2 + (self.smtp_run,)):
@@ -294,9 +295,15 @@ class Load:
 		size = size or rng.choices((rng.randrange(300, 8000), rng.randrange(300 << 10), LARGE), self.SIZE_WEIGHTS)[0]
 		return ident, record.compose(ident, rng, size, SENDER, accounts)
 
+	def suspended(self):
+		"""Returns a context in which the clients begin no request."""
+		return self.gate
+
 	def rest(self, rng):
 		"""Returns whether the load goes on."""
-		return not self.stopping.wait(rng.uniform(0, 2 * self.pause))
+		is_stopping = self.stopping.wait(rng.uniform(0, 2 * self.pause))
+		with self.gate:
+			return not is_stopping
 
 	def client_repeat(self, client, rng):
 		while self.rest(rng):

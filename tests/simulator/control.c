@@ -83,6 +83,14 @@ static long order_starve(const struct order *order)
 	return chosen->tid;
 }
 
+static long setting_replace(uint64_t *setting, uint64_t value)
+{
+	const uint64_t previous = *setting;
+
+	*setting = value;
+	return (long)previous;
+}
+
 long call_control(struct call *call)
 {
 	static const struct {
@@ -114,8 +122,7 @@ long call_control(struct call *call)
 			continue;
 		if (orders[i].function)
 			return orders[i].function(&order);
-		*orders[i].setting = order.value;
-		return 0;
+		return setting_replace(orders[i].setting, order.value);
 	}
 	world_fail("unknown order %s", name);
 }

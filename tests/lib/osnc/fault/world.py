@@ -23,6 +23,14 @@ def tune(wake_latency, network_latency, sync_latency, preempt_one_in, socket_buf
 	order("socket_buffer", value=socket_buffer)
 
 
+@contextlib.contextmanager
+def socket_buffers(size):
+	"""The connections that begin in this context have that many bytes in flight, whatever tune() has set."""
+	previous = order("socket_buffer", value=size)
+	yield
+	order("socket_buffer", value=previous)
+
+
 class Host:
 	"""Takes the place of osnc.network.Namespace."""
 
