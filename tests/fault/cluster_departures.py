@@ -14,6 +14,7 @@ from osnc.wait import LIMIT
 
 AIM_SECONDS, AIM_STEPS = 2, 200  # see crash_await()
 LATE_LOSS_SHARE = 0.7  # of the losses beside a removal, which wait for its first move
+DEPARTURE_LATENCIES = (0, 0.02, 0.02, 0.05)  # seconds; without any, a small shard moves faster than the next event
 EVICTION_SECONDS = 6
 GENERATIONS = 4  # their machines are more than any table of a group's members holds
 RENEWAL_REPLICAS = (3, 5, 5, 5, 5)
@@ -72,9 +73,10 @@ class DepartingFaults(TangledFaults):
 		elif is_double:
 			print(f" [{second} lost]", end="", flush=True)
 			events.insert(self.rng.randrange(3), lambda: cluster.power_cut(second))
-		for event in events:
-			event()
-			self.dwell(self.rng.choice((0.02, 0.3)))
+		with cluster.network.delayed(self.rng.choice(DEPARTURE_LATENCIES)):
+			for event in events:
+				event()
+				self.dwell(self.rng.choice((0.02, 0.3)))
 		self.dwell(2)
 		cluster.heal()
 		self.revive(victim)
