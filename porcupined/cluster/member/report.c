@@ -32,6 +32,22 @@ static uint64_t group_newest(struct member_group *group)
 	return newest;
 }
 
+/* A replica that misses heartbeats knows no leader, while the reports, and so the status, still show one. */
+static bool group_has_reported_leader(struct member_group *group)
+{
+	const struct cluster_shard *placement = member_placement(group->member, group->id);
+
+	for (unsigned i = 0; placement && i < placement->count; i++) {
+		const struct member_peer *peer =
+			member_peer_find(group->member, cluster_replica_node(placement->replicas[i].id));
+		const struct cluster_row *row = peer ? cluster_report_find(&peer->report, group->id) : NULL;
+
+		if (row && row->flags & CLUSTER_ROW_LEADER && member_peer_is_up(peer))
+			return true;
+	}
+	return false;
+}
+
 /* The journal needs room between two checkpoints, and a replica cannot refuse a committed command. */
 static void disk_measure(struct member *member)
 {
@@ -97,7 +113,7 @@ static unsigned progress_flags(struct member_group *group)
 	if (!status.applied || status.applied < status.snapshot_index ||
 	    (status.leader && group->stuck_index == shard_boundary(group->shard)))
 		return CLUSTER_ROW_EMPTY;
-	if (!status.leader)
+	if (!status.leader && !group_has_reported_leader(group))
 		return 0;
 	if (status.applied >= group_newest(group)) {
 		group->caught_up = true;
