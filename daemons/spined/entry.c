@@ -24,14 +24,10 @@
 static char folder[256];
 static char prefix[32];
 
-int entry_open(const char *pins, struct keel_buffer *error)
+static int folder_make(const char *pins, struct keel_buffer *error)
 {
 	struct statfs system;
-	struct stat own;
 
-	if (stat("/proc/self/ns/net", &own))
-		return -errno;
-	snprintf(prefix, sizeof(prefix), "%ju-", (uintmax_t)own.st_ino);
 	if ((mkdir(pins, 0700) && errno != EEXIST) || statfs(pins, &system)) {
 		const int ret = -errno;
 
@@ -42,8 +38,21 @@ int entry_open(const char *pins, struct keel_buffer *error)
 		keel_buffer_printf(error, "%s is not on a bpf file system; run mount -t bpf bpf /sys/fs/bpf", pins);
 		return -EINVAL;
 	}
-	strcpy(folder, pins);
 	return 0;
+}
+
+int entry_open(const char *pins, struct keel_buffer *error)
+{
+	struct stat own;
+	int ret;
+
+	if (stat("/proc/self/ns/net", &own))
+		return -errno;
+	snprintf(prefix, sizeof(prefix), "%ju-", (uintmax_t)own.st_ino);
+	ret = folder_make(pins, error);
+	if (!ret)
+		strcpy(folder, pins);
+	return ret;
 }
 
 static void name_pin(uint32_t lower, char path[512])
@@ -124,6 +133,10 @@ int entry_attach(const struct link *link, struct keel_buffer *error)
 				   link->name);
 		return -EXDEV;
 	}
+	/* The directory may have been removed, or its file system mounted anew. */
+	ret = folder_make(folder, error);
+	if (ret)
+		return ret;
 	if_indextoname(link->lower, name);
 	ret = entry_load_and_attach(link, generic ? XDP_FLAGS_SKB_MODE : XDP_FLAGS_DRV_MODE, error);
 	/* drivers answer with one of these if their MTU, queues or offloads rule out XDP */
