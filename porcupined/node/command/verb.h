@@ -29,6 +29,7 @@ enum access {
 	ACCESS_SITE = ROLE_ADMINISTRATOR,
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the constant tables of verbs rely on this order */
 struct admin_verb {
 	const char *name; /* "user.add" */
 	/* 0 with *result (a new reference, or NULL), or -errno with error. request is borrowed. */
