@@ -112,10 +112,27 @@ struct net {
 	struct hlist_head *dev_index_head;
 };
 
+struct list_head {
+	struct list_head *next;
+};
+
+struct rtnl_link_ops {
+	const char *kind;
+};
+
 struct net_device {
 	char name[16];
 	int ifindex;
 	struct hlist_node index_hlist;
+	const struct rtnl_link_ops *rtnl_link_ops;
+	struct {
+		struct list_head lower;
+	} adj_list;
+};
+
+struct netdev_adjacent {
+	struct net_device *dev;
+	struct list_head list;
 };
 
 struct nsproxy {

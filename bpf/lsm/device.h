@@ -14,6 +14,7 @@
 struct device_request {
 	struct osnc_access_state state; /* a copy, so that the table and the matrix are of one policy */
 	const struct hlist_node *node;
+	const struct net_device *device; /* NULL: not found */
 	__u32 index, operation, verdict;
 	char name[OSNC_DEVICE_NAME_SIZE];
 };
@@ -37,7 +38,7 @@ static long device_search_step(__u32 round, struct device_request *request)
 	if (!node)
 		return 1;
 	if ((__u32)BPF_CORE_READ(device, ifindex) == request->index) {
-		bpf_core_read_str(request->name, sizeof(request->name), &device->name);
+		request->device = device;
 		return 1;
 	}
 	request->node = BPF_CORE_READ(node, next);
@@ -77,6 +78,41 @@ static long device_class_step(__u32 class, struct device_request *request)
 	return 0;
 }
 
+static __always_inline bool device_is_spine(const struct net_device *device)
+{
+	static const char spine[] = "spine";
+	char kind[sizeof(spine) + 1] = "";
+
+	bpf_probe_read_kernel_str(kind, sizeof(kind), BPF_CORE_READ(device, rtnl_link_ops, kind));
+	return !bpf_strncmp(kind, sizeof(kind), spine);
+}
+
+/* Returns NULL for a spine device that is being created or removed. */
+static __always_inline const struct net_device *device_lower(const struct net_device *device)
+{
+	const void *first = BPF_CORE_READ(device, adj_list.lower.next);
+	const struct netdev_adjacent *adjacent = first - bpf_core_field_offset(struct netdev_adjacent, list);
+
+	if (first == (const void *)device + bpf_core_field_offset(struct net_device, adj_list.lower))
+		return NULL;
+	return BPF_CORE_READ(adjacent, dev);
+}
+
+/* A @device of NULL has no name to read, and stands for all devices. */
+static __always_inline __u32 device_decide_one(struct device_request *request, const struct net_device *device)
+{
+	__builtin_memset(request->name, 0, sizeof(request->name));
+	bpf_core_read_str(request->name, sizeof(request->name), &device->name);
+	if (request->name[0]) {
+		const __u32 sid = device_sid(request);
+
+		return decide_function(&request->state, subject_get(), sid, request->operation, request->name);
+	}
+	request->verdict = decide(&request->state, subject_get(), OSNC_SID_DEVICE, request->operation);
+	loop_with_state(OSNC_DEVICE_ENTRIES_MAX, device_class_step, request);
+	return request->verdict;
+}
+
 /*
  * @net is the address of the namespace. If @index is 0 or not found, the request could reach any device, and needs the
  * permission for all. Call current_subject() first.
@@ -87,6 +123,7 @@ __noinline __u32 device_decide(__u64 net, __u32 index, __u32 operation)
 	const void *bucket = (const void *)buckets + index % DEVICE_BUCKETS * sizeof(struct hlist_head);
 	struct device_request request = { .index = index, .operation = operation };
 	const struct osnc_access_state *s = get_state();
+	__u32 verdict;
 
 	if (!s)
 		return OSNC_ACCESS_ALLOWED;
@@ -94,14 +131,11 @@ __noinline __u32 device_decide(__u64 net, __u32 index, __u32 operation)
 	barrier();
 	bpf_probe_read_kernel(&request.node, sizeof(request.node), bucket);
 	loop_with_state(DEVICE_CHAIN_MAX, device_search_step, &request);
-	if (request.name[0]) {
-		const __u32 sid = device_sid(&request);
-
-		return decide_function(&request.state, subject_get(), sid, operation, request.name);
-	}
-	request.verdict = decide(&request.state, subject_get(), OSNC_SID_DEVICE, operation);
-	loop_with_state(OSNC_DEVICE_ENTRIES_MAX, device_class_step, &request);
-	return request.verdict;
+	verdict = device_decide_one(&request, request.device);
+	if (verdict_refuses(verdict) || !device_is_spine(request.device))
+		return verdict;
+	/* A program on a spine device gets the packets of its lower device. */
+	return device_decide_one(&request, device_lower(request.device));
 }
 
 #endif

@@ -215,6 +215,7 @@ int enforcement_attach(const struct enforcement *e, const struct bpf_object *obj
 		snprintf(path, sizeof(path), "%s/link_%s", e->pins, bpf_program__name(program));
 		unlink(path);
 		ret = bpf_link__pin(link, path);
+		/* The descriptor stays open, so the loss of the pin detaches nothing while policyd runs. */
 		if (!ret)
 			bpf_link__disconnect(link);
 		bpf_link__destroy(link);

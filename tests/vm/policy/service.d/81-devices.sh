@@ -36,6 +36,22 @@ part_run() {
 	ip link set first xdpdrv object build/bpf/tests/vm/xdp/lists.bpf.o section xdp 2>/run/said ||
 		fail "$(cat /run/said)"
 
+	# A spine device does not lead around a ban on its lower device.
+	ip link add second link uplift type spine
+	ip link add third link decoy type spine
+	activate 'domain own = extension; type shut = device name=uplift; type network = device, bytecode;' \
+		'allow system, own network, bpf : *;'
+	for way in link attach; do
+		expect "$way above a banned device" EPERM "$(/run/attempt $way second)"
+		expect "$way above another" good "$(/run/attempt $way third)"
+	done
+	recorded 'verdict:refused*operation:attach,object:device name=uplift,*device:uplift'
+
+	# policyd has its links open. The kernel would release an unpinned one within a moment.
+	rm /sys/fs/bpf/osnc/link_on_netlink
+	sleep 1
+	expect 'a banned device after the loss of a pin' EPERM "$(/run/attempt attach uplift)"
+
 	# spine.ko knows the helpers of an extension by their names, too
 	mountpoint -q /run/bpf || mount --mkdir -t bpf bpf /run/bpf
 	types='domain own = extension; type network = device; type lookup = function name=bpf_map_lookup_elem;'
