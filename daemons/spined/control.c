@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemons/spined/bypass.h"
 #include "daemons/spined/entry.h"
 #include "daemons/spined/explain.h"
 #include "daemons/spined/metrics.h"
@@ -210,7 +211,7 @@ static void remove_one(struct keel_control_call *call, json_t *request, void *ar
 	if (!ret) {
 		device_warn_displaced(&link, word(request, "name"), warnings);
 		routers_settle(spined);
-		retention_prune(spined->settings->pins, &spined->kernel);
+		retention_prune(&spined->kernel);
 	}
 	json_decref(found);
 	answer(call, ret, json_array_size(warnings) ? json_pack("{s:O}", "warnings", warnings) : NULL, &error);
@@ -245,8 +246,9 @@ static bool explain_obstacle(const struct spined *spined, const json_t *extensio
 		return false;
 	if (link.elsewhere)
 		return false;
-	if (!entry_is_attached(&link) && entry_attach(&link, &error))
-		keel_buffer_printf(out, "not running: packets bypass SPINE: %s", keel_buffer_text(&error));
+	bypass_check(false, &error);
+	if (bypass_reason(&link))
+		keel_buffer_printf(out, "not running: packets bypass SPINE: %s", bypass_reason(&link));
 	else if (!link_query_lower(&link, &lower, &error) && !lower.up)
 		keel_buffer_printf(out, "not running for packets: the lower device %s is down", lower.name);
 	else if (!strcmp(word(extension, "confine"), "none"))
@@ -299,18 +301,33 @@ static void explain(struct keel_control_call *call, json_t *request, void *arg)
 	answer(call, ret, result, &error);
 }
 
+/* Checks first, because the poll may be two seconds old. */
+static int status_add_bypasses(struct spined *spined, json_t *status, struct keel_buffer *error)
+{
+	/* no watch: spined is stopping, and must not attach again */
+	int ret = spined->watch ? bypass_check(false, error) : 0;
+
+	if (!ret)
+		ret = bypass_check_maps(&spined->kernel, error);
+	bypass_describe(status);
+	return ret;
+}
+
 static void metrics(struct keel_control_call *call, json_t *request, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error, text;
 	struct spined *spined = arg;
+	json_auto_t *status = json_object();
 	json_t *all;
 	int ret;
 
 	keel_buffer_init(&error, 0);
 	keel_buffer_init(&text, 0);
-	ret = control_find(spined, keel_control_uid(call), NULL, &all, &error);
+	ret = status_add_bypasses(spined, status, &error);
+	if (!ret)
+		ret = control_find(spined, keel_control_uid(call), NULL, &all, &error);
 	if (!ret) {
-		ret = metrics_write(all, &text);
+		ret = metrics_write(all, status, &text);
 		json_decref(all);
 	}
 	answer(call, ret, ret ? NULL : json_pack("{s:s}", "text", keel_buffer_text(&text)), &error);
@@ -320,14 +337,15 @@ static void metrics(struct keel_control_call *call, json_t *request, void *arg)
 
 static void status(struct keel_control_call *call, json_t *request, void *arg)
 {
-	const struct spined *spined = arg;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct spined *spined = arg;
 	json_t *result = json_pack("{s:i, s:s, s:i}", "pid", (int)getpid(), "version", OSNC_VERSION, "refused",
 				   (int)spined->refusals);
 
 	/* the entries can hold keys */
 	if (!keel_control_uid(call))
 		json_object_set_new(result, "not_restored", restore_failures(spined));
-	keel_control_ok(call, result);
+	answer(call, status_add_bypasses(spined, result, &error), result, &error);
 }
 
 /* Unlike the end of the daemon alone, this takes SPINE off the packets' way: the module can be unloaded then. */

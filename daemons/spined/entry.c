@@ -1,106 +1,69 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemons/spined/entry.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <linux/if_link.h>
-#include <linux/magic.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/vfs.h>
-#include <unistd.h>
 
 #include <bpf/bpf.h>
 #include <bpf/libbpf.h>
 
 #include "bpf/ext/spine_entry.skel.h"
+#include "daemons/spined/pin.h"
 #include "kmod/include/uapi/linux/osnc_spine.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-/* One folder serves all namespaces, so a pin is named by the number of its namespace and that of the device below. */
-static char folder[256];
-static char prefix[32];
+#define ENTRY_NAME "spine_entry"
 
-static int folder_make(const char *pins, struct keel_buffer *error)
-{
-	struct statfs system;
-
-	if ((mkdir(pins, 0700) && errno != EEXIST) || statfs(pins, &system)) {
-		const int ret = -errno;
-
-		keel_buffer_printf(error, "cannot create directory %s: %s", pins, strerror(-ret));
-		return ret;
-	}
-	if (system.f_type != BPF_FS_MAGIC || strlen(pins) >= sizeof(folder)) {
-		keel_buffer_printf(error, "%s is not on a bpf file system; run mount -t bpf bpf /sys/fs/bpf", pins);
-		return -EINVAL;
-	}
-	return 0;
-}
-
-int entry_open(const char *pins, struct keel_buffer *error)
-{
-	struct stat own;
-	int ret;
-
-	if (stat("/proc/self/ns/net", &own))
-		return -errno;
-	snprintf(prefix, sizeof(prefix), "%ju-", (uintmax_t)own.st_ino);
-	ret = folder_make(pins, error);
-	if (!ret)
-		strcpy(folder, pins);
-	return ret;
-}
-
-static void name_pin(uint32_t lower, char path[512])
-{
-	snprintf(path, 512, "%s/%s%" PRIu32, folder, prefix, lower);
-}
-
-/* The device that a pinned link is attached to, 0 if none. */
-static uint32_t attached_to(int fd)
+/* Returns the state of a link. Its xdp.ifindex is 0 if it is attached to no device. */
+static struct bpf_link_info entry_query(int fd)
 {
 	struct bpf_link_info info = { 0 };
 	uint32_t size = sizeof(info);
 
-	return bpf_obj_get_info_by_fd(fd, &info, &size) || info.type != BPF_LINK_TYPE_XDP ? 0 : info.xdp.ifindex;
+	if (fd < 0 || bpf_obj_get_info_by_fd(fd, &info, &size) || info.type != BPF_LINK_TYPE_XDP)
+		return (struct bpf_link_info){ 0 };
+	return info;
+}
+
+/* Any holder of a link can replace its program. One that an access policy withholds counts as spined's. */
+static bool program_is_foreign(uint32_t id)
+{
+	KEEL_AUTO_CLOSE int fd = bpf_prog_get_fd_by_id(id);
+	struct bpf_prog_info info = { 0 };
+	uint32_t size = sizeof(info);
+
+	if (fd < 0 || bpf_obj_get_info_by_fd(fd, &info, &size))
+		return false;
+	return strcmp(info.name, ENTRY_NAME) != 0;
 }
 
 bool entry_is_attached(const struct link *link)
 {
-	KEEL_AUTO_CLOSE int fd = -1;
-	char path[512];
+	const struct pin_key key = { .kind = PIN_LINK, .number = link->lower };
+	const struct bpf_link_info info = entry_query(pin_find(&key));
 
-	name_pin(link->lower, path);
-	fd = bpf_obj_get(path);
-	return fd >= 0 && attached_to(fd) == link->lower;
+	return !link->elsewhere && info.xdp.ifindex == link->lower && !program_is_foreign(info.prog_id);
 }
 
-/* Replaces the program of the pinned link, or creates and pins one in @mode. */
+/* Replaces the program of the device's link, or creates one in @mode. */
 static int attach(const struct link *link, int program, uint32_t mode)
 {
 	LIBBPF_OPTS(bpf_link_create_opts, options, .flags = mode);
+	const struct pin_key key = { .kind = PIN_LINK, .number = link->lower };
 	KEEL_AUTO_CLOSE int fd = -1;
-	char path[512];
+	int ret;
 
-	name_pin(link->lower, path);
-	fd = bpf_obj_get(path);
-	if (fd >= 0 && attached_to(fd) == link->lower)
-		return bpf_link_update(fd, program, NULL) ? -errno : 0;
-	if (fd >= 0) {
-		unlink(path);
-		close(fd);
-	}
+	if (entry_query(pin_find(&key)).xdp.ifindex == link->lower)
+		return bpf_link_update(pin_find(&key), program, NULL) ? -errno : 0;
 	fd = bpf_link_create(program, (int)link->lower, BPF_XDP, &options);
-	if (fd < 0 || bpf_obj_pin(fd, path))
+	if (fd < 0)
 		return -errno;
-	if (link->count)
-		keel_log(KEEL_LOG_WARNING, "the entry program was detached; packets have bypassed the extensions",
-			 "device", link->name, NULL);
-	return 0;
+	ret = pin_add(&key, fd);
+	/* Without a pin the link still works while spined runs, and the status reports it. */
+	pin_repair();
+	return ret;
 }
 
 /* In native mode the program takes multi-buffer packets. In generic mode it does not, so the kernel linearises them. */
@@ -133,10 +96,6 @@ int entry_attach(const struct link *link, struct keel_buffer *error)
 				   link->name);
 		return -EXDEV;
 	}
-	/* The directory may have been removed, or its file system mounted anew. */
-	ret = folder_make(folder, error);
-	if (ret)
-		return ret;
 	if_indextoname(link->lower, name);
 	ret = entry_load_and_attach(link, generic ? XDP_FLAGS_SKB_MODE : XDP_FLAGS_DRV_MODE, error);
 	/* drivers answer with one of these if their MTU, queues or offloads rule out XDP */
@@ -157,49 +116,27 @@ int entry_attach(const struct link *link, struct keel_buffer *error)
 	return ret;
 }
 
-static bool is_kept(const char *path, const uint32_t *lower, size_t n)
+struct lowers {
+	const uint32_t *index;
+	size_t count;
+};
+
+static bool entry_release(uint32_t lower, int fd, void *arg)
 {
-	KEEL_AUTO_CLOSE int fd = bpf_obj_get(path);
-	const uint32_t device = fd < 0 ? 0 : attached_to(fd); /* 0: it is gone */
+	const struct lowers *kept = arg;
 
-	for (size_t i = 0; i < n && device; i++)
-		if (lower[i] == device)
-			return true;
-	return false;
-}
-
-/* The kernel releases an unpinned link some time later, and until then the lower device's hook is busy. */
-static int entry_detach(const char *path)
-{
-	KEEL_AUTO_CLOSE int fd = bpf_obj_get(path);
-
+	for (size_t i = 0; i < kept->count; i++)
+		if (kept->index[i] == lower)
+			return false;
+	/* The kernel releases an unpinned link some time later, and until then the lower device's hook is busy. */
 	if (fd >= 0)
 		bpf_link_detach(fd);
-	return unlink(path) ? -errno : 0;
+	return true;
 }
 
 int entry_keep(const uint32_t *lower, size_t n, struct keel_buffer *error)
 {
-	DIR *pins = opendir(folder);
-	struct dirent *pin;
-	int ret = pins ? 0 : -errno;
+	struct lowers kept = { lower, n };
 
-	while (pins && (pin = readdir(pins))) {
-		char path[512];
-		int failure;
-
-		if (strncmp(pin->d_name, prefix, strlen(prefix)) ||
-		    (size_t)snprintf(path, sizeof(path), "%s/%s", folder, pin->d_name) >= sizeof(path))
-			continue;
-		if (is_kept(path, lower, n))
-			continue;
-		failure = entry_detach(path);
-		if (failure)
-			ret = failure;
-	}
-	if (pins)
-		closedir(pins);
-	if (ret)
-		keel_buffer_printf(error, "cannot remove a pin from %s: %s", folder, strerror(-ret));
-	return ret;
+	return pin_prune(PIN_LINK, entry_release, &kept, error);
 }

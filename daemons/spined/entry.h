@@ -8,8 +8,6 @@
 
 #include "daemons/spined/link.h"
 
-/* The folder of the pins, on a file system of type bpf; it is made if it is missing. 0 or -errno with error. */
-int entry_open(const char *pins, struct keel_buffer *error);
 /* Attaches the program below the device, or puts the one of this build in the place of what is there. 0 or -errno with error. */
 int entry_attach(const struct link *link, struct keel_buffer *error);
 bool entry_is_attached(const struct link *link);

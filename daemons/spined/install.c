@@ -135,7 +135,7 @@ static int order_install(struct order *order, struct kernel_wish *wish, struct k
 
 	if (ret && *refusal.word && !order_needs_contract(order, wish, &refusal)) {
 		keel_buffer_clear(error);
-		ret = retention_add(spined->settings->pins, refused_program(wish, &refusal), error);
+		ret = retention_add(refused_program(wish, &refusal), error);
 		if (ret)
 			return ret;
 		wish->unbounded = true;
@@ -163,7 +163,7 @@ static int give_to_kernel(struct order *order, struct kernel_wish *wish, struct 
 	wish->note = note;
 	ret = order_install(order, wish, error);
 	wish->note = NULL;
-	retention_prune(order->spined->settings->pins, &order->spined->kernel);
+	retention_prune(&order->spined->kernel);
 	if (ret == -EEXIST && order->caller.restores)
 		return ret;
 	if (ret)

@@ -8,7 +8,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "daemons/spined/entry.h"
+#include "daemons/spined/bypass.h"
+#include "daemons/spined/link.h"
+#include "daemons/spined/pin.h"
 #include "daemons/spined/spined.h"
 #include "daemons/spined/traffic.h"
 #include "kmod/include/uapi/linux/osnc_spine.h"
@@ -43,6 +45,28 @@ static int make_folder(const char *path)
 		return folder ? 0 : -ENOMEM;
 	*slash = '\0';
 	return mkdir(folder, 0755) && errno != EEXIST ? -errno : 0;
+}
+
+static int link_has_extensions(const struct link *link, void *arg)
+{
+	return link->count > 0;
+}
+
+/* An unusable directory fails the start, unless that would leave installed extensions without packets. */
+static int pins_open(const char *directory, struct keel_buffer *error)
+{
+	int ret = pin_init(directory);
+
+	if (ret) {
+		keel_buffer_printf(error, "pins: cannot use %s: %s", directory, strerror(-ret));
+		return ret;
+	}
+	ret = pin_repair();
+	if (!ret || link_each(link_has_extensions, NULL, error) > 0)
+		return 0;
+	keel_buffer_clear(error);
+	keel_buffer_puts(error, pin_failure());
+	return ret;
 }
 
 static int on_validate(const void *settings, struct keel_buffer *error)
@@ -90,9 +114,11 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	spined->base = keel_service_base(service);
 	ret = open_kernel(spined, &error);
 	if (!ret)
-		ret = entry_open(spined->settings->pins, &error);
+		ret = pins_open(spined->settings->pins, &error);
 	if (!ret)
 		ret = watch_start(spined, &error);
+	if (!ret)
+		ret = bypass_check_maps(&spined->kernel, &error);
 	if (!ret)
 		routers_settle(spined);
 	if (!ret)
@@ -145,6 +171,8 @@ static void on_end(struct keel_service *service, void *state)
 	keel_control_free(&spined->control);
 	watch_stop(spined);
 	routers_stop(spined);
+	bypass_exit();
+	pin_exit();
 	keel_netlink_close(&spined->kernel);
 	for (size_t i = 0; i < REFUSALS_KEPT; i++)
 		free(spined->refused[i].why);

@@ -41,7 +41,24 @@ static void put_row(const char *name, const char *suffix, const json_t *extensio
 	keel_buffer_printf(out, "\"} %" JSON_INTEGER_FORMAT "\n", json_is_true(value) ? 1 : json_integer_value(value));
 }
 
-int metrics_write(const json_t *extensions, struct keel_buffer *out)
+static void metrics_put_total(const char *name, const char *type, const char *text, json_int_t value,
+			      struct keel_buffer *out)
+{
+	keel_buffer_printf(out, "# HELP %s %s\n# TYPE %s %s\n%s %" JSON_INTEGER_FORMAT "\n", name, text, name, type,
+			   name, value);
+}
+
+static void metrics_put_bypasses(const json_t *status, struct keel_buffer *out)
+{
+	metrics_put_total("spine_bypassed", "gauge", "bypasses of extensions that last",
+			  (json_int_t)json_array_size(json_object_get(status, "bypassed")), out);
+	metrics_put_total("spine_bypasses_total", "counter", "times that packets began to bypass extensions",
+			  json_integer_value(json_object_get(status, "bypasses")), out);
+	metrics_put_total("spine_unpinned", "gauge", "links and maps that would end with spined",
+			  json_integer_value(json_object_get(status, "unpinned")), out);
+}
+
+int metrics_write(const json_t *extensions, const json_t *status, struct keel_buffer *out)
 {
 	json_t *extension, *runs;
 	const char *cpu;
@@ -69,5 +86,6 @@ int metrics_write(const json_t *extensions, struct keel_buffer *out)
 	json_array_foreach(extensions, i, extension)
 		json_object_foreach(json_object_get(extension, "cpu_runs"), cpu, runs)
 			put_row("spine_extension_cpu_runs", "_total", extension, cpu, runs, out);
+	metrics_put_bypasses(status, out);
 	return out->failed;
 }

@@ -6,7 +6,7 @@
 
 #include "tools/lib/keel/buffer.h"
 
-/* extensions: of kernel_extensions(). Appends what the kernel counts of them as Prometheus text. 0 or -errno. */
-int metrics_write(const json_t *extensions, struct keel_buffer *out);
+/* extensions: of kernel_extensions(). status: of bypass_describe(). Appends Prometheus text. 0 or -errno. */
+int metrics_write(const json_t *extensions, const json_t *status, struct keel_buffer *out);
 
 #endif

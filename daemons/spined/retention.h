@@ -8,10 +8,13 @@
 
 #include "daemons/spined/kernel.h"
 
-/* Pins the maps of @program in the directory @pins. Returns 0, or -errno with @error. */
-int retention_add(const char *pins, int program, struct keel_buffer *error);
+/* Pins the maps of @program. Returns 0, or -errno with @error. */
+int retention_add(int program, struct keel_buffer *error);
+
+/* Whether the extension, one of kernel_extensions(), has lost its pins and so the contents of a program array. */
+bool retention_is_lost(struct keel_netlink *kernel, const json_t *extension);
 
 /* Removes this namespace's pins of programs that are not installed. */
-void retention_prune(const char *pins, struct keel_netlink *kernel);
+void retention_prune(struct keel_netlink *kernel);
 
 #endif

@@ -7,7 +7,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "daemons/spined/bypass.h"
 #include "daemons/spined/entry.h"
+#include "daemons/spined/pin.h"
 #include "daemons/spined/retention.h"
 #include "daemons/spined/spined.h"
 #include "daemons/spined/steering.h"
@@ -21,44 +23,24 @@ struct watch {
 	struct nl_sock *socket;
 	struct event *event;
 	struct event *poll;          /* pending while there are spine devices */
-	struct keel_buffer programs; /* at the last poll: each one's XDP state, and its lower device's program */
+	struct keel_buffer programs; /* at the last poll: each one's state, and its lower device's program */
 };
 
-struct settling {
-	bool renew; /* also programs that are there: they may be an older build's */
-	struct keel_buffer lowers;
-};
-
-static int settle_one(const struct link *link, void *arg)
+static int settle_one(const struct link *link, void *lowers)
 {
-	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
-	static struct keel_log_limit generic_limit = { .burst = 5, .interval = 60 };
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
-	struct settling *settling = arg;
-
-	keel_buffer_init(&error, 0);
-	if ((settling->renew || !entry_is_attached(link)) && entry_attach(link, &error))
-		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot attach a device; its extensions receive no packets",
-				 "device", link->name, "why", keel_buffer_text(&error), NULL);
-	if (link->has_idle_program)
-		keel_log_limited(&generic_limit, KEEL_LOG_WARNING,
-				 "an XDP program on a spine device gets no packets; dmesg has the reason", "device",
-				 link->name, NULL);
 	steering_apply(link);
-	return keel_buffer_append(&settling->lowers, &link->lower, sizeof(link->lower));
+	return link->elsewhere ? 0 : keel_buffer_append(lowers, &link->lower, sizeof(link->lower));
 }
 
 int watch_settle(bool renew, struct keel_buffer *error)
 {
-	struct settling settling = { .renew = renew };
-	int ret;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lowers = { 0 };
+	int ret = bypass_check(renew, error);
 
-	keel_buffer_init(&settling.lowers, 0);
-	ret = link_each(settle_one, &settling, error);
 	if (!ret)
-		ret = entry_keep((const uint32_t *)(const void *)settling.lowers.data,
-				 settling.lowers.len / sizeof(uint32_t), error);
-	keel_buffer_free(&settling.lowers);
+		ret = link_each(settle_one, &lowers, error);
+	if (!ret)
+		ret = entry_keep((const uint32_t *)(const void *)lowers.data, lowers.len / sizeof(uint32_t), error);
 	return ret;
 }
 
@@ -78,6 +60,7 @@ static int survey_add(const struct link *link, void *arg)
 	survey->bare |= !lower.program;
 	/* An attachment to a spine device that is down raises no event either. */
 	keel_buffer_append(&survey->programs, &link->xdp, sizeof(link->xdp));
+	keel_buffer_append(&survey->programs, &link->count, sizeof(link->count));
 	keel_buffer_append(&survey->programs, &link->has_idle_program, sizeof(link->has_idle_program));
 	return keel_buffer_append(&survey->programs, &lower.program, sizeof(lower.program));
 }
@@ -105,6 +88,8 @@ static void watch_on_poll(evutil_socket_t fd, short what, void *arg)
 	watch->programs = survey.programs;
 	if (changed || survey.bare)
 		watch_settle(false, &error);
+	else
+		pin_repair();
 	if (ret || size)
 		watch_arm(watch);
 }
@@ -122,7 +107,7 @@ static void on_change(evutil_socket_t fd, short what, void *arg)
 	if (watch_settle(false, &error))
 		keel_log(KEEL_LOG_WARNING, "cannot update the devices", "why", keel_buffer_text(&error), NULL);
 	watch_arm(spined->watch);
-	retention_prune(spined->settings->pins, &spined->kernel);
+	retention_prune(&spined->kernel);
 	restore_settle(spined);
 	routers_settle(spined);
 }
@@ -143,7 +128,7 @@ int watch_start(struct spined *spined, struct keel_buffer *error)
 	if (!watch->event || !watch->poll || event_add(watch->event, NULL))
 		return -ENOMEM;
 	watch_arm(watch);
-	retention_prune(spined->settings->pins, &spined->kernel);
+	retention_prune(&spined->kernel);
 	/* the other way round, a device could come between the two */
 	return watch_settle(true, error);
 }

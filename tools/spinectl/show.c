@@ -241,4 +241,12 @@ void show_status(const struct given *given, const json_t *answer, FILE *out)
 		number(answer, "pid"), number(answer, "refused"));
 	json_array_foreach(json_object_get(answer, "not_restored"), i, failure)
 		fprintf(out, "not restored: \"%s\": %s\n", word(failure, "entry"), word(failure, "why"));
+	json_array_foreach(json_object_get(answer, "bypassed"), i, failure)
+		fprintf(out, "bypassed: %s: %s\n", word(failure, "device"), word(failure, "why"));
+	if (number(answer, "bypasses"))
+		fprintf(out, "bypasses since the start: %lld, the last on %s\n", number(answer, "bypasses"),
+			word(answer, "last_bypass"));
+	if (number(answer, "unpinned"))
+		fprintf(out, "not pinned: packets will bypass the extensions if spined stops: %s\n",
+			word(answer, "unpinned_why"));
 }
