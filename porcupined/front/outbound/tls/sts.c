@@ -3,17 +3,15 @@
 
 #include <errno.h>
 #include <event2/event.h>
-#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/front/outbound/tls/sts_cache.h"
 #include "porcupined/front/outbound/tls/sts_fetch.h"
-#include "porcupined/front/outbound/tls/sts_file.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define WAIT_MS 10000        /* from the start of a download: then mail goes on, and the download too */
@@ -22,163 +20,6 @@
 #define FAILURE_MS 300000    /* before a failed download is repeated (RFC 8461 3.3) */
 #define FAILING_MS 300000    /* after a failure: mail does not wait for the discovery */
 #define REFRESH_MS 86400000u /* before a policy with an unchanged id is downloaded again */
-#define SAVE_SECONDS 2       /* from a change to the write of the file */
-#define DOMAINS_MAX 20000
-
-/* Times are monotonic milliseconds. */
-struct sts_domain {
-	TAILQ_ENTRY(sts_domain) link;
-	struct sts *sts;
-	LIST_HEAD(, sts_waiter) waiters;
-	struct sts_policy policy;
-	uint64_t expires, refresh_due; /* of the policy */
-	uint64_t discovery_due;
-	uint64_t started;       /* of the last discovery */
-	uint64_t fetch_started; /* of its download; 0 during the look-ups, which have deadlines of their own */
-	bool delays;            /* mail waits for that discovery, up to WAIT_MS */
-	char id[STS_ID_SIZE], next_id[STS_ID_SIZE]; /* of the policy; of the download in flight */
-	bool busy;                                  /* a discovery is in flight */
-	uint64_t failing_until; /* a download has failed, or a look-up has timed out, and mail does not wait again */
-	char name[];
-};
-
-struct sts {
-	struct event_base *base;
-	struct resolver *resolver;
-	const struct node *node;
-	struct sts_fetcher *fetcher;      /* NULL before the first download */
-	void *names;                      /* tsearch(3) tree of sts_domain.name */
-	TAILQ_HEAD(, sts_domain) domains; /* least recently used first */
-	size_t domains_n;
-	struct sts_file *file;
-	struct event *save; /* pending while the file is out of date */
-};
-
-static uint64_t sts_now(void)
-{
-	return keel_clock_ms(CLOCK_MONOTONIC);
-}
-
-static int name_compare(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
-static const struct sts_policy *domain_policy(const struct sts_domain *domain)
-{
-	return sts_now() < domain->expires ? &domain->policy : NULL;
-}
-
-static void domain_free(struct sts *sts, struct sts_domain *domain)
-{
-	keel_assert(LIST_EMPTY(&domain->waiters));
-	tdelete(domain->name, &sts->names, name_compare);
-	TAILQ_REMOVE(&sts->domains, domain, link);
-	sts->domains_n--;
-	keel_buffer_free(&domain->policy.patterns);
-	free(domain);
-}
-
-/* A domain without a policy goes first: to forget a policy opens its domain to a downgrade. */
-static void sts_evict(struct sts *sts)
-{
-	const uint64_t now = sts_now();
-	struct sts_domain *domain, *oldest = NULL;
-
-	TAILQ_FOREACH(domain, &sts->domains, link)
-	{
-		if (domain->busy || !LIST_EMPTY(&domain->waiters))
-			continue;
-		if (now >= domain->expires) {
-			domain_free(sts, domain);
-			return;
-		}
-		if (!oldest)
-			oldest = domain;
-	}
-	if (!oldest)
-		return;
-	keel_log(KEEL_LOG_WARNING, "MTA-STS cache is full: policy dropped", "domain", oldest->name, NULL);
-	domain_free(sts, oldest);
-}
-
-static struct sts_domain *domain_find(const struct sts *sts, const char *name)
-{
-	char **found = tfind(name, &sts->names, name_compare);
-
-	return found ? (struct sts_domain *)(void *)(*found - offsetof(struct sts_domain, name)) : NULL;
-}
-
-static struct sts_domain *domain_get(struct sts *sts, const char *name)
-{
-	struct sts_domain *domain = domain_find(sts, name);
-
-	if (domain) {
-		TAILQ_REMOVE(&sts->domains, domain, link);
-		TAILQ_INSERT_TAIL(&sts->domains, domain, link);
-		return domain;
-	}
-	if (sts->domains_n >= DOMAINS_MAX)
-		sts_evict(sts);
-	domain = calloc(1, sizeof(*domain) + strlen(name) + 1);
-	if (!domain)
-		return NULL;
-	domain->sts = sts;
-	memcpy(domain->name, name, strlen(name) + 1);
-	if (!tsearch(domain->name, &sts->names, name_compare)) {
-		free(domain);
-		return NULL;
-	}
-	TAILQ_INSERT_TAIL(&sts->domains, domain, link);
-	sts->domains_n++;
-	return domain;
-}
-
-/* The id is not saved, so the first mail refreshes the policy in the background. */
-static void domain_load(void *sts, const char *name, const struct sts_policy *saved)
-{
-	struct sts_domain *domain = domain_get(sts, name);
-	struct sts_policy policy = *saved;
-
-	if (!domain) {
-		keel_buffer_free(&policy.patterns);
-		return;
-	}
-	keel_buffer_free(&domain->policy.patterns);
-	domain->policy = policy;
-	domain->expires = sts_now() + policy.max_age * 1000;
-}
-
-static void sts_save(struct sts *sts)
-{
-	const uint64_t now = sts_now();
-	const struct sts_domain *domain;
-	struct keel_buffer text = { 0 };
-
-	TAILQ_FOREACH(domain, &sts->domains, link)
-	{
-		if (now < domain->expires)
-			sts_file_append(&text, domain->name, &domain->policy, (domain->expires - now) / 1000);
-	}
-	sts_file_write(sts->file, &text);
-}
-
-static void save_schedule(struct sts *sts)
-{
-	if (!evtimer_pending(sts->save, NULL))
-		evtimer_add(sts->save, &(struct timeval){ .tv_sec = SAVE_SECONDS });
-}
-
-static void save_due(evutil_socket_t fd, short what, void *arg)
-{
-	struct sts *sts = arg;
-
-	/* A slow disk must not stall the event loop. */
-	if (sts_file_is_busy(sts->file))
-		save_schedule(sts);
-	else
-		sts_save(sts);
-}
 
 static void failure_report(const struct sts_domain *domain, const char *why)
 {
@@ -186,8 +27,8 @@ static void failure_report(const struct sts_domain *domain, const char *why)
 
 	keel_count(&node_metric.sts_failures);
 	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot fetch the MTA-STS policy", "domain", domain->name, "why",
-			 why, "effect", domain_policy(domain) ? "the cached policy applies" : "mail is sent without it",
-			 NULL);
+			 why, "effect",
+			 sts_domain_policy(domain) ? "the cached policy applies" : "mail is sent without it", NULL);
 }
 
 static void discovery_end(struct sts_domain *domain, uint64_t pause)
@@ -218,7 +59,7 @@ static void download_repeat(struct sts_domain *domain, const char *why)
 	keel_log_limited(&limit, KEEL_LOG_WARNING, "repeating the download of an MTA-STS policy", "domain",
 			 domain->name, "why", why, NULL);
 	domain->fetch_started = 0;
-	domain->delays = !domain_policy(domain);
+	domain->delays = !sts_domain_policy(domain);
 	download_start(domain);
 }
 
@@ -248,7 +89,7 @@ static void policy_fetched(void *arg, struct download_result *result)
 	discovery_end(domain, RECORD_MS);
 	domain->expires = sts_now() + lifetime;
 	domain->refresh_due = sts_now() + (lifetime / 2 < REFRESH_MS ? lifetime / 2 : REFRESH_MS);
-	save_schedule(domain->sts);
+	sts_save_schedule(domain->sts);
 }
 
 static void addresses_answered(void *arg, int result, const struct resolver_address *list, size_t n)
@@ -306,7 +147,7 @@ static void discovery_start(struct sts_domain *domain)
 	domain->started = sts_now();
 	domain->fetch_started = 0;
 	/* A dead policy host delays mail once in FAILING_MS. A cached policy is refreshed in the background. */
-	domain->delays = domain->started >= domain->failing_until && !domain_policy(domain);
+	domain->delays = domain->started >= domain->failing_until && !sts_domain_policy(domain);
 	snprintf(name, sizeof(name), "_mta-sts.%s", domain->name);
 	resolver_texts(domain->sts->resolver, name, record_answered, domain);
 }
@@ -326,7 +167,7 @@ static void waiter_answer(struct sts_waiter *waiter, struct sts_domain *domain)
 			 domain->name, NULL);
 		domain->delays = false;
 	}
-	waiter->done(waiter, domain_policy(domain));
+	waiter->done(waiter, sts_domain_policy(domain));
 }
 
 static void waiter_sleep(struct sts_waiter *waiter, uint64_t ms)
@@ -350,7 +191,7 @@ static void waiter_wake(evutil_socket_t fd, short what, void *arg)
 
 void sts_find(struct sts *sts, const char *name, struct sts_waiter *waiter)
 {
-	struct sts_domain *domain = domain_get(sts, name);
+	struct sts_domain *domain = sts_domain_get(sts, name);
 	uint64_t wait;
 
 	keel_assert(!waiter->domain);
@@ -374,15 +215,15 @@ void sts_find(struct sts *sts, const char *name, struct sts_waiter *waiter)
 
 bool sts_is_slow(const struct sts *sts, const char *name)
 {
-	const struct sts_domain *domain = domain_find(sts, name);
+	const struct sts_domain *domain = sts_domain_find(sts, name);
 
 	return domain && domain_wait(domain) && sts_now() - domain->started >= SLOW_MS;
 }
 
 bool sts_is_enforced(const struct sts *sts, const char *name)
 {
-	struct sts_domain *domain = domain_find(sts, name);
-	const struct sts_policy *policy = domain ? domain_policy(domain) : NULL;
+	struct sts_domain *domain = sts_domain_find(sts, name);
+	const struct sts_policy *policy = domain ? sts_domain_policy(domain) : NULL;
 
 	return policy && policy->mode == STS_MODE_ENFORCE;
 }
@@ -405,12 +246,7 @@ struct sts *sts_new(const struct node *node, struct event_base *base, struct res
 	sts->node = node;
 	sts->base = base;
 	sts->resolver = resolver;
-	TAILQ_INIT(&sts->domains);
-	sts->file = sts_file_new(directory);
-	sts->save = evtimer_new(base, save_due, sts);
-	if (sts->file && sts->save)
-		sts_file_read(sts->file, domain_load, sts);
-	else
+	if (!sts_cache_init(sts, directory))
 		sts_free(&sts);
 	return sts;
 }
@@ -422,14 +258,6 @@ void sts_free(struct sts **at)
 	if (!sts)
 		return;
 	sts_fetcher_free(&sts->fetcher);
-	if (sts->save && evtimer_pending(sts->save, NULL))
-		sts_save(sts);
-	if (sts->save)
-		event_free(sts->save);
-	sts_file_free(&sts->file);
-	for (struct sts_domain *domain = TAILQ_FIRST(&sts->domains), *next; domain; domain = next) {
-		next = TAILQ_NEXT(domain, link);
-		domain_free(sts, domain);
-	}
+	sts_cache_exit(sts);
 	free(sts);
 }
