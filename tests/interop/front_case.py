@@ -84,6 +84,7 @@ class HostileCase(FrontCase):
 	def capture(self, honest=()):
 		"""The console serves the metrics, so it stays honest unless it is the subject."""
 		program = self.programs_copy()
+		self.node.has_hostile_front = True
 		for kind in {*honest, "console"} - {self.KIND}:
 			shutil.copy(program, f"{program}-{kind}")
 		shutil.copy(os.path.join(BIN, "hostile-front"), program)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A set of nodes, and the operator's steps that make a cluster of them."""
+import contextlib
 import json
 import os
 import re
@@ -37,10 +38,11 @@ class Cluster:
 		self.close()
 
 	def close(self):
-		for node in self.nodes:
-			node.kill()
-		if self.network:
-			self.network.close()
+		with contextlib.ExitStack() as stack:
+			if self.network:
+				stack.callback(self.network.close)
+			for node in reversed(self.nodes):
+				stack.callback(node.kill)
 
 	def add(self, settings=None):
 		"""Returns a new node, neither started nor joined."""

@@ -20,6 +20,7 @@ from osnc.wait import LIMIT, wait_for
 DOMAIN = "cluster.example"
 PASSWORD = "secret"
 SYSTEM_ROOTS = "/etc/ssl/certs/ca-certificates.crt"
+FRONT_REFUSAL = b"a front has exceeded its rights"
 LISTENERS = ("smtp", "lmtp", "submission", "pop3", "imap")
 
 
@@ -166,6 +167,8 @@ class Daemon(Endpoint):
 		self.wrapper, self.environment = [], {}
 		self.process = None
 		self.incarnation = 0  # grows with each launch and wipe
+		self.has_hostile_front = False
+		self.log_checked = 0  # bytes
 
 	def command(self):
 		return [*self.wrapper, self.program, "--config", self.config, *self.arguments]
@@ -218,12 +221,23 @@ class Daemon(Endpoint):
 			with contextlib.suppress(FileNotFoundError):
 				os.unlink(f"/dev/shm/{stem}_{self.process.pid}")
 
+	def rights_check(self):
+		"""An honest front stays within its rights. A client may see no more of a refusal than a delay."""
+		with contextlib.suppress(FileNotFoundError), open(self.log, "rb") as log:
+			log.seek(self.log_checked)
+			refusals = [line for line in log if FRONT_REFUSAL in line]
+			self.log_checked = log.tell()
+			if refusals and not self.has_hostile_front:
+				raise Failure(f"{self.name}: {refusals[0].decode(errors='replace').strip()}")
+
 	def kill(self):
-		if self.process:
-			self.process.kill()
-			self.process.wait()
-			self.faketime_files_remove()
+		if not self.process:
+			return
+		self.process.kill()
+		self.process.wait()
+		self.faketime_files_remove()
 		self.process = None
+		self.rights_check()
 
 	def stop(self):
 		"""Sends SIGTERM and requires exit status 0."""
@@ -233,6 +247,7 @@ class Daemon(Endpoint):
 			self.check_alive()
 		self.faketime_files_remove()
 		self.process = None
+		self.rights_check()
 
 	def pause(self):
 		self.process.send_signal(signal.SIGSTOP)
