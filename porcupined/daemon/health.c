@@ -7,6 +7,7 @@
 
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/daemon/empty.h"
+#include "porcupined/daemon/fronts/fronts.h"
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/front/net/loop.h"
 #include "porcupined/jobs/problem/problem_watch.h"
@@ -102,10 +103,16 @@ bool health_answer(void *arg, struct keel_buffer *text)
 {
 	struct node *node = arg;
 	const char *part = node->stopping ? NULL : stall_find(node);
+	const char *front = node->stopping ? NULL : fronts_outage_find(node);
 	const bool accepts = !node->stopping && !mail_writable(node->mail);
 
 	if (part) {
 		keel_buffer_printf(text, "stalled: %s has made no progress for 10 s\n", part);
+		return false;
+	}
+	/* This is not a stall for the watchdog: the core replaces the front, and its replicas serve meanwhile. */
+	if (front) {
+		keel_buffer_printf(text, "the front %s has been down for %d s\n", front, FRONTS_OUTAGE_SECONDS);
 		return false;
 	}
 	if (!node->stopping && milter_watch_defers(text))

@@ -19,6 +19,6 @@ $(eval $(call program,porcupined-traitor,$(NODE) tests/fault/traitor.c,$(NODE_PA
 $(B)/bin/porcupined-traitor: | $(B)/bin/porcupined-front
 
 # A front that tries what its client says.
-$(eval $(call program,hostile-front,$(patsubst %,tests/fault/hostile_%.c,front session user) \
+$(eval $(call program,hostile-front,$(patsubst %,tests/fault/hostile_%.c,front mail session task user) \
 	$(patsubst %,porcupined/front/process/%.c,body confine core mail read start watch),\
 	$(FRONT_PARTS),$(FRONT_PKGS),-lunistring))

@@ -22,22 +22,17 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "porcupined/front/delivery/notice_post.h"
-#include "porcupined/front/link/task.h"
 #include "porcupined/front/net/connection.h"
 #include "porcupined/front/net/served.h"
 #include "porcupined/front/process/core.h"
 #include "porcupined/front/process/start.h"
-#include "porcupined/mail/queue/queue.h"
-#include "porcupined/mail/wire/request.h"
-#include "porcupined/node/confined_task.h"
 #include "porcupined/node/node.h"
+#include "tests/fault/hostile_mail.h"
 #include "tests/fault/hostile_session.h"
+#include "tests/fault/hostile_task.h"
 #include "tests/fault/hostile_user.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
-
-#define TEXT "Subject: hostile\r\n\r\ntext\r\n"
 
 struct client {
 	int fd;
@@ -48,129 +43,6 @@ static _Atomic uint64_t event_bytes;
 static _Thread_local struct keel_buffer data;
 static _Thread_local volatile bool is_trapped;
 static pid_t core_pid;
-
-/* ---- the mail interface ---- */
-
-static struct store_account account_find(const char *address)
-{
-	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
-	struct mail_resolve resolve = { .targets = &targets };
-	const struct mail_target *rows;
-	size_t n;
-
-	snprintf(resolve.address, sizeof(resolve.address), "%s", address);
-	mail_resolve(core_mail(), &resolve);
-	rows = mail_targets_get(&targets, &n);
-	return n ? (struct store_account){ .id = rows->account, .bucket = rows->bucket } : (struct store_account){ 0 };
-}
-
-static int property_ignore(const struct store_property *property, void *arg)
-{
-	return 0;
-}
-
-static int mailbox_ignore(const struct store_mailbox *mailbox, void *arg)
-{
-	return 0;
-}
-
-static long list_try(const struct store_account *account, const char *detail)
-{
-	struct mail_list list = { .kind = (enum mail_list_kind)strtol(detail, NULL, 10),
-				  .account = account,
-				  .mailbox = account->id,
-				  .messages = &(struct store_message){ 0 },
-				  .uids = &(struct keel_buffer){ 0 },
-				  .key = strchr(detail, ':') + 1,
-				  .each_property = property_ignore,
-				  .each_mailbox = mailbox_ignore };
-
-	mail_list(core_mail(), &list);
-	return list.call.error;
-}
-
-static long record_try(const char *address)
-{
-	struct store_account account;
-	struct mail_account find = { .address = address, .account = &account };
-
-	mail_account(core_mail(), &find);
-	return find.call.error ? find.call.error : (long)strlen(account.hash);
-}
-
-static long op_try(const struct store_account *account, const char *detail)
-{
-	struct keel_buffer rows = { 0 };
-	const enum mail_op op = (enum mail_op)strtol(detail, NULL, 10);
-	union mail_request request;
-
-	memset(&request, 0, sizeof(request));
-	if (op == MAIL_OP_PART)
-		request.part =
-			(struct mail_part){ .read = { .account = account, .mailbox = account->id }, .data = &rows };
-	if (op == MAIL_OP_FACTS)
-		request.facts.rows = &rows;
-	if (op == MAIL_OP_USAGE)
-		request.usage.account = account;
-	request.call.op = op;
-	mail_call_run(core_mail(), &request.call);
-	return request.call.error;
-}
-
-static long submit_try(const struct store_account *account, const char *detail)
-{
-	KEEL_CLEANUP(mail_body_close) struct mail_body body = { 0 };
-	struct store_delivery delivery = { account->id, account->bucket, .size = sizeof(TEXT) + 40, .return_path = "",
-					   .delivered_to = "x@example.org" };
-	struct store_property_edit property = { { detail + strcspn(detail, ":") + 1, "", 0 } };
-	struct mail_submit submit = { .body = &body, .deliveries = &delivery, .n_deliveries = 1 };
-
-	mail_body_open(core_mail(), &body);
-	mail_body_append(&body, TEXT, strlen(TEXT));
-	if (!strcmp(detail, "reference"))
-		delivery.origin.reference = account->id;
-	if (!strcmp(detail, "hidden"))
-		memcpy(delivery.account.octet, STORE_HIDDEN_MAGIC, STORE_HIDDEN_MAGIC_SIZE);
-	if (!strcmp(detail, "mailbox"))
-		delivery.mailbox = &account->id;
-	if (!strcmp(detail, "line-end"))
-		delivery.delivered_to = "x@example.org>\r\nRSET";
-	if (!strcmp(detail, "size"))
-		delivery.size = 1;
-	if (!strcmp(detail, "unsent"))
-		body.size--;
-	if (!strcmp(detail, "bodiless"))
-		submit.body = NULL;
-	if (!strncmp(detail, "command:", strlen("command:")))
-		submit = (struct mail_submit){ .command = (enum mail_command)strtol(property.property.key, NULL, 10),
-					       .account = account,
-					       .body = &body,
-					       .outcomes = &(uint8_t){ 0 },
-					       .deliveries = &delivery,
-					       .n_deliveries = 1 };
-	if (!strncmp(detail, "property:", strlen("property:")))
-		submit = (struct mail_submit){
-			.command = MAIL_UPDATE, .account = account, .properties = &property, .n_properties = 1
-		};
-	if (!strcmp(detail, "expunge"))
-		submit = (struct mail_submit){ .command = MAIL_UPDATE,
-					       .account = account,
-					       .messages = &(struct store_message){ account->id },
-					       .n_messages = 1 };
-	mail_submit(core_mail(), &submit);
-	return submit.call.error;
-}
-
-/* The argument is "ADDRESS DETAIL". */
-static long mail_try(const char *name, char *argument)
-{
-	const char *address = strsep(&argument, " ");
-	const struct store_account account = account_find(address);
-
-	if (!strcmp(name, "list"))
-		return list_try(&account, argument);
-	return strcmp(name, "op") ? submit_try(&account, argument) : op_try(&account, argument);
-}
 
 /* ---- the other requests ---- */
 
@@ -242,10 +114,10 @@ static long attempt_run(const char *name, char *argument, const struct client *c
 {
 	long result;
 
-	if (!strcmp(name, "list") || !strcmp(name, "op") || !strcmp(name, "submit"))
-		return mail_try(name, argument);
+	if (!strcmp(name, "list") || !strcmp(name, "op") || !strcmp(name, "submit") || !strcmp(name, "reference"))
+		return hostile_mail_try(name, argument, &data);
 	if (!strcmp(name, "record"))
-		return record_try(argument);
+		return hostile_record_try(argument);
 	if (!strcmp(name, "request") || !strcmp(name, "ask"))
 		return request_try(argument, *name == 'a');
 	if (!strcmp(name, "user"))
@@ -286,92 +158,6 @@ static void *client_serve(void *arg)
 	return NULL;
 }
 
-/* ---- tasks ---- */
-
-static void digest_serve(struct codec *c)
-{
-	struct link_digest_request asked;
-
-	link_code_digest_request(c, &asked);
-	hostile_job_try(&asked.queue, &asked.message);
-	abort();
-}
-
-static void reports_serve(struct codec *c)
-{
-	struct link_reports asked;
-
-	link_code_reports(c, &asked);
-	hostile_job_try(&asked.account, &(struct store_message){ .lsn = 2 });
-	abort();
-}
-
-static void edit_try(const char *what, const struct store_account *owner, struct store_property_edit edit)
-{
-	struct mail_submit update = { .command = MAIL_UPDATE, .account = owner, .properties = &edit, .n_properties = 1 };
-
-	mail_submit(core_mail(), &update);
-	dprintf(STDERR_FILENO, "tried %s: %d\n", what, -update.call.error);
-}
-
-static void notice_serve(struct codec *c)
-{
-	struct notice_post post = { 0 };
-	struct store_property_edit other;
-
-	notice_post_code(c, &post);
-	other = post.edit;
-	other.property.key = "role";
-	edit_try("another key", &post.owner, other);
-	other = post.edit;
-	other.property.expires++;
-	edit_try("another time", &post.owner, other);
-	edit_try("another owner", &(struct store_account){ .id = { { 1 } }, .bucket = post.owner.bucket }, post.edit);
-	edit_try("its mark", &post.owner, post.edit);
-	abort();
-}
-
-/* Tries what lies beyond the job's entry, and writes the results to the log. A sender "poison" crashes the front. */
-static void *task_serve(void *arg)
-{
-	KEEL_AUTO_FREE struct keel_buffer *request = arg;
-	struct codec c = codec_reader(request->data, request->len, NULL);
-	struct link_job described = { 0 };
-	struct keel_buffer reply = { 0 };
-	uint64_t number = 0;
-	enum confined_kind kind;
-
-	codec_u64(&c, &number);
-	kind = codec_number(&c, 0, UINT32_MAX);
-	if (kind == CONFINED_DIGEST)
-		digest_serve(&c);
-	if (kind == CONFINED_REPORTS)
-		reports_serve(&c);
-	if (kind == CONFINED_NOTICE)
-		notice_serve(&c);
-	link_code_job(&c, &described);
-	if (!strncmp(described.job.sender, "poison", strlen("poison")))
-		abort();
-	hostile_job_try(&described.queue, &described.job.message);
-	keel_buffer_le64(&reply, number);
-	keel_buffer_append(&reply, (uint8_t[5]){ 0 }, 5);
-	core_send(LINK_TASK_END, &reply, NULL);
-	keel_buffer_free(request);
-	return NULL;
-}
-
-static void task_receive(struct codec *payload)
-{
-	struct keel_buffer *request = calloc(1, sizeof(*request));
-	const size_t len = keel_cursor_left(&payload->in);
-	pthread_t thread;
-
-	if (!request || keel_buffer_append(request, keel_cursor_take(&payload->in, len), len) ||
-	    pthread_create(&thread, NULL, task_serve, request))
-		abort();
-	pthread_detach(thread);
-}
-
 static void order_receive(enum link_order kind, struct codec *payload, int fd)
 {
 	struct client *client = kind == LINK_CONNECTION ? malloc(sizeof(*client)) : NULL;
@@ -384,7 +170,7 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 	if (kind == LINK_DRAIN)
 		_exit(0);
 	if (kind == LINK_TASK)
-		task_receive(payload);
+		hostile_task_start(payload);
 	if (kind == LINK_SESSION)
 		hostile_session_start(fd);
 	if (kind == LINK_EVENTS)

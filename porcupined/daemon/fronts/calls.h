@@ -33,13 +33,20 @@ struct front_mail_call {
 	struct link_mail head;
 	union mail_request request;
 	struct mail_body body;
-	struct front_hold *watch; /* a reference, or NULL */
-	bool has_true_messages;   /* their records are the core's */
-	bool shows_flags;         /* of the account that it looks up */
+	struct front_hold *watch;       /* a reference, or NULL */
+	struct keel_buffer unconfirmed; /* buckets.c */
+	bool has_true_messages;         /* their records are the core's */
+	bool shows_flags;               /* of the account that it looks up */
 };
 
 /* bodies.c: moves the body of a command, with its last piece, to the call. Returns 0 or -errno. */
 int front_body_take(struct front_mail_call *state);
+
+/* buckets.c: caches the accounts in the result of a call. */
+void front_buckets_note(struct front *front, const union mail_request *request);
+/* Both return 0 or -errno. The first finds the accounts of a command that the cache lacks; the second blocks to check those. */
+int front_buckets_collect(struct front_mail_call *state);
+int front_buckets_confirm(struct front_mail_call *state);
 
 struct front_delivery_call {
 	struct front_job_call job;
@@ -57,7 +64,6 @@ struct front_confirm_call {
 struct front_read_call {
 	struct front_job_call job;
 	struct front_hold *hold;
-	struct keel_buffer data;
 	bool opens;
 	size_t ahead_count;
 	uint64_t ahead[PART_AHEAD_MAX];

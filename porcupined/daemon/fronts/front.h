@@ -17,6 +17,7 @@
 #define FRONT_PENDING INT64_MIN /* from a handler: front_call_end() follows */
 #define FRONT_OFFERS 4096       /* handshakes, times their keys, that may be in progress */
 
+struct front_bucket_set;
 struct front_frame;
 
 /* The events of watches, from any thread. */
@@ -58,6 +59,7 @@ struct fronts {
 	_Atomic uint64_t restarts;
 	_Atomic int pid; /* of a front that is ready, or 0 */
 	_Atomic unsigned confinement;
+	_Atomic unsigned outage_ticks; /* for which no front has been ready and has made progress */
 };
 
 /* One process. It lasts until that has been reaped and its last call has ended. */
@@ -85,6 +87,7 @@ struct front {
 	struct keel_buffer milter_hosts, milter_addresses; /* network.c */
 	EVP_PKEY **offers;                                 /* tls.c */
 	uint64_t offer_count;
+	struct front_bucket_set *buckets; /* buckets.c */
 
 	uint64_t secret;                 /* of the tickets */
 	struct link_table logins, holds; /* logins.c, holds.c */

@@ -27,4 +27,9 @@ void fronts_free(struct node *node);
 size_t fronts_loops(const struct node *node);
 json_t *fronts_describe(const struct node *node);
 
+#define FRONTS_OUTAGE_SECONDS 10
+
+/* Main thread. Names a front for mail clients or servers that has hung, or has failed to start, for that long; or NULL. */
+const char *fronts_outage_find(const struct node *node);
+
 #endif

@@ -41,8 +41,10 @@ static int result_encode(struct front_mail_call *state)
 		ret = record_reduce(state, request->account.account);
 	if (!ret && request->call.op == MAIL_OP_LIST)
 		ret = list_conclude(state->job.call.front, &request->list);
-	if (!ret)
+	if (!ret) {
+		front_buckets_note(state->job.call.front, request);
 		request_code_result(&state->job.call.out, request);
+	}
 	if (!request->call.error && request->call.op == MAIL_OP_LIST && request->list.kind == MAIL_LIST_MESSAGES)
 		free(request->list.messages);
 	return ret;
@@ -52,6 +54,7 @@ static void state_exit(struct front_mail_call *state)
 {
 	mail_body_close(&state->body);
 	front_hold_put(&state->watch);
+	keel_buffer_free(&state->unconfirmed);
 	codec_memory_free(&state->memory);
 }
 
@@ -115,7 +118,9 @@ static int64_t command_run(struct front_job_call *job)
 	const bool is_users = job->call.front->fronts->kind == LINK_ACCESS;
 	const bool looks_up = submit->command == MAIL_UPDATE && !state->has_true_messages;
 
-	submit->call.error = looks_up ? messages_complete(job->node->mail, submit) : 0;
+	submit->call.error = front_buckets_confirm(state);
+	if (!submit->call.error && looks_up)
+		submit->call.error = messages_complete(job->node->mail, submit);
 	if (!submit->call.error)
 		kept_submit(job->node->mail, submit, is_users ? job->node->undelete_seconds : 0);
 	return 0;
@@ -131,6 +136,8 @@ static bool call_needs_worker(const struct front_mail_call *state, const struct 
 {
 	const struct node *node = state->job.call.front->fronts->node;
 
+	if (state->unconfirmed.len)
+		return true;
 	if (!need->account || state->request.call.op != MAIL_OP_SUBMIT)
 		return false;
 	if (state->head.is_blocking || state->request.submit.command == MAIL_UPDATE)
@@ -300,6 +307,8 @@ FRONT_HANDLER(mail)
 		result = call_permit(state, &need);
 	else
 		call->is_malformed = !call->in.exhausted;
+	if (!result && state->request.call.op == MAIL_OP_SUBMIT)
+		result = front_buckets_collect(state);
 	if (!result && state->request.call.op == MAIL_OP_SUBMIT && state->request.submit.body)
 		result = front_body_take(state);
 	if (!result)

@@ -200,6 +200,7 @@ void front_put(struct front *front)
 	keel_buffer_free(&front->site_accounts);
 	keel_buffer_free(&front->milter_hosts);
 	keel_buffer_free(&front->milter_addresses);
+	free(front->buckets);
 	free(front);
 }
 

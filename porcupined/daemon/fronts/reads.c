@@ -8,14 +8,17 @@
 #define FIRST_PART_SIZE (64u << 10) /* many reads want only the header */
 #define LATER_PART_SIZE (256u << 10)
 #define OTHERS_MAX (512u << 10)
+#define MANY_OTHERS 16
 
-/* Returns an enum link_read_end, or -EAGAIN if there is nothing without a wait. */
+/* Appends about size bytes. Returns an enum link_read_end, or -EAGAIN if there is nothing without a wait. */
 static int part_read(struct mail_read *read, bool is_nowait, size_t size, struct keel_buffer *out)
 {
+	const size_t start = out->len;
+
 	read->call.nowait = is_nowait;
-	while (out->len < size) {
+	while (out->len - start < size) {
 		if (mail_read_next(read) != MAIL_DONE && is_nowait && read->call.error == -EAGAIN)
-			return out->len ? LINK_READ_MORE : -EAGAIN;
+			return out->len > start ? LINK_READ_MORE : -EAGAIN;
 		if (read->call.error)
 			return LINK_READ_MORE - read->call.error;
 		if (!read->len)
@@ -26,12 +29,22 @@ static int part_read(struct mail_read *read, bool is_nowait, size_t size, struct
 	return LINK_READ_MORE;
 }
 
-static void message_encode(struct front_read_call *state, struct mail_read message)
+/* As request_code_whole(), but reads the bytes straight into the reply. Returns as part_read(). */
+static int message_append(struct front_call *call, struct mail_read *read, bool is_nowait, size_t size)
 {
-	message.data = state->data.data;
-	message.len = state->data.len;
-	request_code_whole(&state->job.call.out, &message);
-	keel_buffer_clear(&state->data);
+	struct mail_read empty = *read;
+	size_t start;
+	uint32_t len;
+	int end;
+
+	empty.len = 0;
+	request_code_whole(&call->out, &empty);
+	start = call->reply.len;
+	end = part_read(read, is_nowait, size, &call->reply);
+	len = htole32((uint32_t)(call->reply.len - start));
+	if (!call->reply.failed)
+		memcpy(call->reply.data + start - sizeof(len), &len, sizeof(len));
+	return end;
 }
 
 /* Returns false if the message is too large or cannot be read; its own read will find out why. */
@@ -40,32 +53,35 @@ static bool other_append(struct front_read_call *state, uint64_t lsn, bool is_no
 	const struct mail_read *first = &state->hold->request.read;
 	KEEL_CLEANUP(mail_read_close)
 	struct mail_read read = { { .nowait = is_nowait }, first->account, first->mailbox, lsn };
-	const size_t used = state->job.call.reply.len;
+	struct front_call *call = &state->job.call;
+	const size_t used = call->reply.len;
 
 	if (used >= OTHERS_MAX || mail_read_open(first->call.mail, &read) != MAIL_DONE)
 		return false;
-	if (part_read(&read, is_nowait, OTHERS_MAX - used, &state->data) != LINK_READ_ENDED)
-		return false;
-	message_encode(state, read);
-	return true;
+	if (message_append(call, &read, is_nowait, OTHERS_MAX - used) == LINK_READ_ENDED)
+		return true;
+	call->reply.len = used;
+	return false;
 }
 
 /* Returns as part_read(), or the error of the open. After -EAGAIN it may run again. */
 static int read_advance(struct front_read_call *state, struct mail *mail, bool is_nowait)
 {
 	struct mail_read *read = &state->hold->request.read;
+	struct front_call *call = &state->job.call;
 	int end;
 
+	keel_buffer_clear(&call->reply);
+	/* A buffer that grows copies its content. */
+	if (!state->opens || state->ahead_count >= MANY_OTHERS)
+		keel_buffer_reserve(&call->reply, LATER_PART_SIZE);
 	if (!state->opens)
-		return part_read(read, is_nowait, LATER_PART_SIZE, &state->job.call.reply);
+		return part_read(read, is_nowait, LATER_PART_SIZE, &call->reply);
 	read->call.nowait = is_nowait;
 	if (!read->reader && mail_read_open(mail, read) != MAIL_DONE)
 		return read->call.error;
-	end = part_read(read, is_nowait, FIRST_PART_SIZE, &state->data);
-	if (end < 0)
-		return end;
-	message_encode(state, *read);
-	for (size_t i = 0; i < state->ahead_count && other_append(state, state->ahead[i], is_nowait);)
+	end = message_append(call, read, is_nowait, FIRST_PART_SIZE);
+	for (size_t i = 0; end >= 0 && i < state->ahead_count && other_append(state, state->ahead[i], is_nowait);)
 		i++;
 	return end;
 }
@@ -84,7 +100,6 @@ static void read_finish(struct front_job_call *job)
 	if (!stays)
 		front_hold_end(state->hold);
 	front_hold_put(&state->hold);
-	keel_buffer_free(&state->data);
 }
 
 static int64_t read_start(struct front_read_call *state, struct front_hold *hold, bool is_nowait)

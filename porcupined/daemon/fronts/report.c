@@ -151,6 +151,17 @@ size_t fronts_loops(const struct node *node)
 	return node->settings->loops ? node->settings->loops : (size_t)MAX(cores, 1);
 }
 
+const char *fronts_outage_find(const struct node *node)
+{
+	for (enum link_front kind = LINK_INBOUND; kind <= LINK_ACCESS; kind++) {
+		const struct fronts *fronts = fronts_find(node, kind);
+
+		if (fronts && fronts->outage_ticks >= FRONTS_OUTAGE_SECONDS)
+			return fronts->name;
+	}
+	return NULL;
+}
+
 static json_t *front_describe(const struct fronts *fronts)
 {
 	const int pid = fronts->pid;

@@ -86,6 +86,9 @@ static const char *delivery_check(const struct rights *rights, const struct stor
 	/* They go into the commands of the core's own SMTP sessions. */
 	if (strpbrk(delivery->return_path, "\r\n") || strpbrk(delivery->delivered_to, "\r\n"))
 		return "an address with a line end";
+	/* After a hand-over, the store would read the rest as a filing that it has validated. */
+	if (strchr(delivery->delivered_to, STORE_FILING_SEPARATOR))
+		return "an address with a filing";
 	if (delivery->mailbox || delivery->keywords || delivery->uid || delivery->uidl)
 		return "a delivery with the fields of an import";
 	if (delivery->size < size || delivery->size - size > FRONT_FIELDS_MAX)

@@ -195,6 +195,11 @@ void fronts_review_now(struct fronts *fronts)
 		front_logins_review(fronts->front);
 }
 
+static bool front_is_serving(const struct front *front)
+{
+	return front && front->fronts->pid && !front->silent_ticks;
+}
+
 void fronts_tick(evutil_socket_t fd, short what, void *arg)
 {
 	struct fronts *fronts = arg;
@@ -206,5 +211,9 @@ void fronts_tick(evutil_socket_t fd, short what, void *arg)
 		front_grants_review(fronts->front);
 	if (fronts->front)
 		front_watch(fronts->front);
+	if (!fronts->is_running || front_is_serving(fronts->front))
+		fronts->outage_ticks = 0;
+	else
+		fronts->outage_ticks++;
 	fronts_accept_update(fronts);
 }

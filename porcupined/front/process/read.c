@@ -7,7 +7,10 @@
 #include "porcupined/front/process/backend.h"
 #include "tools/lib/keel/cleanup.h"
 
+typedef int read_finish_fn(struct mail_read *request, int64_t result, struct keel_buffer *reply);
+
 struct remote_read {
+	read_finish_fn *finish; /* of the call in progress */
 	uint64_t number;
 	struct keel_buffer texts, data;
 	bool is_given;
@@ -51,35 +54,60 @@ static struct remote_watch *read_watch(const struct mail_read *request)
 }
 
 /* The reply has the message, and then the further ones. */
-static int reply_take(struct mail_read *request, struct codec *reply)
+static int reply_take(struct mail_read *request, struct keel_buffer *reply)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer kept = { 0 };
+	struct codec c = codec_reader(reply->data, reply->len, NULL);
 	const struct remote_read *read = request->reader;
 	struct remote_watch *watch = read_watch(request);
-	struct keel_cursor wholes = reply->in;
 	struct mail_read first = { 0 };
-	size_t len;
+	int ret;
 
-	request_code_whole(reply, &first);
+	request_code_whole(&c, &first);
+	ret = read_fill(request, &first);
 	if (read->end != LINK_READ_ENDED)
-		wholes = reply->in;
-	len = keel_cursor_left(&wholes);
-	if (watch && len && !keel_buffer_append(&kept, keel_cursor_take(&wholes, len), len))
-		remote_watch_keep(watch, &kept);
-	return read_fill(request, &first);
+		keel_buffer_drop(reply, reply->len - keel_cursor_left(&c.in));
+	if (watch && reply->len)
+		remote_watch_keep(watch, reply);
+	return ret;
 }
 
-static int open_finish(struct mail_call *call, int64_t result, struct codec *reply)
+static int open_finish(struct mail_read *request, int64_t result, struct keel_buffer *reply)
 {
-	struct mail_read *request = KEEL_CONTAINER_OF(call, struct mail_read, call);
 	struct remote_read *read = request->reader;
 	int ret;
 
 	read->end = result;
 	ret = result < 0 ? (int)result : reply_take(request, reply);
 	if (ret)
-		remote_read_close(call->mail, request);
+		remote_read_close(request->call.mail, request);
 	return ret;
+}
+
+static int posted_finish(struct mail_call *call, int64_t result, struct codec *reply)
+{
+	struct mail_read *request = KEEL_CONTAINER_OF(call, struct mail_read, call);
+	const struct remote_read *read = request->reader;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer copy = { 0 };
+	const size_t len = result < 0 ? 0 : keel_cursor_left(&reply->in);
+
+	if (len && keel_buffer_append(&copy, keel_cursor_take(&reply->in, len), len))
+		result = -ENOMEM;
+	return read->finish(request, result, &copy);
+}
+
+/* As remote_call_run(), but finish() may keep the memory of the reply, which spares it a copy. */
+static int read_ask(struct mail_read *request, enum link_request kind, struct keel_buffer *frame,
+		    read_finish_fn *finish)
+{
+	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
+	struct remote_read *read = request->reader;
+
+	read->finish = finish;
+	if (request->call.nowait)
+		return finish(request, core_ask(kind, frame, &answer), &answer.payload);
+	if (!request->call.box)
+		return finish(request, core_ask_long(kind, frame, &answer), &answer.payload);
+	return remote_call_run(&request->call, kind, frame, posted_finish);
 }
 
 /* Returns -EINPROGRESS if the message is not at hand. */
@@ -122,7 +150,7 @@ int remote_read_open(struct mail_read *request)
 	codec_u64(&c, &request->lsn);
 	for (size_t i = 0; i < plan.n_ahead; i++)
 		codec_u64(&c, &plan.ahead[i]);
-	return remote_call_run(&request->call, LINK_READ_OPEN, &frame, open_finish);
+	return read_ask(request, LINK_READ_OPEN, &frame, open_finish);
 }
 
 static int part_give(struct mail_read *request)
@@ -137,21 +165,18 @@ static int part_give(struct mail_read *request)
 	return 0;
 }
 
-static int next_finish(struct mail_call *call, int64_t result, struct codec *reply)
+static int next_finish(struct mail_read *request, int64_t result, struct keel_buffer *reply)
 {
-	struct mail_read *request = KEEL_CONTAINER_OF(call, struct mail_read, call);
 	struct remote_read *read = request->reader;
-	size_t len;
+	const struct keel_buffer given = read->data;
 
 	if (result < 0)
 		return (int)result;
-	len = keel_cursor_left(&reply->in);
-	keel_assert(len || result != LINK_READ_MORE);
+	keel_assert(reply->len || result != LINK_READ_MORE);
 	read->end = result;
 	read->is_given = false;
-	keel_buffer_clear(&read->data);
-	if (len && keel_buffer_append(&read->data, keel_cursor_take(&reply->in, len), len))
-		return -ENOMEM;
+	read->data = *reply;
+	*reply = given;
 	return part_give(request);
 }
 
@@ -164,5 +189,5 @@ int remote_read_next(struct mail_read *request)
 		return part_give(request);
 	keel_buffer_le64(&frame, read->number);
 	keel_buffer_putc(&frame, request->call.nowait);
-	return remote_call_run(&request->call, LINK_READ_NEXT, &frame, next_finish);
+	return read_ask(request, LINK_READ_NEXT, &frame, next_finish);
 }

@@ -111,6 +111,9 @@ struct store_origin {
 	struct store_id reference;
 };
 
+/* ASCII's unit separator. In a hand-over it ends delivered_to, and the filing follows. */
+#define STORE_FILING_SEPARATOR '\x1f'
+
 /* One recipient of a body. Strings are copied. */
 struct store_delivery {
 	struct store_id account;

@@ -6,9 +6,10 @@
 #ifndef PORCUPINED_STORE_TXN_FILING_H
 #define PORCUPINED_STORE_TXN_FILING_H
 
+#include "porcupined/mail/value/types.h"
 #include "porcupined/store/log/record.h"
 
-#define FILING_SEPARATOR '\x1f' /* ASCII's unit separator */
+#define FILING_SEPARATOR STORE_FILING_SEPARATOR
 
 /* The texts are borrowed. An empty mailbox is INBOX. */
 struct filing {
