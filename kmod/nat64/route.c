@@ -7,10 +7,13 @@
 #include <net/ip_fib.h>
 #include <net/l3mdev.h>
 #include <net/nexthop.h>
+#include <net/xfrm.h>
 
 #include "kmod/compat/route.h"
 #include "kmod/nat64/dstcache.h"
 #include "kmod/nat64/namespace.h"
+
+#define RP_FILTER_STRICT 1
 
 /* Rules that name the device a packet came by mean the real one, which an output lookup does not know: they choose the device to leave by first. */
 static int device_by_rules(struct net *net, const struct flowi4 *wanted, const struct net_device *in)
@@ -173,6 +176,34 @@ __be32 nat64_route_source4(struct net *net, const struct net_device *in, u32 mar
 		return 0;
 	ip_rt_put(route);
 	return wanted.saddr;
+}
+
+bool nat64_route4_is_reverse_path(struct net *net, const struct sk_buff *skb, const struct net_device *in,
+				  const struct net_device *out, const struct nat64_flow *flow)
+{
+	struct in_device *device = __in_dev_get_rcu(in);
+	const int mode = device ? IN_DEV_RPFILTER(device) : 0;
+	struct fib_result result;
+	struct flowi4 back;
+
+	if (!mode || secpath_exists(skb))
+		return true;
+	back = (struct flowi4){
+		.flowi4_iif = out->ifindex,
+		.flowi4_l3mdev = l3mdev_master_ifindex_rcu(in),
+		.flowi4_mark = IN_DEV_SRC_VMARK(device) ? skb->mark : 0,
+		COMPAT_FLOWI4_INIT_TOS(RT_TOS(flow->outer.tos)),
+		.flowi4_proto = flow->outer.protocol,
+		.daddr = ip_hdr(skb)->saddr,
+		.saddr = ip_hdr(skb)->daddr,
+		.fl4_sport = flow->outer.destination_port,
+		.fl4_dport = flow->outer.source_port,
+	};
+	if (fib_lookup(net, &back, &result, 0))
+		return false;
+	if (result.type != RTN_UNICAST && (result.type != RTN_LOCAL || !IN_DEV_ACCEPT_LOCAL(device)))
+		return false;
+	return mode != RP_FILTER_STRICT || fib_info_nh_uses_dev(result.fi, in);
 }
 
 static void copy_in6(struct in6_addr *to, const struct nat64_in6 *from)

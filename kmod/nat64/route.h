@@ -43,4 +43,8 @@ struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, str
 /* Whether the stack keeps this IPv4 destination to itself: an address of this host, broadcast or multicast. */
 bool nat64_route_local4(struct net *net, const struct net_device *in, __be32 address);
 
+/* Whether rp_filter on @in admits the IPv4 packet, which @flow describes, if it is forwarded to @out. */
+bool nat64_route4_is_reverse_path(struct net *net, const struct sk_buff *skb, const struct net_device *in,
+				  const struct net_device *out, const struct nat64_flow *flow);
+
 #endif

@@ -148,7 +148,7 @@ static void nat64_transit_take_own(struct net *net, struct sk_buff *skb)
 }
 
 /* Does the work of ip_forward(), which no route could make use the IPv6 host's device. */
-static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buff *skb)
+static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buff *skb, bool is_from_pool)
 {
 	const struct dst_entry *dst = nat64_transit_host_route(pass, skb);
 	struct net_device *in = l3mdev_master_dev_rcu(pass->in) ?: pass->in;
@@ -161,6 +161,12 @@ static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buf
 	NAT64_CB(skb)->ifindex = pass->in->ifindex;
 	if (pass->in->flags & IFF_LOOPBACK) {
 		nat64_transit_take_own(pass->net, skb);
+		return NF_STOLEN;
+	}
+	/* No route leads to a pool4, whose packets have had their source checked as IPv6. */
+	if (dst && !is_from_pool && !nat64_route4_is_reverse_path(pass->net, skb, pass->in, out, &pass->flow)) {
+		NET_INC_STATS(pass->net, LINUX_MIB_IPRPFILTER);
+		kfree_skb_reason(skb, SKB_DROP_REASON_IP_RPFILTER);
 		return NF_STOLEN;
 	}
 	if (!xfrm4_policy_check(NULL, XFRM_POLICY_FWD, skb))
@@ -235,7 +241,7 @@ static unsigned int nat64_transit_to_pool(const struct nat64_front_view *view, s
 		return NF_ACCEPT;
 	if (nat64_bridge_is_otherhost(skb) && !nat64_bridge_is_for_upper(skb, state->in))
 		return NF_ACCEPT;
-	return nat64_transit_forward(&pass, skb);
+	return nat64_transit_forward(&pass, skb, nat64_transit_find(view, skb, ip_hdr(skb)->saddr));
 }
 
 unsigned int nat64_transit_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)

@@ -8,6 +8,7 @@
 #include <linux/rtnetlink.h>
 #include <linux/xfrm.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/rtnetlink.h"
@@ -56,6 +57,21 @@ static bool bypass_rule_misses_source(const struct bypass *bypass, const struct 
 	return rule->action != NFT_ACTION_SNAT && rule->hooks & (1U << NF_INET_LOCAL_IN | 1U << NF_INET_POST_ROUTING);
 }
 
+/* Whether the rule is a reverse path filter, and neither it nor an earlier rule of its chain exempts the pool4. */
+static bool bypass_rule_rejects_path(const struct nft_rule4 *rules, const struct nft_rule4 *rule)
+{
+	if (!rule->checks_path || rule->names_address || rule->action == NFT_ACTION_NONE)
+		return false;
+	for (const struct nft_rule4 *earlier = rules; earlier < rule; earlier++) {
+		if (earlier->action != NFT_ACTION_ACCEPT || !earlier->names_address || earlier->negated)
+			continue;
+		if (earlier->family == rule->family && !strcmp(earlier->table, rule->table) &&
+		    !strcmp(earlier->chain, rule->chain))
+			return false;
+	}
+	return true;
+}
+
 static void bypass_print_rule(const struct bypass *bypass, const struct nft_rule4 *rule)
 {
 	printf("note: instance %s: the %s %s %s %s", bypass->instance->name, rule->handle ? "rule" : "policy of",
@@ -99,6 +115,11 @@ static unsigned bypass_check_nftables(const struct bypass *bypass)
 		if (!bypass->instance->transit && bypass_rule_is_skipped(&rules[i])) {
 			bypass_print_rule(bypass, &rules[i]);
 			printf(" is for IPv4, and translated packets bypass it: " BYPASS_REMEDY "\n");
+		} else if (bypass->instance->transit && bypass_rule_rejects_path(rules, &rules[i])) {
+			bypass_print_rule(bypass, &rules[i]);
+			printf(" is a reverse path filter, and no route leads to %s: accept that source from the LANs "
+			       "before it\n",
+			       bypass->source);
 		} else if (bypass_rule_misses_source(bypass, &rules[i])) {
 			bypass_print_rule(bypass, &rules[i]);
 			printf(" selects by source address, and IPv6 hosts have %s: match their input interface\n",

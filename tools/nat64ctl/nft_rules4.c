@@ -170,7 +170,7 @@ static enum rules4_operand rules4_parse_load(struct rules4_reader *reader, const
 		return RULES4_SOURCE;
 	}
 	/* Their addresses are not read, so the rule is reported. */
-	if (match && (!nla_strcmp(match, "set") || !nla_strcmp(match, "iprange") || !nla_strcmp(match, "rpfilter")))
+	if (match && (!nla_strcmp(match, "set") || !nla_strcmp(match, "iprange")))
 		return RULES4_SOURCE;
 	if (nft_get_u32(payload, NFTA_PAYLOAD_BASE) != NFT_PAYLOAD_NETWORK_HEADER ||
 	    nft_get_u32(payload, NFTA_PAYLOAD_OFFSET) != offsetof(struct iphdr, saddr))
@@ -179,6 +179,17 @@ static enum rules4_operand rules4_parse_load(struct rules4_reader *reader, const
 	if (length < sizeof(uint32_t))
 		reader->mask = ~(UINT32_MAX >> 8 * length);
 	return RULES4_SOURCE;
+}
+
+static bool rules4_checks_path(const struct nlattr *expression)
+{
+	const struct nlattr *match = nft_find(nft_expression_data(expression, "match"), NFTA_MATCH_NAME);
+	const struct nlattr *fib = nft_expression_data(expression, "fib");
+
+	if (!fib)
+		return match && !nla_strcmp(match, "rpfilter");
+	return nft_get_u32(fib, NFTA_FIB_FLAGS) & NFTA_FIB_F_SADDR &&
+	       nft_get_u32(fib, NFTA_FIB_RESULT) != NFT_FIB_RESULT_ADDRTYPE;
 }
 
 static void rules4_parse_expression(struct rules4_reader *reader, const struct nlattr *expression)
@@ -200,6 +211,7 @@ static void rules4_parse_expression(struct rules4_reader *reader, const struct n
 	} else {
 		reader->operand = rules4_parse_load(reader, expression);
 		reader->rule.reads_source |= reader->operand == RULES4_SOURCE;
+		reader->rule.checks_path |= rules4_checks_path(expression);
 		rules4_parse_action(&reader->rule, name, data);
 	}
 }

@@ -29,6 +29,7 @@ struct nft_rule4 {
 	uint8_t family;
 	bool only_ipv4;
 	bool reads_source;
+	bool checks_path;   /* it is a reverse path filter */
 	bool names_address; /* its source match has one of the caller's addresses, even if it is negated */
 	bool negated;
 };

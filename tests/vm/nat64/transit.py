@@ -209,6 +209,39 @@ def test_packet_types():
 	assert (server.recv(2), client.recv(2)) == (b"\0\3", b"\0\3")
 
 
+def test_reverse_path():
+	"""Replies pass an IPv6 filter whichever device has the route to pool6. Their source is validated as IPv4."""
+	rules(first="meta pkttype != host drop",
+	      more=f"chain spoofed {{ type filter hook prerouting priority 10; ip6 saddr {POOL6}/96 "
+		   "fib saddr . iif oif missing drop; }")
+	for namespace, address in (("server", SERVER), ("client", PRINTER), ("nat", "192.168.1.1")):
+		ask(host(POOL6), endpoint(namespace, address), POOL6 + address, 4000)
+
+	assert run("nat64ctl check") == ""
+	check = 'fib saddr . iif oif missing drop comment "{}"'
+	rules(more=f"""chain bare {{ type filter hook prerouting priority 0; {check.format("bare")}; }}
+		chain mended {{ type filter hook prerouting priority 1; ip saddr {POOL4}/29 accept; {check.format("mended")}; }}""")
+	assert named(run("nat64ctl check")) == ["bare"]
+
+	rules()
+	server = endpoint("server", SERVER)
+	ask(host("", "guest"), server, SERVER)  # resolves the router, so that a forgery does not wait for ARP
+	run(f"ip address add {SERVER} dev lo", namespace="guest")
+	forger = endpoint("guest", SERVER, server.getsockname()[1])
+	for mode, is_admitted in ((0, True), (1, False), (2, True)):
+		run(f"sysctl -qw net.ipv4.conf.wifi.rp_filter={mode}")
+		for prefix in BOTH:
+			client = host(prefix)
+			seen = ask(client, server, prefix + SERVER)
+			forger.sendto(b"forged", seen)
+			if is_admitted:
+				assert client.recv(9) == b"forged", (mode, prefix)
+			server.sendto(b"real", seen)
+			assert client.recv(9) == b"real", (mode, prefix)
+	run("sysctl -qw net.ipv4.conf.wifi.rp_filter=0")
+	run(f"ip address del {SERVER}/32 dev lo", namespace="guest")
+
+
 def test_next_owner():
 	"""The pool has one port. The guest gets it while conntrack still has the LAN's established flow."""
 	rules(forward=f'iifname "wifi" ip daddr {PRINTER} drop')
