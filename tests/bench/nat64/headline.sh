@@ -62,14 +62,15 @@ unload
 extra=() nat64=("${single64[@]}") nat46=("${single46[@]}")
 r ip route del 198.18.0.0/15
 
+jool_run() {
+	LD_LIBRARY_PATH=$peers/root/usr/lib/x86_64-linux-gnu r "$peers/root/usr/bin/$1" "${@:2}"
+}
+
 # Jool enables defragmentation in the namespace, so `scenario` calls this after the translator's own rows.
 headline_jool() {
 	local nat64=("${many_nat64[@]}") nat46=("${many_nat46[@]}") extra=("peers=$many")
 	[[ -e $peers/jool.ko ]] || return 0
 	r ip route add 198.18.0.0/15 via 198.51.100.2
-	jool_run() {
-		LD_LIBRARY_PATH=$peers/root/usr/lib/x86_64-linux-gnu r "$peers/root/usr/bin/$1" "${@:2}"
-	}
 	modprobe -a x_tables nf_defrag_ipv4 nf_defrag_ipv6 nf_conntrack
 	insmod "$peers/jool_common.ko"
 	insmod "$peers/jool_siit.ko"
