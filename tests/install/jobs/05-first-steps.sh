@@ -9,7 +9,7 @@ job_first_boot() {
 		first_steps.steps_follow(guide.Host("/run", prefix=()), "/usr/share/doc/osnc/guide/mail.md")
 	END
 	# This DNS server has no signatures. Any other cause would be the sandbox, or a missing trust anchor.
-	journal_has porcupined 'without DANE.*no DNSKEY rrset'
+	journal_has porcupined 'without DANE.*removes DNSSEC signatures'
 }
 
 # The authority and the DNS server are gone.

@@ -64,7 +64,7 @@ job_first_boot() {
 	portal_check
 
 	porcupinectl api-token add scripts --role=administrator | tail -n 1 >bearer
-	api_call user.add '{"address": "team@example.com", "password": "secret-word"}'
+	api_call user.add '{"address": "team@example.com", "password": "a-longer-secret-word"}'
 	swaks --silent 2 --server 127.0.0.1 --from bob@example.net --to team@example.com --body 'for the team'
 	porcupinectl backup /var/backups/porcupine
 	porcupinectl user remove --purge team@example.com
