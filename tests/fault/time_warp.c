@@ -2,12 +2,13 @@
 /*
  * A preloaded library that makes time pass. OSNC_TIME_WARP names a file with a struct warp, which osnc.fault.machine
  * changes. The calendar and monotonic clocks of all processes then advance at the same instant, and a
- * wait that is in progress ends when the new time passes its deadline.
+ * wait that is in progress ends when the new time passes its deadline. The library passes itself on to the fronts.
  */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
+#include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
@@ -15,6 +16,8 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
@@ -23,6 +26,7 @@
 #define SECOND_NS INT64_C(1000000000)
 #define SLICE_NS (SECOND_NS / 2)
 #define SHORT_WAIT_NS (10 * SECOND_NS)
+#define ENVIRONMENT_MAX 64
 
 struct warp {
 	_Atomic int64_t seconds;
@@ -35,6 +39,8 @@ static typeof(clock_gettime) *next_gettime;
 static typeof(sem_clockwait) *next_sem_wait;
 static typeof(pthread_cond_clockwait) *next_cond_wait;
 static typeof(timerfd_settime) *next_settime;
+static typeof(epoll_wait) *next_epoll_wait;
+static typeof(fexecve) *next_fexecve;
 
 __attribute__((constructor)) static void shim_init(void)
 {
@@ -50,7 +56,23 @@ __attribute__((constructor)) static void shim_init(void)
 	next_sem_wait = dlsym(RTLD_NEXT, "sem_clockwait");
 	next_cond_wait = dlsym(RTLD_NEXT, "pthread_cond_clockwait");
 	next_settime = dlsym(RTLD_NEXT, "timerfd_settime");
+	next_epoll_wait = dlsym(RTLD_NEXT, "epoll_wait");
+	next_fexecve = dlsym(RTLD_NEXT, "fexecve");
 	close(fd);
+}
+
+/* The core leaves these two out of a front's environment. This runs after a fork, so it allocates nothing. */
+int fexecve(int fd, char *const arguments[], char *const environment[])
+{
+	char *extended[ENVIRONMENT_MAX + 1] = { NULL };
+	size_t n = 0;
+
+	for (char **entry = environ; *entry && n < ENVIRONMENT_MAX; entry++)
+		if (strstr(*entry, "LD_PRELOAD=") == *entry || strstr(*entry, "OSNC_TIME_WARP=") == *entry)
+			extended[n++] = *entry;
+	while (*environment && n < ENVIRONMENT_MAX)
+		extended[n++] = *environment++;
+	return next_fexecve(fd, arguments, extended);
 }
 
 int clock_gettime(clockid_t clock, struct timespec *now)
@@ -111,14 +133,34 @@ int mallopt(int parameter, int value)
 /* The resident size would hide a slow leak in the free memory of the arenas. */
 static void heap_report(void)
 {
+	int64_t asked = warp->heap_pid;
 	struct mallinfo2 heap;
 
-	if (warp->heap_pid != getpid())
+	/* Only one thread answers, or a late one would clear the ID of the next process. */
+	if (asked != getpid() || !atomic_compare_exchange_strong(&warp->heap_pid, &asked, -1))
 		return;
 	heap = mallinfo2();
 	warp->small_bytes = (int64_t)heap.uordblks;
 	warp->large_bytes = (int64_t)heap.hblkhd;
 	warp->heap_pid = 0;
+}
+
+/*
+ * After a step, a front's loop runs its timers before any event, or it would time a new session out. Nothing outside shows
+ * when it has done so, as /health does for the core.
+ */
+int epoll_wait(int fd, struct epoll_event *events, int count, int timeout_ms)
+{
+	static _Thread_local int64_t seen;
+
+	heap_report();
+	if (strcmp(program_invocation_short_name, "porcupined-front") != 0)
+		return next_epoll_wait(fd, events, count, timeout_ms);
+	poll(&(struct pollfd){ fd, POLLIN }, 1, timeout_ms);
+	if (seen == warp->seconds)
+		return next_epoll_wait(fd, events, count, 0);
+	seen = warp->seconds;
+	return 0;
 }
 
 int sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *deadline)
@@ -149,7 +191,6 @@ int timerfd_settime(int fd, int flags, const struct itimerspec *value, struct it
 {
 	struct itimerspec sooner = *value;
 
-	heap_report();
 	if (sooner.it_value.tv_sec)
 		sooner.it_value = (struct timespec){ .tv_nsec = SLICE_NS };
 	return next_settime(fd, flags, &sooner, old);

@@ -99,7 +99,10 @@ class TimeWarp:
 		wait_for("healthy nodes", lambda: all(node.get("/health")[0] == 200 for node in self.nodes if node.running()))
 
 	def heap(self, node):
-		"""Returns the bytes that the node has allocated in small blocks, and in large ones."""
-		self.heap_pid.value = node.process.pid
-		wait_for(f"the heap of {node}", lambda: not self.heap_pid.value)
-		return [count.value for count in self.heap_bytes]
+		"""Returns the bytes that the node's processes have allocated in small blocks, and in large ones."""
+		counts = []
+		for pid in node.pids():
+			self.heap_pid.value = pid
+			wait_for(f"the heap of process {pid} of {node}", lambda: not self.heap_pid.value)
+			counts.append([count.value for count in self.heap_bytes])
+		return [sum(column) for column in zip(*counts)]
