@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/message/finder.h"
 
+#include "porcupined/message/grams.h"
+
 #define BLOCK 2048
 
 static void fold_needle(struct message_finder *f, const uint8_t *at, const uint8_t *end)
@@ -46,6 +48,12 @@ int message_finder_init(struct message_finder *f, const void *needle, size_t n)
 	return 0;
 }
 
+void message_finder_collect(struct message_finder *f, struct message_grams *grams)
+{
+	f->grams = grams;
+	f->found &= !grams;
+}
+
 void message_finder_free(struct message_finder *f)
 {
 	keel_buffer_free(&f->needle);
@@ -59,6 +67,10 @@ static void look(struct message_finder *f, const uint8_t *at, const uint8_t *end
 	const uint16_t *borders = (const uint16_t *)f->borders.data;
 	size_t k = f->matched;
 
+	if (f->grams) {
+		message_grams_feed(f->grams, at, (size_t)(end - at));
+		return;
+	}
 	while (at < end) {
 		if (!k) {
 			at = memchr(at, needle[0], (size_t)(end - at));
@@ -96,6 +108,8 @@ void message_finder_end(struct message_finder *f)
 	if (!f->found)
 		look(f, folded, folded + n);
 	f->matched = 0;
+	if (f->grams)
+		message_grams_end(f->grams);
 }
 
 bool message_finder_found(const struct message_finder *f)

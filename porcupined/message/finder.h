@@ -14,6 +14,8 @@
 #include "porcupined/message/fold.h"
 #include "tools/lib/keel/buffer.h"
 
+struct message_grams;
+
 struct message_finder {
 	struct keel_buffer needle; /* folded */
 	struct keel_buffer
@@ -21,11 +23,14 @@ struct message_finder {
 	size_t matched;  /* octets of the needle that the text ends in */
 	bool found;
 	struct message_fold fold;
+	struct message_grams *grams;
 };
 
 /* needle: n octets of UTF-8; nothing to look for is found at once. 0, -ENOMEM, -EMSGSIZE: above 65535 octets when folded, which 1000 octets
  * never are (then f needs no free). */
 int message_finder_init(struct message_finder *f, const void *needle, size_t n);
+/* Before the first text: from now on f finds nothing, and gives its folded texts to grams. NULL has no effect. */
+void message_finder_collect(struct message_finder *f, struct message_grams *grams);
 void message_finder_free(struct message_finder *f);
 void message_finder_feed(struct message_finder *f, const void *text, size_t n);
 /* The text is over; another may be fed, and no match begins in one and ends in the next. found stays. */

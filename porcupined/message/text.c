@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/message/text.h"
 
-#define SLICE 8192 /* octets decoded at once: bounds the memory */
+#include <errno.h>
+
+#define SLICE 8192             /* octets decoded at once: bounds the memory */
+#define LINKS_MAX (256u << 10) /* bytes of one part */
 
 int message_text_finder_init(struct message_text_finder *f, const char *encoding, const char *charset,
 			     const void *needle, size_t n)
 {
-	struct message_text_finder new;
+	struct message_text_finder new = { .links.limit = LINKS_MAX };
 	int ret = message_charset_init(&new.charset, charset);
 
 	if (ret)
@@ -29,6 +32,8 @@ void message_text_finder_free(struct message_text_finder *f)
 	message_finder_free(&f->finder);
 	keel_buffer_free(&f->octets);
 	keel_buffer_free(&f->text);
+	keel_buffer_free(&f->visible);
+	keel_buffer_free(&f->links);
 }
 
 int message_text_finder_next(struct message_text_finder *f, const char *encoding, const char *charset)
@@ -42,7 +47,33 @@ int message_text_finder_next(struct message_text_finder *f, const char *encoding
 	f->charset = new;
 	message_transfer_init(&f->transfer, encoding);
 	message_finder_end(&f->finder);
+	f->is_html = false;
+	f->html = (struct message_html){ 0 };
+	keel_buffer_clear(&f->links);
 	return 0;
+}
+
+static int utf8_feed(struct message_text_finder *f, const void *text, size_t n)
+{
+	if (!f->is_html) {
+		message_finder_feed(&f->finder, text, n);
+		return 0;
+	}
+	f->html.links = &f->links;
+	keel_buffer_clear(&f->visible);
+	message_html_feed(&f->html, text, n, &f->visible);
+	message_finder_feed(&f->finder, f->visible.data, f->visible.len);
+	return f->visible.failed;
+}
+
+static int html_end(struct message_text_finder *f)
+{
+	keel_buffer_clear(&f->visible);
+	message_html_end(&f->html, &f->visible);
+	message_finder_feed(&f->finder, f->visible.data, f->visible.len);
+	message_finder_end(&f->finder);
+	message_finder_feed(&f->finder, f->links.data, f->links.len);
+	return f->links.failed == -ENOMEM ? -ENOMEM : f->visible.failed;
 }
 
 /* UTF-8 goes to the finder as it is: it reads what is broken in it as message_charset_feed() does. */
@@ -50,14 +81,11 @@ static int look(struct message_text_finder *f, const void *octets, size_t n)
 {
 	int ret;
 
-	if (f->charset.known && !f->charset.converter) {
-		message_finder_feed(&f->finder, octets, n);
-		return 0;
-	}
+	if (f->charset.known && !f->charset.converter)
+		return utf8_feed(f, octets, n);
 	keel_buffer_clear(&f->text);
 	ret = message_charset_feed(&f->charset, octets, n, &f->text);
-	message_finder_feed(&f->finder, f->text.data, f->text.len);
-	return ret;
+	return ret ? ret : utf8_feed(f, f->text.data, f->text.len);
 }
 
 int message_text_finder_feed(struct message_text_finder *f, const void *data, size_t n)
@@ -93,7 +121,10 @@ int message_text_finder_end(struct message_text_finder *f)
 	keel_buffer_clear(&f->text);
 	if (!ret)
 		ret = message_charset_end(&f->charset, &f->text);
-	message_finder_feed(&f->finder, f->text.data, f->text.len);
+	if (!ret)
+		ret = utf8_feed(f, f->text.data, f->text.len);
+	if (!ret && f->is_html)
+		ret = html_end(f);
 	message_finder_end(&f->finder);
 	return ret;
 }

@@ -5,6 +5,7 @@
 
 #include "porcupined/message/charset.h"
 #include "porcupined/message/finder.h"
+#include "porcupined/message/html.h"
 #include "porcupined/message/transfer.h"
 
 struct message_text_finder {
@@ -12,6 +13,9 @@ struct message_text_finder {
 	struct message_charset charset;
 	struct message_finder finder;
 	struct keel_buffer octets, text; /* of the slice at work */
+	bool is_html; /* set by the caller before a part's first byte: its text counts, and the targets of its links */
+	struct message_html html;
+	struct keel_buffer visible, links;
 };
 
 /* encoding, charset: names from the part's header in any case, NULL or "" = the default. needle: n octets of UTF-8. 0 or -errno (then f needs
