@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 NODE := $(call sources_with,domain fronts web)
-NODE_PARTS := jobs cluster_admin member handover router transport peer shard cluster replica journal \
+NODE_PARTS := jobs search cluster_admin member handover router transport peer shard cluster replica journal \
 	web_session provision admin command transfer zone acme keys account openid ldap_client local store \
 	front_link dashboard client_access inbound outbound list_job delivery net node problem trace \
 	list_state share script mail_wire mail queue value report token origin list dkim sieve sts milter managesieve smtp pop3 imap message keel
@@ -25,6 +25,6 @@ $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(N
 	limits.reserved_connections=100 limits.login_timeout=60 limits.least_rate=500 \
 	limits.connections_per_address=200 limits.connection_wait=30 limits.login_wait=45 imap.keepalive=2m submission.allow_resent=true \
 	dashboard.listen=127.0.0.1:9727 'unsubscribe.listen=*:9729' 'managesieve.listen=*:4190' \
-	'portal.listen=*:9730' undelete.period=14d store.scrub_period=14d auth.login_history=true history.period=400d \
+	'portal.listen=*:9730' undelete.period=14d store.scrub_period=14d search.index_size=20G auth.login_history=true history.period=400d \
 	sendmail.listen=unix:/run/porcupine/sendmail trace.path=/var/lib/porcupine/trace trace.expunges=true \
 	limits.outside_recipients_per_hour=1500 limits.outside_recipients_per_day=3000))

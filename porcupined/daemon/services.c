@@ -233,6 +233,7 @@ int services_start(struct node *node, struct keel_buffer *error)
 	if (ret)
 		return services_fail("cannot open the store", ret, error);
 	clock_job_init(node);
+	search_job_init(node);
 	ret = start_workers(node);
 	if (!ret)
 		ret = node->member ? router_start(node, error)
@@ -254,6 +255,7 @@ void services_halt(struct node *node)
 {
 	health_stop();
 	scheduler_cancel(node->scheduler);
+	search_job_cancel();
 	control_cancel(node);
 	web_cancel(node);
 	domain_check_cancel();

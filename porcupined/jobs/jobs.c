@@ -28,6 +28,7 @@ static const struct job_type *const jobs[] = {
 	&rename_job,
 	&retention_job,
 	&scrub_job,
+	&search_job,
 	&undelete_expiry_job,
 	&undelete_space_job,
 };
@@ -47,9 +48,14 @@ static bool directory_update(struct node *node)
 
 int jobs_start(struct node *node)
 {
+	int ret;
+
 	directory_update(node);
 	undelete_space_init(node);
-	return scheduler_new(node, jobs, KEEL_COUNT(jobs), &node->scheduler);
+	ret = scheduler_new(node, jobs, KEEL_COUNT(jobs), &node->scheduler);
+	if (!ret)
+		search_job_configure(node);
+	return ret;
 }
 
 void jobs_configure(struct node *node)
@@ -57,6 +63,7 @@ void jobs_configure(struct node *node)
 	const bool has_new_directory = directory_update(node);
 
 	scheduler_configure(node->scheduler, node->rules);
+	search_job_configure(node);
 	scheduler_wake(node->scheduler, &token_keys_job);
 	if (!has_new_directory)
 		return;

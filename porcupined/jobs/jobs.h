@@ -10,11 +10,15 @@ extern const struct job_type clock_job;
 extern const struct job_type directory_probe_job, directory_sync_job;
 extern const struct job_type key_activation_job, key_copy_job;
 extern const struct job_type quota_warning_job, retention_job;
-extern const struct job_type compare_job, rename_job, scrub_job;
+extern const struct job_type compare_job, rename_job, scrub_job, search_job;
 extern const struct job_type undelete_expiry_job, undelete_space_job;
 
 /* Main thread, like the others. Precedes every use of mail/cluster_clock.h. */
 void clock_job_init(struct node *node);
+/* The first precedes node->mail, the second follows a change of node->rules, and the third precedes the fronts' end. */
+void search_job_init(struct node *node);
+void search_job_configure(struct node *node);
+void search_job_cancel(void);
 /* Sets node->scheduler; the services must be ready. Returns 0 or -errno. */
 int jobs_start(struct node *node);
 /* Passes node->rules to the jobs. */

@@ -204,6 +204,11 @@ void mail_read_close(struct mail_read *request)
 	request->reader = NULL;
 }
 
+enum mail_outcome mail_search(struct mail *mail, struct mail_search *request)
+{
+	return mail_call_start(mail, &request->call, MAIL_OP_SEARCH, request->account->bucket);
+}
+
 enum mail_outcome mail_watch(struct mail *mail, struct mail_watch *request)
 {
 	return mail_call_start(mail, &request->call, MAIL_OP_WATCH, request->account->bucket);

@@ -53,6 +53,7 @@ enum mail_op {
 	MAIL_OP_SYNC,
 	MAIL_OP_FACTS, /* this and the next are private to the router */
 	MAIL_OP_PART,
+	MAIL_OP_SEARCH,
 };
 
 struct mail_call {
@@ -452,6 +453,39 @@ enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request);
 enum mail_outcome mail_read_next(struct mail_read *request);
 /* Idempotent; never waits. No call may be pending on the request. */
 void mail_read_close(struct mail_read *request);
+
+/* ---- search ---- */
+
+#define MAIL_PROBES_MAX 64u
+#define MAIL_MATCHES_MAX 1024u /* messages of one call */
+#define MAIL_VERDICTS_MAX 256u /* for each of them */
+
+/* Without messages, it asks the index. */
+struct mail_search {
+	struct mail_call call;
+	const struct store_account *account;
+	struct store_id mailbox;
+
+	uint32_t scheme; /* see confined_search_scheme(); an index of another scheme excludes nothing */
+	size_t n_probes; /* see message/grams.h */
+	uint32_t probes[MAIL_PROBES_MAX];
+
+	const uint64_t *lsns;
+	size_t n;
+	const uint8_t *question; /* only a front parses it; see protocol/imap/extract.h */
+	size_t question_len;
+	uint32_t width; /* the number of its keys */
+
+	/*
+	 * Gets the LSNs of some messages that fail a probe, as in mail/value/lsn_list.h. With messages, it gets width
+	 * verdicts for each of the first one or more; they are zero for a message that the caller must read itself.
+	 */
+	struct keel_buffer *answer;
+	bool is_remote; /* another node has answered */
+};
+
+/* Runs at a replica of the account. -EOPNOTSUPP: that is on a node of an earlier release. */
+enum mail_outcome mail_search(struct mail *mail, struct mail_search *request);
 
 /* ---- watch ---- */
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A connection to another server, which the core hands to the front "outbound". */
+/* A session of the core with a front: with "outbound" about a connection to another server, or with "search". */
 #ifndef PORCUPINED_NODE_CONFINED_SESSION_H
 #define PORCUPINED_NODE_CONFINED_SESSION_H
 
 struct node;
 
-/* See session.h and download.h in front/link/. */
-enum confined_protocol { CONFINED_SMTP, CONFINED_DOWNLOAD };
+/* See session.h and download.h in front/link/, and confined_search.h. The last has no connection, so server is -1. */
+enum confined_protocol { CONFINED_SMTP, CONFINED_DOWNLOAD, CONFINED_SEARCH };
 
 /*
  * Any thread. Takes over the connection and the front's end of the session's socket, and starts the front if there is

@@ -160,6 +160,13 @@
 	X(COUNTER,   scrub_passes,     "porcupined_scrub_passes_total", NULL, "Passes of the continuous scrub that have ended.") \
 	X(GAUGE,     scrub_ended,      "porcupined_scrub_last_pass_timestamp_seconds", NULL, "Unix time at which the last whole pass of the continuous scrub ended; 0 before the first.") \
 	X(GAUGE,     scrub_due,        "porcupined_scrub_due_timestamp_seconds", NULL, "Unix time by which the next pass of the continuous scrub should end; 0 without store.scrub_period.") \
+	X(GAUGE,     search_bytes,     "porcupined_search_index_bytes", NULL, "Size of this node's search index.") \
+	X(GAUGE,     search_limited,   "porcupined_search_index_limited_accounts", NULL, "Accounts whose mail is not all indexed, for lack of search.index_size or of disk space.") \
+	X(COUNTER,   search_indexed,   "porcupined_search_indexed_messages_total", NULL, "Messages added to the search index.") \
+	X(COUNTER,   search_evicted,   "porcupined_search_index_evictions_total", NULL, "Accounts whose search index was removed to make room.") \
+	X(COUNTER,   search_damaged,   "porcupined_search_index_damaged_files_total", NULL, "Damaged files that were removed from the search index.") \
+	X(COUNTER,   search_excluded,  "porcupined_search_excluded_messages_total", NULL, "Messages that the search index has excluded, for each text of a search.") \
+	X(COUNTER,   search_matched,   "porcupined_search_matched_messages_total", NULL, "Messages that this node has read for the searches of other nodes.") \
 	X(GAUGE,     kept_messages,    "porcupined_undelete_messages", NULL, "Deleted messages that can be undeleted, with those of removed accounts, in the shards that this node leads.") \
 	X(GAUGE,     kept_bytes,       "porcupined_undelete_bytes", NULL, "Size of the messages that can be undeleted; copies of one message each count.") \
 	X(GAUGE,     kept_accounts,    "porcupined_undelete_accounts", NULL, "Removed accounts that can be undeleted, in the shards that this node leads.") \

@@ -264,6 +264,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	retention_settings_parse(s->undelete_period, &r->undelete_seconds);
 	retention_settings_parse(s->scrub_period, &r->scrub_seconds);
 	retention_settings_parse(s->history_period, &r->history_seconds);
+	r->search = (struct search_rules){ s->search_index_size, s->search_index_above,
+					   s->store_reserve + 4 * s->store_segment_size };
 	r->memory_per_user = s->memory_per_user;
 	r->sending_limit = (struct queue_limit){ { s->outside_recipients_per_hour, s->outside_recipients_per_day } };
 	r->sieve_messages_per_hour = s->sieve_messages_per_hour;

@@ -27,6 +27,11 @@
 
 struct tls;
 
+struct search_rules {
+	uint64_t index_size, index_above;
+	uint64_t disk_spare; /* free bytes below which the store or the kept mail would be affected */
+};
+
 struct rules {
 	_Atomic unsigned references;
 	char hostname[256];
@@ -75,6 +80,7 @@ struct rules {
 	uint64_t undelete_seconds; /* fits 32 bits */
 	uint64_t history_seconds;  /* 0: off */
 	uint64_t scrub_seconds;    /* 0: off */
+	struct search_rules search;
 	bool exempt_loopback;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 	bool pop3_junk;

@@ -131,6 +131,10 @@ static const struct keel_setting rows[] = {
 
 	{ "store.scrub_period", KEEL_SETTING_STRING, AT(scrub_period), "0",
 	  .help = "Time in which the continuous scrub verifies and repairs every stored byte once, with the unit d, h or s, such as 14d; 0 = only porcupinectl scrub does." },
+	{ "search.index_size", KEEL_SETTING_SIZE, AT(search_index_size), "0", 0, 1ull << 50,
+	  .help = "Disk space for this node's search index, which takes about a quarter of the mail's text; 0 = no index." },
+	{ "search.index_above", KEEL_SETTING_SIZE, AT(search_index_above), "256M", 0, 1ull << 50,
+	  .help = "Size from which an account is indexed before its first search; 0 = only after a search." },
 	{ "tls.certificate", KEEL_SETTING_STRING, AT(tls_certificate), "/var/lib/porcupine/tls/certificate.pem",
 	  .help = "Certificate chain file (PEM); empty = TLS is disabled." },
 	{ "tls.key", KEEL_SETTING_STRING, AT(tls_key), "/var/lib/porcupine/tls/key.pem",

@@ -173,6 +173,8 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 		hostile_task_start(payload);
 	if (kind == LINK_SESSION)
 		hostile_session_start(fd);
+	if (kind == LINK_EXTRACT)
+		hostile_extraction_start(fd);
 	if (kind == LINK_EVENTS)
 		event_bytes += keel_cursor_left(&payload->in);
 	if (!client)

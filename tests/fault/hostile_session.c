@@ -10,6 +10,8 @@
 #include "porcupined/front/link/session.h"
 #include "porcupined/front/net/served.h"
 #include "porcupined/front/process/core.h"
+#include "porcupined/message/grams.h"
+#include "porcupined/node/confined_search.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -92,6 +94,47 @@ void hostile_session_start(int fd)
 		abort();
 	*own = fd;
 	if (pthread_create(&thread, NULL, session_serve, own))
+		abort();
+	pthread_detach(thread);
+}
+
+/* ---- the front "search" ---- */
+
+static bool piece_has(const struct keel_buffer *piece, const char *word)
+{
+	return piece->len && memmem(piece->data, piece->len, word, strlen(word));
+}
+
+/* Its signatures exclude a message from every search. */
+static void *extraction_serve(void *arg)
+{
+	static const uint8_t signature[MESSAGE_COLUMN_BYTES];
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer piece = { 0 };
+	KEEL_AUTO_FREE struct search_link *link = arg;
+	const uint32_t scheme = confined_search_scheme();
+	enum search_frame kind;
+
+	search_link_receive(link, &kind, &piece);
+	search_link_send(link, SEARCH_READY, &scheme, sizeof(scheme));
+	while (!search_link_receive(link, &kind, &piece)) {
+		if (piece_has(&piece, "poison"))
+			abort();
+		if (piece_has(&piece, "nosy"))
+			requests_try();
+		search_link_send(link, SEARCH_ANSWER, signature, sizeof(signature) - piece_has(&piece, "liar"));
+	}
+	close(link->fd);
+	return NULL;
+}
+
+void hostile_extraction_start(int fd)
+{
+	struct search_link *link = malloc(sizeof(*link));
+	pthread_t thread;
+
+	keel_assert(link);
+	*link = (struct search_link){ fd };
+	if (pthread_create(&thread, NULL, extraction_serve, link))
 		abort();
 	pthread_detach(thread);
 }

@@ -9,5 +9,6 @@
  * standard error.
  */
 void hostile_session_start(int fd);
+void hostile_extraction_start(int fd);
 
 #endif

@@ -100,6 +100,14 @@ static int read_try(const struct aim *aim)
 	return read.call.error;
 }
 
+static long search_try(const struct aim *aim)
+{
+	struct mail_search search = { .account = &aim->account, .mailbox = aim->message.mailbox, .answer = aim->out };
+
+	mail_search(core_mail(), &search);
+	return search.call.error;
+}
+
 long hostile_user_try(char *argument, struct keel_buffer *out)
 {
 	struct aim aim = { .out = out };
@@ -117,6 +125,8 @@ long hostile_user_try(char *argument, struct keel_buffer *out)
 		return command_try(&aim);
 	if (!strcmp(call, "read"))
 		return read_try(&aim);
+	if (!strcmp(call, "search"))
+		return search_try(&aim);
 	mail_usage(core_mail(), &usage);
 	return usage.call.error;
 }

@@ -57,5 +57,8 @@ void router_call_rewind(struct router_call *call)
 	} else if (request->call.op == MAIL_OP_PART) {
 		buffer_rewind(request->part.data, 0);
 		buffer_rewind(request->part.others, 0);
+	} else if (request->call.op == MAIL_OP_SEARCH) {
+		buffer_rewind(request->search.answer, 0);
+		request->search.is_remote = false;
 	}
 }

@@ -276,6 +276,8 @@ static int served_start(struct router_served *served)
 		return watch_start(served);
 	if (call->op == MAIL_OP_LIST && request->list.rows)
 		rows_collect(&request->list, request->list.rows);
+	if (call->op == MAIL_OP_SEARCH)
+		request->search.is_remote = true;
 	if (call->op != MAIL_OP_PART)
 		return router_admission_start(router, served->stream.replica, call);
 	call->job = (struct keel_worker_job){ .run = part_job_run, .done = part_job_done, .back = call->box };

@@ -86,6 +86,8 @@ static enum mail_outcome call_start(struct mail *mail, union mail_request *reque
 		return mail_usage(mail, &request->usage);
 	case MAIL_OP_SYNC:
 		return mail_sync_bucket(mail, &request->call, asked->bucket);
+	case MAIL_OP_SEARCH:
+		return mail_search(mail, &request->search);
 	case MAIL_OP_SUBMIT:
 		return mail_submit(mail, &request->submit);
 	default:
@@ -207,6 +209,8 @@ static void owner_bind(struct front_mail_call *state, const struct store_id *id)
 
 	if (request->call.op == MAIL_OP_LIST)
 		owner = &request->list.account;
+	if (request->call.op == MAIL_OP_SEARCH)
+		owner = &request->search.account;
 	if (request->call.op == MAIL_OP_SUBMIT) {
 		owner = &request->submit.account;
 		if (request->submit.command != MAIL_UPDATE)

@@ -195,6 +195,11 @@ const char *rights_mail_need(const union mail_request *request, struct need *nee
 		return NULL;
 	case MAIL_OP_LIST:
 		return list_need(&request->list, need);
+	case MAIL_OP_SEARCH:
+		need->account = &request->search.account->id;
+		need->mailbox = &request->search.mailbox;
+		need->rights = SHARE_READ;
+		return NULL;
 	case MAIL_OP_SUBMIT:
 		return submit_need(&request->submit, need);
 	default:

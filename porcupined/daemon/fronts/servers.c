@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The connections to other servers, on their way to the front "outbound". */
+/* The sessions of node/confined_session.h, on their way to their front. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -21,7 +21,7 @@ struct server_post {
 
 static void descriptors_close(struct descriptors descriptors)
 {
-	close(descriptors.server);
+	keel_close_at(&descriptors.server);
 	close(descriptors.session);
 }
 
@@ -38,12 +38,15 @@ static bool waiting_take(struct fronts *fronts, struct descriptors *out)
 
 void front_servers_pass(struct fronts *fronts)
 {
+	static const enum link_order orders[] = {
+		[CONFINED_SMTP] = LINK_SESSION, [CONFINED_DOWNLOAD] = LINK_DOWNLOAD, [CONFINED_SEARCH] = LINK_EXTRACT
+	};
 	struct descriptors next;
 
 	while (fronts->pid && waiting_take(fronts, &next)) {
-		front_send(fronts->front, LINK_SERVER, &(struct keel_buffer){ 0 }, next.server);
-		front_send(fronts->front, next.protocol == CONFINED_SMTP ? LINK_SESSION : LINK_DOWNLOAD,
-			   &(struct keel_buffer){ 0 }, next.session);
+		if (next.server >= 0)
+			front_send(fronts->front, LINK_SERVER, &(struct keel_buffer){ 0 }, next.server);
+		front_send(fronts->front, orders[next.protocol], &(struct keel_buffer){ 0 }, next.session);
 	}
 }
 
@@ -72,12 +75,13 @@ static void server_arrive(struct keel_post *post)
 void confined_session_start(const struct node *node, enum confined_protocol protocol, int server, int session)
 {
 	const struct descriptors descriptors = { server, session, protocol };
+	const enum link_front kind = protocol == CONFINED_SEARCH ? LINK_SEARCH : LINK_OUTBOUND;
 	struct server_post *arrival = malloc(sizeof(*arrival));
 
 	if (!arrival) {
 		descriptors_close(descriptors);
 		return;
 	}
-	*arrival = (struct server_post){ { .run = server_arrive }, &node->fronts[LINK_OUTBOUND], descriptors };
+	*arrival = (struct server_post){ { .run = server_arrive }, &node->fronts[kind], descriptors };
 	keel_post_send(arrival->fronts->box, &arrival->post);
 }

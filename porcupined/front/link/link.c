@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/link/link.h"
 
-const char *const link_front_names[LINK_FRONTS] = { "inbound", "access", "jobs", "outbound", "web", "console" };
+const char *const link_front_names[LINK_FRONTS] = {
+	"inbound", "access", "jobs", "outbound", "search", "web", "console"
+};
 
 void link_code_piece(struct codec *c, struct link_piece *piece)
 {

@@ -22,7 +22,16 @@
 #define LINK_PAIRS_MAX 24               /* of a log line */
 
 /* The name of a kind is the program's argument. */
-enum link_front { LINK_INBOUND, LINK_ACCESS, LINK_JOBS, LINK_OUTBOUND, LINK_WEB, LINK_CONSOLE, LINK_FRONTS };
+enum link_front {
+	LINK_INBOUND,
+	LINK_ACCESS,
+	LINK_JOBS,
+	LINK_OUTBOUND,
+	LINK_SEARCH,
+	LINK_WEB,
+	LINK_CONSOLE,
+	LINK_FRONTS
+};
 
 #define LINK_MAIL_FRONTS LINK_WEB /* these stop and start with the store */
 
@@ -108,6 +117,7 @@ enum link_order {
 	LINK_SERVER,   /* a connection to another server */
 	LINK_SESSION,  /* follows that with its socket of front/link/session.h */
 	LINK_DOWNLOAD, /* or of front/link/download.h */
+	LINK_EXTRACT,  /* the socket of node/confined_search.h */
 	LINK_DRAIN
 };
 

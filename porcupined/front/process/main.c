@@ -20,6 +20,7 @@
 #include "porcupined/front/outbound/session/download.h"
 #include "porcupined/front/outbound/session/trust.h"
 #include "porcupined/front/process/core.h"
+#include "porcupined/front/process/extraction.h"
 #include "porcupined/front/process/remote_key.h"
 #include "porcupined/front/process/start.h"
 #include "porcupined/front/process/task.h"
@@ -32,6 +33,7 @@
 
 #define BEAT_LATE_SECONDS 3
 #define PAGE_THREADS 4
+#define SEARCH_THREADS 2 /* and a spare one for each session */
 
 struct arrival {
 	struct keel_post post;
@@ -93,6 +95,8 @@ static void rules_receive(struct codec *payload)
 static void beat_tick(evutil_socket_t fd, short what, void *arg)
 {
 	core_watches_tick();
+	if (extractions_tick())
+		return;
 	for (size_t i = 0; i < node.n_loops; i++)
 		if (!node.stopping && node.loops[i]->beat + BEAT_LATE_SECONDS < loop_monotonic_ms() / 1000)
 			return;
@@ -135,6 +139,8 @@ static void threads_start(long cores, size_t lingering)
 	require(keel_post_box_new(node.base, &node.box), "cannot start");
 	if (front < LINK_OUTBOUND)
 		workers_start(cores);
+	if (front == LINK_SEARCH)
+		require(keel_worker_pool_new(SEARCH_THREADS, &node.workers), "cannot start the workers");
 	for (; node.n_loops < loops; node.n_loops++, node.loops_running++) {
 		struct loop **loop = &node.loops[node.n_loops];
 
@@ -276,6 +282,9 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 		break;
 	case LINK_DOWNLOAD:
 		session_receive(fd, download_start);
+		break;
+	case LINK_EXTRACT:
+		extraction_start(&node, fd);
 		break;
 	case LINK_EVENTS:
 		core_events_receive(payload);

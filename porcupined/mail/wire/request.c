@@ -320,6 +320,36 @@ static void lock_code(struct codec *c, union mail_request *request)
 	codec_owner(c, &request->lock.account);
 }
 
+/* ---- search ---- */
+
+static void search_code(struct codec *c, union mail_request *request)
+{
+	struct mail_search *r = &request->search;
+	uint64_t *lsns;
+
+	codec_owner(c, &r->account);
+	codec_id(c, &r->mailbox);
+	codec_u32(c, &r->scheme);
+	CODEC_NUMBER(c, r->n_probes, MAIL_PROBES_MAX);
+	for (size_t i = 0; i < r->n_probes; i++)
+		codec_u32(c, &r->probes[i]);
+	CODEC_NUMBER(c, r->n, MAIL_MATCHES_MAX);
+	lsns = r->n ? codec_allocate(c, (void *)&r->lsns, r->n, sizeof(*lsns)) : NULL;
+	for (size_t i = 0; lsns && i < r->n; i++)
+		codec_u64(c, &lsns[i]);
+	codec_slice(c, &r->question, &r->question_len);
+	CODEC_NUMBER(c, r->width, MAIL_VERDICTS_MAX);
+	codec_optional_buffer(c, &r->answer);
+	/* An empty question would ask for a signature. */
+	codec_require(c, r->answer && (!r->n || (r->width && r->question_len)));
+}
+
+static void search_code_result(struct codec *c, union mail_request *request)
+{
+	codec_buffer(c, request->search.answer);
+	codec_bool(c, &request->search.is_remote);
+}
+
 static void nothing_code(struct codec *c, union mail_request *request)
 {
 	/* The call has no fields of its own in this direction. */
@@ -343,6 +373,7 @@ static const struct {
 	[MAIL_OP_SYNC] = { sizeof(struct mail_call), nothing_code, nothing_code },
 	[MAIL_OP_FACTS] = { sizeof(struct mail_facts), facts_code, facts_code_result },
 	[MAIL_OP_PART] = { sizeof(struct mail_part), part_code, part_code_result },
+	[MAIL_OP_SEARCH] = { sizeof(struct mail_search), search_code, search_code_result },
 };
 
 size_t request_size(enum mail_op op)
@@ -352,6 +383,8 @@ size_t request_size(enum mail_op op)
 
 static uint16_t request_version(const union mail_request *request)
 {
+	if (request->call.op == MAIL_OP_SEARCH)
+		return 8;
 	if (request->call.op == MAIL_OP_SUBMIT)
 		return request_submit_version(&request->submit);
 	if (request->call.op == MAIL_OP_LIST && request->list.query)

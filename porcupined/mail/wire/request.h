@@ -7,7 +7,7 @@
 #include "porcupined/mail/codec.h"
 
 /* Rises with any new field, command or kind of listing. A request has the lowest that can express it. */
-#define REQUEST_VERSION 7
+#define REQUEST_VERSION 8
 #define PART_AHEAD_MAX 64
 
 /* MAIL_OP_PART: the next bytes of a message. */
@@ -37,6 +37,7 @@ union mail_request {
 	struct mail_lock lock;
 	struct mail_facts facts;
 	struct mail_part part;
+	struct mail_search search;
 };
 
 /* The size of the member that op selects. */

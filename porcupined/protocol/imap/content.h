@@ -28,11 +28,12 @@ struct imap_content {
 	uint64_t at;          /* offset of what the backend gives next */
 	const uint8_t *chunk; /* what it gave and nobody has taken */
 	size_t left;
-	uint64_t read;   /* octets that the backend gave, for who counts them */
-	uint64_t worked; /* since the last yield */
-	bool attempting; /* read must stay below IMAP_ATTEMPT_READ: a longer message gives -EAGAIN */
-	int error;       /* what was said of the message may be wrong */
-	bool damaged;    /* a sort key or its place in a thread is unknown */
+	uint64_t read;               /* octets that the backend gave, for who counts them */
+	uint64_t worked;             /* since the last yield */
+	bool attempting;             /* read must stay below IMAP_ATTEMPT_READ: a longer message gives -EAGAIN */
+	int error;                   /* what was said of the message may be wrong */
+	struct message_grams *grams; /* during imap_match_collect() */
+	bool damaged;                /* a sort key or its place in a thread is unknown */
 };
 
 void imap_content_init(struct imap_content *c, const struct imap_backend *backend, void *arg);

@@ -118,6 +118,9 @@ struct imap_change {
 enum imap_store_how { IMAP_STORE_REPLACE, IMAP_STORE_ADD, IMAP_STORE_TAKE };
 enum imap_outcome { IMAP_OUTCOME_CHANGED, IMAP_OUTCOME_UNCHANGED, IMAP_OUTCOME_MODIFIED, IMAP_OUTCOME_GONE };
 
+/* On one text key and one message. Other nodes see these numbers. */
+enum imap_verdict { IMAP_VERDICT_OPEN, IMAP_VERDICT_NO, IMAP_VERDICT_YES };
+
 /* Each returns 0 or -errno, a visitor's nonzero answer ends the visit and is returned. -ENOSPC: no room for mail; -EDQUOT: over quota;
  * -EMLINK: too many mailboxes or subscriptions; -EUSERS: the account's sessions hold too much memory; -EAGAIN: a temporary failure; -ETIMEDOUT: the outcome is unknown, which ends
  * the session. What was changed shows in the next changes(). They are called from
@@ -162,6 +165,14 @@ struct imap_backend {
 	/* An optional cache of values derived from a message; get appends the value if it has it. Neither waits. */
 	bool (*cache_get)(void *arg, const struct imap_message *message, unsigned item, struct keel_buffer *out);
 	void (*cache_put)(void *arg, const struct imap_message *message, unsigned item, const void *value, size_t len);
+	/*
+	 * Optional. Appends the uint64_t keys, in rising order, of some messages whose signatures fail one of the n probes
+	 * (message/grams.h). Sets *is_remote if match() should be preferred to read().
+	 */
+	int (*narrow)(void *arg, const uint32_t *probes, size_t n, struct keel_buffer *keys, bool *is_remote);
+	/* Appends the result of imap_extract(), which is width bytes, for the first one or more of the n messages. */
+	int (*match)(void *arg, const struct keel_buffer *question, size_t width, const uint64_t *keys, size_t n,
+		     struct keel_buffer *verdicts);
 	uint64_t (*now)(void *arg); /* Unix seconds */
 	/* The messages that APPEND brings. Each has its body_begin(); one body_store() keeps all of them, or none. */
 	int (*body_begin)(void *arg, uint64_t octets);              /* (*) */

@@ -41,12 +41,13 @@ enum imap_key_kind {
 struct imap_key {
 	uint8_t kind;          /* enum imap_key_kind */
 	bool uid;              /* SET */
+	uint16_t hint;         /* see hint.h: 1 + its number among the hinted keys, or 0 */
 	uint32_t next, inside; /* AND, OR, NOT: the first inside; next: beside it. 0 = none */
 	uint32_t flags;
 	uint64_t number; /* octets, MODSEQ, or days since 1970: an int64_t */
 	struct imap_text field, text;
-	size_t bits;     /* SET: where the caller has what was chosen */
-	size_t upcoming; /* SET: the caller's next chosen message */
+	size_t bits;           /* SET: where the caller has what was chosen */
+	size_t from, upcoming; /* SET, or with a hint: the caller's next chosen message, as seen from that one */
 };
 
 /* Takes all keys up to the end of the command. Appends struct imap_key; the first is the AND of all. text is borrowed.

@@ -6,7 +6,9 @@
 
 #include "porcupined/protocol/imap/part.h"
 #include "porcupined/message/address.h"
+#include "porcupined/message/file_name.h"
 #include "porcupined/message/finder.h"
+#include "porcupined/message/grams.h"
 #include "porcupined/message/text.h"
 #include "porcupined/message/word.h"
 
@@ -88,23 +90,57 @@ static bool addresses_match(struct imap_content *c, struct message_finder *finde
 	return ret > 0;
 }
 
-bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields, const struct imap_text *name,
-		       const struct imap_text *text)
+static bool file_names_match(struct imap_content *c, struct message_finder *finder, const struct message_field *field)
 {
-	struct keel_cursor header = cursor_of(fields->data, fields->len);
-	struct message_finder finder;
+	struct keel_buffer names = { 0 };
+
+	if (!message_text_is(field->name, "Content-Type") && !message_text_is(field->name, "Content-Disposition"))
+		return false;
+	if (!failed(c, message_file_names_append(&names, field->value)))
+		message_finder_feed(finder, names.data, names.len);
+	message_finder_end(finder);
+	keel_buffer_free(&names);
+	return message_finder_found(finder);
+}
+
+static bool value_matches(struct imap_content *c, struct message_finder *finder, const struct message_field *field)
+{
+	return feed(c, finder, field->value) || addresses_match(c, finder, field);
+}
+
+static bool fields_match(struct imap_content *c, struct message_finder *finder, struct keel_cursor header,
+			 const struct imap_text *name)
+{
 	struct message_field field;
 	bool found = false;
 
-	if (failed(c, message_finder_init(&finder, text->at, text->len)))
-		return false;
-	c->worked += text->len;
 	while (!found && message_field_next(&header, &field) && !failed(c, imap_content_work(c, field.lines.len))) {
 		if (!name)
-			found = feed(c, &finder, field.lines);
+			found = feed(c, finder, field.lines) || file_names_match(c, finder, &field);
 		else if (is_name(field.name, name))
-			found = !text->len || feed(c, &finder, field.value) || addresses_match(c, &finder, &field);
+			found = value_matches(c, finder, &field);
 	}
+	return found;
+}
+
+static bool finder_begin(struct imap_content *c, struct message_finder *finder, const struct imap_text *text)
+{
+	if (failed(c, message_finder_init(finder, text->at, text->len)))
+		return false;
+	message_finder_collect(finder, c->grams);
+	c->worked += text->len;
+	return true;
+}
+
+bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields, const struct imap_text *name,
+		       const struct imap_text *text)
+{
+	struct message_finder finder;
+	bool found;
+
+	if (!finder_begin(c, &finder, text))
+		return false;
+	found = fields_match(c, &finder, cursor_of(fields->data, fields->len), name);
 	message_finder_free(&finder);
 	return found;
 }
@@ -151,16 +187,68 @@ bool imap_match_body(struct imap_content *c, const struct imap_text *text)
 		if (message_structure_part(&c->structure, i)->kind != MESSAGE_PART_LEAF)
 			continue;
 		imap_part_describe(&c->structure, i, &type);
-		if (!type.text)
+		if (!type.text && !type.message)
 			continue;
 		if (failed(c,
 			   begun ? message_text_finder_next(&finder, type.encoding, type.charset)
 				 : message_text_finder_init(&finder, type.encoding, type.charset, text->at, text->len)))
 			break;
 		begun = true;
+		finder.is_html = type.html;
+		message_finder_collect(&finder.finder, c->grams);
 		found = match_part(c, i, &finder);
 	}
 	if (begun)
 		message_text_finder_free(&finder);
 	return found;
+}
+
+bool imap_match_text(struct imap_content *c, const struct imap_text *text)
+{
+	struct message_finder finder;
+	bool found;
+
+	if (!finder_begin(c, &finder, text))
+		return false;
+	found = fields_match(c, &finder, cursor_of(c->head.data, c->head.len), NULL);
+	for (uint32_t i = 1; !found && !c->error && i < message_structure_count(&c->structure); i++) {
+		const struct message_text header = message_structure_header(&c->structure, i);
+
+		found = fields_match(c, &finder, cursor_of(header.at, header.len), NULL);
+	}
+	message_finder_free(&finder);
+	return found || imap_match_body(c, text);
+}
+
+/* ---- grams ---- */
+
+/* A name that is in every message's To field should not make each a candidate for FROM. */
+uint32_t imap_match_zone(const struct imap_text *field)
+{
+	static const char *const names[] = { "From", "To", "Cc", "Bcc", "Subject" };
+
+	for (uint32_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (message_text_is((struct message_text){ field->at, field->len }, names[i]))
+			return i + 1;
+	return 0;
+}
+
+void imap_match_collect(struct imap_content *c, struct message_grams *grams)
+{
+	static const struct imap_text nothing;
+	struct keel_cursor header = cursor_of(c->head.data, c->head.len);
+	struct message_finder finder;
+	struct message_field field;
+
+	c->grams = grams;
+	if (finder_begin(c, &finder, &nothing)) {
+		while (message_field_next(&header, &field)) {
+			grams->zone = imap_match_zone(&(struct imap_text){ field.name.at, field.name.len });
+			value_matches(c, &finder, &field);
+		}
+		message_finder_free(&finder);
+	}
+	grams->zone = 0;
+	imap_match_text(c, &nothing);
+	c->grams = NULL;
 }

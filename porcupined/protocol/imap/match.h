@@ -16,5 +16,12 @@ bool imap_match_header(struct imap_content *c, const struct keel_buffer *fields,
 		       const struct imap_text *text);
 /* A text part with the text in it. The structure was read. */
 bool imap_match_body(struct imap_content *c, const struct imap_text *text);
+/* The same, or a line of the header of the message or of any part. */
+bool imap_match_text(struct imap_content *c, const struct imap_text *text);
+
+/* The zone of the grams that a search in that field looks for. */
+uint32_t imap_match_zone(const struct imap_text *field);
+/* Gives grams every text in which the three functions above look. The structure was read. */
+void imap_match_collect(struct imap_content *c, struct message_grams *grams);
 
 #endif

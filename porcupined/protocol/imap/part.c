@@ -27,6 +27,7 @@ static void type_read(struct imap_part_type *type, const struct message_value *v
 		type->text = message_text_is(value->type, "text");
 		type->plain = type->text && message_text_is(value->subtype, "plain");
 		type->html = type->text && message_text_is(value->subtype, "html");
+		type->message = message_text_is(value->type, "message");
 	}
 	for (unsigned i = 0; i < value->count; i++)
 		if (message_text_is(value->parameter[i].name, "charset"))

@@ -11,6 +11,7 @@
 struct imap_part_type {
 	char encoding[IMAP_PART_TOKEN_MAX], charset[IMAP_PART_TOKEN_MAX]; /* "" is the default */
 	bool text, plain, html;
+	bool message; /* as a leaf: a report, or a message in a transfer encoding */
 	bool attachment;
 };
 

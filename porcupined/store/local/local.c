@@ -31,6 +31,13 @@ struct local_watch {
 	struct mail_watch *request;
 };
 
+static mail_local_search_fn local_search;
+
+void mail_local_search_set(mail_local_search_fn search)
+{
+	local_search = search;
+}
+
 static struct local *local_of(struct mail *mail)
 {
 	return KEEL_CONTAINER_OF(mail, struct local, mail);
@@ -296,6 +303,10 @@ int local_perform(struct local *local, struct mail_call *call, bool may_block)
 		return 0;
 	case MAIL_OP_FACTS:
 		return facts_gather(store, request);
+	case MAIL_OP_SEARCH:
+		if (!local_search)
+			return -EOPNOTSUPP;
+		return may_block ? local_search(store, &local->mail, request) : LOCAL_WOULD_BLOCK;
 	case MAIL_OP_PART:
 		break;
 	}
@@ -383,7 +394,7 @@ int local_job_submit(struct local *local, struct mail_call *call)
 
 	call->job = (struct keel_worker_job){ .run = local_job_run, .done = local_job_done, .back = call->box };
 	/* A bucket has few accounts, so it stands for the one whose listings might crowd out the others. */
-	if (call->op == MAIL_OP_LIST)
+	if (call->op == MAIL_OP_LIST || call->op == MAIL_OP_SEARCH)
 		call->job.owner = call->bucket + 1u;
 	pthread_mutex_lock(&local->workers_lock);
 	stopped = local->stopped;

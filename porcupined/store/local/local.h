@@ -14,4 +14,9 @@ struct store;
  */
 int mail_local_new(struct store *store, struct keel_worker_pool *workers, struct mail **out);
 
+/* May block. mail is a backend on that store. Returns the call's error. */
+typedef int (*mail_local_search_fn)(struct store *store, struct mail *mail, struct mail_search *request);
+/* Sets the function that performs mail_search() for all stores of the process; before any backend exists. */
+void mail_local_search_set(mail_local_search_fn search);
+
 #endif

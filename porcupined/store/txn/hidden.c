@@ -115,30 +115,47 @@ uint64_t store_visible_lsn(struct store *store)
 	return __atomic_load_n(&store->index.covered, __ATOMIC_ACQUIRE);
 }
 
-struct span_count {
+struct span {
 	uint64_t last;
-	size_t n;
+	size_t n, max;
+	struct keel_buffer *messages; /* optional */
 };
 
 static int span_visit(struct index *ix, MDB_txn *txn, const MDB_val *key, const MDB_val *value, void *arg)
 {
-	struct span_count *count = arg;
+	struct span *span = arg;
+	struct store_message message;
 	struct index_entry_key at;
+	struct index_entry row;
 
-	if (key->mv_size != sizeof(at))
+	if (key->mv_size != sizeof(at) || value->mv_size < sizeof(row))
 		return -EIO;
 	memcpy(&at, key->mv_data, sizeof(at));
-	if (__builtin_bswap64(at.lsn_be) > count->last)
+	if (__builtin_bswap64(at.lsn_be) > span->last || span->n == span->max)
 		return 1;
-	count->n++;
-	return 0;
+	span->n++;
+	if (!span->messages)
+		return 0;
+	memcpy(&row, value->mv_data, sizeof(row));
+	message = index_message(&at.mailbox, __builtin_bswap64(at.lsn_be), &row);
+	return keel_buffer_append(span->messages, &message, sizeof(message));
+}
+
+int store_mailbox_page(struct store *store, const struct store_id *mailbox, uint64_t first, uint64_t last, size_t max,
+		       struct keel_buffer *out)
+{
+	const struct index_entry_key from = index_entry_key(mailbox, first);
+	const int r = rows_walk(store, INDEX_ENTRY, &from, sizeof(from), sizeof(*mailbox), span_visit,
+				&(struct span){ .last = last, .max = max, .messages = out });
+
+	return r < 0 ? r : 0;
 }
 
 int store_mailbox_count_between(struct store *store, const struct store_id *mailbox, uint64_t first, uint64_t last,
 				size_t *n)
 {
 	const struct index_entry_key from = index_entry_key(mailbox, first);
-	struct span_count count = { .last = last };
+	struct span count = { .last = last, .max = SIZE_MAX };
 	int r = store_visible_lsn(store) < last ? -EBUSY : 0;
 
 	if (!r)

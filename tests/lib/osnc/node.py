@@ -208,7 +208,8 @@ class Daemon(Endpoint):
 
 	def pids(self):
 		"""Returns those of the core and its fronts."""
-		return [process["pid"] for process in self.ask("status").get("processes", [{"pid": self.process.pid}])]
+		processes = self.ask("status").get("processes", [{"pid": self.process.pid}])
+		return [process["pid"] for process in processes if process["pid"]]
 
 	def check_alive(self):
 		"""Fails if the process has exited other than by kill() or stop()."""

@@ -109,6 +109,11 @@ int mailstore_body_store(void *arg, const struct imap_mailbox *to, const struct 
 int mailstore_copy(void *arg, const struct imap_message *messages, size_t n, const struct imap_mailbox *to, bool move,
 		   uint32_t *uids);
 
+/* mailstore_search.c: the backend's functions of these names. */
+int mailstore_narrow(void *arg, const uint32_t *probes, size_t n, struct keel_buffer *keys, bool *is_remote);
+int mailstore_match(void *arg, const struct keel_buffer *question, size_t width, const uint64_t *keys, size_t n,
+		    struct keel_buffer *verdicts);
+
 /* mailstore_change.c: starts a copy of a MAIL_FLAGS, or of a MAIL_DELIVER to one mailbox. -EINPROGRESS, or an error. */
 int mailstore_change_start(struct mailstore *m, const struct mail_submit *request);
 /* The backend's result(). */

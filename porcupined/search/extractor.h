@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The core's side of a session with the front "search". It passes the bytes of messages, and parses none. May block. */
+#ifndef PORCUPINED_SEARCH_EXTRACTOR_H
+#define PORCUPINED_SEARCH_EXTRACTOR_H
+
+#include "porcupined/mail/mail.h"
+#include "porcupined/node/confined_search.h"
+
+struct node;
+
+struct extractor {
+	/* Set by the caller. */
+	const struct node *node;
+	struct mail *mail;
+	const struct store_account *account;
+	struct store_id mailbox;
+	const uint8_t *question;
+	size_t question_len;
+	uint64_t deadline; /* mail_now() */
+
+	struct keel_buffer answer;
+	uint64_t bytes; /* that it has passed */
+
+	/* Private. */
+	struct search_link link;
+	bool is_open;
+	struct keel_buffer piece;
+	struct mail_read read;
+};
+
+enum extraction {
+	EXTRACTION_DONE,
+	EXTRACTION_UNREADABLE,  /* the message is gone, damaged, or not in this store */
+	EXTRACTION_FAILED,      /* the front has died or failed at this message */
+	EXTRACTION_POSTPONED,   /* the store, the front or the time is lacking */
+	EXTRACTION_OTHER_SCHEME /* the front's libraries are not the core's, which a signature needs */
+};
+
+/* While this is set, every session ends within a moment. */
+void extractors_cancel(bool is_cancelled);
+/* Sets answer. Begins a session if there is none. */
+enum extraction extractor_run(struct extractor *extractor, uint64_t lsn);
+void extractor_exit(struct extractor *extractor);
+
+#endif
