@@ -18,10 +18,20 @@ struct evidence_task {
 	struct keel_buffer answer;
 };
 
+/* It cannot stand without its disk, and may have the only copy of acknowledged mail. */
+static bool witness_is_delayed(const struct member_group *group)
+{
+	const struct member_peer *peer = group->witness ? member_peer_find(group->member, group->witness) : NULL;
+
+	return peer && member_peer_is_up(peer) && peer->report.flags & (CLUSTER_NODE_SLOW | CLUSTER_NODE_STALLED);
+}
+
 void member_evidence_collect(struct member_group *group)
 {
 	const struct cluster_shard *placement = member_placement(group->member, group->id);
 
+	if (witness_is_delayed(group))
+		shard_witness_await(group->shard, group->member->now);
 	for (unsigned i = 0; placement && i < placement->count; i++) {
 		const struct member_peer *peer =
 			member_peer_find(group->member, cluster_replica_node(placement->replicas[i].id));
@@ -95,6 +105,13 @@ static void late_evidence_judge(struct member_group *group, const struct cluster
 		 KEEL_N(group->start_last), NULL);
 }
 
+static void witness_heed(struct member_group *group, const struct cluster_node *witness,
+			 const struct shard_evidence *evidence)
+{
+	if (shard_evidence_heed(group->shard, evidence, group->member->now))
+		group->witness = witness->id;
+}
+
 static void evidence_judge(struct member *member, const struct cluster_node *witness, bool is_first,
 			   struct keel_cursor *in)
 {
@@ -115,7 +132,7 @@ static void evidence_judge(struct member *member, const struct cluster_node *wit
 		if (!keel_cursor_ok(in))
 			return;
 		if (is_first && own && own->shard)
-			shard_evidence_heed(own->shard, &evidence, member->now);
+			witness_heed(own, witness, &evidence);
 		lost = shard_evidence_check(member->journal.journal, group, &evidence);
 		if (!lost && is_late && !*member->rejoin.why)
 			late_evidence_judge(own, witness, &evidence);

@@ -116,6 +116,7 @@ struct member_group {
 	bool placed;         /* it leads, and its placement asks for no change */
 	unsigned doubts;     /* enum mail_doubt; for the store that serves next */
 	uint64_t start_last; /* the end of its log at the start of the node; 0 if it had none */
+	uint64_t witness;    /* the node that had the best log at that start; see shard_evidence_heed() */
 	bool reopening;      /* a copy is to replace the store */
 	bool checkpointing, damaged;
 	bool yielding;         /* it leads, is damaged, and has a successor */

@@ -158,9 +158,11 @@ int replica_transfer(struct replica *replica, uint64_t id, uint64_t now);
 struct replica_position replica_rival_offer(struct replica *replica);
 /*
  * Takes another replica's offer, after a start. Until it hears a leader, but for a limited time, this replica neither
- * stands nor votes for a log that ends earlier.
+ * stands nor votes for a log that ends earlier. Returns false if it knows a log that is as good.
  */
-void replica_rival_note(struct replica *replica, const struct replica_position *last, uint64_t now);
+bool replica_rival_note(struct replica *replica, const struct replica_position *last, uint64_t now);
+/* Starts that time anew, unless it has ended. */
+void replica_rival_await(struct replica *replica, uint64_t now);
 
 /* ---- Reads ---- */
 

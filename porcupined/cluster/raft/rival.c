@@ -16,12 +16,19 @@ static bool position_precedes(const struct replica_position *one, const struct r
 	return one->index < other->index;
 }
 
-void replica_rival_note(struct replica *replica, const struct replica_position *last, uint64_t now)
+bool replica_rival_note(struct replica *replica, const struct replica_position *last, uint64_t now)
 {
 	if (now < replica->rival_deadline && !position_precedes(&replica->rival, last))
-		return;
+		return false;
 	replica->rival = *last;
 	replica->rival_deadline = now + (uint64_t)RIVAL_ELECTIONS * replica->raft.election_timeout;
+	return true;
+}
+
+void replica_rival_await(struct replica *replica, uint64_t now)
+{
+	if (now < replica->rival_deadline)
+		replica->rival_deadline = now + (uint64_t)RIVAL_ELECTIONS * replica->raft.election_timeout;
 }
 
 bool replica_rival_excels(const struct replica *replica, const struct replica_message *request)

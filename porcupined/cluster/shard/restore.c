@@ -40,10 +40,16 @@ void shard_evidence_fill(struct shard *shard, struct shard_evidence *evidence)
 	evidence->match = status.match[member - status.configuration.members];
 }
 
-void shard_evidence_heed(struct shard *shard, const struct shard_evidence *evidence, uint64_t now)
+bool shard_evidence_heed(struct shard *shard, const struct shard_evidence *evidence, uint64_t now)
 {
-	if (evidence->id == shard->id)
-		replica_rival_note(shard->replica, &evidence->last, now);
+	if (evidence->id != shard->id)
+		return false;
+	return replica_rival_note(shard->replica, &evidence->last, now);
+}
+
+void shard_witness_await(struct shard *shard, uint64_t now)
+{
+	replica_rival_await(shard->replica, now);
 }
 
 uint64_t shard_evidence_check(const struct journal *journal, uint64_t group, const struct shard_evidence *evidence)

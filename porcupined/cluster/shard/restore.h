@@ -21,8 +21,10 @@ struct shard_evidence {
 void shard_sight(struct shard *shard, uint64_t id, uint64_t applied);
 /* Completes the evidence for evidence->id. */
 void shard_evidence_fill(struct shard *shard, struct shard_evidence *evidence);
-/* Prefers the witness in the next election if its log is better. For the first evidence after a start. */
-void shard_evidence_heed(struct shard *shard, const struct shard_evidence *evidence, uint64_t now);
+/* Prefers the witness in the next election if its log is better. For the first evidence after a start. Returns whether it does. */
+bool shard_evidence_heed(struct shard *shard, const struct shard_evidence *evidence, uint64_t now);
+/* Gives that witness more time. */
+void shard_witness_await(struct shard *shard, uint64_t now);
 /* The index that the evidence shows to be lost from the journal's replica of the group, or 0. */
 uint64_t shard_evidence_check(const struct journal *journal, uint64_t group, const struct shard_evidence *evidence);
 
