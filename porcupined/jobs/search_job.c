@@ -18,7 +18,6 @@
 
 #define PASS_MS 600000
 #define TICK_MS 60000 /* between looks at the free space */
-#define RETRY_MS 10000
 #define STEP_MS 100
 #define PAGE_ACCOUNTS 1024
 #define DISK_SHARE 20 /* the index leaves 1/20 of the file system free */
@@ -138,8 +137,8 @@ static void wishes_apply(struct catalog *catalog)
 
 /* ---- room ---- */
 
-/* Mail, and the deleted mail that is kept, need the disk more. */
-static uint64_t limit_read(const struct search_job *job, const struct node *node)
+/* Mail needs the disk more. The index grows only well below the limit, since new mail would soon evict it again. */
+static uint64_t limit_read(const struct search_job *job, const struct node *node, bool grows)
 {
 	struct statvfs disk;
 	uint64_t usable, spare;
@@ -148,6 +147,8 @@ static uint64_t limit_read(const struct search_job *job, const struct node *node
 		return job->rules.index_size;
 	usable = job->catalog.bytes + (uint64_t)disk.f_bavail * disk.f_frsize;
 	spare = MAX(job->rules.disk_spare, (uint64_t)disk.f_blocks * disk.f_frsize / DISK_SHARE);
+	if (grows)
+		spare += spare / 2;
 	return MIN(job->rules.index_size, usable > spare ? usable - spare : 0);
 }
 
@@ -167,7 +168,7 @@ static int row_evict(struct catalog *catalog, struct catalog_row *row)
 /* Without a claimant, only meets the limit. Returns false if that room cannot be had. */
 static bool room_make(struct search_job *job, const struct node *node, const struct catalog_row *claimant)
 {
-	const uint64_t limit = limit_read(job, node), needed = claimant ? SEGMENT_BYTES_MAX : 0;
+	const uint64_t limit = limit_read(job, node, claimant), needed = claimant ? SEGMENT_BYTES_MAX : 0;
 
 	while (job->catalog.bytes + needed > limit) {
 		struct catalog_row *victim = needed > limit ? NULL
@@ -182,21 +183,17 @@ static bool room_make(struct search_job *job, const struct node *node, const str
 
 /* ---- one account ---- */
 
-/* Returns -EREMOTE if the account is on other nodes, or -EAGAIN if its replica does not serve yet. */
+/* Returns -EREMOTE if the account is on other nodes, or -ENOTCONN if its replica does not serve yet. */
 static int update_plan(struct search_update *update, struct node *node)
 {
-	const uint16_t bucket = update->account.bucket;
 	struct mail_replica *replica;
-	struct mail_route route;
 	int ret;
 
 	if (!node->member)
 		return search_update_plan(update, node->store);
-	replica = member_replica_get(node->member, bucket);
-	if (!replica) {
-		member_route(node->member, bucket, &route);
-		return route.count && !member_replica_is_due(node->member, bucket) ? -EREMOTE : -EAGAIN;
-	}
+	replica = member_replica_get(node->member, update->account.bucket);
+	if (!replica)
+		return member_replica_is_due(node->member, update->account.bucket) ? -ENOTCONN : -EREMOTE;
 	ret = search_update_plan(update, replica->store);
 	member_replica_put(node->member, replica);
 	return ret;
@@ -210,8 +207,23 @@ static int row_remove(struct catalog *catalog, struct catalog_row *row)
 	return ret;
 }
 
-static int row_finish(struct catalog *catalog, struct catalog_row *row)
+/* The other accounts go on. This one starts again with the next pass, which is brought forward. */
+static int row_postpone(struct search_job *job, struct catalog_row *row, int error)
 {
+	keel_buffer_free(&row->walk.done);
+	row->walk = (struct search_walk){ 0 };
+	catalog_set_turn(&job->catalog, row, CATALOG_REST);
+	job->pass_due = MIN(job->pass_due, mail_now() + TICK_MS);
+	/* The cluster's status reports such a replica. */
+	return error == -ENOTCONN ? 0 : error;
+}
+
+static int row_finish(struct search_job *job, struct catalog_row *row)
+{
+	struct catalog *catalog = &job->catalog;
+
+	if (row->walk.error)
+		return row_postpone(job, row, row->walk.error);
 	catalog_set_limited(catalog, row, row->walk.is_limited);
 	row->walk.is_limited = false;
 	if (row->is_repeated) {
@@ -236,14 +248,9 @@ static int row_advance(struct search_job *job, struct node *node, struct catalog
 		catalog_set_bytes(&job->catalog, row, update.bytes);
 	}
 	job->messages += update.messages;
-	if (!ret)
-		return update.action == SEARCH_FINISH ? row_finish(&job->catalog, row) : 0;
-	/* The other accounts go on. This one starts again with the next pass, which is brought forward. */
-	row->walk = (struct search_walk){ .done = row->walk.done };
-	keel_buffer_clear(&row->walk.done);
-	catalog_set_turn(&job->catalog, row, CATALOG_REST);
-	job->pass_due = MIN(job->pass_due, mail_now() + (ret == -EAGAIN ? RETRY_MS : TICK_MS));
-	return ret;
+	if (ret)
+		return row_postpone(job, row, ret);
+	return update.action == SEARCH_FINISH ? row_finish(job, row) : 0;
 }
 
 /* ---- the job ---- */

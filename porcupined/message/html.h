@@ -18,11 +18,15 @@
 struct message_html {
 	/* Set by the caller. */
 	bool skips_quotes;
-	struct keel_buffer *links; /* optional: gets the targets of links, and a space after each, up to its limit */
+	bool has_no_tags; /* only references count */
+	/* Optional. Gets, up to its limit and undecoded: the title, links, alt texts, and addresses that look like tags. */
+	struct keel_buffer *asides;
 
 	/* Private. */
 	uint8_t state, quote;
-	bool is_closing, is_link;
+	bool is_closing, is_aside;
+	bool is_first_word, is_address; /* of a tag */
+	size_t word_start;              /* in asides */
 	uint8_t name[MESSAGE_HTML_NAME_MAX];
 	unsigned name_len;
 	unsigned matched; /* bytes of the end of a comment or a script */

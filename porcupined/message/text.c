@@ -3,13 +3,13 @@
 
 #include <errno.h>
 
-#define SLICE 8192             /* octets decoded at once: bounds the memory */
-#define LINKS_MAX (256u << 10) /* bytes of one part */
+#define SLICE 8192            /* octets decoded at once: bounds the memory */
+#define ASIDES_MAX (1u << 20) /* bytes of one part */
 
 int message_text_finder_init(struct message_text_finder *f, const char *encoding, const char *charset,
 			     const void *needle, size_t n)
 {
-	struct message_text_finder new = { .links.limit = LINKS_MAX };
+	struct message_text_finder new = { .asides.limit = ASIDES_MAX };
 	int ret = message_charset_init(&new.charset, charset);
 
 	if (ret)
@@ -33,7 +33,7 @@ void message_text_finder_free(struct message_text_finder *f)
 	keel_buffer_free(&f->octets);
 	keel_buffer_free(&f->text);
 	keel_buffer_free(&f->visible);
-	keel_buffer_free(&f->links);
+	keel_buffer_free(&f->asides);
 }
 
 int message_text_finder_next(struct message_text_finder *f, const char *encoding, const char *charset)
@@ -49,7 +49,7 @@ int message_text_finder_next(struct message_text_finder *f, const char *encoding
 	message_finder_end(&f->finder);
 	f->is_html = false;
 	f->html = (struct message_html){ 0 };
-	keel_buffer_clear(&f->links);
+	keel_buffer_clear(&f->asides);
 	return 0;
 }
 
@@ -59,21 +59,29 @@ static int utf8_feed(struct message_text_finder *f, const void *text, size_t n)
 		message_finder_feed(&f->finder, text, n);
 		return 0;
 	}
-	f->html.links = &f->links;
+	f->html.asides = &f->asides;
 	keel_buffer_clear(&f->visible);
 	message_html_feed(&f->html, text, n, &f->visible);
 	message_finder_feed(&f->finder, f->visible.data, f->visible.len);
 	return f->visible.failed;
 }
 
-static int html_end(struct message_text_finder *f)
+static void visible_end(struct message_text_finder *f)
 {
-	keel_buffer_clear(&f->visible);
 	message_html_end(&f->html, &f->visible);
 	message_finder_feed(&f->finder, f->visible.data, f->visible.len);
 	message_finder_end(&f->finder);
-	message_finder_feed(&f->finder, f->links.data, f->links.len);
-	return f->links.failed == -ENOMEM ? -ENOMEM : f->visible.failed;
+	f->visible.len = 0;
+}
+
+static int html_end(struct message_text_finder *f)
+{
+	keel_buffer_clear(&f->visible);
+	visible_end(f);
+	f->html = (struct message_html){ .has_no_tags = true };
+	message_html_feed(&f->html, f->asides.data, f->asides.len, &f->visible);
+	visible_end(f);
+	return f->asides.failed == -ENOMEM ? -ENOMEM : f->visible.failed;
 }
 
 /* UTF-8 goes to the finder as it is: it reads what is broken in it as message_charset_feed() does. */

@@ -13,9 +13,9 @@ struct message_text_finder {
 	struct message_charset charset;
 	struct message_finder finder;
 	struct keel_buffer octets, text; /* of the slice at work */
-	bool is_html; /* set by the caller before a part's first byte: its text counts, and the targets of its links */
+	bool is_html; /* set by the caller before a part's first byte: its text counts, and its asides */
 	struct message_html html;
-	struct keel_buffer visible, links;
+	struct keel_buffer visible, asides;
 };
 
 /* encoding, charset: names from the part's header in any case, NULL or "" = the default. needle: n octets of UTF-8. 0 or -errno (then f needs

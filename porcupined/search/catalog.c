@@ -3,6 +3,8 @@
 
 #include "tools/lib/keel/assert.h"
 
+#define DUE_EVERY 4
+
 void catalog_free(struct catalog *catalog)
 {
 	size_t n;
@@ -76,7 +78,8 @@ void catalog_set_limited(struct catalog *catalog, struct catalog_row *row, bool 
 
 struct catalog_row *catalog_next(struct catalog *catalog)
 {
-	const enum catalog_turn turn = catalog->turns[CATALOG_URGENT] ? CATALOG_URGENT : CATALOG_DUE;
+	const bool is_due_first = ++catalog->steps % DUE_EVERY == 0 && catalog->turns[CATALOG_DUE];
+	const enum catalog_turn turn = catalog->turns[CATALOG_URGENT] && !is_due_first ? CATALOG_URGENT : CATALOG_DUE;
 	size_t n, at = catalog->next[turn];
 	struct catalog_row *rows = catalog_rows(catalog, &n);
 

@@ -25,6 +25,7 @@ struct catalog {
 	uint64_t bytes;
 	size_t limited, turns[CATALOG_TURNS]; /* rows */
 	size_t next[CATALOG_TURNS];
+	unsigned steps;
 };
 
 static inline struct catalog_row *catalog_rows(const struct catalog *catalog, size_t *n)
@@ -40,7 +41,7 @@ void catalog_remove(struct catalog *catalog, struct catalog_row *row);
 void catalog_set_turn(struct catalog *catalog, struct catalog_row *row, enum catalog_turn turn);
 void catalog_set_bytes(struct catalog *catalog, struct catalog_row *row, uint64_t bytes);
 void catalog_set_limited(struct catalog *catalog, struct catalog_row *row, bool is_limited);
-/* The urgent rows in turn, or else those that are due; or NULL. */
+/* The urgent rows in turn, and every fourth time one that is due, so that erased mail leaves; or NULL. */
 struct catalog_row *catalog_next(struct catalog *catalog);
 /* The row with files whose last search is oldest, or NULL. With a claimant, only one that has to give way to it. */
 struct catalog_row *catalog_victim(const struct catalog *catalog, const struct catalog_row *claimant, uint64_t now);

@@ -118,8 +118,8 @@ static enum extraction piece_pass(struct extractor *extractor, uint64_t lsn, enu
 	struct keel_buffer *piece = &extractor->piece;
 	int ret = 0;
 
-	if (extractor_gives_up(&extractor->link) || !keel_worker_yield())
-		return EXTRACTION_POSTPONED;
+	if (extractor_gives_up(&extractor->link))
+		return are_cancelled ? EXTRACTION_POSTPONED : EXTRACTION_FAILED;
 	keel_buffer_clear(piece);
 	if (*request == SEARCH_REWIND)
 		ret = read_begin(extractor, lsn);
@@ -133,7 +133,7 @@ static enum extraction piece_pass(struct extractor *extractor, uint64_t lsn, enu
 			       piece->len);
 	if (!ret)
 		ret = search_link_receive(&extractor->link, request, &extractor->answer);
-	if (ret == -ECANCELED || ret == -ENOMEM || are_cancelled)
+	if (ret == -ENOMEM || are_cancelled)
 		return EXTRACTION_POSTPONED;
 	return ret || *request < SEARCH_NEXT ? EXTRACTION_FAILED : EXTRACTION_DONE;
 }

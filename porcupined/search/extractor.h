@@ -31,8 +31,8 @@ struct extractor {
 enum extraction {
 	EXTRACTION_DONE,
 	EXTRACTION_UNREADABLE,  /* the message is gone, damaged, or not in this store */
-	EXTRACTION_FAILED,      /* the front has died or failed at this message */
-	EXTRACTION_POSTPONED,   /* the store, the front or the time is lacking */
+	EXTRACTION_FAILED,      /* the front has died, failed or run out of time at this message */
+	EXTRACTION_POSTPONED,   /* the store or the front is not available */
 	EXTRACTION_OTHER_SCHEME /* the front's libraries are not the core's, which a signature needs */
 };
 

@@ -18,13 +18,17 @@
 #define MATCH_BYTES (8u << 20) /* that one call reads, about */
 #define MATCH_MS 1000
 #define REPLY_MARGIN_MS 2000
+#define SESSIONS_MAX 64
+#define BUCKET_SESSIONS_MAX 4 /* a bucket has few accounts */
 
 static struct {
 	struct node *node;
 	void (*wake)(struct node *node);
 	_Atomic bool is_enabled;
-	pthread_mutex_t lock; /* for wishes */
+	pthread_mutex_t lock; /* for the rest */
 	struct keel_buffer wishes;
+	unsigned sessions;
+	uint8_t bucket_sessions[STORE_BUCKETS];
 } search = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 /* ---- wishes ---- */
@@ -176,10 +180,46 @@ static int messages_match(struct mail *mail, struct mail_search *request)
 	return request->answer->failed;
 }
 
+static bool session_get(uint16_t bucket)
+{
+	bool has_room;
+
+	pthread_mutex_lock(&search.lock);
+	has_room = search.sessions < SESSIONS_MAX && search.bucket_sessions[bucket] < BUCKET_SESSIONS_MAX;
+	search.sessions += has_room;
+	search.bucket_sessions[bucket] += has_room;
+	pthread_mutex_unlock(&search.lock);
+	return has_room;
+}
+
+static void session_put(uint16_t bucket)
+{
+	pthread_mutex_lock(&search.lock);
+	search.sessions--;
+	search.bucket_sessions[bucket]--;
+	pthread_mutex_unlock(&search.lock);
+}
+
+/* The front may be slow or stopped, and other nodes' logins and reads need this worker's place. */
+static int session_run(struct mail *mail, struct mail_search *request)
+{
+	int ret;
+
+	if (!session_get(request->account->bucket))
+		return -EBUSY;
+	keel_worker_wait_begin();
+	ret = messages_match(mail, request);
+	keel_worker_wait_end();
+	session_put(request->account->bucket);
+	return ret;
+}
+
 static int search_perform(struct store *store, struct mail *mail, struct mail_search *request)
 {
+	if (request->account->bucket >= STORE_BUCKETS)
+		return -EINVAL;
 	if (request->n)
-		return messages_match(mail, request);
+		return session_run(mail, request);
 	if (!search.is_enabled || !request->n_probes || request->scheme != confined_search_scheme())
 		return 0;
 	return index_narrow(store, request);

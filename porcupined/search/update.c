@@ -91,6 +91,9 @@ static int segment_verify(struct search_update *update)
 	if (segment.entries.len) {
 		search_segment_reduce(&segment, messages, n);
 		ret = segment_save(update, &segment, 1);
+		/* Erased mail must leave a full disk too. */
+		if (ret)
+			ret = name_remove(update, name);
 	}
 	if (!ret)
 		update->walk->lsn = name->last;
@@ -173,10 +176,21 @@ static void gap_skip(struct search_update *update)
 {
 	struct search_walk *walk = update->walk;
 
-	walk->has_gap = walk->is_limited = true;
+	walk->has_gap = true;
 	walk->lsn = update->names->last;
 	if (!walk->lsn)
 		search_walk_leave(walk);
+}
+
+static int gap_fill(struct search_update *update, bool has_room)
+{
+	update->walk->is_limited |= !has_room;
+	/* A front that does not come would cost each gap the whole wait. */
+	if (has_room && !update->walk->error)
+		update->walk->error = messages_extract(update);
+	if (!has_room || update->walk->error)
+		gap_skip(update);
+	return 0;
 }
 
 int search_update_run(struct search_update *update, bool has_room)
@@ -189,10 +203,7 @@ int search_update_run(struct search_update *update, bool has_room)
 	case SEARCH_VERIFY:
 		return segment_verify(update);
 	case SEARCH_EXTRACT:
-		if (has_room)
-			return messages_extract(update);
-		gap_skip(update);
-		return 0;
+		return gap_fill(update, has_room);
 	default:
 		return 0;
 	}

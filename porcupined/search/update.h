@@ -17,8 +17,9 @@ struct search_walk {
 	bool is_inside;          /* of that mailbox */
 	uint64_t lsn;            /* up to which that is done */
 	uint64_t stamp;          /* of that mailbox, when the walk entered it */
-	bool has_gap;            /* it lacks mail for want of room */
-	bool is_limited;         /* so does any mailbox of this walk */
+	bool has_gap;            /* it lacks mail */
+	bool is_limited;         /* a mailbox of this walk lacks mail for want of room; the caller resets it */
+	int error;               /* for which the walk adds no more mail; the same */
 	struct keel_buffer done; /* the sorted stamps of mailboxes that were up to date */
 };
 
@@ -43,7 +44,7 @@ struct search_update {
 
 /* Both return 0 or -errno, and may block. After SEARCH_FINISH the walk is at its start again. */
 int search_update_plan(struct search_update *update, struct store *store);
-/* Without room, no message is added. -ELIBBAD: the libraries have changed since the node's start. */
+/* Without room, no message is added. A walk's error -ELIBBAD: the libraries have changed since the node's start. */
 int search_update_run(struct search_update *update, bool has_room);
 void search_update_exit(struct search_update *update);
 

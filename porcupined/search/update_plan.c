@@ -111,6 +111,7 @@ static bool mailbox_enter(struct search_walk *walk, const struct survey *survey)
 					      .is_inside = true,
 					      .stamp = mailbox->stamp,
 					      .is_limited = walk->is_limited,
+					      .error = walk->error,
 					      .done = walk->done };
 		return true;
 	}
@@ -136,7 +137,7 @@ static void walk_finish(struct search_walk *walk, const struct survey *survey)
 	if (done.len)
 		qsort(done.data, done.len / sizeof(uint64_t), sizeof(uint64_t), stamp_compare);
 	keel_buffer_free(&walk->done);
-	*walk = (struct search_walk){ .is_limited = walk->is_limited, .done = done };
+	*walk = (struct search_walk){ .is_limited = walk->is_limited, .error = walk->error, .done = done };
 }
 
 /* A segment is rewritten only to grow by half, so a message is copied a few times at most. */

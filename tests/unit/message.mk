@@ -8,7 +8,7 @@ $(eval $(call unit,message_transfer,tests/unit/message/transfer.c porcupined/mes
 $(eval $(call unit,message_charset,tests/unit/message/charset.c $(call message_files,charset utf8) tools/lib/keel/buffer.c,,))
 $(eval $(call unit,message_word,tests/unit/message/word.c $(call message_files,charset transfer utf8 word) tools/lib/keel/buffer.c,,))
 $(eval $(call unit,message_finder,tests/unit/message/finder.c $(call message_files,finder fold grams utf8) tools/lib/keel/buffer.c,,-lunistring))
-$(eval $(call unit,message_text,tests/unit/message/text.c $(call message_files,charset field finder fold grams html text transfer utf8) \
+$(eval $(call unit,message_text,tests/unit/message/text.c $(call message_files,charset field finder fold grams html html_name text transfer utf8) \
 	$(patsubst %,tools/lib/keel/%.c,buffer cursor),,-lunistring))
 $(eval $(call unit,message_field,tests/unit/message/field.c $(patsubst %,porcupined/message/%.c,field parameter) $(patsubst %,tools/lib/keel/%.c,buffer cursor),,))
 $(eval $(call unit,message_structure,tests/unit/message/structure.c $(MESSAGE_STRUCTURE) $(patsubst %,tools/lib/keel/%.c,buffer cursor),,))

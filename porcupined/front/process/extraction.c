@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/process/extraction.h"
 
+#include <errno.h>
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/queue.h>
@@ -10,7 +12,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
-#define BUSY_TICKS_MAX 30 /* for one piece */
+#define BUSY_TICKS_MAX 30
 
 struct extraction {
 	struct keel_worker_job job;
@@ -74,11 +76,23 @@ static void extraction_read_end(void *arg)
 	/* The piece stays, since the next read() may begin with it. */
 }
 
+/* Many keys can take long for one piece. The core sends nothing meanwhile, unless it has given up. */
+static int extraction_yield(void *arg)
+{
+	struct extraction *extraction = arg;
+
+	if (extraction->ticks == 1)
+		return 0;
+	extraction->ticks = 1;
+	return poll(&(struct pollfd){ .fd = extraction->link.fd, .events = POLLIN }, 1, 0) > 0 ? -EAGAIN : 0;
+}
+
 static int message_answer(struct extraction *extraction)
 {
 	static const struct imap_backend backend = { .read = extraction_read,
 						     .next = extraction_next,
-						     .read_end = extraction_read_end };
+						     .read_end = extraction_read_end,
+						     .yield = extraction_yield };
 	struct keel_buffer *answer = &extraction->answer;
 	const int ret = piece_receive(extraction, true);
 
@@ -91,7 +105,7 @@ static int message_answer(struct extraction *extraction)
 	return search_link_send(&extraction->link, SEARCH_ANSWER, answer->data, answer->len);
 }
 
-/* The core's workers take the turns, so a session does not keep another from its thread. */
+/* The core limits the sessions, so each gets a thread. */
 static void extraction_run(struct keel_worker_job *job)
 {
 	struct extraction *extraction = KEEL_CONTAINER_OF(job, struct extraction, job);

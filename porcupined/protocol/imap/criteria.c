@@ -5,6 +5,7 @@
 #include "porcupined/protocol/imap/match.h"
 
 #define KEY_COST 16
+#define TEXT_SAFE_MAX 1000    /* see message_finder_init() */
 #define INDEX_MESSAGES_MIN 16 /* fewer are read sooner than the index */
 
 enum verdict { NO, YES, LATER };
@@ -276,9 +277,20 @@ static bool sets_allow_many(const struct imap_session *s, struct imap_criteria *
 	const size_t n = imap_view_count(&s->view);
 	size_t at = imap_criteria_next(s, q, 0);
 
+	if (!q->has_sets)
+		return true;
 	for (unsigned i = 1; at < n && i < INDEX_MESSAGES_MIN; i++)
 		at = imap_criteria_next(s, q, at + 1);
 	return at < n;
+}
+
+/* Otherwise the search must fail, also if another key excludes every message. */
+static bool texts_are_accepted(const struct imap_criteria *q)
+{
+	for (uint32_t i = 0; i < q->keys.len / sizeof(struct imap_key); i++)
+		if (key_at(q, i)->kind >= IMAP_KEY_HEADER && key_at(q, i)->text.len > TEXT_SAFE_MAX)
+			return false;
+	return true;
 }
 
 int imap_criteria_narrow(struct imap_session *s, struct imap_criteria *q)
@@ -286,7 +298,7 @@ int imap_criteria_narrow(struct imap_session *s, struct imap_criteria *q)
 	const struct imap_key *key = key_at(q, 0);
 
 	if (!q->narrowed++)
-		q->uses_index = !q->has_sets || sets_allow_many(s, q);
+		q->uses_index = texts_are_accepted(q) && sets_allow_many(s, q);
 	while (key->hint != q->narrowed)
 		key++;
 	return imap_hints_narrow(&q->hints, key, &s->view, q->uses_index, s->backend, s->arg);

@@ -23,8 +23,8 @@ struct imap_criteria {
 	/* Private. */
 	size_t message;
 	struct imap_hints hints;
-	size_t narrowed;     /* keys */
-	bool uses_index;     /* the sets leave enough messages for that */
+	size_t narrowed; /* keys */
+	bool uses_index;
 	bool needs_uncached; /* a hinted key needs more than the common fields */
 };
 

@@ -50,7 +50,6 @@ static struct keel_buffer bits_of(const struct imap_hints *hints, const struct i
 	return (struct keel_buffer){ .data = hints->candidates.data + (key->hint - 1u) * size, .len = size };
 }
 
-/* A text that the matcher refuses has none, so that the search fails as it would without the index. */
 static size_t probes_find(const struct imap_key *key, uint32_t probes[PROBES_MAX])
 {
 	struct message_grams grams = { .zone = key->kind == IMAP_KEY_HEADER ? imap_match_zone(&key->field) : 0 };

@@ -204,8 +204,8 @@ START_TEST(accounts_take_turns_and_give_way)
 		catalog_set_bytes(&catalog, &rows[i], 100);
 		rows[i].searched = 10 * i;
 	}
-	for (size_t i = 0; i < 4; i++)
-		ck_assert_ptr_eq(catalog_next(&catalog), &rows[i % 2 * 2]);
+	for (const char *row = "02102012"; *row; row++)
+		ck_assert_ptr_eq(catalog_next(&catalog), &rows[*row - '0']);
 
 	ck_assert_ptr_null(catalog_victim(&catalog, &rows[0], 30));
 	ck_assert_ptr_eq(catalog_victim(&catalog, &rows[2], 30), &rows[0]);
