@@ -28,6 +28,9 @@ static void need_verify(const union mail_request *request, const struct need *ne
 
 	if (request->call.op == MAIL_OP_LIST)
 		keel_assert(is_same(need->account, &request->list.account->id));
+	if (request->call.op == MAIL_OP_SEARCH)
+		keel_assert(is_same(need->account, &request->search.account->id) &&
+			    is_same(need->mailbox, &request->search.mailbox) && need->rights);
 	if (request->call.op != MAIL_OP_SUBMIT)
 		return;
 	keel_assert(is_same(need->account, &submit->account->id) && !submit->n_edits);
