@@ -43,7 +43,7 @@ int search_link_send(struct search_link *link, enum search_frame kind, const voi
 			return errno == EPIPE ? -ECONNRESET : -errno;
 		if (n < 0)
 			ret = link_wait(link, POLLOUT);
-		for (struct iovec *part = parts; n > 0; part++) {
+		for (struct iovec *part = parts; n > 0 && part < parts + 2; part++) {
 			const size_t sent = (size_t)n < part->iov_len ? (size_t)n : part->iov_len;
 
 			*part = (struct iovec){ (uint8_t *)part->iov_base + sent, part->iov_len - sent };

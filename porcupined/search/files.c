@@ -190,7 +190,9 @@ int search_file_open(const struct search_account *account, const struct segment_
 	path_format(account, name, path);
 	reader->file = (struct segment_file){ name->mailbox, confined_search_scheme(), reader_read, reader };
 	reader->fd = open(path, O_RDONLY | O_CLOEXEC);
-	ret = reader->fd < 0 ? -errno : search_segment_open(&reader->file);
+	if (reader->fd < 0)
+		return -errno;
+	ret = search_segment_open(&reader->file);
 	if (ret)
 		return ret;
 	return file->entries->lsn == name->first && file->entries[file->n - 1].lsn == name->last ? 0 : -EBADMSG;

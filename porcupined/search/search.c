@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <stdlib.h>
 
 #include "porcupined/mail/value/lsn_list.h"
 #include "porcupined/node/metrics.h"
@@ -67,7 +66,6 @@ struct narrowing {
 	struct store *store;
 	struct mail_search *request;
 	struct search_account account;
-	uint32_t *candidates;
 	uint64_t last;     /* LSN of the answer */
 	uint64_t excluded; /* messages */
 	uint64_t bytes;    /* of the messages in the segments that were used */
@@ -92,16 +90,17 @@ static int file_narrow(struct narrowing *narrowing, const struct segment_file *f
 {
 	const struct mail_search *request = narrowing->request;
 	const size_t confirmed = entries_confirm(narrowing->store, file);
+	uint32_t candidates[SEGMENT_COLUMNS_MAX];
 	size_t n = 0, k = 0;
 	int ret;
 
 	if (!confirmed)
 		return 0;
-	ret = search_segment_probe(file, request->probes, request->n_probes, narrowing->candidates, &n);
+	ret = search_segment_probe(file, request->probes, request->n_probes, candidates, &n);
 	if (ret)
 		return ret;
 	for (size_t i = 0; i < confirmed; i++) {
-		if (k < n && narrowing->candidates[k] == i)
+		if (k < n && candidates[k] == i)
 			k++;
 		else
 			lsn_list_append(request->answer, &narrowing->last, file->entries[i].lsn);
@@ -128,13 +127,11 @@ static bool segment_narrow(struct narrowing *narrowing, const struct segment_nam
 static int index_narrow(struct store *store, struct mail_search *request)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer listing = { 0 };
-	KEEL_AUTO_FREE uint32_t *candidates = malloc(SEGMENT_COLUMNS_MAX * sizeof(*candidates));
-	struct narrowing narrowing = { store, request, { request->account->id, request->account->bucket }, candidates };
+	struct narrowing narrowing = { store, request, { request->account->id, request->account->bucket } };
 	const struct segment_name *names;
 	struct store_mailbox mailbox;
 	bool is_intact = true, differs;
-	int ret = candidates ? store_mailbox_status(store, &request->account->id, &request->mailbox, &mailbox)
-			     : -ENOMEM;
+	const int ret = store_mailbox_status(store, &request->account->id, &request->mailbox, &mailbox);
 
 	if (ret || mailbox.usage.octets < SEARCH_BYTES_MIN)
 		return ret;

@@ -72,12 +72,13 @@ def message(paragraphs: list[str], number: int) -> tuple[bytes, str]:
 	subject = chosen[0][:40]
 	head = f"{fields}Subject: {subject if subject.isascii() else email.header.Header(subject).encode()}\n".encode()
 	plain = "\n\n".join(chosen)
-	markup = "<html><body>" + "".join(f'<p style="margin:0 0 1em">{html.escape(each)}</p>\n' for each in chosen) + "</body></html>"
+	blocks = "".join(f'<p style="margin:0 0 1em">{html.escape(each)}</p>\n' for each in chosen)
+	markup = f"<html><body>{blocks}</body></html>"
 	parts, subtype = [part("html", markup) if number % 10 in (5, 6) else part("plain", plain)], "mixed"
 	if number % 10 in (7, 8):
 		parts, subtype = [*parts, part("html", markup)], "alternative"
 	if number % 10 == 9:
-		parts.append(f'Content-Type: application/pdf; name="report-{number}.pdf"\nContent-Transfer-Encoding: base64\n\n'.encode()
+		parts.append(b'Content-Type: application/pdf; name="report-%d.pdf"\nContent-Transfer-Encoding: base64\n\n' % number
 			     + base64.encodebytes(dice.randbytes(dice.randrange(2000, 12000))))
 	body = parts[0]
 	if len(parts) > 1:

@@ -97,6 +97,7 @@ settings_print() {
 	say 'auth.login_history = true;'
 	say 'undelete.period = "14d";'
 	say 'store.scrub_period = "14d";'
+	say 'search.index_size = "20G";'
 	(($2 == 1)) || say "cluster = { name = \"node$1\"; listen = \"127.0.0.1:$(node_port "$1" cluster)\"; };"
 }
 
