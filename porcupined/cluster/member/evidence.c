@@ -19,19 +19,35 @@ struct evidence_task {
 };
 
 /* It cannot stand without its disk, and may have the only copy of acknowledged mail. */
-static bool witness_is_delayed(const struct member_group *group)
+static void witness_await(struct member_group *group)
 {
-	const struct member_peer *peer = group->witness ? member_peer_find(group->member, group->witness) : NULL;
+	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
+	struct member *member = group->member;
+	const struct member_peer *peer = member_peer_find(member, group->witness);
+	const struct cluster_node *node = cluster_map_find(&member->map, group->witness);
+	struct replica_status status;
 
-	return peer && member_peer_is_up(peer) && peer->report.flags & (CLUSTER_NODE_SLOW | CLUSTER_NODE_STALLED);
+	shard_status(group->shard, &status);
+	if (status.leader || !peer || !node) {
+		group->witness = 0;
+		return;
+	}
+	if (!member_peer_is_up(peer) || !(peer->report.flags & (CLUSTER_NODE_SLOW | CLUSTER_NODE_STALLED)))
+		return;
+	shard_witness_await(group->shard, member->now);
+	keel_log_limited(
+		&limit, KEEL_LOG_WARNING,
+		"cluster: an election waits for the disk of the peer with the longest log; it goes on if that peer "
+		"stops, which can lose acknowledged mail if a node was rolled back to a snapshot",
+		"peer", node->name, "group", KEEL_N(group->id), NULL);
 }
 
 void member_evidence_collect(struct member_group *group)
 {
 	const struct cluster_shard *placement = member_placement(group->member, group->id);
 
-	if (witness_is_delayed(group))
-		shard_witness_await(group->shard, group->member->now);
+	if (group->witness)
+		witness_await(group);
 	for (unsigned i = 0; placement && i < placement->count; i++) {
 		const struct member_peer *peer =
 			member_peer_find(group->member, cluster_replica_node(placement->replicas[i].id));
