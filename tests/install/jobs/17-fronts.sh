@@ -40,8 +40,8 @@ mail_try() {
 
 job_first_boot() {
 	local core
-	# Outbound has had no session since the founding of the cluster reopened the store.
-	fronts_check inbound access jobs web console
+	# The others have had no work since the founding of the cluster reopened the store.
+	fronts_check inbound access web console
 
 	# The node goes on running between the unpacking of an upgrade and its configuration.
 	core=$(systemctl show -P MainPID porcupined)
