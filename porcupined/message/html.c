@@ -50,6 +50,7 @@ static bool reference_take(struct message_html *html, uint8_t byte, struct keel_
 static bool tag_start_take(struct message_html *html, uint8_t byte, struct keel_buffer *out)
 {
 	html->is_closing = byte == '/';
+	html->is_address = false;
 	html->matched = 0;
 	html->recent = 0;
 	if (byte == '!') {
@@ -59,7 +60,6 @@ static bool tag_start_take(struct message_html *html, uint8_t byte, struct keel_
 	if (message_html_is_letter(byte) || byte == '/' || byte == '?') {
 		html->state = TAG_NAME;
 		html->is_first_word = html->asides && message_html_is_letter(byte);
-		html->is_address = false;
 		html->word_start = html->asides ? html->asides->len : 0;
 		return html->is_closing;
 	}
@@ -81,7 +81,7 @@ static bool tag_name_take(struct message_html *html, uint8_t byte, struct keel_b
 static void tag_end(struct message_html *html, struct keel_buffer *out)
 {
 	const struct message_text name = name_of(html);
-	const bool has_content = !html->is_closing && (uint8_t)html->recent != '/';
+	const bool has_content = !html->is_closing && (uint8_t)html->recent != '/' && !html->is_address;
 
 	html->state = TEXT;
 	html->matched = 0;
@@ -103,11 +103,19 @@ static bool attributes_take(struct message_html *html, uint8_t byte, struct keel
 {
 	if (byte == '>')
 		tag_end(html, out);
-	else if (byte == '=')
+	else if (byte == '=' && !html->is_first_word)
 		html->state = VALUE_START;
 	else if (byte > ' ')
 		html->recent = html->recent << 8 | byte | 0x20;
 	return true;
+}
+
+/* By the last four bytes of its name: href, title and alt. */
+static bool attribute_is_aside(uint32_t name)
+{
+	if (name == ATTRIBUTE('h', 'r', 'e', 'f') || name == ATTRIBUTE('i', 't', 'l', 'e'))
+		return true;
+	return name << 8 == ATTRIBUTE('a', 'l', 't', 0);
 }
 
 static bool value_start_take(struct message_html *html, uint8_t byte, struct keel_buffer *out)
@@ -116,8 +124,7 @@ static bool value_start_take(struct message_html *html, uint8_t byte, struct kee
 
 	if (byte <= ' ')
 		return true;
-	html->is_aside = html->asides &&
-			 (name == ATTRIBUTE('h', 'r', 'e', 'f') || name << 8 == ATTRIBUTE('a', 'l', 't', 0));
+	html->is_aside = html->asides && attribute_is_aside(name);
 	html->recent = 0;
 	html->quote = byte == '"' || byte == '\'' ? byte : 0;
 	html->state = VALUE;

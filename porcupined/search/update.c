@@ -91,9 +91,12 @@ static int segment_verify(struct search_update *update)
 	if (segment.entries.len) {
 		search_segment_reduce(&segment, messages, n);
 		ret = segment_save(update, &segment, 1);
-		/* Erased mail must leave a full disk too. */
-		if (ret)
-			ret = name_remove(update, name);
+	}
+	/* Erased mail must leave a full disk too. */
+	if (ret) {
+		update->walk->error = ret;
+		update->walk->has_gap = true;
+		ret = name_remove(update, name);
 	}
 	if (!ret)
 		update->walk->lsn = name->last;
