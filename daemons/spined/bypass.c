@@ -46,7 +46,9 @@ static void bypass_check_entry(const struct link *link, struct bypass_pass *pass
 		return;
 	if (!entry_attach(link, &error))
 		return;
-	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot attach a device; its extensions receive no packets",
+	keel_log_limited(&limit, KEEL_LOG_WARNING,
+			 is_attached ? "cannot replace an entry program; the earlier one stays attached"
+				     : "cannot attach a device; its extensions receive no packets",
 			 "device", link->name, "why", keel_buffer_text(&error), NULL);
 	if (is_bypassed)
 		json_object_set_new_nocheck(pass->detached, link->name, json_string_nocheck(keel_buffer_text(&error)));

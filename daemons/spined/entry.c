@@ -27,16 +27,32 @@ static struct bpf_link_info entry_query(int fd)
 	return info;
 }
 
-/* Any holder of a link can replace its program. One that an access policy withholds counts as spined's. */
-static bool program_is_foreign(uint32_t id)
+enum program_kind {
+	PROGRAM_ENTRY,
+	PROGRAM_FOREIGN,
+	PROGRAM_UNKNOWN, /* an access policy withholds it */
+};
+
+static enum program_kind program_classify(uint32_t id)
 {
 	KEEL_AUTO_CLOSE int fd = bpf_prog_get_fd_by_id(id);
 	struct bpf_prog_info info = { 0 };
 	uint32_t size = sizeof(info);
 
 	if (fd < 0 || bpf_obj_get_info_by_fd(fd, &info, &size))
-		return false;
-	return strcmp(info.name, ENTRY_NAME) != 0;
+		return PROGRAM_UNKNOWN;
+	return strcmp(info.name, ENTRY_NAME) ? PROGRAM_FOREIGN : PROGRAM_ENTRY;
+}
+
+/* Returns the ID of the lower device's XDP program if that is an entry program, or else 0. */
+static uint32_t entry_find_program(const struct link *link)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	struct link_lower lower;
+
+	if (link_query_lower(link, &lower, &error) || !lower.program)
+		return 0;
+	return program_classify(lower.program) == PROGRAM_ENTRY ? lower.program : 0;
 }
 
 bool entry_is_attached(const struct link *link)
@@ -44,7 +60,28 @@ bool entry_is_attached(const struct link *link)
 	const struct pin_key key = { .kind = PIN_LINK, .number = link->lower };
 	const struct bpf_link_info info = entry_query(pin_find(&key));
 
-	return !link->elsewhere && info.xdp.ifindex == link->lower && !program_is_foreign(info.prog_id);
+	if (link->elsewhere)
+		return false;
+	/* Any holder of a link can replace its program. */
+	if (info.xdp.ifindex == link->lower)
+		return program_classify(info.prog_id) != PROGRAM_FOREIGN;
+	/* An earlier spined's pin may be out of sight, as under another mount. */
+	return entry_find_program(link) != 0;
+}
+
+/* Returns a descriptor of the link of an entry program that is attached already, or -1. */
+static int entry_find_link(const struct link *link)
+{
+	const uint32_t program = entry_find_program(link);
+
+	for (uint32_t id = 0; program && !bpf_link_get_next_id(id, &id);) {
+		KEEL_AUTO_CLOSE int fd = bpf_link_get_fd_by_id(id);
+		const struct bpf_link_info info = entry_query(fd);
+
+		if (info.prog_id == program && info.xdp.ifindex == link->lower)
+			return keel_take_fd(fd);
+	}
+	return -1;
 }
 
 /* Replaces the program of the device's link, or creates one in @mode. */
@@ -57,7 +94,11 @@ static int attach(const struct link *link, int program, uint32_t mode)
 
 	if (entry_query(pin_find(&key)).xdp.ifindex == link->lower)
 		return bpf_link_update(pin_find(&key), program, NULL) ? -errno : 0;
-	fd = bpf_link_create(program, (int)link->lower, BPF_XDP, &options);
+	fd = entry_find_link(link);
+	if (fd >= 0 && bpf_link_update(fd, program, NULL))
+		return -errno;
+	if (fd < 0)
+		fd = bpf_link_create(program, (int)link->lower, BPF_XDP, &options);
 	if (fd < 0)
 		return -errno;
 	ret = pin_add(&key, fd);

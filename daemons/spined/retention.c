@@ -10,6 +10,15 @@
 #include "daemons/spined/pin.h"
 #include "tools/lib/keel/cleanup.h"
 
+static int retention_keep(uint32_t program, const struct object_map *map, size_t count)
+{
+	int ret = 0;
+
+	for (size_t i = 0; i < count && !ret; i++)
+		ret = pin_add(&(struct pin_key){ PIN_MAP, program, (uint32_t)i }, map[i].fd);
+	return ret;
+}
+
 int retention_add(int program, struct keel_buffer *error)
 {
 	struct object_map map[OBJECT_MAPS_MAX];
@@ -22,8 +31,8 @@ int retention_add(int program, struct keel_buffer *error)
 		count = maps_open_program(info.id, map);
 	if (!ret && count != info.nr_map_ids) /* an access policy can withhold one */
 		ret = -EACCES;
-	for (size_t i = 0; i < count && !ret; i++)
-		ret = pin_add(&(struct pin_key){ PIN_MAP, info.id, (uint32_t)i }, map[i].fd);
+	if (!ret)
+		ret = retention_keep(info.id, map, count);
 	maps_close(map, count);
 	if (ret) {
 		keel_buffer_printf(error, "cannot pin the program's maps: %s", strerror(-ret));
@@ -35,13 +44,23 @@ int retention_add(int program, struct keel_buffer *error)
 	return ret;
 }
 
+static bool array_is_empty(const struct object_map *array)
+{
+	uint32_t program;
+
+	for (uint32_t slot = 0; slot < array->max_entries; slot++)
+		if (!bpf_map_lookup_elem(array->fd, &slot, &program))
+			return false;
+	return true;
+}
+
 bool retention_is_lost(struct keel_netlink *kernel, const json_t *extension)
 {
 	const json_int_t program = json_integer_value(json_object_get(kernel_unbounded_handler(extension), "program"));
 	const struct pin_key key = { .kind = PIN_MAP, .number = (uint32_t)program };
 	struct object_map map[OBJECT_MAPS_MAX];
 	json_auto_t *note = NULL;
-	bool has_array = false;
+	bool is_lost = false;
 	size_t count;
 
 	if (!program || pin_find(&key) >= 0)
@@ -52,9 +71,14 @@ bool retention_is_lost(struct keel_netlink *kernel, const json_t *extension)
 		return false;
 	count = maps_open_program(key.number, map);
 	for (size_t i = 0; i < count; i++)
-		has_array |= map[i].type == BPF_MAP_TYPE_PROG_ARRAY;
+		is_lost |= map[i].type == BPF_MAP_TYPE_PROG_ARRAY && array_is_empty(&map[i]);
+	/* The pins may only be out of sight, as under another mount. */
+	if (count && !is_lost) {
+		retention_keep(key.number, map, count);
+		pin_repair();
+	}
 	maps_close(map, count);
-	return has_array;
+	return is_lost;
 }
 
 static bool program_is_installed(const json_t *extensions, json_int_t program)

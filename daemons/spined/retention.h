@@ -11,7 +11,10 @@
 /* Pins the maps of @program. Returns 0, or -errno with @error. */
 int retention_add(int program, struct keel_buffer *error);
 
-/* Whether the extension, one of kernel_extensions(), has lost its pins and so the contents of a program array. */
+/*
+ * Whether the extension, one of kernel_extensions(), has lost its pins and so the contents of a program array. If it
+ * has lost only the pins, its maps are retained again.
+ */
 bool retention_is_lost(struct keel_netlink *kernel, const json_t *extension);
 
 /* Removes this namespace's pins of programs that are not installed. */
