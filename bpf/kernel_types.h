@@ -116,15 +116,10 @@ struct list_head {
 	struct list_head *next;
 };
 
-struct rtnl_link_ops {
-	const char *kind;
-};
-
 struct net_device {
 	char name[16];
 	int ifindex;
 	struct hlist_node index_hlist;
-	const struct rtnl_link_ops *rtnl_link_ops;
 	struct {
 		struct list_head lower;
 	} adj_list;

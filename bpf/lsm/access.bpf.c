@@ -589,8 +589,9 @@ int BPF_PROG(on_netlink, struct sock *socket, struct sk_buff *buffer)
 SEC("socket")
 int door(struct __sk_buff *packet)
 {
+	struct osnc_module_key key = { 0 };
 	const __u64 first = 0;
 
 	return bpf_map_lookup_elem(&state, &first) && bpf_map_lookup_elem(&vectors, &first) &&
-	       bpf_map_lookup_elem(&helpers, &first);
+	       bpf_map_lookup_elem(&helpers, &first) && bpf_map_lookup_elem(&devices, &key);
 }

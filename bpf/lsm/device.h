@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Decides an operation on a network device by the device's name. See OSNC_DEVICE_ENTRIES_MAX for the table. */
+/* Decides an operation on a network device by its name and its lower devices' names. See OSNC_DEVICE_ENTRIES_MAX. */
 #ifndef OSNC_LSM_DEVICE_H
 #define OSNC_LSM_DEVICE_H
 
@@ -9,13 +9,16 @@
 
 #define DEVICE_BUCKETS 256    /* NETDEV_HASHENTRIES */
 #define DEVICE_CHAIN_MAX 4096 /* devices of one bucket that are searched */
+#define DEVICE_DEPTH_MAX 8    /* MAX_NEST_DEV */
 #define DEVICE_ABSENT 0xffffffffu
 
 struct device_request {
 	struct osnc_access_state state; /* a copy, so that the table and the matrix are of one policy */
 	const struct hlist_node *node;
 	const struct net_device *device; /* NULL: not found */
-	__u32 index, operation, verdict;
+	/* The position in each list of lower devices, the deepest first. */
+	const struct list_head *path[DEVICE_DEPTH_MAX];
+	__u32 index, operation, verdict, is_walked;
 	char name[OSNC_DEVICE_NAME_SIZE];
 };
 
@@ -56,15 +59,23 @@ __noinline __u32 device_table_follow(__u32 copy, __u32 step, __u32 byte)
 	return next == DEVICE_ABSENT ? device_table_get(copy, OSNC_DEVICE_KEY_STEP, step, 0) : next;
 }
 
+/* The automaton's state after the request's name. */
+static __always_inline __u32 device_state(const struct device_request *request)
+{
+	__u32 step = 0;
+
+	for (__u32 i = 0; i < sizeof(request->name); i++)
+		step = device_table_follow(request->state.copy, step, (__u8)request->name[i]);
+	return step;
+}
+
 static __always_inline __u32 device_sid(const struct device_request *request)
 {
-	__u32 step = 0, sid;
+	__u32 sid;
 
 	if (subject_is_on_trial(subject_get()))
 		return trial_target(request->name, sizeof(request->name));
-	for (__u32 i = 0; i < sizeof(request->name); i++)
-		step = device_table_follow(request->state.copy, step, (__u8)request->name[i]);
-	sid = device_table_get(request->state.copy, OSNC_DEVICE_KEY_LABEL, step, 0);
+	sid = device_table_get(request->state.copy, OSNC_DEVICE_KEY_LABEL, device_state(request), 0);
 	return sid == DEVICE_ABSENT ? OSNC_SID_DEVICE : sid;
 }
 
@@ -78,39 +89,81 @@ static long device_class_step(__u32 class, struct device_request *request)
 	return 0;
 }
 
-static __always_inline bool device_is_spine(const struct net_device *device)
+static __always_inline const struct list_head *device_lowers(const struct net_device *device)
 {
-	static const char spine[] = "spine";
-	char kind[sizeof(spine) + 1] = "";
-
-	bpf_probe_read_kernel_str(kind, sizeof(kind), BPF_CORE_READ(device, rtnl_link_ops, kind));
-	return !bpf_strncmp(kind, sizeof(kind), spine);
+	return (const void *)device + bpf_core_field_offset(struct net_device, adj_list.lower);
 }
 
-/* Returns NULL for a spine device that is being created or removed. */
-static __always_inline const struct net_device *device_lower(const struct net_device *device)
+static __always_inline const struct net_device *device_at(const struct list_head *position)
 {
-	const void *first = BPF_CORE_READ(device, adj_list.lower.next);
-	const struct netdev_adjacent *adjacent = first - bpf_core_field_offset(struct netdev_adjacent, list);
+	const struct netdev_adjacent *adjacent =
+		(const void *)position - bpf_core_field_offset(struct netdev_adjacent, list);
 
-	if (first == (const void *)device + bpf_core_field_offset(struct net_device, adj_list.lower))
-		return NULL;
 	return BPF_CORE_READ(adjacent, dev);
 }
 
-/* A @device of NULL has no name to read, and stands for all devices. */
-static __always_inline __u32 device_decide_one(struct device_request *request, const struct net_device *device)
+/* A @device of NULL has no name. */
+static __always_inline void device_read_name(struct device_request *request, const struct net_device *device)
 {
 	__builtin_memset(request->name, 0, sizeof(request->name));
 	bpf_core_read_str(request->name, sizeof(request->name), &device->name);
-	if (request->name[0]) {
-		const __u32 sid = device_sid(request);
+}
 
-		return decide_function(&request->state, subject_get(), sid, request->operation, request->name);
+static __always_inline void device_decide_lower(struct device_request *request, const struct net_device *lower)
+{
+	__u32 step, sid;
+
+	device_read_name(request, lower);
+	step = device_state(request);
+	sid = device_table_get(request->state.copy, OSNC_DEVICE_KEY_LABEL, step, 0);
+	if (sid == DEVICE_ABSENT)
+		return;
+	if (device_table_get(request->state.copy, OSNC_DEVICE_KEY_UNNAMED, step, 0) == DEVICE_ABSENT)
+		request->verdict =
+			decide_function(&request->state, subject_get(), sid, request->operation, request->name);
+}
+
+/* Depth first: one step enters a lower device, and one leaves it. The path shifts, so that no index is variable. */
+static long device_lower_step(__u32 round, struct device_request *request)
+{
+	const struct net_device *upper = request->path[1] ? device_at(request->path[1]) : request->device;
+	const struct list_head *position = request->path[0];
+	const struct net_device *lower;
+
+	position = BPF_CORE_READ(position, next);
+	if (position == device_lowers(upper)) {
+		if (!request->path[1]) {
+			request->is_walked = true;
+			return 1;
+		}
+#pragma unroll
+		for (int i = 1; i < DEVICE_DEPTH_MAX; i++)
+			request->path[i - 1] = request->path[i];
+		request->path[DEVICE_DEPTH_MAX - 1] = NULL;
+		return 0;
 	}
-	request->verdict = decide(&request->state, subject_get(), OSNC_SID_DEVICE, request->operation);
-	loop_with_state(OSNC_DEVICE_ENTRIES_MAX, device_class_step, request);
-	return request->verdict;
+	if (request->path[DEVICE_DEPTH_MAX - 1])
+		return 1;
+	lower = device_at(position);
+#pragma unroll
+	for (int i = DEVICE_DEPTH_MAX - 1; i > 1; i--)
+		request->path[i] = request->path[i - 1];
+	request->path[1] = position;
+	request->path[0] = device_lowers(lower);
+	device_decide_lower(request, lower);
+	return verdict_refuses(request->verdict) ? 1 : 0;
+}
+
+/* A program on a stacked device gets packets of its lower devices: on any in generic mode, on some in native mode. */
+static __always_inline void device_decide_stack(struct device_request *request)
+{
+	const __u32 sid = device_sid(request);
+
+	request->verdict = decide_function(&request->state, subject_get(), sid, request->operation, request->name);
+	if (verdict_refuses(request->verdict))
+		return;
+	request->path[0] = device_lowers(request->device);
+	loop_with_state(2 * OSNC_DEVICE_LOWERS_MAX + 1, device_lower_step, request);
 }
 
 /*
@@ -123,7 +176,6 @@ __noinline __u32 device_decide(__u64 net, __u32 index, __u32 operation)
 	const void *bucket = (const void *)buckets + index % DEVICE_BUCKETS * sizeof(struct hlist_head);
 	struct device_request request = { .index = index, .operation = operation };
 	const struct osnc_access_state *s = get_state();
-	__u32 verdict;
 
 	if (!s)
 		return OSNC_ACCESS_ALLOWED;
@@ -131,11 +183,14 @@ __noinline __u32 device_decide(__u64 net, __u32 index, __u32 operation)
 	barrier();
 	bpf_probe_read_kernel(&request.node, sizeof(request.node), bucket);
 	loop_with_state(DEVICE_CHAIN_MAX, device_search_step, &request);
-	verdict = device_decide_one(&request, request.device);
-	if (verdict_refuses(verdict) || !device_is_spine(request.device))
-		return verdict;
-	/* A program on a spine device gets the packets of its lower device. */
-	return device_decide_one(&request, device_lower(request.device));
+	device_read_name(&request, request.device);
+	if (request.name[0])
+		device_decide_stack(&request);
+	else
+		request.verdict = decide(&request.state, subject_get(), OSNC_SID_DEVICE, operation);
+	if (!request.is_walked)
+		loop_with_state(OSNC_DEVICE_ENTRIES_MAX, device_class_step, &request);
+	return request.verdict;
 }
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/policyd/lower/lower.h"
 #include "daemons/policyd/manager.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -14,14 +15,14 @@ struct follower {
 	struct follower *next;
 };
 
-static void status_add_error(json_t *status, const char *key, const char *error)
+static void answer_add_text(json_t *answer, const char *key, const char *value)
 {
 	char text[1024];
 
-	if (!error)
+	if (!value)
 		return;
-	record_sanitize(text, error, sizeof(text));
-	json_object_set_new(status, key, json_string(text));
+	record_sanitize(text, value, sizeof(text));
+	json_object_set_new(answer, key, json_string(text));
 }
 
 static void run_status(struct keel_control_call *call, json_t *request, void *arg)
@@ -46,10 +47,12 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 			   m->policy_error, "refused_modules",
 			   m->preloaded ? preloaded_refused(m->preloaded) : json_array());
 	selftest_describe(m, status);
-	status_add_error(status, "settings_error", keel_service_config_error(m->service));
-	status_add_error(status, "audit_error", m->audit_error);
+	answer_add_text(status, "settings_error", keel_service_config_error(m->service));
+	answer_add_text(status, "audit_error", m->audit_error);
 	if (!m->audit_error && m->audit_write_error)
-		status_add_error(status, "audit_error", strerror(-m->audit_write_error));
+		answer_add_text(status, "audit_error", strerror(-m->audit_write_error));
+	if (m->enforcement)
+		json_object_set_new(status, "unpinned", json_integer(enforcement_count_unpinned(m->enforcement)));
 	if (m->book)
 		json_object_set_new(status, "configured", json_boolean(path_is_configured(m->book->path, m->settings)));
 	keel_control_ok(call, status);
@@ -107,12 +110,16 @@ static void run_revoke(struct keel_control_call *call, json_t *request, void *ar
 }
 
 static json_t *explanation_pack(const struct manager *m, const struct access_answer *answer,
-				const struct access_call *exceptions, int count)
+				const struct lower_cause *lower, const struct access_call *exceptions, int count)
 {
 	json_t *packed = json_pack("{s:s, s:s, s:s, s:i}", "policy", m->book->path, "verdict",
 				   access_verdict_word(answer->verdict), "reason", access_reason_word(answer->reason),
 				   "line", answer->rule ? (int)answer->rule->place.line : 0);
 
+	if (*lower->name && lower->is_exceeded)
+		json_object_set_new(packed, "too_many_lower", json_true());
+	else if (*lower->name)
+		answer_add_text(packed, "lower", lower->name);
 	if (count)
 		json_object_set_new(packed, "exceptions", json_array());
 	for (int i = 0; i < count; i++)
@@ -133,6 +140,7 @@ static void run_explain(struct keel_control_call *call, json_t *request, void *a
 	struct access_request parsed;
 	struct access_answer answer;
 	struct access_probe probe;
+	struct lower_cause lower;
 	int ret;
 
 	if (json_unpack(request, "{s:s, s:s, s:s}", "subject", &subject, "object", &object, "operation", &operation)) {
@@ -149,11 +157,13 @@ static void run_explain(struct keel_control_call *call, json_t *request, void *a
 	if (!ret)
 		ret = access_probe_explain(&probe, &parsed, &answer);
 	if (!ret)
+		ret = lower_explain(&probe, &m->book->devices, &parsed, &answer, &lower);
+	if (!ret)
 		ret = access_probe_calls(&probe, &parsed, &answer, exceptions);
 	if (ret < 0)
 		keel_control_fail(call, "%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
 	else
-		keel_control_ok(call, explanation_pack(m, &answer, exceptions, ret));
+		keel_control_ok(call, explanation_pack(m, &answer, &lower, exceptions, ret));
 }
 
 static void run_metrics(struct keel_control_call *call, json_t *request, void *arg)

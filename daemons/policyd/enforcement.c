@@ -194,6 +194,13 @@ static int load(struct enforcement *e, const char *pins, unsigned sids, struct k
 	return 0;
 }
 
+bool enforcement_program_has_link(const struct enforcement *e, const struct bpf_program *program)
+{
+	if (program == e->programs->progs.door || bpf_program__expected_attach_type(program) == BPF_TRACE_ITER)
+		return false;
+	return bpf_program__autoload(program);
+}
+
 /* New programs are attached before the old ones go: nothing passes in between. */
 int enforcement_attach(const struct enforcement *e, const struct bpf_object *object, struct keel_buffer *error)
 {
@@ -205,9 +212,7 @@ int enforcement_attach(const struct enforcement *e, const struct bpf_object *obj
 		struct bpf_link *link;
 		int ret;
 
-		if (program == e->programs->progs.door || bpf_program__expected_attach_type(program) == BPF_TRACE_ITER)
-			continue;
-		if (!bpf_program__autoload(program))
+		if (!enforcement_program_has_link(e, program))
 			continue;
 		link = bpf_program__attach(program);
 		if (!link)
@@ -469,6 +474,11 @@ int enforcement_vectors_fd(const struct enforcement *e)
 int enforcement_helpers_fd(const struct enforcement *e)
 {
 	return bpf_map__fd(e->programs->maps.helpers);
+}
+
+int enforcement_devices_fd(const struct enforcement *e)
+{
+	return bpf_map__fd(e->programs->maps.devices);
 }
 
 int enforcement_fd(const struct enforcement *e)

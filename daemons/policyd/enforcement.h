@@ -88,10 +88,14 @@ bool enforcement_count_repeat(struct enforcement *e, const struct osnc_access_re
 /* Reports the counts and forgets the decisions. Returns 0 or -errno. */
 int enforcement_flush_repeats(struct enforcement *e);
 
-/* Descriptors of the maps "state", "vectors" and "helpers", borrowed. */
+/* Descriptors of the maps "state", "vectors", "helpers" and "devices", borrowed. */
 int enforcement_state_fd(const struct enforcement *e);
 int enforcement_vectors_fd(const struct enforcement *e);
 int enforcement_helpers_fd(const struct enforcement *e);
+int enforcement_devices_fd(const struct enforcement *e);
+
+/* The number of pins that are missing. */
+unsigned enforcement_count_unpinned(const struct enforcement *e);
 
 /* Readable when there are records. */
 int enforcement_fd(const struct enforcement *e);

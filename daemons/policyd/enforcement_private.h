@@ -48,6 +48,7 @@ struct osnc_access_options enforcement_options_get(const struct enforcement *e);
 /* Returns 0 or -errno. */
 int enforcement_options_set(struct enforcement *e, const struct osnc_access_options *options);
 
+bool enforcement_program_has_link(const struct enforcement *e, const struct bpf_program *program);
 /* Attaches and pins the object's programs in place of their predecessors. Returns 0, or -errno with error. */
 int enforcement_attach(const struct enforcement *e, const struct bpf_object *object, struct keel_buffer *error);
 /* Whether osnc_wait.ko is loaded. */

@@ -351,7 +351,8 @@ int manager_start(struct manager *m, struct keel_buffer *error)
 		if (!m->records || event_add(m->records, NULL))
 			return -ENOMEM;
 		ret = spine_open(enforcement_state_fd(m->enforcement), enforcement_vectors_fd(m->enforcement),
-				 enforcement_helpers_fd(m->enforcement), &modules, &m->spine);
+				 enforcement_helpers_fd(m->enforcement), enforcement_devices_fd(m->enforcement),
+				 &modules, &m->spine);
 		if (ret)
 			return ret;
 		/* before the control socket opens, so that the first revocation finds every extension labelled */

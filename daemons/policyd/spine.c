@@ -23,7 +23,7 @@ struct spine {
 	struct nl_sock *socket;
 	int family;     /* its number while the module is there; 0: it is not */
 	bool connected; /* the module has the matrix */
-	int state, vectors, helpers;
+	int state, vectors, helpers, devices;
 	unsigned lost;
 	unsigned answered; /* label requests so far */
 	struct spine_face face;
@@ -113,7 +113,7 @@ static int on_error(struct sockaddr_nl *from, struct nlmsgerr *error, void *arg)
 {
 	static struct keel_log_limit limit = { .burst = 3, .interval = 60 };
 
-	/* -ENOENT: who asked has given up, and was refused. -EOPNOTSUPP: an older module takes no helpers. */
+	/* -ENOENT: who asked has given up, and was refused. -EOPNOTSUPP: an older module lacks the command. */
 	if (error->error && error->error != -ENOENT && error->error != -EOPNOTSUPP)
 		keel_log_limited(&limit, KEEL_LOG_ERROR, "spine.ko refused the policy", "why", strerror(-error->error),
 				 NULL);
@@ -130,7 +130,7 @@ static void socket_enlarge(struct nl_sock *socket)
 			 strerror(errno), NULL);
 }
 
-int spine_open(int state, int vectors, int helpers, const struct spine_face *face, struct spine **out)
+int spine_open(int state, int vectors, int helpers, int devices, const struct spine_face *face, struct spine **out)
 {
 	struct spine *s = calloc(1, sizeof(*s));
 	int group;
@@ -141,6 +141,7 @@ int spine_open(int state, int vectors, int helpers, const struct spine_face *fac
 	s->state = state;
 	s->vectors = vectors;
 	s->helpers = helpers;
+	s->devices = devices;
 	s->socket = nl_socket_alloc();
 	if (!s->socket || genl_connect(s->socket)) {
 		spine_close(&s);
@@ -189,8 +190,10 @@ void spine_beat(struct spine *s)
 {
 	static const int attributes[] = { OSNC_ACCESS_ATTR_STATE, OSNC_ACCESS_ATTR_VECTORS };
 	static const int helper_attributes[] = { OSNC_ACCESS_ATTR_STATE, OSNC_ACCESS_ATTR_HELPERS };
+	static const int device_attributes[] = { OSNC_ACCESS_ATTR_STATE, OSNC_ACCESS_ATTR_DEVICES };
 	const uint32_t values[] = { (uint32_t)s->state, (uint32_t)s->vectors };
 	const uint32_t helper_values[] = { (uint32_t)s->state, (uint32_t)s->helpers };
+	const uint32_t device_values[] = { (uint32_t)s->state, (uint32_t)s->devices };
 
 	s->family = find_family();
 	s->connected &= s->family != 0;
@@ -198,6 +201,7 @@ void spine_beat(struct spine *s)
 		return;
 	send_message(s, OSNC_ACCESS_CMD_CONNECT, NLM_F_ACK, values, attributes, KEEL_COUNT(attributes));
 	send_message(s, OSNC_ACCESS_CMD_HELPERS, 0, helper_values, helper_attributes, KEEL_COUNT(helper_attributes));
+	send_message(s, OSNC_ACCESS_CMD_DEVICES, 0, device_values, device_attributes, KEEL_COUNT(device_attributes));
 }
 
 static int on_request_error(struct sockaddr_nl *from, struct nlmsgerr *error, void *arg)

@@ -28,7 +28,7 @@ struct spine_trial {
 };
 
 /* The descriptors of the maps are borrowed. 0 or -errno. */
-int spine_open(int state, int vectors, int helpers, const struct spine_face *face, struct spine **out);
+int spine_open(int state, int vectors, int helpers, int devices, const struct spine_face *face, struct spine **out);
 void spine_close(struct spine **spine);
 /* Once a second: the module may come at any time. */
 void spine_beat(struct spine *s);

@@ -51,7 +51,10 @@ static inline bool spine_access(u32 source, u32 target, u32 operation)
 	return likely(spine_access_simply(vector, operation)) || spine_access_judge(vector, source, target, operation);
 }
 
-/* The same for use-function. The record has the symbol, as the functions that no policy names share one SID. */
+/* The same for a target that may share its SID. The record has @name, unless that is NULL. */
+bool spine_access_named(u32 source, u32 target, u32 operation, const char *name);
+
+/* The same for use-function. */
 bool spine_access_function(u32 source, u32 target, const char *symbol);
 
 /* The bits OSNC_FUNCTION_*, and that of use-function if it would not be refused. Nothing is recorded. */

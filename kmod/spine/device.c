@@ -16,6 +16,7 @@
 #include "kmod/spine/generic.h"
 #include "kmod/spine/handle.h"
 #include "kmod/spine/install.h"
+#include "kmod/spine/lower.h"
 #include "kmod/spine/stack.h"
 
 #define BITS 6
@@ -435,6 +436,9 @@ static int on_event(struct notifier_block *block, unsigned long event, void *dat
 
 	mutex_lock(&spine_lock);
 	device = spine_device_find(lower);
+	/* Any spine device may now be above a banned device, or no longer. */
+	if ((event == NETDEV_CHANGEUPPER || event == NETDEV_CHANGENAME) && spine_lower_is_mediated())
+		spine_install_renew_all();
 	mutex_unlock(&spine_lock);
 	if (!device)
 		return NOTIFY_DONE;

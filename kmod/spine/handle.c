@@ -7,6 +7,7 @@
 #include "kmod/spine/device.h"
 #include "kmod/spine/endpoint.h"
 #include "kmod/spine/install.h"
+#include "kmod/spine/lower.h"
 #include "kmod/spine/policy.h"
 #include "kmod/spine/region.h"
 
@@ -57,7 +58,7 @@ static int bind_peer(const struct binding *binding, struct spine_handle *handle)
 		return -EOPNOTSUPP;
 	}
 	handle->peer = peer;
-	handle->sid = peer->sid ?: OSNC_SID_DEVICE;
+	handle->sid = spine_lower_strictest(binding->extension->sid, peer, OSNC_OP_FORWARD);
 	return 0;
 }
 
@@ -295,6 +296,9 @@ static bool ask_policy(const struct spine_extension *extension, const struct spi
 	/* its type is not known yet; each use is checked */
 	if (handle->object == OSNC_SPINE_OBJECT_REGION && !handle->region)
 		return true;
+	/* so that the record names the lower device, which may share its SID */
+	if (handle->object == OSNC_SPINE_OBJECT_PEER)
+		return spine_lower_access(extension->sid, handle->peer, OSNC_OP_FORWARD);
 	for (i = 0; i < ARRAY_SIZE(questions); i++)
 		if (questions[i].object == handle->object && questions[i].right & handle->rights)
 			allowed &= spine_access(extension->sid, handle->sid, questions[i].operation);
@@ -324,7 +328,7 @@ void spine_handle_renew(struct spine_extension *extension)
 
 		/* the object may have been labelled since it was bound */
 		if (handle->object == OSNC_SPINE_OBJECT_PEER && handle->peer)
-			WRITE_ONCE(handle->sid, handle->peer->sid ?: OSNC_SID_DEVICE);
+			WRITE_ONCE(handle->sid, spine_lower_strictest(extension->sid, handle->peer, OSNC_OP_FORWARD));
 		else if (handle->object == OSNC_SPINE_OBJECT_CALLEE && handle->callee)
 			WRITE_ONCE(handle->sid, handle->callee->extension->sid);
 		if (handle->object)

@@ -10,6 +10,7 @@
 #include "kmod/spine/inspect.h"
 #include "kmod/spine/label.h"
 #include "kmod/spine/loader.h"
+#include "kmod/spine/lower.h"
 #include "kmod/spine/policy.h"
 #include "kmod/spine/share.h"
 
@@ -53,7 +54,7 @@ static struct spine_extension *predecessor(const struct spine_device *device, co
 /* On the device, and each map. */
 static int ask_policy(const struct spine_extension *extension, struct netlink_ext_ack *extack)
 {
-	bool allowed = spine_access(extension->sid, extension->device->sid ?: OSNC_SID_DEVICE, OSNC_OP_INSTALL);
+	bool allowed = spine_lower_access(extension->sid, extension->device, OSNC_OP_INSTALL);
 	u32 i;
 
 	for (i = 0; i < extension->maps; i++)
@@ -72,12 +73,24 @@ void spine_install_renew(struct spine_device *device)
 
 	for (i = 0; set && i < set->count; i++) {
 		struct spine_extension *extension = set->extension[i];
+		const u32 target = spine_lower_strictest(extension->sid, device, OSNC_OP_INSTALL);
 
-		WRITE_ONCE(extension->barred, !spine_access_runs(extension->sid, device->sid ?: OSNC_SID_DEVICE));
+		WRITE_ONCE(extension->barred, !spine_access_runs(extension->sid, target));
 		spine_handle_renew(extension);
 	}
 	if (set)
 		spine_set_bar(set);
+}
+
+static int install_renew_one(struct spine_device *device, void *data)
+{
+	spine_install_renew(device);
+	return 0;
+}
+
+void spine_install_renew_all(void)
+{
+	spine_device_each(install_renew_one, NULL);
 }
 
 /* @gone has left the device's set, for @come if that is not NULL. */

@@ -29,6 +29,8 @@ int spine_install_program(struct spine_device *device, struct bpf_prog *prog, st
 
 /* The access policy has changed: what it grants the extensions of @device is looked up anew. With spine_lock held. */
 void spine_install_renew(struct spine_device *device);
+/* The same for every device. */
+void spine_install_renew_all(void);
 
 int spine_remove(struct spine_device *device, const char *name, u32 owner, struct netlink_ext_ack *extack);
 

@@ -12,6 +12,7 @@
 #include "kmod/spine/function.h"
 #include "kmod/spine/install.h"
 #include "kmod/spine/label.h"
+#include "kmod/spine/lower.h"
 
 static struct genl_family family;
 
@@ -27,6 +28,7 @@ static const struct nla_policy policy[OSNC_ACCESS_ATTR_MAX + 1] = {
 	[OSNC_ACCESS_ATTR_SID] = { .type = NLA_U32 },
 	[OSNC_ACCESS_ATTR_HELPERS] = { .type = NLA_U32 },
 	[OSNC_ACCESS_ATTR_PROGRAM] = { .type = NLA_U32 },
+	[OSNC_ACCESS_ATTR_DEVICES] = { .type = NLA_U32 },
 };
 
 /* ---- to the daemon --------------------------------------------------------------------------------------------- */
@@ -73,12 +75,6 @@ static struct bpf_map *get_map(struct genl_info *info, int attribute)
 	return info->attrs[attribute] ? bpf_map_get(nla_get_u32(info->attrs[attribute])) : ERR_PTR(-EINVAL);
 }
 
-static int renew_device(struct spine_device *device, void *data)
-{
-	spine_install_renew(device);
-	return 0;
-}
-
 /* Whether there was another matrix before. What is under way goes by that one until RCU was waited for. */
 static bool renew(void)
 {
@@ -87,7 +83,7 @@ static bool renew(void)
 	mutex_lock(&spine_lock);
 	changed = spine_access_turn();
 	if (changed)
-		spine_device_each(renew_device, NULL);
+		spine_install_renew_all();
 	mutex_unlock(&spine_lock);
 	return changed;
 }
@@ -173,6 +169,33 @@ static int do_helpers(struct sk_buff *request, struct genl_info *info)
 	return ret;
 }
 
+static int devices_set(struct bpf_map *map)
+{
+	int ret;
+
+	mutex_lock(&spine_lock);
+	ret = spine_lower_set_table(map);
+	if (ret > 0)
+		spine_install_renew_all();
+	mutex_unlock(&spine_lock);
+	return min(ret, 0);
+}
+
+static int do_devices(struct sk_buff *request, struct genl_info *info)
+{
+	struct bpf_map *map;
+	int ret;
+
+	if (!is_daemon(info))
+		return -EPERM;
+	map = get_map(info, OSNC_ACCESS_ATTR_DEVICES);
+	if (IS_ERR(map))
+		return PTR_ERR(map);
+	ret = devices_set(map);
+	bpf_map_put(map);
+	return ret;
+}
+
 static int program_try(u32 fd, const char *forbidden)
 {
 	struct bpf_prog *prog = bpf_prog_get_type_dev(fd, BPF_PROG_TYPE_XDP, false);
@@ -209,6 +232,7 @@ static const struct genl_ops commands[] = {
 	{ .cmd = OSNC_ACCESS_CMD_RENEW, .flags = GENL_ADMIN_PERM, .doit = do_renew },
 	{ .cmd = OSNC_ACCESS_CMD_HELPERS, .flags = GENL_ADMIN_PERM, .doit = do_helpers },
 	{ .cmd = OSNC_ACCESS_CMD_TRY, .flags = GENL_ADMIN_PERM, .doit = do_try },
+	{ .cmd = OSNC_ACCESS_CMD_DEVICES, .flags = GENL_ADMIN_PERM, .doit = do_devices },
 };
 
 /* Questions are asked from within another family's command, with the lock of all families held to read: these must not wait for it alone. */
@@ -249,7 +273,7 @@ static struct bpf_map *behind(const struct bpf_prog *door, u32 size)
 static int find_policy(void)
 {
 	struct bpf_prog *door = bpf_prog_get_type_path(policy_path, BPF_PROG_TYPE_SOCKET_FILTER);
-	struct bpf_map *state, *vectors;
+	struct bpf_map *state, *vectors, *devices;
 	int ret = -EINVAL;
 
 	if (IS_ERR(door))
@@ -257,6 +281,7 @@ static int find_policy(void)
 	mutex_lock(&door->aux->used_maps_mutex);
 	state = behind(door, sizeof(struct osnc_access_state));
 	vectors = behind(door, sizeof(struct osnc_access_vector));
+	devices = behind(door, sizeof(u32));
 	if (state && vectors) {
 		bpf_map_inc(state);
 		bpf_map_inc(vectors);
@@ -270,6 +295,8 @@ static int find_policy(void)
 		}
 	}
 	mutex_unlock(&door->aux->used_maps_mutex);
+	if (!ret)
+		devices_set(devices);
 	bpf_prog_put(door);
 	return ret;
 }
@@ -284,6 +311,7 @@ int spine_policy_register(void)
 	}
 	ret = genl_register_family(&family);
 	if (ret) {
+		devices_set(NULL);
 		spine_function_set_helpers(NULL);
 		spine_access_end();
 	}
@@ -293,6 +321,7 @@ int spine_policy_register(void)
 void spine_policy_unregister(void)
 {
 	genl_unregister_family(&family);
+	devices_set(NULL);
 	spine_function_set_helpers(NULL);
 	spine_label_end();
 }

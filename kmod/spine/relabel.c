@@ -85,12 +85,6 @@ static void relabel_apply(const struct relabel_item *item, struct relabel_walk *
 	item->request->applied = true;
 }
 
-static int relabel_renew_device(struct spine_device *device, void *data)
-{
-	spine_install_renew(device);
-	return 0;
-}
-
 /* Applies the labels if all have arrived. Returns whether any is still missing. */
 static bool relabel_commit(void)
 {
@@ -102,7 +96,7 @@ static bool relabel_commit(void)
 	if (walk.unanswered)
 		return true;
 	relabel_walk(&walk, relabel_apply);
-	spine_device_each(relabel_renew_device, NULL);
+	spine_install_renew_all();
 	return false;
 }
 

@@ -13,6 +13,7 @@ struct book {
 	const struct policy *policy;
 	struct access_labels labels;
 	struct access_engine engine;
+	struct access_module_table devices;
 	struct access_probe probe;
 	json_t *signers;  /* see signers_resolve() */
 	json_t *warnings; /* of the last compilation */

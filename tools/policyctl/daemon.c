@@ -51,12 +51,16 @@ static void status_print_faults(const json_t *answer)
 {
 	const char *settings = json_string_value(json_object_get(answer, "settings_error"));
 	const char *audit = json_string_value(json_object_get(answer, "audit_error"));
+	const json_int_t unpinned = json_integer_value(json_object_get(answer, "unpinned"));
 
 	if (settings)
 		printf("settings refused: %s\nthe last good settings are active; fix the file, then restart policyd\n",
 		       settings);
 	if (audit)
 		printf("cannot write the audit file: %s\n", audit);
+	if (unpinned)
+		printf("missing pins: %lld\nenforcement lapses if policyd stops; check the bpffs, then restart policyd\n",
+		       unpinned);
 }
 
 static void status_print_modules(const json_t *answer)

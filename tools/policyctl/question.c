@@ -7,6 +7,7 @@
 
 #include "daemons/policyd/access/access.h"
 #include "daemons/policyd/lint/lint.h"
+#include "daemons/policyd/lower/lower.h"
 #include "daemons/policyd/module/signer.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -59,7 +60,7 @@ int book_compile(struct book *book, json_t *answer)
 			keel_buffer_printf(&book->error, "%s: %s", book->path, ACCESS_BYTECODE_EXCEEDED);
 	}
 	if (!ret) {
-		ret = access_devices_compile(&book->engine, &book->arena, &modules);
+		ret = access_devices_compile(&book->engine, &book->arena, &book->devices);
 		if (ret == -ENOSPC)
 			keel_buffer_printf(&book->error, "%s: %s", book->path, ACCESS_DEVICES_EXCEEDED);
 	}
@@ -174,15 +175,33 @@ static void book_explain(struct book *book, unsigned source, const struct policy
 		*out = (struct access_answer){ .reason = ACCESS_REASON_OBJECT };
 }
 
-/* The same with both names of a helper's calls. Returns the number of @exceptions, or -ENOMEM. */
+/* The same with lower devices and both names of a helper's calls. Returns the number of @exceptions, or -errno. */
 static int book_explain_calls(struct book *book, unsigned source, const struct policy_object *object,
-			      unsigned operation, struct access_answer *out,
+			      unsigned operation, struct access_answer *out, struct lower_cause *lower,
 			      struct access_call exceptions[ACCESS_CALLS_MAX])
 {
 	const struct access_request request = { book->labels.objects[source], *object, operation };
+	int ret;
 
 	book_explain(book, source, object, operation, out);
+	ret = lower_explain(&book->probe, &book->devices, &request, out, lower);
+	if (ret)
+		return ret;
 	return access_probe_calls(&book->probe, &request, out, exceptions);
+}
+
+static void lower_show(const struct lower_cause *lower, const struct given *given, json_t *answer)
+{
+	if (lower->is_exceeded)
+		json_object_set_new(answer, "too_many_lower", json_true());
+	else
+		json_object_set_new(answer, "lower", json_string(lower->name));
+	if (given->json)
+		return;
+	if (lower->is_exceeded)
+		printf("; decided for all named devices, as it has more than %d lower devices", OSNC_DEVICE_LOWERS_MAX);
+	else
+		printf("; decided for the lower device %s", lower->name);
 }
 
 static void exceptions_show(const struct access_call *calls, int count, const struct given *given, json_t *answer)
@@ -207,13 +226,14 @@ static int explain(struct book *book, const struct given *given, char **operands
 {
 	struct access_call calls[ACCESS_CALLS_MAX];
 	struct access_answer found;
+	struct lower_cause lower;
 	unsigned source, target, operation;
 	int n_calls;
 
 	if (label(book, operands[0], &source, answer) || label(book, operands[1], &target, answer) ||
 	    find_operation(book, target, operands[2], &operation, answer))
 		return USAGE;
-	n_calls = book_explain_calls(book, source, &book->labels.objects[target], operation, &found, calls);
+	n_calls = book_explain_calls(book, source, &book->labels.objects[target], operation, &found, &lower, calls);
 	if (n_calls < 0)
 		return complain(answer, strerror(-n_calls));
 	json_object_set_new(answer, "verdict", json_string(access_verdict_word(found.verdict)));
@@ -227,6 +247,8 @@ static int explain(struct book *book, const struct given *given, char **operands
 			printf(" (%s:%u)", book->path, found.rule->place.line);
 		fputs(found.recorded ? "; recorded" : "", stdout);
 	}
+	if (*lower.name)
+		lower_show(&lower, given, answer);
 	if (n_calls)
 		exceptions_show(calls, n_calls, given, answer);
 	if (!given->json)
@@ -265,11 +287,13 @@ static int who_can(struct book *book, const struct given *given, char **operands
 	for (const struct policy_group *g = book->policy->groups; g; g = g->next) {
 		struct access_call calls[ACCESS_CALLS_MAX];
 		struct access_answer found;
+		struct lower_cause lower;
 		int n_calls;
 
 		if (!g->subject || label_group(book, g, &source))
 			continue;
-		n_calls = book_explain_calls(book, source, &book->labels.objects[target], operation, &found, calls);
+		n_calls = book_explain_calls(book, source, &book->labels.objects[target], operation, &found, &lower,
+					     calls);
 		if (n_calls < 0)
 			return complain(answer, strerror(-n_calls));
 		/* One form of call that passes is enough. */

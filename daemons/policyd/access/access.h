@@ -300,6 +300,8 @@ int access_bytecode_compile(struct access_engine *engine, struct keel_arena *are
 int access_devices_compile(struct access_engine *engine, struct keel_arena *arena, struct access_module_table *out);
 /* Whether the policy or a revocation names the device. If not, attach and detach are decided without its name. */
 bool access_device_is_named(const struct access_engine *engine, const char *name);
+/* The same, except by the pattern "*". If not, the device has no say in an operation on an upper device. */
+bool access_lower_is_named(const struct access_engine *engine, const char *name);
 
 /* ---- queries -------------------------------------------------------------------------------------------- */
 

@@ -16,7 +16,7 @@
 #define BITS 64
 
 /* A token is one of these, or a byte. */
-enum { TOKEN_END = UCHAR_MAX + 1, TOKEN_END_REVOKED, TOKEN_ANY, TOKEN_STAR };
+enum { TOKEN_END = UCHAR_MAX + 1, TOKEN_END_REVOKED, TOKEN_END_ALL, TOKEN_ANY, TOKEN_STAR };
 
 struct state {
 	uint64_t *positions; /* the set of tokens that can be next */
@@ -81,6 +81,22 @@ bool access_device_is_named(const struct access_engine *engine, const char *name
 	return name && names_visit(engine, name_matches, &name);
 }
 
+/* The pattern "*" is another spelling of all devices, so it singles out no lower device. */
+static bool value_is_all(const struct policy_value *value, bool is_revoked)
+{
+	return !is_revoked && !strcmp(value->text, "*");
+}
+
+static bool name_matches_lower(const struct policy_value *value, bool is_revoked, void *arg)
+{
+	return !value_is_all(value, is_revoked) && name_matches(value, is_revoked, arg);
+}
+
+bool access_lower_is_named(const struct access_engine *engine, const char *name)
+{
+	return names_visit(engine, name_matches_lower, &name);
+}
+
 static bool name_exists(const struct policy_value *value, bool is_revoked, void *arg)
 {
 	return true;
@@ -104,13 +120,16 @@ static bool compiler_add_pattern(const struct policy_value *value, bool is_revok
 			token = (unsigned char)value->text[++i];
 		compiler->tokens[compiler->n_tokens++] = token;
 	}
-	compiler->tokens[compiler->n_tokens++] = is_revoked ? TOKEN_END_REVOKED : TOKEN_END;
+	if (value_is_all(value, is_revoked))
+		compiler->tokens[compiler->n_tokens++] = TOKEN_END_ALL;
+	else
+		compiler->tokens[compiler->n_tokens++] = is_revoked ? TOKEN_END_REVOKED : TOKEN_END;
 	return false;
 }
 
 static bool token_is_end(unsigned token)
 {
-	return token == TOKEN_END || token == TOKEN_END_REVOKED;
+	return token == TOKEN_END || token == TOKEN_END_REVOKED || token == TOKEN_END_ALL;
 }
 
 /* Adds a position to the scratch set, with those behind stars that match nothing. */
@@ -231,21 +250,25 @@ static int compiler_find_sid(struct compiler *compiler, const char *name, bool m
 static int compiler_add_label(struct compiler *compiler, unsigned number)
 {
 	const struct state *state = &compiler->states[number];
-	bool is_named = false, is_revoked = false;
+	const struct osnc_device_step step = { number, 0 };
+	bool has_label = false, is_named = false, is_revoked = false;
 	unsigned sid;
 	int ret;
 
 	state_for_each_position(at, compiler, state)
 	{
-		is_named |= token_is_end(compiler->tokens[at]);
+		has_label |= token_is_end(compiler->tokens[at]);
+		is_named |= compiler->tokens[at] == TOKEN_END;
 		is_revoked |= compiler->tokens[at] == TOKEN_END_REVOKED;
 	}
-	if (!is_named || !number)
+	if (!has_label || !number)
 		return 0;
 	ret = compiler_find_sid(compiler, state->example, !is_revoked, &sid);
+	if (!ret && !is_named && !is_revoked)
+		ret = compiler_add_entry(compiler, OSNC_DEVICE_KEY_UNNAMED, step, 0);
 	if (ret)
 		return ret;
-	return compiler_add_entry(compiler, OSNC_DEVICE_KEY_LABEL, (struct osnc_device_step){ number, 0 }, sid);
+	return compiler_add_entry(compiler, OSNC_DEVICE_KEY_LABEL, step, sid);
 }
 
 static int compiler_init(struct compiler *compiler)

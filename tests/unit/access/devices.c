@@ -39,17 +39,29 @@ static uint32_t table_get(const struct access_module_table *table, unsigned kind
 	return ABSENT;
 }
 
-static uint32_t table_label(const struct access_module_table *table, const char *name)
+static uint32_t table_state(const struct access_module_table *table, const char *name)
 {
-	uint32_t state = 0, sid;
+	uint32_t state = 0;
 
 	for (; *name; name++) {
 		const uint32_t next = table_get(table, OSNC_DEVICE_KEY_STEP, state, (unsigned char)*name);
 
 		state = next == ABSENT ? table_get(table, OSNC_DEVICE_KEY_STEP, state, 0) : next;
 	}
-	sid = table_get(table, OSNC_DEVICE_KEY_LABEL, state, 0);
+	return state;
+}
+
+static uint32_t table_label(const struct access_module_table *table, const char *name)
+{
+	const uint32_t sid = table_get(table, OSNC_DEVICE_KEY_LABEL, table_state(table, name), 0);
+
 	return sid == ABSENT ? OSNC_SID_DEVICE : sid;
+}
+
+static bool table_names_lower(const struct access_module_table *table, const char *name)
+{
+	return table_label(table, name) != OSNC_SID_DEVICE &&
+	       table_get(table, OSNC_DEVICE_KEY_UNNAMED, table_state(table, name), 0) == ABSENT;
 }
 
 /* Returns the number of names that are allowed. */
@@ -72,6 +84,8 @@ static unsigned names_compare(const struct access_engine *engine, const struct a
 		access_vector(engine, source, table_label(table, name), &vector);
 		if ((vector.allow >> OSNC_OP_ATTACH & 1) != (answer.verdict == OSNC_ACCESS_ALLOWED))
 			ck_abort_msg("%s under %s", name, text);
+		if (table_names_lower(table, name) != access_lower_is_named(engine, name))
+			ck_abort_msg("the lower device %s under %s", name, text);
 		allowed += answer.verdict == OSNC_ACCESS_ALLOWED;
 	}
 	return allowed;

@@ -16,6 +16,7 @@
  *	hand pin DEVICE FILE PROGRAM                      loads it and pins it there
  *	hand judge DEVICE PROGRAM                         loads it while an LSM program asks for its facts: "REFUSAL COST"
  *	hand list [DEVICE]                                one line each
+ *	hand barred DEVICE                                the names of those that the access policy has stopped
  *	hand endpoints DEVICE                             one line each: what came for it, by reason; first 0, for none; what it sent
  *
  * HANDLERS are programs of extension.bpf.c, caller.bpf.c or speaker.bpf.c: PROGRAM for packets, am0:PROGRAM and so on, tick:, init:, exit:, fault:PROGRAM, with commas. With times=N they
@@ -461,7 +462,14 @@ static int print(uint8_t command, struct nlattr **attrs, void *arg)
 	return 0;
 }
 
-static int list(unsigned int device)
+static int print_barred(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	if (attrs[OSNC_SPINE_ATTR_BARRED])
+		puts(nla_get_string(attrs[OSNC_SPINE_ATTR_NAME]));
+	return 0;
+}
+
+static int list(unsigned int device, int (*show)(uint8_t command, struct nlattr **attrs, void *arg))
 {
 	struct nl_msg *message = keel_netlink_message(&netlink, OSNC_SPINE_CMD_EXTENSION_GET, NLM_F_DUMP);
 
@@ -469,7 +477,7 @@ static int list(unsigned int device)
 		return complain(-ENOMEM);
 	if (device)
 		nla_put_u32(message, OSNC_SPINE_ATTR_DEVICE, device);
-	return complain(keel_netlink_ask(&netlink, message, OSNC_SPINE_ATTR_MAX, print, NULL, &error));
+	return complain(keel_netlink_ask(&netlink, message, OSNC_SPINE_ATTR_MAX, show, NULL, &error));
 }
 
 static int print_reasons(struct nlattr *nest, const char *before)
@@ -559,7 +567,9 @@ int main(int argc, char **argv)
 	if (!strcmp(verb, "remove") && argc > 3 && !read_words(&wish, argv + 4))
 		return complain(ask_all(&wish, OSNC_SPINE_CMD_REMOVE));
 	if (!strcmp(verb, "list"))
-		return list(wish.device);
+		return list(wish.device, print);
+	if (!strcmp(verb, "barred"))
+		return list(wish.device, print_barred);
 	if (!strcmp(verb, "endpoints") && argc == 3)
 		return list_endpoints(wish.device);
 	fprintf(stderr, "usage: see tests/vm/spine/hand.c\n");

@@ -327,18 +327,25 @@ struct osnc_access_decision {
 #define OSNC_DEVICE_NAME_SIZE 16      /* with the NUL */
 
 /*
+ * An operation on a device is also decided for each lower device that has a label and no OSNC_DEVICE_KEY_UNNAMED. With
+ * more lower devices than this, counted once for each path to them, it is decided for every class instead.
+ */
+#define OSNC_DEVICE_LOWERS_MAX 1024
+
+/*
  * The map "modules" gives the SID of a kernel module. Names that the policy treats alike share a class number, and so
  * do digests; a name or digest without an entry has class 0.
  */
 enum osnc_module_key_kind {
-	OSNC_MODULE_KEY_POLICY, /* present if modules are mediated; the value is 1 if imports are, too */
-	OSNC_MODULE_KEY_NAME,   /* name -> class */
-	OSNC_MODULE_KEY_DIGEST, /* digest -> class */
-	OSNC_MODULE_KEY_LABEL,  /* classes -> SID; with OSNC_MODULE_ANY_DIGEST if the digest makes no difference */
-	OSNC_MODULE_KEY_UNLOAD, /* the SID on which unload-module is decided */
-	OSNC_DEVICE_KEY_STEP,   /* step -> state; byte 0 stands for the bytes without an entry */
-	OSNC_DEVICE_KEY_LABEL,  /* step.state -> SID */
-	OSNC_DEVICE_KEY_CLASS,  /* step.state, as an index -> each SID that is a label */
+	OSNC_MODULE_KEY_POLICY,  /* present if modules are mediated; the value is 1 if imports are, too */
+	OSNC_MODULE_KEY_NAME,    /* name -> class */
+	OSNC_MODULE_KEY_DIGEST,  /* digest -> class */
+	OSNC_MODULE_KEY_LABEL,   /* classes -> SID; with OSNC_MODULE_ANY_DIGEST if the digest makes no difference */
+	OSNC_MODULE_KEY_UNLOAD,  /* the SID on which unload-module is decided */
+	OSNC_DEVICE_KEY_STEP,    /* step -> state; byte 0 stands for the bytes without an entry */
+	OSNC_DEVICE_KEY_LABEL,   /* step.state -> SID */
+	OSNC_DEVICE_KEY_CLASS,   /* step.state, as an index -> each SID that is a label */
+	OSNC_DEVICE_KEY_UNNAMED, /* step.state; present if only the pattern "*" gives it its label */
 };
 
 struct osnc_device_step {
@@ -414,6 +421,7 @@ enum osnc_access_command {
 	OSNC_ACCESS_CMD_RENEW, /* STATE: the matrix was swapped; the answer comes when nothing is done by the one before */
 	OSNC_ACCESS_CMD_HELPERS, /* STATE, HELPERS: follows CONNECT */
 	OSNC_ACCESS_CMD_TRY,     /* STATE, and SID or PROGRAM and NAME: the self-test */
+	OSNC_ACCESS_CMD_DEVICES, /* STATE, DEVICES: follows CONNECT */
 	__OSNC_ACCESS_CMD_END,
 };
 
@@ -430,6 +438,7 @@ enum osnc_access_attribute {
 	OSNC_ACCESS_ATTR_LOST,     /* u32: records that were not sent, so far */
 	OSNC_ACCESS_ATTR_HELPERS,  /* u32: a descriptor of the map "helpers" */
 	OSNC_ACCESS_ATTR_PROGRAM,  /* u32: a descriptor of an XDP program */
+	OSNC_ACCESS_ATTR_DEVICES,  /* u32: a descriptor of the map "devices" */
 	__OSNC_ACCESS_ATTR_END,
 };
 #define OSNC_ACCESS_ATTR_MAX (__OSNC_ACCESS_ATTR_END - 1)

@@ -4,6 +4,98 @@
 set -euo pipefail
 # An attachment is decided by the name of its device, and root's first one to a spine device succeeds.
 
+# lower_ban NAMES: of the devices that no rule allows
+lower_ban() {
+	activate "domain own = extension; type shut = device name=$1; type network = device, bytecode;" \
+		'allow system, own network, bpf : *;'
+}
+
+# lower_explained PATTERN SUBJECT DEVICE OPERATION
+lower_explained() {
+	local said
+	said=$(policyctl explain "$2" "device name=$3" "$4") || true
+	# shellcheck disable=SC2053 # a pattern
+	[[ $said == $1 ]] || fail "explain $4 on $3: expected '$1', got '$said'"
+}
+
+# lower_attaches RESULT EXPLANATION DEVICE
+lower_attaches() {
+	expect "a link to $3" "$1" "$(/run/attempt link "$3")"
+	lower_explained "$2" system "$3" attach
+}
+
+# lower_refuses ARGUMENT...: of an installation
+lower_refuses() {
+	! build/default/tests/vm/spine/hand install "$@" >/run/said 2>&1 || fail "installed: $*"
+	[[ $(</run/said) == *'the access policy forbids'* ]] || fail "$*: $(</run/said)"
+}
+
+# A stacked device does not lead around a ban on a lower device.
+lower_devices_check() {
+	local hand=build/default/tests/vm/spine/hand master=bond device pattern i
+	modprobe bonding max_bonds=0 || master=bridge # the debug kernel has no bonds
+	{
+		echo 'link add second link uplift type spine'
+		echo 'link add third link decoy type spine'
+		echo "link add pair type $master"
+		echo 'link add left master pair type veth peer name right'
+		echo 'link add fourth link pair type spine'
+		# floor2 has 1,716 paths to its lower devices, and floor1 has 154.
+		printf 'link add floor%s type bridge\n' 0 1 2
+		for i in {1..6}; do
+			echo "link add a$i master floor0 type veth peer name b$i"
+			echo "link set b$i master floor0"
+		done
+		for i in {1..11}; do
+			echo "link add c$i link floor0 master floor1 type macvlan"
+			echo "link add d$i link floor1 master floor2 type macvlan"
+		done
+	} | ip -batch -
+
+	lower_ban 'uplift|right'
+	lower_attaches EPERM 'refused*lower device uplift' second
+	expect 'netlink above a banned device' EPERM "$(/run/attempt attach second)"
+	recorded 'verdict:refused*operation:attach,object:device name=uplift,*device:uplift'
+	[[ $(control_ask '{"verb": "explain", "subject": "process uid=0", "object": "device name=second",'\
+' "operation": "attach"}') == *refused*'"lower"'*uplift* ]] || fail 'the daemon explains it otherwise'
+	for device in third pair floor1; do
+		lower_attaches good 'allowed*' $device
+	done
+	lower_attaches EPERM 'refused*more than 1024 lower devices' floor2
+
+	lower_refuses second above remember
+	recorded 'verdict:refused,subject:extension name=above*operation:install,object:device name=uplift,'
+	lower_explained 'refused*lower device uplift' own second install
+	lower_refuses third out forward peer=second
+	recorded 'verdict:refused,subject:extension name=out*operation:forward,object:device name=uplift,'
+	$hand install third out forward peer=fourth
+
+	# The banned device joins later, and is not the first lower device.
+	$hand install fourth early remember
+	ip link set right master pair
+	expect 'extensions barred above a new port' early "$($hand barred fourth)"
+	lower_attaches EPERM 'refused*lower device right' pair
+	lower_attaches EPERM 'refused*lower device right' fourth
+	ip link set right down
+	ip link set right name renamed
+	expect 'extensions barred after a rename' '' "$($hand barred fourth)"
+	policyctl revoke own 'device name=left' install >/dev/null
+	expect 'extensions barred by a revocation' early "$($hand barred fourth)"
+
+	# A policy that does not name the lower device works as before.
+	for pattern in '' 'name="*"'; do
+		activate "domain own = extension; type open = device name=second, bytecode; type rest = device $pattern;" \
+			'allow system, own open, bpf : *;'
+		lower_attaches good 'allowed*' second
+		$hand install second above remember
+		$hand remove second above
+	done
+
+	lower_ban 'uplift|b6'
+	lower_attaches EPERM 'refused*lower device b6' floor1
+	printf 'link delete %s\n' floor{2,1,0} a{1..6} pair left third | ip -batch -
+}
+
 part_run() {
 	local way said types='type uplink = device name="up?"|lo; type network = device;'
 	ip link add up0 index 1000 type veth peer name uplift
@@ -36,24 +128,17 @@ part_run() {
 	ip link set first xdpdrv object build/bpf/tests/vm/xdp/lists.bpf.o section xdp 2>/run/said ||
 		fail "$(cat /run/said)"
 
-	# A spine device does not lead around a ban on its lower device.
-	ip link add second link uplift type spine
-	ip link add third link decoy type spine
-	activate 'domain own = extension; type shut = device name=uplift; type network = device, bytecode;' \
-		'allow system, own network, bpf : *;'
-	for way in link attach; do
-		expect "$way above a banned device" EPERM "$(/run/attempt $way second)"
-		expect "$way above another" good "$(/run/attempt $way third)"
-	done
-	recorded 'verdict:refused*operation:attach,object:device name=uplift,*device:uplift'
+	mountpoint -q /run/bpf || mount --mkdir -t bpf bpf /run/bpf
+	lower_devices_check
 
 	# policyd has its links open. The kernel would release an unpinned one within a moment.
+	[[ $(policyctl status) != *'missing pins'* ]] || fail "$(policyctl status)"
 	rm /sys/fs/bpf/osnc/link_on_netlink
+	[[ $(policyctl status) == *'missing pins: 1'* ]] || fail "$(policyctl status)"
 	sleep 1
 	expect 'a banned device after the loss of a pin' EPERM "$(/run/attempt attach uplift)"
 
 	# spine.ko knows the helpers of an extension by their names, too
-	mountpoint -q /run/bpf || mount --mkdir -t bpf bpf /run/bpf
 	types='domain own = extension; type network = device; type lookup = function name=bpf_map_lookup_elem;'
 	activate "$types" 'allow system, own network, bpf : *; allow system lookup : *;'
 	! build/default/tests/vm/spine/hand install first counter remember 2>/run/said || fail 'a banned helper is installed'
