@@ -100,7 +100,6 @@ static enum nat64_verdict admit(struct nat64_pass *pass, struct sk_buff *skb, st
 
 static int behind_prerouting(struct net *net, struct sock *sk, struct sk_buff *skb)
 {
-	skb->pkt_type = PACKET_HOST;
 	/* of a VRF: from here on it came by that, as IPv6 has it for what comes in */
 	skb = l3mdev_ip6_rcv(skb);
 	if (!skb)
@@ -139,12 +138,6 @@ static void enter(struct nat64_pass *pass, struct sk_buff *skb, struct dst_entry
 	IP6CB(skb)->flags = NAT64_CB_TRANSLATED;
 	skb_set_transport_header(skb, sizeof(struct ipv6hdr));
 	if (hooked(pass->net) || unlikely(netif_is_l3_slave(pass->in))) {
-		/*
-		 * IPv4 has validated the source, and no IPv6 route could lead to pool6 through every device. The reverse
-		 * path filters of nftables and ip6tables pass what the host has looped back.
-		 */
-		if (pass->entry->rules->transit)
-			skb->pkt_type = PACKET_LOOPBACK;
 		NF_HOOK(NFPROTO_IPV6, NF_INET_PRE_ROUTING, pass->net, NULL, skb, pass->in, NULL, behind_prerouting);
 		return;
 	}

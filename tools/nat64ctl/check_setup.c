@@ -121,6 +121,11 @@ static void setup_note_reverse_path(const struct own *instance)
 		printf("note: instance %s: an IPv6 reverse path filter drops the replies, unless an earlier rule accepts "
 		       "them: ip -6 route add %s dev %s\n",
 		       instance->name, prefix6_show(&instance->pool6, instance->length, pool6), name);
+	/* pool6 can be routed through only one device, but a transit instance has IPv4 destinations behind each. */
+	if (instance->transit)
+		printf("note: instance %s: an IPv6 reverse path filter drops replies from the LANs and the router's own "
+		       "addresses, unless it exempts the source %s; in firewalld, set IPv6_rpfilter=no\n",
+		       instance->name, prefix6_show(&instance->pool6, instance->length, pool6));
 	nl_socket_free(route);
 }
 
@@ -140,7 +145,7 @@ static void setup_note_firewall(const struct own *instance)
 {
 	const struct nft_forward forward = nft_forward_read();
 
-	if (forward.checks_source && instance->hooks && !instance->transit)
+	if (forward.checks_source && instance->hooks)
 		setup_note_reverse_path(instance);
 	if (!forward.drops)
 		return;

@@ -156,10 +156,21 @@ def compare(title):
 		for host, case, wanted, got in pairs if wanted != got]
 
 
+def firewalld_prepare(text):
+	"""Its reverse path filter drops some replies. Returns its rules with the remedy that check names."""
+	run("nft -f -", "flush ruleset\n" + text)
+	init_script("start")
+	with inside("nat"):
+		said = subprocess.run(["nat64ctl", "check"], stdout=subprocess.PIPE, text=True, check=False).stdout
+	init_script("stop")
+	assert "set IPv6_rpfilter=no" in said, said
+	return text.replace("meta nfproto ipv6 fib saddr . mark . iif oif missing drop", "")
+
+
 def routers(generated):
 	"""Loads one ruleset after another, and yields its title. Docker's is last, as br_netfilter stays loaded."""
 	recorded = pathlib.Path("tests/vm/nat64/routers.d")
-	loads = [("firewalld", {"nft -f -": (recorded / "firewalld.nft").read_text()}),
+	loads = [("firewalld", {"nft -f -": firewalld_prepare((recorded / "firewalld.nft").read_text())}),
 		 ("OpenWrt", {"nft -f -": rulesets.openwrt()})]
 	loads += [(f"ruleset {number}", {"nft -f -": rulesets.generate(f"{SEED} {number}")}) for number in range(generated)]
 	loads += [("ufw", {f"{tool}-nft-restore": (recorded / f"ufw.{tool}").read_text()

@@ -85,8 +85,8 @@ def generate(seed):
 		forward.append("ct status dnat accept")
 		snat += [f"meta nfproto ipv4 iifname {zone} oifname {zone} masquerade" for zone in ("n6", "wifi")]
 	first = rng.choice(("", "ct state invalid drop", "meta l4proto { tcp, udp } flow add @fast"))
-	# A reverse path filter has the exemption that nat64(7) requires.
-	exempt = "ip saddr 198.19.64.64/29 accept"
+	# A reverse path filter has the exemptions that nat64(7) requires.
+	exempt = "ip saddr 198.19.64.64/29 accept; ip6 saddr 2001:db8:64::/96 accept"
 	more = rng.choice(("", f"chain spoofed {{ type filter hook prerouting priority raw; {exempt}; "
 			   "fib saddr . iif oif missing drop; }",
 			   "chain leak { type filter hook postrouting priority 200; oifname n4 ct state invalid drop; }"))

@@ -209,19 +209,26 @@ def test_packet_types():
 	assert (server.recv(2), client.recv(2)) == (b"\0\3", b"\0\3")
 
 
-def test_reverse_path():
-	"""Replies pass an IPv6 filter whichever device has the route to pool6. Their source is validated as IPv4."""
-	rules(first="meta pkttype != host drop",
-	      more=f"chain spoofed {{ type filter hook prerouting priority 10; ip6 saddr {POOL6}/96 "
-		   "fib saddr . iif oif missing drop; }")
-	for namespace, address in (("server", SERVER), ("client", PRINTER), ("nat", "192.168.1.1")):
-		ask(host(POOL6), endpoint(namespace, address), POOL6 + address, 4000)
+def test_ipv6_prerouting():
+	"""The chain sees a translated packet as unicast from its device. The last rule selects a payload of 6 bytes."""
+	rules(more=f"""chain early {{ type filter hook prerouting priority mangle
+		meta pkttype multicast accept
+		ip6 saddr {POOL6}/96 udp length 14 fib daddr oifname "n6" drop; }}""")
+	client, server = host(POOL6), endpoint("server", SERVER)
+	seen = ask(client, server, POOL6 + SERVER)
+	server.sendto(b"closed", seen)
+	server.sendto(b"open", seen)
+	assert client.recv(9) == b"open"
 
-	assert run("nat64ctl check") == ""
+
+def test_reverse_path():
+	"""check reports the filters that drop translated packets. A reply's source is validated as IPv4."""
 	check = 'fib saddr . iif oif missing drop comment "{}"'
 	rules(more=f"""chain bare {{ type filter hook prerouting priority 0; {check.format("bare")}; }}
 		chain mended {{ type filter hook prerouting priority 1; ip saddr {POOL4}/29 accept; {check.format("mended")}; }}""")
-	assert named(run("nat64ctl check")) == ["bare"]
+	said = run("nat64ctl check")
+	assert named(said) == ["bare"], said
+	assert f"exempts the source {POOL6}/96; in firewalld, set IPv6_rpfilter=no" in said, said
 
 	rules()
 	server = endpoint("server", SERVER)
