@@ -3,6 +3,7 @@
 #ifndef OSNC_NAT64_BRIDGE_H
 #define OSNC_NAT64_BRIDGE_H
 
+#include <linux/ip.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter_bridge.h>
 
@@ -15,6 +16,16 @@ static inline bool nat64_bridge_is_otherhost(const struct sk_buff *skb)
 	const struct nf_bridge_info *bridge = nf_bridge_info_get(skb);
 
 	return unlikely(bridge) && bridge->pkt_otherhost;
+#else
+	return false;
+#endif
+}
+
+/* Whether destination NAT has changed such an IPv4 packet, which br_netfilter then routes. */
+static inline bool nat64_bridge_is_redirected(const struct sk_buff *skb)
+{
+#if IS_ENABLED(CONFIG_BRIDGE_NETFILTER)
+	return nf_bridge_info_get(skb)->ipv4_daddr != ip_hdr(skb)->daddr;
 #else
 	return false;
 #endif

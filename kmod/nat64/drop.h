@@ -48,6 +48,8 @@ static inline enum skb_drop_reason nat64_drop_reason(enum nat64_verdict verdict)
 	case NAT64_MAP_SOURCE:
 	case NAT64_FORWARDING_OFF:
 		return SKB_DROP_REASON_IP_INADDRERRORS;
+	case NAT64_FORGED_SOURCE:
+		return SKB_DROP_REASON_IP_RPFILTER;
 	case NAT64_NO_ROUTE:
 		return SKB_DROP_REASON_IP_OUTNOROUTES;
 	case NAT64_NO_MAPPING:

@@ -161,9 +161,14 @@ enum nat64_verdict nat64_path_find4(const struct nat64_snapshot *snapshot, const
 	return nat64_path_find(snapshot, span, skb, 4, pass);
 }
 
-/* RFC 6146 3.4: a stateful instance discards UDP without a checksum silently. An error would fail the sender's socket. */
-static bool nat64_path_is_silent(const struct nat64_rules *rules, enum nat64_verdict verdict)
+static bool nat64_path_is_silent(const struct nat64_pass *pass, enum nat64_verdict verdict)
 {
+	const struct nat64_rules *rules = pass->entry->rules;
+
+	/* EINVAL is the result of a blackhole route or rule. */
+	if (verdict == NAT64_NO_ROUTE)
+		return rules->transit && pass->fault.error == -EINVAL;
+	/* RFC 6146 3.4: a stateful instance discards UDP without a checksum silently. An error would fail the socket. */
 	return rules->mode == OSNC_NAT64_STATEFUL && (verdict == NAT64_UDP_ZERO || verdict == NAT64_UDP_ZERO_FRAGMENT);
 }
 
@@ -183,7 +188,7 @@ unsigned int nat64_path_refuse(struct nat64_pass *pass, struct sk_buff *skb, u8 
 	pass->fault.device = pass->device;
 	if (family == 4 && pass->entry->rules->transit)
 		nat64_conntrack_restore_source(skb);
-	if (!nat64_path_is_silent(pass->entry->rules, verdict))
+	if (!nat64_path_is_silent(pass, verdict))
 		nat64_error_send(skb, family, instance, verdict, &pass->fault);
 	nat64_drop(skb, verdict);
 	return NF_STOLEN;

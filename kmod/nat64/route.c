@@ -4,6 +4,7 @@
 #include <linux/inetdevice.h>
 #include <linux/jhash.h>
 #include <net/addrconf.h>
+#include <net/fib_rules.h>
 #include <net/ip_fib.h>
 #include <net/l3mdev.h>
 #include <net/nexthop.h>
@@ -178,7 +179,7 @@ __be32 nat64_route_source4(struct net *net, const struct net_device *in, u32 mar
 	return wanted.saddr;
 }
 
-bool nat64_route4_is_reverse_path(struct net *net, const struct sk_buff *skb, const struct net_device *in,
+bool nat64_route4_is_valid_source(struct net *net, const struct sk_buff *skb, const struct net_device *in,
 				  const struct net_device *out, const struct nat64_flow *flow)
 {
 	struct in_device *device = __in_dev_get_rcu(in);
@@ -186,8 +187,11 @@ bool nat64_route4_is_reverse_path(struct net *net, const struct sk_buff *skb, co
 	struct fib_result result;
 	struct flowi4 back;
 
-	if (!mode || secpath_exists(skb))
-		return true;
+	if (!mode || secpath_exists(skb)) {
+		if (device && IN_DEV_ACCEPT_LOCAL(device))
+			return true;
+		return inet_addr_type_dev_table(net, in, ip_hdr(skb)->saddr) != RTN_LOCAL;
+	}
 	back = (struct flowi4){
 		.flowi4_iif = out->ifindex,
 		.flowi4_l3mdev = l3mdev_master_ifindex_rcu(in),
@@ -204,6 +208,40 @@ bool nat64_route4_is_reverse_path(struct net *net, const struct sk_buff *skb, co
 	if (result.type != RTN_UNICAST && (result.type != RTN_LOCAL || !IN_DEV_ACCEPT_LOCAL(device)))
 		return false;
 	return mode != RP_FILTER_STRICT || fib_info_nh_uses_dev(result.fi, in);
+}
+
+/* fib_lookup() returns ENETUNREACH both for an unreachable rule and for a missing route. */
+static bool nat64_route4_has_unreachable_rule(struct net *net, struct flowi4 *wanted)
+{
+#ifdef CONFIG_IP_MULTIPLE_TABLES
+	struct fib_result result;
+	struct fib_lookup_arg arg = { .result = &result, .flags = FIB_LOOKUP_NOREF };
+
+	if (net->ipv4.fib_has_custom_rules)
+		return fib_rules_lookup(net->ipv4.rules_ops, flowi4_to_flowi(wanted), 0, &arg) == -ENETUNREACH;
+#endif
+	return false;
+}
+
+int nat64_route4_input_error(struct net *net, struct sk_buff *skb, const struct net_device *in)
+{
+	struct flowi4 wanted = {
+		.flowi4_iif = in->ifindex,
+		.flowi4_mark = skb->mark,
+		.flowi4_uid = sock_net_uid(net, NULL),
+		COMPAT_FLOWI4_INIT_TOS(RT_TOS(ip_hdr(skb)->tos)),
+		.daddr = ip_hdr(skb)->daddr,
+		.saddr = ip_hdr(skb)->saddr,
+	};
+	struct fib_result result __uninitialized;
+	struct flow_keys keys __uninitialized;
+	int ret;
+
+	fib4_rules_early_flow_dissect(net, skb, &wanted, &keys);
+	ret = fib_lookup(net, &wanted, &result, 0);
+	if (ret == -ENETUNREACH && !nat64_route4_has_unreachable_rule(net, &wanted))
+		return 0;
+	return ret;
 }
 
 static void copy_in6(struct in6_addr *to, const struct nat64_in6 *from)

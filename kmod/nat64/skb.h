@@ -35,9 +35,9 @@ struct nat64_cb {
 };
 
 #define NAT64_CB(skb) ((struct nat64_cb *)(skb)->cb)
-/* In IP6CB(skb)->flags, where the kernel uses bits up to 1 << 10: this packet came out of a translator already. */
+/* In IP6CB(skb)->flags and IPCB(skb)->flags, where the kernel uses bits up to 1 << 10: it came out of a translator. */
 #define NAT64_CB_TRANSLATED (1 << 15)
-/* There, and in IPCB(skb)->flags (up to 1 << 9): it was routed into a device of ours. */
+/* There too: it was routed into a device of ours. */
 #define NAT64_CB_DEVICE (1 << 14)
 
 /* Kinds of GSO packets whose one header says all; what flips or stays with the family. */

@@ -72,7 +72,7 @@ void nat64_transit_receive(const struct nat64_pass *pass, struct sk_buff *skb)
 	secpath_reset(skb);
 	skb_dst_drop(skb);
 	skb_set_transport_header(skb, sizeof(struct iphdr));
-	IPCB(skb)->flags = 0;
+	IPCB(skb)->flags = NAT64_CB_TRANSLATED;
 	NF_HOOK(NFPROTO_IPV4, NF_INET_PRE_ROUTING, pass->net, NULL, skb, pass->in, NULL,
 		nat64_transit_after_prerouting);
 }
@@ -153,6 +153,7 @@ static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buf
 	const struct dst_entry *dst = nat64_transit_host_route(pass, skb);
 	struct net_device *in = l3mdev_master_dev_rcu(pass->in) ?: pass->in;
 	struct net_device *out = dst ? dst->dev : pass->net->loopback_dev;
+	const bool is_local = dst && ((const struct rt6_info *)dst)->rt6i_flags & RTF_LOCAL;
 
 	/* A pool4 that has an address of the router by mistake must not cut the router off. */
 	if (!dst && nat64_route_local4(pass->net, pass->in, ip_hdr(skb)->daddr))
@@ -164,17 +165,21 @@ static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buf
 		return NF_STOLEN;
 	}
 	/* No route leads to a pool4, whose packets have had their source checked as IPv6. */
-	if (dst && !is_from_pool && !nat64_route4_is_reverse_path(pass->net, skb, pass->in, out, &pass->flow)) {
+	if (dst && !is_from_pool && !nat64_route4_is_valid_source(pass->net, skb, pass->in, out, &pass->flow)) {
 		NET_INC_STATS(pass->net, LINUX_MIB_IPRPFILTER);
-		kfree_skb_reason(skb, SKB_DROP_REASON_IP_RPFILTER);
-		return NF_STOLEN;
+		return nat64_path_refuse(pass, skb, 4, NAT64_FORGED_SOURCE);
 	}
+	/* For the router's own flows, the local table precedes the routing rules. */
+	if (!is_local)
+		pass->fault.error = nat64_route4_input_error(pass->net, skb, in);
+	if (pass->fault.error)
+		return nat64_path_refuse(pass, skb, 4, NAT64_NO_ROUTE);
 	if (!xfrm4_policy_check(NULL, XFRM_POLICY_FWD, skb))
 		return nat64_path_refuse(pass, skb, 4, NAT64_XFRM);
 	if (!nat64_transit_set_route(skb, out))
 		return nat64_path_refuse(pass, skb, 4, NAT64_NO_MEMORY);
 	nat64_conntrack_forbid_offload(skb);
-	if (dst && ((const struct rt6_info *)dst)->rt6i_flags & RTF_LOCAL)
+	if (is_local)
 		NF_HOOK(NFPROTO_IPV4, NF_INET_LOCAL_IN, pass->net, NULL, skb, in, NULL, nat64_transit_translate);
 	else
 		NF_HOOK(NFPROTO_IPV4, NF_INET_FORWARD, pass->net, NULL, skb, in, out, nat64_transit_after_forward);
@@ -207,15 +212,32 @@ static const struct nat64_entry *nat64_transit_find(const struct nat64_front_vie
 	return found;
 }
 
-static unsigned int nat64_transit_from_pool(const struct nat64_front_view *view, struct sk_buff *skb,
+/* Whether br_netfilter shows the hook a frame that is not addressed to the router. */
+static bool nat64_transit_is_bridged(struct sk_buff *skb, struct net_device *in)
+{
+	return nat64_bridge_is_otherhost(skb) && !nat64_bridge_is_for_upper(skb, in);
+}
+
+/* For a packet with a source in pool4. rp_filter cannot decide this: the default route covers pool4. */
+static bool nat64_transit_is_forged(struct sk_buff *skb, const struct nf_hook_state *state)
+{
+	if (likely(IPCB(skb)->flags & NAT64_CB_TRANSLATED) || state->hook == NF_INET_LOCAL_OUT)
+		return false;
+	/* The router's own packets and those from a device of ours are received again, which clears the flag. */
+	if (state->in->flags & IFF_LOOPBACK || skb->pkt_type == PACKET_LOOPBACK || nat64_device_is(state->in))
+		return false;
+	return !nat64_transit_is_bridged(skb, state->in) || nat64_bridge_is_redirected(skb);
+}
+
+static unsigned int nat64_transit_from_pool(const struct nat64_entry *entry, struct sk_buff *skb,
 					    const struct nf_hook_state *state)
 {
 	struct nat64_pass pass __uninitialized;
 
 	nat64_pass_begin(&pass, state->net, state->in);
-	pass.entry = nat64_transit_find(view, skb, ip_hdr(skb)->saddr);
-	if (!pass.entry)
-		return NF_ACCEPT;
+	pass.entry = entry;
+	if (nat64_transit_is_forged(skb, state))
+		return nat64_path_refuse(&pass, skb, 4, NAT64_FORGED_SOURCE);
 	if (!nat64_conntrack_claim(pass.entry, skb, 6))
 		return nat64_path_refuse(&pass, skb, 4, NAT64_STALE_FLOW);
 	nat64_conntrack_forbid_offload(skb);
@@ -223,7 +245,7 @@ static unsigned int nat64_transit_from_pool(const struct nat64_front_view *view,
 }
 
 static unsigned int nat64_transit_to_pool(const struct nat64_front_view *view, struct sk_buff *skb,
-					  const struct nf_hook_state *state)
+					  const struct nf_hook_state *state, bool is_from_pool)
 {
 	struct nat64_pass pass __uninitialized;
 
@@ -239,20 +261,21 @@ static unsigned int nat64_transit_to_pool(const struct nat64_front_view *view, s
 	}
 	if (skb->pkt_type != PACKET_HOST || !nat64_transit_has_mark(pass.entry, skb))
 		return NF_ACCEPT;
-	if (nat64_bridge_is_otherhost(skb) && !nat64_bridge_is_for_upper(skb, state->in))
+	if (nat64_transit_is_bridged(skb, state->in))
 		return NF_ACCEPT;
-	return nat64_transit_forward(&pass, skb, nat64_transit_find(view, skb, ip_hdr(skb)->saddr));
+	return nat64_transit_forward(&pass, skb, is_from_pool);
 }
 
 unsigned int nat64_transit_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
 {
 	const struct nat64_front_view *view = rcu_dereference(((const struct nat64_front *)private)->view);
+	const struct nat64_entry *source = NULL;
 
-	if (nat64_filter_quick4(&view->filter4, ip_hdr(skb)->saddr)) {
-		if (nat64_transit_from_pool(view, skb, state) == NF_STOLEN)
-			return NF_STOLEN;
-	}
+	if (nat64_filter_quick4(&view->filter4, ip_hdr(skb)->saddr))
+		source = nat64_transit_find(view, skb, ip_hdr(skb)->saddr);
+	if (source && nat64_transit_from_pool(source, skb, state) == NF_STOLEN)
+		return NF_STOLEN;
 	if (!nat64_filter_quick4(&view->filter4, ip_hdr(skb)->daddr))
 		return NF_ACCEPT;
-	return nat64_transit_to_pool(view, skb, state);
+	return nat64_transit_to_pool(view, skb, state, source);
 }

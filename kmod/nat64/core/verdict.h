@@ -80,7 +80,8 @@
 	X(MAP_PORT,            "map_port",            "the destination port is in no port set or, at a customer edge, in another's") \
 	X(MAP_STRAY,           "map_stray",           "a packet for a customer edge that matched no flow, port forward or host there") \
 	/* transit mode */ \
-	X(STALE_FLOW,          "stale_flow",          "in transit mode, a packet that matched the conntrack entry of an earlier session: that entry is removed")
+	X(STALE_FLOW,          "stale_flow",          "in transit mode, a packet that matched the conntrack entry of an earlier session: that entry is removed") \
+	X(FORGED_SOURCE,       "forged_source",       "in transit mode, a received IPv4 packet whose source is in pool4, is the router's address or fails rp_filter")
 /* clang-format on */
 
 enum nat64_verdict {
