@@ -37,33 +37,38 @@ static bool bypass_prefix_has_pool(const struct bypass *bypass, uint32_t prefix,
 
 /* ---- nftables ---- */
 
-/* Whether the rule restricts or redirects IPv4 packets in a hook that only transit mode passes. */
-static bool bypass_rule_is_skipped(const struct nft_rule4 *rule)
+/* Whether the rule restricts or redirects IPv4 packets in one of the hooks. */
+static bool bypass_rule_restricts_ipv4(const struct nft_rule4 *rule, unsigned hooks)
 {
-	if (!rule->only_ipv4 || !(rule->hooks & BYPASS_SKIPPED_HOOKS))
+	if (!rule->only_ipv4 || !(rule->hooks & hooks))
 		return false;
 	/* The rules behind a jump in an ip table are reported themselves. */
 	if (rule->action == NFT_ACTION_JUMP)
-		return rule->family == NFPROTO_INET || !rule->target[0];
+		return rule->family != NFPROTO_IPV4 || !rule->target[0];
 	return rule->action == NFT_ACTION_DROP || rule->action == NFT_ACTION_MARK || rule->action == NFT_ACTION_DNAT;
 }
 
 static bool bypass_rule_misses_source(const struct bypass *bypass, const struct nft_rule4 *rule)
 {
-	if (!rule->reads_source || rule->names_address || rule->action == NFT_ACTION_NONE)
+	if (!rule->source.is_present || rule->source.names_address || rule->action == NFT_ACTION_NONE)
 		return false;
 	if (bypass->instance->transit)
-		return rule->hooks & ~(1U << NF_INET_LOCAL_OUT);
+		return rule->hooks & ~(1U << NF_INET_LOCAL_OUT | NFT_HOOKS_DEVICE);
 	return rule->action != NFT_ACTION_SNAT && rule->hooks & (1U << NF_INET_LOCAL_IN | 1U << NF_INET_POST_ROUTING);
+}
+
+static bool bypass_match_covers_pool(const struct nft_match4 *match)
+{
+	return match->names_address && !match->negated;
 }
 
 /* Whether the rule is a reverse path filter, and neither it nor an earlier rule of its chain exempts the pool4. */
 static bool bypass_rule_rejects_path(const struct nft_rule4 *rules, const struct nft_rule4 *rule)
 {
-	if (!rule->checks_path || rule->names_address || rule->action == NFT_ACTION_NONE)
+	if (!rule->checks_path || rule->source.names_address || rule->action == NFT_ACTION_NONE)
 		return false;
 	for (const struct nft_rule4 *earlier = rules; earlier < rule; earlier++) {
-		if (earlier->action != NFT_ACTION_ACCEPT || !earlier->names_address || earlier->negated)
+		if (earlier->action != NFT_ACTION_ACCEPT || !bypass_match_covers_pool(&earlier->source))
 			continue;
 		if (earlier->family == rule->family && !strcmp(earlier->table, rule->table) &&
 		    !strcmp(earlier->chain, rule->chain))
@@ -72,12 +77,66 @@ static bool bypass_rule_rejects_path(const struct nft_rule4 *rules, const struct
 	return true;
 }
 
+/* Such as a list of bogons. */
+static bool bypass_rule_drops_pool(const struct nft_rule4 *rule)
+{
+	if (rule->action != NFT_ACTION_DROP || !(rule->hooks & ~NFT_HOOKS_DEVICE))
+		return false;
+	return bypass_match_covers_pool(&rule->source) || bypass_match_covers_pool(&rule->destination);
+}
+
+static bool bypass_rule_filters_output(const struct nft_rule4 *rule)
+{
+	if (!rule->reads_output || !(rule->hooks & 1U << NF_INET_LOCAL_OUT))
+		return false;
+	return rule->action == NFT_ACTION_ACCEPT || rule->action == NFT_ACTION_DROP || rule->action == NFT_ACTION_JUMP;
+}
+
+static const char *bypass_family_name(uint8_t family)
+{
+	if (family == NFPROTO_NETDEV)
+		return "netdev";
+	return family == NFPROTO_INET ? "inet" : "ip";
+}
+
 static void bypass_print_rule(const struct bypass *bypass, const struct nft_rule4 *rule)
 {
 	printf("note: instance %s: the %s %s %s %s", bypass->instance->name, rule->handle ? "rule" : "policy of",
-	       rule->family == NFPROTO_INET ? "inet" : "ip", rule->table, rule->chain);
+	       bypass_family_name(rule->family), rule->table, rule->chain);
 	if (rule->handle)
 		printf(" handle %" PRIu64, rule->handle);
+}
+
+static void bypass_note_rule(const struct bypass *bypass, const struct nft_rule4 *rules, const struct nft_rule4 *rule)
+{
+	const bool transit = bypass->instance->transit;
+
+	if (bypass_rule_restricts_ipv4(rule, NFT_HOOKS_DEVICE)) {
+		bypass_print_rule(bypass, rule);
+		printf(" is for IPv4 in an ingress or egress chain, which sees the packets of IPv6 hosts as IPv6: "
+		       "if its device has such hosts, repeat the rule in a forward or input chain\n");
+	} else if (!transit && bypass_rule_restricts_ipv4(rule, BYPASS_SKIPPED_HOOKS)) {
+		bypass_print_rule(bypass, rule);
+		printf(" is for IPv4, and translated packets bypass it: " BYPASS_REMEDY "\n");
+	} else if (transit && bypass_rule_rejects_path(rules, rule)) {
+		bypass_print_rule(bypass, rule);
+		printf(" is a reverse path filter, and no route leads to %s: accept that source from the LANs before it\n",
+		       bypass->source);
+	} else if (bypass_rule_misses_source(bypass, rule)) {
+		bypass_print_rule(bypass, rule);
+		printf(" selects by source address, and IPv6 hosts have %s: match their input interface\n",
+		       bypass->source);
+	} else if (transit && bypass_rule_drops_pool(rule)) {
+		bypass_print_rule(bypass, rule);
+		printf(" drops a range that includes %s, the addresses of the IPv6 hosts: unless it is meant for them, "
+		       "exclude those\n",
+		       bypass->source);
+	} else if (transit && bypass_rule_filters_output(rule)) {
+		bypass_print_rule(bypass, rule);
+		printf(" selects by output interface, and the router's packets to IPv6 hosts have that of the route to %s, "
+		       "usually the uplink: match that destination first\n",
+		       bypass->source);
+	}
 }
 
 /* RFC 2544's addresses, which the guide uses. No upstream router expects them. */
@@ -94,7 +153,8 @@ static unsigned bypass_check_source_nat(const struct bypass *bypass, const struc
 	if (!bypass_is_benchmarking(address) && !prefix4_is_private(address))
 		return 0;
 	for (const struct nft_rule4 *rule = rules; rule < rules + count; rule++)
-		if (rule->action == NFT_ACTION_SNAT && (!rule->reads_source || rule->names_address != rule->negated))
+		if (rule->action == NFT_ACTION_SNAT &&
+		    (!rule->source.is_present || rule->source.names_address != rule->source.negated))
 			return 0;
 	printf("%sinstance %s: no source NAT applies to %s, so its packets cannot reach the Internet: add to an IPv4 "
 	       "postrouting chain: oifname UPLINK masquerade\n",
@@ -111,21 +171,8 @@ static unsigned bypass_check_nftables(const struct bypass *bypass)
 	nft_rules4_read(&list, bypass->addresses, bypass->count);
 	rules = (const void *)list.data;
 	count = list.len / sizeof(*rules);
-	for (size_t i = 0; i < count; i++) {
-		if (!bypass->instance->transit && bypass_rule_is_skipped(&rules[i])) {
-			bypass_print_rule(bypass, &rules[i]);
-			printf(" is for IPv4, and translated packets bypass it: " BYPASS_REMEDY "\n");
-		} else if (bypass->instance->transit && bypass_rule_rejects_path(rules, &rules[i])) {
-			bypass_print_rule(bypass, &rules[i]);
-			printf(" is a reverse path filter, and no route leads to %s: accept that source from the LANs "
-			       "before it\n",
-			       bypass->source);
-		} else if (bypass_rule_misses_source(bypass, &rules[i])) {
-			bypass_print_rule(bypass, &rules[i]);
-			printf(" selects by source address, and IPv6 hosts have %s: match their input interface\n",
-			       bypass->source);
-		}
-	}
+	for (size_t i = 0; i < count; i++)
+		bypass_note_rule(bypass, rules, &rules[i]);
 	if (bypass->legacy)
 		printf("note: instance %s: the rules of iptables-legacy cannot be checked: " BYPASS_REMEDY "\n",
 		       bypass->instance->name);

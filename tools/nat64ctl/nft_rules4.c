@@ -16,8 +16,11 @@
 #include "tools/lib/keel/rtnetlink.h"
 #include "tools/nat64ctl/nft.h"
 
+#define RULES4_VLAN_HLEN 4
+#define RULES4_LOOPBACK_INDEX 1
+
 /* What the preceding expressions have loaded. */
-enum rules4_operand { RULES4_OTHER, RULES4_SOURCE, RULES4_NFPROTO, RULES4_ETHERTYPE };
+enum rules4_operand { RULES4_OTHER, RULES4_ADDRESS, RULES4_NFPROTO, RULES4_ETHERTYPE, RULES4_OUTPUT };
 
 struct rules4_reader {
 	struct keel_buffer *rules;
@@ -26,7 +29,8 @@ struct rules4_reader {
 	/* of the current rule */
 	struct nft_rule4 rule;
 	enum rules4_operand operand;
-	uint32_t mask; /* of the source address */
+	struct nft_match4 *match; /* of RULES4_ADDRESS, within rule */
+	uint32_t mask;            /* of that address */
 	bool only_ipv6;
 };
 
@@ -58,7 +62,7 @@ static void rules4_match_range(struct rules4_reader *reader, uint32_t first, uin
 	for (size_t i = 0; i < reader->count; i++) {
 		const uint32_t address = reader->addresses[i] & reader->mask;
 
-		reader->rule.names_address |= first <= address && address <= last;
+		reader->match->names_address |= first <= address && address <= last;
 	}
 }
 
@@ -95,12 +99,32 @@ static void rules4_parse_lookup(struct rules4_reader *reader, const struct nlatt
 
 	if (nft_get_u32(data, NFTA_LOOKUP_DREG) == NFT_REG_VERDICT)
 		reader->rule.action = NFT_ACTION_JUMP;
-	if (reader->operand != RULES4_SOURCE || !set)
+	reader->rule.reads_output |= reader->operand == RULES4_OUTPUT;
+	if (reader->operand != RULES4_ADDRESS || !set)
 		return;
-	reader->rule.negated = nft_get_u32(data, NFTA_LOOKUP_FLAGS) == NFT_LOOKUP_F_INV;
-	for (size_t i = 0; i < reader->count && !reader->rule.names_address; i++)
-		reader->rule.names_address =
+	reader->match->negated = nft_get_u32(data, NFTA_LOOKUP_FLAGS) == NFT_LOOKUP_F_INV;
+	for (size_t i = 0; i < reader->count && !reader->match->names_address; i++)
+		reader->match->names_address =
 			rules4_set_contains(&reader->rule, nla_get_string(set), reader->addresses[i] & reader->mask);
+}
+
+/* nft joins adjacent matches, so MAC addresses may precede the EtherType. */
+static bool rules4_is_ethertype_ipv4(const struct nlattr *cmp)
+{
+	const struct nlattr *value = nft_find(nft_find(cmp, NFTA_CMP_DATA), NFTA_DATA_VALUE);
+	const uint16_t type = htons(ETH_P_IP);
+
+	if (!value || nla_len(value) < (int)sizeof(type))
+		return false;
+	return !memcmp((const char *)nla_data(value) + nla_len(value) - sizeof(type), &type, sizeof(type));
+}
+
+/* value is the start of an interface's name, or its index. */
+static bool rules4_is_loopback(uint32_t value)
+{
+	const uint32_t bytes = htonl(value);
+
+	return bytes == RULES4_LOOPBACK_INDEX || !memcmp(&bytes, "lo", sizeof("lo"));
 }
 
 static void rules4_parse_cmp(struct rules4_reader *reader, const struct nlattr *data)
@@ -108,11 +132,13 @@ static void rules4_parse_cmp(struct rules4_reader *reader, const struct nlattr *
 	const uint32_t value = rules4_get_address(data, NFTA_CMP_DATA), operation = nft_get_u32(data, NFTA_CMP_OP);
 	const bool is_nfproto = reader->operand == RULES4_NFPROTO;
 
-	if (reader->operand == RULES4_SOURCE && operation <= NFT_CMP_NEQ) {
-		reader->rule.negated = operation == NFT_CMP_NEQ;
+	if (reader->operand == RULES4_ADDRESS && operation <= NFT_CMP_NEQ) {
+		reader->match->negated = operation == NFT_CMP_NEQ;
 		rules4_match_range(reader, value, value);
+	} else if (reader->operand == RULES4_OUTPUT) {
+		reader->rule.reads_output |= !rules4_is_loopback(value);
 	} else if ((is_nfproto || reader->operand == RULES4_ETHERTYPE) && operation == NFT_CMP_EQ) {
-		reader->rule.only_ipv4 = is_nfproto ? value >> 24 == NFPROTO_IPV4 : value >> 16 == ETH_P_IP;
+		reader->rule.only_ipv4 = is_nfproto ? value >> 24 == NFPROTO_IPV4 : rules4_is_ethertype_ipv4(data);
 		reader->only_ipv6 = !reader->rule.only_ipv4;
 	}
 }
@@ -153,32 +179,49 @@ static void rules4_parse_action(struct nft_rule4 *rule, const struct nlattr *nam
 			rule->action = rules4_actions[i].action;
 }
 
+static enum rules4_operand rules4_load_address(struct rules4_reader *reader, struct nft_match4 *match, uint32_t length)
+{
+	reader->match = match;
+	match->is_present = true;
+	/* nft loads only the whole bytes of a prefix. */
+	reader->mask = length < sizeof(uint32_t) ? ~(UINT32_MAX >> 8 * length) : UINT32_MAX;
+	return RULES4_ADDRESS;
+}
+
+static enum rules4_operand rules4_parse_payload(struct rules4_reader *reader, const struct nlattr *payload)
+{
+	const uint32_t base = nft_get_u32(payload, NFTA_PAYLOAD_BASE);
+	const uint32_t offset = nft_get_u32(payload, NFTA_PAYLOAD_OFFSET);
+	const uint32_t length = nft_get_u32(payload, NFTA_PAYLOAD_LEN), end = offset + length;
+
+	if (base == NFT_PAYLOAD_LL_HEADER && (end == ETH_HLEN || end == ETH_HLEN + RULES4_VLAN_HLEN))
+		return RULES4_ETHERTYPE;
+	if (base == NFT_PAYLOAD_NETWORK_HEADER && offset == offsetof(struct iphdr, saddr))
+		return rules4_load_address(reader, &reader->rule.source, length);
+	if (base == NFT_PAYLOAD_NETWORK_HEADER && offset == offsetof(struct iphdr, daddr))
+		return rules4_load_address(reader, &reader->rule.destination, length);
+	return RULES4_OTHER;
+}
+
 static enum rules4_operand rules4_parse_load(struct rules4_reader *reader, const struct nlattr *expression)
 {
-	const struct nlattr *payload = nft_expression_data(expression, "payload");
 	const struct nlattr *match = nft_find(nft_expression_data(expression, "match"), NFTA_MATCH_NAME);
 	const uint32_t key = nft_get_u32(nft_expression_data(expression, "meta"), NFTA_META_KEY);
-	const uint32_t length = nft_get_u32(payload, NFTA_PAYLOAD_LEN);
 
-	reader->mask = UINT32_MAX;
 	if (key == NFT_META_NFPROTO)
 		return RULES4_NFPROTO;
 	if (key == NFT_META_PROTOCOL)
 		return RULES4_ETHERTYPE;
+	if (key == NFT_META_OIF || key == NFT_META_OIFNAME)
+		return RULES4_OUTPUT;
 	if (nft_get_u32(nft_expression_data(expression, "ct"), NFTA_CT_KEY) == NFT_CT_SRC_IP) {
 		reader->rule.only_ipv4 = true;
-		return RULES4_SOURCE;
+		return rules4_load_address(reader, &reader->rule.source, sizeof(uint32_t));
 	}
 	/* Their addresses are not read, so the rule is reported. */
 	if (match && (!nla_strcmp(match, "set") || !nla_strcmp(match, "iprange")))
-		return RULES4_SOURCE;
-	if (nft_get_u32(payload, NFTA_PAYLOAD_BASE) != NFT_PAYLOAD_NETWORK_HEADER ||
-	    nft_get_u32(payload, NFTA_PAYLOAD_OFFSET) != offsetof(struct iphdr, saddr))
-		return RULES4_OTHER;
-	/* nft loads only the whole bytes of a prefix. */
-	if (length < sizeof(uint32_t))
-		reader->mask = ~(UINT32_MAX >> 8 * length);
-	return RULES4_SOURCE;
+		return rules4_load_address(reader, &reader->rule.source, sizeof(uint32_t));
+	return rules4_parse_payload(reader, nft_expression_data(expression, "payload"));
 }
 
 static bool rules4_checks_path(const struct nlattr *expression)
@@ -204,13 +247,12 @@ static void rules4_parse_expression(struct rules4_reader *reader, const struct n
 		rules4_parse_cmp(reader, data);
 	} else if (!nla_strcmp(name, "lookup")) {
 		rules4_parse_lookup(reader, data);
-	} else if (!nla_strcmp(name, "range") && reader->operand == RULES4_SOURCE) {
-		reader->rule.negated = nft_get_u32(data, NFTA_RANGE_OP) == NFT_RANGE_NEQ;
+	} else if (!nla_strcmp(name, "range") && reader->operand == RULES4_ADDRESS) {
+		reader->match->negated = nft_get_u32(data, NFTA_RANGE_OP) == NFT_RANGE_NEQ;
 		rules4_match_range(reader, rules4_get_address(data, NFTA_RANGE_FROM_DATA),
 				   rules4_get_address(data, NFTA_RANGE_TO_DATA));
 	} else {
 		reader->operand = rules4_parse_load(reader, expression);
-		reader->rule.reads_source |= reader->operand == RULES4_SOURCE;
 		reader->rule.checks_path |= rules4_checks_path(expression);
 		rules4_parse_action(&reader->rule, name, data);
 	}
@@ -221,13 +263,15 @@ static struct nlattr *rules4_find(struct nl_msg *message, int type)
 	return nlmsg_find_attr(nlmsg_hdr(message), sizeof(struct nfgenmsg), type);
 }
 
-/* False if the message is not about an ip or inet table. */
+/* False if the message is not about an ip, inet or netdev table. */
 static bool rules4_begin(struct rules4_reader *reader, struct nl_msg *message, int table_type, int chain_type)
 {
 	const struct nlattr *table = rules4_find(message, table_type), *chain = rules4_find(message, chain_type);
 	const uint8_t family = ((const struct nfgenmsg *)nlmsg_data(nlmsg_hdr(message)))->nfgen_family;
 
-	if (!table || !chain || (family != NFPROTO_IPV4 && family != NFPROTO_INET))
+	if (!table || !chain)
+		return false;
+	if (family != NFPROTO_IPV4 && family != NFPROTO_INET && family != NFPROTO_NETDEV)
 		return false;
 	reader->rule = (struct nft_rule4){ .family = family, .only_ipv4 = family == NFPROTO_IPV4 };
 	reader->operand = RULES4_OTHER;
@@ -245,7 +289,7 @@ static int rules4_parse_chain(struct nl_msg *message, void *arg)
 
 	if (hook > NF_INET_INGRESS || !rules4_begin(reader, message, NFTA_CHAIN_TABLE, NFTA_CHAIN_NAME))
 		return NL_OK;
-	reader->rule.hooks = 1U << hook;
+	reader->rule.hooks = reader->rule.family == NFPROTO_NETDEV ? NFT_HOOKS_DEVICE : 1U << hook;
 	reader->rule.action = policy && ntohl(nla_get_u32(policy)) == NF_DROP ? NFT_ACTION_DROP : NFT_ACTION_ACCEPT;
 	memcpy(reader->rule.target, reader->rule.chain, sizeof(reader->rule.target));
 	keel_buffer_append(reader->rules, &reader->rule, sizeof(reader->rule));
@@ -281,6 +325,17 @@ static void rules4_spread_hooks(struct nft_rule4 *rules, size_t count, const str
 	}
 }
 
+/* The hooks of the base chains in the rule's table. Those lead the list. */
+static unsigned rules4_table_hooks(const struct nft_rule4 *rules, size_t count, const struct nft_rule4 *rule)
+{
+	unsigned hooks = 0;
+
+	for (size_t i = 0; i < count && !rules[i].handle; i++)
+		if (rules[i].family == rule->family && !strcmp(rules[i].table, rule->table))
+			hooks |= rules[i].hooks;
+	return hooks;
+}
+
 void nft_rules4_read(struct keel_buffer *rules, const uint32_t *addresses, size_t count)
 {
 	struct rules4_reader reader = { .rules = rules, .addresses = addresses, .count = count };
@@ -293,11 +348,11 @@ void nft_rules4_read(struct keel_buffer *rules, const uint32_t *addresses, size_
 	length = rules->len / sizeof(*list);
 	for (size_t i = 0; i < length && !list[i].handle; i++)
 		rules4_spread_hooks(list, length, &list[i]);
-	/* A verdict map, whose elements are not read, may lead to the remaining chains from any hook. */
+	/* A verdict map, whose elements are not read, may lead to the remaining chains from any hook of their table. */
 	for (size_t i = 0; i < length; i++) {
 		if (list[i].hooks)
 			continue;
-		list[i].hooks = UINT32_MAX;
+		list[i].hooks = rules4_table_hooks(list, length, &list[i]);
 		rules4_spread_hooks(list, length, &list[i]);
 	}
 }

@@ -20,6 +20,16 @@ enum nft_action {
 	NFT_ACTION_SNAT,
 };
 
+/* In nft_rule4.hooks: an ingress or egress chain, of an inet or netdev table. */
+#define NFT_HOOKS_DEVICE (1U << NF_INET_INGRESS)
+
+/* A rule's match on one address of the IPv4 header. */
+struct nft_match4 {
+	bool is_present;
+	bool names_address; /* it has one of the caller's addresses, even if it is negated */
+	bool negated;
+};
+
 struct nft_rule4 {
 	char table[NFT_NAME_MAXLEN], chain[NFT_NAME_MAXLEN];
 	char target[NFT_NAME_MAXLEN]; /* of a jump, or empty */
@@ -28,10 +38,9 @@ struct nft_rule4 {
 	enum nft_action action;
 	uint8_t family;
 	bool only_ipv4;
-	bool reads_source;
-	bool checks_path;   /* it is a reverse path filter */
-	bool names_address; /* its source match has one of the caller's addresses, even if it is negated */
-	bool negated;
+	bool checks_path;  /* it is a reverse path filter */
+	bool reads_output; /* it matches an output interface other than the loopback device */
+	struct nft_match4 source, destination;
 };
 
 /* Appends the chains and rules to an array of struct nft_rule4. addresses are in host order. */

@@ -6,6 +6,7 @@ passes, so no step waits for silence.
 
 usage: transit.py NAT64CTL
 """
+import errno
 import os
 import re
 import select
@@ -20,10 +21,11 @@ from osnc.vm.netns import carried, inside, opened
 
 NAT64CTL = sys.argv[1]
 POOL6, POOL4, UPLINK, SERVER, PRINTER = "2001:db8:64::", "198.19.64.64", "198.51.100.1", "203.0.113.5", "192.168.1.50"
-HOST6, BOTH = "2001:db8:1::2", ("", POOL6)
+HOST6, WELL_KNOWN, BOTH = "2001:db8:1::2", "64:ff9b::", ("", POOL6)
 STREAM, DATAGRAM = socket.SOCK_STREAM, socket.SOCK_DGRAM
 with open("tools/nat64ctl/nat64.conf", encoding="utf-8") as shipped:
-	SHIPPED = shipped.read().replace("64:ff9b::", POOL6)
+	LITERAL = shipped.read()
+SHIPPED = LITERAL.replace(WELL_KNOWN, POOL6)
 
 
 def run(command, given=None, status=0, namespace="nat"):
@@ -32,6 +34,15 @@ def run(command, given=None, status=0, namespace="nat"):
 				      stderr=subprocess.STDOUT, text=True)
 	assert done.returncode == status, f"{command}: status {done.returncode}: {done.stdout}"
 	return done.stdout
+
+
+def restart(configuration):
+	run("nat64ctl load /dev/null")
+	run("nat64ctl load -", configuration)
+
+
+def counter(name):
+	return int(re.search(rf'{name}{{instance="lan"}} (\d+)', run("nat64ctl stats --prometheus"))[1])
 
 
 def rules(first="", forward="", prerouting="", postrouting="", more=""):
@@ -144,15 +155,18 @@ def test_closed_networks():
 
 
 def test_port_forwards():
-	run("nat64ctl load -", SHIPPED.replace("# bib ", "bib "))
+	"""The shipped file with its own prefix, changed only as its comments say."""
+	setting = re.search(r"add (\S+) to the instance", LITERAL)[1]
+	restart(LITERAL.replace("# bib ", "bib ").replace("instance lan ", f"instance lan {setting} "))
 	rules(prerouting=f"ip daddr {UPLINK} tcp dport 443 dnat to {PRINTER}\n"
 			 f"ip daddr {UPLINK} tcp dport 8080 dnat to {POOL4}",
 	      postrouting='iifname "n6" oifname "n6" ct status dnat masquerade',
 	      forward=f'ip6 daddr {HOST6} tcp dport 80 accept')
 	web, web6 = endpoint("client", PRINTER, 443, STREAM), endpoint("client", HOST6, 80, STREAM)
-	for namespace, prefix in (("client", ""), ("client", POOL6), ("guest", POOL6), ("server", "")):
+	for namespace, prefix in (("client", ""), ("client", WELL_KNOWN), ("guest", WELL_KNOWN), ("server", "")):
 		assert connect(namespace, web, prefix + UPLINK)
-		assert connect(namespace, web6, prefix + UPLINK, 8080).startswith(POOL6)
+		assert connect(namespace, web6, prefix + UPLINK, 8080).startswith(WELL_KNOWN)
+	restart(SHIPPED)
 
 
 def test_flowtable():
@@ -249,39 +263,86 @@ def test_reverse_path():
 	run(f"ip address del {SERVER}/32 dev lo", namespace="guest")
 
 
+def forward_port():
+	"""Restarts with the uplink's UDP port 7000 forwarded to an IPv6 server, and returns that server."""
+	restart(SHIPPED + f"bib lan udp {HOST6}#7000 {POOL4}#7000\n")
+	rules(prerouting=f"udp dport 7000 dnat to {POOL4}", forward=f"ip6 daddr {HOST6} udp dport 7000 accept")
+	return endpoint("client", HOST6, 7000)
+
+
+def forge(namespace, source, target):
+	header = struct.pack("!BBHIBBH", 0x45, 0, 0, 0, 64, 17, 0) + socket.inet_aton(source[0]) + socket.inet_aton(target[0])
+	with opened(namespace, socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW) as raw:
+		raw.sendto(header + struct.pack("!HHHH", source[1], target[1], 14, 0) + b"forged", target)
+
+
+def test_forged_sources():
+	"""From the pool4 into a flow, to the router and to an IPv6 server; and from the router's address."""
+	with forward_port() as served:
+		printer, router = endpoint("client", PRINTER), endpoint("nat", UPLINK)
+		client = host(POOL6)
+		run(f"ip route add {PRINTER} via {UPLINK}", namespace="server")
+		forge("server", ask(client, printer, POOL6 + PRINTER), printer.getsockname())
+		run(f"ip route del {PRINTER}", namespace="server")
+		forge("server", (POOL4, 9), router.getsockname())
+		forge("guest", (POOL4, 9), (UPLINK, 7000))
+		forge("server", ("192.168.1.1", 9), (UPLINK, 7000))
+		run("sysctl -qw net.ipv4.conf.n4.accept_local=1")
+		forge("server", ("192.168.1.1", 10), (UPLINK, 7000))
+		assert served.recvfrom(9)[1][1] == 10
+		run("sysctl -qw net.ipv4.conf.n4.accept_local=0")
+		# The router's own packet arrives on the loopback device, with a pool4 source.
+		ask(host(POOL6, "nat"), router, POOL6 + UPLINK)
+		assert counter("osnc_nat64_forged_source_total") == 4
+		assert not select.select([printer, served], [], [], 0)[0]
+
+
+def test_routing_rules():
+	"""A rule that rejects applies to the pool4, with the usual error. A missing route does not."""
+	ports = {"blackhole": 7001, "prohibit": 7002, "unreachable": 7003}
+	changes = [f"route {{}} throw {POOL4}/29\n"]
+	changes += [f"rule {{}} iif wifi ipproto udp sport {port} {action}\n" for action, port in ports.items()]
+	with forward_port() as served:
+		run("ip -batch -", "".join(change.format("add") for change in changes))
+		guests = {action: host("", "guest", port) for action, port in ports.items()}
+		for guest in guests.values():
+			guest.setsockopt(socket.IPPROTO_IP, 11, 1)  # IP_RECVERR
+			guest.sendto(b"x", (UPLINK, 7000))
+		ask(host("", "guest", 7004), served, UPLINK)
+		errors = [guest.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) for guest in guests.values()]
+		run("ip -batch -", "".join(change.format("del") for change in changes))
+	assert errors == [0, errno.EHOSTUNREACH, errno.ENETUNREACH], errors
+	assert counter("osnc_nat64_no_route_total") == 3
+
+
 def test_next_owner():
 	"""The pool has one port. The guest gets it while conntrack still has the LAN's established flow."""
 	rules(forward=f'iifname "wifi" ip daddr {PRINTER} drop')
 	printer, server = endpoint("client", PRINTER), endpoint("server", SERVER)
 	one_port = SHIPPED.replace(f"pool4 lan {POOL4}/29", f"pool4 lan {POOL4} 5000-5000")
 
-	def restart():
-		run("nat64ctl load /dev/null")
-		run("nat64ctl load -", one_port)
-
-	restart()
+	restart(one_port)
 	lan, guest = host(POOL6), host(POOL6, "guest")
 	mapped = ask(lan, printer, POOL6 + PRINTER)
-	restart()
+	restart(one_port)
 	for _ in range(2):
 		guest.sendto(b"guest", (POOL6 + PRINTER, printer.getsockname()[1]))
 	ask(guest, server, POOL6 + SERVER)
-	assert 'osnc_nat64_stale_flow_total{instance="lan"} 1\n' in run("nat64ctl stats --prometheus")
+	assert counter("osnc_nat64_stale_flow_total") == 1
 	assert not select.select([printer], [], [], 0)[0]
 
 	# The other direction, where no IPv6 rule would stop a late reply.
-	restart()
+	restart(one_port)
 	printer = endpoint("client", PRINTER)
 	ask(lan, printer, POOL6 + PRINTER)
 	rules(first="meta nfproto ipv6 accept")
-	restart()
+	restart(one_port)
 	server = endpoint("server", SERVER)
 	ask(guest, server, POOL6 + SERVER)
 	printer.sendto(b"for the LAN", mapped)
 	ask(guest, server, POOL6 + SERVER)
-	assert 'osnc_nat64_stale_flow_total{instance="lan"} 1\n' in run("nat64ctl stats --prometheus")
-	run("nat64ctl load /dev/null")
-	run("nat64ctl load -", SHIPPED)
+	assert counter("osnc_nat64_stale_flow_total") == 1
+	restart(SHIPPED)
 
 
 def named(said):
@@ -290,6 +351,27 @@ def named(said):
 	handles = re.findall(r"the rule (\w+ \w+) \w+ handle (\d+)", said)
 	return sorted(re.search(rf'table {table} .*?comment "(\w+)" # handle {handle}\n', listed, re.S)[1]
 		      for table, handle in handles)
+
+
+def test_check_chains():
+	rules(first=f"""ip saddr {{ 198.18.0.0/15, 240.0.0.0/4 }} drop comment "bogons"
+		ip daddr 198.18.0.0/15 reject comment "replies"
+		ip daddr 198.18.0.0/15 ip daddr != {POOL4}/29 drop comment "mended"
+		ip daddr 240.0.0.0/4 drop comment "elsewhere"
+		tcp dport vmap {{ 25 : jump mapped }}""",
+	      more="""chain mapped { ip daddr 10.0.0.1 drop comment "mapped"; }
+		chain output { type filter hook output priority 0
+			oifname "lo" accept comment "name"; oif "lo" accept comment "index"
+			oifname "n4" udp sport 53 drop comment "output"; }""")
+	run("nft -f -", "".join(f"""table {family} early {{
+		chain guests {{ type filter hook ingress device "wifi" priority 0
+			ip daddr 192.168.1.0/24 drop comment "{family}"
+			ether saddr 02:00:00:00:00:09 ip daddr 10.0.0.1 drop comment "{family}_mac"
+			ip6 daddr 2001:db8:1::/64 drop comment "six"
+			tcp dport 25 drop comment "both"; }}; }}\n""" for family in ("inet", "netdev")))
+	said = run("nat64ctl check")
+	assert named(said) == ["bogons", "inet", "inet_mac", "netdev", "netdev_mac", "output", "replies"], said
+	assert [said.count(words) for words in ("ingress or egress", "drops a range", "output interface")] == [4, 2, 1], said
 
 
 def test_check():
@@ -320,8 +402,7 @@ def test_check():
 	assert all(words in said for words in ("policy of ip nat closed", "routing rule 77", "IPsec policy from 192")), said
 	run("ip -batch -", "rule del priority 77\nxfrm policy flush\n")
 
-	run("nat64ctl load /dev/null")
-	run("nat64ctl load -", SHIPPED)
+	restart(SHIPPED)
 	run("nft -f -", "flush ruleset\ntable ip nat { chain post { type nat hook postrouting priority srcnat\n"
 	    "ip saddr 192.168.1.0/24 masquerade; }; }\n")
 	assert f"no source NAT applies to {POOL4}/29" in run("nat64ctl check", status=4)
