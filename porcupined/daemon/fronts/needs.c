@@ -147,7 +147,7 @@ static const char *update_need(const struct mail_submit *submit, struct need *ne
 	for (size_t i = 0; i < submit->n_properties; i++)
 		if (!key_begins(submit->properties[i].property.key, SHARE_CHOICE_KEY))
 			return "a change of another property";
-	return submit->n_messages ? "a command with messages or accounts" : NULL;
+	return NULL;
 }
 
 static const char *submit_need(const struct mail_submit *submit, struct need *need)
@@ -159,11 +159,11 @@ static const char *submit_need(const struct mail_submit *submit, struct need *ne
 		return append_need(submit, need);
 	if (submit->body || submit->n_deliveries || (submit->n_properties && submit->command != MAIL_UPDATE))
 		return "a command with a delivery or with properties";
-	switch (submit->command) {
-	case MAIL_FLAGS:
-	case MAIL_PURGE:
-	case MAIL_MOVE:
+	if (submit->command == MAIL_FLAGS || submit->command == MAIL_PURGE || submit->command == MAIL_MOVE)
 		return messages_need(submit, need);
+	if (submit->n_messages)
+		return "a command with messages or accounts";
+	switch (submit->command) {
 	case MAIL_UPDATE:
 		return update_need(submit, need);
 	case MAIL_MAILBOX_RECENT:
