@@ -110,7 +110,7 @@ static int label_device(struct net *net, u32 index, struct netlink_ext_ack *exta
 	mutex_lock(&spine_lock);
 	device = spine_device_get(net, index, NULL);
 	if (device && !device->sid) {
-		device->sid = sid;
+		WRITE_ONCE(device->sid, sid);
 		spine_install_renew(device);
 	}
 	mutex_unlock(&spine_lock);
@@ -230,7 +230,7 @@ int spine_label_recall(struct spine_extension *extension, struct spine_device *d
 		return 0;
 	extension->sid = recall(OSNC_SID_EXTENSION, extension->name, extension->owner);
 	if (!device->sid) {
-		device->sid = recall(OSNC_SID_DEVICE, device->dev->name, 0);
+		WRITE_ONCE(device->sid, recall(OSNC_SID_DEVICE, device->dev->name, 0));
 		spine_install_renew(device);
 	}
 	if (extension->sid && device->sid)

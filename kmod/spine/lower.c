@@ -8,7 +8,7 @@
 
 #define TABLE_ABSENT U32_MAX
 
-static struct bpf_map *table;
+static struct bpf_map __rcu *table;
 
 enum strictness {
 	STRICTNESS_ALLOWED,
@@ -27,8 +27,9 @@ struct lower_walk {
 
 int spine_lower_set_table(struct bpf_map *map)
 {
-	lockdep_assert_held(&spine_lock);
-	if (map == table)
+	struct bpf_map *old = rcu_dereference_protected(table, lockdep_is_held(&spine_lock));
+
+	if (map == old)
 		return 0;
 	if (map && map->map_type != BPF_MAP_TYPE_HASH)
 		return -EINVAL;
@@ -36,28 +37,32 @@ int spine_lower_set_table(struct bpf_map *map)
 		return -EINVAL;
 	if (map)
 		bpf_map_inc(map);
-	if (table)
-		bpf_map_put(table);
-	table = map;
+	rcu_assign_pointer(table, map);
+	if (old) {
+		synchronize_rcu();
+		bpf_map_put(old);
+	}
 	return 1;
 }
 
 /* Returns TABLE_ABSENT if the active policy has no such entry. */
 static u32 table_get(u32 kind, u32 state, u32 byte)
 {
+	const struct osnc_access_vector *copy = smp_load_acquire(&spine_matrix.copy);
 	struct osnc_module_key key;
+	struct bpf_map *map;
 	const u32 *found;
 	u32 value;
 
-	lockdep_assert_held(&spine_lock);
-	if (!table || !spine_matrix.copy)
+	if (!copy)
 		return TABLE_ABSENT;
 	memset(&key, 0, sizeof(key));
-	key.copy = spine_matrix.copy != spine_matrix.vectors;
+	key.copy = copy != spine_matrix.vectors;
 	key.kind = kind;
 	key.step = (struct osnc_device_step){ state, byte };
 	rcu_read_lock();
-	found = table->ops->map_lookup_elem(table, &key);
+	map = rcu_dereference(table);
+	found = map ? map->ops->map_lookup_elem(map, &key) : NULL;
 	value = found ? *found : TABLE_ABSENT;
 	rcu_read_unlock();
 	return value;
@@ -128,7 +133,7 @@ bool spine_lower_access(u32 source, const struct spine_device *device, u32 opera
 {
 	struct lower_walk walk = { .visit = lower_decide, .source = source, .operation = operation };
 
-	walk.is_allowed = spine_access(source, device->sid ?: OSNC_SID_DEVICE, operation);
+	walk.is_allowed = spine_access(source, READ_ONCE(device->sid) ?: OSNC_SID_DEVICE, operation);
 	walk_run(&walk, device);
 	return walk.is_allowed;
 }

@@ -7,9 +7,21 @@
 #include "kmod/spine/failure.h"
 #include "kmod/spine/handle.h"
 #include "kmod/spine/inbox.h"
+#include "kmod/spine/lower.h"
 #include "kmod/spine/outbox.h"
 #include "kmod/spine/record.h"
 #include "kmod/spine/run.h"
+
+static bool handle_is_allowed(const struct spine_frame *frame, const struct spine_handle *handle, u32 operation)
+{
+	const struct spine_device *peer = handle->object == OSNC_SPINE_OBJECT_PEER ? READ_ONCE(handle->peer) : NULL;
+	const u32 source = spine_frame_sid(frame);
+
+	/* A peer's handle has the SID that is strictest for the extension, which says nothing about another domain. */
+	if (peer && source != frame->extension->sid)
+		return spine_lower_access(source, peer, operation);
+	return spine_access(source, handle->sid, operation);
+}
 
 /* Of what is not simply granted: the access policy is asked, in the name of who acts. */
 static noinline struct spine_handle *ask_policy(struct spine_frame *frame, u32 number, enum osnc_spine_object object,
@@ -19,7 +31,7 @@ static noinline struct spine_handle *ask_policy(struct spine_frame *frame, u32 n
 
 	if (!handle)
 		spine_frame_fault(frame, SPINE_FAULT_HANDLE);
-	else if (!spine_access(spine_frame_sid(frame), handle->sid, operation))
+	else if (!handle_is_allowed(frame, handle, operation))
 		spine_frame_fault(frame, SPINE_FAULT_ACCESS);
 	else
 		return handle;
