@@ -34,10 +34,9 @@ bool spine_access_judge(const struct osnc_access_vector *vector, u32 source, u32
 	return judge(vector, source, target, operation, NULL);
 }
 
-bool spine_access_named(u32 source, u32 target, u32 operation, const char *name)
+bool spine_access_named(const struct osnc_access_vector *vector, u32 source, u32 target, u32 operation,
+			const char *name)
 {
-	const struct osnc_access_vector *vector = spine_access_vector(source, target);
-
 	if (spine_access_simply(vector, operation))
 		return true;
 	return judge(vector, source, target, operation, name);
@@ -45,7 +44,7 @@ bool spine_access_named(u32 source, u32 target, u32 operation, const char *name)
 
 bool spine_access_function(u32 source, u32 target, const char *symbol)
 {
-	return spine_access_named(source, target, OSNC_OP_USE_FUNCTION, symbol);
+	return spine_access_named(spine_access_vector(source, target), source, target, OSNC_OP_USE_FUNCTION, symbol);
 }
 
 u32 spine_access_function_marks(u32 source, u32 target)

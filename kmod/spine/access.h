@@ -26,12 +26,17 @@ struct spine_matrix {
 
 extern struct spine_matrix spine_matrix;
 
-/* NULL: everything is allowed. */
+/* @copy is a value of spine_matrix.copy. NULL: everything is allowed. */
+static inline const struct osnc_access_vector *spine_access_vector_in(const struct osnc_access_vector *copy, u32 source,
+								      u32 target)
+{
+	return copy ? &copy[source * spine_matrix.sids + target] : NULL;
+}
+
+/* The same in the active policy. */
 static inline const struct osnc_access_vector *spine_access_vector(u32 source, u32 target)
 {
-	const struct osnc_access_vector *copy = smp_load_acquire(&spine_matrix.copy);
-
-	return copy ? &copy[source * spine_matrix.sids + target] : NULL;
+	return spine_access_vector_in(smp_load_acquire(&spine_matrix.copy), source, target);
 }
 
 /* Whether the policy simply allows it: neither by a permissive rule nor with a record. operation: its bit. */
@@ -51,8 +56,9 @@ static inline bool spine_access(u32 source, u32 target, u32 operation)
 	return likely(spine_access_simply(vector, operation)) || spine_access_judge(vector, source, target, operation);
 }
 
-/* The same for a target that may share its SID. The record has @name, unless that is NULL. */
-bool spine_access_named(u32 source, u32 target, u32 operation, const char *name);
+/* The same by @vector, for a target that may share its SID. The record has @name, unless that is NULL. */
+bool spine_access_named(const struct osnc_access_vector *vector, u32 source, u32 target, u32 operation,
+			const char *name);
 
 /* The same for use-function. */
 bool spine_access_function(u32 source, u32 target, const char *symbol);

@@ -19,6 +19,8 @@ enum strictness {
 
 struct lower_walk {
 	void (*visit)(struct lower_walk *walk, u32 sid, const char *name);
+	const struct osnc_access_vector *copy; /* of the matrix; NULL: there is no policy */
+	struct bpf_map *table;
 	u32 source, operation;
 	u32 count; /* of lower devices so far */
 	u32 strictest;
@@ -45,47 +47,64 @@ int spine_lower_set_table(struct bpf_map *map)
 	return 1;
 }
 
-/* Returns TABLE_ABSENT if the active policy has no such entry. */
-static u32 table_get(u32 kind, u32 state, u32 byte)
+/* Enters RCU. A walk keeps to one policy, because the states of one automaton mean nothing in the next. */
+static void walk_begin(struct lower_walk *walk)
 {
-	const struct osnc_access_vector *copy = smp_load_acquire(&spine_matrix.copy);
-	struct osnc_module_key key;
-	struct bpf_map *map;
-	const u32 *found;
-	u32 value;
+	rcu_read_lock();
+	walk->copy = smp_load_acquire(&spine_matrix.copy);
+	walk->table = rcu_dereference(table);
+}
 
-	if (!copy)
+static void walk_end(void)
+{
+	rcu_read_unlock();
+}
+
+/* Returns TABLE_ABSENT if the walk's policy has no such entry. */
+static u32 table_get(const struct lower_walk *walk, u32 kind, u32 state, u32 byte)
+{
+	struct osnc_module_key key;
+	const u32 *found;
+
+	if (!walk->table || !walk->copy)
 		return TABLE_ABSENT;
 	memset(&key, 0, sizeof(key));
-	key.copy = copy != spine_matrix.vectors;
+	key.copy = walk->copy != spine_matrix.vectors;
 	key.kind = kind;
 	key.step = (struct osnc_device_step){ state, byte };
-	rcu_read_lock();
-	map = rcu_dereference(table);
-	found = map ? map->ops->map_lookup_elem(map, &key) : NULL;
-	value = found ? *found : TABLE_ABSENT;
-	rcu_read_unlock();
-	return value;
+	found = walk->table->ops->map_lookup_elem(walk->table, &key);
+	return found ? *found : TABLE_ABSENT;
 }
 
 /* Returns TABLE_ABSENT if the policy does not name the device. */
-static u32 table_label(const char *name)
+static u32 table_label(const struct lower_walk *walk, const char *name)
 {
 	u32 state = 0;
 
 	for (; *name && state != TABLE_ABSENT; name++) {
-		const u32 next = table_get(OSNC_DEVICE_KEY_STEP, state, (u8)*name);
+		const u32 next = table_get(walk, OSNC_DEVICE_KEY_STEP, state, (u8)*name);
 
-		state = next == TABLE_ABSENT ? table_get(OSNC_DEVICE_KEY_STEP, state, 0) : next;
+		state = next == TABLE_ABSENT ? table_get(walk, OSNC_DEVICE_KEY_STEP, state, 0) : next;
 	}
-	if (table_get(OSNC_DEVICE_KEY_UNNAMED, state, 0) != TABLE_ABSENT)
+	if (table_get(walk, OSNC_DEVICE_KEY_UNNAMED, state, 0) != TABLE_ABSENT)
 		return TABLE_ABSENT;
-	return table_get(OSNC_DEVICE_KEY_LABEL, state, 0);
+	return table_get(walk, OSNC_DEVICE_KEY_LABEL, state, 0);
 }
 
 bool spine_lower_is_mediated(void)
 {
-	return table_get(OSNC_MODULE_KEY_POLICY, 0, 0) != TABLE_ABSENT;
+	struct lower_walk walk;
+	u32 classes;
+
+	walk_begin(&walk);
+	classes = table_get(&walk, OSNC_MODULE_KEY_POLICY, 0, 0);
+	walk_end();
+	return classes != TABLE_ABSENT;
+}
+
+static const struct osnc_access_vector *walk_vector(const struct lower_walk *walk, u32 sid)
+{
+	return spine_access_vector_in(walk->copy, walk->source, sid);
 }
 
 static void walk_visit(struct lower_walk *walk, u32 sid, const char *name)
@@ -101,46 +120,47 @@ static int walk_step(struct net_device *lower, struct netdev_nested_priv *priv)
 
 	if (++walk->count > OSNC_DEVICE_LOWERS_MAX)
 		return -E2BIG;
-	/* A rename can tear this copy, but the decisions are renewed after it. */
+	/* A rename can tear this copy. Cached decisions are renewed after it, and a packet's is not kept. */
 	strscpy(name, lower->name, sizeof(name));
-	walk_visit(walk, table_label(name), name);
+	walk_visit(walk, table_label(walk, name), name);
 	return 0;
 }
 
 static void walk_run(struct lower_walk *walk, const struct spine_device *device)
 {
 	struct netdev_nested_priv priv = { .data = walk };
-	const u32 classes = table_get(OSNC_MODULE_KEY_POLICY, 0, 0);
-	u32 class;
-	int ret;
+	const u32 classes = table_get(walk, OSNC_MODULE_KEY_POLICY, 0, 0);
+	u32 i;
 
 	if (classes == TABLE_ABSENT)
 		return;
-	rcu_read_lock();
-	ret = netdev_walk_all_lower_dev_rcu(device->dev, walk_step, &priv);
-	rcu_read_unlock();
-	for (class = 0; ret && class < classes; class ++)
-		walk_visit(walk, table_get(OSNC_DEVICE_KEY_CLASS, class, 0), NULL);
+	if (!netdev_walk_all_lower_dev_rcu(device->dev, walk_step, &priv))
+		return;
+	for (i = 0; i < classes; i++)
+		walk_visit(walk, table_get(walk, OSNC_DEVICE_KEY_CLASS, i, 0), NULL);
 }
 
 static void lower_decide(struct lower_walk *walk, u32 sid, const char *name)
 {
 	if (walk->is_allowed)
-		walk->is_allowed = spine_access_named(walk->source, sid, walk->operation, name);
+		walk->is_allowed = spine_access_named(walk_vector(walk, sid), walk->source, sid, walk->operation, name);
 }
 
 bool spine_lower_access(u32 source, const struct spine_device *device, u32 operation)
 {
-	struct lower_walk walk = { .visit = lower_decide, .source = source, .operation = operation };
+	struct lower_walk walk = { .visit = lower_decide, .source = source, .operation = operation, .is_allowed = true };
 
-	walk.is_allowed = spine_access(source, READ_ONCE(device->sid) ?: OSNC_SID_DEVICE, operation);
-	walk_run(&walk, device);
+	walk_begin(&walk);
+	lower_decide(&walk, READ_ONCE(device->sid) ?: OSNC_SID_DEVICE, NULL);
+	if (walk.is_allowed)
+		walk_run(&walk, device);
+	walk_end();
 	return walk.is_allowed;
 }
 
 static enum strictness lower_strictness(const struct lower_walk *walk, u32 sid)
 {
-	const struct osnc_access_vector *vector = spine_access_vector(walk->source, sid);
+	const struct osnc_access_vector *vector = walk_vector(walk, sid);
 	const bool is_recorded = READ_ONCE(vector->audit) & BIT(walk->operation);
 
 	if (READ_ONCE(vector->allow) & BIT(walk->operation))
@@ -159,6 +179,8 @@ u32 spine_lower_strictest(u32 source, const struct spine_device *device, u32 ope
 	struct lower_walk walk = { .visit = lower_compare, .source = source, .operation = operation };
 
 	walk.strictest = device->sid ?: OSNC_SID_DEVICE;
+	walk_begin(&walk);
 	walk_run(&walk, device);
+	walk_end();
 	return walk.strictest;
 }

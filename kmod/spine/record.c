@@ -26,13 +26,15 @@ static int send(const struct osnc_access_record *record, const char *symbol)
 	return -ENOMEM;
 }
 
-/* May err either way when hashes collide or CPUs race. The functions that no policy names share one target. */
+/* May err either way when hashes collide or CPUs race. Functions or devices can share one target. */
 static bool record_is_first(const struct osnc_access_record *record, const char *symbol)
 {
 	static u32 seen[SEEN_SLOTS];
-	const u32 hash = jhash_3words(record->source, record->target, record->operation, record->generation);
+	u32 hash = jhash_3words(record->source, record->target, record->operation, record->generation);
 
-	if (!symbol && READ_ONCE(seen[hash % SEEN_SLOTS]) == hash)
+	if (symbol)
+		hash = jhash(symbol, strlen(symbol), hash);
+	if (READ_ONCE(seen[hash % SEEN_SLOTS]) == hash)
 		return false;
 	WRITE_ONCE(seen[hash % SEEN_SLOTS], hash);
 	return true;
