@@ -6,6 +6,7 @@
 #include <semaphore.h>
 
 #include "porcupined/cluster/member/member.h"
+#include "porcupined/daemon/fronts/fronts.h"
 #include "porcupined/daemon/milter_watch.h"
 #include "porcupined/front/net/loop.h"
 #include "porcupined/jobs/problem/problem_watch.h"
@@ -44,6 +45,11 @@ void problem_gauges_update(const struct node *watched)
 bool milter_watch_defers(struct keel_buffer *text)
 {
 	return false;
+}
+
+const char *fronts_outage_find(const struct node *watched)
+{
+	return NULL;
 }
 
 const char *member_stall_find(struct member *member)
