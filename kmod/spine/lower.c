@@ -48,14 +48,14 @@ int spine_lower_set_table(struct bpf_map *map)
 }
 
 /* Enters RCU. A walk keeps to one policy, because the states of one automaton mean nothing in the next. */
-static void walk_begin(struct lower_walk *walk)
+static void walk_begin(struct lower_walk *walk) __acquires(RCU)
 {
 	rcu_read_lock();
 	walk->copy = smp_load_acquire(&spine_matrix.copy);
 	walk->table = rcu_dereference(table);
 }
 
-static void walk_end(void)
+static void walk_end(void) __releases(RCU)
 {
 	rcu_read_unlock();
 }
