@@ -42,6 +42,8 @@ struct mailstore {
 	size_t bodies;
 	bool quota_checked; /* before the last one came */
 	bool quota_far;     /* and the next check needs no exact usage */
+	/* The quota from which the usage was last found to be far, and until when that holds. */
+	uint64_t far_quota, far_until;
 };
 
 extern const struct imap_backend mailstore_backend; /* arg: struct mailstore */

@@ -9,6 +9,7 @@
 
 #define QUOTA_FAR_BYTES (64u << 20)
 #define QUOTA_FAR_MESSAGES 10000u
+#define QUOTA_FAR_MS 50        /* for which that answer holds: a burst of APPENDs saves a call of the core each */
 #define QUOTA_STEP (64u << 10) /* bytes of a MULTIAPPEND between two checks, since each waits for the core */
 
 void mailstore_body_drop(void *arg)
@@ -51,10 +52,17 @@ static bool quota_is_far(struct mailstore *m, uint64_t octets)
 				      .account = &m->account,
 				      .quota = mailstore_quota(m, &m->account),
 				      .more = { .messages = QUOTA_FAR_MESSAGES, .octets = QUOTA_FAR_BYTES } };
+	const uint64_t now = mail_now();
 
 	if (octets > MAIL_BODY_SMALL)
 		return false;
-	return !request.quota || (mail_usage(m->mail, &request) == MAIL_DONE && !request.full);
+	if (!request.quota || (request.quota == m->far_quota && now < m->far_until))
+		return true;
+	if (mail_usage(m->mail, &request) != MAIL_DONE || request.full)
+		return false;
+	m->far_quota = request.quota;
+	m->far_until = now + QUOTA_FAR_MS;
+	return true;
 }
 
 static int body_begin(struct mailstore *m, uint64_t octets, bool is_own)
