@@ -168,7 +168,7 @@ $(B)/unit/%:
 $(B)/fuzzer/%:
 	$(say) LD $@
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CFLAGS) $(LDFLAGS) -fsanitize=fuzzer -o $@ $(filter %.o,$^) $(pkglibs) $(LIBS)
+	$(link) -fsanitize=fuzzer
 
 programs: $$(PROGRAMS)
 units: $$(UNITS)

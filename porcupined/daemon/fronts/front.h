@@ -154,6 +154,13 @@ void front_call_end(struct front_call *call, int64_t result);
 /* Runs the handler of a pending call anew, with a zeroed state. */
 void front_call_repeat(struct front_call *call);
 
+/* program.c. The first returns the process ID or -errno. */
+#define FRONT_EXEC_FAILED 127
+pid_t front_program_start(const struct front *front, int link);
+void front_program_kill(const struct front *front);
+/* Takes the options of waitpid(). Returns false while the process runs. */
+bool front_program_reap(const struct front *front, int *status, int options);
+
 /* process.c */
 int front_spawn(struct fronts *fronts);
 /* Closes the link and kills the process. fault is NULL if it has ended by itself, or is no longer needed. */

@@ -2,13 +2,9 @@
 /* The life of one front's process. */
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <seccomp.h>
-#include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -23,70 +19,8 @@
 #define IDLE_TICKS 120  /* for which a task may compute without a call */
 #define REAP_MS 2
 #define REAP_SLOW_MS 100
-#define EXEC_FAILED 127
-
-/* What the loader and the libraries need. The rest may have secrets, and a preloaded library other calls. */
-static const char *const inherited[] = { "TZ=",     "TZDIR=",   "LD_LIBRARY_PATH=", "GCONV_PATH=",    "GLIBC_TUNABLES=",
-					 "MALLOC_", "OPENSSL_", "ASAN_OPTIONS=",    "UBSAN_OPTIONS=", "TSAN_OPTIONS=" };
-
-static int program_fd = -1;
-
-int fronts_program_open(struct keel_buffer *error)
-{
-	const unsigned long name = getauxval(AT_EXECFN);
-	KEEL_AUTO_FREE char *own = NULL;
-	const char *executed;
-	char path[PATH_MAX];
-	int ret;
-
-	memcpy((void *)&executed, &name, sizeof(name));
-	own = realpath(executed, NULL);
-	snprintf(path, sizeof(path), "%.*s" LINK_PROGRAM, own ? (int)(strrchr(own, '/') + 1 - own) : 0, own ? own : "");
-	program_fd = own ? open(path, O_PATH | O_CLOEXEC) : -1;
-	if (program_fd >= 0)
-		return 0;
-	ret = -errno;
-	keel_buffer_printf(error, "cannot open %s, which belongs in the directory of porcupined: %s", path,
-			   strerror(-ret));
-	return ret;
-}
 
 /* ---- the start ---- */
-
-static void environment_select(struct keel_buffer *out)
-{
-	for (char **entry = environ; *entry; entry++)
-		for (size_t i = 0; i < KEEL_COUNT(inherited); i++)
-			if (!strncmp(*entry, inherited[i], strlen(inherited[i])))
-				keel_buffer_append(out, (const void *)entry, sizeof(*entry));
-	keel_buffer_append(out, (const void *)&(char *){ NULL }, sizeof(char *));
-}
-
-/* Returns the process ID or -errno. */
-static pid_t program_execute(const char *name, int link)
-{
-	char *const arguments[] = { LINK_PROGRAM, (char *)name, NULL };
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer environment = { 0 };
-	sigset_t all, before;
-	pid_t pid;
-	int error;
-
-	environment_select(&environment);
-	if (environment.failed)
-		return environment.failed;
-	/* The child must not run the core's handlers. */
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	pid = fork();
-	if (!pid) {
-		if (dup2(link, LINK_FD) == LINK_FD && !fcntl(LINK_FD, F_SETFD, 0))
-			fexecve(program_fd, arguments, (char **)(void *)environment.data);
-		_exit(EXEC_FAILED);
-	}
-	error = errno;
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return pid < 0 ? -error : pid;
-}
 
 /* Returns the descriptor or -errno. The seal keeps the front from making the core's reads fault. */
 static int shared_create(struct front *front)
@@ -110,7 +44,7 @@ static int process_start(struct front *front)
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
 		return -errno;
 	front->fd = pair[0];
-	front->pid = evutil_make_socket_nonblocking(front->fd) ? -errno : program_execute(front->fronts->name, pair[1]);
+	front->pid = evutil_make_socket_nonblocking(front->fd) ? -errno : front_program_start(front, pair[1]);
 	close(pair[1]);
 	return front->pid < 0 ? front->pid : 0;
 }
@@ -216,7 +150,7 @@ static void cause_describe(const struct front *front, int status, struct keel_bu
 		keel_buffer_printf(out, "the system call %s (%d) is not allowed", call ? call : "?", refused - 1);
 	else if (WIFSIGNALED(status))
 		keel_buffer_printf(out, "SIG%s", sigabbrev_np(WTERMSIG(status)) ?: "?");
-	else if (WEXITSTATUS(status) == EXEC_FAILED)
+	else if (WEXITSTATUS(status) == FRONT_EXEC_FAILED)
 		keel_buffer_puts(out, "cannot execute " LINK_PROGRAM);
 	else
 		keel_buffer_printf(out, "exit status %d", WEXITSTATUS(status));
@@ -263,7 +197,7 @@ static void front_reap(evutil_socket_t fd, short what, void *arg)
 	int status = 0;
 
 	/* It may be writing a core dump. */
-	if (!waitpid(front->pid, &status, WNOHANG)) {
+	if (!front_program_reap(front, &status, WNOHANG)) {
 		const long pause_ms = ++front->silent_ticks < REAP_SLOW_MS ? REAP_MS : REAP_SLOW_MS;
 
 		evtimer_add(&front->reaper, &(struct timeval){ .tv_usec = pause_ms * 1000 });
@@ -281,7 +215,7 @@ void front_end(struct front *front, const char *fault)
 	front->fault = fault;
 	front->fronts->pid = 0;
 	/* A process that is exiting keeps its status. */
-	kill(front->pid, SIGKILL);
+	front_program_kill(front);
 	front_channel_close(front);
 	fronts_accept_update(front->fronts);
 	event_active(&front->reaper, EV_TIMEOUT, 0);
@@ -290,7 +224,7 @@ void front_end(struct front *front, const char *fault)
 void front_end_now(struct front *front)
 {
 	front_end(front, NULL);
-	TEMP_FAILURE_RETRY(waitpid(front->pid, NULL, 0));
+	front_program_reap(front, NULL, 0);
 	front_release(front);
 }
 

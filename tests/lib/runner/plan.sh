@@ -281,7 +281,9 @@ fuzz_plan() {
 	limit=$(($1 + seconds))
 	all=$(made FUZZ=1 FUZZERS)
 	for fuzzer in $all; do
-		! wanted fuzz "${fuzzer##*/}" || fuzzers+=("$fuzzer")
+		if wanted fuzz "${fuzzer##*/}" && ! extended_skip fuzz "${fuzzer##*/}"; then
+			fuzzers+=("$fuzzer")
+		fi
 	done
 	files_plan fuzz "$1" tests/fuzz
 	((${#fuzzers[@]})) || return 0
