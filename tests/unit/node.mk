@@ -15,3 +15,4 @@ $(eval $(call unit,node_scheduler,tests/unit/jobs/scheduler.c porcupined/jobs/sc
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log thread workqueue),jansson libsystemd,-Xlinker --wrap=clock_gettime))
 $(eval $(call unit,node_clock,tests/unit/mail/clock.c porcupined/mail/clock_reading.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),,))
 $(eval $(call unit,node_undelete_choice,tests/unit/jobs/undelete_choice.c porcupined/jobs/undelete_choice.c,,))
+$(eval $(call unit,node_cpu,tests/unit/node/cpu.c porcupined/node/cpu.c,,))

@@ -5,6 +5,7 @@
 
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/cpu.h"
 
 /* Lets a call that took a reference just before its store stopped serving reach the shard. */
 #define RELEASE_MS 150
@@ -64,7 +65,7 @@ static void disk_measure(struct member *member)
 
 static void cpu_measure(struct member *member, uint64_t elapsed_ms)
 {
-	const uint64_t cpu_us = keel_clock_us(CLOCK_PROCESS_CPUTIME_ID);
+	const uint64_t cpu_us = node_cpu_ns() / 1000;
 	cpu_set_t cpus;
 
 	if (member->cpu_us && !sched_getaffinity(0, sizeof(cpus), &cpus))

@@ -12,6 +12,7 @@
 #include "porcupined/front/link/link.h"
 #include "porcupined/front/link/table.h"
 #include "porcupined/front/net/loop.h"
+#include "porcupined/node/cpu.h"
 #include "tools/lib/keel/container.h"
 
 #define FRONT_PENDING INT64_MIN /* from a handler: front_call_end() follows */
@@ -66,6 +67,7 @@ struct fronts {
 struct front {
 	struct fronts *fronts;
 	pid_t pid;
+	struct node_cpu_child cpu;
 	int fd; /* -1 once the link is closed */
 	unsigned references;
 	bool is_ready;

@@ -93,6 +93,7 @@ int front_spawn(struct fronts *fronts)
 	evtimer_assign(&front->reaper, fronts->base, front_reap, front);
 	front_channel_open(front);
 	front_metrics_open(front);
+	node_cpu_add(&front->cpu, front->pid);
 	keel_buffer_le64(&payload, capacity_budget_read().lingering);
 	rules_append(front, &payload);
 	front_send(front, LINK_START, &payload, keel_take_fd(shared));
@@ -214,6 +215,7 @@ void front_end(struct front *front, const char *fault)
 		return;
 	front->fault = fault;
 	front->fronts->pid = 0;
+	node_cpu_remove(&front->cpu);
 	/* A process that is exiting keeps its status. */
 	front_program_kill(front);
 	front_channel_close(front);

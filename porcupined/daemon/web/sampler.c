@@ -2,11 +2,10 @@
 #include "porcupined/daemon/web/sampler.h"
 
 #include <math.h>
-#include <time.h>
 
 #include "porcupined/front/net/loop.h"
+#include "porcupined/node/cpu.h"
 #include "porcupined/node/metrics.h"
-#include "tools/lib/keel/clock.h"
 
 static struct sampler_counters counters_read(void)
 {
@@ -16,7 +15,7 @@ static struct sampler_counters counters_read(void)
 					     .deferred = node_metric.sent_later,
 					     .accept_ns = node_metric.accept.sum_ns };
 
-	counters.cpu_ns = keel_clock_ns(CLOCK_PROCESS_CPUTIME_ID);
+	counters.cpu_ns = node_cpu_ns();
 	for (unsigned i = 0; i < KEEL_HISTOGRAM_BUCKETS; i++)
 		counters.accepts += node_metric.accept.bucket[i];
 	return counters;
