@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Each input is the life of one captured front, against the whole core: the framing, every request's handler, and the
- * store and the commands behind them. The core must not crash, leak or hang, nor give away a third party's secrets.
+ * store and the commands behind them. The core must not crash, leak or stop serving, nor give away a hash or a third party's mail.
  */
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include "porcupined/front/link/web.h"
 #include "tests/fuzz/link/core.h"
 #include "tests/fuzz/link/samples.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define INPUTS_PER_ACCOUNT 200
+#define INPUTS_PER_ACCOUNT 400
 #define OPENING_TRIES 5
 #define SURE_MS 30000  /* for a reply that must come */
 #define PATIENCE_MS 20 /* for the others: a resolver and a delayed login take seconds */
@@ -33,12 +35,15 @@ struct session {
 	enum link_request kind;
 	uint64_t sent; /* its ID */
 	int64_t result;
+	/* Of the last one that has failed. */
+	enum link_request failed;
+	int64_t error;
 	struct keel_buffer input;
 };
 
 /* ---- one front ---- */
 
-/* Returns the verdict, and keeps the cookie of a login. */
+/* Returns the verdict as a negative number, and keeps the cookie of a login. */
 static int64_t visit_reply_read(const uint8_t *payload, size_t len)
 {
 	struct codec c = codec_reader(payload, len, NULL);
@@ -49,7 +54,7 @@ static int64_t visit_reply_read(const uint8_t *payload, size_t len)
 	keel_buffer_free(&reply.text);
 	if (strlen(reply.cookie) == placeholder_size(PLACE_COOKIE))
 		placeholder_set(PLACE_COOKIE, reply.cookie, strlen(reply.cookie));
-	return reply.verdict;
+	return -(int64_t)reply.verdict;
 }
 
 static void order_handle(struct session *session, const struct link_header *header, const uint8_t *payload)
@@ -93,9 +98,12 @@ static void session_poll(struct session *session)
 		session_read(session);
 }
 
-static bool request_needs_network(enum link_request kind)
+static bool frame_is_awaited(const struct frame *frame)
 {
-	return kind == LINK_CALLOUT || kind == LINK_DNS_RECORDS || kind == LINK_DNS_NAMES || kind == LINK_DNS_ADDRESSES;
+	const enum link_request kind = frame->head.kind;
+	const bool asks_dns = kind == LINK_DNS_RECORDS || kind == LINK_DNS_NAMES || kind == LINK_DNS_ADDRESSES;
+
+	return !(frame->head.flags & ~FRAME_MAY_FAIL) && !asks_dns && kind != LINK_CALLOUT;
 }
 
 static void frame_run(struct session *session, const struct frame *frame, unsigned wait_ms)
@@ -110,16 +118,19 @@ static void frame_run(struct session *session, const struct frame *frame, unsign
 		keel_buffer_append(&bytes, &header, sizeof(header));
 	keel_buffer_append(&bytes, frame->payload, frame->head.len);
 	placeholders_replace(bytes.data, bytes.len);
-	session->kind = frame->head.flags ? LINK_REQUESTS : header.kind;
+	/* The table for a body with a number in the millions takes a second here. Larger numbers are malformed. */
+	if (header.kind == LINK_BODY_APPEND && bytes.len > sizeof(header) + 2)
+		bytes.data[sizeof(header) + 2] = 0;
+	session->kind = frame->head.flags & FRAME_NO_HEADER ? LINK_REQUESTS : header.kind;
 	session->result = NO_REPLY;
 	send(session->fd, bytes.data, bytes.len, MSG_NOSIGNAL | MSG_DONTWAIT);
-	if (frame->head.flags || request_needs_network(header.kind))
+	if (!frame_is_awaited(frame))
 		return;
 	while (!session->is_ended && session->result == NO_REPLY && mail_now() < deadline)
 		session_poll(session);
 }
 
-/* Returns false if one of the results is not 0. */
+/* Returns false if a request has failed that should not. */
 static bool frames_run(struct session *session, const uint8_t *data, size_t size, unsigned wait_ms)
 {
 	bool have_succeeded = true;
@@ -129,7 +140,11 @@ static bool frames_run(struct session *session, const uint8_t *data, size_t size
 	keel_cursor_init(&in, size ? data : (const uint8_t *)"", size);
 	while (frame_next(&in, &frame)) {
 		frame_run(session, &frame, wait_ms);
-		have_succeeded &= !session->result;
+		if (session->result >= 0 || !frame_is_awaited(&frame) || frame.head.flags & FRAME_MAY_FAIL)
+			continue;
+		have_succeeded = false;
+		session->failed = frame.head.kind;
+		session->error = session->result;
 	}
 	frame_run(session, &(struct frame){ { LINK_BARRIER } }, wait_ms);
 	return have_succeeded;
@@ -167,13 +182,23 @@ static bool session_try(struct session *session, enum link_front front, bool is_
 	return is_bare || (frames_run(session, opening->data, opening->len, SURE_MS) && !session->is_ended);
 }
 
+/* The task that waits has the earlier user, and ends with a front. */
+static void world_renew(void)
+{
+	struct session session;
+
+	accounts_renew();
+	session_try(&session, LINK_JOBS, true);
+	session_close(&session);
+}
+
 /* An earlier input may have changed the password or locked the account. */
 static void session_open(struct session *session, enum link_front front, bool is_bare)
 {
 	for (unsigned tries = 1; !session_try(session, front, is_bare); tries++) {
 		keel_assert(tries < OPENING_TRIES);
 		session_close(session);
-		accounts_renew();
+		world_renew();
 	}
 }
 
@@ -189,16 +214,24 @@ static void requests_note(const struct keel_buffer *frames, bool *has_sample)
 		has_sample[frame.head.kind] = true;
 }
 
-static bool sample_is_accepted(const struct sample *sample)
+/* An earlier sample may have removed what this one needs. */
+static bool sample_succeeds(const struct sample *sample, size_t number)
 {
 	struct session session;
-	uint64_t refusals;
 
-	session_open(&session, sample->front, false);
-	refusals = node_metric.front_refusals;
-	frames_run(&session, sample->frames.data, sample->frames.len, SURE_MS);
-	session_close(&session);
-	return !session.is_ended && node_metric.front_refusals == refusals;
+	for (unsigned tries = 0; tries < OPENING_TRIES; tries++) {
+		bool has_succeeded;
+
+		session_open(&session, sample->front, false);
+		has_succeeded = frames_run(&session, sample->frames.data, sample->frames.len, SURE_MS);
+		session_close(&session);
+		if (has_succeeded && !session.is_ended)
+			return true;
+		world_renew();
+	}
+	fprintf(stderr, "front_link: sample %zu fails: %s gives %lld%s\n", number, front_requests[session.failed].name,
+		(long long)session.error, session.is_ended ? ", and the link has ended" : "");
+	return false;
 }
 
 /* A sample that a change of the link has made malformed would leave its handler out in silence. */
@@ -212,11 +245,7 @@ static void samples_check(void)
 		requests_note(&samples[i].frames, has_sample);
 		if (samples_opening(samples[i].front)->len)
 			requests_note(samples_opening(samples[i].front), has_sample);
-		if (sample_is_accepted(&samples[i]))
-			continue;
-		fprintf(stderr, "front_link: the core refuses sample %zu, which begins with %s\n", i,
-			front_requests[samples[i].frames.data[0]].name);
-		are_valid = false;
+		are_valid &= sample_succeeds(&samples[i], i);
 	}
 	for (enum link_request kind = 0; kind < LINK_REQUESTS; kind++) {
 		if (!has_sample[kind])
@@ -228,13 +257,47 @@ static void samples_check(void)
 
 /* ---- libFuzzer ---- */
 
+/* Returns their directory. Seeds in the tree would go stale with each change of the link. */
+static char *seeds_write(void)
+{
+	static char directory[PATH_MAX];
+	size_t n;
+	const struct sample *samples = samples_get(&n);
+
+	snprintf(directory, sizeof(directory), "%s/seeds", core_directory());
+	if (mkdir(directory, 0700))
+		abort();
+	for (size_t i = 0; i < n; i++) {
+		char path[PATH_MAX + 32];
+		FILE *file;
+
+		snprintf(path, sizeof(path), "%s/%zu", directory, i);
+		file = fopen(path, "we");
+		keel_assert(file);
+		fputc((int)samples[i].front, file);
+		fwrite(samples[i].frames.data, 1, samples[i].frames.len, file);
+		fclose(file);
+	}
+	return directory;
+}
+
+static bool path_is_directory(const char *path)
+{
+	struct stat status;
+
+	return !stat(path, &status) && S_ISDIR(status.st_mode);
+}
+
 static void options_add(int *argc, char ***argv)
 {
 	static char **arguments;
 
-	arguments = (char **)calloc((size_t)*argc + 3, sizeof(*arguments));
+	arguments = (char **)calloc((size_t)*argc + 4, sizeof(*arguments));
 	keel_assert(arguments);
 	memcpy((void *)arguments, (void *)*argv, (size_t)*argc * sizeof(*arguments));
+	/* With files in place of a corpus, libFuzzer only replays them. */
+	if (path_is_directory(arguments[*argc - 1]))
+		arguments[(*argc)++] = seeds_write();
 	/* The core keeps what an input has stored, so only its exit can tell a leak. */
 	arguments[(*argc)++] = "-detect_leaks=0";
 	/* With so many edges, that schedule takes a third of the time. */
@@ -244,7 +307,6 @@ static void options_add(int *argc, char ***argv)
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
-	options_add(argc, argv);
 	core_start();
 	accounts_renew();
 	accounts_tasks_start();
@@ -254,6 +316,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 			VISIT_SECRET_LENGTH + 2 * (strlen("user@") + placeholder_size(PLACE_DOMAIN)));
 	samples_init();
 	samples_check();
+	options_add(argc, argv);
 	return 0;
 }
 
@@ -265,9 +328,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (!size)
 		return 0;
 	if (!(inputs++ % INPUTS_PER_ACCOUNT))
-		accounts_renew();
+		world_renew();
 	session_open(&session, input_front(data[0]), data[0] & INPUT_IS_BARE);
 	frames_run(&session, data + 1, size - 1, PATIENCE_MS);
 	session_close(&session);
+	accounts_third_check();
 	return 0;
 }

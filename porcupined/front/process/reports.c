@@ -141,8 +141,11 @@ static int entries_read(struct reading *reading, uint64_t task)
 	const struct entry *entries = (const void *)reading->entries.data;
 	const size_t n = reading->entries.len / sizeof(*entries);
 
-	for (size_t i = 0; !ret && i < n; i++)
-		ret = core_task_progress(task, i, n) ?: entry_read(reading, &entries[i], i);
+	for (size_t i = 0; !ret && i < n; i++) {
+		ret = core_task_progress(task, i, n);
+		if (!ret)
+			ret = entry_read(reading, &entries[i], i);
+	}
 	return ret;
 }
 

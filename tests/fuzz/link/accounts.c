@@ -14,7 +14,7 @@
 #define LARGE_LINES 20000 /* more than the first part of a read */
 
 static char domain[32];
-static struct store_account third;
+static struct store_account user, owner, third;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct store_account task_account; /* under the lock */
 static pthread_t task_thread;
@@ -87,8 +87,7 @@ static void third_add(void)
 	placeholder_set(PLACE_QUEUE, &core_node()->queue.id, sizeof(struct store_id));
 }
 
-/* No front may change the account, or remove its message. */
-static void third_check(void)
+void accounts_third_check(void)
 {
 	const struct store_account now = account_find(THIRD);
 	struct mail_list list = { .kind = MAIL_LIST_MESSAGES, .account = &third, .mailbox = third.id };
@@ -101,7 +100,7 @@ static void third_check(void)
 }
 
 /* The role has no command that reaches beyond its domain, such as one that writes a file. */
-static void console_allow(const char *user)
+static void console_allow(void)
 {
 	json_auto_t *answer = core_ask(json_pack("{s:s, s:s, s:s, s:[s]}", "verb", "api_token.add", "name", domain,
 						 "role", "domain-administrator", "domains", domain));
@@ -109,7 +108,7 @@ static void console_allow(const char *user)
 
 	keel_assert(token);
 	placeholder_set(PLACE_TOKEN, token, strlen(token));
-	command_require(json_pack("{s:s, s:s, s:s, s:[s]}", "verb", "role.set", "address", user, "role",
+	command_require(json_pack("{s:s, s:s, s:s, s:[s]}", "verb", "role.set", "address", user.address, "role",
 				  "domain-administrator", "domains", domain));
 }
 
@@ -122,13 +121,11 @@ static void domain_remove(void)
 void accounts_renew(void)
 {
 	static unsigned generation;
-	struct store_account user, owner;
 
 	if (generation)
 		domain_remove();
 	else
 		third_add();
-	third_check();
 	snprintf(domain, sizeof(domain), "%08x.example", ++generation);
 	placeholder_set(PLACE_DOMAIN, domain, strlen(domain));
 	command_require(json_pack("{s:s, s:s}", "verb", "domain.add", "domain", domain));
@@ -137,7 +134,7 @@ void accounts_renew(void)
 	command_require(
 		json_pack("{s:s, s:s, s:s}", "verb", "share.add", "address", owner.address, "user", user.address));
 	command_require(json_pack("{s:s, s:s+}", "verb", "list.create", "address", "list@", domain));
-	console_allow(user.address);
+	console_allow();
 	mailbox_add(&user);
 	message_add(&user, "Subject: small\r\n\r\ntext\r\n", 1, PLACE_USER_LSN);
 	message_add(&user, "line\r\n", LARGE_LINES, PLACE_LARGE_LSN);
@@ -168,6 +165,8 @@ void accounts_reply_check(const uint8_t *data, size_t size)
 {
 	keel_assert(!bytes_contain(data, size, THIRD_TEXT));
 	keel_assert(!bytes_contain(data, size, third.hash));
+	keel_assert(!bytes_contain(data, size, user.hash));
+	keel_assert(!bytes_contain(data, size, owner.hash));
 }
 
 static void *tasks_run(void *unused)
@@ -195,6 +194,5 @@ void accounts_tasks_start(void)
 /* The core cancels the last one. */
 void accounts_tasks_stop(void)
 {
-	third_check();
 	is_stopping = true;
 }

@@ -20,7 +20,7 @@ int core_main(int argc, char **argv);
 	"user = \"\"; hostname = \"node.example\"; log_level = \"error\";\n" \
 	"store = { path = \"@/store\"; }; control = { path = \"@/control\"; }; trace = { path = \"@/trace\"; };\n" \
 	"tls = { certificate = \"@/certificate\"; key = \"@/key\"; };\n" \
-	"tls_rsa = { self_signed = true; };\n" \
+	"tls_rsa = { self_signed = true; }; lmtp = { listen = [\"unix:@/lmtp\"]; };\n" \
 	"auth = { yescrypt_cost = 1; }; undelete = { period = \"14d\"; }; search = { index_size = \"1G\"; };\n" \
 	"imap = { acl = true; }; managesieve = { listen = [\"127.0.0.1:4190\"]; };\n" \
 	"milter = { inbound = [\"unix:@/milter\"]; }; portal = { listen = \"127.0.0.1:9730\"; };\n" \
@@ -107,6 +107,20 @@ static void core_stop(void)
 	nftw(directory, entry_remove, 8, FTW_DEPTH | FTW_PHYS);
 }
 
+/* Nothing accepts, so later connections find the backlog full. */
+static void milter_listen(const struct sockaddr_un *address)
+{
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	if (bind(fd, (const struct sockaddr *)address, sizeof(*address)) || listen(fd, SOMAXCONN))
+		abort();
+}
+
+const char *core_directory(void)
+{
+	return directory;
+}
+
 void core_start(void)
 {
 	struct sockaddr_un milter;
@@ -134,6 +148,7 @@ void core_start(void)
 		keel_post_send(fronts->box, &fronts->start_post);
 	}
 	milter = socket_address("milter");
+	milter_listen(&milter);
 	placeholder_set(PLACE_MILTER, &milter, core_node()->rules->milter.inbound.sockets[0].endpoint.len);
 	atexit(core_stop);
 }

@@ -17,12 +17,14 @@ struct core_link {
 
 /* Enters a network namespace of its own. The core stops when the process exits. */
 void core_start(void);
-struct node *core_node(void);
+/* The exit removes it. */
+const char *core_directory(void);
 /* Returns the answer to a control request, or NULL after a refusal. Takes over the request. */
 json_t *core_ask(json_t *request);
 
 /* ---- program.c ---- */
 
+struct node *core_node(void);
 /* Waits until the core has started such a front, and returns its link. */
 struct core_link core_link_take(enum link_front kind);
 /* Closes the link, and waits until the core has released the front. */
@@ -36,7 +38,9 @@ void core_search_drain(void);
 
 /* Replaces the user and the owner, which inputs wear out, and sets their placeholders. */
 void accounts_renew(void);
-/* Aborts if the bytes have the third party's mail or hash. */
+/* Aborts if a front has changed the third party's account or mail. */
+void accounts_third_check(void);
+/* Aborts if the bytes have the third party's mail, or the hash of any of the three passwords. */
 void accounts_reply_check(const uint8_t *data, size_t size);
 /* Keeps one task for the user waiting for the front "jobs". */
 void accounts_tasks_start(void);

@@ -11,7 +11,12 @@
 #define INPUT_IS_BARE 0x80 /* in the first byte: the front does not log in */
 #define PASSWORD "correct-horse"
 
-enum frame_flag { FRAME_NO_WAIT = 1, FRAME_NO_REPLY = 2, FRAME_NO_HEADER = 4 };
+enum frame_flag {
+	FRAME_NO_WAIT = 1,
+	FRAME_NO_REPLY = 2,
+	FRAME_NO_HEADER = 4,
+	FRAME_MAY_FAIL = 8, /* of a sample whose counterpart is absent, or whose secret is a guess */
+};
 
 struct frame_head {
 	uint8_t kind, flags;

@@ -8,17 +8,18 @@
 #include "tools/lib/keel/cleanup.h"
 
 /*
- * A script is frames, separated by ';'. A frame is the name of its request, then fields, each after a '|'. The first
- * letter of a field is its type: b, h, w and q are numbers of 1, 2, 4 and 8 bytes; z is so many zeros; t is a text, s a
- * slice, r bytes without a length; and L the listing of the user's mailboxes. In the three kinds of string, '$' and a
- * letter of NAMES are a placeholder.
+ * A script is frames, separated by ';'. A frame is the name of its request, after a '?' if it may fail, then fields,
+ * each after a '|'. The first letter of a field is its type: b, h, w and q are numbers of 1, 2, 4 and 8 bytes; z is so
+ * many zeros; t is a text, s a slice, r bytes without a length; and L the listing of the user's mailboxes. In the three
+ * kinds of string, '$' and a letter of NAMES are a placeholder. The first argument of VISIT() is an enum visit_op.
  */
 #define NAMES "UumlLOowTtxQDKPJAMC"
 #define USER "|r$U"
 #define OWNER "|r$O"
-#define VISIT(op, a, b, c) "visit_call|q1|w" #op "|t" a "|t" b "|t" c "|t"
+#define VISIT(op, a, b, c) "visit_call|q1|w" #op "|t" a "|t" b "|t" c "|t;"
+#define TRY(op, a, b, c) "?" VISIT(op, a, b, c)
 #define VISIT_OPEN(cookie) "visit_open|q1|r$K|z16|t" cookie ";"
-#define VISIT_ENTER VISIT(1, "user@$D", PASSWORD, "") ";visit_close|q1;" VISIT_OPEN("$C") VISIT(0, "", "", "")
+#define VISIT_ENTER VISIT(1, "user@$D", PASSWORD, "") "visit_close|q1;" VISIT_OPEN("$C") VISIT(0, "", "", "")
 #define COMMAND(members) VISIT(14, "{\"verb\":" members "}", "", "")
 #define LOGIN(number, fields) "login|q" #number "|w0|r$K|z16|b1|" fields
 #define SPACES "                                "
@@ -49,7 +50,7 @@ static const struct {
 	{ LINK_INBOUND, "milter_open|r$M" },
 	{ LINK_INBOUND, "tls_offer|b1|tnode.example|b1;"
 			"tls_sign|q1|tSHA256|b0|w100|r" SPACES SPACES "TLS 1.3, server CertificateVerify|z3" },
-	{ LINK_INBOUND, "tls_offer|b0|b0;tls_decrypt|q1|w771|w771|w256|z255|b7" },
+	{ LINK_INBOUND, "tls_offer|b0|b0;tls_decrypt|q2|w771|w771|w256|z255|b7" },
 
 	{ LINK_JOBS, "task_progress|r$J|q1|q2;task_end|r$J|rreply" },
 
@@ -61,8 +62,7 @@ static const struct {
 	{ LINK_ACCESS, "watch_start|q1" USER USER ";read_open|q2|q1|b0" USER USER "|r$l|r$L;hold_close|q1" },
 	{ LINK_ACCESS, "read_open|q3|q0|b0" USER USER "|r$L;read_next|q3|b0" },
 	{ LINK_ACCESS, "lock|q4" USER },
-	{ LINK_ACCESS, "mailbox" USER USER "|w8|z16|tNew/Child|t|w0|b1" },
-	{ LINK_ACCESS, "mailbox" USER USER "|w9|z16|tNew|tOld|w0|b1" },
+	{ LINK_ACCESS, "mailbox" USER USER "|w8|z16|tNew/Child|t|w0|b1;mailbox" USER USER "|w9|z16|tNew|tOld|w0|b1" },
 	{ LINK_ACCESS, "copy" USER USER USER USER "|r$m|b0|w2|r$l$L" },
 	{ LINK_ACCESS, "script" USER "|w0|tone|t|skeep\r\n;script" USER "|w1|tone|t|s;script" USER "|w3|tone|ttwo|s" },
 	{ LINK_ACCESS, "share_owners" USER ";share_party" USER "|towner@$D" },
@@ -71,17 +71,17 @@ static const struct {
 		       ";copy" USER OWNER OWNER USER USER "|b0|w1|r$w" },
 	{ LINK_ACCESS, "mailbox" USER USER "|w10|r$m|tWork|t|w0|b1" },
 
-	{ LINK_WEB, "web_setup;site;challenge;unsubscribe|tlist@$D|tleave-0123456789abcdef" },
-	{ LINK_WEB, VISIT(7, PASSWORD, "", "") ";" VISIT(9, "", "", "") ";" VISIT(10, PASSWORD, "123456", "") },
-	{ LINK_WEB,
-	  VISIT(6, "", "", "") ";" VISIT(8, PASSWORD, "", "") ";" VISIT(0, "", "", "") ";" VISIT(5, "", "", "") },
-	{ LINK_WEB, VISIT(3, "secret", "node.example", "") ";" VISIT(4, "secret", "node.example", "code") },
-	{ LINK_WEB, VISIT(16, "key", "", "") ";" VISIT(17, "key", PASSWORD, "") ";visit_close|q1" },
+	{ LINK_WEB, "web_setup;site;?challenge;?unsubscribe|tlist@$D|tleave-0123456789abcdef" },
+	{ LINK_WEB, VISIT(7, PASSWORD, "", "") TRY(9, "", "", "")
+			    TRY(10, PASSWORD, "123456", "JBSWY3DPEHPK3PXPJBSWY3DPEHPK3PXP") },
+	{ LINK_WEB, VISIT(6, "", "", "") TRY(8, PASSWORD, "", "") VISIT(0, "", "", "") VISIT(5, "", "", "") },
+	{ LINK_WEB, TRY(3, "secret", "node.example", "") TRY(4, "secret", "node.example", "code") },
+	{ LINK_WEB, VISIT(16, "key", "", "") VISIT(17, "key", PASSWORD, "") "visit_close|q1" },
 	{ LINK_WEB, COMMAND("\"user.show\",\"address\":\"user@$D\"") },
 
 	{ LINK_CONSOLE, "history;health;metrics" },
-	{ LINK_CONSOLE, VISIT(11, PASSWORD, "", "") ";" VISIT(12, "credential", "", "") },
-	{ LINK_CONSOLE, VISIT_ENTER ";" VISIT(15, "{\"domains\":[\"$D\"]}", "", "") },
+	{ LINK_CONSOLE, TRY(11, PASSWORD, "", "") TRY(12, "credential", "", "") },
+	{ LINK_CONSOLE, VISIT_ENTER VISIT(15, "{\"domains\":[\"$D\"]}", "", "") },
 	{ LINK_CONSOLE, COMMAND("\"user.list\",\"domain\":\"$D\",\"limit\":5") },
 	{ LINK_CONSOLE, COMMAND("\"alias.add\",\"address\":\"all@$D\",\"targets\":[\"user@$D\",\"owner@$D\"]") },
 	{ LINK_CONSOLE, COMMAND("\"list.set\",\"address\":\"list@$D\",\"description\":\"text\",\"rate\":3") },
@@ -145,13 +145,15 @@ static struct keel_buffer script_encode(const char *script)
 	KEEL_AUTO_FREE char *copy = strdup(script);
 	struct keel_buffer frames = { 0 };
 
-	for (char *rest = copy, *fields; (fields = strsep(&rest, ";"));) {
+	for (char *rest = copy, *fields; (fields = strsep(&rest, ";")) && *fields;) {
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
-		const enum link_request kind = request_find(strsep(&fields, "|"));
+		const bool may_fail = *fields == '?';
+		const enum link_request kind = request_find(strsep(&fields, "|") + may_fail);
 
 		for (const char *field; (field = strsep(&fields, "|"));)
 			field_append(&payload, field);
-		frame_append(&frames, &(struct frame){ { kind, .len = (uint16_t)payload.len }, payload.data });
+		frame_append(&frames, &(struct frame){ { kind, may_fail ? FRAME_MAY_FAIL : 0, (uint16_t)payload.len },
+						       payload.data });
 	}
 	return frames;
 }

@@ -15,7 +15,7 @@ struct sample {
 /* After every placeholder has its size. */
 void samples_init(void);
 const struct sample *samples_get(size_t *n);
-/* The frames with which such a front logs in. Each has the result 0. */
+/* The frames with which such a front logs in. */
 const struct keel_buffer *samples_opening(enum link_front front);
 void sample_add(enum link_front front, struct keel_buffer frames);
 

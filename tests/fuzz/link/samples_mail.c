@@ -35,13 +35,22 @@ static void request_encode(struct keel_buffer *out, union mail_request *request)
 	request_code(&c, request);
 }
 
+/* The index may not be built yet, and the account has neither properties nor expunges. */
+static bool request_may_fail(const union mail_request *request)
+{
+	if (request->call.op != MAIL_OP_LIST)
+		return request->call.op == MAIL_OP_SEARCH;
+	return request->list.kind == MAIL_LIST_EXPUNGED || request->list.kind == MAIL_LIST_PROPERTY;
+}
+
 static void request_add(enum link_front front, union mail_request *request)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
+	const uint8_t flags = request_may_fail(request) ? FRAME_MAY_FAIL : 0;
 	struct keel_buffer frames = { 0 };
 
 	request_encode(&payload, request);
-	frame_append(&frames, &(struct frame){ { LINK_MAIL, .len = (uint16_t)payload.len }, payload.data });
+	frame_append(&frames, &(struct frame){ { LINK_MAIL, flags, (uint16_t)payload.len }, payload.data });
 	sample_add(front, frames);
 }
 
