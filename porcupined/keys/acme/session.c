@@ -163,13 +163,23 @@ static void response_clear(struct acme_session *session)
 	session->retry_seconds = 0;
 }
 
+/* Newer versions of curl cut CURLINFO_RETRY_AFTER to six hours, and an authority's limits last for days. */
+static long long retry_after_read(CURL *easy)
+{
+	json_auto_t *header = header_get(easy, "Retry-After");
+	const char *text = json_string_value(header) ?: "";
+
+	if (!text[strspn(text, "0123456789")])
+		return strtoll(text, NULL, 10);
+	return curl_getdate(text, NULL) - time(NULL);
+}
+
 static void response_read(struct acme_session *session)
 {
 	json_t *nonce = header_get(session->easy, "Replay-Nonce");
-	curl_off_t seconds = 0;
+	const long long seconds = retry_after_read(session->easy);
 
 	curl_easy_getinfo(session->easy, CURLINFO_RESPONSE_CODE, &session->status);
-	curl_easy_getinfo(session->easy, CURLINFO_RETRY_AFTER, &seconds);
 	session->retry_seconds = MAX(0, MIN(seconds, INT32_MAX));
 	session->location = header_get(session->easy, "Location");
 	session->answer = json_loadb((const char *)session->body.data, session->body.len, 0, NULL);
