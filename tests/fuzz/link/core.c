@@ -3,6 +3,7 @@
 
 #include <ftw.h>
 #include <net/if.h>
+#include <sanitizer/asan_interface.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/ioctl.h>
@@ -29,6 +30,12 @@ int core_main(int argc, char **argv);
 static char directory[] = "/dev/shm/front_link.XXXXXX"; /* in memory: most inputs commit something */
 static pthread_t thread;
 
+/* The store's handler of SIGABRT keeps libFuzzer from installing its own, so this one must save the input. */
+const char *__asan_default_options(void)
+{
+	return "handle_abort=1";
+}
+
 /* Requests make the core resolve names and connect to servers. */
 static void network_leave(void)
 {
@@ -52,6 +59,12 @@ static struct sockaddr_un socket_address(const char *name)
 	return address;
 }
 
+/* libFuzzer's timer interrupts this thread. Further bytes may belong to the next line. */
+static size_t byte_read(void *buffer, size_t size, void *fd)
+{
+	return (size_t)TEMP_FAILURE_RETRY(read(*(const int *)fd, buffer, 1));
+}
+
 json_t *core_ask(json_t *request)
 {
 	const struct sockaddr_un address = socket_address("control");
@@ -65,7 +78,7 @@ json_t *core_ask(json_t *request)
 	dprintf(fd, "%s\n", line);
 	do {
 		json_decref(answer);
-		answer = json_loadfd(fd, JSON_DISABLE_EOF_CHECK, NULL);
+		answer = json_load_callback(byte_read, &fd, JSON_DISABLE_EOF_CHECK, NULL);
 	} while (answer && !json_object_get(answer, "ok"));
 	if (json_is_true(json_object_get(answer, "ok")))
 		return answer;
