@@ -5,10 +5,11 @@ import contextlib
 import re
 import smtplib
 import socket
+import subprocess
 
 import dkim
 from cryptography.hazmat.primitives import serialization as forms
-from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
+from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from osnc.dns import Names
 from osnc.wait import LIMIT
@@ -30,7 +31,9 @@ class Key:
 		"""Without bits it is an Ed25519 key."""
 		self.kind = "rsa" if bits else "ed25519"
 		if bits:
-			pair = rsa.generate_private_key(65537, bits)
+			# The library of Debian 13 generates no weak keys.
+			pem = subprocess.run(["openssl", "genrsa", str(bits)], check=True, capture_output=True).stdout
+			pair = forms.load_pem_private_key(pem, None)
 			self.secret = pair.private_bytes(forms.Encoding.PEM, forms.PrivateFormat.TraditionalOpenSSL, forms.NoEncryption())
 			public = pair.public_key().public_bytes(forms.Encoding.DER, forms.PublicFormat.SubjectPublicKeyInfo)
 		else:

@@ -6,6 +6,7 @@ import select
 import signal
 import smtplib
 import subprocess
+import termios
 import time
 
 import server
@@ -48,6 +49,7 @@ def in_terminal(command, seconds=60):
 	"""Runs a program that wants a terminal; its status."""
 	pid, terminal = pty.fork()
 	if pid == 0:
+		termios.tcsetwinsize(0, (24, 80))  # Debian 13's mutt does not start without a size
 		os.environ.update(TERM="xterm", LC_ALL="C.UTF-8", LINES="24", COLUMNS="80")
 		os.execvp(command[0], command)
 	shown = b""

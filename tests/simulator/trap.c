@@ -5,6 +5,7 @@
  */
 #include <dlfcn.h>
 #include <elf.h>
+#include <errno.h>
 #include <execinfo.h>
 #include <fcntl.h>
 #include <link.h>
@@ -14,6 +15,7 @@
 #include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <unistd.h>
 
 #include "tests/simulator/call.h"
 #include "tests/simulator/pending.h"
@@ -107,13 +109,23 @@ static void crash_handle(int signal, siginfo_t *info, void *context)
 	world_fail("crashed with SIG%s", sigabbrev_np(signal));
 }
 
-static bool vdso_exports(const void *address)
+/* Returns the name of the vDSO's function at that address, or NULL. */
+static const char *vdso_find(const void *address)
 {
 	Dl_info info;
 
-	if (!dladdr(address, &info))
-		return false;
-	return (uintptr_t)info.dli_fbase == getauxval(AT_SYSINFO_EHDR) && address == info.dli_saddr;
+	if (!address || !dladdr(address, &info))
+		return NULL;
+	return (uintptr_t)info.dli_fbase == getauxval(AT_SYSINFO_EHDR) && address == info.dli_saddr ? info.dli_sname
+												    : NULL;
+}
+
+/* glibc 2.41 decides at its start whether it calls this one, so its pointer must stay valid. */
+static ssize_t vdso_getrandom(void *buffer, size_t len, unsigned flags, void *state, size_t state_size)
+{
+	const long n = syscall(SYS_getrandom, buffer, len, flags);
+
+	return n < 0 ? -errno : n;
 }
 
 /* libc reads the clocks through pointers to functions of the vDSO, and makes system calls if these are NULL. */
@@ -128,9 +140,12 @@ static void vdso_hide(void)
 		world_fail("cannot hide the vDSO from this C library");
 	page = (uintptr_t)words & ~(uintptr_t)4095;
 	KERNEL(mprotect, page, (uintptr_t)words + symbol->st_size - page, PROT_READ | PROT_WRITE);
-	for (size_t i = 0; i < symbol->st_size / sizeof(*words); i++)
-		if (words[i] && vdso_exports(words[i]))
-			words[i] = NULL;
+	for (size_t i = 0; i < symbol->st_size / sizeof(*words); i++) {
+		const char *name = vdso_find(words[i]);
+
+		if (name)
+			words[i] = strstr(name, "getrandom") ? (void *)vdso_getrandom : NULL;
+	}
 }
 
 /* It is linked to run before the constructors of all other libraries. */

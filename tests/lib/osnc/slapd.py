@@ -42,7 +42,7 @@ class Slapd:
 		self.reader = f"cn=porcupine,{self.base}"
 		self.ports = ports_allocate(("ldap", "ldaps"))
 		self.url, self.starttls_url = (f"{scheme}://127.0.0.1:{self.ports[scheme]}" for scheme in ("ldaps", "ldap"))
-		self.process = None
+		self.process, self.environment = None, {}
 		subprocess.run([SCRIPT, "create", directory, domain, "-"], input=ldif, text=True, check=True)
 		if original:
 			for leaf in ("ca.pem", "certificate.pem", "key.pem", "data/data.mdb"):
@@ -63,7 +63,8 @@ class Slapd:
 	def start(self):
 		with open(self.log, "ab") as log:
 			self.process = subprocess.Popen([SCRIPT, "run", self.directory, *map(str, self.ports.values())],
-							stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+							stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+							env={**os.environ, **self.environment})
 		wait_for("slapd to start", self.listens, interval=0.01)
 
 	def kill(self):
