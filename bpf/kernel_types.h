@@ -116,6 +116,10 @@ struct list_head {
 	struct list_head *next;
 };
 
+struct rtnl_link_ops {
+	const char *kind;
+};
+
 struct net_device {
 	char name[16];
 	int ifindex;
@@ -123,6 +127,7 @@ struct net_device {
 	struct {
 		struct list_head lower;
 	} adj_list;
+	const struct rtnl_link_ops *rtnl_link_ops;
 };
 
 struct netdev_adjacent {

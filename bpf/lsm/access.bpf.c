@@ -208,7 +208,7 @@ int BPF_PROG(on_bpf, int command, union bpf_attr *attr, unsigned int size)
 	else if (command == BPF_MAP_CREATE)
 		ANSWER(decide(s, subject, numbered(OSNC_SID_MAP, MAP_KINDS, attr->map_type), OSNC_OP_CREATE));
 	else if (command == BPF_LINK_CREATE && attr->link_create.attach_type == BPF_XDP)
-		ANSWER(device_decide(task_net(), attr->link_create.target_ifindex, OSNC_OP_ATTACH));
+		ANSWER(device_decide(task_net(), attr->link_create.target_ifindex, OSNC_OP_ATTACH, true));
 	else if (command == BPF_LINK_GET_FD_BY_ID)
 		ANSWER(decide(s, subject, maker_of_link(attr->link_id), OSNC_OP_USE_LINK));
 	else if (changed != -1u && descriptor_is_managers(changed))
@@ -577,9 +577,9 @@ int BPF_PROG(on_netlink, struct sock *socket, struct sk_buff *buffer)
 		return 0;
 	net = (__u64)BPF_CORE_READ(socket, __sk_common.skc_net.net);
 	current_subject();
-	ANSWER(device_decide(net, device, OSNC_OP_ATTACH));
-	if (setting == SETS_ANY)
-		ANSWER(device_decide(net, device, OSNC_OP_DETACH));
+	ANSWER(device_decide(net, device, OSNC_OP_ATTACH, setting != SETS_REMOVAL));
+	if (setting != SETS_OWN)
+		ANSWER(device_decide(net, device, OSNC_OP_DETACH, false));
 	return 0;
 }
 

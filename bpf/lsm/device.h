@@ -19,6 +19,7 @@ struct device_request {
 	/* The position in each list of lower devices, the deepest first. */
 	const struct list_head *path[DEVICE_DEPTH_MAX];
 	__u32 index, operation, verdict, is_walked;
+	__u32 is_open; /* the device, or one below it, is of OSNC_DEVICE_OPEN_KINDS */
 	char name[OSNC_DEVICE_NAME_SIZE];
 };
 
@@ -85,6 +86,10 @@ static long device_class_step(__u32 class, struct device_request *request)
 
 	if (sid == DEVICE_ABSENT || verdict_refuses(request->verdict))
 		return 1;
+	/* After a whole walk, only the banned devices that could become lower ones remain. */
+	if (request->is_walked &&
+	    device_table_get(request->state.copy, OSNC_DEVICE_KEY_BANNED, sid, 0) == DEVICE_ABSENT)
+		return 0;
 	request->verdict = decide(&request->state, subject_get(), sid, request->operation);
 	return 0;
 }
@@ -100,6 +105,21 @@ static __always_inline const struct net_device *device_at(const struct list_head
 		(const void *)position - bpf_core_field_offset(struct netdev_adjacent, list);
 
 	return BPF_CORE_READ(adjacent, dev);
+}
+
+/* @address is that of the device. Global, so that it is verified only once. */
+__noinline __u32 device_is_open(__u64 address)
+{
+	const struct net_device *device = (const struct net_device *)address;
+	char kind[16] = { 0 };
+
+	bpf_probe_read_kernel_str(kind, sizeof(kind), BPF_CORE_READ(device, rtnl_link_ops, kind));
+#define X(name) \
+	if (!bpf_strncmp(kind, sizeof(kind), name)) \
+		return true;
+	OSNC_DEVICE_OPEN_KINDS(X)
+#undef X
+	return false;
 }
 
 /* A @device of NULL has no name. */
@@ -150,6 +170,7 @@ static long device_lower_step(__u32 round, struct device_request *request)
 		request->path[i] = request->path[i - 1];
 	request->path[1] = position;
 	request->path[0] = device_lowers(lower);
+	request->is_open |= device_is_open((__u64)lower);
 	device_decide_lower(request, lower);
 	return verdict_refuses(request->verdict) ? 1 : 0;
 }
@@ -162,15 +183,16 @@ static __always_inline void device_decide_stack(struct device_request *request)
 	request->verdict = decide_function(&request->state, subject_get(), sid, request->operation, request->name);
 	if (verdict_refuses(request->verdict))
 		return;
+	request->is_open = device_is_open((__u64)request->device);
 	request->path[0] = device_lowers(request->device);
 	loop_with_state(2 * OSNC_DEVICE_LOWERS_MAX + 1, device_lower_step, request);
 }
 
 /*
  * @net is the address of the namespace. If @index is 0 or not found, the request could reach any device, and needs the
- * permission for all. Call current_subject() first.
+ * permission for all. @adds_program is false for a mere removal. Call current_subject() first.
  */
-__noinline __u32 device_decide(__u64 net, __u32 index, __u32 operation)
+__noinline __u32 device_decide(__u64 net, __u32 index, __u32 operation, __u32 adds_program)
 {
 	const struct hlist_head *buckets = BPF_CORE_READ((const struct net *)net, dev_index_head);
 	const void *bucket = (const void *)buckets + index % DEVICE_BUCKETS * sizeof(struct hlist_head);
@@ -188,7 +210,7 @@ __noinline __u32 device_decide(__u64 net, __u32 index, __u32 operation)
 		device_decide_stack(&request);
 	else
 		request.verdict = decide(&request.state, subject_get(), OSNC_SID_DEVICE, operation);
-	if (!request.is_walked)
+	if (!request.is_walked || (request.is_open && adds_program))
 		loop_with_state(OSNC_DEVICE_ENTRIES_MAX, device_class_step, &request);
 	return request.verdict;
 }

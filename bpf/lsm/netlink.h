@@ -21,6 +21,7 @@ struct walk {
 	__u64 message; /* the next message; 0: at is between messages */
 	__u32 found;
 	__u32 foreign; /* it could put away a program that the sender has no descriptor of */
+	__u32 adds;    /* it could set a program */
 	__u32 done;
 	__u32 index;  /* of the current message's device; 0: it is given in another way */
 	__u32 device; /* the index in the messages that were found */
@@ -59,6 +60,23 @@ static bool is_careful(__u64 at, __u64 end)
 	return false;
 }
 
+/* Whether IFLA_XDP holds just the descriptor -1, and perhaps flags after it, as iproute2 and libbpf send it. */
+static bool xdp_only_removes(__u64 at, __u64 end)
+{
+	struct {
+		struct nlattr attribute;
+		__s32 value;
+	} inner[2] = { 0 };
+	const __u64 len = end - at;
+
+	if (len != sizeof(inner[0]) && len != sizeof(inner))
+		return false;
+	bpf_probe_read_kernel(inner, sizeof(inner), (void *)at);
+	if (inner[0].attribute.nla_type != IFLA_XDP_FD || inner[0].attribute.nla_len != sizeof(inner[0]))
+		return false;
+	return inner[0].value < 0 && (len == sizeof(inner[0]) || inner[1].attribute.nla_type == IFLA_XDP_FLAGS);
+}
+
 static long step(__u32 i, struct walk *w)
 {
 	struct nlmsghdr header;
@@ -95,6 +113,8 @@ static long step(__u32 i, struct walk *w)
 		w->device = w->index;
 		if (!is_careful(w->at + sizeof(attribute), w->at + attribute.nla_len))
 			w->foreign = 1;
+		if (!xdp_only_removes(w->at + sizeof(attribute), w->at + attribute.nla_len))
+			w->adds = 1;
 	}
 	w->at += (attribute.nla_len + 3ull) & ~3ull;
 	return 0;
@@ -104,6 +124,7 @@ static long step(__u32 i, struct walk *w)
 enum setting {
 	SETS_NOTHING,
 	SETS_OWN,
+	SETS_REMOVAL, /* of any program */
 	SETS_ANY,
 };
 
@@ -115,6 +136,8 @@ static enum setting read_setting(struct sk_buff *buffer, __u32 *device)
 	walk.end = walk.at + BPF_CORE_READ(buffer, len);
 	loop_with_state(STEPS, step, &walk);
 	*device = walk.done && !walk.vague ? walk.device : 0;
+	if (walk.foreign && walk.done && !walk.adds)
+		return SETS_REMOVAL;
 	if (walk.foreign || !walk.done)
 		return SETS_ANY;
 	return walk.found ? SETS_OWN : SETS_NOTHING;

@@ -116,8 +116,10 @@ static json_t *explanation_pack(const struct manager *m, const struct access_ans
 				   access_verdict_word(answer->verdict), "reason", access_reason_word(answer->reason),
 				   "line", answer->rule ? (int)answer->rule->place.line : 0);
 
-	if (*lower->name && lower->is_exceeded)
+	if (lower->relation == LOWER_UNKNOWN)
 		json_object_set_new(packed, "too_many_lower", json_true());
+	else if (lower->relation == LOWER_POSSIBLE)
+		answer_add_text(packed, "possible_lower", lower->name);
 	else if (*lower->name)
 		answer_add_text(packed, "lower", lower->name);
 	if (count)

@@ -192,14 +192,18 @@ static int book_explain_calls(struct book *book, unsigned source, const struct p
 
 static void lower_show(const struct lower_cause *lower, const struct given *given, json_t *answer)
 {
-	if (lower->is_exceeded)
+	const char *key = lower->relation == LOWER_POSSIBLE ? "possible_lower" : "lower";
+
+	if (lower->relation == LOWER_UNKNOWN)
 		json_object_set_new(answer, "too_many_lower", json_true());
 	else
-		json_object_set_new(answer, "lower", json_string(lower->name));
+		json_object_set_new(answer, key, json_string(lower->name));
 	if (given->json)
 		return;
-	if (lower->is_exceeded)
+	if (lower->relation == LOWER_UNKNOWN)
 		printf("; decided for all named devices, as it has more than %d lower devices", OSNC_DEVICE_LOWERS_MAX);
+	else if (lower->relation == LOWER_POSSIBLE)
+		printf("; decided for the banned device %s, which can become a lower device later", lower->name);
 	else
 		printf("; decided for the lower device %s", lower->name);
 }

@@ -3,8 +3,11 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <linux/rtnetlink.h>
+#include <net/if.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "tools/lib/keel/cleanup.h"
 
@@ -54,6 +57,63 @@ static int stack_read(struct stack *stack, const char *name)
 	return ret;
 }
 
+/* Returns NULL if there is no such attribute. */
+static const struct rtattr *attribute_find(const struct rtattr *attribute, int len, unsigned type)
+{
+	for (; RTA_OK(attribute, len); attribute = RTA_NEXT(attribute, len))
+		if ((attribute->rta_type & NLA_TYPE_MASK) == type)
+			return attribute;
+	return NULL;
+}
+
+static bool kind_is_open(const struct rtattr *kind)
+{
+#define X(name) name,
+	static const char *const kinds[] = { OSNC_DEVICE_OPEN_KINDS(X) };
+#undef X
+
+	for (size_t i = 0; i < KEEL_COUNT(kinds); i++)
+		if (!strncmp(RTA_DATA(kind), kinds[i], RTA_PAYLOAD(kind)))
+			return true;
+	return false;
+}
+
+/* Returns 1 if the device is of OSNC_DEVICE_OPEN_KINDS, 0 if it is not or does not exist, or -errno. */
+static int device_is_open(int route, const char *name)
+{
+	union {
+		struct nlmsghdr header;
+		char bytes[32768];
+	} message = { .header = { NLMSG_LENGTH(sizeof(struct ifinfomsg)), RTM_GETLINK, NLM_F_REQUEST } };
+	struct ifinfomsg *link = NLMSG_DATA(&message.header);
+	const struct rtattr *found;
+	ssize_t len;
+
+	*link = (struct ifinfomsg){ .ifi_index = (int)if_nametoindex(name) };
+	if (send(route, &message, message.header.nlmsg_len, 0) < 0)
+		return -errno;
+	len = recv(route, &message, sizeof(message), 0);
+	if (len < 0)
+		return -errno;
+	if (message.header.nlmsg_type != RTM_NEWLINK)
+		return 0;
+	found = attribute_find(IFLA_RTA(link), (int)len - (int)NLMSG_SPACE(sizeof(*link)), IFLA_LINKINFO);
+	if (found)
+		found = attribute_find(RTA_DATA(found), (int)RTA_PAYLOAD(found), IFLA_INFO_KIND);
+	return found && kind_is_open(found);
+}
+
+/* The same for any device of the stack. */
+static int stack_is_open(const struct stack *stack)
+{
+	KEEL_AUTO_CLOSE int route = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	int ret = route < 0 ? -errno : 0;
+
+	for (unsigned i = 0; !ret && i < stack->count; i++)
+		ret = device_is_open(route, stack->names[i]);
+	return ret;
+}
+
 static bool answer_is_stricter(const struct access_answer *answer, const struct access_answer *than)
 {
 	if (answer->verdict == than->verdict)
@@ -62,7 +122,7 @@ static bool answer_is_stricter(const struct access_answer *answer, const struct 
 }
 
 static int lower_compare(struct access_probe *probe, const struct access_request *upper, const char *name,
-			 struct access_answer *answer, struct lower_cause *cause)
+			 enum lower_relation relation, struct access_answer *answer, struct lower_cause *cause)
 {
 	const struct access_request request = { upper->subject, { ACCESS_DEVICE, { name } }, upper->operation };
 	struct access_answer found;
@@ -71,8 +131,26 @@ static int lower_compare(struct access_probe *probe, const struct access_request
 	if (ret || !answer_is_stricter(&found, answer))
 		return ret;
 	*answer = found;
+	cause->relation = relation;
 	snprintf(cause->name, sizeof(cause->name), "%s", name);
 	return 0;
+}
+
+static int labels_compare(struct access_probe *probe, const struct access_module_table *devices,
+			  const struct access_request *request, enum lower_relation relation,
+			  struct access_answer *answer, struct lower_cause *cause)
+{
+	const unsigned kind = relation == LOWER_UNKNOWN ? OSNC_DEVICE_KEY_CLASS : OSNC_DEVICE_KEY_BANNED;
+	int ret = 0;
+
+	for (unsigned i = 0; !ret && i < devices->count; i++) {
+		const struct access_module_entry *entry = &devices->entries[i];
+
+		if (entry->key.kind == kind)
+			ret = lower_compare(probe, request, probe->origin->labels->objects[entry->value].facts[0],
+					    relation, answer, cause);
+	}
+	return ret;
 }
 
 int lower_explain(struct access_probe *probe, const struct access_module_table *devices,
@@ -81,23 +159,18 @@ int lower_explain(struct access_probe *probe, const struct access_module_table *
 	struct stack stack;
 	int ret;
 
-	*cause = (struct lower_cause){ .is_exceeded = false };
+	*cause = (struct lower_cause){ .relation = LOWER_PRESENT };
 	if (request->object.class != ACCESS_DEVICE || !request->object.facts[0] || !devices->count)
 		return 0;
 	ret = stack_read(&stack, request->object.facts[0]);
 	for (unsigned i = 1; !ret && i < stack.count; i++)
 		if (access_lower_is_named(probe->origin, stack.names[i]))
-			ret = lower_compare(probe, request, stack.names[i], answer, cause);
-	if (ret != -E2BIG)
+			ret = lower_compare(probe, request, stack.names[i], LOWER_PRESENT, answer, cause);
+	if (ret == -E2BIG)
+		return labels_compare(probe, devices, request, LOWER_UNKNOWN, answer, cause);
+	if (!ret && request->operation == OSNC_OP_ATTACH)
+		ret = stack_is_open(&stack);
+	if (ret <= 0)
 		return ret;
-	cause->is_exceeded = true;
-	ret = 0;
-	for (unsigned i = 0; !ret && i < devices->count; i++) {
-		const struct access_module_entry *entry = &devices->entries[i];
-
-		if (entry->key.kind == OSNC_DEVICE_KEY_CLASS)
-			ret = lower_compare(probe, request, probe->origin->labels->objects[entry->value].facts[0],
-					    answer, cause);
-	}
-	return ret;
+	return labels_compare(probe, devices, request, LOWER_POSSIBLE, answer, cause);
 }

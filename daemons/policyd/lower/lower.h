@@ -5,9 +5,15 @@
 
 #include "daemons/policyd/access/access.h"
 
+enum lower_relation {
+	LOWER_PRESENT,
+	LOWER_UNKNOWN,  /* the request's device has too many lower devices */
+	LOWER_POSSIBLE, /* see OSNC_DEVICE_OPEN_KINDS */
+};
+
 struct lower_cause {
 	char name[OSNC_DEVICE_NAME_SIZE]; /* of the device whose answer it is; "": the request's own object */
-	bool is_exceeded;                 /* the request's device has too many lower devices; this need not be one */
+	enum lower_relation relation;
 };
 
 /*

@@ -331,6 +331,11 @@ struct osnc_access_decision {
  * more lower devices than this, counted once for each path to them, it is decided for every class instead.
  */
 #define OSNC_DEVICE_LOWERS_MAX 1024
+/*
+ * The values of IFLA_INFO_KIND whose lower devices can change while a program stays attached. No hook sees every such
+ * change, so an attachment to one, or above one, needs the permission for each OSNC_DEVICE_KEY_BANNED too.
+ */
+#define OSNC_DEVICE_OPEN_KINDS(X) X("bond") X("bridge") X("team") X("vrf") X("vxlan") X("batadv") X("openvswitch")
 
 /*
  * The map "modules" gives the SID of a kernel module. Names that the policy treats alike share a class number, and so
@@ -346,6 +351,7 @@ enum osnc_module_key_kind {
 	OSNC_DEVICE_KEY_LABEL,   /* step.state -> SID */
 	OSNC_DEVICE_KEY_CLASS,   /* step.state, as an index -> each SID that is a label */
 	OSNC_DEVICE_KEY_UNNAMED, /* step.state; present if only the pattern "*" gives it its label */
+	OSNC_DEVICE_KEY_BANNED,  /* step.state, as a SID -> that SID, if it labels a named device with a ban of attach */
 };
 
 struct osnc_device_step {

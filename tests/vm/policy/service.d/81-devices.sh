@@ -4,10 +4,10 @@
 set -euo pipefail
 # An attachment is decided by the name of its device, and root's first one to a spine device succeeds.
 
-# lower_ban NAMES: of the devices that no rule allows
+# lower_ban NAMES [RULE]: of the devices that no other rule allows
 lower_ban() {
 	activate "domain own = extension; type shut = device name=$1; type network = device, bytecode;" \
-		'allow system, own network, bpf : *;'
+		"allow system, own network, bpf : *; ${2:-}"
 }
 
 # lower_explained PATTERN SUBJECT DEVICE OPERATION
@@ -24,6 +24,12 @@ lower_attaches() {
 	lower_explained "$2" system "$3" attach
 }
 
+# lower_detaches RESULT EXPLANATION DEVICE: a program that is set by netlink can replace another
+lower_detaches() {
+	expect "a replacement on $3" "$1" "$(/run/attempt attach "$3")"
+	lower_explained "$2" system "$3" detach
+}
+
 # lower_refuses ARGUMENT...: of an installation
 lower_refuses() {
 	! build/default/tests/vm/spine/hand install "$@" >/run/said 2>&1 || fail "installed: $*"
@@ -32,12 +38,12 @@ lower_refuses() {
 
 # A stacked device does not lead around a ban on a lower device.
 lower_devices_check() {
-	local hand=build/default/tests/vm/spine/hand master=bond device pattern i
-	modprobe bonding max_bonds=0 || master=bridge # the debug kernel has no bonds
+	local hand=build/default/tests/vm/spine/hand device pattern i
+	modprobe bonding max_bonds=0
 	{
 		echo 'link add second link uplift type spine'
 		echo 'link add third link decoy type spine'
-		echo "link add pair type $master"
+		echo 'link add pair type bond'
 		echo 'link add left master pair type veth peer name right'
 		echo 'link add fourth link pair type spine'
 		# floor2 has 1,716 paths to its lower devices, and floor1 has 154.
@@ -58,10 +64,36 @@ lower_devices_check() {
 	recorded 'verdict:refused*operation:attach,object:device name=uplift,*device:uplift'
 	[[ $(control_ask '{"verb": "explain", "subject": "process uid=0", "object": "device name=second",'\
 ' "operation": "attach"}') == *refused*'"lower"'*uplift* ]] || fail 'the daemon explains it otherwise'
-	for device in third pair floor1; do
-		lower_attaches good 'allowed*' $device
-	done
+	lower_attaches good 'allowed*' third
 	lower_attaches EPERM 'refused*more than 1024 lower devices' floor2
+
+	# The banned device could join one of these, or the master below it.
+	lower_ban right
+	lower_attaches good 'allowed*' pair
+	ip link set floor0 xdpgeneric object build/bpf/tests/vm/xdp/lists.bpf.o section xdp
+	policyctl revoke system shut attach >/dev/null
+	expect 'a link to a bond after a revocation' EPERM "$(/run/attempt link pair)"
+	lower_ban right 'deny system shut : attach;'
+	expect 'netlink to a bridge' EPERM "$(/run/attempt attach floor1)"
+	ip link set floor0 xdpgeneric off
+	for device in pair floor0 c1 fourth; do
+		lower_attaches EPERM 'refused*device right, which can become a lower device later' $device
+	done
+	recorded 'verdict:refused*operation:attach,object:device name=right*'
+	[[ $(control_ask '{"verb": "explain", "subject": "process uid=0", "object": "device name=pair",'\
+' "operation": "attach"}') == *refused*'"possible_lower"'*right* ]] || fail 'the daemon explains it otherwise'
+	activate 'type open = device name=pair; type rest = device name="*";' 'allow system open : *; deny system rest : *;'
+	lower_attaches good 'allowed*' pair
+
+	# A detachment concerns only the present lower devices.
+	lower_ban 'uplift|b6' 'allow system shut : attach;'
+	lower_attaches good 'allowed*' floor1
+	lower_detaches EPERM 'refused*lower device b6' floor1
+	lower_ban 'uplift|right' 'allow system shut : attach;'
+	lower_detaches good 'allowed*' floor1
+	lower_detaches EPERM 'refused*more than 1024 lower devices' floor2
+
+	lower_ban 'uplift|right'
 
 	lower_refuses second above remember
 	recorded 'verdict:refused,subject:extension name=above*operation:install,object:device name=uplift,'
@@ -91,8 +123,6 @@ lower_devices_check() {
 		$hand remove second above
 	done
 
-	lower_ban 'uplift|b6'
-	lower_attaches EPERM 'refused*lower device b6' floor1
 	printf 'link delete %s\n' floor{2,1,0} a{1..6} pair left third | ip -batch -
 }
 
