@@ -115,7 +115,7 @@ static int entry_remove(const char *path, const struct stat *status, int type, s
 static void core_stop(void)
 {
 	accounts_tasks_stop();
-	pthread_kill(thread, SIGTERM);
+	kill(getpid(), SIGTERM);
 	pthread_join(thread, NULL);
 	nftw(directory, entry_remove, 8, FTW_DEPTH | FTW_PHYS);
 }

@@ -142,7 +142,7 @@ static enum link_request request_find(const char *name)
 
 static struct keel_buffer script_encode(const char *script)
 {
-	KEEL_AUTO_FREE char *copy = strdup(script);
+	char *copy = strdup(script);
 	struct keel_buffer frames = { 0 };
 
 	for (char *rest = copy, *fields; (fields = strsep(&rest, ";")) && *fields;) {
@@ -155,6 +155,7 @@ static struct keel_buffer script_encode(const char *script)
 		frame_append(&frames, &(struct frame){ { kind, may_fail ? FRAME_MAY_FAIL : 0, (uint16_t)payload.len },
 						       payload.data });
 	}
+	free(copy);
 	return frames;
 }
 

@@ -351,7 +351,7 @@ enum osnc_module_key_kind {
 	OSNC_DEVICE_KEY_LABEL,   /* step.state -> SID */
 	OSNC_DEVICE_KEY_CLASS,   /* step.state, as an index -> each SID that is a label */
 	OSNC_DEVICE_KEY_UNNAMED, /* step.state; present if only the pattern "*" gives it its label */
-	OSNC_DEVICE_KEY_BANNED,  /* step.state, as a SID -> that SID, if it labels a named device with a ban of attach */
+	OSNC_DEVICE_KEY_BANNED, /* step.state, as a SID -> that SID, if it labels a named device with a ban of attach */
 };
 
 struct osnc_device_step {
