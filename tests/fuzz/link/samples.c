@@ -64,7 +64,7 @@ static const struct {
 	{ LINK_ACCESS, "lock|q4" USER },
 	{ LINK_ACCESS, "mailbox" USER USER "|w8|z16|tNew/Child|t|w0|b1;mailbox" USER USER "|w9|z16|tNew|tOld|w0|b1" },
 	{ LINK_ACCESS, "copy" USER USER USER USER "|r$m|b0|w2|r$l$L" },
-	{ LINK_ACCESS, "script" USER "|w0|tone|t|skeep\r\n;script" USER "|w1|tone|t|s;script" USER "|w3|tone|ttwo|s" },
+	{ LINK_ACCESS, "script" USER "|w0|tone|t|sstop\r\n;script" USER "|w1|tone|t|s;script" USER "|w3|tone|ttwo|s" },
 	{ LINK_ACCESS, "share_owners" USER ";share_party" USER "|towner@$D" },
 	{ LINK_ACCESS, "share_change" USER USER "|r$m|towner@$D|w0|w3;shares_list" USER USER "|r$m" },
 	{ LINK_ACCESS, "shares_load" USER "|b0|r$O$o|towner@$D;watch_start|q5" OWNER OWNER
