@@ -567,18 +567,18 @@ int BPF_PROG(on_netlink, struct sock *socket, struct sk_buff *buffer)
 {
 	const struct osnc_access_state *s = get_state();
 	enum setting setting;
-	__u32 device;
+	__u32 device, adds_program;
 	__u64 net;
 
 	if (!s || BPF_CORE_READ(socket, sk_protocol) != NETLINK_ROUTE)
 		return 0;
-	setting = read_setting(buffer, &device);
+	setting = read_setting(buffer, &device, &adds_program);
 	if (setting == SETS_NOTHING)
 		return 0;
 	net = (__u64)BPF_CORE_READ(socket, __sk_common.skc_net.net);
 	current_subject();
-	ANSWER(device_decide(net, device, OSNC_OP_ATTACH, setting != SETS_REMOVAL));
-	if (setting != SETS_OWN)
+	ANSWER(device_decide(net, device, OSNC_OP_ATTACH, adds_program));
+	if (setting == SETS_ANY)
 		ANSWER(device_decide(net, device, OSNC_OP_DETACH, false));
 	return 0;
 }

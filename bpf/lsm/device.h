@@ -80,6 +80,20 @@ static __always_inline __u32 device_sid(const struct device_request *request)
 	return sid == DEVICE_ABSENT ? OSNC_SID_DEVICE : sid;
 }
 
+/* Whether the SID is a named device's, and the subject has a ban on it. Global, so that it is verified only once. */
+__noinline __u32 device_is_banned(__u32 copy, __u32 sids, __u32 sid)
+{
+	const struct osnc_access_subject *subject = subject_get();
+	const struct osnc_access_vector *vector;
+	__u32 index;
+
+	if (!subject || device_table_get(copy, OSNC_DEVICE_KEY_NAMED, sid, 0) == DEVICE_ABSENT)
+		return false;
+	index = (copy * sids + subject->sid) * sids + sid;
+	vector = bpf_map_lookup_elem(&vectors, &index);
+	return vector && vector->audit & OSNC_DEVICE_BANNED;
+}
+
 static long device_class_step(__u32 class, struct device_request *request)
 {
 	const __u32 sid = device_table_get(request->state.copy, OSNC_DEVICE_KEY_CLASS, class, 0);
@@ -87,8 +101,7 @@ static long device_class_step(__u32 class, struct device_request *request)
 	if (sid == DEVICE_ABSENT || verdict_refuses(request->verdict))
 		return 1;
 	/* After a whole walk, only the banned devices that could become lower ones remain. */
-	if (request->is_walked &&
-	    device_table_get(request->state.copy, OSNC_DEVICE_KEY_BANNED, sid, 0) == DEVICE_ABSENT)
+	if (request->is_walked && !device_is_banned(request->state.copy, request->state.sids, sid))
 		return 0;
 	request->verdict = decide(&request->state, subject_get(), sid, request->operation);
 	return 0;

@@ -60,21 +60,28 @@ static bool is_careful(__u64 at, __u64 end)
 	return false;
 }
 
-/* Whether IFLA_XDP holds just the descriptor -1, and perhaps flags after it, as iproute2 and libbpf send it. */
+/* Whether IFLA_XDP begins with the descriptor -1 and has no second one, as iproute2 and libbpf send a removal. */
 static bool xdp_only_removes(__u64 at, __u64 end)
 {
 	struct {
 		struct nlattr attribute;
 		__s32 value;
-	} inner[2] = { 0 };
+	} inner[3] = { 0 }; /* the flags and the expected program may follow */
 	const __u64 len = end - at;
 
-	if (len != sizeof(inner[0]) && len != sizeof(inner))
-		return false;
 	bpf_probe_read_kernel(inner, sizeof(inner), (void *)at);
-	if (inner[0].attribute.nla_type != IFLA_XDP_FD || inner[0].attribute.nla_len != sizeof(inner[0]))
+	if (!len || len > sizeof(inner) || inner[0].value >= 0)
 		return false;
-	return inner[0].value < 0 && (len == sizeof(inner[0]) || inner[1].attribute.nla_type == IFLA_XDP_FLAGS);
+#pragma unroll
+	for (unsigned i = 0; i < 3; i++) {
+		const bool is_descriptor = (inner[i].attribute.nla_type & TYPE) == IFLA_XDP_FD;
+
+		if (i * sizeof(inner[0]) >= len)
+			break;
+		if (inner[i].attribute.nla_len != sizeof(inner[0]) || is_descriptor != (i == 0))
+			return false;
+	}
+	return true;
 }
 
 static long step(__u32 i, struct walk *w)
@@ -124,20 +131,18 @@ static long step(__u32 i, struct walk *w)
 enum setting {
 	SETS_NOTHING,
 	SETS_OWN,
-	SETS_REMOVAL, /* of any program */
 	SETS_ANY,
 };
 
 /* Sets *@device to the index of the one device that the buffer can affect, or to 0. */
-static enum setting read_setting(struct sk_buff *buffer, __u32 *device)
+static enum setting read_setting(struct sk_buff *buffer, __u32 *device, __u32 *adds_program)
 {
 	struct walk walk = { .at = (__u64)BPF_CORE_READ(buffer, data) };
 
 	walk.end = walk.at + BPF_CORE_READ(buffer, len);
 	loop_with_state(STEPS, step, &walk);
 	*device = walk.done && !walk.vague ? walk.device : 0;
-	if (walk.foreign && walk.done && !walk.adds)
-		return SETS_REMOVAL;
+	*adds_program = walk.adds || !walk.done;
 	if (walk.foreign || !walk.done)
 		return SETS_ANY;
 	return walk.found ? SETS_OWN : SETS_NOTHING;

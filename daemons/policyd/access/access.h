@@ -208,9 +208,6 @@ bool access_object_is_selected(const struct policy_object *selector, const struc
 void access_restore(struct access_engine *engine);
 /* The operations that were taken back between the two. */
 uint32_t access_revoked(const struct access_engine *engine, unsigned source, unsigned target);
-uint32_t access_revoked_for_any(const struct access_engine *engine, unsigned target);
-/* The operations on the target that a deny rule or a revocation takes from some subject. */
-uint32_t access_banned_for_any(const struct access_engine *engine, unsigned target);
 /* Whether what was taken back from or on one of them is so for the other. */
 bool access_are_revoked_alike(const struct access_engine *engine, unsigned one, unsigned other);
 

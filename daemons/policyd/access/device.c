@@ -247,17 +247,15 @@ static int compiler_find_sid(struct compiler *compiler, const char *name, bool m
 	return compiler_add_entry(compiler, OSNC_DEVICE_KEY_CLASS, (struct osnc_device_step){ (*classes)++, 0 }, *sid);
 }
 
-static int compiler_add_ban(struct compiler *compiler, unsigned sid)
+static int compiler_add_named(struct compiler *compiler, unsigned sid)
 {
 	const struct osnc_device_step step = { sid, 0 };
 
-	if (!(access_banned_for_any(compiler->engine, sid) & 1u << OSNC_OP_ATTACH))
-		return 0;
 	for (unsigned i = 0; i < compiler->table.count; i++)
-		if (compiler->table.entries[i].key.kind == OSNC_DEVICE_KEY_BANNED &&
+		if (compiler->table.entries[i].key.kind == OSNC_DEVICE_KEY_NAMED &&
 		    compiler->table.entries[i].value == sid)
 			return 0;
-	return compiler_add_entry(compiler, OSNC_DEVICE_KEY_BANNED, step, sid);
+	return compiler_add_entry(compiler, OSNC_DEVICE_KEY_NAMED, step, sid);
 }
 
 static int compiler_add_label(struct compiler *compiler, unsigned number)
@@ -280,7 +278,7 @@ static int compiler_add_label(struct compiler *compiler, unsigned number)
 	if (ret)
 		return ret;
 	if (is_named || is_revoked)
-		ret = compiler_add_ban(compiler, sid);
+		ret = compiler_add_named(compiler, sid);
 	else
 		ret = compiler_add_entry(compiler, OSNC_DEVICE_KEY_UNNAMED, step, 0);
 	if (ret)

@@ -249,19 +249,9 @@ void access_vector(const struct access_engine *engine, unsigned source, unsigned
 	out->allow = found[POLICY_ALLOW] & ~found[POLICY_DENY] & ~revoked;
 	permitted = found[POLICY_PERMISSIVE] & ~out->allow & ~revoked;
 	out->audit |= (out->allow & found[POLICY_AUDIT]) | permitted;
-}
-
-uint32_t access_banned_for_any(const struct access_engine *engine, unsigned target)
-{
-	uint32_t operations = access_revoked_for_any(engine, target);
-
-	for (const struct policy_rule *r = engine->policy->rules; r; r = r->next) {
-		const bool has_target = !r->targets || any_of(direct_of(engine, target), r->targets);
-
-		if (r->effect == POLICY_DENY && !r->self && has_target)
-			operations |= operations_of(engine, r, target);
-	}
-	return operations;
+	if (engine->labels->objects[target].class == ACCESS_DEVICE &&
+	    (found[POLICY_DENY] | revoked) >> OSNC_OP_ATTACH & 1)
+		out->audit |= OSNC_DEVICE_BANNED;
 }
 
 bool access_are_alike(const struct access_engine *engine, unsigned one, unsigned other)

@@ -61,17 +61,6 @@ uint32_t access_revoked(const struct access_engine *engine, unsigned source, uns
 	return operations;
 }
 
-uint32_t access_revoked_for_any(const struct access_engine *engine, unsigned target)
-{
-	const unsigned class = engine->labels->objects[target].class;
-	uint32_t operations = 0;
-
-	for (const struct access_revocation *r = engine->revocations; r; r = r->next)
-		if (class < ACCESS_CLASSES && is_of(engine, &r->object, target))
-			operations |= r->operations[class];
-	return operations;
-}
-
 bool access_are_revoked_alike(const struct access_engine *engine, unsigned one, unsigned other)
 {
 	for (const struct access_revocation *r = engine->revocations; r; r = r->next)

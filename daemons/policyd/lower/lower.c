@@ -121,6 +121,11 @@ static bool answer_is_stricter(const struct access_answer *answer, const struct 
 	return answer->verdict == OSNC_ACCESS_REFUSED || than->verdict == OSNC_ACCESS_ALLOWED;
 }
 
+static bool answer_is_ban(const struct access_answer *answer)
+{
+	return answer->reason == ACCESS_REASON_DENIED || answer->reason == ACCESS_REASON_REVOKED;
+}
+
 static int lower_compare(struct access_probe *probe, const struct access_request *upper, const char *name,
 			 enum lower_relation relation, struct access_answer *answer, struct lower_cause *cause)
 {
@@ -130,6 +135,8 @@ static int lower_compare(struct access_probe *probe, const struct access_request
 
 	if (ret || !answer_is_stricter(&found, answer))
 		return ret;
+	if (relation == LOWER_POSSIBLE && !answer_is_ban(&found))
+		return 0;
 	*answer = found;
 	cause->relation = relation;
 	snprintf(cause->name, sizeof(cause->name), "%s", name);
@@ -140,7 +147,7 @@ static int labels_compare(struct access_probe *probe, const struct access_module
 			  const struct access_request *request, enum lower_relation relation,
 			  struct access_answer *answer, struct lower_cause *cause)
 {
-	const unsigned kind = relation == LOWER_UNKNOWN ? OSNC_DEVICE_KEY_CLASS : OSNC_DEVICE_KEY_BANNED;
+	const unsigned kind = relation == LOWER_UNKNOWN ? OSNC_DEVICE_KEY_CLASS : OSNC_DEVICE_KEY_NAMED;
 	int ret = 0;
 
 	for (unsigned i = 0; !ret && i < devices->count; i++) {

@@ -82,6 +82,18 @@ static int attach(const char *device)
 	return program < 0 ? program : bpf_xdp_attach((int)if_nametoindex(device), program, XDP_FLAGS_SKB_MODE, NULL);
 }
 
+/* As libxdp does it: the request names the program that it removes. */
+static int detach_expected(const char *device)
+{
+	const int index = (int)if_nametoindex(device);
+	struct bpf_xdp_attach_opts options = { .sz = sizeof(options) };
+	__u32 id;
+	const int ret = bpf_xdp_query_id(index, XDP_FLAGS_SKB_MODE, &id);
+
+	options.old_prog_fd = ret ? ret : bpf_prog_get_fd_by_id(id);
+	return options.old_prog_fd < 0 ? options.old_prog_fd : bpf_xdp_detach(index, XDP_FLAGS_SKB_MODE, &options);
+}
+
 static int attach_link(const char *device)
 {
 	const int program = load(BPF_PROG_TYPE_XDP);
@@ -232,6 +244,8 @@ static int once(char **words)
 		return attach_link(words[1]);
 	if (!strcmp(words[0], "attach-named"))
 		return attach_named(words[1]);
+	if (!strcmp(words[0], "detach-expected"))
+		return detach_expected(words[1]);
 	if (!strcmp(words[0], "clear-map"))
 		return clear_map(words[1]);
 	if (!strcmp(words[0], "call"))

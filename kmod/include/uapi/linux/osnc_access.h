@@ -333,9 +333,10 @@ struct osnc_access_decision {
 #define OSNC_DEVICE_LOWERS_MAX 1024
 /*
  * The values of IFLA_INFO_KIND whose lower devices can change while a program stays attached. No hook sees every such
- * change, so an attachment to one, or above one, needs the permission for each OSNC_DEVICE_KEY_BANNED too.
+ * change, so an attachment to one, or above one, is also decided for each named device with OSNC_DEVICE_BANNED.
  */
 #define OSNC_DEVICE_OPEN_KINDS(X) X("bond") X("bridge") X("team") X("vrf") X("vxlan") X("batadv") X("openvswitch")
+#define OSNC_DEVICE_BANNED (1u << 31) /* in audit, if the target is a device: attach is denied or revoked */
 
 /*
  * The map "modules" gives the SID of a kernel module. Names that the policy treats alike share a class number, and so
@@ -351,7 +352,7 @@ enum osnc_module_key_kind {
 	OSNC_DEVICE_KEY_LABEL,   /* step.state -> SID */
 	OSNC_DEVICE_KEY_CLASS,   /* step.state, as an index -> each SID that is a label */
 	OSNC_DEVICE_KEY_UNNAMED, /* step.state; present if only the pattern "*" gives it its label */
-	OSNC_DEVICE_KEY_BANNED, /* step.state, as a SID -> that SID, if it labels a named device with a ban of attach */
+	OSNC_DEVICE_KEY_NAMED,   /* step.state, as a SID -> that SID, if it is the label of a named device */
 };
 
 struct osnc_device_step {

@@ -68,14 +68,17 @@ lower_devices_check() {
 	lower_attaches EPERM 'refused*more than 1024 lower devices' floor2
 
 	# The banned device could join one of these, or the master below it.
-	lower_ban right
+	lower_ban right 'deny own shut : attach;'
 	lower_attaches good 'allowed*' pair
-	ip link set floor0 xdpgeneric object build/bpf/tests/vm/xdp/lists.bpf.o section xdp
+	for device in floor0 pair; do
+		ip link set $device xdpgeneric object build/bpf/tests/vm/xdp/lists.bpf.o section xdp
+	done
 	policyctl revoke system shut attach >/dev/null
 	expect 'a link to a bond after a revocation' EPERM "$(/run/attempt link pair)"
 	lower_ban right 'deny system shut : attach;'
 	expect 'netlink to a bridge' EPERM "$(/run/attempt attach floor1)"
 	ip link set floor0 xdpgeneric off
+	expect 'the removal of an expected program' good "$(/run/attempt detach-expected pair)"
 	for device in pair floor0 c1 fourth; do
 		lower_attaches EPERM 'refused*device right, which can become a lower device later' $device
 	done
