@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Three mail nodes that form a cluster. See Documentation/guide/container.md.
+# Three mail nodes that form a cluster. See Documentation/guide/install.md.
 name: porcupine
 
 x-node: &node
