@@ -46,7 +46,11 @@ class World:
 	def sender(self):
 		"""The node that sends the front's mail for other servers: with several shards, the front queues it in one that it leads."""
 		cluster = self.node.cluster
-		return self.node.front if cluster.topology == "sharded" else cluster.home("queue@!")
+		if cluster.topology != "sharded":
+			return cluster.home("queue@!")
+		# A balanced cluster may have a node that leads no shard, after an election or while nodes are busy.
+		cluster.wait("a shard that the front leads", lambda: any(shard["leader"] == self.node.front.name for shard in cluster.shards()))
+		return self.node.front
 
 	def address(self):
 		self.addresses += 1
