@@ -1,14 +1,26 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2154,SC2034 # shared with `scenario` and `road.sh`
-# The shipped configuration beside IPv4 masquerading and Jool, under the rules of the guide's office. Sourced by `scenario`.
+# The shipped configuration beside IPv4 masquerading and Jool, under the rules of the guide's office. Sourced by `scenario`
+# and `traced`.
 set -euo pipefail
+
+office_rules() {
+	sed -n '/^table \(ip nat\|inet filter\) {$/,/^}$/{s/"n6"/"in0"/; s/"n4"/"out0"/; p}' Documentation/guide/nat64.md |
+		r nft -f -
+	r sysctl -qw net.netfilter.nf_conntrack_udp_timeout{,_stream}=36000
+}
+
+# office_establish FAMILY SOURCE DESTINATION: one datagram and its reply
+office_establish() {
+	r "$writer" in0 "$mac" "$@" 64 1 0 each=64 learn=/run/flows out=out0
+	r "$writer" in0 "$mac" "${nat46[@]}" 64 1 1 back=/run/flows order=sweep rounds=1 >/dev/null
+}
 
 # office_flow NAME FAMILY SOURCE DESTINATION: establishes one flow, and measures both of its directions
 office_flow() {
 	local name=$1 extra=()
 	shift
-	r "$writer" in0 "$mac" "$@" 64 1 0 each=64 learn=/run/flows out=out0
-	r "$writer" in0 "$mac" "${nat46[@]}" 64 1 1 back=/run/flows order=sweep rounds=1 >/dev/null
+	office_establish "$@"
 	sleep 5
 	extra=(each=64)
 	way "office_${name}_64" "$@" 64 1
@@ -22,9 +34,7 @@ office_configuration() {
 
 # NAT stays registered in the namespace, so `scenario` calls this last.
 office() {
-	sed -n '/^table \(ip nat\|inet filter\) {$/,/^}$/{s/"n6"/"in0"/; s/"n4"/"out0"/; p}' Documentation/guide/nat64.md |
-		r nft -f -
-	r sysctl -qw net.netfilter.nf_conntrack_udp_timeout{,_stream}=36000
+	office_rules
 	sleep 10
 	office_flow masquerade 4 192.0.2.9 198.51.100.2
 	load office_configuration
