@@ -117,6 +117,13 @@ bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff
 	return false;
 }
 
+bool nat64_conntrack_is_reply(const struct sk_buff *skb)
+{
+	enum ip_conntrack_info info;
+
+	return nf_ct_get(skb, &info) && CTINFO2DIR(info) == IP_CT_DIR_REPLY;
+}
+
 void nat64_conntrack_forget_source_nat(const struct sk_buff *skb)
 {
 	enum ip_conntrack_info info;
@@ -157,6 +164,11 @@ void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
 }
 
 #else
+
+bool nat64_conntrack_is_reply(const struct sk_buff *skb)
+{
+	return false;
+}
 
 void nat64_conntrack_forget_source_nat(const struct sk_buff *skb)
 {

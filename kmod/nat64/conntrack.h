@@ -21,6 +21,9 @@ bool nat64_conntrack_finish(const struct nat64_pass *pass, struct sk_buff *skb);
  */
 bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff *skb, u8 family);
 
+/* Whether the packet is tracked, and goes in its connection's reply direction. */
+bool nat64_conntrack_is_reply(const struct sk_buff *skb);
+
 /* Removes the packet's entry if it has source NAT, so that the flow's next packet meets the current NAT rules. */
 void nat64_conntrack_forget_source_nat(const struct sk_buff *skb);
 

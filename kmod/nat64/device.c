@@ -18,6 +18,7 @@
 #include "kmod/nat64/path.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stateful.h"
+#include "kmod/nat64/transit_route.h"
 
 /* What stays whole on its way through; the stack segments other kinds. */
 #define FEATURES \
@@ -465,6 +466,7 @@ static int on_event(struct notifier_block *block, unsigned long event, void *dat
 	rcu_read_lock();
 	nat64_stateful_forget(rcu_dereference(nat64_device_net(dev)->snapshot), dev);
 	rcu_read_unlock();
+	nat64_transit_route_flush(nat64_net(dev_net(dev)), dev);
 	return NOTIFY_DONE;
 }
 

@@ -59,8 +59,17 @@ static const struct nf_hook_ops templates[] = {
 	/* behind everybody: what is in OUTPUT filters, marks and tracks the packet as it is */
 	{ .hook = from6, .pf = NFPROTO_IPV6, .hooknum = NF_INET_LOCAL_OUT, .priority = NF_IP6_PRI_LAST },
 	/* only in transit mode */
-	{ .pf = NFPROTO_IPV4, .hooknum = NF_INET_LOCAL_OUT, .priority = NAT64_TRANSIT_PRIORITY },
+	{ .hook = nat64_transit_hook,
+	  .pf = NFPROTO_IPV4,
+	  .hooknum = NF_INET_LOCAL_OUT,
+	  .priority = NAT64_TRANSIT_PRIORITY },
+	{ .hook = nat64_transit_output_hook,
+	  .pf = NFPROTO_IPV4,
+	  .hooknum = NF_INET_LOCAL_OUT,
+	  .priority = NF_IP_PRI_FIRST },
 };
+
+#define NAT64_TRANSIT_ONLY_HOOKS 2
 
 static bool nat64_front_is_transit(const struct nat64_front *front)
 {
@@ -69,7 +78,7 @@ static bool nat64_front_is_transit(const struct nat64_front *front)
 
 static unsigned int nat64_front_hook_count(const struct nat64_front *front)
 {
-	return ARRAY_SIZE(templates) - !nat64_front_is_transit(front);
+	return ARRAY_SIZE(templates) - (nat64_front_is_transit(front) ? 0 : NAT64_TRANSIT_ONLY_HOOKS);
 }
 
 int nat64_hook_register(struct nat64_front *front)
@@ -85,7 +94,7 @@ int nat64_hook_register(struct nat64_front *front)
 		return -ENOMEM;
 	for (i = 0; i < ARRAY_SIZE(templates); i++) {
 		ops[i].priv = front;
-		if (ops[i].pf == NFPROTO_IPV4 && nat64_front_is_transit(front))
+		if (ops[i].hook == from4 && nat64_front_is_transit(front))
 			ops[i].hook = nat64_transit_hook;
 		if (ops[i].hooknum != NF_INET_LOCAL_OUT)
 			ops[i].priority = ops[i].pf == NFPROTO_IPV6 ? front->priority6 : front->priority4;

@@ -9,6 +9,7 @@
 #include "kmod/nat64/netlink.h"
 #include "kmod/nat64/path.h"
 #include "kmod/nat64/sysctl.h"
+#include "kmod/nat64/transit_route.h"
 #include "kmod/nat64/uplink.h"
 
 unsigned int nat64_net_id __read_mostly;
@@ -49,6 +50,7 @@ static void __net_exit end_net(struct net *net)
 
 	nat64_fragment_end(nn);
 	nat64_dstcache_end(nn);
+	nat64_transit_route_flush(nn, NULL);
 	nat64_sysctl_unregister(nn);
 }
 

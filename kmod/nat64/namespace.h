@@ -18,6 +18,7 @@
 #include "kmod/nat64/instance.h"
 
 #define NAT64_FRONTS_MAX 4 /* pairs of hook priorities in one namespace */
+#define NAT64_TRANSIT_ROUTES 64
 
 /* Multicast groups of the netlink family, in its order. */
 enum nat64_group { NAT64_GROUP_EVENTS, NAT64_GROUP_BLOCKS, NAT64_GROUP_SYNC, NAT64_GROUPS };
@@ -26,6 +27,7 @@ struct nat64_datagrams;
 struct nat64_dstcache;
 struct nat64_ways;
 struct nat64_net;
+struct rtable;
 
 /* One instance as packets see it. */
 struct nat64_entry {
@@ -80,6 +82,8 @@ struct nat64_net {
 	struct nat64_datagrams *datagrams;         /* fragments under way; NULL: no stateful or MAP-T instance */
 	struct delayed_work mapt_expiry;           /* of those fragments, while mapt_active */
 	bool mapt_active;
+	/* By the index of their device; each with a reference. */
+	struct rtable __rcu *transit_routes[NAT64_TRANSIT_ROUTES];
 	bool amends; /* the hook of amend.c is registered */
 	u32 max_instances;
 	u32 max_eamt;

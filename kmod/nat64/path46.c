@@ -10,7 +10,6 @@
 #include <net/l3mdev.h>
 #include <net/xfrm.h>
 
-#include "kmod/compat/route.h"
 #include "kmod/nat64/conntrack.h"
 #include "kmod/nat64/control.h"
 #include "kmod/nat64/fragment.h"
@@ -106,7 +105,7 @@ static int behind_prerouting(struct net *net, struct sock *sk, struct sk_buff *s
 		return 0;
 	nat64_conntrack_forbid_offload(skb);
 	if (!skb_valid_dst(skb))
-		compat_ip6_route_input(skb);
+		nat64_route6_input(net, skb);
 	return dst_input(skb);
 }
 

@@ -4,7 +4,6 @@
 #include <linux/inetdevice.h>
 #include <linux/jhash.h>
 #include <net/addrconf.h>
-#include <net/fib_rules.h>
 #include <net/ip_fib.h>
 #include <net/l3mdev.h>
 #include <net/nexthop.h>
@@ -210,40 +209,6 @@ bool nat64_route4_is_valid_source(struct net *net, const struct sk_buff *skb, co
 	return mode != RP_FILTER_STRICT || fib_info_nh_uses_dev(result.fi, in);
 }
 
-/* fib_lookup() returns ENETUNREACH both for an unreachable rule and for a missing route. */
-static bool nat64_route4_has_unreachable_rule(struct net *net, struct flowi4 *wanted)
-{
-#ifdef CONFIG_IP_MULTIPLE_TABLES
-	struct fib_result result;
-	struct fib_lookup_arg arg = { .result = &result, .flags = FIB_LOOKUP_NOREF };
-
-	if (net->ipv4.fib_has_custom_rules)
-		return fib_rules_lookup(net->ipv4.rules_ops, flowi4_to_flowi(wanted), 0, &arg) == -ENETUNREACH;
-#endif
-	return false;
-}
-
-int nat64_route4_input_error(struct net *net, struct sk_buff *skb, const struct net_device *in)
-{
-	struct flowi4 wanted = {
-		.flowi4_iif = in->ifindex,
-		.flowi4_mark = skb->mark,
-		.flowi4_uid = sock_net_uid(net, NULL),
-		COMPAT_FLOWI4_INIT_TOS(RT_TOS(ip_hdr(skb)->tos)),
-		.daddr = ip_hdr(skb)->daddr,
-		.saddr = ip_hdr(skb)->saddr,
-	};
-	struct fib_result result __uninitialized;
-	struct flow_keys keys __uninitialized;
-	int ret;
-
-	fib4_rules_early_flow_dissect(net, skb, &wanted, &keys);
-	ret = fib_lookup(net, &wanted, &result, 0);
-	if (ret == -ENETUNREACH && !nat64_route4_has_unreachable_rule(net, &wanted))
-		return 0;
-	return ret;
-}
-
 static void copy_in6(struct in6_addr *to, const struct nat64_in6 *from)
 {
 	memcpy(to, from, sizeof(*to));
@@ -294,6 +259,24 @@ struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, str
 	copy_in6(&wanted.daddr, destination);
 	copy_in6(&wanted.saddr, source);
 	return nat64_route6_cached(net, skb, in, &wanted);
+}
+
+void nat64_route6_input(struct net *net, struct sk_buff *skb)
+{
+	const struct flowi6 wanted = {
+		.flowi6_iif = skb->dev->ifindex,
+		.daddr = ipv6_hdr(skb)->daddr,
+		.saddr = ipv6_hdr(skb)->saddr,
+	};
+	/* The cache is off wherever marks, ports or tunnel keys could select the route. */
+	struct dst_entry *dst = nat64_dstcache_get6(nat64_net(net), &wanted);
+
+	if (!dst) {
+		compat_ip6_route_input(skb);
+		return;
+	}
+	skb_dst_drop(skb);
+	skb_dst_set_noref(skb, dst);
 }
 
 struct dst_entry *nat64_route6(struct net *net, struct sk_buff *skb, struct net_device *in,

@@ -40,14 +40,14 @@ struct dst_entry *nat64_route6(struct net *net, struct sk_buff *skb, struct net_
 struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, struct net_device *in,
 				       const struct nat64_in6 *source, const struct nat64_in6 *destination);
 
+/* As ip6_route_input(), but faster if the translator has looked up the same route before. */
+void nat64_route6_input(struct net *net, struct sk_buff *skb);
+
 /* Whether the stack keeps this IPv4 destination to itself: an address of this host, broadcast or multicast. */
 bool nat64_route_local4(struct net *net, const struct net_device *in, __be32 address);
 
 /* Whether rp_filter and accept_local on @in admit the IPv4 packet, which @flow describes, if it is forwarded to @out. */
 bool nat64_route4_is_valid_source(struct net *net, const struct sk_buff *skb, const struct net_device *in,
 				  const struct net_device *out, const struct nat64_flow *flow);
-
-/* The error of the prohibit, blackhole or unreachable rule or route that an IPv4 packet from @in matches, or 0. */
-int nat64_route4_input_error(struct net *net, struct sk_buff *skb, const struct net_device *in);
 
 #endif

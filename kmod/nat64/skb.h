@@ -39,6 +39,8 @@ struct nat64_cb {
 #define NAT64_CB_TRANSLATED (1 << 15)
 /* There too: it was routed into a device of ours. */
 #define NAT64_CB_DEVICE (1 << 14)
+/* There too: the OUTPUT chains see the device of its IPv6 host. */
+#define NAT64_CB_HOST_OUTPUT (1 << 13)
 
 /* Kinds of GSO packets whose one header says all; what flips or stays with the family. */
 #define NAT64_GSO_KEPT \

@@ -3,6 +3,7 @@
 
 #include <linux/if_arp.h>
 #include <linux/if_ether.h>
+#include <linux/netfilter_netdev.h>
 #include <net/dst_metadata.h>
 #include <net/l3mdev.h>
 #include <net/xfrm.h>
@@ -14,6 +15,7 @@
 #include "kmod/nat64/drop.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
+#include "kmod/nat64/transit_route.h"
 
 /* ---- from IPv6 ---- */
 
@@ -72,6 +74,8 @@ void nat64_transit_receive(const struct nat64_pass *pass, struct sk_buff *skb)
 	secpath_reset(skb);
 	skb_dst_drop(skb);
 	skb_set_transport_header(skb, sizeof(struct iphdr));
+	if (nf_hook_ingress_active(skb) && nf_hook_ingress(skb) < 0)
+		return;
 	IPCB(skb)->flags = NAT64_CB_TRANSLATED;
 	NF_HOOK(NFPROTO_IPV4, NF_INET_PRE_ROUTING, pass->net, NULL, skb, pass->in, NULL,
 		nat64_transit_after_prerouting);
@@ -103,18 +107,6 @@ static int nat64_transit_after_forward(struct net *net, struct sock *sk, struct 
 
 	skb->dev = skb_dst(skb)->dev;
 	return NF_HOOK(NFPROTO_IPV4, NF_INET_POST_ROUTING, net, NULL, skb, in, skb->dev, nat64_transit_translate);
-}
-
-/* Gives the packet an IPv4 route through dev, which need have neither an IPv4 address nor a route to pool4. */
-static bool nat64_transit_set_route(struct sk_buff *skb, struct net_device *dev)
-{
-	struct rtable *route = rt_dst_alloc(dev, 0, RTN_UNICAST, true);
-
-	if (!route)
-		return false;
-	skb_dst_drop(skb);
-	skb_dst_set(skb, &route->dst);
-	return true;
 }
 
 /* The IPv6 route to the host that has the packet's destination port, without a reference; or NULL. */
@@ -171,12 +163,12 @@ static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buf
 	}
 	/* For the router's own flows, the local table precedes the routing rules. */
 	if (!is_local)
-		pass->fault.error = nat64_route4_input_error(pass->net, skb, in);
+		pass->fault.error = nat64_transit_route_check(pass->net, skb, in);
 	if (pass->fault.error)
 		return nat64_path_refuse(pass, skb, 4, NAT64_NO_ROUTE);
 	if (!xfrm4_policy_check(NULL, XFRM_POLICY_FWD, skb))
 		return nat64_path_refuse(pass, skb, 4, NAT64_XFRM);
-	if (!nat64_transit_set_route(skb, out))
+	if (!nat64_transit_route_set(skb, out))
 		return nat64_path_refuse(pass, skb, 4, NAT64_NO_MEMORY);
 	nat64_conntrack_forbid_offload(skb);
 	if (is_local)
@@ -244,6 +236,16 @@ static unsigned int nat64_transit_from_pool(const struct nat64_entry *entry, str
 	return NF_ACCEPT;
 }
 
+/* The loopback device brings the router's own packet to PREROUTING, outside the locks of its socket. */
+static unsigned int nat64_transit_loop_back(struct nat64_pass *pass, struct sk_buff *skb)
+{
+	if (skb_dst(skb)->dev->flags & IFF_LOOPBACK)
+		return NF_ACCEPT;
+	if (nat64_transit_route_set(skb, pass->net->loopback_dev) && skb_dst_force(skb))
+		return NF_ACCEPT;
+	return nat64_path_refuse(pass, skb, 4, NAT64_NO_MEMORY);
+}
+
 static unsigned int nat64_transit_to_pool(const struct nat64_front_view *view, struct sk_buff *skb,
 					  const struct nf_hook_state *state, bool is_from_pool)
 {
@@ -253,12 +255,8 @@ static unsigned int nat64_transit_to_pool(const struct nat64_front_view *view, s
 	pass.entry = nat64_transit_find(view, skb, ip_hdr(skb)->daddr);
 	if (!pass.entry)
 		return NF_ACCEPT;
-	if (state->hook == NF_INET_LOCAL_OUT) {
-		/* The loopback device brings it to PREROUTING, outside the locks of its socket. */
-		if (skb_dst(skb)->dev->flags & IFF_LOOPBACK || nat64_transit_set_route(skb, pass.net->loopback_dev))
-			return NF_ACCEPT;
-		return nat64_path_refuse(&pass, skb, 4, NAT64_NO_MEMORY);
-	}
+	if (state->hook == NF_INET_LOCAL_OUT)
+		return nat64_transit_loop_back(&pass, skb);
 	if (skb->pkt_type != PACKET_HOST || !nat64_transit_has_mark(pass.entry, skb))
 		return NF_ACCEPT;
 	if (nat64_transit_is_bridged(skb, state->in))
@@ -278,4 +276,25 @@ unsigned int nat64_transit_hook(void *private, struct sk_buff *skb, const struct
 	if (!nat64_filter_quick4(&view->filter4, ip_hdr(skb)->daddr))
 		return NF_ACCEPT;
 	return nat64_transit_to_pool(view, skb, state, source);
+}
+
+unsigned int nat64_transit_output_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
+{
+	const struct nat64_front_view *view = rcu_dereference(((const struct nat64_front *)private)->view);
+	struct nat64_pass pass __uninitialized;
+	const struct dst_entry *dst;
+
+	if (!nat64_filter_quick4(&view->filter4, ip_hdr(skb)->daddr) || IPCB(skb)->flags & NAT64_CB_HOST_OUTPUT)
+		return NF_ACCEPT;
+	nat64_pass_begin(&pass, state->net, state->net->loopback_dev);
+	pass.entry = nat64_transit_find(view, skb, ip_hdr(skb)->daddr);
+	if (!pass.entry)
+		return NF_ACCEPT;
+	dst = nat64_transit_host_route(&pass, skb);
+	if (!dst)
+		return NF_ACCEPT;
+	/* A hook cannot change the devices that the later hooks see, so the packet starts again. */
+	IPCB(skb)->flags |= NAT64_CB_HOST_OUTPUT;
+	NF_HOOK(NFPROTO_IPV4, NF_INET_LOCAL_OUT, state->net, state->sk, skb, NULL, dst->dev, state->okfn);
+	return NF_STOLEN;
 }

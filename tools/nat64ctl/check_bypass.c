@@ -16,7 +16,7 @@
 #include "tools/nat64ctl/text.h"
 
 #define BYPASS_ADDRESSES_MAX 1024 /* entries of a pool4 */
-#define BYPASS_SKIPPED_HOOKS (1U << NF_INET_PRE_ROUTING | 1U << NF_INET_FORWARD)
+#define BYPASS_SKIPPED_HOOKS (NFT_HOOK_INGRESS | 1U << NF_INET_PRE_ROUTING | 1U << NF_INET_FORWARD)
 #define BYPASS_REMEDY "see \"Transit mode\" in nat64(7)"
 
 struct bypass {
@@ -53,7 +53,7 @@ static bool bypass_rule_misses_source(const struct bypass *bypass, const struct 
 	if (!rule->source.is_present || rule->source.names_address || rule->action == NFT_ACTION_NONE)
 		return false;
 	if (bypass->instance->transit)
-		return rule->hooks & ~(1U << NF_INET_LOCAL_OUT | NFT_HOOKS_DEVICE);
+		return rule->hooks & ~(1U << NF_INET_LOCAL_OUT | NFT_HOOK_LINK);
 	return rule->action != NFT_ACTION_SNAT && rule->hooks & (1U << NF_INET_LOCAL_IN | 1U << NF_INET_POST_ROUTING);
 }
 
@@ -80,22 +80,17 @@ static bool bypass_rule_rejects_path(const struct nft_rule4 *rules, const struct
 /* Such as a list of bogons. */
 static bool bypass_rule_drops_pool(const struct nft_rule4 *rule)
 {
-	if (rule->action != NFT_ACTION_DROP || !(rule->hooks & ~NFT_HOOKS_DEVICE))
+	if (rule->action != NFT_ACTION_DROP || !(rule->hooks & ~NFT_HOOK_LINK))
 		return false;
 	return bypass_match_covers_pool(&rule->source) || bypass_match_covers_pool(&rule->destination);
-}
-
-static bool bypass_rule_filters_output(const struct nft_rule4 *rule)
-{
-	if (!rule->reads_output || !(rule->hooks & 1U << NF_INET_LOCAL_OUT))
-		return false;
-	return rule->action == NFT_ACTION_ACCEPT || rule->action == NFT_ACTION_DROP || rule->action == NFT_ACTION_JUMP;
 }
 
 static const char *bypass_family_name(uint8_t family)
 {
 	if (family == NFPROTO_NETDEV)
 		return "netdev";
+	if (family == NFPROTO_BRIDGE)
+		return "bridge";
 	return family == NFPROTO_INET ? "inet" : "ip";
 }
 
@@ -111,10 +106,10 @@ static void bypass_note_rule(const struct bypass *bypass, const struct nft_rule4
 {
 	const bool transit = bypass->instance->transit;
 
-	if (bypass_rule_restricts_ipv4(rule, NFT_HOOKS_DEVICE)) {
+	if (bypass_rule_restricts_ipv4(rule, NFT_HOOK_LINK)) {
 		bypass_print_rule(bypass, rule);
-		printf(" is for IPv4 in an ingress or egress chain, which sees the packets of IPv6 hosts as IPv6: "
-		       "if its device has such hosts, repeat the rule in a forward or input chain\n");
+		printf(" is for IPv4 frames on a link, where the packets of IPv6 hosts are IPv6: if the link has such "
+		       "hosts, repeat the rule in a forward or input chain of an ip or inet table\n");
 	} else if (!transit && bypass_rule_restricts_ipv4(rule, BYPASS_SKIPPED_HOOKS)) {
 		bypass_print_rule(bypass, rule);
 		printf(" is for IPv4, and translated packets bypass it: " BYPASS_REMEDY "\n");
@@ -130,11 +125,6 @@ static void bypass_note_rule(const struct bypass *bypass, const struct nft_rule4
 		bypass_print_rule(bypass, rule);
 		printf(" drops a range that includes %s, the addresses of the IPv6 hosts: unless it is meant for them, "
 		       "exclude those\n",
-		       bypass->source);
-	} else if (transit && bypass_rule_filters_output(rule)) {
-		bypass_print_rule(bypass, rule);
-		printf(" selects by output interface, and the router's packets to IPv6 hosts have that of the route to %s, "
-		       "usually the uplink: match that destination first\n",
 		       bypass->source);
 	}
 }

@@ -66,6 +66,37 @@ int link_get(struct nl_sock *socket, const char *name, struct link_state *state,
 	return keel_rtnetlink_ask(socket, link_message(RTM_GETLINK, 0, name), link_read, state, error);
 }
 
+struct link_stacking {
+	unsigned index;
+	bool is_lower;
+};
+
+static int link_read_stacking(struct nl_msg *message, void *arg)
+{
+	const struct ifinfomsg *header = nlmsg_data(nlmsg_hdr(message));
+	struct nlattr *attrs[IFLA_MAX + 1] = { NULL };
+	struct link_stacking *stacking = arg;
+
+	if (nlmsg_parse(nlmsg_hdr(message), sizeof(*header), attrs, IFLA_MAX, NULL))
+		return NL_OK;
+	if ((unsigned)header->ifi_index == stacking->index)
+		stacking->is_lower |= attrs[IFLA_MASTER] != NULL;
+	else if (attrs[IFLA_LINK] && !attrs[IFLA_LINK_NETNSID])
+		stacking->is_lower |= nla_get_u32(attrs[IFLA_LINK]) == stacking->index;
+	return NL_OK;
+}
+
+bool link_may_be_lower(struct nl_sock *socket, const char *name)
+{
+	const struct ifinfomsg header = { .ifi_family = AF_UNSPEC };
+	struct link_stacking stacking = { .index = if_nametoindex(name) };
+
+	if (keel_rtnetlink_ask(socket, keel_rtnetlink_message(RTM_GETLINK, NLM_F_DUMP, &header, sizeof(header)),
+			       link_read_stacking, &stacking, NULL))
+		return true;
+	return !stacking.index || stacking.is_lower;
+}
+
 int link_set_up(struct nl_sock *socket, const char *name, unsigned mtu, struct keel_buffer *error)
 {
 	struct nl_msg *message = link_message(RTM_NEWLINK, 0, name);

@@ -29,6 +29,8 @@ struct link_address {
 /* Whether the kernel accepts name for a new device, literally. */
 bool link_name_is_valid(const char *name);
 int link_get(struct nl_sock *socket, const char *name, struct link_state *state, struct keel_buffer *error);
+/* Whether the device has a master or a device on top of it, such as a VLAN. True if that cannot be read. */
+bool link_may_be_lower(struct nl_sock *socket, const char *name);
 int link_set_up(struct nl_sock *socket, const char *name, unsigned mtu, struct keel_buffer *error);
 int link_set_alias(struct nl_sock *socket, const char *name, const char *alias, struct keel_buffer *error);
 int link_remove(struct nl_sock *socket, const char *name, struct keel_buffer *error);

@@ -14,13 +14,13 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/rtnetlink.h"
+#include "tools/nat64ctl/link.h"
 #include "tools/nat64ctl/nft.h"
 
 #define RULES4_VLAN_HLEN 4
-#define RULES4_LOOPBACK_INDEX 1
 
 /* What the preceding expressions have loaded. */
-enum rules4_operand { RULES4_OTHER, RULES4_ADDRESS, RULES4_NFPROTO, RULES4_ETHERTYPE, RULES4_OUTPUT };
+enum rules4_operand { RULES4_OTHER, RULES4_ADDRESS, RULES4_NFPROTO, RULES4_ETHERTYPE };
 
 struct rules4_reader {
 	struct keel_buffer *rules;
@@ -99,7 +99,6 @@ static void rules4_parse_lookup(struct rules4_reader *reader, const struct nlatt
 
 	if (nft_get_u32(data, NFTA_LOOKUP_DREG) == NFT_REG_VERDICT)
 		reader->rule.action = NFT_ACTION_JUMP;
-	reader->rule.reads_output |= reader->operand == RULES4_OUTPUT;
 	if (reader->operand != RULES4_ADDRESS || !set)
 		return;
 	reader->match->negated = nft_get_u32(data, NFTA_LOOKUP_FLAGS) == NFT_LOOKUP_F_INV;
@@ -119,14 +118,6 @@ static bool rules4_is_ethertype_ipv4(const struct nlattr *cmp)
 	return !memcmp((const char *)nla_data(value) + nla_len(value) - sizeof(type), &type, sizeof(type));
 }
 
-/* value is the start of an interface's name, or its index. */
-static bool rules4_is_loopback(uint32_t value)
-{
-	const uint32_t bytes = htonl(value);
-
-	return bytes == RULES4_LOOPBACK_INDEX || !memcmp(&bytes, "lo", sizeof("lo"));
-}
-
 static void rules4_parse_cmp(struct rules4_reader *reader, const struct nlattr *data)
 {
 	const uint32_t value = rules4_get_address(data, NFTA_CMP_DATA), operation = nft_get_u32(data, NFTA_CMP_OP);
@@ -135,8 +126,6 @@ static void rules4_parse_cmp(struct rules4_reader *reader, const struct nlattr *
 	if (reader->operand == RULES4_ADDRESS && operation <= NFT_CMP_NEQ) {
 		reader->match->negated = operation == NFT_CMP_NEQ;
 		rules4_match_range(reader, value, value);
-	} else if (reader->operand == RULES4_OUTPUT) {
-		reader->rule.reads_output |= !rules4_is_loopback(value);
 	} else if ((is_nfproto || reader->operand == RULES4_ETHERTYPE) && operation == NFT_CMP_EQ) {
 		reader->rule.only_ipv4 = is_nfproto ? value >> 24 == NFPROTO_IPV4 : rules4_is_ethertype_ipv4(data);
 		reader->only_ipv6 = !reader->rule.only_ipv4;
@@ -212,8 +201,6 @@ static enum rules4_operand rules4_parse_load(struct rules4_reader *reader, const
 		return RULES4_NFPROTO;
 	if (key == NFT_META_PROTOCOL)
 		return RULES4_ETHERTYPE;
-	if (key == NFT_META_OIF || key == NFT_META_OIFNAME)
-		return RULES4_OUTPUT;
 	if (nft_get_u32(nft_expression_data(expression, "ct"), NFTA_CT_KEY) == NFT_CT_SRC_IP) {
 		reader->rule.only_ipv4 = true;
 		return rules4_load_address(reader, &reader->rule.source, sizeof(uint32_t));
@@ -263,7 +250,12 @@ static struct nlattr *rules4_find(struct nl_msg *message, int type)
 	return nlmsg_find_attr(nlmsg_hdr(message), sizeof(struct nfgenmsg), type);
 }
 
-/* False if the message is not about an ip, inet or netdev table. */
+static bool rules4_is_link_family(uint8_t family)
+{
+	return family == NFPROTO_NETDEV || family == NFPROTO_BRIDGE;
+}
+
+/* False if the message is not about an ip, inet, netdev or bridge table. */
 static bool rules4_begin(struct rules4_reader *reader, struct nl_msg *message, int table_type, int chain_type)
 {
 	const struct nlattr *table = rules4_find(message, table_type), *chain = rules4_find(message, chain_type);
@@ -271,7 +263,7 @@ static bool rules4_begin(struct rules4_reader *reader, struct nl_msg *message, i
 
 	if (!table || !chain)
 		return false;
-	if (family != NFPROTO_IPV4 && family != NFPROTO_INET && family != NFPROTO_NETDEV)
+	if (family != NFPROTO_IPV4 && family != NFPROTO_INET && !rules4_is_link_family(family))
 		return false;
 	reader->rule = (struct nft_rule4){ .family = family, .only_ipv4 = family == NFPROTO_IPV4 };
 	reader->operand = RULES4_OTHER;
@@ -281,15 +273,46 @@ static bool rules4_begin(struct rules4_reader *reader, struct nl_msg *message, i
 	return true;
 }
 
+/* A translated packet repeats the ingress chains of its input device, but not those of a port or parent below it. */
+static unsigned rules4_ingress_hooks(const struct nlattr *hook)
+{
+	const struct nlattr *single = nft_find(hook, NFTA_HOOK_DEV);
+	struct nlattr *list = nft_find(hook, NFTA_HOOK_DEVS), *name;
+	struct nl_sock *socket = keel_rtnetlink_open();
+	bool is_lower = !socket;
+	int left;
+
+	if (socket && list) {
+		nla_for_each_nested(name, list, left) is_lower |= link_may_be_lower(socket, nla_get_string(name));
+	} else if (socket && single) {
+		is_lower = link_may_be_lower(socket, nla_get_string(single));
+	}
+	nl_socket_free(socket);
+	return is_lower ? NFT_HOOK_INGRESS | NFT_HOOK_LINK : NFT_HOOK_INGRESS;
+}
+
+static unsigned rules4_chain_hooks(uint8_t family, const struct nlattr *hook)
+{
+	const uint32_t number = nft_get_u32(hook, NFTA_HOOK_HOOKNUM);
+
+	if (family == NFPROTO_NETDEV && number == NF_NETDEV_INGRESS)
+		return rules4_ingress_hooks(hook);
+	if (rules4_is_link_family(family))
+		return NFT_HOOK_LINK;
+	return number == NF_INET_INGRESS ? rules4_ingress_hooks(hook) : 1U << number;
+}
+
 static int rules4_parse_chain(struct nl_msg *message, void *arg)
 {
-	const uint32_t hook = nft_get_u32(rules4_find(message, NFTA_CHAIN_HOOK), NFTA_HOOK_HOOKNUM);
+	const struct nlattr *hook = rules4_find(message, NFTA_CHAIN_HOOK);
 	const struct nlattr *policy = rules4_find(message, NFTA_CHAIN_POLICY);
 	struct rules4_reader *reader = arg;
 
-	if (hook > NF_INET_INGRESS || !rules4_begin(reader, message, NFTA_CHAIN_TABLE, NFTA_CHAIN_NAME))
+	if (nft_get_u32(hook, NFTA_HOOK_HOOKNUM) > NF_INET_INGRESS)
 		return NL_OK;
-	reader->rule.hooks = reader->rule.family == NFPROTO_NETDEV ? NFT_HOOKS_DEVICE : 1U << hook;
+	if (!rules4_begin(reader, message, NFTA_CHAIN_TABLE, NFTA_CHAIN_NAME))
+		return NL_OK;
+	reader->rule.hooks = rules4_chain_hooks(reader->rule.family, hook);
 	reader->rule.action = policy && ntohl(nla_get_u32(policy)) == NF_DROP ? NFT_ACTION_DROP : NFT_ACTION_ACCEPT;
 	memcpy(reader->rule.target, reader->rule.chain, sizeof(reader->rule.target));
 	keel_buffer_append(reader->rules, &reader->rule, sizeof(reader->rule));

@@ -20,8 +20,10 @@ enum nft_action {
 	NFT_ACTION_SNAT,
 };
 
-/* In nft_rule4.hooks: an ingress or egress chain, of an inet or netdev table. */
-#define NFT_HOOKS_DEVICE (1U << NF_INET_INGRESS)
+/* In nft_rule4.hooks, beside the IP hooks. */
+#define NFT_HOOK_INGRESS (1U << NF_INET_INGRESS)
+/* Sees only the frames on a link: egress, a bridge's chain, or ingress on a device below another. */
+#define NFT_HOOK_LINK (NFT_HOOK_INGRESS << 1)
 
 /* A rule's match on one address of the IPv4 header. */
 struct nft_match4 {
@@ -38,8 +40,7 @@ struct nft_rule4 {
 	enum nft_action action;
 	uint8_t family;
 	bool only_ipv4;
-	bool checks_path;  /* it is a reverse path filter */
-	bool reads_output; /* it matches an output interface other than the loopback device */
+	bool checks_path; /* it is a reverse path filter */
 	struct nft_match4 source, destination;
 };
 

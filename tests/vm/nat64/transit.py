@@ -6,6 +6,7 @@ passes, so no step waits for silence.
 
 usage: transit.py NAT64CTL
 """
+import contextlib
 import errno
 import os
 import re
@@ -23,6 +24,7 @@ NAT64CTL = sys.argv[1]
 POOL6, POOL4, UPLINK, SERVER, PRINTER = "2001:db8:64::", "198.19.64.64", "198.51.100.1", "203.0.113.5", "192.168.1.50"
 HOST6, WELL_KNOWN, BOTH = "2001:db8:1::2", "64:ff9b::", ("", POOL6)
 STREAM, DATAGRAM = socket.SOCK_STREAM, socket.SOCK_DGRAM
+IS_DEBUG_KERNEL = "-osnc-debug-" in os.uname().release  # without flowtables, and netdev and bridge tables
 with open("tools/nat64ctl/nat64.conf", encoding="utf-8") as shipped:
 	LITERAL = shipped.read()
 SHIPPED = LITERAL.replace(WELL_KNOWN, POOL6)
@@ -154,6 +156,38 @@ def test_closed_networks():
 	ask(host(POOL6), endpoint("nat", "192.168.1.1"), POOL6 + "192.168.1.1", 1460)
 
 
+def test_ingress_chain():
+	"""The rule selects a payload of 6 bytes."""
+	rules(more=f"""chain early {{ type filter hook ingress device "wifi" priority 0
+		ip daddr {PRINTER} udp length 14 drop; }}""")
+	printer = endpoint("client", PRINTER)
+	for prefix in BOTH:
+		guest, target = host(prefix, "guest"), (prefix + PRINTER, printer.getsockname()[1])
+		ask(guest, printer, prefix + PRINTER)
+		guest.sendto(b"closed", target)
+		guest.sendto(b"open", target)
+		assert printer.recv(9) == b"open", prefix
+		ask(host(prefix), printer, prefix + PRINTER, 6)
+
+
+def test_output_chain():
+	"""The router's answers have the host's output interface, not the uplink."""
+	rules(more="""chain output { type filter hook output priority 0
+		meta nfproto ipv4 oifname { "wifi", "n4" } udp length 14 drop; }""")
+	router = endpoint("nat", "192.168.1.1")
+	for prefix in BOTH:
+		guest = host(prefix, "guest")
+		seen = ask(guest, router, prefix + "192.168.1.1")
+		with contextlib.suppress(PermissionError):
+			router.sendto(b"closed", seen)
+		router.sendto(b"open", seen)
+		assert guest.recv(9) == b"open", prefix
+		ask(host(prefix), router, prefix + "192.168.1.1", 6)
+	rules(more="""chain output { type filter hook output priority 0
+		meta nfproto ipv4 oifname "wifi" tcp sport 22 tcp flags & syn == 0 drop; }""")
+	assert connect("client", endpoint("nat", "192.168.1.1", 22, STREAM), POOL6 + "192.168.1.1")
+
+
 def test_port_forwards():
 	"""The shipped file with its own prefix, changed only as its comments say."""
 	setting = re.search(r"add (\S+) to the instance", LITERAL)[1]
@@ -170,7 +204,7 @@ def test_port_forwards():
 
 
 def test_flowtable():
-	if "-osnc-debug-" in os.uname().release:
+	if IS_DEBUG_KERNEL:
 		print("skipped: this kernel has no flowtables")
 		return
 	rules(more="flowtable fast { hook ingress priority 0; devices = { n6, n4 }; }",
@@ -198,7 +232,7 @@ def test_uplinks():
 	server = endpoint("server", SERVER)
 	for prefix in BOTH:
 		assert ask(host(prefix), server, prefix + SERVER)[0] == "192.0.2.1"
-	run("ip rule del lookup 7")
+	run("ip -batch -", "rule del lookup 7\nroute flush table 7\n")
 
 
 def test_packet_types():
@@ -315,6 +349,53 @@ def test_routing_rules():
 	assert counter("osnc_nat64_no_route_total") == 3
 
 
+def reaches(sender, sentinel, server):
+	"""Whether the sender's datagram to the uplink arrives before the sentinel's, which must pass."""
+	sender.sendto(b"probe", (UPLINK, server.getsockname()[1]))
+	sentinel.sendto(b"end", (UPLINK, server.getsockname()[1]))
+	return bool(list(iter(lambda: server.recv(9), b"end")))
+
+
+def test_diverting_rules():
+	"""The pool4 counts as a network of the main table. Table 7 is a tunnel for some ports of the guests."""
+	divert = "rule add priority 90 iif wifi ipproto udp sport 7100-7199 lookup 7\n"
+	main = "rule add priority 80 lookup main suppress_prefixlength 0"
+	arrivals = {
+		divert: False,
+		f"{divert}{main}\n": True,
+		f"{divert}{main} iif n6\n": False,
+		f"{divert}{main} fwmark 1\n": False,
+		f"{divert}{main} not fwmark 1\n": True,
+		f"{divert}{main} to 10.0.0.0/8\n": False,
+		f"{divert}{main}\nrule add priority 70 goto 90\n": False,
+		f"{divert.replace('lookup 7', 'prohibit')}{main}\n": True,
+		f"{divert}route add throw 192.168.1.0/24 table 7\nroute add throw {POOL4}/29 table 7\n": True,
+	}
+	with forward_port() as served, endpoint("client", PRINTER, 7005) as twin:
+		run(f"nft insert rule ip nat prerouting udp dport 7005 dnat to {PRINTER}")
+		sentinel = host("", "guest")
+		for port, (changes, arrives) in enumerate(arrivals.items(), 7100):
+			guest = host("", "guest", port)
+			run("ip -batch -", f"route add default via 192.0.2.2 table 7\n{changes}")
+			found = [reaches(guest, sentinel, server) for server in (twin, served)]
+			undo = [f"rule del priority {priority}\n" for priority in re.findall(r"priority (\d+)", changes)]
+			run("ip -batch -", "".join(undo) + "route flush table 7\n")
+			assert found == [arrives, arrives], (changes, found)
+	assert counter("osnc_nat64_no_route_total") == list(arrivals.values()).count(False)
+
+
+def test_uplink_table():
+	"""A table for each uplink, with copies of the LANs' routes, also takes the replies."""
+	rules()
+	run("ip -batch -", "route add default via 198.51.100.2 table 7\nroute add 192.168.1.0/24 dev n6 table 7\n"
+	    "rule add priority 90 iif n4 lookup 7\n")
+	try:
+		for prefix in BOTH:
+			assert ask(host(prefix), endpoint("server", SERVER), prefix + SERVER)[0] == UPLINK
+	finally:
+		run("ip -batch -", "rule del priority 90\nroute flush table 7\n")
+
+
 def test_next_owner():
 	"""The pool has one port. The guest gets it while conntrack still has the LAN's established flow."""
 	rules(forward=f'iifname "wifi" ip daddr {PRINTER} drop')
@@ -359,19 +440,34 @@ def test_check_chains():
 		ip daddr 198.18.0.0/15 ip daddr != {POOL4}/29 drop comment "mended"
 		ip daddr 240.0.0.0/4 drop comment "elsewhere"
 		tcp dport vmap {{ 25 : jump mapped }}""",
-	      more="""chain mapped { ip daddr 10.0.0.1 drop comment "mapped"; }
-		chain output { type filter hook output priority 0
-			oifname "lo" accept comment "name"; oif "lo" accept comment "index"
-			oifname "n4" udp sport 53 drop comment "output"; }""")
-	run("nft -f -", "".join(f"""table {family} early {{
-		chain guests {{ type filter hook ingress device "wifi" priority 0
-			ip daddr 192.168.1.0/24 drop comment "{family}"
-			ether saddr 02:00:00:00:00:09 ip daddr 10.0.0.1 drop comment "{family}_mac"
-			ip6 daddr 2001:db8:1::/64 drop comment "six"
-			tcp dport 25 drop comment "both"; }}; }}\n""" for family in ("inet", "netdev")))
+	      more='chain mapped { ip daddr 10.0.0.1 drop comment "mapped"; }')
 	said = run("nat64ctl check")
-	assert named(said) == ["bogons", "inet", "inet_mac", "netdev", "netdev_mac", "output", "replies"], said
-	assert [said.count(words) for words in ("ingress or egress", "drops a range", "output interface")] == [4, 2, 1], said
+	assert named(said) == ["bogons", "replies"], said
+	assert said.count("drops a range") == 2, said
+
+
+def test_check_link_chains():
+	"""Chains that see only IPv6 frames of the hosts are named. The ingress chain of an interface also sees IPv4."""
+	rules()
+	run("ip -batch -", "link add br0 type bridge\nlink add port master br0 type dummy\n"
+	    "link add parent type dummy\nlink add child link parent type macvlan\n")
+	chains = {"port": ("inet", 'ingress device "port"'), "parent": ("inet", 'ingress device "parent"'),
+		  "top": ("inet", 'ingress device "br0"')}
+	if not IS_DEBUG_KERNEL:
+		chains |= {"several": ("netdev", 'ingress devices = { "wifi", "port" }'), "single": ("netdev", 'ingress device "wifi"'),
+			   "out": ("netdev", 'egress device "wifi"'), "bridged": ("bridge", "input")}
+	run("nft -f -", "".join(f"""table {family} {name} {{
+		chain guests {{ type filter hook {hook} priority 0
+			ip daddr 192.168.1.0/24 drop comment "{name}"
+			ether saddr 02:00:00:00:00:09 ip daddr 10.0.0.1 drop comment "{name}_mac"
+			ip saddr 192.168.2.0/24 drop comment "{name}_source"
+			ip6 daddr 2001:db8:1::/64 drop comment "six"
+			tcp dport 25 drop comment "both"; }}; }}\n""" for name, (family, hook) in chains.items()))
+	said = run("nat64ctl check")
+	seeing = chains.keys() & {"top", "single"}
+	blind = [name + suffix for name in chains.keys() - seeing for suffix in ("", "_mac", "_source")]
+	assert named(said) == sorted(blind + [f"{name}_source" for name in seeing]), said
+	assert [said.count(words) for words in ("frames on a link", "by source address")] == [len(blind), len(seeing)], said
 
 
 def test_check():
@@ -410,6 +506,14 @@ def test_check():
 	assert "has an address of n6" in run("nat64ctl check", status=4)
 	ask(host(""), endpoint("nat", "192.168.1.1"), "192.168.1.1")
 	assert "transit: needs a stateful instance" in run("nat64ctl instance set lan hooks=0", status=1)
+
+
+def test_removed_interface():
+	"""The command returns only when the translator has released its route through the interface. This test is the last."""
+	restart(SHIPPED)
+	rules()
+	ask(host(POOL6, "guest"), endpoint("server", SERVER), POOL6 + SERVER)
+	run("ip link del wifi")
 
 
 def main():

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* IPv4 routing of packets to a transit instance's pool4, for which the kernel has no route. */
+#ifndef OSNC_NAT64_TRANSIT_ROUTE_H
+#define OSNC_NAT64_TRANSIT_ROUTE_H
+
+#include <linux/netdevice.h>
+#include <linux/skbuff.h>
+
+struct nat64_net;
+
+/*
+ * Applies the routing rules to a packet from @in, as if the main table had a route to its destination. Returns 0 if the
+ * packet would take that route, and otherwise the error for its sender. Requires rcu_read_lock().
+ */
+int nat64_transit_route_check(struct net *net, struct sk_buff *skb, const struct net_device *in);
+
+/*
+ * Gives the packet an IPv4 route through @dev, which need have neither an IPv4 address nor a route to pool4. The route
+ * is valid until rcu_read_unlock(), unless the caller uses skb_dst_force(). Returns false without memory.
+ */
+bool nat64_transit_route_set(struct sk_buff *skb, struct net_device *dev);
+
+/* Releases the cached routes through @dev, or all of them if it is NULL. */
+void nat64_transit_route_flush(struct nat64_net *nn, const struct net_device *dev);
+
+#endif
