@@ -3,7 +3,7 @@ ACCESS := $(patsubst %,daemons/policyd/access/%.c,bytecode call cgroup classes d
 $(eval $(call library,access,$(ACCESS)))
 AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer)
 $(eval $(call library,audit,$(AUDIT)))
-$(eval $(call library,policylint,daemons/policyd/lint/lint.c daemons/policyd/lint/symbol.c))
+$(eval $(call library,policylint,$(patsubst %,daemons/policyd/lint/%.c,lint port symbol)))
 $(eval $(call library,policylower,daemons/policyd/lower/lower.c))
 $(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image installed signer)))
 

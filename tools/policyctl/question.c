@@ -113,7 +113,7 @@ int run_check(const struct given *given, char **operands, int n, json_t *answer)
 			json_array_append(errors, json_object_get(answer, "error"));
 			json_object_del(answer, "error");
 		} else {
-			json_auto_t *found = lint_policy(book.policy, &book.labels, operands[i]);
+			json_auto_t *found = lint_policy(&book.engine, &book.devices, operands[i]);
 
 			json_array_extend(found, book.warnings);
 			warnings_print(found);
@@ -203,7 +203,7 @@ static void lower_show(const struct lower_cause *lower, const struct given *give
 	if (lower->relation == LOWER_UNKNOWN)
 		printf("; decided for all named devices, as it has more than %d lower devices", OSNC_DEVICE_LOWERS_MAX);
 	else if (lower->relation == LOWER_POSSIBLE)
-		printf("; decided for the banned device %s, which can become a lower device later", lower->name);
+		printf("; decided for the device %s, which can become a lower device later", lower->name);
 	else
 		printf("; decided for the lower device %s", lower->name);
 }
@@ -348,6 +348,33 @@ static const struct policy_object *compared_object(const struct book *old, const
 	return of_old && access_label_find(&new->labels, object) ? NULL : object;
 }
 
+static void change_add(json_t *changes, const struct given *given, const char *subject, const char *operation,
+		       const char *object, enum osnc_access_verdict was, enum osnc_access_verdict is)
+{
+	json_array_append_new(changes, json_pack("{s:s, s:s, s:s, s:s, s:s}", "subject", subject, "operation",
+						 operation, "object", object, "old", access_verdict_word(was), "new",
+						 access_verdict_word(is)));
+	if (!given->json)
+		printf("%s %s %s: %s, was %s\n", subject, operation, object, access_verdict_word(is),
+		       access_verdict_word(was));
+}
+
+/* The option strict-ports, or a deny of what was not allowed anyway, changes no decision on a single device. */
+static void ports_compare(struct book *old, struct book *new, const char *name, const struct given *given,
+			  json_t *changes)
+{
+	struct access_ports was, is;
+
+	if (access_probe_ports(&old->probe, &old->devices, name, &was) ||
+	    access_probe_ports(&new->probe, &new->devices, name, &is))
+		return;
+	if (!was.may_attach || !is.may_attach || was.is_banned == is.is_banned)
+		return;
+	change_add(changes, given, name, "attach", "bonds and bridges",
+		   was.is_banned ? OSNC_ACCESS_REFUSED : OSNC_ACCESS_ALLOWED,
+		   is.is_banned ? OSNC_ACCESS_REFUSED : OSNC_ACCESS_ALLOWED);
+}
+
 /* For one domain. */
 static void compare(struct book *old, struct book *new, const char *name, const struct given *given, json_t *changes)
 {
@@ -373,15 +400,10 @@ static void compare(struct book *old, struct book *new, const char *name, const 
 				continue;
 			keel_buffer_clear(&text);
 			policy_object_write(&access_vocabulary, object, &text);
-			json_array_append_new(changes,
-					      json_pack("{s:s, s:s, s:s, s:s, s:s}", "subject", name, "operation",
-							class->operations[i], "object", keel_buffer_text(&text), "old",
-							access_verdict_word(was), "new", access_verdict_word(is)));
-			if (!given->json)
-				printf("%s %s %s: %s, was %s\n", name, class->operations[i], keel_buffer_text(&text),
-				       access_verdict_word(is), access_verdict_word(was));
+			change_add(changes, given, name, class->operations[i], keel_buffer_text(&text), was, is);
 		}
 	}
+	ports_compare(old, new, name, given, changes);
 }
 
 static bool has_subject(const struct book *book, const char *name)

@@ -83,3 +83,40 @@ int access_probe_explain(struct access_probe *probe, const struct access_request
 		*out = (struct access_answer){ .verdict = OSNC_ACCESS_ALLOWED, .reason = ACCESS_REASON_UNMEDIATED };
 	return 0;
 }
+
+bool access_probe_is_banned(const struct access_probe *probe)
+{
+	struct osnc_access_vector vector;
+
+	access_vector(&probe->engine, probe->source, probe->target, &vector);
+	return vector.audit & OSNC_DEVICE_BANNED;
+}
+
+int access_probe_ports(struct access_probe *probe, const struct access_module_table *devices, const char *subject,
+		       struct access_ports *out)
+{
+	struct access_request request = { { ACCESS_DOMAIN, { subject } }, { ACCESS_DEVICE }, OSNC_OP_ATTACH };
+	struct access_answer answer;
+	int ret = access_probe_explain(probe, &request, &answer);
+
+	if (ret)
+		return ret;
+	*out = (struct access_ports){ .may_attach = answer.verdict != OSNC_ACCESS_REFUSED };
+	for (unsigned i = 0; i < devices->count; i++) {
+		const struct access_module_entry *entry = &devices->entries[i];
+
+		if (entry->key.kind != OSNC_DEVICE_KEY_CLASS && entry->key.kind != OSNC_DEVICE_KEY_NAMED)
+			continue;
+		request.object = probe->origin->labels->objects[entry->value];
+		ret = access_probe_explain(probe, &request, &answer);
+		if (ret)
+			return ret;
+		if (answer.verdict != OSNC_ACCESS_REFUSED) {
+			out->may_attach = true;
+		} else if (entry->key.kind == OSNC_DEVICE_KEY_NAMED) {
+			out->forbidden = request.object.facts[0];
+			out->is_banned |= access_probe_is_banned(probe);
+		}
+	}
+	return 0;
+}

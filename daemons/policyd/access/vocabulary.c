@@ -53,4 +53,6 @@ static const struct policy_class classes[ACCESS_CLASSES] = {
 	[ACCESS_BYTECODE] = { .name = "bytecode", NAMED(bytecode_operations, digest_fact), .caseless = 1 },
 };
 
-const struct policy_vocabulary access_vocabulary = { classes, ACCESS_CLASSES, ACCESS_DOMAIN };
+static const char *const options[] = { [ACCESS_OPTION_STRICT_PORTS] = "strict-ports" };
+
+const struct policy_vocabulary access_vocabulary = { classes, ACCESS_CLASSES, ACCESS_DOMAIN, options, COUNT(options) };

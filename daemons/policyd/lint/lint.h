@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds the parts of a valid policy that can never match on this machine. */
+/* Finds the parts of a valid policy that can never match on this machine, or allow more than they seem to. */
 #ifndef POLICYD_LINT_H
 #define POLICYD_LINT_H
 
@@ -8,11 +8,10 @@
 #include "daemons/policyd/access/access.h"
 
 /*
- * Returns a new array of warnings, each "NAME:LINE: text", or NULL without memory. labels supplies the names of the
- * commands and of the program and map types. Looks up the policy's executable paths in the file system, and its
- * functions in the running kernel.
+ * Returns a new array of warnings, each "NAME:LINE: text", or NULL without memory. @devices is the engine's table.
+ * Looks up the policy's executable paths in the file system, and its functions in the running kernel.
  */
-json_t *lint_policy(const struct policy *policy, const struct access_labels *labels, const char *name);
+json_t *lint_policy(const struct access_engine *engine, const struct access_module_table *devices, const char *name);
 /* The same for the operands of policyctl revoke, without the prefix. Looks functions up in the running kernel. */
 json_t *lint_revocation(const char *subject, const char *object, const char *operation);
 

@@ -4,12 +4,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <linux/rtnetlink.h>
-#include <net/if.h>
+#include <netlink/attr.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/rtnetlink.h"
 
 #define DEVICES "/sys/class/net/"
 #define LOWER_PREFIX "lower_"
@@ -57,60 +57,53 @@ static int stack_read(struct stack *stack, const char *name)
 	return ret;
 }
 
-/* Returns NULL if there is no such attribute. */
-static const struct rtattr *attribute_find(const struct rtattr *attribute, int len, unsigned type)
-{
-	for (; RTA_OK(attribute, len); attribute = RTA_NEXT(attribute, len))
-		if ((attribute->rta_type & NLA_TYPE_MASK) == type)
-			return attribute;
-	return NULL;
-}
-
-static bool kind_is_open(const struct rtattr *kind)
+static bool kind_is_open(const struct nlattr *kind)
 {
 #define X(name) name,
 	static const char *const kinds[] = { OSNC_DEVICE_OPEN_KINDS(X) };
 #undef X
 
 	for (size_t i = 0; i < KEEL_COUNT(kinds); i++)
-		if (!strncmp(RTA_DATA(kind), kinds[i], RTA_PAYLOAD(kind)))
+		if (!nla_strcmp(kind, kinds[i]))
 			return true;
 	return false;
 }
 
-/* Returns 1 if the device is of OSNC_DEVICE_OPEN_KINDS, 0 if it is not or does not exist, or -errno. */
-static int device_is_open(int route, const char *name)
+static int link_read(struct nl_msg *message, void *arg)
 {
-	union {
-		struct nlmsghdr header;
-		char bytes[32768];
-	} message = { .header = { NLMSG_LENGTH(sizeof(struct ifinfomsg)), RTM_GETLINK, NLM_F_REQUEST } };
-	struct ifinfomsg *link = NLMSG_DATA(&message.header);
-	const struct rtattr *found;
-	ssize_t len;
+	struct nlattr *info = nlmsg_find_attr(nlmsg_hdr(message), sizeof(struct ifinfomsg), IFLA_LINKINFO);
+	const struct nlattr *kind = info ? nla_find(nla_data(info), nla_len(info), IFLA_INFO_KIND) : NULL;
+	bool *is_open = arg;
 
-	*link = (struct ifinfomsg){ .ifi_index = (int)if_nametoindex(name) };
-	if (send(route, &message, message.header.nlmsg_len, 0) < 0)
-		return -errno;
-	len = recv(route, &message, sizeof(message), 0);
-	if (len < 0)
-		return -errno;
-	if (message.header.nlmsg_type != RTM_NEWLINK)
+	*is_open = kind && kind_is_open(kind);
+	return NL_OK;
+}
+
+/* Returns 1 if the device is of OSNC_DEVICE_OPEN_KINDS, 0 if it is not or does not exist, or -errno. */
+static int device_is_open(struct nl_sock *route, const char *name)
+{
+	const struct ifinfomsg header = { 0 };
+	struct nl_msg *message = keel_rtnetlink_message(RTM_GETLINK, 0, &header, sizeof(header));
+	bool is_open = false;
+	int ret;
+
+	if (message && nla_put_string(message, IFLA_IFNAME, name))
+		nlmsg_free(keel_take(message));
+	ret = keel_rtnetlink_ask(route, message, link_read, &is_open, NULL);
+	if (ret == -ENODEV)
 		return 0;
-	found = attribute_find(IFLA_RTA(link), (int)len - (int)NLMSG_SPACE(sizeof(*link)), IFLA_LINKINFO);
-	if (found)
-		found = attribute_find(RTA_DATA(found), (int)RTA_PAYLOAD(found), IFLA_INFO_KIND);
-	return found && kind_is_open(found);
+	return ret ? ret : is_open;
 }
 
 /* The same for any device of the stack. */
 static int stack_is_open(const struct stack *stack)
 {
-	KEEL_AUTO_CLOSE int route = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-	int ret = route < 0 ? -errno : 0;
+	struct nl_sock *route = keel_rtnetlink_open();
+	int ret = route ? 0 : -EIO;
 
 	for (unsigned i = 0; !ret && i < stack->count; i++)
 		ret = device_is_open(route, stack->names[i]);
+	nl_socket_free(route);
 	return ret;
 }
 
@@ -119,11 +112,6 @@ static bool answer_is_stricter(const struct access_answer *answer, const struct 
 	if (answer->verdict == than->verdict)
 		return answer->recorded && !than->recorded;
 	return answer->verdict == OSNC_ACCESS_REFUSED || than->verdict == OSNC_ACCESS_ALLOWED;
-}
-
-static bool answer_is_ban(const struct access_answer *answer)
-{
-	return answer->reason == ACCESS_REASON_DENIED || answer->reason == ACCESS_REASON_REVOKED;
 }
 
 static int lower_compare(struct access_probe *probe, const struct access_request *upper, const char *name,
@@ -135,7 +123,7 @@ static int lower_compare(struct access_probe *probe, const struct access_request
 
 	if (ret || !answer_is_stricter(&found, answer))
 		return ret;
-	if (relation == LOWER_POSSIBLE && !answer_is_ban(&found))
+	if (relation == LOWER_POSSIBLE && !access_probe_is_banned(probe))
 		return 0;
 	*answer = found;
 	cause->relation = relation;

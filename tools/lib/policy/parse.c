@@ -405,6 +405,36 @@ static int take_header(struct policy_parser *p)
 	return ret ? ret : policy_take_symbol(p, ';');
 }
 
+static int take_option(struct policy_parser *p)
+{
+	const struct policy_vocabulary *v = p->policy.vocabulary;
+	unsigned option = 0;
+	int ret = policy_next(p);
+
+	if (ret)
+		return ret;
+	while (option < v->n_options && !policy_is_word(p, v->options[option]))
+		option++;
+	if (option == v->n_options) {
+		policy_expected(p, "an option");
+		for (unsigned i = 0; i < v->n_options; i++)
+			keel_buffer_printf(p->error, "%s%s", i ? ", " : "; the options are: ", v->options[i]);
+		return -EINVAL;
+	}
+	p->policy.options |= 1u << option;
+	ret = policy_next(p);
+	return ret ? ret : policy_take_symbol(p, ';');
+}
+
+static int take_statement(struct policy_parser *p)
+{
+	if (p->policy.vocabulary->n_options && policy_is_word(p, "option"))
+		return take_option(p);
+	if (p->policy.kind == POLICY_DTE)
+		return policy_dte_statement(p);
+	return policy_manifest_statement(p);
+}
+
 int policy_parse(const struct policy_vocabulary *vocabulary, const char *name, const char *text, size_t len,
 		 struct keel_arena *arena, const struct policy **out, struct keel_buffer *error)
 {
@@ -419,7 +449,7 @@ int policy_parse(const struct policy_vocabulary *vocabulary, const char *name, c
 	policy_lexer_init(&p.lexer, text, len);
 	ret = take_header(&p);
 	while (!ret && p.token.kind != POLICY_END)
-		ret = p.policy.kind == POLICY_DTE ? policy_dte_statement(&p) : policy_manifest_statement(&p);
+		ret = take_statement(&p);
 	if (!ret)
 		ret = resolve(&p);
 	if (ret)

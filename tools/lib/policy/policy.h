@@ -32,6 +32,8 @@ struct policy_vocabulary {
 	const struct policy_class *classes;
 	unsigned n;
 	unsigned domain; /* the class of the policy's own groups: its one fact is the name, and a domain or manifest holds the object so called */
+	const char *const *options; /* the words of the statement "option"; the index is the bit */
+	unsigned n_options;
 };
 
 /* What a policy is asked about. */
@@ -124,6 +126,7 @@ struct policy {
 	unsigned n_groups;
 	const struct policy_rule *rules;
 	unsigned n_rules;
+	uint32_t options; /* a bit for each of the vocabulary's that the text sets */
 };
 
 /*

@@ -36,6 +36,19 @@ lower_refuses() {
 	[[ $(</run/said) == *'the access policy forbids'* ]] || fail "$*: $(</run/said)"
 }
 
+# lower_options_check CAUSE: the verdicts on the bond are the same before and after the device right has joined it
+lower_options_check() {
+	local rest
+	lower_ban right 'option strict-ports;'
+	lower_attaches EPERM "refused*$1" pair
+	lower_attaches good 'allowed*' third
+	for rest in 'name="*"' 'name!=pair'; do
+		activate "option strict-ports; type open = device name=pair; type rest = device $rest;" \
+			'allow system open : *; deny system rest : *;'
+		lower_attaches good 'allowed*' pair
+	done
+}
+
 # A stacked device does not lead around a ban on a lower device.
 lower_devices_check() {
 	local hand=build/default/tests/vm/spine/hand device pattern i
@@ -85,8 +98,15 @@ lower_devices_check() {
 	recorded 'verdict:refused*operation:attach,object:device name=right*'
 	[[ $(control_ask '{"verb": "explain", "subject": "process uid=0", "object": "device name=pair",'\
 ' "operation": "attach"}') == *refused*'"possible_lower"'*right* ]] || fail 'the daemon explains it otherwise'
-	activate 'type open = device name=pair; type rest = device name="*";' 'allow system open : *; deny system rest : *;'
+	lower_options_check 'device right, which can become a lower device later'
+
+	# Without the option, the lack of a permission is not a ban, and the load warns of that.
+	lower_ban right
 	lower_attaches good 'allowed*' pair
+	[[ $(policyctl load 2>&1) == *'system may not attach to the device right'*strict-ports* ]] || fail 'no warning'
+	activate 'type open = device name=pair;' 'allow system open : *;'
+	policyctl revoke system 'device name=right' attach >/dev/null
+	expect 'a link to a bond after a revocation on a device without a type' EPERM "$(/run/attempt link pair)"
 
 	# A detachment concerns only the present lower devices.
 	lower_ban 'uplift|b6' 'allow system shut : attach;'
@@ -116,6 +136,8 @@ lower_devices_check() {
 	expect 'extensions barred after a rename' '' "$($hand barred fourth)"
 	policyctl revoke own 'device name=left' install >/dev/null
 	expect 'extensions barred by a revocation' early "$($hand barred fourth)"
+	ip link set renamed name right
+	lower_options_check 'lower device right'
 
 	# A policy that does not name the lower device works as before.
 	for pattern in '' 'name="*"'; do
