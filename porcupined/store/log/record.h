@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Records of the log: a header of 96 octets, then the payload, padded with zeros to a multiple of 8. All
- * integers are little-endian. Documentation/design/store.md has the layout. Pure.
+ * integers are little-endian. Documentation/abi/store.md has the layout. Pure.
  */
 #ifndef PORCUPINED_STORE_LOG_RECORD_H
 #define PORCUPINED_STORE_LOG_RECORD_H
