@@ -311,6 +311,7 @@ static int plan_fronts(struct nat64_net *nn, const struct nat64_draft *draft, st
 	}
 	for (i = 0; i < draft->count; i++) {
 		const u32 *value = draft->entry[i]->settings.value;
+		int priority6 = (int)value[OSNC_NAT64_SETTING_PRIORITY6];
 		int priority4 = (int)value[OSNC_NAT64_SETTING_PRIORITY4];
 		int ret;
 
@@ -318,8 +319,8 @@ static int plan_fronts(struct nat64_net *nn, const struct nat64_draft *draft, st
 		if (!value[OSNC_NAT64_SETTING_HOOKS])
 			continue;
 		if (value[OSNC_NAT64_SETTING_TRANSIT])
-			priority4 = NAT64_TRANSIT_PRIORITY;
-		ret = choose_front(nn, plan, (int)value[OSNC_NAT64_SETTING_PRIORITY6], priority4);
+			priority6 = priority4 = NAT64_TRANSIT_PRIORITY;
+		ret = choose_front(nn, plan, priority6, priority4);
 		if (ret < 0) {
 			NL_SET_ERR_MSG(extack,
 				       "priority6, priority4: more than 4 distinct pairs, counting old and new ones");

@@ -20,8 +20,8 @@ static noinline unsigned int enter6(const struct nat64_front_view *view, struct 
 		return NF_ACCEPT;
 	if (state->hook == NF_INET_LOCAL_OUT)
 		return nat64_path64_local(view->snapshot, &view->entries, skb, state);
-	if (nat64_bridge_is_otherhost(skb))
-		return nat64_bridge_enter(view, skb, state, nat64_path64);
+	if (nat64_bridge_has_seen(skb))
+		return nat64_bridge_enter6(view, skb, state);
 	return nat64_path64(view->snapshot, &view->entries, skb, state);
 }
 
@@ -31,7 +31,7 @@ static noinline unsigned int enter4(const struct nat64_front_view *view, struct 
 	if (!nat64_filter4(&view->filter4, ip_hdr(skb)->daddr))
 		return NF_ACCEPT;
 	if (nat64_bridge_is_otherhost(skb))
-		return nat64_bridge_enter(view, skb, state, nat64_path46);
+		return nat64_bridge_enter4(view, skb, state);
 	return nat64_path46(view->snapshot, &view->entries, skb, state);
 }
 
@@ -59,11 +59,11 @@ static const struct nf_hook_ops templates[] = {
 	/* behind everybody: what is in OUTPUT filters, marks and tracks the packet as it is */
 	{ .hook = from6, .pf = NFPROTO_IPV6, .hooknum = NF_INET_LOCAL_OUT, .priority = NF_IP6_PRI_LAST },
 	/* only in transit mode */
-	{ .hook = nat64_transit_hook,
+	{ .hook = nat64_output_last_hook,
 	  .pf = NFPROTO_IPV4,
 	  .hooknum = NF_INET_LOCAL_OUT,
 	  .priority = NAT64_TRANSIT_PRIORITY },
-	{ .hook = nat64_transit_output_hook,
+	{ .hook = nat64_output_first_hook,
 	  .pf = NFPROTO_IPV4,
 	  .hooknum = NF_INET_LOCAL_OUT,
 	  .priority = NF_IP_PRI_FIRST },
@@ -115,6 +115,9 @@ void nat64_hook_unregister(struct nat64_front *front)
 	WRITE_ONCE(front->nn->fronts, front->nn->fronts - 1);
 	nf_unregister_net_hooks(front->nn->net, front->ops, nat64_front_hook_count(front));
 	/* Who lists hooks may still read them; a packet that was in one may have been queued since, to go on in this module. */
+	synchronize_net();
+	nf_queue_nf_hook_drop(front->nn->net);
+	/* A verdict that was in progress may have put its packet into the queue of a later chain. */
 	synchronize_net();
 	nf_queue_nf_hook_drop(front->nn->net);
 	kfree(front->ops);

@@ -109,8 +109,7 @@ static int nat64_transit_after_forward(struct net *net, struct sock *sk, struct 
 	return NF_HOOK(NFPROTO_IPV4, NF_INET_POST_ROUTING, net, NULL, skb, in, skb->dev, nat64_transit_translate);
 }
 
-/* The IPv6 route to the host that has the packet's destination port, without a reference; or NULL. */
-static const struct dst_entry *nat64_transit_host_route(struct nat64_pass *pass, struct sk_buff *skb)
+const struct dst_entry *nat64_transit_host_route(struct nat64_pass *pass, struct sk_buff *skb)
 {
 	const struct nat64_stateful *stateful = pass->entry->instance->stateful;
 	struct nat64_in6 source, host;
@@ -142,17 +141,23 @@ static void nat64_transit_take_own(struct net *net, struct sk_buff *skb)
 /* Does the work of ip_forward(), which no route could make use the IPv6 host's device. */
 static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buff *skb, bool is_from_pool)
 {
-	const struct dst_entry *dst = nat64_transit_host_route(pass, skb);
-	struct net_device *in = l3mdev_master_dev_rcu(pass->in) ?: pass->in;
-	struct net_device *out = dst ? dst->dev : pass->net->loopback_dev;
-	const bool is_local = dst && ((const struct rt6_info *)dst)->rt6i_flags & RTF_LOCAL;
+	const bool is_own = pass->in->flags & IFF_LOOPBACK;
+	const struct dst_entry *dst;
+	struct net_device *in, *out;
+	bool is_local;
 
+	if (is_own)
+		pass->in = nat64_transit_route_loop_vrf(pass->net, skb) ?: pass->in;
+	dst = nat64_transit_host_route(pass, skb);
+	in = l3mdev_master_dev_rcu(pass->in) ?: pass->in;
+	out = dst ? dst->dev : pass->net->loopback_dev;
+	is_local = dst && ((const struct rt6_info *)dst)->rt6i_flags & RTF_LOCAL;
 	/* A pool4 that has an address of the router by mistake must not cut the router off. */
 	if (!dst && nat64_route_local4(pass->net, pass->in, ip_hdr(skb)->daddr))
 		return NF_ACCEPT;
 	NAT64_CB(skb)->instance_id = pass->entry->instance->id;
 	NAT64_CB(skb)->ifindex = pass->in->ifindex;
-	if (pass->in->flags & IFF_LOOPBACK) {
+	if (is_own) {
 		nat64_transit_take_own(pass->net, skb);
 		return NF_STOLEN;
 	}
@@ -185,9 +190,8 @@ static bool nat64_transit_has_mark(const struct nat64_entry *entry, const struct
 	return !((skb->mark ^ entry->rules->mark) & entry->rules->mark_mask);
 }
 
-/* The instance whose pool4 has the address, or NULL. One with the packet's mark takes precedence. */
-static const struct nat64_entry *nat64_transit_find(const struct nat64_front_view *view, const struct sk_buff *skb,
-						    __be32 address)
+const struct nat64_entry *nat64_transit_find(const struct nat64_front_view *view, const struct sk_buff *skb,
+					     __be32 address)
 {
 	const struct nat64_entry *found = NULL;
 	u32 i;
@@ -236,65 +240,43 @@ static unsigned int nat64_transit_from_pool(const struct nat64_entry *entry, str
 	return NF_ACCEPT;
 }
 
-/* The loopback device brings the router's own packet to PREROUTING, outside the locks of its socket. */
-static unsigned int nat64_transit_loop_back(struct nat64_pass *pass, struct sk_buff *skb)
+unsigned int nat64_transit_check_source(const struct nat64_front *front, struct sk_buff *skb,
+					const struct nf_hook_state *state)
 {
-	if (skb_dst(skb)->dev->flags & IFF_LOOPBACK)
+	const struct nat64_front_view *view = rcu_dereference(front->view);
+	const struct nat64_entry *entry;
+
+	if (!nat64_filter_quick4(&view->filter4, ip_hdr(skb)->saddr))
 		return NF_ACCEPT;
-	if (nat64_transit_route_set(skb, pass->net->loopback_dev) && skb_dst_force(skb))
-		return NF_ACCEPT;
-	return nat64_path_refuse(pass, skb, 4, NAT64_NO_MEMORY);
+	entry = nat64_transit_find(view, skb, ip_hdr(skb)->saddr);
+	return entry ? nat64_transit_from_pool(entry, skb, state) : NF_ACCEPT;
 }
 
 static unsigned int nat64_transit_to_pool(const struct nat64_front_view *view, struct sk_buff *skb,
-					  const struct nf_hook_state *state, bool is_from_pool)
+					  const struct nf_hook_state *state)
 {
+	const __be32 source = ip_hdr(skb)->saddr;
 	struct nat64_pass pass __uninitialized;
+	bool is_from_pool;
 
 	nat64_pass_begin(&pass, state->net, state->in);
 	pass.entry = nat64_transit_find(view, skb, ip_hdr(skb)->daddr);
-	if (!pass.entry)
+	if (!pass.entry || skb->pkt_type != PACKET_HOST || !nat64_transit_has_mark(pass.entry, skb))
 		return NF_ACCEPT;
-	if (state->hook == NF_INET_LOCAL_OUT)
-		return nat64_transit_loop_back(&pass, skb);
-	if (skb->pkt_type != PACKET_HOST || !nat64_transit_has_mark(pass.entry, skb))
+	if (nat64_bridge_has_seen(skb) && nat64_bridge_defer(skb))
 		return NF_ACCEPT;
-	if (nat64_transit_is_bridged(skb, state->in))
-		return NF_ACCEPT;
+	is_from_pool = nat64_filter_quick4(&view->filter4, source) && nat64_transit_find(view, skb, source);
 	return nat64_transit_forward(&pass, skb, is_from_pool);
 }
 
 unsigned int nat64_transit_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
 {
-	const struct nat64_front_view *view = rcu_dereference(((const struct nat64_front *)private)->view);
-	const struct nat64_entry *source = NULL;
+	const struct nat64_front *front = private;
+	const struct nat64_front_view *view = rcu_dereference(front->view);
 
-	if (nat64_filter_quick4(&view->filter4, ip_hdr(skb)->saddr))
-		source = nat64_transit_find(view, skb, ip_hdr(skb)->saddr);
-	if (source && nat64_transit_from_pool(source, skb, state) == NF_STOLEN)
+	if (nat64_transit_check_source(front, skb, state) == NF_STOLEN)
 		return NF_STOLEN;
 	if (!nat64_filter_quick4(&view->filter4, ip_hdr(skb)->daddr))
 		return NF_ACCEPT;
-	return nat64_transit_to_pool(view, skb, state, source);
-}
-
-unsigned int nat64_transit_output_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
-{
-	const struct nat64_front_view *view = rcu_dereference(((const struct nat64_front *)private)->view);
-	struct nat64_pass pass __uninitialized;
-	const struct dst_entry *dst;
-
-	if (!nat64_filter_quick4(&view->filter4, ip_hdr(skb)->daddr) || IPCB(skb)->flags & NAT64_CB_HOST_OUTPUT)
-		return NF_ACCEPT;
-	nat64_pass_begin(&pass, state->net, state->net->loopback_dev);
-	pass.entry = nat64_transit_find(view, skb, ip_hdr(skb)->daddr);
-	if (!pass.entry)
-		return NF_ACCEPT;
-	dst = nat64_transit_host_route(&pass, skb);
-	if (!dst)
-		return NF_ACCEPT;
-	/* A hook cannot change the devices that the later hooks see, so the packet starts again. */
-	IPCB(skb)->flags |= NAT64_CB_HOST_OUTPUT;
-	NF_HOOK(NFPROTO_IPV4, NF_INET_LOCAL_OUT, state->net, state->sk, skb, NULL, dst->dev, state->okfn);
-	return NF_STOLEN;
+	return nat64_transit_to_pool(view, skb, state);
 }

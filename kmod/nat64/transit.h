@@ -11,14 +11,25 @@
 
 #include "kmod/nat64/path.h"
 
-/* Of the IPv4 hooks, in place of priority4: after destination NAT. No value of that setting equals it. */
+/* Of the PREROUTING hooks, in place of priority6 and priority4: after all chains. No value of those settings equals it. */
 #define NAT64_TRANSIT_PRIORITY NF_IP_PRI_LAST
 
-/* The hook for IPv4 PREROUTING and OUTPUT. Its private data is a struct nat64_front of transit instances. */
+/* The hook for IPv4 PREROUTING. Its private data is a struct nat64_front of transit instances. */
 nf_hookfn nat64_transit_hook;
 
-/* The first hook of IPv4 OUTPUT, with the same data. It shows the chains the IPv6 host's device as the output device. */
-nf_hookfn nat64_transit_output_hook;
+/* The first and the last hook of IPv4 OUTPUT, with the same data. */
+nf_hookfn nat64_output_first_hook, nat64_output_last_hook;
+
+/* Drops an IPv4 packet whose source is in pool4 if it is forged or its flow is stale. Returns the verdict. */
+unsigned int nat64_transit_check_source(const struct nat64_front *front, struct sk_buff *skb,
+					const struct nf_hook_state *state);
+
+/* The instance whose pool4 has the address, or NULL. One with the packet's mark takes precedence. */
+const struct nat64_entry *nat64_transit_find(const struct nat64_front_view *view, const struct sk_buff *skb,
+					     __be32 address);
+
+/* The IPv6 route to the host that has the IPv4 packet's destination port, without a reference; or NULL. */
+const struct dst_entry *nat64_transit_host_route(struct nat64_pass *pass, struct sk_buff *skb);
 
 /* As nat64_skb_apply() for a packet that has become IPv4, but rules can still match its Ethernet header. */
 void nat64_transit_apply(struct sk_buff *skb, const struct nat64_packet *packet);

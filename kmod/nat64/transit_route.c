@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/nat64/transit_route.h"
 
+#include <net/dst_metadata.h>
 #include <net/fib_rules.h>
 #include <net/ip_fib.h>
 #include <net/l3mdev.h>
@@ -132,6 +133,28 @@ bool nat64_transit_route_set(struct sk_buff *skb, struct net_device *dev)
 	skb_dst_drop(skb);
 	skb_dst_set_noref(skb, &route->dst);
 	return true;
+}
+
+bool nat64_transit_route_set_loop(struct net *net, struct sk_buff *skb)
+{
+	struct rtable *route = rt_dst_alloc(net->loopback_dev, 0, RTN_UNICAST, true);
+
+	if (!route)
+		return false;
+	route->rt_iif = l3mdev_master_ifindex_rcu(skb_dst(skb)->dev);
+	skb_dst_drop(skb);
+	skb_dst_set(skb, &route->dst);
+	return true;
+}
+
+struct net_device *nat64_transit_route_loop_vrf(struct net *net, const struct sk_buff *skb)
+{
+	struct net_device *dev;
+
+	if (!skb_valid_dst(skb) || skb_dst(skb)->ops->family != AF_INET)
+		return NULL;
+	dev = dev_get_by_index_rcu(net, skb_rtable(skb)->rt_iif);
+	return dev && netif_is_l3_master(dev) ? dev : NULL;
 }
 
 void nat64_transit_route_flush(struct nat64_net *nn, const struct net_device *dev)

@@ -16,9 +16,15 @@ int nat64_transit_route_check(struct net *net, struct sk_buff *skb, const struct
 
 /*
  * Gives the packet an IPv4 route through @dev, which need have neither an IPv4 address nor a route to pool4. The route
- * is valid until rcu_read_unlock(), unless the caller uses skb_dst_force(). Returns false without memory.
+ * is valid until rcu_read_unlock(). Returns false without memory.
  */
 bool nat64_transit_route_set(struct sk_buff *skb, struct net_device *dev);
+
+/* Replaces that route with one through the loopback device, which remembers the VRF. Returns false without memory. */
+bool nat64_transit_route_set_loop(struct net *net, struct sk_buff *skb);
+
+/* That VRF, for a packet that the loopback device has received; or NULL. Requires rcu_read_lock(). */
+struct net_device *nat64_transit_route_loop_vrf(struct net *net, const struct sk_buff *skb);
 
 /* Releases the cached routes through @dev, or all of them if it is NULL. */
 void nat64_transit_route_flush(struct nat64_net *nn, const struct net_device *dev);

@@ -12,6 +12,7 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/rtnetlink.h"
+#include "tools/nat64ctl/nft.h"
 #include "tools/nat64ctl/nft_rules4.h"
 #include "tools/nat64ctl/text.h"
 
@@ -62,10 +63,10 @@ static bool bypass_match_covers_pool(const struct nft_match4 *match)
 	return match->names_address && !match->negated;
 }
 
-/* Whether the rule is a reverse path filter, and neither it nor an earlier rule of its chain exempts the pool4. */
-static bool bypass_rule_rejects_path(const struct nft_rule4 *rules, const struct nft_rule4 *rule)
+/* Whether the rule has an action, and neither it nor an earlier rule of its chain exempts the pool4. */
+static bool bypass_rule_hits_pool(const struct nft_rule4 *rules, const struct nft_rule4 *rule)
 {
-	if (!rule->checks_path || rule->source.names_address || rule->action == NFT_ACTION_NONE)
+	if (rule->source.names_address || rule->action == NFT_ACTION_NONE)
 		return false;
 	for (const struct nft_rule4 *earlier = rules; earlier < rule; earlier++) {
 		if (earlier->action != NFT_ACTION_ACCEPT || !bypass_match_covers_pool(&earlier->source))
@@ -105,6 +106,7 @@ static void bypass_print_rule(const struct bypass *bypass, const struct nft_rule
 static void bypass_note_rule(const struct bypass *bypass, const struct nft_rule4 *rules, const struct nft_rule4 *rule)
 {
 	const bool transit = bypass->instance->transit;
+	const bool forwards_at_ingress = rule->action == NFT_ACTION_FWD && rule->hooks & NFT_HOOK_INGRESS;
 
 	if (bypass_rule_restricts_ipv4(rule, NFT_HOOK_LINK)) {
 		bypass_print_rule(bypass, rule);
@@ -113,9 +115,14 @@ static void bypass_note_rule(const struct bypass *bypass, const struct nft_rule4
 	} else if (!transit && bypass_rule_restricts_ipv4(rule, BYPASS_SKIPPED_HOOKS)) {
 		bypass_print_rule(bypass, rule);
 		printf(" is for IPv4, and translated packets bypass it: " BYPASS_REMEDY "\n");
-	} else if (transit && bypass_rule_rejects_path(rules, rule)) {
+	} else if (transit && rule->checks_path && bypass_rule_hits_pool(rules, rule)) {
 		bypass_print_rule(bypass, rule);
 		printf(" is a reverse path filter, and no route leads to %s: accept that source from the LANs before it\n",
+		       bypass->source);
+	} else if (transit && forwards_at_ingress && bypass_rule_hits_pool(rules, rule)) {
+		bypass_print_rule(bypass, rule);
+		printf(" also forwards translated packets, which come back as forged: if its device has IPv6 hosts, "
+		       "accept the source %s before it\n",
 		       bypass->source);
 	} else if (bypass_rule_misses_source(bypass, rule)) {
 		bypass_print_rule(bypass, rule);
@@ -167,6 +174,43 @@ static unsigned bypass_check_nftables(const struct bypass *bypass)
 		printf("note: instance %s: the rules of iptables-legacy cannot be checked: " BYPASS_REMEDY "\n",
 		       bypass->instance->name);
 	return bypass->instance->transit ? bypass_check_source_nat(bypass, rules, count) : 0;
+}
+
+/* ---- bridges ---- */
+
+static int bypass_note_bridge(struct nl_msg *message, void *arg)
+{
+	struct nlmsghdr *header = nlmsg_hdr(message);
+	const struct nlattr *name = nlmsg_find_attr(header, sizeof(struct ifinfomsg), IFLA_IFNAME);
+	const struct nlattr *info = nlmsg_find_attr(header, sizeof(struct ifinfomsg), IFLA_LINKINFO);
+	const struct nlattr *kind = nft_find(info, IFLA_INFO_KIND);
+	const struct nlattr *filtering = nft_find(nft_find(info, IFLA_INFO_DATA), IFLA_BR_VLAN_FILTERING);
+	const struct bypass *bypass = arg;
+
+	if (!name || !kind || nla_strcmp(kind, "bridge"))
+		return NL_OK;
+	if (filtering && nla_get_u8(filtering))
+		printf("note: instance %s: br_netfilter makes the IPv6 rules see translated IPv4 packets arrive on %s, not "
+		       "on its VLANs: set net.bridge.bridge-nf-call-iptables=0, or " BYPASS_REMEDY "\n",
+		       bypass->instance->name, nla_get_string(name));
+	return NL_OK;
+}
+
+static void bypass_note_bridges(struct bypass *bypass)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer calls = { 0 }, ignored = { 0 };
+	const struct ifinfomsg header = { .ifi_family = AF_UNSPEC };
+	struct nl_sock *socket;
+
+	if (text_read("/proc/sys/net/bridge/bridge-nf-call-iptables", &calls, &ignored))
+		return;
+	if (keel_buffer_text(&calls)[0] != '1')
+		return;
+	socket = keel_rtnetlink_open();
+	if (socket)
+		keel_rtnetlink_ask(socket, keel_rtnetlink_message(RTM_GETLINK, NLM_F_DUMP, &header, sizeof(header)),
+				   bypass_note_bridge, bypass, NULL);
+	nl_socket_free(socket);
 }
 
 /* ---- policy routing ---- */
@@ -280,6 +324,8 @@ unsigned check_bypass(const struct own *instance, const struct entries *pool4)
 	}
 	bypass.legacy = !text_read("/proc/net/ip_tables_names", &tables, &ignored) && tables.len;
 	found = bypass_check_nftables(&bypass);
+	if (!instance->transit)
+		bypass_note_bridges(&bypass);
 	bypass_note_routing(&bypass);
 	return found + bypass_check_ipsec(&bypass);
 }

@@ -43,7 +43,7 @@ static const struct {
 	{ "NFQUEUE", NFT_ACTION_DROP },  { "DNAT", NFT_ACTION_DNAT },       { "redir", NFT_ACTION_DNAT },
 	{ "REDIRECT", NFT_ACTION_DNAT }, { "tproxy", NFT_ACTION_DNAT },     { "TPROXY", NFT_ACTION_DNAT },
 	{ "masq", NFT_ACTION_SNAT },     { "MASQUERADE", NFT_ACTION_SNAT }, { "SNAT", NFT_ACTION_SNAT },
-	{ "MARK", NFT_ACTION_MARK },     { "CONNMARK", NFT_ACTION_MARK },
+	{ "MARK", NFT_ACTION_MARK },     { "CONNMARK", NFT_ACTION_MARK },   { "fwd", NFT_ACTION_FWD },
 };
 
 /* A value of up to four bytes, as the leading ones of an address in host order. */

@@ -18,6 +18,7 @@ enum nft_action {
 	NFT_ACTION_MARK,
 	NFT_ACTION_DNAT,
 	NFT_ACTION_SNAT,
+	NFT_ACTION_FWD, /* to another device, such as an ifb */
 };
 
 /* In nft_rule4.hooks, beside the IP hooks. */

@@ -8,105 +8,21 @@ usage: transit.py NAT64CTL
 """
 import contextlib
 import errno
-import os
 import re
 import select
 import socket
 import struct
-import subprocess
 import sys
 import time
 import traceback
 
-from osnc.vm.netns import carried, inside, opened
-
-NAT64CTL = sys.argv[1]
-POOL6, POOL4, UPLINK, SERVER, PRINTER = "2001:db8:64::", "198.19.64.64", "198.51.100.1", "203.0.113.5", "192.168.1.50"
-HOST6, WELL_KNOWN, BOTH = "2001:db8:1::2", "64:ff9b::", ("", POOL6)
-STREAM, DATAGRAM = socket.SOCK_STREAM, socket.SOCK_DGRAM
-IS_DEBUG_KERNEL = "-osnc-debug-" in os.uname().release  # without flowtables, and netdev and bridge tables
-with open("tools/nat64ctl/nat64.conf", encoding="utf-8") as shipped:
-	LITERAL = shipped.read()
-SHIPPED = LITERAL.replace(WELL_KNOWN, POOL6)
-
-
-def run(command, given=None, status=0, namespace="nat"):
-	with inside(namespace):
-		done = subprocess.run(command.replace("nat64ctl", NAT64CTL, 1).split(), input=given, stdout=subprocess.PIPE,
-				      stderr=subprocess.STDOUT, text=True)
-	assert done.returncode == status, f"{command}: status {done.returncode}: {done.stdout}"
-	return done.stdout
-
-
-def restart(configuration):
-	run("nat64ctl load /dev/null")
-	run("nat64ctl load -", configuration)
-
-
-def counter(name):
-	return int(re.search(rf'{name}{{instance="lan"}} (\d+)', run("nat64ctl stats --prometheus"))[1])
-
-
-def rules(first="", forward="", prerouting="", postrouting="", more=""):
-	"""Replies pass only towards the hosts' interfaces."""
-	run("nft -f -", f"""flush ruleset
-		table inet filter {{
-			{more}
-			chain forward {{ type filter hook forward priority filter; policy drop
-				{first}
-				ct state established,related oifname {{ "n6", "wifi" }} accept
-				ct state established,related iifname {{ "n6", "wifi" }} accept
-				{forward}
-				iifname {{ "n6", "wifi" }} oifname != "lo" accept
-				ct status dnat accept
-			}}
-			chain leak {{ type filter hook postrouting priority 200; oifname "n4" ct state invalid drop; }}
-		}}
-		table ip nat {{
-			chain prerouting {{ type nat hook prerouting priority dstnat
-				{prerouting}
-			}}
-			chain postrouting {{ type nat hook postrouting priority srcnat
-				{postrouting}
-				oifname {{ "n4", "lte" }} masquerade
-			}}
-		}}\n""")
-
-
-def endpoint(namespace, address, port=0, kind=DATAGRAM):
-	made = opened(namespace, socket.AF_INET6 if ":" in address else socket.AF_INET, kind, bind=(address, port))
-	if kind == STREAM:
-		made.listen()
-	return made
-
-
-def host(prefix, namespace="client", port=0):
-	return endpoint(namespace, "::" if prefix else "0.0.0.0", port)
-
-
-def ask(client, server, address, size=9):
-	"""A datagram and its answer. Returns the client's endpoint as the server sees it."""
-	client.sendto(bytes(size), (address, server.getsockname()[1]))
-	seen = server.recvfrom(size)[1]
-	server.sendto(bytes(size), seen)
-	assert len(client.recv(size + 1)) == size
-	return seen[:2]
-
-
-def connect(namespace, listener, address, port=None):
-	"""Returns the client's address as the server sees it, or None if the connection is refused."""
-	with opened(namespace, socket.AF_INET6 if ":" in address else socket.AF_INET, STREAM) as near:
-		try:
-			near.connect((address, port or listener.getsockname()[1]))
-		except ConnectionRefusedError:
-			return None
-		far, seen = listener.accept()
-		with far:
-			far.settimeout(20)
-			for sender, sink in ((near, far), (far, near)):
-				sender.sendall(bytes(10000))
-				assert len(sink.makefile("rb").read(10000)) == 10000
-	return seen[0]
+import transit_check
+import transit_devices
+from osnc.vm.netns import carried, opened
+from transit_lab import (
+	BOTH, DATAGRAM, HOST6, LITERAL, POOL4, POOL6, PRINTER, SERVER, SHIPPED, STREAM, UPLINK, WELL_KNOWN, ask,
+	connect, counter, endpoint, forge, forward_port, host, named, needs_stock_kernel, restart, rules, run
+)
 
 
 def test_ordinary_traffic():
@@ -170,22 +86,30 @@ def test_ingress_chain():
 		ask(host(prefix), printer, prefix + PRINTER, 6)
 
 
-def test_output_chain():
-	"""The router's answers have the host's output interface, not the uplink."""
-	rules(more="""chain output { type filter hook output priority 0
-		meta nfproto ipv4 oifname { "wifi", "n4" } udp length 14 drop; }""")
+def test_late_ipv6_chain():
+	rules(more="""chain late { type filter hook prerouting priority 5000
+		ip6 saddr 2001:db8:2::2 udp length 14 drop; }""")
+	guest, server = host(POOL6, "guest"), endpoint("server", SERVER)
+	for data in (b"closed", b"open"):
+		guest.sendto(data, (POOL6 + SERVER, server.getsockname()[1]))
+	assert server.recv(9) == b"open"
+
+
+def test_own_answers():
+	"""The router's answers have the host's output interface, not the uplink or the loopback device."""
 	router = endpoint("nat", "192.168.1.1")
-	for prefix in BOTH:
-		guest = host(prefix, "guest")
-		seen = ask(guest, router, prefix + "192.168.1.1")
-		with contextlib.suppress(PermissionError):
-			router.sendto(b"closed", seen)
-		router.sendto(b"open", seen)
-		assert guest.recv(9) == b"open", prefix
-		ask(host(prefix), router, prefix + "192.168.1.1", 6)
-	rules(more="""chain output { type filter hook output priority 0
-		meta nfproto ipv4 oifname "wifi" tcp sport 22 tcp flags & syn == 0 drop; }""")
-	assert connect("client", endpoint("nat", "192.168.1.1", 22, STREAM), POOL6 + "192.168.1.1")
+	for hook in ("output", "postrouting"):
+		rules(more=f"""chain own {{ type filter hook {hook} priority 0
+			meta nfproto ipv4 oifname != "n6" udp length 14 drop
+			meta nfproto ipv4 oifname "wifi" udp length 15 drop; }}""")
+		for prefix in BOTH:
+			guest = host(prefix, "guest")
+			seen = ask(guest, router, prefix + "192.168.1.1")
+			with contextlib.suppress(PermissionError):
+				router.sendto(b"refused", seen)
+			router.sendto(b"open", seen)
+			assert guest.recv(9) == b"open", (hook, prefix)
+			ask(host(prefix), router, prefix + "192.168.1.1", 6)
 
 
 def test_port_forwards():
@@ -203,10 +127,8 @@ def test_port_forwards():
 	restart(SHIPPED)
 
 
+@needs_stock_kernel
 def test_flowtable():
-	if IS_DEBUG_KERNEL:
-		print("skipped: this kernel has no flowtables")
-		return
 	rules(more="flowtable fast { hook ingress priority 0; devices = { n6, n4 }; }",
 	      first="meta l4proto { tcp, udp } flow add @fast")
 	server, listener = endpoint("server", SERVER), endpoint("server", SERVER, kind=STREAM)
@@ -295,19 +217,6 @@ def test_reverse_path():
 			assert client.recv(9) == b"real", (mode, prefix)
 	run("sysctl -qw net.ipv4.conf.wifi.rp_filter=0")
 	run(f"ip address del {SERVER}/32 dev lo", namespace="guest")
-
-
-def forward_port():
-	"""Restarts with the uplink's UDP port 7000 forwarded to an IPv6 server, and returns that server."""
-	restart(SHIPPED + f"bib lan udp {HOST6}#7000 {POOL4}#7000\n")
-	rules(prerouting=f"udp dport 7000 dnat to {POOL4}", forward=f"ip6 daddr {HOST6} udp dport 7000 accept")
-	return endpoint("client", HOST6, 7000)
-
-
-def forge(namespace, source, target):
-	header = struct.pack("!BBHIBBH", 0x45, 0, 0, 0, 64, 17, 0) + socket.inet_aton(source[0]) + socket.inet_aton(target[0])
-	with opened(namespace, socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW) as raw:
-		raw.sendto(header + struct.pack("!HHHH", source[1], target[1], 14, 0) + b"forged", target)
 
 
 def test_forged_sources():
@@ -426,100 +335,10 @@ def test_next_owner():
 	restart(SHIPPED)
 
 
-def named(said):
-	"""The comments of the rules whose handles check has printed."""
-	listed = run("nft -a list ruleset")
-	handles = re.findall(r"the rule (\w+ \w+) \w+ handle (\d+)", said)
-	return sorted(re.search(rf'table {table} .*?comment "(\w+)" # handle {handle}\n', listed, re.S)[1]
-		      for table, handle in handles)
-
-
-def test_check_chains():
-	rules(first=f"""ip saddr {{ 198.18.0.0/15, 240.0.0.0/4 }} drop comment "bogons"
-		ip daddr 198.18.0.0/15 reject comment "replies"
-		ip daddr 198.18.0.0/15 ip daddr != {POOL4}/29 drop comment "mended"
-		ip daddr 240.0.0.0/4 drop comment "elsewhere"
-		tcp dport vmap {{ 25 : jump mapped }}""",
-	      more='chain mapped { ip daddr 10.0.0.1 drop comment "mapped"; }')
-	said = run("nat64ctl check")
-	assert named(said) == ["bogons", "replies"], said
-	assert said.count("drops a range") == 2, said
-
-
-def test_check_link_chains():
-	"""Chains that see only IPv6 frames of the hosts are named. The ingress chain of an interface also sees IPv4."""
-	rules()
-	run("ip -batch -", "link add br0 type bridge\nlink add port master br0 type dummy\n"
-	    "link add parent type dummy\nlink add child link parent type macvlan\n")
-	chains = {"port": ("inet", 'ingress device "port"'), "parent": ("inet", 'ingress device "parent"'),
-		  "top": ("inet", 'ingress device "br0"')}
-	if not IS_DEBUG_KERNEL:
-		chains |= {"several": ("netdev", 'ingress devices = { "wifi", "port" }'), "single": ("netdev", 'ingress device "wifi"'),
-			   "out": ("netdev", 'egress device "wifi"'), "bridged": ("bridge", "input")}
-	run("nft -f -", "".join(f"""table {family} {name} {{
-		chain guests {{ type filter hook {hook} priority 0
-			ip daddr 192.168.1.0/24 drop comment "{name}"
-			ether saddr 02:00:00:00:00:09 ip daddr 10.0.0.1 drop comment "{name}_mac"
-			ip saddr 192.168.2.0/24 drop comment "{name}_source"
-			ip6 daddr 2001:db8:1::/64 drop comment "six"
-			tcp dport 25 drop comment "both"; }}; }}\n""" for name, (family, hook) in chains.items()))
-	said = run("nat64ctl check")
-	seeing = chains.keys() & {"top", "single"}
-	blind = [name + suffix for name in chains.keys() - seeing for suffix in ("", "_mac", "_source")]
-	assert named(said) == sorted(blind + [f"{name}_source" for name in seeing]), said
-	assert [said.count(words) for words in ("frames on a link", "by source address")] == [len(blind), len(seeing)], said
-
-
-def test_check():
-	rules(forward=f"""ip saddr 192.168.2.0/24 ip daddr 192.168.1.0/24 drop comment "guests"
-		ip saddr {{ 192.168.2.0/23, 10.0.0.1 }} accept comment "set"
-		ip saddr {{ 192.168.2.0/23, {POOL4}/29 }} accept comment "mended"
-		ip saddr 198.18.0.0/15 accept comment "covered"
-		ip6 saddr 2001:db8:2::/64 drop comment "six"
-		ip daddr 10.0.0.0/8 jump closed comment "jump\"""",
-	      prerouting=f'tcp dport 443 dnat to {PRINTER} comment "forward"',
-	      more="""chain closed { tcp dport 25 drop comment "both"; }
-		chain ssh { ip saddr != 192.168.1.0/24 drop comment "ssh"; ip daddr 10.0.0.1 drop comment "input"; }
-		chain input { type filter hook input priority 0; tcp dport 22 jump ssh; }""")
-	run("ip -batch -", "rule add from 192.168.2.0/24 lookup 7 priority 77\n"
-	    "xfrm policy add src 192.168.1.0/24 dst 10.9.0.0/16 dir out tmpl dst 198.51.100.2 proto esp mode tunnel\n")
-	said = run("nat64ctl check", status=4)
-	assert named(said) == ["guests", "set", "ssh"], said
-	assert "routing rule 77 selects the source 192.168.2.0/24" in said, said
-	assert "IPsec policy from 192.168.1.0/24 to 10.9.0.0/16" in said, said
-	run(f"ip xfrm policy add src {POOL4}/29 dst 10.0.0.0/8 dir out action block")
-	assert "IPsec" not in run("nat64ctl check")
-
-	run("nat64ctl load /dev/null")
-	run("nat64ctl load -", f"instance lan mode=stateful pool6={POOL6}/96\n")
-	run("nft add chain ip nat closed { type filter hook forward priority 0 ; policy drop ; }")
-	said = run("nat64ctl check")
-	assert named(said) == ["forward", "guests", "jump", "ssh"], said
-	assert all(words in said for words in ("policy of ip nat closed", "routing rule 77", "IPsec policy from 192")), said
-	run("ip -batch -", "rule del priority 77\nxfrm policy flush\n")
-
-	restart(SHIPPED)
-	run("nft -f -", "flush ruleset\ntable ip nat { chain post { type nat hook postrouting priority srcnat\n"
-	    "ip saddr 192.168.1.0/24 masquerade; }; }\n")
-	assert f"no source NAT applies to {POOL4}/29" in run("nat64ctl check", status=4)
-	run("nat64ctl pool4 add lan 192.168.1.1 61000-65535")
-	assert "has an address of n6" in run("nat64ctl check", status=4)
-	ask(host(""), endpoint("nat", "192.168.1.1"), "192.168.1.1")
-	assert "transit: needs a stateful instance" in run("nat64ctl instance set lan hooks=0", status=1)
-
-
-def test_removed_interface():
-	"""The command returns only when the translator has released its route through the interface. This test is the last."""
-	restart(SHIPPED)
-	rules()
-	ask(host(POOL6, "guest"), endpoint("server", SERVER), POOL6 + SERVER)
-	run("ip link del wifi")
-
-
 def main():
 	failed = False
 	run("nat64ctl load -", SHIPPED)
-	for name, test in list(globals().items()):
+	for name, test in (globals() | vars(transit_check) | vars(transit_devices)).items():
 		if not name.startswith("test_"):
 			continue
 		print(f"---- {name}, at {time.monotonic():.0f} s", flush=True)

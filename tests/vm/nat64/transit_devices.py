@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Transit mode on VRFs, bridges and other devices, which these tests add and remove. Part of transit.py."""
+import contextlib
+import re
+import socket
+
+from osnc.vm.netns import opened
+from transit_lab import (
+	BOTH, DATAGRAM, POOL4, POOL6, PRINTER, SERVER, SHIPPED, UPLINK, ask, counter, endpoint, forge, forward_port,
+	host, named, needs_stock_kernel, restart, rules, run
+)
+
+
+def guests_move(old, new):
+	"""Moves the router's addresses for the guests to another device."""
+	run("ip -batch -", f"address flush dev {old} scope global\nlink set {new} up\n"
+	    f"address add 192.168.2.1/24 dev {new}\naddress add 2001:db8:2::1/64 dev {new} nodad\n")
+	run("ip neighbour flush all", namespace="guest")
+
+
+def test_vrf():
+	"""The guests and the second uplink are in a VRF, as is a service of the router."""
+	restart(SHIPPED)
+	rules(first='iifname "red" accept', more="""chain own { type filter hook output priority 0
+		meta nfproto ipv4 oifname "red" udp length 14 drop
+		meta nfproto ipv4 oifname "wifi" udp length 15 drop; }""")
+	run("ip -batch -", "link add red up type vrf table 10\nlink set wifi master red\nlink set lte master red\n"
+	    "route add default via 192.0.2.2 table 10\n")
+	try:
+		guests_move("wifi", "wifi")
+		service = opened("nat", socket.AF_INET, DATAGRAM)
+		service.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"red")
+		service.bind(("192.168.2.1", 0))
+		for prefix in BOTH:
+			guest = host(prefix, "guest")
+			assert ask(guest, endpoint("server", SERVER), prefix + SERVER)[0] == "192.0.2.1"
+			seen = ask(guest, service, prefix + "192.168.2.1")
+			for data in (b"closed", b"refused", b"open"):
+				with contextlib.suppress(PermissionError):
+					service.sendto(data, seen)
+			assert guest.recv(9) == b"open", prefix
+	finally:
+		run("ip link del red")
+		guests_move("wifi", "wifi")
+
+
+@needs_stock_kernel
+def test_shaping():
+	"""check names a rule that forwards to an ifb, and its remedy works."""
+	run("ip link add shaper up type ifb")
+	for exemption, expected in (("", ["shaping"]), (f"ip saddr {POOL4}/29 accept", [])):
+		rules()
+		run("nft -f -", f"""table netdev shape {{ chain early {{ type filter hook ingress device "wifi" priority 0
+			{exemption}
+			fwd to "shaper" comment "shaping"; }}; }}\n""")
+		assert named(run("nat64ctl check")) == expected
+	assert ask(host(POOL6, "guest"), endpoint("server", SERVER), POOL6 + SERVER)[0] == UPLINK
+
+
+@needs_stock_kernel
+def test_br_netfilter():
+	"""The guests are a VLAN of a bridge, and the uplink is a bridge. Rules see the VLAN, as they do for IPv4 hosts."""
+	run("modprobe br_netfilter")
+	run("ip -batch -", f"""link add lans up type bridge vlan_filtering 1
+		link set wifi master lans
+		link add guests link lans type vlan id 10
+		link add wan up type bridge
+		link set lte master wan
+		address flush dev lte scope global
+		address add 192.0.2.1/24 dev wan
+		route add default via 192.0.2.2 dev wan metric 0\n""")
+	run("bridge -batch -", "vlan add dev wifi vid 10 pvid untagged\nvlan del dev wifi vid 1\nvlan add dev lans vid 10 self\n")
+	guests_move("wifi", "guests")
+	try:
+		with forward_port() as served, endpoint("client", PRINTER, 7005) as twin:
+			rules(first='iifname "guests" udp length 14 drop\naccept', postrouting='oifname "wan" masquerade',
+			      prerouting=f"udp dport 7000 dnat to {POOL4}\nudp dport 7005 dnat to {PRINTER}")
+			server = endpoint("server", SERVER)
+			for prefix in BOTH:
+				assert ask(host(prefix, "guest"), server, prefix + SERVER)[0] == "192.0.2.1"
+				ask(host(prefix, "guest"), server, prefix + SERVER, 4000)
+			# Each rule is for one family, since a packet passes both.
+			for family, prefix, sink, address in (("ipv4", "", twin, UPLINK), ("ipv4", "", served, UPLINK),
+							      ("ipv4", POOL6, twin, PRINTER), ("ipv6", POOL6, twin, PRINTER)):
+				rules(first=f'meta nfproto {family} iifname "guests" udp length 14 drop\naccept',
+				      prerouting=f"udp dport 7000 dnat to {POOL4}\nudp dport 7005 dnat to {PRINTER}")
+				guest = host(prefix, "guest")
+				for data in (b"closed", b"open"):
+					guest.sendto(data, (prefix + address, sink.getsockname()[1]))
+				assert sink.recv(9) == b"open", (family, prefix, sink)
+			forge("guest", (POOL4, 9), twin.getsockname())
+			ask(host("", "guest"), twin, PRINTER)
+			assert counter("osnc_nat64_forged_source_total") == 1
+		assert "br_netfilter" not in run("nat64ctl check")
+		restart(f"instance lan mode=stateful pool6={POOL6}/96\n")
+		said = run("nat64ctl check")
+		assert re.findall(r"IPv4 packets arrive on (\w+), not on its VLANs", said) == ["lans"], said
+	finally:
+		run("ip -batch -", "link del lans\nlink del wan\n")
+		run("rmmod br_netfilter")
+		guests_move("wifi", "wifi")
+
+
+def test_removed_interface():
+	"""The command returns only when the translator has released its route through the interface. This test is the last."""
+	restart(SHIPPED)
+	rules()
+	ask(host(POOL6, "guest"), endpoint("server", SERVER), POOL6 + SERVER)
+	run("ip link del wifi")
