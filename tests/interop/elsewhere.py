@@ -29,8 +29,10 @@ class World:
 		self.settings = {"queue.dns": [self.names.address], "queue.port": self.port}
 		self.node = server.Server(folder, settings={**self.settings, **{f"queue.{name}": value for name, value in queue.items()}},
 					  smtp=("127.0.0.1", self.port), **options)
-		# The operator is on a node that neither accepts the mail nor sends it, if there is one.
-		self.node.operator = (self.node.cluster.others(self.node.front, self.sender()) or [self.node.front])[0]
+		# The operator is on a node that neither accepts the mail nor usually sends it, if there is one.
+		cluster = self.node.cluster
+		sender = self.node.front if cluster.topology == "sharded" else cluster.home("queue@!")
+		self.node.operator = (cluster.others(self.node.front, sender) or [self.node.front])[0]
 
 	def __enter__(self):
 		return self
@@ -43,14 +45,10 @@ class World:
 				each.close()
 			self.names.close()
 
-	def sender(self):
-		"""The node that sends the front's mail for other servers: with several shards, the front queues it in one that it leads."""
-		cluster = self.node.cluster
-		if cluster.topology != "sharded":
-			return cluster.home("queue@!")
-		# A balanced cluster may have a node that leads no shard, after an election or while nodes are busy.
-		cluster.wait("a shard that the front leads", lambda: any(shard["leader"] == self.node.front.name for shard in cluster.shards()))
-		return self.node.front
+	def sender(self, remote):
+		"""The node that first greeted the remote. That is the front only if it leads a shard, which a balanced cluster does not promise."""
+		hello = next(command for command in remote.commands if command.startswith("EHLO "))
+		return next(node for node in self.node.cluster.nodes if hello == f"EHLO {node.settings['hostname']}")
 
 	def address(self):
 		self.addresses += 1
