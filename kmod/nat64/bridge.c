@@ -30,9 +30,13 @@ bool nat64_bridge_defer(struct sk_buff *skb)
 
 	if (bridge->in_prerouting) {
 		bridge->sabotage_in_done = 1;
-		/* br_netfilter would route a packet that NAT has changed, and bridge it out again by the default route. */
-		if (is_ipv4 && !bridge->pkt_otherhost)
+		if (bridge->pkt_otherhost && !nat64_bridge_is_for_upper(skb, skb->dev))
+			return true;
+		/* br_netfilter would route a packet that NAT has changed, and no route leads to the translator. */
+		if (is_ipv4)
 			bridge->ipv4_daddr = ip_hdr(skb)->daddr;
+		else
+			bridge->ipv6_daddr = ipv6_hdr(skb)->daddr;
 		return true;
 	}
 	/* The second reception has cleared what reassembly had noted during the first. */

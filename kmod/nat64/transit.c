@@ -146,8 +146,10 @@ static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buf
 	struct net_device *in, *out;
 	bool is_local;
 
-	if (is_own)
+	if (is_own) {
 		pass->in = nat64_transit_route_loop_vrf(pass->net, skb) ?: pass->in;
+		skb->skb_iif = pass->in->ifindex;
+	}
 	dst = nat64_transit_host_route(pass, skb);
 	in = l3mdev_master_dev_rcu(pass->in) ?: pass->in;
 	out = dst ? dst->dev : pass->net->loopback_dev;

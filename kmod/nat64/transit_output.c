@@ -22,7 +22,7 @@ static struct net_device *nat64_output_find_host(const struct nat64_front *front
 	if (likely(!nat64_filter_quick4(&view->filter4, ip_hdr(skb)->daddr)))
 		return NULL;
 	/* A VRF shows the chains its own device first, and then sends the packet through them again. */
-	if (netif_is_l3_master(state->out))
+	if (netif_is_l3_master(state->out) && !(IPCB(skb)->flags & NAT64_CB_HOST_OUTPUT))
 		return NULL;
 	nat64_pass_begin(pass, state->net, l3mdev_master_dev_rcu(skb_dst(skb)->dev) ?: state->net->loopback_dev);
 	pass->entry = nat64_transit_find(view, skb, ip_hdr(skb)->daddr);
@@ -72,7 +72,8 @@ unsigned int nat64_output_last_hook(void *private, struct sk_buff *skb, const st
 	/* The destination may be the router's own address, which pool4 has by mistake. */
 	if (!out && skb_dst(skb)->dev->flags & IFF_LOOPBACK)
 		return NF_ACCEPT;
-	skb->dev = out ?: state->net->loopback_dev;
+	/* Without a host, the packet must stay in its VRF, or a later lookup could find the host in another. */
+	skb->dev = out ?: pass.in;
 	if (!nat64_transit_route_set(skb, skb->dev))
 		return nat64_path_refuse(&pass, skb, 4, NAT64_NO_MEMORY);
 	NF_HOOK(NFPROTO_IPV4, NF_INET_POST_ROUTING, state->net, state->sk, skb, NULL, skb->dev, nat64_output_loop_back);

@@ -23,7 +23,8 @@ def test_check_link_chains():
 	chains = {"port": ("inet", 'ingress device "port"'), "parent": ("inet", 'ingress device "parent"'),
 		  "top": ("inet", 'ingress device "br0"')}
 	if not IS_DEBUG_KERNEL:
-		chains |= {"several": ("netdev", 'ingress devices = { "wifi", "port" }'), "single": ("netdev", 'ingress device "wifi"'),
+		chains |= {"several": ("netdev", 'ingress devices = { "wifi", "port" }'),
+			   "single": ("netdev", 'ingress device "wifi"'),
 			   "out": ("netdev", 'egress device "wifi"'), "bridged": ("bridge", "input")}
 	run("nft -f -", "".join(f"""table {family} {name} {{
 		chain guests {{ type filter hook {hook} priority 0

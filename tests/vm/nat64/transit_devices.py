@@ -10,12 +10,21 @@ from transit_lab import (
 	host, named, needs_stock_kernel, restart, rules, run
 )
 
+VRRP_MAC = "00:00:5e:00:01:01"
+
 
 def guests_move(old, new):
 	"""Moves the router's addresses for the guests to another device."""
 	run("ip -batch -", f"address flush dev {old} scope global\nlink set {new} up\n"
 	    f"address add 192.168.2.1/24 dev {new}\naddress add 2001:db8:2::1/64 dev {new} nodad\n")
 	run("ip neighbour flush all", namespace="guest")
+
+
+def vrf_endpoint(family, address):
+	made = opened("nat", family, DATAGRAM)
+	made.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"red")
+	made.bind((address, 0))
+	return made
 
 
 def test_vrf():
@@ -25,12 +34,11 @@ def test_vrf():
 		meta nfproto ipv4 oifname "red" udp length 14 drop
 		meta nfproto ipv4 oifname "wifi" udp length 15 drop; }""")
 	run("ip -batch -", "link add red up type vrf table 10\nlink set wifi master red\nlink set lte master red\n"
-	    "route add default via 192.0.2.2 table 10\n")
+	    f"route add default via 192.0.2.2 table 10\nroute add {POOL6}/96 dev lte table 10\n"
+	    "route add unreachable ::/0 table 10 metric 9999\n")
 	try:
 		guests_move("wifi", "wifi")
-		service = opened("nat", socket.AF_INET, DATAGRAM)
-		service.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"red")
-		service.bind(("192.168.2.1", 0))
+		service = vrf_endpoint(socket.AF_INET, "192.168.2.1")
 		for prefix in BOTH:
 			guest = host(prefix, "guest")
 			assert ask(guest, endpoint("server", SERVER), prefix + SERVER)[0] == "192.0.2.1"
@@ -39,6 +47,11 @@ def test_vrf():
 				with contextlib.suppress(PermissionError):
 					service.sendto(data, seen)
 			assert guest.recv(9) == b"open", prefix
+		ask(vrf_endpoint(socket.AF_INET6, "2001:db8:2::1"), service, POOL6 + "192.168.2.1")
+		with forward_port() as served:
+			service.sendto(b"from red", (POOL4, 7000))
+			host("", "nat").sendto(b"main", (POOL4, 7000))
+			assert served.recv(9) == b"main"
 	finally:
 		run("ip link del red")
 		guests_move("wifi", "wifi")
@@ -57,6 +70,17 @@ def test_shaping():
 	assert ask(host(POOL6, "guest"), endpoint("server", SERVER), POOL6 + SERVER)[0] == UPLINK
 
 
+def br_netfilter_check_nat(server):
+	"""NAT on the bridge changes a destination to the pool4 in a frame for a macvlan, and to the pool6."""
+	run(f"ip neighbour replace 192.0.2.9 lladdr {VRRP_MAC} dev s5 nud permanent", namespace="server")
+	target = socket.inet_ntop(socket.AF_INET6, socket.inet_pton(socket.AF_INET6, POOL6 + SERVER))
+	rules(first="accept", postrouting='oifname "wan" snat to 192.0.2.9',
+	      more=f"""chain redirect6 {{ type nat hook prerouting priority dstnat
+		ip6 daddr 2001:db8:2::1 meta l4proto udp dnat ip6 to {target}; }}""")
+	for address in (SERVER, POOL6 + SERVER, "2001:db8:2::1"):
+		assert ask(host(":" in address, "guest"), server, address)[0] == "192.0.2.9"
+
+
 @needs_stock_kernel
 def test_br_netfilter():
 	"""The guests are a VLAN of a bridge, and the uplink is a bridge. Rules see the VLAN, as they do for IPv4 hosts."""
@@ -68,8 +92,12 @@ def test_br_netfilter():
 		link set lte master wan
 		address flush dev lte scope global
 		address add 192.0.2.1/24 dev wan
+		link add vrrp link wan up address {VRRP_MAC} type macvlan mode bridge
+		address add 192.0.2.9/32 dev vrrp
+		route del {POOL6}/96
 		route add default via 192.0.2.2 dev wan metric 0\n""")
-	run("bridge -batch -", "vlan add dev wifi vid 10 pvid untagged\nvlan del dev wifi vid 1\nvlan add dev lans vid 10 self\n")
+	run("bridge -batch -", "vlan add dev wifi vid 10 pvid untagged\nvlan del dev wifi vid 1\n"
+	    "vlan add dev lans vid 10 self\n")
 	guests_move("wifi", "guests")
 	try:
 		with forward_port() as served, endpoint("client", PRINTER, 7005) as twin:
@@ -79,6 +107,7 @@ def test_br_netfilter():
 			for prefix in BOTH:
 				assert ask(host(prefix, "guest"), server, prefix + SERVER)[0] == "192.0.2.1"
 				ask(host(prefix, "guest"), server, prefix + SERVER, 4000)
+			br_netfilter_check_nat(server)
 			# Each rule is for one family, since a packet passes both.
 			for family, prefix, sink, address in (("ipv4", "", twin, UPLINK), ("ipv4", "", served, UPLINK),
 							      ("ipv4", POOL6, twin, PRINTER), ("ipv6", POOL6, twin, PRINTER)):
@@ -96,7 +125,7 @@ def test_br_netfilter():
 		said = run("nat64ctl check")
 		assert re.findall(r"IPv4 packets arrive on (\w+), not on its VLANs", said) == ["lans"], said
 	finally:
-		run("ip -batch -", "link del lans\nlink del wan\n")
+		run("ip -batch -", f"link del lans\nlink del wan\nroute add {POOL6}/96 dev n4\n")
 		run("rmmod br_netfilter")
 		guests_move("wifi", "wifi")
 
