@@ -20,7 +20,7 @@ def start(namespace, *command):
 		return subprocess.Popen(command, stdout=subprocess.DEVNULL)
 
 
-def kea_start(prefix):
+def kea_start(prefix, renewal):
 	options = [{"space": "s46-cont-mapt-options", "name": "s46-rule", "data": "0, 16, 24, 192.0.2.0, 2001:db8::/40"},
 		   {"space": "s46-cont-mapt-options", "name": "s46-dmr", "data": "2001:db8:ffff::/64"},
 		   {"space": "s46-rule-options", "name": "s46-portparams", "data": "6, 0/0"},
@@ -30,7 +30,7 @@ def kea_start(prefix):
 	with open("/run/kea.json", "w", encoding="ascii") as file:
 		json.dump({"Dhcp6": {"interfaces-config": {"interfaces": ["a0"]}, "option-data": options, "subnet6": [subnet],
 				     "lease-database": {"type": "memfile", "persist": False},
-				     "server-id": {"type": "LL", "persist": False}, "renew-timer": 10}}, file)
+				     "server-id": {"type": "LL", "persist": False}, "renew-timer": renewal}}, file)
 	os.environ.update(KEA_PIDFILE_DIR="/run", KEA_LOCKFILE_DIR="/run")
 	return start("client", "kea-dhcp6", "-c", "/run/kea.json")
 
@@ -55,7 +55,7 @@ def test_lease():
 	shutil.copy(NAT64CTL, "/usr/sbin")
 	run("edge", "nat64ctl instance add other mode=stateful pool6=64:ff9b::/96 hooks=0")
 	run("edge", "nft add table nat { chain out { type nat hook postrouting priority 100 ; masquerade ; } ; }")
-	server = kea_start("2001:db8:12:3400::")
+	server = kea_start("2001:db8:12:3400::", renewal=10)
 	client = start("edge", "dhcpcd", "-6", "--nobackground", "--nodelay", "wan")
 	until(lambda: has_address(SHARED))
 	listener, sender = udp("server", SERVER), udp("home")
@@ -69,7 +69,8 @@ def test_lease():
 
 	stop(server)
 	run("client", "ip route add 2001:db8:13:3500::/56 via 2001:db8:100::2")
-	server = kea_start("2001:db8:13:3500::")
+	# On a slow machine, frequent renewals would keep dhcpcd in its hook, where it discards signals.
+	server = kea_start("2001:db8:13:3500::", renewal=1800)
 	until(lambda: has_address("192.0.2.19"))
 	assert carried(sender, listener.getsockname(), listener, b"new")[0] == "192.0.2.19"
 	assert "12:3400" not in run("edge", "ip -6 route show dev map0")
