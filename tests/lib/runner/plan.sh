@@ -276,7 +276,7 @@ unit_plan() {
 }
 
 fuzz_plan() {
-	local fuzzer all fuzzers=() needs='' seconds=$FUZZ_SECONDS limit
+	local fuzzer all fuzzers=() options=() needs='' seconds=$FUZZ_SECONDS limit
 	((!long)) || seconds=$FUZZ_SECONDS_LONG
 	limit=$(($1 + seconds))
 	all=$(made FUZZ=1 FUZZERS)
@@ -287,7 +287,9 @@ fuzz_plan() {
 	done
 	files_plan fuzz "$1" tests/fuzz
 	((${#fuzzers[@]})) || return 0
-	make_add fuzzers FUZZ=1 "${fuzzers[@]}"
+	# For a fixed number of inputs, optimizing takes longer than it saves.
+	((seconds)) || options=('OPT=-O0 -g1')
+	make_add fuzzers FUZZ=1 "${options[@]}" "${fuzzers[@]}"
 	for fuzzer in "${fuzzers[@]}"; do
 		test_add "fuzz/${fuzzer##*/}" $((long ? limit * 10 : limit)) tests/lib/fuzz.sh "$fuzzer" "$seconds"
 	done
