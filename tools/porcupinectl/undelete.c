@@ -132,6 +132,17 @@ int undelete_show_users(json_t *answer, FILE *out)
 	return 0;
 }
 
+static void role_note_print(json_t *answer)
+{
+	json_t *domains = json_object_get(answer, "domains"), *domain;
+	size_t i;
+
+	fprintf(stderr, "its role %s", text_of(answer, "role"));
+	json_array_foreach(domains, i, domain)
+		fprintf(stderr, "%s%s", i ? ", " : " for ", json_string_value(domain));
+	fputs(" returns with it: see porcupinectl role remove\n", stderr);
+}
+
 static void account_notes_print(json_t *answer)
 {
 	char date[DATE_SIZE];
@@ -143,6 +154,8 @@ static void account_notes_print(json_t *answer)
 		fputs("its passwords return with it: porcupinectl user suspend refuses its logins\n", stderr);
 	if (json_is_true(json_object_get(answer, "master")))
 		fputs("its right to log in as any user returns with it: see porcupinectl user master remove\n", stderr);
+	if (*text_of(answer, "role"))
+		role_note_print(answer);
 	json_array_foreach(json_object_get(answer, "shared_by"), i, owner)
 		fprintf(stderr, "its share of %s returns with it: see porcupinectl share remove\n",
 			json_string_value(owner));

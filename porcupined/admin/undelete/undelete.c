@@ -8,6 +8,7 @@
 #include "porcupined/admin/domain/domain_end.h"
 #include "porcupined/admin/person/reference.h"
 #include "porcupined/admin/rename/rename.h"
+#include "porcupined/admin/role/role.h"
 #include "porcupined/mail/share/share.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -326,6 +327,22 @@ static json_t *mailbox_rows_new(const struct undeletion *job)
 	return rows;
 }
 
+static void result_add_role(const struct undeletion *job, json_t *result)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	const int ret = admin_property_read(job->admin->mail, &job->account, ROLE_KEY, &value, &(uint64_t){ 0 });
+	json_auto_t *row = value.len ? json_loadb((const char *)value.data, value.len, 0, NULL) : NULL;
+	struct principal principal;
+
+	if (ret)
+		admin_warn(result, "cannot read whether a role returns with %s: %s (see porcupinectl role list)",
+			   job->account.address, strerror(-ret));
+	if (!principal_decode(row, &principal))
+		return;
+	json_object_set(result, "role", json_object_get(row, "role"));
+	json_object_set(result, "domains", json_object_get(row, "domains"));
+}
+
 /* No command lists or withdraws the rights of a removed account, so the operator must learn that they are back. */
 static int result_add_account(const struct undeletion *job, const struct store_usage *usage, json_t *result)
 {
@@ -334,6 +351,7 @@ static int result_add_account(const struct undeletion *job, const struct store_u
 	const bool has_password = *job->account.hash || flags & STORE_ACCOUNT_APP_PASSWORDS;
 	json_t *addresses = json_array();
 
+	result_add_role(job, result);
 	/* The account is back already, so a failure here only shortens the list. */
 	share_owners_list(job->admin->mail, &job->account, &owners);
 	for (size_t i = 0; i < UNDELETE_COUNT(owners, struct store_account); i++)

@@ -107,7 +107,8 @@ const struct schema_row schema_results[] = {
 	{ "undelete",
 	  "address dry_run:bool account:bool messages:int bytes:int skipped:int erased:int over_quota:bool "
 	  "period:int mailboxes:[{name messages:int created:bool}] account_messages?:int account_removed?:int "
-	  "login?:bool master?:bool shared_by?:[text] earlier_account_removed?:int references?:[Reference]" },
+	  "login?:bool master?:bool role?:Role domains?:[text] shared_by?:[text] "
+	  "earlier_account_removed?:int references?:[Reference]" },
 	{ "undelete.list", "messages:[{id mailbox from subject date:int deleted:int size:int}] next?" },
 	{ "domain.add", "domain" },
 	{ "domain.list", "domains:[text] next?" },

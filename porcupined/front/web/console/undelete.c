@@ -35,6 +35,10 @@ static void account_report(struct visit *visit, const json_t *answer)
 {
 	page_warn_if(visit, answer, "login", "Its passwords are valid again. Suspend it to refuse logins.");
 	page_warn_if(visit, answer, "master", "It can again log in as any other account.");
+	if (view_holds(answer, "domains"))
+		page_warn_if(visit, answer, "role", "It has the role {role} again, for: {domains}.");
+	else
+		page_warn_if(visit, answer, "role", "It has the role {role} again, for the whole site.");
 	page_warn_if(visit, answer, "shared_by", "It has access again to: {shared_by}.");
 	losses_report(visit, answer);
 }
