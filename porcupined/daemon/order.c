@@ -12,6 +12,7 @@
 #include "porcupined/admin/change_log.h"
 #include "porcupined/admin/guard.h"
 #include "porcupined/admin/role/role.h"
+#include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/queue.h"
 #include "porcupined/cluster/admin/replicas.h"
@@ -102,6 +103,21 @@ static int on_progress(uint64_t done, uint64_t total, void *arg)
 	return 0;
 }
 
+static int order_verb_run(struct order *o, const struct admin *admin)
+{
+	const char *site_account = site_scripts_are_at_risk(o->verb) ? admin->site_account : "";
+	const enum site_scripts_state before = site_scripts_check(admin->mail, site_account);
+	int ret;
+
+	if (o->node->member)
+		ret = replicas_verb_run(o->verb, admin, o->request, &o->result, &o->error);
+	else
+		ret = o->verb->run(admin, o->request, &o->result, &o->error);
+	if (!ret)
+		site_scripts_warn(admin->mail, site_account, before, o->result);
+	return ret;
+}
+
 static void run_order(struct order *o)
 {
 	const struct admin_queue queue = outbound_admin(o->node->outbound);
@@ -145,10 +161,7 @@ static void run_order(struct order *o)
 		o->ret = upgrade_gate_check(o->node, o->verb, o->request, &o->error);
 	if (o->ret)
 		return;
-	if (o->node->member)
-		o->ret = replicas_verb_run(o->verb, &admin, o->request, &o->result, &o->error);
-	else
-		o->ret = o->verb->run(&admin, o->request, &o->result, &o->error);
+	o->ret = order_verb_run(o, &admin);
 	if (!o->ret && o->principal)
 		o->ret = guard_result(&admin, o->result, &o->error);
 	if (!o->ret && o->principal) {

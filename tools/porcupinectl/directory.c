@@ -62,6 +62,7 @@ int directory_show_sync(json_t *answer, FILE *out)
 	if (all > (long long)json_array_size(rows))
 		fprintf(out, "... and %lld more\n", all - (long long)json_array_size(rows));
 	summary_show(answer, !json_is_true(json_object_get(answer, "dry_run")), out);
+	settings_show_warnings(answer, out);
 	return verdict_show(answer, out);
 }
 

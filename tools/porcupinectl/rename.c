@@ -15,6 +15,7 @@ int rename_fill(const struct given *given, char **operands, int n, json_t *reque
 
 int rename_show(json_t *answer, FILE *out)
 {
+	settings_show_warnings(answer, stderr);
 	fprintf(out, "renamed %s to %s; the old address is now an alias\n",
 		json_string_value(json_object_get(answer, "old_address")),
 		json_string_value(json_object_get(answer, "address")));

@@ -52,6 +52,7 @@ int settings_show_change(json_t *answer, FILE *out)
 {
 	if (*text_of(answer, "note"))
 		fprintf(stderr, "porcupinectl: %s\n", text_of(answer, "note"));
+	settings_show_warnings(answer, stderr);
 	names_show(json_object_get(answer, "restart"),
 		   "The change takes effect at the next start; restart one at a time: ", "", out);
 	names_show(json_object_get(answer, "unconfirmed"),

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/mail/domain_limit.h"
 #include "porcupined/node/route.h"
@@ -147,6 +148,16 @@ static void ignorers_note(struct node *node, const char *name, json_t *answer)
 						 keel_buffer_text(&names) ?: ""));
 }
 
+/* Without a stored value, the node's file has taken over. */
+static void site_account_warn(struct node *node, const char *value, json_t *answer)
+{
+	json_auto_t *report = settings_report_get();
+
+	if (!value)
+		value = json_string_value(json_object_get(json_object_get(report, "active"), SITE_SCRIPTS_SETTING));
+	site_scripts_warn(node->mail, value ?: "", SITE_SCRIPTS_GOOD, answer);
+}
+
 static int change_run(struct node *node, const char *name, const char *value, json_t **result,
 		      struct keel_buffer *error)
 {
@@ -160,6 +171,8 @@ static int change_run(struct node *node, const char *name, const char *value, js
 		return err;
 	if (value)
 		ignorers_note(node, name, answer);
+	if (!strcmp(name, SITE_SCRIPTS_SETTING))
+		site_account_warn(node, value, answer);
 	after = value && before ? strtoul(value, NULL, 10) : replicas_survey(node, name);
 	if (after && after < before)
 		json_object_set_new(answer, "note",

@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/member/settings.h"
 #include "tools/lib/keel/cleanup.h"
@@ -263,6 +264,16 @@ static void milters_warn(json_t *warnings, json_t *reports)
 	}
 }
 
+static void site_account_warn(json_t *warnings, struct node *node)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	json_auto_t *nodes = json_pack("[s]", cluster_options_get(node).name);
+
+	site_scripts_warning_get(&text);
+	if (text.len)
+		warning_add(warnings, SITE_SCRIPTS_SETTING, nodes, &text);
+}
+
 json_t *settings_warnings(struct node *node)
 {
 	json_auto_t *reports = settings_reports_gather(node);
@@ -273,5 +284,6 @@ json_t *settings_warnings(struct node *node)
 			difference_warn(warnings, reports, node_settings_table.rows[i].name);
 	troubles_warn(warnings, reports);
 	milters_warn(warnings, reports);
+	site_account_warn(warnings, node);
 	return warnings;
 }

@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
+#include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/front/outbound/resolver_watch.h"
@@ -280,4 +281,6 @@ void problem_node_examine(struct node *node, const struct rules *rules, struct p
 	services_examine(&at);
 	certificates_examine(&at);
 	jobs_examine(&at);
+	/* Its finding is a warning of the cluster's status, where the reporter reads it. */
+	site_scripts_watch(node->mail, rules->sieve_site_account);
 }
