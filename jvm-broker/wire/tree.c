@@ -11,6 +11,7 @@
 
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/number.h"
 
 #define READ_CHUNK 65536
@@ -59,6 +60,24 @@ int wire_parents_create(const char *path)
 		if (access(copy, F_OK) && mkdir(copy, 0700) && errno != EEXIST)
 			return -errno;
 		*slash = '/';
+	}
+	return 0;
+}
+
+int wire_parents_sync(const char *path)
+{
+	KEEL_AUTO_FREE char *copy = wire_printf("%s%s", *path == '/' ? "" : "./", path);
+
+	for (char *slash; (slash = strrchr(copy, '/')); *slash = '\0') {
+		int ret;
+
+		slash[1] = '\0';
+		ret = keel_disk_sync_directory(AT_FDCWD, copy);
+		/* Not ours, or on a read-only file system: this user has created nothing there. */
+		if (ret == -EACCES || ret == -EINVAL || ret == -EROFS)
+			continue;
+		if (ret)
+			return ret;
 	}
 	return 0;
 }

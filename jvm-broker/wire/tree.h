@@ -13,6 +13,8 @@ int wire_file_date(const char *path);
 
 /* Creates the missing directories above path, with mode 0700. */
 int wire_parents_create(const char *path);
+/* Syncs the directories above path, so that a power cut loses none of its components. */
+int wire_parents_sync(const char *path);
 
 /* name is relative to the root. For a directory, a positive result skips it. A negative result ends the walk. */
 typedef int wire_tree_visitor(void *arg, const char *path, const char *name, const struct stat *status);

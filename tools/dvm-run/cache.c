@@ -39,6 +39,14 @@ static int path_fail(struct keel_buffer *error, const char *action, const char *
 	return ret;
 }
 
+/* Durably, since it will hold the serial number and the revocations. */
+static int directory_create(const char *path)
+{
+	const int ret = wire_parents_create(path);
+
+	return ret ? ret : wire_parents_sync(path);
+}
+
 int cache_init(struct cache *cache, const struct site *site, const char *directory, struct keel_buffer *error)
 {
 	const char *xdg = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
@@ -58,7 +66,7 @@ int cache_init(struct cache *cache, const struct site *site, const char *directo
 		keel_buffer_puts(error, "HOME is not set; name a directory with --cache");
 		return -ENOENT;
 	}
-	ret = wire_parents_create(path);
+	ret = access(path, F_OK) ? directory_create(path) : 0;
 	*cache = (struct cache){ site, ret ? NULL : realpath(path, NULL) };
 	if (!cache->path)
 		return path_fail(error, "create", path, ret ?: -errno);

@@ -17,6 +17,7 @@
 #define SPOOL_SIZE_MAX (64 << 20)
 
 struct delivery {
+	struct spool *spool;
 	struct link *link;
 	long seconds;
 };
@@ -96,9 +97,19 @@ static int file_send(void *arg, const char *path, const char *name, const struct
 	for (char *rest = (char *)text.data; rest;)
 		json_array_append_new(json_object_get(batch, "records"), json_loads(strsep(&rest, "\n"), 0, NULL));
 	request.body = batch;
-	/* a batch that the broker finds malformed must not block the later ones */
-	if (!link_run(delivery->link, &request) && request.status != 400 && request.status != 413)
+	if (link_run(delivery->link, &request)) {
+		delivery->spool->refused = false;
+	} else if (request.status == 400 || request.status == 413) {
+		/* a batch that the broker finds malformed must not block the later ones */
+		fprintf(stderr, "dvm-run: dropping audit records that %s rejects: %s\n", link_url(delivery->link),
+			link_request_cause(&request));
+	} else {
+		/* The poller reports a broker that does not respond. */
+		if (request.status && !atomic_exchange(&delivery->spool->refused, true))
+			fprintf(stderr, "dvm-run: keeping audit records in %s: %s: %s\n", delivery->spool->directory,
+				link_url(delivery->link), link_request_cause(&request));
 		return -EIO;
+	}
 	unlink(path);
 	return 1;
 }
@@ -108,5 +119,5 @@ bool spool_send(struct spool *spool, struct link *link, long seconds)
 	pthread_mutex_lock(&spool->mutex);
 	keel_close_at(&spool->fd);
 	pthread_mutex_unlock(&spool->mutex);
-	return wire_tree_walk(spool->directory, file_send, &(struct delivery){ link, seconds }) != -EIO;
+	return wire_tree_walk(spool->directory, file_send, &(struct delivery){ spool, link, seconds }) != -EIO;
 }

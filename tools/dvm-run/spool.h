@@ -7,6 +7,7 @@
 #define DVM_RUN_SPOOL_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "tools/dvm-run/link.h"
 
@@ -16,6 +17,7 @@ struct spool {
 	int fd; /* the file being written, which is locked; -1 = none */
 	size_t size, records;
 	bool failing;
+	atomic_bool refused; /* a broker could not store records, which has been reported */
 };
 
 void spool_init(struct spool *spool, const char *cache);

@@ -13,7 +13,6 @@
 
 #include "jvm-broker/broker/central/cds.h"
 #include "jvm-broker/broker/central/launch.h"
-#include "jvm-broker/broker/central/learning.h"
 #include "jvm-broker/broker/metrics.h"
 #include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/base64.h"
@@ -294,12 +293,7 @@ static void serve_register(struct call *call)
 
 static void serve_audit(struct call *call)
 {
-	struct central *central = call->central;
-	int ret = learning_add(central->learned, &central->state, call->group, json_object_get(call->body, "records"));
-
-	if (!ret)
-		ret = roster_record(&central->roster, call->body, call->address, call->group);
-	call_end(call, ret);
+	audit_log_serve(call->central, call->request, call->body, call->address, call->group);
 }
 
 /* Starts over, because the token may have been withdrawn or the JDK replaced again. */
@@ -445,7 +439,7 @@ void central_configure(struct central *central, const struct broker_settings *se
 	central->site = site;
 	central->archives = settings->archives;
 	central->aot = settings->aot;
-	central->roster.size_max = settings->audit_size;
+	central->audit.size_max = settings->audit_size;
 	json_decref(central->unarchivable);
 	central->unarchivable = json_object();
 	sealed_clear(central);

@@ -8,6 +8,7 @@
 
 #include "jvm-broker/broker/jdk_index.h"
 #include "jvm-broker/broker/order.h"
+#include "jvm-broker/broker/central/audit_log.h"
 #include "jvm-broker/broker/central/group.h"
 #include "jvm-broker/broker/central/jdk_scan.h"
 #include "jvm-broker/broker/central/roster.h"
@@ -21,6 +22,7 @@ struct evhttp_request;
 struct central {
 	struct state state;
 	struct roster roster;
+	struct audit_log audit;
 	struct jdk_index jdks;
 	struct jdk_scan scan;
 	json_t *learned; /* for learning.h */

@@ -58,9 +58,16 @@ static void text_unmark(const char *text, struct keel_buffer *out)
 	}
 }
 
-static char *needs_path(const struct state *state, const char *group)
+char *learning_path(const struct state *state, const char *group)
 {
 	return wire_printf("%s/learned/%s.jsonl", state->directory, group);
+}
+
+static int file_sync(const char *path)
+{
+	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	return fd < 0 || fdatasync(fd) ? -errno : 0;
 }
 
 /* The first line of the file names the publication that it belongs to, so that the next one starts afresh. */
@@ -75,8 +82,14 @@ static int needs_load(const char *path, json_int_t since, json_t *needs)
 		return ret;
 	if (strncmp(keel_buffer_text(&text) ?: "", header, strlen(header)) != 0) {
 		ret = wire_parents_create(path);
+		if (!ret)
+			ret = wire_parents_sync(path);
 		return ret ? ret : keel_disk_replace(path, header, strlen(header), true);
 	}
+	/* A killed broker may have written lines without a sync, and their repetition will not be stored. */
+	ret = file_sync(path);
+	if (ret)
+		return ret;
 	for (char *rest = (char *)text.data + strlen(header); rest;) {
 		const char *line = strsep(&rest, "\n");
 		WIRE_AUTO_JSON json_t *need = json_loads(line, 0, NULL);
@@ -91,7 +104,7 @@ static int needs_load(const char *path, json_int_t since, json_t *needs)
 static int needs_get(json_t *known, const struct state *state, const char *group, json_t **out)
 {
 	const json_int_t since = wire_number(json_object_get(groups_get(state), group), "learning_since");
-	KEEL_AUTO_FREE char *path = needs_path(state, group);
+	KEEL_AUTO_FREE char *path = learning_path(state, group);
 
 	if (wire_number(json_object_get(known, group), "since") != since) {
 		WIRE_AUTO_JSON json_t *needs = json_object();
@@ -128,17 +141,9 @@ static char *need_format(const json_t *record)
 	return json_dumps(need, JSON_COMPACT);
 }
 
-static int lines_append(const char *path, const struct keel_buffer *lines)
+int learning_add(json_t *known, const struct state *state, const char *group, const json_t *records,
+		 struct keel_buffer *lines)
 {
-	KEEL_AUTO_CLOSE int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
-
-	return fd < 0 ? -errno : keel_disk_write(fd, lines->data, lines->len);
-}
-
-int learning_add(json_t *known, const struct state *state, const char *group, const json_t *records)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lines = { 0 };
-	KEEL_AUTO_FREE char *path = needs_path(state, group);
 	json_t *needs, *record;
 	size_t i;
 	int ret;
@@ -155,16 +160,14 @@ int learning_add(json_t *known, const struct state *state, const char *group, co
 		if (!line || json_object_get(needs, line) || json_object_size(needs) > LEARNING_NEEDS_MAX)
 			continue;
 		json_object_set_new(needs, line, json_null());
-		/* The newline comes first, to end a partial line that a crash has left. */
-		keel_buffer_printf(&lines, "\n%s", line);
+		keel_buffer_printf(lines, "%s\n", line);
 	}
-	ret = lines.failed;
-	if (!ret && lines.len)
-		ret = lines_append(path, &lines);
-	/* The client sends the records again, and they must not count as stored then. */
-	if (ret)
-		json_object_del(known, group);
-	return ret;
+	return lines->failed;
+}
+
+void learning_forget(json_t *known, const char *group)
+{
+	json_object_del(known, group);
 }
 
 static bool policy_has_name(const struct policy *policy, const char *name)

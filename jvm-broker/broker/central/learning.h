@@ -10,8 +10,16 @@
 
 #define LEARNING_NEEDS_MAX 50000 /* of one group */
 
-/* 'known' caches the files, by group. Takes a client's records, if its group is in learn mode. Returns 0 or -errno. */
-int learning_add(json_t *known, const struct state *state, const char *group, const json_t *records);
+/* The group's file, to free(). */
+char *learning_path(const struct state *state, const char *group);
+/*
+ * 'known' caches the files, by group. If the group is in learn mode, appends the lines that a client's records add to
+ * its file. They count as stored from then on, until learning_forget. Returns 0 or -errno.
+ */
+int learning_add(json_t *known, const struct state *state, const char *group, const json_t *records,
+		 struct keel_buffer *lines);
+/* After lines could not be stored: the file is read again. */
+void learning_forget(json_t *known, const char *group);
 /* Appends the policy that learning began with, and the learned statements. Returns 0, or -errno with error. */
 int learning_write(json_t *known, const struct state *state, const char *group, struct keel_buffer *out,
 		   struct keel_buffer *error);

@@ -8,7 +8,6 @@
 #include <sys/param.h>
 #include <sys/resource.h>
 #include <time.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "jvm-broker/wire/wire.h"
@@ -25,14 +24,22 @@ static const char *const client_keys[] = { "host", "user", "application", NULL }
 static const char *const record_keys[] = { "verdict", "domain", "operation", "target", "type",
 					   "reason",  "jar",    "sha256",    NULL };
 
-static void records_keep(struct roster *roster, json_t *record)
+/* A partial line, at the start of the tail or left by a crash, does not parse and is skipped. */
+void roster_keep_records(struct roster *roster, struct keel_buffer *lines)
 {
-	if (json_array_size(roster->records) >= ROSTER_RECORDS_MAX)
-		json_array_remove(roster->records, 0);
-	json_array_append(roster->records, record);
+	if (!lines->len || !keel_buffer_text(lines))
+		return;
+	for (char *rest = (char *)lines->data; rest;) {
+		WIRE_AUTO_JSON json_t *record = json_loads(strsep(&rest, "\n"), 0, NULL);
+
+		if (!json_is_object(record))
+			continue;
+		if (json_array_size(roster->records) >= ROSTER_RECORDS_MAX)
+			json_array_remove(roster->records, 0);
+		json_array_append(roster->records, record);
+	}
 }
 
-/* A partial line, at the start of the tail or left by a crash, does not parse and is skipped. */
 static void records_load(struct roster *roster, const char *path)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer tail = { 0 };
@@ -41,14 +48,8 @@ static void records_load(struct roster *roster, const char *path)
 	if (fd < 0)
 		return;
 	lseek(fd, -ROSTER_TAIL, SEEK_END);
-	if (keel_disk_read_fd(fd, &tail) || !tail.len || !keel_buffer_text(&tail))
-		return;
-	for (char *rest = (char *)tail.data; rest;) {
-		WIRE_AUTO_JSON json_t *record = json_loads(strsep(&rest, "\n"), 0, NULL);
-
-		if (json_is_object(record))
-			records_keep(roster, record);
-	}
+	if (!keel_disk_read_fd(fd, &tail))
+		roster_keep_records(roster, &tail);
 }
 
 /* A running client keeps a connection for its polls, and all connections get a third of the descriptors. */
@@ -216,40 +217,16 @@ json_t *roster_find_library(const struct roster *roster, const char *text, size_
 	return uses;
 }
 
-static int audit_append(const struct roster *roster, const struct keel_buffer *lines)
+int roster_format_records(const json_t *records, const char *address, const char *group, struct keel_buffer *lines)
 {
-	KEEL_AUTO_FREE char *rotated = wire_printf("%s.1", roster->path);
-	KEEL_AUTO_CLOSE int fd = -1;
-	struct stat status;
-	char last;
-
-	if (!stat(roster->path, &status) && (uint64_t)status.st_size + lines->len > roster->size_max &&
-	    rename(roster->path, rotated))
-		return -errno;
-	fd = open(roster->path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
-	if (fd < 0 || fstat(fd, &status))
-		return -errno;
-	/* end the partial line that a full disk or a crash has left */
-	if (status.st_size && pread(fd, &last, 1, status.st_size - 1) == 1 && last != '\n' && write(fd, "\n", 1) < 0)
-		return -errno;
-	return keel_disk_write(fd, lines->data, lines->len);
-}
-
-int roster_record(struct roster *roster, const json_t *batch, const char *address, const char *group)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lines = { 0 };
-	const json_t *records = json_object_get(batch, "records");
-	WIRE_AUTO_JSON json_t *accepted = json_array();
 	json_t *given;
 	size_t i;
-	int ret;
 
-	if (!json_is_array(records) || json_array_size(records) > WIRE_RECORDS_MAX)
-		return -EINVAL;
 	json_array_foreach(records, i, given) {
 		const char *id = wire_is_hex(wire_text(given, "id"), WIRE_RANDOM_SIZE) ? wire_text(given, "id") : "";
-		json_t *record = json_pack("{s:I, s:I, s:s, s:s}", "time", wire_number(given, "time"), "received",
-					   (json_int_t)time(NULL), "client", id, "address", address);
+		WIRE_AUTO_JSON json_t *record = json_pack("{s:I, s:I, s:s, s:s}", "time", wire_number(given, "time"),
+							  "received", (json_int_t)time(NULL), "client", id, "address",
+							  address);
 		KEEL_AUTO_FREE char *line = NULL;
 
 		texts_copy(record, given, client_keys, ROSTER_NAME_MAX);
@@ -257,12 +234,9 @@ int roster_record(struct roster *roster, const json_t *batch, const char *addres
 		if (*group)
 			json_object_set_new(record, "group", json_string(group));
 		line = json_dumps(record, JSON_COMPACT);
-		if (json_array_append_new(accepted, record) || !line)
+		if (!line)
 			return -ENOMEM;
-		keel_buffer_printf(&lines, "%s\n", line);
+		keel_buffer_printf(lines, "%s\n", line);
 	}
-	ret = lines.failed ?: audit_append(roster, &lines);
-	for (i = 0; !ret && i < json_array_size(accepted); i++)
-		records_keep(roster, json_array_get(accepted, i));
-	return ret;
+	return lines->failed;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The registered clients and their audit records. All text in them is printable (wire_printable). Clients are kept in
- * memory and register again after a restart; records are also appended to a file.
+ * memory and register again after a restart; audit_log.h stores the records.
  */
 #ifndef JVM_BROKER_BROKER_CENTRAL_ROSTER_H
 #define JVM_BROKER_BROKER_CENTRAL_ROSTER_H
@@ -17,7 +17,6 @@ struct roster {
 	json_t *clients; /* by id, in order of registration */
 	json_t *records; /* oldest first */
 	char *path;      /* of the audit file */
-	uint64_t size_max;
 	size_t jars, clients_max;
 };
 
@@ -38,7 +37,9 @@ const char *roster_status(const json_t *client);
  * Returns a new array of at most max. Each has the path and sha256 of the JAR, and the keys and status of its client.
  */
 json_t *roster_find_library(const struct roster *roster, const char *text, size_t max, size_t *total);
-/* Stores a batch of audit records. Returns 0, -EINVAL, or -errno from the file. */
-int roster_record(struct roster *roster, const json_t *batch, const char *address, const char *group);
+/* Appends a client's records as lines of the audit file. Returns 0 or -ENOMEM. */
+int roster_format_records(const json_t *records, const char *address, const char *group, struct keel_buffer *lines);
+/* Lists the records of such lines, which it overwrites. */
+void roster_keep_records(struct roster *roster, struct keel_buffer *lines);
 
 #endif

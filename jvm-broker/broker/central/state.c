@@ -57,6 +57,17 @@ static int file_store(const struct state *state, const char *name, json_t **curr
 	return 0;
 }
 
+/* The directory may be new, and a power cut would take every file in it along. */
+static int directory_sync(const struct state *state, struct keel_buffer *error)
+{
+	KEEL_AUTO_FREE char *path = wire_printf("%s/", state->directory);
+	const int ret = wire_parents_sync(path);
+
+	if (ret)
+		keel_buffer_printf(error, "cannot sync %s: %s", state->directory, strerror(-ret));
+	return ret;
+}
+
 int state_init(struct state *state, const char *directory, struct keel_buffer *error)
 {
 	int ret;
@@ -81,7 +92,8 @@ int state_init(struct state *state, const char *directory, struct keel_buffer *e
 	    json_object_update_new(state->published,
 				   json_pack("{s:{}, s:I}", "withdrawn", "withdrawn_since", state_serial(state))))
 		return -ENOMEM;
-	return *wire_text(state->access, "token") ? 0 : state_token_renew(state, error);
+	ret = *wire_text(state->access, "token") ? 0 : state_token_renew(state, error);
+	return ret ? ret : directory_sync(state, error);
 }
 
 void state_exit(struct state *state)
