@@ -17,6 +17,7 @@
 #include "jvm-broker/change/source.h"
 #include "jvm-broker/jdk/jdk.h"
 #include "jvm-broker/security/security.h"
+#include "jvm-broker/wire/tree.h"
 #include "tools/dvmctl/command.h"
 #include "tools/dvmctl/output.h"
 #include "tools/dvmctl/tree.h"
@@ -451,6 +452,20 @@ static void job_set_umask(const struct job *job)
 		umask(S_IWGRP | S_IWOTH);
 }
 
+/* OUT is never absent, nor incomplete after a power cut. The old copy is removed with the work directory. */
+static int job_publish(struct job *job, int start, const char *out)
+{
+	int ret = tree_sync(job->to);
+
+	if (ret)
+		return job_fail(job, "sync", job->to, -ret);
+	if (renameat2(AT_FDCWD, job->to, start, out, job->replaces ? RENAME_EXCHANGE : 0))
+		return job_fail(job, job->replaces ? "replace" : "create", out, errno);
+	/* The work directory lies beside OUT. */
+	ret = wire_parents_sync(job->work);
+	return ret ? job_fail(job, "sync", out, -ret) : 0;
+}
+
 static int job_run(struct job *job, const char *jdk, const char *compiler, const char *out)
 {
 	KEEL_AUTO_CLOSE int start = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -480,10 +495,7 @@ static int job_run(struct job *job, const char *jdk, const char *compiler, const
 				 job_join(job, job_join(job, SECURITY_RELEASE_SOURCE "=\"", job->from),
 					  "\"\n" SECURITY_RELEASE_LEVEL_LINE SECURITY_RELEASE_MANAGER_LINE
 						  SECURITY_RELEASE_LINE));
-	/* OUT is never absent. The old copy is removed with the work directory. */
-	if (!ret && renameat2(AT_FDCWD, job->to, start, out, job->replaces ? RENAME_EXCHANGE : 0))
-		ret = job_fail(job, job->replaces ? "replace" : "create", out, errno);
-	return ret;
+	return ret ? ret : job_publish(job, start, out);
 }
 
 int run_jdk_secure(const struct given *given, char **operands, int n)

@@ -89,6 +89,31 @@ int tree_copy(const char *from, const char *to, bool (*skip)(const char *path), 
 	return ret;
 }
 
+static int entry_sync(const FTSENT *entry)
+{
+	KEEL_AUTO_CLOSE int fd = -1;
+
+	if (entry->fts_info == FTS_D || entry->fts_info == FTS_SL)
+		return 0;
+	fd = open(entry->fts_path, O_RDONLY | O_CLOEXEC);
+	return fd < 0 || fsync(fd) ? -errno : 0;
+}
+
+int tree_sync(const char *root)
+{
+	char *const roots[] = { (char *)root, NULL };
+	FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+	const FTSENT *entry;
+	int ret = 0;
+
+	if (!walk)
+		return -errno;
+	while (!ret && (entry = fts_read(walk)))
+		ret = entry_sync(entry);
+	fts_close(walk);
+	return ret;
+}
+
 static void directory_remove_if_abandoned(const char *path, const char *entry)
 {
 	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
