@@ -14,8 +14,10 @@ int gradle_module_init(struct gradle_module *module, const struct cached *object
 	const json_t *variants;
 
 	*module = (struct gradle_module){ .files = json_array() };
-	if (!object->size || object->size > MODULE_SIZE_MAX)
+	if (!object->size)
 		return -EINVAL;
+	if (object->size > MODULE_SIZE_MAX)
+		return -EFBIG;
 	if (!module->files || keel_buffer_reserve(&text, object->size))
 		return -ENOMEM;
 	if (pread(object->fd, text.data, object->size, 0) != (ssize_t)object->size)

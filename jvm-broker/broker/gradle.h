@@ -14,7 +14,7 @@ struct gradle_module {
 	bool changed;
 };
 
-/* Parses a cached file. Returns 0, or -errno if it is not module metadata. Call gradle_module_exit in either case. */
+/* Parses a cached file. Returns 0; -EINVAL if it is not module metadata, -EFBIG, or -errno. Call gradle_module_exit. */
 int gradle_module_init(struct gradle_module *module, const struct cached *object);
 void gradle_module_exit(struct gradle_module *module);
 size_t gradle_module_files(const struct gradle_module *module);

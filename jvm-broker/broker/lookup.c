@@ -10,6 +10,7 @@
 #include "jvm-broker/broker/checksum.h"
 #include "jvm-broker/broker/gradle.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 
 struct lookup {
 	struct keel_worker_job job;
@@ -133,9 +134,14 @@ static void module_on_file(void *arg, struct order_result *result)
 
 static void module_on_metadata(void *arg, struct order_result *result)
 {
+	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
 	struct lookup *l = arg;
+	const int ret = result_is_ok(result) ? gradle_module_init(&l->module, result->object) : -EINVAL;
 
-	if (!result_is_ok(result) || gradle_module_init(&l->module, result->object)) {
+	if (ret && ret != -EINVAL)
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "serving Gradle metadata with upstream's checksums", "path",
+				 l->subject.name, "why", strerror(-ret), NULL);
+	if (ret) {
 		l->on_subject(l, result);
 		return;
 	}
