@@ -123,6 +123,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Build class-data archives for the applications that dvm-run starts." },
 	{ "central.aot", KEEL_SETTING_BOOL, AT(aot), "false",
 	  .help = "Build those archives as AOT caches, with their classes loaded and linked, for Java 25 and later." },
+	{ "central.prune_after", KEEL_SETTING_SECONDS, AT(prune_after), "0", 0, 315360000,
+	  .help = "Time after which dvm-run removes unused JDKs, JARs and archives from its cache; 0 = never." },
 	{ "console.listen", KEEL_SETTING_STRING, AT(console_listen), "", .restart = true,
 	  .help = "Listen address of the web console, which needs central.path; empty = disabled." },
 	{ "console.tls", KEEL_SETTING_BOOL, AT(console_tls), "true", .restart = true,

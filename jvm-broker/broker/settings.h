@@ -42,7 +42,7 @@ struct broker_settings {
 	char *certificate, *key;
 
 	char *central_path, *console_listen;
-	uint64_t audit_size;
+	uint64_t audit_size, prune_after;
 	bool archives, aot, console_tls;
 
 	char *cache_path;

@@ -247,8 +247,13 @@ static char *jdk_obtain(struct run *run)
 static int files_obtain(struct run *run)
 {
 	const json_t *files = json_object_get(run->launch, "files");
+	const json_int_t prune_after = wire_number(run->launch, "prune_after");
 	KEEL_AUTO_CLOSE int directory = -1;
 
+	cache_lock_launch(&run->cache, run->launch);
+	/* Before the downloads, which may need the space; and not in an outage, when nothing could be replaced. */
+	if (prune_after > 0 && run_link(run))
+		prune_run(run->cache.path, prune_after);
 	free(run->jdk);
 	run->jdk = jdk_obtain(run);
 	run->jars = run->jdk ? cache_jars(&run->cache, run_link(run), files, &run->error) : NULL;

@@ -17,6 +17,7 @@
 
 #define REVOCATIONS_NAME "revocations.json"
 #define NEWEST_NAME "newest-state" /* by serial number; "state" has the newest policy */
+#define APPLICATION_KEY_LEN 32
 #define MANIFEST_MAX (64u << 20)
 #define SHARE_RETRIES 60                                          /* a second apart */
 #define CACHE_AUTO_UNLOCK __attribute__((unused)) KEEL_AUTO_CLOSE /* for the result of lock_take() */
@@ -80,6 +81,7 @@ int cache_init(struct cache *cache, const struct site *site, const char *directo
 
 void cache_exit(struct cache *cache)
 {
+	prune_unlock(&cache->locks);
 	free(cache->path);
 }
 
@@ -431,15 +433,37 @@ bool cache_jdk_is_at(const struct cache *cache, const json_t *jdk, const char *d
 	return true;
 }
 
+static void application_key(const json_t *files, char key[WIRE_SHA256_SIZE])
+{
+	KEEL_AUTO_FREE char *list = json_dumps(files, JSON_COMPACT);
+
+	wire_sha256(list ?: "", strlen(list ?: ""), key);
+	key[APPLICATION_KEY_LEN] = '\0';
+}
+
+void cache_lock_launch(struct cache *cache, const json_t *launch)
+{
+	const json_t *archive = json_object_get(launch, "archive");
+	char application[WIRE_SHA256_SIZE];
+
+	application_key(json_object_get(launch, "files"), application);
+	prune_unlock(&cache->locks);
+	prune_lock(&cache->locks, cache->path, PRUNE_LAUNCHES, wire_text(launch, "request"));
+	prune_lock(&cache->locks, cache->path, PRUNE_APPLICATIONS, application);
+	prune_lock(&cache->locks, cache->path, PRUNE_JDKS, wire_text(json_object_get(launch, "jdk"), "sha256"));
+	if (archive)
+		prune_lock(&cache->locks, cache->path, PRUNE_ARCHIVES, wire_text(archive, "sha256"));
+}
+
 char *cache_jars(const struct cache *cache, struct link *link, const json_t *files, struct keel_buffer *error)
 {
-	KEEL_AUTO_FREE char *list = json_dumps(files, JSON_COMPACT), *root = NULL;
+	KEEL_AUTO_FREE char *root = NULL;
 	CACHE_AUTO_UNLOCK int lock = -1;
-	char digest[WIRE_SHA256_SIZE];
+	char key[WIRE_SHA256_SIZE];
 	int ret;
 
-	wire_sha256(list ?: "", strlen(list ?: ""), digest);
-	root = wire_printf("%s/applications/%.32s", cache->path, digest);
+	application_key(files, key);
+	root = wire_printf("%s/applications/%s", cache->path, key);
 	lock = lock_take(root);
 	ret = tree_provide(&(struct tree){ cache, link, root, files, false, .error = error });
 	return ret ? NULL : keel_take(root);

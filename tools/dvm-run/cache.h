@@ -4,10 +4,12 @@
 #define DVM_RUN_CACHE_H
 
 #include "tools/dvm-run/link.h"
+#include "tools/dvm-run/prune.h"
 
 struct cache {
 	const struct site *site;
 	char *path;
+	struct prune_locks locks;
 };
 
 /* directory NULL: the user's default. Returns 0, or -errno with error. */
@@ -23,6 +25,8 @@ json_t *cache_state_load(const struct cache *cache);
 /* Merges a state from the broker into the cache. Returns the result as above; NULL for a bad signature. */
 json_t *cache_state_update(const struct cache *cache, const struct keel_buffer *sealed);
 
+/* Protects the files of a launch document from pruning, until the next call or cache_exit. */
+void cache_lock_launch(struct cache *cache, const json_t *launch);
 /*
  * Each checks a part of a launch document and returns its path, to free(). Missing or altered files are downloaded,
  * unless link is NULL. On failure the result is NULL, with error.

@@ -439,6 +439,7 @@ void central_configure(struct central *central, const struct broker_settings *se
 	central->site = site;
 	central->archives = settings->archives;
 	central->aot = settings->aot;
+	central->prune_after = settings->prune_after;
 	central->audit.size_max = settings->audit_size;
 	json_decref(central->unarchivable);
 	central->unarchivable = json_object();

@@ -40,6 +40,7 @@ struct central {
 	unsigned poll_seconds;
 	size_t launch_files; /* of the launches that are not answered yet */
 
+	uint64_t prune_after; /* central.prune_after */
 	bool archives;        /* central.archives */
 	bool aot;             /* central.aot */
 	bool archive_busy;    /* one archive is built at a time */

@@ -108,6 +108,8 @@ static void launch_reply(struct launch *launch)
 			     group_serial(&central->state, launch->group), "jdk", "name",
 			     wire_text(launch->jdk, "name"), "sha256", wire_text(launch->jdk, "sha256"), "files",
 			     launch->descriptions);
+	if (central->prune_after)
+		json_object_set_new(document, "prune_after", json_integer((json_int_t)central->prune_after));
 	launch_add_archive(launch, document);
 	central_reply_sealed(central, launch->request, document);
 }
