@@ -16,7 +16,7 @@ $(eval $(call install_settings,porcupined,porcupine,'cluster.listen=*:7025' $$(N
 	quota.warn_percent=90 'acme.listen=*:80' smtp.verify_routed=true reports.account=mail-reports \
 	queue.dane=true queue.mta_sts=true queue.tls_required_header=true mta_sts.mode=testing 'web.listen=*:443' \
 	verify.mode=junk pop3.junk=true problems.mail=true problems.check_domains=true tls_rsa.self_signed=true \
-	'web.http_listen=*:80' proxy.web=true limits.memory_per_user=512M imap.acl=true \
+	'web.http_listen=*:80' proxy.web=true limits.memory_per_user=512M limits.front_memory_percent=25 imap.acl=true \
 	'autoconfig.listen=*:9726' limits.sessions_per_user=200 limits.failed_logins_per_user=10 \
 	submission.members_send_as_group=false limits.count_alias_targets=true auth.fresh_proof=true \
 	dashboard.strict_requests=true directory.outside_members=true directory.max_shrink=50 restore.check_owner=true \

@@ -3,6 +3,9 @@
 #ifndef PORCUPINED_NODE_CONFINED_SESSION_H
 #define PORCUPINED_NODE_CONFINED_SESSION_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 struct node;
 
 /* See session.h and download.h in front/link/, and confined_search.h. The last has no connection, so server is -1. */
@@ -10,8 +13,10 @@ enum confined_protocol { CONFINED_SMTP, CONFINED_DOWNLOAD, CONFINED_SEARCH };
 
 /*
  * Any thread. Takes over the connection and the front's end of the session's socket, and starts the front if there is
- * none. Both are closed if that fails.
+ * none. Both are closed if that fails. Returns the session's number.
  */
-void confined_session_start(const struct node *node, enum confined_protocol protocol, int server, int session);
+uint64_t confined_session_start(const struct node *node, enum confined_protocol protocol, int server, int session);
+/* Any thread, after the end of the session's socket. Whether "outbound" has died while it worked on that session. */
+bool confined_session_has_crashed(uint64_t number);
 
 #endif

@@ -267,6 +267,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->search = (struct search_rules){ s->search_index_size, s->search_index_above,
 					   s->store_reserve + 4 * s->store_segment_size };
 	r->memory_per_user = s->memory_per_user;
+	r->front_memory_percent = s->front_memory_percent;
+	r->imap_cache_size = s->imap_cache_size;
 	r->sending_limit = (struct queue_limit){ { s->outside_recipients_per_hour, s->outside_recipients_per_day } };
 	r->sieve_messages_per_hour = s->sieve_messages_per_hour;
 	r->sieve_replies_per_sender = s->sieve_replies_per_sender;

@@ -62,6 +62,7 @@ struct rules {
 	uint64_t connection_wait, login_wait, imap_keepalive;
 	bool allow_resent;
 	uint64_t quota, memory_per_user;
+	uint64_t front_memory_percent, imap_cache_size;
 	uint64_t quota_warn_percent;
 	uint64_t retention_trash, retention_junk; /* seconds; 0 = off */
 	struct queue_limit sending_limit;

@@ -61,7 +61,7 @@ struct node_settings {
 	char *retention_trash, *retention_junk;
 	char *undelete_period, *scrub_period, *history_period;
 	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
-	uint64_t imap_cache_size, memory_per_user;
+	uint64_t imap_cache_size, memory_per_user, front_memory_percent;
 	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
 
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;

@@ -22,3 +22,7 @@ $(B)/bin/porcupined-traitor: | $(B)/bin/porcupined-front
 $(eval $(call program,hostile-front,$(patsubst %,tests/fault/hostile_%.c,front mail session task user) \
 	$(patsubst %,porcupined/front/process/%.c,body confine core mail read start watch),\
 	$(FRONT_PARTS),$(FRONT_PKGS),-lunistring))
+
+# The real front, with parsers that hang, leak or overflow the stack on demand.
+$(eval $(call program,faulty-front,tests/fault/faulty_front.c $(wildcard porcupined/front/process/*.c),\
+	$(FRONT_PARTS),$(FRONT_PKGS),-lunistring $(addprefix -Wl$(comma)--wrap=,sieve_compile smtp_client_mail)))

@@ -172,7 +172,7 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 	if (kind == LINK_TASK)
 		hostile_task_start(payload);
 	if (kind == LINK_SESSION)
-		hostile_session_start(fd);
+		hostile_session_start(fd, keel_cursor_le64(&payload->in));
 	if (kind == LINK_EXTRACT)
 		hostile_extraction_start(fd);
 	if (kind == LINK_EVENTS)

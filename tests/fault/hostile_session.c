@@ -15,6 +15,11 @@
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 
+struct session {
+	int fd;
+	uint64_t number;
+};
+
 static void report_send(int fd, enum session_event event, size_t recipients)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
@@ -67,32 +72,34 @@ static void mail_take(int fd, struct codec *c)
 static void *session_serve(void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
-	KEEL_AUTO_FREE int *fd = arg;
+	KEEL_AUTO_FREE struct session *session = arg;
+	const int fd = session->fd;
 	struct session_header header;
 
-	served_session = *fd;
-	while (order_receive(*fd, &header, &payload) && header.kind != SESSION_QUIT) {
+	while (order_receive(fd, &header, &payload) && header.kind != SESSION_QUIT) {
 		struct codec c = codec_reader(payload.data, header.len, NULL);
 
+		*served_session = session->number;
 		if (header.kind == SESSION_MAIL)
-			mail_take(*fd, &c);
+			mail_take(fd, &c);
 		if (header.kind == SESSION_DOT)
-			report_send(*fd, SESSION_DONE, 1);
+			report_send(fd, SESSION_DONE, 1);
 		if (header.kind == SESSION_OPEN || header.kind == SESSION_DOT)
-			report_send(*fd, SESSION_READY, 0);
+			report_send(fd, SESSION_READY, 0);
+		*served_session = 0;
 	}
-	close(*fd);
+	close(fd);
 	return NULL;
 }
 
-void hostile_session_start(int fd)
+void hostile_session_start(int fd, uint64_t number)
 {
-	int *own = malloc(sizeof(*own));
+	struct session *own = malloc(sizeof(*own));
 	pthread_t thread;
 
 	if (!own)
 		abort();
-	*own = fd;
+	*own = (struct session){ fd, number };
 	if (pthread_create(&thread, NULL, session_serve, own))
 		abort();
 	pthread_detach(thread);

@@ -69,6 +69,10 @@ class FrontCase(unittest.TestCase):
 		self.node.program = program_copy(self.node.program, f"{self.directory}/bin")
 		return self.node.program + "-front"
 
+	def faults_add(self):
+		"""The fronts get the flaws of tests/fault/faulty_front.c."""
+		shutil.copy(os.path.join(BIN, "faulty-front"), self.programs_copy())
+
 	def front(self):
 		return next(each for each in self.node.ask("status")["processes"] if each["name"] == self.KIND)
 

@@ -76,6 +76,8 @@ struct front {
 	struct link_shared *shared;
 	uint64_t seen_beat;
 	unsigned silent_ticks;
+	int status_fd; /* its /proc/PID/status, or -1 */
+	struct event memory_timer;
 
 	struct event readable, writable, reaper;
 	struct keel_buffer input;
@@ -156,9 +158,9 @@ void front_call_end(struct front_call *call, int64_t result);
 /* Runs the handler of a pending call anew, with a zeroed state. */
 void front_call_repeat(struct front_call *call);
 
-/* program.c. The first returns the process ID or -errno. */
+/* program.c. The first returns the process ID or -errno, and sets status_fd if it can. */
 #define FRONT_EXEC_FAILED 127
-pid_t front_program_start(const struct front *front, int link);
+pid_t front_program_start(struct front *front, int link);
 void front_program_kill(const struct front *front);
 /* Takes the options of waitpid(). Returns false while the process runs. */
 bool front_program_reap(const struct front *front, int *status, int options);
@@ -197,6 +199,7 @@ void front_metrics_collect(void); /* any thread */
 /* sessions.c. The first reads a session's number, and returns NULL if the request is malformed. */
 struct capacity_slot *front_slot_code(struct front_call *call);
 struct capacity_slot *front_slot_find(const struct front *front, uint32_t number);
+size_t front_sessions_peak(const struct front *front);
 uint64_t front_ticket_code(const struct front *front, const struct connection_ticket *ticket);
 
 /* tasks.c. Tasks are accepted from the first to the second. The third starts those that may run now. */
@@ -209,6 +212,14 @@ bool front_tasks_are_overdue(struct front *front);
 /* servers.c. The first passes the connections that wait to a front that is ready; the second closes them. */
 void front_servers_pass(struct fronts *fronts);
 void front_servers_close(struct fronts *fronts);
+/* From the first to the second, confined_session_has_crashed() reads the front's page. */
+void front_served_open(const struct front *front);
+void front_served_close(const struct front *front);
+
+/* memory.c. The first follows the start of the process, and the last its end. The second runs once a second. */
+void front_memory_init(struct front *front);
+void front_memory_watch(struct front *front);
+void front_memory_exit(struct front *front);
 
 /* holds.c: sends the events that wait. */
 void front_events_flush(struct front *front);

@@ -79,7 +79,9 @@ int front_spawn(struct fronts *fronts)
 
 	if (!front)
 		return -ENOMEM;
-	*front = (struct front){ .fronts = fronts, .fd = -1, .references = 1, .started_ms = mail_now() };
+	*front = (struct front){
+		.fronts = fronts, .fd = -1, .status_fd = -1, .references = 1, .started_ms = mail_now()
+	};
 	ret = getentropy(&front->secret, sizeof(front->secret)) ? -errno : shared_create(front);
 	if (ret >= 0) {
 		shared = ret;
@@ -93,6 +95,8 @@ int front_spawn(struct fronts *fronts)
 	evtimer_assign(&front->reaper, fronts->base, front_reap, front);
 	front_channel_open(front);
 	front_metrics_open(front);
+	front_served_open(front);
+	front_memory_init(front);
 	node_cpu_add(&front->cpu, front->pid);
 	keel_buffer_le64(&payload, capacity_budget_read().lingering);
 	rules_append(front, &payload);
@@ -118,6 +122,7 @@ FRONT_HANDLER(ready)
 	front->silent_ticks = 0;
 	front->fronts->confinement = confinement;
 	front->fronts->pid = front->pid;
+	front_memory_watch(front);
 	fronts_note_ready(front->fronts);
 	return 0;
 }
@@ -145,7 +150,9 @@ static void cause_describe(const struct front *front, int status, struct keel_bu
 	KEEL_AUTO_FREE char *call = refused > 0 ? seccomp_syscall_resolve_num_arch(SCMP_ARCH_NATIVE, refused - 1)
 						: NULL;
 
-	if (front->fault)
+	if (front->shared->has_stalled_worker)
+		keel_buffer_puts(out, "a worker has made no progress");
+	else if (front->fault)
 		keel_buffer_puts(out, front->fault);
 	else if (refused > 0)
 		keel_buffer_printf(out, "the system call %s (%d) is not allowed", call ? call : "?", refused - 1);
@@ -177,6 +184,8 @@ static void front_release(struct front *front)
 {
 	event_del(&front->reaper);
 	front_metrics_close(front);
+	front_served_close(front);
+	front_memory_exit(front);
 	front_holds_exit(front);
 	front_logins_exit(front);
 	front_tasks_exit(front);
@@ -238,6 +247,8 @@ void front_watch(struct front *front)
 	if (front->fd < 0)
 		return;
 	front_shared_update(front);
+	front->shared->ticks++;
+	front_memory_watch(front);
 	front->silent_ticks = beat == front->seen_beat ? front->silent_ticks + 1 : 0;
 	front->seen_beat = beat;
 	front->idle_ticks = front->task_count && !front->call_bytes ? front->idle_ticks + 1 : 0;

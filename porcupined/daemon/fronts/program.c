@@ -8,11 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "porcupined/daemon/fronts/front.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/descriptor.h"
 
 /* What the loader and the libraries need. The rest may have secrets, and a preloaded library other calls. */
 static const char *const inherited[] = { "TZ=",     "TZDIR=",   "LD_LIBRARY_PATH=", "GCONV_PATH=",    "GLIBC_TUNABLES=",
@@ -49,27 +51,43 @@ static void environment_select(struct keel_buffer *out)
 	keel_buffer_append(out, (const void *)&(char *){ NULL }, sizeof(char *));
 }
 
-pid_t front_program_start(const struct front *front, int link)
+/*
+ * In the child. A front is not dumpable, so the core cannot open this file where /proc hides other processes, as in
+ * the shipped unit. The byte also goes without the file.
+ */
+static void status_pass(int channel)
+{
+	keel_descriptor_send(channel, "", 1, open("/proc/self/status", O_RDONLY | O_CLOEXEC));
+}
+
+pid_t front_program_start(struct front *front, int link)
 {
 	char *const arguments[] = { LINK_PROGRAM, (char *)front->fronts->name, NULL };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer environment = { 0 };
 	sigset_t all, before;
 	pid_t pid;
-	int error;
+	int error, pair[2];
 
 	environment_select(&environment);
 	if (environment.failed)
 		return environment.failed;
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return -errno;
 	/* The child must not run the core's handlers. */
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	pid = fork();
 	if (!pid) {
+		status_pass(pair[1]);
 		if (dup2(link, LINK_FD) == LINK_FD && !fcntl(LINK_FD, F_SETFD, 0))
 			fexecve(program_fd, arguments, (char **)(void *)environment.data);
 		_exit(FRONT_EXEC_FAILED);
 	}
 	error = errno;
+	close(pair[1]);
+	if (pid > 0)
+		keel_descriptor_receive(pair[0], &(char){ 0 }, 1, &front->status_fd);
+	close(pair[0]);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return pid < 0 ? -error : pid;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The sessions of node/confined_session.h, on their way to their front. */
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,6 +12,7 @@
 struct descriptors {
 	int server, session;
 	enum confined_protocol protocol;
+	uint64_t number;
 };
 
 struct server_post {
@@ -18,6 +20,42 @@ struct server_post {
 	struct fronts *fronts;
 	struct descriptors descriptors;
 };
+
+/* The session on which "outbound" works. The end of its socket may be seen before or after the front is released. */
+static struct {
+	pthread_mutex_t lock;
+	const struct link_shared *shared; /* NULL between two fronts */
+	uint64_t last;                    /* at the death of the previous front */
+} served = { PTHREAD_MUTEX_INITIALIZER };
+
+void front_served_open(const struct front *front)
+{
+	if (front->fronts->kind != LINK_OUTBOUND)
+		return;
+	pthread_mutex_lock(&served.lock);
+	served.shared = front->shared;
+	pthread_mutex_unlock(&served.lock);
+}
+
+void front_served_close(const struct front *front)
+{
+	if (front->fronts->kind != LINK_OUTBOUND)
+		return;
+	pthread_mutex_lock(&served.lock);
+	served.last = front->shared->session;
+	served.shared = NULL;
+	pthread_mutex_unlock(&served.lock);
+}
+
+bool confined_session_has_crashed(uint64_t number)
+{
+	bool has_crashed;
+
+	pthread_mutex_lock(&served.lock);
+	has_crashed = served.last == number || (served.shared && served.shared->session == number);
+	pthread_mutex_unlock(&served.lock);
+	return has_crashed;
+}
 
 static void descriptors_close(struct descriptors descriptors)
 {
@@ -44,9 +82,12 @@ void front_servers_pass(struct fronts *fronts)
 	struct descriptors next;
 
 	while (fronts->pid && waiting_take(fronts, &next)) {
+		struct keel_buffer payload = { 0 };
+
+		keel_buffer_le64(&payload, next.number);
 		if (next.server >= 0)
 			front_send(fronts->front, LINK_SERVER, &(struct keel_buffer){ 0 }, next.server);
-		front_send(fronts->front, orders[next.protocol], &(struct keel_buffer){ 0 }, next.session);
+		front_send(fronts->front, orders[next.protocol], &payload, next.session);
 	}
 }
 
@@ -72,16 +113,18 @@ static void server_arrive(struct keel_post *post)
 	front_servers_pass(fronts);
 }
 
-void confined_session_start(const struct node *node, enum confined_protocol protocol, int server, int session)
+uint64_t confined_session_start(const struct node *node, enum confined_protocol protocol, int server, int session)
 {
-	const struct descriptors descriptors = { server, session, protocol };
+	static _Atomic uint64_t last_number;
+	const struct descriptors descriptors = { server, session, protocol, ++last_number };
 	const enum link_front kind = protocol == CONFINED_SEARCH ? LINK_SEARCH : LINK_OUTBOUND;
 	struct server_post *arrival = malloc(sizeof(*arrival));
 
 	if (!arrival) {
 		descriptors_close(descriptors);
-		return;
+		return descriptors.number;
 	}
 	*arrival = (struct server_post){ { .run = server_arrive }, &node->fronts[kind], descriptors };
 	keel_post_send(arrival->fronts->box, &arrival->post);
+	return descriptors.number;
 }

@@ -15,6 +15,11 @@ static size_t slots_count(const struct front *front)
 	return front->sessions.len / sizeof(void *);
 }
 
+size_t front_sessions_peak(const struct front *front)
+{
+	return slots_count(front);
+}
+
 static struct capacity_slot **slot_place(const struct front *front, size_t number)
 {
 	return (struct capacity_slot **)(void *)front->sessions.data + number;

@@ -11,6 +11,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/mail/script/script.h"
 #include "porcupined/front/net/plaintext.h"
+#include "porcupined/front/net/served.h"
 #include "porcupined/mail/value/owner.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -155,6 +156,7 @@ static void job_run(struct keel_worker_job *job)
 {
 	struct managesieve_server *m = server_of_job(job);
 
+	served_set(m->c.peer);
 	m->syntax = (struct sieve_error){ 0 };
 	m->result = request_perform(m, managesieve_session_request(m->session));
 }

@@ -115,7 +115,7 @@ enum link_order {
 	LINK_EVENTS,
 	LINK_TASK,
 	LINK_SERVER,   /* a connection to another server */
-	LINK_SESSION,  /* follows that with its socket of front/link/session.h */
+	LINK_SESSION,  /* follows that with its number, and its socket of front/link/session.h */
 	LINK_DOWNLOAD, /* or of front/link/download.h */
 	LINK_EXTRACT,  /* the socket of node/confined_search.h */
 	LINK_DRAIN
@@ -139,7 +139,7 @@ struct link_header {
 	uint64_t id;     /* chosen by the front, and repeated in the reply; 0 asks for none */
 };
 
-/* The front can write all of this at any time, so the core acts on none of it but the beat. */
+/* The front can write all of this at any time, so the core acts on none of it but the beat and the session. */
 struct link_shared {
 	struct node_metrics metrics;
 	/* From the core, as of its latest frame or tick. */
@@ -147,8 +147,11 @@ struct link_shared {
 	_Atomic int log_level;
 	_Atomic bool is_empty; /* see daemon/empty.h */
 	_Atomic bool is_replicated, is_tracing;
+	_Atomic uint64_t ticks; /* of its supervisor */
 	/* From the front. */
 	_Atomic uint64_t beat;           /* grows while all its loops turn */
+	_Atomic uint64_t session;        /* see front/net/served.h */
+	_Atomic bool has_stalled_worker; /* for which it ends */
 	_Atomic int refused_call;        /* 1 + the number of the system call that has ended it */
 	char client[KEEL_ENDPOINT_TEXT]; /* whom the thread that has crashed was serving */
 };

@@ -2,4 +2,4 @@
 #include "porcupined/front/net/served.h"
 
 _Thread_local char served_client[KEEL_ENDPOINT_TEXT];
-_Thread_local int served_session;
+_Atomic uint64_t *served_session;

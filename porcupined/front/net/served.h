@@ -3,13 +3,17 @@
 #ifndef PORCUPINED_FRONT_NET_SERVED_H
 #define PORCUPINED_FRONT_NET_SERVED_H
 
+#include <stdint.h>
 #include <string.h>
 
 #include "tools/lib/keel/endpoint.h"
 
 extern _Thread_local char served_client[KEEL_ENDPOINT_TEXT];
-/* The socket of its session with another server, or 0. A crash writes a byte to it: no frame is that short. */
-extern _Thread_local int served_session;
+/*
+ * The number of the session with another server on which the front's one loop is working, or 0. It lies in the page
+ * that the core sees too, and so outlasts every kind of death.
+ */
+extern _Atomic uint64_t *served_session;
 
 static inline void served_set(const char client[KEEL_ENDPOINT_TEXT])
 {

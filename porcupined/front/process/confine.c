@@ -129,8 +129,6 @@ struct ruleset {
 static void crash_note(int number, siginfo_t *info, void *context)
 {
 	memcpy(core_shared->client, served_client, sizeof(core_shared->client));
-	if (served_session)
-		send(served_session, "", 1, MSG_DONTWAIT);
 	if (number == SIGSYS)
 		core_shared->refused_call = 1 + info->si_syscall;
 	/* SA_RESETHAND has restored the default action, which follows the return. */

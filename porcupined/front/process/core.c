@@ -11,6 +11,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "porcupined/front/net/served.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -53,6 +54,7 @@ void core_share(int fd)
 	if (mmap(&area, sizeof(area), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, fd, 0) == MAP_FAILED)
 		core_abandon("cannot map the shared page", -errno);
 	close(fd);
+	served_session = &core_shared->session;
 }
 
 /* ---- sending ---- */
@@ -166,7 +168,9 @@ int64_t core_ask(enum link_request kind, struct keel_buffer *request, struct cor
 	ret = core_send(kind, request, &waiter.call);
 	if (ret)
 		return ret;
+	keel_worker_set_blocked(true);
 	keel_completion_wait(&waiter.completion);
+	keel_worker_set_blocked(false);
 	return waiter.result;
 }
 

@@ -2,6 +2,7 @@
 /* porcupined-front: a confined process that serves clients for porcupined. The core decides which ones it gets. */
 #include <errno.h>
 #include <openssl/rand.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +33,7 @@
 #include "tools/lib/keel/log.h"
 
 #define BEAT_LATE_SECONDS 3
+#define STALL_SECONDS 60 /* of a worker */
 #define PAGE_THREADS 4
 #define SEARCH_THREADS 2 /* and a spare one for each session */
 
@@ -42,10 +44,13 @@ struct arrival {
 	unsigned services; /* of an HTTP port */
 };
 
+typedef void session_start_fn(struct loop *loop, int server, int core, uint64_t number);
+
 struct server_arrival {
 	struct keel_post post;
-	void (*start)(struct loop *loop, int server, int core);
+	session_start_fn *start;
 	int server, session;
+	uint64_t number;
 };
 
 static enum link_front front;
@@ -92,10 +97,36 @@ static void rules_receive(struct codec *payload)
 	trust_renew();
 }
 
+static void pool_review(struct keel_worker_pool *pool)
+{
+	pthread_t thread;
+
+	if (!pool || !keel_worker_find_stalled(pool, STALL_SECONDS, &thread))
+		return;
+	core_shared->has_stalled_worker = true;
+	/* As a crash of that thread, it names the client. */
+	pthread_kill(thread, SIGABRT);
+}
+
+/* The tasks of "jobs" and the sessions of "search" have limits of their own. */
+static void workers_review(void)
+{
+	static uint64_t core_ticks;
+
+	/* While the core is paused, a worker may sleep in a write to it, or on a lock of a thread that waits for it. */
+	if (front == LINK_JOBS || front == LINK_SEARCH || core_ticks == core_shared->ticks)
+		return;
+	core_ticks = core_shared->ticks;
+	pool_review(node.workers);
+	pool_review(node.script_workers);
+}
+
 static void beat_tick(evutil_socket_t fd, short what, void *arg)
 {
 	core_watches_tick();
-	if (extractions_tick())
+	workers_review();
+	/* The core kills a front that the signal has not ended. */
+	if (extractions_tick() || core_shared->has_stalled_worker)
 		return;
 	for (size_t i = 0; i < node.n_loops; i++)
 		if (!node.stopping && node.loops[i]->beat + BEAT_LATE_SECONDS < loop_monotonic_ms() / 1000)
@@ -236,11 +267,11 @@ static void server_arrival_run(struct keel_post *post)
 {
 	KEEL_AUTO_FREE struct server_arrival *arrival = KEEL_CONTAINER_OF(post, struct server_arrival, post);
 
-	arrival->start(node.loops[0], arrival->server, arrival->session);
+	arrival->start(node.loops[0], arrival->server, arrival->session, arrival->number);
 }
 
 /* The core notices a session that this process has no room for by its end. */
-static void session_receive(int fd, void (*start)(struct loop *loop, int server, int core))
+static void session_receive(struct codec *payload, int fd, session_start_fn *start)
 {
 	struct server_arrival *arrival = fd < 0 || next_server < 0 ? NULL : malloc(sizeof(*arrival));
 
@@ -250,6 +281,7 @@ static void session_receive(int fd, void (*start)(struct loop *loop, int server,
 		return;
 	}
 	*arrival = (struct server_arrival){ { .run = server_arrival_run }, start, keel_take_fd(next_server), fd };
+	codec_u64(payload, &arrival->number);
 	keel_post_send(node.loops[0]->box, &arrival->post);
 }
 
@@ -278,10 +310,10 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 		next_server = fd;
 		break;
 	case LINK_SESSION:
-		session_receive(fd, dialogue_start);
+		session_receive(payload, fd, dialogue_start);
 		break;
 	case LINK_DOWNLOAD:
-		session_receive(fd, download_start);
+		session_receive(payload, fd, download_start);
 		break;
 	case LINK_EXTRACT:
 		extraction_start(&node, fd);

@@ -35,7 +35,7 @@ void core_link_greet(int fd)
 	send(fd, frame.data, frame.len, MSG_NOSIGNAL);
 }
 
-pid_t front_program_start(const struct front *front, int link)
+pid_t front_program_start(struct front *front, int link)
 {
 	const enum link_front kind = front->fronts->kind;
 	const int fd = fcntl(link, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);

@@ -9,6 +9,7 @@
 
 #include "tests/unit/keel/suite.h"
 #include "tools/lib/keel/container.h"
+#include "tools/lib/keel/stall.h"
 #include "tools/lib/keel/worker.h"
 
 #define SLOTS 4
@@ -215,6 +216,97 @@ START_TEST(a_backlog_does_not_delay_others)
 }
 END_TEST
 
+/* ---- jobs that hang; the calls follow each other at once, so each counts as a second of sleep ---- */
+
+static bool stall_is_found(unsigned calls, unsigned seconds)
+{
+	pthread_t thread;
+
+	while (calls--) {
+		if (keel_worker_find_stalled(pool, seconds, &thread))
+			return true;
+		usleep(100);
+	}
+	return false;
+}
+
+static void run_asking(struct keel_worker_job *job)
+{
+	keel_worker_set_blocked(true);
+	run_blocked(job);
+	keel_worker_set_blocked(false);
+}
+
+static void run_spinning(struct keel_worker_job *job)
+{
+	sem_post(&entered);
+	while (sem_trywait(&gate))
+		;
+}
+
+/* Sleeps at the gate after each yield. */
+static void run_stepping(struct keel_worker_job *job)
+{
+	for (int i = 0; i < 20; i++) {
+		keel_worker_yield();
+		run_blocked(job);
+	}
+}
+
+START_TEST(only_a_job_that_sleeps_without_a_reason_hangs)
+{
+	submit(1, KEEL_WORKER_QUICK, run_away);
+	submit(1, KEEL_WORKER_QUICK, run_asking);
+	entries_wait(2);
+	ck_assert(!stall_is_found(100, 10));
+	submit(1, KEEL_WORKER_QUICK, run_blocked);
+	entries_wait(1);
+	ck_assert(!stall_is_found(10, 10));
+	while (!stall_is_found(1, 10))
+		;
+}
+END_TEST
+
+START_TEST(a_job_that_spins_hangs)
+{
+	submit(1, KEEL_WORKER_QUICK, run_spinning);
+	entries_wait(1);
+	while (!stall_is_found(1, 1))
+		usleep(100000);
+}
+END_TEST
+
+START_TEST(a_job_that_yields_does_not_hang)
+{
+	submit(1, KEEL_WORKER_QUICK, run_stepping);
+	for (int i = 0; i < 20; i++) {
+		entries_wait(1);
+		ck_assert(!stall_is_found(5, 5));
+		sem_post(&gate);
+	}
+}
+END_TEST
+
+/* Returns the number of the sample that finds a hang, for a thread that gets that much CPU time in each. */
+static unsigned stall_samples(uint64_t cpu_ns)
+{
+	struct keel_stall stall = { 0 };
+	unsigned n = 1;
+
+	while (!keel_stall_update(&stall, (struct keel_stall_sample){ .cpu_ns = n * cpu_ns }, 60))
+		n++;
+	return n;
+}
+
+START_TEST(neither_a_slow_machine_nor_a_pause_hastens_the_verdict)
+{
+	ck_assert_uint_eq(stall_samples(0), 60);
+	ck_assert_uint_eq(stall_samples(KEEL_STALL_SAMPLE_NS), 60);
+	ck_assert_uint_eq(stall_samples(KEEL_STALL_SAMPLE_NS / 20), 20 * 60);
+	ck_assert_uint_eq(stall_samples(KEEL_STALL_SAMPLE_NS * 3600), 60);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
@@ -226,5 +318,9 @@ int main(void)
 	tcase_add_test(tc, waiting_jobs_of_one_owner_leave_spare_threads);
 	tcase_add_test(tc, spare_threads_end_after_a_burst);
 	tcase_add_loop_test(tc, a_backlog_does_not_delay_others, 0, 5);
+	tcase_add_test(tc, only_a_job_that_sleeps_without_a_reason_hangs);
+	tcase_add_test(tc, a_job_that_spins_hangs);
+	tcase_add_test(tc, a_job_that_yields_does_not_hang);
+	tcase_add_test(tc, neither_a_slow_machine_nor_a_pause_hastens_the_verdict);
 	return suite_run("worker_turn", tc);
 }

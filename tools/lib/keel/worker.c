@@ -17,6 +17,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
+#include "tools/lib/keel/stall.h"
 #include "tools/lib/keel/thread.h"
 
 #define TURN_US 2000
@@ -35,8 +36,12 @@ struct worker {
 	struct keel_worker_job *job;
 	struct queue *queue; /* of the job */
 	bool paused;
-	unsigned wait_depth;
+	_Atomic unsigned wait_depth;
 	uint64_t turn_end; /* monotonic microseconds; 0 before the first yield of the turn */
+	LIST_ENTRY(worker) pool_link;
+	pthread_t thread;
+	_Atomic bool has_progressed, is_blocked;
+	struct keel_stall stall;
 };
 
 STAILQ_HEAD(worker_list, worker);
@@ -68,6 +73,7 @@ struct keel_worker_pool {
 	LIST_HEAD(, queue) buckets[1 << BUCKET_BITS];
 	struct queue_list lists[LISTS];
 	struct worker_list idle;
+	LIST_HEAD(, worker) workers;
 	size_t waiting[KEEL_WORKER_KINDS];
 	uint64_t taken;
 	bool ending;
@@ -230,6 +236,7 @@ static void turn_grant(struct keel_worker_pool *pool, struct queue *queue, bool 
 		queue->n_started++;
 		pool->waiting[queue->kind]--;
 	}
+	worker->has_progressed = true;
 	queue->list->served = ++pool->taken;
 	queue->served = true;
 	queue->resumed = resume;
@@ -335,11 +342,12 @@ static void pool_retire(struct keel_worker_pool *pool)
 static void *worker_run(void *arg)
 {
 	struct keel_worker_pool *pool = arg;
-	struct worker worker = { .pool = pool, .wake = PTHREAD_COND_INITIALIZER };
+	struct worker worker = { .pool = pool, .wake = PTHREAD_COND_INITIALIZER, .thread = pthread_self() };
 
 	self = &worker;
 	pthread_mutex_lock(&pool->lock);
 	pool->starting--;
+	LIST_INSERT_HEAD(&pool->workers, &worker, pool_link);
 	for (;;) {
 		STAILQ_INSERT_HEAD(&pool->idle, &worker, link);
 		pool_dispatch(pool);
@@ -359,6 +367,7 @@ static void *worker_run(void *arg)
 		queue_put(worker.queue);
 	}
 	STAILQ_REMOVE(&pool->idle, &worker, worker, link);
+	LIST_REMOVE(&worker, pool_link);
 	if (pool->ending)
 		pool_wake_idle(pool);
 	pthread_mutex_unlock(&pool->lock);
@@ -373,7 +382,10 @@ bool keel_worker_yield(void)
 	uint64_t now;
 	bool ending;
 
-	if (!self || self->wait_depth)
+	if (!self)
+		return true;
+	atomic_store_explicit(&self->has_progressed, true, memory_order_relaxed);
+	if (self->wait_depth)
 		return true;
 	now = keel_clock_us(CLOCK_MONOTONIC);
 	if (!self->turn_end)
@@ -412,11 +424,51 @@ void keel_worker_wait_begin(void)
 /* The job may hold a lock, so it takes a slot without waiting for one. */
 void keel_worker_wait_end(void)
 {
-	if (!self || --self->wait_depth)
+	if (!self)
+		return;
+	self->has_progressed = true;
+	if (--self->wait_depth)
 		return;
 	pthread_mutex_lock(&self->pool->lock);
 	slot_get(self->pool, self->queue);
 	pthread_mutex_unlock(&self->pool->lock);
+}
+
+/* ---- jobs that hang ---- */
+
+void keel_worker_set_blocked(bool is_blocked)
+{
+	if (!self)
+		return;
+	self->has_progressed = true;
+	self->is_blocked = is_blocked;
+}
+
+/* With the lock. */
+static bool worker_is_stalled(struct worker *worker, unsigned seconds)
+{
+	struct keel_stall_sample sample = { .may_sleep = worker->paused || worker->wait_depth || worker->is_blocked };
+	clockid_t clock;
+
+	if (!worker->job || pthread_getcpuclockid(worker->thread, &clock))
+		return false;
+	sample.has_progressed = atomic_exchange(&worker->has_progressed, false);
+	sample.cpu_ns = keel_clock_ns(clock);
+	return keel_stall_update(&worker->stall, sample, seconds);
+}
+
+bool keel_worker_find_stalled(struct keel_worker_pool *pool, unsigned seconds, pthread_t *thread)
+{
+	struct worker *worker;
+
+	pthread_mutex_lock(&pool->lock);
+	worker = LIST_FIRST(&pool->workers);
+	while (worker && !worker_is_stalled(worker, seconds))
+		worker = LIST_NEXT(worker, pool_link);
+	if (worker)
+		*thread = worker->thread;
+	pthread_mutex_unlock(&pool->lock);
+	return worker != NULL;
 }
 
 /* ---- pools ---- */

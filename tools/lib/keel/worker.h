@@ -6,6 +6,7 @@
 #ifndef KEEL_WORKER_H
 #define KEEL_WORKER_H
 
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -53,6 +54,13 @@ void keel_worker_wait_end(void);
  * thread that is not a worker.
  */
 bool keel_worker_yield(void);
+/* Encloses a wait for another process that is too short to be worth a spare thread. No effect on other threads. */
+void keel_worker_set_blocked(bool is_blocked);
+/*
+ * Once a second. Returns true, with its thread, if a job hangs by the rules of stall.h. Its start, each yield and the
+ * end of each wait are progress, and it may sleep within a wait or a yield.
+ */
+bool keel_worker_find_stalled(struct keel_worker_pool *pool, unsigned seconds, pthread_t *thread);
 /* Jobs of that kind that wait for their first turn. */
 size_t keel_worker_waiting(struct keel_worker_pool *pool, enum keel_worker_kind kind);
 /* Turns that jobs have got so far. */

@@ -11,6 +11,7 @@
 #include "porcupined/front/net/loop.h"
 #include "porcupined/front/access/imap/mailstore.h"
 #include "porcupined/front/net/plaintext.h"
+#include "porcupined/front/net/served.h"
 #include "porcupined/front/access/imap/turn.h"
 #include "porcupined/front/access/login.h"
 #include "porcupined/mail/value/owner.h"
@@ -213,6 +214,7 @@ static void run_work(struct keel_worker_job *job)
 {
 	struct imap_server *p = KEEL_CONTAINER_OF(job, struct imap_server, job);
 
+	served_set(p->c.peer);
 	imap_session_work(p->session, &p->out);
 	if (p->compress)
 		compress_output(p->compress, &p->out, 0);

@@ -28,6 +28,7 @@ struct session_link {
 	struct keel_buffer opening; /* the same */
 	struct bufferevent *front;  /* from then until the session is over */
 	struct event event;         /* for the connection, and then for an end that the front does not report */
+	uint64_t number;            /* of confined_session_start() */
 	struct session_progress progress;
 	struct smtp_outcome *outcomes;
 	bool is_reporting;
@@ -230,7 +231,7 @@ static void front_ended(struct bufferevent *front, short what, void *arg)
 	/* The front closes after its last report, which may not have been read yet. */
 	if (what & BEV_EVENT_WRITING)
 		return;
-	link->session->has_crashed = evbuffer_get_length(bufferevent_get_input(front)) > 0;
+	link->session->has_crashed = confined_session_has_crashed(link->number);
 	relay_session_abandon(link->session, FRONT_LOST);
 }
 
@@ -250,7 +251,7 @@ static bool front_attach(struct session_link *link)
 		close(pair[1]);
 		return false;
 	}
-	confined_session_start(outbound->node, CONFINED_SMTP, keel_take_fd(link->server), pair[1]);
+	link->number = confined_session_start(outbound->node, CONFINED_SMTP, keel_take_fd(link->server), pair[1]);
 	bufferevent_setcb(link->front, front_readable, front_drained, front_ended, link);
 	bufferevent_set_max_single_write(link->front, OUTPUT_HIGH);
 	return !bufferevent_enable(link->front, EV_READ | EV_WRITE);

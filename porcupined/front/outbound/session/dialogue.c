@@ -32,6 +32,7 @@ struct dialogue {
 	struct loop *loop;
 	enum stage stage;
 	int core;
+	uint64_t number;
 	struct stream server;
 	struct event core_event, server_event, timer;
 	struct keel_buffer orders;
@@ -338,7 +339,7 @@ static void dialogue_wake(evutil_socket_t fd, short what, void *arg)
 	struct dialogue *dialogue = arg;
 
 	served_set(dialogue->peer);
-	served_session = dialogue->core;
+	*served_session = dialogue->number;
 	if (what & EV_TIMEOUT)
 		timeout_handle(dialogue);
 	else if (fd == dialogue->core)
@@ -351,12 +352,12 @@ static void dialogue_wake(evutil_socket_t fd, short what, void *arg)
 		stream_write(&dialogue->server);
 	if (dialogue_is_talking(dialogue) && dialogue->server.has_ended)
 		client_run(dialogue);
-	served_session = 0;
+	*served_session = 0;
 	if (dialogue->stage == STAGE_OVER || !events_update(dialogue))
 		dialogue_free(dialogue);
 }
 
-void dialogue_start(struct loop *loop, int server, int core)
+void dialogue_start(struct loop *loop, int server, int core, uint64_t number)
 {
 	struct dialogue *dialogue = calloc(1, sizeof(*dialogue));
 
@@ -367,6 +368,7 @@ void dialogue_start(struct loop *loop, int server, int core)
 	}
 	dialogue->loop = loop;
 	dialogue->core = core;
+	dialogue->number = number;
 	dialogue->server.fd = server;
 	loop->connections++;
 	event_assign(&dialogue->core_event, loop->base, core, EV_READ | EV_PERSIST, dialogue_wake, dialogue);

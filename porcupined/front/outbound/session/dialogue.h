@@ -3,9 +3,11 @@
 #ifndef PORCUPINED_FRONT_OUTBOUND_SESSION_DIALOGUE_H
 #define PORCUPINED_FRONT_OUTBOUND_SESSION_DIALOGUE_H
 
+#include <stdint.h>
+
 struct loop;
 
-/* On the loop's thread. Takes over the connection to the server, and the session's socket. */
-void dialogue_start(struct loop *loop, int server, int core);
+/* On the loop's thread. Takes over the connection to the server, and the socket of the session of that number. */
+void dialogue_start(struct loop *loop, int server, int core, uint64_t number);
 
 #endif

@@ -21,6 +21,7 @@
 struct download {
 	struct loop *loop;
 	int core;
+	uint64_t number;
 	struct stream server;
 	struct event core_event, server_event;
 	bool is_secured;
@@ -34,6 +35,8 @@ static void download_free(struct download *download)
 	event_del(&download->core_event);
 	event_del(&download->server_event);
 	stream_close(&download->server);
+	/* Otherwise the core would take the end of the session for a crash. */
+	*served_session = 0;
 	close(download->core);
 	keel_buffer_free(&download->response.body);
 	loop_one_less(download->loop);
@@ -126,12 +129,12 @@ static void server_ready(evutil_socket_t fd, short what, void *arg)
 	struct download *download = arg;
 
 	served_set(download->host);
-	served_session = download->core;
+	*served_session = download->number;
 	if (download->is_secured)
 		response_read(download);
 	else
 		handshake_run(download);
-	served_session = 0;
+	*served_session = 0;
 }
 
 static void core_cancel(evutil_socket_t fd, short what, void *download)
@@ -151,7 +154,7 @@ static bool tls_prepare(struct download *download)
 	       SSL_set_fd(server->ssl, server->fd);
 }
 
-void download_start(struct loop *loop, int server, int core)
+void download_start(struct loop *loop, int server, int core, uint64_t number)
 {
 	struct download *download = calloc(1, sizeof(*download));
 
@@ -160,7 +163,7 @@ void download_start(struct loop *loop, int server, int core)
 		close(core);
 		return;
 	}
-	*download = (struct download){ loop, core, .server.fd = server };
+	*download = (struct download){ loop, core, number, .server.fd = server };
 	loop->connections++;
 	event_assign(&download->core_event, loop->base, core, EV_READ, core_cancel, download);
 	event_assign(&download->server_event, loop->base, server, 0, server_ready, download);

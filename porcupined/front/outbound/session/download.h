@@ -3,9 +3,11 @@
 #ifndef PORCUPINED_FRONT_OUTBOUND_SESSION_DOWNLOAD_H
 #define PORCUPINED_FRONT_OUTBOUND_SESSION_DOWNLOAD_H
 
+#include <stdint.h>
+
 struct loop;
 
 /* As dialogue_start(). */
-void download_start(struct loop *loop, int server, int core);
+void download_start(struct loop *loop, int server, int core, uint64_t number);
 
 #endif

@@ -34,6 +34,7 @@ struct sts_fetch {
 	const char *local_error; /* static; the deadline reports it */
 	struct event deadline, stagger;
 	struct event attempts[2], session; /* each owns its socket, unless that is -1 */
+	uint64_t number;                   /* of the session */
 	struct keel_buffer result;
 };
 
@@ -133,8 +134,8 @@ static void result_parse(struct sts_fetch *fetch)
 	struct download_result result = { 0 };
 
 	link_code_download(&c, &result);
-	/* See front/net/served.h. Another server's crash must not cost this domain its policy. */
-	if (fetch->result.len == 1)
+	/* Another server's crash must not cost this domain its policy. */
+	if (!fetch->result.len && confined_session_has_crashed(fetch->number))
 		fetch_end(fetch, &(struct download_result){ "the front \"outbound\" has crashed on this server" });
 	else if (codec_finish(&c))
 		fetch_abandon(fetch, "the front \"outbound\" has failed");
@@ -175,7 +176,8 @@ static int session_start(struct sts_fetch *fetch, int connection)
 		return -errno;
 	if (event_add(&fetch->session, NULL))
 		return -ENOMEM;
-	confined_session_start(fetch->fetcher->node, CONFINED_DOWNLOAD, keel_take_fd(server), keel_take_fd(far));
+	fetch->number = confined_session_start(fetch->fetcher->node, CONFINED_DOWNLOAD, keel_take_fd(server),
+					       keel_take_fd(far));
 	return 0;
 }
 

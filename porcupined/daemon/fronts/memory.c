@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The bound on a front's memory. The core measures it, which holds for a front that is stuck or captured too. An rlimit
+ * would count address space, such as unused stacks, and leave a front that has leaked running without memory.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "porcupined/daemon/fronts/front.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+#define REVIEW_US 200000
+#define STATUS_SIZE 8192
+#define MESSAGE_COPIES 8
+#define SESSION_BYTES (512u << 10) /* TLS, and an IMAP view of 10,000 messages */
+
+/*
+ * The share of the machine, or what the other limits permit one client beside the other sessions. Their peak counts,
+ * since the allocator may keep their memory.
+ */
+static uint64_t memory_bound(const struct front *front)
+{
+	const struct rules *rules = front->fronts->rules;
+	const uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+	uint64_t permitted = rules->imap_cache_size + rules->memory_per_user;
+
+	permitted += MESSAGE_COPIES * rules->smtp.message_size;
+	permitted += (uint64_t)SESSION_BYTES * front_sessions_peak(front);
+	return MAX(machine / 100 * rules->front_memory_percent, permitted);
+}
+
+/* Returns false if the size is unknown. A process that has ended has none of the lines, and so no memory. */
+static bool memory_measure(const struct front *front, uint64_t *bytes)
+{
+	static const char *const names[] = { "\nRssAnon:", "\nRssShmem:", "\nVmSwap:" };
+	char status[STATUS_SIZE];
+	const ssize_t len = pread(front->status_fd, status, sizeof(status) - 1, 0);
+
+	if (len < 0)
+		return false;
+	status[len] = '\0';
+	*bytes = 0;
+	for (size_t i = 0; i < KEEL_COUNT(names); i++) {
+		const char *line = strstr(status, names[i]);
+
+		if (line)
+			*bytes += (uint64_t)strtoull(line + strlen(names[i]), NULL, 10) << 10;
+	}
+	return true;
+}
+
+static void memory_review(evutil_socket_t fd, short what, void *arg)
+{
+	static struct keel_log_limit unknown_limit = { .burst = 1, .interval = 3600 };
+	static struct keel_log_limit near_limit = { .burst = 1, .interval = 600 };
+	struct front *front = arg;
+	uint64_t bytes, bound;
+
+	if (front->fd < 0 || !front->fronts->rules->front_memory_percent)
+		return;
+	if (!memory_measure(front, &bytes)) {
+		keel_log_limited(&unknown_limit, KEEL_LOG_WARNING, "limits.front_memory_percent has no effect", "front",
+				 front->fronts->name, "why", "cannot read its status in /proc", NULL);
+		return;
+	}
+	bound = memory_bound(front);
+	if (bytes > bound) {
+		front_end(front, "it has exceeded limits.front_memory_percent");
+		return;
+	}
+	if (bytes > bound / 4 * 3)
+		keel_log_limited(&near_limit, KEEL_LOG_WARNING, "a front is close to limits.front_memory_percent",
+				 "front", front->fronts->name, "bytes", KEEL_N(bytes), "limit", KEEL_N(bound), NULL);
+	front_memory_watch(front);
+}
+
+void front_memory_init(struct front *front)
+{
+	evtimer_assign(&front->memory_timer, front->fronts->base, memory_review, front);
+}
+
+/* Not before it is ready: until its exec, the process has the memory of the core. */
+void front_memory_watch(struct front *front)
+{
+	const bool is_due = front->is_ready && front->fronts->rules->front_memory_percent;
+
+	if (is_due && !evtimer_pending(&front->memory_timer, NULL))
+		evtimer_add(&front->memory_timer, &(struct timeval){ .tv_usec = REVIEW_US });
+}
+
+void front_memory_exit(struct front *front)
+{
+	event_del(&front->memory_timer);
+	keel_close_at(&front->status_fd);
+}
