@@ -2,5 +2,5 @@
 $(eval $(call fuzzer,smtp,tests/fuzz/smtp.c $(SMTP) $(SMTP_KEEL),,))
 $(eval $(call fuzzer,smtp_client,tests/fuzz/smtp_client.c porcupined/protocol/smtp/dsn.c $(SMTP_CLIENT) $(SMTP_KEEL),,))
 $(eval $(call fuzzer,routing,tests/fuzz/routing.c tools/porcupinectl/alias_file.c tools/sendmail/compose.c \
-	porcupined/mail/value/address.c porcupined/store/local/srs.c porcupined/message/field.c \
+	porcupined/mail/value/address.c porcupined/store/local/srs.c porcupined/message/date.c porcupined/message/field.c \
 	$(patsubst %,tools/lib/keel/%.c,base64 buffer cleanup cursor),jansson libidn2 libcrypto,-lunistring))

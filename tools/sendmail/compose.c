@@ -2,6 +2,7 @@
 #include "tools/sendmail/compose.h"
 
 #include "porcupined/message/field.h"
+#include "porcupined/message/message.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/text.h"
@@ -14,6 +15,7 @@ enum field_role {
 	FIELD_ADDRESSES = 1 << 2,
 	FIELD_HIDDEN = 1 << 3,
 	FIELD_AUTHOR = 1 << 4,
+	FIELD_DATE = 1 << 5,
 };
 
 static const struct {
@@ -30,6 +32,7 @@ static const struct {
 	{ "Resent-Cc", FIELD_RESENT_RECIPIENTS | FIELD_ADDRESSES },
 	{ "Resent-Bcc", FIELD_RESENT_RECIPIENTS | FIELD_HIDDEN },
 	{ "Return-Path", FIELD_HIDDEN },
+	{ "Date", FIELD_DATE },
 };
 
 static unsigned field_roles(const struct message_field *field)
@@ -179,6 +182,15 @@ void draft_recipients(const struct draft *draft, struct keel_buffer *out)
 {
 	if (!(header_extract(draft, FIELD_RESENT_RECIPIENTS, out) & FIELD_RESENT_RECIPIENTS))
 		header_extract(draft, FIELD_RECIPIENTS, out);
+}
+
+void draft_add_date(struct draft *draft, uint64_t now)
+{
+	if (header_extract(draft, 0, NULL) & FIELD_DATE)
+		return;
+	keel_buffer_puts(&draft->header, "Date: ");
+	message_date_append(&draft->header, now);
+	keel_buffer_puts(&draft->header, "\r\n");
 }
 
 /* ---- output ---- */

@@ -14,6 +14,8 @@ struct draft {
 void draft_free(struct draft *draft);
 /* Adds a line of input, with its line end if it has one. Returns false for a lone dot if dot_ends. */
 bool draft_add_line(struct draft *draft, const char *line, size_t len, bool dot_ends);
+/* Adds a Date field if there is none. now is in Unix seconds. */
+void draft_add_date(struct draft *draft, uint64_t now);
 /* Appends the addresses of To, Cc and Bcc, or of their Resent- forms if there are any, each with a NUL. */
 void draft_recipients(const struct draft *draft, struct keel_buffer *out);
 /* Appends the addresses of an address list (RFC 5322 3.4), each with a NUL. */

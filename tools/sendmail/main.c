@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* porcupine-sendmail: the sendmail interface for programs on this host. It has no privileges and no queue. */
+/* porcupine-sendmail: the sendmail interface for programs on this host. It needs no privileges. */
 #include <err.h>
 #include <errno.h>
 #include <getopt.h>
@@ -11,14 +11,16 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/sendmail/submit.h"
+#include "tools/sendmail/send.h"
+#include "tools/sendmail/spool.h"
 
 #define DEFAULT_SOCKET "/run/porcupine/sendmail"
+#define DEFAULT_SPOOL "/run/porcupine-spool/socket"
 #define DEFAULT_WAIT 30
 #define WAIT_MAX 86400
 #define INPUT_MAX (1u << 30) /* the greatest smtp.message_size */
 
-enum { OPTION_SOCKET = 256, OPTION_WAIT, OPTION_HELP, OPTION_VERSION };
+enum { OPTION_SOCKET = 256, OPTION_WAIT, OPTION_SPOOL, OPTION_SERVE, OPTION_HELP, OPTION_VERSION };
 
 static const char help[] = "Usage: porcupine-sendmail [OPTION]... [RECIPIENT]...\n"
 			   "Send the message on standard input through the local porcupined.\n"
@@ -36,6 +38,10 @@ static const char help[] = "Usage: porcupine-sendmail [OPTION]... [RECIPIENT]...
 			   "  -q               Send queued mail now.\n"
 			   "  --socket=PATH    Socket of the node (default: " DEFAULT_SOCKET ").\n"
 			   "  --wait=SECONDS   Time to wait for a node that is down (default: 30).\n"
+			   "  --spool=PATH     Socket of the spool, which keeps mail until the node accepts\n"
+			   "                   it (default: " DEFAULT_SPOOL ").\n"
+			   "  --serve-spool=DIRECTORY\n"
+			   "                   Run the spool, with its files in DIRECTORY.\n"
 			   "  --help           Print this help.\n"
 			   "  --version        Print the version.\n"
 			   "\n"
@@ -43,16 +49,16 @@ static const char help[] = "Usage: porcupine-sendmail [OPTION]... [RECIPIENT]...
 
 struct invocation {
 	struct job job;
-	char mode; /* the letter of -b; q for -q; h and v for help and version */
+	char mode; /* the letter of -b; q for -q; S for --serve-spool; h and v for help and version */
 	bool extract, dot_ends;
 	const char *from;
+	const char *spool, *spool_directory; /* NULL without the option */
 	struct keel_buffer sender, envid;
 };
 
 static void invocation_exit(struct invocation *in)
 {
-	draft_free(&in->job.draft);
-	keel_buffer_free(&in->job.recipients);
+	job_exit(&in->job);
 	keel_buffer_free(&in->sender);
 	keel_buffer_free(&in->envid);
 }
@@ -100,6 +106,13 @@ static bool option_take(struct invocation *in, int option, const char *value)
 	case OPTION_SOCKET:
 		job->socket = value;
 		return true;
+	case OPTION_SPOOL:
+		in->spool = value;
+		return true;
+	case OPTION_SERVE:
+		in->mode = 'S';
+		in->spool_directory = value;
+		return true;
 	case OPTION_WAIT:
 		number = strtoul(value, &end, 10);
 		job->wait = (unsigned)number;
@@ -117,6 +130,8 @@ static bool options_parse(struct invocation *in, int argc, char **argv)
 {
 	static const struct option names[] = { { "socket", required_argument, NULL, OPTION_SOCKET },
 					       { "wait", required_argument, NULL, OPTION_WAIT },
+					       { "spool", required_argument, NULL, OPTION_SPOOL },
+					       { "serve-spool", required_argument, NULL, OPTION_SERVE },
 					       { "help", no_argument, NULL, OPTION_HELP },
 					       { "version", no_argument, NULL, OPTION_VERSION },
 					       { 0 } };
@@ -163,15 +178,24 @@ static int sender_choose(struct invocation *in)
 {
 	const struct passwd *user = getpwuid(getuid());
 	const char *login = user ? user->pw_name : "nobody";
+	const char *sender;
 
 	addresses_extract(in->from ? in->from : login, &in->sender);
-	in->job.sender = keel_buffer_text(&in->sender);
-	if (!in->job.sender || in->sender.len > strlen(in->job.sender) + 1) {
+	sender = keel_buffer_text(&in->sender);
+	if (!sender || in->sender.len > strlen(sender) + 1) {
 		warnx("the sender \"%s\" is not one address", in->from ? in->from : login);
 		return EX_USAGE;
 	}
-	in->job.author.address = *in->job.sender ? in->job.sender : "MAILER-DAEMON";
+	job_set_sender(&in->job, sender);
 	return EX_OK;
+}
+
+/* The default spool delivers to the default socket, and must not get the mail for another node. */
+static const char *spool_choose(const struct invocation *in)
+{
+	if (in->spool)
+		return in->spool;
+	return !strcmp(in->job.socket, DEFAULT_SOCKET) ? DEFAULT_SPOOL : "";
 }
 
 static int message_send(struct invocation *in, char **operands)
@@ -188,7 +212,7 @@ static int message_send(struct invocation *in, char **operands)
 	if (in->extract)
 		draft_recipients(&job->draft, &job->recipients);
 	if (job->recipients.len && !job->recipients.failed)
-		return job_submit(job);
+		return job_send(job, spool_choose(in));
 	warnx("%s", job->recipients.failed ? "out of memory"
 		    : in->extract          ? "the message names no recipient in To, Cc or Bcc"
 					   : "no recipient: name one, or use -t");
@@ -232,6 +256,8 @@ int main(int argc, char **argv)
 		return queue_command("retry", "all");
 	case 's':
 		return job_converse(&in.job);
+	case 'S':
+		return spool_serve(in.spool_directory, in.spool ? in.spool : DEFAULT_SPOOL, in.job.socket);
 	default:
 		return message_send(&in, argv + optind);
 	}

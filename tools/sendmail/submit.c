@@ -11,7 +11,6 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#include "porcupined/protocol/smtp/client.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define CONNECTS_PER_SECOND 10
@@ -26,26 +25,52 @@ struct session {
 	bool begun;
 };
 
-/* Returns a socket, or -1. */
-static int node_connect(const struct job *job)
+const char *job_recipient_next(const struct job *job, const char *recipient)
+{
+	const char *first = (const char *)job->recipients.data;
+	const size_t at = recipient ? (size_t)(recipient - first) + strlen(recipient) + 1 : 0;
+
+	return at < job->recipients.len ? first + at : NULL;
+}
+
+void job_set_sender(struct job *job, const char *sender)
+{
+	job->sender = sender;
+	job->author.address = *sender ? sender : "MAILER-DAEMON";
+}
+
+void job_exit(struct job *job)
+{
+	draft_free(&job->draft);
+	keel_buffer_free(&job->recipients);
+	keel_buffer_free(&job->outcomes);
+}
+
+int socket_connect(const char *path, unsigned seconds)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
-	int error = ENAMETOOLONG;
 
-	snprintf(address.sun_path, sizeof(address.sun_path), "%s", job->socket);
-	for (unsigned attempt = 0; strlen(job->socket) < sizeof(address.sun_path); attempt++) {
+	if (strlen(path) >= sizeof(address.sun_path))
+		return -ENAMETOOLONG;
+	memcpy(address.sun_path, path, strlen(path));
+	for (unsigned attempt = 0;; attempt++) {
 		KEEL_AUTO_CLOSE int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 		if (fd >= 0 && !connect(fd, (const struct sockaddr *)&address, sizeof(address)))
 			return keel_take_fd(fd);
-		error = errno;
-		if ((error != ENOENT && error != ECONNREFUSED) || attempt >= job->wait * CONNECTS_PER_SECOND)
-			break;
+		if (!socket_is_down(-errno) || attempt >= seconds * CONNECTS_PER_SECOND)
+			return -errno;
 		usleep(1000000 / CONNECTS_PER_SECOND);
 	}
-	warnx("cannot connect to %s: %s (is porcupined running, with sendmail.listen set?)", job->socket,
-	      strerror(error));
-	return -1;
+}
+
+void job_warn(const struct job *job, int error)
+{
+	if (error == -ENOMEM)
+		warnx("out of memory");
+	else
+		warnx("cannot connect to %s: %s (is porcupined running, with sendmail.listen set?)", job->socket,
+		      strerror(-error));
 }
 
 /* ---- one message ---- */
@@ -120,24 +145,6 @@ static void session_run(struct session *s, const struct job *job)
 	}
 }
 
-static int session_report(const struct session *s)
-{
-	int status = EX_OK;
-
-	for (size_t i = 0; i < s->mail.n; i++) {
-		const struct smtp_outcome *outcome = s->begun ? &s->mail.outcomes[i] : smtp_client_trouble(s->client);
-
-		if (outcome->fate == SMTP_FATE_TAKEN)
-			continue;
-		warnx("not sent to %s: %s %s", s->mail.recipients[i], outcome->status, outcome->text);
-		if (outcome->fate != SMTP_FATE_REFUSED)
-			status = EX_TEMPFAIL;
-		else if (status == EX_OK)
-			status = !strcmp(outcome->status, "5.1.1") ? EX_NOUSER : EX_DATAERR;
-	}
-	return status;
-}
-
 static void session_exit(struct session *s)
 {
 	smtp_client_free(&s->client);
@@ -145,33 +152,31 @@ static void session_exit(struct session *s)
 	keel_buffer_free(&s->message);
 }
 
-int job_submit(const struct job *job)
+int job_attempt(struct job *job, unsigned seconds)
 {
 	static const struct smtp_client_config config = { .hostname = "localhost" };
-	KEEL_AUTO_CLOSE int fd = node_connect(job);
+	KEEL_AUTO_CLOSE int fd = socket_connect(job->socket, seconds);
 	KEEL_CLEANUP(session_exit) struct session s = { .fd = fd, .client = smtp_client_new(&config) };
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer recipients = { 0 }, dsns = { 0 }, outcomes = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer recipients = { 0 }, dsns = { 0 };
 
+	keel_buffer_clear(&job->outcomes);
 	if (s.fd < 0)
-		return EX_TEMPFAIL;
-	for (size_t at = 0; at < job->recipients.len; s.mail.n++) {
-		const char *recipient = (const char *)job->recipients.data + at;
-
+		return s.fd;
+	for (const char *recipient = NULL; (recipient = job_recipient_next(job, recipient)); s.mail.n++) {
 		keel_buffer_append(&recipients, (const void *)&recipient, sizeof(recipient));
 		keel_buffer_append(&dsns, &job->dsn, sizeof(job->dsn));
-		keel_buffer_append(&outcomes, &(struct smtp_outcome){ 0 }, sizeof(struct smtp_outcome));
-		at += strlen(recipient) + 1;
+		keel_buffer_append(&job->outcomes, &(struct smtp_outcome){ 0 }, sizeof(struct smtp_outcome));
 	}
 	s.mail.sender = job->sender;
 	s.mail.recipients = (const char *const *)(const void *)recipients.data;
 	s.mail.dsns = (const struct smtp_dsn *)(const void *)dsns.data;
-	s.mail.outcomes = (struct smtp_outcome *)(void *)outcomes.data;
-	if (!s.client || outcomes.failed || recipients.failed || dsns.failed) {
-		warnx("out of memory");
-		return EX_OSERR;
-	}
+	s.mail.outcomes = job_outcomes(job);
+	if (!s.client || job->outcomes.failed || recipients.failed || dsns.failed)
+		return -ENOMEM;
 	session_run(&s, job);
-	return session_report(&s);
+	for (size_t i = 0; !s.begun && i < s.mail.n; i++)
+		s.mail.outcomes[i] = *smtp_client_trouble(s.client);
+	return 0;
 }
 
 /* ---- a session of the caller's ---- */
@@ -184,11 +189,12 @@ static bool output_write(const uint8_t *data, size_t n)
 int job_converse(const struct job *job)
 {
 	static uint8_t input[CHUNK], output[CHUNK];
-	KEEL_AUTO_CLOSE int fd = node_connect(job);
+	KEEL_AUTO_CLOSE int fd = socket_connect(job->socket, job->wait);
 	size_t sent = 0, len = 0;
 	bool open = true;
 
 	if (fd < 0) {
+		job_warn(job, fd);
 		fputs("421 4.3.2 porcupined is not running\r\n", stdout);
 		return EX_TEMPFAIL;
 	}

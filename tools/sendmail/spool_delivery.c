@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* From the spool to the node. Each message is read and submitted by a process of its user. */
+#include <err.h>
+#include <grp.h>
+#include <inttypes.h>
+#include <pwd.h>
+#include <signal.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
+#include "tools/sendmail/record.h"
+#include "tools/sendmail/spool.h"
+
+#define PASS_SECONDS 2
+#define RETRY_MAX_SECONDS 300
+#define GIVE_UP_SECONDS (5 * 86400)
+#define PARTIAL_SECONDS 600 /* after which its receiver must have died */
+#define ENTRY_FD 3
+#define NO_GROUP 65534
+
+/* The exit status of a user's process. Any other means DELIVERY_DEFERRED. */
+enum delivery_result { DELIVERY_SETTLED, DELIVERY_DEFERRED = 100, DELIVERY_NODE_DOWN, DELIVERY_INVALID };
+
+struct delivery {
+	struct job job;
+	const char *name;
+	bool is_expired;
+	struct keel_buffer record, offsets;
+	struct keel_buffer failures; /* lines for the notice */
+};
+
+static int64_t entry_arrival(const struct spool_entry *entry)
+{
+	return (int64_t)(entry->time_us / 1000000);
+}
+
+/* ---- as the user ---- */
+
+/* Only a reply of the node ends the attempts, so an outage of any length loses nothing. */
+static bool outcome_is_failure(const struct delivery *delivery, const struct smtp_outcome *outcome)
+{
+	if (outcome_is_open(outcome))
+		return delivery->is_expired && outcome->code;
+	return outcome->fate == SMTP_FATE_REFUSED;
+}
+
+static void notice_compose(const struct delivery *delivery, const char *to, bool has_body, struct draft *notice)
+{
+	struct draft original = { .header = delivery->job.draft.header };
+	struct author author = delivery->job.author;
+
+	author.domain = "localhost";
+	if (has_body)
+		original.body = delivery->job.draft.body;
+	keel_buffer_printf(&notice->header,
+			   "To: <%s>\r\nSubject: Undelivered mail\r\nAuto-Submitted: auto-replied\r\n"
+			   "MIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=\"%s\"\r\n",
+			   to, delivery->name);
+	keel_buffer_printf(
+		&notice->body,
+		"--%s\r\nContent-Type: text/plain; charset=utf-8\r\n\r\n"
+		"A message of uid %u has waited in the spool of porcupine-sendmail, and was not sent to:\r\n\r\n",
+		delivery->name, (unsigned)getuid());
+	keel_buffer_append(&notice->body, delivery->failures.data, delivery->failures.len);
+	keel_buffer_printf(&notice->body, "\r\n--%s\r\nContent-Type: %s\r\n\r\n", delivery->name,
+			   has_body ? "message/rfc822" : "text/rfc822-headers");
+	draft_compose(&original, &author, &notice->body);
+	keel_buffer_printf(&notice->body, "\r\n--%s--\r\n", delivery->name);
+}
+
+static enum smtp_fate notice_send(const struct delivery *delivery, const char *to, bool has_body)
+{
+	KEEL_CLEANUP(job_exit) struct job notice = { .socket = delivery->job.socket };
+
+	job_set_sender(&notice, "");
+	keel_buffer_append(&notice.recipients, to, strlen(to) + 1);
+	notice_compose(delivery, to, has_body, &notice.draft);
+	if (notice.recipients.failed || notice.draft.header.failed || notice.draft.body.failed)
+		return SMTP_FATE_LATER;
+	if (job_attempt(&notice, 0))
+		return SMTP_FATE_LATER;
+	return outcome_is_failure(delivery, job_outcomes(&notice)) ? SMTP_FATE_REFUSED : job_outcomes(&notice)->fate;
+}
+
+/* The caller is gone, so a notice replaces the exit status. Returns true if the failures are settled. */
+static bool failures_report(const struct delivery *delivery)
+{
+	const struct job *job = &delivery->job;
+	const char *const readers[] = { job->sender, "postmaster" };
+	enum smtp_fate fate = SMTP_FATE_REFUSED;
+
+	if (job->dsn.notify && !(job->dsn.notify & SMTP_NOTIFY_FAILURE))
+		return true;
+	for (size_t i = !*job->sender; i < KEEL_COUNT(readers) && fate == SMTP_FATE_REFUSED; i++) {
+		if (job->dsn.ret != SMTP_RET_HDRS)
+			fate = notice_send(delivery, readers[i], true);
+		/* The message may be too large. */
+		if (fate == SMTP_FATE_REFUSED)
+			fate = notice_send(delivery, readers[i], false);
+	}
+	return fate == SMTP_FATE_TAKEN;
+}
+
+/* Marks the recipients that need no further attempt. Returns true if that is all of them. */
+static bool recipients_settle(const struct delivery *delivery, bool with_failures)
+{
+	const size_t *offsets = (const size_t *)(const void *)delivery->offsets.data;
+	size_t open = 0;
+
+	for (size_t i = 0; i < delivery->offsets.len / sizeof(*offsets); i++) {
+		const struct smtp_outcome *outcome = &job_outcomes(&delivery->job)[i];
+		const bool is_returned = with_failures && outcome_is_failure(delivery, outcome);
+
+		if (outcome->fate != SMTP_FATE_TAKEN && !is_returned)
+			open++;
+		else if (keel_disk_pwrite(ENTRY_FD, &(char){ RECORD_SETTLED }, 1, (off_t)offsets[i]))
+			warnx("%s: cannot record a delivery, which may be repeated", delivery->name);
+	}
+	fdatasync(ENTRY_FD);
+	return !open;
+}
+
+static void outcomes_note(struct delivery *delivery)
+{
+	const struct smtp_outcome *outcome = job_outcomes(&delivery->job);
+
+	for (const char *recipient = NULL; (recipient = job_recipient_next(&delivery->job, recipient)); outcome++) {
+		if (outcome->fate == SMTP_FATE_TAKEN)
+			continue;
+		warnx("%s: not sent to %s: %s %s", delivery->name, recipient, outcome->status, outcome->text);
+		if (outcome_is_failure(delivery, outcome))
+			keel_buffer_printf(&delivery->failures, "%s: %s %s\r\n", recipient, outcome->status,
+					   outcome->text);
+	}
+}
+
+/* The end of the process frees the memory. */
+static enum delivery_result delivery_run(struct delivery *delivery)
+{
+	int ret = keel_disk_read_fd(ENTRY_FD, &delivery->record);
+
+	if (!ret)
+		ret = record_decode(&delivery->record, &delivery->job, &delivery->offsets);
+	if (ret) {
+		warnx("%s: cannot read the entry: %s", delivery->name, strerror(-ret));
+		return ret == -EBADMSG ? DELIVERY_INVALID : DELIVERY_DEFERRED;
+	}
+	if (!delivery->job.recipients.len)
+		return DELIVERY_SETTLED;
+	ret = job_attempt(&delivery->job, 0);
+	if (socket_is_down(ret))
+		return DELIVERY_NODE_DOWN;
+	if (ret) {
+		job_warn(&delivery->job, ret);
+		return DELIVERY_DEFERRED;
+	}
+	outcomes_note(delivery);
+	if (recipients_settle(delivery, false))
+		return DELIVERY_SETTLED;
+	if (!delivery->failures.len || !failures_report(delivery))
+		return DELIVERY_DEFERRED;
+	return recipients_settle(delivery, true) ? DELIVERY_SETTLED : DELIVERY_DEFERRED;
+}
+
+static bool groups_set(uid_t uid)
+{
+	const struct passwd *user = getpwuid(uid);
+
+	if (!user)
+		return !setgid(NO_GROUP) && !setgroups(0, NULL);
+	return !setgid(user->pw_gid) && !initgroups(user->pw_name, user->pw_gid);
+}
+
+/* Leaves the process the rights of the user, and the one entry. */
+static bool user_become(const struct spool_entry *entry, int fd)
+{
+	const uid_t uid = (uid_t)entry->uid;
+
+	if (dup2(fd, ENTRY_FD) < 0)
+		return false;
+	closefrom(ENTRY_FD + 1);
+	if (uid == geteuid())
+		return true;
+	return groups_set(uid) && !setuid(uid) && !prctl(PR_SET_DUMPABLE, 0);
+}
+
+/* ---- as the service ---- */
+
+static enum delivery_result entry_deliver(const struct spool_entry *entry, const char *name, int fd, const char *node)
+{
+	const pid_t pid = fork();
+	int status;
+
+	if (!pid) {
+		struct delivery delivery = { .job.socket = node, .name = name };
+
+		delivery.is_expired = time(NULL) - entry_arrival(entry) >= GIVE_UP_SECONDS;
+		if (user_become(entry, fd))
+			_exit(delivery_run(&delivery));
+		warn("%s: cannot become uid %" PRIu64, name, entry->uid);
+		_exit(DELIVERY_DEFERRED);
+	}
+	if (pid < 0 || waitpid(pid, &status, WUNTRACED) < 0) {
+		warn("%s: cannot run a process", name);
+		return DELIVERY_DEFERRED;
+	}
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status);
+	warnx("%s: a signal has stopped the delivery", name);
+	/* The user may stop the process, which must not delay the mail of others. */
+	if (WIFSTOPPED(status) && !kill(pid, SIGKILL))
+		waitpid(pid, NULL, 0);
+	return DELIVERY_DEFERRED;
+}
+
+/* The file's time is that of the last attempt. The pause is the entry's age at that time, and so doubles. */
+static bool entry_is_due(const struct spool_entry *entry, const struct stat *status)
+{
+	const int64_t now = time(NULL), last = status->st_mtime;
+
+	return now < last || now - last >= MIN(last - entry_arrival(entry), RETRY_MAX_SECONDS);
+}
+
+static enum delivery_result entry_review(int directory, struct spool_entry *entry, const char *node)
+{
+	KEEL_AUTO_CLOSE int fd = -1;
+	enum delivery_result result;
+	char name[NAME_MAX];
+	struct stat status;
+
+	spool_entry_name(entry, name);
+	if (entry->stage == SPOOL_PARTIAL && time(NULL) - entry_arrival(entry) >= PARTIAL_SECONDS)
+		unlinkat(directory, name, 0);
+	if (entry->stage != SPOOL_WHOLE)
+		return DELIVERY_DEFERRED;
+	fd = openat(directory, name, O_RDWR | O_CLOEXEC);
+	if (fd < 0 || fstat(fd, &status)) {
+		warn("%s: cannot open the entry", name);
+		return DELIVERY_DEFERRED;
+	}
+	if (!entry_is_due(entry, &status))
+		return DELIVERY_DEFERRED;
+	result = entry_deliver(entry, name, fd, node);
+	if (result == DELIVERY_SETTLED)
+		unlinkat(directory, name, 0);
+	else if (result == DELIVERY_INVALID)
+		spool_entry_move(directory, entry, SPOOL_INVALID);
+	else if (result != DELIVERY_NODE_DOWN)
+		futimens(fd, NULL);
+	return result;
+}
+
+/* Returns true if mail waits for a node that is down. */
+static bool entries_review(int directory, const char *node)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entries = { 0 };
+	const int ret = spool_list(directory, &entries);
+
+	if (ret)
+		warnx("cannot list the spool: %s", strerror(-ret));
+	for (size_t at = 0; at < entries.len; at += sizeof(struct spool_entry))
+		if (entry_review(directory, (void *)(entries.data + at), node) == DELIVERY_NODE_DOWN)
+			return true;
+	return false;
+}
+
+void spool_deliver(int directory, const char *node)
+{
+	for (bool was_down = false;; sleep(PASS_SECONDS)) {
+		const bool is_down = entries_review(directory, node);
+
+		if (is_down && !was_down)
+			warnx("mail waits in the spool until porcupined listens on %s (sendmail.listen)", node);
+		was_down = is_down;
+	}
+}
