@@ -12,7 +12,6 @@
 #include "jvm-broker/broker/broker.h"
 #include "jvm-broker/broker/check.h"
 #include "jvm-broker/broker/metrics.h"
-#include "jvm-broker/wire/tree.h"
 #include "tools/lib/keel/certificate.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/endpoint.h"
@@ -116,17 +115,10 @@ static int make_certificate(const char *certificate, const char *key, enum keel_
 			    const char *told, struct keel_buffer *error)
 {
 	bool made;
-	int ret = keel_certificate_make(certificate, key, use, name, &made, error);
+	const int ret = keel_certificate_make(certificate, key, use, name, &made, error);
 
-	if (ret || !made)
-		return ret;
-	keel_log(KEEL_LOG_NOTICE, told, "certificate", certificate, "key", key, NULL);
-	/* Site files pin the certificate, so another one after a power cut would lock every client out. */
-	ret = wire_parents_sync(key);
-	if (!ret)
-		ret = wire_parents_sync(certificate);
-	if (ret)
-		keel_buffer_printf(error, "cannot sync %s and %s: %s", certificate, key, strerror(-ret));
+	if (!ret && made)
+		keel_log(KEEL_LOG_NOTICE, told, "certificate", certificate, "key", key, NULL);
 	return ret;
 }
 

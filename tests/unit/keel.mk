@@ -20,7 +20,7 @@ $(eval $(call unit,keel_workqueue,$(T)/workqueue.c $(patsubst %,$(K)/%.c,workque
 WRAP_KEEL_DISK := -Wl,--wrap=read,--wrap=write,--wrap=pwrite,--wrap=fsync,--wrap=renameat,--wrap=remove
 $(eval $(call unit,keel_disk,$(T)/disk.c $(K)/disk.c $(K)/buffer.c $(K)/cleanup.c,,$(WRAP_KEEL_DISK)))
 $(eval $(call unit,keel_cleanup,$(T)/cleanup.c $(K)/cleanup.c,,))
-$(eval $(call unit,keel_certificate,$(T)/certificate.c $(K)/certificate.c $(K)/buffer.c $(K)/cleanup.c,libcrypto,))
+$(eval $(call unit,keel_certificate,$(T)/certificate.c $(K)/certificate.c $(K)/disk.c $(K)/buffer.c $(K)/cleanup.c,libcrypto,))
 $(eval $(call unit,keel_endpoint,$(T)/endpoint.c $(K)/endpoint.c $(K)/buffer.c $(K)/cleanup.c,,))
 $(eval $(call unit,keel_worker_turn,$(T)/worker_turn.c $(K)/worker.c $(K)/post.c $(K)/thread.c $(K)/assert.c $(K)/cleanup.c,libevent libevent_pthreads,))
 $(eval $(call unit,keel_worker,$(T)/worker.c $(K)/worker.c $(K)/post.c $(K)/thread.c $(K)/assert.c $(K)/cleanup.c,libevent libevent_pthreads,))

@@ -3,16 +3,19 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define VALID_SECONDS (3650l * 86400)
 #define RSA_BITS 3072
@@ -97,6 +100,16 @@ static int make(enum keel_certificate_use use, const char *hostname, EVP_PKEY **
 	return 0;
 }
 
+/* Makes the name of a file or directory durable. Clients may pin a certificate, so a power cut must not replace it. */
+static int name_sync(const char *path)
+{
+	KEEL_AUTO_FREE char *copy = strdup(path);
+	const int ret = copy ? keel_disk_sync_directory(AT_FDCWD, dirname(copy)) : -ENOMEM;
+
+	/* The directory is not readable, or its file system cannot sync one. */
+	return ret == -EACCES || ret == -EINVAL ? 0 : ret;
+}
+
 /* Writes beside, then renames: a file is whole or not there. */
 static int write_pem(const char *path, mode_t mode, EVP_PKEY *key, X509 *certificate)
 {
@@ -123,8 +136,14 @@ static int write_pem(const char *path, mode_t mode, EVP_PKEY *key, X509 *certifi
 		ret = -errno;
 	if (!ret && rename(beside, path))
 		ret = -errno;
-	if (ret)
+	if (ret) {
 		unlink(beside);
+		return ret;
+	}
+	ret = name_sync(path);
+	/* One file of the pair would stop the next start. */
+	if (ret)
+		unlink(path);
 	return ret;
 }
 
@@ -140,7 +159,9 @@ static int make_directory(const char *path)
 	if (!slash || slash == directory)
 		return 0;
 	*slash = '\0';
-	return mkdir(directory, 0750) && errno != EEXIST ? -errno : 0;
+	if (mkdir(directory, 0750))
+		return errno == EEXIST ? 0 : -errno;
+	return name_sync(directory);
 }
 
 int keel_certificate_make(const char *certificate, const char *key, enum keel_certificate_use use, const char *name,
