@@ -46,7 +46,7 @@ static int marker_open(const char *path)
 
 	if (ret)
 		return ret;
-	fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+	fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	return fd < 0 ? -errno : fd;
 }
 
@@ -178,9 +178,12 @@ static void entry_prune(struct prune *prune, const char *marker, const char *key
 	struct stat status;
 	int ret;
 
-	if (stat(marker, &status) || status.st_mtime >= prune->cutoff)
+	/* The directory may be a symbolic link to one with other files. */
+	if (name_key_len(key) != strlen(key))
 		return;
-	fd = open(marker, O_RDWR | O_CLOEXEC);
+	if (lstat(marker, &status) || status.st_mtime >= prune->cutoff)
+		return;
+	fd = open(marker, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
 	ret = fd < 0 ? -errno : marker_lock(fd, marker, LOCK_EX | LOCK_NB, &status);
 	if (ret && ret != -EWOULDBLOCK) {
 		prune_warn(prune, marker, ret);
