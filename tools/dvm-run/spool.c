@@ -82,6 +82,16 @@ void spool_append(struct spool *spool, const json_t *record)
 	pthread_mutex_unlock(&spool->mutex);
 }
 
+/* Lets the broker recognize a repetition, as after a timeout or when the JVM exits during a request. */
+static void batch_identify(json_t *batch, const char *name, const char *text)
+{
+	KEEL_AUTO_FREE char *subject = wire_printf("%s\n%s", name, text);
+	char id[WIRE_SHA256_SIZE];
+
+	wire_sha256(subject, strlen(subject), id);
+	json_object_set_new(batch, "id", json_string(id));
+}
+
 static int file_send(void *arg, const char *path, const char *name, const struct stat *status)
 {
 	const struct delivery *delivery = arg;
@@ -94,6 +104,7 @@ static int file_send(void *arg, const char *path, const char *name, const struct
 	if (*name == '.' || fd < 0 || flock(fd, LOCK_EX | LOCK_NB) || access(path, F_OK) ||
 	    keel_disk_read_fd(fd, &text) || keel_buffer_putc(&text, '\0'))
 		return 1;
+	batch_identify(batch, name, (const char *)text.data);
 	for (char *rest = (char *)text.data; rest;)
 		json_array_append_new(json_object_get(batch, "records"), json_loads(strsep(&rest, "\n"), 0, NULL));
 	request.body = batch;

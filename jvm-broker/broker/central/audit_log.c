@@ -18,6 +18,9 @@
 #include "tools/lib/keel/log.h"
 
 #define AUDIT_WAITING_MAX (16u << 20) /* bytes; clients time out and send again while the disk stalls */
+#define AUDIT_REPEAT_SIZE 4096        /* bytes that a repeated request counts for */
+#define AUDIT_IDS_MAX 20000
+#define AUDIT_STALL_SECONDS 5
 
 /* The requests of one group in one commit. A group whose learned file fails does not fail the others. */
 struct audit_batch {
@@ -26,6 +29,7 @@ struct audit_batch {
 	struct keel_buffer requests; /* struct evhttp_request * */
 	struct keel_buffer records;  /* lines of the audit file */
 	struct keel_buffer needs;    /* lines of the group's learned file, until they are stored */
+	json_t *ids;                 /* of the requests that have one */
 	int error;
 	const char *error_path;
 };
@@ -145,6 +149,7 @@ static struct audit_batch *batch_get(struct central *central, const char *group)
 	batch = calloc(1, sizeof(*batch));
 	if (!batch)
 		return NULL;
+	batch->ids = json_object();
 	batch->group = wire_printf("%s", group);
 	batch->needs_path = learning_path(&central->state, group);
 	SLIST_INSERT_HEAD(&central->audit.waiting, batch, link);
@@ -156,6 +161,13 @@ static bool batch_has_needs(const struct audit_batch *batch)
 	return batch->needs.len || batch->needs.failed;
 }
 
+static void ids_remember(json_t *stored, json_t *ids)
+{
+	json_object_update(stored, ids);
+	while (json_object_size(stored) > AUDIT_IDS_MAX)
+		json_object_del(stored, json_object_iter_key(json_object_iter(stored)));
+}
+
 /* Answers the requests of a batch that is in no list, and frees it. */
 static void batch_end(struct central *central, struct audit_batch *batch)
 {
@@ -163,8 +175,10 @@ static void batch_end(struct central *central, struct audit_batch *batch)
 
 	if (batch_has_needs(batch))
 		learning_forget(central->learned, batch->group);
-	if (!batch->error)
+	if (!batch->error) {
 		roster_keep_records(&central->roster, &batch->records);
+		ids_remember(central->audit.stored, batch->ids);
+	}
 	for (size_t i = 0; i < batch->requests.len / sizeof(struct evhttp_request *); i++)
 		if (batch->error)
 			request_fail(requests[i], batch->error_path ?: central->roster.path, strerror(-batch->error));
@@ -173,6 +187,7 @@ static void batch_end(struct central *central, struct audit_batch *batch)
 	keel_buffer_free(&batch->requests);
 	keel_buffer_free(&batch->records);
 	keel_buffer_free(&batch->needs);
+	json_decref(batch->ids);
 	free(batch->needs_path);
 	free(batch->group);
 	free(batch);
@@ -188,6 +203,7 @@ static void commit_start(struct central *central)
 		return;
 	log->committing = log->waiting;
 	SLIST_INIT(&log->waiting);
+	log->commit_seconds = 0;
 	log->commit_size_max = log->size_max;
 	log->job = (struct keel_worker_job){ .run = commit_run, .done = commit_done, .back = central->box };
 	keel_worker_submit(central->workers, KEEL_WORKER_QUICK, &log->job);
@@ -213,6 +229,7 @@ static void commit_done(struct keel_worker_job *job)
 		}
 		batch_end(central, batch);
 	}
+	log->repeats = 0;
 	/* The workers may be gone. */
 	while (central->stopping && (batch = SLIST_FIRST(&log->waiting))) {
 		SLIST_REMOVE_HEAD(&log->waiting, link);
@@ -224,7 +241,7 @@ static void commit_done(struct keel_worker_job *job)
 
 static size_t waiting_size(const struct audit_log *log)
 {
-	size_t size = 0;
+	size_t size = log->repeats * AUDIT_REPEAT_SIZE;
 
 	for (const struct audit_batch *batch = SLIST_FIRST(&log->waiting); batch; batch = SLIST_NEXT(batch, link))
 		size += batch->records.len + batch->needs.len;
@@ -247,11 +264,37 @@ static void request_enqueue(struct central *central, struct audit_batch *batch, 
 	request_fail(request, batch->needs_path, strerror(-ret));
 }
 
+/* Has a repeated request share the outcome of the first, if that is not stored yet. The worker ignores 'requests'. */
+static bool request_join(struct central *central, struct evhttp_request *request, const char *group, const char *id)
+{
+	struct audit_batch *batch = batch_find(&central->audit.committing, group);
+
+	if (!batch || !json_object_get(batch->ids, id))
+		batch = batch_find(&central->audit.waiting, group);
+	if (!batch || !json_object_get(batch->ids, id))
+		return false;
+	central->audit.repeats++;
+	if (keel_buffer_append(&batch->requests, &request, sizeof(struct evhttp_request *)))
+		request_fail(request, central->roster.path, "out of memory");
+	return true;
+}
+
+void audit_log_tick(struct central *central)
+{
+	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
+	struct audit_log *log = &central->audit;
+
+	if (!SLIST_EMPTY(&log->committing) && ++log->commit_seconds >= AUDIT_STALL_SECONDS)
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "audit records are waiting for the disk", "path",
+				 central->roster.path, "seconds", KEEL_N(log->commit_seconds), NULL);
+}
+
 void audit_log_serve(struct central *central, struct evhttp_request *request, const json_t *body, const char *address,
 		     const char *group)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lines = { 0 };
 	const json_t *records = json_object_get(body, "records");
+	const char *id = wire_text(body, "id");
 	struct audit_batch *batch = NULL;
 
 	assert(!central->stopping);
@@ -259,7 +302,7 @@ void audit_log_serve(struct central *central, struct evhttp_request *request, co
 		central_reply_text(request, HTTP_BADREQUEST, "the request is malformed");
 		return;
 	}
-	if (!json_array_size(records)) {
+	if (!json_array_size(records) || json_object_get(central->audit.stored, id)) {
 		evhttp_send_reply(request, HTTP_NOCONTENT, NULL, NULL);
 		return;
 	}
@@ -267,14 +310,19 @@ void audit_log_serve(struct central *central, struct evhttp_request *request, co
 		request_fail(request, central->roster.path, "too many records are waiting for the disk");
 		return;
 	}
+	/* The limit does not count the body. */
+	evbuffer_drain(evhttp_request_get_input_buffer(request), WIRE_BODY_MAX);
+	if (request_join(central, request, group, id))
+		return;
 	if (!roster_format_records(records, address, group, &lines))
 		batch = batch_get(central, group);
 	if (!batch) {
 		request_fail(request, central->roster.path, "out of memory");
 		return;
 	}
-	/* The limit does not count the body. */
-	evbuffer_drain(evhttp_request_get_input_buffer(request), WIRE_BODY_MAX);
+	/* Release 0.3.0 and earlier send none. */
+	if (wire_is_hex(id, WIRE_SHA256_SIZE))
+		json_object_set_new(batch->ids, id, json_null());
 	request_enqueue(central, batch, request, records, &lines);
 	commit_start(central);
 }

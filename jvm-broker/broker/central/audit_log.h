@@ -18,7 +18,10 @@ SLIST_HEAD(audit_batches, audit_batch);
 
 struct audit_log {
 	struct audit_batches waiting;
-	uint64_t size_max; /* central.audit_size */
+	uint64_t size_max;       /* central.audit_size */
+	json_t *stored;          /* the ids of the newest stored requests, oldest first */
+	unsigned commit_seconds; /* for which the commit has been in flight */
+	size_t repeats;          /* requests that have joined an earlier one of their id since the last commit */
 
 	/* The worker's while a commit is in flight */
 	struct audit_batches committing;
@@ -29,5 +32,7 @@ struct audit_log {
 /* Answers a POST of records, now or later. Any status but 204 and 400 makes the client keep them. */
 void audit_log_serve(struct central *central, struct evhttp_request *request, const json_t *body, const char *address,
 		     const char *group);
+/* Once a second. */
+void audit_log_tick(struct central *central);
 
 #endif

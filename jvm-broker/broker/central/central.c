@@ -186,6 +186,7 @@ static void central_tick(evutil_socket_t fd, short what, void *arg)
 	struct central *central = arg;
 	struct poll *poll;
 
+	audit_log_tick(central);
 	jdk_scan_refresh(central);
 	keel_gauge_set(&broker_metric.jdks_outdated, central->jdks.outdated);
 	STAILQ_FOREACH(poll, &central->polls, link)
@@ -420,6 +421,7 @@ int central_alloc(const struct broker_settings *settings, struct central **out, 
 	STAILQ_INIT(&central->polls);
 	STAILQ_INIT(&central->scan.waiters);
 	central->learned = json_object();
+	central->audit.stored = json_object();
 	/* an answer must come before the connection's idle timeout */
 	central->poll_seconds = settings->timeout / 2 < WIRE_POLL_SECONDS ? settings->timeout / 2 : WIRE_POLL_SECONDS;
 	return state_init(&central->state, settings->central_path, error)
@@ -466,6 +468,7 @@ void central_free(struct central **at)
 		event_free(central->timer);
 	sealed_clear(central);
 	json_decref(central->learned);
+	json_decref(central->audit.stored);
 	json_decref(central->unarchivable);
 	jdk_index_exit(&central->jdks);
 	roster_exit(&central->roster);
