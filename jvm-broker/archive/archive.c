@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "jvm-broker/archive/directory.h"
+#include "jvm-broker/archive/zip.h"
 
 #define JMOD_HEAD 4
 #define JIMAGE_MAGIC 0xcafedada
@@ -159,6 +160,15 @@ static enum archive_reason judge_content(const struct directory *d, const struct
 	return e->size / DEFLATE_RATIO > e->packed ? ARCHIVE_REASON_RATIO : ARCHIVE_REASON_NONE;
 }
 
+static void entry_validate(const struct directory *d, struct archive_entry *e)
+{
+	directory_refuse(e, judge_name(e, d->a.kind == ARCHIVE_JIMAGE));
+	directory_refuse(e, judge_content(d, e));
+	/* java takes A.class/ where there is no A.class */
+	if (e->size && archive_entry_is_folder(e))
+		directory_refuse(e, ARCHIVE_REASON_NAME);
+}
+
 static enum archive_reason judge(struct directory *d)
 {
 	enum archive_reason reason = index_names(d);
@@ -166,11 +176,7 @@ static enum archive_reason judge(struct directory *d)
 	for (uint32_t i = 0; i < d->a.n && !reason; i++) {
 		struct archive_entry *e = &d->entries[i];
 
-		directory_refuse(e, judge_name(e, d->a.kind == ARCHIVE_JIMAGE));
-		directory_refuse(e, judge_content(d, e));
-		/* java takes A.class/ where there is no A.class */
-		if (e->size && archive_entry_is_folder(e))
-			directory_refuse(e, ARCHIVE_REASON_NAME);
+		entry_validate(d, e);
 		if (e->reason)
 			d->a.refused++;
 		else if (e->size > d->limits->total_size - d->a.total)
@@ -212,4 +218,48 @@ enum archive_reason archive_open(const void *data, size_t size, const struct arc
 	if (!reason)
 		*out = d.a;
 	return reason;
+}
+
+enum archive_reason archive_open_as_java(const void *data, size_t size, const struct archive_limits *limits,
+					 struct keel_arena *arena, struct archive *out)
+{
+	struct directory d = { .a = { .data = data, .size = size },
+			       .limits = limits ? limits : &archive_limits_usual,
+			       .arena = arena,
+			       .as_java = true };
+	enum archive_reason reason = directory_zip(&d, 0);
+
+	if (!reason)
+		reason = judge(&d);
+	if (!reason)
+		*out = d.a;
+	return reason;
+}
+
+bool archive_java_finds_end(const void *data, size_t size)
+{
+	struct end end;
+
+	return zip_java_find_end(data, size, &end);
+}
+
+const struct archive_entry *archive_unshadow(const struct archive *a, const struct archive_limits *limits,
+					     struct keel_arena *arena, uint64_t *total)
+{
+	struct directory d = { .a = *a, .limits = limits, .arena = arena };
+
+	if (directory_room(&d, a->n))
+		return NULL;
+	for (uint32_t i = 0; i < a->n; i++) {
+		struct archive_entry *e = &d.entries[i];
+
+		*e = a->entries[i];
+		if (e->reason != ARCHIVE_REASON_DUPLICATE)
+			continue;
+		e->reason = ARCHIVE_REASON_NONE;
+		entry_validate(&d, e);
+		if (!e->reason)
+			*total += e->size;
+	}
+	return d.entries;
 }

@@ -46,6 +46,7 @@ struct archive_entry {
 	uint32_t attributes; /* external file attributes: on Unix, the mode in the upper half */
 	uint8_t system;      /* upper byte of "version made by", which says how to read the attributes */
 	uint8_t reason;      /* enum archive_reason: not NONE if it is refused */
+	uint16_t extra_len;  /* of a ZIP: bytes of the local header's extra field */
 };
 
 struct archive {
@@ -53,6 +54,7 @@ struct archive {
 	uint64_t size;
 	uint64_t prefix; /* bytes before the first entry of a ZIP, such as a launch script */
 	uint8_t kind;    /* enum archive_kind */
+	bool unlisted;   /* the JDK's readers may find entries that are not in this central directory */
 	uint32_t n;
 	uint32_t refused;                    /* entries with a reason */
 	uint64_t total;                      /* octets of all entries that are not refused */
@@ -63,6 +65,18 @@ struct archive {
 /* Fills *out with arrays from the arena; data and arena must outlive it. limits NULL: the usual. Returns why not, then *out is untouched. */
 enum archive_reason archive_open(const void *data, size_t size, const struct archive_limits *limits,
 				 struct keel_arena *arena, struct archive *out);
+
+/* The same for the ZIP that java finds in a file: other data may follow it, and the file's own format does not count. */
+enum archive_reason archive_open_as_java(const void *data, size_t size, const struct archive_limits *limits,
+					 struct keel_arena *arena, struct archive *out);
+/* Does java find the end of a central directory? */
+bool archive_java_finds_end(const void *data, size_t size);
+/*
+ * Copies the entries, with those that a later one shadows validated like the others, and adds their sizes to *total.
+ * NULL if out of memory.
+ */
+const struct archive_entry *archive_unshadow(const struct archive *a, const struct archive_limits *limits,
+					     struct keel_arena *arena, uint64_t *total);
 
 /* The last entry of this name, which is the one java takes; NULL if there is none. */
 const struct archive_entry *archive_find(const struct archive *a, const char *name, size_t len);

@@ -11,6 +11,7 @@ struct directory {
 	struct archive_entry *entries; /* a.entries while they are written */
 	const struct archive_limits *limits;
 	struct keel_arena *arena;
+	bool as_java; /* see archive_open_as_java */
 };
 
 /* zip.c, jimage.c: fill entries; names, methods and sizes are judged afterwards for all. */

@@ -196,6 +196,18 @@ void archive_part(const struct archive *a, const struct archive_entry *e, struct
 	*out = part;
 }
 
+const struct archive_entry *archive_manifest_find(const struct archive *a)
+{
+	struct archive_part part;
+
+	for (uint32_t i = a->n; i--;) {
+		archive_part(a, &a->entries[i], &part);
+		if (part.role == ARCHIVE_ROLE_MANIFEST && !part.release)
+			return &a->entries[i];
+	}
+	return NULL;
+}
+
 /* ---- what a loader sees -------------------------------------------------------------------------------------------------------------- */
 
 struct candidate {

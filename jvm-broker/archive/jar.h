@@ -39,6 +39,9 @@ struct archive_part {
 /* What an entry's name says. */
 void archive_part(const struct archive *a, const struct archive_entry *e, struct archive_part *out);
 
+/* The manifest that java takes: the last entry of that name, in any case. NULL if there is none. */
+const struct archive_entry *archive_manifest_find(const struct archive *a);
+
 /* The entries that a loader of this release sees, as indices into entries sorted by their names as above: each name once, from the highest
  * version not above the release if multi_release, else from none but the jar's root; entries that are refused are left out. Of a jimage all.
  * *out from the arena. 0 or -ENOMEM. */

@@ -6,30 +6,13 @@
 #include <string.h>
 
 #include "jvm-broker/archive/directory.h"
+#include "jvm-broker/archive/zip.h"
 #include "tools/lib/keel/cursor.h"
-
-#define END_SIGNATURE 0x06054b50
-#define END_SIZE 22
-#define END64_SIGNATURE 0x06064b50
-#define END64_SIZE 56
-#define LOCATOR_SIGNATURE 0x07064b50
-#define LOCATOR_SIZE 20
-#define CENTRAL_SIGNATURE 0x02014b50
-#define CENTRAL_SIZE 46
-#define LOCAL_SIGNATURE 0x04034b50
-#define LOCAL_SIZE 30
-#define COMMENT_MAX 65535
-#define EXTRA_ZIP64 1
 
 #define FLAG_ENCRYPTED 0x0001
 #define FLAG_DESCRIPTOR 0x0008 /* sizes and checksum stand behind the content */
 #define FLAG_STRONG 0x0040
 #define FLAG_MASKED 0x2000 /* the local header is masked */
-
-struct end {
-	uint64_t entries, size, offset; /* of the central directory */
-	uint64_t at;                    /* where the first end record is */
-};
 
 static uint32_t le32(const uint8_t *at)
 {
@@ -216,6 +199,7 @@ static enum archive_reason read_local(const struct directory *d, const struct ce
 	    !(flags & FLAG_DESCRIPTOR && crc == 0 && packed == 0xffffffff && size == 0xffffffff))
 		return ARCHIVE_REASON_LOCAL;
 	e->at += LOCAL_SIZE + name_len + extra_len;
+	e->extra_len = (uint16_t)extra_len;
 	return ARCHIVE_REASON_NONE;
 }
 
@@ -237,14 +221,21 @@ static enum archive_reason find_overlaps(struct directory *d, uint64_t directory
 	for (uint32_t i = 0; i < d->a.n; i++) {
 		struct archive_entry *e = &d->entries[order[i]];
 		const uint64_t header = LOCAL_SIZE + (uint64_t)e->name_len;
+		uint64_t local;
 
 		if (e->reason == ARCHIVE_REASON_LOCAL)
 			continue;
-		if (e->at < header || e->at - header < reached || e->at > directory || e->packed > directory - e->at)
+		if (e->at < header || e->at - header < reached || e->at > directory || e->packed > directory - e->at) {
 			directory_refuse(e, ARCHIVE_REASON_OVERLAP);
-		else
-			reached = e->at + e->packed;
+			continue;
+		}
+		local = e->at - header - e->extra_len;
+		/* A streaming reader would go on in the middle of a header that begins in the previous entry. */
+		if (local < reached || zip_java_gap_has_entry(&d->a, reached, local) || zip_java_sizes_differ(&d->a, e))
+			d->a.unlisted = true;
+		reached = e->at + e->packed;
 	}
+	d->a.unlisted |= zip_java_gap_has_entry(&d->a, reached, directory);
 	keel_arena_rewind(d->arena, mark);
 	return ARCHIVE_REASON_NONE;
 }
@@ -252,12 +243,17 @@ static enum archive_reason find_overlaps(struct directory *d, uint64_t directory
 enum archive_reason directory_zip(struct directory *d, uint64_t start)
 {
 	struct end end = { 0 };
-	enum archive_reason reason = read_end(d, start, &end);
+	enum archive_reason reason = ARCHIVE_REASON_NONE;
 	uint64_t directory, base;
 	struct keel_cursor c;
 
+	if (!d->as_java)
+		reason = read_end(d, start, &end);
+	else if (!zip_java_find_end(d->a.data, d->a.size, &end))
+		reason = ARCHIVE_REASON_NO_END;
 	if (reason)
 		return reason;
+	d->a.unlisted = zip_java_end_differs(&d->a, &end);
 	/* something may stand before the archive, which its offsets do not know of */
 	if (end.size > end.at - start || end.offset > end.at - end.size || end.entries > end.size / CENTRAL_SIZE)
 		return ARCHIVE_REASON_DIRECTORY;

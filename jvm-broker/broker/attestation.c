@@ -23,7 +23,8 @@ static json_t *attestation_build(const struct site *site, const struct path *pat
 				 const struct cached *object, const json_t *report)
 {
 	static const char *const copied[] = { "upstream_signature", "classes", "newer_classes", "deferred_link_checks",
-					      "shadowed_entries",   "nested",  "failures",      "notes" };
+					      "shadowed_entries",   "nested",  "failures",      "notes",
+					      "unchecked" };
 	char digest[2 * DIGEST_MOST + 1], environment[2 * DIGEST_SHA256_LEN + 1];
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
 	const bool linked = site_environment(site) != NULL;

@@ -9,16 +9,16 @@
 #include "jvm-broker/broker/making.h"
 #include "jvm-broker/broker/member.h"
 #include "jvm-broker/broker/path.h"
+#include "jvm-broker/broker/search.h"
 #include "jvm-broker/broker/signature.h"
 #include "jvm-broker/change/crew.h"
 #include "jvm-broker/change/entry.h"
-#include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ENTRIES_MOST 200000
 #define BLOCK 32 /* entries that a worker takes at a time */
 #define ENTRY_MOST ((uint64_t)256 << 20)
-#define DEPTH_MAX 4 /* levels of nested archives */
+#define HEADER_MIN 30 /* bytes of a local header */
 
 /* A worker */
 struct hand {
@@ -38,11 +38,11 @@ static bool breaks_lines(const struct archive_entry *e)
 	return false;
 }
 
-static int keep_packed(struct hand *h, const struct archive_entry *e, const struct entry_content *content,
+static int keep_packed(struct entry_hand *hand, const struct archive_entry *e, const struct entry_content *content,
 		       struct piece *piece)
 {
 	const void *octets;
-	const int ret = entry_pack(&h->entry, e, content, &piece->entry, &octets);
+	const int ret = entry_pack(hand, e, content, &piece->entry, &octets);
 
 	if (ret)
 		return ret;
@@ -54,13 +54,13 @@ static int keep_packed(struct hand *h, const struct archive_entry *e, const stru
 	return 0;
 }
 
-static int piece_keep(struct hand *h, const struct archive_entry *e, const struct entry_content *content,
-		      struct piece *piece)
+int piece_keep(const struct making *m, struct entry_hand *hand, const struct archive_entry *e,
+	       const struct entry_content *content, struct piece *piece)
 {
-	if (h->m->sign)
+	if (m->sign)
 		digest_sha256(content->octets, content->size, piece->digest);
 	piece->fate = COPIED;
-	return content->changed ? keep_packed(h, e, content, piece) : 0;
+	return content->changed ? keep_packed(hand, e, content, piece) : 0;
 }
 
 /* macOS archivers store the metadata of A.class as ._A.class, which no class name leads to. */
@@ -71,10 +71,26 @@ static bool entry_is_class(const struct archive_entry *e)
 	return archive_entry_ends(e, ".class") && memcmp(slash ? slash + 1 : e->name, "._", 2);
 }
 
+static bool entry_is_shadowed(const struct making *m, const struct archive_entry *e)
+{
+	return m->archive.entries[e - m->entries].reason == ARCHIVE_REASON_DUPLICATE;
+}
+
+/* A streaming reader goes on where an entry's deflate data ends, so even one whose content is not needed can hide more. */
+static bool entry_hides_data(struct hand *h, const struct archive_entry *e, const struct archive_part *part)
+{
+	struct entry_content content;
+
+	if (part->role != ARCHIVE_ROLE_FOLDER && part->role != ARCHIVE_ROLE_SIGNATURE)
+		return false;
+	return e->packed >= HEADER_MIN && entry_read(&h->entry, &h->m->archive, e, &content) == ARCHIVE_REASON_LYING;
+}
+
 static int work_on(struct hand *h, const struct archive_entry *e, const struct archive_part *part, struct piece *piece)
 {
 	const struct jar_maker *maker = h->m->maker;
 	struct entry_content content;
+	const struct universe *universe = h->entry.passes.universe;
 	struct member_result result;
 
 	if (maker->policy && path_names_archive(e->name, e->name_len)) {
@@ -86,9 +102,17 @@ static int work_on(struct hand *h, const struct archive_entry *e, const struct a
 		piece->event = REFUSED;
 		return 0;
 	}
+	if (maker->policy && !entry_is_class(e) && search_is_needed(content.octets, content.size)) {
+		piece->event = NESTED;
+		return 0;
+	}
 	if (!maker->policy || !entry_is_class(e))
-		return piece_keep(h, e, &content, piece);
+		return piece_keep(h->m, &h->entry, e, &content, piece);
+	/* A shadowed class is usually from another version of a library, and need not link with this one. */
+	if (entry_is_shadowed(h->m, e))
+		h->entry.passes.universe = NULL;
 	result = member_process(maker, &h->entry, part, true, &content);
+	h->entry.passes.universe = universe;
 	piece->event = CLASS;
 	piece->change = result.change;
 	piece->newer = result.newer;
@@ -97,7 +121,7 @@ static int work_on(struct hand *h, const struct archive_entry *e, const struct a
 		if (!piece->certifier)
 			return -ENOMEM;
 	}
-	return result.drop ? 0 : piece_keep(h, e, &content, piece);
+	return result.drop ? 0 : piece_keep(h->m, &h->entry, e, &content, piece);
 }
 
 static int work_on_entry(struct hand *h, const struct archive_entry *e, struct piece *piece)
@@ -108,6 +132,7 @@ static int work_on_entry(struct hand *h, const struct archive_entry *e, struct p
 	piece->reason = e->reason                       ? (enum archive_reason)e->reason
 			: h->m->sign && breaks_lines(e) ? ARCHIVE_REASON_NAME
 							: ARCHIVE_REASON_NONE;
+	piece->hides_data = entry_hides_data(h, e, &part);
 	if (piece->reason)
 		piece->event = REFUSED;
 	else if (part.role == ARCHIVE_ROLE_FOLDER)
@@ -131,7 +156,7 @@ static void work(void *hand, size_t block)
 
 	h->error = 0;
 	for (uint32_t i = (uint32_t)block * BLOCK; i < block_end(&m->archive, block) && !h->error; i++)
-		h->error = work_on_entry(h, &m->archive.entries[i], &m->pieces[i]);
+		h->error = work_on_entry(h, &m->entries[i], &m->pieces[i]);
 }
 
 static int put(void *hand, size_t block)
@@ -140,17 +165,20 @@ static int put(void *hand, size_t block)
 	struct making *m = h->m;
 
 	for (uint32_t i = (uint32_t)block * BLOCK; i < block_end(&m->archive, block); i++) {
-		const struct archive_entry *e = &m->archive.entries[i];
+		const struct archive_entry *e = &m->entries[i];
 		const struct piece *piece = &m->pieces[i];
 		const bool shadowed = piece->reason == ARCHIVE_REASON_DUPLICATE; /* class loaders never read it */
 
 		m->report->newer += piece->newer;
-		m->report->shadowed += shadowed;
+		m->report->shadowed += entry_is_shadowed(m, e);
+		m->hides_data |= piece->hides_data;
 		if (piece->event == CLASS)
 			report_class(m->report, e, &piece->change);
 		else if (piece->event == SIGNATURE && m->sign)
 			report_signature(m->report, e);
-		else if (piece->event == REFUSED && !(shadowed && m->maker->attest))
+		else if (shadowed && m->maker->attest)
+			report_unchecked(m->report, e, "a later entry shadows it; set verify.strict");
+		else if (piece->event == REFUSED)
 			report_refused(m->report, e, piece->reason);
 	}
 	return h->error;
@@ -190,22 +218,9 @@ static int work_all(struct making *m)
 
 /* ---- all of it --------------------------------------------------------------------------------------------------------------------------- */
 
-/* java takes the last entry of that name, in any case. */
-static const struct archive_entry *manifest_find(const struct archive *a)
-{
-	struct archive_part part;
-
-	for (uint32_t i = a->n; i--;) {
-		archive_part(a, &a->entries[i], &part);
-		if (part.role == ARCHIVE_ROLE_MANIFEST && !part.release)
-			return &a->entries[i];
-	}
-	return NULL;
-}
-
 static int read_manifest(struct making *m)
 {
-	const struct archive_entry *e = manifest_find(&m->archive);
+	const struct archive_entry *e = archive_manifest_find(&m->archive);
 	struct archive_inflater *inflater;
 	enum archive_reason reason;
 
@@ -242,95 +257,60 @@ static int see(struct making *m)
 	return ret == -ENOMEM ? ret : 0;
 }
 
-bool jar_may_hold_code(const uint8_t *data, size_t len)
-{
-	return memmem(data, len, "PK\1\2", 4) && (memmem(data, len, ".class", 6) || memmem(data, len, ".jar", 4));
-}
-
-static enum archive_reason making_open(struct making *m, const uint8_t *data, size_t len)
+enum archive_reason making_open(struct making *m, const uint8_t *data, size_t len, bool may_be_embedded)
 {
 	const struct archive_limits limits = { ENTRIES_MOST, ENTRY_MOST, *m->unpacked };
-	const enum archive_reason reason = archive_open(data, len, &limits, &m->arena, &m->archive);
+	enum archive_reason reason = archive_open(data, len, &limits, &m->arena, &m->archive);
+	uint64_t total;
 
+	if (!reason && m->archive.kind != ARCHIVE_ZIP)
+		reason = ARCHIVE_REASON_NO_END;
+	m->embedded = reason && may_be_embedded;
+	if (m->embedded)
+		reason = archive_open_as_java(data, len, &limits, &m->arena, &m->archive);
 	if (reason)
 		return reason;
-	*m->unpacked -= m->archive.total;
-	return m->archive.kind == ARCHIVE_ZIP ? ARCHIVE_REASON_NONE : ARCHIVE_REASON_NO_END;
+	total = m->archive.total;
+	m->entries = m->archive.entries;
+	if (m->maker->strict && m->maker->attest && m->archive.refused)
+		m->entries = archive_unshadow(&m->archive, &limits, &m->arena, &total);
+	if (!m->entries)
+		return ARCHIVE_REASON_MEMORY;
+	if (total > *m->unpacked)
+		return ARCHIVE_REASON_TOO_LARGE;
+	*m->unpacked -= total;
+	return ARCHIVE_REASON_NONE;
 }
 
-static int making_refuse(enum archive_reason reason, struct keel_buffer *error)
+int making_refuse(enum archive_reason reason, struct keel_buffer *error)
 {
 	keel_buffer_printf(error, "%s (%s)", archive_reason_text(reason), archive_reason_counter(reason));
 	return reason == ARCHIVE_REASON_MEMORY ? -ENOMEM : -EBADMSG;
 }
 
-static int making_run(struct making *m, struct keel_buffer *out, struct keel_buffer *error);
-
-static int nested_process(struct hand *h, const struct archive_entry *e, struct piece *piece, struct keel_buffer *error)
+static void making_report_unlisted(struct making *m)
 {
-	const struct making *m = h->m;
-	struct making inner = { .maker = m->maker, .report = m->report, .unpacked = m->unpacked, .depth = m->depth + 1 };
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
-	struct entry_content content;
-	enum archive_reason reason = entry_read(&h->entry, &m->archive, e, &content);
-	char upstream[WIRE_SHA256_SIZE], served[WIRE_SHA256_SIZE];
-	size_t mark;
-	int ret = 0;
-
-	if (reason) {
-		report_refused(m->report, e, reason);
-		return 0;
-	}
-	keel_arena_init(&inner.arena, 0);
-	reason = making_open(&inner, content.octets, content.size);
-	if (reason == ARCHIVE_REASON_MEMORY || reason == ARCHIVE_REASON_TOO_LARGE) {
-		ret = making_refuse(reason, error);
-	} else if (!reason && inner.depth > DEPTH_MAX) {
-		keel_buffer_printf(error, "archives are nested more than %d levels deep", DEPTH_MAX);
-		ret = -EBADMSG;
-	} else if (!reason) {
-		mark = report_nested_enter(m->report, e);
-		ret = making_run(&inner, &rewritten, error);
-		report_nested_leave(m->report, mark);
-	}
-	keel_arena_free(&inner.arena);
-	if (ret) {
-		keel_buffer_printf(error, ", in %.*s", (int)e->name_len, e->name);
-		return ret;
-	}
-	if (reason && jar_may_hold_code(content.octets, content.size)) {
-		report_refused(m->report, e, reason);
-		return 0;
-	}
-	wire_sha256(content.octets, content.size, upstream);
-	if (rewritten.len) {
-		content = (struct entry_content){ rewritten.data, rewritten.len, true };
-		wire_sha256(content.octets, content.size, served);
-	}
-	ret = report_nested_digests(m->report, e, upstream, rewritten.len ? served : upstream);
-	if (ret)
-		return ret;
-	return piece_keep(h, e, &content, piece);
+	/* An archive that is signed here is written anew, from its central directory. */
+	if (m->sign || !(m->archive.unlisted || m->hides_data))
+		return;
+	if (m->maker->strict)
+		report_unverifiable(m->report, "entries outside the central directory");
+	else
+		report_unchecked(m->report, NULL, "it has entries outside the central directory; set verify.strict");
 }
 
-/* One after the other: each has all workers to itself. */
-static int nested_process_all(struct making *m, struct keel_buffer *error)
-{
-	struct hand h = { .m = m };
-	int ret = entry_hand_init(&h.entry, &(struct passes){ 0 });
-
-	for (uint32_t i = 0; i < m->archive.n && !ret; i++)
-		if (m->pieces[i].event == NESTED)
-			ret = nested_process(&h, &m->archive.entries[i], &m->pieces[i], error);
-	entry_hand_free(&h.entry);
-	return ret;
-}
-
-static int making_run(struct making *m, struct keel_buffer *out, struct keel_buffer *error)
+int making_run(struct making *m, struct keel_buffer *out, struct keel_buffer *error)
 {
 	enum signature_state signature = SIGNATURE_NONE;
-	int ret = read_manifest(m) ?: signature_verify(&m->archive, m->old, m->old_len, &signature, error) ?: see(m);
+	int ret;
 
+	if (m->embedded && !m->maker->attest) {
+		report_unverifiable(m->report, "a ZIP inside another format cannot be rewritten");
+		return 0;
+	}
+	if (m->embedded)
+		report_unchecked(m->report, NULL, "only the ZIP that java finds in it is verified");
+	ret = read_manifest(m) ?: signature_verify(&m->archive, m->old, m->old_len, &signature, error) ?: see(m);
 	if (ret)
 		return ret;
 	if (!m->depth)
@@ -341,6 +321,7 @@ static int making_run(struct making *m, struct keel_buffer *out, struct keel_buf
 	ret = m->pieces ? work_all(m) : -ENOMEM;
 	if (m->has_classpath)
 		classpath_free(&m->classpath);
+	making_report_unlisted(m);
 	ret = ret ?: nested_process_all(m, error);
 	if (!ret && !m->maker->attest)
 		ret = repack_write(m, out);
@@ -355,21 +336,29 @@ static int making_run(struct making *m, struct keel_buffer *out, struct keel_buf
 /* Rewriting replaces a bad class and leaves a bad entry out of a JAR. Other archives must not lose files silently. */
 static bool report_is_fatal(const struct jar_maker *maker, const struct report *report)
 {
+	if (report->unverifiable)
+		return true;
 	return maker->attest ? report->failures : !maker->always_sign && report->entries_refused > report->shadowed;
+}
+
+bool jar_begins_like_one(const uint8_t *data, size_t len)
+{
+	return len > 2 && (!memcmp(data, "PK", 2) || !memcmp(data, "#!", 2));
 }
 
 int jar_make(const struct jar_maker *maker, const uint8_t *octets, size_t len, struct keel_buffer *out,
 	     json_t **report_json, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(report_free) struct report report;
-	uint64_t unpacked = maker->unpacked;
-	struct making m = { .maker = maker, .report = &report, .unpacked = &unpacked };
+	uint64_t unpacked = maker->unpacked, searchable = maker->unpacked;
+	struct making m = { .maker = maker, .report = &report, .unpacked = &unpacked, .searchable = &searchable };
+	const bool may_be_embedded = !maker->always_sign && !jar_begins_like_one(octets, len);
 	enum archive_reason reason;
 	int ret;
 
 	keel_arena_init(&m.arena, 0);
 	report_init(&report);
-	reason = making_open(&m, octets, len);
+	reason = making_open(&m, octets, len, may_be_embedded);
 	ret = reason ? making_refuse(reason, error) : making_run(&m, out, error);
 	keel_arena_free(&m.arena);
 	if (!ret && !maker->tolerated && report_is_fatal(maker, &report)) {

@@ -19,6 +19,7 @@ struct jar_maker {
 	unsigned release;       /* of the clients' Java */
 	bool attest;            /* only verify */
 	bool tolerated;         /* failures are reported but are no error */
+	bool strict;            /* verify.strict */
 	bool always_sign;       /* even an archive with neither a manifest nor classes of its own */
 };
 
@@ -33,7 +34,7 @@ int jar_make(const struct jar_maker *maker, const uint8_t *octets, size_t len, s
 /* The same for a class file outside an archive. */
 int jar_make_class(const struct jar_maker *maker, const char *name, const uint8_t *data, size_t len,
 		   struct keel_buffer *out, json_t **report, struct keel_buffer *error);
-/* Could a more lenient reader find classes or JARs in an archive that cannot be opened here? */
-bool jar_may_hold_code(const uint8_t *data, size_t len);
+/* With a ZIP's header or a launch script. Such a file is refused if it has damage that java accepts. */
+bool jar_begins_like_one(const uint8_t *data, size_t len);
 
 #endif

@@ -220,7 +220,7 @@ static int order_build(struct order *o, const uint8_t *data, size_t len, struct 
 	int ret;
 
 	digest_sha256(data, len, o->record.input);
-	o->record.product = product_classify(&o->path, data, len);
+	o->record.product = product_classify(o->site, &o->path, data, len);
 	o->record.asked = (uint64_t)time(NULL);
 	/* Other files keep upstream's checksum files, so the client can still compare them itself. */
 	if (o->download.mismatch != DIGEST_KINDS && (product_is_verified(o->record.product) ||

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "jvm-broker/broker/metrics.h"
+#include "jvm-broker/broker/search.h"
 #include "jvm-broker/broker/site.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -12,8 +13,7 @@
 
 #define LOGGED_NOTES_MAX 20
 
-/* A JVM loads classes from a ZIP whatever its name is, so the content decides. */
-static bool content_has_code(const uint8_t *data, size_t len)
+static bool content_names_code(const uint8_t *data, size_t len)
 {
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena;
 	struct archive archive;
@@ -21,21 +21,28 @@ static bool content_has_code(const uint8_t *data, size_t len)
 	keel_arena_init(&arena, 0);
 	/* java accepts some damage that the reader does not, such as trailing bytes; such a file must be refused */
 	if (archive_open(data, len, NULL, &arena, &archive))
-		return len > 2 && (!memcmp(data, "PK", 2) || !memcmp(data, "#!", 2)) && jar_may_hold_code(data, len);
-	for (uint32_t i = 0; archive.kind == ARCHIVE_ZIP && i < archive.n; i++) {
-		const struct archive_entry *e = &archive.entries[i];
-
-		if (archive_entry_ends(e, ".class") || archive_entry_ends(e, ".class/") ||
-		    path_names_archive(e->name, e->name_len))
-			return true;
-	}
-	return false;
+		return jar_begins_like_one(data, len) && search_damaged(data, len);
+	return archive.kind == ARCHIVE_ZIP && search_names(&archive);
 }
 
-enum product_kind product_classify(const struct path *path, const uint8_t *data, size_t len)
+static void unchecked_log(const struct path *path, const char *entry, const char *why)
 {
-	if (path->kind == PATH_JAR || content_has_code(data, len))
+	keel_log(KEEL_LOG_WARNING, "serving unverified content", "path", path->name, "entry", entry, "why", why, NULL);
+}
+
+/* A JVM loads classes from a ZIP whatever its name is, so the content decides. */
+enum product_kind product_classify(const struct site *site, const struct path *path, const uint8_t *data, size_t len)
+{
+	uint64_t budget = site->unpacked;
+	enum search_result found;
+
+	if (path->kind == PATH_JAR || content_names_code(data, len))
 		return PRODUCT_ARCHIVE;
+	found = search_content(data, len, &budget);
+	if (found == SEARCH_CODE && site->strict)
+		return PRODUCT_ARCHIVE;
+	if (found != SEARCH_DATA)
+		unchecked_log(path, "*", search_result_text(found));
 	return path_has_suffix(path->name, ".class") ? PRODUCT_CLASS : PRODUCT_PLAIN;
 }
 
@@ -46,7 +53,7 @@ static const char *json_text(const json_t *object, const char *key)
 
 static void report_log(const struct path *path, const json_t *report)
 {
-	const json_t *notes = json_object_get(report, "notes");
+	const json_t *notes = json_object_get(report, "notes"), *unchecked = json_object_get(report, "unchecked");
 
 	keel_log(KEEL_LOG_NOTICE, "processed a JAR", "path", path->name, "classes",
 		 KEEL_N(json_integer_value(json_object_get(report, "classes"))), "rewritten",
@@ -58,6 +65,11 @@ static void report_log(const struct path *path, const json_t *report)
 		keel_log(KEEL_LOG_WARNING, "refused a class", "path", path->name, "entry", json_text(note, "entry"),
 			 "outcome", json_text(note, "outcome"), "why",
 			 json_text(note, "fault") ?: json_text(note, "reason") ?: "", NULL);
+	}
+	for (size_t i = 0; i < json_array_size(unchecked) && i < LOGGED_NOTES_MAX; i++) {
+		const json_t *note = json_array_get(unchecked, i);
+
+		unchecked_log(path, json_text(note, "entry"), json_text(note, "reason"));
 	}
 }
 

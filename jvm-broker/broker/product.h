@@ -19,7 +19,8 @@ static inline bool product_is_verified(enum product_kind kind)
 	return kind != PRODUCT_PLAIN;
 }
 
-enum product_kind product_classify(const struct path *path, const uint8_t *data, size_t len);
+/* Logs a warning if the file may hold code that will not be verified. */
+enum product_kind product_classify(const struct site *site, const struct path *path, const uint8_t *data, size_t len);
 /*
  * Builds the response body and its report for the file that 'record' describes, stores them in the cache and opens
  * them. Returns 0, or an error of jar_make.

@@ -12,6 +12,7 @@
 void report_init(struct report *r)
 {
 	*r = (struct report){ .notes = json_array(),
+			      .unchecked = json_array(),
 			      .nested = json_array(),
 			      .nested_digests = json_object(),
 			      .upstream_signature = "none" };
@@ -21,6 +22,7 @@ void report_init(struct report *r)
 void report_free(struct report *r)
 {
 	json_decref(r->notes);
+	json_decref(r->unchecked);
 	json_decref(r->nested);
 	json_decref(r->nested_digests);
 	keel_buffer_free(&r->prefix);
@@ -47,6 +49,22 @@ static void note(struct report *r, const struct archive_entry *e, json_t *what)
 		json_array_append(r->notes, what);
 	}
 	json_decref(what);
+}
+
+static const struct archive_entry whole_archive = { .name = "*", .name_len = 1 };
+
+void report_unchecked(struct report *r, const struct archive_entry *e, const char *reason)
+{
+	if (json_array_size(r->unchecked) < REPORT_NOTES_MOST)
+		json_array_append_new(r->unchecked,
+				      json_pack("{s:o, s:s}", "entry", report_entry_name(r, e ? e : &whole_archive),
+						"reason", reason));
+}
+
+void report_unverifiable(struct report *r, const char *reason)
+{
+	r->unverifiable++;
+	note(r, &whole_archive, json_pack("{s:s, s:s}", "outcome", "unverifiable", "reason", reason));
 }
 
 size_t report_nested_enter(struct report *r, const struct archive_entry *e)
@@ -130,12 +148,12 @@ int report_finish(struct report *r, json_t **out)
 				   (json_int_t)r->entries_refused, "removed_signatures", report_signatures(r), "notes",
 				   r->notes);
 
-	if (json_object_update_new(report,
-				   json_pack("{s:I, s:I, s:I, s:I, s:s, s:O, s:O}", "failures", (json_int_t)r->failures,
-					     "deferred_link_checks", (json_int_t)r->deferred, "newer_classes",
-					     (json_int_t)r->newer, "shadowed_entries", (json_int_t)r->shadowed,
-					     "upstream_signature", r->upstream_signature, "nested", r->nested,
-					     "nested_digests", r->nested_digests))) {
+	if (json_object_update_new(report, json_pack("{s:I, s:I, s:I, s:I, s:s, s:O, s:O, s:O}", "failures",
+						     (json_int_t)r->failures, "deferred_link_checks",
+						     (json_int_t)r->deferred, "newer_classes", (json_int_t)r->newer,
+						     "shadowed_entries", (json_int_t)r->shadowed, "upstream_signature",
+						     r->upstream_signature, "nested", r->nested, "nested_digests",
+						     r->nested_digests, "unchecked", r->unchecked))) {
 		json_decref(report);
 		return -ENOMEM;
 	}

@@ -14,7 +14,8 @@
 
 struct report {
 	uint64_t classes, entries_refused;
-	uint64_t failures; /* classes and entries that failed, whether or not a note names them */
+	uint64_t failures;     /* classes and entries that failed, whether or not a note names them */
+	uint64_t unverifiable; /* failures that rewriting does not repair */
 	uint64_t deferred, newer,
 		shadowed; /* attest mode: link checks left to the JVM, classes above the JDK's version, duplicates */
 	const char *upstream_signature;
@@ -23,6 +24,7 @@ struct report {
 	json_t *nested_digests;    /* owned: by upstream digest, the served sha256 and the path */
 	uint64_t outcomes[CHANGE_OUTCOMES_N], counts[CHANGE_COUNTS_N];
 	json_t *notes;                 /* owned: of classes that do not verify, and entries that were left out */
+	json_t *unchecked;             /* owned: entries that may hold code and are served unverified */
 	struct keel_buffer signatures; /* owned: names of signature files, with blanks between */
 };
 
@@ -31,6 +33,10 @@ void report_free(struct report *r);
 void report_class(struct report *r, const struct archive_entry *e, const struct change *change);
 void report_signature(struct report *r, const struct archive_entry *e);
 void report_refused(struct report *r, const struct archive_entry *e, enum archive_reason reason);
+/* Notes that an entry, or with NULL the archive at hand, may hold code that is served unverified. It is no failure. */
+void report_unchecked(struct report *r, const struct archive_entry *e, const char *reason);
+/* A failure of the archive at hand. */
+void report_unverifiable(struct report *r, const char *reason);
 /* Entries reported between these two calls belong to the nested archive e. The first returns the second's argument. */
 size_t report_nested_enter(struct report *r, const struct archive_entry *e);
 void report_nested_leave(struct report *r, size_t mark);

@@ -77,6 +77,8 @@ static const struct keel_setting rows[] = {
 	  .help = "The lib/modules file of the clients' JDK, which also sets the newest class version; empty or missing = defer all link checks to run time." },
 	{ "verify.class_path", KEEL_SETTING_STRINGS, AT(class_path), "",
 	  .help = "JARs that clients have on their class path besides the requested one." },
+	{ "verify.strict", KEEL_SETTING_BOOL, AT(strict), "false",
+	  .help = "Also verify nested archives of any name, ZIPs inside other formats and shadowed entries, and refuse entries outside the central directory; otherwise only log them." },
 	{ "verify.tolerated", KEEL_SETTING_STRINGS, AT(tolerated), "",
 	  .help = "Archives that are served although they fail verification, in attest mode with the verdict failed: shell patterns of paths." },
 

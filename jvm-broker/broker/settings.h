@@ -32,6 +32,7 @@ struct broker_settings {
 
 	char *image;
 	char **class_path, **tolerated;
+	bool strict;
 
 	bool replace, certify;
 	uint64_t work, octets, threads, resources;

@@ -294,6 +294,7 @@ struct jar_maker site_maker(const struct site *site, const struct path *path)
 				   .unpacked = site->unpacked,
 				   .release = site->world ? site->world->base.release : VERIFY_RELEASE_MAX,
 				   .attest = site->attest,
+				   .strict = site->strict,
 				   .tolerated = named_matches(site->tolerated, path->name),
 				   .always_sign = path->kind == PATH_JAR };
 }
@@ -333,7 +334,8 @@ void site_key(const struct site *site, const struct path *path, enum product_kin
 {
 	uint8_t parts[4][DIGEST_SHA256_LEN] = { 0 };
 
-	/* what passes as it is depends on nothing else */
+	/* It also decides which files pass as they are; those depend on nothing else. */
+	parts[3][3] = site->strict;
 	if (product_is_verified(kind)) {
 		const struct jar_maker maker = site_maker(site, path);
 
@@ -356,6 +358,7 @@ int site_new(const struct broker_settings *s, const struct site *old, struct sit
 		return -ENOMEM;
 	site->references = 1;
 	site->attest = s->mode == BROKER_MODE_ATTEST;
+	site->strict = s->strict;
 	site->fresh = s->fresh;
 	site->fresh_missing = s->fresh_missing < s->fresh ? s->fresh_missing : s->fresh;
 	site->unpacked = s->unpacked;

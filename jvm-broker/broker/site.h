@@ -28,6 +28,7 @@ struct site {
 	size_t domains_n;
 	char *tolerated; /* owned: verify.tolerated, likewise */
 	bool attest;     /* serve.mode */
+	bool strict;     /* verify.strict */
 	struct signer *signer;
 	struct site_world *world; /* what clients have; NULL: that is not known */
 	uint64_t fresh, fresh_missing, unpacked;

@@ -111,6 +111,23 @@ static void check_entries(const struct archive *a, struct archive_inflater *infl
 	}
 }
 
+/* The ZIP that java finds can be read, with its shadowed entries. */
+static void check_as_java(const uint8_t *data, size_t size, struct archive_inflater *inflater, struct keel_arena *arena)
+{
+	const struct archive_entry *entries;
+	const uint8_t *content;
+	uint64_t total = 0;
+	struct archive a;
+
+	if (archive_open_as_java(data, size, &limits, arena, &a))
+		return;
+	check_overlaps(&a);
+	entries = archive_unshadow(&a, &limits, arena, &total);
+	require(entries != NULL, "no memory");
+	for (uint32_t i = 0; i < a.n && total <= limits.total_size; i++)
+		archive_read(&a, &entries[i], inflater, arena, &content);
+}
+
 void opened_check(const uint8_t *data, size_t size)
 {
 	struct archive_inflater *inflater = archive_inflater_new();
@@ -125,6 +142,7 @@ void opened_check(const uint8_t *data, size_t size)
 			check_copy(&a, inflater, &arena);
 		}
 	}
+	check_as_java(data, size, inflater, &arena);
 	keel_arena_free(&arena);
 	archive_inflater_free(&inflater);
 }

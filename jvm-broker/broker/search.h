@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Searches content for classes that a JVM could load, whatever the names of the archives around them. */
+#ifndef JVM_BROKER_BROKER_SEARCH_H
+#define JVM_BROKER_BROKER_SEARCH_H
+
+#include "jvm-broker/archive/archive.h"
+
+#define SEARCH_DEPTH_MAX 4 /* levels of nested archives */
+
+enum search_result {
+	SEARCH_DATA,
+	SEARCH_INCOMPLETE, /* no code was found, but a part is unreadable or beyond the limits */
+	SEARCH_CODE,
+};
+
+/* Does it have an entry that is named like a class or an archive? */
+bool search_names(const struct archive *a);
+/* Could a more lenient reader find classes or JARs in an archive that cannot be opened here? */
+bool search_damaged(const uint8_t *data, size_t len);
+/* A quick test: if it is false, search_content finds nothing. */
+bool search_is_needed(const uint8_t *data, size_t len);
+/* budget: the bytes that may still be unpacked, which this reduces. */
+enum search_result search_content(const uint8_t *data, size_t len, uint64_t *budget);
+/* Why content with this result, which is not SEARCH_DATA, is served unverified. */
+const char *search_result_text(enum search_result result);
+
+#endif
