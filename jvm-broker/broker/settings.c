@@ -15,6 +15,9 @@
 
 static const char *const levels[] = { "error", "warning", "notice", "info", "debug", NULL };
 static const char *const modes[] = { [BROKER_MODE_REWRITE] = "rewrite", [BROKER_MODE_ATTEST] = "attest", NULL };
+static const char *const local_code_actions[] = {
+	[BROKER_LOCAL_CODE_ALLOW] = "allow", [BROKER_LOCAL_CODE_WARN] = "warn", [BROKER_LOCAL_CODE_REFUSE] = "refuse", NULL
+};
 
 /* clang-format off */
 static const struct keel_setting rows[] = {
@@ -127,6 +130,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Build those archives as AOT caches, with their classes loaded and linked, for Java 25 and later." },
 	{ "central.prune_after", KEEL_SETTING_SECONDS, AT(prune_after), "0", 0, 315360000,
 	  .help = "Time after which dvm-run removes unused JDKs, JARs and archives from its cache; 0 = never." },
+	{ "central.local_code", KEEL_SETTING_CHOICE, AT(local_code), "allow", .choices = local_code_actions,
+	  .help = "What dvm-run does if a command can load code that has not come from the broker: allow, warn or refuse." },
 	{ "console.listen", KEEL_SETTING_STRING, AT(console_listen), "", .restart = true,
 	  .help = "Listen address of the web console, which needs central.path; empty = disabled." },
 	{ "console.tls", KEEL_SETTING_BOOL, AT(console_tls), "true", .restart = true,

@@ -10,6 +10,12 @@ enum broker_mode {
 	BROKER_MODE_ATTEST,
 };
 
+enum broker_local_code {
+	BROKER_LOCAL_CODE_ALLOW,
+	BROKER_LOCAL_CODE_WARN,
+	BROKER_LOCAL_CODE_REFUSE,
+};
+
 struct broker_settings {
 	char *user;
 	int log_level;
@@ -44,6 +50,7 @@ struct broker_settings {
 
 	char *central_path, *console_listen;
 	uint64_t audit_size, prune_after;
+	int local_code; /* enum broker_local_code */
 	bool archives, aot, console_tls;
 
 	char *cache_path;

@@ -12,6 +12,7 @@
 #include "tools/dvm-run/audit.h"
 #include "tools/dvm-run/java_command.h"
 #include "tools/dvm-run/local.h"
+#include "tools/dvm-run/local_code.h"
 #include "tools/dvm-run/race.h"
 #include "tools/dvm-run/revocation.h"
 #include "tools/dvm-run/session.h"
@@ -327,6 +328,24 @@ static int run_prepare(struct run *run)
 	}
 }
 
+static int local_code_check(struct run *run)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
+	const char *action = wire_text(run->launch, "local_code");
+
+	if (!*action)
+		return 0;
+	local_code_find(&run->command, json_object_get(run->launch, "files"), run->jars, &found);
+	if (!found.len)
+		return found.failed;
+	if (strcmp(action, "warn") != 0)
+		return run_fail(run, "the broker's central.local_code refuses code that it has not verified: %s",
+				keel_buffer_text(&found) ?: "");
+	fprintf(stderr, "dvm-run: the JVM may load code that the broker has not verified: %s\n",
+		keel_buffer_text(&found) ?: "");
+	return 0;
+}
+
 static int arguments_build(struct run *run)
 {
 	char *const *given = run->command.arguments;
@@ -477,6 +496,8 @@ int broker_run(const struct broker_options *options, char *const *arguments)
 	ret = ret ?: cache_init(&run.cache, &run.site, options->cache, &run.error);
 	ret = ret ?: request_build(&run, options) ?: run_prepare(&run);
 	link_exit(&run.link);
+	if (!ret)
+		ret = local_code_check(&run);
 	ret = ret ?: arguments_build(&run) ?: jvm_start(&run);
 	if (ret) {
 		fprintf(stderr, "dvm-run: %s\n", run.error.len ? keel_buffer_text(&run.error) : strerror(-ret));

@@ -55,7 +55,7 @@ static const char *const aot_excluding_prefixes[] = {
 	"-XX:VMOptionsFile",
 	NULL,
 };
-static const char *const option_variables[] = { "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS" };
+const char *const java_option_variables[] = { "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", NULL };
 
 static bool option_allows_aot(const char *word)
 {
@@ -69,8 +69,8 @@ static bool option_allows_aot(const char *word)
 
 static bool environment_allows_aot(void)
 {
-	for (size_t i = 0; i < KEEL_COUNT(option_variables); i++) {
-		KEEL_AUTO_FREE char *words = wire_printf("%s", getenv(option_variables[i]) ?: "");
+	for (const char *const *name = java_option_variables; *name; name++) {
+		KEEL_AUTO_FREE char *words = wire_printf("%s", getenv(*name) ?: "");
 
 		for (char *rest = words; rest;)
 			if (!option_allows_aot(strsep(&rest, " \t\n\"'")))
@@ -87,6 +87,11 @@ static bool list_has(const char *const *list, const char *word)
 	return false;
 }
 
+bool java_option_sets_class_path(const char *word)
+{
+	return list_has(class_path_options, word) || !strncmp(word, CLASS_PATH_JOINED, strlen(CLASS_PATH_JOINED));
+}
+
 void java_command_parse(struct java_command *command, char *const *arguments)
 {
 	bool jar = false;
@@ -100,6 +105,7 @@ void java_command_parse(struct java_command *command, char *const *arguments)
 		command->n_options = i + 1;
 		command->allows_aot &= option_allows_aot(word);
 		jar |= !strcmp(word, "-jar");
+		command->is_module |= !strcmp(word, "-m") || !strcmp(word, "--module");
 		for (size_t k = 0; k < KEEL_COUNT(archive_prefixes); k++)
 			command->own_archive |= !strncmp(word, archive_prefixes[k], strlen(archive_prefixes[k]));
 		if (!strncmp(word, CLASS_PATH_JOINED, strlen(CLASS_PATH_JOINED))) {
@@ -112,6 +118,7 @@ void java_command_parse(struct java_command *command, char *const *arguments)
 			i++;
 		} else if (!strncmp(word, "--module=", 9)) {
 			command->application = word + 9;
+			command->is_module = true;
 		} else if (*word != '-' && *word != '@') {
 			command->application = word;
 			command->class_path = jar ? word : command->class_path;
@@ -120,8 +127,7 @@ void java_command_parse(struct java_command *command, char *const *arguments)
 	}
 }
 
-/* An empty element is the working directory. */
-static bool element_is_local(const char *element)
+bool java_element_is_local(const char *element)
 {
 	return strchr("/.", *element) != NULL;
 }
@@ -136,8 +142,8 @@ int java_command_files(const struct java_command *command, json_t *files)
 		const char *element = strsep(&rest, ":");
 
 		/* The order in which java expands a wildcard is not known, and an archive depends on it. */
-		local |= element_is_local(element) || wire_is_wildcard(element);
-		if (!element_is_local(element) && json_array_append_new(files, json_string(element)))
+		local |= java_element_is_local(element) || wire_is_wildcard(element);
+		if (!java_element_is_local(element) && json_array_append_new(files, json_string(element)))
 			return -1;
 		leading += !local;
 	}
@@ -154,7 +160,7 @@ char *java_command_localize(const struct java_command *command, const char *dire
 	for (char *rest = elements; rest;) {
 		const char *element = strsep(&rest, ":");
 
-		if (!element_is_local(element))
+		if (!java_element_is_local(element))
 			keel_buffer_printf(&out, "%s/", directory);
 		keel_buffer_printf(&out, "%s%s", element, rest ? ":" : "");
 	}

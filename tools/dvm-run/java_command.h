@@ -15,10 +15,17 @@ struct java_command {
 	const char *class_path;  /* NULL if there is none */
 	size_t class_path_at;    /* the argument that ends with it */
 	size_t n_options;        /* the arguments up to the application */
+	bool is_module;          /* the application is */
 	bool own_archive;        /* the arguments configure class data sharing */
 	bool allows_aot;         /* no option is known to make the JVM reject an AOT cache */
 };
 
+/* The environment variables from which java takes options. Ends with NULL. */
+extern const char *const java_option_variables[];
+
+bool java_option_sets_class_path(const char *word);
+/* Of a class path. An empty element is the working directory. */
+bool java_element_is_local(const char *element);
 void java_command_parse(struct java_command *command, char *const *arguments);
 /*
  * Appends the repository paths. Returns how many of them precede the first local element or wildcard, or -1 if one is

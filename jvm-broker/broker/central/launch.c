@@ -110,6 +110,9 @@ static void launch_reply(struct launch *launch)
 			     launch->descriptions);
 	if (central->prune_after)
 		json_object_set_new(document, "prune_after", json_integer((json_int_t)central->prune_after));
+	if (central->local_code != BROKER_LOCAL_CODE_ALLOW)
+		json_object_set_new(document, "local_code",
+				    json_string(central->local_code == BROKER_LOCAL_CODE_WARN ? "warn" : "refuse"));
 	launch_add_archive(launch, document);
 	central_reply_sealed(central, launch->request, document);
 }
