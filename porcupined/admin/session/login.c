@@ -143,14 +143,19 @@ static enum visit_verdict account_admit(struct visitor *visitor)
 VISITOR_OP(admit)
 {
 	const enum session_state state = session_load(visitor);
+	enum stamp_state stamp;
 
 	visitor->standing = STANDING_NONE;
 	if (state == SESSION_UNKNOWN)
 		return VISIT_UNAVAILABLE;
 	if (state == SESSION_ABSENT)
 		return VISIT_NO_SESSION;
-	/* It is removed, or it would return during an outage of the directory. */
-	if (stamp_is_outdated(visitor)) {
+	stamp = stamp_check(visitor);
+	/* The password may have changed since the session's last request. */
+	if (stamp == STAMP_UNKNOWN)
+		return VISIT_UNAVAILABLE;
+	/* It is removed, or it would return at a server of the directory that lags. */
+	if (stamp == STAMP_OUTDATED) {
 		session_end(visitor);
 		return VISIT_NO_SESSION;
 	}

@@ -6,6 +6,10 @@
 #include "porcupined/account/ldap/directory.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
+
+/* Of a single sign-on while the directory was down. The directory's stamps are escaped, and so never equal it. */
+#define STAMP_UNREAD "*"
 
 /* Leaves out unchanged if there is no stamp. */
 static int stamp_read(const struct visitor *visitor, char out[VISITOR_STAMP_SIZE])
@@ -39,14 +43,26 @@ int stamp_take(struct visitor *visitor, const char *password)
 
 void stamp_take_by_token(struct visitor *visitor)
 {
-	stamp_read(visitor, visitor->stamp);
+	if (directory_is_configured(visitor->node->directory) && stamp_read(visitor, visitor->stamp))
+		strcpy(visitor->stamp, STAMP_UNREAD);
 }
 
-bool stamp_is_outdated(const struct visitor *visitor)
+enum stamp_state stamp_check(const struct visitor *visitor)
 {
+	static struct keel_log_limit limit = { .burst = 10, .interval = 60 };
 	char present[VISITOR_STAMP_SIZE] = "";
 
-	if (*visitor->stamp)
-		stamp_read(visitor, present);
-	return *present && strcmp(present, visitor->stamp) != 0;
+	if (!*visitor->stamp)
+		return STAMP_CURRENT;
+	/* No answer will ever come. */
+	if (!directory_is_configured(visitor->node->directory))
+		return STAMP_OUTDATED;
+	if (!stamp_read(visitor, present))
+		return strcmp(present, visitor->stamp) ? STAMP_OUTDATED : STAMP_CURRENT;
+	/* The provider has checked the user during the outage. */
+	if (!strcmp(visitor->stamp, STAMP_UNREAD))
+		return STAMP_CURRENT;
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot check a web session: the directory does not answer", "user",
+			 visitor->account.address, NULL);
+	return STAMP_UNKNOWN;
 }

@@ -5,11 +5,16 @@
 
 #include "porcupined/admin/session/visitor.h"
 
+enum stamp_state {
+	STAMP_CURRENT,
+	STAMP_OUTDATED, /* the password has changed, or the entry is gone */
+	STAMP_UNKNOWN,  /* the directory does not answer */
+};
+
 /* Sets the visitor's stamp after a login with that password. Returns 0, -EACCES or a temporary error. */
 int stamp_take(struct visitor *visitor, const char *password);
-/* The same after single sign-on, which does not need the directory. */
+/* The same after single sign-on, which does not need the directory: a session then lasts until that returns. */
 void stamp_take_by_token(struct visitor *visitor);
-/* Whether the password has changed since. False while the directory does not answer. */
-bool stamp_is_outdated(const struct visitor *visitor);
+enum stamp_state stamp_check(const struct visitor *visitor);
 
 #endif
