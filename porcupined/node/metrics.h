@@ -28,7 +28,7 @@
 	X(COUNTER,   closed_login, "porcupined_connections_closed_total", "reason=\"login\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
 	X(COUNTER,   closed_slow, "porcupined_connections_closed_total", "reason=\"slow\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
 	X(COUNTER,   closed_address, "porcupined_connections_closed_total", "reason=\"address\"", "Connections that the node has closed: to make way for another, for lack of a login, for their slowness, or as HTTP connections beyond the limit of an address.") \
-	X(COUNTER,   unnamed_clients,  "porcupined_web_unnamed_clients_total", NULL, "POST requests to the console, the portal or the API from a balancer of proxy.networks that has not named its client.") \
+	X(COUNTER,   unnamed_clients,  "porcupined_web_unnamed_clients_total", NULL, "POST requests to the console, the portal or the API from a listed proxy or balancer that has not named its client.") \
 	X(COUNTER,   front_deaths,     "porcupined_front_failures_total", "kind=\"death\"", "Failures of the confined processes: crashes and hangs, and requests beyond their rights.") \
 	X(COUNTER,   front_refusals,   "porcupined_front_failures_total", "kind=\"refusal\"", "Failures of the confined processes: crashes and hangs, and requests beyond their rights.") \
 	X(COUNTER,   queue_poisoned,   "porcupined_queue_poisoned_total", NULL, "Queue entries held because a confined process has crashed twice while it worked on them.") \

@@ -171,6 +171,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	if (!ret)
 		ret = web_proxies_parse(s, &r->web_proxies);
 	if (!ret)
+		ret = keel_networks_parse(s->proxy_web_networks, &r->http_proxies, "proxy.web_networks", NULL);
+	if (!ret)
 		ret = oauth_rules_init(&r->oauth, &s->oauth);
 	if (!ret)
 		ret = keel_networks_parse(s->trusted_networks, &r->trusted, NULL, NULL);
@@ -316,6 +318,7 @@ void rules_put(struct rules **at)
 	verify_rules_exit(&r->verify);
 	problem_rules_exit(&r->problems);
 	keel_networks_free(&r->web_proxies);
+	keel_networks_free(&r->http_proxies);
 	json_decref(r->stored);
 	free(r->queue.held_domains);
 	keel_networks_free(&r->relay_networks);

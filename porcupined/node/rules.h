@@ -56,7 +56,8 @@ struct rules {
 	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
 	uint64_t sessions_per_user, failed_logins_per_user;
 	struct keel_networks trusted, proxies, nat64;
-	struct keel_networks web_proxies; /* may name the client of an HTTP request */
+	struct keel_networks web_proxies;  /* may name the client of an HTTP connection, by a PROXY header */
+	struct keel_networks http_proxies; /* those of them that write the requests, and so may add fields */
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t connection_wait, login_wait, imap_keepalive;

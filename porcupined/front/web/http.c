@@ -88,16 +88,26 @@ static keel_http_preamble_parse_fn *preamble_find(void *arg, const struct in6_ad
 	return keel_networks_contain(&front.loop->rules->web_proxies, peer) ? preamble_parse : NULL;
 }
 
+/* Local programs connect from these addresses, and so does a web server on the same machine. */
+static bool address_is_own(const struct in6_addr *address)
+{
+	if (IN6_IS_ADDR_V4MAPPED(address))
+		return address->s6_addr32[3] == htonl(INADDR_LOOPBACK);
+	return IN6_IS_ADDR_LOOPBACK(address);
+}
+
 /*
- * A balancer for mail may pass the web ports' TLS through as it is, so that no limit can tell its clients apart. Health
- * checks name no client either, but they post nothing.
+ * A proxy may pass the web ports' TLS through as it is, so that no limit can tell its clients apart. Health checks name
+ * no client either, but they post nothing.
  */
 static void balancer_check(const struct rules *rules, struct evhttp_request *request, const struct in6_addr *peer)
 {
 	static struct keel_log_limit limit = { .burst = 1, .interval = 600 };
 	char address[INET6_ADDRSTRLEN] = "";
 
-	if (evhttp_request_get_command(request) != EVHTTP_REQ_POST || !keel_networks_contain(&rules->proxies, peer))
+	if (evhttp_request_get_command(request) != EVHTTP_REQ_POST)
+		return;
+	if (address_is_own(peer) && !keel_networks_contain(&rules->proxies, peer))
 		return;
 	keel_count(&node_metric.unnamed_clients);
 	inet_ntop(AF_INET6, peer, address, sizeof(address));
@@ -116,11 +126,12 @@ static struct sockaddr_in6 client_follow(const struct rules *rules, struct evhtt
 	for (; field; field = field->next.tqe_next)
 		if (!strcasecmp(field->key, "X-Forwarded-For"))
 			lines[n++ % FORWARDED_LINES_MAX] = field->value;
-	if (!n && keel_networks_contain(&rules->web_proxies, &client.sin6_addr))
-		balancer_check(rules, request, &client.sin6_addr);
+	/* Behind a balancer that passes the bytes through, the field is the client's own. */
 	for (size_t i = 1; i <= n && i <= FORWARDED_LINES_MAX; i++)
-		if (!forwarded_follow(lines[(n - i) % FORWARDED_LINES_MAX], &rules->web_proxies, &client.sin6_addr))
+		if (!forwarded_follow(lines[(n - i) % FORWARDED_LINES_MAX], &rules->http_proxies, &client.sin6_addr))
 			break;
+	if (keel_networks_contain(&rules->web_proxies, &client.sin6_addr))
+		balancer_check(rules, request, &client.sin6_addr);
 	return client;
 }
 
@@ -141,7 +152,7 @@ bool http_was_secure(struct evhttp_request *request)
 	const struct in6_addr peer = keel_http_request_client(request);
 	const char *scheme = evhttp_find_header(evhttp_request_get_input_headers(request), "X-Forwarded-Proto");
 
-	if (!keel_networks_contain(&front.loop->rules->web_proxies, &peer))
+	if (!keel_networks_contain(&front.loop->rules->http_proxies, &peer))
 		return false;
 	return scheme && !strcasecmp(scheme, "https");
 }

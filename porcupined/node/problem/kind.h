@@ -157,7 +157,7 @@ enum {
 	  "Make sure that it has a strong password; the lines 'login deferred' in the node's log name it.") \
 	X(PROXY_NAMES_NO_CLIENT, "proxy-names-no-client", "ProxyNamesNoClient", WARNING, SHARED, 1, 0, \
 	  "A balancer does not name its web clients", \
-	  "Let it send PROXY or X-Forwarded-For to the web ports, or no limit can tell its clients apart.") \
+	  "Let it send PROXY to the web ports, or X-Forwarded-For if it is in proxy.web_networks.") \
 	X(DELIVERY_SLOW, "delivery-slow", "DeliverySlow", WARNING, SHARED, 8, 0, \
 	  "Acknowledging a message takes more than a second", \
 	  "Check the disks, the milters and the resolver, or add a node.") \

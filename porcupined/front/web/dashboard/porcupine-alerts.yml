@@ -273,7 +273,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A balancer does not name its web clients."
-          description: "Let it send PROXY or X-Forwarded-For to the web ports, or no limit can tell its clients apart. porcupinectl problems has the details."
+          description: "Let it send PROXY to the web ports, or X-Forwarded-For if it is in proxy.web_networks. porcupinectl problems has the details."
       - alert: PorcupineDeliverySlow
         expr: max by (job) (porcupined_problems{kind="delivery-slow"}) > 0
         labels: {severity: warning}
