@@ -227,6 +227,13 @@ int admin_change_failed(const struct admin *admin, int ret, const char *what, st
 	return admin_say(error, ret, "%s: %s", what, missing ? ADMIN_INCOMPLETE : store_strerror(admin->store, ret));
 }
 
+int admin_edit_failed(const struct admin *admin, int ret, struct keel_buffer *error)
+{
+	if (ret == -EEXIST)
+		return admin_say(error, ret, "not stored: another command has just taken the address");
+	return admin_change_failed(admin, ret, "not stored", error);
+}
+
 int admin_commit(const struct admin *admin, struct mail_edit *edits, size_t n, struct keel_buffer *error)
 {
 	int ret;
@@ -241,7 +248,7 @@ int admin_commit(const struct admin *admin, struct mail_edit *edits, size_t n, s
 	}
 	ret = admin_submit(admin->mail,
 			   &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = edits, .n_edits = n });
-	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
+	return ret ? admin_edit_failed(admin, ret, error) : 0;
 }
 
 bool admin_is_postmaster(const char *canonical)

@@ -38,6 +38,10 @@ int admin_domain_check_local(const struct admin *admin, const char *domain, stru
 int admin_dkim_remove(const struct admin *admin, const char *domain);
 /* Fails unless the address is in a local domain, and is neither an account nor an alias. */
 int admin_address_check_free(const struct admin *admin, const char *address, bool synced, struct keel_buffer *error);
+/* The same for the address of an edit, which then fails if another node has taken the address meanwhile. */
+int admin_edit_check_free(const struct admin *admin, struct mail_edit *edit, bool synced, struct keel_buffer *error);
+/* As admin_change_failed(), for a MAIL_DIRECTORY. */
+int admin_edit_failed(const struct admin *admin, int ret, struct keel_buffer *error);
 /* The account of that address, or error. */
 int admin_account(const struct admin *admin, const char *address, struct store_account *out, struct keel_buffer *error);
 /* Blocking calls of the mail interface; each returns the call's error. */

@@ -313,6 +313,7 @@ struct mail_edit {
 	struct store_account account; /* for an alias or a domain, only address counts; the backend sets bucket */
 	const char *const *targets;   /* of an alias: see MAIL_ALIAS_FORWARD; NULL-terminated */
 	const struct store_mailbox_names *mailboxes; /* of a new account, subscribed; NULL is none */
+	bool is_exclusive;                           /* see store_txn_exclusive(); needs CLUSTER_VERSION_EXCLUSIVE */
 };
 
 struct mail_submit {

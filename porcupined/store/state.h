@@ -60,10 +60,13 @@ enum txn_guard {
 	TXN_GUARD_CURRENT, /* and the key is as the record `expected` left it */
 };
 
+#define TXN_GUARD_EXCLUSIVE_BIT 0x80u /* in a command's guard byte, from version 10 on */
+
 struct txn_record {
 	struct record record;
 	enum txn_guard guard;
 	uint16_t skipped;  /* entries before it that filing_resolve() has dropped */
+	bool is_exclusive; /* see store_txn_exclusive() */
 	uint64_t expected; /* LSN; in a change of flags, the index of the record's target */
 	struct store_id source;
 	size_t at;       /* of the record in small; unused for the transaction's own body */

@@ -203,6 +203,11 @@ uint64_t store_alias_digest(const char *targets);
  * account. If ref is NULL it removes the link, which must have that lsn: -ENOENT, -ESTALE.
  */
 int store_txn_link(struct store_txn *txn, const char *name, uint16_t bucket, const char *ref, uint64_t lsn);
+/*
+ * Adds a condition to the account, link or alias that was put last. The commit fails with -EEXIST if the address of
+ * the account or link has an alias, or that of the alias an account or a link. Returns 0 or -EINVAL.
+ */
+int store_txn_exclusive(struct store_txn *txn);
 void store_txn_free(struct store_txn **txn);
 /* The object id of the body, for replies and logs; valid after store_txn_deliver. */
 const struct store_id *store_txn_body_id(const struct store_txn *txn);

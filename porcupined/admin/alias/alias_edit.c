@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "porcupined/admin/alias/alias_state.h"
+#include "porcupined/mail/alias.h"
+#include "porcupined/mail/feature.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/store/local/srs.h"
@@ -78,6 +80,7 @@ int rule_edit(struct plan *plan, struct rule *rule)
 			       ? 0
 			       : admin_say(plan->error, -ELOOP, "%s cannot be a target of itself", rule->name);
 	}
+	edit.is_exclusive = ret == -ENOENT;
 	ret = !ret ? rule_meet_account(plan, rule, &account) : ret == -ENOENT ? 0 : ret;
 	if (!ret)
 		ret = rule_flatten(rule, &text);
@@ -104,6 +107,9 @@ int rule_edit(struct plan *plan, struct rule *rule)
 		plan_note(plan, rule, "had other targets");
 	*(old ? &plan->replaced : &plan->added) += 1;
 	edit.targets = rule->list;
+	/* Only --force may replace an alias or a group that another node has just added. */
+	if (!old && !plan->request->force && mail_version(plan->admin->mail) >= CLUSTER_VERSION_EXCLUSIVE)
+		edit.account.lsn = alias_digest("");
 	return plan_edit(plan, edit);
 }
 

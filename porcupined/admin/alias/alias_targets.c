@@ -64,12 +64,11 @@ int alias_targets_insert(json_t *targets, const char *target)
 	return json_array_insert_new(targets, at, json_string_nocheck(target)) ? -ENOMEM : 0;
 }
 
-int alias_targets_store(struct mail *mail, const char *alias, const char *stored, const json_t *targets,
-			bool skips_lease)
+static int targets_submit(struct mail *mail, struct mail_edit edit, const char *stored, const json_t *targets,
+			  bool skips_lease)
 {
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
 	const char **list = (const char **)keel_arena_zeroed(&arena, json_array_size(targets) + 1, sizeof(*list));
-	struct mail_edit edit = admin_edit(targets ? MAIL_EDIT_ALIAS : MAIL_EDIT_ALIAS_REMOVE, alias);
 	struct mail_submit submit = {
 		.command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1, .skips_lease = skips_lease
 	};
@@ -87,4 +86,20 @@ int alias_targets_store(struct mail *mail, const char *alias, const char *stored
 	/* A node of release 0.2.0 knows no condition. */
 	edit.account.lsn = 0;
 	return admin_submit(mail, &submit);
+}
+
+int alias_targets_store(struct mail *mail, const char *alias, const char *stored, const json_t *targets,
+			bool skips_lease)
+{
+	const struct mail_edit edit = admin_edit(targets ? MAIL_EDIT_ALIAS : MAIL_EDIT_ALIAS_REMOVE, alias);
+
+	return targets_submit(mail, edit, stored, targets, skips_lease);
+}
+
+int alias_targets_create(struct mail *mail, const char *alias, const json_t *targets)
+{
+	struct mail_edit edit = admin_edit(MAIL_EDIT_ALIAS, alias);
+
+	edit.is_exclusive = true;
+	return targets_submit(mail, edit, "", targets, false);
 }

@@ -25,5 +25,7 @@ int alias_targets_insert(json_t *targets, const char *target);
  */
 int alias_targets_store(struct mail *mail, const char *alias, const char *stored, const json_t *targets,
 			bool skips_lease);
+/* The same for an absent alias at an address without an account. Returns 0, -ESTALE, -EEXIST or another -errno. */
+int alias_targets_create(struct mail *mail, const char *alias, const json_t *targets);
 
 #endif

@@ -242,7 +242,7 @@ static json_t *group_describe(const char *address, const json_t *targets)
 static int group_finish(const struct group *group, int ret, json_t **result)
 {
 	if (ret)
-		return group->error->len ? ret : admin_change_failed(group->admin, ret, "not stored", group->error);
+		return group->error->len ? ret : admin_edit_failed(group->admin, ret, group->error);
 	*result = group_describe(group->address, group->targets);
 	return json_object_set_new(*result, "changed", json_integer((json_int_t)group->changed)) ? -ENOMEM : 0;
 }
@@ -277,7 +277,7 @@ static int group_create(struct group *group, json_t *request)
 	ret = members_add(group, json_object_get(request, "members"));
 	if (!ret && senders)
 		ret = senders_set(group, senders);
-	return ret ? ret : group_store(group);
+	return ret ? ret : alias_targets_create(group->admin->mail, group->address, group->targets);
 }
 
 ADMIN_RUN(admin_group_add)

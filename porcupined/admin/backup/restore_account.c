@@ -203,6 +203,8 @@ static int target_put(struct target *target, const char *state, struct keel_buff
 	struct mail_submit submit = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
 	int ret = keel_buffer_append(edits, &mark, sizeof(mark));
 
+	/* target_check() has found no alias. */
+	edit.is_exclusive = store_id_is_zero(&edit.account.id);
 	/* With many accounts the waits would add up, and a lease only refuses logins for a moment longer. */
 	submit.skips_lease = !target->restore->address;
 	submit.properties = (const void *)edits->data;

@@ -91,7 +91,7 @@ static int domain_restore(const char *name, const char *const *targets, void *ar
 	return name_add(names->restore, &edit);
 }
 
-static int alias_add(struct restore *restore, const char *name, const char *const *saved)
+static int alias_add(struct restore *restore, const char *name, const char *const *saved, bool is_exclusive)
 {
 	struct mail_edit edit = admin_edit(MAIL_EDIT_ALIAS, name);
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
@@ -111,6 +111,7 @@ static int alias_add(struct restore *restore, const char *name, const char *cons
 	for (size_t i = 0; i < json_array_size(targets); i++)
 		list[i] = json_string_value(json_array_get(targets, i));
 	edit.targets = list;
+	edit.is_exclusive = is_exclusive;
 	restore->aliases++;
 	return name_add(restore, &edit);
 }
@@ -140,7 +141,7 @@ static int alias_restore(const char *name, const char *const *targets, void *arg
 			     name);
 		return 0;
 	}
-	return alias_add(names->restore, name, targets);
+	return alias_add(names->restore, name, targets, ret == -ENOENT);
 }
 
 int restore_domains(struct restore *restore, const char *name)

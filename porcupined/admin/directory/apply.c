@@ -93,6 +93,7 @@ static int alias_edit_build(const struct plan_change *change, struct keel_arena 
 	*edit = admin_edit(MAIL_EDIT_ALIAS, change->address);
 	edit->account.lsn = change->digest;
 	edit->targets = targets;
+	edit->is_exclusive = change->is_exclusive;
 	return 0;
 }
 
@@ -243,6 +244,7 @@ static int edit_build(const struct sync *sync, const struct plan_change *change,
 		return 0;
 	}
 	*edit = (struct mail_edit){ MAIL_EDIT_ACCOUNT, account_build(change), .mailboxes = sync->admin->mailboxes };
+	edit->is_exclusive = change->is_exclusive;
 	if (change->action == PLAN_SUSPEND) {
 		edit->account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED | STORE_ACCOUNT_DEPARTED;
 		edit->account.flags &= ~(uint32_t)STORE_ACCOUNT_LEFT;

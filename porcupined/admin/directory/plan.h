@@ -60,6 +60,7 @@ struct plan_change {
 	bool is_gone;                   /* the removal of an alias whose address no other entry takes */
 	bool strips;                    /* an adoption by an entry that may be another person */
 	bool is_plain;                  /* a rename that meets no alias, and no other change */
+	bool is_exclusive;              /* a new account or alias at an address that has neither */
 	bool takes_alias;               /* a rename to an alias that the directory has created */
 	bool ends_shares;               /* the alias at the address stood for another user or group */
 };

@@ -270,6 +270,7 @@ static void user_create(struct plan *plan, struct party *user)
 	plan_map(plan, &plan->accounts, account->address, account);
 	change = (struct plan_change){ PLAN_CREATE, account->address, user->entry->dn, user->entry->id };
 	change.quota = quota_parse(plan, user);
+	change.is_exclusive = !alias;
 	/* The alias of another user or group yields to the account. */
 	if (alias && alias->kind != DIRECTORY_ALIAS_LOCAL && strcmp(alias->id, change.id) != 0)
 		plan_alias_displace(&change, alias);

@@ -310,6 +310,7 @@ static void claim_compare(struct plan *plan, const struct claim *claim)
 		return;
 	change.senders = claim_senders(plan, claim, alias);
 	change.digest = alias ? alias->digest : alias_digest("");
+	change.is_exclusive = !alias && !name_map_get(&plan->accounts, claim->name);
 	if (alias && claim_displaces(plan, claim, alias))
 		plan_alias_displace(&change, alias);
 	change.why = claim_describe(plan, claim, targets->n);

@@ -77,7 +77,7 @@ static int list_store(const struct admin *admin, const struct list *list, struct
 {
 	struct mail_edit edit = admin_edit(MAIL_EDIT_ACCOUNT, list->address);
 	struct mail_submit submit = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
-	int ret = admin_address_check_free(admin, list->address, false, error);
+	int ret = admin_edit_check_free(admin, &edit, false, error);
 
 	edit.account.flags = STORE_ACCOUNT_LIST | STORE_ACCOUNT_DISABLED;
 	edit.account.quota = LIST_QUOTA;
@@ -88,7 +88,7 @@ static int list_store(const struct admin *admin, const struct list *list, struct
 	ret = list_change_attach(change, &submit);
 	if (!ret)
 		ret = admin_submit(admin->mail, &submit);
-	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
+	return ret ? admin_edit_failed(admin, ret, error) : 0;
 }
 
 ADMIN_RUN(admin_list_create)

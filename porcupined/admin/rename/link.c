@@ -4,11 +4,22 @@
 #include <errno.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/feature.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 #define RELEASE_TRIES 10
+
+static int directory_submit(struct mail *mail, struct mail_submit *request)
+{
+	/* A replica of an earlier release could not apply the command. Until then, admin_lock is the only protection. */
+	if (mail_version(mail) < CLUSTER_VERSION_EXCLUSIVE)
+		for (size_t i = 0; i < request->n_edits; i++)
+			request->edits[i].is_exclusive = false;
+	mail_submit(mail, request);
+	return request->call.error;
+}
 
 static int edit_submit(struct mail *mail, struct mail_edit *edit, bool skips_lease)
 {
@@ -16,8 +27,7 @@ static int edit_submit(struct mail *mail, struct mail_edit *edit, bool skips_lea
 		.command = MAIL_DIRECTORY, .edits = edit, .n_edits = 1, .skips_lease = skips_lease
 	};
 
-	mail_submit(mail, &request);
-	return request.call.error;
+	return directory_submit(mail, &request);
 }
 
 bool admin_link_is_needed(const struct store_account *account, const char *address)
@@ -25,11 +35,11 @@ bool admin_link_is_needed(const struct store_account *account, const char *addre
 	return account->bucket != address_bucket(address);
 }
 
-int admin_link_put(struct mail *mail, const struct store_account *account, const char *address)
+int admin_link_put(struct mail *mail, const struct store_account *account, const char *address, bool is_exclusive)
 {
 	char ref[ACCOUNT_REF_SIZE];
 	const char *const targets[] = { ref, NULL };
-	struct mail_edit edit = { .kind = MAIL_EDIT_ALIAS, .targets = targets };
+	struct mail_edit edit = { .kind = MAIL_EDIT_ALIAS, .targets = targets, .is_exclusive = is_exclusive };
 
 	account_ref_format(account, ref);
 	account_link_name(address, edit.account.address);
@@ -101,15 +111,17 @@ int admin_link_drop_dangling(struct mail *mail, const char *address)
 	return ret ? ret : 1;
 }
 
-/* Returns whether it has cleared the address of an account that the request creates. */
+/* Returns whether it has cleared the address of an account that the request creates, or of an exclusive alias. */
 static bool obstacles_drop(struct mail *mail, const struct mail_submit *request)
 {
 	bool dropped = false;
 
 	for (const struct mail_edit *edit = request->edits; edit < request->edits + request->n_edits; edit++) {
+		const bool creates = edit->kind == MAIL_EDIT_ACCOUNT && store_id_is_zero(&edit->account.id);
+		const bool is_alias = edit->kind == MAIL_EDIT_ALIAS && !account_link_is_name(edit->account.address);
 		int ret;
 
-		if (edit->kind != MAIL_EDIT_ACCOUNT || !store_id_is_zero(&edit->account.id))
+		if (!creates && !(is_alias && edit->is_exclusive))
 			continue;
 		ret = admin_link_drop_dangling(mail, edit->account.address);
 		if (ret < 0)
@@ -121,10 +133,10 @@ static bool obstacles_drop(struct mail *mail, const struct mail_submit *request)
 
 int admin_link_submit(struct mail *mail, struct mail_submit *request)
 {
-	mail_submit(mail, request);
+	directory_submit(mail, request);
 	/* A node has died between a removal and that of its link. A command for several shards is left for a repeat. */
 	if (request->call.error == -EEXIST && obstacles_drop(mail, request))
-		mail_submit(mail, request);
+		directory_submit(mail, request);
 	else if (request->call.error == -ETIMEDOUT && request->n_edits > 1)
 		obstacles_drop(mail, request);
 	if (request->call.error)
@@ -157,7 +169,7 @@ static int link_repair(struct mail *mail, const struct store_account *account)
 		ret = admin_link_drop_dangling(mail, account->address);
 	if (ret < 0 && ret != -ENOENT)
 		return ret;
-	ret = admin_link_put(mail, account, account->address);
+	ret = admin_link_put(mail, account, account->address, false);
 	if (ret == -EEXIST) {
 		keel_log(KEEL_LOG_ERROR, "two accounts have one address; rename the one that logins reach", "address",
 			 account->address, NULL);

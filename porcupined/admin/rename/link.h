@@ -10,8 +10,11 @@
 
 /* Whether the account can be found under that address only through a link. */
 bool admin_link_is_needed(const struct store_account *account, const char *address);
-/* Reserves the address for the account. Errors: -EEXIST if it has another account or link; -EOPNOTSUPP. */
-int admin_link_put(struct mail *mail, const struct store_account *account, const char *address);
+/*
+ * Reserves the address for the account. Errors: -EEXIST if it has another account or link, or with is_exclusive an
+ * alias; -EOPNOTSUPP.
+ */
+int admin_link_put(struct mail *mail, const struct store_account *account, const char *address, bool is_exclusive);
 /* Removes the link of an address, if it leads to the account with that reference, which does not need it. */
 int admin_link_release(struct mail *mail, const char *address, const char *ref);
 /* Returns 1 if it has removed the link of a removed account, 0 if the address has no such link, or -errno. */

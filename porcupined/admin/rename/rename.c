@@ -31,7 +31,7 @@ static int account_read(const struct rename_job *job, const char *address, struc
 }
 
 /* Sets job->error if the rename is impossible; other errors are temporary. */
-static int target_check(const struct rename_job *job)
+static int target_check(struct rename_job *job)
 {
 	const char *domain = strrchr(job->to, '@') + 1;
 	struct store_account other;
@@ -71,13 +71,13 @@ static int address_change(const struct rename_job *job, const struct store_accou
 static int commit_try(struct rename_job *job, const struct store_account *account)
 {
 	struct mail *mail = job->admin->mail;
-	int ret = admin_link_put(mail, account, job->to);
+	int ret = admin_link_put(mail, account, job->to, job->is_exclusive);
 
 	/* The link may be that of a removed account. */
 	if (ret == -EEXIST && admin_link_drop_dangling(mail, job->to) > 0)
-		ret = admin_link_put(mail, account, job->to);
+		ret = admin_link_put(mail, account, job->to, job->is_exclusive);
 	if (!ret)
-		ret = admin_link_put(mail, account, job->from);
+		ret = admin_link_put(mail, account, job->from, false);
 	if (!ret && !job->is_renewed)
 		ret = addresses_release(mail, account, 1);
 	if (!ret && !job->is_renewed)
@@ -88,7 +88,7 @@ static int commit_try(struct rename_job *job, const struct store_account *accoun
 	if (!ret)
 		ret = address_change(job, account);
 	if (ret == -EEXIST)
-		return admin_say(job->error, ret, "%s is in use by another account", job->to);
+		return admin_say(job->error, ret, "%s is in use by another account or an alias", job->to);
 	if (ret == -EOPNOTSUPP)
 		return admin_say(job->error, ret, "cannot rename %s: a node runs an earlier release; upgrade it",
 				 job->from);

@@ -76,7 +76,7 @@ static void link_build(struct item *item, struct mail_edit *edit)
 {
 	item->targets[0] = item->job->ref;
 	item->targets[1] = NULL;
-	*edit = (struct mail_edit){ MAIL_EDIT_ALIAS, .targets = item->targets };
+	*edit = (struct mail_edit){ MAIL_EDIT_ALIAS, .targets = item->targets, .is_exclusive = true };
 	account_link_name(item->job->to, edit->account.address);
 	edit->account.bucket = address_bucket(item->job->to);
 }

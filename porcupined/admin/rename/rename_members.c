@@ -79,7 +79,7 @@ static int alias_store(const struct aliases *aliases, const char *alias, const j
 	return alias_targets_store(aliases->job->admin->mail, alias, stored ? stored : "", targets, skips_lease);
 }
 
-int rename_aliases_prepare(const struct rename_job *job)
+int rename_aliases_prepare(struct rename_job *job)
 {
 	KEEL_CLEANUP(aliases_exit) struct aliases aliases;
 	int ret = aliases_init(&aliases, job);
@@ -87,6 +87,7 @@ int rename_aliases_prepare(const struct rename_job *job)
 
 	if (ret)
 		return ret;
+	job->is_exclusive = !json_object_get(aliases.targets, job->to);
 	if (directory_kind_is_group(alias_kind(alias_targets_mark(json_object_get(aliases.targets, job->to)))))
 		return admin_say(job->error, -EEXIST, "group %s exists", job->to);
 	if (targets_have_others(job, json_object_get(aliases.targets, job->to)))

@@ -18,6 +18,7 @@ struct rename_job {
 	char from[STORE_ADDRESS_MAX], to[STORE_ADDRESS_MAX];
 	uint64_t lsn;      /* of the intent, as last read or written; 0: there is none */
 	bool is_renewed;   /* address_take() has run */
+	bool is_exclusive; /* rename_aliases_prepare() has found no alias at the new address */
 	uint64_t claimed;  /* mail_now() */
 	uint8_t runner[8]; /* random; the intent names the job that works on it */
 };
@@ -39,7 +40,7 @@ int rename_intents_list(const struct admin *admin, struct keel_buffer *jobs, boo
 
 /* rename_members.c */
 /* Fails, with job->error, if job->to is an alias for anything but job->from. Needs every shard. */
-int rename_aliases_prepare(const struct rename_job *job);
+int rename_aliases_prepare(struct rename_job *job);
 /* Makes the old address an alias of the new one, and moves the account's own forwarding alias. */
 int rename_aliases_move(struct rename_job *job);
 /* Replaces the old address wherever it is named. */

@@ -177,16 +177,16 @@ static int address_restore(const struct admin *admin, struct mail_edit *edit, st
 	if (!ret)
 		ret = admin_link_drop_dangling(admin->mail, address);
 	if (ret >= 0 && linked)
-		ret = admin_link_put(admin->mail, &edit->account, address);
+		ret = admin_link_put(admin->mail, &edit->account, address, edit->is_exclusive);
 	if (ret < 0)
 		return admin_change_failed(admin, ret, "cannot reserve the address", error);
 	ret = web_sessions_end(admin->mail, edit);
 	if (ret)
-		return admin_change_failed(admin, ret, "not stored", error);
+		return admin_edit_failed(admin, ret, error);
 	if (!linked)
 		return 0;
 	/* Another node may have dropped the link meanwhile. */
-	ret = admin_link_put(admin->mail, &edit->account, address);
+	ret = admin_link_put(admin->mail, &edit->account, address, edit->is_exclusive);
 	return ret ? admin_change_failed(admin, ret, "cannot confirm the address", error) : 0;
 }
 
@@ -239,7 +239,7 @@ int undelete_account_restore(const struct admin *admin, struct store_account *ac
 		edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_DEPARTED;
 	}
 	pthread_mutex_lock(&admin_lock);
-	ret = admin_address_check_free(admin, edit.account.address, false, error);
+	ret = admin_edit_check_free(admin, &edit, false, error);
 	if (!ret)
 		ret = entry_check_free(admin, &edit.account, error);
 	if (ret == -EEXIST)

@@ -55,8 +55,22 @@ static int take_quota(json_t *request, uint64_t *out, struct keel_buffer *error)
 	return 0;
 }
 
-int admin_address_check_free(const struct admin *admin, const char *address, bool synced, struct keel_buffer *error)
+/* An alias that leads nowhere gives way, but a local group would get members that its address no longer reaches. */
+static int empty_alias_check(const struct admin *admin, const char *address, struct keel_buffer *error)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
+	const int ret = alias_read(admin->mail, address, &targets);
+
+	if (ret && ret != -ENOENT)
+		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	if (!ret && alias_kind(keel_buffer_text(&targets)) == DIRECTORY_ALIAS_OWN_GROUP)
+		return admin_say(error, -EEXIST, "group %s exists", address);
+	return 0;
+}
+
+int admin_edit_check_free(const struct admin *admin, struct mail_edit *edit, bool synced, struct keel_buffer *error)
+{
+	const char *address = edit->account.address;
 	struct store_account account;
 	struct mail_resolve found = { .call.synced = synced };
 	const char *domain = strrchr(address, '@') + 1;
@@ -74,7 +88,17 @@ int admin_address_check_free(const struct admin *admin, const char *address, boo
 		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
 	if (found.n && !ret && account.flags & STORE_ACCOUNT_LIST)
 		return admin_say(error, -EEXIST, "list %s exists", address);
-	return found.n ? admin_say(error, -EEXIST, "%s %s exists", ret ? "alias" : "user", address) : 0;
+	if (found.n)
+		return admin_say(error, -EEXIST, "%s %s exists", ret ? "alias" : "user", address);
+	edit->is_exclusive = !found.alias;
+	return found.alias ? empty_alias_check(admin, address, error) : 0;
+}
+
+int admin_address_check_free(const struct admin *admin, const char *address, bool synced, struct keel_buffer *error)
+{
+	struct mail_edit edit = admin_edit(MAIL_EDIT_ACCOUNT, address);
+
+	return admin_edit_check_free(admin, &edit, synced, error);
 }
 
 static int put(const struct admin *admin, struct store_account *account, struct keel_buffer *error)
@@ -86,33 +110,35 @@ static int put(const struct admin *admin, struct store_account *account, struct 
 	return ret;
 }
 
-static int account_put_named(const struct admin *admin, struct store_account *account, const struct display_name *name,
+static int account_put_named(const struct admin *admin, struct mail_edit *edit, const struct display_name *name,
 			     struct keel_buffer *error)
 {
 	char value[sizeof(*name)];
 	const struct store_property_edit property = { { DISPLAY_NAME_KEY, value, display_name_format(name, value) } };
-	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account, .mailboxes = admin->mailboxes };
 	struct mail_submit submit = {
-		.command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1, .properties = &property, .n_properties = 1
+		.command = MAIL_DIRECTORY, .edits = edit, .n_edits = 1, .properties = &property, .n_properties = 1
 	};
 	const int ret = admin_submit(admin->mail, &submit);
 
-	*account = edit.account;
-	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
+	return ret ? admin_edit_failed(admin, ret, error) : 0;
 }
 
 static int account_create(const struct admin *admin, struct store_account *account, const struct display_name *name,
 			  struct keel_buffer *error)
 {
+	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account, .mailboxes = admin->mailboxes };
 	struct mail_edit undo = { MAIL_EDIT_ACCOUNT_REMOVE };
-	int ret = admin_domain_admit(admin, account->address, account->quota, NULL, error);
+	int ret = admin_edit_check_free(admin, &edit, false, error);
 
+	if (!ret)
+		ret = admin_domain_admit(admin, account->address, account->quota, NULL, error);
 	if (!ret && *name->shown)
-		ret = account_put_named(admin, account, name, error);
+		ret = account_put_named(admin, &edit, name, error);
 	else if (!ret)
-		ret = put(admin, account, error);
+		ret = admin_commit(admin, &edit, 1, error);
 	if (ret)
 		return ret;
+	*account = edit.account;
 	/* Other nodes may have admitted accounts at the same time. */
 	if (admin_domain_admit(admin, account->address, account->quota, NULL, error) != -EDQUOT) {
 		keel_buffer_clear(error);
@@ -141,9 +167,7 @@ ADMIN_RUN(admin_user_add)
 	if (ret)
 		return ret;
 	pthread_mutex_lock(&admin_lock);
-	ret = admin_address_check_free(admin, account.address, false, error);
-	if (!ret)
-		ret = account_create(admin, &account, &name, error);
+	ret = account_create(admin, &account, &name, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (ret)
 		return ret;

@@ -215,7 +215,7 @@ static int user_edit_add(struct user_import *import, const struct user *user)
 		edit.account.quota = user->account.quota ? user->account.quota : edit.account.quota;
 	} else if (ret == -ENOENT) {
 		edit.account = user->account;
-		ret = admin_address_check_free(import->admin, address, true, &cause);
+		ret = admin_edit_check_free(import->admin, &edit, true, &cause);
 	}
 	if (ret)
 		return line_refuse(import, user->line, ret, "%s",

@@ -38,6 +38,7 @@
 	X(RESTORE_KEPT, 10, "deleted mail in restore --all", "") \
 	X(GROUPS, 10, "local groups, and groups that limit their senders", "group.add group.set") \
 	X(DOMAIN_LIMITS, 10, "limits of a domain", "domain.limit") \
+	X(EXCLUSIVE, 10, "refusing an account and an alias that two nodes add at one address", "") \
 	X(FINISH, 10, "a map, stores and backups that earlier releases refuse", "")
 
 enum {

@@ -65,6 +65,9 @@ static void edit_code(struct codec *c, struct mail_edit *edit)
 
 	CODEC_NUMBER(c, edit->kind, MAIL_EDIT_DOMAIN_REMOVE);
 	codec_account(c, &edit->account);
+	if (c->version >= 8)
+		codec_bool(c, &edit->is_exclusive);
+	codec_require(c, !edit->is_exclusive || edit->kind == MAIL_EDIT_ACCOUNT || edit->kind == MAIL_EDIT_ALIAS);
 	while (edit->targets && edit->targets[n])
 		n++;
 	if (codec_flag(c, edit->targets)) {
@@ -131,6 +134,9 @@ static bool edit_has_alias_condition(const struct mail_edit *edit)
 
 uint16_t request_submit_version(const struct mail_submit *request)
 {
+	for (size_t i = 0; i < request->n_edits; i++)
+		if (request->edits[i].is_exclusive)
+			return 8;
 	if (request->command != MAIL_DELIVER && submit_concerns_kept(request))
 		return 5;
 	/* An earlier release would store a link as an alias, in another bucket, and ignore a condition. */

@@ -324,6 +324,8 @@ static int directory_edit(struct store *store, const struct mail_submit *request
 	for (; !ret && n < request->n_edits; n++) {
 		ids[n] = request->edits[n].account.id;
 		ret = edit_add(txn, &request->edits[n]);
+		if (!ret && request->edits[n].is_exclusive)
+			ret = store_txn_exclusive(txn);
 	}
 	if (!ret && request->n_properties)
 		ret = n == 1 && request->edits->kind == MAIL_EDIT_ACCOUNT

@@ -51,6 +51,8 @@ static int row_decode(struct keel_cursor *c, struct txn_record *row)
 
 	*row = (struct txn_record){ .record.type = keel_cursor_u8(c) };
 	guard = keel_cursor_u8(c);
+	row->is_exclusive = guard & TXN_GUARD_EXCLUSIVE_BIT;
+	guard &= ~TXN_GUARD_EXCLUSIVE_BIT;
 	record->bucket = keel_cursor_le16(c);
 	keel_cursor_copy(c, &record->account, sizeof(record->account));
 	keel_cursor_copy(c, &record->object, sizeof(record->object));
@@ -64,6 +66,8 @@ static int row_decode(struct keel_cursor *c, struct txn_record *row)
 		return -EPROTO;
 	if (guard == TXN_GUARD_MARK && (!store_id_has_kind(&record->account, STORE_MARK) ||
 					memcmp(&record->account, &record->object, sizeof(record->object)) != 0))
+		return -EPROTO;
+	if (row->is_exclusive && record->type != RECORD_ACCOUNT && record->type != RECORD_ALIAS)
 		return -EPROTO;
 	row->guard = guard;
 	return 0;
@@ -144,6 +148,8 @@ static int records_decode(struct keel_cursor *c, unsigned version, size_t n, str
 		r = row_decode(c, &row);
 		if (r)
 			break;
+		if (version < CLUSTER_VERSION_EXCLUSIVE && row.is_exclusive)
+			return -EPROTO;
 		if ((version < 2 && (row.record.type == RECORD_BODY || row.record.type == RECORD_ATTRIBUTE)) ||
 		    (version < 4 && row.guard >= TXN_GUARD_FILING))
 			r = -EPROTO;

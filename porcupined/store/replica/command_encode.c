@@ -17,6 +17,9 @@ static void header_encode(struct store *store, unsigned version, enum command_ki
 
 static unsigned txn_version(const struct store_txn *txn, const struct txn_record *rows, size_t n)
 {
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].is_exclusive)
+			return CLUSTER_VERSION_EXCLUSIVE;
 	if (txn->kept)
 		return CLUSTER_VERSION_KEPT;
 	if (txn->links)
@@ -38,7 +41,7 @@ static int row_encode(const struct store_txn *txn, const struct txn_record *row,
 	const struct record *record = &row->record;
 
 	keel_buffer_putc(out, record->type);
-	keel_buffer_putc(out, (uint8_t)row->guard);
+	keel_buffer_putc(out, (uint8_t)(row->guard | (row->is_exclusive ? TXN_GUARD_EXCLUSIVE_BIT : 0)));
 	keel_buffer_le16(out, record->bucket);
 	keel_buffer_append(out, &record->account, sizeof(record->account));
 	keel_buffer_append(out, &record->object, sizeof(record->object));

@@ -75,6 +75,54 @@ static int guard_account(struct index *ix, MDB_txn *txn, struct store_txn *t, co
 	return r;
 }
 
+int store_txn_exclusive(struct store_txn *t)
+{
+	size_t n;
+	struct txn_record *rows = txn_records(t, &n);
+
+	/* A new account's mailboxes follow its record. */
+	while (n--) {
+		if (rows[n].record.type != RECORD_ACCOUNT && rows[n].record.type != RECORD_ALIAS)
+			continue;
+		rows[n].is_exclusive = true;
+		t->guarded = true;
+		return 0;
+	}
+	return -EINVAL;
+}
+
+static int guard_no_alias(struct index *ix, MDB_txn *txn, struct record_text address)
+{
+	const int r = index_get(ix, txn, INDEX_ALIAS, address.at, address.len, NULL, 0, NULL, NULL);
+
+	if (r == -ENOENT)
+		return 0;
+	return r ? r : -EEXIST;
+}
+
+/* An account would hide an alias that another node has just put at its address. */
+static int guard_exclusive(struct index *ix, MDB_txn *txn, const struct txn_record *row, const uint8_t *payload)
+{
+	static const struct store_id no_account;
+	struct record_alias alias = { 0 };
+	struct record_text name;
+	int r;
+
+	if (row->record.type == RECORD_ACCOUNT) {
+		r = address_of(row, payload, &name);
+	} else {
+		r = record_get_alias(payload, row->record.length, &alias);
+		name = alias.alias;
+	}
+	if (r || name.len < 2 || name.len >= STORE_ADDRESS_MAX)
+		return -EINVAL;
+	if (row->record.type == RECORD_ACCOUNT)
+		return guard_no_alias(ix, txn, name);
+	if (account_link_is_name(name.at))
+		return guard_no_alias(ix, txn, (struct record_text){ name.at + 1, (uint16_t)(name.len - 1) });
+	return link_guard_address(ix, txn, name, &no_account);
+}
+
 /* The message is there, with its body, and so is the mailbox that it is to be in, too. */
 static int guard_copy(struct index *ix, MDB_txn *txn, const struct txn_record *row, const uint8_t *payload)
 {
@@ -241,6 +289,8 @@ int guard(struct store *store, struct store_txn *t)
 		case TXN_GUARD_NONE:
 			break;
 		}
+		if (!r && rows[i].is_exclusive)
+			r = guard_exclusive(ix, txn, &rows[i], payload);
 	}
 	if (!r && named)
 		r = guard_names(store, txn, t);

@@ -142,6 +142,8 @@ int txn_record_append(struct store_txn *t, const struct txn_record *row, const v
 	rows[n - 1].source = row->source;
 	rows[n - 1].mail = row->mail;
 	rows[n - 1].skipped = row->skipped;
+	rows[n - 1].is_exclusive = row->is_exclusive;
+	t->guarded |= row->is_exclusive;
 	t->removes |= record->type == RECORD_MAILBOX_REMOVED || record->type == RECORD_ACCOUNT_REMOVED;
 	return 0;
 }

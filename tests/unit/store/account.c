@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "porcupined/mail/value/account_ref.h"
 #include "tests/unit/store/fixture.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -254,6 +255,43 @@ START_TEST(an_alias_that_has_changed)
 }
 END_TEST
 
+enum claim { CLAIM_ACCOUNT, CLAIM_LINK, CLAIM_ALIAS };
+
+static int address_claim(enum claim claim, const char *address, bool is_exclusive)
+{
+	const char *const targets[] = { "ben@example.org", NULL };
+	struct store_account account = { .bucket = 1 };
+	char name[STORE_ADDRESS_MAX], ref[ACCOUNT_REF_SIZE];
+	struct store_txn *txn;
+
+	strcpy(account.address, address);
+	account_link_name(address, name);
+	account_ref_format(&(struct store_account){ .id.octet = { 1 }, .bucket = 2 }, ref);
+	ck_assert_int_eq(store_txn_new(f.store, &txn), 0);
+	if (claim == CLAIM_ACCOUNT)
+		ck_assert_int_eq(store_txn_account(txn, &account), 0);
+	else if (claim == CLAIM_LINK)
+		ck_assert_int_eq(store_txn_link(txn, name, 1, ref, 0), 0);
+	else
+		ck_assert_int_eq(store_txn_alias(txn, address, 1, targets), 0);
+	if (is_exclusive)
+		ck_assert_int_eq(store_txn_exclusive(txn), 0);
+	return commit(txn);
+}
+
+/* _i is CLAIM_ACCOUNT or CLAIM_LINK. */
+START_TEST(an_account_and_an_alias_at_one_address)
+{
+	ck_assert_int_eq(address_claim(_i, ANNA, true), 0);
+	ck_assert_int_eq(address_claim(CLAIM_ALIAS, ANNA, true), -EEXIST);
+	ck_assert_int_eq(address_claim(CLAIM_ALIAS, ANNA, false), 0);
+	ck_assert_int_eq(address_claim(CLAIM_ALIAS, "team@example.org", true), 0);
+	ck_assert_int_eq(address_claim(CLAIM_ALIAS, "team@example.org", true), 0);
+	ck_assert_int_eq(address_claim(_i, "team@example.org", true), -EEXIST);
+	ck_assert_int_eq(address_claim(_i, "team@example.org", false), 0);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store account");
@@ -271,6 +309,7 @@ int main(void)
 	tcase_add_test(t, all_at_once);
 	tcase_add_test(t, nobody_wants_it);
 	tcase_add_test(t, an_alias_that_has_changed);
+	tcase_add_loop_test(t, an_account_and_an_alias_at_one_address, CLAIM_ACCOUNT, CLAIM_ALIAS);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
