@@ -165,6 +165,7 @@ ADMIN_RUN(admin_api_token_add);
 ADMIN_RUN(admin_api_token_list);
 ADMIN_RUN(admin_api_token_remove);
 ADMIN_RUN(admin_api_token_verify);
+ADMIN_RUN(admin_secrets_rotate);
 ADMIN_RUN(admin_scrub);
 ADMIN_RUN(admin_compact);
 ADMIN_RUN(admin_accept_loss);

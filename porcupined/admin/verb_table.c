@@ -230,6 +230,8 @@ const struct admin_verb admin_verbs[] = {
 	  ACCESS_SITE },
 	{ "api_token.verify", admin_api_token_verify, false, false, "show the name and role of an API token: token",
 	  "token:secret!", ACCESS_LOCAL | ACCESS_READS },
+	{ "secrets.rotate", admin_secrets_rotate, true, false, "replace the secrets of SRS and of the lists' tokens",
+	  "", ACCESS_SITE },
 	{ "scrub", admin_scrub, true, false, "verify the checksums of all stored data", "", ACCESS_SITE },
 	{ "compact", admin_compact, true, false, "reclaim the space of deleted mail: min_dead percent",
 	  "min_dead:integer", ACCESS_SITE },

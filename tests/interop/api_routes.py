@@ -87,6 +87,7 @@ ROUTES = [
 	("log_level", ROOT, {"level": "info"}),
 	*((route, ROOT, {}) for route in ("reload", "scrub", "compact", "dashboard.password", "role.list", "api_token.list")),
 	("upgrade.finish", ROOT, {}),
+	("secrets.rotate", ROOT, {}),
 	*((route, ROOT, {}, ANY) for route in (
 		"cluster.token", "cluster.tokens.list", "directory.sync", "acme.renew", "acme.disable")),
 	("cluster.tokens.revoke", ROOT, {"id": "0"}, ANY),

@@ -65,8 +65,6 @@ int cluster_show_removal(json_t *answer, FILE *out)
 		if (*text_of(row, "command"))
 			fprintf(out, "    %s\n", text_of(row, "command"));
 	}
-	if (json_array_size(secrets))
-		fputs("The secrets that sign forwarded senders (SRS) and list links cannot be replaced.\n", out);
 	return 0;
 }
 

@@ -58,6 +58,10 @@ static const struct command rows[] = {
 	{ { "dashboard password", "", "Generate and print a new dashboard password.", NULL, 0, 0, 0,
 	    .details = "The new password applies to all nodes of the cluster, and closes the dashboard's sessions." },
 	  "dashboard.password", NULL, settings_show_password, false },
+	{ { "secrets rotate", "", "Replace the secrets of SRS and of list links.", NULL, 0, 0, 0,
+	    .details = "Run it after the theft of a node or a backup. Bounces of mail that was forwarded or posted "
+	               "earlier are then refused, and the lists' earlier links and confirmations stop working." },
+	  "secrets.rotate", NULL, NULL, true },
 
 	{ { "cluster init", "", "Create a cluster from this node and its mail.", NULL, 0, 0, 0,
 	    .heading = "Cluster",

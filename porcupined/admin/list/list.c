@@ -149,6 +149,20 @@ ADMIN_RUN(admin_list_set)
 	return 0;
 }
 
+int admin_list_rotate(struct mail *mail, const char *address)
+{
+	KEEL_CLEANUP(list_change_free) struct list_change change = { 0 };
+	struct list_state state;
+	int ret = list_state_load(&state, mail, address);
+
+	if (!ret)
+		ret = srs_secret_generate(state.list.token_secret);
+	if (ret)
+		return ret;
+	settings_put(&change, &state);
+	return list_change_commit(&change, mail, &state.account);
+}
+
 static void options_describe(const struct list *list, json_t *out)
 {
 	for (size_t i = 0; i < LIST_OPTIONS; i++) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The verbs for mailing lists; private to this directory. */
+/* The verbs for mailing lists. */
 #ifndef PORCUPINED_ADMIN_LIST_LIST_H
 #define PORCUPINED_ADMIN_LIST_LIST_H
 
@@ -13,6 +13,8 @@ int admin_list_rows_parse(const struct admin *admin, const struct list *list, js
 			  struct keel_buffer *rows, struct keel_buffer *error);
 /* Sets *out to a new array of the people in a role, by address. Returns 0 or -errno. */
 int admin_list_people(const struct list_state *state, enum list_role role, json_t **out);
+/* Gives the list a new secret for its tokens. Returns 0 or -errno. */
+int admin_list_rotate(struct mail *mail, const char *address);
 
 ADMIN_RUN(admin_list_create);
 ADMIN_RUN(admin_list_set);

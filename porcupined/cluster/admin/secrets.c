@@ -56,6 +56,7 @@ json_t *secrets_list(const struct admin *admin)
 		const char *secret, *command;
 	} others[] = {
 		{ "the dashboard's password", "porcupinectl dashboard password" },
+		{ "the secrets that sign forwarded senders (SRS) and list links", "porcupinectl secrets rotate" },
 		{ "the accounts' passwords, of which it has hashes", "porcupinectl user passwd ADDRESS" },
 		{ "the second factors of web logins", "porcupinectl user totp remove ADDRESS" },
 		{ "its tls.key, tls_rsa.key and queue.smarthost_password_file, if other nodes use the same", NULL },

@@ -33,7 +33,8 @@ struct list {
 	char name[65], domain[256];
 	char address[LIST_ADDRESS_SIZE];
 	char stem[LIST_STEM_MAX + 1]; /* the local-part of command addresses: the name, or a shorter alias */
-	char secret[65];              /* text */
+	char secret[65];              /* text; the ids of stored rows derive from it, so it never changes */
+	char token_secret[65];        /* text; if it is empty, secret signs the tokens too */
 	char description[LIST_DESCRIPTION_MAX + 1];
 	unsigned post, subscribe, from;
 	unsigned rate; /* posts of one author in an hour; 0 is unlimited */

@@ -104,6 +104,8 @@ int list_option_append(const struct list *list, const struct list_option *option
 int list_settings_encode(const struct list *list, struct keel_buffer *out)
 {
 	keel_buffer_printf(out, "secret=%s\n", list->secret);
+	if (*list->token_secret)
+		keel_buffer_printf(out, "token_secret=%s\n", list->token_secret);
 	for (size_t i = 0; i < LIST_OPTIONS; i++) {
 		keel_buffer_printf(out, "%s=", list_options[i].name);
 		list_option_append(list, &list_options[i], out);
@@ -123,6 +125,8 @@ static int setting_decode(struct list *list, char *line)
 	*value++ = '\0';
 	if (!strcmp(line, "secret"))
 		snprintf(list->secret, sizeof(list->secret), "%s", value);
+	if (!strcmp(line, "token_secret"))
+		snprintf(list->token_secret, sizeof(list->token_secret), "%s", value);
 	for (size_t i = 0; i < LIST_OPTIONS; i++)
 		if (!strcmp(line, list_options[i].name) && list_option_set(list, &list_options[i], value, &error))
 			return -EBADMSG;

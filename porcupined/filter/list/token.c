@@ -45,7 +45,9 @@ void list_id_derive(const char *secret, const void *data, size_t n, char out[LIS
 
 static void token_sign(const struct list *list, char token[LIST_TOKEN_SIZE])
 {
-	digest_write(list->secret, token, MAC_AT, LIST_ID_SIZE, TOKEN_LENGTH - MAC_AT, token + MAC_AT);
+	const char *secret = *list->token_secret ? list->token_secret : list->secret;
+
+	digest_write(secret, token, MAC_AT, LIST_ID_SIZE, TOKEN_LENGTH - MAC_AT, token + MAC_AT);
 }
 
 void list_detail_format(const struct list *list, enum list_command command, const char *id, uint64_t now,

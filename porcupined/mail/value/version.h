@@ -39,6 +39,7 @@
 	X(GROUPS, 10, "local groups, and groups that limit their senders", "group.add group.set") \
 	X(DOMAIN_LIMITS, 10, "limits of a domain", "domain.limit") \
 	X(EXCLUSIVE, 10, "refusing an account and an alias that two nodes add at one address", "") \
+	X(SECRETS, 10, "new secrets for SRS and lists", "secrets.rotate") \
 	X(FINISH, 10, "a map, stores and backups that earlier releases refuse", "")
 
 enum {

@@ -161,6 +161,7 @@ const struct schema_row schema_results[] = {
 	{ "api_token.add", "+Token token" },
 	{ "api_token.list", "tokens:[Token]" },
 	{ "api_token.remove", "name" },
+	{ "secrets.rotate", "lists:int" },
 	{ "scrub",
 	  "segments:int records:int octets:int bad_records:int missing:int index_errors:int "
 	  "missing_segments:int findings:[text] repaired:int unrepaired:int lost:int notes?:[text] "
