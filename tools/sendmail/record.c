@@ -4,6 +4,7 @@
 #include "tools/lib/keel/cursor.h"
 
 #define MAGIC "porcupine-spool 1\n"
+#define RECIPIENTS_MAX 30000 /* the greatest limits.recipients; each costs a hundred times its size in memory */
 #define NOTIFY_MAX (2 * SMTP_NOTIFY_DELAY - 1)
 
 static void text_append(struct keel_buffer *out, const char *text)
@@ -28,6 +29,8 @@ int record_encode(const struct job *job, struct keel_buffer *out)
 		keel_buffer_putc(out, RECORD_OPEN);
 		text_append(out, recipient);
 	}
+	if (i > RECIPIENTS_MAX)
+		return -E2BIG;
 	keel_buffer_putc(out, '\0');
 	keel_buffer_le32(out, (uint32_t)job->draft.header.len);
 	keel_buffer_append(out, job->draft.header.data, job->draft.header.len);
@@ -63,7 +66,7 @@ static bool recipients_take(struct keel_cursor *c, const uint8_t *start, struct 
 
 		if (*word == RECORD_SETTLED)
 			continue;
-		if (*word != RECORD_OPEN)
+		if (*word != RECORD_OPEN || offsets->len / sizeof(offset) == RECIPIENTS_MAX)
 			return false;
 		text_append(&job->recipients, word + 1);
 		keel_buffer_append(offsets, &offset, sizeof(offset));

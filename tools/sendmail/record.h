@@ -15,7 +15,7 @@
 
 enum record_state { RECORD_OPEN = '+', RECORD_SETTLED = '-' };
 
-/* Leaves out the recipients that the last attempt has settled. Returns 0 or -errno. */
+/* Leaves out the recipients that the last attempt has settled. Returns 0 or -errno: -E2BIG for too many. */
 int record_encode(const struct job *job, struct keel_buffer *out);
 /*
  * Fills a job with the open recipients; its texts point into the record. Appends the offset of each one's state, as a

@@ -23,6 +23,8 @@ static bool job_keep(struct job *job, const char *spool)
 		ret = spool_submit(spool, &record);
 	if (ret == -EDQUOT)
 		warnx("cannot keep the message in the spool: it is full; see porcupine-sendmail(8)");
+	else if (ret == -E2BIG)
+		warnx("cannot keep the message in the spool: it has too many recipients; see porcupine-sendmail(8)");
 	else if (ret && !socket_is_down(ret))
 		warnx("cannot keep the message in the spool at %s: %s", spool, strerror(-ret));
 	return !ret;

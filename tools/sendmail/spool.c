@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 
 #define CLIENTS_MAX 64
 #define CLIENTS_OF_USERS_MAX 48 /* from SPOOL_FIRST_USER on */
@@ -49,6 +50,8 @@ static bool directory_open(struct spool *spool, const char *path)
 		warnx("cannot use %s: it must belong to uid %u and have the mode 0700", path, (unsigned)geteuid());
 		return false;
 	}
+	/* The directory may be new, and its name must outlast a power failure like its files. */
+	keel_disk_sync_directory(spool->directory, "..");
 	spool->lock = openat(spool->directory, "lock", O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (spool->lock >= 0 && !flock(spool->lock, LOCK_EX | LOCK_NB))
 		return true;

@@ -39,7 +39,7 @@ struct spool_entry {
 void spool_entry_name(const struct spool_entry *entry, char name[NAME_MAX]);
 /* Returns 0 or -errno. */
 int spool_entry_move(int directory, struct spool_entry *entry, enum spool_stage stage);
-/* Appends the entries, the oldest first. Returns 0 or -errno. */
+/* Appends the entries by user ID, and each user's oldest first. Returns 0 or -errno. */
 int spool_list(int directory, struct keel_buffer *entries);
 /* Stores the record that the client sends, within the quotas. Returns 0 or -errno. */
 int spool_receive(int directory, int client, uid_t uid);

@@ -8,16 +8,21 @@
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/sendmail/record.h"
 #include "tools/sendmail/spool.h"
 
 #define PASS_SECONDS 2
+#define TURN_MS 2000                /* of a user in one pass */
+#define CPU_SECONDS 2               /* of an attempt, */
+#define CPU_SECOND_BYTES (4u << 20) /* and one more for each of these */
 #define RETRY_MAX_SECONDS 300
 #define GIVE_UP_SECONDS (5 * 86400)
 #define PARTIAL_SECONDS 600 /* after which its receiver must have died */
@@ -190,6 +195,14 @@ static bool user_become(const struct spool_entry *entry, int fd)
 	return groups_set(uid) && !setuid(uid) && !prctl(PR_SET_DUMPABLE, 0);
 }
 
+/* The user has written the entry, and may have made it costly to parse. */
+static void cpu_limit(const struct spool_entry *entry)
+{
+	const struct itimerval limit = { .it_value.tv_sec = CPU_SECONDS + (time_t)(entry->size / CPU_SECOND_BYTES) };
+
+	setitimer(ITIMER_PROF, &limit, NULL);
+}
+
 /* ---- as the service ---- */
 
 static enum delivery_result entry_deliver(const struct spool_entry *entry, const char *name, int fd, const char *node)
@@ -201,10 +214,12 @@ static enum delivery_result entry_deliver(const struct spool_entry *entry, const
 		struct delivery delivery = { .job.socket = node, .name = name };
 
 		delivery.is_expired = time(NULL) - entry_arrival(entry) >= GIVE_UP_SECONDS;
-		if (user_become(entry, fd))
-			_exit(delivery_run(&delivery));
-		warn("%s: cannot become uid %" PRIu64, name, entry->uid);
-		_exit(DELIVERY_DEFERRED);
+		if (!user_become(entry, fd)) {
+			warn("%s: cannot become uid %" PRIu64, name, entry->uid);
+			_exit(DELIVERY_DEFERRED);
+		}
+		cpu_limit(entry);
+		_exit(delivery_run(&delivery));
 	}
 	if (pid < 0 || waitpid(pid, &status, WUNTRACED) < 0) {
 		warn("%s: cannot run a process", name);
@@ -212,7 +227,10 @@ static enum delivery_result entry_deliver(const struct spool_entry *entry, const
 	}
 	if (WIFEXITED(status))
 		return WEXITSTATUS(status);
-	warnx("%s: a signal has stopped the delivery", name);
+	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF)
+		warnx("%s: the delivery has exceeded its CPU time", name);
+	else
+		warnx("%s: a signal has stopped the delivery", name);
 	/* The user may stop the process, which must not delay the mail of others. */
 	if (WIFSTOPPED(status) && !kill(pid, SIGKILL))
 		waitpid(pid, NULL, 0);
@@ -261,12 +279,22 @@ static bool entries_review(int directory, const char *node)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entries = { 0 };
 	const int ret = spool_list(directory, &entries);
+	uint64_t turn_end_ms = 0;
 
 	if (ret)
 		warnx("cannot list the spool: %s", strerror(-ret));
-	for (size_t at = 0; at < entries.len; at += sizeof(struct spool_entry))
-		if (entry_review(directory, (void *)(entries.data + at), node) == DELIVERY_NODE_DOWN)
+	for (size_t at = 0; at < entries.len; at += sizeof(struct spool_entry)) {
+		struct spool_entry *entry = (void *)(entries.data + at);
+		const uint64_t now_ms = keel_clock_ms(CLOCK_MONOTONIC);
+
+		if (!at || entry[-1].uid != entry->uid)
+			turn_end_ms = now_ms + TURN_MS;
+		/* The rest of this user's mail waits for the next pass, so that it cannot delay that of others. */
+		if (now_ms >= turn_end_ms)
+			continue;
+		if (entry_review(directory, entry, node) == DELIVERY_NODE_DOWN)
 			return true;
+	}
 	return false;
 }
 

@@ -64,6 +64,8 @@ static int entry_compare(const void *a, const void *b)
 {
 	const struct spool_entry *x = a, *y = b;
 
+	if (x->uid != y->uid)
+		return x->uid < y->uid ? -1 : 1;
 	return (x->time_us > y->time_us) - (x->time_us < y->time_us);
 }
 
