@@ -2,6 +2,7 @@
 #include "kmod/nat64/bridge.h"
 
 #include <linux/etherdevice.h>
+#include <net/ipv6.h>
 
 #include "kmod/nat64/skb.h"
 
@@ -22,6 +23,25 @@ bool nat64_bridge_is_for_upper(struct sk_buff *skb, struct net_device *bridge)
 	return netdev_walk_all_upper_dev_rcu(bridge, nat64_bridge_match_upper, &priv);
 }
 
+#if IS_ENABLED(CONFIG_BRIDGE_NETFILTER)
+/* br_netfilter would route a packet that NAT has changed, and no route leads to the translator. */
+static void nat64_bridge_hide_nat(struct sk_buff *skb, struct nf_bridge_info *bridge)
+{
+	if (skb->protocol == htons(ETH_P_IP)) {
+		if (bridge->ipv4_daddr == ip_hdr(skb)->daddr)
+			return;
+		bridge->ipv4_daddr = ip_hdr(skb)->daddr;
+	} else {
+		if (ipv6_addr_equal(&bridge->ipv6_daddr, &ipv6_hdr(skb)->daddr))
+			return;
+		bridge->ipv6_daddr = ipv6_hdr(skb)->daddr;
+	}
+	/* As br_netfilter does. A frame for a macvlan would be flooded, and arrive without its conntrack entry. */
+	ether_addr_copy(eth_hdr(skb)->h_dest, skb->dev->dev_addr);
+	bridge->pkt_otherhost = false;
+}
+#endif
+
 bool nat64_bridge_defer(struct sk_buff *skb)
 {
 #if IS_ENABLED(CONFIG_BRIDGE_NETFILTER)
@@ -32,11 +52,7 @@ bool nat64_bridge_defer(struct sk_buff *skb)
 		bridge->sabotage_in_done = 1;
 		if (bridge->pkt_otherhost && !nat64_bridge_is_for_upper(skb, skb->dev))
 			return true;
-		/* br_netfilter would route a packet that NAT has changed, and no route leads to the translator. */
-		if (is_ipv4)
-			bridge->ipv4_daddr = ip_hdr(skb)->daddr;
-		else
-			bridge->ipv6_daddr = ipv6_hdr(skb)->daddr;
+		nat64_bridge_hide_nat(skb, bridge);
 		return true;
 	}
 	/* The second reception has cleared what reassembly had noted during the first. */

@@ -136,7 +136,7 @@ static void enter(struct nat64_pass *pass, struct sk_buff *skb, struct dst_entry
 	IP6CB(skb)->nhoff = offsetof(struct ipv6hdr, nexthdr);
 	IP6CB(skb)->flags = NAT64_CB_TRANSLATED;
 	skb_set_transport_header(skb, sizeof(struct ipv6hdr));
-	if (hooked(pass->net) || unlikely(netif_is_l3_slave(pass->in))) {
+	if (hooked(pass->net) || unlikely(netif_is_l3_slave(pass->in) || netif_is_l3_master(pass->in))) {
 		NF_HOOK(NFPROTO_IPV6, NF_INET_PRE_ROUTING, pass->net, NULL, skb, pass->in, NULL, behind_prerouting);
 		return;
 	}

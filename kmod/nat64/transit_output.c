@@ -5,11 +5,22 @@
  * are translated outside the locks of their socket.
  */
 #include <net/l3mdev.h>
+#include <net/sock.h>
 
 #include "kmod/nat64/drop.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/transit.h"
 #include "kmod/nat64/transit_route.h"
+
+/* The sender's VRF, or NULL. A bound socket stays in its own, even if its route leaves by a device outside. */
+static struct net_device *nat64_output_find_vrf(const struct sk_buff *skb, const struct nf_hook_state *state)
+{
+	struct net_device *bound = NULL;
+
+	if (state->sk && net_eq(sock_net(state->sk), state->net))
+		bound = dev_get_by_index_rcu(state->net, READ_ONCE(state->sk->sk_bound_dev_if));
+	return l3mdev_master_dev_rcu(bound ?: skb_dst(skb)->dev);
+}
 
 /* The device of the IPv6 host, or NULL. Sets pass->entry, which is NULL if the packet is left to the stack. */
 static struct net_device *nat64_output_find_host(const struct nat64_front *front, struct sk_buff *skb,
@@ -24,7 +35,7 @@ static struct net_device *nat64_output_find_host(const struct nat64_front *front
 	/* A VRF shows the chains its own device first, and then sends the packet through them again. */
 	if (netif_is_l3_master(state->out) && !(IPCB(skb)->flags & NAT64_CB_HOST_OUTPUT))
 		return NULL;
-	nat64_pass_begin(pass, state->net, l3mdev_master_dev_rcu(skb_dst(skb)->dev) ?: state->net->loopback_dev);
+	nat64_pass_begin(pass, state->net, nat64_output_find_vrf(skb, state) ?: state->net->loopback_dev);
 	pass->entry = nat64_transit_find(view, skb, ip_hdr(skb)->daddr);
 	if (!pass->entry)
 		return NULL;

@@ -27,6 +27,17 @@ def vrf_endpoint(family, address):
 	return made
 
 
+def vrf_check_own_sockets(service):
+	"""Without IPv6 chains, a packet from the VRF to the router's own IPv6 address misses the sockets outside it."""
+	run("nft flush ruleset")
+	with vrf_endpoint(socket.AF_INET6, "2001:db8:2::1") as inside:
+		seen, port = ask(inside, service, POOL6 + "192.168.2.1"), inside.getsockname()[1]
+	with endpoint("nat", "::", port) as outside:
+		service.sendto(b"from red", seen)
+		host(POOL6, "nat").sendto(b"main", ("::1", port))
+		assert outside.recv(9) == b"main"
+
+
 def test_vrf():
 	"""The guests and the second uplink are in a VRF, as is a service of the router."""
 	restart(SHIPPED)
@@ -49,9 +60,13 @@ def test_vrf():
 			assert guest.recv(9) == b"open", prefix
 		ask(vrf_endpoint(socket.AF_INET6, "2001:db8:2::1"), service, POOL6 + "192.168.2.1")
 		with forward_port() as served:
-			service.sendto(b"from red", (POOL4, 7000))
-			host("", "nat").sendto(b"main", (POOL4, 7000))
-			assert served.recv(9) == b"main"
+			for uplink in ("via 192.0.2.2", "via 198.51.100.2 dev n4"):  # the second is outside the VRF
+				run(f"ip route replace default {uplink} table 10")
+				service.sendto(b"from red", (POOL4, 7000))
+				host("", "nat").sendto(b"main", (POOL4, 7000))
+				assert served.recv(9) == b"main", uplink
+		run("ip route replace default via 192.0.2.2 table 10")
+		vrf_check_own_sockets(service)
 	finally:
 		run("ip link del red")
 		guests_move("wifi", "wifi")
@@ -74,7 +89,8 @@ def br_netfilter_check_nat(server):
 	"""NAT on the bridge changes a destination to the pool4 in a frame for a macvlan, and to the pool6."""
 	run(f"ip neighbour replace 192.0.2.9 lladdr {VRRP_MAC} dev s5 nud permanent", namespace="server")
 	target = socket.inet_ntop(socket.AF_INET6, socket.inet_pton(socket.AF_INET6, POOL6 + SERVER))
-	rules(first="accept", postrouting='oifname "wan" snat to 192.0.2.9',
+	rules(first='iifname "vrrp" drop\niifname "guests" accept\nct state established accept',
+	      postrouting='oifname "wan" snat to 192.0.2.9',
 	      more=f"""chain redirect6 {{ type nat hook prerouting priority dstnat
 		ip6 daddr 2001:db8:2::1 meta l4proto udp dnat ip6 to {target}; }}""")
 	for address in (SERVER, POOL6 + SERVER, "2001:db8:2::1"):
