@@ -308,6 +308,7 @@ enum mail_edit_kind {
 	MAIL_EDIT_DOMAIN_REMOVE,
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): callers initialize the first two members by position */
 struct mail_edit {
 	enum mail_edit_kind kind;
 	struct store_account account; /* for an alias or a domain, only address counts; the backend sets bucket */
