@@ -2,16 +2,23 @@
 """The soak's faults, one at a time. Each is a context manager that yields its description."""
 import contextlib
 import itertools
+import json
+import os
 import random
 import signal
 import time
 
+from cluster_damage import FILES_AT_REST, FILES_IN_USE, PASSES, place_choose
 from cluster_lab import health_await
+from osnc import damage, require
 from osnc.site import plan
-from soak_report import KILLED
+from osnc.wait import wait_for
+from soak_report import FRONTS_KILLED, KILLED
 from soak_site import ROUTER_DAEMONS
 
 FAULT_SECONDS, CALM_SECONDS = (3, 25), (15, 45)
+DAMAGE_KINDS = [kind for kind in damage.KINDS if kind != "eio"]  # that one needs a preloaded library
+REPAIR_SECONDS = 300
 
 
 @contextlib.contextmanager
@@ -50,12 +57,67 @@ def killed_on_router(site, name):
 		site.router(f"daemon_restart {name}")
 
 
-NODE_FAULTS = ((killed, KILLED), (paused, plan.NODES), (isolated, plan.NODES))
+@contextlib.contextmanager
+def front_killed(site, name):
+	front = random.choice(site.fronts(name))
+	site.front_kill(name, front, random.choice((signal.SIGKILL, signal.SIGSEGV)))
+	yield f"the front {front} of {name} is killed; calm"
+
+
+def blocks_damage(node, patterns):
+	"""Returns the description. The node must be halted, or it could remove the chosen file."""
+	descriptions = []
+	count = random.randint(1, 3)
+	for pattern in random.sample(patterns, len(patterns)):
+		place = place_choose(random, node, pattern)
+		if not place or len(descriptions) == count:
+			continue
+		kind, (path, offset) = random.choice(DAMAGE_KINDS), place
+		with open(path, "r+b") as file:
+			damage.content_damage(kind, file.fileno(), offset)
+		descriptions.append(f"{kind} {os.path.relpath(path, node.store)} at {offset}")
+	require(descriptions, f"{node} has no file to damage")
+	return ", ".join(descriptions)
+
+
+def repair_await(site, node):
+	"""The background scrub must do all the work, so that the command, which also repairs, finds nothing."""
+	def is_verified():
+		found = json.loads(site.attempt(node.name, "porcupinectl", "--json", "scrub").stdout or "{}")
+		require(not found.get("findings"), f"{node} has not repaired itself: {found}")
+		return found.get("notes") == []
+
+	goal = node.metric(PASSES) + 2  # the running pass may be beyond the damage
+	wait_for(f"two passes of the scrub on {node}", lambda: node.metric(PASSES) >= goal, REPAIR_SECONDS, 1)
+	health_await(site.nodes)
+	wait_for(f"a complete scrub on {node}", is_verified, REPAIR_SECONDS, 2)
+
+
+@contextlib.contextmanager
+def damaged_in_use(site, name):
+	node = site.nodes[plan.NODES.index(name)]
+	with paused(site, name):
+		description = blocks_damage(node, FILES_IN_USE)
+	yield f"the disk of {name} is damaged in use ({description}); calm"
+	repair_await(site, node)
+
+
+@contextlib.contextmanager
+def damaged_at_rest(site, name):
+	node = site.nodes[plan.NODES.index(name)]
+	with killed(site, name):
+		yield f"the disk of {name} is damaged ({blocks_damage(node, FILES_AT_REST)}), and the node is down"
+	repair_await(site, node)
+
+
+NODE_FAULTS = ((killed, KILLED), (front_killed, FRONTS_KILLED), (damaged_in_use, plan.NODES), (paused, plan.NODES),
+	       (isolated, plan.NODES), (front_killed, FRONTS_KILLED), (damaged_at_rest, KILLED))
 RESTARTS = (*((killed_on_router, name) for name in ROUTER_DAEMONS), (killed, "broker"))
 
 
 def fault_run(site, load, fault, name, seconds, interrupted):
 	site.check_intact()
+	site.check_fronts()
 	with fault(site, name) as description:
 		print(f"{load.minute(time.monotonic()):5.1f} min {load.acknowledged:6} messages acknowledged   "
 		      f"{description} for {seconds:.0f} s", flush=True)

@@ -11,6 +11,7 @@ import plot
 from soak_growth import MINUTES_MIN, Rule, Trend, growth_find
 
 KILLED = ("node3", "node4")  # the other nodes live through the run
+FRONTS_KILLED = ("node2", *KILLED)  # the core of node2 shows what a front's death leaves behind
 GAP_MINUTES = 10
 
 
@@ -18,12 +19,15 @@ class Chart(typing.NamedTuple):
 	label: str
 	rule: Rule
 	per_process: bool = False
+	killed: tuple = KILLED  # of those processes, the ones that get no verdict
 
 
 CHARTS = {
 	"node-heap": Chart("Allocated heap of the nodes (MiB)", Rule(8), True),  # a catch-up enlarges reused buffers
 	"node-memory": Chart("Anonymous memory of the nodes (MiB)",
 			     Rule(4, cause="malloc keeps the pages of each arena's peak", ceiling=192, per_minute=1.5), True),
+	"front-memory": Chart("Anonymous memory of the nodes' fronts (MiB)", Rule(4), True, FRONTS_KILLED),
+	"front-descriptors": Chart("Descriptors of the nodes' fronts", Rule(4, 0.03), True, FRONTS_KILLED),
 	"daemon-memory": Chart("Anonymous memory of the daemons (KiB)", Rule(256, 0.05), True),
 	"kernel-memory": Chart("Kernel memory of the router (KiB)", Rule(512)),
 	"descriptors": Chart("Descriptors other than segments", Rule(4, 0.03), True),
@@ -83,7 +87,7 @@ def verdict_build(samples, findings):
 		for key, points in series.items():
 			gaps = gaps_find((point[0] for point in points), samples[-1]["minute"])
 			findings += [f"UNSAMPLED {name} of {key} {gap}" for gap in gaps]
-			if chart.per_process and key in KILLED:
+			if chart.per_process and key in chart.killed:
 				continue
 			trend, levels = growth_find(points, chart.rule)
 			if trend is Trend.SHORT:

@@ -79,6 +79,12 @@ class Sample:
 		status = fields_parse(pathlib.Path(f"/proc/{pid}/status").read_text())
 		self.process_add(name, {**status, "Descriptors": len(targets) - segments, "Segments": segments})
 
+	def fronts_read(self, name, core):
+		fronts = [pid for task in pathlib.Path(f"/proc/{core}/task").iterdir() for pid in (task / "children").read_text().split()]
+		statuses = [fields_parse(pathlib.Path(f"/proc/{pid}/status").read_text()) for pid in fronts]
+		self.values["front-descriptors"][name] = sum(len(os.listdir(f"/proc/{pid}/fd")) for pid in fronts)
+		self.values["front-memory"][name] = sum(status["RssAnon"] + status["VmSwap"] for status in statuses) / 1024
+
 	def node_read(self, node):
 		journal = disk_usage(f"{node.store}/cluster/journal")
 		self.values["journals"][node.name] = journal / MIB
@@ -120,6 +126,8 @@ class Sampler:
 			with contextlib.suppress(OSError):
 				sample.process_read(name, site.pid(name))
 		for node in site.nodes:
+			with contextlib.suppress(OSError, LookupError):
+				sample.fronts_read(node.name, sample.pids[node.name])
 			with contextlib.suppress(*UNAVAILABLE, LookupError):
 				sample.node_read(node)
 		with contextlib.suppress(Failure, LookupError):

@@ -1,16 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The site as the soak uses it, and the changes that last as long as a run."""
+import collections
 import contextlib
 import functools
 import itertools
 import pathlib
 import random
+import re
 import socket
 import sys
 
 from osnc import Failure, require
 from osnc.site import plan
 from osnc.site.site import Site
+from osnc.wait import wait_for
 
 HOST_DAEMONS = (*plan.NODES, "broker", "guard")
 ROUTER_DAEMONS = ("spined", "policyd")
@@ -20,6 +23,7 @@ INSTANCE, POOL6 = "soak", "2001:db8:65::"  # the site's own instance is stateles
 # With the shipped periods, a run would end before deleted mail is erased and before deferred mail is sent.
 SETTINGS = {"undelete.period": "60s", "queue.retry_first": "20s", "queue.retry_most": "60s",
 	    "queue.claim_timeout": "60s"}
+SCRUB_PERIOD = "30s"  # a setting of each machine
 KERNEL_TAINTS = 1 << 5 | 1 << 7 | 1 << 9  # bad page, oops, warning
 
 
@@ -35,6 +39,7 @@ class SoakSite(Site):
 	def __init__(self):
 		super().__init__()
 		self.guessers = itertools.cycle(random.sample(GUESSERS, len(GUESSERS)))
+		self.front_deaths = collections.Counter()  # those before the run and its own, by the ID of the core
 
 	@functools.cached_property
 	def context(self):
@@ -65,6 +70,22 @@ class SoakSite(Site):
 	def remote_messages(self):
 		return (path.read_bytes() for path in pathlib.Path(self.remote_mail).glob("*.eml"))
 
+	def front_rows(self, name):
+		return {row["name"]: row for row in self.nodes[plan.NODES.index(name)].ask("status")["processes"][1:]}
+
+	def fronts(self, name):
+		return [front for front, row in self.front_rows(name).items() if row["pid"]]
+
+	def front_restarts(self, name):
+		return sum(row["restarts"] for row in self.front_rows(name).values())
+
+	def front_kill(self, name, front, number):
+		"""Returns when the node has noticed."""
+		self.run(name, "kill", f"-{number.name}", str(self.front_rows(name)[front]["pid"]))
+		self.front_deaths[self.pid(name)] += 1
+		wait_for(f"{name} to replace its front {front}",
+			 lambda: self.front_restarts(name) >= self.front_deaths[self.pid(name)])
+
 	def check_intact(self):
 		for name in plan.SERVICES:
 			self.check_alive(name)
@@ -73,6 +94,15 @@ class SoakSite(Site):
 		require(not dead, f"{' and '.join(dead)} exited on the router: see tools/lab logs router")
 		if int(taints) & KERNEL_TAINTS:
 			raise Failure(f"the router's kernel has logged a warning:\n{self.router('dmesg | tail -n 60')}")
+
+	def check_fronts(self):
+		for name in plan.NODES:
+			require(self.front_restarts(name) <= self.front_deaths[self.pid(name)],
+				f"a front of {name} has exited or hung: see tools/lab logs {name}")
+
+	def config_write(self, node, text):
+		pathlib.Path(node.config).write_text(text)
+		node.ask("reload")
 
 	@contextlib.contextmanager
 	def prepared(self, run):
@@ -83,6 +113,13 @@ class SoakSite(Site):
 				self.ctl("cluster", "set", name, value)
 				words = ("unset", name) if stored[name] is None else ("set", name, stored[name])
 				stack.callback(undo, self.ctl, "cluster", *words)
+			for node in self.nodes:
+				self.front_deaths[self.pid(node.name)] = self.front_restarts(node.name)
+				usual = pathlib.Path(node.config).read_text()
+				text, count = re.subn(r'(?m)^(\s*scrub_period = )"\w+"', rf'\1"{SCRUB_PERIOD}"', usual)
+				require(count == 1, f"{node.config} does not set store.scrub_period")
+				stack.callback(undo, self.config_write, node, usual)
+				self.config_write(node, text)
 			removal = f"nat64ctl instance remove {INSTANCE}"  # a killed run leaves it
 			self.router(f"{removal}; nat64ctl instance add {INSTANCE} mode=stateful pool6={POOL6}/96")
 			stack.callback(undo, self.router, removal)

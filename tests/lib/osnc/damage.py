@@ -43,22 +43,12 @@ class Disk:
 		"""Applies one of KINDS to the byte at that offset, or to its block."""
 		fd = os.open(path, os.O_RDWR)
 		self.pinned.append(fd)  # so that no other file gets the inode, and with it the bad block
-		start = offset - offset % BLOCK
-		length = min(BLOCK, os.fstat(fd).st_size - start)
-		if length <= offset - start:
+		if os.fstat(fd).st_size <= offset:
 			raise Failure(f"{path} has no byte {offset}")
-		if kind == "flip":
-			os.pwrite(fd, bytes([os.pread(fd, 1, offset)[0] ^ 1]), offset)
-		elif kind == "zero":
-			os.pwrite(fd, bytes(length), start)
-		elif kind == "truncate":
-			os.ftruncate(fd, offset)
-		elif kind == "stale":
-			os.pwrite(fd, stale_block(fd, start)[:length], start)
-		elif kind == "eio":
-			self.block_fail(os.fstat(fd).st_ino, start)
+		if kind == "eio":
+			self.block_fail(os.fstat(fd).st_ino, offset - offset % BLOCK)
 		else:
-			raise ValueError(kind)
+			content_damage(kind, fd, offset)
 
 	def block_fail(self, inode, start):
 		count, = struct.unpack_from("=Q", self.table)
@@ -67,6 +57,22 @@ class Disk:
 
 	def failed_reads(self):
 		return struct.unpack_from("=Q", self.table, 8)[0]
+
+
+def content_damage(kind, fd, offset):
+	"""Applies one of KINDS other than "eio"."""
+	start = offset - offset % BLOCK
+	length = min(BLOCK, os.fstat(fd).st_size - start)
+	if kind == "flip":
+		os.pwrite(fd, bytes([os.pread(fd, 1, offset)[0] ^ 1]), offset)
+	elif kind == "zero":
+		os.pwrite(fd, bytes(length), start)
+	elif kind == "truncate":
+		os.ftruncate(fd, offset)
+	elif kind == "stale":
+		os.pwrite(fd, stale_block(fd, start)[:length], start)
+	else:
+		raise ValueError(kind)
 
 
 def stale_block(fd, start):
