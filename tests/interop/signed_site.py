@@ -36,6 +36,7 @@ if "--inside" not in sys.argv:
 NAME_SERVER, STRIPPING_SERVER, POLICY_HOST, DEAD_HOST = "127.0.0.63", "127.0.0.64", "127.0.0.80", "127.0.0.81"
 RESOLVER = "127.0.0.55"
 HIDDEN_HOSTS = "mx.denied-host.example.", "mx.denied-ipv6.example."
+DNS64 = {"mx.far.example.": "::1", "mx.near.example.": "::1"}  # only the second has a route for IPv4
 SOA = "$TTL 300\n@ SOA ns.example. admin.example. 1 300 300 300 300\n@ NS ns.example.\n"
 ENFORCE = "version: STSv1\r\nmode: enforce\r\nmx: mx.DOMAIN\r\nmax_age: 86400\r\n"
 stack = contextlib.ExitStack()
@@ -140,6 +141,8 @@ class ResolverHandler(socketserver.BaseRequestHandler):
 			answer.set_rcode(dns.rcode.NXDOMAIN)
 		elif question == "forged.example. IN MX":
 			answer.answer.append(dns.rrset.from_text("forged.example.", 300, "IN", "MX", "10 mx.plain.example."))
+		elif name in DNS64 and question.endswith(" AAAA") and not query.flags & dns.flags.CD:
+			answer.answer.append(dns.rrset.from_text(name, 300, "IN", "AAAA", DNS64[name]))
 		else:
 			time.sleep(fault)
 			answer = dns.query.udp(query, NAME_SERVER, timeout=60)
@@ -196,6 +199,10 @@ def domains_add():
 		domain_add(name, own, good)
 	signed.extend(f"denied-ipv6.example. MX 10 {host}.example." for host in ("absent", "mx.denied-ipv6"))
 	signed.extend(["mx.denied-ipv6.example. AAAA ::1", "null.example. MX 0 .", "no-host.example. MX 10 absent.example."])
+	domain_add("near", own, good)
+	signed.extend(["far.example. MX 10 mx.far.example.", "mx.far.example. A 192.0.2.25",
+		       f"_25._tcp.mx.far.example. TLSA {good}"])
+	remotes["translator"] = stack.enter_context(contextlib.closing(Remote("::1", 25, tls=own)))
 	domain_add("bogus-mx", own, good)
 	domain_add("bogus-tlsa", own, good)
 	domain_add("unsigned", own, bad, zone=unsigned)

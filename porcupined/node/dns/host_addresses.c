@@ -2,6 +2,7 @@
 #include "porcupined/node/dns/host_addresses.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -111,6 +112,16 @@ static bool ipv6_is_preferred(struct sockaddr_in6 to)
 	if (getsockname(fd, (struct sockaddr *)&from, &len))
 		return false;
 	return address_is_global(&from.sin6_addr) == address_is_global(&to.sin6_addr);
+}
+
+bool host_ipv4_has_route(const char *text)
+{
+	KEEL_AUTO_CLOSE int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons(9) };
+
+	if (fd < 0 || inet_pton(AF_INET, text, &to.sin_addr) != 1)
+		return true;
+	return !connect(fd, (const struct sockaddr *)&to, sizeof(to)) || errno != ENETUNREACH;
 }
 
 size_t host_addresses_sort(const struct host_addresses *addresses, unsigned port,

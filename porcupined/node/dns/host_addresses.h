@@ -16,6 +16,8 @@ struct host_addresses {
 bool host_addresses_add(struct host_addresses *addresses, const char *text);
 /* Adds those that /etc/hosts has for the name. Returns whether it has any. */
 bool host_addresses_read(struct host_addresses *addresses, const char *name);
+/* Whether this machine has a route to the address; also true if that is unknown. */
+bool host_ipv4_has_route(const char *text);
 /* The families in turn, the preferred one first (RFC 8305 4). Returns their number. */
 size_t host_addresses_sort(const struct host_addresses *addresses, unsigned port,
 			   struct resolver_address out[HOST_ADDRESSES_MAX]);

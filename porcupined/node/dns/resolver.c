@@ -39,7 +39,8 @@ struct question {
 	};
 	void *arg;
 	unsigned port;
-	struct part parts[PARTS_MAX]; /* an unused one has no type */
+	struct part parts[PARTS_MAX];     /* an unused one has no type */
+	char dns64_name[NS_MAXDNAME + 1]; /* of validated addresses, until DNS64 has been asked */
 };
 
 struct resolver {
@@ -77,6 +78,25 @@ static int part_read(struct part *part, const struct dns_answer *answer)
 	return part->texts.len ? 0 : -ENODATA;
 }
 
+static void part_answered(void *arg, struct dns_answer *answer);
+
+/*
+ * The AAAA records of DNS64 cannot be validated (RFC 6147 5.5). They are requested only for a host that is proven to have
+ * none, and whose IPv4 address this machine cannot reach. DANE still authenticates the server.
+ */
+static void question_ask_dns64(struct question *question)
+{
+	struct part *four = &question->parts[0], *six = &question->parts[1];
+
+	if (!*question->dns64_name || four->result || six->result != -ENODATA)
+		return;
+	if (host_ipv4_has_route((const char *)four->texts.data))
+		return;
+	six->lookup = dns_lookup_start(question->resolver->lookups, question->dns64_name, ns_t_aaaa, false,
+				       part_answered, six);
+	*question->dns64_name = '\0';
+}
+
 static void part_answered(void *arg, struct dns_answer *answer)
 {
 	struct part *part = arg;
@@ -84,6 +104,8 @@ static void part_answered(void *arg, struct dns_answer *answer)
 	part->lookup = NULL;
 	part->is_signed = answer->status == DNS_SECURE;
 	part->result = part_read(part, answer);
+	if (!question_is_open(part->question))
+		question_ask_dns64(part->question);
 	if (!question_is_open(part->question))
 		question_finish(part->question->resolver, part->question);
 }
@@ -186,6 +208,8 @@ void resolver_addresses(struct resolver *resolver, enum resolver_source source, 
 	struct resolver_address list[HOST_ADDRESSES_MAX];
 	struct host_addresses found = { .n = { 0 } };
 
+	if (source == RESOLVER_VALIDATED)
+		snprintf(model.dns64_name, sizeof(model.dns64_name), "%s", name);
 	if (host_addresses_add(&found, name) || (source == RESOLVER_HOSTS && host_addresses_read(&found, name)))
 		done(arg, 0, list, host_addresses_sort(&found, port, list));
 	else
