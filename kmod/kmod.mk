@@ -17,7 +17,8 @@ is_test_kernel = $(or $(findstring -osnc-debug-,$(1)),$(filter $(1),$(shell kmod
 # For a test kernel Kbuild leaves BTF to kmod/scripts/finish: 6.1's headers have nothing to make it with, and one way
 # serves both. The variable is emptied for Kbuild's makefiles only; the C code still sees the kernel's own configuration.
 KBUILD = +$(Q)KCFLAGS="$(KCFLAGS)" kmod/scripts/kbuild $(1) $(MAKE) --no-print-directory $(if $(Q),-s) $(2)
-KBUILD_TEST_FLAGS := W=1 OSNC_TEST_BUILD=y CONFIG_DEBUG_INFO_BTF_MODULES=
+# The sources have no kernel-doc comments, and W=1 would start Perl for each file to check them, even on a cache hit.
+KBUILD_TEST_FLAGS := W=1 cmd_checkdoc= OSNC_TEST_BUILD=y CONFIG_DEBUG_INFO_BTF_MODULES=
 PRODUCT_MODULES := nat64.ko spine.ko osnc_wait.ko
 
 # make expands this even where no module is built: without a kernel it is no error yet.
