@@ -12,7 +12,7 @@ from osnc.site.narration import quote, step, verify
 from osnc.wait import wait_for
 
 SENDER, READER, CROWD, GUESSER, NEIGHBOUR = (f"203.0.113.{number}" for number in range(1, 6))
-CONNECTIONS_PER_ADDRESS, GUESSES_PER_CLIENT = 50, 10  # as shipped
+CONNECTIONS_PER_ADDRESS, GUESSES_PER_CLIENT = 200, 10  # as shipped
 
 
 def inbound_show(site):
