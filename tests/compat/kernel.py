@@ -8,7 +8,8 @@ import subprocess
 import sys
 import tempfile
 
-from answers import command_json, releases_check
+from answers import command_json, releases_check, releases_list
+from osnc import LONG
 from osnc.wait import wait_for
 from pins import PINS, map_shape, revocation_write
 
@@ -84,4 +85,4 @@ os.makedirs("/run/osnc", exist_ok=True)
 run("modprobe", "-a", "nf_conntrack", "nf_defrag_ipv4", "nf_defrag_ipv6")
 run("insmod", f"{sys.argv[2]}/osnc_wait.ko")
 sys.exit(releases_check("kernel.json", lambda: {"translator": translator_read(), "revocations": revocations_read()},
-			"".join(sys.argv[3:])))
+			"".join(sys.argv[3:]), "0.1.0" if LONG else releases_list("0.1.0")[-1]))
