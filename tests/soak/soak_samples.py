@@ -80,7 +80,8 @@ class Sample:
 		self.process_add(name, {**status, "Descriptors": len(targets) - segments, "Segments": segments})
 
 	def fronts_read(self, name, core):
-		fronts = [pid for task in pathlib.Path(f"/proc/{core}/task").iterdir() for pid in (task / "children").read_text().split()]
+		tasks = pathlib.Path(f"/proc/{core}/task").iterdir()
+		fronts = [pid for task in tasks for pid in (task / "children").read_text().split()]
 		statuses = [fields_parse(pathlib.Path(f"/proc/{pid}/status").read_text()) for pid in fronts]
 		self.values["front-descriptors"][name] = sum(len(os.listdir(f"/proc/{pid}/fd")) for pid in fronts)
 		self.values["front-memory"][name] = sum(status["RssAnon"] + status["VmSwap"] for status in statuses) / 1024
