@@ -21,7 +21,7 @@ import os
 import time
 
 ID_FIELD = b"X-Attempt: "
-ADDED_FIELDS = (b"return-path:", b"delivered-to:", b"received:")
+ADDED_FIELDS = (b"return-path:", b"delivered-to:", b"received:", b"authentication-results:")
 
 
 class History:
@@ -111,7 +111,7 @@ def compose(ident, rng, size, sender, recipients):
 def identify(raw):
 	"""(id, sha) of a message as POP3 gave it, without the fields the server puts on top. id is None if there is none."""
 	at = 0
-	while raw[at:at + 16].lower().startswith(ADDED_FIELDS):
+	while raw[at:at + 32].lower().startswith(ADDED_FIELDS):
 		at = raw.find(b"\n", at) + 1
 		while at and raw[at:at + 1] in (b" ", b"\t"):
 			at = raw.find(b"\n", at) + 1
