@@ -91,36 +91,52 @@ bool draft_add_line(struct draft *draft, const char *line, size_t len, bool dot_
 
 /* ---- address lists ---- */
 
+struct address_list {
+	struct keel_cursor c;
+	const uint8_t *searched; /* no name remains between c and this */
+};
+
+static void address_list_init(struct address_list *list, struct message_text text)
+{
+	keel_cursor_init(&list->c, text.at, text.len);
+	list->searched = list->c.at;
+}
+
 static uint8_t token_special(const struct message_token *token)
 {
 	return token->kind == MESSAGE_TOKEN_SPECIAL ? *token->text.at : 0;
 }
 
-/* Moves behind the display name or group name at c, if there is one. */
-static void phrase_skip(struct keel_cursor *c)
+/* Moves behind the next display name or group name, if the list continues with one. */
+static void phrase_skip(struct address_list *list)
 {
-	struct keel_cursor ahead = *c;
+	struct keel_cursor ahead = list->c;
 	struct message_token token;
 
+	/* A new search for each of many addresses without commas would take quadratic time. */
+	if (ahead.at < list->searched)
+		return;
 	while (message_token_next(&ahead, &token)) {
 		const uint8_t special = token_special(&token);
 
 		if (special == '<' || special == ':')
-			*c = ahead;
+			list->c = ahead;
 		if (special && strchr("<>,;", special))
-			return;
+			break;
 	}
+	list->searched = ahead.at;
 }
 
 /* Appends the next address of a list. Returns the end of its text, or NULL if there is none. */
-static const uint8_t *address_next(struct keel_cursor *c, struct keel_buffer *out, bool *qualified)
+static const uint8_t *address_next(struct address_list *list, struct keel_buffer *out, bool *qualified)
 {
+	struct keel_cursor *c = &list->c;
 	const uint8_t *end = NULL;
 	struct message_token token;
 	bool joined = false; /* the last token was '@' */
 
 	*qualified = false;
-	phrase_skip(c);
+	phrase_skip(list);
 	for (struct keel_cursor before = *c; message_token_next(c, &token); before = *c) {
 		const uint8_t special = token_special(&token);
 
@@ -129,7 +145,7 @@ static const uint8_t *address_next(struct keel_cursor *c, struct keel_buffer *ou
 		if (special && strchr("<>,;", special)) {
 			if (end)
 				break;
-			phrase_skip(c);
+			phrase_skip(list);
 			continue;
 		}
 		/* Scripts separate addresses by spaces too. */
@@ -147,13 +163,13 @@ static const uint8_t *address_next(struct keel_cursor *c, struct keel_buffer *ou
 	return end;
 }
 
-static void list_extract(struct message_text list, struct keel_buffer *out)
+static void list_extract(struct message_text text, struct keel_buffer *out)
 {
-	struct keel_cursor c;
+	struct address_list list;
 	bool qualified;
 
-	keel_cursor_init(&c, list.at, list.len);
-	while (address_next(&c, out, &qualified))
+	address_list_init(&list, text);
+	while (address_next(&list, out, &qualified))
 		keel_buffer_putc(out, '\0');
 }
 
@@ -199,11 +215,11 @@ static void field_qualify(const struct message_field *field, const char *domain,
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer address = { 0 };
 	const uint8_t *copied = field->lines.at, *end;
-	struct keel_cursor c;
+	struct address_list list;
 	bool qualified;
 
-	keel_cursor_init(&c, field->value.at, field->value.len);
-	while ((end = address_next(&c, &address, &qualified))) {
+	address_list_init(&list, field->value);
+	while ((end = address_next(&list, &address, &qualified))) {
 		if (qualified)
 			continue;
 		keel_buffer_append(out, copied, (size_t)(end - copied));
