@@ -163,7 +163,7 @@ static const struct keel_setting rows[] = {
 	{ "limits.memory_per_user", KEEL_SETTING_SIZE, AT(memory_per_user), "0", 0, 1ull << 40,
 	  .help = "Memory of one account's IMAP sessions together on a node; at this limit, a command that needs over 256 KiB gets NO [LIMIT]; 0 = no limit." },
 	{ "limits.front_memory_percent", KEEL_SETTING_NUMBER, AT(front_memory_percent), "0", 0, 100,
-	  .help = "Share of the machine's memory above which a front is replaced, unless imap.cache_size, limits.memory_per_user, 8 times smtp.message_size and 512 KiB for each session at its peak add up to more; 0 = no limit." },
+	  .help = "Share of the machine's memory, or of a lower memory.max of the cgroup, above which a front is replaced, unless imap.cache_size, limits.memory_per_user, 8 times smtp.message_size and 512 KiB for each session at its peak add up to more; 0 = no limit." },
 	{ "limits.reserved_connections", KEEL_SETTING_NUMBER, AT(reserved_connections), "0", 0, 1000000, .flags = CLUSTER,
 	  .help = "Number of sessions that each protocol's listeners accept even when limits.connections is reached." },
 	{ "limits.login_timeout", KEEL_SETTING_SECONDS, AT(login_timeout), "0", 0, 86400, .flags = CLUSTER,

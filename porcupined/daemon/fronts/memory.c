@@ -3,6 +3,7 @@
  * The bound on a front's memory. The core measures it, which holds for a front that is stuck or captured too. An rlimit
  * would count address space, such as unused stacks, and leave a front that has leaked running without memory.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -10,26 +11,69 @@
 
 #include "porcupined/daemon/fronts/front.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/number.h"
 
 #define REVIEW_US 200000
 #define STATUS_SIZE 8192
+#define CGROUP_LINE "\n0::"
 #define MESSAGE_COPIES 8
 #define SESSION_BYTES (512u << 10) /* TLS, and an IMAP view of 10,000 messages */
 
-/*
- * The share of the machine, or what the other limits permit one client beside the other sessions. Their peak counts,
- * since the allocator may keep their memory.
- */
-static uint64_t memory_bound(const struct front *front)
+/* Returns UINT64_MAX if the cgroup has no limit of its own. */
+static uint64_t cgroup_limit_read(const char *cgroup, size_t len)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	char path[PATH_MAX];
+	const char *text;
+	uint64_t limit;
+
+	snprintf(path, sizeof(path), "/sys/fs/cgroup%.*s/memory.max", (int)len, cgroup);
+	if (keel_disk_read(AT_FDCWD, path, &value))
+		return UINT64_MAX;
+	text = keel_buffer_text(&value);
+	if (!text || keel_number_read(&text, KEEL_DECIMAL, UINT64_MAX, &limit))
+		return UINT64_MAX;
+	return limit;
+}
+
+/* The machine's memory, or the least limit of the node's cgroup and its ancestors, such as the unit's MemoryMax=. */
+static uint64_t memory_available(void)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lines = { 0 };
+	uint64_t bytes = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+	const char *cgroup;
+
+	keel_buffer_putc(&lines, '\n');
+	if (keel_disk_read(AT_FDCWD, "/proc/self/cgroup", &lines))
+		return bytes;
+	cgroup = strstr(keel_buffer_text(&lines) ?: "", CGROUP_LINE);
+	if (!cgroup)
+		return bytes;
+	cgroup += strlen(CGROUP_LINE);
+	for (const char *at = cgroup + strcspn(cgroup, "\n"); at; at = memrchr(cgroup, '/', (size_t)(at - cgroup))) {
+		const uint64_t limit = cgroup_limit_read(cgroup, (size_t)(at - cgroup));
+
+		bytes = MIN(bytes, limit);
+	}
+	return bytes;
+}
+
+/* What the other limits permit one client beside the other sessions. Their peak counts: malloc may keep their memory. */
+static uint64_t memory_permitted(const struct front *front)
 {
 	const struct rules *rules = front->fronts->rules;
-	const uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
 	uint64_t permitted = rules->imap_cache_size + rules->memory_per_user;
 
 	permitted += MESSAGE_COPIES * rules->smtp.message_size;
 	permitted += (uint64_t)SESSION_BYTES * front_sessions_peak(front);
-	return MAX(machine / 100 * rules->front_memory_percent, permitted);
+	return permitted;
+}
+
+static bool memory_is_close(uint64_t bytes, uint64_t bound)
+{
+	return bytes > bound / 4 * 3;
 }
 
 /* Returns false if the size is unknown. A process that has ended has none of the lines, and so no memory. */
@@ -66,12 +110,18 @@ static void memory_review(evutil_socket_t fd, short what, void *arg)
 				 front->fronts->name, "why", "cannot read its status in /proc", NULL);
 		return;
 	}
-	bound = memory_bound(front);
+	bound = memory_permitted(front);
+	/* A cgroup's limit can change at any time, but its files are read only when they matter. */
+	if (memory_is_close(bytes, bound)) {
+		const uint64_t share = memory_available() / 100 * front->fronts->rules->front_memory_percent;
+
+		bound = MAX(bound, share);
+	}
 	if (bytes > bound) {
 		front_end(front, "it has exceeded limits.front_memory_percent");
 		return;
 	}
-	if (bytes > bound / 4 * 3)
+	if (memory_is_close(bytes, bound))
 		keel_log_limited(&near_limit, KEEL_LOG_WARNING, "a front is close to limits.front_memory_percent",
 				 "front", front->fronts->name, "bytes", KEEL_N(bytes), "limit", KEEL_N(bound), NULL);
 	front_memory_watch(front);
