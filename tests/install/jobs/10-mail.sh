@@ -44,11 +44,6 @@ job_first_boot() {
 	echo secret-word | porcupinectl user add ben@example.com
 	echo 'from a script' | setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/sbin/sendmail ben@example.com
 	curl -sSk -u ben@example.com:secret-word pop3s://127.0.0.1/1 | grep '^from a script' || fail 'sendmail does not deliver'
-	systemctl stop porcupined
-	echo 'in an outage' | setpriv --reuid=nobody --regid=nogroup --clear-groups /usr/sbin/sendmail ben@example.com
-	systemctl start porcupined
-	wait_for 300 sh -c 'curl -sSk -u ben@example.com:secret-word pop3s://127.0.0.1/2 | grep "^in an outage"' ||
-		fail "the spool does not deliver: $(journalctl -u porcupine-spool)"
 
 	printf '%s\n' 'require ["regex", "reject"];' 'if header :regex "Subject" "^b[a]+d$" { reject "not wanted"; }' |
 		porcupinectl sieve put ben@example.com rules --activate

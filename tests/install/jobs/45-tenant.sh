@@ -27,6 +27,14 @@ tenant_check() {
 	"${alice[@]}" spinectl remove spine0 own
 }
 
+# The unit has a mount namespace of its own, and must pin again where the next spined looks.
+pins_check() {
+	rm -r /sys/fs/bpf/spine
+	wait_for 120 compgen -G '/sys/fs/bpf/spine/[0-9]*' || fail "the link has no new pin: $(spinectl status)"
+	systemctl restart spined
+	spinectl stats --prometheus | grep -x 'spine_bypasses_total 0' || fail "$(spinectl status)"
+}
+
 job_first_boot() {
 	groupadd --system spine
 	useradd --uid 1000 --user-group --groups spine alice
@@ -34,6 +42,7 @@ job_first_boot() {
 	systemctl restart spined
 	tenant_check
 	masking_check
+	pins_check
 }
 
 job_after_reboot() {
