@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 set -euo pipefail
-# The last job on a system with the previous release: apt upgrades it while all five systems run.
+# The last job on a system with the previous release: while all five systems run, apt upgrades it, takes it back and
+# upgrades it again. The upgrade is then finished.
 
 revoked=$(printf '%064d' 7)
 
 settings_edit() {
-	echo 'quota: { default = "7G"; };' >>/etc/porcupine/porcupined.conf
+	sed -i '/^quota: {/a default = "7G";' /etc/porcupine/porcupined.conf
 	echo 'cache: { size = "3G"; };' >>/etc/jvm-broker/jvm-broker.conf
-	echo 'audit: { every = 17; };' >>/etc/osnc/policyd.conf
+	sed -i '/^audit: {/a every = 17;' /etc/osnc/policyd.conf
 	printf '%s\n' 'pool4 lan 192.0.2.32/32 2048-4095' 'bib lan tcp 2001:db8:1::2#80 192.0.2.32#2080' >>/etc/nat64.conf
 	systemctl restart porcupined jvm-broker policyd
 	systemctl reload nat64
@@ -18,6 +19,7 @@ settings_edit() {
 data_add() {
 	porcupinectl alias add info@example.com anna@example.com
 	porcupinectl domain dkim example.com
+	echo secret-word | porcupinectl user add dora@example.com
 	porcupinectl backup /var/backups/porcupine
 	echo 'policy dte; domain kept = code jar="*/hello.jar";' | dvmctl broker publish -
 	dvmctl revoke "$revoked"
@@ -57,15 +59,56 @@ ports_print() {
 	ss -Htln | awk '{ print $4 }' | sort -u
 }
 
-packages_upgrade() {
+# packages_install DIRECTORY
+packages_install() {
 	local unit
+	echo "== apt installs $1 (after $SECONDS s)"
 	# As an operator who accepts dpkg's default answer for each edited file.
-	DEBIAN_FRONTEND=noninteractive apt-get -q -y -o Dpkg::Options::=--force-confold install ./*.deb
-	cp dkms/* "/lib/modules/$(uname -r)/updates/dkms"
-	cp modules.* "/lib/modules/$(uname -r)"
+	DEBIAN_FRONTEND=noninteractive apt-get -q -y --allow-downgrades -o Dpkg::Options::=--force-confold install "$1"/*.deb
 	for unit in porcupined jvm-broker spined policyd nat64-log; do
 		[[ -x $(readlink "/proc/$(systemctl show -P MainPID "$unit")/exe") ]] || fail "$unit does not run the new program"
 	done
+	sha256sum --check settings
+}
+
+# upgrade_wait STATE
+upgrade_wait() {
+	wait_for 300 sh -c "porcupinectl --json upgrade status | grep '\"state\": *\"$1\"'" ||
+		fail "the upgrade is not $1: $(porcupinectl upgrade status)"
+}
+
+# mail_add NAME: each release must serve the mail of all earlier steps, on both nodes
+mail_add() {
+	swaks --silent 2 --server 127.0.0.1 --from bob@example.net --to dora@example.com --body "$1"
+	echo "$1" >>steps
+	steps_check
+}
+
+steps_check() {
+	local port uid step
+	for port in 993 1993; do
+		uid=0
+		while read -r step; do
+			curl -sSk -u dora@example.com:secret-word -o "$TMPDIR/message" "imaps://127.0.0.1:$port/INBOX;UID=$((++uid))"
+			grep -q "^$step" "$TMPDIR/message" || fail "port $port lacks the message '$step'"
+		done <steps
+	done
+}
+
+# systems_check NAME: the mail cluster is mixed, until the second node restarts too. The modules stay the previous ones.
+systems_check() {
+	cluster_wait
+	mail_add "$1, mixed"
+	systemctl restart second
+	cluster_wait
+	mail_add "$1"
+	ports_print | diff ports -
+	data_check
+	broker_check
+	ip netns exec host6 ping -q -c 1 2001:db8:64::198.51.100.2
+	systemctl reload porcupined nat64
+	spine_check
+	! extension_install "revoked-$1" 1000 || fail "a revocation has ended: $1"
 }
 
 job_first_boot() {
@@ -75,28 +118,31 @@ job_first_boot() {
 	ports_print >ports
 	sha256sum /etc/{porcupine,jvm-broker,osnc}/*.conf /etc/nat64.conf /etc/osnc/access.policy >settings
 
-	echo "== apt (after $SECONDS s)"
-	packages_upgrade
-	sha256sum --check settings
+	packages_install /srv/test
+	systems_check upgraded
+	upgrade_wait unfinished
+	packages_install /srv/previous
+	systems_check returned
+	packages_install /srv/test
+	systems_check again
+	upgrade_wait unfinished
+	porcupinectl upgrade finish
+	upgrade_wait finished
+	mail_add finished
 
-	# Until the reboot, the second mail node and the modules are those of the previous release.
-	cluster_wait
-	ports_print | diff ports -
-	data_check
-	broker_check
-	ip netns exec host6 ping -q -c 1 2001:db8:64::198.51.100.2
-	systemctl reload porcupined nat64
-	spine_check
+	cp dkms/* "/lib/modules/$(uname -r)/updates/dkms"
+	cp modules.* "/lib/modules/$(uname -r)"
 	spinectl remove spine0 allowed
-	! extension_install allowed 1000 || fail 'the upgrade ends a revocation'
 	policyctl load
-	policy_check upgraded
+	policy_check reloaded
 }
 
 job_after_reboot() {
 	expect 'the release of the modules' "$(dpkg-query -W -f '${Version}' osnc-dkms)" \
 		"$(sort -u /sys/module/{nat64,spine,osnc_wait}/version)"
 	data_check
+	upgrade_wait finished
+	steps_check
 	porcupinectl user remove --purge anna@example.com
 	porcupinectl restore /var/backups/porcupine --account=anna@example.com
 	mail_check pop3s://127.0.0.1/1 'before the reboot'
