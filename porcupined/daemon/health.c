@@ -15,6 +15,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/store/progress.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/heap.h"
 #include "tools/lib/keel/log.h"
 
 #define STALL_MS 10000
@@ -72,6 +73,7 @@ static void health_tick(evutil_socket_t fd, short what, void *arg)
 	if (node->stopping)
 		return;
 	milter_watch_tick(node);
+	keel_heap_tick();
 	problem_gauges_update(node);
 	probe_review(node);
 	part = stall_find(node);

@@ -30,6 +30,7 @@
 #include "porcupined/message/charset.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/heap.h"
 #include "tools/lib/keel/log.h"
 
 #define BEAT_LATE_SECONDS 3
@@ -124,6 +125,7 @@ static void workers_review(void)
 static void beat_tick(evutil_socket_t fd, short what, void *arg)
 {
 	core_watches_tick();
+	keel_heap_tick();
 	workers_review();
 	/* The core kills a front that the signal has not ended. */
 	if (extractions_tick() || core_shared->has_stalled_worker)

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * glibc gives the threads up to eight arenas for each core, and returns only the free end of each to the kernel. Left
+ * alone, a daemon's resident memory therefore creeps for hours towards the sum of all arenas' peaks.
+ */
+#ifndef KEEL_HEAP_H
+#define KEEL_HEAP_H
+
+/* Once a second, from one thread. Every few calls return the free pages of all arenas to the kernel. */
+void keel_heap_tick(void);
+
+#endif
