@@ -20,6 +20,8 @@ FAULT_SECONDS, CALM_SECONDS = (3, 25), (15, 45)
 DAMAGE_KINDS = [kind for kind in damage.KINDS if kind != "eio"]  # that one needs a preloaded library
 REPAIR_SECONDS = 300
 
+choices = random.Random()  # within a fault
+
 
 @contextlib.contextmanager
 def killed(site, name):
@@ -59,20 +61,20 @@ def killed_on_router(site, name):
 
 @contextlib.contextmanager
 def front_killed(site, name):
-	front = random.choice(site.fronts(name))
-	site.front_kill(name, front, random.choice((signal.SIGKILL, signal.SIGSEGV)))
+	front = choices.choice(site.fronts(name))
+	site.front_kill(name, front, choices.choice((signal.SIGKILL, signal.SIGSEGV)))
 	yield f"the front {front} of {name} is killed; calm"
 
 
 def blocks_damage(node, patterns):
 	"""Returns the description. The node must be halted, or it could remove the chosen file."""
 	descriptions = []
-	count = random.randint(1, 3)
-	for pattern in random.sample(patterns, len(patterns)):
-		place = place_choose(random, node, pattern)
+	count = choices.randint(1, 3)
+	for pattern in choices.sample(patterns, len(patterns)):
+		place = place_choose(choices, node, pattern)
 		if not place or len(descriptions) == count:
 			continue
-		kind, (path, offset) = random.choice(DAMAGE_KINDS), place
+		kind, (path, offset) = choices.choice(DAMAGE_KINDS), place
 		with open(path, "r+b") as file:
 			damage.content_damage(kind, file.fileno(), offset)
 		descriptions.append(f"{kind} {os.path.relpath(path, node.store)} at {offset}")
@@ -128,6 +130,7 @@ def fault_run(site, load, fault, name, seconds, interrupted):
 def faults_run(site, load, minutes, interrupted):
 	"""The single daemons restart only at the beginning and at the end, so that a leak has time to show."""
 	rng = random.Random(load.seed)
+	choices.seed(load.seed)
 
 	def seconds_left():
 		return 60 * (minutes - load.minute(time.monotonic()))

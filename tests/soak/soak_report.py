@@ -24,8 +24,7 @@ class Chart(typing.NamedTuple):
 
 CHARTS = {
 	"node-heap": Chart("Allocated heap of the nodes (MiB)", Rule(8), True),  # a catch-up enlarges reused buffers
-	"node-memory": Chart("Anonymous memory of the nodes (MiB)",
-			     Rule(4, cause="malloc keeps the pages of each arena's peak", ceiling=192, per_minute=1.5), True),
+	"node-memory": Chart("Anonymous memory of the nodes (MiB)", Rule(8), True),
 	"front-memory": Chart("Anonymous memory of the nodes' fronts (MiB)", Rule(4), True, FRONTS_KILLED),
 	"front-descriptors": Chart("Descriptors of the nodes' fronts", Rule(4, 0.03), True, FRONTS_KILLED),
 	"daemon-memory": Chart("Anonymous memory of the daemons (KiB)", Rule(256, 0.05), True),
