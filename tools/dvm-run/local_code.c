@@ -23,6 +23,7 @@ static const char *const local_prefixes[] = {
 	"--patch-module",
 	"--source",
 	"-javaagent:",
+	"-agentlib:instrument",
 	"-agentpath:",
 	"-Xbootclasspath",
 	"-Djava.class.path",
@@ -125,6 +126,13 @@ static void urls_search(const char *jar, char *urls, const char *list, struct ke
 	}
 }
 
+/* java reads past a NUL, where the search would stop. */
+static bool text_read(const struct archive *archive, const struct archive_entry *entry,
+		      struct archive_inflater *inflater, struct keel_arena *arena, const uint8_t **text)
+{
+	return !archive_read(archive, entry, inflater, arena, text) && !memchr(*text, '\0', entry->size);
+}
+
 /* Returns false if the JAR cannot be read. */
 static bool jar_search(const char *jar, const void *data, size_t size, struct keel_buffer *found)
 {
@@ -142,7 +150,7 @@ static bool jar_search(const char *jar, const void *data, size_t size, struct ke
 	if (!inflater || archive_open_as_java(data, size, NULL, &arena, &archive))
 		return false;
 	entry = archive_manifest_find(&archive);
-	if (entry && archive_read(&archive, entry, inflater, &arena, &text))
+	if (entry && !text_read(&archive, entry, inflater, &arena, &text))
 		return false;
 	if (entry && archive_manifest_parse(text, entry->size, &arena, &manifest))
 		return false;
@@ -151,7 +159,7 @@ static bool jar_search(const char *jar, const void *data, size_t size, struct ke
 	entry = archive_find(&archive, JAR_INDEX, strlen(JAR_INDEX));
 	if (!entry)
 		return true;
-	if (archive_read(&archive, entry, inflater, &arena, &text))
+	if (!text_read(&archive, entry, inflater, &arena, &text))
 		return false;
 	index = wire_printf("%.*s", (int)entry->size, (const char *)text);
 	urls_search(jar, index, "index", found);
