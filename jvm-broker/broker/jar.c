@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "jvm-broker/broker/container.h"
 #include "jvm-broker/broker/making.h"
 #include "jvm-broker/broker/member.h"
 #include "jvm-broker/broker/path.h"
@@ -294,7 +295,7 @@ static void making_report_unlisted(struct making *m)
 	if (m->sign || !(m->archive.unlisted || m->hides_data))
 		return;
 	if (m->maker->strict)
-		report_unverifiable(m->report, "entries outside the central directory");
+		report_unverifiable(m->report, NULL, "entries outside the central directory");
 	else
 		report_unchecked(m->report, NULL, "it has entries outside the central directory; set verify.strict");
 }
@@ -305,7 +306,7 @@ int making_run(struct making *m, struct keel_buffer *out, struct keel_buffer *er
 	int ret;
 
 	if (m->embedded && !m->maker->attest) {
-		report_unverifiable(m->report, "a ZIP inside another format cannot be rewritten");
+		report_unverifiable(m->report, NULL, "a ZIP inside another format cannot be rewritten");
 		return 0;
 	}
 	if (m->embedded)
@@ -346,20 +347,31 @@ bool jar_begins_like_one(const uint8_t *data, size_t len)
 	return len > 2 && (!memcmp(data, "PK", 2) || !memcmp(data, "#!", 2));
 }
 
+static int outermost_run(struct making *m, const uint8_t *data, size_t len, struct keel_buffer *out,
+			 struct keel_buffer *error)
+{
+	const bool is_named_jar = m->maker->always_sign;
+	enum archive_reason reason;
+
+	if (m->maker->strict && !is_named_jar && container_is_known(data, len))
+		return nested_container_run(m, data, len);
+	reason = making_open(m, data, len, !is_named_jar && !jar_begins_like_one(data, len));
+	if (reason)
+		return making_refuse(reason, error);
+	return making_run(m, out, error);
+}
+
 int jar_make(const struct jar_maker *maker, const uint8_t *octets, size_t len, struct keel_buffer *out,
 	     json_t **report_json, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(report_free) struct report report;
 	uint64_t unpacked = maker->unpacked, searchable = maker->unpacked;
 	struct making m = { .maker = maker, .report = &report, .unpacked = &unpacked, .searchable = &searchable };
-	const bool may_be_embedded = !maker->always_sign && !jar_begins_like_one(octets, len);
-	enum archive_reason reason;
 	int ret;
 
 	keel_arena_init(&m.arena, 0);
 	report_init(&report);
-	reason = making_open(&m, octets, len, may_be_embedded);
-	ret = reason ? making_refuse(reason, error) : making_run(&m, out, error);
+	ret = outermost_run(&m, octets, len, out, error);
 	keel_arena_free(&m.arena);
 	if (!ret && !maker->tolerated && report_is_fatal(maker, &report)) {
 		report_describe_failures(&report, error);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Private to jar.c, nested.c and repack.c: an archive while it is processed. */
+/* Private to jar.c, nested*.c and repack.c: an archive while it is processed. */
 #ifndef JVM_BROKER_BROKER_MAKING_H
 #define JVM_BROKER_BROKER_MAKING_H
 
@@ -43,6 +43,12 @@ struct making {
 	struct keel_arena arena;
 };
 
+enum nested_kind {
+	NESTED_NAMED,   /* it has the suffix of an archive */
+	NESTED_UNNAMED, /* only its content shows that it is one */
+	NESTED_TAIL,    /* the ZIP that java finds in a container */
+};
+
 enum archive_reason making_open(struct making *m, const uint8_t *data, size_t len, bool may_be_embedded);
 /* Describes why an archive cannot be opened. Returns -EBADMSG or -ENOMEM. */
 int making_refuse(enum archive_reason reason, struct keel_buffer *error);
@@ -51,6 +57,14 @@ int making_run(struct making *m, struct keel_buffer *out, struct keel_buffer *er
 /* Has an entry served with this content. Returns 0 or -errno. */
 int piece_keep(const struct making *m, struct entry_hand *hand, const struct archive_entry *e,
 	       const struct entry_content *content, struct piece *piece);
+/* Is an entry to be processed as an archive for its content? If not, reports what that leaves unchecked. */
+bool nested_is_wanted(const struct making *m, const struct archive_entry *e, const struct entry_content *content);
+/* Processes an archive or container in m. Appends and returns as making_run, and 0 if it sets *unopened. */
+int nested_verify(const struct making *m, const struct archive_entry *e, const struct entry_content *content,
+		  enum nested_kind kind, enum archive_reason *unopened, struct keel_buffer *out,
+		  struct keel_buffer *error);
+/* Verifies a container as m, which is not open. Returns 0, with any failures in the report, or -errno. */
+int nested_container_run(const struct making *m, const uint8_t *data, size_t len);
 /* Processes the pieces that are NESTED. Returns as making_run. */
 int nested_process_all(struct making *m, struct keel_buffer *error);
 /* Appends the rewritten archive; nothing if it is neither changed nor to be signed. Returns 0 or -errno. */

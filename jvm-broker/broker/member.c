@@ -124,6 +124,7 @@ int jar_make_class(const struct jar_maker *maker, const char *name, const uint8_
 	KEEL_CLEANUP(report_free) struct report report;
 	struct entry_content content = { data, len, false };
 	struct member_result result;
+	bool is_fatal;
 
 	report_init(&report);
 	if (entry_hand_init(&hand, &maker->policy->passes))
@@ -131,7 +132,10 @@ int jar_make_class(const struct jar_maker *maker, const char *name, const uint8_
 	result = member_process(maker, &hand, &part, false, &content);
 	report_class(&report, &entry, &result.change);
 	report.newer = result.newer;
-	if (result.drop || (maker->attest && report.failures && !maker->tolerated)) {
+	if (maker->strict && archive_java_finds_end(data, len))
+		report_unverifiable(&report, &entry, "it is also a ZIP");
+	is_fatal = report.unverifiable || (maker->attest && report.failures);
+	if (result.drop || (is_fatal && !maker->tolerated)) {
 		report_describe_failures(&report, error);
 		return -ENOEXEC;
 	}

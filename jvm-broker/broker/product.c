@@ -33,9 +33,13 @@ static void unchecked_log(const struct path *path, const char *entry, const char
 /* A JVM loads classes from a ZIP whatever its name is, so the content decides. */
 enum product_kind product_classify(const struct site *site, const struct path *path, const uint8_t *data, size_t len)
 {
+	const bool is_named_class = path_has_suffix(path->name, ".class");
 	uint64_t budget = site->unpacked;
 	enum search_result found;
 
+	/* A class can hold a ZIP in an attribute, and would go unverified as that ZIP's prefix. */
+	if (site->strict && is_named_class)
+		return PRODUCT_CLASS;
 	if (path->kind == PATH_JAR || content_names_code(data, len))
 		return PRODUCT_ARCHIVE;
 	found = search_content(data, len, &budget);
@@ -43,7 +47,7 @@ enum product_kind product_classify(const struct site *site, const struct path *p
 		return PRODUCT_ARCHIVE;
 	if (found != SEARCH_DATA)
 		unchecked_log(path, "*", search_result_text(found));
-	return path_has_suffix(path->name, ".class") ? PRODUCT_CLASS : PRODUCT_PLAIN;
+	return is_named_class ? PRODUCT_CLASS : PRODUCT_PLAIN;
 }
 
 static const char *json_text(const json_t *object, const char *key)

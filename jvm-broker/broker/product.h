@@ -8,7 +8,7 @@
 
 enum product_kind {
 	PRODUCT_PLAIN,   /* no code: served unchanged */
-	PRODUCT_ARCHIVE, /* a JAR, or a ZIP of any name that contains classes or archives */
+	PRODUCT_ARCHIVE, /* a JAR, or a ZIP or container of any name with classes or archives */
 	PRODUCT_CLASS,   /* a single class file */
 };
 

@@ -61,10 +61,13 @@ void report_unchecked(struct report *r, const struct archive_entry *e, const cha
 						"reason", reason));
 }
 
-void report_unverifiable(struct report *r, const char *reason)
+void report_unverifiable(struct report *r, const struct archive_entry *e, const char *reason)
 {
+	/* The reason may quote a name that is not UTF-8. */
+	json_t *text = json_string(reason) ?: json_string("?");
+
 	r->unverifiable++;
-	note(r, &whole_archive, json_pack("{s:s, s:s}", "outcome", "unverifiable", "reason", reason));
+	note(r, e ? e : &whole_archive, json_pack("{s:s, s:o}", "outcome", "unverifiable", "reason", text));
 }
 
 size_t report_nested_enter(struct report *r, const struct archive_entry *e)

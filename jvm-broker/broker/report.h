@@ -35,8 +35,8 @@ void report_signature(struct report *r, const struct archive_entry *e);
 void report_refused(struct report *r, const struct archive_entry *e, enum archive_reason reason);
 /* Notes that an entry, or with NULL the archive at hand, may hold code that is served unverified. It is no failure. */
 void report_unchecked(struct report *r, const struct archive_entry *e, const char *reason);
-/* A failure of the archive at hand. */
-void report_unverifiable(struct report *r, const char *reason);
+/* A failure of an entry, or with NULL of the archive at hand, that rewriting does not repair. */
+void report_unverifiable(struct report *r, const struct archive_entry *e, const char *reason);
 /* Entries reported between these two calls belong to the nested archive e. The first returns the second's argument. */
 size_t report_nested_enter(struct report *r, const struct archive_entry *e);
 void report_nested_leave(struct report *r, size_t mark);

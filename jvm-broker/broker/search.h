@@ -9,8 +9,8 @@
 
 enum search_result {
 	SEARCH_DATA,
-	SEARCH_INCOMPLETE, /* no code was found, but a part is unreadable or beyond the limits */
-	SEARCH_CODE,
+	SEARCH_INCOMPLETE, /* no code was found, but a part of a ZIP is unreadable or beyond the limits */
+	SEARCH_CODE,       /* or a container that cannot be read completely */
 };
 
 /* Does it have an entry that is named like a class or an archive? */
@@ -21,6 +21,8 @@ bool search_damaged(const uint8_t *data, size_t len);
 bool search_is_needed(const uint8_t *data, size_t len);
 /* budget: the bytes that may still be unpacked, which this reduces. */
 enum search_result search_content(const uint8_t *data, size_t len, uint64_t *budget);
+/* The same for only the ZIP that java finds in a container. */
+enum search_result search_tail(const uint8_t *data, size_t len, uint64_t *budget);
 /* Why content with this result, which is not SEARCH_DATA, is served unverified. */
 const char *search_result_text(enum search_result result);
 

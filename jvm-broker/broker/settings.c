@@ -81,7 +81,7 @@ static const struct keel_setting rows[] = {
 	{ "verify.class_path", KEEL_SETTING_STRINGS, AT(class_path), "",
 	  .help = "JARs that clients have on their class path besides the requested one." },
 	{ "verify.strict", KEEL_SETTING_BOOL, AT(strict), "false",
-	  .help = "Also verify nested archives of any name, ZIPs inside other formats and shadowed entries, and refuse entries outside the central directory; otherwise only log them." },
+	  .help = "Also verify tar archives, compressed files, JDK images and the classes that a ZIP conceals, and refuse those that cannot be read; otherwise only log them." },
 	{ "verify.tolerated", KEEL_SETTING_STRINGS, AT(tolerated), "",
 	  .help = "Archives that are served although they fail verification, in attest mode with the verdict failed: shell patterns of paths." },
 
@@ -145,7 +145,7 @@ static const struct keel_setting rows[] = {
 	{ "limits.file_size", KEEL_SETTING_SIZE, AT(file_size), "512M", 1024, 1ull << 31,
 	  .help = "Maximum size of an upstream file in bytes." },
 	{ "limits.unpacked", KEEL_SETTING_SIZE, AT(unpacked), "2G", 1024, 1ull << 36,
-	  .help = "Maximum unpacked size of a JAR in bytes." },
+	  .help = "Maximum unpacked size of an archive in bytes." },
 	{ "limits.waiting", KEEL_SETTING_NUMBER, AT(waiting), "1000", 1, 1000000,
 	  .help = "Maximum number of requests in flight; further requests get status 503." },
 	{ "limits.client_requests", KEEL_SETTING_NUMBER, AT(client_requests), "0", 0, 1000000,

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Containers: files with members that the broker reads but cannot write, which are JDK images and those of unpack.h. */
+#ifndef JVM_BROKER_BROKER_CONTAINER_H
+#define JVM_BROKER_BROKER_CONTAINER_H
+
+#include "jvm-broker/broker/unpack.h"
+
+/* A quick test of the first bytes. */
+bool container_is_known(const uint8_t *data, size_t len);
+/* As unpack_walk, but the visitor gets no abridged member: one that may hold code fails the walk. */
+int container_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_visitor *visit, void *arg,
+		   struct keel_buffer *why);
+/* By its content, because a link can give a member any name. */
+bool container_member_is_class(const struct unpack_member *member);
+
+#endif

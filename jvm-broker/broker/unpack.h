@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads tar archives, packages and compressed files with libarchive, whose type names clash with archive/archive.h. */
+#ifndef JVM_BROKER_BROKER_UNPACK_H
+#define JVM_BROKER_BROKER_UNPACK_H
+
+#include "tools/lib/keel/buffer.h"
+
+#define UNPACK_MEMBER_MAX ((size_t)256 << 20)
+#define UNPACK_END_SIZE ((size_t)128 << 10) /* more than java searches for a ZIP's end record */
+#define UNPACK_TOO_LARGE "its unpacked size exceeds limits.unpacked"
+
+/* Borrowed until the visitor returns. */
+struct unpack_member {
+	const char *name; /* "data" for the content of a compressed file */
+	size_t name_len;
+	const uint8_t *data;
+	size_t size;
+	bool abridged; /* it exceeds UNPACK_MEMBER_MAX; only the first and the last UNPACK_END_SIZE bytes are its own */
+};
+
+/* A result other than 0 stops the walk, which returns it. */
+typedef int unpack_visitor(void *arg, const struct unpack_member *member);
+
+/* A quick test of the first bytes. */
+bool unpack_is_known(const uint8_t *data, size_t len);
+/*
+ * Visits the members of content that is known. budget: the bytes that may still be unpacked, which this reduces.
+ * Returns 0, the visitor's result, -ENOMEM, or -EBADMSG with the cause in why if a part remains unread.
+ */
+int unpack_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_visitor *visit, void *arg,
+		struct keel_buffer *why);
+
+#endif
