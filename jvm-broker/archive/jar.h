@@ -7,10 +7,12 @@
 
 /* The main attributes of a manifest that say how to read the jar. Texts lie in the arena; NULL = not there. */
 struct archive_manifest {
-	const char *class_path; /* URLs with blanks between */
+	const char *class_path;      /* URLs with blanks between */
+	const char *boot_class_path; /* the same; counts only for an agent */
 	const char *main_class;
 	const char *automatic_module; /* Automatic-Module-Name */
 	bool multi_release;
+	bool launches_agent; /* java -jar starts the Launcher-Agent-Class */
 	bool sealed;         /* all packages, if no section says otherwise */
 	bool entries_sealed; /* a section has a Sealed attribute */
 	bool digests;        /* sections hold digests: the jar was signed */

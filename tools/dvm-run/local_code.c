@@ -138,7 +138,7 @@ static bool jar_search(const char *jar, const void *data, size_t size, struct ke
 {
 	KEEL_CLEANUP(archive_inflater_free) struct archive_inflater *inflater = archive_inflater_new();
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena;
-	KEEL_AUTO_FREE char *class_path = NULL, *index = NULL;
+	KEEL_AUTO_FREE char *class_path = NULL, *boot_path = NULL, *index = NULL;
 	struct archive_manifest manifest = { 0 };
 	const struct archive_entry *entry;
 	struct archive archive;
@@ -156,6 +156,10 @@ static bool jar_search(const char *jar, const void *data, size_t size, struct ke
 		return false;
 	class_path = wire_printf("%s", manifest.class_path ?: "");
 	urls_search(jar, class_path, "Class-Path", found);
+	if (manifest.launches_agent && manifest.boot_class_path) {
+		boot_path = wire_printf("%s", manifest.boot_class_path);
+		urls_search(jar, boot_path, "Boot-Class-Path", found);
+	}
 	entry = archive_find(&archive, JAR_INDEX, strlen(JAR_INDEX));
 	if (!entry)
 		return true;
