@@ -121,7 +121,10 @@ bool host_ipv4_has_route(const char *text)
 
 	if (fd < 0 || inet_pton(AF_INET, text, &to.sin_addr) != 1)
 		return true;
-	return !connect(fd, (const struct sockaddr *)&to, sizeof(to)) || errno != ENETUNREACH;
+	if (!connect(fd, (const struct sockaddr *)&to, sizeof(to)))
+		return true;
+	/* The second is the answer of a route of the type "unreachable". */
+	return errno != ENETUNREACH && errno != EHOSTUNREACH;
 }
 
 size_t host_addresses_sort(const struct host_addresses *addresses, unsigned port,
