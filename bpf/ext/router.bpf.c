@@ -104,7 +104,7 @@ static __always_inline int is_strange4(__u8 first)
 static __always_inline int route4(struct xdp_md *packet, struct ethhdr *frame, void *end)
 {
 	struct iphdr *ip = (void *)(frame + 1);
-	__u32 length, check;
+	__u32 length, check, source;
 	int verdict;
 
 	if ((void *)(ip + 1) > end || *(const __u8 *)ip != 0x45 || ip->ttl <= 1 || !router.self.on[ROUTER_IPV4])
@@ -113,7 +113,8 @@ static __always_inline int route4(struct xdp_md *packet, struct ethhdr *frame, v
 	if (length < sizeof(*ip) || length > (long)end - (long)ip || sum_of(ip) != 0xffff ||
 	    is_strange4((__u8)ip->saddr))
 		return SPINE_PASS;
-	if (router.self.loose[ROUTER_IPV4] && find(ROUTER_IPV4, (const __u8 *)&ip->saddr, 4) == ROUTER_HOP_NONE)
+	source = find(ROUTER_IPV4, (const __u8 *)&ip->saddr, 4);
+	if (source == ROUTER_HOP_MARTIAN || (source == ROUTER_HOP_NONE && router.self.loose[ROUTER_IPV4]))
 		return SPINE_PASS;
 	verdict = leave(packet, frame, find(ROUTER_IPV4, (const __u8 *)&ip->daddr, 4), length);
 	if (verdict == OSNC_SPINE_FORWARD) {

@@ -27,7 +27,9 @@
 #define ROUTER_HOPS 65536
 /* Hops that are none: packets are the host's. */
 #define ROUTER_HOP_NONE 0 /* no route */
-#define ROUTER_HOP_HOST 1 /* the host itself, a neighbour that it does not know yet, or what the mirror leaves to it */
+#define ROUTER_HOP_HOST 1 /* a neighbour that the host does not know yet, or what the mirror leaves to it */
+/* The kernel may find no unicast route, as for a local, broadcast or blackhole address: it validates such a source. */
+#define ROUTER_HOP_MARTIAN 2
 
 /* A neighbour that packets can be sent to. Written only while its port is 0 and no packet is on its way there. */
 struct router_hop {

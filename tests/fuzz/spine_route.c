@@ -82,7 +82,7 @@ static struct router_hop reach(uint32_t device, uint8_t family, const uint8_t *a
 }
 
 /* routed: whether any route has the address. */
-static struct router_hop find(uint8_t family, const uint8_t *address, int *routed)
+static struct router_hop find(uint8_t family, const uint8_t *address, int *routed, int *martian)
 {
 	const struct router_hop host = { 0 };
 	const struct route_news *best = NULL;
@@ -90,6 +90,7 @@ static struct router_hop find(uint8_t family, const uint8_t *address, int *route
 	unsigned int i;
 
 	*routed = 1;
+	*martian = 0;
 	if (never_leaves(family, address))
 		return host;
 	for (i = 0; i < twin.routes; i++) {
@@ -115,7 +116,8 @@ static struct router_hop find(uint8_t family, const uint8_t *address, int *route
 	/* a table that is asked before: IPv6 takes what it has, IPv4 may, so the host decides */
 	for (i = 0; best && i < twin.routes; i++)
 		odd |= twin.route[i].table > best->table && has(&twin.route[i].prefix, family, address);
-	if (!best || odd || best->kind == ROUTE_HOST)
+	*martian = best && (odd || best->kind == ROUTE_MARTIAN);
+	if (!best || *martian || best->kind == ROUTE_HOST)
 		return host;
 	return reach(best->device, family, best->kind == ROUTE_VIA ? best->gateway : address);
 }
@@ -123,13 +125,15 @@ static struct router_hop find(uint8_t family, const uint8_t *address, int *route
 static void compare(uint8_t family, const uint8_t *address)
 {
 	const uint32_t number = route_table_find(&mirror.table, family, address);
-	int routed;
-	const struct router_hop wanted = find(family, address, &routed);
+	int routed, martian;
+	const struct router_hop wanted = find(family, address, &routed, &martian);
 
 	require(number < HOPS, "a hop that is none");
 	require(hop[number].port == wanted.port, "another port");
 	require(!wanted.port || !memcmp(&hop[number], &wanted, offsetof(struct router_hop, used)), "another neighbour");
 	require(routed == (number != ROUTER_HOP_NONE), "a route that is none, or none that is one");
+	require(never_leaves(family, address) || martian == (number == ROUTER_HOP_MARTIAN),
+		"a wrong verdict on a source");
 }
 
 static void compare_all(void)
@@ -170,7 +174,7 @@ static struct route_news news_of(const uint8_t step[8])
 	struct route_news news = { .table = tables[step[1] & 3],
 				   .metric = step[1] >> 2 & 1,
 				   .device = 1 + (step[1] >> 3) % DEVICES,
-				   .kind = step[2] % 3,
+				   .kind = step[2] % 4,
 				   .odd = step[6] >= 0xe0 };
 	const uint8_t family = step[1] >> 7;
 	uint8_t address[16];

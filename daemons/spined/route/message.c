@@ -45,8 +45,12 @@ static void understand(const struct rtmsg *route, const struct rtattr *found[ROU
 {
 	news->kind = ROUTE_HOST;
 	news->odd = route->rtm_tos || route->rtm_src_len;
-	if (route->rtm_type != RTN_UNICAST || news->odd || !news->device || found[RTA_MULTIPATH] || found[RTA_VIA] ||
-	    found[RTA_ENCAP_TYPE] || (route->rtm_flags & RTNH_F_DEAD) || metrics_have_mtu(found[RTA_METRICS]))
+	if (route->rtm_type != RTN_UNICAST || (route->rtm_flags & RTNH_F_DEAD)) {
+		news->kind = ROUTE_MARTIAN;
+		return;
+	}
+	if (news->odd || !news->device || found[RTA_MULTIPATH] || found[RTA_VIA] || found[RTA_ENCAP_TYPE] ||
+	    metrics_have_mtu(found[RTA_METRICS]))
 		return;
 	if (!found[RTA_GATEWAY]) {
 		news->kind = ROUTE_LINK;

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stddef.h>
 
-#define FIRST_HOP (ROUTER_HOP_HOST + 1)
+#define FIRST_HOP (ROUTER_HOP_MARTIAN + 1)
 #define OWN_TABLE UINT32_MAX /* goes before all of the kernel's */
 
 /* No packet to these is forwarded, whatever routes there are. */
@@ -143,9 +143,12 @@ static uint32_t hop_of(const struct route_mirror *mirror, const struct route_cho
 
 	if (!choice->route)
 		return ROUTER_HOP_NONE;
-	if (!choice->odd && choice->route->kind == ROUTE_VIA)
+	/* With an odd choice the kernel may take another route, which may be a local one. */
+	if (choice->odd || choice->route->kind == ROUTE_MARTIAN)
+		return ROUTER_HOP_MARTIAN;
+	if (choice->route->kind == ROUTE_VIA)
 		number = choice->route->hop;
-	else if (!choice->odd && choice->route->kind == ROUTE_LINK)
+	else if (choice->route->kind == ROUTE_LINK)
 		number = known_on(mirror, choice->route->device, prefix);
 	return number ? number : ROUTER_HOP_HOST;
 }
@@ -162,7 +165,7 @@ static void place(struct route_mirror *mirror, const struct route_prefix *prefix
 	choice.odd |= choice.route && route_rib_forestalls(&mirror->rib, choice.route);
 	hop = hop_of(mirror, &choice, prefix);
 	/* a neighbour on a link has a place of its own, as if there were a route to it */
-	own |= choice.route && choice.route->kind == ROUTE_LINK && hop != ROUTER_HOP_HOST;
+	own |= choice.route && choice.route->kind == ROUTE_LINK && hop >= FIRST_HOP;
 	if (!own)
 		route_table_clear(&mirror->table, prefix, choice.route ? choice.route->prefix.length : 0, hop);
 	else if (route_table_set(&mirror->table, prefix, hop))

@@ -80,7 +80,7 @@ struct route_memory {
 	uint32_t *block; /* blocks times ROUTER_BLOCK */
 	uint32_t blocks;
 	struct router_hop *hop;
-	uint32_t hops;   /* at most ROUTER_HOPS; the first two are no neighbours */
+	uint32_t hops;   /* at most ROUTER_HOPS; the first three are no neighbours */
 	uint32_t routes; /* the mirror's own memory: about 60 octets each */
 	uint32_t seed;
 };

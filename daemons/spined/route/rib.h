@@ -8,9 +8,10 @@
 #include "daemons/spined/route/prefix.h"
 
 enum route_kind {
-	ROUTE_HOST, /* the host's own business: its addresses, what is unreachable, what the mirror does not understand */
-	ROUTE_LINK, /* to neighbours on @device */
-	ROUTE_VIA,  /* by the neighbour @hop */
+	ROUTE_HOST,    /* the host's own business: what the mirror does not understand */
+	ROUTE_LINK,    /* to neighbours on @device */
+	ROUTE_VIA,     /* by the neighbour @hop */
+	ROUTE_MARTIAN, /* not a live unicast route; see ROUTER_HOP_MARTIAN */
 };
 
 struct route {

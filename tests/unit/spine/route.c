@@ -147,7 +147,7 @@ START_TEST(a_shorter_prefix_of_an_earlier_table_goes_before)
 	far = to(ip(10, 1, 2, 0), 24, ip(192, 0, 2, 1));
 	local = to(ip(10, 1, 0, 0), 16, NULL);
 	local.table = 255;
-	local.kind = ROUTE_HOST;
+	local.kind = ROUTE_MARTIAN;
 	meet(ip(192, 0, 2, 1), "\2gate");
 	meet(ip(10, 1, 3, 1), "\2door");
 	for (int first = 0; first < 2; first++) {
@@ -161,8 +161,8 @@ START_TEST(a_shorter_prefix_of_an_earlier_table_goes_before)
 			ck_assert_int_eq(at(ip(10, 1, 3, 1))->port, 7);
 			route_mirror_route(&mirror, &local);
 		}
-		ck_assert_uint_eq(route_table_find(&mirror.table, ROUTER_IPV4, ip(10, 1, 2, 3)), ROUTER_HOP_HOST);
-		ck_assert_uint_eq(route_table_find(&mirror.table, ROUTER_IPV4, ip(10, 1, 3, 1)), ROUTER_HOP_HOST);
+		ck_assert_uint_eq(route_table_find(&mirror.table, ROUTER_IPV4, ip(10, 1, 2, 3)), ROUTER_HOP_MARTIAN);
+		ck_assert_uint_eq(route_table_find(&mirror.table, ROUTER_IPV4, ip(10, 1, 3, 1)), ROUTER_HOP_MARTIAN);
 		local.gone = 1;
 		route_mirror_route(&mirror, &local);
 		ck_assert_int_eq(at(ip(10, 1, 2, 3))->port, 7);

@@ -180,7 +180,7 @@ START_TEST(what_is_not_plain_is_the_hosts)
 		tell();
 		ck_assert_int_eq(port(), 0);
 		ck_assert_uint_eq(route_table_find(&mirror.table, ROUTER_IPV4, (const uint8_t *)"\12\1\2\3"),
-				  ROUTER_HOP_HOST);
+				  i ? ROUTER_HOP_MARTIAN : ROUTER_HOP_HOST);
 	}
 	begin(); /* another table's, and one that was made for a packet */
 	begin_route((struct rtmsg){ .rtm_flags = RTM_F_CLONED });

@@ -72,6 +72,9 @@ STATES = [
 	("rule", "IPv4 from in0", True, *ip("rule add to 10.1.0.0/16 prohibit")),
 	("strict rp_filter", "IPv4 from in0", True, *sysctl("net.ipv4.conf.in0.rp_filter", 1, 0)),
 	("loose rp_filter", "", True, *sysctl("net.ipv4.conf.in0.rp_filter", 2, 0)),
+	("blackholed source", "", True, "sysctl -qw net.ipv4.conf.in0.rp_filter=2; ip route add blackhole 10.9.0.0/16",
+	 "sysctl -qw net.ipv4.conf.in0.rp_filter=0; ip route del blackhole 10.9.0.0/16"),
+	("accept_local", "", True, *sysctl("net.ipv4.conf.in0.accept_local", 1, 0)),
 	("forwarding off", "", True, *sysctl("net.ipv4.conf.in0.forwarding", 0, 1)),
 	("firewall", "IPv4 from in0: netfilter", True,
 	 *nft("ip", "type filter hook forward priority 0", "add rule ip t c ip daddr 10.0.0.0/8 drop")),
@@ -124,7 +127,9 @@ def probes_build():
 	only4 = [{"size": 1400, "fragment": 0x4000}, {"fragment": 0x2000}, {"tos": 0xb9}, {"options": b"\1\1\1\0"},
 		 {"damage": 1}, {"to": bytes.fromhex("020000000099")}]
 	only4 += [{"source": source} for source in ("127.0.0.1", "0.0.0.0", "224.0.0.1", "203.0.113.9", "10.9.9.9")]
+	only4 += [{"source": source} for source in ("192.0.2.1", "198.51.100.1", "198.51.100.255")]
 	only6 = [{"options": bytes((17, 0, 1, 4, 0, 0, 0, 0))}] + [{"source": source} for source in ("::", "::1", "ff02::1")]
+	only6 += [{"source": "2001:dba::1"}]
 	cases = [(frame4, target, variant) for target in ("198.51.100.2", "10.1.0.1") for variant in common + only4]
 	cases += [(frame6, target, variant) for target in ("2001:dba::2", "2001:db8:1::1") for variant in common + only6]
 	cases += [(frame4, target, {}) for target in ("198.51.100.1", "198.51.100.255", "224.0.0.9", "127.0.0.1")]

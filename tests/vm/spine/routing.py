@@ -110,6 +110,7 @@ def checks():
 		"from loopback": frame4(0, source="127.0.0.1"),
 		"from a group": frame4(0, source="224.0.0.1"),
 		"from all": frame4(0, source="255.255.255.255"),
+		"from the router itself": frame4(0, source="198.51.100.1"),
 		"from nowhere": frame4(0, source="0.0.0.0"),
 		"from a link": frame6(0, source="fe80::9"),
 		"from a group of IPv6": frame6(0, source="ff02::9"),
