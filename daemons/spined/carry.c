@@ -181,6 +181,26 @@ bool carry_is_alike(const struct object_map *old, const struct bpf_map *map)
 	return old->max_entries == bpf_map__max_entries(map) && old->flags == (bpf_map__map_flags(map) | implied);
 }
 
+bool carry_is_lent(const struct object_answer *answer, const struct bpf_map *map)
+{
+	for (uint32_t i = 0; i < answer->notes; i++) {
+		const struct spine_note *note = &answer->note[i];
+
+		if (note->kind == SPINE_NOTE_SHARE && !strncmp(note->name, bpf_map__name(map), sizeof(note->name)))
+			return true;
+	}
+	return false;
+}
+
+/* The kernel decides on an array's index mask at its creation, and root's arrays get one only if they are shared. */
+static bool share_lacks_mask(const struct object_order *order, const struct object_answer *answer,
+			     const struct object_map *old, const struct bpf_map *map)
+{
+	if (!order->trusted || !type_is_array(old->type) || old->is_lent)
+		return false;
+	return carry_is_lent(answer, map);
+}
+
 static struct bpf_map *successor_find(const struct bpf_object *object, const struct object_map *old)
 {
 	struct bpf_map *map;
@@ -228,11 +248,19 @@ static int carry_plan(struct bpf_object *object, const struct object_order *orde
 	const struct object_map *old = &order->old[index];
 	struct bpf_map *map = successor_find(object, old);
 	const bool is_ambiguous = map && successor_is_ambiguous(object, order, old, map);
+	const bool lacks_mask = map && share_lacks_mask(order, answer, old, map);
 
 	/* Every compilation lays the global variables (.bss and the like) out anew, and --set fills a program array. */
 	if (strchr(old->name, '.') || (map && indirect_is_filled(order, map)))
 		return 0;
-	if (map && !is_ambiguous && carry_is_alike(old, map)) {
+	if (lacks_mask && old->borrowed) {
+		keel_buffer_printf(error,
+				   "cannot share the imported array %s: it has no index mask; "
+				   "declare the share in the extension that it comes from",
+				   old->name);
+		return -EPERM;
+	}
+	if (map && !is_ambiguous && !lacks_mask && carry_is_alike(old, map)) {
 		answer->kept += !old->borrowed;
 		return bpf_map__reuse_fd(map, old->fd);
 	}

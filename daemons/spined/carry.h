@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Carries the maps of an extension over to the object that replaces it. A map with the same name and definition is
- * shared. If only the capacity or the flags differ, the entries are copied. Runs in the confined child only.
+ * shared. If only the capacity or the flags differ, or an array needs an index mask that it lacks, the entries are
+ * copied. Runs in the confined child only.
  */
 #ifndef SPINED_CARRY_H
 #define SPINED_CARRY_H
@@ -13,6 +14,8 @@
 
 /* Whether the object's map can be the old one itself. */
 bool carry_is_alike(const struct object_map *old, const struct bpf_map *map);
+/* Whether the manifest in @answer shares the map with another owner. */
+bool carry_is_lent(const struct object_answer *answer, const struct bpf_map *map);
 /* Before the load: shares maps, and plans the rest in @answer. Returns 0, or -errno with @error. */
 int carry_prepare(struct bpf_object *object, const struct object_order *order, struct object_answer *answer,
 		  struct keel_buffer *error);

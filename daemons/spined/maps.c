@@ -89,6 +89,20 @@ bool maps_contain(const json_t *extension, uint32_t wanted)
 	return false;
 }
 
+static bool extension_lends(const json_t *extension, const char *name)
+{
+	json_t *share;
+	size_t i;
+
+	json_array_foreach(json_object_get(extension, "shares"), i, share) {
+		const char *lent = json_string_value(json_object_get(share, "map"));
+
+		if (lent && !strcmp(lent, name))
+			return true;
+	}
+	return false;
+}
+
 int maps_open_all(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX], size_t *n)
 {
 	struct maps maps = { .map = map };
@@ -97,6 +111,8 @@ int maps_open_all(const json_t *extension, struct object_map map[OBJECT_MAPS_MAX
 
 	json_array_foreach(json_object_get(extension, "handlers"), i, handler)
 		open_those_of((uint32_t)json_integer_value(json_object_get(handler, "program")), &maps);
+	for (i = 0; i < maps.n; i++)
+		map[i].is_lent = extension_lends(extension, map[i].name);
 	*n = maps.n;
 	return maps.error;
 }

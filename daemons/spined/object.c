@@ -327,15 +327,10 @@ struct loading {
 /* Whether a tenant's program may get this map, and this load creates it. */
 static bool map_needs_masking(const struct object_order *order, const struct bpf_map *map)
 {
-	bool shared = false;
-
 	/* it is an old one */
 	if (bpf_map__fd(map) >= 0)
 		return false;
-	for (uint32_t i = 0; i < answer->notes; i++)
-		shared |= answer->note[i].kind == SPINE_NOTE_SHARE &&
-			  !strncmp(answer->note[i].name, bpf_map__name(map), sizeof(answer->note[i].name));
-	return shared || !order->trusted;
+	return carry_is_lent(answer, map) || !order->trusted;
 }
 
 /* libbpf has looked up the module's functions and created the maps by now, and has loaded none of the programs. */

@@ -20,6 +20,7 @@ struct object_map {
 	uint32_t id;
 	int fd;
 	bool is_cut;   /* the name may be only the beginning of the whole one */
+	bool is_lent;  /* its extension declares a share of it, so an array has the index mask */
 	bool borrowed; /* it was asked for: the object must have one like it */
 };
 
