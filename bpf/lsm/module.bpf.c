@@ -26,8 +26,9 @@ char LICENSE[] SEC("license") = "GPL";
 #define EBADMSG 74
 #define CAP_SYS_MODULE 16
 #define PF_KTHREAD 0x00200000
-#define NR_DELETE_MODULE_64 176
-#define NR_DELETE_MODULE_32 129
+#define NR_DELETE_MODULE_X86_64 176
+#define NR_DELETE_MODULE_ARM64 106
+#define NR_DELETE_MODULE_32 129 /* i386 and arm */
 #define X32_SYSCALL_BIT 0x40000000u
 #define HELPER_DEPTH_MAX 8 /* processes from a loader up to a kernel thread */
 #define TRIAL_DEPTH_MAX 64 /* from the self-test up to process 1 */
@@ -40,6 +41,10 @@ enum lockdown_reason { LOCKDOWN_MODULE_SIGNATURE };
 
 struct pt_regs___x86 {
 	unsigned long orig_ax;
+} __attribute__((preserve_access_index));
+
+struct pt_regs___arm64 {
+	int syscallno;
 } __attribute__((preserve_access_index));
 
 enum request_stage {
@@ -394,16 +399,26 @@ int BPF_PROG(on_module_untrusted, enum lockdown_reason reason)
 	return 0;
 }
 
-/* In either ABI, the other one's number is a system call that does not ask for CAP_SYS_MODULE. */
+/*
+ * In either ABI of an architecture, the other one's number is a system call that does not ask for CAP_SYS_MODULE. On
+ * other architectures the self-test reports that unloading is not enforced.
+ */
 static __always_inline bool task_is_unloading(void)
 {
-	const struct pt_regs___x86 *registers = (void *)bpf_task_pt_regs(bpf_get_current_task_btf());
+	const void *registers = (void *)bpf_task_pt_regs(bpf_get_current_task_btf());
+	const struct pt_regs___arm64 *arm64 = registers;
+	const struct pt_regs___x86 *x86 = registers;
 	__u32 number;
 
-	if (!bpf_core_field_exists(registers->orig_ax))
-		return false;
-	number = BPF_CORE_READ(registers, orig_ax) & ~X32_SYSCALL_BIT;
-	return number == NR_DELETE_MODULE_64 || number == NR_DELETE_MODULE_32;
+	if (bpf_core_field_exists(x86->orig_ax)) {
+		number = BPF_CORE_READ(x86, orig_ax) & ~X32_SYSCALL_BIT;
+		return number == NR_DELETE_MODULE_X86_64 || number == NR_DELETE_MODULE_32;
+	}
+	if (bpf_core_field_exists(arm64->syscallno)) {
+		number = BPF_CORE_READ(arm64, syscallno);
+		return number == NR_DELETE_MODULE_ARM64 || number == NR_DELETE_MODULE_32;
+	}
+	return false;
 }
 
 /* The first hook of every load and unload, and the only one that can refuse delete_module(2). */

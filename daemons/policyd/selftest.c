@@ -21,6 +21,17 @@ static bool ftrace_is_disabled(void)
 	return !keel_disk_read(AT_FDCWD, "/proc/sys/kernel/ftrace_enabled", &value) && *keel_buffer_text(&value) == '0';
 }
 
+static size_t selftest_count_failures(const struct manager *m)
+{
+	size_t failures = 0;
+	const char *kind;
+	json_t *result;
+
+	json_object_foreach(m->selftest, kind, result)
+		failures += !json_is_null(result);
+	return failures;
+}
+
 /* The kernel attaches LSM programs even if it never calls them. The daemon stays, as spine.ko enforces all the same. */
 static void remedy_find(const struct manager *m, char remedy[REMEDY_SIZE])
 {
@@ -45,19 +56,10 @@ static void remedy_find(const struct manager *m, char remedy[REMEDY_SIZE])
 		snprintf(remedy, REMEDY_SIZE, "load the spine.ko of this release in place of the running one");
 	else if (m->tried.modules && !prctl(PR_CAPBSET_READ, CAP_SYS_MODULE))
 		snprintf(remedy, REMEDY_SIZE, "give policyd CAP_SYS_MODULE and @module, as the shipped unit does");
+	else if (json_is_string(json_object_get(m->selftest, "module-unload")) && selftest_count_failures(m) == 1)
+		snprintf(remedy, REMEDY_SIZE, "unload-module needs x86-64 or arm64; elsewhere every unload is allowed");
 	else
 		snprintf(remedy, REMEDY_SIZE, "restart policyd; if that does not help, boot another kernel");
-}
-
-static size_t selftest_count_failures(const struct manager *m)
-{
-	size_t failures = 0;
-	const char *kind;
-	json_t *result;
-
-	json_object_foreach(m->selftest, kind, result)
-		failures += !json_is_null(result);
-	return failures;
 }
 
 static void selftest_report(const struct manager *m)

@@ -191,7 +191,7 @@ static int attempt_module_signature(const struct child *child)
 	return trial_module_load_file(!child->expects_refusal);
 }
 
-static __attribute__((unused)) int attempt_module_unload(const struct child *child)
+static int attempt_module_unload(const struct child *child)
 {
 	return trial_module_unload();
 }
@@ -231,9 +231,7 @@ static const struct kind {
 	{ "module-signature", attempt_module_signature, TARGET_UNTRUSTED, OSNC_OP_LOAD_MODULE, NULL },
 	{ "module-import", attempt_module_data, TARGET_MODULE, OSNC_OP_IMPORT, NULL },
 	{ "module-autoload", attempt_module_file, TARGET_MODULE, OSNC_OP_AUTOLOAD, NULL },
-#ifdef __x86_64__ /* elsewhere it is not mediated */
 	{ "module-unload", attempt_module_unload, TARGET_MODULE, OSNC_OP_UNLOAD_MODULE, NULL },
-#endif
 	/* Last: a child that is refused control cannot change its own label any more. */
 	{ "control", attempt_signal, OSNC_SID_MANAGER, OSNC_OP_CONTROL, NULL },
 };
