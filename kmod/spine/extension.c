@@ -9,6 +9,7 @@
 #include "kmod/include/uapi/linux/osnc_access.h"
 #include "kmod/spine/core/contract.h"
 #include "kmod/spine/cpu.h"
+#include "kmod/spine/freplace.h"
 #include "kmod/spine/inspect.h"
 #include "kmod/spine/run.h"
 #include "kmod/spine/unbounded.h"
@@ -116,6 +117,12 @@ static int add_maps(struct spine_extension *extension, struct bpf_prog *prog)
 	return ret;
 }
 
+/* Only the packet handler: tenants can make the others run, by a call or a message. */
+static bool spine_handler_is_exempt(const struct spine_handler *handler)
+{
+	return handler->extension->exempt && handler->event == OSNC_SPINE_ON_PACKET;
+}
+
 int spine_extension_add(struct spine_extension *extension, const struct spine_handler *handler,
 			struct spine_finding *finding, struct netlink_ext_ack *extack)
 {
@@ -129,13 +136,15 @@ int spine_extension_add(struct spine_extension *extension, const struct spine_ha
 	*added = *handler;
 	added->extension = extension;
 	added->place = extension->handlers++;
+	/* before the inspection, which finds the earlier replacements */
+	if (!spine_handler_is_exempt(added))
+		spine_freplace_forbid(added->prog);
 	ret = spine_unbounded_check(added->prog, extack);
 	if (!ret)
 		ret = spine_inspect_program(added->prog, OSNC_SPINE_COST_MAX, finding);
 	if (ret)
 		return ret;
-	/* Only the packet handler: tenants can make the others run, by a call or a message. */
-	if (finding->refusal && extension->exempt && added->event == OSNC_SPINE_ON_PACKET) {
+	if (finding->refusal && spine_handler_is_exempt(added)) {
 		added->unbounded = finding->refusal;
 		*finding = (struct spine_finding){ .cost = SPINE_UNBOUNDED_COST };
 	}
@@ -148,8 +157,8 @@ int spine_extension_add(struct spine_extension *extension, const struct spine_ha
 		return -EINVAL;
 	}
 	added->cost = finding->cost;
-	/* the target of a tail call or a replaced function may call this module, too */
-	added->reaches = added->unbounded || spine_inspect_reaches(added->prog);
+	/* the target of a tail call or a function that is replaced, also later, may call this module too */
+	added->reaches = spine_handler_is_exempt(added) || spine_inspect_reaches(added->prog);
 	added->scrubs = extension->owner && spine_inspect_calls(added->prog, "bpf_xdp_adjust_head");
 	added->guarded = added->scrubs || extension->match || rcu_access_pointer(extension->confine);
 	return add_maps(extension, added->prog);
@@ -244,6 +253,11 @@ static void free_now(struct rcu_head *head)
 
 void spine_extension_free(struct spine_extension *extension)
 {
+	u32 i;
+
+	for (i = 0; i < extension->handlers; i++)
+		if (!spine_handler_is_exempt(&extension->handler[i]))
+			spine_freplace_allow(extension->handler[i].prog);
 	call_rcu(&extension->rcu, free_now);
 }
 

@@ -141,7 +141,7 @@ void spine_extension_start(struct spine_extension *extension);
 /* Of one that is in no set any more, after the packets under way: its last tick has passed, its ON_EXIT handler has run. Then it is freed. May sleep. */
 void spine_extension_end(struct spine_extension *extension);
 
-/* After the packets under way: of one that was never in a set. */
+/* After the packets under way: of one that was never in a set. May sleep. */
 void spine_extension_free(struct spine_extension *extension);
 
 /*

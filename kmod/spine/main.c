@@ -7,6 +7,7 @@
 #include "kmod/spine/dispatch.h"
 #include "kmod/spine/door.h"
 #include "kmod/spine/facts.h"
+#include "kmod/spine/freplace.h"
 #include "kmod/spine/netlink.h"
 #include "kmod/spine/policy.h"
 #include "kmod/spine/region.h"
@@ -34,6 +35,7 @@ static int __init begin(void)
 	ret = spine_door_register();
 	if (ret)
 		goto region;
+	spine_freplace_report_gaps();
 	return 0;
 region:
 	spine_region_exit();
