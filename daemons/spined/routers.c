@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <bpf/bpf.h>
 
@@ -10,6 +11,7 @@
 #include "daemons/spined/kernel.h"
 #include "daemons/spined/link.h"
 #include "daemons/spined/maps.h"
+#include "daemons/spined/nftables.h"
 #include "daemons/spined/router.h"
 #include "daemons/spined/spined.h"
 #include "daemons/spined/yield.h"
@@ -17,7 +19,7 @@
 #include "tools/lib/keel/log.h"
 
 #define PORTS_MAX ROUTE_YIELD_PORTS /* as many as the extension has names for, and more */
-#define POLL_MS 100                 /* netfilter hooks come and go without notification */
+#define POLL_MS 100                 /* most netfilter hooks come and go without notification */
 
 /* What a mirror is made for. Another map or port, and it is another one. */
 struct task {
@@ -158,19 +160,57 @@ static void routers_poll(evutil_socket_t fd, short what, void *arg)
 	}
 }
 
+static void routers_on_nftables(evutil_socket_t fd, short what, void *spined)
+{
+	nftables_drain(fd);
+	routers_poll(-1, 0, spined);
+}
+
+static int routers_subscribe(struct spined *spined)
+{
+	const int fd = nftables_subscribe();
+
+	/* The periodic poll finds the same changes. */
+	if (fd < 0) {
+		keel_log(KEEL_LOG_WARNING, "cannot subscribe to nftables; routers obey a new chain at the next poll",
+			 "why", strerror(-fd), NULL);
+		return 0;
+	}
+	spined->routers_nftables = event_new(spined->base, fd, EV_READ | EV_PERSIST, routers_on_nftables, spined);
+	if (!spined->routers_nftables) {
+		close(fd);
+		return -ENOMEM;
+	}
+	return event_add(spined->routers_nftables, NULL) ? -ENOMEM : 0;
+}
+
+static void routers_unsubscribe(struct spined *spined)
+{
+	int fd;
+
+	if (!spined->routers_nftables)
+		return;
+	fd = event_get_fd(spined->routers_nftables);
+	event_free(keel_take(spined->routers_nftables));
+	close(fd);
+}
+
 static int routers_poll_start(struct spined *spined)
 {
 	const struct timeval period = { .tv_usec = POLL_MS * 1000 };
 
 	if (!spined->routers_poll)
 		spined->routers_poll = event_new(spined->base, -1, EV_PERSIST, routers_poll, spined);
-	return spined->routers_poll && !event_add(spined->routers_poll, &period) ? 0 : -ENOMEM;
+	if (!spined->routers_poll || event_add(spined->routers_poll, &period))
+		return -ENOMEM;
+	return spined->routers_nftables ? 0 : routers_subscribe(spined);
 }
 
 static void routers_poll_stop(struct spined *spined)
 {
 	if (spined->routers_poll)
 		event_free(keel_take(spined->routers_poll));
+	routers_unsubscribe(spined);
 }
 
 typedef void (*visit_fn)(struct spined *spined, const struct task *task, int data, int blocks, void *arg);
@@ -228,11 +268,11 @@ static void begin(struct spined *spined, const struct task *task, int data, int 
 	for (size_t i = 0; i < task->ports; i++)
 		routing->devices.port[i].index = task->port[i].device;
 	LIST_INSERT_HEAD(&spined->routings, routing, link);
+	ret = routers_poll_start(spined); /* first, so that no change after the reading goes unnotified */
 	routers_read_stacks(spined);
 	routing->yield = yield_decide(&routing->devices, spined->settings, NULL);
 	if (routing->yield.families || routing->yield.ports)
 		routing_log_yield(spined, routing);
-	ret = routers_poll_start(spined);
 	if (!ret)
 		ret = router_start(spined->base, data, blocks, task->device, task->port, task->ports, routing->yield,
 				   &routing->mirror, &error);

@@ -2,10 +2,12 @@
 """Frames from the namespace left by the router to the namespace right.
 
 	routing.py checks ROUTER			what a router must send on, and how, and what it must not (RFC 1812)
+	routing.py firewall ROUTER SPINED		a frame directly after a new nftables chain; SPINED is the process ID
 	routing.py prefixes ROUTER COUNT PACKETS	to random destinations of COUNT prefixes by 256 neighbours, while 100 routes a second change
 
 ROUTER: the hardware address of its side to the left. Each frame has a number, so that all of them are accounted for.
 """
+import ctypes
 import os
 import random
 import select
@@ -146,6 +148,36 @@ def checks():
 	print(f"{len(good)} kinds of packets were sent on, {len(bad)} were not")
 
 
+def firewall(spined):
+	"""spined preempts this process as soon as it is notified, so the result does not depend on the machine's speed."""
+	nft = ctypes.CDLL("libnftables.so.1")
+	nft.nft_ctx_new.restype = ctypes.c_void_p
+	with netns.inside("router"):
+		context = ctypes.c_void_p(nft.nft_ctx_new(0))
+	cpus = os.sched_getaffinity(spined)
+	for process in 0, spined:
+		os.sched_setaffinity(process, {0})
+	os.sched_setscheduler(spined, os.SCHED_FIFO, os.sched_param(1))
+	chain = b"add table ip t; add chain ip t c { type filter hook forward priority 0; policy drop; }"
+	rounds, leaks = 20, 0
+	for number in range(0, 2 * rounds, 2):
+		barred, marker = frame4(number), frame4(number + 1)
+		assert not nft.nft_run_cmd_from_buffer(context, chain)
+		left.send(barred)
+		assert not nft.nft_run_cmd_from_buffer(context, b"delete table ip t")
+		left.send(marker)
+		got = arrivals({number + 1}, 20)
+		if number + 1 not in got:
+			fail("a frame was lost after the chain was deleted")
+		leaks += number in got
+	os.sched_setscheduler(spined, os.SCHED_OTHER, os.sched_param(0))
+	os.sched_setaffinity(spined, cpus)
+	# spined can sleep on the RTNL lock, which lets this process go on
+	if leaks > rounds // 4:
+		fail(f"{leaks} of {rounds} frames passed a new chain")
+	print(f"{leaks} of {rounds} frames passed a new chain")
+
+
 # ---- many prefixes ---------------------------------------------------------------------------------------------------
 
 def neighbour(i):
@@ -238,5 +270,7 @@ def prefixes(count, packets):
 
 if sys.argv[1] == "checks":
 	checks()
+elif sys.argv[1] == "firewall":
+	firewall(int(sys.argv[3]))
 else:
 	prefixes(int(sys.argv[3]), int(sys.argv[4]))
