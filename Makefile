@@ -109,10 +109,10 @@ endef
 # that is linked, the test's and the product's: coupling shows here.
 define unit
 UNITS += $(B)/unit/$(1)
-OBJS += $(call objs,$(2))
-$(B)/unit/$(1): $(call objs,$(2)) $(here)
+OBJS += $(call objs,$(2) tests/unit/mark_point.c)
+$(B)/unit/$(1): $(call objs,$(2) tests/unit/mark_point.c) $(here)
 $(B)/unit/$(1): PKGS := check $(3)
-$(B)/unit/$(1): LIBS := $(4)
+$(B)/unit/$(1): LIBS := $(4) -Wl,--wrap=_mark_point
 endef
 
 # $(call fuzzer,NAME,SOURCES,PACKAGES,LDLIBS): build/fuzz/fuzzer/NAME; its corpus is tests/fuzz/corpus/NAME
