@@ -262,8 +262,8 @@ static void pass(struct bench *bench, unsigned second)
 	/* what is over long ago may need two looks: a probed session first changes its state */
 	for (unsigned at = bench->now; at <= START + second;
 	     at = at + 60 < START + second || at == START + second ? at + 60 : START + second)
-		for (__u32 part = 0; part < 256; part++)
-			nat64_table_gc(bench->table, &bench->policy, at, part);
+		for (int look = 0; look < 2; look++)
+			nat64_table_gc(bench->table, &bench->policy, at, 256);
 	bench->now = START + second;
 	printf("passed\n");
 }
