@@ -7,8 +7,8 @@
 #   expect NAME WANT GOT   fail unless the two strings are equal
 #   at_exit COMMAND...     run COMMAND when the test ends, last registered first
 #   wait_for SECONDS COMMAND...
-#                          repeat COMMAND each 50 ms until it succeeds; fails (returns 1) after SECONDS
-#                          times OSNC_TIME_SCALE
+#                          repeat COMMAND each 50 ms (in a VM: 300 ms) until it succeeds; fails (returns 1) after
+#                          SECONDS times OSNC_TIME_SCALE
 #   free_port              print a TCP port of 127.0.0.1 that nothing listens on
 #   build_targets ARGUMENT...
 #                          make them, unless tests/run has (OSNC_BUILT=1): an idle make of the modules takes seconds
@@ -66,7 +66,12 @@ wait_for() {
 	shift
 	until "$@"; do
 		((${EPOCHREALTIME/[.,]/} < until)) || return 1
-		sleep 0.05
+		if [[ -p /run/osnc/wait && -w /run/osnc/wait ]]; then
+			# In a VM, frequent attempts and sleep(1) would take the emulated CPU from the awaited process.
+			read -r -t 0.3 _ <>/run/osnc/wait || true
+		else
+			sleep 0.05
+		fi
 	done
 }
 

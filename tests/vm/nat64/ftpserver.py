@@ -9,9 +9,11 @@ ADDRESS: IPv4, port 21. LOG: gets each command line as it came. SAID: the addres
 import logging
 import sys
 
-from pyftpdlib.authorizers import DummyAuthorizer
-from pyftpdlib.handlers import FTPHandler
-from pyftpdlib.servers import FTPServer
+sys.modules["OpenSSL"] = None  # pyftpdlib then goes without TLS, whose import takes many seconds under emulation
+
+from pyftpdlib.authorizers import DummyAuthorizer  # noqa: E402
+from pyftpdlib.handlers import FTPHandler  # noqa: E402
+from pyftpdlib.servers import FTPServer  # noqa: E402
 
 
 class Old(FTPHandler):

@@ -16,6 +16,8 @@
 #   until_waiting NAME COUNT until so many processes of this name wait for input: they have opened their sockets
 #   python FILE ARGUMENT...  run a Python file
 #   python_in NAME FILE ARGUMENT...
+#
+# A scenario may first set warm_module to a slow Python module that its files import.
 set -euo pipefail
 
 module=$1
@@ -52,8 +54,8 @@ expect() {
 
 # nsenter starts faster, and serves the programs that need no /sys or /etc of the namespace.
 in_ns() {
-	case $2 in
-	"$nat64ctl" | nft | sysctl) nsenter --net="/run/netns/$1" "${@:2}" ;;
+	case "${*:2} " in
+	"$nat64ctl "* | 'nft '* | 'sysctl '* | 'ping '*' -n '* | 'ping -n '* | 'bash -c ! ping '*) nsenter --net="/run/netns/$1" "${@:2}" ;;
 	*) ip netns exec "$@" ;;
 	esac
 }
@@ -92,7 +94,9 @@ until_waiting() {
 }
 
 counter() {
-	ctl stats lab --prometheus | sed -n "s/^osnc_nat64_$1_total{instance=\"lab\"} //p"
+	local text pattern=$'\n'"osnc_nat64_$1_total[{]instance=\"lab\"[}] ([0-9]+)"
+	text=$(ctl stats lab --prometheus) || return
+	[[ ! $text =~ $pattern ]] || echo "${BASH_REMATCH[1]}"
 }
 
 counted() {
@@ -131,18 +135,24 @@ lab_up() {
 	namespace client
 	namespace nat
 	namespace server
-	ip link add c6 netns client type veth peer name n6 netns nat
-	ip link add s4 netns server type veth peer name n4 netns nat
-	ip -n client address add "$client6/64" dev c6 nodad
-	ip -n nat address add 2001:db8:1::1/64 dev n6 nodad
-	ip -n nat address add 198.51.100.1/24 dev n4
-	ip -n server address add "$server4/24" dev s4
-	ip -n client link set c6 up
-	ip -n nat link set n6 up
-	ip -n nat link set n4 up
-	ip -n server link set s4 up
-	ip -n client route add default via 2001:db8:1::1
-	ip -n server route add default via 198.51.100.1
+	ip -n nat -batch - <<-END
+		link add c6 netns client type veth peer name n6 netns nat
+		link add s4 netns server type veth peer name n4 netns nat
+		address add 2001:db8:1::1/64 dev n6 nodad
+		address add 198.51.100.1/24 dev n4
+		link set n6 up
+		link set n4 up
+	END
+	ip -n client -batch - <<-END
+		address add $client6/64 dev c6 nodad
+		link set c6 up
+		route add default via 2001:db8:1::1
+	END
+	ip -n server -batch - <<-END
+		address add $server4/24 dev s4
+		link set s4 up
+		route add default via 198.51.100.1
+	END
 	in_ns nat sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1
 }
 
@@ -156,7 +166,7 @@ instance_up() {
 
 mkfifo /run/python.asked /run/python.said
 exec 8<>/run/python.asked 9<>/run/python.said
-/usr/bin/python3 -B tests/vm/nat64/warm.py /run/python.asked /run/python.said &
+/usr/bin/python3 -B tests/vm/nat64/warm.py /run/python.asked /run/python.said ${warm_module:+"$warm_module"} &
 disown
 modprobe -a nf_tables nf_conntrack nf_defrag_ipv4 nf_defrag_ipv6 veth tun nfnetlink_queue
 insmod "$module"

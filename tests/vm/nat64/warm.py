@@ -2,7 +2,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs Python files of this directory in forks of one interpreter, one after another: under emulation, starting an interpreter takes a second.
 
-usage: warm.py REQUESTS ANSWERS (two FIFOs). A request is a line of fields with US (octet 31) between them: the network namespace or '-', the
+usage: warm.py REQUESTS ANSWERS [MODULE...]
+
+Each MODULE is imported once, for all forks. REQUESTS and ANSWERS are FIFOs.
+A request is a line of fields with US (octet 31) between them: the network namespace or '-', the
 files for standard output and standard error, the file to run, its arguments. Its answer is a line with the exit status.
 """
 # what the scenarios import, and nothing that remembers a namespace
@@ -10,9 +13,12 @@ import argparse  # noqa: F401
 import contextlib  # noqa: F401
 import ctypes
 import fcntl  # noqa: F401
+import gc
 import hashlib  # noqa: F401
+import importlib
 import json  # noqa: F401
 import os
+import pkgutil  # noqa: F401
 import random
 import runpy
 import select  # noqa: F401
@@ -46,7 +52,10 @@ def become(number, namespace, out, err, *arguments):
 	runpy.run_path(arguments[0], run_name="__main__")
 
 
-def main(requests, answers):
+def main(requests, answers, *modules):
+	for module in modules:
+		importlib.import_module(module)
+	gc.freeze()  # or each fork would copy every page of objects, in the collections at its exit
 	with open(requests, encoding="utf-8") as asked, open(answers, "w", encoding="ascii") as said:
 		for number, line in enumerate(asked):
 			child = os.fork()
