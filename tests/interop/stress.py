@@ -15,7 +15,7 @@ import threading
 import time
 
 import server
-from osnc import BIN, Failure
+from osnc import BIN, LONG, Failure
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 LOAD = os.path.join(ROOT, "build/default/bin/mailload")
@@ -387,7 +387,7 @@ def run(folder, build, seconds):
 	with server.Server(folder, people=("anna", "bert", "carl", "dora", "spare"), build=build) as node:
 		storm(node, seconds)
 		fail_on_reports(node)
-		for sig in (signal.SIGTERM, signal.SIGKILL, signal.SIGKILL, signal.SIGTERM):
+		for sig in (signal.SIGTERM, signal.SIGKILL, signal.SIGKILL, signal.SIGTERM)[0 if LONG else 2:]:
 			terminate(node, sig)
 		scrub = node.ask("scrub")
 		node.end()

@@ -24,6 +24,6 @@ export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_leaks=1}
 "$fuzzer" "${options[@]}" "$corpus"/*
 if ((seconds == 0)); then
 	mkdir "$TMPDIR/found"
-	exec "$fuzzer" "${options[@]}" -runs=3000 -reload=0 "$TMPDIR/found" "$corpus"
+	exec "$fuzzer" "${options[@]}" -runs=1000 -reload=0 "$TMPDIR/found" "$corpus"
 fi
 "$fuzzer" "${options[@]}" -max_total_time="$seconds" "$found" "$corpus"

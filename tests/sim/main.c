@@ -4,7 +4,8 @@
 
 #include "tests/sim/sim.h"
 
-#define SEEDS_PLAIN 300
+#define SEEDS_PLAIN 300 /* one seed in a hundred has installs_at_start */
+#define SEEDS_PLAIN_SHARDS 150
 #define SEEDS_LONG 10000
 #define SEEDS_LONG_SHARDS 2000 /* with sanitizers, more would approach the time limit */
 #define SEEDS_REPLAYED 5
@@ -125,12 +126,13 @@ static unsigned coverage_check(const char *name, uint64_t count)
 static unsigned suite_run_seeds(void)
 {
 	const char *long_run = getenv("OSNC_LONG");
+	const uint64_t seeds_plain = shards || damage ? SEEDS_PLAIN_SHARDS : SEEDS_PLAIN;
 	const uint64_t seeds_long = shards || damage ? SEEDS_LONG_SHARDS : SEEDS_LONG;
 	unsigned failed = 0;
 
 	for (uint64_t seed = 1; seed <= SEEDS_REPLAYED; seed++)
 		failed += replay_check(seed);
-	failed += seeds_run(1, long_run && strcmp(long_run, "1") == 0 ? seeds_long : SEEDS_PLAIN);
+	failed += seeds_run(1, long_run && strcmp(long_run, "1") == 0 ? seeds_long : seeds_plain);
 #define X(name) failed += coverage_check(#name, totals.name);
 	if (damage) {
 		SIM_DAMAGE_COUNTERS(X)

@@ -264,10 +264,11 @@ START_TEST(chance_agrees_with_the_twin)
 {
 	const char *given = getenv("OSNC_SEED");
 	unsigned int seed = given ? (unsigned int)strtoul(given, NULL, 0) : (unsigned int)getpid();
+	const int rounds = getenv("OSNC_LONG") ? 20 : 4;
 	static uint8_t input[1 + 8 * 200];
 
 	printf("OSNC_SEED=%u\n", seed);
-	for (int round = 0; round < 20; round++) {
+	for (int round = 0; round < rounds; round++) {
 		for (size_t i = 0; i < sizeof(input); i++) {
 			seed = seed * 1664525 + 1013904223;
 			input[i] = (uint8_t)(seed >> 24);

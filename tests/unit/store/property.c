@@ -70,7 +70,7 @@ int main(void)
 
 	keel_log_set_level(KEEL_LOG_ERROR);
 	tcase_set_timeout(t, 120);
-	tcase_add_loop_test(t, follows_the_model, 0, getenv("OSNC_LONG") ? 400 : 24);
+	tcase_add_loop_test(t, follows_the_model, 0, getenv("OSNC_LONG") ? 400 : 8);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);

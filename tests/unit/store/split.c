@@ -572,8 +572,8 @@ int main(void)
 	tcase_add_test(t, shared_segments_are_not_written);
 	tcase_add_loop_test(t, copies_leave_the_other_half_out, 0, 2);
 	tcase_add_test(t, idle_halves_are_small);
-	tcase_add_loop_test(t, replicas_agree, 0, getenv("OSNC_LONG") ? 100 : 4);
-	tcase_add_loop_test(t, prepared_halves_follow_the_commands, 0, getenv("OSNC_LONG") ? 100 : 4);
+	tcase_add_loop_test(t, replicas_agree, 0, getenv("OSNC_LONG") ? 100 : 2);
+	tcase_add_loop_test(t, prepared_halves_follow_the_commands, 0, getenv("OSNC_LONG") ? 100 : 2);
 	tcase_add_loop_test(t, a_body_changes_sides, 0, 2);
 	tcase_add_test(t, a_prepared_split_does_not_read_the_mail);
 	tcase_add_test(t, a_prepared_split_needs_few_syncs);

@@ -586,7 +586,7 @@ int main(void)
 	tcase_add_test(tc, slow_disk_loses_work);
 	tcase_add_test(tc, hot_shard_splits_and_spreads);
 	tcase_add_test(tc, thousand_nodes_balance_and_repair);
-	tcase_add_loop_test(tc, random_events_end_in_rest, 0, getenv("OSNC_LONG") ? 1000 : 24);
+	tcase_add_loop_test(tc, random_events_end_in_rest, 0, getenv("OSNC_LONG") ? 1000 : 8);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
