@@ -6,13 +6,12 @@ import http.server
 import os
 import poplib
 import re
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
-from osnc import LONG, TOP
+from osnc import TOP
 from osnc.cluster import Cluster
 from osnc.node import Node, Refused
 from osnc.wait import LIMIT
@@ -21,8 +20,6 @@ Kind = collections.namedtuple("Kind", "name alert severity wait title remedy")
 Report = collections.namedtuple("Report", "word name text")
 DELAY = 4  # well above an election
 BEGAN, ENDED, PASSED = "Problem", "Resolved", "Past problem"
-# All kinds share the path to the administrator, and each needs a site for minutes of virtual time.
-long = unittest.skipUnless(LONG or len(sys.argv) > 1, "only in the long run, or when named")
 
 
 def kinds_read():
