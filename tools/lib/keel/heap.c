@@ -12,5 +12,7 @@ void keel_heap_tick(void)
 	if (++ticks < TRIM_PERIOD_TICKS)
 		return;
 	ticks = 0;
+#ifdef __GLIBC__ /* musl lacks the call */
 	malloc_trim(0);
+#endif
 }
