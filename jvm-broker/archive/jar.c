@@ -114,7 +114,8 @@ int archive_manifest_parse(const uint8_t *octets, size_t len, struct keel_arena 
 			m.digests |= ENDS(room, name, "-Digest");
 		} else if (same(room, name, NAME_OF("Class-Path"))) {
 			m.class_path = keep(arena, value, value_len, &failed);
-		} else if (same(room, name, NAME_OF("Boot-Class-Path"))) {
+		} else if (same(room, name, NAME_OF("Boot-Class-Path")) && !m.boot_class_path) {
+			/* java reads this one in native code, which uses the first of several. */
 			m.boot_class_path = keep(arena, value, value_len, &failed);
 		} else if (same(room, name, NAME_OF("Launcher-Agent-Class"))) {
 			m.launches_agent = true;

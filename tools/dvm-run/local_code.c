@@ -133,6 +133,18 @@ static bool text_read(const struct archive *archive, const struct archive_entry 
 	return !archive_read(archive, entry, inflater, arena, text) && !memchr(*text, '\0', entry->size);
 }
 
+static uint32_t manifests_count(const struct archive *archive)
+{
+	struct archive_part part;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < archive->n; i++) {
+		archive_part(archive, &archive->entries[i], &part);
+		count += part.role == ARCHIVE_ROLE_MANIFEST && !part.release;
+	}
+	return count;
+}
+
 /* Returns false if the JAR cannot be read. */
 static bool jar_search(const char *jar, const void *data, size_t size, struct keel_buffer *found)
 {
@@ -153,6 +165,9 @@ static bool jar_search(const char *jar, const void *data, size_t size, struct ke
 	if (entry && !text_read(&archive, entry, inflater, &arena, &text))
 		return false;
 	if (entry && archive_manifest_parse(text, entry->size, &arena, &manifest))
+		return false;
+	/* java's native code for agents reads the first manifest, and its class loader the last. */
+	if (manifest.launches_agent && manifests_count(&archive) > 1)
 		return false;
 	class_path = wire_printf("%s", manifest.class_path ?: "");
 	urls_search(jar, class_path, "Class-Path", found);
