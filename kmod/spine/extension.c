@@ -224,10 +224,12 @@ void spine_extension_end(struct spine_extension *extension)
 {
 	const struct spine_handler *listener = spine_extension_handler(extension, OSNC_SPINE_ON_PACKET, 0);
 	const bool exits = spine_extension_handler(extension, OSNC_SPINE_ON_EXIT, 0);
+	/* Its loader can attach an freplace program from spine_extension_free() on, which no packet may still reach. */
+	const bool is_users_program = extension->stock && !extension->exempt;
 
 	timer_delete_sync(&extension->tick);
 	/* The installer releases an unbounded handler's program arrays next, which empties them. */
-	if (exits || (listener && listener->unbounded))
+	if (exits || is_users_program || (listener && listener->unbounded))
 		synchronize_net();
 	if (exits)
 		run_once(extension, OSNC_SPINE_ON_EXIT);
