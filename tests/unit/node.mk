@@ -9,7 +9,7 @@ $(eval $(call unit,node_acme_turn,tests/unit/keys/acme/turn.c porcupined/keys/ac
 $(eval $(call unit,node_site_records,tests/unit/node/site_records.c porcupined/node/site/site.c porcupined/node/site/site_records.c \
 	porcupined/mail/value/address.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup credential),jansson libidn2 libcrypto,-lunistring))
 $(eval $(call unit,node_health,tests/unit/daemon/health.c porcupined/daemon/health.c \
-	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log post thread worker),libevent libsystemd,))
+	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup heap log post thread worker),libevent libsystemd,))
 $(eval $(call unit,node_tally,tests/unit/node/tally.c porcupined/node/tally.c porcupined/node/tally_key.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),libcrypto,))
 $(eval $(call unit,node_scheduler,tests/unit/jobs/scheduler.c porcupined/jobs/scheduler.c \
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log thread workqueue),jansson libsystemd,-Xlinker --wrap=clock_gettime))
