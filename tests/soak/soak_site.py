@@ -77,7 +77,8 @@ class SoakSite(Site):
 		return [front for front, row in self.front_rows(name).items() if row["pid"]]
 
 	def front_restarts(self, name):
-		return sum(row["restarts"] for row in self.front_rows(name).values())
+		"""The status would not do: its counts begin again when the node rejoins after damage."""
+		return self.nodes[plan.NODES.index(name)].metric("porcupined_front_failures_total")
 
 	def front_kill(self, name, front, number):
 		"""Returns when the node has noticed."""
