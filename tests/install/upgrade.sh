@@ -99,6 +99,8 @@ steps_check() {
 systems_check() {
 	cluster_wait
 	mail_add "$1, mixed"
+	second_unit_write
+	systemctl daemon-reload
 	systemctl restart second
 	cluster_wait
 	mail_add "$1"

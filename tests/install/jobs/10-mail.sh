@@ -14,7 +14,12 @@ mail_check() {
 	grep -q "^$2" "$TMPDIR/message" || fail "$1 lacks '$2': $(cat "$TMPDIR/message")"
 }
 
-# A copy of the shipped unit, with other directories and ports.
+# A copy of the shipped unit, with other directories.
+second_unit_write() {
+	sed 's/Directory=porcupine$/Directory=second/; s|sbin/porcupined|& --config /etc/second/porcupined.conf|' \
+		/lib/systemd/system/porcupined.service >/etc/systemd/system/second.service
+}
+
 second_node_start() {
 	local protocol
 	mkdir /etc/second
@@ -27,8 +32,7 @@ second_node_start() {
 			echo "$protocol: { listen = []; };"
 		done
 	} >/etc/second/porcupined.conf
-	sed 's/Directory=porcupine$/Directory=second/; s|sbin/porcupined|& --config /etc/second/porcupined.conf|' \
-		/lib/systemd/system/porcupined.service >/etc/systemd/system/second.service
+	second_unit_write
 	systemctl enable --now second
 }
 
