@@ -151,8 +151,10 @@ static void privileges_drop(void)
 	struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
 	const struct __user_cap_data_struct none[2] = { 0 };
 
-	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) || syscall(SYS_capset, &header, none) || chdir("/"))
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) || chdir("/"))
 		core_abandon("cannot drop the privileges", -errno);
+	if (syscall(SYS_capset, &header, none))
+		core_abandon("cannot call capset; compare the unit's SystemCallFilter with the shipped one", -errno);
 }
 
 /* A ruleset without rules. Returns false if the kernel has no Landlock. */
