@@ -70,10 +70,13 @@ def rates_measure(nodes, seconds):
 
 
 def footprint_read(node):
-	with open(f"/proc/{node.process.pid}/status", encoding="ascii") as file:
-		fields = dict(line.split()[:2] for line in file if line.startswith(("VmRSS", "Threads")))
-	return {"resident_bytes": int(fields["VmRSS:"]) << 10, "threads": int(fields["Threads:"]),
-		"descriptors": len(os.listdir(f"/proc/{node.process.pid}/fd"))}
+	footprint = collections.Counter()
+	for pid in node.pids():
+		with open(f"/proc/{pid}/status", encoding="ascii") as file:
+			fields = dict(line.split()[:2] for line in file if line.startswith(("VmRSS", "Threads")))
+		footprint.update(resident_bytes=int(fields["VmRSS:"]) << 10, threads=int(fields["Threads:"]),
+				 descriptors=len(os.listdir(f"/proc/{pid}/fd")))
+	return footprint
 
 
 def victims_choose(status, count):
