@@ -14,6 +14,13 @@
 #define LSM_LIST_SIZE 256
 #define REMEDY_SIZE (LSM_LIST_SIZE + 128)
 
+/* The architectures whose system call numbers module.bpf.c knows */
+#if defined(__x86_64__) || defined(__aarch64__)
+#define CAN_SEE_UNLOAD true
+#else
+#define CAN_SEE_UNLOAD false
+#endif
+
 static bool ftrace_is_disabled(void)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
@@ -30,6 +37,11 @@ static size_t selftest_count_failures(const struct manager *m)
 	json_object_foreach(m->selftest, kind, result)
 		failures += !json_is_null(result);
 	return failures;
+}
+
+static bool selftest_has_only_failed(const struct manager *m, const char *kind)
+{
+	return json_is_string(json_object_get(m->selftest, kind)) && selftest_count_failures(m) == 1;
 }
 
 /* The kernel attaches LSM programs even if it never calls them. The daemon stays, as spine.ko enforces all the same. */
@@ -56,7 +68,7 @@ static void remedy_find(const struct manager *m, char remedy[REMEDY_SIZE])
 		snprintf(remedy, REMEDY_SIZE, "load the spine.ko of this release in place of the running one");
 	else if (m->tried.modules && !prctl(PR_CAPBSET_READ, CAP_SYS_MODULE))
 		snprintf(remedy, REMEDY_SIZE, "give policyd CAP_SYS_MODULE and @module, as the shipped unit does");
-	else if (json_is_string(json_object_get(m->selftest, "module-unload")) && selftest_count_failures(m) == 1)
+	else if (!CAN_SEE_UNLOAD && selftest_has_only_failed(m, "module-unload"))
 		snprintf(remedy, REMEDY_SIZE, "unload-module needs x86-64 or arm64; elsewhere every unload is allowed");
 	else
 		snprintf(remedy, REMEDY_SIZE, "restart policyd; if that does not help, boot another kernel");
