@@ -130,6 +130,7 @@ builds_add() {
 		if [[ $2 == *-san* || ${OSNC_VARIANT:-} == san ]]; then
 			make_add interop-san SAN=1 build/san/bin/{porcupined,porcupinectl,jvm-broker,dvmctl}
 		fi
+		[[ $2 != stress* ]] || make_add interop-tsan TSAN=1 build/tsan/bin/{porcupined,porcupinectl}
 		((long && EUID == 0)) || return 0
 		# The tests have no network, and the long ones need Postfix, Dovecot, Roundcube and the milters.
 		build_add fetch fetch/peers 600 tests/bench/peers fetch build/bench/peers
