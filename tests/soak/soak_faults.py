@@ -89,8 +89,9 @@ def repair_await(site, node):
 		require(not found.get("findings"), f"{node} has not repaired itself: {found}")
 		return found.get("notes") == []
 
-	goal = node.metric(PASSES) + 2  # the running pass may be beyond the damage
-	wait_for(f"two passes of the scrub on {node}", lambda: node.metric(PASSES) >= goal, REPAIR_SECONDS, 1)
+	goal = site.metric(node.name, PASSES) + 2  # the running pass may be beyond the damage
+	wait_for(f"two passes of the scrub on {node}", lambda: site.metric(node.name, PASSES) >= goal,
+		 REPAIR_SECONDS, 1)
 	health_await(site.nodes)
 	wait_for(f"a complete scrub on {node}", is_verified, REPAIR_SECONDS, 2)
 

@@ -70,15 +70,27 @@ class SoakSite(Site):
 	def remote_messages(self):
 		return (path.read_bytes() for path in pathlib.Path(self.remote_mail).glob("*.eml"))
 
+	def answer_await(self, name, verb):
+		"""A node that rejoins after damage closes its control connections."""
+		def attempt():
+			with contextlib.suppress(ConnectionError, FileNotFoundError):
+				return self.nodes[plan.NODES.index(name)].ask(verb)
+
+		return wait_for(f"the answer of {name} to {verb}", attempt)
+
+	def metric(self, name, metric):
+		"""Asks the core: the console's front may just have been killed."""
+		return self.nodes[plan.NODES.index(name)].metric(metric, self.answer_await(name, "metrics")["text"])
+
 	def front_rows(self, name):
-		return {row["name"]: row for row in self.nodes[plan.NODES.index(name)].ask("status")["processes"][1:]}
+		return {row["name"]: row for row in self.answer_await(name, "status")["processes"][1:]}
 
 	def fronts(self, name):
 		return [front for front, row in self.front_rows(name).items() if row["pid"]]
 
 	def front_restarts(self, name):
 		"""The status would not do: its counts begin again when the node rejoins after damage."""
-		return self.nodes[plan.NODES.index(name)].metric("porcupined_front_failures_total")
+		return self.metric(name, "porcupined_front_failures_total")
 
 	def front_kill(self, name, front, number):
 		"""Returns when the node has noticed."""
