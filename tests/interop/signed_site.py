@@ -276,10 +276,6 @@ class Sender(Site):
 	serial = itertools.count()
 	header = ""
 
-	@staticmethod
-	def node_prepare(node):
-		node.wrapper = os.environ.get("OSNC_NODE_LOADER", "").split()
-
 	def submit(self, name):
 		recipient = f"user{next(self.serial)}@{name}.example"
 		self.sendmail(recipient, text=f"{self.header}Subject: test\n\ntext\n".encode())

@@ -136,7 +136,6 @@ builds_add() {
 		build_add fetch fetch/peers 600 tests/bench/peers fetch build/bench/peers
 		build_add fetch fetch/webmail 600 tests/interop/roundcube.test fetch
 		build_add fetch fetch/milters 600 tests/lib/milter-peer fetch
-		build_add fetch fetch/debian-13 600 tests/interop/debian-13-libraries.test fetch
 		build_add fetch fetch/resolved 600 tests/lib/resolved-fetch build/test/resolved
 		;;
 	lab/filtering-guide) after+=' @fetch' ;;
