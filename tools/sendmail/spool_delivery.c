@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
@@ -30,7 +31,13 @@
 #define NO_GROUP 65534
 
 /* The exit status of a user's process. Any other means DELIVERY_DEFERRED. */
-enum delivery_result { DELIVERY_SETTLED, DELIVERY_DEFERRED = 100, DELIVERY_NODE_DOWN, DELIVERY_INVALID };
+enum delivery_result {
+	DELIVERY_SETTLED,
+	DELIVERY_DEFERRED = 100,
+	DELIVERY_NODE_DOWN,
+	DELIVERY_INVALID,
+	DELIVERY_ABORTED, /* the process has failed, and so cannot return the message either */
+};
 
 struct delivery {
 	struct job job;
@@ -154,7 +161,7 @@ static enum delivery_result delivery_run(struct delivery *delivery)
 		ret = record_decode(&delivery->record, &delivery->job, &delivery->offsets);
 	if (ret) {
 		warnx("%s: cannot read the entry: %s", delivery->name, strerror(-ret));
-		return ret == -EBADMSG ? DELIVERY_INVALID : DELIVERY_DEFERRED;
+		return ret == -EBADMSG ? DELIVERY_INVALID : DELIVERY_ABORTED;
 	}
 	if (!delivery->job.recipients.len)
 		return DELIVERY_SETTLED;
@@ -163,7 +170,7 @@ static enum delivery_result delivery_run(struct delivery *delivery)
 		return DELIVERY_NODE_DOWN;
 	if (ret) {
 		job_warn(&delivery->job, ret);
-		return DELIVERY_DEFERRED;
+		return ret == -ENOMEM ? DELIVERY_ABORTED : DELIVERY_DEFERRED;
 	}
 	outcomes_note(delivery);
 	if (recipients_settle(delivery, false))
@@ -205,18 +212,18 @@ static void cpu_limit(const struct spool_entry *entry)
 
 /* ---- as the service ---- */
 
-static enum delivery_result entry_deliver(const struct spool_entry *entry, const char *name, int fd, const char *node)
+static enum delivery_result entry_deliver(const struct spool_entry *entry, const char *name, int fd, const char *node,
+					  bool is_expired)
 {
 	const pid_t pid = fork();
 	int status;
 
 	if (!pid) {
-		struct delivery delivery = { .job.socket = node, .name = name };
+		struct delivery delivery = { .job.socket = node, .name = name, .is_expired = is_expired };
 
-		delivery.is_expired = time(NULL) - entry_arrival(entry) >= GIVE_UP_SECONDS;
 		if (!user_become(entry, fd)) {
 			warn("%s: cannot become uid %" PRIu64, name, entry->uid);
-			_exit(DELIVERY_DEFERRED);
+			_exit(DELIVERY_ABORTED);
 		}
 		cpu_limit(entry);
 		_exit(delivery_run(&delivery));
@@ -234,7 +241,47 @@ static enum delivery_result entry_deliver(const struct spool_entry *entry, const
 	/* The user may stop the process, which must not delay the mail of others. */
 	if (WIFSTOPPED(status) && !kill(pid, SIGKILL))
 		waitpid(pid, NULL, 0);
-	return DELIVERY_DEFERRED;
+	return DELIVERY_ABORTED;
+}
+
+/* It quotes nothing of the entry, which the service must not parse. */
+static enum smtp_fate abandonment_send(const struct spool_entry *entry, const char *name, const char *node,
+				       const char *to)
+{
+	KEEL_CLEANUP(job_exit) struct job notice = { .socket = node };
+
+	job_set_sender(&notice, "");
+	keel_buffer_append(&notice.recipients, to, strlen(to) + 1);
+	keel_buffer_printf(&notice.draft.header,
+			   "To: <%s>\r\nSubject: Undelivered mail\r\nAuto-Submitted: auto-generated\r\n", to);
+	keel_buffer_printf(&notice.draft.body, "A message of uid %" PRIu64 ", dated ", entry->uid);
+	message_date_append(&notice.draft.body, (uint64_t)entry_arrival(entry));
+	keel_buffer_printf(&notice.draft.body,
+			   ", may not have been sent:\r\nthe spool of porcupine-sendmail cannot process it. "
+			   "The spool's log has the cause.\r\nThe message stays in the file %s.invalid; "
+			   "see porcupine-sendmail(8).\r\n",
+			   name);
+	if (notice.recipients.failed || notice.draft.header.failed || notice.draft.body.failed)
+		return SMTP_FATE_LATER;
+	if (job_attempt(&notice, 0) || outcome_is_open(job_outcomes(&notice)))
+		return SMTP_FATE_LATER;
+	return job_outcomes(&notice)->fate;
+}
+
+/* Ends the attempts. Only root can read the file, so the postmaster must know; the user's notice may fail. */
+static enum delivery_result entry_abandon(const struct spool_entry *entry, const char *name, const char *node)
+{
+	const enum smtp_fate fate = abandonment_send(entry, name, node, "postmaster");
+	const struct passwd *user = getpwuid((uid_t)entry->uid);
+
+	if (fate == SMTP_FATE_LATER)
+		return DELIVERY_DEFERRED;
+	/* The mail for root is the postmaster's. */
+	if (user && entry->uid)
+		abandonment_send(entry, name, node, user->pw_name);
+	warnx("%s: the attempts have ended, and the file gets the suffix .invalid%s", name,
+	      fate == SMTP_FATE_TAKEN ? "" : "; the node has refused the notice to the postmaster");
+	return DELIVERY_INVALID;
 }
 
 /* The file's time is that of the last attempt. The pause is the entry's age at that time, and so doubles. */
@@ -243,6 +290,12 @@ static bool entry_is_due(const struct spool_entry *entry, const struct stat *sta
 	const int64_t now = time(NULL), last = status->st_mtime;
 
 	return now < last || now - last >= MIN(last - entry_arrival(entry), RETRY_MAX_SECONDS);
+}
+
+/* By the previous attempt, since the first after a long outage may meet a node that is still starting. */
+static bool entry_is_expired(const struct spool_entry *entry, const struct stat *status)
+{
+	return status->st_mtime - entry_arrival(entry) >= GIVE_UP_SECONDS;
 }
 
 static enum delivery_result entry_review(int directory, struct spool_entry *entry, const char *node)
@@ -264,7 +317,9 @@ static enum delivery_result entry_review(int directory, struct spool_entry *entr
 	}
 	if (!entry_is_due(entry, &status))
 		return DELIVERY_DEFERRED;
-	result = entry_deliver(entry, name, fd, node);
+	result = entry_deliver(entry, name, fd, node, entry_is_expired(entry, &status));
+	if (result == DELIVERY_ABORTED && entry_is_expired(entry, &status))
+		result = entry_abandon(entry, name, node);
 	if (result == DELIVERY_SETTLED)
 		unlinkat(directory, name, 0);
 	else if (result == DELIVERY_INVALID)
