@@ -12,12 +12,15 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/cursor.h"
 
 #define BLOCK_SIZE (64 << 10)
 #define TAR_HEADER_SIZE 512
 #define TAR_CHECKSUM_AT 148
 #define TAR_CHECKSUM_SIZE 8
 #define TAR_RECORD_SIZE 10240
+#define SKIPPABLE_MAGIC 0x184d2a50
+#define SKIPPABLE_MASK 0xfffffff0
 
 struct format {
 	size_t at;
@@ -34,9 +37,11 @@ static const struct format tar = { .support = archive_read_support_format_tar };
 static const struct format formats[] = {
 	{ MAGIC(0, "\x1f\x8b\x08"), .filter = ARCHIVE_FILTER_GZIP },
 	{ MAGIC(4, "1AY&SY"), .filter = ARCHIVE_FILTER_BZIP2 },
+	{ MAGIC(4, "\x17rE8P\x90"), .filter = ARCHIVE_FILTER_BZIP2 }, /* an empty stream, which others may follow */
 	{ MAGIC(0, "\3757zXZ\0"), .filter = ARCHIVE_FILTER_XZ },
 	{ MAGIC(0, "\x28\xb5\x2f\xfd"), .filter = ARCHIVE_FILTER_ZSTD },
 	{ MAGIC(0, "\x04\x22\x4d\x18"), .filter = ARCHIVE_FILTER_LZ4 },
+	{ MAGIC(0, "\x02\x21\x4c\x18"), .filter = ARCHIVE_FILTER_LZ4 }, /* the legacy format */
 	{ MAGIC(0, "\xed\xab\xee\xdb"), .filter = ARCHIVE_FILTER_RPM },
 	{ MAGIC(0, "0707010"), .support = archive_read_support_format_cpio }, /* an RPM's payload */
 	{ MAGIC(0, "!<arch>\ndebian-binary"), .support = archive_read_support_format_ar },
@@ -77,14 +82,36 @@ static bool tar_header_is_valid(const uint8_t *data, size_t len)
 	return stated == sum || stated == signed_sum;
 }
 
+static bool format_matches(const struct format *format, const uint8_t *data, size_t len)
+{
+	return len >= format->at + format->magic_len && !memcmp(data + format->at, format->magic, format->magic_len);
+}
+
+/* Returns the size of the skippable frames with which zstd and LZ4 data may begin (RFC 8878 3.1.2), as pzstd's does. */
+static size_t skippable_size(const uint8_t *data, size_t len)
+{
+	struct keel_cursor c;
+	size_t size = 0;
+
+	keel_cursor_init(&c, data, len);
+	while ((keel_cursor_le32(&c) & SKIPPABLE_MASK) == SKIPPABLE_MAGIC) {
+		keel_cursor_skip(&c, keel_cursor_le32(&c));
+		if (!keel_cursor_ok(&c))
+			break;
+		size = len - keel_cursor_left(&c);
+	}
+	return size;
+}
+
 static const struct format *format_find(const uint8_t *data, size_t len)
 {
+	const size_t skipped = skippable_size(data, len);
+
 	/* First, as in tar(1): the header begins with a name, which can look like any magic number. */
 	if (tar_header_is_valid(data, len))
 		return &tar;
 	for (const struct format *format = formats; format < formats + KEEL_COUNT(formats); format++)
-		if (len >= format->at + format->magic_len &&
-		    !memcmp(data + format->at, format->magic, format->magic_len))
+		if (format_matches(format, data + skipped, len - skipped) && (format->filter || !skipped))
 			return format;
 	return NULL;
 }
@@ -186,13 +213,14 @@ static la_ssize_t parser_feed(struct archive *parser, void *arg, const void **bl
 
 static int parser_open(struct unpack *u, const struct format *format, const uint8_t *data, size_t len)
 {
+	const size_t skipped = format->filter ? skippable_size(data, len) : 0;
 	int ret;
 
 	if (format->seeks) {
 		format->support(u->parser);
 		return archive_read_open_memory(u->parser, data, len) ? reader_fail(u, u->parser) : 0;
 	}
-	ret = stream_open(u, format->filter, data, len);
+	ret = stream_open(u, format->filter, data + skipped, len - skipped);
 	if (ret)
 		return ret;
 	/* Any other content is a single member, which the visitor may unpack in turn. */
