@@ -16,6 +16,8 @@
 struct visit {
 	struct making making;
 	struct entry_hand hand;
+	struct archive tail; /* the ZIP that java finds in the container; without entries if there is none */
+	bool tail_is_member; /* and so has been verified */
 };
 
 static void class_verify(struct visit *visit, const struct archive_entry *e, struct entry_content *content)
@@ -51,6 +53,35 @@ static int archive_verify(const struct making *m, const struct archive_entry *e,
 	return 0;
 }
 
+/* Does java find the same central directory in the member as in the container, and the same entries at its offsets? */
+static bool member_is_tail(struct visit *visit, const struct unpack_member *member)
+{
+	const struct archive *tail = &visit->tail;
+	struct archive zip;
+	uint64_t start;
+
+	if (!tail->n)
+		return false;
+	keel_arena_reset(&visit->hand.arena);
+	if (archive_open_as_java(member->data, member->size, NULL, &visit->hand.arena, &zip))
+		return false;
+	if (zip.n != tail->n || zip.prefix > tail->prefix)
+		return false;
+	start = tail->prefix - zip.prefix;
+	if (member->size > tail->size - start || memcmp(tail->data + start, member->data, member->size) != 0)
+		return false;
+	for (uint32_t i = 0; i < zip.n; i++) {
+		const struct archive_entry *own = &zip.entries[i], *found = &tail->entries[i];
+		const uint64_t name_at = (uint64_t)((const uint8_t *)own->name - zip.data);
+
+		if ((const uint8_t *)found->name != tail->data + start + name_at)
+			return false;
+		if (found->at != start + own->at || found->reason != own->reason)
+			return false;
+	}
+	return true;
+}
+
 static int member_visit(void *arg, const struct unpack_member *member)
 {
 	const struct archive_entry e = { .name = member->name, .name_len = (uint32_t)member->name_len };
@@ -72,6 +103,7 @@ static int member_visit(void *arg, const struct unpack_member *member)
 	ret = report_nested_digests(m->report, &e, digest, digest);
 	if (ret || !has_code)
 		return ret;
+	visit->tail_is_member |= member_is_tail(visit, member);
 	return archive_verify(m, &e, &content, NESTED_UNNAMED);
 }
 
@@ -88,6 +120,7 @@ static int tail_verify(const struct making *m, const uint8_t *data, size_t len)
 int nested_container_run(const struct making *m, const uint8_t *data, size_t len)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena;
 	struct policy policy = *m->maker->policy;
 	struct jar_maker maker = *m->maker;
 	struct visit visit = { .making = *m };
@@ -98,6 +131,9 @@ int nested_container_run(const struct making *m, const uint8_t *data, size_t len
 	policy.passes.certify = false;
 	maker.policy = &policy;
 	visit.making.maker = &maker;
+	keel_arena_init(&arena, 0);
+	/* A failure leaves it empty, and is for tail_verify() to report. */
+	archive_open_as_java(data, len, NULL, &arena, &visit.tail);
 	ret = entry_hand_init(&visit.hand, &policy.passes);
 	if (!ret)
 		ret = container_walk(data, len, m->unpacked, member_visit, &visit, &why);
@@ -106,5 +142,5 @@ int nested_container_run(const struct making *m, const uint8_t *data, size_t len
 		report_unverifiable(m->report, NULL, keel_buffer_text(&why));
 	else if (ret)
 		return ret;
-	return tail_verify(&visit.making, data, len);
+	return visit.tail_is_member ? 0 : tail_verify(&visit.making, data, len);
 }
