@@ -53,7 +53,8 @@ enum site_scripts_state site_scripts_check(struct mail *mail, const char *addres
 
 bool site_scripts_are_at_risk(const struct admin_verb *verb)
 {
-	static const char *const names[] = { "directory.sync", "domain.remove", "user.remove", "user.rename" };
+	static const char *const names[] = { "directory.sync", "domain.remove", "sieve.remove", "user.remove",
+					     "user.rename" };
 
 	for (size_t i = 0; i < KEEL_COUNT(names); i++)
 		if (!strcmp(verb->name, names[i]))

@@ -16,7 +16,7 @@ enum site_scripts_state {
 
 /* address is the setting's value. Blocks for at most 2 seconds. */
 enum site_scripts_state site_scripts_check(struct mail *mail, const char *address);
-/* Whether the verb can take an account from its address. */
+/* Whether the verb can take an account from its address, or its last script. */
 bool site_scripts_are_at_risk(const struct admin_verb *verb);
 /* Adds to the result's "warnings" if the scripts do not run, unless the state is still 'before'. */
 void site_scripts_warn(struct mail *mail, const char *address, enum site_scripts_state before, json_t *result);

@@ -435,7 +435,7 @@ static const struct command rows[] = {
 	  "sieve.deactivate", script_fill_name, NULL, true },
 	{ { "sieve remove", "ADDRESS NAME", "Delete an inactive Sieve script.", NULL, 0, 2, 2,
 	    .details = "The script is permanently lost; 'porcupinectl sieve get' prints it first." },
-	  "sieve.remove", script_fill_name, NULL, true },
+	  "sieve.remove", script_fill_name, script_show_warning, true },
 	{ { "sieve import", "ADDRESS HOME", "Import an account's scripts from Dovecot.", NULL, 0, 2, 2,
 	    .details = "HOME is the account's home directory in Dovecot. Import the mail first, so that mailbox "
 	               "names in the scripts can be adapted." },

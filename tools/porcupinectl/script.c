@@ -66,6 +66,7 @@ int script_fill_import(const struct given *given, char **operands, int n, json_t
 
 int script_show_warning(json_t *answer, FILE *out)
 {
+	settings_show_warnings(answer, stderr);
 	if (*text_of(answer, "warning"))
 		fprintf(out, "warning: %s\n", text_of(answer, "warning"));
 	return 0;
