@@ -33,6 +33,9 @@ static const char *const local_prefixes[] = {
 	"-XX:AOTCache=",
 };
 
+/* Parts of the names of the JDK's main classes and modules that compile and run their input */
+static const char *const source_runners[] = { "com.sun.tools.javac.launcher.", "jdk.internal.jshell.", "jdk.jshell" };
+
 static void found_add(struct keel_buffer *found, const char *name, const char *origin)
 {
 	KEEL_AUTO_FREE char *text = *origin ? wire_printf("%s in %s", name, origin) : wire_printf("%s", name);
@@ -51,6 +54,14 @@ static bool option_is_local(const char *word)
 		if (!strncmp(word, local_prefixes[i], strlen(local_prefixes[i])))
 			return true;
 	return !strcmp(word, "-p");
+}
+
+static bool application_runs_source(const char *application)
+{
+	for (size_t i = 0; i < KEEL_COUNT(source_runners); i++)
+		if (strstr(application, source_runners[i]))
+			return true;
+	return !strcmp(strrchr(application, '.') ?: "", ".java");
 }
 
 /* Only the command's own class path is taken from the repository. */
@@ -214,8 +225,7 @@ void local_code_find(const struct java_command *command, const json_t *files, co
 	for (i = 0; i < command->n_options; i++)
 		if (option_is_local(command->arguments[i]))
 			found_add(found, command->arguments[i], "");
-	/* java compiles and runs a source file. */
-	if (!strcmp(strrchr(command->application, '.') ?: "", ".java"))
+	if (application_runs_source(command->application))
 		found_add(found, command->application, "");
 	for (const char *const *name = java_option_variables; *name; name++)
 		variable_search(*name, found);
