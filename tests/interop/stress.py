@@ -16,6 +16,7 @@ import time
 
 import server
 from osnc import BIN, LONG, Failure
+from osnc.wait import SCALE
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 LOAD = os.path.join(ROOT, "build/default/bin/mailload")
@@ -56,15 +57,15 @@ class Crowd:
 					self.trouble.append((what.__name__, error))
 					return
 
-		self.threads.append(threading.Thread(target=run))
+		self.threads.append(threading.Thread(target=run, name=what.__name__))
 		self.threads[-1].start()
 
 	def stop(self):
 		self.ending.set()
 		for thread in self.threads:
-			thread.join(60)
+			thread.join(60 * SCALE)
 			if thread.is_alive():
-				raise Failure("a client hangs")
+				raise Failure(f"the client {thread.name} hangs")
 		if self.trouble:
 			raise Failure(f"{self.trouble[0][0]}: {self.trouble[0][1]!r}") from self.trouble[0][1]
 
@@ -385,8 +386,10 @@ def terminate(node, sig):
 
 def run(folder, build, seconds):
 	with server.Server(folder, people=("anna", "bert", "carl", "dora", "spare"), build=build) as node:
-		storm(node, seconds)
-		fail_on_reports(node)
+		try:
+			storm(node, seconds)
+		finally:  # a report explains more than the failure of a client
+			fail_on_reports(node)
 		for sig in (signal.SIGTERM, signal.SIGKILL, signal.SIGKILL, signal.SIGTERM)[0 if LONG else 2:]:
 			terminate(node, sig)
 		scrub = node.ask("scrub")
