@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -36,6 +37,8 @@ extern struct node_metrics node_metric __attribute__((alias("area"), aligned(LIN
 struct link_shared *const core_shared = &area.shared;
 
 static pthread_mutex_t send_lock = PTHREAD_MUTEX_INITIALIZER;
+/* A call's address reaches the main thread by way of the core, which orders nothing in C's memory model. This does. */
+static atomic_bool has_sent;
 static _Thread_local bool is_main_thread;
 static struct {
 	core_order_fn *receive;
@@ -84,6 +87,7 @@ int core_send(enum link_request kind, struct keel_buffer *request, struct core_c
 
 	if (!ret) {
 		pthread_mutex_lock(&send_lock);
+		atomic_store_explicit(&has_sent, true, memory_order_release);
 		pieces_write(pieces, KEEL_COUNT(pieces));
 		pthread_mutex_unlock(&send_lock);
 	}
@@ -247,6 +251,8 @@ static void frame_dispatch(const struct link_header *header, const uint8_t *data
 		reader.receive(header->kind, &payload, fd);
 		return;
 	}
+	if (!atomic_load_explicit(&has_sent, memory_order_acquire))
+		core_abandon("the core answers before any request", -EPROTO);
 	memcpy((void *)&call, &(uintptr_t){ (uintptr_t)header->id }, sizeof(uintptr_t));
 	call->done(call, header->result, &payload, fd);
 }

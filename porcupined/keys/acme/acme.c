@@ -122,7 +122,7 @@ void acme_notify(struct node *node)
 			     node->rules->tls != NULL, "dns", servers, "dns_period",
 			     (json_int_t)from->queue_retry_first, "sts", from->sts_mode != 0);
 	if (settings)
-		acme_value_replace(acme, &acme->settings, settings);
+		acme_value_replace(&acme->settings, settings);
 	acme->records_stale = true;
 	acme->names_stale = true;
 }
@@ -160,12 +160,8 @@ int acme_alloc(struct node *node, bool is_served, acme_listener_fn *listener_set
 		free(acme);
 		return -ENOMEM;
 	}
-	*acme = (struct acme){ node,
-			       .lock = PTHREAD_MUTEX_INITIALIZER,
-			       .copying = PTHREAD_MUTEX_INITIALIZER,
-			       .surveying = PTHREAD_MUTEX_INITIALIZER,
-			       .fd = -1,
-			       .listener_set = listener_set };
+	*acme = (struct acme){ node, .copying = PTHREAD_MUTEX_INITIALIZER, .surveying = PTHREAD_MUTEX_INITIALIZER,
+			       .fd = -1, .listener_set = listener_set };
 	snprintf(acme->copy_path, sizeof(acme->copy_path), "%s/certificates", settings->store_path);
 	/* A failure is reported when the port is needed. */
 	acme->listens = *settings->acme_listen && !is_served;

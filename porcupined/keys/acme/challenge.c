@@ -79,7 +79,7 @@ static void listener_review(evutil_socket_t fd, short what, void *arg)
 	}
 	if (error && !view.listen_error)
 		keel_log(KEEL_LOG_WARNING, "cannot answer ACME challenges", "why", json_string_value(error), NULL);
-	acme_value_replace(acme, &acme->listen_error, error);
+	acme_value_replace(&acme->listen_error, error);
 }
 
 int acme_listener_start(struct acme *acme)

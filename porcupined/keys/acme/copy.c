@@ -10,16 +10,19 @@
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 
+/* Also held for each release of a reference: jansson does not order the last one behind other threads' reads. */
+static pthread_mutex_t values_lock = PTHREAD_MUTEX_INITIALIZER;
+
 struct acme_view acme_view_get(struct acme *acme)
 {
 	struct acme_view view = { .now = time(NULL) };
 
-	pthread_mutex_lock(&acme->lock);
+	pthread_mutex_lock(&values_lock);
 	view.settings = json_incref(acme->settings);
 	view.records = json_incref(acme->records);
 	view.names = json_incref(acme->names);
 	view.listen_error = json_incref(acme->listen_error);
-	pthread_mutex_unlock(&acme->lock);
+	pthread_mutex_unlock(&values_lock);
 	if (acme_flag(json_object_get(view.records, ACME_ACCOUNT), "enabled"))
 		view.account = json_object_get(view.records, ACME_ACCOUNT);
 	return view;
@@ -27,21 +30,20 @@ struct acme_view acme_view_get(struct acme *acme)
 
 void acme_view_put(struct acme_view *view)
 {
+	pthread_mutex_lock(&values_lock);
 	json_decref(view->settings);
 	json_decref(view->records);
 	json_decref(view->names);
 	json_decref(view->listen_error);
+	pthread_mutex_unlock(&values_lock);
 }
 
-void acme_value_replace(struct acme *acme, json_t **place, json_t *value)
+void acme_value_replace(json_t **place, json_t *value)
 {
-	json_t *previous;
-
-	pthread_mutex_lock(&acme->lock);
-	previous = *place;
+	pthread_mutex_lock(&values_lock);
+	json_decref(*place);
 	*place = value;
-	pthread_mutex_unlock(&acme->lock);
-	json_decref(previous);
+	pthread_mutex_unlock(&values_lock);
 }
 
 static json_t *record_serve(const struct acme_view *view, json_t *record)
@@ -71,13 +73,13 @@ static void copy_serve(struct acme *acme)
 	if (record)
 		json_object_set(served, TLS_NAMES_DEFAULT, record);
 	if (served && !tls_names_replace(served))
-		acme_value_replace(acme, &acme->served_settings, json_incref(view.settings));
+		acme_value_replace(&acme->served_settings, json_incref(view.settings));
 }
 
 /* Takes over records. */
 static void copy_replace(struct acme *acme, json_t *records)
 {
-	acme_value_replace(acme, &acme->records, records);
+	acme_value_replace(&acme->records, records);
 	json_decref(keel_take(acme->served_settings));
 	acme->names_stale = true;
 	event_active(acme->listen_review, 0, 0);

@@ -280,7 +280,7 @@ static int names_survey(struct acme *acme, bool again)
 	json_array_foreach(json_object_get(view.account, "skip"), i, value)
 		json_object_del(names, json_string_value(value));
 	names_classify(acme, &view, names, again);
-	acme_value_replace(acme, &acme->names, keel_take(names));
+	acme_value_replace(&acme->names, keel_take(names));
 	return ret;
 }
 

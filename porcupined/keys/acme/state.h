@@ -16,14 +16,14 @@ struct acme {
 	_Atomic bool records_stale, names_stale;
 	_Atomic bool ordering; /* a round runs on this node */
 
-	pthread_mutex_t lock; /* of the JSON values */
-	json_t *settings;     /* see acme_notify() */
-	json_t *records;      /* this node's copy */
-	json_t *names;        /* see struct acme_view */
+	/* Read with acme_view_get(), and changed with acme_value_replace() */
+	json_t *settings; /* see acme_notify() */
+	json_t *records;  /* this node's copy */
+	json_t *names;    /* see struct acme_view */
 	json_t *listen_error;
 
 	pthread_mutex_t surveying; /* so that an earlier survey cannot replace a later one */
-	pthread_mutex_t copying;   /* of the next two; comes before lock */
+	pthread_mutex_t copying;   /* of the next two; taken before the lock of the values */
 	json_t *served_settings;
 	bool copy_unsaved;
 
@@ -40,7 +40,7 @@ struct acme {
 struct acme_view acme_view_get(struct acme *acme);
 void acme_view_put(struct acme_view *view);
 /* Takes over value. */
-void acme_value_replace(struct acme *acme, json_t **place, json_t *value);
+void acme_value_replace(json_t **place, json_t *value);
 void acme_copy_load(struct acme *acme);
 /* Serves the stored records. Blocks. After an error the copy stays as it was. */
 int acme_copy_refresh(struct acme *acme);
