@@ -265,8 +265,9 @@ def test_fragments_beside_a_flood():
 	seen = carried(sender, listener.getsockname(), listener, b"x")
 	raw = opened("server", socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW)
 	rest = socket.inet_aton(SERVER) + socket.inet_aton("192.0.2.77") + struct.pack("!HHHH", 53, 4000, 2000, 1)
+	ttl = 2  # that customer is absent, and packets that circle would overflow the backlog of a slow CPU
 	for number in range(1, 2001):
-		raw.sendto(struct.pack("!BBHHHBBH", 0x45, 0, 0, number, 0x2000, 64, 17, 0) + rest, ("192.0.2.77", 0))
+		raw.sendto(struct.pack("!BBHHHBBH", 0x45, 0, 0, number, 0x2000, ttl, 17, 0) + rest, ("192.0.2.77", 0))
 		if number % 100 == 0:
 			listener.sendto(bytes(2000), seen)
 			assert len(sender.recv(3000)) == 2000
