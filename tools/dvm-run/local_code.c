@@ -56,12 +56,21 @@ static bool option_is_local(const char *word)
 	return !strcmp(word, "-p");
 }
 
-static bool application_runs_source(const char *application)
+static bool application_runs_source(const struct java_command *command)
 {
+	KEEL_AUTO_FREE char *name = wire_printf("%s", command->application);
+
+	if (!strcmp(strrchr(name, '.') ?: "", ".java"))
+		return true;
+	if (command->application == command->class_path) /* the operand of -jar */
+		return false;
+	/* java accepts slashes in the name of the main class. */
+	for (char *slash = strchr(name, '/'); slash; slash = strchr(slash, '/'))
+		*slash = '.';
 	for (size_t i = 0; i < KEEL_COUNT(source_runners); i++)
-		if (strstr(application, source_runners[i]))
+		if (strstr(name, source_runners[i]))
 			return true;
-	return !strcmp(strrchr(application, '.') ?: "", ".java");
+	return false;
 }
 
 /* Only the command's own class path is taken from the repository. */
@@ -225,7 +234,7 @@ void local_code_find(const struct java_command *command, const json_t *files, co
 	for (i = 0; i < command->n_options; i++)
 		if (option_is_local(command->arguments[i]))
 			found_add(found, command->arguments[i], "");
-	if (application_runs_source(command->application))
+	if (application_runs_source(command))
 		found_add(found, command->application, "");
 	for (const char *const *name = java_option_variables; *name; name++)
 		variable_search(*name, found);
