@@ -42,6 +42,8 @@ static bool abridged_may_hold_code(const struct unpack_member *member)
 		return true;
 	if (content_begins(member->data, member->size, "PK\3\4"))
 		return true;
+	if (unpack_begins_skippable(member->data, member->size))
+		return true;
 	return memmem(member->data + member->size - UNPACK_END_SIZE, UNPACK_END_SIZE, "PK\5\6", 4) != NULL;
 }
 

@@ -121,6 +121,14 @@ bool unpack_is_known(const uint8_t *data, size_t len)
 	return format_find(data, len) != NULL;
 }
 
+bool unpack_begins_skippable(const uint8_t *data, size_t len)
+{
+	struct keel_cursor c;
+
+	keel_cursor_init(&c, data, len);
+	return (keel_cursor_le32(&c) & SKIPPABLE_MASK) == SKIPPABLE_MAGIC;
+}
+
 /* The first cause is kept: a failure of the stream also fails the parser. */
 static int unpack_fail(struct unpack *u, const char *cause)
 {

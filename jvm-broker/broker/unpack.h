@@ -23,6 +23,8 @@ typedef int unpack_visitor(void *arg, const struct unpack_member *member);
 
 /* A quick test of the first bytes. */
 bool unpack_is_known(const uint8_t *data, size_t len);
+/* Whether it begins with a skippable frame, so that the magic number of zstd or LZ4 may follow at any distance. */
+bool unpack_begins_skippable(const uint8_t *data, size_t len);
 /*
  * Visits the members of content that is known. budget: the bytes that may still be unpacked, which this reduces.
  * Returns 0, the visitor's result, -ENOMEM, or -EBADMSG with the cause in why if a part remains unread.
