@@ -298,6 +298,17 @@ static bool entry_is_expired(const struct spool_entry *entry, const struct stat 
 	return status->st_mtime - entry_arrival(entry) >= GIVE_UP_SECONDS;
 }
 
+static void entry_set_aside(int directory, struct spool_entry *entry, const char *name, int fd)
+{
+	const int ret = spool_entry_move(directory, entry, SPOOL_INVALID);
+
+	if (!ret)
+		return;
+	warnx("%s: cannot rename the entry: %s", name, strerror(-ret));
+	/* Otherwise the next pass would repeat the notices at once. */
+	futimens(fd, NULL);
+}
+
 static enum delivery_result entry_review(int directory, struct spool_entry *entry, const char *node)
 {
 	KEEL_AUTO_CLOSE int fd = -1;
@@ -323,7 +334,7 @@ static enum delivery_result entry_review(int directory, struct spool_entry *entr
 	if (result == DELIVERY_SETTLED)
 		unlinkat(directory, name, 0);
 	else if (result == DELIVERY_INVALID)
-		spool_entry_move(directory, entry, SPOOL_INVALID);
+		entry_set_aside(directory, entry, name, fd);
 	else if (result != DELIVERY_NODE_DOWN)
 		futimens(fd, NULL);
 	return result;
