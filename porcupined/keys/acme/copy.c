@@ -80,7 +80,7 @@ static void copy_serve(struct acme *acme)
 static void copy_replace(struct acme *acme, json_t *records)
 {
 	acme_value_replace(&acme->records, records);
-	json_decref(keel_take(acme->served_settings));
+	acme_value_replace(&acme->served_settings, NULL);
 	acme->names_stale = true;
 	event_active(acme->listen_review, 0, 0);
 }
