@@ -18,8 +18,9 @@ PROBE_SECONDS = 10
 BOARD = "q35,usb=off,sata=off,smbus=off"
 # -arch-capabilities: some nested hosts offer that register and then refuse its value, which QEMU dies of.
 # TCG gets a plain processor: it emulates SSE4, AVX, SMAP, five-level paging and 'rep movsb' more slowly than the code that they replace.
+# -cx16: after cmpxchg16b, QEMU 7.2 can leave bits of a pointer in EFLAGS, and the kernel then warns of a debug trap.
 ACCELERATORS = {"kvm": ["-accel", "kvm", "-cpu", "host,-arch-capabilities"],
-	"tcg": ["-accel", "tcg,thread=multi", "-cpu", "qemu64,+popcnt,+rdrand,+cx16,vendor=GenuineIntel,family=6,model=15"],
+	"tcg": ["-accel", "tcg,thread=multi", "-cpu", "qemu64,+popcnt,+rdrand,-cx16,vendor=GenuineIntel,family=6,model=15"],
 	# One instruction is one nanosecond of the machine's time: for benchmarks, with one CPU. Without erms and fsrm, as 'rep movsb' counts once an octet.
 	"icount": ["-accel", "tcg,thread=single", "-icount", "shift=0,sleep=off", "-cpu", "max,erms=off,fsrm=off"],
 	# A plain processor again: emulated pointer authentication is slow.
