@@ -33,6 +33,7 @@
 #include "porcupined/front/outbound/outbound.h"
 #include "porcupined/node/trace/trace.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/heap.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/paths.h"
 #include "tools/lib/keel/service_reload.h"
@@ -338,6 +339,7 @@ int main(int argc, char **argv)
 	struct keel_service_face with_table = face;
 	int status;
 
+	keel_heap_init();
 	with_table.settings = node_settings_table;
 	status = keel_service_main(&with_table, argc, argv);
 	return restart_broke ? 1 : status;

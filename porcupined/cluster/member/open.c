@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Opening a node's store and membership, and founding a cluster, also by forced recovery. */
-#include <malloc.h>
 #include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -141,16 +140,6 @@ static int shards_prepare(struct member *member, struct keel_buffer *error)
 	return err;
 }
 
-/*
- * LMDB callocs 2 MiB for each store, and uses little of it. Once glibc has raised its threshold for mmap by itself, that
- * comes from a heap, is cleared, and so stays resident.
- */
-static void allocator_tune(void)
-{
-	mallopt(M_MMAP_THRESHOLD, 2 << 20);
-	mallopt(M_TRIM_THRESHOLD, 4 << 20);
-}
-
 /* A node that has joined still has the store of a lone node. */
 static int lone_store_erase(struct member *member, struct keel_buffer *error)
 {
@@ -183,7 +172,6 @@ static int member_load(struct member *member, const struct store_config *config,
 		return err;
 	member->store_base = member->map.store_base;
 	member->removed = member_file_exists(member->options.path, MEMBER_DIRECTORY, MEMBER_REMOVED);
-	allocator_tune();
 	member->store_config = *config;
 	member->store_config.create = false;
 	member->store_config.cluster_version = &member->version;

@@ -339,6 +339,7 @@ int main(int argc, char **argv)
 		fputs(LINK_PROGRAM ": only porcupined starts this program; see porcupined(8)\n", stderr);
 		return 2;
 	}
+	keel_heap_init();
 	node.base = start_prepare(argv[1]);
 	node.settings = &first_settings;
 	node.callout_submit = core_callout_submit;

@@ -4,6 +4,18 @@
 #include <malloc.h>
 
 #define TRIM_PERIOD_TICKS 20 /* a page that is needed again costs a fault */
+/* LMDB callocs this much for each store, and uses little of it. From an arena it would be cleared, and so resident. */
+#define MMAP_THRESHOLD (2 << 20)
+/* The free end that each arena may keep. malloc_trim() does not shorten that of a thread's. */
+#define TRIM_THRESHOLD (2 * MMAP_THRESHOLD)
+
+void keel_heap_init(void)
+{
+#ifdef __GLIBC__
+	mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD);
+	mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD);
+#endif
+}
 
 void keel_heap_tick(void)
 {

@@ -6,6 +6,8 @@
 #ifndef KEEL_HEAP_H
 #define KEEL_HEAP_H
 
+/* At the start. Fixes the thresholds that glibc would raise to the largest block ever freed, up to 64 MiB an arena. */
+void keel_heap_init(void);
 /* Once a second, from one thread. Every few calls return the free pages of all arenas to the kernel. */
 void keel_heap_tick(void);
 
