@@ -49,6 +49,17 @@ static json_int_t count_of(json_t *answer, const char *name)
 	return json_integer_value(json_object_get(answer, name));
 }
 
+static void secrets_show(json_t *answer, const char *date, FILE *out)
+{
+	json_t *secrets = json_object_get(answer, "secrets"), *row;
+	size_t i;
+
+	if (json_array_size(secrets))
+		fprintf(out, "restored secrets are those of %s; repeat any later replacement or removal of:\n", date);
+	json_array_foreach(secrets, i, row)
+		fprintf(out, "- %s: %s\n", text_of(row, "secret"), text_of(row, "command"));
+}
+
 int restore_show(json_t *answer, FILE *out)
 {
 	static const struct {
@@ -73,16 +84,21 @@ int restore_show(json_t *answer, FILE *out)
 	json_t *note;
 	size_t i;
 
-	if (!json_object_get(answer, "accounts"))
-		return show_restore(answer, out);
 	if (gmtime_r(&taken, &fields))
 		strftime(date, sizeof(date), "%F %T UTC", &fields);
+	if (!json_object_get(answer, "accounts")) {
+		const int status = show_restore(answer, out);
+
+		secrets_show(answer, date, out);
+		return status;
+	}
 	fprintf(out, "restored %lld messages from the backup of %s\n", count_of(answer, "messages"), date);
 	for (i = 0; i < sizeof(counts) / sizeof(*counts); i++)
 		if (count_of(answer, counts[i].key))
 			fprintf(out, "%s: %lld\n", counts[i].label, count_of(answer, counts[i].key));
 	json_array_foreach(json_object_get(answer, "notes"), i, note)
 		fprintf(out, "%s\n", json_string_value(note));
+	secrets_show(answer, date, out);
 	return count_of(answer, "messages_damaged") || count_of(answer, "damaged_segments") ? EXIT_DAMAGE : 0;
 }
 

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "porcupined/admin/backup/restore.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/store.h"
@@ -85,5 +86,6 @@ ADMIN_RUN(admin_restore)
 		return ret;
 	*result = job_result(&job);
 	json_object_set_new(*result, "restart", json_boolean(admin->store));
+	json_object_set_new(*result, "secrets", restore_secrets_describe(RESTORE_SECRETS_ALL));
 	return 0;
 }

@@ -198,6 +198,7 @@ static json_t *restore_result(struct restore *restore, const struct backup_job *
 	for (size_t i = 0; i < KEEL_COUNT(numbers); i++)
 		json_object_set_new(result, numbers[i].key, json_integer((json_int_t)numbers[i].value));
 	json_object_set_new(result, "notes", admin_findings(&restore->notes));
+	json_object_set_new(result, "secrets", restore_secrets_describe(restore->secrets));
 	json_object_set_new(result, "changed", json_boolean(restore->domains || restore->keys));
 	return result;
 }

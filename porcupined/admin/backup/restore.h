@@ -19,6 +19,16 @@ enum restore_extent {
 	RESTORE_WHOLE_AGAIN, /* the same with new UIDs */
 };
 
+/* The kinds of secret that can return from a backup. */
+enum restore_secret {
+	RESTORE_SECRET_LINKS = 1,
+	RESTORE_SECRET_LOGINS = 2,
+	RESTORE_SECRET_DKIM = 4,
+	RESTORE_SECRET_ACME = 8,
+	RESTORE_SECRET_SITE = 16, /* API tokens and stored settings */
+	RESTORE_SECRETS_ALL = 31,
+};
+
 struct restore {
 	const struct admin *admin;
 	struct keel_buffer *error;
@@ -34,8 +44,11 @@ struct restore {
 	bool found;                 /* the backup has that address */
 	uint64_t time;              /* of the backup, in Unix seconds */
 	uint64_t done, total;
+	struct store_account saved_site; /* the backup's QUEUE_ADDRESS; zeros if it has none */
+	bool has_saved_site;             /* that has been looked up */
 
 	struct keel_buffer notes; /* lines */
+	unsigned secrets;         /* of enum restore_secret: those that have returned */
 	uint64_t accounts, accounts_present, domains, aliases, keys, queued;
 	uint64_t messages, messages_present, messages_damaged;
 	uint64_t kept_accounts, kept_messages, kept_expired;
@@ -105,6 +118,16 @@ bool restore_address_is_kept(struct restore *restore, const char *address);
 /* Brings back the references that ended with the backup's account. */
 int restore_references_return(struct restore *restore, const struct store_saved_account *saved,
 			      const struct store_account *account);
+
+/* ---- restore_secret.c ---- */
+
+/* Returns a new array of those kinds of enum restore_secret, each with the command that replaces it. */
+json_t *restore_secrets_describe(unsigned kinds);
+/* Reports the credentials that return with an account of these flags. */
+void restore_logins_note(struct restore *restore, const char *address, uint32_t flags);
+/* If the account's property has a secret that the site has retired, replaces that. The property then borrows text. */
+int restore_secret_renew(struct restore *restore, const char *address, struct store_property *property,
+			 struct keel_buffer *text);
 
 /* ---- restore_share.c ---- */
 

@@ -169,16 +169,18 @@ static int target_check(const struct target *target, const char **conflict)
 	return ret;
 }
 
-/* Appends the edits of one command, from the property *next on. */
-static int properties_gather(const struct target *target, size_t *next, struct keel_buffer *edits)
+/* Appends the edits of one command, from the property *next on. One of them may borrow renewed. */
+static int properties_gather(const struct target *target, size_t *next, struct keel_buffer *edits,
+			     struct keel_buffer *renewed)
 {
 	const struct store_saved_account *saved = target->saved;
 	const uint64_t now = (uint64_t)time(NULL);
 	size_t bytes = 0;
 
 	for (size_t n = 0; *next < saved->n_properties && n < BATCH_PROPERTIES && bytes < BATCH_BYTES; n++) {
-		const struct store_property_edit edit = { saved->properties[(*next)++] };
+		struct store_property_edit edit = { saved->properties[(*next)++] };
 		const bool expired = edit.property.expires && edit.property.expires <= now;
+		int ret;
 
 		if (expired || !strncmp(edit.property.key, RESTORE_KEY_PREFIX, strlen(RESTORE_KEY_PREFIX)))
 			continue;
@@ -189,6 +191,9 @@ static int properties_gather(const struct target *target, size_t *next, struct k
 		/* These may have ended since the backup. */
 		if (!strcmp(edit.property.key, WEB_SESSIONS_KEY) || !strcmp(edit.property.key, WEB_RESET_KEY))
 			continue;
+		ret = restore_secret_renew(target->restore, account_address(&saved->account), &edit.property, renewed);
+		if (ret)
+			return ret;
 		bytes += edit.property.len + strlen(edit.property.key);
 		keel_buffer_append(edits, &edit, sizeof(edit));
 	}
@@ -229,10 +234,10 @@ static int target_index_role(const struct target *target)
 
 static int target_begin(struct target *target)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 }, renewed = { 0 };
 	const struct store_account *saved = &target->saved->account;
 	size_t next = 0;
-	int ret = properties_gather(target, &next, &edits);
+	int ret = properties_gather(target, &next, &edits, &renewed);
 
 	if (target->kind != TARGET_PENDING) {
 		memcpy(target->account.address, saved->address, sizeof(saved->address));
@@ -242,16 +247,14 @@ static int target_begin(struct target *target)
 	/* An operator may have suspended the account since an interrupted restore. */
 	target->account.flags &= STORE_ACCOUNT_SUSPENDED;
 	target->account.flags |= saved->flags | STORE_ACCOUNT_DISABLED;
-	if (saved->flags & STORE_ACCOUNT_APP_PASSWORDS)
-		restore_note(target->restore, "%s has the backup's application passwords, also any removed since",
-			     account_address(saved));
+	restore_logins_note(target->restore, account_address(saved), saved->flags);
 	if (!ret)
 		ret = target_put(target, STATE_PENDING, &edits);
 	while (!ret && next < target->saved->n_properties) {
 		struct mail_submit update = { .command = MAIL_UPDATE, .account = &target->account };
 
 		keel_buffer_clear(&edits);
-		ret = properties_gather(target, &next, &edits);
+		ret = properties_gather(target, &next, &edits, &renewed);
 		update.properties = (const void *)edits.data;
 		update.n_properties = edits.len / sizeof(*update.properties);
 		if (!ret)

@@ -173,13 +173,15 @@ static int site_secret_restore(struct site *site, const struct store_account *sa
 		memcpy(edit.account.hash, saved->hash, sizeof(saved->hash));
 		ret = admin_submit(mail,
 				   &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
+		site->restore->secrets |= RESTORE_SECRET_LINKS;
 	}
 	site->account = edit.account;
 	return ret;
 }
 
 /* A name that has keys keeps them. The nodes notice new ones by the stamp, whose key is the prefix. */
-static int site_keys_restore(const struct site *site, const char *prefix, const struct store_property *keys)
+static int site_keys_restore(const struct site *site, const char *prefix, enum restore_secret kind,
+			     const struct store_property *keys)
 {
 	uint8_t stamp[16];
 	const struct store_property_edit edits[] = { { *keys, STORE_IF_ABSENT }, { { prefix, stamp, sizeof(stamp) } } };
@@ -194,6 +196,8 @@ static int site_keys_restore(const struct site *site, const char *prefix, const 
 	if (getrandom(stamp, sizeof(stamp), 0) != sizeof(stamp))
 		return -EIO;
 	ret = admin_submit(site->restore->admin->mail, &update);
+	if (!ret)
+		site->restore->secrets |= kind;
 	site->restore->keys += !ret && !strcmp(prefix, DKIM_PROPERTY);
 	return ret == -EEXIST ? 0 : ret;
 }
@@ -299,10 +303,13 @@ static int site_restore(const struct store_saved_account *saved, void *arg)
 	int ret = site_secret_restore(site, &saved->account);
 
 	site->saved = saved->account.id;
+	/* An earlier run may have restored them, and been interrupted before its report. */
+	if (site_is_another(site))
+		site->restore->secrets = RESTORE_SECRETS_ALL;
 	for (size_t i = 0; !ret && i < saved->n_properties; i++) {
-		ret = site_keys_restore(site, DKIM_PROPERTY, &saved->properties[i]);
+		ret = site_keys_restore(site, DKIM_PROPERTY, RESTORE_SECRET_DKIM, &saved->properties[i]);
 		if (!ret)
-			ret = site_keys_restore(site, "acme/", &saved->properties[i]);
+			ret = site_keys_restore(site, "acme/", RESTORE_SECRET_ACME, &saved->properties[i]);
 	}
 	if (ret || !site_wants_queue(site))
 		return ret;
