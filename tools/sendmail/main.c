@@ -16,11 +16,12 @@
 
 #define DEFAULT_SOCKET "/run/porcupine/sendmail"
 #define DEFAULT_SPOOL "/run/porcupine-spool/socket"
+#define DEFAULT_SPOOL_DIRECTORY "/var/lib/porcupine-spool"
 #define DEFAULT_WAIT 30
 #define WAIT_MAX 86400
 #define INPUT_MAX (1u << 30) /* the greatest smtp.message_size */
 
-enum { OPTION_SOCKET = 256, OPTION_WAIT, OPTION_SPOOL, OPTION_SERVE, OPTION_HELP, OPTION_VERSION };
+enum { OPTION_SOCKET = 256, OPTION_WAIT, OPTION_SPOOL, OPTION_DIRECTORY, OPTION_SERVE, OPTION_HELP, OPTION_VERSION };
 
 static const char help[] = "Usage: porcupine-sendmail [OPTION]... [RECIPIENT]...\n"
 			   "Send the message on standard input through the local porcupined.\n"
@@ -34,12 +35,14 @@ static const char help[] = "Usage: porcupine-sendmail [OPTION]... [RECIPIENT]...
 			   "  -R hdrs|full     Part of the message that a bounce returns.\n"
 			   "  -V ID            Envelope identifier for reports.\n"
 			   "  -bs              Speak SMTP on standard input and output.\n"
-			   "  -bp              List the outbound queue.\n"
+			   "  -bp              List the spool and the outbound queue.\n"
 			   "  -q               Send queued mail now.\n"
 			   "  --socket=PATH    Socket of the node (default: " DEFAULT_SOCKET ").\n"
 			   "  --wait=SECONDS   Time to wait for a node that is down (default: 30).\n"
 			   "  --spool=PATH     Socket of the spool, which keeps mail until the node accepts\n"
 			   "                   it (default: " DEFAULT_SPOOL ").\n"
+			   "  --spool-directory=DIRECTORY\n"
+			   "                   Spool that -bp lists (default: " DEFAULT_SPOOL_DIRECTORY ").\n"
 			   "  --serve-spool=DIRECTORY\n"
 			   "                   Run the spool, with its files in DIRECTORY.\n"
 			   "  --help           Print this help.\n"
@@ -109,6 +112,9 @@ static bool option_take(struct invocation *in, int option, const char *value)
 	case OPTION_SPOOL:
 		in->spool = value;
 		return true;
+	case OPTION_DIRECTORY:
+		in->spool_directory = value;
+		return true;
 	case OPTION_SERVE:
 		in->mode = 'S';
 		in->spool_directory = value;
@@ -131,6 +137,7 @@ static bool options_parse(struct invocation *in, int argc, char **argv)
 	static const struct option names[] = { { "socket", required_argument, NULL, OPTION_SOCKET },
 					       { "wait", required_argument, NULL, OPTION_WAIT },
 					       { "spool", required_argument, NULL, OPTION_SPOOL },
+					       { "spool-directory", required_argument, NULL, OPTION_DIRECTORY },
 					       { "serve-spool", required_argument, NULL, OPTION_SERVE },
 					       { "help", no_argument, NULL, OPTION_HELP },
 					       { "version", no_argument, NULL, OPTION_VERSION },
@@ -251,6 +258,7 @@ int main(int argc, char **argv)
 		warnx("porcupined does not read /etc/aliases: load it with porcupinectl alias import");
 		return EX_OK;
 	case 'p':
+		spool_report(in.spool_directory ? in.spool_directory : DEFAULT_SPOOL_DIRECTORY);
 		return queue_command("list", NULL);
 	case 'q':
 		return queue_command("retry", "all");

@@ -26,6 +26,9 @@ int spool_serve(const char *directory, const char *path, const char *node);
 /* spool_delivery.c */
 _Noreturn void spool_deliver(int directory, const char *node);
 
+/* spool_report.c: prints the entries of that directory. */
+void spool_report(const char *path);
+
 /* spool_entry.c: the files of the directory. */
 enum spool_stage { SPOOL_WHOLE, SPOOL_PARTIAL, SPOOL_INVALID, SPOOL_STAGES };
 
@@ -43,5 +46,8 @@ int spool_entry_move(int directory, struct spool_entry *entry, enum spool_stage 
 int spool_list(int directory, struct keel_buffer *entries);
 /* Stores the record that the client sends, within the quotas. Returns 0 or -errno. */
 int spool_receive(int directory, int client, uid_t uid);
+
+/* spool_notice.c: reports the end of the attempts to the postmaster and the user. Returns false if that must be repeated. */
+bool spool_notice_send(const struct spool_entry *entry, const char *cause, const char *node, bool is_expired);
 
 #endif

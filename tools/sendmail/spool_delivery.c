@@ -13,7 +13,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/disk.h"
@@ -36,7 +35,8 @@ enum delivery_result {
 	DELIVERY_DEFERRED = 100,
 	DELIVERY_NODE_DOWN,
 	DELIVERY_INVALID,
-	DELIVERY_ABORTED, /* the process has failed, and so cannot return the message either */
+	DELIVERY_UNRETURNED, /* only failures are left, and the node has refused every notice of them */
+	DELIVERY_ABORTED,    /* the process has failed, and so cannot return the message either */
 };
 
 struct delivery {
@@ -100,15 +100,15 @@ static enum smtp_fate notice_send(const struct delivery *delivery, const char *t
 	return outcome_is_failure(delivery, job_outcomes(&notice)) ? SMTP_FATE_REFUSED : job_outcomes(&notice)->fate;
 }
 
-/* The caller is gone, so a notice replaces the exit status. Returns true if the failures are settled. */
-static bool failures_report(const struct delivery *delivery)
+/* The caller is gone, so a notice replaces the exit status. The failures are settled if that is taken. */
+static enum smtp_fate failures_report(const struct delivery *delivery)
 {
 	const struct job *job = &delivery->job;
 	const char *const readers[] = { job->sender, "postmaster" };
 	enum smtp_fate fate = SMTP_FATE_REFUSED;
 
 	if (job->dsn.notify && !(job->dsn.notify & SMTP_NOTIFY_FAILURE))
-		return true;
+		return SMTP_FATE_TAKEN;
 	for (size_t i = !*job->sender; i < KEEL_COUNT(readers) && fate == SMTP_FATE_REFUSED; i++) {
 		if (job->dsn.ret != SMTP_RET_HDRS)
 			fate = notice_send(delivery, readers[i], true);
@@ -116,7 +116,7 @@ static bool failures_report(const struct delivery *delivery)
 		if (fate == SMTP_FATE_REFUSED)
 			fate = notice_send(delivery, readers[i], false);
 	}
-	return fate == SMTP_FATE_TAKEN;
+	return fate;
 }
 
 /* Marks the recipients that need no further attempt. Returns true if that is all of them. */
@@ -138,6 +138,17 @@ static bool recipients_settle(const struct delivery *delivery, bool with_failure
 	return !open;
 }
 
+static bool recipients_are_deferred(const struct delivery *delivery)
+{
+	for (size_t i = 0; i < delivery->job.outcomes.len / sizeof(struct smtp_outcome); i++) {
+		const struct smtp_outcome *outcome = &job_outcomes(&delivery->job)[i];
+
+		if (outcome_is_open(outcome) && !outcome_is_failure(delivery, outcome))
+			return true;
+	}
+	return false;
+}
+
 static void outcomes_note(struct delivery *delivery)
 {
 	const struct smtp_outcome *outcome = job_outcomes(&delivery->job);
@@ -156,6 +167,7 @@ static void outcomes_note(struct delivery *delivery)
 static enum delivery_result delivery_run(struct delivery *delivery)
 {
 	int ret = keel_disk_read_fd(ENTRY_FD, &delivery->record);
+	enum smtp_fate notice;
 
 	if (!ret)
 		ret = record_decode(&delivery->record, &delivery->job, &delivery->offsets);
@@ -175,7 +187,12 @@ static enum delivery_result delivery_run(struct delivery *delivery)
 	outcomes_note(delivery);
 	if (recipients_settle(delivery, false))
 		return DELIVERY_SETTLED;
-	if (!delivery->failures.len || !failures_report(delivery))
+	if (!delivery->failures.len)
+		return DELIVERY_DEFERRED;
+	notice = failures_report(delivery);
+	if (notice == SMTP_FATE_REFUSED && !recipients_are_deferred(delivery))
+		return DELIVERY_UNRETURNED;
+	if (notice != SMTP_FATE_TAKEN)
 		return DELIVERY_DEFERRED;
 	return recipients_settle(delivery, true) ? DELIVERY_SETTLED : DELIVERY_DEFERRED;
 }
@@ -212,14 +229,26 @@ static void cpu_limit(const struct spool_entry *entry)
 
 /* ---- as the service ---- */
 
-static enum delivery_result entry_deliver(const struct spool_entry *entry, const char *name, int fd, const char *node,
-					  bool is_expired)
-{
-	const pid_t pid = fork();
-	int status;
+struct service {
+	int directory;
+	const char *node;
+	struct keel_buffer unmoved; /* of char[NAME_MAX]: abandoned entries whose renaming has failed */
+};
 
+static enum delivery_result entry_deliver(const struct service *service, const struct spool_entry *entry,
+					  const char *name, bool is_expired)
+{
+	KEEL_AUTO_CLOSE int fd = openat(service->directory, name, O_RDWR | O_CLOEXEC);
+	int status;
+	pid_t pid;
+
+	if (fd < 0) {
+		warn("%s: cannot open the entry", name);
+		return DELIVERY_ABORTED;
+	}
+	pid = fork();
 	if (!pid) {
-		struct delivery delivery = { .job.socket = node, .name = name, .is_expired = is_expired };
+		struct delivery delivery = { .job.socket = service->node, .name = name, .is_expired = is_expired };
 
 		if (!user_become(entry, fd)) {
 			warn("%s: cannot become uid %" PRIu64, name, entry->uid);
@@ -244,46 +273,6 @@ static enum delivery_result entry_deliver(const struct spool_entry *entry, const
 	return DELIVERY_ABORTED;
 }
 
-/* It quotes nothing of the entry, which the service must not parse. */
-static enum smtp_fate abandonment_send(const struct spool_entry *entry, const char *name, const char *node,
-				       const char *to)
-{
-	KEEL_CLEANUP(job_exit) struct job notice = { .socket = node };
-
-	job_set_sender(&notice, "");
-	keel_buffer_append(&notice.recipients, to, strlen(to) + 1);
-	keel_buffer_printf(&notice.draft.header,
-			   "To: <%s>\r\nSubject: Undelivered mail\r\nAuto-Submitted: auto-generated\r\n", to);
-	keel_buffer_printf(&notice.draft.body, "A message of uid %" PRIu64 ", dated ", entry->uid);
-	message_date_append(&notice.draft.body, (uint64_t)entry_arrival(entry));
-	keel_buffer_printf(&notice.draft.body,
-			   ", may not have been sent:\r\nthe spool of porcupine-sendmail cannot process it. "
-			   "The spool's log has the cause.\r\nThe message stays in the file %s.invalid; "
-			   "see porcupine-sendmail(8).\r\n",
-			   name);
-	if (notice.recipients.failed || notice.draft.header.failed || notice.draft.body.failed)
-		return SMTP_FATE_LATER;
-	if (job_attempt(&notice, 0) || outcome_is_open(job_outcomes(&notice)))
-		return SMTP_FATE_LATER;
-	return job_outcomes(&notice)->fate;
-}
-
-/* Ends the attempts. Only root can read the file, so the postmaster must know; the user's notice may fail. */
-static enum delivery_result entry_abandon(const struct spool_entry *entry, const char *name, const char *node)
-{
-	const enum smtp_fate fate = abandonment_send(entry, name, node, "postmaster");
-	const struct passwd *user = getpwuid((uid_t)entry->uid);
-
-	if (fate == SMTP_FATE_LATER)
-		return DELIVERY_DEFERRED;
-	/* The mail for root is the postmaster's. */
-	if (user && entry->uid)
-		abandonment_send(entry, name, node, user->pw_name);
-	warnx("%s: the attempts have ended, and the file gets the suffix .invalid%s", name,
-	      fate == SMTP_FATE_TAKEN ? "" : "; the node has refused the notice to the postmaster");
-	return DELIVERY_INVALID;
-}
-
 /* The file's time is that of the last attempt. The pause is the entry's age at that time, and so doubles. */
 static bool entry_is_due(const struct spool_entry *entry, const struct stat *status)
 {
@@ -298,53 +287,88 @@ static bool entry_is_expired(const struct spool_entry *entry, const struct stat 
 	return status->st_mtime - entry_arrival(entry) >= GIVE_UP_SECONDS;
 }
 
-static void entry_set_aside(int directory, struct spool_entry *entry, const char *name, int fd)
+/* Returns the cause for which the attempts end, or NULL. */
+static const char *result_cause(enum delivery_result result, bool is_expired)
 {
-	const int ret = spool_entry_move(directory, entry, SPOOL_INVALID);
-
-	if (!ret)
-		return;
-	warnx("%s: cannot rename the entry: %s", name, strerror(-ret));
-	/* Otherwise the next pass would repeat the notices at once. */
-	futimens(fd, NULL);
+	if (result == DELIVERY_INVALID)
+		return "the file is damaged";
+	if (result == DELIVERY_UNRETURNED)
+		return "the node has refused the message, and also its return";
+	if (result == DELIVERY_ABORTED && is_expired)
+		return "each attempt has failed for 5 days";
+	return NULL;
 }
 
-static enum delivery_result entry_review(int directory, struct spool_entry *entry, const char *node)
+static char *unmoved_find(const struct service *service, const char *name)
 {
-	KEEL_AUTO_CLOSE int fd = -1;
-	enum delivery_result result;
-	char name[NAME_MAX];
+	for (size_t at = 0; at < service->unmoved.len; at += NAME_MAX)
+		if (!strcmp((char *)service->unmoved.data + at, name))
+			return (char *)service->unmoved.data + at;
+	return NULL;
+}
+
+/* Returns false if the entry keeps its name. */
+static bool entry_set_aside(struct service *service, struct spool_entry *entry, const char name[NAME_MAX])
+{
+	const int ret = spool_entry_move(service->directory, entry, SPOOL_INVALID);
+	char *unmoved = unmoved_find(service, name);
+
+	if (!ret) {
+		warnx("%s: the attempts have ended, and the file has the suffix .invalid", name);
+		/* An administrator may remove the suffix for another attempt. */
+		if (unmoved)
+			*unmoved = '\0';
+		return true;
+	}
+	warnx("%s: cannot rename the entry: %s", name, strerror(-ret));
+	/* Otherwise each later pass would repeat the notices. */
+	if (!unmoved)
+		keel_buffer_append(&service->unmoved, name, NAME_MAX);
+	return false;
+}
+
+/* Returns true if the node is down. */
+static bool entry_review(struct service *service, struct spool_entry *entry)
+{
+	enum delivery_result result = DELIVERY_DEFERRED;
+	char name[NAME_MAX] = "";
 	struct stat status;
+	bool is_abandoned;
 
 	spool_entry_name(entry, name);
 	if (entry->stage == SPOOL_PARTIAL && time(NULL) - entry_arrival(entry) >= PARTIAL_SECONDS)
-		unlinkat(directory, name, 0);
+		unlinkat(service->directory, name, 0);
 	if (entry->stage != SPOOL_WHOLE)
-		return DELIVERY_DEFERRED;
-	fd = openat(directory, name, O_RDWR | O_CLOEXEC);
-	if (fd < 0 || fstat(fd, &status)) {
-		warn("%s: cannot open the entry", name);
-		return DELIVERY_DEFERRED;
+		return false;
+	if (fstatat(service->directory, name, &status, 0)) {
+		warn("%s: cannot read the time of the entry", name);
+		return false;
 	}
 	if (!entry_is_due(entry, &status))
-		return DELIVERY_DEFERRED;
-	result = entry_deliver(entry, name, fd, node, entry_is_expired(entry, &status));
-	if (result == DELIVERY_ABORTED && entry_is_expired(entry, &status))
-		result = entry_abandon(entry, name, node);
+		return false;
+	is_abandoned = unmoved_find(service, name) != NULL;
+	if (!is_abandoned) {
+		const bool is_expired = entry_is_expired(entry, &status);
+		const char *cause;
+
+		result = entry_deliver(service, entry, name, is_expired);
+		cause = result_cause(result, is_expired);
+		is_abandoned = cause && spool_notice_send(entry, cause, service->node, is_expired);
+	}
+	if (is_abandoned && entry_set_aside(service, entry, name))
+		return false;
 	if (result == DELIVERY_SETTLED)
-		unlinkat(directory, name, 0);
-	else if (result == DELIVERY_INVALID)
-		entry_set_aside(directory, entry, name, fd);
+		unlinkat(service->directory, name, 0);
 	else if (result != DELIVERY_NODE_DOWN)
-		futimens(fd, NULL);
-	return result;
+		utimensat(service->directory, name, NULL, 0);
+	return result == DELIVERY_NODE_DOWN;
 }
 
 /* Returns true if mail waits for a node that is down. */
-static bool entries_review(int directory, const char *node)
+static bool entries_review(struct service *service)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entries = { 0 };
-	const int ret = spool_list(directory, &entries);
+	const int ret = spool_list(service->directory, &entries);
 	uint64_t turn_end_ms = 0;
 
 	if (ret)
@@ -358,7 +382,7 @@ static bool entries_review(int directory, const char *node)
 		/* The rest of this user's mail waits for the next pass, so that it cannot delay that of others. */
 		if (now_ms >= turn_end_ms)
 			continue;
-		if (entry_review(directory, entry, node) == DELIVERY_NODE_DOWN)
+		if (entry_review(service, entry))
 			return true;
 	}
 	return false;
@@ -366,8 +390,10 @@ static bool entries_review(int directory, const char *node)
 
 void spool_deliver(int directory, const char *node)
 {
+	struct service service = { directory, node };
+
 	for (bool was_down = false;; sleep(PASS_SECONDS)) {
-		const bool is_down = entries_review(directory, node);
+		const bool is_down = entries_review(&service);
 
 		if (is_down && !was_down)
 			warnx("mail waits in the spool until porcupined listens on %s (sendmail.listen)", node);

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The spool's part of mailq. It reads only the names of the files, whose content is the users'. */
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "tools/lib/keel/cleanup.h"
+#include "tools/sendmail/spool.h"
+
+static void entry_print(const char *path, const struct spool_entry *entry)
+{
+	const time_t arrival = (time_t)(entry->time_us / 1000000);
+	char name[NAME_MAX], date[32] = "";
+	struct tm fields;
+
+	if (gmtime_r(&arrival, &fields))
+		strftime(date, sizeof(date), "%F %T UTC", &fields);
+	spool_entry_name(entry, name);
+	printf("spool: %s, uid %" PRIu64 ", %s, %s/%s\n", entry->stage == SPOOL_INVALID ? "FAILED" : "waiting",
+	       entry->uid, date, path, name);
+}
+
+void spool_report(const char *path)
+{
+	KEEL_AUTO_CLOSE int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entries = { 0 };
+	const int ret = directory < 0 ? -errno : spool_list(directory, &entries);
+	bool has_failed = false;
+
+	/* A host may run without the spool. */
+	if (ret && ret != -ENOENT)
+		warnx("cannot list the spool %s: %s", path, ret == -EACCES ? "that needs root" : strerror(-ret));
+	for (size_t at = 0; at < entries.len; at += sizeof(struct spool_entry)) {
+		const struct spool_entry *entry = (const void *)(entries.data + at);
+
+		if (entry->stage != SPOOL_PARTIAL)
+			entry_print(path, entry);
+		has_failed |= entry->stage == SPOOL_INVALID;
+	}
+	if (has_failed)
+		puts("spool: a FAILED message gets no further attempt; see porcupine-sendmail(8)");
+	fflush(stdout);
+}
