@@ -81,6 +81,24 @@ bool cluster_view_votes(const struct cluster_view *view, const struct cluster_sh
 	return replica->state == CLUSTER_REPLICA_READY || (row && (row->flags & CLUSTER_ROW_VOTER));
 }
 
+/* Whether the shard may be one that a split has just created, and that needs only time. */
+static bool shard_is_founding(const struct cluster_view *view, const struct cluster_shard *shard)
+{
+	if (!view->splitting || shard->group <= CLUSTER_FIRST_GROUP)
+		return false;
+	for (unsigned i = 0; i < shard->count; i++) {
+		const struct cluster_replica *replica = &shard->replicas[i];
+		const struct cluster_row *row = cluster_view_row(view, shard, replica);
+
+		if (replica->state != CLUSTER_REPLICA_READY ||
+		    !sighting_is_up(cluster_view_sighting(view, cluster_replica_node(replica->id))))
+			return false;
+		if (row && (row->term > FOUNDING_TERM_MAX || (row->flags & CLUSTER_ROW_DAMAGED)))
+			return false;
+	}
+	return true;
+}
+
 void cluster_shard_assess(struct cluster_shard_health *health, const struct cluster_view *view,
 			  const struct cluster_shard *shard, unsigned wanted)
 {
@@ -113,24 +131,10 @@ void cluster_shard_assess(struct cluster_shard_health *health, const struct clus
 		health->state = CLUSTER_DEGRADED;
 	if (health->state != CLUSTER_UNAVAILABLE && current > majority)
 		health->survives = current - majority;
-}
-
-/* Whether the shard may be one that a split has just created, and that needs only time. */
-static bool shard_is_founding(const struct cluster_view *view, const struct cluster_shard *shard)
-{
-	if (!view->splitting || shard->group <= CLUSTER_FIRST_GROUP)
-		return false;
-	for (unsigned i = 0; i < shard->count; i++) {
-		const struct cluster_replica *replica = &shard->replicas[i];
-		const struct cluster_row *row = cluster_view_row(view, shard, replica);
-
-		if (replica->state != CLUSTER_REPLICA_READY ||
-		    !sighting_is_up(cluster_view_sighting(view, cluster_replica_node(replica->id))))
-			return false;
-		if (row && (row->term > FOUNDING_TERM_MAX || (row->flags & CLUSTER_ROW_DAMAGED)))
-			return false;
+	if (health->voters >= wanted && shard_is_founding(view, shard)) {
+		health->state = CLUSTER_HEALTHY;
+		health->survives = (health->voters - 1) / 2;
 	}
-	return true;
 }
 
 static bool node_is_new(const struct cluster_view *view, const struct cluster_node *node)
@@ -314,10 +318,6 @@ void cluster_health_assess(struct cluster_health *health, struct cluster_node_he
 	for (unsigned i = 0; i < map->shard_count; i++) {
 		cluster_shard_assess(&shard, view, &map->shards[i], wanted);
 		nodes_credit(nodes, view, &map->shards[i], &shard, wanted);
-		if (shard.voters >= wanted && shard_is_founding(view, &map->shards[i])) {
-			shard.state = CLUSTER_HEALTHY;
-			shard.survives = (shard.voters - 1) / 2;
-		}
 		health->shards_degraded += shard.state == CLUSTER_DEGRADED;
 		health->shards_unavailable += shard.state == CLUSTER_UNAVAILABLE;
 		health->survives = shard.survives < health->survives ? shard.survives : health->survives;

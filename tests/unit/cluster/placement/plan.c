@@ -129,6 +129,7 @@ START_TEST(growth_is_no_fault_at_first)
 	struct model *model = model_settled(6, 0);
 	struct cluster_view view = { &model->map, model->sightings, 3 };
 	struct cluster_node_health nodes[7];
+	struct cluster_shard_health shard;
 	struct cluster_health health;
 
 	if (_i) {
@@ -146,6 +147,8 @@ START_TEST(growth_is_no_fault_at_first)
 	view.newcomer = _i ? model->nodes[6].id : 0;
 	cluster_health_assess(&health, nodes, &view);
 	ck_assert_msg(health.state == CLUSTER_HEALTHY && health.survives == 1, "%s", health.summary);
+	cluster_shard_assess(&shard, &view, &model->map.shards[1], 3);
+	ck_assert_int_eq(shard.state, CLUSTER_HEALTHY); /* the status lists it beside that summary */
 	model->sightings[2].up = false;
 	cluster_health_assess(&health, nodes, &view);
 	ck_assert_int_eq(health.state, CLUSTER_DEGRADED);
