@@ -89,7 +89,6 @@ class SoakSite(Site):
 		return [front for front, row in self.front_rows(name).items() if row["pid"]]
 
 	def front_restarts(self, name):
-		"""The status would not do: its counts begin again when the node rejoins after damage."""
 		return self.metric(name, "porcupined_front_failures_total")
 
 	def front_kill(self, name, front, number):

@@ -167,6 +167,9 @@ int fronts_init(struct fronts *fronts, struct node *node, enum link_front kind, 
 	return supervisor_set_rules(fronts, node->settings, node->rules);
 }
 
+/* Main thread. The supervisors are created anew when the node reopens its store, but the counts are the process's. */
+static uint64_t earlier_restarts[LINK_MAIL_FRONTS];
+
 static int supervisor_create(struct node *node, enum link_front kind)
 {
 	struct loop *loop;
@@ -176,6 +179,7 @@ static int supervisor_create(struct node *node, enum link_front kind)
 		return ret;
 	node->loops[node->n_loops++] = loop;
 	ret = fronts_init(&node->fronts[kind], node, kind, loop);
+	node->fronts[kind].restarts = earlier_restarts[kind];
 	if (!ret)
 		ret = loop_start(loop);
 	node->loops_running += !ret;
@@ -240,8 +244,10 @@ void fronts_exit(struct fronts *fronts)
 
 void fronts_free(struct node *node)
 {
-	for (size_t i = 0; i < node->n_loops; i++)
+	for (size_t i = 0; i < node->n_loops; i++) {
+		earlier_restarts[i] = node->fronts[i].restarts;
 		fronts_exit(&node->fronts[i]);
+	}
 	free(keel_take(node->fronts));
 	free((void *)keel_take(node->loops));
 	node->n_loops = 0;

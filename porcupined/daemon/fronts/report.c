@@ -185,7 +185,7 @@ json_t *fronts_describe(const struct node *node)
 	for (enum link_front kind = 0; kind < LINK_FRONTS; kind++) {
 		const struct fronts *fronts = fronts_find(node, kind);
 
-		if (fronts && fronts->is_needed)
+		if (fronts && (fronts->is_needed || fronts->restarts))
 			json_array_append_new(processes, front_describe(fronts));
 	}
 	return processes;

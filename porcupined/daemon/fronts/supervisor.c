@@ -145,7 +145,7 @@ void fronts_stop(struct fronts *fronts)
 
 void fronts_note_ready(struct fronts *fronts)
 {
-	if (fronts->restarts)
+	if (fronts->quick_deaths)
 		keel_log(KEEL_LOG_NOTICE, "a front is back", "front", fronts->name, "pid", KEEL_N(fronts->pid), NULL);
 	fronts_accept_update(fronts);
 	starter_answer(fronts, 0);
