@@ -226,7 +226,7 @@ static int import_folder(struct import *im, const char *name, const char *mailbo
 	if (r)
 		leave_out(t, r, &f, file);
 	if (!keel_files_stat(t->files, TRANSFER_JOIN(name, "dovecot-acl"), &acl) && acl.size)
-		transfer_note(t, "%s: its access control list was dropped, because mailboxes are not shared", mailbox);
+		transfer_note(t, "%s: its access control list was not imported; use 'porcupinectl share add'", mailbox);
 	return mails.failed ? mails.failed
 			    : mails_import(im, &f, target, (void *)mails.data, mails.len / sizeof(struct mail));
 }
