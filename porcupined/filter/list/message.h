@@ -127,6 +127,7 @@ enum list_notice_kind {
 	LIST_NOTICE_REJECTED, /* likewise */
 	LIST_NOTICE_FULL,     /* likewise */
 	LIST_NOTICE_MODERATE,
+	LIST_NOTICE_MISSED,    /* to the owners; person has a line for each member */
 	LIST_NOTICE_SUSPENDED, /* to the owners */
 	/* To the author of a reply to a token that lacks the requested word. */
 	LIST_NOTICE_UNCLEAR_JOIN,

@@ -56,6 +56,10 @@ static const struct {
 		"The mailing list %l holds a message,\nbecause %r.\n\nFrom:    %f\nSubject: %s\nId:      %i\n\n"
 		HOW_TO_DECIDE,
 		LIST_COMMAND_MODERATE, true },
+	[LIST_NOTICE_MISSED] = { "A post to %l has missed members",
+		"These members of %l did not get a post:\n\n%p\nFrom:    %f\nSubject: %s\n\n"
+		"Further posts may miss them without a notice; \"porcupinectl trace\" lists all.\n",
+		LIST_COMMAND_POST, true },
 	[LIST_NOTICE_SUSPENDED] = { "A member of %l is suspended",
 		"Posts to %p have bounced on " DAYS(LIST_BOUNCE_DAYS) ".\nThe address gets no more mail from %l\n"
 		"until it subscribes or is added again.\n",

@@ -85,22 +85,28 @@ static void audience_review(struct task *task, struct audience *audience)
 	}
 }
 
-static void audience_report(const struct task *task, const struct audience *audience)
+static void audience_report(struct task *task, const struct audience *audience)
 {
+	const struct list_row *rows = (const void *)audience->rows.data;
 	const struct job *job = task->job;
+	struct missed missed = { 0 };
 
 	keel_count_by(&node_metric.list_suspensions, audience->suspensions);
-	for (size_t i = 0; i < audience->n; i++)
-		if (audience->results[i])
-			trace_event(job->node->trace,
-				    &(struct trace_event){ .kind = "bounced",
-							   .id = job->entry.id,
-							   .sender = task->state.list.address,
-							   .recipient = audience->recipients[i].address,
-							   .message_id = job->entry.message_id,
-							   .reason = audience->results[i] == -EDQUOT
-									     ? "over quota"
-									     : "no such user" });
+	for (size_t i = 0; i < audience->n; i++) {
+		const char *reason = audience->results[i] == -EDQUOT ? "over quota" : "no such user";
+
+		if (!audience->results[i])
+			continue;
+		trace_event(job->node->trace, &(struct trace_event){ .kind = "bounced",
+								     .id = job->entry.id,
+								     .sender = task->state.list.address,
+								     .recipient = audience->recipients[i].address,
+								     .message_id = job->entry.message_id,
+								     .reason = reason });
+		missed_add(&missed, &rows[i].person, reason);
+	}
+	missed_announce(task, &missed);
+	keel_buffer_free(&missed.lines);
 }
 
 /* The list's signature must not vouch for a From address of its own organization that nobody has verified. */

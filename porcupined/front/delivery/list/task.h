@@ -71,6 +71,17 @@ int task_forward(struct task *task);
 int task_post(struct task *task);
 int task_distribute(struct task *task);
 
+/* ---- missed.c ---- */
+
+struct missed {
+	struct keel_buffer lines;
+	size_t count;
+};
+
+void missed_add(struct missed *missed, const struct list_person *person, const char *reason);
+/* Follows the main step of a post, and commits a step of its own. A failure is logged. */
+void missed_announce(struct task *task, struct missed *missed);
+
 /* ---- hold.c ---- */
 
 /* Commits the main step, which holds the message, and goes on with task_hold_announce(). */
