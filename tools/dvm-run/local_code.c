@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/dvm-run/local_code.h"
 
+#include <ctype.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,32 +10,19 @@
 
 #include "jvm-broker/archive/jar.h"
 #include "jvm-broker/wire/wire.h"
+#include "tools/dvm-run/java_allowed.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define FOUND_MAX 1000 /* bytes of the list */
 #define NAME_SHOWN_MAX 200
 #define JAR_INDEX "META-INF/INDEX.LIST" /* Java 17 follows it like a Class-Path */
 
-/* Options that name code, or a file of further options */
-static const char *const local_prefixes[] = {
-	"@",
-	"--module-path",
-	"--upgrade-module-path",
-	"--patch-module",
-	"--source",
-	"-javaagent:",
-	"-agentlib:instrument",
-	"-agentpath:",
-	"-Xbootclasspath",
-	"-Djava.class.path",
-	"-XX:Flags=",
-	"-XX:VMOptionsFile=",
-	"-XX:SharedArchiveFile=",
-	"-XX:AOTCache=",
+struct main_class {
+	char *name;          /* owned, with dots; NULL if there is none */
+	char *entry;         /* owned: the name of its class file */
+	bool is_checked;     /* one of the broker's files has that entry */
+	bool is_in_manifest; /* the next file is the operand of -jar, and names it */
 };
-
-/* Parts of the names of the JDK's main classes and modules that compile and run their input */
-static const char *const source_runners[] = { "com.sun.tools.javac.launcher.", "jdk.internal.jshell.", "jdk.jshell" };
 
 static void found_add(struct keel_buffer *found, const char *name, const char *origin)
 {
@@ -48,47 +36,110 @@ static void found_add(struct keel_buffer *found, const char *name, const char *o
 		keel_buffer_puts(found, ", ...");
 }
 
-static bool option_is_local(const char *word)
+/* Any other word is an operand, or the application. */
+static bool word_is_reported(const char *word)
 {
-	for (size_t i = 0; i < KEEL_COUNT(local_prefixes); i++)
-		if (!strncmp(word, local_prefixes[i], strlen(local_prefixes[i])))
-			return true;
-	return !strcmp(word, "-p");
+	return (*word == '-' || *word == '@') && !java_option_is_allowed(word);
 }
 
-static bool application_runs_source(const struct java_command *command)
+/* The operands of these are checked as the class path and the main class. */
+static bool option_selects_code(const char *word)
 {
-	KEEL_AUTO_FREE char *name = wire_printf("%s", command->application);
-
-	if (!strcmp(strrchr(name, '.') ?: "", ".java"))
+	if (!strcmp(word, "-jar") || !strcmp(word, "-m") || !strcmp(word, "--module"))
 		return true;
-	if (command->application == command->class_path) /* the operand of -jar */
-		return false;
-	/* java accepts slashes in the name of the main class. */
-	for (char *slash = strchr(name, '/'); slash; slash = strchr(slash, '/'))
-		*slash = '.';
-	for (size_t i = 0; i < KEEL_COUNT(source_runners); i++)
-		if (strstr(name, source_runners[i]))
-			return true;
-	return false;
+	return !strncmp(word, "--module=", strlen("--module=")) || java_option_sets_class_path(word);
+}
+
+/* Cuts off the first word. As in java, quotes may stand anywhere in it. */
+static char *word_take(char **rest)
+{
+	char *word = *rest, *to = word, *from = word, quote = '\0';
+
+	for (; *from && (quote || !isspace((unsigned char)*from)); from++) {
+		if (*from == quote)
+			quote = '\0';
+		else if (!quote && (*from == '"' || *from == '\''))
+			quote = *from;
+		else
+			*to++ = *from;
+	}
+	*rest = *from ? from + 1 : from;
+	*to = '\0';
+	return word;
 }
 
 /* Only the command's own class path is taken from the repository. */
 static void variable_search(const char *name, struct keel_buffer *found)
 {
 	KEEL_AUTO_FREE char *words = wire_printf("%s", getenv(name) ?: "");
-	char *to = words;
 
-	/* java accepts quotes anywhere in a word. */
-	for (const char *from = words; *from; from++)
-		if (*from != '"' && *from != '\'')
-			*to++ = *from;
-	*to = '\0';
-	for (char *rest = words; rest;) {
-		const char *word = strsep(&rest, " \t\n\r\f\v");
+	for (char *rest = words; *rest;) {
+		const char *word = word_take(&rest);
 
-		if (option_is_local(word) || java_option_sets_class_path(word))
+		if (word_is_reported(word))
 			found_add(found, word, name);
+	}
+}
+
+static char *text_translate(char *text, char from, char to)
+{
+	for (char *at = text; (at = strchr(at, from));)
+		*at = to;
+	return text;
+}
+
+/* java accepts slashes in the name, and a manifest's may have blanks around it. */
+static void main_class_set(struct main_class *main_class, const char *name)
+{
+	size_t len;
+
+	name += strspn(name, " \t");
+	for (len = strlen(name); len && isblank((unsigned char)name[len - 1]);)
+		len--;
+	main_class->name = text_translate(wire_printf("%.*s", (int)len, name), '/', '.');
+	main_class->entry = text_translate(wire_printf("%s.class", main_class->name), '.', '/');
+	main_class->entry[len] = '.';
+}
+
+static void main_class_exit(struct main_class *main_class)
+{
+	free(main_class->name);
+	free(main_class->entry);
+}
+
+static void main_class_search(struct main_class *main_class, const struct archive *archive)
+{
+	const size_t len = strlen(main_class->entry);
+	struct archive_part part;
+
+	for (uint32_t i = 0; i < archive->n && !main_class->is_checked; i++) {
+		archive_part(archive, &archive->entries[i], &part);
+		main_class->is_checked = part.name_len == len && !memcmp(part.name, main_class->entry, len);
+	}
+}
+
+static bool main_class_is_allowed(const struct main_class *main_class)
+{
+	if (java_name_is_reserved(main_class->name))
+		return java_tool_is_allowed(main_class->name);
+	return main_class->is_checked;
+}
+
+static void application_search(const struct java_command *command, struct main_class *main_class,
+			       struct keel_buffer *found)
+{
+	const char *name = command->application;
+
+	if (command->is_module) {
+		/* The module path is reported, so any other module is one that the broker's JDK was linked with. */
+		if (java_name_is_reserved(name) && !java_tool_is_allowed(name))
+			found_add(found, name, "the JDK");
+	} else if (name == command->class_path) {
+		main_class->is_in_manifest = !java_element_is_local(name);
+	} else if (!strcmp(strrchr(name, '.') ?: "", ".java")) {
+		found_add(found, name, "");
+	} else if (*name) {
+		main_class_set(main_class, name);
 	}
 }
 
@@ -166,7 +217,8 @@ static uint32_t manifests_count(const struct archive *archive)
 }
 
 /* Returns false if the JAR cannot be read. */
-static bool jar_search(const char *jar, const void *data, size_t size, struct keel_buffer *found)
+static bool jar_search(const char *jar, const void *data, size_t size, struct main_class *main_class,
+		       struct keel_buffer *found)
 {
 	KEEL_CLEANUP(archive_inflater_free) struct archive_inflater *inflater = archive_inflater_new();
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena;
@@ -189,6 +241,10 @@ static bool jar_search(const char *jar, const void *data, size_t size, struct ke
 	/* java's native code for agents reads the first manifest, and its class loader the last. */
 	if (manifest.launches_agent && manifests_count(&archive) > 1)
 		return false;
+	if (main_class->is_in_manifest && manifest.main_class)
+		main_class_set(main_class, manifest.main_class);
+	if (main_class->name)
+		main_class_search(main_class, &archive);
 	class_path = wire_printf("%s", manifest.class_path ?: "");
 	urls_search(jar, class_path, "Class-Path", found);
 	if (manifest.launches_agent && manifest.boot_class_path) {
@@ -205,7 +261,8 @@ static bool jar_search(const char *jar, const void *data, size_t size, struct ke
 	return true;
 }
 
-static bool file_search(const char *directory, const char *jar, struct keel_buffer *found)
+static bool file_search(const char *directory, const char *jar, struct main_class *main_class,
+			struct keel_buffer *found)
 {
 	KEEL_AUTO_FREE char *path = wire_printf("%s/%s", directory, jar);
 	KEEL_AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -220,7 +277,7 @@ static bool file_search(const char *directory, const char *jar, struct keel_buff
 	data = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
 	if (data == MAP_FAILED)
 		return false;
-	readable = jar_search(jar, data, (size_t)status.st_size, found);
+	readable = jar_search(jar, data, (size_t)status.st_size, main_class, found);
 	munmap(data, (size_t)status.st_size);
 	return readable;
 }
@@ -228,18 +285,25 @@ static bool file_search(const char *directory, const char *jar, struct keel_buff
 void local_code_find(const struct java_command *command, const json_t *files, const char *directory,
 		     struct keel_buffer *found)
 {
+	KEEL_CLEANUP(main_class_exit) struct main_class main_class = { 0 };
 	const json_t *file;
 	size_t i;
 
 	for (i = 0; i < command->n_options; i++)
-		if (option_is_local(command->arguments[i]))
+		if (word_is_reported(command->arguments[i]) && !option_selects_code(command->arguments[i]))
 			found_add(found, command->arguments[i], "");
-	if (application_runs_source(command))
-		found_add(found, command->application, "");
+	application_search(command, &main_class, found);
 	for (const char *const *name = java_option_variables; *name; name++)
 		variable_search(*name, found);
 	class_path_search(command, found);
-	json_array_foreach(files, i, file)
-		if (!file_search(directory, wire_text(file, "path"), found))
+	json_array_foreach(files, i, file) {
+		if (!file_search(directory, wire_text(file, "path"), &main_class, found))
 			found_add(found, "an unreadable manifest", wire_text(file, "path"));
+		main_class.is_in_manifest = false;
+	}
+	if (main_class.name && !main_class_is_allowed(&main_class)) {
+		KEEL_AUTO_FREE char *text = wire_printf("the main class %s", main_class.name);
+
+		found_add(found, text, "");
+	}
 }

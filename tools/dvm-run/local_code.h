@@ -8,7 +8,7 @@
 
 /*
  * Appends them as printable text, separated by commas; nothing if there is none. files: those of the launch document,
- * which lie in directory.
+ * which begin with the class path's and lie in directory.
  */
 void local_code_find(const struct java_command *command, const json_t *files, const char *directory,
 		     struct keel_buffer *found);
