@@ -4,9 +4,8 @@
 #include <errno.h>
 
 #include "jvm-broker/archive/archive.h"
+#include "jvm-broker/broker/embedded.h"
 #include "tools/lib/keel/cleanup.h"
-
-#define CLASS_MAJOR_MIN 45 /* a universal Mach-O file has the same magic number, and a small count here */
 
 struct walk {
 	unpack_visitor *visit;
@@ -26,14 +25,14 @@ static bool image_is_known(const uint8_t *data, size_t len)
 
 bool container_is_known(const uint8_t *data, size_t len)
 {
-	return unpack_is_known(data, len) || image_is_known(data, len);
+	return unpack_is_known(data, len) || image_is_known(data, len) || embedded_is_possible(data, len);
 }
 
 bool container_member_is_class(const struct unpack_member *member)
 {
 	if (member->size < 8 || !content_begins(member->data, member->size, "\xca\xfe\xba\xbe"))
 		return false;
-	return (member->data[6] << 8 | member->data[7]) >= CLASS_MAJOR_MIN;
+	return (member->data[6] << 8 | member->data[7]) >= EMBEDDED_CLASS_MAJOR_MIN;
 }
 
 static bool abridged_may_hold_code(const struct unpack_member *member)
@@ -101,8 +100,14 @@ int container_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_vis
 		   struct keel_buffer *why)
 {
 	struct walk walk = { visit, arg, why };
+	size_t used = 0;
+	int ret = 0;
 
 	if (unpack_is_known(data, len))
-		return unpack_walk(data, len, budget, member_filter, &walk, why);
-	return image_walk(&walk, data, len, budget);
+		ret = unpack_walk(data, len, &used, budget, member_filter, &walk, why);
+	else if (image_is_known(data, len))
+		return image_walk(&walk, data, len, budget);
+	if (ret)
+		return ret;
+	return embedded_walk(data, len, used, budget, visit, arg, why);
 }

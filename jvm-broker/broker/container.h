@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Containers: files with members that the broker reads but cannot write, which are JDK images and those of unpack.h. */
+/* Containers: files with members that the broker reads but cannot write: JDK images, those of unpack.h and embedded.h. */
 #ifndef JVM_BROKER_BROKER_CONTAINER_H
 #define JVM_BROKER_BROKER_CONTAINER_H
 
 #include "jvm-broker/broker/unpack.h"
 
-/* A quick test of the first bytes. */
+/* A test of the first bytes, and failing that a search of all for headers. It unpacks nothing. */
 bool container_is_known(const uint8_t *data, size_t len);
 /* As unpack_walk, but the visitor gets no abridged member: one that may hold code fails the walk. */
 int container_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_visitor *visit, void *arg,

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "jvm-broker/broker/container.h"
+#include "jvm-broker/broker/embedded.h"
 #include "jvm-broker/broker/making.h"
 #include "jvm-broker/broker/member.h"
 #include "jvm-broker/broker/path.h"
@@ -87,12 +88,23 @@ static bool entry_hides_data(struct hand *h, const struct archive_entry *e, cons
 	return e->packed >= HEADER_MIN && entry_read(&h->entry, &h->m->archive, e, &content) == ARCHIVE_REASON_LYING;
 }
 
+/* Agents and plugins hide classes from the class path under suffixes such as .classdata. */
+static bool entry_is_renamed_class(const struct jar_maker *maker, const struct archive_entry *e,
+				   const struct entry_content *content)
+{
+	if (!maker->strict || entry_is_class(e))
+		return false;
+	return embedded_is_class(content->octets, content->size) &&
+	       !archive_java_finds_end(content->octets, content->size);
+}
+
 static int work_on(struct hand *h, const struct archive_entry *e, const struct archive_part *part, struct piece *piece)
 {
 	const struct jar_maker *maker = h->m->maker;
 	struct entry_content content;
 	const struct universe *universe = h->entry.passes.universe;
 	struct member_result result;
+	bool is_renamed, is_class;
 
 	if (maker->policy && path_names_archive(e->name, e->name_len)) {
 		piece->event = NESTED;
@@ -103,16 +115,18 @@ static int work_on(struct hand *h, const struct archive_entry *e, const struct a
 		piece->event = REFUSED;
 		return 0;
 	}
-	if (maker->policy && !entry_is_class(e) && search_is_needed(content.octets, content.size)) {
+	is_renamed = entry_is_renamed_class(maker, e, &content);
+	is_class = is_renamed || entry_is_class(e);
+	if (maker->policy && !is_class && search_is_needed(content.octets, content.size)) {
 		piece->event = NESTED;
 		return 0;
 	}
-	if (!maker->policy || !entry_is_class(e))
+	if (!maker->policy || !is_class)
 		return piece_keep(h->m, &h->entry, e, &content, piece);
-	/* A shadowed class is usually from another version of a library, and need not link with this one. */
-	if (entry_is_shadowed(h->m, e))
+	/* A shadowed class is usually from another version of a library, and a renamed one is for another loader. */
+	if (is_renamed || entry_is_shadowed(h->m, e))
 		h->entry.passes.universe = NULL;
-	result = member_process(maker, &h->entry, part, true, &content);
+	result = member_process(maker, &h->entry, is_renamed ? &member_unnamed : part, !is_renamed, &content);
 	h->entry.passes.universe = universe;
 	piece->event = CLASS;
 	piece->change = result.change;

@@ -10,6 +10,8 @@
 
 #define SUFFIX_LEN (sizeof(".class") - 1)
 
+const struct archive_part member_unnamed = { .name = "*.class", .name_len = sizeof("*.class") - 1 };
+
 /* Is the text the given name, or a path that ends with it? */
 static bool text_ends_with_name(struct classfile_text text, const void *name, size_t len)
 {

@@ -14,6 +14,9 @@ struct member_result {
 	struct classfile_text certifier; /* if not empty, a class name: its package needs the embedded certifier */
 };
 
+/* The part of a class whose file is not named after it */
+extern const struct archive_part member_unnamed;
+
 /*
  * Processes the class in 'content', replacing the content if the class changes. part: the entry's name and release.
  * in_archive: a certifier can be added next to it. The result is valid until the hand's next entry.

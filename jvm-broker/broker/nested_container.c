@@ -22,12 +22,11 @@ struct visit {
 
 static void class_verify(struct visit *visit, const struct archive_entry *e, struct entry_content *content)
 {
-	static const struct archive_part part = { .name = "*.class", .name_len = sizeof("*.class") - 1 };
 	struct report *report = visit->making.report;
 	struct member_result result;
 
 	keel_arena_reset(&visit->hand.arena);
-	result = member_process(visit->making.maker, &visit->hand, &part, false, content);
+	result = member_process(visit->making.maker, &visit->hand, &member_unnamed, false, content);
 	report->newer += result.newer;
 	report_class(report, e, &result.change);
 	if (content->changed)

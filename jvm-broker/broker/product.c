@@ -42,7 +42,10 @@ enum product_kind product_classify(const struct site *site, const struct path *p
 		return PRODUCT_CLASS;
 	if (path->kind == PATH_JAR || content_names_code(data, len))
 		return PRODUCT_ARCHIVE;
-	found = search_content(data, len, &budget);
+	if (is_named_class)
+		found = search_tail(data, len, &budget);
+	else
+		found = search_content(data, len, &budget);
 	if (found == SEARCH_CODE && site->strict)
 		return PRODUCT_ARCHIVE;
 	if (found != SEARCH_DATA)

@@ -167,6 +167,6 @@ const char *search_result_text(enum search_result result)
 {
 	assert(result != SEARCH_DATA);
 	if (result == SEARCH_CODE)
-		return "it is an archive that may hold classes; set verify.strict";
+		return "it may hold classes; set verify.strict";
 	return "it is or holds a ZIP that cannot be searched completely for classes";
 }

@@ -17,7 +17,7 @@ enum search_result {
 bool search_names(const struct archive *a);
 /* Could a more lenient reader find classes or JARs in an archive that cannot be opened here? */
 bool search_damaged(const uint8_t *data, size_t len);
-/* A quick test: if it is false, search_content finds nothing. */
+/* A test that unpacks nothing: if it is false, search_content finds nothing. */
 bool search_is_needed(const uint8_t *data, size_t len);
 /* budget: the bytes that may still be unpacked, which this reduces. */
 enum search_result search_content(const uint8_t *data, size_t len, uint64_t *budget);

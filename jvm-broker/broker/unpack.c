@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * One reader decompresses and another parses, so that every byte between them is counted. The table selects both: left
+ * One reader decompresses and another parses, so that every byte between them is counted. The format selects both: left
  * to itself, libarchive stacks decompressors without a bound on their work, and takes leading zeros for a tar archive.
  */
 #include "jvm-broker/broker/unpack.h"
@@ -11,47 +11,18 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/cursor.h"
+#include "jvm-broker/broker/format.h"
+#include "jvm-broker/broker/gzip.h"
 
 #define BLOCK_SIZE (64 << 10)
-#define TAR_HEADER_SIZE 512
-#define TAR_CHECKSUM_AT 148
-#define TAR_CHECKSUM_SIZE 8
 #define TAR_RECORD_SIZE 10240
-#define SKIPPABLE_MAGIC 0x184d2a50
-#define SKIPPABLE_MASK 0xfffffff0
-
-struct format {
-	size_t at;
-	const char *magic;
-	size_t magic_len;
-	int (*support)(struct archive *); /* NULL for a compressed file */
-	const char *refusal;              /* of a format that is only recognized */
-	int filter;                       /* ARCHIVE_FILTER_* */
-	bool seeks;
-};
-
-#define MAGIC(at, text) at, text, sizeof(text) - 1
-static const struct format tar = { .support = archive_read_support_format_tar };
-static const struct format formats[] = {
-	{ MAGIC(0, "\x1f\x8b\x08"), .filter = ARCHIVE_FILTER_GZIP },
-	{ MAGIC(4, "1AY&SY"), .filter = ARCHIVE_FILTER_BZIP2 },
-	{ MAGIC(4, "\x17rE8P\x90"), .filter = ARCHIVE_FILTER_BZIP2 }, /* an empty stream, which others may follow */
-	{ MAGIC(0, "\3757zXZ\0"), .filter = ARCHIVE_FILTER_XZ },
-	{ MAGIC(0, "\x28\xb5\x2f\xfd"), .filter = ARCHIVE_FILTER_ZSTD },
-	{ MAGIC(0, "\x04\x22\x4d\x18"), .filter = ARCHIVE_FILTER_LZ4 },
-	{ MAGIC(0, "\x02\x21\x4c\x18"), .filter = ARCHIVE_FILTER_LZ4 }, /* the legacy format */
-	{ MAGIC(0, "\xed\xab\xee\xdb"), .filter = ARCHIVE_FILTER_RPM },
-	{ MAGIC(0, "0707010"), .support = archive_read_support_format_cpio }, /* an RPM's payload */
-	{ MAGIC(0, "!<arch>\ndebian-binary"), .support = archive_read_support_format_ar },
-	{ MAGIC(0, "7z\xbc\xaf\x27\x1c"), .support = archive_read_support_format_7zip, .seeks = true },
-	{ MAGIC(0, "Rar!\x1a\x07"), .refusal = "RAR archives cannot be unpacked" },
-	{ MAGIC(0, "\xca\xfe\xd0\x0d"), .refusal = "Pack200 archives cannot be unpacked" },
-};
 
 struct unpack {
 	struct archive *stream, *parser;
+	struct gzip gzip; /* in place of the stream, if it has data */
+	bool pads;        /* a truncated stream continues with zeros */
+	bool padded;      /* the parser has got some */
+	bool spent;       /* the budget has run out */
 	uint64_t *budget;
 	uint64_t streamed, extracted; /* bytes; a sparse member is larger than its part of the stream */
 	uint64_t charged;             /* the greater of the two */
@@ -60,74 +31,6 @@ struct unpack {
 	struct keel_buffer content, *why;
 	uint8_t block[BLOCK_SIZE];
 };
-
-/* The oldest headers have no magic number, and some archivers summed signed bytes. */
-static bool tar_header_is_valid(const uint8_t *data, size_t len)
-{
-	char field[TAR_CHECKSUM_SIZE + 1] = "";
-	long stated, sum = 0, signed_sum = 0;
-
-	if (len < TAR_HEADER_SIZE)
-		return false;
-	memcpy(field, data + TAR_CHECKSUM_AT, TAR_CHECKSUM_SIZE);
-	stated = strtol(field, NULL, 8);
-	if (stated <= 0 || field[strspn(field, " 01234567")])
-		return false;
-	for (size_t i = 0; i < TAR_HEADER_SIZE; i++) {
-		const bool is_checksum = i >= TAR_CHECKSUM_AT && i < TAR_CHECKSUM_AT + TAR_CHECKSUM_SIZE;
-
-		sum += is_checksum ? ' ' : data[i];
-		signed_sum += is_checksum ? ' ' : (int8_t)data[i];
-	}
-	return stated == sum || stated == signed_sum;
-}
-
-static bool format_matches(const struct format *format, const uint8_t *data, size_t len)
-{
-	return len >= format->at + format->magic_len && !memcmp(data + format->at, format->magic, format->magic_len);
-}
-
-/* Returns the size of the skippable frames with which zstd and LZ4 data may begin (RFC 8878 3.1.2), as pzstd's does. */
-static size_t skippable_size(const uint8_t *data, size_t len)
-{
-	struct keel_cursor c;
-	size_t size = 0;
-
-	keel_cursor_init(&c, data, len);
-	while ((keel_cursor_le32(&c) & SKIPPABLE_MASK) == SKIPPABLE_MAGIC) {
-		keel_cursor_skip(&c, keel_cursor_le32(&c));
-		if (!keel_cursor_ok(&c))
-			break;
-		size = len - keel_cursor_left(&c);
-	}
-	return size;
-}
-
-static const struct format *format_find(const uint8_t *data, size_t len)
-{
-	const size_t skipped = skippable_size(data, len);
-
-	/* First, as in tar(1): the header begins with a name, which can look like any magic number. */
-	if (tar_header_is_valid(data, len))
-		return &tar;
-	for (const struct format *format = formats; format < formats + KEEL_COUNT(formats); format++)
-		if (format_matches(format, data + skipped, len - skipped) && (format->filter || !skipped))
-			return format;
-	return NULL;
-}
-
-bool unpack_is_known(const uint8_t *data, size_t len)
-{
-	return format_find(data, len) != NULL;
-}
-
-bool unpack_begins_skippable(const uint8_t *data, size_t len)
-{
-	struct keel_cursor c;
-
-	keel_cursor_init(&c, data, len);
-	return (keel_cursor_le32(&c) & SKIPPABLE_MASK) == SKIPPABLE_MAGIC;
-}
 
 /* The first cause is kept: a failure of the stream also fails the parser. */
 static int unpack_fail(struct unpack *u, const char *cause)
@@ -148,7 +51,8 @@ static int budget_charge(struct unpack *u)
 {
 	const uint64_t used = u->streamed > u->extracted ? u->streamed : u->extracted;
 
-	if (used - u->charged > *u->budget)
+	u->spent = used - u->charged > *u->budget;
+	if (u->spent)
 		return unpack_fail(u, UNPACK_TOO_LARGE);
 	*u->budget -= used - u->charged;
 	u->charged = used;
@@ -161,8 +65,12 @@ static int stream_read(struct unpack *u)
 	la_ssize_t len = 0;
 	size_t end;
 
-	if (archive_format(u->stream) != ARCHIVE_FORMAT_EMPTY)
+	if (u->gzip.data)
+		len = gzip_read(&u->gzip, u->block, sizeof(u->block));
+	else if (archive_format(u->stream) != ARCHIVE_FORMAT_EMPTY)
 		len = archive_read_data(u->stream, u->block, sizeof(u->block));
+	if (len < 0 && u->gzip.data)
+		return len == -ENOMEM ? -ENOMEM : unpack_fail(u, "cannot unpack it: damaged gzip data");
 	if (len < 0)
 		return reader_fail(u, u->stream);
 	u->pending = end = (size_t)len;
@@ -178,6 +86,8 @@ static int stream_open(struct unpack *u, int filter, const uint8_t *data, size_t
 {
 	struct archive_entry *entry;
 
+	if (filter == ARCHIVE_FILTER_GZIP)
+		return gzip_init(&u->gzip, data, len) ? -ENOMEM : stream_read(u);
 	archive_read_support_format_raw(u->stream);
 	archive_read_support_format_empty(u->stream);
 	/* A warning would mean that libarchive runs a program to decompress. */
@@ -189,6 +99,14 @@ static int stream_open(struct unpack *u, int filter, const uint8_t *data, size_t
 	if (archive_read_next_header(u->stream, &entry) < ARCHIVE_OK)
 		return reader_fail(u, u->stream);
 	return stream_read(u);
+}
+
+/* The input that the stream has consumed */
+static size_t stream_used(const struct unpack *u)
+{
+	const la_int64_t used = u->gzip.data ? (la_int64_t)u->gzip.used : archive_filter_bytes(u->stream, -1);
+
+	return used > 0 ? (size_t)used : 0;
 }
 
 /* tar --ignore-zeros would read on. Old versions of Ant leave stale bytes in the rest of the last record. */
@@ -213,6 +131,12 @@ static la_ssize_t parser_feed(struct archive *parser, void *arg, const void **bl
 
 	if (!u->pending && stream_read(u))
 		return ARCHIVE_FATAL;
+	/* tar extracts the part of a member that precedes the cut, which libarchive would drop. */
+	if (!u->pending && u->pads && u->gzip.truncated) {
+		u->pending = sizeof(u->block);
+		memset(u->block, 0, u->pending);
+		u->padded = true;
+	}
 	len = u->pending;
 	u->pending = 0;
 	*block = u->block;
@@ -221,7 +145,7 @@ static la_ssize_t parser_feed(struct archive *parser, void *arg, const void **bl
 
 static int parser_open(struct unpack *u, const struct format *format, const uint8_t *data, size_t len)
 {
-	const size_t skipped = format->filter ? skippable_size(data, len) : 0;
+	const size_t skipped = format->filter ? format_skippable_size(data, len) : 0;
 	int ret;
 
 	if (format->seeks) {
@@ -233,6 +157,7 @@ static int parser_open(struct unpack *u, const struct format *format, const uint
 		return ret;
 	/* Any other content is a single member, which the visitor may unpack in turn. */
 	format = format_find(u->block, u->pending);
+	u->pads = format && format->support == archive_read_support_format_tar;
 	if (format && format->support && !format->seeks)
 		format->support(u->parser);
 	else if (u->pending)
@@ -279,6 +204,9 @@ static int members_visit(struct unpack *u, unpack_visitor *visit, void *arg)
 
 		if (ret == ARCHIVE_EOF)
 			return 0;
+		/* The cut is in a header, and no content follows it. */
+		if (u->padded)
+			return 0;
 		/* A name that is not ASCII causes a warning. */
 		if (ret != ARCHIVE_OK && ret != ARCHIVE_WARN)
 			return reader_fail(u, u->parser);
@@ -292,7 +220,7 @@ static int members_visit(struct unpack *u, unpack_visitor *visit, void *arg)
 	}
 }
 
-static int unpack_run(struct unpack *u, const uint8_t *data, size_t len, unpack_visitor *visit, void *arg)
+static int unpack_run(struct unpack *u, const uint8_t *data, size_t len, size_t *used, unpack_visitor *visit, void *arg)
 {
 	const struct format *format = format_find(data, len);
 	int ret;
@@ -305,29 +233,90 @@ static int unpack_run(struct unpack *u, const uint8_t *data, size_t len, unpack_
 		ret = members_visit(u, visit, arg);
 	if (!ret && !format->seeks)
 		ret = stream_finish(u);
+	*used = format->filter ? format_skippable_size(data, len) + stream_used(u) : len;
 	/* A parser can take a failure of the stream for its end. */
 	if (!ret && u->why->len)
 		return -EBADMSG;
 	return ret;
 }
 
-int unpack_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_visitor *visit, void *arg,
-		struct keel_buffer *why)
+static void unpack_free(struct unpack *u)
 {
-	KEEL_AUTO_FREE struct unpack *u = calloc(1, sizeof(*u));
-	int ret = -ENOMEM;
+	archive_read_free(u->parser);
+	archive_read_free(u->stream);
+	gzip_exit(&u->gzip);
+	keel_buffer_free(&u->content);
+	free(u);
+}
+
+static struct unpack *unpack_alloc(uint64_t *budget, struct keel_buffer *why)
+{
+	struct unpack *u = calloc(1, sizeof(*u));
 
 	assert(!why->len);
 	if (!u)
-		return -ENOMEM;
+		return NULL;
 	u->stream = archive_read_new();
 	u->parser = archive_read_new();
 	u->budget = budget;
 	u->why = why;
 	if (u->stream && u->parser)
-		ret = unpack_run(u, data, len, visit, arg);
-	archive_read_free(u->parser);
-	archive_read_free(u->stream);
-	keel_buffer_free(&u->content);
+		return u;
+	unpack_free(u);
+	return NULL;
+}
+
+int unpack_walk(const uint8_t *data, size_t len, size_t *used, uint64_t *budget, unpack_visitor *visit, void *arg,
+		struct keel_buffer *why)
+{
+	struct unpack *u = unpack_alloc(budget, why);
+	int ret;
+
+	if (!u)
+		return -ENOMEM;
+	ret = unpack_run(u, data, len, used, visit, arg);
+	unpack_free(u);
+	return ret;
+}
+
+/* Sets the extent's size to the input before any damage, which is only an estimate if there is some. */
+static int stream_drain(const uint8_t *data, size_t len, uint64_t *budget, struct unpack_extent *extent,
+			struct keel_buffer *why)
+{
+	const struct format *format = format_find(data, len);
+	struct unpack *u;
+	int ret;
+
+	*extent = (struct unpack_extent){ 0 };
+	if (!format || !format->filter)
+		return 0;
+	u = unpack_alloc(budget, why);
+	if (!u)
+		return -ENOMEM;
+	ret = stream_open(u, format->filter, data, len);
+	while (!ret && u->pending)
+		ret = stream_read(u);
+	extent->examined = stream_used(u);
+	extent->is_damaged = ret == -EBADMSG && !u->spent;
+	/* zlib consumes the byte that it rejects. */
+	if (u->streamed || ret)
+		extent->size = extent->examined - (ret && u->gzip.data);
+	unpack_free(u);
+	if (!extent->is_damaged)
+		return ret;
+	keel_buffer_clear(why);
+	return 0;
+}
+
+int unpack_measure(const uint8_t *data, size_t len, uint64_t *budget, struct unpack_extent *extent,
+		   struct keel_buffer *why)
+{
+	struct unpack_extent before;
+	int ret = stream_drain(data, len, budget, extent, why);
+
+	if (ret || !extent->is_damaged)
+		return ret;
+	ret = stream_drain(data, extent->size, budget, &before, why);
+	extent->size = before.is_damaged ? 0 : before.size;
 	return ret;
 }

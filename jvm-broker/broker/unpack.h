@@ -18,6 +18,13 @@ struct unpack_member {
 	bool abridged; /* it exceeds UNPACK_MEMBER_MAX; only the first and the last UNPACK_END_SIZE bytes are its own */
 };
 
+/* Of compressed data that other data may follow */
+struct unpack_extent {
+	size_t size;     /* of the part that can be read; 0 if there is none */
+	size_t examined; /* input that was read to find it */
+	bool is_damaged; /* the part is followed by damage or foreign data that the decompressor tried to read */
+};
+
 /* A result other than 0 stops the walk, which returns it. */
 typedef int unpack_visitor(void *arg, const struct unpack_member *member);
 
@@ -26,10 +33,14 @@ bool unpack_is_known(const uint8_t *data, size_t len);
 /* Whether it begins with a skippable frame, so that the magic number of zstd or LZ4 may follow at any distance. */
 bool unpack_begins_skippable(const uint8_t *data, size_t len);
 /*
- * Visits the members of content that is known. budget: the bytes that may still be unpacked, which this reduces.
+ * Visits the members of content that is known, and sets *used to its size, without any data after a compressed file.
+ * budget: the bytes that may still be unpacked, which this reduces.
  * Returns 0, the visitor's result, -ENOMEM, or -EBADMSG with the cause in why if a part remains unread.
  */
-int unpack_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_visitor *visit, void *arg,
+int unpack_walk(const uint8_t *data, size_t len, size_t *used, uint64_t *budget, unpack_visitor *visit, void *arg,
 		struct keel_buffer *why);
+/* Decompresses any data and discards the output. Returns 0, -ENOMEM, or -EBADMSG if the budget is spent. */
+int unpack_measure(const uint8_t *data, size_t len, uint64_t *budget, struct unpack_extent *extent,
+		   struct keel_buffer *why);
 
 #endif

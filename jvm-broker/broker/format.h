@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Private to unpack.c: recognizes its formats by their first bytes. */
+#ifndef JVM_BROKER_BROKER_FORMAT_H
+#define JVM_BROKER_BROKER_FORMAT_H
+
+#include <archive.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+struct format {
+	size_t at;
+	const char *magic;
+	size_t magic_len;
+	bool (*is_plausible)(const uint8_t *data, size_t len); /* for a weak magic number */
+	int (*support)(struct archive *);                      /* NULL for a compressed file */
+	const char *refusal;                                   /* of a format that is only recognized */
+	int filter;                                            /* ARCHIVE_FILTER_* */
+	bool seeks;
+};
+
+/* NULL if it is unknown. */
+const struct format *format_find(const uint8_t *data, size_t len);
+/* Returns the size of the skippable frames with which zstd and LZ4 data may begin (RFC 8878 3.1.2), as pzstd's does. */
+size_t format_skippable_size(const uint8_t *data, size_t len);
+
+#endif
