@@ -4,6 +4,11 @@
  * (bpf/include/router.h). What is not a plain packet to a known neighbour goes on to the host as it came: its own packets, those that it must answer (no route,
  * no time left, too big), fragments to be made, options, and all that RFC 1812 has dropped.
  */
+
+/* These come first to escape CO-RE: wire formats do not move, and a relocated access costs three instructions more. */
+#include <linux/ip.h>
+#include <linux/ipv6.h>
+
 #include "bpf/kernel_types.h"
 
 #include "bpf/include/router.h"
@@ -52,11 +57,12 @@ static __always_inline __u32 find(__u32 family, const __u8 *address, __u32 octet
 
 #pragma unroll
 	for (i = 2; i < octets; i++) {
-		const __u32 number = entry & ~ROUTER_ENTRY_BLOCK;
 		const struct router_block *block;
+		__u32 number;
 
 		if (!(entry & ROUTER_ENTRY_BLOCK))
 			break;
+		number = entry & ~ROUTER_ENTRY_BLOCK;
 		block = bpf_map_lookup_elem(&router_blocks, &number);
 		if (!block)
 			return ROUTER_HOP_HOST;
@@ -66,7 +72,7 @@ static __always_inline __u32 find(__u32 family, const __u8 *address, __u32 octet
 }
 
 /* Sends the frame, whose packet has so many octets, to the hop; else it is as before. */
-static __always_inline int leave(struct xdp_md *packet, struct ethhdr *frame, __u32 number, __u32 length)
+static __always_inline int leave(struct xdp_md *packet, struct ethhdr *frame, __u32 family, __u32 number, __u32 length)
 {
 	struct router_hop *hop = &router.hop[number & ROUTER_ENTRY_HOP];
 	const __u32 port = hop->port;
@@ -74,12 +80,14 @@ static __always_inline int leave(struct xdp_md *packet, struct ethhdr *frame, __
 
 	if (!port || length > hop->most)
 		return SPINE_PASS;
-	verdict = spine_forward(packet, port);
+	verdict = spine_forward(packet, port | OSNC_SPINE_YIELD(router.self.yield[family]));
 	if (verdict != OSNC_SPINE_FORWARD)
 		return verdict;
 	if (!hop->used)
 		hop->used = 1;
-	__builtin_memcpy(frame, hop->hardware, sizeof(hop->hardware));
+	/* memcpy() would copy two bytes at a time */
+	*(__u64 *)frame = *(const __u64 *)hop->hardware;
+	((__u32 *)frame)[2] = ((const __u32 *)hop->hardware)[2];
 	return verdict;
 }
 
@@ -89,8 +97,7 @@ static __always_inline __u32 sum_of(const struct iphdr *ip)
 	const __u32 *word = (const __u32 *)ip;
 	__u64 sum = (__u64)word[0] + word[1] + word[2] + word[3] + word[4];
 
-	sum = (sum & 0xffffffff) + (sum >> 32);
-	sum = (sum & 0xffff) + (sum >> 16);
+	/* Two folds leave less than 2 * 0xffff, so no other multiple of 0xffff can remain. */
 	sum = (sum & 0xffff) + (sum >> 16);
 	return (sum & 0xffff) + (sum >> 16);
 }
@@ -116,7 +123,7 @@ static __always_inline int route4(struct xdp_md *packet, struct ethhdr *frame, v
 	source = find(ROUTER_IPV4, (const __u8 *)&ip->saddr, 4);
 	if (source == ROUTER_HOP_MARTIAN || (source == ROUTER_HOP_NONE && router.self.loose[ROUTER_IPV4]))
 		return SPINE_PASS;
-	verdict = leave(packet, frame, find(ROUTER_IPV4, (const __u8 *)&ip->daddr, 4), length);
+	verdict = leave(packet, frame, ROUTER_IPV4, find(ROUTER_IPV4, (const __u8 *)&ip->daddr, 4), length);
 	if (verdict == OSNC_SPINE_FORWARD) {
 		/* RFC 1624: the octet of the time is the upper one of its word */
 		check = ip->check + bpf_htons(0x0100);
@@ -148,7 +155,7 @@ static __always_inline int route6(struct xdp_md *packet, struct ethhdr *frame, v
 	length = sizeof(*ip) + bpf_ntohs(ip->payload_len);
 	if (length > (long)end - (long)ip || is_strange6(source))
 		return SPINE_PASS;
-	verdict = leave(packet, frame, find(ROUTER_IPV6, destination, 16), length);
+	verdict = leave(packet, frame, ROUTER_IPV6, find(ROUTER_IPV6, destination, 16), length);
 	if (verdict == OSNC_SPINE_FORWARD)
 		ip->hop_limit--;
 	return verdict;
@@ -172,8 +179,8 @@ int route(struct xdp_md *packet)
 	void *end = (void *)(long)packet->data_end;
 	struct ethhdr *frame = (void *)(long)packet->data;
 
-	if ((void *)(frame + 1) > end || *(const __u32 *)frame->h_dest != *(const __u32 *)router.self.hardware ||
-	    *(const __u16 *)(frame->h_dest + 4) != *(const __u16 *)(router.self.hardware + 4) || !is_mirrored())
+	if ((void *)(frame + 1) > end || *(const __u32 *)frame != *(const __u32 *)router.self.hardware ||
+	    ((const __u16 *)frame)[2] != *(const __u16 *)(router.self.hardware + 4) || !is_mirrored())
 		return SPINE_PASS;
 	if (frame->h_proto == bpf_htons(ETHERTYPE_IPV4))
 		return route4(packet, frame, end);

@@ -44,6 +44,7 @@ struct router_self {
 	__u8 hardware[6];            /* frames to other addresses are not routed */
 	__u8 on[ROUTER_FAMILIES];    /* 0: all packets are the host's */
 	__u8 loose[ROUTER_FAMILIES]; /* 1: packets from where no route leads are the host's, too */
+	__u8 yield[ROUTER_FAMILIES]; /* for OSNC_SPINE_YIELD(): the features that spine.ko looks for at each packet */
 };
 
 /* Whether the mirror lives: without it the tables grow old, and packets are the host's after ROUTER_PATIENCE ticks of the kernel (2.5 to 25 s). */

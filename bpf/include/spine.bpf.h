@@ -77,7 +77,7 @@
 
 /* ---- what it may call ------------------------------------------------------------------------------------------ */
 
-/* The packet leaves by a peer, if what this returns is returned. */
+/* The packet leaves by a peer, if what this returns is returned. See also OSNC_SPINE_YIELD(). */
 extern int spine_forward(struct xdp_md *packet, __u32 peer) __ksym;
 /* Copies the first 256 octets of the packet or message into the ring of a program's endpoint. 0 or -errno. */
 extern int spine_deliver(struct xdp_md *packet, __u32 endpoint) __ksym;

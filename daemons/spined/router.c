@@ -8,6 +8,7 @@
 #include <linux/netconf.h>
 #include <linux/rtnetlink.h>
 #include <netlink/attr.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -65,6 +66,8 @@ static void publish(struct router_service *router)
 	/* octet by octet: a frame that meets half of an address is the host's */
 	memcpy(now->hardware, self.hardware, sizeof(now->hardware));
 	memcpy(now->loose, self.loose, sizeof(now->loose));
+	memcpy(now->yield, self.yield, sizeof(now->yield));
+	atomic_thread_fence(memory_order_release); /* the features to look for come before the switch */
 	memcpy(now->on, self.on, sizeof(now->on));
 }
 

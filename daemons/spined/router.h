@@ -20,7 +20,7 @@ struct router_service;
  */
 int router_start(struct event_base *base, int data, int blocks, uint32_t device, const struct route_port *port,
 		 size_t ports, struct route_yield yield, struct router_service **out, struct keel_buffer *error);
-/* Changes which families and ports are left to the host. */
+/* Changes which families and ports are left to the host, and which features spine.ko looks for. */
 void router_set_yield(struct router_service *router, struct route_yield yield);
 /* See route_host_obstacle(). */
 const char *router_obstacle(const struct router_service *router, uint32_t family);

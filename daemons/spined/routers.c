@@ -11,7 +11,6 @@
 #include "daemons/spined/kernel.h"
 #include "daemons/spined/link.h"
 #include "daemons/spined/maps.h"
-#include "daemons/spined/nftables.h"
 #include "daemons/spined/router.h"
 #include "daemons/spined/spined.h"
 #include "daemons/spined/yield.h"
@@ -151,48 +150,15 @@ static void routers_poll(evutil_socket_t fd, short what, void *arg)
 	LIST_FOREACH(routing, &spined->routings, link)
 	{
 		const struct route_yield yield = yield_decide(&routing->devices, spined->settings, NULL);
+		const bool is_news = yield.families != routing->yield.families || yield.ports != routing->yield.ports;
 
-		if (yield.families == routing->yield.families && yield.ports == routing->yield.ports)
+		if (!is_news && yield.bypassed == routing->yield.bypassed)
 			continue;
 		routing->yield = yield;
 		router_set_yield(routing->mirror, yield);
-		routing_log_yield(spined, routing);
+		if (is_news)
+			routing_log_yield(spined, routing);
 	}
-}
-
-static void routers_on_nftables(evutil_socket_t fd, short what, void *spined)
-{
-	nftables_drain(fd);
-	routers_poll(-1, 0, spined);
-}
-
-static int routers_subscribe(struct spined *spined)
-{
-	const int fd = nftables_subscribe();
-
-	/* The periodic poll finds the same changes. */
-	if (fd < 0) {
-		keel_log(KEEL_LOG_WARNING, "cannot subscribe to nftables; routers obey a new chain at the next poll",
-			 "why", strerror(-fd), NULL);
-		return 0;
-	}
-	spined->routers_nftables = event_new(spined->base, fd, EV_READ | EV_PERSIST, routers_on_nftables, spined);
-	if (!spined->routers_nftables) {
-		close(fd);
-		return -ENOMEM;
-	}
-	return event_add(spined->routers_nftables, NULL) ? -ENOMEM : 0;
-}
-
-static void routers_unsubscribe(struct spined *spined)
-{
-	int fd;
-
-	if (!spined->routers_nftables)
-		return;
-	fd = event_get_fd(spined->routers_nftables);
-	event_free(keel_take(spined->routers_nftables));
-	close(fd);
 }
 
 static int routers_poll_start(struct spined *spined)
@@ -203,14 +169,13 @@ static int routers_poll_start(struct spined *spined)
 		spined->routers_poll = event_new(spined->base, -1, EV_PERSIST, routers_poll, spined);
 	if (!spined->routers_poll || event_add(spined->routers_poll, &period))
 		return -ENOMEM;
-	return spined->routers_nftables ? 0 : routers_subscribe(spined);
+	return 0;
 }
 
 static void routers_poll_stop(struct spined *spined)
 {
 	if (spined->routers_poll)
 		event_free(keel_take(spined->routers_poll));
-	routers_unsubscribe(spined);
 }
 
 typedef void (*visit_fn)(struct spined *spined, const struct task *task, int data, int blocks, void *arg);
@@ -268,7 +233,7 @@ static void begin(struct spined *spined, const struct task *task, int data, int 
 	for (size_t i = 0; i < task->ports; i++)
 		routing->devices.port[i].index = task->port[i].device;
 	LIST_INSERT_HEAD(&spined->routings, routing, link);
-	ret = routers_poll_start(spined); /* first, so that no change after the reading goes unnotified */
+	ret = routers_poll_start(spined);
 	routers_read_stacks(spined);
 	routing->yield = yield_decide(&routing->devices, spined->settings, NULL);
 	if (routing->yield.families || routing->yield.ports)

@@ -44,8 +44,7 @@ struct spined {
 		size_t failures;              /* as last reported to systemd */
 		bool again;                   /* something changed during this pass */
 	} restore;
-	struct event *routers_poll;     /* pending while there are routings */
-	struct event *routers_nftables; /* the same, if the kernel has nftables; owns its socket */
+	struct event *routers_poll; /* pending while there are routings */
 	struct refused refused[REFUSALS_KEPT];
 	unsigned refusals; /* so far */
 };

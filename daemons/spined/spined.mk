@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 SPINED := $(patsubst %,daemons/spined/%.c,arguments binding bypass carry claim confinement control device entry explain indirect install kernel link \
-	loan main manifest map_channel maps masking match metrics nftables object options order pin reader reference restore retention router routers settings stand_in steering \
+	loan main manifest map_channel maps masking match metrics object options order pin reader reference restore retention router routers settings stand_in steering \
 	traffic variable watch yield) $(SPINED_ROUTE) tools/spinectl/element.c
 ifneq ($(HAVE_BPF),)
 $(eval $(call program,spined,$(SPINED),keel,libbpf libelf libevent libevent_pthreads libnl-genl-3.0 libconfig jansson libsystemd,))

@@ -74,8 +74,10 @@ struct route_yield yield_decide(const struct yield_devices *devices, const struc
 	struct route_yield yield = { 0 };
 
 	for (const struct cause *cause = causes; cause < causes + KEEL_COUNT(causes); cause++) {
-		if (cause->bypass != ROUTER_BYPASS_NEVER && settings->router_bypass[cause->bypass])
+		if (cause->bypass != ROUTER_BYPASS_NEVER && settings->router_bypass[cause->bypass]) {
+			yield.bypassed |= cause->stack;
 			continue;
+		}
 		if (cause->families != EGRESS && cause_applies(cause, &devices->ingress, reasons))
 			yield.families |= cause->families;
 		for (size_t i = 0; cause->families == EGRESS && i < devices->ports; i++)

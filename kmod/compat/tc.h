@@ -9,9 +9,9 @@
 static inline bool compat_tc_is_attached(const struct net_device *dev, bool ingress)
 {
 #if defined(CONFIG_NET_XGRESS)
-	return ingress ? rcu_access_pointer(dev->tcx_ingress) : rcu_access_pointer(dev->tcx_egress);
+	return ingress ? data_race(dev->tcx_ingress) : data_race(dev->tcx_egress);
 #elif defined(CONFIG_NET_CLS_ACT)
-	return ingress ? rcu_access_pointer(dev->miniq_ingress) : rcu_access_pointer(dev->miniq_egress);
+	return ingress ? data_race(dev->miniq_ingress) : data_race(dev->miniq_egress);
 #else
 	return false;
 #endif

@@ -11,6 +11,7 @@
 #include "kmod/spine/outbox.h"
 #include "kmod/spine/record.h"
 #include "kmod/spine/run.h"
+#include "kmod/spine/stack.h"
 
 static bool handle_is_allowed(const struct spine_frame *frame, const struct spine_handle *handle, u32 operation)
 {
@@ -158,20 +159,26 @@ __bpf_kfunc_start_defs();
 
 __bpf_kfunc int spine_forward(struct xdp_md *context, __u32 peer)
 {
+	const u32 yield = peer & OSNC_SPINE_YIELD(OSNC_SPINE_YIELD_FEATURES);
 	struct spine_frame *frame = this_cpu_read(spine_frame_top);
+	const struct spine_device *out;
 	struct spine_handle *handle;
 
 	if (!frame) /* a program that is nobody's extension */
 		return OSNC_SPINE_PASS;
 	frame->out = NULL;
-	handle = reach(frame, peer, OSNC_SPINE_OBJECT_PEER, OSNC_SPINE_RIGHT_FORWARD, OSNC_OP_FORWARD);
+	handle = reach(frame, peer - yield, OSNC_SPINE_OBJECT_PEER, OSNC_SPINE_RIGHT_FORWARD, OSNC_OP_FORWARD);
 	if (!handle)
 		return OSNC_SPINE_PASS;
-	frame->out = READ_ONCE(handle->peer);
-	if (frame->out)
-		return OSNC_SPINE_FORWARD;
-	spine_extension_count(frame->extension, LOST, 1);
-	return OSNC_SPINE_PASS;
+	out = READ_ONCE(handle->peer);
+	if (unlikely(!out)) {
+		spine_extension_count(frame->extension, LOST, 1);
+		return OSNC_SPINE_PASS;
+	}
+	if (yield && spine_stack_intercepts(frame->extension->device->lower, out->lower, yield / OSNC_SPINE_YIELD(1)))
+		return OSNC_SPINE_PASS;
+	frame->out = out;
+	return OSNC_SPINE_FORWARD;
 }
 
 __bpf_kfunc int spine_call(struct xdp_md *context, __u32 callee)

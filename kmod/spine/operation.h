@@ -13,7 +13,7 @@
 
 /*
  * Has the packet leave by the device below the peer @peer: the extension returns what this returns. FORWARD; or PASS, if the peer is gone, or, which is
- * a fault, if @peer is no handle of one.
+ * a fault, if @peer is no handle of one. With OSNC_SPINE_YIELD() in @peer, also PASS while such a feature applies.
  */
 int spine_forward(struct xdp_md *context, __u32 peer);
 

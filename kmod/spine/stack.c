@@ -6,55 +6,43 @@
 #include "kmod/spine/stack.h"
 
 #include <linux/if_vlan.h>
-#include <linux/netfilter.h>
-#include <linux/netfilter_ipv4.h>
-#include <linux/xfrm.h>
 #include <net/addrconf.h>
 #include <net/sch_generic.h>
 
-#include "kmod/compat/tc.h"
-#include "kmod/include/uapi/linux/osnc_spine.h"
-
 #ifdef CONFIG_NETFILTER
-/* AppArmor and SELinux register hooks in every namespace, at priorities that are reserved for them. */
-static bool hook_is_lsm(const struct nf_hook_ops *ops)
-{
-	return ops->hook_ops_type == NF_HOOK_OP_UNDEFINED &&
-	       (ops->priority == NF_IP_PRI_SELINUX_FIRST || ops->priority == NF_IP_PRI_SELINUX_LAST);
-}
-
 static bool hooks_see_forwarding(struct nf_hook_entries __rcu *const *hooks)
 {
 	static const int path[] = { NF_INET_PRE_ROUTING, NF_INET_FORWARD, NF_INET_POST_ROUTING };
 	unsigned int i, j;
 
 	for (i = 0; i < ARRAY_SIZE(path); i++) {
-		const struct nf_hook_entries *entries = rcu_dereference(hooks[path[i]]);
+		const struct nf_hook_entries *entries = rcu_dereference_check(hooks[path[i]], rcu_read_lock_bh_held());
 
 		for (j = 0; entries && j < entries->num_hook_entries; j++)
-			if (!hook_is_lsm(READ_ONCE(nf_hook_entries_get_hook_ops(entries)[j])))
+			if (!spine_hook_is_lsm(READ_ONCE(nf_hook_entries_get_hook_ops(entries)[j])))
 				return true;
 	}
 	return false;
 }
 #endif
 
-static u32 stack_query_netfilter(const struct net_device *lower)
+/* Looks at the namespace's hooks only for the families in @wanted. */
+static u32 stack_query_netfilter(const struct net_device *in, const struct net_device *out, u32 wanted)
 {
 	u32 stack = 0;
 
 #ifdef CONFIG_NETFILTER
-	if (hooks_see_forwarding(dev_net(lower)->nf.hooks_ipv4))
+	if (wanted & OSNC_SPINE_STACK_NETFILTER_IPV4 && hooks_see_forwarding(dev_net(in)->nf.hooks_ipv4))
 		stack |= OSNC_SPINE_STACK_NETFILTER_IPV4;
-	if (hooks_see_forwarding(dev_net(lower)->nf.hooks_ipv6))
+	if (wanted & OSNC_SPINE_STACK_NETFILTER_IPV6 && hooks_see_forwarding(dev_net(in)->nf.hooks_ipv6))
 		stack |= OSNC_SPINE_STACK_NETFILTER_IPV6;
 #endif
 #ifdef CONFIG_NETFILTER_INGRESS
-	if (rcu_access_pointer(lower->nf_hooks_ingress))
+	if (rcu_access_pointer(in->nf_hooks_ingress))
 		stack |= OSNC_SPINE_STACK_NETFILTER_INGRESS;
 #endif
 #ifdef CONFIG_NETFILTER_EGRESS
-	if (rcu_access_pointer(lower->nf_hooks_egress))
+	if (rcu_access_pointer(out->nf_hooks_egress))
 		stack |= OSNC_SPINE_STACK_NETFILTER_EGRESS;
 #endif
 	return stack;
@@ -88,15 +76,15 @@ static bool qdisc_is_configured(const struct net_device *lower)
 	return false;
 }
 
-static u32 stack_query_tc(const struct net_device *lower)
+u32 spine_stack_query_filters(const struct net_device *in, const struct net_device *out, u32 wanted)
 {
-	u32 stack = 0;
+	u32 stack = stack_query_netfilter(in, out, wanted) | stack_query_xfrm(dev_net(in));
 
-	if (compat_tc_is_attached(lower, true))
+	if (compat_tc_is_attached(in, true))
 		stack |= OSNC_SPINE_STACK_TC_INGRESS;
-	if (compat_tc_is_attached(lower, false) || qdisc_is_configured(lower))
+	if (compat_tc_is_attached(out, false))
 		stack |= OSNC_SPINE_STACK_TC_EGRESS;
-	return stack;
+	return stack & wanted;
 }
 
 static u32 stack_query_uppers(struct net_device *lower)
@@ -160,8 +148,10 @@ u32 spine_stack_query(struct net_device *lower)
 	u32 stack;
 
 	rcu_read_lock();
-	stack = stack_query_netfilter(lower) | stack_query_xfrm(dev_net(lower)) | stack_query_tc(lower) |
-		stack_query_uppers(lower) | stack_query_ipv6(lower) | stack_query_driver(lower);
+	stack = spine_stack_query_filters(lower, lower, OSNC_SPINE_YIELD_FEATURES) | stack_query_uppers(lower) |
+		stack_query_ipv6(lower) | stack_query_driver(lower);
+	if (qdisc_is_configured(lower))
+		stack |= OSNC_SPINE_STACK_TC_EGRESS;
 	rcu_read_unlock();
 	return stack;
 }

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "daemons/spined/route/attribute.h"
+#include "kmod/include/uapi/linux/osnc_spine.h"
 
 #define STRICT 1 /* of rp_filter: the way back must be by the same device */
 #define LOOSE 2  /* there must be one */
@@ -134,11 +135,14 @@ const char *route_host_obstacle(const struct route_host *host, const struct rout
 
 struct router_self route_host_self(const struct route_host *host, const struct route_mirror *mirror)
 {
+	const uint8_t obeyed = OSNC_SPINE_YIELD_FEATURES & ~host->yield.bypassed;
 	struct router_self self = { 0 };
 
 	memcpy(self.hardware, host->hardware, sizeof(self.hardware));
 	for (uint32_t family = 0; family < ROUTER_FAMILIES; family++)
 		self.on[family] = !(host->yield.families >> family & 1) && !route_host_obstacle(host, mirror, family);
 	self.loose[ROUTER_IPV4] = host->reverse == LOOSE;
+	self.yield[ROUTER_IPV4] = obeyed & ~OSNC_SPINE_STACK_NETFILTER_IPV6;
+	self.yield[ROUTER_IPV6] = obeyed & ~OSNC_SPINE_STACK_NETFILTER_IPV4;
 	return self;
 }

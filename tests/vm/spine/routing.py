@@ -2,15 +2,16 @@
 """Frames from the namespace left by the router to the namespace right.
 
 	routing.py checks ROUTER			what a router must send on, and how, and what it must not (RFC 1812)
-	routing.py firewall ROUTER SPINED		a frame directly after a new nftables chain; SPINED is the process ID
+	routing.py firewall ROUTER SPINED		a frame directly after a new filter; SPINED is the process ID
 	routing.py prefixes ROUTER COUNT PACKETS	to random destinations of COUNT prefixes by 256 neighbours, while 100 routes a second change
 
 ROUTER: the hardware address of its side to the left. Each frame has a number, so that all of them are accounted for.
 """
-import ctypes
 import os
 import random
 import select
+import shlex
+import signal
 import socket
 import struct
 import subprocess
@@ -148,34 +149,53 @@ def checks():
 	print(f"{len(good)} kinds of packets were sent on, {len(bad)} were not")
 
 
-def firewall(spined):
-	"""spined preempts this process as soon as it is notified, so the result does not depend on the machine's speed."""
-	nft = ctypes.CDLL("libnftables.so.1")
-	nft.nft_ctx_new.restype = ctypes.c_void_p
+def nft_filter(family, hook):
+	chain = f"chain c {{ type filter hook {hook} priority 0; policy drop; }}"
+	return frame4, [f"nft add table {family} t {{ {chain}; }}"], ["nft flush ruleset"]
+
+
+def legacy_filter(frame, name):
+	"""The table keeps its hooks until its module is unloaded."""
+	return frame, [f"{name}s-legacy -A FORWARD -j DROP"], [f"{name}s-legacy -F", f"rmmod {name}_filter"]
+
+
+def tc_filter(hook, device):
+	additions = [f"tc qdisc add dev {device} clsact", f"tc filter add dev {device} {hook} bpf da bytecode '1,6 0 0 2'"]
+	return frame4, additions, [f"tc qdisc del dev {device} clsact"]
+
+
+def on_router(commands):
 	with netns.inside("router"):
-		context = ctypes.c_void_p(nft.nft_ctx_new(0))
-	cpus = os.sched_getaffinity(spined)
-	for process in 0, spined:
-		os.sched_setaffinity(process, {0})
-	os.sched_setscheduler(spined, os.SCHED_FIFO, os.sched_param(1))
-	chain = b"add table ip t; add chain ip t c { type filter hook forward priority 0; policy drop; }"
-	rounds, leaks = 20, 0
-	for number in range(0, 2 * rounds, 2):
-		barred, marker = frame4(number), frame4(number + 1)
-		assert not nft.nft_run_cmd_from_buffer(context, chain)
-		left.send(barred)
-		assert not nft.nft_run_cmd_from_buffer(context, b"delete table ip t")
-		left.send(marker)
-		got = arrivals({number + 1}, 20)
-		if number + 1 not in got:
-			fail("a frame was lost after the chain was deleted")
-		leaks += number in got
-	os.sched_setscheduler(spined, os.SCHED_OTHER, os.sched_param(0))
-	os.sched_setaffinity(spined, cpus)
-	# spined can sleep on the RTNL lock, which lets this process go on
-	if leaks > rounds // 4:
-		fail(f"{leaks} of {rounds} frames passed a new chain")
-	print(f"{leaks} of {rounds} frames passed a new chain")
+		for command in commands:
+			subprocess.run(shlex.split(command), check=True)
+
+
+def firewall(spined):
+	"""spined is stopped, so only spine.ko can notice a filter."""
+	filters = [nft_filter("ip", hook) for hook in ("prerouting", "forward", "postrouting")]
+	filters.append((frame4, [f"ip xfrm policy add dst {RIGHT4} dir fwd action block"], ["ip xfrm policy flush"]))
+	if "-osnc-debug-" not in os.uname().release:  # that kernel lacks these
+		filters += [legacy_filter(frame4, "iptable"), legacy_filter(frame6, "ip6table"),
+			    nft_filter("netdev", "ingress device in0"), nft_filter("netdev", "egress device out0"),
+			    tc_filter("ingress", "in0"), tc_filter("egress", "out0")]
+	leaks = []
+	for index, (frame, additions, removal) in enumerate(filters):
+		barred, marker = 2 * index, 2 * index + 1
+		os.kill(spined, signal.SIGSTOP)
+		on_router(additions)
+		left.send(frame(barred))
+		on_router(removal)
+		left.send(frame(marker))
+		got = arrivals({marker}, 20)
+		os.kill(spined, signal.SIGCONT)
+		if marker not in got:
+			fail(f"a frame was lost after: {removal}")
+		if barred in got:
+			leaks.append(additions[-1])
+		time.sleep(0.2)  # lets spined renew its heartbeat
+	if leaks:
+		fail(f"a frame passed: {leaks}")
+	print(f"no frame passed any of {len(filters)} new filters")
 
 
 # ---- many prefixes ---------------------------------------------------------------------------------------------------

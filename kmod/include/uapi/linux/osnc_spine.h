@@ -248,6 +248,10 @@ enum osnc_spine_stack {
 	OSNC_SPINE_STACK_STRIPS_TAGS = 1 << 15,
 };
 
+/* Added to the peer of spine_forward(): it returns PASS while one of these features applies. */
+#define OSNC_SPINE_YIELD(stack) ((stack) << 24)
+#define OSNC_SPINE_YIELD_FEATURES 0x7f /* OSNC_SPINE_STACK_NETFILTER_IPV4 to OSNC_SPINE_STACK_TC_EGRESS */
+
 /* ---- Active Messages: octet offsets of the header, every field in network order ------------------------------------------------ */
 
 /*
