@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/nat64/datagram.h"
 
+#include "kmod/nat64/prefix.h"
+
 #define WAYS 8
-#define SHARES 256 /* of the queue; customers are hashed to them */
+#define SHARES 256 /* of the queue; customers and senders are hashed to them */
 
 struct datagram_key {
 	union nat64_addr source, destination;
@@ -131,6 +133,38 @@ static int over(const struct datagram *datagram, u32 now)
 
 /* ---- fragments that wait ---------------------------------------------------------------------- */
 
+static u16 nat64_datagram_share(const struct nat64_datagrams *datagrams, const struct datagram *datagram,
+				const struct nat64_arrival *arrival)
+{
+	struct nat64_in6 sender = datagram->key.source.v6;
+
+	if (!arrival->subscriber_length)
+		return datagram->customer % SHARES;
+	if (datagram->key.family == 6)
+		nat64_prefix_mask(&sender, arrival->subscriber_length);
+	return hsiphash(&sender, sizeof(sender), &datagrams->secret) % SHARES;
+}
+
+/*
+ * A datagram with queued fragments cannot be evicted, so a set of them refuses even fragments that come in order.
+ * Whether @share may have one more. With the locks of the set and the queue held.
+ */
+static bool nat64_datagram_set_admits(const struct nat64_datagrams *datagrams, const struct nat64_datagram_set *set,
+				      u16 share)
+{
+	u32 way, own = 0, evictable = 0;
+
+	for (way = 0; way < WAYS; way++) {
+		const u16 first = set->datagram[way].waiting;
+
+		if (!first)
+			evictable++;
+		else if (datagrams->slot[first - 1].share == share)
+			own++;
+	}
+	return own < evictable;
+}
+
 /* With the queue's lock held. */
 static bool nat64_datagram_queue_admits(const struct nat64_datagrams *datagrams,
 					const struct nat64_datagram_usage *share, const struct nat64_arrival *arrival)
@@ -143,9 +177,11 @@ static bool nat64_datagram_queue_admits(const struct nat64_datagrams *datagrams,
 	return !arrival->rationed || (share->slots < free_slots && share->octets < free_octets);
 }
 
-static int hold(struct nat64_datagrams *datagrams, struct datagram *datagram, const struct nat64_arrival *arrival)
+static int hold(struct nat64_datagrams *datagrams, const struct nat64_datagram_set *set, struct datagram *datagram,
+		const struct nat64_arrival *arrival)
 {
-	const u16 share = datagram->customer % SHARES;
+	const u16 share = nat64_datagram_share(datagrams, datagram, arrival);
+	const bool needs_way = arrival->rationed && !datagram->waiting;
 	struct slot *slot;
 	u16 number;
 
@@ -153,7 +189,8 @@ static int hold(struct nat64_datagrams *datagrams, struct datagram *datagram, co
 		return -1;
 	spin_lock_bh(&datagrams->lock);
 	number = datagrams->free;
-	if (!nat64_datagram_queue_admits(datagrams, &datagrams->share[share], arrival)) {
+	if (!nat64_datagram_queue_admits(datagrams, &datagrams->share[share], arrival) ||
+	    (needs_way && !nat64_datagram_set_admits(datagrams, set, share))) {
 		spin_unlock_bh(&datagrams->lock);
 		return -1;
 	}
@@ -324,8 +361,9 @@ static u8 upper_of(const struct nat64_flow *flow)
 	return (flow->family == 4 ? type == 8 || type == 0 : type == 128 || type == 129) ? NAT64_ECHO : NAT64_OTHER;
 }
 
-static enum nat64_verdict see(struct nat64_datagrams *datagrams, struct datagram *datagram, struct nat64_flow *flow,
-			      const struct nat64_arrival *arrival, struct nat64_waiting *waiting)
+static enum nat64_verdict see(struct nat64_datagrams *datagrams, const struct nat64_datagram_set *set,
+			      struct datagram *datagram, struct nat64_flow *flow, const struct nat64_arrival *arrival,
+			      struct nat64_waiting *waiting)
 {
 	struct nat64_half *half = &flow->outer;
 	const u32 from = half->fragment_offset, to = from + half->payload;
@@ -349,7 +387,7 @@ static enum nat64_verdict see(struct nat64_datagrams *datagrams, struct datagram
 		datagram->destination_port = half->destination_port;
 	}
 	if (!datagram->first || (datagram->upper == NAT64_ECHO && !datagram->total))
-		return hold(datagrams, datagram, arrival) ? NAT64_FRAGMENT_LIMIT : NAT64_FRAGMENT_HELD;
+		return hold(datagrams, set, datagram, arrival) ? NAT64_FRAGMENT_LIMIT : NAT64_FRAGMENT_HELD;
 	half->upper = datagram->upper;
 	if (datagram->udp_zero)
 		half->flags |= NAT64_F_UDP_ZERO;
@@ -382,7 +420,7 @@ enum nat64_verdict nat64_datagram_see(struct nat64_datagrams *datagrams, struct 
 	spin_lock_bh(&set->lock);
 	datagram = find(datagrams, set, &key, arrival, &waiting->evicted);
 	if (datagram)
-		verdict = see(datagrams, datagram, flow, arrival, waiting);
+		verdict = see(datagrams, set, datagram, flow, arrival, waiting);
 	spin_unlock_bh(&set->lock);
 	return verdict;
 }

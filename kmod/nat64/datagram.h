@@ -32,7 +32,8 @@ struct nat64_arrival {
 	u32 octets;
 	u32 now;
 	u32 lifetime;
-	bool rationed; /* its customer may take only half of the queue space that the others leave */
+	bool rationed;        /* its share is half of the queue space, and of the table, that the others leave */
+	u8 subscriber_length; /* a share belongs to an IPv6 sender's prefix or an IPv4 sender; 0: to a MAP-T customer */
 };
 
 /* Fragments that wait no longer: the caller's, who has to take them all. */

@@ -155,6 +155,7 @@ enum nat64_verdict nat64_fragment_map(const struct nat64_snapshot *snapshot, con
 				      struct sk_buff *skb, struct nat64_pass *pass)
 {
 	const struct nat64_entry *entry = pass->entry;
+	const struct nat64_mapt *mapt = entry->rules->core.mapt;
 	struct nat64_net *nn = snapshot->nn;
 	struct nat64_datagrams *datagrams;
 	struct net_device *dev = skb->dev;
@@ -163,7 +164,8 @@ enum nat64_verdict nat64_fragment_map(const struct nat64_snapshot *snapshot, con
 		.octets = skb->truesize,
 		.now = nat64_stateful_now(),
 		.lifetime = entry->rules->policy.lifetimes.fragment + 1,
-		.rationed = entry->rules->core.mapt && !entry->rules->core.mapt->basic,
+		.rationed = !mapt || !mapt->basic,
+		.subscriber_length = mapt ? 0 : entry->rules->settings.value[OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH],
 	};
 	struct nat64_waiting waiting;
 	enum nat64_verdict verdict;

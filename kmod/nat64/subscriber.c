@@ -1,18 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Subscribers and their port blocks. A block goes back to the pool when no port of it is taken or held down, which only the sweep looks for. */
+#include "kmod/nat64/prefix.h"
 #include "kmod/nat64/state.h"
-
-static void mask_prefix(struct nat64_in6 *address, u32 length)
-{
-	u32 word;
-
-	for (word = 0; word < 4; word++) {
-		u32 bits = length > 32 * word ? length - 32 * word : 0;
-
-		if (bits < 32)
-			address->word[word] &= cpu_to_be32(bits ? ~0U << (32 - bits) : 0);
-	}
-}
 
 static u32 bucket_of(const struct nat64_table *table, const struct nat64_in6 *prefix)
 {
@@ -32,7 +21,7 @@ u32 nat64_subscriber_bucket(const struct nat64_table *table, const struct nat64_
 u32 nat64_subscriber_place(const struct nat64_table *table, const struct nat64_in6 *host, struct nat64_in6 *prefix)
 {
 	*prefix = *host;
-	mask_prefix(prefix, table->shape.subscriber_length);
+	nat64_prefix_mask(prefix, table->shape.subscriber_length);
 	return bucket_of(table, prefix);
 }
 
@@ -41,7 +30,7 @@ bool nat64_subscriber_covers(const struct nat64_table *table, const struct nat64
 {
 	struct nat64_in6 prefix = *host;
 
-	mask_prefix(&prefix, table->shape.subscriber_length);
+	nat64_prefix_mask(&prefix, table->shape.subscriber_length);
 	return !memcmp(&subscriber->prefix, &prefix, sizeof(prefix));
 }
 

@@ -365,6 +365,41 @@ START_TEST(a_customer_gets_half_of_the_queue)
 }
 END_TEST
 
+/* A fragment from a host of the /56 with this number. Each datagram comes from another /64. */
+static enum nat64_verdict subscriber(unsigned int number, unsigned int id, unsigned int offset)
+{
+	const struct nat64_arrival arrival = { "x", 8, 10, LIFETIME, true, 56 };
+	struct nat64_flow flow = fragment(id, offset, 8);
+	struct nat64_waiting waiting;
+	enum nat64_verdict verdict;
+
+	flow.family = 6;
+	flow.outer.source.v6.word[1] = cpu_to_be32(number << 8 | (id & 255));
+	flow.outer.flags |= NAT64_F_MORE;
+	verdict = nat64_datagram_see(all, &flow, &arrival, &waiting);
+	take_all(&waiting);
+	return verdict;
+}
+
+/* With one fragment in each datagram the flood aims at the table, and with many at the queue. */
+START_TEST(a_subscriber_leaves_space_for_others)
+{
+	const unsigned int pieces = _i ? 100 : 1;
+	unsigned int i, held = 0;
+
+	begin();
+	for (i = 0; i < 8000; i++)
+		held += subscriber(1, i / pieces, 8 + 8 * (i % pieces)) == NAT64_FRAGMENT_HELD;
+	ck_assert_uint_eq(held, _i ? NAT64_DATAGRAM_HELD_ALL / 2 : NAT64_DATAGRAMS_MAX / 2);
+	for (i = 0; i < 1000; i++) {
+		ck_assert_int_eq(subscriber(2, i, 8), NAT64_FRAGMENT_HELD);
+		ck_assert_int_eq(subscriber(2, i, 0), NAT64_OK);
+		ck_assert_uint_eq(taken_count, 1);
+	}
+	end();
+}
+END_TEST
+
 /* Fragments, and the memory they take, of all datagrams together. */
 START_TEST(all_are_bounded)
 {
@@ -442,6 +477,7 @@ int main(void)
 	tcase_add_test(tests, it_is_bounded);
 	tcase_add_test(tests, a_flood_displaces_itself);
 	tcase_add_test(tests, a_customer_gets_half_of_the_queue);
+	tcase_add_loop_test(tests, a_subscriber_leaves_space_for_others, 0, 2);
 	tcase_add_test(tests, all_are_bounded);
 	tcase_add_test(tests, many_pieces);
 	tcase_add_test(tests, a_missing_checksum_marks_every_fragment);

@@ -225,6 +225,21 @@ def flood():
 		expect(sink, data, f"{way} beside a flood")
 
 
+def flood_of_another():
+	"""Another subscriber sends more datagrams without a first piece than the table holds.
+
+	Pieces in order need no share of the queue, which two subscribers have in common by chance.
+	"""
+	flooder = Sender(IPV6, OTHER6, SERVER6)
+	_, sender, port, to, sink = both_ways()[0]
+	data = random.randbytes(3000)
+	for number in range(1500):
+		flooder.send([flooder.piece(number, UDP, bytes(24), 8, 16)])
+		if number % 100 == 99:
+			sender.send(sender.cut(UDP, sender.udp(port, to, data)))
+			expect(sink, data, "beside another subscriber's flood")
+
+
 def pieces_of_an_error():
 	near, far, seen = sockets()
 	sender = Sender(IPV4, SERVER4, seen[0])
