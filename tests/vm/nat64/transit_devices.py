@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Transit mode on VRFs, bridges and other devices, which these tests add and remove. Part of transit.py."""
 import contextlib
+import errno
 import re
+import select
 import socket
 
 from osnc.vm.netns import opened
@@ -38,6 +40,23 @@ def vrf_check_own_sockets(service):
 		assert outside.recv(9) == b"main"
 
 
+def vrf_check_unbound_answers():
+	"""The kernel's own answers stay in the VRF, whose route to the pool4 leaves it. They are dropped if two VRFs fit."""
+	guest = host(POOL6, "guest")
+	guest.connect((POOL6 + "192.168.2.1", 9))
+	guest.send(b"closed")
+	select.select([guest], [], [], 20)
+	assert guest.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNREFUSED
+	run("ip -batch -", "link add blue up type vrf table 11\naddress add 192.168.2.1/32 dev blue\n")
+	try:
+		before = counter("osnc_nat64_no_route_total")
+		guest.send(b"closed")
+		ask(host(POOL6, "guest"), endpoint("server", SERVER), POOL6 + SERVER)
+		assert counter("osnc_nat64_no_route_total") == before + 1
+	finally:
+		run("ip link del blue")
+
+
 def test_vrf():
 	"""The guests and the second uplink are in a VRF, as is a service of the router."""
 	restart(SHIPPED)
@@ -59,6 +78,9 @@ def test_vrf():
 					service.sendto(data, seen)
 			assert guest.recv(9) == b"open", prefix
 		ask(vrf_endpoint(socket.AF_INET6, "2001:db8:2::1"), service, POOL6 + "192.168.2.1")
+		run(f"ip route add {POOL4}/29 via 198.51.100.2 dev n4 table 10")
+		vrf_check_unbound_answers()
+		run(f"ip route del {POOL4}/29 table 10")
 		with forward_port() as served:
 			for uplink in ("via 192.0.2.2", "via 198.51.100.2 dev n4"):  # the second is outside the VRF
 				run(f"ip route replace default {uplink} table 10")
