@@ -117,7 +117,7 @@ void nat64_hook_unregister(struct nat64_front *front)
 	/* Who lists hooks may still read them; a packet that was in one may have been queued since, to go on in this module. */
 	synchronize_net();
 	nf_queue_nf_hook_drop(front->nn->net);
-	/* A verdict that was in progress may have put its packet into the queue of a later chain. */
+	/* A verdict that was in progress may have put its packet into the queue of a later chain. See BUGS in nat64(7). */
 	synchronize_net();
 	nf_queue_nf_hook_drop(front->nn->net);
 	kfree(front->ops);
