@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* From the spool to the node. Each message is read and submitted by a process of its user. */
 #include <err.h>
+#include <errno.h>
 #include <grp.h>
 #include <inttypes.h>
 #include <pwd.h>
@@ -37,6 +38,7 @@ enum delivery_result {
 	DELIVERY_INVALID,
 	DELIVERY_UNRETURNED, /* only failures are left, and the node has refused every notice of them */
 	DELIVERY_ABORTED,    /* the process has failed, and so cannot return the message either */
+	DELIVERY_UNOPENED,   /* no process has run */
 };
 
 struct delivery {
@@ -244,7 +246,7 @@ static enum delivery_result entry_deliver(const struct service *service, const s
 
 	if (fd < 0) {
 		warn("%s: cannot open the entry", name);
-		return DELIVERY_ABORTED;
+		return DELIVERY_UNOPENED;
 	}
 	pid = fork();
 	if (!pid) {
@@ -296,6 +298,8 @@ static const char *result_cause(enum delivery_result result, bool is_expired)
 		return "the node has refused the message, and also its return";
 	if (result == DELIVERY_ABORTED && is_expired)
 		return "each attempt has failed for 5 days";
+	if (result == DELIVERY_UNOPENED && is_expired)
+		return "the file cannot be opened";
 	return NULL;
 }
 
@@ -332,7 +336,7 @@ static bool entry_review(struct service *service, struct spool_entry *entry)
 {
 	enum delivery_result result = DELIVERY_DEFERRED;
 	char name[NAME_MAX] = "";
-	struct stat status;
+	struct stat status = { 0 };
 	bool is_abandoned;
 
 	spool_entry_name(entry, name);
@@ -340,18 +344,20 @@ static bool entry_review(struct service *service, struct spool_entry *entry)
 		unlinkat(service->directory, name, 0);
 	if (entry->stage != SPOOL_WHOLE)
 		return false;
-	if (fstatat(service->directory, name, &status, 0)) {
-		warn("%s: cannot read the time of the entry", name);
+	/* After any other error the entry is due, and the attempt reports the cause. */
+	if (fstatat(service->directory, name, &status, 0) && errno == ENOENT)
 		return false;
-	}
 	if (!entry_is_due(entry, &status))
 		return false;
 	is_abandoned = unmoved_find(service, name) != NULL;
 	if (!is_abandoned) {
-		const bool is_expired = entry_is_expired(entry, &status);
+		bool is_expired = entry_is_expired(entry, &status);
 		const char *cause;
 
 		result = entry_deliver(service, entry, name, is_expired);
+		/* Such a file may not take the time of an attempt either. */
+		if (result == DELIVERY_UNOPENED)
+			is_expired = time(NULL) - entry_arrival(entry) >= GIVE_UP_SECONDS;
 		cause = result_cause(result, is_expired);
 		is_abandoned = cause && spool_notice_send(entry, cause, service->node, is_expired);
 	}
