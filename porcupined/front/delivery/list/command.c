@@ -10,7 +10,7 @@
 
 #define SHARED_MEMBERS_MIN 3 /* fewer may well all be bad addresses */
 
-static const struct task_limit suspension_notices = { "suspensions", LIST_DAY, 20 };
+const struct task_limit task_suspension_notices = { "suspensions", LIST_DAY, 20 };
 
 static int reply_send(struct task *task, enum list_notice_kind kind, const struct list_row *row, bool is_member)
 {
@@ -187,7 +187,7 @@ static int bounce_count(struct task *task)
 	list_change_put_row(&task->change, LIST_MEMBER, &row, 0);
 	task->event = list_person_is_suspended(&row.person) ? "member suspended" : "bounce counted";
 	if (list_person_is_suspended(&row.person))
-		ret = task_count(task, &suspension_notices, "all");
+		ret = task_count(task, &task_suspension_notices, "all");
 	if (ret > 0)
 		ret = task_notify_staff(task, TASK_MAIN,
 					(struct list_notice){ LIST_NOTICE_SUSPENDED, .person = row.person.address });

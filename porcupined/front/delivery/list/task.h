@@ -75,7 +75,8 @@ int task_distribute(struct task *task);
 
 struct missed {
 	struct keel_buffer lines;
-	size_t count;
+	size_t named, unnamed;
+	bool has_suspension;
 };
 
 void missed_add(struct missed *missed, const struct list_person *person, const char *reason);
@@ -93,6 +94,8 @@ int task_subscription_compose(struct task *task, const char *address);
 int task_tell_author(struct task *task, enum list_notice_kind kind, enum list_reason reason);
 
 /* ---- command.c ---- */
+
+extern const struct task_limit task_suspension_notices;
 
 int task_command(struct task *task);
 /* Makes the address a member and welcomes it. */
