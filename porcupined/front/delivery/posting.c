@@ -178,6 +178,16 @@ static void batch_run(struct batch *batch)
 		pthread_join(threads[--started], NULL);
 }
 
+static bool targets_have_full(const struct mail_targets *targets)
+{
+	const struct mail_target *rows = (const void *)targets->rows.data;
+
+	for (size_t i = 0; i < targets->rows.len / sizeof(*rows); i++)
+		if (rows[i].full)
+			return true;
+	return false;
+}
+
 static int batch_add(struct posting *posting, const struct posting_recipient *recipients, size_t n, int *results)
 {
 	KEEL_AUTO_FREE struct lookup *lookups = calloc(n, sizeof(*lookups));
@@ -189,9 +199,10 @@ static int batch_add(struct posting *posting, const struct posting_recipient *re
 	batch_run(&batch);
 	for (size_t i = 0; i < n; i++) {
 		const int result = ret ? ret : lookup_take(posting, &recipients[i], &lookups[i]);
+		const bool is_partly_full = !result && targets_have_full(&lookups[i].found.targets);
 
 		if (results)
-			results[i] = result;
+			results[i] = is_partly_full ? POSTING_PARTLY_FULL : result;
 		if (result != -ENOENT && result != -EDQUOT && result != -EACCES)
 			ret = result;
 		mail_targets_free(&lookups[i].found.targets);
@@ -215,7 +226,9 @@ int posting_add(struct posting *posting, const struct posting_recipient *recipie
 	int result = 0;
 	const int ret = batch_add(posting, recipient, 1, &result);
 
-	return ret ? ret : result;
+	if (ret || result == POSTING_PARTLY_FULL)
+		return ret;
+	return result;
 }
 
 /* ---- the command ---- */

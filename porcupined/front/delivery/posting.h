@@ -41,7 +41,13 @@ void posting_free(struct posting **posting);
  * posting usable; -E2BIG; or the error of a look-up. For mail with the null sender, an account is full only at 16 MiB over its quota.
  */
 int posting_add(struct posting *posting, const struct posting_recipient *recipient);
-/* The same with overlapping look-ups. results (optional) gets 0 or one of the three for each; other errors are returned. */
+
+#define POSTING_PARTLY_FULL 1 /* an alias or a group has been added, but not all of its accounts have room */
+
+/*
+ * The same with overlapping look-ups. results (optional) gets 0, POSTING_PARTLY_FULL or one of the three for each; other
+ * errors are returned.
+ */
 int posting_add_many(struct posting *posting, const struct posting_recipient *recipients, size_t n, int *results);
 /*
  * Submits update as a MAIL_UPDATE that also delivers the message. The caller sets its account, and the messages and properties

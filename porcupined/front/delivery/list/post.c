@@ -97,6 +97,11 @@ static void audience_report(struct task *task, const struct audience *audience)
 
 		if (!audience->results[i])
 			continue;
+		/* The posting itself has traced those accounts. */
+		if (audience->results[i] == POSTING_PARTLY_FULL) {
+			missed_add(&missed, &rows[i].person, "one or more of its accounts are over quota");
+			continue;
+		}
 		trace_event(job->node->trace, &(struct trace_event){ .kind = "bounced",
 								     .id = job->entry.id,
 								     .sender = task->state.list.address,
