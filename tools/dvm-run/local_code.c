@@ -88,13 +88,19 @@ static char *text_translate(char *text, char from, char to)
 	return text;
 }
 
-/* java accepts slashes in the name, and a manifest's may have blanks around it. */
+static bool char_is_trimmed(char c)
+{
+	return c && (unsigned char)c <= ' ';
+}
+
+/* java accepts slashes in the name, and trims a manifest's with String.trim(). */
 static void main_class_set(struct main_class *main_class, const char *name)
 {
 	size_t len;
 
-	name += strspn(name, " \t");
-	for (len = strlen(name); len && isblank((unsigned char)name[len - 1]);)
+	while (char_is_trimmed(*name))
+		name++;
+	for (len = strlen(name); len && char_is_trimmed(name[len - 1]);)
 		len--;
 	main_class->name = text_translate(wire_printf("%.*s", (int)len, name), '/', '.');
 	main_class->entry = text_translate(wire_printf("%s.class", main_class->name), '.', '/');
