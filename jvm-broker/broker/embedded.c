@@ -9,6 +9,7 @@
 
 #include "jvm-broker/archive/archive.h"
 #include "jvm-broker/broker/path.h"
+#include "jvm-broker/broker/xz.h"
 #include "jvm-broker/classfile/classfile.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
@@ -195,17 +196,13 @@ static bool xz_is_plausible(const uint8_t *header)
 	return archive_crc(header + 6, 2) == number_at(header + 8, 4);
 }
 
-/* libarchive fails on data after the footer, which repeats the header's flags. */
 static int xz_measure(const struct scan *scan, struct extent *extent)
 {
-	const uint8_t *header = scan->data + extent->start;
-	const uint8_t ending[] = { header[6], header[7], 'Y', 'Z' };
-	const uint8_t *found = memmem(header, scan->len - extent->start, ending, sizeof(ending));
-	const size_t end = found ? (size_t)(found - scan->data) + sizeof(ending) : scan->len;
+	const size_t size = xz_stream_size(scan->data + extent->start, scan->len - extent->start);
 
-	if (scan_charge(scan, end - extent->start))
+	if (scan_charge(scan, size))
 		return -EBADMSG;
-	return stream_measure_until(scan, extent, end);
+	return stream_measure_until(scan, extent, extent->start + size);
 }
 
 /* RFC 8878 3.1.1, after the magic number. Returns the number of blocks. */
