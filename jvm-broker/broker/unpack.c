@@ -298,6 +298,8 @@ static int stream_drain(const uint8_t *data, size_t len, uint64_t *budget, struc
 		ret = stream_read(u);
 	extent->examined = stream_used(u);
 	extent->is_damaged = ret == -EBADMSG && !u->spent;
+	/* After zstd's magic number, a few chance bytes can describe a long run. */
+	extent->is_genuine = u->streamed && format->filter != ARCHIVE_FILTER_ZSTD;
 	/* zlib consumes the byte that it rejects. */
 	if (u->streamed || ret)
 		extent->size = extent->examined - (ret && u->gzip.data);
@@ -317,6 +319,10 @@ int unpack_measure(const uint8_t *data, size_t len, uint64_t *budget, struct unp
 	if (ret || !extent->is_damaged)
 		return ret;
 	ret = stream_drain(data, extent->size, budget, &before, why);
-	extent->size = before.is_damaged ? 0 : before.size;
+	/* Other readers deliver what precedes the damage, so a genuine stream stays a member, and fails its walk. */
+	if (!before.is_damaged)
+		extent->size = before.size;
+	else if (!before.is_genuine)
+		extent->size = 0;
 	return ret;
 }

@@ -20,9 +20,10 @@ struct unpack_member {
 
 /* Of compressed data that other data may follow */
 struct unpack_extent {
-	size_t size;     /* of the part that can be read; 0 if there is none */
+	size_t size;     /* of the part that can be read, or that is genuine but damaged; 0 if there is none */
 	size_t examined; /* input that was read to find it */
 	bool is_damaged; /* the part is followed by damage or foreign data that the decompressor tried to read */
+	bool is_genuine; /* it gave output, which no chance match does */
 };
 
 /* A result other than 0 stops the walk, which returns it. */
