@@ -152,7 +152,8 @@ static int zip_measure(const struct scan *scan, struct extent *extent)
 		end = at + ZIP_END_SIZE + number_at(record + 20, 2);
 		if (end > scan->len)
 			continue;
-		if (scan_charge(scan, HEADER_COST + MIN(number_at(record + 12, 4), at - start)))
+		/* The record's directory is read, and may begin before this ZIP. */
+		if (scan_charge(scan, HEADER_COST + MIN(number_at(record + 12, 4), at)))
 			return -EBADMSG;
 		if (zip_start(data, end) != start)
 			continue;
