@@ -147,6 +147,7 @@ static int read_link(struct nl_msg *message, void *arg)
 	link.limit = nla_get_u32(data[OSNC_SPINE_LINK_LIMIT]);
 	link.count = nla_get_u32(data[OSNC_SPINE_LINK_COUNT]);
 	link.stack = data[OSNC_SPINE_LINK_STACK] ? nla_get_u32(data[OSNC_SPINE_LINK_STACK]) : LINK_STACK_UNKNOWN;
+	link.yieldable = data[OSNC_SPINE_LINK_YIELD] ? nla_get_u32(data[OSNC_SPINE_LINK_YIELD]) : 0;
 	link.cpu = data[OSNC_SPINE_LINK_CPU] ? (int)nla_get_u32(data[OSNC_SPINE_LINK_CPU]) : -1;
 	if (link_find_xdp(attrs, IFLA_XDP_ATTACHED))
 		link.xdp = nla_get_u8(link_find_xdp(attrs, IFLA_XDP_ATTACHED));

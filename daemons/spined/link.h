@@ -17,6 +17,7 @@ struct link {
 	bool up;
 	uint32_t limit, count; /* of extensions */
 	uint32_t stack;        /* mask of enum osnc_spine_stack, or LINK_STACK_UNKNOWN */
+	uint32_t yieldable;    /* the features that spine_forward() can look for */
 	int cpu;               /* the dedicated CPU, or -1 */
 	uint8_t xdp;           /* XDP_ATTACHED_*: a stock loader's program on the spine device itself */
 	bool has_idle_program; /* that program is in generic mode, and spine.ko does not run it */

@@ -106,6 +106,7 @@ static int routers_note_stack(const struct link *link, void *arg)
 	{
 		struct yield_devices *devices = &routing->devices;
 
+		devices->yieldable = link->yieldable;
 		if (devices->ingress.index == link->lower)
 			devices->ingress.stack = link->stack;
 		for (size_t i = 0; i < devices->ports; i++)
@@ -152,7 +153,7 @@ static void routers_poll(evutil_socket_t fd, short what, void *arg)
 		const struct route_yield yield = yield_decide(&routing->devices, spined->settings, NULL);
 		const bool is_news = yield.families != routing->yield.families || yield.ports != routing->yield.ports;
 
-		if (!is_news && yield.bypassed == routing->yield.bypassed)
+		if (!is_news && yield.watched == routing->yield.watched)
 			continue;
 		routing->yield = yield;
 		router_set_yield(routing->mirror, yield);
@@ -236,6 +237,9 @@ static void begin(struct spined *spined, const struct task *task, int data, int 
 	ret = routers_poll_start(spined);
 	routers_read_stacks(spined);
 	routing->yield = yield_decide(&routing->devices, spined->settings, NULL);
+	if (!routing->devices.yieldable)
+		keel_log(KEEL_LOG_WARNING,
+			 "spine.ko is outdated; the router obeys a new firewall only at the next poll", NULL);
 	if (routing->yield.families || routing->yield.ports)
 		routing_log_yield(spined, routing);
 	if (!ret)

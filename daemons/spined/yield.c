@@ -71,11 +71,11 @@ static bool cause_applies(const struct cause *cause, const struct yield_device *
 struct route_yield yield_decide(const struct yield_devices *devices, const struct spined_settings *settings,
 				json_t *reasons)
 {
-	struct route_yield yield = { 0 };
+	struct route_yield yield = { .watched = devices->yieldable & OSNC_SPINE_YIELD_FEATURES };
 
 	for (const struct cause *cause = causes; cause < causes + KEEL_COUNT(causes); cause++) {
 		if (cause->bypass != ROUTER_BYPASS_NEVER && settings->router_bypass[cause->bypass]) {
-			yield.bypassed |= cause->stack;
+			yield.watched &= ~cause->stack;
 			continue;
 		}
 		if (cause->families != EGRESS && cause_applies(cause, &devices->ingress, reasons))

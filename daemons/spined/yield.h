@@ -15,6 +15,7 @@ struct yield_devices {
 		uint32_t stack;
 	} ingress, port[ROUTE_YIELD_PORTS];
 	size_t ports;
+	uint32_t yieldable; /* the features that the loaded spine.ko can look for; asking for another is a fault */
 };
 
 /* Returns the traffic to leave to the host. If reasons is not NULL, appends one string per cause to that array. */

@@ -212,6 +212,7 @@ static const struct nla_policy policy[OSNC_SPINE_LINK_MAX + 1] = {
 	[OSNC_SPINE_LINK_STACK] = { .type = NLA_REJECT },
 	[OSNC_SPINE_LINK_CPU] = { .type = NLA_U32 },
 	[OSNC_SPINE_LINK_RUNS_GENERIC] = { .type = NLA_REJECT },
+	[OSNC_SPINE_LINK_YIELD] = { .type = NLA_REJECT },
 };
 
 static int check_lower(struct net_device *lower, struct netlink_ext_ack *extack)
@@ -380,7 +381,7 @@ static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlatt
 
 static size_t link_size(const struct net_device *dev)
 {
-	return 4 * nla_total_size(sizeof(u32)) + nla_total_size(sizeof(u16)) + nla_total_size(0);
+	return 5 * nla_total_size(sizeof(u32)) + nla_total_size(sizeof(u16)) + nla_total_size(0);
 }
 
 static int put_link(struct sk_buff *message, const struct net_device *dev)
@@ -397,6 +398,7 @@ static int put_link(struct sk_buff *message, const struct net_device *dev)
 	    nla_put_u32(message, OSNC_SPINE_LINK_COUNT, count) ||
 	    nla_put_u16(message, OSNC_SPINE_LINK_PORT, READ_ONCE(device->port)) ||
 	    nla_put_u32(message, OSNC_SPINE_LINK_STACK, spine_stack_query(device->lower)) ||
+	    nla_put_u32(message, OSNC_SPINE_LINK_YIELD, OSNC_SPINE_YIELD_FEATURES) ||
 	    (device->cpu >= 0 && nla_put_u32(message, OSNC_SPINE_LINK_CPU, device->cpu)))
 		return -EMSGSIZE;
 	if (spine_generic_is_running(device))

@@ -6,4 +6,5 @@ $(eval $(call unit,spined_arguments,tests/unit/spined/arguments.c $(D)/arguments
 $(eval $(call unit,spinectl_element,tests/unit/spined/element.c tools/spinectl/element.c tools/lib/keel/buffer.c,,))
 $(eval $(call unit,spined_maps,tests/unit/spined/maps.c $(D)/maps.c tools/lib/keel/cleanup.c,libbpf jansson,))
 $(eval $(call unit,spined_reader,tests/unit/spined/reader.c $(D)/reader.c tools/lib/keel/buffer.c,libevent,))
+$(eval $(call unit,spined_yield,tests/unit/spined/yield.c $(D)/yield.c,jansson,))
 $(B)/tests/unit/spined/reader.o: | $(B)/syscall_names.h

@@ -135,14 +135,14 @@ const char *route_host_obstacle(const struct route_host *host, const struct rout
 
 struct router_self route_host_self(const struct route_host *host, const struct route_mirror *mirror)
 {
-	const uint8_t obeyed = OSNC_SPINE_YIELD_FEATURES & ~host->yield.bypassed;
+	const uint8_t watched = (uint8_t)host->yield.watched;
 	struct router_self self = { 0 };
 
 	memcpy(self.hardware, host->hardware, sizeof(self.hardware));
 	for (uint32_t family = 0; family < ROUTER_FAMILIES; family++)
 		self.on[family] = !(host->yield.families >> family & 1) && !route_host_obstacle(host, mirror, family);
 	self.loose[ROUTER_IPV4] = host->reverse == LOOSE;
-	self.yield[ROUTER_IPV4] = obeyed & ~OSNC_SPINE_STACK_NETFILTER_IPV6;
-	self.yield[ROUTER_IPV6] = obeyed & ~OSNC_SPINE_STACK_NETFILTER_IPV4;
+	self.yield[ROUTER_IPV4] = watched & ~OSNC_SPINE_STACK_NETFILTER_IPV6;
+	self.yield[ROUTER_IPV6] = watched & ~OSNC_SPINE_STACK_NETFILTER_IPV4;
 	return self;
 }

@@ -20,7 +20,7 @@ struct route_port {
 struct route_yield {
 	uint32_t families; /* bit ROUTER_IPV4 or ROUTER_IPV6: all packets of this family */
 	uint32_t ports;    /* bit i: all packets that would leave by port[i] */
-	uint32_t bypassed; /* mask of enum osnc_spine_stack: the features that the settings override */
+	uint32_t watched;  /* mask of enum osnc_spine_stack: the features that spine.ko looks for at each packet */
 };
 
 #define ROUTE_YIELD_PORTS 32

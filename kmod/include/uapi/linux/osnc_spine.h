@@ -224,6 +224,7 @@ enum osnc_spine_link_attribute {
 	OSNC_SPINE_LINK_STACK, /* u32, read-only: mask of enum osnc_spine_stack */
 	OSNC_SPINE_LINK_CPU,   /* u32: the dedicated CPU; absent if there is none */
 	OSNC_SPINE_LINK_RUNS_GENERIC, /* flag, read-only: its XDP program in generic mode runs as an extension */
+	OSNC_SPINE_LINK_YIELD,        /* u32, read-only: the mask that OSNC_SPINE_YIELD() may have */
 	__OSNC_SPINE_LINK_END,
 };
 #define OSNC_SPINE_LINK_MAX (__OSNC_SPINE_LINK_END - 1)
