@@ -147,7 +147,8 @@ static u16 nat64_datagram_share(const struct nat64_datagrams *datagrams, const s
 
 /*
  * A datagram with queued fragments cannot be evicted, so a set of them refuses even fragments that come in order.
- * Whether @share may have one more. With the locks of the set and the queue held.
+ * Whether @share may have one more. The last entry stays evictable, however many senders there are. With the locks of
+ * the set and the queue held.
  */
 static bool nat64_datagram_set_admits(const struct nat64_datagrams *datagrams, const struct nat64_datagram_set *set,
 				      u16 share)
@@ -162,7 +163,7 @@ static bool nat64_datagram_set_admits(const struct nat64_datagrams *datagrams, c
 		else if (datagrams->slot[first - 1].share == share)
 			own++;
 	}
-	return own < evictable;
+	return own + 1 < evictable;
 }
 
 /* With the queue's lock held. */

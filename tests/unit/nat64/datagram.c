@@ -400,6 +400,22 @@ START_TEST(a_subscriber_leaves_space_for_others)
 }
 END_TEST
 
+/* A site with many subscriber prefixes, or a host that forges its source, has every share. */
+START_TEST(many_senders_leave_an_entry_for_fragments_in_order)
+{
+	unsigned int i;
+
+	begin();
+	for (i = 0; i < 20000; i++)
+		subscriber(i, i, 8);
+	for (i = 0; i < 1000; i++) {
+		ck_assert_int_eq(first(i, 800, 10), NAT64_OK);
+		ck_assert_int_eq(last(i, 800, 8, 10), NAT64_OK);
+	}
+	end();
+}
+END_TEST
+
 /* Fragments, and the memory they take, of all datagrams together. */
 START_TEST(all_are_bounded)
 {
@@ -478,6 +494,7 @@ int main(void)
 	tcase_add_test(tests, a_flood_displaces_itself);
 	tcase_add_test(tests, a_customer_gets_half_of_the_queue);
 	tcase_add_loop_test(tests, a_subscriber_leaves_space_for_others, 0, 2);
+	tcase_add_test(tests, many_senders_leave_an_entry_for_fragments_in_order);
 	tcase_add_test(tests, all_are_bounded);
 	tcase_add_test(tests, many_pieces);
 	tcase_add_test(tests, a_missing_checksum_marks_every_fragment);
