@@ -8,8 +8,8 @@ import socket
 
 from osnc.vm.netns import opened
 from transit_lab import (
-	BOTH, DATAGRAM, POOL4, POOL6, PRINTER, SERVER, SHIPPED, UPLINK, ask, counter, endpoint, forge, forward_port,
-	host, named, needs_stock_kernel, restart, rules, run
+	BOTH, DATAGRAM, POOL4, POOL6, PRINTER, SERVER, SHIPPED, UPLINK, ask, connect, counter, endpoint, forge,
+	forward_port, host, named, needs_stock_kernel, restart, rules, run
 )
 
 VRRP_MAC = "00:00:5e:00:01:01"
@@ -47,6 +47,7 @@ def vrf_check_unbound_answers():
 	guest.send(b"closed")
 	select.select([guest], [], [], 20)
 	assert guest.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNREFUSED
+	assert connect("guest", None, POOL6 + "192.168.2.1", 9) is None
 	run("ip -batch -", "link add blue up type vrf table 11\naddress add 192.168.2.1/32 dev blue\n")
 	try:
 		before = counter("osnc_nat64_no_route_total")
