@@ -149,7 +149,7 @@ int main(int argc, char **argv)
 		return complain("install", status, &error);
 	status = router_start(base, find_map(object, sizeof(struct router)),
 			      find_map(object, sizeof(struct router_block)), if_nametoindex(argv[3]), port, peers,
-			      (struct route_yield){ 0 }, &router, &error);
+			      (struct route_yield){ .watched = OSNC_SPINE_YIELD_FEATURES }, &router, &error);
 	if (status)
 		return complain("router", status, &error);
 	puts("ready");
