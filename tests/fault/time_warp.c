@@ -7,7 +7,6 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -33,6 +32,9 @@ struct warp {
 	_Atomic int64_t heap_pid; /* the process with this ID reports its heap, and clears the ID */
 	_Atomic int64_t small_bytes, large_bytes;
 };
+
+/* Of heap_count.c, which only a test that asks for the heap preloads */
+extern _Atomic int64_t heap_count_small __attribute__((weak)), heap_count_large __attribute__((weak));
 
 static struct warp *warp;
 static typeof(clock_gettime) *next_gettime;
@@ -124,24 +126,16 @@ static bool deadline_convert(clockid_t clock, const struct timespec *deadline, i
 	return is_near;
 }
 
-/* Keeps the threshold of GLIBC_TUNABLES, which divides the blocks into small and large. */
-int mallopt(int parameter, int value)
-{
-	return 1;
-}
-
 /* The resident size would hide a slow leak in the free memory of the arenas. */
 static void heap_report(void)
 {
 	int64_t asked = warp->heap_pid;
-	struct mallinfo2 heap;
 
 	/* Only one thread answers, or a late one would clear the ID of the next process. */
 	if (asked != getpid() || !atomic_compare_exchange_strong(&warp->heap_pid, &asked, -1))
 		return;
-	heap = mallinfo2();
-	warp->small_bytes = (int64_t)heap.uordblks;
-	warp->large_bytes = (int64_t)heap.hblkhd;
+	warp->small_bytes = heap_count_small;
+	warp->large_bytes = heap_count_large;
 	warp->heap_pid = 0;
 }
 

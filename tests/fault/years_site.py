@@ -61,7 +61,7 @@ class Site(Deployment):
 			node.settings.update({
 				"imaps.listen": [f"127.0.0.1:{node.ports['imaps']}"], "acme.listen": f"127.0.0.1:{port_allocate()}",
 				"trace.path": os.path.join(node.directory, "trace")})
-		self.clock = TimeWarp(directory, self.nodes)
+		self.clock = TimeWarp(directory, self.nodes, counts_heap=True)
 		self.authority = Authority(directory, self.clock.now)
 		self.founded, self.week, self.random, self.turns = self.clock.now(), 0, random.Random(seed), itertools.count()
 

@@ -15,6 +15,7 @@ from osnc.wait import wait_for
 
 SLOW_DISK = os.path.join(TOP, "build/default/fault/slow_disk.so")
 TIME_WARP = os.path.join(TOP, "build/default/fault/time_warp.so")
+HEAP_COUNT = os.path.join(TOP, "build/default/fault/heap_count.so")
 STALLED = 0xffffffff  # milliseconds
 
 
@@ -77,7 +78,7 @@ class Clock:
 class TimeWarp:
 	"""Makes time pass on all clocks of the nodes at once, through tests/fault/time_warp.c."""
 
-	def __init__(self, directory, nodes):
+	def __init__(self, directory, nodes, counts_heap=False):
 		path = os.path.join(directory, "time-warp")
 		with open(path, "w+b") as file:
 			file.truncate(32)
@@ -86,8 +87,9 @@ class TimeWarp:
 		self.nodes = nodes
 		for node in nodes:
 			node.environment["OSNC_TIME_WARP"] = path
-			node.environment["GLIBC_TUNABLES"] = "glibc.malloc.mmap_threshold=32768:glibc.malloc.tcache_count=0"
 			preload_add(node, TIME_WARP)
+			if counts_heap:
+				preload_add(node, HEAP_COUNT)
 
 	def now(self):
 		return time.time() + self.ahead.value
@@ -99,7 +101,7 @@ class TimeWarp:
 		wait_for("healthy nodes", lambda: all(node.get("/health")[0] == 200 for node in self.nodes if node.running()))
 
 	def heap(self, node):
-		"""Returns the bytes that the node's processes have allocated in small blocks, and in large ones."""
+		"""Returns the bytes in the small and in the large blocks of the node's processes. Needs counts_heap."""
 		counts = []
 		for pid in node.pids():
 			self.heap_pid.value = pid
