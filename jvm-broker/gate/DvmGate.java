@@ -158,6 +158,9 @@ public final class DvmGate {
 			boolean isOwn = guarded == code || domain != null && policy.domainOf(guarded) == domain;
 			if (permission.ownersAreStack && isOwn)
 				break;
+			// The learned policy may give the guarded code more rights, so the caller needs a rule.
+			if (policy.learning && !isOwn)
+				return false;
 			if (!policy.dominates(domain, policy.domainOf(guarded)))
 				return false;
 		}
