@@ -8,4 +8,6 @@ $(B)/gate.bundle: $(sort $(wildcard jvm-broker/gate/*.java)) jvm-broker/gate
 	$(say) GEN $@
 	$(Q)for file in $(filter %.java,$^); do printf '%s\0' "$${file##*/}" && cat "$$file" && printf '\0' || exit; done >$@
 $(B)/jvm-broker/jdk/sources.o: $(B)/gate.bundle
+# ccache does not hash a file that the assembler includes.
+$(B)/jvm-broker/jdk/sources.o: export CCACHE_DISABLE := 1
 $(B)/jvm-broker/jdk/sources.o: private override CPPFLAGS += -DGATE_BUNDLE='"$(B)/gate.bundle"'
