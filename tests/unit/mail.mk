@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 MAIL_USES := $(store_SRCS) porcupined/mail/value/address.c \
-	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk log metric post thread worker workqueue)
+	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk heap log metric post thread worker workqueue)
 $(eval $(call unit,mail_local,tests/unit/store/local/local.c $(MAIL_SRCS) $(LOCAL_SRCS) $(MAIL_USES),$(store_PKGS) libevent libidn2 libsystemd,\
 	-Xlinker --wrap=store_view_alias_find -lunistring))
 $(eval $(call unit,mail_resolve,tests/unit/store/local/resolve.c $(MAIL_SRCS) $(LOCAL_SRCS) $(MAIL_USES),$(store_PKGS) libevent libidn2 libsystemd,-lunistring))

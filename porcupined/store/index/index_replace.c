@@ -2,7 +2,6 @@
 /* Replaces the rows of an index that is in use. Readers finish on the old LMDB environment, which is closed later. */
 #include <errno.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -11,6 +10,7 @@
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/heap.h"
 
 struct index_retired {
 	struct index_retired *next;
@@ -89,6 +89,6 @@ void index_retired_close(struct index *ix)
 	for (struct index_retired *retired; (retired = retired_take_unused(ix));) {
 		mdb_env_close(retired->env);
 		free(retired);
-		malloc_trim(0);
+		keel_heap_trim();
 	}
 }

@@ -4,7 +4,6 @@
  * what they removed is passed over.
  */
 #include <errno.h>
-#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +11,7 @@
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/heap.h"
 #include "tools/lib/keel/log.h"
 
 #define ROWS_PER_COMMIT 50000u
@@ -298,7 +298,7 @@ int recover_index(struct store *store)
 	free(ids);
 	if (!r && n) {
 		r = index_remap(&store->index);
-		malloc_trim(0);
+		keel_heap_trim();
 	}
 	if (!r && n)
 		keel_log(KEEL_LOG_NOTICE, "store: index rebuilt", "segments", KEEL_N(n), "rows", KEEL_N(b.rows),

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* When the stores of a split drop each other's mail: once, after the last split of a series, and one at a time. */
 #include <errno.h>
-#include <malloc.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "porcupined/store/backup/snapshot.h"
 #include "porcupined/store/upkeep/compact.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/heap.h"
 #include "tools/lib/keel/log.h"
 
 #define SPLIT_DEAD 20u      /* percent of a segment */
@@ -65,7 +65,7 @@ void compact_if_due(struct store *store, store_progress_fn progress, void *arg)
 		compact_claim_drop(store);
 	if (!r && runs != store_metric.compactions)
 		index_pages_free(store);
-	malloc_trim(0);
+	keel_heap_trim();
 }
 
 int store_snapshot_prepare(struct store *store, store_progress_fn progress, void *arg)

@@ -17,6 +17,22 @@ void keel_heap_init(void)
 #endif
 }
 
+void keel_heap_trim(void)
+{
+#ifdef __GLIBC__ /* musl lacks the call */
+	malloc_trim(0);
+#endif
+}
+
+/*
+ * glibc initializes its allocator at the first use, without a lock. If a sanitizer has replaced malloc(), that use
+ * would be a trim, which several threads may start at once.
+ */
+__attribute__((constructor)) static void allocator_init(void)
+{
+	keel_heap_trim();
+}
+
 void keel_heap_tick(void)
 {
 	static unsigned ticks;
@@ -24,7 +40,5 @@ void keel_heap_tick(void)
 	if (++ticks < TRIM_PERIOD_TICKS)
 		return;
 	ticks = 0;
-#ifdef __GLIBC__ /* musl lacks the call */
-	malloc_trim(0);
-#endif
+	keel_heap_trim();
 }

@@ -8,7 +8,9 @@
 
 /* At the start. Fixes the thresholds that glibc would raise to the largest block ever freed, up to 64 MiB an arena. */
 void keel_heap_init(void);
-/* Once a second, from one thread. Every few calls return the free pages of all arenas to the kernel. */
+/* Returns the free pages of all arenas to the kernel. From any thread. */
+void keel_heap_trim(void);
+/* Once a second, from one thread. Every few calls trim the heap. */
 void keel_heap_tick(void);
 
 #endif
