@@ -2,11 +2,13 @@
 /* The parts of a backup that belong to no account: domains, aliases, keys and the outbound queue. */
 #include <endian.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/random.h>
 
 #include "porcupined/admin/backup/restore.h"
 #include "porcupined/admin/role/role.h"
+#include "porcupined/admin/transfer/backup.h"
 #include "porcupined/filter/dkim/ring.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
@@ -15,6 +17,8 @@
 #include "tools/lib/keel/number.h"
 
 #define ENTRIES_MAX 500 /* of one command */
+/* A recovery continues a shard's LSNs far above this, and no shard gets here without one. */
+#define LSN_RECOVERED (UINT64_C(1) << 48)
 
 /* ---- domains and aliases ---- */
 
@@ -160,6 +164,7 @@ struct site {
 	struct restore *restore;
 	struct store_account account; /* QUEUE_ADDRESS on this node */
 	struct store_id saved;        /* its id in the backup; zero if that has none */
+	uint64_t left_out;            /* queue entries */
 };
 
 static int site_secret_restore(struct site *site, const struct store_account *saved)
@@ -240,16 +245,47 @@ static int entries_restore(const struct site *site, const char *key, const struc
 	return restore_progress(restore);
 }
 
+static bool site_is_another(const struct site *site)
+{
+	return !store_id_is_zero(&site->saved) && memcmp(&site->saved, &site->account.id, sizeof(site->saved)) != 0;
+}
+
+/* The map has no time of a discard. But a queue with an entry from before any recovery was saved before it. */
+static bool queue_was_discarded(const struct site *site, const struct store_saved_account *queue)
+{
+	struct backup_source *shards = site->restore->admin->shards;
+
+	if (!shards || !store_id_is_hidden(&queue->account.id) || queue->messages->entry.lsn >= LSN_RECOVERED)
+		return false;
+	return shards->was_discarded(shards, store_hidden_bucket(&queue->account.id));
+}
+
+/* The backup's own store has sent a queue since, or still has it, unless it has lost changes. */
+static bool site_wants_queue(const struct site *site, const struct store_saved_account *queue)
+{
+	return site->restore->lost || site_is_another(site) || queue_was_discarded(site, queue);
+}
+
 /* Sent entries leave no trace to compare with, so a cursor for each queue of the backup keeps a repeat from adding them. */
 static int queue_restore(const struct store_saved_account *queue, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cursor = { 0 };
 	const struct store_saved_message *entries = queue->messages;
-	const struct site *site = arg;
+	struct site *site = arg;
 	char key[STORE_PROPERTY_KEY_MAX], origin[33], id[33];
 	uint64_t restored = 0;
+	bool is_wanted;
 	int ret;
 
+	if (!queue->n_messages)
+		return 0;
+	/* The backup of one shard may have a queue, but not the site's account. */
+	if (store_id_is_zero(&site->account.id)) {
+		ret = admin_account_find(site->restore->admin->mail, QUEUE_ADDRESS, &site->account);
+		if (ret)
+			return ret;
+	}
+	is_wanted = site_wants_queue(site, queue);
 	admin_id_text(&site->saved, origin);
 	admin_id_text(&queue->account.id, id);
 	snprintf(key, sizeof(key), RESTORE_KEY_PREFIX "queue/%s/%s", origin, id);
@@ -259,23 +295,16 @@ static int queue_restore(const struct store_saved_account *queue, void *arg)
 	for (size_t first = 0, end = 1; !ret && first < queue->n_messages; first = end++) {
 		if (entries[first].entry.lsn <= le64toh(restored))
 			continue;
+		if (!is_wanted) {
+			site->left_out++;
+			continue;
+		}
 		while (end < queue->n_messages && end - first < ENTRIES_MAX &&
 		       !memcmp(&entries[end].body.id, &entries[first].body.id, sizeof(struct store_id)))
 			end++;
 		ret = entries_restore(site, key, &entries[first], end - first);
 	}
 	return ret;
-}
-
-static bool site_is_another(const struct site *site)
-{
-	return !store_id_is_zero(&site->saved) && memcmp(&site->saved, &site->account.id, sizeof(site->saved)) != 0;
-}
-
-/* The backup's own store has sent its queue since, or still has it, unless it has lost changes. */
-static bool site_wants_queue(const struct site *site)
-{
-	return site->restore->lost || site_is_another(site);
 }
 
 /* Only for a new site: in the backup's own, a missing token has been removed on purpose. */
@@ -311,9 +340,8 @@ static int site_restore(const struct store_saved_account *saved, void *arg)
 		if (!ret)
 			ret = site_keys_restore(site, "acme/", RESTORE_SECRET_ACME, &saved->properties[i]);
 	}
-	if (ret || !site_wants_queue(site))
-		return ret;
-	ret = site_is_another(site) ? site_tokens_restore(site, saved) : 0;
+	if (!ret && site_is_another(site))
+		ret = site_tokens_restore(site, saved);
 	return ret ? ret : queue_restore(saved, site);
 }
 
@@ -324,14 +352,17 @@ int restore_site(struct restore *restore)
 	struct site site = { .restore = restore };
 	int ret = store_saved_each_account(restore->saved, &query, site_restore, &site);
 
-	/* The backup of one shard may have a queue, but not the site's account. */
-	if (!ret && restore->lost && store_id_is_zero(&site.saved))
-		ret = admin_account_find(restore->admin->mail, QUEUE_ADDRESS, &site.account);
-	for (size_t i = 0; !ret && site_wants_queue(&site) && i < restore->set->n; i++) {
+	for (size_t i = 0; !ret && i < restore->set->n; i++) {
 		const uint16_t first = restore->set->parts[i].range.first;
 
 		query = (struct store_saved_query){ { first, first }, .queue = true };
 		ret = store_saved_each_account(restore->saved, &query, queue_restore, &site);
 	}
+	if (site.left_out)
+		restore_note(restore,
+			     "queue entries left out: %" PRIu64 "; the site has sent them or still has them, unless a "
+			     "recovery has lost them; porcupinectl restore DIR --lost sends them, and also returns "
+			     "deleted mail",
+			     site.left_out);
 	return ret;
 }

@@ -5,10 +5,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "porcupined/admin/transfer/backup.h"
 #include "porcupined/cluster/admin/recover.h"
+#include "porcupined/cluster/member/discard.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 
 int replicas_each(struct member *member, int (*each)(struct mail_replica *replica, void *arg), void *arg)
 {
@@ -210,12 +213,33 @@ static int replicas_restore(const struct admin *admin, json_t *request, json_t *
 	return -EPERM;
 }
 
+struct restored_shards {
+	struct backup_source source;
+	struct member *member;
+};
+
+static bool shard_was_discarded(struct backup_source *source, uint16_t bucket)
+{
+	return member_bucket_was_discarded(KEEL_CONTAINER_OF(source, struct restored_shards, source)->member, bucket);
+}
+
+static int replicas_restore_accounts(const struct admin *admin, json_t *request, json_t **result,
+				     struct keel_buffer *error)
+{
+	struct restored_shards shards = { { .was_discarded = shard_was_discarded }, admin->node->member };
+	struct admin all = *admin;
+
+	all.shards = &shards.source;
+	return outage_verb_run(admin_find("restore.accounts"), &all, request, result, error);
+}
+
 int replicas_verb_run(const struct admin_verb *verb, const struct admin *admin, json_t *request, json_t **result,
 		      struct keel_buffer *error)
 {
 	static const struct admin_verb verbs[] = {
-		{ "scrub", replicas_scrub },   { "compact", replicas_compact }, { "backup", replicas_backup },
-		{ "import", replicas_import }, { "restore", replicas_restore },
+		{ "scrub", replicas_scrub },     { "compact", replicas_compact },
+		{ "backup", replicas_backup },   { "import", replicas_import },
+		{ "restore", replicas_restore }, { "restore.accounts", replicas_restore_accounts },
 	};
 
 	for (size_t i = 0; i < KEEL_COUNT(verbs); i++)

@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 
+#include "porcupined/cluster/member/discard.h"
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/cluster/shard/salvage.h"
 
@@ -147,4 +148,21 @@ void member_refound_tick(struct member *member)
 		return;
 	cluster_origins_each(&member->map, origin_revoke, member);
 	member->recovery.revoked_index = member->map.index;
+}
+
+static bool origin_discards(const struct cluster_origin *origin, void *arg)
+{
+	const uint16_t *bucket = arg;
+
+	return origin->empty && origin->first <= *bucket && *bucket <= origin->last;
+}
+
+bool member_bucket_was_discarded(struct member *member, uint16_t bucket)
+{
+	bool was_discarded;
+
+	pthread_mutex_lock(&member->lock);
+	was_discarded = cluster_origins_each(&member->map, origin_discards, &bucket);
+	pthread_mutex_unlock(&member->lock);
+	return was_discarded;
 }
