@@ -61,7 +61,7 @@ int list_message_is_hard_bounce(const struct list_message *message);
 	X(DMARC, "dmarc", true, "the message fails DMARC")                                                             \
 	X(NO_AUTHOR, "no_author", true, "From does not have exactly one plain address")                                \
 	X(ADDRESS, "address", true, "the message was sent to an unknown command address")                              \
-	X(NOT_MEMBER, "not_member", true, "the author is not a member")                                                \
+	X(NOT_MEMBER, "not_member", true, "the author is not a member, or is not proven")                              \
 	X(MODERATED, "moderated", true, "the list is moderated")                                                       \
 	X(GENERATED, "generated", true, "the message is marked as bulk or automatic mail")                             \
 	X(RATE, "rate", true, "the author has posted too often within an hour")                                        \

@@ -78,6 +78,8 @@ void incoming_read_fields(struct incoming *in);
 enum smtp_reason incoming_reason(int error);
 
 /* incoming_path.c */
+/* Also through an alias. */
+bool incoming_has_list(const struct incoming *in);
 /* A list gives roles to the author, and a script may redirect the message, also to a list. */
 bool incoming_may_reach_list(const struct incoming *in);
 bool incoming_may_leave(const struct incoming *in);

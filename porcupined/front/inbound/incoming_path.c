@@ -17,9 +17,14 @@ static bool envelope_has(const struct envelope *envelope, enum envelope_kind kin
 	return false;
 }
 
+bool incoming_has_list(const struct incoming *in)
+{
+	return envelope_has(&in->envelope, ENVELOPE_LIST);
+}
+
 bool incoming_may_reach_list(const struct incoming *in)
 {
-	return filter_is_needed(in->c->rules, &in->envelope) || envelope_has(&in->envelope, ENVELOPE_LIST);
+	return filter_is_needed(in->c->rules, &in->envelope) || incoming_has_list(in);
 }
 
 bool incoming_may_leave(const struct incoming *in)

@@ -163,6 +163,8 @@ static void verification_end(struct verification *verification, enum smtp_reason
 	if (refusal == SMTP_REASON_NONE &&
 	    (verification->rules->mode != VERIFY_OFF || copies_are_in_doubt(verification)))
 		verdict_trace(verification, fate_apply(verification));
+	if (!in->refusal && !in->spam && verification->has_list && in->origin_flags & QUEUE_FOREIGN_AUTHOR)
+		smtp_trace_recipients(in, "verified", "no role in a list: From or the sender is not proven");
 	verification_free(&in->verification);
 	incoming_resume(in);
 }
@@ -221,6 +223,8 @@ bool verification_start(struct incoming *in)
 	if (!verification)
 		return false;
 	verification->may_leave = incoming_may_leave(in);
+	verification->may_reach_list = incoming_may_reach_list(in);
+	verification->has_list = incoming_has_list(in);
 	if (verification->rules->mode == VERIFY_OFF && !verification->may_leave) {
 		verification_free(&in->verification);
 		return false;

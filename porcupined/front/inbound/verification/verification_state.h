@@ -11,7 +11,7 @@ enum verification_source {
 	VERIFICATION_UNREAD,
 	VERIFICATION_OWN,
 	VERIFICATION_ADOPTED,  /* a filter has done the work */
-	VERIFICATION_NEEDLESS, /* verify.mode is off, and the site cannot vouch for this From */
+	VERIFICATION_NEEDLESS, /* verify.mode is off, no list gets the message, and the site cannot vouch for its From */
 };
 
 struct verification {
@@ -21,7 +21,7 @@ struct verification {
 	struct node *node;
 	const struct verify_rules *rules;
 	bool via_gateway;
-	bool may_leave;
+	bool may_leave, may_reach_list, has_list;
 
 	/* What the filters have left. */
 	bool is_filtered;

@@ -45,6 +45,20 @@ static int signatures_read(struct verification *verification, const uint8_t *hea
 	return ret ? ret : body_check(verification, true);
 }
 
+/* A list knows another list as its poster by the envelope sender. */
+static bool sender_may_have_role(const struct verification *verification)
+{
+	struct message_field field;
+
+	for (size_t i = 0; verification->may_reach_list && i < milter_header_count(&verification->header); i++) {
+		field = (struct message_field){ 0 };
+		milter_header_get(&verification->header, i, &field);
+		if (message_text_is(field.name, "List-Id"))
+			return true;
+	}
+	return false;
+}
+
 /* Returns 1 if the filters' results do, 0 or -errno. They know neither the site's domains nor its exemptions. */
 static int results_adopt(struct verification *verification, const uint8_t *header)
 {
@@ -53,6 +67,8 @@ static int results_adopt(struct verification *verification, const uint8_t *heade
 	int ret;
 
 	if (!verification->rules->trusts_milter || verification->via_gateway || !value.len)
+		return 0;
+	if (sender_may_have_role(verification))
 		return 0;
 	if (!origin_results_adopt(&verification->origin, value,
 				  (struct message_text){ header, verification->header_len }))
@@ -69,8 +85,10 @@ static int results_adopt(struct verification *verification, const uint8_t *heade
 
 static int source_choose(struct verification *verification, const uint8_t *header)
 {
-	int ret = verification->rules->mode == VERIFY_OFF ? verification_may_vouch(verification) : 1;
+	int ret = 1;
 
+	if (verification->rules->mode == VERIFY_OFF && !verification->has_list)
+		ret = verification_may_vouch(verification);
 	verification->source = VERIFICATION_NEEDLESS;
 	if (ret <= 0)
 		return ret;
@@ -139,9 +157,39 @@ static bool message_is_exempt(const struct verification *verification)
 	return authors_are_listed(origin, &rules->exempt_authors);
 }
 
+/* Returns 1 if the envelope sender lacks a proof that its domain would have given, 0 or -errno. */
+static int sender_is_suspect(const struct verification *verification)
+{
+	const struct origin *origin = &verification->origin;
+	const enum spf_result spf = origin->spf.result;
+
+	if (origin->is_null || !*origin->domain || origin_is_from(origin, origin->domain))
+		return 0;
+	if (spf == SPF_FAIL || spf == SPF_SOFTFAIL || spf == SPF_TEMPERROR)
+		return 1;
+	return verification_domain_is_local(verification, origin->domain);
+}
+
+/* Returns 1 if a list must not take the message for that of a member or of its staff, 0 or -errno. */
+static int roles_are_denied(const struct verification *verification)
+{
+	const struct origin *origin = &verification->origin;
+
+	if (!verification->may_reach_list || verification->is_exempt)
+		return 0;
+	if (verification->fate != ORIGIN_ACCEPT)
+		return 1;
+	/* As in the mode junk, a list heeds a failure under p=none too. */
+	for (unsigned i = 0; i < origin->author_count; i++)
+		if (origin->authors[i].verdict.result == DMARC_FAIL)
+			return 1;
+	return sender_may_have_role(verification) ? sender_is_suspect(verification) : 0;
+}
+
 static int message_judge(struct verification *verification)
 {
 	struct origin *origin = &verification->origin;
+	int denied;
 
 	for (struct origin_author *author = origin->authors; author < origin->authors + origin->author_count;
 	     author++) {
@@ -154,6 +202,11 @@ static int message_judge(struct verification *verification)
 	}
 	verification->fate = origin_judge(origin, &verification->why);
 	verification->is_exempt = message_is_exempt(verification);
+	denied = roles_are_denied(verification);
+	if (denied < 0)
+		return denied;
+	if (denied)
+		verification->in->origin_flags |= QUEUE_FOREIGN_AUTHOR;
 	if (verification->rules->mode == VERIFY_OFF)
 		return 0;
 	if (verification->is_exempt ||
@@ -194,7 +247,7 @@ int verification_work(struct verification *verification)
 
 	/* A header that is too large to be read hides its From. */
 	if (ret == -E2BIG && verification->rules->mode == VERIFY_OFF) {
-		verification->in->origin_flags = QUEUE_UNPROVEN | QUEUE_ALIGNED_SENDER;
+		verification->in->origin_flags = QUEUE_UNPROVEN | QUEUE_ALIGNED_SENDER | QUEUE_FOREIGN_AUTHOR;
 		return 0;
 	}
 	if (!ret && verification->source == VERIFICATION_OWN)

@@ -4,6 +4,8 @@
 
 #define LIST_HREF "/lists/show?address={address}"
 
+#define POST_HINT "Other authors' posts are held for approval. An author whose domain lacks DMARC can be forged."
+
 static const struct view_choice posters[] = {
 	{ "members", "Members" },
 	{ "anyone", "Anyone" },
@@ -29,7 +31,7 @@ static const struct view_field creation_fields[] = {
 	{ "address", "Address", VIEW_INPUT_ADDRESS, "With its domain, as in team@example.org." },
 	{ "description", "Description", .optional = true },
 	{ "owners", "Owners", VIEW_INPUT_LIST, "One address a line.", .optional = true },
-	{ "post", "Posting", VIEW_INPUT_CHOICE, "Other authors' posts are held for approval.", .choices = posters },
+	{ "post", "Posting", VIEW_INPUT_CHOICE, POST_HINT, .choices = posters },
 	{ "subscribe", "Subscribing", VIEW_INPUT_CHOICE, .choices = subscribers },
 	{ 0 },
 };
@@ -71,7 +73,7 @@ static bool options_load(struct visit *visit)
 static const struct view_field option_fields[] = {
 	ADDRESS_KEY,
 	{ "description", "Description", .optional = true, .keep_empty = true },
-	{ "post", "Posting", VIEW_INPUT_CHOICE, "Other authors' posts are held for approval.", .choices = posters },
+	{ "post", "Posting", VIEW_INPUT_CHOICE, POST_HINT, .choices = posters },
 	{ "subscribe", "Subscribing", VIEW_INPUT_CHOICE, .choices = subscribers },
 	{ "from", "From field", VIEW_INPUT_CHOICE, .choices = authors },
 	{ "rate", "Posts an hour", VIEW_INPUT_NUMBER, "Of one author. Further posts are held." },
