@@ -28,6 +28,8 @@ static void processes_show(json_t *processes, FILE *out)
 		fprintf(out, "%-10s %s: ", i ? "" : "processes", text_of(process, "name"));
 		if (number_of(process, "pid"))
 			fprintf(out, "PID %llu", (unsigned long long)number_of(process, "pid"));
+		else if (json_is_true(json_object_get(process, "idle")))
+			fprintf(out, "starts on demand");
 		else
 			fprintf(out, "NOT RUNNING");
 		json_array_foreach(json_object_get(process, "confinement"), j, measure)

@@ -173,8 +173,9 @@ static json_t *front_describe(const struct fronts *fronts)
 		json_array_append_new(confinement, json_string("seccomp"));
 	if (pid && fronts->confinement & LINK_LANDLOCK)
 		json_array_append_new(confinement, json_string("landlock"));
-	return json_pack("{s:s, s:i, s:o, s:I}", "name", fronts->name, "pid", pid, "confinement", confinement,
-			 "restarts", (json_int_t)fronts->restarts);
+	/* After a reopening of the store, a front that starts on demand is listed only for its earlier restarts. */
+	return json_pack("{s:s, s:i, s:o, s:I, s:o*}", "name", fronts->name, "pid", pid, "confinement", confinement,
+			 "restarts", (json_int_t)fronts->restarts, "idle", fronts->is_needed ? NULL : json_true());
 }
 
 json_t *fronts_describe(const struct node *node)

@@ -62,7 +62,7 @@ const struct schema_row schema_results[] = {
 	  "store:{uuid node:int next_lsn:int synced_lsn:int indexed_lsn:int segments:int octets:int "
 	  "live_octets:int quarantined:int accounts:int messages:int open_octets_read:int missing_segments:int "
 	  "state:(good|full|read-only) scrub:Scrub replicas?:int} milter_failures:[text] "
-	  "processes:[{name pid:int confinement:[text] restarts:int}] "
+	  "processes:[{name pid:int confinement:[text] restarts:int idle?:bool}] "
 	  "certificate_problems:[text] undelete_warnings:[text] resolver_problems:[text]" },
 	{ "problems", "problems:[Problem] pending:[Problem] checked:int" },
 	{ "jobs",
