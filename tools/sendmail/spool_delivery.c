@@ -231,10 +231,17 @@ static void cpu_limit(const struct spool_entry *entry)
 
 /* ---- as the service ---- */
 
+/* The last attempt of an entry whose file does not take the time. */
+struct attempt {
+	char name[NAME_MAX]; /* "" in a free slot */
+	time_t time;
+};
+
 struct service {
 	int directory;
 	const char *node;
-	struct keel_buffer unmoved; /* of char[NAME_MAX]: abandoned entries whose renaming has failed */
+	struct keel_buffer unmoved;  /* of char[NAME_MAX]: abandoned entries whose renaming has failed */
+	struct keel_buffer attempts; /* of struct attempt */
 };
 
 static enum delivery_result entry_deliver(const struct service *service, const struct spool_entry *entry,
@@ -311,6 +318,44 @@ static char *unmoved_find(const struct service *service, const char *name)
 	return NULL;
 }
 
+static struct attempt *attempt_find(const struct service *service, const char *name)
+{
+	struct attempt *attempts = (void *)service->attempts.data;
+
+	for (size_t i = 0; i < service->attempts.len / sizeof(*attempts); i++)
+		if (!strcmp(attempts[i].name, name))
+			return &attempts[i];
+	return NULL;
+}
+
+static void attempt_forget(struct service *service, const char *name)
+{
+	struct attempt *attempt = attempt_find(service, name);
+
+	if (attempt)
+		*attempt->name = '\0';
+}
+
+/* Without the time, the entry would be due in every pass. */
+static void attempt_record(struct service *service, const char name[NAME_MAX])
+{
+	struct attempt next = { .time = time(NULL) }, *slot = attempt_find(service, name);
+
+	if (!utimensat(service->directory, name, NULL, 0)) {
+		attempt_forget(service, name);
+		return;
+	}
+	if (!slot) {
+		warn("%s: cannot set the time of the entry", name);
+		slot = attempt_find(service, "");
+	}
+	memcpy(next.name, name, NAME_MAX);
+	if (slot)
+		*slot = next;
+	else
+		keel_buffer_append(&service->attempts, &next, sizeof(next));
+}
+
 /* Returns false if the entry keeps its name. */
 static bool entry_set_aside(struct service *service, struct spool_entry *entry, const char name[NAME_MAX])
 {
@@ -322,6 +367,7 @@ static bool entry_set_aside(struct service *service, struct spool_entry *entry, 
 		/* An administrator may remove the suffix for another attempt. */
 		if (unmoved)
 			*unmoved = '\0';
+		attempt_forget(service, name);
 		return true;
 	}
 	warnx("%s: cannot rename the entry: %s", name, strerror(-ret));
@@ -337,6 +383,7 @@ static bool entry_review(struct service *service, struct spool_entry *entry)
 	enum delivery_result result = DELIVERY_DEFERRED;
 	char name[NAME_MAX] = "";
 	struct stat status = { 0 };
+	const struct attempt *attempt;
 	bool is_abandoned;
 
 	spool_entry_name(entry, name);
@@ -347,6 +394,9 @@ static bool entry_review(struct service *service, struct spool_entry *entry)
 	/* After any other error the entry is due, and the attempt reports the cause. */
 	if (fstatat(service->directory, name, &status, 0) && errno == ENOENT)
 		return false;
+	attempt = attempt_find(service, name);
+	if (attempt)
+		status.st_mtime = attempt->time;
 	if (!entry_is_due(entry, &status))
 		return false;
 	is_abandoned = unmoved_find(service, name) != NULL;
@@ -355,7 +405,7 @@ static bool entry_review(struct service *service, struct spool_entry *entry)
 		const char *cause;
 
 		result = entry_deliver(service, entry, name, is_expired);
-		/* Such a file may not take the time of an attempt either. */
+		/* Such a file may not take the time of an attempt either, and a restart forgets that time. */
 		if (result == DELIVERY_UNOPENED)
 			is_expired = time(NULL) - entry_arrival(entry) >= GIVE_UP_SECONDS;
 		cause = result_cause(result, is_expired);
@@ -363,10 +413,12 @@ static bool entry_review(struct service *service, struct spool_entry *entry)
 	}
 	if (is_abandoned && entry_set_aside(service, entry, name))
 		return false;
-	if (result == DELIVERY_SETTLED)
+	if (result == DELIVERY_SETTLED) {
 		unlinkat(service->directory, name, 0);
-	else if (result != DELIVERY_NODE_DOWN)
-		utimensat(service->directory, name, NULL, 0);
+		attempt_forget(service, name);
+	} else if (result != DELIVERY_NODE_DOWN) {
+		attempt_record(service, name);
+	}
 	return result == DELIVERY_NODE_DOWN;
 }
 
