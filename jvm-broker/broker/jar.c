@@ -102,7 +102,7 @@ static int work_on(struct hand *h, const struct archive_entry *e, const struct a
 {
 	const struct jar_maker *maker = h->m->maker;
 	struct entry_content content;
-	const struct universe *universe = h->entry.passes.universe;
+	const struct universe *universe = h->entry.passes.universe, *hierarchy = h->entry.passes.hierarchy;
 	struct member_result result;
 	bool is_renamed, is_class;
 
@@ -125,9 +125,10 @@ static int work_on(struct hand *h, const struct archive_entry *e, const struct a
 		return piece_keep(h->m, &h->entry, e, &content, piece);
 	/* A shadowed class is usually from another version of a library, and a renamed one is for another loader. */
 	if (is_renamed || entry_is_shadowed(h->m, e))
-		h->entry.passes.universe = NULL;
+		h->entry.passes.universe = h->entry.passes.hierarchy = NULL;
 	result = member_process(maker, &h->entry, is_renamed ? &member_unnamed : part, !is_renamed, &content);
 	h->entry.passes.universe = universe;
+	h->entry.passes.hierarchy = hierarchy;
 	piece->event = CLASS;
 	piece->change = result.change;
 	piece->newer = result.newer;
@@ -207,7 +208,8 @@ static int start_hand(struct making *m, struct hand *h)
 
 	h->m = m;
 	if (m->has_classpath) {
-		passes.universe = &m->classpath.universe;
+		passes.hierarchy = &m->classpath.universe;
+		passes.universe = m->manifest.multi_release ? NULL : passes.hierarchy;
 		passes.scratch = classpath_scratch(&m->classpath);
 	}
 	return entry_hand_init(&h->entry, &passes) ?: m->has_classpath && !passes.scratch ? -ENOMEM : 0;
@@ -265,9 +267,12 @@ static int see(struct making *m)
 {
 	int ret;
 
-	if (!m->maker->base || !m->maker->policy || m->manifest.multi_release || !has_classes(&m->archive))
+	if (!m->maker->base || !m->maker->policy || !has_classes(&m->archive))
 		return 0;
-	ret = classpath_extend(m->maker->base, &m->archive, &m->classpath);
+	/* Guards can still rely on the classes outside a multi-release JAR. */
+	if (m->manifest.multi_release && !m->maker->policy->passes.guards.hook.owner)
+		return 0;
+	ret = classpath_extend(m->maker->base, m->manifest.multi_release ? NULL : &m->archive, &m->classpath);
 	m->has_classpath = !ret;
 	return ret == -ENOMEM ? ret : 0;
 }

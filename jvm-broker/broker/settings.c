@@ -100,7 +100,7 @@ static const struct keel_setting rows[] = {
 	{ "policy.limits", KEEL_SETTING_STRINGS, AT(limits), "",
 	  .help = "Domains with separate limits, each as NAME jar=PATTERN work=N memory=SIZE threads=N resources=N; jar may be repeated, and an omitted limit has the value of the setting above." },
 	{ "policy.guarded", KEEL_SETTING_STRINGS, AT(guarded), "",
-	  .help = "Calls to guard: shell patterns of CLASS.METHOD, such as java.lang.System.exit. A pattern matches the class named at the call site, so an inherited call needs *.METHOD." },
+	  .help = "Calls to guard: shell patterns of CLASS.METHOD, such as java.lang.System.exit. A call is also guarded if it names a subtype that inherits the method; reflection is not." },
 	{ "policy.guard", KEEL_SETTING_STRING, AT(guard), "dvm.Guard.refuse",
 	  .help = "Public static method called before a guarded call, with the callee's name as a String; dvm.Guard.refuse throws SecurityException, dvm.Guard.tell prints to standard error." },
 	{ "policy.entry_hook", KEEL_SETTING_STRING, AT(entry_hook), "",

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "jvm-broker/change/inherited.h"
 #include "jvm-broker/discharge/discharge.h"
 #include "jvm-broker/rewrite/failing.h"
 #include "tools/lib/keel/cleanup.h"
@@ -67,7 +68,20 @@ static bool wants_guards(const struct passes *passes)
 static enum rewrite_reason run_guards(struct rewrite *r, const struct verify_verdict *verdict,
 				      const struct passes *passes, struct change *change)
 {
-	return rewrite_guard_calls(r, verdict, &passes->guards, &change->counts[CHANGE_GUARDED]);
+	const struct inherited_query query = { passes->guards.arg, passes->universe ?: passes->hierarchy,
+					       passes->scratch };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer regex = { 0 };
+	struct rewrite_guards guards = passes->guards;
+
+	if (query.patterns) {
+		inherited_regex(query.patterns, &regex);
+		guards.inherited = inherited_match;
+		guards.hierarchy = &query;
+		guards.regex = keel_buffer_text(&regex);
+		if (!guards.regex)
+			return REWRITE_REASON_MEMORY;
+	}
+	return rewrite_guard_calls(r, verdict, &guards, &change->counts[CHANGE_GUARDED]);
 }
 
 static bool wants_meter(const struct passes *passes)

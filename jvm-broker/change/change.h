@@ -17,14 +17,15 @@
 
 struct passes {
 	struct rewrite_hooks hooks;
-	struct rewrite_guards guards; /* of no hook: none */
+	struct rewrite_guards guards; /* of no hook: none; arg: the patterns of named_call */
 	const char *runtime;          /* package of the classes that changed ones call: "a/b/" */
 	const char *domain;           /* whose meter is called; NULL: the common one */
 	unsigned release;             /* the newest Java release whose classes are accepted; 0 = 17 */
 	bool meter, certify;
 	bool skip_allocations; /* the meter does not count memory */
 	bool embed_certifier;  /* link checks call CHANGE_CERTIFIER_PREFIX "Certifier" in the class's own package */
-	const struct universe *universe; /* what holds there need not be certified; NULL: none */
+	const struct universe *universe;  /* what holds there need not be certified; NULL: none */
+	const struct universe *hierarchy; /* without a universe: classes that only guards rely on; NULL: none */
 	struct universe_scratch *scratch;
 	bool failing;     /* what is unsound by itself is put in the place of by a class that throws */
 	bool there;       /* and what is unsound in the universe, if nothing is missing there that would tell */

@@ -336,7 +336,9 @@ int classpath_extend(const struct classpath_base *base, const struct archive *ja
 
 	if (universe_builder_copy(&base->builder, &b.builder))
 		err = -ENOMEM;
-	err = err ?: add_archive(&b, jar, last) ?: finish(&b.builder, out);
+	if (!err && jar)
+		err = add_archive(&b, jar, last);
+	err = err ?: finish(&b.builder, out);
 	universe_builder_free(&b.builder);
 	end(&b);
 	return err;

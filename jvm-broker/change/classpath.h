@@ -37,7 +37,7 @@ struct universe_scratch *classpath_scratch(struct classpath *c);
 int classpath_base_open(const char *path, unsigned release, const uint8_t salt[UNIVERSE_HASH],
 			source_complaint *complain, struct classpath_base *out);
 void classpath_base_free(struct classpath_base *base);
-/* The base and a jar behind it; any thread. 0 or -errno; then there is nothing to free. */
+/* The base and a jar (may be NULL) behind it; any thread. 0 or -errno; then there is nothing to free. */
 int classpath_extend(const struct classpath_base *base, const struct archive *jar, struct classpath *out);
 
 #endif

@@ -9,13 +9,17 @@
 
 #define LINE_MAX 256
 #define WORDS_MAX 6
-#define LABELS_MAX 32 /* of a method */
-#define CODE_MAX 1024 /* octets of a method */
-#define NAME_MAX 512  /* of a class, with its package */
+#define LABELS_MAX 32        /* of a method */
+#define CODE_MAX 1024        /* octets of a method */
+#define NAME_MAX 512         /* of a class, with its package */
+#define FRAMES_SINCE 50      /* class file version */
+#define FRAME_SAME_1_FAR 247 /* frame_type */
+#define FRAME_SAME_FAR 251
 
 struct label {
 	char name[16];
-	int at; /* -1: not yet */
+	int at;          /* -1: not yet */
+	uint16_t caught; /* of a handler: the class of its exception */
 };
 
 struct assembly {
@@ -25,7 +29,7 @@ struct assembly {
 	bool inside; /* a method */
 	uint16_t access, name, descriptor;
 	struct rewrite_body body;
-	uint8_t code[CODE_MAX], handlers[8 * LABELS_MAX];
+	uint8_t code[CODE_MAX], handlers[8 * LABELS_MAX], frames[2 + 6 * LABELS_MAX];
 	struct label labels[LABELS_MAX];
 	unsigned labels_n;
 	struct fix {
@@ -84,6 +88,8 @@ static uint16_t member(struct assembly *a, unsigned opcode, char *word, const ch
 
 	if (!dot || !descriptor)
 		return 0;
+	if (dot == word)
+		return rewrite_own_member(a->r, classfile_pool_utf8(&a->r->pool, dot + 1, strlen(dot + 1)), descriptor);
 	*dot = '\0';
 	return classfile_pool_member(&a->r->pool, field ? CLASSFILE_FIELDREF : CLASSFILE_METHODREF,
 				     class_name(a, word, owner), dot + 1, descriptor);
@@ -165,8 +171,31 @@ static int handler(struct assembly *a, char **words, int n)
 		put16(row + 2 * i, a->labels[to].at);
 	}
 	put16(row + 6, classfile_pool_named(&a->r->pool, CLASSFILE_CLASS, class_name(a, words[4], name)));
+	a->labels[label(a, words[3], strlen(words[3]))].caught = classfile_u16(row + 6);
 	a->body.handlers_n++;
 	return a->r->pool.failed;
+}
+
+static void frames_write(struct assembly *a)
+{
+	uint8_t *at = a->frames + 2;
+	int last = -1, n = 0;
+
+	for (int pc = 0; pc < (int)a->body.len; pc++) {
+		for (const struct label *l = a->labels; l < a->labels + a->labels_n && last < pc; l++) {
+			if (l->at != pc)
+				continue;
+			at += rewrite_put_indexed(at, l->caught ? FRAME_SAME_1_FAR : FRAME_SAME_FAR,
+						  (uint16_t)(pc - last - 1));
+			if (l->caught)
+				at += rewrite_put_indexed(at, CLASSFILE_FRAME_OBJECT, l->caught);
+			last = pc;
+			n++;
+		}
+	}
+	put16(a->frames, n);
+	a->body.frames = a->frames;
+	a->body.frames_len = n ? (uint32_t)(at - a->frames) : 0;
 }
 
 static int end(struct assembly *a)
@@ -178,6 +207,8 @@ static int end(struct assembly *a)
 			return -EINVAL;
 		put16(a->code + fix->at, a->labels[fix->label].at - (int)fix->from);
 	}
+	if (a->r->from->major >= FRAMES_SINCE)
+		frames_write(a);
 	a->inside = false;
 	a->body.octets = a->code;
 	a->body.handlers = a->handlers;

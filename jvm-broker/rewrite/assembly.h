@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Inside the folder: members of a class, written as text. For classes below version 50, whose code needs no frames.
+ * Inside the folder: members of a class, written as text.
+ * From class file version 50 on, each label gets a frame: its locals are the parameters, and its stack is empty but for
+ * a handler's exception.
  *
  *	field FLAGS NAME DESCRIPTOR [$N]             $N: it begins as the Nth of the values given, a long
  *	method FLAGS NAME DESCRIPTOR STACK LOCALS    its code follows, and ends with "end"
@@ -10,7 +12,7 @@
  *
  * A | ends a line, too. FLAGS is a decimal number. Members are CLASS.NAME DESCRIPTOR; what ldc_w loads is a String, to the end of the line, in quotes if blanks
  * stand around it; @ before a class's
- * name stands for the package.
+ * name stands for the package. An empty CLASS is the class itself.
  */
 #ifndef JVM_BROKER_REWRITE_ASSEMBLY_H
 #define JVM_BROKER_REWRITE_ASSEMBLY_H

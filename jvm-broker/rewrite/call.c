@@ -48,11 +48,33 @@ struct rewrite_call rewrite_call_make(struct rewrite *r, uint16_t hook, bool tol
 	return call;
 }
 
+uint16_t rewrite_own_member(struct rewrite *r, uint16_t name, const char *descriptor)
+{
+	const uint16_t type = classfile_pool_utf8(&r->pool, descriptor, strlen(descriptor));
+	uint8_t tag = r->from->access & CLASSFILE_INTERFACE ? CLASSFILE_INTERFACE_METHODREF : CLASSFILE_METHODREF;
+
+	if (descriptor[0] != '(')
+		tag = CLASSFILE_FIELDREF;
+	return classfile_pool_entry(&r->pool, tag, r->from->this_class,
+				    classfile_pool_entry(&r->pool, CLASSFILE_NAME_AND_TYPE, name, type));
+}
+
+int rewrite_add_initializer(struct rewrite *r, const struct rewrite_body *body)
+{
+	const struct classfile *c = r->from;
+
+	for (unsigned i = 0; i < c->methods_n; i++)
+		if (c->methods[i].code && CLASSFILE_TEXT_IS(classfile_utf8(c, c->methods[i].name), "<clinit>"))
+			return rewrite_insert(r, (uint16_t)i, 0, REWRITE_ENTRY, body->max_stack, body->octets,
+					      body->len - 1);
+	return rewrite_add_method(r, CLASSFILE_STATIC, classfile_pool_utf8(&r->pool, "<clinit>", 8),
+				  classfile_pool_utf8(&r->pool, "()V", 3), body);
+}
+
 int rewrite_add_guard(struct rewrite *r, const char *descriptor, const struct rewrite_body *body, uint16_t *name,
 		      uint16_t *method)
 {
 	const struct classfile *c = r->from;
-	const bool interface = c->access & CLASSFILE_INTERFACE;
 	struct classfile_pool *pool = &r->pool;
 	uint16_t text, type;
 	char named[16];
@@ -61,8 +83,7 @@ int rewrite_add_guard(struct rewrite *r, const char *descriptor, const struct re
 	text = classfile_pool_utf8(pool, named,
 				   (size_t)snprintf(named, sizeof(named), "guard$%u", c->methods_n + r->methods_n));
 	type = classfile_pool_utf8(pool, descriptor, strlen(descriptor));
-	*method = classfile_pool_entry(pool, interface ? CLASSFILE_INTERFACE_METHODREF : CLASSFILE_METHODREF,
-				       c->this_class, classfile_pool_entry(pool, CLASSFILE_NAME_AND_TYPE, text, type));
+	*method = rewrite_own_member(r, text, descriptor);
 	if (name)
 		*name = text;
 	return rewrite_add_method(r, CLASSFILE_PRIVATE | CLASSFILE_STATIC | CLASSFILE_SYNTHETIC, text, type, body);

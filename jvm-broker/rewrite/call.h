@@ -17,6 +17,11 @@ uint16_t rewrite_hook_index(struct rewrite *r, const struct rewrite_hook *hook);
 struct rewrite_call rewrite_call_make(struct rewrite *r, uint16_t hook, bool told, struct classfile_text owner,
 				      struct classfile_text name, struct classfile_text descriptor);
 
+/* A reference to a field or method of the class itself; 0 if the pool failed. */
+uint16_t rewrite_own_member(struct rewrite *r, uint16_t name, const char *descriptor);
+/* Runs straight code, which ends with a return, at the start of the class's initializer. 0 or -errno. */
+int rewrite_add_initializer(struct rewrite *r, const struct rewrite_body *body);
+
 /* Appends a private static synthetic method guard$N: *name (may be NULL) is the index of its name, *method what a call names. 0 or -errno. */
 int rewrite_add_guard(struct rewrite *r, const char *descriptor, const struct rewrite_body *body, uint16_t *name,
 		      uint16_t *method);

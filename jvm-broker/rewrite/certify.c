@@ -125,20 +125,12 @@ static int put_calls(struct certifying *k)
 
 static int certify_initialization(struct certifying *k)
 {
-	const struct classfile *c = k->r->from;
 	struct rewrite_body body = { .max_stack = 2 };
-	struct classfile_pool *pool = &k->r->pool;
 
-	for (unsigned i = 0; i < c->methods_n; i++)
-		if (c->methods[i].code && CLASSFILE_TEXT_IS(classfile_utf8(c, c->methods[i].name), "<clinit>"))
-			return rewrite_insert(k->r, (uint16_t)i, 0, REWRITE_ENTRY, 2, k->calls.data,
-					      (uint32_t)k->calls.len);
 	keel_buffer_putc(&k->calls, CLASSFILE_OP_RETURN);
 	body.octets = k->calls.data;
 	body.len = (uint32_t)k->calls.len;
-	return k->calls.failed
-		       ?: rewrite_add_method(k->r, CLASSFILE_STATIC, classfile_pool_utf8(pool, "<clinit>", 8),
-					     classfile_pool_utf8(pool, "()V", 3), &body);
+	return k->calls.failed ?: rewrite_add_initializer(k->r, &body);
 }
 
 /* ---- classes ----------------------------------------------------------------------------------------------------------------------------- */

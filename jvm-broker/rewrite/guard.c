@@ -72,6 +72,8 @@ static int guard_call(struct guarding *g, unsigned method, const uint8_t *code, 
 	uint16_t guard = GUARD_BEFORE;
 	int ret = 0;
 
+	if (g->deferred[index])
+		return guarding_call_before(g, method, pc, index);
 	g->n++;
 	if (!CLASSFILE_TEXT_IS(classfile_utf8(c, c->constants[c->constants[index].b].a), "<init>"))
 		ret = guard_of(g, kinds[code[pc] - CLASSFILE_OP_INVOKEVIRTUAL], index, &guard);
@@ -111,6 +113,35 @@ static int guard_code(struct guarding *g, unsigned method)
 	return ret;
 }
 
+static bool class_declares(const struct classfile *c, const struct classfile_reference_parts *callee)
+{
+	if (callee->owner != c->this_class)
+		return false;
+	for (unsigned i = 0; i < c->methods_n; i++)
+		if (c->methods[i].name == callee->name_at && c->methods[i].descriptor == callee->descriptor_at)
+			return true;
+	return false;
+}
+
+static enum rewrite_match callee_match(const struct guarding *g, const struct classfile_reference_parts *callee)
+{
+	const struct classfile *c = g->r->from;
+	enum rewrite_match match;
+
+	if (g->given->wanted(g->given->arg, callee))
+		return REWRITE_MATCH_YES;
+	if (!g->given->inherited || CLASSFILE_TEXT_IS(callee->name, "<init>") || class_declares(c, callee))
+		return REWRITE_MATCH_NO;
+	/* JLS 10.7: an array has a clone() of its own. */
+	if (callee->owner_name.data[0] == '[' && CLASSFILE_TEXT_IS(callee->name, "clone"))
+		return REWRITE_MATCH_NO;
+	match = g->given->inherited(g->given->hierarchy, callee);
+	/* An old interface cannot hold the methods of a run-time check, so its initializer fails closed. */
+	if (match == REWRITE_MATCH_UNKNOWN && c->access & CLASSFILE_INTERFACE && c->major < STATIC_CODE_SINCE)
+		return REWRITE_MATCH_YES;
+	return match;
+}
+
 /* Which methods of the pool are to be guarded, and handles on them; returns how many methods. */
 static uint32_t choose(struct guarding *g)
 {
@@ -121,11 +152,14 @@ static uint32_t choose(struct guarding *g)
 
 	for (uint32_t i = 1; i < c->constants_n; i++) {
 		const unsigned tag = c->constants[i].tag;
+		enum rewrite_match match;
 
 		if ((tag != CLASSFILE_METHODREF && tag != CLASSFILE_INTERFACE_METHODREF) ||
 		    classfile_reference(c, i, &callee) || classfile_text_is(callee.owner_name, hook, strlen(hook)))
 			continue;
-		g->wanted[i] = g->given->wanted(g->given->arg, &callee);
+		match = callee_match(g, &callee);
+		g->wanted[i] = match != REWRITE_MATCH_NO;
+		g->deferred[i] = match == REWRITE_MATCH_UNKNOWN;
 		n += g->wanted[i];
 	}
 	for (uint32_t i = 1; i < c->constants_n && n; i++)
@@ -147,9 +181,12 @@ static int guard_class(struct guarding *g)
 	for (unsigned i = 0; i < c->methods_n && !ret; i++)
 		if (c->methods[i].code)
 			ret = guard_code(g, i);
-	return ret ?: rewrite_follow_serialized(g->r, (const struct rewrite_renamed *)g->renamed.data,
-						g->renamed.len / sizeof(struct rewrite_renamed)) ?:
-		       g->r->pool.failed;
+	if (!ret)
+		ret = rewrite_follow_serialized(g->r, (const struct rewrite_renamed *)g->renamed.data,
+						g->renamed.len / sizeof(struct rewrite_renamed));
+	if (!ret)
+		ret = guarding_deferred_add(g);
+	return ret ?: g->r->pool.failed;
 }
 
 enum rewrite_reason rewrite_guard_calls(struct rewrite *r, const struct verify_verdict *verdict,
@@ -162,7 +199,9 @@ enum rewrite_reason rewrite_guard_calls(struct rewrite *r, const struct verify_v
 	if (CLASSFILE_TEXT_IS(classfile_name_of(c, c->this_class), "java/lang/Object"))
 		return REWRITE_REASON_NONE;
 	g.wanted = keel_arena_zeroed(r->pool.arena, c->constants_n, sizeof(*g.wanted));
-	if (!g.wanted)
+	g.deferred = keel_arena_zeroed(r->pool.arena, c->constants_n, sizeof(*g.deferred));
+	g.checked = keel_arena_zeroed(r->pool.arena, c->constants_n, sizeof(*g.checked));
+	if (!g.wanted || !g.deferred || !g.checked)
 		return REWRITE_REASON_MEMORY;
 	keel_buffer_init(&g.renamed, 0);
 	if (choose(&g))

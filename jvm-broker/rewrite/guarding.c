@@ -7,8 +7,7 @@
 #include "jvm-broker/classfile/name.h"
 #include "jvm-broker/classfile/opcode.h"
 
-#define SLOTS_MAX 255        /* of arguments, the receiver counted */
-#define STATIC_CODE_SINCE 52 /* class file version: interfaces may have static methods */
+#define SLOTS_MAX 255 /* of arguments, the receiver counted */
 #define FIRST_KIND CLASSFILE_REF_INVOKE_VIRTUAL
 
 /* Methods that look at who called their caller, which a guard would be. A stack trace begins below the constructors that call fillInStackTrace, but only if nothing
@@ -69,6 +68,14 @@ static const char *describe(struct keel_buffer *out, const struct classfile_refe
 	return keel_buffer_text(out);
 }
 
+static struct rewrite_call hook_call(struct guarding *g, uint16_t index, const struct classfile_reference_parts *callee)
+{
+	if (g->deferred[index])
+		return guarding_deferred_call(g, index);
+	return rewrite_call_make(g->r, g->hook, g->given->hook.told, callee->owner_name, callee->name,
+				 callee->descriptor);
+}
+
 /* Calls the hook, does what was asked for, and returns what comes of it. */
 static void write_body(struct guarding *g, unsigned kind, uint16_t index,
 		       const struct classfile_reference_parts *callee, struct classfile_signature signature,
@@ -81,8 +88,7 @@ static void write_body(struct guarding *g, unsigned kind, uint16_t index,
 		[CLASSFILE_REF_NEW_INVOKE_SPECIAL - FIRST_KIND] = CLASSFILE_OP_INVOKESPECIAL,
 		[CLASSFILE_REF_INVOKE_INTERFACE - FIRST_KIND] = CLASSFILE_OP_INVOKEINTERFACE,
 	};
-	const struct rewrite_call hook = rewrite_call_make(g->r, g->hook, g->given->hook.told, callee->owner_name,
-							   callee->name, callee->descriptor);
+	const struct rewrite_call hook = hook_call(g, index, callee);
 	const struct classfile_type object = { .base = 'L' };
 	struct classfile_type type;
 
@@ -142,6 +148,6 @@ int guarding_call_before(struct guarding *g, unsigned method, uint32_t pc, uint1
 
 	if (classfile_reference(g->r->from, index, &callee))
 		return -EINVAL;
-	call = rewrite_call_make(g->r, g->hook, g->given->hook.told, callee.owner_name, callee.name, callee.descriptor);
+	call = hook_call(g, index, &callee);
 	return rewrite_insert(g->r, (uint16_t)method, (uint16_t)pc, REWRITE_BEFORE, call.stack, call.octets, call.len);
 }

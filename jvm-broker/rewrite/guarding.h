@@ -3,9 +3,11 @@
 #ifndef JVM_BROKER_REWRITE_GUARDING_H
 #define JVM_BROKER_REWRITE_GUARDING_H
 
+#include "jvm-broker/rewrite/call.h"
 #include "jvm-broker/rewrite/guard.h"
 #include "jvm-broker/rewrite/serial.h"
 
+#define STATIC_CODE_SINCE 52    /* class file version: interfaces may have static methods */
 #define GUARD_BEFORE UINT16_MAX /* instead of a guard: the hook is called before the instruction */
 
 /* What invokedynamic instructions of one bootstrap method have on the stack first: that may be the receiver of a method reference. */
@@ -20,6 +22,8 @@ struct guarding {
 	const struct verify_verdict *verdict;
 	const struct rewrite_guards *given;
 	bool *wanted;   /* by index of the pool: a method whose calls are guarded, or a handle on one */
+	bool *deferred; /* likewise: it is wanted only if it matches at run time */
+	bool *checked;  /* likewise: a deferred method whose check is called */
 	uint16_t *made; /* by kind, and index of a method: the guard for its calls; GUARD_BEFORE; 0: not made yet */
 	struct capture *captures; /* by bootstrap method */
 	uint32_t captures_n;
@@ -34,6 +38,10 @@ int guarding_make(struct guarding *g, unsigned kind, uint16_t index, struct clas
 		  uint16_t *name);
 /* Has the hook called before an instruction, for the method of that index. 0 or -errno. */
 int guarding_call_before(struct guarding *g, unsigned method, uint32_t pc, uint16_t index);
+
+/* deferred.c: the call that stands for the hook of a deferred method; then the members that all such calls need. */
+struct rewrite_call guarding_deferred_call(struct guarding *g, uint16_t index);
+int guarding_deferred_add(struct guarding *g);
 
 /* handle.c: bootstrap methods and their arguments; then an ldc or ldc_w, or an invokedynamic, of a method. 0 or -errno. */
 int guarding_bootstraps(struct guarding *g);

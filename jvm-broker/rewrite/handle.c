@@ -13,6 +13,11 @@ static bool is_guarded_handle(const struct guarding *g, uint16_t index)
 	return classfile_tag_of(g->r->from, index) == CLASSFILE_METHOD_HANDLE && g->wanted[index];
 }
 
+static bool handle_is_deferred(const struct guarding *g, uint16_t index)
+{
+	return is_guarded_handle(g, index) && g->deferred[g->r->from->constants[index].a];
+}
+
 /* A handle on a guard of its own for what another leads to; *handle 0: there can be none. captured: the class of a receiver that is known */
 static int guard_handle(struct guarding *g, uint16_t index, struct classfile_text captured, uint16_t *handle)
 {
@@ -37,7 +42,7 @@ static int guard_handle(struct guarding *g, uint16_t index, struct classfile_tex
 	ret = guarding_make(g, from->kind, from->a, receiver, &guard, &renamed.guard);
 	if (ret || guard == GUARD_BEFORE)
 		return ret;
-	g->n++;
+	g->n += !handle_is_deferred(g, index);
 	ret = keel_buffer_append(&g->renamed, &renamed, sizeof(renamed));
 	if (ret)
 		return ret;
@@ -57,6 +62,8 @@ int guarding_constant(struct guarding *g, unsigned method, const uint8_t *code, 
 
 	if (!is_guarded_handle(g, index))
 		return 0;
+	if (handle_is_deferred(g, index))
+		return guarding_call_before(g, method, pc, g->r->from->constants[index].a);
 	ret = guard_handle(g, index, (struct classfile_text){ NULL, 0 }, &handle);
 	if (ret)
 		return ret;
@@ -107,7 +114,7 @@ static int guard_argument(struct guarding *g, const uint8_t *at, struct capture 
 	if (!is_guarded_handle(g, index))
 		return 0;
 	/* a static method must take just what is captured, where one with a receiver may take more */
-	if (!references || !capture->mixed)
+	if (!references || !(capture->mixed || handle_is_deferred(g, index)))
 		ret = guard_handle(g, index, references ? capture->class : (struct classfile_text){ NULL, 0 }, &handle);
 	if (ret)
 		return ret;
@@ -153,8 +160,11 @@ int guarding_bootstraps(struct guarding *g)
 
 		if (more < 0)
 			return more;
-		/* the method's index and the number of arguments stand before these */
-		ret = guard_argument(g, b.arguments - 4, &g->captures[i], false);
+		/* Most deferred methods are not guarded, and a guard would not take variable arguments as they may. */
+		if (handle_is_deferred(g, b.method))
+			g->captures[i].handle = references ? 0 : b.method;
+		else /* the method's index and the number of arguments stand before these */
+			ret = guard_argument(g, b.arguments - 4, &g->captures[i], false);
 		for (unsigned k = 0; k < b.arguments_n && !ret; k++)
 			ret = guard_argument(g, b.arguments + 2 * (size_t)k, &g->captures[i], references);
 	}
@@ -170,6 +180,6 @@ int guarding_dynamic(struct guarding *g, unsigned method, const uint8_t *code, u
 
 	if (!k || k->a >= g->captures_n || !g->captures[k->a].handle)
 		return 0;
-	g->n++;
+	g->n += !handle_is_deferred(g, g->captures[k->a].handle);
 	return guarding_call_before(g, method, pc, c->constants[g->captures[k->a].handle].a);
 }

@@ -485,6 +485,7 @@ int run_class_rewrite(const struct given *given, char **operands, int n)
 			   .passes.failing = given->failing,
 			   .passes.meter = given->meter,
 			   .passes.certify = given->certify };
+	const bool has_classpath = given->class_path || (given->guard && given->calls);
 	struct classpath classpath;
 	char package[REWRITE_PACKAGE_MAX + 1];
 	int ret;
@@ -503,18 +504,20 @@ int run_class_rewrite(const struct given *given, char **operands, int n)
 	job.passes.runtime = package;
 	job.passes.guards.wanted = named_call;
 	job.passes.guards.arg = (void *)given->calls;
-	if (given->class_path) {
-		if (classpath_open(given->class_path, job.passes.release, operands, n, progress_complain, &classpath))
+	if (has_classpath) {
+		if (classpath_open(given->class_path ?: "", job.passes.release, operands, n, progress_complain,
+				   &classpath))
 			return EXIT_UNREAD;
-		job.passes.universe = &classpath.universe;
+		job.passes.hierarchy = &classpath.universe;
+		job.passes.universe = given->class_path ? job.passes.hierarchy : NULL;
 	}
-	ret = take_hands(&job, given->class_path ? &classpath : NULL);
+	ret = take_hands(&job, has_classpath ? &classpath : NULL);
 	if (ret)
 		complain(&job, operands[0], ret);
 	else
 		path_into(&job.hands[0], operands[0], given->output, 0);
 	give_hands(&job);
-	if (given->class_path)
+	if (has_classpath)
 		classpath_free(&classpath);
 	return finish(&job);
 }
