@@ -44,8 +44,11 @@ static void bypass_check_entry(const struct link *link, struct bypass_pass *pass
 	}
 	if (is_attached && !pass->renew)
 		return;
-	if (!entry_attach(link, &error))
+	if (!entry_attach(link, &error)) {
+		if (is_bypassed)
+			keel_log(KEEL_LOG_NOTICE, "the entry program is attached again", "device", link->name, NULL);
 		return;
+	}
 	keel_log_limited(&limit, KEEL_LOG_WARNING,
 			 is_attached ? "cannot replace an entry program; the earlier one stays attached"
 				     : "cannot attach a device; its extensions receive no packets",
