@@ -3,6 +3,12 @@
 # Counts and prints the results of tests/run.
 set -euo pipefail
 
+DIGEST_FAILURES=3
+DIGEST_LINES=6 # of each failure, with its name
+# The lines that name a cause, as test.sh, unittest, Python, Check, the sanitizers, the compilers and runvm print them.
+CAUSES='^(FAIL|ERROR): |: status [0-9]+ of: |^[A-Za-z_.]*(Error|Exception|Expired): |:[0-9]+:[FE]:'
+CAUSES+='|(ERROR|WARNING|SUMMARY): [A-Za-z]+Sanitizer|: (runtime |fatal )?error: |^runvm: (kernel: [A-Z]+: |the )'
+
 passed=0
 failed=0
 skipped=0
@@ -24,11 +30,32 @@ skip_record() {
 	report skip "$@"
 }
 
+# log_digest LOG COUNT: prints COUNT lines in their order: the first causes, for up to half, and the last lines
+log_digest() {
+	[[ -f $1 ]] || return 0
+	tr -d '\0\r' <"$1" | awk -v count="$2" -v causes="$CAUSES" '
+		!/[[:alnum:]]/ { next }
+		{ last[++lines % count] = substr($0, 1, 200) }
+		2 * found < count && $0 ~ causes { cause[++found] = last[lines % count]; at[found] = lines }
+		END {
+			# A cause among the last lines needs no line of its own.
+			for (early = found; early && at[early] > lines - count + early - 1; early--)
+				continue
+			for (i = 1; i <= early; i++)
+				print cause[i]
+			for (i = lines - count + early + 1; i <= lines; i++)
+				if (i > 0)
+					print last[i % count]
+		}'
+}
+
 # failure_record NAME SECONDS REASON [LOG]
 failure_record() {
+	local cause
 	failed=$((failed + 1))
 	reds+=("$1: $3")
-	report FAIL "$1" "$2" "$3${4:+; $4}"
+	cause=$(log_digest "${4:-}" 1)
+	report FAIL "$1" "$2" "$3${cause:+; $cause}${4:+; $4}"
 }
 
 # result_record NAME [NOTE]: counts and reports one that has ended
@@ -59,6 +86,16 @@ result_record() {
 	failure_record "$name" "$seconds" "$why" "$log"
 }
 
+# digest_print: the first failures again, short enough for a CI service that shows only the last 25 lines
+digest_print() {
+	local red
+	for red in "${reds[@]:0:DIGEST_FAILURES}"; do
+		printf 'in short: %s\n' "$red"
+		log_digest "$LOGS/${red%%: *}.log" $((DIGEST_LINES - 1)) | awk '{ print "        | " $0 }'
+	done
+	((failed <= DIGEST_FAILURES)) || printf 'and %d more failure(s)\n' $((failed - DIGEST_FAILURES))
+}
+
 # summary_print SECONDS: the end of the output, which is enough to find the cause of a failure
 summary_print() {
 	local red
@@ -76,6 +113,7 @@ summary_print() {
 	for red in "${!blocked[@]}"; do
 		printf 'not run: %d test(s) that need %s\n' "${blocked[$red]}" "$red"
 	done
+	digest_print
 	printf '%s\n' "${timings[@]}" | awk -v all="$1" '{ cpu += $2 } END { printf "%d s, %d s of CPU\n", all, cpu }'
 	printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
 }
