@@ -7,7 +7,7 @@ store_MESSAGE := $(addprefix porcupined/message/,charset.c date.c header.c trace
 store_ARCHIVES := $(patsubst %,$(B)/lib/lib%.a,local mail account value keel)
 
 # $(call store_unit,NAME,FILES of tests/unit/store,LDLIBS): a test of the store as a whole
-store_unit = $(eval $(call unit,store_$(1),$(addprefix tests/unit/store/,$(2) fixture.c) $(store_SRCS) $(TRANSFER) $(store_KEEL) $(store_MESSAGE),$(store_PKGS) jansson libevent libidn2 libsystemd,$(TRANSFER_LIBS) -lunistring $(3))) \
+store_unit = $(eval $(call unit,store_$(1),$(addprefix tests/unit/store/,$(2) fixture.c) $(store_SRCS) $(TRANSFER) tools/lib/decoder/decoder.c $(store_KEEL) $(store_MESSAGE),$(store_PKGS) jansson libevent libidn2 libsystemd,$(TRANSFER_LIBS) -lunistring $(3))) \
 	$(eval $(B)/unit/store_$(1): $(store_ARCHIVES))
 
 $(call store_unit,store,store.c image.c)

@@ -1,22 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/admin/transfer/decompress.h"
 
-#include <bzlib.h>
 #include <endian.h>
 #include <errno.h>
 #include <lz4.h>
-#include <lzma.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <zlib.h>
-#include <zstd.h>
 
+#include "tools/lib/decoder/decoder.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define CHUNK 32768
-#define XZ_MEMORY_MAX (128u << 20) /* level 9 needs 65 MiB; zstd has the same limit by default */
 #define LZ4_MAGIC "Dovecot-LZ4\x0d\x2a\x9b\xc5"
 #define LZ4_BLOCK_MAX (1u << 20)
 
@@ -25,31 +21,20 @@ struct stream {
 	decompress_sink_fn sink;
 	void *arg;
 	char in[CHUNK], out[CHUNK];
-	char *next;   /* in in */
-	size_t left;  /* bytes at next */
-	size_t space; /* bytes of out that the last step has not filled */
-	union {
-		z_stream gzip;
-		bz_stream bzip2;
-		lzma_stream xz;
-		ZSTD_DStream *zstd;
-	};
+	char *next;  /* in in */
+	size_t left; /* bytes at next */
 };
 
-/* init() and step() return 0 or -errno, and step() 1 at the end of a member. */
 struct codec {
 	const char *magic;
-	int (*init)(struct stream *stream);
-	int (*step)(struct stream *stream);
-	void (*exit)(struct stream *stream);
-	int (*run)(struct stream *stream); /* instead of the three */
+	enum decoder_format format;
+	int (*run)(struct stream *stream); /* instead of a decoder */
 };
 
-static void stream_advance(struct stream *stream, size_t left, size_t space)
+static void stream_advance(struct stream *stream, size_t left)
 {
 	stream->next += stream->left - left;
 	stream->left = left;
-	stream->space = space;
 }
 
 /* Returns false at the end of the file. */
@@ -69,105 +54,9 @@ static bool stream_read(struct stream *stream, void *out, size_t n)
 
 		out = mempcpy(out, stream->next, part);
 		n -= part;
-		stream_advance(stream, stream->left - part, 0);
+		stream_advance(stream, stream->left - part);
 	}
 	return !n;
-}
-
-static int gzip_init(struct stream *stream)
-{
-	stream->gzip = (z_stream){ 0 };
-	return inflateInit2(&stream->gzip, 16 + MAX_WBITS) == Z_OK ? 0 : -ENOMEM;
-}
-
-static int gzip_step(struct stream *stream)
-{
-	z_stream *z = &stream->gzip;
-	int code;
-
-	z->next_in = (Bytef *)stream->next;
-	z->avail_in = (uInt)stream->left;
-	z->next_out = (Bytef *)stream->out;
-	z->avail_out = CHUNK;
-	code = inflate(z, Z_NO_FLUSH);
-	stream_advance(stream, z->avail_in, z->avail_out);
-	return code == Z_OK ? 0 : code == Z_STREAM_END ? 1 : code == Z_MEM_ERROR ? -ENOMEM : -EILSEQ;
-}
-
-static void gzip_exit(struct stream *stream)
-{
-	inflateEnd(&stream->gzip);
-}
-
-static int bzip2_init(struct stream *stream)
-{
-	stream->bzip2 = (bz_stream){ 0 };
-	return BZ2_bzDecompressInit(&stream->bzip2, 0, 0) == BZ_OK ? 0 : -ENOMEM;
-}
-
-static int bzip2_step(struct stream *stream)
-{
-	bz_stream *z = &stream->bzip2;
-	int code;
-
-	z->next_in = stream->next;
-	z->avail_in = (unsigned)stream->left;
-	z->next_out = stream->out;
-	z->avail_out = CHUNK;
-	code = BZ2_bzDecompress(z);
-	stream_advance(stream, z->avail_in, z->avail_out);
-	return code == BZ_OK ? 0 : code == BZ_STREAM_END ? 1 : code == BZ_MEM_ERROR ? -ENOMEM : -EILSEQ;
-}
-
-static void bzip2_exit(struct stream *stream)
-{
-	BZ2_bzDecompressEnd(&stream->bzip2);
-}
-
-static int xz_init(struct stream *stream)
-{
-	stream->xz = (lzma_stream)LZMA_STREAM_INIT;
-	return lzma_stream_decoder(&stream->xz, XZ_MEMORY_MAX, 0) == LZMA_OK ? 0 : -ENOMEM;
-}
-
-static int xz_step(struct stream *stream)
-{
-	lzma_stream *z = &stream->xz;
-	lzma_ret code;
-
-	z->next_in = (const uint8_t *)stream->next;
-	z->avail_in = stream->left;
-	z->next_out = (uint8_t *)stream->out;
-	z->avail_out = CHUNK;
-	code = lzma_code(z, LZMA_RUN);
-	stream_advance(stream, z->avail_in, z->avail_out);
-	return code == LZMA_OK ? 0 : code == LZMA_STREAM_END ? 1 : code == LZMA_MEM_ERROR ? -ENOMEM : -EILSEQ;
-}
-
-static void xz_exit(struct stream *stream)
-{
-	lzma_end(&stream->xz);
-}
-
-static int zstd_init(struct stream *stream)
-{
-	stream->zstd = ZSTD_createDStream();
-	return stream->zstd ? 0 : -ENOMEM;
-}
-
-static int zstd_step(struct stream *stream)
-{
-	ZSTD_inBuffer in = { stream->next, stream->left, 0 };
-	ZSTD_outBuffer out = { stream->out, CHUNK, 0 };
-	const size_t code = ZSTD_decompressStream(stream->zstd, &out, &in);
-
-	stream_advance(stream, in.size - in.pos, out.size - out.pos);
-	return ZSTD_isError(code) ? -EILSEQ : !code;
-}
-
-static void zstd_exit(struct stream *stream)
-{
-	ZSTD_freeDStream(stream->zstd);
 }
 
 /* The magic, the greatest size of a block, then blocks after their compressed size. Sizes are 32 bits, big-endian. */
@@ -208,11 +97,11 @@ static int plain_run(struct stream *stream)
 
 /* In a magic, '?' matches any byte. */
 static const struct codec codecs[] = {
-	{ "\x1f\x8b", gzip_init, gzip_step, gzip_exit },
-	{ "BZh?1AY&SY", bzip2_init, bzip2_step, bzip2_exit },
-	{ "BZh?\x17rE8P\x90", bzip2_init, bzip2_step, bzip2_exit }, /* without a block */
-	{ "\xfd\x37zXZ", xz_init, xz_step, xz_exit },
-	{ "\x28\xb5\x2f\xfd", zstd_init, zstd_step, zstd_exit },
+	{ "\x1f\x8b", DECODER_GZIP },
+	{ "BZh?1AY&SY", DECODER_BZIP2 },
+	{ "BZh?\x17rE8P\x90", DECODER_BZIP2 }, /* without a block */
+	{ "\xfd\x37zXZ", DECODER_XZ },
+	{ "\x28\xb5\x2f\xfd", DECODER_ZSTD },
 	{ LZ4_MAGIC, .run = lz4_run },
 	{ "CRYPTED\x03\x07", .run = encrypted_run }, /* Dovecot's mail-crypt plugin */
 	{ "", .run = plain_run },
@@ -230,23 +119,33 @@ static const struct codec *codec_find(const char *data, size_t n)
 	}
 }
 
+/* Returns 1 at the end of the member, 0 before it, or -errno. */
+static int member_step(struct stream *stream, struct decoder *decoder)
+{
+	const bool more = stream_fill(stream);
+	struct decoder_buffers buffers = { (uint8_t *)stream->next, stream->left, (uint8_t *)stream->out, CHUNK };
+	const enum decoder_result result = decoder_step(decoder, &buffers);
+	const size_t written = CHUNK - buffers.out_left;
+
+	stream_advance(stream, buffers.in_left);
+	if (result == DECODER_MEMORY)
+		return -ENOMEM;
+	if (result == DECODER_END)
+		return stream->sink(stream->arg, stream->out, written) ?: 1;
+	if (result != DECODER_MORE || (!more && !written))
+		return -EILSEQ;
+	return stream->sink(stream->arg, stream->out, written);
+}
+
 static int member_run(struct stream *stream, const struct codec *codec)
 {
-	int ended = 0, ret = codec->init(stream);
+	struct decoder *decoder = decoder_alloc(codec->format, DECODER_STRICT);
+	int ret = decoder ? 0 : -ENOMEM;
 
-	if (ret)
-		return ret;
-	while (!ret && !ended) {
-		const bool more = stream_fill(stream);
-
-		ended = codec->step(stream);
-		if (ended < 0 || (!ended && !more && stream->space == CHUNK))
-			ret = ended ? ended : -EILSEQ;
-		else
-			ret = stream->sink(stream->arg, stream->out, CHUNK - stream->space);
-	}
-	codec->exit(stream);
-	return ret;
+	while (!ret)
+		ret = member_step(stream, decoder);
+	decoder_free(decoder);
+	return ret < 0 ? ret : 0;
 }
 
 bool decompress_is_needed(const void *data, size_t n)
