@@ -37,7 +37,9 @@ bool container_member_is_class(const struct unpack_member *member)
 
 static bool abridged_may_hold_code(const struct unpack_member *member)
 {
-	if (container_member_is_class(member) || container_is_known(member->data, member->size))
+	if (container_member_is_class(member) || embedded_is_likely(member->data, member->size))
+		return true;
+	if (unpack_is_known(member->data, member->size) || image_is_known(member->data, member->size))
 		return true;
 	if (content_begins(member->data, member->size, "PK\3\4"))
 		return true;
@@ -109,5 +111,5 @@ int container_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_vis
 		return image_walk(&walk, data, len, budget);
 	if (ret)
 		return ret;
-	return embedded_walk(data, len, used, budget, visit, arg, why);
+	return embedded_walk(data, len, used, budget, member_filter, &walk, why);
 }

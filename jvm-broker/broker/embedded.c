@@ -8,8 +8,8 @@
 #include <sys/param.h>
 
 #include "jvm-broker/archive/archive.h"
+#include "jvm-broker/broker/lz4.h"
 #include "jvm-broker/broker/path.h"
-#include "jvm-broker/broker/xz.h"
 #include "jvm-broker/classfile/classfile.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
@@ -20,21 +20,23 @@
 #define ZIP_LOCAL_SIZE 30
 #define ZIP_END_SIZE 22
 #define SEVEN_ZIP_HEADER_SIZE 32
-#define ZSTD_MAGIC "\x28\xb5\x2f\xfd"
-#define ZSTD_BLOCK_HEADER_SIZE 3
-#define ZSTD_BLOCK_RLE 1
+#define GZIP_FIRST_BYTE 0x1f
+/* Charged for compressed data that is damaged: its decoder may have worked on a block that gave no output. */
+#define BLOCK_COST (128 << 10)
+#define BZIP2_BLOCK_COST (900 << 10)
 
 struct scan {
 	const uint8_t *data;
 	size_t len;
 	uint64_t *budget;
+	unpack_visitor *visit;
+	void *arg;
 	struct keel_buffer *why;
 };
 
 /* Of a member. It is empty if the header was a false one. */
 struct extent {
 	size_t start, end;
-	bool is_damaged; /* it ends at damage, so another member may begin inside it */
 };
 
 struct signature {
@@ -42,18 +44,17 @@ struct signature {
 	uint8_t at;         /* of the magic number in the header */
 	bool is_last_flags; /* the fourth byte varies */
 	bool (*is_plausible)(const uint8_t *header);
-	/* Extends an empty extent at the header. Returns as embedded_walk. */
+	/* Extends an empty extent at the header. Returns as embedded_walk. NULL for compressed data. */
 	int (*measure)(const struct scan *scan, struct extent *extent);
+	uint32_t damage_cost; /* of compressed data */
 };
 
-static uint64_t number_at(const uint8_t *at, unsigned len)
-{
-	uint64_t value = 0;
-
-	while (len--)
-		value = value << 8 | at[len];
-	return value;
-}
+/* Of compressed data whose members are being visited */
+struct stream_visit {
+	const struct scan *scan;
+	size_t at;
+	struct keel_buffer name;
+};
 
 static int scan_charge(const struct scan *scan, uint64_t bytes)
 {
@@ -114,11 +115,19 @@ static size_t zip_start(const uint8_t *data, size_t len)
 	return zip.prefix;
 }
 
+static uint16_t zip_name_len(const uint8_t *header)
+{
+	struct keel_cursor c;
+
+	keel_cursor_init(&c, header + 26, sizeof(uint16_t));
+	return keel_cursor_le16(&c);
+}
+
 /* APPNOTE 4.3.7. A false header costs a search of all that follows, and machine code compares with the magic number. */
 static bool zip_is_plausible(const uint8_t *header)
 {
-	const uint64_t name_len = number_at(header + 26, 2);
-	const bool has_version = header[4] < 100 && header[5] < 20, has_method = number_at(header + 8, 2) < 100;
+	const unsigned name_len = zip_name_len(header);
+	const bool has_version = header[4] < 100 && header[5] < 20, has_method = header[8] < 100 && !header[9];
 
 	if (!has_version || !has_method)
 		return false;
@@ -129,7 +138,7 @@ static bool zip_is_plausible(const uint8_t *header)
 static int zip_check_orphan(const struct scan *scan, size_t at)
 {
 	const struct archive_entry e = { .name = (const char *)scan->data + at + ZIP_LOCAL_SIZE,
-					 .name_len = (uint32_t)number_at(scan->data + at + 26, 2) };
+					 .name_len = zip_name_len(scan->data + at) };
 
 	if (e.name_len > scan->len - at - ZIP_LOCAL_SIZE)
 		return 0;
@@ -146,14 +155,18 @@ static int zip_measure(const struct scan *scan, struct extent *extent)
 	const uint8_t *data = scan->data, *record;
 
 	for (size_t at = start; (record = memmem(data + at, last + MAGIC_SIZE - at, "PK\5\6", MAGIC_SIZE)); at++) {
-		size_t end;
+		size_t end, directory_size;
+		struct keel_cursor c;
 
 		at = (size_t)(record - data);
-		end = at + ZIP_END_SIZE + number_at(record + 20, 2);
+		keel_cursor_init(&c, record + 12, ZIP_END_SIZE - 12);
+		directory_size = keel_cursor_le32(&c);
+		keel_cursor_skip(&c, sizeof(uint32_t));
+		end = at + ZIP_END_SIZE + keel_cursor_le16(&c);
 		if (end > scan->len)
 			continue;
 		/* The record's directory is read, and may begin before this ZIP. */
-		if (scan_charge(scan, HEADER_COST + MIN(number_at(record + 12, 4), at)))
+		if (scan_charge(scan, HEADER_COST + MIN(directory_size, at)))
 			return -EBADMSG;
 		if (zip_start(data, end) != start)
 			continue;
@@ -168,98 +181,28 @@ static int zip_measure(const struct scan *scan, struct extent *extent)
 	return scan_charge(scan, scan->len - start);
 }
 
-static int stream_measure_until(const struct scan *scan, struct extent *extent, size_t end)
+/* xz and 7z keep a checksum of their header at the same place. */
+static bool header_crc_matches(const uint8_t *header, size_t at, size_t len)
 {
-	struct unpack_extent stream;
-	const int ret =
-		unpack_measure(scan->data + extent->start, end - extent->start, scan->budget, &stream, scan->why);
+	struct keel_cursor c;
 
-	if (ret)
-		return ret;
-	extent->end += stream.size;
-	extent->is_damaged = stream.is_damaged;
-	return scan_charge(scan, stream.examined);
-}
-
-static int stream_measure(const struct scan *scan, struct extent *extent)
-{
-	return stream_measure_until(scan, extent, scan->len);
-}
-
-/* RFC 1952 2.3.1: FLG, XFL and OS. Three bytes of magic number alone occur once in 16 MiB. */
-static bool gzip_is_plausible(const uint8_t *header)
-{
-	return header[3] < 0x20 && header[8] <= 4 && (header[9] < 32 || header[9] == 255);
+	keel_cursor_init(&c, header + 8, sizeof(uint32_t));
+	return archive_crc(header + at, len) == keel_cursor_le32(&c);
 }
 
 static bool xz_is_plausible(const uint8_t *header)
 {
-	return archive_crc(header + 6, 2) == number_at(header + 8, 4);
+	return header_crc_matches(header, 6, 2);
 }
 
-static int xz_measure(const struct scan *scan, struct extent *extent)
+static bool lzip_is_plausible(const uint8_t *header)
 {
-	const size_t size = xz_stream_size(scan->data + extent->start, scan->len - extent->start);
-
-	if (scan_charge(scan, size))
-		return -EBADMSG;
-	return stream_measure_until(scan, extent, extent->start + size);
-}
-
-/* RFC 8878 3.1.1, after the magic number. Returns the number of blocks. */
-static size_t zstd_frame_skip(struct keel_cursor *c)
-{
-	static const uint8_t dictionary_sizes[] = { 0, 1, 2, 4 }, content_sizes[] = { 0, 2, 4, 8 };
-	const unsigned flags = keel_cursor_u8(c);
-	const bool is_single_segment = flags & 0x20, has_checksum = flags & 4;
-	const unsigned content_size = content_sizes[flags >> 6] ?: is_single_segment;
-	const uint8_t *header;
-	size_t blocks = 0;
-
-	keel_cursor_skip(c, !is_single_segment + dictionary_sizes[flags & 3] + content_size);
-	while ((header = keel_cursor_take(c, ZSTD_BLOCK_HEADER_SIZE))) {
-		const uint64_t block = number_at(header, ZSTD_BLOCK_HEADER_SIZE);
-
-		blocks++;
-		keel_cursor_skip(c, (block >> 1 & 3) == ZSTD_BLOCK_RLE ? 1 : block >> 3);
-		if (block & 1)
-			break;
-	}
-	keel_cursor_skip(c, has_checksum ? sizeof(uint32_t) : 0);
-	return blocks;
-}
-
-/* libarchive fails on data after the last frame. */
-static int zstd_measure(const struct scan *scan, struct extent *extent)
-{
-	size_t end = extent->start;
-
-	for (;;) {
-		const bool is_skippable = unpack_begins_skippable(scan->data + end, scan->len - end);
-		const uint8_t *magic;
-		struct keel_cursor c;
-		size_t blocks = 1;
-
-		keel_cursor_init(&c, scan->data + end, scan->len - end);
-		magic = keel_cursor_take(&c, MAGIC_SIZE);
-		if (is_skippable)
-			keel_cursor_skip(&c, keel_cursor_le32(&c));
-		else if (magic && !memcmp(magic, ZSTD_MAGIC, MAGIC_SIZE))
-			blocks = zstd_frame_skip(&c);
-		else
-			break;
-		if (scan_charge(scan, blocks * ZSTD_BLOCK_HEADER_SIZE))
-			return -EBADMSG;
-		if (!keel_cursor_ok(&c))
-			break;
-		end = scan->len - keel_cursor_left(&c);
-	}
-	return stream_measure_until(scan, extent, end);
+	return header[4] == 1;
 }
 
 static bool seven_zip_is_plausible(const uint8_t *header)
 {
-	return archive_crc(header + 12, 20) == number_at(header + 8, 4);
+	return header_crc_matches(header, 12, 20);
 }
 
 static int extent_grow(const struct scan *scan, struct extent *extent, uint64_t size)
@@ -272,9 +215,12 @@ static int extent_grow(const struct scan *scan, struct extent *extent, uint64_t 
 /* The header gives the offset and the size of the directory, which is last. */
 static int seven_zip_measure(const struct scan *scan, struct extent *extent)
 {
-	const uint8_t *header = scan->data + extent->start;
+	struct keel_cursor c;
+	uint64_t offset;
 
-	return extent_grow(scan, extent, SEVEN_ZIP_HEADER_SIZE + number_at(header + 12, 8) + number_at(header + 20, 8));
+	keel_cursor_init(&c, scan->data + extent->start + 12, 2 * sizeof(uint64_t));
+	offset = keel_cursor_le64(&c);
+	return extent_grow(scan, extent, SEVEN_ZIP_HEADER_SIZE + offset + keel_cursor_le64(&c));
 }
 
 /* Version 1.3 is the only one. */
@@ -285,20 +231,23 @@ static bool cab_is_plausible(const uint8_t *header)
 
 static int cab_measure(const struct scan *scan, struct extent *extent)
 {
-	return extent_grow(scan, extent, number_at(scan->data + extent->start + 8, 4));
+	struct keel_cursor c;
+
+	keel_cursor_init(&c, scan->data + extent->start + 8, sizeof(uint32_t));
+	return extent_grow(scan, extent, keel_cursor_le32(&c));
 }
 
 /* By the first byte of the magic number. Formats that only store files, such as tar, ar and ISO 9660, need no row. */
 static const struct signature signatures[256] = {
 	[0xca] = { "\xca\xfe\xba\xbe", .is_plausible = class_is_plausible, .measure = class_measure },
 	['P'] = { "PK\3\4", .is_plausible = zip_is_plausible, .measure = zip_measure },
-	[0x1f] = { "\x1f\x8b\x08", .is_last_flags = true, .is_plausible = gzip_is_plausible,
-		   .measure = stream_measure },
-	['1'] = { "1AY&", .at = 4, .measure = stream_measure },
-	[0xfd] = { "\3757zX", .is_plausible = xz_is_plausible, .measure = xz_measure },
-	[0x28] = { ZSTD_MAGIC, .measure = zstd_measure },
-	[0x04] = { "\x04\x22\x4d\x18", .measure = stream_measure },
-	['L'] = { "LZIP", .measure = stream_measure },
+	[GZIP_FIRST_BYTE] = { "\x1f\x8b\x08", .is_last_flags = true },
+	['1'] = { "1AY&", .at = 4, .damage_cost = BZIP2_BLOCK_COST },
+	[0xfd] = { "\3757zX", .is_plausible = xz_is_plausible, .damage_cost = BLOCK_COST },
+	[0x28] = { "\x28\xb5\x2f\xfd", .damage_cost = BLOCK_COST },
+	[0x04] = { LZ4_MAGIC },
+	[0x02] = { LZ4_LEGACY_MAGIC },
+	['L'] = { "LZIP", .is_plausible = lzip_is_plausible, .damage_cost = BLOCK_COST },
 	['7'] = { "7z\xbc\xaf", .is_plausible = seven_zip_is_plausible, .measure = seven_zip_measure },
 	['M'] = { "MSCF", .is_plausible = cab_is_plausible, .measure = cab_measure },
 };
@@ -309,7 +258,7 @@ static const struct signature *header_find(const uint8_t *data, size_t len, size
 	for (size_t i = *at; i + HEADER_SIZE <= len; i++) {
 		const struct signature *signature = &signatures[data[i]];
 
-		if (memcmp(data + i, signature->magic, 2) != 0 || !signature->measure)
+		if (memcmp(data + i, signature->magic, 2) != 0 || !signature->magic[0])
 			continue;
 		if (memcmp(data + i, signature->magic, MAGIC_SIZE - signature->is_last_flags) != 0)
 			continue;
@@ -332,6 +281,20 @@ bool embedded_is_possible(const uint8_t *data, size_t len)
 	return header_find(data, len, &at) && at < zip_start(data, len);
 }
 
+/* RFC 1952 2.3.1: FLG, XFL and OS. Readers ignore them, but the magic number alone occurs once in 16 MiB. */
+static bool gzip_is_usual(const uint8_t *header)
+{
+	return header[3] < 0x20 && header[8] <= 4 && (header[9] < 32 || header[9] == 255);
+}
+
+bool embedded_is_likely(const uint8_t *data, size_t len)
+{
+	for (size_t at = 0; header_find(data, len, &at); at++)
+		if (data[at] != GZIP_FIRST_BYTE || gzip_is_usual(data + at))
+			return true;
+	return false;
+}
+
 bool embedded_is_class(const uint8_t *data, size_t len)
 {
 	uint32_t size;
@@ -341,35 +304,75 @@ bool embedded_is_class(const uint8_t *data, size_t len)
 	return class_parse(data, len, &size) > 0 && size == len;
 }
 
+/* Both this and stream_walk() advance *at to where the search continues. */
+static int extent_visit(const struct scan *scan, const struct signature *signature, size_t *at)
+{
+	struct extent extent = { *at, *at };
+	char name[sizeof("@18446744073709551615")];
+	struct unpack_member member = { .name = name };
+	const int ret = signature->measure(scan, &extent);
+
+	if (ret)
+		return ret;
+	member.name_len = (size_t)snprintf(name, sizeof(name), "@%zu", *at);
+	member.data = scan->data + extent.start;
+	member.size = extent.end - extent.start;
+	*at = member.size ? extent.end : *at + 1;
+	return member.size ? scan->visit(scan->arg, &member) : 0;
+}
+
+static int stream_member_visit(void *arg, const struct unpack_member *member)
+{
+	struct stream_visit *stream = arg;
+	struct unpack_member named = *member;
+
+	keel_buffer_clear(&stream->name);
+	if (keel_buffer_printf(&stream->name, "@%zu!/%s", stream->at, member->name))
+		return -ENOMEM;
+	named.name = keel_buffer_text(&stream->name);
+	named.name_len = stream->name.len;
+	return stream->scan->visit(stream->scan->arg, &named);
+}
+
+static int stream_walk(const struct scan *scan, const struct signature *signature, size_t *at)
+{
+	struct stream_visit stream = { scan, *at };
+	struct unpack_extent extent;
+	const int ret = unpack_salvage(scan->data + *at, scan->len - *at, &extent, scan->budget, stream_member_visit,
+				       &stream, scan->why);
+
+	keel_buffer_free(&stream.name);
+	if (ret == -EBADMSG)
+		keel_buffer_printf(scan->why, ", in the compressed data at offset %zu", *at);
+	if (ret)
+		return ret;
+	/* A false header can lead past a true one. */
+	*at += extent.is_damaged ? 1 : extent.size;
+	return scan_charge(scan, UNPACK_DECODER_COST + extent.size + (extent.is_damaged ? signature->damage_cost : 0));
+}
+
 int embedded_walk(const uint8_t *data, size_t len, size_t from, uint64_t *budget, unpack_visitor *visit, void *arg,
 		  struct keel_buffer *why)
 {
-	const struct scan scan = { data, len, budget, why };
+	const struct scan scan = { data, len, budget, visit, arg, why };
 	const size_t tail = from < len ? zip_start(data, len) : len;
 
 	for (size_t at = from;;) {
 		/* java can find its ZIP in the stored blocks of a member, which then has led past it. */
 		const size_t limit = at <= tail ? tail : len;
 		const struct signature *signature = header_find(data, len, &at);
-		struct extent extent = { at, at, false };
-		char name[sizeof("@18446744073709551615")];
-		struct unpack_member member = { .name = name };
 		int ret;
 
 		if (!signature || at >= limit)
 			return 0;
 		ret = scan_charge(&scan, HEADER_COST);
-		if (!ret)
-			ret = signature->measure(&scan, &extent);
 		if (ret)
 			return ret;
-		member.name_len = (size_t)snprintf(name, sizeof(name), "@%zu", at);
-		member.data = data + extent.start;
-		member.size = extent.end - extent.start;
-		if (member.size)
-			ret = visit(arg, &member);
+		if (signature->measure)
+			ret = extent_visit(&scan, signature, &at);
+		else
+			ret = stream_walk(&scan, signature, &at);
 		if (ret)
 			return ret;
-		at = member.size && !extent.is_damaged ? extent.end : at + 1;
 	}
 }

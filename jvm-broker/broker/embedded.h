@@ -9,9 +9,14 @@
 
 /* Is there a plausible header before the ZIP that java finds in the data, if any? */
 bool embedded_is_possible(const uint8_t *data, size_t len);
+/* Is there a header that is unlikely to be a chance match? For data that cannot be walked. */
+bool embedded_is_likely(const uint8_t *data, size_t len);
 /* Is it exactly one class file, with bytecode? The JDK's ct.sym holds classes without, which no JVM would accept. */
 bool embedded_is_class(const uint8_t *data, size_t len);
-/* As unpack_walk, for what begins between from and the ZIP that java finds. A member is named "@OFFSET". */
+/*
+ * As unpack_walk, for what begins between from and the ZIP that java finds. A member is named "@OFFSET", or
+ * "@OFFSET!/NAME" in compressed data, which is read up to any damage.
+ */
 int embedded_walk(const uint8_t *data, size_t len, size_t from, uint64_t *budget, unpack_visitor *visit, void *arg,
 		  struct keel_buffer *why);
 

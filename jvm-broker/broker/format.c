@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "jvm-broker/broker/gzip.h"
+#include "jvm-broker/broker/lz4.h"
 #include "jvm-broker/broker/unpack.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
@@ -39,18 +39,19 @@ static bool compress_is_plausible(const uint8_t *data, size_t len)
 }
 
 #define MAGIC(at, text) at, text, sizeof(text) - 1
+#define LIBRARY(name) .coding = CODING_LIBRARY, .decoder = (name)
 static const struct format tar = { .support = archive_read_support_format_tar };
 static const struct format formats[] = {
-	{ MAGIC(0, GZIP_MAGIC), .filter = ARCHIVE_FILTER_GZIP },
-	{ MAGIC(4, "1AY&SY"), .filter = ARCHIVE_FILTER_BZIP2 },
-	{ MAGIC(4, "\x17rE8P\x90"), .filter = ARCHIVE_FILTER_BZIP2 }, /* an empty stream, which others may follow */
-	{ MAGIC(0, "\3757zXZ\0"), .filter = ARCHIVE_FILTER_XZ },
-	{ MAGIC(0, "LZIP\1"), .filter = ARCHIVE_FILTER_LZIP },
-	{ MAGIC(0, "\x5d\0"), lzma_is_plausible, .filter = ARCHIVE_FILTER_LZMA },
-	{ MAGIC(0, "\x28\xb5\x2f\xfd"), .filter = ARCHIVE_FILTER_ZSTD },
-	{ MAGIC(0, "\x04\x22\x4d\x18"), .filter = ARCHIVE_FILTER_LZ4 },
-	{ MAGIC(0, "\x02\x21\x4c\x18"), .filter = ARCHIVE_FILTER_LZ4 }, /* the legacy format */
-	{ MAGIC(0, "\xed\xab\xee\xdb"), .filter = ARCHIVE_FILTER_RPM },
+	{ MAGIC(0, "\x1f\x8b\x08"), LIBRARY(DECODER_GZIP) },
+	{ MAGIC(4, "1AY&SY"), LIBRARY(DECODER_BZIP2) },
+	{ MAGIC(4, "\x17rE8P\x90"), LIBRARY(DECODER_BZIP2) }, /* an empty stream, which others may follow */
+	{ MAGIC(0, "\3757zXZ\0"), LIBRARY(DECODER_XZ) },
+	{ MAGIC(0, "LZIP\1"), LIBRARY(DECODER_LZIP) },
+	{ MAGIC(0, "\x5d\0"), lzma_is_plausible, LIBRARY(DECODER_LZMA) },
+	{ MAGIC(0, "\x28\xb5\x2f\xfd"), LIBRARY(DECODER_ZSTD) },
+	{ MAGIC(0, LZ4_MAGIC), .coding = CODING_LZ4 },
+	{ MAGIC(0, LZ4_LEGACY_MAGIC), .coding = CODING_LZ4 },
+	{ MAGIC(0, "\xed\xab\xee\xdb"), .coding = CODING_RPM },
 	{ MAGIC(0, "0707010"), .support = archive_read_support_format_cpio }, /* an RPM's payload */
 	{ MAGIC(0, "!<arch>\ndebian-binary"), .support = archive_read_support_format_ar },
 	{ MAGIC(0, "7z\xbc\xaf\x27\x1c"), .support = archive_read_support_format_7zip, .seeks = true },
@@ -114,17 +115,25 @@ size_t format_skippable_size(const uint8_t *data, size_t len)
 	return size;
 }
 
+const struct format *format_find_magic(const uint8_t *data, size_t len)
+{
+	for (const struct format *format = formats; format < formats + KEEL_COUNT(formats); format++)
+		if (format_matches(format, data, len))
+			return format;
+	return NULL;
+}
+
 const struct format *format_find(const uint8_t *data, size_t len)
 {
 	const size_t skipped = format_skippable_size(data, len);
+	const struct format *format = format_find_magic(data + skipped, len - skipped);
 
 	/* First, as in tar(1): the header begins with a name, which can look like any magic number. */
 	if (tar_header_is_valid(data, len))
 		return &tar;
-	for (const struct format *format = formats; format < formats + KEEL_COUNT(formats); format++)
-		if (format_matches(format, data + skipped, len - skipped) && (format->filter || !skipped))
-			return format;
-	return NULL;
+	if (skipped && format && format->coding == CODING_NONE)
+		return NULL;
+	return format;
 }
 
 bool unpack_is_known(const uint8_t *data, size_t len)

@@ -1,11 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Private to unpack.c: recognizes its formats by their first bytes. */
+/* Private to unpack.c and stream.c: recognizes their formats by their first bytes. */
 #ifndef JVM_BROKER_BROKER_FORMAT_H
 #define JVM_BROKER_BROKER_FORMAT_H
 
 #include <archive.h>
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "tools/lib/decoder/decoder.h"
+
+enum format_coding {
+	CODING_NONE,
+	CODING_RPM, /* headers before the content */
+	CODING_LZ4,
+	CODING_LIBRARY,
+};
 
 struct format {
 	size_t at;
@@ -14,12 +23,15 @@ struct format {
 	bool (*is_plausible)(const uint8_t *data, size_t len); /* for a weak magic number */
 	int (*support)(struct archive *);                      /* NULL for a compressed file */
 	const char *refusal;                                   /* of a format that is only recognized */
-	int filter;                                            /* ARCHIVE_FILTER_* */
+	enum format_coding coding;
+	enum decoder_format decoder; /* for CODING_LIBRARY */
 	bool seeks;
 };
 
 /* NULL if it is unknown. */
 const struct format *format_find(const uint8_t *data, size_t len);
+/* The same by the magic number at the very start, and so without tar. */
+const struct format *format_find_magic(const uint8_t *data, size_t len);
 /* Returns the size of the skippable frames with which zstd and LZ4 data may begin (RFC 8878 3.1.2), as pzstd's does. */
 size_t format_skippable_size(const uint8_t *data, size_t len);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * One reader decompresses and another parses, so that every byte between them is counted. The format selects both: left
- * to itself, libarchive stacks decompressors without a bound on their work, and takes leading zeros for a tar archive.
+ * stream.c decompresses and libarchive parses, so that every byte between them is counted. libarchive's own filters stack
+ * without a bound on their work and withhold the output before damage. Left to itself, it takes zeros for a tar archive.
  */
 #include "jvm-broker/broker/unpack.h"
 
@@ -11,18 +11,17 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "jvm-broker/broker/format.h"
-#include "jvm-broker/broker/gzip.h"
+#include "jvm-broker/broker/stream.h"
 
 #define BLOCK_SIZE (64 << 10)
 #define TAR_RECORD_SIZE 10240
 
 struct unpack {
-	struct archive *stream, *parser;
-	struct gzip gzip; /* in place of the stream, if it has data */
-	bool pads;        /* a truncated stream continues with zeros */
-	bool padded;      /* the parser has got some */
-	bool spent;       /* the budget has run out */
+	struct archive *parser;
+	struct stream stream;
+	bool salvages; /* damage ends the stream, and is not a failure */
+	bool pads;     /* a stream that ends early continues with zeros */
+	bool padded;   /* the parser has got some */
 	uint64_t *budget;
 	uint64_t streamed, extracted; /* bytes; a sparse member is larger than its part of the stream */
 	uint64_t charged;             /* the greater of the two */
@@ -40,10 +39,10 @@ static int unpack_fail(struct unpack *u, const char *cause)
 	return -EBADMSG;
 }
 
-static int reader_fail(struct unpack *u, struct archive *reader)
+static int parser_fail(struct unpack *u)
 {
 	if (!u->why->len)
-		keel_buffer_printf(u->why, "cannot unpack it: %s", archive_error_string(reader) ?: "damaged data");
+		keel_buffer_printf(u->why, "cannot unpack it: %s", archive_error_string(u->parser) ?: "damaged data");
 	return -EBADMSG;
 }
 
@@ -51,29 +50,52 @@ static int budget_charge(struct unpack *u)
 {
 	const uint64_t used = u->streamed > u->extracted ? u->streamed : u->extracted;
 
-	u->spent = used - u->charged > *u->budget;
-	if (u->spent)
+	if (used - u->charged > *u->budget)
 		return unpack_fail(u, UNPACK_TOO_LARGE);
 	*u->budget -= used - u->charged;
 	u->charged = used;
 	return 0;
 }
 
-/* Fills the block, which is left empty at the end of the stream. */
-static int stream_read(struct unpack *u)
+static bool input_is_damaged(const struct unpack *u)
 {
-	la_ssize_t len = 0;
-	size_t end;
+	return u->stream.state == STREAM_TRUNCATED || u->stream.state == STREAM_DAMAGED;
+}
 
-	if (u->gzip.data)
-		len = gzip_read(&u->gzip, u->block, sizeof(u->block));
-	else if (archive_format(u->stream) != ARCHIVE_FORMAT_EMPTY)
-		len = archive_read_data(u->stream, u->block, sizeof(u->block));
-	if (len < 0 && u->gzip.data)
-		return len == -ENOMEM ? -ENOMEM : unpack_fail(u, "cannot unpack it: damaged gzip data");
-	if (len < 0)
-		return reader_fail(u, u->stream);
-	u->pending = end = (size_t)len;
+static int input_check(struct unpack *u)
+{
+	const struct format *format = u->stream.format;
+
+	if (u->salvages && input_is_damaged(u))
+		return 0;
+	switch (u->stream.state) {
+	case STREAM_TRUNCATED:
+		if (format->coding == CODING_LIBRARY && format->decoder == DECODER_GZIP)
+			return 0;
+		return unpack_fail(u, "cannot unpack it: truncated data");
+	case STREAM_DAMAGED:
+		return unpack_fail(u, "cannot unpack it: damaged data");
+	case STREAM_UNSUPPORTED:
+		return unpack_fail(u, "cannot unpack it: it needs an unknown filter or too large a window");
+	case STREAM_SPENT:
+		return unpack_fail(u, UNPACK_TOO_LARGE);
+	case STREAM_MEMORY:
+		unpack_fail(u, "cannot unpack it: out of memory");
+		return -ENOMEM;
+	default:
+		return 0;
+	}
+}
+
+/* Fills the block, which is left empty at the end of the stream. */
+static int block_read(struct unpack *u)
+{
+	size_t end = stream_read(&u->stream, u->block, sizeof(u->block));
+	const int ret = input_check(u);
+
+	if (ret)
+		return ret;
+	u->pending = end;
 	while (end && !u->block[end - 1])
 		end--;
 	if (end)
@@ -82,42 +104,15 @@ static int stream_read(struct unpack *u)
 	return budget_charge(u);
 }
 
-static int stream_open(struct unpack *u, int filter, const uint8_t *data, size_t len)
-{
-	struct archive_entry *entry;
-
-	if (filter == ARCHIVE_FILTER_GZIP)
-		return gzip_init(&u->gzip, data, len) ? -ENOMEM : stream_read(u);
-	archive_read_support_format_raw(u->stream);
-	archive_read_support_format_empty(u->stream);
-	/* A warning would mean that libarchive runs a program to decompress. */
-	if (archive_read_append_filter(u->stream, filter))
-		return reader_fail(u, u->stream);
-	/* A stream that fails before its first byte opens like an empty one, but leaves a message. */
-	if (archive_read_open_memory(u->stream, data, len) || archive_error_string(u->stream))
-		return reader_fail(u, u->stream);
-	if (archive_read_next_header(u->stream, &entry) < ARCHIVE_OK)
-		return reader_fail(u, u->stream);
-	return stream_read(u);
-}
-
-/* The input that the stream has consumed */
-static size_t stream_used(const struct unpack *u)
-{
-	const la_int64_t used = u->gzip.data ? (la_int64_t)u->gzip.used : archive_filter_bytes(u->stream, -1);
-
-	return used > 0 ? (size_t)used : 0;
-}
-
 /* tar --ignore-zeros would read on. Old versions of Ant leave stale bytes in the rest of the last record. */
-static int stream_finish(struct unpack *u)
+static int input_finish(struct unpack *u)
 {
 	const uint64_t parsed = (uint64_t)archive_filter_bytes(u->parser, 0);
 	const uint64_t end = (parsed + TAR_RECORD_SIZE - 1) / TAR_RECORD_SIZE * TAR_RECORD_SIZE;
 	int ret;
 
 	do
-		ret = stream_read(u);
+		ret = block_read(u);
 	while (!ret && u->pending);
 	if (!ret && u->zeros_at > end)
 		return unpack_fail(u, "data follows the end of the archive");
@@ -129,10 +124,10 @@ static la_ssize_t parser_feed(struct archive *parser, void *arg, const void **bl
 	struct unpack *u = arg;
 	size_t len;
 
-	if (!u->pending && stream_read(u))
+	if (!u->pending && block_read(u))
 		return ARCHIVE_FATAL;
 	/* tar extracts the part of a member that precedes the cut, which libarchive would drop. */
-	if (!u->pending && u->pads && u->gzip.truncated) {
+	if (!u->pending && u->pads && input_is_damaged(u)) {
 		u->pending = sizeof(u->block);
 		memset(u->block, 0, u->pending);
 		u->padded = true;
@@ -145,14 +140,14 @@ static la_ssize_t parser_feed(struct archive *parser, void *arg, const void **bl
 
 static int parser_open(struct unpack *u, const struct format *format, const uint8_t *data, size_t len)
 {
-	const size_t skipped = format->filter ? format_skippable_size(data, len) : 0;
 	int ret;
 
 	if (format->seeks) {
 		format->support(u->parser);
-		return archive_read_open_memory(u->parser, data, len) ? reader_fail(u, u->parser) : 0;
+		return archive_read_open_memory(u->parser, data, len) ? parser_fail(u) : 0;
 	}
-	ret = stream_open(u, format->filter, data + skipped, len - skipped);
+	stream_init(&u->stream, format, data, len, u->budget);
+	ret = block_read(u);
 	if (ret)
 		return ret;
 	/* Any other content is a single member, which the visitor may unpack in turn. */
@@ -164,7 +159,7 @@ static int parser_open(struct unpack *u, const struct format *format, const uint
 		archive_read_support_format_raw(u->parser);
 	else
 		archive_read_support_format_empty(u->parser);
-	return archive_read_open(u->parser, u, NULL, parser_feed, NULL) ? reader_fail(u, u->parser) : 0;
+	return archive_read_open(u->parser, u, NULL, parser_feed, NULL) ? parser_fail(u) : 0;
 }
 
 static int member_read(struct unpack *u, struct unpack_member *member)
@@ -184,7 +179,7 @@ static int member_read(struct unpack *u, struct unpack_member *member)
 			return -ENOMEM;
 		len = archive_read_data(u->parser, content->data + content->len, BLOCK_SIZE);
 		if (len < 0)
-			return reader_fail(u, u->parser);
+			return parser_fail(u);
 		content->len += (size_t)len;
 		u->extracted += (size_t)len;
 		if (budget_charge(u))
@@ -209,7 +204,7 @@ static int members_visit(struct unpack *u, unpack_visitor *visit, void *arg)
 			return 0;
 		/* A name that is not ASCII causes a warning. */
 		if (ret != ARCHIVE_OK && ret != ARCHIVE_WARN)
-			return reader_fail(u, u->parser);
+			return parser_fail(u);
 		member.name = archive_entry_pathname(entry) ?: "?";
 		member.name_len = strlen(member.name);
 		ret = member_read(u, &member);
@@ -220,20 +215,18 @@ static int members_visit(struct unpack *u, unpack_visitor *visit, void *arg)
 	}
 }
 
-static int unpack_run(struct unpack *u, const uint8_t *data, size_t len, size_t *used, unpack_visitor *visit, void *arg)
+static int unpack_run(struct unpack *u, const struct format *format, const uint8_t *data, size_t len,
+		      unpack_visitor *visit, void *arg)
 {
-	const struct format *format = format_find(data, len);
 	int ret;
 
-	assert(format);
 	if (format->refusal)
 		return unpack_fail(u, format->refusal);
 	ret = parser_open(u, format, data, len);
 	if (!ret)
 		ret = members_visit(u, visit, arg);
 	if (!ret && !format->seeks)
-		ret = stream_finish(u);
-	*used = format->filter ? format_skippable_size(data, len) + stream_used(u) : len;
+		ret = input_finish(u);
 	/* A parser can take a failure of the stream for its end. */
 	if (!ret && u->why->len)
 		return -EBADMSG;
@@ -243,8 +236,7 @@ static int unpack_run(struct unpack *u, const uint8_t *data, size_t len, size_t 
 static void unpack_free(struct unpack *u)
 {
 	archive_read_free(u->parser);
-	archive_read_free(u->stream);
-	gzip_exit(&u->gzip);
+	stream_exit(&u->stream);
 	keel_buffer_free(&u->content);
 	free(u);
 }
@@ -256,11 +248,10 @@ static struct unpack *unpack_alloc(uint64_t *budget, struct keel_buffer *why)
 	assert(!why->len);
 	if (!u)
 		return NULL;
-	u->stream = archive_read_new();
 	u->parser = archive_read_new();
 	u->budget = budget;
 	u->why = why;
-	if (u->stream && u->parser)
+	if (u->parser)
 		return u;
 	unpack_free(u);
 	return NULL;
@@ -269,60 +260,35 @@ static struct unpack *unpack_alloc(uint64_t *budget, struct keel_buffer *why)
 int unpack_walk(const uint8_t *data, size_t len, size_t *used, uint64_t *budget, unpack_visitor *visit, void *arg,
 		struct keel_buffer *why)
 {
+	const struct format *format = format_find(data, len);
 	struct unpack *u = unpack_alloc(budget, why);
 	int ret;
 
+	assert(format);
 	if (!u)
 		return -ENOMEM;
-	ret = unpack_run(u, data, len, used, visit, arg);
+	ret = unpack_run(u, format, data, len, visit, arg);
+	*used = len - keel_cursor_left(&u->stream.in);
 	unpack_free(u);
 	return ret;
 }
 
-/* Sets the extent's size to the input before any damage, which is only an estimate if there is some. */
-static int stream_drain(const uint8_t *data, size_t len, uint64_t *budget, struct unpack_extent *extent,
-			struct keel_buffer *why)
+int unpack_salvage(const uint8_t *data, size_t len, struct unpack_extent *extent, uint64_t *budget,
+		   unpack_visitor *visit, void *arg, struct keel_buffer *why)
 {
-	const struct format *format = format_find(data, len);
+	const struct format *format = format_find_magic(data, len);
 	struct unpack *u;
 	int ret;
 
-	*extent = (struct unpack_extent){ 0 };
-	if (!format || !format->filter)
+	*extent = (struct unpack_extent){ .is_damaged = true };
+	if (!format || format->coding == CODING_NONE)
 		return 0;
 	u = unpack_alloc(budget, why);
 	if (!u)
 		return -ENOMEM;
-	ret = stream_open(u, format->filter, data, len);
-	while (!ret && u->pending)
-		ret = stream_read(u);
-	extent->examined = stream_used(u);
-	extent->is_damaged = ret == -EBADMSG && !u->spent;
-	/* After zstd's magic number, a few chance bytes can describe a long run. */
-	extent->is_genuine = u->streamed && format->filter != ARCHIVE_FILTER_ZSTD;
-	/* zlib consumes the byte that it rejects. */
-	if (u->streamed || ret)
-		extent->size = extent->examined - (ret && u->gzip.data);
+	u->salvages = true;
+	ret = unpack_run(u, format, data, len, visit, arg);
+	*extent = (struct unpack_extent){ len - keel_cursor_left(&u->stream.in), input_is_damaged(u) };
 	unpack_free(u);
-	if (!extent->is_damaged)
-		return ret;
-	keel_buffer_clear(why);
-	return 0;
-}
-
-int unpack_measure(const uint8_t *data, size_t len, uint64_t *budget, struct unpack_extent *extent,
-		   struct keel_buffer *why)
-{
-	struct unpack_extent before;
-	int ret = stream_drain(data, len, budget, extent, why);
-
-	if (ret || !extent->is_damaged)
-		return ret;
-	ret = stream_drain(data, extent->size, budget, &before, why);
-	/* Other readers deliver what precedes the damage, so a genuine stream stays a member, and fails its walk. */
-	if (!before.is_damaged)
-		extent->size = before.size;
-	else if (!before.is_genuine)
-		extent->size = 0;
 	return ret;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads tar archives, packages and compressed files with libarchive, whose type names clash with archive/archive.h. */
+/* Reads tar archives, packages and compressed files (with libarchive, whose type names clash with archive/archive.h). */
 #ifndef JVM_BROKER_BROKER_UNPACK_H
 #define JVM_BROKER_BROKER_UNPACK_H
 
@@ -7,6 +7,7 @@
 
 #define UNPACK_MEMBER_MAX ((size_t)256 << 20)
 #define UNPACK_END_SIZE ((size_t)128 << 10) /* more than java searches for a ZIP's end record */
+#define UNPACK_DECODER_COST (16 << 10)      /* charged like unpacked bytes for the start of a decoder */
 #define UNPACK_TOO_LARGE "its unpacked size exceeds limits.unpacked"
 
 /* Borrowed until the visitor returns. */
@@ -18,12 +19,10 @@ struct unpack_member {
 	bool abridged; /* it exceeds UNPACK_MEMBER_MAX; only the first and the last UNPACK_END_SIZE bytes are its own */
 };
 
-/* Of compressed data that other data may follow */
+/* Of the input that a walk has read */
 struct unpack_extent {
-	size_t size;     /* of the part that can be read, or that is genuine but damaged; 0 if there is none */
-	size_t examined; /* input that was read to find it */
-	bool is_damaged; /* the part is followed by damage or foreign data that the decompressor tried to read */
-	bool is_genuine; /* it gave output, which no chance match does */
+	size_t size;
+	bool is_damaged; /* or truncated */
 };
 
 /* A result other than 0 stops the walk, which returns it. */
@@ -40,8 +39,8 @@ bool unpack_begins_skippable(const uint8_t *data, size_t len);
  */
 int unpack_walk(const uint8_t *data, size_t len, size_t *used, uint64_t *budget, unpack_visitor *visit, void *arg,
 		struct keel_buffer *why);
-/* Decompresses any data and discards the output. Returns 0, -ENOMEM, or -EBADMSG if the budget is spent. */
-int unpack_measure(const uint8_t *data, size_t len, uint64_t *budget, struct unpack_extent *extent,
-		   struct keel_buffer *why);
+/* As unpack_walk, for compressed data that may be a chance match: damage is its end. Other data counts as damaged. */
+int unpack_salvage(const uint8_t *data, size_t len, struct unpack_extent *extent, uint64_t *budget,
+		   unpack_visitor *visit, void *arg, struct keel_buffer *why);
 
 #endif

@@ -6,3 +6,7 @@ $(eval $(call fuzzer,broker_java_policy,tests/fuzz/broker_java_policy.c \
 		pattern trust vocabulary) \
 	$(patsubst %,tools/lib/policy/%.c,dte manifest match object parse token) \
 	$(patsubst %,tools/lib/keel/%.c,arena buffer cleanup cursor),,))
+$(eval $(call fuzzer,broker_container,tests/fuzz/broker_container.c \
+	$(patsubst %,jvm-broker/broker/%.c,container digest embedded format lz4 path stream unpack) tools/lib/decoder/decoder.c \
+	$(ARCHIVE) $(CLASSFILE) $(patsubst %,tools/lib/keel/%.c,arena base64 buffer cleanup cursor sort),\
+	libarchive libcrypto libdeflate liblzma libzstd zlib,-lbz2))

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Where another reader ignores a field of a header that the library checks, the library gets a header without it. */
+#include "jvm-broker/broker/stream.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "jvm-broker/broker/unpack.h"
+
+#define STEP_INPUT_MAX (64 << 10) /* libzstd does not count the input of a step that fails */
+#define MAGIC_SIZE 4
+#define GZIP_KNOWN_FLAGS 0x1f
+#define ZSTD_SINGLE_SEGMENT 0x20
+#define ZSTD_RESERVED 0x08
+#define ZSTD_CHECKSUM 0x04
+#define ZSTD_WINDOW_DESCRIPTOR ((DECODER_WINDOW_LOG_MAX - 10) << 3)
+#define RPM_LEAD_SIZE 96
+#define RPM_HEADER_MAGIC 0x8eade801
+#define RPM_ENTRY_SIZE 16
+
+static const enum stream_state states[] = {
+	[DECODER_MORE] = STREAM_READING,    [DECODER_END] = STREAM_ENDED,
+	[DECODER_DAMAGED] = STREAM_DAMAGED, [DECODER_UNSUPPORTED] = STREAM_UNSUPPORTED,
+	[DECODER_MEMORY] = STREAM_MEMORY,
+};
+
+static void zeros_skip(struct keel_cursor *in)
+{
+	while (keel_cursor_left(in) && !*in->at)
+		keel_cursor_skip(in, 1);
+}
+
+/* Skips the lead, the signature and the header, which the payload follows. */
+static enum stream_state rpm_begin(struct keel_cursor *in)
+{
+	enum stream_state state = STREAM_DAMAGED;
+
+	keel_cursor_skip(in, RPM_LEAD_SIZE);
+	for (struct keel_cursor ahead = *in; keel_cursor_be32(&ahead) == RPM_HEADER_MAGIC; *in = ahead) {
+		uint64_t size;
+
+		keel_cursor_skip(&ahead, sizeof(uint32_t));
+		size = (uint64_t)keel_cursor_be32(&ahead) * RPM_ENTRY_SIZE;
+		size += keel_cursor_be32(&ahead);
+		state = keel_cursor_skip(&ahead, size) ? STREAM_READING : STREAM_TRUNCATED;
+		zeros_skip(&ahead);
+	}
+	return state;
+}
+
+static enum stream_state header_feed(struct stream *stream, const uint8_t *header, size_t len)
+{
+	uint8_t none;
+	struct decoder_buffers buffers = { header, len, &none, 0 };
+
+	return states[decoder_step(stream->decoder, &buffers)];
+}
+
+/* GZIPInputStream ignores the reserved flags. */
+static enum stream_state gzip_begin(struct stream *stream)
+{
+	uint8_t header[MAGIC_SIZE];
+
+	if (!keel_cursor_copy(&stream->in, header, sizeof(header)))
+		return STREAM_TRUNCATED;
+	header[3] &= GZIP_KNOWN_FLAGS;
+	return header_feed(stream, header, sizeof(header));
+}
+
+/* Ant's reader does not expect the first two bytes. */
+static enum stream_state bzip2_begin(struct stream *stream)
+{
+	keel_cursor_skip(&stream->in, MAGIC_SIZE);
+	return header_feed(stream, (const uint8_t *)"BZh9", MAGIC_SIZE);
+}
+
+/* RFC 8878 3.1.1.1. A false header can claim any window, so a large one fails only when the output fills the decoder's. */
+static enum stream_state zstd_begin(struct stream *stream)
+{
+	static const uint8_t header[] = { 0x28, 0xb5, 0x2f, 0xfd, 0, ZSTD_WINDOW_DESCRIPTOR };
+	static const uint8_t dictionary_sizes[] = { 0, 1, 2, 4 }, content_sizes[] = { 0, 2, 4, 8 };
+	struct keel_cursor *in = &stream->in;
+	uint32_t dictionary = 0;
+	bool is_single_segment;
+	unsigned flags;
+
+	keel_cursor_skip(in, MAGIC_SIZE);
+	flags = keel_cursor_u8(in);
+	is_single_segment = flags & ZSTD_SINGLE_SEGMENT;
+	if (is_single_segment || keel_cursor_u8(in) > ZSTD_WINDOW_DESCRIPTOR)
+		stream->output_left = 1 << DECODER_WINDOW_LOG_MAX;
+	keel_cursor_copy(in, &dictionary, dictionary_sizes[flags & 3]);
+	if (!keel_cursor_skip(in, content_sizes[flags >> 6] ?: is_single_segment))
+		return STREAM_TRUNCATED;
+	if (dictionary || (flags & ZSTD_RESERVED))
+		return STREAM_DAMAGED;
+	stream->trailer_size = flags & ZSTD_CHECKSUM ? sizeof(uint32_t) : 0;
+	return header_feed(stream, header, sizeof(header));
+}
+
+static enum stream_state member_begin(struct stream *stream)
+{
+	const struct format *format = stream->format;
+
+	stream->output_left = UINT64_MAX;
+	if (format->coding == CODING_NONE)
+		return STREAM_READING;
+	if (format->coding == CODING_RPM)
+		return rpm_begin(&stream->in);
+	if (format->coding == CODING_LZ4)
+		return lz4_init(&stream->lz4, &stream->in) ? STREAM_READING : STREAM_DAMAGED;
+	/* libzstd reads one frame after another, and so keeps its window. */
+	if (!stream->decoder || format->decoder != DECODER_ZSTD) {
+		decoder_free(stream->decoder);
+		stream->decoder = decoder_alloc(format->decoder, DECODER_LENIENT);
+	}
+	if (!stream->decoder)
+		return STREAM_MEMORY;
+	switch (format->decoder) {
+	case DECODER_GZIP:
+		return gzip_begin(stream);
+	case DECODER_BZIP2:
+		return bzip2_begin(stream);
+	case DECODER_ZSTD:
+		return zstd_begin(stream);
+	default:
+		return STREAM_READING;
+	}
+}
+
+/* Begins the next member, if one of the same kind follows. */
+static enum stream_state member_next(struct stream *stream)
+{
+	const struct format *format = stream->format, *next;
+	struct keel_cursor ahead;
+	uint64_t cost;
+	bool follows;
+
+	if (!keel_cursor_skip(&stream->in, stream->trailer_size))
+		return STREAM_TRUNCATED;
+	ahead = stream->in;
+	if (format->decoder == DECODER_XZ)
+		zeros_skip(&ahead);
+	keel_cursor_skip(&ahead, format_skippable_size(ahead.at, keel_cursor_left(&ahead)));
+	next = format_find_magic(ahead.at, keel_cursor_left(&ahead));
+	follows = next && next->coding == format->coding && next->decoder == format->decoder;
+	cost = (uint64_t)(ahead.at - stream->in.at) + (follows ? UNPACK_DECODER_COST : 0);
+	if (cost > *stream->budget)
+		return STREAM_SPENT;
+	*stream->budget -= cost;
+	if (!follows)
+		return STREAM_ENDED;
+	stream->in = ahead;
+	return member_begin(stream);
+}
+
+static enum stream_state plain_step(struct keel_cursor *in, struct decoder_buffers *buffers)
+{
+	const size_t len = MIN(keel_cursor_left(in), buffers->out_left);
+
+	keel_cursor_copy(in, buffers->out, len);
+	buffers->out += len;
+	buffers->out_left -= len;
+	return len ? STREAM_READING : STREAM_ENDED;
+}
+
+static enum stream_state library_step(struct stream *stream, struct decoder_buffers *buffers)
+{
+	const size_t offered = MIN(keel_cursor_left(&stream->in), STEP_INPUT_MAX), space = buffers->out_left;
+	enum decoder_result result;
+	size_t written;
+
+	buffers->in = stream->in.at;
+	buffers->in_left = offered;
+	result = decoder_step(stream->decoder, buffers);
+	keel_cursor_skip(&stream->in, offered - buffers->in_left);
+	written = space - buffers->out_left;
+	if (written > stream->output_left)
+		return STREAM_UNSUPPORTED;
+	stream->output_left -= written;
+	if (result == DECODER_MORE && !written && buffers->in_left == offered)
+		return STREAM_TRUNCATED;
+	return states[result];
+}
+
+void stream_init(struct stream *stream, const struct format *format, const uint8_t *data, size_t len, uint64_t *budget)
+{
+	memset(stream, 0, offsetof(struct stream, lz4));
+	stream->format = format;
+	stream->budget = budget;
+	keel_cursor_init(&stream->in, data, len);
+	if (format->coding != CODING_NONE)
+		keel_cursor_skip(&stream->in, format_skippable_size(data, len));
+	stream->state = member_begin(stream);
+}
+
+void stream_exit(struct stream *stream)
+{
+	decoder_free(stream->decoder);
+}
+
+size_t stream_read(struct stream *stream, uint8_t *out, size_t size)
+{
+	struct decoder_buffers buffers = { .out = out, .out_left = size };
+
+	while (buffers.out_left && stream->state == STREAM_READING) {
+		if (stream->format->coding == CODING_LIBRARY)
+			stream->state = library_step(stream, &buffers);
+		else if (stream->format->coding == CODING_LZ4)
+			stream->state = states[lz4_step(&stream->lz4, &stream->in, &buffers)];
+		else
+			stream->state = plain_step(&stream->in, &buffers);
+		if (stream->state == STREAM_ENDED)
+			stream->state = member_next(stream);
+	}
+	return size - buffers.out_left;
+}
