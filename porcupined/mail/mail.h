@@ -543,12 +543,15 @@ size_t mail_shard_queues(struct mail *mail, uint16_t firsts[STORE_BUCKETS]);
 
 #define MAIL_QUEUE_SHIFT 40
 
-/* The number by which operators know an entry of any queue. It stays below 2^53, for JSON. */
+/*
+ * The number by which operators know an entry of any queue. It stays below 2^53, for JSON. After a recovery an LSN has
+ * more bits than fit, so the number does not lead back to it.
+ */
 static inline uint64_t mail_queue_number(const struct store_message *entry)
 {
 	const uint64_t queue = store_id_is_hidden(&entry->mailbox) ? store_hidden_bucket(&entry->mailbox) + 1u : 0;
 
-	return queue << MAIL_QUEUE_SHIFT | entry->lsn;
+	return queue << MAIL_QUEUE_SHIFT | entry->lsn % (UINT64_C(1) << MAIL_QUEUE_SHIFT);
 }
 
 /* Whether host is the host name of another node of the cluster. */

@@ -103,7 +103,6 @@ int task_roles_read(const struct task *task, unsigned *roles)
 	struct list_row row;
 
 	*roles = 0;
-	/* Set for a login that may not use this From, and for a stranger whose proof has failed. */
 	if (task->job->message.flags & QUEUE_FOREIGN_AUTHOR)
 		return 0;
 	if (list_row_init(&row, &task->state.list, task->message.author))
