@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "porcupined/message/utf8.h"
+
 static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+,";
 
 static void put_unit(struct message_utf7_writer *w, uint32_t unit)
@@ -85,4 +87,23 @@ int message_utf7_next(struct message_utf7_reader *r, uint32_t *code)
 		return -EINVAL;
 	*code = 0x10000 + ((*code - 0xd800) << 10) + (low - 0xdc00);
 	return 1;
+}
+
+size_t message_utf7_decode(const char *name, size_t name_len, uint8_t *out, size_t max)
+{
+	struct message_utf7_reader reader = { (const uint8_t *)name, (const uint8_t *)name + name_len };
+	size_t len = 0;
+	uint32_t code;
+	int ret = 0;
+
+	while (!ret && reader.at < reader.end && len < max) {
+		if (*reader.at != '&') {
+			out[len++] = *reader.at++;
+			continue;
+		}
+		reader = (struct message_utf7_reader){ reader.at + 1, reader.end };
+		while (len < max && (ret = message_utf7_next(&reader, &code)) > 0)
+			len += message_utf8_write(out + len, code);
+	}
+	return ret ? 0 : len;
 }

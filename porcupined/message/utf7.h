@@ -35,4 +35,10 @@ struct message_utf7_reader {
 /* 1: *code is the next character; 0: there was none, at is behind the '-'; -EINVAL: this is no modified UTF-7. */
 int message_utf7_next(struct message_utf7_reader *r, uint32_t *code);
 
+/*
+ * Decodes a whole name into out, and stops once that has max bytes or more; it needs room for max + 4. Returns the
+ * length, or 0 if the name is malformed.
+ */
+size_t message_utf7_decode(const char *name, size_t name_len, uint8_t *out, size_t max);
+
 #endif

@@ -6,6 +6,7 @@
 
 #include "porcupined/front/delivery/filter_owner.h"
 #include "porcupined/message/message.h"
+#include "porcupined/message/utf7.h"
 
 #define KNOWN_SECONDS 60     /* for which a node believes that a mailbox exists */
 #define LIST_TIMEOUT_MS 1000 /* the copy can be handed over without the answer */
@@ -37,9 +38,8 @@ static int name_shown_length(const char *name)
 }
 
 /* RFC 9051 5.1. The exact spelling wins. */
-const char *owner_mailbox_find(const struct owner *owner, const char *name)
+static const char *name_find(const struct keel_buffer *names, const char *name)
 {
-	const struct keel_buffer *names = &owner->mailboxes;
 	const bool ascii = name_is_ascii(name);
 	const char *equivalent = NULL;
 
@@ -58,6 +58,20 @@ const char *owner_mailbox_find(const struct owner *owner, const char *name)
 			equivalent = other;
 	}
 	return equivalent;
+}
+
+/* Roundcube writes names in IMAP's modified UTF-7, which the account's home accepts too. */
+const char *owner_mailbox_find(const struct owner *owner, const char *name)
+{
+	const char *found = name_find(&owner->mailboxes, name);
+	uint8_t decoded[STORE_NAME_MAX + 4];
+	size_t len;
+
+	if (found || !strchr(name, '&'))
+		return found;
+	len = message_utf7_decode(name, strlen(name), decoded, STORE_NAME_MAX);
+	decoded[len] = '\0';
+	return len ? name_find(&owner->mailboxes, (const char *)decoded) : NULL;
 }
 
 /* The mark changes with the period, which ends at another time for each bucket. */

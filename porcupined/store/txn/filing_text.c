@@ -111,21 +111,9 @@ bool filing_keyword_next(struct record_text *keywords, struct record_text *name)
 
 struct record_text filing_name_decode(const struct record_text *name, uint8_t buffer[FILING_DECODED_SIZE])
 {
-	struct message_utf7_reader reader = { (const uint8_t *)name->at, (const uint8_t *)name->at + name->len };
-	uint16_t len = 0;
-	uint32_t code;
-	int r = 0;
+	const size_t len = message_utf7_decode(name->at, name->len, buffer, STORE_NAME_MAX);
 
-	while (!r && reader.at < reader.end && len < STORE_NAME_MAX) {
-		if (*reader.at != '&') {
-			buffer[len++] = *reader.at++;
-			continue;
-		}
-		reader = (struct message_utf7_reader){ reader.at + 1, reader.end };
-		while (len < STORE_NAME_MAX && (r = message_utf7_next(&reader, &code)) > 0)
-			len += message_utf8_write(buffer + len, code);
-	}
-	return (struct record_text){ (const char *)buffer, r ? 0 : len };
+	return (struct record_text){ (const char *)buffer, (uint16_t)len };
 }
 
 void filing_keyword_add(uint32_t index, uint32_t *flags, struct store_keyword_set *set)
