@@ -106,6 +106,9 @@ struct member_result member_process(const struct jar_maker *maker, struct entry_
 		result.certifier = name;
 		return result;
 	}
+	/* A class for a newer JDK may inherit methods that verify.image lacks. */
+	if (part->release > maker->release)
+		hand->passes.hierarchy = NULL;
 	hand->passes.certify = maker->policy->passes.certify && embeds;
 	result.change = entry_change(hand, content);
 	if (result.change.outcome == CHANGE_DONE && result.change.counts[CHANGE_CERTIFIED])

@@ -10,6 +10,8 @@
 #include "jvm-broker/rewrite/failing.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define VERSION_AT 4 /* offset of minor_version and major_version in a class file */
+
 static const struct {
 	const char *counter, *text;
 } outcomes[] = {
@@ -65,11 +67,15 @@ static bool wants_guards(const struct passes *passes)
 	return passes->guards.hook.owner;
 }
 
+static struct inherited_query passes_query(const struct passes *passes, const char *patterns)
+{
+	return (struct inherited_query){ patterns, passes->universe ?: passes->hierarchy, passes->scratch };
+}
+
 static enum rewrite_reason run_guards(struct rewrite *r, const struct verify_verdict *verdict,
 				      const struct passes *passes, struct change *change)
 {
-	const struct inherited_query query = { passes->guards.arg, passes->universe ?: passes->hierarchy,
-					       passes->scratch };
+	const struct inherited_query query = passes_query(passes, passes->guards.arg);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer regex = { 0 };
 	struct rewrite_guards guards = passes->guards;
 
@@ -92,9 +98,14 @@ static bool wants_meter(const struct passes *passes)
 static enum rewrite_reason run_meter(struct rewrite *r, const struct verify_verdict *verdict,
 				     const struct passes *passes, struct change *change)
 {
+	const struct inherited_query query = passes_query(passes, REWRITE_METER_ACCEPT);
+	const struct rewrite_meter_options options = { .domain = passes->domain,
+						       .allocations = !passes->skip_allocations,
+						       .inherited = inherited_match,
+						       .hierarchy = &query };
+
 	(void)verdict;
-	return rewrite_meter_selected(r, passes->runtime, passes->domain, !passes->skip_allocations,
-				      &change->counts[CHANGE_TICKS]);
+	return rewrite_meter_selected(r, passes->runtime, &options, &change->counts[CHANGE_TICKS]);
 }
 
 /* "a/b/DVM$" for the class a/b/C. False: the package name is too long. */
@@ -219,12 +230,41 @@ static bool settle(const struct passes *passes, struct rewrite *r, struct keel_a
 	return !result->n;
 }
 
+/*
+ * An interface can hold a run-time check only from Java 8 on, and without one its initializer is guarded in case of
+ * doubt. So it gets that version if it is sound under the newer rules; code that lacks stack map frames is not.
+ */
+static void interface_upgrade(const struct passes *passes, struct classfile *c, struct discharge_result *result,
+			      struct keel_arena *arena)
+{
+	static const uint8_t version[] = { 0, 0, 0, STATIC_CODE_SINCE };
+	const struct inherited_query query = passes_query(passes, passes->guards.arg);
+	const bool is_old = c->access & CLASSFILE_INTERFACE && c->major < STATIC_CODE_SINCE;
+	struct discharge_result verified;
+	struct classfile upgraded;
+	uint8_t *copy;
+
+	if (!is_old || !wants_guards(passes) || !query.patterns || !inherited_has_unknown(&query, c))
+		return;
+	copy = keel_arena_take(arena, c->size);
+	if (!copy)
+		return;
+	memcpy(copy, c->data, c->size);
+	memcpy(copy + VERSION_AT, version, sizeof(version));
+	if (classfile_parse(copy, c->size, arena, &upgraded, NULL) || judge(passes, &upgraded, arena, &verified) ||
+	    verified.n)
+		return;
+	*c = upgraded;
+	*result = verified;
+}
+
 static void change_parsed(const struct passes *passes, struct classfile *c, struct discharge_result *result,
 			  struct keel_arena *arena, struct keel_buffer *out, struct change *change)
 {
 	const uint8_t *octets = c->data;
 	const size_t len = c->size;
 
+	interface_upgrade(passes, c, result, arena);
 	for (size_t i = 0; i < KEEL_COUNT(all_passes);) {
 		KEEL_CLEANUP(rewrite_free) struct rewrite r;
 

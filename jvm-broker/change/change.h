@@ -25,7 +25,7 @@ struct passes {
 	bool skip_allocations; /* the meter does not count memory */
 	bool embed_certifier;  /* link checks call CHANGE_CERTIFIER_PREFIX "Certifier" in the class's own package */
 	const struct universe *universe;  /* what holds there need not be certified; NULL: none */
-	const struct universe *hierarchy; /* without a universe: classes that only guards rely on; NULL: none */
+	const struct universe *hierarchy; /* without a universe: classes that only resolve calls; NULL: none */
 	struct universe_scratch *scratch;
 	bool failing;     /* what is unsound by itself is put in the place of by a class that throws */
 	bool there;       /* and what is unsound in the universe, if nothing is missing there that would tell */

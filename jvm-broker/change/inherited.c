@@ -7,14 +7,13 @@
 
 #include "jvm-broker/change/named.h"
 
-#define PATTERN_MAX 1024 /* named_matches ignores longer ones */
-#define STEPS_MAX 512    /* supertypes visited for one call; a larger hierarchy is left to run time */
+#define PATTERN_MAX 1024   /* named_matches ignores longer ones */
+#define SUPERTYPES_MAX 256 /* visited for one call; a larger hierarchy is left to run time */
 
 struct search {
 	const struct inherited_query *query;
 	const struct classfile_reference_parts *callee;
 	uint32_t name, descriptor; /* of the callee, in the universe */
-	unsigned steps;
 };
 
 static bool class_matches(const struct search *s, const struct universe_class *c, const char *patterns)
@@ -43,23 +42,46 @@ static const struct universe_class *declarer_find(const struct search *s, const 
 	return NULL;
 }
 
-/* Matches c and its supertypes, up to the declaring class. */
-static enum rewrite_match supertypes_match(struct search *s, const struct universe_class *c,
+struct supertypes {
+	const struct universe_class *list[SUPERTYPES_MAX];
+	unsigned n;
+};
+
+/* Adds a class (may be NULL) once, however many paths lead to it. False: the list is full. */
+static bool supertypes_add(struct supertypes *types, const struct universe_class *c)
+{
+	if (!c)
+		return true;
+	for (unsigned i = 0; i < types->n; i++)
+		if (types->list[i] == c)
+			return true;
+	if (types->n == SUPERTYPES_MAX)
+		return false;
+	types->list[types->n++] = c;
+	return true;
+}
+
+/* Matches the named class and its supertypes, up to the declaring class. */
+static enum rewrite_match supertypes_match(const struct search *s, const struct universe_class *named,
 					   const struct universe_class *declarer)
 {
 	const struct universe *u = s->query->universe;
-	enum rewrite_match match;
+	struct supertypes types = { { named }, 1 };
 
-	if (++s->steps > STEPS_MAX)
-		return REWRITE_MATCH_UNKNOWN;
-	if (!c || !universe_is_subtype(u, s->query->scratch, c, declarer))
-		return REWRITE_MATCH_NO;
-	if (class_matches(s, c, s->query->patterns))
-		return REWRITE_MATCH_YES;
-	match = supertypes_match(s, universe_super(u, c), declarer);
-	for (unsigned i = 0; i < c->interfaces_n && match == REWRITE_MATCH_NO; i++)
-		match = supertypes_match(s, universe_class_named(u, u->numbers[c->interfaces + i]), declarer);
-	return match;
+	for (unsigned at = 0; at < types.n; at++) {
+		const struct universe_class *c = types.list[at];
+
+		if (class_matches(s, c, s->query->patterns) && universe_is_subtype(u, s->query->scratch, c, declarer))
+			return REWRITE_MATCH_YES;
+		if (c == declarer)
+			continue;
+		if (!supertypes_add(&types, universe_super(u, c)))
+			return REWRITE_MATCH_UNKNOWN;
+		for (unsigned i = 0; i < c->interfaces_n; i++)
+			if (!supertypes_add(&types, universe_class_named(u, u->numbers[c->interfaces + i])))
+				return REWRITE_MATCH_UNKNOWN;
+	}
+	return REWRITE_MATCH_NO;
 }
 
 /* The class that a pattern spells out before its last dot, if it is known with all its supertypes. */
@@ -78,7 +100,7 @@ static const struct universe_class *pattern_class(const struct universe *u, cons
 	return c && c->state == UNIVERSE_WHOLE ? c : NULL;
 }
 
-/* Could an unknown class inherit the callee from a class that matches? */
+/* Could any class inherit the callee from a class that matches? */
 static bool pattern_may_match(const struct search *s, const char *pattern)
 {
 	const struct universe_class *c = pattern_class(s->query->universe, pattern);
@@ -110,27 +132,51 @@ static bool pattern_next(const char **list, char pattern[PATTERN_MAX])
 	return true;
 }
 
+static bool patterns_may_match(const struct search *s)
+{
+	char pattern[PATTERN_MAX];
+
+	for (const char *list = s->query->patterns; pattern_next(&list, pattern);)
+		if (pattern_may_match(s, pattern))
+			return true;
+	return false;
+}
+
 enum rewrite_match inherited_match(const void *arg, const struct classfile_reference_parts *callee)
 {
 	const struct inherited_query *query = arg;
 	const struct universe *u = query->universe;
 	const struct universe_class *named = NULL, *declarer = NULL;
 	struct search s = { .query = query, .callee = callee };
-	char pattern[PATTERN_MAX];
 
 	if (u) {
 		s.name = universe_string(u, callee->name.data, callee->name.len);
 		s.descriptor = universe_string(u, callee->descriptor.data, callee->descriptor.len);
 		named = universe_find(u, callee->owner_name.data, callee->owner_name.len);
 	}
+	if (!patterns_may_match(&s))
+		return REWRITE_MATCH_NO;
 	if (named)
 		declarer = declarer_find(&s, named);
-	if (declarer)
-		return supertypes_match(&s, named, declarer);
-	for (const char *list = query->patterns; pattern_next(&list, pattern);)
-		if (pattern_may_match(&s, pattern))
-			return REWRITE_MATCH_UNKNOWN;
-	return REWRITE_MATCH_NO;
+	return declarer ? supertypes_match(&s, named, declarer) : REWRITE_MATCH_UNKNOWN;
+}
+
+bool inherited_has_unknown(const struct inherited_query *query, const struct classfile *c)
+{
+	struct classfile_reference_parts callee;
+
+	for (uint32_t i = 1; i < c->constants_n; i++) {
+		const unsigned tag = c->constants[i].tag;
+
+		if (tag != CLASSFILE_METHODREF && tag != CLASSFILE_INTERFACE_METHODREF)
+			continue;
+		if (classfile_reference(c, i, &callee) || CLASSFILE_TEXT_IS(callee.name, "<init>"))
+			continue;
+		if (!named_call((void *)query->patterns, &callee) &&
+		    inherited_match(query, &callee) == REWRITE_MATCH_UNKNOWN)
+			return true;
+	}
+	return false;
 }
 
 /* The length of the bracket expression that text begins with; 0 if there is none. */

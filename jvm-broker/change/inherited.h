@@ -14,6 +14,8 @@ struct inherited_query {
 
 /* For rewrite_guards.inherited; arg is a struct inherited_query. */
 enum rewrite_match inherited_match(const void *arg, const struct classfile_reference_parts *callee);
+/* Does the class have a call that can only be matched at run time? */
+bool inherited_has_unknown(const struct inherited_query *query, const struct classfile *c);
 /* Appends the patterns as one java.util.regex expression. */
 void inherited_regex(const char *patterns, struct keel_buffer *out);
 

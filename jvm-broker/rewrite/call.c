@@ -71,8 +71,8 @@ int rewrite_add_initializer(struct rewrite *r, const struct rewrite_body *body)
 				  classfile_pool_utf8(&r->pool, "()V", 3), body);
 }
 
-int rewrite_add_guard(struct rewrite *r, const char *descriptor, const struct rewrite_body *body, uint16_t *name,
-		      uint16_t *method)
+int rewrite_add_guard(struct rewrite *r, uint16_t flags, const char *descriptor, const struct rewrite_body *body,
+		      uint16_t *name, uint16_t *method)
 {
 	const struct classfile *c = r->from;
 	struct classfile_pool *pool = &r->pool;
@@ -86,5 +86,6 @@ int rewrite_add_guard(struct rewrite *r, const char *descriptor, const struct re
 	*method = rewrite_own_member(r, text, descriptor);
 	if (name)
 		*name = text;
-	return rewrite_add_method(r, CLASSFILE_PRIVATE | CLASSFILE_STATIC | CLASSFILE_SYNTHETIC, text, type, body);
+	return rewrite_add_method(r, CLASSFILE_PRIVATE | CLASSFILE_STATIC | CLASSFILE_SYNTHETIC | flags, text, type,
+				  body);
 }

@@ -22,9 +22,12 @@ uint16_t rewrite_own_member(struct rewrite *r, uint16_t name, const char *descri
 /* Runs straight code, which ends with a return, at the start of the class's initializer. 0 or -errno. */
 int rewrite_add_initializer(struct rewrite *r, const struct rewrite_body *body);
 
-/* Appends a private static synthetic method guard$N: *name (may be NULL) is the index of its name, *method what a call names. 0 or -errno. */
-int rewrite_add_guard(struct rewrite *r, const char *descriptor, const struct rewrite_body *body, uint16_t *name,
-		      uint16_t *method);
+/*
+ * Appends a private static synthetic method guard$N, with more flags: *name (may be NULL) is the index of its name,
+ * *method what a call names. 0 or -errno.
+ */
+int rewrite_add_guard(struct rewrite *r, uint16_t flags, const char *descriptor, const struct rewrite_body *body,
+		      uint16_t *name, uint16_t *method);
 
 /* Puts an opcode and the index behind it; returns 3, the octets they take. */
 static inline uint32_t rewrite_put_indexed(uint8_t *to, uint8_t opcode, uint16_t index)

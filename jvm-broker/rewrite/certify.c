@@ -196,7 +196,7 @@ static int make_guard(struct certifying *k, uint16_t *guard)
 	ret = code.failed
 		      ?: rewrite_add_field(k->r, CLASSFILE_PRIVATE | CLASSFILE_STATIC | CLASSFILE_SYNTHETIC, name, type,
 					   0);
-	ret = ret ?: rewrite_add_guard(k->r, "()V", &body, NULL, guard);
+	ret = ret ?: rewrite_add_guard(k->r, 0, "()V", &body, NULL, guard);
 	keel_buffer_free(&code);
 	return ret;
 }

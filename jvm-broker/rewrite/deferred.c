@@ -18,7 +18,7 @@
 #define CLASS "Ljava/lang/Class;"
 #define METHODS "[Ljava/lang/reflect/Method;"
 #define DECIDE "([Ljava/lang/Object;" STRING STRING STRING "[BI)Z"
-#define MATCHES "(" CLASS STRING STRING STRING CLASS "I)Z"
+#define MATCHES "(" CLASS STRING STRING STRING CLASS "ILjava/util/HashSet;)Z"
 #define DECLARER "(" CLASS STRING STRING CLASS ")" CLASS
 #define FIND "(" METHODS STRING STRING "I)" CLASS
 
@@ -26,36 +26,40 @@
 /* # stands for the prefix of the names. 4106 is HIDDEN. */
 static const char matcher[] =
 	/* (array of the named class, name, descriptor, regex, states, slot); a state is 1 unguarded, -1 guarded, 0 open */
-	"method 4106 #decide " DECIDE " 6 7 \n"
+	"method 4106 #decide " DECIDE " 8 7 \n"
 	"aload 4 | iload 5 | baload | iflt yes \n"
 	"from: | aload_0 | invokevirtual java/lang/Object.getClass ()" CLASS "\n"
 	"invokevirtual java/lang/Class.getComponentType ()" CLASS " | dup | astore 6 \n"
-	"aload_1 | aload_2 | aload_3 | aload 6 | iconst_0 | invokestatic .#matches " MATCHES " | ifne yes \n"
+	"aload_1 | aload_2 | aload_3 | aload 6 | iconst_0 \n"
+	"new java/util/HashSet | dup | invokespecial java/util/HashSet.<init> ()V \n"
+	"invokestatic .#matches " MATCHES " | ifne yes \n"
 	"aload 4 | iload 5 | iconst_1 | bastore | iconst_0 | ireturn \n"
 	/* Reflection failed on a class that has a matching supertype: the call is guarded. */
 	"unlinked: | pop | goto yes | denied: | pop \n"
 	"yes: | aload 4 | iload 5 | iconst_m1 | bastore | iconst_1 | ireturn \n"
 	"catch from unlinked unlinked java/lang/LinkageError | catch from unlinked denied java/lang/SecurityException | end \n"
 
-	/* (named class, name, descriptor, regex, one of its supertypes, 0): as supertypes_match of change/inherited.c */
-	"method 4106 #matches " MATCHES " 7 7 \n"
-	"aload 4 | ifnull no | aload 4 | invokevirtual java/lang/Class.getName ()" STRING " | ldc_w . \n"
+	/* (named class, name, descriptor, regex, a supertype, 0, those visited): as supertypes_match of inherited.c */
+	"method 4106 #matches " MATCHES " 8 8 \n"
+	"aload 4 | ifnull no | aload 6 | aload 4 \n"
+	"invokevirtual java/util/HashSet.add (Ljava/lang/Object;)Z | ifeq no \n"
+	"aload 4 | invokevirtual java/lang/Class.getName ()" STRING " | ldc_w . \n"
 	"invokevirtual java/lang/String.concat (" STRING ")" STRING " | aload_1 \n"
 	"invokevirtual java/lang/String.concat (" STRING ")" STRING " | aload_3 \n"
 	"invokevirtual java/lang/String.matches (" STRING ")Z | ifeq next \n"
 	/* The supertype is asked first: reflection fails on a class whose optional dependencies are missing. */
 	"aload 4 | aload_1 | aload_2 | aload 4 | invokestatic .#declarer " DECLARER " | ifnull next \n"
-	"aload_0 | aload_1 | aload_2 | aload_0 | invokestatic .#declarer " DECLARER " | dup | astore 6 | ifnull yes \n"
-	"aload 6 | aload 4 | invokevirtual java/lang/Class.isAssignableFrom (" CLASS ")Z | ifne yes \n"
+	"aload_0 | aload_1 | aload_2 | aload_0 | invokestatic .#declarer " DECLARER " | dup | astore 7 | ifnull yes \n"
+	"aload 7 | aload 4 | invokevirtual java/lang/Class.isAssignableFrom (" CLASS ")Z | ifne yes \n"
 	"next: | iload 5 | aload 4 | invokevirtual java/lang/Class.getInterfaces ()[" CLASS " | arraylength | if_icmpge super \n"
 	"aload_0 | aload_1 | aload_2 | aload_3 | aload 4 | invokevirtual java/lang/Class.getInterfaces ()[" CLASS "\n"
-	"iload 5 | aaload | iconst_0 | invokestatic .#matches " MATCHES " | ifne yes | iinc 5 1 | goto next \n"
+	"iload 5 | aaload | iconst_0 | aload 6 | invokestatic .#matches " MATCHES " | ifne yes | iinc 5 1 | goto next \n"
 	"super: | aload_0 | aload_1 | aload_2 | aload_3 | aload 4 | invokevirtual java/lang/Class.getSuperclass ()" CLASS "\n"
-	"iconst_0 | invokestatic .#matches " MATCHES " | ifne yes \n"
+	"iconst_0 | aload 6 | invokestatic .#matches " MATCHES " | ifne yes \n"
 	/* An interface has the methods of Object, but getSuperclass returns null; that of a String is Object. */
 	"aload_0 | aload 4 | if_acmpne no | aload_0 | invokevirtual java/lang/Class.isInterface ()Z | ifeq no \n"
 	"aload_0 | aload_1 | aload_2 | aload_3 | aload_1 | invokevirtual java/lang/Object.getClass ()" CLASS "\n"
-	"invokevirtual java/lang/Class.getSuperclass ()" CLASS " | iconst_0 \n"
+	"invokevirtual java/lang/Class.getSuperclass ()" CLASS " | iconst_0 | aload 6 \n"
 	"invokestatic .#matches " MATCHES " | ireturn \n"
 	"no: | iconst_0 | ireturn | yes: | iconst_1 | ireturn | end \n"
 
@@ -84,9 +88,9 @@ static const char matcher[] =
 /* A class creates its states on demand: an initializer would change its serialVersionUID. A race only repeats a match. */
 static const char class_states[] =
 	"field 4106 #states [B \n"
-	"method 4106 #states ()[B 1 0 \n"
-	"getstatic .#states [B | ifnonnull done | invokestatic .#create ()[B | putstatic .#states [B \n"
-	"done: | getstatic .#states [B | areturn | end \n";
+	"method 4106 #states ()[B 2 1 \n"
+	"getstatic .#states [B | dup | astore_0 | ifnull create | aload_0 | areturn \n"
+	"create: | invokestatic .#create ()[B | dup | putstatic .#states [B | areturn | end \n";
 
 /* The fields of an interface are public and final. */
 static const char interface_states[] =

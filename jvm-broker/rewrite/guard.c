@@ -56,7 +56,7 @@ static int guard_of(struct guarding *g, unsigned kind, uint16_t index, uint16_t 
 			receiver = callee.owner_name;
 		else if (kind == CLASSFILE_REF_INVOKE_SPECIAL)
 			receiver = classfile_name_of(c, c->this_class);
-		ret = guarding_make(g, kind, index, receiver, made, NULL);
+		ret = guarding_make(g, kind, index, receiver, false, made, NULL);
 	}
 	*guard = *made;
 	return ret;

@@ -15,6 +15,8 @@
 #include "jvm-broker/rewrite/hook.h"
 #include "jvm-broker/verify/verify.h"
 
+#define STATIC_CODE_SINCE 52 /* class file version: interfaces may have static methods */
+
 enum rewrite_match {
 	REWRITE_MATCH_NO,
 	REWRITE_MATCH_YES,

@@ -110,8 +110,18 @@ static void write_body(struct guarding *g, unsigned kind, uint16_t index,
 	b->octets[b->len++] = return_of(kind == CLASSFILE_REF_NEW_INVOKE_SPECIAL ? &object : &signature.result);
 }
 
-int guarding_make(struct guarding *g, unsigned kind, uint16_t index, struct classfile_text receiver, uint16_t *guard,
-		  uint16_t *name)
+static bool signature_ends_with_array(struct classfile_signature signature)
+{
+	struct classfile_type type;
+	bool is_array = false;
+
+	while (classfile_signature_next(&signature, &type))
+		is_array = type.dimensions;
+	return is_array;
+}
+
+int guarding_make(struct guarding *g, unsigned kind, uint16_t index, struct classfile_text receiver, bool is_bootstrap,
+		  uint16_t *guard, uint16_t *name)
 {
 	const struct classfile *c = g->r->from;
 	const bool creates = kind == CLASSFILE_REF_NEW_INVOKE_SPECIAL;
@@ -120,6 +130,7 @@ int guarding_make(struct guarding *g, unsigned kind, uint16_t index, struct clas
 	struct rewrite_body body;
 	struct keel_buffer text;
 	struct body b = { 0 };
+	uint16_t flags;
 	int ret;
 
 	if (classfile_reference(c, index, &callee) || classfile_signature_parse(callee.descriptor, &signature))
@@ -133,9 +144,10 @@ int guarding_make(struct guarding *g, unsigned kind, uint16_t index, struct clas
 	write_body(g, kind, index, &callee, signature, &b);
 	/* the hook's argument, the arguments behind a new object, or a result of two slots */
 	body = (struct rewrite_body){ (uint16_t)(b.slots + 2), (uint16_t)b.slots, b.octets, b.len, NULL, 0 };
+	flags = is_bootstrap && signature_ends_with_array(signature) ? CLASSFILE_VARARGS : 0;
 	keel_buffer_init(&text, 0);
 	ret = describe(&text, &callee, creates ? callee.owner_name : receiver, creates)
-		      ? rewrite_add_guard(g->r, (const char *)text.data, &body, name, guard)
+		      ? rewrite_add_guard(g->r, flags, (const char *)text.data, &body, name, guard)
 		      : -ENOMEM;
 	keel_buffer_free(&text);
 	return ret;

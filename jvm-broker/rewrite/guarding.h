@@ -7,13 +7,13 @@
 #include "jvm-broker/rewrite/guard.h"
 #include "jvm-broker/rewrite/serial.h"
 
-#define STATIC_CODE_SINCE 52    /* class file version: interfaces may have static methods */
 #define GUARD_BEFORE UINT16_MAX /* instead of a guard: the hook is called before the instruction */
 
 /* What invokedynamic instructions of one bootstrap method have on the stack first: that may be the receiver of a method reference. */
 struct capture {
 	struct classfile_text class; /* {NULL, 0}: nothing */
 	bool known, mixed;           /* an instruction has been seen; two that differ */
+	bool constant;               /* it computes a dynamic constant, which no single instruction need load */
 	uint16_t handle; /* an argument that is to be guarded, and cannot: the hook is called before the instruction. 0: none */
 };
 
@@ -33,9 +33,10 @@ struct guarding {
 };
 
 /* Makes a guard for a method of the pool, by the kind of a handle on it or of a call, that takes such a receiver, {NULL, 0} for none. *guard: what a call of it
- * names, GUARD_BEFORE if there can be none; *name (may be NULL): the index of its name. 0 or -errno. */
-int guarding_make(struct guarding *g, unsigned kind, uint16_t index, struct classfile_text receiver, uint16_t *guard,
-		  uint16_t *name);
+ * names, GUARD_BEFORE if there can be none; *name (may be NULL): the index of its name.
+ * A guard of a bootstrap method collects trailing arguments as that may. 0 or -errno. */
+int guarding_make(struct guarding *g, unsigned kind, uint16_t index, struct classfile_text receiver, bool is_bootstrap,
+		  uint16_t *guard, uint16_t *name);
 /* Has the hook called before an instruction, for the method of that index. 0 or -errno. */
 int guarding_call_before(struct guarding *g, unsigned method, uint32_t pc, uint16_t index);
 

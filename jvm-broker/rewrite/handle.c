@@ -19,7 +19,8 @@ static bool handle_is_deferred(const struct guarding *g, uint16_t index)
 }
 
 /* A handle on a guard of its own for what another leads to; *handle 0: there can be none. captured: the class of a receiver that is known */
-static int guard_handle(struct guarding *g, uint16_t index, struct classfile_text captured, uint16_t *handle)
+static int guard_handle(struct guarding *g, uint16_t index, struct classfile_text captured, bool is_bootstrap,
+			uint16_t *handle)
 {
 	const struct classfile *c = g->r->from;
 	const struct classfile_constant *from = &c->constants[index];
@@ -39,7 +40,7 @@ static int guard_handle(struct guarding *g, uint16_t index, struct classfile_tex
 		receiver = captured.len                                 ? captured
 			   : from->kind == CLASSFILE_REF_INVOKE_SPECIAL ? classfile_name_of(c, c->this_class)
 									: callee.owner_name;
-	ret = guarding_make(g, from->kind, from->a, receiver, &guard, &renamed.guard);
+	ret = guarding_make(g, from->kind, from->a, receiver, is_bootstrap, &guard, &renamed.guard);
 	if (ret || guard == GUARD_BEFORE)
 		return ret;
 	g->n += !handle_is_deferred(g, index);
@@ -64,7 +65,7 @@ int guarding_constant(struct guarding *g, unsigned method, const uint8_t *code, 
 		return 0;
 	if (handle_is_deferred(g, index))
 		return guarding_call_before(g, method, pc, g->r->from->constants[index].a);
-	ret = guard_handle(g, index, (struct classfile_text){ NULL, 0 }, &handle);
+	ret = guard_handle(g, index, (struct classfile_text){ NULL, 0 }, false, &handle);
 	if (ret)
 		return ret;
 	if (!handle)
@@ -88,6 +89,8 @@ static int look_at_captures(struct guarding *g)
 		struct classfile_type type;
 		struct capture *capture;
 
+		if (c->constants[i].tag == CLASSFILE_DYNAMIC && c->constants[i].a < g->captures_n)
+			g->captures[c->constants[i].a].constant = true;
 		if (c->constants[i].tag != CLASSFILE_INVOKE_DYNAMIC || c->constants[i].a >= g->captures_n)
 			continue;
 		if (classfile_reference(c, i, &parts) || classfile_signature_parse(parts.descriptor, &signature))
@@ -103,8 +106,18 @@ static int look_at_captures(struct guarding *g)
 	return 0;
 }
 
+/* The check before an invokedynamic covers one handle, and a dynamic constant has no such place. */
+static int capture_set_handle(struct capture *capture, uint16_t index)
+{
+	if (capture->constant || (capture->handle && capture->handle != index))
+		return -ENOTSUP;
+	capture->handle = index;
+	return 0;
+}
+
 /* An index among those of a bootstrap method */
-static int guard_argument(struct guarding *g, const uint8_t *at, struct capture *capture, bool references)
+static int guard_argument(struct guarding *g, const uint8_t *at, struct capture *capture, bool references,
+			  bool is_bootstrap)
 {
 	const uint16_t index = classfile_u16(at);
 	uint8_t octets[2];
@@ -115,13 +128,12 @@ static int guard_argument(struct guarding *g, const uint8_t *at, struct capture 
 		return 0;
 	/* a static method must take just what is captured, where one with a receiver may take more */
 	if (!references || !(capture->mixed || handle_is_deferred(g, index)))
-		ret = guard_handle(g, index, references ? capture->class : (struct classfile_text){ NULL, 0 }, &handle);
+		ret = guard_handle(g, index, references ? capture->class : (struct classfile_text){ NULL, 0 },
+				   is_bootstrap, &handle);
 	if (ret)
 		return ret;
-	if (!handle) {
-		capture->handle = index;
-		return 0;
-	}
+	if (!handle)
+		return capture_set_handle(capture, index);
 	octets[0] = (uint8_t)(handle >> 8);
 	octets[1] = (uint8_t)handle;
 	return rewrite_patch(g->r, guarding_offset(g, at), octets, 2);
@@ -160,13 +172,13 @@ int guarding_bootstraps(struct guarding *g)
 
 		if (more < 0)
 			return more;
-		/* Most deferred methods are not guarded, and a guard would not take variable arguments as they may. */
-		if (handle_is_deferred(g, b.method))
+		/* Most deferred methods are not guarded, so a call site keeps its bootstrap method. */
+		if (handle_is_deferred(g, b.method) && !g->captures[i].constant)
 			g->captures[i].handle = references ? 0 : b.method;
 		else /* the method's index and the number of arguments stand before these */
-			ret = guard_argument(g, b.arguments - 4, &g->captures[i], false);
+			ret = guard_argument(g, b.arguments - 4, &g->captures[i], false, true);
 		for (unsigned k = 0; k < b.arguments_n && !ret; k++)
-			ret = guard_argument(g, b.arguments + 2 * (size_t)k, &g->captures[i], references);
+			ret = guard_argument(g, b.arguments + 2 * (size_t)k, &g->captures[i], references, false);
 	}
 	return ret;
 }

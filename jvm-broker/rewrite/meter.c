@@ -11,9 +11,8 @@
 #include "jvm-broker/rewrite/call.h"
 #include "jvm-broker/rewrite/recursion.h"
 
-#define REFERENCE 4          /* octets of a reference in an array, as HotSpot has them up to 32 GB */
-#define HEADER 16            /* octets of an array without its elements */
-#define STATIC_CODE_SINCE 52 /* class file version: interfaces may have static methods */
+#define REFERENCE 4 /* octets of a reference in an array, as HotSpot has them up to 32 GB */
+#define HEADER 16   /* octets of an array without its elements */
 #define NAME_MAX 256
 
 /* clang-format off */
@@ -66,12 +65,12 @@ static const struct {
 
 struct metering {
 	struct rewrite *r;
-	const char *package, *domain;
+	const char *package;
+	const struct rewrite_meter_options *options;
 	const bool *entry_ticks;   /* for each method; NULL: all get one */
 	uint16_t methods[TICKS_N]; /* 0: not asked for yet */
 	uint32_t n;
 	const int64_t *charges; /* of the current method (allocation.h); NULL: memory is not counted */
-	bool allocations;
 };
 
 /* The index of a Meter's method; 0: the pool failed */
@@ -81,8 +80,8 @@ static uint16_t method_of(struct metering *m, enum tick which)
 
 	if (!m->methods[which]) {
 		snprintf(owner, sizeof(owner), "%s%s%s", m->package,
-			 m->domain ? REWRITE_DOMAIN_METER : rewrite_runtime_name(REWRITE_RUNTIME_METER),
-			 m->domain ?: "");
+			 m->options->domain ? REWRITE_DOMAIN_METER : rewrite_runtime_name(REWRITE_RUNTIME_METER),
+			 m->options->domain ?: "");
 		m->methods[which] = classfile_pool_member(&m->r->pool, CLASSFILE_METHODREF, owner, ticks[which].name,
 							  ticks[which].descriptor);
 	}
@@ -175,7 +174,7 @@ static int tick_arrays(struct metering *m, unsigned method, const uint8_t *code,
 	keel_buffer_putc(&descriptor, ')');
 	keel_buffer_append(&descriptor, type.data, type.len);
 	ret = keel_buffer_text(&descriptor)
-		      ? rewrite_add_guard(m->r, (const char *)descriptor.data, &body, NULL, &guard)
+		      ? rewrite_add_guard(m->r, 0, (const char *)descriptor.data, &body, NULL, &guard)
 		      : -ENOMEM;
 	keel_buffer_free(&descriptor);
 	if (ret)
@@ -274,6 +273,14 @@ static bool may_start(const struct classfile *c, unsigned method, uint8_t opcode
 	return !is_start(classfile_utf8(c, c->methods[method].name), classfile_utf8(c, c->methods[method].descriptor));
 }
 
+/* An override counts where it calls super.accept() or creates its Socket. An unknown class always counts. */
+static bool inherits_accept(const struct metering *m, const struct classfile_reference_parts *callee)
+{
+	if (!CLASSFILE_TEXT_IS(callee->name, "accept") || !CLASSFILE_TEXT_IS(callee->descriptor, "()Ljava/net/Socket;"))
+		return false;
+	return !m->options->inherited || m->options->inherited(m->options->hierarchy, callee) != REWRITE_MATCH_NO;
+}
+
 static int tick_call(struct metering *m, unsigned method, const uint8_t *code, uint32_t pc)
 {
 	static const uint8_t dup = CLASSFILE_OP_DUP;
@@ -283,6 +290,8 @@ static int tick_call(struct metering *m, unsigned method, const uint8_t *code, u
 		return -EINVAL;
 	if (is_start(callee.name, callee.descriptor) && may_start(m->r->from, method, code[pc]))
 		return tick(m, method, pc, REWRITE_BEFORE, START, &dup, 1);
+	if (inherits_accept(m, &callee))
+		return tick(m, method, pc, REWRITE_BEFORE, OPEN, NULL, 0);
 	for (size_t i = 0; i < sizeof(openers) / sizeof(*openers); i++)
 		if (classfile_text_is(callee.name, openers[i].name, strlen(openers[i].name)) &&
 		    classfile_text_is(callee.owner_name, openers[i].owner, strlen(openers[i].owner)))
@@ -292,7 +301,7 @@ static int tick_call(struct metering *m, unsigned method, const uint8_t *code, u
 
 static int tick_allocation(struct metering *m, unsigned method, const uint8_t *code, uint32_t pc)
 {
-	const int64_t charge = m->allocations ? m->charges[pc] : ALLOCATION_MERGED;
+	const int64_t charge = m->options->allocations ? m->charges[pc] : ALLOCATION_MERGED;
 	uint8_t push[3];
 
 	if (charge == ALLOCATION_MERGED)
@@ -334,7 +343,7 @@ static int meter_method(struct metering *m, unsigned method)
 
 	if (!ret && code.len > UINT16_MAX)
 		ret = -EINVAL;
-	if (!ret && m->allocations)
+	if (!ret && m->options->allocations)
 		ret = rewrite_allocation_plan(&code, m->r->pool.arena, &m->charges);
 	if (!ret && (!m->entry_ticks || m->entry_ticks[method]))
 		ret = tick(m, method, 0, REWRITE_ENTRY, TICK, NULL, 0);
@@ -358,13 +367,14 @@ static bool is_untouched(const struct metering *m)
 
 enum rewrite_reason rewrite_meter(struct rewrite *r, const char *package, uint32_t *ticks_n)
 {
-	return rewrite_meter_selected(r, package, NULL, true, ticks_n);
+	return rewrite_meter_selected(r, package, &(struct rewrite_meter_options){ .allocations = true }, ticks_n);
 }
 
-enum rewrite_reason rewrite_meter_selected(struct rewrite *r, const char *package, const char *domain, bool allocations,
-					   uint32_t *ticks_n)
+enum rewrite_reason rewrite_meter_selected(struct rewrite *r, const char *package,
+					   const struct rewrite_meter_options *options, uint32_t *ticks_n)
 {
-	struct metering m = { .r = r, .package = package, .domain = domain, .allocations = allocations };
+	struct metering m = { .r = r, .package = package, .options = options };
+	const char *domain = options->domain;
 	int ret = 0;
 
 	if (strlen(package) > REWRITE_PACKAGE_MAX || strlen(domain ?: "") > REWRITE_DOMAIN_MAX)

@@ -9,16 +9,25 @@
 #ifndef JVM_BROKER_REWRITE_METER_H
 #define JVM_BROKER_REWRITE_METER_H
 
+#include "jvm-broker/rewrite/guard.h"
 #include "jvm-broker/rewrite/runtime.h"
+
+#define REWRITE_METER_ACCEPT "java.net.ServerSocket.accept"
+
+struct rewrite_meter_options {
+	/* Unless NULL, the class calls this domain's meter, and methods that cannot recurse get no tick on entry. */
+	const char *domain;
+	bool allocations; /* count memory */
+	/* Does the class that a call names inherit REWRITE_METER_ACCEPT? NULL: it may. */
+	enum rewrite_match (*inherited)(const void *hierarchy, const struct classfile_reference_parts *callee);
+	const void *hierarchy;
+};
 
 /* Adds the ticks to a list; package: the runtime's, "" or "a/b/"; *ticks (may be NULL) is how many there are. Classes that the meter's own error is made of, and the
  * runtime, are left as they are. NONE, or CODE, POOL_FULL, MEMBERS_FULL or MEMORY. */
 enum rewrite_reason rewrite_meter(struct rewrite *r, const char *package, uint32_t *ticks);
-/*
- * The same; allocations false leaves out the calls that count memory. Unless domain is NULL, the class calls that
- * domain's meter, and methods that cannot be part of a recursion get no tick on entry.
- */
-enum rewrite_reason rewrite_meter_selected(struct rewrite *r, const char *package, const char *domain, bool allocations,
-					   uint32_t *ticks);
+/* The same, with options. */
+enum rewrite_reason rewrite_meter_selected(struct rewrite *r, const char *package,
+					   const struct rewrite_meter_options *options, uint32_t *ticks);
 
 #endif

@@ -19,6 +19,7 @@
 	X(POOL_FULL,      "4.1",    "pool_full",       "the class would exceed 65534 constants") \
 	X(MEMBERS_FULL,   "4.1",    "members_full",    "the class would exceed 65535 fields or methods") \
 	X(TEXT,           "4.4.7",  "text",            "a string constant would exceed 65535 bytes") \
+	X(BOOTSTRAP,      "4.7.23", "bootstrap",       "a bootstrap method has a guarded method handle that cannot be checked") \
 	X(RESERVED,       "",       "reserved",        "the class has the name of a runtime class and would shadow it") \
 	X(MEMORY,         "",       "memory",          "out of memory, or the arena limit was exceeded")
 /* clang-format on */

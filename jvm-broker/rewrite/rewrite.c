@@ -45,6 +45,8 @@ enum rewrite_reason rewrite_reason_of(int error)
 		return REWRITE_REASON_CODE_FULL;
 	case -EMSGSIZE:
 		return REWRITE_REASON_TEXT;
+	case -ENOTSUP:
+		return REWRITE_REASON_BOOTSTRAP;
 	default:
 		return REWRITE_REASON_MEMORY;
 	}

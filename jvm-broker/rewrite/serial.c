@@ -90,7 +90,8 @@ static int make_reader(struct rewrite *r, const struct rewrite_renamed *renamed,
 	rewrite_put_indexed(frames + 2, FRAME_APPEND, FIRST + ROW);
 	rewrite_put_indexed(frames + 5, CLASSFILE_FRAME_OBJECT, string);
 	memset(frames + 8, ROW - 1, n - 1);
-	return rewrite_add_guard(r, question == KIND ? "(L" SERIALIZED ";)I" : "(L" SERIALIZED ";)Ljava/lang/String;",
+	return rewrite_add_guard(r, 0,
+				 question == KIND ? "(L" SERIALIZED ";)I" : "(L" SERIALIZED ";)Ljava/lang/String;",
 				 &(struct rewrite_body){ 2, 2, code, len, frames, frames_len }, NULL, reader);
 }
 

@@ -10,4 +10,5 @@ $(eval $(call program,class_seeds,tests/fuzz/class_seeds.c tests/unit/classfile/
 # Its seeds are classes with certificates (tests/conform/jvm/certificates.py): one of each sort
 $(eval $(call fuzzer,verify,tests/fuzz/verify.c $(VERIFY) $(CLASSFILE) $(FUZZ_KEEL),,))
 # Its seeds are the verifier's, behind edits
-$(eval $(call fuzzer,rewrite,tests/fuzz/rewrite.c tests/unit/rewrite/paired.c $(REWRITE) $(VERIFY) $(CLASSFILE) $(FUZZ_KEEL),,))
+$(eval $(call fuzzer,rewrite,tests/fuzz/rewrite.c tests/unit/rewrite/paired.c \
+	jvm-broker/change/inherited.c jvm-broker/change/named.c $(REWRITE) $(UNIVERSE) $(VERIFY) $(CLASSFILE) $(FUZZ_KEEL),,))

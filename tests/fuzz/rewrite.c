@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "jvm-broker/change/inherited.h"
+#include "jvm-broker/change/named.h"
 #include "jvm-broker/rewrite/certify.h"
 #include "jvm-broker/rewrite/guard.h"
 #include "jvm-broker/rewrite/meter.h"
@@ -14,6 +16,7 @@
 #include "tests/unit/rewrite/paired.h"
 
 #define EDITS_MAX 15
+#define PATTERNS_MAX 16
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -155,6 +158,57 @@ static void pass(const struct classfile *c, unsigned which, struct keel_arena *a
 		require(!w.errors_n, "a sound class has become unsound by a pass");
 }
 
+/* Each of the first texts of the class serves as a list of patterns, and is tried on the class's calls. */
+static void patterns_try(const struct classfile *c, struct inherited_query query)
+{
+	struct keel_buffer regex = { 0 };
+
+	for (uint16_t i = 1; i < c->constants_n && i < PATTERNS_MAX; i++) {
+		const struct classfile_text text = classfile_utf8(c, i);
+		char *patterns = strndup(text.len ? (const char *)text.data : "", text.len);
+
+		require(patterns, "no memory");
+		query.patterns = patterns;
+		inherited_has_unknown(&query, c);
+		inherited_regex(patterns, &regex);
+		free(patterns);
+	}
+	keel_buffer_free(&regex);
+}
+
+/* Only the class itself is known, so it may be its own supertype, and most of its calls get a run-time check. */
+static void guard_inherited(const struct classfile *c, bool told, struct keel_arena *arena, struct keel_buffer *out)
+{
+	static const struct universe_artefact artefact = { "one", UNIVERSE_CLASS_PATH };
+	struct universe_builder builder;
+	struct keel_buffer octets = { 0 };
+	struct universe_scratch scratch;
+	struct universe u;
+	const struct inherited_query query = { "java.net.*", &u, &scratch };
+	const struct rewrite_guards guards = {
+		{ "a/Hook", "check", told }, named_call, (void *)query.patterns, inherited_match, &query, ".*"
+	};
+	struct verify_verdict v, w;
+	struct classfile after;
+	struct rewrite r;
+
+	if (verify_class(c, NULL, arena, &v) || v.errors_n)
+		return;
+	universe_builder_init(&builder, &artefact, 1);
+	universe_add_class(&builder, 0, classfile_name_of(c, c->this_class), (struct classfile_text){ 0 }, c);
+	require(!universe_builder_finish(&builder, &octets) && !universe_open(octets.data, octets.len, &u),
+		"no universe");
+	require(!universe_scratch_init(&scratch, &u, arena), "no memory");
+	patterns_try(c, query);
+	begin(&r, arena, c);
+	if (rewrite_guard_calls(&r, &v, &guards, NULL))
+		rewrite_free(&r);
+	else if (emit(&r, arena, out, &after) && !verify_class(&after, NULL, arena, &w))
+		require(!w.errors_n, "a sound class has become unsound by a run-time check");
+	universe_builder_free(&builder);
+	keel_buffer_free(&octets);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const unsigned n = size ? data[0] % (EDITS_MAX + 1) : 0;
@@ -175,6 +229,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		hook(&c, n & 1, &arena, &out);
 		for (unsigned i = 0; i < 4; i++)
 			pass(&c, i, &arena, &out);
+		guard_inherited(&c, n & 1, &arena, &out);
 	}
 	keel_buffer_free(&out);
 	keel_arena_free(&arena);
