@@ -561,7 +561,7 @@ static const struct command rows[] = {
 	               "at its next start.\n\n"
 	               "With one of them, it works on any running node, removes nothing, and can be repeated. "
 	               "--all adds the missing domains, accounts, lists, aliases and DKIM keys, and into a new store "
-	               "or cluster also the queued mail.",
+	               "or cluster, or for a discarded shard, also the queued mail.",
 	    .example = "porcupinectl restore /var/backups/porcupine --account=anna@example.org\n"
 	               "porcupinectl --store /var/lib/porcupine/store restore /var/backups/porcupine" },
 	  "restore", restore_fill, restore_show, true },

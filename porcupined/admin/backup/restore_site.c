@@ -345,6 +345,20 @@ static int site_restore(const struct store_saved_account *saved, void *arg)
 	return ret ? ret : queue_restore(saved, site);
 }
 
+/* --lost sends mail twice, so it is no advice for a site that has lost nothing. */
+static void left_out_report(const struct site *site)
+{
+	struct backup_source *shards = site->restore->admin->shards;
+	const char *advice = "";
+
+	if (shards && shards->was_recovered(shards))
+		advice =
+			", unless a recovery has lost them; porcupinectl restore DIR --lost sends them all, even if that "
+			"is twice, and also returns deleted mail";
+	restore_note(site->restore, "queue entries left out: %" PRIu64 "; the site has sent them or still has them%s",
+		     site->left_out, advice);
+}
+
 int restore_site(struct restore *restore)
 {
 	const uint16_t bucket = address_bucket(QUEUE_ADDRESS);
@@ -359,10 +373,6 @@ int restore_site(struct restore *restore)
 		ret = store_saved_each_account(restore->saved, &query, queue_restore, &site);
 	}
 	if (site.left_out)
-		restore_note(restore,
-			     "queue entries left out: %" PRIu64 "; the site has sent them or still has them, unless a "
-			     "recovery has lost them; porcupinectl restore DIR --lost sends them, and also returns "
-			     "deleted mail",
-			     site.left_out);
+		left_out_report(&site);
 	return ret;
 }

@@ -218,6 +218,11 @@ struct restored_shards {
 	struct member *member;
 };
 
+static bool cluster_was_recovered(struct backup_source *source)
+{
+	return member_has_recovery(KEEL_CONTAINER_OF(source, struct restored_shards, source)->member);
+}
+
 static bool shard_was_discarded(struct backup_source *source, uint16_t bucket)
 {
 	return member_bucket_was_discarded(KEEL_CONTAINER_OF(source, struct restored_shards, source)->member, bucket);
@@ -226,7 +231,9 @@ static bool shard_was_discarded(struct backup_source *source, uint16_t bucket)
 static int replicas_restore_accounts(const struct admin *admin, json_t *request, json_t **result,
 				     struct keel_buffer *error)
 {
-	struct restored_shards shards = { { .was_discarded = shard_was_discarded }, admin->node->member };
+	struct restored_shards shards = {
+		{ .was_recovered = cluster_was_recovered, .was_discarded = shard_was_discarded }, admin->node->member
+	};
 	struct admin all = *admin;
 
 	all.shards = &shards.source;

@@ -150,6 +150,21 @@ void member_refound_tick(struct member *member)
 	member->recovery.revoked_index = member->map.index;
 }
 
+static bool origin_exists(const struct cluster_origin *origin, void *arg)
+{
+	return true;
+}
+
+bool member_has_recovery(struct member *member)
+{
+	bool has_recovery;
+
+	pthread_mutex_lock(&member->lock);
+	has_recovery = cluster_origins_each(&member->map, origin_exists, NULL);
+	pthread_mutex_unlock(&member->lock);
+	return has_recovery;
+}
+
 static bool origin_discards(const struct cluster_origin *origin, void *arg)
 {
 	const uint16_t *bucket = arg;
