@@ -448,7 +448,8 @@ static const struct command rows[] = {
 	{ { "list create", "LIST", "Create a mailing list.", list_rows, KEEL_COUNT(list_rows), 1, 1,
 	    .heading = "Mailing lists",
 	    .details = "LIST is the list's address. Anybody can post in the name of a member or owner whose domain is not "
-	               "the site's and has no DMARC record; see --post to hold every post for approval.",
+	               "the site's, unless it has a DMARC record and verify.mode is junk or refuse; see --post to hold "
+	               "every post for approval.",
 	    .example = "porcupinectl list create --owner=anna@example.org team@example.org" },
 	  "list.create", list_fill, show_added, true },
 	{ { "list set", "LIST", "Change a mailing list's options.", list_rows, KEEL_COUNT(list_rows) - 1, 1, 1 },

@@ -11,7 +11,7 @@ enum verification_source {
 	VERIFICATION_UNREAD,
 	VERIFICATION_OWN,
 	VERIFICATION_ADOPTED,  /* a filter has done the work */
-	VERIFICATION_NEEDLESS, /* verify.mode is off, no list gets the message, and the site cannot vouch for its From */
+	VERIFICATION_NEEDLESS, /* verify.mode is off, and the message bears no name that the site vouches for */
 };
 
 struct verification {

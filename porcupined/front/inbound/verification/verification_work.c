@@ -59,6 +59,16 @@ static bool sender_may_have_role(const struct verification *verification)
 	return false;
 }
 
+/* Returns 1 if a list would take the envelope sender for another list in one of the site's domains, 0 or -errno. */
+static int sender_claims_local_role(const struct verification *verification)
+{
+	const struct origin *origin = &verification->origin;
+
+	if (origin->is_null || !*origin->domain || !sender_may_have_role(verification))
+		return 0;
+	return verification_domain_is_local(verification, origin->domain);
+}
+
 /* Returns 1 if the filters' results do, 0 or -errno. They know neither the site's domains nor its exemptions. */
 static int results_adopt(struct verification *verification, const uint8_t *header)
 {
@@ -85,10 +95,10 @@ static int results_adopt(struct verification *verification, const uint8_t *heade
 
 static int source_choose(struct verification *verification, const uint8_t *header)
 {
-	int ret = 1;
+	int ret = verification->rules->mode == VERIFY_OFF ? verification_may_vouch(verification) : 1;
 
-	if (verification->rules->mode == VERIFY_OFF && !verification->has_list)
-		ret = verification_may_vouch(verification);
+	if (!ret)
+		ret = sender_claims_local_role(verification);
 	verification->source = VERIFICATION_NEEDLESS;
 	if (ret <= 0)
 		return ret;
@@ -157,33 +167,53 @@ static bool message_is_exempt(const struct verification *verification)
 	return authors_are_listed(origin, &rules->exempt_authors);
 }
 
-/* Returns 1 if the envelope sender lacks a proof that its domain would have given, 0 or -errno. */
-static int sender_is_suspect(const struct verification *verification)
+/* Returns 1 if the message bears a name in one of the site's domains without a proof, 0 or -errno. */
+static int local_name_is_unproven(const struct verification *verification)
+{
+	const struct origin *origin = &verification->origin;
+
+	if (origin->is_unclear)
+		return 1;
+	for (unsigned i = 0; i < origin->author_count; i++)
+		if (origin->authors[i].is_local)
+			return 1;
+	return origin_is_from(origin, origin->domain) ? 0 : sender_claims_local_role(verification);
+}
+
+/* A list heeds a failure under p=none too. */
+static bool author_has_failed(const struct verification *verification)
+{
+	const struct origin *origin = &verification->origin;
+
+	for (unsigned i = 0; i < origin->author_count; i++)
+		if (origin->authors[i].verdict.result == DMARC_FAIL)
+			return true;
+	return verification->fate != ORIGIN_ACCEPT;
+}
+
+/* Whether the envelope sender may have a role, and lacks a proof that its domain would have given. */
+static bool sender_is_suspect(const struct verification *verification)
 {
 	const struct origin *origin = &verification->origin;
 	const enum spf_result spf = origin->spf.result;
 
-	if (origin->is_null || !*origin->domain || origin_is_from(origin, origin->domain))
-		return 0;
-	if (spf == SPF_FAIL || spf == SPF_SOFTFAIL || spf == SPF_TEMPERROR)
-		return 1;
-	return verification_domain_is_local(verification, origin->domain);
+	if (origin->is_null || !sender_may_have_role(verification) || origin_is_from(origin, origin->domain))
+		return false;
+	return spf == SPF_FAIL || spf == SPF_SOFTFAIL || spf == SPF_TEMPERROR;
 }
 
 /* Returns 1 if a list must not take the message for that of a member or of its staff, 0 or -errno. */
 static int roles_are_denied(const struct verification *verification)
 {
-	const struct origin *origin = &verification->origin;
+	const enum verify_mode mode = verification->rules->mode;
+	/* In the other modes, genuine mail of other domains may fail for an unnamed gateway, or for lack of DNS. */
+	const bool is_enforced = mode == VERIFY_JUNK || mode == VERIFY_REFUSE;
 
 	if (!verification->may_reach_list || verification->is_exempt)
 		return 0;
-	if (verification->fate != ORIGIN_ACCEPT)
+	if (is_enforced && (author_has_failed(verification) || sender_is_suspect(verification)))
 		return 1;
-	/* As in the mode junk, a list heeds a failure under p=none too. */
-	for (unsigned i = 0; i < origin->author_count; i++)
-		if (origin->authors[i].verdict.result == DMARC_FAIL)
-			return 1;
-	return sender_may_have_role(verification) ? sender_is_suspect(verification) : 0;
+	return local_name_is_unproven(verification);
 }
 
 static int message_judge(struct verification *verification)

@@ -4,7 +4,8 @@
 
 #define LIST_HREF "/lists/show?address={address}"
 
-#define POST_HINT "Other authors' posts are held for approval. An author whose domain lacks DMARC can be forged."
+#define POST_HINT \
+	"Other authors' posts are held for approval. An outside author can be forged unless DMARC is enforced."
 
 static const struct view_choice posters[] = {
 	{ "members", "Members" },
