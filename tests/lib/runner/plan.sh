@@ -13,7 +13,7 @@ BUILD_LIMIT=1800
 # In the long run these download packages. Every other test gets a network namespace.
 ONLINE_TESTS='install/*|lab/@(active-directory|chroot|filtering-guide|migrating-guide)'
 ONLINE_TESTS+='|conform/@(jvm-full|jvm-roundtrip|rewrite-jars|sieve)|vm/nat64-arm64'
-ONLINE_TESTS+='|interop/sign-on-glewlwyd*'
+ONLINE_TESTS+='|interop/@(api-typescript|sign-on-glewlwyd*)'
 
 planned=()                # the names of the jobs
 declare -A job_command=() # quoted for eval
