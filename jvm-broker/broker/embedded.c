@@ -197,7 +197,7 @@ static bool xz_is_plausible(const uint8_t *header)
 
 static bool lzip_is_plausible(const uint8_t *header)
 {
-	return header[4] == 1;
+	return unpack_is_known(header, HEADER_SIZE);
 }
 
 static bool seven_zip_is_plausible(const uint8_t *header)

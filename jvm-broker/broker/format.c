@@ -32,6 +32,12 @@ static bool lzma_is_plausible(const uint8_t *data, size_t len)
 	return size == UINT64_MAX || (size && size / LZMA_RATIO_MAX < len);
 }
 
+/* xz also reads version 0. The dictionary has 4 KiB to 512 MiB. */
+static bool lzip_is_plausible(const uint8_t *data, size_t len)
+{
+	return len > 5 && data[4] <= 1 && (data[5] & 0x1f) >= 12 && (data[5] & 0x1f) <= 29;
+}
+
 /* Codes have 9 to 16 bits. */
 static bool compress_is_plausible(const uint8_t *data, size_t len)
 {
@@ -46,7 +52,7 @@ static const struct format formats[] = {
 	{ MAGIC(4, "1AY&SY"), LIBRARY(DECODER_BZIP2) },
 	{ MAGIC(4, "\x17rE8P\x90"), LIBRARY(DECODER_BZIP2) }, /* an empty stream, which others may follow */
 	{ MAGIC(0, "\3757zXZ\0"), LIBRARY(DECODER_XZ) },
-	{ MAGIC(0, "LZIP\1"), LIBRARY(DECODER_LZIP) },
+	{ MAGIC(0, "LZIP"), lzip_is_plausible, .coding = CODING_LZIP, .decoder = DECODER_LZMA },
 	{ MAGIC(0, "\x5d\0"), lzma_is_plausible, LIBRARY(DECODER_LZMA) },
 	{ MAGIC(0, "\x28\xb5\x2f\xfd"), LIBRARY(DECODER_ZSTD) },
 	{ MAGIC(0, LZ4_MAGIC), .coding = CODING_LZ4 },

@@ -14,6 +14,7 @@ enum format_coding {
 	CODING_RPM, /* headers before the content */
 	CODING_LZ4,
 	CODING_LIBRARY,
+	CODING_LZIP, /* LZMA data between a header and a trailer of its own */
 };
 
 struct format {
@@ -24,7 +25,7 @@ struct format {
 	int (*support)(struct archive *);                      /* NULL for a compressed file */
 	const char *refusal;                                   /* of a format that is only recognized */
 	enum format_coding coding;
-	enum decoder_format decoder; /* for CODING_LIBRARY */
+	enum decoder_format decoder; /* for CODING_LIBRARY and CODING_LZIP */
 	bool seeks;
 };
 

@@ -2,6 +2,7 @@
 /* Where another reader ignores a field of a header that the library checks, the library gets a header without it. */
 #include "jvm-broker/broker/stream.h"
 
+#include <endian.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -14,6 +15,7 @@
 #define ZSTD_RESERVED 0x08
 #define ZSTD_CHECKSUM 0x04
 #define ZSTD_WINDOW_DESCRIPTOR ((DECODER_WINDOW_LOG_MAX - 10) << 3)
+#define LZMA_PROPERTIES 0x5d /* lc = 3, lp = 0, pb = 2 */
 #define RPM_LEAD_SIZE 96
 #define RPM_HEADER_MAGIC 0x8eade801
 #define RPM_ENTRY_SIZE 16
@@ -48,10 +50,11 @@ static enum stream_state rpm_begin(struct keel_cursor *in)
 	return state;
 }
 
+/* liblzma reads nothing unless it has space for output, of which a header gives none. */
 static enum stream_state header_feed(struct stream *stream, const uint8_t *header, size_t len)
 {
 	uint8_t none;
-	struct decoder_buffers buffers = { header, len, &none, 0 };
+	struct decoder_buffers buffers = { header, len, &none, sizeof(none) };
 
 	return states[decoder_step(stream->decoder, &buffers)];
 }
@@ -72,6 +75,33 @@ static enum stream_state bzip2_begin(struct stream *stream)
 {
 	keel_cursor_skip(&stream->in, MAGIC_SIZE);
 	return header_feed(stream, (const uint8_t *)"BZh9", MAGIC_SIZE);
+}
+
+/* liblzma's own reader of lzip reports a sync flush marker as damage, and checks a first byte that lzip ignores. */
+static enum stream_state lzip_begin(struct stream *stream)
+{
+	struct __attribute__((packed)) {
+		uint8_t properties;
+		uint32_t dictionary;
+		uint64_t size;
+		uint8_t first;
+	} header = { LZMA_PROPERTIES, .size = UINT64_MAX };
+	struct keel_cursor *in = &stream->in;
+
+	keel_cursor_skip(in, MAGIC_SIZE);
+	/* Version 0 lacks the size of the member. */
+	stream->trailer_size = keel_cursor_u8(in) ? sizeof(uint64_t) : 0;
+	header.dictionary = htole32(1u << (keel_cursor_u8(in) & 0x1f));
+	if (!keel_cursor_skip(in, sizeof(header.first)))
+		return STREAM_TRUNCATED;
+	return header_feed(stream, (const uint8_t *)&header, sizeof(header));
+}
+
+/* liblzma ends at any marker. Only the last is followed by a checksum and the size of the content. */
+static bool lzip_has_ended(struct stream *stream)
+{
+	keel_cursor_skip(&stream->in, sizeof(uint32_t));
+	return keel_cursor_le64(&stream->in) == UINT64_MAX - stream->output_left;
 }
 
 /* RFC 8878 3.1.1.1. A false header can claim any window, so a large one fails only when the output fills the decoder's. */
@@ -116,6 +146,8 @@ static enum stream_state member_begin(struct stream *stream)
 	}
 	if (!stream->decoder)
 		return STREAM_MEMORY;
+	if (format->coding == CODING_LZIP)
+		return lzip_begin(stream);
 	switch (format->decoder) {
 	case DECODER_GZIP:
 		return gzip_begin(stream);
@@ -136,6 +168,8 @@ static enum stream_state member_next(struct stream *stream)
 	uint64_t cost;
 	bool follows;
 
+	if (format->coding == CODING_LZIP && !lzip_has_ended(stream))
+		return STREAM_LZIP_MARKER;
 	if (!keel_cursor_skip(&stream->in, stream->trailer_size))
 		return STREAM_TRUNCATED;
 	ahead = stream->in;
@@ -204,7 +238,7 @@ size_t stream_read(struct stream *stream, uint8_t *out, size_t size)
 	struct decoder_buffers buffers = { .out = out, .out_left = size };
 
 	while (buffers.out_left && stream->state == STREAM_READING) {
-		if (stream->format->coding == CODING_LIBRARY)
+		if (stream->decoder)
 			stream->state = library_step(stream, &buffers);
 		else if (stream->format->coding == CODING_LZ4)
 			stream->state = states[lz4_step(&stream->lz4, &stream->in, &buffers)];

@@ -12,7 +12,8 @@ enum stream_state {
 	STREAM_TRUNCATED,
 	STREAM_DAMAGED,
 	STREAM_UNSUPPORTED,
-	STREAM_SPENT, /* the budget has run out */
+	STREAM_LZIP_MARKER, /* no matching trailer follows a marker, so lzip may read on */
+	STREAM_SPENT,       /* the budget has run out */
 	STREAM_MEMORY,
 };
 

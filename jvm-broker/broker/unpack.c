@@ -77,6 +77,8 @@ static int input_check(struct unpack *u)
 		return unpack_fail(u, "cannot unpack it: damaged data");
 	case STREAM_UNSUPPORTED:
 		return unpack_fail(u, "cannot unpack it: it needs an unknown filter or too large a window");
+	case STREAM_LZIP_MARKER:
+		return unpack_fail(u, "cannot unpack it: lzip data has a sync flush marker or a damaged trailer");
 	case STREAM_SPENT:
 		return unpack_fail(u, UNPACK_TOO_LARGE);
 	case STREAM_MEMORY:

@@ -112,8 +112,6 @@ static bool xz_init(struct decoder *decoder)
 
 	if (decoder->format == DECODER_LZMA)
 		return lzma_alone_decoder(&decoder->xz, memory) == LZMA_OK;
-	if (decoder->format == DECODER_LZIP)
-		return lzma_lzip_decoder(&decoder->xz, memory, flags) == LZMA_OK;
 	return lzma_stream_decoder(&decoder->xz, memory, flags) == LZMA_OK;
 }
 
@@ -172,8 +170,8 @@ static void zstd_exit(struct decoder *decoder)
 
 static const struct codec codecs[] = {
 	[DECODER_GZIP] = { gzip_init, gzip_step, gzip_exit }, [DECODER_BZIP2] = { bzip2_init, bzip2_step, bzip2_exit },
-	[DECODER_XZ] = { xz_init, xz_step, xz_exit },         [DECODER_LZIP] = { xz_init, xz_step, xz_exit },
-	[DECODER_LZMA] = { xz_init, xz_step, xz_exit },       [DECODER_ZSTD] = { zstd_init, zstd_step, zstd_exit },
+	[DECODER_XZ] = { xz_init, xz_step, xz_exit },         [DECODER_LZMA] = { xz_init, xz_step, xz_exit },
+	[DECODER_ZSTD] = { zstd_init, zstd_step, zstd_exit },
 };
 
 struct decoder *decoder_alloc(enum decoder_format format, enum decoder_mode mode)

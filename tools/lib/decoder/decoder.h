@@ -12,14 +12,13 @@ enum decoder_format {
 	DECODER_GZIP,
 	DECODER_BZIP2,
 	DECODER_XZ,
-	DECODER_LZIP,
 	DECODER_LZMA,
 	DECODER_ZSTD,
 };
 
 enum decoder_mode {
 	DECODER_STRICT,
-	/* Ignores the content checksums of gzip, xz and lzip, and allows the last two and lzma 1 GiB of memory. */
+	/* Ignores the content checksums of gzip and xz, and allows xz and lzma 1 GiB of memory. */
 	DECODER_LENIENT,
 };
 
