@@ -102,14 +102,15 @@ int container_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_vis
 		   struct keel_buffer *why)
 {
 	struct walk walk = { visit, arg, why };
-	size_t used = 0;
+	struct unpack_extent unpacked = { 0 };
 	int ret = 0;
 
 	if (unpack_is_known(data, len))
-		ret = unpack_walk(data, len, &used, budget, member_filter, &walk, why);
+		ret = unpack_walk(data, len, &unpacked, budget, member_filter, &walk, why);
 	else if (image_is_known(data, len))
 		return image_walk(&walk, data, len, budget);
-	if (ret)
-		return ret;
-	return embedded_walk(data, len, used, budget, member_filter, &walk, why);
+	if (!ret)
+		ret = embedded_walk(data, len, &unpacked, budget, member_filter, &walk, why);
+	keel_buffer_free(&unpacked.gaps);
+	return ret;
 }

@@ -20,6 +20,7 @@
 #define ZIP_LOCAL_SIZE 30
 #define ZIP_END_SIZE 22
 #define SEVEN_ZIP_HEADER_SIZE 32
+#define GAP_DEPTH_MAX 4
 #define GZIP_FIRST_BYTE 0x1f
 /* Charged for compressed data that is damaged: its decoder may have worked on a block that gave no output. */
 #define BLOCK_COST (128 << 10)
@@ -32,6 +33,7 @@ struct scan {
 	unpack_visitor *visit;
 	void *arg;
 	struct keel_buffer *why;
+	unsigned depth; /* of gaps around the search */
 };
 
 /* Of a member. It is empty if the header was a false one. */
@@ -55,6 +57,8 @@ struct stream_visit {
 	size_t at;
 	struct keel_buffer name;
 };
+
+static int range_walk(const struct scan *scan, size_t *at, size_t to);
 
 static int scan_charge(const struct scan *scan, uint64_t bytes)
 {
@@ -334,45 +338,96 @@ static int stream_member_visit(void *arg, const struct unpack_member *member)
 	return stream->scan->visit(stream->scan->arg, &named);
 }
 
+static int gaps_walk(const struct scan *scan, const struct keel_buffer *gaps)
+{
+	const struct unpack_gap *gap = (const struct unpack_gap *)gaps->data;
+	struct scan inner = *scan;
+	int ret = 0;
+
+	inner.depth++;
+	for (size_t i = 0; i < gaps->len / sizeof(*gap) && !ret; i++) {
+		size_t at = (size_t)(gap[i].start - scan->data);
+
+		ret = range_walk(&inner, &at, (size_t)(gap[i].end - scan->data));
+	}
+	return ret;
+}
+
+static int stream_finish(const struct scan *scan, const struct signature *signature, const struct unpack_extent *extent,
+			 size_t *at)
+{
+	const uint64_t cost = UNPACK_DECODER_COST + extent->size;
+
+	/* A false header can lead past a true one. */
+	if (extent->is_damaged) {
+		*at += 1;
+		return scan_charge(scan, cost + signature->damage_cost);
+	}
+	if (scan->depth == GAP_DEPTH_MAX) {
+		keel_buffer_printf(scan->why,
+				   "compressed data at offset %zu lies %d levels deep in the headers of other data",
+				   *at, GAP_DEPTH_MAX);
+		return -EBADMSG;
+	}
+	if (scan_charge(scan, cost))
+		return -EBADMSG;
+	*at += extent->size;
+	return gaps_walk(scan, &extent->gaps);
+}
+
 static int stream_walk(const struct scan *scan, const struct signature *signature, size_t *at)
 {
 	struct stream_visit stream = { scan, *at };
 	struct unpack_extent extent;
-	const int ret = unpack_salvage(scan->data + *at, scan->len - *at, &extent, scan->budget, stream_member_visit,
-				       &stream, scan->why);
+	int ret = unpack_salvage(scan->data + *at, scan->len - *at, &extent, scan->budget, stream_member_visit, &stream,
+				 scan->why);
 
-	keel_buffer_free(&stream.name);
 	if (ret == -EBADMSG)
 		keel_buffer_printf(scan->why, ", in the compressed data at offset %zu", *at);
-	if (ret)
-		return ret;
-	/* A false header can lead past a true one. */
-	*at += extent.is_damaged ? 1 : extent.size;
-	return scan_charge(scan, UNPACK_DECODER_COST + extent.size + (extent.is_damaged ? signature->damage_cost : 0));
+	if (!ret)
+		ret = stream_finish(scan, signature, &extent, at);
+	keel_buffer_free(&stream.name);
+	keel_buffer_free(&extent.gaps);
+	return ret;
 }
 
-int embedded_walk(const uint8_t *data, size_t len, size_t from, uint64_t *budget, unpack_visitor *visit, void *arg,
-		  struct keel_buffer *why)
+/* Visits what begins from *at and before to. *at passes to only if a member does. */
+static int range_walk(const struct scan *scan, size_t *at, size_t to)
 {
-	const struct scan scan = { data, len, budget, visit, arg, why };
-	const size_t tail = from < len ? zip_start(data, len) : len;
+	const size_t searched = MIN(scan->len, to + MAGIC_SIZE + HEADER_SIZE);
 
-	for (size_t at = from;;) {
-		/* java can find its ZIP in the stored blocks of a member, which then has led past it. */
-		const size_t limit = at <= tail ? tail : len;
-		const struct signature *signature = header_find(data, len, &at);
+	for (;;) {
+		size_t next = *at;
+		const struct signature *signature = header_find(scan->data, searched, &next);
 		int ret;
 
-		if (!signature || at >= limit)
+		if (!signature || next >= to)
 			return 0;
-		ret = scan_charge(&scan, HEADER_COST);
+		*at = next;
+		ret = scan_charge(scan, HEADER_COST);
 		if (ret)
 			return ret;
 		if (signature->measure)
-			ret = extent_visit(&scan, signature, &at);
+			ret = extent_visit(scan, signature, at);
 		else
-			ret = stream_walk(&scan, signature, &at);
+			ret = stream_walk(scan, signature, at);
 		if (ret)
 			return ret;
 	}
+}
+
+int embedded_walk(const uint8_t *data, size_t len, const struct unpack_extent *unpacked, uint64_t *budget,
+		  unpack_visitor *visit, void *arg, struct keel_buffer *why)
+{
+	const struct scan scan = { data, len, budget, visit, arg, why };
+	size_t at = unpacked->size;
+	const size_t tail = at < len ? zip_start(data, len) : len;
+	int ret = gaps_walk(&scan, &unpacked->gaps);
+
+	if (!ret)
+		ret = range_walk(&scan, &at, tail);
+	/* java can find its ZIP in the stored blocks of a member, which then has led past it. */
+	if (!ret && at > tail)
+		ret = range_walk(&scan, &at, len);
+	return ret;
 }

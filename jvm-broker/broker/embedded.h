@@ -14,10 +14,10 @@ bool embedded_is_likely(const uint8_t *data, size_t len);
 /* Is it exactly one class file, with bytecode? The JDK's ct.sym holds classes without, which no JVM would accept. */
 bool embedded_is_class(const uint8_t *data, size_t len);
 /*
- * As unpack_walk, for what begins between from and the ZIP that java finds. A member is named "@OFFSET", or
- * "@OFFSET!/NAME" in compressed data, which is read up to any damage.
+ * As unpack_walk, for what begins in a gap of the unpacked start of the data, or between that start and the ZIP that
+ * java finds. A member is named "@OFFSET", or "@OFFSET!/NAME" in compressed data, which is read up to any damage.
  */
-int embedded_walk(const uint8_t *data, size_t len, size_t from, uint64_t *budget, unpack_visitor *visit, void *arg,
-		  struct keel_buffer *why);
+int embedded_walk(const uint8_t *data, size_t len, const struct unpack_extent *unpacked, uint64_t *budget,
+		  unpack_visitor *visit, void *arg, struct keel_buffer *why);
 
 #endif

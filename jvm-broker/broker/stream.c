@@ -10,6 +10,10 @@
 
 #define STEP_INPUT_MAX (64 << 10) /* libzstd does not count the input of a step that fails */
 #define MAGIC_SIZE 4
+#define GZIP_HEADER_SIZE 10
+#define GZIP_EXTRA 0x04
+#define GZIP_NAME 0x08
+#define GZIP_COMMENT 0x10
 #define GZIP_KNOWN_FLAGS 0x1f
 #define ZSTD_SINGLE_SEGMENT 0x20
 #define ZSTD_RESERVED 0x08
@@ -32,13 +36,23 @@ static void zeros_skip(struct keel_cursor *in)
 		keel_cursor_skip(in, 1);
 }
 
+/* Records the input from the current position to end. stream_read() reports a failure. */
+static void gap_add(struct stream *stream, const uint8_t *end)
+{
+	const struct unpack_gap gap = { stream->in.at, end };
+
+	if (gap.start < gap.end)
+		keel_buffer_append(&stream->gaps, &gap, sizeof(gap));
+}
+
 /* Skips the lead, the signature and the header, which the payload follows. */
-static enum stream_state rpm_begin(struct keel_cursor *in)
+static enum stream_state rpm_begin(struct stream *stream)
 {
 	enum stream_state state = STREAM_DAMAGED;
+	struct keel_cursor payload = stream->in;
 
-	keel_cursor_skip(in, RPM_LEAD_SIZE);
-	for (struct keel_cursor ahead = *in; keel_cursor_be32(&ahead) == RPM_HEADER_MAGIC; *in = ahead) {
+	keel_cursor_skip(&payload, RPM_LEAD_SIZE);
+	for (struct keel_cursor ahead = payload; keel_cursor_be32(&ahead) == RPM_HEADER_MAGIC; payload = ahead) {
 		uint64_t size;
 
 		keel_cursor_skip(&ahead, sizeof(uint32_t));
@@ -47,6 +61,8 @@ static enum stream_state rpm_begin(struct keel_cursor *in)
 		state = keel_cursor_skip(&ahead, size) ? STREAM_READING : STREAM_TRUNCATED;
 		zeros_skip(&ahead);
 	}
+	gap_add(stream, payload.at);
+	stream->in = payload;
 	return state;
 }
 
@@ -59,6 +75,25 @@ static enum stream_state header_feed(struct stream *stream, const uint8_t *heade
 	return states[decoder_step(stream->decoder, &buffers)];
 }
 
+static void string_skip(struct keel_cursor *in)
+{
+	while (keel_cursor_u8(in))
+		continue;
+}
+
+/* RFC 1952 2.3. The input follows the flags. */
+static const uint8_t *gzip_header_end(struct keel_cursor in, unsigned flags)
+{
+	keel_cursor_skip(&in, GZIP_HEADER_SIZE - MAGIC_SIZE);
+	if (flags & GZIP_EXTRA)
+		keel_cursor_skip(&in, keel_cursor_le16(&in));
+	if (flags & GZIP_NAME)
+		string_skip(&in);
+	if (flags & GZIP_COMMENT)
+		string_skip(&in);
+	return in.end - keel_cursor_left(&in);
+}
+
 /* GZIPInputStream ignores the reserved flags. */
 static enum stream_state gzip_begin(struct stream *stream)
 {
@@ -67,6 +102,7 @@ static enum stream_state gzip_begin(struct stream *stream)
 	if (!keel_cursor_copy(&stream->in, header, sizeof(header)))
 		return STREAM_TRUNCATED;
 	header[3] &= GZIP_KNOWN_FLAGS;
+	gap_add(stream, gzip_header_end(stream->in, header[3]));
 	return header_feed(stream, header, sizeof(header));
 }
 
@@ -136,7 +172,7 @@ static enum stream_state member_begin(struct stream *stream)
 	if (format->coding == CODING_NONE)
 		return STREAM_READING;
 	if (format->coding == CODING_RPM)
-		return rpm_begin(&stream->in);
+		return rpm_begin(stream);
 	if (format->coding == CODING_LZ4)
 		return lz4_init(&stream->lz4, &stream->in) ? STREAM_READING : STREAM_DAMAGED;
 	/* libzstd reads one frame after another, and so keeps its window. */
@@ -184,6 +220,7 @@ static enum stream_state member_next(struct stream *stream)
 	*stream->budget -= cost;
 	if (!follows)
 		return STREAM_ENDED;
+	gap_add(stream, ahead.at);
 	stream->in = ahead;
 	return member_begin(stream);
 }
@@ -219,18 +256,21 @@ static enum stream_state library_step(struct stream *stream, struct decoder_buff
 
 void stream_init(struct stream *stream, const struct format *format, const uint8_t *data, size_t len, uint64_t *budget)
 {
+	const size_t skipped = format->coding == CODING_NONE ? 0 : format_skippable_size(data, len);
+
 	memset(stream, 0, offsetof(struct stream, lz4));
 	stream->format = format;
 	stream->budget = budget;
 	keel_cursor_init(&stream->in, data, len);
-	if (format->coding != CODING_NONE)
-		keel_cursor_skip(&stream->in, format_skippable_size(data, len));
+	gap_add(stream, data + skipped);
+	keel_cursor_skip(&stream->in, skipped);
 	stream->state = member_begin(stream);
 }
 
 void stream_exit(struct stream *stream)
 {
 	decoder_free(stream->decoder);
+	keel_buffer_free(&stream->gaps);
 }
 
 size_t stream_read(struct stream *stream, uint8_t *out, size_t size)
@@ -247,5 +287,7 @@ size_t stream_read(struct stream *stream, uint8_t *out, size_t size)
 		if (stream->state == STREAM_ENDED)
 			stream->state = member_next(stream);
 	}
+	if (stream->gaps.failed)
+		stream->state = STREAM_MEMORY;
 	return size - buffers.out_left;
 }

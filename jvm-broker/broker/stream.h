@@ -5,6 +5,7 @@
 
 #include "jvm-broker/broker/format.h"
 #include "jvm-broker/broker/lz4.h"
+#include "tools/lib/keel/buffer.h"
 
 enum stream_state {
 	STREAM_READING,
@@ -22,6 +23,7 @@ struct stream {
 	const struct format *format;
 	struct keel_cursor in; /* fails at some kinds of truncation */
 	uint64_t *budget;
+	struct keel_buffer gaps; /* as in struct unpack_extent */
 	/* Of the current member */
 	struct decoder *decoder;
 	size_t trailer_size;  /* bytes that follow the decoder's input */

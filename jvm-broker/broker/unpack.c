@@ -235,6 +235,15 @@ static int unpack_run(struct unpack *u, const struct format *format, const uint8
 	return ret;
 }
 
+static struct unpack_extent extent_take(struct unpack *u, size_t len)
+{
+	const struct unpack_extent extent = { len - keel_cursor_left(&u->stream.in), input_is_damaged(u),
+					      u->stream.gaps };
+
+	u->stream.gaps = (struct keel_buffer){ 0 };
+	return extent;
+}
+
 static void unpack_free(struct unpack *u)
 {
 	archive_read_free(u->parser);
@@ -259,18 +268,19 @@ static struct unpack *unpack_alloc(uint64_t *budget, struct keel_buffer *why)
 	return NULL;
 }
 
-int unpack_walk(const uint8_t *data, size_t len, size_t *used, uint64_t *budget, unpack_visitor *visit, void *arg,
-		struct keel_buffer *why)
+int unpack_walk(const uint8_t *data, size_t len, struct unpack_extent *extent, uint64_t *budget, unpack_visitor *visit,
+		void *arg, struct keel_buffer *why)
 {
 	const struct format *format = format_find(data, len);
 	struct unpack *u = unpack_alloc(budget, why);
 	int ret;
 
 	assert(format);
+	*extent = (struct unpack_extent){ 0 };
 	if (!u)
 		return -ENOMEM;
 	ret = unpack_run(u, format, data, len, visit, arg);
-	*used = len - keel_cursor_left(&u->stream.in);
+	*extent = extent_take(u, len);
 	unpack_free(u);
 	return ret;
 }
@@ -290,7 +300,7 @@ int unpack_salvage(const uint8_t *data, size_t len, struct unpack_extent *extent
 		return -ENOMEM;
 	u->salvages = true;
 	ret = unpack_run(u, format, data, len, visit, arg);
-	*extent = (struct unpack_extent){ len - keel_cursor_left(&u->stream.in), input_is_damaged(u) };
+	*extent = extent_take(u, len);
 	unpack_free(u);
 	return ret;
 }

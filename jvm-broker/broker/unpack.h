@@ -19,10 +19,16 @@ struct unpack_member {
 	bool abridged; /* it exceeds UNPACK_MEMBER_MAX; only the first and the last UNPACK_END_SIZE bytes are its own */
 };
 
+/* Input that may hold any bytes but gives no content: the fields of a gzip or RPM header, or skippable frames */
+struct unpack_gap {
+	const uint8_t *start, *end;
+};
+
 /* Of the input that a walk has read */
 struct unpack_extent {
-	size_t size;
-	bool is_damaged; /* or truncated */
+	size_t size;             /* without any data after a compressed file */
+	bool is_damaged;         /* or truncated */
+	struct keel_buffer gaps; /* an array of struct unpack_gap; the caller frees it, also after a failure */
 };
 
 /* A result other than 0 stops the walk, which returns it. */
@@ -33,12 +39,12 @@ bool unpack_is_known(const uint8_t *data, size_t len);
 /* Whether it begins with a skippable frame, so that the magic number of zstd or LZ4 may follow at any distance. */
 bool unpack_begins_skippable(const uint8_t *data, size_t len);
 /*
- * Visits the members of content that is known, and sets *used to its size, without any data after a compressed file.
+ * Visits the members of content that is known.
  * budget: the bytes that may still be unpacked, which this reduces.
  * Returns 0, the visitor's result, -ENOMEM, or -EBADMSG with the cause in why if a part remains unread.
  */
-int unpack_walk(const uint8_t *data, size_t len, size_t *used, uint64_t *budget, unpack_visitor *visit, void *arg,
-		struct keel_buffer *why);
+int unpack_walk(const uint8_t *data, size_t len, struct unpack_extent *extent, uint64_t *budget, unpack_visitor *visit,
+		void *arg, struct keel_buffer *why);
 /* As unpack_walk, for compressed data that may be a chance match: damage is its end. Other data counts as damaged. */
 int unpack_salvage(const uint8_t *data, size_t len, struct unpack_extent *extent, uint64_t *budget,
 		   unpack_visitor *visit, void *arg, struct keel_buffer *why);
