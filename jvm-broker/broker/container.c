@@ -7,10 +7,16 @@
 #include "jvm-broker/broker/embedded.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define ZIP_END_RANGE ((size_t)128 << 10) /* more than java searches for a ZIP's end record */
+
 struct walk {
 	unpack_visitor *visit;
 	void *arg;
+	uint64_t *budget;
 	struct keel_buffer *why;
+	/* Of the large member that is being searched */
+	const char *name;
+	size_t resume;
 };
 
 static bool content_begins(const uint8_t *data, size_t len, const char magic[4])
@@ -35,29 +41,63 @@ bool container_member_is_class(const struct unpack_member *member)
 	return (member->data[6] << 8 | member->data[7]) >= EMBEDDED_CLASS_MAJOR_MIN;
 }
 
-static bool abridged_may_hold_code(const struct unpack_member *member)
+static bool member_is_whole(const struct unpack_member *member)
 {
-	if (container_member_is_class(member) || embedded_is_likely(member->data, member->size))
+	return !member->offset && !member->continues;
+}
+
+/* Is the large member a class or an archive itself? Those cannot be verified in parts. */
+static bool part_reveals_format(const struct unpack_member *part)
+{
+	if (!part->continues)
+		return memmem(part->data + part->size - ZIP_END_RANGE, ZIP_END_RANGE, "PK\5\6", 4) != NULL;
+	if (part->offset)
+		return false;
+	if (unpack_is_known(part->data, part->size) || unpack_begins_skippable(part->data, part->size))
 		return true;
-	if (unpack_is_known(member->data, member->size) || image_is_known(member->data, member->size))
+	if (content_begins(part->data, part->size, "PK\3\4"))
 		return true;
-	if (content_begins(member->data, member->size, "PK\3\4"))
-		return true;
-	if (unpack_begins_skippable(member->data, member->size))
-		return true;
-	return memmem(member->data + member->size - UNPACK_END_SIZE, UNPACK_END_SIZE, "PK\5\6", 4) != NULL;
+	return container_member_is_class(part) || image_is_known(part->data, part->size);
+}
+
+static int member_fail_large(const struct walk *walk, const struct unpack_member *member)
+{
+	keel_buffer_printf(walk->why, "%.200s exceeds %zu MiB", member->name, UNPACK_MEMBER_MAX >> 20);
+	return -EBADMSG;
+}
+
+/* One large member in another is refused, which bounds the recursion. */
+static int part_member_visit(void *arg, const struct unpack_member *member)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer name = { 0 };
+	struct unpack_member named = *member;
+	const struct walk *walk = arg;
+
+	if (!member_is_whole(member))
+		return member_fail_large(walk, member);
+	if (keel_buffer_printf(&name, "%s!/%s", walk->name, member->name))
+		return -ENOMEM;
+	named.name = keel_buffer_text(&name);
+	named.name_len = name.len;
+	return walk->visit(walk->arg, &named);
 }
 
 static int member_filter(void *arg, const struct unpack_member *member)
 {
-	const struct walk *walk = arg;
+	struct walk *walk = arg;
+	int ret;
 
-	if (!member->abridged)
+	if (member_is_whole(member))
 		return walk->visit(walk->arg, member);
-	if (!abridged_may_hold_code(member))
-		return 0;
-	keel_buffer_printf(walk->why, "%.200s exceeds %zu MiB", member->name, UNPACK_MEMBER_MAX >> 20);
-	return -EBADMSG;
+	if (part_reveals_format(member))
+		return member_fail_large(walk, member);
+	if (!member->offset)
+		walk->resume = 0;
+	walk->name = member->name;
+	ret = embedded_walk_part(member, &walk->resume, walk->budget, part_member_visit, walk, walk->why);
+	if (ret == -EBADMSG)
+		keel_buffer_printf(walk->why, ", in %.200s", member->name);
+	return ret;
 }
 
 static int image_fail(const struct walk *walk, enum archive_reason reason)
@@ -101,7 +141,7 @@ static int image_walk(const struct walk *walk, const uint8_t *data, size_t len, 
 int container_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_visitor *visit, void *arg,
 		   struct keel_buffer *why)
 {
-	struct walk walk = { visit, arg, why };
+	struct walk walk = { visit, arg, budget, why };
 	struct unpack_extent unpacked = { 0 };
 	int ret = 0;
 

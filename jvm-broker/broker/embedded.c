@@ -3,6 +3,7 @@
 #include "jvm-broker/broker/embedded.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <sys/param.h>
@@ -21,7 +22,6 @@
 #define ZIP_END_SIZE 22
 #define SEVEN_ZIP_HEADER_SIZE 32
 #define GAP_DEPTH_MAX 4
-#define GZIP_FIRST_BYTE 0x1f
 /* Charged for compressed data that is damaged: its decoder may have worked on a block that gave no output. */
 #define BLOCK_COST (128 << 10)
 #define BZIP2_BLOCK_COST (900 << 10)
@@ -33,6 +33,8 @@ struct scan {
 	unpack_visitor *visit;
 	void *arg;
 	struct keel_buffer *why;
+	uint64_t offset; /* of the data, if it is a part of a large member */
+	bool continues;
 	unsigned depth; /* of gaps around the search */
 };
 
@@ -54,7 +56,7 @@ struct signature {
 /* Of compressed data whose members are being visited */
 struct stream_visit {
 	const struct scan *scan;
-	size_t at;
+	uint64_t at;
 	struct keel_buffer name;
 };
 
@@ -68,6 +70,13 @@ static int scan_charge(const struct scan *scan, uint64_t bytes)
 	}
 	*scan->budget -= bytes;
 	return 0;
+}
+
+static int scan_fail_cut(const struct scan *scan, size_t at)
+{
+	keel_buffer_printf(scan->why, "the packed data at offset %" PRIu64 " exceeds %zu MiB", scan->offset + at,
+			   UNPACK_PART_STEP >> 20);
+	return -EBADMSG;
 }
 
 /* Sets *size to the bytes that were parsed. Returns 1 if they are a class with bytecode, 0 if not, or -ENOMEM. */
@@ -148,7 +157,8 @@ static int zip_check_orphan(const struct scan *scan, size_t at)
 		return 0;
 	if (!archive_entry_ends(&e, ".class") && !path_names_archive(e.name, e.name_len))
 		return 0;
-	keel_buffer_printf(scan->why, "the ZIP entry at offset %zu has no readable central directory", at);
+	keel_buffer_printf(scan->why, "the ZIP entry at offset %" PRIu64 " has no readable central directory",
+			   scan->offset + at);
 	return -EBADMSG;
 }
 
@@ -211,7 +221,9 @@ static bool seven_zip_is_plausible(const uint8_t *header)
 
 static int extent_grow(const struct scan *scan, struct extent *extent, uint64_t size)
 {
-	if (size <= scan->len - extent->start && unpack_is_known(scan->data + extent->start, size))
+	if (size > scan->len - extent->start)
+		return scan->continues ? scan_fail_cut(scan, extent->start) : 0;
+	if (unpack_is_known(scan->data + extent->start, size))
 		extent->end += size;
 	return 0;
 }
@@ -245,7 +257,7 @@ static int cab_measure(const struct scan *scan, struct extent *extent)
 static const struct signature signatures[256] = {
 	[0xca] = { "\xca\xfe\xba\xbe", .is_plausible = class_is_plausible, .measure = class_measure },
 	['P'] = { "PK\3\4", .is_plausible = zip_is_plausible, .measure = zip_measure },
-	[GZIP_FIRST_BYTE] = { "\x1f\x8b\x08", .is_last_flags = true },
+	[0x1f] = { "\x1f\x8b\x08", .is_last_flags = true },
 	['1'] = { "1AY&", .at = 4, .damage_cost = BZIP2_BLOCK_COST },
 	[0xfd] = { "\3757zX", .is_plausible = xz_is_plausible, .damage_cost = BLOCK_COST },
 	[0x28] = { "\x28\xb5\x2f\xfd", .damage_cost = BLOCK_COST },
@@ -262,7 +274,7 @@ static const struct signature *header_find(const uint8_t *data, size_t len, size
 	for (size_t i = *at; i + HEADER_SIZE <= len; i++) {
 		const struct signature *signature = &signatures[data[i]];
 
-		if (memcmp(data + i, signature->magic, 2) != 0 || !signature->magic[0])
+		if (data[i + 1] != (uint8_t)signature->magic[1] || !signature->magic[0])
 			continue;
 		if (memcmp(data + i, signature->magic, MAGIC_SIZE - signature->is_last_flags) != 0)
 			continue;
@@ -285,20 +297,6 @@ bool embedded_is_possible(const uint8_t *data, size_t len)
 	return header_find(data, len, &at) && at < zip_start(data, len);
 }
 
-/* RFC 1952 2.3.1: FLG, XFL and OS. Readers ignore them, but the magic number alone occurs once in 16 MiB. */
-static bool gzip_is_usual(const uint8_t *header)
-{
-	return header[3] < 0x20 && header[8] <= 4 && (header[9] < 32 || header[9] == 255);
-}
-
-bool embedded_is_likely(const uint8_t *data, size_t len)
-{
-	for (size_t at = 0; header_find(data, len, &at); at++)
-		if (data[at] != GZIP_FIRST_BYTE || gzip_is_usual(data + at))
-			return true;
-	return false;
-}
-
 bool embedded_is_class(const uint8_t *data, size_t len)
 {
 	uint32_t size;
@@ -318,7 +316,7 @@ static int extent_visit(const struct scan *scan, const struct signature *signatu
 
 	if (ret)
 		return ret;
-	member.name_len = (size_t)snprintf(name, sizeof(name), "@%zu", *at);
+	member.name_len = (size_t)snprintf(name, sizeof(name), "@%" PRIu64, scan->offset + *at);
 	member.data = scan->data + extent.start;
 	member.size = extent.end - extent.start;
 	*at = member.size ? extent.end : *at + 1;
@@ -331,7 +329,7 @@ static int stream_member_visit(void *arg, const struct unpack_member *member)
 	struct unpack_member named = *member;
 
 	keel_buffer_clear(&stream->name);
-	if (keel_buffer_printf(&stream->name, "@%zu!/%s", stream->at, member->name))
+	if (keel_buffer_printf(&stream->name, "@%" PRIu64 "!/%s", stream->at, member->name))
 		return -ENOMEM;
 	named.name = keel_buffer_text(&stream->name);
 	named.name_len = stream->name.len;
@@ -358,6 +356,8 @@ static int stream_finish(const struct scan *scan, const struct signature *signat
 {
 	const uint64_t cost = UNPACK_DECODER_COST + extent->size;
 
+	if (scan->continues && extent->is_damaged && extent->size == scan->len - *at)
+		return scan_fail_cut(scan, *at);
 	/* A false header can lead past a true one. */
 	if (extent->is_damaged) {
 		*at += 1;
@@ -365,8 +365,9 @@ static int stream_finish(const struct scan *scan, const struct signature *signat
 	}
 	if (scan->depth == GAP_DEPTH_MAX) {
 		keel_buffer_printf(scan->why,
-				   "compressed data at offset %zu lies %d levels deep in the headers of other data",
-				   *at, GAP_DEPTH_MAX);
+				   "compressed data at offset %" PRIu64
+				   " lies %d levels deep in the headers of other data",
+				   scan->offset + *at, GAP_DEPTH_MAX);
 		return -EBADMSG;
 	}
 	if (scan_charge(scan, cost))
@@ -377,13 +378,13 @@ static int stream_finish(const struct scan *scan, const struct signature *signat
 
 static int stream_walk(const struct scan *scan, const struct signature *signature, size_t *at)
 {
-	struct stream_visit stream = { scan, *at };
+	struct stream_visit stream = { scan, scan->offset + *at };
 	struct unpack_extent extent;
 	int ret = unpack_salvage(scan->data + *at, scan->len - *at, &extent, scan->budget, stream_member_visit, &stream,
 				 scan->why);
 
 	if (ret == -EBADMSG)
-		keel_buffer_printf(scan->why, ", in the compressed data at offset %zu", *at);
+		keel_buffer_printf(scan->why, ", in the compressed data at offset %" PRIu64, stream.at);
 	if (!ret)
 		ret = stream_finish(scan, signature, &extent, at);
 	keel_buffer_free(&stream.name);
@@ -429,5 +430,15 @@ int embedded_walk(const uint8_t *data, size_t len, const struct unpack_extent *u
 	/* java can find its ZIP in the stored blocks of a member, which then has led past it. */
 	if (!ret && at > tail)
 		ret = range_walk(&scan, &at, len);
+	return ret;
+}
+
+int embedded_walk_part(const struct unpack_member *part, size_t *resume, uint64_t *budget, unpack_visitor *visit,
+		       void *arg, struct keel_buffer *why)
+{
+	const struct scan scan = { part->data, part->size, budget, visit, arg, why, part->offset, part->continues };
+	const int ret = range_walk(&scan, resume, part->continues ? UNPACK_PART_STEP : part->size);
+
+	*resume -= MIN(*resume, UNPACK_PART_STEP);
 	return ret;
 }

@@ -9,8 +9,6 @@
 
 /* Is there a plausible header before the ZIP that java finds in the data, if any? */
 bool embedded_is_possible(const uint8_t *data, size_t len);
-/* Is there a header that is unlikely to be a chance match? For data that cannot be walked. */
-bool embedded_is_likely(const uint8_t *data, size_t len);
 /* Is it exactly one class file, with bytecode? The JDK's ct.sym holds classes without, which no JVM would accept. */
 bool embedded_is_class(const uint8_t *data, size_t len);
 /*
@@ -19,5 +17,11 @@ bool embedded_is_class(const uint8_t *data, size_t len);
  */
 int embedded_walk(const uint8_t *data, size_t len, const struct unpack_extent *unpacked, uint64_t *budget,
 		  unpack_visitor *visit, void *arg, struct keel_buffer *why);
+/*
+ * The same for one part of a large member; fails if something continues after that part. Members are named as in the
+ * whole member. *resume: is 0 for the first part, and is kept for the next.
+ */
+int embedded_walk_part(const struct unpack_member *part, size_t *resume, uint64_t *budget, unpack_visitor *visit,
+		       void *arg, struct keel_buffer *why);
 
 #endif

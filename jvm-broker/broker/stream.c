@@ -77,8 +77,7 @@ static enum stream_state header_feed(struct stream *stream, const uint8_t *heade
 
 static void string_skip(struct keel_cursor *in)
 {
-	while (keel_cursor_u8(in))
-		continue;
+	keel_cursor_skip(in, strnlen((const char *)in->at, keel_cursor_left(in)) + 1);
 }
 
 /* RFC 1952 2.3. The input follows the flags. */

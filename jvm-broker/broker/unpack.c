@@ -164,19 +164,13 @@ static int parser_open(struct unpack *u, const struct format *format, const uint
 	return archive_read_open(u->parser, u, NULL, parser_feed, NULL) ? parser_fail(u) : 0;
 }
 
-static int member_read(struct unpack *u, struct unpack_member *member)
+/* Appends to the content until the member ends or the content is too large. */
+static int part_read(struct unpack *u, struct unpack_member *member)
 {
 	struct keel_buffer *content = &u->content;
 	la_ssize_t len;
 
-	keel_buffer_clear(content);
 	do {
-		if (content->len > UNPACK_MEMBER_MAX) {
-			memcpy(content->data + UNPACK_END_SIZE, content->data + content->len - UNPACK_END_SIZE,
-			       UNPACK_END_SIZE);
-			content->len = 2 * UNPACK_END_SIZE;
-			member->abridged = true;
-		}
 		if (keel_buffer_reserve(content, BLOCK_SIZE))
 			return -ENOMEM;
 		len = archive_read_data(u->parser, content->data + content->len, BLOCK_SIZE);
@@ -186,10 +180,28 @@ static int member_read(struct unpack *u, struct unpack_member *member)
 		u->extracted += (size_t)len;
 		if (budget_charge(u))
 			return -EBADMSG;
-	} while (len);
+		member->continues = content->len > UNPACK_MEMBER_MAX;
+	} while (len && !member->continues);
 	member->data = content->data;
 	member->size = content->len;
 	return 0;
+}
+
+static int parts_visit(struct unpack *u, struct unpack_member *member, unpack_visitor *visit, void *arg)
+{
+	keel_buffer_clear(&u->content);
+	for (;; member->offset += UNPACK_PART_STEP) {
+		int ret = part_read(u, member);
+
+		/* The parser can take a failure of the stream for the end, and the visitor may start another walk. */
+		if (!ret && u->why->len)
+			return -EBADMSG;
+		if (!ret)
+			ret = visit(arg, member);
+		if (ret || !member->continues)
+			return ret;
+		keel_buffer_drop(&u->content, UNPACK_PART_STEP);
+	}
 }
 
 static int members_visit(struct unpack *u, unpack_visitor *visit, void *arg)
@@ -209,9 +221,7 @@ static int members_visit(struct unpack *u, unpack_visitor *visit, void *arg)
 			return parser_fail(u);
 		member.name = archive_entry_pathname(entry) ?: "?";
 		member.name_len = strlen(member.name);
-		ret = member_read(u, &member);
-		if (!ret)
-			ret = visit(arg, &member);
+		ret = parts_visit(u, &member, visit, arg);
 		if (ret)
 			return ret;
 	}

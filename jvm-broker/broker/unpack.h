@@ -6,17 +6,21 @@
 #include "tools/lib/keel/buffer.h"
 
 #define UNPACK_MEMBER_MAX ((size_t)256 << 20)
-#define UNPACK_END_SIZE ((size_t)128 << 10) /* more than java searches for a ZIP's end record */
-#define UNPACK_DECODER_COST (16 << 10)      /* charged like unpacked bytes for the start of a decoder */
+#define UNPACK_PART_STEP (UNPACK_MEMBER_MAX / 2)
+#define UNPACK_DECODER_COST (16 << 10) /* charged like unpacked bytes for the start of a decoder */
 #define UNPACK_TOO_LARGE "its unpacked size exceeds limits.unpacked"
 
-/* Borrowed until the visitor returns. */
+/*
+ * Borrowed until the visitor returns. A member that exceeds UNPACK_MEMBER_MAX is visited in overlapping parts, which
+ * begin UNPACK_PART_STEP bytes apart.
+ */
 struct unpack_member {
 	const char *name; /* "data" for the content of a compressed file */
 	size_t name_len;
 	const uint8_t *data;
 	size_t size;
-	bool abridged; /* it exceeds UNPACK_MEMBER_MAX; only the first and the last UNPACK_END_SIZE bytes are its own */
+	uint64_t offset; /* of this part */
+	bool continues;  /* another part follows */
 };
 
 /* Input that may hold any bytes but gives no content: the fields of a gzip or RPM header, or skippable frames */

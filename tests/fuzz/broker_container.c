@@ -38,7 +38,7 @@ static int member_visit(void *arg, const struct unpack_member *member)
 	struct walk *walk = arg;
 	uint8_t *copy;
 
-	require(!member->abridged);
+	require(!member->offset && !member->continues);
 	if (!member->size || walk->depth == DEPTH_MAX)
 		return 0;
 	copy = malloc(member->size);
