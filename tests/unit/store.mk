@@ -49,6 +49,8 @@ $(call store_unit,room,room.c,$(addprefix -Wl$(COMMA)--wrap=,fstatvfs index_move
 $(call store_unit,seal,seal.c,-Wl$(COMMA)--wrap=sync_file_range)
 
 $(eval $(call unit,store_folder,tests/unit/store/folder.c porcupined/admin/transfer/folder.c $(patsubst %,porcupined/message/%.c,utf7 utf8) $(addprefix tools/lib/keel/,buffer.c cleanup.c)))
+$(eval $(call unit,store_decompress,tests/unit/store/decompress.c porcupined/admin/transfer/decompress.c tools/lib/decoder/decoder.c \
+	$(addprefix tools/lib/keel/,buffer.c cleanup.c),libzstd,$(TRANSFER_LIBS)))
 $(eval $(call unit,store_scan,tests/unit/store/scan.c porcupined/mail/value/crc32c.c $(patsubst %,porcupined/store/log/%.c,footer record scan) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
 $(eval $(call unit,store_record,tests/unit/store/record.c porcupined/store/log/record.c porcupined/mail/value/crc32c.c $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
 $(eval $(call unit,store_footer,tests/unit/store/footer.c porcupined/mail/value/crc32c.c $(patsubst %,porcupined/store/log/%.c,footer record) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))

@@ -147,14 +147,28 @@ static bool zstd_init(struct decoder *decoder)
 }
 
 /* A call that fails does not count its output. So one call decodes a block without output, and the next copies it. */
+static size_t zstd_block_read(ZSTD_DStream *zstd, ZSTD_outBuffer *out, ZSTD_inBuffer *in)
+{
+	ZSTD_inBuffer no_in = { in->src, 0, 0 };
+	ZSTD_outBuffer no_out = { out->dst, 0, 0 };
+	const size_t code = ZSTD_decompressStream(zstd, &no_out, in);
+
+	if (!code || ZSTD_isError(code))
+		return code;
+	return ZSTD_decompressStream(zstd, out, &no_in);
+}
+
 static enum decoder_result zstd_step(struct decoder *decoder, struct decoder_buffers *buffers)
 {
-	ZSTD_inBuffer in = { buffers->in, buffers->in_left, 0 }, no_in = { buffers->in, 0, 0 };
-	ZSTD_outBuffer out = { buffers->out, buffers->out_left, 0 }, no_out = { buffers->out, 0, 0 };
-	size_t code = ZSTD_decompressStream(decoder->zstd, &no_out, &in);
+	ZSTD_inBuffer in = { buffers->in, buffers->in_left, 0 };
+	ZSTD_outBuffer out = { buffers->out, buffers->out_left, 0 };
+	size_t code;
 
-	if (code && !ZSTD_isError(code))
-		code = ZSTD_decompressStream(decoder->zstd, &out, &no_in);
+	/* Block by block, libzstd does not compare the size of the content after an empty last block. */
+	if (decoder->is_lenient)
+		code = zstd_block_read(decoder->zstd, &out, &in);
+	else
+		code = ZSTD_decompressStream(decoder->zstd, &out, &in);
 	buffers_advance(buffers, in.size - in.pos, out.size - out.pos);
 	if (!ZSTD_isError(code))
 		return code ? DECODER_MORE : DECODER_END;

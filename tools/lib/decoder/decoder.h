@@ -44,7 +44,7 @@ struct decoder;
 struct decoder *decoder_alloc(enum decoder_format format, enum decoder_mode mode);
 /* Accepts NULL. */
 void decoder_free(struct decoder *decoder);
-/* A step that fails still delivers the output before the damage; for bzip2 in lenient mode, zeros follow it. */
+/* In lenient mode, a step that fails still delivers the output before the damage; for bzip2, zeros follow it. */
 enum decoder_result decoder_step(struct decoder *decoder, struct decoder_buffers *buffers);
 
 #endif
