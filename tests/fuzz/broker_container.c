@@ -20,10 +20,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void walk_check(struct walk *walk, const uint8_t *data, size_t size);
 
-/* liblzma and libarchive reserve as much memory as a header asks for, but touch only as much as the budget allows. */
+/* liblzma and libarchive reserve as much memory as a header asks for, and the sanitizer's work grows with it. */
 const char *__asan_default_options(void)
 {
-	return "allocator_may_return_null=1:max_allocation_size_mb=256";
+	return "allocator_may_return_null=1:max_allocation_size_mb=32";
 }
 
 static void require(bool condition)

@@ -6,7 +6,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#ifndef DECODER_WINDOW_LOG_MAX
 #define DECODER_WINDOW_LOG_MAX 27 /* 128 MiB: the default limit of zstd, and twice the window of xz -9 */
+#endif
 
 enum decoder_format {
 	DECODER_GZIP,
