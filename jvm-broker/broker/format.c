@@ -11,6 +11,7 @@
 #define TAR_HEADER_SIZE 512
 #define TAR_CHECKSUM_AT 148
 #define TAR_CHECKSUM_SIZE 8
+#define LZMA_PROPERTIES_MAX 224
 #define LZMA_RATIO_MAX 8192
 #define SKIPPABLE_MAGIC 0x184d2a50
 #define SKIPPABLE_MASK 0xfffffff0
@@ -26,6 +27,8 @@ static bool lzma_is_plausible(const uint8_t *data, size_t len)
 	dictionary = keel_cursor_le32(&c);
 	size = keel_cursor_le64(&c);
 	if (keel_cursor_u8(&c) || !keel_cursor_ok(&c))
+		return false;
+	if (data[0] > LZMA_PROPERTIES_MAX)
 		return false;
 	if (!dictionary || dictionary >> __builtin_ctz(dictionary) > 3)
 		return false;
@@ -54,6 +57,8 @@ static const struct format formats[] = {
 	{ MAGIC(0, "\3757zXZ\0"), LIBRARY(DECODER_XZ) },
 	{ MAGIC(0, "LZIP"), lzip_is_plausible, .coding = CODING_LZIP, .decoder = DECODER_LZMA },
 	{ MAGIC(0, "\x5d\0"), lzma_is_plausible, LIBRARY(DECODER_LZMA) },
+	/* With other properties than the default, only an unknown size, which xz always writes, is distinctive. */
+	{ MAGIC(5, "\xff\xff\xff\xff\xff\xff\xff\xff"), lzma_is_plausible, LIBRARY(DECODER_LZMA) },
 	{ MAGIC(0, "\x28\xb5\x2f\xfd"), LIBRARY(DECODER_ZSTD) },
 	{ MAGIC(0, LZ4_MAGIC), .coding = CODING_LZ4 },
 	{ MAGIC(0, LZ4_LEGACY_MAGIC), .coding = CODING_LZ4 },
