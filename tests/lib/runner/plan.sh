@@ -136,7 +136,8 @@ builds_add() {
 		build_add fetch fetch/peers 600 tests/bench/peers fetch build/bench/peers
 		build_add fetch fetch/webmail 600 tests/interop/roundcube.test fetch
 		build_add fetch fetch/milters 600 tests/lib/milter-peer fetch
-		build_add fetch fetch/resolved 600 tests/lib/resolved-fetch build/test/resolved
+		build_add fetch fetch/resolved 600 tests/lib/group-fetch resolved build/test/resolved
+		build_add fetch fetch/fail2ban 600 tests/lib/group-fetch fail2ban build/test/fail2ban
 		;;
 	lab/filtering-guide) after+=' @fetch' ;;
 	bench-smoke/spine) after+=' @modules' ;;
