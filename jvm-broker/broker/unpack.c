@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "jvm-broker/broker/probe.h"
 #include "jvm-broker/broker/stream.h"
 
 #define BLOCK_SIZE (64 << 10)
@@ -146,7 +147,9 @@ static int parser_open(struct unpack *u, const struct format *format, const uint
 
 	if (format->seeks) {
 		format->support(u->parser);
-		return archive_read_open_memory(u->parser, data, len) ? parser_fail(u) : 0;
+		if (archive_read_open_memory(u->parser, data, len))
+			return parser_fail(u);
+		return format->needs_probe ? probe_run(u->parser, u->budget, u->why) : 0;
 	}
 	stream_init(&u->stream, format, data, len, u->budget);
 	ret = block_read(u);

@@ -45,7 +45,7 @@ bool unpack_begins_skippable(const uint8_t *data, size_t len);
 /*
  * Visits the members of content that is known.
  * budget: the bytes that may still be unpacked, which this reduces.
- * Returns 0, the visitor's result, -ENOMEM, or -EBADMSG with the cause in why if a part remains unread.
+ * Returns 0, the visitor's result, -EBADMSG with the cause in why if a part remains unread, or a system error.
  */
 int unpack_walk(const uint8_t *data, size_t len, struct unpack_extent *extent, uint64_t *budget, unpack_visitor *visit,
 		void *arg, struct keel_buffer *why);
