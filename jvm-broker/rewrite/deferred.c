@@ -160,7 +160,8 @@ static int check_add(struct guarding *g, uint16_t index, uint16_t slot, uint16_t
 	hook = rewrite_call_make(g->r, g->hook, g->given->hook.told, callee.owner_name, callee.name, callee.descriptor);
 	member_put(g, state, CLASSFILE_OP_INVOKESTATIC, member_name(g, "states"), "()[B");
 	rewrite_put_indexed(state + 3, CLASSFILE_OP_SIPUSH, slot);
-	at = mempcpy(at, state, sizeof(state));
+	memcpy(at, state, sizeof(state));
+	at += sizeof(state);
 	*at++ = CLASSFILE_OP_BALOAD;
 	branches[0] = at;
 	at += 3;
@@ -169,10 +170,13 @@ static int check_add(struct guarding *g, uint16_t index, uint16_t slot, uint16_t
 	at += string_put(g, at, callee.name_at);
 	at += string_put(g, at, callee.descriptor_at);
 	at += string_put(g, at, regex);
-	at = mempcpy(at, state, sizeof(state));
+	memcpy(at, state, sizeof(state));
+	at += sizeof(state);
 	at += member_put(g, at, CLASSFILE_OP_INVOKESTATIC, member_name(g, "decide"), DECIDE);
 	branches[1] = at;
-	at = mempcpy(at + 3, hook.octets, hook.len);
+	at += 3;
+	memcpy(at, hook.octets, hook.len);
+	at += hook.len;
 	rewrite_put_indexed(branches[0], CLASSFILE_OP_IFGT, (uint16_t)(at - branches[0]));
 	rewrite_put_indexed(branches[1], CLASSFILE_OP_IFEQ, (uint16_t)(at - branches[1]));
 	frames[2] = (uint8_t)(at - code); /* same_frame */
