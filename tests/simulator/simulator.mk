@@ -12,7 +12,7 @@ simulator:
 ifeq ($(VARIANT)-$(shell uname -m),default-x86_64)
 PROGRAMS += $(SIMULATOR)/simulator $(SIMULATOR)/simulator.so
 simulator: $(SIMULATOR)/simulator $(SIMULATOR)/simulator.so $(B)/bin/porcupined $(B)/bin/porcupinectl \
-	$(addprefix $(B)/fault/,bad_blocks.so liar.so slow_disk.so)
+	$(addprefix $(B)/fault/,bad_blocks.so liar.so slow_disk.so slow_log.so)
 OBJS += $(call objs,$(sources))
 $(call objs,$(sources)): private override CFLAGS += -fPIC -fvisibility=hidden -ftls-model=initial-exec
 $(B)/tests/simulator/call.o: $(SIMULATOR)/call_names.h

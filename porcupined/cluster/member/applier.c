@@ -17,6 +17,9 @@ static void applier_woken(struct keel_post *post)
 	member_check_thread(store->member);
 	store->applier.waking = false;
 	store->group->dirty = true;
+	/* A store's threads post until it is closed, by a task that has taken it from its group, or at the end. */
+	if (store->group->store != store || !store->replica.store)
+		return;
 	pthread_mutex_lock(&store->applier.lock);
 	error = store->applier.error;
 	pthread_mutex_unlock(&store->applier.lock);
