@@ -124,7 +124,7 @@ static int identity_make(struct store *store)
 		return -EIO;
 	store->uuid.octet[6] = (store->uuid.octet[6] & 0x0f) | 0x40; /* RFC 9562 5.4 */
 	store->uuid.octet[8] = (store->uuid.octet[8] & 0x3f) | 0x80;
-	store->incompat = store->config.create_finished ? FEATURE_FINISHED : 0;
+	store->incompat = store->config.create_finished ? FEATURES_FINISHED(CLUSTER_VERSION_LATEST) : 0;
 	return identity_write(store, store->incompat);
 }
 

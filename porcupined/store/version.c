@@ -5,22 +5,28 @@
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/assert.h"
 
-_Static_assert(CLUSTER_VERSION_LATEST == CLUSTER_VERSION_FINISH, "a further version needs a bit of its own in STORE");
-
 unsigned store_version(const struct store *store)
 {
+	unsigned version = CLUSTER_VERSION_LATEST;
+
 	if (store->config.cluster_version)
 		return atomic_load(store->config.cluster_version);
-	return store->incompat & FEATURE_FINISHED ? CLUSTER_VERSION_FINISH : CLUSTER_VERSION_AUTOMATIC;
+	while (FEATURES_FINISHED(version) & ~store->incompat)
+		version--;
+	return version;
 }
 
 int store_version_finish(struct store *store)
 {
 	keel_assert(!store->config.cluster_version);
-	return store_need(store, FEATURE_FINISHED);
+	return store_need(store, FEATURES_FINISHED(CLUSTER_VERSION_LATEST));
 }
 
 int store_version_follow(struct store *store)
 {
-	return store_version(store) >= CLUSTER_VERSION_FINISH ? store_need(store, FEATURE_FINISHED) : 0;
+	const unsigned version = store_version(store);
+
+	if (version <= CLUSTER_VERSION_AUTOMATIC)
+		return 0;
+	return store_need(store, FEATURES_FINISHED(version));
 }

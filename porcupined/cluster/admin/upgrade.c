@@ -62,7 +62,7 @@ static const char *state_summarize(json_t *nodes, unsigned active, struct keel_b
 	keel_buffer_printf(summary,
 			   "unfinished: a return to release %s is possible until porcupinectl upgrade finish activates "
 			   "the formats of %s",
-			   version_release(CLUSTER_VERSION_AUTOMATIC), latest);
+			   version_release(active), latest);
 	return "unfinished";
 }
 

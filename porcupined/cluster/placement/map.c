@@ -367,7 +367,7 @@ bool cluster_map_supports(const struct cluster_map *map, const struct cluster_co
 	if (command->type == CLUSTER_RECOVER) /* lost nodes cannot be upgraded; its plan has checked the others */
 		return true;
 	if (command->type == CLUSTER_FINISH)
-		return cluster_map_version(map) >= CLUSTER_VERSION_FINISH;
+		return cluster_map_version(map) >= command->node.version;
 	if (command->type >= CLUSTER_PUT)
 		return cluster_map_version(map) >= CLUSTER_VERSION_RECORDS;
 	return command->type != CLUSTER_REVOKE || cluster_map_version(map) >= CLUSTER_VERSION_TOKENS;

@@ -44,11 +44,12 @@ struct merger {
 
 struct store_snapshot store_merge_identity(const struct store_snapshot_set *set, uint64_t size)
 {
+	const unsigned inherited = FEATURE_PROPERTIES | FEATURE_KEPT | FEATURE_LINKS |
+				   FEATURES_FINISHED(CLUSTER_VERSION_LATEST);
 	unsigned incompat = FEATURE_MAILBOXES | FEATURE_EXTENSIONS;
 
 	for (size_t i = 0; i < set->n; i++)
-		incompat |= set->parts[i].incompat &
-			    (FEATURE_PROPERTIES | FEATURE_KEPT | FEATURE_LINKS | FEATURE_FINISHED);
+		incompat |= set->parts[i].incompat & inherited;
 	return (struct store_snapshot){ .uuid = set->parts[0].uuid,
 					.node = set->parts[0].node,
 					.compat = set->parts[0].compat,
