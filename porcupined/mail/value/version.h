@@ -11,10 +11,11 @@
 #define CLUSTER_RELEASES(X) \
 	X(4, "0.2.0") \
 	X(9, "0.3.0") \
-	X(10, "0.4.0")
+	X(10, "0.4.0") \
+	X(11, "0.5.0")
 
 #define CLUSTER_VERSION_AUTOMATIC 9u /* up to here, a version is active as soon as all nodes support it */
-#define CLUSTER_VERSION_LATEST 10u
+#define CLUSTER_VERSION_LATEST 11u
 
 /* X(name, version, description for operators, the verbs that are refused below that version) */
 #define CLUSTER_FEATURES(X) \
@@ -40,7 +41,8 @@
 	X(DOMAIN_LIMITS, 10, "limits of a domain", "domain.limit") \
 	X(EXCLUSIVE, 10, "refusing an account and an alias that two nodes add at one address", "") \
 	X(SECRETS, 10, "new secrets for SRS and lists", "secrets.rotate") \
-	X(FINISH, 10, "a map, stores and backups that earlier releases refuse", "")
+	X(FINISH, 10, "a map, stores and backups that earlier releases refuse", "") \
+	X(FINISH_0_5, 11, "a map, stores and backups that release 0.4.0 refuses", "")
 
 enum {
 #define X(name, version, description, verbs) CLUSTER_VERSION_##name = (version),
