@@ -2,7 +2,7 @@
 # User space, BPF, tests and install. Every folder brings one NAME.mk; there is no recursion.
 # Kernel modules are built by Kbuild: see kmod/kmod.mk.
 #
-#   make                 programs, into build/default
+#   make                 the product's programs, into build/default
 #   make SAN=1 ...       the same with ASan and UBSan, into build/san
 #   make TSAN=1 ...      the same with TSan, into build/tsan
 #   make FUZZ=1 fuzz     the fuzzers (clang), into build/fuzz
@@ -39,12 +39,16 @@ ifeq ($(CC)$(VARIANT),clangdefault)
 VARIANT := clang
 endif
 B := build/$(VARIANT)
+FUZZER_MAIN := $(if $(filter fuzz,$(VARIANT)),,tests/fuzz/replay.c)
 
-# With sanitizers -O1 compiles in 60 % of the time of -O2; it is also what their authors advise.
-ifneq ($(filter san tsan fuzz,$(VARIANT)),)
+# Most runs with ASan are short, so optimizing would take longer than it saves.
+ifeq ($(VARIANT),san)
+OPT ?= -O0 -g1
+else ifneq ($(SANFLAGS),)
 OPT ?= -O1 -g1
 endif
-OPT ?= -O2 -g
+# -g1 is enough for backtraces with line numbers. A debugger shows variables with OPT='-O2 -g', which compiles slower.
+OPT ?= -O2 -g1
 WARN := -Wall -Wextra -Werror -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla \
 	-Wno-unused-parameter -Wno-missing-field-initializers
 override CPPFLAGS += -iquote . -iquote $(B) -D_GNU_SOURCE -DOSNC_VERSION='"$(VERSION)"'
@@ -72,6 +76,7 @@ say = @printf '  %-7s %s\n'
 endif
 
 PROGRAMS :=
+TEST_PROGRAMS :=
 UNITS :=
 FUZZERS :=
 BENCHES :=
@@ -98,7 +103,7 @@ endef
 
 # $(call program,NAME,SOURCES,ARCHIVES (names of libraries above),PACKAGES (pkg-config),LDLIBS): $(B)/bin/NAME
 define program
-PROGRAMS += $(B)/bin/$(1)
+$(if $(filter tests/%,$(here)),TEST_PROGRAMS,PROGRAMS) += $(B)/bin/$(1)
 OBJS += $(call objs,$(2))
 $(B)/bin/$(1): $(call objs,$(2)) $(patsubst %,$(B)/lib/lib%.a,$(3)) $(here)
 $(B)/bin/$(1): PKGS := $(4)
@@ -115,11 +120,12 @@ $(B)/unit/$(1): PKGS := check $(3)
 $(B)/unit/$(1): LIBS := $(4) -Wl,--wrap=_mark_point
 endef
 
-# $(call fuzzer,NAME,SOURCES,PACKAGES,LDLIBS): build/fuzz/fuzzer/NAME; its corpus is tests/fuzz/corpus/NAME
+# $(call fuzzer,NAME,SOURCES,PACKAGES,LDLIBS): build/fuzz/fuzzer/NAME; its corpus is tests/fuzz/corpus/NAME.
+# In the other variants the program only replays the files that it is given.
 define fuzzer
 FUZZERS += $(B)/fuzzer/$(1)
-FUZZ_OBJS += $(call objs,$(2))
-$(B)/fuzzer/$(1): $(call objs,$(2)) $(here)
+FUZZ_OBJS += $(call objs,$(2) $(FUZZER_MAIN))
+$(B)/fuzzer/$(1): $(call objs,$(2) $(FUZZER_MAIN)) $(here)
 $(B)/fuzzer/$(1): PKGS := $(3)
 $(B)/fuzzer/$(1): LIBS := $(4)
 endef
@@ -168,7 +174,7 @@ $(B)/unit/%:
 $(B)/fuzzer/%:
 	$(say) LD $@
 	@mkdir -p $(@D)
-	$(link) -fsanitize=fuzzer
+	$(link) $(if $(FUZZER_MAIN),,-fsanitize=fuzzer)
 
 programs: $$(PROGRAMS)
 units: $$(UNITS)
@@ -188,13 +194,16 @@ clean:
 	$(Q)rm -rf build
 
 help:
-	@echo 'make [programs]     build everything that runs in user space (SAN=1, TSAN=1: with sanitizers; CC=clang)'
+	@echo 'make [programs]     build the programs of user space (SAN=1, TSAN=1: with sanitizers; CC=clang)'
+	@echo 'make mail           build only the mail server and its tools'
+	@echo 'make test-programs  build the programs, and those that the tests start'
 	@echo 'make check          rules and unit tests'
 	@echo 'make fuzz           the fuzzers, into build/fuzz/fuzzer'
 	@echo 'make modules        kernel modules (KERNEL=version; default: the running kernel)'
 	@echo 'make modules-install, modules-uninstall   for the same kernels'
 	@echo 'make bench          every benchmark: $(BENCHES)'
 	@echo 'make install        install below PREFIX ($(PREFIX)) and SYSCONFDIR ($(SYSCONFDIR)); DESTDIR stages'
+	@echo 'make install-mail   install only what make mail builds, without documentation'
 	@echo 'make uninstall      remove the installed files; configuration and data stay'
 	@echo 'make image          container image of a mail node (first: tools/setup image)'
 	@echo 'make deb            Debian packages, into build/deb (first: tools/setup deb)'

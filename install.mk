@@ -24,12 +24,15 @@ $(foreach name,$(INSTALL_DIRS),$(if $(call install_dir_is_bad,$($(name))),\
 	$(error $(name)=$($(name)): must be an absolute path without white space or any of : | & \ " ' %)))
 
 INSTALL :=
+INSTALL_MAIL :=
 INSTALL_LINKS :=
 INSTALL_OMITTED :=
+MAIL_PATHS := porcupined/% tools/porcupinectl/% tools/sendmail/%
 
 # $(call install,FILES,DIRECTORY,MODE): installs FILES. An existing file below SYSCONFDIR is never replaced or removed.
 define install
 INSTALL += $(foreach file,$(1),$(file):$(2):$(3))
+INSTALL_MAIL += $(if $(filter $(MAIL_PATHS),$(here)),$(addsuffix :$(2):$(3),$(1)))
 endef
 
 # $(call install_link,TARGET,PATH): installs a symbolic link.
@@ -86,12 +89,18 @@ $(B)/install_paths.h:
 $(B)/command: | $(B)/install_paths.h
 
 installer = $(foreach name,$(INSTALL_DIRS),$(name)='$(patsubst %/,%,$($(name)))') DESTDIR="$(DESTDIR)" tools/installer
-install_sources = $(foreach entry,$(INSTALL),$(firstword $(subst :, ,$(entry))))
+entry_sources = $(foreach entry,$(1),$(firstword $(subst :, ,$(entry))))
+install_sources = $(call entry_sources,$(INSTALL))
 
 # INSTALL_OMITTED holds one quoted sentence for each part that this system cannot build.
 install: $$(install_sources)
 	$(Q)$(installer) install $(INSTALL) $(INSTALL_LINKS)
 	$(if $(INSTALL_OMITTED),@printf 'make install: %s\n' $(INSTALL_OMITTED) >&2)
+
+mail: $$(call entry_sources,$$(INSTALL_MAIL))
+
+install-mail: mail
+	$(Q)$(installer) install $(INSTALL_MAIL)
 
 uninstall:
 	$(Q)$(installer) uninstall $(INSTALL) $(INSTALL_LINKS)
@@ -104,4 +113,4 @@ deb:
 	$(Q)cd build/deb/osnc && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign
 	$(Q)rm -rf build/deb/osnc
 
-.PHONY: install uninstall deb FORCE
+.PHONY: install mail install-mail uninstall deb FORCE

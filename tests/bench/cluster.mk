@@ -9,7 +9,7 @@ $(MAPSIZE): tests/bench/mapsize.c Makefile tests/bench/cluster.mk
 	$(Q)gcc -std=gnu11 -D_GNU_SOURCE -O2 $(WARN) -fPIC -shared -o $@ $< -ldl
 
 ifeq ($(VARIANT),default)
-PROGRAMS += $(MAPSIZE)
+TEST_PROGRAMS += $(MAPSIZE)
 endif
 
 bench-cluster: $(addprefix $(B)/bin/,porcupined porcupinectl mailload benchtable) $(MAPSIZE) build/default/fault/slow_disk.so

@@ -7,5 +7,5 @@ $(BAD_BLOCKS): tests/fault/bad_blocks.c Makefile tests/fault/bad_blocks.mk
 	$(Q)gcc -std=gnu11 -D_GNU_SOURCE -O2 -g $(WARN) -fPIC -shared -o $@ $< -ldl
 
 ifeq ($(VARIANT),default)
-PROGRAMS += $(BAD_BLOCKS)
+TEST_PROGRAMS += $(BAD_BLOCKS)
 endif

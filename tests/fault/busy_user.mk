@@ -7,5 +7,5 @@ $(BUSY_USER): tests/fault/busy_user.c Makefile tests/fault/busy_user.mk
 	$(Q)gcc -std=gnu11 -D_GNU_SOURCE -O2 -g $(WARN) -fPIC -shared -o $@ $<
 
 ifeq ($(VARIANT),default)
-PROGRAMS += $(BUSY_USER)
+TEST_PROGRAMS += $(BUSY_USER)
 endif

@@ -7,7 +7,7 @@ $(LIAR): tests/fault/liar.c tests/fault/liar_fortified.c tests/fault/liar.h Make
 	$(Q)gcc -std=gnu11 -D_GNU_SOURCE -iquote . -O2 -g $(WARN) -fPIC -shared -pthread -o $@ $(filter %.c,$^) -ldl
 
 ifeq ($(VARIANT),default)
-PROGRAMS += $(LIAR)
+TEST_PROGRAMS += $(LIAR)
 endif
 
 $(eval $(call program,storm,tests/fault/storm.c,store keel,$(store_PKGS) libsystemd,))

@@ -7,5 +7,5 @@ $(SLOW_DISK): tests/fault/slow_disk.c Makefile tests/fault/slow_disk.mk
 	$(Q)gcc -std=gnu11 -D_GNU_SOURCE -O2 -g $(WARN) -fPIC -shared -o $@ $< -ldl
 
 ifeq ($(VARIANT),default)
-PROGRAMS += $(SLOW_DISK)
+TEST_PROGRAMS += $(SLOW_DISK)
 endif

@@ -7,5 +7,5 @@ $(SLOW_LOG): tests/fault/slow_log.c Makefile tests/fault/slow_log.mk
 	$(Q)gcc -std=gnu11 -D_GNU_SOURCE -O2 -g $(WARN) -fPIC -shared -o $@ $< -ldl
 
 ifeq ($(VARIANT),default)
-PROGRAMS += $(SLOW_LOG)
+TEST_PROGRAMS += $(SLOW_LOG)
 endif

@@ -8,5 +8,5 @@ $(TIME_WARP): build/default/fault/%.so: tests/fault/%.c Makefile tests/fault/tim
 	$(Q)gcc -std=gnu11 -D_GNU_SOURCE -O2 -g $(WARN) -fPIC -shared -o $@ $< -ldl
 
 ifeq ($(VARIANT),default)
-PROGRAMS += $(TIME_WARP)
+TEST_PROGRAMS += $(TIME_WARP)
 endif

@@ -10,7 +10,7 @@ SIMULATOR_LIBRARY := $(filter-out $(SIMULATOR_LAUNCHER),$(sources))
 simulator:
 
 ifeq ($(VARIANT)-$(shell uname -m),default-x86_64)
-PROGRAMS += $(SIMULATOR)/simulator $(SIMULATOR)/simulator.so
+TEST_PROGRAMS += $(SIMULATOR)/simulator $(SIMULATOR)/simulator.so
 simulator: $(SIMULATOR)/simulator $(SIMULATOR)/simulator.so $(B)/bin/porcupined $(B)/bin/porcupinectl \
 	$(addprefix $(B)/fault/,bad_blocks.so liar.so slow_disk.so slow_log.so)
 OBJS += $(call objs,$(sources))

@@ -242,7 +242,7 @@ check_plan() {
 build_plan() {
 	local file name
 	if wanted build gcc; then
-		lane=make after='' test_add build/gcc $((2 * $1)) make -j"$jobs" CC=gcc programs
+		lane=make after='' test_add build/gcc $((2 * $1)) make -j"$jobs" CC=gcc test-programs
 	fi
 	for file in tests/build/*.test; do
 		name=${file##*/} && name=${name%.test}
