@@ -451,7 +451,7 @@ static const struct keel_setting rows[] = {
 	{ "dashboard.password_file", KEEL_SETTING_STRING, AT(dashboard_password_file), "/var/lib/porcupine/dashboard-password",
 	  .help = "File with the hash of the dashboard's password, which porcupinectl dashboard password writes; a password of the cluster overrides it." },
 	{ "dashboard.strict_requests", KEEL_SETTING_BOOL, AT(strict_requests), "false", .flags = ALIKE,
-	  .help = "Refuse requests of the console and the API with a weak password, with a missing one unless no_login is set, or with a new address that needs quoting; and an unlimited quota from a role that is limited to domains." },
+	  .help = "Refuse requests of the console and the API with a weak password, with a missing one unless no_login is set, or with a new address that needs quoting; and an unlimited quota from a role that is limited to domains. Also refuse a weak password in a CSV file that porcupinectl imports." },
 	{ "portal.listen", KEEL_SETTING_STRING, AT(portal_listen), "", .restart = true,
 	  .help = "HTTPS listen address of the users' own page, which uses tls.certificate and may face the Internet; empty = disabled." },
 	{ "unsubscribe.listen", KEEL_SETTING_STRING, AT(unsubscribe_listen), "", .restart = true,

@@ -15,7 +15,21 @@
 #define TITLE_ROWS_MAX 20
 
 /* Of the first three, the first that a file has is the address: beside "Email", "Address" is the postal one. */
-enum column { EMAIL, ADDRESS, LOGIN, FULL_NAME, NAME, GIVEN_NAME, FAMILY_NAME, PASSWORD, QUOTA, COLUMNS };
+enum column {
+	EMAIL,
+	ADDRESS,
+	LOGIN,
+	FULL_NAME,
+	NAME,
+	GIVEN_NAME,
+	FAMILY_NAME,
+	PASSWORD,
+	QUOTA,
+	STATUS,
+	ENABLED,
+	SUSPENDED,
+	COLUMNS,
+};
 
 /* Patterns for a heading's words, folded and joined. */
 static const char *const titles[COLUMNS] = {
@@ -28,15 +42,28 @@ static const char *const titles[COLUMNS] = {
 	[FAMILY_NAME] = "@(last|family|sur|nach)name?(required)",
 	[PASSWORD] = "@(?(initial)password|passwort|kennwort|motdepasse)?(required)",
 	[QUOTA] = "quota?(in)?(bytes|[kmgt]?(i)b)",
+	[STATUS] = "?(account|user)@(status|statut)?(readonly)",
+	[ENABLED] = "?(account|is)@(enabled|active|aktiv|actif)",
+	[SUSPENDED] = "@(?(account|is)@(suspended|disabled|blocked|gesperrt)|blockcredential)",
 };
+
+/* Patterns for cells, in any case. */
+#define CELL_YES "@(true|yes|y|x|1|wahr|ja|vrai|oui)"
+#define CELL_NO "@(false|no|n|0|falsch|nein|faux|non)"
+#define CELL_ACTIVE "@(active|enabled|aktiv|actif)"
+#define CELL_SUSPENDED "@(suspend|archiv|disabled|deactivated|?(b)locked|ina[ck]ti[fv]|gesperrt|deaktiviert)*"
+#define CELL_PLACEHOLDER \
+	"?([[<(#])@(n?([/.])a?(.)|none|null|empty|not set|unknown|unchanged|hidden|redacted|tbd)?([]>)])"
+#define CELL_WORD_MAX 64 /* bytes; the time of an extended pattern grows faster than its text */
 
 struct reader {
 	struct sheet sheet;
 	size_t places[COLUMNS]; /* 1 + the index of the cell; 0: the file lacks the column */
 	size_t known, width;    /* columns of the heading */
 	enum column address, repeated;
-	char unit;         /* of a quota that has none, or '\0' */
-	bool is_guessed;   /* the encoding */
+	char unit;       /* of a quota that has none, or '\0' */
+	bool is_guessed; /* the encoding */
+	bool has_unknown_status;
 	unsigned lines[2]; /* the first with a bare user name, and with an address */
 	const char *domain;
 	json_t *rows, *notes;
@@ -210,23 +237,37 @@ static void name_take(const struct reader *reader, json_t *request)
 		json_object_set_new(request, "name", json_sprintf("%s %s", given, family));
 }
 
+static bool cell_matches(const char *cell, const char *pattern)
+{
+	return strlen(cell) <= CELL_WORD_MAX && !fnmatch(pattern, cell, FNM_EXTMATCH | FNM_CASEFOLD);
+}
+
+static bool cell_has_only(const char *cell, const char *bytes)
+{
+	return !cell[strspn(cell, bytes)];
+}
+
 static int password_take(const struct reader *reader, json_t *request)
 {
 	const char *password = cell_get(reader, PASSWORD);
 
+	/* An export masks the passwords that it cannot reveal. */
+	if (cell_has_only(password, "*•●")) {
+		json_object_set_new(request, "no_login", json_true());
+		return 0;
+	}
+	if (cell_has_only(password, "-–—_.?#xX") || cell_matches(password, CELL_PLACEHOLDER))
+		return row_refuse(reader, "the password is a placeholder: for no password, leave the cell empty", "");
 	if (text_is_unsure(reader, password))
 		return row_refuse(reader, "the password is not ASCII, and the file is not UTF-8: save it as CSV UTF-8",
 				  "");
-	if (*password && reader->sheet.is_padded[reader->places[PASSWORD] - 1])
+	if (reader->sheet.is_padded[reader->places[PASSWORD] - 1])
 		return row_refuse(reader, "the password begins or ends with a space", "");
 	if (!fnmatch("@({+([A-Z0-9.-])}?*|$+([a-z0-9])$*$*)", password, FNM_EXTMATCH))
 		return row_refuse(reader, "the password is a hash: import hashes from a passwd-file", "");
 	if (!fnmatch("[0-9][.,]+([0-9])E[+]+([0-9])", password, FNM_EXTMATCH))
 		return row_refuse(reader, "the spreadsheet has rounded the password: format its column as text", "");
-	if (*password)
-		json_object_set_new(request, "password", json_string(password));
-	else
-		json_object_set_new(request, "no_login", json_true());
+	json_object_set_new(request, "password", json_string(password));
 	return 0;
 }
 
@@ -247,6 +288,31 @@ static int quota_take(const struct reader *reader, json_t *request)
 	return 0;
 }
 
+/* A staff list may use these headings for something else, such as "Part time", so an unknown value is not an error. */
+static bool status_take(struct reader *reader)
+{
+	bool is_suspended = false;
+
+	for (enum column column = STATUS; column <= SUSPENDED; column++) {
+		const char *cell = cell_get(reader, column);
+		const char *open = column == SUSPENDED ? CELL_NO : CELL_YES;
+		const char *closed = column == SUSPENDED ? CELL_YES : CELL_NO;
+
+		if (!*cell || cell_matches(cell, CELL_ACTIVE) || cell_matches(cell, open))
+			continue;
+		if (cell_matches(cell, CELL_SUSPENDED) || cell_matches(cell, closed)) {
+			is_suspended = true;
+		} else if (!reader->has_unknown_status) {
+			reader->has_unknown_status = true;
+			json_array_append_new(
+				reader->notes,
+				json_sprintf("line %u: an unknown status, such as \"%s\", suspends no account",
+					     reader->sheet.line, cell));
+		}
+	}
+	return is_suspended;
+}
+
 /* Files that were joined repeat their heading. */
 static bool row_is_heading(const struct reader *reader)
 {
@@ -260,6 +326,7 @@ static int row_take(struct reader *reader)
 {
 	const struct sheet *sheet = &reader->sheet;
 	json_auto_t *request = json_object();
+	json_t *row;
 	int ret;
 
 	if (row_is_comment(sheet) && (sheet->n > 1 || strchr(sheet->cells[0], '@')))
@@ -285,9 +352,8 @@ static int row_take(struct reader *reader)
 		ret = quota_take(reader, request);
 	if (ret)
 		return ret;
-	return json_array_append_new(reader->rows, json_pack("{s:i, s:O}", "line", sheet->line, "request", request))
-		       ? -ENOMEM
-		       : 0;
+	row = json_pack("{s:i, s:O, s:b}", "line", sheet->line, "request", request, "suspended", status_take(reader));
+	return json_array_append_new(reader->rows, row) ? -ENOMEM : 0;
 }
 
 static int rows_read(struct reader *reader)

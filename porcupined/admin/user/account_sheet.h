@@ -11,9 +11,9 @@
 #define ACCOUNT_SHEET_HEADING "a heading with a column such as \"Address\" or \"Email\""
 
 /*
- * Appends an object to rows for each account: its "line", and as "request" the members of a user.add. Appends a string
- * to notes for each part that is ignored. domain, which may be NULL, completes bare user names. Returns 0; -ENOMSG if
- * the file has no heading; or -errno with error.
+ * Appends an object to rows for each account: its "line", whether it is "suspended", and as "request" the members of a
+ * user.add. Appends a string to notes for each part that is ignored. domain, which may be NULL, completes bare user
+ * names. Returns 0; -ENOMSG if the file has no heading; or -errno with error.
  */
 int account_sheet_parse(const void *data, size_t n, const char *domain, json_t *rows, json_t *notes,
 			struct keel_buffer *error);

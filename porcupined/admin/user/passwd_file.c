@@ -81,6 +81,15 @@ static const char *extra_parse(char *value, struct passwd_line *out, struct keel
 	return valid ? NULL : "the quota is not a size such as 500M or 2G";
 }
 
+/* With a clear-text scheme, the asterisks would become the password. */
+static bool password_is_masked(const char *password)
+{
+	const char *scheme_end = *password == '{' ? strchr(password, '}') : NULL;
+	const char *text = scheme_end ? scheme_end + 1 : password;
+
+	return strchr(text, '*') && !text[strspn(text, "*" BLANKS)];
+}
+
 const char *passwd_line_parse(char *line, struct passwd_line *out, struct keel_buffer *dropped)
 {
 	const char *cause = NULL;
@@ -100,7 +109,7 @@ const char *passwd_line_parse(char *line, struct passwd_line *out, struct keel_b
 		password = blanks_trim(password);
 	if (!strcmp(password, "x"))
 		return "the password is in /etc/shadow: import the lines of that file";
-	out->password = *password && *password != '!' && strcmp(password, "*") != 0 ? password : NULL;
+	out->password = *password && *password != '!' && !password_is_masked(password) ? password : NULL;
 	for (size_t i = 0; i < FIELDS_UNUSED; i++)
 		if (line && !strncmp(strsep(&line, ":"), "userdb_", 7))
 			return "extra fields must follow the seventh colon";

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/admin/user/user.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -149,9 +151,9 @@ static int account_create(const struct admin *admin, struct store_account *accou
 	return -EDQUOT;
 }
 
-ADMIN_RUN(admin_user_add)
+int user_create(const struct admin *admin, json_t *request, uint32_t flags, json_t **result, struct keel_buffer *error)
 {
-	struct store_account account = { 0 };
+	struct store_account account = { .flags = flags };
 	struct display_name name;
 	char id[33];
 	int ret = admin_address(request, account.address, error);
@@ -175,6 +177,11 @@ ADMIN_RUN(admin_user_add)
 	*result = json_pack("{s:s, s:s, s:i}", "address", account.address, "id", id, "bucket", account.bucket);
 	person_warn_inherited(admin, &account, *result);
 	return 0;
+}
+
+ADMIN_RUN(admin_user_add)
+{
+	return user_create(admin, request, 0, result, error);
 }
 
 /* An alias of the same name forwards the account's mail, and must not outlive it. */

@@ -11,7 +11,9 @@
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/user/account_sheet.h"
+#include "porcupined/admin/user/user.h"
 #include "porcupined/mail/value/directory_id.h"
+#include "porcupined/node/command/password_quality.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -97,6 +99,24 @@ static int existing_check(struct import *import, json_t *row, const struct store
 	return ret;
 }
 
+/* A cell may hold any remark instead of a password, so the rule applies to porcupinectl too. */
+static int password_check(struct import *import, const json_t *row, const char *address, struct keel_buffer *error)
+{
+	const char *password = member_text(json_object_get(row, "request"), "password");
+	const char *cause = *password ? password_quality_check(password, address) : NULL;
+
+	if (cause && import->admin->strict_requests)
+		return admin_say(error, -EINVAL, "%s", cause);
+	if (cause)
+		note_add(import, row, "the password is weak: change it");
+	return 0;
+}
+
+static bool row_is_suspended(const json_t *row)
+{
+	return json_is_true(json_object_get(row, "suspended"));
+}
+
 static int row_check(struct import *import, json_t *row, struct keel_buffer *error)
 {
 	const struct admin *admin = import->admin;
@@ -122,6 +142,10 @@ static int row_check(struct import *import, json_t *row, struct keel_buffer *err
 	if (!admin_account_find(admin->mail, address, &account) && !(account.flags & STORE_ACCOUNT_LIST))
 		return existing_check(import, row, &account);
 	ret = request_authorize(admin, "user.add", request, error);
+	if (!ret)
+		ret = password_check(import, row, address, error);
+	if (row_is_suspended(row))
+		note_add(import, row, "the account starts suspended");
 	import->without_login += json_object_get(request, "no_login") != NULL;
 	return ret ? ret : admin_address_check_free(admin, address, false, error);
 }
@@ -132,6 +156,7 @@ static int row_run(struct import *import, json_t *row, struct keel_buffer *error
 {
 	const struct admin *admin = import->admin;
 	json_t *creation = json_object_get(row, "request"), *naming = json_object_get(row, "naming"), *warning;
+	const uint32_t flags = row_is_suspended(row) ? STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED : 0;
 	json_auto_t *answer = NULL;
 	struct store_account account;
 	int ret;
@@ -140,7 +165,7 @@ static int row_run(struct import *import, json_t *row, struct keel_buffer *error
 	if (!creation && !naming)
 		return 0;
 	if (creation)
-		ret = admin_user_add(admin, creation, &answer, error);
+		ret = user_create(admin, creation, flags, &answer, error);
 	else
 		ret = admin_user_name_set(admin, naming, &answer, error);
 	if (ret)
