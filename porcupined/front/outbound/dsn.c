@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/mail/queue/report.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/mail/used_name.h"
 #include "porcupined/message/message.h"
@@ -20,17 +21,19 @@
 
 #define HEADER_MAX (64u << 10)  /* bytes of the original header that a DSN returns */
 #define RETURN_MAX (256u << 10) /* bytes of a message up to which RET=FULL is honoured */
+#define POSTMASTER "postmaster" /* without a domain, a job takes it for the site's */
 
 struct dsn {
 	struct outbound *outbound;
 	const struct item *item;
-	bool delay;
+	bool delay, has_failed;
+	bool to_sender, to_postmaster; /* each gets a DSN of its own */
 	struct mail_submit *submit;
 	void (*done)(struct mail_submit *submit, int error);
 
-	bool whole; /* the body is returned too */
+	bool whole; /* the sender gets the body too */
 	bool keep;  /* no DSN: the account whose redirect has failed gets the message */
-	char id[56];
+	char id[56], postmaster_id[56];
 	char author[ADDRESS_MAX];   /* the From address; may be empty */
 	struct keel_buffer address; /* the sender, not quoted */
 	char *local_part;
@@ -50,7 +53,7 @@ struct dsn {
 };
 
 struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const struct queue_failure *failures, size_t n,
-		    bool delay)
+		    enum dsn_kind kind)
 {
 	struct dsn *dsn = calloc(1, sizeof(*dsn) + n * sizeof(*dsn->attempts));
 
@@ -58,12 +61,15 @@ struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const st
 		return NULL;
 	dsn->outbound = outbound;
 	dsn->item = item;
-	dsn->delay = delay;
+	dsn->delay = kind == DSN_DELAY;
+	dsn->has_failed = !dsn->delay && !failures->action;
+	dsn->to_sender = kind != DSN_UNWANTED;
+	dsn->to_postmaster = dsn->has_failed && queue_failure_needs_postmaster(item->message.flags);
 	dsn->n_failures = n;
 	/* Any client can provoke a notice, and must not get a body sent to a forged sender that way. */
-	dsn->whole = queue_flags_notice(item->message.flags) == QUEUE_NOTICE_NONE && !delay && !failures->action &&
+	dsn->whole = queue_flags_notice(item->message.flags) == QUEUE_NOTICE_NONE && dsn->has_failed &&
 		     queue_flags_ret(item->message.flags) == SMTP_RET_FULL && item->message.size <= RETURN_MAX;
-	dsn->keep = item->message.flags & QUEUE_KEEP && item->entry.alias && !delay && !failures->action;
+	dsn->keep = item->message.flags & QUEUE_KEEP && item->entry.alias && dsn->has_failed;
 	keel_buffer_init(&dsn->header, 0);
 	for (size_t i = 0; i < n; i++) {
 		struct attempt *copy = &dsn->attempts[i];
@@ -106,17 +112,18 @@ static const char *xtext_decode(struct keel_buffer *texts, const char *xtext)
 	return (const char *)texts->data + start;
 }
 
-static int dsn_format(struct dsn *dsn, struct keel_buffer *out)
+static int dsn_format(struct dsn *dsn, bool is_for_postmaster, struct keel_buffer *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer texts = { 0 };
 	const struct rules *rules = dsn->outbound->rules;
 	const struct store_message *message = &dsn->item->message;
+	char *id = is_for_postmaster ? dsn->postmaster_id : dsn->id;
 	const char *envid = dsn->item->entry.envid;
 	struct queue_failure failures[SMTP_CLIENT_RECIPIENTS];
 	struct queue_report report = { .hostname = rules->hostname,
-				       .postmaster = *dsn->author ? dsn->author : "postmaster",
+				       .postmaster = *dsn->author ? dsn->author : POSTMASTER,
 				       .sender = dsn->item->sender,
-				       .id = dsn->id,
+				       .id = id,
 				       .now = (uint64_t)time(NULL),
 				       .arrived = message->date,
 				       .until = dsn->delay ? message->date + rules->queue.give_up_after : 0,
@@ -136,8 +143,12 @@ static int dsn_format(struct dsn *dsn, struct keel_buffer *out)
 		failures[i] = dsn->failures[i];
 		failures[i].orcpt = xtext_decode(&texts, failures[i].orcpt);
 	}
-	snprintf(dsn->id, sizeof(dsn->id), "%llx.%llx.%llx", (unsigned long long)report.now,
+	snprintf(id, sizeof(dsn->id), "%llx.%llx.%llx", (unsigned long long)report.now,
 		 (unsigned long long)dsn->item->number, (unsigned long long)++dsn->outbound->serial);
+	if (is_for_postmaster)
+		return queue_report_append_postmaster(out, &report);
+	if (!dsn->whole)
+		report.body_len = 0;
 	return queue_report_append(out, &report);
 }
 
@@ -237,10 +248,35 @@ static void copy_abandon(struct dsn *dsn)
 	keel_buffer_free(&dsn->address);
 	keel_buffer_free(&dsn->header);
 	free(keel_take(dsn->local_part));
-	if (!notify || notify & SMTP_NOTIFY_FAILURE)
-		dsn_prepare(dsn, dsn->submit, dsn->done);
-	else
-		dsn->done(dsn->submit, 0);
+	dsn->to_sender = *dsn->item->sender && (!notify || notify & SMTP_NOTIFY_FAILURE);
+	dsn_prepare(dsn, dsn->submit, dsn->done);
+}
+
+/* message is the postmaster's DSN. A submission has one body, so the entry of the sender's DSN carries its own text. */
+static int dsn_queue_jobs(struct dsn *dsn, const struct envelope_message *message)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const uint32_t job = QUEUE_JOB_ROUTE << QUEUE_JOB_SHIFT;
+	struct envelope_queued queued = { .sender = "", .recipient = POSTMASTER, .flags = job, .entry = message->entry };
+	int ret;
+
+	/* The jobs look up their recipients. */
+	envelope_free(&dsn->envelope);
+	ret = envelope_seal(&dsn->envelope, message);
+	if (ret)
+		return ret;
+	queued.entry.id = dsn->postmaster_id;
+	envelope_queue(&dsn->envelope, message, &queued);
+	if (!dsn->to_sender)
+		return 0;
+	ret = dsn_format(dsn, false, &text);
+	if (ret)
+		return ret;
+	queued.recipient = dsn->item->sender;
+	queued.entry.id = dsn->id;
+	queued.text = &text;
+	envelope_queue(&dsn->envelope, message, &queued);
+	return 0;
 }
 
 static int dsn_spool(struct dsn *dsn)
@@ -249,13 +285,15 @@ static int dsn_spool(struct dsn *dsn)
 	const struct node *node = dsn->outbound->node;
 	struct envelope_message message = { .queue = &node->queue, .sender = "", .routed = dsn_needs_job(dsn) };
 	const char *author = strrchr(dsn_choose_author(dsn), '@');
-	int ret = dsn_format(dsn, &text);
+	int ret = dsn_format(dsn, dsn->to_postmaster, &text);
 
 	message.size = text.len;
 	message.queue_flags = message_has_eight_bit(text.data, text.len) ? QUEUE_EIGHT_BIT : 0;
 	/* With the Message-ID of the original, the trace of that shows the way of its report. */
 	message.entry = (struct queue_entry){ .id = dsn->id, .message_id = dsn->item->entry.message_id };
 	message.entry.signer = author ? author + 1 : NULL;
+	if (!ret && dsn->to_postmaster)
+		ret = dsn_queue_jobs(dsn, &message);
 	if (!ret)
 		ret = envelope_deliveries(&dsn->envelope, &message, dsn->submit);
 	if (ret || !dsn->submit->n_deliveries)
@@ -272,16 +310,27 @@ static int dsn_spool(struct dsn *dsn)
 
 void dsn_trace(const struct dsn *dsn)
 {
-	const bool delivered = dsn->sender.local && !dsn_needs_job(dsn);
+	const bool delivered = dsn->sender.local && !dsn->to_postmaster && !dsn_needs_job(dsn);
+	struct trace_event event = { .kind = delivered ? "delivered" : "queued",
+				     .id = dsn->id,
+				     .sender = "<>",
+				     .recipient = dsn->item->sender,
+				     .message_id = dsn->item->entry.message_id,
+				     .reason = "delivery status notification" };
 
-	if (dsn->submit->body && !dsn->keep)
-		trace_event(dsn->outbound->node->trace,
-			    &(struct trace_event){ .kind = delivered ? "delivered" : "queued",
-						   .id = dsn->id,
-						   .sender = "<>",
-						   .recipient = dsn->item->sender,
-						   .message_id = dsn->item->entry.message_id,
-						   .reason = "delivery status notification" });
+	if (!dsn->submit->body || dsn->keep)
+		return;
+	if (dsn->to_sender)
+		trace_event(dsn->outbound->node->trace, &event);
+	event.id = dsn->postmaster_id;
+	event.recipient = POSTMASTER;
+	if (dsn->to_postmaster)
+		trace_event(dsn->outbound->node->trace, &event);
+}
+
+static bool dsn_needs_body(const struct dsn *dsn)
+{
+	return dsn->whole || dsn->keep || dsn->to_postmaster;
 }
 
 /* Takes the result of a read. Returns whether more of the message is wanted. */
@@ -295,7 +344,7 @@ static bool header_take(struct dsn *dsn)
 		return false;
 	message_header_feed(&dsn->parser, read->data, read->len);
 	return !keel_buffer_append(&dsn->header, read->data, read->len) &&
-	       (dsn->whole || dsn->keep || (!dsn->parser.ended && dsn->header.len < HEADER_MAX));
+	       (dsn_needs_body(dsn) || (!dsn->parser.ended && dsn->header.len < HEADER_MAX));
 }
 
 /* The DSN returns as much of the header as could be read: a damaged message must bounce too. */
@@ -303,17 +352,24 @@ static void header_read(struct mail_call *call)
 {
 	struct dsn *dsn = KEEL_CONTAINER_OF(call, struct dsn, read.call);
 	size_t len;
+	int error;
 
 	while (header_take(dsn))
 		if (mail_read_next(&dsn->read) == MAIL_PENDING)
 			return;
 	mail_read_close(&dsn->read);
+	error = call->error ? call->error : dsn->header.failed;
 	if (dsn->keep && call->error == -EBADMSG) {
 		copy_abandon(dsn);
 		return;
 	}
 	if (dsn->keep) {
 		dsn->done(dsn->submit, call->error ? call->error : copy_spool(dsn));
+		return;
+	}
+	/* The entry is the only copy, so it stays until it can be read. */
+	if (dsn->to_postmaster && error && error != -EBADMSG) {
+		dsn->done(dsn->submit, error);
 		return;
 	}
 	len = dsn->header.len;
@@ -326,23 +382,42 @@ static void header_read(struct mail_call *call)
 	while (len && dsn->header.data[len - 1] != '\n')
 		len--;
 	dsn->header_len = len;
-	if (!dsn->whole || call->error || dsn->header.failed)
+	if (!dsn_needs_body(dsn) || error)
 		dsn->header.len = len;
 	dsn->done(dsn->submit, dsn_spool(dsn));
 }
 
-static void dsn_drop(struct dsn *dsn)
+static void dsn_read(struct dsn *dsn)
+{
+	const struct store_account *queue = &dsn->item->queue->account;
+
+	if (!dsn->to_sender && !dsn->to_postmaster) {
+		dsn->done(dsn->submit, 0);
+		return;
+	}
+	message_header_init(&dsn->parser);
+	dsn->read = (struct mail_read){ .call = { .box = dsn->outbound->box, .done = header_read },
+					.account = queue,
+					.mailbox = queue->id,
+					.lsn = dsn->item->message.lsn };
+	if (mail_read_open(dsn->outbound->node->mail, &dsn->read) != MAIL_PENDING)
+		header_read(&dsn->read.call);
+}
+
+static void dsn_skip_sender(struct dsn *dsn)
 {
 	keel_log(KEEL_LOG_WARNING, "delivery status notification has no recipient", "sender", dsn->item->sender,
 		 "entry", KEEL_N(dsn->item->number), NULL);
-	dsn->done(dsn->submit, 0);
+	dsn->to_sender = false;
+	/* A removed list would leave a copy for each failed member. */
+	dsn->to_postmaster = dsn->has_failed && !(dsn->item->message.flags & (QUEUE_SPAM | QUEUE_BULK));
+	dsn_read(dsn);
 }
 
 static void dsn_address(struct dsn *dsn)
 {
 	const struct mail_call *call = &dsn->sender.call;
 	const struct mail_resolve *sender = &dsn->sender;
-	const struct store_account *queue = &dsn->item->queue->account;
 	int ret = call->error;
 
 	if (dsn->keep && (ret == -E2BIG || (!ret && !sender->n))) {
@@ -351,7 +426,7 @@ static void dsn_address(struct dsn *dsn)
 	}
 	/* A retry does not repair an alias that has too many targets. */
 	if (ret == -E2BIG || (!ret && !sender->n && sender->local)) {
-		dsn_drop(dsn);
+		dsn_skip_sender(dsn);
 		return;
 	}
 	if (!ret)
@@ -365,13 +440,7 @@ static void dsn_address(struct dsn *dsn)
 		copy_abandon(dsn);
 		return;
 	}
-	message_header_init(&dsn->parser);
-	dsn->read = (struct mail_read){ .call = { .box = call->box, .done = header_read },
-					.account = queue,
-					.mailbox = queue->id,
-					.lsn = dsn->item->message.lsn };
-	if (mail_read_open(dsn->outbound->node->mail, &dsn->read) != MAIL_PENDING)
-		header_read(&dsn->read.call);
+	dsn_read(dsn);
 }
 
 /* Whether the address has gone to another person while the message was queued. */
@@ -426,8 +495,12 @@ void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struc
 
 	dsn->submit = submit;
 	dsn->done = done;
+	if (!dsn->to_sender) {
+		dsn_read(dsn);
+		return;
+	}
 	if (!at) {
-		dsn_drop(dsn);
+		dsn_skip_sender(dsn);
 		return;
 	}
 	dsn->sender.call = (struct mail_call){ .box = dsn->outbound->box, .done = sender_resolved };

@@ -10,7 +10,7 @@
 #include "porcupined/front/outbound/dispatch.h"
 #include "porcupined/front/outbound/dsn.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/queue/report.h"
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -23,7 +23,7 @@ struct settlement {
 	struct dsn *dsn;
 	struct outbound *o;
 	int error;
-	bool delay; /* the sender is warned, and the entries stay */
+	enum dsn_kind kind; /* with DSN_DELAY, the entries stay */
 	size_t n;
 	struct item *items[SMTP_CLIENT_RECIPIENTS];
 	struct queue_failure failures[SMTP_CLIENT_RECIPIENTS];
@@ -56,11 +56,11 @@ static void finish(struct settlement *s)
 	for (size_t i = 0; i < s->n; i++) {
 		struct item *item = s->items[i];
 
-		if (!s->error && !s->delay) {
+		if (!s->error && s->kind != DSN_DELAY) {
 			settle_gone(o, item);
 			continue;
 		}
-		if (s->delay && !s->error)
+		if (s->kind == DSN_DELAY && !s->error)
 			item->message.flags |= QUEUE_WARNED;
 		/* what is not over will be sent again: not before its time */
 		dispatch_release(item, s->error && (item->over || item->due < again) ? again : item->due);
@@ -115,13 +115,13 @@ static void commit(struct settlement *s)
 		messages[i] = s->items[i]->message;
 	/* MAIL_MARK keeps other flags: an operator may have held the entry, and this thread not have heard of it yet. */
 	s->submit = (struct mail_submit){ .call = { .box = o->box, .done = settlement_submitted },
-					  .command = s->delay ? MAIL_MARK : MAIL_EXPUNGE,
+					  .command = s->kind == DSN_DELAY ? MAIL_MARK : MAIL_EXPUNGE,
 					  .account = &s->items[0]->queue->account,
 					  .messages = messages,
 					  .n_messages = s->n,
 					  .flags = QUEUE_WARNED };
 	if (messages && s->failures_n)
-		s->dsn = dsn_new(o, s->items[0], s->failures, s->failures_n, s->delay);
+		s->dsn = dsn_new(o, s->items[0], s->failures, s->failures_n, s->kind);
 	if (!s->dsn)
 		settlement_submit(&s->submit, !messages || s->failures_n ? -ENOMEM : 0);
 	else if (!claim_take(o, s->items, s->n, settlement_claimed, s))
@@ -189,8 +189,8 @@ static void log_outcome(const struct outbound *o, const struct item *item, const
 					   .account = item->entry.account });
 }
 
-/* The last four are settlements of their own, since a DSN has one subject. */
-enum course { GO_ON, FORGET, REPORT, WARN, CONFIRM, KEEP, COURSE_COUNT };
+/* The last five are settlements of their own, since a DSN has one subject. */
+enum course { GO_ON, FORGET, REPORT, WARN, CONFIRM, KEEP, ESCALATE, COURSE_COUNT };
 
 /* RFC 3461 4.1; RFC 5321 4.5.5: a report about a report would never end. */
 static bool sender_wants(const struct item *item, enum smtp_notify what)
@@ -207,6 +207,7 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 	const struct rules_queue *rules = &o->rules->queue;
 	const uint64_t age = cluster_clock_age(item->message.date);
 	const bool late = outcome->fate != SMTP_FATE_REFUSED && age >= rules->give_up_after;
+	const bool has_failed = outcome->fate == SMTP_FATE_REFUSED || late;
 	const bool bounce = sender_wants(item, SMTP_NOTIFY_FAILURE);
 
 	if (outcome->fate == SMTP_FATE_TAKEN) {
@@ -223,11 +224,15 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 					  ? queue_pause(item->attempts, 1, rules->retry_first, chance)
 					  : queue_pause(item->attempts, rules->retry_first, rules->retry_most, chance));
 	keel_count(outcome->fate == SMTP_FATE_REFUSED ? &node_metric.sent_refused : &node_metric.sent_later);
-	if ((outcome->fate == SMTP_FATE_REFUSED || late) && item->message.flags & QUEUE_KEEP) {
+	if (has_failed && item->message.flags & QUEUE_KEEP) {
 		log_outcome(o, item, outcome, server, "redirect failed: the account keeps the message", "undelivered");
 		return KEEP;
 	}
-	if (outcome->fate == SMTP_FATE_REFUSED || late) {
+	if (has_failed && !bounce && queue_failure_needs_postmaster(item->message.flags)) {
+		log_outcome(o, item, outcome, server, "message failed: the postmaster gets it", "undelivered");
+		return ESCALATE;
+	}
+	if (has_failed) {
 		log_outcome(o, item, outcome, server,
 			    !*item->sender ? "message dropped: no sender to notify"
 			    : late         ? "message expired"
@@ -264,6 +269,7 @@ static struct queue_failure notice_result(const struct item *item)
 static void settlement_add(struct outbound *o, struct settlement **all, enum course course, struct item *item,
 			   const struct queue_failure *result)
 {
+	static const enum dsn_kind kinds[COURSE_COUNT] = { [WARN] = DSN_DELAY, [ESCALATE] = DSN_UNWANTED };
 	struct settlement **s = &all[course == FORGET ? REPORT : course];
 
 	if (!*s)
@@ -273,7 +279,7 @@ static void settlement_add(struct outbound *o, struct settlement **all, enum cou
 		return;
 	}
 	(*s)->o = o;
-	(*s)->delay = course == WARN;
+	(*s)->kind = kinds[course];
 	(*s)->items[(*s)->n++] = item;
 	if (course != FORGET)
 		(*s)->failures[(*s)->failures_n++] = *result;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Delivery status notifications: a text for people, one for programs (RFC 3464), and the message or its header (RFC 3462). */
 #include "porcupined/message/message.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/queue/report.h"
 
 /* An address of a local user or remote server in a field: no octet of it may end the line. */
 static void put_clean(struct keel_buffer *out, const char *text)
@@ -34,18 +34,22 @@ static bool eight_bit(const struct queue_report *r)
 	return !status_is_ascii(r) || !is_ascii(r->sender);
 }
 
-static void put_top(struct keel_buffer *out, const struct queue_report *r)
+static const char *report_subject(const struct queue_report *r)
+{
+	if (r->failures->action)
+		return "Your message was delivered";
+	return r->until ? "Your message is delayed" : "Your message could not be delivered";
+}
+
+static void put_top(struct keel_buffer *out, const struct queue_report *r, const char *to, const char *subject)
 {
 	keel_buffer_puts(out, "Date: ");
 	message_date_append(out, r->now);
 	keel_buffer_printf(out, "\r\nMessage-ID: <%s@%s>\r\nFrom: Mail delivery <", r->id, r->hostname);
 	put_clean(out, r->postmaster);
 	keel_buffer_puts(out, ">\r\nTo: <");
-	put_clean(out, r->sender);
-	keel_buffer_printf(out, ">\r\nSubject: Your message %s\r\n",
-			   r->failures->action ? "was delivered"
-			   : r->until          ? "is delayed"
-					       : "could not be delivered");
+	put_clean(out, to);
+	keel_buffer_printf(out, ">\r\nSubject: %s\r\n", subject);
 	/* RFC 3834 5 */
 	keel_buffer_puts(out, "Auto-Submitted: auto-replied\r\nMIME-Version: 1.0\r\n");
 	keel_buffer_printf(
@@ -63,11 +67,18 @@ static void put_part(struct keel_buffer *out, const struct queue_report *r, cons
 	keel_buffer_puts(out, "\r\n");
 }
 
-static void put_text(struct keel_buffer *out, const struct queue_report *r)
+static void put_text(struct keel_buffer *out, const struct queue_report *r, bool is_for_postmaster)
 {
 	put_part(out, r, "text/plain; charset=utf-8");
 	keel_buffer_printf(out, "This is the mail server %s.\r\n\r\n", r->hostname);
-	if (r->failures->action) {
+	if (is_for_postmaster) {
+		keel_buffer_puts(out, "The attached message from <");
+		put_clean(out, r->sender);
+		keel_buffer_puts(out,
+				 ">\r\ncould not be delivered to the addresses below. You get it as the postmaster,\r\n"
+				 "because its sender has no mailbox or could not be verified. This may be its\r\n"
+				 "only copy: pass it on if it is genuine.\r\n");
+	} else if (r->failures->action) {
 		keel_buffer_puts(out,
 				 "You asked for a report on the delivery of your message to the addresses below.\r\n");
 	} else if (r->until) {
@@ -164,11 +175,22 @@ static void put_header(struct keel_buffer *out, const struct queue_report *r)
 		keel_buffer_puts(out, "\r\n");
 }
 
-int queue_report_append(struct keel_buffer *out, const struct queue_report *r)
+static int put_parts(struct keel_buffer *out, const struct queue_report *r, bool is_for_postmaster)
 {
-	put_top(out, r);
-	put_text(out, r);
+	put_text(out, r, is_for_postmaster);
 	put_status(out, r);
 	put_header(out, r);
 	return keel_buffer_printf(out, "\r\n--=_%s--\r\n", r->id);
+}
+
+int queue_report_append(struct keel_buffer *out, const struct queue_report *r)
+{
+	put_top(out, r, r->sender, report_subject(r));
+	return put_parts(out, r, false);
+}
+
+int queue_report_append_postmaster(struct keel_buffer *out, const struct queue_report *r)
+{
+	put_top(out, r, r->postmaster, "Undeliverable message");
+	return put_parts(out, r, true);
 }
