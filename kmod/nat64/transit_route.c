@@ -22,8 +22,9 @@ static bool nat64_rule_matches(struct fib_rules_ops *ops, struct fib_rule *rule,
 	const bool has_mark = !((rule->mark ^ flow->flowi_mark) & rule->mark_mask);
 	const bool has_uid = uid_gte(flow->flowi_uid, rule->uid_range.start) &&
 			     uid_lte(flow->flowi_uid, rule->uid_range.end);
+	const bool has_vrf = !rule->l3mdev || flow->flowi_l3mdev;
 	const bool is_selected = has_device && has_mark && has_uid;
-	const bool matches = is_selected && !rule->l3mdev && ops->match(rule, flow, 0);
+	const bool matches = is_selected && has_vrf && ops->match(rule, flow, 0);
 
 	return rule->flags & FIB_RULE_INVERT ? !matches : matches;
 }
@@ -36,48 +37,62 @@ static bool nat64_rule_uses_main(const struct fib_rule *rule)
 	return rule->suppress_prefixlen < 32 && rule->suppress_ifgroup == -1;
 }
 
-/* Whether the flow has consulted the main table before it got to @last. */
-static bool nat64_rules_passed_main(struct fib_rules_ops *ops, struct flowi *flow, const struct fib_rule *last)
+/* Returns -EAGAIN if a matching rule leaves the flow to later rules, 0 if its table has a route, or its error. */
+static int nat64_rule_apply(struct fib_rules_ops *ops, struct fib_rule *rule, struct flowi *flow)
 {
-	const struct fib_rule *target = NULL;
-	struct fib_rule *rule;
+	struct fib_result result;
+	struct fib_lookup_arg arg = { .result = &result, .flags = FIB_LOOKUP_NOREF };
+	int ret;
 
-	list_for_each_entry_rcu(rule, &ops->rules_list, list)
-	{
-		/* The priorities end the walk if last has just been deleted. */
-		if (rule == last || rule->pref > last->pref)
-			break;
-		if (target && rule != target)
-			continue;
-		target = NULL;
-		if (!nat64_rule_matches(ops, rule, flow))
-			continue;
-		if (nat64_rule_uses_main(rule))
-			return true;
-		if (rule->action == FR_ACT_GOTO)
-			target = rcu_dereference(rule->ctarget);
+	if (rule->action == FR_ACT_GOTO || rule->action == FR_ACT_NOP)
+		return -EAGAIN;
+	if (rule->l3mdev)
+		arg.table = l3mdev_fib_table_by_index(ops->fro_net, flow->flowi_l3mdev);
+	ret = ops->action(rule, flow, 0, &arg);
+	if (ret)
+		return ret;
+	return ops->suppress(rule, 0, &arg) ? -EAGAIN : 0;
+}
+
+/*
+ * Returns the rule that decides the flow, an error pointer if that rule rejects it, or NULL if no rule decides. Unlike
+ * fib_rules_lookup(), which Linux 7.3 does not export, the search ends at the main table even without a route there.
+ */
+static const struct fib_rule *nat64_rules_find(struct fib_rules_ops *ops, struct flowi *flow)
+{
+	struct fib_rule *rule = list_first_or_null_rcu(&ops->rules_list, struct fib_rule, list);
+
+	while (rule) {
+		struct fib_rule *target = NULL;
+
+		if (nat64_rule_matches(ops, rule, flow)) {
+			const int ret = nat64_rule_apply(ops, rule, flow);
+
+			if (ret && ret != -EAGAIN)
+				return ERR_PTR(ret);
+			if (!ret || nat64_rule_uses_main(rule))
+				return rule;
+			if (rule->action == FR_ACT_GOTO)
+				target = rcu_dereference(rule->ctarget);
+		}
+		rule = target ?: list_next_or_null_rcu(&ops->rules_list, &rule->list, struct fib_rule, list);
 	}
-	return false;
+	return NULL;
 }
 
 static noinline int nat64_rules_check(struct net *net, struct sk_buff *skb, struct flowi4 *wanted)
 {
-	struct fib_rules_ops *ops = net->ipv4.rules_ops;
 	struct flowi *flow = flowi4_to_flowi(wanted);
-	struct fib_result result;
-	struct fib_lookup_arg arg = { .result = &result, .flags = FIB_LOOKUP_NOREF };
+	const struct fib_rule *rule;
 	struct flow_keys keys;
-	int ret;
 
 	fib4_rules_early_flow_dissect(net, skb, wanted, &keys);
 	l3mdev_update_flow(net, flow);
-	ret = fib_rules_lookup(ops, flow, 0, &arg);
-	if (!arg.rule || nat64_rules_passed_main(ops, flow, arg.rule))
-		return 0;
-	if (ret)
-		return ret;
+	rule = nat64_rules_find(net->ipv4.rules_ops, flow);
+	if (IS_ERR_OR_NULL(rule))
+		return PTR_ERR_OR_ZERO(rule);
 	/* A VRF's table is the main table of its devices. */
-	if (arg.rule->l3mdev || nat64_rule_uses_main(arg.rule) || arg.rule->table == RT_TABLE_LOCAL)
+	if (rule->l3mdev || nat64_rule_uses_main(rule) || rule->table == RT_TABLE_LOCAL)
 		return 0;
 	/* An uplink's table has copies of the routes to the LANs for its replies, but none to pool4. */
 	return nat64_conntrack_is_reply(skb) ? 0 : -EHOSTUNREACH;

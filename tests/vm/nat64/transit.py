@@ -277,6 +277,12 @@ def test_diverting_rules():
 		f"{divert}{main} not fwmark 1\n": True,
 		f"{divert}{main} to 10.0.0.0/8\n": False,
 		f"{divert}{main}\nrule add priority 70 goto 90\n": False,
+		f"{divert}{main}\nrule add priority 70 goto 85\n": True,
+		f"{divert}rule add priority 70 goto 32766\n": True,
+		f"{divert}{main}\nrule add priority 70 nop\n": True,
+		f"{divert}rule add priority 70 lookup 8\n": False,
+		f"{divert}rule add priority 70 l3mdev\n": False,
+		divert.replace("lookup 7", "lookup 7 suppress_prefixlength 0"): True,
 		f"{divert.replace('lookup 7', 'prohibit')}{main}\n": True,
 		f"{divert}route add throw 192.168.1.0/24 table 7\nroute add throw {POOL4}/29 table 7\n": True,
 	}

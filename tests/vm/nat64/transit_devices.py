@@ -58,6 +58,16 @@ def vrf_check_unbound_answers():
 		run("ip link del blue")
 
 
+def vrf_check_rejecting_route():
+	"""The VRF's own table decides about packets from its devices to the pool4."""
+	server = endpoint("server", SERVER)
+	server.connect(ask(host(POOL6, "guest"), server, POOL6 + SERVER))
+	before = counter("osnc_nat64_no_route_total")
+	run(f"ip route replace blackhole {POOL4}/29 table 10")
+	server.send(b"x")
+	assert counter("osnc_nat64_no_route_total") == before + 1
+
+
 def test_vrf():
 	"""The guests and the second uplink are in a VRF, as is a service of the router."""
 	restart(SHIPPED)
@@ -81,6 +91,7 @@ def test_vrf():
 		ask(vrf_endpoint(socket.AF_INET6, "2001:db8:2::1"), service, POOL6 + "192.168.2.1")
 		run(f"ip route add {POOL4}/29 via 198.51.100.2 dev n4 table 10")
 		vrf_check_unbound_answers()
+		vrf_check_rejecting_route()
 		run(f"ip route del {POOL4}/29 table 10")
 		with forward_port() as served:
 			for uplink in ("via 192.0.2.2", "via 198.51.100.2 dev n4"):  # the second is outside the VRF
