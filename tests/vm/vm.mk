@@ -55,4 +55,10 @@ $(VM_PROGRAMS):
 
 vm-programs: $(VM_PROGRAMS) $(VM_OBJECTS) build/bpf/bpf/ext/router.bpf.o build/bpf/tests/vm/spine/speaker.bpf.o
 
-.PHONY: vm-programs
+# All that main.test needs besides the modules.
+vm-main-programs: $(addprefix $(B)/,bin/nat64ctl bin/spined bin/spinectl bin/policyd bin/policyctl lib/libspine.so.0) \
+	$(B)/tests/vm/policy/attempt $(patsubst %,build/bpf/bpf/ext/%.bpf.o,counter echo) \
+	$(patsubst %,build/bpf/tests/vm/spined/%.bpf.o,bad client greedy hoard pinned snoop) \
+	$(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,lists lru-290)
+
+.PHONY: vm-programs vm-main-programs
