@@ -41,6 +41,7 @@ class Names:
 		self.silent = False
 		self.broken = {}  # {(name, type): seconds}: SERVFAIL at once, or if there are seconds the answer after these
 		self.sock, self.listener = sockets_bind(host, port, tcp)
+		self.sock.settimeout(None)  # a test's default timeout would end serve() while no query is due
 		self.address = f"{host}:{self.sock.getsockname()[1]}"
 		threading.Thread(target=self.serve, daemon=True).start()
 		if tcp:

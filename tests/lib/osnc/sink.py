@@ -40,6 +40,7 @@ class Remote:
 			# or the kernel takes so much that the client is done with the message before it hears of the refusal
 			self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
 		self.sock.bind((address, port))
+		self.sock.settimeout(None)  # a test's default timeout would end accept() while no mail is due
 		self.sock.listen(100)
 		self.port = self.sock.getsockname()[1]
 		self.acceptor = threading.Thread(target=self.accept, daemon=True)
