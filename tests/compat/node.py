@@ -50,6 +50,10 @@ class Node(Daemon):
 	def json(self, *words, stdin=""):
 		return json.loads(self.ctl("--json", *words, stdin=stdin).stdout)
 
+	def token_verify(self, token):
+		"""Leaves out the time of this use."""
+		return {key: value for key, value in self.ask("api_token.verify", token=token).items() if key != "last_used"}
+
 	def add(self, address, password, *options):
 		self.ctl("user", "add", "--password-file=-", *options, address, stdin=password + "\n")
 

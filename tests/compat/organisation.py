@@ -56,7 +56,7 @@ def organisation_use(node, host):
 	"""The secrets still open the same doors, and the kept mail returns."""
 	with open(SECRETS, encoding="ascii") as file:
 		password, token = file.read().split("\n")[:2]
-	answers = {"token": node.ask("api_token.verify", token=token)}
+	answers = {"token": node.token_verify(token)}
 	for address in (BOSS, LEAVER):
 		node.ctl("undelete", address)
 	for address, secret in ((BOSS, password), (LEAVER, PASSWORD), (RENAMED, PASSWORD)):
