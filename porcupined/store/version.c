@@ -11,7 +11,7 @@ unsigned store_version(const struct store *store)
 
 	if (store->config.cluster_version)
 		return atomic_load(store->config.cluster_version);
-	while (FEATURES_FINISHED(version) & ~store->incompat)
+	while (version > CLUSTER_VERSION_AUTOMATIC && FEATURES_FINISHED(version) & ~store->incompat)
 		version--;
 	return version;
 }

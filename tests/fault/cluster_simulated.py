@@ -36,8 +36,8 @@ SETTINGS = {
 	"store.segment_size": ("1M", "2M"),
 	"store.compress": (False, False, True),
 	"loops": (1, 1, 2),
+	"store.scrub_period": (None, "60s"),
 }
-NEW_SETTINGS = {"store.scrub_period": (None, "60s")}  # that the previous release would refuse
 # The most by which a host's clocks are fast or slow. Leases allow for rates that differ by less than 10%.
 DRIFTS = (0, 100e-6, 0.04)
 # The verdict on outbound mail counts on the length of a claim, which nodes compare with their calendars. So those
@@ -81,8 +81,6 @@ def faults_class_build(rng, seed, nodes, kinds):
 	size, clients = rng.choice(due or shapes)
 	bases = bases_list(clients)
 	chosen = {name: rng.choice(values) for name, values in SETTINGS.items()}
-	if not UpgradingFaults.PROGRAM:
-		chosen.update({name: rng.choice(values) for name, values in NEW_SETTINGS.items()})
 	members = {"SIZE": size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
 		   "JOURNAL_SIZE": rng.choice(JOURNAL_SIZES), "ENDS_IN_RECOVERY": not kinds and rng.random() < RECOVERY_SHARE}
 	weights = {"SIZE_WEIGHTS": rng.choice(SIZE_WEIGHTS), "MOVED_SIZES": (500, 3000, 20_000, rng.choice(LARGEST_MOVED))}

@@ -4,7 +4,12 @@ import os
 import subprocess
 import sys
 
-COMMITS = {"0.2.0": "b86761e4", "0.3.0": "ca0b02e5"}
+COMMITS = {"0.2.0": "b86761e4", "0.3.0": "ca0b02e5", "0.4.0": "2666e1dd"}
+PREVIOUS = list(COMMITS)[-1]
+
+
+def release_of(program):
+	return subprocess.check_output([program, "--version"], text=True).split()[1]
 
 
 def release_build(release):

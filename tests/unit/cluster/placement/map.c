@@ -160,6 +160,29 @@ START_TEST(new_formats_wait_for_the_finish)
 }
 END_TEST
 
+START_TEST(earlier_finish_lasts_until_the_next)
+{
+	const struct cluster_command finish = { .type = CLUSTER_FINISH, .node.version = CLUSTER_VERSION_LATEST };
+	const unsigned previous = CLUSTER_VERSION_LATEST - 1;
+
+	map_found(previous);
+	ck_assert_int_eq(version_command(CLUSTER_FINISH, 0, previous), CLUSTER_OK);
+	ck_assert_int_eq(node_join(CLUSTER_VERSION_LATEST), CLUSTER_OK);
+	/* The previous release could not read the command, even to refuse it. */
+	ck_assert(!cluster_map_supports(&map, &finish));
+
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 0, CLUSTER_VERSION_LATEST), CLUSTER_OK);
+	ck_assert_uint_eq(cluster_map_active_version(&map), previous);
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 0, previous - 1), CLUSTER_OLD_VERSION);
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 0, previous), CLUSTER_OK);
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 0, CLUSTER_VERSION_LATEST), CLUSTER_OK);
+
+	ck_assert_int_eq(apply(finish), CLUSTER_OK);
+	ck_assert_uint_eq(cluster_map_active_version(&map), CLUSTER_VERSION_LATEST);
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 0, previous), CLUSTER_OLD_VERSION);
+}
+END_TEST
+
 START_TEST(finish_of_a_later_release_is_unreadable)
 {
 	struct cluster_command command = { .type = CLUSTER_FINISH, .node.version = CLUSTER_VERSION_LATEST + _i };
@@ -413,6 +436,7 @@ int main(void)
 	tcase_add_test(tc, new_map_is_placed);
 	tcase_add_test(tc, version_1_lists_joiners_until_the_first_step);
 	tcase_add_test(tc, new_formats_wait_for_the_finish);
+	tcase_add_test(tc, earlier_finish_lasts_until_the_next);
 	tcase_add_loop_test(tc, finish_of_a_later_release_is_unreadable, 0, 2);
 	tcase_add_test(tc, reserved_command_is_refused);
 	tcase_add_test(tc, steps_keep_the_map_sound);
