@@ -54,6 +54,18 @@ def own_root(read_only_at):
 	return prepare
 
 
+def virtiofsd_options(directory, cache):
+	"""Debian 12 has QEMU's own virtiofsd, and Debian 13 its successor."""
+	if not os.access(VIRTIOFSD, os.X_OK):
+		raise SetupError(f"{VIRTIOFSD} is missing: run tools/setup")
+	usage = subprocess.run([VIRTIOFSD, "--help"], capture_output=True, text=True, check=False).stdout
+	if "--no-announce-submounts" not in usage:
+		return ["-o", f"source={directory}", "-o", "sandbox=chroot", "-o", f"cache={cache}"]
+	# An announced submount is an automount point in the machine, and overlayfs refuses those with EREMOTE.
+	return [f"--shared-dir={directory}", "--sandbox=chroot", f"--cache={cache}", "--no-announce-submounts",
+		"--inode-file-handles=never"]
+
+
 class Machine:
 	"""Use as a context: leaving it ends every process it started."""
 
@@ -85,8 +97,8 @@ class Machine:
 			os.unlink(f"{name}.socket")
 		listener.bind(f"{name}.socket")
 		listener.listen(1)
-		command = [VIRTIOFSD, f"--fd={listener.fileno()}", "-o", f"source={folder}", "-o", "sandbox=chroot", "--thread-pool-size=0",
-			   "-o", "cache=always" if read_only else "cache=auto"]
+		command = [VIRTIOFSD, f"--fd={listener.fileno()}", "--thread-pool-size=0",
+			   *virtiofsd_options(folder, "always" if read_only else "auto")]
 		environment = {**os.environ, "LD_PRELOAD": self.preload} if self.preload else None
 		try:
 			with open(f"{name}.log", "wb") as log:
