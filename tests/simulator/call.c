@@ -77,7 +77,7 @@ static const struct {
 	QUIET(fstat, call_stat), QUIET(newfstatat, call_stat), QUIET(statx, call_statx), QUIET(fcntl, call_fcntl),
 	ON_FD(pread64, call_pass), ON_FD(preadv, call_pass), ON_FD(preadv2, call_pass),
 	ON_FD(pwrite64, call_file_change), ON_FD(pwritev, call_file_change), ON_FD(pwritev2, call_file_change),
-	ON_FD(ftruncate, call_file_change), ON_FD(fallocate, call_file_change), STEP(sendfile, call_copy_file_range),
+	ON_FD(ftruncate, call_file_change), ON_FD(fallocate, call_fallocate), STEP(sendfile, call_copy_file_range),
 	STEP(copy_file_range, call_copy_file_range), STEP(utimensat, call_utimensat), STEP(fsync, call_sync),
 	STEP(fdatasync, call_sync), STEP(syncfs, call_sync), STEP(sync_file_range, call_pass), STEP(flock, call_flock),
 	STEP(mkdir, call_pass), STEP(mkdirat, call_pass), STEP(rmdir, call_pass), STEP(unlink, call_pass),

@@ -105,7 +105,7 @@ call_fn call_read, call_write;
 
 /* file.c */
 call_fn call_open, call_stat, call_statx, call_utimensat, call_file_change, call_copy_file_range, call_sync, call_flock,
-	call_fcntl, call_mount;
+	call_fcntl, call_mount, call_fallocate;
 void file_touch(int fd);
 
 /* socket.c */

@@ -11,12 +11,14 @@
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/sysmacros.h>
 
 #include "tests/simulator/call.h"
 #include "tests/simulator/schedule.h"
 
 #define LOCK_RETRY MILLISECOND
+#define AMPLE_SPACE (8ull << 30)
 
 void file_touch(int fd)
 {
@@ -122,6 +124,26 @@ long call_file_change(struct call *call)
 {
 	file_touch(INTEGER(0));
 	return call_pass(call);
+}
+
+/*
+ * Leaves a hole, unless the test has mounted a disk that it may fill. tmpfs would allocate each page of a segment,
+ * which costs as much as the rest of a node's start.
+ */
+long call_fallocate(struct call *call)
+{
+	const long mode = INTEGER(1), offset = VALUE(2), length = VALUE(3);
+	struct statfs disk = { 0 };
+	struct stat status = { 0 };
+
+	if (KERNEL(fstatfs, INTEGER(0), &disk) || disk.f_bavail * disk.f_bsize < AMPLE_SPACE)
+		return call_file_change(call);
+	if (KERNEL(fstat, INTEGER(0), &status))
+		return call_file_change(call);
+	if (mode || offset || length <= status.st_size)
+		return call_file_change(call);
+	file_touch(INTEGER(0));
+	return KERNEL(ftruncate, INTEGER(0), length);
 }
 
 /* Also sendfile(). */
