@@ -83,13 +83,17 @@ class ListCase(unittest.TestCase):
 	def held(self, address):
 		return self.node.ask("list.held.list", address=address)["held"]
 
-	def is_quiet(self):
-		"""A job may move to a queue that has been listed already, but is counted before it leaves its own."""
-		jobs = self.cluster.total("porcupined_list_messages_total")
+	def queues_are_empty(self):
 		with contextlib.suppress(Refused):
 			queue = self.node.ask("queue.list")
-			empty = not queue["total"] and not queue.get("unreadable_queues")
-			return empty and jobs == self.cluster.total("porcupined_list_messages_total")
+			return not queue["total"] and not queue.get("unreadable_queues")
+
+	def is_quiet(self):
+		"""A job may move to a queue that has been listed already, but is counted before it leaves its own."""
+		if not self.queues_are_empty():  # much cheaper than the metrics
+			return False
+		jobs = self.cluster.total("porcupined_list_messages_total")
+		return self.queues_are_empty() and jobs == self.cluster.total("porcupined_list_messages_total")
 
 	def settle(self, limit=120):
 		"""Returns what the smarthost has got since the last call, once all queues are empty."""

@@ -100,7 +100,7 @@ class Endpoint:
 	def metric(self, name, text=None):
 		"""Returns the sum over all labels, in the text or else in the console's /metrics."""
 		lines = (text or self.get("/metrics")[1]).splitlines()
-		rows = [line.rsplit(" ", 1) for line in lines if not line.startswith("#")]
+		rows = [line.rsplit(" ", 1) for line in lines if line.startswith(name)]
 		values = [float(row[1]) for row in rows if row[0].partition("{")[0] == name]
 		if not values:
 			raise Failure(f"{self.name} has no metric {name}")

@@ -11,6 +11,7 @@ import unittest
 
 from osnc.cluster import Cluster
 from osnc.node import DOMAIN
+from osnc.template import template_copy, template_suits
 
 SIZES = {"lone": 1, "three": 3, "sharded": 4}
 TOPOLOGY = os.environ.get("OSNC_TOPOLOGY") or "sharded"
@@ -39,6 +40,10 @@ def bucket(name):
 	return int(hashlib.sha256(name.encode()).hexdigest()[:3], 16)
 
 
+def clock_is_set(node):
+	return any(job["name"] == "clock" and job["last_success"] for job in node.ask("jobs")["jobs"])
+
+
 class Deployment(Cluster):
 	"""The nodes of a topology, not yet started. A test with a layout of its own gives a size and its settings."""
 
@@ -56,6 +61,8 @@ class Deployment(Cluster):
 	def start(self):
 		"""Starts the nodes that are down, and waits until all serve and no shard or leadership is about to move."""
 		self.check_alive()  # a node that has crashed must fail the test
+		if self.topology == "sharded" and not self.formed and template_suits(self.nodes, SETTINGS):
+			self.copy_start()
 		for node in self.nodes:
 			if not node.running():
 				node.start()
@@ -70,6 +77,16 @@ class Deployment(Cluster):
 		else:
 			self.wait_balanced()
 		return self
+
+	def copy_start(self):
+		template_copy(self.nodes, lambda directory: Deployment(directory, topology="sharded", size=len(self.nodes)))
+		self.formed = True
+		for node in self.nodes:
+			node.launch()  # all at once, since each works to reach the missing ones
+		addresses = {node.address for node in self.nodes}
+		for node in self.nodes:
+			self.wait("the new addresses", lambda: {row["address"] for row in node.status().get("nodes", [])} == addresses)
+			self.wait("the cluster's time", lambda: clock_is_set(node))
 
 	def stop(self):
 		"""An orderly exit lets the sanitizers report leaks."""
