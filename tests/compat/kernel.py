@@ -13,6 +13,8 @@ from osnc import LONG
 from osnc.wait import wait_for
 from pins import PINS, map_shape, revocation_write
 
+CONTROL = "/run/osnc/policyd"
+
 
 def run(*command):
 	return subprocess.check_output(command, text=True)
@@ -45,9 +47,11 @@ def policyd_running(state):
 	def started():
 		if daemon.poll() is not None:
 			sys.exit(f"policyd exited with status {daemon.returncode}")
+		if not os.path.exists(CONTROL):  # each policyctl would take the emulated CPU from policyd
+			return False
 		return not subprocess.run(["policyctl", "status"], capture_output=True, check=False).returncode
 
-	wait_for("policyd to start", started, interval=0.5)  # polling slows an emulated machine
+	wait_for("policyd to start", started, interval=0.5)
 	yield
 	while daemon.poll() is None:
 		with contextlib.suppress(BlockingIOError):  # until policyd has labelled this process
