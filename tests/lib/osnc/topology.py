@@ -10,8 +10,8 @@ import os
 import unittest
 
 from osnc.cluster import Cluster
+from osnc.cluster_template import template_copy, template_suits
 from osnc.node import DOMAIN
-from osnc.template import template_copy, template_suits
 
 SIZES = {"lone": 1, "three": 3, "sharded": 4}
 TOPOLOGY = os.environ.get("OSNC_TOPOLOGY") or "sharded"

@@ -3,11 +3,13 @@
 import io
 import json
 import os
+import shutil
 import tempfile
 import unittest
 import zipfile
 
 from osnc.java import broker
+from osnc.template import template_locked, templates_are_usable
 
 
 def zip_of(entries, method=zipfile.ZIP_DEFLATED):
@@ -35,6 +37,19 @@ def read(path):
 		return file.read()
 
 
+def signing_key_create(directory):
+	with tempfile.TemporaryDirectory() as work:
+		broker.Broker(f"{work}/broker", work).start().stop()
+		shutil.copytree(f"{work}/broker/signing", directory, dirs_exist_ok=True)
+
+
+def signing_key_copy(home):
+	"""A broker takes over a second to generate its own."""
+	with template_locked("signing-key", [f"{broker.BUILD}/jvm-broker"], signing_key_create) as directory:
+		for name in "c.pem", "k.pem":
+			shutil.copy(directory / name, home)
+
+
 class BrokerCase(unittest.TestCase):
 	@classmethod
 	def setUpClass(cls):
@@ -44,6 +59,8 @@ class BrokerCase(unittest.TestCase):
 		cls.jars = f"{cls.tmp}/jars"
 		os.makedirs(cls.jars)
 		cls.broker = broker.Broker(f"{cls.tmp}/broker", cls.jars)
+		if templates_are_usable():
+			signing_key_copy(cls.broker.folder)
 		cls.settings_write({})
 		cls.addClassCleanup(lambda: cls.broker.process and cls.broker.process.kill())
 		cls.broker.start()
