@@ -43,7 +43,7 @@ backports_enable() {
 		} >"$sources"
 	)
 	apt+=(-o "Dir::Etc::sourcelist=$sources")
-	"${apt[@]}" -q update || true
+	"${apt[@]}" -qq update || true
 }
 
 # raft_pin: names the release in 'lacking'. Debian 13 has it in main, Debian 12 in its backports while they exist.

@@ -8,18 +8,24 @@ set -euo pipefail
 . "$top/tools/lib/lab/message.sh"
 # shellcheck source=tools/lib/lab/directory.sh
 . "$top/tools/lib/lab/directory.sh"
+# shellcheck source=tools/lib/progress.sh
+. "$top/tools/lib/progress.sh"
 
 quote() { sed 's/^/  | /'; }
 
+# programs_install GROUP...: those of tools/setup
 programs_install() {
+	local make=(make -C "$top" --no-print-directory PREFIX=/usr) count
 	step 'packages'
-	"$top/tools/setup" run
+	"$top/tools/setup" "$@"
 	step 'build'
-	make -C "$top" --no-print-directory -j"$(nproc)" programs
+	count=$("${make[@]}" -n V=1 mail | awk '/ -MMD / { count++ } END { print count + 0 }')
+	((count)) || say 'nothing to compile'
+	progress_run "compiling $count files" '^  CC ' "$count" "${make[@]}" -j"$(nproc)" V=0 mail || die 'the build failed'
 	# A running node has its program open, so the new one replaces it by name.
 	rm -rf "$prefix.new"
-	make -C "$top" --no-print-directory install "DESTDIR=$prefix.new" PREFIX=/usr >/dev/null ||
-		die 'cannot install the programs' "make install DESTDIR=$prefix.new"
+	"${make[@]}" install-mail "DESTDIR=$prefix.new" >/dev/null ||
+		die 'cannot install the programs' "make install-mail DESTDIR=$prefix.new"
 	rm -rf "$prefix"
 	mv "$prefix.new" "$prefix"
 }
@@ -63,7 +69,7 @@ hints_print() {
 }
 
 lab_up() {
-	local existing count n with_directory=0
+	local existing count n with_directory=0 groups=(lab)
 	existing=$(node_count)
 	count=$((existing > 3 ? existing : 3))
 	while (($#)); do
@@ -78,7 +84,10 @@ lab_up() {
 	[[ $count =~ ^[1-9]$ ]] || die "--nodes $count: name a number from 1 to 9"
 	((count >= existing)) || die "the lab has $existing nodes and cannot shrink to $count" \
 		'tools/lab down --purge removes it; OSNC_LAB=DIR selects another lab'
-	programs_install
+	if ((with_directory)) || directory_exists; then
+		groups+=(ldap)
+	fi
+	programs_install "${groups[@]}"
 	step 'nodes'
 	! directory_exists || directory_start
 	for ((n = 1; n <= count; n++)); do
