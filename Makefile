@@ -186,7 +186,7 @@ fuzz:
 endif
 
 check:
-	$(Q)tests/run check unit
+	$(Q)tests/run full check unit
 
 bench: $$(BENCHES)
 

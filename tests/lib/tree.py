@@ -18,6 +18,31 @@ def files(*ends):
 	return sorted(path for path in paths if path.endswith(ends or "") and not path.startswith(("tests/check/bad/", "build/")))
 
 
+def differing(commit):
+	"""The files that differ from the commit, untracked ones included; None without that history."""
+	paths = set()
+	for words in ("diff", "--name-only", commit, "--"), ("ls-files", "--others", "--exclude-standard"):
+		run = subprocess.run(["git", *words], capture_output=True, text=True, check=False)
+		if run.returncode:
+			return None
+		paths.update(run.stdout.splitlines())
+	return paths
+
+
+def to_lint(paths):
+	"""With OSNC_CHANGED_ONLY, only the paths that have changed since the branch left its upstream, or else since HEAD."""
+	if not os.environ.get("OSNC_CHANGED_ONLY"):
+		return paths
+	base = subprocess.run(["git", "merge-base", "HEAD", "@{upstream}"], capture_output=True, text=True, check=False)
+	changed = differing(base.stdout.strip() or "HEAD")
+	if changed is None:
+		print("needs a git checkout to find the changed files")
+		sys.exit(77)
+	# clang-tidy reads a header through its source file.
+	changed |= {f"{path[:-2]}.c" for path in changed if path.endswith(".h")}
+	return [path for path in paths if path in changed]
+
+
 def match(path, patterns):
 	"""Whether any of the shell's patterns fits; * takes slashes, too."""
 	return any(fnmatch.fnmatchcase(path, pattern) for pattern in patterns)

@@ -4,25 +4,20 @@
 set -euo pipefail
 
 SYSTEMS=tests/systems
-# One pattern each: the paths of a system, its tests, the tests of all systems, and those of the systems that differ.
-declare -A system_paths=() system_tests=()
-known_tests=
-changed_tests=
+declare -A system_paths=() # one pattern each
+declare -A script_systems=() is_edited=() # by path
+declare -A differing=([rules]=1)
+unowned= # a path that differs and belongs to no system
 
 systems_read() {
-	local system kind patterns
-	while read -r system kind patterns; do
-		patterns=${patterns// /|}
-		case $system:$kind in
-		: | \#*) ;;
-		*:paths) system_paths[$system]+="|$patterns" ;;
-		*:tests)
-			system_tests[$system]+="|$patterns"
-			known_tests+="|$patterns"
-			;;
-		*) die "$SYSTEMS: invalid kind '$kind' for $system: use paths or tests" ;;
-		esac
+	local system patterns row file
+	while read -r system patterns; do
+		[[ $system == @(|\#*) ]] || system_paths[$system]+="|${patterns// /|}"
 	done <"$SYSTEMS"
+	for row in "${rows[@]}"; do
+		test_locate "${row_test[$row]}"
+		script_systems[$file]=${row_systems[$row]%% *}
+	done
 }
 
 # paths_list COMMIT: committed, staged, edited and untracked ones; both names of a renamed file
@@ -31,52 +26,55 @@ paths_list() {
 	git ls-files -z --others --exclude-standard
 }
 
-# system_owns SYSTEM PATH: a file below tests/ also belongs to the system whose tests match its name
-system_owns() {
-	local name=${2#tests/}
-	[[ $2 != @(${system_paths[$1]:-}) ]] || return 0
-	[[ $2 == tests/* ]] || return 1
-	# Other files with the name of a shared test, such as tests/vm/runvm, are the shared code itself.
-	[[ $1 != shared || $2 == @(*.test|tests/unit/*|tests/fuzz/*) ]] || return 1
-	name=${name/#bench\//bench-smoke/}
-	name=${name/#fuzz\/corpus\//fuzz/}
-	[[ ${name%.test} == @(${system_tests[$1]}) ]]
+# path_note PATH: a test's script belongs to the first system of its row
+path_note() {
+	local system owners=${script_systems[$1]:-}
+	for system in "${!system_paths[@]}"; do
+		[[ $1 != @(${system_paths[$system]}) ]] || owners+=" $system"
+	done
+	[[ -n $owners ]] || unowned=$1
+	is_edited[$1]=1
+	for system in $owners; do
+		differing[$system]=1
+	done
 }
 
-# systems_select [COMMIT]: sets changed_tests
+# systems_select [COMMIT]: sets differing and unowned
 systems_select() {
-	local base=$1 path system is_owned
-	local -A differing=([rules]=1)
+	local base=$1 path
 	git rev-parse -q --verify HEAD &>/dev/null || die "'changed' needs a git checkout"
 	[[ -n $base ]] || base=$(git merge-base HEAD '@{upstream}' 2>/dev/null) || base=HEAD
 	base=$(git rev-parse -q --verify --short "$base^{commit}") ||
 		die "'$1' is not a commit or a part (see tests/run --help)"
 	systems_read
 	while IFS= read -rd '' path; do
-		is_owned=0
-		for system in "${!system_tests[@]}"; do
-			system_owns "$system" "$path" || continue
-			differing[$system]=1
-			is_owned=1
-		done
-		((!is_owned)) || continue
-		echo "changed since $base: $path, which no system of $SYSTEMS owns; running every test" >&2
-		changed_tests='*'
-		return
+		path_note "$path"
 	done < <(paths_list "$base")
 	wait $! || die "cannot list the paths that differ from $base"
-	for system in "${!differing[@]}"; do
-		changed_tests+="|${system_tests[$system]}"
-	done
-	echo "changed since $base: running the tests of $(printf '%s\n' "${!differing[@]}" | sort | xargs)" >&2
+	if [[ -n $unowned ]]; then
+		echo "changed since $base: $unowned, which no system of $SYSTEMS owns; running the tests of all systems" >&2
+	else
+		echo "changed since $base: running the tests of $(printf '%s\n' "${!differing[@]}" | sort | xargs)" >&2
+	fi
 }
 
-# test_is_affected PART/NAME: a test that the table does not know is affected by every change
-declare -A reported=()
-test_is_affected() {
-	((changed)) || return 0
-	[[ $1 != @($changed_tests) ]] || return 0
-	[[ $1 != @($known_tests) ]] || return 1
-	[[ -v reported[$1] ]] || echo "$1 belongs to no system, so it always runs: add it to $SYSTEMS" >&2
-	reported[$1]=1
+row_has_changed_system() {
+	local system
+	for system in ${row_systems[$1]}; do
+		[[ ! -v differing[$system] ]] || return 0
+	done
+	return 1
+}
+
+# row_joins_changed ROW: whether it runs although its tier is larger than the default
+row_joins_changed() {
+	local test=${row_test[$1]} file
+	test_locate "$test"
+	[[ ! -v is_edited[$file] || ${test_first[$test]} != "$1" ]] || return 0
+	[[ " ${row_needs[$1]} " == *' on-change '* ]] && row_has_changed_system "$1"
+}
+
+row_is_affected() {
+	[[ $changed == 1 && -z $unowned ]] || return 0
+	row_has_changed_system "$1"
 }

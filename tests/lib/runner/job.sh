@@ -41,11 +41,12 @@ job_abort() {
 	rm -rf -- "$scratch"
 }
 
-# children_cpu_read: sets cpu to the whole CPU seconds of this shell's finished children
+# children_cpu_read: sets cpu to the CPU seconds of this shell's finished children
 children_cpu_read() {
 	local stat
 	read -ra stat <"/proc/$BASHPID/stat"
-	cpu=$(((stat[15] + stat[16] + 50) / 100))
+	cpu=$(((stat[15] + stat[16] + 5) / 10))
+	cpu=$((cpu / 10)).$((cpu % 10))
 }
 
 # job_execute NAME: build/test/NAME.result then holds 'STATUS SECONDS LIMIT CPU-SECONDS STATE'

@@ -96,6 +96,18 @@ digest_print() {
 	((failed <= DIGEST_FAILURES)) || printf 'and %d more failure(s)\n' $((failed - DIGEST_FAILURES))
 }
 
+# others_print: the tests that this run has left out. They are neither passed nor skipped.
+others_print() {
+	local row name
+	local -A left=([quick]=0 [full]=0 [release]=0)
+	for row in "${rows[@]}"; do
+		name=${row_tier[$row]%%-*}
+		[[ -v is_selected[$row] ]] || left[$name]=$((${left[$name]} + 1))
+	done
+	printf "not selected: %d tests of 'tests/run', %d more of 'tests/run full', %d more of 'tests/run release'\n" \
+		"${left[quick]}" "${left[full]}" "${left[release]}"
+}
+
 # summary_print SECONDS: the end of the output, which is enough to find the cause of a failure
 summary_print() {
 	local red
@@ -114,6 +126,7 @@ summary_print() {
 		printf 'not run: %d test(s) that need %s\n' "${blocked[$red]}" "$red"
 	done
 	digest_print
+	others_print
 	printf '%s\n' "${timings[@]}" | awk -v all="$1" '{ cpu += $2 } END { printf "%d s, %d s of CPU\n", all, cpu }'
 	printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
 }

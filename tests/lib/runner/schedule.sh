@@ -1,11 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2154,SC2034,SC2004 # it shares its variables and associative arrays with tests/run
-# Starts the jobs of tests/run, the longest first, and keeps the CPUs busy.
+# Starts the jobs of tests/run, the costliest first, and keeps the CPUs busy.
 set -euo pipefail
 
-DURATIONS=${XDG_CACHE_HOME:-${HOME:-}/.cache}/osnc/durations
-((!long)) || DURATIONS+=-long
-DURATIONS_MAX=5000
 CPU_TIMES=/proc/stat
 SAMPLE_SECONDS=0.5
 # Many tests wait for timers. One more job than CPUs always runs, and further ones start while CPUs are idle.
@@ -17,36 +14,16 @@ declare -A pool=() # name -> process of the running jobs
 busy_loops=()
 queue_is_blocked=0 # no job of the queue can start before another ends
 
-# queue_sort: the lanes first, since tests wait for them. A test without a recorded duration is judged by its limit.
+# queue_sort: the lanes first, since tests wait for them
 queue_sort() {
-	local name seconds
-	local -A duration=()
-	if [[ -r $DURATIONS ]]; then
-		while read -r seconds name; do
-			[[ -z $name || ! $seconds =~ ^[0-9]+\.[0-9]+$ ]] || duration[$name]=$seconds
-		done <"$DURATIONS"
-	fi
+	local name cost
 	mapfile -t queue < <(
 		for name in "${planned[@]}"; do
-			seconds=${duration[${name%#*}]:-$((job_limit[$name] / OSNC_TIME_SCALE / 20))}
-			[[ ! -v job_lane[$name] ]] || seconds=1000000000
-			echo "$seconds $name"
+			cost=1000000000
+			[[ -v job_lane[$name] ]] || cost=${row_cost[${name%#*}]}
+			echo "$cost $name"
 		done | LC_ALL=C sort -s -k 1,1rn | cut -d ' ' -f 2-
 	)
-}
-
-# durations_save: this run's passes, then the older rows. Of two runs that end together, one's figures are lost.
-durations_save() {
-	local timing name new=$DURATIONS.$$
-	mkdir -p "${DURATIONS%/*}" || return 0
-	{
-		for timing in "${timings[@]}"; do
-			name=${timing##* }
-			[[ ${ended[$name]:-} != 0 ]] || echo "${timing%% *} ${name%#*}"
-		done
-		[[ ! -r $DURATIONS ]] || cat "$DURATIONS"
-	} | awk -v max="$DURATIONS_MAX" '!seen[$2]++ && ++rows <= max' >"$new" || return 0
-	mv "$new" "$DURATIONS" || true
 }
 
 # cpus_are_idle: whether a quarter of a CPU went unused since the last sample
@@ -174,5 +151,4 @@ schedule_run() {
 		fi
 	done
 	busy_loops_stop
-	((busy)) || durations_save 2>/dev/null
 }
