@@ -24,6 +24,7 @@ static struct outbound o = { .node = &node, .rules = &rules };
 static int resolved, domain, committed; /* what the store says: 0 or -errno */
 static uint64_t age;                    /* of the message */
 static uint32_t flags;
+static int read_error = -ENOENT;
 static size_t claims_won;
 static char done[512]; /* what was done, in order */
 
@@ -68,7 +69,7 @@ enum mail_outcome used_name_find(struct mail *mail, const char *name, struct use
 
 enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request)
 {
-	return call_end(&request->call, -ENOENT);
+	return call_end(&request->call, read_error);
 }
 
 enum mail_outcome mail_read_next(struct mail_read *request)
@@ -195,10 +196,19 @@ END_TEST
 
 START_TEST(who_is_told)
 {
+	rules.queue.retry_first = 1;
 	domain = committed = 0;
 	resolved = -ENOENT;
+	/* The postmaster's report needs the message, and waits for it unless it is damaged. */
+	read_error = -EIO;
+	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_REFUSED, "late@here.example"), "again in 60, again in 60");
+	read_error = -EBADMSG;
+	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_REFUSED, "late@here.example"),
+			 "report to 9, expunge 1, expunge 2, gone 1, gone 2");
+	flags = QUEUE_BULK;
 	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_REFUSED, "late@here.example"),
 			 "expunge 1, expunge 2, gone 1, gone 2");
+	flags = 0;
 	domain = -ENOENT;
 	ck_assert_str_eq(after(SMTP_FATE_REFUSED, SMTP_FATE_REFUSED, "anna@was-here.example"),
 			 "report to 9, expunge 1, expunge 2, gone 1, gone 2");
