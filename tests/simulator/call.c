@@ -37,6 +37,9 @@ static const struct {
 	PASS(llistxattr), PASS(flistxattr), PASS(fadvise64), PASS(readahead), PASS(dup), PASS(pipe),
 	PASS(pipe2), PASS(socketpair), PASS(memfd_create), PASS(epoll_create), PASS(epoll_create1),
 	PASS(umount2), PASS(rseq), PASS(getsid), PASS(setxattr), PASS(fsetxattr),
+#ifdef SYS_fchmodat2
+	PASS(fchmodat2),
+#endif
 
 	/* Their callers fall back to calls of this table. */
 	QUIET(clone3, call_absent), QUIET(openat2, call_absent), QUIET(fsopen, call_absent),
