@@ -22,6 +22,6 @@ def release_build(release):
 			sys.exit(77)
 		os.makedirs(tree, exist_ok=True)
 		subprocess.run(f"git archive {commit} | tar -x -C '{tree}'", shell=True, check=True)
-	subprocess.run(["make", "-s", "-j2", "-C", tree, "SAN=", "build/default/bin/porcupined",
+	subprocess.run(["make", "-s", "-j2", "-C", tree, "SAN=", "OPT=-O0 -w", "build/default/bin/porcupined",
 			"build/default/bin/porcupinectl"], check=True)
 	return f"{tree}/build/default/bin/porcupined"
