@@ -22,7 +22,7 @@ install -D -t "$1/stage/usr/bin" build/default/bin/porcupined build/default/bin/
 install -D -t "$1/stage/usr/bin" build/default/bin/porcupined-front
 install -D -m 644 -t "$1/stage/etc/porcupine" build/default/etc/porcupined.conf
 """
-INSTALL = r"""
+LAYERS = r"""
 ip link set lo up
 mkdir "$SCRATCH/layers"
 mount -t tmpfs tmpfs "$SCRATCH/layers"
@@ -36,6 +36,8 @@ mount -t tmpfs tmpfs /run
 rm -f /etc/hosts /etc/resolv.conf
 echo '127.0.0.1 localhost mail.example.org' >/etc/hosts
 echo 'nameserver 127.0.0.1' >/etc/resolv.conf
+"""
+INSTALL = LAYERS + r"""
 id porcupine >/dev/null 2>&1 || useradd --system porcupine
 mkdir -p /var/lib/porcupine /run/porcupine "$HOME"
 mount -t tmpfs tmpfs /var/lib/porcupine
@@ -112,16 +114,16 @@ def sections_read(path):
 
 
 @contextlib.contextmanager
-def host_start(hostname="mail.example.org"):
-	"""Skips the test without root."""
+def host_start(hostname="mail.example.org", stage=STAGE, install=INSTALL):
+	"""Skips the test without root. Another system than mail passes its own two scripts."""
 	if not network.namespaces_available():
 		print("needs root for namespaces")
 		sys.exit(77)
 	with tempfile.TemporaryDirectory() as temporary:
-		subprocess.run(["bash", "-ec", STAGE, "bash", temporary], check=True)
+		subprocess.run(["bash", "-ec", stage, "bash", temporary], check=True)
 		host = Host(temporary)
 		try:
-			host.run(f"hostname {hostname}{INSTALL}")
+			host.run(f"hostname {hostname}{install}")
 			yield host
 		finally:
 			host.shell.kill()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Servers under JDK 17's SecurityManager, and on a secured JDK as guide/dvm-securitymanager.md starts them."""
+"""Servers under JDK 17's SecurityManager, and on a secured JDK as guide/dvm.md starts them."""
 import contextlib
 import os
 import re
@@ -24,7 +24,7 @@ DEBIAN_GRANT = f'grant codeBase "file:{JAVA}/-" {{ permission java.security.AllP
 
 
 def guide_section(title):
-	text = read(f"{TOP}/Documentation/guide/dvm-securitymanager.md").decode()
+	text = read(f"{TOP}/Documentation/guide/dvm.md").decode()
 	return text.split(f"\n## {title}\n")[1].split("\n## ")[0]
 
 
