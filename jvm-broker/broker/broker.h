@@ -4,6 +4,7 @@
 #define JVM_BROKER_BROKER_H
 
 #include "jvm-broker/broker/central/console.h"
+#include "jvm-broker/broker/comparison.h"
 #include "jvm-broker/broker/order.h"
 #include "jvm-broker/broker/server.h"
 #include "tools/lib/keel/control.h"
@@ -25,6 +26,8 @@ struct broker {
 	struct keel_post_box *box;
 	struct keel_worker_pool *workers;
 	struct cache *cache;
+	struct releases *releases;
+	struct comparer *comparer;
 	struct orders *orders;
 	struct site *site;       /* what requests begin with */
 	struct central *central; /* NULL without central.path */

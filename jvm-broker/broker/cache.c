@@ -273,29 +273,102 @@ uint64_t cache_flush(struct cache *c)
 
 /* ---- objects ------------------------------------------------------------------------------------------------------------------------------- */
 
-int cache_find(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], struct cached *out)
+static int object_open(int objects, const char *name, struct cached *out)
 {
-	char name[NAMED + 1];
-	KEEL_AUTO_CLOSE int fd = -1;
+	KEEL_AUTO_CLOSE int fd = openat(objects, name, O_RDONLY | O_CLOEXEC);
 	struct tail tail;
 	struct stat st;
 
-	place(key, name);
-	fd = openat(c->objects, name, O_RDONLY | O_CLOEXEC);
 	if (fd < 0 || fstat(fd, &st))
 		return -errno;
 	if (st.st_size < (off_t)sizeof(tail) ||
 	    pread(fd, &tail, sizeof(tail), st.st_size - (off_t)sizeof(tail)) != (ssize_t)sizeof(tail) ||
 	    memcmp(tail.magic, MAGIC, sizeof(tail.magic)) ||
-	    tail.size + tail.report + sizeof(tail) != (uint64_t)st.st_size) {
+	    tail.size + tail.report + sizeof(tail) != (uint64_t)st.st_size)
+		return -EBADMSG;
+	*out = (struct cached){ keel_take_fd(fd), tail.size, tail.report, tail.digests, st.st_mtim.tv_sec };
+	return 0;
+}
+
+int cache_peek(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], struct cached *out)
+{
+	char name[NAMED + 1];
+
+	place(key, name);
+	return object_open(c->objects, name, out);
+}
+
+void cached_touch(const struct cached *object)
+{
+	if (object->used + TOUCHED < time(NULL))
+		futimens(object->fd, NULL);
+}
+
+/* A sweep may have counted anew in the meantime, so the totals stop at zero. */
+static void total_reduce(_Atomic uint64_t *total, uint64_t amount)
+{
+	uint64_t old = atomic_load(total);
+
+	while (!atomic_compare_exchange_weak(total, &old, old > amount ? old - amount : 0))
+		;
+}
+
+static void object_uncount(struct cache *c, const struct stat *st)
+{
+	total_reduce(&c->n, 1);
+	total_reduce(&c->held, (uint64_t)st->st_size);
+}
+
+int cache_remove(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN])
+{
+	char name[NAMED + 1];
+	struct stat st;
+
+	place(key, name);
+	if (fstatat(c->objects, name, &st, 0) || unlinkat(c->objects, name, 0))
+		return -errno;
+	object_uncount(c, &st);
+	name[2] = '\0';
+	return keel_disk_sync_directory(c->objects, name);
+}
+
+int cache_find(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], struct cached *out)
+{
+	const int ret = cache_peek(c, key, out);
+
+	if (ret == -EBADMSG) {
 		/* a disk that lied: it is made anew */
-		unlinkat(c->objects, name, 0);
+		cache_remove(c, key);
 		return -ENOENT;
 	}
-	if (st.st_mtim.tv_sec + TOUCHED < time(NULL))
-		futimens(fd, NULL);
-	*out = (struct cached){ keel_take_fd(fd), tail.size, tail.report, tail.digests };
-	return 0;
+	if (!ret)
+		cached_touch(out);
+	return ret;
+}
+
+struct object_visit {
+	uint64_t since;
+	cache_visitor *visit;
+	void *arg;
+};
+
+static int object_visit(void *arg, int objects, const char *name, const struct stat *st)
+{
+	KEEL_CLEANUP(cached_close) struct cached object = { .fd = -1 };
+	const struct object_visit *visit = arg;
+	int ret;
+
+	if ((uint64_t)st->st_mtim.tv_sec + TOUCHED < visit->since)
+		return 0;
+	ret = object_open(objects, name, &object);
+	if (ret)
+		return ret == -ENOENT || ret == -EBADMSG ? 0 : ret;
+	return visit->visit(visit->arg, &object);
+}
+
+int cache_visit(struct cache *c, uint64_t since, cache_visitor *visit, void *arg)
+{
+	return walk(c->objects, object_visit, &(struct object_visit){ .since = since, .visit = visit, .arg = arg });
 }
 
 static int write_object(int fd, const void *octets, size_t len, const char *report, struct cached *out)
@@ -316,16 +389,21 @@ int cache_keep(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], const void
 	char fresh[32], name[NAMED + 1];
 	KEEL_AUTO_CLOSE int fd = begin(c, fresh);
 	struct cached object;
+	struct stat old;
+	bool replaces;
 	int ret;
 
 	if (fd < 0)
 		return -errno;
 	place(key, name);
+	replaces = !fstatat(c->objects, name, &old, 0);
 	ret = write_object(fd, octets, len, report, &object) ?: name_it(c, fresh, c->objects, name, true);
 	if (ret) {
 		unlinkat(c->fresh, fresh, 0);
 		return ret;
 	}
+	if (replaces)
+		object_uncount(c, &old);
 	atomic_fetch_add(&c->n, 1);
 	atomic_fetch_add(&c->held, len + object.report + sizeof(struct tail));
 	make_room(c);

@@ -19,6 +19,7 @@ struct cached {
 	uint64_t size;
 	uint64_t report; /* octets of its report, which stands behind */
 	struct digests digests;
+	int64_t used; /* seconds since 1970 */
 };
 
 /* What a file upstream was when it was last looked at */
@@ -37,6 +38,15 @@ void cache_free(struct cache **cache);
 
 /* 0, -ENOENT or another -errno. */
 int cache_find(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], struct cached *out);
+/* As cache_find, but it does not count as a use, and a damaged object stays and gives -EBADMSG. */
+int cache_peek(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], struct cached *out);
+/* Records a use. */
+void cached_touch(const struct cached *object);
+/* Removes an object durably. 0 or -errno. */
+int cache_remove(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN]);
+typedef int cache_visitor(void *arg, const struct cached *object);
+/* Visits the undamaged objects that may have been used since that time. A result other than 0 stops and is returned. */
+int cache_visit(struct cache *c, uint64_t since, cache_visitor *visit, void *arg);
 /* Keeps octets and a report, on disk when it returns, and opens them. May make room for it. 0 or -errno. */
 int cache_keep(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], const void *octets, size_t len,
 	       const char *report, struct cached *out);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
+#include <sys/mman.h>
 
 #include "tools/lib/keel/number.h"
 
@@ -36,6 +37,22 @@ int digest_all(const void *data, size_t len, struct digests *out)
 void digest_sha256(const void *data, size_t len, uint8_t out[DIGEST_SHA256_LEN])
 {
 	SHA256(data, len, out);
+}
+
+int digest_sha256_file(int fd, uint64_t len, uint8_t out[DIGEST_SHA256_LEN])
+{
+	void *data;
+
+	if (!len) {
+		digest_sha256("", 0, out);
+		return 0;
+	}
+	data = mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (data == MAP_FAILED)
+		return -errno;
+	digest_sha256(data, len, out);
+	munmap(data, len);
+	return 0;
 }
 
 void digest_text_of(const struct digests *digests, enum digest_kind kind, char *out)

@@ -33,6 +33,8 @@ const char *digest_suffix(enum digest_kind kind);
 int digest_all(const void *data, size_t len, struct digests *out);
 /* SHA-256 alone */
 void digest_sha256(const void *data, size_t len, uint8_t out[DIGEST_SHA256_LEN]);
+/* The same for the first bytes of a file. Returns 0 or -errno. */
+int digest_sha256_file(int fd, uint64_t len, uint8_t out[DIGEST_SHA256_LEN]);
 /* One of them in lower-case hexadecimal with a NUL, in at most 2 * DIGEST_MOST + 1 bytes. */
 void digest_text_of(const struct digests *digests, enum digest_kind kind, char *out);
 

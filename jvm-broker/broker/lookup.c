@@ -28,6 +28,7 @@ struct lookup {
 	struct cache_name record;
 	struct cached object;
 	json_t *nested;
+	bool is_kept;
 
 	struct gradle_module module;
 	size_t module_file;
@@ -70,6 +71,7 @@ static void lookup_keep_subject(struct lookup *l, struct order_result *result)
 	if (result->object == &l->object)
 		return;
 	l->nested = json_incref(result->nested);
+	l->is_kept = result->is_kept;
 	l->object = *result->object;
 	result->object->fd = -1;
 }
@@ -199,7 +201,8 @@ static void companion_on_subject(void *arg, struct order_result *result)
 		const bool rewritten = result_is_rewritten(result);
 
 		lookup_keep_subject(l, result);
-		if (rewritten) {
+		/* Upstream's checksum may describe other bytes than those that are kept. */
+		if (rewritten || (checksum && l->is_kept)) {
 			if (checksum)
 				checksum_send(l);
 			else

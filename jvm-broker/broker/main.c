@@ -231,13 +231,17 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	keel_buffer_init(&error, 0);
 	ret = keel_post_box_new(keel_service_base(service), &b->box) ?:
 	      cache_open(s->cache_path, s->cache_size, &b->cache, &error) ?: make_certificates(s, &error);
+	if (!ret)
+		ret = releases_alloc(s, &b->releases, &error);
 	if (!ret && *s->central_path)
 		ret = central_alloc(s, &b->central, &error);
 	ret = ret ?: site_new(s, NULL, &b->site, &error);
 	ret = ret
 		      ?: keel_worker_pool_new(keel_worker_pool_size(s->workers, sysconf(_SC_NPROCESSORS_ONLN)),
 					      &b->workers);
-	ret = ret ?: orders_new(b->cache, b->workers, b->box, s->downloads, &b->orders) ?: serve(b, &error);
+	if (!ret)
+		ret = comparer_alloc(b, &b->comparer);
+	ret = ret ?: orders_new(b->cache, b->releases, b->workers, b->box, s->downloads, &b->orders) ?: serve(b, &error);
 	ret = ret ?: serve_central(b) ?: control_start(b, &error);
 	if (ret)
 		return failed("cannot start", ret, &error);
@@ -285,6 +289,8 @@ static void on_end(struct keel_service *service, void *state)
 	/* workers finish what they have; their answers go out as far as they can */
 	if (b->orders)
 		orders_stop(b->orders);
+	if (b->comparer)
+		comparer_stop(b->comparer);
 	keel_worker_pool_free(&b->workers);
 	if (b->box)
 		keel_post_box_run(b->box);
@@ -296,6 +302,8 @@ static void on_end(struct keel_service *service, void *state)
 	keel_post_box_free(&b->box);
 	orders_free(&b->orders);
 	site_put(&b->site);
+	comparer_free(&b->comparer);
+	releases_free(&b->releases);
 	cache_free(&b->cache);
 	for (size_t i = 0; i < b->listeners_n; i++)
 		keel_close_at(&b->listeners[i].fd);

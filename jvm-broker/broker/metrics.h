@@ -16,6 +16,8 @@
 	X(GAUGE,     open,           "jvm_broker_requests_open", NULL, "Requests in flight.") \
 	X(GAUGE,     objects,        "jvm_broker_cache_objects", NULL, "Objects in the cache.") \
 	X(GAUGE,     octets,         "jvm_broker_cache_octets", NULL, "Bytes in the cache.") \
+	X(GAUGE,     releases_size,  "jvm_broker_releases_bytes", NULL, "Bytes of the kept releases.") \
+	X(COUNTER,   release_changes, "jvm_broker_release_changes_total", NULL, "Times that a kept release was found replaced or removed upstream.") \
 	X(GAUGE,     jdks_outdated,  "jvm_broker_jdks_outdated", NULL, "Secured JDKs whose stock JDK has been updated.") \
 	X(HISTOGRAM, answer,         "jvm_broker_answer_seconds", NULL, "Time from request to end of response.")
 /* clang-format on */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "jvm-broker/broker/absent.h"
+#include "jvm-broker/broker/maven.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -58,10 +59,14 @@ struct order {
 	struct upstream_download download;
 	struct cached object;
 	json_t *nested;
+	bool is_release;        /* by its path */
+	bool is_kept;           /* the record describes the first bytes of a release */
+	struct release release; /* open if first bytes are known */
 };
 
 struct orders {
 	struct cache *cache;
+	struct releases *releases;
 	struct keel_worker_pool *workers, *downloaders;
 	struct keel_post_box *box;
 	struct order *making;
@@ -91,6 +96,8 @@ static enum order_outcome outcome_of_error(int error)
 		return ORDER_CORRUPT;
 	case ENOEXEC:
 		return ORDER_REJECTED;
+	case EEXIST:
+		return ORDER_REPLACED;
 	case EFBIG:
 		return ORDER_LARGE;
 	case ETIMEDOUT:
@@ -150,13 +157,66 @@ static int order_open_cached(struct order *o)
 	return order_read_nested(o);
 }
 
-static void order_run_lookup(struct keel_worker_job *job)
+/* The record of a kept release does not depend on the list of repositories. No other name begins with a slash. */
+static const char *order_record_name(const struct order *o, char kept[PATH_MOST + 2])
 {
-	struct order *o = order_of(job);
+	if (!o->is_kept)
+		return o->name;
+	snprintf(kept, PATH_MOST + 2, "/%s", o->path.name);
+	return kept;
+}
+
+/* Is it a remote file that differs from the known first bytes? */
+static bool order_is_replaced(const struct order *o)
+{
+	if (o->release.content.fd < 0 || !upstream_is_remote(&o->site->upstream, o->record.source))
+		return false;
+	return memcmp(o->record.input, o->release.record.input, DIGEST_SHA256_LEN) != 0;
+}
+
+static bool order_recall(struct order *o)
+{
+	return !cache_recall(o->all->cache, o->name, &o->record) && !order_is_replaced(o);
+}
+
+static void order_look_up_release(struct order *o)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	const struct upstream *upstream = &o->site->upstream;
+	char name[PATH_MOST + 2];
+	struct cache_name built;
+	int ret;
+
+	o->is_kept = false;
+	release_close(&o->release);
+	ret = releases_find(o->all->releases, upstream, o->path.name, &o->release);
+	if (ret == -ENOENT)
+		return;
+	if (ret) {
+		keel_buffer_printf(&why, "cannot read the kept release: %s",
+				   ret == -EBADMSG ? "it is damaged; run dvmctl broker drop" : strerror(-ret));
+		order_fail(o, -EIO, &why);
+		return;
+	}
+	/* Its repository may be excluded by now, and a directory that precedes it may have the file. */
+	if (upstream_check(upstream, o->path.name, &o->release.record, true))
+		return;
+	o->is_kept = true;
+	o->record = o->release.record;
+	cached_touch(&o->release.content);
+	if (cache_recall(o->all->cache, order_record_name(o, name), &built))
+		return;
+	o->record.product = built.product;
+	if (!memcmp(built.input, o->record.input, DIGEST_SHA256_LEN) && !order_open_cached(o))
+		order_settle(o, ORDER_CACHED);
+}
+
+static void order_look_up_name(struct order *o)
+{
 	bool fresh = absent_contains(&o->all->absent, o->name, o->site->fresh_missing);
 	int ret;
 
-	if (fresh || cache_recall(o->all->cache, o->name, &o->record))
+	if (fresh || !order_recall(o))
 		o->record = (struct cache_name){ .source = UPSTREAM_NO_SOURCE };
 	else
 		fresh = (uint64_t)time(NULL) - o->record.asked < o->site->fresh;
@@ -167,13 +227,20 @@ static void order_run_lookup(struct keel_worker_job *job)
 		order_settle(o, ORDER_CACHED);
 }
 
+static void order_run_lookup(struct keel_worker_job *job)
+{
+	struct order *o = order_of(job);
+
+	if (o->is_release)
+		order_look_up_release(o);
+	if (o->pending && !o->is_kept)
+		order_look_up_name(o);
+}
+
 /* Opens the cached copy of a remote file, to revalidate it or to serve it while upstream is down. */
 static bool order_open_stale(struct order *o)
 {
-	const struct upstream *upstream = &o->site->upstream;
-
-	if (!cache_recall(o->all->cache, o->name, &o->record) && o->record.source < upstream->n &&
-	    upstream->sources[o->record.source].remote && !order_open_cached(o))
+	if (order_recall(o) && upstream_is_remote(&o->site->upstream, o->record.source) && !order_open_cached(o))
 		return true;
 	o->record = (struct cache_name){ .source = UPSTREAM_NO_SOURCE };
 	return false;
@@ -192,8 +259,17 @@ static void order_run_download(struct keel_worker_job *job)
 		order_run_lookup(job);
 	if (!o->pending)
 		return;
+	if (o->is_kept && release_is_intact(&o->release))
+		return;
+	if (o->is_kept && o->release.content.size)
+		keel_log(KEEL_LOG_WARNING, "the copy of a release is damaged; fetching it again", "path", o->path.name,
+			 NULL);
+	o->is_kept = false;
 	stale = order_open_stale(o);
 	record = o->record;
+	/* A release that is cached but not kept, as after an upgrade, needs its content. */
+	if (o->is_release)
+		record.validator[0] = '\0';
 	o->download = (struct upstream_download){ o->path.name, -1, &o->all->stopping, &record };
 	ret = cache_spool(o->all->cache, &o->download.fd) ?: upstream_get(&o->site->upstream, &o->download, &why);
 	o->download.record = NULL;
@@ -215,11 +291,47 @@ static void order_run_download(struct keel_worker_job *job)
 	}
 }
 
-static int order_build(struct order *o, const uint8_t *data, size_t len, struct keel_buffer *why)
+static int order_refuse_replaced(const struct order *o, struct keel_buffer *why)
+{
+	release_report_change(o->path.name, "replaced");
+	keel_buffer_printf(why, "to accept the new bytes, run dvmctl broker drop /%s", o->path.name);
+	return -EEXIST;
+}
+
+/* A damaged download must not become the first bytes. */
+static bool order_is_trustworthy(const struct order *o, const uint8_t *data, size_t len)
+{
+	if (o->download.mismatch != DIGEST_KINDS)
+		return false;
+	return o->record.checksums || maven_is_plausible(o->path.name, data, len);
+}
+
+static int order_keep_release(struct order *o, const uint8_t *data, size_t len, struct keel_buffer *why)
 {
 	int ret;
 
+	if (!o->is_release || o->is_kept || !upstream_is_remote(&o->site->upstream, o->record.source))
+		return 0;
+	if (!order_is_trustworthy(o, data, len)) {
+		keel_log(KEEL_LOG_WARNING, "not keeping a release that does not match its checksum or its suffix",
+			 "path", o->path.name, NULL);
+		return 0;
+	}
+	ret = releases_keep(o->all->releases, &o->site->upstream, o->path.name, &o->record, data, len);
+	o->is_kept = !ret;
+	if (ret == -EEXIST)
+		return order_refuse_replaced(o, why);
+	return ret;
+}
+
+static int order_build(struct order *o, const uint8_t *data, size_t len, struct keel_buffer *why)
+{
+	char name[PATH_MOST + 2];
+	int ret;
+
 	digest_sha256(data, len, o->record.input);
+	if (order_is_replaced(o))
+		return order_refuse_replaced(o, why);
 	o->record.product = product_classify(o->site, &o->path, data, len);
 	o->record.asked = (uint64_t)time(NULL);
 	/* Other files keep upstream's checksum files, so the client can still compare them itself. */
@@ -239,8 +351,11 @@ static int order_build(struct order *o, const uint8_t *data, size_t len, struct 
 			return ret;
 		order_settle(o, product_is_verified(o->record.product) ? ORDER_MADE : ORDER_PASSED);
 	}
+	ret = order_keep_release(o, data, len, why);
+	if (ret)
+		return ret;
 	/* what is not remembered is asked for again */
-	cache_remember(o->all->cache, o->name, &o->record);
+	cache_remember(o->all->cache, order_record_name(o, name), &o->record);
 	return 0;
 }
 
@@ -249,13 +364,14 @@ static void order_run_build(struct keel_worker_job *job)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
 	struct order *o = order_of(job);
 	const void *data = "";
-	struct stat st = { 0 };
+	const int fd = o->is_kept ? o->release.content.fd : o->download.fd;
+	struct stat st = { .st_size = (off_t)o->release.content.size };
 	int ret;
 
-	if (fstat(o->download.fd, &st))
+	if (!o->is_kept && fstat(fd, &st))
 		data = MAP_FAILED;
 	else if (st.st_size)
-		data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, o->download.fd, 0);
+		data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
 	ret = data == MAP_FAILED ? -errno : order_build(o, data, (size_t)st.st_size, &why);
 	if (data != MAP_FAILED && st.st_size)
 		munmap((void *)data, (size_t)st.st_size);
@@ -267,11 +383,13 @@ static void order_run_build(struct keel_worker_job *job)
 
 static void order_end(struct order *o)
 {
-	struct order_result result = { o->outcome, o->why, &o->object, &o->record, o->download.retry_after, o->nested };
+	struct order_result result = { o->outcome, o->why,    &o->object, &o->record, o->download.retry_after,
+				       o->nested,  o->is_kept };
 
 	o->done(o->arg, &result);
 	keel_close_at(&o->download.fd);
 	cached_close(&o->object);
+	release_close(&o->release);
 	json_decref(o->nested);
 	site_put(&o->site);
 	free(o);
@@ -302,6 +420,7 @@ static void order_on_built(struct keel_worker_job *job)
 
 		waiting->outcome = o->outcome;
 		waiting->record = o->record;
+		waiting->is_kept = o->is_kept;
 		waiting->download.retry_after = o->download.retry_after;
 		memcpy(waiting->why, o->why, sizeof(o->why));
 		if (order_status(o->outcome) == 200) {
@@ -359,7 +478,9 @@ void orders_get(struct orders *all, struct site *site, const struct path *path, 
 			     .arg = arg,
 			     .revalidate = revalidate,
 			     .pending = true,
-			     .download.fd = -1,
+			     .is_release = site_keeps_first_bytes(site, path->name),
+			     .release.content.fd = -1,
+			     .download = { .fd = -1, .mismatch = DIGEST_KINDS },
 			     .object.fd = -1 };
 	snprintf(o->name, sizeof(o->name), "%s %s", site->upstream.id, path->name);
 	if (!order_continue(o, all->workers, KEEL_WORKER_QUICK, order_run_lookup, order_on_looked_up))
@@ -380,8 +501,8 @@ void orders_forget_missing(struct orders *all)
 	absent_clear(&all->absent);
 }
 
-int orders_new(struct cache *cache, struct keel_worker_pool *workers, struct keel_post_box *box, size_t downloads,
-	       struct orders **out)
+int orders_new(struct cache *cache, struct releases *releases, struct keel_worker_pool *workers,
+	       struct keel_post_box *box, size_t downloads, struct orders **out)
 {
 	struct orders *o = calloc(1, sizeof(*o));
 	int ret = o ? keel_worker_pool_new_named("download", downloads, &o->downloaders) : -ENOMEM;
@@ -391,6 +512,7 @@ int orders_new(struct cache *cache, struct keel_worker_pool *workers, struct kee
 		return ret;
 	}
 	o->cache = cache;
+	o->releases = releases;
 	o->workers = workers;
 	o->box = box;
 	absent_init(&o->absent);

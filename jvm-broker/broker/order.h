@@ -3,7 +3,7 @@
 #ifndef JVM_BROKER_BROKER_ORDER_H
 #define JVM_BROKER_BROKER_ORDER_H
 
-#include "jvm-broker/broker/cache.h"
+#include "jvm-broker/broker/releases.h"
 #include "jvm-broker/broker/site.h"
 #include "tools/lib/keel/worker.h"
 
@@ -17,6 +17,7 @@
 	X(UNREADABLE,  502, "unreadable",  "the upstream file is not a readable JAR") \
 	X(CORRUPT,     502, "corrupt",     "the file does not match its upstream checksum or signature") \
 	X(REJECTED,    502, "rejected",    "the file fails verification") \
+	X(REPLACED,    502, "replaced",    "upstream has replaced the release, and its first bytes are not available") \
 	X(REVOKED,     403, "revoked",     "the file is revoked") \
 	X(LARGE,       502, "large",       "the file exceeds a size limit") \
 	X(UNREACHABLE, 502, "unreachable", "upstream is unreachable or sent an invalid response") \
@@ -45,6 +46,7 @@ struct order_result {
 	const struct cache_name *record; /* if the status is 200: the upstream file */
 	unsigned retry_after;            /* seconds; 0 = none */
 	json_t *nested;                  /* nested_digests of the file's report; NULL = none */
+	bool is_kept;                    /* it is a release that keeps its first bytes */
 };
 
 typedef void order_done(void *arg, struct order_result *result);
@@ -52,8 +54,8 @@ typedef void order_done(void *arg, struct order_result *result);
 struct orders;
 
 /* The pointers are borrowed. downloads: how many may run at once. 0 or -errno. */
-int orders_new(struct cache *cache, struct keel_worker_pool *workers, struct keel_post_box *box, size_t downloads,
-	       struct orders **out);
+int orders_new(struct cache *cache, struct releases *releases, struct keel_worker_pool *workers,
+	       struct keel_post_box *box, size_t downloads, struct orders **out);
 /* Nothing more is begun: what would be is BUSY. Aborts downloads and ends their threads. Before the workers end. */
 void orders_stop(struct orders *o);
 /* After the workers have ended and what they posted has run. */

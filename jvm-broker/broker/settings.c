@@ -70,9 +70,13 @@ static const struct keel_setting rows[] = {
 	{ "upstream.authority", KEEL_SETTING_STRING, AT(authority), "",
 	  .help = "CA certificates (PEM) for HTTPS upstreams; empty = the system trust store." },
 	{ "upstream.fresh", KEEL_SETTING_SECONDS, AT(fresh), "10m", 0, 31536000,
-	  .help = "Time for which a remote file is served from the cache without revalidation." },
+	  .help = "Time for which a remote file other than a Maven release is served from the cache without revalidation." },
 	{ "upstream.fresh_missing", KEEL_SETTING_SECONDS, AT(fresh_missing), "1m", 0, 31536000,
 	  .help = "Time for which a missing remote file is not requested again; upstream.fresh applies if it is shorter." },
+	{ "upstream.mutable", KEEL_SETTING_STRINGS, AT(mutable), "",
+	  .help = "Maven releases that are revalidated like snapshots instead of keeping their first bytes: shell patterns of paths." },
+	{ "upstream.compare_interval", KEEL_SETTING_SECONDS, AT(compare_interval), "1d", 0, 31536000,
+	  .help = "Interval at which the releases that clients have requested meanwhile are compared with upstream; 0 = never." },
 	{ "upstream.timeout", KEEL_SETTING_SECONDS, AT(upstream_timeout), "30s", 1, 3600,
 	  .help = "Inactivity timeout of upstream requests." },
 
@@ -138,7 +142,9 @@ static const struct keel_setting rows[] = {
 	  .help = "Serve the console over HTTPS, with https.certificate." },
 
 	{ "cache.path", KEEL_SETTING_STRING, AT(cache_path), "/var/lib/jvm-broker/cache", .restart = true,
-	  .help = "Cache directory; it may be emptied while the broker is stopped." },
+	  .help = "Cache directory; it may be emptied while the broker is stopped, which also drops all kept releases." },
+	{ "cache.releases_size", KEEL_SETTING_SIZE, AT(releases_size), "20G", 0, 1ull << 50, .restart = true,
+	  .help = "Bytes for the copies of remote Maven releases, besides cache.size; above it, a new release keeps only its digest." },
 	{ "cache.size", KEEL_SETTING_SIZE, AT(cache_size), "10G", 1u << 20, 1ull << 50, .restart = true,
 	  .help = "Cache size in bytes; least recently used objects are evicted above it." },
 

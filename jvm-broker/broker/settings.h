@@ -32,8 +32,8 @@ struct broker_settings {
 	int mode; /* enum broker_mode */
 
 	char *upstream, *authority, *netrc, *proxy, *no_proxy;
-	char **fallback, **roots, **routes;
-	uint64_t fresh, fresh_missing, upstream_timeout, downloads;
+	char **fallback, **roots, **routes, **mutable;
+	uint64_t fresh, fresh_missing, compare_interval, upstream_timeout, downloads;
 	bool checksums;
 
 	char *image;
@@ -54,7 +54,7 @@ struct broker_settings {
 	bool archives, aot, console_tls;
 
 	char *cache_path;
-	uint64_t cache_size;
+	uint64_t cache_size, releases_size;
 
 	uint64_t file_size, unpacked, waiting;
 	uint64_t client_requests, client_connections, least_rate, rate_grace;

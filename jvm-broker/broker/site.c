@@ -11,6 +11,7 @@
 
 #include "jvm-broker/archive/jar.h"
 #include "jvm-broker/archive/jar_writer.h"
+#include "jvm-broker/broker/maven.h"
 #include "jvm-broker/change/named.h"
 #include "jvm-broker/change/source.h"
 #include "jvm-broker/rewrite/runtime.h"
@@ -329,6 +330,11 @@ static void sum(struct site *site)
 	digest_sha256(parts, sizeof(parts), site->digest);
 }
 
+bool site_keeps_first_bytes(const struct site *site, const char *name)
+{
+	return site->upstream.fetcher && maven_is_release(name) && !named_matches(site->mutable, name);
+}
+
 void site_key(const struct site *site, const struct path *path, enum product_kind kind,
 	      const uint8_t input[DIGEST_SHA256_LEN], uint8_t key[DIGEST_SHA256_LEN])
 {
@@ -366,7 +372,8 @@ int site_new(const struct broker_settings *s, const struct site *old, struct sit
 	ret = ret ?: policy_init_exempt(s, &site->exempt, error) ?: make_domains(site, s, error);
 	site->exempted = policy_join(s->exempt);
 	site->tolerated = policy_join(s->tolerated);
-	if (!site->exempted || !site->tolerated)
+	site->mutable = policy_join(s->mutable);
+	if (!site->exempted || !site->tolerated || !site->mutable)
 		ret = -ENOMEM;
 	if (!ret)
 		ret = access_init(s, &site->access, error);
@@ -402,6 +409,7 @@ void site_put(struct site **at)
 	free(site->domains);
 	free(site->exempted);
 	free(site->tolerated);
+	free(site->mutable);
 	signer_free(&site->signer);
 	put_world(&site->world);
 	keel_buffer_free(&site->runtime.octets);

@@ -27,6 +27,7 @@ struct site {
 	struct policy *domains;       /* owned: one for each entry of policy.limits */
 	size_t domains_n;
 	char *tolerated; /* owned: verify.tolerated, likewise */
+	char *mutable;   /* owned: upstream.mutable, likewise */
 	bool attest;     /* serve.mode */
 	bool strict;     /* verify.strict */
 	struct signer *signer;
@@ -46,6 +47,8 @@ void site_key(const struct site *site, const struct path *path, enum product_kin
 	      const uint8_t input[DIGEST_SHA256_LEN], uint8_t key[DIGEST_SHA256_LEN]);
 /* The hash of the JDK image and the class path that link checks use; NULL if there is no image. */
 const uint8_t *site_environment(const struct site *site);
+/* Does the file keep its first bytes if it comes from a remote repository? */
+bool site_keeps_first_bytes(const struct site *site, const char *name);
 /* How a jar is made here. */
 struct jar_maker site_maker(const struct site *site, const struct path *path);
 /* NULL: a file of this kind is not served out of memory. */

@@ -13,6 +13,7 @@
 
 #include "jvm-broker/broker/checksum.h"
 #include "jvm-broker/broker/directory.h"
+#include "jvm-broker/broker/maven.h"
 #include "jvm-broker/broker/path.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
@@ -363,7 +364,14 @@ static int checksums_fetch(const struct upstream *u, const struct upstream_sourc
 	return ret;
 }
 
-static int source_get(const struct upstream *u, uint32_t index, struct upstream_download *d, struct keel_buffer *error)
+static bool download_is_error_page(const struct upstream_download *d)
+{
+	char head[512] = "";
+
+	return pread(d->fd, head, sizeof(head) - 1, 0) > 0 && maven_is_error_page(d->name, head);
+}
+
+int upstream_get_from(const struct upstream *u, uint32_t index, struct upstream_download *d, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
 	const struct upstream_source *source = &u->sources[index];
@@ -381,11 +389,21 @@ static int source_get(const struct upstream *u, uint32_t index, struct upstream_
 		keel_buffer_printf(error, "%s/%s: %s", source->label, d->name, request.cause);
 	if (request.result)
 		return request.result;
+	if (source->remote && download_is_error_page(d)) {
+		keel_buffer_printf(error, "%s/%s: the response is a web page", source->label, d->name);
+		return -EPROTO;
+	}
 	*d->record = (struct cache_name){ .source = index };
 	memcpy(d->record->validator, request.validator, strlen(request.validator));
-	if (!u->checksums || checksum_kind(d->name) != DIGEST_KINDS)
-		return 0;
-	return checksums_fetch(u, source, d, error);
+	return 0;
+}
+
+uint32_t upstream_find_source(const struct upstream *u, const char *label, const char *name)
+{
+	for (uint32_t i = 0; i < u->n; i++)
+		if (!strcmp(u->sources[i].label, label) && routes_allow(u->routes, u->routes_n, name, i))
+			return i;
+	return UPSTREAM_NO_SOURCE;
 }
 
 int upstream_get(const struct upstream *u, struct upstream_download *d, struct keel_buffer *error)
@@ -396,6 +414,8 @@ int upstream_get(const struct upstream *u, struct upstream_download *d, struct k
 	/* Only "not found" moves on: an outage of a private repository must not let a public one supply its names. */
 	for (uint32_t i = 0; i < u->n && ret == -ENOENT; i++)
 		if (routes_allow(u->routes, u->routes_n, d->name, i))
-			ret = source_get(u, i, d, error);
-	return ret;
+			ret = upstream_get_from(u, i, d, error);
+	if (ret || !u->checksums || checksum_kind(d->name) != DIGEST_KINDS)
+		return ret;
+	return checksums_fetch(u, &u->sources[d->record->source], d, error);
 }

@@ -53,5 +53,15 @@ int upstream_check(const struct upstream *u, const char *name, const struct cach
 void upstream_list_jars(const struct upstream *u, const char *directory, struct keel_buffer *names);
 /* Copies a file from the first repository that has it. Returns a result of struct fetch_request, with error. */
 int upstream_get(const struct upstream *u, struct upstream_download *download, struct keel_buffer *error);
+/* The same from one repository, without its checksums. */
+int upstream_get_from(const struct upstream *u, uint32_t index, struct upstream_download *download,
+		      struct keel_buffer *error);
+/* Returns the source with that label if the routes allow it for the name, or UPSTREAM_NO_SOURCE. */
+uint32_t upstream_find_source(const struct upstream *u, const char *label, const char *name);
+
+static inline bool upstream_is_remote(const struct upstream *u, uint32_t source)
+{
+	return source < u->n && u->sources[source].remote;
+}
 
 #endif

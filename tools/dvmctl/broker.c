@@ -15,6 +15,8 @@ static unsigned request_timeout(const json_t *request)
 
 	if (!strcmp(verb, "flush") || !strcmp(verb, "explain"))
 		return 0;
+	if (!strcmp(verb, "compare") || !strcmp(verb, "drop"))
+		return 0;
 	return BROKER_TIMEOUT_SECONDS;
 }
 
@@ -73,6 +75,7 @@ int run_broker_status(const struct given *given, char **operands, int n)
 {
 	int status;
 	json_t *answer = broker_ask(given, json_pack("{s:s}", "verb", "status"), &status);
+	const json_t *releases = json_object_get(answer, "releases");
 
 	(void)operands;
 	(void)n;
@@ -83,22 +86,61 @@ int run_broker_status(const struct given *given, char **operands, int n)
 	       json_is_true(json_object_get(answer, "verifies")) ? "" : "; JDK image not found");
 	printf("cache: %" JSON_INTEGER_FORMAT " objects, %" JSON_INTEGER_FORMAT " bytes\n", number(answer, "objects"),
 	       number(answer, "octets"));
+	printf("releases: %" JSON_INTEGER_FORMAT " files, %" JSON_INTEGER_FORMAT " bytes, %" JSON_INTEGER_FORMAT
+	       " changes seen upstream\n",
+	       number(releases, "files"), number(releases, "bytes"), number(releases, "changes"));
 	print_counts("responses:", json_object_get(answer, "answers"));
 	print_counts("classes:", json_object_get(answer, "classes"));
 	json_decref(answer);
 	return status;
 }
 
+/* url: a URL, or only its path. */
+static json_t *request_for_url(const char *verb, const char *url)
+{
+	const char *host = strstr(url, "://"), *path = host ? strchr(host + 3, '/') : url;
+
+	return json_pack("{s:s, s:s}", "verb", verb, "path", path ?: "/");
+}
+
+int run_broker_compare(const struct given *given, char **operands, int n)
+{
+	int status;
+	json_t *answer = broker_ask(given, request_for_url("compare", n ? operands[0] : "/"), &status), *release;
+	size_t i;
+
+	if (!answer)
+		return status;
+	json_array_foreach(json_object_get(answer, "releases"), i, release)
+		printf("%-8s /%s%s%s\n", text(release, "state"), text(release, "path"),
+		       *text(release, "why") ? ": " : "", text(release, "why"));
+	printf("%" JSON_INTEGER_FORMAT " unchanged, %" JSON_INTEGER_FORMAT " changed, %" JSON_INTEGER_FORMAT
+	       " unknown\n",
+	       number(answer, "unchanged"), number(answer, "changed"), number(answer, "unknown"));
+	json_decref(answer);
+	return status;
+}
+
+int run_broker_drop(const struct given *given, char **operands, int n)
+{
+	int status;
+	json_t *answer = broker_ask(given, request_for_url("drop", operands[0]), &status);
+
+	if (!answer)
+		return status;
+	printf("%" JSON_INTEGER_FORMAT " files dropped\n", number(answer, "releases"));
+	json_decref(answer);
+	return status;
+}
+
 int run_broker_explain(const struct given *given, char **operands, int n)
 {
-	/* of a URL the path */
-	const char *host = strstr(operands[0], "://"), *path = host ? strchr(host + 3, '/') : operands[0];
 	json_t *answer, *notes, *note;
 	int status;
 	size_t i;
 
 	(void)n;
-	answer = broker_ask(given, json_pack("{s:s, s:s}", "verb", "explain", "path", path ?: "/"), &status);
+	answer = broker_ask(given, request_for_url("explain", operands[0]), &status);
 	if (!answer)
 		return status;
 	printf("upstream %s\nserved %s, %" JSON_INTEGER_FORMAT " bytes\n", text(answer, "input"),
@@ -145,7 +187,8 @@ int run_broker_flush(const struct given *given, char **operands, int n)
 	(void)n;
 	if (!answer)
 		return status;
-	printf("%" JSON_INTEGER_FORMAT " objects removed\n", number(answer, "objects"));
+	printf("%" JSON_INTEGER_FORMAT " objects removed, %" JSON_INTEGER_FORMAT " files of releases dropped\n",
+	       number(answer, "objects"), number(answer, "releases"));
 	json_decref(answer);
 	return status;
 }

@@ -53,6 +53,8 @@ struct command {
 extern const struct keel_subcommands commands; /* of struct command */
 
 /* broker.c */
+int run_broker_compare(const struct given *given, char **operands, int n);
+int run_broker_drop(const struct given *given, char **operands, int n);
 int run_broker_explain(const struct given *given, char **operands, int n);
 int run_broker_flush(const struct given *given, char **operands, int n);
 int run_broker_policy(const struct given *given, char **operands, int n);
