@@ -95,7 +95,7 @@ static int member_filter(void *arg, const struct unpack_member *member)
 		walk->resume = 0;
 	walk->name = member->name;
 	ret = embedded_walk_part(member, &walk->resume, walk->budget, part_member_visit, walk, walk->why);
-	if (ret == -EBADMSG)
+	if (walk->why->len)
 		keel_buffer_printf(walk->why, ", in %.200s", member->name);
 	return ret;
 }

@@ -7,7 +7,10 @@
 
 /* A test of the first bytes, and failing that a search of all for headers. It unpacks nothing. */
 bool container_is_known(const uint8_t *data, size_t len);
-/* As unpack_walk, but the visitor gets what is embedded in a large member instead of its parts. */
+/*
+ * As unpack_walk, but the visitor gets what is embedded in a large member instead of its parts. Its time and memory have
+ * no bound, so the broker calls it through unpacker_walk().
+ */
 int container_walk(const uint8_t *data, size_t len, uint64_t *budget, unpack_visitor *visit, void *arg,
 		   struct keel_buffer *why);
 /* By its content, because a link can give a member any name. */

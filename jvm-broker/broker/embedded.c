@@ -16,15 +16,11 @@
 #include "tools/lib/keel/cursor.h"
 
 #define MAGIC_SIZE 4
-#define HEADER_SIZE 32   /* the tests of plausibility may read this much; no code fits in less */
-#define HEADER_COST 4096 /* charged to the budget like unpacked bytes, which bounds the work on false headers */
+#define HEADER_SIZE 32 /* the tests of plausibility may read this much; no code fits in less */
 #define ZIP_LOCAL_SIZE 30
 #define ZIP_END_SIZE 22
 #define SEVEN_ZIP_HEADER_SIZE 32
 #define GAP_DEPTH_MAX 4
-/* Charged for compressed data that is damaged: its decoder may have worked on a block that gave no output. */
-#define BLOCK_COST (128 << 10)
-#define BZIP2_BLOCK_COST (900 << 10)
 
 struct scan {
 	const uint8_t *data;
@@ -50,7 +46,6 @@ struct signature {
 	bool (*is_plausible)(const uint8_t *header);
 	/* Extends an empty extent at the header. Returns as embedded_walk. NULL for compressed data. */
 	int (*measure)(const struct scan *scan, struct extent *extent);
-	uint32_t damage_cost; /* of compressed data */
 };
 
 /* Of compressed data whose members are being visited */
@@ -111,8 +106,9 @@ static int class_measure(const struct scan *scan, struct extent *extent)
 
 	if (ret < 0)
 		return ret;
-	if (ret)
-		extent->end += size;
+	if (!ret)
+		return 0;
+	extent->end += size;
 	return scan_charge(scan, size);
 }
 
@@ -169,19 +165,14 @@ static int zip_measure(const struct scan *scan, struct extent *extent)
 	const uint8_t *data = scan->data, *record;
 
 	for (size_t at = start; (record = memmem(data + at, last + MAGIC_SIZE - at, "PK\5\6", MAGIC_SIZE)); at++) {
-		size_t end, directory_size;
+		size_t end;
 		struct keel_cursor c;
 
 		at = (size_t)(record - data);
-		keel_cursor_init(&c, record + 12, ZIP_END_SIZE - 12);
-		directory_size = keel_cursor_le32(&c);
-		keel_cursor_skip(&c, sizeof(uint32_t));
+		keel_cursor_init(&c, record + ZIP_END_SIZE - sizeof(uint16_t), sizeof(uint16_t));
 		end = at + ZIP_END_SIZE + keel_cursor_le16(&c);
 		if (end > scan->len)
 			continue;
-		/* The record's directory is read, and may begin before this ZIP. */
-		if (scan_charge(scan, HEADER_COST + MIN(directory_size, at)))
-			return -EBADMSG;
 		if (zip_start(data, end) != start)
 			continue;
 		/* zip -A makes the offsets count from the start of the file. */
@@ -190,9 +181,7 @@ static int zip_measure(const struct scan *scan, struct extent *extent)
 		extent->end = end;
 		return scan_charge(scan, end - extent->start);
 	}
-	if (zip_check_orphan(scan, start))
-		return -EBADMSG;
-	return scan_charge(scan, scan->len - start);
+	return zip_check_orphan(scan, start);
 }
 
 /* xz and 7z keep a checksum of their header at the same place. */
@@ -258,12 +247,12 @@ static const struct signature signatures[256] = {
 	[0xca] = { "\xca\xfe\xba\xbe", .is_plausible = class_is_plausible, .measure = class_measure },
 	['P'] = { "PK\3\4", .is_plausible = zip_is_plausible, .measure = zip_measure },
 	[0x1f] = { "\x1f\x8b\x08", .is_last_flags = true },
-	['1'] = { "1AY&", .at = 4, .damage_cost = BZIP2_BLOCK_COST },
-	[0xfd] = { "\3757zX", .is_plausible = xz_is_plausible, .damage_cost = BLOCK_COST },
-	[0x28] = { "\x28\xb5\x2f\xfd", .damage_cost = BLOCK_COST },
+	['1'] = { "1AY&", .at = 4 },
+	[0xfd] = { "\3757zX", .is_plausible = xz_is_plausible },
+	[0x28] = { "\x28\xb5\x2f\xfd" },
 	[0x04] = { LZ4_MAGIC },
 	[0x02] = { LZ4_LEGACY_MAGIC },
-	['L'] = { "LZIP", .is_plausible = lzip_is_plausible, .damage_cost = BLOCK_COST },
+	['L'] = { "LZIP", .is_plausible = lzip_is_plausible },
 	['7'] = { "7z\xbc\xaf", .is_plausible = seven_zip_is_plausible, .measure = seven_zip_measure },
 	['M'] = { "MSCF", .is_plausible = cab_is_plausible, .measure = cab_measure },
 };
@@ -351,17 +340,14 @@ static int gaps_walk(const struct scan *scan, const struct keel_buffer *gaps)
 	return ret;
 }
 
-static int stream_finish(const struct scan *scan, const struct signature *signature, const struct unpack_extent *extent,
-			 size_t *at)
+static int stream_finish(const struct scan *scan, const struct unpack_extent *extent, size_t *at)
 {
-	const uint64_t cost = UNPACK_DECODER_COST + extent->size;
-
 	if (scan->continues && extent->is_damaged && extent->size == scan->len - *at)
 		return scan_fail_cut(scan, *at);
 	/* A false header can lead past a true one. */
 	if (extent->is_damaged) {
 		*at += 1;
-		return scan_charge(scan, cost + signature->damage_cost);
+		return 0;
 	}
 	if (scan->depth == GAP_DEPTH_MAX) {
 		keel_buffer_printf(scan->why,
@@ -370,23 +356,21 @@ static int stream_finish(const struct scan *scan, const struct signature *signat
 				   scan->offset + *at, GAP_DEPTH_MAX);
 		return -EBADMSG;
 	}
-	if (scan_charge(scan, cost))
-		return -EBADMSG;
 	*at += extent->size;
 	return gaps_walk(scan, &extent->gaps);
 }
 
-static int stream_walk(const struct scan *scan, const struct signature *signature, size_t *at)
+static int stream_walk(const struct scan *scan, size_t *at)
 {
 	struct stream_visit stream = { scan, scan->offset + *at };
 	struct unpack_extent extent;
 	int ret = unpack_salvage(scan->data + *at, scan->len - *at, &extent, scan->budget, stream_member_visit, &stream,
 				 scan->why);
 
-	if (ret == -EBADMSG)
+	if (scan->why->len)
 		keel_buffer_printf(scan->why, ", in the compressed data at offset %" PRIu64, stream.at);
 	if (!ret)
-		ret = stream_finish(scan, signature, &extent, at);
+		ret = stream_finish(scan, &extent, at);
 	keel_buffer_free(&stream.name);
 	keel_buffer_free(&extent.gaps);
 	return ret;
@@ -405,13 +389,10 @@ static int range_walk(const struct scan *scan, size_t *at, size_t to)
 		if (!signature || next >= to)
 			return 0;
 		*at = next;
-		ret = scan_charge(scan, HEADER_COST);
-		if (ret)
-			return ret;
 		if (signature->measure)
 			ret = extent_visit(scan, signature, at);
 		else
-			ret = stream_walk(scan, signature, at);
+			ret = stream_walk(scan, at);
 		if (ret)
 			return ret;
 	}

@@ -65,14 +65,13 @@ static const struct format formats[] = {
 	{ MAGIC(0, "\xed\xab\xee\xdb"), .coding = CODING_RPM },
 	{ MAGIC(0, "0707010"), .support = archive_read_support_format_cpio }, /* an RPM's payload */
 	{ MAGIC(0, "!<arch>\ndebian-binary"), .support = archive_read_support_format_ar },
-	{ MAGIC(0, "7z\xbc\xaf\x27\x1c"), .support = archive_read_support_format_7zip, .seeks = true,
-	  .needs_probe = true },
+	{ MAGIC(0, "7z\xbc\xaf\x27\x1c"), .support = archive_read_support_format_7zip, .seeks = true },
 	{ MAGIC(0, "MSCF\0\0\0\0"), .support = archive_read_support_format_cab, .seeks = true },
-	{ MAGIC(0, "xar!\0"), .support = archive_read_support_format_xar, .seeks = true, .needs_probe = true },
+	{ MAGIC(0, "xar!\0"), .support = archive_read_support_format_xar, .seeks = true },
 	{ MAGIC(0, "\x1f\x9d"), compress_is_plausible, .refusal = "files of compress(1) cannot be unpacked" },
 	{ MAGIC(0, "\x89LZO\0\r\n"), .refusal = "lzop files cannot be unpacked" },
 	{ MAGIC(0, "Rar!\x1a\x07"), .refusal = "RAR archives cannot be unpacked" },
-	{ MAGIC(0, "\xca\xfe\xd0\x0d"), .refusal = "Pack200 archives cannot be unpacked" },
+	{ MAGIC(0, "\xca\xfe\xd0\x0d"), .refusal = "Pack200 archives cannot be unpacked", .is_code = true },
 };
 
 /* The oldest headers have no magic number, and some archivers summed signed bytes. */

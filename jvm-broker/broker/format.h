@@ -27,7 +27,7 @@ struct format {
 	enum format_coding coding;
 	enum decoder_format decoder; /* for CODING_LIBRARY and CODING_LZIP */
 	bool seeks;
-	bool needs_probe; /* libarchive expands a compressed directory in memory */
+	bool is_code; /* the format holds nothing but JARs */
 };
 
 /* NULL if it is unknown. */

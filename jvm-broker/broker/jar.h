@@ -7,6 +7,7 @@
 
 #include "jvm-broker/broker/policy.h"
 #include "jvm-broker/broker/signer.h"
+#include "jvm-broker/broker/unpacker.h"
 #include "jvm-broker/change/classpath.h"
 
 /* What it takes to make one; all is borrowed. */
@@ -14,13 +15,14 @@ struct jar_maker {
 	const struct policy *policy;       /* NULL: classes stay as they are */
 	const struct classpath_base *base; /* what clients have besides; NULL: that is not known */
 	const struct signer *signer;
-	const char *class_path; /* is added to the manifest's; NULL = nothing */
-	uint64_t unpacked;      /* most octets of its content, nested archives included */
-	unsigned release;       /* of the clients' Java */
-	bool attest;            /* only verify */
-	bool tolerated;         /* failures are reported but are no error */
-	bool strict;            /* verify.strict */
-	bool always_sign;       /* even an archive with neither a manifest nor classes of its own */
+	struct unpacker *unpacker; /* needed with a policy */
+	const char *class_path;    /* is added to the manifest's; NULL = nothing */
+	uint64_t unpacked;         /* most octets of its content, nested archives included */
+	unsigned release;          /* of the clients' Java */
+	bool attest;               /* only verify */
+	bool tolerated;            /* failures are reported but are no error */
+	bool strict;               /* verify.strict */
+	bool always_sign;          /* even an archive with neither a manifest nor classes of its own */
 };
 
 /*

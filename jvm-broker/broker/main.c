@@ -335,5 +335,7 @@ int main(int argc, char **argv)
 		.stop_seconds = 20,
 	};
 
+	if (argc == 1 && !strcmp(argv[0], UNPACKER_NAME))
+		unpacker_child_run();
 	return keel_service_main(&face, argc, argv);
 }

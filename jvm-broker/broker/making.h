@@ -29,6 +29,7 @@ struct making {
 	uint64_t *unpacked;    /* likewise: bytes that may still be unpacked */
 	uint64_t *searchable;  /* likewise, for the search of entries that are not named like archives */
 	unsigned depth;        /* 0 = outermost */
+	bool is_in_zip;        /* at any depth */
 	bool sign;
 	bool embedded;   /* a ZIP in a file of another format, such as a self-extracting archive or a jmod */
 	bool hides_data; /* one of its pieces does */

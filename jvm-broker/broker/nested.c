@@ -11,7 +11,8 @@
 
 bool nested_is_wanted(const struct making *m, const struct archive_entry *e, const struct entry_content *content)
 {
-	const enum search_result found = search_content(content->octets, content->size, m->searchable);
+	const enum search_result found =
+		search_content(m->maker->unpacker, content->octets, content->size, m->searchable);
 
 	if (found == SEARCH_CODE && m->maker->strict)
 		return true;
@@ -47,7 +48,8 @@ int nested_verify(const struct making *m, const struct archive_entry *e, const s
 				.report = m->report,
 				.unpacked = m->unpacked,
 				.searchable = m->searchable,
-				.depth = m->depth + 1 };
+				.depth = m->depth + 1,
+				.is_in_zip = m->is_in_zip || m->archive.n > 0 };
 	int ret = 0;
 
 	*unopened = ARCHIVE_REASON_NONE;
@@ -71,7 +73,8 @@ static bool unopened_has_code(const struct making *m, const struct entry_content
 {
 	if (search_damaged(content->octets, content->size))
 		return true;
-	return m->maker->strict && search_content(content->octets, content->size, m->searchable) == SEARCH_CODE;
+	return m->maker->strict &&
+	       search_content(m->maker->unpacker, content->octets, content->size, m->searchable) == SEARCH_CODE;
 }
 
 static int nested_process(struct making *m, struct entry_hand *hand, const struct archive_entry *e, struct piece *piece,

@@ -111,7 +111,7 @@ static int tail_verify(const struct making *m, const uint8_t *data, size_t len)
 {
 	static const struct archive_entry e = { .name = "*", .name_len = 1 };
 
-	if (search_tail(data, len, m->searchable) != SEARCH_CODE)
+	if (search_tail(m->maker->unpacker, data, len, m->searchable) != SEARCH_CODE)
 		return 0;
 	return archive_verify(m, &e, &(struct entry_content){ data, len, false }, NESTED_TAIL);
 }
@@ -135,9 +135,12 @@ int nested_container_run(const struct making *m, const uint8_t *data, size_t len
 	archive_open_as_java(data, len, NULL, &arena, &visit.tail);
 	ret = entry_hand_init(&visit.hand, &policy.passes);
 	if (!ret)
-		ret = container_walk(data, len, m->unpacked, member_visit, &visit, &why);
+		ret = unpacker_walk(maker.unpacker, data, len, m->unpacked, member_visit, &visit, &why);
 	entry_hand_free(&visit.hand);
-	if (ret == -EBADMSG)
+	/* JARs carry such files as samples, and no JVM loads classes from them, except from the tail. */
+	if (ret == UNPACK_UNREADABLE && m->is_in_zip)
+		report_unchecked(m->report, NULL, keel_buffer_text(&why));
+	else if (ret == UNPACK_UNREADABLE || ret == -EBADMSG)
 		report_unverifiable(m->report, NULL, keel_buffer_text(&why));
 	else if (ret)
 		return ret;

@@ -326,13 +326,14 @@ static int order_keep_release(struct order *o, const uint8_t *data, size_t len, 
 
 static int order_build(struct order *o, const uint8_t *data, size_t len, struct keel_buffer *why)
 {
+	KEEL_CLEANUP(unpacker_exit) struct unpacker unpacker = { .path = o->path.name, .limits = o->site->containers };
 	char name[PATH_MOST + 2];
 	int ret;
 
 	digest_sha256(data, len, o->record.input);
 	if (order_is_replaced(o))
 		return order_refuse_replaced(o, why);
-	o->record.product = product_classify(o->site, &o->path, data, len);
+	o->record.product = product_classify(o->site, &unpacker, &o->path, data, len);
 	o->record.asked = (uint64_t)time(NULL);
 	/* Other files keep upstream's checksum files, so the client can still compare them itself. */
 	if (o->download.mismatch != DIGEST_KINDS && (product_is_verified(o->record.product) ||
@@ -344,7 +345,8 @@ static int order_build(struct order *o, const uint8_t *data, size_t len, struct 
 	if (!order_open_cached(o)) {
 		order_settle(o, ORDER_CACHED);
 	} else {
-		ret = product_build(o->site, o->all->cache, &o->path, &o->record, data, len, &o->object, why);
+		ret = product_build(o->site, &unpacker, o->all->cache, &o->path, &o->record, data, len, &o->object,
+				    why);
 		if (!ret)
 			ret = order_read_nested(o);
 		if (ret)

@@ -31,7 +31,8 @@ static void unchecked_log(const struct path *path, const char *entry, const char
 }
 
 /* A JVM loads classes from a ZIP whatever its name is, so the content decides. */
-enum product_kind product_classify(const struct site *site, const struct path *path, const uint8_t *data, size_t len)
+enum product_kind product_classify(const struct site *site, struct unpacker *unpacker, const struct path *path,
+				   const uint8_t *data, size_t len)
 {
 	const bool is_named_class = path_has_suffix(path->name, ".class");
 	uint64_t budget = site->unpacked;
@@ -43,9 +44,9 @@ enum product_kind product_classify(const struct site *site, const struct path *p
 	if (path->kind == PATH_JAR || content_names_code(data, len))
 		return PRODUCT_ARCHIVE;
 	if (is_named_class)
-		found = search_tail(data, len, &budget);
+		found = search_tail(unpacker, data, len, &budget);
 	else
-		found = search_content(data, len, &budget);
+		found = search_content(unpacker, data, len, &budget);
 	if (found == SEARCH_CODE && site->strict)
 		return PRODUCT_ARCHIVE;
 	if (found != SEARCH_DATA)
@@ -80,12 +81,12 @@ static void report_log(const struct path *path, const json_t *report)
 	}
 }
 
-int product_build(const struct site *site, struct cache *cache, const struct path *path,
+int product_build(const struct site *site, struct unpacker *unpacker, struct cache *cache, const struct path *path,
 		  const struct cache_name *record, const uint8_t *data, size_t len, struct cached *out,
 		  struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
-	const struct jar_maker maker = site_maker(site, path);
+	struct jar_maker maker = site_maker(site, path);
 	char input[2 * DIGEST_SHA256_LEN + 1];
 	uint8_t key[DIGEST_SHA256_LEN];
 	json_t *report = NULL;
@@ -95,6 +96,7 @@ int product_build(const struct site *site, struct cache *cache, const struct pat
 	site_key(site, path, record->product, record->input, key);
 	if (record->product == PRODUCT_PLAIN)
 		return cache_keep(cache, key, data, len, "{}", out);
+	maker.unpacker = unpacker;
 	ret = record->product == PRODUCT_CLASS
 		      ? jar_make_class(&maker, path->name, data, len, &rewritten, &report, error)
 		      : jar_make(&maker, data, len, &rewritten, &report, error);

@@ -13,6 +13,7 @@ enum product_kind {
 };
 
 struct site;
+struct unpacker;
 
 static inline bool product_is_verified(enum product_kind kind)
 {
@@ -20,12 +21,13 @@ static inline bool product_is_verified(enum product_kind kind)
 }
 
 /* Logs a warning if the file may hold code that will not be verified. */
-enum product_kind product_classify(const struct site *site, const struct path *path, const uint8_t *data, size_t len);
+enum product_kind product_classify(const struct site *site, struct unpacker *unpacker, const struct path *path,
+				   const uint8_t *data, size_t len);
 /*
  * Builds the response body and its report for the file that 'record' describes, stores them in the cache and opens
  * them. Returns 0, or an error of jar_make.
  */
-int product_build(const struct site *site, struct cache *cache, const struct path *path,
+int product_build(const struct site *site, struct unpacker *unpacker, struct cache *cache, const struct path *path,
 		  const struct cache_name *record, const uint8_t *data, size_t len, struct cached *out,
 		  struct keel_buffer *error);
 

@@ -53,21 +53,27 @@ static void note(struct report *r, const struct archive_entry *e, json_t *what)
 
 static const struct archive_entry whole_archive = { .name = "*", .name_len = 1 };
 
+/* The reason may quote a name that is not UTF-8. */
+static json_t *reason_text(const char *reason)
+{
+	json_t *text = json_string(reason);
+
+	return text ? text : json_string("?");
+}
+
 void report_unchecked(struct report *r, const struct archive_entry *e, const char *reason)
 {
 	if (json_array_size(r->unchecked) < REPORT_NOTES_MOST)
 		json_array_append_new(r->unchecked,
-				      json_pack("{s:o, s:s}", "entry", report_entry_name(r, e ? e : &whole_archive),
-						"reason", reason));
+				      json_pack("{s:o, s:o}", "entry", report_entry_name(r, e ? e : &whole_archive),
+						"reason", reason_text(reason)));
 }
 
 void report_unverifiable(struct report *r, const struct archive_entry *e, const char *reason)
 {
-	/* The reason may quote a name that is not UTF-8. */
-	json_t *text = json_string(reason) ?: json_string("?");
-
 	r->unverifiable++;
-	note(r, e ? e : &whole_archive, json_pack("{s:s, s:o}", "outcome", "unverifiable", "reason", text));
+	note(r, e ? e : &whole_archive,
+	     json_pack("{s:s, s:o}", "outcome", "unverifiable", "reason", reason_text(reason)));
 }
 
 size_t report_nested_enter(struct report *r, const struct archive_entry *e)

@@ -9,6 +9,7 @@
 #include "tools/lib/keel/cleanup.h"
 
 struct search {
+	struct unpacker *unpacker;
 	struct archive_inflater *inflater;
 	struct keel_arena arena;
 	uint64_t budget;
@@ -111,12 +112,12 @@ static int search_member(void *arg, const struct unpack_member *member)
 
 	/* A JAR without classes can be revoked too. */
 	if (container_member_is_class(member) || path_names_archive(member->name, member->name_len))
-		return 1;
+		return UNPACK_STOPPED;
 	found = search_any(members->search, member->data, member->size, members->depth + 1);
 	keel_arena_rewind(&members->search->arena, mark);
 	if (found > members->result)
 		members->result = found;
-	return found == SEARCH_CODE;
+	return found == SEARCH_CODE ? UNPACK_STOPPED : 0;
 }
 
 static enum search_result search_any(struct search *search, const uint8_t *data, size_t len, unsigned depth)
@@ -130,14 +131,15 @@ static enum search_result search_any(struct search *search, const uint8_t *data,
 	if (depth > SEARCH_DEPTH_MAX)
 		return SEARCH_CODE;
 	/* A container has no directory, so an unread part can hold anything. Its verification reports the cause. */
-	if (container_walk(data, len, &search->budget, search_member, &members, &why))
+	if (unpacker_walk(search->unpacker, data, len, &search->budget, search_member, &members, &why))
 		return SEARCH_CODE;
 	return members.result > result ? members.result : result;
 }
 
-static enum search_result search_run(search_step *step, const uint8_t *data, size_t len, uint64_t *budget)
+static enum search_result search_run(struct unpacker *unpacker, search_step *step, const uint8_t *data, size_t len,
+				     uint64_t *budget)
 {
-	struct search search = { .inflater = archive_inflater_new(), .budget = *budget };
+	struct search search = { .unpacker = unpacker, .inflater = archive_inflater_new(), .budget = *budget };
 	enum search_result result;
 
 	/* Out of memory must not let code pass. */
@@ -151,16 +153,16 @@ static enum search_result search_run(search_step *step, const uint8_t *data, siz
 	return result;
 }
 
-enum search_result search_content(const uint8_t *data, size_t len, uint64_t *budget)
+enum search_result search_content(struct unpacker *unpacker, const uint8_t *data, size_t len, uint64_t *budget)
 {
 	if (!search_is_needed(data, len))
 		return SEARCH_DATA;
-	return search_run(search_any, data, len, budget);
+	return search_run(unpacker, search_any, data, len, budget);
 }
 
-enum search_result search_tail(const uint8_t *data, size_t len, uint64_t *budget)
+enum search_result search_tail(struct unpacker *unpacker, const uint8_t *data, size_t len, uint64_t *budget)
 {
-	return search_run(search_zip, data, len, budget);
+	return search_run(unpacker, search_zip, data, len, budget);
 }
 
 const char *search_result_text(enum search_result result)

@@ -4,6 +4,7 @@
 #define JVM_BROKER_BROKER_SEARCH_H
 
 #include "jvm-broker/archive/archive.h"
+#include "jvm-broker/broker/unpacker.h"
 
 #define SEARCH_DEPTH_MAX 4 /* levels of nested archives */
 
@@ -20,9 +21,9 @@ bool search_damaged(const uint8_t *data, size_t len);
 /* A test that unpacks nothing: if it is false, search_content finds nothing. */
 bool search_is_needed(const uint8_t *data, size_t len);
 /* budget: the bytes that may still be unpacked, which this reduces. */
-enum search_result search_content(const uint8_t *data, size_t len, uint64_t *budget);
+enum search_result search_content(struct unpacker *unpacker, const uint8_t *data, size_t len, uint64_t *budget);
 /* The same for only the ZIP that java finds in a container. */
-enum search_result search_tail(const uint8_t *data, size_t len, uint64_t *budget);
+enum search_result search_tail(struct unpacker *unpacker, const uint8_t *data, size_t len, uint64_t *budget);
 /* Why content with this result, which is not SEARCH_DATA, is served unverified. */
 const char *search_result_text(enum search_result result);
 

@@ -56,7 +56,7 @@ struct broker_settings {
 	char *cache_path;
 	uint64_t cache_size, releases_size;
 
-	uint64_t file_size, unpacked, waiting;
+	uint64_t file_size, unpacked, container_memory, container_time, waiting;
 	uint64_t client_requests, client_connections, least_rate, rate_grace;
 	char **trusted_networks;
 };

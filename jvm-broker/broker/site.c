@@ -368,6 +368,7 @@ int site_new(const struct broker_settings *s, const struct site *old, struct sit
 	site->fresh = s->fresh;
 	site->fresh_missing = s->fresh_missing < s->fresh ? s->fresh_missing : s->fresh;
 	site->unpacked = s->unpacked;
+	site->containers = (struct unpacker_limits){ .memory = s->container_memory, .seconds = s->container_time };
 	ret = upstream_init(s, &site->upstream, error) ?: policy_init(s, &site->policy, error);
 	ret = ret ?: policy_init_exempt(s, &site->exempt, error) ?: make_domains(site, s, error);
 	site->exempted = policy_join(s->exempt);

@@ -33,6 +33,7 @@ struct site {
 	struct signer *signer;
 	struct site_world *world; /* what clients have; NULL: that is not known */
 	uint64_t fresh, fresh_missing, unpacked;
+	struct unpacker_limits containers;
 	uint8_t digest[DIGEST_SHA256_LEN]; /* of all but the policy that decides what becomes of a jar */
 	struct site_file runtime, runtime_pom, certificate; /* by path_kind */
 };

@@ -200,7 +200,6 @@ static enum stream_state member_next(struct stream *stream)
 {
 	const struct format *format = stream->format, *next;
 	struct keel_cursor ahead;
-	uint64_t cost;
 	bool follows;
 
 	if (format->coding == CODING_LZIP && !lzip_has_ended(stream))
@@ -213,10 +212,6 @@ static enum stream_state member_next(struct stream *stream)
 	keel_cursor_skip(&ahead, format_skippable_size(ahead.at, keel_cursor_left(&ahead)));
 	next = format_find_magic(ahead.at, keel_cursor_left(&ahead));
 	follows = next && next->coding == format->coding && next->decoder == format->decoder;
-	cost = (uint64_t)(ahead.at - stream->in.at) + (follows ? UNPACK_DECODER_COST : 0);
-	if (cost > *stream->budget)
-		return STREAM_SPENT;
-	*stream->budget -= cost;
 	if (!follows)
 		return STREAM_ENDED;
 	gap_add(stream, ahead.at);
@@ -253,13 +248,12 @@ static enum stream_state library_step(struct stream *stream, struct decoder_buff
 	return states[result];
 }
 
-void stream_init(struct stream *stream, const struct format *format, const uint8_t *data, size_t len, uint64_t *budget)
+void stream_init(struct stream *stream, const struct format *format, const uint8_t *data, size_t len)
 {
 	const size_t skipped = format->coding == CODING_NONE ? 0 : format_skippable_size(data, len);
 
 	memset(stream, 0, offsetof(struct stream, lz4));
 	stream->format = format;
-	stream->budget = budget;
 	keel_cursor_init(&stream->in, data, len);
 	gap_add(stream, data + skipped);
 	keel_cursor_skip(&stream->in, skipped);

@@ -14,15 +14,13 @@ enum stream_state {
 	STREAM_DAMAGED,
 	STREAM_UNSUPPORTED,
 	STREAM_LZIP_MARKER, /* no matching trailer follows a marker, so lzip may read on */
-	STREAM_SPENT,       /* the budget has run out */
 	STREAM_MEMORY,
 };
 
 struct stream {
 	enum stream_state state;
 	const struct format *format;
-	struct keel_cursor in; /* fails at some kinds of truncation */
-	uint64_t *budget;
+	struct keel_cursor in;   /* fails at some kinds of truncation */
 	struct keel_buffer gaps; /* as in struct unpack_extent */
 	/* Of the current member */
 	struct decoder *decoder;
@@ -31,8 +29,8 @@ struct stream {
 	struct lz4 lz4;
 };
 
-/* format: format_find() of the data, which is borrowed. budget: is charged for every member but the first. */
-void stream_init(struct stream *stream, const struct format *format, const uint8_t *data, size_t len, uint64_t *budget);
+/* format: format_find() of the data, which is borrowed. */
+void stream_init(struct stream *stream, const struct format *format, const uint8_t *data, size_t len);
 /* Also accepts a zeroed structure. */
 void stream_exit(struct stream *stream);
 /* Returns size, or less if the state is no longer STREAM_READING. */

@@ -9,42 +9,46 @@
 #include <archive_entry.h>
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-#include "jvm-broker/broker/probe.h"
 #include "jvm-broker/broker/stream.h"
 
-#define BLOCK_SIZE (64 << 10)
 #define TAR_RECORD_SIZE 10240
 
 struct unpack {
 	struct archive *parser;
 	struct stream stream;
-	bool salvages; /* damage ends the stream, and is not a failure */
-	bool pads;     /* a stream that ends early continues with zeros */
-	bool padded;   /* the parser has got some */
+	int failure; /* the result that belongs to why */
+	bool pads;   /* a stream that ends early continues with zeros */
+	bool padded; /* the parser has got some */
 	uint64_t *budget;
 	uint64_t streamed, extracted; /* bytes; a sparse member is larger than its part of the stream */
 	uint64_t charged;             /* the greater of the two */
 	uint64_t zeros_at;            /* only zeros have been streamed since this offset */
 	size_t pending;               /* bytes of the block that the parser has not got yet */
 	struct keel_buffer content, *why;
-	uint8_t block[BLOCK_SIZE];
+	uint8_t block[UNPACK_BLOCK_SIZE];
 };
 
 /* The first cause is kept: a failure of the stream also fails the parser. */
-static int unpack_fail(struct unpack *u, const char *cause)
+static int unpack_fail(struct unpack *u, int result, const char *cause)
 {
-	if (!u->why->len)
+	if (!u->failure) {
+		u->failure = result;
 		keel_buffer_puts(u->why, cause);
-	return -EBADMSG;
+	}
+	return u->failure;
 }
 
 static int parser_fail(struct unpack *u)
 {
-	if (!u->why->len)
-		keel_buffer_printf(u->why, "cannot unpack it: %s", archive_error_string(u->parser) ?: "damaged data");
-	return -EBADMSG;
+	char cause[256];
+
+	if (archive_errno(u->parser) == ENOMEM)
+		return unpack_fail(u, -ENOMEM, UNPACK_NO_MEMORY);
+	snprintf(cause, sizeof(cause), "cannot unpack it: %s", archive_error_string(u->parser) ?: "damaged data");
+	return unpack_fail(u, UNPACK_UNREADABLE, cause);
 }
 
 static int budget_charge(struct unpack *u)
@@ -52,7 +56,7 @@ static int budget_charge(struct unpack *u)
 	const uint64_t used = u->streamed > u->extracted ? u->streamed : u->extracted;
 
 	if (used - u->charged > *u->budget)
-		return unpack_fail(u, UNPACK_TOO_LARGE);
+		return unpack_fail(u, -EBADMSG, UNPACK_TOO_LARGE);
 	*u->budget -= used - u->charged;
 	u->charged = used;
 	return 0;
@@ -63,28 +67,31 @@ static bool input_is_damaged(const struct unpack *u)
 	return u->stream.state == STREAM_TRUNCATED || u->stream.state == STREAM_DAMAGED;
 }
 
-static int input_check(struct unpack *u)
+static int input_check_damage(struct unpack *u)
 {
 	const struct format *format = u->stream.format;
 
-	if (u->salvages && input_is_damaged(u))
+	if (u->stream.state == STREAM_DAMAGED)
+		return unpack_fail(u, UNPACK_UNREADABLE, "cannot unpack it: damaged data");
+	if (u->stream.state != STREAM_TRUNCATED)
 		return 0;
+	if (format->coding == CODING_LIBRARY && format->decoder == DECODER_GZIP)
+		return 0;
+	return unpack_fail(u, UNPACK_UNREADABLE, "cannot unpack it: truncated data");
+}
+
+/* Damage only ends the stream here, so that the content before it is visited. */
+static int input_check(struct unpack *u)
+{
 	switch (u->stream.state) {
-	case STREAM_TRUNCATED:
-		if (format->coding == CODING_LIBRARY && format->decoder == DECODER_GZIP)
-			return 0;
-		return unpack_fail(u, "cannot unpack it: truncated data");
-	case STREAM_DAMAGED:
-		return unpack_fail(u, "cannot unpack it: damaged data");
 	case STREAM_UNSUPPORTED:
-		return unpack_fail(u, "cannot unpack it: it needs an unknown filter or too large a window");
+		return unpack_fail(u, UNPACK_UNREADABLE,
+				   "cannot unpack it: it needs an unknown filter or too large a window");
 	case STREAM_LZIP_MARKER:
-		return unpack_fail(u, "cannot unpack it: lzip data has a sync flush marker or a damaged trailer");
-	case STREAM_SPENT:
-		return unpack_fail(u, UNPACK_TOO_LARGE);
+		return unpack_fail(u, UNPACK_UNREADABLE,
+				   "cannot unpack it: lzip data has a sync flush marker or a damaged trailer");
 	case STREAM_MEMORY:
-		unpack_fail(u, "cannot unpack it: out of memory");
-		return -ENOMEM;
+		return unpack_fail(u, -ENOMEM, UNPACK_NO_MEMORY);
 	default:
 		return 0;
 	}
@@ -118,7 +125,7 @@ static int input_finish(struct unpack *u)
 		ret = block_read(u);
 	while (!ret && u->pending);
 	if (!ret && u->zeros_at > end)
-		return unpack_fail(u, "data follows the end of the archive");
+		return unpack_fail(u, -EBADMSG, "data follows the end of the archive");
 	return ret;
 }
 
@@ -149,9 +156,9 @@ static int parser_open(struct unpack *u, const struct format *format, const uint
 		format->support(u->parser);
 		if (archive_read_open_memory(u->parser, data, len))
 			return parser_fail(u);
-		return format->needs_probe ? probe_run(u->parser, u->budget, u->why) : 0;
+		return 0;
 	}
-	stream_init(&u->stream, format, data, len, u->budget);
+	stream_init(&u->stream, format, data, len);
 	ret = block_read(u);
 	if (ret)
 		return ret;
@@ -174,9 +181,9 @@ static int part_read(struct unpack *u, struct unpack_member *member)
 	la_ssize_t len;
 
 	do {
-		if (keel_buffer_reserve(content, BLOCK_SIZE))
+		if (keel_buffer_reserve(content, UNPACK_BLOCK_SIZE))
 			return -ENOMEM;
-		len = archive_read_data(u->parser, content->data + content->len, BLOCK_SIZE);
+		len = archive_read_data(u->parser, content->data + content->len, UNPACK_BLOCK_SIZE);
 		if (len < 0)
 			return parser_fail(u);
 		content->len += (size_t)len;
@@ -197,8 +204,8 @@ static int parts_visit(struct unpack *u, struct unpack_member *member, unpack_vi
 		int ret = part_read(u, member);
 
 		/* The parser can take a failure of the stream for the end, and the visitor may start another walk. */
-		if (!ret && u->why->len)
-			return -EBADMSG;
+		if (!ret && u->failure)
+			return u->failure;
 		if (!ret)
 			ret = visit(arg, member);
 		if (ret || !member->continues)
@@ -236,16 +243,14 @@ static int unpack_run(struct unpack *u, const struct format *format, const uint8
 	int ret;
 
 	if (format->refusal)
-		return unpack_fail(u, format->refusal);
+		return unpack_fail(u, format->is_code ? -EBADMSG : UNPACK_UNREADABLE, format->refusal);
 	ret = parser_open(u, format, data, len);
 	if (!ret)
 		ret = members_visit(u, visit, arg);
 	if (!ret && !format->seeks)
 		ret = input_finish(u);
 	/* A parser can take a failure of the stream for its end. */
-	if (!ret && u->why->len)
-		return -EBADMSG;
-	return ret;
+	return ret ? ret : u->failure;
 }
 
 static struct unpack_extent extent_take(struct unpack *u, size_t len)
@@ -293,6 +298,8 @@ int unpack_walk(const uint8_t *data, size_t len, struct unpack_extent *extent, u
 	if (!u)
 		return -ENOMEM;
 	ret = unpack_run(u, format, data, len, visit, arg);
+	if (!ret)
+		ret = input_check_damage(u);
 	*extent = extent_take(u, len);
 	unpack_free(u);
 	return ret;
@@ -311,7 +318,6 @@ int unpack_salvage(const uint8_t *data, size_t len, struct unpack_extent *extent
 	u = unpack_alloc(budget, why);
 	if (!u)
 		return -ENOMEM;
-	u->salvages = true;
 	ret = unpack_run(u, format, data, len, visit, arg);
 	*extent = extent_take(u, len);
 	unpack_free(u);

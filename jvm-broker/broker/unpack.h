@@ -7,7 +7,9 @@
 
 #define UNPACK_MEMBER_MAX ((size_t)256 << 20)
 #define UNPACK_PART_STEP (UNPACK_MEMBER_MAX / 2)
-#define UNPACK_DECODER_COST (16 << 10) /* charged like unpacked bytes for the start of a decoder */
+#define UNPACK_BLOCK_SIZE (64 << 10)
+#define UNPACK_PART_MAX (UNPACK_MEMBER_MAX + UNPACK_BLOCK_SIZE)
+#define UNPACK_NO_MEMORY "cannot unpack it: out of memory"
 #define UNPACK_TOO_LARGE "its unpacked size exceeds limits.unpacked"
 
 /*
@@ -35,6 +37,12 @@ struct unpack_extent {
 	struct keel_buffer gaps; /* an array of struct unpack_gap; the caller frees it, also after a failure */
 };
 
+/* Results of a walk, besides 0 and -errno */
+enum unpack_result {
+	UNPACK_STOPPED = 1, /* by the visitor */
+	UNPACK_UNREADABLE,  /* the rest is damaged or has an unsupported format, and shows no sign of code */
+};
+
 /* A result other than 0 stops the walk, which returns it. */
 typedef int unpack_visitor(void *arg, const struct unpack_member *member);
 
@@ -45,7 +53,8 @@ bool unpack_begins_skippable(const uint8_t *data, size_t len);
 /*
  * Visits the members of content that is known.
  * budget: the bytes that may still be unpacked, which this reduces.
- * Returns 0, the visitor's result, -EBADMSG with the cause in why if a part remains unread, or a system error.
+ * Returns 0, the visitor's result or a system error. If a part remains unread, returns UNPACK_UNREADABLE or -EBADMSG,
+ * with the cause in why. The content before any damage is visited first.
  */
 int unpack_walk(const uint8_t *data, size_t len, struct unpack_extent *extent, uint64_t *budget, unpack_visitor *visit,
 		void *arg, struct keel_buffer *why);

@@ -8,7 +8,7 @@
 #include "jvm-broker/broker/container.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define BUDGET (2 << 20)
+#define BUDGET (256 << 10)
 #define DEPTH_MAX 2
 
 struct walk {
@@ -61,7 +61,8 @@ static void walk_check(struct walk *walk, const uint8_t *data, size_t size)
 		return;
 	ret = container_walk(data, size, &walk->budget, member_visit, walk, &why);
 	require(walk->budget <= before);
-	require(ret == -ENOMEM || ret == (why.len ? -EBADMSG : 0));
+	require(ret == -ENOMEM || !ret == !why.len);
+	require(!ret || ret == -ENOMEM || ret == -EBADMSG || ret == UNPACK_UNREADABLE);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -13,8 +13,7 @@
 #include <zstd.h>
 #include <zstd_errors.h>
 
-#define GZIP_WRAPPER 16              /* added to the window's bits */
-#define XZ_LENIENT_MEMORY (1u << 30) /* above any lzip header, which has no checksum to expose a false one */
+#define GZIP_WRAPPER 16 /* added to the window's bits */
 
 struct decoder {
 	enum decoder_format format;
@@ -107,7 +106,7 @@ static void bzip2_exit(struct decoder *decoder)
 
 static bool xz_init(struct decoder *decoder)
 {
-	const uint64_t memory = decoder->is_lenient ? XZ_LENIENT_MEMORY : 1u << DECODER_WINDOW_LOG_MAX;
+	const uint64_t memory = decoder->is_lenient ? UINT64_MAX : 1u << DECODER_WINDOW_LOG_MAX;
 	const uint32_t flags = decoder->is_lenient ? LZMA_IGNORE_CHECK : 0;
 
 	if (decoder->format == DECODER_LZMA)

@@ -20,7 +20,7 @@ enum decoder_format {
 
 enum decoder_mode {
 	DECODER_STRICT,
-	/* Ignores the content checksums of gzip and xz, and allows xz and lzma 1 GiB of memory. */
+	/* Ignores the content checksums of gzip and xz, and leaves the bound on the memory of xz and lzma to the caller. */
 	DECODER_LENIENT,
 };
 
