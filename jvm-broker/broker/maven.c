@@ -51,6 +51,25 @@ static bool text_begins(const char *text, const char *start)
 	return !strncasecmp(text, start, strlen(start));
 }
 
+/* Login pages often begin with a licence in a comment, or with an XML declaration. */
+static const char *prolog_skip(const char *text)
+{
+	if (text_begins(text, BOM))
+		text += strlen(BOM);
+	for (;;) {
+		const char *end = NULL;
+
+		text += strspn(text, " \t\r\n");
+		if (text_begins(text, "<!--"))
+			end = strstr(text, "-->");
+		else if (text_begins(text, "<?"))
+			end = strstr(text, "?>");
+		if (!end)
+			return text;
+		text = strchr(end, '>') + 1;
+	}
+}
+
 bool maven_is_error_page(const char *path, const char *head)
 {
 	const bool is_artifact = maven_is_release(path) || maven_is_snapshot(path);
@@ -59,9 +78,7 @@ bool maven_is_error_page(const char *path, const char *head)
 		return false;
 	if (path_has_suffix(path, "html") || path_has_suffix(path, ".htm"))
 		return false;
-	if (text_begins(head, BOM))
-		head += strlen(BOM);
-	head += strspn(head, " \t\r\n");
+	head = prolog_skip(head);
 	return text_begins(head, "<!doctype html") || text_begins(head, "<html");
 }
 

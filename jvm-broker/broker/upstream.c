@@ -366,7 +366,7 @@ static int checksums_fetch(const struct upstream *u, const struct upstream_sourc
 
 static bool download_is_error_page(const struct upstream_download *d)
 {
-	char head[512] = "";
+	char head[8192] = "";
 
 	return pread(d->fd, head, sizeof(head) - 1, 0) > 0 && maven_is_error_page(d->name, head);
 }
