@@ -2,6 +2,8 @@
 /* Learn mode guesses which directories are used as a whole. */
 #include <errno.h>
 #include <fnmatch.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "jvm-broker/security/learner.h"
@@ -13,8 +15,19 @@
 static const char *const shared_directories[] = {
 	"",       "/bin",   "/boot", "/dev", "/etc",   "/etc/*",  "/home",  "/home/*",  "/lib",
 	"/lib/*", "/media", "/mnt",  "/opt", "/proc",  "/proc/*", "/root",  "/run",     "/sbin",
-	"/srv",   "/sys",   "/tmp",  "/usr", "/usr/*", "/var",    "/var/*", "/dev/shm",
+	"/srv",   "/sys",   "/tmp",  "/usr", "/usr/*", "/var",    "/var/*", "/dev/shm", ".",
 };
+
+bool learner_directory_is_shared(const char *path, size_t len)
+{
+	char directory[PATH_MAX];
+
+	snprintf(directory, sizeof(directory), "%.*s", (int)len, path);
+	for (size_t i = 0; i < KEEL_COUNT(shared_directories); i++)
+		if (!fnmatch(shared_directories[i], directory, FNM_PATHNAME))
+			return true;
+	return false;
+}
 
 static const char *need_path(const struct learner_need *need)
 {
@@ -55,10 +68,9 @@ static int directory_grant(struct learner_need *needs, size_t n, size_t len, str
 
 	if (!pattern)
 		return -ENOMEM;
-	*(char *)mempcpy(pattern, need_path(needs), len) = '\0';
-	for (size_t i = 0; i < KEEL_COUNT(shared_directories); i++)
-		if (!fnmatch(shared_directories[i], pattern, FNM_PATHNAME))
-			return 0;
+	if (learner_directory_is_shared(need_path(needs), len))
+		return 0;
+	memcpy(pattern, need_path(needs), len);
 	memcpy(pattern + len, "/*", sizeof("/*"));
 	for (size_t i = 0; i < n; i++)
 		needs[i].target.facts[0] = pattern;

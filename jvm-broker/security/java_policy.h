@@ -69,13 +69,6 @@ bool java_code_base_parse(struct java_names *names, const char *url, struct java
 /* Sets the target and the ports. */
 bool java_socket_parse(struct java_names *names, const char *name, struct java_right *right);
 
-/*
- * Appends the base and the grants of learn mode, which the JVM has written: n texts, which it sorts. Returns 0, or
- * -ENOMEM.
- */
-int java_learned_write(const struct security_policy *base, const char **texts, size_t n, struct keel_arena *arena,
-		       struct keel_buffer *out);
-
 #define JAVA_GROUPS_MAX 4096
 
 /* Appends the policy that grants each code the union of its rights. Returns 0, -ENOMEM or -E2BIG. */

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "jvm-broker/security/java_policy.h"
 #include "jvm-broker/security/learner.h"
 #include "jvm-broker/security/pattern.h"
 #include "tools/lib/keel/cleanup.h"
@@ -17,7 +16,7 @@
 #define NAME_LEN_MAX 32
 
 struct security_learner {
-	struct security_host host;
+	struct learner_run run;
 	struct keel_arena arena;
 	struct keel_buffer needs;  /* of struct learner_need */
 	struct keel_buffer grants; /* of const char *, under a java.policy */
@@ -52,7 +51,7 @@ struct security_learner *security_learner_alloc(const struct security_host *host
 	struct security_learner *learner = malloc(sizeof(*learner));
 
 	if (learner) {
-		learner->host = *host;
+		learner->run = (struct learner_run){ .host = *host };
 		keel_arena_init(&learner->arena, 0);
 		keel_buffer_init(&learner->needs, NEEDS_MAX * sizeof(struct learner_need));
 		keel_buffer_init(&learner->grants, NEEDS_MAX * sizeof(const char *));
@@ -67,6 +66,8 @@ void security_learner_free(struct security_learner **learner)
 	keel_arena_free(&(*learner)->arena);
 	keel_buffer_free(&(*learner)->needs);
 	keel_buffer_free(&(*learner)->grants);
+	keel_buffer_free(&(*learner)->run.processes);
+	keel_buffer_free(&(*learner)->run.links);
 	free(keel_take(*learner));
 }
 
@@ -100,6 +101,22 @@ static void learner_add_grant(struct security_learner *learner, const char *text
 	keel_buffer_append(&learner->grants, &copy, sizeof(copy));
 }
 
+static void learner_add_hint(struct security_learner *learner, const char *hint)
+{
+	const char *space = strchr(hint, ' ');
+	const char *value = space && space[1] ? learner_escape(learner, space + 1) : NULL;
+	int ret = 0;
+
+	if (!strcmp(hint, "port"))
+		learner->run.has_free_port = true;
+	else if (value && security_reason_starts(hint, "process "))
+		ret = keel_buffer_append(&learner->run.processes, &value, sizeof(value));
+	else if (value && security_reason_starts(hint, "link "))
+		ret = keel_buffer_append(&learner->run.links, &value, sizeof(value));
+	if (ret)
+		learner->needs.failed = ret;
+}
+
 void security_learner_add(struct security_learner *learner, const struct security_record *record)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored;
@@ -109,9 +126,11 @@ void security_learner_add(struct security_learner *learner, const struct securit
 	keel_buffer_init(&ignored, 0);
 	if (record->verdict != SECURITY_PERMITTED || learner->needs.failed)
 		return;
-	if (!strncmp(record->reason, SECURITY_MISSING_GRANT, strlen(SECURITY_MISSING_GRANT)))
+	if (security_reason_starts(record->reason, SECURITY_VARIES))
+		learner_add_hint(learner, record->reason + strlen(SECURITY_VARIES));
+	if (security_reason_starts(record->reason, SECURITY_MISSING_GRANT))
 		learner_add_grant(learner, record->reason + strlen(SECURITY_MISSING_GRANT));
-	if (strncmp(record->reason, SECURITY_MISSING_RULE, strlen(SECURITY_MISSING_RULE)) != 0)
+	if (!security_reason_starts(record->reason, SECURITY_MISSING_RULE))
 		return;
 	ret = policy_object_parse(&security_vocabulary, record->target, &learner->arena, &need.target, &ignored);
 	if (ret == -ENOMEM)
@@ -130,7 +149,7 @@ void security_learner_add(struct security_learner *learner, const struct securit
 	/* System.getProperties() and System.getenv() need the right on every name. */
 	if (security_class_is_setting(need.target.class) && !strcmp(need.target.facts[0] ?: "", "\\*"))
 		need.target.facts[0] = "*";
-	keel_buffer_append(&learner->needs, &need, sizeof(need));
+	learner_need_append(&learner->needs, &need);
 }
 
 static int optional_compare(const char *a, const char *b)
@@ -411,11 +430,13 @@ static int matrix_write(struct matrix *matrix, struct keel_buffer *out)
 static int learner_write_grants(struct security_learner *learner, const struct security_policy *base,
 				struct keel_buffer *out, struct keel_buffer *error)
 {
-	int ret = learner->grants.failed;
+	int ret = learner->grants.failed ?: learner->needs.failed;
 
+	keel_buffer_append(out, base->text, base->len);
 	if (!ret)
-		ret = java_learned_write(base, (const char **)learner->grants.data,
-					 learner->grants.len / sizeof(const char *), &learner->arena, out);
+		ret = java_learned_write((const char **)learner->grants.data,
+					 learner->grants.len / sizeof(const char *), &learner->run, &learner->arena,
+					 out);
 	if (ret == -EMSGSIZE)
 		keel_buffer_printf(error, "cannot learn more than %d operations; start from wider grants", NEEDS_MAX);
 	else if (ret)
@@ -439,7 +460,7 @@ int security_learner_write(struct security_learner *learner, const struct securi
 	keel_buffer_append(out, base->text, base->len);
 	ret = learner->needs.failed;
 	if (!ret && n)
-		ret = learner_mask(needs, n, &learner->host, &learner->arena);
+		ret = learner_mask(needs, n, &learner->run, &learner->arena);
 	if (!ret && n)
 		ret = learner_generalize(needs, n, &learner->arena);
 	if (!ret && n)

@@ -19,6 +19,7 @@
 struct created {
 	const char **paths;
 	size_t n;
+	const struct learner_run *run;
 	struct keel_arena *arena;
 };
 
@@ -117,6 +118,74 @@ static bool component_is_volume(const char *component)
 	       !component[skip + number_len(component + skip)];
 }
 
+static bool list_has(const struct keel_buffer *list, const char *text, size_t len)
+{
+	const char *const *members = (const char *const *)list->data;
+
+	for (size_t i = 0; i < list->len / sizeof(*members); i++)
+		if (strlen(members[i]) == len && !memcmp(members[i], text, len))
+			return true;
+	return false;
+}
+
+/* Replaces len bytes, at least one, by a wildcard. */
+static void span_mask(char *at, size_t len)
+{
+	*at = '*';
+	memmove(at + 1, at + len, strlen(at + len) + 1);
+}
+
+static void processes_mask(char *component, const struct learner_run *run)
+{
+	for (char *at = component; (at = strpbrk(at, DIGITS)); at += strspn(at, DIGITS))
+		if (list_has(&run->processes, at, strspn(at, DIGITS)))
+			span_mask(at, strspn(at, DIGITS));
+}
+
+/* The serial number in the name of a journal's segment, such as log.1f or db-7.log, or NULL. */
+static const char *counter_find(const char *path, size_t *len)
+{
+	const char *name = strrchr(path, '/'), *counter = name ? strpbrk(name, DIGITS) : NULL;
+
+	if (!counter || !strchr(".-_", counter[-1]) || learner_directory_is_shared(path, (size_t)(name - path)))
+		return NULL;
+	*len = strspn(counter, DIGITS "abcdef");
+	if (counter[*len] && counter[*len] != '.')
+		return NULL;
+	return strpbrk(counter + *len, DIGITS) ? NULL : counter;
+}
+
+/* The component is a copy of the last one of the path, which the run has created. */
+static void created_mask(char *component, const char *path, const struct learner_run *run)
+{
+	size_t len = 0;
+	const char *counter = counter_find(path, &len);
+
+	if (counter)
+		span_mask(component + (counter - strrchr(path, '/')), len);
+	component_mask(component);
+	processes_mask(component, run);
+}
+
+/* Masks the version in the name of a link's target. A final '*' would cover all below it, so there it keeps its length. */
+static void release_mask(char *name, const char *path, bool is_last)
+{
+	char *start = strpbrk(name, DIGITS), *end = name + strlen(name);
+
+	if (!start || !name[strspn(name, DIGITS "abcdef")]) /* a colour, or a commit */
+		start = name;
+	else
+		while (!isdigit((unsigned char)end[-1]))
+			end--;
+	/* Without a fixed start, the pattern would match the directories of other applications. */
+	if (start == name && learner_directory_is_shared(path, strlen(path) - strlen(name) - 1))
+		return;
+	if (is_last && !*end)
+		memset(start, '?', (size_t)(end - start));
+	else if (start < end)
+		span_mask(start, (size_t)(end - start));
+}
+
 static const char *path_mask(const char *path, const struct created *created)
 {
 	const size_t size = strlen(path) + 1;
@@ -129,9 +198,12 @@ static const char *path_mask(const char *path, const struct created *created)
 		end = strchrnul(from + 1, '/');
 		*(char *)mempcpy(prefix, path, (size_t)(end - path)) = '\0';
 		*(char *)mempcpy(to, from, (size_t)(end - from)) = '\0';
-		if (component_is_volume(to) ||
-		    bsearch(&prefix, created->paths, created->n, sizeof(*created->paths), string_compare))
+		if (component_is_volume(to))
 			component_mask(to);
+		else if (list_has(&created->run->links, prefix, strlen(prefix)))
+			release_mask(to + 1, prefix, !*end);
+		else if (bsearch(&prefix, created->paths, created->n, sizeof(*created->paths), string_compare))
+			created_mask(to, prefix, created->run);
 		to += strlen(to);
 	}
 	return masked;
@@ -154,9 +226,27 @@ static const char **need_path_at(struct learner_need *need)
 	}
 }
 
-static int paths_mask(struct learner_need *needs, size_t n, struct keel_arena *arena)
+void learner_need_append(struct keel_buffer *needs, const struct learner_need *need)
 {
-	struct created created = { keel_arena_zeroed(arena, n + 1, sizeof(*created.paths)), 0, arena };
+	const struct policy_class *files = &security_vocabulary.classes[SECURITY_CLASS_FILE];
+	const bool is_file = need->target.class == SECURITY_CLASS_FILE && need->target.facts[0];
+	struct learner_need recovery = *need;
+	size_t len;
+
+	keel_buffer_append(needs, need, sizeof(*need));
+	if (!is_file || need->type || !need_is(need, "write"))
+		return;
+	/* A server that began without data reads its journal at the next start. */
+	recovery.operation = (unsigned)policy_operation_find(files, "read", strlen("read"));
+	if (counter_find(need->target.facts[0], &len))
+		keel_buffer_append(needs, &recovery, sizeof(recovery));
+}
+
+static int paths_mask(struct learner_need *needs, size_t n, const struct learner_run *run, struct keel_arena *arena)
+{
+	struct created created = { .paths = keel_arena_zeroed(arena, n + 1, sizeof(*created.paths)),
+				   .run = run,
+				   .arena = arena };
 
 	if (!created.paths)
 		return -ENOMEM;
@@ -186,7 +276,7 @@ static const char *need_port(const struct learner_need *need)
 
 static bool host_is_own(const char *name, const struct security_host *host, const struct learner_need *needs, size_t n)
 {
-	const char *const names[] = { "localhost", "0.0.0.0", "0:0:0:0:0:0:0:1", host->name };
+	const char *const names[] = { "localhost", "0.0.0.0", "0:0:0:0:0:0:0:1", "[0:0:0:0:0:0:0:1]", host->name };
 
 	if (pattern_is_address(name) && !strncmp(name, "127.", strlen("127.")))
 		return true;
@@ -201,10 +291,11 @@ static bool host_is_own(const char *name, const struct security_host *host, cons
 }
 
 /* No record tells which port the kernel chose, and a child process such as Gradle's daemon sends no records. */
-static int ports_mask(struct learner_need *needs, size_t n, const struct security_host *host, struct keel_arena *arena)
+static int ports_mask(struct learner_need *needs, size_t n, const struct learner_run *run, struct keel_arena *arena)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	bool chosen = false;
+	const struct security_host *host = &run->host;
+	bool chosen = run->has_free_port;
 	const char *range;
 
 	keel_buffer_printf(&text, "%u..%u", host->least_port, host->most_port);
@@ -224,9 +315,9 @@ static int ports_mask(struct learner_need *needs, size_t n, const struct securit
 	return 0;
 }
 
-int learner_mask(struct learner_need *needs, size_t n, const struct security_host *host, struct keel_arena *arena)
+int learner_mask(struct learner_need *needs, size_t n, const struct learner_run *run, struct keel_arena *arena)
 {
-	const int ret = paths_mask(needs, n, arena);
+	const int ret = paths_mask(needs, n, run, arena);
 
-	return ret ? ret : ports_mask(needs, n, host, arena);
+	return ret ? ret : ports_mask(needs, n, run, arena);
 }

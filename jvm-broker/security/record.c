@@ -39,3 +39,8 @@ int security_record_parse(char *line, struct security_record *out)
 	}
 	return -EINVAL;
 }
+
+bool security_reason_starts(const char *reason, const char *start)
+{
+	return !strncmp(reason, start, strlen(start));
+}

@@ -195,6 +195,10 @@ struct security_learner;
 /* The start of the reason in a record that calls for a rule, or under a java.policy for the grant that follows it */
 #define SECURITY_MISSING_RULE "missing rule"
 #define SECURITY_MISSING_GRANT "missing grant: "
+/* The same for a hint about the targets of other records: "port", "process NUMBER" or "link TARGET" follows */
+#define SECURITY_VARIES "varies: "
+
+bool security_reason_starts(const char *reason, const char *start);
 
 /* The host on which the JVM runs. */
 struct security_host {

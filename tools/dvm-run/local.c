@@ -113,6 +113,15 @@ static void local_reload(evutil_socket_t signal, short events, void *context)
 	keel_buffer_clear(&local->error);
 }
 
+/* The learned policy will refuse any other operation that learn mode has permitted, so that one is printed. */
+static bool record_is_learnable(const struct security_record *record)
+{
+	if (record->verdict != SECURITY_PERMITTED)
+		return false;
+	return security_reason_starts(record->reason, SECURITY_MISSING_RULE) ||
+	       security_reason_starts(record->reason, SECURITY_MISSING_GRANT);
+}
+
 static void local_record(void *context, const struct security_record *record)
 {
 	struct local *local = context;
@@ -120,12 +129,14 @@ static void local_record(void *context, const struct security_record *record)
 
 	if (local->learner)
 		security_learner_add(local->learner, record);
+	if (security_reason_starts(record->reason, SECURITY_VARIES))
+		return;
 	if (local->audit >= 0)
 		ret = audit_append(local->audit, record->pid, record);
 	if (ret && !local->audit_failing)
 		fprintf(stderr, "dvm-run: cannot write to %s: %s\n", local->options->audit, strerror(-ret));
 	local->audit_failing = ret != 0;
-	if (ret || (local->audit < 0 && !(local->learner && record->verdict == SECURITY_PERMITTED)))
+	if (ret || (local->audit < 0 && !(local->learner && record_is_learnable(record))))
 		audit_print(record);
 }
 

@@ -127,7 +127,7 @@ static char *need_format(const json_t *record)
 
 	if (strcmp(wire_text(record, "verdict"), "permitted") != 0)
 		return NULL;
-	if (!strncmp(reason, SECURITY_MISSING_GRANT, strlen(SECURITY_MISSING_GRANT))) {
+	if (security_reason_starts(reason, SECURITY_MISSING_GRANT) || security_reason_starts(reason, SECURITY_VARIES)) {
 		need = json_pack("{s:o}", "reason", wire_printable(reason, LEARNING_TEXT_MAX));
 		return json_dumps(need, JSON_COMPACT);
 	}

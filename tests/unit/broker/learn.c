@@ -12,8 +12,10 @@ static const struct security_host host = { "Box", 32768, 60999 };
 
 static void learner_observe(struct security_learner *learner, const char *operation, const char *target)
 {
+	const char *reason = strcmp(operation, "learn") != 0 ? SECURITY_MISSING_RULE : target;
+
 	security_learner_add(learner, &(struct security_record){ SECURITY_PERMITTED, "/app.jar", "", "app", operation,
-								 target, "", "missing rule" });
+								 target, "", reason });
 }
 
 static const struct {
@@ -74,6 +76,20 @@ static const struct {
 	} run[3];
 	const char *allowed, *refused;
 } reruns[] = {
+	{ { { "learn", SECURITY_VARIES "link /srv/blue" }, { "read", FILE_AT("/srv/blue/a") } },
+	  FILE_AT("/srv/blue/a"),
+	  FILE_AT("/srv/mail/a") },
+	{ { { "write", FILE_AT("/t/log.1") } }, FILE_AT("/t/log.2f"), FILE_AT("/t/key") },
+	{ { { "write", FILE_AT("/tmp/log.1") } }, FILE_AT("/tmp/log.1"), FILE_AT("/tmp/log.2") },
+	{ { { "learn", SECURITY_VARIES "process 71" }, { "write", FILE_AT("/t/a71b171") } },
+	  FILE_AT("/t/a900b171"),
+	  FILE_AT("/t/a71b172") },
+	{ { { "learn", SECURITY_VARIES "link /r/v1.9" }, { "read", FILE_AT("/r/v1.9/a") } },
+	  FILE_AT("/r/v1.10/a"),
+	  FILE_AT("/r/v1.10/b") },
+	{ { { "learn", SECURITY_VARIES "link /r/41" }, { "read", FILE_AT("/r/41") } },
+	  FILE_AT("/r/42"),
+	  FILE_AT("/r/42/key") },
 	{ { { "write", FILE_AT("/t/s-1.1.10-" UUID_A "-s.so") }, { "load", FILE_AT("/t/s-1.1.10-" UUID_A "-s.so") } },
 	  FILE_AT("/t/s-1.1.10-" UUID_B "-s.so"),
 	  FILE_AT("/t/s-1.1.10-x-s.so") },
@@ -193,6 +209,40 @@ START_TEST(only_single_grants_are_learned)
 }
 END_TEST
 
+#define GRANT(head, permission) SECURITY_MISSING_GRANT "grant " head " { permission " permission "; };"
+#define CODE "codeBase \"file:/a\""
+#define WRITE(name) GRANT(CODE, "java.io.FilePermission \"" name "\", \"write\"")
+
+static const struct {
+	const char *reason, *learned;
+} permissions[] = {
+	{ WRITE("/t/upload1234567"), "\"/t/*\", \"write\"; // wider" },
+	{ WRITE("t/db-1.log"), "\"t/*\", \"read\"; // wider" },
+	{ WRITE("/upload1234567"), "\"/upload1234567\", \"write\";\n" },
+	{ WRITE("/t/a\\\"b"), "\"/t/a\\\"b\", \"write\";\n" },
+	{ GRANT(CODE, "java.net.SocketPermission \"10.0.0.1:40000\", \"accept,resolve\""),
+	  "\"*\", \"accept,resolve\"" },
+	{ GRANT(CODE, "java.net.SocketPermission \"127.0.0.1:40000\", \"connect,resolve\""), "\"127.0.0.1:40000\"" },
+	{ GRANT(CODE, "javax.management.MBeanPermission \"a.B#-[c:d=1]\", \"registerMBean\""), "\"a.B#-[c:*]\"" },
+	{ GRANT("principal a.User \"ada\"", "a.B \"x\""), "\ngrant principal a.User \"ada\" {\n" },
+	{ GRANT("principal a.User \"*\"", "a.B \"x\""), "// Not learned" },
+	{ GRANT("principal a.User \"a { b\"", "a.B \"x\""), "// Not learned" },
+};
+
+START_TEST(permissions_are_generalized)
+{
+	const struct security_policy base = { .name = "base", .text = "grant {};", .len = strlen("grant {};") };
+	struct security_learner *learner = security_learner_alloc(&host);
+	struct keel_buffer text = { 0 };
+
+	learner_observe(learner, "learn", permissions[_i].reason);
+	ck_assert_int_eq(security_learner_write(learner, &base, &text, &text), 0);
+	ck_assert_msg(strstr(keel_buffer_text(&text), permissions[_i].learned), "%s", keel_buffer_text(&text));
+	security_learner_free(&learner);
+	keel_buffer_free(&text);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
@@ -201,5 +251,6 @@ int main(void)
 	tcase_add_loop_test(tc, second_run_is_admitted, 0, sizeof(reruns) / sizeof(reruns[0]));
 	tcase_add_loop_test(tc, full_trust_is_marked, 0, sizeof(grants) / sizeof(grants[0]));
 	tcase_add_test(tc, only_single_grants_are_learned);
+	tcase_add_loop_test(tc, permissions_are_generalized, 0, sizeof(permissions) / sizeof(permissions[0]));
 	return suite_run("learn", tc);
 }
