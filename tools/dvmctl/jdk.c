@@ -55,6 +55,7 @@ static const struct {
 
 struct job {
 	char from[PATH_MAX]; /* the stock JDK, resolved */
+	const char *source;  /* the same with its links, which an update may move */
 	char work[PATH_MAX]; /* a directory beside OUT; a broker does not take it for a JDK */
 	char javac[PATH_MAX + sizeof("/bin/javac")];
 	char to[PATH_MAX]; /* the directory in it that becomes OUT */
@@ -145,6 +146,16 @@ static unsigned job_read_release(struct job *job, const char *home, bool *secure
 	return release;
 }
 
+/* Returns the absolute path without resolving its links. */
+static const char *job_locate(struct job *job, const char *jdk)
+{
+	KEEL_AUTO_FREE char *directory = get_current_dir_name();
+
+	if (*jdk == '/')
+		return jdk;
+	return directory ? job_join(job, job_join(job, directory, "/"), jdk) : job->from;
+}
+
 static int job_identify(struct job *job, const char *jdk, const char *compiler)
 {
 	char resolved[PATH_MAX];
@@ -154,6 +165,7 @@ static int job_identify(struct job *job, const char *jdk, const char *compiler)
 		return job_fail(job, "open", jdk, errno);
 	if (!realpath(compiler, resolved))
 		return job_fail(job, "open", compiler, errno);
+	job->source = job_locate(job, jdk);
 	snprintf(job->javac, sizeof(job->javac), "%s/bin/javac", resolved);
 	job->release = job_read_release(job, job->from, &secured);
 	if (!job->release)
@@ -492,7 +504,7 @@ static int job_run(struct job *job, const char *jdk, const char *compiler, const
 		ret = job_dump_archives(job);
 	if (!ret)
 		ret = job_extend(job, "/release",
-				 job_join(job, job_join(job, SECURITY_RELEASE_SOURCE "=\"", job->from),
+				 job_join(job, job_join(job, SECURITY_RELEASE_SOURCE "=\"", job->source),
 					  "\"\n" SECURITY_RELEASE_LEVEL_LINE SECURITY_RELEASE_MANAGER_LINE
 						  SECURITY_RELEASE_LINE));
 	return ret ? ret : job_publish(job, start, out);
