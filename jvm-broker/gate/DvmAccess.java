@@ -50,18 +50,32 @@ final class DvmAccess {
 	/** Collects the domains down to the caller of doPrivileged(). */
 	private static final class Walk extends DvmWalk {
 		private final DvmMarks marks;
+		private final boolean endsAtSite;
+		private StackFrame callee;
 		private Class<?> previous;
 		private ProtectionDomain domain;
 		ProtectionDomain[] domains = NO_DOMAINS;
 		DvmAccess assigned;
 
-		Walk(DvmThread thread) {
+		Walk(DvmThread thread, boolean endsAtSite) {
+			this.endsAtSite = endsAtSite;
 			marks = thread.privilege == null ? null : new DvmMarks(thread.privilege, true);
 			assigned = thread.access == null ? ALL : thread.access;
 		}
 
+		private boolean isSite(StackFrame frame) {
+			StackFrame called = callee;
+			callee = isGate(frame.getDeclaringClass()) ? null : frame;
+			return called != null && DvmClasses.isSystem(frame.getDeclaringClass())
+				&& DvmSites.isPrivileged(frame, called, false);
+		}
+
 		@Override
 		boolean visit(StackFrame frame) {
+			if (endsAtSite && isSite(frame)) {
+				assigned = ALL;
+				return false;
+			}
 			Class<?> type = frame.getDeclaringClass();
 			if (type != previous) {
 				previous = type;
@@ -113,8 +127,22 @@ final class DvmAccess {
 
 	static DvmAccess current() {
 		DvmThread thread = DvmThread.current();
-		Walk walk = new Walk(thread);
+		Walk walk = new Walk(thread, false);
 		walk.run(thread.privilege == null ? DvmWalk.CLASSES : DvmWalk.PRIVILEGED, thread);
+		return of(walk);
+	}
+
+	/** Checks the current context. Before a refusal, a slower walk looks for a site where JDK 17 drops the callers. */
+	static void checkCurrent(Permission permission) {
+		if (current().allows(permission))
+			return;
+		DvmThread thread = DvmThread.current();
+		Walk walk = new Walk(thread, true);
+		walk.run(DvmWalk.METHODS, thread);
+		of(walk).check(permission);
+	}
+
+	private static DvmAccess of(Walk walk) {
 		DvmAccess assigned = walk.assigned;
 		if (assigned.combiner == null)
 			return new DvmAccess(union(walk.domains, assigned.domains), null, assigned.limits);
@@ -122,13 +150,16 @@ final class DvmAccess {
 		return new DvmAccess(union(NO_DOMAINS, combined), assigned.combiner, assigned.limits);
 	}
 
-	/** The context of a new thread. Threads that all code shares get no permission from their creator. */
+	/** The context of a new thread. Threads that all code shares inherit nothing from their creator. */
 	static DvmAccess inheritedBy(Thread thread) {
 		Class<?> type = thread.getClass();
 		if (type == ForkJoinWorkerThread.class)
 			return only("getClassLoader", "setContextClassLoader");
-		boolean innocuous = type.getName().contains("Innocuous") || type.getName().equals("java.lang.VirtualThread");
-		return innocuous && DvmClasses.isSystem(type) ? NOTHING : current();
+		if (DvmThread.isVirtual(type))
+			return current();
+		if (type.getName().contains("Innocuous") && DvmClasses.isSystem(type))
+			return NOTHING;
+		return DvmOwnWork.createsSharedThread(DvmAmendments.Scope.MANAGER) ? ALL : current();
 	}
 
 	static DvmAccess of(AccessControlContext context) {
@@ -260,7 +291,7 @@ final class DvmAccess {
 		// ProtectionDomain.implies() would ask for the policy through a hooked method.
 		if (domain.getClass() != ProtectionDomain.class || domain.staticPermissionsOnly())
 			return domain.implies(permission);
-		return DvmManager.policy().implies(domain, permission) || DvmGrant.loaderImplies(domain, permission);
+		return DvmProvider.implies(DvmManager.policy(), domain, permission) || DvmGrant.loaderImplies(domain, permission);
 	}
 
 	private boolean passes(Permission permission, boolean isFinal) {

@@ -140,7 +140,7 @@ final class DvmChannel {
 		} while (table != null);
 	}
 
-	private static String format(String... fields) {
+	static String format(String... fields) {
 		StringBuilder text = new StringBuilder();
 		for (String field : fields) {
 			for (int i = 0; field != null && i < field.length(); i++)

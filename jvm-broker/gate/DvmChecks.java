@@ -217,6 +217,12 @@ public final class DvmChecks {
 			checkFile(DvmOperation.parse(operation), path.toString());
 	}
 
+	/** A ZIP file system writes its file as the JDK's own work, when it is closed. */
+	public static void archiveChanging(Object fileSystem) {
+		if (DvmManager.checking != null)
+			checkPath("write", DvmFields.get(fileSystem, "zfpath"));
+	}
+
 	public static void checkName(String operation, String path) {
 		if (DvmManager.checking != null && path != null)
 			checkFile(DvmOperation.parse(operation), path);

@@ -25,7 +25,8 @@ public final class DvmGate {
 		for (String name : new String[] { "java.datatransfer", "java.logging", "java.management", "java.naming", "java.prefs",
 			"java.rmi", "java.security.jgss", "java.sql", "java.sql.rowset", "java.xml", "jdk.accessibility",
 			"jdk.crypto.cryptoki", "jdk.dynalink", "jdk.httpserver", "jdk.jdi", "jdk.jfr", "jdk.management",
-			"jdk.management.jfr", "jdk.net", "jdk.sctp", "jdk.security.auth", "jdk.security.jgss" }) {
+			"jdk.management.jfr", "jdk.net", "jdk.sctp", "jdk.security.auth", "jdk.security.jgss", "jdk.zipfs",
+			"java.management.rmi", "java.xml.crypto" }) {
 			Module module = ModuleLayer.boot().findModule(name).orElse(null);
 			try {
 				if (module != null)
@@ -38,10 +39,13 @@ public final class DvmGate {
 		String offered = System.clearProperty("dvm.children"), inherited = System.getenv(DvmChildren.VARIABLE);
 		if (runsNoApplication(channel == null))
 			return;
+		DvmVerdict.readDebugOption();
 		if (channel == null && inherited == null)
 			inherited = DvmOptions.apply();
-		if (channel == null && inherited == null)
+		if (channel == null && inherited == null) {
+			DvmRelease.warnIfOutdated(); // otherwise dvm-run has done so
 			return;
+		}
 		// Build tools copy their own options to their children, so the variable counts first.
 		DvmChildren.socket = inherited != null ? inherited : offered;
 		if (inherited != null)
@@ -51,6 +55,7 @@ public final class DvmGate {
 		DvmThread.current().launcher = true;
 		DvmLaunch.readProperties();
 		DvmPaths.target(System.getProperty("java.home"), true); // initializes the file system while hooks are off
+		DvmHints.start();
 		boolean hasJavaPolicy = DvmChannel.latest().javaText != null;
 		DvmManager.enable(hasJavaPolicy);
 		if (hasJavaPolicy)
@@ -115,7 +120,9 @@ public final class DvmGate {
 			return;
 		DvmStack stack = DvmStack.inspect(policy, operation, target);
 		context = stack.context.isEmpty() && !stack.privileged ? stack.context.with(DvmCode.JDK) : stack.context;
-		decide(policy, context, stack.operation & DvmOperation.ALL, target);
+		int actual = stack.operation & DvmOperation.ALL;
+		if (!allows(policy, context, actual, target) && !DvmOwnerHooks.settingsAllow(policy, actual, target))
+			decide(policy, context, actual, target);
 	}
 
 	/** Whether the operation is allowed and needs no record. */
@@ -214,6 +221,8 @@ public final class DvmGate {
 		Group domain = policy.domainOf(code), type = policy.typeOf(target);
 		DvmChannel.record(verdict, code.location, code.sha256, domain == null ? "" : domain.name,
 			DvmOperation.name(operation), target.toString(), type == null ? "" : type.name, reason);
+		DvmHints.recorded(target.toString());
+		DvmHints.recorded(code.location);
 	}
 
 	private static SecurityException refuse(DvmPolicy policy, DvmCode code, int operation, DvmTarget target,

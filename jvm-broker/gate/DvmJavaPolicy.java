@@ -129,7 +129,8 @@ final class DvmJavaPolicy extends Policy {
 
 	private void readConfiguration(Content into) {
 		String named = System.getProperty(DvmManager.POLICY_PROPERTY);
-		if ("false".equalsIgnoreCase(Security.getProperty("policy.allowSystemProperty")))
+		String allowed = Security.getProperty("policy.allowSystemProperty");
+		if (allowed != null && !allowed.equalsIgnoreCase("true"))
 			named = null;
 		if (named != null && named.startsWith("=")) {
 			read(named.substring(1), false, into);

@@ -12,19 +12,12 @@ import java.util.List;
 import java.util.concurrent.ForkJoinTask;
 
 /**
- * Recognizes the work that the JDK does for itself, for the operator or for the owner of an object, rather than for its
- * caller. This replaces the JDK's own calls of doPrivileged(), which JDK 24 removed. A frame is "class#method".
+ * Finds the code for which the JDK works, where that depends on the target: the operator, or the owner of an object or
+ * of a class path. A frame is "class#method".
  */
 final class DvmJdkWork {
 	private static final int ACCESS = READ | WRITE | DELETE;
 
-	/** Frames that read files of their own choice: configuration, devices and kernel statistics. */
-	private static final String[] SYSTEM_READERS = { "java.util.logging.LogManager", "jdk.internal.loader.NativeLibraries",
-		"jdk.internal.platform.", "sun.awt.FontConfiguration", "sun.font.FcFontConfiguration", "sun.net.dns.",
-		"sun.nio.fs.LinuxFileStore#findMountEntry", "sun.nio.fs.MimeTypesFileTypeDetector", "sun.nio.fs.UnixUriUtils",
-		"sun.security.provider.NativePRNG", "sun.security.provider.SeedGenerator", "sun.security.ssl.TrustStoreManager",
-		// The JVM resolves the JAR of a class from a class-data archive, before any loader has opened it.
-		"jdk.internal.loader.ClassLoaders#toFileURL" };
 	/** Frames that read classes and resources from a class path. */
 	private static final String[] CLASS_PATH_READERS = { "java.lang.ClassLoader", "java.net.URLClassLoader",
 		"java.util.ResourceBundle", "java.util.ServiceLoader", "jdk.internal.loader." };
@@ -111,6 +104,11 @@ final class DvmJdkWork {
 		return startsWithAny(frame, CLASS_PATH_READERS);
 	}
 
+	/** The work above a frame of such a class has a submitter. */
+	static boolean runsTask(Class<?> type) {
+		return type == DvmTaskHooks.class || type == ForkJoinTask.class || DvmCallback.class.isAssignableFrom(type);
+	}
+
 	static String nameOf(StackFrame frame) {
 		return frame.getDeclaringClass().getName() + "#" + frame.getMethodName();
 	}
@@ -148,8 +146,7 @@ final class DvmJdkWork {
 			Class<?> type = frame.getDeclaringClass();
 			if (!DvmLabel.of(type).context.isEmpty())
 				return opensJarUrl ? DvmClassPath.ownerIfVisible(target, type.getClassLoader()) : null;
-			// The work above such a frame has a submitter.
-			if (type == DvmTaskHooks.class || type == ForkJoinTask.class || DvmCallback.class.isAssignableFrom(type))
+			if (runsTask(type))
 				return null;
 			if (!DvmClasses.isSystem(type) || type.getName().startsWith("jdk.internal.misc.Dvm"))
 				continue;
@@ -192,9 +189,10 @@ final class DvmJdkWork {
 	}
 
 	boolean usesOwnFile(String frame) {
-		if (frame.startsWith("java.io.DeleteOnExitHook#")) // File.deleteOnExit() was checked
+		boolean reads = (operation & READ) != 0;
+		if (reads && frame.endsWith("#<clinit>"))
 			return true;
-		if ((operation & READ) != 0 && (frame.endsWith("#<clinit>") || startsWithAny(frame, SYSTEM_READERS)))
+		if (DvmAmendments.include(frame, reads ? DvmAmendments.READ : DvmAmendments.CHANGE, DvmAmendments.Scope.ALWAYS))
 			return true;
 		for (Place place : PLACES)
 			if (place.covers(frame, operation, target.path()))

@@ -56,7 +56,7 @@ public final class DvmKept {
 			DvmAccess.current().keepIn(owner);
 	}
 
-	private static Object call(DvmAccess access, MethodHandle method, Object[] arguments) throws Throwable {
+	static Object call(DvmAccess access, MethodHandle method, Object[] arguments) throws Throwable {
 		if (access == null)
 			return method.invokeWithArguments(arguments);
 		return access.call(new DvmCallback.Invocation(method, arguments));
@@ -76,33 +76,30 @@ public final class DvmKept {
 		return call(withCurrent(DvmAccess.keptIn(arguments[0])), method, arguments);
 	}
 
-	/** Returns null unless the source of an event is a component, a menu or an icon in the tray. */
-	private static DvmAccess creatorOf(Object source) {
+	/** Whether the source of an event is a component, a menu or an icon in the tray. These keep their creator. */
+	static boolean isComponent(Object source) {
 		for (Class<?> type = source == null ? null : source.getClass(); type != null; type = type.getSuperclass()) {
 			String name = type.getName();
 			if (name.equals("java.awt.Component") || name.equals("java.awt.MenuComponent") || name.equals("java.awt.TrayIcon"))
-				return DvmAccess.keptIn(source);
+				return true;
 		}
-		return null;
+		return false;
 	}
 
-	private static Object callForEvent(MethodHandle method, Object[] arguments, Object source) throws Throwable {
+	/** The context in which the event is handled, or null if the gate keeps none. */
+	static DvmAccess ofEvent(Object event, Object source) {
 		if (!DvmManager.keepsContexts)
-			return call(null, method, arguments);
-		DvmAccess sender = DvmAccess.keptIn(arguments[1]), creator = creatorOf(source);
+			return null;
+		DvmAccess sender = DvmAccess.keptIn(event), creator = isComponent(source) ? DvmAccess.keptIn(source) : null;
 		// A deserialized event has no sender.
 		DvmAccess access = withCurrent(sender == null ? DvmAccess.NOTHING : sender);
-		return call(creator == null ? access : access.with(creator), method, arguments);
+		return creator == null ? access : access.with(creator);
 	}
 
-	/** Wraps the dispatch of an event to its source, which are the parameters. The creators of both count. */
-	public static Object dispatching(MethodHandle method, Object[] arguments) throws Throwable {
-		return callForEvent(method, arguments, arguments[2]);
-	}
-
-	/** The same for a method that takes only the event. */
+	/** Wraps a method that takes an event. */
 	public static Object handling(MethodHandle method, Object[] arguments) throws Throwable {
-		return callForEvent(method, arguments, DvmFields.get(Objects.requireNonNull(arguments[1]), "source"));
+		Object event = Objects.requireNonNull(arguments[1]);
+		return call(ofEvent(event, DvmFields.get(event, "source")), method, arguments);
 	}
 
 	/** Wraps ObjectStreamClass.newInstance(), which runs the constructor of a superclass with no frame of the class. */

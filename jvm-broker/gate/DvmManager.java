@@ -23,6 +23,7 @@ public final class DvmManager {
 	/** The manager that the gate's hooks ask. It stays null where the JDK asks by itself. */
 	static volatile SecurityManager checking;
 	private static volatile Policy policy;
+	private static Policy interim;
 	/** The values of PROPERTY: as given, and for the manager to install. Each may be null. */
 	private static String given, wanted;
 
@@ -88,6 +89,7 @@ public final class DvmManager {
 			for (String name : new String[] { "package.access", "package.definition" })
 				if (Security.getProperty(name) == null)
 					Security.setProperty(name, "sun.misc.,sun.reflect.");
+			DvmProvider.readSettings(false);
 			DvmOwnWork.prepare();
 			DvmAccess.current();
 			keepsContexts = true;
@@ -157,9 +159,17 @@ public final class DvmManager {
 	}
 
 	private static synchronized Policy createPolicy() {
-		if (policy == null)
-			policy = DvmJavaPolicy.ofConfiguration();
-		return policy;
+		if (policy != null)
+			return policy;
+		// The files decide while the site's own Policy is constructed, but only for this thread, which holds the lock.
+		if (interim != null)
+			return interim;
+		try {
+			interim = DvmJavaPolicy.ofConfiguration();
+			return policy = DvmProvider.create(interim);
+		} finally {
+			interim = null;
+		}
 	}
 
 	static void setPolicy(Policy replacement) {

@@ -53,7 +53,7 @@ public final class DvmManagerHooks {
 		if (DvmManager.isGuarded())
 			DvmGuard.instance().checkPermission(permission);
 		else
-			DvmAccess.current().check(permission);
+			DvmAccess.checkCurrent(permission);
 	}
 
 	public static void checkIn(Permission permission, Object context) {

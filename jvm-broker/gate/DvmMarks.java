@@ -5,8 +5,8 @@ import java.lang.reflect.Method;
 import java.security.AccessController;
 
 /**
- * Finds the callers of doPrivileged() during a walk of the stack. The JDK's own calls do not count: they rely on earlier
- * checks that only a SecurityManager makes.
+ * Finds the callers of doPrivileged() during a walk of the stack. The JDK's own calls count only for an
+ * AccessControlContext: they rely on earlier checks that only a SecurityManager makes.
  */
 final class DvmMarks {
 	/** The doPrivileged() of the next mark on the stack, and the one whose caller the walk is looking for. */
@@ -42,7 +42,8 @@ final class DvmMarks {
 		if (pending == null || invoker == null && type != pending.entry)
 			return null;
 		boolean direct = invoker == null || invoker == pending.entry;
-		if (!isApplication) {
+		boolean isJdkCaller = direct && type != pending.entry && DvmClasses.isSystem(type) && !isInvoker(type);
+		if (!isApplication && !(forContext && isJdkCaller && !type.isHidden())) {
 			if (!(direct && type == pending.entry) && !isInvoker(type))
 				pending = null;
 			invoker = type;

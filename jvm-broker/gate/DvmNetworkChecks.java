@@ -145,7 +145,9 @@ public final class DvmNetworkChecks {
 		if (DvmManager.checking == null || connected || length < 0)
 			return length;
 		try {
-			checkAccept((SocketAddress) invoke(channel, channel.getClass(), "sourceSocketAddress"));
+			// The channel's own method for this address consumes it.
+			Object source = DvmFields.get(channel, "sourceSockAddr");
+			checkAccept((SocketAddress) invoke(source, source.getClass(), "decode"));
 			return length;
 		} catch (SecurityException refused) {
 			int start = buffer.position() - length;

@@ -77,6 +77,8 @@ public final class DvmNetworkHooks {
 	public static void bind(Object address, int port) {
 		if (port != 0)
 			check(LISTEN, (InetAddress) address, port);
+		else
+			DvmHints.hasFreePort = true;
 		if (DvmManager.checking != null)
 			DvmNetworkChecks.checkListen(port);
 	}

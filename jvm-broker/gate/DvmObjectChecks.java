@@ -35,6 +35,16 @@ public final class DvmObjectChecks {
 		return combiner instanceof SubjectDomainCombiner ? ((SubjectDomainCombiner) combiner).getSubject() : null;
 	}
 
+	/** Replaces the result of Subject.current(), whose scoped value reaches no new thread or task. */
+	public static Subject subjectInherited(Subject bound) {
+		if (bound != null || !DvmManager.keepsContexts)
+			return bound;
+		if (!(DvmAccess.current().combiner instanceof SubjectDomainCombiner combiner))
+			return null;
+		DvmChecks.check("javax.security.auth.AuthPermission getSubject");
+		return combiner.getSubject();
+	}
+
 	private static Object currentSubject() {
 		try {
 			return Subject.class.getMethod("current").invoke(null);
@@ -169,7 +179,7 @@ public final class DvmObjectChecks {
 		return Class.forName("javax.management." + name, false, null);
 	}
 
-	private static void checkMBean(String type, Object member, Object name, String action)
+	static void checkMBean(String type, Object member, Object name, String action)
 		throws ReflectiveOperationException {
 		DvmChecks.checkIndirect((Permission) management("MBeanPermission")
 			.getConstructor(String.class, String.class, management("ObjectName"), String.class)
@@ -177,7 +187,7 @@ public final class DvmObjectChecks {
 	}
 
 	/** Returns null if no such MBean is registered, which the server goes on to report. */
-	private static String classOf(Object interceptor, Object name) throws ReflectiveOperationException {
+	static String classOf(Object interceptor, Object name) throws ReflectiveOperationException {
 		try {
 			Object instance = management("MBeanServer").getMethod("getObjectInstance", management("ObjectName"))
 				.invoke(interceptor, name);
@@ -192,14 +202,32 @@ public final class DvmObjectChecks {
 		throws ReflectiveOperationException {
 		if (DvmManager.checking == null)
 			return;
-		if (member instanceof Object[] || member instanceof java.util.List) {
-			for (Object each : member instanceof Object[] array ? array : ((java.util.List<?>) member).toArray())
+		if (member instanceof java.util.List<?> members) {
+			for (Object each : members.toArray())
 				mbeanMember(action, server, name, each);
 			return;
 		}
 		if (member != null && !(member instanceof String))
 			member = management("Attribute").getMethod("getName").invoke(member);
 		checkMBean(classOf(DvmFields.get(server, "mbsInterceptor"), name), member, name, action);
+	}
+
+	/** Replaces the argument of getAttributes(), which skips the attributes that the caller may not read. */
+	public static String[] attributesReading(String[] attributes, Object server, Object name)
+		throws ReflectiveOperationException {
+		if (DvmManager.checking == null || attributes == null)
+			return attributes;
+		mbean("getAttribute", server, name);
+		ArrayList<String> readable = new ArrayList<>();
+		for (String attribute : attributes) {
+			try {
+				mbeanMember("getAttribute", server, name, attribute);
+				readable.add(attribute);
+			} catch (SecurityException refused) {
+				continue;
+			}
+		}
+		return readable.toArray(new String[0]);
 	}
 
 	public static void mbean(String action, Object server, Object name) throws ReflectiveOperationException {
@@ -238,17 +266,6 @@ public final class DvmObjectChecks {
 		return visible.toArray(new String[0]);
 	}
 
-	/** A JMX connector buffers the notifications of all MBeans, so its clients add no listener to the server. */
-	public static void remotelyListening(String action, Object forwarder, Object name) throws ReflectiveOperationException {
-		if (DvmManager.checking == null)
-			return;
-		Object server = DvmFields.get(forwarder, "mbeanServer");
-		if (server.getClass().getName().equals("com.sun.jmx.mbeanserver.JmxMBeanServer"))
-			mbean(action, server, name);
-		else
-			checkMBean(null, null, name, action);
-	}
-
 	public static void mbeanServer(String action) throws ReflectiveOperationException {
 		if (DvmManager.checking != null)
 			checkMBean(null, null, null, action);
@@ -259,10 +276,18 @@ public final class DvmObjectChecks {
 			checkMBean(type, null, null, action);
 	}
 
-	/** Takes the MBean or the name of its class. */
-	public static void mbeanRegistering(Object mbean, Object name) throws ReflectiveOperationException {
-		if (DvmChecks.manager() != null && mbean != null)
-			checkMBean(mbean instanceof String type ? type : mbean.getClass().getName(), null, name, "registerMBean");
+	/** The class is the one that the MBeanInfo names, which for a StandardMBean is the class that it wraps. */
+	public static void mbeanRegistering(String type, Object name) throws ReflectiveOperationException {
+		if (DvmChecks.manager() != null && type != null)
+			checkMBean(type, null, name, "registerMBean");
+	}
+
+	/** An MBean may choose another name than the one that its registration was checked for. */
+	public static void mbeanNamed(Object chosen, Object mbean, Object given) throws ReflectiveOperationException {
+		if (DvmChecks.manager() == null || chosen == given)
+			return;
+		Object info = management("DynamicMBean").getMethod("getMBeanInfo").invoke(mbean);
+		checkMBean((String) management("MBeanInfo").getMethod("getClassName").invoke(info), null, chosen, "registerMBean");
 	}
 
 	/** An MBean runs on behalf of other code, so its class needs a permission of its own. */

@@ -3,10 +3,14 @@ package jdk.internal.misc;
 
 import java.util.Arrays;
 
-/** Hooks for JDK objects that open files later, for the code that configured them: log handlers and recordings. */
+/** Hooks for the settings and objects by which the JDK opens files later, for the code that configured them. */
 public final class DvmOwnerHooks {
 	private static final class State {
 		static final DvmWeakMap<DvmContext> owners = new DvmWeakMap<>();
+		/** The properties that the JDK reads begin with one of these. */
+		static final String[] PREFIXES = { "com.sun.", "content.types.", "java.", "javax.", "jdk.", "sun.", "user." };
+		/** The code that has changed the JDK's settings, or has got the table of properties and so can change them. */
+		static volatile DvmContext configurers = DvmContext.EMPTY;
 	}
 
 	private DvmOwnerHooks() {}
@@ -35,5 +39,42 @@ public final class DvmOwnerHooks {
 			return;
 		if (DvmThread.current().launcher || DvmJdkWork.servesOperator(DvmStack.frames()))
 			DvmLaunch.addRepository(path.toString());
+	}
+
+	public static void settingsChanging() {
+		if (!DvmGate.active || DvmChannel.receiver == Thread.currentThread() || DvmCaller.find() == null)
+			return;
+		DvmContext context = DvmStack.capture();
+		synchronized (State.owners) {
+			State.configurers = State.configurers.with(context);
+		}
+	}
+
+	public static void propertyChanging(String name) {
+		if (DvmGate.active && name != null && DvmJdkWork.startsWithAny(name, State.PREFIXES))
+			settingsChanging();
+	}
+
+	/** Whether the JDK only follows its settings, and all code that may have changed them has the right. */
+	static boolean settingsAllow(DvmPolicy policy, int operation, DvmTarget target) {
+		DvmContext configurers = State.configurers;
+		if (!DvmGate.allows(policy, configurers, operation, target) || !DvmOwnWork.followsSettings(operation, target))
+			return false;
+		DvmThread.current().configurers = configurers;
+		return true;
+	}
+
+	public static void handlerOpening(Object handler) {
+		if (!DvmGate.active)
+			return;
+		DvmThread.current().configurers = null;
+		configured(handler);
+	}
+
+	/** A handler of the logging configuration does not belong to the code that happened to log first. */
+	public static void handlerOpened(Object handler) {
+		DvmContext configurers = DvmGate.active ? DvmThread.current().configurers : null;
+		if (configurers != null && DvmOwnWork.followsSettings(DvmOperation.WRITE, new DvmTarget(DvmTarget.FILE, "")))
+			State.owners.put(handler, configurers);
 	}
 }

@@ -28,7 +28,7 @@ final class DvmPaths {
 	private static final String SEARCH_PATH = System.getenv("PATH");
 	/** java.io is relative to this directory, and java.nio to user.dir. */
 	private static final Path WORKING = readLink(FILES.getPath("/proc/self/cwd"), FILES.getPath("").toAbsolutePath());
-	private static final String PROCESS = "/proc/" + readLink(FILES.getPath("/proc/self"), FILES.getPath("self"));
+	static final String PROCESS = "/proc/" + readLink(FILES.getPath("/proc/self"), FILES.getPath("self"));
 
 	private static final ConcurrentHashMap<Object, Entry> cache = new ConcurrentHashMap<>(); // by String or Path
 	private static volatile long uncachedUntil = System.nanoTime();
@@ -206,8 +206,11 @@ final class DvmPaths {
 		// lstat() fails on such a path, while the kernel would still follow links to it.
 		tooLong |= text.length() * 3 >= PATH_MAX && text.getBytes(UTF_8.INSTANCE).length >= PATH_MAX;
 		Path link = follow && Files.isSymbolicLink(path) ? readLink(path, null) : null;
-		if (link != null && links++ < LINKS_MAX)
-			return resolve(directory.path.resolve(trim(link)), true);
+		if (link != null && links++ < LINKS_MAX) {
+			Entry target = resolve(directory.path.resolve(trim(link)), true);
+			DvmHints.linkFollowed(text, target.target.path());
+			return target;
+		}
 		Entry entry = new Entry(path, directory.time);
 		if (isPrefix)
 			remember(path, entry);

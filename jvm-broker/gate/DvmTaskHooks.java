@@ -170,4 +170,48 @@ public final class DvmTaskHooks {
 			thread.task = task.outer;
 		}
 	}
+
+	/** The owner's class has the added field. */
+	public static void keep(Object owner) {
+		if (DvmGate.active)
+			DvmFields.set(owner, DvmFields.search(owner, DvmFields.ADDED), DvmStack.capture());
+	}
+
+	private static DvmContext keptIn(Object owner) {
+		return DvmContext.EMPTY.with((DvmContext) DvmFields.get(owner, DvmFields.ADDED));
+	}
+
+	/** Runs a wrapped method of a shared thread in the contexts of both kinds of policy. Each may be null. */
+	private static Object callFor(DvmContext code, DvmAccess access, MethodHandle method, Object[] arguments)
+		throws Throwable {
+		if (code == null)
+			return DvmKept.call(access, method, arguments);
+		DvmThread thread = DvmThread.current();
+		DvmThread.Task task = thread.push(arguments[0], code, true);
+		try {
+			return DvmKept.call(access, method, arguments);
+		} finally {
+			thread.task = task.outer;
+		}
+	}
+
+	/** Wraps the dispatch of an event to its source, which are the parameters. The creators of both count. */
+	public static Object dispatching(MethodHandle method, Object[] arguments) throws Throwable {
+		Object event = arguments[1], source = arguments[2];
+		DvmContext code = DvmGate.active ? keptIn(event) : null;
+		if (code != null && DvmKept.isComponent(source))
+			code = code.with(keptIn(source));
+		return callFor(code, DvmKept.ofEvent(event, source), method, arguments);
+	}
+
+	/** Wraps the method with which a Swing timer posts its event. */
+	public static Object timerPosting(MethodHandle method, Object[] arguments) throws Throwable {
+		DvmAccess creator = DvmManager.keepsContexts ? DvmAccess.keptIn(arguments[0]) : null;
+		return callFor(DvmGate.active ? keptIn(arguments[0]) : null, creator, method, arguments);
+	}
+
+	/** Wraps the method that reads an image. A SecurityManager has checked the code that created its source. */
+	public static Object imageFetching(MethodHandle method, Object[] arguments) throws Throwable {
+		return callFor(DvmGate.active ? keptIn(arguments[0]) : null, null, method, arguments);
+	}
 }

@@ -20,6 +20,8 @@ final class DvmThread {
 	DvmPrivilege privilege;
 	/** The code that each frame of DvmJdkWork.OWNED acts for, outermost first; null where it is unknown. */
 	DvmContext[] owners;
+	/** The code for which DvmOwnerHooks.settingsAllow() has last admitted an operation, or null. */
+	DvmContext configurers;
 	/** The gate runs JDK code that no SecurityManager may refuse. No application code runs meanwhile. */
 	boolean trusted;
 	/** The gate is walking the stack; DvmAccess is asking protection domains. */
@@ -78,10 +80,16 @@ final class DvmThread {
 		DvmFields.set(thread, FIELD, state);
 	}
 
+	static boolean isVirtual(Class<?> type) {
+		return DvmClasses.loader(type) == null && type.getName().endsWith("VirtualThread");
+	}
+
 	private static DvmContext inheritance(Class<?> type) {
 		String name = type.getClassLoader() == null ? type.getName() : "";
 		// JDK 25's scheduler of a ForkJoinPool runs or resubmits only tasks that have their submitter's context.
 		if (name.equals("java.util.concurrent.DelayScheduler"))
+			return DvmContext.EMPTY;
+		if (!isVirtual(type) && DvmOwnWork.createsSharedThread(DvmAmendments.Scope.ALWAYS))
 			return DvmContext.EMPTY;
 		return DvmStack.capture();
 	}

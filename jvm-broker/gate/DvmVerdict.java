@@ -3,6 +3,7 @@ package jdk.internal.misc;
 
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLConnection;
@@ -11,7 +12,9 @@ import java.security.CodeSource;
 import java.security.Permission;
 import java.security.PermissionCollection;
 import java.security.Policy;
+import java.security.Principal;
 import java.security.ProtectionDomain;
+import java.util.Locale;
 import sun.net.www.ParseUtil;
 import sun.nio.cs.UTF_8;
 
@@ -30,6 +33,9 @@ public final class DvmVerdict {
 	private static URL textUrl;
 	/** The directory of the JARs from a broker, or null. */
 	private static String served;
+	/** The stream for java.security.debug=access, or null. A later System.err could run checks of its own. */
+	private static PrintStream debug;
+	private static boolean tracesRefusals;
 
 	private static final class Text extends URLStreamHandler {
 		@Override
@@ -65,6 +71,17 @@ public final class DvmVerdict {
 		table = first;
 	}
 
+	static void readDebugOption() {
+		String option = System.getProperty("java.security.debug");
+		if (option == null)
+			return;
+		option = option.toLowerCase(Locale.ROOT);
+		if (option.contains("access") || option.contains("all"))
+			debug = System.err;
+		// Earlier releases print the stack by themselves.
+		tracesRefusals = DvmManager.isRemoved() && (option.contains("failure") || option.contains("stack"));
+	}
+
 	static boolean isAttached() {
 		return table != null;
 	}
@@ -76,8 +93,10 @@ public final class DvmVerdict {
 
 	/** Runs before the manager is installed. */
 	static void loadPolicy() {
-		if (table != null && table.isCentral)
+		if (table != null && table.isCentral) {
+			DvmProvider.readSettings(true);
 			Policy.setPolicy(DvmJavaPolicy.ofCentral(textUrl, served));
+		}
 		loaded = Policy.getPolicy();
 		replaced = false;
 	}
@@ -134,7 +153,7 @@ public final class DvmVerdict {
 	/** Returns null for a domain from which no class was defined, or that has no location. */
 	private static DvmCode codeOf(ProtectionDomain domain) {
 		CodeSource source = domain.getCodeSource();
-		return source == null ? null : codes.get(source);
+		return source == null || codes == null ? null : codes.get(source);
 	}
 
 	private static boolean isRevoked(DvmPolicy current, ProtectionDomain domain) {
@@ -173,10 +192,12 @@ public final class DvmVerdict {
 		if (DvmGate.active)
 			return permission == DvmPermissions.GRANTED || DvmThread.current().busy || DvmThread.current().trusted;
 		DvmPolicy current = table;
+		if (debug != null)
+			explain(judged, permission);
 		if (current == null)
 			return false;
 		boolean revoked = isRevoked(current, judged), permitted = !current.enforcing && !revoked;
-		record(permitted ? "permitted" : "refused", judged, permission, revoked);
+		record(permitted ? "permitted" : "refused", judged, permission);
 		return permitted;
 	}
 
@@ -185,25 +206,45 @@ public final class DvmVerdict {
 			return location.toString();
 		String path = ParseUtil.encodePath(code.file) + (location.getPath().endsWith("/") && code.sha256 == null ? "/" : "");
 		if (served == null || !code.file.startsWith(served + "/"))
-			return "file:" + path;
+			return "file:" + DvmHints.throughLink(path);
 		return "file:${dvm.jars}" + path.substring(ParseUtil.encodePath(served).length());
 	}
 
-	private static void record(String verdict, ProtectionDomain domain, Permission permission, boolean revoked) {
+	/** The words between "grant" and its body. Only its principals single out a domain without a location. */
+	private static String grantee(ProtectionDomain domain) {
+		URL location = DvmClasses.location(domain);
+		if (location != null)
+			return " codeBase " + DvmTarget.quote(codeBase(codeOf(domain), location));
+		StringBuilder text = new StringBuilder();
+		for (Principal principal : domain.getPrincipals())
+			text.append(text.length() == 0 ? " principal " : ", principal ").append(principal.getClass().getName())
+				.append(' ').append(DvmTarget.quote(String.valueOf(principal.getName())));
+		return text.toString();
+	}
+
+	private static String reason(ProtectionDomain domain, Permission permission) {
+		if (table != null && isRevoked(table, domain))
+			return codeOf(domain).location + " is revoked";
+		if (domain.staticPermissionsOnly())
+			return "a ProtectionDomain with fixed permissions lacks it, such as that of a thread that the JDK shares; "
+				+ "no grant applies";
+		return "missing grant: grant" + grantee(domain) + " { permission " + DvmGrant.format(permission) + "; };";
+	}
+
+	private static void explain(ProtectionDomain domain, Permission permission) {
+		if (DvmThread.current().trusted)
+			return;
+		debug.print(DvmChannel.format("access: access denied " + permission + ": " + reason(domain, permission)));
+		if (tracesRefusals)
+			new Exception("Stack trace").printStackTrace(debug);
+	}
+
+	private static void record(String verdict, ProtectionDomain domain, Permission permission) {
 		DvmCode code = codeOf(domain);
 		URL location = DvmClasses.location(domain);
-		String jar = location == null ? DvmCode.MEMORY.location : location.toString();
-		String entry = DvmGrant.format(permission), reason;
-		if (revoked)
-			reason = code.location + " is revoked";
-		else if (domain.staticPermissionsOnly())
-			reason = "a ProtectionDomain with fixed permissions lacks it";
-		else if (location == null)
-			reason = "missing grant: grant { permission " + entry + "; };";
-		else
-			reason = "missing grant: grant codeBase " + DvmTarget.quote(codeBase(code, location)) + " { permission " + entry
-				+ "; };";
+		String jar = location == null ? DvmCode.MEMORY.location : location.toString(), entry = DvmGrant.format(permission);
 		DvmChannel.record(verdict, code == null ? jar : code.location, code == null ? null : code.sha256, "", "permission",
-			entry, "", reason);
+			entry, "", reason(domain, permission));
+		DvmHints.recorded(entry);
 	}
 }

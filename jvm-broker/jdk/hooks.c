@@ -5,10 +5,14 @@
 #define FILES "DvmFileHooks."
 #define NETWORK "DvmNetworkHooks."
 #define OWNERS "DvmOwnerHooks."
+#define POOLS "DvmPoolHooks."
 #define PRIVILEGE "DvmPrivilegeHooks."
 #define RUNTIME "DvmRuntimeHooks."
 #define SETTINGS "DvmSettingHooks."
 #define TASKS "DvmTaskHooks."
+
+/* An object of the class keeps the code that created it. */
+#define KEEPS_CODE ADD_FIELD(JDK_ADDED_FIELD), EXIT("<init>", "(", TASKS "keep", "t")
 
 /* clang-format off */
 static const struct jdk_hook rows[] = {
@@ -296,8 +300,20 @@ static const struct jdk_hook rows[] = {
 	ENTRY("createInputStreamInstance", "(Ljava/lang/Object;Z", FILES "imageCache", "12"),
 	CLASS("java.desktop/com/sun/imageio/spi/OutputStreamImageOutputStreamSpi"),
 	ENTRY("createOutputStreamInstance", "(Ljava/lang/Object;Z", FILES "imageCache", "12"),
+	CLASS("java.base/java/lang/System"),
+	ENTRY("setProperty", "(" STRING, OWNERS "propertyChanging", "0"),
+	ENTRY("clearProperty", "(" STRING, OWNERS "propertyChanging", "0"),
+	ENTRY("getProperties", "()", OWNERS "settingsChanging", ""),
+	ENTRY("setProperties", "(", OWNERS "settingsChanging", ""),
+	CLASS("java.base/java/security/Security"),
+	ENTRY("setProperty", "(" STRING, OWNERS "settingsChanging", ""),
+	CLASS("java.logging/java/util/logging/LogManager"),
+	ENTRY("<init>", "()", OWNERS "settingsChanging", ""),
+	ENTRY("readConfiguration", "(Ljava/io/InputStream;", OWNERS "settingsChanging", ""),
+	ENTRY("updateConfiguration", "(", OWNERS "settingsChanging", ""),
 	CLASS("java.logging/java/util/logging/FileHandler"),
-	ENTRY("openFiles", "()", OWNERS "configured", "t"),
+	ENTRY("openFiles", "()", OWNERS "handlerOpening", "t"),
+	EXIT("openFiles", "()", OWNERS "handlerOpened", "t"),
 	ENTRY("rotate", "()", OWNERS "actFor", "t"),
 	CLASS("jdk.jfr/jdk/jfr/internal/PlatformRecording"),
 	EXIT("<init>", "(", OWNERS "configured", "t"),
@@ -309,6 +325,25 @@ static const struct jdk_hook rows[] = {
 	ENTRY("dump", "(", OWNERS "actFor", "0"),
 
 	/* Threads and tasks */
+	CLASS("java.desktop/java/awt/AWTEvent"),
+	KEEPS_CODE,
+	CLASS("java.desktop/java/awt/Component"),
+	KEEPS_CODE,
+	ENTRY("readObject", "(", TASKS "keep", "t"),
+	CLASS("java.desktop/java/awt/MenuComponent"),
+	KEEPS_CODE,
+	ENTRY("readObject", "(", TASKS "keep", "t"),
+	CLASS("java.desktop/java/awt/TrayIcon"),
+	KEEPS_CODE,
+	CLASS("java.desktop/java/awt/EventQueue"),
+	AROUND("dispatchEventImpl", "(", TASKS "dispatching"),
+	CLASS("java.desktop/javax/swing/Timer"),
+	KEEPS_CODE,
+	ENTRY("readObject", "(", TASKS "keep", "t"),
+	AROUND("post", "()", TASKS "timerPosting"),
+	CLASS("java.desktop/sun/awt/image/InputStreamImageSource"),
+	KEEPS_CODE,
+	AROUND("doFetch", "()", TASKS "imageFetching"),
 	CLASS("java.desktop/java/awt/event/InvocationEvent"),
 	ENTRY("<init>", "(Ljava/lang/Object;ILjava/lang/Runnable;Ljava/lang/Object;Ljava/lang/Runnable;", TASKS "eventCreated", "2"),
 	CLASS("java.base/sun/nio/ch/UnixAsynchronousServerSocketChannelImpl"),
@@ -326,23 +361,31 @@ static const struct jdk_hook rows[] = {
 	CLASS("java.base/java/util/Timer"),
 	ENTRY("sched", "(Ljava/util/TimerTask;", TASKS "submit", "0"),
 	CLASS("java.base/java/util/TimerThread"),
-	RUN("mainLoop", TASKS "runTimer"),
+	CALL("mainLoop", "run()V", TASKS "runTimer"),
 	CLASS("java.base/java/util/concurrent/FutureTask"),
 	ADD_FIELD(JDK_ADDED_FIELD),
 	CLASS("java.base/java/util/concurrent/ThreadPoolExecutor"),
 	ENTRY("execute", "(Ljava/lang/Runnable;", TASKS "submit", "0"),
-	RUN("runWorker", TASKS "run"),
+	CALL("runWorker", "run()V", TASKS "run"),
 	CLASS("java.base/java/util/concurrent/ScheduledThreadPoolExecutor"),
 	ENTRY("delayedExecute", "(", TASKS "submit", "0"),
 	CLASS("java.base/java/util/concurrent/ForkJoinTask"),
 	ADD_FIELD(JDK_ADDED_FIELD),
 	ENTRY("doExec", "()", TASKS "forkJoinStart", "t"),
 	EXIT("doExec", "()", TASKS "forkJoinEnd", "t"),
+	ADD_FIELD(JDK_MANAGER_FIELD),
+	CALL("doExec", "exec()Z", POOLS "execute"),
+	CLASS("java.base/java/util/concurrent/CompletableFuture$UniCompletion"),
+	EXIT("<init>", "(Ljava/util/concurrent/Executor;", POOLS "submit", "t0"),
 	CLASS("java.base/java/util/concurrent/ForkJoinPool"),
 	FIELD("factory"),
 	ENTRY_IN(JDK_25, "scheduleDelayedTask", "(", TASKS "scheduleForkJoin", "0t"),
+	ENTRY_IN(JDK_25, "scheduleDelayedTask", "(", POOLS "submit", "0t"),
+	ENTRY_IN(JDK_17, "externalPush", "(" FORK_JOIN_TASK, POOLS "submit", "0t"),
+	ENTRY_IN(JDK_21 | JDK_25, "lazySubmit", "(" FORK_JOIN_TASK, POOLS "submit", "0t"),
 	CLASS("java.base/java/util/concurrent/ForkJoinPool$WorkQueue"),
 	ENTRY("push", "(" FORK_JOIN_TASK "Ljava/util/concurrent/ForkJoinPool;", TASKS "push", "01"),
+	ENTRY("push", "(" FORK_JOIN_TASK "Ljava/util/concurrent/ForkJoinPool;", POOLS "submit", "01"),
 	ENTRY_IN(JDK_17, "lockedPush", "(" FORK_JOIN_TASK, TASKS "fork", "0"),
 };
 /* clang-format on */

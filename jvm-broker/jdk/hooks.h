@@ -14,7 +14,7 @@ enum jdk_hook_kind {
 	JDK_HOOK_CLASS,    /* the following rows are about this "module/binary name" */
 	JDK_HOOK_ENTRY,    /* call the hook first; a result replaces its first argument */
 	JDK_HOOK_EXIT,     /* call the hook before each return; a result replaces 'r' */
-	JDK_HOOK_RUN,      /* call the hook in place of each run() */
+	JDK_HOOK_CALL,     /* call the hook in place of each call of 'constant', a name and its descriptor */
 	JDK_HOOK_BODY,     /* call the hook in place of the whole method */
 	JDK_HOOK_AROUND,   /* the hook gets the method as a handle, and its arguments as an array (wrap.h) */
 	JDK_HOOK_GUARDED,  /* the class sees the SecurityManager that applications see */

@@ -218,16 +218,19 @@ static bool method_is_intrinsic(const struct classfile *class, const struct clas
 	return false;
 }
 
-static bool instruction_calls_run(const struct classfile *class, const uint8_t *instruction)
+static bool instruction_calls(const struct classfile *class, const uint8_t *instruction, const char *callee)
 {
+	const size_t name_len = strcspn(callee, "(");
 	struct classfile_reference_parts parts;
 
-	return (*instruction == CLASSFILE_OP_INVOKEVIRTUAL || *instruction == CLASSFILE_OP_INVOKEINTERFACE) &&
-	       !classfile_reference(class, classfile_u16(instruction + 1), &parts) &&
-	       CLASSFILE_TEXT_IS(parts.name, "run") && CLASSFILE_TEXT_IS(parts.descriptor, "()V");
+	if (*instruction < CLASSFILE_OP_INVOKEVIRTUAL || *instruction > CLASSFILE_OP_INVOKEINTERFACE)
+		return false;
+	if (classfile_reference(class, classfile_u16(instruction + 1), &parts))
+		return false;
+	return classfile_text_is(parts.name, callee, name_len) && text_is(parts.descriptor, callee + name_len);
 }
 
-/* Hooks each return or each call of run(). Returns how many there are, or -errno. */
+/* Hooks each return or each call of the row's callee. Returns how many there are, or -errno. */
 static int method_hook_sites(struct patch *patch, uint16_t index, const struct jdk_hook *row, const struct call *call)
 {
 	struct classfile_code code;
@@ -243,7 +246,7 @@ static int method_hook_sites(struct patch *patch, uint16_t index, const struct j
 		    *instruction <= CLASSFILE_OP_RETURN)
 			ret = rewrite_insert(&patch->rewrite, index, (uint16_t)pc, REWRITE_BEFORE, call->stack,
 					     call->code, call->len);
-		else if (row->kind == JDK_HOOK_RUN && instruction_calls_run(&patch->class, instruction))
+		else if (row->kind == JDK_HOOK_CALL && instruction_calls(&patch->class, instruction, row->constant))
 			/* the zeros after the call are nop */
 			ret = rewrite_patch(&patch->rewrite, (uint32_t)(instruction - patch->class.data), call->code,
 					    len);
@@ -279,7 +282,7 @@ static int method_hook(struct patch *patch, uint16_t index, const struct jdk_hoo
 	ret = callee_resolve(patch, row, &callee);
 	if (ret)
 		return ret;
-	if (row->kind == JDK_HOOK_RUN)
+	if (row->kind == JDK_HOOK_CALL)
 		call_put(&call, CLASSFILE_OP_INVOKESTATIC, callee.constant);
 	else if (row->kind != JDK_HOOK_AROUND && !call_build(&patch->class, method, row, callee, &call))
 		return patch_fail(patch, row->member, "the method's parameters do not match the hook");

@@ -12,7 +12,7 @@
 	{ JDK_HOOK_ENTRY, releases, member, parameters, hook, arguments }
 #define ENTRY(member, parameters, hook, arguments) ENTRY_IN(JDK_ALL, member, parameters, hook, arguments)
 #define EXIT(member, parameters, hook, arguments) { JDK_HOOK_EXIT, JDK_ALL, member, parameters, hook, arguments }
-#define RUN(member, hook) { JDK_HOOK_RUN, JDK_ALL, member, "(", hook, "" }
+#define CALL(member, callee, hook) { JDK_HOOK_CALL, JDK_ALL, member, "(", hook, "", callee }
 #define EXEMPT(member) { JDK_HOOK_EXEMPT, 0, member, "(", NULL, NULL }
 #define COMPLETE(type) { JDK_HOOK_COMPLETE, 0, "", type, NULL, NULL }
 #define FIELD(member) { JDK_HOOK_FIELD, JDK_ALL, member, "", NULL, NULL }

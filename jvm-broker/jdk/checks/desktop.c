@@ -173,8 +173,6 @@ static const struct jdk_hook rows[] = {
 	/* Work that runs later */
 	CLASS("java.desktop/java/awt/AWTEvent"),
 	KEEPS_CONTEXT,
-	CLASS("java.desktop/java/awt/EventQueue"),
-	AROUND("dispatchEventImpl", "(", KEPT "dispatching"),
 	CLASS("java.desktop/java/awt/Component"),
 	KEEPS_CONTEXT,
 	ENTRY("readObject", "(", KEPT "keep", "t"),
@@ -188,7 +186,6 @@ static const struct jdk_hook rows[] = {
 	CLASS("java.desktop/javax/swing/Timer"),
 	KEEPS_CONTEXT,
 	ENTRY("readObject", "(", KEPT "keep", "t"),
-	AROUND("post", "()", KEPT "asCreator"),
 	CLASS("java.desktop/javax/swing/UIDefaults$ProxyLazyValue"),
 	KEEPS_CONTEXT,
 	AROUND("createValue", "(", KEPT "withCreator"),

@@ -2,6 +2,8 @@
 /* The checks of JDK 17's SecurityManager on logging and management. */
 #include "jvm-broker/jdk/checks/rows.h"
 
+#define CALL_AS "callAs(" SUBJECT "Ljava/util/concurrent/Callable;)Ljava/lang/Object;"
+#define CONNECTOR "DvmConnectorChecks."
 #define MANAGEMENT(name) "java.lang.management.ManagementPermission " name
 #define RECORDER(name) "jdk.jfr.FlightRecorderPermission " name
 
@@ -68,12 +70,11 @@ static const struct jdk_hook rows[] = {
 	CHECK("releaseMBeanServer", "(", "javax.management.MBeanServerPermission releaseMBeanServer"),
 	CLASS("java.management/com/sun/jmx/mbeanserver/JmxMBeanServer"),
 	FIELD("mbsInterceptor"),
-	ENTRY("registerMBean", "(", OBJECTS "mbeanRegistering", "01"),
 	ENTRY("createMBean", "(", OBJECTS "mbeanRegistering", "01"),
 	ENTRY_WITH("createMBean", "(" STRING, OBJECTS "mbeanClass", "c0", "instantiate"),
 	ENTRY_WITH("instantiate", "(" STRING, OBJECTS "mbeanClass", "c0", "instantiate"),
 	ENTRY_WITH("getAttribute", "(", OBJECTS "mbeanMember", "ct01", "getAttribute"),
-	ENTRY_WITH("getAttributes", "(", OBJECTS "mbeanMember", "ct01", "getAttribute"),
+	ENTRY("getAttributes", "(", OBJECTS "attributesReading", "1t0"),
 	ENTRY_WITH("setAttribute", "(", OBJECTS "mbeanMember", "ct01", "setAttribute"),
 	ENTRY_WITH("setAttributes", "(", OBJECTS "mbeanMember", "ct01", "setAttribute"),
 	ENTRY_WITH("invoke", "(", OBJECTS "mbeanMember", "ct01", "invoke"),
@@ -93,10 +94,21 @@ static const struct jdk_hook rows[] = {
 	CLASS("java.management/com/sun/jmx/interceptor/DefaultMBeanServerInterceptor"),
 	ENTRY_WITH("objectInstancesFromFilteredNamedObjects", "(", OBJECTS "mbeansFound", "0ct", "queryMBeans"),
 	ENTRY_WITH("objectNamesFromFilteredNamedObjects", "(", OBJECTS "mbeansFound", "0ct", "queryNames"),
+	ENTRY("registerObject", "(" STRING, OBJECTS "mbeanRegistering", "02"),
+	EXIT("preRegister", "(", OBJECTS "mbeanNamed", "r02"),
 	ENTRY("registerObject", "(" STRING "Ljava/lang/Object;", OBJECTS "mbeanAdding", "1"),
 	CLASS("java.management/com/sun/jmx/remote/internal/ServerNotifForwarder"),
 	FIELD("mbeanServer"),
-	ENTRY_WITH("addNotificationListener", "(", OBJECTS "remotelyListening", "ct0", "addNotificationListener"),
+	FIELD("checkNotificationEmission"),
+	ENTRY_WITH("addNotificationListener", "(", CONNECTOR "listening", "ct0", "addNotificationListener"),
+	ENTRY_WITH("removeNotificationListener", "(Ljavax/management/ObjectName;[", CONNECTOR "listening", "ct0",
+		   "removeNotificationListener"),
+	EXIT("allowNotificationEmission", "(", CONNECTOR "emitting", "rt0"),
+	CLASS("java.management.rmi/javax/management/remote/rmi/RMIConnectionImpl"),
+	FIELD("subject"),
+	CALL("doOperation", CALL_AS, CONNECTOR "callAs"),
+	CALL("fetchNotifications", CALL_AS, CONNECTOR "callAs"),
+	AROUND("unwrap", "(Ljava/rmi/MarshalledObject;Ljava/lang/ClassLoader;" JAVA_CLASS, CONNECTOR "unwrapping"),
 	CLASS("java.management/javax/management/modelmbean/RequiredModelMBean"),
 	KEEPS_CONTEXT,
 	AROUND("invokeMethod", "(", KEPT "withCreator"),

@@ -79,6 +79,7 @@ static const struct jdk_hook rows[] = {
 	EXIT("invokeUnchecked", "(Ljava/nio/channels/CompletionHandler;", KEPT "handlerReturned", ""),
 	CLASS("java.base/sun/nio/ch/DatagramChannelImpl"),
 	ENTRY("connect", "(" SOCKET_ADDRESS "Z", NETWORK "datagramsExpected", "0"),
+	FIELD("sourceSockAddr"),
 	EXIT("receive", "(Ljava/nio/ByteBuffer;Z", NETWORK "received", "rt01"),
 	EXIT("getLocalAddress", "()", HIDING "socketAddress", "r"),
 	CLASS("java.base/java/net/URL"),

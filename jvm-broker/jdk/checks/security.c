@@ -94,6 +94,11 @@ static const struct jdk_hook rows[] = {
 	ENTRY_WITH("logout", "(", CHECKS "checkProvider", "ct", "authProvider."),
 	ENTRY_WITH("setCallbackHandler", "(", CHECKS "checkProvider", "ct", "authProvider."),
 
+	/* JDK 25 still makes this check, and would ask a policy of domains about its own initialization. */
+	CLASS("java.xml.crypto/com/sun/org/apache/xml/internal/security/utils/JavaUtils"),
+	BODY_WITH("checkRegisterPermission", "()", CHECKS "checkAlways", "c",
+		  SECURITY("com.sun.org.apache.xml.internal.security.register")),
+
 	/* Secure processing of XML */
 	CLASS("java.xml/com/sun/org/apache/xalan/internal/xsltc/trax/TransformerFactoryImpl"),
 	SECURE("javax.xml.transform.TransformerConfigurationException"),

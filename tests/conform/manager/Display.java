@@ -13,6 +13,8 @@ public class Display extends Detours {
 		Toolkit toolkit = Toolkit.getDefaultToolkit();
 		Frame frame = new Frame();
 		frame.setSize(9, 9);
+		// The focus would arrive at any time, and clearFocusOwner() checks only while there is an owner.
+		frame.setFocusableWindowState(false);
 		frame.setVisible(true);
 		needs("a window", () -> new JFrame().pack());
 		needs("Robot", () -> new Robot().getPixelColor(0, 0));
