@@ -23,7 +23,8 @@ def release(home):
 
 def installed():
 	"""One stock JDK of each supported release, oldest first."""
-	homes = [os.path.realpath(path[:-len("/bin/javac")]) for path in sorted(glob.glob("/usr/lib/jvm/*/bin/javac"))]
+	directory = os.environ.get("OSNC_JVMS", "/usr/lib/jvm")
+	homes = [os.path.realpath(path[:-len("/bin/javac")]) for path in sorted(glob.glob(f"{directory}/*/bin/javac"))]
 	by_release = {release(home): home for home in (*homes, DEFAULT) if os.path.exists(f"{home}/release")}
 	return [by_release[number] for number in RELEASES if number in by_release]
 
