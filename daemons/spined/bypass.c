@@ -15,13 +15,14 @@ static struct {
 	json_t *detached;       /* the reason, by the name of each device with extensions that cannot be attached */
 	json_t *idle;           /* the same for each device whose program in generic mode does not run */
 	json_t *emptied;        /* the same for each device with an extension that has lost its maps' pins */
+	json_t *warnings;       /* the result of bypass_index_warning(), by the name of each device that has one */
 	json_int_t count;       /* of bypasses so far; one that lasts counts once */
 	char last[IF_NAMESIZE]; /* the device of the latest */
 } bypass;
 
 struct bypass_pass {
 	bool renew;
-	json_t *detached, *idle;
+	json_t *detached, *idle, *warnings;
 };
 
 static void bypass_count(const char *device)
@@ -70,20 +71,56 @@ static void bypass_check_generic(const struct link *link, struct bypass_pass *pa
 	keel_log(KEEL_LOG_WARNING, why, "device", link->name, NULL);
 }
 
+/* A device's name need not be UTF-8, and must not hide its bypass. */
+static json_t *bypass_text(const char *text)
+{
+	json_t *string = json_string(text);
+
+	return string ? string : json_string("(not UTF-8)");
+}
+
+json_t *bypass_index_warning(const struct link *link)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	if (!link->reads_index)
+		return NULL;
+	keel_buffer_printf(
+		&text,
+		"the XDP program on %s sees its lower device as ingress_ifindex, so rules for index %u match "
+		"no packet; if it has rules by device, enter them for index %u",
+		link->name, link->index, link->lower);
+	return bypass_text(keel_buffer_text(&text));
+}
+
+/* This does not count as a bypass, since the program's rules may be right. */
+static void bypass_check_index(const struct link *link, struct bypass_pass *pass)
+{
+	json_t *warning = bypass_index_warning(link);
+
+	if (!warning)
+		return;
+	if (!json_object_get(bypass.warnings, link->name))
+		keel_log(KEEL_LOG_WARNING, "a filter may match nothing", "device", link->name, "why",
+			 json_string_value(warning), NULL);
+	json_object_set_new_nocheck(pass->warnings, link->name, warning);
+}
+
 static int bypass_check_device(const struct link *link, void *pass)
 {
 	bypass_check_entry(link, pass);
 	bypass_check_generic(link, pass);
+	bypass_check_index(link, pass);
 	return 0;
 }
 
 int bypass_check(bool renew, struct keel_buffer *error)
 {
-	json_auto_t *detached = json_object(), *idle = json_object();
-	struct bypass_pass pass = { renew, detached, idle };
+	json_auto_t *detached = json_object(), *idle = json_object(), *warnings = json_object();
+	struct bypass_pass pass = { .renew = renew, .detached = detached, .idle = idle, .warnings = warnings };
 	int ret;
 
-	if (!detached || !idle)
+	if (!detached || !idle || !warnings)
 		return -ENOMEM;
 	pin_repair();
 	ret = link_each(bypass_check_device, &pass, error);
@@ -91,6 +128,8 @@ int bypass_check(bool renew, struct keel_buffer *error)
 		return ret;
 	json_decref(bypass.detached);
 	json_decref(bypass.idle);
+	json_decref(bypass.warnings);
+	bypass.warnings = json_incref(warnings);
 	bypass.detached = json_incref(detached);
 	bypass.idle = json_incref(idle);
 	return 0;
@@ -130,19 +169,12 @@ void bypass_exit(void)
 	json_decref(keel_take(bypass.emptied));
 	json_decref(keel_take(bypass.detached));
 	json_decref(keel_take(bypass.idle));
+	json_decref(keel_take(bypass.warnings));
 }
 
 const char *bypass_reason(const struct link *link)
 {
 	return json_string_value(json_object_get(bypass.detached, link->name));
-}
-
-/* A device's name need not be UTF-8, and must not hide its bypass. */
-static json_t *bypass_text(const char *text)
-{
-	json_t *string = json_string(text);
-
-	return string ? string : json_string("(not UTF-8)");
 }
 
 static void bypass_list(json_t *reasons, json_t *list)
@@ -158,8 +190,12 @@ static void bypass_list(json_t *reasons, json_t *list)
 void bypass_describe(json_t *status)
 {
 	const unsigned int unpinned = pin_count_missing();
-	json_t *list = json_array();
+	json_t *list = json_array(), *warnings = json_array(), *warning;
+	const char *device;
 
+	json_object_foreach(bypass.warnings, device, warning)
+		json_array_append(warnings, warning);
+	json_object_set_new(status, "warnings", warnings);
 	bypass_list(bypass.detached, list);
 	bypass_list(bypass.idle, list);
 	bypass_list(bypass.emptied, list);

@@ -16,7 +16,9 @@ void bypass_exit(void);
 
 /* Why the last check could not attach this device, which has extensions; otherwise NULL. Valid until the next check. */
 const char *bypass_reason(const struct link *link);
-/* Adds "bypassed", "bypasses", "last_bypass", "unpinned" and "unpinned_why" to @status. */
+/* Returns a new string if a stock loader's rules for this device's index would match nothing; otherwise NULL. */
+json_t *bypass_index_warning(const struct link *link);
+/* Adds "bypassed", "bypasses", "last_bypass", "unpinned", "unpinned_why" and "warnings" to @status. */
 void bypass_describe(json_t *status);
 
 #endif

@@ -193,8 +193,8 @@ bool carry_is_lent(const struct object_answer *answer, const struct bpf_map *map
 }
 
 /* The kernel decides on an array's index mask at its creation, and root's arrays get one only if they are shared. */
-static bool share_lacks_mask(const struct object_order *order, const struct object_answer *answer,
-			     const struct object_map *old, const struct bpf_map *map)
+bool carry_lacks_mask(const struct object_order *order, const struct object_answer *answer,
+		      const struct object_map *old, const struct bpf_map *map)
 {
 	if (!order->trusted || !type_is_array(old->type) || old->is_lent)
 		return false;
@@ -242,17 +242,43 @@ static int carry_give_up(const struct object_order *order, size_t index, const c
 	return -ENOTEMPTY;
 }
 
+const struct object_map *carry_find_pinned(const struct object_order *order, const struct bpf_map *map)
+{
+	for (size_t i = order->olds; i < order->olds + order->pins; i++)
+		if (name_fits(&order->old[i], map))
+			return &order->old[i];
+	return NULL;
+}
+
+static bool map_is_pinned(const struct object_order *order, const struct object_map *old)
+{
+	for (size_t i = order->olds; i < order->olds + order->pins; i++)
+		if (order->old[i].id == old->id)
+			return true;
+	return false;
+}
+
 static int carry_plan(struct bpf_object *object, const struct object_order *order, size_t index,
 		      struct object_answer *answer, struct keel_buffer *error)
 {
 	const struct object_map *old = &order->old[index];
 	struct bpf_map *map = successor_find(object, old);
 	const bool is_ambiguous = map && successor_is_ambiguous(object, order, old, map);
-	const bool lacks_mask = map && share_lacks_mask(order, answer, old, map);
+	const bool lacks_mask = map && carry_lacks_mask(order, answer, old, map);
 
 	/* Every compilation lays the global variables (.bss and the like) out anew, and --set fills a program array. */
 	if (strchr(old->name, '.') || (map && indirect_is_filled(order, map)))
 		return 0;
+	if (!old->borrowed && map_is_pinned(order, old)) {
+		answer->kept++;
+		return 0;
+	}
+	if (map && carry_find_pinned(order, map)) {
+		answer->renewed |= 1ull << index;
+		if (!map_has_entries(old))
+			return 0;
+		return carry_give_up(order, index, "another map is pinned under its name", answer, error);
+	}
 	if (lacks_mask && old->borrowed) {
 		keel_buffer_printf(error,
 				   "cannot share the imported array %s: it has no index mask; "

@@ -16,6 +16,11 @@
 bool carry_is_alike(const struct object_map *old, const struct bpf_map *map);
 /* Whether the manifest in @answer shares the map with another owner. */
 bool carry_is_lent(const struct object_answer *answer, const struct bpf_map *map);
+/* Whether the manifest shares the object's map, while @old is an array that may lack the index mask for that. */
+bool carry_lacks_mask(const struct object_order *order, const struct object_answer *answer,
+		      const struct object_map *old, const struct bpf_map *map);
+/* Returns the pinned map that the object's map is to be, or NULL. */
+const struct object_map *carry_find_pinned(const struct object_order *order, const struct bpf_map *map);
 /* Before the load: shares maps, and plans the rest in @answer. Returns 0, or -errno with @error. */
 int carry_prepare(struct bpf_object *object, const struct object_order *order, struct object_answer *answer,
 		  struct keel_buffer *error);

@@ -229,6 +229,20 @@ static json_t *explain_losses(const json_t *extension)
 	return device_warnings(&link);
 }
 
+static void explain_index(const json_t *extension, struct keel_buffer *out)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	json_auto_t *warning = NULL;
+	struct link link;
+
+	/* A stock loader's program always has this name. */
+	if (strcmp(word(extension, "name"), "xdp") != 0 || link_find(word(extension, "device"), &link, &error))
+		return;
+	warning = bypass_index_warning(&link);
+	if (warning)
+		keel_buffer_printf(out, "; %s", json_string_value(warning));
+}
+
 /* Returns whether the extension cannot run whatever its own state is, and then appends the reason. */
 static bool explain_obstacle(const struct spined *spined, const json_t *extension, struct keel_buffer *out)
 {
@@ -282,6 +296,7 @@ static void explain(struct keel_control_call *call, json_t *request, void *arg)
 	if (!ret) {
 		if (!explain_obstacle(spined, json_array_get(found, 0), &said))
 			explain_extension(json_array_get(found, 0), &said);
+		explain_index(json_array_get(found, 0), &said);
 		json_object_set_new(result, "now", json_string(keel_buffer_text(&said)));
 		explain_note(spined, json_array_get(found, 0), result);
 		json_object_set_new(result, "left_to_host", routers_explain(spined, json_array_get(found, 0)));

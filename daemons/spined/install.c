@@ -13,6 +13,7 @@
 #include "daemons/spined/maps.h"
 #include "daemons/spined/options.h"
 #include "daemons/spined/order.h"
+#include "daemons/spined/order_pin.h"
 #include "daemons/spined/reader.h"
 #include "daemons/spined/retention.h"
 #include "daemons/spined/spined.h"
@@ -24,6 +25,8 @@ static void free_order(struct order *order)
 {
 	LIST_REMOVE(order, link);
 	reader_free(&order->reader);
+	maps_close(order->maps, order->olds + order->pins);
+	keel_buffer_free(&order->object);
 	json_decref(order->request);
 	json_decref(order->kept);
 	json_decref(order->warnings);
@@ -194,17 +197,22 @@ static void order_warn_of_maps(struct order *order, const struct object_answer *
 	}
 }
 
-/* The last line that libbpf or the verifier said is no reason; all of it is for who wrote the extension. */
-static void on_read(const struct object_answer *answer, const int *fds, struct keel_buffer *error, void *arg)
+static void programs_close(const struct object_answer *answer, const int *fds)
 {
-	struct order *order = arg;
+	for (uint32_t i = 0; answer && !answer->status && i < answer->handlers; i++)
+		close(fds[i]);
+}
+
+/* The last line that libbpf or the verifier said is no reason; all of it is for who wrote the extension. */
+static void order_finish(struct order *order, const struct object_answer *answer, const int *fds,
+			 struct keel_buffer *error)
+{
 	struct manifest *manifest = malloc(sizeof(*manifest));
 	struct binding *binding = calloc(SPINE_MANIFEST_MAX, sizeof(*binding));
 	struct kernel_wish wish = { .binding = binding };
 	json_t *result = NULL;
 	int ret = answer ? answer->status : -EIO;
 
-	order->reader = NULL;
 	if (answer && ret)
 		explain_load(ret, answer->said, !order->owner, error);
 	if (!ret && (!manifest || !binding))
@@ -247,30 +255,57 @@ static void on_read(const struct object_answer *answer, const int *fds, struct k
 		device_warn_displaced(&order->device, wish.name, order->warnings);
 		order_warn_of_maps(order, answer);
 	}
+	if (!ret)
+		order_pins_create(order, answer);
 	if (!ret && *answer->warning)
 		json_array_append_new(order->warnings, json_string(answer->warning));
 	if (!ret && json_array_size(order->warnings))
 		json_object_set(result, "warnings", order->warnings);
-	for (uint32_t i = 0; answer && !answer->status && i < answer->handlers; i++)
-		close(fds[i]);
+	programs_close(answer, fds);
 	end_order(order, ret, result, error);
 	free(manifest);
 	free(binding);
 }
 
+static int start_reader(struct order *order);
+
+static void on_read(const struct object_answer *answer, const int *fds, struct keel_buffer *error, void *arg)
+{
+	struct order *order = arg;
+	bool must_reread = false;
+	int ret = 0;
+
+	order->reader = NULL;
+	if (answer)
+		ret = order_pins_open(order, answer, &must_reread, error);
+	if (!ret && !must_reread) {
+		order_finish(order, answer, fds, error);
+		return;
+	}
+	programs_close(answer, fds);
+	if (!ret)
+		ret = start_reader(order);
+	if (!ret)
+		return;
+	if (!error->len)
+		keel_buffer_puts(error, strerror(-ret));
+	end_order(order, ret, NULL, error);
+}
+
 /* ---- the verbs ------------------------------------------------------------------------------------------------- */
 
-static int start_reader(struct order *order, const struct keel_buffer *data, const struct object_map *old, size_t olds)
+static int start_reader(struct order *order)
 {
 	const struct spined_settings *s = order->spined->settings;
 	const struct object_order object = {
-		.data = data->data,
-		.n = data->len,
+		.data = order->object.data,
+		.n = order->object.len,
 		.program = json_string_value(json_object_get(order->request, "program")),
 		.program_kept = json_object_get(order->kept, "program"),
 		.set = json_object_get(order->request, "set"),
-		.old = old,
-		.olds = olds,
+		.old = order->maps,
+		.olds = order->olds,
+		.pins = order->pins,
 		.memory = order->owner ? s->tenant_memory : UINT64_MAX,
 		.discards_maps = json_is_true(json_object_get(order->request, "discard_maps")),
 		.trusted = !order->owner,
@@ -299,14 +334,10 @@ static int begin(struct order *order, struct keel_buffer *error)
 {
 	const json_t *object = json_object_get(order->request, "object");
 	const char *device = json_string_value(json_object_get(order->request, "device"));
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data;
-	struct object_map map[OBJECT_MAPS_MAX];
-	size_t n = 0;
 	int ret;
 
-	keel_buffer_init(&data, 0);
 	if (!device || !json_is_string(object) ||
-	    keel_base64_read(json_string_value(object), json_string_length(object), &data)) {
+	    keel_base64_read(json_string_value(object), json_string_length(object), &order->object)) {
 		keel_buffer_puts(error, "the request needs a device and a base64-encoded object");
 		return -EINVAL;
 	}
@@ -314,14 +345,13 @@ static int begin(struct order *order, struct keel_buffer *error)
 	if (!ret)
 		ret = order_read_number(order->request, "owner", 0, &order->owner, error);
 	if (!ret && order->replace)
-		ret = order_inherit(order, map, &n, error);
+		ret = order_inherit(order, order->maps, &order->olds, error);
 	if (!ret)
 		ret = request_check_set(order->request, error);
 	if (!ret)
-		ret = borrow(order, map, &n, error);
+		ret = borrow(order, order->maps, &order->olds, error);
 	if (!ret)
-		ret = start_reader(order, &data, map, n);
-	maps_close(map, n);
+		ret = start_reader(order);
 	return ret;
 }
 

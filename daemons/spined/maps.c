@@ -18,11 +18,29 @@ struct maps {
 	int error; /* why a map is missing, or 0 */
 };
 
+int maps_describe(int fd, struct object_map *map)
+{
+	struct bpf_map_info info = { 0 };
+
+	if (bpf_obj_get_info_by_fd(fd, &info, &(uint32_t){ sizeof(info) }))
+		return -errno;
+	*map = (struct object_map){
+		.fd = fd,
+		.id = info.id,
+		.type = info.type,
+		.key_size = info.key_size,
+		.value_size = info.value_size,
+		.max_entries = info.max_entries,
+		.flags = info.map_flags,
+	};
+	snprintf(map->name, sizeof(map->name), "%s", info.name);
+	map->is_cut = strlen(map->name) == OBJECT_MAP_CUT;
+	return 0;
+}
+
 static void open_one(uint32_t id, struct maps *maps)
 {
-	struct object_map *map = &maps->map[maps->n];
-	struct bpf_map_info info = { 0 };
-	uint32_t size = sizeof(info);
+	int fd;
 
 	for (size_t i = 0; i < maps->n; i++)
 		if (maps->map[i].id == id)
@@ -31,21 +49,12 @@ static void open_one(uint32_t id, struct maps *maps)
 		maps->error = -E2BIG;
 		return;
 	}
-	*map = (struct object_map){ .fd = bpf_map_get_fd_by_id(id) };
-	if (map->fd < 0 || bpf_obj_get_info_by_fd(map->fd, &info, &size)) {
+	fd = bpf_map_get_fd_by_id(id);
+	if (fd < 0 || maps_describe(fd, &maps->map[maps->n])) {
 		maps->error = -errno;
-		if (map->fd >= 0)
-			close(map->fd);
+		keel_close_at(&fd);
 		return;
 	}
-	snprintf(map->name, sizeof(map->name), "%s", info.name);
-	map->is_cut = strlen(map->name) == OBJECT_MAP_CUT;
-	map->id = id;
-	map->type = info.type;
-	map->key_size = info.key_size;
-	map->value_size = info.value_size;
-	map->max_entries = info.max_entries;
-	map->flags = info.map_flags;
 	maps->n++;
 }
 

@@ -33,5 +33,7 @@ int maps_select(const struct object_map *map, size_t n, int missing, const char 
 void maps_close(struct object_map *map, size_t n);
 /* Opens the map of that name, which is shorter than OBJECT_MAP_CUT; its descriptor is the caller's. 0 or -errno. */
 int maps_take(const json_t *extension, const char *name, struct object_map *out);
+/* Fills @map, which takes the descriptor. Returns 0, or -errno and sets errno. */
+int maps_describe(int fd, struct object_map *map);
 
 #endif

@@ -15,6 +15,7 @@
 #include "daemons/spined/confinement.h"
 #include "daemons/spined/indirect.h"
 #include "daemons/spined/masking.h"
+#include "daemons/spined/object_pin.h"
 #include "daemons/spined/reference.h"
 #include "daemons/spined/variable.h"
 #include "tools/lib/keel/cleanup.h"
@@ -260,11 +261,9 @@ static int maps_prepare(struct bpf_object *object)
 
 	bpf_object__for_each_map(map, object)
 	{
-		/* ordinary programs pin a map to keep it and to reach it, for which there are replace and spinectl map */
-		if (object_has_xdp(object))
-			bpf_map__set_pin_path(map, NULL);
-		if (bpf_map__pin_path(map))
-			return fail(-EPERM, "pinned maps are not supported; spined preserves maps by name");
+		if (bpf_map__pin_path(map) && !object_has_xdp(object))
+			return fail(-EPERM, "pinned maps are not supported without a program in section xdp; "
+					    "spined preserves maps by name");
 		/* libbpf would size it only when it creates it, too late for the comparison */
 		if (bpf_map__type(map) == BPF_MAP_TYPE_PERF_EVENT_ARRAY && !bpf_map__max_entries(map))
 			bpf_map__set_max_entries(map, (uint32_t)libbpf_num_possible_cpus());
@@ -411,6 +410,7 @@ static int load(const struct object_order *order, int *fds, struct keel_buffer *
 	LIBBPF_OPTS(bpf_object_open_opts, options, .object_name = "extension");
 	struct loading loading = { .order = order };
 	struct bpf_program *loaded[OSNC_SPINE_HANDLERS_MAX] = { NULL };
+	struct bpf_map *pinned[OBJECT_MAPS_MAX] = { NULL };
 	struct bpf_object *object;
 	int ret = take_notes(order->data, order->n);
 
@@ -430,7 +430,11 @@ static int load(const struct object_order *order, int *fds, struct keel_buffer *
 	if (!ret)
 		ret = maps_prepare(object);
 	if (!ret)
+		ret = object_pins_list(object, order, answer, pinned, error);
+	if (!ret)
 		ret = carry_prepare(object, order, answer, error);
+	if (!ret)
+		ret = object_pins_reuse(pinned, order, answer, error);
 	if (!ret)
 		ret = values_set(object, order, false, error);
 	if (!ret)
@@ -439,6 +443,8 @@ static int load(const struct object_order *order, int *fds, struct keel_buffer *
 		ret = values_set(object, order, true, error);
 	if (!ret)
 		ret = carry_finish(object, order, answer, error);
+	if (!ret)
+		ret = object_pins_identify(pinned, answer);
 	if (ret)
 		return ret;
 	if (!loading.prepared)

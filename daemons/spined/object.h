@@ -13,7 +13,9 @@
 #define OBJECT_MAP_CUT 15   /* bytes of a name that the kernel keeps */
 #define OBJECT_SAID 6144    /* octets of what libbpf and the verifier said last */
 
-/* A map of the extension that is to be replaced, or of one that lends it. */
+#define OBJECT_PIN_ROOT "/sys/fs/bpf/" /* libbpf's default for the maps that are pinned by name */
+
+/* A map of the extension that is to be replaced, of one that lends it, or a pinned one. */
 struct object_map {
 	char name[OBJECT_MAP_NAME];
 	uint32_t type, key_size, value_size, max_entries, flags;
@@ -33,6 +35,7 @@ struct object_order {
 	struct json_t *set;  /* the values of --set by name, all strings; or NULL */
 	const struct object_map *old;
 	size_t olds;
+	size_t pins;         /* further elements of old: the pinned maps that the object names */
 	uint64_t memory;     /* octets that its maps may hold when they are full */
 	uint32_t processors; /* that the machine may have: the child cannot see that */
 	bool discards_maps;  /* --discard-maps */
@@ -64,6 +67,8 @@ struct object_answer {
 	struct object_handler handler[OSNC_SPINE_HANDLERS_MAX];
 	struct spine_note note[SPINE_MANIFEST_MAX];
 	struct object_map_name map_name[OBJECT_MAPS_MAX];
+	/* The maps that are declared as pinned by name, up to an empty name. After a failure, the IDs are 0. */
+	struct object_map_name pin[OBJECT_MAPS_MAX];
 	char said[OBJECT_SAID]; /* ends in a NUL */
 };
 

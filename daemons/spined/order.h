@@ -19,6 +19,10 @@ struct order {
 	json_t *warnings;                       /* array of texts */
 	json_t *map_names;                      /* for the note; see maps_record_names() */
 	struct object_map old[OBJECT_MAPS_MAX]; /* of the extension that is replaced; their descriptors are closed */
+	struct keel_buffer object;              /* the file */
+	/* Open for the readers: the inherited and imported maps, and then the pinned ones. */
+	struct object_map maps[2 * OBJECT_MAPS_MAX];
+	size_t olds, pins;
 	struct reader *reader;
 	struct link device;
 	uint32_t owner;

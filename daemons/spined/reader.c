@@ -89,15 +89,15 @@ static void child_report_call(int number, siginfo_t *info, void *context)
 static void child(int socket, struct object_order order)
 {
 	static struct object_answer answer;
-	static struct object_map map[OBJECT_MAPS_MAX];
+	static struct object_map map[2 * OBJECT_MAPS_MAX];
 	static int fds[OSNC_SPINE_HANDLERS_MAX];
 	struct keel_buffer error;
 	int ret;
 
 	keel_buffer_init(&error, 0);
-	order.old = memcpy(map, order.old, order.olds * sizeof(*map));
+	order.old = memcpy(map, order.old, (order.olds + order.pins) * sizeof(*map));
 	sigaction(SIGSYS, &(struct sigaction){ .sa_sigaction = child_report_call, .sa_flags = SA_SIGINFO }, NULL);
-	ret = arrange(socket, map, order.olds);
+	ret = arrange(socket, map, order.olds + order.pins);
 	if (!ret)
 		ret = confine(&error);
 	if (ret) {
@@ -179,8 +179,10 @@ static void on_answer(evutil_socket_t socket, short what, void *arg)
 	} else {
 		answer->said[sizeof(answer->said) - 1] = '\0';
 		answer->warning[sizeof(answer->warning) - 1] = '\0';
-		for (size_t i = 0; i < OBJECT_MAPS_MAX; i++)
+		for (size_t i = 0; i < OBJECT_MAPS_MAX; i++) {
 			answer->map_name[i].name[OBJECT_MAP_NAME - 1] = '\0';
+			answer->pin[i].name[OBJECT_MAP_NAME - 1] = '\0';
+		}
 		for (size_t i = 0; i < answer->handlers; i++)
 			answer->handler[i].function[sizeof(answer->handler[i].function) - 1] = '\0';
 	}

@@ -14,6 +14,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Log level: error, warning, notice, info (one line per change) or debug." },
 	{ "pins", KEEL_SETTING_STRING, AT(pins), "/sys/fs/bpf/spine", .restart = true,
 	  .help = "The bpffs directory in which the links of entry programs are pinned." },
+	{ "pin_maps", KEEL_SETTING_BOOL, AT(pin_maps), "false",
+	  .help = "Create the missing pins of the maps that root's XDP programs declare as pinned by name." },
 	{ "load_time", KEEL_SETTING_SECONDS, AT(load_seconds), "1m", 1, 3600,
 	  .help = "Time limit for loading and verifying the programs of one object file." },
 	{ "device_wait", KEEL_SETTING_SECONDS, AT(device_wait_seconds), "0s", 0, 60,

@@ -16,6 +16,7 @@ enum router_bypass {
 struct spined_settings {
 	int log_level;
 	char *pins;
+	bool pin_maps;
 	uint64_t load_seconds;
 	char *control_path, *control_group;
 	bool tenant_device;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 SPINED := $(patsubst %,daemons/spined/%.c,arguments binding bypass carry claim confinement control device entry explain indirect install kernel link \
-	loan main manifest map_channel maps masking match metrics object options order pin reader reference restore retention router routers settings stand_in steering \
+	loan main manifest map_channel maps masking match metrics object object_pin options order order_pin \
+	pin reader reference restore retention router routers settings stand_in steering \
 	traffic variable watch yield) $(SPINED_ROUTE) tools/spinectl/element.c
 ifneq ($(HAVE_BPF),)
 $(eval $(call program,spined,$(SPINED),keel,libbpf libelf libevent libevent_pthreads libnl-genl-3.0 libconfig jansson libsystemd,))
@@ -8,7 +9,7 @@ $(eval $(call skeletons,$(B)/daemons/spined/entry.o,bpf/ext/spine_entry))
 $(eval $(call skeletons,$(B)/daemons/spined/stand_in.o,bpf/ext/spine_closed))
 $(eval $(call install_program,spined,$(SBINDIR)))
 $(eval $(call install,daemons/spined/spined.service,$(UNITDIR),644))
-$(eval $(call install_settings,spined,osnc,tenant.device=true tenant.confine=true device_wait=10s))
+$(eval $(call install_settings,spined,osnc,tenant.device=true tenant.confine=true device_wait=10s pin_maps=true))
 endif
 
 # Array initialisers that map the C library's system call numbers to their names.

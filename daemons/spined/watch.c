@@ -62,6 +62,7 @@ static int survey_add(const struct link *link, void *arg)
 	keel_buffer_append(&survey->programs, &link->xdp, sizeof(link->xdp));
 	keel_buffer_append(&survey->programs, &link->count, sizeof(link->count));
 	keel_buffer_append(&survey->programs, &link->has_idle_program, sizeof(link->has_idle_program));
+	keel_buffer_append(&survey->programs, &link->reads_index, sizeof(link->reads_index));
 	return keel_buffer_append(&survey->programs, &lower.program, sizeof(lower.program));
 }
 

@@ -73,9 +73,10 @@ struct spine_extension {
 	struct timer_list tick;
 	u32 sid; /* for the access policy; OSNC_SID_EXTENSION: it came before there was one */
 	struct spine_relabel relabel;
-	bool barred; /* the policy does not let it run on its device any more */
-	bool exempt; /* its packet handler may be unbounded */
-	bool stock;  /* a stock loader has attached its program to the spine device */
+	bool barred;      /* the policy does not let it run on its device any more */
+	bool exempt;      /* its packet handler may be unbounded */
+	bool stock;       /* a stock loader has attached its program to the spine device */
+	bool reads_index; /* see spine_loader_reads_index() */
 	char name[OSNC_SPINE_NAME_MAX];
 	u32 owner;
 	u32 priority;

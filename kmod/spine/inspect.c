@@ -6,6 +6,7 @@
 #include <linux/mm.h>
 #include <linux/netlink.h>
 #include <linux/slab.h>
+#include <net/xdp.h>
 
 #include "kmod/spine/callable.h"
 #include "kmod/spine/core/contract.h"
@@ -223,6 +224,32 @@ bool spine_inspect_calls(const struct bpf_prog *prog, const char *helper)
 			continue;
 		sprint_symbol_no_offset(symbol, (unsigned long)__bpf_call_base + (long)prog->insnsi[i].imm);
 		if (!strcmp(symbol, helper))
+			return true;
+	}
+	return false;
+}
+
+static bool instruction_is_load(const struct bpf_insn *insn, u8 size, s16 offset)
+{
+	return insn->code == (BPF_LDX | BPF_MEM | size) && insn->off == offset;
+}
+
+/* The verifier has rewritten the access as three loads: packet->rxq->dev->ifindex. */
+static bool instructions_load_index(const struct bpf_insn *insn)
+{
+	return instruction_is_load(&insn[0], BPF_SIZEOF(void *), offsetof(struct xdp_buff, rxq)) &&
+	       instruction_is_load(&insn[1], BPF_SIZEOF(void *), offsetof(struct xdp_rxq_info, dev)) &&
+	       instruction_is_load(&insn[2], BPF_W, offsetof(struct net_device, ifindex));
+}
+
+bool spine_inspect_reads_index(const struct bpf_prog *prog)
+{
+	u32 i;
+
+	for (i = 0; i < prog->len; i++) {
+		if (prog->insnsi[i].code == (BPF_JMP | BPF_TAIL_CALL))
+			return true;
+		if (i + 2 < prog->len && instructions_load_index(&prog->insnsi[i]))
 			return true;
 	}
 	return false;

@@ -19,6 +19,9 @@ bool spine_inspect_reaches(const struct bpf_prog *prog);
 /* Whether a verified program calls the helper with this kernel symbol. */
 bool spine_inspect_calls(const struct bpf_prog *prog, const char *helper);
 
+/* Whether a verified XDP program reads ingress_ifindex, or makes a tail call to a program that might. */
+bool spine_inspect_reads_index(const struct bpf_prog *prog);
+
 /* Sets the message of @extack, which may be NULL, to the word and the text of @refusal. */
 void spine_inspect_explain(u32 refusal, struct netlink_ext_ack *extack);
 

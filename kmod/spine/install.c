@@ -195,6 +195,7 @@ static int install_program(struct spine_device *device, struct bpf_prog *prog, s
 	if (!extension)
 		return -ENOMEM;
 	extension->stock = true;
+	extension->reads_index = spine_loader_reads_index(prog);
 	bpf_prog_inc(prog);
 	ret = spine_extension_add(extension, &handler, &finding, extack);
 	if (!ret)
@@ -203,6 +204,8 @@ static int install_program(struct spine_device *device, struct bpf_prog *prog, s
 		ret = spine_label_recall(extension, device, extack);
 	if (!ret)
 		ret = spine_install(device, extension, &installation, &finding, extack);
+	if (!ret && extension->reads_index)
+		spine_loader_report_index(device, prog);
 	/* loaders other than ip(8) hide the extended acknowledgement */
 	if (finding.refusal && net_ratelimit())
 		netdev_notice(device->dev, "XDP program %s refused at instruction %u: %s: %s\n", prog->aux->name,

@@ -99,21 +99,78 @@ static int descriptor_successor(const void *data, struct file *file, unsigned in
 	return fd + 1;
 }
 
-/* No exported function leads from libxdp's dispatcher to its members, but the loader has them open. */
+/*
+ * No exported function leads from libxdp's dispatcher to its members, but the loader has them open. Returns a reference
+ * to the first one from descriptor *@next on, or NULL.
+ */
+static struct bpf_prog *member_get_next(int *next)
+{
+	while ((*next = iterate_fd(current->files, *next, descriptor_successor, NULL))) {
+		struct bpf_prog *member = bpf_prog_get_type_dev(*next - 1, BPF_PROG_TYPE_EXT, false);
+
+		if (!IS_ERR(member))
+			return member;
+	}
+	return NULL;
+}
+
 static bool members_complete_ports(const struct spine_device *device)
 {
 	bool is_complete = true;
+	struct bpf_prog *member;
 	int next = 0;
 
-	while (is_complete && (next = iterate_fd(current->files, next, descriptor_successor, NULL))) {
-		struct bpf_prog *member = bpf_prog_get_type_dev(next - 1, BPF_PROG_TYPE_EXT, false);
-
-		if (IS_ERR(member))
-			continue;
+	while (is_complete && (member = member_get_next(&next))) {
 		is_complete = program_complete_ports(member, device);
 		bpf_prog_put(member);
 	}
 	return is_complete;
+}
+
+/* ---- the device index ------------------------------------------------------------------------------------------ */
+
+/* xdp-forward uses the index only for route lookups, which need the lower device's. */
+static bool program_reads_index(const struct bpf_prog *prog)
+{
+	return !str_has_prefix(prog->aux->name, FORWARDER_PREFIX) && spine_inspect_reads_index(prog);
+}
+
+bool spine_loader_reads_index(const struct bpf_prog *prog)
+{
+	bool reads = program_reads_index(prog), has_members = false;
+	struct bpf_prog *member;
+	int next = 0;
+
+	if (!spine_freplace_detect(prog))
+		return reads;
+	while ((member = member_get_next(&next))) {
+		has_members = true;
+		reads |= program_reads_index(member);
+		bpf_prog_put(member);
+	}
+	/* A replacement in generic mode is installed by a worker, which cannot see the members. */
+	return reads || !has_members;
+}
+
+void spine_loader_report_index(const struct spine_device *device, const struct bpf_prog *prog)
+{
+	if (net_ratelimit())
+		netdev_notice(device->dev, "XDP program %s sees %s as ingress_ifindex; rules for %s match no packet\n",
+			      prog->aux->name, device->lower->name, device->dev->name);
+}
+
+bool spine_loader_has_index_reader(const struct spine_device *device)
+{
+	const struct spine_set *set;
+	bool found = false;
+	u32 i;
+
+	rcu_read_lock();
+	set = rcu_dereference(device->set);
+	for (i = 0; set && i < set->count; i++)
+		found |= set->extension[i]->reads_index;
+	rcu_read_unlock();
+	return found;
 }
 
 /* ---- refusals -------------------------------------------------------------------------------------------------- */

@@ -17,6 +17,16 @@
 int spine_loader_prepare(const struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack);
 
 /*
+ * Whether @prog or a program behind it may read ingress_ifindex. It gets the lower device's index, while its loader may
+ * store rules under the spine device's. In the loader's task.
+ */
+bool spine_loader_reads_index(const struct bpf_prog *prog);
+/* Logs that such a program has been installed. */
+void spine_loader_report_index(const struct spine_device *device, const struct bpf_prog *prog);
+/* Whether such a program runs on @device. */
+bool spine_loader_has_index_reader(const struct spine_device *device);
+
+/*
  * After an unbounded @handler has redirected @packet. Returns XDP_REDIRECT, or XDP_DROP if the target is a socket of
  * the spine device, which has then got a copy.
  */

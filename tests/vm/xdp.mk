@@ -21,4 +21,4 @@ $(XDP_LRUS): build/bpf/tests/vm/xdp/lru-%.bpf.o: tests/vm/xdp/lists.bpf.c build/
 	@mkdir -p $(@D)
 	$(Q)$(CCACHE) $(BPF_CLANG) $(BPFFLAGS) -DLRU=$* -c -o $@ $<
 
-vm-programs: $(XDP_VARIANTS) $(XDP_LISTS) $(XDP_LRUS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,forward generic kinds lists mistakes neighbours settable ticking)
+vm-programs: $(XDP_VARIANTS) $(XDP_LISTS) $(XDP_LRUS) $(patsubst %,build/bpf/tests/vm/xdp/%.bpf.o,forward generic ingress kinds lists mistakes neighbours settable ticking)
