@@ -230,6 +230,11 @@ struct sk_buff {
 
 struct bpf_map {
 	enum bpf_map_type map_type;
+	__u32 value_size;
+};
+
+struct bpf_array {
+	char value[0];
 };
 
 struct bpf_prog {
@@ -247,6 +252,21 @@ struct bpf_prog_aux {
 	const char *attach_func_name;
 	struct bpf_map **used_maps;
 	struct bpf_prog *prog;
+	__u32 id;
+	struct {
+		__s32 keyring_serial;
+		__u8 keyring_type;
+		__u8 verdict;
+	} sig;
+};
+
+struct bpf_verifier_env {
+	bool signature;
+};
+
+/* Older UAPI headers lack this member. */
+union bpf_attr___signed {
+	__u32 fd_array_cnt;
 };
 
 struct bpf_link {

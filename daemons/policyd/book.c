@@ -8,6 +8,7 @@
 
 #include "daemons/policyd/lint/lint.h"
 #include "daemons/policyd/manager.h"
+#include "daemons/policyd/module/keyring.h"
 #include "daemons/policyd/module/signer.h"
 #include "daemons/policyd/saved.h"
 #include "tools/lib/keel/cleanup.h"
@@ -194,8 +195,10 @@ int book_open(struct manager *m, const struct book_source *source, enum manager_
 						  : strerror(-ret));
 	else if (occasion != MANAGER_COMMAND)
 		ret = revocation_apply(m, book, error);
-	if (!ret)
-		ret = book_compile_tables(book, error);
+	if (ret)
+		return ret;
+	keyrings_resolve(&book->engine.keyrings, path, book->warnings);
+	ret = book_compile_tables(book, error);
 	if (ret)
 		return ret;
 	found = lint_policy(&book->engine, &book->devices, path);

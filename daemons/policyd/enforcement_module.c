@@ -7,6 +7,7 @@
 #include "bpf/lsm/bytecode.skel.h"
 #include "bpf/lsm/module.skel.h"
 #include "daemons/policyd/enforcement_private.h"
+#include "daemons/policyd/module/keyring.h"
 #include "tools/lib/keel/cleanup.h"
 
 static const struct part {
@@ -35,10 +36,12 @@ static int programs_load(const struct enforcement *e, const struct part *part, s
 	*out = bpf_object__open_mem(bytes, size, &options);
 	if (!*out)
 		return -errno;
-	/* the optional programs are those that wait for a label */
+	/* the other optional programs are those that wait for a label */
 	bpf_object__for_each_program(program, *out)
 	{
-		if (!bpf_program__autoload(program))
+		if (!strncmp(bpf_program__name(program), "signed_", strlen("signed_")))
+			bpf_program__set_autoload(program, keyrings_are_supported());
+		else if (!bpf_program__autoload(program))
 			bpf_program__set_autoload(program, enforcement_can_sleep());
 	}
 	bpf_object__for_each_map(map, *out)

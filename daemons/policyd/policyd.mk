@@ -5,13 +5,14 @@ AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer)
 $(eval $(call library,audit,$(AUDIT)))
 $(eval $(call library,policylint,$(patsubst %,daemons/policyd/lint/%.c,lint port symbol)))
 $(eval $(call library,policylower,daemons/policyd/lower/lower.c))
-$(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image installed signer)))
+$(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image installed keyring signer)))
 
 # The programs for the kernel are part of the daemon: without what makes them (bpf/bpf.mk) there is no policyd.
 ifneq ($(HAVE_BPF),)
 POLICYD := $(patsubst %,daemons/policyd/%.c,book control enforcement enforcement_label enforcement_module enforcement_pin \
 	enforcement_repeat main manager \
-	meeting mounts preloaded rebuild reclaim record revocation saved selftest settings spine trial trial_callback trial_module trial_spine)
+	meeting mounts preloaded rebuild reclaim record revocation saved selftest settings spine trial trial_callback trial_module \
+	trial_signature trial_spine)
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement.o,bpf/lsm/access))
 $(eval $(call skeletons,$(B)/daemons/policyd/enforcement_module.o,bpf/lsm/bytecode bpf/lsm/module))
 $(eval $(call program,policyd,$(POLICYD),audit policylint policylower policymodule access policy keel,\

@@ -218,19 +218,36 @@ static void decision_add_device(json_t *event, unsigned target, const char *devi
 	json_object_set_new(event, "object", json_string(keel_buffer_text(&text)));
 }
 
+/* Digests share a SID, but keyrings do not. */
+static void decision_add_bytecode(const struct manager *m, json_t *event, unsigned target, const char *detail)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct policy_object object = { .class = ACCESS_BYTECODE };
+	struct osnc_bytecode_facts facts;
+	char name[sizeof(facts.name)], digest[2 * OSNC_MODULE_DIGEST_SIZE + 1];
+
+	memcpy(&facts, detail, sizeof(facts));
+	if (target < m->labels.count && m->labels.objects[target].class == ACCESS_BYTECODE)
+		object = m->labels.objects[target];
+	keel_hex_encode(facts.digest, sizeof(facts.digest), digest);
+	object.facts[ACCESS_BYTECODE_DIGEST] = digest;
+	policy_object_write(&access_vocabulary, &object, &text);
+	json_object_set_new(event, "object", json_string(keel_buffer_text(&text)));
+	record_sanitize(name, facts.name, sizeof(name));
+	json_object_set_new(event, "program", json_string(name));
+	if (facts.keyring > 0)
+		json_object_set_new(event, "keyring_serial", json_integer(facts.keyring));
+}
+
 /* Adds what the target's SID does not tell: the name of a function or device, or the digest and name of a program. */
 static void decision_add_detail(const struct manager *m, json_t *event, unsigned kind, unsigned target,
 				const char *function)
 {
 	const bool is_device = target < m->labels.count && m->labels.objects[target].class == ACCESS_DEVICE;
-	char name[OSNC_ACCESS_FUNCTION], digest[2 * OSNC_MODULE_DIGEST_SIZE + 1];
+	char name[OSNC_ACCESS_FUNCTION];
 
 	if (kind == OSNC_ACCESS_BYTECODE) {
-		keel_hex_encode(function, OSNC_MODULE_DIGEST_SIZE, digest);
-		json_object_set_new(event, "object", json_sprintf("bytecode digest=\"%s\"", digest));
-		record_sanitize(name, function + OSNC_MODULE_DIGEST_SIZE,
-				OSNC_ACCESS_FUNCTION - OSNC_MODULE_DIGEST_SIZE);
-		json_object_set_new(event, "program", json_string(name));
+		decision_add_bytecode(m, event, target, function);
 	} else if (*function && is_device) {
 		decision_add_device(event, target, function);
 	} else if (*function) {

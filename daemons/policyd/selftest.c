@@ -7,6 +7,7 @@
 #include <sys/prctl.h>
 
 #include "daemons/policyd/manager.h"
+#include "daemons/policyd/module/keyring.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
@@ -104,6 +105,7 @@ static struct trial_scope selftest_find_scope(const struct manager *m)
 
 	if (m->book && m->book->digests.count)
 		scope.bytecode = m->book->digests.entries[0].value;
+	scope.keyrings = m->book && m->book->engine.keyrings.count && keyrings_are_supported();
 	scope.modules = m->book && m->book->modules.count && trial_modules_are_enabled();
 	scope.signatures = scope.modules && trial_signatures_are_optional();
 	return scope;
@@ -127,7 +129,8 @@ void selftest_run(struct manager *m)
 void selftest_follow_policy(struct manager *m)
 {
 	const struct trial_scope scope = selftest_find_scope(m);
-	const bool has_changed = !scope.bytecode != !m->tried.bytecode || scope.modules != m->tried.modules;
+	const bool has_changed = !scope.bytecode != !m->tried.bytecode || scope.modules != m->tried.modules ||
+				 scope.keyrings != m->tried.keyrings;
 
 	if (m->selftest && has_changed)
 		selftest_run(m);

@@ -196,8 +196,24 @@ static int attempt_module_unload(const struct child *child)
 	return trial_module_unload();
 }
 
+static int attempt_signature(const struct child *child)
+{
+	return trial_signature_load();
+}
+
+static int attempt_loader(const struct child *child)
+{
+	return trial_signature_run_loader(true);
+}
+
+static int attempt_uncovered(const struct child *child)
+{
+	return trial_signature_run_loader(false);
+}
+
 /* These stand for a target, and mark the kinds that depend on struct trial_scope. */
 #define TARGET_BYTECODE OSNC_SID_UNLABELLED
+#define TARGET_UNSIGNED OSNC_SID_DEVICE
 #define TARGET_MODULE OSNC_SID_INIT
 #define TARGET_UNTRUSTED OSNC_TRIAL_UNNAMED
 
@@ -210,6 +226,9 @@ static const struct kind {
 	{ "command", attempt_command, OSNC_SID_COMMAND + BPF_PROG_GET_NEXT_ID, OSNC_OP_ISSUE, NULL },
 	{ "program", attempt_program, OSNC_SID_PROGRAM + BPF_PROG_TYPE_XDP, OSNC_OP_LOAD, NULL },
 	{ "bytecode", attempt_program, TARGET_BYTECODE, OSNC_OP_LOAD_BYTECODE, NULL },
+	{ "bytecode-signature", attempt_signature, OSNC_TRIAL_SIGNED, OSNC_OP_LOAD_BYTECODE, NULL },
+	{ "bytecode-loader", attempt_loader, OSNC_TRIAL_SIGNED, OSNC_OP_LOAD_BYTECODE, NULL },
+	{ "bytecode-uncovered", attempt_uncovered, TARGET_UNSIGNED, OSNC_OP_LOAD_BYTECODE, NULL },
 	{ "map", attempt_map, OSNC_SID_MAP + BPF_MAP_TYPE_ARRAY, OSNC_OP_CREATE, NULL },
 	{ "use-map", attempt_map_use, OSNC_SID_MAP + BPF_MAP_TYPE_ARRAY, OSNC_OP_USE_MAP, NULL },
 	{ "helper", attempt_call, OSNC_TRIAL_NAMED, OSNC_OP_USE_FUNCTION, "bpf_get_prandom_u32" },
@@ -241,6 +260,10 @@ static unsigned kind_target(const struct kind *kind, const struct trial_scope *s
 {
 	if (kind->target == TARGET_BYTECODE)
 		return scope->bytecode;
+	if (kind->target == TARGET_UNSIGNED)
+		return scope->keyrings ? scope->bytecode : 0;
+	if (kind->target == OSNC_TRIAL_SIGNED && !scope->keyrings)
+		return 0;
 	if (kind->target == TARGET_MODULE)
 		return scope->modules ? OSNC_TRIAL_NAMED : 0;
 	if (kind->target == TARGET_UNTRUSTED && !scope->signatures)

@@ -14,6 +14,7 @@
 /* The kinds that only some policies mediate. */
 struct trial_scope {
 	unsigned bytecode; /* the SID of the digests that the policy does not list; 0: not mediated */
+	bool keyrings;     /* the policy tests the signatures of bytecode, and the kernel records them */
 	bool modules;
 	bool signatures; /* an untrusted one is left to the policy */
 };
@@ -37,6 +38,14 @@ void trial_spine_run(const struct spine *spine, json_t *results);
 
 /* trial_callback.c: returns the descriptor of an XDP program that has a callback, or -errno. */
 int trial_callback_load(void);
+
+/*
+ * trial_signature.c: these load an XDP program that a throwaway key has signed, or have a signed loader program load it.
+ * Unless @is_covered, that loader takes the instructions from its caller. They return a descriptor or -errno. For the
+ * child only, whose exit releases the key and the descriptors.
+ */
+int trial_signature_load(void);
+int trial_signature_run_loader(bool is_covered);
 
 /* trial_module.c: these load and unload nothing. Each returns 0 if the request got past the policy, or -errno. */
 int trial_module_load_data(void);

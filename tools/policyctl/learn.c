@@ -233,11 +233,11 @@ static int learner_add_domains(struct learner *learner)
 	return status;
 }
 
-static bool group_tests_digests(const struct policy_group *group)
+static bool group_tests_fact(const struct policy_group *group, unsigned class, unsigned fact)
 {
 	for (const struct policy_matcher *m = group ? group->matchers : NULL; m; m = m->next)
 		for (const struct policy_test *test = m->tests; test; test = test->next)
-			if (m->class == ACCESS_MODULE && test->fact == ACCESS_MODULE_DIGEST)
+			if (m->class == class && test->fact == fact)
 				return true;
 	return false;
 }
@@ -253,9 +253,18 @@ static const char *need_put_matcher(const struct learner *learner, const struct 
 	if (object.class == ACCESS_MODULE) {
 		const char *digest = object.facts[ACCESS_MODULE_DIGEST];
 
-		if (digest && (json_object_get(learner->untrusted, digest) || group_tests_digests(group)))
+		if (digest && (json_object_get(learner->untrusted, digest) ||
+			       group_tests_fact(group, ACCESS_MODULE, ACCESS_MODULE_DIGEST)))
 			listed = ACCESS_MODULE_DIGEST;
 		object.facts[listed ? ACCESS_MODULE_NAME : ACCESS_MODULE_DIGEST] = NULL;
+	}
+	/* A signed program goes by its keyring, so that its next version loads too. */
+	if (object.class == ACCESS_BYTECODE && object.facts[ACCESS_BYTECODE_KEYRING]) {
+		object.facts[ACCESS_BYTECODE_SIGNED] = NULL;
+		if (!group_tests_fact(group, ACCESS_BYTECODE, ACCESS_BYTECODE_DIGEST)) {
+			object.facts[ACCESS_BYTECODE_DIGEST] = NULL;
+			listed = ACCESS_BYTECODE_KEYRING;
+		}
 	}
 	object_put_exact(out, &object, listed);
 	if (object.facts[listed])

@@ -8,6 +8,7 @@
 #include "daemons/policyd/access/access.h"
 #include "daemons/policyd/lint/lint.h"
 #include "daemons/policyd/lower/lower.h"
+#include "daemons/policyd/module/keyring.h"
 #include "daemons/policyd/module/signer.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -116,6 +117,7 @@ int run_check(const struct given *given, char **operands, int n, json_t *answer)
 			json_auto_t *found = lint_policy(&book.engine, &book.devices, operands[i]);
 
 			json_array_extend(found, book.warnings);
+			keyrings_resolve(&book.engine.keyrings, operands[i], found);
 			warnings_print(found);
 			json_array_extend(warnings, found);
 			if (!given->json)
@@ -226,6 +228,17 @@ static void exceptions_show(const struct access_call *calls, int count, const st
 	}
 }
 
+/* The answer is the policy's, but this machine may be unable to recognize the signature. */
+static void signature_warn(struct book *book, json_t *answer)
+{
+	json_auto_t *warnings = json_array();
+
+	keyrings_resolve(&book->engine.keyrings, book->path, warnings);
+	warnings_print(warnings);
+	if (json_array_size(warnings))
+		json_object_set(answer, "warnings", warnings);
+}
+
 static int explain(struct book *book, const struct given *given, char **operands, json_t *answer)
 {
 	struct access_call calls[ACCESS_CALLS_MAX];
@@ -240,6 +253,8 @@ static int explain(struct book *book, const struct given *given, char **operands
 	n_calls = book_explain_calls(book, source, &book->labels.objects[target], operation, &found, &lower, calls);
 	if (n_calls < 0)
 		return complain(answer, strerror(-n_calls));
+	if (book->labels.objects[target].class == ACCESS_BYTECODE)
+		signature_warn(book, answer);
 	json_object_set_new(answer, "verdict", json_string(access_verdict_word(found.verdict)));
 	json_object_set_new(answer, "reason", json_string(access_reason_word(found.reason)));
 	json_object_set_new(answer, "recorded", json_boolean(found.recorded));

@@ -63,6 +63,27 @@ static inline bool access_is_any_module(const struct policy_object *object)
 	       !object->facts[ACCESS_MODULE_DIGEST] && !object->facts[ACCESS_MODULE_SIGNED];
 }
 
+enum access_bytecode_fact {
+	ACCESS_BYTECODE_DIGEST,
+	ACCESS_BYTECODE_SIGNED,
+	ACCESS_BYTECODE_KEYRING,
+};
+
+#define ACCESS_KEYRINGS_SYSTEM 3
+#define ACCESS_KEYRINGS_MAX (ACCESS_KEYRINGS_SYSTEM + 16)
+
+struct access_keyring {
+	const char *name;
+	int32_t id;    /* OSNC_KEYRING_*, a serial number, or 0 unless module/keyring.h has found it */
+	unsigned line; /* that first names it */
+};
+
+/* The keyrings that a policy trusts: the system's, and then those that it names. None unless it tests signatures. */
+struct access_keyrings {
+	struct access_keyring keyring[ACCESS_KEYRINGS_MAX];
+	unsigned count;
+};
+
 enum access_option {
 	ACCESS_OPTION_STRICT_PORTS, /* the lack of attach on a named device counts as a ban; see OSNC_DEVICE_BANNED */
 };
@@ -138,16 +159,17 @@ struct access_revocation;
 struct access_engine {
 	const struct policy *policy;
 	struct access_labels *labels;
-	unsigned words;                              /* of a set of groups */
-	uint64_t *direct;                            /* by SID: the groups that hold it */
-	uint64_t *held;                              /* and the capabilities that come with them */
-	unsigned known;                              /* SIDs that were looked at */
-	uint64_t serial;                             /* of the labels at that time */
-	unsigned *domains;                           /* by group: the SID that a transfer to it gives */
-	unsigned *alike, *changed;                   /* matrix.c's own */
-	bool mediates_modules;                       /* the policy has a matcher of that class */
-	bool mediates_imports;                       /* and a rule that names the operation import */
-	bool mediates_bytecode;                      /* the policy has a matcher of that class */
+	unsigned words;            /* of a set of groups */
+	uint64_t *direct;          /* by SID: the groups that hold it */
+	uint64_t *held;            /* and the capabilities that come with them */
+	unsigned known;            /* SIDs that were looked at */
+	uint64_t serial;           /* of the labels at that time */
+	unsigned *domains;         /* by group: the SID that a transfer to it gives */
+	unsigned *alike, *changed; /* matrix.c's own */
+	bool mediates_modules;     /* the policy has a matcher of that class */
+	bool mediates_imports;     /* and a rule that names the operation import */
+	bool mediates_bytecode;    /* the policy has a matcher of that class */
+	struct access_keyrings keyrings;
 	const struct access_revocation *revocations; /* the newest first */
 };
 
@@ -278,8 +300,8 @@ struct access_module_table {
 
 /* Returns NULL if a module can have this value, or else what is expected. */
 const char *access_module_value_check(unsigned fact, const char *value);
-/* The same for the digest of bytecode. */
-const char *access_bytecode_value_check(const char *value);
+/* The same for bytecode. */
+const char *access_bytecode_value_check(unsigned fact, const char *value);
 /* Converts a digest that passed its check. */
 void access_digest_decode(const char *text, uint8_t out[OSNC_MODULE_DIGEST_SIZE]);
 /* Validates the policy's matchers of modules and bytecode. Returns 0, or -EINVAL with "name:line:column: why". */
@@ -295,6 +317,13 @@ int access_modules_compile(struct access_engine *engine, struct keel_arena *aren
 
 /* The same for the kernel's map "digests". */
 int access_bytecode_compile(struct access_engine *engine, struct keel_arena *arena, struct access_module_table *out);
+
+/* Returns 0, or -ENOSPC if the policy names too many. The names stay the policy's. */
+int access_keyrings_list(const struct policy *policy, struct access_keyrings *out);
+/* Returns NULL if no trusted keyring has this name. */
+const struct access_keyring *access_keyring_find(const struct access_keyrings *keyrings, const char *name);
+/* Gives the bytecode in a question the attributes signed and keyring that the kernel would decide on. */
+void access_bytecode_normalize(const struct access_keyrings *keyrings, struct policy_object *bytecode);
 
 /* ---- network devices ------------------------------------------------------------------------------------ */
 

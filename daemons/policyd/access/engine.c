@@ -124,6 +124,8 @@ int access_engine_init(struct access_engine *engine, const struct policy *policy
 	if (!engine->direct || !engine->held || !engine->domains || !engine->alike || !engine->changed)
 		return -ENOMEM;
 	engine_find_mediated(engine);
+	if (access_keyrings_list(policy, &engine->keyrings))
+		return -ENOSPC;
 	for (const struct policy_rule *r = policy->rules; r; r = r->next)
 		if (r->domain) {
 			const struct policy_object domain = { ACCESS_DOMAIN, { r->domain->name } };

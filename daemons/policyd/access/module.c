@@ -10,6 +10,7 @@
 #include "daemons/policyd/access/access.h"
 
 #define VALUES_MAX 8192 /* distinct names, and distinct digests */
+#define KEYRING_NAME_MAX 64
 #define BUCKETS (2 * VALUES_MAX)
 #define DIGEST_DIGITS (2 * OSNC_MODULE_DIGEST_SIZE)
 
@@ -68,8 +69,19 @@ const char *access_module_value_check(unsigned fact, const char *value)
 		       : NULL;
 }
 
-const char *access_bytecode_value_check(const char *value)
+const char *access_bytecode_value_check(unsigned fact, const char *value)
 {
+	static const char name[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
+
+	if (fact == ACCESS_BYTECODE_SIGNED)
+		return access_module_value_check(ACCESS_MODULE_SIGNED, value);
+	if (fact == ACCESS_BYTECODE_KEYRING) {
+		/* A serial number changes at each boot. */
+		if (strlen(value) <= KEYRING_NAME_MAX && text_consists_of(value, name) &&
+		    !text_consists_of(value, "0123456789"))
+			return NULL;
+		return "builtin, secondary, platform, or a keyring's name: up to 64 letters, digits, hyphens and underscores";
+	}
 	if (!access_module_value_check(ACCESS_MODULE_DIGEST, value))
 		return NULL;
 	return "the 64 hexadecimal digits of a SHA-256 digest, as audit records show them";
@@ -80,7 +92,7 @@ static const char *matcher_check(const struct policy_matcher *matcher, const cha
 	for (const struct policy_test *test = matcher->tests; test; test = test->next)
 		for (const struct policy_value *v = test->values; v; v = v->next) {
 			const char *expected = matcher->class == ACCESS_BYTECODE
-						       ? access_bytecode_value_check(v->text)
+						       ? access_bytecode_value_check(test->fact, v->text)
 						       : access_module_value_check(test->fact, v->text);
 
 			*value = v->text;
@@ -92,6 +104,13 @@ static const char *matcher_check(const struct policy_matcher *matcher, const cha
 
 int access_modules_check(const struct policy *policy, const char *name, struct keel_buffer *error)
 {
+	struct access_keyrings keyrings;
+
+	if (access_keyrings_list(policy, &keyrings)) {
+		keel_buffer_printf(error, "%s: a policy can name %d keyrings besides the system's", name,
+				   ACCESS_KEYRINGS_MAX - ACCESS_KEYRINGS_SYSTEM);
+		return -EINVAL;
+	}
 	for (const struct policy_group *group = policy->groups; group; group = group->next)
 		for (const struct policy_matcher *m = group->matchers; m; m = m->next) {
 			const bool is_checked = m->class == ACCESS_MODULE || m->class == ACCESS_BYTECODE;

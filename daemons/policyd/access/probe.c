@@ -60,6 +60,8 @@ static struct policy_object probe_object_get(const struct access_probe *probe, c
 		object.facts[0] = NULL;
 	if (object.class == ACCESS_MODULE && !object.facts[ACCESS_MODULE_SIGNED])
 		object.facts[ACCESS_MODULE_SIGNED] = "no";
+	if (object.class == ACCESS_BYTECODE)
+		access_bytecode_normalize(&probe->origin->keyrings, &object);
 	return object;
 }
 

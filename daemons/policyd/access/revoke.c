@@ -111,6 +111,31 @@ static bool find_operation(struct access_revocation *r, const char *word)
 	return found;
 }
 
+static int bytecode_check(const struct access_engine *engine, const struct policy_object *object,
+			  struct keel_buffer *error)
+{
+	const char *keyring = object->facts[ACCESS_BYTECODE_KEYRING];
+
+	for (unsigned i = 0; i < POLICY_FACTS; i++) {
+		const char *expected = object->facts[i] ? access_bytecode_value_check(i, object->facts[i]) : NULL;
+
+		if (expected) {
+			keel_buffer_printf(error, "\"%s\": expected %s", object->facts[i], expected);
+			return -EINVAL;
+		}
+	}
+	if ((keyring || object->facts[ACCESS_BYTECODE_SIGNED]) && !engine->keyrings.count) {
+		keel_buffer_puts(error, "the policy does not test signatures of bytecode; load one that does first");
+		return -EINVAL;
+	}
+	if (keyring && !access_keyring_find(&engine->keyrings, keyring)) {
+		keel_buffer_printf(error, "the policy does not name the keyring %s, so its programs count as unsigned",
+				   keyring);
+		return -EINVAL;
+	}
+	return 0;
+}
+
 /* Refuses a revocation that the kernel could not enforce, and labels a function that only it names. */
 static int revocation_prepare(struct access_engine *engine, const struct access_revocation *r,
 			      struct keel_buffer *error)
@@ -136,12 +161,8 @@ static int revocation_prepare(struct access_engine *engine, const struct access_
 		keel_buffer_puts(error, "the policy does not mediate bytecode; load one with a bytecode type first");
 		return -EINVAL;
 	}
-	if (object && object->class == ACCESS_BYTECODE && object->facts[0] &&
-	    access_bytecode_value_check(object->facts[0])) {
-		keel_buffer_printf(error, "\"%s\": expected %s", object->facts[0],
-				   access_bytecode_value_check(object->facts[0]));
+	if (object && object->class == ACCESS_BYTECODE && bytecode_check(engine, object, error))
 		return -EINVAL;
-	}
 	if (object && object->class == ACCESS_MODULE && object->facts[ACCESS_MODULE_SIGNER]) {
 		keel_buffer_puts(error, "a revocation cannot name a signer; give the name of the type that tests it");
 		return -EINVAL;

@@ -20,7 +20,7 @@ static const char *const bytecode_operations[] = { OSNC_BYTECODE_OPERATIONS(X) }
 #undef X
 
 static const char *const name_fact[] = { "name" };
-static const char *const digest_fact[] = { "digest" };
+static const char *const bytecode_facts[] = { "digest", "signed", "keyring" };
 static const char *const type_fact[] = { "type" };
 static const char *const process_facts[] = { "exe", "uid", "cgroup", "unit" };
 static const char *const extension_facts[] = { "name", "owner" };
@@ -50,7 +50,9 @@ static const struct policy_class classes[ACCESS_CLASSES] = {
 			    NAMED(module_operations, module_facts),
 			    .caseless = 1u << ACCESS_MODULE_DIGEST | 1u << ACCESS_MODULE_SIGNED },
 	[ACCESS_REGION] = { .name = "region", NAMED(region_operations, type_fact) },
-	[ACCESS_BYTECODE] = { .name = "bytecode", NAMED(bytecode_operations, digest_fact), .caseless = 1 },
+	[ACCESS_BYTECODE] = { .name = "bytecode",
+			      NAMED(bytecode_operations, bytecode_facts),
+			      .caseless = 1u << ACCESS_BYTECODE_DIGEST | 1u << ACCESS_BYTECODE_SIGNED },
 };
 
 static const char *const options[] = { [ACCESS_OPTION_STRICT_PORTS] = "strict-ports" };

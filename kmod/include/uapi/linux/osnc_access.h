@@ -244,6 +244,7 @@ struct osnc_access_subject {
 #define OSNC_TRIAL_NAMED 0xffff   /* for such a task, the target of a trusted module, an import, or trial_name */
 #define OSNC_TRIAL_UNNAMED 0xfffe /* and that of all others */
 #define OSNC_TRIAL_NOTHING 0xfffd /* the target of no operation */
+#define OSNC_TRIAL_SIGNED 0xfffc  /* that of a signed program, unless it is a loader */
 
 /* What was taken back from the policy in force, in its words: the daemon's own. */
 struct osnc_access_revocation {
@@ -261,7 +262,7 @@ enum osnc_access_event {
 	OSNC_ACCESS_TRANSFER, /* source has called target, which acts as another domain meanwhile: for the first time */
 	OSNC_ACCESS_MODULE,   /* a decision about a kernel module */
 	OSNC_ACCESS_UNLOADED, /* the module that a recorded unload-module removed */
-	OSNC_ACCESS_BYTECODE, /* a decision whose "function" holds a program's digest, and then its name */
+	OSNC_ACCESS_BYTECODE, /* a decision whose "function" holds a struct osnc_bytecode_facts */
 };
 
 /* Of the ring buffer "records". */
@@ -314,9 +315,26 @@ struct osnc_access_decision {
 
 /*
  * The map "digests" gives the SID of a BPF program's instructions, under the keys of "modules": OSNC_MODULE_KEY_DIGEST
- * for a listed digest, and OSNC_MODULE_KEY_POLICY, which is present if bytecode is mediated, for all others.
+ * for a listed digest, and OSNC_MODULE_KEY_POLICY, which is present if bytecode is mediated, for all others. That
+ * is the SID of an unsigned program. OSNC_BYTECODE_KEY_SIGNED leads from it to the SID for each trusted keyring.
  */
 #define OSNC_BYTECODE_DIGESTS_MAX 8192
+
+/* A keyring is identified by one of these, or else by its serial number, which is positive. 0: there is no signature. */
+#define OSNC_KEYRING_BUILTIN (-1)
+#define OSNC_KEYRING_SECONDARY (-2)
+#define OSNC_KEYRING_PLATFORM (-3)
+
+struct osnc_bytecode_signature {
+	__u32 unsigned_sid;
+	__s32 keyring;
+};
+
+struct osnc_bytecode_facts {
+	__u8 digest[OSNC_MODULE_DIGEST_SIZE];
+	char name[16];
+	__s32 keyring; /* that verified the signature, whether or not the policy trusts it */
+};
 
 /*
  * The map "devices" gives the SID of a network device. It is an automaton that reads the name from state 0, under the
@@ -343,16 +361,17 @@ struct osnc_access_decision {
  * do digests; a name or digest without an entry has class 0.
  */
 enum osnc_module_key_kind {
-	OSNC_MODULE_KEY_POLICY,  /* present if modules are mediated; the value is 1 if imports are, too */
-	OSNC_MODULE_KEY_NAME,    /* name -> class */
-	OSNC_MODULE_KEY_DIGEST,  /* digest -> class */
-	OSNC_MODULE_KEY_LABEL,   /* classes -> SID; with OSNC_MODULE_ANY_DIGEST if the digest makes no difference */
-	OSNC_MODULE_KEY_UNLOAD,  /* the SID on which unload-module is decided */
-	OSNC_DEVICE_KEY_STEP,    /* step -> state; byte 0 stands for the bytes without an entry */
-	OSNC_DEVICE_KEY_LABEL,   /* step.state -> SID */
-	OSNC_DEVICE_KEY_CLASS,   /* step.state, as an index -> each SID that is a label */
-	OSNC_DEVICE_KEY_UNNAMED, /* step.state; present if only the pattern "*" gives it its label */
-	OSNC_DEVICE_KEY_NAMED,   /* step.state, as a SID -> that SID, if it is the label of a named device */
+	OSNC_MODULE_KEY_POLICY,   /* present if modules are mediated; the value is 1 if imports are, too */
+	OSNC_MODULE_KEY_NAME,     /* name -> class */
+	OSNC_MODULE_KEY_DIGEST,   /* digest -> class */
+	OSNC_MODULE_KEY_LABEL,    /* classes -> SID; with OSNC_MODULE_ANY_DIGEST if the digest makes no difference */
+	OSNC_MODULE_KEY_UNLOAD,   /* the SID on which unload-module is decided */
+	OSNC_DEVICE_KEY_STEP,     /* step -> state; byte 0 stands for the bytes without an entry */
+	OSNC_DEVICE_KEY_LABEL,    /* step.state -> SID */
+	OSNC_DEVICE_KEY_CLASS,    /* step.state, as an index -> each SID that is a label */
+	OSNC_DEVICE_KEY_UNNAMED,  /* step.state; present if only the pattern "*" gives it its label */
+	OSNC_DEVICE_KEY_NAMED,    /* step.state, as a SID -> that SID, if it is the label of a named device */
+	OSNC_BYTECODE_KEY_SIGNED, /* signature -> SID */
 };
 
 struct osnc_device_step {
@@ -375,6 +394,7 @@ struct osnc_module_key {
 		__u8 digest[OSNC_MODULE_DIGEST_SIZE];
 		struct osnc_module_classes classes;
 		struct osnc_device_step step;
+		struct osnc_bytecode_signature signature;
 	};
 };
 
