@@ -44,6 +44,13 @@ def is_arm64(version):
 	return version.endswith("arm64")
 
 
+def cpu_override(version, name):
+	"""Further arguments for QEMU. Linux 7 cannot allocate the task storage of BPF programs without cmpxchg16b."""
+	if name != "tcg" or version.startswith("6."):
+		return []
+	return ["-cpu", ACCELERATORS[name][-1].replace("-cx16", "+cx16")]
+
+
 def full_version(kernel):
 	if is_arm64(kernel):
 		if not os.path.exists(f"{ARM64_ROOT}/complete"):
