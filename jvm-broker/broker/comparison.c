@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "jvm-broker/broker/broker.h"
+#include "jvm-broker/broker/maven.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
@@ -39,13 +41,36 @@ struct comparison {
 	unsigned failures[]; /* by source */
 };
 
+/* A notice of an outage is not a replacement, whose remedy would drop the only good copy. */
+static int download_compare(int fd, const char *path, const struct release *release, struct keel_buffer *why)
+{
+	const size_t len = (size_t)lseek(fd, 0, SEEK_END);
+	uint8_t digest[DIGEST_SHA256_LEN];
+	const void *data = "";
+	bool is_plausible;
+
+	if (len)
+		data = mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (data == MAP_FAILED)
+		return -errno;
+	digest_sha256(data, len, digest);
+	is_plausible = maven_is_plausible(path, data, len);
+	if (len)
+		munmap((void *)data, len);
+	if (!memcmp(digest, release->record.input, sizeof(digest)))
+		return 0;
+	if (is_plausible)
+		return -EEXIST;
+	keel_buffer_puts(why, "the response differs, and does not look like a file with that suffix");
+	return -EPROTO;
+}
+
 /* Returns 0 if upstream has the first bytes, -EEXIST if it has others, or an error of the download. */
 static int release_compare(struct comparison *c, const char *path, const struct release *release,
 			   struct keel_buffer *why)
 {
 	struct cache_name record = release->record;
 	struct upstream_download download = { .name = path, .cancel = &c->comparer->stopping, .record = &record };
-	uint8_t digest[DIGEST_SHA256_LEN];
 	KEEL_AUTO_CLOSE int fd = -1;
 	int ret;
 
@@ -68,10 +93,7 @@ static int release_compare(struct comparison *c, const char *path, const struct 
 		c->failures[record.source] = 0;
 	if (ret)
 		return ret == FETCH_NOT_MODIFIED ? 0 : ret;
-	ret = digest_sha256_file(fd, (uint64_t)lseek(fd, 0, SEEK_END), digest);
-	if (ret)
-		return ret;
-	return memcmp(digest, release->record.input, sizeof(digest)) != 0 ? -EEXIST : 0;
+	return download_compare(fd, path, release, why);
 }
 
 static void finding_add(struct comparison *c, const char *path, const char *state, const char *why)

@@ -301,9 +301,22 @@ static int order_refuse_replaced(const struct order *o, struct keel_buffer *why)
 /* A damaged download must not become the first bytes. */
 static bool order_is_trustworthy(const struct order *o, const uint8_t *data, size_t len)
 {
-	if (o->download.mismatch != DIGEST_KINDS)
+	if (o->download.mismatch != DIGEST_KINDS || o->download.checksum_failed)
 		return false;
 	return o->record.checksums || maven_is_plausible(o->path.name, data, len);
+}
+
+/* A release may have been served before it was kept, as by 0.4.0. That copy must not return after a drop. */
+static void order_forget_earlier_copy(const struct order *o)
+{
+	struct cache_name earlier;
+
+	if (cache_recall(o->all->cache, o->name, &earlier) || !upstream_is_remote(&o->site->upstream, earlier.source))
+		return;
+	if (memcmp(earlier.input, o->record.input, DIGEST_SHA256_LEN) != 0)
+		keel_log(KEEL_LOG_WARNING, "keeping a release that differs from a copy served earlier", "path",
+			 o->path.name, NULL);
+	cache_remember(o->all->cache, o->name, &(struct cache_name){ .source = UPSTREAM_NO_SOURCE });
 }
 
 static int order_keep_release(struct order *o, const uint8_t *data, size_t len, struct keel_buffer *why)
@@ -313,12 +326,14 @@ static int order_keep_release(struct order *o, const uint8_t *data, size_t len, 
 	if (!o->is_release || o->is_kept || !upstream_is_remote(&o->site->upstream, o->record.source))
 		return 0;
 	if (!order_is_trustworthy(o, data, len)) {
-		keel_log(KEEL_LOG_WARNING, "not keeping a release that does not match its checksum or its suffix",
+		keel_log(KEEL_LOG_WARNING, "not keeping a release that its checksum or its suffix does not confirm",
 			 "path", o->path.name, NULL);
 		return 0;
 	}
 	ret = releases_keep(o->all->releases, &o->site->upstream, o->path.name, &o->record, data, len);
 	o->is_kept = !ret;
+	if (o->is_kept)
+		order_forget_earlier_copy(o);
 	if (ret == -EEXIST)
 		return order_refuse_replaced(o, why);
 	return ret;

@@ -357,6 +357,8 @@ static int checksums_fetch(const struct upstream *u, const struct upstream_sourc
 		ret = requests[i].result;
 	}
 	ret = ret ?: checksums_compare(d, requests, kinds, n);
+	if (!ret && !archive && !d->record->checksums)
+		d->checksum_failed = requests[0].result == -EFBIG || !checksum_is_absent(&requests[0]);
 	for (size_t i = 0; i < n; i++) {
 		keel_buffer_free(&urls[i]);
 		keel_buffer_free(&bodies[i]);

@@ -35,6 +35,7 @@ struct upstream_download {
 		*record; /* in: source and validator of the cached copy; out: those of the content, and its checksums */
 	enum digest_kind mismatch; /* out: an upstream checksum that does not match, or DIGEST_KINDS */
 	unsigned retry_after;      /* out: seconds, with -EBUSY */
+	bool checksum_failed; /* out: for a file other than an archive, upstream neither sent nor denied a checksum */
 };
 
 /* Returns 0, or -errno with error. Call upstream_exit in either case. */
