@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 
 /** The settings by which JDK 17 chooses and reads its Policy. One that would have no effect stops the start. */
 final class DvmProvider {
-	private static final String PROPERTY = "policy.provider", COMPATIBLE = "jdk.security.filePermCompat";
+	private static final String PROPERTY = "policy.provider";
 
 	/** An application's Policy is also asked about the relative or absolute counterpart of a file's name. */
 	private static boolean triesOtherPath;
@@ -36,7 +36,7 @@ final class DvmProvider {
 			throw unsupported("sun.security.policy.utf8", "false", "convert the policy files to UTF-8, and remove it");
 		if (isCentral && name() != null)
 			throw unsupported(PROPERTY, name(), "the policy comes from a broker; remove it, or call Policy.setPolicy()");
-		triesOtherPath = Boolean.parseBoolean(System.getProperty(COMPATIBLE, Security.getProperty(COMPATIBLE)));
+		triesOtherPath = "true".equals(System.getProperty("jdk.security.filePermCompat"));
 	}
 
 	/** Returns the site's own Policy, or the given one if the site has none. */

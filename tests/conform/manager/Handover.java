@@ -15,12 +15,17 @@ import javax.security.auth.Subject;
 /** Work that runs on another thread or for another party. This class has all rights, and Novice has few. */
 @SuppressWarnings("removal")
 public class Handover {
-	/** A site's own Policy. */
+	/** A site's own Policy, which refuses the relative names of files. */
 	public static class Closed extends Policy {
 		@Override
 		public boolean implies(ProtectionDomain domain, Permission permission) {
-			return !(permission instanceof FilePermission);
+			return !(permission instanceof FilePermission) || new FilePermission("/-", "read").implies(permission);
 		}
+	}
+
+	/** A site's own log handler. */
+	public static class Journal extends FileHandler {
+		public Journal() throws IOException {}
 	}
 
 	static class Posted extends AWTEvent implements ActiveEvent {
@@ -110,12 +115,29 @@ public class Handover {
 		});
 	}
 
+	/** The user loses the permission for the first of two MBeans, after it has begun to listen to both. */
+	static void emission(MBeanServer platform, MBeanServerConnection client) throws Exception {
+		BlockingQueue<String> received = new LinkedBlockingQueue<>();
+		Map<String, NotificationBroadcasterSupport> sources = new TreeMap<>();
+		for (String key : new String[] { "first", "second" }) {
+			ObjectName name = new ObjectName("news:name=" + key);
+			sources.put(key, new javax.management.timer.Timer());
+			platform.registerMBean(sources.get(key), name);
+			client.addNotificationListener(name, (notification, handback) -> received.add(key), null, null);
+		}
+		Files.writeString(Path.of(".java.policy"), "");
+		Policy.getPolicy().refresh();
+		sources.values().forEach(source -> source.sendNotification(new Notification("news", "test", 1)));
+		show("the first notification", received::take);
+	}
+
 	static void management() throws Exception {
 		MBeanServer platform = ManagementFactory.getPlatformMBeanServer();
 		JMXAuthenticator login = user -> new Subject(true, Set.of(new JMXPrincipal((String) user)), Set.of(), Set.of());
 		java.rmi.server.RMIServerSocketFactory sockets = port -> new ServerSocket(port, 9, InetAddress.getLoopbackAddress());
 		JMXConnectorServer server = JMXConnectorServerFactory.newJMXConnectorServer(new JMXServiceURL("service:jmx:rmi://127.0.0.1"),
-			Map.of(JMXConnectorServer.AUTHENTICATOR, login, "jmx.remote.rmi.server.socket.factory", sockets), platform);
+			Map.of(JMXConnectorServer.AUTHENTICATOR, login, "jmx.remote.rmi.server.socket.factory", sockets,
+				"jmx.remote.x.check.notification.emission", "true"), platform);
 		server.start();
 		ObjectName runtime = new ObjectName("java.lang:type=Runtime"), memory = new ObjectName("java.lang:type=Memory");
 		for (String user : new String[] { "guest", "monitor", "admin" }) {
@@ -137,6 +159,8 @@ public class Handover {
 				return true;
 			});
 		}
+		emission(platform, JMXConnectorFactory.connect(server.getAddress(), Map.of(JMXConnector.CREDENTIALS, "monitor"))
+			.getMBeanServerConnection());
 		for (String chosen : new String[] { "shop:a=b", "other:a=b" })
 			show("a wrapped MBean as " + chosen, () -> Novice.call(() -> platform.registerMBean(new StandardMBean(new Thread(), Runnable.class) {
 				@Override
@@ -166,6 +190,10 @@ public class Handover {
 			}
 			return Logger.getLogger("").getHandlers().length;
 		}));
+	}
+
+	static void handlers() {
+		show("handlers", () -> Novice.call(() -> Logger.getLogger("").getHandlers().length));
 	}
 
 	static void read() {
