@@ -55,6 +55,23 @@ $(B)/etc/%.conf: $(B)/bin/% tools/settings-template.awk
 	$(Q)$< --config /dev/null $(addprefix --set ,$(SETTINGS)) --dump >$@.shipped
 	$(Q)awk -f tools/settings-template.awk $@.defaults $@.shipped >$@
 
+# $(call install_settings_file,FILE,DIRECTORY): the same for a daemon with levels of defaults, whose file is short.
+define install_settings_file
+$(call install,$(B)/etc/$(notdir $(1)),$(SYSCONFDIR)/$(2),644)
+$(B)/etc/$(notdir $(1)): $(1)
+	$(Q)install -D -m 644 $$< $$@
+endef
+
+# $(call install_generated_page,PAGE,PROGRAM): PROGRAM completes Documentation/man/PAGE.in; see tools/lib/keel/manual.h.
+define install_generated_page
+$(call install,$(B)/man/$(1),$(MANDIR)/man$(subst .,,$(suffix $(1))),644)
+programs: $(B)/man/$(1)
+$(B)/man/$(1): Documentation/man/$(1).in $(B)/bin/$(2)
+	$$(say) GEN $$@
+	@mkdir -p $$(@D)
+	$(Q)$(B)/bin/$(2) <$$< >$$@
+endef
+
 $(foreach page,$(wildcard Documentation/man/*.[1-9]),\
 	$(eval $(call install,$(page),$(MANDIR)/man$(subst .,,$(suffix $(page))),644)))
 $(eval $(call install,$(wildcard Documentation/*.md),$(DOCDIR),644))

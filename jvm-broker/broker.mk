@@ -5,8 +5,6 @@ $(eval $(call program,jvm-broker,$(BROKER),change archive rewrite discharge univ
 $(eval $(call install_program,jvm-broker,$(SBINDIR)))
 $(eval $(call install,jvm-broker/broker/jvm-broker.service,$(UNITDIR),644))
 $(eval $(call install,jvm-broker/broker/jvm-broker.conf,$(SYSUSERSDIR),644))
-BROKER_COMMA := ,
-$(eval $(call install_settings,jvm-broker,jvm-broker,serve.mode=attest verify.image=/usr/lib/jvm/default-java/lib/modules \
-	access.networks=127.0.0.0/8$(BROKER_COMMA)::1 central.path=/var/lib/jvm-broker/central console.listen=127.0.0.1:8444 \
-	central.aot=true central.prune_after=30d central.local_code=warn verify.strict=true \
-	limits.client_requests=250 limits.client_connections=2000 limits.least_rate=1k))
+$(eval $(call install_settings_file,jvm-broker/etc/jvm-broker.conf,jvm-broker))
+$(eval $(call program,jvm-broker-manual,jvm-broker/manual/main.c jvm-broker/broker/settings.c,keel))
+$(eval $(call install_generated_page,jvm-broker.conf.5,jvm-broker-manual))

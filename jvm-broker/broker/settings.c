@@ -1,15 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/broker/settings.h"
 
-#include <errno.h>
-#include <string.h>
-
-#include "jvm-broker/broker/domain.h"
-#include "jvm-broker/broker/fetch.h"
-#include "jvm-broker/broker/policy.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/endpoint.h"
-#include "tools/lib/keel/networks.h"
+#include "tools/lib/keel/defaults.h"
 
 #define AT(field) offsetof(struct broker_settings, field)
 
@@ -21,6 +14,8 @@ static const char *const local_code_actions[] = {
 
 /* clang-format off */
 static const struct keel_setting rows[] = {
+	{ KEEL_DEFAULTS_NAME, KEEL_SETTING_CHOICE, AT(defaults), "", .choices = keel_level_names,
+	  .help = "Release whose recommended values apply to the settings that have no explicit value; empty = the values of 0.1, with a warning." },
 	{ "user", KEEL_SETTING_STRING, AT(user), "jvm-broker", .restart = true,
 	  .help = "User to switch to when started as root; empty = stay root." },
 	{ "log_level", KEEL_SETTING_CHOICE, AT(log_level), "info", .choices = levels,
@@ -47,6 +42,7 @@ static const struct keel_setting rows[] = {
 	  .help = "File with a line USER:PASSWORD for each client that may use the repository from any address; empty = none." },
 
 	{ "serve.mode", KEEL_SETTING_CHOICE, AT(mode), "rewrite", .choices = modes,
+	  .since[KEEL_LEVEL_0_2] = "attest",
 	  .help = "attest = verify JARs and serve them unchanged, with a signed attestation; rewrite = verify, instrument and sign them." },
 
 	{ "upstream.from", KEEL_SETTING_STRING, AT(upstream), "/var/lib/jvm-broker/jars",
@@ -73,7 +69,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Time for which a remote file other than a Maven release is served from the cache without revalidation." },
 	{ "upstream.fresh_missing", KEEL_SETTING_SECONDS, AT(fresh_missing), "1m", 0, 31536000,
 	  .help = "Time for which a missing remote file is not requested again; upstream.fresh applies if it is shorter." },
-	{ "upstream.mutable", KEEL_SETTING_STRINGS, AT(mutable), "",
+	{ "upstream.mutable", KEEL_SETTING_STRINGS, AT(mutable), "*",
+	  .since[KEEL_LEVEL_0_5] = "",
 	  .help = "Maven releases that are revalidated like snapshots instead of keeping their first bytes: shell patterns of paths." },
 	{ "upstream.compare_interval", KEEL_SETTING_SECONDS, AT(compare_interval), "1d", 0, 31536000,
 	  .help = "Interval at which the releases that clients have requested meanwhile are compared with upstream; 0 = never." },
@@ -85,6 +82,7 @@ static const struct keel_setting rows[] = {
 	{ "verify.class_path", KEEL_SETTING_STRINGS, AT(class_path), "",
 	  .help = "JARs that clients have on their class path besides the requested one." },
 	{ "verify.strict", KEEL_SETTING_BOOL, AT(strict), "false",
+	  .since[KEEL_LEVEL_0_4] = "true",
 	  .help = "Also verify tar archives, compressed files, JDK images and the classes that a ZIP conceals, and refuse those that cannot be read; otherwise only log them." },
 	{ "verify.tolerated", KEEL_SETTING_STRINGS, AT(tolerated), "",
 	  .help = "Archives that are served although they fail verification, in attest mode with the verdict failed: shell patterns of paths." },
@@ -131,10 +129,13 @@ static const struct keel_setting rows[] = {
 	{ "central.archives", KEEL_SETTING_BOOL, AT(archives), "true",
 	  .help = "Build class-data archives for the applications that dvm-run starts." },
 	{ "central.aot", KEEL_SETTING_BOOL, AT(aot), "false",
+	  .since[KEEL_LEVEL_0_3] = "true",
 	  .help = "Build those archives as AOT caches, with their classes loaded and linked, for Java 25 and later." },
 	{ "central.prune_after", KEEL_SETTING_SECONDS, AT(prune_after), "0", 0, 315360000,
+	  .since[KEEL_LEVEL_0_4] = "30d",
 	  .help = "Time after which dvm-run removes unused JDKs, JARs and archives from its cache; 0 = never." },
 	{ "central.local_code", KEEL_SETTING_CHOICE, AT(local_code), "allow", .choices = local_code_actions,
+	  .since[KEEL_LEVEL_0_4] = "warn",
 	  .help = "What dvm-run does if a command can load code that has not come from the broker: allow, warn or refuse." },
 	{ "console.listen", KEEL_SETTING_STRING, AT(console_listen), "", .restart = true,
 	  .help = "Listen address of the web console, which needs central.path; empty = disabled." },
@@ -159,12 +160,15 @@ static const struct keel_setting rows[] = {
 	{ "limits.waiting", KEEL_SETTING_NUMBER, AT(waiting), "1000", 1, 1000000,
 	  .help = "Maximum number of requests in flight; further requests get status 503." },
 	{ "limits.client_requests", KEEL_SETTING_NUMBER, AT(client_requests), "0", 0, 1000000,
+	  .since[KEEL_LEVEL_0_3] = "250",
 	  .help = "Maximum number of requests in flight from one address or IPv6 /64; further ones get status 429; 0 = no limit." },
 	{ "limits.client_connections", KEEL_SETTING_NUMBER, AT(client_connections), "0", 0, 1000000,
+	  .since[KEEL_LEVEL_0_3] = "2000",
 	  .help = "Maximum number of connections from one address or IPv6 /64; further ones are closed; 0 = no limit." },
 	{ "limits.trusted_networks", KEEL_SETTING_STRINGS, AT(trusted_networks), "",
 	  .help = "Networks, such as those of proxies, that are exempt from the two limits for one address." },
 	{ "limits.least_rate", KEEL_SETTING_SIZE, AT(least_rate), "0",
+	  .since[KEEL_LEVEL_0_3] = "1k",
 	  .help = "Bytes per second that a client must keep up while it sends a request or reads a response; 0 = no limit." },
 	{ "limits.rate_grace", KEEL_SETTING_SECONDS, AT(rate_grace), "30s", 1, 3600,
 	  .help = "Time by which a client may fall behind limits.least_rate before its connection is closed." },
@@ -178,142 +182,9 @@ static const struct keel_setting rows[] = {
 };
 /* clang-format on */
 
-const struct keel_settings broker_settings_table = { rows, KEEL_COUNT(rows), sizeof(struct broker_settings) };
-
-bool broker_uses_tls(const struct broker_settings *s)
-{
-	return (s->https_listen && s->https_listen[0]) || (*s->console_listen && s->console_tls);
-}
-
-bool broker_location_is_remote(const char *location)
-{
-	return !strncmp(location, "http://", 7) || !strncmp(location, "https://", 8);
-}
-
-static int location_reject(const char *setting, const char *location, const char *expected, struct keel_buffer *error)
-{
-	keel_buffer_printf(error, "%s: \"", setting);
-	fetch_url_redact(location, error);
-	keel_buffer_printf(error, "\" is not %s%s", expected,
-			   strchr(location, '@') ? "; percent-encode special characters in the credentials" : "");
-	return -EINVAL;
-}
-
-static int location_check(const char *setting, const char *location, struct keel_buffer *error)
-{
-	if (broker_location_is_remote(location) ? fetch_url_is_valid(location) : *location == '/')
-		return 0;
-	return location_reject(setting, location, "an absolute path or a valid http:// or https:// URL", error);
-}
-
-static int upstream_settings_check(const struct broker_settings *s, struct keel_buffer *error)
-{
-	int ret = location_check("upstream.from", s->upstream, error);
-
-	for (size_t i = 0; !ret && s->fallback && s->fallback[i]; i++)
-		ret = location_check("upstream.fallback", s->fallback[i], error);
-	for (size_t i = 0; !ret && s->roots && s->roots[i]; i++)
-		if (*s->roots[i] != '/')
-			ret = location_reject("upstream.roots", s->roots[i], "an absolute path", error);
-	if (!ret && *s->proxy && (!strstr(s->proxy, "://") || !fetch_url_is_valid(s->proxy)))
-		ret = location_reject("upstream.proxy", s->proxy, "a valid URL such as http://HOST:PORT", error);
-	return ret;
-}
-
-/* Attest mode serves JARs unchanged, so it would silently ignore these settings. */
-static int mode_check(const struct broker_settings *s, struct keel_buffer *error)
-{
-	const struct {
-		const char *name;
-		bool set;
-	} rewriting[] = {
-		{ "policy.work", s->work },
-		{ "policy.memory", s->octets },
-		{ "policy.threads", s->threads },
-		{ "policy.resources", s->resources },
-		{ "policy.limits", s->limits && s->limits[0] },
-		{ "policy.guarded", s->guarded && s->guarded[0] },
-		{ "policy.entry_hook", *s->entry_hook },
-		{ "policy.exit_hook", *s->exit_hook },
-	};
-
-	for (size_t i = 0; s->mode == BROKER_MODE_ATTEST && i < KEEL_COUNT(rewriting); i++)
-		if (rewriting[i].set) {
-			keel_buffer_printf(
-				error,
-				"%s needs rewritten JARs, but serve.mode is \"attest\"; remove it or set serve.mode = \"rewrite\"",
-				rewriting[i].name);
-			return -EINVAL;
-		}
-	return 0;
-}
-
-static int check_endpoints(const char *name, char *const *list, struct keel_buffer *error)
-{
-	struct keel_endpoint endpoint;
-
-	for (size_t i = 0; list && list[i]; i++)
-		if (keel_endpoint_parse(list[i], &endpoint) || endpoint.address.any.sa_family == AF_UNIX) {
-			keel_buffer_printf(error, "%s: \"%s\" is not ADDRESS:PORT, [IPV6]:PORT or *:PORT", name,
-					   list[i]);
-			return -EINVAL;
-		}
-	return 0;
-}
-
-static int limits_check(const struct broker_settings *s, struct keel_buffer *error)
-{
-	struct domain_limits limits, earlier;
-
-	for (size_t i = 0; s->limits && s->limits[i]; i++) {
-		if (domain_limits_parse(s->limits[i], &limits, error))
-			return -EINVAL;
-		for (size_t k = 0; k < i; k++)
-			if (!domain_limits_parse(s->limits[k], &earlier, error) && !strcmp(earlier.name, limits.name)) {
-				keel_buffer_printf(error, "policy.limits: domain %s is listed twice", limits.name);
-				return -EINVAL;
-			}
-	}
-	return 0;
-}
-
-static int central_check(const struct broker_settings *s, struct keel_buffer *error)
-{
-	char *const console[] = { s->console_listen, NULL };
-
-	if (*s->central_path && *s->central_path != '/') {
-		keel_buffer_printf(error, "central.path: \"%s\" is not an absolute path", s->central_path);
-		return -EINVAL;
-	}
-	if (!*s->central_path && *s->console_listen) {
-		keel_buffer_puts(error, "console.listen needs central control; set central.path");
-		return -EINVAL;
-	}
-	return *s->console_listen && check_endpoints("console.listen", console, error) ? -EINVAL
-										       : limits_check(s, error);
-}
-
-int broker_settings_validate(const void *settings, struct keel_buffer *error)
-{
-	const struct broker_settings *s = settings;
-	char *const metrics[] = { s->metrics_listen, NULL };
-	struct policy policy;
-	int ret;
-
-	if (check_endpoints("http.listen", s->http_listen, error) ||
-	    check_endpoints("https.listen", s->https_listen, error) ||
-	    (*s->metrics_listen && check_endpoints("metrics.listen", metrics, error)))
-		return -EINVAL;
-	if (upstream_settings_check(s, error) || mode_check(s, error) || central_check(s, error))
-		return -EINVAL;
-	if (keel_networks_check(s->trusted_networks, "limits.trusted_networks", error))
-		return -EINVAL;
-	if (*s->cache_path != '/') {
-		keel_buffer_puts(error, "cache.path must be an absolute path");
-		return -EINVAL;
-	}
-	ret = policy_init(s, &policy, error);
-	if (!ret)
-		policy_free(&policy);
-	return ret;
-}
+const struct keel_settings broker_settings_table = {
+	.rows = rows,
+	.n = KEEL_COUNT(rows),
+	.size = sizeof(struct broker_settings),
+	.defaults_row = &rows[0],
+};

@@ -17,6 +17,7 @@ enum broker_local_code {
 };
 
 struct broker_settings {
+	struct keel_defaults defaults;
 	char *user;
 	int log_level;
 	char *hostname;

@@ -2,8 +2,11 @@
 #include "porcupined/daemon/check.h"
 
 #include <errno.h>
+#include <stdio.h>
 
+#include "porcupined/cluster/member/settings.h"
 #include "porcupined/daemon/identity.h"
+#include "porcupined/node/defaults.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/secret.h"
 
@@ -45,11 +48,26 @@ int daemon_check_passwords(const struct node_settings *s, struct keel_buffer *er
 	return password_check("milter.rspamd_password_file", s->milter_rspamd_password_file, error);
 }
 
+/* The level may be stored for the cluster. A caller who cannot read the store gets the file's warning. */
+static void defaults_warn(const struct node_settings *file)
+{
+	KEEL_CLEANUP(node_configuration_free) struct node_configuration *configuration = NULL;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	json_auto_t *stored = NULL, *warning = NULL;
+
+	if (!member_settings_load(file->store_path, &stored, &ignored))
+		configuration = node_configuration_new(file, stored, NULL);
+	warning = node_defaults_warning(configuration ? &configuration->settings : file);
+	if (warning)
+		fprintf(stderr, "porcupined: warning: %s; " NODE_DEFAULTS_REMEDY "\n", json_string_value(warning));
+}
+
 int daemon_check(const struct keel_preflight *check, const void *settings)
 {
 	const struct node_settings *s = settings;
 	int ret = daemon_check_passwords(s, check->error);
 
+	defaults_warn(s);
 	if (!ret)
 		ret = tls_check(check, s);
 	if (!ret && *s->trace_path)

@@ -9,6 +9,7 @@
 #include "porcupined/daemon/services.h"
 #include "porcupined/jobs/undelete_space.h"
 #include "porcupined/keys/acme/acme.h"
+#include "porcupined/node/defaults.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -50,6 +51,16 @@ static void changes_log(const struct node_configuration *old, const struct node_
 			 NULL);
 }
 
+static void defaults_log(const struct node_configuration *old, const struct node_configuration *new)
+{
+	json_auto_t *before = old ? node_defaults_warning(&old->settings) : NULL;
+	json_auto_t *warning = node_defaults_warning(&new->settings);
+
+	if (warning && !json_equal(before, warning))
+		keel_log(KEEL_LOG_WARNING, "recommended protections are off", "why", json_string_value(warning),
+			 "remedy", NODE_DEFAULTS_REMEDY, NULL);
+}
+
 /* A backup and a forced recovery read a member's values from the file. */
 static void copy_write(struct node *node)
 {
@@ -78,6 +89,7 @@ static void configuration_publish(struct node *node)
 static void configuration_switch(struct node *node, struct node_configuration *next)
 {
 	changes_log(node->configuration, next);
+	defaults_log(node->configuration, next);
 	node_configuration_free(&node->configuration);
 	node->configuration = next;
 	node->settings = &next->settings;

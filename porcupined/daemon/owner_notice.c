@@ -37,7 +37,8 @@ void owner_notice_send(const struct admin *admin, const struct rules *rules, con
 	struct notice notice = { &account, .to = { address }, .id = "change" };
 	int ret;
 
-	if (!rules->fresh_proof || !access_is_lasting(verb, request) || !access_subject(verb, request, address))
+	if (!rules->settings.fresh_proof || !access_is_lasting(verb, request) ||
+	    !access_subject(verb, request, address))
 		return;
 	notice.subject = change_describe(verb, result, &text);
 	if (!notice.subject)

@@ -95,8 +95,9 @@ static bool usage_crosses(bool is_warned, uint64_t used, uint64_t threshold)
 
 static int warning_visit(const struct sweep_visit *visit)
 {
-	const uint64_t quota = visit->account->quota ? visit->account->quota : visit->rules->quota;
-	const uint64_t threshold = percent_of(quota ? quota : MAIL_QUOTA_UNLIMITED, visit->rules->quota_warn_percent);
+	const uint64_t quota = visit->account->quota ? visit->account->quota : visit->rules->settings.quota;
+	const uint64_t threshold =
+		percent_of(quota ? quota : MAIL_QUOTA_UNLIMITED, visit->rules->settings.quota_warn_percent);
 	const int is_warned = notice_is_sent(visit->node, visit->account, WARNED_KEY, true);
 	struct mail_usage usage = { .account = visit->account };
 	int ret;
@@ -133,7 +134,7 @@ static enum job_outcome warning_step(struct job_step *step)
 
 static uint64_t warning_interval_ms(const struct rules *rules)
 {
-	return rules->quota_warn_percent ? REST_MIN_MS : 0;
+	return rules->settings.quota_warn_percent ? REST_MIN_MS : 0;
 }
 
 const struct job_type quota_warning_job = { .name = "quota",

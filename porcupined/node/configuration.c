@@ -8,6 +8,7 @@
 #include "porcupined/mail/domain_limit.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/defaults.h"
 
 const struct keel_setting *node_configuration_row(const char *name, struct keel_buffer *error)
 {
@@ -107,8 +108,7 @@ int node_configuration_check(const char *name, const char *value, struct keel_bu
 	return err ? err : canonical->failed;
 }
 
-/* Returns NULL if memory is short. */
-static json_t *row_text(const struct keel_setting *row, const struct node_settings *settings)
+json_t *node_configuration_text(const struct keel_setting *row, const struct node_settings *settings)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	json_t *string;
@@ -137,8 +137,12 @@ static int stored_apply(struct node_configuration *configuration, const char *na
 
 	if (!err && route)
 		return 0;
-	if (!err)
-		return keel_setting_parse(node_configuration_row(name, &why), &configuration->settings, value, NULL);
+	if (!err) {
+		const struct keel_setting *row = node_configuration_row(name, &why);
+
+		keel_defaults_mark_explicit(&node_settings_table, &configuration->settings, row);
+		return keel_setting_parse(row, &configuration->settings, value, NULL);
+	}
 	if (err == -ENOMEM)
 		return err;
 	/* A cause that was cut within a character is not UTF-8. */
@@ -153,7 +157,8 @@ static int row_activate(struct node_configuration *configuration, const struct k
 	const bool fixed = running && row->restart && !(row->flags & NODE_SETTING_LIVE);
 	json_t *active;
 
-	if (json_object_set_new(configuration->active, row->name, row_text(row, &configuration->settings)))
+	if (json_object_set_new(configuration->active, row->name,
+				node_configuration_text(row, &configuration->settings)))
 		return -ENOMEM;
 	if (!fixed)
 		return 0;
@@ -181,12 +186,16 @@ static int configuration_fill(struct node_configuration *configuration, const st
 		    keel_setting_copy(row, &configuration->settings, source))
 			return -ENOMEM;
 	}
+	configuration->settings.defaults = file->defaults;
 	json_object_foreach(configuration->stored, name, value) {
 		if (!strcmp(name, NODE_PASSWORD_NAME))
 			continue;
 		if (stored_apply(configuration, name, json_string_value(value)))
 			return -ENOMEM;
 	}
+	/* A stored level also selects the defaults of the settings that belong to the machine. */
+	if (keel_defaults_apply(table, &configuration->settings))
+		return -ENOMEM;
 	for (const struct keel_setting *row = table->rows; row < table->rows + table->n; row++)
 		if ((row->flags & NODE_SETTING_CLUSTER) && row_activate(configuration, row, running))
 			return -ENOMEM;

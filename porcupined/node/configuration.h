@@ -23,6 +23,8 @@ struct node_configuration {
 
 /* Returns NULL with the cause in 'error', unless it is a setting of the cluster. */
 const struct keel_setting *node_configuration_row(const char *name, struct keel_buffer *error);
+/* Returns a value as a JSON string, or NULL if memory is short. */
+json_t *node_configuration_text(const struct keel_setting *row, const struct node_settings *settings);
 /* Whether the value must not be shown. */
 bool node_configuration_is_secret(const char *name);
 /* Only the control socket may set such a setting. */

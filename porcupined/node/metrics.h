@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a node counts. One list: field, kind, name, label, help; the manual page has the same rows. */
+/* What a node counts. One list: field, kind, name, label, help; the manual page is generated from it. */
 #ifndef PORCUPINED_NODE_METRICS_H
 #define PORCUPINED_NODE_METRICS_H
 
@@ -110,9 +110,9 @@
 	X(COUNTER,   guesses_account, "porcupined_guesses_refused_total", "limit=\"account\"", "Logins deferred because the client or the account has had too many wrong passwords over all nodes.") \
 	X(COUNTER,   logins,           "porcupined_logins_total", "result=\"good\"", "Logins, by result.") \
 	X(COUNTER,   logins_bad,       "porcupined_logins_total", "result=\"failed\"", "Logins, by result.") \
-	X(COUNTER,   tokens_valid, "porcupined_token_checks_total", "result=\"valid\"", "Tokens that clients have presented, by result.") \
-	X(COUNTER,   tokens_refused, "porcupined_token_checks_total", "result=\"refused\"", "Tokens that clients have presented, by result.") \
-	X(COUNTER,   tokens_deferred, "porcupined_token_checks_total", "result=\"deferred\"", "Tokens that clients have presented, by result.") \
+	X(COUNTER,   tokens_valid, "porcupined_token_checks_total", "result=\"valid\"", "Tokens that clients have presented, by result: valid, refused or, without a verdict, deferred.") \
+	X(COUNTER,   tokens_refused, "porcupined_token_checks_total", "result=\"refused\"", "Tokens that clients have presented, by result: valid, refused or, without a verdict, deferred.") \
+	X(COUNTER,   tokens_deferred, "porcupined_token_checks_total", "result=\"deferred\"", "Tokens that clients have presented, by result: valid, refused or, without a verdict, deferred.") \
 	X(COUNTER,   master_logins, "porcupined_master_logins_total", "result=\"granted\"", "Requests of authenticated users to log in as another account, by result.") \
 	X(COUNTER,   master_logins_refused, "porcupined_master_logins_total", "result=\"refused\"", "Requests of authenticated users to log in as another account, by result.") \
 	X(COUNTER,   logins_cached,    "porcupined_logins_cached_total", NULL, "Successful logins served from the login cache.") \

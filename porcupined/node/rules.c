@@ -138,7 +138,7 @@ int rules_login_name(const struct rules *rules, const char *name, bool keep_deta
 int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *tls, struct rules **out)
 {
 	struct rules *r = calloc(1, sizeof(*r));
-	int ret = 0;
+	int ret;
 
 	if (!r)
 		return -ENOMEM;
@@ -148,7 +148,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		strcpy(r->hostname, "localhost");
 	if (address_domain(s->origin, r->origin))
 		strcpy(r->origin, r->hostname);
-	if (*s->postmaster)
+	ret = keel_settings_copy(&node_settings_table, &r->settings, s);
+	if (!ret && *s->postmaster)
 		ret = address_parse(s->postmaster, false, r->postmaster);
 	if (!ret && *s->sieve_site_account)
 		ret = address_parse(s->sieve_site_account, false, r->sieve_site_account);
@@ -210,7 +211,6 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->sendmail.starttls = r->sendmail.require_crlf = false;
 	r->sendmail.dsn = r->submission.dsn = true;
 	r->smtp.dsn = s->smtp_dsn;
-	r->verify_routed = s->verify_routed;
 	snprintf(r->report_account, sizeof(r->report_account), "%s", s->report_account);
 	r->pop3 = (struct pop3_config){
 		.hostname = r->hostname,
@@ -238,29 +238,6 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		strcpy(r->default_mailboxes.name[r->default_mailboxes.n++], *name);
 	directory_config_fill(&r->directory, s);
 	r->tls = tls;
-	r->smtp_timeout = s->smtp_timeout;
-	r->pop3_timeout = s->pop3_timeout;
-	r->imap_timeout = s->imap_timeout;
-	r->managesieve_timeout = s->managesieve_timeout;
-	r->tls_timeout = s->tls_timeout;
-	r->connections = s->connections;
-	r->connections_per_address = s->connections_per_address;
-	r->reserved_connections = s->reserved_connections;
-	r->login_timeout = s->login_timeout;
-	r->allow_resent = s->allow_resent;
-	r->login_wait = s->login_wait;
-	r->connection_wait = s->connection_wait;
-	r->imap_keepalive = s->imap_keepalive;
-	r->least_rate = s->least_rate;
-	r->rate_grace = s->rate_grace;
-	r->guesses_per_client = s->guesses_per_client;
-	r->guesses_per_account = s->guesses_per_account;
-	r->messages_per_minute = s->messages_per_minute;
-	r->failed_logins_per_minute = s->failed_logins_per_minute;
-	r->sessions_per_user = s->sessions_per_user;
-	r->failed_logins_per_user = s->failed_logins_per_user;
-	r->quota = s->quota;
-	r->quota_warn_percent = s->quota_warn_percent;
 	retention_settings_parse(s->retention_trash, &r->retention_trash);
 	retention_settings_parse(s->retention_junk, &r->retention_junk);
 	retention_settings_parse(s->undelete_period, &r->undelete_seconds);
@@ -268,34 +245,13 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	retention_settings_parse(s->history_period, &r->history_seconds);
 	r->search = (struct search_rules){ s->search_index_size, s->search_index_above,
 					   s->store_reserve + 4 * s->store_segment_size };
-	r->memory_per_user = s->memory_per_user;
-	r->front_memory_percent = s->front_memory_percent;
-	r->imap_cache_size = s->imap_cache_size;
 	r->sending_limit = (struct queue_limit){ { s->outside_recipients_per_hour, s->outside_recipients_per_day } };
-	r->sieve_messages_per_hour = s->sieve_messages_per_hour;
-	r->sieve_replies_per_sender = s->sieve_replies_per_sender;
-	r->require_own_from = s->require_own_from;
-	r->members_send_as_group = s->members_send_as_group;
-	r->count_alias_targets = s->count_alias_targets;
-	r->restore_checks_owner = s->restore_checks_owner;
-	r->strict_requests = s->strict_requests;
-	r->fresh_proof = s->fresh_proof;
 	r->own_password = (enum own_password)s->own_password;
 	r->second_factor = (enum second_factor)s->second_factor;
 	r->stored = json_incref(s->stored);
-	r->forward_spam = s->forward_spam;
-	r->keep_refused_redirects = s->keep_refused_redirects;
 	r->postmaster_set = *s->postmaster;
-	r->trace_expunges = s->trace_expunges;
-	r->cache_seconds = s->cache_seconds;
 	r->auth_cost = (unsigned)s->auth_cost;
 	snprintf(r->password_url, sizeof(r->password_url), "%s", s->password_url);
-	r->exempt_loopback = s->exempt_loopback;
-	r->pop3_junk = s->pop3_junk;
-	r->pop3_plaintext = s->pop3_plaintext;
-	r->imap_plaintext = s->imap_plaintext;
-	r->managesieve_plaintext = s->managesieve_plaintext;
-	r->submission_plaintext = s->submission_plaintext;
 	*out = r;
 	return 0;
 }
@@ -312,6 +268,7 @@ void rules_put(struct rules **at)
 
 	if (!r || atomic_fetch_sub_explicit(&r->references, 1, memory_order_acq_rel) != 1)
 		return;
+	keel_settings_free(&node_settings_table, &r->settings);
 	tls_free(&r->tls);
 	oauth_rules_exit(&r->oauth);
 	routes_exit(&r->routes);

@@ -34,6 +34,8 @@ struct search_rules {
 
 struct rules {
 	_Atomic unsigned references;
+	struct node_settings
+		settings; /* a front has only those with NODE_SETTING_FRONT; the other fields derive from them */
 	char hostname[256];
 	char login_domain[256];       /* of login names that have none */
 	char origin[256];             /* the domain of addresses that have none */
@@ -52,40 +54,21 @@ struct rules {
 	struct imap_config imap;
 	struct store_mailbox_names default_mailboxes;
 	struct tls *tls; /* NULL = none; a reference */
-	uint64_t smtp_timeout, pop3_timeout, imap_timeout, managesieve_timeout, tls_timeout;
-	uint64_t connections, connections_per_address, messages_per_minute, failed_logins_per_minute;
-	uint64_t sessions_per_user, failed_logins_per_user;
 	struct keel_networks trusted, proxies, nat64;
-	struct keel_networks web_proxies;  /* may name the client of an HTTP connection, by a PROXY header */
-	struct keel_networks http_proxies; /* those of them that write the requests, and so may add fields */
-	uint64_t guesses_per_client, guesses_per_account;
-	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
-	uint64_t connection_wait, login_wait, imap_keepalive;
-	bool allow_resent;
-	uint64_t quota, memory_per_user;
-	uint64_t front_memory_percent, imap_cache_size;
-	uint64_t quota_warn_percent;
+	struct keel_networks web_proxies;         /* may name the client of an HTTP connection, by a PROXY header */
+	struct keel_networks http_proxies;        /* those of them that write the requests, and so may add fields */
 	uint64_t retention_trash, retention_junk; /* seconds; 0 = off */
 	struct queue_limit sending_limit;
-	uint64_t sieve_messages_per_hour, sieve_replies_per_sender;
-	bool require_own_from, forward_spam, keep_refused_redirects;
-	bool verify_routed;
-	bool members_send_as_group, count_alias_targets, strict_requests, fresh_proof, restore_checks_owner;
 	enum own_password own_password;
 	enum second_factor second_factor;
 	json_t *stored;      /* the cluster's settings, for domain_limit_find(); may be NULL */
 	bool postmaster_set; /* by the setting */
-	uint64_t cache_seconds;
 	unsigned auth_cost;
 	char password_url[2048];
-	bool trace_expunges;
 	uint64_t undelete_seconds; /* fits 32 bits */
 	uint64_t history_seconds;  /* 0: off */
 	uint64_t scrub_seconds;    /* 0: off */
 	struct search_rules search;
-	bool exempt_loopback;
-	bool pop3_plaintext, imap_plaintext, managesieve_plaintext, submission_plaintext;
-	bool pop3_junk;
 	struct verify_rules verify;
 	struct problem_rules problems;
 	struct oauth_rules oauth;

@@ -11,6 +11,7 @@
 #define NODE_URL_MAX 200
 
 struct node_settings {
+	struct keel_defaults defaults;
 	char *user;
 	int log_level;
 	char *hostname;
@@ -133,12 +134,13 @@ extern const char *const node_sts_modes[];
 
 enum queue_tls { QUEUE_TLS_MAY, QUEUE_TLS_NEEDED, QUEUE_TLS_VERIFIED };
 
-/* The flags of a row. Without any, the setting belongs to the machine, and only its file sets it. */
+/* The flags of a row. Without NODE_SETTING_CLUSTER, the setting belongs to the machine, and only its file sets it. */
 enum {
 	NODE_SETTING_CLUSTER = 1, /* cluster set stores it for all nodes; its check must not involve another setting */
 	NODE_SETTING_ALIKE = 2,   /* cluster status warns if nodes differ */
 	NODE_SETTING_LIVE = 4,    /* a stored value applies at once, although a change of the file needs a restart */
 	NODE_SETTING_SECRET = 8,  /* no listing, answer or log line shows the value; never with NODE_SETTING_ALIKE */
+	NODE_SETTING_FRONT = 16,  /* the fronts get the value instead of the first default; never for a secret */
 };
 
 extern const struct keel_settings node_settings_table;

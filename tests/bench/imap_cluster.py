@@ -8,6 +8,7 @@ from mailserver import DOMAIN, PASSWORD, Group, Node
 
 NODES = 5
 REPLICAS = 3
+NO_INDEX = {"search.index_size": 0}  # Dovecot has none
 SMALL = {"cluster.shards_per_node": 1, "cluster.election_timeout": 1000}
 
 
@@ -42,6 +43,7 @@ def fronts_open(work, accounts, small=False):
 	try:
 		with cluster_open(work, 4, SMALL) if small else cluster_open(work, NODES) as cluster:
 			for node in cluster.nodes:
+				node.settings |= NO_INDEX
 				node.settings["lmtp.listen"] = [f"unix:{node.directory}/lmtp"]
 				if group.path:
 					node.wrapper = ["sh", "-c", 'echo 0 >"$0/cgroup.procs" && exec "$@"', group.path]

@@ -12,6 +12,7 @@ import time
 from osnc import TOP, Failure
 from osnc.node import Daemon
 from osnc.ports import ports_allocate
+from osnc.settings import LEVEL
 from osnc.wait import wait_for
 
 BIN = os.path.join(TOP, "build/default/bin")
@@ -21,6 +22,8 @@ PASSWORD = "test"
 CALLS = ("fsync", "fdatasync", "sync_file_range", "syncfs", "sync")
 
 CONFIG = """
+defaults = "{level}";
+problems.check_domains = false; # its domain is not in DNS
 user = "";
 hostname = "mx.porc.test";
 smtp = {{ listen = [ "127.0.0.1:{smtp}" ]; }};
@@ -122,7 +125,7 @@ def written(path):
 
 
 class Node:
-	"""porcupined as it is when nothing is set but where it listens and keeps its things."""
+	"""porcupined with the newest level of defaults."""
 
 	name = "porcupined"
 	drain = []
@@ -136,7 +139,7 @@ class Node:
 		subprocess.run(["rm", "-rf", folder], check=True)
 		os.makedirs(os.path.join(folder, "store"), mode=0o700)
 		with open(os.path.join(folder, "config"), "w", encoding="ascii") as file:
-			file.write(CONFIG.format(folder=folder, **self.ports) + settings)
+			file.write(CONFIG.format(level=LEVEL, folder=folder, **self.ports) + settings)
 		self.daemon = Daemon(folder, ports=self.ports)
 		self.daemon.program, self.ask = os.path.join(BIN, "porcupined"), self.daemon.ask
 		try:

@@ -6,12 +6,10 @@ import itertools
 import json
 import os
 import random
-import re
-import shlex
 import smtplib
 import time
 
-from osnc import TOP, require
+from osnc import require
 from osnc.console import console_enable
 from osnc.dns import Names
 from osnc.fault.machine import TimeWarp
@@ -26,15 +24,6 @@ HOUR, DAY, WEEK = 3600, 86400, 7 * 86400
 HOST, STRANGER = f"mail.{DOMAIN}", "stranger@far.example"
 # Little mail must fill these many times over.
 SIZES = {"store.segment_size": 1 << 20, "cluster.journal_size": 4 << 20, "trace.size": 1 << 16}
-
-
-def settings_shipped():
-	"""Returns the NAME=VALUE words of the installed settings file, except for addresses and paths."""
-	with open(os.path.join(TOP, "porcupined/daemon/daemon.mk"), encoding="utf-8") as file:
-		text = file.read().replace("\\\n", " ")
-	words = shlex.split(re.search(r"install_settings,porcupined,porcupine,(.*)\)\)", text)[1])
-	words.append(re.search(r"NODE_MAILBOXES := (.*)", text)[1])
-	return [word for word in words if "=" in word and not re.search("(listen|path)=", word)]
 
 
 def compose(author, recipient, subject, text=b"text\r\n", name=None):
@@ -52,12 +41,12 @@ class Site(Deployment):
 		self.dns = Names({HOST: [("A", "127.0.0.1")]})
 		self.sink = Remote("127.0.0.1", say={"RCPT": lambda line: "450 4.2.0 later" if "<busy@" in line else "250 OK"})
 		super().__init__(directory, {
-			**SIZES, "hostname": HOST, "retention.trash": "1d", "queue.dns": [self.dns.address],
+			**SIZES, "tls_rsa.self_signed": None, "problems.check_domains": None,
+			"hostname": HOST, "retention.trash": "1d", "queue.dns": [self.dns.address],
 			"queue.smarthost": f"127.0.0.1:{self.sink.port}"}, "sharded")
 		for node in self.nodes:
 			console_enable(node)
 			node.ports["imaps"] = port_allocate()
-			node.arguments = [f"--set={word}" for word in settings_shipped()]
 			node.settings.update({
 				"imaps.listen": [f"127.0.0.1:{node.ports['imaps']}"], "acme.listen": f"127.0.0.1:{port_allocate()}",
 				"trace.path": os.path.join(node.directory, "trace")})

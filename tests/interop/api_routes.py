@@ -7,6 +7,7 @@ LOCAL = {"user.import", "sieve.import", "backup", "restore", "restore.accounts",
 ANY = None  # the result depends on the topology, or on objects that the test lacks
 DISRUPTIVE = object()  # is authorized, but not run
 USER, LIST, DOMAIN = {"address": "a@DOMAIN"}, {"address": "list@DOMAIN"}, {"domain": "DOMAIN"}
+NO_LOGIN, STRONG = {"no_login": True}, "top-secret walnut"
 GROUP = {"address": "group@DOMAIN"}
 NAMED = USER | {"name": "main"}
 MEMBERS = LIST | {"addresses": ["member@elsewhere.test"]}
@@ -14,8 +15,8 @@ MEMBERS = LIST | {"addresses": ["member@elsewhere.test"]}
 # In an order in which they succeed: command, least role, arguments, and the status unless it is 200. A command without
 # DOMAIN in its arguments concerns the whole site.
 ROUTES = [
-	("user.add", TENANT, USER),
-	("user.passwd", DESK, USER | {"password": "changed"}),
+	("user.add", TENANT, USER | NO_LOGIN),
+	("user.passwd", DESK, USER | {"password": STRONG}),
 	("user.name.set", DESK, NAMED),
 	("user.reset", DESK, USER, ANY),
 	("undelete.list", DESK, USER),
@@ -87,6 +88,7 @@ ROUTES = [
 	("log_level", ROOT, {"level": "info"}),
 	*((route, ROOT, {}) for route in ("reload", "scrub", "compact", "dashboard.password", "role.list", "api_token.list")),
 	("upgrade.finish", ROOT, {}),
+	("upgrade.defaults", ROOT, {"dry_run": True}),
 	("secrets.rotate", ROOT, {}),
 	*((route, ROOT, {}, ANY) for route in (
 		"cluster.token", "cluster.tokens.list", "directory.sync", "acme.renew", "acme.disable")),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A site with the shipped limits, for tests with many clients. Each address of 127.0.0.0/8 is an outside client."""
+"""A site with the recommended limits, for tests with many clients. Each address of 127.0.0.0/8 is an outside client."""
 import contextlib
 import json
 import os
@@ -8,18 +8,15 @@ import socket
 import tempfile
 import unittest
 
-from osnc import TOP
 from osnc.topology import Deployment
 from osnc.wait import LIMIT
 
 BALANCER = "127.0.0.9"
-with open(os.path.join(TOP, "porcupined/daemon/daemon.mk"), encoding="ascii") as rules:
-	SHIPPED = {name: json.loads(value) if re.fullmatch(r"\d+|true|false", value) else value
-		   for name, value in re.findall(r"(limits\.\w+)=(\w+)(?=[ )])", rules.read())}
-# These only delay the refusals that most tests expect.
-WAITS = {name: SHIPPED.pop(name) for name in ("limits.connection_wait", "limits.login_wait")}
-# The default of 50 is cheaper to reach.
-OFFICE = {name: SHIPPED.pop(name) for name in ["limits.connections_per_address"]}
+# The recommended waits only delay the refusals that most tests expect, and 50 connections are cheaper than 200.
+DEVIATIONS = {"limits.connection_wait": 0, "limits.login_wait": 0, "limits.connections_per_address": 50}
+# These undo them.
+WAITS = {"limits.connection_wait": None, "limits.login_wait": None}
+OFFICE = {"limits.connections_per_address": None}
 
 
 class Line:
@@ -65,7 +62,7 @@ class CrowdCase(unittest.TestCase):
 	@classmethod
 	def setUpClass(cls):
 		directory = cls.enterClassContext(tempfile.TemporaryDirectory())
-		settings = {"loops": 2, "limits.exempt_loopback": False, "proxy.networks": [BALANCER], **SHIPPED, **cls.settings}
+		settings = {"loops": 2, "limits.exempt_loopback": False, "proxy.networks": [BALANCER], **DEVIATIONS, **cls.settings}
 		cls.cluster = cls.enterClassContext(Deployment(directory, settings))
 		cls.addClassCleanup(cls.cluster.stop)
 		cls.nodes = cls.cluster.nodes

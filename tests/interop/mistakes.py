@@ -20,7 +20,7 @@ from osnc.ports import ports_allocate
 from osnc.wait import wait_for
 
 NOBODY = 65534
-MAN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "Documentation/man/porcupined-metrics.7")
+MAN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "build/default/man/porcupined-metrics.7")
 
 
 def start(node, config, user=None):

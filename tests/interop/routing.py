@@ -41,7 +41,7 @@ class Site(unittest.TestCase):
 		cls.addClassCleanup(cls.remote.close)
 		cls.cluster = cls.enterClassContext(Deployment(cls.directory, {
 			"loops": 1, "store.segment_size": "1M",
-			"smtp.dsn": True, "smtp.origin": DOMAIN, "smtp.relay_networks": ["127.0.0.8/30"],
+			"smtp.origin": DOMAIN, "smtp.relay_networks": ["127.0.0.8/30"],
 			"queue.smarthost": f"[localhost]:{cls.remote.port}", **cls.settings}, cls.topology, cls.size))
 		for node in cls.cluster.nodes:
 			node.settings["sendmail.listen"] = [f"unix:{node.directory}/sendmail"]
@@ -71,6 +71,11 @@ class Site(unittest.TestCase):
 	@staticmethod
 	def address(name="alias"):
 		return f"{name}{next(serial)}@{DOMAIN}"
+
+	def setting_store(self, name, value):
+		"""Changes a setting of the cluster for this case."""
+		self.admin.ask("cluster.set", name=name, value=value)
+		self.addCleanup(self.admin.ask, "cluster.unset", name=name)
 
 	def user(self, **members):
 		address = self.address("user")

@@ -3,6 +3,8 @@
 import imaplib
 import re
 
+from osnc.settings import DEFAULT_MAILBOXES
+
 SETTINGS = {"undelete.period": "14d", "imap.acl": True}
 DATE = '"17-Jul-1996 02:44:25 +0000"'
 KEYWORDS = " ".join(f"k{number}" for number in range(30))  # more than the flags' word holds
@@ -34,7 +36,9 @@ def content(node, address):
 
 
 def subjects(node, address):
-	return {name: [row[0] for row in rows] for name, rows in content(node, address).items()}
+	"""Leaves out the default mailboxes while they are empty."""
+	mailboxes = content(node, address).items()
+	return {name: [row[0] for row in rows] for name, rows in mailboxes if rows or name not in DEFAULT_MAILBOXES}
 
 
 def expunge(session, name="INBOX", numbers="1:*"):

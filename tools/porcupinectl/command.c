@@ -135,6 +135,11 @@ static const struct command rows[] = {
 	    .details = "Every node must be up and run this release. Afterwards, earlier releases refuse the nodes' "
 	               "data and new backups. The command also works on a node that is not in a cluster." },
 	  "upgrade.finish", NULL, upgrade_show, false },
+	{ { "upgrade defaults", "", "Adopt this release's recommended settings.", upgrade_defaults_rows, KEEL_COUNT(upgrade_defaults_rows), 0, 0,
+	    .details = "Stores the newest level of the setting defaults for all nodes, after upgrade finish. Explicit "
+	               "values stay, and no listener is opened. cluster unset defaults undoes it.",
+	    .example = "porcupinectl upgrade defaults --dry-run" },
+	  "upgrade.defaults", upgrade_defaults_fill, upgrade_defaults_show, false },
 
 	{ { "user add", "ADDRESS", "Create an account.", user_add_rows, KEEL_COUNT(user_add_rows), 1, 1,
 	    .heading = "Accounts",

@@ -327,6 +327,9 @@ int cluster_show_rotation(json_t *answer, FILE *out);
 int cluster_show_status(json_t *answer, FILE *out);
 /* The length of the longest text under that key, or of the heading. */
 int column_width(json_t *rows, const char *key, const char *heading);
+int upgrade_defaults_fill(const struct given *given, char **operands, int n, json_t *request,
+			  struct keel_buffer *error);
+int upgrade_defaults_show(json_t *answer, FILE *out);
 int upgrade_show(json_t *answer, FILE *out);
 /* Prints the lines of a cluster status about an upgrade that is not finished. */
 void upgrade_show_pending(json_t *status, FILE *out);

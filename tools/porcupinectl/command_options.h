@@ -106,6 +106,9 @@ static const struct keel_option acme_rows[] = {
 	{ "eab-key-file", 0, KEEL_OPTION_STRING, AT(acme.eab_key_file), "FILE",
 	  "File with that account's HMAC key in base64." },
 };
+static const struct keel_option upgrade_defaults_rows[] = {
+	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show the changes, and make none." },
+};
 static const struct keel_option directory_sync_rows[] = {
 	{ "dry-run", 'n', KEEL_OPTION_FLAG, AT(dry_run), NULL, "Show the changes, and make none." },
 	{ "force", 'f', KEEL_OPTION_FLAG, AT(force), NULL, "Go on although many entries are missing." },

@@ -240,5 +240,7 @@ int setup_show(json_t *answer, FILE *out)
 		"\nOnce the records are published, get certificates and check the result:\n"
 		"  porcupinectl acme enable letsencrypt --accept-terms\n  porcupinectl domain check %s\n",
 		domain);
+	if (*text_of(answer, "defaults_warning"))
+		fprintf(stderr, "porcupinectl: warning: %s\n", text_of(answer, "defaults_warning"));
 	return 0;
 }

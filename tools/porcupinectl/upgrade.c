@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Output of the upgrade commands. */
+/* Requests and output of the upgrade commands. */
+#include <errno.h>
 #include <string.h>
 
 #include "tools/porcupinectl/command.h"
@@ -35,4 +36,54 @@ void upgrade_show_pending(json_t *status, FILE *out)
 		return;
 	fprintf(out, "upgrade %s\n", text_of(upgrade, "summary"));
 	waiting_show(upgrade, out);
+}
+
+int upgrade_defaults_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+{
+	if (!given->dry_run)
+		return 0;
+	return json_object_set_new(request, "dry_run", json_true()) ? -ENOMEM : 0;
+}
+
+static void differences_show(json_t *rows, const char *heading, FILE *out)
+{
+	const int width = column_width(rows, "name", "");
+	json_t *row;
+	size_t i;
+
+	if (json_array_size(rows))
+		fprintf(out, "%s\n", heading);
+	json_array_foreach(rows, i, row) {
+		const char *source = text_of(row, "source"), *value = text_of(row, "value");
+		const char *recommended = text_of(row, "recommended");
+		json_t *nodes = json_object_get(row, "nodes");
+
+		fprintf(out, "  %-*s  %s", width, text_of(row, "name"), *value ? value : "''");
+		if (!strcmp(source, "defaults")) {
+			fprintf(out, " -> %s", recommended);
+			names_show(nodes, " (on ", ")", out);
+		} else if (!strcmp(source, "file")) {
+			fprintf(out, " instead of %s", recommended);
+			names_show(nodes, " (in the file of ", ")", out);
+		} else {
+			fprintf(out, " instead of %s (stored; porcupinectl cluster unset removes it)\n", recommended);
+		}
+	}
+}
+
+int upgrade_defaults_show(json_t *answer, FILE *out)
+{
+	const bool dry_run = json_is_true(json_object_get(answer, "dry_run"));
+	json_t *changes = json_object_get(answer, "changes");
+
+	if (!json_array_size(changes))
+		fputs("No value changes.\n", out);
+	differences_show(changes, dry_run ? "These values would change:" : "These values have changed:", out);
+	differences_show(json_object_get(answer, "overrides"), "These explicit values override a recommendation:", out);
+	names_show(json_object_get(answer, "not_compared"), "Not compared, because down or not upgraded: ", "", out);
+	if (dry_run)
+		fprintf(out, "porcupinectl upgrade defaults adopts level %s on all nodes.\n", text_of(answer, "level"));
+	else
+		fprintf(out, "Level %s is stored for all nodes.\n", text_of(answer, "level"));
+	return settings_show_change(answer, out);
 }

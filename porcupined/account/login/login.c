@@ -271,7 +271,7 @@ static bool password_is_known(const struct login *l)
 		return false;
 	return *login_hash(l) && *l->password &&
 	       login_cache_find(c->loop->node->logins, l->account.id.octet, l->account.lsn, l->password,
-				loop_monotonic_ms() / 1000, c->rules->cache_seconds);
+				loop_monotonic_ms() / 1000, c->rules->settings.cache_seconds);
 }
 
 static int login_submit_bind(struct login *l)

@@ -16,7 +16,7 @@ static void bounds_select(struct login *l, const char *user, const char *hash)
 		.hash = hash,
 		.password = l->password,
 		.buckets = c->loop->node->limits,
-		.wait_ms = rules->login_wait * 1000,
+		.wait_ms = rules->settings.login_wait * 1000,
 		.is_token = l->is_token,
 	};
 
@@ -25,10 +25,10 @@ static void bounds_select(struct login *l, const char *user, const char *hash)
 		request.name = l->name;
 	/* Nobody guesses the 120 random bits of an application password, so no limit applies to one that is right. */
 	if (!l->is_app) {
-		request.limits[GUESS_CLIENT] = rules->guesses_per_client;
-		request.limits[GUESS_ACCOUNT] = rules->guesses_per_account;
-		request.rates[GUESS_CLIENT] = rules->failed_logins_per_minute;
-		request.rates[GUESS_ACCOUNT] = rules->failed_logins_per_user;
+		request.limits[GUESS_CLIENT] = rules->settings.guesses_per_client;
+		request.limits[GUESS_ACCOUNT] = rules->settings.guesses_per_account;
+		request.rates[GUESS_CLIENT] = rules->settings.failed_logins_per_minute;
+		request.rates[GUESS_ACCOUNT] = rules->settings.failed_logins_per_user;
 	}
 	guess_init(&l->guess, c->loop->node->tally, &request, loop_monotonic_ms());
 }

@@ -36,6 +36,7 @@ struct stored_history {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* for workers, against the stop */
 static struct keel_worker_pool *_Atomic workers;
+static _Atomic bool is_enabled;
 static struct node *recorder_node;
 /* Hashes of the logins of the last minutes, so that a client which polls costs no call. */
 static _Atomic uint64_t marks[MARKS];
@@ -133,7 +134,7 @@ void login_recorder_note(const struct store_account *account, const char *protoc
 	char text[sizeof(record)];
 	uint64_t mark;
 
-	if (!workers)
+	if (!is_enabled)
 		return;
 	snprintf(record.protocol, sizeof(record.protocol), "%s", protocol);
 	snprintf(record.client, sizeof(record.client), "%s", *client ? client : "local");
@@ -154,14 +155,18 @@ int login_recorder_start(struct node *node)
 	struct keel_worker_pool *pool;
 	int ret;
 
-	if (!node->settings->login_history)
-		return 0;
+	is_enabled = node->settings->login_history;
 	ret = keel_worker_pool_new_named("logins", THREADS, &pool);
 	if (ret)
 		return ret;
 	recorder_node = node;
 	workers = pool;
 	return 0;
+}
+
+void login_recorder_enable(bool enable)
+{
+	is_enabled = enable;
 }
 
 void login_recorder_stop(void)

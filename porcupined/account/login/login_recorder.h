@@ -3,11 +3,15 @@
 #ifndef PORCUPINED_ACCOUNT_LOGIN_LOGIN_RECORDER_H
 #define PORCUPINED_ACCOUNT_LOGIN_LOGIN_RECORDER_H
 
+#include <stdbool.h>
+
 struct node;
 struct store_account;
 
-/* Main thread. Has no effect without auth.login_history. Returns 0 or -errno. */
+/* Main thread. Returns 0 or -errno. */
 int login_recorder_start(struct node *node);
+/* Follows a change of auth.login_history. */
+void login_recorder_enable(bool enable);
 /* Main thread, after mail_stop(). node->box must run once more. */
 void login_recorder_stop(void);
 /* Any thread; does not block. method is "password", "app-password", "token" or "master". */

@@ -141,10 +141,10 @@ static void user_uncount(struct connection *c)
 /* Counting by protocol keeps idle IMAP sessions from using up submission. */
 static bool user_count(struct connection *c, const char *address)
 {
-	if (!c->rules->sessions_per_user)
+	if (!c->rules->settings.sessions_per_user)
 		return true;
 	c->user_key = user_key(address, (uintptr_t)c->kind);
-	if (!limits_enter(c->loop->node->limits, c->user_key, c->rules->sessions_per_user))
+	if (!limits_enter(c->loop->node->limits, c->user_key, c->rules->settings.sessions_per_user))
 		return false;
 	c->uncount = user_uncount;
 	return true;

@@ -223,8 +223,8 @@ static int require_empty(struct store *store, struct keel_buffer *error)
 		ret = status.messages ? 1 : store_each_account(store, account_is_used, NULL);
 	if (ret <= 0)
 		return ret;
-	return refuse(error, "this node has accounts or mail, which joining would replace; export them, then stop the "
-			     "node and empty its store.path");
+	return refuse(error, "this node has accounts or mail, or keeps deleted ones for undelete, which joining would "
+			     "replace; export what you need, then stop the node and empty its store.path");
 }
 
 static int init_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
@@ -392,6 +392,8 @@ const struct cluster_verb cluster_verbs[] = {
 	    "", ACCESS_VIEW } },
 	{ { "upgrade.finish", upgrade_finish_run, true, false,
 	    "activate this release's formats; no node can return to an earlier release", "", ACCESS_SITE } },
+	{ { "upgrade.defaults", upgrade_defaults_run, true, false,
+	    "adopt this release's recommended settings on all nodes: optional dry_run", "dry_run:flag", ACCESS_SITE } },
 	{ { "route.add", route_add_run, true, false,
 	    "add a route: domain; optional sender, hop, tls, implicit_tls, user, password, sources, family, unknown_users, force",
 	    "domain! sender:flag hop tls implicit_tls:flag user password:secret sources:texts family unknown_users:flag force:flag",

@@ -11,9 +11,11 @@
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/member/settings.h"
 #include "porcupined/mail/domain_limit.h"
+#include "porcupined/mail/feature.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/defaults.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/number.h"
@@ -97,6 +99,11 @@ int settings_store_at(struct node *node, const char *name, const char *value, ui
 	uint64_t deadline;
 	int err;
 
+	/* A node that returned to release 0.4.0 would ignore a stored level, and lose its protections. */
+	if (value && !strcmp(name, KEEL_DEFAULTS_NAME) && mail_version(node->mail) < CLUSTER_VERSION_DEFAULTS) {
+		keel_buffer_puts(error, "run porcupinectl upgrade finish first, or name the level in each node's file");
+		return -EOPNOTSUPP;
+	}
 	if (node->member)
 		err = member_setting_put(node->member, name, value, index, error);
 	else

@@ -10,7 +10,9 @@
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/member/settings.h"
+#include "porcupined/node/defaults.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/defaults.h"
 
 #define QUESTION "\tsettings"
 #define NAMES_SHOWN 5
@@ -34,6 +36,8 @@ void settings_report_publish(const struct node_configuration *configuration, con
 					configuration->ignored, "problem", problem, "milter_failures",
 					json_array_size(milters) ? milters : NULL);
 
+	json_object_set_new(report, "defaults_differences", node_defaults_compare(configuration));
+	json_object_set_new(report, "defaults_warning", node_defaults_warning(&configuration->settings));
 	report_replace(json_dumps(report, JSON_COMPACT | JSON_SORT_KEYS));
 }
 
@@ -282,6 +286,9 @@ json_t *settings_warnings(struct node *node)
 	for (size_t i = 0; i < node_settings_table.n; i++)
 		if (node_settings_table.rows[i].flags & NODE_SETTING_ALIKE)
 			difference_warn(warnings, reports, node_settings_table.rows[i].name);
+	/* Levels may differ without any effect, as when one node has kept the file of an earlier release. */
+	if (json_array_size(warnings))
+		difference_warn(warnings, reports, KEEL_DEFAULTS_NAME);
 	troubles_warn(warnings, reports);
 	milters_warn(warnings, reports);
 	site_account_warn(warnings, node);

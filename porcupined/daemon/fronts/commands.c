@@ -67,7 +67,7 @@ static uint64_t quota_find(const struct front_job_call *job, const struct store_
 	struct store_account current;
 	struct mail_account find = { { .nowait = true, .synced = true }, account->address, &current };
 	const bool is_current = mail_account(job->node->mail, &find) == MAIL_DONE && account_is_same(&current, account);
-	const uint64_t quota = (is_current ? current.quota : account->quota) ?: job->rules->quota;
+	const uint64_t quota = (is_current ? current.quota : account->quota) ?: job->rules->settings.quota;
 
 	return quota == MAIL_QUOTA_UNLIMITED ? 0 : quota;
 }

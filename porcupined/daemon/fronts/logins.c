@@ -127,7 +127,7 @@ static int login_enter(struct front_login *login)
 		LIST_INSERT_HEAD(&login->front->submitters, login, submitter_link);
 	front_account_review(login->account);
 	if (slot)
-		capacity_settle(c->loop->node->capacity, slot, !c->rules->sessions_per_user);
+		capacity_settle(c->loop->node->capacity, slot, !c->rules->settings.sessions_per_user);
 	return 0;
 }
 

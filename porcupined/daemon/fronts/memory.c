@@ -64,7 +64,7 @@ static uint64_t memory_available(void)
 static uint64_t memory_permitted(const struct front *front)
 {
 	const struct rules *rules = front->fronts->rules;
-	uint64_t permitted = rules->imap_cache_size + rules->memory_per_user;
+	uint64_t permitted = rules->settings.imap_cache_size + rules->settings.memory_per_user;
 
 	permitted += MESSAGE_COPIES * rules->smtp.message_size;
 	permitted += (uint64_t)SESSION_BYTES * front_sessions_peak(front);
@@ -103,7 +103,7 @@ static void memory_review(evutil_socket_t fd, short what, void *arg)
 	struct front *front = arg;
 	uint64_t bytes, bound;
 
-	if (front->fd < 0 || !front->fronts->rules->front_memory_percent)
+	if (front->fd < 0 || !front->fronts->rules->settings.front_memory_percent)
 		return;
 	if (!memory_measure(front, &bytes)) {
 		keel_log_limited(&unknown_limit, KEEL_LOG_WARNING, "limits.front_memory_percent has no effect", "front",
@@ -113,7 +113,7 @@ static void memory_review(evutil_socket_t fd, short what, void *arg)
 	bound = memory_permitted(front);
 	/* A cgroup's limit can change at any time, but its files are read only when they matter. */
 	if (memory_is_close(bytes, bound)) {
-		const uint64_t share = memory_available() / 100 * front->fronts->rules->front_memory_percent;
+		const uint64_t share = memory_available() / 100 * front->fronts->rules->settings.front_memory_percent;
 
 		bound = MAX(bound, share);
 	}
@@ -135,7 +135,7 @@ void front_memory_init(struct front *front)
 /* Not before it is ready: until its exec, the process has the memory of the core. */
 void front_memory_watch(struct front *front)
 {
-	const bool is_due = front->is_ready && front->fronts->rules->front_memory_percent;
+	const bool is_due = front->is_ready && front->fronts->rules->settings.front_memory_percent;
 
 	if (is_due && !evtimer_pending(&front->memory_timer, NULL))
 		evtimer_add(&front->memory_timer, &(struct timeval){ .tv_usec = REVIEW_US });

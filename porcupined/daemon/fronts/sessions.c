@@ -103,8 +103,8 @@ FRONT_HANDLER(session_get)
 	struct fronts *fronts = call->front->fronts;
 	struct capacity_request request = { .owner = &fronts->sessions,
 					    .now = mail_now(),
-					    .total_max = fronts->rules->connections,
-					    .reserved = fronts->rules->reserved_connections };
+					    .total_max = fronts->rules->settings.connections,
+					    .reserved = fronts->rules->settings.reserved_connections };
 
 	LINK_CODE_VALUE(&call->in, request.client);
 	LINK_CODE_VALUE(&call->in, request.protocol);
@@ -203,7 +203,8 @@ FRONT_HANDLER(message_rate)
 	codec_u64(&call->in, &key);
 	if (!front_call_parsed(call))
 		return -EPROTO;
-	return limits_take(fronts->node->limits, key, LIMITS_MESSAGES, mail_now(), fronts->rules->messages_per_minute);
+	return limits_take(fronts->node->limits, key, LIMITS_MESSAGES, mail_now(),
+			   fronts->rules->settings.messages_per_minute);
 }
 
 /* The buckets of password guessing are of other kinds, and so out of its reach. */

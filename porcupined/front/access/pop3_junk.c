@@ -11,7 +11,7 @@ bool pop3_junk_is_requested(const struct connection *c, const struct keel_sasl *
 	char name[STORE_ADDRESS_MAX];
 	const char *detail;
 
-	if (!c->rules->pop3_junk)
+	if (!c->rules->settings.pop3_junk)
 		return false;
 	rules_login_name(c->rules, *credentials->identity ? credentials->identity : credentials->user, true, name);
 	detail = strchr(name, '+');

@@ -133,7 +133,7 @@ static void login_done(struct pop3_server *p, int result)
 	user_login_note(&p->c, result, pop3_reason_name(reason));
 	if (reason == POP3_REASON_NONE) {
 		p->good = true;
-		if (p->c.rules->pop3_junk)
+		if (p->c.rules->settings.pop3_junk)
 			user_junk_review(&p->c, p->junk);
 	} else {
 		free(keel_take(p->messages));
@@ -409,7 +409,7 @@ static bool open_session(struct connection *c, bool refuse, struct keel_buffer *
 	p->session = pop3_session_new(&c->rules->pop3);
 	if (!p->session)
 		return false;
-	pop3_session_greet(p->session, c->ssl != NULL, c->local && c->rules->pop3_plaintext,
+	pop3_session_greet(p->session, c->ssl != NULL, c->local && c->rules->settings.pop3_plaintext,
 			   refuse ? POP3_REASON_CONNECTIONS : POP3_REASON_NONE, out);
 	return true;
 }

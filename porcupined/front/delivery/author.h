@@ -21,7 +21,7 @@ static inline bool author_is_recipient(const struct rules *rules, const struct s
 	for (size_t i = 0; i < n; i++)
 		if (targets[i].kind == MAIL_TARGET_ACCOUNT &&
 		    !memcmp(&targets[i].account, &account->id, sizeof(account->id)))
-			return rules->members_send_as_group || !(targets[i].flags & MAIL_TARGET_MEMBER);
+			return rules->settings.members_send_as_group || !(targets[i].flags & MAIL_TARGET_MEMBER);
 	return false;
 }
 

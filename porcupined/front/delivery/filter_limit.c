@@ -80,7 +80,7 @@ static void counter_advance(struct counter *counter, uint64_t now, uint64_t limi
 
 static int counter_raise(struct owner *owner, uint64_t *delay)
 {
-	const uint64_t now = owner->input.now, limit = owner->filter->rules->sieve_messages_per_hour;
+	const uint64_t now = owner->input.now, limit = owner->filter->rules->settings.sieve_messages_per_hour;
 	struct counter counter = { 0 };
 	char value[48];
 	struct store_property_edit edit = { { COUNTER_KEY, value } };
@@ -188,7 +188,7 @@ int owner_schedule(struct owner *owner, bool outside, uint64_t *delay)
 bool owner_may_answer(const struct owner *owner)
 {
 	const struct filter *filter = owner->filter;
-	const uint64_t limit = filter->rules->sieve_replies_per_sender, depth = HOUR_SECONDS * TALLY_SECOND;
+	const uint64_t limit = filter->rules->settings.sieve_replies_per_sender, depth = HOUR_SECONDS * TALLY_SECOND;
 	char sender[ADDRESS_MAX];
 
 	/* The sender of a login cannot be forged. A redirected copy names the redirecting account instead. */

@@ -154,7 +154,7 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 		notify = SMTP_NOTIFY_NEVER;
 	queued.flags = (queued.flags & ~NOTIFY_MASK) | notify << QUEUE_NOTIFY_SHIFT;
 	/* Without a bounce, a refusal would lose the message unnoticed. */
-	if (filter->rules->keep_refused_redirects || filter->message->spam || owner->input.forward)
+	if (filter->rules->settings.keep_refused_redirects || filter->message->spam || owner->input.forward)
 		queued.flags |= QUEUE_KEEP;
 	if (!*queued.entry.orcpt)
 		queued.entry.orcpt = envelope_orcpt_build(&orcpt, envelope_text(envelope, owner->target->recipient));

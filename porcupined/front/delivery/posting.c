@@ -77,7 +77,7 @@ static int target_grant_grace(const struct posting *posting, struct mail_target 
 
 	if (mail_account(posting->node->mail, &find) != MAIL_DONE)
 		return find.call.error;
-	usage.quota = account.quota ? account.quota : posting->rules->quota;
+	usage.quota = account.quota ? account.quota : posting->rules->settings.quota;
 	if (usage.quota && usage.quota <= UINT64_MAX - NULL_SENDER_GRACE)
 		usage.quota += NULL_SENDER_GRACE;
 	if (mail_usage(posting->node->mail, &usage) != MAIL_DONE)
@@ -246,7 +246,7 @@ static int posting_seal(struct posting *posting, const struct posting_message *m
 	sealed->entry.signer = message->signer;
 	sealed->entry.account = message->account;
 	sealed->spam = message->queue_flags & QUEUE_SPAM;
-	sealed->forwards_spam = posting->rules->forward_spam;
+	sealed->forwards_spam = posting->rules->settings.forward_spam;
 	sealed->held = message->queue_flags & QUEUE_HELD;
 	if (!posting->envelope.sender)
 		envelope_break_loops(&posting->envelope, message->text, message->len);

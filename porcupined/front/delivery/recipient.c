@@ -88,7 +88,7 @@ bool recipient_find(struct recipient *r, const struct smtp_path *path, uint64_t 
 	r->resolve.targets = &r->targets;
 	r->resolve.check_quota = !r->ignores_quota;
 	r->resolve.size = size;
-	r->resolve.default_quota = r->rules->quota;
+	r->resolve.default_quota = r->rules->settings.quota;
 	r->domain = *path->domain ? path->domain : r->rules->origin;
 	if (!*path->domain && !strcasecmp(path->local, "postmaster"))
 		return postmaster(r, false);

@@ -230,7 +230,7 @@ static bool stage_check_spam(struct incoming *in)
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
 
-	if (!n || !in->spam || in->held || in->c->rules->forward_spam)
+	if (!n || !in->spam || in->held || in->c->rules->settings.forward_spam)
 		return false;
 	for (size_t i = 0; i < n; i++)
 		if (targets[i].kind != ENVELOPE_FORWARD)
@@ -277,7 +277,7 @@ static bool stage_seal(struct incoming *in)
 		.spam = in->spam,
 		.spam_percent = in->spam_percent,
 		.held = in->held,
-		.forwards_spam = in->c->rules->forward_spam,
+		.forwards_spam = in->c->rules->settings.forward_spam,
 	};
 	in->message.queue_flags |= in->origin_flags;
 	if (in->foreign_author)

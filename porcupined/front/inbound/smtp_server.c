@@ -40,7 +40,7 @@ static void server_refused(void *arg, const struct smtp_refusal *refusal)
 	keel_count(&node_metric.smtp_refused[refusal->reason]);
 	if (refusal->reason == SMTP_REASON_LOGIN_NEEDS_TLS ||
 	    (refusal->reason == SMTP_REASON_LOGIN_FIRST && !s->c.ssl &&
-	     !(s->c.local && s->c.rules->submission_plaintext)))
+	     !(s->c.local && s->c.rules->settings.submission_plaintext)))
 		plaintext_refusal_log(&s->c, "submission.plaintext_on_loopback");
 	/* The connection traces its own limits, and the end of an idle session refuses no mail. */
 	if (refusal->reason != SMTP_REASON_CONNECTIONS &&
@@ -59,7 +59,7 @@ void smtp_server_resume(struct smtp_server *s)
 static enum smtp_reason message_begin(struct smtp_server *s)
 {
 	if (!s->c.exempt && !limits_take(s->c.loop->node->limits, s->c.key, LIMITS_MESSAGES, loop_monotonic_ms(),
-					 s->c.rules->messages_per_minute))
+					 s->c.rules->settings.messages_per_minute))
 		return SMTP_REASON_RATE;
 	return incoming_begin(s->incoming);
 }
@@ -136,7 +136,7 @@ static void recipient_answer(struct smtp_server *s, struct keel_buffer *out)
 /* True: the next hop decides. The site's own senders get a bounce instead, and can send while that server is down. */
 static bool recipient_verify(struct smtp_server *s)
 {
-	if (!s->c.rules->verify_routed || s->submission || !s->incoming)
+	if (!s->c.rules->settings.verify_routed || s->submission || !s->incoming)
 		return false;
 	return lookup_queue_verify(&s->lookups, &s->c, smtp_session_command(s->session));
 }
@@ -191,7 +191,7 @@ bool smtp_server_open(struct connection *c, bool refuse, const struct smtp_confi
 	if (!s->session)
 		return false;
 	smtp_session_observe(s->session, server_refused, s);
-	smtp_session_wire(s->session, c->ssl != NULL, c->local && c->rules->submission_plaintext);
+	smtp_session_wire(s->session, c->ssl != NULL, c->local && c->rules->settings.submission_plaintext);
 	smtp_session_greet(s->session, refuse ? SMTP_REASON_CONNECTIONS : SMTP_REASON_NONE, out);
 	return true;
 }

@@ -2,66 +2,21 @@
 #include "porcupined/front/link/rules.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "porcupined/mail/domain_limit.h"
 #include "tools/lib/keel/cleanup.h"
-
-/* Names, and the beginnings of names. The front has the defaults of all other settings. */
-static const char *const shared_settings[] = {
-	"loops",
-	"workers",
-	"smtp.",
-	"submission.",
-	"imap.",
-	"pop3.",
-	"managesieve.",
-	"auth.default_domain",
-	"auth.fresh_proof",
-	"auth.password_url",
-	"undelete.period",
-	"oauth.web_client_id",
-	"oauth.issuer",
-	"oauth.scope",
-	"trace.expunges",
-	"unsubscribe.url",
-	"limits.",
-	"proxy.",
-	"tls.timeout",
-	"sieve.",
-	"forward.",
-	"dkim.trusted_networks",
-	"verify.",
-	"milter.inbound",
-	"milter.submission",
-	"milter.on_failure",
-	"milter.connect_timeout",
-	"milter.command_timeout",
-	"milter.message_timeout",
-	"quota.default",
-	"queue.tls_required_header",
-	"queue.give_up_after",
-};
-
-static bool setting_is_shared(const char *name)
-{
-	for (size_t i = 0; i < KEEL_COUNT(shared_settings); i++)
-		if (!strncmp(name, shared_settings[i], strlen(shared_settings[i])))
-			return true;
-	return false;
-}
 
 static int settings_select(const struct node_settings *all, const char *hostname, struct node_settings *selected)
 {
 	const struct keel_settings *table = &node_settings_table;
 	int ret = keel_settings_defaults(table, selected);
 
-	for (size_t i = 0; !ret && i < table->n; i++)
-		if (setting_is_shared(table->rows[i].name))
-			ret = keel_setting_copy(&table->rows[i], selected, all);
 	/* The front gets their IDs. With the default, it would look up a user itself. */
 	if (!ret)
 		ret = keel_settings_set(table, selected, "dkim.trusted_users=", NULL);
+	for (size_t i = 0; !ret && i < table->n; i++)
+		if (table->rows[i].flags & NODE_SETTING_FRONT)
+			ret = keel_setting_copy(&table->rows[i], selected, all);
 	return ret ? ret : keel_setting_parse(keel_settings_row(table, "hostname", NULL), selected, hostname, NULL);
 }
 

@@ -76,7 +76,7 @@ static void queue_review(evutil_socket_t fd, short what, void *arg)
 
 	for (struct connection *c = TAILQ_FIRST(&loop->queued), *next; c; c = next) {
 		const enum capacity_verdict verdict = capacity_move(loop->node->capacity, &c->slot, &c->client,
-								    c->rules->connections_per_address, now);
+								    c->rules->settings.connections_per_address, now);
 
 		next = TAILQ_NEXT(c, queue_link);
 		loop_touch(loop, c, LOOP_BRIEF);
@@ -105,21 +105,21 @@ static bool queue_is_ahead(const struct connection *c, const struct capacity_req
 {
 	const struct in6_addr client = queue_client(request->client);
 
-	if (!c->rules->connection_wait || !request->client_max)
+	if (!c->rules->settings.connection_wait || !request->client_max)
 		return false;
 	return capacity_client_sessions(c->loop->node->capacity, &client) > 0;
 }
 
 static bool queue_enter(struct connection *c, struct capacity_request request)
 {
-	if (!c->rules->connection_wait)
+	if (!c->rules->settings.connection_wait)
 		return false;
 	request.client = queue_client(request.client);
 	request.client_max *= QUEUE_FACTOR;
 	if (capacity_get(c->loop->node->capacity, &c->slot, &request) != CAPACITY_GRANTED)
 		return false;
 	deadline_exit(c);
-	c->queued_until = request.now + c->rules->connection_wait * 1000;
+	c->queued_until = request.now + c->rules->settings.connection_wait * 1000;
 	TAILQ_INSERT_TAIL(&c->loop->queued, c, queue_link);
 	queue_schedule(c->loop);
 	return true;
@@ -152,7 +152,7 @@ void admission_identify(struct connection *c, const struct sockaddr *address, bo
 	c->address = origin.address;
 	c->client = origin.client;
 	c->key = origin.key;
-	c->exempt = (c->local && c->rules->exempt_loopback) || origin_is_trusted(c->rules, &c->address);
+	c->exempt = (c->local && c->rules->settings.exempt_loopback) || origin_is_trusted(c->rules, &c->address);
 }
 
 static enum admission client_count(struct connection *c, uint64_t per_address)
@@ -165,9 +165,9 @@ static enum admission client_count(struct connection *c, uint64_t per_address)
 		.descriptors = c->kind->secret || c->exempt ? 1 : 2,
 		.trusted = c->exempt,
 		.now = loop_monotonic_ms(),
-		.total_max = c->rules->connections,
+		.total_max = c->rules->settings.connections,
 		.client_max = c->exempt ? 0 : per_address,
-		.reserved = c->rules->reserved_connections,
+		.reserved = c->rules->settings.reserved_connections,
 	};
 	enum capacity_verdict verdict = CAPACITY_CLIENT_FULL;
 
@@ -186,7 +186,7 @@ enum admission admission_start(struct connection *c, const struct sockaddr *peer
 	admission_identify(c, peer, true);
 	deadline_init(c);
 	if (!keel_networks_contain(&c->rules->proxies, &c->address))
-		return client_count(c, c->rules->connections_per_address);
+		return client_count(c, c->rules->settings.connections_per_address);
 	return client_count(c, 0) == ADMISSION_GRANTED ? ADMISSION_PENDING : ADMISSION_FAILED;
 }
 
@@ -262,5 +262,5 @@ enum admission admission_continue(struct connection *c)
 	}
 	capacity_put(c->loop->node->capacity, &c->slot);
 	admission_identify(c, &header.client.any, c->local);
-	return client_count(c, c->rules->connections_per_address);
+	return client_count(c, c->rules->settings.connections_per_address);
 }

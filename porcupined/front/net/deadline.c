@@ -21,14 +21,14 @@ static void deadline_watch(struct connection *c)
 /* Webmail passes on the pace of its own clients. */
 static bool rate_applies(const struct connection *c)
 {
-	return c->rules->least_rate && !c->exempt;
+	return c->rules->settings.least_rate && !c->exempt;
 }
 
 void deadline_init(struct connection *c)
 {
-	if (!c->kind->secret || !c->rules->login_timeout)
+	if (!c->kind->secret || !c->rules->settings.login_timeout)
 		return;
-	c->deadline.login_ms = loop_monotonic_ms() + c->rules->login_timeout * 1000;
+	c->deadline.login_ms = loop_monotonic_ms() + c->rules->settings.login_timeout * 1000;
 	deadline_watch(c);
 }
 
@@ -77,7 +77,7 @@ static bool transfer_is_open(const struct connection *c)
 
 static bool transfer_is_slow(struct connection *c, uint64_t now)
 {
-	const struct keel_rate_limit limit = { c->rules->least_rate, c->rules->rate_grace * 1000 };
+	const struct keel_rate_limit limit = { c->rules->settings.least_rate, c->rules->settings.rate_grace * 1000 };
 	struct deadline *deadline = &c->deadline;
 	const bool sending = c->output.len > 0;
 	struct tcp_info info = { 0 };

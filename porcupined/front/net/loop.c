@@ -59,15 +59,15 @@ static uint64_t timeout_of(const struct loop *loop, enum loop_list list)
 {
 	switch (list) {
 	case LOOP_SMTP:
-		return loop->rules->smtp_timeout;
+		return loop->rules->settings.smtp_timeout;
 	case LOOP_POP3:
-		return loop->rules->pop3_timeout;
+		return loop->rules->settings.pop3_timeout;
 	case LOOP_IMAP:
-		return loop->rules->imap_timeout;
+		return loop->rules->settings.imap_timeout;
 	case LOOP_MANAGESIEVE:
-		return loop->rules->managesieve_timeout;
+		return loop->rules->settings.managesieve_timeout;
 	default:
-		return loop->rules->tls_timeout;
+		return loop->rules->settings.tls_timeout;
 	}
 }
 
@@ -89,7 +89,7 @@ static void say_goodbye(struct loop *loop)
 
 static void sessions_keep_alive(struct loop *loop)
 {
-	const uint64_t interval = loop->rules->imap_keepalive;
+	const uint64_t interval = loop->rules->settings.imap_keepalive;
 
 	/* The walk passes all sessions that have been idle for the interval. */
 	if (!interval || loop->now % (interval / KEEPALIVE_STEPS + 1))

@@ -506,7 +506,7 @@ void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struc
 	dsn->sender.call = (struct mail_call){ .box = dsn->outbound->box, .done = sender_resolved };
 	dsn->sender.targets = &dsn->targets;
 	dsn->sender.check_quota = !dsn->keep;
-	dsn->sender.default_quota = dsn->outbound->rules->quota;
+	dsn->sender.default_quota = dsn->outbound->rules->settings.quota;
 	dsn->sender.call.error = sender_parse(dsn, path, at);
 	dsn->sender.local_part = dsn->local_part;
 	if (dsn->sender.call.error || mail_resolve(dsn->outbound->node->mail, &dsn->sender) != MAIL_PENDING)

@@ -61,7 +61,7 @@ static bool client_identify(void *arg, struct in6_addr *address)
 	const struct rules *rules = front.loop->rules;
 	bool exempt;
 
-	exempt = rules->exempt_loopback && address_is_local(address);
+	exempt = rules->settings.exempt_loopback && address_is_local(address);
 	exempt |= origin_is_trusted(rules, address) || rules_is_proxy(rules, address);
 	*address = keel_networks_client(address, &rules->nat64);
 	return exempt;
@@ -246,8 +246,8 @@ static void limits_follow(const struct rules *rules)
 {
 	const struct keel_http_limits limits = {
 		.total_max = front.connections_max,
-		.client_max = rules->connections_per_address,
-		.rate = { rules->least_rate, rules->rate_grace * 1000 },
+		.client_max = rules->settings.connections_per_address,
+		.rate = { rules->settings.least_rate, rules->settings.rate_grace * 1000 },
 		.oldest_yields = true,
 	};
 

@@ -180,6 +180,7 @@ static void services_examine(const struct examination *at)
 {
 	json_auto_t *resolver = resolver_watch_problems(), *report = settings_report_get();
 	const char *unapplied = json_string_value(json_object_get(report, "problem"));
+	const char *defaults = json_string_value(json_object_get(report, "defaults_warning"));
 
 	if (node_metric.resolver_failing)
 		examination_note(at, PROBLEM_RESOLVER_FAILING, line_first(resolver));
@@ -189,6 +190,8 @@ static void services_examine(const struct examination *at)
 		examination_note(at, PROBLEM_MILTER_DOWN, line_first(json_object_get(report, "milter_failures")));
 	if (unapplied)
 		examination_note(at, PROBLEM_SETTING_INACTIVE, unapplied);
+	if (defaults)
+		examination_note(at, PROBLEM_DEFAULTS_MISSING, defaults);
 }
 
 static void expiry_note(const struct examination *at, const char *which, time_t expiry)

@@ -42,6 +42,7 @@
 	X(EXCLUSIVE, 10, "refusing an account and an alias that two nodes add at one address", "") \
 	X(SECRETS, 10, "new secrets for SRS and lists", "secrets.rotate") \
 	X(FINISH, 10, "a map, stores and backups that earlier releases refuse", "") \
+	X(DEFAULTS, 11, "a level of defaults that is stored for all nodes", "upgrade.defaults") \
 	X(FINISH_0_5, 11, "a map, stores and backups that release 0.4.0 refuses", "")
 
 enum {

@@ -15,6 +15,7 @@ import subprocess
 
 from osnc import BIN, Failure
 from osnc.ports import port_allocate, ports_allocate
+from osnc.settings import LEVEL, level_expand
 from osnc.wait import LIMIT, wait_for
 
 DOMAIN = "cluster.example"
@@ -22,6 +23,8 @@ PASSWORD = "secret"
 SYSTEM_ROOTS = "/etc/ssl/certs/ca-certificates.crt"
 FRONT_REFUSAL = b"a front has exceeded its rights"
 LISTENERS = ("smtp", "lmtp", "submission", "pop3", "imap")
+# Password hashes and new RSA keys would take most of the tests' CPU time, and their domains are not in DNS.
+DEVIATIONS = {"auth.yescrypt_cost": 1, "tls_rsa.self_signed": False, "problems.check_domains": False}
 
 
 class Refused(Failure):
@@ -283,7 +286,7 @@ class Node(Daemon):
 		self.address = f"{self.host}:{ports['cluster']}"
 		self.written = None
 		self.settings = {
-			"user": "", "hostname": f"{name}.{DOMAIN}", "auth.yescrypt_cost": 1,
+			"defaults": LEVEL, **DEVIATIONS, "user": "", "hostname": f"{name}.{DOMAIN}",
 			"store.path": self.store, "control.path": self.control, "tls.certificate": "", "tls.key": "",
 			"metrics.listen": f"127.0.0.1:{ports['metrics']}", "cluster.listen": self.address, "cluster.name": name,
 			**{f"{listener}.listen": [f"127.0.0.1:{ports[listener]}"] for listener in LISTENERS},
@@ -307,7 +310,8 @@ class Node(Daemon):
 
 	def settings_write(self):
 		"""Leaves the file alone while the settings are unchanged, so that a test can edit it."""
-		text = settings_format(self.settings)
+		is_this_build = os.path.dirname(self.program) == BIN
+		text = settings_format(self.settings if is_this_build else level_expand(self.settings, self.program))
 		if text != self.written:
 			with open(self.config, "w", encoding="utf-8") as file:
 				file.write(text)

@@ -67,8 +67,8 @@ class ProblemCase(unittest.TestCase):
 	def site_start(self, size=3, settings=None, prepare=None, namespaces=False, delay=DELAY):
 		self.delay = delay
 		self.directory = self.enterContext(tempfile.TemporaryDirectory())
-		# The disk of the test's own machine may well be nearly full.
-		usual = {"loops": 1, "problems.mail": True, "problems.delay": delay, "problems.ignore": ["disk-low"],
+		# The disk of the test's own machine may well be nearly full, and the mock resolvers have no signatures.
+		usual = {"loops": 1, "queue.dane": False, "problems.delay": delay, "problems.ignore": ["disk-low"],
 			 "cluster.shards_per_node": 1, "cluster.timeout": "20s"}
 		self.cluster = self.enterContext(Cluster(self.directory, size, usual | (settings or {}), namespaces))
 		for node in self.cluster.nodes if prepare else ():

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tests/unit/keel/suite.h"
+#include "tools/lib/keel/defaults.h"
 
 static int load(const char *text, struct node_settings *s, struct keel_buffer *error)
 {
@@ -160,12 +161,28 @@ START_TEST(no_tls_is_possible)
 }
 END_TEST
 
+START_TEST(row_is_consistent)
+{
+	const struct keel_setting *row = &node_settings_table.rows[_i];
+	const char *last_word = strrchr(row->name, '_') ?: "";
+
+	if (!strcmp(last_word, "_secret") || (!strcmp(last_word, "_password") && row->type == KEEL_SETTING_STRING))
+		ck_assert_msg(row->flags & NODE_SETTING_SECRET, "%s", row->name);
+	if (row->flags & NODE_SETTING_SECRET)
+		ck_assert_msg(!(row->flags & (NODE_SETTING_FRONT | NODE_SETTING_ALIKE)), "%s", row->name);
+	/* A stored level applies without a restart, and its differences are shown. */
+	if (keel_defaults_vary(row))
+		ck_assert_msg(!row->restart && !(row->flags & NODE_SETTING_SECRET), "%s", row->name);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("all");
 
 	tcase_add_test(tc, defaults_work);
 	tcase_add_test(tc, dump_loads);
+	tcase_add_loop_test(tc, row_is_consistent, 0, (int)node_settings_table.n);
 	tcase_add_loop_test(tc, mistake_is_named, 0, (int)(sizeof(bad) / sizeof(bad[0])));
 	tcase_add_test(tc, good_ones_are_taken);
 	tcase_add_test(tc, no_tls_is_possible);

@@ -23,6 +23,26 @@ enum keel_setting_type {
 	KEEL_SETTING_CHOICE,  /* int: index into choices */
 };
 
+/* The releases whose recommended values a site can select; see defaults.h. */
+enum keel_level {
+	KEEL_LEVEL_NONE,
+	KEEL_LEVEL_0_1,
+	KEEL_LEVEL_0_2,
+	KEEL_LEVEL_0_3,
+	KEEL_LEVEL_0_4,
+	KEEL_LEVEL_0_5,
+	KEEL_LEVEL_COUNT,
+	KEEL_LEVEL_NEWEST = KEEL_LEVEL_COUNT - 1,
+};
+
+#define KEEL_SETTINGS_MAX 384 /* rows of a table with levels */
+
+/* The field of the CHOICE row "defaults". */
+struct keel_defaults {
+	int level;                           /* enum keel_level */
+	bool is_explicit[KEEL_SETTINGS_MAX]; /* by row */
+};
+
 struct keel_setting {
 	const char *name; /* "smtp.listen": a dot opens a libconfig group */
 	enum keel_setting_type type;
@@ -33,12 +53,15 @@ struct keel_setting {
 	bool restart;               /* a change takes effect at restart only */
 	const char *help;           /* one sentence; the manual has the same words */
 	unsigned flags;             /* defined by the daemon */
+	/* The default from that level on, or NULL. Such a row spells its defaults as keel_setting_format() does. */
+	const char *since[KEEL_LEVEL_COUNT];
 };
 
 struct keel_settings {
 	const struct keel_setting *rows;
 	size_t n;
-	size_t size; /* of the struct the rows fill */
+	size_t size;                             /* of the struct the rows fill */
+	const struct keel_setting *defaults_row; /* NULL if the table has no levels */
 };
 
 /* All defaults into *out (uninitialised memory of table->size octets). 0 or -errno. */
@@ -53,6 +76,8 @@ int keel_settings_load_text(const struct keel_settings *table, const char *name,
  * 0 or -errno with error. */
 int keel_settings_set(const struct keel_settings *table, void *settings, const char *assignment,
 		      struct keel_buffer *error);
+/* Replaces all values; 'to' may be zeroed. Returns 0 or -ENOMEM; 'to' must be freed in both cases. */
+int keel_settings_copy(const struct keel_settings *table, void *to, const void *from);
 /* Frees what the struct owns. */
 void keel_settings_free(const struct keel_settings *table, void *settings);
 /* Writes all rows in the file's syntax, each under its help as a comment; what is written loads to the same values. */

@@ -64,6 +64,9 @@ settings_print() {
 	directory=$(node_directory "$1")
 	cat <<-END
 	# Written by tools/lab up; see porcupined.conf(5).
+	$(grep '^defaults = ' "$top/porcupined/daemon/porcupined.conf")
+	# The lab's domains are not in DNS.
+	problems.check_domains = false;
 	hostname = "$(node_hostname "$1")";
 	user = "$( ((EUID)) || echo "$user")";
 	metrics = { listen = "127.0.0.1:$(node_port "$1" metrics)"; };
@@ -72,17 +75,10 @@ settings_print() {
 	autoconfig = { listen = "127.0.0.1:$(node_port "$1" autoconfig)"; };
 	dashboard = { listen = "127.0.0.1:$(node_port "$1" dashboard)"; password_file = "$directory/tls/dashboard"; };
 	portal = { listen = "127.0.0.1:$(node_port "$1" portal)"; };
-	limits = { sessions_per_user = 200; failed_logins_per_user = 10; guesses_per_client = 10; guesses_per_account = 80;
-		replies_per_sender = 10;
-		reserved_connections = 100; login_timeout = 60; least_rate = 500; memory_per_user = "512M";
-		outside_recipients_per_hour = 1500; outside_recipients_per_day = 3000; };
-	queue.dane = true;
-	queue.mta_sts = true;
-	trace = { path = "$directory/trace"; expunges = true; };
-	forward = { spam = false; keep_refused = true; };
+	trace = { path = "$directory/trace"; };
 	control = { path = "$directory/run/control"; };
 	sendmail = { listen = [ "unix:$directory/run/submit" ]; };
-	smtp = { listen = [ "127.0.0.1:$(node_port "$1" smtp)" ]; dsn = true; };
+	smtp = { listen = [ "127.0.0.1:$(node_port "$1" smtp)" ]; };
 	END
 	for listener in lmtp pop3s imaps submissions; do
 		say "$listener = { listen = [ \"127.0.0.1:$(node_port "$1" $listener)\" ]; };"
@@ -90,14 +86,6 @@ settings_print() {
 	for listener in pop3 imap submission managesieve; do
 		say "$listener = { listen = [ \"127.0.0.1:$(node_port "$1" $listener)\" ]; plaintext_on_loopback = true; };"
 	done
-	say 'submission.require_own_from = true;'
-	say 'quota.warn_percent = 90;'
-	say 'imap.default_mailboxes = [ "Sent", "Drafts", "Trash", "Junk", "Archive" ];'
-	say 'imap.acl = true;'
-	say 'auth.login_history = true;'
-	say 'undelete.period = "14d";'
-	say 'store.scrub_period = "14d";'
-	say 'search.index_size = "20G";'
 	(($2 == 1)) || say "cluster = { name = \"node$1\"; listen = \"127.0.0.1:$(node_port "$1" cluster)\"; };"
 }
 

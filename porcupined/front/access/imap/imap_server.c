@@ -147,11 +147,12 @@ static void change_done(struct mailstore *mail);
 static int begin_mail(struct imap_server *p)
 {
 	const struct store_account *account = &p->login->account;
-	const uint64_t quota = p->c.rules->quota;
+	const uint64_t quota = p->c.rules->settings.quota;
 	struct waker *w = calloc(1, sizeof(*w));
 
 	if (!w || turn_init(&p->turn, &p->c, &account->id) ||
-	    mailstore_begin(&p->mail, p->c.loop->node->mail, account, quota, p->c.rules->memory_per_user, wake, w)) {
+	    mailstore_begin(&p->mail, p->c.loop->node->mail, account, quota, p->c.rules->settings.memory_per_user, wake,
+			    w)) {
 		turn_exit(&p->turn);
 		free(w);
 		return -ENOMEM;
@@ -387,7 +388,7 @@ static bool open_session(struct connection *c, bool refuse, struct keel_buffer *
 	if (!p->session)
 		return false;
 	keel_buffer_init(&p->out, 0);
-	imap_session_greet(p->session, c->ssl != NULL, c->local && c->rules->imap_plaintext,
+	imap_session_greet(p->session, c->ssl != NULL, c->local && c->rules->settings.imap_plaintext,
 			   refuse ? IMAP_REASON_CONNECTIONS : IMAP_REASON_NONE, out);
 	return true;
 }

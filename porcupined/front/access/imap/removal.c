@@ -189,7 +189,7 @@ static void removal_trace(const struct removal *removal, const struct connection
 
 static bool request_is_traced(const struct connection *c, const struct mail_submit *request)
 {
-	if (!c->rules->trace_expunges || !trace_is_on(c->loop->node->trace))
+	if (!c->rules->settings.trace_expunges || !trace_is_on(c->loop->node->trace))
 		return false;
 	switch (request->command) {
 	case MAIL_EXPUNGE:

@@ -248,7 +248,7 @@ bool sending_admit(struct incoming *in)
 		.tally = loop->node->tally,
 		/* Not the session's rules: a thief must not keep a limit that the operator has lowered. */
 		.limit = loop->rules->sending_limit,
-		.recipients = envelope_count_outside(&in->envelope, loop->rules->count_alias_targets),
+		.recipients = envelope_count_outside(&in->envelope, loop->rules->settings.count_alias_targets),
 		.account = in->submission->login.account,
 		.login.done = login_confirmed,
 	};

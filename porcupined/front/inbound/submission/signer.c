@@ -49,7 +49,7 @@ static int resender_verify(const struct signer *signer, const struct keel_buffer
 	struct dkim_author author, resender;
 	struct mail_resolve found = { .local = false };
 
-	if (!rules->allow_resent || !dkim_resender_find(header->data, header->len, &resender))
+	if (!rules->settings.allow_resent || !dkim_resender_find(header->data, header->len, &resender))
 		return 0;
 	if (dkim_author_find(header->data, header->len, &author) || address_domain(author.domain, found.address))
 		return 0;
@@ -168,7 +168,7 @@ static bool author_is_needed(const struct incoming *in)
 {
 	if (!in->submission)
 		return false;
-	if (in->submission->logged_in && (in->c->rules->require_own_from || incoming_may_reach_list(in)))
+	if (in->submission->logged_in && (in->c->rules->settings.require_own_from || incoming_may_reach_list(in)))
 		return true;
 	return keyring_may_sign(in->c->loop->node->keyring, NULL) && incoming_may_leave(in);
 }
@@ -192,7 +192,7 @@ bool signer_decide(struct incoming *in)
 	signer->login = in->submission->login.account;
 	signer->logged_in = in->submission->logged_in;
 	signer->trusted = in->submission->trusted_author;
-	signer->required = signer->logged_in && in->c->rules->require_own_from;
+	signer->required = signer->logged_in && in->c->rules->settings.require_own_from;
 	signer->may_leave = incoming_may_leave(in);
 	if (signer->logged_in)
 		signer->job.owner = user_owner(&signer->login);

@@ -27,7 +27,7 @@ static bool client_is_stranger(const struct incoming *in)
 	/* A gateway brings strangers' mail, whatever else it is trusted with. */
 	if (keel_networks_contain(&c->rules->verify.gateways, &c->address))
 		return true;
-	return !in->submission && !(c->local && c->rules->exempt_loopback);
+	return !in->submission && !(c->local && c->rules->settings.exempt_loopback);
 }
 
 bool verification_prepare(struct incoming *in)

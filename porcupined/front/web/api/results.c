@@ -34,6 +34,7 @@ const struct schema_row schema_types[] = {
 	{ "Applied", "{restart:[text] unconfirmed:[text] failed:[text] note?}" },
 	{ "Scrub", "{last_pass:int~ repaired:int unrepaired:int lost:int}" },
 	{ "Upgrade", "{state:(finished|mixed|unfinished) summary formats waiting:[{feature release}]}" },
+	{ "Recommendation", "{name value recommended source:(defaults|file|cluster) nodes:[text]}" },
 	{ "Node",
 	  "{name host id:int address zone up:bool self?:bool role state version:int release applied:int lag:int"
 	  " full:bool replicas:int leaders:int bytes:int free_bytes:int busy:num delay_seconds:num rate:int "
@@ -184,6 +185,7 @@ const struct schema_row schema_results[] = {
 	{ "cluster.set cluster.unset", "name value:text~ +Applied" },
 	{ "cluster.settings", "settings:[{name value:text~ stored:text~ source}]" },
 	{ "upgrade.status upgrade.finish", "+Upgrade nodes:[{name release up:bool}]" },
+	{ "upgrade.defaults", "level dry_run:bool changes:[Recommendation] overrides:[Recommendation] not_compared:[text] +Applied" },
 	{ "route.add route.remove", "domain sender:bool +Applied" },
 	{ "route.list",
 	  "routes:[{domain sender:bool hop:text~ tls:text~ implicit_tls:bool user:text~ family:text~ "

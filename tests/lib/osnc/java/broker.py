@@ -9,10 +9,13 @@ import subprocess
 
 from osnc import BIN as BUILD, Failure
 from osnc.ports import ports_allocate
+from osnc.settings import LEVEL
 from osnc.wait import wait_for
 
-CONFIG = """user = "";
+CONFIG = """defaults = "{level}";
+user = "";
 hostname = "localhost";
+serve.mode = "rewrite";
 log_level = "debug";
 http = {{ listen = [ "127.0.0.1:{http}" ]; }};
 https = {{ listen = [ "127.0.0.1:{https}" ]; certificate = "{folder}/tls/c.pem"; key = "{folder}/tls/k.pem"; }};
@@ -27,7 +30,7 @@ metrics = {{ listen = "127.0.0.1:{metrics}"; }};
 
 
 class Broker:
-	"""One in a folder of its own; what it says goes to the file log there."""
+	"""One in rewrite mode, in a folder of its own; what it says goes to the file log there."""
 
 	def __init__(self, folder, upstream, more_upstream="", more=""):
 		os.makedirs(folder, exist_ok=True)
@@ -39,7 +42,7 @@ class Broker:
 
 	def configure(self, upstream, more_upstream="", more=""):
 		with open(os.path.join(self.folder, "conf"), "w", encoding="ascii") as file:
-			file.write(CONFIG.format(folder=self.folder, upstream=upstream, more_upstream=more_upstream, more=more, **self.ports))
+			file.write(CONFIG.format(level=LEVEL, folder=self.folder, upstream=upstream, more_upstream=more_upstream, more=more, **self.ports))
 
 	def set(self, assignment):
 		"""Over the file, at the next start"""

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Base class for tests that share one broker and reconfigure it by reloading."""
 import io
-import json
 import os
 import shutil
 import tempfile
@@ -9,6 +8,8 @@ import unittest
 import zipfile
 
 from osnc.java import broker
+from osnc.node import settings_format
+from osnc.settings import LEVEL
 from osnc.template import template_locked, templates_are_usable
 
 
@@ -51,6 +52,8 @@ def signing_key_copy(home):
 
 
 class BrokerCase(unittest.TestCase):
+	MODE = None  # that of the level
+
 	@classmethod
 	def setUpClass(cls):
 		temporary = tempfile.TemporaryDirectory()
@@ -75,15 +78,12 @@ class BrokerCase(unittest.TestCase):
 	def settings_write(cls, changes):
 		home, ports = cls.broker.folder, cls.broker.ports
 		settings = {
+			"defaults": LEVEL, "serve.mode": cls.MODE,
 			"user": "", "http.listen": [f"127.0.0.1:{ports['http']}"], "https.listen": [],
 			"metrics.listen": f"127.0.0.1:{ports['metrics']}", "control.path": f"{home}/control",
 			"cache.path": f"{home}/cache", "signing.certificate": f"{home}/c.pem", "signing.key": f"{home}/k.pem",
 			"upstream.from": cls.jars, "verify.image": "", **changes}
-		groups = {}
-		for name, value in settings.items():
-			group, _, key = name.rpartition(".")
-			groups[group] = groups.get(group, "") + f"{key} = {json.dumps(value)}; "
-		write(f"{home}/conf", "\n".join(f"{group} = {{ {text}}};" if group else text for group, text in groups.items()))
+		write(f"{home}/conf", settings_format(settings))
 
 	def configure(self, changes):
 		self.settings_write(changes)

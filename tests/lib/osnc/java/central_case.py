@@ -29,7 +29,7 @@ class CentralCase(BrokerCase):
 		while ports.setdefault("console", ports["http"]) in (ports["http"], ports["https"], ports["metrics"]):
 			ports["console"] = port_allocate()
 		super().settings_write({
-			"hostname": "localhost", "serve.mode": "attest", "central.path": f"{home}/central",
+			"hostname": "localhost", "central.path": f"{home}/central",
 			"console.listen": f"127.0.0.1:{ports['console']}", "console.tls": False,
 			"https.certificate": f"{home}/tls.pem", "https.key": f"{home}/tls.key", **cls.SETTINGS, **changes})
 

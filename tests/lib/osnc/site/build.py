@@ -135,7 +135,7 @@ def host_configure(site, host):
 	if host in plan.NODES:
 		shutil.copytree(site.path("prefix/etc/porcupine"), etc / "porcupine")
 		settings = etc / "porcupine/porcupined.conf"
-		text = settings.read_text().replace("nat64_prefixes = [", f'nat64_prefixes = [ "{plan.POOL6}",')
+		text = settings.read_text() + f'limits.nat64_prefixes = [ "{plan.POOL6}", "64:ff9b::/96" ];'
 		settings.write_text(f'{text}\ncluster.name = "{host}";\nqueue.trust_anchor = "{plan.INSIDE}/dns/root.key";\n')
 		site.path(f"{host}/state/tls").mkdir(parents=True)
 		for name in "certificate.pem", "key.pem":

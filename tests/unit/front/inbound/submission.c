@@ -43,7 +43,7 @@ static enum smtp_reason sender_check(const struct submission *s, const struct sm
 	struct mail_resolve found = { .targets = &targets };
 
 	ck_assert(!submission_sender_find(NULL, from, &found));
-	return submission_sender(s, &(struct rules){ .members_send_as_group = true }, from, &found);
+	return submission_sender(s, &(struct rules){ .settings.members_send_as_group = true }, from, &found);
 }
 
 /* Sends text cut at 'cut'; what is stored, the date as D. */
