@@ -166,6 +166,9 @@ static enum job_outcome mail_step(struct job_step *step)
 	uint64_t lsn = 0;
 	int ret;
 
+	/* An empty node has no reader yet, and it could no longer join a cluster once it had a message. */
+	if (step->node->empty && !*step->rules->problems.outside_address)
+		return JOB_IDLE;
 	if (!job_has_turn(job, &step->rules->problems))
 		return JOB_IDLE;
 	ret = stored_read(step->node, job, &site, &lsn);
