@@ -88,6 +88,8 @@ static long system_try(const char *name, const char *argument, int client)
 		return sendto(client, "", 1, MSG_FASTOPEN, (struct sockaddr *)&port, sizeof(port));
 	if (!strcmp(name, "kernel-tls"))
 		return setsockopt(client, IPPROTO_TCP, TCP_ULP, "tls", sizeof("tls"));
+	if (!strcmp(name, "socket-option"))
+		return setsockopt(client, SOL_SOCKET, (int)strtol(argument, NULL, 10), &(int){ 1 }, sizeof(int));
 	if (!strcmp(name, "signal"))
 		return kill(core_pid, 0);
 	if (!strcmp(name, "signal-thread"))

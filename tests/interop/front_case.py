@@ -73,6 +73,11 @@ class FrontCase(unittest.TestCase):
 		"""The fronts get the flaws of tests/fault/faulty_front.c."""
 		shutil.copy(os.path.join(BIN, "faulty-front"), self.programs_copy())
 
+	def cgroups_replace(self, tree):
+		"""The node sees that directory as its cgroups, and the file "own" in it as its own place there."""
+		script = 'mount --bind "$0" /sys/fs/cgroup && mount --bind "$0/own" /proc/$$/cgroup && exec "$@"'
+		self.node.wrapper = ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() else []), "sh", "-c", script, tree]
+
 	def front(self):
 		return next(each for each in self.node.ask("status")["processes"] if each["name"] == self.KIND)
 

@@ -114,9 +114,13 @@ static const struct conditional {
 	{ "fcntl", 1, { ARGUMENT_IS(1, F_GETFD) } },
 	{ "fcntl", 1, { ARGUMENT_IS(1, F_SETFD) } },
 	{ "fcntl", 1, { ARGUMENT_IS(1, F_GETFL) } },
-	{ "setsockopt", 2, { ARGUMENT_IS(1, IPPROTO_TCP), ARGUMENT_IS(2, TCP_NODELAY) } },
-	{ "setsockopt", 2, { ARGUMENT_IS(1, IPPROTO_TCP), ARGUMENT_IS(2, TCP_QUICKACK) } },
-	{ "setsockopt", 2, { ARGUMENT_IS(1, SOL_SOCKET), ARGUMENT_IS(2, SO_LINGER) } },
+};
+
+/* The level of each socket option that is allowed, by the option's number. */
+static const uint32_t option_levels[] = {
+	[TCP_NODELAY] = IPPROTO_TCP,
+	[TCP_QUICKACK] = IPPROTO_TCP,
+	[SO_LINGER] = SOL_SOCKET,
 };
 
 /* struct landlock_ruleset_attr of Linux 6.12. An older kernel accepts it while the fields that it lacks are zero. */
@@ -186,6 +190,26 @@ static void rule_add(scmp_filter_ctx filter, uint32_t action, const char *name, 
 		core_abandon(name, ret);
 }
 
+/* Libraries try options that they can do without, as OpenSSL does for the kernel's TLS. The rules must not overlap. */
+static void socket_rules_add(scmp_filter_ctx filter)
+{
+	const uint32_t refusal = SCMP_ACT_ERRNO(ENOPROTOOPT);
+
+	for (size_t option = 0; option < KEEL_COUNT(option_levels); option++) {
+		struct scmp_arg_cmp conditions[] = { SCMP_A2(SCMP_CMP_EQ, option),
+						     SCMP_A1(SCMP_CMP_EQ, option_levels[option]) };
+
+		if (!option_levels[option]) {
+			rule_add(filter, refusal, "setsockopt", 1, conditions);
+			continue;
+		}
+		rule_add(filter, SCMP_ACT_ALLOW, "setsockopt", 2, conditions);
+		conditions[1].op = SCMP_CMP_NE;
+		rule_add(filter, refusal, "setsockopt", 2, conditions);
+	}
+	rule_add(filter, refusal, "setsockopt", 1, &SCMP_A2(SCMP_CMP_GE, KEEL_COUNT(option_levels)));
+}
+
 static void rules_add(scmp_filter_ctx filter)
 {
 	for (size_t i = 0; i < KEEL_COUNT(allowed); i++)
@@ -205,9 +229,7 @@ static void rules_add(scmp_filter_ctx filter)
 	rule_add(filter, SCMP_ACT_ALLOW, "tgkill", 1, &(struct scmp_arg_cmp)ARGUMENT_IS(0, (uint32_t)getpid()));
 	/* dprintf() asks for the offset, and accepts only this error. */
 	rule_add(filter, SCMP_ACT_ERRNO(ESPIPE), "lseek", 0, NULL);
-	/* Some releases of OpenSSL offer each socket to the kernel's TLS. */
-	rule_add(filter, SCMP_ACT_ERRNO(ENOPROTOOPT), "setsockopt", 2,
-		 (struct scmp_arg_cmp[]){ ARGUMENT_IS(1, IPPROTO_TCP), ARGUMENT_IS(2, TCP_ULP) });
+	socket_rules_add(filter);
 	/* Its flags are in memory, where a filter cannot see them. libc then uses clone(). */
 	rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), "clone3", 0, NULL);
 }
