@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The verbs: what each needs, and where it runs. */
 #include "porcupined/protocol/imap/session.h"
+#include "porcupined/protocol/imap/download.h"
 
 #define EARLY IMAP_STATE_EARLY
 #define IN IMAP_STATE_IN
@@ -123,6 +124,8 @@ void imap_run(struct imap_session *s, struct keel_buffer *out)
 		return;
 	}
 	s->command = command;
+	if (command->run != imap_fetch)
+		imap_download_end(s);
 	/* arguments, if there are any, stand behind one space */
 	if (!imap_take(&c, ' ') && c.at != c.end) {
 		imap_error(s, IMAP_REASON_SYNTAX, out);

@@ -16,7 +16,7 @@ static void stop(struct imap_content *c)
 {
 	if (c->reading)
 		c->backend->read_end(c->arg);
-	c->reading = false;
+	c->reading = c->was_paused = false;
 	c->left = 0;
 }
 
@@ -80,6 +80,29 @@ static int begin(struct imap_content *c)
 	return ret;
 }
 
+/* The message's replica may have moved since the last command. Returns as the backend's next(). */
+static ssize_t reader_reopen(struct imap_content *c)
+{
+	const uint64_t offset = c->at;
+	int ret = begin(c);
+
+	while (!ret) {
+		const ssize_t n = c->backend->next(c->arg, &c->chunk);
+		const uint64_t skipped = offset - c->at;
+
+		if (n <= 0)
+			return n;
+		if ((uint64_t)n > skipped) {
+			c->chunk += skipped;
+			c->at = offset;
+			return n - (ssize_t)skipped;
+		}
+		c->at += (uint64_t)n;
+		ret = imap_content_work(c, (uint64_t)n);
+	}
+	return ret;
+}
+
 ssize_t imap_content_next(struct imap_content *c, uint64_t most, const uint8_t **data)
 {
 	ssize_t n;
@@ -87,6 +110,8 @@ ssize_t imap_content_next(struct imap_content *c, uint64_t most, const uint8_t *
 
 	if (!c->left) {
 		n = c->backend->next(c->arg, &c->chunk);
+		if (n < 0 && c->was_paused)
+			n = reader_reopen(c);
 		if (n <= 0)
 			return n;
 		c->left = (size_t)n;

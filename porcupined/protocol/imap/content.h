@@ -25,6 +25,7 @@ struct imap_content {
 	bool has_head, has_fields, has_structure;
 	bool detailed; /* date and size of the message are known */
 	bool reading;
+	bool was_paused;      /* the reader is from an earlier command */
 	uint64_t at;          /* offset of what the backend gives next */
 	const uint8_t *chunk; /* what it gave and nobody has taken */
 	size_t left;

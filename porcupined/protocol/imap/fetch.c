@@ -2,6 +2,7 @@
 /* FETCH (RFC 3501 6.4.5, 7.4.2): one message after the other, in slices; a long one is itself cut into slices. */
 #include <errno.h>
 
+#include "porcupined/protocol/imap/download.h"
 #include "porcupined/protocol/imap/resync.h"
 #include "porcupined/protocol/imap/value.h"
 
@@ -68,7 +69,11 @@ static void begin(struct imap_session *s, struct imap_fetching *f, struct imap_e
 {
 	const struct imap_message message = { .key = e->key, .modseq = e->modseq, .uid = e->uid, .flags = e->flags };
 
-	imap_content_set(&f->content, &message);
+	if (!imap_download_resume(s, f, &message)) {
+		imap_content_set(&f->content, &message);
+		f->part.is_open = false;
+	}
+	f->expects_piece = false;
 	f->inside = true;
 	f->attribute = 0;
 	f->start = out->len;
@@ -133,7 +138,7 @@ static bool leave_out(struct imap_session *s, struct imap_fetching *f, int error
 		return false;
 	}
 	f->left = 0;
-	f->inside = false;
+	f->inside = f->expects_piece = false;
 	out->len = f->start;
 	if (s->attempting && error == -EAGAIN)
 		return false; /* the next slice begins with this message */
@@ -199,7 +204,10 @@ static void leave_unchanged(struct imap_session *s, uint64_t since)
 			s->chosen.data[i / 8] &= (uint8_t) ~(1u << i % 8);
 }
 
-/* A preview may load a character set's converter from the disk, and VANISHED walks the history of expunges. */
+/*
+ * A preview may load a character set's converter from the disk, VANISHED walks the history of expunges, and an attempt
+ * that failed would lose a download's position.
+ */
 static bool fetch_fits_attempt(const struct imap_session *s, const struct imap_fetching *f)
 {
 	const struct imap_attribute *a = (const struct imap_attribute *)(const void *)f->attributes.data;
@@ -207,7 +215,7 @@ static bool fetch_fits_attempt(const struct imap_session *s, const struct imap_f
 	for (size_t i = 0; i < f->attributes.len / sizeof(*a); i++)
 		if (a[i].kind == IMAP_ATTRIBUTE_PREVIEW)
 			return false;
-	return !f->vanished && imap_attempt_fits(s);
+	return !f->vanished && !s->download.len && imap_attempt_fits(s);
 }
 
 static int prepare(struct imap_session *s, struct imap_cursor *c, struct keel_buffer *out)
@@ -315,6 +323,8 @@ IMAP_HANDLER(imap_fetch)
 			return;
 		s->next = imap_chosen_next(&s->chosen, s->next + 1);
 	}
-	if (s->next >= n)
-		end(s, f, out);
+	if (s->next < n)
+		return;
+	imap_download_pause(s, f);
+	end(s, f, out);
 }

@@ -2,6 +2,7 @@
 /* Commands about mailboxes as a whole (RFC 3501 6.3, 6.4.2; RFC 9208). */
 #include <errno.h>
 
+#include "porcupined/protocol/imap/download.h"
 #include "porcupined/protocol/imap/name.h"
 #include "porcupined/protocol/imap/resync.h"
 #include "porcupined/protocol/imap/session.h"
@@ -38,6 +39,7 @@ void imap_leave(struct imap_session *s)
 {
 	if (s->state != IMAP_STATE_SELECTED)
 		return;
+	imap_download_end(s);
 	s->backend->close(s->arg);
 	s->state = IMAP_STATE_AUTHENTICATED;
 	keel_buffer_free(&s->view.entries);

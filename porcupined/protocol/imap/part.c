@@ -65,9 +65,20 @@ int imap_part_open(struct imap_part_reader *r, struct imap_content *content, uin
 		   const char *encoding)
 {
 	keel_buffer_clear(&r->decoded);
-	*r = (struct imap_part_reader){ .content = content, .decoded = r->decoded, .end = to };
+	*r = (struct imap_part_reader){
+		.content = content, .decoded = r->decoded, .start = from, .at = from, .end = to
+	};
 	message_transfer_init(&r->transfer, encoding);
+	r->is_open = r->transfer.known;
 	return r->transfer.known ? imap_content_seek(content, from) : -EILSEQ;
+}
+
+bool imap_part_reaches(const struct imap_part_reader *r, uint64_t from, uint64_t to, uint64_t position)
+{
+	if (!r->is_open || r->start != from || r->end != to)
+		return false;
+	/* Another attribute may have moved the message's reader. */
+	return r->content->at == r->at && r->position <= position;
 }
 
 static int part_decode(struct imap_part_reader *r)
@@ -85,6 +96,7 @@ static int part_decode(struct imap_part_reader *r)
 	n = imap_content_next(r->content, left < DECODE_STEP ? left : DECODE_STEP, &data);
 	if (n <= 0)
 		return n ? (int)n : -EBADMSG;
+	r->at = r->content->at;
 	return message_transfer_feed(&r->transfer, data, (size_t)n, &r->decoded);
 }
 
@@ -104,6 +116,7 @@ ssize_t imap_part_next(struct imap_part_reader *r, uint64_t max, const uint8_t *
 	n = r->decoded.len - r->taken < max ? r->decoded.len - r->taken : (size_t)max;
 	*data = r->decoded.data + r->taken;
 	r->taken += n;
+	r->position += n;
 	return (ssize_t)n;
 }
 

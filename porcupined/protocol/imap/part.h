@@ -22,14 +22,17 @@ struct imap_part_reader {
 	struct imap_content *content;
 	struct message_transfer transfer;
 	struct keel_buffer decoded;
-	size_t taken; /* of decoded */
-	uint64_t end; /* offset in the message */
-	bool ended;
+	size_t taken;            /* of decoded */
+	uint64_t start, at, end; /* offsets in the message */
+	uint64_t position;       /* decoded bytes so far */
+	bool is_open, ended;
 };
 
 /* Starts decoding the bytes from..to of the message. Returns 0, -EILSEQ for an unknown encoding, or -errno. */
 int imap_part_open(struct imap_part_reader *r, struct imap_content *content, uint64_t from, uint64_t to,
 		   const char *encoding);
+/* Whether the reader can go on to that decoded byte of from..to, without being opened again. */
+bool imap_part_reaches(const struct imap_part_reader *r, uint64_t from, uint64_t to, uint64_t position);
 /* Lends up to max decoded bytes until the next call. Returns their number, 0 at the end, or -errno. */
 ssize_t imap_part_next(struct imap_part_reader *r, uint64_t max, const uint8_t **data);
 /* Passes over up to max decoded bytes; sets *nul, if given, when one is NUL. Returns their number or -errno. */

@@ -2,6 +2,7 @@
 /* Octets to commands: lines, and the literals in them. */
 #include <errno.h>
 
+#include "porcupined/protocol/imap/download.h"
 #include "porcupined/protocol/imap/session.h"
 #include "tools/lib/keel/credential.h"
 
@@ -48,7 +49,7 @@ size_t imap_session_memory(const struct imap_session *s)
 {
 	return s->self.cap + s->line.cap + s->login.cap + s->append_memory.cap + s->keywords.cap + s->view.entries.cap +
 	       s->view.saved.cap + s->plan.cap + s->chosen.cap + s->found.cap + imap_fetching_memory(s) +
-	       imap_searching_memory(s) + imap_listing_memory(s);
+	       imap_searching_memory(s) + imap_listing_memory(s) + imap_download_memory(s);
 }
 
 int imap_yield(const struct imap_session *s)

@@ -119,6 +119,7 @@ struct imap_session {
 	struct keel_buffer plan;          /* what FETCH and SEARCH want */
 	struct keel_buffer chosen;        /* a bit for each message of the view */
 	struct keel_buffer found;         /* what they have found or read */
+	struct keel_buffer download;      /* see download.h; empty without one */
 	struct imap_fetching *fetching;   /* in plan, or NULL */
 	struct imap_searching *searching; /* the same */
 	struct imap_listing *listing;     /* the same */

@@ -9,6 +9,7 @@
 #include "porcupined/protocol/imap/string.h"
 
 #define LAZY_SIZE_MAX (1u << 20) /* bytes of a message that PREVIEW (LAZY) reads */
+#define PIECE_MAX (1u << 20)     /* bytes of a BINARY piece that is decoded into memory */
 #define FIELDS_STEP (256u << 10) /* bytes of a header, times the names that they are compared with */
 
 /* Cuts from..to to what was asked for. */
@@ -122,6 +123,7 @@ static int put_section(struct imap_session *s, struct imap_fetching *f, const st
 		return ret == -ENOENT && f->content.has_structure ? put_missing(f, a, out) : ret;
 	if (a->fields)
 		return put_fields(s, f, a, part, out);
+	f->expects_piece = a->partial && a->from && a->from + a->most < to - from;
 	cut(a, &from, &to);
 	if (from == to) {
 		put_literal_head(f, a, 0, out);
@@ -152,22 +154,51 @@ static int binary_open(struct imap_fetching *f, const struct imap_attribute *a)
 	/* Only a leaf has a transfer encoding: the whole message and a container go out as they are. */
 	if (!ret && a->levels && message_structure_part(&f->content.structure, part)->kind == MESSAGE_PART_LEAF)
 		imap_part_describe(&f->content.structure, part, &type);
-	if (!ret)
+	if (!ret && !imap_part_reaches(&f->part, from, to, a->from))
 		ret = imap_part_open(&f->part, &f->content, from, to, type.encoding);
 	if (!ret)
-		ret = imap_part_skip(&f->part, a->from, NULL);
+		ret = imap_part_skip(&f->part, a->from - f->part.position, NULL);
 	return ret < 0 ? (int)ret : 0;
 }
 
-/* The part is decoded twice, because its size and the kind of literal precede it. */
-static int binary_put(const struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a,
+/* Decodes a piece only once, which leaves the reader at the next one. */
+static int piece_put(struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a,
+		     struct keel_buffer *out)
+{
+	struct keel_buffer *piece = &s->found;
+	bool has_nul = false;
+
+	keel_buffer_clear(piece);
+	while (piece->len < a->most) {
+		const uint8_t *data;
+		const ssize_t n = imap_part_next(&f->part, a->most - piece->len, &data);
+
+		if (n < 0)
+			return (int)n;
+		if (!n)
+			break;
+		has_nul |= memchr(data, '\0', (size_t)n) != NULL;
+		if (keel_buffer_append(piece, data, (size_t)n))
+			return piece->failed;
+	}
+	f->expects_piece = a->from && piece->len == a->most;
+	imap_label_append(a, &f->names, out);
+	keel_buffer_printf(out, " %s{%zu}\r\n", has_nul ? "~" : "", piece->len);
+	return keel_buffer_append(out, piece->data, piece->len);
+}
+
+/* Anything larger is decoded twice, because its size and the kind of literal precede it. */
+static int binary_put(struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a,
 		      struct keel_buffer *out)
 {
 	const bool size_only = a->kind == IMAP_ATTRIBUTE_BINARY_SIZE;
 	bool nul = false;
 	int ret = binary_open(f, a);
-	const int64_t size = ret ? ret : imap_part_skip(&f->part, a->partial ? a->most : UINT64_MAX, &nul);
+	int64_t size;
 
+	if (!ret && a->partial && a->most <= PIECE_MAX)
+		return piece_put(s, f, a, out);
+	size = ret ? ret : imap_part_skip(&f->part, a->partial ? a->most : UINT64_MAX, &nul);
 	imap_label_append(a, &f->names, out);
 	/* A response that is partly sent must be completed. */
 	if (ret == -EILSEQ && s->torn)

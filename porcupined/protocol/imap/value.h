@@ -21,6 +21,7 @@ struct imap_fetching {
 	size_t attribute;                          /* the next one */
 	size_t start;                              /* of the answer in out */
 	bool binary;                               /* the literal comes from part */
+	bool expects_piece;                        /* a piece from the middle of a section was asked for */
 	uint64_t left;                             /* octets of a literal still to come */
 };
 

@@ -61,7 +61,7 @@ struct account {
 	size_t submitted; /* messages of the change whose result() is due */
 	int submit_error;
 
-	unsigned yields;
+	unsigned yields, opens;
 
 	char fails[32]; /* the function whose next call gives error */
 	int error;

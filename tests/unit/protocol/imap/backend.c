@@ -389,6 +389,7 @@ static int read_message(void *arg, const struct imap_message *m)
 		a->broken = "two messages read at a time";
 	a->reading = account_find(a, m->key);
 	a->read = 0;
+	a->opens++;
 	return a->reading ? 0 : -ENOENT;
 }
 

@@ -250,6 +250,45 @@ START_TEST(a_message_that_breaks_off_before_it_is_sent_is_left_out)
 }
 END_TEST
 
+static void piece_check(const char *item, size_t offset)
+{
+	const size_t size = offset + 7000 < GREAT - 8 ? 7000 : GREAT - 8 - offset;
+	char text[100];
+
+	snprintf(text, sizeof(text), "a FETCH 1 %s.PEEK[1]<%zu.7000>\r\n", item, offset);
+	say(text);
+	snprintf(text, sizeof(text), "* 1 FETCH (%s[1]<%zu> {%zu}\r\n", item, offset, size);
+	ck_assert_uint_eq(all.len, strlen(text) + size + strlen(")\r\na OK Fetched\r\n"));
+	ck_assert_mem_eq(all.data, text, strlen(text));
+	ck_assert_mem_eq(all.data + strlen(text), account.octets + 8 + offset, size);
+}
+
+START_TEST(pieces_continue_one_read)
+{
+	const char *item = _i ? "BINARY" : "BODY";
+
+	add_great();
+	account.piece = 4096;
+	open_inbox();
+	for (size_t offset = 0; offset < GREAT - 8; offset += 7000)
+		piece_check(item, offset);
+	ck_assert_uint_eq(account.opens, 4); /* the first two pieces each parse the message */
+	ck_assert_ptr_null(account.reading);
+
+	piece_check(item, 50000);
+	strcpy(account.fails, "next");
+	account.error = -EAGAIN;
+	piece_check(item, 90000);
+	ck_assert_uint_eq(account.opens, 7);
+	piece_check(item, 100);
+	piece_check(_i ? "BODY" : "BINARY", 60000);
+	piece_check(item, 7100);
+	say("a SEARCH TEXT absent\r\n");
+	ck_assert_ptr_null(account.reading);
+	piece_check(item, 14100);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("imap_slice");
@@ -267,6 +306,7 @@ int main(void)
 	tcase_add_test(tc, an_end_within_a_message_says_nothing);
 	tcase_add_test(tc, a_message_that_breaks_off_ends_the_session);
 	tcase_add_test(tc, a_message_that_breaks_off_before_it_is_sent_is_left_out);
+	tcase_add_loop_test(tc, pieces_continue_one_read, 0, 2);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
