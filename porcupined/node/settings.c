@@ -185,7 +185,7 @@ static const struct keel_setting rows[] = {
 	  .help = "Memory of one account's IMAP sessions together on a node; at this limit, a command that needs over 256 KiB gets NO [LIMIT]; 0 = no limit." },
 	{ "limits.front_memory_percent", KEEL_SETTING_NUMBER, AT(front_memory_percent), "0", 0, 100, .flags = FRONT,
 	  .since[KEEL_LEVEL_0_4] = "25",
-	  .help = "Share of the machine's memory, or of a lower memory.max of the cgroup, above which a front is replaced, unless imap.cache_size, limits.memory_per_user, 8 times smtp.message_size and 512 KiB for each session at its peak add up to more; 0 = no limit." },
+	  .help = "Share of the machine's memory, or of a lower memory.max of the cgroup, above which a front is replaced, unless imap.cache_size, limits.memory_per_user, 8 times smtp.message_size and 512 KiB for each session at its peak add up to more; 0 = no limit. The open mailboxes and commands of IMAP sessions do not count: they may take twice this share, but at most half of the memory, and beyond that a large command gets a temporary failure." },
 	{ "limits.reserved_connections", KEEL_SETTING_NUMBER, AT(reserved_connections), "0", 0, 1000000, .flags = CLUSTER | FRONT,
 	  .since[KEEL_LEVEL_0_3] = "100",
 	  .help = "Number of sessions that each protocol's listeners accept even when limits.connections is reached." },

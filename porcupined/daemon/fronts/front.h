@@ -78,6 +78,7 @@ struct front {
 	unsigned silent_ticks;
 	int status_fd; /* its /proc/PID/status, or -1 */
 	struct event memory_timer;
+	uint64_t session_memory_limit; /* the core's copy: the front can write to the shared page */
 
 	struct event readable, writable, reaper;
 	struct keel_buffer input;

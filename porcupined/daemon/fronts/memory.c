@@ -18,8 +18,9 @@
 #define REVIEW_US 200000
 #define STATUS_SIZE 8192
 #define CGROUP_LINE "\n0::"
+#define SESSION_PERCENT_MAX 50
 #define MESSAGE_COPIES 8
-#define SESSION_BYTES (512u << 10) /* TLS, and an IMAP view of 10,000 messages */
+#define SESSION_BYTES (512u << 10) /* TLS, and output that the client has not read */
 
 /* Returns UINT64_MAX if the cgroup has no limit of its own. */
 static uint64_t cgroup_limit_read(const char *cgroup, size_t len)
@@ -71,6 +72,19 @@ static uint64_t memory_permitted(const struct front *front)
 	return permitted;
 }
 
+/*
+ * The views of open mailboxes are not a leak. The front refuses large commands beyond this limit, so the core believes
+ * its report up to it. The other half of the machine is for the core and the rest of the fronts.
+ */
+static void session_limit_update(struct front *front)
+{
+	const uint64_t percent = MIN(2 * front->fronts->rules->settings.front_memory_percent, SESSION_PERCENT_MAX);
+	const bool is_limited = percent && front->fronts->kind == LINK_ACCESS;
+
+	front->session_memory_limit = is_limited ? memory_available() / 100 * percent : 0;
+	front->shared->session_memory.limit = front->session_memory_limit;
+}
+
 static bool memory_is_close(uint64_t bytes, uint64_t bound)
 {
 	return bytes > bound / 4 * 3;
@@ -101,7 +115,7 @@ static void memory_review(evutil_socket_t fd, short what, void *arg)
 	static struct keel_log_limit unknown_limit = { .burst = 1, .interval = 3600 };
 	static struct keel_log_limit near_limit = { .burst = 1, .interval = 600 };
 	struct front *front = arg;
-	uint64_t bytes, bound;
+	uint64_t bytes, bound, known;
 
 	if (front->fd < 0 || !front->fronts->rules->settings.front_memory_percent)
 		return;
@@ -110,8 +124,11 @@ static void memory_review(evutil_socket_t fd, short what, void *arg)
 				 front->fronts->name, "why", "cannot read its status in /proc", NULL);
 		return;
 	}
+	known = front->shared->session_memory.peak;
+	known = MIN(known, front->session_memory_limit);
+	bytes -= MIN(bytes, known);
 	bound = memory_permitted(front);
-	/* A cgroup's limit can change at any time, but its files are read only when they matter. */
+	/* A cgroup's limit can change at any time, but only a large front is worth reading its files so often. */
 	if (memory_is_close(bytes, bound)) {
 		const uint64_t share = memory_available() / 100 * front->fronts->rules->settings.front_memory_percent;
 
@@ -124,7 +141,7 @@ static void memory_review(evutil_socket_t fd, short what, void *arg)
 	if (memory_is_close(bytes, bound))
 		keel_log_limited(&near_limit, KEEL_LOG_WARNING, "a front is close to limits.front_memory_percent",
 				 "front", front->fronts->name, "bytes", KEEL_N(bytes), "limit", KEEL_N(bound), NULL);
-	front_memory_watch(front);
+	evtimer_add(&front->memory_timer, &(struct timeval){ .tv_usec = REVIEW_US });
 }
 
 void front_memory_init(struct front *front)
@@ -137,6 +154,7 @@ void front_memory_watch(struct front *front)
 {
 	const bool is_due = front->is_ready && front->fronts->rules->settings.front_memory_percent;
 
+	session_limit_update(front);
 	if (is_due && !evtimer_pending(&front->memory_timer, NULL))
 		evtimer_add(&front->memory_timer, &(struct timeval){ .tv_usec = REVIEW_US });
 }

@@ -14,7 +14,8 @@
 #include "tools/lib/keel/log.h"
 
 #define ACCEPTS_AT_ONCE 8
-#define STEADY_MS 10000 /* after which a death counts as the first */
+#define ARRIVALS_MAX 256 /* further clients wait in the kernel, where they take no descriptor */
+#define STEADY_MS 10000  /* after which a death counts as the first */
 #define PAUSE_FIRST_MS 50
 #define PAUSE_DOUBLINGS_MAX 6
 
@@ -35,10 +36,15 @@ static void accepting_set(struct fronts *fronts, bool is_accepting)
 	}
 }
 
+static bool front_takes_clients(const struct front *front)
+{
+	return !front_is_congested(front) && front->shared->arrivals < ARRIVALS_MAX;
+}
+
 void fronts_accept_update(struct fronts *fronts)
 {
 	const bool awaits_first_client = fronts->kind >= LINK_WEB && !fronts->is_running;
-	const bool has_capacity = fronts->pid && !front_is_congested(fronts->front);
+	const bool has_capacity = fronts->pid && front_takes_clients(fronts->front);
 
 	accepting_set(fronts, !fronts->is_draining && (awaits_first_client || has_capacity));
 }

@@ -12,6 +12,7 @@
 #include "porcupined/mail/codec.h"
 #include "porcupined/mail/share/share.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/session_memory.h"
 #include "tools/lib/keel/endpoint.h"
 
 #define LINK_PROGRAM "porcupined-front" /* in the directory of porcupined */
@@ -142,6 +143,7 @@ struct link_header {
 /* The front can write all of this at any time, so the core acts on none of it but the beat and the session. */
 struct link_shared {
 	struct node_metrics metrics;
+	struct session_memory session_memory;
 	/* From the core, as of its latest frame or tick. */
 	_Atomic int writable; /* mail_writable() */
 	_Atomic int log_level;
@@ -150,6 +152,7 @@ struct link_shared {
 	_Atomic uint64_t ticks; /* of its supervisor */
 	/* From the front. */
 	_Atomic uint64_t beat;           /* grows while all its loops turn */
+	_Atomic unsigned arrivals;       /* clients that wait for its loops */
 	_Atomic uint64_t session;        /* see front/net/served.h */
 	_Atomic bool has_stalled_worker; /* for which it ends */
 	_Atomic int refused_call;        /* 1 + the number of the system call that has ended it */

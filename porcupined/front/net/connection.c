@@ -14,6 +14,7 @@
 #include "porcupined/node/tls.h"
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 #define OUTPUT_HIGH (256u << 10) /* octets a client may leave unread before nothing more is read from it */
@@ -227,6 +228,27 @@ static void handshake(struct connection *c)
 	connection_close(c);
 }
 
+static void handshake_run(struct pacer_step *paced)
+{
+	struct connection *c = KEEL_CONTAINER_OF(paced, struct connection, handshake_step);
+
+	served_set(c->peer);
+	if (connection_drop(c))
+		handshake(c);
+}
+
+static void handshake_submit(struct connection *c)
+{
+	/* The socket stays ready while the step waits. */
+	if (pacer_is_paused(&c->loop->pacer)) {
+		read_off(c);
+		event_del(&c->write_event);
+	}
+	connection_hold(c);
+	c->handshake_step.run = handshake_run;
+	pacer_submit(&c->loop->pacer, PACER_HANDSHAKE, &c->handshake_step);
+}
+
 static void begin_tls(struct connection *c)
 {
 	c->starting = false;
@@ -238,7 +260,7 @@ static void begin_tls(struct connection *c)
 	}
 	c->handshaking = true;
 	loop_touch(c->loop, c, LOOP_BRIEF);
-	handshake(c);
+	read_on(c); /* the client speaks first */
 }
 
 /* Keeps the input that the protocol did not use. */
@@ -364,13 +386,14 @@ static void on_readable(evutil_socket_t fd, short what, void *arg)
 {
 	struct connection *c = arg;
 
+	loop_note_progress(c->loop);
 	served_set(c->peer);
 	if (c->admitting) {
 		connection_admit(c, admission_continue(c));
 		return;
 	}
 	if (c->handshaking) {
-		handshake(c);
+		handshake_submit(c);
 		return;
 	}
 	if (c->waiting || c->flushing || c->starting || c->closing || c->output.len >= OUTPUT_HIGH) {
@@ -390,6 +413,7 @@ void connection_resume(struct connection *c)
 {
 	struct keel_buffer input = c->input;
 
+	loop_note_progress(c->loop);
 	c->waiting = c->flushing = false;
 	keel_buffer_init(&c->input, 0);
 	loop_touch(c->loop, c, (enum loop_list)c->list);
@@ -412,8 +436,9 @@ static void on_writable(evutil_socket_t fd, short what, void *arg)
 	struct connection *c = arg;
 	ssize_t n;
 
+	loop_note_progress(c->loop);
 	if (c->handshaking) {
-		handshake(c);
+		handshake_submit(c);
 		return;
 	}
 	n = transmit(c, c->output.data, c->output.len);

@@ -16,6 +16,7 @@
 
 #include "porcupined/front/net/capacity.h"
 #include "porcupined/front/net/deadline.h"
+#include "porcupined/front/net/pacer.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/buffer.h"
 
@@ -100,6 +101,7 @@ struct connection {
 	struct capacity_slot slot;
 	struct connection_ticket ticket;
 	struct deadline deadline;
+	struct pacer_step handshake_step;
 	size_t progress;                       /* bytes of input since capacity_renew() */
 	struct connection_user *user;          /* owned; NULL before a login */
 	struct connection_user *login;         /* in a front: the same, from the start of the attempt on */

@@ -24,6 +24,11 @@ static uint64_t seconds(void)
 	return loop_monotonic_ms() / 1000;
 }
 
+void loop_note_progress(struct loop *loop)
+{
+	atomic_store_explicit(&loop->beat, seconds(), memory_order_relaxed);
+}
+
 #define KEEPALIVE_STEPS 30 /* walks in one interval */
 
 /* ---- timeouts: a list for each length, the longest idle first ----------------------------------------- */
@@ -107,7 +112,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 	struct loop *loop = arg;
 
 	loop->now = seconds();
-	atomic_store_explicit(&loop->beat, loop->now, memory_order_relaxed);
+	loop_note_progress(loop);
 	for (int list = 0; list < LOOP_LISTS; list++) {
 		const uint64_t timeout = timeout_of(loop, (enum loop_list)list);
 		struct connection *c = loop->chains[list].first, *next;
@@ -258,6 +263,8 @@ int loop_new(struct node *node, unsigned index, struct rules *rules, struct loop
 	if (!ret)
 		ret = admission_init(loop);
 	if (!ret)
+		ret = pacer_init(&loop->pacer, loop->base);
+	if (!ret)
 		ret = linger_new(loop->base, &loop->linger);
 	if (!ret)
 		ret = resolver_new(loop->base, node->settings->queue_dns, &loop->resolver);
@@ -304,6 +311,7 @@ void loop_free(struct loop **at)
 		return;
 	keel_post_box_free(&loop->box);
 	admission_exit(loop);
+	pacer_exit(&loop->pacer);
 	linger_free(&loop->linger);
 	resolver_free(&loop->resolver);
 	if (loop->tick)

@@ -39,6 +39,7 @@ struct loop {
 	TAILQ_HEAD(, connection) queued; /* for their turn, oldest first */
 	struct event *queue_timer;
 	struct capacity_owner sessions;
+	struct pacer pacer;
 	struct event *tick;
 	uint8_t *input; /* LOOP_INPUT octets */
 	struct keel_buffer out, scratch;
@@ -46,7 +47,7 @@ struct loop {
 	size_t connections; /* and those that are dead but held */
 	uint64_t now;       /* monotonic seconds, of this round */
 	uint64_t serial;
-	_Atomic uint64_t beat; /* monotonic seconds of the last tick */
+	_Atomic uint64_t beat; /* monotonic seconds of loop_note_progress() */
 	unsigned index;
 	bool draining;
 	bool started;
@@ -71,6 +72,8 @@ int loop_set_rules(struct loop *loop, struct rules *rules);
 
 /* Of the loop's own thread. */
 uint64_t loop_monotonic_ms(void);
+/* At the start of a callback: the previous one has ended, so the loop does not hang, however long its turn is. */
+void loop_note_progress(struct loop *loop);
 void loop_touch(struct loop *loop, struct connection *c, enum loop_list list);
 void loop_forget(struct loop *loop, struct connection *c);
 /* Not while the loop is draining. */

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "porcupined/front/access/imap/allowance.h"
 #include "porcupined/front/access/imap/imap_server.h"
 #include "porcupined/front/access/imap/parse_cache.h"
 #include "porcupined/front/access/managesieve_server.h"
@@ -40,6 +41,7 @@
 
 struct arrival {
 	struct keel_post post;
+	struct pacer_step step;
 	struct loop *loop;
 	struct connection_arrival connection;
 	unsigned services; /* of an HTTP port */
@@ -210,6 +212,7 @@ static void start_receive(struct codec *payload, int fd)
 	core_share(fd);
 	keel_log_set_level(core_shared->log_level);
 	node.mail = core_mail();
+	allowance_total_attach(&core_shared->session_memory);
 	codec_u64(payload, &lingering);
 	libraries_prepare();
 	rules_receive(payload);
@@ -218,14 +221,24 @@ static void start_receive(struct codec *payload, int fd)
 	threads_start(cores > 0 ? cores : 1, lingering);
 }
 
-static void arrival_run(struct keel_post *post)
+static void arrival_run(struct pacer_step *step)
 {
-	KEEL_AUTO_FREE struct arrival *arrival = KEEL_CONTAINER_OF(post, struct arrival, post);
+	KEEL_AUTO_FREE struct arrival *arrival = KEEL_CONTAINER_OF(step, struct arrival, step);
 
+	/* First, since the core looks at it when it answers the admission. */
+	core_shared->arrivals--;
 	if (arrival->services)
 		http_connection_add(&arrival->connection, arrival->services);
 	else
 		connection_new(arrival->loop, &arrival->connection);
+}
+
+static void arrival_submit(struct keel_post *post)
+{
+	struct arrival *arrival = KEEL_CONTAINER_OF(post, struct arrival, post);
+
+	arrival->step.run = arrival_run;
+	pacer_submit(&arrival->loop->pacer, PACER_ARRIVAL, &arrival->step);
 }
 
 static const struct connection_kind *kind_find(const char *name)
@@ -261,7 +274,8 @@ static void connection_receive(struct codec *payload, int fd)
 		arrival->connection.kind = kind_find(name);
 	LINK_CODE_VALUE(payload, arrival->connection.ticket);
 	arrival->loop = node.loops[next_loop++ % node.n_loops];
-	arrival->post.run = arrival_run;
+	arrival->post.run = arrival_submit;
+	core_shared->arrivals++;
 	keel_post_send(arrival->loop->box, &arrival->post);
 }
 

@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,7 +114,8 @@ static int open_socket(const struct keel_endpoint *e, bool listens, int *out)
 		return -errno;
 	if (bind(fd, &e->address.any, e->len))
 		return -errno;
-	if (listens && listen(fd, 1024))
+	/* The kernel lowers the backlog to net.core.somaxconn. */
+	if (listens && listen(fd, INT_MAX))
 		return -errno;
 	/* Who may connect is as open as SMTP on loopback is. */
 	if (family == AF_UNIX && chmod(e->address.un.sun_path, 0666))

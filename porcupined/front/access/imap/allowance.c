@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 
 struct allowance_sum {
 	struct store_id account; /* first: the key */
@@ -18,6 +19,24 @@ struct allowance_sum {
 
 static pthread_mutex_t sums_lock = PTHREAD_MUTEX_INITIALIZER;
 static void *sums;
+static struct session_memory *total;
+
+void allowance_total_attach(struct session_memory *shared)
+{
+	total = shared;
+}
+
+/* Wraps around for a decrease. Returns the earlier total. */
+static uint64_t total_add(uint64_t change)
+{
+	const uint64_t before = atomic_fetch_add(&total->bytes, change);
+	uint64_t peak = total->peak;
+
+	while (peak < before + change)
+		if (atomic_compare_exchange_weak(&total->peak, &peak, before + change))
+			break;
+	return before;
+}
 
 static int sum_compare(const void *a, const void *b)
 {
@@ -65,13 +84,15 @@ void allowance_exit(struct allowance *allowance)
 
 void allowance_set(struct allowance *allowance, size_t held)
 {
-	if (!allowance->sum || held == allowance->held)
+	if (held == allowance->held)
 		return;
-	atomic_fetch_add(&allowance->sum->bytes, held - allowance->held); /* wraps around for a decrease */
+	total_add((uint64_t)held - allowance->held);
+	if (allowance->sum)
+		atomic_fetch_add(&allowance->sum->bytes, held - allowance->held); /* wraps around for a decrease */
 	allowance->held = held;
 }
 
-bool allowance_reserve(struct allowance *allowance, size_t more)
+static bool sum_reserve(const struct allowance *allowance, size_t more)
 {
 	size_t bytes;
 
@@ -82,8 +103,26 @@ bool allowance_reserve(struct allowance *allowance, size_t more)
 		if (bytes >= allowance->limit)
 			return false;
 	} while (!atomic_compare_exchange_weak(&allowance->sum->bytes, &bytes, bytes + more));
-	allowance->held += more;
 	return true;
+}
+
+int allowance_reserve(struct allowance *allowance, size_t more)
+{
+	static struct keel_log_limit log_limit = { .burst = 1, .interval = 600 };
+	const uint64_t limit = total->limit;
+	uint64_t before;
+
+	if (!sum_reserve(allowance, more))
+		return -EUSERS;
+	allowance->held += more;
+	before = total_add(more);
+	if (!limit || before < limit)
+		return 0;
+	allowance_set(allowance, allowance->held - more);
+	keel_log_limited(&log_limit, KEEL_LOG_WARNING, "large IMAP commands are refused", "why",
+			 "the sessions hold twice limits.front_memory_percent, or half of the memory", "limit",
+			 KEEL_N(limit), NULL);
+	return -EAGAIN;
 }
 
 bool allowance_is_spent(const struct allowance *allowance)

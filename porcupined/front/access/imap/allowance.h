@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The memory that the IMAP sessions of one account hold together on this node (limits.memory_per_user). Thread-safe. */
+/*
+ * The memory that IMAP sessions hold on this node: those of one account (limits.memory_per_user), and all together.
+ * Thread-safe.
+ */
 #ifndef PORCUPINED_FRONT_ACCESS_IMAP_ALLOWANCE_H
 #define PORCUPINED_FRONT_ACCESS_IMAP_ALLOWANCE_H
 
@@ -7,6 +10,7 @@
 #include <stddef.h>
 
 #include "porcupined/mail/mail.h"
+#include "porcupined/node/session_memory.h"
 
 /* One holder's part of the sum; its calls must not overlap. Zeroed, it has no limit. */
 struct allowance {
@@ -14,13 +18,19 @@ struct allowance {
 	size_t limit, held;
 };
 
+/* Before the first session. */
+void allowance_total_attach(struct session_memory *shared);
 /* limit: bytes, 0 = none. Returns 0 or -ENOMEM. */
 int allowance_init(struct allowance *allowance, const struct store_id *account, size_t limit);
 void allowance_exit(struct allowance *allowance);
 /* Records the bytes that the holder has now. */
 void allowance_set(struct allowance *allowance, size_t held);
-/* Adds bytes until the next allowance_set(), unless the account has reached the limit without them. */
-bool allowance_reserve(struct allowance *allowance, size_t more);
+/*
+ * Adds bytes until the next allowance_set(). Returns 0, -EUSERS if the account has reached its limit without them, or
+ * -EAGAIN if all sessions have reached theirs.
+ */
+int allowance_reserve(struct allowance *allowance, size_t more);
+/* Concerns only the account. */
 bool allowance_is_spent(const struct allowance *allowance);
 
 #endif

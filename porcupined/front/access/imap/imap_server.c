@@ -16,6 +16,7 @@
 #include "porcupined/front/access/login.h"
 #include "porcupined/mail/value/owner.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/protocol/imap/download.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
@@ -25,6 +26,7 @@
 #define ATTEMPTS_MAX 16u     /* pipelined commands that the loop answers before it serves other sessions */
 #define INPUT_STEP 4096u     /* octets of pipelined commands between two looks at the output */
 #define PROBE_US 1000000u    /* between two writes to a client that may have gone */
+#define PIECE_WAIT_SECONDS 10
 
 /* Wakes an idling session from another thread. It outlives the session if it is under way when that ends. */
 struct waker {
@@ -46,6 +48,7 @@ struct imap_server {
 	bool changed;      /* an IDLE may have missed a change */
 	unsigned attempts; /* since the session last let the loop go */
 	struct turn turn;
+	struct event *download_timer;
 	struct waker *waker;
 	struct keel_worker_job job;
 	struct keel_buffer out;    /* of a worker */
@@ -153,6 +156,8 @@ static int begin_mail(struct imap_server *p)
 	if (!w || turn_init(&p->turn, &p->c, &account->id) ||
 	    mailstore_begin(&p->mail, p->c.loop->node->mail, account, quota, p->c.rules->settings.memory_per_user, wake,
 			    w)) {
+		if (p->download_timer)
+			event_free(p->download_timer);
 		turn_exit(&p->turn);
 		free(w);
 		return -ENOMEM;
@@ -204,11 +209,26 @@ static void memory_record(struct imap_server *p, size_t output)
 {
 	size_t bytes = output + p->mail.mirrored;
 
-	if (!p->mail.memory.limit)
-		return;
 	if (p->compress)
 		bytes += compress_memory(p->compress);
 	allowance_set(&p->mail.memory, imap_session_memory(p->session) + bytes);
+}
+
+static void download_expire(evutil_socket_t fd, short what, void *arg)
+{
+	struct imap_server *p = arg;
+
+	if (!p->c.holds) /* no worker has the session */
+		imap_download_end(p->session);
+}
+
+/* A download that the client has abandoned must not keep its replica and its segment open. */
+static void download_watch(struct imap_server *p)
+{
+	if (!p->download_timer)
+		p->download_timer = evtimer_new(p->c.loop->base, download_expire, p);
+	if (!p->download_timer || evtimer_add(p->download_timer, &(struct timeval){ .tv_sec = PIECE_WAIT_SECONDS }))
+		imap_download_end(p->session);
 }
 
 static void run_work(struct keel_worker_job *job)
@@ -511,6 +531,8 @@ static enum connection_verdict step(struct connection *c, const uint8_t **at, co
 	if (verdict != CONNECTION_WAIT) {
 		count_refusals(p);
 		memory_record(p, out->len + c->output.len);
+		if (imap_download_memory(p->session))
+			download_watch(p);
 	}
 	if (p->waker)
 		atomic_store(&p->waker->idling, idling);

@@ -35,7 +35,7 @@ static int mailstore_reserve(void *arg, size_t held, size_t more)
 	struct mailstore *m = arg;
 
 	allowance_set(&m->memory, held);
-	return allowance_reserve(&m->memory, more) ? 0 : -EUSERS;
+	return allowance_reserve(&m->memory, more);
 }
 
 int mailstore_messages_reserve(struct mailstore *m, size_t octets)
