@@ -5,6 +5,7 @@
 #   make modules KERNEL=6.1      the newest installed of a series, or a full version, or debug; several may be named
 #   make modules C=2             with sparse
 #   make modules-install         the product's into DESTDIR/lib/modules/VERSION/updates
+#   make modules-install MODULES=nat64    only some of them
 #   make modules-uninstall       removes them
 #
 # For a test kernel (kmod/scripts/kernels), warnings are errors and the tests' modules are built too.
@@ -16,10 +17,11 @@ is_test_kernel = $(or $(findstring -osnc-debug-,$(1)),$(filter $(1),$(shell kmod
 
 # For a test kernel Kbuild leaves BTF to kmod/scripts/finish: 6.1's headers have nothing to make it with, and one way
 # serves both. The variable is emptied for Kbuild's makefiles only; the C code still sees the kernel's own configuration.
-KBUILD = +$(Q)KCFLAGS="$(KCFLAGS)" kmod/scripts/kbuild $(1) $(MAKE) --no-print-directory $(if $(Q),-s) $(2)
+KBUILD = KCFLAGS="$(KCFLAGS)" kmod/scripts/kbuild $(1) $(MAKE) --no-print-directory $(if $(Q),-s) $(2)
 # The sources have no kernel-doc comments, and W=1 would start Perl for each file to check them, even on a cache hit.
 KBUILD_TEST_FLAGS := W=1 cmd_checkdoc= OSNC_TEST_BUILD=y CONFIG_DEBUG_INFO_BTF_MODULES=
-PRODUCT_MODULES := nat64.ko spine.ko osnc_wait.ko
+MODULES := nat64 spine osnc_wait
+PRODUCT_MODULES := $(MODULES:=.ko)
 
 # make expands this even where no module is built: without a kernel it is no error yet.
 kernels = $(or $(shell kmod/scripts/kernels --target $(KERNEL) 2>/dev/null),none)
@@ -36,16 +38,20 @@ modules-%: $$(call modules_target,$$*)
 test-modules-%: build/vm/vmlinux-%
 	$(say) KBUILD $*
 	$(Q)kmod/scripts/mirror build/$*
-	$(call KBUILD,$(if $(CCACHE),--ccache) $*,$(KBUILD_TEST_FLAGS))
+	+$(Q)$(call KBUILD,$(if $(CCACHE),--ccache) $*,$(KBUILD_TEST_FLAGS))
 	$(Q)kmod/scripts/finish $*
 
+# Each module has a Kbuild run of its own, so that one's failure spares the others.
 product-modules-%:
 	$(say) KBUILD $*
 	$(Q)kmod/scripts/mirror build/$*
-	$(call KBUILD,$*)
 	@mkdir -p build/modules/$*
-	$(Q)for module in $(PRODUCT_MODULES); do \
-		strip --strip-debug -o build/modules/$*/$$module build/$*/kmod/$$module || exit; done
+	+$(Q)failed=; for module in $(PRODUCT_MODULES); do \
+		rm -f build/modules/$*/$$module; \
+		$(call KBUILD,$*,OSNC_MODULE=$${module%.ko}) && \
+		strip --strip-debug -o build/modules/$*/$$module build/$*/kmod/$$module || failed="$$failed $$module"; \
+	done; \
+	[ -z "$$failed" ] || { echo "not built for $*:$$failed; MODULES='NAME...' selects the others" >&2; false; }
 
 modules-install: $$(addprefix modules-install-,$$(kernels))
 
