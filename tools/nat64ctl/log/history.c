@@ -112,8 +112,10 @@ static void hold(struct history *history, const struct record *record)
 {
 	struct history_holder *holder;
 
+	history->has_address |= record->holding.pool.s_addr == history->query.address.s_addr;
 	if (!matches(&history->query, &record->holding))
 		return;
+	history->has_address = true;
 	holder = find(history, record);
 	/* Ids start again when the module is loaded, so after a reboot another subscriber can have this one. */
 	if (holder && holder_is_same(holder, record)) { /* listed again */

@@ -33,8 +33,9 @@ struct history {
 	struct history_query query;
 	bool known; /* all that is there at this line is */
 	int64_t known_since;
-	int64_t last;  /* of the lines so far; 0: none */
-	bool complete; /* the log knows all of the query's time */
+	int64_t last;     /* of the lines so far; 0: none */
+	bool complete;    /* the log knows all of the query's time */
+	bool has_address; /* some line assigns a port of the address */
 	int64_t silent_from,
 		silent_until; /* unless complete: between these nothing is known; 0: before or beyond the log */
 	struct history_holder holders[HISTORY_HOLDERS_MAX];

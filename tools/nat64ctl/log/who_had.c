@@ -89,7 +89,8 @@ static int show_json(const struct history *history)
 
 	for (const struct history_holder *at = history_next(history, NULL); at; at = history_next(history, at))
 		json_array_append_new(holders, holder_json(at));
-	holders = json_pack("{s:b, s:o, s:o, s:o}", "complete", history->complete, "known-until",
+	holders = json_pack("{s:b, s:b, s:o, s:o, s:o}", "complete", history->complete && history->has_address,
+			    "address-logged", history->has_address, "known-until",
 			    time_json(history->silent_from, !history->complete && history->silent_from),
 			    "known-again-from",
 			    time_json(history->silent_until, !history->complete && history->silent_until), "holders",
@@ -130,8 +131,13 @@ static void show_silence(const struct history *history)
 static void show_text(const struct history *history)
 {
 	const struct history_holder *at = history_next(history, NULL);
+	char address[INET_ADDRSTRLEN];
 
-	if (!at && history->complete)
+	if (history->complete && !history->has_address)
+		printf("unknown: %s is not in the log around that time; the log has the addresses of pool4, not those "
+		       "after source NAT\n",
+		       inet_ntop(AF_INET, &history->query.address, address, sizeof(address)));
+	else if (!at && history->complete)
 		puts("nobody");
 	for (; at; at = history_next(history, at))
 		show_holder(at);
@@ -186,5 +192,7 @@ int run_log_who_had(struct keel_netlink *kernel, const struct given *given, char
 		show_json(history);
 	else
 		show_text(history);
+	if (!history->has_address)
+		return EXIT_UNKNOWN;
 	return history->complete || history_next(history, NULL) ? 0 : EXIT_UNKNOWN;
 }
