@@ -3,6 +3,7 @@
  * How sessions begin and end, and mappings with them. All of it happens under the binding lock of the IPv6 host and port, so that a mapping is made once, and ends
  * with its last session, whatever CPUs the packets are on.
  */
+#include "kmod/nat64/host.h"
 #include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
@@ -315,6 +316,8 @@ static enum nat64_verdict create(struct nat64_table *table, const struct nat64_v
 	if (!bib)
 		return verdict;
 	verdict = nat64_bib_resolve(table, visit, request, bib);
+	if (!made && !nat64_host_allows_session(table, visit->policy, bib))
+		verdict = NAT64_SUBSCRIBER_SESSIONS;
 	if (verdict == NAT64_OK)
 		verdict = session_make(table, visit, request, bib, step, 0);
 	if (verdict != NAT64_OK && made)

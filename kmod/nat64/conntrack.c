@@ -4,6 +4,7 @@
 #include <net/ip.h>
 #include <net/netfilter/nf_conntrack.h>
 #include <net/netfilter/nf_conntrack_helper.h>
+#include <net/netfilter/nf_conntrack_l4proto.h>
 
 #if IS_ENABLED(CONFIG_NF_CONNTRACK)
 
@@ -152,8 +153,10 @@ void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
 
 	if (!ct || nf_ct_is_template(ct))
 		return;
-	if (!test_bit(IPS_NAT_CLASH_BIT, &ct->status))
-		set_bit(IPS_NAT_CLASH_BIT, &ct->status);
+	/* The lock orders this with nat64_conntrack_allow_offload(). */
+	spin_lock_bh(&ct->lock);
+	set_bit(IPS_NAT_CLASH_BIT, &ct->status);
+	spin_unlock_bh(&ct->lock);
 	/* The bit also keeps conntrack from assuring a UDP stream, which a full table would then evict. */
 	if (nf_ct_protonum(ct) != IPPROTO_UDP)
 		return;
@@ -163,7 +166,81 @@ void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
 		set_bit(IPS_ASSURED_BIT, &ct->status);
 }
 
+bool nat64_conntrack_is_established(const struct nf_conn *ct)
+{
+	const unsigned long wanted = IPS_CONFIRMED | IPS_SEEN_REPLY;
+
+	/* An entry of a real NAT clash has a fixed timeout. */
+	if ((READ_ONCE(ct->status) & (wanted | IPS_DYING | IPS_FIXED_TIMEOUT | IPS_SEQ_ADJUST)) != wanted)
+		return false;
+	if (nf_ct_protonum(ct) == IPPROTO_TCP)
+		return READ_ONCE(ct->proto.tcp.state) == TCP_CONNTRACK_ESTABLISHED;
+	return nf_ct_protonum(ct) == IPPROTO_UDP;
+}
+
+/* When a flowtable's entry ends, the kernel deducts its timeout from conntrack's, although the flow may be active. */
+static bool nat64_conntrack_outlives_offload(const struct nf_conn *ct)
+{
+#if IS_ENABLED(CONFIG_NF_FLOW_TABLE)
+	const struct nf_tcp_net *tcp = nf_tcp_pernet(nf_ct_net(ct));
+	const struct nf_udp_net *udp = nf_udp_pernet(nf_ct_net(ct));
+
+	if (nf_ct_protonum(ct) == IPPROTO_TCP)
+		return tcp->timeouts[TCP_CONNTRACK_ESTABLISHED] > tcp->offload_timeout;
+	return udp->timeouts[UDP_CT_REPLIED] > udp->offload_timeout;
 #else
+	return false;
+#endif
+}
+
+bool nat64_conntrack_allow_offload(const struct sk_buff *skb)
+{
+	struct nf_conn *ct = (struct nf_conn *)skb_nfct(skb);
+	bool is_alone;
+
+	if (!ct || test_bit(IPS_OFFLOAD_BIT, &ct->status) || !nat64_conntrack_is_established(ct))
+		return false;
+	if (!nat64_conntrack_outlives_offload(ct))
+		return false;
+	/*
+	 * Another packet, on a CPU or in NFQUEUE, could add the flow with a real route. It would hold a reference beside
+	 * the table's and this packet's. A packet that comes later forbids offloading again before it reaches a chain.
+	 */
+	spin_lock_bh(&ct->lock);
+	is_alone = refcount_read(&ct->ct_general.use) == 2;
+	if (is_alone)
+		clear_bit(IPS_NAT_CLASH_BIT, &ct->status);
+	spin_unlock_bh(&ct->lock);
+	return is_alone;
+}
+
+void nat64_conntrack_refresh(struct nf_conn *ct, u32 time)
+{
+	if (!nat64_conntrack_is_established(ct))
+		return;
+	if (nf_ct_protonum(ct) == IPPROTO_TCP)
+		time += nf_tcp_pernet(nf_ct_net(ct))->timeouts[TCP_CONNTRACK_ESTABLISHED];
+	else
+		time += nf_udp_pernet(nf_ct_net(ct))->timeouts[UDP_CT_REPLIED];
+	if ((s32)(time - READ_ONCE(ct->timeout)) > 0)
+		WRITE_ONCE(ct->timeout, time);
+}
+
+#else
+
+bool nat64_conntrack_is_established(const struct nf_conn *ct)
+{
+	return false;
+}
+
+bool nat64_conntrack_allow_offload(const struct sk_buff *skb)
+{
+	return false;
+}
+
+void nat64_conntrack_refresh(struct nf_conn *ct, u32 time)
+{
+}
 
 bool nat64_conntrack_is_reply(const struct sk_buff *skb)
 {

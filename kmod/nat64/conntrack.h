@@ -30,19 +30,32 @@ void nat64_conntrack_forget_source_nat(const struct sk_buff *skb);
 /* Undoes NAT of an IPv4 packet's source address, so that an ICMP error reaches its sender. */
 void nat64_conntrack_restore_source(struct sk_buff *skb);
 
-void __nat64_conntrack_forbid_offload(const struct sk_buff *skb);
+/* Whether the entry is a live TCP connection, or UDP with replies, that a flowtable may take. */
+bool nat64_conntrack_is_established(const struct nf_conn *ct);
 
-/*
- * Keeps the packet's flow out of flowtables, which would forward it untranslated. Call it before each forward chain.
- * A machine without ingress hooks has no flowtable.
- */
-static inline void nat64_conntrack_forbid_offload(const struct sk_buff *skb)
+/* Extends such an entry as a packet would have at @time, in jiffies. */
+void nat64_conntrack_refresh(struct nf_conn *ct, u32 time);
+
+/* A machine without ingress hooks has no flowtable. */
+static inline bool nat64_conntrack_may_offload(void)
 {
 #ifdef CONFIG_JUMP_LABEL
-	if (!static_key_enabled(&nf_hooks_needed[NFPROTO_NETDEV][NF_NETDEV_INGRESS]))
-		return;
+	return static_key_enabled(&nf_hooks_needed[NFPROTO_NETDEV][NF_NETDEV_INGRESS]);
+#else
+	return true;
 #endif
-	__nat64_conntrack_forbid_offload(skb);
 }
+
+void __nat64_conntrack_forbid_offload(const struct sk_buff *skb);
+
+/* Keeps the packet's flow out of flowtables, which would forward it untranslated. Call it before each forward chain. */
+static inline void nat64_conntrack_forbid_offload(const struct sk_buff *skb)
+{
+	if (nat64_conntrack_may_offload())
+		__nat64_conntrack_forbid_offload(skb);
+}
+
+/* Undoes that for this packet alone, if it can. After true, the caller must give the packet a route of flowtable.h. */
+bool nat64_conntrack_allow_offload(const struct sk_buff *skb);
 
 #endif

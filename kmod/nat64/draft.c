@@ -12,6 +12,7 @@
 #include "kmod/nat64/hook.h"
 #include "kmod/nat64/mapt_rules.h"
 #include "kmod/nat64/masquerade.h"
+#include "kmod/nat64/offload.h"
 #include "kmod/nat64/stateful.h"
 #include "kmod/nat64/transit.h"
 #include "kmod/nat64/uplink.h"
@@ -184,6 +185,9 @@ void nat64_draft_defaults(const struct nat64_net *nn, u8 mode, struct nat64_sett
 		settings->value[OSNC_NAT64_SETTING_FTP_ALG] = 0;
 		settings->value[OSNC_NAT64_SETTING_FAILOVER] = 0;
 		settings->value[OSNC_NAT64_SETTING_TRANSIT] = 0;
+		settings->value[OSNC_NAT64_SETTING_SEPARATE_MARKS] = 0;
+		settings->value[OSNC_NAT64_SETTING_ADDRESS_PER_HOST] = 0;
+		settings->value[OSNC_NAT64_SETTING_OFFLOAD] = 0;
 	}
 }
 
@@ -467,6 +471,7 @@ static void unregister_fronts(struct nat64_net *nn)
 	for (i = 0; i < NAT64_FRONTS_MAX; i++)
 		if (nn->front[i].ops && (!snapshot || !snapshot->front[i].entries.count))
 			nat64_hook_unregister(&nn->front[i]);
+	nat64_offload_commit(nn);
 }
 
 static void swap_snapshot(struct nat64_net *nn, struct nat64_snapshot *snapshot, bool refresh)
@@ -519,6 +524,8 @@ int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct n
 	kfree(front);
 	if (!ret)
 		ret = register_fronts(nn, &plan, extack);
+	if (!ret)
+		ret = nat64_offload_prepare(nn, snapshot);
 	for (i = 0; i < draft->count; i++)
 		nat64_stateful_settle(draft->entry[i]->instance, !ret);
 	if (ret) {

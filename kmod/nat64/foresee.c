@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* A dry run of binding.c: the same questions under the same locks, with nothing made, ended or told. */
+#include "kmod/nat64/host.h"
 #include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
@@ -16,7 +17,9 @@ static enum nat64_verdict room_for(struct nat64_table *table, const struct nat64
 	if (!bib && !full)
 		verdict = nat64_bib_aim(table, visit, request, &aimed);
 	if (!bib && !full && verdict == NAT64_OK)
-		verdict = nat64_port_foresee(table, &request->key.host, &aimed, request->l4, ending);
+		verdict = nat64_port_foresee(table, &request->key, &aimed, request->l4, ending);
+	if (bib && !nat64_host_allows_session(table, visit->policy, bib))
+		verdict = NAT64_SUBSCRIBER_SESSIONS;
 	if (verdict == NAT64_OK &&
 	    (full || nat64_tally_reaches(nat64_share_sessions(table->share), READ_ONCE(*table->share->max) + ending)))
 		verdict = NAT64_SESSION_LIMIT;

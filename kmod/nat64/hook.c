@@ -6,9 +6,10 @@
 #include <linux/netfilter_ipv6.h>
 #include <linux/slab.h>
 
-#include "kmod/compat/queue.h"
 #include "kmod/nat64/bridge.h"
+#include "kmod/nat64/chain.h"
 #include "kmod/nat64/dstcache.h"
+#include "kmod/nat64/mark.h"
 #include "kmod/nat64/path.h"
 #include "kmod/nat64/transit.h"
 
@@ -67,9 +68,13 @@ static const struct nf_hook_ops templates[] = {
 	  .pf = NFPROTO_IPV4,
 	  .hooknum = NF_INET_LOCAL_OUT,
 	  .priority = NF_IP_PRI_FIRST },
+	{ .hook = nat64_mark_restore_hook,
+	  .pf = NFPROTO_IPV6,
+	  .hooknum = NF_INET_POST_ROUTING,
+	  .priority = NAT64_TRANSIT_PRIORITY },
 };
 
-#define NAT64_TRANSIT_ONLY_HOOKS 2
+#define NAT64_TRANSIT_ONLY_HOOKS 3
 
 static bool nat64_front_is_transit(const struct nat64_front *front)
 {
@@ -87,6 +92,8 @@ int nat64_hook_register(struct nat64_front *front)
 	unsigned int i;
 	int ret = nat64_dstcache_begin(front->nn);
 
+	if (!ret)
+		ret = nat64_chain_init(front->nn);
 	if (ret)
 		return ret;
 	ops = kmemdup(templates, sizeof(templates), GFP_KERNEL_ACCOUNT);
@@ -96,7 +103,7 @@ int nat64_hook_register(struct nat64_front *front)
 		ops[i].priv = front;
 		if (ops[i].hook == from4 && nat64_front_is_transit(front))
 			ops[i].hook = nat64_transit_hook;
-		if (ops[i].hooknum != NF_INET_LOCAL_OUT)
+		if (ops[i].hooknum == NF_INET_PRE_ROUTING)
 			ops[i].priority = ops[i].pf == NFPROTO_IPV6 ? front->priority6 : front->priority4;
 	}
 	ret = nf_register_net_hooks(front->nn->net, ops, nat64_front_hook_count(front));
@@ -114,12 +121,8 @@ void nat64_hook_unregister(struct nat64_front *front)
 {
 	WRITE_ONCE(front->nn->fronts, front->nn->fronts - 1);
 	nf_unregister_net_hooks(front->nn->net, front->ops, nat64_front_hook_count(front));
-	/* Who lists hooks may still read them; a packet that was in one may have been queued since, to go on in this module. */
+	/* A listing of the hooks may still read them. */
 	synchronize_net();
-	nf_queue_nf_hook_drop(front->nn->net);
-	/* A verdict that was in progress may have put its packet into the queue of a later chain. See BUGS in nat64(7). */
-	synchronize_net();
-	nf_queue_nf_hook_drop(front->nn->net);
 	kfree(front->ops);
 	front->ops = NULL;
 }

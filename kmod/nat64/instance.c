@@ -320,6 +320,7 @@ static void fill_policy(struct nat64_policy *policy, const struct nat64_settings
 	policy->hold_syn = value[OSNC_NAT64_SETTING_HOLD_SYN];
 	policy->inbound_refresh = value[OSNC_NAT64_SETTING_INBOUND_REFRESH];
 	policy->paired = value[OSNC_NAT64_SETTING_PAIRED];
+	policy->mark_fallback = value[OSNC_NAT64_SETTING_SEPARATE_MARKS];
 	policy->failover = value[OSNC_NAT64_SETTING_FAILOVER];
 	policy->automatic_first_port = value[OSNC_NAT64_SETTING_UPLINK_FIRST_PORT];
 	policy->automatic_last_port = value[OSNC_NAT64_SETTING_UPLINK_LAST_PORT];
@@ -338,6 +339,12 @@ static void fill_pool6(struct nat64_rules *rules)
 		rules->pool6_mask[0] = ~0ULL;
 	if (length > 64)
 		rules->pool6_mask[1] = (__force u64)cpu_to_be64(~0ULL << (128 - length));
+}
+
+static bool nat64_settings_need_transit(const u32 *value)
+{
+	return value[OSNC_NAT64_SETTING_SEPARATE_MARKS] || value[OSNC_NAT64_SETTING_ADDRESS_PER_HOST] ||
+	       value[OSNC_NAT64_SETTING_OFFLOAD];
 }
 
 struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *settings, struct nat64_eams *eams,
@@ -373,9 +380,15 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	rules->ftp_alg = settings->value[OSNC_NAT64_SETTING_FTP_ALG];
 	rules->ftp_connections = settings->value[OSNC_NAT64_SETTING_FTP_CONNECTIONS];
 	rules->transit = settings->value[OSNC_NAT64_SETTING_TRANSIT];
+	rules->separate_marks = settings->value[OSNC_NAT64_SETTING_SEPARATE_MARKS];
+	rules->offload = settings->value[OSNC_NAT64_SETTING_OFFLOAD];
 	ret = nat64_settings_check(settings, extack);
 	if (!ret && rules->transit && (mode != OSNC_NAT64_STATEFUL || !settings->value[OSNC_NAT64_SETTING_HOOKS])) {
 		NL_SET_ERR_MSG(extack, "transit: needs a stateful instance with hooks");
+		ret = -EINVAL;
+	}
+	if (!ret && !rules->transit && nat64_settings_need_transit(settings->value)) {
+		NL_SET_ERR_MSG(extack, "separate-marks, address-per-host and offload need transit=1");
 		ret = -EINVAL;
 	}
 	if (!ret && rules->ftp_alg && mode != OSNC_NAT64_STATEFUL) {

@@ -89,9 +89,11 @@ struct nat64_rules {
 	u8 mode; /* enum osnc_nat64_mode, or NAT64_MODE_MAPT */
 	u8 mss_clamp;
 	u8 embed_destinations;
-	u8 own_syn; /* 1: SYNs that nobody asked for are held at the router's own address, too */
-	u8 ftp_alg; /* 1: FTP control connections that begin are followed */
-	u8 transit; /* 1: see transit.h */
+	u8 own_syn;        /* 1: SYNs that nobody asked for are held at the router's own address, too */
+	u8 ftp_alg;        /* 1: FTP control connections that begin are followed */
+	u8 transit;        /* 1: see transit.h */
+	u8 separate_marks; /* 1: see mark.h */
+	u8 offload;        /* 1: see offload.h */
 	u16 lowest_ipv6_mtu;
 	u32 ftp_connections;
 	refcount_t users;

@@ -2,6 +2,7 @@
 #include <linux/module.h>
 #include <net/net_namespace.h>
 
+#include "kmod/nat64/chain.h"
 #include "kmod/nat64/device.h"
 #include "kmod/nat64/draft.h"
 #include "kmod/nat64/dstcache.h"
@@ -48,6 +49,7 @@ static void __net_exit end_net(struct net *net)
 {
 	struct nat64_net *nn = nat64_net(net);
 
+	nat64_chain_exit(nn);
 	nat64_fragment_end(nn);
 	nat64_dstcache_end(nn);
 	nat64_transit_route_flush(nn, NULL);

@@ -25,6 +25,7 @@ enum nat64_group { NAT64_GROUP_EVENTS, NAT64_GROUP_BLOCKS, NAT64_GROUP_SYNC, NAT
 
 struct nat64_datagrams;
 struct nat64_dstcache;
+struct nat64_offload;
 struct nat64_ways;
 struct nat64_net;
 struct rtable;
@@ -69,7 +70,8 @@ struct nat64_front {
 struct nat64_net {
 	struct nat64_snapshot __rcu *snapshot; /* NULL: no instance */
 	struct net *net;
-	u32 fronts; /* that are registered, or fewer */
+	struct sock *chain_socket; /* chain.h; NULL before the first hook */
+	u32 fronts;                /* that are registered, or fewer */
 	u32 generation;
 	bool address_shared; /* a pool has an address of the router, and masquerade.c has its hook */
 	struct mutex lock;   /* what follows, and who may swap the snapshot */
@@ -84,7 +86,8 @@ struct nat64_net {
 	bool mapt_active;
 	/* By the index of their device; each with a reference. */
 	struct rtable __rcu *transit_routes[NAT64_TRANSIT_ROUTES];
-	bool amends; /* the hook of amend.c is registered */
+	struct nat64_offload __rcu *offload; /* NULL: no instance has the setting */
+	bool amends;                         /* the hook of amend.c is registered */
 	u32 max_instances;
 	u32 max_eamt;
 	u32 max_transactions;

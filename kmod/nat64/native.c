@@ -82,7 +82,7 @@ bool nat64_native_input4(const struct nat64_pass *pass, struct sk_buff *skb)
 	if (!source_in_eamt)
 		nat64_embed(&config->pool6, header->saddr, &source);
 	nat64_embed(&config->pool6, header->daddr, &destination);
-	dst = nat64_route6_between(pass->net, skb, pass->in, &source, &destination);
+	dst = nat64_route6_between(pass->net, skb, pass->in, skb->mark, &source, &destination);
 	length6 = nat64_route6_length(pass, skb, dst, &source, &destination);
 	if (length6 > config->pool6.length)
 		return route4.prefixlen > nat64_embedded_length(length6, config->pool6.length);
@@ -109,7 +109,7 @@ bool nat64_native_input6(const struct nat64_pass *pass, struct sk_buff *skb, enu
 		return false;
 	memcpy(&source, &header->saddr, sizeof(source));
 	memcpy(&destination, &header->daddr, sizeof(destination));
-	dst = nat64_route6_between(pass->net, skb, pass->in, &source, &destination);
+	dst = nat64_route6_between(pass->net, skb, pass->in, skb->mark, &source, &destination);
 	length = nat64_route6_length(pass, skb, dst, &source, &destination);
 	if (to_pool6)
 		return length > rules->core.pool6.length;

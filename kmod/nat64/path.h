@@ -90,6 +90,9 @@ nat64_path_fn nat64_path64, nat64_path64_local, nat64_path46;
 /* Packets that were routed into a device of ours, which is state->in; one entry. NF_STOLEN. */
 nat64_path_fn nat64_path64_device, nat64_path46_device;
 
+/* Only rewrites a whole, writable IPv6 packet that is forwarded. False leaves it unchanged. */
+bool nat64_path64_rewrite(struct nat64_pass *pass, struct sk_buff *skb);
+
 /* An IPv4 packet for a transit instance, from skb->dev, that has passed IPv4's chains. Takes the packet over. */
 void nat64_path46_transit(const struct nat64_snapshot *snapshot, const struct nat64_entry *entry, struct sk_buff *skb);
 

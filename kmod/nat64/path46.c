@@ -10,9 +10,12 @@
 #include <net/l3mdev.h>
 #include <net/xfrm.h>
 
+#include "kmod/nat64/chain.h"
 #include "kmod/nat64/conntrack.h"
 #include "kmod/nat64/control.h"
 #include "kmod/nat64/fragment.h"
+#include "kmod/nat64/mark.h"
+#include "kmod/nat64/offload.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
@@ -65,6 +68,7 @@ static enum nat64_verdict fit(struct nat64_pass *pass, struct sk_buff *skb, stru
 static enum nat64_verdict admit(struct nat64_pass *pass, struct sk_buff *skb, struct exit *exit)
 {
 	const struct nat64_rules *rules = pass->entry->rules;
+	const u32 mark = skb->mark;
 	enum nat64_verdict verdict;
 
 	if (unlikely(!nat64_route_forwards(pass->net, pass->in)))
@@ -76,7 +80,9 @@ static enum nat64_verdict admit(struct nat64_pass *pass, struct sk_buff *skb, st
 	verdict = nat64_check_46(&rules->core, &pass->flow);
 	if (unlikely(verdict != NAT64_OK))
 		return verdict;
+	skb->mark = nat64_mark_translate(rules, mark);
 	exit->dst = nat64_route6(pass->net, skb, pass->in, &pass->flow, &pass->map);
+	skb->mark = mark;
 	if (unlikely(exit->dst->error)) {
 		pass->fault.error = exit->dst->error;
 		return NAT64_NO_ROUTE;
@@ -135,9 +141,11 @@ static void enter(struct nat64_pass *pass, struct sk_buff *skb, struct dst_entry
 	IP6CB(skb)->iif = skb->skb_iif;
 	IP6CB(skb)->nhoff = offsetof(struct ipv6hdr, nexthdr);
 	IP6CB(skb)->flags = NAT64_CB_TRANSLATED;
+	if (unlikely(skb->mark) && pass->entry->rules->separate_marks)
+		nat64_mark_save(pass->entry->rules, skb);
 	skb_set_transport_header(skb, sizeof(struct ipv6hdr));
 	if (hooked(pass->net) || unlikely(netif_is_l3_slave(pass->in) || netif_is_l3_master(pass->in))) {
-		NF_HOOK(NFPROTO_IPV6, NF_INET_PRE_ROUTING, pass->net, NULL, skb, pass->in, NULL, behind_prerouting);
+		nat64_chain_run(NFPROTO_IPV6, NF_INET_PRE_ROUTING, pass->net, skb, pass->in, NULL, behind_prerouting);
 		return;
 	}
 	skb_dst_set_noref(skb, dst);
@@ -237,6 +245,7 @@ void nat64_path46_transit(const struct nat64_snapshot *snapshot, const struct na
 	const struct nat64_span span = { entry - snapshot->entry, 1 };
 	struct nat64_pass pass __uninitialized;
 	enum nat64_verdict verdict;
+	bool is_observed = false;
 
 	nat64_pass_begin(&pass, dev_net(skb->dev), skb->dev);
 	pass.entry = entry;
@@ -246,7 +255,11 @@ void nat64_path46_transit(const struct nat64_snapshot *snapshot, const struct na
 		verdict = NAT64_DESTINATION_UNMAPPED;
 	if (verdict == NAT64_OK && !nat64_conntrack_claim(entry, skb, 4))
 		verdict = NAT64_STALE_FLOW;
+	if (verdict == NAT64_OK && nat64_offload_is_active(&pass))
+		is_observed = nat64_offload_observe_start(snapshot, &pass, skb);
 	go(snapshot, &span, skb, &pass, verdict);
+	if (is_observed)
+		nat64_offload_observe_stop();
 }
 
 /*

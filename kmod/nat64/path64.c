@@ -13,11 +13,13 @@
 #include <net/xfrm.h>
 
 #include "kmod/nat64/core/identification.h"
+#include "kmod/nat64/chain.h"
 #include "kmod/nat64/conntrack.h"
 #include "kmod/nat64/control.h"
 #include "kmod/nat64/drop.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/native.h"
+#include "kmod/nat64/offload.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
@@ -136,6 +138,20 @@ static noinline void may_fragment(struct sk_buff *skb, unsigned int wire_length,
 	header->id = htons(identification());
 	csum_replace2(&header->check, old_off, header->frag_off);
 	csum_replace2(&header->check, old_id, header->id);
+}
+
+bool nat64_path64_rewrite(struct nat64_pass *pass, struct sk_buff *skb)
+{
+	const unsigned int wire_length = nat64_skb_wire_length(skb, &pass->flow, sizeof(struct iphdr));
+	const struct nat64_way way = { .identification = skb->len <= IPV6_MIN_MTU ? identification() : 0, .hops = 1 };
+
+	if (nat64_rewrite_64(&pass->entry->rules->core, &pass->flow, &pass->map, &way, &pass->packet) != NAT64_OK)
+		return false;
+	nat64_skb_apply(skb, &pass->packet, htons(ETH_P_IP));
+	skb_set_transport_header(skb, sizeof(struct iphdr));
+	if (skb_is_gso(skb))
+		may_fragment(skb, wire_length, 0);
+	return true;
 }
 
 static void enter4(struct sk_buff *skb, unsigned int frag_max_size)
@@ -300,6 +316,7 @@ static int behind_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
 	const struct nat64_snapshot *snapshot = rcu_dereference(nat64_net(net)->snapshot);
 	enum nat64_verdict verdict = NAT64_NOT_OURS;
 	struct nat64_pass pass __uninitialized;
+	bool is_observed = false;
 	struct rtable *route;
 
 	nat64_pass_begin(&pass, net, skb->dev);
@@ -316,10 +333,15 @@ static int behind_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
 				  : nat64_mapping_64(pass.entry, skb, &pass.flow, &pass.map);
 	if (verdict == NAT64_OK)
 		verdict = admit(&pass, skb, &route);
-	if (verdict == NAT64_OK)
-		rewrite(&pass, skb, route);
-	else
+	if (verdict != NAT64_OK) {
 		nat64_path_refuse(&pass, skb, 6, verdict);
+		return 0;
+	}
+	if (nat64_offload_is_active(&pass))
+		is_observed = nat64_offload_observe_start(snapshot, &pass, skb);
+	rewrite(&pass, skb, route);
+	if (is_observed)
+		nat64_offload_observe_stop();
 	return 0;
 }
 
@@ -339,9 +361,11 @@ static noinline unsigned int filter(struct nat64_pass *pass, struct sk_buff *skb
 	/* What looks at a forwarded packet's route (reject, for one) must find one of IPv6's; this one leads nowhere. */
 	skb_dst_drop(skb);
 	skb_dst_set_noref(skb, &pass->net->ipv6.ip6_null_entry->dst);
+	if (nat64_offload_is_active(pass) && route && !is_local(route))
+		nat64_offload_offer(pass, skb);
 	if (route)
 		ip_rt_put(route);
-	NF_HOOK(NFPROTO_IPV6, NF_INET_FORWARD, pass->net, NULL, skb, master ?: pass->in, out, behind_forward);
+	nat64_chain_run(NFPROTO_IPV6, NF_INET_FORWARD, pass->net, skb, master ?: pass->in, out, behind_forward);
 	return NF_STOLEN;
 }
 

@@ -15,13 +15,14 @@ static enum nat64_pool_error line_bad(const struct nat64_pool_line *line)
 	return NAT64_POOL_OK;
 }
 
-static int overlap(const struct nat64_pool_line *a, const struct nat64_pool_line *b)
+static int overlap(const struct nat64_pool_line *a, const struct nat64_pool_line *b, bool whole)
 {
-	return a->first <= last(b) && b->first <= last(a) && a->first_port <= b->last_port &&
-	       b->first_port <= a->last_port;
+	if (a->first > last(b) || b->first > last(a))
+		return 0;
+	return whole || (a->first_port <= b->last_port && b->first_port <= a->last_port);
 }
 
-static enum nat64_pool_error lines_bad(const struct nat64_pool_line *lines, u32 count, u32 *bad)
+static enum nat64_pool_error lines_bad(const struct nat64_pool_line *lines, u32 count, bool whole, u32 *bad)
 {
 	u32 addresses = 0, i, j;
 
@@ -38,7 +39,7 @@ static enum nat64_pool_error lines_bad(const struct nat64_pool_line *lines, u32 
 			return NAT64_POOL_SIZE;
 		addresses += lines[i].addresses;
 		for (j = 0; j < i; j++)
-			if (overlap(&lines[i], &lines[j]))
+			if (overlap(&lines[i], &lines[j], whole))
 				return NAT64_POOL_OVERLAP;
 	}
 	return NAT64_POOL_OK;
@@ -56,6 +57,10 @@ static void place_line(struct nat64_pool *pool, const struct nat64_pool_line *li
 
 static int entry_init(struct nat64_pool_entry *entry, const struct nat64_pool_layout *layout)
 {
+	if (layout->block_size == NAT64_BLOCK_WHOLE) {
+		entry->line.first_port = 1;
+		entry->line.last_port = NAT64_BLOCK_WHOLE;
+	}
 	entry->range.first = entry->line.first_port;
 	entry->range.last = entry->line.last_port;
 	entry->range.size = layout->block_size;
@@ -146,7 +151,7 @@ static int pool_init(struct nat64_pool *pool, const struct nat64_pool_line *line
 enum nat64_pool_error nat64_pool_build_layout(const struct nat64_pool_line *lines, u32 count,
 					      const struct nat64_pool_layout *layout, struct nat64_pool **out, u32 *bad)
 {
-	enum nat64_pool_error error = lines_bad(lines, count, bad);
+	enum nat64_pool_error error = lines_bad(lines, count, layout->block_size == NAT64_BLOCK_WHOLE, bad);
 	struct nat64_pool *pool;
 
 	if (error != NAT64_POOL_OK)
@@ -279,6 +284,34 @@ int nat64_pool_take(struct nat64_pool *pool, u32 mark, u32 address, struct nat64
 			return 0;
 	}
 	return -ENOSPC;
+}
+
+int nat64_pool_take_near(struct nat64_pool *pool, u32 mark, u32 hash, struct nat64_pool_place *place)
+{
+	u32 step;
+
+	for (step = 0; step < pool->count; step++) {
+		struct nat64_pool_entry *entry = &pool->entries[((u16)hash + step) % pool->count];
+		const u64 *full = entry->full;
+		int index;
+
+		if (entry->line.mark != mark)
+			continue;
+		index = nat64_bits_pick(&full, 1, entry->line.addresses, hash);
+		if (index >= 0)
+			return take_of_address(pool, entry, index, place);
+	}
+	return -ENOSPC;
+}
+
+bool nat64_pool_has_mark(const struct nat64_pool *pool, u32 mark)
+{
+	u32 i;
+
+	for (i = 0; i < pool->count; i++)
+		if (pool->entries[i].line.mark == mark)
+			return true;
+	return false;
 }
 
 void nat64_pool_release(struct nat64_pool *pool, const struct nat64_pool_place *place)

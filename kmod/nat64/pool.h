@@ -29,7 +29,7 @@ enum nat64_pool_error {
 
 /* How entries are divided into blocks. */
 struct nat64_pool_layout {
-	u16 block_size; /* 1 to NAT64_BLOCK_MAX */
+	u16 block_size; /* 1 to NAT64_BLOCK_MAX; NAT64_BLOCK_WHOLE gives every line all ports */
 	u8 shrink;      /* halve the blocks of an entry until it has NAT64_POOL_FEW_BLOCKS */
 	u8 half;        /* fail-over: 1 or 2 assigns only every second block, the others are foreign; 0 assigns all */
 };
@@ -118,6 +118,10 @@ int nat64_pool_covers(const struct nat64_pool *pool, u32 address, u16 port);
 
 /* The caller keeps others out. Takes a random block of a line with this mark; of this address only if it is not 0. 0 or -ENOSPC. */
 int nat64_pool_take(struct nat64_pool *pool, u32 mark, u32 address, struct nat64_pool_place *place);
+/* For whole addresses: takes the first free one with this mark, from the position that hash selects. 0 or -ENOSPC. */
+int nat64_pool_take_near(struct nat64_pool *pool, u32 mark, u32 hash, struct nat64_pool_place *place);
+/* Lockless. Whether a line has this mark. */
+bool nat64_pool_has_mark(const struct nat64_pool *pool, u32 mark);
 void nat64_pool_release(struct nat64_pool *pool, const struct nat64_pool_place *place);
 /* Lockless. Counts the taken blocks, and all blocks, of the lines with this mark; of this address only if it is not 0. */
 void nat64_pool_usage(const struct nat64_pool *pool, u32 mark, u32 address, u32 *used, u32 *capacity);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Chooses the port of a new BIB entry: from a lease, from the subscriber's blocks, or from a new block. */
+#include "kmod/nat64/host.h"
 #include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
@@ -172,6 +173,8 @@ static enum nat64_verdict nat64_port_assign_locked(struct nat64_table *table, st
 	/* Before a port is taken, which would be held down afterwards. */
 	if (!nat64_quota_allows_session(table, visit->policy, subscriber, 0))
 		return NAT64_SUBSCRIBER_SESSIONS;
+	if (nat64_table_is_per_host(table))
+		return nat64_host_assign(table, bib, visit);
 	if (!nat64_fairness_allows(table, subscriber, visit, &bib->host, bib->l4))
 		return NAT64_HOST_PORTS;
 	verdict = nat64_port_take(table, subscriber, visit, bib->l4, &block, &index);
@@ -295,7 +298,7 @@ static int nat64_port_pool_has_block(struct nat64_table *table, const struct nat
 }
 
 static enum nat64_verdict nat64_port_foresee_locked(struct nat64_table *table, struct nat64_subscriber *subscriber,
-						    const struct nat64_in6 *host, const struct nat64_visit *visit,
+						    const struct nat64_key6 *key, const struct nat64_visit *visit,
 						    enum nat64_l4 l4, u32 ending)
 {
 	const u32 blocks = subscriber ? nat64_subscriber_count_blocks(subscriber, visit) : 0;
@@ -304,7 +307,9 @@ static enum nat64_verdict nat64_port_foresee_locked(struct nat64_table *table, s
 
 	if (!nat64_quota_allows_session(table, visit->policy, subscriber, ending))
 		return NAT64_SUBSCRIBER_SESSIONS;
-	if (subscriber && !nat64_fairness_allows(table, subscriber, visit, host, l4))
+	if (nat64_table_is_per_host(table))
+		return nat64_host_foresee(table, subscriber, key, visit, l4);
+	if (subscriber && !nat64_fairness_allows(table, subscriber, visit, &key->host, l4))
 		return NAT64_HOST_PORTS;
 	if (subscriber && nat64_port_is_free(table, subscriber, visit, l4))
 		return NAT64_OK;
@@ -318,24 +323,24 @@ static enum nat64_verdict nat64_port_foresee_locked(struct nat64_table *table, s
 	return nat64_port_is_free(table, subscriber, &urgent, l4) ? NAT64_OK : verdict;
 }
 
-enum nat64_verdict nat64_port_foresee(struct nat64_table *table, const struct nat64_in6 *host,
+enum nat64_verdict nat64_port_foresee(struct nat64_table *table, const struct nat64_key6 *key,
 				      const struct nat64_visit *visit, enum nat64_l4 l4, u32 ending)
 {
 	struct nat64_in6 prefix;
-	const u32 bucket = nat64_subscriber_place(table, host, &prefix);
+	const u32 bucket = nat64_subscriber_place(table, &key->host, &prefix);
 	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 	struct nat64_subscriber *subscriber;
 	enum nat64_verdict verdict;
 
 	spin_lock_bh(lock);
 	subscriber = nat64_subscriber_find(table, bucket, &prefix);
-	verdict = nat64_port_foresee_locked(table, subscriber, host, visit, l4, ending);
+	verdict = nat64_port_foresee_locked(table, subscriber, key, visit, l4, ending);
 	if (nat64_port_may_be_leased(subscriber, verdict)) {
 		spin_unlock_bh(lock);
 		nat64_lease_recall(table, &prefix);
 		spin_lock_bh(lock);
 		subscriber = nat64_subscriber_find(table, bucket, &prefix);
-		verdict = nat64_port_foresee_locked(table, subscriber, host, visit, l4, ending);
+		verdict = nat64_port_foresee_locked(table, subscriber, key, visit, l4, ending);
 	}
 	spin_unlock_bh(lock);
 	return verdict;

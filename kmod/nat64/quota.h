@@ -19,14 +19,19 @@ static inline bool nat64_quota_sessions_scarce(struct nat64_tally sessions, u32 
 	return nat64_tally_reaches(sessions, ((u64)capacity * 7 + 7) / 8 + ending);
 }
 
-/* The sessions that a subscriber may have now. A dry run passes those that are about to expire in ending. */
-static inline u32 nat64_quota_session_limit(struct nat64_table *table, const struct nat64_policy *policy, u32 ending)
+/* In the table or in its namespace. */
+static inline bool nat64_quota_any_sessions_scarce(struct nat64_table *table, u32 ending)
 {
 	struct nat64_share *share = table->share;
 
-	if (!policy->elastic_sessions ||
-	    nat64_quota_sessions_scarce(nat64_table_sessions(table), table->shape.max_sessions, ending) ||
-	    nat64_quota_sessions_scarce(nat64_share_sessions(share), READ_ONCE(*share->max), ending))
+	return nat64_quota_sessions_scarce(nat64_table_sessions(table), table->shape.max_sessions, ending) ||
+	       nat64_quota_sessions_scarce(nat64_share_sessions(share), READ_ONCE(*share->max), ending);
+}
+
+/* The sessions that a subscriber may have now. A dry run passes those that are about to expire in ending. */
+static inline u32 nat64_quota_session_limit(struct nat64_table *table, const struct nat64_policy *policy, u32 ending)
+{
+	if (!policy->elastic_sessions || nat64_quota_any_sessions_scarce(table, ending))
 		return policy->max_per_subscriber;
 	return ~0U;
 }

@@ -3,6 +3,7 @@
  * Reclaims the ports of closed TCP connections for a subscriber that has run out of ports. Only whole BIB entries end,
  * so mappings stay endpoint-independent, and the ports stay in the subscriber's blocks, so the log stays correct.
  */
+#include "kmod/nat64/host.h"
 #include "kmod/nat64/quota.h"
 #include "kmod/nat64/state.h"
 
@@ -173,7 +174,8 @@ enum nat64_reuse nat64_reclaim(struct nat64_table *table, const struct nat64_vis
 	struct nat64_reclaim_scan scan = { .table = table, .visit = &aimed, .dry_run = dry_run };
 	enum nat64_reuse reuse;
 
-	if (!nat64_quota_reuses_ports(visit->policy, (enum nat64_l4)request->l4, refusal))
+	if (nat64_table_is_per_host(table) ||
+	    !nat64_quota_reuses_ports(visit->policy, (enum nat64_l4)request->l4, refusal))
 		return NAT64_REUSE_NO;
 	if (nat64_bib_aim(table, visit, request, &aimed) != NAT64_OK)
 		return NAT64_REUSE_NO;

@@ -3,6 +3,7 @@
  * Fail-over in the session table. A session belongs to the router that saw its latest packet, and is a replica on the
  * other. Each router assigns ports only from its own half of the blocks. See Documentation/design/nat64-failover.md.
  */
+#include "kmod/nat64/host.h"
 #include "kmod/nat64/state.h"
 
 /* Covers the time until the owner's next refresh, so that a replica does not expire before its original. */
@@ -42,14 +43,19 @@ int nat64_replica_take_port(struct nat64_table *table, struct nat64_subscriber *
 	const u32 address = be32_to_cpu(record->pool);
 	const u16 port = be16_to_cpu(record->pool_port);
 	struct nat64_block *block;
+	const bool is_session = record->type == NAT64_EVENT_SESSION;
 	int error = 0;
 
+	/* Only this keeps the ports of a whole address unique. */
+	if (is_session && nat64_table_is_per_host(table) && record->pool_port != record->host_port)
+		return -ENOENT;
 	spin_lock_bh(lock);
 	block = nat64_subscriber_block(subscriber, address, port);
 	if (!block)
 		error = nat64_subscriber_claim(table, subscriber, address, port, now, &block);
-	if (!error && record->type == NAT64_EVENT_SESSION &&
-	    nat64_ports_reserve(&block->ports, record->l4, port - block->first))
+	if (!error && is_session && nat64_host_port_is_static(table, block, record->l4, port))
+		error = -EEXIST;
+	if (!error && is_session && nat64_ports_reserve(&block->ports, record->l4, port - block->first))
 		error = -EEXIST;
 	spin_unlock_bh(lock);
 	*out = block;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Ports of mappings by hand, which no block gives out. */
+#include "kmod/nat64/host.h"
 #include "kmod/nat64/state.h"
 
 /* Returns an id below those of the blocks that are created without the reservation. */
@@ -21,6 +22,30 @@ static u64 unlist(struct nat64_table *table, enum nat64_l4 l4, u32 address, u16 
 	return limit;
 }
 
+int nat64_block_reserve(struct nat64_block *block, const struct nat64_reserved *reserved)
+{
+	if (block->ports.count != NAT64_BLOCK_WHOLE)
+		return nat64_ports_reserve(&block->ports, reserved->l4, reserved->port - block->first);
+	block->has_static = 1;
+	return 0;
+}
+
+/* A whole address has no bitmap that would show a dynamic entry on the port. -EEXIST frees the reservation. */
+static int nat64_reserved_check_unmapped(struct nat64_table *table, enum nat64_l4 l4, __be32 address, __be16 port)
+{
+	bool is_mapped;
+
+	/* An entry that got its port before the reservation is in the hashes after this. */
+	nat64_binding_barrier(table);
+	rcu_read_lock();
+	is_mapped = nat64_table_maps(table, l4, address, port);
+	rcu_read_unlock();
+	if (!is_mapped)
+		return 0;
+	unlist(table, l4, be32_to_cpu(address), be16_to_cpu(port));
+	return -EEXIST;
+}
+
 /* Blocks made after the reservation was listed (born > limit) know of it. -EEXIST frees the reservation. */
 static int reserve_in_bucket(struct nat64_table *table, u32 bucket, const struct nat64_reserved *reserved, u64 limit)
 {
@@ -32,8 +57,7 @@ static int reserve_in_bucket(struct nat64_table *table, u32 bucket, const struct
 	spin_lock_bh(lock);
 	for (subscriber = table->subscribers[bucket]; subscriber; subscriber = subscriber->next) {
 		block = nat64_subscriber_block(subscriber, reserved->address, reserved->port);
-		if (block && block->id < limit &&
-		    nat64_ports_reserve(&block->ports, reserved->l4, reserved->port - block->first))
+		if (block && block->id < limit && nat64_block_reserve(block, reserved))
 			error = -EEXIST;
 	}
 	/* The lock keeps the block alive. Its successor would start with the port reserved, and never release it. */
@@ -81,6 +105,8 @@ int nat64_subscriber_reserve(struct nat64_table *table, enum nat64_l4 l4, __be32
 	}
 	for (bucket = 0; !error && bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++)
 		error = reserve_in_bucket(table, bucket, reserved, limit);
+	if (!error && nat64_table_is_per_host(table))
+		return nat64_reserved_check_unmapped(table, l4, address, port);
 	return error;
 }
 
@@ -91,6 +117,8 @@ void nat64_subscriber_unreserve(struct nat64_table *table, const struct nat64_po
 	struct nat64_subscriber *subscriber;
 	u32 bucket;
 
+	if (nat64_table_is_per_host(table))
+		return;
 	for (bucket = 0; bucket < NAT64_SUBSCRIBER_BUCKETS; bucket++) {
 		spinlock_t *lock = nat64_subscriber_lock(table, bucket);
 

@@ -251,10 +251,10 @@ static struct dst_entry *look_up6(struct net *net, struct sk_buff *skb, struct n
 	return nat64_route6_cached(net, skb, in, &wanted);
 }
 
-struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, struct net_device *in,
+struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, struct net_device *in, u32 mark,
 				       const struct nat64_in6 *source, const struct nat64_in6 *destination)
 {
-	struct flowi6 wanted = { .flowi6_iif = in->ifindex, .flowi6_mark = skb->mark, .mp_hash = 1 };
+	struct flowi6 wanted = { .flowi6_iif = in->ifindex, .flowi6_mark = mark, .mp_hash = 1 };
 
 	copy_in6(&wanted.daddr, destination);
 	copy_in6(&wanted.saddr, source);

@@ -37,7 +37,7 @@ struct dst_entry *nat64_route6(struct net *net, struct sk_buff *skb, struct net_
 			       const struct nat64_flow *flow, const struct nat64_map *map);
 
 /* IPv6's route between two addresses for a packet of either family, as nat64_route6() returns it. */
-struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, struct net_device *in,
+struct dst_entry *nat64_route6_between(struct net *net, struct sk_buff *skb, struct net_device *in, u32 mark,
 				       const struct nat64_in6 *source, const struct nat64_in6 *destination);
 
 /* As ip6_route_input(), but faster if the translator has looked up the same route before. */

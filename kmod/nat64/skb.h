@@ -3,6 +3,7 @@
 #ifndef OSNC_NAT64_SKB_H
 #define OSNC_NAT64_SKB_H
 
+#include <linux/if_arp.h>
 #include <linux/ip.h>
 #include <linux/ipv6.h>
 #include <linux/skbuff.h>
@@ -31,6 +32,7 @@ struct nat64_cb {
 			};
 		};
 		int ifindex; /* of the input device of an IPv4 packet: transit.c */
+		u32 mark4;   /* of a packet that was IPv4: mark.c */
 	};
 };
 
@@ -39,12 +41,20 @@ struct nat64_cb {
 #define NAT64_CB_TRANSLATED (1 << 15)
 /* There too: it was routed into a device of ours. */
 #define NAT64_CB_DEVICE (1 << 14)
-/* There too: the OUTPUT chains see the device of its IPv6 host. */
+/* In IPCB(skb)->flags: the OUTPUT chains see the device of its IPv6 host. */
 #define NAT64_CB_HOST_OUTPUT (1 << 13)
+/* In IP6CB(skb)->flags: mark.c has saved the IPv4 mark. */
+#define NAT64_CB_MARK_SAVED (1 << 13)
 
 /* Kinds of GSO packets whose one header says all; what flips or stays with the family. */
 #define NAT64_GSO_KEPT \
 	(SKB_GSO_TCPV4 | SKB_GSO_TCPV6 | SKB_GSO_UDP_L4 | SKB_GSO_TCP_ECN | SKB_GSO_TCP_FIXEDID | SKB_GSO_DODGY)
+
+/* Whether a received packet still has its Ethernet header. */
+static inline bool nat64_skb_has_ethernet(const struct sk_buff *skb)
+{
+	return skb->dev->type == ARPHRD_ETHER && skb_mac_header_was_set(skb) && skb_mac_header_len(skb) == ETH_HLEN;
+}
 
 /* The skb as the core sees it. */
 static inline void nat64_skb_packet(struct sk_buff *skb, struct nat64_packet *packet)

@@ -34,8 +34,9 @@ struct nat64_session {
 	__be32 pool;
 	__be16 pool_port;
 	u8 l4;
-	u8 hairpin : 1; /* remote is a pool address */
-	u8 tracked : 1; /* nat64_table_claim() */
+	u8 hairpin : 1;   /* remote is a pool address */
+	u8 tracked : 1;   /* nat64_table_claim() */
+	u8 offloaded : 1; /* nat64_table_note_offload() */
 	struct nat64_bib *bib;
 	u64 id;
 
@@ -92,9 +93,10 @@ struct nat64_block {
 	struct nat64_pool_place place;
 	u32 mark;
 	u16 first;
-	u8 dying;        /* in no pool any more */
-	u8 halvings : 2; /* of its pool entry */
-	u8 foreign : 1;  /* the fail-over peer assigns its ports */
+	u8 dying;          /* in no pool any more */
+	u8 halvings : 2;   /* of its pool entry */
+	u8 foreign : 1;    /* the fail-over peer assigns its ports */
+	u8 has_static : 1; /* a whole address that has, or had, static BIB entries */
 	u64 id;
 	struct nat64_ports ports;
 };
@@ -156,6 +158,7 @@ struct nat64_shard {
 	struct nat64_lease *lease[NAT64_LEASE_SLOTS]; /* changed under the lock */
 };
 
+#define NAT64_HOST_COUNTERS 1024
 #define NAT64_HELD_MAX 64
 #define NAT64_HELD_FILTER 1024
 #define NAT64_BINDING_LOCKS 1024
@@ -198,6 +201,7 @@ struct nat64_table {
 	spinlock_t pool_lock; /* the pool's blocks, ids of blocks, reserved */
 	u8 moving;            /* another pool is coming: no new blocks */
 	struct nat64_reserved *reserved;
+	atomic_t host_counts[2][NAT64_HOST_COUNTERS]; /* host.c */
 	spinlock_t held_lock;
 	struct nat64_held held[NAT64_HELD_MAX];
 	u8 complete; /* nat64_table_complete() */
@@ -461,8 +465,8 @@ int nat64_replica_take_port(struct nat64_table *table, struct nat64_subscriber *
 
 /* Gives a new BIB entry its subscriber, with a reference, and its address and port. */
 enum nat64_verdict nat64_port_assign(struct nat64_table *table, struct nat64_bib *bib, const struct nat64_visit *visit);
-/* What nat64_port_assign() would return for host, if this many of its subscriber's sessions end first. */
-enum nat64_verdict nat64_port_foresee(struct nat64_table *table, const struct nat64_in6 *host,
+/* What nat64_port_assign() would return for key, if this many of its subscriber's sessions end first. */
+enum nat64_verdict nat64_port_foresee(struct nat64_table *table, const struct nat64_key6 *key,
 				      const struct nat64_visit *visit, enum nat64_l4 l4, u32 ending);
 /* Releases a dynamic BIB entry's port and its reference to the subscriber. */
 void nat64_port_release(struct nat64_table *table, const struct nat64_bib *bib, const struct nat64_policy *policy,
@@ -535,6 +539,9 @@ static inline spinlock_t *nat64_subscriber_lock(struct nat64_table *table, u32 b
 /* address, port: in host order. */
 static inline int nat64_block_has(const struct nat64_block *block, u32 address, u16 port)
 {
+	/* An echo identifier can be 0. */
+	if (block->ports.count == NAT64_BLOCK_WHOLE)
+		return block->place.address == address;
 	return block->place.address == address && port >= block->first && port - block->first < block->ports.count;
 }
 
@@ -555,6 +562,8 @@ static inline struct nat64_block *nat64_subscriber_block(struct nat64_subscriber
 	return NULL;
 }
 
+/* Withholds the port from new mappings of its block. Returns 0, or -1 if the block knows it as taken. */
+int nat64_block_reserve(struct nat64_block *block, const struct nat64_reserved *reserved);
 /* Keeps a port for a mapping by hand, out of all blocks: 0, -EEXIST (somebody has it), -ENOMEM. */
 int nat64_subscriber_reserve(struct nat64_table *table, enum nat64_l4 l4, __be32 address, __be16 port);
 void nat64_subscriber_unreserve(struct nat64_table *table, const struct nat64_policy *policy, enum nat64_l4 l4,

@@ -14,6 +14,7 @@
 #include "kmod/nat64/native.h"
 #include "kmod/nat64/probe.h"
 #include "kmod/nat64/route.h"
+#include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
 
 /* The table is looked at as a whole every 8 s. */
@@ -87,6 +88,18 @@ static __be32 nat64_stateful_source(void *owner, const struct nat64_visit *visit
 	return source;
 }
 
+static void nat64_stateful_sender(void *owner, const struct nat64_visit *visit, struct nat64_sender *sender)
+{
+	const struct sk_buff *skb = visit->packet;
+
+	/* The router's own packets have no input device. */
+	if (!skb || !skb->skb_iif)
+		return;
+	sender->ifindex = skb->dev->ifindex;
+	if (nat64_skb_has_ethernet(skb))
+		memcpy(sender->mac, eth_hdr(skb)->h_source, ETH_ALEN);
+}
+
 static const struct nat64_owner calls = {
 	.event = on_event,
 	.bound = on_bound,
@@ -95,6 +108,7 @@ static const struct nat64_owner calls = {
 	.foreign = nat64_stateful_foreign,
 	.clashes = nat64_stateful_clashes,
 	.source = nat64_stateful_source,
+	.sender = nat64_stateful_sender,
 };
 
 static void collect(struct work_struct *work)
@@ -114,10 +128,12 @@ static void collect(struct work_struct *work)
 
 static struct nat64_shape shape_of(const struct nat64_settings *settings)
 {
+	const bool per_host = settings->value[OSNC_NAT64_SETTING_ADDRESS_PER_HOST];
+
 	return (struct nat64_shape){
 		.max_sessions = settings->value[OSNC_NAT64_SETTING_MAX_SESSIONS],
-		.subscriber_length = settings->value[OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH],
-		.block_size = settings->value[OSNC_NAT64_SETTING_BLOCK_SIZE],
+		.subscriber_length = per_host ? 128 : settings->value[OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH],
+		.block_size = per_host ? NAT64_BLOCK_WHOLE : settings->value[OSNC_NAT64_SETTING_BLOCK_SIZE],
 	};
 }
 
@@ -165,6 +181,8 @@ static struct nat64_pool_layout nat64_stateful_layout(const struct nat64_rules *
 	const struct nat64_settings *settings = &rules->settings;
 	const bool narrow = rules->policy.automatic && !rules->policy.wide_last_port;
 
+	if (settings->value[OSNC_NAT64_SETTING_ADDRESS_PER_HOST])
+		return (struct nat64_pool_layout){ .block_size = NAT64_BLOCK_WHOLE, .half = rules->policy.failover };
 	return (struct nat64_pool_layout){
 		.block_size = settings->value[OSNC_NAT64_SETTING_BLOCK_SIZE],
 		.half = rules->policy.failover,
@@ -188,6 +206,10 @@ static int nat64_stateful_check_change(struct nat64_stateful *stateful, const st
 	const struct nat64_shape shape = shape_of(&rules->settings);
 	struct nat64_counts counts;
 
+	if ((stateful->shape.block_size == NAT64_BLOCK_WHOLE) != (shape.block_size == NAT64_BLOCK_WHOLE)) {
+		NL_SET_ERR_MSG(extack, "address-per-host is fixed once there is a pool4; recreate the instance");
+		return -EINVAL;
+	}
 	if (!same_shape(&stateful->shape, &shape)) {
 		NL_SET_ERR_MSG(extack,
 			       "max-sessions, subscriber-length and block-size are fixed once there is a pool4; "

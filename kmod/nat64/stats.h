@@ -26,7 +26,8 @@
 	X(ftp_rewritten,  "ftp_rewritten",  "FTP commands and replies rewritten") \
 	X(ftp_refused,    "ftp_refused",    "PASV replies turned into 425: they named no port") \
 	X(ftp_unexpected, "ftp_unexpected", "EPRT commands that got no mapping: subscriber limit reached, or no port on this address") \
-	X(datagrams_evicted, "datagrams_evicted", "incomplete fragmented datagrams forgotten early because their table was full")
+	X(datagrams_evicted, "datagrams_evicted", "incomplete fragmented datagrams forgotten early because their table was full") \
+	X(offloaded, "offloaded", "translated packets of offloaded flows that skipped the chains")
 /* clang-format on */
 
 struct nat64_counters {

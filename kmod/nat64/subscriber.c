@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Subscribers and their port blocks. A block goes back to the pool when no port of it is taken or held down, which only the sweep looks for. */
+#include "kmod/nat64/host.h"
 #include "kmod/nat64/prefix.h"
 #include "kmod/nat64/state.h"
 
@@ -144,8 +145,11 @@ u32 nat64_subscriber_address(const struct nat64_subscriber *subscriber, u32 mark
 
 static struct nat64_block *nat64_block_alloc(const struct nat64_table *table)
 {
-	return kmalloc(offsetof(struct nat64_block, ports) + nat64_ports_size(table->shape.block_size),
-		       GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+	const size_t size = offsetof(struct nat64_block, ports) + nat64_ports_size(table->shape.block_size);
+
+	if (nat64_table_is_per_host(table))
+		return kzalloc(size + sizeof(struct nat64_host_keys), GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+	return kmalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
 }
 
 /* With the pool lock held and block->place taken. */
@@ -157,13 +161,14 @@ static void nat64_block_init(struct nat64_table *table, struct nat64_block *bloc
 	block->mark = entry->line.mark;
 	block->first = nat64_range_first(&entry->range, block->place.block);
 	block->dying = 0;
+	block->has_static = 0;
 	block->halvings = entry->halvings;
 	block->foreign = nat64_pool_foreign(table->pool, block->place.address, block->place.block);
 	block->id = nat64_table_new_block_id(table);
 	nat64_ports_init(&block->ports, nat64_range_count(&entry->range, block->place.block), now);
 	for (reserved = table->reserved; reserved; reserved = reserved->next)
 		if (nat64_block_has(block, reserved->address, reserved->port))
-			nat64_ports_reserve(&block->ports, reserved->l4, reserved->port - block->first);
+			nat64_block_reserve(block, reserved);
 }
 
 /* With the subscriber's lock held. */
@@ -183,7 +188,10 @@ static int block_place(struct nat64_table *table, const struct nat64_subscriber 
 
 	if (table->moving)
 		return -ENOSPC;
-	if (!address || nat64_pool_take(table->pool, visit->mark, address, &block->place)) {
+	if (nat64_table_is_per_host(table)) {
+		if (nat64_host_place(table, &subscriber->prefix, visit, block))
+			return -ENOSPC;
+	} else if (!address || nat64_pool_take(table->pool, visit->mark, address, &block->place)) {
 		if (address && visit->policy->paired)
 			return -ENOSPC;
 		if (nat64_pool_take(table->pool, visit->mark, 0, &block->place))
@@ -222,6 +230,8 @@ int nat64_subscriber_claim(struct nat64_table *table, struct nat64_subscriber *s
 
 	if (!block)
 		return -ENOMEM;
+	if (nat64_table_is_per_host(table))
+		port = 1; /* an echo identifier can be 0 */
 	spin_lock_bh(&table->pool_lock);
 	error = nat64_pool_claim_port(table->pool, address, port, &block->place);
 	if (!error)
@@ -284,6 +294,8 @@ static void free_blocks(struct nat64_table *table, struct nat64_subscriber *subs
 			nat64_pool_release(table->pool, &block->place);
 			spin_unlock_bh(&table->pool_lock);
 		}
+		if (nat64_table_is_per_host(table))
+			nat64_host_uncount(table, block);
 		atomic_dec(&table->blocks);
 		block_event(table, subscriber, block, 1);
 		kfree(block);

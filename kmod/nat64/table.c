@@ -415,7 +415,7 @@ bool nat64_table_find_host(struct nat64_table *table, const struct nat64_flow *f
 	return bib;
 }
 
-bool nat64_table_claim(struct nat64_table *table, const struct nat64_tuple4 *tuple, bool is_new)
+static struct nat64_session *nat64_table_find_tuple(struct nat64_table *table, const struct nat64_tuple4 *tuple)
 {
 	const struct nat64_request request = {
 		.l4 = tuple->l4,
@@ -423,7 +423,49 @@ bool nat64_table_claim(struct nat64_table *table, const struct nat64_tuple4 *tup
 		.pool_port = tuple->pool_port,
 		.key = { .remote = tuple->remote, .remote_port = tuple->remote_port },
 	};
-	struct nat64_session *session = find4(table, &request);
+
+	return find4(table, &request);
+}
+
+bool nat64_table_note_offload(struct nat64_table *table, const struct nat64_tuple4 *tuple, bool is_offloaded,
+			      struct nat64_session_handle *handle)
+{
+	struct nat64_session *session = nat64_table_find_tuple(table, tuple);
+
+	/* The flags share a byte, so this one is written only after the other. */
+	if (!session || !session->tracked)
+		return false;
+	if (is_offloaded && !session->offloaded)
+		session->offloaded = 1;
+	if (!session->offloaded)
+		return false;
+	handle->id = session->id;
+	handle->hash = nat64_hash6(table, session->l4, &session->key);
+	return true;
+}
+
+NAT64_FAST_PATH bool nat64_table_refresh(struct nat64_table *table, const struct nat64_visit *visit,
+					 const struct nat64_session_handle *handle, bool from6)
+{
+	struct nat64_link *link;
+
+	nat64_hash_for_each(link, &table->by6, handle->hash)
+	{
+		struct nat64_session *session = container_of(link, struct nat64_session, by6);
+
+		if (session->id != handle->id)
+			continue;
+		if (session->l4 == NAT64_L4_TCP &&
+		    nat64_life_state(atomic64_read(&session->life)) != NAT64_STATE_ESTABLISHED)
+			return false;
+		return touch(table, session, visit, from6);
+	}
+	return false;
+}
+
+NAT64_FAST_PATH bool nat64_table_claim(struct nat64_table *table, const struct nat64_tuple4 *tuple, bool is_new)
+{
+	struct nat64_session *session = nat64_table_find_tuple(table, tuple);
 
 	if (!session)
 		return is_new;

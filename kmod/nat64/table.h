@@ -27,7 +27,8 @@ struct nat64_policy {
 	u8 inbound_refresh;     /* nat64_session_step() */
 	u8 paired; /* 1: a subscriber never gets a second address (RFC 6888 REQ-2); 0: only if the first has no block left */
 	u8 automatic; /* 1: the pool is the router's addresses, each with its own mark; nat64_owner.source selects one */
-	u8 failover;  /* not 0: changes of sessions are reported as events with NAT64_SYNC_UPDATE */
+	u8 mark_fallback; /* 1: entries without a mark serve the marks that have no entry */
+	u8 failover;      /* not 0: changes of sessions are reported as events with NAT64_SYNC_UPDATE */
 	u16 automatic_first_port, automatic_last_port;
 	u16 wide_last_port; /* not 0: the automatic pool also has the ports from NAT64_WIDE_FIRST_PORT to this one */
 };
@@ -36,7 +37,7 @@ struct nat64_policy {
 struct nat64_shape {
 	u32 max_sessions;     /* 64 to NAT64_TABLE_MAX: also how many mappings, and what the hashes are sized for */
 	u8 subscriber_length; /* of the IPv6 prefix that is one subscriber: 32 to 128 */
-	u16 block_size;       /* ports in a block: 1 to NAT64_BLOCK_MAX */
+	u16 block_size;       /* ports in a block: 1 to NAT64_BLOCK_MAX, or NAT64_BLOCK_WHOLE (host.h) */
 };
 
 #define NAT64_TABLE_MAX (1U << 24)
@@ -85,6 +86,12 @@ struct nat64_event {
 	u32 sessions;   /* of a BIB entry in a list */
 };
 
+/* The neighbour from which a packet came. */
+struct nat64_sender {
+	u32 ifindex;
+	u8 mac[6]; /* zero on a link without such addresses */
+};
+
 /* What the table asks of its owner. All but probe are called with spin locks held: must neither sleep nor come back into the table. */
 struct nat64_owner {
 	/* Only for types in the mask that nat64_table_listen() was given. */
@@ -101,6 +108,8 @@ struct nat64_owner {
 	int (*clashes)(void *owner, const struct nat64_visit *visit, enum nat64_l4 l4, __be32 address, __be16 port);
 	/* For an automatic pool: the router's source address towards visit->remote, or 0 if there is no route. */
 	__be32 (*source)(void *owner, const struct nat64_visit *visit);
+	/* For whole addresses: fills in what is known about the sender of visit->packet. */
+	void (*sender)(void *owner, const struct nat64_visit *visit, struct nat64_sender *sender);
 };
 
 /* Of the module, once. 0 or -ENOMEM. */
@@ -193,6 +202,20 @@ struct nat64_tuple4 {
  * session's life. Any other entry is left from an earlier session, perhaps another subscriber's. A packet call.
  */
 bool nat64_table_claim(struct nat64_table *table, const struct nat64_tuple4 *tuple, bool is_new);
+
+/* Finds a session again without hashing, and without keeping it alive. */
+struct nat64_session_handle {
+	u64 id;
+	u32 hash;
+};
+
+/* Whether the tuple's session is_offloaded or has ever been; if so, fills handle. A packet call. */
+bool nat64_table_note_offload(struct nat64_table *table, const struct nat64_tuple4 *tuple, bool is_offloaded,
+			      struct nat64_session_handle *handle);
+
+/* Applies a packet to that session. False if it has ended or is closing. A packet call. */
+bool nat64_table_refresh(struct nat64_table *table, const struct nat64_visit *visit,
+			 const struct nat64_session_handle *handle, bool from6);
 
 /* Keeps an unsolicited SYN. 0: it is the table's now; -ENOSPC, -EEXIST: it is still the caller's (drop it). */
 int nat64_table_hold(struct nat64_table *table, const struct nat64_visit *visit, const struct nat64_flow *flow,

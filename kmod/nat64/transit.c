@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/nat64/transit.h"
 
-#include <linux/if_arp.h>
 #include <linux/if_ether.h>
 #include <linux/netfilter_netdev.h>
 #include <net/dst_metadata.h>
@@ -11,8 +10,12 @@
 #include "kmod/compat/route.h"
 #include "kmod/nat64/core/address.h"
 #include "kmod/nat64/bridge.h"
+#include "kmod/nat64/chain.h"
 #include "kmod/nat64/conntrack.h"
 #include "kmod/nat64/drop.h"
+#include "kmod/nat64/flowtable.h"
+#include "kmod/nat64/mark.h"
+#include "kmod/nat64/offload.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/transit_route.h"
@@ -21,8 +24,7 @@
 
 void nat64_transit_apply(struct sk_buff *skb, const struct nat64_packet *packet)
 {
-	const bool framed = skb->dev->type == ARPHRD_ETHER && skb_mac_header_was_set(skb) &&
-			    skb_mac_header_len(skb) == ETH_HLEN;
+	const bool framed = nat64_skb_has_ethernet(skb);
 	struct ethhdr header;
 
 	if (framed)
@@ -37,7 +39,7 @@ void nat64_transit_apply(struct sk_buff *skb, const struct nat64_packet *packet)
 	*eth_hdr(skb) = header;
 }
 
-/* No route leads to the packet's source, so rp_filter would reject it. The kernel exempts packets with a secpath. */
+/* The route to pool4 names no LAN, so rp_filter would reject the packet. The kernel exempts those with a secpath. */
 static int nat64_transit_route_input(struct sk_buff *skb)
 {
 	const struct iphdr *header = ip_hdr(skb);
@@ -73,12 +75,13 @@ void nat64_transit_receive(const struct nat64_pass *pass, struct sk_buff *skb)
 	nf_reset_ct(skb);
 	secpath_reset(skb);
 	skb_dst_drop(skb);
+	skb->mark = nat64_mark_translate(pass->entry->rules, skb->mark);
 	skb_set_transport_header(skb, sizeof(struct iphdr));
 	if (nf_hook_ingress_active(skb) && nf_hook_ingress(skb) < 0)
 		return;
 	IPCB(skb)->flags = NAT64_CB_TRANSLATED;
-	NF_HOOK(NFPROTO_IPV4, NF_INET_PRE_ROUTING, pass->net, NULL, skb, pass->in, NULL,
-		nat64_transit_after_prerouting);
+	nat64_chain_run(NFPROTO_IPV4, NF_INET_PRE_ROUTING, pass->net, skb, pass->in, NULL,
+			nat64_transit_after_prerouting);
 }
 
 /* ---- to IPv6. A chain may queue the packet, so each step finds the instance and the input device in skb->cb. ---- */
@@ -101,12 +104,30 @@ static int nat64_transit_translate(struct net *net, struct sock *sk, struct sk_b
 	return 0;
 }
 
+/* An offer to the flowtable has replaced the route through the host's device. Returns false if the packet is lost. */
+static noinline bool nat64_transit_restore_route(struct net *net, struct sk_buff *skb)
+{
+	struct nat64_pass pass __uninitialized;
+	const struct dst_entry *dst;
+
+	nat64_pass_begin(&pass, net, skb->dev);
+	pass.entry = nat64_path_entry(rcu_dereference(nat64_net(net)->snapshot), NAT64_CB(skb)->instance_id);
+	if (!pass.entry)
+		return false;
+	dst = nat64_transit_host_route(&pass, skb);
+	return nat64_transit_route_set(skb, dst ? dst->dev : net->loopback_dev);
+}
+
 static int nat64_transit_after_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
 {
 	struct net_device *in = skb->dev;
 
+	if (unlikely(nat64_flowtable_is_route(skb_dst(skb))) && !nat64_transit_restore_route(net, skb)) {
+		nat64_drop(skb, NAT64_NO_ROUTE);
+		return 0;
+	}
 	skb->dev = skb_dst(skb)->dev;
-	return NF_HOOK(NFPROTO_IPV4, NF_INET_POST_ROUTING, net, NULL, skb, in, skb->dev, nat64_transit_translate);
+	return nat64_chain_run(NFPROTO_IPV4, NF_INET_POST_ROUTING, net, skb, in, skb->dev, nat64_transit_translate);
 }
 
 const struct dst_entry *nat64_transit_host_route(struct nat64_pass *pass, struct sk_buff *skb)
@@ -120,7 +141,8 @@ const struct dst_entry *nat64_transit_host_route(struct nat64_pass *pass, struct
 	if (!nat64_table_find_host(stateful->table, &pass->flow, &host))
 		return NULL;
 	nat64_embed(&pass->entry->rules->core.pool6, ip_hdr(skb)->saddr, &source);
-	dst = nat64_route6_between(pass->net, skb, pass->in, &source, &host);
+	dst = nat64_route6_between(pass->net, skb, pass->in, nat64_mark_translate(pass->entry->rules, skb->mark),
+				   &source, &host);
 	return dst->error ? NULL : dst;
 }
 
@@ -144,7 +166,7 @@ static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buf
 	const bool is_own = pass->in->flags & IFF_LOOPBACK;
 	const struct dst_entry *dst;
 	struct net_device *in, *out;
-	bool is_local;
+	bool is_local, is_for_lan;
 
 	if (is_own) {
 		pass->in = nat64_transit_route_loop_vrf(pass->net, skb) ?: pass->in;
@@ -163,7 +185,7 @@ static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buf
 		nat64_transit_take_own(pass->net, skb);
 		return NF_STOLEN;
 	}
-	/* No route leads to a pool4, whose packets have had their source checked as IPv6. */
+	/* Packets from a pool4 have had their source checked as IPv6. */
 	if (dst && !is_from_pool && !nat64_route4_is_valid_source(pass->net, skb, pass->in, out, &pass->flow)) {
 		NET_INC_STATS(pass->net, LINUX_MIB_IPRPFILTER);
 		return nat64_path_refuse(pass, skb, 4, NAT64_FORGED_SOURCE);
@@ -178,10 +200,13 @@ static unsigned int nat64_transit_forward(struct nat64_pass *pass, struct sk_buf
 	if (!nat64_transit_route_set(skb, out))
 		return nat64_path_refuse(pass, skb, 4, NAT64_NO_MEMORY);
 	nat64_conntrack_forbid_offload(skb);
+	is_for_lan = dst && !is_local && !is_from_pool;
+	if (nat64_offload_is_active(pass) && is_for_lan)
+		nat64_offload_offer(pass, skb);
 	if (is_local)
-		NF_HOOK(NFPROTO_IPV4, NF_INET_LOCAL_IN, pass->net, NULL, skb, in, NULL, nat64_transit_translate);
+		nat64_chain_run(NFPROTO_IPV4, NF_INET_LOCAL_IN, pass->net, skb, in, NULL, nat64_transit_translate);
 	else
-		NF_HOOK(NFPROTO_IPV4, NF_INET_FORWARD, pass->net, NULL, skb, in, out, nat64_transit_after_forward);
+		nat64_chain_run(NFPROTO_IPV4, NF_INET_FORWARD, pass->net, skb, in, out, nat64_transit_after_forward);
 	return NF_STOLEN;
 }
 

@@ -8,6 +8,7 @@
 #include <net/l3mdev.h>
 #include <net/sock.h>
 
+#include "kmod/nat64/chain.h"
 #include "kmod/nat64/drop.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/transit.h"
@@ -98,7 +99,7 @@ static int nat64_output_loop_back(struct net *net, struct sock *sk, struct sk_bu
 	}
 	/* ip_output() then skips POSTROUTING, but still runs the egress programs of the socket's cgroup. */
 	IPCB(skb)->flags |= IPSKB_REROUTED;
-	return dst_output(net, sk, skb);
+	return dst_output(net, skb->sk, skb);
 }
 
 unsigned int nat64_output_last_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
@@ -122,6 +123,6 @@ unsigned int nat64_output_last_hook(void *private, struct sk_buff *skb, const st
 	skb->dev = out ?: pass.in;
 	if (!nat64_transit_route_set(skb, skb->dev))
 		return nat64_path_refuse(&pass, skb, 4, NAT64_NO_MEMORY);
-	NF_HOOK(NFPROTO_IPV4, NF_INET_POST_ROUTING, state->net, state->sk, skb, NULL, skb->dev, nat64_output_loop_back);
+	nat64_chain_run(NFPROTO_IPV4, NF_INET_POST_ROUTING, state->net, skb, NULL, skb->dev, nat64_output_loop_back);
 	return NF_STOLEN;
 }

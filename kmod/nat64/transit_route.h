@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* IPv4 routing of packets to a transit instance's pool4, for which the kernel has no route. */
+/* IPv4 routing of packets to a transit instance's pool4. nat64ctl routes the pool4 to the loopback device. */
 #ifndef OSNC_NAT64_TRANSIT_ROUTE_H
 #define OSNC_NAT64_TRANSIT_ROUTE_H
 
@@ -9,8 +9,8 @@
 struct nat64_net;
 
 /*
- * Applies the routing rules to a packet from @in, as if the main table had a route to its destination. Returns 0 if the
- * packet would take that route, and otherwise the error for its sender. Requires rcu_read_lock().
+ * Looks up the route of a packet from @in. Returns 0 if it leads to the pool4, and otherwise the error for its sender.
+ * Requires rcu_read_lock().
  */
 int nat64_transit_route_check(struct net *net, struct sk_buff *skb, const struct net_device *in);
 

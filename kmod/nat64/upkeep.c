@@ -364,8 +364,12 @@ void nat64_table_module_exit(void)
 
 static int shape_bad(const struct nat64_shape *shape)
 {
-	return shape->max_sessions < 64 || shape->max_sessions > NAT64_TABLE_MAX || shape->subscriber_length < 32 ||
-	       shape->subscriber_length > 128 || !shape->block_size || shape->block_size > NAT64_BLOCK_MAX;
+	if (shape->max_sessions < 64 || shape->max_sessions > NAT64_TABLE_MAX)
+		return 1;
+	if (shape->block_size == NAT64_BLOCK_WHOLE)
+		return shape->subscriber_length != 128;
+	return shape->subscriber_length < 32 || shape->subscriber_length > 128 || !shape->block_size ||
+	       shape->block_size > NAT64_BLOCK_MAX;
 }
 
 /* A macro: each place that makes some is a lock class of its own, so that lockdep sees the order that state.h tells. */

@@ -152,7 +152,7 @@ struct seen {
 	char hookless_name[INSTANCES_MAX][OSNC_NAT64_NAME_MAX];
 };
 
-static uint32_t instance_setting(struct nlattr **attrs, int setting)
+uint32_t instance_setting(struct nlattr **attrs, int setting)
 {
 	const struct nlattr *nest = attrs[OSNC_NAT64_ATTR_SETTINGS];
 	const struct nlattr *value = nest ? nla_find(nla_data(nest), nla_len(nest), setting) : NULL;
@@ -179,6 +179,8 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	own->wide_pool = instance_setting(attrs, OSNC_NAT64_SETTING_WIDE_POOL);
 	own->tcp_reset = instance_setting(attrs, OSNC_NAT64_SETTING_TCP_RESET);
 	own->transit = instance_setting(attrs, OSNC_NAT64_SETTING_TRANSIT);
+	own->separate_marks = instance_setting(attrs, OSNC_NAT64_SETTING_SEPARATE_MARKS);
+	own->address_per_host = instance_setting(attrs, OSNC_NAT64_SETTING_ADDRESS_PER_HOST);
 	own->subscriber_length = instance_setting(attrs, OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH);
 	own->block_size = instance_setting(attrs, OSNC_NAT64_SETTING_BLOCK_SIZE);
 	own->automatic = instance_setting(attrs, OSNC_NAT64_SETTING_UPLINK_FIRST_PORT);
@@ -269,7 +271,7 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 			found++;
 		else
 			check_own(kernel, own);
-		check_setup(kernel, own);
+		found += check_setup(kernel, own);
 	}
 	check_shared_pool6(seen.own, seen.owns);
 	check_conntrack();

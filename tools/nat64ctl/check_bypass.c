@@ -86,19 +86,10 @@ static bool bypass_rule_drops_pool(const struct nft_rule4 *rule)
 	return bypass_match_covers_pool(&rule->source) || bypass_match_covers_pool(&rule->destination);
 }
 
-static const char *bypass_family_name(uint8_t family)
-{
-	if (family == NFPROTO_NETDEV)
-		return "netdev";
-	if (family == NFPROTO_BRIDGE)
-		return "bridge";
-	return family == NFPROTO_INET ? "inet" : "ip";
-}
-
 static void bypass_print_rule(const struct bypass *bypass, const struct nft_rule4 *rule)
 {
 	printf("note: instance %s: the %s %s %s %s", bypass->instance->name, rule->handle ? "rule" : "policy of",
-	       bypass_family_name(rule->family), rule->table, rule->chain);
+	       nft_family_name(rule->family), rule->table, rule->chain);
 	if (rule->handle)
 		printf(" handle %" PRIu64, rule->handle);
 }
@@ -117,7 +108,7 @@ static void bypass_note_rule(const struct bypass *bypass, const struct nft_rule4
 		printf(" is for IPv4, and translated packets bypass it: " BYPASS_REMEDY "\n");
 	} else if (transit && rule->checks_path && bypass_rule_hits_pool(rules, rule)) {
 		bypass_print_rule(bypass, rule);
-		printf(" is a reverse path filter, and no route leads to %s: accept that source from the LANs before it\n",
+		printf(" is a reverse path filter, and %s is not routed to the LANs: accept that source from the LANs before it\n",
 		       bypass->source);
 	} else if (transit && forwards_at_ingress && bypass_rule_hits_pool(rules, rule)) {
 		bypass_print_rule(bypass, rule);

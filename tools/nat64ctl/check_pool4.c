@@ -26,24 +26,6 @@ struct pool4_check {
 	size_t rule_count;
 };
 
-static int pool4_collect(uint8_t command, struct nlattr **attrs, void *arg)
-{
-	struct nlattr *fields[OSNC_NAT64_POOL4_MAX + 1] = { NULL };
-	struct entry entry = { 0 };
-
-	if (!attrs[OSNC_NAT64_ATTR_POOL4] ||
-	    nla_parse_nested(fields, OSNC_NAT64_POOL4_MAX, attrs[OSNC_NAT64_ATTR_POOL4], NULL))
-		return -EBADMSG;
-	for (int type = OSNC_NAT64_POOL4_V4; type <= OSNC_NAT64_POOL4_LAST_PORT; type++)
-		if (!fields[type])
-			return -EBADMSG;
-	entry.pool4.prefix.address.s_addr = nla_get_u32(fields[OSNC_NAT64_POOL4_V4]);
-	entry.pool4.prefix.length = nla_get_u8(fields[OSNC_NAT64_POOL4_LENGTH]);
-	entry.pool4.first = nla_get_u16(fields[OSNC_NAT64_POOL4_FIRST_PORT]);
-	entry.pool4.last = nla_get_u16(fields[OSNC_NAT64_POOL4_LAST_PORT]);
-	return entries_add(arg, &entry);
-}
-
 static uint32_t pool4_address(const struct pool4_entry *entry)
 {
 	return ntohl(entry->prefix.address.s_addr);
@@ -160,9 +142,9 @@ static unsigned pool4_check_transit(const struct pool4_check *check, const struc
 		       check->instance->name, text, owner);
 		return 1;
 	}
-	if (!way4(check->route, 0, 0, pool4_address(entry)).device)
-		printf("note: instance %s: the router's own replies and ICMP errors need a route to pool4, such as the "
-		       "default route: ip route add %s dev lo\n",
+	if (way4(check->route, 0, 0, pool4_address(entry)).device != if_nametoindex("lo"))
+		printf("note: instance %s: pool4 %s is not routed to lo, so routing rules and the router's own replies can "
+		       "miss it: set lo up and reload the configuration\n",
 		       check->instance->name, text);
 	return 0;
 }
@@ -178,11 +160,27 @@ static bool pool4_was_own(const struct pool4_check *check)
 	return entry->first > high && !pool4_owner(check, entry);
 }
 
+static void pool4_note_addresses(const struct pool4_check *check)
+{
+	unsigned addresses = 0;
+
+	for (size_t i = 0; i < check->entries.count; i++)
+		addresses += 1U << (32 - check->entries.entry[i].pool4.prefix.length);
+	if (addresses < FEW_BLOCKS)
+		printf("note: instance %s: with address-per-host, pool4 serves at most %u IPv6 addresses at a time: "
+		       "use a larger prefix, such as a /18\n",
+		       check->instance->name, addresses);
+}
+
 static void pool4_note_blocks(const struct pool4_check *check)
 {
 	const struct own *instance = check->instance;
 	uint64_t blocks = 0;
 
+	if (instance->address_per_host) {
+		pool4_note_addresses(check);
+		return;
+	}
 	if (instance->subscriber_length <= 64 || instance->block_size <= 16)
 		return;
 	for (size_t i = 0; i < check->entries.count; i++) {
@@ -249,8 +247,7 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 	unsigned found = 1;
 
 	if (!check.route || getifaddrs(&check.addresses) ||
-	    keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_POOL4_GET, NLM_F_DUMP, instance->name),
-			     OSNC_NAT64_ATTR_MAX, pool4_collect, &check.entries, &error)) {
+	    entries_read_pool4(kernel, instance->name, &check.entries, &error)) {
 		printf("instance %s: cannot read its pool4 or the router's addresses: %s\n", instance->name,
 		       error.len ? keel_buffer_text(&error) : strerror(errno));
 	} else if (!check.entries.count && automatic) {

@@ -3,10 +3,13 @@
 
 #include <arpa/inet.h>
 #include <inttypes.h>
+#include <linux/netfilter.h>
 #include <stdio.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/check_marks.h"
 #include "tools/nat64ctl/nft.h"
+#include "tools/nat64ctl/nft_path.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/sync/status.h"
 #include "tools/nat64ctl/text.h"
@@ -17,6 +20,16 @@
 static bool setup_has_map(const struct own *instance)
 {
 	return instance->has_map;
+}
+
+static bool setup_has_transit(const struct own *instance)
+{
+	return instance->transit;
+}
+
+static bool setup_lacks_transit(const struct own *instance)
+{
+	return !instance->transit;
 }
 
 /* As if mode=stateful was forgotten. Beside an EAMT, unmapped sources are normal. */
@@ -32,7 +45,12 @@ static const struct {
 } setup_drops[] = {
 	{ "wkp_non_global",
 	  "private IPv4 addresses within 64:ff9b::/96: use your own prefix, or set wkp-non-global=1" },
-	{ "pool_exhausted", "no free port: add to pool4, or set wide-pool=1" },
+	{ "pool_exhausted", "no free port: add to pool4, or set wide-pool=1", setup_lacks_transit },
+	{ "pool_exhausted",
+	  "a pool4 that is full or has no entry for their mark: add to pool4, or see separate-marks in nat64(7)",
+	  setup_has_transit },
+	{ "sender_addresses",
+	  "one sender's share of the pool4: find its addresses with nat64ctl block list, or add to pool4" },
 	{ "subscriber_ports", "a subscriber's port quota: add to pool4, set wide-pool=1 or raise max-blocks" },
 	{ "host_ports", "one host's share of the ports: find it with nat64ctl bib list, or add ports" },
 	{ "session_limit", "a full session table: raise max-sessions or net.nat64.max_sessions" },
@@ -108,49 +126,72 @@ static void setup_note_private_eam(struct keel_netlink *kernel, const char *name
 		       name, inet_ntop(AF_INET, &address, text, sizeof(text)));
 }
 
-static void setup_note_reverse_path(const struct own *instance)
+static unsigned setup_check_reverse_path6(const struct own *instance)
 {
+	const enum nft_path_filter filter = nft_path_filter_find(NFPROTO_IPV6);
 	struct nl_sock *route = keel_rtnetlink_open();
 	char pool6[PREFIX_TEXT], name[IF_NAMESIZE];
-	unsigned uplink;
+	unsigned uplink, back;
+	bool drops_all = false;
 
 	if (!route)
-		return;
+		return 0;
 	uplink = way4(route, 0, 0, WAY4_ANY_GLOBAL_ADDRESS).device;
-	if (if_indextoname(uplink, name) && route6_device(route, &instance->pool6) != uplink)
-		printf("note: instance %s: an IPv6 reverse path filter drops the replies, unless an earlier rule accepts "
-		       "them: ip -6 route add %s dev %s\n",
-		       instance->name, prefix6_show(&instance->pool6, instance->length, pool6), name);
+	back = route6_device(route, &instance->pool6);
+	if (if_indextoname(uplink, name) && back != uplink) {
+		drops_all = filter == NFT_PATH_STRICT || (filter == NFT_PATH_LOOSE && !back);
+		printf("%sinstance %s: an IPv6 reverse path filter drops %s: ip -6 route add %s dev %s\n",
+		       drops_all ? "" : "note: ", instance->name,
+		       drops_all ? "all replies from the uplink" : "the replies, unless an earlier rule accepts them",
+		       prefix6_show(&instance->pool6, instance->length, pool6), name);
+	}
 	/* pool6 can be routed through only one device, but a transit instance has IPv4 destinations behind each. */
 	if (instance->transit)
 		printf("note: instance %s: an IPv6 reverse path filter drops replies from the LANs and the router's own "
 		       "addresses, unless it exempts the source %s; in firewalld, set IPv6_rpfilter=no\n",
 		       instance->name, prefix6_show(&instance->pool6, instance->length, pool6));
 	nl_socket_free(route);
+	return drops_all;
 }
 
-static void setup_note_blocked(const struct own *instance)
+static unsigned setup_check_reverse_path4(const struct own *instance)
+{
+	if (nft_path_filter_find(NFPROTO_IPV4) != NFT_PATH_STRICT)
+		return 0;
+	printf("instance %s: an IPv4 reverse path filter drops all translated packets: accept the source pool4 before it\n",
+	       instance->name);
+	return 1;
+}
+
+static unsigned setup_check_blocked(const struct own *instance)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer chain = { 0 };
 	const struct prefix6 pool6 = { instance->pool6, (uint8_t)instance->length };
 	char text[PREFIX_TEXT];
 
-	if (nft_forward_blocks(&pool6, &chain))
-		printf("note: instance %s: the chain %s drops the hosts' new connections: accept them as IPv6, "
-		       "from the LAN's interface to %s\n",
-		       instance->name, keel_buffer_text(&chain), prefix6_show(&pool6.address, pool6.length, text));
+	if (!nft_forward_blocks(&pool6, &chain))
+		return 0;
+	printf("instance %s: the chain %s drops the hosts' new connections: accept them as IPv6, "
+	       "from the LAN's interface to %s\n",
+	       instance->name, keel_buffer_text(&chain), prefix6_show(&pool6.address, pool6.length, text));
+	return 1;
 }
 
-static void setup_note_firewall(const struct own *instance)
+static unsigned setup_check_firewall(const struct own *instance)
 {
 	const struct nft_forward forward = nft_forward_read();
+	unsigned found = 0;
 
 	if (forward.checks_source && instance->hooks)
-		setup_note_reverse_path(instance);
+		found += setup_check_reverse_path6(instance);
+	if (instance->transit) {
+		found += setup_check_reverse_path4(instance);
+		check_marks(instance);
+	}
 	if (!forward.drops)
-		return;
+		return found;
 	if (!instance->stateless)
-		setup_note_blocked(instance);
+		found += setup_check_blocked(instance);
 	if (instance->ftp_alg && !forward.assigns_helper)
 		printf("note: instance %s has ftp-alg, but the forward chain drops active FTP unless a rule assigns "
 		       "conntrack's FTP helper\n",
@@ -159,6 +200,7 @@ static void setup_note_firewall(const struct own *instance)
 		printf("note: instance %s: after a fail-over, the forward chain drops replies that conntrack does not "
 		       "know: run conntrackd, or accept translated packets by mark as the fail-over guide shows\n",
 		       instance->name);
+	return found;
 }
 
 static void setup_note_keepalived(const struct own *instance, struct keel_buffer *error)
@@ -176,19 +218,21 @@ static void setup_note_keepalived(const struct own *instance, struct keel_buffer
 		       instance->name, instance->name);
 }
 
-void check_setup(struct keel_netlink *kernel, const struct own *instance)
+unsigned check_setup(struct keel_netlink *kernel, const struct own *instance)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	unsigned found;
 
 	if (instance->stateless && instance->hooks)
 		setup_note_private_eam(kernel, instance->name, &ignored);
-	setup_note_firewall(instance);
+	found = setup_check_firewall(instance);
 	if (!instance->failover)
-		return;
+		return found;
 	setup_note_keepalived(instance, &ignored);
 	sync_status_note(instance->name);
 	if (instance->tcp_reset)
 		printf("note: instance %s: tcp-reset ends a connection whose session arrives late from the other "
 		       "router: remove it on both\n",
 		       instance->name);
+	return found;
 }

@@ -5,8 +5,8 @@
 
 #include "tools/nat64ctl/command.h"
 
-/* Prints a note for each. What cannot be read yields none. */
-void check_setup(struct keel_netlink *kernel, const struct own *instance);
+/* Prints a line for each, and returns the number of those that stop all traffic. What cannot be read yields none. */
+unsigned check_setup(struct keel_netlink *kernel, const struct own *instance);
 /* Notes the drop counters whose cause is the configuration. */
 void check_drops(struct keel_netlink *kernel, const struct own *instance);
 

@@ -40,6 +40,7 @@ struct command {
 	/* Does it, and prints what there is to see. 0 or -errno with error; > 0: an exit status. */
 	int (*run)(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
 		   struct keel_buffer *error);
+	bool changes_pool4; /* or which instances are in transit mode */
 };
 
 extern const struct keel_subcommands commands; /* of struct command */
@@ -170,6 +171,7 @@ struct own {
 	struct in6_addr pool6;
 	unsigned length; /* not 0 */
 	bool stateless, hooks, ftp_alg, failover, wide_pool, tcp_reset, transit, has_eamt, has_map;
+	bool separate_marks, address_per_host;
 	bool automatic; /* the module has automatic pools, and keeps masquerading off pool4's ports */
 	uint32_t mark, mark_mask;
 	unsigned subscriber_length, block_size; /* block_size: the smallest that the instance uses */
@@ -193,6 +195,8 @@ unsigned check_device_route6(const struct own *own);
 
 /* check.c: a number in a file below /proc, or -1. */
 long number_in(const char *path);
+/* check.c: a setting in an answer about an instance; 0 if the module lacks it. */
+uint32_t instance_setting(struct nlattr **attrs, int setting);
 
 /* For the above: a message about an instance, asked without an answer but success; and the names of all instances (free each, and the array). */
 struct nl_msg *instance_message(const struct keel_netlink *kernel, uint8_t command, int flags, const char *name);

@@ -169,3 +169,28 @@ unsigned entries_check_overlap(struct entries *eamt, const bool *nested, struct 
 	}
 	return 0;
 }
+
+static int pool4_collect(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	struct nlattr *fields[OSNC_NAT64_POOL4_MAX + 1] = { NULL };
+	struct entry entry = { 0 };
+
+	if (!attrs[OSNC_NAT64_ATTR_POOL4] ||
+	    nla_parse_nested(fields, OSNC_NAT64_POOL4_MAX, attrs[OSNC_NAT64_ATTR_POOL4], NULL))
+		return -EBADMSG;
+	for (int type = OSNC_NAT64_POOL4_V4; type <= OSNC_NAT64_POOL4_LAST_PORT; type++)
+		if (!fields[type])
+			return -EBADMSG;
+	entry.pool4.prefix.address.s_addr = nla_get_u32(fields[OSNC_NAT64_POOL4_V4]);
+	entry.pool4.prefix.length = nla_get_u8(fields[OSNC_NAT64_POOL4_LENGTH]);
+	entry.pool4.first = nla_get_u16(fields[OSNC_NAT64_POOL4_FIRST_PORT]);
+	entry.pool4.last = nla_get_u16(fields[OSNC_NAT64_POOL4_LAST_PORT]);
+	return entries_add(arg, &entry);
+}
+
+int entries_read_pool4(struct keel_netlink *kernel, const char *instance, struct entries *pool4,
+		       struct keel_buffer *error)
+{
+	return keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_POOL4_GET, NLM_F_DUMP, instance),
+				OSNC_NAT64_ATTR_MAX, pool4_collect, pool4, error);
+}

@@ -25,6 +25,9 @@ struct entries {
 
 /* Appends a copy. Returns 0 or -ENOMEM. The caller frees entries->entry. */
 int entries_add(struct entries *entries, const struct entry *entry);
+/* Appends the active pool4 of an instance, without marks. Returns 0, or -errno with error. */
+int entries_read_pool4(struct keel_netlink *kernel, const char *instance, struct entries *pool4,
+		       struct keel_buffer *error);
 
 /* Each returns the line of a faulty entry and describes the fault in error, or returns 0. */
 unsigned entries_check_eam(const struct entry *entry, struct keel_buffer *error);

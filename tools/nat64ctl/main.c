@@ -7,6 +7,7 @@
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/command.h"
+#include "tools/nat64ctl/pool_route.h"
 
 static int complain(const char *what, int status)
 {
@@ -27,7 +28,10 @@ static int run_command(const struct command *command, const struct given *given,
 		return complain(ret == -ENOENT ? "nat64 module is not loaded; run modprobe nat64"
 					       : keel_buffer_text(&error),
 				EXIT_NO_MODULE);
-	ret = command->run(&kernel, given, operands, n, &error);
+	if (command->changes_pool4)
+		ret = pool_routes_run(command, &kernel, given, operands, n, &error);
+	else
+		ret = command->run(&kernel, given, operands, n, &error);
 	keel_netlink_close(&kernel);
 	if (ret < 0)
 		return complain(error.len ? keel_buffer_text(&error) : strerror(-ret), EXIT_REFUSED);

@@ -41,6 +41,16 @@ uint32_t nft_get_u32(const struct nlattr *nest, int type)
 	return attr && nla_len(attr) == sizeof(uint32_t) ? ntohl(nla_get_u32(attr)) : UINT32_MAX;
 }
 
+const char *nft_family_name(uint8_t family)
+{
+	static const char *const names[] = {
+		[NFPROTO_INET] = "inet",     [NFPROTO_IPV4] = "ip",       [NFPROTO_ARP] = "arp",
+		[NFPROTO_NETDEV] = "netdev", [NFPROTO_BRIDGE] = "bridge", [NFPROTO_IPV6] = "ip6",
+	};
+
+	return family < KEEL_COUNT(names) && names[family] ? names[family] : "unknown";
+}
+
 /* The big-endian number of size bytes in the register that an attribute names, or 0. */
 static uint32_t nft_get_register(const struct nft_rule *rule, const struct nlattr *data, int type, size_t size)
 {
@@ -253,7 +263,7 @@ const struct nlattr *nft_expression_data(const struct nlattr *expression, const 
 	return name && !nla_strcmp(name, kind) ? nft_find(expression, NFTA_EXPR_DATA) : NULL;
 }
 
-static bool nft_expression_may_accept(const struct nlattr *expression)
+bool nft_expression_may_accept(const struct nlattr *expression)
 {
 	const struct nlattr *value = nft_find(nft_expression_data(expression, "immediate"), NFTA_IMMEDIATE_DATA);
 	const struct nlattr *verdict = nft_find(value, NFTA_DATA_VERDICT);

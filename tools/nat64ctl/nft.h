@@ -23,6 +23,10 @@ struct nlattr *nft_find(const struct nlattr *nest, int type);
 uint32_t nft_get_u32(const struct nlattr *nest, int type);
 /* The data of an expression of this kind, or NULL. */
 const struct nlattr *nft_expression_data(const struct nlattr *expression, const char *kind);
+/* Whether the expression can end a packet's passage through its chain without dropping it. */
+bool nft_expression_may_accept(const struct nlattr *expression);
+/* The name of a table's family, an NFPROTO_*. */
+const char *nft_family_name(uint8_t family);
 
 struct nft_snat {
 	char device[IF_NAMESIZE]; /* output interface that the rule matches; empty: any */

@@ -46,7 +46,7 @@ static __u64 *held(struct nat64_ports *ports, enum nat64_l4 l4, int which)
 
 void nat64_ports_init(struct nat64_ports *ports, __u16 count, __u32 now)
 {
-	__u32 words = 3 * NAT64_L4_COUNT * NAT64_WORDS(count);
+	__u32 words = 3 * NAT64_L4_COUNT * nat64_ports_words(count);
 	__u32 word, l4;
 
 	ports->count = count;
@@ -62,7 +62,7 @@ void nat64_ports_init(struct nat64_ports *ports, __u16 count, __u32 now)
 /* Clears one generation of all protocols and says whether the other holds anything. */
 static int clear(struct nat64_ports *ports, int which)
 {
-	__u32 words = NAT64_WORDS(ports->count), word, l4;
+	__u32 words = nat64_ports_words(ports->count), word, l4;
 	__u64 left = 0;
 
 	for (l4 = 0; l4 < NAT64_L4_COUNT; l4++)
@@ -137,17 +137,26 @@ __u32 nat64_ports_count_free(struct nat64_ports *ports, enum nat64_l4 l4, __u32 
 
 int nat64_ports_reserve(struct nat64_ports *ports, enum nat64_l4 l4, __u16 index)
 {
-	if (nat64_bit(taken(ports, l4), index))
+	if (ports->used[l4] == ports->count)
 		return -1;
-	nat64_bit_set(taken(ports, l4), index);
+	if (ports->count != NAT64_BLOCK_WHOLE) {
+		if (nat64_bit(taken(ports, l4), index))
+			return -1;
+		nat64_bit_set(taken(ports, l4), index);
+	}
 	ports->used[l4]++;
 	return 0;
 }
 
 void nat64_ports_release(struct nat64_ports *ports, enum nat64_l4 l4, __u16 index, __u32 now, __u32 hold_down)
 {
-	nat64_bit_clear(taken(ports, l4), index);
 	ports->used[l4]--;
+	if (ports->count == NAT64_BLOCK_WHOLE) {
+		ports->turned = now;
+		ports->held = 1;
+		return;
+	}
+	nat64_bit_clear(taken(ports, l4), index);
 	if (!hold_down)
 		return;
 	turn(ports, now, hold_down);

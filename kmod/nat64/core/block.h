@@ -11,6 +11,8 @@
 #include "kmod/nat64/core/session.h"
 
 #define NAT64_BLOCK_MAX 4096 /* ports */
+/* The size of a block that is a whole address. Its one host chooses the ports, so they are counted but have no bitmaps. */
+#define NAT64_BLOCK_WHOLE 65535
 
 /* ---- a bitmap of any length ------------------------------------------------------------------- */
 
@@ -78,10 +80,16 @@ struct nat64_ports {
 	__u64 words[];              /* per l4: taken, held 0, held 1 */
 };
 
-/* Octets that a block of count ports (1 to NAT64_BLOCK_MAX) needs. */
+/* Words of each of a block's bitmaps. */
+static inline __u32 nat64_ports_words(__u32 count)
+{
+	return count == NAT64_BLOCK_WHOLE ? 0 : NAT64_WORDS(count);
+}
+
+/* Octets that a block of count ports needs. */
 static inline __u32 nat64_ports_size(__u32 count)
 {
-	return sizeof(struct nat64_ports) + 3 * NAT64_L4_COUNT * NAT64_WORDS(count) * sizeof(__u64);
+	return sizeof(struct nat64_ports) + 3 * NAT64_L4_COUNT * nat64_ports_words(count) * sizeof(__u64);
 }
 
 void nat64_ports_init(struct nat64_ports *ports, __u16 count, __u32 now);

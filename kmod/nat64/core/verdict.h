@@ -81,7 +81,8 @@
 	X(MAP_STRAY,           "map_stray",           "a packet for a customer edge that matched no flow, port forward or host there") \
 	/* transit mode */ \
 	X(STALE_FLOW,          "stale_flow",          "in transit mode, a packet that matched the conntrack entry of an earlier session: that entry is removed") \
-	X(FORGED_SOURCE,       "forged_source",       "in transit mode, a received IPv4 packet whose source is in pool4, is the router's address or fails rp_filter")
+	X(FORGED_SOURCE,       "forged_source",       "in transit mode, a received IPv4 packet whose source is in pool4, is the router's address or fails rp_filter") \
+	X(SENDER_ADDRESSES,    "sender_addresses",    "with address-per-host, the sender or its interface has its share of the pool4; the rest is kept for others")
 /* clang-format on */
 
 enum nat64_verdict {

@@ -5,7 +5,7 @@ set -euo pipefail
 
 # The IPv4 host cannot answer the pool4, so a reply proves the masquerading.
 transit_check() {
-	printf '%s\n' 'address add 198.51.100.3/24 dev eth0' 'route add blackhole 198.19.64.64/29' | ip -n host4 -batch -
+	printf '%s\n' 'address add 198.51.100.3/24 dev eth0' 'route add blackhole 198.19.64.0/18' | ip -n host4 -batch -
 	wait_for 120 ip netns exec host6 ping -q -c 1 -W 5 2001:db8:65::198.51.100.2 ||
 		fail "no ping in transit mode: $(nat64ctl stats office; nat64ctl check)"
 	! ip netns exec host6 ping -q -c 1 -W 3 2001:db8:65::198.51.100.3 || fail 'a ping bypasses the IPv4 firewall'
@@ -31,7 +31,7 @@ job_first_boot() {
 			}
 			chain postrouting {
 				type nat hook postrouting priority srcnat
-				ip saddr 198.19.64.64/29 oifname "n4" masquerade
+				ip saddr 198.19.64.0/18 oifname "n4" masquerade
 			}
 		}
 	END

@@ -47,8 +47,18 @@ static __be32 on_source(void *owner, const struct nat64_visit *visit)
 	return cpu_to_be32(((const struct world *)owner)->source);
 }
 
+static void on_sender(void *owner, const struct nat64_visit *visit, struct nat64_sender *sender)
+{
+	*sender = ((const struct world *)owner)->sender;
+}
+
 static const struct nat64_owner calls = {
-	.event = on_event, .bound = on_bound, .release = on_release, .probe = on_probe, .source = on_source
+	.event = on_event,
+	.bound = on_bound,
+	.release = on_release,
+	.probe = on_probe,
+	.source = on_source,
+	.sender = on_sender,
 };
 
 void world_defaults(struct world *world)

@@ -29,7 +29,8 @@ struct world {
 	struct nat64_share share;
 	unsigned int share_max;
 	unsigned int now, mark;
-	unsigned int source;     /* that routing selects, for an automatic pool */
+	unsigned int source; /* that routing selects, for an automatic pool */
+	struct nat64_sender sender;
 	unsigned int tcp_number; /* of the next segments */
 	/* what the table called */
 	unsigned int blocks, blocks_gone, bibs, bibs_gone, sessions, sessions_gone, probes;

@@ -71,7 +71,7 @@ def listen():
 def converse(near, listener):
 	"""Several round trips, as a flowtable takes over after the first. Returns the endpoint that the listener sees."""
 	if listener.type == socket.SOCK_DGRAM:
-		for _ in range(3):
+		for _ in range(4):
 			seen = listener.recvfrom(100)[1]
 			listener.sendto(b"answer", seen)
 			assert near.recv(100) == b"answer"
@@ -107,7 +107,7 @@ def probe(namespace, source, address, protocol, port):
 			seen, seen_port = converse(near, ready[0])[:2]
 		except (AssertionError, OSError) as error:
 			return f"broken: {error!r}"
-	return Arrival(listeners[ready[0]], POOL4 if seen.startswith("198.19.64.") else seen, seen_port == own)
+	return Arrival(listeners[ready[0]], POOL4 if seen.startswith("198.19.") else seen, seen_port == own)
 
 
 def survey(namespace, source, prefix=""):
@@ -134,19 +134,17 @@ def expect_ipv6(name):
 	return {case: as_ipv4[case] if isinstance(native[case], Arrival) else native[case] for case in native}
 
 
-def without_port(verdict):
-	return verdict._replace(keeps_port=None) if isinstance(verdict, Arrival) else verdict
-
-
 def compare(title):
 	"""Returns the differences under the rules that are loaded."""
 	wanted4, wanted6 = survey_ipv4(), {name: expect_ipv6(name) for name in LANS}
 	init_script("start")
 	got6, got4 = {name: survey(name, "::", POOL6) for name in LANS}, survey_ipv4()
+	with inside("nat"):
+		is_fast = " offloaded " in subprocess.check_output(["nat64ctl", "stats"], text=True)
+		assert is_fast == ("flow add" in subprocess.check_output(["nft", "list", "ruleset"], text=True)), title
 	init_script("stop")
 	pairs = [(f"IPv4 {name}", case, wanted, got4[name][case]) for name in got4 for case, wanted in wanted4[name].items()]
-	pairs += [(f"IPv6 {name}", case, without_port(wanted), without_port(got6[name][case]))
-		  for name in got6 for case, wanted in wanted6[name].items()]
+	pairs += [(f"IPv6 {name}", case, wanted, got6[name][case]) for name in got6 for case, wanted in wanted6[name].items()]
 	counts = collections.Counter((host[:4], "passed" if isinstance(wanted, Arrival) else wanted)
 				     for host, _, wanted, _ in pairs)
 	print(f"{title}:", ", ".join(f"{count} {' '.join(key)}" for key, count in sorted(counts.items())), flush=True)

@@ -59,8 +59,9 @@ def openwrt():
 def rule_generate(rng, is_forward):
 	zone, (protocol, port) = rng.choice(list(ZONES)), rng.choice(SERVICES)
 	matches = [f"iifname {rng.choice(('n6', 'wifi', 'n4'))}", f"{protocol} dport {port}",
-		   rng.choice((f"ip saddr {ZONES[zone]}", f"ip saddr != {ZONES[zone]}", "ip saddr 198.19.64.64/29",
-			       f"ip daddr {ZONES[zone]}", "ip6 saddr 2001:db8:2::/64", "ct status dnat", "meta nfproto ipv4"))]
+		   rng.choice((f"ip saddr {ZONES[zone]}", f"ip saddr != {ZONES[zone]}", "ip saddr 198.19.64.0/18",
+			       f"ip daddr {ZONES[zone]}", "ip6 saddr 2001:db8:2::/64", "ct status dnat", "meta nfproto ipv4",
+			       "mark 0x100", "mark != 0x200"))]
 	if is_forward:
 		matches.append(f"oifname {rng.choice(list(ZONES))}")
 	return " ".join([*rng.sample(matches, rng.randint(2, 3)), rng.choice(VERDICTS)])
@@ -86,8 +87,14 @@ def generate(seed):
 		snat += [f"meta nfproto ipv4 iifname {zone} oifname {zone} masquerade" for zone in ("n6", "wifi")]
 	first = rng.choice(("", "ct state invalid drop", "meta l4proto { tcp, udp } flow add @fast"))
 	# A reverse path filter has the exemptions that nat64(7) requires.
-	exempt = "ip saddr 198.19.64.64/29 accept; ip6 saddr 2001:db8:64::/96 accept"
+	exempt = "ip saddr 198.19.64.0/18 accept; ip6 saddr 2001:db8:64::/96 accept"
 	more = rng.choice(("", f"chain spoofed {{ type filter hook prerouting priority raw; {exempt}; "
 			   "fib saddr . iif oif missing drop; }",
 			   "chain leak { type filter hook postrouting priority 200; oifname n4 ct state invalid drop; }"))
+	# The first matching rule classifies a packet, and the forward chain skips one that it has seen.
+	classes = [f"mark 0 {match} mark set {rng.choice(('0x100', '0x200'))}"
+		   for match in rng.sample(("meta nfproto ipv4", "meta nfproto ipv6", "iifname wifi", "tcp dport 80"), 3)]
+	more += f"\nchain classify {{ type filter hook prerouting priority mangle; {'; '.join(classes)}; }}"
+	more += "\nchain seen { type filter hook forward priority 10; mark set mark or 1; }"
+	forward.insert(0, "mark and 1 == 1 accept")
 	return render(first, incoming, forward, dnat, snat, more)

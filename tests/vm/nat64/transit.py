@@ -12,16 +12,13 @@ import re
 import select
 import socket
 import struct
-import sys
-import time
-import traceback
 
 import transit_check
 import transit_devices
 from osnc.vm.netns import carried, opened
 from transit_lab import (
-	BOTH, DATAGRAM, HOST6, LITERAL, POOL4, POOL6, PRINTER, SERVER, SHIPPED, STREAM, UPLINK, WELL_KNOWN, ask,
-	connect, counter, endpoint, forge, forward_port, host, named, needs_stock_kernel, restart, rules, run
+	BOTH, DATAGRAM, HOST6, LITERAL, POOL4, POOL4_PREFIX, POOL6, PORT_BLOCKS, PRINTER, SERVER, SHIPPED, STREAM, UPLINK,
+	WELL_KNOWN, ask, connect, counter, endpoint, forge, forward_port, host, main, named, restart, rules, run
 )
 
 
@@ -68,7 +65,7 @@ def test_closed_networks():
 		assert not connect("guest", ssh, prefix + "192.168.1.1")
 		assert not connect("client", mail, prefix + SERVER)
 		assert connect("guest", mail, prefix + SERVER) == UPLINK
-		assert connect("client", ssh, prefix + "192.168.1.1").startswith("198.19.64." if prefix else "192.168.1.")
+		assert connect("client", ssh, prefix + "192.168.1.1").startswith("198.19." if prefix else "192.168.1.")
 	ask(host(POOL6), endpoint("nat", "192.168.1.1"), POOL6 + "192.168.1.1", 1460)
 
 
@@ -127,7 +124,6 @@ def test_port_forwards():
 	restart(SHIPPED)
 
 
-@needs_stock_kernel
 def test_flowtable():
 	rules(more="flowtable fast { hook ingress priority 0; devices = { n6, n4 }; }",
 	      first="meta l4proto { tcp, udp } flow add @fast")
@@ -159,7 +155,7 @@ def test_uplinks():
 
 def test_packet_types():
 	"""Of frames to the broadcast address, a multicast one, another host and the router, only the last is forwarded."""
-	rules(forward=f"ip daddr {POOL4}/29 accept\nip6 daddr {HOST6} accept")
+	rules(forward=f"ip daddr {POOL4_PREFIX} accept\nip6 daddr {HOST6} accept")
 	client, server, printer = host(POOL6), endpoint("server", SERVER), endpoint("client", PRINTER)
 	mapped = ask(client, printer, POOL6 + PRINTER)
 	raw = opened("client", socket.AF_PACKET, DATAGRAM)
@@ -195,9 +191,10 @@ def test_reverse_path():
 	"""check reports the filters that drop translated packets. A reply's source is validated as IPv4."""
 	check = 'fib saddr . iif oif missing drop comment "{}"'
 	rules(more=f"""chain bare {{ type filter hook prerouting priority 0; {check.format("bare")}; }}
-		chain mended {{ type filter hook prerouting priority 1; ip saddr {POOL4}/29 accept; {check.format("mended")}; }}""")
-	said = run("nat64ctl check")
-	assert named(said) == ["bare"], said
+		chain mended {{ type filter hook prerouting priority 1
+			ip saddr {POOL4_PREFIX} accept; {check.format("mended")}; }}""")
+	said = run("nat64ctl check", status=4)
+	assert named(said) == ["bare"] and "drops all translated packets" in said, said
 	assert f"exempts the source {POOL6}/96; in firewalld, set IPv6_rpfilter=no" in said, said
 
 	rules()
@@ -241,9 +238,9 @@ def test_forged_sources():
 
 
 def test_routing_rules():
-	"""A rule that rejects applies to the pool4, with the usual error. A missing route does not."""
+	"""A rule that rejects applies to the pool4, with the usual error. A wider route does not."""
 	ports = {"blackhole": 7001, "prohibit": 7002, "unreachable": 7003}
-	changes = [f"route {{}} throw {POOL4}/29\n"]
+	changes = ["route {} unreachable 198.18.0.0/15\n"]
 	changes += [f"rule {{}} iif wifi ipproto udp sport {port} {action}\n" for action, port in ports.items()]
 	with forward_port() as served:
 		run("ip -batch -", "".join(change.format("add") for change in changes))
@@ -284,7 +281,8 @@ def test_diverting_rules():
 		f"{divert}rule add priority 70 l3mdev\n": False,
 		divert.replace("lookup 7", "lookup 7 suppress_prefixlength 0"): True,
 		f"{divert.replace('lookup 7', 'prohibit')}{main}\n": True,
-		f"{divert}route add throw 192.168.1.0/24 table 7\nroute add throw {POOL4}/29 table 7\n": True,
+		f"{divert}route add throw 192.168.1.0/24 table 7\nroute add throw {POOL4_PREFIX} table 7\n": True,
+		f"{divert}route add 192.168.1.0/24 dev n6 table 7\nroute add {POOL4_PREFIX} dev lo table 7\n": True,
 	}
 	with forward_port() as served, endpoint("client", PRINTER, 7005) as twin:
 		run(f"nft insert rule ip nat prerouting udp dport 7005 dnat to {PRINTER}")
@@ -315,7 +313,7 @@ def test_next_owner():
 	"""The pool has one port. The guest gets it while conntrack still has the LAN's established flow."""
 	rules(forward=f'iifname "wifi" ip daddr {PRINTER} drop')
 	printer, server = endpoint("client", PRINTER), endpoint("server", SERVER)
-	one_port = SHIPPED.replace(f"pool4 lan {POOL4}/29", f"pool4 lan {POOL4} 5000-5000")
+	one_port = PORT_BLOCKS.replace(f"pool4 lan {POOL4}/29", f"pool4 lan {POOL4} 5000-5000")
 
 	restart(one_port)
 	lan, guest = host(POOL6), host(POOL6, "guest")
@@ -341,20 +339,4 @@ def test_next_owner():
 	restart(SHIPPED)
 
 
-def main():
-	failed = False
-	run("nat64ctl load -", SHIPPED)
-	for name, test in (globals() | vars(transit_check) | vars(transit_devices)).items():
-		if not name.startswith("test_"):
-			continue
-		print(f"---- {name}, at {time.monotonic():.0f} s", flush=True)
-		try:
-			test()
-		except (AssertionError, OSError):
-			traceback.print_exc()
-			print(run("nat64ctl stats"), flush=True)
-			failed = True
-	sys.exit(failed)
-
-
-main()
+main(globals() | vars(transit_check) | vars(transit_devices))

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The rules that nat64ctl check names on a router in transit mode. Part of transit.py."""
-from transit_lab import IS_DEBUG_KERNEL, POOL4, POOL6, PRINTER, SHIPPED, ask, endpoint, host, named, restart, rules, run
+from transit_lab import (
+	IS_DEBUG_KERNEL, POOL4_PREFIX, POOL6, PRINTER, SHIPPED, ask, endpoint, host, named, restart, rules, run
+)
 
 
 def test_check_chains():
 	rules(first=f"""ip saddr {{ 198.18.0.0/15, 240.0.0.0/4 }} drop comment "bogons"
 		ip daddr 198.18.0.0/15 reject comment "replies"
-		ip daddr 198.18.0.0/15 ip daddr != {POOL4}/29 drop comment "mended"
+		ip daddr 198.18.0.0/15 ip daddr != {POOL4_PREFIX} drop comment "mended"
 		ip daddr 240.0.0.0/4 drop comment "elsewhere"
 		tcp dport vmap {{ 25 : jump mapped }}""",
 	      more='chain mapped { ip daddr 10.0.0.1 drop comment "mapped"; }')
@@ -43,7 +45,7 @@ def test_check_link_chains():
 def test_check():
 	rules(forward=f"""ip saddr 192.168.2.0/24 ip daddr 192.168.1.0/24 drop comment "guests"
 		ip saddr {{ 192.168.2.0/23, 10.0.0.1 }} accept comment "set"
-		ip saddr {{ 192.168.2.0/23, {POOL4}/29 }} accept comment "mended"
+		ip saddr {{ 192.168.2.0/23, {POOL4_PREFIX} }} accept comment "mended"
 		ip saddr 198.18.0.0/15 accept comment "covered"
 		ip6 saddr 2001:db8:2::/64 drop comment "six"
 		ip daddr 10.0.0.0/8 jump closed comment "jump\"""",
@@ -57,7 +59,7 @@ def test_check():
 	assert named(said) == ["guests", "set", "ssh"], said
 	assert "routing rule 77 selects the source 192.168.2.0/24" in said, said
 	assert "IPsec policy from 192.168.1.0/24 to 10.9.0.0/16" in said, said
-	run(f"ip xfrm policy add src {POOL4}/29 dst 10.0.0.0/8 dir out action block")
+	run(f"ip xfrm policy add src {POOL4_PREFIX} dst 10.0.0.0/8 dir out action block")
 	assert "IPsec" not in run("nat64ctl check")
 
 	run("nat64ctl load /dev/null")
@@ -71,7 +73,7 @@ def test_check():
 	restart(SHIPPED)
 	run("nft -f -", "flush ruleset\ntable ip nat { chain post { type nat hook postrouting priority srcnat\n"
 	    "ip saddr 192.168.1.0/24 masquerade; }; }\n")
-	assert f"no source NAT applies to {POOL4}/29" in run("nat64ctl check", status=4)
+	assert f"no source NAT applies to {POOL4_PREFIX}" in run("nat64ctl check", status=4)
 	run("nat64ctl pool4 add lan 192.168.1.1 61000-65535")
 	assert "has an address of n6" in run("nat64ctl check", status=4)
 	ask(host(""), endpoint("nat", "192.168.1.1"), "192.168.1.1")

@@ -8,7 +8,7 @@ import socket
 
 from osnc.vm.netns import opened
 from transit_lab import (
-	BOTH, DATAGRAM, POOL4, POOL6, PRINTER, SERVER, SHIPPED, UPLINK, ask, connect, counter, endpoint, forge,
+	BOTH, DATAGRAM, POOL4, POOL4_PREFIX, POOL6, PRINTER, SERVER, SHIPPED, UPLINK, ask, connect, counter, endpoint, forge,
 	forward_port, host, named, needs_stock_kernel, restart, rules, run
 )
 
@@ -63,7 +63,7 @@ def vrf_check_rejecting_route():
 	server = endpoint("server", SERVER)
 	server.connect(ask(host(POOL6, "guest"), server, POOL6 + SERVER))
 	before = counter("osnc_nat64_no_route_total")
-	run(f"ip route replace blackhole {POOL4}/29 table 10")
+	run(f"ip route replace blackhole {POOL4_PREFIX} table 10")
 	server.send(b"x")
 	assert counter("osnc_nat64_no_route_total") == before + 1
 
@@ -89,10 +89,10 @@ def test_vrf():
 					service.sendto(data, seen)
 			assert guest.recv(9) == b"open", prefix
 		ask(vrf_endpoint(socket.AF_INET6, "2001:db8:2::1"), service, POOL6 + "192.168.2.1")
-		run(f"ip route add {POOL4}/29 via 198.51.100.2 dev n4 table 10")
+		run(f"ip route add {POOL4_PREFIX} via 198.51.100.2 dev n4 table 10")
 		vrf_check_unbound_answers()
 		vrf_check_rejecting_route()
-		run(f"ip route del {POOL4}/29 table 10")
+		run(f"ip route del {POOL4_PREFIX} table 10")
 		with forward_port() as served:
 			for uplink in ("via 192.0.2.2", "via 198.51.100.2 dev n4"):  # the second is outside the VRF
 				run(f"ip route replace default {uplink} table 10")
@@ -110,7 +110,7 @@ def test_vrf():
 def test_shaping():
 	"""check names a rule that forwards to an ifb, and its remedy works."""
 	run("ip link add shaper up type ifb")
-	for exemption, expected in (("", ["shaping"]), (f"ip saddr {POOL4}/29 accept", [])):
+	for exemption, expected in (("", ["shaping"]), (f"ip saddr {POOL4_PREFIX} accept", [])):
 		rules()
 		run("nft -f -", f"""table netdev shape {{ chain early {{ type filter hook ingress device "wifi" priority 0
 			{exemption}

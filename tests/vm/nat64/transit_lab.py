@@ -6,22 +6,27 @@ import socket
 import struct
 import subprocess
 import sys
+import time
+import traceback
 
 from osnc.vm.netns import inside, opened
 
 NAT64CTL = sys.argv[1]
 POOL6, POOL4, UPLINK, SERVER, PRINTER = "2001:db8:64::", "198.19.64.64", "198.51.100.1", "203.0.113.5", "192.168.1.50"
 HOST6, WELL_KNOWN, BOTH = "2001:db8:1::2", "64:ff9b::", ("", POOL6)
+POOL4_PREFIX = "198.19.64.0/18"
 STREAM, DATAGRAM = socket.SOCK_STREAM, socket.SOCK_DGRAM
 IS_DEBUG_KERNEL = "-osnc-debug-" in os.uname().release
 with open("tools/nat64ctl/nat64.conf", encoding="utf-8") as shipped:
 	LITERAL = shipped.read()
 SHIPPED = LITERAL.replace(WELL_KNOWN, POOL6)
+# As release 0.4.0 shipped it.
+PORT_BLOCKS = f"instance lan mode=stateful pool6={POOL6}/96 transit=1 tcp-reset=1\npool4 lan {POOL4}/29\n"
 
 
 def needs_stock_kernel(test):
 	if IS_DEBUG_KERNEL:
-		return lambda: print("skipped: this kernel has no flowtables, netdev and bridge tables, ifb or br_netfilter")
+		return lambda: print("skipped: this kernel has no netdev and bridge tables, ifb or br_netfilter")
 	return test
 
 
@@ -123,3 +128,20 @@ def named(said):
 	handles = re.findall(r"the rule (\w+ \w+) \w+ handle (\d+)", said)
 	return sorted(re.search(rf'table {table} .*?comment "(\w+)" # handle {handle}\n', listed, re.S)[1]
 		      for table, handle in handles)
+
+
+def main(names):
+	"""Runs the functions test_* of a dictionary: all, or those that the variable OSNC_CASES matches."""
+	failed = False
+	run("nat64ctl load -", SHIPPED)
+	for name, test in list(names.items()):
+		if not name.startswith("test_") or not re.search(os.environ.get("OSNC_CASES", ""), name):
+			continue
+		print(f"---- {name}, at {time.monotonic():.0f} s", flush=True)
+		try:
+			test()
+		except (AssertionError, OSError):
+			traceback.print_exc()
+			print(run("nat64ctl stats"), flush=True)
+			failed = True
+	sys.exit(failed)

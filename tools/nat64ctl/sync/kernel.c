@@ -51,6 +51,9 @@ static int sync_query_instance(uint8_t command, struct nlattr **attrs, void *arg
 		hash = fingerprint_add(hash, ntohl(pool6[i]));
 	for (size_t i = 0; i < KEEL_COUNT(shared); i++)
 		hash = fingerprint_add(hash, nest_get_number(settings, shared[i]));
+	/* Without the setting, the fingerprint stays that of earlier releases. */
+	if (nest_get_number(settings, OSNC_NAT64_SETTING_ADDRESS_PER_HOST))
+		hash = fingerprint_add(hash, 1);
 	query->instance.fingerprint = fingerprint_add(hash, nla_get_u8(attrs[OSNC_NAT64_ATTR_POOL6_LENGTH]));
 	query->instance.id = nla_get_u32(attrs[OSNC_NAT64_ATTR_INSTANCE_ID]);
 	query->instance.role = (enum sync_role)nest_get_number(settings, OSNC_NAT64_SETTING_FAILOVER);

@@ -99,7 +99,8 @@ static struct sync_status sync_get_status(const struct sync *sync)
 					: "waiting for the peer, which needs the other value of failover";
 	} else if (!peer->same_configuration) {
 		status.state = "mismatched";
-		status.detail = "pool6, pool4, max-sessions, subscriber-length or block-size differs on the peer";
+		status.detail =
+			"pool6, pool4, max-sessions, address-per-host, subscriber-length or block-size differs on the peer";
 	} else if (peer->records_failed) {
 		status.state = "incomplete";
 		status.detail = "some of the peer's sessions could not be stored; retrying";

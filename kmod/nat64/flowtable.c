@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0-only
+#include "kmod/nat64/flowtable.h"
+
+#include <linux/netfilter.h>
+#include <net/addrconf.h>
+#include <net/ip6_route.h>
+#include <net/route.h>
+
+static struct dst_entry *nat64_flowtable_route4_alloc(struct net *net)
+{
+	struct rtable *route = rt_dst_alloc(net->loopback_dev, 0, RTN_UNICAST, true);
+
+	return route ? &route->dst : NULL;
+}
+
+static struct dst_entry *nat64_flowtable_route6_alloc(struct net *net)
+{
+	struct rt6_info *route = ip6_dst_alloc(net, net->loopback_dev, 0);
+
+	if (!route)
+		return NULL;
+	route->rt6i_idev = in6_dev_get(net->loopback_dev);
+	return &route->dst;
+}
+
+/*
+ * No packet fits the route's MTU, so the flowtable leaves its direction to the stack. The other direction expects its
+ * packets on the loopback device, to which no hardware forwards either. Nothing in the route points into this module.
+ */
+struct dst_entry *nat64_flowtable_route_alloc(struct net *net, u8 family)
+{
+	struct dst_metrics *metrics = kzalloc(sizeof(*metrics), GFP_KERNEL_ACCOUNT);
+	struct dst_entry *dst;
+
+	if (!metrics)
+		return NULL;
+	if (family == 4)
+		dst = nat64_flowtable_route4_alloc(net);
+	else
+		dst = nat64_flowtable_route6_alloc(net);
+	if (!dst) {
+		kfree(metrics);
+		return NULL;
+	}
+	metrics->metrics[RTAX_MTU - 1] = NAT64_FLOWTABLE_MTU;
+	refcount_set(&metrics->refcnt, 1);
+	dst_init_metrics(dst, metrics->metrics, true);
+	dst->_metrics |= DST_METRICS_REFCOUNTED;
+	dst->obsolete = DST_OBSOLETE_NONE;
+	dst->output = dst_discard_out;
+	return dst;
+}
+
+/* The ingress hooks of the kernel are chains and flowtables. */
+static bool nat64_flowtable_is_attached(const struct net_device *dev)
+{
+#ifdef CONFIG_NETFILTER_INGRESS
+	const struct nf_hook_entries *hooks = rcu_dereference(dev->nf_hooks_ingress);
+	unsigned int i;
+
+	for (i = 0; hooks && i < hooks->num_hook_entries; i++) {
+		const struct nf_hook_ops *ops = READ_ONCE(nf_hook_entries_get_hook_ops(hooks)[i]);
+
+		/* The placeholder of a removed hook has no device. */
+		if (ops->dev && ops->hook_ops_type != NF_HOOK_OP_NF_TABLES)
+			return true;
+	}
+#endif
+	return false;
+}
+
+/* The kernel nests at most MAX_NEST_DEV devices. */
+bool nat64_flowtable_covers(struct net_device *dev)
+{
+	struct list_head *position = &dev->adj_list.lower;
+	struct net_device *lower;
+	bool has_lower = false;
+
+	if (nat64_flowtable_is_attached(dev))
+		return true;
+	while ((lower = netdev_next_lower_dev_rcu(dev, &position))) {
+		if (!nat64_flowtable_covers(lower))
+			return false;
+		has_lower = true;
+	}
+	return has_lower;
+}

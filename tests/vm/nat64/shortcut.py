@@ -1,0 +1,297 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The fast path of offloaded flows, in the network of transit_lab.sh.
+
+usage: shortcut.py NAT64CTL MODULE.ko
+"""
+import contextlib
+import itertools
+import re
+import select
+import socket
+import struct
+import sys
+
+from nfqueue import NF_ACCEPT, Queue
+from osnc.vm.netns import carried, inside, opened
+from osnc.wait import wait_for
+from transit_lab import (
+	DATAGRAM, HOST6, POOL6, SERVER, SHIPPED, STREAM, UPLINK, ask, counter, endpoint, forward_port, host, main, restart,
+	rules, run
+)
+
+ADD = "meta l4proto { tcp, udp } flow add @fast"
+IP_MTU_DISCOVER, UDP_SEGMENT, SO_NO_CHECK = 10, 103, 11
+ports = itertools.count(10000)  # of servers; no client has one, so each identifies its conntrack entries
+
+
+def offload(first=ADD, devices="n6, n4, lte", more="", **others):
+	"""The chains drop a payload of 6 bytes, which therefore arrives only by the fast path."""
+	rules(first=f"udp length 14 drop; {first}", **others,
+	      more=f"flowtable fast {{ hook ingress priority 0; devices = {{ {devices} }}; }}\n{more}")
+
+
+def drain(sink):
+	return [sink.recv(2000) for _ in iter(lambda: select.select([sink], [], [], 0)[0], [])]
+
+
+def passes(sender, sink):
+	sender.send(b"closed")
+	sender.send(b"end")
+	return b"closed" in list(iter(lambda: sink.recv(2000), b"end"))
+
+
+def tap(namespace, device, protocol):
+	made = opened(namespace, socket.AF_PACKET, DATAGRAM)
+	made.bind((device, protocol))
+	return made
+
+
+def conntrack(port):
+	with inside("nat"), open("/proc/thread-self/net/nf_conntrack", encoding="ascii") as table:
+		return [line for line in table if f"port={port} " in line]
+
+
+class Flow:
+	def __init__(self, namespace="client"):
+		self.port = next(ports)
+		self.client, self.server = host(POOL6, namespace), endpoint("server", SERVER, self.port)
+		self.client.connect((POOL6 + SERVER, self.port))
+		self.server.connect(self.talk())
+
+	def talk(self):
+		return [ask(self.client, self.server, POOL6 + SERVER) for _ in range(4)][-1]
+
+	def fast_directions(self):
+		return passes(self.client, self.server) + passes(self.server, self.client)
+
+
+def test_only_offloaded_flows():
+	timeouts(300, 1000)  # no entry ends during a test
+	for first, directions in ((f"meta nfproto ipv4 {ADD}", 0), (f"meta nfproto ipv6 {ADD}", 0), ("", 0), (ADD, 2)):
+		offload(first)
+		assert Flow().fast_directions() == directions, first
+	assert not Flow("guest").fast_directions(), "the flowtable does not list the device"
+	flow = Flow()
+	for setting, directions in (("tos=1", 2), ("offload=0", 0), ("offload=1", 2)):
+		run(f"nat64ctl instance set lan {setting}")
+		assert not flow.fast_directions(), setting
+		flow.talk()
+		assert flow.fast_directions() == directions, setting
+
+
+def test_rule_for_one_direction():
+	for device in ("n6", "n4"):
+		offload(f'iifname "{device}" {ADD}')
+		assert not Flow().fast_directions()
+
+
+def samples(flow, has_segments):
+	"""The packets on both links for a set of datagrams, without the random identification."""
+	wires = tap("server", "s4", 0x0800), tap("client", "c6", 0x86dd)
+	for size, tos, forbids_fragments in ((1, 0, 2), (1232, 0xb9, 0), (1233, 3, 2), (1452, 0, 2)):
+		flow.client.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_TCLASS, tos)
+		flow.server.setsockopt(socket.IPPROTO_IP, socket.IP_TOS, tos)
+		flow.server.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, forbids_fragments)
+		ask(flow.client, flow.server, POOL6 + SERVER, size)
+	for sender, sink in ((flow.client, flow.server), (flow.server, flow.client)) if has_segments else ():
+		sender.sendmsg([bytes(1500)], [(socket.IPPROTO_UDP, UDP_SEGMENT, struct.pack("H", 500))])
+		assert [len(sink.recv(2000)) for _ in range(3)] == [500] * 3
+	return ([packet[:4] + packet[6:10] + packet[12:] for packet in drain(wires[0]) if packet[9] == socket.IPPROTO_UDP],
+		[packet for packet in drain(wires[1]) if packet[6] == socket.IPPROTO_UDP])
+
+
+def test_same_packets():
+	"""With checksums left to the device, and with complete ones. Source NAT also changes the port."""
+	for checksums in ("off", "on"):
+		for namespace, device in (("client", "c6"), ("server", "s4")):
+			run(f"ethtool -K {device} tx {checksums}", namespace=namespace)
+		offload("", postrouting="meta l4proto udp masquerade to :2000-3000")
+		flow = Flow()
+		has_segments = checksums == "on"  # Linux 6.1 sends none otherwise
+		ordinary = samples(flow, has_segments)
+		run(f"nft insert rule inet filter forward {ADD}")
+		flow.talk()
+		before = counter("osnc_nat64_offloaded_total")
+		assert samples(flow, has_segments) == ordinary
+		assert counter("osnc_nat64_offloaded_total") - before == sum(map(len, ordinary)) >= 8
+
+
+def test_odd_packets():
+	offload()
+	flow = Flow()
+	before = counter("osnc_nat64_offloaded_total")
+	ask(flow.client, flow.server, POOL6 + SERVER, 4000)
+	for option, size in (((socket.IPPROTO_IP, IP_MTU_DISCOVER, 0), 1400), ((socket.SOL_SOCKET, SO_NO_CHECK, 1), 9)):
+		flow.server.setsockopt(*option)
+		flow.server.send(bytes(size))
+		assert flow.client.recv(2000) == bytes(size)
+	flow.server.setsockopt(socket.SOL_SOCKET, SO_NO_CHECK, 0)
+	flow.server.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, 2)
+	flow.server.send(bytes(1472))
+	flow.client.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS, 1)
+	flow.client.send(b"x")
+	assert (counter("osnc_nat64_packet_too_big_total"), counter("osnc_nat64_hop_limit_total")) == (1, 1)
+	assert counter("osnc_nat64_offloaded_total") == before
+
+
+def test_other_interface():
+	flow = Flow()
+	Flow("guest")
+	with opened("guest", socket.AF_INET6, DATAGRAM) as forger:
+		forger.setsockopt(socket.IPPROTO_IPV6, 78, 1)  # IPV6_FREEBIND
+		forger.bind(flow.client.getsockname())
+		forger.connect(flow.client.getpeername())
+		assert not passes(forger, flow.server) and not passes(forger, flow.server)
+	assert flow.fast_directions() == 2
+
+
+def test_tcp():
+	listener = endpoint("server", SERVER, next(ports), STREAM)
+	for linger in (0, 1):
+		near = opened("client", socket.AF_INET6, STREAM)
+		near.connect((POOL6 + SERVER, listener.getsockname()[1]))
+		far, port = listener.accept()[0], near.getsockname()[1]
+		before = counter("osnc_nat64_offloaded_total")
+		for sender, sink in [(near, far), (far, near)] * 10:
+			sender.sendall(b"0123456789" * 2000)
+			assert sink.makefile("rb").read(20000) == b"0123456789" * 2000
+		assert counter("osnc_nat64_offloaded_total") >= before + 16
+		far.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", linger, 0))
+		far.close()
+		with contextlib.suppress(ConnectionResetError):
+			assert not near.recv(1)
+		before = counter("osnc_nat64_offloaded_total")
+		if not linger:
+			near.send(b"after the FIN")
+		near.close()
+		assert counter("osnc_nat64_offloaded_total") == before
+		assert "established" not in re.search(rf"tcp .*#{port} .*", run("nat64ctl session list lan"))[0].lower()
+	offload()
+	port = listener.getsockname()[1]
+	wait_for("the end of the old flowtable", lambda: not any("OFFLOAD" in line for line in conntrack(port)))
+	assert not any("ESTABLISHED" in line for line in conntrack(port)), conntrack(port)
+
+
+def conntrack_flush(family):
+	with opened("nat", socket.AF_NETLINK, socket.SOCK_RAW, 12) as netfilter:
+		# IPCTNL_MSG_CT_DELETE; the family counts from version 1 on
+		netfilter.send(struct.pack("IHHIIBB2x", 20, 0x102, 5, 0, 0, family, 1))
+		assert struct.unpack_from("i", netfilter.recv(1000), 16) == (0,)
+
+
+def test_endings():
+	for family in (socket.AF_INET, socket.AF_INET6):
+		flow = Flow()
+		conntrack_flush(family)
+		assert not passes(flow.client, flow.server), family
+	flow = Flow()
+	run("nat64ctl session flush lan")
+	flow.client.send(b"closed")
+	assert Flow().fast_directions() == 2 and not drain(flow.server)
+	flow = Flow()
+	offload("")
+	wait_for("the end of the old flowtable", lambda: not flow.fast_directions())
+
+
+def test_routes_and_neighbours():
+	offload()
+	run("sysctl -qw net.ipv6.conf.c6.ndisc_notify=1", namespace="client")
+	flow = Flow()
+	for route, sender, sink in ((SERVER, flow.client, flow.server), (HOST6, flow.server, flow.client)):
+		run(f"ip route add blackhole {route}")
+		sender.send(b"lost")
+		run(f"ip route del blackhole {route}")
+		assert not drain(sink)
+		flow.talk()
+	run("ip link set c6 address 02:00:00:00:00:03", namespace="client")
+	flow.talk()
+	assert flow.fast_directions() == 2
+	server, client = endpoint("server", SERVER), host(POOL6)
+	assert {ask(client, server, POOL6 + SERVER)[0] for _ in range(4)} == {UPLINK}
+	run("ip route del default metric 1")
+	client.sendto(b"lost while masquerading notices", (POOL6 + SERVER, server.getsockname()[1]))
+	seen = carried(client, (POOL6 + SERVER, server.getsockname()[1]), server, b"x")
+	run("ip route add default via 198.51.100.2 metric 1")
+	assert seen[0] == "192.0.2.1"
+
+
+def timeouts(flowtable, conntrack_stream):
+	run(f"sysctl -qw net.netfilter.nf_flowtable_udp_timeout={flowtable} "
+	    f"net.netfilter.nf_conntrack_udp_timeout_stream={conntrack_stream} net.netfilter.nf_flowtable_tcp_timeout=300")
+
+
+def test_renewal():
+	"""The flow outlives the flowtable's entries. It gets new ones, although its packets fill a device's queue."""
+	run("sysctl -qw net.netfilter.nf_conntrack_acct=1")
+	timeouts(300, 300)
+	assert not Flow().fast_directions(), "the flow would end with its entries"
+	timeouts(3, 1000)
+	flow = Flow()
+	timeouts(300, 1000)
+	wait_for("the end of the entries", lambda: not any("OFFLOAD" in line for line in conntrack(flow.port)))
+	wait_for("the timeout of a stream", lambda: all(int(line.split()[4]) > 700 for line in conntrack(flow.port)))
+	entries = conntrack(flow.port)
+	assert [re.findall(r"packets=(\d+)", line) for line in entries] == [["4", "4"]] * 2, entries
+	run("ip link set c6 address 02:00:00:00:00:03", namespace="client")
+	run("ip neighbour replace 2001:db8:1::1 lladdr 02:00:00:00:00:01 dev c6", namespace="client")
+	run(f"ip neighbour replace {HOST6} lladdr 02:00:00:00:00:03 dev n6")
+	run("tc qdisc add dev n6 root netem delay 200s")
+	try:
+		wait_for("new entries", lambda: flow.server.send(b"delayed") and passes(flow.client, flow.server))
+	finally:
+		run("tc qdisc del dev n6 root")
+
+
+def test_queued_packet():
+	"""A translated packet reaches "flow add" with its real route, while a reply waits in front of the same rule."""
+	offload(more="""chain inspect { type filter hook forward priority -1
+		meta nfproto ipv4 udp length 15 queue num 5; }""", first=f"udp length 15 {ADD}")
+	flow, queue = Flow(), Queue()
+	with queue.socket:
+		waiting = []
+		for sender in (flow.client, flow.server):
+			sender.send(b"waiting")
+			waiting.append(queue.receive()[0])
+		for packet_id, sink in zip(waiting, (flow.server, flow.client)):
+			queue.decide(packet_id, NF_ACCEPT)
+			assert sink.recv(9) == b"waiting"
+	flow.talk()
+
+
+def test_port_forward():
+	with forward_port() as served:
+		run("nft add flowtable inet filter fast { hook ingress priority 0 ; devices = { n6, n4 } ; }")
+		run(f"nft insert rule inet filter forward {ADD}")
+		client = endpoint("server", SERVER)
+		client.connect((UPLINK, 7000))
+		for _ in range(6):
+			ask(client, served, UPLINK)
+		assert counter("osnc_nat64_offloaded_total") >= 6
+	restart(SHIPPED)
+
+
+def test_bridge():
+	"""As on OpenWrt, the flowtable lists the port and not the bridge."""
+	run("ip -batch -", "link add lan up type bridge mcast_snooping 0\naddress flush dev wifi\nlink set wifi master lan\n"
+	    "address add 2001:db8:2::1/64 dev lan nodad\n")
+	offload(f"{ADD}; accept", "wifi, n4")
+	flow = Flow("guest")
+	wait_for("the fast path, once the new device's routes have settled", lambda: flow.fast_directions() == 2)
+	run("ip link del lan")
+
+
+def test_unloading():
+	"""The flowtable's entries stay, and forward nothing past the chains."""
+	offload()
+	flow = Flow()
+	wires = tap("server", "s4", 3), tap("client", "c6", 3), tap("nat", "lo", 3)  # ETH_P_ALL
+	run("rmmod nat64")
+	assert sum("OFFLOAD" in line for line in conntrack(flow.port)) == 2
+	flow.client.send(b"closed")
+	flow.server.send(b"closed")
+	ask(host(""), endpoint("server", SERVER), SERVER)
+	assert [sum(packet.endswith(b"closed") for packet in drain(wire)) for wire in wires] == [1, 1, 0], "only as sent"
+	run(f"insmod {sys.argv[2]}")
+
+
+main(globals())

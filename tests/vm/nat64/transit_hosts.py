@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""An IPv6 host is one IPv4 host: its marks, address and ports, in the network of transit_lab.sh.
+
+usage: transit_hosts.py NAT64CTL
+"""
+import pathlib
+import re
+import socket
+import subprocess
+import time
+
+from nfqueue import NF_REPEAT, Queue
+from osnc.vm.netns import inside, opened
+from osnc.wait import wait_for
+from transit_lab import (
+	BOTH, DATAGRAM, HOST6, NAT64CTL, POOL4, POOL4_PREFIX, POOL6, PORT_BLOCKS, PRINTER, SERVER, SHIPPED, UPLINK, ask,
+	counter, endpoint, host, main, named, needs_stock_kernel, restart, rules, run
+)
+
+IPV6_FREEBIND = 78
+
+
+def early(text):
+	return f"chain early {{ type filter hook prerouting priority mangle; {text}; }}"
+
+
+def test_marks_select_the_uplink():
+	"""The first matching rule marks a packet, as in mwan3. No pool4 entry has either mark."""
+	rules(more=early(f'iifname "n6" mark 0 ip daddr {SERVER} mark set 0x200; iifname "n6" mark 0 mark set 0x100'))
+	run("ip -batch -", "route add default via 192.0.2.2 table 7\nrule add fwmark 0x200 lookup 7\n")
+	try:
+		for prefix in BOTH:
+			assert ask(host(prefix), endpoint("server", SERVER), prefix + SERVER)[0] == "192.0.2.1"
+	finally:
+		run("ip -batch -", "rule del lookup 7\nroute flush table 7\n")
+
+
+def test_mark_skips_no_rule():
+	rules(first=f"mark 1 accept; ip daddr {SERVER} udp length 14 drop; ip6 daddr {HOST6} udp length 14 drop; mark set 1")
+	client, server = host(POOL6), endpoint("server", SERVER)
+	seen = ask(client, server, POOL6 + SERVER)
+	for data in (b"closed", b"open"):
+		client.sendto(data, (POOL6 + SERVER, server.getsockname()[1]))
+		server.sendto(data, seen)
+	assert (server.recv(9), client.recv(9)) == (b"open", b"open")
+
+
+def test_repeating_queue():
+	"""As Suricata with nfq.mode repeat, which must see both directions of both families."""
+	rules(first="meta l4proto udp mark and 1 != 1 queue num 5")
+	client, server, queue = host(POOL6), endpoint("server", SERVER), Queue()
+
+	def inspect():
+		packet_id, packet = queue.receive()
+		queue.decide(packet_id, NF_REPEAT, mark=1)
+		return packet[0] >> 4
+
+	with queue.socket:
+		client.sendto(b"request", (POOL6 + SERVER, server.getsockname()[1]))
+		assert (inspect(), inspect()) == (6, 4)
+		server.sendto(b"answer", server.recvfrom(9)[1])
+		assert (inspect(), inspect(), client.recv(9)) == (4, 6, b"answer")
+
+
+@needs_stock_kernel
+def test_shaper_sees_the_ipv4_mark():
+	"""The mark must not steer the IPv6 route. The larger answer becomes two fragments."""
+	rules(more=early(f"ip saddr {SERVER} mark set 5"))
+	run("nft -f -", 'table netdev shaper { chain out { type filter hook egress device "n6" priority 0\n'
+	    "mark 5 counter; }; }\n")
+	run("ip -6 rule add fwmark 5 prohibit")
+	server = endpoint("server", SERVER)
+	server.setsockopt(socket.IPPROTO_IP, 10, 0)  # IP_MTU_DISCOVER, IP_PMTUDISC_DONT
+	for size in (9, 1400):
+		ask(host(POOL6), server, POOL6 + SERVER, size)
+	run("ip -6 rule del fwmark 5")
+	assert "packets 3 " in run("nft list table netdev shaper")
+
+
+def test_marks_without_the_setting():
+	rules(first='meta nfproto ipv6 mark set 1 comment "six"; meta nfproto ipv4 iifname "n6" mark != 1 drop',
+	      more='chain unused { queue num 5 comment "queue"; ct mark set 1 comment "other"; }')
+	assert run("nat64ctl check") == ""
+	restart(PORT_BLOCKS)
+	ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
+	said = run("nat64ctl check")
+	assert named(said) == ["queue", "six"] and "set separate-marks=1" in said, said
+	assert "address-per-host is fixed" in run("nat64ctl load -", SHIPPED, status=1)
+
+
+def test_routes_follow_the_pool():
+	def routed():
+		return re.findall(r"^\S+", run("ip route show dev lo"), re.M)
+
+	restart(PORT_BLOCKS)
+	run("nat64ctl pool4 add lan 10.64.0.0/24")
+	assert routed() == ["10.64.0.0/24", f"{POOL4}/29"]
+	run("nat64ctl instance set lan transit=0")
+	assert not routed()
+	assert "need transit=1" in run("nat64ctl instance set lan offload=1", status=1)
+	restart(SHIPPED)
+	rules()
+	run(f"ip route del {POOL4_PREFIX}")
+	ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
+	assert "is not routed to lo" in run("nat64ctl check")
+	run("nat64ctl load -", SHIPPED)
+	assert routed() == [POOL4_PREFIX]
+
+
+def test_ban_hits_one_host():
+	rules()
+	run("ip address add 2001:db8:1::3/64 dev c6 nodad preferred_lft 0", namespace="client")
+	router, target = endpoint("nat", "192.168.1.1"), POOL6 + "192.168.1.1"
+	banned, port = ask(endpoint("client", HOST6, 123), router, target)
+	assert port == 123
+	rules(more=f"chain input {{ type filter hook input priority 0; ip saddr {banned} drop; }}")
+	endpoint("client", HOST6).sendto(b"banned", (target, router.getsockname()[1]))
+	colleague, port = ask(endpoint("client", "2001:db8:1::3", 123), router, target)
+	assert colleague != banned and port == 123
+
+
+def test_invented_addresses():
+	"""The sender gets half of the 16 addresses. Another MAC address of its LAN is served."""
+	restart(SHIPPED.replace(POOL4_PREFIX, "198.19.64.0/28"))
+	rules()
+	printer = endpoint("client", PRINTER)
+	ask(host(POOL6, "guest"), printer, POOL6 + PRINTER)
+	for number in range(20):
+		with opened("guest", socket.AF_INET6, DATAGRAM) as invented:
+			invented.setsockopt(socket.IPPROTO_IPV6, IPV6_FREEBIND, 1)
+			invented.bind((f"2001:db8:2::1:{number}", 0))
+			invented.sendto(b"x", (POOL6 + SERVER, 9))
+	ask(host(POOL6, "guest"), printer, POOL6 + PRINTER)
+	assert counter("osnc_nat64_sender_addresses_total") == 13
+	run("ip -batch -", "link set eth0 address 02:00:00:00:02:03\naddress add 2001:db8:2::3/64 dev eth0 nodad\n",
+	    namespace="guest")
+	ask(endpoint("guest", "2001:db8:2::3"), printer, POOL6 + PRINTER)
+	said = run("nat64ctl check")
+	assert "one sender's share" in said and "at most 16 IPv6 addresses" in said, said
+	restart(SHIPPED)
+
+
+def test_log():
+	directory = pathlib.Path("/run/ports")
+	directory.mkdir()
+	private, port = ask(endpoint("client", HOST6), endpoint("client", PRINTER), POOL6 + PRINTER)
+	with inside("nat"), subprocess.Popen([NAT64CTL, "log", "record", directory]) as recorder:
+		wait_for("the recorder", lambda: any("ready" in path.read_text() for path in directory.glob("*.log")))
+		moment = int(time.time()) + 1
+		time.sleep(2.1)  # the log must cover that whole second
+		recorder.terminate()
+	assert f"lan {HOST6}/128 " in run(f"nat64ctl log who-had {directory} {private}#{port} @{moment}")
+	said = run(f"nat64ctl log who-had {directory} {UPLINK}#{port} @{moment}", status=5)
+	assert said.startswith(f"unknown: {UPLINK} is not in the log"), said
+
+
+def test_check_fails_when_nothing_passes():
+	"""firewalld's filter, on an uplink without IPv6."""
+	discovery = "icmpv6 type { nd-router-advert, nd-neighbor-solicit } accept"
+	strict = "meta nfproto ipv6 fib saddr . mark . iif oif missing drop"
+	run(f"ip route del {POOL6}/96")
+	for passing in (f"ip6 saddr {POOL6}/96 accept; {strict}", f'iifname "wifi" {strict}'):
+		rules(more=early(f"{discovery}; {passing}"))
+		run("nat64ctl check")
+		ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
+	for blocking in (strict.replace(" . iif", ""), strict):
+		rules(more=early(f"{discovery}; {blocking}"))
+		said = run("nat64ctl check", status=4)
+	run(re.search(r"^instance lan: .* drops all replies from the uplink: (.*)", said, re.M)[1])
+	run("nat64ctl check")
+	ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
+	rules(more="chain old { type filter hook forward priority 1; policy drop; meta nfproto ipv4 accept; }")
+	assert "drops the hosts' new connections" in run("nat64ctl check", status=4)
+
+
+main(globals())
