@@ -6,7 +6,9 @@
 #ifndef OSNC_NAT64_SHORTCUT_H
 #define OSNC_NAT64_SHORTCUT_H
 
+#include <linux/ip.h>
 #include <linux/rhashtable.h>
+#include <net/ipv6.h>
 #include <net/netfilter/nf_conntrack.h>
 
 #include "kmod/nat64/path.h"
