@@ -75,7 +75,7 @@ def generate(seed):
 		    if rng.random() < (0.9 if target == "n4" else 0.5)]
 	incoming = [rule_generate(rng, False) for _ in range(4)]
 	incoming += [f"iifname {zone} accept" for zone in ZONES if rng.random() < 0.5]
-	dnat, snat = [], []
+	dnat = []
 	for protocol, port in rng.sample(SERVICES, 2):
 		inner = rng.choice([number for name, number in SERVICES if name == protocol])
 		scope = rng.choice(("iifname n4", f"ip daddr {UPLINK}", "fib daddr type local"))
@@ -84,7 +84,8 @@ def generate(seed):
 		dnat.append("iifname wifi meta nfproto ipv4 udp dport 53 redirect")
 	if rng.random() < 0.7:
 		forward.append("ct status dnat accept")
-		snat += [f"meta nfproto ipv4 iifname {zone} oifname {zone} masquerade" for zone in ("n6", "wifi")]
+	# Without this, a port forward into the client's own LAN breaks for IPv4 hosts too.
+	snat = [f"meta nfproto ipv4 iifname {zone} oifname {zone} masquerade" for zone in ("n6", "wifi")]
 	first = rng.choice(("", "ct state invalid drop", "meta l4proto { tcp, udp } flow add @fast"))
 	# A reverse path filter has the exemptions that nat64(7) requires.
 	exempt = "ip saddr 198.19.64.0/18 accept; ip6 saddr 2001:db8:64::/96 accept"
