@@ -181,6 +181,7 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	own->transit = instance_setting(attrs, OSNC_NAT64_SETTING_TRANSIT);
 	own->separate_marks = instance_setting(attrs, OSNC_NAT64_SETTING_SEPARATE_MARKS);
 	own->address_per_host = instance_setting(attrs, OSNC_NAT64_SETTING_ADDRESS_PER_HOST);
+	own->offload = instance_setting(attrs, OSNC_NAT64_SETTING_OFFLOAD);
 	own->subscriber_length = instance_setting(attrs, OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH);
 	own->block_size = instance_setting(attrs, OSNC_NAT64_SETTING_BLOCK_SIZE);
 	own->automatic = instance_setting(attrs, OSNC_NAT64_SETTING_UPLINK_FIRST_PORT);

@@ -4,6 +4,8 @@
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
 #include <stdio.h>
 
 #include "tools/lib/keel/cleanup.h"
@@ -177,6 +179,25 @@ static unsigned setup_check_blocked(const struct own *instance)
 	return 1;
 }
 
+static int setup_note_flowtable(struct nl_msg *message, void *arg)
+{
+	const struct nlattr *hook = nlmsg_find_attr(nlmsg_hdr(message), sizeof(struct nfgenmsg), NFTA_FLOWTABLE_HOOK);
+	const struct nlattr *name = nlmsg_find_attr(nlmsg_hdr(message), sizeof(struct nfgenmsg), NFTA_FLOWTABLE_NAME);
+	struct nlattr *devices = nft_find(hook, NFTA_FLOWTABLE_HOOK_DEVS), *device;
+	const struct own *instance = arg;
+	bool has_loopback = false;
+	int left;
+
+	if (!devices || !name)
+		return NL_OK;
+	nla_for_each_nested(device, devices, left) has_loopback |= !nla_strcmp(device, "lo");
+	if (!has_loopback)
+		printf("note: instance %s: the flowtable %s does not list lo, without which this kernel may offload no "
+		       "translated flow: add lo to its devices\n",
+		       instance->name, nla_get_string(name));
+	return NL_OK;
+}
+
 static unsigned setup_check_firewall(const struct own *instance)
 {
 	const struct nft_forward forward = nft_forward_read();
@@ -188,6 +209,8 @@ static unsigned setup_check_firewall(const struct own *instance)
 		found += setup_check_reverse_path4(instance);
 		check_marks(instance);
 	}
+	if (instance->offload && number_in("/proc/sys/kernel/osrelease") >= 7)
+		nft_dump(NFT_MSG_GETFLOWTABLE, setup_note_flowtable, (void *)instance);
 	if (!forward.drops)
 		return found;
 	if (!instance->stateless)

@@ -5,6 +5,7 @@ usage: shortcut.py NAT64CTL MODULE.ko
 """
 import contextlib
 import itertools
+import os
 import re
 import select
 import socket
@@ -20,12 +21,15 @@ from transit_lab import (
 )
 
 ADD = "meta l4proto { tcp, udp } flow add @fast"
+NEEDS_LOOPBACK = int(os.uname().release.split(".")[0]) >= 7
 IP_MTU_DISCOVER, UDP_SEGMENT, SO_NO_CHECK = 10, 103, 11
 ports = itertools.count(10000)  # of servers; no client has one, so each identifies its conntrack entries
 
 
 def offload(first=ADD, devices="n6, n4, lte", more="", **others):
 	"""The chains drop a payload of 6 bytes, which therefore arrives only by the fast path."""
+	if NEEDS_LOOPBACK:
+		devices += ", lo"
 	rules(first=f"udp length 14 drop; {first}", **others,
 	      more=f"flowtable fast {{ hook ingress priority 0; devices = {{ {devices} }}; }}\n{more}")
 
@@ -262,6 +266,9 @@ def test_port_forward():
 	with forward_port() as served:
 		run("nft add flowtable inet filter fast { hook ingress priority 0 ; devices = { n6, n4 } ; }")
 		run(f"nft insert rule inet filter forward {ADD}")
+		assert ("does not list lo" in run("nat64ctl check")) == NEEDS_LOOPBACK
+		run("nft add flowtable inet filter fast { hook ingress priority 0 ; devices = { lo } ; }")
+		assert "does not list lo" not in run("nat64ctl check")
 		client = endpoint("server", SERVER)
 		client.connect((UPLINK, 7000))
 		for _ in range(6):
