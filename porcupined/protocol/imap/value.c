@@ -138,7 +138,7 @@ static int put_section(struct imap_session *s, struct imap_fetching *f, const st
 		return n ? (int)n : -EBADMSG;
 	put_literal_head(f, a, to - from, out);
 	f->left = to - from - (uint64_t)n;
-	f->binary = false;
+	f->source = IMAP_LITERAL_CONTENT;
 	imap_octets_append(out, data, (size_t)n);
 	return out->failed;
 }
@@ -183,8 +183,9 @@ static int piece_put(struct imap_session *s, struct imap_fetching *f, const stru
 	}
 	f->expects_piece = a->from && piece->len == a->most;
 	imap_label_append(a, &f->names, out);
-	keel_buffer_printf(out, " %s{%zu}\r\n", has_nul ? "~" : "", piece->len);
-	return keel_buffer_append(out, piece->data, piece->len);
+	f->left = piece->len;
+	f->source = IMAP_LITERAL_FOUND;
+	return keel_buffer_printf(out, " %s{%zu}\r\n", has_nul ? "~" : "", piece->len);
 }
 
 /* Anything larger is decoded twice, because its size and the kind of literal precede it. */
@@ -211,7 +212,7 @@ static int binary_put(struct imap_session *s, struct imap_fetching *f, const str
 		return keel_buffer_printf(out, " %" PRId64, size);
 	keel_buffer_printf(out, " %s{%" PRId64 "}\r\n", nul ? "~" : "", size);
 	f->left = (uint64_t)size;
-	f->binary = true;
+	f->source = IMAP_LITERAL_PART;
 	return binary_open(f, a);
 }
 
@@ -281,18 +282,28 @@ int imap_value_append(struct imap_session *s, struct imap_fetching *f, const str
 	return -EINVAL;
 }
 
+static ssize_t literal_next(const struct imap_session *s, struct imap_fetching *f, const uint8_t **data)
+{
+	const uint64_t max = f->left < IMAP_SLICE ? f->left : IMAP_SLICE;
+
+	if (f->source == IMAP_LITERAL_CONTENT)
+		return imap_content_next(&f->content, max, data);
+	if (f->source == IMAP_LITERAL_PART)
+		return imap_part_next(&f->part, max, data);
+	*data = s->found.data + s->found.len - f->left;
+	return (ssize_t)max;
+}
+
 int imap_value_continue(const struct imap_session *s, struct imap_fetching *f, struct keel_buffer *out)
 {
 	while (f->left && out->len < s->full) {
 		const uint8_t *data;
-		const uint64_t max = f->left < IMAP_SLICE ? f->left : IMAP_SLICE;
-		const ssize_t n = f->binary ? imap_part_next(&f->part, max, &data)
-					    : imap_content_next(&f->content, max, &data);
+		const ssize_t n = literal_next(s, f, &data);
 
 		if (n <= 0)
 			return n ? (int)n : -EBADMSG;
 		f->left -= (uint64_t)n;
-		if (f->binary)
+		if (f->source != IMAP_LITERAL_CONTENT)
 			keel_buffer_append(out, data, (size_t)n);
 		else
 			imap_octets_append(out, data, (size_t)n);

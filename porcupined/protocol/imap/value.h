@@ -7,6 +7,8 @@
 #include "porcupined/protocol/imap/part.h"
 #include "porcupined/protocol/imap/session.h"
 
+enum imap_literal_source { IMAP_LITERAL_CONTENT, IMAP_LITERAL_PART, IMAP_LITERAL_FOUND };
+
 struct imap_fetching {
 	struct imap_content content;
 	struct imap_part_reader part; /* of BINARY */
@@ -20,7 +22,7 @@ struct imap_fetching {
 	enum imap_reason refusal;                  /* a message was left out, or a part of it */
 	size_t attribute;                          /* the next one */
 	size_t start;                              /* of the answer in out */
-	bool binary;                               /* the literal comes from part */
+	enum imap_literal_source source;           /* FOUND is the session's buffer of that name */
 	bool expects_piece;                        /* a piece from the middle of a section was asked for */
 	uint64_t left;                             /* octets of a literal still to come */
 };
