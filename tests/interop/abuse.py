@@ -496,6 +496,7 @@ def run(folder, build):
 	lenient = [case for name, case in globals().items() if name.startswith("case_")]
 	strict = [strict_slow, strict_never_reads, strict_connections, strict_end, strict_rate]
 	impatient = {"smtp.timeout": "3s", "pop3.timeout": "3s", "imap.timeout": "3s", "tls.timeout": "2s"}
-	tight = {"limits.connections_per_address": 30, "limits.messages_per_minute": 20, "limits.exempt_loopback": False}
+	tight = {"limits.connections_per_address": 30, "limits.messages_per_minute": 20, "limits.exempt_loopback": False,
+		 "limits.connection_wait": 0, "limits.login_wait": 0}
 	cases_run(os.path.join(folder, "lenient"), build, lenient, {})
 	cases_run(os.path.join(folder, "strict"), build, strict, {**impatient, **tight})

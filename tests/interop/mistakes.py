@@ -330,6 +330,7 @@ def limited_metrics(node):
 
 def run(folder, build):
 	cases = [case for name, case in globals().items() if name.startswith("case_")]
-	limited = {"limits.connections": 25, "limits.connections_per_address": 2, "limits.messages_per_minute": 1}
+	limited = {"limits.connections": 25, "limits.connections_per_address": 2, "limits.messages_per_minute": 1,
+		   "limits.reserved_connections": 0, "limits.connection_wait": 0}
 	abuse.cases_run(os.path.join(folder, "free"), build, cases, {})
 	abuse.cases_run(os.path.join(folder, "limited"), build, [limited_exempt, limited_metrics], limited)
