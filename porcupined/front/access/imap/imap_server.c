@@ -156,8 +156,6 @@ static int begin_mail(struct imap_server *p)
 	if (!w || turn_init(&p->turn, &p->c, &account->id) ||
 	    mailstore_begin(&p->mail, p->c.loop->node->mail, account, quota, p->c.rules->settings.memory_per_user, wake,
 			    w)) {
-		if (p->download_timer)
-			event_free(p->download_timer);
 		turn_exit(&p->turn);
 		free(w);
 		return -ENOMEM;
@@ -209,6 +207,9 @@ static void memory_record(struct imap_server *p, size_t output)
 {
 	size_t bytes = output + p->mail.mirrored;
 
+	/* Only the login creates the allowance, so earlier bytes would never be subtracted. */
+	if (!p->good)
+		return;
 	if (p->compress)
 		bytes += compress_memory(p->compress);
 	allowance_set(&p->mail.memory, imap_session_memory(p->session) + bytes);
@@ -568,6 +569,8 @@ static void close_session(struct connection *c)
 {
 	struct imap_server *p = server_of(c);
 
+	if (p->download_timer)
+		event_free(p->download_timer);
 	imap_session_free(&p->session);
 	if (p->good)
 		mailstore_end(&p->mail);
