@@ -77,8 +77,8 @@ bool imap_part_reaches(const struct imap_part_reader *r, uint64_t from, uint64_t
 {
 	if (!r->is_open || r->start != from || r->end != to)
 		return false;
-	/* Another attribute may have moved the message's reader. */
-	return r->content->at == r->at && r->position <= position;
+	/* Another attribute may have moved the message's reader, or failed to open it. */
+	return r->content->reading && r->content->at == r->at && r->position <= position;
 }
 
 static int part_decode(struct imap_part_reader *r)

@@ -289,6 +289,18 @@ START_TEST(pieces_continue_one_read)
 }
 END_TEST
 
+START_TEST(a_reader_that_did_not_open_is_not_continued)
+{
+	add_great();
+	open_inbox();
+	piece_check("BINARY", 7000);
+	strcpy(account.fails, "read");
+	account.error = -ENOENT;
+	say("a FETCH 1 (BINARY.PEEK[]<0.1> BINARY.PEEK[]<0.2>)\r\n");
+	ck_assert_ptr_nonnull(strstr(keel_buffer_text(&all), "NIL BINARY[]<0> {2}"));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("imap_slice");
@@ -307,6 +319,7 @@ int main(void)
 	tcase_add_test(tc, a_message_that_breaks_off_ends_the_session);
 	tcase_add_test(tc, a_message_that_breaks_off_before_it_is_sent_is_left_out);
 	tcase_add_loop_test(tc, pieces_continue_one_read, 0, 2);
+	tcase_add_test(tc, a_reader_that_did_not_open_is_not_continued);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
