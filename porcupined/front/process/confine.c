@@ -116,11 +116,10 @@ static const struct conditional {
 	{ "fcntl", 1, { ARGUMENT_IS(1, F_GETFL) } },
 };
 
-/* The level of each socket option that is allowed, by the option's number. */
-static const uint32_t option_levels[] = {
-	[TCP_NODELAY] = IPPROTO_TCP,
-	[TCP_QUICKACK] = IPPROTO_TCP,
-	[SO_LINGER] = SOL_SOCKET,
+/* By level: a bit for each socket option that is allowed. */
+static const uint32_t socket_options[] = {
+	[SOL_SOCKET] = 1u << SO_LINGER,
+	[IPPROTO_TCP] = 1u << TCP_NODELAY | 1u << TCP_QUICKACK,
 };
 
 /* struct landlock_ruleset_attr of Linux 6.12. An older kernel accepts it while the fields that it lacks are zero. */
@@ -190,24 +189,25 @@ static void rule_add(scmp_filter_ctx filter, uint32_t action, const char *name, 
 		core_abandon(name, ret);
 }
 
-/* Libraries try options that they can do without, as OpenSSL does for the kernel's TLS. The rules must not overlap. */
+/*
+ * Libraries try options that they can do without, as OpenSSL does for the kernel's TLS. The rules must not overlap, and
+ * each begins with the level: libseccomp 2.5 miscompiles the same rules when they are grouped by option.
+ */
 static void socket_rules_add(scmp_filter_ctx filter)
 {
 	const uint32_t refusal = SCMP_ACT_ERRNO(ENOPROTOOPT);
 
-	for (size_t option = 0; option < KEEL_COUNT(option_levels); option++) {
-		struct scmp_arg_cmp conditions[] = { SCMP_A2(SCMP_CMP_EQ, option),
-						     SCMP_A1(SCMP_CMP_EQ, option_levels[option]) };
+	for (size_t level = 0; level < KEEL_COUNT(socket_options); level++) {
+		struct scmp_arg_cmp conditions[] = { SCMP_A1(SCMP_CMP_EQ, level), SCMP_A2(SCMP_CMP_EQ, 0) };
 
-		if (!option_levels[option]) {
-			rule_add(filter, refusal, "setsockopt", 1, conditions);
-			continue;
+		for (uint32_t bits = socket_options[level]; bits; bits >>= 1) {
+			rule_add(filter, bits & 1 ? SCMP_ACT_ALLOW : refusal, "setsockopt", 2, conditions);
+			conditions[1].datum_a++;
 		}
-		rule_add(filter, SCMP_ACT_ALLOW, "setsockopt", 2, conditions);
-		conditions[1].op = SCMP_CMP_NE;
+		conditions[1].op = SCMP_CMP_GE;
 		rule_add(filter, refusal, "setsockopt", 2, conditions);
 	}
-	rule_add(filter, refusal, "setsockopt", 1, &SCMP_A2(SCMP_CMP_GE, KEEL_COUNT(option_levels)));
+	rule_add(filter, refusal, "setsockopt", 1, &SCMP_A1(SCMP_CMP_GE, KEEL_COUNT(socket_options)));
 }
 
 static void rules_add(scmp_filter_ctx filter)
