@@ -115,7 +115,10 @@ def measure(work=None, members=10000, posts=3, pause=4.0):
 		stack.callback(sink.join)
 		stack.callback(sink.kill)
 		directory = stack.enter_context(tempfile.TemporaryDirectory(dir=work))
-		cluster = stack.enter_context(Cluster(directory, 1, {"queue.smarthost": f"127.0.0.1:{listener.getsockname()[1]}"}))
+		# One account sends up to 50 probes a second to the outside.
+		settings = {"limits.outside_recipients_per_hour": 0, "limits.outside_recipients_per_day": 0,
+			    "queue.smarthost": f"127.0.0.1:{listener.getsockname()[1]}"}
+		cluster = stack.enter_context(Cluster(directory, 1, settings))
 		node, = cluster.nodes
 		node.start()
 		owner, = cluster.accounts_add("owner")
