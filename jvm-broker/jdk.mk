@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 JDK := $(patsubst %,jvm-broker/jdk/%.c,hooks image manager patch redirect sources wrap)
-JDK += $(patsubst %,jvm-broker/jdk/checks/%.c,classes desktop files management network runtime security)
+JDK += $(patsubst %,jvm-broker/jdk/checks/%.c,classes contexts desktop files management network runtime security)
 $(eval $(call library,jdk,$(JDK)))
 
 # The gate's sources, as pairs of NUL-terminated name and content. The JDK that is being secured compiles them.

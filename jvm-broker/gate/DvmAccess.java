@@ -96,10 +96,10 @@ final class DvmAccess {
 		this.limits = limits;
 	}
 
-	private static DvmAccess only(String... runtimePermissions) {
+	static DvmAccess only(Permission... granted) {
 		Permissions permissions = new Permissions();
-		for (String name : runtimePermissions)
-			permissions.add(new RuntimePermission(name));
+		for (Permission permission : granted)
+			permissions.add(permission);
 		return new DvmAccess(new ProtectionDomain[] { new ProtectionDomain(null, permissions) }, null, NO_LIMITS);
 	}
 
@@ -154,7 +154,7 @@ final class DvmAccess {
 	static DvmAccess inheritedBy(Thread thread) {
 		Class<?> type = thread.getClass();
 		if (type == ForkJoinWorkerThread.class)
-			return only("getClassLoader", "setContextClassLoader");
+			return only(new RuntimePermission("getClassLoader"), new RuntimePermission("setContextClassLoader"));
 		if (DvmThread.isVirtual(type))
 			return current();
 		if (type.getName().contains("Innocuous") && DvmClasses.isSystem(type))
@@ -208,6 +208,10 @@ final class DvmAccess {
 			if (with(other.domains, domain) != other.domains)
 				rest = with(rest, domain);
 		return new DvmAccess(rest, null, limits == other.limits ? NO_LIMITS : limits);
+	}
+
+	boolean isUnrestricted() {
+		return domains.length == 0 && limits.length == 0;
 	}
 
 	/** The owner's class has the added field. */
@@ -276,7 +280,7 @@ final class DvmAccess {
 
 	/** Asks the manager in this context. Many a manager overrides only the method that takes none. */
 	void check(Permission permission, SecurityManager manager) throws Exception {
-		if (domains.length == 0 && limits.length == 0)
+		if (isUnrestricted())
 			return;
 		call(new Callable<Object>() {
 			@Override

@@ -25,24 +25,16 @@ public final class DvmKept {
 
 		private boolean standsFor(Object other) {
 			if (other != null && Proxy.isProxyClass(other.getClass()) && Proxy.getInvocationHandler(other) instanceof Listener same)
-				return same.listener == listener;
-			return other == listener;
+				other = same.listener;
+			// The listener must not get to see the listeners of other code.
+			return other != null && other.getClass() == listener.getClass() && listener.equals(other);
 		}
 
 		@Override
 		public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
 			if (method.getName().equals("equals"))
 				return standsFor(arguments[0]);
-			try {
-				return creator.call(new Callable<Object>() {
-					@Override
-					public Object call() throws ReflectiveOperationException {
-						return method.invoke(listener, arguments);
-					}
-				});
-			} catch (InvocationTargetException e) {
-				throw e.getCause();
-			}
+			return reflect(creator, method, listener, arguments);
 		}
 	}
 
@@ -62,7 +54,23 @@ public final class DvmKept {
 		return access.call(new DvmCallback.Invocation(method, arguments));
 	}
 
-	private static DvmAccess withCurrent(DvmAccess kept) {
+	/** Like call(), for a public method. */
+	static Object reflect(DvmAccess access, Method method, Object receiver, Object... arguments) throws Throwable {
+		try {
+			if (access == null)
+				return method.invoke(receiver, arguments);
+			return access.call(new Callable<Object>() {
+				@Override
+				public Object call() throws ReflectiveOperationException {
+					return method.invoke(receiver, arguments);
+				}
+			});
+		} catch (InvocationTargetException e) {
+			throw e.getCause();
+		}
+	}
+
+	static DvmAccess withCurrent(DvmAccess kept) {
 		return kept == null ? null : DvmAccess.current().with(kept);
 	}
 
@@ -146,8 +154,14 @@ public final class DvmKept {
 	public static Object recorderListener(Object listener) throws ClassNotFoundException {
 		if (!DvmManager.keepsContexts || listener == null || DvmClasses.isJdk(listener.getClass()))
 			return listener;
-		Class<?> type = Class.forName("jdk.jfr.FlightRecorderListener", false, null);
-		return Proxy.newProxyInstance(null, new Class<?>[] { type }, new Listener(listener));
+		return callback(listener, "jdk.jfr.FlightRecorderListener");
+	}
+
+	/** Replaces the argument of a method that adds or removes a listener with the named interface. */
+	public static Object callback(Object listener, String type) throws ClassNotFoundException {
+		if (!DvmManager.keepsContexts || listener == null)
+			return listener;
+		return Proxy.newProxyInstance(null, new Class<?>[] { Class.forName(type, false, null) }, new Listener(listener));
 	}
 
 	/** The task finds the hook by a key of its own, so its field can be replaced. */

@@ -34,6 +34,9 @@ final class DvmProvider {
 			throw unsupported("policy.expandProperties", expands, "properties are always expanded; remove it");
 		if ("false".equalsIgnoreCase(System.getProperty("sun.security.policy.utf8")))
 			throw unsupported("sun.security.policy.utf8", "false", "convert the policy files to UTF-8, and remove it");
+		String sockets = System.getProperty("sun.net.maxDatagramSockets");
+		if (sockets != null && DvmManager.isRemoved())
+			throw unsupported("sun.net.maxDatagramSockets", sockets, "this JDK has no such limit; remove it");
 		if (isCentral && name() != null)
 			throw unsupported(PROPERTY, name(), "the policy comes from a broker; remove it, or call Policy.setPolicy()");
 		triesOtherPath = "true".equals(System.getProperty("jdk.security.filePermCompat"));

@@ -4,7 +4,9 @@ package jdk.internal.misc;
 import java.lang.invoke.MethodHandle;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketPermission;
 import java.util.List;
+import java.util.PropertyPermission;
 import java.util.concurrent.Callable;
 
 /** The checks of RMI that JDK 24 removed. All code shares its ports and connections, so each use of one is checked. */
@@ -51,6 +53,21 @@ public final class DvmRemoteChecks {
 				}
 			});
 		}
+		// The connection has no permissions. That suits the distributed garbage collector, which has no exporter, but
+		// not an object that was exported under a policy of domains, before the application installed a manager.
+		boolean isCollector = arguments[1].getClass().getName().equals("sun.rmi.transport.DGCImpl");
+		if (DvmManager.keepsContexts && !isCollector && DvmAccess.keptIn(arguments[0]) == null)
+			return DvmKept.call(DvmAccess.ALL, method, arguments);
 		return DvmKept.asCreator(method, arguments);
+	}
+
+	/** Wraps the thread that renews a client's leases. It runs the socket factory that the server has sent. */
+	public static Object renewing(MethodHandle method, Object[] arguments) throws Throwable {
+		if (!DvmManager.keepsContexts)
+			return DvmKept.call(null, method, arguments);
+		// Without these properties, the JDK's factory for TLS could not reconnect, and the leases would expire.
+		DvmAccess connecting = DvmAccess.only(new SocketPermission("*", "connect"),
+			new PropertyPermission("javax.rmi.ssl.client.*", "read"));
+		return DvmKept.call(connecting, method, arguments);
 	}
 }

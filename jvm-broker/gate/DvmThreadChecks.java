@@ -74,6 +74,10 @@ public final class DvmThreadChecks {
 			DvmChecks.check("java.lang.RuntimePermission getStackWalkerWithClassReference");
 	}
 
+	static Runnable inContext(DvmAccess access, Runnable runnable) {
+		return new Task(access, runnable);
+	}
+
 	static Runnable inCurrentContext(Runnable runnable) {
 		return new Task(DvmAccess.current(), runnable);
 	}

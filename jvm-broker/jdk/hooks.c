@@ -393,15 +393,7 @@ static const struct jdk_hook rows[] = {
 const struct jdk_table jdk_shared_hooks = { JDK_ALL, rows, KEEL_COUNT(rows) };
 
 const struct jdk_table *const jdk_tables[] = {
-	&jdk_shared_hooks,
-	&jdk_observing_hooks,
-	&jdk_providing_hooks,
-	&jdk_runtime_checks,
-	&jdk_classes_checks,
-	&jdk_files_checks,
-	&jdk_network_checks,
-	&jdk_security_checks,
-	&jdk_management_checks,
-	&jdk_desktop_checks,
-	NULL,
+	&jdk_shared_hooks,      &jdk_observing_hooks, &jdk_providing_hooks, &jdk_runtime_checks,
+	&jdk_classes_checks,    &jdk_files_checks,    &jdk_network_checks,  &jdk_security_checks,
+	&jdk_management_checks, &jdk_desktop_checks,  &jdk_contexts_checks, NULL,
 };

@@ -50,8 +50,8 @@ extern const struct jdk_table jdk_shared_hooks;
 /* For the JDK's own SecurityManager, and for the one that the gate provides in its place (manager.c) */
 extern const struct jdk_table jdk_observing_hooks, jdk_providing_hooks;
 /* The checks that JDK 24 removed (checks/) */
-extern const struct jdk_table jdk_classes_checks, jdk_desktop_checks, jdk_files_checks, jdk_management_checks,
-	jdk_network_checks, jdk_runtime_checks, jdk_security_checks;
+extern const struct jdk_table jdk_classes_checks, jdk_contexts_checks, jdk_desktop_checks, jdk_files_checks,
+	jdk_management_checks, jdk_network_checks, jdk_runtime_checks, jdk_security_checks;
 
 /* All tables in the order of their hooks, then NULL */
 extern const struct jdk_table *const jdk_tables[];

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "jvm-broker/classfile/name.h"
 #include "jvm-broker/classfile/opcode.h"
@@ -12,7 +13,7 @@
 #define STACK_SLOTS 5 /* the handle, the array twice, an index and an element */
 
 struct wrapper {
-	uint8_t code[16 + 6 * (PARAMETERS_MAX + 1)];
+	uint8_t code[24 + 9 * (PARAMETERS_MAX + 1)];
 	uint32_t len;
 };
 
@@ -30,9 +31,42 @@ static bool signature_fits(struct classfile_signature signature)
 	if (signature.parameters > PARAMETERS_MAX)
 		return false;
 	while (classfile_signature_next(&signature, &type))
-		if (!type.dimensions && type.base != 'L')
+		if (!type.dimensions && type.base != 'L' && type.base != 'I')
 			return false;
-	return signature.result.base == 'V' || CLASSFILE_TEXT_IS(signature.result.text, "Ljava/lang/Object;");
+	if (signature.result.dimensions || signature.result.text.len >= NAME_SIZE)
+		return false;
+	return strchr("LVZ", signature.result.base) != NULL;
+}
+
+/* Stores a local variable in the array on the stack. */
+static void wrapper_store(struct wrapper *wrapper, struct classfile_pool *pool, unsigned local, bool is_int)
+{
+	wrapper_put(wrapper, CLASSFILE_OP_DUP, 0, 0);
+	wrapper_put(wrapper, CLASSFILE_OP_BIPUSH, 1, local);
+	wrapper_put(wrapper, is_int ? CLASSFILE_OP_ILOAD : CLASSFILE_OP_ALOAD, 1, local);
+	if (is_int)
+		wrapper_put(wrapper, CLASSFILE_OP_INVOKESTATIC, 2,
+			    classfile_pool_member(pool, CLASSFILE_METHODREF, "java/lang/Integer", "valueOf",
+						  "(I)Ljava/lang/Integer;"));
+	wrapper_put(wrapper, CLASSFILE_OP_AASTORE, 0, 0);
+}
+
+/* Returns the Object on the stack as the method's result. */
+static void wrapper_return(struct wrapper *wrapper, struct classfile_pool *pool, const struct classfile_type *result)
+{
+	char class[NAME_SIZE] = "java/lang/Boolean";
+
+	if (result->base == 'V') {
+		wrapper_put(wrapper, CLASSFILE_OP_RETURN, 0, 0);
+		return;
+	}
+	if (result->base == 'L')
+		snprintf(class, sizeof(class), "%.*s", (int)(result->text.len - strlen("L;")), result->text.data + 1);
+	wrapper_put(wrapper, CLASSFILE_OP_CHECKCAST, 2, classfile_pool_named(pool, CLASSFILE_CLASS, class));
+	if (result->base == 'Z')
+		wrapper_put(wrapper, CLASSFILE_OP_INVOKEVIRTUAL, 2,
+			    classfile_pool_member(pool, CLASSFILE_METHODREF, class, "booleanValue", "()Z"));
+	wrapper_put(wrapper, result->base == 'Z' ? CLASSFILE_OP_IRETURN : CLASSFILE_OP_ARETURN, 0, 0);
 }
 
 /* Sets *handle to the constant of a method handle for it. */
@@ -56,6 +90,7 @@ int jdk_wrap_method(struct rewrite *rewrite, const struct classfile_member *meth
 {
 	struct classfile_signature signature;
 	struct wrapper wrapper = { .len = 0 };
+	struct classfile_type type;
 	uint16_t handle, locals;
 	int ret;
 
@@ -71,14 +106,11 @@ int jdk_wrap_method(struct rewrite *rewrite, const struct classfile_member *meth
 	wrapper_put(&wrapper, CLASSFILE_OP_BIPUSH, 1, locals);
 	wrapper_put(&wrapper, CLASSFILE_OP_ANEWARRAY, 2,
 		    classfile_pool_named(&rewrite->pool, CLASSFILE_CLASS, "java/lang/Object"));
-	for (unsigned local = 0; local < locals; local++) {
-		wrapper_put(&wrapper, CLASSFILE_OP_DUP, 0, 0);
-		wrapper_put(&wrapper, CLASSFILE_OP_BIPUSH, 1, local);
-		wrapper_put(&wrapper, CLASSFILE_OP_ALOAD, 1, local);
-		wrapper_put(&wrapper, CLASSFILE_OP_AASTORE, 0, 0);
-	}
+	wrapper_store(&wrapper, &rewrite->pool, 0, false);
+	for (unsigned local = 1; classfile_signature_next(&signature, &type); local++)
+		wrapper_store(&wrapper, &rewrite->pool, local, type.base == 'I' && !type.dimensions);
 	wrapper_put(&wrapper, CLASSFILE_OP_INVOKESTATIC, 2, hook);
-	wrapper_put(&wrapper, signature.result.base == 'V' ? CLASSFILE_OP_RETURN : CLASSFILE_OP_ARETURN, 0, 0);
+	wrapper_return(&wrapper, &rewrite->pool, &signature.result);
 	return rewrite_add_method(rewrite, method->access, method->name, method->descriptor,
 				  &(struct rewrite_body){ STACK_SLOTS, locals, wrapper.code, wrapper.len });
 }

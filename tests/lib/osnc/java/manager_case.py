@@ -3,11 +3,13 @@
 import contextlib
 import glob
 import os
+import re
 import shutil
 import subprocess
 import tempfile
 import unittest
 from collections.abc import Iterator
+from unittest import mock
 
 from osnc import TOP
 from osnc.java import jdks
@@ -83,6 +85,20 @@ class ManagerCase(unittest.TestCase):
 				process.terminate()
 				print(read(f"{top}/log").decode())
 				raise
+
+	def start_display(self) -> None:
+		"""Gives the rest of the test an X server."""
+		command = ["Xvfb", "-displayfd", "1", "-nolisten", "tcp", "-noreset"]
+		server = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+		self.addCleanup(server.terminate)
+		assert server.stdout
+		self.enterContext(mock.patch.dict(os.environ, DISPLAY=":" + server.stdout.readline().strip()))
+
+	@staticmethod
+	def listed(name: str) -> set[str]:
+		"""Each "class#method" of a list in tests/conform/manager."""
+		words = re.findall(r"(\S+)#(\S+)", re.sub(r"(?m)^#.*", "", read(f"{TOP}/tests/conform/manager/{name}").decode()))
+		return {f"{owner}#{method}" for owner, methods in words for method in methods.split(",")}
 
 	@staticmethod
 	def differences(reference: dict[str, str], verdicts: dict[str, str]) -> dict[str, tuple[str, str | None]]:
