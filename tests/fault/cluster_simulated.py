@@ -37,6 +37,7 @@ SETTINGS = {
 	"store.compress": (False, False, True),
 	"loops": (1, 1, 2),
 	"store.scrub_period": (None, "60s"),
+	"undelete.period": (None, "0"),  # kept mail is not erased within a run
 }
 # The most by which a host's clocks are fast or slow. Leases allow for rates that differ by less than 10%.
 DRIFTS = (0, 100e-6, 0.04)

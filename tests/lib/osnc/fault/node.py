@@ -25,6 +25,7 @@ DOMAIN = "node.example"
 
 CONFIG = """
 defaults = "{level}";
+undelete.period = "1s"; # so that faults also meet the erasure of deleted mail, and compaction
 user = "";
 hostname = "mx.{domain}";
 smtp = {{ listen = [ "{smtp}" ]; }};
@@ -44,8 +45,9 @@ store = {{ path = "{store}"; segment_size = "4M"; body_memory = "128k"; reserve 
 
 
 class Node(Daemon):
-	def __init__(self, folder, accounts=8, server=SERVER, shadow=False, compress=False, reserve="1M"):
+	def __init__(self, folder, accounts=8, server=SERVER, shadow=False, compress=False, reserve="1M", settings=()):
 		super().__init__(folder)
+		self.arguments = [f"--set={assignment}" for assignment in settings]
 		# Copies: a build that goes on meanwhile shall not change what is tested.
 		self.program = program_copy(server, folder)
 		self.files_write(os.path.join(folder, "history"), accounts, compress, reserve)
