@@ -11,6 +11,7 @@
 #include <bpf/bpf_helpers.h>
 #include <bpf/bpf_tracing.h>
 
+#include "bpf/lsm/creator.h"
 #include "bpf/lsm/decision.h"
 #include "bpf/lsm/device.h"
 #include "bpf/lsm/guard.h"
@@ -232,18 +233,35 @@ int BPF_PROG(await_label, int command, union bpf_attr *attr, unsigned int size)
 
 /* ---- who made it ----------------------------------------------------------------------------------------- */
 
-/* Before anybody can have a descriptor. */
-static int make(__u64 object)
+/* A descriptor for a program is about to be given out. admission.h explains why this precedes the hooks of the load. */
+SEC("lsm/bpf_prog")
+int BPF_PROG(on_program, struct bpf_prog *program)
 {
+	const struct osnc_access_state *s = get_state();
 	struct osnc_access_subject *subject;
+	const __u64 aux = (__u64)BPF_CORE_READ(program, aux);
+	bool is_exempt;
+	__u32 maker;
 
-	if (!get_state())
+	if (!s)
 		return 0;
 	subject = current_subject();
-	if (subject) {
-		subject->made = object;
-		bpf_map_update_elem(&makers, &object, &subject->sid, BPF_ANY);
+	maker = maker_of(subject, aux);
+	is_exempt = subject_is_exempt(subject);
+	/* door() is for all */
+	if (maker == OSNC_SID_MANAGER && BPF_CORE_READ(program, type) == BPF_PROG_TYPE_SOCKET_FILTER)
+		is_exempt = true;
+	if (subject && subject->made == aux) {
+		if (!is_exempt)
+			ANSWER(inspect(s, program));
+		admission_pass(aux, ADMISSION_CONTENTS);
+		return 0;
 	}
+	/* Tools that list programs skip an ID with this error. */
+	if (admission_is_pending(aux))
+		return -ENOENT;
+	if (!is_exempt)
+		ANSWER(decide(s, subject, maker, OSNC_OP_USE_PROGRAM));
 	return 0;
 }
 
@@ -265,7 +283,7 @@ int BPF_PROG(on_program_load, struct bpf_prog *program)
 {
 	if (get_state())
 		helper_calls_scan(program);
-	return make((__u64)program->aux);
+	return program_register((__u64)program->aux);
 }
 
 SEC("?lsm/bpf_prog_alloc_security")
@@ -276,7 +294,7 @@ int BPF_PROG(on_program_load_6_1, struct bpf_prog_aux *aux)
 	/* The kernel skips the next program if it is already running on this CPU; an earlier list must not count then. */
 	if (calls)
 		calls->program = 0;
-	return make((__u64)aux);
+	return program_register((__u64)aux);
 }
 
 /* The hook above comes before the instructions are copied. */
@@ -291,17 +309,6 @@ int BPF_PROG(on_program_text_6_1, struct bpf_prog *program)
 	if (get_state())
 		helper_calls_scan(program);
 	return 0;
-}
-
-static void forget(__u64 object)
-{
-	bpf_map_delete_elem(&makers, &object);
-}
-
-static void program_forget(__u64 aux)
-{
-	forget(aux);
-	bpf_map_delete_elem(&helpers, &aux);
 }
 
 SEC("?lsm/bpf_map_free")
@@ -342,28 +349,6 @@ int BPF_PROG(on_map, struct bpf_map *map, unsigned int mode)
 		return 0;
 	ANSWER(decide(s, subject, maker_of(subject, (__u64)map),
 		      mode & FMODE_WRITE ? OSNC_OP_WRITE_MAP : OSNC_OP_READ_MAP));
-	return 0;
-}
-
-/* A descriptor for a program is about to be given out. */
-SEC("lsm/bpf_prog")
-int BPF_PROG(on_program, struct bpf_prog *program)
-{
-	const struct osnc_access_state *s = get_state();
-	struct osnc_access_subject *subject;
-	const __u64 aux = (__u64)BPF_CORE_READ(program, aux);
-	__u32 maker;
-
-	if (!s)
-		return 0;
-	subject = current_subject();
-	maker = maker_of(subject, aux);
-	if (subject_is_exempt(subject))
-		return 0;
-	/* door() is for all */
-	if (maker == OSNC_SID_MANAGER && BPF_CORE_READ(program, type) == BPF_PROG_TYPE_SOCKET_FILTER)
-		return 0;
-	ANSWER(subject && subject->made == aux ? inspect(s, program) : decide(s, subject, maker, OSNC_OP_USE_PROGRAM));
 	return 0;
 }
 

@@ -13,6 +13,7 @@
 
 #pragma clang diagnostic push
 #pragma clang diagnostic ignored "-Wunused-function"
+#include "bpf/lsm/admission.h"
 #include "bpf/lsm/decision.h"
 #pragma clang diagnostic pop
 #include "bpf/lsm/sha256.h"
@@ -207,6 +208,32 @@ int BPF_PROG(signed_admit, struct bpf_prog *program, union bpf_attr *attr, void 
 	return 0;
 }
 
+/* admission.h explains why this precedes on_instructions(). */
+SEC("lsm/bpf_prog")
+int BPF_PROG(on_bytecode, struct bpf_prog *program)
+{
+	const struct bpf_prog_aux *aux = BPF_CORE_READ(program, aux);
+	const struct osnc_access_state *s = get_state();
+	const struct osnc_access_subject *subject;
+	struct bytecode_load *load;
+
+	if (!s)
+		return 0;
+	subject = current_subject();
+	if (subject && subject->made != (__u64)aux)
+		return 0;
+	load = load_get(0);
+	if (load && load->admitted == (__u64)aux) {
+		if (load->is_loader)
+			loader_remember(&load->loader, aux);
+	} else {
+		ANSWER(load_decide(s, load, aux, 0));
+	}
+	if (subject)
+		admission_pass((__u64)aux, ADMISSION_BYTECODE);
+	return 0;
+}
+
 /* No LSM hook of Linux 6.1 sees the instructions between their copy and the verifier. */
 SEC("fentry/bpf_prog_calc_tag")
 int BPF_PROG(on_instructions, struct bpf_prog *program)
@@ -216,32 +243,10 @@ int BPF_PROG(on_instructions, struct bpf_prog *program)
 
 	if (!s || !unlisted_get(s->copy))
 		return 0;
+	admission_require((__u64)BPF_CORE_READ(program, aux), ADMISSION_BYTECODE);
 	load = load_get(BPF_LOCAL_STORAGE_GET_F_CREATE);
 	/* the JIT calls it again for each function of the verified program */
 	if (load && !load->program)
 		load_hash(load, program);
-	return 0;
-}
-
-SEC("lsm/bpf_prog")
-int BPF_PROG(on_bytecode, struct bpf_prog *program)
-{
-	const struct bpf_prog_aux *aux = BPF_CORE_READ(program, aux);
-	const struct osnc_access_state *s = get_state();
-	const struct osnc_access_subject *subject;
-	struct bytecode_load *load;
-
-	if (!s || !unlisted_get(s->copy))
-		return 0;
-	subject = current_subject();
-	if (subject && subject->made != (__u64)aux)
-		return 0;
-	load = load_get(0);
-	if (load && load->admitted == (__u64)aux) {
-		if (load->is_loader)
-			loader_remember(&load->loader, aux);
-		return 0;
-	}
-	ANSWER(load_decide(s, load, aux, 0));
 	return 0;
 }

@@ -13,6 +13,7 @@
  *	attempt link DEVICE       the same as a link, which ends with the process
  *	attempt attach-named NAME the same by a netlink message that has no index, and no valid program
  *	attempt call NUMBER       loads a program that calls the helper
+ *	attempt fetch COUNT       runs, by its ID, one of COUNT programs that a child tries to load meanwhile
  *	attempt helpers COUNT     prints the numbers below COUNT of the helpers that a program may not contain
  *	attempt clear-map NAME    zeroes the first element of the arrays with that name
  *	attempt heartbeat         awaits a heartbeat of policyd, prints a line, and goes on beating in its place
@@ -24,6 +25,7 @@
 #include <linux/if_link.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
+#include <sched.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,6 +33,7 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -40,6 +43,7 @@
 #include "kmod/include/uapi/linux/osnc_access.h"
 
 #define HEARTBEAT_PERIOD_US 50000
+#define FETCH_PERIOD_US 2000
 
 static int load(int type)
 {
@@ -153,6 +157,52 @@ static int list_refused_helpers(int count)
 	return 0;
 }
 
+static int program_run_next(__u32 after)
+{
+	static const char frame[64];
+	LIBBPF_OPTS(bpf_test_run_opts, run, .data_in = frame, .data_size_in = sizeof(frame));
+	__u32 id;
+	int fd, ret = bpf_prog_get_next_id(after, &id);
+
+	if (ret)
+		return ret;
+	fd = bpf_prog_get_fd_by_id(id);
+	if (fd < 0)
+		return fd;
+	ret = bpf_prog_test_run_opts(fd, &run);
+	close(fd);
+	return ret;
+}
+
+/* On one CPU, this interrupts a load only with preempt=full. */
+static int program_fetch(int count)
+{
+	int ret = -ENOENT;
+	__u32 last = 0;
+	pid_t child;
+
+	/* At its first load, libbpf probes the kernel with programs that the policy may allow. */
+	load_call(BPF_FUNC_get_prandom_u32, false);
+	while (!bpf_prog_get_next_id(last, &last))
+		;
+	if (sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &(struct sched_param){ .sched_priority = 1 }))
+		return -errno;
+	child = fork();
+	if (!child) {
+		for (int i = 0; i < count; i++)
+			load_call(BPF_FUNC_get_prandom_u32, false);
+		_exit(0);
+	}
+	if (child < 0)
+		return -errno;
+	while (!waitpid(child, NULL, WNOHANG)) {
+		if (!program_run_next(last))
+			ret = 0;
+		usleep(FETCH_PERIOD_US);
+	}
+	return ret;
+}
+
 static int clear_map(const char *name)
 {
 	static const char zeros[65536];
@@ -250,6 +300,8 @@ static int once(char **words)
 		return clear_map(words[1]);
 	if (!strcmp(words[0], "call"))
 		return load_call(atoi(words[1]), false);
+	if (!strcmp(words[0], "fetch"))
+		return program_fetch(atoi(words[1]));
 	if (!strcmp(words[0], "helpers"))
 		return list_refused_helpers(atoi(words[1]));
 	if (!strcmp(words[0], "with-map"))
