@@ -111,6 +111,7 @@ class RealCluster:
 		for node in self.nodes:
 			node.settings["smtp.listen"].append(f"{node.host}:{node.ports['smtp']}")
 			node.settings["limits.trusted_networks"] = ["10.0.0.0/8"]  # all mail comes from one address
+			node.settings["verify.mode"] = "off"  # the namespaces have no DNS
 			node.start()
 		first.ask("domain.add", domain=DOMAIN)
 		first.ctl("user", "import", passwd)

@@ -108,6 +108,8 @@ class Site(Deployment):
 		if self.running == self.nodes:
 			self.wait_healthy()
 			self.wait_balanced()
+		for node in self.running:
+			self.wait("a leader in each shard", lambda: all(row["leader"] for row in node.status().get("shards", [])))
 
 	def week_pass(self):
 		self.week += 1

@@ -16,8 +16,7 @@ MARKUP = "'\"><img src=x>"
 @contextlib.contextmanager
 def site_run():
 	names = Names({})
-	settings = {"queue.dns": [names.address], "queue.smarthost": f"127.0.0.1:{port_allocate()}",
-		    "undelete.period": "14d", "imap.acl": True, "auth.login_history": True, "history.period": "400d"}
+	settings = {"queue.dns": [names.address], "queue.smarthost": f"127.0.0.1:{port_allocate()}"}
 	with tempfile.TemporaryDirectory() as directory, Deployment(directory, settings) as site:
 		for node in site.nodes:
 			console_enable(node)
