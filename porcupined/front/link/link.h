@@ -140,7 +140,7 @@ struct link_header {
 	uint64_t id;     /* chosen by the front, and repeated in the reply; 0 asks for none */
 };
 
-/* The front can write all of this at any time, so the core acts on none of it but the beat and the session. */
+/* The front can write all of this at any time, so the core uses it only in decisions about that front. */
 struct link_shared {
 	struct node_metrics metrics;
 	struct session_memory session_memory;

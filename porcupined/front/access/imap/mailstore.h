@@ -60,7 +60,7 @@ int mailstore_create(struct mailstore *m, const struct store_account *account, c
 int mailstore_add_keyword(struct mailstore *m, const struct store_account *account, const char *name, unsigned *index);
 /* The account of a mailbox that the current command has found; valid until it finds another. */
 const struct store_account *mailstore_owner(const struct mailstore *m, const struct imap_mailbox *mailbox);
-/* Returns 0, or -EUSERS if the command may not use that many bytes. */
+/* Returns as allowance_reserve(). */
 int mailstore_messages_reserve(struct mailstore *m, size_t octets);
 /* Messages of the open mailbox as the mail interface identifies them, to free(). NULL if out of memory. */
 struct store_message *mailstore_identify(const struct mailstore *m, const struct imap_message *messages, size_t n);
