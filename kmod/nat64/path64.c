@@ -38,6 +38,15 @@ static bool is_local(const struct rtable *route)
 	return route->rt_flags & RTCF_LOCAL;
 }
 
+/* A route through lo, as to a transit instance's pool4, counts as local, but its destination is not the router. */
+static bool nat64_path64_is_misdelivered(const struct nat64_pass *pass, const struct rtable *route)
+{
+	if (likely(!is_local(route)) || route->rt_type == RTN_LOCAL)
+		return false;
+	/* The stack routes these packets again, or sends them through lo. */
+	return !pass->entry->rules->transit && !pass->device && !pass->local;
+}
+
 /* RFC 7915 section 5: up to 1280 octets an IPv6 packet becomes an IPv4 one that may be fragmented; so does a fragment. Others must fit. */
 static bool fits(struct nat64_pass *pass, struct sk_buff *skb)
 {
@@ -88,7 +97,7 @@ static enum nat64_verdict admit(struct nat64_pass *pass, struct sk_buff *skb, st
 	}
 	nat64_path_credit(pass, found->dst.dev);
 	pass->mtu4 = ip_dst_mtu_maybe_forward(&found->dst, true);
-	if (unlikely(found->rt_flags & (RTCF_BROADCAST | RTCF_MULTICAST)))
+	if (unlikely(found->rt_flags & (RTCF_BROADCAST | RTCF_MULTICAST)) || nat64_path64_is_misdelivered(pass, found))
 		verdict = NAT64_SCOPE;
 	else if (unlikely(pass->flow.outer.ttl <= 1 && !is_local(found) && !pass->local))
 		verdict = NAT64_HOP_LIMIT;

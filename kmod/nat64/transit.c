@@ -279,6 +279,14 @@ unsigned int nat64_transit_check_source(const struct nat64_front *front, struct 
 	return entry ? nat64_transit_from_pool(entry, skb, state) : NF_ACCEPT;
 }
 
+/* The stack forwards a packet that no instance takes along the route to lo. It would return as the router's own. */
+static bool nat64_transit_has_looped(const struct sk_buff *skb, const struct net_device *in)
+{
+	if (likely(!(in->flags & IFF_LOOPBACK)) || !skb_valid_dst(skb))
+		return false;
+	return skb_dst(skb)->ops->family == AF_INET && rt_is_input_route(skb_rtable(skb));
+}
+
 static unsigned int nat64_transit_to_pool(const struct nat64_front_view *view, struct sk_buff *skb,
 					  const struct nf_hook_state *state)
 {
@@ -288,7 +296,13 @@ static unsigned int nat64_transit_to_pool(const struct nat64_front_view *view, s
 
 	nat64_pass_begin(&pass, state->net, state->in);
 	pass.entry = nat64_transit_find(view, skb, ip_hdr(skb)->daddr);
-	if (!pass.entry || skb->pkt_type != PACKET_HOST || !nat64_transit_has_mark(pass.entry, skb))
+	if (!pass.entry || skb->pkt_type != PACKET_HOST)
+		return NF_ACCEPT;
+	if (unlikely(nat64_transit_has_looped(skb, state->in))) {
+		pass.fault.error = -EINVAL; /* as for a blackhole */
+		return nat64_path_refuse(&pass, skb, 4, NAT64_NO_ROUTE);
+	}
+	if (!nat64_transit_has_mark(pass.entry, skb))
 		return NF_ACCEPT;
 	if (nat64_bridge_has_seen(skb) && nat64_bridge_defer(skb))
 		return NF_ACCEPT;

@@ -107,6 +107,29 @@ def test_routes_follow_the_pool():
 	assert routed() == [POOL4_PREFIX]
 
 
+def test_pool_is_not_the_router():
+	"""The route to lo must not give the hosts of another instance a way to the router's services."""
+	other = "2001:db8:65::"
+	restart(SHIPPED + f"instance other mode=stateful pool6={other}/96\npool4 other 10.64.0.0/30\n")
+	rules(first="accept")
+	client, router = host(POOL6), endpoint("nat", "0.0.0.0")
+	for address in (POOL4, "192.168.1.1"):
+		client.sendto(address.encode(), (other + address, router.getsockname()[1]))
+	assert router.recv(20) == b"192.168.1.1"
+
+
+def test_forwarded_to_loopback():
+	"""A packet without the instance's mark follows the route to lo, and must not come back as the router's own."""
+	restart(SHIPPED.replace("transit=1", "transit=1 mark=1 mark-mask=1") + f"bib lan udp {HOST6}#7000 {POOL4}#7000\n")
+	rules(first='iifname "wifi" oifname "n6" drop; accept', more=early('iifname != "wifi" mark set 1'))
+	with endpoint("client", HOST6, 7000) as served:
+		ask(host("", "guest"), endpoint("server", SERVER), SERVER)
+		for namespace in ("guest", "client"):
+			host("", namespace).sendto(namespace.encode(), (POOL4, 7000))
+		assert served.recv(9) == b"client"
+	restart(SHIPPED)
+
+
 def test_ban_hits_one_host():
 	rules()
 	run("ip address add 2001:db8:1::3/64 dev c6 nodad preferred_lft 0", namespace="client")
