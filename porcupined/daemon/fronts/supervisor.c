@@ -38,7 +38,7 @@ static void accepting_set(struct fronts *fronts, bool is_accepting)
 
 static bool front_takes_clients(const struct front *front)
 {
-	return !front_is_congested(front) && front->shared->arrivals < ARRIVALS_MAX;
+	return front && !front_is_congested(front) && front->shared->arrivals < ARRIVALS_MAX;
 }
 
 void fronts_accept_update(struct fronts *fronts)
