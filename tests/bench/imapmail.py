@@ -96,13 +96,15 @@ class Session:
 
 	opened = 0
 
-	def __init__(self, server, user="u0", domain=DOMAIN):
-		host, port = server.imap.split(":")
+	def __init__(self, server, user="u0", domain=DOMAIN, tls=None):
+		host, port = (server.imaps if tls else server.imap).split(":")
 		self.name = server.name
 		Session.opened += 1
 		# Dovecot takes ten of a user from one address
 		self.conn = socket.create_connection((host, int(port)), 120, (f"127.0.1.{1 + Session.opened % 200}", 0))
 		self.conn.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+		if tls:
+			self.conn = tls.wrap_socket(self.conn)
 		self.number = 0
 		self.conn.recv(BLOCK)
 		self.ask(f"LOGIN {user}@{domain} {PASSWORD}")
