@@ -12,7 +12,7 @@ ifeq ($(VARIANT),default)
 TEST_PROGRAMS += $(MAPSIZE)
 endif
 
-bench-cluster: $(addprefix $(B)/bin/,porcupined porcupinectl mailload benchtable) $(MAPSIZE) build/default/fault/slow_disk.so
+bench-cluster: $(addprefix $(B)/bin/,porcupined porcupinectl mailload benchtable) build/default/fault/slow_disk.so
 	$(Q)tools/setup bench
 	$(Q)tests/bench/cluster-bench $(BENCH_STAGES)
 

@@ -89,12 +89,12 @@ def counted_cluster_open(work, accounts, size=3, program=None):
 		group.remove()
 
 
-def peers_run(program, work, **environment):
-	"""Runs "program --inside work" beside Postfix and Dovecot."""
+def peers_run(program, *words, **environment):
+	"""Runs "program --inside words" beside Postfix and Dovecot."""
 	group = mailserver.Group("peer")
 	try:
 		subprocess.run([os.path.join(TOP, "tests/bench/peers"), "run", os.path.join(TOP, "build/bench/peers"), "sdbox",
-				os.path.abspath(program), "--inside", work], check=True,
+				os.path.abspath(program), "--inside", *words], check=True,
 			       env={**os.environ, "PEER_GROUP": group.path or "", "PEER_COUNTER": group.counter, **environment})
 	finally:
 		group.remove()

@@ -175,6 +175,7 @@ class Peer:
 	pop3 = "127.0.0.1:2110"
 	pop3s = None
 	imap = "127.0.0.1:2143"
+	imaps = "127.0.0.1:2993"
 
 	def __init__(self):
 		self.folder = os.environ["PEER_MAIL"]

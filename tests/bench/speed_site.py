@@ -13,10 +13,11 @@ import types
 
 import signedmail
 from mailrun import LONE, cluster_count, cluster_open
-from mailserver import DOMAIN, PASSWORD, Group
+from mailserver import DOMAIN, Group
 from osnc import require
 from osnc.ports import port_allocate
 
+HASH = "$y$j9T$abcdefghijkl$KEWmxrLLmGCsb/AIovbRjTlMaKrM6Qyn6gOx7czJFs5"  # the peer's: yescrypt at its default cost
 SETTINGS = {"auth.yescrypt_cost": None, "queue.dns": ["127.0.0.1"]}
 
 TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -78,7 +79,7 @@ def site_open(work, accounts, size=1, program=None, settings=None):
 		first = cluster.nodes[0]
 		first.ask("domain.add", domain=DOMAIN)
 		with concurrent.futures.ThreadPoolExecutor(8) as pool:
-			list(pool.map(lambda n: first.ask("user.add", address=f"u{n}@{DOMAIN}", password=PASSWORD), range(accounts)))
+			list(pool.map(lambda n: first.ask("user.add", address=f"u{n}@{DOMAIN}", hash=HASH), range(accounts)))
 		yield Site("baseline" if program else "porcupined", list(map(server_of, cluster.nodes)), group, cluster)
 
 
