@@ -19,8 +19,8 @@ $(eval $(call program,porcupined-traitor,$(NODE) tests/fault/traitor.c,$(NODE_PA
 $(B)/bin/porcupined-traitor: | $(B)/bin/porcupined-front
 
 # A front that tries what its client says.
-$(eval $(call program,hostile-front,$(patsubst %,tests/fault/hostile_%.c,front mail session task user) \
-	$(patsubst %,porcupined/front/process/%.c,body confine core mail read start watch),\
+$(eval $(call program,hostile-front,$(patsubst %,tests/fault/hostile_%.c,front lane mail session task user) \
+	$(patsubst %,porcupined/front/process/%.c,body confine core lane outbox mail read start watch),\
 	$(FRONT_PARTS),$(FRONT_PKGS),-lunistring))
 
 # The real front, with parsers that hang, leak or overflow the stack on demand.

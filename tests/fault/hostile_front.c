@@ -27,12 +27,15 @@
 #include "porcupined/front/process/core.h"
 #include "porcupined/front/process/start.h"
 #include "porcupined/node/node.h"
+#include "tests/fault/hostile_lane.h"
 #include "tests/fault/hostile_mail.h"
 #include "tests/fault/hostile_session.h"
 #include "tests/fault/hostile_task.h"
 #include "tests/fault/hostile_user.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
+
+#define EVENTS_DELAY_US 100000 /* in which a frame on another lane would overtake them */
 
 struct client {
 	int fd;
@@ -128,6 +131,10 @@ static long attempt_run(const char *name, char *argument, const struct client *c
 		return keel_buffer_append(&data, &client->ticket, sizeof(client->ticket));
 	if (!strcmp(name, "events"))
 		return (long)event_bytes;
+	if (!strcmp(name, "lane"))
+		return hostile_lane_try((unsigned)strtoul(argument, NULL, 10));
+	if (!strcmp(name, "flood"))
+		return hostile_flood_try();
 	keel_assert(strcmp(name, "assert") != 0);
 	if (!strcmp(name, "survive"))
 		return sigaction(SIGSYS, &(struct sigaction){ .sa_handler = trap_note }, NULL);
@@ -168,6 +175,7 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 	if (kind == LINK_START) {
 		core_share(fd);
 		start_finish();
+		hostile_loops_start();
 	}
 	if (kind == LINK_DRAIN)
 		_exit(0);
@@ -177,10 +185,13 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 		hostile_session_start(fd, keel_cursor_le64(&payload->in));
 	if (kind == LINK_EXTRACT)
 		hostile_extraction_start(fd);
-	if (kind == LINK_EVENTS)
+	if (kind == LINK_EVENTS) {
+		usleep(EVENTS_DELAY_US);
 		event_bytes += keel_cursor_left(&payload->in);
+	}
 	if (!client)
 		return;
+	core_shared->arrivals--;
 	client->fd = fd;
 	keel_cursor_take(&payload->in, keel_cursor_left(&payload->in) - sizeof(client->ticket));
 	LINK_CODE_VALUE(payload, client->ticket);

@@ -15,6 +15,7 @@
 #include "tests/fuzz/link/core.h"
 #include "tests/fuzz/link/samples.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/descriptor.h"
 
 #define INPUTS_PER_ACCOUNT 400
 #define OPENING_TRIES 5
@@ -38,7 +39,10 @@ struct session {
 	/* Of the last one that has failed. */
 	enum link_request failed;
 	int64_t error;
-	struct keel_buffer input;
+	/* The first is the link itself. */
+	struct pollfd lanes[FRAME_LANES];
+	struct keel_buffer inputs[FRAME_LANES];
+	size_t lane_count;
 };
 
 /* ---- one front ---- */
@@ -71,21 +75,27 @@ static void order_handle(struct session *session, const struct link_header *head
 	}
 }
 
-static void session_read(struct session *session)
+static void session_read(struct session *session, size_t lane)
 {
-	struct keel_buffer *input = &session->input;
+	struct keel_buffer *input = &session->inputs[lane];
 	struct link_header header;
+	KEEL_AUTO_CLOSE int fd = -1;
 	ssize_t n;
 
 	if (keel_buffer_reserve(input, 16384))
 		abort();
-	n = recv(session->fd, input->data + input->len, input->cap - input->len - 1, 0);
-	session->is_ended = n <= 0;
+	n = keel_descriptor_receive(session->lanes[lane].fd, input->data + input->len, input->cap - input->len - 1,
+				    &fd);
+	session->is_ended |= n <= 0;
 	input->len += n > 0 ? (size_t)n : 0;
 	while (input->len >= sizeof(header)) {
 		memcpy(&header, input->data, sizeof(header));
 		if (input->len - sizeof(header) < header.len)
 			return;
+		keel_assert(header.lane == lane);
+		if (header.kind == LINK_LANE)
+			session->lanes[session->lane_count++] =
+				(struct pollfd){ .fd = keel_take_fd(fd), .events = POLLIN };
 		order_handle(session, &header, input->data + sizeof(header));
 		keel_buffer_drop(input, sizeof(header) + header.len);
 	}
@@ -94,8 +104,11 @@ static void session_read(struct session *session)
 static void session_poll(struct session *session)
 {
 	core_search_drain();
-	if (poll(&(struct pollfd){ session->fd, POLLIN }, 1, 2) > 0)
-		session_read(session);
+	if (poll(session->lanes, session->lane_count, 2) <= 0)
+		return;
+	for (size_t lane = 0; lane < session->lane_count; lane++)
+		if (session->lanes[lane].revents)
+			session_read(session, lane);
 }
 
 static bool frame_is_awaited(const struct frame *frame)
@@ -103,7 +116,8 @@ static bool frame_is_awaited(const struct frame *frame)
 	const enum link_request kind = frame->head.kind;
 	const bool asks_dns = kind == LINK_DNS_RECORDS || kind == LINK_DNS_NAMES || kind == LINK_DNS_ADDRESSES;
 
-	return !(frame->head.flags & ~FRAME_MAY_FAIL) && !asks_dns && kind != LINK_CALLOUT;
+	return !(frame->head.flags & (FRAME_NO_WAIT | FRAME_NO_REPLY | FRAME_NO_HEADER)) && !asks_dns &&
+	       kind != LINK_CALLOUT;
 }
 
 static void frame_run(struct session *session, const struct frame *frame, unsigned wait_ms)
@@ -112,6 +126,7 @@ static void frame_run(struct session *session, const struct frame *frame, unsign
 	struct link_header header = { .len = frame->head.len, .kind = frame->head.kind, .id = ++session->sent };
 	const uint64_t deadline = mail_now() + wait_ms;
 
+	header.lane = frame->head.flags >> FRAME_LANE_SHIFT;
 	if (frame->head.flags & FRAME_NO_REPLY)
 		header.id = 0;
 	if (!(frame->head.flags & FRAME_NO_HEADER))
@@ -166,7 +181,11 @@ static void ticket_issue(enum link_front front, uint64_t secret)
 static void session_close(struct session *session)
 {
 	core_link_close(session->front, session->fd);
-	keel_buffer_free(&session->input);
+	for (size_t lane = 0; lane < session->lane_count; lane++) {
+		if (lane)
+			close(session->lanes[lane].fd);
+		keel_buffer_free(&session->inputs[lane]);
+	}
 }
 
 static bool session_try(struct session *session, enum link_front front, bool is_bare)
@@ -174,7 +193,8 @@ static bool session_try(struct session *session, enum link_front front, bool is_
 	const struct keel_buffer *opening = samples_opening(front);
 	const struct core_link link = core_link_take(front);
 
-	*session = (struct session){ front, link.fd, .sent = FIRST_ID };
+	*session = (struct session){ front, link.fd, .sent = FIRST_ID, .lane_count = 1 };
+	session->lanes[0] = (struct pollfd){ .fd = link.fd, .events = POLLIN };
 	ticket_issue(front, link.secret);
 	core_link_greet(link.fd);
 	while (front == LINK_JOBS && !session->has_task && !session->is_ended)

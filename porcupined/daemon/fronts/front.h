@@ -9,7 +9,7 @@
 #include <sys/queue.h>
 
 #include "porcupined/daemon/fronts/fronts.h"
-#include "porcupined/front/link/link.h"
+#include "porcupined/front/link/queue.h"
 #include "porcupined/front/link/table.h"
 #include "porcupined/front/net/loop.h"
 #include "porcupined/node/cpu.h"
@@ -19,7 +19,6 @@
 #define FRONT_OFFERS 4096       /* handshakes, times their keys, that may be in progress */
 
 struct front_bucket_set;
-struct front_frame;
 
 /* The events of watches, from any thread. */
 struct front_events {
@@ -41,6 +40,7 @@ struct fronts {
 	struct keel_post_box *box;
 	struct rules *rules;
 	struct keel_buffer encoded_rules;
+	uint32_t loop_count; /* of a front that serves mail clients */
 	uint64_t tls_serial; /* 0 without TLS */
 	struct front *front; /* NULL between two */
 	struct event tick, respawn;
@@ -63,6 +63,14 @@ struct fronts {
 	_Atomic unsigned outage_ticks; /* for which no front has been ready and has made progress */
 };
 
+/* A socket for the frames to one thread of a front. That of lane 0 also carries all requests. */
+struct front_lane {
+	struct front *front;
+	int fd;
+	struct event writable;
+	struct link_queue output;
+};
+
 /* One process. It lasts until that has been reaped and its last call has ended. */
 struct front {
 	struct fronts *fronts;
@@ -80,12 +88,13 @@ struct front {
 	struct event memory_timer;
 	uint64_t session_memory_limit; /* the core's copy: the front can write to the shared page */
 
-	struct event readable, writable, reaper;
+	struct event readable, reaper;
 	struct keel_buffer input;
-	STAILQ_HEAD(, front_frame) output;
-	size_t output_frames;
-	_Atomic size_t output_bytes;
-	size_t call_bytes; /* of the calls that have not ended */
+	struct front_lane *lanes; /* the main thread's, the loops', the workers' */
+	uint32_t lane_count, loop_count, next_loop;
+	uint32_t orders;             /* sent on lane 0 */
+	_Atomic size_t output_bytes; /* of all lanes */
+	size_t call_bytes;           /* of the calls that have not ended */
 
 	struct keel_buffer sessions, free_sessions;        /* sessions.c */
 	struct keel_buffer bodies, site_accounts;          /* mail.c */
@@ -112,6 +121,7 @@ struct front {
 struct front_call {
 	struct front *front;
 	enum link_request kind;
+	uint32_t lane;
 	uint64_t id;
 	size_t size;
 	struct codec in, out; /* the request, which lasts as long as the call; the reply */
@@ -142,15 +152,26 @@ void fronts_exit(struct fronts *fronts);
 /* Main thread. Returns NULL while there is no such supervisor. */
 struct fronts *fronts_find(const struct node *node, enum link_front kind);
 
-/* channel.c */
-void front_channel_open(struct front *front);
-void front_channel_close(struct front *front);
-/* For a thread whose event loop has ended: serves the link until the front closes it, or for that long. */
-void front_channel_finish(struct front *front, unsigned ms);
+/* lanes.c. The first returns 0 or -errno, and the second is due after an error too. */
+int front_lanes_open(struct front *front);
+void front_lanes_close(struct front *front);
+/* Returns 0 or -errno. */
+int front_sockets_create(int pair[2]);
+void front_lane_write(struct front_lane *lane);
+/* Returns the lane of the loop that gets the next client. */
+uint32_t front_lane_choose(struct front *front);
 /* Takes over the payload's memory, and fd unless it is -1. A failure ends the front. */
+void front_frame_send(struct front *front, struct link_header header, struct keel_buffer *payload, int fd);
+/* The same for an order to the front's main thread. */
 void front_send(struct front *front, enum link_order kind, struct keel_buffer *payload, int fd);
 void front_shared_update(const struct front *front);
 bool front_is_congested(const struct front *front);
+
+/* channel.c */
+void front_channel_open(struct front *front);
+void front_channel_close(struct front *front);
+/* For a thread whose event loop has ended: serves lane 0 until the front closes it, or for that long. */
+void front_channel_finish(struct front *front, unsigned ms);
 /* After the last field. False: the request is malformed, which ends the front once the handler has returned. */
 bool front_call_parsed(struct front_call *call);
 /* Reports a request beyond the front's rights. Returns -EPERM. */

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -40,13 +39,20 @@ static int shared_create(struct front *front)
 static int process_start(struct front *front)
 {
 	int pair[2];
+	int ret = front_sockets_create(pair);
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
-		return -errno;
+	if (ret)
+		return ret;
 	front->fd = pair[0];
-	front->pid = evutil_make_socket_nonblocking(front->fd) ? -errno : front_program_start(front, pair[1]);
+	ret = front_lanes_open(front);
+	if (!ret) {
+		front->pid = front_program_start(front, pair[1]);
+		ret = front->pid < 0 ? front->pid : 0;
+	}
 	close(pair[1]);
-	return front->pid < 0 ? front->pid : 0;
+	if (ret)
+		front_lanes_close(front);
+	return ret;
 }
 
 static void rules_append(struct front *front, struct keel_buffer *out)
@@ -135,7 +141,7 @@ void front_put(struct front *front)
 		return;
 	if (front->shared)
 		munmap(front->shared, LINK_SHARED_SIZE);
-	keel_close_at(&front->fd);
+	free(front->lanes);
 	keel_buffer_free(&front->input);
 	keel_buffer_free(&front->site_accounts);
 	keel_buffer_free(&front->milter_hosts);

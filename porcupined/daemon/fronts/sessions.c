@@ -10,6 +10,16 @@
 #include "porcupined/node/tally.h"
 #include "tools/lib/keel/cleanup.h"
 
+struct front_session {
+	struct capacity_slot slot;
+	uint32_t lane; /* of its loop, on which LINK_VICTIM cannot overtake the admission */
+};
+
+static struct front_session *session_of(struct capacity_slot *slot)
+{
+	return KEEL_CONTAINER_OF(slot, struct front_session, slot);
+}
+
 static size_t slots_count(const struct front *front)
 {
 	return front->sessions.len / sizeof(void *);
@@ -64,7 +74,7 @@ static void slot_free(struct front *front, struct capacity_slot *slot)
 	capacity_put(front->fronts->node->capacity, slot);
 	*slot_place(front, slot->number) = NULL;
 	keel_buffer_append(&front->free_sessions, &slot->number, sizeof(slot->number));
-	free(slot);
+	free(session_of(slot));
 }
 
 static bool protocol_is_the_fronts(const struct fronts *fronts, uint8_t protocol)
@@ -81,11 +91,14 @@ static bool protocol_is_the_fronts(const struct fronts *fronts, uint8_t protocol
 static int slot_grant(struct front_call *call, const struct capacity_request *request)
 {
 	struct capacity *capacity = call->front->fronts->node->capacity;
-	struct capacity_slot *slot = calloc(1, sizeof(*slot));
+	struct front_session *session = calloc(1, sizeof(*session));
+	struct capacity_slot *slot;
 	int result;
 
-	if (!slot)
+	if (!session)
 		return -ENOMEM;
+	session->lane = call->lane;
+	slot = &session->slot;
 	result = (int)capacity_get(capacity, slot, request);
 	if (result == CAPACITY_GRANTED && !slot_enter(call->front, slot)) {
 		capacity_put(capacity, slot);
@@ -94,7 +107,7 @@ static int slot_grant(struct front_call *call, const struct capacity_request *re
 	if (result == CAPACITY_GRANTED)
 		codec_number(&call->out, slot->number, UINT32_MAX);
 	else
-		free(slot);
+		free(session);
 	return result;
 }
 
@@ -163,13 +176,14 @@ FRONT_HANDLER(session_count)
 static void victims_pass(struct keel_post *post)
 {
 	struct fronts *fronts = KEEL_CONTAINER_OF(post, struct fronts, victims_post);
-	const struct capacity_slot *slot;
+	struct capacity_slot *slot;
 
 	while ((slot = capacity_victim_take(fronts->node->capacity, &fronts->sessions))) {
+		const struct link_header header = { .kind = LINK_VICTIM, .lane = session_of(slot)->lane };
 		struct keel_buffer payload = { 0 };
 
 		keel_buffer_le32(&payload, slot->number);
-		front_send(fronts->front, LINK_VICTIM, &payload, -1);
+		front_frame_send(fronts->front, header, &payload, -1);
 	}
 }
 

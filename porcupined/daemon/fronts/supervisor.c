@@ -14,8 +14,7 @@
 #include "tools/lib/keel/log.h"
 
 #define ACCEPTS_AT_ONCE 8
-#define ARRIVALS_MAX 256 /* further clients wait in the kernel, where they take no descriptor */
-#define STEADY_MS 10000  /* after which a death counts as the first */
+#define STEADY_MS 10000 /* after which a death counts as the first */
 #define PAUSE_FIRST_MS 50
 #define PAUSE_DOUBLINGS_MAX 6
 
@@ -38,7 +37,7 @@ static void accepting_set(struct fronts *fronts, bool is_accepting)
 
 static bool front_takes_clients(const struct front *front)
 {
-	return front && !front_is_congested(front) && front->shared->arrivals < ARRIVALS_MAX;
+	return front && !front_is_congested(front) && front->shared->arrivals < LINK_ARRIVALS_MAX;
 }
 
 void fronts_accept_update(struct fronts *fronts)
@@ -67,6 +66,7 @@ int fronts_listener_watch(struct fronts *fronts, size_t index)
 static void client_pass(struct fronts *fronts, const struct listener *listener, int fd,
 			const struct sockaddr_storage *address)
 {
+	const struct link_header header = { .kind = LINK_CONNECTION, .lane = front_lane_choose(fronts->front) };
 	struct connection_ticket ticket = { .protocol = listener->protocol };
 	struct keel_buffer payload = { 0 };
 	struct codec c = codec_writer(&payload);
@@ -77,7 +77,9 @@ static void client_pass(struct fronts *fronts, const struct listener *listener, 
 	codec_flag(&c, listener->secure);
 	codec_number(&c, listener->services, UINT8_MAX);
 	LINK_CODE_VALUE(&c, ticket);
-	front_send(fronts->front, LINK_CONNECTION, &payload, fd);
+	fronts->front->shared->arrivals++;
+	front_frame_send(fronts->front, header, &payload, fd);
+	fronts_accept_update(fronts);
 }
 
 void fronts_listener_readable(evutil_socket_t fd, short what, void *arg)

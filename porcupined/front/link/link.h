@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The link between the core and a front: frames on a Unix stream socket, and one shared page. Both ends come from one
+ * The link between the core and a front: frames on Unix stream sockets, and one shared page. Both ends come from one
  * build, so nothing here is a promised interface. See Documentation/design/processes.md.
  */
 #ifndef PORCUPINED_FRONT_LINK_LINK_H
@@ -21,6 +21,7 @@
 #define LINK_PIECE_MAX (256u << 10)     /* of a body */
 #define LINK_SHARED_SIZE 65536          /* a multiple of every page size */
 #define LINK_PAIRS_MAX 24               /* of a log line */
+#define LINK_ARRIVALS_MAX 256           /* further clients wait in the kernel, where they take no descriptor */
 
 /* The name of a kind is the program's argument. */
 enum link_front {
@@ -108,6 +109,7 @@ enum link_request {
 /* What the core may send. */
 enum link_order {
 	LINK_REPLY,
+	LINK_LANE, /* before the start: the socket of the next lane, and whether it is a loop's */
 	LINK_START,
 	LINK_RULES,
 	LINK_CONNECTION,
@@ -138,6 +140,8 @@ struct link_header {
 	uint16_t has_fd; /* only from the core */
 	int64_t result;  /* of a reply; negative: -errno */
 	uint64_t id;     /* chosen by the front, and repeated in the reply; 0 asks for none */
+	uint32_t lane;   /* on which the core sends the frame, or the reply to it */
+	uint32_t orders; /* from the core: how many it has sent on lane 0, all of which precede this frame */
 };
 
 /* The front can write all of this at any time, so the core uses it only in decisions about that front. */
@@ -152,7 +156,7 @@ struct link_shared {
 	_Atomic uint64_t ticks; /* of its supervisor */
 	/* From the front. */
 	_Atomic uint64_t beat;           /* grows while all its loops turn */
-	_Atomic unsigned arrivals;       /* clients that wait for its loops */
+	_Atomic unsigned arrivals;       /* clients that the core has added, and its loops have not taken */
 	_Atomic uint64_t session;        /* see front/net/served.h */
 	_Atomic bool has_stalled_worker; /* for which it ends */
 	_Atomic int refused_call;        /* 1 + the number of the system call that has ended it */

@@ -6,25 +6,34 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include "porcupined/front/net/served.h"
+#include "porcupined/front/process/lane.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
-#define READ_SIZE (256u << 10)
-#define INPUT_KEPT (1u << 20)
+#define UNSENT_MAX (256u << 10) /* bytes, above which a loop does not wait for the end of its round */
+
+struct lane {
+	struct lane_input input;
+	atomic_bool is_taken; /* by a worker, for one call */
+	/* Of a loop or the main thread. */
+	struct event *readable, *flush;
+	struct keel_post_box *box;
+	bool is_unsettled; /* see core_settle() */
+};
 
 struct waiter {
 	struct core_call call;
-	struct keel_completion completion;
+	struct keel_completion completion; /* for a thread without a lane */
 	struct core_answer *answer;
 	int64_t result;
+	bool is_done;
 };
 
 /* The shared page is mapped over this, so the servers count their metrics in it. */
@@ -36,15 +45,24 @@ static union {
 extern struct node_metrics node_metric __attribute__((alias("area"), aligned(LINK_SHARED_SIZE)));
 struct link_shared *const core_shared = &area.shared;
 
-static pthread_mutex_t send_lock = PTHREAD_MUTEX_INITIALIZER;
-/* A call's address reaches the main thread by way of the core, which orders nothing in C's memory model. This does. */
-static atomic_bool has_sent;
-static _Thread_local bool is_main_thread;
+/* These do not change once the other threads run. */
+static struct node *front_node;
+static core_order_fn *order_receive;
+static struct lane main_lane = { .input.fd = LINK_FD };
+static struct lane *lanes; /* from lane 1 on: first the loops', then the workers' */
+static size_t lane_count, loop_lane_count;
+
+/* The orders that the main thread has handled. */
 static struct {
-	core_order_fn *receive;
-	struct keel_buffer input;
-	struct keel_buffer fds; /* of int, for the frames that have one; -1 if this process had no room for it */
-} reader;
+	pthread_mutex_t lock;
+	pthread_cond_t grown;
+	_Atomic uint32_t count;
+} orders = { .lock = PTHREAD_MUTEX_INITIALIZER, .grown = PTHREAD_COND_INITIALIZER };
+
+/* A call's address reaches the main thread by way of the core, which orders nothing in C's memory model. This does. */
+static _Atomic uint64_t calls_sent;
+static _Thread_local struct lane *own_lane;
+static _Thread_local struct link_frame *handled; /* while its callback runs */
 
 void core_abandon(const char *what, int error)
 {
@@ -60,41 +78,181 @@ void core_share(int fd)
 	served_session = &core_shared->session;
 }
 
+/* ---- receiving ---- */
+
+static bool orders_are_behind(const struct link_header *header)
+{
+	return (int32_t)(orders.count - header->orders) < 0;
+}
+
+/* A call ends after the events that it has caused, and a client gets the rules of the time of its arrival. */
+static void orders_await(const struct link_header *header)
+{
+	if (!orders_are_behind(header))
+		return;
+	pthread_mutex_lock(&orders.lock);
+	while (orders_are_behind(header))
+		pthread_cond_wait(&orders.grown, &orders.lock);
+	pthread_mutex_unlock(&orders.lock);
+}
+
+static void orders_advance(uint32_t count)
+{
+	if (orders.count == count)
+		return;
+	pthread_mutex_lock(&orders.lock);
+	orders.count = count;
+	pthread_mutex_unlock(&orders.lock);
+	pthread_cond_broadcast(&orders.grown);
+}
+
+static void lane_add(struct codec *payload, int fd)
+{
+	struct lane *grown = reallocarray(lanes, lane_count + 1, sizeof(*lanes));
+
+	if (!grown || fd < 0)
+		core_abandon("cannot open a lane", grown ? -EMFILE : -ENOMEM);
+	lanes = grown;
+	lanes[lane_count++] = (struct lane){ .input.fd = fd };
+	loop_lane_count += codec_flag(payload, false);
+}
+
+static void frame_handle(struct link_frame *frame)
+{
+	const struct link_header *header = &frame->header;
+	struct codec payload = codec_reader(frame->payload.data, header->len, NULL);
+	const int fd = keel_take_fd(frame->fd);
+	struct core_call *call;
+
+	if (header->kind == LINK_LANE) {
+		lane_add(&payload, fd);
+		return;
+	}
+	if (header->kind != LINK_REPLY) {
+		order_receive(header->kind, &payload, fd);
+		return;
+	}
+	if (!calls_sent)
+		core_abandon("the core answers before any request", -EPROTO);
+	memcpy((void *)&call, &(uintptr_t){ (uintptr_t)header->id }, sizeof(uintptr_t));
+	call->done(call, header->result, &payload, fd);
+}
+
+static void lane_handle(struct lane *lane)
+{
+	keel_assert(!handled);
+	keel_log_set_level(core_shared->log_level);
+	front_node->empty = core_shared->is_empty;
+	while ((handled = link_queue_take(&lane->input.frames))) {
+		if (lane != &main_lane)
+			orders_await(&handled->header);
+		frame_handle(handled);
+		if (lane == &main_lane)
+			orders_advance(handled->header.orders);
+		link_frame_free(&handled);
+	}
+}
+
+struct keel_buffer core_reply_take(void)
+{
+	const struct keel_buffer payload = handled->payload;
+
+	handled->payload = (struct keel_buffer){ 0 };
+	return payload;
+}
+
+static void lane_readable(evutil_socket_t fd, short what, void *arg)
+{
+	struct lane *lane = arg;
+
+	lane_input_collect(&lane->input);
+	/* Only once for each poll: a session that posts to its own loop in order to yield relies on a poll in between. */
+	keel_post_box_claim(what & EV_READ ? lane->box : NULL);
+	lane_handle(lane);
+	keel_post_box_claim(NULL);
+}
+
 /* ---- sending ---- */
 
-/* The core reads all the time, and never waits for this process, so this wait ends. */
-static void pieces_write(struct iovec *pieces, int count)
+static void requests_flush(void)
 {
-	while (count) {
-		ssize_t n = writev(LINK_FD, pieces, count);
+	struct lane *lane = own_lane;
 
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			_exit(0);
-		for (; count && (size_t)n >= pieces->iov_len; pieces++, count--)
-			n -= (ssize_t)pieces->iov_len;
-		if (count)
-			*pieces = (struct iovec){ (char *)pieces->iov_base + n, pieces->iov_len - (size_t)n };
+	/* Every other thread may wait for this one, so it never waits itself. */
+	if (lane == &main_lane) {
+		if (!outbox_write() && event_add(lane->flush, NULL))
+			core_abandon("cannot watch the link", -ENOMEM);
+		return;
 	}
+	outbox_flush(lane ? &lane->input : NULL);
+	if (!lane)
+		return;
+	lane->is_unsettled = false;
+	/* The socket no longer announces the frames that were read meanwhile. */
+	if (lane->input.frames.first)
+		event_active(lane->readable, EV_TIMEOUT, 0);
+}
+
+static void flush_run(evutil_socket_t fd, short what, void *arg)
+{
+	requests_flush();
+}
+
+void core_tick(void)
+{
+	outbox_write();
+}
+
+void core_settle(void)
+{
+	if (own_lane && own_lane->is_unsettled)
+		requests_flush();
+}
+
+static bool lane_is_direct(const struct lane *lane)
+{
+	return lane && lane != &main_lane;
+}
+
+/* The reply comes on that lane, or else by way of the main thread. Returns the bytes that wait, or -errno. */
+static ssize_t request_queue(enum link_request kind, struct keel_buffer *request, const struct core_call *call,
+			     const struct lane *lane)
+{
+	const struct link_header header = { .kind = kind,
+					    .id = (uintptr_t)call,
+					    .lane = lane_is_direct(lane) ? (uint32_t)(lane - lanes) + 1 : 0 };
+	const int error = request->len > LINK_FRAME_MAX ? -EMSGSIZE : request->failed;
+	struct link_frame *frame = error ? NULL : link_frame_new(header, request, -1);
+
+	if (!frame) {
+		if (request->len)
+			explicit_bzero(request->data, request->len);
+		keel_buffer_free(request);
+		return error ? error : -ENOMEM;
+	}
+	frame->is_secret = link_request_is_secret(kind);
+	calls_sent++;
+	return (ssize_t)outbox_append(frame);
 }
 
 int core_send(enum link_request kind, struct keel_buffer *request, struct core_call *call)
 {
-	struct link_header header = { .len = (uint32_t)request->len, .kind = kind, .id = (uintptr_t)call };
-	struct iovec pieces[] = { { &header, sizeof(header) }, { request->data, request->len } };
-	const int ret = request->len > LINK_FRAME_MAX ? -EMSGSIZE : request->failed;
+	const ssize_t waiting = request_queue(kind, request, call, own_lane);
 
-	if (!ret) {
-		pthread_mutex_lock(&send_lock);
-		atomic_store_explicit(&has_sent, true, memory_order_release);
-		pieces_write(pieces, KEEL_COUNT(pieces));
-		pthread_mutex_unlock(&send_lock);
+	if (waiting < 0)
+		return (int)waiting;
+	if (!lane_is_direct(own_lane) || (size_t)waiting > UNSENT_MAX) {
+		requests_flush();
+		return 0;
 	}
-	if (link_request_is_secret(kind) && request->len)
-		explicit_bzero(request->data, request->len);
-	keel_buffer_free(request);
-	return ret;
+	own_lane->is_unsettled |= !call;
+	event_active(own_lane->flush, EV_WRITE, 0);
+	return 0;
+}
+
+void core_send_later(enum link_request kind, struct keel_buffer *request)
+{
+	request_queue(kind, request, NULL, NULL);
 }
 
 void core_release(enum link_request kind, uint64_t number)
@@ -125,11 +283,9 @@ static void job_finish(struct keel_post *post)
 static void job_end(struct core_call *call, int64_t result, struct codec *reply, int fd)
 {
 	struct core_job *job = KEEL_CONTAINER_OF(call, struct core_job, call);
-	const size_t len = keel_cursor_left(&reply->in);
 
 	job->result = result;
-	if (len && keel_buffer_append(&job->answer, keel_cursor_take(&reply->in, len), len))
-		job->result = -ENOMEM;
+	job->answer = core_reply_take();
 	job->post.run = job_finish;
 	keel_post_send(job->box, &job->post);
 }
@@ -141,41 +297,81 @@ int core_job_start(enum link_request kind, struct keel_buffer *request, struct c
 	return core_send(kind, request, &job->call);
 }
 
+/* ---- waiting ---- */
+
 static void waiter_end(struct core_call *call, int64_t result, struct codec *reply, int fd)
 {
 	struct waiter *waiter = KEEL_CONTAINER_OF(call, struct waiter, call);
-	const size_t len = keel_cursor_left(&reply->in);
 
 	waiter->result = result;
-	if (waiter->answer) {
-		waiter->answer->fd = fd;
-		if (len && keel_buffer_append(&waiter->answer->payload, keel_cursor_take(&reply->in, len), len))
-			waiter->result = -ENOMEM;
-	}
+	if (waiter->answer)
+		*waiter->answer = (struct core_answer){ .payload = core_reply_take(), .fd = fd };
+	waiter->is_done = true;
 	keel_completion_end(&waiter->completion, 0);
 }
 
 bool core_may_wait(void)
 {
-	return !is_main_thread;
+	return own_lane != &main_lane && !handled;
+}
+
+static void lane_await(struct lane *lane, const bool *is_done)
+{
+	outbox_flush(&lane->input);
+	lane->is_unsettled = false;
+	while (!*is_done) {
+		lane_input_await(&lane->input);
+		lane_handle(lane);
+	}
+}
+
+void core_await(const bool *is_done)
+{
+	keel_assert(lane_is_direct(own_lane));
+	lane_await(own_lane, is_done);
+}
+
+/* Returns NULL if the workers have taken all of theirs. */
+static struct lane *lane_borrow(void)
+{
+	for (size_t i = loop_lane_count; i < lane_count; i++)
+		if (!atomic_exchange(&lanes[i].is_taken, true))
+			return &lanes[i];
+	return NULL;
+}
+
+static int64_t waiter_wait(struct waiter *waiter, struct lane *lane)
+{
+	keel_worker_set_blocked(true);
+	if (lane)
+		lane_await(lane, &waiter->is_done);
+	else
+		outbox_flush(NULL);
+	keel_completion_wait(&waiter->completion);
+	keel_worker_set_blocked(false);
+	return waiter->result;
 }
 
 int64_t core_ask(enum link_request kind, struct keel_buffer *request, struct core_answer *answer)
 {
 	struct waiter waiter = { .call.done = waiter_end, .answer = answer };
-	int ret;
+	struct lane *lane = own_lane;
+	int64_t result;
 
 	keel_assert(core_may_wait());
-	if (answer)
+	if (answer) {
+		keel_assert(!answer->payload.data);
 		answer->fd = -1;
+	}
+	if (!lane)
+		lane = lane_borrow();
 	keel_completion_init(&waiter.completion);
-	ret = core_send(kind, request, &waiter.call);
-	if (ret)
-		return ret;
-	keel_worker_set_blocked(true);
-	keel_completion_wait(&waiter.completion);
-	keel_worker_set_blocked(false);
-	return waiter.result;
+	result = request_queue(kind, request, &waiter.call, lane);
+	if (result >= 0)
+		result = waiter_wait(&waiter, lane);
+	if (lane && lane != own_lane)
+		lane->is_taken = false;
+	return result;
 }
 
 int64_t core_ask_long(enum link_request kind, struct keel_buffer *request, struct core_answer *answer)
@@ -198,92 +394,38 @@ void core_answer_free(struct core_answer *answer)
 	keel_buffer_free(&answer->payload);
 }
 
-/* ---- receiving ---- */
+/* ---- the start ---- */
 
-static int fd_take(void)
+static void lane_watch(struct lane *lane, struct event_base *base)
 {
-	int fd;
-
-	keel_assert(reader.fds.len >= sizeof(fd));
-	memcpy(&fd, reader.fds.data, sizeof(fd));
-	keel_buffer_drop(&reader.fds, sizeof(fd));
-	return fd;
+	keel_assert(!own_lane);
+	own_lane = lane;
+	lane->readable = event_new(base, lane->input.fd, EV_READ | EV_PERSIST, lane_readable, lane);
+	lane->flush = event_new(base, LINK_FD, EV_WRITE, flush_run, NULL);
+	if (!lane->readable || !lane->flush || event_add(lane->readable, NULL))
+		core_abandon("cannot watch the link", -ENOMEM);
 }
 
-/* A read ends behind the first frame that has a descriptor. */
-static void input_read(void)
+size_t core_loop_lanes(void)
 {
-	union {
-		struct cmsghdr header;
-		char space[CMSG_SPACE(sizeof(int))];
-	} control;
-	struct iovec room = { .iov_len = READ_SIZE };
-	struct msghdr message = {
-		.msg_iov = &room, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control)
-	};
-	int fd = -1;
-	ssize_t n;
-
-	if (keel_buffer_reserve(&reader.input, READ_SIZE))
-		core_abandon("cannot read from the core", -ENOMEM);
-	room.iov_base = reader.input.data + reader.input.len;
-	n = recvmsg(LINK_FD, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return;
-	if (n <= 0)
-		_exit(0);
-	reader.input.len += (size_t)n;
-	if (CMSG_FIRSTHDR(&message))
-		memcpy(&fd, CMSG_DATA(CMSG_FIRSTHDR(&message)), sizeof(fd));
-	if (fd < 0 && !(message.msg_flags & MSG_CTRUNC))
-		return;
-	if (keel_buffer_append(&reader.fds, &fd, sizeof(fd)))
-		core_abandon("cannot read from the core", -ENOMEM);
+	return loop_lane_count;
 }
 
-static void frame_dispatch(const struct link_header *header, const uint8_t *data)
+void core_lane_attach(struct event_base *base, struct keel_post_box *box)
 {
-	struct codec payload = codec_reader(data, header->len, NULL);
-	const int fd = header->has_fd ? fd_take() : -1;
-	struct core_call *call;
+	static _Atomic size_t attached;
+	const size_t index = attached++;
 
-	if (header->kind != LINK_REPLY) {
-		reader.receive(header->kind, &payload, fd);
-		return;
-	}
-	if (!atomic_load_explicit(&has_sent, memory_order_acquire))
-		core_abandon("the core answers before any request", -EPROTO);
-	memcpy((void *)&call, &(uintptr_t){ (uintptr_t)header->id }, sizeof(uintptr_t));
-	call->done(call, header->result, &payload, fd);
-}
-
-static void link_readable(evutil_socket_t fd, short what, void *arg)
-{
-	struct keel_buffer *input = &reader.input;
-	struct link_header header;
-	size_t used = 0;
-
-	input_read();
-	keel_log_set_level(core_shared->log_level);
-	((struct node *)arg)->empty = core_shared->is_empty;
-	while (input->len - used >= sizeof(header)) {
-		memcpy(&header, input->data + used, sizeof(header));
-		if (input->len - used - sizeof(header) < header.len)
-			break;
-		frame_dispatch(&header, input->data + used + sizeof(header));
-		used += sizeof(header) + header.len;
-	}
-	keel_buffer_drop(input, used);
-	if (!input->len && input->cap > INPUT_KEPT)
-		keel_buffer_free(input);
+	keel_assert(index < loop_lane_count);
+	lanes[index].box = box;
+	lane_watch(&lanes[index], base);
 }
 
 void core_open(struct node *node, core_order_fn *receive)
 {
-	struct event *readable = event_new(node->base, LINK_FD, EV_READ | EV_PERSIST, link_readable, node);
-
-	is_main_thread = true;
-	reader.receive = receive;
-	if (!readable || event_add(readable, NULL))
-		core_abandon("cannot watch the link", -ENOMEM);
+	front_node = node;
+	order_receive = receive;
+	if (evutil_make_socket_nonblocking(LINK_FD))
+		core_abandon("cannot watch the link", -errno);
+	lane_watch(&main_lane, node->base);
 }

@@ -15,7 +15,10 @@
 struct node;
 struct tls;
 
-/* A call without waiting. done() runs on the main thread, must not wait for the core, and owns fd unless it is -1. */
+/*
+ * A call without waiting. done() runs on the caller's thread if that has a lane, possibly within its next core_ask(),
+ * and otherwise on the main thread. It must not wait for the core, and owns fd unless that is -1.
+ */
 struct core_call {
 	void (*done)(struct core_call *call, int64_t result, struct codec *reply, int fd);
 };
@@ -42,12 +45,32 @@ typedef void core_order_fn(enum link_order kind, struct codec *payload, int fd);
 /* The page that the core sees too, once core_share() has run. */
 extern struct link_shared *const core_shared;
 
-/* Passes the core's orders to receive(), on the calling thread, which is the main one. The link's end ends the process. */
+/*
+ * Passes the core's orders to receive(): those for one session on the thread of its loop's lane, and the others on the
+ * calling thread, which is the main one. The link's end ends the process.
+ */
 void core_open(struct node *node, core_order_fn *receive);
+/* From LINK_START on: the number of loops that the core has made a lane for. */
+size_t core_loop_lanes(void);
+/* The calling thread, which runs base, takes the next of those lanes. box is optional. */
+void core_lane_attach(struct event_base *base, struct keel_post_box *box);
 /* Takes over the descriptor of LINK_START. */
 void core_share(int fd);
-/* Any thread. Takes over the request's memory. call is NULL if there is no reply. Returns 0 or -errno. */
+/*
+ * Any thread. Takes over the request's memory. call is NULL if there is no reply. A loop writes its requests together,
+ * before it polls again. Returns 0 or -errno.
+ */
 int core_send(enum link_request kind, struct keel_buffer *request, struct core_call *call);
+/* For a request without a reply that can wait for the next write, or for core_tick(). */
+void core_send_later(enum link_request kind, struct keel_buffer *request);
+/* Writes the thread's requests without a reply, so that the core has them before a client learns of their effect. */
+void core_settle(void);
+/* On a loop with a lane: handles its frames until one of them has set the flag. */
+void core_await(const bool *is_done);
+/* Within a call's done(): returns the memory of the reply. */
+struct keel_buffer core_reply_take(void);
+/* Main thread: once a second, and before the exit. */
+void core_tick(void);
 int core_job_start(enum link_request kind, struct keel_buffer *request, struct core_job *job);
 /* For a request without a reply that frees something of the core's. Its failure ends the process. */
 void core_release(enum link_request kind, uint64_t number);

@@ -54,4 +54,5 @@ void trace_settle(void)
 	if (has_unsettled_events)
 		core_ask(LINK_BARRIER, &(struct keel_buffer){ 0 }, NULL);
 	has_unsettled_events = false;
+	core_settle();
 }

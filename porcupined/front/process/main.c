@@ -56,13 +56,18 @@ struct server_arrival {
 	uint64_t number;
 };
 
+struct lane_start {
+	struct keel_post post;
+	struct loop *loop;
+};
+
 static enum link_front front;
 static struct node node;
 static struct node_settings first_settings;
 static struct tls *tls;
-static uint64_t tls_serial; /* the core's count of its loads of the certificate files */
-static size_t next_loop;
-static int next_server = -1; /* from LINK_SERVER to LINK_SESSION */
+static uint64_t tls_serial;                 /* the core's count of its loads of the certificate files */
+static _Thread_local struct loop *own_loop; /* if it has a lane */
+static int next_server = -1;                /* from LINK_SERVER to LINK_SESSION */
 
 static void require(int ret, const char *what)
 {
@@ -73,6 +78,7 @@ static void require(int ret, const char *what)
 /* The last loop has ended. */
 void keel_service_stopped(struct keel_service *service)
 {
+	core_tick();
 	_exit(0);
 }
 
@@ -126,6 +132,7 @@ static void workers_review(void)
 
 static void beat_tick(evutil_socket_t fd, short what, void *arg)
 {
+	core_tick();
 	core_watches_tick();
 	keel_heap_tick();
 	workers_review();
@@ -163,10 +170,27 @@ static void pages_start(void)
 	keel_post_send(node.loops[0]->box, &post);
 }
 
+static void lane_run(struct keel_post *post)
+{
+	KEEL_AUTO_FREE struct lane_start *start = KEEL_CONTAINER_OF(post, struct lane_start, post);
+
+	own_loop = start->loop;
+	core_lane_attach(own_loop->base, own_loop->box);
+}
+
+static void lane_start(struct loop *loop)
+{
+	struct lane_start *start = malloc(sizeof(*start));
+
+	if (!start)
+		core_abandon("cannot start a loop", -ENOMEM);
+	*start = (struct lane_start){ .post.run = lane_run, .loop = loop };
+	keel_post_send(loop->box, &start->post);
+}
+
 static void threads_start(long cores, size_t lingering)
 {
-	const size_t serving = first_settings.loops ? first_settings.loops : (size_t)cores;
-	const size_t loops = front <= LINK_ACCESS ? serving : 1;
+	const size_t loops = core_loop_lanes() ? core_loop_lanes() : 1;
 	struct event *beat = event_new(node.base, -1, EV_PERSIST, beat_tick, NULL);
 
 	node.loops = (struct loop **)calloc(loops, sizeof(struct loop *));
@@ -185,6 +209,8 @@ static void threads_start(long cores, size_t lingering)
 		/* The front before this one may have given out IDs in the same second. */
 		require(getentropy(&(*loop)->serial, sizeof((*loop)->serial)) ? -errno : 0, "cannot start a loop");
 		linger_limit((*loop)->linger, lingering / loops);
+		if (core_loop_lanes())
+			lane_start(*loop);
 		require(loop_start(*loop), "cannot start a loop");
 	}
 	if (front >= LINK_WEB)
@@ -221,12 +247,18 @@ static void start_receive(struct codec *payload, int fd)
 	threads_start(cores > 0 ? cores : 1, lingering);
 }
 
+/* A core that has stopped accepting clients looks at the count again when it reads a request. */
+static void arrival_uncount(void)
+{
+	if (--core_shared->arrivals == LINK_ARRIVALS_MAX / 2)
+		core_send(LINK_BARRIER, &(struct keel_buffer){ 0 }, NULL);
+}
+
 static void arrival_run(struct pacer_step *step)
 {
 	KEEL_AUTO_FREE struct arrival *arrival = KEEL_CONTAINER_OF(step, struct arrival, step);
 
-	/* First, since the core looks at it when it answers the admission. */
-	core_shared->arrivals--;
+	arrival_uncount();
 	if (arrival->services)
 		http_connection_add(&arrival->connection, arrival->services);
 	else
@@ -265,6 +297,7 @@ static void connection_receive(struct codec *payload, int fd)
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot accept a connection", "listener", name, "why",
 				 strerror(fd < 0 ? EMFILE : ENOMEM), NULL);
 		keel_close_at(&fd);
+		arrival_uncount();
 		return;
 	}
 	arrival->connection = (struct connection_arrival){ .fd = fd };
@@ -273,9 +306,8 @@ static void connection_receive(struct codec *payload, int fd)
 	if (!arrival->services)
 		arrival->connection.kind = kind_find(name);
 	LINK_CODE_VALUE(payload, arrival->connection.ticket);
-	arrival->loop = node.loops[next_loop++ % node.n_loops];
+	arrival->loop = own_loop ? own_loop : node.loops[0];
 	arrival->post.run = arrival_submit;
-	core_shared->arrivals++;
 	keel_post_send(arrival->loop->box, &arrival->post);
 }
 

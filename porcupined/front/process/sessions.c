@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The limits that hold for the whole node or cluster, which the core counts. */
 #include <errno.h>
-#include <pthread.h>
 
 #include "porcupined/front/net/capacity.h"
 #include "porcupined/front/net/limits.h"
@@ -13,13 +12,13 @@ enum slot_state { SLOT_FREE, SLOT_HELD, SLOT_VICTIM, SLOT_LEAVING };
 
 struct admission_call {
 	struct core_call call;
-	struct keel_completion completion;
+	bool is_done;
 	struct capacity_slot *slot;
 	enum capacity_verdict verdict;
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct keel_buffer slots; /* of struct capacity_slot *, by the core's number */
+/* Of struct capacity_slot *, by the core's number. The core names a victim on the lane that has admitted it. */
+static _Thread_local struct keel_buffer slots;
 
 static struct capacity_slot **slot_place(uint32_t number)
 {
@@ -36,17 +35,15 @@ static struct keel_buffer slot_request(uint32_t number)
 
 static void slot_enter(struct capacity_slot *slot, uint32_t number)
 {
-	pthread_mutex_lock(&lock);
 	for (size_t count = slots.len / sizeof(void *); count <= number; count++)
 		if (keel_buffer_append(&slots, (const void *)&(void *){ NULL }, sizeof(void *)))
 			core_abandon("cannot count a session", -ENOMEM);
 	*slot_place(number) = slot;
 	slot->number = number;
 	slot->state = SLOT_HELD;
-	pthread_mutex_unlock(&lock);
 }
 
-/* The next frame may already make the session a victim, so it is entered here, and not by the thread that waits. */
+/* The next frame may already make the session a victim, so it is entered here, and not after the wait. */
 static void admission_end(struct core_call *call, int64_t result, struct codec *reply, int fd)
 {
 	struct admission_call *admission = KEEL_CONTAINER_OF(call, struct admission_call, call);
@@ -54,7 +51,7 @@ static void admission_end(struct core_call *call, int64_t result, struct codec *
 	admission->verdict = result < 0 ? CAPACITY_NO_DESCRIPTORS : (enum capacity_verdict)result;
 	if (admission->verdict == CAPACITY_GRANTED)
 		slot_enter(admission->slot, codec_number(reply, 0, UINT32_MAX));
-	keel_completion_end(&admission->completion, 0);
+	admission->is_done = true;
 }
 
 enum capacity_verdict capacity_get(struct capacity *capacity, struct capacity_slot *slot,
@@ -72,10 +69,9 @@ enum capacity_verdict capacity_get(struct capacity *capacity, struct capacity_sl
 	LINK_CODE_VALUE(&c, copy.descriptors);
 	codec_bool(&c, &copy.trusted);
 	codec_u64(&c, &copy.client_max);
-	keel_completion_init(&admission.completion);
 	if (core_send(LINK_SESSION_GET, &frame, &admission.call))
 		return CAPACITY_NO_DESCRIPTORS;
-	keel_completion_wait(&admission.completion);
+	core_await(&admission.is_done);
 	return admission.verdict;
 }
 
@@ -94,16 +90,13 @@ enum capacity_verdict capacity_move(struct capacity *capacity, struct capacity_s
 /* Returns false if the slot held nothing. */
 static bool slot_leave(struct capacity_slot *slot)
 {
-	bool was_held;
+	const bool was_held = slot->state != SLOT_FREE;
 
-	pthread_mutex_lock(&lock);
-	was_held = slot->state != SLOT_FREE;
 	if (slot->state == SLOT_VICTIM)
 		LIST_REMOVE(slot, link);
 	if (was_held)
 		*slot_place(slot->number) = NULL;
 	slot->state = SLOT_FREE;
-	pthread_mutex_unlock(&lock);
 	return was_held;
 }
 
@@ -123,7 +116,7 @@ void capacity_renew(struct capacity *capacity, struct capacity_slot *slot, uint6
 {
 	struct keel_buffer request = slot_request(slot->number);
 
-	core_send(LINK_SESSION_RENEW, &request, NULL);
+	core_send_later(LINK_SESSION_RENEW, &request);
 }
 
 size_t capacity_client_sessions(struct capacity *capacity, const struct in6_addr *client)
@@ -150,29 +143,23 @@ static void victim_evict(struct capacity_slot *slot)
 
 void core_victim_receive(struct codec *payload)
 {
-	struct capacity_slot **place;
+	struct capacity_slot **place = slot_place(codec_number(payload, 0, UINT32_MAX));
 
-	pthread_mutex_lock(&lock);
-	place = slot_place(codec_number(payload, 0, UINT32_MAX));
 	/* The session may have ended meanwhile. */
 	if (place && *place && (*place)->state == SLOT_HELD)
 		victim_evict(*place);
-	pthread_mutex_unlock(&lock);
 }
 
 struct capacity_slot *capacity_victim_take(struct capacity *capacity, struct capacity_owner *owner)
 {
-	struct capacity_slot *slot;
+	struct capacity_slot *slot = LIST_FIRST(&owner->victims);
 
-	pthread_mutex_lock(&lock);
-	slot = LIST_FIRST(&owner->victims);
 	if (slot) {
 		LIST_REMOVE(slot, link);
 		slot->state = SLOT_LEAVING;
 	} else {
 		owner->notified = false;
 	}
-	pthread_mutex_unlock(&lock);
 	return slot;
 }
 

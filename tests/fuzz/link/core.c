@@ -18,7 +18,7 @@ int core_main(int argc, char **argv);
 #undef main
 
 #define SETTINGS \
-	"user = \"\"; hostname = \"node.example\"; log_level = \"error\";\n" \
+	"user = \"\"; hostname = \"node.example\"; log_level = \"error\"; loops = 2;\n" \
 	"store = { path = \"@/store\"; }; control = { path = \"@/control\"; }; trace = { path = \"@/trace\"; };\n" \
 	"tls = { certificate = \"@/certificate\"; key = \"@/key\"; };\n" \
 	"tls_rsa = { self_signed = true; }; lmtp = { listen = [\"unix:@/lmtp\"]; };\n" \

@@ -18,6 +18,9 @@ enum frame_flag {
 	FRAME_MAY_FAIL = 8, /* of a sample whose counterpart is absent, or whose secret is a guess */
 };
 
+#define FRAME_LANE_SHIFT 4 /* the flags above those are the lane of the reply */
+#define FRAME_LANES 16
+
 struct frame_head {
 	uint8_t kind, flags;
 	uint16_t len;

@@ -45,7 +45,7 @@ static void frame_repeat(struct mutation *m)
 static void head_change(struct mutation *m)
 {
 	if (draw(m, 4))
-		m->frame.head.flags ^= 1u << draw(m, 3);
+		m->frame.head.flags ^= 1u << draw(m, 8);
 	else
 		m->frame.head.kind = (uint8_t)draw(m, LINK_REQUESTS + 1);
 }

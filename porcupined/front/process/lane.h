@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The sockets of the link, for core.c. A lane carries frames from the core to one thread; lane 0 is the main thread's. */
+#ifndef PORCUPINED_FRONT_PROCESS_LANE_H
+#define PORCUPINED_FRONT_PROCESS_LANE_H
+
+#include "porcupined/front/link/queue.h"
+
+/* It belongs to the thread that reads it. Zeroed but for fd, it is empty. */
+struct lane_input {
+	int fd;
+	struct link_queue frames;   /* complete, and not yet handled */
+	struct link_frame *partial; /* its payload is incomplete */
+	struct keel_buffer bytes;   /* between two reads, less than a header */
+	struct keel_buffer fds;     /* of int, for the frames that have one; -1 if this process had no room for it */
+};
+
+/* lane.c. Both append to input->frames. The first waits until there is a frame. The link's end ends the process. */
+void lane_input_await(struct lane_input *input);
+void lane_input_collect(struct lane_input *input);
+
+/*
+ * outbox.c: the requests that have not been written. All threads share one queue and one socket, so the core sees the
+ * requests in the order in which they were made. Returns the bytes that wait.
+ */
+size_t outbox_append(struct link_frame *frame);
+/* Writes as much as the socket takes. Returns whether all requests of the calling thread have been written. */
+bool outbox_write(void);
+/* Writes all requests of the calling thread. Meanwhile it collects the input of that thread's lane, if not NULL. */
+void outbox_flush(struct lane_input *input);
+
+#endif

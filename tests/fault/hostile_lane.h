@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The loops of hostile-front, and its attempts on the lanes. */
+#ifndef TESTS_FAULT_HOSTILE_LANE_H
+#define TESTS_FAULT_HOSTILE_LANE_H
+
+/* Starts a thread for each lane on which the core passes clients. */
+void hostile_loops_start(void);
+/* Sends a request that names the lane. Returns the result of the next request. */
+long hostile_lane_try(unsigned lane);
+/* A loop writes requests for far more replies than the core queues, before it polls again. Returns their number. */
+long hostile_flood_try(void);
+
+#endif
