@@ -217,6 +217,8 @@ void fronts_note_death(struct fronts *fronts, uint64_t lived_ms);
 void front_metrics_open(const struct front *front);
 void front_metrics_close(const struct front *front);
 void front_metrics_collect(void); /* any thread */
+/* Writes the lines of a struct link_mail. */
+void front_lines_write(struct front_call *call, const uint8_t *lines, size_t len);
 
 /* sessions.c. The first reads a session's number, and returns NULL if the request is malformed. */
 struct capacity_slot *front_slot_code(struct front_call *call);

@@ -62,6 +62,8 @@ static int call_finish(struct front_mail_call *state)
 {
 	const int ret = result_encode(state);
 
+	if (!ret)
+		front_lines_write(&state->job.call, state->head.lines, state->head.lines_len);
 	state_exit(state);
 	return ret;
 }

@@ -105,34 +105,62 @@ static void name_code(struct codec *c, const char **name)
 	codec_require(c, len && len <= NAME_MAX_LEN && !(*name)[len]);
 }
 
-FRONT_HANDLER(log)
+static void line_write(struct codec *c)
 {
 	const char *text = NULL, *pairs[LINK_PAIRS_MAX][2] = { 0 };
-	const enum keel_log_level level = codec_number(&call->in, 0, KEEL_LOG_LEVELS - 1);
+	const enum keel_log_level level = codec_number(c, 0, KEEL_LOG_LEVELS - 1);
 	unsigned n;
 
-	codec_text(&call->in, &text);
-	n = codec_number(&call->in, 0, LINK_PAIRS_MAX);
+	codec_text(c, &text);
+	n = codec_number(c, 0, LINK_PAIRS_MAX);
 	for (unsigned i = 0; i < n; i++) {
-		name_code(&call->in, &pairs[i][0]);
-		codec_optional_text(&call->in, &pairs[i][1]);
+		name_code(c, &pairs[i][0]);
+		codec_optional_text(c, &pairs[i][1]);
 	}
-	if (front_call_parsed(call))
+	if (codec_ok(c))
 		keel_log_pairs(NULL, level, text, (const char *const(*)[2])pairs, n);
+}
+
+static void event_write(struct codec *c, const struct front *front)
+{
+	struct trace_event event = { 0 };
+
+	name_code(c, &event.kind);
+#define X(member, key, compared) codec_optional_text(c, &event.member);
+	TRACE_FIELDS(X)
+#undef X
+	if (codec_ok(c))
+		trace_event(front->fronts->node->trace, &event);
+}
+
+FRONT_HANDLER(log)
+{
+	line_write(&call->in);
+	front_call_parsed(call);
 	return 0;
 }
 
 FRONT_HANDLER(trace)
 {
-	struct trace_event event = { 0 };
-
-	name_code(&call->in, &event.kind);
-#define X(member, key, compared) codec_optional_text(&call->in, &event.member);
-	TRACE_FIELDS(X)
-#undef X
-	if (front_call_parsed(call))
-		trace_event(call->front->fronts->node->trace, &event);
+	event_write(&call->in, call->front);
+	front_call_parsed(call);
 	return 0;
+}
+
+void front_lines_write(struct front_call *call, const uint8_t *lines, size_t len)
+{
+	struct codec c = codec_reader(lines, len, NULL);
+
+	while (codec_more(&c)) {
+		const enum link_request kind = codec_number(&c, 0, LINK_REQUESTS);
+
+		codec_require(&c, kind == LINK_LOG || kind == LINK_TRACE);
+		if (kind == LINK_LOG)
+			line_write(&c);
+		else
+			event_write(&c, call->front);
+	}
+	call->is_malformed |= !codec_ok(&c);
 }
 
 /* Requests are handled in order, so the reply alone says that the earlier ones have been. */

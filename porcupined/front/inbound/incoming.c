@@ -9,6 +9,7 @@
 #include "porcupined/front/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
+#include "porcupined/front/inbound/body_log.h"
 #include "porcupined/front/inbound/domain_sending.h"
 #include "porcupined/front/inbound/milter/filtering.h"
 #include "porcupined/front/inbound/hold_notice.h"
@@ -23,6 +24,7 @@
 #include "porcupined/front/net/served.h"
 
 #define FIELDS_MAX (128u << 10) /* bytes of a header that are searched */
+#define LOGGED_TARGETS_MAX 1000 /* whose trace travels with the message; more would strain the size of a request */
 
 enum smtp_reason incoming_reason(int error)
 {
@@ -301,6 +303,26 @@ static void submit_done(struct mail_call *call)
 	incoming_resume(in);
 }
 
+static enum smtp_reason incoming_result(const struct incoming *in)
+{
+	if (in->refusal != SMTP_REASON_NONE)
+		return in->refusal;
+	return in->scripts && in->scripts->filter.refused ? SMTP_REASON_SIEVE : SMTP_REASON_NONE;
+}
+
+static void incoming_log_ahead(struct incoming *in)
+{
+	size_t n;
+
+	envelope_targets(&in->envelope, &n);
+	if (n > LOGGED_TARGETS_MAX)
+		return;
+	body_log_begin(&in->body);
+	smtp_trace_message(in, incoming_result(in));
+	body_log_end();
+	in->is_logged = true;
+}
+
 static bool stage_submit(struct incoming *in)
 {
 	int ret;
@@ -311,6 +333,7 @@ static bool stage_submit(struct incoming *in)
 	ret = envelope_deliveries(&in->envelope, &in->message, &in->submit);
 	if (ret || !in->submit.n_deliveries)
 		return stage_fail(in, ret);
+	incoming_log_ahead(in);
 	return mail_submit(in->c->loop->node->mail, &in->submit) == MAIL_PENDING ||
 	       stage_fail(in, in->submit.call.error);
 }
@@ -381,7 +404,7 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 {
 	const struct loop *loop = in->c->loop;
 	const struct filter *filter = in->scripts && in->refusal == SMTP_REASON_NONE ? &in->scripts->filter : NULL;
-	const enum smtp_reason result = filter && filter->refused ? SMTP_REASON_SIEVE : in->refusal;
+	const enum smtp_reason result = incoming_result(in);
 
 	if (result == SMTP_REASON_NONE) {
 		keel_count(&node_metric.received);
@@ -395,7 +418,8 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 		domain_sending_refund(in);
 	if (result == SMTP_REASON_NONE && (in->held || envelope_holds_spam(&in->envelope, &in->message)))
 		hold_notice_start(loop->node, loop->box, loop->rules, in->id, in->account, in->held);
-	smtp_trace_message(in, result);
+	if (!in->is_logged || in->refusal != SMTP_REASON_NONE)
+		smtp_trace_message(in, result);
 	/* That has traced the rejections. */
 	in->refused |= filter && filter->replies;
 	incoming_answer(in, filter ? filter->replies : NULL, out);

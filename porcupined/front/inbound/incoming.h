@@ -27,6 +27,7 @@ struct incoming {
 	bool header_utf8;          /* then: the header has octets above 127 */
 	bool eight_bit;            /* known only if the message goes to the queue */
 	bool refused;              /* and that has been traced */
+	bool is_logged;            /* by the core, once it has stored the message */
 	uint64_t size;             /* as it came, without our trace */
 	uint64_t began;            /* monotonic ns: the message was whole */
 	char id[24];

@@ -30,6 +30,7 @@ void link_code_mail(struct codec *c, struct link_mail *mail)
 	}
 	codec_slice(c, &mail->queued, &mail->queued_count);
 	link_code_piece(c, &mail->piece);
+	codec_slice(c, &mail->lines, &mail->lines_len);
 }
 
 void link_code_event(struct codec *c, struct link_event *event)

@@ -184,6 +184,9 @@ struct link_mail {
 	const uint8_t *queued; /* a flag for each delivery */
 	size_t queued_count;
 	struct link_piece piece;
+	/* To write if the call succeeds: each is the number LINK_LOG or LINK_TRACE, and the payload of that request. */
+	const uint8_t *lines;
+	size_t lines_len;
 };
 
 /* An element of LINK_EVENTS. One without a message has that of the previous element. */

@@ -18,6 +18,7 @@ int remote_call_run(struct mail_call *call, enum link_request kind, struct keel_
 
 /* body.c. The first is the piece that goes with the command. */
 struct link_piece remote_body_tail(const void *spool);
+struct keel_buffer *remote_body_lines(void *spool); /* for struct link_mail */
 int remote_body_open(struct mail *mail, void **spool);
 int remote_body_append(void *spool, const void *data, size_t n);
 int remote_body_read(const void *spool, uint64_t offset, void *out, size_t n);

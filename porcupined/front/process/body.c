@@ -15,7 +15,7 @@ struct remote_body {
 	bool is_accepted, is_next;
 	int error;
 	uint64_t sent;
-	struct keel_buffer tail;
+	struct keel_buffer tail, lines;
 };
 
 static pthread_mutex_t numbers_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -50,6 +50,11 @@ struct link_piece remote_body_tail(const void *spool)
 	const struct remote_body *body = spool;
 
 	return (struct link_piece){ body->number, body->is_accepted, body->is_next, body->tail.data, body->tail.len };
+}
+
+struct keel_buffer *remote_body_lines(void *spool)
+{
+	return &((struct remote_body *)spool)->lines;
 }
 
 static int body_flush(struct remote_body *body)
@@ -151,6 +156,7 @@ void remote_body_close(void *spool)
 	struct keel_buffer request = { 0 };
 
 	keel_buffer_free(&body->tail);
+	keel_buffer_free(&body->lines);
 	if (!body->number)
 		return;
 	keel_buffer_le32(&request, body->number);

@@ -1,16 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The log and the trace of a front, which the core writes. */
-#include "porcupined/front/process/core.h"
+#include "porcupined/front/inbound/body_log.h"
+#include "porcupined/front/process/backend.h"
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/log_sink.h"
 
 static _Thread_local bool has_unsettled_events;
+static _Thread_local struct keel_buffer *body_lines; /* see body_log.h */
 
-/* A line is rare, and may be the last before a crash, so its thread waits until the core has written it. */
-static void line_send(enum keel_log_level level, const char *text, const char *const (*pairs)[2], unsigned n)
+void body_log_begin(struct mail_body *body)
 {
-	struct keel_buffer request = { 0 };
-	struct codec c = codec_writer(&request);
+	keel_assert(!body_lines);
+	body_lines = remote_body_lines(body->spool);
+}
+
+void body_log_end(void)
+{
+	body_lines = NULL;
+}
+
+static void line_encode(struct keel_buffer *out, enum keel_log_level level, const char *text,
+			const char *const (*pairs)[2], unsigned n)
+{
+	struct codec c = codec_writer(out);
 
 	codec_number(&c, level, KEEL_LOG_LEVELS);
 	codec_text(&c, &text);
@@ -19,6 +31,19 @@ static void line_send(enum keel_log_level level, const char *text, const char *c
 		codec_text(&c, &(const char *){ pairs[i][0] });
 		codec_optional_text(&c, &(const char *){ pairs[i][1] });
 	}
+}
+
+static void line_send(enum keel_log_level level, const char *text, const char *const (*pairs)[2], unsigned n)
+{
+	struct keel_buffer request = { 0 };
+
+	if (body_lines && level == KEEL_LOG_INFO) {
+		keel_buffer_le32(body_lines, LINK_LOG);
+		line_encode(body_lines, level, text, pairs, n);
+		return;
+	}
+	line_encode(&request, level, text, pairs, n);
+	/* Other lines are rare, and may be the last before a crash, so the thread waits until the core has written them. */
 	if (core_may_wait())
 		core_ask(LINK_LOG, &request, NULL);
 	else
@@ -35,16 +60,26 @@ bool trace_is_on(const struct trace *trace)
 	return core_shared->is_tracing;
 }
 
+static void event_encode(struct keel_buffer *out, struct trace_event event)
+{
+	struct codec c = codec_writer(out);
+
+	codec_text(&c, &event.kind);
+#define X(member, key, compared) codec_optional_text(&c, &event.member);
+	TRACE_FIELDS(X)
+#undef X
+}
+
 void trace_event(struct trace *trace, const struct trace_event *event)
 {
 	struct keel_buffer request = { 0 };
-	struct codec c = codec_writer(&request);
-	struct trace_event copy = *event;
 
-	codec_text(&c, &copy.kind);
-#define X(member, key, compared) codec_optional_text(&c, &copy.member);
-	TRACE_FIELDS(X)
-#undef X
+	if (body_lines) {
+		keel_buffer_le32(body_lines, LINK_TRACE);
+		event_encode(body_lines, *event);
+		return;
+	}
+	event_encode(&request, *event);
 	has_unsettled_events = true;
 	core_send(LINK_TRACE, &request, NULL);
 }

@@ -56,15 +56,22 @@ int remote_call_run(struct mail_call *call, enum link_request kind, struct keel_
 
 /* ---- calls in the encoding of the nodes ---- */
 
-static void submit_describe(const struct mail_submit *submit, struct keel_buffer *queued, struct link_mail *head)
+static int submit_describe(const struct mail_submit *submit, struct keel_buffer *queued, struct link_mail *head)
 {
+	const struct keel_buffer *lines;
+
 	for (size_t i = 0; i < submit->n_deliveries; i++)
 		keel_buffer_putc(queued, submit->deliveries[i].queued);
 	head->is_visible_if_watched = submit->visible_if_watched;
 	head->queued = queued->data;
 	head->queued_count = queued->len;
-	if (submit->body)
-		head->piece = remote_body_tail(submit->body->spool);
+	if (queued->failed || !submit->body)
+		return queued->failed;
+	head->piece = remote_body_tail(submit->body->spool);
+	lines = remote_body_lines(submit->body->spool);
+	head->lines = lines->data;
+	head->lines_len = lines->len;
+	return lines->failed;
 }
 
 static int call_encode(const struct mail_call *call, const struct remote_watch *watch, struct keel_buffer *out)
@@ -77,10 +84,11 @@ static int call_encode(const struct mail_call *call, const struct remote_watch *
 	struct codec c = codec_writer(out);
 	struct keel_buffer rows = { 0 };
 	union mail_request request;
+	int ret = 0;
 
 	memcpy(&request, call, request_size(call->op));
 	if (call->op == MAIL_OP_SUBMIT)
-		submit_describe(&request.submit, &queued, &head);
+		ret = submit_describe(&request.submit, &queued, &head);
 	if (call->op == MAIL_OP_LIST) {
 		request.list.rows = &rows;
 		head.may_lag = request.list.may_lag;
@@ -90,7 +98,7 @@ static int call_encode(const struct mail_call *call, const struct remote_watch *
 		head.author = *request.resolve.author;
 	}
 	link_code_mail(&c, &head);
-	return queued.failed ? queued.failed : request_code(&c, &request);
+	return ret ? ret : request_code(&c, &request);
 }
 
 static struct remote_watch *call_watch(const struct mail_call *call)

@@ -22,6 +22,8 @@ static char address[64] = "user@";
 
 static void request_encode(struct keel_buffer *out, union mail_request *request)
 {
+	/* One line of level 4 with the text "x" and no pairs. */
+	static const uint8_t lines[] = { LINK_LOG, 0, 0, 0, 4, 0, 0, 0, 2, 0, 0, 0, 'x', 0, 0, 0, 0, 0 };
 	const struct mail_submit *submit = request->call.op == MAIL_OP_SUBMIT ? &request->submit : NULL;
 	struct link_mail head = { .has_author = request->call.op == MAIL_OP_RESOLVE, .author.sender = address };
 	struct codec c = codec_writer(out);
@@ -30,6 +32,8 @@ static void request_encode(struct keel_buffer *out, union mail_request *request)
 		head.queued = (const uint8_t *)&submit->deliveries->queued;
 		head.queued_count = 1;
 		head.piece = (struct link_piece){ .data = (const uint8_t *)TEXT, .len = strlen(TEXT) };
+		head.lines = lines;
+		head.lines_len = sizeof(lines);
 	}
 	link_code_mail(&c, &head);
 	request_code(&c, request);
