@@ -81,7 +81,7 @@ FRONT_HANDLER(body_read)
 	int ret;
 
 	codec_u64(&call->in, &offset);
-	len = codec_number(&call->in, 0, LINK_PIECE_MAX);
+	len = codec_number(&call->in, 0, LINK_BODY_READ_MAX);
 	if (!front_call_parsed(call) || !spooled)
 		return -EPROTO;
 	if (spooled->error)

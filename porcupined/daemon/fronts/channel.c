@@ -88,7 +88,7 @@ static void call_start(struct front *front, const struct link_header *header, ui
 {
 	const struct front_request *request = &front_requests[header->kind];
 	const size_t size = request->size + header->len;
-	struct front_call *call = front->call_bytes + size > CALLS_MAX ? NULL : calloc(1, size);
+	struct front_call *call = front->call_bytes + size > CALLS_MAX ? NULL : malloc(size);
 
 	if (!call) {
 		const struct link_header refusal = {
@@ -101,6 +101,7 @@ static void call_start(struct front *front, const struct link_header *header, ui
 			front_end(front, "its calls need too much memory");
 		return;
 	}
+	memset(call, 0, request->size);
 	*call = (struct front_call){ .front = front,
 				     .kind = header->kind,
 				     .lane = header->lane,
@@ -148,16 +149,28 @@ static void input_dispatch(struct front *front)
 		keel_buffer_free(input);
 }
 
+/* The rest of a long request comes in one read. The requests behind it do not, since each may cause a long reply. */
+static size_t input_wanted(const struct keel_buffer *input)
+{
+	struct link_header header;
+
+	if (input->len < sizeof(header))
+		return READ_SIZE;
+	memcpy(&header, input->data, sizeof(header));
+	return MAX(READ_SIZE, MIN(sizeof(header) + header.len - input->len, LINK_PIECE_MAX));
+}
+
 static void link_readable(evutil_socket_t fd, short what, void *arg)
 {
 	struct front *front = arg;
+	const size_t wanted = input_wanted(&front->input);
 	ssize_t n;
 
-	if (keel_buffer_reserve(&front->input, READ_SIZE)) {
+	if (keel_buffer_reserve(&front->input, wanted)) {
 		front_end(front, "the core is out of memory");
 		return;
 	}
-	n = recv(fd, front->input.data + front->input.len, READ_SIZE, MSG_DONTWAIT);
+	n = recv(fd, front->input.data + front->input.len, wanted, MSG_DONTWAIT);
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
 	if (n <= 0) {

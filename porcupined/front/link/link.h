@@ -18,10 +18,11 @@
 #define LINK_PROGRAM "porcupined-front" /* in the directory of porcupined */
 #define LINK_FD 0                       /* in the front */
 #define LINK_FRAME_MAX (256u << 20)     /* a message for the most targets, each with the longest texts, fits */
-#define LINK_PIECE_MAX (256u << 10)     /* of a body */
-#define LINK_SHARED_SIZE 65536          /* a multiple of every page size */
-#define LINK_PAIRS_MAX 24               /* of a log line */
-#define LINK_ARRIVALS_MAX 256           /* further clients wait in the kernel, where they take no descriptor */
+#define LINK_PIECE_MAX (2u << 20)       /* of a body */
+#define LINK_BODY_READ_MAX (256u << 10)
+#define LINK_SHARED_SIZE 65536 /* a multiple of every page size */
+#define LINK_PAIRS_MAX 24      /* of a log line */
+#define LINK_ARRIVALS_MAX 256  /* further clients wait in the kernel, where they take no descriptor */
 
 /* The name of a kind is the program's argument. */
 enum link_front {

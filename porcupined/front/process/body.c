@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Bodies are spooled by the core; only their last piece waits here. */
+/*
+ * Bodies. An ordinary one stays here until its command, so that the checks read it without a request. The core spools
+ * a large one, and any for which this process has no allowance left; only their last piece waits here.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,19 +11,22 @@
 #include "porcupined/front/process/backend.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define TAIL_MAX (64u << 10)
+#define TAIL_MAX (64u << 10)  /* that any body may keep */
+#define EXTRA_MAX (32u << 20) /* that all bodies together may keep beyond that */
 
 struct remote_body {
 	uint32_t number; /* see struct link_piece */
 	bool is_accepted, is_next;
 	int error;
 	uint64_t sent;
+	size_t extra; /* its part of extra_total */
 	struct keel_buffer tail, lines;
 };
 
 static pthread_mutex_t numbers_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct keel_buffer free_numbers; /* of uint32_t */
 static uint32_t greatest_number;
+static _Atomic size_t extra_total;
 
 static uint32_t number_alloc(void)
 {
@@ -57,6 +63,26 @@ struct keel_buffer *remote_body_lines(void *spool)
 	return &((struct remote_body *)spool)->lines;
 }
 
+/* Returns false if the tail may not grow. */
+static bool tail_extend(struct remote_body *body)
+{
+	if (body->sent || TAIL_MAX + body->extra >= LINK_PIECE_MAX)
+		return false;
+	if (atomic_fetch_add(&extra_total, TAIL_MAX) >= EXTRA_MAX) {
+		extra_total -= TAIL_MAX;
+		return false;
+	}
+	body->extra += TAIL_MAX;
+	return true;
+}
+
+static void tail_free(struct remote_body *body)
+{
+	keel_buffer_free(&body->tail);
+	extra_total -= body->extra;
+	body->extra = 0;
+}
+
 static int body_flush(struct remote_body *body)
 {
 	struct keel_buffer request = { 0 };
@@ -69,7 +95,7 @@ static int body_flush(struct remote_body *body)
 	link_code_piece(&c, &piece);
 	body->sent += piece.len;
 	body->is_next = false;
-	keel_buffer_clear(&body->tail);
+	tail_free(body);
 	return core_send(LINK_BODY_APPEND, &request, NULL);
 }
 
@@ -87,9 +113,12 @@ int remote_body_append(void *spool, const void *data, size_t n)
 	int ret = body->error;
 
 	while (!ret && n) {
-		const size_t len = MIN(n, TAIL_MAX - body->tail.len);
+		const size_t len = MIN(n, TAIL_MAX + body->extra - body->tail.len);
 
-		ret = len ? keel_buffer_append(&body->tail, at, len) : body_flush(body);
+		if (len)
+			ret = keel_buffer_append(&body->tail, at, len);
+		else if (!tail_extend(body))
+			ret = body_flush(body);
 		at += len;
 		n -= len;
 	}
@@ -122,7 +151,7 @@ int remote_body_read(const void *spool, uint64_t offset, void *out, size_t n)
 	if (offset > size || n > size - offset)
 		return -EINVAL;
 	while (n && offset < body->sent) {
-		const size_t len = MIN(MIN(n, LINK_PIECE_MAX), body->sent - offset);
+		const size_t len = MIN(MIN(n, LINK_BODY_READ_MAX), body->sent - offset);
 		const int ret = piece_read(body, offset, at, len);
 
 		if (ret)
@@ -155,7 +184,7 @@ void remote_body_close(void *spool)
 	KEEL_AUTO_FREE struct remote_body *body = spool;
 	struct keel_buffer request = { 0 };
 
-	keel_buffer_free(&body->tail);
+	tail_free(body);
 	keel_buffer_free(&body->lines);
 	if (!body->number)
 		return;
