@@ -24,6 +24,7 @@ struct table {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct table active;
+static _Atomic uint64_t serial;
 
 static int entry_compare(const void *a, const void *b)
 {
@@ -75,9 +76,15 @@ int tls_names_replace(json_t *names)
 	pthread_mutex_lock(&lock);
 	previous = active;
 	active = next;
+	serial++;
 	pthread_mutex_unlock(&lock);
 	table_exit(&previous);
 	return 0;
+}
+
+uint64_t tls_names_serial(void)
+{
+	return serial;
 }
 
 static void identity_get(struct identity *identity, struct keel_key_pair *pair)

@@ -14,6 +14,8 @@
  * Returns 0 or -ENOMEM.
  */
 int tls_names_replace(json_t *names);
+/* The number of replacements so far. */
+uint64_t tls_names_serial(void);
 /* Fills an empty pair with references of its own. */
 bool tls_names_find(const char *name, bool rsa, struct keel_key_pair *pair);
 

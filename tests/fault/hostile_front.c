@@ -167,6 +167,17 @@ static void *client_serve(void *arg)
 	return NULL;
 }
 
+/* The attempts ask for their sessions themselves. */
+static void session_return(uint32_t number)
+{
+	struct keel_buffer request = { 0 };
+
+	if (number == LINK_NO_SESSION)
+		return;
+	keel_buffer_le32(&request, number);
+	core_send(LINK_SESSION_PUT, &request, NULL);
+}
+
 static void order_receive(enum link_order kind, struct codec *payload, int fd)
 {
 	struct client *client = kind == LINK_CONNECTION ? malloc(sizeof(*client)) : NULL;
@@ -192,6 +203,7 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 	if (!client)
 		return;
 	core_shared->arrivals--;
+	session_return(codec_number(payload, 0, UINT32_MAX));
 	client->fd = fd;
 	keel_cursor_take(&payload->in, keel_cursor_left(&payload->in) - sizeof(client->ticket));
 	LINK_CODE_VALUE(payload, client->ticket);

@@ -223,6 +223,8 @@ void front_lines_write(struct front_call *call, const uint8_t *lines, size_t len
 /* sessions.c. The first reads a session's number, and returns NULL if the request is malformed. */
 struct capacity_slot *front_slot_code(struct front_call *call);
 struct capacity_slot *front_slot_find(const struct front *front, uint32_t number);
+/* For a client that goes to that lane. Returns the session's number, or LINK_NO_SESSION if the front must ask. */
+uint32_t front_session_admit(struct front *front, uint32_t lane, const struct connection_ticket *ticket);
 size_t front_sessions_peak(const struct front *front);
 uint64_t front_ticket_code(const struct front *front, const struct connection_ticket *ticket);
 

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include "porcupined/daemon/fronts/front.h"
+#include "porcupined/node/tls_names.h"
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -82,6 +83,9 @@ void front_shared_update(const struct front *front)
 	const struct node *node = front->fronts->node;
 
 	front->shared->log_level = keel_log_get_level();
+	/* The last term renews a front's offers long before the core forgets their keys. */
+	front->shared->tls_epoch =
+		front->fronts->tls_serial + tls_names_serial() + front->offer_count / (FRONT_OFFERS / 4);
 	/* A web front outlasts the store. */
 	if (!front->fronts->loop)
 		return;

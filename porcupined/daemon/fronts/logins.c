@@ -143,9 +143,14 @@ static int login_reply(struct front_login *login, int result)
 		login_settle(login, result, "try_again");
 	else
 		codec_chars(&call->out, login->attempt->user, sizeof(login->attempt->user));
-	if (!result)
-		link_code_account(&call->out, &login->account->account);
-	return -result;
+	if (result)
+		return -result;
+	link_code_account(&call->out, &login->account->account);
+	/* Only POP3 has a further step that can refuse the login: the lock of the maildrop. */
+	if (strcmp(login->connection.kind->name, "pop3") != 0)
+		login_settle(login, 0, "");
+	codec_flag(&call->out, login->is_noted);
+	return 0;
 }
 
 static void login_checked(struct connection *c, int result)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "porcupined/daemon/fronts/front.h"
+#include "porcupined/front/net/admission.h"
 #include "porcupined/front/net/limits.h"
 #include "porcupined/front/net/listener.h"
 #include "porcupined/node/tally.h"
@@ -88,27 +89,44 @@ static bool protocol_is_the_fronts(const struct fronts *fronts, uint8_t protocol
 }
 
 /* Returns the verdict, or -ENOMEM. */
-static int slot_grant(struct front_call *call, const struct capacity_request *request)
+static int slot_grant(struct front *front, uint32_t lane, const struct capacity_request *request, uint32_t *number)
 {
-	struct capacity *capacity = call->front->fronts->node->capacity;
+	struct capacity *capacity = front->fronts->node->capacity;
 	struct front_session *session = calloc(1, sizeof(*session));
 	struct capacity_slot *slot;
 	int result;
 
 	if (!session)
 		return -ENOMEM;
-	session->lane = call->lane;
+	session->lane = lane;
 	slot = &session->slot;
 	result = (int)capacity_get(capacity, slot, request);
-	if (result == CAPACITY_GRANTED && !slot_enter(call->front, slot)) {
+	if (result == CAPACITY_GRANTED && !slot_enter(front, slot)) {
 		capacity_put(capacity, slot);
 		result = -ENOMEM;
 	}
 	if (result == CAPACITY_GRANTED)
-		codec_number(&call->out, slot->number, UINT32_MAX);
+		*number = slot->number;
 	else
 		free(session);
 	return result;
+}
+
+uint32_t front_session_admit(struct front *front, uint32_t lane, const struct connection_ticket *ticket)
+{
+	struct fronts *fronts = front->fronts;
+	const struct connection_kind kind = { .secret = fronts->kind == LINK_ACCESS };
+	struct connection client = {
+		.kind = &kind, .loop = fronts->loop, .rules = fronts->rules, .protocol = (uint8_t)ticket->protocol
+	};
+	struct capacity_request request;
+	uint32_t number = LINK_NO_SESSION;
+
+	if (fronts->kind > LINK_ACCESS || !admission_prepare(&client, &ticket->peer.any, &request))
+		return number;
+	request.owner = &fronts->sessions;
+	slot_grant(front, lane, &request, &number);
+	return number;
 }
 
 FRONT_HANDLER(session_get)
@@ -118,6 +136,8 @@ FRONT_HANDLER(session_get)
 					    .now = mail_now(),
 					    .total_max = fronts->rules->settings.connections,
 					    .reserved = fronts->rules->settings.reserved_connections };
+	uint32_t number = LINK_NO_SESSION;
+	int result;
 
 	LINK_CODE_VALUE(&call->in, request.client);
 	LINK_CODE_VALUE(&call->in, request.protocol);
@@ -129,7 +149,9 @@ FRONT_HANDLER(session_get)
 		return -EPROTO;
 	if (!protocol_is_the_fronts(fronts, request.protocol))
 		return front_call_refuse(call, "another protocol's session");
-	return slot_grant(call, &request);
+	result = slot_grant(call->front, call->lane, &request, &number);
+	codec_u32(&call->out, &number);
+	return result;
 }
 
 FRONT_HANDLER(session_move)
@@ -212,13 +234,18 @@ void front_sessions_exit(struct front *front)
 FRONT_HANDLER(message_rate)
 {
 	const struct fronts *fronts = call->front->fronts;
+	const uint64_t per_minute = fronts->rules->settings.messages_per_minute;
+	bool is_refund = false;
 	uint64_t key = 0;
 
 	codec_u64(&call->in, &key);
+	codec_bool(&call->in, &is_refund);
 	if (!front_call_parsed(call))
 		return -EPROTO;
-	return limits_take(fronts->node->limits, key, LIMITS_MESSAGES, mail_now(),
-			   fronts->rules->settings.messages_per_minute);
+	if (!is_refund)
+		return limits_take(fronts->node->limits, key, LIMITS_MESSAGES, mail_now(), per_minute);
+	limits_refund(fronts->node->limits, key, LIMITS_MESSAGES, per_minute);
+	return 0;
 }
 
 /* The buckets of password guessing are of other kinds, and so out of its reach. */

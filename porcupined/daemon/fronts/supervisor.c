@@ -73,6 +73,7 @@ static void client_pass(struct fronts *fronts, const struct listener *listener, 
 
 	memcpy(&ticket.peer, address, sizeof(ticket.peer.in6));
 	ticket.code = front_ticket_code(fronts->front, &ticket);
+	codec_number(&c, front_session_admit(fronts->front, header.lane, &ticket), UINT32_MAX);
 	codec_text(&c, &(const char *){ listener->kind->service });
 	codec_flag(&c, listener->secure);
 	codec_number(&c, listener->services, UINT8_MAX);

@@ -13,6 +13,7 @@
 #include "porcupined/front/inbound/domain_sending.h"
 #include "porcupined/front/inbound/milter/filtering.h"
 #include "porcupined/front/inbound/hold_notice.h"
+#include "porcupined/front/inbound/rate.h"
 #include "porcupined/front/net/flag.h"
 #include "porcupined/front/inbound/submission/signer.h"
 #include "porcupined/front/inbound/smtp_trace.h"
@@ -41,6 +42,11 @@ enum smtp_reason incoming_reason(int error)
 	}
 }
 
+static bool rate_applies(const struct connection *c)
+{
+	return !c->exempt && c->rules->settings.messages_per_minute;
+}
+
 struct incoming *incoming_new(struct connection *c, struct smtp_session *session, struct submission *submission,
 			      const char *user)
 {
@@ -50,6 +56,8 @@ struct incoming *incoming_new(struct connection *c, struct smtp_session *session
 	if (!in)
 		return NULL;
 	*in = (struct incoming){ .c = c, .session = session, .submission = submission, .user = user };
+	if (rate_applies(c))
+		in->rate = rate_reserve(c->key);
 	if (smtp_session_logged_in(session))
 		in->account = submission->login.account.address;
 	if (*from->local && !*from->domain && in->account) {
@@ -71,6 +79,7 @@ void incoming_free(struct incoming **at)
 	if (!in)
 		return;
 	mail_body_close(&in->body);
+	rate_release(&in->rate);
 	incoming_scripts_free(&in->scripts);
 	verification_free(&in->verification);
 	envelope_free(&in->envelope);
@@ -124,6 +133,8 @@ enum smtp_reason incoming_begin(struct incoming *in)
 	struct mail *mail = in->c->loop->node->mail;
 	int ret = mail_writable(mail);
 
+	if (rate_applies(in->c) && !rate_take(in->rate, in->c->key))
+		return SMTP_REASON_RATE;
 	if (!ret)
 		ret = mail_body_open(mail, &in->body);
 	if (!ret)

@@ -19,6 +19,7 @@ struct incoming {
 	const char *user;              /* of a local socket; may be NULL */
 	const char *account;           /* that has logged in; may be NULL */
 	struct keel_buffer sender;     /* qualified, not quoted */
+	struct rate_reservation *rate;
 	struct envelope envelope;
 	struct mail_body body;
 	struct message_header header;

@@ -56,14 +56,6 @@ void smtp_server_resume(struct smtp_server *s)
 
 /* ---- messages ---- */
 
-static enum smtp_reason message_begin(struct smtp_server *s)
-{
-	if (!s->c.exempt && !limits_take(s->c.loop->node->limits, s->c.key, LIMITS_MESSAGES, loop_monotonic_ms(),
-					 s->c.rules->settings.messages_per_minute))
-		return SMTP_REASON_RATE;
-	return incoming_begin(s->incoming);
-}
-
 static void message_answer(struct smtp_server *s, struct keel_buffer *out)
 {
 	incoming_finish(s->incoming, out);
@@ -235,7 +227,7 @@ static enum connection_verdict run_session(struct smtp_server *s, const uint8_t 
 				return CONNECTION_WAIT;
 			break;
 		case SMTP_EVENT_BEGIN:
-			smtp_session_begin(s->session, message_begin(s), out);
+			smtp_session_begin(s->session, incoming_begin(s->incoming), out);
 			break;
 		case SMTP_EVENT_BODY:
 			incoming_write(s->incoming);

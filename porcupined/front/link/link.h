@@ -22,7 +22,8 @@
 #define LINK_BODY_READ_MAX (256u << 10)
 #define LINK_SHARED_SIZE 65536 /* a multiple of every page size */
 #define LINK_PAIRS_MAX 24      /* of a log line */
-#define LINK_ARRIVALS_MAX 256  /* further clients wait in the kernel, where they take no descriptor */
+#define LINK_NO_SESSION UINT32_MAX
+#define LINK_ARRIVALS_MAX 256 /* further clients wait in the kernel, where they take no descriptor */
 
 /* The name of a kind is the program's argument. */
 enum link_front {
@@ -154,7 +155,8 @@ struct link_shared {
 	_Atomic int log_level;
 	_Atomic bool is_empty; /* see daemon/empty.h */
 	_Atomic bool is_replicated, is_tracing;
-	_Atomic uint64_t ticks; /* of its supervisor */
+	_Atomic uint64_t tls_epoch; /* grows when earlier answers to LINK_TLS_OFFER are outdated */
+	_Atomic uint64_t ticks;     /* of its supervisor */
 	/* From the front. */
 	_Atomic uint64_t beat;           /* grows while all its loops turn */
 	_Atomic unsigned arrivals;       /* clients that the core has added, and its loops have not taken */

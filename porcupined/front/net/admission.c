@@ -155,9 +155,9 @@ void admission_identify(struct connection *c, const struct sockaddr *address, bo
 	c->exempt = (c->local && c->rules->settings.exempt_loopback) || origin_is_trusted(c->rules, &c->address);
 }
 
-static enum admission client_count(struct connection *c, uint64_t per_address)
+static struct capacity_request request_make(const struct connection *c, uint64_t per_address)
 {
-	const struct capacity_request request = {
+	return (struct capacity_request){
 		.owner = &c->loop->sessions,
 		.client = c->client,
 		.protocol = c->protocol,
@@ -169,8 +169,24 @@ static enum admission client_count(struct connection *c, uint64_t per_address)
 		.client_max = c->exempt ? 0 : per_address,
 		.reserved = c->rules->settings.reserved_connections,
 	};
+}
+
+bool admission_prepare(struct connection *c, const struct sockaddr *peer, struct capacity_request *request)
+{
+	admission_identify(c, peer, true);
+	*request = request_make(c, c->rules->settings.connections_per_address);
+	/* The front may not have reported the sessions that have just ended, so the node can look fuller than it is. */
+	request->is_tentative = true;
+	return !keel_networks_contain(&c->rules->proxies, &c->address) && !queue_is_ahead(c, request);
+}
+
+static enum admission client_count(struct connection *c, uint64_t per_address)
+{
+	const struct capacity_request request = request_make(c, per_address);
 	enum capacity_verdict verdict = CAPACITY_CLIENT_FULL;
 
+	if (c->slot.state)
+		return ADMISSION_GRANTED;
 	if (!queue_is_ahead(c, &request))
 		verdict = capacity_get(c->loop->node->capacity, &c->slot, &request);
 	if (verdict == CAPACITY_GRANTED)

@@ -139,7 +139,7 @@ static enum capacity_verdict room_make(struct capacity *capacity, const struct c
 	const enum capacity_verdict verdict = totals_check(capacity, request);
 	size_t freed = 0;
 
-	if (verdict == CAPACITY_GRANTED)
+	if (verdict == CAPACITY_GRANTED || request->is_tentative)
 		return verdict;
 	/* An exchange is granted even above a limit: reserved sessions and a reload can put the node there. */
 	for (struct capacity_slot *victim; (victim = victim_find(capacity, request));) {

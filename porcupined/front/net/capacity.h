@@ -39,7 +39,7 @@ struct capacity_slot {
 	uint64_t since;
 	uint32_t number; /* by which a front and the core know it */
 	uint8_t protocol, descriptors;
-	uint8_t state;
+	uint8_t state; /* 0 if it holds nothing */
 };
 
 struct capacity_request {
@@ -48,6 +48,7 @@ struct capacity_request {
 	uint8_t protocol;                         /* below KEEL_SHARE_CLASSES */
 	uint8_t descriptors;                      /* 1 or 2 */
 	bool trusted;                             /* it never gives way, and need not wait for another to */
+	bool is_tentative;                        /* no other session gives way for it */
 	uint64_t now;                             /* monotonic milliseconds */
 	uint64_t total_max, client_max, reserved; /* the settings; client_max 0 is no limit */
 };

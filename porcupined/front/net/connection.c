@@ -470,7 +470,7 @@ static void on_writable(evutil_socket_t fd, short what, void *arg)
 
 /* ---- beginning and ending --------------------------------------------------------------------------- */
 
-void connection_new(struct loop *loop, const struct connection_arrival *arrival)
+void connection_new(struct loop *loop, struct connection_arrival *arrival)
 {
 	const struct connection_kind *kind = arrival->kind;
 	const int fd = arrival->fd;
@@ -488,6 +488,7 @@ void connection_new(struct loop *loop, const struct connection_arrival *arrival)
 	c->secure = arrival->secure;
 	c->protocol = (uint8_t)arrival->ticket.protocol;
 	c->ticket = arrival->ticket;
+	arrival->slot_move(&arrival->slot, &c->slot);
 	keel_buffer_init(&c->input, 0);
 	keel_buffer_init(&c->output, 0);
 	event_assign(&c->read_event, loop->base, fd, EV_READ | EV_PERSIST, on_readable, c);

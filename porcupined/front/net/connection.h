@@ -79,6 +79,8 @@ struct connection_arrival {
 	struct connection_ticket ticket;
 	int fd; /* connected and non-blocking */
 	bool secure;
+	struct capacity_slot slot; /* if the core has admitted the client already */
+	void (*slot_move)(struct capacity_slot *from, struct capacity_slot *to);
 };
 
 struct connection {
@@ -126,7 +128,7 @@ struct connection {
 };
 
 /* Takes over the socket. On the loop's thread. */
-void connection_new(struct loop *loop, const struct connection_arrival *arrival);
+void connection_new(struct loop *loop, struct connection_arrival *arrival);
 /* An answer has come: appends to this, then connection_resume(). Not within step(). */
 struct keel_buffer *connection_answer(struct connection *c);
 void connection_resume(struct connection *c);

@@ -146,6 +146,11 @@ void limits_leave(struct limits *l, uint64_t key)
 	pthread_mutex_unlock(&l->lock);
 }
 
+static uint64_t rate_cost(uint64_t per_minute)
+{
+	return per_minute < MINUTE ? MINUTE / per_minute : 1;
+}
+
 /* Takes one more, or only looks whether that could be. */
 static bool ask(struct limits *l, uint64_t key, enum limits_kind kind, uint64_t now, uint64_t per_minute, bool take)
 {
@@ -167,9 +172,7 @@ static bool ask(struct limits *l, uint64_t key, enum limits_kind kind, uint64_t 
 	past = now - g->of[kind].time;
 	g->of[kind].spent = g->of[kind].spent > past ? g->of[kind].spent - past : 0;
 	g->of[kind].time = now;
-	cost = MINUTE / per_minute;
-	if (!cost)
-		cost = 1;
+	cost = rate_cost(per_minute);
 	good = g->of[kind].spent + cost <= MINUTE;
 	if (good && take)
 		g->of[kind].spent += cost;
@@ -180,6 +183,18 @@ static bool ask(struct limits *l, uint64_t key, enum limits_kind kind, uint64_t 
 bool limits_take(struct limits *l, uint64_t key, enum limits_kind kind, uint64_t now, uint64_t per_minute)
 {
 	return ask(l, key, kind, now, per_minute, true);
+}
+
+void limits_refund(struct limits *l, uint64_t key, enum limits_kind kind, uint64_t per_minute)
+{
+	const uint64_t cost = per_minute ? rate_cost(per_minute) : 0;
+	struct guest *g;
+
+	pthread_mutex_lock(&l->lock);
+	g = find(l, key);
+	if (g)
+		g->of[kind].spent -= g->of[kind].spent < cost ? g->of[kind].spent : cost;
+	pthread_mutex_unlock(&l->lock);
 }
 
 bool limits_left(struct limits *l, uint64_t key, enum limits_kind kind, uint64_t now, uint64_t per_minute)

@@ -22,6 +22,8 @@ void limits_leave(struct limits *limits, uint64_t key);
 enum limits_kind { LIMITS_MESSAGES, LIMITS_FAILURES, LIMITS_KINDS };
 /* One more of a kind for key. now: monotonic milliseconds. per_minute: 0 = no limit. False: too many. */
 bool limits_take(struct limits *limits, uint64_t key, enum limits_kind kind, uint64_t now, uint64_t per_minute);
+/* Undoes a limits_take() that was true. */
+void limits_refund(struct limits *limits, uint64_t key, enum limits_kind kind, uint64_t per_minute);
 /* Would limits_take() be true? */
 bool limits_left(struct limits *limits, uint64_t key, enum limits_kind kind, uint64_t now, uint64_t per_minute);
 

@@ -97,6 +97,11 @@ void core_watches_tick(void);
 void core_revoke_receive(struct codec *payload);
 /* sessions.c: handles LINK_VICTIM. */
 void core_victim_receive(struct codec *payload);
+/* Reads the session of LINK_CONNECTION into a free slot. Until it moves to its connection, the slot only loses it as a victim. */
+struct capacity_owner;
+struct capacity_slot;
+void core_slot_receive(struct codec *payload, struct capacity_owner *owner, struct capacity_slot *slot);
+void core_slot_move(struct capacity_slot *from, struct capacity_slot *to);
 /* network.c: for node->callout_submit. */
 struct callout;
 struct outbound;

@@ -19,6 +19,7 @@ struct connection_user {
 	struct core_job job;
 	struct user_login *login;
 	void (*done)(struct connection *c, int result);
+	bool is_noted; /* the core has logged its success */
 };
 
 struct revocation {
@@ -88,6 +89,7 @@ static void login_answered(struct core_job *job, int64_t result, struct codec *r
 		codec_chars(reply, user->login->user, sizeof(user->login->user));
 	if (!result) {
 		link_code_account(reply, &user->login->account);
+		codec_bool(reply, &user->is_noted);
 		user->connection->user = user;
 	}
 	user->done(user->connection, result < 0 ? -EAGAIN : (int)-result);
@@ -138,6 +140,8 @@ void user_login_note(struct connection *c, int result, const char *why)
 	struct keel_buffer request = { 0 };
 	struct codec writer = codec_writer(&request);
 
+	if (!result && c->login->is_noted)
+		return;
 	codec_u64(&writer, &c->login->number);
 	codec_error(&writer, &result);
 	codec_text(&writer, &why);

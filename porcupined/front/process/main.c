@@ -263,6 +263,8 @@ static void arrival_run(struct pacer_step *step)
 		http_connection_add(&arrival->connection, arrival->services);
 	else
 		connection_new(arrival->loop, &arrival->connection);
+	/* It is still here if there was no memory for the connection. */
+	capacity_put(NULL, &arrival->connection.slot);
 }
 
 static void arrival_submit(struct keel_post *post)
@@ -290,23 +292,28 @@ static void connection_receive(struct codec *payload, int fd)
 {
 	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
 	struct arrival *arrival = fd < 0 ? NULL : calloc(1, sizeof(*arrival));
+	struct loop *loop = own_loop ? own_loop : node.loops[0];
+	struct capacity_slot unused = { 0 };
 	const char *name = NULL;
 
+	core_slot_receive(payload, &loop->sessions, arrival ? &arrival->connection.slot : &unused);
 	codec_text(payload, &name);
 	if (!arrival) {
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot accept a connection", "listener", name, "why",
 				 strerror(fd < 0 ? EMFILE : ENOMEM), NULL);
 		keel_close_at(&fd);
+		capacity_put(NULL, &unused);
 		arrival_uncount();
 		return;
 	}
-	arrival->connection = (struct connection_arrival){ .fd = fd };
+	arrival->connection.fd = fd;
+	arrival->connection.slot_move = core_slot_move;
 	codec_bool(payload, &arrival->connection.secure);
 	arrival->services = codec_number(payload, 0, UINT8_MAX);
 	if (!arrival->services)
 		arrival->connection.kind = kind_find(name);
 	LINK_CODE_VALUE(payload, arrival->connection.ticket);
-	arrival->loop = own_loop ? own_loop : node.loops[0];
+	arrival->loop = loop;
 	arrival->post.run = arrival_submit;
 	keel_post_send(arrival->loop->box, &arrival->post);
 }

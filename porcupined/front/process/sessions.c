@@ -3,12 +3,11 @@
 #include <errno.h>
 
 #include "porcupined/front/net/capacity.h"
-#include "porcupined/front/net/limits.h"
 #include "porcupined/front/process/core.h"
 #include "porcupined/node/tally.h"
 #include "tools/lib/keel/assert.h"
 
-enum slot_state { SLOT_FREE, SLOT_HELD, SLOT_VICTIM, SLOT_LEAVING };
+enum slot_state { SLOT_FREE, SLOT_ARRIVING, SLOT_HELD, SLOT_VICTIM, SLOT_LEAVING };
 
 struct admission_call {
 	struct core_call call;
@@ -41,6 +40,26 @@ static void slot_enter(struct capacity_slot *slot, uint32_t number)
 	*slot_place(number) = slot;
 	slot->number = number;
 	slot->state = SLOT_HELD;
+}
+
+void core_slot_receive(struct codec *payload, struct capacity_owner *owner, struct capacity_slot *slot)
+{
+	const uint32_t number = codec_number(payload, 0, UINT32_MAX);
+
+	if (number == LINK_NO_SESSION)
+		return;
+	slot_enter(slot, number);
+	slot->owner = owner;
+	slot->state = SLOT_ARRIVING;
+}
+
+void core_slot_move(struct capacity_slot *from, struct capacity_slot *to)
+{
+	if (from->state != SLOT_ARRIVING)
+		return;
+	slot_enter(to, from->number);
+	to->owner = from->owner;
+	from->state = SLOT_FREE;
 }
 
 /* The next frame may already make the session a victim, so it is entered here, and not after the wait. */
@@ -146,7 +165,12 @@ void core_victim_receive(struct codec *payload)
 	struct capacity_slot **place = slot_place(codec_number(payload, 0, UINT32_MAX));
 
 	/* The session may have ended meanwhile. */
-	if (place && *place && (*place)->state == SLOT_HELD)
+	if (!place || !*place)
+		return;
+	/* A client that still waits for its loop asks for admission anew. */
+	if ((*place)->state == SLOT_ARRIVING)
+		capacity_put(NULL, *place);
+	else if ((*place)->state == SLOT_HELD)
 		victim_evict(*place);
 }
 
@@ -161,17 +185,6 @@ struct capacity_slot *capacity_victim_take(struct capacity *capacity, struct cap
 		owner->notified = false;
 	}
 	return slot;
-}
-
-bool limits_take(struct limits *limits, uint64_t key, enum limits_kind kind, uint64_t now, uint64_t per_minute)
-{
-	struct keel_buffer request = { 0 };
-
-	keel_assert(kind == LIMITS_MESSAGES);
-	if (!per_minute)
-		return true;
-	keel_buffer_le64(&request, key);
-	return core_ask(LINK_MESSAGE_RATE, &request, NULL) > 0;
 }
 
 static int64_t tally_ask(enum tally_kind kind, enum link_tally_op op, uint64_t key, uint64_t amount, uint64_t depth)

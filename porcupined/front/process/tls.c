@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* A front's TLS server. The core chooses the certificates for each handshake, and keeps their keys. */
+/* A front's TLS server. The core chooses the certificates for each server name, and keeps their keys. */
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "porcupined/front/process/core.h"
 #include "porcupined/front/process/remote_key.h"
@@ -12,6 +13,7 @@
 #include "tools/lib/keel/key_pair.h"
 
 #define CHAINS_MAX 32
+#define OFFERS_MAX 8
 
 struct tls {
 	_Atomic unsigned references;
@@ -25,6 +27,15 @@ static struct cached_chain {
 	STACK_OF(X509) * certificates;
 } chains[CHAINS_MAX];
 static size_t next_chain;
+
+/* The core's choice depends on the time, since certificates expire. So an answer is used only within its second. */
+static _Thread_local struct cached_offer {
+	struct keel_buffer request;
+	uint64_t epoch;
+	time_t second;
+	struct tls_offer offer;
+} offers[OFFERS_MAX];
+static _Thread_local size_t next_offer;
 
 static STACK_OF(X509) * chain_parse(const uint8_t *data, size_t len)
 {
@@ -57,37 +68,78 @@ static struct cached_chain *chain_cache(const uint8_t *data, size_t len)
 	return chain;
 }
 
-static bool offer_use(SSL *ssl, struct codec *c)
+static bool pair_decode(struct codec *c, struct keel_key_pair *pair)
 {
-	KEEL_CLEANUP(keel_key_pair_free) struct keel_key_pair pair = { 0 };
+	STACK_OF(X509) * certificates;
 	const uint8_t *data = NULL;
-	uint64_t offer = 0;
+	uint64_t number = 0;
 	size_t len = 0;
 
-	codec_u64(c, &offer);
+	codec_u64(c, &number);
 	codec_slice(c, &data, &len);
 	pthread_mutex_lock(&lock);
-	pair.chain = chain_cache(data, len)->certificates;
-	pair.chain = pair.chain ? X509_chain_up_ref(pair.chain) : NULL;
+	certificates = chain_cache(data, len)->certificates;
+	pair->chain = certificates ? X509_chain_up_ref(certificates) : NULL;
 	pthread_mutex_unlock(&lock);
-	pair.certificate = sk_X509_shift(pair.chain);
-	pair.key = pair.certificate ? remote_key_new(X509_get0_pubkey(pair.certificate), offer) : NULL;
-	return pair.key && SSL_use_cert_and_key(ssl, pair.certificate, pair.key, pair.chain, 1) == 1;
+	pair->certificate = sk_X509_shift(pair->chain);
+	pair->key = pair->certificate ? remote_key_new(X509_get0_pubkey(pair->certificate), number) : NULL;
+	return pair->key != NULL;
+}
+
+/* Takes over the request. */
+static bool offer_fetch(struct tls_offer *offer, struct keel_buffer *request)
+{
+	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
+
+	while (offer->count)
+		keel_key_pair_free(&offer->pairs[--offer->count]);
+	if (core_ask(LINK_TLS_OFFER, request, &answer) < 0)
+		return false;
+	for (struct codec c = core_answer_reader(&answer); codec_more(&c);) {
+		keel_assert(offer->count < KEEL_COUNT(offer->pairs));
+		if (!pair_decode(&c, &offer->pairs[offer->count++]))
+			return false;
+	}
+	return true;
+}
+
+/* Returns NULL after an error. */
+static const struct tls_offer *offer_find(struct keel_buffer *request)
+{
+	const uint64_t epoch = core_shared->tls_epoch;
+	const time_t second = time(NULL);
+	struct cached_offer *cached;
+
+	for (cached = offers; cached < offers + OFFERS_MAX; cached++) {
+		if (cached->epoch != epoch || cached->second != second)
+			continue;
+		if (cached->request.len == request->len && !memcmp(cached->request.data, request->data, request->len))
+			return &cached->offer;
+	}
+	cached = &offers[next_offer++ % OFFERS_MAX];
+	cached->second = 0;
+	keel_buffer_clear(&cached->request);
+	if (keel_buffer_append(&cached->request, request->data, request->len) || !offer_fetch(&cached->offer, request))
+		return NULL;
+	cached->epoch = epoch;
+	cached->second = second;
+	return &cached->offer;
 }
 
 static int session_certify(SSL *ssl, void *arg)
 {
-	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer request = { 0 };
 	const char *name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
-	struct keel_buffer request = { 0 };
 	struct codec c = codec_writer(&request);
+	const struct tls_offer *offer;
 
 	codec_optional_text(&c, &name);
 	codec_flag(&c, tls_client_accepts_ecdsa(ssl));
-	if (core_ask(LINK_TLS_OFFER, &request, &answer) < 0)
+	offer = request.failed ? NULL : offer_find(&request);
+	if (!offer)
 		return 0;
-	for (c = core_answer_reader(&answer); codec_more(&c);)
-		if (!offer_use(ssl, &c))
+	for (const struct keel_key_pair *pair = offer->pairs; pair < offer->pairs + offer->count; pair++)
+		if (SSL_use_cert_and_key(ssl, pair->certificate, pair->key, pair->chain, 1) != 1)
 			return 0;
 	return 1;
 }

@@ -40,7 +40,8 @@ static const struct {
 
 	{ LINK_INBOUND, "trace|taccepted|b1|tid|b1|tsmtp|z8" },
 	{ LINK_INBOUND, "session_move|w0|z15|b1|q5;session_count|z15|b1;session_renew|w0;session_put|w0" },
-	{ LINK_INBOUND, "message_rate|q7;tally|w0|q7|q1|q9;tally|w1|q7|q1|q9;tally|w3|q7|q1|q9;tally|w2|z24" },
+	{ LINK_INBOUND, "message_rate|q7|b0;message_rate|q7|b1" },
+	{ LINK_INBOUND, "tally|w0|q7|q1|q9;tally|w1|q7|q1|q9;tally|w3|q7|q1|q9;tally|w2|z24" },
 	{ LINK_INBOUND, "body_append|w1|b0|b0|sSubject: one\r\n;body_read|w1|q2|w4;body_close|w1" },
 	{ LINK_INBOUND, "author|r$U$u|w0|q0|tuser@$D|tuser@$D|towner@$D" },
 	{ LINK_INBOUND, "srs_sender|tsender@far.example|tuser@$D" },
