@@ -142,6 +142,7 @@ static void input_dispatch(struct front *front)
 		if (input->len - used - sizeof(header) < header.len)
 			break;
 		call_start(front, &header, input->data + used + sizeof(header));
+		front->shared->requests++;
 		used += sizeof(header) + header.len;
 	}
 	keel_buffer_drop(input, used);

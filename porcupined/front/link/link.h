@@ -157,6 +157,7 @@ struct link_shared {
 	_Atomic bool is_replicated, is_tracing;
 	_Atomic uint64_t tls_epoch; /* grows when earlier answers to LINK_TLS_OFFER are outdated */
 	_Atomic uint64_t ticks;     /* of its supervisor */
+	_Atomic uint64_t requests;  /* whose handlers have returned; always current */
 	/* From the front. */
 	_Atomic uint64_t beat;           /* grows while all its loops turn */
 	_Atomic unsigned arrivals;       /* clients that the core has added, and its loops have not taken */

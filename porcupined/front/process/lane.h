@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The sockets of the link, for core.c. A lane carries frames from the core to one thread; lane 0 is the main thread's. */
+/* The sockets of the link. A lane carries frames from the core to one thread; lane 0 is the main thread's. */
 #ifndef PORCUPINED_FRONT_PROCESS_LANE_H
 #define PORCUPINED_FRONT_PROCESS_LANE_H
 
@@ -23,6 +23,8 @@ void lane_input_collect(struct lane_input *input);
  * requests in the order in which they were made. Returns the bytes that wait.
  */
 size_t outbox_append(struct link_frame *frame);
+/* The number of all requests up to the calling thread's last one. */
+uint64_t outbox_position(void);
 /* Writes as much as the socket takes. Returns whether all requests of the calling thread have been written. */
 bool outbox_write(void);
 /* Writes all requests of the calling thread. Meanwhile it collects the input of that thread's lane, if not NULL. */

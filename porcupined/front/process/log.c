@@ -2,10 +2,11 @@
 /* The log and the trace of a front, which the core writes. */
 #include "porcupined/front/inbound/body_log.h"
 #include "porcupined/front/process/backend.h"
+#include "porcupined/front/process/lane.h"
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/log_sink.h"
 
-static _Thread_local bool has_unsettled_events;
+static _Thread_local uint64_t last_event;            /* its outbox_position() */
 static _Thread_local struct keel_buffer *body_lines; /* see body_log.h */
 
 void body_log_begin(struct mail_body *body)
@@ -80,14 +81,14 @@ void trace_event(struct trace *trace, const struct trace_event *event)
 		return;
 	}
 	event_encode(&request, *event);
-	has_unsettled_events = true;
 	core_send(LINK_TRACE, &request, NULL);
+	last_event = outbox_position();
 }
 
 void trace_settle(void)
 {
-	if (has_unsettled_events)
+	if (last_event && core_shared->requests < last_event)
 		core_ask(LINK_BARRIER, &(struct keel_buffer){ 0 }, NULL);
-	has_unsettled_events = false;
+	last_event = 0;
 	core_settle();
 }

@@ -24,6 +24,11 @@ size_t outbox_append(struct link_frame *frame)
 	return bytes;
 }
 
+uint64_t outbox_position(void)
+{
+	return own_last;
+}
+
 /* Returns false if the socket is full. It does not block, so no thread sleeps with the lock. */
 static bool unsent_write(void)
 {
