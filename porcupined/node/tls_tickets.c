@@ -87,6 +87,8 @@ void tls_tickets_enable(SSL_CTX *context)
 	explicit_bzero(&current, sizeof(current));
 	explicit_bzero(&previous, sizeof(previous));
 	pthread_mutex_unlock(&lock);
+	/* Each resumed session gets the next one. */
+	SSL_CTX_set_num_tickets(context, 1);
 	SSL_CTX_set_timeout(context, PERIOD_SECONDS);
 	SSL_CTX_set_tlsext_ticket_key_evp_cb(context, ticket_prepare);
 }

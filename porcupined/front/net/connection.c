@@ -21,6 +21,8 @@
 #define OUT_KEPT (256u << 10)    /* octets of memory the loop's output buffer keeps */
 
 static void step(struct connection *c, const uint8_t *at, const uint8_t *end);
+static bool more_inside(const struct connection *c);
+static void take_input(struct connection *c);
 
 /* ---- the end ------------------------------------------------------------------------------------ */
 
@@ -100,6 +102,9 @@ static ssize_t receive(struct connection *c, uint8_t *to, size_t room)
 
 		if (m > 0) {
 			got += (size_t)m;
+			/* The socket announces whatever TLS has not read ahead. */
+			if (!SSL_has_pending(c->ssl))
+				break;
 			continue;
 		}
 		why = SSL_get_error(c->ssl, m);
@@ -233,8 +238,12 @@ static void handshake_run(struct pacer_step *paced)
 	struct connection *c = KEEL_CONTAINER_OF(paced, struct connection, handshake_step);
 
 	served_set(c->peer);
-	if (connection_drop(c))
+	if (!c->dead)
 		handshake(c);
+	/* The first command may have been read with the end of the handshake. */
+	if (more_inside(c))
+		take_input(c);
+	connection_drop(c);
 }
 
 static void handshake_submit(struct connection *c)
@@ -258,6 +267,8 @@ static void begin_tls(struct connection *c)
 		connection_close(c);
 		return;
 	}
+	/* Otherwise each record takes two reads. */
+	SSL_set_read_ahead(c->ssl, 1);
 	c->handshaking = true;
 	loop_touch(c->loop, c, LOOP_BRIEF);
 	read_on(c); /* the client speaks first */
