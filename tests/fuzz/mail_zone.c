@@ -25,6 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		json_object_set(answers, json_string_value(key), records);
 	}
 	records_have_signature(data, size);
+	records_ttl(data, size, records_type("TXT"));
 	spf_evaluate(answers, &(struct spf_query){ "192.0.2.1", "a.b" });
 	spf_evaluate(answers, &(struct spf_query){ "2001:db8::1", "a.b", "x-y", "h.a.b" });
 	return 0;

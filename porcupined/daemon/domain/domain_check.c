@@ -113,7 +113,7 @@ static bool record_is_synthesized(const struct query *query, const char *record)
 	return !strncmp(query->key, "AAAA ", strlen("AAAA ")) && keel_networks_contain(&query->check->nat64, &address);
 }
 
-static void query_end(void *arg, int result, const struct keel_buffer *records)
+static void query_end(void *arg, int result, const struct keel_buffer *records, uint32_t ttl)
 {
 	KEEL_AUTO_FREE struct query *query = arg;
 	json_t *answer = json_false();

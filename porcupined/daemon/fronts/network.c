@@ -100,13 +100,16 @@ FRONT_HANDLER(milter_open)
 
 /* ---- DNS ---- */
 
-static void records_done(void *arg, int result, const struct keel_buffer *records)
+static void records_done(void *arg, int result, const struct keel_buffer *records, uint32_t ttl)
 {
 	struct front_call *call = arg;
 
+	/* A failed call has no payload, but an absence has a TTL too. */
+	keel_buffer_le32(&call->reply, (uint32_t)result);
+	keel_buffer_le32(&call->reply, ttl);
 	if (!result && records->len)
 		keel_buffer_append(&call->reply, records->data, records->len);
-	front_call_end(call, result);
+	front_call_end(call, 0);
 }
 
 FRONT_HANDLER(dns_records)

@@ -329,7 +329,7 @@ struct texts_question {
 	struct keel_completion answered;
 };
 
-static void texts_answer(void *arg, int result, const struct keel_buffer *records)
+static void texts_answer(void *arg, int result, const struct keel_buffer *records, uint32_t ttl)
 {
 	struct texts_question *question = arg;
 
@@ -343,7 +343,7 @@ static void texts_ask(struct keel_post *post)
 	struct texts_question *question = (struct texts_question *)(void *)post;
 
 	if (question->o->draining) {
-		texts_answer(question, -ECANCELED, NULL);
+		texts_answer(question, -ECANCELED, NULL, 0);
 		return;
 	}
 	/* The operator may just have published the record. */

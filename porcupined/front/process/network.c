@@ -56,12 +56,31 @@ static void names_report(const struct question *question)
 	question->names_done(question->arg, question->result, names, n);
 }
 
+static void texts_report(const struct question *question)
+{
+	const struct keel_buffer *answer = &question->job.answer;
+	struct keel_buffer records = { 0 };
+	int result = question->result;
+	struct keel_cursor reply;
+	uint32_t ttl = 0;
+
+	if (!result) {
+		keel_cursor_init(&reply, answer->data, answer->len);
+		result = (int32_t)keel_cursor_le32(&reply);
+		ttl = keel_cursor_le32(&reply);
+		keel_assert(keel_cursor_ok(&reply));
+		records.len = keel_cursor_left(&reply);
+		records.data = answer->data + answer->len - records.len;
+	}
+	question->texts_done(question->arg, result, &records, ttl);
+}
+
 static void question_report(const struct question *question)
 {
 	const struct keel_buffer *answer = &question->job.answer;
 
 	if (question->texts_done)
-		question->texts_done(question->arg, question->result, answer);
+		texts_report(question);
 	else if (question->names_done)
 		names_report(question);
 	else if (question->addresses_done)

@@ -47,7 +47,7 @@ static void query_end(struct lookup *lookup, json_t *texts, int result, const st
 	(*lookup->pending)--;
 }
 
-static void address_query_end(void *arg, int result, const struct keel_buffer *records)
+static void address_query_end(void *arg, int result, const struct keel_buffer *records, uint32_t ttl)
 {
 	struct lookup *lookup = arg;
 
@@ -55,7 +55,7 @@ static void address_query_end(void *arg, int result, const struct keel_buffer *r
 	query_end(lookup, lookup->addresses, result, records);
 }
 
-static void alias_query_end(void *arg, int result, const struct keel_buffer *records)
+static void alias_query_end(void *arg, int result, const struct keel_buffer *records, uint32_t ttl)
 {
 	struct lookup *lookup = arg;
 

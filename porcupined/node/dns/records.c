@@ -52,7 +52,7 @@ static unsigned records_begin(struct records *records, const uint8_t *response, 
 	struct keel_cursor *cursor = &records->cursor;
 	unsigned questions, authorities;
 
-	*records = (struct records){ .response = response, .len = len };
+	*records = (struct records){ .response = response, .len = len, .ttl = INT32_MAX };
 	keel_cursor_init(cursor, response, len);
 	if (!len)
 		return 0;
@@ -75,6 +75,16 @@ void records_init(struct records *records, const uint8_t *response, size_t len)
 	records_begin(records, response, len);
 }
 
+static void ttl_read(struct records *records, struct keel_cursor *cursor)
+{
+	const uint32_t ttl = keel_cursor_be32(cursor);
+
+	if (ttl > INT32_MAX) /* RFC 2181 8 */
+		records->ttl = 0;
+	else if (ttl < records->ttl)
+		records->ttl = ttl;
+}
+
 bool records_next(struct records *records, int type, struct keel_cursor *data)
 {
 	struct keel_cursor *cursor = &records->cursor;
@@ -87,7 +97,8 @@ bool records_next(struct records *records, int type, struct keel_cursor *data)
 		if (!name_read(records, cursor, NULL))
 			return records_fail(records);
 		found = keel_cursor_be16(cursor);
-		keel_cursor_skip(cursor, 6); /* class and TTL */
+		keel_cursor_skip(cursor, 2); /* class */
+		ttl_read(records, cursor);
 		size = keel_cursor_be16(cursor);
 		start = keel_cursor_take(cursor, size);
 		if (!keel_cursor_ok(cursor))
@@ -108,6 +119,28 @@ bool records_have_signature(const uint8_t *response, size_t len)
 
 	records.left += authorities;
 	return records_next(&records, RECORDS_RRSIG, &data);
+}
+
+uint32_t records_ttl(const uint8_t *response, size_t len, int type)
+{
+	struct records records;
+	struct keel_cursor data;
+	const unsigned authorities = records_begin(&records, response, len);
+	bool has_answer = false;
+
+	while (records_next(&records, type, &data))
+		has_answer = true;
+	if (!keel_cursor_ok(&records.cursor))
+		return 0;
+	if (has_answer)
+		return records.ttl;
+	/* An absence lasts no longer than the SOA record and its last field, and not at all without one (RFC 2308 5). */
+	records.left = authorities;
+	if (!records_next(&records, ns_t_soa, &data) || keel_cursor_left(&data) < NS_INT32SZ)
+		return 0;
+	keel_cursor_skip(&data, keel_cursor_left(&data) - NS_INT32SZ);
+	ttl_read(&records, &data);
+	return records.ttl;
 }
 
 static bool address_read(struct keel_cursor *data, int family, size_t size, struct keel_buffer *out)

@@ -14,6 +14,7 @@ struct records {
 	size_t len;
 	struct keel_cursor cursor;
 	unsigned left;
+	uint32_t ttl; /* the least of all records so far */
 };
 
 /* Begins at the answer section. An empty response has no records. */
@@ -22,6 +23,8 @@ void records_init(struct records *records, const uint8_t *response, size_t len);
 bool records_next(struct records *records, int type, struct keel_cursor *data);
 /* In the answer or the authority section. */
 bool records_have_signature(const uint8_t *response, size_t len);
+/* Returns the seconds for which the answers of the type, or their absence, may be cached; 0 if it is malformed. */
+uint32_t records_ttl(const uint8_t *response, size_t len, int type);
 
 /* Returns the number of A, AAAA, CAA, CNAME, MX, PTR, SRV, TLSA or TXT; else 0. */
 int records_type(const char *name);

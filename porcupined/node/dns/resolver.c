@@ -24,6 +24,7 @@ struct part {
 	struct dns_lookup *lookup;
 	int type, result;
 	bool is_signed;
+	uint32_t ttl;
 	struct keel_buffer texts; /* of records_format() */
 };
 
@@ -71,6 +72,7 @@ static int part_read(struct part *part, const struct dns_answer *answer)
 		return -EBADMSG;
 	if (answer->status == DNS_FAILED)
 		return -EAGAIN;
+	part->ttl = records_ttl(answer->response.data, answer->response.len, part->type);
 	if (answer->is_nxdomain)
 		return -ENOENT;
 	if (records_format(answer->response.data, answer->response.len, part->type, &part->texts))
@@ -218,7 +220,7 @@ void resolver_addresses(struct resolver *resolver, enum resolver_source source, 
 
 static void texts_deliver(const struct question *question)
 {
-	question->texts(question->arg, question->parts[0].result, &question->parts[0].texts);
+	question->texts(question->arg, question->parts[0].result, &question->parts[0].texts, question->parts[0].ttl);
 }
 
 void resolver_records(struct resolver *resolver, const char *type, const char *name, resolver_texts_fn done, void *arg)

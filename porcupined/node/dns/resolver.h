@@ -63,8 +63,8 @@ void resolver_names(struct resolver *resolver, const struct resolver_address *ad
 void resolver_addresses(struct resolver *resolver, enum resolver_source source, const char *name, unsigned port,
 			resolver_addresses_fn done, void *arg);
 
-/* TXT records: each with its strings joined, and a NUL. */
-typedef void (*resolver_texts_fn)(void *arg, int result, const struct keel_buffer *records);
+/* TXT records: each with its strings joined, and a NUL. They, or their absence, may be cached for ttl seconds. */
+typedef void (*resolver_texts_fn)(void *arg, int result, const struct keel_buffer *records, uint32_t ttl);
 void resolver_texts(struct resolver *resolver, const char *name, resolver_texts_fn done, void *arg);
 /*
  * The same for the types of records_type(), from DNS alone. Fields are separated by a space. Names are in lower case

@@ -39,6 +39,7 @@ class Names:
 		self.zone = zone
 		self.asked = []
 		self.silent = False
+		self.ttls = {}  # {name: seconds}, instead of 60
 		self.broken = {}  # {(name, type): seconds}: SERVFAIL at once, or if there are seconds the answer after these
 		self.sock, self.listener = sockets_bind(host, port, tcp)
 		self.sock.settimeout(None)  # a test's default timeout would end serve() while no query is due
@@ -65,7 +66,7 @@ class Names:
 			"PTR": lambda: packed(value[0]),
 			"TXT": lambda: b"".join(bytes([len(text.encode())]) + text.encode() for text in value),
 			"CNAME": lambda: packed(value[0]), "MX": lambda: struct.pack(">H", value[0]) + packed(value[1])}[kind]()
-		return packed(name) + struct.pack(">HHIH", TYPES[kind], 1, 60, len(data)) + data
+		return packed(name) + struct.pack(">HHIH", TYPES[kind], 1, self.ttls.get(name, 60), len(data)) + data
 
 	def answers(self, name, kind):
 		"""Following aliases, as a resolver does."""

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/front/inbound/verification/dns_cache.h"
 #include "porcupined/node/dns/resolver.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -17,6 +18,8 @@ struct dns_round_query {
 	const char *key;         /* of its table */
 	bool asks_for_name;
 };
+
+static struct dns_cache cache = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 static void round_end(struct dns_round *round, bool cancelled)
 {
@@ -40,34 +43,45 @@ static void round_cancel(struct loop_wait *wait)
 	round_end(KEEL_CONTAINER_OF(wait, struct dns_round, wait), true);
 }
 
-/* Returns NULL for a failure. */
-static json_t *answer_build(const struct dns_round_query *query, int result, const struct keel_buffer *records)
+/* Leaves the query as it is after a failure. */
+static void answer_enter(struct dns_round *round, const char *key, const struct keel_buffer *records)
 {
 	json_t *answer;
 
-	if (result && result != -ENODATA && result != -ENOENT)
-		return NULL;
-	if (query->asks_for_name)
-		return result == -ENOENT ? json_array() : json_pack("[s]", "");
+	if (records->len > round->bytes_left)
+		return;
+	round->bytes_left -= records->len;
 	answer = json_array();
-	for (size_t at = 0; answer && !result && at < records->len; at += strlen((const char *)records->data + at) + 1)
+	for (size_t at = 0; answer && at < records->len; at += strlen((const char *)records->data + at) + 1)
 		if (json_array_append_new(answer, json_string((const char *)records->data + at)))
 			json_decref(keel_take(answer));
-	return answer;
+	if (answer)
+		json_object_set_new(round->answers, key, answer);
 }
 
-static void query_end(void *arg, int result, const struct keel_buffer *records)
+static void query_answer(const struct dns_round_query *query, int result, const struct keel_buffer *records,
+			 uint32_t ttl)
+{
+	uint8_t empty_record = '\0';
+	struct keel_buffer texts = { .data = &empty_record };
+
+	if (query->asks_for_name)
+		texts.len = result == -ENOENT ? 0 : sizeof(empty_record);
+	else if (!result)
+		texts = *records;
+	dns_cache_add(&cache, query->key, &texts, ttl, loop_monotonic_ms());
+	answer_enter(query->round, query->key, &texts);
+}
+
+static void query_end(void *arg, int result, const struct keel_buffer *records, uint32_t ttl)
 {
 	KEEL_AUTO_FREE struct dns_round_query *query = arg;
 	struct dns_round *round = query->round;
-	json_t *answer;
 
 	if (!round)
 		return;
-	answer = !result && records->len > round->bytes_left ? NULL : answer_build(query, result, records);
-	round->bytes_left -= answer && !result ? records->len : 0;
-	if (answer)
-		json_object_set_new(round->answers, query->key, answer);
+	if (!result || result == -ENODATA || result == -ENOENT)
+		query_answer(query, result, records, ttl);
 	LIST_REMOVE(query, link);
 	if (LIST_EMPTY(&round->queries))
 		event_active(&round->timer, EV_TIMEOUT, 0);
@@ -86,6 +100,31 @@ static void query_start(struct dns_round *round, const char *key)
 	LIST_INSERT_HEAD(&round->queries, query, link);
 	round->queries_left--;
 	resolver_records(round->loop->resolver, query->asks_for_name ? "A" : type, name, query_end, query);
+}
+
+/* A hit counts against the limits like any query, so that a verdict does not depend on earlier mail. */
+static void query_recall(struct dns_round *round, const char *key)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer records = { 0 };
+
+	if (!round->queries_left || !dns_cache_find(&cache, key, loop_monotonic_ms(), &records))
+		return;
+	round->queries_left--;
+	json_object_set_new(round->answers, key, json_false());
+	answer_enter(round, key, &records);
+}
+
+bool dns_round_recall(struct dns_round *round)
+{
+	const char *key;
+	json_t *answer;
+
+	if (!zone_has_queries(round->answers))
+		return false;
+	json_object_foreach(round->answers, key, answer)
+		if (json_is_null(answer))
+			query_recall(round, key);
+	return !zone_has_queries(round->answers);
 }
 
 void dns_round_start(struct dns_round *round)

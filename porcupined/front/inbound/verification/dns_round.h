@@ -21,6 +21,8 @@ struct dns_round {
 	struct loop_wait wait;
 };
 
+/* Any thread, between rounds. Answers queries from the cache. Returns true if there were some, and none is left. */
+bool dns_round_recall(struct dns_round *round);
 /* Not while the loop is draining. done() runs later, when no query is open. */
 void dns_round_start(struct dns_round *round);
 

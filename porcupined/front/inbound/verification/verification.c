@@ -177,6 +177,10 @@ static void job_run(struct keel_worker_job *job)
 
 	served_set(verification->in->c->peer);
 	verification->error = verification_work(verification);
+	while (!verification->error && dns_round_recall(&verification->round)) {
+		keel_worker_yield();
+		verification->error = verification_work(verification);
+	}
 }
 
 static void job_done(struct keel_worker_job *job)

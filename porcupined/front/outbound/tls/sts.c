@@ -116,7 +116,7 @@ static void addresses_answered(void *arg, int result, const struct resolver_addr
 		policy_fetched(domain, &(struct download_result){ "out of memory" });
 }
 
-static void record_answered(void *arg, int result, const struct keel_buffer *records)
+static void record_answered(void *arg, int result, const struct keel_buffer *records, uint32_t ttl)
 {
 	struct sts_domain *domain = arg;
 	bool announced;
