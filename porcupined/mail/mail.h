@@ -361,6 +361,9 @@ struct mail_submit {
 /*
  * Runs a command. Every later mail_list() of messages, mailboxes or subscriptions sees its effect. When a blocking call
  * returns, all other calls see it too, and the watches on this node have been notified.
+ *
+ * In a front, a user's MAIL_DELIVER or MAIL_APPEND can fail with -EDQUOT. If it has a name, its messages go to the user's
+ * mailbox of that name, and uid gets the mailbox's UIDVALIDITY.
  */
 enum mail_outcome mail_submit(struct mail *mail, struct mail_submit *request);
 
@@ -441,12 +444,18 @@ struct mail_read {
 	const struct store_account *account;
 	struct store_id mailbox;
 	uint64_t lsn;
+	bool wants_header; /* the body may end anywhere after the header's empty line */
+	/* Optional: if another node answers the open, others gets the first few of these; see request_code_whole(). */
+	const uint64_t *ahead; /* LSNs */
+	size_t n_ahead;
+	struct keel_buffer *others;
 
 	void *reader;                           /* NULL: closed */
 	const char *return_path, *delivered_to; /* valid while open */
 	const uint8_t *data;                    /* valid until the next call */
 	size_t len;                             /* 0: end of the body, whose checksum was correct */
 	struct store_id body;                   /* set by the open */
+	bool is_remote;                         /* the same: another node sends the bytes */
 };
 
 /* Opens a message and sets its envelope. Errors: -ENOENT, -EBADMSG (damaged). The read stays closed unless done. */
@@ -500,6 +509,7 @@ struct mail_watch {
 	 * message is NULL if the mailbox was removed.
 	 */
 	void (*notify)(struct mail_watch *watch, enum store_event event, const struct store_message *message);
+	struct keel_page_store *pages; /* optional: keeps the rows of the watch's mirror in a front */
 
 	void *subscription;           /* NULL: not watching */
 	struct keel_buffer *keywords; /* private to the router: see mirror_names_read() */

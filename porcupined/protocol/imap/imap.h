@@ -162,6 +162,9 @@ struct imap_backend {
 	int (*read)(void *arg, const struct imap_message *message);
 	ssize_t (*next)(void *arg, const uint8_t **data);
 	void (*read_end)(void *arg);
+	/* Optional: as read(), but the bytes may end anywhere after the header's empty line. */
+	int (*read_header)(void *arg, const struct imap_message *message);
+	size_t copy_slice; /* optional: a larger IMAP_SLICE and IMAP_ATTEMPT_READ for a FETCH that parses nothing */
 	/* An optional cache of values derived from a message; get appends the value if it has it. Neither waits. */
 	bool (*cache_get)(void *arg, const struct imap_message *message, unsigned item, struct keel_buffer *out);
 	void (*cache_put)(void *arg, const struct imap_message *message, unsigned item, const void *value, size_t len);
@@ -180,12 +183,16 @@ struct imap_backend {
 	void (*body_drop)(void *arg);                               /* (*) also behind body_store() */
 	int (*body_store)(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
 			  uint32_t *uids);
+	/* Optional, and lets body_store() take a mailbox of the user that has only a name: returns its UIDVALIDITY. */
+	uint32_t (*stored_uidvalidity)(void *arg);
 	/* The result of the call that returned -EINPROGRESS, once it has ended. outcomes is NULL after body_store(). */
 	int (*result)(void *arg, struct imap_message *messages, size_t n, uint8_t *outcomes);
 	/* Optional; called often during long work, which may pause here for other accounts. -EAGAIN: give up. */
 	int (*yield)(void *arg);
 	/* Optional: the session holds that many bytes, and its command needs more. Does not wait. -EUSERS */
 	int (*reserve)(void *arg, size_t held, size_t more);
+	/* Optional: keeps most of the view, which imap_session_memory() then leaves out. See keel/pages.h. */
+	struct keel_page_store *(*page_store)(void *arg);
 	const struct imap_sharing *sharing; /* optional */
 };
 
