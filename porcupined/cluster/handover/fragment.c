@@ -31,8 +31,13 @@ static int fragment_read_open(struct fragment *fragment, const struct store_acco
 	fragment->read = (struct mail_read){ .account = account, .mailbox = mailbox, .lsn = lsn };
 	handover_call_follow(&fragment->read.call, &fragment->request->call, fragment_opened);
 	/* The caller has caught up with the home at best. The router looks again, after a barrier, for a missing hold. */
-	if (account == &fragment->holds)
+	if (account == &fragment->holds) {
 		fragment->read.call.synced = false;
+	} else {
+		fragment->read.ahead = fragment->request->ahead;
+		fragment->read.n_ahead = fragment->request->n_ahead;
+		fragment->read.others = fragment->request->others;
+	}
 	return mail_read_open(fragment->router, &fragment->read) == MAIL_PENDING ? MAIL_STARTED
 										 : fragment->read.call.error;
 }
@@ -68,6 +73,7 @@ static void fragment_publish(struct fragment *fragment)
 	const char *kept = (const char *)fragment->envelope.data;
 
 	request->reader = fragment;
+	request->is_remote = fragment->read.is_remote;
 	request->body = fragment->body;
 	request->return_path = kept ? kept : fragment->read.return_path;
 	request->delivered_to = kept ? kept + strlen(kept) + 1 : fragment->read.delivered_to;

@@ -248,8 +248,6 @@ static bool hold_expire(struct router_hold *hold, uint64_t now)
 
 	pthread_mutex_lock(&hold->lock);
 	idle = hold->op == MAIL_OP_ACCOUNT && now > hold->asked + ACCOUNT_IDLE_MS;
-	if (hold->watch && now > hold->watch->ahead.read_time + AHEAD_IDLE_MS)
-		keel_buffer_free(&hold->watch->ahead.messages);
 	pthread_mutex_unlock(&hold->lock);
 	return idle;
 }

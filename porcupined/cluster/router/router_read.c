@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Reads. A message at a local replica is read directly. One from another node comes in parts, each a call of its own,
- * so that any replica can continue. The next part is fetched while the caller uses the current one. Reads that follow
- * a watched mailbox in order also fetch the next messages.
+ * so that any replica can continue. The next part is fetched while the caller uses the current one.
  */
 #include "porcupined/cluster/router/router_state.h"
 #include "porcupined/mail/value/crc32c.h"
@@ -16,7 +15,7 @@ struct router_read {
 	bool direct;                /* local has been open from the start, and belongs to the caller */
 	struct keel_worker_job job;
 	struct keel_post post;
-	struct keel_buffer given, fetched, others;
+	struct keel_buffer given, fetched;
 	uint64_t offset;       /* after the fetched bytes */
 	uint32_t crc;          /* of all before offset */
 	uint64_t node, stream; /* the stream at another node */
@@ -34,7 +33,6 @@ static void read_free(struct router_read *read)
 	keel_buffer_free(&read->texts);
 	keel_buffer_free(&read->given);
 	keel_buffer_free(&read->fetched);
-	keel_buffer_free(&read->others);
 	pthread_mutex_destroy(&read->lock);
 	free(read);
 }
@@ -93,6 +91,7 @@ static void read_publish(struct router_read *read, struct mail_read *request)
 	const struct mail_read *from = read->direct ? &read->local.read : &read->message;
 
 	request->reader = read;
+	request->is_remote = !read->direct;
 	request->body = from->body;
 	request->return_path = from->return_path;
 	request->delivered_to = from->delivered_to;
@@ -278,44 +277,6 @@ int router_read_next(struct mail_read *request)
 	return ret;
 }
 
-/* ---- messages that are fetched ahead ---- */
-
-/* Returns true if the read needs no call. */
-static bool read_take_ahead(struct router_read *read, const struct mail_read *request, struct mail_part *part)
-{
-	struct router_hold *hold = router_watch_get(read->router, request->account, &request->mailbox);
-	struct mail_read whole = read->message;
-
-	if (!hold)
-		return false;
-	if (ahead_use(&hold->watch->ahead, &hold->watch->mirror, mail_now(), &whole, part))
-		read->last = !read_keep_envelope(read, &whole) &&
-			     !keel_buffer_append(&read->fetched, whole.data, whole.len);
-	router_watch_put(hold);
-	return read->last;
-}
-
-/* Keeps the message itself, if its first part is all of it, and those that came with it. */
-static void read_keep_ahead(struct router_read *read, const struct mail_read *request)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer kept = { 0 };
-	struct mail_read whole = read->message;
-	struct codec c = codec_writer(&kept);
-	struct router_hold *hold = router_watch_get(read->router, request->account, &request->mailbox);
-
-	if (!hold)
-		return;
-	whole.lsn = request->lsn;
-	whole.data = read->fetched.data;
-	whole.len = read->fetched.len;
-	if (read->last && !read->error)
-		request_code_whole(&c, &whole);
-	keel_buffer_append(&kept, read->others.data, read->others.len);
-	keel_buffer_free(&read->others);
-	ahead_keep(&hold->watch->ahead, &kept, mail_now());
-	router_watch_put(hold);
-}
-
 /* ---- opening ---- */
 
 static void read_opened(struct router_call *call, int error)
@@ -329,8 +290,9 @@ static void read_opened(struct router_call *call, int error)
 	}
 	read->last = call->request.part.last;
 	read->error = call->request.part.reference ? -ENOLINK : 0;
-	if (!read->direct)
-		read_keep_ahead(read, request);
+	/* An earlier try at another node may have failed halfway. */
+	if (read->direct && request->others)
+		keel_buffer_clear(request->others);
 	read_publish(read, request);
 }
 
@@ -353,14 +315,13 @@ int router_read_open(struct router *router, struct mail_read *request)
 		read_free(read);
 		return -ENOMEM;
 	}
-	if (read_take_ahead(read, request, &call->request.part)) {
-		free(call);
-		read_publish(read, request);
-		return 0;
-	}
 	call->outer = &request->call;
 	call->request.call.synced = request->call.synced;
 	call->request.call.deadline = request->call.deadline;
-	call->request.part.others = &read->others;
+	keel_assert(request->n_ahead <= PART_AHEAD_MAX);
+	for (size_t i = 0; i < request->n_ahead; i++)
+		call->request.part.ahead[i] = request->ahead[i];
+	call->request.part.n_ahead = request->n_ahead;
+	call->request.part.others = request->others;
 	return router_call_start(call);
 }

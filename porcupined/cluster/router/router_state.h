@@ -16,7 +16,6 @@
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/cluster/router/router_admission.h"
 #include "porcupined/mail/spool.h"
-#include "porcupined/mail/wire/ahead.h"
 #include "porcupined/store/local/facts.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -281,8 +280,6 @@ struct router_watch {
 	bool moving;
 	struct keel_buffer backlog;     /* events while moving */
 	struct keel_buffer names, sets; /* results of the call under way */
-
-	struct ahead ahead;
 };
 
 enum { ROUTER_EVENT_NAMES = STORE_MAILBOX_GONE + 1, ROUTER_EVENT_SETS };

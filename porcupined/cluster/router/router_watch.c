@@ -14,7 +14,6 @@ void router_watch_free(struct router_watch *watch)
 	keel_buffer_free(&watch->backlog);
 	keel_buffer_free(&watch->names);
 	keel_buffer_free(&watch->sets);
-	keel_buffer_free(&watch->ahead.messages);
 	free(watch);
 }
 

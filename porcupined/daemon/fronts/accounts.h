@@ -36,13 +36,12 @@ struct front_account {
 struct front_hold {
 	uint64_t number;
 	enum mail_op op;
-	size_t references; /* the table's, and those of calls and reads */
+	size_t references; /* the table's, and those of calls */
 	bool is_open;      /* in the table */
 	struct front_account *owner;
 	struct store_account account; /* the router knows a watch by this address */
 	struct store_id mailbox;
-	struct front_call *call;  /* in progress, or NULL */
-	struct front_hold *watch; /* of a read: a reference, or NULL */
+	struct front_call *call; /* in progress, or NULL */
 	LIST_ENTRY(front_hold) link;
 	bool is_muted, has_missed, is_lost; /* of a watch; under the lock of the events */
 	union {

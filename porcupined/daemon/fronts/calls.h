@@ -67,6 +67,7 @@ struct front_read_call {
 	bool opens;
 	size_t ahead_count;
 	uint64_t ahead[PART_AHEAD_MAX];
+	struct keel_buffer others; /* those of them that another node has sent */
 };
 
 struct front_mailbox_call {

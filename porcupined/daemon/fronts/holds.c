@@ -60,11 +60,8 @@ struct front_hold *front_watch_get(const struct front *front, uint64_t number, c
 	return watch;
 }
 
-/* Returns the watch to which a read has referred. */
-static struct front_hold *hold_free(struct front_hold *hold)
+static void hold_free(struct front_hold *hold)
 {
-	struct front_hold *watch = hold->watch;
-
 	if (hold->op == MAIL_OP_WATCH)
 		mail_unwatch(&hold->request.watch);
 	else if (hold->op == MAIL_OP_LOCK)
@@ -73,15 +70,14 @@ static struct front_hold *hold_free(struct front_hold *hold)
 		mail_read_close(&hold->request.read);
 	front_account_put(hold->owner);
 	free(hold);
-	return watch;
 }
 
 void front_hold_put(struct front_hold **at)
 {
 	struct front_hold *hold = keel_take(*at);
 
-	while (hold && !--hold->references)
-		hold = hold_free(hold);
+	if (hold && !--hold->references)
+		hold_free(hold);
 }
 
 void front_hold_end(struct front_hold *hold)

@@ -64,6 +64,17 @@ static bool other_append(struct front_read_call *state, uint64_t lsn, bool is_no
 	return false;
 }
 
+static void others_append(struct front_read_call *state, bool is_nowait)
+{
+	if (state->others.len) {
+		keel_buffer_append(&state->job.call.reply, state->others.data, state->others.len);
+		return;
+	}
+	for (size_t i = 0; i < state->ahead_count; i++)
+		if (!other_append(state, state->ahead[i], is_nowait))
+			return;
+}
+
 /* Returns as part_read(), or the error of the open. After -EAGAIN it may run again. */
 static int read_advance(struct front_read_call *state, struct mail *mail, bool is_nowait)
 {
@@ -81,8 +92,8 @@ static int read_advance(struct front_read_call *state, struct mail *mail, bool i
 	if (!read->reader && mail_read_open(mail, read) != MAIL_DONE)
 		return read->call.error;
 	end = message_append(call, read, is_nowait, FIRST_PART_SIZE);
-	for (size_t i = 0; end >= 0 && i < state->ahead_count && other_append(state, state->ahead[i], is_nowait);)
-		i++;
+	if (end >= 0)
+		others_append(state, is_nowait || read->is_remote);
 	return end;
 }
 
@@ -96,6 +107,7 @@ static void read_finish(struct front_job_call *job)
 	struct front_read_call *state = KEEL_CONTAINER_OF(job, struct front_read_call, job);
 	const bool stays = job->result == LINK_READ_MORE || (job->result < 0 && !state->opens);
 
+	keel_buffer_free(&state->others);
 	state->hold->call = NULL;
 	if (!stays)
 		front_hold_end(state->hold);
@@ -126,14 +138,13 @@ FRONT_HANDLER(read_open)
 	struct front_read_call *state = KEEL_CONTAINER_OF(call, struct front_read_call, job.call);
 	struct store_id account = { 0 }, mailbox = { 0 };
 	struct need need = { &account, &mailbox, .rights = SHARE_READ };
-	uint64_t number = 0, watch = 0, lsn = 0;
+	uint64_t number = 0, lsn = 0;
 	struct front_hold *hold;
 	bool is_nowait = false;
 	int64_t result;
 	int ret;
 
 	codec_u64(&call->in, &number);
-	codec_u64(&call->in, &watch);
 	codec_bool(&call->in, &is_nowait);
 	codec_id(&call->in, &account);
 	codec_id(&call->in, &mailbox);
@@ -147,8 +158,12 @@ FRONT_HANDLER(read_open)
 	hold = front_hold_new(call, number, MAIL_OP_READ_OPEN, &need, &ret);
 	if (!hold)
 		return ret;
-	hold->watch = front_watch_get(call->front, watch, &account);
-	hold->request.read = (struct mail_read){ .account = &(hold->watch ?: hold)->account, mailbox, lsn };
+	hold->request.read = (struct mail_read){ .account = &hold->account,
+						 .mailbox = mailbox,
+						 .lsn = lsn,
+						 .ahead = state->ahead,
+						 .n_ahead = state->ahead_count,
+						 .others = &state->others };
 	state->opens = true;
 	return read_start(state, hold, is_nowait);
 }

@@ -34,8 +34,9 @@ void remote_read_close(struct mail *mail, struct mail_read *request);
 /* watch.c */
 struct remote_watch {
 	uint64_t number, owner; /* the second is the address of the request's account */
-	struct mail_watch *request;
-	pthread_mutex_t lock; /* of the rest */
+	struct store_id mailbox;
+	struct mail_watch *request; /* NULL for a maildrop */
+	pthread_mutex_t lock;       /* of the rest */
 	struct mirror mirror;
 	struct ahead ahead;
 	LIST_ENTRY(remote_watch) link; /* while it may have messages; under the lock of the tables */
@@ -46,6 +47,9 @@ int remote_watch_start(struct mail_watch *request);
 void remote_unwatch(struct mail *mail, struct mail_watch *request);
 /* The watch with that account pointer, or NULL. Only its own session ends it, so it lasts as long as the call. */
 struct remote_watch *remote_watch_find(const struct store_account *account);
+/* While an account is locked, its INBOX has a mirror without events, so that POP3 reads ahead. It may be missing. */
+void remote_maildrop_open(const struct store_account *account);
+void remote_maildrop_close(const struct store_account *account);
 /* ahead_keep() */
 void remote_watch_keep(struct remote_watch *watch, struct keel_buffer *messages);
 

@@ -114,7 +114,7 @@ static void messages_mirror(const struct mail_list *list)
 {
 	struct remote_watch *watch = call_watch(&list->call);
 
-	if (!watch || memcmp(&watch->request->mailbox, &list->mailbox, sizeof(list->mailbox)) != 0)
+	if (!watch || memcmp(&watch->mailbox, &list->mailbox, sizeof(list->mailbox)) != 0)
 		return;
 	pthread_mutex_lock(&watch->lock);
 	mirror_fill(&watch->mirror, list->messages, list->n);
@@ -154,7 +154,7 @@ static bool size_is_mirrored(struct remote_watch *watch, const struct mail_list 
 
 	if (list->kind != MAIL_LIST_SIZE)
 		return false;
-	if (memcmp(&watch->request->mailbox, &message->mailbox, sizeof(message->mailbox)) != 0)
+	if (memcmp(&watch->mailbox, &message->mailbox, sizeof(message->mailbox)) != 0)
 		return false;
 	pthread_mutex_lock(&watch->lock);
 	row = mirror_find(&watch->mirror, message->lsn);
@@ -182,7 +182,11 @@ static int call_start(struct mail_call *call)
 
 static int lock_finish(struct mail_call *call, int64_t result, struct codec *reply)
 {
-	KEEL_CONTAINER_OF(call, struct mail_lock, call)->held = !result;
+	struct mail_lock *lock = KEEL_CONTAINER_OF(call, struct mail_lock, call);
+
+	lock->held = !result;
+	if (lock->held)
+		remote_maildrop_open(lock->account);
 	return (int)result;
 }
 
@@ -203,6 +207,7 @@ static int lock_start(struct mail_lock *lock)
 
 static void backend_unlock(struct mail *mail, struct mail_lock *lock)
 {
+	remote_maildrop_close(lock->account);
 	core_release(LINK_HOLD_CLOSE, lock_number(lock));
 }
 

@@ -48,7 +48,7 @@ static struct remote_watch *read_watch(const struct mail_read *request)
 {
 	struct remote_watch *watch = remote_watch_find(request->account);
 
-	if (watch && memcmp(&watch->request->mailbox, &request->mailbox, sizeof(request->mailbox)) != 0)
+	if (watch && memcmp(&watch->mailbox, &request->mailbox, sizeof(request->mailbox)) != 0)
 		return NULL;
 	return watch;
 }
@@ -143,7 +143,6 @@ int remote_read_open(struct mail_read *request)
 		return ret;
 	read->number = core_number();
 	codec_u64(&c, &read->number);
-	keel_buffer_le64(&frame, watch ? watch->number : 0);
 	codec_bool(&c, &request->call.nowait);
 	codec_id(&c, &account);
 	codec_id(&c, &request->mailbox);

@@ -49,20 +49,33 @@ static int watch_finish(struct mail_call *call, int64_t result, struct codec *re
 	return (int)result;
 }
 
-int remote_watch_start(struct mail_watch *request)
+/* Returns NULL if out of memory. */
+static struct remote_watch *watch_new(const struct store_account *account, const struct store_id *mailbox,
+				      struct mail_watch *request)
 {
 	struct remote_watch *watch = malloc(sizeof(*watch));
+
+	if (!watch)
+		return NULL;
+	*watch = (struct remote_watch){ .number = core_number(),
+					.owner = (uintptr_t)account,
+					.mailbox = *mailbox,
+					.request = request,
+					.lock = PTHREAD_MUTEX_INITIALIZER };
+	if (!watch_enter(watch))
+		return watch;
+	free(watch);
+	return NULL;
+}
+
+int remote_watch_start(struct mail_watch *request)
+{
+	/* Events may come before the reply. */
+	struct remote_watch *watch = watch_new(request->account, &request->mailbox, request);
 	struct keel_buffer frame = { 0 };
 
 	if (!watch)
 		return -ENOMEM;
-	*watch =
-		(struct remote_watch){ core_number(), (uintptr_t)request->account, request, PTHREAD_MUTEX_INITIALIZER };
-	/* Events may come before the reply. */
-	if (watch_enter(watch)) {
-		free(watch);
-		return -ENOMEM;
-	}
 	request->subscription = watch;
 	keel_buffer_le64(&frame, watch->number);
 	keel_buffer_append(&frame, &request->account->id, sizeof(request->account->id));
@@ -86,6 +99,20 @@ struct remote_watch *remote_watch_find(const struct store_account *account)
 	found = link_table_find(&by_owner, (uintptr_t)account);
 	pthread_mutex_unlock(&lock);
 	return found ? KEEL_CONTAINER_OF(found, struct remote_watch, owner) : NULL;
+}
+
+void remote_maildrop_open(const struct store_account *account)
+{
+	if (!remote_watch_find(account))
+		watch_new(account, &account->id, NULL);
+}
+
+void remote_maildrop_close(const struct store_account *account)
+{
+	struct remote_watch *watch = remote_watch_find(account);
+
+	if (watch && !watch->request)
+		watch_free(watch);
 }
 
 void remote_watch_keep(struct remote_watch *watch, struct keel_buffer *messages)

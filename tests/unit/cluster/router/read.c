@@ -5,6 +5,7 @@
 
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/mail/fault_gate.h"
+#include "porcupined/mail/wire/request.h"
 #include "porcupined/store/store.h"
 #include "tests/unit/keel/suite.h"
 #include "tests/unit/mail/client.h"
@@ -139,28 +140,48 @@ START_TEST(a_cold_index_is_left_to_workers)
 }
 END_TEST
 
-/* _i 1: each message is read twice, as by SEARCH; 2: only every third one is read. */
-START_TEST(reads_in_order_share_requests)
+START_TEST(a_watch_knows_sizes_and_dates)
 {
 	static struct watcher w;
+	struct store_message found = { .mailbox = anna.id };
+	struct mail_list list = { .kind = MAIL_LIST_SIZE, .account = &anna, .messages = &found };
 	unsigned before;
 
-	for (size_t i = 0; i < 200; i++)
-		message_deliver(1, &anna, i == 100 ? 300000 : 2000 + i);
+	message_deliver(1, &anna, 2000);
 	watcher_start(&w, 0, &anna, anna.id);
 	before = site_requests(0);
-	for (size_t i = 0; i < w.n; i += _i == 2 ? 3 : 1) {
-		struct store_message found = { .mailbox = anna.id, .lsn = w.messages[i].lsn };
+	found.lsn = w.messages->lsn;
+	ck_assert(mail_list(site_mail(0), &list) == MAIL_DONE);
+	ck_assert(found.size == w.messages->size && found.date == w.messages->date);
+	ck_assert_uint_eq(site_requests(0), before);
+	mail_unwatch(&w.watch);
+}
+END_TEST
 
-		ck_assert(mail_list(site_mail(0), &(struct mail_list){ .kind = MAIL_LIST_SIZE,
-								       .account = &anna,
-								       .messages = &found }) == MAIL_DONE);
-		ck_assert(found.size == w.messages[i].size && found.date == w.messages[i].date);
-		message_check(0, &anna, &w.messages[i]);
-		if (_i == 1)
-			message_check(0, &anna, &w.messages[i]);
+START_TEST(further_messages_come_up_to_a_large_one)
+{
+	static struct watcher w;
+	struct keel_buffer others = { 0 };
+	uint64_t ahead[8];
+	struct mail_read read = { .account = &anna, .mailbox = anna.id, .ahead = ahead, .others = &others }, whole;
+	struct codec c;
+
+	for (size_t i = 0; i < 9; i++)
+		message_deliver(1, &anna, i == 6 ? 600000 : 2000 + i);
+	watcher_start(&w, 0, &anna, anna.id);
+	read.lsn = w.messages->lsn;
+	for (size_t i = 1; i < 9; i++)
+		ahead[read.n_ahead++] = w.messages[i].lsn;
+	ck_assert(mail_read_open(site_mail(0), &read) == MAIL_DONE && read.is_remote);
+	c = codec_reader(others.data, others.len, NULL);
+	for (size_t i = 1; i < 6; i++) {
+		request_code_whole(&c, &whole);
+		ck_assert(whole.lsn == w.messages[i].lsn && whole.len == 2000 + i);
+		ck_assert_uint_eq(whole.data[1999], body_byte(1999, whole.len));
 	}
-	ck_assert_uint_lt(site_requests(0) - before, 20);
+	ck_assert_int_eq(codec_finish(&c), 0);
+	mail_read_close(&read);
+	keel_buffer_free(&others);
 	mail_unwatch(&w.watch);
 }
 END_TEST
@@ -172,6 +193,7 @@ int main(void)
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, small_reads_need_no_worker);
 	tcase_add_loop_test(tc, a_cold_index_is_left_to_workers, 0, 4);
-	tcase_add_loop_test(tc, reads_in_order_share_requests, 0, 3);
+	tcase_add_test(tc, a_watch_knows_sizes_and_dates);
+	tcase_add_test(tc, further_messages_come_up_to_a_large_one);
 	return suite_run("mail_router_read", tc);
 }
