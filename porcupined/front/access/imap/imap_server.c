@@ -7,6 +7,7 @@
 
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/protocol/imap/progress.h"
+#include "porcupined/front/access/imap/barrier.h"
 #include "porcupined/front/access/imap/compress.h"
 #include "porcupined/front/net/loop.h"
 #include "porcupined/front/access/imap/mailstore.h"
@@ -44,10 +45,10 @@ struct imap_server {
 	struct mailstore mail;
 	bool good;         /* logged in: mail is there */
 	bool flush;        /* a worker's output waits to be sent */
-	bool synced;       /* the input at hand arrived before a successful mail_sync() */
 	bool changed;      /* an IDLE may have missed a change */
 	unsigned attempts; /* since the session last let the loop go */
 	struct turn turn;
+	struct imap_barrier barrier;
 	struct event *download_timer;
 	struct waker *waker;
 	struct keel_worker_job job;
@@ -349,56 +350,6 @@ static bool search_is_abandoned(struct imap_server *p, struct keel_buffer *out)
 	return false;
 }
 
-/* ---- changes from other nodes ---- */
-
-struct imap_sync {
-	struct mail_call call;
-	struct imap_server *server;
-};
-
-static void sync_end(struct imap_sync *sync, struct keel_buffer *out)
-{
-	sync->server->synced = true;
-	if (sync->call.error)
-		imap_session_expire(sync->server->session, IMAP_REASON_NO_MAJORITY, out);
-	free(sync);
-}
-
-static void sync_done(struct mail_call *call)
-{
-	struct imap_sync *sync = (struct imap_sync *)(void *)call;
-	struct connection *c = &sync->server->c;
-
-	sync_end(sync, connection_answer(c));
-	if (connection_drop(c))
-		connection_resume(c);
-}
-
-/*
- * The engine answers many commands from its view of the mailbox, which must first catch up with the cluster. Waiting
- * here keeps workers free while there is no majority. Returns true if the session must wait.
- */
-static bool sync_start(struct imap_server *p, size_t input, struct keel_buffer *out)
-{
-	struct mail *mail = p->c.loop->node->mail;
-	struct imap_sync *sync;
-
-	if (!p->good || p->synced || !mail_replicated(mail) || input <= imap_session_literal_left(p->session))
-		return false;
-	sync = malloc(sizeof(*sync));
-	if (!sync) {
-		imap_session_expire(p->session, IMAP_REASON_NO_MEMORY, out);
-		return false;
-	}
-	*sync = (struct imap_sync){ { .box = p->c.loop->box, .done = sync_done }, p };
-	if (mail_sync_bucket(mail, &sync->call, p->mail.account.bucket) != MAIL_PENDING) {
-		sync_end(sync, out);
-		return false;
-	}
-	connection_hold(&p->c);
-	return true;
-}
-
 /* ---- a connection's protocol ------------------------------------------------------------------------------------------ */
 
 static bool open_session(struct connection *c, bool refuse, struct keel_buffer *out)
@@ -414,6 +365,19 @@ static bool open_session(struct connection *c, bool refuse, struct keel_buffer *
 	return true;
 }
 
+/* Returns the end of the input that the session may take in its next step. */
+static const uint8_t *input_limit(const struct imap_server *p, const uint8_t *at, const uint8_t *end)
+{
+	const uint64_t most = imap_session_literal_left(p->session) + INPUT_STEP;
+	size_t len = (size_t)(end - at);
+
+	if (!p->good || !len)
+		return end;
+	if (mail_replicated(p->mail.mail))
+		len = imap_barrier_admit(&p->barrier, p->session, at, len);
+	return at + (len < most ? len : most);
+}
+
 static enum connection_verdict run_session(struct imap_server *p, const uint8_t **at, const uint8_t *end,
 					   struct keel_buffer *out)
 {
@@ -425,20 +389,22 @@ static enum connection_verdict run_session(struct imap_server *p, const uint8_t 
 	if (p->changed)
 		imap_session_changed(p->session, out);
 	p->changed = false;
-	if (sync_start(p, (size_t)(end - *at), out))
-		return CONNECTION_WAIT;
 	for (;;) {
-		const uint64_t most = imap_session_literal_left(p->session) + INPUT_STEP;
-		const bool part = p->good && (uint64_t)(end - *at) > most;
+		const uint8_t *limit = input_limit(p, *at, end);
+		const bool is_barred = limit == *at;
 
-		switch (imap_session_step(p->session, at, part ? *at + most : end, out)) {
+		switch (imap_session_step(p->session, at, limit, out)) {
 		case IMAP_EVENT_INPUT:
-			if (part && out->len >= IMAP_SLICE)
+			if (*at == end) {
+				p->barrier.is_passed = false;
+				return CONNECTION_READ;
+			}
+			if (out->len >= IMAP_SLICE)
 				return CONNECTION_FLUSH;
-			if (part)
-				break;
-			p->synced = false;
-			return CONNECTION_READ;
+			if (is_barred &&
+			    imap_barrier_start(&p->barrier, &p->c, p->session, p->mail.account.bucket, out))
+				return CONNECTION_WAIT;
+			break;
 		case IMAP_EVENT_WAIT:
 			return CONNECTION_WAIT;
 		case IMAP_EVENT_LOGIN:

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/protocol/imap/immutable.h"
+#include "porcupined/protocol/imap/session.h"
 #include "tests/unit/protocol/imap/backend.h"
 
 #define GREAT 300000 /* octets of a message */
@@ -108,6 +110,56 @@ START_TEST(a_great_message_goes_out_in_slices)
 	check_great(0);
 	check_great(1000);
 	check_great(65537);
+}
+END_TEST
+
+static bool is_immutable(const char *command)
+{
+	char input[200];
+	const size_t len = (size_t)snprintf(input, sizeof(input), "a %s\r\nb NOOP\r\n", command);
+	const size_t taken = imap_immutable_fetch_length(session, (const uint8_t *)input, len);
+
+	ck_assert(!taken || !strcmp(input + taken, "b NOOP\r\n"));
+	return taken;
+}
+
+START_TEST(only_immutable_data_needs_no_barrier)
+{
+	static const char *const yes[] = {
+		"uid fetch 3 body.peek[]", "FETCH 2:1 (UID RFC822.SIZE INTERNALDATE ENVELOPE)",
+		"UID FETCH 1,2:3 (BODYSTRUCTURE BINARY.PEEK[1]<0.9> BODY.PEEK[HEADER.FIELDS (\"To\")])"
+	};
+	static const char *const no[] = { "NOOP",
+					  "UID SEARCH 1 BODY",
+					  "FETCH 1 UID",
+					  "FETCH 1 FAST",
+					  "FETCH 1 (BODY FLAGS)",
+					  "FETCH 1 (BODY MODSEQ)",
+					  "FETCH 1 BODY[]",
+					  "FETCH 1 RFC822",
+					  "FETCH 1 BINARY[1]",
+					  "FETCH 1:* BODY",
+					  "FETCH $ BODY",
+					  "FETCH 3 BODY",
+					  "UID FETCH 2:4 BODY",
+					  "FETCH 1 BODY (CHANGEDSINCE 1)",
+					  "FETCH 1 BODY.PEEK[HEADER.FIELDS ({2+}" };
+
+	for (int i = 0; i < 3; i++)
+		account_add_message(&account, 0, 0);
+	open_inbox();
+	say("a STORE 1 FLAGS \\Deleted\r\na EXPUNGE\r\n");
+	for (size_t i = 0; i < sizeof(yes) / sizeof(*yes); i++)
+		ck_assert_msg(is_immutable(yes[i]), "%s", yes[i]);
+	for (size_t i = 0; i < sizeof(no) / sizeof(*no); i++)
+		ck_assert_msg(!is_immutable(no[i]), "%s", no[i]);
+	session->view.shared = true;
+	ck_assert(!is_immutable(*yes));
+	session->view.shared = false;
+	say("a SEARCH TEXT ");
+	ck_assert(!is_immutable(*yes));
+	say("x\r\na CLOSE\r\n");
+	ck_assert(!is_immutable(*yes));
 }
 END_TEST
 
@@ -312,6 +364,7 @@ int main(void)
 	tcase_add_checked_fixture(tc, set_up, tear_down);
 	tcase_add_test(tc, a_great_message_goes_out_in_slices);
 	tcase_add_test(tc, many_messages_go_out_in_slices);
+	tcase_add_test(tc, only_immutable_data_needs_no_barrier);
 	tcase_add_test(tc, store_and_search_yield_too);
 	tcase_add_test(tc, sort_and_thread_yield_too);
 	tcase_add_test(tc, a_decoded_part_goes_out_in_slices);

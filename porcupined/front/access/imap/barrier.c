@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/front/access/imap/barrier.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "porcupined/front/net/loop.h"
+#include "porcupined/mail/mail.h"
+#include "porcupined/protocol/imap/immutable.h"
+#include "tools/lib/keel/container.h"
+
+#define FRESH_MS 1000 /* after the start of a barrier, for which a node that is cut off still serves immutable data */
+
+struct barrier_call {
+	struct mail_call call;
+	struct imap_barrier *barrier;
+	struct connection *connection;
+	struct imap_session *session;
+	uint64_t start_time;
+};
+
+size_t imap_barrier_admit(const struct imap_barrier *barrier, const struct imap_session *session, const uint8_t *input,
+			  size_t len)
+{
+	const uint64_t literal = imap_session_literal_left(session);
+
+	if (barrier->is_passed)
+		return len;
+	if (literal)
+		return (size_t)MIN(literal, len);
+	if (mail_now() >= barrier->fresh_until)
+		return 0;
+	return imap_immutable_fetch_length(session, input, len);
+}
+
+static void barrier_end(struct barrier_call *state, struct keel_buffer *out)
+{
+	if (state->call.error)
+		imap_session_expire(state->session, IMAP_REASON_NO_MAJORITY, out);
+	else
+		*state->barrier =
+			(struct imap_barrier){ .is_passed = true, .fresh_until = state->start_time + FRESH_MS };
+	free(state);
+}
+
+static void barrier_done(struct mail_call *call)
+{
+	struct barrier_call *state = KEEL_CONTAINER_OF(call, struct barrier_call, call);
+	struct connection *c = state->connection;
+
+	barrier_end(state, connection_answer(c));
+	if (connection_drop(c))
+		connection_resume(c);
+}
+
+bool imap_barrier_start(struct imap_barrier *barrier, struct connection *c, struct imap_session *session,
+			uint16_t bucket, struct keel_buffer *out)
+{
+	struct barrier_call *state = malloc(sizeof(*state));
+
+	if (!state) {
+		imap_session_expire(session, IMAP_REASON_NO_MEMORY, out);
+		return false;
+	}
+	*state = (struct barrier_call){ .call = { .box = c->loop->box, .done = barrier_done },
+					.barrier = barrier,
+					.connection = c,
+					.session = session,
+					.start_time = mail_now() };
+	if (mail_sync_bucket(c->loop->node->mail, &state->call, bucket) != MAIL_PENDING) {
+		barrier_end(state, out);
+		return false;
+	}
+	connection_hold(c);
+	return true;
+}
