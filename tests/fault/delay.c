@@ -172,7 +172,7 @@ static bool nowait_is_refused(const struct mail_call *call)
 		return fault_is_on("nowait");
 	if (call->op == MAIL_OP_LIST && list->kind != MAIL_LIST_KEYWORDS && list->kind != MAIL_LIST_EXTRAS)
 		return fault_is_on(op_names[call->op]);
-	return call->op == MAIL_OP_READ_OPEN;
+	return call->op == MAIL_OP_READ_OPEN || call->op == MAIL_OP_READ_NEXT;
 }
 
 static int delay_start(struct mail *mail, struct mail_call *call)

@@ -280,6 +280,8 @@ static int served_start(struct router_served *served)
 		request->search.is_remote = true;
 	if (call->op != MAIL_OP_PART)
 		return router_admission_start(router, served->stream.replica, call);
+	if (router_stream_try(&served->stream, &request->part))
+		return 0;
 	call->job = (struct keel_worker_job){ .run = part_job_run, .done = part_job_done, .back = call->box };
 	call->job.owner = call->bucket + 1u;
 	keel_worker_submit(call->workers, KEEL_WORKER_QUICK, &call->job);

@@ -330,6 +330,8 @@ struct router_stream {
 
 /* Performs MAIL_OP_PART at stream->replica. The envelope is valid until the stream is closed. [blocks] */
 int router_stream_read(struct router_stream *stream, struct mail_part *part);
+/* The same without a wait, for one small message in memory. Returns false if router_stream_read() is due. */
+bool router_stream_try(struct router_stream *stream, struct mail_part *part);
 void router_stream_close(struct router *router, struct router_stream *stream);
 
 /* ---- router_resolve.c, router_directory.c ---- */

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Cuts a message at a local replica into parts. */
 #include "porcupined/cluster/router/router_state.h"
+#include "porcupined/mail/fault_gate.h"
 #include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/store.h"
+#include "tools/lib/keel/clock.h"
 
 #define FIRST_PART_SIZE (ROUTER_PART_SIZE - 4096) /* many reads want only the header */
 #define LATER_PART_SIZE (512u << 10)
@@ -10,10 +13,12 @@
 static int message_open(struct mail_replica *replica, const struct mail_part *part, uint64_t lsn,
 			struct mail_read *read)
 {
-	*read = (struct mail_read){ { .op = MAIL_OP_READ_OPEN, .bucket = part->read.call.bucket },
-				    part->read.account,
-				    part->read.mailbox,
-				    lsn };
+	*read = (struct mail_read){
+		{ .nowait = part->read.call.nowait, .op = MAIL_OP_READ_OPEN, .bucket = part->read.call.bucket },
+		part->read.account,
+		part->read.mailbox,
+		lsn
+	};
 	return router_replica_start(replica, &read->call);
 }
 
@@ -99,6 +104,37 @@ int router_stream_read(struct router_stream *stream, struct mail_part *part)
 	for (size_t i = 0; part->others && i < part->n_ahead && other_append(stream->replica, part, part->ahead[i]);)
 		i++;
 	return 0;
+}
+
+static bool small_message_read(struct router_stream *stream, struct mail_part *part)
+{
+	struct store_message message;
+	int ret = store_message_find(stream->replica->store, &part->read.mailbox, part->read.lsn, &message);
+
+	if (ret || message.size > FIRST_PART_SIZE)
+		return false;
+	part->read.call.nowait = true;
+	ret = router_stream_read(stream, part);
+	part->read.call.nowait = stream->read.call.nowait = false;
+	if (ret) {
+		mail_read_close(&stream->read);
+		keel_buffer_clear(part->data);
+	}
+	return !ret;
+}
+
+bool router_stream_try(struct router_stream *stream, struct mail_part *part)
+{
+	static _Thread_local struct fault_gate gate;
+	const uint64_t start = keel_clock_us(CLOCK_MONOTONIC);
+	const bool is_single = !part->offset && !part->n_ahead && !stream->read.reader;
+	bool is_done;
+
+	if (!is_single || !fault_gate_enter(&gate, start))
+		return false;
+	is_done = small_message_read(stream, part);
+	fault_gate_leave(&gate, start, keel_clock_us(CLOCK_MONOTONIC));
+	return is_done;
 }
 
 void router_stream_close(struct router *router, struct router_stream *stream)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The messages that the access front reads. The loop reads what is in memory, and a worker the rest. */
+/* The messages that the access front reads. Only those that must come from this node's disk need a worker. */
 #include <errno.h>
 
 #include "porcupined/daemon/fronts/calls.h"
@@ -10,41 +10,47 @@
 #define OTHERS_MAX (512u << 10)
 #define MANY_OTHERS 16
 
-/* Appends about size bytes. Returns an enum link_read_end, or -EAGAIN if there is nothing without a wait. */
-static int part_read(struct mail_read *read, bool is_nowait, size_t size, struct keel_buffer *out)
+/* Appends the result of mail_read_next(). Returns an enum link_read_end. */
+static int chunk_append(const struct mail_read *read, struct keel_buffer *out)
 {
-	const size_t start = out->len;
-
-	read->call.nowait = is_nowait;
-	while (out->len - start < size) {
-		if (mail_read_next(read) != MAIL_DONE && is_nowait && read->call.error == -EAGAIN)
-			return out->len > start ? LINK_READ_MORE : -EAGAIN;
-		if (read->call.error)
-			return LINK_READ_MORE - read->call.error;
-		if (!read->len)
-			return LINK_READ_ENDED;
-		if (keel_buffer_append(out, read->data, read->len))
-			return LINK_READ_MORE + ENOMEM;
-	}
-	return LINK_READ_MORE;
+	if (read->call.error)
+		return LINK_READ_MORE - read->call.error;
+	if (!read->len)
+		return LINK_READ_ENDED;
+	return keel_buffer_append(out, read->data, read->len) ? LINK_READ_MORE + ENOMEM : LINK_READ_MORE;
 }
 
-/* As request_code_whole(), but reads the bytes straight into the reply. Returns as part_read(). */
-static int message_append(struct front_call *call, struct mail_read *read, bool is_nowait, size_t size)
+/* Fills out to about size bytes. Returns an enum link_read_end; or -EAGAIN or -EINPROGRESS, by the read's mode. */
+static int part_read(struct mail_read *read, size_t size, struct keel_buffer *out)
+{
+	int end = LINK_READ_MORE;
+
+	while (end == LINK_READ_MORE && out->len < size) {
+		if (mail_read_next(read) == MAIL_PENDING)
+			return -EINPROGRESS;
+		if (read->call.nowait && read->call.error == -EAGAIN)
+			return -EAGAIN;
+		end = chunk_append(read, out);
+	}
+	return end;
+}
+
+/* These two are request_code_whole(), for bytes that are appended in between. The first returns their offset. */
+static size_t message_begin(struct front_call *call, const struct mail_read *read)
 {
 	struct mail_read empty = *read;
-	size_t start;
-	uint32_t len;
-	int end;
 
 	empty.len = 0;
 	request_code_whole(&call->out, &empty);
-	start = call->reply.len;
-	end = part_read(read, is_nowait, size, &call->reply);
-	len = htole32((uint32_t)(call->reply.len - start));
+	return call->reply.len;
+}
+
+static void message_end(struct front_call *call, size_t start)
+{
+	const uint32_t len = htole32((uint32_t)(call->reply.len - start));
+
 	if (!call->reply.failed)
 		memcpy(call->reply.data + start - sizeof(len), &len, sizeof(len));
-	return end;
 }
 
 /* Returns false if the message is too large or cannot be read; its own read will find out why. */
@@ -52,16 +58,22 @@ static bool other_append(struct front_read_call *state, uint64_t lsn, bool is_no
 {
 	const struct mail_read *first = &state->hold->request.read;
 	KEEL_CLEANUP(mail_read_close)
-	struct mail_read read = { { .nowait = is_nowait }, first->account, first->mailbox, lsn };
+	struct mail_read read = {
+		.call.nowait = is_nowait, .account = first->account, .mailbox = first->mailbox, .lsn = lsn
+	};
 	struct front_call *call = &state->job.call;
 	const size_t used = call->reply.len;
+	size_t start;
 
 	if (used >= OTHERS_MAX || mail_read_open(first->call.mail, &read) != MAIL_DONE)
 		return false;
-	if (message_append(call, &read, is_nowait, OTHERS_MAX - used) == LINK_READ_ENDED)
-		return true;
-	call->reply.len = used;
-	return false;
+	start = message_begin(call, &read);
+	if (part_read(&read, OTHERS_MAX, &call->reply) != LINK_READ_ENDED) {
+		call->reply.len = used;
+		return false;
+	}
+	message_end(call, start);
+	return true;
 }
 
 static void others_append(struct front_read_call *state, bool is_nowait)
@@ -75,25 +87,45 @@ static void others_append(struct front_read_call *state, bool is_nowait)
 			return;
 }
 
-/* Returns as part_read(), or the error of the open. After -EAGAIN it may run again. */
-static int read_advance(struct front_read_call *state, struct mail *mail, bool is_nowait)
+static void read_resume(struct mail_call *request);
+
+/* On the loop, a call waits for another node by a callback, and not at all for the disk. */
+static void mode_set(struct front_read_call *state, bool is_on_loop)
+{
+	struct mail_read *read = &state->hold->request.read;
+	const bool may_be_remote = !read->reader || read->is_remote;
+	const bool calls_back = is_on_loop && !state->is_nowait && may_be_remote;
+
+	read->call.box = calls_back ? state->job.call.front->fronts->box : NULL;
+	read->call.done = read_resume;
+	read->call.nowait = is_on_loop && !calls_back;
+}
+
+/* Returns as part_read(), or the error of the open. After -EAGAIN or -EINPROGRESS, it goes on where it has stopped. */
+static int read_advance(struct front_read_call *state, struct mail *mail, bool is_on_loop)
 {
 	struct mail_read *read = &state->hold->request.read;
 	struct front_call *call = &state->job.call;
-	int end;
+	int end = state->end;
 
-	keel_buffer_clear(&call->reply);
-	/* A buffer that grows copies its content. */
-	if (!state->opens || state->ahead_count >= MANY_OTHERS)
-		keel_buffer_reserve(&call->reply, LATER_PART_SIZE);
-	if (!state->opens)
-		return part_read(read, is_nowait, LATER_PART_SIZE, &call->reply);
-	read->call.nowait = is_nowait;
-	if (!read->reader && mail_read_open(mail, read) != MAIL_DONE)
-		return read->call.error;
-	end = message_append(call, read, is_nowait, FIRST_PART_SIZE);
-	if (end >= 0)
-		others_append(state, is_nowait || read->is_remote);
+	if (!read->reader) {
+		mode_set(state, is_on_loop);
+		if (mail_read_open(mail, read) == MAIL_PENDING)
+			return -EINPROGRESS;
+		if (read->call.error)
+			return read->call.error;
+	}
+	if (state->opens && !state->data_start)
+		state->data_start = message_begin(call, read);
+	mode_set(state, is_on_loop);
+	if (end == LINK_READ_MORE)
+		end = part_read(read, state->opens ? FIRST_PART_SIZE : LATER_PART_SIZE, &call->reply);
+	if (end == -EAGAIN && call->reply.len > state->data_start)
+		end = LINK_READ_MORE;
+	if (end < 0 || !state->opens)
+		return end;
+	message_end(call, state->data_start);
+	others_append(state, is_on_loop || read->is_remote);
 	return end;
 }
 
@@ -114,23 +146,57 @@ static void read_finish(struct front_job_call *job)
 	front_hold_put(&state->hold);
 }
 
-static int64_t read_start(struct front_read_call *state, struct front_hold *hold, bool is_nowait)
+/* Returns as a handler. */
+static int64_t read_continue(struct front_read_call *state)
 {
 	struct front_job_call *job = &state->job;
 
-	state->hold = hold;
-	hold->references++;
-	hold->call = &job->call;
-	job->finish = read_finish;
 	job->result = -EAGAIN;
 	if (front_gate_enter()) {
 		job->result = read_advance(state, job->call.front->fronts->node->mail, true);
 		front_gate_leave();
 	}
-	if (job->result == -EAGAIN && !is_nowait)
-		return front_job_start(job, &hold->account, read_run);
+	if (job->result == -EINPROGRESS)
+		return FRONT_PENDING;
+	if (job->result == -EAGAIN && !state->is_nowait)
+		return front_job_start(job, &state->hold->account, read_run);
 	read_finish(job);
 	return job->result;
+}
+
+static void read_resume(struct mail_call *request)
+{
+	struct front_hold *hold = KEEL_CONTAINER_OF(request, struct front_hold, request.read.call);
+	struct front_read_call *state = KEEL_CONTAINER_OF(hold->call, struct front_read_call, job.call);
+	struct front_job_call *job = &state->job;
+	int64_t result = hold->is_open ? 0 : -ECANCELED;
+
+	if (request->op == MAIL_OP_READ_NEXT)
+		state->end = chunk_append(&hold->request.read, &job->call.reply);
+	else if (request->error)
+		result = request->error;
+	if (result) {
+		job->result = result;
+		read_finish(job);
+	} else {
+		result = read_continue(state);
+	}
+	if (result != FRONT_PENDING)
+		front_call_end(&job->call, result);
+}
+
+static int64_t read_start(struct front_read_call *state, struct front_hold *hold, bool is_nowait)
+{
+	state->hold = hold;
+	state->is_nowait = is_nowait;
+	state->end = LINK_READ_MORE;
+	state->job.finish = read_finish;
+	hold->references++;
+	hold->call = &state->job.call;
+	/* A buffer that grows copies its content. */
+	if (!state->opens || state->ahead_count >= MANY_OTHERS)
+		keel_buffer_reserve(&state->job.call.reply, LATER_PART_SIZE);
+	return read_continue(state);
 }
 
 FRONT_HANDLER(read_open)

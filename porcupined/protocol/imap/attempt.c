@@ -49,7 +49,7 @@ enum imap_attempt imap_session_attempt(struct imap_session *s, struct keel_buffe
 		return IMAP_ATTEMPT_ENDED;
 	if (s->reporting || s->view.shared)
 		return IMAP_ATTEMPT_WORK;
-	if (!s->submitted && (s->begun || !command_is_small(s)))
+	if (!s->submitted && !s->may_resume && (s->begun || !command_is_small(s)))
 		return IMAP_ATTEMPT_WORK;
 	memcpy(line, s->line.data, s->line.len);
 	s->attempting = true;

@@ -69,7 +69,7 @@ void imap_command_rewind(struct imap_session *s)
 	keel_buffer_free(&s->plan);
 	keel_buffer_free(&s->chosen);
 	keel_buffer_free(&s->found);
-	s->begun = s->some_gone = s->torn = s->rewinding = s->submitted = false;
+	s->begun = s->some_gone = s->torn = s->rewinding = s->submitted = s->may_resume = false;
 	s->next = 0;
 }
 

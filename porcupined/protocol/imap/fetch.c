@@ -140,7 +140,8 @@ static bool leave_out(struct imap_session *s, struct imap_fetching *f, int error
 	f->left = 0;
 	f->inside = f->expects_piece = false;
 	out->len = f->start;
-	if (s->attempting && error == -EAGAIN)
+	s->may_resume = s->attempting && error == -EAGAIN;
+	if (s->may_resume)
 		return false; /* the next slice begins with this message */
 	if (imap_error_is_temporary(error)) {
 		imap_fail(s, error, out);

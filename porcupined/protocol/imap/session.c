@@ -408,6 +408,7 @@ void imap_session_work(struct imap_session *s, struct keel_buffer *out)
 	}
 	c = (struct imap_cursor){ s->line.data + s->args, s->line.data + s->line.len };
 	s->full = out->len + IMAP_SLICE;
+	s->may_resume = false;
 	s->command->run(s, &c, out);
 	s->begun = true;
 	if (s->mode != IMAP_MODE_WORK || s->reporting)

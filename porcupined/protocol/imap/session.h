@@ -94,13 +94,14 @@ struct imap_session {
 	uint8_t state; /* enum imap_state */
 	uint8_t mode;  /* enum imap_mode */
 	bool secure, plaintext;
-	bool asked;              /* LOGIN: the glue knows */
-	bool by_uid;             /* the command came behind UID */
-	bool begun;              /* work() has been called for the command */
-	bool attempting;         /* inside imap_session_attempt() */
-	bool rewinding;          /* the attempt has given up without an effect */
-	bool submitted;          /* the attempt has started a change, whose result is due */
-	bool condstore;          /* the client knows of MODSEQ (RFC 7162 3.1) */
+	bool asked;      /* LOGIN: the glue knows */
+	bool by_uid;     /* the command came behind UID */
+	bool begun;      /* work() has been called for the command */
+	bool attempting; /* inside imap_session_attempt() */
+	bool rewinding;  /* the attempt has given up without an effect */
+	bool may_resume; /* a FETCH has stopped before a message that was not at hand; an attempt may go on there */
+	bool submitted;  /* the attempt has started a change, whose result is due */
+	bool condstore;  /* the client knows of MODSEQ (RFC 7162 3.1) */
 	bool condstore_answered; /* the command that enabled it has ended */
 	bool qresync;            /* ENABLE QRESYNC */
 	bool vanished;           /* the end of this command has reported expunges to such a client */

@@ -147,6 +147,7 @@ static enum imap_reason login_reason(int result)
 }
 
 static void change_done(struct mailstore *mail);
+static void open_done(struct mailstore *mail);
 
 static int begin_mail(struct imap_server *p)
 {
@@ -167,6 +168,7 @@ static int begin_mail(struct imap_server *p)
 	p->mail.connection = &p->c;
 	p->mail.box = p->c.loop->box;
 	p->mail.submitted = change_done;
+	p->mail.opened = open_done;
 	p->good = true;
 	return 0;
 }
@@ -290,7 +292,7 @@ static enum imap_attempt attempt_run(struct imap_server *p, struct keel_buffer *
 
 	p->mail.nowait = true;
 	result = imap_session_attempt(p->session, out);
-	p->mail.nowait = false;
+	mailstore_attempt_end(&p->mail);
 	if (result == IMAP_ATTEMPT_ENDED)
 		keel_count(&node_metric.imap_on_loop);
 	return result;
@@ -301,6 +303,17 @@ static void change_done(struct mailstore *mail)
 	struct imap_server *p = KEEL_CONTAINER_OF(mail, struct imap_server, mail);
 
 	attempt_run(p, connection_answer(&p->c));
+	if (connection_drop(&p->c))
+		connection_resume(&p->c);
+}
+
+static void open_done(struct mailstore *mail)
+{
+	struct imap_server *p = KEEL_CONTAINER_OF(mail, struct imap_server, mail);
+
+	/* The client must have read the earlier messages of the command. */
+	p->flush = p->c.output.len;
+	connection_answer(&p->c);
 	if (connection_drop(&p->c))
 		connection_resume(&p->c);
 }
@@ -317,12 +330,12 @@ static bool command_start(struct imap_server *p, struct keel_buffer *out)
 {
 	const enum imap_attempt result = attempt_start(p, out);
 
-	if (result == IMAP_ATTEMPT_ENDED)
-		return false;
-	if (result == IMAP_ATTEMPT_SUBMITTED) {
+	if (result == IMAP_ATTEMPT_SUBMITTED || p->mail.opening == MAILSTORE_OPENING_PENDING) {
 		connection_hold(&p->c);
 		return true;
 	}
+	if (result == IMAP_ATTEMPT_ENDED)
+		return false;
 	keel_count(&node_metric.imap_on_worker);
 	work(p, out);
 	return true;

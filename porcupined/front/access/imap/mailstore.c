@@ -8,7 +8,6 @@
 
 #include "porcupined/front/access/imap/mailstore_shared.h"
 #include "porcupined/mail/mirror.h"
-#include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -223,6 +222,7 @@ static void close_mailbox(void *arg)
 {
 	struct mailstore *m = arg;
 
+	mailstore_read_end(m);
 	mail_unwatch(&m->watch);
 	backlog_clear(&m->backlog);
 	m->mirrored = 0;
@@ -396,48 +396,6 @@ static int expunge(void *arg, const struct imap_message *messages, size_t n)
 			.command = MAIL_PURGE, .messages = list, .n_messages = n, .flags = STORE_DELETED });
 }
 
-static void read_end(void *arg)
-{
-	struct mailstore *m = arg;
-
-	mail_read_close(&m->read);
-	m->front_due = false;
-}
-
-static int read_message(void *arg, const struct imap_message *message)
-{
-	struct mailstore *m = arg;
-
-	read_end(m);
-	m->read = (struct mail_read){
-		.call.nowait = m->nowait, .account = m->open, .mailbox = m->watch.mailbox, .lsn = message->key
-	};
-	if (mail_read_open(m->mail, &m->read) != MAIL_DONE)
-		return m->read.call.error;
-	keel_buffer_clear(&m->front);
-	message_front_append(&m->front, m->read.return_path, m->read.delivered_to);
-	m->front_due = m->front.len;
-	if (m->front.failed)
-		read_end(m);
-	return m->front.failed;
-}
-
-static ssize_t next(void *arg, const uint8_t **data)
-{
-	struct mailstore *m = arg;
-
-	if (m->front_due) {
-		m->front_due = false;
-		*data = m->front.data;
-		return (ssize_t)m->front.len;
-	}
-	m->read.call.nowait = m->nowait; /* a worker may continue what an attempt has opened */
-	if (mail_read_next(&m->read) != MAIL_DONE)
-		return m->read.call.error;
-	*data = m->read.data;
-	return (ssize_t)m->read.len;
-}
-
 static bool mailstore_cache_get(void *arg, const struct imap_message *message, unsigned item, struct keel_buffer *out)
 {
 	const struct mailstore *m = arg;
@@ -484,9 +442,9 @@ const struct imap_backend mailstore_backend = {
 	.set_flags = set_flags,
 	.expunge = expunge,
 	.copy = mailstore_copy,
-	.read = read_message,
-	.next = next,
-	.read_end = read_end,
+	.read = mailstore_read,
+	.next = mailstore_read_next,
+	.read_end = mailstore_read_end,
 	.cache_get = mailstore_cache_get,
 	.cache_put = mailstore_cache_put,
 	.narrow = mailstore_narrow,
@@ -522,7 +480,6 @@ int mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_a
 void mailstore_end(struct mailstore *m)
 {
 	close_mailbox(m);
-	read_end(m);
 	mailstore_body_drop(m);
 	free(keel_take(m->change));
 	keel_buffer_free(&m->front);

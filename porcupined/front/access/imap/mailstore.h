@@ -10,6 +10,14 @@
 #include "porcupined/front/access/imap/recent.h"
 #include "porcupined/front/access/imap/removal.h"
 
+/* The state of an open that an attempt has started. */
+enum mailstore_opening {
+	MAILSTORE_OPENING_NONE,
+	MAILSTORE_OPENING_PENDING, /* the session must wait for opened(), and then attempt again */
+	MAILSTORE_OPENING_ENDED,
+	MAILSTORE_OPENING_USED, /* until the end of that attempt */
+};
+
 struct mailstore {
 	struct mail *mail;
 	struct store_account account;
@@ -35,6 +43,8 @@ struct mailstore {
 	void *arg;
 	/* the message that is read */
 	struct mail_read read;
+	enum mailstore_opening opening;
+	void (*opened)(struct mailstore *m); /* set by the caller; runs on the thread of box */
 	struct keel_buffer front;
 	bool front_due;
 	/* the messages that come */
@@ -98,6 +108,13 @@ static inline struct store_keyword_set mailstore_keyword_set(const struct imap_f
 	memcpy(set.bits, flags->keywords, sizeof(set.bits));
 	return set;
 }
+
+/* mailstore_read.c: the backend's read(), next() and read_end(). */
+int mailstore_read(void *arg, const struct imap_message *message);
+ssize_t mailstore_read_next(void *arg, const uint8_t **data);
+void mailstore_read_end(void *arg);
+/* Clears nowait, and closes a message that was opened for the attempt in vain. */
+void mailstore_attempt_end(struct mailstore *m);
 
 /* mailstore_append.c: the backend's functions of these names. */
 int mailstore_body_begin(void *arg, uint64_t octets);
