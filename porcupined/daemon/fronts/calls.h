@@ -65,8 +65,9 @@ struct front_read_call {
 	struct front_job_call job;
 	struct front_hold *hold;
 	bool opens, is_nowait;
-	size_t data_start; /* in the reply; of an open, 0 until the envelope is there */
-	int end;           /* enum link_read_end, for the bytes so far */
+	size_t source_bytes; /* read for the reply, which may have only their headers */
+	size_t data_start;   /* in the reply; of an open, 0 until the envelope is there */
+	int end;             /* enum link_read_end, for the bytes so far */
 	size_t ahead_count;
 	uint64_t ahead[PART_AHEAD_MAX];
 	struct keel_buffer others; /* those of them that another node has sent */

@@ -3,34 +3,46 @@
 #include <errno.h>
 
 #include "porcupined/daemon/fronts/calls.h"
+#include "porcupined/mail/wire/ahead.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define FIRST_PART_SIZE (64u << 10) /* many reads want only the header */
-#define LATER_PART_SIZE (256u << 10)
+#define PART_SIZE (256u << 10)
 #define OTHERS_MAX (512u << 10)
-#define MANY_OTHERS 16
+#define MANY_OTHERS 4
+#define HEADER_END "\r\n\r\n"
 
 /* Appends the result of mail_read_next(). Returns an enum link_read_end. */
-static int chunk_append(const struct mail_read *read, struct keel_buffer *out)
+static int chunk_append(struct front_read_call *state, const struct mail_read *read)
 {
+	const uint8_t *header_end = NULL;
+	size_t len = read->len;
+
 	if (read->call.error)
 		return LINK_READ_MORE - read->call.error;
-	if (!read->len)
+	if (!len)
 		return LINK_READ_ENDED;
-	return keel_buffer_append(out, read->data, read->len) ? LINK_READ_MORE + ENOMEM : LINK_READ_MORE;
+	state->source_bytes += len;
+	/* If the empty line has another form, or spans two chunks, the front merely gets more than it needs. */
+	if (read->wants_header)
+		header_end = memmem(read->data, len, HEADER_END, strlen(HEADER_END));
+	if (header_end)
+		len = (size_t)(header_end - read->data) + strlen(HEADER_END);
+	if (keel_buffer_append(&state->job.call.reply, read->data, len))
+		return LINK_READ_MORE + ENOMEM;
+	return header_end ? LINK_READ_ENDED : LINK_READ_MORE;
 }
 
-/* Fills out to about size bytes. Returns an enum link_read_end; or -EAGAIN or -EINPROGRESS, by the read's mode. */
-static int part_read(struct mail_read *read, size_t size, struct keel_buffer *out)
+/* Fills the reply to about size bytes. Returns an enum link_read_end; or -EAGAIN or -EINPROGRESS, by the read's mode. */
+static int part_read(struct front_read_call *state, struct mail_read *read, size_t size)
 {
 	int end = LINK_READ_MORE;
 
-	while (end == LINK_READ_MORE && out->len < size) {
+	while (end == LINK_READ_MORE && state->job.call.reply.len < size) {
 		if (mail_read_next(read) == MAIL_PENDING)
 			return -EINPROGRESS;
 		if (read->call.nowait && read->call.error == -EAGAIN)
 			return -EAGAIN;
-		end = chunk_append(read, out);
+		end = chunk_append(state, read);
 	}
 	return end;
 }
@@ -65,10 +77,13 @@ static bool other_append(struct front_read_call *state, uint64_t lsn, bool is_no
 	const size_t used = call->reply.len;
 	size_t start;
 
-	if (used >= OTHERS_MAX || mail_read_open(first->call.mail, &read) != MAIL_DONE)
+	if (used >= OTHERS_MAX || state->source_bytes >= AHEAD_SOURCE_BYTES)
+		return false;
+	read.wants_header = first->wants_header;
+	if (mail_read_open(first->call.mail, &read) != MAIL_DONE)
 		return false;
 	start = message_begin(call, &read);
-	if (part_read(&read, OTHERS_MAX, &call->reply) != LINK_READ_ENDED) {
+	if (part_read(state, &read, OTHERS_MAX) != LINK_READ_ENDED) {
 		call->reply.len = used;
 		return false;
 	}
@@ -119,7 +134,7 @@ static int read_advance(struct front_read_call *state, struct mail *mail, bool i
 		state->data_start = message_begin(call, read);
 	mode_set(state, is_on_loop);
 	if (end == LINK_READ_MORE)
-		end = part_read(read, state->opens ? FIRST_PART_SIZE : LATER_PART_SIZE, &call->reply);
+		end = part_read(state, read, PART_SIZE);
 	if (end == -EAGAIN && call->reply.len > state->data_start)
 		end = LINK_READ_MORE;
 	if (end < 0 || !state->opens)
@@ -172,7 +187,7 @@ static void read_resume(struct mail_call *request)
 	int64_t result = hold->is_open ? 0 : -ECANCELED;
 
 	if (request->op == MAIL_OP_READ_NEXT)
-		state->end = chunk_append(&hold->request.read, &job->call.reply);
+		state->end = chunk_append(state, &hold->request.read);
 	else if (request->error)
 		result = request->error;
 	if (result) {
@@ -195,7 +210,7 @@ static int64_t read_start(struct front_read_call *state, struct front_hold *hold
 	hold->call = &state->job.call;
 	/* A buffer that grows copies its content. */
 	if (!state->opens || state->ahead_count >= MANY_OTHERS)
-		keel_buffer_reserve(&state->job.call.reply, LATER_PART_SIZE);
+		keel_buffer_reserve(&state->job.call.reply, state->opens ? OTHERS_MAX : PART_SIZE);
 	return read_continue(state);
 }
 
@@ -206,12 +221,13 @@ FRONT_HANDLER(read_open)
 	struct need need = { &account, &mailbox, .rights = SHARE_READ };
 	uint64_t number = 0, lsn = 0;
 	struct front_hold *hold;
-	bool is_nowait = false;
+	bool is_nowait = false, wants_header = false;
 	int64_t result;
 	int ret;
 
 	codec_u64(&call->in, &number);
 	codec_bool(&call->in, &is_nowait);
+	codec_bool(&call->in, &wants_header);
 	codec_id(&call->in, &account);
 	codec_id(&call->in, &mailbox);
 	codec_u64(&call->in, &lsn);
@@ -227,6 +243,7 @@ FRONT_HANDLER(read_open)
 	hold->request.read = (struct mail_read){ .account = &hold->account,
 						 .mailbox = mailbox,
 						 .lsn = lsn,
+						 .wants_header = wants_header,
 						 .ahead = state->ahead,
 						 .n_ahead = state->ahead_count,
 						 .others = &state->others };

@@ -332,7 +332,8 @@ static bool begin_message(struct pop3_server *p, struct keel_buffer *out)
 	p->read = (struct mail_read){ .call = { .box = p->c.loop->box, .done = read_done },
 				      .account = &p->login.account,
 				      .mailbox = p->messages[index].mailbox,
-				      .lsn = p->messages[index].lsn };
+				      .lsn = p->messages[index].lsn,
+				      .wants_header = top == 0 };
 	if (mail_read_open(p->c.loop->node->mail, &p->read) == MAIL_PENDING) {
 		connection_hold(&p->c);
 		return true;

@@ -51,6 +51,6 @@ struct remote_watch *remote_watch_find(const struct store_account *account);
 void remote_maildrop_open(const struct store_account *account);
 void remote_maildrop_close(const struct store_account *account);
 /* ahead_keep() */
-void remote_watch_keep(struct remote_watch *watch, struct keel_buffer *messages);
+void remote_watch_keep(struct remote_watch *watch, struct ahead_batch *batch, size_t offset);
 
 #endif

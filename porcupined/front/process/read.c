@@ -12,8 +12,11 @@ typedef int read_finish_fn(struct mail_read *request, int64_t result, struct kee
 struct remote_read {
 	read_finish_fn *finish; /* of the call in progress */
 	uint64_t number;
-	struct keel_buffer texts, data;
-	bool is_given;
+	struct keel_buffer texts;
+	struct ahead_batch *batch; /* a reference: has the first part */
+	struct keel_buffer part;   /* a later one */
+	const uint8_t *data;       /* the bytes of either that the caller has yet to get */
+	size_t len;
 	int64_t end; /* see enum link_read_end. The core has a hold while it is LINK_READ_MORE */
 };
 
@@ -24,10 +27,11 @@ void remote_read_close(struct mail *mail, struct mail_read *request)
 	if (read->end == LINK_READ_MORE)
 		core_release(LINK_HOLD_CLOSE, read->number);
 	keel_buffer_free(&read->texts);
-	keel_buffer_free(&read->data);
+	ahead_batch_put(&read->batch);
+	keel_buffer_free(&read->part);
 }
 
-/* Copies the envelope and the first bytes. */
+/* Copies the envelope, which outlasts the batch. */
 static int read_fill(struct mail_read *request, const struct mail_read *first)
 {
 	struct remote_read *read = request->reader;
@@ -35,9 +39,10 @@ static int read_fill(struct mail_read *request, const struct mail_read *first)
 
 	keel_buffer_append(&read->texts, first->return_path, size);
 	keel_buffer_append(&read->texts, first->delivered_to, strlen(first->delivered_to) + 1);
-	keel_buffer_append(&read->data, first->data, first->len);
-	if (read->texts.failed || read->data.failed)
+	if (read->texts.failed)
 		return -ENOMEM;
+	read->data = first->data;
+	read->len = first->len;
 	request->body = first->body;
 	request->return_path = (const char *)read->texts.data;
 	request->delivered_to = request->return_path + size;
@@ -57,18 +62,21 @@ static struct remote_watch *read_watch(const struct mail_read *request)
 static int reply_take(struct mail_read *request, struct keel_buffer *reply)
 {
 	struct codec c = codec_reader(reply->data, reply->len, NULL);
-	const struct remote_read *read = request->reader;
+	struct remote_read *read = request->reader;
 	struct remote_watch *watch = read_watch(request);
 	struct mail_read first = { 0 };
-	int ret;
+	const size_t len = reply->len;
+	size_t offset = 0; /* of the first complete message */
 
+	read->batch = ahead_batch_new(reply, request->wants_header);
+	if (!read->batch)
+		return -ENOMEM;
 	request_code_whole(&c, &first);
-	ret = read_fill(request, &first);
 	if (read->end != LINK_READ_ENDED)
-		keel_buffer_drop(reply, reply->len - keel_cursor_left(&c.in));
-	if (watch && reply->len)
-		remote_watch_keep(watch, reply);
-	return ret;
+		offset = len - keel_cursor_left(&c.in);
+	if (watch && offset < len)
+		remote_watch_keep(watch, read->batch, offset);
+	return read_fill(request, &first);
 }
 
 static int open_finish(struct mail_read *request, int64_t result, struct keel_buffer *reply)
@@ -87,12 +95,11 @@ static int posted_finish(struct mail_call *call, int64_t result, struct codec *r
 {
 	struct mail_read *request = KEEL_CONTAINER_OF(call, struct mail_read, call);
 	const struct remote_read *read = request->reader;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer copy = { 0 };
-	const size_t len = result < 0 ? 0 : keel_cursor_left(&reply->in);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
 
-	if (len && keel_buffer_append(&copy, keel_cursor_take(&reply->in, len), len))
-		result = -ENOMEM;
-	return read->finish(request, result, &copy);
+	if (result >= 0)
+		payload = core_reply_take();
+	return read->finish(request, result, &payload);
 }
 
 /* As remote_call_run(), but finish() may keep the memory of the reply, which spares it a copy. */
@@ -113,12 +120,15 @@ static int read_ask(struct mail_read *request, enum link_request kind, struct ke
 /* Returns -EINPROGRESS if the message is not at hand. */
 static int open_ahead(struct remote_watch *watch, struct mail_read *request, struct mail_part *plan)
 {
-	struct mail_read whole = { .lsn = request->lsn };
+	struct mail_read whole = { .lsn = request->lsn, .wants_header = request->wants_header };
+	struct remote_read *read = request->reader;
 	int ret = -EINPROGRESS;
 
 	pthread_mutex_lock(&watch->lock);
-	if (ahead_use(&watch->ahead, &watch->mirror, mail_now(), &whole, plan))
+	if (ahead_use(&watch->ahead, &watch->mirror, mail_now(), &whole, plan)) {
+		read->batch = ahead_batch_get(watch->ahead.batch);
 		ret = read_fill(request, &whole);
+	}
 	pthread_mutex_unlock(&watch->lock);
 	if (ret == -ENOMEM)
 		remote_read_close(request->call.mail, request);
@@ -144,6 +154,7 @@ int remote_read_open(struct mail_read *request)
 	read->number = core_number();
 	codec_u64(&c, &read->number);
 	codec_bool(&c, &request->call.nowait);
+	codec_bool(&c, &request->wants_header);
 	codec_id(&c, &account);
 	codec_id(&c, &request->mailbox);
 	codec_u64(&c, &request->lsn);
@@ -156,25 +167,27 @@ static int part_give(struct mail_read *request)
 {
 	struct remote_read *read = request->reader;
 
-	if (read->is_given || !read->data.len)
+	if (!read->len)
 		return read->end > LINK_READ_MORE ? (int)(LINK_READ_MORE - read->end) : 0;
-	read->is_given = true;
-	request->data = read->data.data;
-	request->len = read->data.len;
+	request->data = read->data;
+	request->len = read->len;
+	read->len = 0;
 	return 0;
 }
 
 static int next_finish(struct mail_read *request, int64_t result, struct keel_buffer *reply)
 {
 	struct remote_read *read = request->reader;
-	const struct keel_buffer given = read->data;
+	const struct keel_buffer given = read->part;
 
 	if (result < 0)
 		return (int)result;
 	keel_assert(reply->len || result != LINK_READ_MORE);
 	read->end = result;
-	read->is_given = false;
-	read->data = *reply;
+	ahead_batch_put(&read->batch);
+	read->part = *reply;
+	read->data = reply->data;
+	read->len = reply->len;
 	*reply = given;
 	return part_give(request);
 }
@@ -184,7 +197,7 @@ int remote_read_next(struct mail_read *request)
 	struct remote_read *read = request->reader;
 	struct keel_buffer frame = { 0 };
 
-	if (read->end != LINK_READ_MORE || (read->data.len && !read->is_given))
+	if (read->end != LINK_READ_MORE || read->len)
 		return part_give(request);
 	keel_buffer_le64(&frame, read->number);
 	keel_buffer_putc(&frame, request->call.nowait);

@@ -37,7 +37,7 @@ static void watch_free(struct remote_watch *watch)
 		LIST_REMOVE(watch, link);
 	pthread_mutex_unlock(&lock);
 	mirror_exit(&watch->mirror);
-	keel_buffer_free(&watch->ahead.messages);
+	ahead_batch_put(&watch->ahead.batch);
 	pthread_mutex_destroy(&watch->lock);
 	free(watch);
 }
@@ -115,14 +115,14 @@ void remote_maildrop_close(const struct store_account *account)
 		watch_free(watch);
 }
 
-void remote_watch_keep(struct remote_watch *watch, struct keel_buffer *messages)
+void remote_watch_keep(struct remote_watch *watch, struct ahead_batch *batch, size_t offset)
 {
 	pthread_mutex_lock(&lock);
 	if (!watch->is_listed)
 		LIST_INSERT_HEAD(&reading, watch, link);
 	watch->is_listed = true;
 	pthread_mutex_lock(&watch->lock);
-	ahead_keep(&watch->ahead, messages, mail_now());
+	ahead_keep(&watch->ahead, batch, offset, mail_now());
 	pthread_mutex_unlock(&watch->lock);
 	pthread_mutex_unlock(&lock);
 }
@@ -131,7 +131,7 @@ static void watch_trim(struct remote_watch *watch, uint64_t now)
 {
 	pthread_mutex_lock(&watch->lock);
 	if (now > watch->ahead.read_time + AHEAD_IDLE_MS) {
-		keel_buffer_free(&watch->ahead.messages);
+		ahead_batch_put(&watch->ahead.batch);
 		LIST_REMOVE(watch, link);
 		watch->is_listed = false;
 	}

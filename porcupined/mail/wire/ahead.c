@@ -1,20 +1,54 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/mail/wire/ahead.h"
 
-#define AHEAD_BYTES (256u << 10)
+#include <stdlib.h>
+
+#include "tools/lib/keel/cleanup.h"
+
+#define AHEAD_BYTES (384u << 10)
 #define RUN_STEP_MAX 4 /* messages by which a read may advance and still count as in order */
+
+struct ahead_batch *ahead_batch_new(struct keel_buffer *messages, bool has_only_headers)
+{
+	struct ahead_batch *batch = malloc(sizeof(*batch));
+
+	if (!batch)
+		return NULL;
+	*batch = (struct ahead_batch){ .references = 1, .has_only_headers = has_only_headers, .messages = *messages };
+	*messages = (struct keel_buffer){ 0 };
+	return batch;
+}
+
+struct ahead_batch *ahead_batch_get(struct ahead_batch *batch)
+{
+	batch->references++;
+	return batch;
+}
+
+void ahead_batch_put(struct ahead_batch **batch)
+{
+	struct ahead_batch *taken = keel_take(*batch);
+
+	if (!taken || --taken->references)
+		return;
+	keel_buffer_free(&taken->messages);
+	free(taken);
+}
 
 static bool ahead_take(struct ahead *ahead, struct mail_read *out)
 {
+	const struct ahead_batch *batch = ahead->batch;
 	struct mail_read whole = *out;
 	size_t offset = 0;
 	struct codec c;
 
-	if (!ahead->messages.len)
+	if (!batch)
 		return false;
-	c = codec_reader(ahead->messages.data + ahead->offset, ahead->messages.len - ahead->offset, NULL);
+	if (batch->has_only_headers && !out->wants_header)
+		return false;
+	c = codec_reader(batch->messages.data + ahead->offset, batch->messages.len - ahead->offset, NULL);
 	for (whole.lsn = 0; codec_more(&c) && whole.lsn < out->lsn;) {
-		offset = ahead->messages.len - keel_cursor_left(&c.in);
+		offset = batch->messages.len - keel_cursor_left(&c.in);
 		request_code_whole(&c, &whole);
 	}
 	if (!codec_ok(&c) || whole.lsn != out->lsn)
@@ -27,15 +61,13 @@ static bool ahead_take(struct ahead *ahead, struct mail_read *out)
 
 /* The number of messages doubles with the length of the run, so that at most half of the work is wasted. */
 static void ahead_plan(const struct ahead *ahead, const struct mirror *mirror, const struct mirror_row *row,
-		       struct mail_part *part)
+		       uint64_t bytes_left, struct mail_part *part)
 {
-	uint64_t bytes = 0;
-
 	while (part->n_ahead < ahead->run && part->n_ahead < PART_AHEAD_MAX) {
 		row = mirror_next(mirror, row);
-		if (!row || row->size > AHEAD_BYTES - bytes)
+		if (!row || row->size > bytes_left)
 			return;
-		bytes += row->size;
+		bytes_left -= row->size;
 		part->ahead[part->n_ahead++] = row->lsn;
 	}
 }
@@ -68,18 +100,14 @@ bool ahead_use(struct ahead *ahead, const struct mirror *mirror, uint64_t now, s
 		return true;
 	/* The first read of the message has fetched its successors. */
 	if (!is_repeated)
-		ahead_plan(ahead, mirror, row, part);
+		ahead_plan(ahead, mirror, row, whole->wants_header ? AHEAD_SOURCE_BYTES : AHEAD_BYTES, part);
 	return false;
 }
 
-void ahead_keep(struct ahead *ahead, struct keel_buffer *messages, uint64_t now)
+void ahead_keep(struct ahead *ahead, struct ahead_batch *batch, size_t offset, uint64_t now)
 {
-	const struct keel_buffer previous = ahead->messages;
-
-	if (!messages->len || messages->failed)
-		return;
-	ahead->messages = *messages;
-	*messages = previous;
-	ahead->offset = 0;
+	ahead_batch_put(&ahead->batch);
+	ahead->batch = ahead_batch_get(batch);
+	ahead->offset = offset;
 	ahead->read_time = now;
 }

@@ -70,10 +70,13 @@ static int begin(struct imap_content *c)
 		ret = imap_content_detail(c);
 		if (ret)
 			return ret;
-		if (c->read + c->message.size > IMAP_ATTEMPT_READ)
+		if (c->read + c->message.size > imap_content_attempt_max(c))
 			return -EAGAIN;
 	}
-	ret = c->backend->read(c->arg, &c->message);
+	if (c->only_headers && c->backend->read_header)
+		ret = c->backend->read_header(c->arg, &c->message);
+	else
+		ret = c->backend->read(c->arg, &c->message);
 	c->reading = !ret;
 	c->at = 0;
 	c->read += LOOKUP_COST;

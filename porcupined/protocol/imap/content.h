@@ -29,10 +29,12 @@ struct imap_content {
 	uint64_t at;          /* offset of what the backend gives next */
 	const uint8_t *chunk; /* what it gave and nobody has taken */
 	size_t left;
-	uint64_t read;               /* octets that the backend gave, for who counts them */
-	uint64_t worked;             /* since the last yield */
-	bool attempting;             /* read must stay below IMAP_ATTEMPT_READ: a longer message gives -EAGAIN */
-	int error;                   /* what was said of the message may be wrong */
+	uint64_t read;     /* octets that the backend gave, for who counts them */
+	uint64_t worked;   /* since the last yield */
+	bool attempting;   /* read must stay below imap_content_attempt_max(): a longer message gives -EAGAIN */
+	bool only_copies;  /* the command parses nothing, and the backend has a copy_slice */
+	bool only_headers; /* the command needs no byte of any body */
+	int error;         /* what was said of the message may be wrong */
 	struct message_grams *grams; /* during imap_match_collect() */
 	bool damaged;                /* a sort key or its place in a thread is unknown */
 };
@@ -49,6 +51,11 @@ int imap_content_structure(struct imap_content *c);
 int imap_content_seek(struct imap_content *c, uint64_t offset);
 /* The next octets, at most 'most', borrowed until the next call; 0: the end; or -errno. */
 ssize_t imap_content_next(struct imap_content *c, uint64_t most, const uint8_t **data);
+
+static inline uint64_t imap_content_attempt_max(const struct imap_content *c)
+{
+	return c->only_copies ? c->backend->copy_slice : IMAP_ATTEMPT_READ;
+}
 
 /* Counts work, in octets, and now and then lets other accounts run. 0 or -errno. */
 static inline int imap_content_work(struct imap_content *c, uint64_t cost)

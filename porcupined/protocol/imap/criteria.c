@@ -344,5 +344,9 @@ int imap_criteria_prepare(struct imap_session *s, struct imap_criteria *q)
 		if (key[i].hint && (key[i].kind != IMAP_KEY_HEADER || !key_is_common(&key[i])))
 			q->needs_uncached = true;
 	}
+	q->content.only_headers = true;
+	for (size_t i = 0; i < q->keys.len / sizeof(*key); i++)
+		if (level_of(&key[i]) == LEVEL_MESSAGE)
+			q->content.only_headers = false;
 	return q->hints.question.failed ? q->hints.question.failed : sets_choose(s, q);
 }

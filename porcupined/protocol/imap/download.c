@@ -17,7 +17,7 @@ void imap_download_pause(struct imap_session *s, struct imap_fetching *f)
 {
 	struct download download;
 
-	if (!f->expects_piece)
+	if (!f->expects_piece || f->content.only_headers)
 		return;
 	download = (struct download){ .content = f->content, .part = f->part };
 	/* Without memory, the next piece starts from the beginning. */
@@ -31,12 +31,13 @@ void imap_download_pause(struct imap_session *s, struct imap_fetching *f)
 
 bool imap_download_resume(struct imap_session *s, struct imap_fetching *f, const struct imap_message *message)
 {
-	const struct download *download = download_find(s);
+	struct download *download = download_find(s);
 
 	if (!download || download->content.message.key != message->key) {
 		imap_download_end(s);
 		return false;
 	}
+	download->content.only_copies = f->content.only_copies;
 	f->content = download->content;
 	f->content.read = 0;
 	f->content.attempting = s->attempting;

@@ -84,7 +84,9 @@ static void begin(struct imap_session *s, struct imap_fetching *f, struct imap_e
 
 static bool is_full(const struct imap_session *s, const struct imap_fetching *f, const struct keel_buffer *out)
 {
-	return out->len >= s->full || f->content.read >= (s->attempting ? IMAP_ATTEMPT_READ : IMAP_SLICE_READ);
+	const uint64_t read_max = s->attempting ? imap_content_attempt_max(&f->content) : IMAP_SLICE_READ;
+
+	return out->len >= s->full || f->content.read >= read_max;
 }
 
 /* 0: the message is answered; 1: the slice is full; -errno. */
@@ -219,6 +221,27 @@ static bool fetch_fits_attempt(const struct imap_session *s, const struct imap_f
 	return !f->vanished && !s->download.len && imap_attempt_fits(s);
 }
 
+/* Finds how much of each message the attributes need, and whether they parse it. */
+static void needs_find(const struct imap_session *s, struct imap_fetching *f)
+{
+	const struct imap_attribute *a = (const void *)f->attributes.data;
+	bool needs_body = false, parses = false;
+
+	for (size_t i = 0; i < f->attributes.len / sizeof(*a); i++) {
+		const bool is_top_section = a[i].kind == IMAP_ATTRIBUTE_SECTION && !a[i].levels;
+		const bool is_header = is_top_section && a[i].text == IMAP_SECTION_HEADER;
+
+		if (a[i].kind < IMAP_ATTRIBUTE_ENVELOPE)
+			continue;
+		needs_body |= !is_header && a[i].kind != IMAP_ATTRIBUTE_ENVELOPE;
+		parses |= !is_top_section || a[i].text != IMAP_SECTION_ALL;
+	}
+	f->content.only_headers = !needs_body;
+	/* Compression takes much longer than copying. */
+	if (s->backend->copy_slice && !s->compressed)
+		f->content.only_copies = needs_body && !parses;
+}
+
 static int prepare(struct imap_session *s, struct imap_cursor *c, struct keel_buffer *out)
 {
 	struct imap_fetching *f;
@@ -253,6 +276,7 @@ static int prepare(struct imap_session *s, struct imap_cursor *c, struct keel_bu
 		f->tells_uid |= a[i].kind == IMAP_ATTRIBUTE_UID;
 		f->tells_modseq |= a[i].kind == IMAP_ATTRIBUTE_MODSEQ;
 	}
+	needs_find(s, f);
 	s->condstore |= f->tells_modseq;
 	leave_unchanged(s, f->changed_since);
 	s->next = imap_chosen_next(&s->chosen, 0);
@@ -298,6 +322,12 @@ IMAP_HANDLER(imap_fetch)
 	f = s->fetching;
 	f->content.read = 0;
 	f->content.attempting = s->attempting;
+	if (f->content.only_copies) {
+		s->full = out->len + s->backend->copy_slice;
+		/* A buffer that grows copies its content. */
+		if (s->begun && !s->attempting)
+			keel_buffer_reserve(out, s->backend->copy_slice);
+	}
 	while (s->next < n && !is_full(s, f, out)) {
 		struct imap_entry *one = &e[s->next];
 		int ret;

@@ -250,18 +250,16 @@ static void work_done(struct keel_worker_job *job)
 {
 	struct imap_server *p = KEEL_CONTAINER_OF(job, struct imap_server, job);
 	struct keel_buffer *out = connection_answer(&p->c);
+	const struct keel_buffer empty = *out;
 
-	if (p->out.failed)
-		out->failed = p->out.failed;
-	else if (p->out.len)
-		keel_buffer_append(out, p->out.data, p->out.len);
-	p->flush = p->out.len;
+	/* The two buffers change owners, so the answer is not copied. */
+	*out = p->out;
+	p->out = empty;
+	if (p->out.cap > OUT_KEPT)
+		keel_buffer_free(&p->out);
+	p->flush = out->len;
 	p->changed = true;
 	p->sealed = out->len;
-	if (p->out.cap > OUT_KEPT || p->out.failed)
-		keel_buffer_free(&p->out);
-	else
-		keel_buffer_clear(&p->out);
 	if (connection_drop(&p->c)) {
 		count_refusals(p);
 		connection_resume(&p->c);

@@ -12,6 +12,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
+#define COPY_SLICE (384u << 10) /* with what a slice may pass it by, this fits a buffer of 512 KiB */
 /* Octets for each message while a mailbox is opened. */
 #define OPEN_COST (2 * sizeof(struct store_message) + sizeof(struct imap_message) + sizeof(struct mirror_row))
 
@@ -443,6 +444,8 @@ const struct imap_backend mailstore_backend = {
 	.expunge = expunge,
 	.copy = mailstore_copy,
 	.read = mailstore_read,
+	.read_header = mailstore_read_header,
+	.copy_slice = COPY_SLICE,
 	.next = mailstore_read_next,
 	.read_end = mailstore_read_end,
 	.cache_get = mailstore_cache_get,

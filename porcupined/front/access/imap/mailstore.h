@@ -109,8 +109,9 @@ static inline struct store_keyword_set mailstore_keyword_set(const struct imap_f
 	return set;
 }
 
-/* mailstore_read.c: the backend's read(), next() and read_end(). */
+/* mailstore_read.c: the backend's read(), read_header(), next() and read_end(). */
 int mailstore_read(void *arg, const struct imap_message *message);
+int mailstore_read_header(void *arg, const struct imap_message *message);
 ssize_t mailstore_read_next(void *arg, const uint8_t **data);
 void mailstore_read_end(void *arg);
 /* Clears nowait, and closes a message that was opened for the attempt in vain. */

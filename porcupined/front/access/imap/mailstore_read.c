@@ -38,13 +38,15 @@ static void open_done(struct mail_call *call)
 	m->opened(m);
 }
 
-static int open_start(struct mailstore *m, uint64_t lsn)
+static int open_start(struct mailstore *m, uint64_t lsn, bool wants_header)
 {
 	/* The next attempt starts the message anew, so waiting for a second open of it would never end. */
 	const bool is_repeated = m->opening != MAILSTORE_OPENING_NONE && m->read.lsn == lsn;
 
 	mailstore_read_end(m);
-	m->read = (struct mail_read){ .account = m->open, .mailbox = m->watch.mailbox, .lsn = lsn };
+	m->read = (struct mail_read){
+		.account = m->open, .mailbox = m->watch.mailbox, .lsn = lsn, .wants_header = wants_header
+	};
 	if (m->nowait && !is_repeated)
 		m->read.call = (struct mail_call){ .box = m->box, .done = open_done };
 	else
@@ -55,18 +57,18 @@ static int open_start(struct mailstore *m, uint64_t lsn)
 	return -EAGAIN;
 }
 
-int mailstore_read(void *arg, const struct imap_message *message)
+static int message_open(struct mailstore *m, uint64_t lsn, bool wants_header)
 {
-	struct mailstore *m = arg;
+	const bool is_same = m->read.lsn == lsn && m->read.wants_header == wants_header;
 	int ret;
 
 	if (m->opening == MAILSTORE_OPENING_PENDING)
 		return -EAGAIN;
-	if (m->opening == MAILSTORE_OPENING_ENDED && m->read.lsn == message->key) {
+	if (m->opening == MAILSTORE_OPENING_ENDED && is_same) {
 		m->opening = MAILSTORE_OPENING_USED;
 		ret = m->read.call.error;
 	} else {
-		ret = open_start(m, message->key);
+		ret = open_start(m, lsn, wants_header);
 	}
 	if (ret)
 		return ret;
@@ -76,6 +78,16 @@ int mailstore_read(void *arg, const struct imap_message *message)
 	if (m->front.failed)
 		mailstore_read_end(m);
 	return m->front.failed;
+}
+
+int mailstore_read(void *arg, const struct imap_message *message)
+{
+	return message_open(arg, message->key, false);
+}
+
+int mailstore_read_header(void *arg, const struct imap_message *message)
+{
+	return message_open(arg, message->key, true);
 }
 
 ssize_t mailstore_read_next(void *arg, const uint8_t **data)

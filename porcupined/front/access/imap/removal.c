@@ -75,7 +75,8 @@ static int removal_read_message(struct removal *removal, const struct store_mess
 	KEEL_CLEANUP(mail_read_close)
 	struct mail_read read = { .account = removal->request->account,
 				  .mailbox = message->mailbox,
-				  .lsn = message->lsn };
+				  .lsn = message->lsn,
+				  .wants_header = true };
 	struct removed row = { .message = *message, .index = index };
 
 	if (mail_read_open(removal->mail, &read) != MAIL_DONE || mail_read_next(&read) != MAIL_DONE)
