@@ -57,7 +57,7 @@ static int list_try(struct aim *aim)
 	return list.call.error;
 }
 
-/* The detail is "COMMAND:FLAGS:KEY". */
+/* The detail is "COMMAND:FLAGS:KEY". For a delivery, a KEY of "@NAME" names the mailbox. */
 static int command_try(struct aim *aim)
 {
 	KEEL_CLEANUP(mail_body_close) struct mail_body body = { 0 };
@@ -86,6 +86,9 @@ static int command_try(struct aim *aim)
 		submit.deliveries = &delivery;
 		submit.n_deliveries = 1;
 		submit.n_messages = 0;
+		submit.name = *edit.property.key == '@' ? edit.property.key + 1 : NULL;
+		if (submit.name)
+			submit.n_properties = 0;
 	}
 	mail_submit(core_mail(), &submit);
 	return submit.call.error;

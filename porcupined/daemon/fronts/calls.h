@@ -36,8 +36,16 @@ struct front_mail_call {
 	struct front_hold *watch;       /* a reference, or NULL */
 	struct keel_buffer unconfirmed; /* buckets.c */
 	bool has_true_messages;         /* their records are the core's */
+	bool is_append;                 /* of a user */
 	bool shows_flags;               /* of the account that it looks up */
 };
+
+/*
+ * appends.c: both find the mailbox of an APPEND and check the quota. If the first returns false on the loop, the second is
+ * due on a worker; it returns 0 or -errno.
+ */
+bool front_append_try(struct front_mail_call *state);
+int front_append_prepare(struct front_mail_call *state);
 
 /* bodies.c: moves the body of a command, with its last piece, to the call. Returns 0 or -errno. */
 int front_body_take(struct front_mail_call *state);

@@ -43,6 +43,8 @@ static int result_encode(struct front_mail_call *state)
 		ret = list_conclude(state->job.call.front, &request->list);
 	if (!ret) {
 		front_buckets_note(state->job.call.front, request);
+		if (state->is_append && *request->submit.name)
+			codec_u32(&state->job.call.out, &request->submit.uid);
 		request_code_result(&state->job.call.out, request);
 	}
 	if (!request->call.error && request->call.op == MAIL_OP_LIST && request->list.kind == MAIL_LIST_MESSAGES)
@@ -123,6 +125,8 @@ static int64_t command_run(struct front_job_call *job)
 	const bool looks_up = submit->command == MAIL_UPDATE && !state->has_true_messages;
 
 	submit->call.error = front_buckets_confirm(state);
+	if (!submit->call.error && state->is_append)
+		submit->call.error = front_append_prepare(state);
 	if (!submit->call.error && looks_up)
 		submit->call.error = messages_complete(job->node->mail, submit);
 	if (!submit->call.error)
@@ -156,10 +160,12 @@ static int64_t call_run(struct front_mail_call *state, const struct need *need)
 	union mail_request *request = &state->request;
 	const struct mail_call asked = request->call;
 	const bool is_nowait = state->head.is_nowait, is_gated = is_nowait && !need->is_about_keywords;
-	const bool needs_worker = call_needs_worker(state, need);
+	bool needs_worker = call_needs_worker(state, need);
 	enum mail_outcome outcome;
 
 	request->call = (struct mail_call){ .synced = asked.synced, .timeout_ms = asked.timeout_ms, .error = -EAGAIN };
+	if (state->is_append && !needs_worker)
+		needs_worker = !front_append_try(state);
 	if (needs_worker) {
 		state->job.finish = command_finish;
 		return front_job_start(&state->job, request->submit.account, command_run);
@@ -299,6 +305,7 @@ static int64_t call_permit(struct front_mail_call *state, struct need *need)
 		deliveries_address(submit, &node->queue, false);
 	if (!need->account)
 		return 0;
+	state->is_append = submit && (submit->command == MAIL_DELIVER || submit->command == MAIL_APPEND);
 	return submit && !appends_fit(submit, node) ? -EFBIG : account_permit(state, need);
 }
 

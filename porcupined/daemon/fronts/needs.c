@@ -109,6 +109,8 @@ static const char *append_need(const struct mail_submit *submit, struct need *ne
 		return "a delivery that is not an APPEND";
 	need->mailbox = submit->deliveries->mailbox;
 	need->rights = SHARE_INSERT;
+	/* The name replaces the mailbox whose rights are checked. */
+	need->is_own = *submit->name;
 	left = submit->body->size;
 	for (size_t i = 0; i < submit->n_deliveries; i++) {
 		if (!delivery_is_appended(&submit->deliveries[i], need->mailbox))

@@ -141,6 +141,8 @@ static int call_finish(struct mail_call *call, int64_t result, struct codec *rep
 		return ret;
 	if (call->op == MAIL_OP_LIST && rows_are_visited(request->list.kind))
 		return list_visit(&request->list, reply);
+	if (call->op == MAIL_OP_SUBMIT && request->submit.n_deliveries && request->submit.name)
+		codec_u32(reply, &request->submit.uid);
 	ret = request_code_result(reply, request);
 	if (!ret && call->op == MAIL_OP_LIST && request->list.kind == MAIL_LIST_MESSAGES)
 		messages_mirror(&request->list);

@@ -163,6 +163,17 @@ void imap_append_data(struct imap_session *s, const uint8_t *data, size_t n)
 	}
 }
 
+static bool flags_have_keyword(const struct keel_buffer *lists)
+{
+	for (size_t i = 1; i < lists->len; i++) {
+		const bool begins_flag = lists->data[i - 1] == '(' || lists->data[i - 1] == ' ';
+
+		if (begins_flag && lists->data[i] != '\\' && lists->data[i] != ')')
+			return true;
+	}
+	return false;
+}
+
 /* Appends a struct imap_new_message for each head. */
 static int messages_describe(struct imap_session *s, const struct imap_mailbox *to, struct keel_buffer *messages,
 			     struct keel_buffer *out)
@@ -172,7 +183,7 @@ static int messages_describe(struct imap_session *s, const struct imap_mailbox *
 	const bool keywords_differ = to->owner || s->view.shared;
 	int ret = 0;
 
-	if (s->state != IMAP_STATE_SELECTED && !keywords_differ)
+	if (s->state != IMAP_STATE_SELECTED && !keywords_differ && flags_have_keyword(&a->flags))
 		ret = imap_keywords_load(s);
 	for (size_t i = 0, at = 0; !ret && i < a->heads.len / sizeof(*head); at += head[i++].flags_len) {
 		struct imap_new_message message = { head[i].size, head[i].date, head[i].dated };
@@ -193,11 +204,14 @@ static int messages_describe(struct imap_session *s, const struct imap_mailbox *
 }
 
 /* "APPENDUID uidvalidity uids" (RFC 4315 3) */
-static void code_append(const struct imap_append *a, const uint32_t *uids, size_t n, struct keel_buffer *code)
+static void code_append(const struct imap_session *s, const uint32_t *uids, size_t n, struct keel_buffer *code)
 {
+	uint32_t uidvalidity = s->append->uidvalidity;
 	struct imap_run run = { 0 };
 
-	keel_buffer_printf(code, "APPENDUID %u ", a->uidvalidity);
+	if (!uidvalidity)
+		uidvalidity = s->backend->stored_uidvalidity(s->arg);
+	keel_buffer_printf(code, "APPENDUID %u ", uidvalidity);
 	for (size_t i = 0; i < n; i++)
 		imap_run_add(&run, uids[i], code);
 	imap_run_add(&run, 0, code);
@@ -210,7 +224,7 @@ static int message_resume(struct imap_session *s, struct keel_buffer *code)
 	const int ret = s->backend->result(s->arg, &stored, 1, NULL);
 
 	if (!ret)
-		code_append(s->append, &stored.uid, 1, code);
+		code_append(s, &stored.uid, 1, code);
 	return ret;
 }
 
@@ -235,10 +249,22 @@ static int messages_store(struct imap_session *s, const struct imap_mailbox *to,
 					     n, uids);
 	/* RFC 4315 3: the UIDs of a mailbox are only for users who may read it. */
 	if (!ret && (imap_mailbox_rights(to) & IMAP_RIGHT_READ))
-		code_append(s->append, uids, n, code);
+		code_append(s, uids, n, code);
 	keel_buffer_free(&messages);
 	keel_buffer_free(&memory);
 	return ret;
+}
+
+/* Returns false if the command has ended. A keyword is allocated only for a mailbox that is known to exist. */
+static bool target_find(struct imap_session *s, struct imap_mailbox *to, struct keel_buffer *out)
+{
+	const struct imap_append *a = s->append;
+
+	if (!s->backend->stored_uidvalidity || imap_name_is_shared(s, a->name) || flags_have_keyword(&a->flags))
+		return imap_require(s, a->name, IMAP_RIGHT_INSERT, IMAP_REASON_TRY_CREATE, to, out);
+	*to = (struct imap_mailbox){ 0 };
+	memcpy(to->name, a->name, sizeof(to->name));
+	return true;
 }
 
 static void store(struct imap_session *s, struct keel_buffer *out)
@@ -249,7 +275,7 @@ static void store(struct imap_session *s, struct keel_buffer *out)
 
 	if (s->submitted)
 		ret = message_resume(s, &code);
-	else if (imap_require(s, s->append->name, IMAP_RIGHT_INSERT, IMAP_REASON_TRY_CREATE, &to, out))
+	else if (target_find(s, &to, out))
 		ret = messages_store(s, &to, &code, out);
 	else
 		return;

@@ -457,6 +457,7 @@ const struct imap_backend mailstore_backend = {
 	.body_data = mailstore_body_data,
 	.body_drop = mailstore_body_drop,
 	.body_store = mailstore_body_store,
+	.stored_uidvalidity = mailstore_stored_uidvalidity,
 	.result = mailstore_change_result,
 	.yield = mailstore_yield,
 	.reserve = mailstore_reserve,

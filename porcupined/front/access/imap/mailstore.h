@@ -50,10 +50,8 @@ struct mailstore {
 	/* the messages that come */
 	struct mail_body body;
 	size_t bodies;
-	bool quota_checked; /* before the last one came */
-	bool quota_far;     /* and the next check needs no exact usage */
-	/* The quota from which the usage was last found to be far, and until when that holds. */
-	uint64_t far_quota, far_until;
+	bool had_room;               /* the session's last APPEND has succeeded */
+	uint32_t stored_uidvalidity; /* of the mailbox that it has named */
 };
 
 extern const struct imap_backend mailstore_backend; /* arg: struct mailstore */
@@ -121,6 +119,7 @@ void mailstore_attempt_end(struct mailstore *m);
 int mailstore_body_begin(void *arg, uint64_t octets);
 int mailstore_body_begin_unchecked(void *arg, uint64_t octets);
 int mailstore_body_data(void *arg, const uint8_t *data, size_t n);
+uint32_t mailstore_stored_uidvalidity(void *arg);
 void mailstore_body_drop(void *arg);
 int mailstore_body_store(void *arg, const struct imap_mailbox *to, const struct imap_new_message *messages, size_t n,
 			 uint32_t *uids);

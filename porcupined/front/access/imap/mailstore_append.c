@@ -7,9 +7,6 @@
 #include "porcupined/front/access/imap/mailstore.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define QUOTA_FAR_BYTES (64u << 20)
-#define QUOTA_FAR_MESSAGES 10000u
-#define QUOTA_FAR_MS 50        /* for which that answer holds: a burst of APPENDs saves a call of the core each */
 #define QUOTA_STEP (64u << 10) /* bytes of a MULTIAPPEND between two checks, since each waits for the core */
 
 void mailstore_body_drop(void *arg)
@@ -32,55 +29,36 @@ uint64_t mailstore_quota(struct mailstore *m, const struct store_account *accoun
 	return limit == MAIL_QUOTA_UNLIMITED ? 0 : limit;
 }
 
-/* Returns 0 if the messages that come fit with that size, -EDQUOT, or the error of the call. */
-static int quota_check(struct mailstore *m, const struct store_account *account, uint64_t octets, bool nowait)
-{
-	struct mail_usage request = { .call = { .nowait = nowait, .synced = true },
-				      .account = account,
-				      .quota = mailstore_quota(m, account),
-				      .more = { .messages = m->bodies, .octets = octets } };
-
-	if (request.quota && mail_usage(m->mail, &request) != MAIL_DONE)
-		return request.call.error;
-	return request.full ? -EDQUOT : 0;
-}
-
-/* Whether the account stays far from its quota with that message, whatever the index has not counted yet. */
-static bool quota_is_far(struct mailstore *m, uint64_t octets)
+/* Spares the client a useless upload. The core checks the quota anyway, when it stores the messages. */
+static bool quota_is_exceeded(struct mailstore *m, uint64_t octets)
 {
 	struct mail_usage request = { .call = { .nowait = true, .synced = true },
 				      .account = &m->account,
 				      .quota = mailstore_quota(m, &m->account),
-				      .more = { .messages = QUOTA_FAR_MESSAGES, .octets = QUOTA_FAR_BYTES } };
-	const uint64_t now = mail_now();
+				      .more = { .messages = m->bodies, .octets = octets } };
 
-	if (octets > MAIL_BODY_SMALL)
-		return false;
-	if (!request.quota || (request.quota == m->far_quota && now < m->far_until))
-		return true;
-	if (mail_usage(m->mail, &request) != MAIL_DONE || request.full)
-		return false;
-	m->far_quota = request.quota;
-	m->far_until = now + QUOTA_FAR_MS;
-	return true;
+	return request.quota && mail_usage(m->mail, &request) == MAIL_DONE && request.full;
+}
+
+static bool quota_check_is_due(const struct mailstore *m, uint64_t octets)
+{
+	if (m->body.spool)
+		return m->body.size % QUOTA_STEP + octets >= QUOTA_STEP;
+	return !m->had_room || octets > MAIL_BODY_SMALL;
 }
 
 static int body_begin(struct mailstore *m, uint64_t octets, bool is_own)
 {
 	const uint64_t before = m->body.spool ? m->body.size : 0;
-	const bool checks = is_own && (!m->body.spool || before % QUOTA_STEP + octets >= QUOTA_STEP);
-	int ret = mail_writable(m->mail);
+	const bool checks = is_own && quota_check_is_due(m, octets);
+	const int ret = mail_writable(m->mail);
 
 	if (ret)
 		return ret;
 	m->bodies = m->body.spool ? m->bodies + 1 : 1;
-	/* This runs on the loop. If the usage is not known here, mailstore_body_store() checks the quota. */
-	m->quota_far = is_own && m->bodies == 1 && quota_is_far(m, octets);
-	if (checks && !m->quota_far)
-		ret = quota_check(m, &m->account, before + octets, true);
-	m->quota_checked = checks && !ret;
-	if (ret == -EDQUOT)
-		return ret;
+	m->had_room = false;
+	if (checks && quota_is_exceeded(m, before + octets))
+		return -EDQUOT;
 	if (!m->body.spool)
 		return mail_body_open(m->mail, &m->body);
 	mail_body_next(&m->body);
@@ -117,14 +95,15 @@ int mailstore_body_store(void *arg, const struct imap_mailbox *to, const struct 
 				       .n_deliveries = n,
 				       .reports = reports };
 	const struct store_account *owner = mailstore_owner(m, to);
-	const struct store_id id = mailstore_id(to);
+	const bool has_only_name = !to->uidvalidity;
+	const struct store_id id = has_only_name ? owner->id : mailstore_id(to);
 	int ret;
 
-	if (m->nowait && !m->quota_checked)
+	if (!sets || !deliveries || !reports)
+		return -ENOMEM;
+	if (m->nowait && to->owner)
 		return -EAGAIN;
-	ret = m->quota_checked ? 0 : quota_check(m, owner, m->body.size, false);
-	if (ret || !sets || !deliveries || !reports)
-		return ret ? ret : -ENOMEM;
+	request.name = has_only_name ? to->name : NULL;
 	for (size_t i = 0; i < n; i++) {
 		sets[i] = mailstore_keyword_set(&messages[i].flags);
 		/* no delivery brought it: nothing stands in front of it */
@@ -144,5 +123,14 @@ int mailstore_body_store(void *arg, const struct imap_mailbox *to, const struct 
 	ret = mailstore_submit(m, owner, &request);
 	for (size_t i = 0; i < n && !ret; i++)
 		uids[i] = reports[i].uid;
+	m->had_room = !ret;
+	m->stored_uidvalidity = request.uid;
 	return ret;
+}
+
+uint32_t mailstore_stored_uidvalidity(void *arg)
+{
+	const struct mailstore *m = arg;
+
+	return m->stored_uidvalidity;
 }

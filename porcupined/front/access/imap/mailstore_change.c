@@ -14,6 +14,7 @@ struct mailstore_change {
 	struct mailstore *owner;
 	struct store_keyword_set keywords;
 	struct store_delivery delivery;
+	char name[IMAP_NAME_MAX];
 	uint8_t outcomes[IMAP_ATTEMPT_MESSAGES];
 	struct store_message messages[]; /* those that change, or the report of the delivery */
 };
@@ -48,9 +49,10 @@ static void change_copy_delivery(struct mailstore_change *change)
 	change->delivery.mailbox = &request->mailbox;
 	request->deliveries = &change->delivery;
 	request->reports = change->messages;
-	/* Lists wait for the index themselves. Watches do not, nor does the quota check before a literal. */
+	if (request->name)
+		request->name = strcpy(change->name, request->name);
+	/* Lists wait for the index themselves. Watches do not. */
 	request->visible_if_watched = true;
-	request->call.visible = !change->owner->quota_far;
 }
 
 int mailstore_change_start(struct mailstore *m, const struct mail_submit *request)
@@ -92,6 +94,8 @@ int mailstore_change_result(void *arg, struct imap_message *messages, size_t n, 
 	keel_assert(change && n == change->request.n_messages + change->request.n_deliveries);
 	if (change->request.call.error)
 		return change->request.call.error;
+	m->had_room |= change->request.command == MAIL_DELIVER;
+	m->stored_uidvalidity = change->request.uid;
 	for (size_t i = 0; i < n; i++)
 		messages[i] = mailstore_message(&change->messages[i]);
 	if (outcomes)

@@ -55,7 +55,7 @@ static const struct dialogue dialogues[] = {
 	LOGIN "X: fail body_begin 28\nC: a APPEND INBOX {1}\nS: a NO [UNAVAILABLE] No space left for mail, try again later\nX: fail body_data 5\nR: a APPEND INBOX {1+}\\r\\nx\\r\\n\n"
 	"S: a NO [UNAVAILABLE] Try again later\nX: fail body_data 27\nR: a APPEND INBOX {1+}\\r\\nx\\r\\n\nS: a NO [TOOBIG] Message too large\nX: fail body_store 122\n"
 	"R: a APPEND INBOX {1+}\\r\\nx\\r\\n\nS: a NO [OVERQUOTA] The account is full\nX: fail body_store 2\nR: a APPEND INBOX {1+}\\r\\nx\\r\\n\n"
-	"S: a NO [TRYCREATE] No such mailbox, it could be created\nX: fail keywords 5\nR: a APPEND INBOX {1+}\\r\\nx\\r\\n\nS: a NO [UNAVAILABLE] Try again later\n" LOGOUT },
+	"S: a NO [TRYCREATE] No such mailbox, it could be created\nX: fail keywords 5\nR: a APPEND INBOX (Word) {1+}\\r\\nx\\r\\n\nS: a NO [UNAVAILABLE] Try again later\n" LOGOUT },
 { "3501-7.1.5 the server ends within a message: nothing is kept",
 	LOGIN "R: a APPEND INBOX {9}\\r\\nabc\n" GO "X: expire SHUTDOWN\nS: * BYE [UNAVAILABLE] Server is shutting down\nE: CLOSE\n" },
 { "3501-6.3.11 a connection that ends within a message", LOGIN "R: a APPEND INBOX {9}\\r\\nabc\n" GO },
