@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include <endian.h>
 #include <errno.h>
 #include <openssl/evp.h>
+#include <string.h>
 
 #include "porcupined/filter/dkim/dkim.h"
+
+typedef uint8_t vector __attribute__((vector_size(16)));
 
 int dkim_body_init(struct dkim_body *body)
 {
@@ -17,10 +21,15 @@ void dkim_body_exit(struct dkim_body *body)
 	body->context = NULL;
 }
 
+static void body_hash(struct dkim_body *body, const uint8_t *bytes, size_t n)
+{
+	body->failed = body->failed || !EVP_DigestUpdate(body->context, bytes, n);
+	body->length += n;
+}
+
 static void body_flush(struct dkim_body *body)
 {
-	body->failed = body->failed || !EVP_DigestUpdate(body->context, body->block, body->len);
-	body->length += body->len;
+	body_hash(body, body->block, body->len);
 	body->len = 0;
 }
 
@@ -44,6 +53,55 @@ static void body_put_text(struct dkim_body *body, uint8_t octet)
 	body_put(body, octet);
 }
 
+static void body_put_run(struct dkim_body *body, const uint8_t *run, size_t n)
+{
+	if (n > sizeof(body->block) - body->len) {
+		body_flush(body);
+		body_hash(body, run, n);
+		return;
+	}
+	memcpy(body->block + body->len, run, n);
+	body->len += n;
+}
+
+/* Counts the leading bytes of a vector that need no change, given the byte before each. Reads at[-1]. */
+static size_t vector_span(const uint8_t *at, bool simple)
+{
+	vector previous, current, changes;
+	uint64_t halves[2];
+
+	memcpy(&previous, at - 1, sizeof(previous));
+	memcpy(&current, at, sizeof(current));
+	changes = (vector)((current == '\n') & (previous != '\r'));
+	if (!simple)
+		changes |= (vector)((current == '\t') | ((previous == ' ') & (current <= ' ')));
+	memcpy(halves, &changes, sizeof(halves));
+	if (halves[0])
+		return (size_t)__builtin_ctzll(le64toh(halves[0])) / 8;
+	if (halves[1])
+		return 8 + (size_t)__builtin_ctzll(le64toh(halves[1])) / 8;
+	return sizeof(vector);
+}
+
+/* Returns the length of a run that follows a byte of text and is canonical already, as most of a body is. */
+static size_t run_length(const uint8_t *run, size_t n, bool simple)
+{
+	size_t len = 0, span = sizeof(vector);
+
+	while (span == sizeof(vector) && n - len >= sizeof(vector)) {
+		span = vector_span(run + len, simple);
+		len += span;
+	}
+	/* White space at the end depends on what follows. None of it begins another run, so the time stays linear. */
+	for (; len; len--) {
+		const bool is_line_end = run[len - 1] == '\r' || run[len - 1] == '\n';
+
+		if (!is_line_end && (simple || run[len - 1] != ' '))
+			break;
+	}
+	return len;
+}
+
 void dkim_body_feed(struct dkim_body *body, const void *data, size_t n)
 {
 	const uint8_t *octets = data;
@@ -60,12 +118,11 @@ void dkim_body_feed(struct dkim_body *body, const void *data, size_t n)
 		} else if ((octet == ' ' || octet == '\t') && !body->simple) {
 			body->space = true;
 		} else if (!body->cr) {
-			size_t len;
+			const size_t len = run_length(octets + i, n - i, body->simple);
 
 			body_put_text(body, octet);
-			for (len = body->len; i < n && octets[i] > ' ' && len < sizeof(body->block);)
-				body->block[len++] = octets[i++];
-			body->len = len;
+			body_put_run(body, octets + i, len);
+			i += len;
 		}
 	}
 }

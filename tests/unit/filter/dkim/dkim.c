@@ -85,6 +85,42 @@ START_TEST(canonical_forms_at_every_split)
 }
 END_TEST
 
+static uint64_t body_digest(const uint8_t *text, size_t n, size_t step, bool simple, uint8_t hash[DKIM_HASH_SIZE])
+{
+	KEEL_CLEANUP(dkim_body_exit) struct dkim_body body;
+
+	ck_assert_int_eq(dkim_body_init(&body), 0);
+	body.simple = simple;
+	for (size_t at = 0; at < n; at += step)
+		dkim_body_feed(&body, text + at, step < n - at ? step : n - at);
+	ck_assert_int_eq(dkim_body_finish(&body, hash), 0);
+	return body.length;
+}
+
+/* Single bytes never form a run, and the forms above check their path. */
+START_TEST(runs_hash_like_single_bytes)
+{
+	static const char *const oddities[] = { " ", " ", "\t", "\r", "\n", "\r\n", "\r\n", "\1", "\xa0" };
+	uint8_t expected[DKIM_HASH_SIZE], hash[DKIM_HASH_SIZE];
+	unsigned seed = 1;
+
+	for (size_t round = 0; round < 1000; round++) {
+		const size_t size = round % 100 ? round / 4 + 1 : 20000, gap = round % 200 ? 20 : 6000;
+		BUFFER text = { 0 };
+
+		while (text.len < size) {
+			for (size_t letters = (size_t)rand_r(&seed) % gap; letters; letters--)
+				keel_buffer_putc(&text, (uint8_t)('a' + letters % 26));
+			for (int count = rand_r(&seed) % 4; count; count--)
+				keel_buffer_puts(&text, oddities[(size_t)rand_r(&seed) % KEEL_COUNT(oddities)]);
+		}
+		ck_assert_uint_eq(body_digest(text.data, text.len, round % 2 ? 17 + round % 37 : text.len, _i, hash),
+				  body_digest(text.data, text.len, 1, _i, expected));
+		ck_assert_mem_eq(hash, expected, sizeof(hash));
+	}
+}
+END_TEST
+
 START_TEST(signature_of_rfc_8463)
 {
 	struct dkim_digest digest = digest_of(RFC_MESSAGE, 0);
@@ -282,6 +318,7 @@ int main(void)
 	int failed;
 
 	tcase_add_loop_test(tc, canonical_forms_at_every_split, 0, KEEL_COUNT(forms));
+	tcase_add_loop_test(tc, runs_hash_like_single_bytes, 0, 2);
 	tcase_add_test(tc, signature_of_rfc_8463);
 	tcase_add_test(tc, names_of_signed_fields);
 	tcase_add_test(tc, authors);
