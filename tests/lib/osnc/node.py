@@ -100,10 +100,10 @@ class Endpoint:
 			response = connection.getresponse()
 			return response.status, response.read().decode()
 
-	def metric(self, name, text=None):
-		"""Returns the sum over all labels, in the text or else in the console's /metrics."""
+	def metric(self, name, text=None, label=""):
+		"""Returns the sum of the rows that have the label (default: all), in the text or else in the console's /metrics."""
 		lines = (text or self.get("/metrics")[1]).splitlines()
-		rows = [line.rsplit(" ", 1) for line in lines if line.startswith(name)]
+		rows = [line.rsplit(" ", 1) for line in lines if line.startswith(name) and label in line]
 		values = [float(row[1]) for row in rows if row[0].partition("{")[0] == name]
 		if not values:
 			raise Failure(f"{self.name} has no metric {name}")
