@@ -23,8 +23,11 @@ PASSWORD = "secret"
 SYSTEM_ROOTS = "/etc/ssl/certs/ca-certificates.crt"
 FRONT_REFUSAL = b"a front has exceeded its rights"
 LISTENERS = ("smtp", "lmtp", "submission", "pop3", "imap")
-# Password hashes and new RSA keys would take most of the tests' CPU time, and their domains are not in DNS.
-DEVIATIONS = {"auth.yescrypt_cost": 1, "tls_rsa.self_signed": False, "problems.check_domains": False}
+DEVIATIONS = {
+	"auth.yescrypt_cost": 1, "tls_rsa.self_signed": False,  # they would take most of the tests' CPU time
+	"problems.check_domains": False,  # the tests' domains are not in DNS
+	"quota.warn_percent": 0,  # an account that a test has filled would get a message at any time within 5 s
+}
 
 
 class Refused(Failure):
