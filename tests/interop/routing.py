@@ -101,11 +101,7 @@ class Site(unittest.TestCase):
 
 	def sent(self):
 		"""Waits for an empty queue. Returns (sender, recipients, data) of what the smarthost got since the last call."""
-		def empty():
-			queue = self.admin.ask("queue.list")
-			return not queue["total"] and not queue.get("unreadable_queues")
-
-		self.cluster.wait("an empty queue", empty)
+		self.cluster.wait_queues_drained(self.admin)
 		messages = [message[:3] for message in self.remote.messages]
 		self.remote.messages.clear()
 		return messages

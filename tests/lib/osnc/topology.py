@@ -125,7 +125,25 @@ class Deployment(Cluster):
 	def total(self, metric):
 		return sum(node.metric(metric) for node in self.nodes if node.running())
 
+	def wait_queues_drained(self, node):
+		"""Waits until the queues are empty, and the bounces and jobs of their entries are acknowledged."""
+		def are_empty():
+			listing = node.ask("queue.list")
+			return not listing["total"] and not listing.get("unreadable_queues")
+
+		def are_drained():
+			# An entry leaves the listing at its last commit, but the gauge only after the wait for its hand-overs.
+			if not are_empty() or self.total("porcupined_queue_recipients"):
+				return False
+			# A job may have moved its mail to a queue that the first listing had already read.
+			return are_empty()
+
+		self.wait("empty queues", are_drained if self.topology == "sharded" else are_empty)
+
 	def wait_handed_over(self):
-		"""A message for several shards may reach some of them after its acknowledgement."""
+		"""A message for several shards may reach some of them after its acknowledgement.
+
+		The gauge lags by 200 ms, so it covers only acknowledged mail, whose hand-overs are done or a second old.
+		"""
 		if self.topology == "sharded":
 			self.wait("empty outboxes", lambda: not self.total("porcupined_handovers_waiting"))
