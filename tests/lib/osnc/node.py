@@ -15,6 +15,7 @@ import subprocess
 
 from osnc import BIN, Failure
 from osnc.ports import port_allocate, ports_allocate
+from osnc.proc import process_is_stopped
 from osnc.settings import LEVEL, level_expand
 from osnc.wait import LIMIT, wait_for
 
@@ -262,6 +263,16 @@ class Daemon(Endpoint):
 
 	def resume(self):
 		self.process.send_signal(signal.SIGCONT)
+
+	@contextlib.contextmanager
+	def frozen(self):
+		"""Unlike pause(), stops the fronts too. They then find all the input of the block at once."""
+		with contextlib.ExitStack() as stack:
+			for pid in reversed(self.pids()):  # the core resumes first
+				os.kill(pid, signal.SIGSTOP)
+				stack.callback(os.kill, pid, signal.SIGCONT)
+				wait_for(f"process {pid} to stop", lambda: process_is_stopped(pid), interval=0.001)
+			yield
 
 	def ctl(self, *words, check=True, stdin=""):
 		"""Runs porcupinectl and returns the CompletedProcess; with check, a failure raises Refused."""

@@ -1,11 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The memory and CPU time of processes, from /proc."""
+"""The state, memory and CPU time of processes, from /proc."""
+import contextlib
 import os
 import pathlib
 
 
 def proc_read(pid, name):
 	return pathlib.Path(f"/proc/{pid}/{name}").read_text(encoding="ascii")
+
+
+def process_is_stopped(pid):
+	for thread in os.listdir(f"/proc/{pid}/task"):
+		with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has exited
+			if proc_read(pid, f"task/{thread}/stat").rpartition(")")[2].split()[0] != "T":
+				return False
+	return True
 
 
 def memory_bytes(pids, field):
