@@ -2,6 +2,9 @@
 #include "porcupined/mail/value/crc32c.h"
 
 #include <string.h>
+#if defined(__x86_64__)
+#include <wmmintrin.h>
+#endif
 
 #define POLYNOMIAL 0x82f63b78u /* reflected */
 
@@ -45,11 +48,50 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t crc, con
 		c = __builtin_ia32_crc32qi((uint32_t)c, *at++);
 	return ~(uint32_t)c;
 }
+
+#define LANE_SIZE ((size_t)512)
+#define LANE_FACTOR 0xdd7e3b0cu /* x^(8 * LANE_SIZE - 33) modulo the polynomial, reflected */
+
+/* Advances a CRC's state over a lane of zeros. */
+__attribute__((target("sse4.2,pclmul"))) static uint64_t lane_skip(uint64_t state)
+{
+	const __m128i product =
+		_mm_clmulepi64_si128(_mm_cvtsi64_si128((int64_t)state), _mm_cvtsi64_si128(LANE_FACTOR), 0);
+
+	return __builtin_ia32_crc32di(0, (uint64_t)_mm_cvtsi128_si64(product));
+}
+
+static uint64_t word_load(const uint8_t *at)
+{
+	uint64_t word;
+
+	memcpy(&word, at, sizeof(word));
+	return word;
+}
+
+/* The instruction takes three cycles, but one can start in each, so three independent lanes take the time of one. */
+__attribute__((target("sse4.2,pclmul"))) static uint32_t crc32c_lanes(uint32_t crc, const uint8_t *at, size_t n)
+{
+	for (; n >= 3 * LANE_SIZE; n -= 3 * LANE_SIZE, at += 3 * LANE_SIZE) {
+		uint64_t first = ~crc, second = 0, third = 0;
+
+#pragma GCC unroll 4
+		for (size_t i = 0; i < LANE_SIZE; i += 8) {
+			first = __builtin_ia32_crc32di(first, word_load(at + i));
+			second = __builtin_ia32_crc32di(second, word_load(at + LANE_SIZE + i));
+			third = __builtin_ia32_crc32di(third, word_load(at + 2 * LANE_SIZE + i));
+		}
+		crc = ~(uint32_t)(lane_skip(lane_skip(first) ^ second) ^ third);
+	}
+	return crc32c_sse42(crc, at, n);
+}
 #endif
 
 uint32_t crc32c(uint32_t crc, const void *data, size_t n)
 {
 #if defined(__x86_64__)
+	if (n >= 3 * LANE_SIZE && __builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul"))
+		return crc32c_lanes(crc, data, n);
 	if (__builtin_cpu_supports("sse4.2"))
 		return crc32c_sse42(crc, data, n);
 #endif

@@ -278,10 +278,10 @@ END_TEST
 
 START_TEST(crc_matches_its_twin)
 {
-	uint8_t data[300];
+	uint8_t data[3300]; /* two rounds of three lanes, and a rest */
 
 	for (size_t i = 0; i < sizeof(data); i++)
-		data[i] = (uint8_t)(i * 7 + 3);
+		data[i] = (uint8_t)(i * 7 + 3 + i / 256);
 	ck_assert_uint_eq(crc32c(0, "123456789", 9), 0xe3069283u); /* the check value of RFC 3720's CRC */
 	for (size_t n = 0; n < sizeof(data); n++) {
 		ck_assert_uint_eq(crc32c(0, data, n), crc32c_table(0, data, n));
