@@ -121,7 +121,7 @@ class Session:
 			if not piece:
 				raise Failure(f"{self.name} hangs up after {last[-200:]!r}")
 			pieces.append(piece)
-			last = (last + piece)[-500:]
+			last = (last + piece)[-4000:]  # Cyrus lists its capabilities in the last line
 			if last.endswith(b"\r\n") and (line := last[last.rfind(b"\n", 0, -1) + 1:]).startswith(until):
 				break
 		if until[:1] == b"t" and not line.startswith(until + b"OK"):

@@ -187,3 +187,17 @@ class Peer:
 
 	def end(self):
 		pass
+
+
+class Cyrus(Peer):
+	"""The second IMAP server of tests/bench/peers."""
+
+	name = "Cyrus 3.6"
+	imap = "127.0.0.1:3143"
+
+	def __init__(self):
+		super().__init__()
+		self.lmtp = f"unix:{self.folder}/cyrus/lmtp"
+		self.group.path = os.environ["PEER_CYRUS"]
+		self.group.counter = os.path.join(self.group.path, os.path.basename(self.group.counter))
+		wait_for("Cyrus to start", lambda: os.path.exists(self.lmtp.removeprefix("unix:")))

@@ -56,6 +56,7 @@ class Site:
 			time.sleep(2)  # neither perf nor strace reports that it is ready
 			try:
 				yield
+				require(tool.poll() is None, f"BENCH_TOOL has exited early with status {tool.returncode}")
 			finally:
 				tool.send_signal(signal.SIGINT)
 
