@@ -3,7 +3,7 @@
 
 void mirror_exit(struct mirror *mirror)
 {
-	keel_buffer_free(&mirror->rows);
+	keel_pages_free(&mirror->rows);
 	keel_buffer_free(&mirror->sets);
 	keel_buffer_free(&mirror->names);
 }
@@ -36,95 +36,88 @@ void mirror_array_insert(struct keel_buffer *array, size_t offset, const void *e
 
 /* ---- rows ---- */
 
-static struct mirror_row *rows_get(const struct mirror *mirror, size_t *n)
-{
-	*n = mirror->rows.len / sizeof(struct mirror_row);
-	return (struct mirror_row *)(void *)mirror->rows.data;
-}
-
 static struct mirror_row row_of(const struct store_message *message)
 {
-	const uint32_t size = message->size < MIRROR_EXPUNGED ? (uint32_t)message->size : MIRROR_EXPUNGED - 1;
+	const uint32_t size = message->size < UINT32_MAX ? (uint32_t)message->size : UINT32_MAX;
 
 	return (struct mirror_row){ message->lsn, message->date, size, message->keyword_digest };
 }
 
+/* NULL beyond the last. */
+static const struct mirror_row *row_at(const struct mirror *mirror, size_t index)
+{
+	return index < mirror->rows.count ? keel_pages_at(&mirror->rows, index) : NULL;
+}
+
 const struct mirror_row *mirror_find(const struct mirror *mirror, uint64_t lsn)
 {
-	size_t offset;
-	const struct mirror_row *row = mirror_array_find(&mirror->rows, sizeof(*row), lsn, &offset);
+	const struct mirror_row *row = row_at(mirror, keel_pages_seek(&mirror->rows, lsn));
 
-	return row && row->size != MIRROR_EXPUNGED ? row : NULL;
+	return row && row->lsn == lsn ? row : NULL;
 }
 
 const struct mirror_row *mirror_next(const struct mirror *mirror, const struct mirror_row *row)
 {
-	size_t n;
-	const struct mirror_row *rows = rows_get(mirror, &n);
-
-	while (++row < rows + n)
-		if (row->size != MIRROR_EXPUNGED)
-			return row;
-	return NULL;
+	return row_at(mirror, keel_pages_seek(&mirror->rows, row->lsn) + 1);
 }
 
-static void rows_compact(struct mirror *mirror)
+static void row_insert(struct mirror *mirror, size_t index, const struct mirror_row *row)
 {
-	size_t n, kept = 0;
-	struct mirror_row *rows = rows_get(mirror, &n);
+	if (keel_pages_insert(&mirror->rows, index, row, sizeof(*row)))
+		mirror->failed = true;
+}
 
-	for (size_t i = 0; i < n; i++)
-		if (rows[i].size != MIRROR_EXPUNGED)
-			rows[kept++] = rows[i];
-	mirror->rows.len = kept * sizeof(*rows);
-	mirror->expunged = 0;
+static void row_replace_digest(struct mirror *mirror, size_t index, uint32_t digest)
+{
+	struct mirror_row *row = keel_pages_edit(&mirror->rows, index);
+
+	if (row)
+		row->keyword_digest = digest;
+	else
+		mirror->failed = true;
 }
 
 /* A row from a notification wins: if the listing is newer, another notification follows. */
 void mirror_fill(struct mirror *mirror, const struct store_message *messages, size_t n)
 {
-	struct keel_buffer merged = { 0 };
-	size_t n_old, old = 0;
-	const struct mirror_row *rows = rows_get(mirror, &n_old);
+	struct mirror before = { .rows = mirror->rows };
+	const struct mirror_row *old = row_at(&before, 0);
+	size_t at = 0;
 
-	keel_buffer_reserve(&merged, n * sizeof(*rows));
+	mirror->rows = (struct keel_pages){ .store = before.rows.store };
 	for (size_t i = 0; i < n; i++) {
 		const struct mirror_row row = row_of(&messages[i]);
 
-		for (; old < n_old && rows[old].lsn < row.lsn; old++)
-			keel_buffer_append(&merged, &rows[old], sizeof(row));
-		if (old == n_old || rows[old].lsn != row.lsn)
-			keel_buffer_append(&merged, &row, sizeof(row));
+		for (; old && old->lsn < row.lsn; old = row_at(&before, ++at))
+			row_insert(mirror, mirror->rows.count, old);
+		if (!old || old->lsn != row.lsn)
+			row_insert(mirror, mirror->rows.count, &row);
 		if (messages[i].modseq > mirror->seen)
 			mirror->seen = messages[i].modseq;
 	}
-	if (old < n_old)
-		keel_buffer_append(&merged, &rows[old], (n_old - old) * sizeof(*rows));
-	keel_buffer_free(&mirror->rows);
-	mirror->rows = merged;
-	mirror->failed |= merged.failed != 0;
+	for (; old; old = row_at(&before, ++at))
+		row_insert(mirror, mirror->rows.count, old);
+	keel_pages_free(&before.rows);
 }
 
 bool mirror_apply(struct mirror *mirror, enum store_event event, const struct store_message *message)
 {
 	const struct mirror_row fresh = row_of(message);
-	size_t offset;
-	struct mirror_row *row = mirror_array_find(&mirror->rows, sizeof(*row), message->lsn, &offset);
-	const bool known = row && row->size != MIRROR_EXPUNGED;
+	const size_t index = keel_pages_seek(&mirror->rows, message->lsn);
+	const struct mirror_row *row = row_at(mirror, index);
+	const bool known = row && row->lsn == message->lsn;
 
 	if (mirror->compared && (message->modseq <= mirror->floor || known == (event == STORE_ARRIVED)))
 		return false;
 	if (message->modseq > mirror->seen)
 		mirror->seen = message->modseq;
-	if (event != STORE_EXPUNGED && row) {
-		row->keyword_digest = fresh.keyword_digest;
-	} else if (event != STORE_EXPUNGED) {
-		mirror_array_insert(&mirror->rows, offset, &fresh, sizeof(fresh));
-		mirror->failed |= mirror->rows.failed != 0;
-	} else if (known) {
-		row->size = MIRROR_EXPUNGED;
-		if (++mirror->expunged > mirror->rows.len / sizeof(*row) / 2)
-			rows_compact(mirror);
+	if (event == STORE_EXPUNGED) {
+		if (known)
+			mirror->failed |= keel_pages_remove(&mirror->rows, index, index + 1, NULL) != 0;
+	} else if (!known) {
+		row_insert(mirror, index, &fresh);
+	} else if (row->keyword_digest != fresh.keyword_digest) {
+		row_replace_digest(mirror, index, fresh.keyword_digest);
 	}
 	return true;
 }
@@ -132,15 +125,14 @@ bool mirror_apply(struct mirror *mirror, enum store_event event, const struct st
 /* Expunges come first, because their MODSEQ is only a lower bound. */
 void mirror_compare(struct mirror *mirror, const struct store_message *messages, size_t n, struct mail_watch *watch)
 {
-	size_t n_old, at = 0;
-	const struct mirror_row *rows = rows_get(mirror, &n_old);
+	size_t at = 0;
 	struct store_message gone = { .mailbox = watch->mailbox, .modseq = mirror->seen + 1 };
 
-	for (size_t i = 0; i < n_old; i++) {
-		gone.lsn = rows[i].lsn;
+	for (size_t i = 0; i < mirror->rows.count; i++) {
+		gone.lsn = row_at(mirror, i)->lsn;
 		while (at < n && messages[at].lsn < gone.lsn)
 			at++;
-		if (rows[i].size != MIRROR_EXPUNGED && (at == n || messages[at].lsn != gone.lsn))
+		if (at == n || messages[at].lsn != gone.lsn)
 			watch->notify(watch, STORE_EXPUNGED, &gone);
 	}
 	for (size_t i = 0; i < n; i++) {
@@ -149,8 +141,7 @@ void mirror_compare(struct mirror *mirror, const struct store_message *messages,
 		else if (messages[i].modseq > mirror->seen)
 			watch->notify(watch, STORE_FLAGS, &messages[i]);
 	}
-	keel_buffer_free(&mirror->rows);
-	mirror->expunged = 0;
+	keel_pages_free(&mirror->rows);
 	mirror_fill(mirror, messages, n);
 	mirror->floor = mirror->seen;
 	mirror->compared = true;

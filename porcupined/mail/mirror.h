@@ -7,19 +7,17 @@
 #define PORCUPINED_MAIL_MIRROR_H
 
 #include "porcupined/mail/mail.h"
+#include "tools/lib/keel/pages.h"
 
 struct mirror_row {
 	uint64_t lsn, date;
-	uint32_t size; /* MIRROR_EXPUNGED until the rows are compacted */
+	uint32_t size;
 	uint32_t keyword_digest;
 };
 
-#define MIRROR_EXPUNGED UINT32_MAX
-
 /* A zeroed one is empty. */
 struct mirror {
-	struct keel_buffer rows; /* in order of LSNs */
-	size_t expunged;
+	struct keel_pages rows;   /* in order of LSNs */
 	struct keel_buffer sets;  /* keyword sets, in order of their digests */
 	struct keel_buffer names; /* see mirror_names_read() */
 	uint64_t seen;            /* the highest MODSEQ that the owner knows of */
@@ -36,7 +34,7 @@ bool mirror_apply(struct mirror *mirror, enum store_event event, const struct st
 /* Notifies the watch of each difference from a newer listing, and takes that over. */
 void mirror_compare(struct mirror *mirror, const struct store_message *messages, size_t n, struct mail_watch *watch);
 
-/* Returns the row of a message that is not expunged, or NULL. */
+/* Returns the row of a message, which lasts until the mirror changes; or NULL. */
 const struct mirror_row *mirror_find(const struct mirror *mirror, uint64_t lsn);
 /* The same for the message after row. */
 const struct mirror_row *mirror_next(const struct mirror *mirror, const struct mirror_row *row);

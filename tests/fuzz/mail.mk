@@ -2,11 +2,11 @@
 $(eval $(call fuzzer,mail_request,tests/fuzz/mail_request.c $(store_SRCS) porcupined/mail/value/address.c porcupined/store/local/srs.c \
 	$(patsubst %,porcupined/mail/%.c,codec group mirror) $(patsubst %,porcupined/store/local/%.c,facts quota resolve) \
 	$(MAIL_WIRE) \
-	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk heap log metric thread workqueue),$(store_PKGS) libidn2 libsystemd,-lunistring))
+	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk heap log metric pages thread workqueue),$(store_PKGS) libidn2 libsystemd,-lunistring))
 $(eval $(call fuzzer,front_request,tests/fuzz/front_request.c $(patsubst %,porcupined/daemon/fronts/%.c,needs rights) \
 	porcupined/front/link/link.c porcupined/mail/mirror.c porcupined/mail/share/share.c tools/lib/keel/credential.c \
 	$(MAIL_WIRE) porcupined/mail/codec.c $(patsubst %,porcupined/mail/value/%.c,address query) \
-	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor),libcrypto libidn2,-lunistring))
+	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor pages),libcrypto libidn2,-lunistring))
 $(eval $(call fuzzer,front_session,tests/fuzz/front_session.c porcupined/front/link/session.c porcupined/mail/codec.c \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor),,))
 $(eval $(call fuzzer,sts_download,tests/fuzz/sts_download.c porcupined/front/link/download.c porcupined/mail/codec.c \

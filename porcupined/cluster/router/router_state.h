@@ -15,6 +15,7 @@
 #include "porcupined/mail/wire/request.h"
 #include "porcupined/cluster/router/router.h"
 #include "porcupined/cluster/router/router_admission.h"
+#include "porcupined/mail/page_pool.h"
 #include "porcupined/mail/spool.h"
 #include "porcupined/store/local/facts.h"
 #include "tools/lib/keel/cleanup.h"
@@ -277,6 +278,7 @@ struct router_watch {
 	const struct store_account *owner; /* as in the request, and only compared; under the router's lock */
 	struct store_id mailbox;
 	struct mirror mirror;
+	struct page_holder pages;
 	bool moving;
 	struct keel_buffer backlog;     /* events while moving */
 	struct keel_buffer names, sets; /* results of the call under way */

@@ -165,6 +165,8 @@ int router_watch_start(struct router *router, struct mail_watch *request)
 		return -ENOMEM;
 	}
 	*hold->watch = (struct router_watch){ request, request->account, request->mailbox };
+	page_holder_init(&hold->watch->pages, NULL);
+	hold->watch->mirror.rows.store = &hold->watch->pages.store;
 	watch_prepare(call, hold);
 	return router_call_start(call);
 }

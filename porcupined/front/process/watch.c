@@ -61,6 +61,7 @@ static struct remote_watch *watch_new(const struct store_account *account, const
 					.owner = (uintptr_t)account,
 					.mailbox = *mailbox,
 					.request = request,
+					.mirror.rows.store = request ? request->pages : NULL,
 					.lock = PTHREAD_MUTEX_INITIALIZER };
 	if (!watch_enter(watch))
 		return watch;
@@ -158,7 +159,7 @@ static void event_deliver(struct remote_watch *watch, const struct link_event *e
 	if (message)
 		mirror_apply(&watch->mirror, event->event, message);
 	else
-		keel_buffer_clear(&watch->mirror.rows);
+		keel_pages_free(&watch->mirror.rows);
 	pthread_mutex_unlock(&watch->lock);
 	watch->request->notify(watch->request, event->event, message);
 }

@@ -18,12 +18,11 @@ static size_t selection_next(const struct imap_session *s, size_t from)
 /* Appends the messages that are chosen, from s->next up to end, at most 'most'. */
 static int gather(struct imap_session *s, size_t end, uint32_t flags, size_t most, struct keel_buffer *messages)
 {
-	size_t n, got = 0;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n);
+	size_t got = 0;
 
 	for (s->next = selection_next(s, s->next); s->next < end && got < most;
 	     s->next = selection_next(s, s->next + 1)) {
-		const struct imap_entry *one = &e[s->next];
+		const struct imap_entry *one = imap_view_at(&s->view, s->next);
 		const struct imap_message m = {
 			.key = one->key, .modseq = one->modseq, .uid = one->uid, .flags = one->flags
 		};
@@ -154,15 +153,15 @@ static uint32_t changed_flags(const struct storing *st, uint32_t flags)
 static void take_outcome(struct imap_session *s, struct storing *st, const struct imap_message *m, uint8_t outcome,
 			 struct keel_buffer *out)
 {
-	struct imap_entry *e = imap_view_find(&s->view, m->key);
-	size_t n, index;
+	const size_t index = imap_view_find(&s->view, m->key);
+	struct imap_entry *e;
 	bool silent;
 
-	if (!e || outcome == IMAP_OUTCOME_GONE) {
+	if (index == SIZE_MAX || outcome == IMAP_OUTCOME_GONE) {
 		s->some_gone |= !s->by_uid;
 		return;
 	}
-	index = (size_t)(e - imap_view_entries(&s->view, &n));
+	e = imap_view_edit(&s->view, index);
 	if (outcome == IMAP_OUTCOME_MODIFIED) {
 		imap_run_add(&st->modified, s->by_uid ? e->uid : (uint32_t)index + 1, &s->found);
 		return;

@@ -178,8 +178,7 @@ static enum verdict key_evaluate(struct imap_session *s, struct imap_criteria *q
 
 static enum verdict message_evaluate(struct imap_session *s, struct imap_criteria *q, size_t message, enum level last)
 {
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n) + message;
+	const struct imap_entry *e = imap_view_at(&s->view, message);
 	enum verdict verdict = LATER;
 
 	q->message = message;
@@ -202,11 +201,11 @@ static bool message_needs_reading(struct imap_session *s, struct imap_criteria *
 static void batch_match(struct imap_session *s, struct imap_criteria *q, size_t first)
 {
 	const uint64_t read_max = q->content.read + IMAP_SEARCH_SLICE;
-	size_t n, count = 0;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n);
+	size_t count = 0;
+	const size_t n = imap_view_count(&s->view);
 
 	for (size_t i = first; i < n && count < IMAP_BATCH_MAX; i = imap_criteria_next(s, q, i + 1)) {
-		if (!e[i].gone && (i == first || message_needs_reading(s, q, i))) {
+		if (!imap_view_at(&s->view, i)->gone && (i == first || message_needs_reading(s, q, i))) {
 			keel_buffer_append(&q->hints.batch, &(uint32_t){ (uint32_t)i }, sizeof(uint32_t));
 			count++;
 		}

@@ -38,20 +38,23 @@ static void mark_seen(struct imap_session *s, struct keel_buffer *out)
 {
 	struct imap_message messages[SEEN_AT_ONCE];
 	uint8_t outcomes[SEEN_AT_ONCE];
-	size_t n, got = 0;
-	struct imap_entry *e = imap_view_entries(&s->view, &n);
+	size_t got = 0;
+	const size_t n = imap_view_count(&s->view);
 
-	for (size_t i = s->next; i < n && got < SEEN_AT_ONCE; i = imap_chosen_next(&s->chosen, i + 1))
-		if (!e[i].gone && !(e[i].flags & IMAP_SEEN))
+	for (size_t i = s->next; i < n && got < SEEN_AT_ONCE; i = imap_chosen_next(&s->chosen, i + 1)) {
+		const struct imap_entry *one = imap_view_at(&s->view, i);
+
+		if (!one->gone && !(one->flags & IMAP_SEEN))
 			messages[got++] = (struct imap_message){
-				.key = e[i].key, .modseq = e[i].modseq, .uid = e[i].uid, .flags = e[i].flags
+				.key = one->key, .modseq = one->modseq, .uid = one->uid, .flags = one->flags
 			};
+	}
 	if (s->backend->set_flags(s->arg, messages, got, IMAP_STORE_ADD, &(struct imap_flags){ .bits = IMAP_SEEN },
 				  UINT64_MAX, outcomes) ||
 	    imap_keywords_cover(s, messages, got, out))
 		return;
 	for (size_t i = 0; i < got; i++) {
-		struct imap_entry *one = imap_view_find(&s->view, messages[i].key);
+		struct imap_entry *one = imap_view_edit(&s->view, imap_view_find(&s->view, messages[i].key));
 
 		if (outcomes[i] == IMAP_OUTCOME_GONE)
 			continue;
@@ -65,7 +68,7 @@ static void mark_seen(struct imap_session *s, struct keel_buffer *out)
 
 /* ---- one message -------------------------------------------------------------------------------------------------- */
 
-static void begin(struct imap_session *s, struct imap_fetching *f, struct imap_entry *e, struct keel_buffer *out)
+static void begin(struct imap_session *s, struct imap_fetching *f, const struct imap_entry *e, struct keel_buffer *out)
 {
 	const struct imap_message message = { .key = e->key, .modseq = e->modseq, .uid = e->uid, .flags = e->flags };
 
@@ -90,7 +93,7 @@ static bool is_full(const struct imap_session *s, const struct imap_fetching *f,
 }
 
 /* 0: the message is answered; 1: the slice is full; -errno. */
-static int go_on(struct imap_session *s, struct imap_fetching *f, struct imap_entry *e, struct keel_buffer *out)
+static int go_on(struct imap_session *s, struct imap_fetching *f, const struct imap_entry *e, struct keel_buffer *out)
 {
 	const struct imap_attribute *a = (const struct imap_attribute *)(const void *)f->attributes.data;
 	const size_t n = f->attributes.len / sizeof(*a);
@@ -126,7 +129,8 @@ static int go_on(struct imap_session *s, struct imap_fetching *f, struct imap_en
 		keel_buffer_decimal(out, e->modseq);
 		keel_buffer_putc(out, ')');
 	}
-	e->changed = false;
+	if (e->changed)
+		imap_view_edit(&s->view, s->next)->changed = false;
 	keel_buffer_puts(out, ")\r\n");
 	f->inside = s->torn = false;
 	return out->failed;
@@ -199,11 +203,10 @@ static int add_uid(struct imap_fetching *f)
 /* RFC 7162 3.1.4.1: only what has changed since is asked for. */
 static void leave_unchanged(struct imap_session *s, uint64_t since)
 {
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n);
+	const size_t n = imap_view_count(&s->view);
 
 	for (size_t i = imap_chosen_next(&s->chosen, 0); i < n; i = imap_chosen_next(&s->chosen, i + 1))
-		if (e[i].modseq <= since)
+		if (imap_view_at(&s->view, i)->modseq <= since)
 			s->chosen.data[i / 8] &= (uint8_t) ~(1u << i % 8);
 }
 
@@ -296,8 +299,7 @@ static void end(struct imap_session *s, const struct imap_fetching *f, struct ke
 IMAP_HANDLER(imap_fetch)
 {
 	struct imap_fetching *f;
-	size_t n;
-	struct imap_entry *e = imap_view_entries(&s->view, &n);
+	const size_t n = imap_view_count(&s->view);
 
 	if (!s->begun) {
 		const int ret = prepare(s, c, out);
@@ -329,7 +331,7 @@ IMAP_HANDLER(imap_fetch)
 			keel_buffer_reserve(out, s->backend->copy_slice);
 	}
 	while (s->next < n && !is_full(s, f, out)) {
-		struct imap_entry *one = &e[s->next];
+		const struct imap_entry *one = imap_view_at(&s->view, s->next);
 		int ret;
 
 		if (!f->inside) {
@@ -342,6 +344,7 @@ IMAP_HANDLER(imap_fetch)
 				if (s->attempting)
 					return;
 				mark_seen(s, out);
+				one = imap_view_at(&s->view, s->next);
 			}
 			begin(s, f, one, out);
 		}

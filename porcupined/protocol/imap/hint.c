@@ -65,14 +65,14 @@ static size_t probes_find(const struct imap_key *key, uint32_t probes[PROBES_MAX
 	return n;
 }
 
-static void excluded_clear(uint8_t *bits, size_t messages, const struct imap_entry *entries,
+static void excluded_clear(uint8_t *bits, size_t messages, const struct imap_view *view,
 			   const struct keel_buffer *excluded)
 {
 	const uint64_t *keys = (const uint64_t *)(const void *)excluded->data;
 	const size_t n = excluded->len / sizeof(*keys);
 
 	for (size_t i = 0, k = 0; i < messages && k < n;) {
-		const uint64_t key = entries[i].key;
+		const uint64_t key = imap_view_at(view, i)->key;
 
 		if (keys[k] == key)
 			bits[i / 8] &= (uint8_t) ~(1u << i % 8);
@@ -86,12 +86,12 @@ static void excluded_clear(uint8_t *bits, size_t messages, const struct imap_ent
 int imap_hints_narrow(struct imap_hints *hints, const struct imap_key *key, const struct imap_view *view,
 		      bool uses_index, const struct imap_backend *backend, void *arg)
 {
-	const struct imap_entry *entries = imap_view_entries(view, &hints->messages);
 	struct keel_buffer excluded = { 0 };
 	uint32_t probes[PROBES_MAX];
 	const size_t n = uses_index ? probes_find(key, probes) : 0;
 	uint8_t *bits;
 
+	hints->messages = imap_view_count(view);
 	if (keel_buffer_reserve(&hints->candidates, bits_size(hints)))
 		return -ENOMEM;
 	bits = hints->candidates.data + hints->candidates.len;
@@ -102,7 +102,7 @@ int imap_hints_narrow(struct imap_hints *hints, const struct imap_key *key, cons
 		return 0;
 	hints->has_failed = backend->narrow(arg, probes, n, &excluded, &hints->is_remote);
 	if (!hints->has_failed)
-		excluded_clear(bits, hints->messages, entries, &excluded);
+		excluded_clear(bits, hints->messages, view, &excluded);
 	keel_buffer_free(&excluded);
 	return 0;
 }
@@ -141,15 +141,14 @@ bool imap_hints_advance(struct imap_hints *hints, size_t message)
 int imap_hints_match(struct imap_hints *hints, const struct imap_view *view, const struct imap_backend *backend,
 		     void *arg)
 {
-	size_t n, messages;
-	const struct imap_entry *entries = imap_view_entries(view, &messages);
+	size_t n;
 	const uint32_t *batch = batch_of(hints, &n);
 	uint64_t keys[IMAP_BATCH_MAX];
 
 	if (hints->batch.failed)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
-		keys[i] = entries[batch[i]].key;
+		keys[i] = imap_view_at(view, batch[i])->key;
 	if (n && backend->match(arg, &hints->question, hints->count, keys, n, &hints->verdicts)) {
 		hints->has_failed = true;
 		keel_buffer_clear(&hints->verdicts);

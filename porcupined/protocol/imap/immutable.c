@@ -9,8 +9,7 @@
 /* "*" and a number beyond the view are ways to ask for new mail. */
 static bool known_set_take(const struct imap_view *view, struct imap_cursor *c, bool by_uid)
 {
-	size_t n;
-	const uint64_t last = by_uid ? imap_view_entries(view, &n)[view->told - 1].uid : view->told;
+	const uint64_t last = by_uid ? imap_view_at(view, view->told - 1)->uid : view->told;
 	uint64_t number;
 
 	do {

@@ -42,7 +42,7 @@ void imap_leave(struct imap_session *s)
 	imap_download_end(s);
 	s->backend->close(s->arg);
 	s->state = IMAP_STATE_AUTHENTICATED;
-	keel_buffer_free(&s->view.entries);
+	keel_pages_free(&s->view.entries);
 	keel_buffer_free(&s->view.saved);
 	memset(&s->view, 0, sizeof(s->view));
 }
@@ -67,15 +67,15 @@ static bool take_name(struct imap_session *s, struct imap_cursor *c, bool last, 
 static void describe(struct imap_session *s, const char *name, struct keel_buffer *out)
 {
 	const struct imap_view *v = &s->view;
-	size_t n, first = 0;
-	const struct imap_entry *e = imap_view_entries(v, &n);
+	size_t first = 0;
+	const size_t n = imap_view_count(v);
 
 	for (size_t i = 0; s->view.shared && i < n; i++)
-		imap_keywords_show(s, &e[i]);
+		imap_keywords_show(s, imap_view_at(v, i));
 	imap_flags_announce(s, out);
 	keel_buffer_printf(out, "* %zu EXISTS\r\n", n);
 	imap_recent_announce(s, out);
-	while (first < n && (e[first].flags & IMAP_SEEN))
+	while (first < n && (imap_view_at(v, first)->flags & IMAP_SEEN))
 		first++;
 	if (first < n && !s->rev2)
 		keel_buffer_printf(out, "* OK [UNSEEN %zu] First unseen\r\n", first + 1);
@@ -126,6 +126,8 @@ static int open_mailbox(struct imap_session *s, const struct imap_mailbox *mailb
 		s->view.highestmodseq = mailbox->highestmodseq;
 		s->view.shared = mailbox->owner;
 		s->view.examined = examine;
+		if (s->backend->page_store)
+			s->view.entries.store = s->backend->page_store(s->arg);
 		imap_rights_set(&s->view, imap_mailbox_rights(mailbox));
 		ret = list.failed ? list.failed : imap_view_fill(&s->view, &list);
 	}

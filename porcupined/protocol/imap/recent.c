@@ -5,15 +5,14 @@
 void imap_recent_claim(struct imap_session *s, size_t from)
 {
 	struct imap_view *v = &s->view;
-	size_t n;
-	struct imap_entry *e = imap_view_entries(v, &n);
+	const size_t n = imap_view_count(v);
 	uint32_t first;
 
 	if (from >= n)
 		return;
-	first = s->backend->recent_claim(s->arg, v->read_only ? 0 : e[n - 1].uid + 1);
-	for (size_t i = n; i > from && e[i - 1].uid >= first; i--) {
-		e[i - 1].recent = true;
+	first = s->backend->recent_claim(s->arg, v->read_only ? 0 : imap_view_at(v, n - 1)->uid + 1);
+	for (size_t i = n; i > from && imap_view_at(v, i - 1)->uid >= first; i--) {
+		imap_view_edit(v, i - 1)->recent = true;
 		v->recent++;
 		v->recent_unsaved = !v->read_only;
 	}

@@ -8,12 +8,9 @@
 
 static void tell_expunged(const struct imap_view *v, size_t first, size_t end, struct keel_buffer *out)
 {
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(v, &n);
-
 	/* from the end: the numbers before are still right. What came and went since has none */
 	for (size_t i = end < v->told ? end : v->told; i > first; i--)
-		if (e[i - 1].gone) {
+		if (imap_view_at(v, i - 1)->gone) {
 			keel_buffer_puts(out, "* ");
 			keel_buffer_decimal(out, i);
 			keel_buffer_puts(out, " EXPUNGE\r\n");
@@ -23,16 +20,14 @@ static void tell_expunged(const struct imap_view *v, size_t first, size_t end, s
 /* RFC 7162 3.2.10: replaces EXPUNGE. */
 static void tell_vanished(const struct imap_view *v, size_t first, size_t end, struct keel_buffer *out)
 {
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(v, &n);
 	struct imap_run run = { 0 };
 
 	for (size_t i = first; i < end && i < v->told; i++) {
-		if (!e[i].gone)
+		if (!imap_view_at(v, i)->gone)
 			continue;
 		if (!run.first)
 			keel_buffer_puts(out, "* VANISHED ");
-		imap_run_add(&run, e[i].uid, out);
+		imap_run_add(&run, imap_view_at(v, i)->uid, out);
 	}
 	if (!run.first)
 		return;
@@ -44,13 +39,12 @@ static void tell_vanished(const struct imap_view *v, size_t first, size_t end, s
 static void expunges_report(struct imap_session *s, struct keel_buffer *out)
 {
 	struct imap_view *v = &s->view;
-	size_t n, end, first = imap_view_span(v, &v->gone_span, &end);
-	const struct imap_entry *e = imap_view_entries(v, &n);
+	size_t end, first = imap_view_span(v, &v->gone_span, &end);
 
 	if (v->gone > SLICE_EXPUNGES) {
 		first = end;
 		for (size_t found = 0; found < SLICE_EXPUNGES;)
-			found += e[--first].gone;
+			found += imap_view_at(v, --first)->gone;
 	}
 	if (s->qresync)
 		tell_vanished(v, first, end, out);
@@ -62,8 +56,7 @@ static void expunges_report(struct imap_session *s, struct keel_buffer *out)
 
 void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, struct keel_buffer *out)
 {
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n) + index;
+	const struct imap_entry *e = imap_view_at(&s->view, index);
 	const bool uid = s->by_uid || s->condstore || s->rev2;
 
 	keel_buffer_puts(out, "* ");
@@ -88,21 +81,21 @@ void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, str
 /* Another session may have given a changed or new message a keyword that is new to this one. */
 static int keywords_catch_up(struct imap_session *s, struct keel_buffer *out)
 {
-	size_t n, end;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n);
+	size_t end;
+	const size_t n = imap_view_count(&s->view);
 	uint32_t known = IMAP_KEYWORD_FIRST - 1, flags = 0, digests = 0;
 	bool shows = false;
 
 	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++)
-		if (e[i].changed) {
-			flags |= e[i].flags;
-			digests |= e[i].keyword_digest;
-			shows |= imap_keywords_show(s, &e[i]);
+		if (imap_view_at(&s->view, i)->changed) {
+			flags |= imap_view_at(&s->view, i)->flags;
+			digests |= imap_view_at(&s->view, i)->keyword_digest;
+			shows |= imap_keywords_show(s, imap_view_at(&s->view, i));
 		}
 	for (size_t i = s->view.told; i < n; i++) {
-		flags |= e[i].flags;
-		digests |= e[i].keyword_digest;
-		shows |= imap_keywords_show(s, &e[i]);
+		flags |= imap_view_at(&s->view, i)->flags;
+		digests |= imap_view_at(&s->view, i)->keyword_digest;
+		shows |= imap_keywords_show(s, imap_view_at(&s->view, i));
 	}
 	if (shows) {
 		const int ret = imap_keywords_load(s);
@@ -118,18 +111,17 @@ static int keywords_catch_up(struct imap_session *s, struct keel_buffer *out)
 
 static void tell_flags(struct imap_session *s, struct keel_buffer *out)
 {
-	size_t n, end;
-	struct imap_entry *e = imap_view_entries(&s->view, &n);
+	size_t end;
 	const size_t full = out->len + IMAP_SLICE;
 
 	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++) {
-		if (!e[i].changed)
+		if (!imap_view_at(&s->view, i)->changed)
 			continue;
 		if (out->len >= full) {
-			s->view.changed_span.first = e[i].key;
+			s->view.changed_span.first = imap_view_at(&s->view, i)->key;
 			return;
 		}
-		e[i].changed = false;
+		imap_view_edit(&s->view, i)->changed = false;
 		imap_tell_entry(s, i, true, out);
 	}
 	s->view.changed = false;

@@ -29,9 +29,7 @@ bool imap_result_options_take(struct imap_cursor *c, unsigned *options)
 
 static const struct imap_entry *match_entry(const struct imap_session *s, uint32_t index)
 {
-	size_t n;
-
-	return imap_view_entries(&s->view, &n) + index;
+	return imap_view_at(&s->view, index);
 }
 
 static uint32_t match_number(const struct imap_session *s, uint32_t index)

@@ -7,7 +7,7 @@
 
 /* Walks the view once, while UIDs are offered in rising order. */
 struct vanished {
-	const struct imap_entry *entries;
+	const struct imap_view *view;
 	size_t at, n;
 	uint64_t from, end; /* the UIDs that can still be reported */
 	struct imap_run run;
@@ -85,7 +85,7 @@ static void vanished_seek(struct vanished *v, uint64_t uid)
 	for (size_t end = v->n; v->at < end;) {
 		const size_t middle = v->at + (end - v->at) / 2;
 
-		if (v->entries[middle].uid < uid)
+		if (imap_view_at(v->view, middle)->uid < uid)
 			v->at = middle + 1;
 		else
 			end = middle;
@@ -101,7 +101,9 @@ static void vanished_add(struct vanished *v, uint64_t first, uint64_t last)
 		v->from = first;
 	vanished_seek(v, v->from);
 	while (v->from < end) {
-		const uint64_t present = v->at < v->n && v->entries[v->at].uid < end ? v->entries[v->at++].uid : end;
+		const uint64_t present = v->at < v->n && imap_view_at(v->view, v->at)->uid < end
+						 ? imap_view_at(v->view, v->at++)->uid
+						 : end;
 
 		if (v->from < present) {
 			if (!v->run.first)
@@ -117,12 +119,11 @@ static void vanished_add(struct vanished *v, uint64_t first, uint64_t last)
 static void vanished_report(const struct imap_view *view, const struct keel_buffer *ranges,
 			    const struct keel_buffer *history, struct keel_buffer *out)
 {
-	struct vanished v = { .from = 1, .end = view->uidnext, .out = out };
+	struct vanished v = { .view = view, .n = imap_view_count(view), .from = 1, .end = view->uidnext, .out = out };
 	struct imap_uid_range *range = (struct imap_uid_range *)(void *)ranges->data;
 	uint32_t *uids = history ? (uint32_t *)(void *)history->data : NULL;
 	const size_t n_ranges = ranges->len / sizeof(*range), n_uids = history ? history->len / sizeof(*uids) : 0;
 
-	v.entries = imap_view_entries(view, &v.n);
 	keel_sort(range, n_ranges, sizeof(*range), uid_compare);
 	keel_sort(uids, n_uids, sizeof(*uids), uid_compare);
 	for (size_t i = 0, k = 0; i < n_ranges; i++) {
@@ -160,15 +161,14 @@ int imap_vanished_tell(struct imap_session *s, const struct imap_text *set, uint
 
 int imap_resync_begin(struct imap_session *s, const struct imap_resync *resync, struct keel_buffer *out)
 {
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n);
+	const size_t n = imap_view_count(&s->view);
 
 	if (resync->uidvalidity != s->view.uidvalidity)
 		return 0;
 	if (imap_view_choose(&s->view, &resync->uids, true, &s->chosen))
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
-		if (e[i].modseq <= resync->modseq)
+		if (imap_view_at(&s->view, i)->modseq <= resync->modseq)
 			s->chosen.data[i / 8] &= (uint8_t) ~(1u << i % 8);
 	return imap_vanished_tell(s, &resync->uids, resync->modseq, out);
 }

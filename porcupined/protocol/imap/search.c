@@ -89,8 +89,7 @@ static int match_add(struct imap_session *s, struct imap_searching *q, const str
 static int matches_collect(struct imap_session *s, struct imap_searching *q, struct keel_buffer *out)
 {
 	const uint64_t slice = s->attempting ? IMAP_ATTEMPT_READ : IMAP_SEARCH_SLICE;
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(&s->view, &n);
+	const size_t n = imap_view_count(&s->view);
 
 	/* Decoding may load a character set's converter from the disk. */
 	if (s->attempting && q->criteria.has_texts)
@@ -101,16 +100,17 @@ static int matches_collect(struct imap_session *s, struct imap_searching *q, str
 		s->next = imap_criteria_next(s, &q->criteria, s->next);
 		if (s->next >= n)
 			break;
-		if (e[s->next].gone)
+		if (imap_view_at(&s->view, s->next)->gone)
 			continue;
 		if (imap_criteria_match(s, &q->criteria, s->next) && !q->criteria.content.error)
-			q->criteria.content.error = match_add(s, q, &e[s->next]);
+			q->criteria.content.error = match_add(s, q, imap_view_at(&s->view, s->next));
 		if (s->attempting && q->criteria.content.error == -EAGAIN) {
 			q->criteria.content.error = 0; /* the next slice begins with this message */
 			return 1;
 		}
 		if (q->criteria.content.damaged || q->criteria.content.error == -EBADMSG)
-			keel_buffer_printf(out, "* NO The message with UID %u is damaged\r\n", e[s->next].uid);
+			keel_buffer_printf(out, "* NO The message with UID %u is damaged\r\n",
+					   imap_view_at(&s->view, s->next)->uid);
 		if (q->criteria.content.error)
 			return q->criteria.content.error;
 	}
@@ -119,12 +119,7 @@ static int matches_collect(struct imap_session *s, struct imap_searching *q, str
 
 bool imap_session_searching(const struct imap_session *s)
 {
-	size_t n;
-
-	if (!s->searching)
-		return false;
-	imap_view_entries(&s->view, &n);
-	return s->next < n;
+	return s->searching && s->next < imap_view_count(&s->view);
 }
 
 void imap_session_progress(const struct imap_session *s, struct keel_buffer *out)

@@ -47,9 +47,9 @@ void imap_session_free(struct imap_session **at)
 
 size_t imap_session_memory(const struct imap_session *s)
 {
-	return s->self.cap + s->line.cap + s->login.cap + s->append_memory.cap + s->keywords.cap + s->view.entries.cap +
-	       s->view.saved.cap + s->plan.cap + s->chosen.cap + s->found.cap + imap_fetching_memory(s) +
-	       imap_searching_memory(s) + imap_listing_memory(s) + imap_download_memory(s);
+	return s->self.cap + s->line.cap + s->login.cap + s->append_memory.cap + s->keywords.cap +
+	       keel_pages_memory(&s->view.entries) + s->view.saved.cap + s->plan.cap + s->chosen.cap + s->found.cap +
+	       imap_fetching_memory(s) + imap_searching_memory(s) + imap_listing_memory(s) + imap_download_memory(s);
 }
 
 int imap_yield(const struct imap_session *s)

@@ -235,7 +235,7 @@ static int preview_put(struct imap_session *s, struct imap_fetching *f, const st
 }
 
 int imap_value_append(struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a,
-		      struct imap_entry *e, struct keel_buffer *out)
+		      const struct imap_entry *e, struct keel_buffer *out)
 {
 	int ret = 0;
 

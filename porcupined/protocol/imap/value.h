@@ -29,7 +29,7 @@ struct imap_fetching {
 
 /* Appends an attribute of f->content's message, except for the last f->left bytes. Returns 0 or -errno. */
 int imap_value_append(struct imap_session *s, struct imap_fetching *f, const struct imap_attribute *a,
-		      struct imap_entry *e, struct keel_buffer *out);
+		      const struct imap_entry *e, struct keel_buffer *out);
 /* Appends those bytes, as far as the slice goes. Returns 0 or -errno. */
 int imap_value_continue(const struct imap_session *s, struct imap_fetching *f, struct keel_buffer *out);
 

@@ -20,8 +20,6 @@ int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages)
 	const struct imap_message *m = (const struct imap_message *)(const void *)messages->data;
 	const size_t n = messages->len / sizeof(*m);
 
-	if (keel_buffer_reserve(&v->entries, n * sizeof(struct imap_entry)))
-		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
 		const struct imap_entry e = { .key = m[i].key,
 					      .modseq = m[i].modseq,
@@ -29,7 +27,8 @@ int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages)
 					      .flags = m[i].flags,
 					      .keyword_digest = m[i].keyword_digest };
 
-		keel_buffer_append(&v->entries, &e, sizeof(e));
+		if (keel_pages_insert(&v->entries, i, &e, sizeof(e)))
+			return -ENOMEM;
 		if (e.modseq > v->highestmodseq)
 			v->highestmodseq = e.modseq;
 		if (e.uid >= v->uidnext)
@@ -41,42 +40,33 @@ int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages)
 	return 0;
 }
 
-/* The index of the first entry whose key is not below key. */
-static size_t view_seek(const struct imap_view *v, uint64_t key)
+struct imap_entry *imap_view_edit(struct imap_view *v, size_t index)
 {
-	size_t n, from = 0;
-	const struct imap_entry *e = imap_view_entries(v, &n);
+	struct imap_entry *e = keel_pages_edit(&v->entries, index);
 
-	while (from < n) {
-		const size_t middle = from + (n - from) / 2;
-
-		if (e[middle].key < key)
-			from = middle + 1;
-		else
-			n = middle;
-	}
-	return from;
+	if (e)
+		return e;
+	v->error = -ENOMEM;
+	v->spare = *imap_view_at(v, index);
+	return &v->spare;
 }
 
-struct imap_entry *imap_view_find(const struct imap_view *v, uint64_t key)
+size_t imap_view_find(const struct imap_view *v, uint64_t key)
 {
-	size_t n;
-	struct imap_entry *e = imap_view_entries(v, &n);
-	const size_t i = view_seek(v, key);
+	const size_t i = keel_pages_seek(&v->entries, key);
 
-	return i < n && e[i].key == key ? &e[i] : NULL;
+	return i < imap_view_count(v) && imap_view_at(v, i)->key == key ? i : SIZE_MAX;
 }
 
 size_t imap_view_span(const struct imap_view *v, const struct imap_span *span, size_t *end)
 {
-	*end = view_seek(v, span->end);
-	return view_seek(v, span->first);
+	*end = keel_pages_seek(&v->entries, span->end);
+	return keel_pages_seek(&v->entries, span->first);
 }
 
 static int arrive(struct imap_view *v, const struct imap_message *m)
 {
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(v, &n);
+	const size_t n = imap_view_count(v);
 	const struct imap_entry one = { .key = m->key,
 					.modseq = m->modseq,
 					.uid = m->uid,
@@ -86,13 +76,9 @@ static int arrive(struct imap_view *v, const struct imap_message *m)
 	if (m->uid >= v->uidnext)
 		v->uidnext = m->uid + 1;
 	/* it came between the watch and the list */
-	if (n && e[n - 1].key >= m->key)
+	if (n && imap_view_at(v, n - 1)->key >= m->key)
 		return 0;
-	if (v->unused > n) {
-		keel_buffer_drop(&v->entries, v->unused * sizeof(one));
-		v->unused = 0;
-	}
-	return keel_buffer_append(&v->entries, &one, sizeof(one));
+	return keel_pages_insert(&v->entries, n, &one, sizeof(one));
 }
 
 int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
@@ -103,7 +89,8 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 	/* After a forced recovery, later changes may have UIDs of another UIDVALIDITY. */
 	for (size_t i = 0; i < changes->len / sizeof(*c) && !ret && !v->removed; i++) {
 		const struct imap_message *m = &c[i].message;
-		struct imap_entry *e = c[i].kind == IMAP_ARRIVED ? NULL : imap_view_find(v, m->key);
+		const size_t index = imap_view_find(v, m->key);
+		struct imap_entry *e;
 
 		if (m->modseq > v->highestmodseq)
 			v->highestmodseq = m->modseq;
@@ -116,14 +103,16 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 			ret = arrive(v, m);
 		} else if (c[i].kind == IMAP_REMOVED) {
 			v->removed = true;
-		} else if (!e || e->gone) {
+		} else if (index == SIZE_MAX || imap_view_at(v, index)->gone) {
 			continue;
 		} else if (c[i].kind == IMAP_EXPUNGED) {
+			e = imap_view_edit(v, index);
 			e->gone = true;
 			if (!v->gone++)
 				v->gone_modseq = m->modseq;
 			span_add(&v->gone_span, e->key);
-		} else if (m->modseq > e->modseq) {
+		} else if (m->modseq > imap_view_at(v, index)->modseq) {
+			e = imap_view_edit(v, index);
 			e->changed |= e->flags != m->flags || e->keyword_digest != m->keyword_digest;
 			v->changed |= e->changed;
 			e->modseq = m->modseq;
@@ -131,7 +120,7 @@ int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes)
 			e->keyword_digest = m->keyword_digest;
 		}
 	}
-	return ret;
+	return ret ? ret : v->error;
 }
 
 void imap_view_mark_changed(struct imap_view *v, struct imap_entry *e)
@@ -140,31 +129,25 @@ void imap_view_mark_changed(struct imap_view *v, struct imap_entry *e)
 	span_add(&v->changed_span, e->key);
 }
 
+static bool entry_is_gone(const void *entry)
+{
+	return ((const struct imap_entry *)entry)->gone;
+}
+
 void imap_view_compact(struct imap_view *v, size_t first, size_t end)
 {
-	size_t n;
-	struct imap_entry *e = imap_view_entries(v, &n);
-	const size_t told = v->told;
-	size_t kept = first;
+	const size_t told = v->told, count = imap_view_count(v);
 
-	v->gone_span.end = e[first].key;
+	v->gone_span.end = imap_view_at(v, first)->key;
 	for (size_t i = first; i < end; i++) {
-		if (!e[i].gone) {
-			e[kept++] = e[i];
+		if (!imap_view_at(v, i)->gone)
 			continue;
-		}
 		v->told -= i < told;
-		v->recent -= e[i].recent;
+		v->recent -= imap_view_at(v, i)->recent;
 	}
-	/* The shorter side closes the gap, so removing the oldest or the newest mail moves little. */
-	if (kept < n - end) {
-		memmove(e + (end - kept), e, kept * sizeof(*e));
-		v->unused += end - kept;
-	} else {
-		memmove(e + kept, e + end, (n - end) * sizeof(*e));
-		v->entries.len -= (end - kept) * sizeof(*e);
-	}
-	v->gone -= end - kept;
+	if (keel_pages_remove(&v->entries, first, end, entry_is_gone))
+		v->error = -ENOMEM;
+	v->gone -= count - imap_view_count(v);
 	if (!v->gone)
 		v->gone_span = (struct imap_span){ 0 };
 }
@@ -187,14 +170,14 @@ static bool take_bound(struct imap_cursor *c, uint32_t greatest, uint32_t *out)
 }
 
 /* The first entry whose UID is not below uid. */
-static size_t first_from(const struct imap_entry *e, size_t n, uint32_t uid)
+static size_t first_from(const struct imap_view *v, uint32_t uid)
 {
-	size_t from = 0;
+	size_t from = 0, n = imap_view_count(v);
 
 	while (from < n) {
 		const size_t middle = from + (n - from) / 2;
 
-		if (e[middle].uid < uid)
+		if (imap_view_at(v, middle)->uid < uid)
 			from = middle + 1;
 		else
 			n = middle;
@@ -257,10 +240,9 @@ static void choice_end(struct choice *choice)
 
 static void uids_choose(const struct imap_view *v, uint32_t first, uint32_t last, struct choice *choice)
 {
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(v, &n);
+	const size_t n = imap_view_count(v);
 
-	choice_add(choice, first_from(e, n, first), last == UINT32_MAX ? n : first_from(e, n, last + 1));
+	choice_add(choice, first_from(v, first), last == UINT32_MAX ? n : first_from(v, last + 1));
 }
 
 static void saved_choose(const struct imap_view *v, struct choice *choice)
@@ -274,9 +256,8 @@ static void saved_choose(const struct imap_view *v, struct choice *choice)
 /* A number or a range. Returns 0, -EINVAL, or -ERANGE after choosing the messages that do exist. */
 static int range_choose(const struct imap_view *v, struct imap_cursor *c, bool uid, struct choice *choice)
 {
-	size_t n;
-	const struct imap_entry *e = imap_view_entries(v, &n);
-	const uint32_t greatest = uid ? (n ? e[n - 1].uid : 0) : (uint32_t)n;
+	const size_t n = imap_view_count(v);
+	const uint32_t greatest = uid ? (n ? imap_view_at(v, n - 1)->uid : 0) : (uint32_t)n;
 	uint32_t first, last;
 
 	if (!take_bound(c, greatest, &first))

@@ -8,6 +8,7 @@
 
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/protocol/imap/parse.h"
+#include "tools/lib/keel/pages.h"
 
 struct imap_entry {
 	uint64_t key, modseq;
@@ -16,6 +17,7 @@ struct imap_entry {
 	bool gone;    /* expunged, and the client has not been told */
 	bool changed; /* its flags, and the client has not been told */
 	bool recent;  /* this session is the first to see it (RFC 3501 2.3.2) */
+	bool padding; /* equal entries must have equal bytes */
 };
 
 struct imap_uid_range {
@@ -30,9 +32,9 @@ struct imap_span {
 struct imap_view {
 	uint8_t id[16];
 	uint32_t uidvalidity, uidnext;
-	struct keel_buffer entries; /* struct imap_entry, by UID */
-	size_t unused;              /* entries at its start that belong to no message */
-	struct keel_buffer saved;   /* struct imap_uid_range: the search result "$" (RFC 5182) */
+	struct keel_pages entries; /* struct imap_entry, by UID */
+	struct imap_entry spare;   /* see imap_view_edit() */
+	struct keel_buffer saved;  /* struct imap_uid_range: the search result "$" (RFC 5182) */
 	uint64_t highestmodseq;
 	struct imap_span gone_span, changed_span, deleted_span;
 	uint64_t gone_modseq;       /* of the earliest expunge among the gone */
@@ -48,29 +50,29 @@ struct imap_view {
 	struct imap_flags shown; /* with shared: the keywords that its messages have had */
 	bool reviewed;           /* rights has been confirmed for this command, or for this report during IDLE */
 	uint32_t rights;         /* enum imap_right; after EXAMINE, without those that change the mailbox */
-	int error;               /* of imap_changes_pending(); ends the session at the next report */
+	int error;               /* a change was lost; ends the session at the next report */
 	uint64_t review_time;    /* Unix seconds */
 };
 
-static inline struct imap_entry *imap_view_entries(const struct imap_view *v, size_t *n)
+/* The entry lasts until any entry changes. */
+static inline const struct imap_entry *imap_view_at(const struct imap_view *v, size_t index)
 {
-	struct imap_entry *all = (struct imap_entry *)(void *)v->entries.data;
-
-	*n = v->entries.len / sizeof(*all) - v->unused;
-	return v->unused ? all + v->unused : all;
+	return keel_pages_at(&v->entries, index);
 }
 
 static inline size_t imap_view_count(const struct imap_view *v)
 {
-	return v->entries.len / sizeof(struct imap_entry) - v->unused;
+	return v->entries.count;
 }
 
+/* Returns the entry for a change. Without memory it returns a copy, and sets the view's error. */
+struct imap_entry *imap_view_edit(struct imap_view *v, size_t index);
 /* Takes what the backend listed. 0 or -ENOMEM. */
 int imap_view_fill(struct imap_view *v, const struct keel_buffer *messages);
 /* Takes what the backend says has changed; the client is not told yet. */
 int imap_view_apply(struct imap_view *v, const struct keel_buffer *changes);
-/* The entry of a key, or NULL. */
-struct imap_entry *imap_view_find(const struct imap_view *v, uint64_t key);
+/* The index of a key, or SIZE_MAX. */
+size_t imap_view_find(const struct imap_view *v, uint64_t key);
 /* Returns the index of the first entry in the span, and sets *end behind the last. */
 size_t imap_view_span(const struct imap_view *v, const struct imap_span *span, size_t *end);
 /* Drops the entries between those indexes that are gone: the client knows. None after end is gone. */

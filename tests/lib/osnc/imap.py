@@ -71,3 +71,8 @@ class Client:
 
 def literal(text):
 	return f"{{{len(text)}+}}\r\n{text}"
+
+
+def flags_scatter(client, count, turn):
+	"""Flags messages all over a mailbox, others in each turn, so that its views from before and after share little."""
+	return client.run(f"STORE {','.join(map(str, range(turn + 1, count, 150)))} +FLAGS.SILENT (\\Flagged)")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 ROUTER_USES := $(MAIL_SRCS) $(LOCAL_SRCS) $(MAIL_WIRE) $(store_SRCS) porcupined/mail/value/address.c \
-	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk heap log metric post thread worker workqueue)
+	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk heap log metric pages post thread worker workqueue)
 WRAP_MAIL_read := -Xlinker --wrap=store_account_find -Xlinker --wrap=getrusage
 WRAP_MAIL_rename := -Xlinker --wrap=facts_add
 $(foreach name,router hold read rename,$(eval $(call unit,mail_$(name),$(patsubst %,tests/unit/cluster/router/%.c,$(name) site) \

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -15,16 +16,12 @@ struct allowance_sum {
 	struct store_id account; /* first: the key */
 	size_t holders;          /* under sums_lock */
 	_Atomic size_t bytes;
+	struct page_tenant pages;
 };
 
 static pthread_mutex_t sums_lock = PTHREAD_MUTEX_INITIALIZER;
 static void *sums;
 static struct session_memory *total;
-
-void allowance_total_attach(struct session_memory *shared)
-{
-	total = shared;
-}
 
 /* Wraps around for a decrease. Returns the earlier total. */
 static uint64_t total_add(uint64_t change)
@@ -36,6 +33,17 @@ static uint64_t total_add(uint64_t change)
 		if (atomic_compare_exchange_weak(&total->peak, &peak, before + change))
 			break;
 	return before;
+}
+
+static void pool_changed(int64_t change)
+{
+	total_add((uint64_t)change);
+}
+
+void allowance_total_attach(struct session_memory *shared)
+{
+	total = shared;
+	page_pool_observe(pool_changed);
 }
 
 static int sum_compare(const void *a, const void *b)
@@ -76,6 +84,7 @@ void allowance_exit(struct allowance *allowance)
 		return;
 	pthread_mutex_lock(&sums_lock);
 	if (!--sum->holders) {
+		keel_assert(!sum->pages.bytes);
 		tdelete(sum, &sums, sum_compare);
 		free(sum);
 	}
@@ -100,7 +109,7 @@ static bool sum_reserve(const struct allowance *allowance, size_t more)
 		return true;
 	bytes = atomic_load(&allowance->sum->bytes);
 	do {
-		if (bytes >= allowance->limit)
+		if (allowance->sum->pages.bytes + bytes >= allowance->limit)
 			return false;
 	} while (!atomic_compare_exchange_weak(&allowance->sum->bytes, &bytes, bytes + more));
 	return true;
@@ -125,7 +134,22 @@ int allowance_reserve(struct allowance *allowance, size_t more)
 	return -EAGAIN;
 }
 
+void allowance_pages_init(const struct allowance *allowance, struct page_holder *holder)
+{
+	page_holder_init(holder, allowance->sum ? &allowance->sum->pages : NULL);
+}
+
+/* One view of any size may pass the limit, and so may the version of it that a lagging session still has. */
+bool allowance_is_overdrawn(const struct allowance *allowance)
+{
+	const struct allowance_sum *sum = allowance->sum;
+
+	return sum && sum->pages.bytes > allowance->limit + 2 * sum->pages.largest;
+}
+
 bool allowance_is_spent(const struct allowance *allowance)
 {
-	return allowance->sum && atomic_load(&allowance->sum->bytes) >= allowance->limit;
+	const struct allowance_sum *sum = allowance->sum;
+
+	return sum && sum->bytes + sum->pages.bytes >= allowance->limit;
 }

@@ -10,6 +10,7 @@
 #include <stddef.h>
 
 #include "porcupined/mail/mail.h"
+#include "porcupined/mail/page_pool.h"
 #include "porcupined/node/session_memory.h"
 
 /* One holder's part of the sum; its calls must not overlap. Zeroed, it has no limit. */
@@ -30,6 +31,10 @@ void allowance_set(struct allowance *allowance, size_t held);
  * -EAGAIN if all sessions have reached theirs.
  */
 int allowance_reserve(struct allowance *allowance, size_t more);
+/* Counts the holder's pages too: each once for the account, and once for all. They must go before allowance_exit(). */
+void allowance_pages_init(const struct allowance *allowance, struct page_holder *holder);
+/* Whether views that were equal when they were admitted have since drifted apart, far beyond the account's limit. */
+bool allowance_is_overdrawn(const struct allowance *allowance);
 /* Concerns only the account. */
 bool allowance_is_spent(const struct allowance *allowance);
 

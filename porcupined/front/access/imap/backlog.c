@@ -43,6 +43,8 @@ static int foreign_count(struct backlog *backlog, const struct imap_change *chan
 void backlog_add(struct backlog *backlog, const struct imap_change *change)
 {
 	pthread_mutex_lock(&backlog->lock);
+	if (!backlog->error && allowance_is_overdrawn(&backlog->memory))
+		backlog->error = -EUSERS;
 	if (!backlog->error && !backlog->own)
 		backlog->error = foreign_count(backlog, change);
 	if (!backlog->error && keel_buffer_append(&backlog->changes, change, sizeof(*change)))

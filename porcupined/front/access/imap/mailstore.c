@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "porcupined/front/access/imap/mailstore_shared.h"
@@ -261,7 +262,9 @@ static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct ke
 	memcpy(list.mailbox.octet, mailbox->id, sizeof(list.mailbox));
 	m->recent = (struct recent_mark){ list.mailbox, mailbox->uidvalidity, mailbox->first_recent };
 	m->recent_stored = mailbox->first_recent;
-	m->watch = (struct mail_watch){ .account = m->open, .mailbox = list.mailbox, .notify = tell };
+	m->watch = (struct mail_watch){
+		.account = m->open, .mailbox = list.mailbox, .notify = tell, .pages = &m->pages.store
+	};
 	/* first: what comes after the list is told, what comes before it may be told, too */
 	ret = mail_watch(m->mail, &m->watch) == MAIL_DONE ? mailstore_list(m, m->open, &list) : m->watch.call.error;
 	if (!ret)
@@ -272,7 +275,7 @@ static int open_mailbox(void *arg, const struct imap_mailbox *mailbox, struct ke
 		ret = keel_buffer_append(messages, &one, sizeof(one));
 	}
 	free(list.messages);
-	m->mirrored = list.n * sizeof(struct mirror_row);
+	m->mirrored = MIN(list.n * sizeof(struct mirror_row), KEEL_PAGES_PRIVATE_BYTES);
 	if (ret)
 		close_mailbox(m);
 	return ret;
@@ -416,6 +419,13 @@ static void mailstore_cache_put(void *arg, const struct imap_message *message, u
 	parse_cache_put(m->cache, &key, value, len);
 }
 
+static struct keel_page_store *mailstore_page_store(void *arg)
+{
+	struct mailstore *m = arg;
+
+	return &m->pages.store;
+}
+
 static uint64_t mailstore_now(void *arg)
 {
 	return (uint64_t)time(NULL);
@@ -461,6 +471,7 @@ const struct imap_backend mailstore_backend = {
 	.result = mailstore_change_result,
 	.yield = mailstore_yield,
 	.reserve = mailstore_reserve,
+	.page_store = mailstore_page_store,
 	.sharing = &mailstore_sharing,
 };
 
@@ -475,8 +486,10 @@ int mailstore_begin(struct mailstore *m, struct mail *mail, const struct store_a
 	m->changed = changed;
 	m->arg = arg;
 	keel_buffer_init(&m->front, 0);
-	if (!backlog_init(&m->backlog, &account->id, memory) && !allowance_init(&m->memory, &account->id, memory))
+	if (!backlog_init(&m->backlog, &account->id, memory) && !allowance_init(&m->memory, &account->id, memory)) {
+		allowance_pages_init(&m->memory, &m->pages);
 		return 0;
+	}
 	backlog_exit(&m->backlog);
 	return -ENOMEM;
 }

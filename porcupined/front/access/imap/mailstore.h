@@ -35,7 +35,8 @@ struct mailstore {
 	/* the open mailbox */
 	struct store_account *open; /* its owner: account, or an owned copy of another. account while none is open */
 	struct mail_watch watch;
-	size_t mirrored; /* bytes of the watch's mirror, at its start */
+	struct page_holder pages; /* of the view and of the watch's mirror */
+	size_t mirrored;          /* about the bytes that the mirror has besides, at its start */
 	struct recent_mark recent;
 	uint32_t recent_stored; /* recent.first as the store is known to have it */
 	struct backlog backlog;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tests/unit/protocol/imap/backend.h"
+#include "tools/lib/keel/pages.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -532,7 +533,29 @@ static int change_result(void *arg, struct imap_message *messages, size_t n, uin
 	return a->submit_error;
 }
 
+/* Shares nothing, but moves the pages of a large view, so that a sanitizer finds a stale pointer to an entry. */
+static const void *page_get(struct keel_page_store *store, const void *bytes, size_t len)
+{
+	struct keel_buffer copy = { .limit = len };
+
+	keel_buffer_append(&copy, bytes, len);
+	return copy.data;
+}
+
+static void page_put(struct keel_page_store *store, const void *copy)
+{
+	keel_buffer_free(&(struct keel_buffer){ .data = (uint8_t *)copy });
+}
+
+static struct keel_page_store *page_store(void *arg)
+{
+	static struct keel_page_store store = { .get = page_get, .put = page_put };
+
+	return &store;
+}
+
 const struct imap_backend backend_functions = {
+	.page_store = page_store,
 	.mailboxes = mailboxes,
 	.subscriptions = subscriptions,
 	.subscribe = subscribe,

@@ -184,6 +184,17 @@ START_TEST(many_messages_go_out_in_slices)
 }
 END_TEST
 
+START_TEST(a_view_of_many_pages_follows_its_changes)
+{
+	for (int i = 0; i < MANY; i++)
+		account_add_message(&account, 0, 0);
+	open_inbox();
+	say("a FETCH 1:3000 BODY[]\r\na STORE 2:1500,1502:3500 +FLAGS (\\Deleted)\r\na EXPUNGE\r\n");
+	say("a UID SEARCH OR SEEN 3,*\r\n");
+	ck_assert_str_eq(keel_buffer_text(&all), "* SEARCH 1 1501 3501 4000\r\na OK Searched\r\n");
+}
+END_TEST
+
 START_TEST(store_and_search_yield_too)
 {
 	const size_t at = account.used;
@@ -364,6 +375,7 @@ int main(void)
 	tcase_add_checked_fixture(tc, set_up, tear_down);
 	tcase_add_test(tc, a_great_message_goes_out_in_slices);
 	tcase_add_test(tc, many_messages_go_out_in_slices);
+	tcase_add_test(tc, a_view_of_many_pages_follows_its_changes);
 	tcase_add_test(tc, only_immutable_data_needs_no_barrier);
 	tcase_add_test(tc, store_and_search_yield_too);
 	tcase_add_test(tc, sort_and_thread_yield_too);
