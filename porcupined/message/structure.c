@@ -4,6 +4,8 @@
 
 #include <errno.h>
 
+typedef uint8_t vector __attribute__((vector_size(16)));
+
 static struct message_part *part_at(const struct message_structure *s, uint32_t i)
 {
 	return (struct message_part *)s->parts.data + i;
@@ -272,6 +274,51 @@ static void take(struct message_structure *s, const uint8_t *at, size_t n)
 		s->overlong = at[i] != ' ' && at[i] != '\t' && at[i] != '\r' && at[i] != '\n';
 }
 
+/* Returns a length in which no hyphen follows a line feed, and adds its line feeds to *lines. */
+static size_t content_span(const uint8_t *at, size_t n, uint64_t *lines)
+{
+	uint64_t count = 0;
+	size_t len;
+
+	for (len = 0; n - len > 4 * sizeof(vector); len += 4 * sizeof(vector)) {
+		vector feeds = { 0 }, hyphens = { 0 }, current, next;
+		uint64_t halves[2];
+
+#pragma GCC unroll 4
+		for (size_t i = 0; i < 4 * sizeof(vector); i += sizeof(vector)) {
+			memcpy(&current, at + len + i, sizeof(current));
+			memcpy(&next, at + len + i + 1, sizeof(next));
+			feeds -= (vector)(current == '\n'); /* true is -1 */
+			hyphens |= (vector)((current == '\n') & (next == '-'));
+		}
+		memcpy(halves, &hyphens, sizeof(halves));
+		if (halves[0] | halves[1])
+			break;
+		memcpy(halves, &feeds, sizeof(halves));
+		count += (halves[0] + halves[1]) * 0x0101010101010101 >> 56; /* the sum of the bytes */
+	}
+	*lines += count;
+	return len;
+}
+
+/*
+ * At the start of a line: counts whole lines of content that cannot be boundaries, and returns their bytes. Another such
+ * line follows them, so their line ends do not matter.
+ */
+static size_t content_skip(struct message_structure *s, const uint8_t *at, size_t n)
+{
+	const uint8_t *feed;
+	size_t len;
+
+	if (s->in_header || *at == '-')
+		return 0;
+	feed = memrchr(at, '\n', content_span(at, n, &s->lines));
+	len = feed ? (size_t)(feed - at) + 1 : 0;
+	s->size += len;
+	s->start = s->size;
+	return len;
+}
+
 static int failure(const struct message_structure *s)
 {
 	return s->parts.failed ? s->parts.failed : s->kept.failed ? s->kept.failed : s->boundaries.texts.failed;
@@ -299,6 +346,12 @@ int message_structure_feed(struct message_structure *s, const void *data, size_t
 			end_line(s, before == '\r' ? 2 : 1);
 		at += some;
 		n -= some;
+		if (n) {
+			const size_t skipped = content_skip(s, at, n);
+
+			at += skipped;
+			n -= skipped;
+		}
 	}
 	return failure(s);
 }

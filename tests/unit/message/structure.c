@@ -266,6 +266,39 @@ START_TEST(time_does_not_grow_with_the_depth)
 }
 END_TEST
 
+static const char *tree_format(struct keel_buffer *out, const char *message, size_t step)
+{
+	KEEL_CLEANUP(message_structure_free) struct message_structure s;
+	const size_t n = strlen(message);
+
+	message_structure_init(&s);
+	for (size_t at = 0; at < n; at += step)
+		message_structure_feed(&s, message + at, step < n - at ? step : n - at);
+	ck_assert_int_eq(message_structure_end(&s), 0);
+	show(out, message, &s, 0);
+	return keel_buffer_text(out);
+}
+
+/* Content is skipped in blocks, which single bytes never fill. */
+START_TEST(long_content_reads_like_single_bytes)
+{
+	static const char *const breaks[] = { "\r\n", "\r\n", "\n", "\n\n", "-", "\n-", "\r\n--b\r\n\r\n", "\n--b\n" };
+	unsigned seed = 1;
+
+	for (size_t round = 0; round < 300; round++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 }, tree = { 0 }, expected = { 0 };
+
+		keel_buffer_puts(&text, MULTIPART("mixed", "b"));
+		while (text.len < 2000) {
+			keel_buffer_printf(&text, "%.*d", rand_r(&seed) % 80, 0);
+			keel_buffer_puts(&text, breaks[(size_t)rand_r(&seed) % KEEL_COUNT(breaks)]);
+		}
+		ck_assert_str_eq(tree_format(&tree, keel_buffer_text(&text), 65 + 7 * round),
+				 tree_format(&expected, keel_buffer_text(&text), 1));
+	}
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("message_structure");
@@ -274,6 +307,7 @@ int main(void)
 	int failed;
 
 	tcase_add_loop_test(tc, trees, 0, KEEL_COUNT(rows));
+	tcase_add_test(tc, long_content_reads_like_single_bytes);
 	tcase_add_test(tc, many_parts);
 	tcase_add_test(tc, deep_parts);
 	tcase_add_test(tc, long_headers);
