@@ -93,6 +93,7 @@ size_t keel_pages_seek(const struct keel_pages *pages, uint64_t key)
 /* Releases the page's rows, and sets these. */
 static void page_replace(struct keel_pages *pages, struct keel_page *page, const void *rows, uint32_t capacity)
 {
+	keel_assert(page->capacity || !page->rows || pages->store);
 	if (page->capacity)
 		free(page->rows);
 	else if (page->rows)
