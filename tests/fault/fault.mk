@@ -20,7 +20,7 @@ $(B)/bin/porcupined-traitor: | $(B)/bin/porcupined-front
 
 # A front that tries what its client says.
 $(eval $(call program,hostile-front,$(patsubst %,tests/fault/hostile_%.c,front lane mail session task user) \
-	$(patsubst %,porcupined/front/process/%.c,body confine core lane outbox mail read start watch),\
+	$(patsubst %,porcupined/front/process/%.c,body confine core lane outbox mail read reader start watch),\
 	$(FRONT_PARTS),$(FRONT_PKGS),-lunistring))
 
 # The real front, with parsers that hang, leak or overflow the stack on demand.

@@ -133,6 +133,8 @@ static long attempt_run(const char *name, char *argument, const struct client *c
 		return (long)event_bytes;
 	if (!strcmp(name, "lane"))
 		return hostile_lane_try((unsigned)strtoul(argument, NULL, 10));
+	if (!strcmp(name, "reader"))
+		return hostile_reader_try(argument);
 	if (!strcmp(name, "flood"))
 		return hostile_flood_try();
 	keel_assert(strcmp(name, "assert") != 0);
@@ -188,6 +190,8 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 		start_finish();
 		hostile_loops_start();
 	}
+	if (kind == LINK_READER)
+		core_reader_receive(fd);
 	if (kind == LINK_DRAIN)
 		_exit(0);
 	if (kind == LINK_TASK)

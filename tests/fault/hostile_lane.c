@@ -4,8 +4,10 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "porcupined/front/link/reader.h"
 #include "porcupined/front/process/core.h"
 #include "porcupined/front/process/lane.h"
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/thread.h"
 
 #define FLOOD_CALLS 400
@@ -43,6 +45,16 @@ long hostile_lane_try(unsigned lane)
 
 	outbox_append(link_frame_new(header, &(struct keel_buffer){ 0 }, -1));
 	return core_ask(LINK_BARRIER, &(struct keel_buffer){ 0 }, NULL);
+}
+
+long hostile_reader_try(char *argument)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer messages = { 0 };
+	struct link_read request = { .watch = strtoull(argument, &argument, 10) };
+
+	request.lsns[0] = strtoull(argument, &argument, 10);
+	request.count = (uint32_t)strtoul(argument, NULL, 10);
+	return core_reader_ask(&request, &messages);
 }
 
 static void flood_count(struct core_call *call, int64_t result, struct codec *reply, int fd)

@@ -44,6 +44,8 @@ struct front_hold {
 	struct front_call *call; /* in progress, or NULL */
 	LIST_ENTRY(front_hold) link;
 	bool is_muted, has_missed, is_lost; /* of a watch; under the lock of the events */
+	bool has_permit;                    /* of a watch: it is in the table of readers.c, with this key */
+	uint64_t permit;
 	union {
 		struct mail_watch watch;
 		struct mail_lock lock;
@@ -85,6 +87,11 @@ void front_account_review(struct front_account *user);
 struct front_login *front_login_code(struct front_call *call);
 bool front_login_submits(const struct front_login *login);
 bool front_has_submitter(const struct front *front, const char *address);
+
+/* ---- readers.c ---- */
+
+/* After the start or the end of the watch, or a change of its owner's logins. */
+void front_permit_review(struct front_hold *watch);
 
 /* ---- tasks.c ---- */
 

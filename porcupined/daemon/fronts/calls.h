@@ -81,6 +81,9 @@ struct front_read_call {
 	struct keel_buffer others; /* those of them that another node has sent */
 };
 
+/* reads.c: any thread. Returns the first few of the messages, as far as they are small and in memory. */
+struct keel_buffer front_messages_read(const struct mail_read *model, const uint64_t *lsns, size_t count);
+
 struct front_mailbox_call {
 	struct front_job_call job;
 	struct store_account user, owner;

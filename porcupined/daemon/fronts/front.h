@@ -102,6 +102,7 @@ struct front {
 	EVP_PKEY **offers;                                 /* tls.c */
 	uint64_t offer_count;
 	struct front_bucket_set *buckets; /* buckets.c */
+	struct front_readers *readers;    /* readers.c; or NULL */
 
 	uint64_t secret;                 /* of the tickets */
 	struct link_table logins, holds; /* logins.c, holds.c */
@@ -179,6 +180,10 @@ int front_call_refuse(struct front_call *call, const char *why);
 void front_call_end(struct front_call *call, int64_t result);
 /* Runs the handler of a pending call anew, with a zeroed state. */
 void front_call_repeat(struct front_call *call);
+
+/* readers.c. The first returns 0 or -errno. The second is due after an error too, and follows the end of the holds. */
+int front_readers_start(struct front *front);
+void front_readers_stop(struct front *front);
 
 /* program.c. The first returns the process ID or -errno, and sets status_fd if it can. */
 #define FRONT_EXEC_FAILED 127

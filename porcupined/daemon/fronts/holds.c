@@ -33,8 +33,10 @@ struct front_hold *front_hold_new(struct front_call *call, uint64_t number, enum
 		return NULL;
 	}
 	owner->references++;
-	if (op == MAIL_OP_WATCH)
+	if (op == MAIL_OP_WATCH) {
 		LIST_INSERT_HEAD(&owner->watches, hold, link);
+		front_permit_review(hold);
+	}
 	return hold;
 }
 
@@ -90,6 +92,7 @@ void front_hold_end(struct front_hold *hold)
 	link_table_remove(&front->holds, &hold->number);
 	if (hold->op == MAIL_OP_WATCH) {
 		LIST_REMOVE(hold, link);
+		front_permit_review(hold);
 		pthread_mutex_lock(&front->fronts->events.lock);
 		hold->is_lost = true;
 		pthread_mutex_unlock(&front->fronts->events.lock);
@@ -204,6 +207,7 @@ void front_watches_review(struct front_account *owner)
 	for (struct front_hold *watch = LIST_FIRST(&owner->watches); watch; watch = LIST_NEXT(watch, link)) {
 		const bool may_read = front_may_read(owner, &watch->mailbox);
 
+		front_permit_review(watch);
 		pthread_mutex_lock(lock);
 		watch->is_muted = !may_read;
 		if (may_read && watch->has_missed)

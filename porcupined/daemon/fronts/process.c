@@ -104,6 +104,8 @@ int front_spawn(struct fronts *fronts)
 	front_served_open(front);
 	front_memory_init(front);
 	node_cpu_add(&front->cpu, front->pid);
+	if (front_readers_start(front))
+		front_end(front, "the core lacks threads, descriptors or memory for its readers");
 	keel_buffer_le64(&payload, capacity_budget_read().lingering);
 	rules_append(front, &payload);
 	front_send(front, LINK_START, &payload, keel_take_fd(shared));
@@ -193,6 +195,7 @@ static void front_release(struct front *front)
 	front_served_close(front);
 	front_memory_exit(front);
 	front_holds_exit(front);
+	front_readers_stop(front);
 	front_logins_exit(front);
 	front_tasks_exit(front);
 	front_visits_exit(front);

@@ -66,9 +66,8 @@ static void message_end(struct front_call *call, size_t start)
 }
 
 /* Returns false if the message is too large or cannot be read; its own read will find out why. */
-static bool other_append(struct front_read_call *state, uint64_t lsn, bool is_nowait)
+static bool other_append(struct front_read_call *state, const struct mail_read *first, uint64_t lsn, bool is_nowait)
 {
-	const struct mail_read *first = &state->hold->request.read;
 	KEEL_CLEANUP(mail_read_close)
 	struct mail_read read = {
 		.call.nowait = is_nowait, .account = first->account, .mailbox = first->mailbox, .lsn = lsn
@@ -98,8 +97,22 @@ static void others_append(struct front_read_call *state, bool is_nowait)
 		return;
 	}
 	for (size_t i = 0; i < state->ahead_count; i++)
-		if (!other_append(state, state->ahead[i], is_nowait))
+		if (!other_append(state, &state->hold->request.read, state->ahead[i], is_nowait))
 			return;
+}
+
+struct keel_buffer front_messages_read(const struct mail_read *model, const uint64_t *lsns, size_t count)
+{
+	struct front_read_call state = { 0 };
+	struct front_call *call = &state.job.call;
+
+	call->out = codec_writer(&call->reply);
+	if (count > MANY_OTHERS)
+		keel_buffer_reserve(&call->reply, OTHERS_MAX);
+	for (size_t i = 0; i < count; i++)
+		if (!other_append(&state, model, lsns[i], true))
+			break;
+	return call->reply;
 }
 
 static void read_resume(struct mail_call *request);

@@ -111,7 +111,8 @@ enum link_request {
 /* What the core may send. */
 enum link_order {
 	LINK_REPLY,
-	LINK_LANE, /* before the start: the socket of the next lane, and whether it is a loop's */
+	LINK_LANE,   /* before the start: the socket of the next lane, and whether it is a loop's */
+	LINK_READER, /* likewise: a socket of front/link/reader.h */
 	LINK_START,
 	LINK_RULES,
 	LINK_CONNECTION,

@@ -90,6 +90,10 @@ _Noreturn void core_abandon(const char *what, int error);
 void core_log_open(void);
 /* mail.c: after core_share(). */
 struct mail *core_mail(void);
+/* reader.c: handles LINK_READER. The second waits briefly, and returns whether it has filled the empty buffer. */
+struct link_read;
+void core_reader_receive(int fd);
+bool core_reader_ask(const struct link_read *request, struct keel_buffer *messages);
 /* watch.c: handles LINK_EVENTS; once a second. */
 void core_events_receive(struct codec *payload);
 void core_watches_tick(void);

@@ -343,6 +343,9 @@ static void session_receive(struct codec *payload, int fd, session_start_fn *sta
 static void order_receive(enum link_order kind, struct codec *payload, int fd)
 {
 	switch (kind) {
+	case LINK_READER:
+		core_reader_receive(fd);
+		break;
 	case LINK_START:
 		start_receive(payload, fd);
 		break;

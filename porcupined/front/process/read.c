@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/front/link/reader.h"
 #include "porcupined/front/process/backend.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -135,6 +136,37 @@ static int open_ahead(struct remote_watch *watch, struct mail_read *request, str
 	return ret;
 }
 
+static bool message_suits_reader(struct remote_watch *watch, const struct mail_read *request)
+{
+	const struct mirror_row *row;
+	bool is_small;
+
+	/* The core knows no watch of a maildrop. */
+	if (!watch->request)
+		return false;
+	pthread_mutex_lock(&watch->lock);
+	row = mirror_find(&watch->mirror, request->lsn);
+	is_small = row && row->size <= LINK_READ_SIZE_MAX;
+	pthread_mutex_unlock(&watch->lock);
+	return is_small;
+}
+
+/* Returns -EINPROGRESS if none of the core's readers has brought the message. They never wait for the disk. */
+static int open_by_reader(const struct remote_watch *watch, struct mail_read *request, const struct mail_part *plan)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer messages = { 0 };
+	struct link_read asked = {
+		.watch = watch->number, .wants_header = request->wants_header, .count = 1, .lsns = { request->lsn }
+	};
+
+	_Static_assert(LINK_READ_MESSAGES_MAX > PART_AHEAD_MAX, "the message and those ahead of it fit");
+	for (size_t i = 0; i < plan->n_ahead; i++)
+		asked.lsns[asked.count++] = plan->ahead[i];
+	if (!core_reader_ask(&asked, &messages))
+		return -EINPROGRESS;
+	return open_finish(request, LINK_READ_ENDED, &messages);
+}
+
 int remote_read_open(struct mail_read *request)
 {
 	struct remote_read *read = calloc(1, sizeof(*read));
@@ -149,6 +181,8 @@ int remote_read_open(struct mail_read *request)
 		return -ENOMEM;
 	request->reader = read;
 	ret = watch ? open_ahead(watch, request, &plan) : -EINPROGRESS;
+	if (ret == -EINPROGRESS && watch && message_suits_reader(watch, request))
+		ret = open_by_reader(watch, request, &plan);
 	if (ret != -EINPROGRESS)
 		return ret;
 	read->number = core_number();
