@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "porcupined/front/link/web.h"
 #include "tests/fuzz/link/core.h"
