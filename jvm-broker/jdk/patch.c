@@ -161,11 +161,32 @@ static bool call_return(const struct classfile *class, const struct classfile_me
 	return classfile_text_equal(signature.result.text, result->text);
 }
 
-/* HotSpot does not verify these classes, so the types are checked here. */
-static bool call_build(const struct classfile *class, const struct classfile_member *method, const struct jdk_hook *row,
+/* A hook returns Object where java.base cannot name the type of the value that it replaces. */
+static bool call_cast(struct call *call, struct classfile_pool *pool, const struct classfile_type *result,
+		      const struct classfile_type *replaced)
+{
+	char name[NAME_SIZE];
+
+	if (!replaced->text.len || replaced->text.len >= sizeof(name))
+		return false;
+	if (classfile_text_equal(result->text, replaced->text))
+		return true;
+	if (!type_is_reference(result) || !type_is_reference(replaced))
+		return false;
+	if (replaced->dimensions)
+		snprintf(name, sizeof(name), "%.*s", (int)replaced->text.len, replaced->text.data);
+	else
+		snprintf(name, sizeof(name), "%.*s", (int)(replaced->text.len - strlen("L;")), replaced->text.data + 1);
+	call_put(call, CLASSFILE_OP_CHECKCAST, classfile_pool_named(pool, CLASSFILE_CLASS, name));
+	return true;
+}
+
+/* By default HotSpot does not verify these classes, so the types are checked here. */
+static bool call_build(struct patch *patch, const struct classfile_member *method, const struct jdk_hook *row,
 		       struct callee callee, struct call *call)
 {
-	struct classfile_type given, wanted;
+	const struct classfile *class = &patch->class;
+	struct classfile_type given, wanted, replaced = { .base = 'V' };
 	unsigned local, first = 0;
 
 	*call = (struct call){ .stack = (unsigned)strlen(row->arguments) };
@@ -183,8 +204,10 @@ static bool call_build(const struct classfile *class, const struct classfile_mem
 		if (!classfile_text_equal(given.text, wanted.text) &&
 		    !(type_is_reference(&given) && CLASSFILE_TEXT_IS(wanted.text, "Ljava/lang/Object;")))
 			return false;
-		if (which == row->arguments)
+		if (which == row->arguments) {
 			first = local;
+			replaced = given;
+		}
 		if (*which == 'r') {
 			if (callee.signature.result.base == 'V')
 				call->code[call->len++] = CLASSFILE_OP_DUP;
@@ -196,7 +219,11 @@ static bool call_build(const struct classfile *class, const struct classfile_mem
 	call_put(call, CLASSFILE_OP_INVOKESTATIC, callee.constant);
 	if (row->kind == JDK_HOOK_BODY)
 		return call_return(class, method, &callee.signature.result, call);
-	if (callee.signature.result.base != 'V' && *row->arguments != 'r') {
+	if (callee.signature.result.base == 'V')
+		return true;
+	if (!call_cast(call, &patch->rewrite.pool, &callee.signature.result, &replaced))
+		return false;
+	if (*row->arguments != 'r') {
 		call->code[call->len++] = type_is_reference(&callee.signature.result) ? CLASSFILE_OP_ASTORE
 										      : CLASSFILE_OP_ISTORE;
 		call->code[call->len++] = (uint8_t)first;
@@ -284,7 +311,7 @@ static int method_hook(struct patch *patch, uint16_t index, const struct jdk_hoo
 		return ret;
 	if (row->kind == JDK_HOOK_CALL)
 		call_put(&call, CLASSFILE_OP_INVOKESTATIC, callee.constant);
-	else if (row->kind != JDK_HOOK_AROUND && !call_build(&patch->class, method, row, callee, &call))
+	else if (row->kind != JDK_HOOK_AROUND && !call_build(patch, method, row, callee, &call))
 		return patch_fail(patch, row->member, "the method's parameters do not match the hook");
 	if (row->kind == JDK_HOOK_ENTRY)
 		ret = rewrite_insert(&patch->rewrite, index, 0, REWRITE_ENTRY, call.stack, call.code, call.len);
