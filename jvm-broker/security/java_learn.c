@@ -3,6 +3,7 @@
  * Learn mode under a java.policy. Permissions for files and sockets become needs, are generalized as under a policy of
  * domains, and become the narrowest permission that covers the resulting pattern.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -217,6 +218,31 @@ static const char *draft_file_name(struct draft *draft, const struct learner_nee
 	return draft_join(draft, path + skip, directory - skip, strchr(path + directory, '/') ? "-" : "*");
 }
 
+static void draft_warn_wider(struct draft *draft, const struct learner_need *need, const char *name)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	keel_buffer_puts(&text, SECURITY_WARNING "file names vary, so the policy grants all of \"");
+	for (; *name; name++)
+		keel_buffer_putc(&text, iscntrl((unsigned char)*name) ? '?' : *name);
+	keel_buffer_puts(&text, need_is(need, "load") ? "\"; give the library a fixed name"
+						      : "\"; keep other files out of that directory");
+	draft_add_line(draft, &text);
+}
+
+/*
+ * Loading stored data runs other code than creating it. ActiveMQ then needs suppressAccessChecks for one more JAR, and a
+ * guess at such a permission would give full trust to code that has never asked for it.
+ */
+static void draft_warn_restart(struct draft *draft)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	keel_buffer_puts(&text, SECURITY_WARNING "the run wrote files, and a restart that loads them may need more; "
+						 "learn a restart too, starting from this policy");
+	draft_add_line(draft, &text);
+}
+
 static void draft_grant_need(struct draft *draft, const struct learner_need *need, const struct security_host *host)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer range = { 0 };
@@ -224,6 +250,10 @@ static void draft_grant_need(struct draft *draft, const struct learner_need *nee
 
 	if (need->target.class == SECURITY_CLASS_FILE) {
 		name = draft_file_name(draft, need);
+		if (strcmp(name, need->entry->permission->name) != 0)
+			draft_warn_wider(draft, need, name);
+		if (need_is(need, "write"))
+			draft_warn_restart(draft);
 		if (need_is(need, "read")) /* it may be implied by a write */
 			actions = "read";
 	} else if (strstr(need->target.facts[SECURITY_SOCKET_PORT], "..")) {
@@ -240,6 +270,9 @@ static void lines_write(const char **lines, size_t n, struct keel_buffer *out)
 	const char *open = NULL; /* a line of the grant that is being written */
 
 	qsort(lines, n, sizeof(*lines), text_compare);
+	for (size_t i = 0; i < n; i++)
+		if (security_reason_starts(lines[i], SECURITY_WARNING) && (!i || strcmp(lines[i - 1], lines[i]) != 0))
+			keel_buffer_printf(out, "%s\n", lines[i]);
 	for (size_t i = 0; i < n; i++) {
 		const size_t head_len = strcspn(lines[i], "\n");
 
@@ -251,7 +284,7 @@ static void lines_write(const char **lines, size_t n, struct keel_buffer *out)
 		keel_buffer_printf(out, "%s\n", lines[i] + head_len + 1);
 	}
 	for (size_t i = 0; i < n; i++)
-		if (!strchr(lines[i], '\n'))
+		if (!strchr(lines[i], '\n') && !security_reason_starts(lines[i], SECURITY_WARNING))
 			keel_buffer_printf(out, "%s\n", lines[i]);
 	keel_buffer_puts(out, open ? "};\n" : "");
 }

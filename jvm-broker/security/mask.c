@@ -186,6 +186,24 @@ static void release_mask(char *name, const char *path, bool is_last)
 		span_mask(start, (size_t)(end - start));
 }
 
+/* A java.policy keeps names as they are given, and a program may write by an absolute name and read by a relative one. */
+static bool created_has(const struct created *created, const char *path)
+{
+	const size_t len = strlen(path) - strlen(".");
+
+	if (bsearch(&path, created->paths, created->n, sizeof(*created->paths), string_compare))
+		return true;
+	if (strncmp(path, "./", strlen("./")) != 0 || !strchr(path + strlen("./"), '/') || !strpbrk(path, DIGITS))
+		return false;
+	for (size_t i = 0; i < created->n; i++) {
+		const char *other = created->paths[i];
+
+		if (*other == '/' && strlen(other) >= len && !strcmp(other + strlen(other) - len, path + strlen(".")))
+			return true;
+	}
+	return false;
+}
+
 static const char *path_mask(const char *path, const struct created *created)
 {
 	const size_t size = strlen(path) + 1;
@@ -202,7 +220,7 @@ static const char *path_mask(const char *path, const struct created *created)
 			component_mask(to);
 		else if (list_has(&created->run->links, prefix, strlen(prefix)))
 			release_mask(to + 1, prefix, !*end);
-		else if (bsearch(&prefix, created->paths, created->n, sizeof(*created->paths), string_compare))
+		else if (created_has(created, prefix))
 			created_mask(to, prefix, created->run);
 		to += strlen(to);
 	}

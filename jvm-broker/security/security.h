@@ -200,6 +200,9 @@ struct security_learner;
 
 bool security_reason_starts(const char *reason, const char *start);
 
+/* Starts a line of a learned java.policy that the operator must not overlook. */
+#define SECURITY_WARNING "// Warning: "
+
 /* The host on which the JVM runs. */
 struct security_host {
 	char name[256];

@@ -211,11 +211,17 @@ END_TEST
 
 #define GRANT(head, permission) SECURITY_MISSING_GRANT "grant " head " { permission " permission "; };"
 #define CODE "codeBase \"file:/a\""
+#define READ(name) GRANT(CODE, "java.io.FilePermission \"" name "\", \"read\"")
 #define WRITE(name) GRANT(CODE, "java.io.FilePermission \"" name "\", \"write\"")
 
 static const struct {
-	const char *reason, *learned;
+	const char *reason, *learned, *earlier;
 } permissions[] = {
+	{ WRITE("/t/upload1234567"), SECURITY_WARNING "file names vary, so the policy grants all of \"/t/*\"" },
+	{ WRITE("/t\\n/upload1234567"), "all of \"/t?/*\"" },
+	{ WRITE("/t/index"), "them.\n" SECURITY_WARNING "the run wrote files" },
+	{ READ("t/db-1.log"), "\"t/*\", \"read\"", WRITE("/srv/t/db-1.log") },
+	{ READ("t/db-1.log"), "\"t/db-1.log\", \"read\"", WRITE("/srv/at/db-1.log") },
 	{ WRITE("/t/upload1234567"), "\"/t/*\", \"write\"; // wider" },
 	{ WRITE("t/db-1.log"), "\"t/*\", \"read\"; // wider" },
 	{ WRITE("/upload1234567"), "\"/upload1234567\", \"write\";\n" },
@@ -235,6 +241,8 @@ START_TEST(permissions_are_generalized)
 	struct security_learner *learner = security_learner_alloc(&host);
 	struct keel_buffer text = { 0 };
 
+	if (permissions[_i].earlier)
+		learner_observe(learner, "learn", permissions[_i].earlier);
 	learner_observe(learner, "learn", permissions[_i].reason);
 	ck_assert_int_eq(security_learner_write(learner, &base, &text, &text), 0);
 	ck_assert_msg(strstr(keel_buffer_text(&text), permissions[_i].learned), "%s", keel_buffer_text(&text));
