@@ -37,8 +37,10 @@ public final class DvmObjectChecks {
 
 	/** Replaces the result of Subject.current(), whose scoped value reaches no new thread or task. */
 	public static Subject subjectInherited(Subject bound) {
-		if (bound != null || !DvmManager.keepsContexts)
+		if (bound != null)
 			return bound;
+		if (!DvmManager.keepsContexts)
+			return DvmGate.active ? DvmSubjects.current() : null;
 		if (!(DvmAccess.current().combiner instanceof SubjectDomainCombiner combiner))
 			return null;
 		DvmChecks.check("javax.security.auth.AuthPermission getSubject");

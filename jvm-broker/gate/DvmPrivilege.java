@@ -17,6 +17,7 @@ abstract class DvmPrivilege {
 	final Permission[] limits;
 	/** Where the gate keeps access control contexts: the one that replaces the callers'. */
 	DvmAccess assigned;
+	boolean keepsCombiner;
 	DvmPrivilege outer;
 	/** The task that was running at the call. */
 	DvmThread.Task task;

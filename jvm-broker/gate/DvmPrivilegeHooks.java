@@ -53,6 +53,7 @@ public final class DvmPrivilegeHooks {
 		if (!needsMark(action))
 			return action;
 		DvmPrivilege.Plain mark = new DvmPrivilege.Plain(action, AccessController.class, context, limits);
+		mark.keepsCombiner = keepsCombiner;
 		if (DvmManager.keepsContexts)
 			mark.assigned = DvmAccess.assign(context, mark.limits, keepsCombiner);
 		return mark;
@@ -95,6 +96,7 @@ public final class DvmPrivilegeHooks {
 		if (!needsMark(action))
 			return action;
 		DvmPrivilege.Throwing mark = new DvmPrivilege.Throwing(action, AccessController.class, context, limits);
+		mark.keepsCombiner = keepsCombiner;
 		if (DvmManager.keepsContexts)
 			mark.assigned = DvmAccess.assign(context, mark.limits, keepsCombiner);
 		return mark;
@@ -134,8 +136,10 @@ public final class DvmPrivilegeHooks {
 
 	/** Since JDK 24, Subject.doAs() comes here too. */
 	public static Callable<Object> callingAs(Callable<Object> action, Subject subject) {
-		if (!DvmManager.keepsContexts || action == null)
-			return action;
+		if (action == null)
+			return null;
+		if (!DvmManager.keepsContexts)
+			return DvmGate.active ? new DvmSubjects.Binding(action, subject) : action;
 		return new DvmPrivilege.Calling<>(action, withSubject(DvmAccess.current(), subject));
 	}
 
@@ -145,6 +149,9 @@ public final class DvmPrivilegeHooks {
 			context = DvmAccess.current().toContext();
 		if (!DvmGate.active)
 			return context;
+		Subject subject = DvmManager.isRemoved() && !DvmManager.keepsContexts ? DvmSubjects.current() : null;
+		if (subject != null)
+			context = new AccessControlContext(context, new SubjectDomainCombiner(subject));
 		DvmContext code = DvmStack.capture();
 		if (DvmFields.setIfNull(context, State.FIELD, code))
 			return context;

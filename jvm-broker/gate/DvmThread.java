@@ -3,6 +3,7 @@ package jdk.internal.misc;
 
 import java.net.Socket;
 import java.security.Permission;
+import javax.security.auth.Subject;
 
 /** The gate's state of one thread. After the thread has started, only the thread itself uses it. */
 final class DvmThread {
@@ -36,6 +37,9 @@ final class DvmThread {
 	Permission ceiling;
 	/** The access control context of the thread's creator, or null. */
 	DvmAccess access;
+	/** For DvmSubjects: the bound or inherited subject, and the doPrivileged() that was running then. Each may be null. */
+	Subject subject;
+	DvmPrivilege subjectPrivilege;
 	private final DvmContext inherited;
 
 	static final class Task {
@@ -77,6 +81,8 @@ final class DvmThread {
 		DvmThread state = new DvmThread(DvmGate.active ? inheritance(thread.getClass()) : DvmContext.EMPTY);
 		if (DvmManager.keepsContexts)
 			state.access = DvmAccess.inheritedBy(thread);
+		else if (DvmManager.isRemoved())
+			state.subject = DvmSubjects.inheritedBy(thread);
 		DvmFields.set(thread, FIELD, state);
 	}
 
@@ -84,10 +90,13 @@ final class DvmThread {
 		return DvmClasses.loader(type) == null && type.getName().endsWith("VirtualThread");
 	}
 
+	/** JDK 25's scheduler of a ForkJoinPool runs or resubmits only tasks that have their submitter's context. */
+	static boolean isScheduler(Class<?> type) {
+		return DvmClasses.loader(type) == null && type.getName().equals("java.util.concurrent.DelayScheduler");
+	}
+
 	private static DvmContext inheritance(Class<?> type) {
-		String name = type.getClassLoader() == null ? type.getName() : "";
-		// JDK 25's scheduler of a ForkJoinPool runs or resubmits only tasks that have their submitter's context.
-		if (name.equals("java.util.concurrent.DelayScheduler"))
+		if (isScheduler(type))
 			return DvmContext.EMPTY;
 		if (!isVirtual(type) && DvmOwnWork.createsSharedThread(DvmAmendments.Scope.ALWAYS))
 			return DvmContext.EMPTY;
