@@ -67,7 +67,7 @@ final class DvmAccess {
 			StackFrame called = callee;
 			callee = isGate(frame.getDeclaringClass()) ? null : frame;
 			return called != null && DvmClasses.isSystem(frame.getDeclaringClass())
-				&& DvmSites.isPrivileged(frame, called, false);
+				&& DvmSites.isPrivileged(frame, called, DvmSites.Reach.OPEN);
 		}
 
 		@Override

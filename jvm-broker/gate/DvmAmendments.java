@@ -36,15 +36,20 @@ final class DvmAmendments {
 			"sun.security.provider.NativePRNG", "sun.security.provider.SeedGenerator", "sun.security.ssl.TrustStoreManager"),
 		// The JVM resolves the JAR of a class from a class-data archive, before any loader has opened it.
 		new Row(Scope.ALWAYS, READ, "jdk.internal.loader.ClassLoaders#toFileURL"),
+		// Path.register() was checked. A refusal would end the service's thread, and the caller would wait forever.
+		new Row(Scope.ALWAYS, READ, "sun.nio.fs.LinuxWatchService$Poller#implRegister"),
 		// File.deleteOnExit() was checked.
 		new Row(Scope.ALWAYS, FILE, "java.io.DeleteOnExitHook#"),
 		// The work of these threads carries its own context.
 		new Row(Scope.ALWAYS, THREAD, "java.awt.EventQueue#initDispatchThread", "javax.swing.TimerQueue#startIfNeeded",
 			"sun.awt.X11.XToolkit#init"),
+		// At the exit, this thread closes the log handlers of all code.
+		new Row(Scope.ALWAYS, THREAD, "java.util.logging.LogManager$Cleaner#<init>"),
 
 		// The operator names these files and hosts in settings.
 		new Row(Scope.CONFIGURED, READ, "com.sun.media.sound.JSSecurityManager#loadProperties",
 			"java.awt.Toolkit#initAssistiveTechnologies", "java.net.InetAddress$HostsFile",
+			"javax.security.auth.login.Configuration#getConfiguration",
 			"jdk.xml.internal.JdkXmlConfig", "jdk.xml.internal.SecuritySupport#readConfig", "sun.security.jca.Provider",
 			"sun.security.krb5.Config", "sun.security.ssl.SSLContextImpl$DefaultManagersHolder"),
 		new Row(Scope.CONFIGURED, FILE | SOCKET, "java.util.logging.LogManager#loadLoggerHandlers"),
@@ -63,20 +68,19 @@ final class DvmAmendments {
 		new Row(Scope.MANAGER, OBJECT, "com.sun.security.auth.module.",
 			"java.lang.management.ManagementFactory#getPlatformMBeanServer", "javax.security.auth.Subject#<init>",
 			"javax.security.auth.Subject#readObject", "javax.security.auth.Subject$ClassSet#", "sun.security.jgss."),
-		new Row(Scope.MANAGER, READ, "javax.security.auth.login.Configuration#getConfiguration",
-			"javax.security.auth.login.Configuration#getInstance"),
+		new Row(Scope.MANAGER, READ, "javax.security.auth.login.Configuration#getInstance"),
 		// The site is limited or mixed, or JDK 25 has moved its work to another method.
-		new Row(Scope.MANAGER, FILE, "java.util.logging.FileHandler#rotate", "java.util.prefs.FileSystemPreferences",
+		new Row(Scope.MANAGER, FILE, "java.util.logging.FileHandler#rotate", "java.util.prefs.FileSystemPreferences#syncSpi",
 			"jdk.jfr.internal.Repository", "sun.font.FileFont$CreatedFontFileDisposerRecord#dispose"),
 		new Row(Scope.MANAGER, SOCKET, "sun.security.krb5.KdcComm#send"),
 		new Row(Scope.MANAGER, OBJECT, "javax.management.remote.rmi.RMIConnectionImpl#<init>",
 			"javax.management.remote.rmi.RMIConnectionImpl#getClassLoaderFor"),
-		new Row(Scope.MANAGER, HOME, "com.sun.media.sound.SoftSynthesizer",
-			"com.sun.org.apache.xerces.internal.jaxp.datatype.", "com.sun.tools.", "java.time.", "java.util.Currency",
-			"java.util.TimeZone", "javax.swing.UIManager", "jdk.internal.agent.", "jdk.internal.jimage.",
-			"jdk.internal.jrtfs.", "jdk.internal.misc.CDS", "jdk.internal.module.SystemModuleFinders",
-			"jdk.jfr.internal.jfc.JFC$", "jdk.jfr.internal.jfc.JFC#getPredefined", "jdk.jshell.", "jdk.tools.", "sun.font.",
-			"sun.security.validator.CAD", "sun.util."),
+		new Row(Scope.MANAGER, HOME, "com.sun.media.sound.SoftSynthesizer", "javax.swing.UIManager#loadSwingProperties",
+			"jdk.internal.agent.", "jdk.internal.jimage.", "jdk.internal.jrtfs.", "jdk.internal.misc.CDS",
+			"jdk.internal.module.SystemModuleFinders", "jdk.jfr.internal.jfc.JFC$", "jdk.jfr.internal.jfc.JFC#getPredefined",
+			"sun.font."),
+		// The JDK's tools read its modules.
+		new Row(Scope.MANAGER, HOME, "com.sun.tools.", "jdk.jshell.", "jdk.tools."),
 	};
 
 	/** Sites that do not count: the gate makes a check inside them that JDK 17 makes before them, or not at all. */

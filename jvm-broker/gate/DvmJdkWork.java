@@ -29,6 +29,9 @@ final class DvmJdkWork {
 		"jdk.jfr.internal.dcmd." };
 	private static final String[] FONTS = { "sun.awt.FcFontManager", "sun.font." };
 	private static final String[] PREFERENCES = { "java.util.prefs.FileSystemPreferences" };
+	/** The JDK saves changed preferences on two threads, which their first user has started. */
+	private static final String[] SAVING = { "java.util.prefs.FileSystemPreferences#syncWorld" };
+	private static final String[] UNLOCKING = { "java.util.logging.FileHandler#close" };
 	private static final String[] LOGIN = { "sun.security.provider.ConfigFile" };
 	private static final String[] SEEDING = { "sun.security.provider.NativePRNG" };
 	private static final String[] RECORDER = { "jdk.jfr.internal.Repository", "jdk.jfr.internal.ChunkInputStream",
@@ -54,6 +57,12 @@ final class DvmJdkWork {
 		new Place(LOGIN, READ, DvmLaunch.loginConfiguration, ""),
 		new Place(SEEDING, WRITE, "/dev", "/random", "/urandom"),
 	};
+	private static final Place[] SAVED = {
+		new Place(SAVING, ACCESS, DvmLaunch.userPreferences, "/.java/.userPrefs/*"),
+		new Place(SAVING, ACCESS, DvmLaunch.systemPreferences, "/.systemPrefs/*"),
+	};
+	/** A handler deletes only the lock file that it has opened for writing. */
+	private static final Place LOCK = new Place(UNLOCKING, DELETE, "/", "/*.lck");
 
 	/** Files that some frames use for themselves: patterns below a root, which may be null. */
 	private static final class Place {
@@ -148,7 +157,7 @@ final class DvmJdkWork {
 				return opensJarUrl ? DvmClassPath.ownerIfVisible(target, type.getClassLoader()) : null;
 			if (runsTask(type))
 				return null;
-			if (!DvmClasses.isSystem(type) || type.getName().startsWith("jdk.internal.misc.Dvm"))
+			if (!DvmClasses.isSystem(type) || DvmWalk.isGate(type))
 				continue;
 			String name = nameOf(frame);
 			if (isOwnOperation(name))
@@ -156,7 +165,7 @@ final class DvmJdkWork {
 			if (target.kind != DvmTarget.FILE)
 				continue;
 			refineOperation(name, frame.getMethodName());
-			if (usesOwnFile(name))
+			if (usesOwnFile(name) || savesPreferences(name) || LOCK.covers(name, operation, target.path()))
 				return DvmContext.EMPTY;
 			if (isOwned(frame))
 				return DvmThread.current().owners[countOwned(frames) - 1];
@@ -168,6 +177,13 @@ final class DvmJdkWork {
 			opensJarUrl |= name.startsWith("sun.net.www.protocol.jar.JarURLConnection#");
 		}
 		return null;
+	}
+
+	private boolean savesPreferences(String frame) {
+		for (Place place : SAVED)
+			if (place.covers(frame, operation, target.path()))
+				return DvmOwnerHooks.editorsAllow(policy, operation, target);
+		return false;
 	}
 
 	private boolean isOwnOperation(String frame) {

@@ -84,7 +84,13 @@ final class DvmOwnWork extends DvmWalk {
 			return true;
 		if (scope == Scope.MANAGER && isOwnUnderManager(name))
 			return true;
-		return scope != Scope.ALWAYS && DvmSites.isPrivileged(frame, callee, scope == Scope.CONFIGURED);
+		return scope != Scope.ALWAYS && DvmSites.isPrivileged(frame, callee, reach());
+	}
+
+	private DvmSites.Reach reach() {
+		if (scope == Scope.CONFIGURED)
+			return DvmSites.Reach.CLOSED;
+		return kind == DvmAmendments.HOME ? DvmSites.Reach.LIMITED : DvmSites.Reach.OPEN;
 	}
 
 	private boolean changesContext(Class<?> type) {

@@ -11,6 +11,8 @@ public final class DvmOwnerHooks {
 		static final String[] PREFIXES = { "com.sun.", "content.types.", "java.", "javax.", "jdk.", "sun.", "user." };
 		/** The code that has changed the JDK's settings, or has got the table of properties and so can change them. */
 		static volatile DvmContext configurers = DvmContext.EMPTY;
+		/** The code that has changed a preference. */
+		static volatile DvmContext editors = DvmContext.EMPTY;
 	}
 
 	private DvmOwnerHooks() {}
@@ -64,6 +66,21 @@ public final class DvmOwnerHooks {
 		return true;
 	}
 
+	public static void preferenceChanging() {
+		if (!DvmGate.active)
+			return;
+		DvmContext context = DvmStack.capture();
+		synchronized (State.owners) {
+			State.editors = State.editors.with(context.isEmpty() ? context.with(DvmCode.JDK) : context);
+		}
+	}
+
+	/** Whether some code has changed a preference, and all such code has the right. */
+	static boolean editorsAllow(DvmPolicy policy, int operation, DvmTarget target) {
+		DvmContext editors = State.editors;
+		return !editors.isEmpty() && DvmGate.allows(policy, editors, operation & DvmOperation.ALL, target);
+	}
+
 	public static void handlerOpening(Object handler) {
 		if (!DvmGate.active)
 			return;
@@ -76,5 +93,11 @@ public final class DvmOwnerHooks {
 		DvmContext configurers = DvmGate.active ? DvmThread.current().configurers : null;
 		if (configurers != null && DvmOwnWork.followsSettings(DvmOperation.WRITE, new DvmTarget(DvmTarget.FILE, "")))
 			State.owners.put(handler, configurers);
+	}
+
+	/** A handler may delete its lock file without a rule. If its constructor was refused, that file is not its own. */
+	public static void handlerClosing(Object handler) {
+		if (DvmGate.active && DvmFields.get(handler, "files") == null)
+			DvmFields.set(handler, DvmFields.search(handler, "lockFileName"), null);
 	}
 }

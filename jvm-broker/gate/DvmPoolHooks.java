@@ -5,6 +5,7 @@ import java.security.AccessControlContext;
 import java.security.AccessController;
 import java.security.PrivilegedAction;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountedCompleter;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RecursiveAction;
@@ -17,6 +18,8 @@ public abstract class DvmPoolHooks {
 	private static final class State {
 		/** Holds a DvmAccess where the gate keeps contexts, and otherwise an AccessControlContext. */
 		static final long FIELD = DvmFields.offset(ForkJoinTask.class, DvmFields.MANAGER);
+		/** Holds the same for all tasks of a parallel stream. */
+		static final long STREAM_FIELD = DvmFields.offset(CountedCompleter.class, DvmFields.MANAGER);
 		static final long FACTORY_FIELD = DvmFields.offset(ForkJoinPool.class, "factory");
 		static final DvmPoolHooks ACCESSOR = (DvmPoolHooks) DvmFields.allocate(
 			jdk.internal.loader.BootLoader.loadClassOrNull("java.util.concurrent.DvmForkJoin"));
@@ -77,12 +80,30 @@ public abstract class DvmPoolHooks {
 		return DvmClasses.loader(factory) == null && factory.getNestHost() == ForkJoinPool.class;
 	}
 
+	private static Object capture() {
+		return DvmManager.keepsContexts ? DvmAccess.current() : AccessController.getContext();
+	}
+
+	/**
+	 * The tasks of a parallel stream share the context of the code that started it, which saves a stack walk for each.
+	 * Only the JDK can construct them. Any other task may have been forked by code that its parent has called.
+	 */
+	public static void subtaskCreated(Object task, Object parent) {
+		if (parent == null || !task.getClass().getPackageName().equals("java.util.stream") || !hasContexts())
+			return;
+		if (DvmFields.get(parent, State.STREAM_FIELD) == null)
+			DvmFields.set(parent, State.STREAM_FIELD, capture());
+		DvmFields.set(task, State.STREAM_FIELD, DvmFields.get(parent, State.STREAM_FIELD));
+	}
+
 	/** The first submitter counts: a delayed task or a completion stage is queued again by another thread. */
 	public static void submit(Object task, Object executor) {
 		if (task == null || !(executor instanceof ForkJoinPool) || !hasContexts() || !hasDefaultFactory(executor))
 			return;
-		if (DvmFields.get(task, State.FIELD) == null)
-			DvmFields.set(task, State.FIELD, DvmManager.keepsContexts ? DvmAccess.current() : AccessController.getContext());
+		if (DvmFields.get(task, State.FIELD) != null)
+			return;
+		Object shared = task instanceof CountedCompleter ? DvmFields.get(task, State.STREAM_FIELD) : null;
+		DvmFields.set(task, State.FIELD, shared == null ? capture() : shared);
 	}
 
 	private static boolean isPeriodic(ForkJoinTask<?> task) {

@@ -39,7 +39,7 @@ public final class DvmRemoteChecks {
 	}
 
 	/** Wraps the dispatch of a call: the object's exporter must be allowed to accept the client. */
-	public static Object dispatch(MethodHandle method, Object[] arguments) throws Throwable {
+	static Object dispatch(MethodHandle method, Object[] arguments) throws Throwable {
 		SecurityManager manager = DvmManager.checking;
 		DvmAccess exporter = manager == null ? null : DvmAccess.keptIn(arguments[0]);
 		if (exporter != null) {

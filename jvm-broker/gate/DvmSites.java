@@ -15,8 +15,8 @@ final class DvmSites {
 	 *   mixed    the method also makes one of the calls outside the action, or does not create the action
 	 *   context  the action runs in a given context
 	 *
-	 * Only the first two kinds take effect by themselves. Each other row has an entry in DvmAmendments or in
-	 * tests/conform/manager/contexts.
+	 * The first two kinds take effect by themselves, and a limited site does for a read below java.home. Each other
+	 * row has an entry in DvmAmendments or in tests/conform/manager/contexts.
 	 */
 	private static final String ROWS = """
 		context com.sun.beans.decoder.DocumentHandler#parse
@@ -345,6 +345,9 @@ final class DvmSites {
 		open sun.util.resources.Bundles#loadBundleFromProviders getBundle
 		""";
 
+	/** The last kind of site that counts. */
+	enum Reach { CLOSED, OPEN, LIMITED }
+
 	private static final HashMap<String, String[]> bySite = new HashMap<>();
 
 	static {
@@ -354,7 +357,7 @@ final class DvmSites {
 				continue;
 			if (DvmJdkWork.startsWithAny(row[1], DvmAmendments.HARMLESS))
 				row[0] = "closed";
-			if (row[0].equals("closed") || row[0].equals("open"))
+			if (!row[0].equals("mixed") && !row[0].equals("context"))
 				bySite.put(row[1], row);
 		}
 	}
@@ -388,10 +391,18 @@ final class DvmSites {
 		return type.substring(type.lastIndexOf('.') + 1);
 	}
 
+	private static Reach reachOf(String[] row) {
+		return switch (row[0]) {
+		case "closed" -> Reach.CLOSED;
+		case "open" -> Reach.OPEN;
+		default -> Reach.LIMITED;
+		};
+	}
+
 	/** Whether JDK 17 makes the call from the one frame to the other inside doPrivileged(). */
-	static boolean isPrivileged(StackFrame caller, StackFrame callee, boolean onlyClosed) {
+	static boolean isPrivileged(StackFrame caller, StackFrame callee, Reach reach) {
 		String[] row = bySite.get(siteOf(caller));
-		if (row == null || onlyClosed && !row[0].equals("closed"))
+		if (row == null || reachOf(row).compareTo(reach) > 0)
 			return false;
 		String label = labelOf(callee);
 		for (int i = 2; i < row.length; i++)

@@ -5,7 +5,6 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.nio.channels.CompletionHandler;
-import java.util.TimerTask;
 import java.util.concurrent.CountedCompleter;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
@@ -83,8 +82,8 @@ public final class DvmTaskHooks {
 		runTask(task, false);
 	}
 
-	/** Replaces the call of run() in a Timer's thread. */
-	public static void runTimer(TimerTask task) {
+	/** Replaces the call of run() in a Timer's thread, and for a periodic event of the flight recorder. */
+	public static void runRepeated(Runnable task) {
 		runTask(task, true);
 	}
 
@@ -213,5 +212,20 @@ public final class DvmTaskHooks {
 	/** Wraps the method that reads an image. A SecurityManager has checked the code that created its source. */
 	public static Object imageFetching(MethodHandle method, Object[] arguments) throws Throwable {
 		return callFor(DvmGate.active ? keptIn(arguments[0]) : null, null, method, arguments);
+	}
+
+	/** Wraps the dispatch of a call of RMI. All exporters share its threads. */
+	public static Object remoteCalling(MethodHandle method, Object[] arguments) throws Throwable {
+		DvmThread thread = DvmThread.current();
+		DvmThread.Task outer = thread.task;
+		try {
+			if (DvmGate.active)
+				thread.push(arguments[0], keptIn(arguments[0]), true);
+			if (DvmManager.isRemoved())
+				return DvmRemoteChecks.dispatch(method, arguments);
+			return method.invokeWithArguments(arguments);
+		} finally {
+			thread.task = outer;
+		}
 	}
 }

@@ -12,8 +12,12 @@ import org.objectweb.asm.tree.analysis.*;
 /**
  * Derives the rows of DvmSites from the class files of JDK 17. Run it with ASM on the class path:
  *
- *   Derive.java JDK17          prints the rows
- *   Derive.java JDK17 LATER    prints the rows with a call that the same method of the later JDK does not make
+ *   Derive.java JDK17                  prints the rows
+ *   Derive.java JDK17 LATER FRAME...   prints the rows, and then lines that begin with one of these words:
+ *
+ *   moved  a site with a call that the same method of the later JDK does not make
+ *   added  a method of the later JDK with an operation that it does not have in 17
+ *   stale  a FRAME that is the prefix of no "class#method" in either JDK
  */
 public class Derive {
 	/** The operations whose check counts for indirect callers too, and the creation of a thread. */
@@ -27,6 +31,12 @@ public class Derive {
 		"java/net/InetAddress#get(AllByName|ByName|LocalHost|HostName|CanonicalHostName).*", "java/lang/ProcessBuilder#start",
 		"javax/management/MBeanServer#.*", "javax/security/auth/Subject#get(Principals|.*Credentials)",
 		"java/util/logging/LogManager#createLoggerHandlers", "javax/security/auth/spi/LoginModule#.*", "java/lang/Thread#<init>"));
+	/** These lead to an operation in one step, so their callers count as operating too when two releases are compared. */
+	private static final Pattern OPENERS = Pattern.compile(
+		"java/(io/File(Reader|Writer)|util/(jar/Jar|zip/Zip)File|net/.*Socket)#<init>|java/lang/Runtime#exec");
+	/** The command-line tools have no privileges on JDK 17. */
+	private static final Pattern TOOLS = Pattern.compile(
+		".*/tools?/.*|sun/jvm/.*|jdk/(jpackage|javadoc|jshell|internal/(org/jline|jshell|shellsupport|opt))/.*");
 	/** Nearly every method leads to these. Their operations are sites of their own, or never happen for the JDK. */
 	private static final Pattern UBIQUITOUS = Pattern.compile(String.join("|",
 		"java/lang/(?!Process|Runtime#exec|management/).*", "java/util/(concurrent/|stream/)?(?!Timer|Scanner)[^/]*",
@@ -270,13 +280,60 @@ public class Derive {
 		return sites;
 	}
 
+	private static boolean isOperation(Call call) {
+		String name = call.owner + "#" + call.name;
+		// OPERATIONS has all methods of two classes.
+		if (call.name.equals("getClass") || call.name.equals("provider") || call.name.startsWith("lambda$"))
+			return false;
+		return OPERATIONS.matcher(name).matches() || OPENERS.matcher(name).matches();
+	}
+
+	/** The labels of the operations that each method calls directly, by site. */
+	private Map<String, Set<String>> operations() {
+		Map<String, Set<String>> labels = new TreeMap<>();
+		Map<Call, Boolean> known = new HashMap<>();
+		methods.forEach((method, code) -> {
+			for (AbstractInsnNode instruction : code.instructions) {
+				Call call = callOf(instruction);
+				if (call == null || !call.owner.startsWith("java") || !known.computeIfAbsent(call, Derive::isOperation))
+					continue;
+				if (!TOOLS.matcher(method.owner).matches())
+					labels.computeIfAbsent(siteOf(method.owner, method.name), key -> new HashSet<>()).add(call.label());
+			}
+		});
+		return labels;
+	}
+
+	private boolean hasFrame(String prefix) {
+		String[] parts = prefix.replace('.', '/').split("#", -1);
+		if (parts.length == 1)
+			return classes.keySet().stream().anyMatch(name -> name.startsWith(parts[0]));
+		ClassNode type = classes.get(parts[0]);
+		return type != null && type.methods.stream().anyMatch(method -> method.name.startsWith(parts[1]));
+	}
+
+	private void compare(Derive later, List<String> frames) {
+		Map<String, Set<String>> calls = later.plainCalls(sites.keySet()), earlier = operations();
+		sites.forEach((name, site) -> {
+			if (!calls.getOrDefault(name, Set.of()).containsAll(site.callees))
+				System.out.println("moved " + name);
+		});
+		later.operations().forEach((name, labels) -> {
+			labels.removeAll(earlier.getOrDefault(name, Set.of()));
+			labels.removeAll(sites.getOrDefault(name, new Site()).callees);
+			if (!labels.isEmpty())
+				System.out.println("added " + name + " " + String.join(" ", labels));
+		});
+		for (String frame : frames)
+			if (!hasFrame(frame) && !later.hasFrame(frame))
+				System.out.println("stale " + frame);
+	}
+
 	public static void main(String[] arguments) throws IOException, AnalyzerException {
-		Map<String, Site> sites = new Derive(arguments[0]).derive();
-		if (arguments.length > 1) {
-			Map<String, Set<String>> later = new Derive(arguments[1]).plainCalls(sites.keySet());
-			sites.entrySet().removeIf(row -> later.getOrDefault(row.getKey(), Set.of()).containsAll(row.getValue().callees));
-		}
-		sites.forEach((name, site) -> System.out.println(
+		Derive reference = new Derive(arguments[0]);
+		reference.derive().forEach((name, site) -> System.out.println(
 			String.join(" ", site.kind.name().toLowerCase(Locale.ROOT), name, String.join(" ", site.callees)).strip()));
+		if (arguments.length > 1)
+			reference.compare(new Derive(arguments[1]), List.of(arguments).subList(2, arguments.length));
 	}
 }

@@ -12,7 +12,8 @@
 	{ JDK_HOOK_ENTRY, releases, member, parameters, hook, arguments }
 #define ENTRY(member, parameters, hook, arguments) ENTRY_IN(JDK_ALL, member, parameters, hook, arguments)
 #define EXIT(member, parameters, hook, arguments) { JDK_HOOK_EXIT, JDK_ALL, member, parameters, hook, arguments }
-#define CALL_FROM(member, parameters, callee, hook) { JDK_HOOK_CALL, JDK_ALL, member, parameters, hook, "", callee }
+#define CALL_IN(releases, member, parameters, callee, hook) { JDK_HOOK_CALL, releases, member, parameters, hook, "", callee }
+#define CALL_FROM(member, parameters, callee, hook) CALL_IN(JDK_ALL, member, parameters, callee, hook)
 #define CALL(member, callee, hook) CALL_FROM(member, "(", callee, hook)
 #define EXEMPT(member) { JDK_HOOK_EXEMPT, 0, member, "(", NULL, NULL }
 #define COMPLETE(type) { JDK_HOOK_COMPLETE, 0, "", type, NULL, NULL }

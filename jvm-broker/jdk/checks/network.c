@@ -145,7 +145,6 @@ static const struct jdk_hook rows[] = {
 	CLASS("java.rmi/sun/rmi/server/UnicastServerRef"),
 	ADD_FIELD(JDK_MANAGER_FIELD),
 	ENTRY("exportObject", "(", KEPT "keep", "t"),
-	AROUND("dispatch", "(", REMOTE "dispatch"),
 	CLASS("java.rmi/sun/rmi/transport/Target"),
 	KEEPS_CONTEXT,
 	AROUND("refSetRemove", "(", KEPT "asCreator"),

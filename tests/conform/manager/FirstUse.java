@@ -2,6 +2,8 @@
 import java.awt.image.BufferedImage;
 import java.io.*;
 import java.lang.management.ManagementFactory;
+import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.Constructor;
 import java.net.*;
 import java.nio.file.*;
 import java.security.*;
@@ -79,6 +81,48 @@ public class FirstUse {
 		USES.put("sun.security.provider", () -> SecureRandom.getInstance("DRBG").generateSeed(1).length + new SecureRandom().getAlgorithm());
 		USES.put("sun.security.ssl sun.security.util", () -> javax.net.ssl.SSLContext.getDefault().createSSLEngine().getUseClientMode());
 		USES.put("sun.util.calendar", () -> TimeZone.getTimeZone("Asia/Tokyo").getRawOffset());
+
+		USES.put("com.sun.java.accessibility.util", () -> com.sun.java.accessibility.util.EventQueueMonitor.isGUIInitialized());
+		USES.put("javax.management.loading", () -> register(type("javax.management.loading.MLet").getConstructor().newInstance()));
+		USES.put("sun.awt.X11", () -> java.awt.Toolkit.getDefaultToolkit().getScreenSize());
+
+		// The public API reaches these classes only with a peer, a desktop session or a graphics card.
+		USES.put("com.sun.java.swing.plaf.gtk", () -> field("com.sun.java.swing.plaf.gtk.Metacity", "INSTANCE") != null);
+		USES.put("com.sun.jndi.ldap", () -> field("com.sun.jndi.ldap.LdapPoolManager", "idleTimeout"));
+		USES.put("sun.awt.screencast", () -> field("sun.awt.screencast.TokenStorage", "PROP_FILENAME"));
+		USES.put("sun.awt.util", () -> field("sun.awt.util.PerformanceLogger", "logWriter") instanceof FileWriter);
+		USES.put("sun.java2d.opengl", () -> member(() -> type("sun.java2d.opengl.OGLRenderQueue")
+			.getMethod("getInstance")).invoke(null) != null);
+		USES.put("sun.net.www.protocol.http.ntlm", () -> {
+			Constructor<?> constructor = member(() -> Arrays.stream(type("sun.net.www.protocol.http.ntlm.NTLMAuthentication")
+				.getConstructors()).filter(each -> each.getParameterTypes()[1] == URL.class).findAny().get());
+			Object[] arguments = { false, new URL("http://127.0.0.1/"), new PasswordAuthentication("ada", new char[1]), "key" };
+			return constructor.newInstance(Arrays.copyOf(arguments, constructor.getParameterCount())) != null;
+		});
+		USES.put("sun.security.krb5.internal.ccache", () -> member(() -> type("sun.security.krb5.internal.ccache.FileCredentialsCache")
+			.getMethod("checkValidation", String.class)).invoke(null, "secret") != null);
+	}
+
+	static Class<?> type(String name) throws ClassNotFoundException {
+		return Class.forName(name, false, FirstUse.class.getClassLoader());
+	}
+
+	/** Opens a member with the rights of this class. Its class is initialized only when the caller uses it. */
+	@SuppressWarnings("removal")
+	static <T extends AccessibleObject> T member(Callable<T> lookup) throws PrivilegedActionException {
+		return AccessController.doPrivileged((PrivilegedExceptionAction<T>) () -> {
+			T member = lookup.call();
+			member.setAccessible(true);
+			return member;
+		});
+	}
+
+	static Object field(String type, String name) throws Exception {
+		return member(() -> type(type).getDeclaredField(name)).get(null);
+	}
+
+	static Object register(Object bean) throws Exception {
+		return javax.management.MBeanServerFactory.newMBeanServer().registerMBean(bean, null).getObjectName();
 	}
 
 	static BufferedImage image() {

@@ -15,6 +15,9 @@ import javax.security.auth.Subject;
 /** Work that runs on another thread or for another party. This class has all rights, and Novice has few. */
 @SuppressWarnings("removal")
 public class Handover {
+	/** The JDK refers to it weakly. */
+	static java.awt.image.ImageObserver observer;
+
 	/** A site's own Policy, which refuses the relative names of files. */
 	public static class Closed extends Policy {
 		@Override
@@ -49,6 +52,23 @@ public class Handover {
 		alternate(name, () -> FirstUse.later(executor));
 	}
 
+	/** Runs the task in a subtask of a stream, on another thread. */
+	static void stream(Runnable task) {
+		Thread starter = Thread.currentThread();
+		CyclicBarrier both = new CyclicBarrier(2);
+		java.util.stream.IntStream.range(0, 2).parallel().forEach(index -> {
+			FirstUse.verdict(both::await);
+			if (Thread.currentThread() != starter)
+				task.run();
+		});
+	}
+
+	static void streams() {
+		submit("a parallel stream", Handover::stream);
+		show("a stream inside the host's: novice", () -> FirstUse.later(task -> stream(
+			() -> FirstUse.verdict(() -> Novice.call(Executors.callable(() -> stream(task)))))));
+	}
+
 	static void tasks() throws Exception {
 		ForkJoinPool common = ForkJoinPool.commonPool();
 		submit("the common pool", common);
@@ -70,6 +90,8 @@ public class Handover {
 				}, 1, 20, TimeUnit.MILLISECONDS);
 			});
 		}
+		WatchService watcher = Novice.call(FileSystems.getDefault()::newWatchService);
+		alternate("a watch", () -> Path.of("..").register(watcher, StandardWatchEventKinds.ENTRY_CREATE).isValid());
 		ForkJoinPool blocked = new ForkJoinPool(1);
 		Semaphore started = new Semaphore(0);
 		blocked.execute(() -> {
@@ -91,10 +113,6 @@ public class Handover {
 		CompletableFuture<Boolean> stage = Novice.call(() -> start.thenApplyAsync(File::exists, pool));
 		start.complete(new File("secret"));
 		show("a stage that the host completes: novice", stage::get);
-		Subject subject = new Subject();
-		if (Runtime.version().feature() >= 21)
-			show("the subject: host", () -> Subject.doAs(subject, (PrivilegedExceptionAction<?>) () -> Executors
-				.newCachedThreadPool().submit(() -> Subject.class.getMethod("current").invoke(null) == subject).get()));
 	}
 
 	static void images() throws Exception {
@@ -110,7 +128,8 @@ public class Handover {
 						loaded.completeExceptionally(refused);
 				}
 			});
-			toolkit.prepareImage(toolkit.createImage("image"), -1, -1, (image, flags, x, y, w, h) -> !loaded.complete(true));
+			observer = (image, flags, x, y, w, h) -> !loaded.complete(true);
+			toolkit.prepareImage(toolkit.createImage("image"), -1, -1, observer);
 			return loaded.get();
 		});
 	}
@@ -216,14 +235,18 @@ public class Handover {
 		});
 	}
 
-	public static void main(String[] names) {
+	static void run(Class<?> program, String[] names) {
 		try {
 			for (String name : names)
-				Handover.class.getDeclaredMethod(name).invoke(null);
+				program.getDeclaredMethod(name).invoke(null);
 		} catch (ReflectiveOperationException e) {
 			e.printStackTrace();
 			System.exit(1);
 		}
 		System.exit(0);
+	}
+
+	public static void main(String[] names) {
+		run(Handover.class, names);
 	}
 }

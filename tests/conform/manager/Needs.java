@@ -141,6 +141,13 @@ public class Needs {
 		needs("WatchService", () -> Path.of("made").register(FileSystems.getDefault().newWatchService(), StandardWatchEventKinds.ENTRY_CREATE));
 		needs("file: URL", () -> new URL("file:file").openStream().close());
 		needs("Preferences", () -> java.util.prefs.Preferences.userRoot());
+		needs("saving preferences", () -> {
+			java.util.prefs.Preferences node = java.util.prefs.Preferences.userRoot().node("shop");
+			node.put("a", "b");
+			node.sync();
+			node.removeNode();
+			java.util.prefs.Preferences.userRoot().flush();
+		});
 	}
 
 	static boolean mayRead(String path) {

@@ -95,9 +95,12 @@ class ManagerCase(unittest.TestCase):
 		self.enterContext(mock.patch.dict(os.environ, DISPLAY=":" + server.stdout.readline().strip()))
 
 	@staticmethod
-	def listed(name: str) -> set[str]:
-		"""Each "class#method" of a list in tests/conform/manager."""
-		words = re.findall(r"(\S+)#(\S+)", re.sub(r"(?m)^#.*", "", read(f"{TOP}/tests/conform/manager/{name}").decode()))
+	def listed(name: str, paragraph: int | None = None) -> set[str]:
+		"""Each "class#method" of a list in tests/conform/manager, or of one of its paragraphs."""
+		text = read(f"{TOP}/tests/conform/manager/{name}").decode()
+		if paragraph is not None:
+			text = text.split("\n\n")[paragraph]
+		words = re.findall(r"(\S+)#(\S+)", re.sub(r"(?m)^#.*", "", text))
 		return {f"{owner}#{method}" for owner, methods in words for method in methods.split(",")}
 
 	@staticmethod
