@@ -11,7 +11,7 @@
 
 #define THIRD "third@third.example"
 #define THIRD_TEXT "out-of-every-reach"
-#define LARGE_LINES 20000 /* more than the first part of a read */
+#define LARGE_LINES 60000 /* more than the first part of a read */
 
 static char domain[32];
 static struct store_account user, owner, third;

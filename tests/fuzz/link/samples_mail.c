@@ -144,6 +144,7 @@ static void deliveries_add(void)
 #define DELIVERY .body = &body, .deliveries = &one, .n_deliveries = 1
 	one.mailbox = &work;
 	request_add(LINK_ACCESS, SUBMIT(MAIL_APPEND, &user, DELIVERY, .reports = &report));
+	request_add(LINK_ACCESS, SUBMIT(MAIL_APPEND, &user, DELIVERY, .reports = &report, .name = "Work"));
 	one.mailbox = NULL;
 	one.return_path = one.delivered_to = address;
 	request_add(LINK_INBOUND, SUBMIT(MAIL_DELIVER, DELIVERY));
