@@ -20,7 +20,7 @@
 #define CGROUP_LINE "\n0::"
 #define SESSION_PERCENT_MAX 50
 #define MESSAGE_COPIES 8
-#define SESSION_BYTES (512u << 10) /* TLS, and output that the client has not read */
+#define SESSION_BYTES (1u << 20) /* TLS, messages read ahead, and output that the client has not read */
 
 /* Returns UINT64_MAX if the cgroup has no limit of its own. */
 static uint64_t cgroup_limit_read(const char *cgroup, size_t len)
