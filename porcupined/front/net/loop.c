@@ -12,6 +12,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
+#include "tools/lib/keel/heap.h"
 #include "tools/lib/keel/thread.h"
 
 uint64_t loop_monotonic_ms(void)
@@ -125,6 +126,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 	deadline_tick(loop);
 	sessions_keep_alive(loop);
 	linger_tick(loop->linger, loop->now);
+	keel_heap_thread_tick();
 	if (loop->draining)
 		say_goodbye(loop);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/lib/keel/heap.h"
 
+#include <malloc.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <sys/wait.h>
@@ -9,6 +10,7 @@
 #include "tests/unit/keel/suite.h"
 
 #define PROCESSES 50
+#define BUFFER_SIZE (1u << 20)
 
 static atomic_int started;
 
@@ -46,10 +48,33 @@ START_TEST(two_threads_may_do_the_first_trim)
 }
 END_TEST
 
+static void *buffer_use(void *arg)
+{
+	void *volatile buffer = malloc(BUFFER_SIZE);
+
+	free(buffer);
+	for (int i = 0; i < 60; i++)
+		keel_heap_thread_tick();
+	return NULL;
+}
+
+START_TEST(a_thread_returns_the_end_of_its_arena)
+{
+	const size_t before = mallinfo2().arena;
+	pthread_t thread;
+
+	keel_heap_init();
+	ck_assert_int_eq(pthread_create(&thread, NULL, buffer_use, NULL), 0);
+	pthread_join(thread, NULL);
+	ck_assert_uint_lt(mallinfo2().arena, before + BUFFER_SIZE / 2);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("heap");
 
 	tcase_add_test(tc, two_threads_may_do_the_first_trim);
+	tcase_add_test(tc, a_thread_returns_the_end_of_its_arena);
 	return suite_run("keel_heap", tc);
 }

@@ -2,12 +2,14 @@
 #include "tools/lib/keel/heap.h"
 
 #include <malloc.h>
+#include <pthread.h>
 
 #define TRIM_PERIOD_TICKS 20 /* a page that is needed again costs a fault */
 /* LMDB callocs this much for each store, and uses little of it. From an arena it would be cleared, and so resident. */
 #define MMAP_THRESHOLD (2 << 20)
 /* The free end that each arena may keep. malloc_trim() does not shorten that of a thread's. */
 #define TRIM_THRESHOLD (2 * MMAP_THRESHOLD)
+#define TRIM_TRIGGER_SIZE (64 << 10) /* glibc shortens an arena only when a block of this size is freed */
 
 void keel_heap_init(void)
 {
@@ -41,4 +43,23 @@ void keel_heap_tick(void)
 		return;
 	ticks = 0;
 	keel_heap_trim();
+}
+
+void keel_heap_thread_tick(void)
+{
+#ifdef __GLIBC__
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* the threshold is the process's */
+	static _Thread_local unsigned ticks;
+	void *volatile trigger;
+
+	if (++ticks < TRIM_PERIOD_TICKS)
+		return;
+	ticks = 0;
+	trigger = malloc(TRIM_TRIGGER_SIZE);
+	pthread_mutex_lock(&lock);
+	mallopt(M_TRIM_THRESHOLD, 0);
+	free(trigger);
+	mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD);
+	pthread_mutex_unlock(&lock);
+#endif
 }

@@ -12,5 +12,7 @@ void keel_heap_init(void);
 void keel_heap_trim(void);
 /* Once a second, from one thread. Every few calls trim the heap. */
 void keel_heap_tick(void);
+/* Once a second on a further thread that frees large buffers: the others cannot reach the free end of its arena. */
+void keel_heap_thread_tick(void);
 
 #endif
