@@ -135,6 +135,8 @@ static long attempt_run(const char *name, char *argument, const struct client *c
 		return hostile_lane_try((unsigned)strtoul(argument, NULL, 10));
 	if (!strcmp(name, "reader"))
 		return hostile_reader_try(argument);
+	if (!strcmp(name, "stall"))
+		return hostile_stall_try();
 	if (!strcmp(name, "flood"))
 		return hostile_flood_try();
 	keel_assert(strcmp(name, "assert") != 0);

@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "porcupined/front/link/reader.h"
 #include "porcupined/front/process/core.h"
@@ -11,6 +12,7 @@
 #include "tools/lib/keel/thread.h"
 
 #define FLOOD_CALLS 400
+#define STALL_CALLS 32
 #define FLOOD_BYTES (256u << 10) /* of each reply, and of a request between two calls */
 
 static struct keel_post_box *_Atomic any_box;
@@ -64,7 +66,7 @@ static void flood_count(struct core_call *call, int64_t result, struct codec *re
 		keel_completion_end(&flood_end, 0);
 }
 
-static void flood_run(struct keel_post *post)
+static void flood_send(int bodies, int reads)
 {
 	static struct core_call call = { .done = flood_count };
 	static uint8_t bytes[FLOOD_BYTES];
@@ -72,16 +74,43 @@ static void flood_run(struct keel_post *post)
 	struct keel_buffer request = { 0 };
 	struct codec c = codec_writer(&request);
 
-	for (int i = 0; i < FLOOD_CALLS; i++) {
+	for (int i = 0; i < bodies; i++) {
 		link_code_piece(&c, &piece);
 		core_send(LINK_BODY_APPEND, &request, NULL);
-		keel_buffer_le32(&request, piece.body);
-		keel_buffer_le64(&request, 0);
-		keel_buffer_le32(&request, FLOOD_BYTES);
-		core_send(LINK_BODY_READ, &request, &call);
+		for (int k = 0; k < reads; k++) {
+			keel_buffer_le32(&request, piece.body);
+			keel_buffer_le64(&request, 0);
+			keel_buffer_le32(&request, FLOOD_BYTES);
+			core_send(LINK_BODY_READ, &request, &call);
+		}
 		keel_buffer_le32(&request, piece.body);
 		core_send(LINK_BODY_CLOSE, &request, NULL);
 	}
+}
+
+static void flood_run(struct keel_post *post)
+{
+	flood_send(FLOOD_CALLS, 1);
+}
+
+static void stall_run(struct keel_post *post)
+{
+	flood_send(1, STALL_CALLS);
+	keel_completion_end(&flood_end, 0);
+	for (;;) {
+		core_shared->arrivals = 0;
+		usleep(10000);
+	}
+}
+
+long hostile_stall_try(void)
+{
+	static struct keel_post post = { .run = stall_run };
+
+	keel_completion_init(&flood_end);
+	keel_post_send(any_box, &post);
+	keel_completion_wait(&flood_end);
+	return core_ask(LINK_BARRIER, &(struct keel_buffer){ 0 }, NULL);
 }
 
 long hostile_flood_try(void)

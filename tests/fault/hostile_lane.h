@@ -9,6 +9,8 @@ void hostile_loops_start(void);
 long hostile_lane_try(unsigned lane);
 /* A loop writes requests for far more replies than the core queues, before it polls again. Returns their number. */
 long hostile_flood_try(void);
+/* A loop has the core fill its lane, and never reads it again. */
+long hostile_stall_try(void);
 /* Asks one of the core's readers for "WATCH LSN COUNT". Returns whether a message has come. */
 long hostile_reader_try(char *argument);
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The bodies that a front is receiving. */
 #include <errno.h>
+#include <sys/param.h>
 
 #include "porcupined/daemon/fronts/calls.h"
 
 #define BODIES_MAX (1u << 22) /* a few for each of the most sessions */
+#define SLICE_SIZE (64u << 10)
 
 /* A zeroed one is unused. */
 struct spooled {
@@ -41,6 +43,22 @@ static void spooled_append(struct spooled *spooled, struct mail *mail, const str
 		mail_body_close(&spooled->body);
 }
 
+/* A spool keeps as much memory as its longest write, whatever its limits, and this body may stay open for minutes. */
+static void spooled_append_slices(struct spooled *spooled, struct mail *mail, struct link_piece piece)
+{
+	size_t left = piece.len;
+
+	for (;;) {
+		piece.len = MIN(left, SLICE_SIZE);
+		spooled_append(spooled, mail, &piece);
+		left -= piece.len;
+		if (!left)
+			return;
+		piece.data += piece.len;
+		piece.is_next = false;
+	}
+}
+
 static void spooled_close(struct spooled *spooled)
 {
 	mail_body_close(&spooled->body);
@@ -67,7 +85,7 @@ FRONT_HANDLER(body_append)
 		return -EPROTO;
 	spooled = spooled_find(call->front, piece.body);
 	if (spooled)
-		spooled_append(spooled, call->front->fronts->node->mail, &piece);
+		spooled_append_slices(spooled, call->front->fronts->node->mail, piece);
 	else
 		front_end(call->front, "the core is out of memory");
 	return 0;

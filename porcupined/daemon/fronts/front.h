@@ -94,6 +94,7 @@ struct front {
 	uint32_t lane_count, loop_count, next_loop;
 	uint32_t orders;             /* sent on lane 0 */
 	_Atomic size_t output_bytes; /* of all lanes */
+	size_t output_fds;           /* likewise */
 	size_t call_bytes;           /* of the calls that have not ended */
 
 	struct keel_buffer sessions, free_sessions;        /* sessions.c */

@@ -41,14 +41,16 @@ static int frames_write(struct front_lane *lane)
 	n = sendmsg(lane->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
 	if (n < 0)
 		return errno == EINTR ? -EAGAIN : -errno;
+	lane->front->output_fds -= first->fd >= 0;
 	keel_close_at(&first->fd);
 	link_queue_advance(&lane->output, (size_t)n);
 	return lane->output.written ? -EAGAIN : 0;
 }
 
+/* A captured front can falsify its count of arrivals, so this bounds the sockets that wait in the core. */
 bool front_is_congested(const struct front *front)
 {
-	return front->lanes->output.count > CONGESTED_FRAMES;
+	return front->lanes->output.count > CONGESTED_FRAMES || front->output_fds > CONGESTED_FRAMES;
 }
 
 void front_lane_write(struct front_lane *lane)
@@ -108,6 +110,7 @@ static void frame_queue(struct front_lane *lane, struct link_frame *frame)
 		event_active(&lane->writable, EV_WRITE, 0);
 	link_queue_append(&lane->output, frame);
 	front->output_bytes += lane->output.bytes - before;
+	front->output_fds += frame->fd >= 0;
 }
 
 void front_frame_send(struct front *front, struct link_header header, struct keel_buffer *payload, int fd)
@@ -214,5 +217,6 @@ void front_lanes_close(struct front *front)
 			keel_close_at(&lane->fd);
 	}
 	front->output_bytes = 0;
+	front->output_fds = 0;
 	keel_close_at(&front->fd);
 }
