@@ -27,6 +27,12 @@ static pthread_mutex_t numbers_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct keel_buffer free_numbers; /* of uint32_t */
 static uint32_t greatest_number;
 static _Atomic size_t extra_total;
+static size_t extra_limit;
+
+void core_bodies_limit(uint64_t bytes)
+{
+	extra_limit = MIN(bytes, EXTRA_MAX);
+}
 
 static uint32_t number_alloc(void)
 {
@@ -68,7 +74,7 @@ static bool tail_extend(struct remote_body *body)
 {
 	if (body->sent || TAIL_MAX + body->extra >= LINK_PIECE_MAX)
 		return false;
-	if (atomic_fetch_add(&extra_total, TAIL_MAX) >= EXTRA_MAX) {
+	if (atomic_fetch_add(&extra_total, TAIL_MAX) >= extra_limit) {
 		extra_total -= TAIL_MAX;
 		return false;
 	}

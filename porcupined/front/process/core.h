@@ -88,6 +88,8 @@ _Noreturn void core_abandon(const char *what, int error);
 
 /* log.c: sends this process's log lines to the core from now on. */
 void core_log_open(void);
+/* body.c: before the other threads start. Sets the memory in which bodies may stay whole. */
+void core_bodies_limit(uint64_t bytes);
 /* mail.c: after core_share(). */
 struct mail *core_mail(void);
 /* reader.c: handles LINK_READER. The second waits briefly, and returns whether it has filled the empty buffer. */

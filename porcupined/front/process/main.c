@@ -242,6 +242,7 @@ static void start_receive(struct codec *payload, int fd)
 	codec_u64(payload, &lingering);
 	libraries_prepare();
 	rules_receive(payload);
+	core_bodies_limit(first_settings.store_total_memory / 2);
 	start_finish();
 	core_log_open();
 	threads_start(cores > 0 ? cores : 1, lingering);
