@@ -29,7 +29,7 @@ final class DvmAmendments {
 	}
 
 	private static final Row[] ROWS = {
-		// No caller chooses these files: configuration, devices and kernel statistics.
+		// Configuration, devices and kernel statistics. DvmNamedFiles checks the code that names one in a property.
 		new Row(Scope.ALWAYS, READ, "java.util.logging.LogManager", "jdk.internal.loader.NativeLibraries",
 			"jdk.internal.platform.", "sun.awt.FontConfiguration", "sun.font.FcFontConfiguration", "sun.net.dns.",
 			"sun.nio.fs.LinuxFileStore#findMountEntry", "sun.nio.fs.MimeTypesFileTypeDetector", "sun.nio.fs.UnixUriUtils",

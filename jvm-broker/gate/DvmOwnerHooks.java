@@ -57,6 +57,10 @@ public final class DvmOwnerHooks {
 			settingsChanging();
 	}
 
+	static DvmContext configurers() {
+		return State.configurers;
+	}
+
 	/** Whether the JDK only follows its settings, and all code that may have changed them has the right. */
 	static boolean settingsAllow(DvmPolicy policy, int operation, DvmTarget target) {
 		DvmContext configurers = State.configurers;
