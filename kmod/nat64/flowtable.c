@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/nat64/flowtable.h"
 
-#include <linux/netfilter.h>
 #include <net/addrconf.h>
 #include <net/ip6_route.h>
 #include <net/route.h>
@@ -51,24 +50,6 @@ struct dst_entry *nat64_flowtable_route_alloc(struct net *net, u8 family)
 	return dst;
 }
 
-/* The ingress hooks of the kernel are chains and flowtables. */
-static bool nat64_flowtable_is_attached(const struct net_device *dev)
-{
-#ifdef CONFIG_NETFILTER_INGRESS
-	const struct nf_hook_entries *hooks = rcu_dereference(dev->nf_hooks_ingress);
-	unsigned int i;
-
-	for (i = 0; hooks && i < hooks->num_hook_entries; i++) {
-		const struct nf_hook_ops *ops = READ_ONCE(nf_hook_entries_get_hook_ops(hooks)[i]);
-
-		/* The placeholder of a removed hook has no device. */
-		if (ops->dev && ops->hook_ops_type != NF_HOOK_OP_NF_TABLES)
-			return true;
-	}
-#endif
-	return false;
-}
-
 /* The kernel nests at most MAX_NEST_DEV devices. */
 bool nat64_flowtable_covers(struct net_device *dev)
 {
@@ -76,7 +57,7 @@ bool nat64_flowtable_covers(struct net_device *dev)
 	struct net_device *lower;
 	bool has_lower = false;
 
-	if (nat64_flowtable_is_attached(dev))
+	if (nat64_ingress_has(dev, NAT64_INGRESS_FLOWTABLE))
 		return true;
 	while ((lower = netdev_next_lower_dev_rcu(dev, &position))) {
 		if (!nat64_flowtable_covers(lower))

@@ -6,6 +6,7 @@
 
 #include "kmod/nat64/bridge.h"
 #include "kmod/nat64/drop.h"
+#include "kmod/nat64/flowtable.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/shortcut.h"
 #include "kmod/nat64/skb.h"
@@ -155,6 +156,9 @@ static __always_inline unsigned int nat64_shortcut_forward(struct nat64_shortcut
 		nat64_shortcut_announce_reset(shortcut, skb, &pass.flow);
 		return NF_ACCEPT;
 	}
+	/* An ingress chain can precede the flowtable, and only the ordinary path shows it the packet as IPv4. */
+	if (family == 6 && nat64_ingress_has(skb->dev, NAT64_INGRESS_CHAIN))
+		return NF_ACCEPT;
 	pass.entry = nat64_shortcut_entry(shortcuts->nn, shortcut);
 	if (!pass.entry || !dst_check(shortcut->dst, shortcut->dst_cookie))
 		return NF_ACCEPT;

@@ -51,19 +51,26 @@ def tap(namespace, device, protocol):
 
 
 def conntrack(port):
-	with inside("nat"), open("/proc/thread-self/net/nf_conntrack", encoding="ascii") as table:
-		return [line for line in table if f"port={port} " in line]
+	"""The kernel's listing skips an entry if another one expires meanwhile, so two listings must agree."""
+	previous = None
+	while True:
+		with inside("nat"), open("/proc/thread-self/net/nf_conntrack", encoding="ascii") as table:
+			listed = table.read()
+		current = re.findall(r"(?:src|port)=\S+", listed)
+		if current == previous:
+			return [line for line in listed.splitlines() if f"port={port} " in line]
+		previous = current
 
 
 class Flow:
-	def __init__(self, namespace="client"):
-		self.port = next(ports)
-		self.client, self.server = host(POOL6, namespace), endpoint("server", SERVER, self.port)
-		self.client.connect((POOL6 + SERVER, self.port))
+	def __init__(self, namespace="client", prefix=POOL6):
+		self.port, self.target = next(ports), prefix + SERVER
+		self.client, self.server = host(prefix, namespace), endpoint("server", SERVER, self.port)
+		self.client.connect((self.target, self.port))
 		self.server.connect(self.talk())
 
 	def talk(self):
-		return [ask(self.client, self.server, POOL6 + SERVER) for _ in range(4)][-1]
+		return [ask(self.client, self.server, self.target) for _ in range(4)][-1]
 
 	def fast_directions(self):
 		return passes(self.client, self.server) + passes(self.server, self.client)
@@ -149,6 +156,32 @@ def test_other_interface():
 	assert flow.fast_directions() == 2
 
 
+def test_ingress_chain():
+	"""A new ban in front of the flowtable applies at once, as for an IPv4 host. TCP survives the change of path."""
+	listener, near = endpoint("server", SERVER, next(ports), STREAM), opened("client", socket.AF_INET6, STREAM)
+	near.connect((POOL6 + SERVER, listener.getsockname()[1]))
+	far = listener.accept()[0]
+	exchange(near, far)
+	translated, native = Flow(), Flow(prefix="")
+	assert translated.fast_directions() == native.fast_directions() == 2
+	run("nft -f -", f"""table netdev ban {{ chain early {{ type filter hook ingress device "n6" priority -10
+		ip daddr {SERVER} udp length 11 drop; }}; }}\n""")
+	for flow in (native, translated):
+		flow.client.send(b"ban")
+		flow.client.send(b"open")
+		assert flow.server.recv(9) == b"open", flow.target
+		assert passes(flow.server, flow.client)
+	exchange(near, far)
+	run("nft delete table netdev ban")
+	assert translated.fast_directions() == 2
+
+
+def exchange(near, far):
+	for sender, sink in [(near, far), (far, near)] * 10:
+		sender.sendall(b"0123456789" * 2000)
+		assert sink.makefile("rb").read(20000) == b"0123456789" * 2000
+
+
 def test_tcp():
 	listener = endpoint("server", SERVER, next(ports), STREAM)
 	for linger in (0, 1):
@@ -156,9 +189,7 @@ def test_tcp():
 		near.connect((POOL6 + SERVER, listener.getsockname()[1]))
 		far, port = listener.accept()[0], near.getsockname()[1]
 		before = counter("osnc_nat64_offloaded_total")
-		for sender, sink in [(near, far), (far, near)] * 10:
-			sender.sendall(b"0123456789" * 2000)
-			assert sink.makefile("rb").read(20000) == b"0123456789" * 2000
+		exchange(near, far)
 		assert counter("osnc_nat64_offloaded_total") >= before + 16
 		far.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", linger, 0))
 		far.close()
