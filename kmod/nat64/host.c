@@ -3,8 +3,8 @@
 
 #include "kmod/nat64/quota.h"
 
-#define NAT64_HOST_FEW_ADDRESSES 16 /* more than a host with temporary addresses and a CLAT uses at a time */
-#define NAT64_HOST_TRIES 8          /* to find an address without static BIB entries */
+#define NAT64_HOST_SPARE_SESSIONS 16 /* that a MAC address leaves free for each IPv6 address after its first */
+#define NAT64_HOST_TRIES 8           /* to find an address without static BIB entries */
 
 /* A group gets another address while it has fewer than this many times the free ones: 7/8, 3/4 and 1/2 of them. */
 static const u8 nat64_host_ratios[NAT64_HOST_GROUPS] = {
@@ -63,6 +63,12 @@ void nat64_host_uncount(struct nat64_table *table, const struct nat64_block *blo
 		nat64_host_count(table, nat64_host_keys_of(block), -1);
 }
 
+/* For scarce sessions: the sender with the most addresses stops first, and leaves the rest to those with fewer. */
+static bool nat64_host_leaves_sessions(struct nat64_table *table, u32 other_addresses)
+{
+	return nat64_quota_sessions_free(table, (u64)other_addresses * NAT64_HOST_SPARE_SESSIONS);
+}
+
 static enum nat64_verdict nat64_host_check_share(struct nat64_table *table, const struct nat64_in6 *host,
 						 const struct nat64_visit *visit)
 {
@@ -76,6 +82,9 @@ static enum nat64_verdict nat64_host_check_share(struct nat64_table *table, cons
 	for (group = 0; group < NAT64_HOST_GROUPS; group++)
 		if (nat64_host_estimate(table, keys.group[group]) >= nat64_host_ratios[group] * (capacity - used))
 			return NAT64_SENDER_ADDRESSES;
+	if (nat64_quota_any_sessions_scarce(table, 0) &&
+	    !nat64_host_leaves_sessions(table, nat64_host_estimate(table, keys.group[NAT64_HOST_NEIGHBOUR])))
+		return NAT64_SUBSCRIBER_SESSIONS;
 	return NAT64_OK;
 }
 
@@ -89,7 +98,7 @@ static bool nat64_host_within_quota(struct nat64_table *table, const struct nat6
 	if (!keys->is_counted || !nat64_quota_any_sessions_scarce(table, 0))
 		return true;
 	addresses = nat64_host_estimate(table, keys->group[NAT64_HOST_NEIGHBOUR]);
-	if (addresses > NAT64_HOST_FEW_ADDRESSES)
+	if (!nat64_host_leaves_sessions(table, addresses - 1))
 		return false;
 	return addresses * (u32)atomic_read(&subscriber->sessions) < policy->max_per_subscriber;
 }

@@ -28,6 +28,17 @@ static inline bool nat64_quota_any_sessions_scarce(struct nat64_table *table, u3
 	       nat64_quota_sessions_scarce(nat64_share_sessions(share), READ_ONCE(*share->max), ending);
 }
 
+/* Whether both the table and its namespace have at least this many free sessions. */
+static inline bool nat64_quota_sessions_free(struct nat64_table *table, u64 wanted)
+{
+	const u32 table_max = table->shape.max_sessions, share_max = READ_ONCE(*table->share->max);
+
+	if (wanted > table_max || wanted > share_max)
+		return false;
+	return !nat64_tally_reaches(nat64_table_sessions(table), table_max - wanted + 1) &&
+	       !nat64_tally_reaches(nat64_share_sessions(table->share), share_max - wanted + 1);
+}
+
 /* The sessions that a subscriber may have now. A dry run passes those that are about to expire in ending. */
 static inline u32 nat64_quota_session_limit(struct nat64_table *table, const struct nat64_policy *policy, u32 ending)
 {

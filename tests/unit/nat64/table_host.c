@@ -131,6 +131,30 @@ START_TEST(a_sender_leaves_sessions_to_others)
 }
 END_TEST
 
+/* One host makes sessions scarce, in the table or in the namespace. A second sender then invents addresses. */
+START_TEST(hosts_behind_a_router_get_scarce_sessions)
+{
+	const unsigned int capacity = world.shape.max_sessions - 96 * _i;
+
+	if (_i)
+		world.share_max = capacity;
+	world.policy.max_per_subscriber = 40;
+	for (unsigned int port = 1; port <= capacity; port++)
+		host_send(0, 1, port);
+	ck_assert_uint_eq(world_counts(&world).sessions, capacity * 7 / 8);
+	world.sender.mac[0] = 2;
+	for (unsigned int i = 0; i < capacity; i++)
+		host_send(1, 1 + i / 40, 1 + i);
+	ck_assert_int_eq(host_send(1, 999, 5000), NAT64_SUBSCRIBER_SESSIONS);
+	world.sender.mac[0] = 4;
+	for (unsigned int i = 0; i < 2 * 18; i++)
+		ck_assert_int_eq(host_send(2, 1 + i % 18, 1 + i), NAT64_OK);
+	world.policy.max_per_subscriber = 1000;
+	world.sender.mac[0] = 2;
+	ck_assert_int_eq(host_send(1, 10, 5000), NAT64_SUBSCRIBER_SESSIONS);
+}
+END_TEST
+
 START_TEST(a_static_entry_never_shares_a_port)
 {
 	struct nat64_fixed fixed = { .l4 = UDP, .host = world_host(9, 9), .pool_port = cpu_to_be16(5000) };
@@ -210,6 +234,7 @@ int main(void)
 	tcase_add_test(cases, a_host_returns_to_its_address);
 	tcase_add_loop_test(cases, a_sender_leaves_addresses_to_others, 0, 3);
 	tcase_add_loop_test(cases, a_sender_leaves_sessions_to_others, 0, 2);
+	tcase_add_loop_test(cases, hosts_behind_a_router_get_scarce_sessions, 0, 2);
 	tcase_add_test(cases, a_static_entry_never_shares_a_port);
 	tcase_add_test(cases, the_count_of_ports_cannot_wrap);
 	tcase_add_test(cases, a_host_keeps_its_address_after_a_failover);
