@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The rules that nat64ctl check names on a router in transit mode. Part of transit.py."""
-from transit_lab import (
-	IS_DEBUG_KERNEL, POOL4_PREFIX, POOL6, PRINTER, SHIPPED, ask, endpoint, host, named, restart, rules, run
-)
+from transit_lab import POOL4_PREFIX, POOL6, PRINTER, SHIPPED, ask, endpoint, host, named, restart, rules, run
 
 
 def test_check_chains():
@@ -23,11 +21,9 @@ def test_check_link_chains():
 	run("ip -batch -", "link add br0 type bridge\nlink add port master br0 type dummy\n"
 	    "link add parent type dummy\nlink add child link parent type macvlan\n")
 	chains = {"port": ("inet", 'ingress device "port"'), "parent": ("inet", 'ingress device "parent"'),
-		  "top": ("inet", 'ingress device "br0"')}
-	if not IS_DEBUG_KERNEL:
-		chains |= {"several": ("netdev", 'ingress devices = { "wifi", "port" }'),
-			   "single": ("netdev", 'ingress device "wifi"'),
-			   "out": ("netdev", 'egress device "wifi"'), "bridged": ("bridge", "input")}
+		  "top": ("inet", 'ingress device "br0"'), "several": ("netdev", 'ingress devices = { "wifi", "port" }'),
+		  "single": ("netdev", 'ingress device "wifi"'),
+		  "out": ("netdev", 'egress device "wifi"'), "bridged": ("bridge", "input")}
 	run("nft -f -", "".join(f"""table {family} {name} {{
 		chain guests {{ type filter hook {hook} priority 0
 			ip daddr 192.168.1.0/24 drop comment "{name}"
@@ -36,7 +32,7 @@ def test_check_link_chains():
 			ip6 daddr 2001:db8:1::/64 drop comment "six"
 			tcp dport 25 drop comment "both"; }}; }}\n""" for name, (family, hook) in chains.items()))
 	said = run("nat64ctl check")
-	seeing = chains.keys() & {"top", "single"}
+	seeing = {"top", "single"}
 	blind = [name + suffix for name in chains.keys() - seeing for suffix in ("", "_mac", "_source")]
 	assert named(said) == sorted(blind + [f"{name}_source" for name in seeing]), said
 	assert [said.count(words) for words in ("frames on a link", "by source address")] == [len(blind), len(seeing)], said

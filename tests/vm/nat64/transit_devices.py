@@ -9,7 +9,7 @@ import socket
 from osnc.vm.netns import opened
 from transit_lab import (
 	BOTH, DATAGRAM, POOL4, POOL4_PREFIX, POOL6, PRINTER, SERVER, SHIPPED, UPLINK, ask, connect, counter, endpoint, forge,
-	forward_port, host, named, needs_stock_kernel, restart, rules, run
+	forward_port, host, named, restart, rules, run
 )
 
 VRRP_MAC = "00:00:5e:00:01:01"
@@ -106,7 +106,6 @@ def test_vrf():
 		guests_move("wifi", "wifi")
 
 
-@needs_stock_kernel
 def test_shaping():
 	"""check names a rule that forwards to an ifb, and its remedy works."""
 	run("ip link add shaper up type ifb")
@@ -131,7 +130,6 @@ def br_netfilter_check_nat(server):
 		assert ask(host(":" in address, "guest"), server, address)[0] == "192.0.2.9"
 
 
-@needs_stock_kernel
 def test_br_netfilter():
 	"""The guests are a VLAN of a bridge, and the uplink is a bridge. Rules see the VLAN, as they do for IPv4 hosts."""
 	run("modprobe br_netfilter")

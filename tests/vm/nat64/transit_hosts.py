@@ -14,7 +14,7 @@ from osnc.vm.netns import inside, opened
 from osnc.wait import wait_for
 from transit_lab import (
 	BOTH, DATAGRAM, HOST6, NAT64CTL, POOL4, POOL4_PREFIX, POOL6, PORT_BLOCKS, PRINTER, SERVER, SHIPPED, UPLINK, ask,
-	counter, endpoint, host, main, named, needs_stock_kernel, restart, rules, run
+	counter, endpoint, host, main, named, restart, rules, run
 )
 
 IPV6_FREEBIND = 78
@@ -62,7 +62,6 @@ def test_repeating_queue():
 		assert (inspect(), inspect(), client.recv(9)) == (4, 6, b"answer")
 
 
-@needs_stock_kernel
 def test_shaper_sees_the_ipv4_mark():
 	"""The mark must not steer the IPv6 route. The larger answer becomes two fragments."""
 	rules(more=early(f"ip saddr {SERVER} mark set 5"))

@@ -16,18 +16,11 @@ POOL6, POOL4, UPLINK, SERVER, PRINTER = "2001:db8:64::", "198.19.64.64", "198.51
 HOST6, WELL_KNOWN, BOTH = "2001:db8:1::2", "64:ff9b::", ("", POOL6)
 POOL4_PREFIX = "198.19.64.0/18"
 STREAM, DATAGRAM = socket.SOCK_STREAM, socket.SOCK_DGRAM
-IS_DEBUG_KERNEL = "-osnc-debug-" in os.uname().release
 with open("tools/nat64ctl/nat64.conf", encoding="utf-8") as shipped:
 	LITERAL = shipped.read()
 SHIPPED = LITERAL.replace(WELL_KNOWN, POOL6)
 # As release 0.4.0 shipped it.
 PORT_BLOCKS = f"instance lan mode=stateful pool6={POOL6}/96 transit=1 tcp-reset=1\npool4 lan {POOL4}/29\n"
-
-
-def needs_stock_kernel(test):
-	if IS_DEBUG_KERNEL:
-		return lambda: print("skipped: this kernel has no netdev and bridge tables, ifb or br_netfilter")
-	return test
 
 
 def run(command, given=None, status=0, namespace="nat"):
