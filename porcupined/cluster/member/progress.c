@@ -112,6 +112,17 @@ static void disk_judge(struct member *member)
 		keel_log(KEEL_LOG_NOTICE, "cluster: the disk keeps up again", "path", member->options.path, NULL);
 }
 
+/* A replica that receives a copy writes no journal, so nothing else would show that its disk has stalled. */
+static bool probe_is_due(const struct member *member, uint64_t elapsed_ms)
+{
+	const bool period_has_begun = member->now % CLUSTER_STALL_MS < elapsed_ms;
+
+	for (unsigned i = 0; period_has_begun && i < member->group_count; i++)
+		if (member->groups[i]->fetching)
+			return true;
+	return cluster_disk_needs_probe(&member->progress.disk);
+}
+
 void member_progress_tick(struct member *member)
 {
 	struct member_progress *progress = &member->progress;
@@ -137,7 +148,7 @@ void member_progress_tick(struct member *member)
 	disk_judge(member);
 	member_outcomes_tick(member);
 	progress->sample = (struct cluster_disk_sample){ 0 };
-	if (cluster_disk_needs_probe(&progress->disk) && !member->journal.writing && !member->error[0] && !member->full)
+	if (probe_is_due(member, elapsed_ms) && !member->journal.writing && !member->error[0] && !member->full)
 		journal_confirm(member->journal.journal);
 }
 
