@@ -44,9 +44,12 @@ class Names:
 		self.sock, self.listener = sockets_bind(host, port, tcp)
 		self.sock.settimeout(None)  # a test's default timeout would end serve() while no query is due
 		self.address = f"{host}:{self.sock.getsockname()[1]}"
-		threading.Thread(target=self.serve, daemon=True).start()
+		self.is_closing = False
+		self.threads = [threading.Thread(target=self.serve, daemon=True)]
 		if tcp:
-			threading.Thread(target=self.serve_tcp, daemon=True).start()
+			self.threads.append(threading.Thread(target=self.serve_tcp, daemon=True))
+		for thread in self.threads:
+			thread.start()
 
 	def publish(self, records):
 		"""Replaces the records of the same names and types with porcupinectl's."""
@@ -114,6 +117,8 @@ class Names:
 				query, peer = self.sock.recvfrom(4096)
 			except OSError:
 				return
+			if self.is_closing:
+				return
 			answer, pause = self.reply(query)
 			if not answer:
 				continue
@@ -122,7 +127,14 @@ class Names:
 			threading.Timer(pause or 0, self.sock.sendto, (answer, peer)).start()
 
 	def close(self):
-		self.sock.close()
+		"""The threads end first. They would go on reading from whichever socket gets the descriptor next."""
+		self.is_closing = True
+		with contextlib.suppress(OSError):
+			self.sock.sendto(b"\0", self.sock.getsockname())
 		if self.listener:
 			self.listener.shutdown(socket.SHUT_RDWR)
+		for thread in self.threads:
+			thread.join(1)  # a test's firewall may drop the datagram
+		self.sock.close()
+		if self.listener:
 			self.listener.close()
