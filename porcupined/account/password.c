@@ -9,6 +9,7 @@
 #include <sys/random.h>
 
 #include "porcupined/account/scheme.h"
+#include "porcupined/node/settings.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* Of no password anybody knows: verifying against it costs what a true verification costs, so that the time does not tell whether

@@ -9,7 +9,6 @@
 #define PASSWORD_MAX 512      /* octets of a password, its NUL not counted (crypt(5)) */
 #define PASSWORD_HASH_MAX 256 /* of a crypt(3) string with its NUL */
 #define PASSWORD_GENERATED 25 /* of a generated password with its NUL */
-#define PASSWORD_COST_MOST 11
 
 /* Hashes with a fresh salt. cost: 1 (fast) to 11, 0 = libxcrypt's default; each step about doubles time or memory. Takes milliseconds
  * to seconds: not on a loop. 0; -EINVAL (empty, too long, cost); -ENOMEM; -EIO. */

@@ -4,8 +4,9 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "porcupined/cluster/member/settings.h"
-#include "porcupined/daemon/identity.h"
+#include "porcupined/cluster/member/membership/settings.h"
+#include "porcupined/jobs/milter_probe.h"
+#include "porcupined/keys/identity.h"
 #include "porcupined/node/defaults.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/secret.h"
@@ -74,5 +75,5 @@ int daemon_check(const struct keel_preflight *check, const void *settings)
 		ret = keel_preflight_directory(check, "trace.path", s->trace_path);
 	if (!ret)
 		ret = keel_preflight_directory(check, "store.path", s->store_path);
-	return ret ? ret : daemon_check_milters(check, s);
+	return ret ? ret : milters_probe(check, s);
 }

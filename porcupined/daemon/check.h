@@ -10,12 +10,5 @@ struct node_settings;
 int daemon_check(const struct keel_preflight *check, const void *settings);
 /* Returns 0 if the password files are readable, or -errno with error. */
 int daemon_check_passwords(const struct node_settings *s, struct keel_buffer *error);
-int daemon_check_milters(const struct keel_preflight *check, const struct node_settings *s);
-
-struct milter_socket;
-
-/* Blocks. Returns 0, or as milter_socket_connect() or -EPROTO, with error. */
-int daemon_check_milter(const char *setting, const struct milter_socket *filter, uint64_t seconds,
-			struct keel_buffer *error);
 
 #endif

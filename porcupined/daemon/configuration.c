@@ -4,9 +4,9 @@
 #include <errno.h>
 
 #include "porcupined/cluster/admin/settings.h"
-#include "porcupined/cluster/member/settings.h"
-#include "porcupined/daemon/milter_watch.h"
+#include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/daemon/services.h"
+#include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/undelete_space.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/node/defaults.h"

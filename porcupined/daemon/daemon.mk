@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-NODE := $(call sources_with,domain fronts web)
-NODE_PARTS := jobs search cluster_admin member handover router transport peer shard cluster replica journal \
-	web_session provision admin command transfer decoder zone acme keys account openid ldap_client local store \
-	front_link dashboard client_access inbound outbound list_job delivery net node problem trace \
+NODE := $(call sources_with,fronts web)
+NODE_PARTS := jobs discovery search cluster_admin member handover router transport peer shard cluster replica journal \
+	web_session provision admin notice command transfer decoder zone acme keys account openid ldap_client local store \
+	outbound envelope net front_link node problem trace \
 	list_state share script mail_wire mail queue value report token origin list dkim sieve sts milter managesieve smtp pop3 imap message keel
 NODE_PKGS := libseccomp libcurl libpsl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose liboath jansson libsystemd zlib expat libzip
 NODE_LIBS := -lldap -llber -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)

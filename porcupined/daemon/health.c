@@ -5,13 +5,13 @@
 #include <errno.h>
 #include <event2/event.h>
 
+#include "porcupined/admin/empty.h"
 #include "porcupined/cluster/member/member.h"
-#include "porcupined/daemon/empty.h"
 #include "porcupined/daemon/fronts/fronts.h"
-#include "porcupined/daemon/milter_watch.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/store/progress.h"
 #include "tools/lib/keel/cleanup.h"

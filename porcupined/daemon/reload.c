@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/front/net/loop.h"
+#include "porcupined/net/loop.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"

@@ -6,33 +6,37 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "porcupined/keys/acme/acme.h"
+#include "porcupined/account/ldap/directory.h"
+#include "porcupined/account/login/login_recorder.h"
+#include "porcupined/account/login/token_login.h"
+#include "porcupined/account/login_cache.h"
 #include "porcupined/admin/admin.h"
+#include "porcupined/admin/empty.h"
+#include "porcupined/admin/postmaster.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/queue.h"
+#include "porcupined/cluster/handover/handover.h"
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/configuration.h"
 #include "porcupined/daemon/control.h"
-#include "porcupined/daemon/web/web.h"
-#include "porcupined/daemon/domain/domain_check.h"
-#include "porcupined/daemon/identity.h"
-#include "porcupined/daemon/empty.h"
+#include "porcupined/daemon/fronts/fronts.h"
 #include "porcupined/daemon/health.h"
+#include "porcupined/daemon/review.h"
+#include "porcupined/daemon/web/web.h"
+#include "porcupined/discovery/domain_check.h"
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/jobs/key_job.h"
-#include "porcupined/daemon/postmaster.h"
-#include "porcupined/account/ldap/directory.h"
-#include "porcupined/cluster/handover/handover.h"
-#include "porcupined/store/local/local.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/jobs/training.h"
+#include "porcupined/keys/acme/acme.h"
+#include "porcupined/keys/identity.h"
 #include "porcupined/keys/keyring.h"
+#include "porcupined/net/capacity.h"
+#include "porcupined/net/limits.h"
+#include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/account/login/login_recorder.h"
-#include "porcupined/account/login/token_login.h"
-#include "porcupined/daemon/fronts/fronts.h"
-#include "porcupined/daemon/training.h"
 #include "porcupined/node/tls.h"
-#include "porcupined/front/outbound/outbound.h"
+#include "porcupined/queue/outbound.h"
+#include "porcupined/store/local/local.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -242,8 +246,11 @@ static int router_start(struct node *node, struct keel_buffer *error)
 
 int services_start(struct node *node, struct keel_buffer *error)
 {
-	int ret = configuration_start(node);
+	int ret;
 
+	node->logins_review = review_request;
+	node->warnings_report = configuration_report;
+	ret = configuration_start(node);
 	if (!ret)
 		ret = open_store(node, error);
 	if (ret)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "porcupined/cluster/member/clock.h"
+#include "porcupined/cluster/member/membership/clock.h"
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/mail.h"

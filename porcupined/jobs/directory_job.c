@@ -2,11 +2,10 @@
 /* Probes the directory's servers and, on the node that sends the queue, synchronizes. */
 #include "porcupined/account/ldap/directory.h"
 #include "porcupined/admin/directory/provision.h"
-#include "porcupined/daemon/empty.h"
-#include "porcupined/daemon/review.h"
-#include "porcupined/front/outbound/outbound.h"
+#include "porcupined/admin/empty.h"
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/queue/outbound.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -79,7 +78,7 @@ static enum provision_outcome sync_run(struct job_step *step)
 
 	sync_log(step, outcome, report);
 	empty_review(node);
-	review_request(node);
+	node->logins_review(node);
 	return outcome;
 }
 

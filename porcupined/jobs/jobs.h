@@ -3,8 +3,8 @@
 #ifndef PORCUPINED_JOBS_JOBS_H
 #define PORCUPINED_JOBS_JOBS_H
 
-#include "porcupined/jobs/scheduler.h"
 #include "porcupined/node/node.h"
+#include "porcupined/node/scheduler.h"
 
 extern const struct job_type clock_job;
 extern const struct job_type directory_probe_job, directory_sync_job;

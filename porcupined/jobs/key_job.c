@@ -2,9 +2,9 @@
 #include "porcupined/jobs/key_job.h"
 
 #include "porcupined/admin/admin.h"
-#include "porcupined/front/outbound/outbound.h"
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/keys/keyring.h"
+#include "porcupined/queue/outbound.h"
 #include "tools/lib/keel/cleanup.h"
 
 static _Atomic bool is_stale; /* on a lone node, whose keys change only through its own verbs */

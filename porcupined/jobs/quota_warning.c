@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "porcupined/front/delivery/notice.h"
 #include "porcupined/jobs/sweep.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/notice/notice.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 

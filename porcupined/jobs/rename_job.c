@@ -2,7 +2,6 @@
 /* Completes interrupted renames, and restores lost links. See Documentation/design/rename.md. */
 #include "porcupined/admin/rename/link.h"
 #include "porcupined/admin/rename/rename.h"
-#include "porcupined/daemon/review.h"
 #include "porcupined/jobs/jobs.h"
 #include "tools/lib/keel/log.h"
 
@@ -21,7 +20,7 @@ static enum job_outcome renames_resume(struct job_step *step, struct rename_surv
 	const int ret = admin_renames_resume(&(struct admin){ .mail = step->node->mail }, survey);
 
 	if (survey->resumed)
-		review_request(step->node);
+		step->node->logins_review(step->node);
 	if (!ret)
 		return JOB_DONE;
 	if (survey->resumed)

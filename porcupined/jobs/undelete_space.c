@@ -7,8 +7,7 @@
 #include <sys/param.h>
 #include <sys/statvfs.h>
 
-#include "porcupined/cluster/member/room.h"
-#include "porcupined/daemon/configuration.h"
+#include "porcupined/cluster/member/replica/room.h"
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/jobs/undelete_choice.h"
 #include "porcupined/jobs/undelete_sweep.h"
@@ -74,7 +73,7 @@ static void warning_publish(struct keel_post *post)
 	struct node *node = atomic_exchange(&erased.node, NULL);
 
 	if (!node->stopping && !node->broken)
-		configuration_report(node);
+		node->warnings_report(node);
 }
 
 static void warning_set(struct node *node, uint64_t until)

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "porcupined/cluster/admin/replicas.h"
-#include "porcupined/jobs/scheduler.h"
 #include "porcupined/jobs/undelete_choice.h"
+#include "porcupined/node/scheduler.h"
 #include "porcupined/store/replica/split.h"
 #include "porcupined/store/txn/handover.h"
 #include "porcupined/store/upkeep/repair.h"

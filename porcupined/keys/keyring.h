@@ -7,7 +7,6 @@
 #define PORCUPINED_KEYS_KEYRING_H
 
 #include "porcupined/filter/dkim/ring.h"
-#include "porcupined/node/signing_state.h"
 
 struct keyring;
 struct mail;
@@ -23,5 +22,9 @@ int keyring_signers(struct keyring *keyring, const char *domain, struct dkim_sig
 int keyring_ring(struct keyring *keyring, const char *domain, struct dkim_ring *ring);
 /* Appends the domains that have a pending key, each with its NUL. */
 void keyring_pending(struct keyring *keyring, struct keel_buffer *domains);
+/* Reads the keys if neither the store nor the file has given them yet, unless that has just failed. Blocks. */
+void keyring_await(struct keyring *keyring);
+/* False if it is certain that the domain has no active key; for NULL, that no domain has one. */
+bool keyring_may_sign(struct keyring *keyring, const char *domain);
 
 #endif

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/alias_digest.h"
 #include "porcupined/mail/value/kept.h"
-#include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define QUERIED_NAMES_MAX 1000 /* beyond it, one listing of everything is faster */

@@ -483,7 +483,7 @@ struct mail_search {
 
 	const uint64_t *lsns;
 	size_t n;
-	const uint8_t *question; /* only a front parses it; see protocol/imap/extract.h */
+	const uint8_t *question; /* only a front parses it; see protocol/imap/search/extract.h */
 	size_t question_len;
 	uint32_t width; /* the number of its keys */
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "porcupined/mail/queue/queue.h"
-#include "porcupined/store/store.h"
+#include "porcupined/mail/value/alias_digest.h"
 #include "tools/lib/keel/container.h"
 
 _Static_assert(sizeof(struct used_name) == 24, "the format has no padding");

@@ -6,7 +6,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "porcupined/account/login_cache.h"
 #include "tools/lib/keel/post.h"
 #include "porcupined/node/rules.h"
 #include "porcupined/node/settings.h"
@@ -65,6 +64,10 @@ struct node {
 	void (*callout_submit)(struct outbound *outbound, struct callout *callout);
 	/* Any thread. Returns false unless the peer's question is about the list of problems. */
 	bool (*problems_answer)(const char *question, struct keel_buffer *answer);
+	/* Any thread: ends the sessions whose login is no longer valid after a change of the directory. */
+	void (*logins_review)(struct node *node);
+	/* Main thread: renews the report that other nodes read for their warnings. */
+	void (*warnings_report)(struct node *node);
 	struct keel_worker_pool *workers;
 	struct keel_worker_pool *script_workers; /* apart, so that slow scripts delay no reader */
 	struct script_cache *scripts;
@@ -93,7 +96,7 @@ struct node {
 	struct order *orders;              /* the commands that have a thread of their own */
 	uint64_t started;                  /* Unix seconds */
 	uint64_t message_size;             /* what the store was opened with: it stays until a restart */
-	_Atomic bool empty;                /* see daemon/empty.h */
+	_Atomic bool empty;                /* see admin/empty.h */
 	_Atomic uint32_t undelete_seconds; /* the setting undelete.period, also for sessions that are older */
 	bool stopping;
 };

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/node/settings.h"
 
-#include "porcupined/account/password.h"
 #include "porcupined/mail/queue/limit.h"
 #include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/cleanup.h"

@@ -8,6 +8,7 @@
 #include "porcupined/filter/token/check.h"
 #include "tools/lib/keel/setting.h"
 
+#define PASSWORD_COST_MOST 11 /* of yescrypt */
 #define NODE_URL_MAX 200
 
 struct node_settings {

@@ -15,12 +15,6 @@
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/key_pair.h"
 
-struct tls {
-	_Atomic unsigned references;
-	SSL_CTX *context;
-	const X509 *added_rsa; /* the context owns it */
-};
-
 static int rsa_index; /* of a context's RSA pair: sessions keep the context beyond its struct tls */
 
 static bool certificate_is_expired(const X509 *certificate)
@@ -234,26 +228,4 @@ int tls_new(const char *certificate, const char *key, struct tls **out, struct k
 	else
 		*out = tls;
 	return ret;
-}
-
-struct tls *tls_get(struct tls *tls)
-{
-	if (tls)
-		atomic_fetch_add_explicit(&tls->references, 1, memory_order_relaxed);
-	return tls;
-}
-
-void tls_free(struct tls **at)
-{
-	struct tls *tls = keel_take(*at);
-
-	if (!tls || atomic_fetch_sub_explicit(&tls->references, 1, memory_order_acq_rel) != 1)
-		return;
-	SSL_CTX_free(tls->context);
-	free(tls);
-}
-
-SSL *tls_session(struct tls *tls, int fd)
-{
-	return tls_server_session_new(tls->context, fd);
 }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/node/tls_server.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "porcupined/node/tls.h"
 #include "porcupined/node/tls_tickets.h"
+#include "tools/lib/keel/cleanup.h"
 
 SSL_CTX *tls_server_context_new(void)
 {
@@ -39,9 +42,26 @@ bool tls_client_accepts_ecdsa(SSL *ssl)
 	return false;
 }
 
-SSL *tls_server_session_new(SSL_CTX *context, int fd)
+struct tls *tls_get(struct tls *tls)
 {
-	SSL *ssl = SSL_new(context);
+	if (tls)
+		atomic_fetch_add_explicit(&tls->references, 1, memory_order_relaxed);
+	return tls;
+}
+
+void tls_free(struct tls **at)
+{
+	struct tls *tls = keel_take(*at);
+
+	if (!tls || atomic_fetch_sub_explicit(&tls->references, 1, memory_order_acq_rel) != 1)
+		return;
+	SSL_CTX_free(tls->context);
+	free(tls);
+}
+
+SSL *tls_session(struct tls *tls, int fd)
+{
+	SSL *ssl = SSL_new(tls->context);
 
 	if (ssl && fd >= 0 && SSL_set_fd(ssl, fd) != 1) {
 		SSL_free(ssl);

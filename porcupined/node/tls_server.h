@@ -8,7 +8,11 @@
 
 #include "tools/lib/keel/key_pair.h"
 
-struct tls;
+struct tls {
+	_Atomic unsigned references;
+	SSL_CTX *context;
+	const X509 *added_rsa; /* the context owns it */
+};
 
 /* The pairs for one handshake. A later one replaces an earlier one with the same type of key. A zeroed one is empty. */
 struct tls_offer {
@@ -16,9 +20,8 @@ struct tls_offer {
 	size_t count;
 };
 
-/* It has no certificate yet. Both return NULL if out of memory. */
+/* It has no certificate yet. Returns NULL if out of memory. */
 SSL_CTX *tls_server_context_new(void);
-SSL *tls_server_session_new(SSL_CTX *context, int fd);
 bool tls_client_accepts_ecdsa(SSL *ssl);
 
 /* tls.c, in the core. name is the one that the client has sent, or NULL. */

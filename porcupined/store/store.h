@@ -196,8 +196,6 @@ int store_txn_alias(struct store_txn *txn, const char *alias, uint16_t bucket, c
 /* The same, but the commit fails with -ESTALE unless the alias has that store_alias_digest(). */
 int store_txn_alias_if(struct store_txn *txn, const char *alias, uint16_t bucket, const char *const *targets,
 		       uint64_t digest);
-/* Of an alias's targets as store_each_alias() gives them, or of "" for an absent alias. Never 0. */
-uint64_t store_alias_digest(const char *targets);
 /*
  * Puts the link of that name and bucket to a reference; the commit fails with -EEXIST if its address belongs to another
  * account. If ref is NULL it removes the link, which must have that lsn: -ENOENT, -ESTALE.

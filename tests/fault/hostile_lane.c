@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "porcupined/front/link/reader.h"
 #include "porcupined/front/process/core.h"
 #include "porcupined/front/process/lane.h"
+#include "porcupined/link/reader.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/thread.h"
 

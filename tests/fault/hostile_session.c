@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/front/link/session.h"
 #include "porcupined/front/net/served.h"
 #include "porcupined/front/process/core.h"
+#include "porcupined/link/session.h"
 #include "porcupined/message/grams.h"
 #include "porcupined/node/confined_search.h"
 #include "tools/lib/keel/assert.h"

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "porcupined/front/delivery/notice_post.h"
-#include "porcupined/front/link/task.h"
 #include "porcupined/front/process/core.h"
+#include "porcupined/link/task.h"
 #include "porcupined/node/confined_task.h"
 #include "tests/fault/hostile_user.h"
 #include "tools/lib/keel/cleanup.h"

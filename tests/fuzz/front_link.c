@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "porcupined/front/link/web.h"
+#include "porcupined/link/web.h"
 #include "tests/fuzz/link/core.h"
 #include "tests/fuzz/link/samples.h"
 #include "tools/lib/keel/cleanup.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Each input as a front's report on a session with another server: two bytes select the state and the event. */
-#include "porcupined/front/link/session.h"
+#include "porcupined/link/session.h"
 #include "tools/lib/keel/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

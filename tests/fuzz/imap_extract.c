@@ -5,8 +5,8 @@
  */
 #include <stdlib.h>
 
-#include "porcupined/protocol/imap/extract.h"
-#include "porcupined/protocol/imap/hint.h"
+#include "porcupined/protocol/imap/search/extract.h"
+#include "porcupined/protocol/imap/search/hint.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

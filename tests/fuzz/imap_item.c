@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/protocol/imap/thread.h"
 #include "porcupined/message/preview.h"
+#include "porcupined/protocol/imap/search/thread.h"
 #include "tools/lib/keel/credential.h"
 
 #define MESSAGES_MAX 64

@@ -3,9 +3,9 @@
  * Any octets as a message: its parts lie in order and inside each other, however it was cut into pieces, and what IMAP shows of it is a list.
  * The first octet says how long the pieces are.
  */
-#include "porcupined/protocol/imap/bodystructure.h"
-#include "porcupined/protocol/imap/envelope.h"
-#include "porcupined/protocol/imap/section.h"
+#include "porcupined/protocol/imap/content/bodystructure.h"
+#include "porcupined/protocol/imap/content/envelope.h"
+#include "porcupined/protocol/imap/content/section.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 /* Each input as a server's response with an MTA-STS policy, and as the front's result of a download. */
 #include <string.h>
 
-#include "porcupined/front/link/download.h"
+#include "porcupined/link/download.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 

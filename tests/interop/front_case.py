@@ -87,7 +87,7 @@ class FrontCase(unittest.TestCase):
 
 class HostileCase(FrontCase):
 	"""Its fronts are tests/fault/hostile_front.c."""
-	REQUESTS = enumeration("front/link/link.h", "link_request")
+	REQUESTS = enumeration("link/link.h", "link_request")
 	PORT = "smtp"
 
 	def capture(self, honest=()):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 $(eval $(call unit,node_settings,tests/unit/node/settings.c porcupined/node/settings.c porcupined/node/settings_check.c porcupined/node/problem_rules.c porcupined/node/problem/kind.c porcupined/node/directory_config.c porcupined/node/oauth_settings.c tools/lib/keel/base64.c porcupined/node/queue_settings.c porcupined/node/retention_settings.c porcupined/node/milters.c porcupined/node/verify_rules.c tools/lib/keel/networks.c porcupined/node/smarthost.c tools/lib/keel/endpoint.c porcupined/mail/value/address.c \
-	porcupined/protocol/imap/name.c porcupined/protocol/imap/string.c porcupined/message/utf7.c porcupined/message/utf8.c tools/lib/keel/credential.c \
+	porcupined/protocol/imap/mailbox/name.c porcupined/protocol/imap/string.c porcupined/message/utf7.c porcupined/message/utf8.c tools/lib/keel/credential.c \
 	tools/lib/keel/assert.c tools/lib/keel/defaults.c tools/lib/keel/setting.c tools/lib/keel/setting_file.c tools/lib/keel/disk.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libconfig libidn2 libcrypto,-lunistring))
 $(eval $(call unit,node_tls,tests/unit/node/tls.c porcupined/node/tls.c porcupined/node/tls_names.c porcupined/node/tls_server.c porcupined/node/tls_tickets.c tools/lib/keel/certificate.c tools/lib/keel/disk.c tools/lib/keel/key_pair.c tools/lib/keel/secret.c tools/lib/keel/endpoint.c tools/lib/keel/buffer.c tools/lib/keel/cleanup.c,libssl libcrypto jansson,))
 $(eval $(call unit,node_acme_plan,tests/unit/keys/acme/plan.c porcupined/keys/acme/plan.c,,))
@@ -11,7 +11,7 @@ $(eval $(call unit,node_site_records,tests/unit/node/site_records.c porcupined/n
 $(eval $(call unit,node_health,tests/unit/daemon/health.c porcupined/daemon/health.c \
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup heap log post thread worker),libevent libsystemd,))
 $(eval $(call unit,node_tally,tests/unit/node/tally.c porcupined/node/tally.c porcupined/node/tally_key.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),libcrypto,))
-$(eval $(call unit,node_scheduler,tests/unit/jobs/scheduler.c porcupined/jobs/scheduler.c \
+$(eval $(call unit,node_scheduler,tests/unit/node/scheduler.c porcupined/node/scheduler.c \
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log thread workqueue),jansson libsystemd,-Xlinker --wrap=clock_gettime))
 $(eval $(call unit,node_clock,tests/unit/mail/clock.c porcupined/mail/clock_reading.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),,))
 $(eval $(call unit,node_undelete_choice,tests/unit/jobs/undelete_choice.c porcupined/jobs/undelete_choice.c,,))

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <time.h>
 
-#include "porcupined/front/net/loop.h"
-#include "tools/lib/keel/container.h"
-#include "tools/lib/keel/log.h"
 #include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/directory_id.h"
+#include "porcupined/net/loop.h"
+#include "tools/lib/keel/container.h"
+#include "tools/lib/keel/log.h"
 
 #define RECORD_TIMEOUT_MS 2000 /* a login succeeds also if its use cannot be recorded */
 

@@ -24,7 +24,7 @@ int directory_login_find(struct login *l)
 {
 	KEEL_CLEANUP(directory_listing_free) struct directory_listing found = { .server = "" };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
-	const struct node *node = l->connection->loop->node;
+	const struct node *node = l->client->loop->node;
 	const int ret = directory_find(node->directory, l->name, &found, &cause);
 	size_t n;
 	const struct directory_entry *user = directory_entries_get(&found.users, &n);
@@ -39,7 +39,7 @@ int directory_login_find_name(struct login *l)
 {
 	KEEL_CLEANUP(directory_listing_free) struct directory_listing found = { .server = "" };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
-	const struct node *node = l->connection->loop->node;
+	const struct node *node = l->client->loop->node;
 	const int ret = directory_find(node->directory, l->name, &found, &cause);
 	size_t n;
 	const struct directory_entry *user = directory_entries_get(&found.users, &n);
@@ -55,7 +55,7 @@ int directory_login_find_name(struct login *l)
 int directory_login_verify(struct login *l, const char *id)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
-	const struct node *node = l->connection->loop->node;
+	const struct node *node = l->client->loop->node;
 	const int ret = directory_authenticate(node->directory, id, l->password, &cause);
 
 	/*

@@ -9,8 +9,8 @@
 
 #include <netinet/in.h>
 
+#include "porcupined/net/limits.h"
 #include "porcupined/node/tally.h"
-#include "porcupined/front/net/limits.h"
 
 #define GUESS_HOLD_MS 250 /* for the charges of other nodes to arrive */
 

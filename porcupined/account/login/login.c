@@ -31,11 +31,11 @@
 
 static void login_trace(const struct login *l, const char *kind, const char *reason)
 {
-	const struct connection *c = l->connection;
+	const struct login_client *c = l->client;
 
 	trace_login(c->loop->node->trace, &(struct trace_event){ .kind = kind,
 								 .protocol = c->kind->name,
-								 .client = *c->peer ? c->peer : "local",
+								 .client = *c->origin.text ? c->origin.text : "local",
 								 .account = l->user,
 								 .reason = reason });
 }
@@ -44,7 +44,7 @@ static void login_trace(const struct login *l, const char *kind, const char *rea
 static int login_defer(struct login *l, int error)
 {
 	static struct keel_log_limit limit = { .burst = 60, .interval = 60 };
-	const struct connection *c = l->connection;
+	const struct login_client *c = l->client;
 	const char *why = "too many pending logins, or the store is unavailable";
 
 	if (c->loop->node->empty)
@@ -56,7 +56,7 @@ static int login_defer(struct login *l, int error)
 	guess_leave(&l->guess);
 	password_wipe(l->password, sizeof(l->password));
 	keel_log_limited(&limit, KEEL_LOG_INFO, "login deferred", "protocol", c->kind->name, "client",
-			 *c->peer ? c->peer : "local", "user", l->user, "why", why, NULL);
+			 *c->origin.text ? c->origin.text : "local", "user", l->user, "why", why, NULL);
 	login_trace(l, "login-deferred", why);
 	return error;
 }
@@ -76,16 +76,16 @@ static void pause_cancel(struct loop_wait *wait)
 	pause_end(l);
 	guess_leave(&l->guess);
 	password_wipe(l->password, sizeof(l->password));
-	l->done(l->connection, -EAGAIN);
+	l->done(l->client, -EAGAIN);
 }
 
 /* Returns 0 if resume() will run, and must call pause_end(); else -EAGAIN. */
 static int pause_begin(struct login *l, event_callback_fn resume)
 {
-	struct loop *loop = l->connection->loop;
+	struct loop *loop = l->client->loop;
 	unsigned ms = PAUSE_MIN_MS + l->paused_ms / 8;
 
-	if (loop->draining || l->connection->dead || l->paused_ms > PAUSED_MAX_MS)
+	if (loop->draining || l->client->dead || l->paused_ms > PAUSED_MAX_MS)
 		return -EAGAIN;
 	if (ms > PAUSE_MAX_MS)
 		ms = PAUSE_MAX_MS;
@@ -107,12 +107,12 @@ static void answer_resume(evutil_socket_t fd, short what, void *arg);
 
 void login_admit(struct login *l)
 {
-	if (l->connection->dead || web_login_owns(l->connection))
-		l->done(l->connection, 0);
+	if (l->client->dead || web_login_owns(l->client))
+		l->done(l->client, 0);
 	else if (l->has_identity && strcmp(l->identity, l->account.address) != 0)
 		master_login_start(l);
 	else
-		l->done(l->connection, user_attach(l->connection, &l->account, l->is_app ? l->digest : NULL, NULL));
+		l->done(l->client, user_attach(l->client, &l->account, l->is_app ? l->digest : NULL, NULL));
 }
 
 static void account_compare(struct mail_call *call)
@@ -121,7 +121,7 @@ static void account_compare(struct mail_call *call)
 
 	if (call->error || l->account.lsn != l->checked_lsn ||
 	    memcmp(&l->account.id, &l->checked_id, sizeof(l->checked_id)) != 0)
-		l->done(l->connection, -EAGAIN);
+		l->done(l->client, -EAGAIN);
 	else
 		login_admit(l);
 }
@@ -129,7 +129,7 @@ static void account_compare(struct mail_call *call)
 /* The password may have changed during the wait, or the account may have been suspended. */
 static void account_reread(struct login *l)
 {
-	const struct loop *loop = l->connection->loop;
+	const struct loop *loop = l->client->loop;
 
 	l->checked_id = l->account.id;
 	l->checked_lsn = l->account.lsn;
@@ -155,7 +155,7 @@ static void login_answer(struct login *l)
 	if (login_limit_apply(l, verdict))
 		ret = -EPERM;
 	if (ret) {
-		l->done(l->connection, ret);
+		l->done(l->client, ret);
 		return;
 	}
 	guess_remember(&l->guess, loop_monotonic_ms());
@@ -173,9 +173,9 @@ static void answer_resume(evutil_socket_t fd, short what, void *arg)
 
 static bool own_password_is_off(const struct login *l)
 {
-	const enum own_password setting = l->connection->rules->own_password;
+	const enum own_password setting = l->client->rules->own_password;
 
-	return setting == OWN_PASSWORD_NEVER || (setting == OWN_PASSWORD_WEB && !web_login_owns(l->connection));
+	return setting == OWN_PASSWORD_NEVER || (setting == OWN_PASSWORD_WEB && !web_login_owns(l->client));
 }
 
 /* Whether the password fails without a look at the account's own, and so never reaches a directory. */
@@ -205,7 +205,7 @@ static void overload_charge(struct login *l)
 static void obstacle_charge(struct login *l)
 {
 	/* A server that works must not be flooded with searches. */
-	const bool is_down = directory_is_down(l->connection->loop->node->directory);
+	const bool is_down = directory_is_down(l->client->loop->node->directory);
 
 	guess_end(&l->guess, is_down ? GUESS_UNCHARGED : GUESS_UNDECIDED, loop_monotonic_ms());
 }
@@ -225,8 +225,8 @@ static void login_verify(struct keel_worker_job *job)
 		else
 			ret = password_verify(login_hash(l), l->password);
 		if (!ret)
-			login_cache_add(l->connection->loop->node->logins, l->account.id.octet, l->account.lsn,
-					l->password, loop_monotonic_ms() / 1000);
+			login_cache_add(l->client->loop->node->logins, l->account.id.octet, l->account.lsn, l->password,
+					loop_monotonic_ms() / 1000);
 	}
 	password_wipe(l->password, sizeof(l->password));
 	l->result = ret;
@@ -239,13 +239,13 @@ static void login_verified(struct keel_worker_job *job)
 
 	if (l->obstacle) {
 		obstacle_charge(l);
-		l->done(l->connection, login_defer(l, -EAGAIN));
+		l->done(l->client, login_defer(l, -EAGAIN));
 		return;
 	}
 	l->checked = true;
 	l->repeated &= wrong;
 	if (l->repeated) {
-		l->done(l->connection, l->result);
+		l->done(l->client, l->result);
 		return;
 	}
 	guess_end(&l->guess, wrong ? GUESS_WRONG : GUESS_UNCHARGED, loop_monotonic_ms());
@@ -263,7 +263,7 @@ static bool hashing_has_room(struct node *node)
 
 static bool password_is_known(const struct login *l)
 {
-	const struct connection *c = l->connection;
+	const struct login_client *c = l->client;
 
 	if (l->is_app)
 		return true;
@@ -276,7 +276,7 @@ static bool password_is_known(const struct login *l)
 
 static int login_submit_bind(struct login *l)
 {
-	struct directory *directory = l->connection->loop->node->directory;
+	struct directory *directory = l->client->loop->node->directory;
 
 	if (directory_submit(directory, &l->job))
 		return 0;
@@ -292,7 +292,7 @@ static int login_submit_bind(struct login *l)
 /* Returns 0 if a worker now checks the password, or if this is called again later. */
 static int login_try(struct login *l)
 {
-	struct connection *c = l->connection;
+	struct login_client *c = l->client;
 	struct node *node = c->loop->node;
 	enum guess_verdict verdict;
 
@@ -306,7 +306,7 @@ static int login_try(struct login *l)
 		return -EPERM;
 	l->repeated = verdict == GUESS_REPEATED;
 	l->job = (struct keel_worker_job){ .run = login_verify, .done = login_verified, .back = c->loop->box };
-	l->job.owner = c->key;
+	l->job.owner = c->origin.key;
 	if (!l->cached && login_directory_id(l))
 		return login_submit_bind(l);
 	if (!l->cached && !hashing_has_room(node)) {
@@ -325,7 +325,7 @@ static void try_resume(evutil_socket_t fd, short what, void *arg)
 	pause_end(l);
 	ret = login_try(l);
 	if (ret)
-		l->done(l->connection, login_defer(l, ret));
+		l->done(l->client, login_defer(l, ret));
 }
 
 static bool login_submit_name(struct login *l);
@@ -333,7 +333,7 @@ static bool login_submit_name(struct login *l);
 /* Continues after the look-up, which ended with error. Returns 0 if done() will run. */
 static int login_check(struct login *l, int error)
 {
-	struct connection *c = l->connection;
+	struct login_client *c = l->client;
 	int ret;
 
 	/* A failed look-up says nothing about the password. At shutdown, connections are closed before the workers go. */
@@ -364,7 +364,7 @@ static void login_app_found(void *arg, int error)
 	const int ret = login_check_app(l, error);
 
 	if (ret)
-		l->done(l->connection, ret);
+		l->done(l->client, ret);
 }
 
 static int login_find_app(struct login *l, int error);
@@ -388,7 +388,7 @@ static void login_searched(struct keel_worker_job *job)
 		memcpy(l->user, l->account.address, sizeof(l->user));
 	ret = login_find_app(l, l->result);
 	if (ret)
-		l->done(l->connection, ret);
+		l->done(l->client, ret);
 }
 
 static void name_search(struct keel_worker_job *job)
@@ -409,39 +409,39 @@ static bool name_needs_search(const struct login *l)
  */
 static bool login_submit_name(struct login *l)
 {
-	const struct connection *c = l->connection;
+	const struct login_client *c = l->client;
 	const bool is_ambiguous = l->found && name_needs_search(l) && !strchr(l->name, '@') &&
 				  directory_account_id(&l->account);
 
 	if (!is_ambiguous || l->is_former || password_is_known(l) || login_limit_check_rates(l))
 		return false;
 	l->job = (struct keel_worker_job){ .run = name_search, .done = login_searched, .back = c->loop->box };
-	l->job.owner = c->key;
+	l->job.owner = c->origin.key;
 	return !directory_is_down(c->loop->node->directory) && directory_submit(c->loop->node->directory, &l->job);
 }
 
 /* The directory may know a name that is no account's address. Returns 0 if done() will run. */
 static int login_submit_search(struct login *l)
 {
-	const struct connection *c = l->connection;
+	const struct login_client *c = l->client;
 
 	if (login_limit_check_rates(l))
 		return login_defer(l, -EPERM);
 	l->job = (struct keel_worker_job){ .run = login_search, .done = login_searched, .back = c->loop->box };
-	l->job.owner = c->key;
+	l->job.owner = c->origin.key;
 	return directory_submit(c->loop->node->directory, &l->job) ? 0 : login_defer(l, -EAGAIN);
 }
 
 /* Continues after the look-up of the account, which ended with error. Returns 0 if done() will run. */
 static int login_find_app(struct login *l, int error)
 {
-	const bool records_use = !web_login_owns(l->connection);
+	const bool records_use = !web_login_owns(l->client);
 	const struct app_login_request request = { &l->account, l->digest, records_use, login_app_found, l };
 	int ret;
 
-	if (error == -ENOENT && name_needs_search(l) && directory_is_configured(l->connection->loop->node->directory))
+	if (error == -ENOENT && name_needs_search(l) && directory_is_configured(l->client->loop->node->directory))
 		return login_submit_search(l);
-	if (error || l->connection->dead)
+	if (error || l->client->dead)
 		return login_check(l, error);
 	if (l->account.flags & STORE_ACCOUNT_DISABLED)
 		return login_check(l, 0);
@@ -449,7 +449,7 @@ static int login_find_app(struct login *l, int error)
 		return login_check(l, 0);
 	if (!app_password_digest(l->password, l->digest))
 		return login_check(l, 0);
-	ret = app_login_find(l->connection->loop, &request);
+	ret = app_login_find(l->client->loop, &request);
 	return ret == -EINPROGRESS ? 0 : login_check_app(l, ret);
 }
 
@@ -459,7 +459,7 @@ static void login_looked_up(struct mail_call *call)
 	const int ret = login_find_app(l, call->error);
 
 	if (ret)
-		l->done(l->connection, ret);
+		l->done(l->client, ret);
 }
 
 /*
@@ -475,21 +475,21 @@ static const char *identity_take(struct login *l, const struct keel_sasl *creden
 
 	l->has_identity = *credentials->identity && strcmp(credentials->identity, user) != 0;
 	if (l->has_identity) {
-		login_name_parse(l->connection, credentials->identity, false, l->identity);
+		login_name_parse(l->client, credentials->identity, false, l->identity);
 		return user;
 	}
 	if (!separator || (size_t)(separator - user) >= sizeof(name))
 		return user;
 	*(char *)mempcpy(name, user, (size_t)(separator - user)) = '\0';
 	l->has_identity = true;
-	login_name_parse(l->connection, name, false, l->identity);
+	login_name_parse(l->client, name, false, l->identity);
 	return separator + 1;
 }
 
 /* Returns 0 if done() will run. */
 static int password_login_start(struct login *l, const char *name, const char *password)
 {
-	const struct loop *loop = l->connection->loop;
+	const struct loop *loop = l->client->loop;
 	const size_t len = strlen(password);
 
 	if (len < sizeof(l->password))
@@ -507,13 +507,13 @@ static int password_login_start(struct login *l, const char *name, const char *p
 	return login_find_app(l, l->find.call.error);
 }
 
-int login_begin(struct login *l, struct connection *c, const struct keel_sasl *credentials,
-		void (*done)(struct connection *c, int result))
+int login_begin(struct login *l, struct login_client *c, const struct keel_sasl *credentials,
+		void (*done)(struct login_client *c, int result))
 {
 	const char *name;
 	int ret;
 
-	*l = (struct login){ .connection = c, .done = done, .began = keel_clock_ns(CLOCK_MONOTONIC) };
+	*l = (struct login){ .client = c, .done = done, .began = keel_clock_ns(CLOCK_MONOTONIC) };
 	l->is_token = keel_sasl_has_token(credentials);
 	name = identity_take(l, credentials);
 	/* Until a token is validated, the limits and the log have only the client's word. */
@@ -525,7 +525,7 @@ int login_begin(struct login *l, struct connection *c, const struct keel_sasl *c
 	else
 		ret = password_login_start(l, name, credentials->secret);
 	if (!ret)
-		connection_hold(c);
+		login_client_hold(c);
 	return ret;
 }
 
@@ -550,14 +550,15 @@ static const char *login_method(const struct login *l)
 	return l->is_app ? "app-password" : "password";
 }
 
-void login_note(const struct login *l, const struct connection *c, int result, const char *why)
+void login_note(const struct login *l, const struct login_client *c, int result, const char *why)
 {
 	if (!l->checked)
 		return;
 	keel_histogram_observe(&node_metric.login, keel_clock_ns(CLOCK_MONOTONIC) - l->began);
 	if (!result) {
 		keel_count(&node_metric.logins);
-		login_recorder_note(&l->account, c->kind->name, *c->peer ? c->peer : "local", login_method(l));
+		login_recorder_note(&l->account, c->kind->name, *c->origin.text ? c->origin.text : "local",
+				    login_method(l));
 	}
 	if (!result && l->cached && !l->is_app)
 		keel_count(&node_metric.logins_cached);
@@ -569,6 +570,6 @@ void login_note(const struct login *l, const struct connection *c, int result, c
 	}
 	/* The filter for fail2ban matches this line. */
 	keel_log(KEEL_LOG_INFO, result ? "login failed" : "login", "protocol", c->kind->name, "client",
-		 *c->peer ? c->peer : "local", "user", l->user, "tls", c->ssl || c->secure ? "yes" : "no",
+		 *c->origin.text ? c->origin.text : "local", "user", l->user, "tls", c->secure ? "yes" : "no",
 		 result ? "why" : NULL, why, l->repeated ? "repeated" : NULL, "yes", NULL);
 }

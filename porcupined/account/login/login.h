@@ -7,9 +7,10 @@
 #include <stdint.h>
 
 #include "porcupined/account/app_password.h"
+#include "porcupined/account/login/client.h"
 #include "porcupined/account/login/guess.h"
+#include "porcupined/account/login_cache.h"
 #include "porcupined/account/password.h"
-#include "porcupined/front/net/loop.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/sasl.h"
@@ -38,8 +39,8 @@ struct login {
 	struct guess guess;
 	const char *limit; /* the setting that has refused it, or NULL */
 	uint64_t began;
-	struct connection *connection;
-	void (*done)(struct connection *c, int result);
+	struct login_client *client;
+	void (*done)(struct login_client *c, int result);
 	union {
 		struct mail_account find;
 		struct {
@@ -58,15 +59,15 @@ struct login {
  * -EUSERS, too many sessions of this user; -EKEYREJECTED, a refused token; -ENOKEY, the requested identity is denied.
  * The credentials are copied.
  */
-int login_begin(struct login *l, struct connection *c, const struct keel_sasl *credentials,
-		void (*done)(struct connection *c, int result));
+int login_begin(struct login *l, struct login_client *c, const struct keel_sasl *credentials,
+		void (*done)(struct login_client *c, int result));
 /* On the loop, once it is answered: counts, traces and logs it. result: 0 or -errno; why: its reason's name. */
-void login_note(const struct login *l, const struct connection *c, int result, const char *why);
+void login_note(const struct login *l, const struct login_client *c, int result, const char *why);
 
 /* ---- for the ways of logging in, on the loop ---- */
 
 /* rules_login_name() by the connection's rules. */
-int login_name_parse(const struct connection *c, const char *name, bool keep_detail, char out[ADDRESS_MAX]);
+int login_name_parse(const struct login_client *c, const char *name, bool keep_detail, char out[ADDRESS_MAX]);
 /* False for the accounts of lists and of the queue. */
 bool login_account_is_user(const struct store_account *account);
 /* The client has proved to be l->account. Calls done(), now or later. */

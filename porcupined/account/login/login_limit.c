@@ -7,10 +7,10 @@
 
 static void bounds_select(struct login *l, const char *user, const char *hash)
 {
-	const struct connection *c = l->connection;
+	const struct login_client *c = l->client;
 	const struct rules *rules = c->rules;
 	struct guess_request request = {
-		.client = c->client,
+		.client = c->origin.client,
 		.trusted = c->exempt,
 		.user = user,
 		.hash = hash,

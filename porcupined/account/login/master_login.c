@@ -21,8 +21,8 @@ struct master_login {
 static void master_login_refuse(struct login *l, const char *why)
 {
 	static struct keel_log_limit limit = { .burst = 60, .interval = 60 };
-	const struct connection *c = l->connection;
-	const char *client = *c->peer ? c->peer : "local";
+	const struct login_client *c = l->client;
+	const char *client = *c->origin.text ? c->origin.text : "local";
 
 	keel_count(&node_metric.master_logins_refused);
 	keel_log_limited(&limit, KEEL_LOG_NOTICE, "master login refused", "protocol", c->kind->name, "client", client,
@@ -33,14 +33,14 @@ static void master_login_refuse(struct login *l, const char *why)
 								 .mailbox = l->identity,
 								 .account = l->user,
 								 .reason = why });
-	l->done(l->connection, -ENOKEY);
+	l->done(l->client, -ENOKEY);
 }
 
 /* Never rate-limited: this is the audit record. */
 static void master_login_record(const struct login *l)
 {
-	const struct connection *c = l->connection;
-	const char *client = *c->peer ? c->peer : "local";
+	const struct login_client *c = l->client;
+	const char *client = *c->origin.text ? c->origin.text : "local";
 
 	keel_count(&node_metric.master_logins);
 	keel_log(KEEL_LOG_NOTICE, "master login", "protocol", c->kind->name, "client", client, "master", l->user,
@@ -54,7 +54,7 @@ static void master_login_record(const struct login *l)
 
 static int account_enter(struct login *l, const struct store_account *account)
 {
-	const int ret = user_attach(l->connection, &l->account, l->is_app ? l->digest : NULL, account);
+	const int ret = user_attach(l->client, &l->account, l->is_app ? l->digest : NULL, account);
 
 	if (ret)
 		return ret;
@@ -68,7 +68,7 @@ static int account_enter(struct login *l, const struct store_account *account)
 }
 
 /* Support reads a suspended account. Any other disabled one is incomplete, as during a restore. */
-static bool account_is_open(const struct store_account *account, const struct connection *c)
+static bool account_is_open(const struct store_account *account, const struct login_client *c)
 {
 	if (!(account->flags & STORE_ACCOUNT_DISABLED))
 		return true;
@@ -81,20 +81,20 @@ static void account_found(struct mail_call *call)
 	struct login *l = master->login;
 	const int error = call->error;
 
-	if (l->connection->dead || (error && error != -ENOENT))
-		l->done(l->connection, -EAGAIN);
+	if (l->client->dead || (error && error != -ENOENT))
+		l->done(l->client, -EAGAIN);
 	else if (error || !login_account_is_user(&master->account))
 		master_login_refuse(l, "account not found");
-	else if (!account_is_open(&master->account, l->connection))
+	else if (!account_is_open(&master->account, l->client))
 		master_login_refuse(l, "the account is suspended or disabled");
 	else
-		l->done(l->connection, account_enter(l, &master->account));
+		l->done(l->client, account_enter(l, &master->account));
 	free(master);
 }
 
 void master_login_start(struct login *l)
 {
-	const struct loop *loop = l->connection->loop;
+	const struct loop *loop = l->client->loop;
 	struct master_login *master;
 
 	if (!(l->account.flags & STORE_ACCOUNT_MASTER)) {
@@ -107,7 +107,7 @@ void master_login_start(struct login *l)
 	}
 	master = malloc(sizeof(*master));
 	if (!master) {
-		l->done(l->connection, -EAGAIN);
+		l->done(l->client, -EAGAIN);
 		return;
 	}
 	master->login = l;

@@ -111,8 +111,8 @@ static void token_login_fail(struct token_login *t, int error, const char *why)
 {
 	static struct keel_log_limit limits[] = { { .burst = 60, .interval = 60 }, { .burst = 1000, .interval = 60 } };
 	struct login *l = t->login;
-	const struct connection *c = l->connection;
-	const char *client = *c->peer ? c->peer : "local";
+	const struct login_client *c = l->client;
+	const char *client = *c->origin.text ? c->origin.text : "local";
 	const bool refused = error == -EKEYREJECTED;
 
 	keel_count(refused ? &node_metric.tokens_refused : &node_metric.tokens_deferred);
@@ -125,7 +125,7 @@ static void token_login_fail(struct token_login *t, int error, const char *why)
 								 .account = l->user,
 								 .reason = why });
 	token_login_free(t);
-	l->done(l->connection, error);
+	l->done(l->client, error);
 }
 
 static void token_login_admit(struct token_login *t)
@@ -143,7 +143,7 @@ static void token_login_admit(struct token_login *t)
 
 static void account_decide(struct token_login *t, int error, const char *why)
 {
-	const struct connection *c = t->login->connection;
+	const struct login_client *c = t->login->client;
 
 	if (c->dead || c->loop->node->empty)
 		token_login_fail(t, -EAGAIN, "the client has gone, or this node has no cluster and no account");
@@ -189,7 +189,7 @@ static void user_searched(struct keel_worker_job *job)
 static void account_find(struct token_login *t)
 {
 	struct login *l = t->login;
-	const struct connection *c = l->connection;
+	const struct login_client *c = l->client;
 	const int ret = token_user_parse(c, t->check.user, l->user);
 
 	if (directory_is_configured(c->loop->node->directory)) {
@@ -216,11 +216,11 @@ static void account_find(struct token_login *t)
 
 static void check_finish(struct token_login *t)
 {
-	if (t->login->connection->dead) {
+	if (t->login->client->dead) {
 		struct login *l = t->login;
 
 		token_login_free(t);
-		l->done(l->connection, -EAGAIN);
+		l->done(l->client, -EAGAIN);
 	} else if (t->check.verdict == OAUTH_VALID) {
 		account_find(t);
 	} else {
@@ -294,12 +294,12 @@ static void cached_done(struct keel_worker_job *job)
 {
 	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
 
-	if (t->check.verdict == OAUTH_NEEDS_SCREEN && !t->login->connection->dead) {
+	if (t->check.verdict == OAUTH_NEEDS_SCREEN && !t->login->client->dead) {
 		screen_start(t);
 		return;
 	}
 	/* At shutdown, connections are closed before the pool is stopped. */
-	if (t->check.verdict != OAUTH_NEEDS_PROVIDER || t->login->connection->dead) {
+	if (t->check.verdict != OAUTH_NEEDS_PROVIDER || t->login->client->dead) {
 		check_finish(t);
 		return;
 	}
@@ -309,7 +309,7 @@ static void cached_done(struct keel_worker_job *job)
 
 int token_login_start(struct login *l, const char *token)
 {
-	const struct connection *c = l->connection;
+	const struct login_client *c = l->client;
 	const size_t size = strlen(token) + 1;
 	struct token_login *t = calloc(1, sizeof(*t) + size);
 
@@ -322,7 +322,7 @@ int token_login_start(struct login *l, const char *token)
 	t->check.config = &t->rules->oauth.config;
 	t->check.token = t->token;
 	t->job = (struct keel_worker_job){
-		.run = cached_run, .done = cached_done, .back = c->loop->box, .owner = c->key
+		.run = cached_run, .done = cached_done, .back = c->loop->box, .owner = c->origin.key
 	};
 	keel_worker_submit(c->loop->node->workers, KEEL_WORKER_QUICK, &t->job);
 	return 0;

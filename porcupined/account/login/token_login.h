@@ -3,9 +3,9 @@
 #ifndef PORCUPINED_ACCOUNT_LOGIN_TOKEN_LOGIN_H
 #define PORCUPINED_ACCOUNT_LOGIN_TOKEN_LOGIN_H
 
-#include "porcupined/jobs/scheduler.h"
+#include "porcupined/node/scheduler.h"
 
-struct connection;
+struct login_client;
 struct login;
 struct token_logins;
 

@@ -21,7 +21,7 @@ static bool local_part_is_ascii(const char *name)
 	return true;
 }
 
-int token_user_parse(const struct connection *c, const char *name, char out[ADDRESS_MAX])
+int token_user_parse(const struct login_client *c, const char *name, char out[ADDRESS_MAX])
 {
 	/* At the provider, anna+x is another user than anna. */
 	const int ret = login_name_parse(c, name, true, out);
@@ -72,7 +72,7 @@ static int address_look_up(struct search *search)
 {
 	struct mail_account find = { .address = search->address, .account = search->user->account, .current = true };
 
-	if (token_user_parse(search->user->connection, search->user->check->user, search->address))
+	if (token_user_parse(search->user->client, search->user->check->user, search->address))
 		return 0;
 	search->is_there = mail_account(search->node->mail, &find) == MAIL_DONE;
 	if (search->is_there || find.call.error == -ENOENT)
@@ -182,7 +182,7 @@ static int search_run(struct search *search)
 
 int token_user_find(struct token_user *user)
 {
-	KEEL_CLEANUP(search_exit) struct search search = { user, user->connection->loop->node };
+	KEEL_CLEANUP(search_exit) struct search search = { user, user->client->loop->node };
 	int ret = search_run(&search);
 	const char *why;
 
@@ -200,7 +200,7 @@ bool token_user_has_name(const struct token_user *user, const char *name)
 	const struct directory_entry *entry;
 	size_t n;
 
-	if (!id || directory_find(user->connection->loop->node->directory, name, &search.found, &search.cause))
+	if (!id || directory_find(user->client->loop->node->directory, name, &search.found, &search.cause))
 		return false;
 	entry = directory_entries_get(&search.found.users, &n);
 	return n == 1 && entry->id && !strcmp(entry->id, id);

@@ -6,17 +6,17 @@
 #include "porcupined/account/openid/oauth.h"
 #include "porcupined/mail/mail.h"
 
-struct connection;
+struct login_client;
 
 struct token_user {
-	const struct connection *connection; /* for its node and rules */
+	const struct login_client *client; /* for its node and rules */
 	const struct oauth_check *check;
 	struct store_account *account;
 	char why[OAUTH_WHY_MAX]; /* after an error, for the operator */
 };
 
 /* Any thread. The address that the provider's user name stands for without a directory. Returns 0, or -errno if none. */
-int token_user_parse(const struct connection *c, const char *name, char out[ADDRESS_MAX]);
+int token_user_parse(const struct login_client *c, const char *name, char out[ADDRESS_MAX]);
 /* Blocks, also for the directory. Fills *account. Returns 0, -ENOENT or -EAGAIN. */
 int token_user_find(struct token_user *user);
 /* Blocks. Whether the directory knows the account's user by that name. */

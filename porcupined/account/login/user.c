@@ -7,10 +7,10 @@
 #include <stdlib.h>
 
 #include "porcupined/account/login/app_login.h"
-#include "porcupined/front/net/loop.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/net/limits.h"
 
-struct connection_user {
+struct login_user {
 	struct store_id account;
 	uint64_t password;   /* user_key() of its hash */
 	uint64_t app_lsn;    /* the account's when the application password was last found; 0 for another password */
@@ -51,7 +51,7 @@ static void review_again(struct loop *loop)
 }
 
 /* Returns 0 or -errno. */
-static int account_find(const struct connection *c, const char *address, struct store_account *account)
+static int account_find(const struct login_client *c, const char *address, struct store_account *account)
 {
 	struct mail_account find = { .call = { .nowait = true, .synced = true },
 				     .address = address,
@@ -64,7 +64,7 @@ static int account_find(const struct connection *c, const char *address, struct 
 	return find.call.error;
 }
 
-static bool entered_account_exists(const struct connection *c, const struct connection_user *user)
+static bool entered_account_exists(const struct login_client *c, const struct login_user *user)
 {
 	struct store_account account;
 	const int error = account_find(c, user->entered, &account);
@@ -73,7 +73,7 @@ static bool entered_account_exists(const struct connection *c, const struct conn
 }
 
 /* Fills *account, whose lsn is 0 if the store cannot answer. */
-static bool user_matches(const struct connection *c, const struct connection_user *user, struct store_account *account)
+static bool user_matches(const struct login_client *c, const struct login_user *user, struct store_account *account)
 {
 	const int error = account_find(c, user->address, account);
 
@@ -91,9 +91,9 @@ static bool user_matches(const struct connection *c, const struct connection_use
 	       user_key(account->hash, 0) == user->password;
 }
 
-static void app_record_result(struct connection *c, int error)
+static void app_record_result(struct login_client *c, int error)
 {
-	struct connection_user *user = c->user;
+	struct login_user *user = c->user;
 
 	if (!error)
 		user->app_lsn = user->asked_lsn;
@@ -104,26 +104,26 @@ static void app_record_result(struct connection *c, int error)
 
 static void app_reviewed(void *arg, int error)
 {
-	if (connection_drop(arg))
+	if (login_client_drop(arg))
 		app_record_result(arg, error);
 }
 
-static void app_review(struct connection *c, const struct store_account *account)
+static void app_review(struct login_client *c, const struct store_account *account)
 {
-	struct connection_user *user = c->user;
+	struct login_user *user = c->user;
 	const char *digest = user->address + strlen(user->address) + 1;
 	const int ret = app_login_find(c->loop, &(struct app_login_request){ account, digest, false, app_reviewed, c });
 
 	user->asked_lsn = account->lsn;
 	if (ret == -EINPROGRESS)
-		connection_hold(c);
+		login_client_hold(c);
 	else
 		app_record_result(c, ret);
 }
 
-bool user_is_valid(struct connection *c)
+bool user_is_valid(struct login_client *c)
 {
-	const struct connection_user *user = c->user;
+	const struct login_user *user = c->user;
 	struct store_account account;
 
 	if (user->app_is_removed || !user_matches(c, user, &account))
@@ -133,13 +133,13 @@ bool user_is_valid(struct connection *c)
 	return !user->app_is_removed;
 }
 
-static void user_uncount(struct connection *c)
+static void user_uncount(struct login_client *c)
 {
 	limits_leave(c->loop->node->limits, c->user_key);
 }
 
 /* Counting by protocol keeps idle IMAP sessions from using up submission. */
-static bool user_count(struct connection *c, const char *address)
+static bool user_count(struct login_client *c, const char *address)
 {
 	if (!c->rules->settings.sessions_per_user)
 		return true;
@@ -150,19 +150,19 @@ static bool user_count(struct connection *c, const char *address)
 	return true;
 }
 
-int user_attach(struct connection *c, const struct store_account *account, const char *app_digest,
+int user_attach(struct login_client *c, const struct store_account *account, const char *app_digest,
 		const struct store_account *entered)
 {
 	const size_t size = strlen(account->address) + 1;
 	const size_t digest_size = app_digest ? APP_PASSWORD_DIGEST_SIZE : 0;
 	const size_t entered_size = entered ? strlen(entered->address) + 1 : 0;
-	struct connection_user *user = malloc(sizeof(*user) + size + digest_size + entered_size);
+	struct login_user *user = malloc(sizeof(*user) + size + digest_size + entered_size);
 	struct store_account current;
 	int ret = 0;
 
 	if (!user)
 		return -EAGAIN;
-	*user = (struct connection_user){ account->id, user_key(account->hash, 0) };
+	*user = (struct login_user){ account->id, user_key(account->hash, 0) };
 	memcpy(user->address, account->address, size);
 	if (app_digest) {
 		memcpy(user->address + size, app_digest, APP_PASSWORD_DIGEST_SIZE);

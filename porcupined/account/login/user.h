@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_ACCOUNT_LOGIN_USER_H
 #define PORCUPINED_ACCOUNT_LOGIN_USER_H
 
-#include "porcupined/front/net/connection.h"
+#include "porcupined/account/login/client.h"
 #include "porcupined/mail/value/owner.h"
 
 struct store_account;
@@ -16,13 +16,13 @@ uint64_t user_key(const char *text, uint64_t number);
  * the account has changed since it was read, or memory is short. app_digest: of an application password, or NULL.
  * entered: the account that a master user logs in as, or NULL.
  */
-int user_attach(struct connection *c, const struct store_account *account, const char *app_digest,
+int user_attach(struct login_client *c, const struct store_account *account, const char *app_digest,
 		const struct store_account *entered);
 /*
  * False once the account is removed or locked, has another password, or has lost the session's; for a master user also
  * once it has lost that right, or the entered account is gone. Sets loop->review_due if the
  * question must be repeated.
  */
-bool user_is_valid(struct connection *c);
+bool user_is_valid(struct login_client *c);
 
 #endif

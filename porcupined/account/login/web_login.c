@@ -6,7 +6,6 @@
 #include "porcupined/account/login/login.h"
 #include "porcupined/account/login/login_recorder.h"
 #include "porcupined/account/login/token_user.h"
-#include "porcupined/front/net/admission.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/container.h"
@@ -14,10 +13,10 @@
 
 #define WHY_GUESS "login_failed" /* the filter for fail2ban matches it */
 
-static const struct connection_kind console_kind = { .name = "console" }, portal_kind = { .name = "portal" };
+static const struct login_kind console_kind = { .name = "console" }, portal_kind = { .name = "portal" };
 
 struct web_login {
-	struct connection connection;
+	struct login_client client;
 	struct login login;
 	struct keel_sasl credentials;
 	struct keel_post post;
@@ -26,24 +25,23 @@ struct web_login {
 	int result;
 };
 
-void web_client_init(struct web_client *client, struct node *node, bool is_portal, const struct sockaddr *address)
+void web_client_init(struct login_client *client, struct node *node, bool is_portal, const struct sockaddr *address)
 {
-	client->connection = (struct connection){ .kind = is_portal ? &portal_kind : &console_kind,
-						  .loop = node->loops[0],
-						  .rules = rules_get(node->rules),
-						  .fd = -1,
-						  .secure = true };
-	admission_identify(&client->connection, address, true);
+	*client = (struct login_client){ .kind = is_portal ? &portal_kind : &console_kind,
+					 .loop = node->loops[0],
+					 .rules = rules_get(node->rules),
+					 .secure = true };
+	login_client_identify(client, address, true);
 	/* A proxy that names no client stands for all of them. */
-	client->connection.exempt |= rules_is_proxy(node->rules, &client->connection.address);
+	client->exempt |= rules_is_proxy(node->rules, &client->origin.address);
 }
 
-void web_client_exit(struct web_client *client)
+void web_client_exit(struct login_client *client)
 {
-	rules_put(&client->connection.rules);
+	rules_put(&client->rules);
 }
 
-bool web_login_owns(const struct connection *c)
+bool web_login_owns(const struct login_client *c)
 {
 	return c->kind == &console_kind || c->kind == &portal_kind;
 }
@@ -55,9 +53,9 @@ static void web_login_release(struct keel_post *post)
 	keel_completion_end(&web->completion, web->result);
 }
 
-static void web_login_end(struct connection *c, int result)
+static void web_login_end(struct login_client *c, int result)
 {
-	struct web_login *web = KEEL_CONTAINER_OF(c, struct web_login, connection);
+	struct web_login *web = KEEL_CONTAINER_OF(c, struct web_login, client);
 
 	loop_wait_end(&web->wait);
 	if (result)
@@ -72,13 +70,13 @@ static void web_login_end(struct connection *c, int result)
 static void web_login_cancel(struct loop_wait *wait)
 {
 	loop_wait_end(wait);
-	KEEL_CONTAINER_OF(wait, struct web_login, wait)->connection.dead = true;
+	KEEL_CONTAINER_OF(wait, struct web_login, wait)->client.dead = true;
 }
 
 static void web_login_start(struct keel_post *post)
 {
 	struct web_login *web = KEEL_CONTAINER_OF(post, struct web_login, post);
-	struct connection *c = &web->connection;
+	struct login_client *c = &web->client;
 	int ret = -EAGAIN;
 
 	if (!c->loop->draining) {
@@ -89,15 +87,15 @@ static void web_login_start(struct keel_post *post)
 		web_login_end(c, ret);
 }
 
-int web_login_verify(const struct web_client *client, const char *name, const char *password,
+int web_login_verify(const struct login_client *client, const char *name, const char *password,
 		     struct store_account *account)
 {
-	struct web_login web = { .connection = client->connection, .post.run = web_login_start };
+	struct web_login web = { .client = *client, .post.run = web_login_start };
 	int ret;
 
 	keel_sasl_set_password(&web.credentials, name, password);
 	keel_completion_init(&web.completion);
-	keel_post_send(web.connection.loop->box, &web.post);
+	keel_post_send(web.client.loop->box, &web.post);
 	ret = keel_completion_wait(&web.completion);
 	if (ret)
 		return ret;
@@ -111,9 +109,9 @@ int web_login_verify(const struct web_client *client, const char *name, const ch
 	return 0;
 }
 
-int web_login_find(const struct web_client *client, const struct oauth_check *check, struct store_account *account)
+int web_login_find(const struct login_client *client, const struct oauth_check *check, struct store_account *account)
 {
-	struct token_user user = { &client->connection, check, account };
+	struct token_user user = { client, check, account };
 	const int ret = token_user_find(&user);
 
 	if (ret == -ENOENT)
@@ -121,31 +119,28 @@ int web_login_find(const struct web_client *client, const struct oauth_check *ch
 	return ret;
 }
 
-void web_login_note(const struct web_client *client, const struct store_account *account, bool by_token)
+void web_login_note(const struct login_client *c, const struct store_account *account, bool by_token)
 {
-	const struct connection *c = &client->connection;
-
 	keel_count(&node_metric.logins);
-	login_recorder_note(account, c->kind->name, c->peer, by_token ? "token" : "password");
-	keel_log(KEEL_LOG_INFO, "login", "protocol", c->kind->name, "client", c->peer, "user", account->address, "tls",
-		 "yes", NULL);
+	login_recorder_note(account, c->kind->name, c->origin.text, by_token ? "token" : "password");
+	keel_log(KEEL_LOG_INFO, "login", "protocol", c->kind->name, "client", c->origin.text, "user", account->address,
+		 "tls", "yes", NULL);
 }
 
-void web_login_note_refusal(const struct web_client *client, const char *user, const char *why, bool is_guess)
+void web_login_note_refusal(const struct login_client *c, const char *user, const char *why, bool is_guess)
 {
 	static struct keel_log_limit limit = { .burst = 60, .interval = 60 };
-	const struct connection *c = &client->connection;
 
 	trace_login(c->loop->node->trace, &(struct trace_event){ .kind = "login-failed",
 								 .protocol = c->kind->name,
-								 .client = c->peer,
+								 .client = c->origin.text,
 								 .account = user,
 								 .reason = why });
-	keel_log_limited(&limit, KEEL_LOG_NOTICE, "web login refused", "protocol", c->kind->name, "client", c->peer,
-			 "user", user, "why", why, NULL);
+	keel_log_limited(&limit, KEEL_LOG_NOTICE, "web login refused", "protocol", c->kind->name, "client",
+			 c->origin.text, "user", user, "why", why, NULL);
 	if (!is_guess)
 		return;
 	keel_count(&node_metric.logins_bad);
-	keel_log(KEEL_LOG_INFO, "login failed", "protocol", c->kind->name, "client", c->peer, "user", user, "tls",
-		 "yes", "why", WHY_GUESS, NULL);
+	keel_log(KEEL_LOG_INFO, "login failed", "protocol", c->kind->name, "client", c->origin.text, "user", user,
+		 "tls", "yes", "why", WHY_GUESS, NULL);
 }

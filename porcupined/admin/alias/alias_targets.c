@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/value/alias_digest.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"

@@ -8,6 +8,7 @@
 
 #include "porcupined/admin/listing.h"
 #include "porcupined/admin/person/reference.h"
+#include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/store/local/srs.h"
 #include "tools/lib/keel/cleanup.h"
@@ -185,7 +186,7 @@ static int counts_describe(const struct list_state *state, json_t *out)
 	for (size_t i = 0; i < n; i++)
 		suspended += list_person_is_suspended(&rows[i].person);
 	if (!ret)
-		ret = list_held_list(state, (uint64_t)time(NULL), &held);
+		ret = list_held_list(state, (uint64_t)time(NULL), cluster_clock_read(), &held);
 	json_object_set_new(out, "members", json_integer((json_int_t)n));
 	json_object_set_new(out, "suspended", json_integer((json_int_t)suspended));
 	json_object_set_new(out, "held", json_integer((json_int_t)(held.len / sizeof(struct store_message))));

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "porcupined/admin/list/list.h"
+#include "porcupined/mail/cluster_clock.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/message/readable.h"
 #include "tools/lib/keel/cleanup.h"
@@ -76,7 +77,7 @@ static int held_describe(const struct list_state *state, struct list_held *held,
 
 static int held_find(const struct list_state *state, const char *id, struct list_held *held, struct keel_buffer *error)
 {
-	const int ret = list_held_find(state, id, (uint64_t)time(NULL), held);
+	const int ret = list_held_find(state, id, (uint64_t)time(NULL), cluster_clock_read(), held);
 
 	if (ret == -ENOENT)
 		admin_say(error, ret, "%s holds no message %s", state->list.address, id);
@@ -94,7 +95,8 @@ ADMIN_RUN(admin_list_held_list)
 
 	if (ret)
 		return ret;
-	ret = id ? held_find(&state, id, &held, error) : list_held_list(&state, (uint64_t)time(NULL), &messages);
+	ret = id ? held_find(&state, id, &held, error)
+		 : list_held_list(&state, (uint64_t)time(NULL), cluster_clock_read(), &messages);
 	rows = json_array();
 	if (!ret && id)
 		ret = held_describe(&state, &held, true, rows);

@@ -11,6 +11,7 @@
 #include "porcupined/admin/rename/link.h"
 #include "porcupined/admin/rename/rename_state.h"
 #include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/alias_digest.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/arena.h"

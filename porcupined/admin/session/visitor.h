@@ -24,7 +24,7 @@ struct visitor {
 	char cookie[VISIT_COOKIE_SIZE];
 
 	/* For the time of one call. */
-	struct web_client client;
+	struct login_client client;
 	const struct rules *rules;
 	struct oauth_provider *provider; /* NULL unless single sign-on is offered */
 

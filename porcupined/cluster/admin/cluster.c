@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "porcupined/keys/acme/acme.h"
+#include "porcupined/admin/transfer/backup.h"
 #include "porcupined/cluster/admin/queue.h"
 #include "porcupined/cluster/admin/recover.h"
 #include "porcupined/cluster/admin/replicas.h"
@@ -17,11 +17,11 @@
 #include "porcupined/cluster/admin/stuck.h"
 #include "porcupined/cluster/admin/trace.h"
 #include "porcupined/cluster/admin/upgrade.h"
-#include "porcupined/cluster/member/settings.h"
+#include "porcupined/cluster/member/membership/settings.h"
+#include "porcupined/keys/acme/acme.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/upkeep/repair.h"
 #include "tools/lib/keel/cleanup.h"
-#include "porcupined/admin/transfer/backup.h"
 
 #define COPIES_PER_NODE 4
 #define TOKEN_LIFETIME_DEFAULT 3600

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/admin/settings.h"
-#include "porcupined/cluster/member/roster.h"
-#include "porcupined/cluster/member/settings.h"
+#include "porcupined/cluster/member/membership/roster.h"
+#include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/mail/queue/domains.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"

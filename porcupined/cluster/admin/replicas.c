@@ -7,7 +7,7 @@
 
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/cluster/admin/recover.h"
-#include "porcupined/cluster/member/discard.h"
+#include "porcupined/cluster/member/recovery/discard.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "porcupined/cluster/admin/settings.h"
-#include "porcupined/cluster/member/settings.h"
+#include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/site_scripts.h"
-#include "porcupined/cluster/member/settings.h"
+#include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/mail/domain_limit.h"
 #include "porcupined/mail/feature.h"
 #include "porcupined/node/route.h"

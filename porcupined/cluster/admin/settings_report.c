@@ -9,7 +9,7 @@
 
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/settings.h"
-#include "porcupined/cluster/member/settings.h"
+#include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/node/defaults.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/defaults.h"

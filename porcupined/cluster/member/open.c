@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "porcupined/cluster/member/settings.h"
+#include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/cluster/member/spare.h"
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/store/index/index_check.h"

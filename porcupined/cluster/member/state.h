@@ -7,11 +7,11 @@
 #include <event2/event.h>
 
 #include "porcupined/cluster/member/files.h"
-#include "porcupined/cluster/member/group.h"
 #include "porcupined/cluster/member/member.h"
-#include "porcupined/cluster/member/recovery.h"
-#include "porcupined/cluster/member/rejoin.h"
-#include "porcupined/cluster/member/tally.h"
+#include "porcupined/cluster/member/peer/tally.h"
+#include "porcupined/cluster/member/recovery/recovery.h"
+#include "porcupined/cluster/member/rejoin/rejoin.h"
+#include "porcupined/cluster/member/replica/group.h"
 #include "porcupined/cluster/placement/backoff.h"
 #include "porcupined/cluster/placement/contact.h"
 #include "porcupined/cluster/placement/disk.h"

@@ -4,11 +4,12 @@
 #ifndef PORCUPINED_DAEMON_FRONTS_ACCOUNTS_H
 #define PORCUPINED_DAEMON_FRONTS_ACCOUNTS_H
 
+#include "porcupined/account/login/client.h"
 #include "porcupined/daemon/fronts/front.h"
 #include "porcupined/daemon/fronts/rights.h"
 
 struct front_login {
-	struct connection connection; /* first: stands in for the front's, and frees all this after its last hold */
+	struct login_client client; /* frees all this after its last hold */
 	uint64_t number;
 	struct front *front;           /* NULL after the logout */
 	uint32_t slot;                 /* the number of its session */

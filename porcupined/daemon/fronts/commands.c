@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "porcupined/daemon/fronts/calls.h"
-#include "porcupined/daemon/training.h"
+#include "porcupined/jobs/training.h"
 #include "porcupined/mail/script/script.h"
 #include "tools/lib/keel/cleanup.h"
 

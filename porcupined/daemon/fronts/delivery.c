@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "porcupined/daemon/fronts/calls.h"
-#include "porcupined/front/delivery/author.h"
-#include "porcupined/front/inbound/hold_notice.h"
+#include "porcupined/keys/keyring.h"
 #include "porcupined/mail/srs_sender.h"
-#include "porcupined/node/signing_state.h"
+#include "porcupined/node/author.h"
+#include "porcupined/notice/hold_notice.h"
 
 #define ID_LETTERS "0123456789abcdefghijklmnopqrstuvwxyz"
 #define TEXT_MAX 1024 /* above any address */

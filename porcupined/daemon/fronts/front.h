@@ -9,9 +9,12 @@
 #include <sys/queue.h>
 
 #include "porcupined/daemon/fronts/fronts.h"
-#include "porcupined/front/link/queue.h"
-#include "porcupined/front/link/table.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/link/queue.h"
+#include "porcupined/link/table.h"
+#include "porcupined/net/listener.h"
+#include "porcupined/net/loop.h"
+#include "porcupined/net/peer.h"
+#include "porcupined/net/ticket.h"
 #include "porcupined/node/cpu.h"
 #include "tools/lib/keel/container.h"
 

@@ -5,7 +5,8 @@
 
 #include "porcupined/daemon/fronts/front.h"
 #include "porcupined/daemon/web/state.h"
-#include "porcupined/front/link/rules.h"
+#include "porcupined/link/rules.h"
+#include "porcupined/node/dns/resolver.h"
 #include "tools/lib/keel/cleanup.h"
 
 struct rules_post {
@@ -171,10 +172,25 @@ int fronts_init(struct fronts *fronts, struct node *node, enum link_front kind, 
 /* Main thread. The supervisors are created anew when the node reopens its store, but the counts are the process's. */
 static uint64_t earlier_restarts[LINK_MAIL_FRONTS];
 
+static int resolver_attach(struct loop *loop)
+{
+	return resolver_new(loop->base, loop->node->settings->queue_dns, &loop->resolver);
+}
+
+static void resolver_detach(struct loop *loop)
+{
+	resolver_free(&loop->resolver);
+}
+
 static int supervisor_create(struct node *node, enum link_front kind)
 {
+	static const struct loop_ops ops = {
+		.init = resolver_attach,
+		.exit = resolver_detach,
+		.stopped = keel_service_stopped,
+	};
 	struct loop *loop;
-	int ret = loop_new(node, kind, node->rules, &loop);
+	int ret = loop_new(node, kind, &ops, &loop);
 
 	if (ret)
 		return ret;

@@ -18,7 +18,7 @@ int fronts_start(struct node *node, struct keel_buffer *error);
 int fronts_set_rules(struct node *node, const struct node_settings *settings, struct rules *rules);
 /* Within a second, ends the sessions whose logins are no longer valid. */
 void fronts_review(struct node *node);
-/* As for a loop: see front/net/loop.h. The second also joins the threads. All are due after an error of the start, too. */
+/* As for a loop: see net/loop.h. The second also joins the threads. All are due after an error of the start, too. */
 void fronts_drain(struct node *node);
 void fronts_halt(struct node *node);
 void fronts_free(struct node *node);

@@ -7,17 +7,16 @@
 #include "porcupined/account/login/login.h"
 #include "porcupined/account/login/user.h"
 #include "porcupined/daemon/fronts/calls.h"
-#include "porcupined/front/net/admission.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define DETACHED_MAX 1024 /* logins whose sessions have ended while their last calls go on */
 
-static struct front_login *login_of(struct connection *c)
+static struct front_login *login_of(struct login_client *c)
 {
-	return KEEL_CONTAINER_OF(c, struct front_login, connection);
+	return KEEL_CONTAINER_OF(c, struct front_login, client);
 }
 
-static void attempt_free(struct connection *c)
+static void attempt_free(struct login_client *c)
 {
 	struct login *attempt = keel_take(login_of(c)->attempt);
 
@@ -26,21 +25,34 @@ static void attempt_free(struct connection *c)
 	free(attempt);
 }
 
-static const struct connection_kind kinds[] = { { "submission", .close = attempt_free },
-						{ "imap", .close = attempt_free },
-						{ "pop3", .close = attempt_free },
-						{ "managesieve", .close = attempt_free } };
+static void login_free(struct login_client *c)
+{
+	struct loop *loop = c->loop;
+
+	attempt_free(c);
+	rules_put(&c->rules);
+	free(c->user);
+	free(login_of(c));
+	loop_one_less(loop);
+}
+
+static const struct login_kind kinds[] = {
+	{ .name = "submission", .free = login_free },
+	{ .name = "imap", .free = login_free },
+	{ .name = "pop3", .free = login_free },
+	{ .name = "managesieve", .free = login_free },
+};
 
 bool front_login_submits(const struct front_login *login)
 {
-	return login->connection.kind == kinds;
+	return login->client.kind == kinds;
 }
 
 /* ---- the end of a login ---- */
 
 static void login_leave(struct front_login *login)
 {
-	struct connection *c = &login->connection;
+	struct login_client *c = &login->client;
 
 	/* Nobody waits for the check any more. */
 	if (login->call)
@@ -54,9 +66,9 @@ static void login_settle(struct front_login *login, int result, const char *why)
 	if (login->is_noted)
 		return;
 	login->is_noted = true;
-	login_note(login->attempt, &login->connection, login->result ? login->result : result, why);
+	login_note(login->attempt, &login->client, login->result ? login->result : result, why);
 	if (!front_login_submits(login))
-		attempt_free(&login->connection);
+		attempt_free(&login->client);
 }
 
 static void login_invalidate(struct front_login *login)
@@ -84,8 +96,8 @@ static void login_end(struct front_login *login)
 	}
 	link_table_remove(&front->logins, &login->number);
 	LIST_REMOVE(login, link);
-	login->connection.dead = true;
-	connection_drop(&login->connection);
+	login->client.dead = true;
+	login_client_drop(&login->client);
 }
 
 void front_logins_exit(struct front *front)
@@ -101,7 +113,7 @@ void front_logins_review(struct front *front)
 	for (struct front_login *login = LIST_FIRST(&front->login_list); login; login = LIST_NEXT(login, link)) {
 		struct keel_buffer payload = { 0 };
 
-		if (!login->is_valid || user_is_valid(&login->connection))
+		if (!login->is_valid || user_is_valid(&login->client))
 			continue;
 		login_invalidate(login);
 		keel_buffer_le64(&payload, login->number);
@@ -113,7 +125,7 @@ void front_logins_review(struct front *front)
 
 static int login_enter(struct front_login *login)
 {
-	const struct connection *c = &login->connection;
+	const struct login_client *c = &login->client;
 	struct capacity_slot *slot = front_slot_find(login->front, login->slot);
 
 	login->account = front_account_get(login->front, &login->attempt->account);
@@ -137,7 +149,7 @@ static int login_reply(struct front_login *login, int result)
 	struct front_call *call = keel_take(login->call);
 
 	if (!result)
-		result = login->connection.dead ? -EAGAIN : login_enter(login);
+		result = login->client.dead ? -EAGAIN : login_enter(login);
 	login->result = result;
 	if (!login->front)
 		login_settle(login, result, "try_again");
@@ -147,24 +159,24 @@ static int login_reply(struct front_login *login, int result)
 		return -result;
 	link_code_account(&call->out, &login->account->account);
 	/* Only POP3 has a further step that can refuse the login: the lock of the maildrop. */
-	if (strcmp(login->connection.kind->name, "pop3") != 0)
+	if (strcmp(login->client.kind->name, "pop3") != 0)
 		login_settle(login, 0, "");
 	codec_flag(&call->out, login->is_noted);
 	return 0;
 }
 
-static void login_checked(struct connection *c, int result)
+static void login_checked(struct login_client *c, int result)
 {
 	struct front_call *call = login_of(c)->call;
 
 	front_call_end(call, login_reply(login_of(c), result));
-	connection_drop(c);
+	login_client_drop(c);
 }
 
-static const struct connection_kind *kind_find(const struct node *node, const struct capacity_slot *slot)
+static const struct login_kind *kind_find(const struct node *node, const struct capacity_slot *slot)
 {
 	const struct listener *listener = node->listeners;
-	const struct connection_kind *kind = kinds;
+	const struct login_kind *kind = kinds;
 
 	while (listener->protocol != slot->protocol)
 		listener++;
@@ -175,13 +187,14 @@ static const struct connection_kind *kind_find(const struct node *node, const st
 }
 
 /* Only a balancer's client is taken on the front's word. */
-static void client_identify(struct connection *c, const struct in6_addr *named)
+static void client_identify(struct login_client *c, const struct connection_ticket *ticket,
+			    const struct in6_addr *named)
 {
 	const struct sockaddr_in6 client = { .sin6_family = AF_INET6, .sin6_addr = *named };
 
-	admission_identify(c, &c->ticket.peer.any, true);
-	if (keel_networks_contain(&c->rules->proxies, &c->address) && !IN6_IS_ADDR_UNSPECIFIED(named))
-		admission_identify(c, (const struct sockaddr *)&client, c->local);
+	login_client_identify(c, &ticket->peer.any, true);
+	if (keel_networks_contain(&c->rules->proxies, &c->origin.address) && !IN6_IS_ADDR_UNSPECIFIED(named))
+		login_client_identify(c, (const struct sockaddr *)&client, c->origin.local);
 }
 
 static struct front_login *login_new(struct front_call *call, uint64_t number, const struct capacity_slot *slot)
@@ -201,12 +214,9 @@ static struct front_login *login_new(struct front_call *call, uint64_t number, c
 		return NULL;
 	}
 	LIST_INSERT_HEAD(&front->login_list, login, link);
-	login->connection = (struct connection){ .kind = kind_find(loop->node, slot),
-						 .loop = loop,
-						 .rules = rules_get(loop->rules),
-						 .fd = -1,
-						 .holds = 1,
-						 .opened = true };
+	login->client = (struct login_client){
+		.kind = kind_find(loop->node, slot), .loop = loop, .rules = rules_get(loop->rules), .holds = 1
+	};
 	loop->connections++;
 	return login;
 }
@@ -239,10 +249,9 @@ FRONT_HANDLER(login)
 	login = login_new(call, number, slot);
 	if (!login)
 		return -EAGAIN;
-	login->connection.ticket = ticket;
-	login->connection.secure = is_secure;
-	client_identify(&login->connection, &named);
-	ret = login_begin(login->attempt, &login->connection, &credentials, login_checked);
+	login->client.secure = is_secure;
+	client_identify(&login->client, &ticket, &named);
+	ret = login_begin(login->attempt, &login->client, &credentials, login_checked);
 	return ret ? login_reply(login, ret) : FRONT_PENDING;
 }
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "porcupined/daemon/fronts/calls.h"
-#include "porcupined/front/inbound/milter/filter_socket.h"
 #include "porcupined/node/dns/records.h"
 #include "porcupined/node/dns/resolver.h"
 #include "tools/lib/keel/cleanup.h"
@@ -78,6 +77,15 @@ void front_milters_allow(struct front *front)
 		milter_allow(front, &rules->inbound.sockets[i]);
 	for (unsigned i = 0; i < rules->submission.n; i++)
 		milter_allow(front, &rules->submission.sockets[i]);
+}
+
+static int filter_socket_open(const struct sockaddr *address, socklen_t len)
+{
+	KEEL_AUTO_CLOSE int fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0 || (connect(fd, address, len) && errno != EINPROGRESS))
+		return -errno;
+	return keel_take_fd(fd);
 }
 
 FRONT_HANDLER(milter_open)

@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 
 #include "porcupined/daemon/fronts/calls.h"
-#include "porcupined/front/link/reader.h"
+#include "porcupined/link/reader.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/thread.h"
 

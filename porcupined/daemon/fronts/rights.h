@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_DAEMON_FRONTS_RIGHTS_H
 #define PORCUPINED_DAEMON_FRONTS_RIGHTS_H
 
-#include "porcupined/front/link/link.h"
+#include "porcupined/link/link.h"
 #include "porcupined/mail/wire/request.h"
 
 struct rights {

@@ -6,8 +6,8 @@
 #include "porcupined/account/login/app_login.h"
 #include "porcupined/account/login/login.h"
 #include "porcupined/daemon/fronts/calls.h"
-#include "porcupined/front/access/pop3_notice.h"
-#include "porcupined/front/inbound/submission/sending_alert.h"
+#include "porcupined/notice/pop3_notice.h"
+#include "porcupined/notice/sending_alert.h"
 
 #define CONFIRM_TIMEOUT_MS 5000
 
@@ -28,7 +28,7 @@ FRONT_HANDLER(junk_review)
 	if (!front_call_parsed(call) || !login || !login->account)
 		return front_call_refuse(call, "an account without a login");
 	if (login->is_valid)
-		pop3_notice_review(&login->connection, &login->account->account, is_open);
+		pop3_notice_review(&login->client, &login->account->account, is_open);
 	return 0;
 }
 
@@ -42,16 +42,16 @@ FRONT_HANDLER(sending_alert)
 	is_per_day = codec_flag(&call->in, false);
 	if (!front_call_parsed(call) || !login || !login->account)
 		return front_call_refuse(call, "an account without a login");
-	sending_alert_start(&login->connection, &login->account->account, limit, is_per_day ? "day" : "hour");
+	sending_alert_start(&login->client, &login->account->account, limit, is_per_day ? "day" : "hour");
 	return 0;
 }
 
 static void confirmation_end(struct front_confirm_call *state, bool is_valid)
 {
-	struct connection *c = &state->login->connection;
+	struct login_client *c = &state->login->client;
 
 	front_call_end(&state->call, is_valid ? (int64_t)state->account.flags : -EKEYREVOKED);
-	connection_drop(c);
+	login_client_drop(c);
 }
 
 static void app_password_found(void *state, int error)
@@ -78,7 +78,7 @@ static void account_found(struct mail_call *call)
 	if (call->error == -ENOENT || account_has_changed(&state->account, &attempt->account))
 		ret = -EKEYREVOKED;
 	else if (attempt->is_app && state->account.lsn != attempt->account.lsn)
-		ret = app_login_find(state->login->connection.loop, &request);
+		ret = app_login_find(state->login->client.loop, &request);
 	if (ret != -EINPROGRESS)
 		app_password_found(state, ret);
 }
@@ -99,7 +99,7 @@ FRONT_HANDLER(login_confirm)
 		.address = login->attempt->account.address,
 		.account = &state->account,
 	};
-	connection_hold(&login->connection);
+	login_client_hold(&login->client);
 	if (mail_account(fronts->node->mail, &state->find) != MAIL_PENDING)
 		account_found(&state->find.call);
 	return FRONT_PENDING;

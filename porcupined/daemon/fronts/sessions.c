@@ -5,9 +5,8 @@
 #include <string.h>
 
 #include "porcupined/daemon/fronts/front.h"
-#include "porcupined/front/net/admission.h"
-#include "porcupined/front/net/limits.h"
-#include "porcupined/front/net/listener.h"
+#include "porcupined/net/limits.h"
+#include "porcupined/net/listener.h"
 #include "porcupined/node/tally.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -112,19 +111,36 @@ static int slot_grant(struct front *front, uint32_t lane, const struct capacity_
 	return result;
 }
 
+/* A newcomer must not take the place that an earlier connection waits for. */
+static bool client_is_waiting(const struct fronts *fronts, const struct capacity_request *request)
+{
+	const struct in6_addr waiting = peer_waiting_client(request->client);
+
+	if (!fronts->rules->settings.connection_wait || !request->client_max)
+		return false;
+	return capacity_client_sessions(fronts->node->capacity, &waiting) > 0;
+}
+
 uint32_t front_session_admit(struct front *front, uint32_t lane, const struct connection_ticket *ticket)
 {
 	struct fronts *fronts = front->fronts;
-	const struct connection_kind kind = { .secret = fronts->kind == LINK_ACCESS };
-	struct connection client = {
-		.kind = &kind, .loop = fronts->loop, .rules = fronts->rules, .protocol = (uint8_t)ticket->protocol
+	const struct rules *rules = fronts->rules;
+	const struct origin origin = peer_identify(rules, &ticket->peer.any, true);
+	struct capacity_request request = {
+		.owner = &fronts->sessions,
+		.client = origin.client,
+		.protocol = (uint8_t)ticket->protocol,
+		.trusted = peer_is_exempt(rules, &origin),
+		/* The front may not have reported the sessions that have just ended. */
+		.is_tentative = true,
 	};
-	struct capacity_request request;
 	uint32_t number = LINK_NO_SESSION;
 
-	if (fronts->kind > LINK_ACCESS || !admission_prepare(&client, &ticket->peer.any, &request))
+	if (fronts->kind > LINK_ACCESS || keel_networks_contain(&rules->proxies, &origin.address))
 		return number;
-	request.owner = &fronts->sessions;
+	peer_request_complete(&request, rules, fronts->kind == LINK_ACCESS);
+	if (client_is_waiting(fronts, &request))
+		return number;
 	slot_grant(front, lane, &request, &number);
 	return number;
 }

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "porcupined/daemon/fronts/front.h"
-#include "porcupined/front/net/listener.h"
+#include "porcupined/net/listener.h"
 #include "porcupined/node/dns/resolver.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

@@ -5,9 +5,9 @@
 
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/daemon/control.h"
-#include "porcupined/daemon/discovery.h"
 #include "porcupined/daemon/health.h"
 #include "porcupined/daemon/web/state.h"
+#include "porcupined/discovery/discovery.h"
 #include "porcupined/keys/acme/acme.h"
 #include "tools/lib/keel/cleanup.h"
 

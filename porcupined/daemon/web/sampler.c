@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-#include "porcupined/front/net/loop.h"
+#include "porcupined/net/loop.h"
 #include "porcupined/node/cpu.h"
 #include "porcupined/node/metrics.h"
 

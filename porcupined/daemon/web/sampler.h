@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_DAEMON_WEB_SAMPLER_H
 #define PORCUPINED_DAEMON_WEB_SAMPLER_H
 
-#include "porcupined/front/web/dashboard/history.h"
+#include "porcupined/link/history.h"
 
 /* A zeroed one is ready. */
 struct sampler {

@@ -270,12 +270,12 @@ static void op_submit(struct web_visit_call *call)
 
 	web_client_init(&visitor->client, visitor->node, visitor->is_portal,
 			(const struct sockaddr *)&call->visit->client);
-	visitor->rules = visitor->client.connection.rules;
+	visitor->rules = visitor->client.rules;
 	visitor->provider = provider_get(visitor->node);
 	call->reply.verdict = VISIT_UNAVAILABLE;
 	call->job.run = op_run;
 	call->job.finish = op_finish;
-	web_job_start(&call->job, visitor->client.connection.key);
+	web_job_start(&call->job, visitor->client.origin.key);
 }
 
 static void op_start(struct web_visit_call *call)

@@ -55,6 +55,11 @@ void web_job_start(struct web_job_call *call, uint64_t client)
 	keel_worker_submit(*pool, KEEL_WORKER_QUICK, &call->job);
 }
 
+int web_challenge_listen(struct node *node, int fd)
+{
+	return fronts_listener_watch(fronts_find(node, LINK_WEB), web_challenge_set(node, fd));
+}
+
 void web_cancel(struct node *node)
 {
 	if (!node->web)

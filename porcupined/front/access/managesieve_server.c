@@ -6,13 +6,13 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "porcupined/protocol/managesieve/managesieve.h"
-#include "porcupined/front/net/loop.h"
-#include "porcupined/node/metrics.h"
-#include "porcupined/mail/script/script.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/front/net/plaintext.h"
 #include "porcupined/front/net/served.h"
+#include "porcupined/mail/script/script.h"
 #include "porcupined/mail/value/owner.h"
+#include "porcupined/node/metrics.h"
+#include "porcupined/protocol/managesieve/managesieve.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 

@@ -5,17 +5,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/mail/mail.h"
-#include "porcupined/message/message.h"
+#include "porcupined/front/access/imap/removal.h"
+#include "porcupined/front/access/imap/turn.h"
+#include "porcupined/front/access/login.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/front/net/flag.h"
 #include "porcupined/front/net/plaintext.h"
-#include "porcupined/front/access/imap/turn.h"
-#include "porcupined/front/access/imap/removal.h"
-#include "porcupined/front/access/login.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/mail/mail.h"
+#include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/pop3_junk.h"
 #include "porcupined/protocol/pop3/pop3.h"
-#include "porcupined/front/access/pop3_junk.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
@@ -216,6 +216,19 @@ static void login_checked(struct connection *c, int result)
 		maildrop_locked(&p->lock.call);
 }
 
+/* Whether the login name asks for the Junk mailbox. */
+static bool pop3_junk_is_requested(const struct connection *c, const struct keel_sasl *credentials)
+{
+	char name[STORE_ADDRESS_MAX];
+	const char *detail;
+
+	if (!c->rules->settings.pop3_junk)
+		return false;
+	rules_login_name(c->rules, *credentials->identity ? credentials->identity : credentials->user, true, name);
+	detail = strchr(name, '+');
+	return detail && !strncmp(detail, POP3_JUNK_DETAIL "@", strlen(POP3_JUNK_DETAIL "@"));
+}
+
 /* True: the answer will come. */
 static bool login(struct pop3_server *p, struct keel_buffer *out)
 {
@@ -262,7 +275,7 @@ static bool take_chunk(struct pop3_server *p, struct keel_buffer *out)
 	p->chunk = p->read.data;
 	p->chunk_left = n;
 	if (!p->begun) {
-		struct keel_buffer *lines = &p->c.loop->scratch;
+		struct keel_buffer *lines = &p->c.loop->clients->scratch;
 
 		/* only now: until the first octets are known to be good, the answer can still be -ERR */
 		p->begun = true;

@@ -6,7 +6,7 @@
 #ifndef PORCUPINED_FRONT_ACCESS_REQUEST_H
 #define PORCUPINED_FRONT_ACCESS_REQUEST_H
 
-#include "porcupined/front/link/link.h"
+#include "porcupined/link/link.h"
 #include "porcupined/mail/share/copy.h"
 
 /* share_mailbox_change(). Sets the outcome of the request. */

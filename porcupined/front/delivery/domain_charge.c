@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/delivery/domain_charge.h"
 
+#include "porcupined/front/process/service.h"
 #include "porcupined/mail/domain_limit.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/tally.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 /* A scope of TALLY_SENDING, above those of front/inbound/submission/sending.c and filter_limit.c; the next source has twice that. */
@@ -21,22 +21,17 @@ static const struct {
 	uint64_t length;
 } periods[] = { { DOMAIN_PER_HOUR, "hour", 3600 * TALLY_SECOND }, { DOMAIN_PER_DAY, "day", 86400 * TALLY_SECOND } };
 
-static uint64_t now_ms(void)
-{
-	return keel_clock_ms(CLOCK_MONOTONIC_COARSE);
-}
-
-void domain_refund(const struct node *node, struct keel_buffer *charges)
+void domain_refund(struct keel_buffer *charges)
 {
 	const struct charge *rows = (const void *)charges->data;
 
 	for (size_t i = 0; i < charges->len / sizeof(*rows); i++)
-		tally_add(node->tally, TALLY_SENDING, rows[i].key, -(int64_t)rows[i].cost, now_ms());
+		core_tally_add(rows[i].key, -(int64_t)rows[i].cost);
 	keel_buffer_clear(charges);
 }
 
-bool domain_charge(const struct node *node, const struct rules *rules, const char *address, enum domain_source source,
-		   uint64_t recipients, struct keel_buffer *charges, struct domain_refusal *refusal)
+bool domain_charge(const struct rules *rules, const char *address, enum domain_source source, uint64_t recipients,
+		   struct keel_buffer *charges, struct domain_refusal *refusal)
 {
 	static struct keel_log_limit log_limit = { .burst = 10, .interval = 60 };
 	const char *at = strrchr(address, '@'), *domain = refusal->domain;
@@ -54,7 +49,7 @@ bool domain_charge(const struct node *node, const struct rules *rules, const cha
 
 		if (!charge.cost)
 			continue;
-		if (!tally_take(node->tally, TALLY_SENDING, charge.key, charge.cost, periods[i].length, now_ms())) {
+		if (!core_tally_take(charge.key, charge.cost, periods[i].length)) {
 			refusal->limit = bound;
 			refusal->period = periods[i].name;
 			keel_log_limited(&log_limit, KEEL_LOG_WARNING, "a domain has reached its sending limit",
@@ -66,14 +61,13 @@ bool domain_charge(const struct node *node, const struct rules *rules, const cha
 	return true;
 }
 
-bool domain_admit_forwarded(const struct node *node, const struct rules *rules, const char *address,
-			    uint64_t recipients)
+bool domain_admit_forwarded(const struct rules *rules, const char *address, uint64_t recipients)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer charges = { 0 };
 	struct domain_refusal refusal;
 
-	if (domain_charge(node, rules, address, DOMAIN_FORWARDED, recipients, &charges, &refusal))
+	if (domain_charge(rules, address, DOMAIN_FORWARDED, recipients, &charges, &refusal))
 		return true;
-	domain_refund(node, &charges);
+	domain_refund(&charges);
 	return false;
 }

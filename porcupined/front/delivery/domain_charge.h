@@ -19,11 +19,10 @@ struct domain_refusal {
  * Charges the domain of the address. Returns false with *refusal if it has no room. Appends to *charges, also then, what
  * domain_refund() takes back.
  */
-bool domain_charge(const struct node *node, const struct rules *rules, const char *address, enum domain_source source,
-		   uint64_t recipients, struct keel_buffer *charges, struct domain_refusal *refusal);
-void domain_refund(const struct node *node, struct keel_buffer *charges);
+bool domain_charge(const struct rules *rules, const char *address, enum domain_source source, uint64_t recipients,
+		   struct keel_buffer *charges, struct domain_refusal *refusal);
+void domain_refund(struct keel_buffer *charges);
 /* Charges mail of a script or a list, or nothing if it returns false. */
-bool domain_admit_forwarded(const struct node *node, const struct rules *rules, const char *address,
-			    uint64_t recipients);
+bool domain_admit_forwarded(const struct rules *rules, const char *address, uint64_t recipients);
 
 #endif

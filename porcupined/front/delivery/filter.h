@@ -6,7 +6,7 @@
 #ifndef PORCUPINED_FRONT_DELIVERY_FILTER_H
 #define PORCUPINED_FRONT_DELIVERY_FILTER_H
 
-#include "porcupined/front/delivery/envelope.h"
+#include "porcupined/envelope/envelope.h"
 
 #define FILTER_WOULD_BLOCK (-EINPROGRESS)
 

@@ -11,9 +11,9 @@
 #include <time.h>
 
 #include "porcupined/front/delivery/filter_owner.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/tally.h"
-#include "tools/lib/keel/clock.h"
 
 #define HOUR_SECONDS 3600
 #define CHARGE_ATTEMPTS_MAX 50 /* each that fails has lost to another node */
@@ -28,11 +28,6 @@ static const uint64_t period_seconds[QUEUE_PERIODS] = { HOUR_SECONDS, 86400 };
 struct counter {
 	uint64_t start, count, lsn;
 };
-
-static uint64_t tally_now(void)
-{
-	return keel_clock_ns(CLOCK_MONOTONIC_COARSE) / 1000000;
-}
 
 /* A missing property is no error. */
 static int property_visit(const struct owner *owner, const char *key,
@@ -146,9 +141,7 @@ uint64_t filter_limit_key(const struct store_id *account, const struct queue_lim
  */
 static void buckets_charge(const struct owner *owner, const struct queue_limit *limit, uint64_t *delay)
 {
-	struct tally *tally = owner->filter->node->tally;
 	uint64_t keys[QUEUE_PERIODS], costs[QUEUE_PERIODS];
-	const uint64_t now = tally_now();
 
 	for (enum queue_period period = 0; period < QUEUE_PERIODS; period++) {
 		const uint64_t count = limit->recipients[period], depth = period_seconds[period] * TALLY_SECOND;
@@ -156,13 +149,13 @@ static void buckets_charge(const struct owner *owner, const struct queue_limit *
 
 		keys[period] = filter_limit_key(&owner->account.id, limit, period);
 		costs[period] = count ? depth / count : 0;
-		level = tally_level(tally, TALLY_SENDING, keys[period], now) + costs[period];
+		level = core_tally_level(keys[period]) + costs[period];
 		if (level > depth && (level - depth) / TALLY_SECOND > *delay)
 			*delay = (level - depth) / TALLY_SECOND;
 	}
 	for (enum queue_period period = 0; period < QUEUE_PERIODS; period++)
 		if (costs[period] && *delay <= OWNER_DELAY_MAX)
-			tally_add(tally, TALLY_SENDING, keys[period], (int64_t)costs[period], now);
+			core_tally_add(keys[period], (int64_t)costs[period]);
 }
 
 int owner_schedule(struct owner *owner, bool outside, uint64_t *delay)
@@ -196,6 +189,5 @@ bool owner_may_answer(const struct owner *owner)
 		return true;
 	if (address_parse(envelope_sender(filter->envelope, owner->target), false, sender))
 		*sender = '\0';
-	return tally_take(filter->node->tally, TALLY_SENDING, tally_key(SCOPE_SENDER + limit, sender, strlen(sender)),
-			  depth / limit, depth, tally_now());
+	return core_tally_take(tally_key(SCOPE_SENDER + limit, sender, strlen(sender)), depth / limit, depth);
 }

@@ -8,12 +8,13 @@
 #include <sys/random.h>
 
 #include "porcupined/filter/dkim/dkim.h"
-#include "porcupined/front/delivery/author.h"
 #include "porcupined/front/delivery/domain_charge.h"
 #include "porcupined/front/delivery/filter_owner.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/mail/srs_sender.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/message/message.h"
+#include "porcupined/node/author.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
@@ -78,7 +79,7 @@ static int entry_add(struct owner *owner, struct envelope_queued queued, const c
 		owner->withheld |= redirect;
 		return 0;
 	}
-	if (!local && !domain_admit_forwarded(owner->filter->node, owner->filter->rules, owner->account.address, 1)) {
+	if (!local && !domain_admit_forwarded(owner->filter->rules, owner->account.address, 1)) {
 		owner->note = "not sent: the domain's limit is used up";
 		owner->withheld |= redirect;
 		return 0;
@@ -125,8 +126,7 @@ void owner_finish(struct owner *owner, enum envelope_outcome *outcome, struct ke
 static int sender_rewrite(const struct owner *owner, struct keel_buffer *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
-	const int ret = srs_sender_rewrite(owner->filter->node->mail, owner->input.sender,
-					   strrchr(owner->account.address, '@') + 1, &rewritten);
+	const int ret = core_sender_rewrite(owner->input.sender, strrchr(owner->account.address, '@') + 1, &rewritten);
 
 	if (ret || !rewritten.len)
 		return ret;
@@ -178,8 +178,7 @@ static int author_check(const struct owner *owner, const struct keel_buffer *tex
 
 	if (dkim_author_find(text->data, text->len, &author))
 		return 0;
-	ret = author_verify(owner->filter->node->mail, owner->filter->rules, &owner->account, author.local,
-			    author.domain);
+	ret = core_author_verify(&owner->account, author.local, author.domain);
 	if (ret > 0 && address_domain(author.domain, signer))
 		return 0;
 	return ret;

@@ -7,17 +7,7 @@
 #define PORCUPINED_FRONT_DELIVERY_JOB_H
 
 #include "porcupined/front/delivery/posting.h"
-
-struct job {
-	struct node *node;
-	const struct rules *rules;
-	const struct store_account *queue;
-	struct store_message message;   /* the entry */
-	const char *sender, *recipient; /* not quoted; the recipient as accepted, with its detail */
-	struct queue_entry entry;
-	uint64_t now;    /* Unix seconds, at its start */
-	bool is_refused; /* set by a job that fails with -ENOENT, -EACCES or -EDQUOT: its entry bounces at once */
-};
+#include "porcupined/link/task.h"
 
 /* Appends the entry's message. Returns 0 or -errno; -ENOENT: the job is done. */
 int job_read(const struct job *job, struct keel_buffer *out);

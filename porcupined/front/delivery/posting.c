@@ -8,8 +8,8 @@
 
 #include "porcupined/front/delivery/filter.h"
 #include "porcupined/front/delivery/header_keys.h"
-#include "porcupined/front/delivery/spam_notice.h"
 #include "porcupined/front/delivery/recipient.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
@@ -309,12 +309,12 @@ int posting_commit(struct posting *posting, const struct posting_message *messag
 	if (ret)
 		return ret;
 	filter_remember(&posting->filter);
-	envelope_trace(&posting->envelope, &posting->message, posting->node->trace,
+	envelope_trace(&posting->envelope, &posting->message, core_trace_event,
 		       (struct trace_event){ .id = message->id,
 					     .message_id = message->message_id,
 					     .account = message->account,
 					     .header_from = header_from_read(message->text, message->len, from) });
 	if (envelope_holds_spam(&posting->envelope, &posting->message))
-		spam_notice_send(posting->node, posting->rules);
+		core_hold_notice_start("", NULL, false);
 	return 0;
 }

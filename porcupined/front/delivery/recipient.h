@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_FRONT_DELIVERY_RECIPIENT_H
 #define PORCUPINED_FRONT_DELIVERY_RECIPIENT_H
 
-#include "porcupined/front/delivery/envelope.h"
+#include "porcupined/envelope/envelope.h"
 #include "porcupined/node/rules.h"
 #include "porcupined/protocol/smtp/smtp.h"
 

@@ -6,11 +6,11 @@
 
 #include "porcupined/front/delivery/domain_charge.h"
 #include "porcupined/front/inbound/incoming.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 
 void domain_sending_refund(struct incoming *in)
 {
-	domain_refund(in->c->loop->node, &in->domain_charges);
+	domain_refund(&in->domain_charges);
 }
 
 /* Returns false if the message is refused. No retry helps one that alone exceeds the limit. */
@@ -21,7 +21,7 @@ static bool message_charge(struct incoming *in, const char *address, enum domain
 	bool is_final;
 	char *reply;
 
-	if (domain_charge(loop->node, loop->rules, address, source, recipients, &in->domain_charges, &refusal))
+	if (domain_charge(loop->rules, address, source, recipients, &in->domain_charges, &refusal))
 		return true;
 	is_final = recipients > refusal.limit;
 	in->refusal = SMTP_REASON_SENDING_LIMIT;

@@ -6,23 +6,23 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "porcupined/front/net/loop.h"
-#include "porcupined/node/metrics.h"
-#include "porcupined/node/tls.h"
 #include "porcupined/front/inbound/body_log.h"
 #include "porcupined/front/inbound/domain_sending.h"
 #include "porcupined/front/inbound/milter/filtering.h"
-#include "porcupined/front/inbound/hold_notice.h"
 #include "porcupined/front/inbound/rate.h"
-#include "porcupined/front/net/flag.h"
-#include "porcupined/front/inbound/submission/signer.h"
 #include "porcupined/front/inbound/smtp_trace.h"
+#include "porcupined/front/inbound/submission/signer.h"
+#include "porcupined/front/inbound/verification/verification.h"
+#include "porcupined/front/net/clients.h"
+#include "porcupined/front/net/flag.h"
+#include "porcupined/front/net/served.h"
+#include "porcupined/front/process/service.h"
+#include "porcupined/message/field.h"
+#include "porcupined/node/metrics.h"
+#include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
-#include "porcupined/message/field.h"
-#include "porcupined/front/inbound/verification/verification.h"
-#include "porcupined/front/net/served.h"
 
 #define FIELDS_MAX (128u << 10) /* bytes of a header that are searched */
 #define LOGGED_TARGETS_MAX 1000 /* whose trace travels with the message; more would strain the size of a request */
@@ -109,7 +109,7 @@ static void id_generate(struct loop *loop, uint64_t seconds, char out[24])
 static int received_write(struct incoming *in)
 {
 	const struct connection *c = in->c;
-	struct keel_buffer *trace = &c->loop->scratch;
+	struct keel_buffer *trace = &c->loop->clients->scratch;
 	const uint64_t now = (uint64_t)time(NULL);
 	char tls[96];
 
@@ -413,7 +413,6 @@ static void incoming_answer(const struct incoming *in, const char *const *reject
 
 void incoming_finish(struct incoming *in, struct keel_buffer *out)
 {
-	const struct loop *loop = in->c->loop;
 	const struct filter *filter = in->scripts && in->refusal == SMTP_REASON_NONE ? &in->scripts->filter : NULL;
 	const enum smtp_reason result = incoming_result(in);
 
@@ -428,7 +427,7 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 	if (result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
 		domain_sending_refund(in);
 	if (result == SMTP_REASON_NONE && (in->held || envelope_holds_spam(&in->envelope, &in->message)))
-		hold_notice_start(loop->node, loop->box, loop->rules, in->id, in->account, in->held);
+		core_hold_notice_start(in->id, in->account, in->held);
 	if (!in->is_logged || in->refusal != SMTP_REASON_NONE)
 		smtp_trace_message(in, result);
 	/* That has traced the rejections. */

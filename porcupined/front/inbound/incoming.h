@@ -3,12 +3,12 @@
 #ifndef PORCUPINED_FRONT_INBOUND_INCOMING_H
 #define PORCUPINED_FRONT_INBOUND_INCOMING_H
 
-#include "porcupined/message/message.h"
-#include "porcupined/front/net/connection.h"
-#include "porcupined/front/delivery/envelope.h"
+#include "porcupined/envelope/envelope.h"
 #include "porcupined/front/delivery/header_keys.h"
 #include "porcupined/front/inbound/incoming_script.h"
 #include "porcupined/front/inbound/submission/submission.h"
+#include "porcupined/front/net/connection.h"
+#include "porcupined/message/message.h"
 #include "porcupined/protocol/smtp/smtp.h"
 
 struct incoming {
@@ -31,7 +31,7 @@ struct incoming {
 	bool is_logged;            /* by the core, once it has stored the message */
 	uint64_t size;             /* as it came, without our trace */
 	uint64_t began;            /* monotonic ns: the message was whole */
-	char id[24];
+	char id[TRACE_ID_SIZE];
 	char message_id[HEADER_KEY_SIZE];
 
 	/* From the final dot on. The session may end while a stage waits, so later stages use these copies. */

@@ -4,7 +4,7 @@
 
 #include "porcupined/front/delivery/filter.h"
 #include "porcupined/front/inbound/incoming.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 
 static bool envelope_has(const struct envelope *envelope, enum envelope_kind kind)
 {

@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/mail/value/owner.h"
 #include "porcupined/front/inbound/incoming.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/front/net/served.h"
+#include "porcupined/mail/value/owner.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"

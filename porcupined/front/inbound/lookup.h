@@ -7,7 +7,7 @@
 #define PORCUPINED_FRONT_INBOUND_LOOKUP_H
 
 #include "porcupined/front/delivery/recipient.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/node/callout.h"
 
 /* For one MAIL or RCPT. It is allocated on demand, to keep idle sessions small. */

@@ -6,15 +6,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/mail/mail.h"
+#include "porcupined/front/delivery/recipient.h"
 #include "porcupined/front/inbound/incoming.h"
 #include "porcupined/front/inbound/lookup.h"
-#include "porcupined/front/net/loop.h"
-#include "porcupined/node/metrics.h"
-#include "porcupined/front/net/plaintext.h"
-#include "porcupined/front/delivery/recipient.h"
 #include "porcupined/front/inbound/smtp_trace.h"
 #include "porcupined/front/inbound/submission/submission.h"
+#include "porcupined/front/net/clients.h"
+#include "porcupined/front/net/plaintext.h"
+#include "porcupined/mail/mail.h"
+#include "porcupined/node/metrics.h"
 #include "porcupined/protocol/smtp/smtp.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"

@@ -6,7 +6,7 @@
 #include "porcupined/front/inbound/incoming.h"
 #include "porcupined/front/inbound/lookup.h"
 #include "porcupined/front/inbound/smtp_server.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/node/metrics.h"
 
 struct smtp_server {

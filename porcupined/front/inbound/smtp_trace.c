@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "porcupined/front/net/loop.h"
-#include "porcupined/node/trace/event.h"
+#include "porcupined/front/net/clients.h"
+#include "porcupined/front/process/service.h"
 #include "tools/lib/keel/log.h"
 
 #define SHOWN_MAX 1024 /* bytes of an address */
@@ -61,14 +61,13 @@ void smtp_trace_recipients(struct incoming *in, const char *kind, const char *re
 	for (size_t i = 0; i < n; i++) {
 		event.recipient = envelope_text(&in->envelope, targets[i].recipient);
 		if (!i || targets[i].recipient != targets[i - 1].recipient)
-			trace_event(in->c->loop->node->trace, &event);
+			core_trace_event(&event);
 	}
 }
 
 void smtp_trace_refusal(const struct connection *c, const char *user, const char *account, struct incoming *in,
 			const struct smtp_refusal *refusal)
 {
-	struct trace *trace = c->loop->node->trace;
 	struct trace_event event = event_init("refused", c, user, in);
 	char sender[SHOWN_MAX], recipient[SHOWN_MAX], argument[SHOWN_MAX], reason[480];
 
@@ -85,7 +84,7 @@ void smtp_trace_refusal(const struct connection *c, const char *user, const char
 	else if (refusal->argument_len)
 		event.recipient = argument_show(refusal, argument);
 	if (!in || !refusal->message || refusal->argument) {
-		trace_event(trace, &event);
+		core_trace_event(&event);
 		return;
 	}
 	/* LMTP refuses a message once for each recipient. */
@@ -119,12 +118,11 @@ static void message_log(const struct incoming *in, const struct trace_event *eve
 void smtp_trace_message(const struct incoming *in, enum smtp_reason reason)
 {
 	struct trace_event event = event_init(NULL, in->c, in->user, in);
-	struct trace *trace = in->c->loop->node->trace;
 	char from[HEADER_KEY_SIZE];
 
 	message_log(in, &event, reason);
-	if (!trace_is_on(trace) || (reason != SMTP_REASON_NONE && reason != SMTP_REASON_SIEVE))
+	if (!core_trace_is_on() || (reason != SMTP_REASON_NONE && reason != SMTP_REASON_SIEVE))
 		return;
 	event.header_from = header_from_read(in->fields.data, in->fields.len, from);
-	envelope_trace(&in->envelope, &in->message, trace, event);
+	envelope_trace(&in->envelope, &in->message, core_trace_event, event);
 }

@@ -3,11 +3,11 @@
 
 #include <errno.h>
 
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/front/net/proxy.h"
+#include "porcupined/front/process/service.h"
+#include "porcupined/net/peer.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/node/origin.h"
-#include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/container.h"
 
 #define QUEUE_FACTOR 10 /* connections of a client that may wait, for each that it may have */
@@ -22,18 +22,18 @@ static const char *const reasons[] = {
 
 void admission_report(const struct connection *c, const char *reason)
 {
-	trace_event(c->loop->node->trace, &(struct trace_event){ .kind = "refused",
-								 .protocol = c->kind->name,
-								 .client = *c->peer ? c->peer : "local",
-								 .reason = reason });
+	core_trace_event(&(struct trace_event){ .kind = "refused",
+						.protocol = c->kind->name,
+						.client = *c->peer ? c->peer : "local",
+						.reason = reason });
 }
 
 static void victims_end(struct keel_post *post)
 {
-	struct loop *loop = KEEL_CONTAINER_OF(post, struct loop, victims_post);
+	struct loop *loop = KEEL_CONTAINER_OF(post, struct clients, victims_post)->loop;
 	struct capacity_slot *slot;
 
-	while ((slot = capacity_victim_take(loop->node->capacity, &loop->sessions))) {
+	while ((slot = core_capacity_victim_take(&loop->clients->sessions))) {
 		struct connection *c = KEEL_CONTAINER_OF(slot, struct connection, slot);
 
 		keel_count(&node_metric.closed_full);
@@ -48,9 +48,9 @@ static void victims_end(struct keel_post *post)
 
 static void victims_notify(struct capacity_owner *owner)
 {
-	struct loop *loop = KEEL_CONTAINER_OF(owner, struct loop, sessions);
+	struct loop *loop = KEEL_CONTAINER_OF(owner, struct clients, sessions)->loop;
 
-	keel_post_send(loop->box, &loop->victims_post);
+	keel_post_send(loop->box, &loop->clients->victims_post);
 }
 
 /* ---- connections that wait for their turn ---- */
@@ -58,14 +58,14 @@ static void victims_notify(struct capacity_owner *owner)
 static void queue_leave(struct connection *c)
 {
 	if (c->queued_until)
-		TAILQ_REMOVE(&c->loop->queued, c, queue_link);
+		TAILQ_REMOVE(&c->loop->clients->queued, c, queue_link);
 	c->queued_until = 0;
 }
 
 static void queue_schedule(struct loop *loop)
 {
-	if (!TAILQ_EMPTY(&loop->queued) && !evtimer_pending(loop->queue_timer, NULL))
-		evtimer_add(loop->queue_timer, &(struct timeval){ .tv_usec = QUEUE_MS * 1000L });
+	if (!TAILQ_EMPTY(&loop->clients->queued) && !evtimer_pending(loop->clients->queue_timer, NULL))
+		evtimer_add(loop->clients->queue_timer, &(struct timeval){ .tv_usec = QUEUE_MS * 1000L });
 }
 
 /* Sessions end and log in on every loop, so a timer looks for room. */
@@ -74,9 +74,9 @@ static void queue_review(evutil_socket_t fd, short what, void *arg)
 	const uint64_t now = loop_monotonic_ms();
 	struct loop *loop = arg;
 
-	for (struct connection *c = TAILQ_FIRST(&loop->queued), *next; c; c = next) {
-		const enum capacity_verdict verdict = capacity_move(loop->node->capacity, &c->slot, &c->client,
-								    c->rules->settings.connections_per_address, now);
+	for (struct connection *c = TAILQ_FIRST(&loop->clients->queued), *next; c; c = next) {
+		const enum capacity_verdict verdict =
+			core_capacity_move(&c->slot, &c->client, c->rules->settings.connections_per_address);
 
 		next = TAILQ_NEXT(c, queue_link);
 		loop_touch(loop, c, LOOP_BRIEF);
@@ -92,35 +92,27 @@ static void queue_review(evutil_socket_t fd, short what, void *arg)
 	queue_schedule(loop);
 }
 
-/* A waiting connection counts like any without a login, but for the complement of its address, which no client has. */
-static struct in6_addr queue_client(struct in6_addr client)
-{
-	for (size_t i = 0; i < sizeof(client.s6_addr); i++)
-		client.s6_addr[i] ^= 0xff;
-	return client;
-}
-
 /* A newcomer must not take the place that an earlier connection waits for. */
 static bool queue_is_ahead(const struct connection *c, const struct capacity_request *request)
 {
-	const struct in6_addr client = queue_client(request->client);
+	const struct in6_addr client = peer_waiting_client(request->client);
 
 	if (!c->rules->settings.connection_wait || !request->client_max)
 		return false;
-	return capacity_client_sessions(c->loop->node->capacity, &client) > 0;
+	return core_capacity_client_sessions(&client) > 0;
 }
 
 static bool queue_enter(struct connection *c, struct capacity_request request)
 {
 	if (!c->rules->settings.connection_wait)
 		return false;
-	request.client = queue_client(request.client);
+	request.client = peer_waiting_client(request.client);
 	request.client_max *= QUEUE_FACTOR;
-	if (capacity_get(c->loop->node->capacity, &c->slot, &request) != CAPACITY_GRANTED)
+	if (core_capacity_get(&c->slot, &request) != CAPACITY_GRANTED)
 		return false;
 	deadline_exit(c);
 	c->queued_until = request.now + c->rules->settings.connection_wait * 1000;
-	TAILQ_INSERT_TAIL(&c->loop->queued, c, queue_link);
+	TAILQ_INSERT_TAIL(&c->loop->clients->queued, c, queue_link);
 	queue_schedule(c->loop);
 	return true;
 }
@@ -129,66 +121,45 @@ static bool queue_enter(struct connection *c, struct capacity_request request)
 
 int admission_init(struct loop *loop)
 {
-	loop->sessions.notify = victims_notify;
-	loop->victims_post.run = victims_end;
-	TAILQ_INIT(&loop->queued);
-	loop->queue_timer = evtimer_new(loop->base, queue_review, loop);
-	return loop->queue_timer ? 0 : -ENOMEM;
+	loop->clients->sessions.notify = victims_notify;
+	loop->clients->victims_post.run = victims_end;
+	TAILQ_INIT(&loop->clients->queued);
+	loop->clients->queue_timer = evtimer_new(loop->base, queue_review, loop);
+	return loop->clients->queue_timer ? 0 : -ENOMEM;
 }
 
 void admission_exit(struct loop *loop)
 {
-	if (loop->queue_timer)
-		event_free(loop->queue_timer);
+	if (loop->clients->queue_timer)
+		event_free(loop->clients->queue_timer);
 }
 
-/* A balancer's own loopback is not this host's: 'via_local' tells whether the socket's peer is on this host. */
-void admission_identify(struct connection *c, const struct sockaddr *address, bool via_local)
+static void admission_identify(struct connection *c, const struct sockaddr *address, bool via_local)
 {
-	const struct origin origin = origin_identify(c->rules, address);
+	const struct origin origin = peer_identify(c->rules, address, via_local);
 
 	memcpy(c->peer, origin.text, sizeof(c->peer));
-	c->local = origin.local && via_local;
+	c->local = origin.local;
 	c->address = origin.address;
 	c->client = origin.client;
 	c->key = origin.key;
-	c->exempt = (c->local && c->rules->settings.exempt_loopback) || origin_is_trusted(c->rules, &c->address);
+	c->exempt = peer_is_exempt(c->rules, &origin);
 }
 
-static struct capacity_request request_make(const struct connection *c, uint64_t per_address)
+static enum admission client_count(struct connection *c, bool is_balancer)
 {
-	return (struct capacity_request){
-		.owner = &c->loop->sessions,
-		.client = c->client,
-		.protocol = c->protocol,
-		/* Any client of SMTP can have a spool file opened. */
-		.descriptors = c->kind->secret || c->exempt ? 1 : 2,
-		.trusted = c->exempt,
-		.now = loop_monotonic_ms(),
-		.total_max = c->rules->settings.connections,
-		.client_max = c->exempt ? 0 : per_address,
-		.reserved = c->rules->settings.reserved_connections,
+	struct capacity_request request = {
+		.owner = &c->loop->clients->sessions, .client = c->client, .protocol = c->protocol, .trusted = c->exempt
 	};
-}
-
-bool admission_prepare(struct connection *c, const struct sockaddr *peer, struct capacity_request *request)
-{
-	admission_identify(c, peer, true);
-	*request = request_make(c, c->rules->settings.connections_per_address);
-	/* The front may not have reported the sessions that have just ended, so the node can look fuller than it is. */
-	request->is_tentative = true;
-	return !keel_networks_contain(&c->rules->proxies, &c->address) && !queue_is_ahead(c, request);
-}
-
-static enum admission client_count(struct connection *c, uint64_t per_address)
-{
-	const struct capacity_request request = request_make(c, per_address);
 	enum capacity_verdict verdict = CAPACITY_CLIENT_FULL;
 
 	if (c->slot.state)
 		return ADMISSION_GRANTED;
+	peer_request_complete(&request, c->rules, c->kind->secret);
+	if (is_balancer)
+		request.client_max = 0;
 	if (!queue_is_ahead(c, &request))
-		verdict = capacity_get(c->loop->node->capacity, &c->slot, &request);
+		verdict = core_capacity_get(&c->slot, &request);
 	if (verdict == CAPACITY_GRANTED)
 		return ADMISSION_GRANTED;
 	if (verdict == CAPACITY_CLIENT_FULL && queue_enter(c, request))
@@ -202,8 +173,8 @@ enum admission admission_start(struct connection *c, const struct sockaddr *peer
 	admission_identify(c, peer, true);
 	deadline_init(c);
 	if (!keel_networks_contain(&c->rules->proxies, &c->address))
-		return client_count(c, c->rules->settings.connections_per_address);
-	return client_count(c, 0) == ADMISSION_GRANTED ? ADMISSION_PENDING : ADMISSION_FAILED;
+		return client_count(c, false);
+	return client_count(c, true) == ADMISSION_GRANTED ? ADMISSION_PENDING : ADMISSION_FAILED;
 }
 
 /* IMAP does not answer an empty line, so one between a user's commands would look like the start of a transfer. */
@@ -227,7 +198,7 @@ void admission_receive(struct connection *c, const uint8_t *input, size_t bytes)
 	if (c->progress < PROGRESS_BYTES)
 		return;
 	c->progress = 0;
-	capacity_renew(c->loop->node->capacity, &c->slot, loop_monotonic_ms());
+	core_capacity_renew(&c->slot);
 }
 
 void admission_end(struct connection *c)
@@ -237,24 +208,24 @@ void admission_end(struct connection *c)
 	/* First, because a login in progress refers to the slot. */
 	if (c->uncount)
 		c->uncount(c);
-	capacity_put(c->loop->node->capacity, &c->slot);
+	core_capacity_put(&c->slot);
 }
 
 /* Takes only the header's bytes from the socket: a TLS handshake may follow in the same segment. */
 static enum proxy_result header_receive(struct connection *c, struct proxy_header *header)
 {
 	const size_t held = c->input.len;
-	const ssize_t n = recv(c->fd, c->loop->input, PROXY_HEADER_MAX - held, MSG_PEEK);
+	const ssize_t n = recv(c->fd, c->loop->clients->input, PROXY_HEADER_MAX - held, MSG_PEEK);
 	enum proxy_result result;
 	size_t used;
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return PROXY_INCOMPLETE;
-	if (n <= 0 || keel_buffer_append(&c->input, c->loop->input, (size_t)n))
+	if (n <= 0 || keel_buffer_append(&c->input, c->loop->clients->input, (size_t)n))
 		return PROXY_INVALID;
 	result = proxy_header_parse(c->input.data, c->input.len, header);
 	used = result == PROXY_OK ? header->size - held : (size_t)n;
-	return recv(c->fd, c->loop->input, used, 0) == (ssize_t)used ? result : PROXY_INVALID;
+	return recv(c->fd, c->loop->clients->input, used, 0) == (ssize_t)used ? result : PROXY_INVALID;
 }
 
 enum admission admission_continue(struct connection *c)
@@ -276,7 +247,7 @@ enum admission admission_continue(struct connection *c)
 		c->address = in6addr_any; /* an unnamed client must not inherit the balancer's right to relay */
 		return ADMISSION_GRANTED;
 	}
-	capacity_put(c->loop->node->capacity, &c->slot);
+	core_capacity_put(&c->slot);
 	admission_identify(c, &header.client.any, c->local);
-	return client_count(c, c->rules->settings.connections_per_address);
+	return client_count(c, false);
 }

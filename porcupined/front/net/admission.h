@@ -18,13 +18,6 @@ int admission_init(struct loop *loop);
 void admission_exit(struct loop *loop);
 /* connection.c: opens or refuses the session. */
 void connection_admit(struct connection *c, enum admission admission);
-/* Sets the connection's description of its client, by its rules. Any thread. */
-void admission_identify(struct connection *c, const struct sockaddr *address, bool via_local);
-/*
- * For the core, which admits an ordinary client as it accepts the socket. c needs a loop, rules, a kind and a protocol.
- * Returns false if the front must ask for this client itself.
- */
-bool admission_prepare(struct connection *c, const struct sockaddr *peer, struct capacity_request *request);
 enum admission admission_start(struct connection *c, const struct sockaddr *peer);
 enum admission admission_continue(struct connection *c);
 /* Input has arrived. */

@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/front/net/loop.h"
-#include "porcupined/node/dns/resolver.h"
+#include "porcupined/front/net/clients.h"
+#include "porcupined/front/process/service.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NAMES_MAX 4 /* PTR names that are tried */
@@ -64,8 +64,8 @@ static void lookup_confirm(struct client_name *lookup, int result)
 	if (!lookup->c || result == -ECANCELED || lookup->tried == lookup->n)
 		lookup_end(lookup, "");
 	else
-		resolver_addresses(lookup->c->loop->resolver, RESOLVER_HOSTS, lookup->names[lookup->tried++], 0,
-				   lookup_take_addresses, lookup);
+		core_dns_addresses(lookup->c->loop->box, lookup->names[lookup->tried++], 0, lookup_take_addresses,
+				   lookup);
 }
 
 /* The address's owner chooses the name. One that reads as an address would confirm itself. */
@@ -105,6 +105,6 @@ int client_name_start(struct connection *c, struct client_name **handle, void (*
 		lookup_end(lookup, "");
 		return 0;
 	}
-	resolver_names(c->loop->resolver, address, lookup_take_names, lookup);
+	core_dns_names(c->loop->box, address, lookup_take_names, lookup);
 	return 0;
 }

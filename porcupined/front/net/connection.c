@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "porcupined/front/net/admission.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/front/net/served.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
-#include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
@@ -37,7 +37,6 @@ static void destroy(struct connection *c)
 	keel_buffer_free(&c->input);
 	keel_buffer_free(&c->output);
 	rules_put(&c->rules);
-	free(c->user);
 	free(c->name);
 	free(c);
 	loop_one_less(loop);
@@ -48,7 +47,7 @@ void connection_close(struct connection *c)
 	if (c->dead)
 		return;
 	c->dead = true;
-	trace_settle();
+	core_trace_settle();
 	event_del(&c->read_event);
 	event_del(&c->write_event);
 	loop_forget(c->loop, c);
@@ -59,7 +58,7 @@ void connection_close(struct connection *c)
 		ERR_clear_error();
 	}
 	if (c->closing && !c->output.len)
-		linger_close(c->loop->linger, c->fd, c->loop->now);
+		linger_close(c->loop->clients->linger, c->fd, c->loop->now);
 	else
 		close(c->fd);
 	keel_gauge_add(c->kind->sessions, -1);
@@ -157,7 +156,7 @@ static int put_out(struct connection *c, struct keel_buffer *out)
 		return out->failed;
 	if (!out->len)
 		return 0;
-	trace_settle();
+	core_trace_settle();
 	if (!c->output.len) {
 		n = transmit(c, out->data, out->len);
 		if (n < 0)
@@ -198,7 +197,7 @@ static void handshake(struct connection *c)
 	ERR_clear_error();
 	n = SSL_do_handshake(c->ssl);
 	if (n == 1) {
-		struct keel_buffer *out = &c->loop->out;
+		struct keel_buffer *out = &c->loop->clients->out;
 
 		c->handshaking = false;
 		keel_count(&node_metric.tls_handshakes);
@@ -249,13 +248,13 @@ static void handshake_run(struct pacer_step *paced)
 static void handshake_submit(struct connection *c)
 {
 	/* The socket stays ready while the step waits. */
-	if (pacer_is_paused(&c->loop->pacer)) {
+	if (pacer_is_paused(&c->loop->clients->pacer)) {
 		read_off(c);
 		event_del(&c->write_event);
 	}
 	connection_hold(c);
 	c->handshake_step.run = handshake_run;
-	pacer_submit(&c->loop->pacer, PACER_HANDSHAKE, &c->handshake_step);
+	pacer_submit(&c->loop->clients->pacer, PACER_HANDSHAKE, &c->handshake_step);
 }
 
 static void begin_tls(struct connection *c)
@@ -282,7 +281,7 @@ static int keep(struct connection *c, const uint8_t *at, const uint8_t *end)
 
 static void step(struct connection *c, const uint8_t *at, const uint8_t *end)
 {
-	struct keel_buffer *out = &c->loop->out;
+	struct keel_buffer *out = &c->loop->clients->out;
 
 	served_set(c->peer);
 	for (;;) {
@@ -340,7 +339,7 @@ static void take_input(struct connection *c)
 	/* the connection may be freed by its last step: a hold keeps it for the question after it */
 	connection_hold(c);
 	do {
-		const ssize_t n = receive(c, loop->input, LOOP_INPUT);
+		const ssize_t n = receive(c, loop->clients->input, LOOP_INPUT);
 
 		if (n == -EAGAIN || n == -EWOULDBLOCK)
 			break;
@@ -354,11 +353,11 @@ static void take_input(struct connection *c)
 		}
 		/* Only now: bytes that never complete a TLS record must not keep the session. */
 		loop_touch(loop, c, (enum loop_list)c->list);
-		admission_receive(c, loop->input, (size_t)n);
-		keel_buffer_clear(&loop->out);
-		step(c, loop->input, loop->input + n);
+		admission_receive(c, loop->clients->input, (size_t)n);
+		keel_buffer_clear(&loop->clients->out);
+		step(c, loop->clients->input, loop->clients->input + n);
 		if (c->kind->secret)
-			OPENSSL_cleanse(loop->input, (size_t)n);
+			OPENSSL_cleanse(loop->clients->input, (size_t)n);
 	} while (more_inside(c));
 	connection_drop(c);
 }
@@ -416,8 +415,8 @@ static void on_readable(evutil_socket_t fd, short what, void *arg)
 
 struct keel_buffer *connection_answer(struct connection *c)
 {
-	keel_buffer_clear(&c->loop->out);
-	return &c->loop->out;
+	keel_buffer_clear(&c->loop->clients->out);
+	return &c->loop->clients->out;
 }
 
 void connection_resume(struct connection *c)
@@ -523,8 +522,8 @@ void connection_expire(struct connection *c, enum connection_end why)
 		connection_close(c);
 		return;
 	}
-	keel_buffer_clear(&c->loop->out);
-	c->kind->expire(c, why, &c->loop->out);
+	keel_buffer_clear(&c->loop->clients->out);
+	c->kind->expire(c, why, &c->loop->clients->out);
 	step(c, NULL, NULL);
 }
 

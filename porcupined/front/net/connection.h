@@ -14,11 +14,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "porcupined/front/net/capacity.h"
 #include "porcupined/front/net/deadline.h"
 #include "porcupined/front/net/pacer.h"
-#include "tools/lib/keel/endpoint.h"
+#include "porcupined/net/capacity.h"
+#include "porcupined/net/ticket.h"
 #include "tools/lib/keel/buffer.h"
+#include "tools/lib/keel/endpoint.h"
 
 struct connection;
 struct connection_user;
@@ -64,16 +65,6 @@ struct connection_kind {
 	void (*close)(struct connection *c);
 };
 
-/* The core's record of an accepted socket's peer. A login shows it, so a front cannot make up its clients. */
-struct connection_ticket {
-	union {
-		struct sockaddr any;
-		struct sockaddr_in6 in6;
-	} peer;
-	uint32_t protocol;
-	uint64_t code; /* over the others */
-};
-
 struct connection_arrival {
 	const struct connection_kind *kind;
 	struct connection_ticket ticket;
@@ -96,7 +87,6 @@ struct connection {
 	struct in6_addr address;            /* of the client, for keel_networks_contain() */
 	struct in6_addr client;             /* that the limits count; see keel_networks_client() */
 	uint64_t key;                       /* the same for limits.h */
-	uint64_t user_key;                  /* under which the session is counted */
 	uint64_t kept_alive;                /* loop seconds */
 	uint64_t queued_until;              /* monotonic ms; 0 unless it waits for its turn */
 	TAILQ_ENTRY(connection) queue_link;
@@ -105,10 +95,10 @@ struct connection {
 	struct deadline deadline;
 	struct pacer_step handshake_step;
 	size_t progress;                       /* bytes of input since capacity_renew() */
-	struct connection_user *user;          /* owned; NULL before a login */
-	struct connection_user *login;         /* in a front: the same, from the start of the attempt on */
+	struct connection_user *user;          /* NULL before a login */
+	struct connection_user *login;         /* the same, from the start of the attempt on */
 	char *name;                            /* owned; see client_name.h; NULL before a look-up */
-	void (*uncount)(struct connection *c); /* set while the session counts for user_key */
+	void (*uncount)(struct connection *c); /* set while the session counts for its user */
 	void (*logout)(struct connection *c);  /* set with login: frees it, after the last job */
 	int fd;
 	unsigned holds;   /* jobs that refer to it */

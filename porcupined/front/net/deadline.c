@@ -4,7 +4,7 @@
 #include <linux/tcp.h>
 
 #include "porcupined/front/net/admission.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/node/metrics.h"
 
 /* One read without a reply may be the tail of an answered command, such as the flush marker of COMPRESS. */
@@ -15,7 +15,7 @@ static void deadline_watch(struct connection *c)
 	if (c->deadline.watched || c->dead)
 		return;
 	c->deadline.watched = true;
-	LIST_INSERT_HEAD(&c->loop->deadlines, c, deadline.link);
+	LIST_INSERT_HEAD(&c->loop->clients->deadlines, c, deadline.link);
 }
 
 /* Webmail passes on the pace of its own clients. */
@@ -120,7 +120,7 @@ void deadline_tick(struct loop *loop)
 {
 	const uint64_t now = loop_monotonic_ms();
 
-	for (struct connection *c = LIST_FIRST(&loop->deadlines), *next; c; c = next) {
+	for (struct connection *c = LIST_FIRST(&loop->clients->deadlines), *next; c; c = next) {
 		next = LIST_NEXT(c, deadline.link);
 		deadline_check(c, now);
 	}

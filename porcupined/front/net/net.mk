@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call library,net,$(sources)))
+$(eval $(call library,front_net,$(sources)))

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call library,outbound,$(call sources_with,relay tls)))
+$(eval $(call library,outbound_session,$(sources)))

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * A front's end of the link. The files of this directory implement, by calls to the core, the interfaces that the
- * servers use and that lead to the node's state. The linker takes them in place of the core's own implementations.
- */
+/* A front's end of the link, for the files of this directory. */
 #ifndef PORCUPINED_FRONT_PROCESS_CORE_H
 #define PORCUPINED_FRONT_PROCESS_CORE_H
 
 #include <event2/event.h>
 
-#include "porcupined/front/link/link.h"
+#include "porcupined/link/link.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/post.h"
 

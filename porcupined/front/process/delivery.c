@@ -2,16 +2,11 @@
 /* The steps of a delivery that need a secret, or more of the accounts than a front may read. */
 #include <errno.h>
 
-#include "porcupined/front/delivery/author.h"
-#include "porcupined/front/delivery/spam_notice.h"
-#include "porcupined/front/inbound/hold_notice.h"
 #include "porcupined/front/process/core.h"
-#include "porcupined/mail/srs_sender.h"
-#include "porcupined/node/signing_state.h"
+#include "porcupined/front/process/service.h"
 #include "tools/lib/keel/cleanup.h"
 
-int author_verify(struct mail *mail, const struct rules *rules, const struct store_account *account, const char *local,
-		  const char *domain)
+int core_author_verify(const struct store_account *account, const char *local, const char *domain)
 {
 	struct store_account owner = *account;
 	struct keel_buffer request = { 0 };
@@ -23,7 +18,7 @@ int author_verify(struct mail *mail, const struct rules *rules, const struct sto
 	return (int)core_ask_long(LINK_AUTHOR, &request, NULL);
 }
 
-int srs_sender_rewrite(struct mail *mail, const char *sender, const char *domain, struct keel_buffer *out)
+int core_sender_rewrite(const char *sender, const char *domain, struct keel_buffer *out)
 {
 	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
 	struct keel_buffer request = { 0 };
@@ -38,12 +33,12 @@ int srs_sender_rewrite(struct mail *mail, const char *sender, const char *domain
 	return keel_buffer_append(out, answer.payload.data, answer.payload.len);
 }
 
-void keyring_await(struct keyring *keyring)
+void core_keys_await(void)
 {
 	core_ask_long(LINK_KEYS_AWAIT, &(struct keel_buffer){ 0 }, NULL);
 }
 
-bool keyring_may_sign(struct keyring *keyring, const char *domain)
+bool core_may_sign(const char *domain)
 {
 	struct keel_buffer request = { 0 };
 	struct codec c = codec_writer(&request);
@@ -52,8 +47,7 @@ bool keyring_may_sign(struct keyring *keyring, const char *domain)
 	return core_ask(LINK_MAY_SIGN, &request, NULL) != 0;
 }
 
-void hold_notice_start(struct node *node, struct keel_post_box *box, struct rules *rules, const char *id,
-		       const char *login, bool is_held)
+void core_hold_notice_start(const char *id, const char *login, bool is_held)
 {
 	struct keel_buffer request = { 0 };
 	struct codec c = codec_writer(&request);
@@ -62,10 +56,4 @@ void hold_notice_start(struct node *node, struct keel_post_box *box, struct rule
 	codec_optional_text(&c, &login);
 	codec_bool(&c, &is_held);
 	core_send(LINK_NOTICE, &request, NULL);
-}
-
-/* Its mark is a property of the queue's account. */
-void spam_notice_send(struct node *node, const struct rules *rules)
-{
-	hold_notice_start(node, NULL, NULL, "", NULL, false);
 }

@@ -8,7 +8,7 @@
 #include <sys/queue.h>
 
 #include "porcupined/node/confined_search.h"
-#include "porcupined/protocol/imap/extract.h"
+#include "porcupined/protocol/imap/search/extract.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 

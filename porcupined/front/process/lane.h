@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_FRONT_PROCESS_LANE_H
 #define PORCUPINED_FRONT_PROCESS_LANE_H
 
-#include "porcupined/front/link/queue.h"
+#include "porcupined/link/queue.h"
 
 /* It belongs to the thread that reads it. Zeroed but for fd, it is empty. */
 struct lane_input {

@@ -3,7 +3,7 @@
 #include "porcupined/front/inbound/body_log.h"
 #include "porcupined/front/process/backend.h"
 #include "porcupined/front/process/lane.h"
-#include "porcupined/node/trace/event.h"
+#include "porcupined/front/process/service.h"
 #include "tools/lib/keel/log_sink.h"
 
 static _Thread_local uint64_t last_event;            /* its outbox_position() */
@@ -56,7 +56,7 @@ void core_log_open(void)
 	keel_log_to_sink(line_send);
 }
 
-bool trace_is_on(const struct trace *trace)
+bool core_trace_is_on(void)
 {
 	return core_shared->is_tracing;
 }
@@ -71,7 +71,7 @@ static void event_encode(struct keel_buffer *out, struct trace_event event)
 #undef X
 }
 
-void trace_event(struct trace *trace, const struct trace_event *event)
+void core_trace_event(const struct trace_event *event)
 {
 	struct keel_buffer request = { 0 };
 
@@ -85,7 +85,7 @@ void trace_event(struct trace *trace, const struct trace_event *event)
 	last_event = outbox_position();
 }
 
-void trace_settle(void)
+void core_trace_settle(void)
 {
 	if (last_event && core_shared->requests < last_event)
 		core_ask(LINK_BARRIER, &(struct keel_buffer){ 0 }, NULL);

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/front/link/table.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/front/process/core.h"
+#include "porcupined/link/table.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define LOGIN_FIXED_SIZE 256 /* of a request, besides the credentials */

@@ -16,18 +16,19 @@
 #include "porcupined/front/access/pop3_server.h"
 #include "porcupined/front/delivery/script_cache.h"
 #include "porcupined/front/inbound/smtp_server.h"
-#include "porcupined/front/link/rules.h"
-#include "porcupined/front/net/loop.h"
-#include "porcupined/front/outbound/session/dialogue.h"
-#include "porcupined/front/outbound/session/download.h"
-#include "porcupined/front/outbound/session/trust.h"
+#include "porcupined/front/net/clients.h"
+#include "porcupined/front/outbound/dialogue.h"
+#include "porcupined/front/outbound/download.h"
+#include "porcupined/front/outbound/trust.h"
 #include "porcupined/front/process/core.h"
 #include "porcupined/front/process/extraction.h"
 #include "porcupined/front/process/remote_key.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/front/process/start.h"
 #include "porcupined/front/process/task.h"
 #include "porcupined/front/web/http.h"
 #include "porcupined/front/web/web.h"
+#include "porcupined/link/rules.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
@@ -73,13 +74,6 @@ static void require(int ret, const char *what)
 {
 	if (ret)
 		core_abandon(what, ret);
-}
-
-/* The last loop has ended. */
-void keel_service_stopped(struct keel_service *service)
-{
-	core_tick();
-	_exit(0);
 }
 
 /* The rules of the first call bring their settings, which the loops need. */
@@ -145,6 +139,20 @@ static void beat_tick(evutil_socket_t fd, short what, void *arg)
 	core_shared->beat++;
 }
 
+static void loops_stopped(struct keel_service *service)
+{
+	core_tick();
+	_exit(0);
+}
+
+static const struct loop_ops clients_ops = {
+	.init = clients_init,
+	.exit = clients_exit,
+	.tick = clients_tick,
+	.drain = clients_drain,
+	.stopped = loops_stopped,
+};
+
 static void workers_start(long cores)
 {
 	const size_t workers = keel_worker_pool_size(first_settings.workers, cores);
@@ -203,12 +211,12 @@ static void threads_start(long cores, size_t lingering)
 	for (; node.n_loops < loops; node.n_loops++, node.loops_running++) {
 		struct loop **loop = &node.loops[node.n_loops];
 
-		require(loop_new(&node, (unsigned)node.n_loops, node.rules, loop), "cannot start a loop");
+		require(loop_new(&node, (unsigned)node.n_loops, &clients_ops, loop), "cannot start a loop");
 		/* A message's ID has the number of its loop. */
 		(*loop)->index += front * loops;
 		/* The front before this one may have given out IDs in the same second. */
 		require(getentropy(&(*loop)->serial, sizeof((*loop)->serial)) ? -errno : 0, "cannot start a loop");
-		linger_limit((*loop)->linger, lingering / loops);
+		linger_limit((*loop)->clients->linger, lingering / loops);
 		if (core_loop_lanes())
 			lane_start(*loop);
 		require(loop_start(*loop), "cannot start a loop");
@@ -265,7 +273,7 @@ static void arrival_run(struct pacer_step *step)
 	else
 		connection_new(arrival->loop, &arrival->connection);
 	/* It is still here if there was no memory for the connection. */
-	capacity_put(NULL, &arrival->connection.slot);
+	core_capacity_put(&arrival->connection.slot);
 }
 
 static void arrival_submit(struct keel_post *post)
@@ -273,7 +281,7 @@ static void arrival_submit(struct keel_post *post)
 	struct arrival *arrival = KEEL_CONTAINER_OF(post, struct arrival, post);
 
 	arrival->step.run = arrival_run;
-	pacer_submit(&arrival->loop->pacer, PACER_ARRIVAL, &arrival->step);
+	pacer_submit(&arrival->loop->clients->pacer, PACER_ARRIVAL, &arrival->step);
 }
 
 static const struct connection_kind *kind_find(const char *name)
@@ -297,13 +305,13 @@ static void connection_receive(struct codec *payload, int fd)
 	struct capacity_slot unused = { 0 };
 	const char *name = NULL;
 
-	core_slot_receive(payload, &loop->sessions, arrival ? &arrival->connection.slot : &unused);
+	core_slot_receive(payload, &loop->clients->sessions, arrival ? &arrival->connection.slot : &unused);
 	codec_text(payload, &name);
 	if (!arrival) {
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot accept a connection", "listener", name, "why",
 				 strerror(fd < 0 ? EMFILE : ENOMEM), NULL);
 		keel_close_at(&fd);
-		capacity_put(NULL, &unused);
+		core_capacity_put(&unused);
 		arrival_uncount();
 		return;
 	}

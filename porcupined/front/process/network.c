@@ -4,18 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/front/inbound/milter/filter_socket.h"
-#include "porcupined/front/outbound/session/trust.h"
+#include "porcupined/front/outbound/trust.h"
 #include "porcupined/front/process/core.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/node/callout.h"
-#include "porcupined/node/dns/resolver.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ANSWERS_MAX 64 /* names or addresses that are passed on */
-
-struct resolver {
-	struct keel_post_box *box;
-};
 
 struct question {
 	struct core_job job;
@@ -32,19 +27,6 @@ struct remote_callout {
 };
 
 /* ---- DNS ---- */
-
-int resolver_new(struct event_base *base, char *const *servers, struct resolver **out)
-{
-	*out = calloc(1, sizeof(**out));
-	return *out ? keel_post_box_new(base, &(*out)->box) : -ENOMEM;
-}
-
-void resolver_free(struct resolver **resolver)
-{
-	if (*resolver)
-		keel_post_box_free(&(*resolver)->box);
-	free(keel_take(*resolver));
-}
 
 static void names_report(const struct question *question)
 {
@@ -96,12 +78,12 @@ static void question_finish(struct core_job *job, int64_t result, struct codec *
 	question_report(question);
 }
 
-static void question_ask(struct resolver *resolver, enum link_request kind, struct keel_buffer *request,
+static void question_ask(struct keel_post_box *box, enum link_request kind, struct keel_buffer *request,
 			 struct question model)
 {
 	struct question *question = malloc(sizeof(*question));
 
-	model.job = (struct core_job){ resolver->box, question_finish };
+	model.job = (struct core_job){ box, question_finish };
 	model.result = -EAGAIN;
 	if (question) {
 		*question = model;
@@ -113,40 +95,39 @@ static void question_ask(struct resolver *resolver, enum link_request kind, stru
 	question_report(&model);
 }
 
-void resolver_records(struct resolver *resolver, const char *type, const char *name, resolver_texts_fn done, void *arg)
+void core_dns_records(struct keel_post_box *box, const char *type, const char *name, resolver_texts_fn done, void *arg)
 {
 	struct keel_buffer request = { 0 };
 	struct codec c = codec_writer(&request);
 
 	codec_text(&c, &type);
 	codec_text(&c, &name);
-	question_ask(resolver, LINK_DNS_RECORDS, &request, (struct question){ .texts_done = done, .arg = arg });
+	question_ask(box, LINK_DNS_RECORDS, &request, (struct question){ .texts_done = done, .arg = arg });
 }
 
-void resolver_names(struct resolver *resolver, const struct resolver_address *address, resolver_names_fn done,
+void core_dns_names(struct keel_post_box *box, const struct resolver_address *address, resolver_names_fn done,
 		    void *arg)
 {
 	struct keel_buffer request = { 0 };
 
 	keel_buffer_append(&request, address, sizeof(*address));
-	question_ask(resolver, LINK_DNS_NAMES, &request, (struct question){ .names_done = done, .arg = arg });
+	question_ask(box, LINK_DNS_NAMES, &request, (struct question){ .names_done = done, .arg = arg });
 }
 
-void resolver_addresses(struct resolver *resolver, enum resolver_source source, const char *name, unsigned port,
-			resolver_addresses_fn done, void *arg)
+void core_dns_addresses(struct keel_post_box *box, const char *name, unsigned port, resolver_addresses_fn done,
+			void *arg)
 {
 	struct keel_buffer request = { 0 };
 	struct codec c = codec_writer(&request);
 
-	keel_assert(source == RESOLVER_HOSTS);
 	codec_text(&c, &name);
 	codec_number(&c, port, UINT16_MAX);
-	question_ask(resolver, LINK_DNS_ADDRESSES, &request, (struct question){ .addresses_done = done, .arg = arg });
+	question_ask(box, LINK_DNS_ADDRESSES, &request, (struct question){ .addresses_done = done, .arg = arg });
 }
 
 /* ---- milters and next hops ---- */
 
-int filter_socket_open(const struct sockaddr *address, socklen_t len)
+int core_milter_open(const struct sockaddr *address, socklen_t len)
 {
 	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
 	struct keel_buffer request = { 0 };

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/front/link/reader.h"
 #include "porcupined/front/process/backend.h"
+#include "porcupined/link/reader.h"
 #include "tools/lib/keel/cleanup.h"
 
 typedef int read_finish_fn(struct mail_read *request, int64_t result, struct keel_buffer *reply);

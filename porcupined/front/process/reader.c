@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/front/link/reader.h"
+#include "porcupined/link/reader.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -2,8 +2,9 @@
 /* The limits that hold for the whole node or cluster, which the core counts. */
 #include <errno.h>
 
-#include "porcupined/front/net/capacity.h"
 #include "porcupined/front/process/core.h"
+#include "porcupined/front/process/service.h"
+#include "porcupined/net/capacity.h"
 #include "porcupined/node/tally.h"
 #include "tools/lib/keel/assert.h"
 
@@ -73,8 +74,7 @@ static void admission_end(struct core_call *call, int64_t result, struct codec *
 	admission->is_done = true;
 }
 
-enum capacity_verdict capacity_get(struct capacity *capacity, struct capacity_slot *slot,
-				   const struct capacity_request *request)
+enum capacity_verdict core_capacity_get(struct capacity_slot *slot, const struct capacity_request *request)
 {
 	struct admission_call admission = { .call.done = admission_end, .slot = slot };
 	struct capacity_request copy = *request;
@@ -94,8 +94,7 @@ enum capacity_verdict capacity_get(struct capacity *capacity, struct capacity_sl
 	return admission.verdict;
 }
 
-enum capacity_verdict capacity_move(struct capacity *capacity, struct capacity_slot *slot,
-				    const struct in6_addr *client, uint64_t client_max, uint64_t now)
+enum capacity_verdict core_capacity_move(struct capacity_slot *slot, const struct in6_addr *client, uint64_t client_max)
 {
 	struct keel_buffer request = slot_request(slot->number);
 	int64_t result;
@@ -119,7 +118,7 @@ static bool slot_leave(struct capacity_slot *slot)
 	return was_held;
 }
 
-void capacity_put(struct capacity *capacity, struct capacity_slot *slot)
+void core_capacity_put(struct capacity_slot *slot)
 {
 	struct keel_buffer request;
 
@@ -131,14 +130,14 @@ void capacity_put(struct capacity *capacity, struct capacity_slot *slot)
 		core_abandon("cannot end a session", -ENOMEM);
 }
 
-void capacity_renew(struct capacity *capacity, struct capacity_slot *slot, uint64_t now)
+void core_capacity_renew(struct capacity_slot *slot)
 {
 	struct keel_buffer request = slot_request(slot->number);
 
 	core_send_later(LINK_SESSION_RENEW, &request);
 }
 
-size_t capacity_client_sessions(struct capacity *capacity, const struct in6_addr *client)
+size_t core_capacity_client_sessions(const struct in6_addr *client)
 {
 	struct keel_buffer request = { 0 };
 	int64_t result;
@@ -169,12 +168,12 @@ void core_victim_receive(struct codec *payload)
 		return;
 	/* A client that still waits for its loop asks for admission anew. */
 	if ((*place)->state == SLOT_ARRIVING)
-		capacity_put(NULL, *place);
+		core_capacity_put(*place);
 	else if ((*place)->state == SLOT_HELD)
 		victim_evict(*place);
 }
 
-struct capacity_slot *capacity_victim_take(struct capacity *capacity, struct capacity_owner *owner)
+struct capacity_slot *core_capacity_victim_take(struct capacity_owner *owner)
 {
 	struct capacity_slot *slot = LIST_FIRST(&owner->victims);
 
@@ -187,11 +186,10 @@ struct capacity_slot *capacity_victim_take(struct capacity *capacity, struct cap
 	return slot;
 }
 
-static int64_t tally_ask(enum tally_kind kind, enum link_tally_op op, uint64_t key, uint64_t amount, uint64_t depth)
+static int64_t tally_ask(enum link_tally_op op, uint64_t key, uint64_t amount, uint64_t depth)
 {
 	struct keel_buffer request = { 0 };
 
-	keel_assert(kind == TALLY_SENDING);
 	keel_buffer_le32(&request, op);
 	keel_buffer_le64(&request, key);
 	keel_buffer_le64(&request, amount);
@@ -199,24 +197,24 @@ static int64_t tally_ask(enum tally_kind kind, enum link_tally_op op, uint64_t k
 	return core_ask(LINK_TALLY, &request, NULL);
 }
 
-uint64_t tally_level(struct tally *tally, enum tally_kind kind, uint64_t key, uint64_t now)
+uint64_t core_tally_level(uint64_t key)
 {
-	const int64_t level = tally_ask(kind, LINK_TALLY_LEVEL, key, 0, 0);
+	const int64_t level = tally_ask(LINK_TALLY_LEVEL, key, 0, 0);
 
 	return level < 0 ? TALLY_LEVEL_MAX : (uint64_t)level;
 }
 
-bool tally_take(struct tally *tally, enum tally_kind kind, uint64_t key, uint64_t cost, uint64_t depth, uint64_t now)
+bool core_tally_take(uint64_t key, uint64_t cost, uint64_t depth)
 {
-	return tally_ask(kind, LINK_TALLY_TAKE, key, cost, depth) > 0;
+	return tally_ask(LINK_TALLY_TAKE, key, cost, depth) > 0;
 }
 
-void tally_add(struct tally *tally, enum tally_kind kind, uint64_t key, int64_t amount, uint64_t now)
+void core_tally_add(uint64_t key, int64_t amount)
 {
-	tally_ask(kind, LINK_TALLY_ADD, key, (uint64_t)amount, 0);
+	tally_ask(LINK_TALLY_ADD, key, (uint64_t)amount, 0);
 }
 
-void tally_flush(struct tally *tally)
+void core_tally_flush(void)
 {
-	tally_ask(TALLY_SENDING, LINK_TALLY_FLUSH, 0, 0, 0);
+	tally_ask(LINK_TALLY_FLUSH, 0, 0, 0);
 }

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/front/delivery/job.h"
 #include "porcupined/front/delivery/list/list.h"
 #include "porcupined/front/delivery/notice_post.h"
-#include "porcupined/front/outbound/session/digest.h"
-#include "porcupined/mail/cluster_clock.h"
+#include "porcupined/front/outbound/digest.h"
 #include "porcupined/node/confined_task.h"
 #include "porcupined/node/node.h"
 #include "porcupined/node/token_screen.h"
@@ -23,13 +23,6 @@ struct running_task {
 	size_t len;
 	uint8_t request[];
 };
-
-static _Thread_local struct clock_reading task_clock;
-
-struct clock_reading cluster_clock_read(void)
-{
-	return task_clock;
-}
 
 static int job_perform(struct job *job)
 {
@@ -51,7 +44,6 @@ static void job_answer(const struct running_task *task, struct codec *request, s
 	int ret;
 
 	link_code_job(request, &described);
-	task_clock = described.clock;
 	ret = job_perform(&described.job);
 	codec_error(reply, &ret);
 	codec_bool(reply, &described.job.is_refused);

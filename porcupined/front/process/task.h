@@ -3,8 +3,8 @@
 #ifndef PORCUPINED_FRONT_PROCESS_TASK_H
 #define PORCUPINED_FRONT_PROCESS_TASK_H
 
-#include "porcupined/front/link/task.h"
 #include "porcupined/front/process/core.h"
+#include "porcupined/link/task.h"
 
 /* Handles LINK_TASK. */
 void core_task_receive(struct node *node, struct codec *payload);

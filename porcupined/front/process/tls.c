@@ -15,11 +15,6 @@
 #define CHAINS_MAX 32
 #define OFFERS_MAX 8
 
-struct tls {
-	_Atomic unsigned references;
-	SSL_CTX *context;
-};
-
 /* Parsing a certificate costs more than a handshake. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct cached_chain {
@@ -157,26 +152,4 @@ struct tls *core_tls_new(void)
 	}
 	SSL_CTX_set_cert_cb(tls->context, session_certify, NULL);
 	return tls;
-}
-
-struct tls *tls_get(struct tls *tls)
-{
-	if (tls)
-		tls->references++;
-	return tls;
-}
-
-void tls_free(struct tls **at)
-{
-	struct tls *tls = keel_take(*at);
-
-	if (!tls || --tls->references)
-		return;
-	SSL_CTX_free(tls->context);
-	free(tls);
-}
-
-SSL *tls_session(struct tls *tls, int fd)
-{
-	return tls_server_session_new(tls->context, fd);
 }

@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "porcupined/front/link/table.h"
 #include "porcupined/front/process/backend.h"
+#include "porcupined/link/table.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* Comes before the lock of a watch. */

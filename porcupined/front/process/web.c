@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "porcupined/front/process/core.h"
-#include "porcupined/front/web/dashboard/history.h"
 #include "porcupined/front/web/remote.h"
+#include "porcupined/link/history.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* For a request without a payload. The reply replaces *text. */

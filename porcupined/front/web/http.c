@@ -8,10 +8,10 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "porcupined/front/link/web.h"
 #include "porcupined/front/net/proxy.h"
 #include "porcupined/front/web/forwarded.h"
 #include "porcupined/front/web/inlet.h"
+#include "porcupined/link/web.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/assert.h"

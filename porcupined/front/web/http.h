@@ -5,7 +5,8 @@
 
 #include <event2/http.h>
 
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/connection.h"
+#include "porcupined/net/loop.h"
 #include "porcupined/node/origin.h"
 
 #define HTTP_IDLE_SECONDS 30

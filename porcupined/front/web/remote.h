@@ -6,8 +6,8 @@
 #ifndef PORCUPINED_FRONT_WEB_REMOTE_H
 #define PORCUPINED_FRONT_WEB_REMOTE_H
 
-#include "porcupined/front/link/web.h"
 #include "porcupined/front/net/connection.h"
+#include "porcupined/link/web.h"
 
 struct history;
 

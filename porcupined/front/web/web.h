@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_FRONT_WEB_WEB_H
 #define PORCUPINED_FRONT_WEB_WEB_H
 
-#include "porcupined/front/net/loop.h"
+#include "porcupined/net/loop.h"
 
 /* Then http_connection_add() may follow. Returns 0 or -errno. */
 int web_front_start(struct loop *loop, bool is_portal);

@@ -6,9 +6,9 @@
 #include <sys/param.h>
 
 #include "porcupined/admin/verb.h"
-#include "porcupined/daemon/discovery.h"
-#include "porcupined/daemon/domain/domain_check.h"
-#include "porcupined/daemon/domain/domain_state.h"
+#include "porcupined/discovery/discovery.h"
+#include "porcupined/discovery/domain_check.h"
+#include "porcupined/discovery/domain_state.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "tools/lib/keel/cleanup.h"
 

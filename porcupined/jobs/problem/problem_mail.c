@@ -6,10 +6,10 @@
 
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/verb.h"
-#include "porcupined/front/delivery/notice.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/node/problem/text.h"
+#include "porcupined/notice/notice.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define LIST_KEY "problems/list"

@@ -9,11 +9,11 @@
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/settings.h"
-#include "porcupined/front/outbound/resolver_watch.h"
-#include "porcupined/jobs/scheduler.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/scheduler.h"
 #include "porcupined/node/tls.h"
+#include "porcupined/queue/resolver_watch.h"
 #include "porcupined/store/upkeep/repair.h"
 #include "tools/lib/keel/cleanup.h"
 

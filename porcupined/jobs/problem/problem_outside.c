@@ -7,9 +7,9 @@
 #include <sys/param.h>
 #include <time.h>
 
-#include "porcupined/front/delivery/notice.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/node/problem/text.h"
+#include "porcupined/notice/notice.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define TIMEOUT_SECONDS 30L

@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "porcupined/cluster/admin/cluster.h"
-#include "porcupined/cluster/member/settings.h"
+#include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/jobs/problem/problem_node.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/problem/cluster.h"

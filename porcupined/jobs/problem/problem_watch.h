@@ -3,9 +3,9 @@
 #ifndef PORCUPINED_JOBS_PROBLEM_PROBLEM_WATCH_H
 #define PORCUPINED_JOBS_PROBLEM_PROBLEM_WATCH_H
 
-#include "porcupined/jobs/scheduler.h"
 #include "porcupined/node/node.h"
 #include "porcupined/node/problem/list.h"
+#include "porcupined/node/scheduler.h"
 
 extern const struct job_type problem_watch_job, problem_mail_job, problem_outside_job, problem_domain_job;
 

@@ -3,8 +3,8 @@
 #ifndef PORCUPINED_KEYS_ACME_ACME_H
 #define PORCUPINED_KEYS_ACME_ACME_H
 
-#include "porcupined/admin/admin.h"
-#include "porcupined/jobs/scheduler.h"
+#include "porcupined/node/node.h"
+#include "porcupined/node/scheduler.h"
 
 struct acme;
 
@@ -42,7 +42,5 @@ enum acme_use acme_name_use(struct acme *acme, const char *name);
 json_t *acme_issuer(struct acme *acme);
 
 extern const struct job_type acme_copy_job, acme_order_job;
-extern const struct admin_verb acme_verbs[];
-extern const size_t acme_verbs_n;
 
 #endif

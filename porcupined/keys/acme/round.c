@@ -59,7 +59,7 @@ static bool run_is_cancelled(const struct run *run)
 		return true;
 	if (run->round->step)
 		job_progress(run->round->step, run->orders, 0);
-	return admin && admin->progress(run->orders, 0, admin->arg);
+	return admin && run->round->progress(admin, run->orders);
 }
 
 static bool run_tick(void *arg)

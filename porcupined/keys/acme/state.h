@@ -60,10 +60,11 @@ struct acme_round {
 	struct acme *acme;
 	struct acme_lease lease;
 	const struct admin *admin; /* of a command, which repeats failed orders at once; else NULL */
-	struct job_step *step;     /* of the job; else NULL */
-	const char *forced;        /* the only name to order, with a new key; or NULL */
-	bool new_account;          /* the account gets another key */
-	uint64_t checked;          /* mail_now() of its last check of all renewal information */
+	bool (*progress)(const struct admin *admin, uint64_t orders); /* with admin; returns true to cancel */
+	struct job_step *step;                                        /* of the job; else NULL */
+	const char *forced; /* the only name to order, with a new key; or NULL */
+	bool new_account;   /* the account gets another key */
+	uint64_t checked;   /* mail_now() of its last check of all renewal information */
 };
 
 /* Whether, by this node's copy, there is anything to order, check or remove. */

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/list/state.h"
 #include "porcupined/message/message.h"
 #include "porcupined/mail/queue/queue.h"
@@ -13,13 +12,13 @@
 
 #define MESSAGE_ID_MAX 255 /* bytes, for the trace */
 
-int list_held_list(const struct list_state *state, uint64_t now, struct keel_buffer *messages)
+int list_held_list(const struct list_state *state, uint64_t now, struct clock_reading clock,
+		   struct keel_buffer *messages)
 {
 	struct mail_list list = { .kind = MAIL_LIST_MESSAGES,
 				  .account = &state->account,
 				  .mailbox = state->account.id };
 	struct mail_submit expunge = { .command = MAIL_EXPUNGE, .account = &state->account };
-	const struct clock_reading clock = cluster_clock_read();
 
 	if (mail_list(state->mail, &list) != MAIL_DONE)
 		return list.call.error;
@@ -56,10 +55,11 @@ int list_held_read(const struct list_state *state, struct list_held *held, size_
 	return read.call.error;
 }
 
-int list_held_find(const struct list_state *state, const char *id, uint64_t now, struct list_held *out)
+int list_held_find(const struct list_state *state, const char *id, uint64_t now, struct clock_reading clock,
+		   struct list_held *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer messages = { 0 };
-	int ret = list_held_list(state, now, &messages);
+	int ret = list_held_list(state, now, clock, &messages);
 
 	for (size_t at = messages.len; at && (!ret || ret == -ENOENT); at -= sizeof(out->message)) {
 		memcpy(&out->message, messages.data + at - sizeof(out->message), sizeof(out->message));

@@ -4,6 +4,7 @@
 #define PORCUPINED_MAIL_LIST_STATE_H
 
 #include "porcupined/filter/list/message.h"
+#include "porcupined/mail/clock_reading.h"
 #include "porcupined/mail/mail.h"
 
 #define LIST_SETTINGS_KEY "list/settings"
@@ -88,11 +89,13 @@ struct list_held {
 };
 
 /* Expunges the expired messages, and appends a struct store_message for each other one, oldest first. */
-int list_held_list(const struct list_state *state, uint64_t now, struct keel_buffer *messages);
+int list_held_list(const struct list_state *state, uint64_t now, struct clock_reading clock,
+		   struct keel_buffer *messages);
 /* Completes held from its message, and appends at least the first max bytes of its text. Errors: -ENOENT. */
 int list_held_read(const struct list_state *state, struct list_held *held, size_t max, struct keel_buffer *text);
 /* Errors: -ENOENT. */
-int list_held_find(const struct list_state *state, const char *id, uint64_t now, struct list_held *out);
+int list_held_find(const struct list_state *state, const char *id, uint64_t now, struct clock_reading clock,
+		   struct list_held *out);
 /* Adds a held message to a MAIL_UPDATE of the list, and submits it. */
 int list_held_add(const struct list_state *state, const struct list_held *held, struct message_text text,
 		  struct mail_submit *update);

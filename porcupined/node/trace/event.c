@@ -46,11 +46,6 @@ void trace_event(struct trace *trace, const struct trace_event *event)
 	trace_append(trace, stream, record, trace_record_format(record, keel_clock_us(CLOCK_REALTIME), event));
 }
 
-void trace_settle(void)
-{
-	/* Only a front defers its events. */
-}
-
 void trace_login(struct trace *trace, const struct trace_event *event)
 {
 	char record[TRACE_RECORD_MAX];

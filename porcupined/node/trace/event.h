@@ -5,6 +5,8 @@
 
 #include <stdbool.h>
 
+#define TRACE_ID_SIZE 24 /* of the ID that an arriving message gets */
+
 struct trace;
 
 /* X(member and JSON key, log key, whether a query compares it), in the order of a record's columns. New ones go last. */
@@ -32,8 +34,6 @@ struct trace_event {
 bool trace_is_on(const struct trace *trace);
 /* Logs the event as "mail KIND", and records it unless 'trace' is NULL. Any thread. */
 void trace_event(struct trace *trace, const struct trace_event *event);
-/* Returns when the events of this thread are written, so that a client's reply never comes before them. */
-void trace_settle(void);
 /* Records a login that has not succeeded, among the refusals. The caller logs it. Any thread. */
 void trace_login(struct trace *trace, const struct trace_event *event);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The verbs: what each needs, and where it runs. */
+#include "porcupined/protocol/imap/fetch/download.h"
 #include "porcupined/protocol/imap/session.h"
-#include "porcupined/protocol/imap/download.h"
 
 #define EARLY IMAP_STATE_EARLY
 #define IN IMAP_STATE_IN

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "porcupined/protocol/imap/rights.h"
+#include "porcupined/protocol/imap/mailbox/rights.h"
 #include "porcupined/protocol/imap/session.h"
 
 /* RFC 3501 2.3.2. \Recent is not stored: see recent.c. */

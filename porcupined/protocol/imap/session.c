@@ -2,7 +2,7 @@
 /* Octets to commands: lines, and the literals in them. */
 #include <errno.h>
 
-#include "porcupined/protocol/imap/download.h"
+#include "porcupined/protocol/imap/fetch/download.h"
 #include "porcupined/protocol/imap/session.h"
 #include "tools/lib/keel/credential.h"
 

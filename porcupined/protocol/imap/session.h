@@ -4,9 +4,9 @@
 #define PORCUPINED_PROTOCOL_IMAP_SESSION_H
 
 #include "porcupined/protocol/imap/imap.h"
+#include "porcupined/protocol/imap/mailbox/sharing.h"
 #include "porcupined/protocol/imap/parse.h"
-#include "porcupined/protocol/imap/sharing.h"
-#include "porcupined/protocol/imap/view.h"
+#include "porcupined/protocol/imap/selected/view.h"
 
 #define IMAP_TAG_MAX 64            /* octets */
 #define IMAP_LINE_EARLY (8u << 10) /* octets of a command with its literals, before the login */

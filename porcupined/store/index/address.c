@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/mail/value/alias_digest.h"
 #include "porcupined/store/index/link.h"
 #include "porcupined/store/index/query_index.h"
 #include "tools/lib/keel/cleanup.h"
@@ -146,17 +147,6 @@ static int alias_targets_append(const uint8_t *payload, size_t len, char separat
 		at += 2u + n;
 	}
 	return out->failed;
-}
-
-uint64_t store_alias_digest(const char *targets)
-{
-	uint8_t digest[SHA256_DIGEST_LENGTH];
-	uint64_t first = 0;
-
-	SHA256((const uint8_t *)targets, strlen(targets), digest);
-	for (size_t i = 0; i < sizeof(first); i++)
-		first = first << 8 | digest[i];
-	return first | 1;
 }
 
 int alias_guard(struct index *ix, MDB_txn *txn, struct record_text name, uint64_t digest)

@@ -3,8 +3,8 @@
  * mime_parts FILE...: the parts of each message, a line each: "part INDEX PARENT KIND HEADER BODY END LINES"; then "structure BODYSTRUCTURE" and
  * "envelope ENVELOPE". The messages are fed in pieces of many sizes.
  */
-#include "porcupined/protocol/imap/bodystructure.h"
-#include "porcupined/protocol/imap/envelope.h"
+#include "porcupined/protocol/imap/content/bodystructure.h"
+#include "porcupined/protocol/imap/content/envelope.h"
 
 #include <err.h>
 #include <stdio.h>

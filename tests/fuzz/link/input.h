@@ -6,7 +6,7 @@
 #ifndef TESTS_FUZZ_LINK_INPUT_H
 #define TESTS_FUZZ_LINK_INPUT_H
 
-#include "porcupined/front/link/link.h"
+#include "porcupined/link/link.h"
 
 #define INPUT_IS_BARE 0x80 /* in the first byte: the front does not log in */
 #define PASSWORD "correct-horse"

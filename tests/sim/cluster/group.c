@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The replicas of a node come and go by the rules of porcupined/cluster/member/group.c, split.c and lead.c. */
+/* The replicas of a node come and go by the rules of porcupined/cluster/member/replica/group.c, split.c and lead.c. */
 #include "tests/sim/cluster/world.h"
 
 #define HEARTBEATS_PER_ELECTION 8

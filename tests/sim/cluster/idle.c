@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Groups without heartbeats, by the rules of porcupined/cluster/member/idle.c. */
+/* Groups without heartbeats, by the rules of porcupined/cluster/member/replica/idle.c. */
 #include "tests/sim/cluster/world.h"
 
 #define IDLE_AFTER_MS 1000

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The root group's machine, and its leader's plans, as in porcupined/cluster/member/root.c. */
+/* The root group's machine, and its leader's plans, as in porcupined/cluster/member/membership/root.c. */
 #include "tests/sim/cluster/world.h"
 
 #define PLAN_NODES_PER_MS 2

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Reports and status frames, as in porcupined/cluster/member/report.c and status.c. */
+/* Reports and status frames, as in porcupined/cluster/member/peer/report.c and status.c. */
 #include "tests/sim/cluster/world.h"
 #include "tools/lib/keel/cursor.h"
 

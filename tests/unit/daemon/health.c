@@ -7,10 +7,10 @@
 
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/daemon/fronts/fronts.h"
-#include "porcupined/daemon/milter_watch.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/net/loop.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/store/progress.h"
 #include "tests/unit/keel/suite.h"

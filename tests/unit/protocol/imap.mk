@@ -3,7 +3,7 @@ $(eval $(call unit,imap_string,tests/unit/protocol/imap/string.c porcupined/prot
 imap_unit = $(eval $(call unit,imap_$(1),tests/unit/protocol/imap/$(1).c $(IMAP_SHOWN) $(MESSAGE_STRUCTURE) $(patsubst %,tools/lib/keel/%.c,buffer cursor),,))
 $(call imap_unit,envelope)
 $(call imap_unit,section)
-$(eval $(call unit,imap_order,tests/unit/protocol/imap/order.c porcupined/protocol/imap/order.c tools/lib/keel/buffer.c,,))
+$(eval $(call unit,imap_order,tests/unit/protocol/imap/order.c porcupined/protocol/imap/search/order.c tools/lib/keel/buffer.c,,))
 
 # whole sessions, with an account in memory
 IMAP_ACCOUNT := $(patsubst %,tests/unit/protocol/imap/%.c,account backend) $(IMAP) $(IMAP_KEEL) $(MESSAGE)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "porcupined/mail/value/account_ref.h"
+#include "porcupined/mail/value/alias_digest.h"
 #include "tests/unit/store/fixture.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"

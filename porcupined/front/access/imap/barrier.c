@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 #include "porcupined/mail/mail.h"
-#include "porcupined/protocol/imap/immutable.h"
+#include "porcupined/protocol/imap/fetch/immutable.h"
 #include "tools/lib/keel/container.h"
 
 #define FRESH_MS 1000 /* after the start of a barrier, for which a node that is cut off still serves immutable data */

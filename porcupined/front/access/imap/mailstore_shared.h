@@ -4,7 +4,7 @@
 #define PORCUPINED_FRONT_ACCESS_IMAP_MAILSTORE_SHARED_H
 
 #include "porcupined/front/access/imap/mailstore.h"
-#include "porcupined/protocol/imap/sharing.h"
+#include "porcupined/protocol/imap/mailbox/sharing.h"
 
 /* mailstore_shared.c */
 extern const struct imap_sharing mailstore_sharing;

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "porcupined/mail/value/owner.h"
 #include "porcupined/front/delivery/header_keys.h"
-#include "porcupined/front/net/loop.h"
-#include "porcupined/node/trace/event.h"
+#include "porcupined/front/net/clients.h"
+#include "porcupined/front/process/service.h"
+#include "porcupined/mail/value/owner.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
@@ -170,7 +170,7 @@ static void removal_trace(const struct removal *removal, const struct connection
 		keel_buffer_printf(&reason, "%zu further messages ", removal->unnamed);
 		removal_describe(removal, &reason);
 		event.reason = keel_buffer_text(&reason);
-		trace_event(c->loop->node->trace, &event);
+		core_trace_event(&event);
 		keel_buffer_clear(&reason);
 	}
 	removal_describe(removal, &reason);
@@ -181,16 +181,16 @@ static void removal_trace(const struct removal *removal, const struct connection
 		event.sender = rows[i].sender;
 		event.message_id = rows[i].message_id;
 		event.header_from = rows[i].header_from;
-		trace_event(c->loop->node->trace, &event);
+		core_trace_event(&event);
 	}
-	trace_settle();
+	core_trace_settle();
 }
 
 /* ---- the command ---- */
 
 static bool request_is_traced(const struct connection *c, const struct mail_submit *request)
 {
-	if (!c->rules->settings.trace_expunges || !trace_is_on(c->loop->node->trace))
+	if (!c->rules->settings.trace_expunges || !core_trace_is_on())
 		return false;
 	switch (request->command) {
 	case MAIL_EXPUNGE:

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"

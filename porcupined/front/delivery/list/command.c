@@ -119,7 +119,7 @@ static int member_leave(struct task *task)
 static int verdict_apply(struct task *task, bool approve)
 {
 	struct list_held held;
-	int ret = list_held_find(&task->state, task->request.id, task->now, &held);
+	int ret = list_held_find(&task->state, task->request.id, task->now, task->job->clock, &held);
 
 	if (!ret)
 		ret = list_held_decide(&task->state, &held, approve);
@@ -206,7 +206,7 @@ static int request_find(struct task *task)
 	int ret;
 
 	if (command == LIST_COMMAND_MODERATE)
-		return list_held_find(&task->state, task->request.id, task->now, &held);
+		return list_held_find(&task->state, task->request.id, task->now, task->job->clock, &held);
 	ret = token_row_read(task, command == LIST_COMMAND_CONFIRM_JOIN ? LIST_PENDING : LIST_MEMBER, &row);
 	if (ret)
 		return ret;

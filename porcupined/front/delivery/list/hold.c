@@ -91,7 +91,7 @@ int task_hold(struct task *task, enum list_reason reason)
 	if (!ret)
 		ret = task_count(task, &hold_order, "all");
 	if (ret >= 0)
-		ret = list_held_list(&task->state, task->now, &messages);
+		ret = list_held_list(&task->state, task->now, task->job->clock, &messages);
 	if (ret)
 		return ret;
 	displaced = room_make((void *)messages.data, messages.len / sizeof(held.message), rank, task->text.len);

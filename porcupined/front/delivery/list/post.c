@@ -4,14 +4,13 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "porcupined/mail/value/address.h"
-#include "porcupined/front/delivery/domain_charge.h"
 #include "porcupined/filter/dkim/dkim.h"
+#include "porcupined/front/delivery/domain_charge.h"
 #include "porcupined/front/delivery/list/task.h"
+#include "porcupined/front/process/service.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
-#include "porcupined/node/signing_state.h"
-#include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define BOUNCES_MAX 500 /* of unknown local members that one post counts: the command has a limit on records */
@@ -102,12 +101,12 @@ static void audience_report(struct task *task, const struct audience *audience)
 			missed_add(&missed, &rows[i].person, "one or more of its accounts are over quota");
 			continue;
 		}
-		trace_event(job->node->trace, &(struct trace_event){ .kind = "bounced",
-								     .id = job->entry.id,
-								     .sender = task->state.list.address,
-								     .recipient = audience->recipients[i].address,
-								     .message_id = job->entry.message_id,
-								     .reason = reason });
+		core_trace_event(&(struct trace_event){ .kind = "bounced",
+							.id = job->entry.id,
+							.sender = task->state.list.address,
+							.recipient = audience->recipients[i].address,
+							.message_id = job->entry.message_id,
+							.reason = reason });
 		missed_add(&missed, &rows[i].person, reason);
 	}
 	missed_announce(task, &missed);
@@ -126,14 +125,14 @@ static bool author_may_stay(const struct task *task)
 		return false;
 	/* Another list names its domain as the signer also if it has no key, and so has not checked From. */
 	return !dkim_domains_may_align(domain, task->state.list.domain) ||
-	       (signer && !strcmp(signer, domain) && keyring_may_sign(task->job->node->keyring, domain));
+	       (signer && !strcmp(signer, domain) && core_may_sign(domain));
 }
 
 /* A later server would break long lines, and the signature with them. */
 static int post_compose(const struct task *task, struct keel_buffer *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const bool signs = keyring_may_sign(task->job->node->keyring, task->state.list.domain);
+	const bool signs = core_may_sign(task->state.list.domain);
 	struct list list = task->state.list;
 	struct dkim_wrap wrap = { 0 };
 	int ret;
@@ -159,7 +158,7 @@ static int audience_charge(const struct task *task, const struct audience *audie
 
 		outside += at && strcasecmp(at + 1, list->domain) != 0;
 	}
-	return domain_admit_forwarded(task->job->node, task->job->rules, list->address, outside) ? 0 : -E2BIG;
+	return domain_admit_forwarded(task->job->rules, list->address, outside) ? 0 : -E2BIG;
 }
 
 int task_distribute(struct task *task)
@@ -257,7 +256,7 @@ int task_post(struct task *task)
 		return ret;
 	reason = list_post_decide(&task->state.list, &task->message, &standing);
 	if (!reason) {
-		list_held_list(&task->state, task->now, &held); /* for its expiry */
+		list_held_list(&task->state, task->now, task->job->clock, &held); /* for its expiry */
 		return task_distribute(task);
 	}
 	list_change_free(&task->change);

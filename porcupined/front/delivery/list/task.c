@@ -7,9 +7,9 @@
 #include <strings.h>
 
 #include "porcupined/front/delivery/list/list.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
-#include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -200,14 +200,14 @@ static void task_report(const struct task *task)
 		return;
 	}
 	keel_count(counters[task->result]);
-	trace_event(job->node->trace,
-		    &(struct trace_event){ .kind = kinds[task->result],
-					   .id = job->entry.id,
-					   .sender = *job->sender ? job->sender : "<>",
-					   .recipient = job->recipient,
-					   .mailbox = task->state.list.address,
-					   .message_id = job->entry.message_id,
-					   .reason = task->reason ? list_reasons[task->reason].text : task->event });
+	core_trace_event(
+		&(struct trace_event){ .kind = kinds[task->result],
+				       .id = job->entry.id,
+				       .sender = *job->sender ? job->sender : "<>",
+				       .recipient = job->recipient,
+				       .mailbox = task->state.list.address,
+				       .message_id = job->entry.message_id,
+				       .reason = task->reason ? list_reasons[task->reason].text : task->event });
 }
 
 int list_job_run(struct job *job)

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/inbound/milter/filter_call.h"
-#include "porcupined/front/inbound/milter/filter_socket.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -8,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "porcupined/front/process/service.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define BACKLOG_RETRY_MS 20
@@ -74,11 +74,11 @@ static int call_send_chunk(struct filter_call *call)
 {
 	const uint64_t left = call->body->size - call->offset;
 	const size_t n = left < MILTER_CHUNK_MAX ? (size_t)left : MILTER_CHUNK_MAX;
-	const int ret = n ? mail_body_read(call->body, call->offset, call->loop->input, n) : 0;
+	const int ret = n ? mail_body_read(call->body, call->offset, call->loop->clients->input, n) : 0;
 
 	call->offset += n;
 	if (!ret)
-		milter_session_body(&call->session, call->loop->input, n, &call->out);
+		milter_session_body(&call->session, call->loop->clients->input, n, &call->out);
 	return ret;
 }
 
@@ -134,7 +134,7 @@ static void call_run(struct filter_call *call)
 
 static const char *call_receive(struct filter_call *call)
 {
-	const ssize_t n = recv(call->fd, call->loop->input, LOOP_INPUT, 0);
+	const ssize_t n = recv(call->fd, call->loop->clients->input, LOOP_INPUT, 0);
 
 	if (n < 0)
 		return errno == EAGAIN || errno == EINTR ? NULL : strerror(errno);
@@ -143,7 +143,7 @@ static const char *call_receive(struct filter_call *call)
 	/* libmilter writes each edit on its own, and Nagle's algorithm would hold the next for a delayed ACK. */
 	if (call->socket->port)
 		setsockopt(call->fd, IPPROTO_TCP, TCP_QUICKACK, &(int){ 1 }, sizeof(int));
-	return keel_buffer_append(&call->in, call->loop->input, (size_t)n) ? "out of memory" : NULL;
+	return keel_buffer_append(&call->in, call->loop->clients->input, (size_t)n) ? "out of memory" : NULL;
 }
 
 static void call_ready(evutil_socket_t fd, short what, void *arg)
@@ -197,7 +197,7 @@ static void call_connect(evutil_socket_t fd, short what, void *arg)
 	const bool named = *call->socket->host;
 	const struct sockaddr *to = named ? &call->addresses[call->tried].to.any : &call->socket->endpoint.address.any;
 	const socklen_t len = named ? call->addresses[call->tried].len : call->socket->endpoint.len;
-	const int opened = filter_socket_open(to, len);
+	const int opened = core_milter_open(to, len);
 
 	if (opened >= 0) {
 		call->fd = opened;
@@ -246,8 +246,8 @@ void filter_call_start(struct filter_call *call)
 	if (!call->question)
 		return;
 	call->question->call = call;
-	resolver_addresses(call->loop->resolver, RESOLVER_HOSTS, call->socket->host, call->socket->port,
-			   call_take_addresses, call->question);
+	core_dns_addresses(call->loop->box, call->socket->host, call->socket->port, call_take_addresses,
+			   call->question);
 }
 
 void filter_call_stop(struct filter_call *call)

@@ -3,10 +3,10 @@
 #ifndef PORCUPINED_FRONT_INBOUND_MILTER_FILTER_CALL_H
 #define PORCUPINED_FRONT_INBOUND_MILTER_FILTER_CALL_H
 
+#include "porcupined/front/net/clients.h"
 #include "porcupined/mail/mail.h"
-#include "porcupined/protocol/milter/milter.h"
-#include "porcupined/front/net/loop.h"
 #include "porcupined/node/dns/resolver.h"
+#include "porcupined/protocol/milter/milter.h"
 
 #define FILTER_ADDRESSES_MAX 8 /* of a filter's host name */
 

@@ -165,7 +165,7 @@ static int rewrite_append(struct filtering *f, const uint8_t *data, size_t n)
 static void rewrite_continue(struct filtering *f)
 {
 	const struct mail_body *body = filtering_body(f);
-	uint8_t *buffer = f->in->c->loop->input;
+	uint8_t *buffer = f->in->c->loop->clients->input;
 
 	for (int round = 0; f->offset < body->size; round++) {
 		const size_t n = body->size - f->offset < LOOP_INPUT ? (size_t)(body->size - f->offset) : LOOP_INPUT;

@@ -7,7 +7,8 @@
 
 #include "porcupined/front/delivery/filter_limit.h"
 #include "porcupined/front/inbound/incoming.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/node/tally.h"
 #include "tools/lib/keel/container.h"
 
@@ -25,7 +26,6 @@ static const struct {
 
 struct sending {
 	struct incoming *in;
-	struct tally *tally;
 	struct store_account account;
 	struct queue_limit limit;
 	uint64_t recipients;
@@ -53,8 +53,7 @@ static uint64_t period_key(const struct sending *sending, enum queue_period peri
 static void scripts_charge(const struct sending *sending, enum queue_period period, int64_t cost)
 {
 	if (cost)
-		tally_add(sending->tally, TALLY_SENDING,
-			  filter_limit_key(&sending->account.id, &sending->limit, period), cost, loop_monotonic_ms());
+		core_tally_add(filter_limit_key(&sending->account.id, &sending->limit, period), cost);
 }
 
 void sending_refund(struct incoming *in)
@@ -63,8 +62,7 @@ void sending_refund(struct incoming *in)
 
 	for (enum queue_period period = 0; period < QUEUE_PERIODS; period++) {
 		if (sending->charged[period])
-			tally_add(sending->tally, TALLY_SENDING, period_key(sending, period),
-				  -(int64_t)sending->charged[period], loop_monotonic_ms());
+			core_tally_add(period_key(sending, period), -(int64_t)sending->charged[period]);
 		scripts_charge(sending, period, -(int64_t)sending->charged[period]);
 		sending->charged[period] = 0;
 	}
@@ -84,8 +82,7 @@ static void sending_defer(struct sending *sending, enum queue_period period)
 		free(in->reply);
 		in->reply = reply;
 	}
-	if (tally_take(sending->tally, TALLY_SENDING, sending_key(sending, SCOPE_ALERT), ALERT_PAUSE, ALERT_PAUSE,
-		       loop_monotonic_ms()))
+	if (core_tally_take(sending_key(sending, SCOPE_ALERT), ALERT_PAUSE, ALERT_PAUSE))
 		user_sending_alert(in->c, limit, period == QUEUE_DAY);
 }
 
@@ -96,8 +93,7 @@ static bool sending_take(struct sending *sending)
 		const uint64_t limit = sending->limit.recipients[period], length = periods[period].length;
 		const uint64_t cost = limit ? sending->recipients * length / limit : 0;
 
-		if (cost && !tally_take(sending->tally, TALLY_SENDING, period_key(sending, period), cost, length,
-					loop_monotonic_ms())) {
+		if (cost && !core_tally_take(period_key(sending, period), cost, length)) {
 			sending_defer(sending, period);
 			return false;
 		}
@@ -118,8 +114,7 @@ static void confirmation_end(evutil_socket_t fd, short what, void *arg)
 	for (enum queue_period period = 0; period < QUEUE_PERIODS; period++) {
 		if (!sending->charged[period])
 			continue;
-		if (tally_level(sending->tally, TALLY_SENDING, period_key(sending, period), loop_monotonic_ms()) >
-		    periods[period].length)
+		if (core_tally_level(period_key(sending, period)) > periods[period].length)
 			sending_defer(sending, period);
 	}
 	incoming_resume(sending->in);
@@ -142,10 +137,10 @@ static bool confirmation_start(struct sending *sending)
 	struct loop *loop = sending->in->c->loop;
 
 	if (!mail_replicated(loop->node->mail) ||
-	    tally_take(sending->tally, TALLY_SENDING, sending_key(sending, SCOPE_UNCONFIRMED),
-		       sending->recipients * (TALLY_SECOND / UNCONFIRMED_MAX), TALLY_SECOND, loop_monotonic_ms()))
+	    core_tally_take(sending_key(sending, SCOPE_UNCONFIRMED),
+			    sending->recipients * (TALLY_SECOND / UNCONFIRMED_MAX), TALLY_SECOND))
 		return false;
-	tally_flush(sending->tally);
+	core_tally_flush();
 	evtimer_assign(&sending->timer, loop->base, confirmation_end, sending);
 	if (loop->draining || evtimer_add(&sending->timer, &delay)) {
 		sending->in->refusal = loop->draining ? SMTP_REASON_SHUTDOWN : SMTP_REASON_STORAGE;
@@ -245,7 +240,6 @@ bool sending_admit(struct incoming *in)
 	}
 	*sending = (struct sending){
 		.in = in,
-		.tally = loop->node->tally,
 		/* Not the session's rules: a thief must not keep a limit that the operator has lowered. */
 		.limit = loop->rules->sending_limit,
 		.recipients = envelope_count_outside(&in->envelope, loop->rules->settings.count_alias_targets),

@@ -6,14 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/mail/value/owner.h"
-#include "porcupined/front/delivery/author.h"
 #include "porcupined/front/inbound/incoming.h"
 #include "porcupined/front/inbound/received.h"
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/owner.h"
+#include "porcupined/node/author.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/node/signing_state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
@@ -56,7 +56,7 @@ static int resender_verify(const struct signer *signer, const struct keel_buffer
 	mail_resolve(signer->node->mail, &found);
 	if (found.call.error || found.local)
 		return found.call.error;
-	return author_verify(signer->node->mail, rules, &signer->login, resender.local, resender.domain);
+	return core_author_verify(&signer->login, resender.local, resender.domain);
 }
 
 /* The message has no verified author. */
@@ -103,7 +103,6 @@ static const char *author_find(const struct signer *signer, const struct keel_bu
 static int signer_choose(struct signer *signer)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer header = { .limit = HEADER_MAX }, repaired = { 0 };
-	struct keyring *keyring = signer->node->keyring;
 	struct dkim_author author;
 	char domain[256];
 	const char *why;
@@ -117,18 +116,17 @@ static int signer_choose(struct signer *signer)
 	why = ret ? "the header is too large" : author_find(signer, &header, &author, &repaired);
 	if (repaired.failed)
 		return repaired.failed;
-	keyring_await(keyring);
+	core_keys_await();
 	if (why) {
-		if (keyring_may_sign(keyring, NULL))
+		if (core_may_sign(NULL))
 			signer_report(signer, why);
 		return signer_decline(signer, &header, why);
 	}
-	signs = signer->may_leave && !address_domain(author.domain, domain) && keyring_may_sign(keyring, domain);
+	signs = signer->may_leave && !address_domain(author.domain, domain) && core_may_sign(domain);
 	ret = signer->trusted;
 	why = "the client is not in dkim.trusted_users or dkim.trusted_networks";
 	if (signer->logged_in) {
-		ret = author_verify(signer->node->mail, signer->in->c->rules, &signer->login, author.local,
-				    author.domain);
+		ret = core_author_verify(&signer->login, author.local, author.domain);
 		why = "the From address does not belong to the login; the postmaster can grant it";
 	}
 	if (ret < 0)
@@ -170,7 +168,7 @@ static bool author_is_needed(const struct incoming *in)
 		return false;
 	if (in->submission->logged_in && (in->c->rules->settings.require_own_from || incoming_may_reach_list(in)))
 		return true;
-	return keyring_may_sign(in->c->loop->node->keyring, NULL) && incoming_may_leave(in);
+	return core_may_sign(NULL) && incoming_may_leave(in);
 }
 
 bool signer_decide(struct incoming *in)

@@ -7,7 +7,7 @@
 #define PORCUPINED_FRONT_INBOUND_SUBMISSION_SUBMISSION_H
 
 #include "porcupined/front/access/login.h"
-#include "porcupined/front/delivery/author.h"
+#include "porcupined/node/author.h"
 #include "porcupined/protocol/smtp/smtp.h"
 
 struct incoming;

@@ -4,9 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/mail/value/owner.h"
 #include "porcupined/front/inbound/smtp_state.h"
 #include "porcupined/front/inbound/submission/sending.h"
+#include "porcupined/front/process/service.h"
+#include "porcupined/mail/value/owner.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
@@ -25,8 +26,7 @@ static void grant_run(struct keel_worker_job *job)
 	struct grant_job *grant = KEEL_CONTAINER_OF(job, struct grant_job, job);
 	const struct smtp_server *s = grant->server;
 
-	grant->result = author_verify(s->c.loop->node->mail, s->c.rules, &s->submission->login.account,
-				      grant->sender->local, grant->sender->domain);
+	grant->result = core_author_verify(&s->submission->login.account, grant->sender->local, grant->sender->domain);
 }
 
 static void grant_done(struct keel_worker_job *job)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "porcupined/front/inbound/verification/dns_cache.h"
-#include "porcupined/node/dns/resolver.h"
+#include "porcupined/front/process/service.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
@@ -99,7 +99,7 @@ static void query_start(struct dns_round *round, const char *key)
 	*query = (struct dns_round_query){ .round = round, .key = key, .asks_for_name = !strcmp(type, ZONE_NAME) };
 	LIST_INSERT_HEAD(&round->queries, query, link);
 	round->queries_left--;
-	resolver_records(round->loop->resolver, query->asks_for_name ? "A" : type, name, query_end, query);
+	core_dns_records(round->loop->box, query->asks_for_name ? "A" : type, name, query_end, query);
 }
 
 /* A hit counts against the limits like any query, so that a verdict does not depend on earlier mail. */

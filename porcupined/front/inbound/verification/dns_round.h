@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "porcupined/front/net/loop.h"
+#include "porcupined/front/net/clients.h"
 
 /* The owner sets the first members, and zeroes the rest. */
 struct dns_round {

@@ -9,6 +9,7 @@
 #include "porcupined/front/inbound/smtp_trace.h"
 #include "porcupined/front/inbound/verification/verification_state.h"
 #include "porcupined/front/net/served.h"
+#include "porcupined/front/process/service.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -104,7 +105,7 @@ static void verdict_trace(const struct verification *verification, const char *a
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 
-	if (!trace_is_on(verification->node->trace))
+	if (!core_trace_is_on())
 		return;
 	keel_buffer_puts(&text, action);
 	if (verification->fate != ORIGIN_ACCEPT)

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "porcupined/front/web/dashboard/history.h"
+#include "porcupined/link/history.h"
 #include "tools/lib/keel/buffer.h"
 
 struct dashboard_page {

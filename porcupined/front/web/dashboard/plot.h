@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_FRONT_WEB_DASHBOARD_PLOT_H
 #define PORCUPINED_FRONT_WEB_DASHBOARD_PLOT_H
 
-#include "porcupined/front/web/dashboard/history.h"
+#include "porcupined/link/history.h"
 #include "tools/lib/keel/buffer.h"
 
 /* Appends one figure for each plot. now is the time of the newest point, in Unix seconds. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ENVELOPE (RFC 3501 7.4.2). */
-#include "porcupined/protocol/imap/address.h"
-#include "porcupined/protocol/imap/envelope.h"
+#include "porcupined/protocol/imap/content/address.h"
+#include "porcupined/protocol/imap/content/envelope.h"
 #include "tools/lib/keel/cleanup.h"
 
 #include <check.h>

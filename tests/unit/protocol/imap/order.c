@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "porcupined/protocol/imap/order.h"
+#include "porcupined/protocol/imap/search/order.h"
 
 /* Returns the number of steps. Few letters give long common prefixes and many ties. */
 static unsigned order_check(size_t count, unsigned letters, unsigned max_len)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* BODYSTRUCTURE, BODY[section] and chosen fields. */
-#include "porcupined/protocol/imap/bodystructure.h"
-#include "porcupined/protocol/imap/section.h"
+#include "porcupined/protocol/imap/content/bodystructure.h"
+#include "porcupined/protocol/imap/content/section.h"
 #include "tools/lib/keel/cleanup.h"
 
 #include <check.h>

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "porcupined/protocol/imap/immutable.h"
+#include "porcupined/protocol/imap/fetch/immutable.h"
 #include "porcupined/protocol/imap/session.h"
 #include "tests/unit/protocol/imap/backend.h"
 

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A member's part in forced recovery, and its search for moved peers. See Documentation/design/recovery.md. */
+#ifndef PORCUPINED_CLUSTER_MEMBER_RECOVERY_RECOVERY_H
+#define PORCUPINED_CLUSTER_MEMBER_RECOVERY_RECOVERY_H
+
+#include "porcupined/cluster/member/member.h"
+#include "porcupined/cluster/member/replica/group.h"
+#include "porcupined/cluster/placement/recovery.h"
+
+#define LOST_AFTER_MS 5000 /* of silence, before which a recovery abandons no node */
+
+/* No key of a trace begins with a control character. */
+#define QUESTION_INVENTORY "\1inventory"
+#define QUESTION_ACCOUNTS "\1accounts"
+#define QUESTION_RECOVER "\1recover"
+#define QUESTION_LOCATE "\1locate"
+
+struct member_peer;
+
+/* Keeps a node that may have been abandoned during its absence from leading. */
+struct member_fence {
+	uint64_t start_time, tick_time;
+	bool probed;    /* every peer has had its chance to object */
+	bool checked;   /* and to show that the journal has lost entries; the node may send Raft results */
+	bool confirmed; /* the node may send Raft requests */
+};
+
+struct member_recovery {
+	struct member_fence fence;
+	uint64_t revoked_index;   /* the watches of recoveries up to this map have ended */
+	uint64_t announced_index; /* of the last map that all peers were sent */
+	/* The search for addresses. */
+	bool locating, addresses_changed;
+	uint64_t locate_time;
+	unsigned locate_turn;
+};
+
+struct member_peer_search {
+	bool dial_failed;             /* since the fence was raised */
+	char hint[PEER_ADDRESS_SIZE]; /* where it was last seen, by this node or another; or "" */
+};
+
+/* fence.c */
+void member_fence_tick(struct member *member);
+/* Whether the message may leave. */
+bool member_fence_passes(const struct member *member, const struct replica_message *message);
+void member_fence_receive(struct member_peer *peer, const struct replica_message *message);
+/* A peer has reported that this node was removed. */
+void member_fence_removed(struct member *member);
+
+/* refound.c */
+/* Whether the map lists a replica on this node that a recovery has made, and that the node does not have yet. */
+bool member_refound_is_due(const struct member *member, uint64_t group, struct cluster_origin *origin);
+/* Starts making that replica from a closed group. Returns false if none is due. */
+bool member_refound_start(struct member_group *group);
+/* Prepares that replica of a group that the node lacks. Returns false if none is due. */
+bool member_refound_provide(struct member *member, uint64_t group);
+/* Ends the sessions that have a mailbox of a recovered shard open. */
+void member_refound_tick(struct member *member);
+
+/* salvage.c: the files of a recovered shard. */
+struct member_salvage {
+	struct member_group *group; /* closed */
+	struct cluster_map map;
+	struct cluster_origin origin;
+	uint64_t index; /* before: the group's snapshot in the journal; after: what the store counts as applied */
+	struct keel_buffer error;
+};
+
+/* Blocks; runs on a task's thread. It can be repeated after a crash. Returns 0, or -errno with a message. */
+int member_salvage_run(struct member_salvage *salvage);
+
+/* inventory.c. All three are for other threads. */
+/* Returns 0, -ENOMEM or -ECANCELED. */
+int member_inventory_take(struct member *member, struct cluster_inventory *inventory);
+/* Appends the addresses of the accounts in those buckets, from that node's stores. Returns 0 or -errno. */
+int member_accounts_fetch(struct member *member, uint64_t node, uint16_t first, uint16_t last, json_t *accounts);
+/* Returns false if the question of a PEER_QUERY is none of those above. */
+bool member_recovery_answer(struct member *member, const char *question, struct keel_buffer *answer);
+
+/* recover.c: answers QUESTION_RECOVER. */
+void member_recover_answer(struct member *member, bool discard, struct keel_buffer *answer);
+
+/* locate.c */
+/* Before the thread runs, once it has its peers. */
+void member_addresses_load(struct member *member);
+/* The peer was reached at that address, or has announced it. */
+void member_address_confirm(struct member_peer *peer, const char *address);
+/* Follows the map's new addresses. A peer that is renamed by a reload keeps its link, so no dial would notice. */
+void member_addresses_review(struct member *member, const struct cluster_map *previous);
+/* A connection has failed: the next one goes to the other of the map's address and the hint. */
+void member_address_rotate(struct member_peer *peer);
+void member_locate_tick(struct member *member);
+/* On a task's thread: answers QUESTION_LOCATE. */
+void member_locate_answer(struct member *member, const char *ids, struct keel_buffer *answer);
+
+#endif

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The targets of a message, and the store entries that they become. Addresses come in as "local@domain", unquoted. */
+#ifndef PORCUPINED_ENVELOPE_ENVELOPE_H
+#define PORCUPINED_ENVELOPE_ENVELOPE_H
+
+#include "porcupined/mail/mail.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/protocol/smtp/dsn.h"
+#include "porcupined/node/trace/event.h"
+#include "tools/lib/keel/arena.h"
+
+#define ENVELOPE_TARGETS_MAX 65000u /* a transaction of the store has 65535 records */
+#define ENVELOPE_JUNK "Junk"
+
+enum envelope_kind {
+	ENVELOPE_ACCOUNT,
+	ENVELOPE_REMOTE,  /* a recipient in another domain */
+	ENVELOPE_FORWARD, /* a target of an alias in another domain */
+	ENVELOPE_DISCARD,
+	ENVELOPE_NOTICE, /* a result that the sender may have to be told */
+	ENVELOPE_LIST,
+	ENVELOPE_RELAY, /* an unknown address of a local domain, which a route takes to another server */
+};
+
+/* Marks the copy for an ENVELOPE_RELAY. Postfix would take a Delivered-To field with its recipient for a loop. */
+#define ENVELOPE_RELAY_FIELD "X-Routed-To"
+
+/* What a target's script has done. It has made the target's entries, too. */
+enum envelope_outcome {
+	ENVELOPE_UNFILTERED,
+	ENVELOPE_DELIVERED,
+	ENVELOPE_FORWARDED, /* only */
+	ENVELOPE_DISCARDED,
+	ENVELOPE_REJECTED, /* after the message was accepted */
+	ENVELOPE_REFUSED,  /* by the reply to it */
+};
+
+/* Texts are offsets for envelope_text(); 0 is the empty text. */
+struct envelope_target {
+	enum envelope_kind kind;
+	enum queue_notice notice;
+	struct store_id account;
+	uint16_t bucket;
+	uint8_t notify;
+	bool scripted;
+	uint64_t revision; /* of the script */
+	unsigned index;    /* of the recipient */
+	bool repeated;     /* an earlier target gets the message in its place */
+	size_t recipient;  /* as accepted */
+	size_t address;    /* to which that leads */
+	size_t srs_sender, orcpt;
+	size_t sender, fields; /* the recipient's own */
+	unsigned original;     /* if repeated: the index of that target */
+	enum envelope_outcome outcome;
+	const char *summary; /* of the script's actions, for the trace */
+};
+
+/* A zeroed one is empty. */
+struct envelope {
+	struct keel_buffer targets; /* struct envelope_target */
+	struct keel_buffer texts;
+	struct keel_buffer deliveries; /* struct store_delivery */
+	struct keel_arena memory;      /* to which they point */
+	size_t sender;                 /* offset; set by envelope_seal() */
+	unsigned recipients;           /* accepted */
+	unsigned scripted;             /* targets */
+	bool queued;                   /* the message may go to another domain */
+	bool forwarded;
+	bool complete; /* deliveries is */
+};
+
+/* Leaves it empty. */
+void envelope_free(struct envelope *e);
+
+static inline struct envelope_target *envelope_targets(const struct envelope *e, size_t *n)
+{
+	*n = e->targets.len / sizeof(struct envelope_target);
+	return (struct envelope_target *)(void *)e->targets.data;
+}
+
+static inline const char *envelope_text(const struct envelope *e, size_t offset)
+{
+	return offset ? (const char *)e->texts.data + offset : "";
+}
+
+/* Appends an address in the form of a path, and a NUL. ascii: with its domain as A-labels (RFC 5890), if it has any. */
+int envelope_address_quote(struct keel_buffer *out, const char *address, bool ascii);
+/* The inverse. */
+int envelope_address_unquote(struct keel_buffer *out, const char *path);
+/* Without an ORCPT from the client, a report about a forwarded copy would not name the recipient. May return NULL. */
+const char *envelope_orcpt_build(struct keel_buffer *out, const char *recipient);
+
+/*
+ * Adds a recipient with its targets, or without if it is in another domain. Uses notify and orcpt of dsn. Returns 0, or
+ * -ENOMEM or -E2BIG without a change.
+ */
+int envelope_add(struct envelope *e, const char *recipient, const struct mail_targets *targets,
+		 const struct smtp_dsn *dsn);
+/* Gives the last recipient a sender and fields (may be NULL) of its own. Returns 0 or -ENOMEM. */
+int envelope_personalize(struct envelope *e, const char *sender, const char *fields);
+/* Discards the message for a recipient as accepted (quoted, in any case), or for all if that is NULL. */
+void envelope_remove(struct envelope *e, const char *recipient);
+/* The sender has changed: forwarded copies take the SRS address of this new look-up. Returns 0 or -ENOMEM. */
+int envelope_set_srs_sender(struct envelope *e, const struct mail_targets *targets);
+/* A recipient that forwards the message, and that a Delivered-To field of its header names, would close a loop. */
+void envelope_break_loops(struct envelope *e, const void *header, size_t len);
+/* Whether loops were all that the message had for recipients. */
+bool envelope_is_loop(const struct envelope *e);
+
+struct envelope_message {
+	const struct store_account *queue;
+	const char *sender;
+	uint64_t size;
+	uint32_t flags, queue_flags; /* of entries for accounts, and in the queue */
+	uint8_t ret;
+	struct queue_entry entry; /* id, message_id, envid, signer and account count */
+	bool spam;                /* Junk is the default mailbox */
+	uint8_t spam_percent;     /* the filters' score, for scripts */
+	bool held;                /* all copies wait in the queue */
+	bool forwards_spam;       /* aliases and redirects send spam to other domains */
+	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */
+};
+
+/* Ends the adding of recipients, and marks repeated targets. Idempotent. Returns 0 or -ENOMEM. */
+int envelope_seal(struct envelope *e, const struct envelope_message *message);
+
+/* After envelope_seal(): the target that gets the message for this one. */
+static inline const struct envelope_target *envelope_original(const struct envelope *e,
+							      const struct envelope_target *target)
+{
+	size_t n;
+
+	return target->repeated ? &envelope_targets(e, &n)[target->original] : target;
+}
+
+/* After envelope_seal(): the quoted return path of a target's copy. */
+static inline const char *envelope_sender(const struct envelope *e, const struct envelope_target *target)
+{
+	return envelope_text(e, target->sender ? target->sender : e->sender);
+}
+
+/* ---- entries: after envelope_seal(). Errors are sticky, and envelope_deliveries() returns them. ---- */
+
+/* A queue entry. Addresses are quoted; everything is copied. */
+struct envelope_queued {
+	const char *sender, *recipient;
+	uint32_t flags;
+	struct queue_entry entry;
+	const struct keel_buffer *text; /* instead of the message; may be NULL */
+};
+
+/* Returns a copy that lasts as long as the envelope, or NULL. */
+void *envelope_keep(struct envelope *e, const void *data, size_t n);
+const char *envelope_keep_text(struct envelope *e, const char *text);
+/* The delivered-to text of an account's copy. */
+const char *envelope_delivered_to(struct envelope *e, const struct envelope_target *target);
+/* Adds a copy for an account. A filing without a mailbox selects the default one. */
+void envelope_file(struct envelope *e, const struct envelope_message *message, const struct envelope_target *target,
+		   uint32_t flags, struct store_filing filing);
+/* The entry that would send the message to the target's address. */
+struct envelope_queued envelope_queued_init(const struct envelope *e, const struct envelope_message *message,
+					    const struct envelope_target *target);
+void envelope_queue(struct envelope *e, const struct envelope_message *message, const struct envelope_queued *queued);
+
+/* Whether the message may be forwarded to another domain. */
+static inline bool envelope_may_forward(const struct envelope_message *message)
+{
+	return !message->spam || message->forwards_spam;
+}
+
+/*
+ * The entry of a forwarded copy, for an alias and a redirect alike. alias becomes its Delivered-To; srs_sender may be
+ * empty. The copy keeps the message's signing domain.
+ */
+struct envelope_queued envelope_forward_init(const struct envelope *e, const struct envelope_message *message,
+					     const struct envelope_target *target, const char *alias,
+					     const char *srs_sender);
+
+/*
+ * Adds the entries of the targets without an outcome, and sets the deliveries of submit, which the envelope owns; there
+ * may be none. Idempotent. Returns 0 or -ENOMEM.
+ */
+int envelope_deliveries(struct envelope *e, const struct envelope_message *message, struct mail_submit *submit);
+
+/* Whether the queue holds a copy of this spam, because its alias only forwards. */
+bool envelope_holds_spam(const struct envelope *e, const struct envelope_message *message);
+
+/* Traces each target of a stored message. event has the members that all share. */
+void envelope_trace(const struct envelope *e, const struct envelope_message *message,
+		    void (*record)(const struct trace_event *event), struct trace_event event);
+
+#endif

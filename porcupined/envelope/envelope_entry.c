@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The store entries and trace events that the targets of an envelope become. */
+#include <errno.h>
+
+#include "porcupined/envelope/envelope.h"
+#include "porcupined/message/message.h"
+#include "porcupined/protocol/imap/imap.h"
+#include "tools/lib/keel/cleanup.h"
+
+void *envelope_keep(struct envelope *e, const void *data, size_t n)
+{
+	void *copy = data ? keel_arena_take(&e->memory, n) : NULL;
+
+	if (copy)
+		memcpy(copy, data, n);
+	else if (data)
+		e->deliveries.failed = -ENOMEM;
+	return copy;
+}
+
+const char *envelope_keep_text(struct envelope *e, const char *text)
+{
+	return text ? envelope_keep(e, text, strlen(text) + 1) : NULL;
+}
+
+static const char *envelope_keep_buffer(struct envelope *e, struct keel_buffer *text)
+{
+	if (keel_buffer_putc(text, '\0'))
+		e->deliveries.failed = -ENOMEM;
+	return text->failed ? NULL : envelope_keep(e, text->data, text->len);
+}
+
+/* An entry's size includes the fields that a reader puts in front of the body. */
+static void delivery_add(struct envelope *e, struct store_delivery *delivery, const char *shown_recipient)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 };
+
+	if (e->deliveries.failed)
+		return;
+	if (message_front_append(&front, delivery->return_path, shown_recipient))
+		e->deliveries.failed = -ENOMEM;
+	delivery->size += front.len;
+	keel_buffer_append(&e->deliveries, delivery, sizeof(*delivery));
+}
+
+/* ---- accounts ---- */
+
+const char *envelope_delivered_to(struct envelope *e, const struct envelope_target *target)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	if (!target->fields)
+		return envelope_text(e, target->recipient);
+	keel_buffer_printf(&text, "%s%c%s", envelope_text(e, target->recipient), MESSAGE_FRONT_SEPARATOR,
+			   envelope_text(e, target->fields));
+	return envelope_keep_buffer(e, &text);
+}
+
+void envelope_file(struct envelope *e, const struct envelope_message *message, const struct envelope_target *target,
+		   uint32_t flags, struct store_filing filing)
+{
+	struct store_delivery delivery = { .account = target->account,
+					   .bucket = target->bucket,
+					   .size = message->size,
+					   .flags = message->flags | flags,
+					   .return_path = envelope_sender(e, target),
+					   .delivered_to = envelope_delivered_to(e, target) };
+
+	if (!filing.mailbox && message->spam)
+		filing = (struct store_filing){ ENVELOPE_JUNK, filing.keywords, IMAP_USE_JUNK, true };
+	if (filing.mailbox || filing.keywords) {
+		filing.mailbox = envelope_keep_text(e, filing.mailbox);
+		filing.keywords = envelope_keep_text(e, filing.keywords);
+		delivery.filing = envelope_keep(e, &filing, sizeof(filing));
+	}
+	delivery_add(e, &delivery, delivery.delivered_to);
+}
+
+/* ---- the queue ---- */
+
+/* A report about spam would go to a forged sender. A login's sender is verified. */
+static uint8_t target_notify(const struct envelope_message *message, const struct envelope_target *target)
+{
+	return message->spam && !message->entry.account ? SMTP_NOTIFY_NEVER : target->notify;
+}
+
+struct envelope_queued envelope_queued_init(const struct envelope *e, const struct envelope_message *message,
+					    const struct envelope_target *target)
+{
+	struct envelope_queued queued = { .sender = envelope_sender(e, target),
+					  .recipient = envelope_text(e, target->address),
+					  .flags = message->queue_flags,
+					  .entry = message->entry };
+
+	queued.flags |= (message->spam ? QUEUE_SPAM : 0) | (message->held ? QUEUE_HELD : 0);
+	queued.flags |= (uint32_t)target_notify(message, target) << QUEUE_NOTIFY_SHIFT;
+	queued.flags |= (uint32_t)message->ret << QUEUE_RET_SHIFT;
+	queued.entry.orcpt = envelope_text(e, target->orcpt);
+	queued.entry.fields = envelope_text(e, target->fields);
+	return queued;
+}
+
+struct envelope_queued envelope_forward_init(const struct envelope *e, const struct envelope_message *message,
+					     const struct envelope_target *target, const char *alias,
+					     const char *srs_sender)
+{
+	struct envelope_queued queued = envelope_queued_init(e, message, target);
+
+	queued.entry.alias = alias;
+	queued.entry.srs_sender = srs_sender;
+	return queued;
+}
+
+void envelope_queue(struct envelope *e, const struct envelope_message *message, const struct envelope_queued *queued)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct store_delivery delivery = { .account = message->queue->id,
+					   .bucket = message->queue->bucket,
+					   .size = message->size,
+					   .flags = queued->flags,
+					   .return_path = envelope_keep_text(e, queued->sender),
+					   .queued = true };
+	struct queue_entry entry = queued->entry;
+
+	/* Every copy passes here. With an SRS address, or its own sender, the site's SPF record would vouch for it. */
+	if (queued->flags & QUEUE_UNPROVEN)
+		entry.srs_sender = queued->flags & QUEUE_ALIGNED_SENDER ? QUEUE_UNPROVEN_SENDER : NULL;
+	keel_buffer_puts(&text, queued->recipient);
+	queue_entry_append(&text, &entry);
+	delivery.delivered_to = envelope_keep_buffer(e, &text);
+	if (queued->text) {
+		delivery.message = envelope_keep(e, queued->text->data, queued->text->len);
+		delivery.size = delivery.message_len = queued->text->len;
+	}
+	delivery_add(e, &delivery, queued->recipient);
+}
+
+static bool notice_is_success(enum queue_notice notice)
+{
+	return notice == QUEUE_NOTICE_DELIVERED || notice == QUEUE_NOTICE_EXPANDED;
+}
+
+static bool notice_is_wanted(const struct envelope_target *target, const struct envelope_queued *queued)
+{
+	const uint8_t notify = queue_flags_notify(queued->flags);
+
+	if (!*queued->sender || notify == SMTP_NOTIFY_NEVER)
+		return false;
+	return notice_is_success(target->notice) || !notify || notify & SMTP_NOTIFY_FAILURE;
+}
+
+/* Whether an account gets the message for the target's recipient, whose targets are adjacent. */
+static bool recipient_has_account(const struct envelope *e, const struct envelope_target *target)
+{
+	size_t n;
+	const struct envelope_target *rows = envelope_targets(e, &n), *row = target;
+
+	while (row > rows && row[-1].index == target->index)
+		row--;
+	for (; row < rows + n && row->index == target->index; row++)
+		if (row->kind == ENVELOPE_ACCOUNT)
+			return true;
+	return false;
+}
+
+static bool target_is_withheld(const struct envelope_message *message, const struct envelope_target *target)
+{
+	return target->kind == ENVELOPE_FORWARD && !envelope_may_forward(message);
+}
+
+bool envelope_holds_spam(const struct envelope *e, const struct envelope_message *message)
+{
+	size_t n;
+	const struct envelope_target *rows = envelope_targets(e, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (target_is_withheld(message, &rows[i]) && !recipient_has_account(e, &rows[i]))
+			return true;
+	return false;
+}
+
+static const char *relay_fields_keep(struct envelope *e, const struct envelope_target *target)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	keel_buffer_printf(&text, ENVELOPE_RELAY_FIELD ": %s", envelope_text(e, target->address));
+	if (target->fields)
+		keel_buffer_printf(&text, "%c%s", QUEUE_FIELD_SEPARATOR, envelope_text(e, target->fields));
+	return envelope_keep_buffer(e, &text);
+}
+
+static void target_queue(struct envelope *e, const struct envelope_message *message,
+			 const struct envelope_target *target)
+{
+	struct envelope_queued queued = envelope_queued_init(e, message, target);
+
+	if (target->kind == ENVELOPE_NOTICE && !notice_is_wanted(target, &queued))
+		return;
+	if (target_is_withheld(message, target) && recipient_has_account(e, target))
+		return;
+	queued.flags |= (uint32_t)target->notice << QUEUE_NOTICE_SHIFT;
+	if (target->kind == ENVELOPE_FORWARD) {
+		queued = envelope_forward_init(e, message, target, envelope_text(e, target->recipient),
+					       envelope_text(e, target->srs_sender));
+		/* It is the recipient's only copy, and the verdict may be wrong. */
+		if (target_is_withheld(message, target))
+			queued.flags |= QUEUE_HELD;
+	} else if (target->kind == ENVELOPE_RELAY) {
+		queued.entry.fields = relay_fields_keep(e, target);
+	} else if (target->kind == ENVELOPE_LIST) {
+		queued.flags |= QUEUE_JOB_LIST << QUEUE_JOB_SHIFT;
+		queued.entry.argument = queued.recipient;
+		queued.recipient = envelope_text(e, target->recipient);
+	}
+	envelope_queue(e, message, &queued);
+}
+
+/* ---- all targets ---- */
+
+/* Whether one job stands for all targets of this one's recipient. */
+static bool target_is_routed(const struct envelope_message *message, const struct envelope_target *target)
+{
+	return (message->held || message->routed) && target->kind != ENVELOPE_REMOTE;
+}
+
+/* Takes the targets of one recipient. The job resolves it again, and answers a request for a report. */
+static void recipient_route(struct envelope *e, const struct envelope_message *message,
+			    const struct envelope_target *rows, size_t n)
+{
+	struct envelope_queued queued = envelope_queued_init(e, message, &rows[n - 1]);
+	bool wanted = false;
+
+	for (size_t i = 0; i < n; i++)
+		wanted |= !rows[i].repeated && rows[i].kind != ENVELOPE_DISCARD;
+	queued.recipient = envelope_text(e, rows->recipient);
+	queued.flags |= QUEUE_JOB_ROUTE << QUEUE_JOB_SHIFT;
+	if (wanted)
+		envelope_queue(e, message, &queued);
+}
+
+static void deliveries_complete(struct envelope *e, const struct envelope_message *message)
+{
+	size_t n;
+	const struct envelope_target *rows = envelope_targets(e, &n);
+
+	for (size_t i = 0, end = 1; i < n; i = end++) {
+		if (target_is_routed(message, &rows[i])) {
+			while (end < n && rows[end].index == rows[i].index)
+				end++;
+			recipient_route(e, message, rows + i, end - i);
+		} else if (rows[i].repeated || rows[i].outcome || rows[i].kind == ENVELOPE_DISCARD) {
+			continue;
+		} else if (rows[i].kind == ENVELOPE_ACCOUNT) {
+			envelope_file(e, message, &rows[i], 0, (struct store_filing){ 0 });
+		} else {
+			target_queue(e, message, &rows[i]);
+		}
+	}
+	e->complete = true;
+}
+
+int envelope_deliveries(struct envelope *e, const struct envelope_message *message, struct mail_submit *submit)
+{
+	if (envelope_seal(e, message))
+		return -ENOMEM;
+	if (!e->complete)
+		deliveries_complete(e, message);
+	if (e->deliveries.failed)
+		return -ENOMEM;
+	submit->deliveries = (struct store_delivery *)(void *)e->deliveries.data;
+	submit->n_deliveries = e->deliveries.len / sizeof(*submit->deliveries);
+	return 0;
+}
+
+/* ---- the trace ---- */
+
+static const char *target_reason(const struct envelope_message *message, const struct envelope_target *target)
+{
+	if (target->notice)
+		return target->notice == QUEUE_NOTICE_FULL ? "over_quota: Mailbox is full" : "loop: Forwarding loop";
+	if (target->repeated)
+		return "one copy serves several recipients";
+	if (target->outcome)
+		return target->summary;
+	if (target->kind == ENVELOPE_LIST)
+		return "mailing list";
+	if (target->kind == ENVELOPE_RELAY)
+		return "unknown here: takes the domain's route";
+	return target->kind == ENVELOPE_ACCOUNT && message->spam ? "spam: filed in " ENVELOPE_JUNK : NULL;
+}
+
+void envelope_trace(const struct envelope *e, const struct envelope_message *message,
+		    void (*record)(const struct trace_event *event), struct trace_event event)
+{
+	static const char *const kinds[] = {
+		[ENVELOPE_ACCOUNT] = "delivered", [ENVELOPE_REMOTE] = "queued",      [ENVELOPE_FORWARD] = "forwarded",
+		[ENVELOPE_DISCARD] = "discarded", [ENVELOPE_NOTICE] = "undelivered", [ENVELOPE_LIST] = "queued",
+		[ENVELOPE_RELAY] = "queued",
+	};
+	static const char *const outcomes[] = {
+		[ENVELOPE_DELIVERED] = "delivered", [ENVELOPE_FORWARDED] = "forwarded",
+		[ENVELOPE_DISCARDED] = "discarded", [ENVELOPE_REJECTED] = "rejected",
+		[ENVELOPE_REFUSED] = "refused",
+	};
+	size_t n;
+	const struct envelope_target *rows = envelope_targets(e, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct envelope_target *target = &rows[i];
+		const char *address = envelope_text(e, target->address);
+		const enum envelope_outcome outcome = envelope_original(e, target)->outcome;
+
+		if (notice_is_success(target->notice) || (target->repeated && target->notice))
+			continue;
+		event.kind = outcome ? outcomes[outcome] : kinds[target->kind];
+		event.recipient = envelope_text(e, target->recipient);
+		event.mailbox = strcmp(address, event.recipient) != 0 ? address : NULL;
+		event.reason = target_reason(message, target);
+		if (target_is_withheld(message, target)) {
+			const bool dropped = recipient_has_account(e, target);
+
+			event.kind = dropped ? "discarded" : "queued";
+			event.reason = dropped ? "spam: not forwarded" : "spam: held for an operator";
+		}
+		if (message->held && target->kind != ENVELOPE_DISCARD) {
+			event.kind = "queued";
+			event.reason = "held for an operator";
+		}
+		if (target->sender)
+			event.sender = *envelope_sender(e, target) ? envelope_sender(e, target) : "<>";
+		record(&event);
+	}
+}

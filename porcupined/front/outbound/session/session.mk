@@ -1,2 +1,0 @@
-# SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call library,outbound_session,$(sources)))

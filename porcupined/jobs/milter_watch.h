@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Probes the milters, so that a dead one shows without mail, and its return too. Main thread only; never blocks. */
+#ifndef PORCUPINED_JOBS_MILTER_WATCH_H
+#define PORCUPINED_JOBS_MILTER_WATCH_H
+
+#include "porcupined/node/node.h"
+
+/* Once a second: starts a probe if one is due. */
+void milter_watch_tick(struct node *node);
+/* The settings have changed: the next tick probes. */
+void milter_watch_reset(void);
+/* Whether mail is deferred because a milter is down. If so, appends a line for each. */
+bool milter_watch_defers(struct keel_buffer *text);
+/* A new array with a text for each milter that is down. */
+json_t *milter_watch_failures(void);
+
+#endif

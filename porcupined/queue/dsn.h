@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Prepares a delivery status notification (RFC 3464) for submission: finds its recipients and spools its body. */
+#ifndef PORCUPINED_QUEUE_DSN_H
+#define PORCUPINED_QUEUE_DSN_H
+
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/queue/dispatch.h"
+
+struct dsn;
+
+enum dsn_kind {
+	DSN_RESULT,
+	DSN_DELAY,    /* a warning: delivery continues */
+	DSN_UNWANTED, /* a failure of which the sender wants no report: only the postmaster gets one */
+};
+
+/*
+ * Returns a DSN about the message of item, which must outlive it, or NULL if out of memory. failures are copied, except
+ * their recipients and orcpts, which are xtext.
+ */
+struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const struct queue_failure *failures, size_t n,
+		    enum dsn_kind kind);
+void dsn_free(struct dsn **dsn);
+
+/*
+ * Adds the DSN to submit, as body and deliveries; leaves submit unchanged if it has no recipient. done() runs
+ * once on the outbound thread, possibly before this function returns. The DSN must outlive the submission. For a failed
+ * entry with QUEUE_KEEP, it adds a copy of the message for the redirecting account instead. If a failed message has
+ * an unknown local sender or an unproven From, it adds a DSN with the whole message for the postmaster.
+ */
+void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struct mail_submit *submit, int error));
+/* After the submission has succeeded. */
+void dsn_trace(const struct dsn *dsn);
+
+#endif

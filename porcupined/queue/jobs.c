@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Hands the entries with a job to a front, and records the results. A thread waits for each. A job can be repeated, so it needs no
+ * claim, and a shutdown does not wait for it.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "porcupined/envelope/envelope.h"
+#include "porcupined/link/task.h"
+#include "porcupined/mail/cluster_clock.h"
+#include "porcupined/node/confined_task.h"
+#include "porcupined/queue/dispatch.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/container.h"
+
+struct running_job {
+	struct keel_worker_job work;
+	struct outbound *outbound;
+	struct item *item; /* busy; only its constant members are the worker's */
+	struct rules *rules;
+	struct job job;
+	bool is_suspect, has_crashed;
+	int error;
+};
+
+/* Returns 0, or the error of the look-up. The ID stays zero unless the job is one of a list that exists. */
+static int list_find(const struct job *job, struct store_account *out)
+{
+	const char *argument = job->entry.argument ? job->entry.argument : "";
+	char address[STORE_ADDRESS_MAX];
+	struct mail_account find = { .address = address, .account = out };
+
+	if (queue_flags_job(job->message.flags) != QUEUE_JOB_LIST)
+		return 0;
+	snprintf(address, sizeof(address), "%.*s", (int)strcspn(argument, " "), argument);
+	if (mail_account(job->node->mail, &find) != MAIL_DONE || !(out->flags & STORE_ACCOUNT_LIST))
+		*out = (struct store_account){ 0 };
+	return find.call.error == -ENOENT ? 0 : find.call.error;
+}
+
+static int job_perform(struct running_job *running)
+{
+	struct job *job = &running->job;
+	struct link_job described = { .job = *job, .queue = *job->queue };
+	struct confined_task task = { CONFINED_JOB, .is_alone = running->is_suspect, .queue = job->queue,
+				      .entry = &job->message };
+	struct codec c = codec_writer(&task.request);
+	struct store_account list = { 0 };
+	int ret = list_find(job, &list);
+
+	task.account = store_id_is_zero(&list.id) ? NULL : &list;
+	described.job.clock = cluster_clock_read();
+	link_code_job(&c, &described);
+	if (!ret)
+		ret = confined_task_run(&task);
+	running->has_crashed = ret == -ECONNRESET;
+	if (!ret) {
+		c = codec_reader(task.reply.data, task.reply.len, NULL);
+		codec_error(&c, &ret);
+		codec_bool(&c, &job->is_refused);
+		ret = codec_finish(&c) ?: ret;
+	}
+	keel_buffer_free(&task.request);
+	keel_buffer_free(&task.reply);
+	return ret;
+}
+
+static void job_work(struct keel_worker_job *work)
+{
+	struct running_job *running = KEEL_CONTAINER_OF(work, struct running_job, work);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sender = { 0 }, recipient = { 0 };
+
+	running->error = -ENOMEM;
+	if (envelope_address_unquote(&sender, running->item->sender) ||
+	    envelope_address_unquote(&recipient, running->item->recipient))
+		return;
+	running->job.sender = (const char *)sender.data;
+	running->job.recipient = (const char *)recipient.data;
+	running->job.now = (uint64_t)time(NULL);
+	running->error = job_perform(running);
+}
+
+static void job_settle(struct outbound *o, struct item *item, const struct job *job, int error)
+{
+	static const struct {
+		int error;
+		struct smtp_outcome outcome;
+	} refusals[] = {
+		{ -ENOENT, { SMTP_FATE_REFUSED, .status = "5.1.1", .text = "no such user here" } },
+		{ -EACCES,
+		  { SMTP_FATE_REFUSED, .status = "5.7.1", .text = "the group does not accept mail from this sender" } },
+		{ -EDQUOT, { SMTP_FATE_REFUSED, .status = "5.2.2", .text = "the mailbox is full" } },
+	};
+	struct smtp_outcome outcome = { SMTP_FATE_LATER, .status = "4.3.0" };
+
+	snprintf(outcome.text, sizeof(outcome.text), "local delivery failed: %s", strerror(-error));
+	for (size_t i = 0; job->is_refused && i < KEEL_COUNT(refusals); i++)
+		if (refusals[i].error == error)
+			outcome = refusals[i].outcome;
+	settle(o, &item, &outcome, 1, "");
+}
+
+static void job_done(struct keel_worker_job *work)
+{
+	KEEL_AUTO_FREE struct running_job *running = KEEL_CONTAINER_OF(work, struct running_job, work);
+	struct outbound *o = running->outbound;
+	struct item *item = running->item;
+
+	rules_put(&running->rules);
+	item->to->relays--;
+	o->list_jobs_n -= queue_flags_job(running->job.message.flags) == QUEUE_JOB_LIST;
+	if (!running->has_crashed)
+		item->is_suspect = false;
+	if (!running->error)
+		settle_gone(o, item);
+	else if (running->error == -ECANCELED || o->halted)
+		dispatch_release(item, dispatch_now() + 1);
+	else if (running->has_crashed)
+		poison_note(o, item);
+	else
+		job_settle(o, item, &running->job, running->error);
+	/* The next job need not wait for a timer. */
+	event_active(o->soon, EV_TIMEOUT, 0);
+}
+
+void job_start(struct outbound *o, struct item *item)
+{
+	struct running_job *running = malloc(sizeof(*running));
+
+	/* Most nodes never have a job, and need no threads for one. */
+	if (!running ||
+	    (!o->workers &&
+	     keel_worker_pool_new_named("queue-job", DISPATCH_JOBS_MAX + DISPATCH_LIST_JOBS_MAX, &o->workers))) {
+		free(running);
+		dispatch_release(item, dispatch_now() + 1);
+		return;
+	}
+	*running = (struct running_job){
+		.work = { .run = job_work, .done = job_done, .back = o->box },
+		.outbound = o,
+		.item = item,
+		.is_suspect = item->is_suspect,
+		.rules = rules_get(o->rules),
+		.job = { o->node, o->rules, &item->queue->account, item->message, .entry = item->entry },
+	};
+	item->to->relays++;
+	o->list_jobs_n += queue_flags_job(item->message.flags) == QUEUE_JOB_LIST;
+	keel_worker_submit(o->workers, KEEL_WORKER_QUICK, &running->work);
+}
