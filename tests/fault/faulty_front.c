@@ -22,6 +22,10 @@ static void *volatile leaked;
 
 static void thread_hang(void)
 {
+	static const char line[] = "faulty-front: hanging\n";
+
+	if (write(STDERR_FILENO, line, sizeof(line) - 1) < 0)
+		abort();
 	for (;;)
 		poll(NULL, 0, -1);
 }
