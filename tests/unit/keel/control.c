@@ -123,6 +123,14 @@ static void stop_server(void)
 	pthread_join(thread, NULL);
 }
 
+/* Returns when the server has handled all that has happened on its sockets. */
+static void server_catch_up(void)
+{
+	stop_server();
+	ck_assert_int_ge(event_base_loop(base, EVLOOP_NONBLOCK), 0);
+	ck_assert_int_eq(pthread_create(&thread, NULL, loop, NULL), 0);
+}
+
 static void teardown(void)
 {
 	struct stat st;
@@ -262,7 +270,7 @@ START_TEST(client_that_leaves_in_the_middle)
 	while (!__atomic_load_n(&held, __ATOMIC_SEQ_CST))
 		usleep(1000);
 	close(fd);
-	usleep(100000);
+	server_catch_up();
 	answer = ask(json_pack("{s:s}", "verb", "release"), NULL, NULL);
 	ck_assert(json_is_true(json_object_get(answer, "gone")));
 	json_decref(answer);
@@ -377,7 +385,7 @@ START_TEST(too_many_connections)
 	ck_assert_str_eq(hear(fds[63], 1), "{\"ok\":true,\"you\":1}\n");
 	for (int i = 0; i < 64; i++)
 		close(fds[i]);
-	usleep(100000);
+	server_catch_up();
 	fd = reach();
 	say(fd, "{\"verb\":\"echo\",\"text\":1}\n");
 	ck_assert_str_eq(hear(fd, 1), "{\"ok\":true,\"you\":1}\n");

@@ -111,11 +111,8 @@ END_TEST
 
 START_TEST(signals_while_it_starts)
 {
-	plan.start_ms = 500;
+	plan.start_signals = _i + 1;
 	launch(NULL, NULL);
-	while (!strstr(traced(), "inherited"))
-		usleep(1000);
-	kill(child, SIGTERM); /* in start(), which goes on */
 	if (_i == 0) {
 		await("READY=1");
 		await("STOPPING=1");
@@ -123,8 +120,6 @@ START_TEST(signals_while_it_starts)
 		ck_has(traced(), "stop;end state=state;");
 		return;
 	}
-	usleep(50000);
-	kill(child, SIGTERM);
 	ck_assert_int_eq(ended(), 1);
 }
 END_TEST

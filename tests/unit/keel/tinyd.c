@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -82,9 +83,8 @@ static int start(struct keel_service *service, const void *settings, void **stat
 	tell("inherited %d %d %d %d;", keel_service_inherited(service, "smtp", 0),
 	     keel_service_inherited(service, "smtp", 1), keel_service_inherited(service, "pop3", 0),
 	     keel_service_inherited(service, "smtp", 2));
-	/* in small steps: a signal must not cut it short */
-	for (unsigned ms = 0; ms < plan.start_ms; ms += 10)
-		usleep(10000);
+	for (int i = 0; i < plan.start_signals; i++)
+		raise(SIGTERM);
 	keel_service_status(service, "serving\nREADY=0");
 	if (plan.thread_stops) {
 		pthread_create(&thread, NULL, stopper, service);

@@ -33,8 +33,8 @@ struct plan {
 	bool busy_in_stop; /* stop() does not return */
 	bool thread_stops;
 	bool no_ping;
-	bool late_ping; /* alive() fails only the first time */
-	unsigned start_ms;
+	bool late_ping;    /* alive() fails only the first time */
+	int start_signals; /* times that TERM arrives during start() */
 	unsigned stop_seconds;
 	bool no_reload;
 };

@@ -98,6 +98,7 @@ struct task {
 
 static int tasks_left;
 static _Atomic int slow_now, slow_most, quick_during_slow;
+static bool slow_awaits_quick;
 
 static void run_quick(struct keel_worker_job *job)
 {
@@ -117,6 +118,8 @@ static void run_slow(struct keel_worker_job *job)
 	while (now > most && !atomic_compare_exchange_weak(&slow_most, &most, now))
 		;
 	usleep(20000);
+	while (slow_awaits_quick && !quick_during_slow)
+		usleep(1000);
 	((struct task *)(void *)job)->ran = true;
 	((struct task *)(void *)job)->ran_elsewhere = true;
 	atomic_fetch_sub(&slow_now, 1);
@@ -138,11 +141,13 @@ START_TEST(slow_jobs_leave_a_thread_for_quick_ones)
 
 	ck_assert_int_eq(keel_worker_pool_new(3, &pool), 0);
 	tasks_left = 24;
+	slow_awaits_quick = true;
 	for (int i = 0; i < 12; i++) {
 		slow[i].job = (struct keel_worker_job){ .run = run_slow, .done = task_done, .back = box };
 		keel_worker_submit(pool, KEEL_WORKER_SLOW, &slow[i].job);
 	}
-	usleep(5000);
+	while (slow_now < 2)
+		usleep(1000);
 	for (int i = 0; i < 12; i++) {
 		quick[i].job = (struct keel_worker_job){ .run = run_quick, .done = task_done, .back = box };
 		keel_worker_submit(pool, KEEL_WORKER_QUICK, &quick[i].job);

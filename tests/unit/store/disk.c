@@ -18,7 +18,6 @@ static struct {
 		int error;
 		_Atomic bool failed;
 	} plan[DISK_CALL_COUNT];
-	_Atomic unsigned count[DISK_CALL_COUNT];
 } disk;
 
 void disk_kill_at(unsigned n, bool torn)
@@ -63,15 +62,9 @@ bool disk_failed(enum disk_call call)
 	return atomic_load(&disk.plan[call].failed);
 }
 
-unsigned disk_count(enum disk_call call)
-{
-	return atomic_load(&disk.count[call]);
-}
-
 /* 0 = do it; 1 = half of it, then end; else the error to fail with. */
 static int step(enum disk_call call)
 {
-	atomic_fetch_add(&disk.count[call], 1);
 	if (atomic_load(&disk.left) > 0 && atomic_fetch_sub(&disk.left, 1) == 1) {
 		if (!disk.torn)
 			_exit(DISK_KILLED);

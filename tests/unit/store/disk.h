@@ -44,6 +44,5 @@ bool disk_failed(enum disk_call call);
 void disk_on_sync(void (*synced)(int fd));
 /* All work again. */
 void disk_heal(void);
-unsigned disk_count(enum disk_call call);
 
 #endif

@@ -13,6 +13,7 @@
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/image.h"
 #include "tests/unit/store/model.h"
+#include "tests/unit/store/settle.h"
 #include "tools/lib/keel/log.h"
 
 static struct fixture f;
@@ -31,17 +32,6 @@ static void teardown(void)
 	disk_heal();
 	fixture_remove(&f);
 	munmap(m, sizeof(*m));
-}
-
-/* The keeper has made its spare segment and does nothing more by itself. */
-static void settle(void)
-{
-	unsigned was, quiet = 0;
-
-	for (was = disk_count(DISK_fsync); quiet < 5; usleep(10000)) {
-		quiet = disk_count(DISK_fsync) == was ? quiet + 1 : 0;
-		was = disk_count(DISK_fsync);
-	}
 }
 
 static int deliver(unsigned mask)
@@ -63,7 +53,7 @@ static void begin(void)
 			0);
 	for (unsigned i = 0; i < 6; i++)
 		ck_assert_int_eq(deliver(i == 5 ? 7 : 1u << i % 3), 0);
-	settle();
+	store_settle(f.store);
 }
 
 static void reopen(bool without_index)
@@ -261,7 +251,7 @@ START_TEST(compaction_fails)
 		reopen(false);
 		for (unsigned i = 0; i < 6; i++)
 			ck_assert_int_eq(expunge(i % 3), 0);
-		settle();
+		store_settle(f.store);
 		disk_fail(calls[_i], EIO, skip++, 1);
 		r = store_compact(f.store, 0, NULL, NULL, &freed);
 		hit = disk_failed(calls[_i]);
@@ -302,7 +292,7 @@ START_TEST(publication_is_not_undone)
 
 	begin();
 	reopen(false);
-	settle();
+	store_settle(f.store);
 	disk_fail(DISK_fsync, EIO, 0, 1);
 	disk_fail(DISK_unlinkat, EIO, 0, 1);
 	ck_assert_int_eq(store_compact(f.store, 0, NULL, NULL, &freed), -EIO);

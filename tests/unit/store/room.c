@@ -14,6 +14,7 @@
 
 #include "porcupined/store/state.h"
 #include "tests/unit/store/fixture.h"
+#include "tests/unit/store/settle.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -129,15 +130,8 @@ static void fill(unsigned segments)
 /* What the log takes once the keeper has made its spare segment. */
 static uint64_t settled(void)
 {
-	uint64_t was = used();
-
-	for (int quiet = 0; quiet < 20; usleep(10000)) {
-		const uint64_t now = used();
-
-		quiet = now == was ? quiet + 1 : 0;
-		was = now;
-	}
-	return was;
+	store_settle(f.store);
+	return used();
 }
 
 /* Of each PER_SEGMENT messages the first keep[] stay. */
