@@ -95,6 +95,12 @@ class Server:
 			node.program = os.path.join(self.build, "porcupined")
 		self.cluster.start()
 
+	def configure(self, settings):
+		"""Returns when every node has reloaded its file with these changes."""
+		for node in self.cluster.nodes:
+			node.settings.update(settings)
+			node.reload()
+
 	def kill(self):
 		"""As a power cut of the whole site would, but for the page cache."""
 		self.cluster.check_alive()
