@@ -239,12 +239,12 @@ static int round_attempt(struct acme_round *round, json_t *account)
 	return ret;
 }
 
-/* Orders on this node, and reports. account, if any, is stored first. */
 static bool round_progress(const struct admin *admin, uint64_t orders)
 {
 	return admin->progress(orders, 0, admin->arg);
 }
 
+/* Orders on this node, and reports. account, if any, is stored first. */
 static int round_command(struct acme_round *round, json_t *account, json_t **result, struct keel_buffer *error)
 {
 	int ret;

@@ -8,7 +8,7 @@
 
 struct node;
 
-/* See session.h and download.h in front/link/, and confined_search.h. The last has no connection, so server is -1. */
+/* See session.h and download.h in link/, and confined_search.h. The last has no connection, so server is -1. */
 enum confined_protocol { CONFINED_SMTP, CONFINED_DOWNLOAD, CONFINED_SEARCH };
 
 /*

@@ -7,7 +7,7 @@ struct login_client;
 struct store_account;
 
 /*
- * On the connection's loop. Logs a warning, and sends the message in the background unless any node has done so within
+ * On the client's loop. Logs a warning, and sends the message in the background unless any node has done so within
  * an hour. period is "hour" or "day", and is not copied.
  */
 void sending_alert_start(const struct login_client *c, const struct store_account *account, unsigned long long limit,

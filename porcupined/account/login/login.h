@@ -54,7 +54,7 @@ struct login {
 };
 
 /*
- * Returns 0 and holds the connection: done() runs later on the loop and drops it. Otherwise returns the error at once.
+ * Returns 0 and holds the client: done() runs later on the loop and drops it. Otherwise returns the error at once.
  * Errors: -EACCES, wrong user or password; -EAGAIN, a temporary failure; -EPERM, too many failures of the client or account;
  * -EUSERS, too many sessions of this user; -EKEYREJECTED, a refused token; -ENOKEY, the requested identity is denied.
  * The credentials are copied.
@@ -66,7 +66,7 @@ void login_note(const struct login *l, const struct login_client *c, int result,
 
 /* ---- for the ways of logging in, on the loop ---- */
 
-/* rules_login_name() by the connection's rules. */
+/* rules_login_name() by the client's rules. */
 int login_name_parse(const struct login_client *c, const char *name, bool keep_detail, char out[ADDRESS_MAX]);
 /* False for the accounts of lists and of the queue. */
 bool login_account_is_user(const struct store_account *account);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The cluster's stored settings in a backup: a copy of the store's file, which cluster/member/membership/settings.c maintains. */
+/* The cluster's stored settings in a backup: a copy of the store's file, which cluster/member/ maintains. */
 #include <errno.h>
 #include <jansson.h>
 #include <limits.h>

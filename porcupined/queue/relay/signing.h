@@ -8,7 +8,7 @@
 /* A zeroed one is empty. */
 struct signing_job {
 	struct keel_buffer front; /* the result; the caller frees it */
-	bool seven_bit;           /* set by the caller: the message is sent converted, see session/wire.h */
+	bool seven_bit;           /* set by the caller: it is sent converted, see front/outbound/wire.h */
 	int64_t growth;           /* bytes that folding and conversion add; known only for a signed message */
 	int error;
 	const char *why;  /* with error, if its cause is this node */
