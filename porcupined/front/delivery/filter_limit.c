@@ -16,7 +16,6 @@
 #include "porcupined/node/tally.h"
 
 #define HOUR_SECONDS 3600
-#define CHARGE_ATTEMPTS_MAX 50 /* each that fails has lost to another node */
 #define CHARGE_LOCKS 64
 #define COUNTER_KEY "sieve/sent"
 /* Scopes of TALLY_SENDING, above those of front/inbound/submission/sending.c. */
@@ -107,12 +106,14 @@ static int counter_charge(struct owner *owner, uint64_t *delay)
 	static pthread_mutex_t locks[CHARGE_LOCKS] = { [0 ... CHARGE_LOCKS - 1] = PTHREAD_MUTEX_INITIALIZER };
 	pthread_mutex_t *lock = &locks[owner->account.bucket % CHARGE_LOCKS];
 	struct timespec until = { .tv_sec = time(NULL) + OWNER_TIMEOUT_MS / 1000 };
+	const uint64_t deadline = mail_now() + OWNER_TIMEOUT_MS;
 	int ret = -ESTALE;
 
 	/* Other messages' scripts need not wait for this commit. */
 	keel_worker_wait_begin();
 	if (!pthread_mutex_timedlock(lock, &until)) {
-		for (unsigned i = 0; i < CHARGE_ATTEMPTS_MAX && (ret == -ESTALE || ret == -EEXIST); i++)
+		/* A node far from the account's home can lose every attempt until the nearer nodes have finished. */
+		while ((ret == -ESTALE || ret == -EEXIST) && mail_now() < deadline)
 			ret = counter_raise(owner, delay);
 		pthread_mutex_unlock(lock);
 	}
