@@ -13,7 +13,7 @@
 #define STALL_MS 1000
 #define SLOW_PEER_MS 1500 /* for which a command may still succeed at a node with a slow disk */
 #define STALLED_MAX (KEEL_WORKER_SPARES_MAX / 2)
-#define BUSY_TRIES 5 /* of a lock, whose release by the previous session may be on its way */
+#define BUSY_TRIES 8 /* 250 ms for a lock, whose release by the previous session may be on its way */
 
 static void call_expired(evutil_socket_t fd, short what, void *arg);
 
