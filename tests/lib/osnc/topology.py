@@ -21,6 +21,8 @@ if TOPOLOGY not in SIZES:
 # A busy machine must not time a request out. A longer election timeout would make elections under load rarer still,
 # but forming the sharded cluster takes about four of them.
 SETTINGS = {"cluster.timeout": "60s", "cluster.election_timeout": 1000, "cluster.shards_per_node": 1}
+# While the machine is slow, 20 commands a second for one account split its shard, which ends sessions and imports.
+NO_SPLITS = {"cluster.shards_per_node": 0}
 
 
 def lone(reason):
@@ -38,6 +40,10 @@ def only(topology):
 
 def bucket(name):
 	return int(hashlib.sha256(name.encode()).hexdigest()[:3], 16)
+
+
+def job_runs(node, name):
+	return next(job["runs"] for job in node.ask("jobs")["jobs"] if job["name"] == name)
 
 
 def clock_is_set(node):
@@ -81,7 +87,9 @@ class Deployment(Cluster):
 	def copy_start(self):
 		template_copy(self.nodes, lambda directory: Deployment(directory, topology="sharded", size=len(self.nodes)))
 		self.formed = True
+		self.settings |= NO_SPLITS
 		for node in self.nodes:
+			node.settings |= NO_SPLITS
 			node.launch()  # all at once, since each works to reach the missing ones
 		addresses = {node.address for node in self.nodes}
 		for node in self.nodes:
@@ -124,6 +132,14 @@ class Deployment(Cluster):
 
 	def total(self, metric):
 		return sum(node.metric(metric) for node in self.nodes if node.running())
+
+	def wait_keys_copied(self):
+		"""Waits until every node has the current DKIM keys. A command that changes them only pauses for 1.5 s."""
+		if self.topology == "lone":
+			return
+		before = {node: job_runs(node, "dkim-copy") for node in self.nodes if node.running()}
+		# The first run to end may have read the keys before the change.
+		self.wait("the DKIM keys", lambda: all(job_runs(node, "dkim-copy") >= runs + 2 for node, runs in before.items()))
 
 	def wait_queues_drained(self, node):
 		"""Waits until the queues are empty, and the bounces and jobs of their entries are acknowledged."""
