@@ -321,6 +321,7 @@ def case_locked(node):
 			pop.expect(f"USER anna@{D}".encode(), b"+OK")
 		one.expect(b"PASS secret of anna", b"+OK")
 		two.expect(b"PASS secret of anna", b"-ERR [IN-USE]")
+		one.expect(b"QUIT", b"+OK")
 
 
 def case_half_closed(node):
