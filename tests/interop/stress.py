@@ -16,7 +16,7 @@ import time
 
 import server
 from osnc import BIN, LONG, Failure
-from osnc.wait import SCALE
+from osnc.wait import SCALE, wait_for
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 LOAD = os.path.join(ROOT, "build/default/bin/mailload")
@@ -365,6 +365,7 @@ def terminate(node, sig):
 	crowd.add(compact)
 	time.sleep(1.5)  # the duration of the load
 	try:
+		wait_for("10 acknowledged messages", lambda: sum(len(sender.taken) for sender in senders) >= 10)
 		if sig == signal.SIGKILL:
 			node.kill()
 		else:
@@ -375,8 +376,6 @@ def terminate(node, sig):
 	node.start()
 	taken = {name for sender in senders for name in sender.taken}
 	texts = [text.split(b"Subject: ")[1].split(b"\r\n")[0].decode() for text in node.take("dora@" + server.DOMAIN)]
-	if len(taken) < 10:
-		raise Failure(f"only {len(taken)} messages were acknowledged")
 	if taken - set(texts) or len(texts) != len(set(texts)):
 		raise Failure(f"signal {sig}: lost {sorted(taken - set(texts))[:5]}, {len(texts) - len(set(texts))} twice")
 	if not all(name.startswith(prefix) for name in texts):

@@ -9,12 +9,20 @@ def proc_read(pid, name):
 	return pathlib.Path(f"/proc/{pid}/{name}").read_text(encoding="ascii")
 
 
-def process_is_stopped(pid):
+def threads_have_state(pid, state):
 	for thread in os.listdir(f"/proc/{pid}/task"):
 		with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has exited
-			if proc_read(pid, f"task/{thread}/stat").rpartition(")")[2].split()[0] != "T":
+			if proc_read(pid, f"task/{thread}/stat").rpartition(")")[2].split()[0] != state:
 				return False
 	return True
+
+
+def process_is_stopped(pid):
+	return threads_have_state(pid, "T")
+
+
+def process_is_asleep(pid):
+	return threads_have_state(pid, "S")
 
 
 def memory_bytes(pids, field):
