@@ -95,11 +95,18 @@ class Front(http.server.ThreadingHTTPServer):
 		self.pebble, self.ca_file, self.root_file = pebble, pebble.ca_file, pebble.root_file
 		self.origin = f"https://127.0.0.1:{self.server_port}"
 		self.url, self.directory, self.requests, self.intercept = f"{self.origin}/dir", {}, [], lambda path, body: None
+		self.authorizations = set()
 		context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 		context.load_cert_chain(pebble.ca_file, pebble.key_file)
 		self.socket = context.wrap_socket(self.socket, server_side=True)
 		self.client = ssl.create_default_context(cafile=pebble.ca_file)
 		threading.Thread(target=self.serve_forever, daemon=True).start()
+
+	def order_is_fresh(self, order):
+		"""Despite PEBBLE_AUTHZREUSE=0, one name in 100 gets its earlier authorization, and passes without a challenge."""
+		is_fresh = self.authorizations.isdisjoint(order["authorizations"])
+		self.authorizations.update(order["authorizations"])
+		return is_fresh
 
 	def forward(self, request, body):
 		with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.pebble.port, context=self.client)) as back:
@@ -108,4 +115,7 @@ class Front(http.server.ThreadingHTTPServer):
 			body = reply.read()
 		if request.path == "/dir":
 			body = json.dumps(json.loads(body) | self.directory).encode()
-		return reply.status, {name: value for name, value in reply.getheaders() if name != "Transfer-Encoding"}, body
+		fields = {name: value for name, value in reply.getheaders() if name != "Transfer-Encoding"}
+		if request.path == "/order-plz" and reply.status == 201 and not self.order_is_fresh(json.loads(body)):
+			return 400, fields, b'{"type": "urn:ietf:params:acme:error:badNonce"}'  # the client orders again
+		return reply.status, fields, body
