@@ -16,7 +16,7 @@ $(eval $(call unit,keel_number,$(T)/number.c,,))
 $(eval $(call unit,keel_networks,$(T)/networks.c $(K)/networks.c $(K)/buffer.c,,))
 $(eval $(call unit,keel_share,$(T)/share.c $(patsubst %,$(K)/%.c,assert buffer networks share),,))
 $(eval $(call unit,keel_heap,$(T)/heap.c $(K)/heap.c,,))
-$(eval $(call unit,keel_thread,$(T)/thread.c $(K)/thread.c $(K)/assert.c,,))
+$(eval $(call unit,keel_thread,$(T)/thread.c $(K)/thread.c $(K)/parallel.c $(K)/assert.c,,))
 $(eval $(call unit,keel_workqueue,$(T)/workqueue.c $(patsubst %,$(K)/%.c,workqueue thread assert cleanup),,-Xlinker --wrap=pthread_create))
 WRAP_KEEL_DISK := -Wl,--wrap=read,--wrap=write,--wrap=pwrite,--wrap=fsync,--wrap=renameat,--wrap=remove
 $(eval $(call unit,keel_disk,$(T)/disk.c $(K)/disk.c $(K)/buffer.c $(K)/cleanup.c,,$(WRAP_KEEL_DISK)))

@@ -4,7 +4,6 @@
  * the account leaves it, so it needs no link. The intents let any node complete the renames one by one.
  */
 #include <errno.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "porcupined/admin/person/person.h"
@@ -16,9 +15,7 @@
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/thread.h"
-
-#define THREADS 32 /* whose commands share the commits of a shard */
+#include "tools/lib/keel/parallel.h"
 
 struct item {
 	struct rename_job *job;
@@ -34,41 +31,12 @@ struct bulk {
 	struct mail_edit *edits; /* of the present step */
 	size_t *starts;          /* of each shard's edits, and their end */
 	bool skips_lease;
-
-	int (*task)(struct bulk *bulk, size_t i);
-	size_t n_tasks;
-	atomic_size_t next;
-	atomic_int error;
 };
 
-static void *tasks_work(void *arg)
+/* Concurrent commands share the commits of a shard. */
+static int tasks_run(struct bulk *bulk, int (*task)(void *bulk, size_t i), size_t n)
 {
-	struct bulk *bulk = arg;
-
-	for (size_t i; !bulk->error && (i = bulk->next++) < bulk->n_tasks;) {
-		const int ret = bulk->task(bulk, i);
-
-		if (ret)
-			bulk->error = ret;
-	}
-	return NULL;
-}
-
-static int tasks_run(struct bulk *bulk, int (*task)(struct bulk *bulk, size_t i), size_t n)
-{
-	pthread_t threads[THREADS];
-	size_t started = 0;
-
-	bulk->task = task;
-	bulk->n_tasks = n;
-	bulk->next = 0;
-	while (started + 1 < n && started < THREADS &&
-	       !keel_thread_start(&threads[started], "rename", tasks_work, bulk))
-		started++;
-	tasks_work(bulk);
-	while (started)
-		pthread_join(threads[--started], NULL);
-	return bulk->error;
+	return keel_parallel_for("rename", KEEL_PARALLEL_THREADS_MAX, n, task, bulk);
 }
 
 /* ---- steps for each shard ---- */
@@ -104,8 +72,10 @@ static int edit_compare(const void *a, const void *b)
 	return ((const struct mail_edit *)a)->account.bucket - ((const struct mail_edit *)b)->account.bucket;
 }
 
-static int shard_submit(struct bulk *bulk, size_t i)
+static int shard_submit(void *arg, size_t i)
 {
+	const struct bulk *bulk = arg;
+
 	return admin_submit(bulk->mail, &(struct mail_submit){ .command = MAIL_DIRECTORY,
 							       .edits = bulk->edits + bulk->starts[i],
 							       .n_edits = bulk->starts[i + 1] - bulk->starts[i],
@@ -133,8 +103,9 @@ static int step_run(struct bulk *bulk, void (*build)(struct item *item, struct m
 
 /* ---- steps for each account ---- */
 
-static int account_prepare(struct bulk *bulk, size_t i)
+static int account_prepare(void *arg, size_t i)
 {
+	const struct bulk *bulk = arg;
 	const struct item *item = &bulk->items[i];
 	char from[STORE_PROPERTY_KEY_MAX], to[STORE_PROPERTY_KEY_MAX];
 	const struct store_property_edit former[] = { { { from, "" } }, { { to }, .remove = true } };
@@ -150,8 +121,9 @@ static int account_prepare(struct bulk *bulk, size_t i)
 							       .n_properties = KEEL_COUNT(former) });
 }
 
-static int links_release(struct bulk *bulk, size_t i)
+static int links_release(void *arg, size_t i)
 {
+	const struct bulk *bulk = arg;
 	const struct item *item = &bulk->items[i];
 	int ret = 0;
 

@@ -2,8 +2,6 @@
 #include "porcupined/front/delivery/posting.h"
 
 #include <errno.h>
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "porcupined/front/delivery/filter.h"
@@ -13,10 +11,9 @@
 #include "porcupined/message/message.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/thread.h"
+#include "tools/lib/keel/parallel.h"
 
 #define BATCH_MAX 2048u      /* look-ups whose results are in memory at once */
-#define THREADS_MAX 32u      /* that wait for other nodes during a batch */
 #define LOOKUPS_PER_THREAD 8 /* below which a further thread does not pay */
 /* A full account still learns that its mail has failed; but anyone can provoke a bounce to it, so there is a bound. */
 #define NULL_SENDER_GRACE (16u << 20)
@@ -40,8 +37,6 @@ struct batch {
 	const struct posting *posting;
 	const struct posting_recipient *recipients;
 	struct lookup *lookups;
-	size_t n;
-	atomic_size_t next;
 };
 
 int posting_new(struct node *node, const struct rules *rules, struct posting **out)
@@ -150,32 +145,13 @@ static int lookup_take(struct posting *posting, const struct posting_recipient *
 	return envelope_personalize(envelope, recipient->sender, recipient->fields);
 }
 
-static void *batch_work(void *arg)
+static int batch_look_up(void *arg, size_t i)
 {
-	struct batch *batch = arg;
+	const struct batch *batch = arg;
 
-	for (size_t i = batch->next++; i < batch->n; i = batch->next++) {
-		lookup_run(batch->posting, &batch->recipients[i], &batch->lookups[i]);
-		/* The posting has failed, and each further look-up could wait for its timeout. */
-		if (batch->lookups[i].found.reason == SMTP_REASON_STORAGE)
-			batch->next = batch->n;
-	}
-	return NULL;
-}
-
-/* The look-ups that are left out follow one that has failed. */
-static void batch_run(struct batch *batch)
-{
-	const size_t wanted = mail_replicated(batch->posting->node->mail) ? batch->n / LOOKUPS_PER_THREAD : 0;
-	pthread_t threads[THREADS_MAX];
-	size_t started = 0;
-
-	while (started < wanted && started < THREADS_MAX &&
-	       !keel_thread_start(&threads[started], "list-lookup", batch_work, batch))
-		started++;
-	batch_work(batch);
-	while (started)
-		pthread_join(threads[--started], NULL);
+	lookup_run(batch->posting, &batch->recipients[i], &batch->lookups[i]);
+	/* The posting has failed, and each further look-up could wait for its timeout. */
+	return batch->lookups[i].found.reason == SMTP_REASON_STORAGE ? -EAGAIN : 0;
 }
 
 static bool targets_have_full(const struct mail_targets *targets)
@@ -191,12 +167,14 @@ static bool targets_have_full(const struct mail_targets *targets)
 static int batch_add(struct posting *posting, const struct posting_recipient *recipients, size_t n, int *results)
 {
 	KEEL_AUTO_FREE struct lookup *lookups = calloc(n, sizeof(*lookups));
-	struct batch batch = { posting, recipients, lookups, n };
+	struct batch batch = { posting, recipients, lookups };
+	const size_t threads = mail_replicated(posting->node->mail) ? n / LOOKUPS_PER_THREAD : 0;
 	int ret = 0;
 
 	if (!lookups)
 		return -ENOMEM;
-	batch_run(&batch);
+	/* The look-ups that are left out follow one that has failed. */
+	keel_parallel_for("list-lookup", threads, n, batch_look_up, &batch);
 	for (size_t i = 0; i < n; i++) {
 		const int result = ret ? ret : lookup_take(posting, &recipients[i], &lookups[i]);
 		const bool is_partly_full = !result && targets_have_full(&lookups[i].found.targets);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "tests/unit/keel/suite.h"
+#include "tools/lib/keel/parallel.h"
 
 struct self {
 	char name[KEEL_THREAD_NAME_SIZE];
@@ -143,6 +144,35 @@ START_TEST(other_thread_aborts_while_claimed)
 }
 END_TEST
 
+struct visits {
+	pthread_barrier_t together;
+	atomic_int counts[1000];
+	size_t failing;
+};
+
+static int index_visit(void *arg, size_t i)
+{
+	struct visits *visits = arg;
+
+	if (i <= KEEL_PARALLEL_THREADS_MAX)
+		pthread_barrier_wait(&visits->together);
+	visits->counts[i]++;
+	return i >= visits->failing ? -EIO : 0;
+}
+
+START_TEST(parallel_loop_visits_each_index_until_a_failure)
+{
+	struct visits visits = { .failing = _i ? 500 : 1000 };
+
+	pthread_barrier_init(&visits.together, NULL, KEEL_PARALLEL_THREADS_MAX + 1);
+	ck_assert_int_eq(keel_parallel_for("loop", SIZE_MAX, 1000, index_visit, &visits), _i ? -EIO : 0);
+	for (size_t i = 0; i < visits.failing; i++)
+		ck_assert_int_eq(visits.counts[i], 1);
+	for (size_t i = visits.failing + KEEL_PARALLEL_THREADS_MAX + 1; i < 1000; i++)
+		ck_assert_int_eq(visits.counts[i], 0);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("thread");
@@ -153,5 +183,6 @@ int main(void)
 	tcase_add_test(tc, completion_outlasts_signals);
 	tcase_add_test(tc, any_thread_passes_while_unclaimed);
 	tcase_add_loop_test_raise_signal(tc, other_thread_aborts_while_claimed, SIGABRT, 0, 3);
+	tcase_add_loop_test(tc, parallel_loop_visits_each_index_until_a_failure, 0, 2);
 	return suite_run("keel_thread", tc);
 }
