@@ -102,7 +102,6 @@ int services_rules_set(struct node *node, const struct node_settings *s, struct 
 	node->rules = rules;
 	node->undelete_seconds = (uint32_t)rules->undelete_seconds;
 	login_recorder_enable(s->login_history);
-	training_configure(&rules->training);
 	jobs_configure(node);
 	return 0;
 }
@@ -200,9 +199,6 @@ static int start_rest(struct node *node, struct keel_buffer *error)
 		ret = acme_start(node, hosts_list);
 	if (!ret)
 		ret = jobs_start(node);
-	training_configure(&node->rules->training);
-	if (!ret)
-		ret = training_start(node->mail);
 	if (!ret)
 		ret = login_recorder_start(node);
 	if (!ret)
@@ -293,9 +289,9 @@ void services_halt(struct node *node)
 	token_logins_stop(node->token_logins);
 	scheduler_stop(node->scheduler);
 	directory_drain(node->directory);
-	training_stop();
 	login_recorder_stop();
 	keel_worker_pool_free(&node->workers);
+	training_stop();
 	queue_peers_publish((struct admin_queue){ .ask = NULL });
 	outbound_halt(node->outbound);
 	for (size_t i = 0; i < node->n_loops; i++)

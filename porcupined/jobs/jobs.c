@@ -3,9 +3,12 @@
 
 #include "porcupined/account/ldap/directory.h"
 #include "porcupined/account/login/token_login.h"
+#include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/problem/problem_watch.h"
+#include "porcupined/jobs/training.h"
 #include "porcupined/jobs/undelete_space.h"
 #include "porcupined/keys/acme/acme.h"
+#include "porcupined/queue/tls/sts_file.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -19,6 +22,8 @@ static const struct job_type *const jobs[] = {
 	&directory_sync_job,
 	&key_activation_job,
 	&key_copy_job,
+	&milter_watch_job,
+	&sts_file_job,
 	&token_keys_job,
 	&problem_domain_job,
 	&problem_mail_job,
@@ -29,6 +34,7 @@ static const struct job_type *const jobs[] = {
 	&retention_job,
 	&scrub_job,
 	&search_job,
+	&training_job,
 	&undelete_expiry_job,
 	&undelete_space_job,
 };
@@ -51,6 +57,8 @@ int jobs_start(struct node *node)
 	int ret;
 
 	directory_update(node);
+	milter_watch_init(node);
+	training_configure(node->rules);
 	undelete_space_init(node);
 	ret = scheduler_new(node, jobs, KEEL_COUNT(jobs), &node->scheduler);
 	if (!ret)
@@ -63,6 +71,7 @@ void jobs_configure(struct node *node)
 	const bool has_new_directory = directory_update(node);
 
 	scheduler_configure(node->scheduler, node->rules);
+	training_configure(node->rules);
 	search_job_configure(node);
 	scheduler_wake(node->scheduler, &token_keys_job);
 	if (!has_new_directory)

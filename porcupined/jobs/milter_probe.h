@@ -10,8 +10,17 @@ struct node_settings;
 int milters_probe(const struct keel_preflight *check, const struct node_settings *s);
 
 struct milter_socket;
+struct scheduler;
 
-/* Blocks. Returns 0, or as milter_socket_connect() or -EPROTO, with error. */
-int milter_probe(const char *setting, const struct milter_socket *filter, uint64_t seconds, struct keel_buffer *error);
+#define MILTER_PROBE_POLL_MS 100 /* between the checks for a cancellation */
+
+struct milter_probe {
+	const char *setting;               /* for the error */
+	uint64_t seconds;                  /* for each wait */
+	const struct scheduler *scheduler; /* whose cancellation ends the waits; optional */
+};
+
+/* Blocks. Returns 0, or -errno with error. */
+int milter_probe(const struct milter_probe *probe, const struct milter_socket *filter, struct keel_buffer *error);
 
 #endif

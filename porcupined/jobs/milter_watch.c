@@ -11,10 +11,11 @@
 #include "porcupined/node/dns/resolver.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
-#include "tools/lib/keel/thread.h"
 
-#define PERIOD_TICKS 10 /* while all is well; else every tick probes */
+#define INTERVAL_MS 10000
+#define RETRY_MS 1000 /* while a milter is down */
 #define FAILURE_SIZE 512
 #define ADDRESSES_MAX 8 /* as many as a session tries */
 #define NAME_SERVERS_MAX 8
@@ -25,18 +26,11 @@ struct findings {
 	bool defers;
 };
 
-/* Static, and its thread is detached, so that a filter that hangs does not delay the node's stop. */
-static struct {
-	struct rules_milter rules;
-	char name_servers[NAME_SERVERS_MAX][64]; /* queue.dns; the unused ones are empty */
-	struct findings findings;
-	_Atomic bool running; /* the thread owns the fields above */
-} probe;
-
-static struct findings known;
-static bool report_due;
-static unsigned ticks_left;
-static uint64_t failed_calls; /* at the start of the last probe */
+static char name_servers[NAME_SERVERS_MAX][64]; /* queue.dns; the unused ones are empty */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct findings known; /* only the job changes them, under the lock */
+static atomic_bool report_due;
+static bool probe_due; /* of the main thread */
 
 struct lookup {
 	struct resolver_address addresses[ADDRESSES_MAX];
@@ -54,21 +48,23 @@ static void lookup_take(void *arg, int result, const struct resolver_address *li
 }
 
 /* Blocks. Asks as a session does, because the system's resolver may know other names than queue.dns. */
-static void lookup_run(struct lookup *lookup, const struct milter_socket *filter)
+static void lookup_run(const struct milter_probe *probe, struct lookup *lookup, const struct milter_socket *filter)
 {
-	const struct timeval timeout = { .tv_sec = (time_t)probe.rules.connect_timeout };
+	const struct timeval slice = { .tv_usec = MILTER_PROBE_POLL_MS * 1000L };
+	const uint64_t end = keel_clock_ms(CLOCK_MONOTONIC) + probe->seconds * 1000;
 	char *servers[NAME_SERVERS_MAX + 1] = { 0 };
 	struct event_base *base = event_base_new();
 	struct resolver *resolver = NULL;
 
 	if (!base)
 		return;
-	for (size_t i = 0; i < NAME_SERVERS_MAX && *probe.name_servers[i]; i++)
-		servers[i] = probe.name_servers[i];
-	if (!event_base_loopexit(base, &timeout) && !resolver_new(base, servers, &resolver)) {
+	for (size_t i = 0; i < NAME_SERVERS_MAX && *name_servers[i]; i++)
+		servers[i] = name_servers[i];
+	if (!resolver_new(base, servers, &resolver)) {
 		resolver_addresses(resolver, RESOLVER_HOSTS, filter->host, filter->port, lookup_take, lookup);
-		while (!lookup->done && !event_base_got_exit(base))
-			if (event_base_loop(base, EVLOOP_ONCE))
+		while (!lookup->done && !scheduler_is_cancelled(probe->scheduler) &&
+		       keel_clock_ms(CLOCK_MONOTONIC) < end)
+			if (event_base_loopexit(base, &slice) || event_base_dispatch(base))
 				break;
 	}
 	resolver_free(&resolver);
@@ -76,47 +72,42 @@ static void lookup_run(struct lookup *lookup, const struct milter_socket *filter
 }
 
 /* Returns 0, or -errno with error. */
-static int filter_probe(const char *setting, const struct milter_socket *filter, struct keel_buffer *error)
+static int filter_probe(const struct milter_probe *probe, const struct milter_socket *filter, struct keel_buffer *error)
 {
 	struct milter_socket resolved = *filter;
 	struct lookup lookup = { 0 };
 	int ret = -ENXIO;
 
 	if (!*filter->host)
-		return milter_probe(setting, filter, probe.rules.connect_timeout, error);
-	lookup_run(&lookup, filter);
+		return milter_probe(probe, filter, error);
+	lookup_run(probe, &lookup, filter);
 	if (!lookup.n)
-		keel_buffer_printf(error, "%s: cannot look up the host of %s", setting, filter->text);
+		keel_buffer_printf(error, "%s: cannot look up the host of %s", probe->setting, filter->text);
 	*resolved.host = '\0';
 	for (size_t i = 0; ret && i < lookup.n; i++) {
 		memcpy(&resolved.endpoint.address, &lookup.addresses[i].to, lookup.addresses[i].len);
 		resolved.endpoint.len = lookup.addresses[i].len;
 		keel_buffer_clear(error);
-		ret = milter_probe(setting, &resolved, probe.rules.connect_timeout, error);
+		ret = milter_probe(probe, &resolved, error);
 	}
 	return ret;
 }
 
-static void list_probe(const char *setting, const struct milters *milters)
+static void list_probe(const struct job_step *step, const char *setting, const struct milters *milters,
+		       struct findings *findings)
 {
+	const struct milter_probe probe = { .setting = setting,
+					    .seconds = step->rules->milter.connect_timeout,
+					    .scheduler = step->node->scheduler };
+
 	for (unsigned i = 0; i < milters->n; i++) {
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 
-		if (!filter_probe(setting, &milters->sockets[i], &error))
+		if (!filter_probe(&probe, &milters->sockets[i], &error))
 			continue;
-		snprintf(probe.findings.failures[probe.findings.n++], FAILURE_SIZE, "%s",
+		snprintf(findings->failures[findings->n++], FAILURE_SIZE, "%s",
 			 keel_buffer_text(&error) ? keel_buffer_text(&error) : setting);
 	}
-}
-
-static void *probe_run(void *arg)
-{
-	probe.findings.n = 0;
-	probe.findings.defers = !probe.rules.accepts_on_failure;
-	list_probe("milter.inbound", &probe.rules.inbound);
-	list_probe("milter.submission", &probe.rules.submission);
-	probe.running = false;
-	return NULL;
 }
 
 static bool findings_equal(const struct findings *a, const struct findings *b)
@@ -129,77 +120,90 @@ static bool findings_equal(const struct findings *a, const struct findings *b)
 	return !a->n || a->defers == b->defers;
 }
 
-static void findings_collect(void)
+static void findings_publish(const struct findings *findings)
 {
-	if (probe.running)
+	if (findings_equal(&known, findings))
 		return;
-	for (unsigned i = 0; probe.findings.n > known.n && i < probe.findings.n; i++)
-		keel_log(KEEL_LOG_ERROR, "milter is down", "why", probe.findings.failures[i], NULL);
-	if (known.n && !probe.findings.n)
+	for (unsigned i = 0; findings->n > known.n && i < findings->n; i++)
+		keel_log(KEEL_LOG_ERROR, "milter is down", "why", findings->failures[i], NULL);
+	if (!findings->n)
 		keel_log(KEEL_LOG_NOTICE, "all milters answer again", NULL);
-	report_due |= !findings_equal(&known, &probe.findings);
-	known = probe.findings;
+	pthread_mutex_lock(&lock);
+	known = *findings;
 	keel_gauge_set(&node_metric.milters_down, known.n);
+	pthread_mutex_unlock(&lock);
+	report_due = true;
 }
 
-static void name_servers_copy(char *const *servers)
+/* The job never fails, because the problem milter-down reports the same cause. */
+static enum job_outcome watch_step(struct job_step *step)
 {
-	memset(probe.name_servers, 0, sizeof(probe.name_servers));
+	const struct rules_milter *rules = &step->rules->milter;
+	struct findings findings = { .defers = !rules->accepts_on_failure };
+
+	list_probe(step, "milter.inbound", &rules->inbound, &findings);
+	list_probe(step, "milter.submission", &rules->submission, &findings);
+	/* A cancelled probe says nothing about its milter. */
+	if (!scheduler_is_cancelled(step->node->scheduler))
+		findings_publish(&findings);
+	if (findings.n)
+		step->pause_ms = RETRY_MS;
+	return rules->inbound.n || rules->submission.n ? JOB_DONE : JOB_IDLE;
+}
+
+const struct job_type milter_watch_job = { .name = "milter-probe",
+					   .summary = "Checks that the milters answer.",
+					   .interval_ms = INTERVAL_MS,
+					   .delay_ms = INTERVAL_MS, /* the first tick wakes it */
+					   .step = watch_step };
+
+void milter_watch_init(const struct node *node)
+{
+	char *const *servers = node->settings->queue_dns;
+
+	memset(name_servers, 0, sizeof(name_servers));
 	for (size_t i = 0; servers && i < NAME_SERVERS_MAX && servers[i]; i++)
-		snprintf(probe.name_servers[i], sizeof(probe.name_servers[i]), "%s", servers[i]);
+		snprintf(name_servers[i], sizeof(name_servers[i]), "%s", servers[i]);
 }
 
 void milter_watch_tick(struct node *node)
 {
-	const struct rules_milter *rules = &node->rules->milter;
-	const bool any = rules->inbound.n || rules->submission.n;
-	pthread_t thread;
+	static uint64_t failed_before;
+	const uint64_t failed = node_metric.milter_failed;
 
-	if (probe.running)
-		return;
-	if (!any)
-		probe.findings.n = 0;
-	findings_collect();
-	if (report_due)
+	if (atomic_exchange(&report_due, false))
 		node->warnings_report(node);
-	report_due = false;
-	if (!any)
-		return;
-	if (ticks_left && !known.n && failed_calls == node_metric.milter_failed) {
-		ticks_left--;
-		return;
-	}
-	ticks_left = PERIOD_TICKS - 1;
-	failed_calls = node_metric.milter_failed;
-	probe.rules = *rules;
-	name_servers_copy(node->settings->queue_dns);
-	probe.running = true;
-	if (keel_thread_start(&thread, "milter-probe", probe_run, NULL))
-		probe.running = false;
-	else
-		pthread_detach(thread);
+	if (probe_due || failed != failed_before)
+		scheduler_wake(node->scheduler, &milter_watch_job);
+	probe_due = false;
+	failed_before = failed;
 }
 
 void milter_watch_reset(void)
 {
-	ticks_left = 0;
+	probe_due = true;
 }
 
 bool milter_watch_defers(struct keel_buffer *text)
 {
-	findings_collect();
-	for (unsigned i = 0; known.defers && i < known.n; i++)
+	bool defers;
+
+	pthread_mutex_lock(&lock);
+	defers = known.defers && known.n;
+	for (unsigned i = 0; defers && i < known.n; i++)
 		keel_buffer_printf(text, "new mail is deferred: %s\n", known.failures[i]);
-	return known.defers && known.n;
+	pthread_mutex_unlock(&lock);
+	return defers;
 }
 
 json_t *milter_watch_failures(void)
 {
 	json_t *failures = json_array();
 
-	findings_collect();
+	pthread_mutex_lock(&lock);
 	for (unsigned i = 0; i < known.n; i++)
 		json_array_append_new(failures, json_sprintf("%s; mail is %s", known.failures[i],
 							     known.defers ? "deferred" : "accepted without it"));
+	pthread_mutex_unlock(&lock);
 	return failures;
 }

@@ -4,8 +4,13 @@
 #define PORCUPINED_JOBS_MILTER_WATCH_H
 
 #include "porcupined/node/node.h"
+#include "porcupined/node/scheduler.h"
 
-/* Once a second: starts a probe if one is due. */
+extern const struct job_type milter_watch_job;
+
+/* Precedes the scheduler. */
+void milter_watch_init(const struct node *node);
+/* Once a second: reports new findings, and wakes the job if a session's call of a milter has failed. */
 void milter_watch_tick(struct node *node);
 /* The settings have changed: the next tick probes. */
 void milter_watch_reset(void);

@@ -5,13 +5,13 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
-#include <unistd.h>
+#include <sys/param.h>
 
+#include "porcupined/http/http.h"
 #include "porcupined/message/use.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/milters.h"
-#include "porcupined/node/rules.h"
+#include "porcupined/node/node.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -19,10 +19,12 @@
 #define WAITING_MAX 20000u
 #define COMMAND_MAX 1000u /* messages of one command: one user's archive must not crowd out the others */
 #define MESSAGE_MAX (10u << 20)
-#define CONNECT_SECONDS 5
-#define REPLY_SECONDS 60
-#define RETRY_FIRST_SECONDS 1
-#define RETRY_MAX_SECONDS 60
+#define REPLY_MAX (64u << 10)
+#define CONNECT_MS 5000
+#define REPLY_MS 60000
+#define RETRY_FIRST_MS 1000
+#define RETRY_MAX_MS 60000
+#define IDLE_MS 3600000 /* a command wakes the job */
 
 /* The messages of one command. */
 struct batch {
@@ -36,23 +38,17 @@ struct batch {
 
 struct controller {
 	struct milter_socket socket;
-	char password[sizeof(((struct rules_training *)NULL)->password)];
+	const struct job_step *step;
 };
 
 enum outcome { OUTCOME_LEARNED, OUTCOME_SKIPPED, OUTCOME_FAILED, OUTCOME_RETRY };
 
 static struct {
-	pthread_mutex_t lock;
-	pthread_cond_t wake;
-	pthread_t thread;
-	struct mail *mail;
-	struct controller controller;
 	_Atomic bool enabled;
-	struct batch *first, *last;
+	pthread_mutex_t lock;
+	struct batch *first, *last; /* only the job removes the first */
 	size_t waiting;
-	int fd; /* of the request in flight, or -1 */
-	bool started, stopping;
-} training = { .lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER, .fd = -1 };
+} training = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 static void failure_report(size_t messages, const char *why)
 {
@@ -64,57 +60,62 @@ static void failure_report(size_t messages, const char *why)
 
 /* ---- the controller ---- */
 
-/* Lets training_stop() interrupt the request. Returns false if it has been called already. */
-static bool request_register(int fd)
+static bool request_is_cancelled(void *arg)
 {
-	bool stopping;
+	const struct controller *controller = arg;
 
-	pthread_mutex_lock(&training.lock);
-	training.fd = fd;
-	stopping = training.stopping;
-	pthread_mutex_unlock(&training.lock);
-	return !stopping;
+	return scheduler_is_cancelled(controller->step->node->scheduler);
 }
 
-static int socket_write(int fd, const uint8_t *data, size_t n)
+static bool request_configure(CURL *easy, void *arg)
 {
-	while (n) {
-		const ssize_t sent = send(fd, data, n, MSG_NOSIGNAL);
+	const struct controller *controller = arg;
+	const struct sockaddr_un *local = &controller->socket.endpoint.address.un;
+	/* With HTTP/1.1, a large message would wait for "100 Continue". */
+	bool failed = curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_0);
 
-		if (sent < 0)
-			return -errno;
-		data += sent;
-		n -= (size_t)sent;
-	}
-	return 0;
+	if (local->sun_family == AF_UNIX)
+		failed |= curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, local->sun_path);
+	return !failed;
 }
 
-/* Fills reply with the start of the answer. Returns its HTTP status, or -errno. */
-static int request_exchange(int fd, const char *password, bool spam, const struct keel_buffer *message, char *reply,
-			    size_t size)
+static void url_format(char *url, size_t size, const struct milter_socket *socket, const char *path)
 {
-	const struct timeval timeout = { .tv_sec = REPLY_SECONDS };
-	char head[sizeof(training.controller.password) + 128];
-	size_t len = 0;
-	ssize_t n;
-	int ret;
+	char address[KEEL_ENDPOINT_TEXT] = "";
+	uint64_t key;
 
-	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
-	snprintf(head, sizeof(head), "POST /%s HTTP/1.0\r\nContent-Length: %zu%s%s\r\n\r\n",
-		 spam ? "learnspam" : "learnham", message->len, *password ? "\r\nPassword: " : "", password);
-	ret = socket_write(fd, (const uint8_t *)head, strlen(head));
-	if (!ret)
-		ret = socket_write(fd, message->data, message->len);
-	if (ret)
-		return ret;
-	while ((n = recv(fd, reply + len, size - 1 - len, 0)) > 0 && (len += (size_t)n) < size - 1)
-		;
-	reply[len] = '\0';
-	if (!len && n < 0)
-		return errno == EAGAIN ? -ETIMEDOUT : -errno;
-	if (len < strlen("HTTP/1.0 200") || strncmp(reply, "HTTP/1.", strlen("HTTP/1.")) != 0)
-		return -EPROTO;
-	return (int)strtoul(reply + strlen("HTTP/1.0"), NULL, 10) % 1000;
+	if (!*socket->host)
+		keel_endpoint_peer(&socket->endpoint.address.any, address, &key);
+	if (socket->endpoint.address.any.sa_family == AF_UNIX)
+		snprintf(url, size, "http://localhost/%s", path);
+	else if (strchr(address, ':'))
+		snprintf(url, size, "http://[%s]:%u/%s", address, socket->port, path);
+	else
+		snprintf(url, size, "http://%s:%u/%s", *address ? address : socket->host, socket->port, path);
+}
+
+static void request_send(struct http_session *http, struct controller *controller, bool spam,
+			 struct keel_buffer *message)
+{
+	const struct rules_training *rules = &controller->step->rules->training;
+	char url[sizeof(controller->socket.host) + 64], password[sizeof(rules->password) + 16];
+	/* libcurl omits a header field without a value. */
+	const struct http_request request = { .url = url,
+					      .schemes = "http",
+					      .headers = { "Content-Type:", password },
+					      .body = keel_buffer_text(message),
+					      .body_len = message->len,
+					      .is_direct = true,
+					      .response_max = REPLY_MAX,
+					      .timeout_ms = CONNECT_MS + REPLY_MS,
+					      .connect_timeout_ms = CONNECT_MS,
+					      .is_cancelled = request_is_cancelled,
+					      .configure = request_configure,
+					      .arg = controller };
+
+	url_format(url, sizeof(url), &controller->socket, spam ? "learnspam" : "learnham");
+	snprintf(password, sizeof(password), "Password: %s", rules->password);
+	http_session_request(http, &request);
 }
 
 /* A timeout or a lost connection is not among these, since Redis may have run the command. */
@@ -145,46 +146,42 @@ static bool reply_precedes_learning(const char *body)
 }
 
 /* Only a request that cannot have had an effect is repeated, so that no message counts twice. */
-static enum outcome controller_train(const struct controller *controller, bool spam, const struct keel_buffer *message)
+static enum outcome controller_train(struct controller *controller, bool spam, struct keel_buffer *message)
 {
-	KEEL_AUTO_CLOSE int fd = milter_socket_connect(&controller->socket, CONNECT_SECONDS);
-	char reply[1024] = "", why[sizeof(controller->socket.text) + 256];
-	const char *body;
-	int status = -ECANCELED;
+	/* On a reused connection, libcurl would repeat a request that gets no reply. */
+	KEEL_CLEANUP(http_session_exit) struct http_session http = { 0 };
+	char why[sizeof(controller->socket.text) + sizeof(http.error) + 32];
+	const char *name = controller->socket.text, *body;
+	long cause = 0;
 
-	if (fd < 0) {
-		snprintf(why, sizeof(why), "cannot connect to %s: %s", controller->socket.text, strerror(-fd));
-		failure_report(1, why);
-		return OUTCOME_RETRY;
-	}
-	if (request_register(fd))
-		status = request_exchange(fd, controller->password, spam, message, reply, sizeof(reply));
-	request_register(-1);
-	if (status == 200)
+	request_send(&http, controller, spam, message);
+	body = keel_buffer_text(&http.body) ?: "";
+	if (http.status == 200)
 		return OUTCOME_LEARNED;
 	/* The message is too short (204) or known (208, or an error with this text). */
-	if (status == 204 || status == 208 || strstr(reply, "already learned"))
+	if (http.status == 204 || http.status == 208 || strstr(body, "already learned"))
 		return OUTCOME_SKIPPED;
-	body = strstr(reply, "\r\n\r\n");
-	if (status < 0)
-		snprintf(why, sizeof(why), "%s: %s", controller->socket.text, strerror(-status));
+	curl_easy_getinfo(http.easy, CURLINFO_OS_ERRNO, &cause);
+	if (!http.has_connected)
+		snprintf(why, sizeof(why), "cannot connect to %s: %s", name, cause ? strerror((int)cause) : http.error);
+	else if (!http.status)
+		snprintf(why, sizeof(why), "%s: %s", name, http.error);
 	else
-		snprintf(why, sizeof(why), "%s: HTTP status %d: %.200s", controller->socket.text, status,
-			 body ? body + 4 : "");
+		snprintf(why, sizeof(why), "%s: HTTP status %ld: %.200s", name, http.status, body);
 	failure_report(1, why);
-	return body && reply_precedes_learning(body) ? OUTCOME_RETRY : OUTCOME_FAILED;
+	return !http.has_connected || reply_precedes_learning(body) ? OUTCOME_RETRY : OUTCOME_FAILED;
 }
 
-/* ---- the thread ---- */
+/* ---- the job ---- */
 
-static int message_load(const struct batch *batch, struct keel_buffer *out)
+static int message_load(struct mail *mail, const struct batch *batch, struct keel_buffer *out)
 {
 	KEEL_CLEANUP(mail_read_close)
 	struct mail_read read = { .account = &batch->account,
 				  .mailbox = batch->mailbox,
 				  .lsn = batch->lsns[batch->done] };
 
-	if (mail_read_open(training.mail, &read) != MAIL_DONE)
+	if (mail_read_open(mail, &read) != MAIL_DONE)
 		return read.call.error;
 	do {
 		if (mail_read_next(&read) != MAIL_DONE)
@@ -195,16 +192,23 @@ static int message_load(const struct batch *batch, struct keel_buffer *out)
 	return out->failed;
 }
 
-static enum outcome message_train(const struct controller *controller, const struct batch *batch)
+static enum outcome message_train(const struct job_step *step, const struct batch *batch)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer message = { 0 };
-	const int ret = message_load(batch, &message);
+	char *const list[] = { (char *)step->rules->training.controller, NULL };
+	struct milters parsed;
+	int ret;
 
+	/* Training has been turned off. */
+	if (!*list[0] || milters_parse(list, &parsed, NULL, NULL))
+		return OUTCOME_SKIPPED;
+	ret = message_load(step->node->mail, batch, &message);
 	/* A message that has left its mailbox again no longer stands for the user's opinion. */
 	if (ret == -ENOENT || ret == -EFBIG || ret == -ECANCELED)
 		return OUTCOME_SKIPPED;
 	if (!ret)
-		return controller_train(controller, batch->spam, &message);
+		return controller_train(&(struct controller){ .socket = parsed.sockets[0], .step = step }, batch->spam,
+					&message);
 	failure_report(1, strerror(-ret));
 	return OUTCOME_FAILED;
 }
@@ -233,84 +237,47 @@ static void batch_advance(void)
 		free(batch);
 }
 
-static void training_sleep(unsigned seconds)
+/* The job never fails, because the problem training-fails reports the same cause. */
+static enum job_outcome training_step(struct job_step *step)
 {
-	const uint64_t end = mail_now() + UINT64_C(1000) * seconds;
-	const struct timespec until = { (time_t)(end / 1000), (long)(end % 1000) * 1000000 };
-
-	while (!training.stopping && !pthread_cond_clockwait(&training.wake, &training.lock, CLOCK_MONOTONIC, &until))
-		;
-}
-
-static void *training_run(void *arg)
-{
-	unsigned retry = RETRY_FIRST_SECONDS;
+	uint64_t *retry_ms = step->state;
+	const struct batch *batch;
+	enum outcome outcome;
 
 	pthread_mutex_lock(&training.lock);
-	while (!training.stopping) {
-		const struct controller controller = training.controller;
-		const struct batch *batch = training.first;
-		enum outcome outcome = OUTCOME_SKIPPED;
-
-		if (!batch) {
-			pthread_cond_wait(&training.wake, &training.lock);
-			continue;
-		}
-		if (training.enabled) {
-			pthread_mutex_unlock(&training.lock);
-			outcome = message_train(&controller, batch);
-			pthread_mutex_lock(&training.lock);
-		}
-		if (outcome == OUTCOME_RETRY) {
-			training_sleep(retry);
-			retry = 2 * retry < RETRY_MAX_SECONDS ? 2 * retry : RETRY_MAX_SECONDS;
-			continue;
-		}
-		retry = RETRY_FIRST_SECONDS;
-		keel_count_by(&node_metric.training_learned, outcome == OUTCOME_LEARNED);
-		keel_count_by(&node_metric.training_skipped, outcome == OUTCOME_SKIPPED);
-		batch_advance();
+	batch = training.first;
+	pthread_mutex_unlock(&training.lock);
+	if (!batch)
+		return step->begins_run ? JOB_IDLE : JOB_DONE;
+	outcome = message_train(step, batch);
+	if (outcome == OUTCOME_RETRY) {
+		*retry_ms = *retry_ms ? MIN(2 * *retry_ms, RETRY_MAX_MS) : RETRY_FIRST_MS;
+		step->pause_ms = *retry_ms;
+		return JOB_CONTINUE;
 	}
-	pthread_mutex_unlock(&training.lock);
-	return NULL;
-}
-
-void training_configure(const struct rules_training *rules)
-{
-	char *const list[] = { (char *)rules->controller, NULL };
-	struct milters parsed;
-
+	*retry_ms = 0;
+	keel_count_by(&node_metric.training_learned, outcome == OUTCOME_LEARNED);
+	keel_count_by(&node_metric.training_skipped, outcome == OUTCOME_SKIPPED);
 	pthread_mutex_lock(&training.lock);
-	training.enabled = *rules->controller && !milters_parse(list, &parsed, NULL, NULL);
-	if (training.enabled)
-		training.controller.socket = parsed.sockets[0];
-	memcpy(training.controller.password, rules->password, sizeof(rules->password));
+	batch_advance();
 	pthread_mutex_unlock(&training.lock);
+	step->pause_ms = 1; /* the step has mostly waited for rspamd */
+	return JOB_CONTINUE;
 }
 
-int training_start(struct mail *mail)
-{
-	int ret;
+const struct job_type training_job = { .name = "spam-training",
+				       .summary = "Trains rspamd with the messages that enter or leave Junk.",
+				       .interval_ms = IDLE_MS,
+				       .state_size = sizeof(uint64_t),
+				       .step = training_step };
 
-	training.mail = mail;
-	training.stopping = false;
-	ret = keel_thread_start(&training.thread, "training", training_run, NULL);
-	training.started = !ret;
-	return ret;
+void training_configure(const struct rules *rules)
+{
+	training.enabled = *rules->training.controller;
 }
 
 void training_stop(void)
 {
-	if (!training.started)
-		return;
-	pthread_mutex_lock(&training.lock);
-	training.stopping = true;
-	if (training.fd >= 0)
-		shutdown(training.fd, SHUT_RDWR);
-	pthread_cond_signal(&training.wake);
-	pthread_mutex_unlock(&training.lock);
-	pthread_join(training.thread, NULL);
-	training.started = false;
 	pthread_mutex_lock(&training.lock);
 	keel_count_by(&node_metric.training_failed, training.waiting);
 	/* Not by failure_report(): the outage that made them wait has used up its log limit. */
@@ -365,7 +332,7 @@ static int transfer_take_uses(const struct store_mailbox *mailbox, void *arg)
 	return 0;
 }
 
-static int transfer_list(const struct store_account *account, struct transfer *transfer,
+static int transfer_list(struct mail *mail, const struct store_account *account, struct transfer *transfer,
 			 int (*each)(const struct store_mailbox *mailbox, void *arg))
 {
 	struct mail_list list = { .call.synced = true,
@@ -374,27 +341,29 @@ static int transfer_list(const struct store_account *account, struct transfer *t
 				  .each_mailbox = each,
 				  .arg = transfer };
 
-	return mail_list(training.mail, &list) == MAIL_DONE ? 0 : list.call.error;
+	return mail_list(mail, &list) == MAIL_DONE ? 0 : list.call.error;
 }
 
 /* Takes the batch. */
-static void batch_submit(struct batch *batch)
+static void batch_submit(struct scheduler *scheduler, struct batch *batch)
 {
 	pthread_mutex_lock(&training.lock);
-	if (training.stopping || training.waiting + batch->n > WAITING_MAX) {
-		failure_report(batch->n, training.stopping ? "the node is stopping" : "too many messages wait");
+	if (training.waiting + batch->n > WAITING_MAX) {
+		failure_report(batch->n, "too many messages wait");
 		free(batch);
 	} else {
 		training.waiting += batch->n;
 		keel_gauge_set(&node_metric.training_waiting, training.waiting);
 		batch_append(batch);
-		pthread_cond_signal(&training.wake);
+		/* Otherwise the job is running, or pauses after a failure. */
+		if (training.first == batch)
+			scheduler_wake(scheduler, &training_job);
 	}
 	pthread_mutex_unlock(&training.lock);
 }
 
-void training_note(const struct store_account *account, const struct store_id *from, const struct store_id *to,
-		   const struct store_message *copies, size_t n)
+void training_note(const struct node *node, const struct store_account *account, const struct store_id *from,
+		   const struct store_id *to, const struct store_message *copies, size_t n)
 {
 	struct transfer transfer = { .from.id = from, .to.id = to };
 	const size_t taken = n < COMMAND_MAX ? n : COMMAND_MAX;
@@ -404,9 +373,9 @@ void training_note(const struct store_account *account, const struct store_id *f
 
 	if (!training.enabled || !n)
 		return;
-	ret = transfer_list(account, &transfer, transfer_take_name);
+	ret = transfer_list(node->mail, account, &transfer, transfer_take_name);
 	if (!ret)
-		ret = transfer_list(account, &transfer, transfer_take_uses);
+		ret = transfer_list(node->mail, account, &transfer, transfer_take_uses);
 	if (ret) {
 		failure_report(n, strerror(-ret));
 		return;
@@ -426,5 +395,5 @@ void training_note(const struct store_account *account, const struct store_id *f
 	for (size_t i = 0; i < taken; i++)
 		batch->lsns[i] = copies[n - taken + i].lsn;
 	keel_count_by(&node_metric.training_skipped, n - taken);
-	batch_submit(batch);
+	batch_submit(node->scheduler, batch);
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/account/openid/flow.h"
 
-#include <errno.h>
 #include <jose/b64.h>
 #include <openssl/sha.h>
 
@@ -19,17 +18,6 @@ void oauth_flow_init(struct oauth_flow *flow, struct oauth_provider *provider, c
 	flow->config.validation = OAUTH_VALIDATION_SIGNATURE;
 	flow->check.config = &flow->config;
 	flow->check.began = keel_clock_ms(CLOCK_MONOTONIC);
-}
-
-static void parameter_append(struct keel_buffer *out, const char *name, const char *value)
-{
-	char *escaped = curl_easy_escape(NULL, value, 0);
-
-	if (escaped)
-		keel_buffer_printf(out, "&%s=%s", name, escaped);
-	else
-		out->failed = -ENOMEM;
-	curl_free(escaped);
 }
 
 /* Returns NULL with the check failed, also if discovery is NULL. */
@@ -58,16 +46,16 @@ bool oauth_flow_begin(struct oauth_flow *flow, struct keel_buffer *url)
 		return oauth_check_fail(&flow->check, OAUTH_UNAVAILABLE, "out of memory");
 	jose_b64_enc_buf(digest, sizeof(digest), challenge, sizeof(challenge) - 1);
 	keel_buffer_printf(url, "%s%cresponse_type=code", endpoint, strchr(endpoint, '?') ? '&' : '?');
-	parameter_append(url, "client_id", flow->config.client_id);
-	parameter_append(url, "redirect_uri", flow->redirect_uri);
-	parameter_append(url, "scope", by_email ? "openid email" : "openid email profile");
-	parameter_append(url, "state", flow->state);
-	parameter_append(url, "nonce", flow->nonce);
+	oauth_parameter_append(url, "client_id", flow->config.client_id);
+	oauth_parameter_append(url, "redirect_uri", flow->redirect_uri);
+	oauth_parameter_append(url, "scope", by_email ? "openid email" : "openid email profile");
+	oauth_parameter_append(url, "state", flow->state);
+	oauth_parameter_append(url, "nonce", flow->nonce);
 	/* OpenID Connect Core 3.1.2.1: max_age makes auth_time a required claim. */
 	if (flow->reauthenticates)
 		keel_buffer_puts(url, "&prompt=login&max_age=0");
-	parameter_append(url, "code_challenge", challenge);
-	parameter_append(url, "code_challenge_method", "S256");
+	oauth_parameter_append(url, "code_challenge", challenge);
+	oauth_parameter_append(url, "code_challenge_method", "S256");
 	return true;
 }
 
@@ -79,11 +67,11 @@ static bool code_redeem(struct oauth_flow *flow, const json_t *discovery, const 
 	if (!endpoint)
 		return false;
 	keel_buffer_puts(&form, "grant_type=authorization_code");
-	parameter_append(&form, "code", code);
-	parameter_append(&form, "redirect_uri", flow->redirect_uri);
-	parameter_append(&form, "code_verifier", flow->verifier);
+	oauth_parameter_append(&form, "code", code);
+	oauth_parameter_append(&form, "redirect_uri", flow->redirect_uri);
+	oauth_parameter_append(&form, "code_verifier", flow->verifier);
 	if (!*flow->config.client_secret)
-		parameter_append(&form, "client_id", flow->config.client_id);
+		oauth_parameter_append(&form, "client_id", flow->config.client_id);
 	if (form.failed)
 		return oauth_check_fail(&flow->check, OAUTH_UNAVAILABLE, "out of memory");
 	*tokens =

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/account/openid/https.h"
 
-#include <openssl/err.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/http/http.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/credential.h"
@@ -17,12 +18,9 @@ struct request {
 	struct oauth_https *https;
 	struct oauth_check *check;
 	const char *url;
-	bool (*complete)(struct request *request); /* optional */
-	const char *argument;                      /* of complete() */
-	CURL *easy;
-	struct keel_buffer form; /* of an introspection */
-	struct keel_buffer answer;
-	char error[CURL_ERROR_SIZE];
+	const char *form, *bearer; /* optional */
+	bool is_introspection;
+	struct http_session http;
 };
 
 bool oauth_https_init(struct oauth_https *https)
@@ -46,6 +44,20 @@ uint64_t oauth_check_time_left(const struct oauth_check *check)
 	return deadline > now ? deadline - now : 0;
 }
 
+void oauth_parameter_append(struct keel_buffer *out, const char *name, const char *value)
+{
+	char *escaped = curl_easy_escape(NULL, value, 0);
+
+	if (!escaped) {
+		out->failed = -ENOMEM;
+		return;
+	}
+	keel_buffer_printf(out, "&%s=", name);
+	keel_buffer_puts(out, escaped);
+	explicit_bzero(escaped, strlen(escaped));
+	curl_free(escaped);
+}
+
 static CURL *handle_get(struct oauth_https *https)
 {
 	CURL *easy = NULL;
@@ -54,7 +66,7 @@ static CURL *handle_get(struct oauth_https *https)
 	if (https->n_idle)
 		easy = https->idle[--https->n_idle];
 	pthread_mutex_unlock(&https->lock);
-	return easy ? easy : curl_easy_init();
+	return easy;
 }
 
 static void handle_put(struct oauth_https *https, CURL *easy)
@@ -67,45 +79,11 @@ static void handle_put(struct oauth_https *https, CURL *easy)
 	curl_easy_cleanup(easy);
 }
 
-static size_t answer_append(char *data, size_t size, size_t n, void *arg)
-{
-	return keel_buffer_append(arg, data, n) ? 0 : n;
-}
-
-static int request_is_cancelled(void *arg, curl_off_t expected, curl_off_t received, curl_off_t due, curl_off_t sent)
+static bool request_is_cancelled(void *arg)
 {
 	const struct request *request = arg;
 
 	return atomic_load(&request->https->stopped);
-}
-
-static bool request_configure(struct request *request, uint64_t timeout_ms)
-{
-	const char *ca_file = request->check->config->ca_file;
-	CURL *easy = request->easy;
-	bool failed = false;
-
-	failed |= curl_easy_setopt(easy, CURLOPT_URL, request->url);
-	failed |= curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https");
-	failed |= curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-	/* Otherwise a stuck name server holds the request beyond its timeout. */
-	failed |= curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
-	failed |= curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
-	failed |= curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-	failed |= curl_easy_setopt(easy, CURLOPT_USERAGENT, "porcupined");
-	failed |= curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, answer_append);
-	failed |= curl_easy_setopt(easy, CURLOPT_WRITEDATA, &request->answer);
-	failed |= curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, request_is_cancelled);
-	failed |= curl_easy_setopt(easy, CURLOPT_XFERINFODATA, request);
-	failed |= curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
-	failed |= curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, request->error);
-	/* Otherwise a handle ignores a corrected file of authorities for a day. */
-	failed |= curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
-	if (*ca_file) {
-		failed |= curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file);
-		failed |= curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
-	}
-	return !failed;
 }
 
 /* RFC 6749 2.3.1 encodes both credentials before HTTP does. */
@@ -118,44 +96,25 @@ static bool credential_set(CURL *easy, CURLoption option, const char *text)
 	return set;
 }
 
-static bool request_add_token(struct request *request)
+static bool request_configure(CURL *easy, void *arg)
 {
-	static const char prefix[] = "token_type_hint=access_token&token=";
+	const struct request *request = arg;
 	const struct oauth_config *config = request->check->config;
-	char *token = curl_easy_escape(request->easy, request->check->token, 0);
-	bool failed = false;
+	/* Otherwise a handle ignores a corrected file of authorities for a day. */
+	bool failed = curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
 
-	if (!token)
-		return false;
-	keel_buffer_puts(&request->form, prefix);
-	keel_buffer_puts(&request->form, token);
-	explicit_bzero(token, strlen(token));
-	curl_free(token);
-	if (request->form.failed)
-		return false;
-	failed |= curl_easy_setopt(request->easy, CURLOPT_POSTFIELDS, keel_buffer_text(&request->form));
-	failed |= !credential_set(request->easy, CURLOPT_USERNAME, config->client_id);
-	failed |= !credential_set(request->easy, CURLOPT_PASSWORD, config->client_secret);
-	return !failed;
-}
-
-static bool request_add_form(struct request *request)
-{
-	const struct oauth_config *config = request->check->config;
-	bool failed = curl_easy_setopt(request->easy, CURLOPT_POSTFIELDS, request->argument);
-
-	if (*config->client_secret) {
-		failed |= !credential_set(request->easy, CURLOPT_USERNAME, config->client_id);
-		failed |= !credential_set(request->easy, CURLOPT_PASSWORD, config->client_secret);
+	if (*config->ca_file) {
+		failed |= curl_easy_setopt(easy, CURLOPT_CAINFO, config->ca_file);
+		failed |= curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
 	}
-	return !failed;
-}
-
-static bool request_add_bearer(struct request *request)
-{
-	bool failed = curl_easy_setopt(request->easy, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-
-	failed |= curl_easy_setopt(request->easy, CURLOPT_XOAUTH2_BEARER, request->argument);
+	if (request->is_introspection || (request->form && *config->client_secret)) {
+		failed |= !credential_set(easy, CURLOPT_USERNAME, config->client_id);
+		failed |= !credential_set(easy, CURLOPT_PASSWORD, config->client_secret);
+	}
+	if (request->bearer) {
+		failed |= curl_easy_setopt(easy, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+		failed |= curl_easy_setopt(easy, CURLOPT_XOAUTH2_BEARER, request->bearer);
+	}
 	return !failed;
 }
 
@@ -166,18 +125,15 @@ static json_t *request_fail(struct request *request, const char *why)
 }
 
 /* A clock that is ahead refuses fresh tokens as expired, and one that is behind accepts expired ones. */
-static void clocks_compare(CURL *easy)
+static void clocks_compare(struct http_session *http)
 {
 	static struct keel_log_limit limit = { .burst = 5, .interval = 600 };
-	struct curl_header *header;
 	time_t theirs, ahead;
 
 	/* The date of a cached answer is old. */
-	if (curl_easy_header(easy, "Age", 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
+	if (http_session_header(http, "Age"))
 		return;
-	if (curl_easy_header(easy, "Date", 0, CURLH_HEADER, -1, &header) != CURLHE_OK)
-		return;
-	theirs = curl_getdate(header->value, NULL);
+	theirs = curl_getdate(http_session_header(http, "Date") ?: "", NULL);
 	ahead = time(NULL) - theirs;
 	if (theirs < 0 || llabs(ahead) <= OAUTH_CLOCK_SKEW_SECONDS)
 		return;
@@ -189,21 +145,21 @@ static void clocks_compare(CURL *easy)
 static json_t *answer_read(struct request *request)
 {
 	json_t *answer;
-	long status = 0;
+	long status = request->http.status;
+	const bool is_grant = request->form && !request->is_introspection;
 
-	curl_easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
 	/* RFC 6749 5.2: the refusal of a grant names its cause. */
-	if (request->complete == request_add_form && (status == 400 || status == 401))
+	if (is_grant && (status == 400 || status == 401))
 		status = 200;
 	if (status != 200) {
-		const bool denied = request->form.len && (status == 401 || status == 403);
+		const bool denied = request->is_introspection && (status == 401 || status == 403);
 
-		snprintf(request->error, sizeof(request->error), "HTTP status %ld%s", status,
+		snprintf(request->http.error, sizeof(request->http.error), "HTTP status %ld%s", status,
 			 denied ? "; check oauth.client_id and oauth.client_secret" : "");
-		return request_fail(request, request->error);
+		return request_fail(request, request->http.error);
 	}
-	clocks_compare(request->easy);
-	answer = json_loadb((const char *)request->answer.data, request->answer.len, 0, NULL);
+	clocks_compare(&request->http);
+	answer = json_loadb((const char *)request->http.body.data, request->http.body.len, 0, NULL);
 	if (json_is_object(answer))
 		return answer;
 	json_decref(answer);
@@ -212,37 +168,34 @@ static json_t *answer_read(struct request *request)
 
 static json_t *request_perform(struct request *request)
 {
-	const uint64_t timeout_ms = oauth_check_time_left(request->check);
-	CURLcode code;
+	const struct http_request http = { .url = request->url,
+					   .body = request->form,
+					   .body_len = request->form ? strlen(request->form) : 0,
+					   .response_max = ANSWER_BYTES_MAX,
+					   .timeout_ms = oauth_check_time_left(request->check),
+					   .is_cancelled = request_is_cancelled,
+					   .configure = request_configure,
+					   .arg = request };
 
-	if (!timeout_ms)
+	if (!http.timeout_ms)
 		return request_fail(request, "oauth.timeout has passed behind other requests");
 	if (atomic_load(&request->https->stopped))
 		return request_fail(request, "the node is stopping");
-	if (!request->easy || !request_configure(request, timeout_ms))
-		return request_fail(request, "out of memory");
-	if (request->complete && !request->complete(request))
-		return request_fail(request, "out of memory");
-	code = curl_easy_perform(request->easy);
-	ERR_clear_error();
-	if (request->answer.failed)
-		return request_fail(request, "the answer is larger than 1 MiB");
-	if (code != CURLE_OK)
-		return request_fail(request, *request->error ? request->error : curl_easy_strerror(code));
-	return answer_read(request);
+	if (http_session_request(&request->http, &http) == CURLE_OK)
+		return answer_read(request);
+	return request_fail(request,
+			    request->http.body.failed ? "the answer is larger than 1 MiB" : request->http.error);
 }
 
 static json_t *request_run(struct request *request)
 {
 	json_t *answer;
 
-	request->easy = handle_get(request->https);
-	keel_buffer_init(&request->answer, ANSWER_BYTES_MAX);
+	request->http.easy = handle_get(request->https);
 	answer = request_perform(request);
-	if (request->easy)
-		handle_put(request->https, request->easy);
-	keel_buffer_wipe(&request->form);
-	keel_buffer_free(&request->answer);
+	if (request->http.easy)
+		handle_put(request->https, request->http.easy);
+	keel_buffer_free(&request->http.body);
 	return answer;
 }
 
@@ -253,15 +206,23 @@ json_t *oauth_https_get(struct oauth_https *https, struct oauth_check *check, co
 
 json_t *oauth_https_introspect(struct oauth_https *https, struct oauth_check *check, const char *url)
 {
-	return request_run(&(struct request){ https, check, url, request_add_token });
+	KEEL_CLEANUP(keel_buffer_wipe) struct keel_buffer form = { 0 };
+	struct request request = { https, check, url, .is_introspection = true };
+
+	keel_buffer_puts(&form, "token_type_hint=access_token");
+	oauth_parameter_append(&form, "token", check->token);
+	if (form.failed)
+		return request_fail(&request, "out of memory");
+	request.form = keel_buffer_text(&form);
+	return request_run(&request);
 }
 
 json_t *oauth_https_post(struct oauth_https *https, struct oauth_check *check, const char *url, const char *form)
 {
-	return request_run(&(struct request){ https, check, url, request_add_form, form });
+	return request_run(&(struct request){ https, check, url, .form = form });
 }
 
 json_t *oauth_https_get_as(struct oauth_https *https, struct oauth_check *check, const char *url, const char *token)
 {
-	return request_run(&(struct request){ https, check, url, request_add_bearer, token });
+	return request_run(&(struct request){ https, check, url, .bearer = token });
 }

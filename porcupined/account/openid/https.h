@@ -29,6 +29,8 @@ json_t *oauth_https_introspect(struct oauth_https *https, struct oauth_check *ch
 json_t *oauth_https_post(struct oauth_https *https, struct oauth_check *check, const char *url, const char *form);
 /* RFC 6750 2.1 */
 json_t *oauth_https_get_as(struct oauth_https *https, struct oauth_check *check, const char *url, const char *token);
+/* Appends "&name=value" to a query or a form. */
+void oauth_parameter_append(struct keel_buffer *out, const char *name, const char *value);
 /* Milliseconds until the check's timeout, or 0. */
 uint64_t oauth_check_time_left(const struct oauth_check *check);
 

@@ -116,7 +116,7 @@ static int64_t copy_run(struct front_job_call *job)
 	}
 	ret = share_copy_run(job->node->mail, copy);
 	if (account_is_same(copy->from, copy->to))
-		training_note(copy->to, &state->source, &copy->mailbox, copy->reports, copy->done);
+		training_note(job->node, copy->to, &state->source, &copy->mailbox, copy->reports, copy->done);
 	codec_error(&job->call.out, &ret);
 	for (size_t i = 0; i < copy->done; i++)
 		codec_u32(&job->call.out, &copy->reports[i].uid);

@@ -1,41 +1,36 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reports the changes of the list to a webhook and to another site's mail server, without the store or the queue. */
-#include <curl/curl.h>
-#include <openssl/err.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <sys/param.h>
 #include <time.h>
 
+#include "porcupined/http/http.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/node/problem/text.h"
 #include "porcupined/notice/notice.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define TIMEOUT_SECONDS 30L
+#define TIMEOUT_MS 30000
 #define RETRY_TICKS 12
 #define HTTP_OK 200
 #define HTTP_REDIRECTION 300
 
 struct transfer {
 	struct job_step *step;
-	CURL *easy;
+	struct http_session http;
+	/* Of a message. */
+	char sender[STORE_ADDRESS_MAX];
 	struct curl_slist *list;
 	struct keel_buffer body;
 	size_t sent;
-	char error[CURL_ERROR_SIZE];
 };
 
 static void transfer_exit(struct transfer *transfer)
 {
-	curl_easy_cleanup(transfer->easy);
+	http_session_exit(&transfer->http);
 	curl_slist_free_all(transfer->list);
 	keel_buffer_free(&transfer->body);
-}
-
-static size_t answer_discard(char *data, size_t size, size_t n, void *arg)
-{
-	return n;
 }
 
 static size_t body_read(char *data, size_t size, size_t n, void *arg)
@@ -48,35 +43,20 @@ static size_t body_read(char *data, size_t size, size_t n, void *arg)
 	return len;
 }
 
-static int transfer_is_cancelled(void *arg, curl_off_t expected, curl_off_t received, curl_off_t due, curl_off_t sent)
+static bool transfer_is_cancelled(void *arg)
 {
 	const struct transfer *transfer = arg;
 
 	return scheduler_is_cancelled(transfer->step->node->scheduler);
 }
 
-/* Returns false with transfer->error. */
-static bool transfer_run(struct transfer *transfer, bool failed)
+/* Returns false with transfer->http.error. */
+static bool transfer_run(struct transfer *transfer, struct http_request *request)
 {
-	CURL *easy = transfer->easy;
-	CURLcode code = CURLE_OUT_OF_MEMORY;
-
-	failed |= curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-	/* Otherwise a stuck name server holds the request beyond its timeout. */
-	failed |= curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
-	failed |= curl_easy_setopt(easy, CURLOPT_TIMEOUT, TIMEOUT_SECONDS);
-	failed |= curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-	failed |= curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, answer_discard);
-	failed |= curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, transfer_is_cancelled);
-	failed |= curl_easy_setopt(easy, CURLOPT_XFERINFODATA, transfer);
-	failed |= curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
-	failed |= curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->error);
-	if (!failed && transfer->list && !transfer->body.failed)
-		code = curl_easy_perform(easy);
-	ERR_clear_error();
-	if (code != CURLE_OK && !*transfer->error)
-		snprintf(transfer->error, sizeof(transfer->error), "%s", curl_easy_strerror(code));
-	return code == CURLE_OK;
+	request->timeout_ms = TIMEOUT_MS;
+	request->is_cancelled = transfer_is_cancelled;
+	request->arg = transfer;
+	return http_session_request(&transfer->http, request) == CURLE_OK;
 }
 
 static bool webhook_post(struct transfer *transfer, const struct problem_set *news)
@@ -84,21 +64,17 @@ static bool webhook_post(struct transfer *transfer, const struct problem_set *ne
 	const struct rules *rules = transfer->step->rules;
 	json_auto_t *object = problem_webhook_build(news, rules->hostname);
 	KEEL_AUTO_FREE char *text = json_dumps(object, JSON_COMPACT);
-	CURL *easy = transfer->easy;
-	bool failed = !text;
-	long status = 0;
+	struct http_request request = { .url = rules->problems.webhook,
+					.schemes = "http,https",
+					.headers = { "Content-Type: application/json" },
+					.body = text,
+					.body_len = text ? strlen(text) : 0 };
+	struct http_session *http = &transfer->http;
 
-	transfer->list = curl_slist_append(NULL, "Content-Type: application/json");
-	failed |= curl_easy_setopt(easy, CURLOPT_URL, rules->problems.webhook);
-	failed |= curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-	failed |= curl_easy_setopt(easy, CURLOPT_USERAGENT, "porcupined");
-	failed |= curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->list);
-	failed |= curl_easy_setopt(easy, CURLOPT_POSTFIELDS, text);
-	if (!transfer_run(transfer, failed))
+	if (!text || !transfer_run(transfer, &request))
 		return false;
-	curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
-	snprintf(transfer->error, sizeof(transfer->error), "HTTP status %ld", status);
-	return status >= HTTP_OK && status < HTTP_REDIRECTION;
+	snprintf(http->error, sizeof(http->error), "HTTP status %ld", http->status);
+	return http->status >= HTTP_OK && http->status < HTTP_REDIRECTION;
 }
 
 static void message_build(struct transfer *transfer, const struct problem_set *news, const char *sender)
@@ -120,57 +96,62 @@ static void message_build(struct transfer *transfer, const struct problem_set *n
 }
 
 /* A password needs verified TLS. Without one, TLS is opportunistic, as between mail servers. */
-static bool message_send(struct transfer *transfer, const struct problem_set *news)
+static bool message_configure(CURL *easy, void *arg)
 {
-	const struct rules *rules = transfer->step->rules;
-	const char *server = rules->problems.outside_server, *address = rules->problems.outside_address;
-	const bool logs_in = strchr(server, '@');
-	const bool verifies = logs_in || !strncasecmp(server, "smtps:", strlen("smtps:"));
-	const bool has_path = strchr(strstr(server, "://") + strlen("://"), '/');
-	char sender[STORE_ADDRESS_MAX], url[sizeof(rules->problems.outside_server) + sizeof(rules->hostname)];
-	CURL *easy = transfer->easy;
-	bool failed = false;
+	struct transfer *transfer = arg;
+	const char *server = transfer->step->rules->problems.outside_server;
+	const bool verifies = strchr(server, '@') || !strncasecmp(server, "smtps:", strlen("smtps:"));
+	bool failed = !transfer->list || transfer->body.failed;
 
-	/* A submission server accepts only its user's address. */
-	if (logs_in)
-		snprintf(sender, sizeof(sender), "%s", address);
-	else
-		snprintf(sender, sizeof(sender), "postmaster@%s", rules->hostname);
-	/* libcurl greets with the path. */
-	snprintf(url, sizeof(url), "%s%s%s", server, has_path ? "" : "/", has_path ? "" : rules->hostname);
-	message_build(transfer, news, sender);
-	transfer->list = curl_slist_append(NULL, address);
-	failed |= curl_easy_setopt(easy, CURLOPT_URL, url);
-	failed |= curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
 	failed |= curl_easy_setopt(easy, CURLOPT_USE_SSL, (long)(verifies ? CURLUSESSL_ALL : CURLUSESSL_TRY));
 	failed |= curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, verifies ? 1L : 0L);
 	failed |= curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, verifies ? 2L : 0L);
-	failed |= curl_easy_setopt(easy, CURLOPT_MAIL_FROM, sender);
+	failed |= curl_easy_setopt(easy, CURLOPT_MAIL_FROM, transfer->sender);
 	failed |= curl_easy_setopt(easy, CURLOPT_MAIL_RCPT, transfer->list);
 	failed |= curl_easy_setopt(easy, CURLOPT_READFUNCTION, body_read);
 	failed |= curl_easy_setopt(easy, CURLOPT_READDATA, transfer);
 	failed |= curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
-	return transfer_run(transfer, failed);
+	return !failed;
+}
+
+/* libcurl speaks SMTP too, with the same limits and cancellation. */
+static bool message_send(struct transfer *transfer, const struct problem_set *news)
+{
+	const struct rules *rules = transfer->step->rules;
+	const char *server = rules->problems.outside_server, *address = rules->problems.outside_address;
+	const bool has_path = strchr(strstr(server, "://") + strlen("://"), '/');
+	char url[sizeof(rules->problems.outside_server) + sizeof(rules->hostname)];
+	struct http_request request = { .url = url, .schemes = "smtp,smtps", .configure = message_configure };
+
+	/* A submission server accepts only its user's address. */
+	if (strchr(server, '@'))
+		snprintf(transfer->sender, sizeof(transfer->sender), "%s", address);
+	else
+		snprintf(transfer->sender, sizeof(transfer->sender), "postmaster@%s", rules->hostname);
+	/* libcurl greets with the path. */
+	snprintf(url, sizeof(url), "%s%s%s", server, has_path ? "" : "/", has_path ? "" : rules->hostname);
+	message_build(transfer, news, transfer->sender);
+	transfer->list = curl_slist_append(NULL, address);
+	return transfer_run(transfer, &request);
 }
 
 /* Returns false with step->error. */
 static bool channel_report(struct job_step *step, struct problem_list *list, enum problem_channel channel)
 {
-	KEEL_CLEANUP(transfer_exit) struct transfer transfer = { .step = step, .error = "" };
+	KEEL_CLEANUP(transfer_exit) struct transfer transfer = { .step = step, .http.error = "out of memory" };
 	KEEL_CLEANUP(problem_set_exit) struct problem_set news = { 0 };
 	const bool is_webhook = channel == PROBLEM_BY_WEBHOOK;
 	bool is_sent;
 
 	if (!problem_list_news(list, channel, &news))
 		return true;
-	transfer.easy = curl_easy_init();
 	if (is_webhook)
 		is_sent = webhook_post(&transfer, &news);
 	else
 		is_sent = message_send(&transfer, &news);
 	if (!is_sent) {
 		job_fail(step, "cannot report to %s: %s", is_webhook ? "problems.webhook" : "problems.outside_server",
-			 transfer.error);
+			 transfer.http.error);
 		return false;
 	}
 	problem_list_mark_reported(list, &news, channel);

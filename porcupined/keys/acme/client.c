@@ -168,7 +168,7 @@ static bool order_create(struct acme_session *session, const struct acme_request
 	if (acme_session_post(session, url, payload))
 		return true;
 	/* RFC 9773 5: another order may have replaced that certificate, or another account may have ordered it. */
-	if (session->status / 100 != 4 || !strcmp(acme_problem_type(session->answer), "rateLimited"))
+	if (session->http.status / 100 != 4 || !strcmp(acme_problem_type(session->answer), "rateLimited"))
 		return false;
 	if (json_object_del(payload, "replaces"))
 		return false;
@@ -190,7 +190,7 @@ static bool order_finalize(struct acme_session *session, const struct acme_reque
 	return resource_await(session, url, "processing");
 }
 
-/* Leaves the chain in session->body. */
+/* Leaves the chain in session->http.body. */
 static bool order_run(struct acme_session *session, const struct acme_request *request)
 {
 	json_auto_t *url = NULL, *created = NULL, *completed = NULL;
@@ -229,7 +229,8 @@ json_t *acme_client_order(struct acme_session *session, const struct acme_reques
 		subproblems_note(session, request, session->answer);
 		return NULL;
 	}
-	chain = keel_buffer_text(&session->body) ? acme_chain_extract(keel_buffer_text(&session->body)) : NULL;
+	chain = keel_buffer_text(&session->http.body) ? acme_chain_extract(keel_buffer_text(&session->http.body))
+						      : NULL;
 	if (!chain)
 		acme_session_fail(session, "the authority's answer contains no certificate");
 	return chain;

@@ -91,7 +91,7 @@ static void slot_fail(struct order *order, const char *name, json_t *slot, const
 		flag_set(slot, "refused", true);
 	else if (error_blames_name(why) && json_object_size(order->records) > 1)
 		flag_set(slot, "alone", true);
-	if (session->retry_seconds && session->status / 100 != 2)
+	if (session->retry_seconds && session->http.status / 100 != 2)
 		json_object_set_new(slot, "retry_after", json_integer(now + session->retry_seconds));
 	keel_log(KEEL_LOG_ERROR, "cannot obtain a certificate", "name", name, "key", kind_names[order->kind], "why",
 		 why, NULL);

@@ -3,7 +3,6 @@
 
 #include <jose/b64.h>
 #include <jose/jws.h>
-#include <openssl/err.h>
 #include <openssl/x509.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +15,8 @@
 #include "tools/lib/keel/clock.h"
 
 #define TASK_SECONDS 300
-#define REQUEST_SECONDS 90L
-#define CONNECT_SECONDS 20L
+#define REQUEST_MS 90000
+#define CONNECT_MS 20000
 #define BODY_BYTES_MAX (256u << 10)
 #define NONCE_TRIES_MAX 20
 #define BUSY_TRIES_MAX 3
@@ -53,7 +52,7 @@ bool acme_session_fail_problem(struct acme_session *session, const json_t *probl
 {
 	if (!*acme_problem_type(problem))
 		return acme_session_fail(session, "the authority refuses without a cause (HTTP status %ld)",
-					 session->status);
+					 session->http.status);
 	return acme_session_fail(session, "%s: %s", acme_problem_type(problem), acme_text(problem, "detail"));
 }
 
@@ -81,22 +80,19 @@ bool acme_session_wait(struct acme_session *session, uint64_t ms)
 
 /* ---- HTTPS ---- */
 
-static size_t body_append(char *data, size_t size, size_t n, void *body)
-{
-	return keel_buffer_append(body, data, n) ? 0 : n;
-}
-
-static int transfer_is_over(void *session, curl_off_t expected, curl_off_t received, curl_off_t due, curl_off_t sent)
+static bool transfer_is_over(void *session)
 {
 	return !session_may_continue(session);
 }
 
-static bool trust_configure(CURL *easy, const char *authorities)
+static bool transfer_configure(CURL *easy, void *arg)
 {
+	const struct acme_session *session = arg;
+	const char *authorities = acme_text(session->account, "ca");
 	const char *file = getenv(X509_get_default_cert_file_env());
 	const char *directory = getenv(X509_get_default_cert_dir_env());
 	struct curl_blob blob = { (void *)authorities, strlen(authorities), CURL_BLOB_COPY };
-	bool failed = false;
+	bool failed = curl_easy_setopt(easy, CURLOPT_USERAGENT, "porcupined/" OSNC_VERSION);
 
 	if (*authorities) {
 		failed |= curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &blob);
@@ -120,54 +116,18 @@ static bool url_is_loopback(const char *url)
 	return false;
 }
 
-static bool transfer_configure(struct acme_session *session, enum method method, const char *url)
-{
-	CURL *easy = session->easy;
-	bool failed = !trust_configure(easy, acme_text(session->account, "ca"));
-
-	failed |= curl_easy_setopt(easy, CURLOPT_URL, url);
-	failed |= curl_easy_setopt(easy, CURLOPT_NOBODY, (long)(method == METHOD_HEAD));
-	failed |= curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https");
-	failed |= curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-	/* Otherwise a stuck name server delays the node's stop. */
-	failed |= curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
-	failed |= curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_SECONDS);
-	failed |= curl_easy_setopt(easy, CURLOPT_TIMEOUT, REQUEST_SECONDS);
-	failed |= curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-	failed |= curl_easy_setopt(easy, CURLOPT_USERAGENT, "porcupined/" OSNC_VERSION);
-	failed |= curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, body_append);
-	failed |= curl_easy_setopt(easy, CURLOPT_WRITEDATA, &session->body);
-	failed |= curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, transfer_is_over);
-	failed |= curl_easy_setopt(easy, CURLOPT_XFERINFODATA, session);
-	failed |= curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
-	/* https_proxy could not reach it. */
-	if (url_is_loopback(url))
-		failed |= curl_easy_setopt(easy, CURLOPT_PROXY, "");
-	return !failed;
-}
-
-static json_t *header_get(CURL *easy, const char *name)
-{
-	struct curl_header *header;
-
-	return curl_easy_header(easy, name, 0, CURLH_HEADER, -1, &header) ? NULL : json_string(header->value);
-}
-
 static void response_clear(struct acme_session *session)
 {
-	keel_buffer_free(&session->body);
-	keel_buffer_init(&session->body, BODY_BYTES_MAX);
 	json_decref(keel_take(session->answer));
 	json_decref(keel_take(session->location));
-	session->status = 0;
+	session->http.status = 0;
 	session->retry_seconds = 0;
 }
 
 /* Newer versions of curl cut CURLINFO_RETRY_AFTER to six hours, and an authority's limits last for days. */
-static long long retry_after_read(CURL *easy)
+static long long retry_after_read(struct http_session *http)
 {
-	json_auto_t *header = header_get(easy, "Retry-After");
-	const char *text = json_string_value(header) ?: "";
+	const char *text = http_session_header(http, "Retry-After") ?: "";
 
 	if (!text[strspn(text, "0123456789")])
 		return strtoll(text, NULL, 10);
@@ -176,54 +136,48 @@ static long long retry_after_read(CURL *easy)
 
 static void response_read(struct acme_session *session)
 {
-	json_t *nonce = header_get(session->easy, "Replay-Nonce");
-	const long long seconds = retry_after_read(session->easy);
+	json_t *nonce = json_string(http_session_header(&session->http, "Replay-Nonce"));
+	const long long seconds = retry_after_read(&session->http);
 
-	curl_easy_getinfo(session->easy, CURLINFO_RESPONSE_CODE, &session->status);
 	session->retry_seconds = MAX(0, MIN(seconds, INT32_MAX));
-	session->location = header_get(session->easy, "Location");
-	session->answer = json_loadb((const char *)session->body.data, session->body.len, 0, NULL);
+	session->location = json_string(http_session_header(&session->http, "Location"));
+	session->answer = json_loadb((const char *)session->http.body.data, session->http.body.len, 0, NULL);
 	if (nonce) {
 		json_decref(session->nonce);
 		session->nonce = nonce;
 	}
 }
 
-static void fields_free(struct curl_slist **fields)
-{
-	curl_slist_free_all(*fields);
-}
-
 /* Returns true if there is a response, with any status. url and post must not belong to the previous one. */
 static bool transfer_run(struct acme_session *session, enum method method, const char *url, const char *post)
 {
-	KEEL_CLEANUP(fields_free) struct curl_slist *fields = NULL;
-	char cause[CURL_ERROR_SIZE] = "";
-	CURLcode code = CURLE_OUT_OF_MEMORY;
-	bool failed = !transfer_configure(session, method, url);
+	const struct http_request request = { .url = url,
+					      .headers = { post ? "Content-Type: application/jose+json" : NULL },
+					      .body = post,
+					      .body_len = post ? strlen(post) : 0,
+					      .is_head = method == METHOD_HEAD,
+					      .is_direct = url_is_loopback(url), /* https_proxy could not reach it */
+					      .response_max = BODY_BYTES_MAX,
+					      .timeout_ms = REQUEST_MS,
+					      .connect_timeout_ms = CONNECT_MS,
+					      .is_cancelled = transfer_is_over,
+					      .configure = transfer_configure,
+					      .arg = session };
+	CURLcode code;
 
 	response_clear(session);
-	failed |= curl_easy_setopt(session->easy, CURLOPT_ERRORBUFFER, cause);
-	if (method == METHOD_POST) {
-		fields = curl_slist_append(NULL, "Content-Type: application/jose+json");
-		failed |= curl_easy_setopt(session->easy, CURLOPT_HTTPHEADER, fields);
-		failed |= curl_easy_setopt(session->easy, CURLOPT_POSTFIELDS, post);
-	}
-	if (!failed)
-		code = curl_easy_perform(session->easy);
-	if (code == CURLE_OK)
+	code = http_session_request(&session->http, &request);
+	if (code == CURLE_OK) {
 		response_read(session);
-	curl_easy_reset(session->easy);
-	ERR_clear_error();
-	if (code == CURLE_OK)
 		return true;
+	}
+	session->http.status = 0; /* a partial response is no verdict on the order */
 	if (code == CURLE_ABORTED_BY_CALLBACK)
 		return false;
-	if (session->body.failed)
+	if (session->http.body.failed)
 		return acme_session_fail(session, "the authority's answer exceeds %u KiB", BODY_BYTES_MAX >> 10);
 	session->is_down = code != CURLE_URL_MALFORMAT;
-	return acme_session_fail(session, "cannot reach the authority at \"%.200s\": %s", url,
-				 *cause ? cause : curl_easy_strerror(code));
+	return acme_session_fail(session, "cannot reach the authority at \"%.200s\": %s", url, session->http.error);
 }
 
 /* ---- requests ---- */
@@ -240,7 +194,7 @@ json_t *acme_jws_sign(const json_t *header, const json_t *payload, const json_t 
 
 static bool response_is_success(const struct acme_session *session)
 {
-	return session->status / 100 == 2;
+	return session->http.status / 100 == 2;
 }
 
 static bool post_run(struct acme_session *session, const char *url, const json_t *payload)
@@ -271,7 +225,7 @@ static bool post_run(struct acme_session *session, const char *url, const json_t
 /* RFC 8555 6.6 */
 static bool response_is_briefly_busy(const struct acme_session *session)
 {
-	if (session->status != STATUS_TOO_MANY && session->status != STATUS_UNAVAILABLE)
+	if (session->http.status != STATUS_TOO_MANY && session->http.status != STATUS_UNAVAILABLE)
 		return false;
 	return session->retry_seconds && session->retry_seconds <= ACME_WAIT_SECONDS_MAX;
 }
@@ -299,7 +253,7 @@ static bool request_run(struct acme_session *session, enum method method, const 
 		if (!acme_session_wait(session, (uint64_t)session->retry_seconds * 1000))
 			return false;
 	}
-	session->is_down = session->status == STATUS_UNAVAILABLE;
+	session->is_down = session->http.status == STATUS_UNAVAILABLE;
 	return acme_session_fail_problem(session, session->answer);
 }
 
@@ -317,11 +271,9 @@ static bool session_open(struct acme_session *session)
 {
 	const char *url = acme_text(session->account, "authority");
 
-	if (!session->easy)
-		session->easy = curl_easy_init();
 	if (!session->jwk)
 		session->jwk = acme_jwk_parse(acme_text(session->account, "key"));
-	if (!session->easy || !session->jwk)
+	if (!session->jwk)
 		return acme_session_fail(session, "cannot load the account's key");
 	if (!acme_session_get(session, url))
 		return false;
@@ -349,5 +301,5 @@ void acme_session_exit(struct acme_session *session)
 	json_decref(session->account_url);
 	json_decref(session->jwk);
 	json_decref(session->nonce);
-	curl_easy_cleanup(session->easy);
+	http_session_exit(&session->http);
 }

@@ -3,10 +3,9 @@
 #ifndef PORCUPINED_KEYS_ACME_SESSION_H
 #define PORCUPINED_KEYS_ACME_SESSION_H
 
-#include <curl/curl.h>
 #include <jansson.h>
 
-#include "tools/lib/keel/buffer.h"
+#include "porcupined/http/http.h"
 
 #define ACME_ERROR_SIZE 800
 #define ACME_WAIT_SECONDS_MAX 30 /* a longer Retry-After ends the order */
@@ -20,12 +19,10 @@ struct acme_session {
 	json_t *directory;   /* NULL before acme_session_begin() */
 	json_t *account_url; /* once it is set, requests name it instead of the key */
 	json_t *jwk, *nonce;
-	CURL *easy;
 	uint64_t deadline;
 
 	/* Of the last response. */
-	long status;
-	struct keel_buffer body;
+	struct http_session http;
 	json_t *answer; /* NULL unless the body is JSON */
 	json_t *location;
 	int64_t retry_seconds; /* 0 without Retry-After */

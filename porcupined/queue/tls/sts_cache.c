@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/node/node.h"
 #include "porcupined/queue/tls/sts_file.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/log.h"
@@ -114,7 +115,7 @@ static void sts_save(struct sts *sts)
 		if (now < domain->expires)
 			sts_file_append(&text, domain->name, &domain->policy, (domain->expires - now) / 1000);
 	}
-	sts_file_write(sts->file, &text);
+	sts_file_write(sts->node->scheduler, &text);
 }
 
 void sts_save_schedule(struct sts *sts)
@@ -123,25 +124,18 @@ void sts_save_schedule(struct sts *sts)
 		evtimer_add(sts->save, &(struct timeval){ .tv_sec = SAVE_SECONDS });
 }
 
-static void save_due(evutil_socket_t fd, short what, void *arg)
+static void save_due(evutil_socket_t fd, short what, void *sts)
 {
-	struct sts *sts = arg;
-
-	/* A slow disk must not stall the event loop. */
-	if (sts_file_is_busy(sts->file))
-		sts_save_schedule(sts);
-	else
-		sts_save(sts);
+	sts_save(sts);
 }
 
 bool sts_cache_init(struct sts *sts, const char *directory)
 {
 	TAILQ_INIT(&sts->domains);
-	sts->file = sts_file_new(directory);
 	sts->save = evtimer_new(sts->base, save_due, sts);
-	if (!sts->file || !sts->save)
+	if (!sts->save)
 		return false;
-	sts_file_read(sts->file, domain_load, sts);
+	sts_file_read(directory, domain_load, sts);
 	return true;
 }
 
@@ -151,7 +145,7 @@ void sts_cache_exit(struct sts *sts)
 		sts_save(sts);
 	if (sts->save)
 		event_free(sts->save);
-	sts_file_free(&sts->file);
+	sts_file_flush();
 	for (struct sts_domain *domain = TAILQ_FIRST(&sts->domains), *next; domain; domain = next) {
 		next = TAILQ_NEXT(domain, link);
 		domain_free(sts, domain);

@@ -31,7 +31,6 @@ struct sts {
 	void *names;                      /* tsearch(3) tree of sts_domain.name */
 	TAILQ_HEAD(, sts_domain) domains; /* least recently used first */
 	size_t domains_n;
-	struct sts_file *file;
 	struct event *save; /* pending while the file is out of date */
 };
 

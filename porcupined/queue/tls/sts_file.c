@@ -3,8 +3,9 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <pthread.h>
-#include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -13,53 +14,23 @@
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/number.h"
-#include "tools/lib/keel/thread.h"
 
 #define FILE_NAME "mta-sts"
 #define FILE_HEADER "version 1\n"
+#define IDLE_MS 3600000 /* a change wakes the job */
+#define RETRY_MS 30000
 
-struct sts_file {
-	char *directory;
-	struct keel_buffer text;
-	pthread_t thread;
-	bool joinable;
-	_Atomic bool busy; /* the thread owns the text */
-};
-
-struct sts_file *sts_file_new(const char *directory)
-{
-	struct sts_file *file = calloc(1, sizeof(*file));
-
-	if (!file)
-		return NULL;
-	file->directory = strdup(directory);
-	if (!file->directory)
-		sts_file_free(&file);
-	return file;
-}
-
-static void file_join(struct sts_file *file)
-{
-	if (file->joinable)
-		pthread_join(file->thread, NULL);
-	file->joinable = false;
-}
-
-void sts_file_free(struct sts_file **at)
-{
-	struct sts_file *file = keel_take(*at);
-
-	if (!file)
-		return;
-	file_join(file);
-	free(file->directory);
-	free(file);
-}
+static struct {
+	char directory[PATH_MAX];
+	pthread_mutex_t lock;
+	struct keel_buffer text; /* the newest, under the lock */
+	_Atomic bool is_due;     /* the file lacks that text */
+} file = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 /* Returns the descriptor, or -errno. */
-static int directory_open(const struct sts_file *file)
+static int directory_open(void)
 {
-	const int fd = open(file->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const int fd = open(file.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	return fd < 0 ? -errno : fd;
 }
@@ -87,10 +58,10 @@ static int line_parse(char *line, sts_file_visitor visit, void *arg)
 	return 0;
 }
 
-static int file_parse(const struct sts_file *file, sts_file_visitor visit, void *arg)
+static int file_parse(sts_file_visitor visit, void *arg)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	KEEL_AUTO_CLOSE int directory = directory_open(file);
+	KEEL_AUTO_CLOSE int directory = directory_open();
 	int ret = directory < 0 ? directory : keel_disk_read(directory, FILE_NAME, &text);
 	char *line, *end;
 
@@ -111,13 +82,15 @@ static int file_parse(const struct sts_file *file, sts_file_visitor visit, void 
 	return ret;
 }
 
-void sts_file_read(const struct sts_file *file, sts_file_visitor visit, void *arg)
+void sts_file_read(const char *directory, sts_file_visitor visit, void *arg)
 {
-	const int ret = file_parse(file, visit, arg);
+	int ret;
 
+	snprintf(file.directory, sizeof(file.directory), "%s", directory);
+	ret = file_parse(visit, arg);
 	if (ret && ret != -ENOENT)
-		keel_log(KEEL_LOG_WARNING, "cannot read the saved MTA-STS policies", "directory", file->directory,
-			 "why", strerror(-ret), NULL);
+		keel_log(KEEL_LOG_WARNING, "cannot read the saved MTA-STS policies", "directory", file.directory, "why",
+			 strerror(-ret), NULL);
 }
 
 void sts_file_append(struct keel_buffer *text, const char *domain, const struct sts_policy *policy, uint64_t lifetime)
@@ -134,51 +107,72 @@ void sts_file_append(struct keel_buffer *text, const char *domain, const struct 
 	keel_buffer_putc(text, '\n');
 }
 
-static int file_replace(const struct sts_file *file)
+static int file_replace(const struct keel_buffer *whole)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer whole = { 0 };
-	KEEL_AUTO_CLOSE int directory = directory_open(file);
+	KEEL_AUTO_CLOSE int directory = directory_open();
 
 	if (directory < 0)
 		return directory;
-	keel_buffer_puts(&whole, FILE_HEADER);
-	if (file->text.len)
-		keel_buffer_append(&whole, file->text.data, file->text.len);
-	if (whole.failed || file->text.failed)
+	if (whole->failed)
 		return -ENOMEM;
-	return keel_disk_replace_in(directory, FILE_NAME, whole.data, whole.len);
+	return keel_disk_replace_in(directory, FILE_NAME, whole->data, whole->len);
 }
 
-static void file_finish(struct sts_file *file, int error)
+static int file_save(void)
 {
-	if (error)
-		keel_log(KEEL_LOG_WARNING, "cannot save the MTA-STS policies", "directory", file->directory, "why",
-			 strerror(-error), NULL);
-	keel_buffer_free(&file->text);
-	file->busy = false;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer whole = { 0 };
+	int ret;
+
+	keel_buffer_puts(&whole, FILE_HEADER);
+	pthread_mutex_lock(&file.lock);
+	file.is_due = false;
+	if (file.text.failed)
+		whole.failed = file.text.failed;
+	else if (file.text.len)
+		keel_buffer_append(&whole, file.text.data, file.text.len);
+	pthread_mutex_unlock(&file.lock);
+	ret = file_replace(&whole);
+	if (ret) {
+		file.is_due = true;
+		keel_log(KEEL_LOG_WARNING, "cannot save the MTA-STS policies", "directory", file.directory, "why",
+			 strerror(-ret), NULL);
+	}
+	return ret;
 }
 
-static void *file_run(void *file)
-{
-	file_finish(file, file_replace(file));
-	return NULL;
-}
-
-bool sts_file_is_busy(const struct sts_file *file)
-{
-	return file->busy;
-}
-
-void sts_file_write(struct sts_file *file, struct keel_buffer *text)
+static enum job_outcome file_step(struct job_step *step)
 {
 	int ret;
 
-	file_join(file);
-	file->text = *text;
-	*text = (struct keel_buffer){ 0 };
-	file->busy = true;
-	ret = keel_thread_start(&file->thread, "mta-sts", file_run, file);
-	file->joinable = !ret;
+	if (!file.is_due)
+		return JOB_IDLE;
+	ret = file_save();
 	if (ret)
-		file_finish(file, ret);
+		return job_fail(step, "cannot save the policies in %s: %s", file.directory, strerror(-ret));
+	return JOB_DONE;
+}
+
+const struct job_type sts_file_job = { .name = "mta-sts-save",
+				       .summary = "Saves the MTA-STS policies of other domains.",
+				       .interval_ms = IDLE_MS,
+				       .retry_ms = RETRY_MS,
+				       .step = file_step };
+
+void sts_file_write(struct scheduler *scheduler, struct keel_buffer *text)
+{
+	pthread_mutex_lock(&file.lock);
+	keel_buffer_free(&file.text);
+	file.text = *text;
+	file.is_due = true;
+	pthread_mutex_unlock(&file.lock);
+	*text = (struct keel_buffer){ 0 };
+	scheduler_wake(scheduler, &sts_file_job);
+}
+
+void sts_file_flush(void)
+{
+	if (file.is_due)
+		file_save();
+	file.is_due = false;
+	keel_buffer_free(&file.text);
 }
