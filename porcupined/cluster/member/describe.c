@@ -118,7 +118,7 @@ static void health_describe(json_t *status, const struct cluster_health *health)
 static void cluster_describe(struct member *member, void *result)
 {
 	const struct cluster_map *map = &member->map;
-	struct cluster_node_health *nodes = member->node_health;
+	struct cluster_node_health *nodes = member->view.node_health;
 	json_t *rows = json_array(), *shards = json_array(), *repairs = json_array();
 	struct cluster_shard_health first;
 	struct cluster_health health;

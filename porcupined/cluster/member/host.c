@@ -23,8 +23,8 @@ struct mail_replica *member_replica_get(struct member *member, uint16_t bucket)
 	uint16_t first = 0;
 
 	pthread_mutex_lock(&member->lock);
-	for (unsigned i = 0; i < member->group_count; i++) {
-		struct member_store *store = member->groups[i]->store;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		struct member_store *store = member->replicas.groups[i]->store;
 		struct store_range range;
 
 		if (!store || !store->serving)
@@ -59,7 +59,7 @@ static enum rank replica_rank(const struct member *member, const struct cluster_
 			      const struct cluster_replica *replica)
 {
 	const struct cluster_node *node = cluster_map_find(&member->map, cluster_replica_node(replica->id));
-	const struct cluster_sighting *sighting = &member->loads.sightings[node - member->map.nodes];
+	const struct cluster_sighting *sighting = &member->view.loads.sightings[node - member->map.nodes];
 	const unsigned flags = sighting->report->flags;
 
 	if (replica->state != CLUSTER_REPLICA_READY || !sighting->up || sighting->relayed)
@@ -126,8 +126,8 @@ static size_t host_led(struct mail_host *host, uint16_t *firsts, size_t n)
 	size_t count = 0;
 
 	pthread_mutex_lock(&member->lock);
-	for (unsigned i = 0; i < member->group_count; i++) {
-		const struct member_store *store = member->groups[i]->store;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_store *store = member->replicas.groups[i]->store;
 
 		if (store && store->leads && count++ < n)
 			firsts[count - 1] = store_range(store->replica.store).first;
@@ -142,7 +142,7 @@ static int holder_choose(struct member *member, uint16_t home, unsigned spread, 
 
 	pthread_mutex_lock(&member->lock);
 	member->random = member->random * 1664525 + 1013904223;
-	bucket = cluster_holder_choose(&member->map, member->loads.sightings, home, spread, size,
+	bucket = cluster_holder_choose(&member->map, member->view.loads.sightings, home, spread, size,
 				       member->random ^ member->random >> 16);
 	pthread_mutex_unlock(&member->lock);
 	return bucket;
@@ -160,7 +160,7 @@ static bool host_has_room(struct mail_host *host, uint16_t bucket, uint64_t size
 
 static int host_writable(struct mail_host *host)
 {
-	return member_of(host)->writable;
+	return member_of(host)->view.writable;
 }
 
 static unsigned host_version(struct mail_host *host)

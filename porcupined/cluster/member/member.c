@@ -28,22 +28,23 @@ static void member_slow_tick(struct member *member)
 {
 	const uint64_t directory_count = member->directory_count;
 
+	member_groups_check(member);
 	member->slow_time = member->now - member->now % SLOW_TICK_MS + SLOW_TICK_MS;
-	member->spread_index[0] = member->spread_index[1];
-	member->spread_index[1] = member->map.index;
-	member->plan_due = true;
+	member->peers.spread_index[0] = member->peers.spread_index[1];
+	member->peers.spread_index[1] = member->map.index;
+	member->root.plan_due = true;
 	member_load_measure(member);
-	keel_gauge_set(&node_metric.cluster_backoff, cluster_backoff_ms(&member->backoff, member->now) != 0);
+	keel_gauge_set(&node_metric.cluster_backoff, cluster_backoff_ms(&member->replicas.backoff, member->now) != 0);
 	if (directory_count != member->directory_reported)
 		member->options.directory_changed(member->options.arg);
 	member->directory_reported = directory_count;
-	if (member->listener)
-		event_add(member->listener, NULL); /* it pauses when descriptors run out */
-	if (member->now >= member->renewal_time) {
+	if (member->listener.event)
+		event_add(member->listener.event, NULL); /* it pauses when descriptors run out */
+	if (member->now >= member->authority.renewal_time) {
 		static struct keel_log_limit limit = { .burst = 1, .interval = 3600 };
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 
-		member->renewal_time = member->now + RENEWAL_CHECK_MS;
+		member->authority.renewal_time = member->now + RENEWAL_CHECK_MS;
 		if (member_credentials_refresh(member, &error))
 			keel_log_limited(&limit, KEEL_LOG_ERROR, "cluster: certificate not renewed", "why",
 					 keel_buffer_text(&error), NULL);
@@ -60,7 +61,7 @@ static bool member_is_idle(const struct member *member)
 {
 	if (member->now < member->change_time + CHANGE_SETTLES_MS)
 		return false;
-	if (member->suspended_count < member->group_count || member->health.state != CLUSTER_HEALTHY)
+	if (member->replicas.suspended < member->replicas.count || member->view.health.state != CLUSTER_HEALTHY)
 		return false;
 	return !member->routes_changed && !member->error[0] && !member->report.flags &&
 	       !cluster_disk_flags(&member->progress.disk);
@@ -84,7 +85,7 @@ static void member_groups_tick(struct member *member, bool slow)
 	if (slow || changed)
 		member_health_publish(member);
 	member_status_tick(member, changed);
-	member->plan_due |= changed;
+	member->root.plan_due |= changed;
 	member_root_tick(member);
 	member_checkpoints_start(member);
 }
@@ -92,7 +93,7 @@ static void member_groups_tick(struct member *member, bool slow)
 static void member_idle_groups_tick(struct member *member)
 {
 	member_status_tick(member, false);
-	if (member->commit_count)
+	if (member->meter.commit_count)
 		member_checkpoints_start(member);
 }
 
@@ -101,9 +102,9 @@ static void member_tick(struct member *member)
 	const bool slow = member->now >= member->slow_time, requested = !member->tick_time;
 
 	member->tick_time = member->now - member->now % TICK_MS + TICK_MS;
-	if (member->map_changed)
+	if (member->peers.outdated)
 		member->change_time = member->now;
-	if ((member->map_changed || member->removed) && member_peers_update(member))
+	if ((member->peers.outdated || member->removed) && member_peers_update(member))
 		member_fail(member, "cannot follow the cluster map: out of memory");
 	member_fence_tick(member);
 	/* Before the next step, which takes a pause of this node off the timers that this one starts. */
@@ -155,8 +156,8 @@ static uint64_t member_round(struct member *member)
 	member->now = member_clock();
 	if (member->now >= member->tick_time)
 		member_tick(member);
-	for (unsigned i = 0; i < member->group_count; i++) {
-		struct member_group *group = member->groups[i];
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		struct member_group *group = member->replicas.groups[i];
 
 		if (group->shard && (group->dirty || member->now >= group->deadline))
 			group_poll(group);
@@ -209,7 +210,7 @@ static void *member_main(void *arg)
 		event_base_loop(member->base, EVLOOP_ONCE);
 	}
 	eventfd_write(member->cancel, 1);
-	event_del(member->listener);
+	event_del(member->listener.event);
 	member_tally_stop(member);
 	member_wind_down(member);
 	while (member->tasks || member->journal.writing)
@@ -232,8 +233,8 @@ int member_start(struct member *member, struct mail *router, struct keel_worker_
 	member->workers = workers;
 	member->now = member_clock();
 	member->progress.tick_time = member->now;
-	member->progress.disk.unit_ms = member->backoff.unit_ms = member->options.election_ms;
-	member->spread_index[0] = member->spread_index[1] = member->map.index;
+	member->progress.disk.unit_ms = member->replicas.backoff.unit_ms = member->options.election_ms;
+	member->peers.spread_index[0] = member->peers.spread_index[1] = member->map.index;
 	member->timer = evtimer_new(member->base, timer_expired, NULL);
 	if (!err)
 		err = member->timer && !member_peers_update(member) ? member_listen(member, error) : -ENOMEM;
@@ -241,8 +242,8 @@ int member_start(struct member *member, struct mail *router, struct keel_worker_
 		member_addresses_load(member);
 		member_splits_adopt(member, true);
 	}
-	for (unsigned i = 0; !err && i < member->group_count; i++) {
-		struct member_group *group = member->groups[i];
+	for (unsigned i = 0; !err && i < member->replicas.count; i++) {
+		struct member_group *group = member->replicas.groups[i];
 
 		if (group->store)
 			err = member_store_attach(group->store);
@@ -250,7 +251,7 @@ int member_start(struct member *member, struct mail *router, struct keel_worker_
 			err = member_group_start(group, error);
 	}
 	if (!err) {
-		member->splits_due = true;
+		member->replicas.splits_due = true;
 		member_load_measure(member);
 		member_report_update(member);
 		member_stores_review(member);
@@ -280,9 +281,13 @@ void member_halt(struct member *member)
 	}
 	member->started = false;
 	member_wind_down(member);
-	keel_assert(!member->tasks && LIST_EMPTY(&member->locks) && LIST_EMPTY(&member->queries));
-	for (unsigned i = 0; i < member->group_count; i++)
-		if (member->groups[i]->store)
-			mail_stop(member->groups[i]->store->replica.mail);
+	keel_assert(!member->tasks && LIST_EMPTY(&member->locks.waiting) && LIST_EMPTY(&member->queries.waiting));
+	/* Each part has seen the end of its tasks. */
+	keel_assert(!member->listener.tasks && !member->queries.answering && !member->search.locating);
+	keel_assert(!member->replicas.preparing && !member->progress.map_saving);
+	keel_assert(!member->authority.saving && !member->rejoin.tasks);
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->store)
+			mail_stop(member->replicas.groups[i]->store->replica.mail);
 	member_journal_stop(member);
 }

@@ -18,7 +18,8 @@
 int member_credentials_refresh(struct member *member, struct keel_buffer *error)
 {
 	const int err = member_authority_follow(member);
-	const bool due = !member->authority.saving && peer_credentials_need_renewal(&member->credentials, time(NULL));
+	const bool due = !member->authority.saving &&
+			 peer_credentials_need_renewal(&member->authority.credentials, time(NULL));
 	SSL_CTX *tls = NULL;
 
 	member_check_thread(member);
@@ -26,14 +27,14 @@ int member_credentials_refresh(struct member *member, struct keel_buffer *error)
 		keel_buffer_printf(error, "cannot use the CA in the cluster map: %s", strerror(-err));
 		return err;
 	}
-	if (!due && member->tls)
+	if (!due && member->authority.tls)
 		return 0;
 	pthread_mutex_lock(&member->lock);
-	if (!due || !peer_credentials_issue(&member->credentials, member->id, time(NULL)))
-		tls = peer_context_new(&member->credentials);
+	if (!due || !peer_credentials_issue(&member->authority.credentials, member->id, time(NULL)))
+		tls = peer_context_new(&member->authority.credentials);
 	if (tls) {
-		SSL_CTX_free(member->tls);
-		member->tls = tls;
+		SSL_CTX_free(member->authority.tls);
+		member->authority.tls = tls;
 	}
 	pthread_mutex_unlock(&member->lock);
 	if (!tls) {
@@ -42,15 +43,16 @@ int member_credentials_refresh(struct member *member, struct keel_buffer *error)
 		return -EBADMSG;
 	}
 	/* If it cannot be stored, the next start issues another. */
-	if (due && !member_pem_save(member->options.path, MEMBER_DIRECTORY, &member->credentials, PEER_PEM_CERTIFICATE))
+	if (due && !member_pem_save(member->options.path, MEMBER_DIRECTORY, &member->authority.credentials,
+				    PEER_PEM_CERTIFICATE))
 		keel_log(KEEL_LOG_NOTICE, "cluster: certificate renewed", "days", KEEL_N(PEER_CERTIFICATE_DAYS), NULL);
 	return 0;
 }
 
 void member_close(struct member *member)
 {
-	for (unsigned i = 0; member && i < member->group_count; i++) {
-		struct member_store *store = member->groups[i]->store;
+	for (unsigned i = 0; member && i < member->replicas.count; i++) {
+		struct member_store *store = member->replicas.groups[i]->store;
 
 		pthread_mutex_lock(&member->lock);
 		if (store)
@@ -70,11 +72,11 @@ void member_free(struct member **at)
 	member_close(member);
 	keel_post_box_free(&member->box);
 	member_gather_stop(member);
-	for (unsigned i = 0; i < member->group_count; i++) {
-		member_store_free(&member->groups[i]->store);
-		free(member->groups[i]);
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		member_store_free(&member->replicas.groups[i]->store);
+		free(member->replicas.groups[i]);
 	}
-	free((void *)member->groups);
+	free((void *)member->replicas.groups);
 	keel_workqueue_free(&member->store_config.workqueue);
 	member_peers_free(member);
 	member_view_free(member);
@@ -82,16 +84,16 @@ void member_free(struct member **at)
 	free((void *)member->store_config.split_path);
 	if (member->timer)
 		event_free(member->timer);
-	if (member->listener)
-		event_free(member->listener);
+	if (member->listener.event)
+		event_free(member->listener.event);
 	if (member->base)
 		event_base_free(member->base);
-	keel_close_at(&member->listen_fd);
+	keel_close_at(&member->listener.fd);
 	keel_close_at(&member->cancel);
 	member_journal_unload(member);
 	cluster_map_free(&member->map);
-	SSL_CTX_free(member->tls);
-	peer_credentials_free(&member->credentials);
+	SSL_CTX_free(member->authority.tls);
+	peer_credentials_free(&member->authority.credentials);
 	pthread_mutex_destroy(&member->lock);
 	free((void *)member->options.path);
 	free((void *)member->options.listen);
@@ -107,9 +109,9 @@ static struct member *member_alloc(const struct member_options *options)
 		member->options = *options;
 		member->options.path = strdup(options->path);
 		member->options.listen = strdup(options->listen);
-		member->listen_fd = -1;
+		member->listener.fd = -1;
 		member->cancel = eventfd(0, EFD_CLOEXEC);
-		member->health.state = CLUSTER_UNAVAILABLE;
+		member->view.health.state = CLUSTER_UNAVAILABLE;
 		pthread_mutex_init(&member->lock, NULL);
 		event_config_set_flag(config, EVENT_BASE_FLAG_NOLOCK);
 		member->base = event_base_new_with_config(config);
@@ -162,11 +164,11 @@ static int member_load(struct member *member, const struct store_config *config,
 	/* The journal's lock keeps other writers out. */
 	if (!err) {
 		member_spares_reconcile(member->options.path);
-		err = member_identity_load(member->options.path, &map, &member->credentials, error);
+		err = member_identity_load(member->options.path, &map, &member->authority.credentials, error);
 	}
 	if (!err)
-		member->id = peer_certificate_id(member->credentials.certificate);
-	if (!err && (!peer_key_digest(member->credentials.key, key) || member_view_switch(member, &map)))
+		member->id = peer_certificate_id(member->authority.credentials.certificate);
+	if (!err && (!peer_key_digest(member->authority.credentials.key, key) || member_view_switch(member, &map)))
 		err = -ENOMEM;
 	if (err)
 		return err;

@@ -64,7 +64,7 @@ static void outage_assess(struct member *member, void *arg)
 		return;
 	concerns_node = group_lacks_majority(&view, &member->map.root);
 	/* Without that verdict, a replica that this node cannot reach may still be part of a majority. */
-	for (unsigned i = 0; member->health.shards_unavailable && i < member->map.shard_count; i++) {
+	for (unsigned i = 0; member->view.health.shards_unavailable && i < member->map.shard_count; i++) {
 		const struct cluster_shard *shard = &member->map.shards[i];
 
 		if (!group_lacks_majority(&view, shard))

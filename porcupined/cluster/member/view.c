@@ -18,12 +18,12 @@ static void growth_note(struct member *member, const struct cluster_map *old)
 	if (!old->node_count)
 		return;
 	if (member->map.shard_count > old->shard_count)
-		member->split_time = member_clock();
+		member->view.split_time = member_clock();
 	if (member->map.node_count <= old->node_count)
 		return;
-	if (!grace_lasts(member, member->join_time, JOIN_GRACE_MS))
-		member->newcomer = old->index + 1;
-	member->join_time = member_clock();
+	if (!grace_lasts(member, member->view.join_time, JOIN_GRACE_MS))
+		member->view.newcomer = old->index + 1;
+	member->view.join_time = member_clock();
 }
 
 struct cluster_view member_view(struct member *member)
@@ -33,11 +33,11 @@ struct cluster_view member_view(struct member *member)
 		const uint64_t id = member->map.nodes[i].id;
 		const struct member_peer *peer = member_peer_find(member, id);
 
-		member->sightings[i] = (struct cluster_sighting){ .up = id == member->id, .report = &no_report };
+		member->view.sightings[i] = (struct cluster_sighting){ .up = id == member->id, .report = &no_report };
 		if (id == member->id)
-			member->sightings[i].report = &member->report;
+			member->view.sightings[i].report = &member->report;
 		else if (peer)
-			member->sightings[i] = (struct cluster_sighting){
+			member->view.sightings[i] = (struct cluster_sighting){
 				.up = member_peer_is_up(peer),
 				.unanswered = peer->contact.unanswered,
 				.relayed = peer->contact.relayed,
@@ -45,9 +45,10 @@ struct cluster_view member_view(struct member *member)
 				.report = &peer->report,
 			};
 	}
-	return (struct cluster_view){ &member->map, member->sightings, member->options.policy.replicas,
-				      grace_lasts(member, member->split_time, SPLIT_GRACE_MS),
-				      grace_lasts(member, member->join_time, JOIN_GRACE_MS) ? member->newcomer : 0 };
+	return (struct cluster_view){ &member->map, member->view.sightings, member->options.policy.replicas,
+				      grace_lasts(member, member->view.split_time, SPLIT_GRACE_MS),
+				      grace_lasts(member, member->view.join_time, JOIN_GRACE_MS) ? member->view.newcomer
+												 : 0 };
 }
 
 bool member_sees_all(const struct member *member)
@@ -63,13 +64,13 @@ static void loads_fill(struct member *member)
 {
 	member_view(member);
 	for (unsigned i = 0; i < member->map.node_count; i++) {
-		struct cluster_report *report = &member->loads.reports[i];
+		struct cluster_report *report = &member->view.loads.reports[i];
 
-		*report = *member->sightings[i].report;
+		*report = *member->view.sightings[i].report;
 		report->rows = NULL;
 		report->count = 0;
-		member->loads.sightings[i] = member->sightings[i];
-		member->loads.sightings[i].report = report;
+		member->view.loads.sightings[i] = member->view.sightings[i];
+		member->view.loads.sightings[i].report = report;
 	}
 }
 
@@ -83,9 +84,9 @@ static int listed_collect(const struct member *member, const struct cluster_map 
 
 const struct cluster_shard *member_listed_shard(const struct member *member, unsigned n)
 {
-	const unsigned *positions = (const void *)member->listed.data;
+	const unsigned *positions = (const void *)member->view.listed.data;
 
-	return n < member->listed.len / sizeof(*positions) ? &member->map.shards[positions[n]] : NULL;
+	return n < member->view.listed.len / sizeof(*positions) ? &member->map.shards[positions[n]] : NULL;
 }
 
 int member_view_switch(struct member *member, struct cluster_map *map)
@@ -109,10 +110,10 @@ int member_view_switch(struct member *member, struct cluster_map *map)
 	}
 	pthread_mutex_lock(&member->lock);
 	member_view_free(member);
-	member->sightings = sightings;
-	member->node_health = health;
-	member->listed = listed;
-	member->loads = (struct member_loads){ shared, reports };
+	member->view.sightings = sightings;
+	member->view.node_health = health;
+	member->view.listed = listed;
+	member->view.loads = (struct member_loads){ shared, reports };
 	member->map = *map;
 	loads_fill(member);
 	pthread_mutex_unlock(&member->lock);
@@ -124,11 +125,11 @@ int member_view_switch(struct member *member, struct cluster_map *map)
 
 void member_view_free(struct member *member)
 {
-	free(member->sightings);
-	free(member->node_health);
-	keel_buffer_free(&member->listed);
-	free(member->loads.sightings);
-	free(member->loads.reports);
+	free(member->view.sightings);
+	free(member->view.node_health);
+	keel_buffer_free(&member->view.listed);
+	free(member->view.loads.sightings);
+	free(member->view.loads.reports);
 }
 
 void member_loads_publish(struct member *member)
@@ -172,11 +173,11 @@ void member_health_localize(struct member *member, struct cluster_health *health
 		health->survives = 0;
 		return;
 	}
-	for (unsigned i = 0; i < member->group_count; i++) {
-		if (*member->groups[i]->fetch_error && member->groups[i]->id != CLUSTER_ROOT_GROUP) {
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		if (*member->replicas.groups[i]->fetch_error && member->replicas.groups[i]->id != CLUSTER_ROOT_GROUP) {
 			snprintf(health->summary + len, sizeof(health->summary) - len,
 				 "; this node copies a shard, and the last attempt failed: %s",
-				 member->groups[i]->fetch_error);
+				 member->replicas.groups[i]->fetch_error);
 			return;
 		}
 	}
@@ -188,8 +189,8 @@ static void room_publish(struct member *member, const struct cluster_view *view)
 	struct cluster_shard_health health;
 	bool any = false;
 
-	for (unsigned i = 0; i < member->group_count; i++) {
-		const struct member_group *group = member->groups[i];
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_group *group = member->replicas.groups[i];
 		const struct cluster_shard *shard = member_group_placement(group);
 
 		if (!shard || !group->store)
@@ -202,7 +203,7 @@ static void room_publish(struct member *member, const struct cluster_view *view)
 		cluster_shard_assess(&health, view, &member->map.shards[i], 1);
 		any = health.room;
 	}
-	member->writable = member->full || !any ? -ENOSPC : 0;
+	member->view.writable = member->full || !any ? -ENOSPC : 0;
 }
 
 /* Calls take no relay, so a shard is out of reach if this node has a link to none of the replicas that are up. */
@@ -223,15 +224,15 @@ static bool shard_is_cut_off(const struct cluster_view *view, const struct clust
 
 static void readiness_publish(struct member *member, const struct cluster_view *view)
 {
-	bool ready = cluster_state_serves(member->health.state) && !member->progress.outcomes.out;
+	bool ready = cluster_state_serves(member->view.health.state) && !member->progress.outcomes.out;
 
-	for (unsigned i = 0; i < member->group_count; i++)
-		ready &= !member->groups[i]->back_time;
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		ready &= !member->replicas.groups[i]->back_time;
 	for (unsigned i = 0; member->report.unreachable && i < member->map.shard_count; i++)
 		ready &= !shard_is_cut_off(view, &member->map.shards[i]);
 	pthread_mutex_lock(&member->lock);
 	member->progress.ready = ready;
-	memcpy(member->progress.summary, member->health.summary, sizeof(member->progress.summary));
+	memcpy(member->progress.summary, member->view.health.summary, sizeof(member->progress.summary));
 	pthread_mutex_unlock(&member->lock);
 }
 
@@ -266,7 +267,7 @@ static void faults_publish(const struct cluster_view *view)
 
 static void metrics_publish(const struct member *member)
 {
-	const struct cluster_health *health = &member->health;
+	const struct cluster_health *health = &member->view.health;
 	const struct cluster_row *first = cluster_report_find(
 		&member->report, member->map.shard_count == 1 ? CLUSTER_FIRST_GROUP : CLUSTER_ROOT_GROUP);
 
@@ -281,22 +282,22 @@ static void metrics_publish(const struct member *member)
 	keel_gauge_set(&node_metric.cluster_shards_unavailable, health->shards_unavailable);
 	keel_gauge_set(&node_metric.cluster_repairs, health->repairs);
 	keel_gauge_set(&node_metric.cluster_replicas,
-		       member->group_count - (member_group_find(member, CLUSTER_ROOT_GROUP) != NULL));
+		       member->replicas.count - (member_group_find(member, CLUSTER_ROOT_GROUP) != NULL));
 }
 
 void member_health_publish(struct member *member)
 {
 	const struct cluster_view view = member_view(member);
-	const enum cluster_state before = member->health.state;
+	const enum cluster_state before = member->view.health.state;
 	const struct cluster_health *verdict = member_sees_all(member) ? NULL : verdict_borrow(member);
-	struct cluster_health *health = &member->health;
+	struct cluster_health *health = &member->view.health;
 
 	member_check_thread(member);
 	/* The assessment visits every shard, which only the root group has to afford. */
 	if (verdict)
 		*health = *verdict;
 	else
-		cluster_health_assess(health, member->node_health, &view);
+		cluster_health_assess(health, member->view.node_health, &view);
 	member_health_localize(member, health);
 	room_publish(member, &view);
 	readiness_publish(member, &view);
@@ -320,7 +321,7 @@ static void health_report(struct member *member, void *arg)
 
 	member->now = member_clock();
 	member_health_publish(member);
-	*call->health = member->health;
+	*call->health = member->view.health;
 	for (unsigned i = 0; call->hosts && i < member->map.node_count; i++)
 		json_array_append_new(call->hosts, json_string(member->map.nodes[i].host));
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The connection of a copy, and its sender. */
 #include "porcupined/cluster/member/copy/copy.h"
+#include "porcupined/cluster/member/state.h"
 
 #include <poll.h>
 #include <sys/socket.h>
@@ -40,13 +41,13 @@ int copy_number_receive(struct peer_stream *stream, uint64_t *number)
 static int copy_pace(struct member *member, unsigned direction, size_t len)
 {
 	const uint64_t rate = member->options.copy_rate, now = member_clock_us();
-	uint64_t clock = member->copy_clocks[direction], paid;
+	uint64_t clock = member->copies.clocks[direction], paid;
 
 	if (!rate)
 		return 0;
 	do {
 		paid = (clock > now ? clock : now) + len * UINT64_C(1000000) / rate;
-	} while (!atomic_compare_exchange_weak(&member->copy_clocks[direction], &clock, paid));
+	} while (!atomic_compare_exchange_weak(&member->copies.clocks[direction], &clock, paid));
 	if (paid > now + PACE_BURST_US &&
 	    poll(&(struct pollfd){ member->cancel, POLLIN }, 1, (int)((paid - now - PACE_BURST_US) / 1000)) > 0)
 		return -ECANCELED;

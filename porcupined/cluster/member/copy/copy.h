@@ -9,8 +9,10 @@
 #ifndef PORCUPINED_CLUSTER_MEMBER_COPY_COPY_H
 #define PORCUPINED_CLUSTER_MEMBER_COPY_COPY_H
 
-#include "porcupined/cluster/member/state.h"
+#include "porcupined/cluster/member/replica/group.h"
 #include "porcupined/store/backup/snapshot.h"
+
+#define COPY_TIMEOUT_MS 60000
 
 /* Flags in the request. */
 #define COPY_PLAIN (UINT64_C(1) << 63) /* only the store, from any replica */
@@ -18,6 +20,11 @@
 
 #define COPY_DECLINED UINT64_MAX
 enum { COPY_WAIT, COPY_READY };
+
+/* Private to copy.c; any thread. */
+struct member_copies {
+	_Atomic uint64_t clocks[2]; /* pace the bytes that copies receive and send */
+};
 
 /* A snapshot's stream over a connection, paced by cluster.copy_rate. */
 struct copy_channel {
@@ -40,5 +47,14 @@ int copy_number_send(struct peer_stream *stream, uint64_t number);
 int copy_number_receive(struct peer_stream *stream, uint64_t *number);
 /* Sleeps, unless the member or the group, which may be NULL, stops. Returns 0 or -ECANCELED. */
 int copy_pause(struct member *member, const struct member_group *group, unsigned ms);
+
+/* For the other parts of the member. */
+void member_fetch(void *group, uint64_t leader);
+int member_install(void *group, uint64_t index);
+/* Starts the copies that member_fetch() has noted. */
+void member_fetch_start(struct member_group *group);
+/* For a running replica: removes the files of an interrupted copy. */
+void member_fetch_tidy(struct member_group *group);
+int member_copy_serve(struct member *member, struct peer_stream *stream, uint64_t peer);
 
 #endif

@@ -32,8 +32,8 @@ static void donors_get(struct member *member, void *arg)
 {
 	struct donor_list *list = arg;
 
-	for (unsigned i = 0; i < member->group_count; i++) {
-		struct member_group *group = member->groups[i];
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		struct member_group *group = member->replicas.groups[i];
 		const bool active = group->phase == GROUP_RUNNING || group->phase == GROUP_STARTING;
 		struct donor donor = { group->id, group->repair.remains, &group->repair.refs };
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/member/copy/copy.h"
+#include "porcupined/cluster/member/state.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/number.h"
 
@@ -271,6 +272,7 @@ static void discard_done(struct member_task *task)
 {
 	KEEL_AUTO_FREE struct discard_task *work = KEEL_CONTAINER_OF(task, struct discard_task, task);
 
+	keel_assert(work->group->tasks);
 	work->group->tasks--;
 	work->group->fetching = false;
 }

@@ -278,8 +278,8 @@ static bool repair_is_due(struct member_group *group)
 void member_repairs_start(struct member *member)
 {
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->group_count && !member->error[0] && !member->removed; i++) {
-		struct member_group *group = member->groups[i];
+	for (unsigned i = 0; i < member->replicas.count && !member->error[0] && !member->removed; i++) {
+		struct member_group *group = member->replicas.groups[i];
 		struct repair_task *work = repair_is_due(group) ? malloc(sizeof(*work)) : NULL;
 
 		if (!work)

@@ -43,8 +43,8 @@ bool member_has_damage(const struct member *member)
 {
 	bool found = store_damage().unrepaired || member->rejoin.active || *member->rejoin.due;
 
-	for (unsigned i = 0; i < member->group_count; i++)
-		found |= member->groups[i]->phase == GROUP_BROKEN;
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		found |= member->replicas.groups[i]->phase == GROUP_BROKEN;
 	return found;
 }
 
@@ -69,8 +69,8 @@ void member_scrub_announce(struct member *member)
 	const struct member_scrub own = member_scrub_own();
 
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		struct member_peer *peer = member->peers.all[i];
 		/* The version is from its status, and it may have returned to an older release. */
 		const bool knows = peer->report_time >= peer->linked_time && peer->version >= MEMBER_REPAIR_VERSION;
 
@@ -156,8 +156,8 @@ bool member_replicas_are_up(struct member *member, uint64_t group)
 static void doubts_search(struct member *member, void *found)
 {
 	*(bool *)found = false;
-	for (unsigned i = 0; i < member->group_count; i++) {
-		const struct member_group *group = member->groups[i];
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_group *group = member->replicas.groups[i];
 
 		if (group->id != CLUSTER_ROOT_GROUP)
 			*(bool *)found |= group->doubts || (group->store && group->store->replica.doubts);

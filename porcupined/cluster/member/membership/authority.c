@@ -35,8 +35,8 @@ int member_authority_get(struct member *member, struct peer_credentials *authori
 	if (record) {
 		err = authority_decode(authority, record);
 	} else {
-		*authority =
-			(struct peer_credentials){ .ca = member->credentials.ca, .ca_key = member->credentials.ca_key };
+		*authority = (struct peer_credentials){ .ca = member->authority.credentials.ca,
+							.ca_key = member->authority.credentials.ca_key };
 		X509_up_ref(authority->ca);
 		EVP_PKEY_up_ref(authority->ca_key);
 	}
@@ -79,6 +79,7 @@ static void save_done(struct member_task *task)
 {
 	struct save_task *work = KEEL_CONTAINER_OF(task, struct save_task, task);
 
+	keel_assert(task->member->authority.saving);
 	task->member->authority.saving = false;
 	peer_credentials_free(&work->credentials);
 	free(work);
@@ -94,7 +95,7 @@ void member_authority_tick(struct member *member)
 	work = malloc(sizeof(*work));
 	if (!work)
 		return;
-	*work = (struct save_task){ { .run = save_run, .done = save_done }, member->credentials };
+	*work = (struct save_task){ { .run = save_run, .done = save_done }, member->authority.credentials };
 	work->credentials.key = NULL;
 	EVP_PKEY_up_ref(work->credentials.ca_key);
 	X509_up_ref(work->credentials.ca);
@@ -115,27 +116,27 @@ int member_authority_follow(struct member *member)
 	int err;
 
 	member_check_thread(member);
-	if (!record || (member->tls && !member->authority.due))
+	if (!record || (member->authority.tls && !member->authority.due))
 		return 0;
 	err = authority_decode(&next, record);
 	if (err)
 		return err;
-	if (credentials_match(&member->credentials, &next)) {
+	if (credentials_match(&member->authority.credentials, &next)) {
 		member->authority.due = false;
 		return 0;
 	}
-	next.key = member->credentials.key;
+	next.key = member->authority.credentials.key;
 	EVP_PKEY_up_ref(next.key);
 	err = peer_credentials_issue(&next, member->id, time(NULL));
 	tls = err ? NULL : peer_context_new(&next);
 	if (!tls)
 		return -ENOMEM;
 	pthread_mutex_lock(&member->lock);
-	old = member->credentials;
-	member->credentials = next;
+	old = member->authority.credentials;
+	member->authority.credentials = next;
 	next = old;
-	SSL_CTX_free(member->tls);
-	member->tls = tls;
+	SSL_CTX_free(member->authority.tls);
+	member->authority.tls = tls;
 	pthread_mutex_unlock(&member->lock);
 	member->authority.due = false;
 	member->authority.unsaved = true;

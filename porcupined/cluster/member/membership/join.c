@@ -6,6 +6,7 @@
 #include <openssl/rand.h>
 
 #include "porcupined/cluster/member/copy/copy.h"
+#include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/number.h"
 
 #define TOKEN_PREFIX "pcl1-"

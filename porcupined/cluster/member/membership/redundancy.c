@@ -61,12 +61,12 @@ static unsigned replicas_choose(const struct member *member, bool leading)
 {
 	const unsigned stored = record_replicas(&member->map, KEY_SETTING);
 	unsigned greatest = member->options.replicas, so_far;
-	bool all_known = member->peer_count + 1 == member->map.node_count;
+	bool all_known = member->peers.count + 1 == member->map.node_count;
 
 	if (stored)
 		return stored;
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		const unsigned announced = member->peers[i]->replicas;
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		const unsigned announced = member->peers.all[i]->replicas;
 
 		if (!announced || announced > REPLICAS_MAX)
 			all_known = false;
@@ -83,13 +83,13 @@ void member_redundancy_review(struct member *member)
 {
 	const struct member_group *root = member_group_running(member, CLUSTER_ROOT_GROUP);
 	struct replica_status status = { .role = REPLICA_FOLLOWER };
-	const bool leading_before = member->leading;
+	const bool leading_before = member->root.leading;
 
 	member_check_thread(member);
 	if (root)
 		shard_status(root->shard, &status);
-	member->leading = status.role == REPLICA_LEADER;
-	member->options.policy.replicas = replicas_choose(member, leading_before && member->leading);
+	member->root.leading = status.role == REPLICA_LEADER;
+	member->options.policy.replicas = replicas_choose(member, leading_before && member->root.leading);
 }
 
 bool member_redundancy_record(const struct member *member, struct cluster_command *command)

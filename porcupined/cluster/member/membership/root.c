@@ -61,7 +61,7 @@ int member_map_adopt(struct member *member, struct cluster_map *map)
 	member_addresses_review(member, map);
 	if (member_settings_differ(map, &member->map))
 		member->options.directory_changed(member->options.arg);
-	member->map_changed = member->routes_changed = true;
+	member->peers.outdated = member->routes_changed = true;
 	member->tick_time = 0;
 	return 0;
 }
@@ -95,8 +95,8 @@ static void change_send(struct member_group *root, uint64_t before, const void *
 	keel_buffer_le64(&body, before);
 	keel_buffer_le64(&body, member->map.index);
 	keel_buffer_append(&body, data, len);
-	for (unsigned i = 0; !body.failed && i < member->peer_count; i++)
-		member_peer_send(member->peers[i], PEER_CHANGE, body.data, body.len);
+	for (unsigned i = 0; !body.failed && i < member->peers.count; i++)
+		member_peer_send(member->peers.all[i], PEER_CHANGE, body.data, body.len);
 }
 
 /* Either could overtake a command whose result an operator is waiting for. */
@@ -111,7 +111,7 @@ bool member_change_receive(struct member *member, const struct peer_frame *frame
 	index = keel_cursor_le64(&in);
 	if (!keel_cursor_ok(&in) || index <= before)
 		return false;
-	if (before == member->map.index && !member->root_waiters)
+	if (before == member->map.index && !member->root.waiters)
 		command_apply(member, index, frame->body + 2 * sizeof(index), keel_cursor_left(&in));
 	return true;
 }
@@ -123,7 +123,7 @@ bool member_map_receive(struct member *member, const struct peer_frame *frame)
 	member_check_thread(member);
 	if (!cluster_map_decode(&map, frame->body, frame->len) || map.store_base != member->store_base)
 		return false;
-	if (!member->root_waiters)
+	if (!member->root.waiters)
 		member_map_adopt(member, &map);
 	return true;
 }
@@ -171,10 +171,10 @@ static int local_submit(struct member *member, const struct cluster_command *com
 	const struct store_command_call call = member_completion_call(&completion);
 	int result;
 
-	member->root_waiters++;
+	member->root.waiters++;
 	root_submit(member, command, &call);
 	result = keel_completion_wait(&completion);
-	member->root_waiters--;
+	member->root.waiters--;
 	return result;
 }
 
@@ -211,7 +211,7 @@ unsigned member_root_nodes(struct member *member, uint64_t nodes[CLUSTER_REPLICA
 		const struct cluster_node *node = cluster_map_find(&member->map, cluster_replica_node(replica->id));
 
 		if (replica->state == CLUSTER_REPLICA_READY && node->id != member->id &&
-		    member->loads.sightings[node - member->map.nodes].up)
+		    member->view.loads.sightings[node - member->map.nodes].up)
 			nodes[count++] = node->id;
 	}
 	pthread_mutex_unlock(&member->lock);
@@ -316,13 +316,14 @@ static void upkeep_done(void *arg, int result)
 	struct member *member = arg;
 
 	member_check_thread(member);
-	keel_assert(member->root_busy);
-	member->root_busy = false;
+	keel_assert(member->root.busy);
+	member->root.busy = false;
 }
 
 static void upkeep_submit(struct member *member, const struct cluster_command *command)
 {
-	member->root_busy = true;
+	keel_assert(!member->root.busy);
+	member->root.busy = true;
 	root_submit(member, command, &(struct store_command_call){ .done = upkeep_done, .arg = member });
 }
 
@@ -338,7 +339,7 @@ static void update_run(struct member_task *task)
 
 static void update_done(struct member_task *task)
 {
-	task->member->update_time = task->member->now + SLOW_TICK_MS;
+	task->member->root.update_time = task->member->now + SLOW_TICK_MS;
 	free(KEEL_CONTAINER_OF(task, struct update_task, task));
 }
 
@@ -359,7 +360,7 @@ static void self_update(struct member *member)
 	*work = (struct update_task){ { .run = update_run, .done = update_done },
 				      { .type = CLUSTER_UPDATE, .node = self } };
 	if (member_task_start(member, &work->task, "map-update"))
-		member->update_time = UINT64_MAX;
+		member->root.update_time = UINT64_MAX;
 	else
 		free(work);
 }
@@ -371,13 +372,13 @@ void member_root_tick(struct member *member)
 	struct replica_status status;
 
 	member_check_thread(member);
-	if (!member->error[0] && member->now >= member->update_time)
+	if (!member->error[0] && member->now >= member->root.update_time)
 		self_update(member);
 	member_authority_tick(member);
 	member_redundancy_review(member);
-	if (!root || member->root_busy || !member->plan_due || member->now < member->plan_time)
+	if (!root || member->root.busy || !member->root.plan_due || member->now < member->root.plan_time)
 		return;
-	member->plan_due = false;
+	member->root.plan_due = false;
 	shard_status(root->shard, &status);
 	if (status.role != REPLICA_LEADER)
 		return;
@@ -385,7 +386,7 @@ void member_root_tick(struct member *member)
 		upkeep_submit(member, &command);
 		return;
 	}
-	member->plan_time = member->now + member->map.node_count / PLAN_NODES_PER_MS;
+	member->root.plan_time = member->now + member->map.node_count / PLAN_NODES_PER_MS;
 	if (cluster_plan(&member->map, member_view(member).sightings, &member->options.policy, &command))
 		return;
 	if (command.step_count)

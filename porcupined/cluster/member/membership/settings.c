@@ -184,9 +184,9 @@ static void options_tune(struct member *member, void *arg)
 	if (member->options.settings_digest == options->settings_digest)
 		return;
 	member->options.settings_digest = options->settings_digest;
-	for (unsigned i = 0; i < member->peer_count; i++)
-		if (member_peer_is_up(member->peers[i]))
-			member_status_send(member->peers[i], member_peer_relay(member->peers[i]), false);
+	for (unsigned i = 0; i < member->peers.count; i++)
+		if (member_peer_is_up(member->peers.all[i]))
+			member_status_send(member->peers.all[i], member_peer_relay(member->peers.all[i]), false);
 }
 
 void member_tune(struct member *member, struct member_options *options)

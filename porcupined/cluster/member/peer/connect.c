@@ -32,7 +32,7 @@ static SSL_CTX *context_get(struct member *member)
 	SSL_CTX *context;
 
 	pthread_mutex_lock(&member->lock);
-	context = member->tls;
+	context = member->authority.tls;
 	SSL_CTX_up_ref(context);
 	pthread_mutex_unlock(&member->lock);
 	return context;
@@ -311,8 +311,9 @@ static void accept_done(struct member_task *task)
 	const bool linked = !work->error && !member->stopping && work->stream.service == PEER_SERVICE_LINK;
 	struct member_peer *peer = linked ? member_peer_find(member, work->id) : NULL;
 
-	keel_share_put(&member->accepted, &work->share);
-	member->accept_tasks--;
+	keel_share_put(&member->listener.accepted, &work->share);
+	keel_assert(member->listener.tasks);
+	member->listener.tasks--;
 	if (peer) {
 		member_address_confirm(peer, work->address);
 		member_peer_attach(peer, &work->stream, false);
@@ -324,11 +325,11 @@ static void accept_done(struct member_task *task)
 static void stranger_displace(struct member *member, const struct in6_addr *source)
 {
 	for (;;) {
-		struct keel_share *share = keel_share_find_victim(&member->accepted, source);
+		struct keel_share *share = keel_share_find_victim(&member->listener.accepted, source);
 		struct connection_task *work;
 
 		if (!share)
-			share = keel_share_find_oldest(&member->accepted, 0);
+			share = keel_share_find_oldest(&member->listener.accepted, 0);
 		if (!share)
 			return;
 		work = KEEL_CONTAINER_OF(share, struct connection_task, share);
@@ -337,17 +338,17 @@ static void stranger_displace(struct member *member, const struct in6_addr *sour
 			continue;
 		/* Its task sees the end of the stream; the descriptor stays open until accept_done(). */
 		shutdown(work->fd, SHUT_RDWR);
-		keel_share_put(&member->accepted, share);
+		keel_share_put(&member->listener.accepted, share);
 		return;
 	}
 }
 
 static bool connection_admit(struct member *member, struct connection_task *work, const struct in6_addr *source)
 {
-	struct keel_share_pool *pool = &member->accepted;
+	struct keel_share_pool *pool = &member->listener.accepted;
 	enum keel_share_verdict verdict;
 
-	if (member->accept_tasks >= ACCEPTED_MAX + DISPLACED_MAX)
+	if (member->listener.tasks >= ACCEPTED_MAX + DISPLACED_MAX)
 		return false;
 	verdict = keel_share_get(pool, &work->share, source, false);
 	if (verdict == KEEL_SHARE_FULL) {
@@ -371,7 +372,7 @@ static void listener_accept(evutil_socket_t listener, short what, void *arg)
 	member_check_thread(member);
 	if (fd < 0) {
 		if (errno != EAGAIN && errno != ECONNABORTED && errno != EINTR)
-			event_del(member->listener);
+			event_del(member->listener.event);
 		return;
 	}
 	keel_endpoint_peer(&peer.address.any, address, &key);
@@ -381,10 +382,10 @@ static void listener_accept(evutil_socket_t listener, short what, void *arg)
 		*work = (struct connection_task){ { .run = accept_run, .done = accept_done }, .fd = fd };
 		peer_stream_init(&work->stream, member->cancel, HANDSHAKE_MS);
 		if (connection_admit(member, work, &source) && member_task_start(member, &work->task, "peer-accept")) {
-			member->accept_tasks++;
+			member->listener.tasks++;
 			return;
 		}
-		keel_share_put(&member->accepted, &work->share);
+		keel_share_put(&member->listener.accepted, &work->share);
 	}
 	member_log_refusal(address, "too many connections are being set up");
 	free(work);
@@ -394,18 +395,19 @@ static void listener_accept(evutil_socket_t listener, short what, void *arg)
 int member_listen(struct member *member, struct keel_buffer *error)
 {
 	const int err = *member->options.listen
-				? keel_endpoint_listen(member->options.listen, &member->listen_fd, error)
+				? keel_endpoint_listen(member->options.listen, &member->listener.fd, error)
 				: member_listen_check(&member->options, error);
 
 	member_check_thread(member);
 	if (err)
 		return err;
-	member->accepted.total_max = ACCEPTED_MAX;
-	member->accepted.client_max = ACCEPTED_PER_SOURCE_MAX;
-	member->listener = event_new(member->base, member->listen_fd, EV_READ | EV_PERSIST, listener_accept, member);
-	if (!member->listener || event_add(member->listener, NULL))
+	member->listener.accepted.total_max = ACCEPTED_MAX;
+	member->listener.accepted.client_max = ACCEPTED_PER_SOURCE_MAX;
+	member->listener.event =
+		event_new(member->base, member->listener.fd, EV_READ | EV_PERSIST, listener_accept, member);
+	if (!member->listener.event || event_add(member->listener.event, NULL))
 		return -ENOMEM;
 	keel_log(KEEL_LOG_NOTICE, "listening", "protocol", "cluster", "port",
-		 KEEL_N(keel_endpoint_port(member->listen_fd)), NULL);
+		 KEEL_N(keel_endpoint_port(member->listener.fd)), NULL);
 	return 0;
 }

@@ -32,15 +32,15 @@ void member_address_confirm(struct member_peer *peer, const char *address)
 	const char *hint = address_is_listed(peer, address) ? "" : address;
 
 	member_check_thread(peer->member);
-	peer->member->recovery.addresses_changed |= strcmp(peer->search.hint, hint) != 0;
+	peer->member->search.addresses_changed |= strcmp(peer->search.hint, hint) != 0;
 	snprintf(peer->search.hint, sizeof(peer->search.hint), "%s", hint);
 	snprintf(peer->address, sizeof(peer->address), "%s", address);
 }
 
 void member_addresses_review(struct member *member, const struct cluster_map *previous)
 {
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		struct member_peer *peer = member->peers.all[i];
 		const struct cluster_node *before = cluster_map_find(previous, peer->id);
 		const struct cluster_node *node = cluster_map_find(&member->map, peer->id);
 
@@ -84,8 +84,8 @@ static void hints_take(struct member *member, const char *lines)
 
 static void hints_format(const struct member *member, struct keel_buffer *lines)
 {
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		const struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		const struct member_peer *peer = member->peers.all[i];
 
 		if (*peer->search.hint && !address_is_listed(peer, peer->search.hint))
 			keel_buffer_printf(lines, "%" PRIu64 " %s\n", peer->id, peer->search.hint);
@@ -102,7 +102,7 @@ void member_addresses_load(struct member *member)
 	else if (err != -ENOENT)
 		keel_log(KEEL_LOG_WARNING, "cluster: cannot read the peers' addresses", "file", MEMBER_ADDRESSES,
 			 "error", strerror(-err), NULL);
-	member->recovery.addresses_changed = false;
+	member->search.addresses_changed = false;
 }
 
 /* ---- asking ---- */
@@ -132,9 +132,10 @@ static void locate_done(struct member_task *task)
 	struct locate_task *work = KEEL_CONTAINER_OF(task, struct locate_task, task);
 	struct member *member = task->member;
 
-	member->recovery.locating = false;
+	keel_assert(member->search.locating);
+	member->search.locating = false;
 	if (work->error) {
-		member->recovery.addresses_changed = true;
+		member->search.addresses_changed = true;
 		keel_log_limited(&limit, KEEL_LOG_WARNING, "cluster: cannot save the peers' addresses", "error",
 				 strerror(-work->error), NULL);
 	}
@@ -152,10 +153,10 @@ static uint64_t informant_choose(struct member *member)
 {
 	bool missing = false;
 
-	for (unsigned i = 0; i < member->peer_count; i++)
-		missing |= peer_is_missing(member->peers[i]);
-	for (unsigned i = 0; missing && i < member->peer_count; i++) {
-		const struct member_peer *peer = member->peers[member->recovery.locate_turn++ % member->peer_count];
+	for (unsigned i = 0; i < member->peers.count; i++)
+		missing |= peer_is_missing(member->peers.all[i]);
+	for (unsigned i = 0; missing && i < member->peers.count; i++) {
+		const struct member_peer *peer = member->peers.all[member->search.locate_turn++ % member->peers.count];
 		const struct cluster_node *node = cluster_map_find(&member->map, peer->id);
 
 		if (node && node->version >= CLUSTER_VERSION_RECORDS && member_peer_is_up(peer))
@@ -166,7 +167,7 @@ static uint64_t informant_choose(struct member *member)
 
 void member_locate_tick(struct member *member)
 {
-	struct member_recovery *state = &member->recovery;
+	struct member_search *state = &member->search;
 	struct locate_task *work;
 	uint64_t informant;
 
@@ -184,9 +185,9 @@ void member_locate_tick(struct member *member)
 				      .informant = informant,
 				      .saves = state->addresses_changed };
 	keel_buffer_puts(&work->question, QUESTION_LOCATE);
-	for (unsigned i = 0; i < member->peer_count; i++)
-		if (peer_is_missing(member->peers[i]))
-			keel_buffer_printf(&work->question, " %" PRIu64, member->peers[i]->id);
+	for (unsigned i = 0; i < member->peers.count; i++)
+		if (peer_is_missing(member->peers.all[i]))
+			keel_buffer_printf(&work->question, " %" PRIu64, member->peers.all[i]->id);
 	hints_format(member, &work->file);
 	state->locating = !work->file.failed && member_task_start(member, &work->task, "peer-locate");
 	if (state->locating)

@@ -11,8 +11,8 @@ static void peers_sample(const struct member *member, struct cluster_outcomes_sa
 	unsigned sharing = 0, failing = 0;
 	bool late = false;
 
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		const struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		const struct member_peer *peer = member->peers.all[i];
 
 		sample->peers_failing += member_peer_is_up(peer) && (peer->report.flags & CLUSTER_NODE_FAILING);
 		late |= peer->link && !member_peer_is_linked(peer);
@@ -23,7 +23,7 @@ static void peers_sample(const struct member *member, struct cluster_outcomes_sa
 	}
 	sample->links_fail = failing >= FAILING_LINKS_MIN && 2 * failing > sharing;
 	/* With a link that is open but late, the outage may exist only in this node's view. */
-	sample->outage = member->health.shards_unavailable && !late;
+	sample->outage = member->view.health.shards_unavailable && !late;
 }
 
 void member_outcomes_tick(struct member *member)

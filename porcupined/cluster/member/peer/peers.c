@@ -20,12 +20,12 @@ void member_log_refusal(const char *address, const char *why)
 struct member_peer *member_peer_find(struct member *member, uint64_t id)
 {
 	member_check_thread(member);
-	for (unsigned low = 0, high = member->peer_count; low < high;) {
+	for (unsigned low = 0, high = member->peers.count; low < high;) {
 		const unsigned middle = (low + high) / 2;
 
-		if (member->peers[middle]->id == id)
-			return member->peers[middle];
-		if (member->peers[middle]->id < id)
+		if (member->peers.all[middle]->id == id)
+			return member->peers.all[middle];
+		if (member->peers.all[middle]->id < id)
 			low = middle + 1;
 		else
 			high = middle;
@@ -102,9 +102,9 @@ static void peer_detach(struct member_peer *peer, const char *why)
 void member_peers_close(struct member *member)
 {
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		member->peers[i]->contact.relayed = false;
-		peer_detach(member->peers[i], NULL);
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		member->peers.all[i]->contact.relayed = false;
+		peer_detach(member->peers.all[i], NULL);
 	}
 	member_locks_review(member);
 	member_queries_review(member);
@@ -121,25 +121,26 @@ static void peer_free(struct member_peer *peer)
 void member_peers_free(struct member *member)
 {
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->peer_count; i++)
-		peer_free(member->peers[i]);
-	free((void *)member->peers);
+	for (unsigned i = 0; i < member->peers.count; i++)
+		peer_free(member->peers.all[i]);
+	keel_assert(LIST_EMPTY(&member->peers.unflushed));
+	free((void *)member->peers.all);
 }
 
 static void peers_prune(struct member *member)
 {
 	unsigned kept = 0;
 
-	for (unsigned i = 0; i < member->peer_count; i++)
-		if (member->removed || !cluster_map_find(&member->map, member->peers[i]->id))
-			peer_detach(member->peers[i], NULL);
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		if (!member->removed && cluster_map_find(&member->map, member->peers[i]->id))
-			member->peers[kept++] = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++)
+		if (member->removed || !cluster_map_find(&member->map, member->peers.all[i]->id))
+			peer_detach(member->peers.all[i], NULL);
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		if (!member->removed && cluster_map_find(&member->map, member->peers.all[i]->id))
+			member->peers.all[kept++] = member->peers.all[i];
 		else
-			peer_free(member->peers[i]);
+			peer_free(member->peers.all[i]);
 	}
-	member->peer_count = kept;
+	member->peers.count = kept;
 }
 
 /* New nodes have higher ids than all others, so appending keeps the order. */
@@ -150,10 +151,10 @@ int member_peers_update(struct member *member)
 	member_check_thread(member);
 	member->removed |= cluster_map_has_removed(&member->map, member->id);
 	peers_prune(member);
-	peers = (struct member_peer **)realloc((void *)member->peers, member->map.node_count * sizeof(void *));
+	peers = (struct member_peer **)realloc((void *)member->peers.all, member->map.node_count * sizeof(void *));
 	if (!peers)
 		return -ENOMEM;
-	member->peers = peers;
+	member->peers.all = peers;
 	for (unsigned i = 0; i < member->map.node_count && !member->removed; i++) {
 		const uint64_t id = member->map.nodes[i].id;
 		struct member_peer *peer;
@@ -165,9 +166,9 @@ int member_peers_update(struct member *member)
 			return -ENOMEM;
 		*peer = (struct member_peer){ .member = member, .id = id, .heard_time = member->now };
 		peer->contact.unit_ms = member->options.election_ms;
-		peers[member->peer_count++] = peer;
+		peers[member->peers.count++] = peer;
 	}
-	member->map_changed = false;
+	member->peers.outdated = false;
 	member_status_plan(member);
 	return 0;
 }
@@ -234,9 +235,10 @@ void member_send_forward(void *group, const struct shard_message *message)
 void member_peers_flush(struct member *member)
 {
 	member_check_thread(member);
-	while (!LIST_EMPTY(&member->unflushed)) {
-		struct member_peer *peer = LIST_FIRST(&member->unflushed);
+	while (!LIST_EMPTY(&member->peers.unflushed)) {
+		struct member_peer *peer = LIST_FIRST(&member->peers.unflushed);
 
+		keel_assert(peer->unflushed);
 		LIST_REMOVE(peer, flush_link);
 		peer->unflushed = false;
 		if (peer->link)
@@ -247,8 +249,8 @@ void member_peers_flush(struct member *member)
 void member_peers_tick(struct member *member)
 {
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		struct member_peer *peer = member->peers.all[i];
 
 		if (peer->link && peer->expect_time && peer->expect_time + LINK_DEAD_MS < member->now)
 			peer_detach(peer, "silent for 4.5 s");

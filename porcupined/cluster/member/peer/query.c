@@ -29,7 +29,7 @@ struct answer_task {
 void member_queries_review(struct member *member)
 {
 	member_check_thread(member);
-	for (struct member_query *query = LIST_FIRST(&member->queries), *next; query; query = next) {
+	for (struct member_query *query = LIST_FIRST(&member->queries.waiting), *next; query; query = next) {
 		bool waits = false;
 
 		next = LIST_NEXT(query, link);
@@ -54,7 +54,7 @@ void member_queries_forget(struct member_peer *peer)
 	struct member_query *query;
 
 	member_check_thread(peer->member);
-	LIST_FOREACH(query, &peer->member->queries, link)
+	LIST_FOREACH(query, &peer->member->queries.waiting, link)
 	{
 		for (unsigned i = 0; i < query->answers->n; i++)
 			query->answers->of[i].awaited &= query->answers->of[i].node != peer->id;
@@ -68,7 +68,7 @@ static void query_start(struct keel_post *post)
 	struct member *member = query->member;
 
 	member_check_thread(member);
-	query->number = ++member->query_number;
+	query->number = ++member->queries.number;
 	query->deadline = member->now + member->options.timeout_ms + QUERY_TIMEOUT_MS;
 	keel_buffer_append(&body, &query->number, sizeof(query->number));
 	keel_buffer_append(&body, query->question, query->len);
@@ -81,7 +81,7 @@ static void query_start(struct keel_post *post)
 		if (answer->awaited)
 			member_peer_send(peer, query->type, body.data, body.len);
 	}
-	LIST_INSERT_HEAD(&member->queries, query, link);
+	LIST_INSERT_HEAD(&member->queries.waiting, query, link);
 	member_queries_review(member);
 }
 
@@ -142,7 +142,7 @@ static void answer_receive(struct member_peer *peer, const struct peer_frame *fr
 {
 	struct member_query *query;
 
-	LIST_FOREACH(query, &peer->member->queries, link)
+	LIST_FOREACH(query, &peer->member->queries.waiting, link)
 	{
 		for (unsigned i = 0; i < query->answers->n; i++) {
 			if (query->answers->of[i].node != peer->id || !query->answers->of[i].awaited ||
@@ -182,8 +182,8 @@ static void answer_send(struct member_task *at)
 	struct answer_task *task = KEEL_CONTAINER_OF(at, struct answer_task, task);
 	struct member_peer *peer = member_peer_find(at->member, task->peer);
 
-	keel_assert(at->member->answering);
-	at->member->answering--;
+	keel_assert(at->member->queries.answering);
+	at->member->queries.answering--;
 	if (peer && task->answer.len)
 		member_peer_send(peer, PEER_ANSWER, task->answer.data,
 				 task->answer.failed ? sizeof(uint64_t) : task->answer.len);
@@ -201,11 +201,12 @@ static void question_receive(struct member_peer *peer, const struct peer_frame *
 	*task = (struct answer_task){ .task = { peer->member, answer_run, answer_send },
 				      .peer = peer->id,
 				      .type = frame->type };
-	peer->member->answering++;
+	peer->member->queries.answering++;
 	keel_buffer_init(&task->answer, REPLICA_COMMAND_MAX);
 	if (keel_buffer_append(&task->answer, frame->body, sizeof(uint64_t)) ||
 	    keel_buffer_append(&task->question, frame->body, frame->len) ||
-	    peer->member->answering > ANSWER_TASKS_MAX || !member_task_start(peer->member, &task->task, "peer-answer"))
+	    peer->member->queries.answering > ANSWER_TASKS_MAX ||
+	    !member_task_start(peer->member, &task->task, "peer-answer"))
 		answer_send(&task->task);
 }
 

@@ -22,7 +22,7 @@ bool member_frame_begin(struct member_frame *frame, struct member_peer *peer, st
 	member_check_thread(peer->member);
 	*frame = (struct member_frame){ .out = peer_link_output(carrier->link), .relayed = relay };
 	if (!carrier->unflushed)
-		LIST_INSERT_HEAD(&peer->member->unflushed, carrier, flush_link);
+		LIST_INSERT_HEAD(&peer->member->peers.unflushed, carrier, flush_link);
 	carrier->unflushed = true;
 	if (!frame->out)
 		return false;
@@ -104,8 +104,8 @@ static void relay_search(struct member_peer *peer)
 	const struct member *member = peer->member;
 	unsigned asked = 0;
 
-	for (unsigned i = 0; i < member->peer_count && asked < RELAYS_ASKED; i++) {
-		struct member_peer *relay = member->peers[peer->search_turn++ % member->peer_count];
+	for (unsigned i = 0; i < member->peers.count && asked < RELAYS_ASKED; i++) {
+		struct member_peer *relay = member->peers.all[peer->search_turn++ % member->peers.count];
 
 		if (relay == peer || relay->contact.deaf)
 			continue;

@@ -68,30 +68,30 @@ static void cpu_measure(struct member *member, uint64_t elapsed_ms)
 	const uint64_t cpu_us = node_cpu_ns() / 1000;
 	cpu_set_t cpus;
 
-	if (member->cpu_us && !sched_getaffinity(0, sizeof(cpus), &cpus))
-		member->report.busy = average_add(member->report.busy,
-						  (cpu_us - member->cpu_us) / elapsed_ms / (unsigned)CPU_COUNT(&cpus));
-	member->cpu_us = cpu_us;
+	if (member->meter.cpu_us && !sched_getaffinity(0, sizeof(cpus), &cpus))
+		member->report.busy = average_add(member->report.busy, (cpu_us - member->meter.cpu_us) / elapsed_ms /
+									       (unsigned)CPU_COUNT(&cpus));
+	member->meter.cpu_us = cpu_us;
 }
 
 void member_load_measure(struct member *member)
 {
-	const uint64_t elapsed_ms = member->now > member->load_time ? member->now - member->load_time : 1;
-	const uint64_t applied = atomic_exchange(&member->apply_count, 0);
-	uint64_t delay_us = atomic_exchange(&member->apply_us, 0) / (applied ? applied : 1);
+	const uint64_t elapsed_ms = member->now > member->meter.time ? member->now - member->meter.time : 1;
+	const uint64_t applied = atomic_exchange(&member->meter.apply_count, 0);
+	uint64_t delay_us = atomic_exchange(&member->meter.apply_us, 0) / (applied ? applied : 1);
 
 	member_check_thread(member);
 	disk_measure(member);
 	cpu_measure(member, elapsed_ms);
-	if (member->commit_count)
-		delay_us += member->commit_us / member->commit_count;
+	if (member->meter.commit_count)
+		delay_us += member->meter.commit_us / member->meter.commit_count;
 	else if (member->journal.writing)
 		delay_us += member_clock_us() - member->journal.started_us;
 	member->report.delay_us = average_add(member->report.delay_us, delay_us);
-	member->commit_us = member->commit_count = 0;
-	member->load_time = member->now;
-	for (unsigned i = 0; i < member->group_count; i++) {
-		struct member_group *group = member->groups[i];
+	member->meter.commit_us = member->meter.commit_count = 0;
+	member->meter.time = member->now;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		struct member_group *group = member->replicas.groups[i];
 
 		group->rate = average_add(group->rate, group->commands * 1000 / elapsed_ms);
 		group->write_rate = average_add(group->write_rate, group->command_bytes * 1000 / elapsed_ms);
@@ -140,9 +140,9 @@ static bool placement_is_relayed(struct member *member, const struct cluster_sha
 
 static uint64_t unreachable_find(const struct member *member)
 {
-	for (unsigned i = 0; i < member->peer_count; i++)
-		if (member->peers[i]->contact.relayed)
-			return member->peers[i]->id;
+	for (unsigned i = 0; i < member->peers.count; i++)
+		if (member->peers.all[i]->contact.relayed)
+			return member->peers.all[i]->id;
 	return 0;
 }
 
@@ -180,13 +180,13 @@ static bool row_differs(const struct cluster_row *row, const struct cluster_row 
 
 static bool replicas_differ(const struct member *member)
 {
-	for (unsigned i = 0; i < member->group_count; i++) {
-		const struct member_store *store = member->groups[i]->store;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_store *store = member->replicas.groups[i]->store;
 
 		if (store && store->replica.doubts & MAIL_DOUBT_FOUND)
 			return true;
 	}
-	return member->forked;
+	return member->rejoin.forked;
 }
 
 bool member_report_update(struct member *member)
@@ -201,20 +201,20 @@ bool member_report_update(struct member *member)
 			       (node_metric.handover_stuck ? CLUSTER_NODE_STUCK : 0) |
 			       (node_metric.queue_unreachable ? CLUSTER_NODE_UNSENT : 0);
 	const uint64_t unreachable = unreachable_find(member);
-	struct cluster_row *rows = malloc((member->group_count + 1) * sizeof(*rows));
-	bool changed = flags != report->flags || member->group_count != report->count ||
+	struct cluster_row *rows = malloc((member->replicas.count + 1) * sizeof(*rows));
+	bool changed = flags != report->flags || member->replicas.count != report->count ||
 		       member->map.index != report->map_index || unreachable != report->unreachable;
 
 	member_check_thread(member);
 	if (!rows)
 		return false;
-	for (unsigned i = 0; i < member->group_count; i++) {
-		rows[i] = row_build(member->groups[i]);
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		rows[i] = row_build(member->replicas.groups[i]);
 		changed |= row_differs(&rows[i], cluster_report_find(report, rows[i].group));
 	}
 	free(report->rows);
 	report->rows = rows;
-	report->count = member->group_count;
+	report->count = member->replicas.count;
 	report->flags = flags;
 	report->disk_ms = member->progress.disk.delay_ms;
 	report->unreachable = unreachable;

@@ -38,9 +38,9 @@ void member_status_plan(struct member *member)
 	const bool root = node_is_root(member, member->id);
 
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->peer_count; i++)
-		member->peers[i]->status_interval =
-			root || node_is_root(member, member->peers[i]->id) ? INTERVAL_ROOT_MS : INTERVAL_OTHER_MS;
+	for (unsigned i = 0; i < member->peers.count; i++)
+		member->peers.all[i]->status_interval =
+			root || node_is_root(member, member->peers.all[i]->id) ? INTERVAL_ROOT_MS : INTERVAL_OTHER_MS;
 	shard_mark_peers(member, &member->map.root);
 	for (unsigned i = 0; i < member->map.shard_count; i++)
 		shard_mark_peers(member, &member->map.shards[i]);
@@ -78,7 +78,7 @@ void member_status_send(struct member_peer *peer, struct member_peer *relay, boo
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 }, idle = { 0 };
 	struct member *member = peer->member;
 	const bool to_root = node_is_root(member, peer->id);
-	const bool verdict = !to_root && member_sees_all(member) && member->health.state <= CLUSTER_UNAVAILABLE;
+	const bool verdict = !to_root && member_sees_all(member) && member->view.health.state <= CLUSTER_UNAVAILABLE;
 	unsigned flags = (ping ? STATUS_PING : 0) | (verdict ? STATUS_VERDICT : 0);
 
 	member_check_thread(member);
@@ -95,7 +95,7 @@ void member_status_send(struct member_peer *peer, struct member_peer *relay, boo
 	keel_buffer_le64(&body, member->options.settings_digest);
 	keel_buffer_putc(&body, (uint8_t)flags);
 	if (verdict)
-		cluster_health_encode(&member->health, &body);
+		cluster_health_encode(&member->view.health, &body);
 	if (idle.len) {
 		keel_buffer_le32(&body, (uint32_t)idle.len);
 		keel_buffer_append(&body, idle.data, idle.len);
@@ -111,14 +111,14 @@ void member_status_send(struct member_peer *peer, struct member_peer *relay, boo
 void member_status_flush(struct member *member)
 {
 	member_check_thread(member);
-	for (unsigned i = 0; member->statuses_due && i < member->peer_count; i++) {
-		struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; member->peers.statuses_due && i < member->peers.count; i++) {
+		struct member_peer *peer = member->peers.all[i];
 
 		if (peer->status_due)
 			member_status_send(peer, member_peer_relay(peer), false);
 		peer->status_due = false;
 	}
-	member->statuses_due = false;
+	member->peers.statuses_due = false;
 }
 
 static unsigned status_interval(const struct member_peer *peer, bool overdue)
@@ -160,8 +160,8 @@ void member_status_tick(struct member *member, bool urgent)
 	const bool news = status_is_news(member);
 
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		struct member_peer *peer = member->peers.all[i];
 		const unsigned usual = status_usual(peer);
 		const bool overdue = peer->expect_time && member->now >= peer->expect_time + PING_AFTER_MS &&
 				     member->now >= peer->heard_time + usual + TICK_MS;
@@ -186,7 +186,7 @@ static void map_offer(struct member_peer *peer, uint64_t known)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer map = { 0 };
 	struct member *member = peer->member;
 
-	if (known >= member->spread_index[0] || (peer->map_time && member->now < peer->map_time + MAP_PAUSE_MS))
+	if (known >= member->peers.spread_index[0] || (peer->map_time && member->now < peer->map_time + MAP_PAUSE_MS))
 		return;
 	peer->map_time = member->now;
 	if (!cluster_map_encode(&member->map, &map))
@@ -228,7 +228,7 @@ bool member_status_receive(struct member_peer *peer, const struct peer_frame *fr
 	/* The link must show that it works again, too. */
 	if ((flags & STATUS_PING) && member_peer_relay(peer))
 		member_status_send(peer, NULL, false);
-	peer->member->plan_due = true;
+	peer->member->root.plan_due = true;
 	left = keel_cursor_left(&in);
 	if (!cluster_report_decode(&report, keel_cursor_take(&in, left), left))
 		return false;

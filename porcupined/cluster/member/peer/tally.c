@@ -20,8 +20,8 @@ static void changes_send(struct member *member)
 	tally_changes_take(member->options.tally, &records);
 	if (!records.len || !peers_know_tally(member))
 		return;
-	for (unsigned i = 0; i < member->peer_count; i++)
-		member_peer_send(member->peers[i], PEER_TALLY, records.data, records.len);
+	for (unsigned i = 0; i < member->peers.count; i++)
+		member_peer_send(member->peers.all[i], PEER_TALLY, records.data, records.len);
 }
 
 static void flush_run(struct keel_post *post)
@@ -81,8 +81,8 @@ void member_tally_tick(struct member *member)
 	if (!member->tally.levels_due || !peers_know_tally(member))
 		return;
 	member->tally.levels_due = false;
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		struct member_peer *peer = member->peers.all[i];
 
 		if (peer->tally.levels_due)
 			peer->tally.levels_due = levels_send(peer);
@@ -97,8 +97,8 @@ void member_tally_greet(struct member_peer *peer)
 	unsigned nearer = 0;
 
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		const struct member_peer *other = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		const struct member_peer *other = member->peers.all[i];
 
 		if (other != peer && member_peer_is_linked(other))
 			nearer += other->id - peer->id < member->id - peer->id;

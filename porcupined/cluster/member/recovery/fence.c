@@ -24,8 +24,8 @@ static bool peers_are_probed(const struct member *member)
 {
 	const bool late = member->now >= member->recovery.fence.start_time + PROBE_MS;
 
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		const struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		const struct member_peer *peer = member->peers.all[i];
 
 		/* Its map may have replaced this node's replicas, and is on its way. */
 		if (member_peer_is_up(peer) && peer->report.map_index > member->map.index)
@@ -41,8 +41,8 @@ static bool journal_is_checked(const struct member *member)
 {
 	const bool late = member->now >= member->recovery.fence.start_time + PROBE_MS;
 
-	for (unsigned i = 0; !late && i < member->peer_count; i++) {
-		const struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; !late && i < member->peers.count; i++) {
+		const struct member_peer *peer = member->peers.all[i];
 		const bool down = peer->search.dial_failed && !peer->link;
 
 		if (member_peer_shares_group(peer) && !down && !(peer->link && member_evidence_is_in(peer)))
@@ -75,9 +75,9 @@ static void fence_raise(struct member *member)
 	member->recovery.fence = (struct member_fence){ .start_time = member->now };
 	/* Frames from before the pause prove nothing, and the peers have given the links up. */
 	member_peers_close(member);
-	for (unsigned i = 0; i < member->peer_count; i++) {
-		member->peers[i]->report.map_index = 0;
-		member->peers[i]->search.dial_failed = false;
+	for (unsigned i = 0; i < member->peers.count; i++) {
+		member->peers.all[i]->report.map_index = 0;
+		member->peers.all[i]->search.dial_failed = false;
 	}
 }
 
@@ -93,8 +93,8 @@ void member_fence_tick(struct member *member)
 	fence->tick_time = member->now;
 	if (!fence->probed)
 		fence->probed = peers_are_probed(member);
-	for (unsigned i = 0; i < member->peer_count; i++)
-		member_evidence_request(member->peers[i]);
+	for (unsigned i = 0; i < member->peers.count; i++)
+		member_evidence_request(member->peers.all[i]);
 	if (!fence->checked && journal_is_checked(member)) {
 		fence->checked = true;
 		member_evidence_waive(member);

@@ -85,16 +85,16 @@ static void inventory_fill(struct member *member, void *arg)
 	const struct cluster_map *map = &member->map;
 	struct cluster_inventory *inventory = arg;
 
-	inventory->peers = calloc(member->peer_count + 1, sizeof(*inventory->peers));
+	inventory->peers = calloc(member->peers.count + 1, sizeof(*inventory->peers));
 	inventory->holdings = calloc(2 * map->shard_count + 1, sizeof(*inventory->holdings));
 	if (!inventory->peers || !inventory->holdings)
 		return;
 	inventory->map_index = map->index;
 	inventory->full = member->full;
 	inventory->failed = member->error[0] != '\0';
-	for (unsigned i = 0; i < member->peer_count; i++)
-		if (member_peer_is_up(member->peers[i]))
-			inventory->peers[inventory->peer_count++] = member->peers[i]->id;
+	for (unsigned i = 0; i < member->peers.count; i++)
+		if (member_peer_is_up(member->peers.all[i]))
+			inventory->peers[inventory->peer_count++] = member->peers.all[i]->id;
 	holding_add(member, inventory, &map->root, CLUSTER_ROOT_GROUP);
 	for (unsigned i = 0; i < map->shard_count; i++) {
 		holding_add(member, inventory, &map->shards[i], map->shards[i].group);
@@ -128,8 +128,9 @@ static void page_store_get(struct member *member, void *arg)
 {
 	struct account_page *page = arg;
 
-	for (unsigned i = 0; !page->store && i < member->group_count; i++) {
-		struct member_store *store = member->groups[i]->shard ? member->groups[i]->store : NULL;
+	for (unsigned i = 0; !page->store && i < member->replicas.count; i++) {
+		struct member_store *store = member->replicas.groups[i]->shard ? member->replicas.groups[i]->store
+									       : NULL;
 
 		if (store && store_range_has(store_range(store->replica.store), page->range.first))
 			page->store = store;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A member's part in forced recovery, and its search for moved peers. See Documentation/design/recovery.md. */
+/* A member's part in forced recovery. See Documentation/design/recovery.md. */
 #ifndef PORCUPINED_CLUSTER_MEMBER_RECOVERY_RECOVERY_H
 #define PORCUPINED_CLUSTER_MEMBER_RECOVERY_RECOVERY_H
 
@@ -29,15 +29,6 @@ struct member_recovery {
 	struct member_fence fence;
 	uint64_t revoked_index;   /* the watches of recoveries up to this map have ended */
 	uint64_t announced_index; /* of the last map that all peers were sent */
-	/* The search for addresses. */
-	bool locating, addresses_changed;
-	uint64_t locate_time;
-	unsigned locate_turn;
-};
-
-struct member_peer_search {
-	bool dial_failed;             /* since the fence was raised */
-	char hint[PEER_ADDRESS_SIZE]; /* where it was last seen, by this node or another; or "" */
 };
 
 /* fence.c */
@@ -80,18 +71,5 @@ bool member_recovery_answer(struct member *member, const char *question, struct 
 
 /* recover.c: answers QUESTION_RECOVER. */
 void member_recover_answer(struct member *member, bool discard, struct keel_buffer *answer);
-
-/* locate.c */
-/* Before the thread runs, once it has its peers. */
-void member_addresses_load(struct member *member);
-/* The peer was reached at that address, or has announced it. */
-void member_address_confirm(struct member_peer *peer, const char *address);
-/* Follows the map's new addresses. A peer that is renamed by a reload keeps its link, so no dial would notice. */
-void member_addresses_review(struct member *member, const struct cluster_map *previous);
-/* A connection has failed: the next one goes to the other of the map's address and the hint. */
-void member_address_rotate(struct member_peer *peer);
-void member_locate_tick(struct member *member);
-/* On a task's thread: answers QUESTION_LOCATE. */
-void member_locate_answer(struct member *member, const char *ids, struct keel_buffer *answer);
 
 #endif

@@ -57,8 +57,8 @@ static void map_announce(struct member *member)
 	if (member->recovery.announced_index == member->map.index || cluster_map_encode(&member->map, &map))
 		return;
 	member->recovery.announced_index = member->map.index;
-	for (unsigned i = 0; i < member->peer_count; i++)
-		member_peer_send(member->peers[i], PEER_MAP, map.data, map.len);
+	for (unsigned i = 0; i < member->peers.count; i++)
+		member_peer_send(member->peers.all[i], PEER_MAP, map.data, map.len);
 }
 
 static void refound_run(struct member_task *task)

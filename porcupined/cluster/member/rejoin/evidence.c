@@ -69,8 +69,8 @@ void member_evidence_encode(struct member *member, uint64_t node, struct keel_bu
 	member_check_thread(member);
 	if (peer)
 		peer->evidence.given_time = peer->linked_time;
-	for (unsigned i = 0; i < member->group_count; i++) {
-		struct member_group *group = member->groups[i];
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		struct member_group *group = member->replicas.groups[i];
 		const struct cluster_shard *placement = member_placement(member, group->id);
 		const struct cluster_replica *listed = placement ? cluster_shard_find_node(placement, node) : NULL;
 		struct shard_evidence evidence = { .id = listed ? listed->id : 0 };
@@ -248,8 +248,8 @@ static bool witnesses_have_answered(struct member *member, const struct cluster_
 void member_evidence_waive(struct member *member)
 {
 	member_check_thread(member);
-	for (unsigned i = 0; !member->rejoin.waived && i < member->group_count; i++) {
-		struct member_group *group = member->groups[i];
+	for (unsigned i = 0; !member->rejoin.waived && i < member->replicas.count; i++) {
+		struct member_group *group = member->replicas.groups[i];
 		const struct cluster_shard *placement = member_placement(member, group->id);
 
 		if (!group->shard || !group->start_last || !placement || witnesses_have_answered(member, placement))
@@ -276,8 +276,8 @@ static bool store_has_group(const struct member *member, const struct cluster_sh
 
 static uint64_t overtaken_find(const struct member *member)
 {
-	for (unsigned i = 0; i < member->group_count; i++) {
-		const struct member_store *store = member->groups[i]->store;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_store *store = member->replicas.groups[i]->store;
 		const uint64_t progress = store ? store->applier.skip : 0;
 
 		if (store && progress > store->base &&

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 
 #include "porcupined/cluster/member/copy/copy.h"
+#include "porcupined/cluster/member/state.h"
 
 #define PEERS_WAIT_MS 3000 /* after a start, the map that drops a replica can arrive before the links to its peers */
 #define PEERS_PAUSE_MS 100
@@ -101,7 +102,7 @@ static int store_save(struct member_store *store, uint64_t fork)
 		return err;
 	}
 	keel_log(KEEL_LOG_ERROR, "cluster: saved a replica that has mail which its shard has lost", "path", path, NULL);
-	member->forked = true;
+	member->rejoin.forked = true;
 	return 0;
 }
 
@@ -143,6 +144,6 @@ bool member_fork_find(struct member *member, struct keel_buffer *path)
 			keel_buffer_printf(path, "%s/%s", top, entry->d_name);
 	}
 	closedir(directory);
-	member->forked = found;
+	member->rejoin.forked = found;
 	return found;
 }

@@ -238,16 +238,16 @@ bool member_rejoin_covers(const struct member *member, uint64_t replica)
 
 bool member_rejoin_is_calm(const struct member *member)
 {
-	for (unsigned i = 0; i < member->group_count; i++)
-		if (member->groups[i]->phase != GROUP_RUNNING)
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->phase != GROUP_RUNNING)
 			return false;
 	return true;
 }
 
 static bool map_is_current(const struct member *member)
 {
-	for (unsigned i = 0; i < member->peer_count; i++)
-		if (member->peers[i]->report.map_index > member->map.index)
+	for (unsigned i = 0; i < member->peers.count; i++)
+		if (member->peers.all[i]->report.map_index > member->map.index)
 			return false;
 	return member->recovery.fence.probed && member->recovery.fence.confirmed;
 }
@@ -271,8 +271,9 @@ static bool rejoin_is_complete(const struct member *member)
 	for (unsigned i = 0; member_listed_shard(member, i); i++)
 		if (!shard_is_restored(member, member_listed_shard(member, i)))
 			return false;
-	for (unsigned i = 0; i < member->group_count; i++)
-		if (member->groups[i]->phase == GROUP_REJOINING || !journal_group_find(journal, member->groups[i]->id))
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->phase == GROUP_REJOINING ||
+		    !journal_group_find(journal, member->replicas.groups[i]->id))
 			return false;
 	return !member->rejoin.tasks;
 }
@@ -294,8 +295,8 @@ static void rejoin_end(struct member *member)
 	remains_unload(&member->rejoin);
 	/* If this fails, the next start tries again. */
 	keel_disk_remove(member_path(from, member->options.path, REJOIN_DIRECTORY, ""));
-	for (unsigned i = 0; i < member->group_count; i++)
-		member->groups[i]->doubts |= MAIL_DOUBT_ANY;
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		member->replicas.groups[i]->doubts |= MAIL_DOUBT_ANY;
 	keel_log(KEEL_LOG_NOTICE, "cluster: this node has rejoined all its groups", "why", member->rejoin.why, NULL);
 }
 
@@ -311,8 +312,8 @@ static bool peer_can_help(const struct member_peer *peer)
 
 static bool peers_can_help(const struct member *member)
 {
-	for (unsigned i = 0; i < member->peer_count; i++)
-		if (member_peer_shares_group(member->peers[i]) && !peer_can_help(member->peers[i]))
+	for (unsigned i = 0; i < member->peers.count; i++)
+		if (member_peer_shares_group(member->peers.all[i]) && !peer_can_help(member->peers.all[i]))
 			return false;
 	return true;
 }

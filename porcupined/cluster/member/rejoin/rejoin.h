@@ -31,6 +31,7 @@ struct member_rejoin {
 	char wait[REPLICA_ERROR_SIZE]; /* why the last attempt has failed, or "" */
 	char due[REPLICA_ERROR_SIZE];  /* damage that the scrub has found, and that nothing has needed yet; or "" */
 	bool waived;                   /* see member_evidence_waive() */
+	_Atomic bool forked;           /* any thread; see member_fork_find() */
 	uint64_t end_time;
 	uint64_t horizon; /* the index of a map that the node had not passed before the loss; 0 until one is known */
 	unsigned tasks;

@@ -100,8 +100,8 @@ static void delay_count(const struct member_request *request)
 
 	if (delay_us < allowed_us)
 		return;
-	request->store->member->apply_us += delay_us - allowed_us;
-	request->store->member->apply_count++;
+	request->store->member->meter.apply_us += delay_us - allowed_us;
+	request->store->member->meter.apply_count++;
 }
 
 static void command_applied(void *arg, int error)

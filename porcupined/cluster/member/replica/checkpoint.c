@@ -154,7 +154,7 @@ void member_checkpoints_start(struct member *member)
 	const struct journal_group *oldest = journal_group_oldest(member->journal.journal);
 
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->group_count; i++)
-		if (member->groups[i]->shard)
-			group_checkpoint(member->groups[i], oldest);
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->shard)
+			group_checkpoint(member->replicas.groups[i], oldest);
 }

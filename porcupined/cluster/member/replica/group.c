@@ -31,12 +31,12 @@ struct store_task {
 
 static unsigned group_position(const struct member *member, uint64_t id)
 {
-	unsigned low = 0, high = member->group_count;
+	unsigned low = 0, high = member->replicas.count;
 
 	while (low < high) {
 		const unsigned middle = (low + high) / 2;
 
-		if (member->groups[middle]->id < id)
+		if (member->replicas.groups[middle]->id < id)
 			low = middle + 1;
 		else
 			high = middle;
@@ -49,7 +49,8 @@ struct member_group *member_group_find(const struct member *member, uint64_t id)
 	const unsigned at = group_position(member, id);
 
 	member_check_thread(member);
-	return at < member->group_count && member->groups[at]->id == id ? member->groups[at] : NULL;
+	return at < member->replicas.count && member->replicas.groups[at]->id == id ? member->replicas.groups[at]
+										    : NULL;
 }
 
 struct member_group *member_group_running(const struct member *member, uint64_t id)
@@ -69,11 +70,12 @@ static struct member_group *group_add(struct member *member, uint64_t id, uint64
 		return NULL;
 	*group = (struct member_group){ .member = member, .id = id, .replica = replica, .stuck_index = UINT64_MAX };
 	pthread_mutex_lock(&member->lock);
-	groups = (struct member_group **)realloc((void *)member->groups, (member->group_count + 1) * sizeof(void *));
+	groups = (struct member_group **)realloc((void *)member->replicas.groups,
+						 (member->replicas.count + 1) * sizeof(void *));
 	if (groups) {
-		member->groups = groups;
+		member->replicas.groups = groups;
 		memmove((void *)(groups + at + 1), (void *)(groups + at),
-			(member->group_count++ - at) * sizeof(void *));
+			(member->replicas.count++ - at) * sizeof(void *));
 		groups[at] = group;
 	}
 	pthread_mutex_unlock(&member->lock);
@@ -89,8 +91,8 @@ static void group_forget(struct member_group *group)
 
 	keel_assert(!group->shard && !group->store && !group->tasks);
 	pthread_mutex_lock(&member->lock);
-	memmove((void *)(member->groups + at), (void *)(member->groups + at + 1),
-		(--member->group_count - at) * sizeof(void *));
+	memmove((void *)(member->replicas.groups + at), (void *)(member->replicas.groups + at + 1),
+		(--member->replicas.count - at) * sizeof(void *));
 	pthread_mutex_unlock(&member->lock);
 	free(group);
 }
@@ -296,7 +298,7 @@ static void open_done(struct member_task *task)
 		member_fail(task->member, "cannot open a shard: %s",
 			    work->why.len ? keel_buffer_text(&work->why) : strerror(-work->error));
 	keel_buffer_free(&work->why);
-	task->member->splits_due = true;
+	task->member->replicas.splits_due = true;
 	task->member->tick_time = 0;
 }
 
@@ -349,7 +351,7 @@ static void erase_done(struct member_task *task)
 	}
 	keel_log(KEEL_LOG_INFO, "cluster: replica deleted", "group", KEEL_N(id), NULL);
 	group_forget(work->group);
-	task->member->splits_due = true;
+	task->member->replicas.splits_due = true;
 	task->member->tick_time = 0;
 }
 
@@ -392,12 +394,30 @@ static void group_stop(struct member_group *group)
 	shard_stop(keel_take(group->shard));
 }
 
+void member_groups_check(const struct member *member)
+{
+	const struct member_replicas *replicas = &member->replicas;
+	unsigned suspended = 0;
+
+	member_check_thread(member);
+	for (unsigned i = 0; i < replicas->count; i++) {
+		const struct member_group *group = replicas->groups[i];
+
+		keel_assert(!i || replicas->groups[i - 1]->id < group->id);
+		keel_assert(group->phase != GROUP_RUNNING || group->shard);
+		keel_assert(group->tasks >= group->copies + group->checkpointing + group->repair.running);
+		keel_assert(!group->idle.suspension.active || group->idle.agreed);
+		suspended += group->idle.suspension.active;
+	}
+	keel_assert(suspended == replicas->suspended);
+}
+
 void member_groups_stop(struct member *member)
 {
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->group_count; i++)
-		if (member->groups[i]->shard)
-			group_stop(member->groups[i]);
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->shard)
+			group_stop(member->replicas.groups[i]);
 }
 
 void member_group_advance(struct member_group *group)
@@ -449,8 +469,8 @@ static bool shard_is_covered(const struct member *member, const struct cluster_s
 {
 	struct member_paths paths;
 
-	for (unsigned i = 0; i < member->group_count; i++) {
-		const struct member_store *store = member->groups[i]->store;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_store *store = member->replicas.groups[i]->store;
 
 		if (store && store->group->shard && store_range(store->replica.store).first <= shard->first &&
 		    store->last >= shard->first)
@@ -479,28 +499,28 @@ void member_groups_follow(struct member *member)
 	member_check_thread(member);
 	if (member->error[0] || member->removed)
 		return;
-	for (unsigned i = 0; i < member->group_count; i++) {
-		struct member_store *store = member->groups[i]->store;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		struct member_store *store = member->replicas.groups[i]->store;
 
 		if (store && store->last != store_range(store->replica.store).last) {
 			store->last = store_range(store->replica.store).last;
 			store->group->rate /= 2;
 			store->group->write_rate /= 2;
-			member->splits_due = member->routes_changed = true;
+			member->replicas.splits_due = member->routes_changed = true;
 		}
 	}
-	if (member->splits_due)
+	if (member->replicas.splits_due)
 		member_splits_adopt(member, false);
 	replica_provide(member, &member->map.root);
 	for (unsigned i = 0; member_listed_shard(member, i); i++)
 		replica_provide(member, member_listed_shard(member, i));
-	for (unsigned i = 0; i < member->group_count && !member->error[0]; i++) {
-		member_group_advance(member->groups[i]);
-		member_split_tick(member->groups[i]);
-		if (!member->groups[i]->shard)
+	for (unsigned i = 0; i < member->replicas.count && !member->error[0]; i++) {
+		member_group_advance(member->replicas.groups[i]);
+		member_split_tick(member->replicas.groups[i]);
+		if (!member->replicas.groups[i]->shard)
 			continue;
-		member_evidence_collect(member->groups[i]);
-		member_group_lead(member->groups[i]);
+		member_evidence_collect(member->replicas.groups[i]);
+		member_group_lead(member->replicas.groups[i]);
 	}
 	if (!member->error[0])
 		member_rejoin_tick(member);

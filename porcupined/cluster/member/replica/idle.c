@@ -26,7 +26,7 @@ static void statuses_hasten(struct member_group *group, bool at_once)
 		if (peer)
 			peer->relaxing = false;
 		if (peer && at_once)
-			peer->status_due = group->member->statuses_due = true;
+			peer->status_due = group->member->peers.statuses_due = true;
 	}
 }
 
@@ -44,7 +44,7 @@ static void group_wake(struct member_group *group, bool late, bool announces)
 		shard_wake(group->shard, &idle->suspension, late ? member->options.election_ms / 2 : 0,
 			   idle->active_time);
 		idle->wake_time = idle->active_time;
-		keel_gauge_set(&node_metric.cluster_groups_idle, --member->suspended_count);
+		keel_gauge_set(&node_metric.cluster_groups_idle, --member->replicas.suspended);
 	}
 	idle->agreed = false;
 	group->dirty = true;
@@ -140,9 +140,10 @@ static void leader_suspect(struct member_group *group)
 	const uint64_t node = cluster_replica_node(group->idle.leader);
 
 	group_wake(group, true, true);
-	for (unsigned i = 0; node != member->id && i < member->group_count; i++)
-		if (member->groups[i]->idle.agreed && cluster_replica_node(member->groups[i]->idle.leader) == node)
-			group_wake(member->groups[i], true, true);
+	for (unsigned i = 0; node != member->id && i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->idle.agreed &&
+		    cluster_replica_node(member->replicas.groups[i]->idle.leader) == node)
+			group_wake(member->replicas.groups[i], true, true);
 	member->tick_time = 0; /* for a round that polls them all */
 }
 
@@ -228,7 +229,7 @@ void member_idle_review(struct member_group *group, const struct replica_status 
 	} else if (!idle->suspension.active && suspends) {
 		shard_suspend(&idle->suspension);
 		group->dirty = true;
-		keel_gauge_set(&node_metric.cluster_groups_idle, ++member->suspended_count);
+		keel_gauge_set(&node_metric.cluster_groups_idle, ++member->replicas.suspended);
 	}
 }
 
@@ -237,8 +238,8 @@ void member_idle_tick(struct member *member)
 	bool punctual = true;
 
 	member_check_thread(member);
-	for (unsigned i = 0; member->suspended_count && i < member->peer_count; i++) {
-		struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; member->replicas.suspended && i < member->peers.count; i++) {
+		struct member_peer *peer = member->peers.all[i];
 		uint64_t due;
 
 		if (!member_peer_shares_group(peer) || peer_is_punctual(peer))
@@ -249,8 +250,8 @@ void member_idle_tick(struct member *member)
 		if (peer->link && member->now >= due + STATUS_LATE_MS)
 			cluster_contact_await(&peer->contact, due);
 	}
-	for (unsigned i = 0; !punctual && i < member->group_count; i++) {
-		struct member_group *group = member->groups[i];
+	for (unsigned i = 0; !punctual && i < member->replicas.count; i++) {
+		struct member_group *group = member->replicas.groups[i];
 
 		if (group->idle.agreed && !group_is_connected(group))
 			group_wake(group, true, true);
@@ -264,8 +265,8 @@ bool member_idle_encode(const struct member_peer *peer, struct keel_buffer *out)
 	const struct member *member = peer->member;
 	bool follows = true;
 
-	for (unsigned i = 0; i < member->group_count; i++) {
-		const struct member_group *group = member->groups[i];
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_group *group = member->replicas.groups[i];
 		const struct cluster_shard *placement = member_placement(member, group->id);
 
 		if (!placement || !cluster_shard_find_node(placement, peer->id))

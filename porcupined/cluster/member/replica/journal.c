@@ -11,11 +11,11 @@ static void journal_written(struct keel_post *post)
 	keel_assert(writer->writing);
 	writer->writing = false;
 	journal_commit_end(writer->journal, writer->result);
-	member->commit_us += member_clock_us() - writer->started_us;
-	member->commit_count++;
+	member->meter.commit_us += member_clock_us() - writer->started_us;
+	member->meter.commit_count++;
 	member_progress_commit(member);
-	for (unsigned i = 0; i < member->group_count; i++)
-		member->groups[i]->dirty |= member->groups[i]->journaling;
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		member->replicas.groups[i]->dirty |= member->replicas.groups[i]->journaling;
 	if (writer->result)
 		member_fail(member, "cannot write the journal: %s", strerror(-writer->result));
 }

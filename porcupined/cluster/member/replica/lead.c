@@ -44,16 +44,16 @@ bool member_group_steps_back(struct member_group *group)
 void member_leader_heard(struct member_peer *peer)
 {
 	struct member *member = peer->member;
-	const unsigned before_ms = cluster_backoff_ms(&member->backoff, member->now);
+	const unsigned before_ms = cluster_backoff_ms(&member->replicas.backoff, member->now);
 	/* This node's own pause says nothing about the peer. */
 	const bool paused = member->progress.resumed_time > peer->missed_time ||
 			    member->now > member->progress.tick_time + TICK_MS + member->options.election_ms;
 	unsigned backoff_ms;
 
 	if (!paused)
-		cluster_backoff_note(&member->backoff, member->now - peer->missed_time, member->now);
+		cluster_backoff_note(&member->replicas.backoff, member->now - peer->missed_time, member->now);
 	peer->missed_time = 0;
-	backoff_ms = cluster_backoff_ms(&member->backoff, member->now);
+	backoff_ms = cluster_backoff_ms(&member->replicas.backoff, member->now);
 	if (backoff_ms > before_ms)
 		keel_log(KEEL_LOG_WARNING, "cluster: leaders keep going silent and coming back; elections wait longer",
 			 "added-ms", KEEL_N(backoff_ms), NULL);
@@ -76,14 +76,14 @@ static unsigned follower_back_off(struct member_group *group, const struct repli
 		    member->now >= since + member->options.election_ms / 2)
 			leader->missed_time = since;
 	}
-	return group->leader_gone ? 0 : cluster_backoff_ms(&member->backoff, member->now);
+	return group->leader_gone ? 0 : cluster_backoff_ms(&member->replicas.backoff, member->now);
 }
 
 /* A leader gives its followers as much more time as it would get from them, before it steps down. */
 static void leader_back_off(struct member_group *group, const struct replica_status *status)
 {
 	struct member *member = group->member;
-	const unsigned backoff_ms = cluster_backoff_ms(&member->backoff, member->now);
+	const unsigned backoff_ms = cluster_backoff_ms(&member->replicas.backoff, member->now);
 	unsigned heard = 1;
 
 	for (unsigned i = 0; backoff_ms && i < status->configuration.count; i++) {

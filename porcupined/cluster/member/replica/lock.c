@@ -86,10 +86,10 @@ static void lock_start(struct keel_post *post)
 	const struct cluster_shard *placement = member_placement(member, lock->group);
 
 	member_check_thread(member);
-	lock->number = ++member->lock_number; /* opaque to the peer */
+	lock->number = ++member->locks.number; /* opaque to the peer */
 	lock->start_time = member->now;
 	lock->deadline = member->now + member->options.timeout_ms;
-	LIST_INSERT_HEAD(&member->locks, lock, link);
+	LIST_INSERT_HEAD(&member->locks.waiting, lock, link);
 	for (unsigned i = 0; placement && i < placement->count; i++)
 		lock->awaited[i] = cluster_replica_node(placement->replicas[i].id);
 	lock_review(lock);
@@ -117,7 +117,7 @@ static void result_receive(struct member_peer *peer, uint64_t number, bool held)
 {
 	struct member_lock *lock;
 
-	LIST_FOREACH(lock, &peer->member->locks, link)
+	LIST_FOREACH(lock, &peer->member->locks.waiting, link)
 	{
 		if (lock->number != number)
 			continue;
@@ -134,8 +134,8 @@ static void result_receive(struct member_peer *peer, uint64_t number, bool held)
 
 static bool lock_is_held(const struct member *member, const struct store_id *account)
 {
-	for (unsigned i = 0; i < member->group_count; i++) {
-		const struct member_store *store = member->groups[i]->store;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_store *store = member->replicas.groups[i]->store;
 
 		if (store && store->serving && mail_replicated_holds(store->replica.mail, account))
 			return true;
@@ -167,7 +167,7 @@ bool member_lock_receive(struct member_peer *peer, const struct peer_frame *fram
 void member_locks_review(struct member *member)
 {
 	member_check_thread(member);
-	for (struct member_lock *lock = LIST_FIRST(&member->locks), *next; lock; lock = next) {
+	for (struct member_lock *lock = LIST_FIRST(&member->locks.waiting), *next; lock; lock = next) {
 		next = LIST_NEXT(lock, link);
 		lock_review(lock);
 	}

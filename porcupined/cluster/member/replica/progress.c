@@ -84,9 +84,9 @@ static void disk_sample(struct member *member, struct cluster_disk_sample *sampl
 
 	if (writer->writing && began && !writer->end_time)
 		pending_add(sample, delay_get(member, began, member->now, writer->bytes / BYTES_PER_MS));
-	for (unsigned i = 0; i < member->group_count; i++)
-		if (member->groups[i]->store)
-			store_sample(member->groups[i], sample);
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->store)
+			store_sample(member->replicas.groups[i], sample);
 }
 
 static void disk_judge(struct member *member)
@@ -96,8 +96,8 @@ static void disk_judge(struct member *member)
 	const bool was_slow = progress->disk.slow;
 
 	/* An older leader would hand its groups back to a node that has stepped back. */
-	for (unsigned i = 0; i < member->peer_count && member->version >= CLUSTER_VERSION_RECORDS; i++) {
-		const struct member_peer *peer = member->peers[i];
+	for (unsigned i = 0; i < member->peers.count && member->version >= CLUSTER_VERSION_RECORDS; i++) {
+		const struct member_peer *peer = member->peers.all[i];
 
 		if (member_peer_shares_group(peer) && member_peer_is_up(peer))
 			cluster_disk_compare(&progress->disk, &peers, &peer->report, member->now - peer->report_time);
@@ -117,8 +117,8 @@ static bool probe_is_due(const struct member *member, uint64_t elapsed_ms)
 {
 	const bool period_has_begun = member->now % CLUSTER_STALL_MS < elapsed_ms;
 
-	for (unsigned i = 0; period_has_begun && i < member->group_count; i++)
-		if (member->groups[i]->fetching)
+	for (unsigned i = 0; period_has_begun && i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->fetching)
 			return true;
 	return cluster_disk_needs_probe(&member->progress.disk);
 }
@@ -134,13 +134,13 @@ void member_progress_tick(struct member *member)
 		return;
 	progress->tick_time = member->now;
 	/* Even a pause that is short for a call can use up an election timeout. */
-	for (unsigned i = 0; elapsed_ms > TICK_MS + member->options.election_ms / 3 && i < member->group_count; i++)
-		if (member->groups[i]->shard)
-			shard_resume(member->groups[i]->shard, elapsed_ms - TICK_MS, member->now);
+	for (unsigned i = 0; elapsed_ms > TICK_MS + member->options.election_ms / 3 && i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->shard)
+			shard_resume(member->replicas.groups[i]->shard, elapsed_ms - TICK_MS, member->now);
 	if (elapsed_ms > pause_limit(member)) {
 		progress->resumed_time = member->now;
-		for (unsigned i = 0; i < member->peer_count; i++)
-			cluster_contact_resume(&member->peers[i]->contact, member->now);
+		for (unsigned i = 0; i < member->peers.count; i++)
+			cluster_contact_resume(&member->peers.all[i]->contact, member->now);
 	}
 	/* The pause may have been a wait for the disk, so the operations that have completed still count. */
 	progress->sample.elapsed_ms = (uint32_t)(elapsed_ms < pause_limit(member) ? elapsed_ms : pause_limit(member));
@@ -176,13 +176,14 @@ static void save_done(struct member_task *task)
 	struct member *member = task->member;
 	struct member_group *root = member_group_running(member, CLUSTER_ROOT_GROUP);
 
+	keel_assert(member->progress.map_saving);
 	member->progress.map_saving = false;
 	if (work->error)
 		member_fail(member, "cannot write the cluster map: %s", strerror(-work->error));
 	else
 		member->progress.map_saved = work->map.index;
 	/* An operator's request gets its result only if the root group's replica applies the command itself. */
-	if (!work->error && !member->root_waiters && !member->stopping)
+	if (!work->error && !member->root.waiters && !member->stopping)
 		member_map_adopt(member, &work->map);
 	if (root)
 		root->dirty = true;

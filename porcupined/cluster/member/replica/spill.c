@@ -14,9 +14,9 @@ static int spill_open(void *context)
 	uint64_t collected = 0;
 
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->group_count; i++)
-		if (member->groups[i]->shard)
-			collected += shard_collected(member->groups[i]->shard);
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->shard)
+			collected += shard_collected(member->replicas.groups[i]->shard);
 	/* The reserve of a full disk is for the journal. */
 	if (collected <= member->store_config.total_memory / 2 || member->full)
 		return -EAGAIN;

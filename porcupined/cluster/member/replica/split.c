@@ -55,8 +55,8 @@ bool member_split_is_prepared(const struct member_group *group)
 
 bool member_splits_lack_space(const struct member *member)
 {
-	for (unsigned i = 0; i < member->group_count; i++) {
-		const struct member_group *group = member->groups[i];
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_group *group = member->replicas.groups[i];
 
 		if (group->store && group->store->retry_time && split_pending(group))
 			return true;
@@ -79,9 +79,9 @@ static void prepare_done(struct member_task *task)
 	KEEL_AUTO_FREE struct prepare_task *work = KEEL_CONTAINER_OF(task, struct prepare_task, task);
 	struct member_group *group = work->group;
 
-	keel_assert(group->tasks && task->member->preparing);
+	keel_assert(group->tasks && task->member->replicas.preparing);
 	group->tasks--;
-	task->member->preparing = false;
+	task->member->replicas.preparing = false;
 	task->member->tick_time = 0;
 	group->store->retry_time = 0;
 	/* The command would fail likewise and stop the node, and the shard's other nodes are often as full. */
@@ -105,7 +105,7 @@ static void prepare_start(struct member_group *group)
 	struct member *member = group->member;
 	struct prepare_task *work;
 
-	if (!placement || member->preparing || member_split_is_prepared(group))
+	if (!placement || member->replicas.preparing || member_split_is_prepared(group))
 		return;
 	if (member->now < group->store->retry_time)
 		return;
@@ -116,8 +116,8 @@ static void prepare_start(struct member_group *group)
 				       .group = group,
 				       .child = placement->split_group,
 				       .at = placement->split_at };
-	member->preparing = member_task_start(member, &work->task, "shard-prepare");
-	if (member->preparing)
+	member->replicas.preparing = member_task_start(member, &work->task, "shard-prepare");
+	if (member->replicas.preparing)
 		group->tasks++;
 	else
 		free(work);
@@ -267,7 +267,7 @@ void member_splits_adopt(struct member *member, bool starting)
 	int err = directory ? 0 : -errno;
 
 	member_check_thread(member);
-	member->splits_due = false;
+	member->replicas.splits_due = false;
 	for (const struct dirent *entry; directory && !err && (entry = readdir(directory));) {
 		const char *suffix = entry->d_name;
 		uint64_t id = 0;

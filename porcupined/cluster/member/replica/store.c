@@ -170,7 +170,7 @@ static bool store_should_serve(const struct member_group *group)
 		return true;
 	/* A sole voter commits without sending a request, so the fence would not stop it. */
 	if (placement->count == 1 && listed)
-		return !member->peer_count || member->recovery.fence.probed;
+		return !member->peers.count || member->recovery.fence.probed;
 	if (group->back_time)
 		return false;
 	return listed && listed->state != CLUSTER_REPLICA_LEAVING && (row->flags & CLUSTER_ROW_VOTER) &&
@@ -195,13 +195,13 @@ void member_stores_review(struct member *member)
 	bool stepped_back = false;
 
 	member_check_thread(member);
-	for (unsigned i = 0; i < member->group_count; i++) {
-		store_step_back(member->groups[i]);
-		stepped_back |= member->groups[i]->back_time != 0;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		store_step_back(member->replicas.groups[i]);
+		stepped_back |= member->replicas.groups[i]->back_time != 0;
 	}
 	mail_router_step_back(member->router, stepped_back);
-	for (unsigned i = 0; i < member->group_count; i++) {
-		struct member_group *group = member->groups[i];
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		struct member_group *group = member->replicas.groups[i];
 		const struct cluster_row *row = cluster_report_find(&member->report, group->id);
 		const bool serving = group->store && store_should_serve(group);
 		const bool leads = serving && group->shard && (row->flags & CLUSTER_ROW_LEADER);
