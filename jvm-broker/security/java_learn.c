@@ -21,6 +21,7 @@ struct java_entry {
 	const char *head; /* the grant up to its body */
 	const struct java_permission *permission;
 	const char *path; /* of a file or library, before it is generalized */
+	bool is_unused;   /* the run has not made the call that needs it */
 };
 
 struct draft {
@@ -67,6 +68,7 @@ static void string_write(const char *text, struct keel_buffer *out)
 static void draft_grant(struct draft *draft, const struct java_entry *entry, const char *name, const char *actions)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const bool is_wider = entry->is_unused || strcmp(name, entry->permission->name) != 0;
 
 	keel_buffer_printf(&text, "%s\n\tpermission %s", entry->head, entry->permission->class);
 	string_write(name, &text);
@@ -74,7 +76,7 @@ static void draft_grant(struct draft *draft, const struct java_entry *entry, con
 		keel_buffer_putc(&text, ',');
 		string_write(actions, &text);
 	}
-	keel_buffer_puts(&text, strcmp(name, entry->permission->name) != 0 ? "; // wider than the run" : ";");
+	keel_buffer_puts(&text, is_wider ? "; // wider than the run" : ";");
 	draft_add_line(draft, &text);
 }
 
@@ -181,7 +183,25 @@ static const struct java_grant *grant_parse(const char *text, struct keel_arena 
 	return grant;
 }
 
-static void draft_add(struct draft *draft, const char *text)
+static void printable_write(const char *text, struct keel_buffer *out)
+{
+	for (; *text; text++)
+		keel_buffer_putc(out, iscntrl((unsigned char)*text) ? '?' : *text);
+}
+
+static void draft_warn_unused(struct draft *draft, const struct java_grant *grant)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	keel_buffer_puts(&text, SECURITY_WARNING "the policy grants ");
+	printable_write(grant->permissions->name, &text);
+	keel_buffer_puts(&text, " to ");
+	printable_write(grant->code_base ?: "a principal", &text);
+	keel_buffer_puts(&text, " for a call that the run did not make; remove the grant unless you trust that code");
+	draft_add_line(draft, &text);
+}
+
+static void draft_add(struct draft *draft, const char *text, bool is_unused)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer comment = { 0 };
 	const struct java_grant *grant = grant_parse(text, draft->arena);
@@ -195,6 +215,9 @@ static void draft_add(struct draft *draft, const char *text)
 	}
 	entry->head = draft_join(draft, text, (size_t)(strstr(text, BODY_START) - text), " {");
 	entry->permission = grant->permissions;
+	entry->is_unused = is_unused;
+	if (is_unused)
+		draft_warn_unused(draft, grant);
 	if (!draft_add_general(draft, entry))
 		draft_grant(draft, entry, entry->permission->name, entry->permission->actions);
 }
@@ -223,17 +246,13 @@ static void draft_warn_wider(struct draft *draft, const struct learner_need *nee
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 
 	keel_buffer_puts(&text, SECURITY_WARNING "file names vary, so the policy grants all of \"");
-	for (; *name; name++)
-		keel_buffer_putc(&text, iscntrl((unsigned char)*name) ? '?' : *name);
+	printable_write(name, &text);
 	keel_buffer_puts(&text, need_is(need, "load") ? "\"; give the library a fixed name"
 						      : "\"; keep other files out of that directory");
 	draft_add_line(draft, &text);
 }
 
-/*
- * Loading stored data runs other code than creating it. ActiveMQ then needs suppressAccessChecks for one more JAR, and a
- * guess at such a permission would give full trust to code that has never asked for it.
- */
+/* Loading stored data runs other code than creating it, and the hints cover only its calls for reflection. */
 static void draft_warn_restart(struct draft *draft)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -299,9 +318,16 @@ int java_learned_write(const char **texts, size_t n, const struct learner_run *r
 	if (!n)
 		return out->failed;
 	qsort(texts, n, sizeof(*texts), text_compare);
-	for (size_t i = 0; i < n; i++)
-		if (!i || strcmp(texts[i - 1], texts[i]) != 0)
-			draft_add(&draft, texts[i]);
+	for (size_t i = 0; i < n; i++) {
+		const bool is_hint = security_reason_starts(texts[i], SECURITY_UNUSED_GRANT);
+		const char *grant = texts[i] + (is_hint ? strlen(SECURITY_VARIES) : 0);
+
+		if (i && !strcmp(texts[i - 1], texts[i]))
+			continue;
+		/* The JVM also sends the hint for code that has made the call. */
+		if (!is_hint || !bsearch(&grant, texts, n, sizeof(*texts), text_compare))
+			draft_add(&draft, grant, is_hint);
+	}
 	if (draft.failed || draft.needs.failed)
 		return -ENOMEM;
 	needs = (struct learner_need *)draft.needs.data;
