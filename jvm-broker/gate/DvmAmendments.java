@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
-/** The facts about the JDK's own work that do not follow from DvmSites. A frame is a prefix of "class#method". */
+/**
+ * The facts about the JDK's own work that do not follow from DvmSites. A frame is a prefix of "class#method". A read
+ * below a class initializer needs no row.
+ */
 final class DvmAmendments {
 	/** The kinds of work, as bits. HOME is a read below java.home, and CHANGE any operation on a file but a read. */
 	static final int HOME = 1, ELSEWHERE = 2, CHANGE = 4, SOCKET = 8, URL = 16, OBJECT = 32, THREAD = 64;
@@ -29,11 +32,14 @@ final class DvmAmendments {
 	}
 
 	private static final Row[] ROWS = {
-		// Configuration, devices and kernel statistics. DvmNamedFiles checks the code that names one in a property.
-		new Row(Scope.ALWAYS, READ, "java.util.logging.LogManager", "jdk.internal.loader.NativeLibraries",
-			"jdk.internal.platform.", "sun.awt.FontConfiguration", "sun.font.FcFontConfiguration", "sun.net.dns.",
-			"sun.nio.fs.LinuxFileStore#findMountEntry", "sun.nio.fs.MimeTypesFileTypeDetector", "sun.nio.fs.UnixUriUtils",
-			"sun.security.provider.NativePRNG", "sun.security.provider.SeedGenerator", "sun.security.ssl.TrustStoreManager"),
+		// These sites are open, but capture only a name from the JDK or from a property, which DvmNamedFiles checks.
+		new Row(Scope.ALWAYS, READ, "java.util.logging.LogManager", "jdk.internal.platform.", "sun.awt.FontConfiguration",
+			"sun.font.FcFontConfiguration", "sun.net.dns.", "sun.nio.fs.MimeTypesFileTypeDetector",
+			"sun.security.ssl.TrustStoreManager"),
+		// The loading of the library has its own check.
+		new Row(Scope.ALWAYS, READ, "jdk.internal.loader.NativeLibraries"),
+		// The gate checks system calls. JDK 17 checks above them, and so needs no site for these.
+		new Row(Scope.ALWAYS, READ, "sun.nio.fs.LinuxFileStore#findMountEntry", "sun.nio.fs.UnixUriUtils"),
 		// The JVM resolves the JAR of a class from a class-data archive, before any loader has opened it.
 		new Row(Scope.ALWAYS, READ, "jdk.internal.loader.ClassLoaders#toFileURL"),
 		// Path.register() was checked. A refusal would end the service's thread, and the caller would wait forever.
@@ -46,12 +52,11 @@ final class DvmAmendments {
 		// At the exit, this thread closes the log handlers of all code.
 		new Row(Scope.ALWAYS, THREAD, "java.util.logging.LogManager$Cleaner#<init>"),
 
-		// The operator names these files and hosts in settings.
+		// The operator names these files and hosts in settings. JDK 17 has no closed site for them.
 		new Row(Scope.CONFIGURED, READ, "com.sun.media.sound.JSSecurityManager#loadProperties",
-			"java.awt.Toolkit#initAssistiveTechnologies", "java.net.InetAddress$HostsFile",
-			"javax.security.auth.login.Configuration#getConfiguration",
+			"java.net.InetAddress$HostsFile", "javax.security.auth.login.Configuration#getConfiguration",
 			"jdk.xml.internal.JdkXmlConfig", "jdk.xml.internal.SecuritySupport#readConfig", "sun.security.jca.Provider",
-			"sun.security.krb5.Config", "sun.security.ssl.SSLContextImpl$DefaultManagersHolder"),
+			"sun.security.krb5.Config"),
 		new Row(Scope.CONFIGURED, FILE | SOCKET, "java.util.logging.LogManager#loadLoggerHandlers"),
 
 		// The method has been checked at its start, and JDK 17 does not check its steps.

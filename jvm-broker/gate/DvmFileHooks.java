@@ -55,7 +55,9 @@ public final class DvmFileHooks {
 		if ((operation & READ) != 0 && DvmPaths.isJdkFile(name))
 			return;
 		long now = System.nanoTime();
-		DvmGate.check(operation, DvmPaths.target(name, follow, now), now);
+		DvmTarget target = DvmPaths.target(name, follow, now);
+		DvmNamedFiles.checkFile(operation, name, target);
+		DvmGate.check(operation, target, now);
 	}
 
 	public static void read(Object name) {

@@ -75,7 +75,7 @@ public final class DvmGate {
 		DvmStack.captureAll();
 		if (modulePath != null)
 			DvmClassPath.addModulePath(modulePath);
-		DvmNamedFiles.start();
+		DvmPropertyHooks.start();
 		active = true;
 	}
 
@@ -116,7 +116,6 @@ public final class DvmGate {
 	}
 
 	static void checkStack(DvmPolicy policy, int operation, DvmTarget target) {
-		DvmNamedFiles.check(policy, operation, target);
 		DvmContext context = DvmStack.captureAll();
 		if (context.isEmpty() ? DvmThread.current().launcher : allows(policy, context, operation, target))
 			return;

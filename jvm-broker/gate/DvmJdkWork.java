@@ -204,15 +204,21 @@ final class DvmJdkWork {
 			operation = WRITE;
 	}
 
+	static boolean usesFixedPlace(String frame, int operation, String path) {
+		for (Place place : PLACES)
+			if (place.covers(frame, operation, path))
+				return true;
+		return false;
+	}
+
 	boolean usesOwnFile(String frame) {
 		boolean reads = (operation & READ) != 0;
 		if (reads && frame.endsWith("#<clinit>"))
 			return true;
 		if (DvmAmendments.include(frame, reads ? DvmAmendments.READ : DvmAmendments.CHANGE, DvmAmendments.Scope.ALWAYS))
 			return true;
-		for (Place place : PLACES)
-			if (place.covers(frame, operation, target.path()))
-				return true;
+		if (usesFixedPlace(frame, operation, target.path()))
+			return true;
 		if (!startsWithAny(frame, RECORDER))
 			return false;
 		String own = REPOSITORY + ProcessHandle.current().pid();

@@ -1,143 +1,251 @@
 // SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
+import java.io.ByteArrayOutputStream;
 import java.lang.StackWalker.StackFrame;
-import java.util.HashMap;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.Locale;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import sun.nio.cs.UTF_8;
 
 /**
- * The JDK reads some files that a property names without asking for its caller's rights, and then reveals their content.
- * A policy of domains may let any code set properties, so the code that has named such a file needs the right to read it.
+ * The JDK opens the files and URLs that properties name, and reveals their content to any code. A policy of domains may
+ * let any code set properties, so the code that has set a value needs the right to whatever the JDK opens because of it.
+ * The rule covers every property. Documentation/design/dvm-security.md explains how it links a file to a value.
  */
-public final class DvmNamedFiles {
-	private static final class State {
-		static final String[] LOGGING = { "java.util.logging.LogManager#readConfiguration",
-			"java.util.logging.LogManager#updateConfiguration" };
-		static final String[] SEEDING = { "sun.security.provider.NativePRNG",
-			"sun.security.provider.SeedGenerator$URLSeedGenerator" };
-		static final String TRUST = "sun.security.ssl.TrustStoreManager";
-		static final Setting[] SETTINGS = {
-			new Setting("com.sun.org.apache.xalan.internal.serialize.encodings",
-				"com.sun.org.apache.xml.internal.serializer.Encodings"),
-			new Setting("content.types.user.table", "sun.net.www.MimeTable"),
-			new Setting("java.home", LOGGING[0], LOGGING[1], TRUST),
-			new Setting("java.security.egd", SEEDING),
-			new Setting("java.security.krb5.conf", "sun.security.krb5.Config"),
-			// That file can set securerandom.source.
-			new Setting("java.security.properties", "java.security.Security#<clinit>", SEEDING[0], SEEDING[1]),
-			new Setting("java.util.currency.data", "java.util.Currency"),
-			new Setting("java.util.logging.config.file", LOGGING),
-			new Setting("java.xml.config.file", "jdk.xml.internal.JdkXmlConfig", "jdk.xml.internal.SecuritySupport#readConfig"),
-			new Setting("javax.net.ssl.keyStore", "sun.security.ssl.SSLContextImpl$DefaultManagersHolder#getKeyManagers"),
-			new Setting("javax.net.ssl.trustStore", TRUST),
-			new Setting("javax.sound.config.file", "com.sun.media.sound.JSSecurityManager#loadProperties"),
-			new Setting("securerandom.source", SEEDING),
-			new Setting("sun.awt.fontconfig", "sun.awt.FontConfiguration#readFontConfigFile"),
-		};
-		/** Constant once the gate is active. */
-		static final HashMap<String, Setting> byName = new HashMap<>();
-	}
+final class DvmNamedFiles {
+	/** Stands for a value that the gate has not seen. It counts as a location. */
+	static final String UNKNOWN = "${}";
+	private static final int CHOICES_MAX = 4096;
+	private static final String[] REMOTE = { "file://", "ftp:", "http:", "https:", "jar:", "url:" };
 
-	private static final class Setting {
-		final String name;
-		/** The frames that read the file. */
-		final String[] readers;
-		/** The operator's value, or null. */
-		private final String initial;
-		/** The last value given to System.setProperty(), or null, and the code that gave it. */
-		private String assigned;
-		private DvmContext assigner;
-		/** The code that may have chosen a value which has been read since. */
-		volatile DvmContext choosers = DvmContext.EMPTY;
+	/** By value. */
+	private static final ConcurrentHashMap<String, Choice> choices = new ConcurrentHashMap<>();
+	/** The setters of the values beyond CHOICES_MAX. They need the rights for all of the JDK's own work. */
+	private static volatile DvmContext overflow = DvmContext.EMPTY;
 
-		Setting(String name, String... readers) {
-			this.name = name;
-			this.readers = readers;
-			initial = System.getProperty(name);
+	/** A value that application code has set, and the JDK has read. */
+	private static final class Choice {
+		/** The value, and on a second line the value as the path of a URL. */
+		final String text;
+		/** The file or directory that the whole value names, with a final slash; or null. */
+		final String prefix;
+		/** The value is a URL that the JDK fetches from a server. */
+		final boolean isRemote;
+		/** The value is a URL with a malformed escape, which the JDK's decoders treat in different ways. */
+		final boolean isOpaque;
+		/** The outermost classes of the JDK's frames that have read the value. */
+		final Set<String> readers = ConcurrentHashMap.newKeySet();
+		volatile DvmContext setters = DvmContext.EMPTY;
+		/** The value names a file, whose content may name any other. */
+		volatile boolean isLocation;
+
+		Choice(String value) {
+			String path = value.isEmpty() ? null : DvmPaths.target(value, true).path();
+			prefix = path == null ? null : path + "/";
+			String decoded = percentDecode(value), url = value.trim().toLowerCase(Locale.ROOT);
+			text = value + "\n" + decoded;
+			isRemote = DvmJdkWork.startsWithAny(url, REMOTE) && !url.startsWith("file:///");
+			isOpaque = url.contains("file:") && decoded.contains("%");
+			isLocation = text.contains("/") || text.contains("${");
 		}
 
-		synchronized void assign(String value, DvmContext code) {
-			assigned = value;
-			assigner = code;
+		boolean isInWord(int at) {
+			return at >= 0 && at < text.length() && Character.isLetterOrDigit(text.charAt(at));
 		}
 
-		/** A write to the table of System.getProperties() has no hook, so any code that has the table may have made it. */
-		synchronized void observe(String value) {
-			if (!value.equals(initial))
-				addChoosers(value.equals(assigned) ? assigner : DvmOwnerHooks.configurers());
+		boolean mentions(String word) {
+			if (word == null || word.isEmpty())
+				return false;
+			for (int at = text.indexOf(word); at >= 0; at = text.indexOf(word, at + 1))
+				if (!isInWord(at - 1) && !isInWord(at + word.length()))
+					return true;
+			return false;
 		}
 
-		synchronized void addChoosers(DvmContext code) {
-			choosers = choosers.with(code);
+		/** Whether the value may name the target without mentioning it. */
+		boolean mayLeadTo(int operation, DvmTarget target) {
+			// A host has many spellings, and a server can redirect.
+			if (target.kind == DvmTarget.SOCKET)
+				return isRemote;
+			if (operation != DvmOperation.READ || target.path() == null)
+				return false;
+			return isOpaque || prefix != null && target.path().concat("/").startsWith(prefix);
 		}
 	}
 
-	/** Searches the JDK's frames for a reader. The classes that a reader loads or initializes have other files. */
-	private static final class Search extends DvmWalk {
-		private final String[] readers;
-		boolean found;
-
-		Search(String[] readers) {
-			this.readers = readers;
-		}
+	/** Collects the JDK's frames above all other code. An initializer or a class loader does not work for its callers. */
+	private static class Frames extends DvmWalk {
+		final Set<String> classes = new HashSet<>();
 
 		@Override
 		boolean visit(StackFrame frame) {
-			if (!DvmClasses.isJdk(frame.getDeclaringClass()))
+			Class<?> type = frame.getDeclaringClass();
+			if (isGate(type))
+				return true;
+			if (!DvmClasses.isJdk(type) || DvmJdkWork.readsClassPath(type.getName()))
 				return false;
+			add(frame);
+			return !frame.getMethodName().equals("<clinit>");
+		}
+
+		void add(StackFrame frame) {
+			classes.add(outermost(frame.getDeclaringClass()));
+		}
+	}
+
+	/** Finds whether the JDK reads a property for itself. Applications read theirs often, so it needs no method names. */
+	private static final class Reading extends DvmWalk {
+		private static final Set<Class<?>> GETTERS = Set.of(Properties.class, System.class, Boolean.class, Integer.class,
+			Long.class);
+		/** These read every property, for a listing or as entropy. */
+		private static final Set<String> LISTERS = Set.of("jdk.internal.vm.VMSupport", "sun.management.RuntimeImpl",
+			"sun.security.provider.SeedGenerator");
+		boolean byJdk;
+
+		@Override
+		boolean visit(StackFrame frame) {
+			Class<?> type = frame.getDeclaringClass();
+			if (isGate(type) || GETTERS.contains(type))
+				return true;
+			byJdk = DvmClasses.isJdk(type) && !LISTERS.contains(outermost(type));
+			return false;
+		}
+	}
+
+	/** The frames of an operation. */
+	private static final class Opening extends Frames {
+		private final int operation;
+		private final DvmTarget target;
+		private StackFrame callee;
+		/** The class of the innermost frame at which the JDK works for itself, or null. */
+		String opener;
+		/** The file is one that these frames use whatever the properties say. */
+		boolean isFixed;
+
+		Opening(int operation, DvmTarget target) {
+			this.operation = operation;
+			this.target = target;
+			run(METHODS, DvmThread.current());
+		}
+
+		@Override
+		void add(StackFrame frame) {
+			super.add(frame);
+			isFixed |= DvmJdkWork.usesFixedPlace(DvmJdkWork.nameOf(frame), operation, target.path());
+			if (opener == null && callee != null && choosesTarget(frame))
+				opener = outermost(frame.getDeclaringClass());
+			callee = frame;
+		}
+
+		private boolean choosesTarget(StackFrame frame) {
 			String name = DvmJdkWork.nameOf(frame);
-			found = DvmJdkWork.startsWithAny(name, readers);
-			return !found && !name.endsWith("#<clinit>") && !DvmJdkWork.readsClassPath(name);
+			// The sites of the protocols connect to the host that their caller has chosen.
+			if (target.kind == DvmTarget.SOCKET && name.contains(".net."))
+				return false;
+			if (name.endsWith("#<clinit>") || DvmSites.isPrivileged(frame, callee, DvmSites.Reach.MIXED))
+				return true;
+			boolean reads = operation == DvmOperation.READ || target.kind == DvmTarget.SOCKET;
+			return DvmAmendments.include(name, reads ? DvmAmendments.READ : DvmAmendments.CHANGE, DvmAmendments.Scope.CONFIGURED);
 		}
 	}
 
 	private DvmNamedFiles() {}
 
-	static void start() {
-		for (Setting setting : State.SETTINGS)
-			State.byName.put(setting.name, setting);
+	private static String outermost(Class<?> type) {
+		String name = type.getName();
+		return name.indexOf('$') < 0 ? name : name.substring(0, name.indexOf('$'));
 	}
 
-	private static Setting find(String name) {
-		return DvmGate.active ? State.byName.get(name) : null;
+	/** The JDK's decoders throw at a bad escape, which a value may have in a part that the JDK ignores. */
+	private static String percentDecode(String value) {
+		byte[] bytes = value.getBytes(UTF_8.INSTANCE);
+		ByteArrayOutputStream decoded = new ByteArrayOutputStream();
+		for (int i = 0; i < bytes.length; i++) {
+			boolean mayBeEscape = bytes[i] == '%' && i + 2 < bytes.length;
+			if (mayBeEscape && HexFormat.isHexDigit(bytes[i + 1]) && HexFormat.isHexDigit(bytes[i + 2])) {
+				decoded.write(HexFormat.fromHexDigit(bytes[i + 1]) << 4 | HexFormat.fromHexDigit(bytes[i + 2]));
+				i += 2;
+			} else {
+				decoded.write(bytes[i]);
+			}
+		}
+		return decoded.toString(UTF_8.INSTANCE);
 	}
 
-	public static void propertySetting(String name, String value) {
-		Setting setting = find(name);
-		if (setting != null)
-			setting.assign(value, DvmStack.capture());
+	static void valueRead(String value, DvmContext setters) {
+		if (setters.isEmpty())
+			return;
+		DvmThread thread = DvmThread.current();
+		// The JDK classes that the gate uses read properties too.
+		if (thread.walks || thread.busy)
+			return;
+		Reading reading = new Reading();
+		reading.run(DvmWalk.NEAREST, thread);
+		if (!reading.byJdk)
+			return;
+		Frames frames = new Frames();
+		frames.run(DvmWalk.METHODS, thread);
+		Choice known = choices.get(value);
+		record(value, known != null ? known : new Choice(value), setters, frames.classes);
 	}
 
-	public static void securityPropertySetting(String name) {
-		if (DvmGate.active && "securerandom.source".equals(name))
-			find(name).addChoosers(DvmStack.capture());
+	private static synchronized void record(String value, Choice fresh, DvmContext setters, Set<String> readers) {
+		if (choices.size() < CHOICES_MAX)
+			choices.putIfAbsent(value, fresh);
+		Choice choice = choices.get(value);
+		if (choice == null) {
+			overflow = overflow.with(setters);
+			return;
+		}
+		choice.setters = choice.setters.with(setters);
+		choice.readers.addAll(readers);
 	}
 
-	/** Sees the value that the JDK uses. Another thread could restore the property before the file is opened. */
-	public static void propertyRead(String value, String name) {
-		Setting setting = find(name);
-		if (setting != null && value != null)
-			setting.observe(value);
+	/** Takes the name as the JDK has given it, because a value may name a link. */
+	static void checkFile(int operation, Object name, DvmTarget file) {
+		if (choices.isEmpty() || operation == DvmOperation.STAT)
+			return;
+		if ("/dev/random".equals(file.path()) || "/dev/urandom".equals(file.path()))
+			return;
+		String text = name.toString();
+		check(operation, file, text.substring(text.lastIndexOf('/') + 1));
 	}
 
-	public static void propertyOrDefaultRead(String value, String name, String fallback) {
-		if (value != fallback)
-			propertyRead(value, name);
+	static void checkSocket(int operation, DvmTarget socket) {
+		if (!choices.isEmpty() && operation == DvmOperation.CONNECT)
+			check(operation, socket, null);
 	}
 
 	/** Applies to every caller: the host may be the first to use a setting that a plugin has changed. */
-	static void check(DvmPolicy policy, int operation, DvmTarget target) {
-		if (target.kind != DvmTarget.FILE || operation != DvmOperation.READ)
-			return;
-		if ("/dev/random".equals(target.path()) || "/dev/urandom".equals(target.path()))
-			return;
-		for (Setting setting : State.SETTINGS) {
-			DvmContext choosers = setting.choosers;
-			if (choosers.isEmpty() || DvmGate.allows(policy, choosers, operation, target))
+	private static void check(int operation, DvmTarget target, String baseName) {
+		DvmPolicy policy = DvmChannel.policy(System.nanoTime());
+		Opening opening = null;
+		for (Choice choice : choices.values()) {
+			// A path also mentions the directories above its file.
+			boolean isNamed = choice.mentions(baseName) && !DvmPaths.isDirectory(target.path());
+			boolean mayBeNamed = isNamed || choice.mayLeadTo(operation, target);
+			if (mayBeNamed)
+				choice.isLocation = true;
+			if (!choice.isLocation || DvmGate.allows(policy, choice.setters, operation, target))
 				continue;
-			Search search = new Search(setting.readers);
-			search.run(DvmWalk.METHODS, DvmThread.current());
-			if (search.found)
-				DvmGate.decide(policy, choosers, operation, target);
+			if (opening == null)
+				opening = new Opening(operation, target);
+			if (opening.isFixed)
+				return;
+			boolean isChosen;
+			if (opening.opener != null)
+				isChosen = mayBeNamed || choice.readers.contains(opening.opener);
+			else
+				isChosen = isNamed && !Collections.disjoint(choice.readers, opening.classes);
+			if (isChosen)
+				DvmGate.decide(policy, choice.setters, operation, target);
 		}
+		if (!overflow.isEmpty() && new Opening(operation, target).opener != null)
+			DvmGate.decide(policy, overflow, operation, target);
 	}
 }

@@ -38,6 +38,7 @@ public final class DvmNetworkHooks {
 			text = text.substring(0, text.indexOf('%'));
 		DvmTarget target = new DvmTarget(DvmTarget.SOCKET, text, port < 0 ? null : Integer.toString(port), null);
 		target.hostName = address == null ? null : State.names.get(address);
+		DvmNamedFiles.checkSocket(operation, target);
 		DvmGate.check(operation, target);
 	}
 

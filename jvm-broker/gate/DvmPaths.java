@@ -130,6 +130,17 @@ final class DvmPaths {
 		}
 	}
 
+	/** The name may be null. */
+	static boolean isDirectory(String name) {
+		DvmThread thread = DvmThread.current();
+		thread.busy = true;
+		try {
+			return name != null && Files.isDirectory(parse(name));
+		} finally {
+			thread.busy = false;
+		}
+	}
+
 	/** A text that changes when the regular file is replaced. */
 	static String version(String file) {
 		DvmThread thread = DvmThread.current();

@@ -346,7 +346,7 @@ final class DvmSites {
 		""";
 
 	/** The last kind of site that counts. */
-	enum Reach { CLOSED, OPEN, LIMITED }
+	enum Reach { CLOSED, OPEN, LIMITED, MIXED }
 
 	private static final HashMap<String, String[]> bySite = new HashMap<>();
 
@@ -357,7 +357,7 @@ final class DvmSites {
 				continue;
 			if (DvmJdkWork.startsWithAny(row[1], DvmAmendments.HARMLESS))
 				row[0] = "closed";
-			if (!row[0].equals("mixed") && !row[0].equals("context"))
+			if (!row[0].equals("context"))
 				bySite.put(row[1], row);
 		}
 	}
@@ -395,7 +395,8 @@ final class DvmSites {
 		return switch (row[0]) {
 		case "closed" -> Reach.CLOSED;
 		case "open" -> Reach.OPEN;
-		default -> Reach.LIMITED;
+		case "limited" -> Reach.LIMITED;
+		default -> Reach.MIXED;
 		};
 	}
 

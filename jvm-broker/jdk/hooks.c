@@ -8,6 +8,7 @@
 #define POOLS "DvmPoolHooks."
 #define PRIVILEGE "DvmPrivilegeHooks."
 #define RUNTIME "DvmRuntimeHooks."
+#define PROPERTIES "DvmPropertyHooks."
 #define SETTINGS "DvmSettingHooks."
 #define TASKS "DvmTaskHooks."
 
@@ -302,15 +303,22 @@ static const struct jdk_hook rows[] = {
 	ENTRY("createOutputStreamInstance", "(Ljava/lang/Object;Z", FILES "imageCache", "12"),
 	CLASS("java.base/java/lang/System"),
 	ENTRY("setProperty", "(" STRING, OWNERS "propertyChanging", "0"),
-	ENTRY("setProperty", "(" STRING, "DvmNamedFiles.propertySetting", "01"),
-	EXIT("getProperty", "(" STRING ")", "DvmNamedFiles.propertyRead", "r0"),
-	EXIT("getProperty", "(" STRING STRING ")", "DvmNamedFiles.propertyOrDefaultRead", "r01"),
+	ENTRY("setProperty", "(" STRING, PROPERTIES "setting", "01"),
+	EXIT("getProperty", "(" STRING ")", PROPERTIES "propertyRead", "r0"),
+	EXIT("getProperty", "(" STRING STRING ")", PROPERTIES "propertyOrDefaultRead", "r01"),
 	ENTRY("clearProperty", "(" STRING, OWNERS "propertyChanging", "0"),
 	ENTRY("getProperties", "()", OWNERS "settingsChanging", ""),
+	EXIT("getProperties", "()", PROPERTIES "tableTaken", "r"),
 	ENTRY("setProperties", "(", OWNERS "settingsChanging", ""),
+	ENTRY("setProperties", "(", PROPERTIES "tableReplacing", ""),
+	CLASS("java.base/java/util/Properties"),
+	ENTRY("put", "(", PROPERTIES "entryPutting", "t01"),
+	ENTRY("putAll", "(", PROPERTIES "entriesPutting", "t0"),
+	EXIT("getProperty", "(" STRING ")", PROPERTIES "entryRead", "rt0"),
 	CLASS("java.base/java/security/Security"),
 	ENTRY("setProperty", "(" STRING, OWNERS "settingsChanging", ""),
-	ENTRY("setProperty", "(" STRING, "DvmNamedFiles.securityPropertySetting", "0"),
+	ENTRY("setProperty", "(" STRING, PROPERTIES "securityPropertySetting", "0"),
+	EXIT("getProperty", "(" STRING ")", PROPERTIES "securityPropertyRead", "r0"),
 	CLASS("java.logging/java/util/logging/LogManager"),
 	ENTRY("<init>", "()", OWNERS "settingsChanging", ""),
 	ENTRY("readConfiguration", "(Ljava/io/InputStream;", OWNERS "settingsChanging", ""),
