@@ -147,6 +147,9 @@ $(file >$(B)/command,$(COMMAND))
 endif
 $(B)/command: ;
 
+# Before an object's first build, make does not know that it includes a generated header.
+$(filter $(B)/porcupined/% $(B)/tools/porcupinectl/% $(B)/tests/%,$(sort $(OBJS) $(FUZZ_OBJS))): | $(COMMAND_HEADERS)
+
 $(B)/%.o: %.c $(B)/command
 	$(say) CC $<
 	@mkdir -p $(@D)

@@ -9,9 +9,11 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "commands/handlers.h"
 #include "porcupined/admin/access.h"
 #include "porcupined/mail/queue/attempt.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/node/command/remedy.h"
 #include "tools/lib/keel/buffer.h"
 
 struct backup_source;
@@ -52,7 +54,7 @@ struct admin {
 			     struct keel_buffer *error);
 	/* Fills in the rows that other nodes know. NULL offline. */
 	void (*queue_peers_ask)(const struct admin *admin, struct admin_attempt *rows, size_t n);
-	/* Holds a domain's later mail, or ends that; for all if domain is NULL. Returns 0 or -errno. NULL offline. */
+	/* Holds a domain's later mail, or ends that; for all if domain is NULL. 1 if changed, 0, or -errno. NULL offline. */
 	int (*queue_domain_hold)(const struct admin *admin, const char *domain, bool held, struct keel_buffer *error);
 };
 

@@ -5,7 +5,6 @@
 #include <jose/b64.h>
 #include <unistd.h>
 
-#include "porcupined/admin/certificate.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/keys/acme/key.h"
 #include "porcupined/keys/acme/state.h"
@@ -55,10 +54,10 @@ static int authority_parse(json_t *request, json_t *options, struct keel_buffer 
 			"%s is not an authority: use letsencrypt, letsencrypt-staging or the https URL of an ACME directory",
 			url);
 	if (!json_is_true(json_object_get(request, "accept_terms")))
-		return admin_say(
-			error, -EINVAL,
-			"read the authority's terms of service (termsOfService in %s), then repeat the command with --accept-terms",
-			url);
+		return admin_say(error, -EINVAL,
+				 "read the authority's terms of service (termsOfService in %s), then repeat the "
+				 "command with %s",
+				 url, remedy_option("accept_terms").text);
 	return json_object_set_new(options, "authority", json_string(url)) ? -ENOMEM : 0;
 }
 
@@ -120,13 +119,14 @@ static int email_parse(const struct admin *admin, const struct acme_view *view, 
 	}
 	/* Release 0.3.0 uses the address as a file name. */
 	if (address_parse(text, true, email) || strchr(email, '/'))
-		return admin_say(error, -EINVAL, "\"%s\" is not a contact address: give one with --email", text);
+		return admin_say(error, -EINVAL, "\"%s\" is not a contact address: give one with %s", text,
+				 remedy_option("email").text);
 	/* It would be stored, and a public authority would refuse every order. */
 	if (!strchr(strrchr(email, '@'), '.'))
-		return admin_say(
-			error, -EINVAL,
-			"the contact address %s has no full domain: give one with --email, or run porcupinectl setup first",
-			email);
+		return admin_say(error, -EINVAL,
+				 "the contact address %s has no full domain: give one with %s, or run "
+				 "porcupinectl setup first",
+				 email, remedy_option("email").text);
 	return json_object_set_new(options, "email", json_string(email)) ? -ENOMEM : 0;
 }
 
@@ -141,7 +141,9 @@ static int binding_parse(json_t *request, json_t *options, struct keel_buffer *e
 	if (!*id && !*text)
 		return 0;
 	if (!*id || !*text)
-		return admin_say(error, -EINVAL, "an external account needs both --eab-id and --eab-key-file");
+		return admin_say(error, -EINVAL, "an external account needs both %s",
+				 remedy_option_as("eab_key", "--eab-id and --eab-key-file",
+						  "\"eab_id\" and \"eab_key\"", "its ID and its key"));
 	for (; *text && len < sizeof(key); text++) {
 		if (*text == '+')
 			key[len++] = '-';
@@ -263,7 +265,7 @@ static int round_command(struct acme_round *round, json_t *account, json_t **res
 	return 0;
 }
 
-static ADMIN_RUN(enable_run)
+ADMIN_RUN(acme_enable_run)
 {
 	struct acme_round round = { admin->node->acme, .admin = admin };
 	json_auto_t *account = json_pack("{s:b, s:b}", "enabled", true, "rsa", !acme_flag(request, "no_rsa"));
@@ -275,7 +277,7 @@ static ADMIN_RUN(enable_run)
 	return round_command(&round, account, result, error);
 }
 
-static ADMIN_RUN(renew_run)
+ADMIN_RUN(acme_renew_run)
 {
 	struct acme_round round = { admin->node->acme, .admin = admin };
 	KEEL_CLEANUP(acme_view_put) struct acme_view view = { 0 };
@@ -288,16 +290,16 @@ static ADMIN_RUN(renew_run)
 	acme_names_survey(round.acme, false);
 	view = acme_view_get(round.acme);
 	if (!view.account)
-		return admin_say(error, -EINVAL, "ACME is disabled: run porcupinectl acme enable");
+		return admin_say(error, -EINVAL, "ACME is disabled: run %s", remedy_command("acme enable", NULL).text);
 	if (*text && (acme_name_parse(text, name) || !json_object_get(view.names, name)))
-		return admin_say(error, -ENOENT,
-				 "%s is not a name of this site: add it with porcupinectl acme enable --name", text);
+		return admin_say(error, -ENOENT, "%s is not a name of this site: add it with %s", text,
+				 remedy_command("acme enable --name", NULL).text);
 	round.forced = *text ? name : NULL;
 	return round_command(&round, NULL, result, error);
 }
 
 /* Needs no lease: a round ends when it sees the change. */
-static ADMIN_RUN(disable_run)
+ADMIN_RUN(acme_disable_run)
 {
 	struct acme *acme = admin->node->acme;
 	int ret = acme_copy_refresh(acme);
@@ -313,26 +315,13 @@ static ADMIN_RUN(disable_run)
 		return admin_change_failed(admin, ret, "cannot disable ACME", error);
 	acme_copy_refresh(acme);
 	*result = acme_report(acme);
+	verb_result_set_changed(*result, view.account);
 	return 0;
 }
 
 /* Answers from this node's copy, so also without a majority. */
-static ADMIN_RUN(list_run)
+ADMIN_RUN(acme_list_run)
 {
 	*result = acme_report(admin->node->acme);
 	return *result ? 0 : -ENOMEM;
 }
-
-const struct admin_verb acme_verbs[] = {
-	{ "acme.enable", enable_run, true, false,
-	  "obtain and renew certificates: authority, accept_terms, optional email, ca, names, skip, new_account, no_rsa, eab_id, eab_key",
-	  "authority! accept_terms:flag! email ca:secret names:texts skip:texts new_account:flag no_rsa:flag eab_id eab_key:secret",
-	  ACCESS_SITE },
-	{ "acme.renew", renew_run, true, false,
-	  "repeat failed orders now, or replace a key and certificate: optional name", "name", ACCESS_SITE },
-	{ "acme.disable", disable_run, false, false, "stop ordering certificates, and serve tls.certificate", "",
-	  ACCESS_SITE },
-	{ "certificate.list", list_run, false, false, "list the site's names with their certificates", "",
-	  ACCESS_VIEW },
-};
-const size_t acme_verbs_n = KEEL_COUNT(acme_verbs);

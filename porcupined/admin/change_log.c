@@ -202,17 +202,10 @@ void change_log_note(const struct admin *admin, const struct store_account *acco
 /* Those on nodes and their files are only logged: they often run while the store takes no changes. */
 static bool verb_concerns_site(const struct admin *admin, const struct admin_verb *verb)
 {
-	static const char *const starts[] = { "acme.",         "alias.import", "api_token.",    "cluster.set",
-					      "cluster.unset", "domain.add",   "domain.remove", "queue.",
-					      "route.",        "user.import" };
-
 	/* A role that is limited to domains must not displace the site's entries. */
 	if (admin->principal && *admin->principal->domains)
 		return false;
-	for (size_t i = 0; i < KEEL_COUNT(starts); i++)
-		if (!strncmp(verb->name, starts[i], strlen(starts[i])))
-			return true;
-	return false;
+	return verb->in_site_history;
 }
 
 /* A role that is limited to domains must not displace the entries of another domain's user. */

@@ -61,12 +61,11 @@ static int subject_explain(const struct subject *subject, int ret, struct keel_b
 		return admin_say(error, ret, "cannot store script %s: %s has %d scripts; remove one", name, address,
 				 SCRIPT_COUNT_MAX);
 	case -ENOENT:
-		return admin_say(error, ret, "%s has no script %s (porcupinectl sieve list %s)", address, name,
-				 address);
+		return admin_say(error, ret, "%s has no script %s%s", address, name,
+				 remedy_hint("sieve list", address).text);
 	case -ETXTBSY:
-		return admin_say(error, ret,
-				 "script %s is active: deactivate it first (porcupinectl sieve deactivate %s)", name,
-				 address);
+		return admin_say(error, ret, "script %s is active: deactivate it first%s", name,
+				 remedy_hint("sieve deactivate", address).text);
 	case -EPERM:
 		return admin_say(error, ret, "%s is a mailing list, which cannot have scripts", address);
 	case -EOPNOTSUPP:
@@ -93,22 +92,55 @@ static void warning_add(json_t *answer, const struct sieve_error *warning)
 		json_object_set_new(answer, "warning", json_sprintf("line %u: %s", warning->line, warning->text));
 }
 
+/* An empty name stands for no active script. Returns false if that is unknown. */
+static bool subject_is_active(const struct subject *subject)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer active = { 0 };
+
+	if (*subject->name && !(subject->account.flags & STORE_ACCOUNT_SCRIPTED))
+		return false;
+	if (admin_property_read(subject->admin->mail, &subject->account, SCRIPT_KEY_ACTIVE, &active, &(uint64_t){ 0 }))
+		return false;
+	return !strcmp(keel_buffer_text(&active) ?: "", subject->name);
+}
+
+static bool subject_is_stored(const struct subject *subject, const struct keel_buffer *text, unsigned flags)
+{
+	char key[STORE_PROPERTY_KEY_MAX];
+	const struct store_property_edit edit = { { key, text->data, text->len } };
+
+	if (flags & SCRIPT_ACTIVATE && !subject_is_active(subject))
+		return false;
+	snprintf(key, sizeof(key), SCRIPT_KEY_PREFIX "%s", subject->name);
+	return admin_property_is_current(subject->admin->mail, &subject->account, &edit);
+}
+
 ADMIN_RUN(admin_script_put)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const json_t *source = json_object_get(request, "script");
 	const unsigned flags = json_is_true(json_object_get(request, "activate")) ? SCRIPT_ACTIVATE : 0;
 	struct subject subject;
+	bool changed;
 	int ret = subject_init(&subject, admin, request, true, error);
 
 	if (ret)
 		return ret;
 	if (!json_is_string(source))
 		return admin_say(error, -EINVAL, "\"script\" is missing");
-	ret = script_put(admin->mail, &subject.account, subject.name, json_string_value(source),
-			 json_string_length(source), flags, &subject.syntax);
+	ret = script_prepare(subject.name, json_string_value(source), json_string_length(source), &subject.syntax,
+			     &text);
+	changed = !ret && !subject_is_stored(&subject, &text, flags);
+	if (changed)
+		ret = script_store(admin->mail, &subject.account, subject.name, keel_buffer_text(&text), text.len,
+				   flags);
+	/* A warning must not pass for the cause of the store's error. */
+	if (changed && ret)
+		subject.syntax = (struct sieve_error){ 0 };
 	ret = subject_answer(&subject, ret, result, error);
 	if (!ret)
 		warning_add(*result, &subject.syntax);
+	verb_result_set_changed(*result, changed);
 	return ret;
 }
 
@@ -162,9 +194,17 @@ static int subject_change(const struct admin *admin, json_t *request, bool named
 			  json_t **result, struct keel_buffer *error)
 {
 	struct subject subject;
-	const int ret = subject_init(&subject, admin, request, named, error);
+	int ret = subject_init(&subject, admin, request, named, error);
+	bool changed;
 
-	return ret ? ret : subject_answer(&subject, change(admin->mail, &subject.account, subject.name), result, error);
+	if (ret)
+		return ret;
+	changed = change != script_activate || !subject_is_active(&subject);
+	if (changed)
+		ret = change(admin->mail, &subject.account, subject.name);
+	ret = subject_answer(&subject, ret, result, error);
+	verb_result_set_changed(*result, changed);
+	return ret;
 }
 
 ADMIN_RUN(admin_script_activate)
@@ -188,6 +228,7 @@ struct import {
 	char active[NAME_MAX + 1]; /* the file that the link names */
 	json_t *rows;
 	unsigned failed;
+	bool changed;
 };
 
 /* Stops after the limit, which is enough for script_put() to refuse the script. */
@@ -263,6 +304,7 @@ static void import_script(struct import *import, const char *file, const char *n
 	if (ret >= 0) {
 		json_t *row = import_report(import, file, "imported", active, NULL);
 
+		import->changed = true;
 		json_object_set_new(row, "adapted", json_integer(ret));
 		warning_add(row, &subject.syntax);
 	} else if (ret == -EEXIST) {
@@ -375,5 +417,6 @@ ADMIN_RUN(admin_script_import)
 	}
 	*result = json_pack("{s:s, s:s, s:o, s:i}", "address", import.subject.account.address, "path", path, "scripts",
 			    import.rows, "failed", import.failed);
+	verb_result_set_changed(*result, import.changed);
 	return 0;
 }

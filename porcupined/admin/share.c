@@ -154,8 +154,10 @@ static int rows_add_of(const struct admin *admin, const struct store_account *ow
 static void setting_warn(const struct admin *admin, json_t *result)
 {
 	if (admin->hides_shares && json_array_size(json_object_get(result, "shares")))
-		admin_warn(result, "IMAP does not show shared mailboxes, because imap.acl is off: "
-				   "turn it on (porcupinectl cluster set imap.acl true)");
+		admin_warn(result,
+			   "IMAP does not show shared mailboxes, because imap.acl is off: "
+			   "turn it on%s",
+			   remedy_hint("cluster set imap.acl", "true").text);
 }
 
 /* ---- verbs ---- */
@@ -178,9 +180,8 @@ ADMIN_RUN(admin_share_add)
 	pthread_mutex_lock(&admin_lock);
 	ret = share_party_find(admin->mail, address, &change.party);
 	if (ret == -ENOENT)
-		admin_say(error, ret,
-			  "%s is neither a user nor an alias: add it first (porcupinectl user add, alias add)",
-			  address);
+		admin_say(error, ret, "%s is neither a user nor an alias: add it first%s", address,
+			  remedy_hint("user add", NULL).text);
 	if (!ret && !strcmp(change.party.address, owner.address))
 		ret = admin_say(error, -EINVAL, "%s is the owner, and has all rights already", address);
 	if (!ret)
@@ -190,6 +191,7 @@ ADMIN_RUN(admin_share_add)
 		return error->len ? ret : share_fail(admin, ret, &owner, error);
 	*result = json_pack("{s:[o]}", "shares",
 			    row_new(&owner, &(struct share){ change.party, .rights = change.after }, NULL));
+	verb_result_set_changed(*result, change.before != change.after);
 	setting_warn(admin, *result);
 	return 0;
 }

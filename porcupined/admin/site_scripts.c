@@ -68,9 +68,9 @@ static void warning_append(struct keel_buffer *text, const char *address, enum s
 		return;
 	keel_buffer_printf(text,
 			   "the site's Sieve scripts do not run, because " SITE_SCRIPTS_SETTING " is %s, which %s: "
-			   "name the account that has them, or none (porcupinectl cluster set " SITE_SCRIPTS_SETTING
-			   " ADDRESS)",
-			   address, state == SITE_SCRIPTS_NO_ACCOUNT ? "is not an account" : "has no script");
+			   "name the account that has them, or none%s",
+			   address, state == SITE_SCRIPTS_NO_ACCOUNT ? "is not an account" : "has no script",
+			   remedy_hint("cluster set " SITE_SCRIPTS_SETTING, "ADDRESS").text);
 }
 
 void site_scripts_warn(struct mail *mail, const char *address, enum site_scripts_state before, json_t *result)

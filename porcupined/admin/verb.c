@@ -77,8 +77,8 @@ int admin_account(const struct admin *admin, const char *address, struct store_a
 	if (ret == -ENOENT)
 		return admin_say(error, ret, "no such user: %s", address);
 	if (!ret && out->flags & STORE_ACCOUNT_LIST)
-		return admin_say(error, -ENOENT, "%s is a mailing list, not a user: see porcupinectl list show",
-				 address);
+		return admin_say(error, -ENOENT, "%s is a mailing list, not a user%s", address,
+				 remedy_see("list show").text);
 	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret)) : 0;
 }
 
@@ -164,6 +164,21 @@ int admin_property_read(struct mail *mail, const struct store_account *account, 
 	keel_buffer_clear(value);
 	ret = admin_list(mail, &list);
 	return ret == -ENOENT ? 0 : ret;
+}
+
+bool admin_property_is_current(struct mail *mail, const struct store_account *account,
+			       const struct store_property_edit *edit)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	uint64_t lsn;
+
+	if (admin_property_read(mail, account, edit->property.key, &value, &lsn))
+		return false;
+	if (edit->remove)
+		return !lsn;
+	if (!lsn || value.len != edit->property.len)
+		return false;
+	return !value.len || !memcmp(value.data, edit->property.value, value.len);
 }
 
 int admin_site_account(struct mail *mail, struct store_account *out)

@@ -54,6 +54,9 @@ int admin_property_edit(struct mail *mail, const struct store_account *account, 
 /* Replaces *value. An absent property is no error, and has the LSN 0. */
 int admin_property_read(struct mail *mail, const struct store_account *account, const char *key,
 			struct keel_buffer *value, uint64_t *lsn);
+/* Whether the edit would change nothing. False if that is unknown. */
+bool admin_property_is_current(struct mail *mail, const struct store_account *account,
+			       const struct store_property_edit *edit);
 /* Finds the queue's account, which has the site's properties, and creates it if no node has run on the store. */
 int admin_site_account(struct mail *mail, struct store_account *out);
 /* Creates the secret for the senders of forwarded mail, unless the site has it. */
@@ -90,89 +93,5 @@ bool admin_digest_equals(const json_t *stored, const char digest[ADMIN_DIGEST_SI
 int admin_lifetime(json_t *request, json_int_t max, json_int_t *out, struct keel_buffer *error);
 /* The row of an account in user.list. */
 json_t *admin_account_describe(const struct store_account *account, const struct store_usage *usage);
-
-ADMIN_RUN(admin_user_add);
-ADMIN_RUN(admin_user_import);
-ADMIN_RUN(admin_user_import_csv);
-ADMIN_RUN(admin_user_list);
-ADMIN_RUN(admin_user_search);
-ADMIN_RUN(admin_user_name_set);
-ADMIN_RUN(admin_user_reset);
-ADMIN_RUN(admin_user_reset_use);
-ADMIN_RUN(admin_history);
-ADMIN_RUN(admin_user_show);
-ADMIN_RUN(admin_user_remove);
-ADMIN_RUN(admin_user_rename);
-ADMIN_RUN(admin_user_passwd);
-ADMIN_RUN(admin_user_app_password_add);
-ADMIN_RUN(admin_user_app_password_list);
-ADMIN_RUN(admin_user_app_password_remove);
-ADMIN_RUN(admin_user_vacation_show);
-ADMIN_RUN(admin_user_vacation_set);
-ADMIN_RUN(admin_user_forward_show);
-ADMIN_RUN(admin_user_forward_set);
-ADMIN_RUN(admin_user_login_list);
-ADMIN_RUN(admin_user_totp_show);
-ADMIN_RUN(admin_user_totp_remove);
-ADMIN_RUN(admin_user_master_add);
-ADMIN_RUN(admin_user_master_list);
-ADMIN_RUN(admin_user_master_remove);
-ADMIN_RUN(admin_user_suspend);
-ADMIN_RUN(admin_user_resume);
-ADMIN_RUN(admin_user_leave);
-ADMIN_RUN(admin_user_limit);
-ADMIN_RUN(admin_user_grant);
-ADMIN_RUN(admin_user_revoke);
-ADMIN_RUN(admin_undelete);
-ADMIN_RUN(admin_undelete_list);
-ADMIN_RUN(admin_quota_set);
-ADMIN_RUN(admin_domain_add);
-ADMIN_RUN(admin_domain_dkim);
-ADMIN_RUN(admin_domain_limit);
-ADMIN_RUN(admin_domain_list);
-ADMIN_RUN(admin_domain_remove);
-ADMIN_RUN(admin_alias_add);
-ADMIN_RUN(admin_alias_import);
-ADMIN_RUN(admin_alias_list);
-ADMIN_RUN(admin_alias_remove);
-ADMIN_RUN(admin_group_add);
-ADMIN_RUN(admin_group_list);
-ADMIN_RUN(admin_group_show);
-ADMIN_RUN(admin_group_set);
-ADMIN_RUN(admin_group_remove);
-ADMIN_RUN(admin_group_members_add);
-ADMIN_RUN(admin_group_members_remove);
-ADMIN_RUN(admin_share_add);
-ADMIN_RUN(admin_share_list);
-ADMIN_RUN(admin_share_remove);
-ADMIN_RUN(admin_script_put);
-ADMIN_RUN(admin_script_get);
-ADMIN_RUN(admin_script_list);
-ADMIN_RUN(admin_script_activate);
-ADMIN_RUN(admin_script_deactivate);
-ADMIN_RUN(admin_script_remove);
-ADMIN_RUN(admin_script_import);
-ADMIN_RUN(admin_queue_list);
-ADMIN_RUN(admin_queue_destinations);
-ADMIN_RUN(admin_queue_show);
-ADMIN_RUN(admin_queue_hold);
-ADMIN_RUN(admin_queue_retry);
-ADMIN_RUN(admin_queue_remove);
-ADMIN_RUN(admin_role_set);
-ADMIN_RUN(admin_role_list);
-ADMIN_RUN(admin_role_remove);
-ADMIN_RUN(admin_api_token_add);
-ADMIN_RUN(admin_api_token_list);
-ADMIN_RUN(admin_api_token_remove);
-ADMIN_RUN(admin_api_token_verify);
-ADMIN_RUN(admin_secrets_rotate);
-ADMIN_RUN(admin_scrub);
-ADMIN_RUN(admin_compact);
-ADMIN_RUN(admin_accept_loss);
-ADMIN_RUN(admin_backup);
-ADMIN_RUN(admin_restore);
-ADMIN_RUN(admin_restore_accounts);
-ADMIN_RUN(admin_export);
-ADMIN_RUN(admin_import);
 
 #endif

@@ -10,30 +10,27 @@
 
 #include "porcupined/admin/admin.h"
 #include "porcupined/admin/audit.h"
-#include "porcupined/admin/certificate.h"
-#include "porcupined/admin/directory/provision.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/daemon/fronts/fronts.h"
 #include "porcupined/daemon/order.h"
-#include "porcupined/daemon/reload.h"
 #include "porcupined/daemon/web/web.h"
 #include "porcupined/discovery/discovery.h"
-#include "porcupined/discovery/domain_reports.h"
 #include "porcupined/discovery/domain_state.h"
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/jobs/undelete_space.h"
 #include "porcupined/keys/acme/acme.h"
+#include "porcupined/mail/value/version.h"
 #include "porcupined/net/capacity.h"
 #include "porcupined/net/listener.h"
 #include "porcupined/net/loop.h"
+#include "porcupined/node/command/refusal.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/queue/resolver_watch.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
 /* ---- the node itself ------------------------------------------------------------------------------------ */
@@ -52,9 +49,9 @@ static json_t *store_part(const struct store_status *s)
 						  : "read-only");
 }
 
-static void run_status(struct keel_control_call *call, json_t *request, void *arg)
+void control_status_run(struct keel_control_call *call, json_t *request, struct node *node,
+			const struct principal *principal)
 {
-	struct node *node = arg;
 	struct store_status s;
 	unsigned replicas = 0;
 	json_t *ports = json_object(), *store;
@@ -62,7 +59,7 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 
 	if (ret) {
 		json_decref(ports);
-		keel_control_fail(call, "store: %s", strerror(-ret));
+		refusal_send(call, -EINVAL, "store: %s", strerror(-ret));
 		return;
 	}
 	for (size_t i = 0; i < node->n_listeners; i++) {
@@ -90,93 +87,53 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 				  resolver_watch_problems(), "processes", fronts_describe(node)));
 }
 
-static void run_metrics(struct keel_control_call *call, json_t *request, void *arg)
+void control_metrics_run(struct keel_control_call *call, json_t *request, struct node *node,
+			 const struct principal *principal)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
 
 	keel_buffer_init(&text, 0);
 	if (node_metrics_write(&text))
-		keel_control_fail(call, "out of memory");
+		refusal_send(call, -ENOMEM, "out of memory");
 	else
 		keel_control_ok(call, json_pack("{s:s}", "text", keel_buffer_text(&text)));
 }
 
-static void run_stop(struct keel_control_call *call, json_t *request, void *arg)
+void control_stop_run(struct keel_control_call *call, json_t *request, struct node *node,
+		      const struct principal *principal)
 {
-	struct node *node = arg;
-
-	keel_control_ok(call, NULL);
+	keel_control_ok(call, json_pack("{s:b}", "changed", true));
 	keel_service_stop(node->service);
 }
 
-static void run_log_level(struct keel_control_call *call, json_t *request, void *arg)
+void control_log_level_run(struct keel_control_call *call, json_t *request, struct node *node,
+			   const struct principal *principal)
 {
 	const char *name = json_string_value(json_object_get(request, "level"));
-	enum keel_log_level level;
+	const enum keel_log_level before = keel_log_get_level();
+	enum keel_log_level level = before;
 
 	if (name && keel_log_level_parse(name, &level)) {
-		keel_control_fail(call, "no such level: %s (error, warning, notice, info, debug)", name);
+		refusal_send(call, -EINVAL, "no such level: %s (error, warning, notice, info, debug)", name);
 		return;
 	}
 	if (name)
 		keel_log_set_level(level);
-	keel_control_ok(call, json_pack("{s:s}", "level", keel_log_level_name(keel_log_get_level())));
+	keel_control_ok(call, json_pack("{s:s, s:b}", "level", keel_log_level_name(level), "changed", level != before));
 }
 
 /* ---- the table ---- */
 
-/* The verbs of the main thread. Their verb.run is NULL. */
-static const struct own_verb {
-	keel_control_verb_fn run;
-	struct admin_verb verb;
-	/* In place of run, for a verb that needs its caller. */
-	void (*start)(struct keel_control_call *call, json_t *request, const struct node *node, struct remote *remote);
-} own[] = {
-	{ run_status, { "status", .help = "report the node's state", "", ACCESS_VIEW } },
-	{ NULL,
-	  { "domain.dns", .help = "the DNS records to publish for a local domain: domain", "domain:domain!",
-	    ACCESS_VIEW },
-	  discovery_dns_start },
-	{ NULL,
-	  { "domain.check", .help = "check the DNS records and certificates of a local domain: domain",
-	    "domain:domain!", ACCESS_VIEW },
-	  discovery_check_start },
-	{ domain_states_run,
-	  { "domain.states", .help = "the results of this node's latest domain checks: domains; optional refresh",
-	    "domains:texts! refresh:flag", ACCESS_LOCAL | ACCESS_READS } },
-	{ discovery_client_run,
-	  { "user.client.show", .help = "the settings and the Apple profile for a mail client: address",
-	    "address:account!", ACCESS_VIEW | ACCESS_OWNER } },
-	{ discovery_site_run,
-	  { "site.show", .help = "the host name and the addresses of the web pages", "",
-	    ACCESS_LOCAL | ACCESS_READS } },
-	{ run_metrics, { "metrics", .help = "report all metrics as Prometheus text", "", ACCESS_VIEW } },
-	{ jobs_run, { "jobs", .help = "list this node's background jobs", "", ACCESS_VIEW } },
-	{ problems_run, { "problems", .help = "list the cluster's problems, with their remedies", "", ACCESS_VIEW } },
-	{ reload_run, { "reload", .help = "reload the settings and the certificate", "", ACCESS_SITE } },
-	{ run_stop, { "stop", .help = "stop the node", "", ACCESS_SITE } },
-	{ run_log_level,
-	  { "log_level", .help = "show the log level, or set it: level", "level", ACCESS_SITE | ACCESS_SHOWS } },
+static const struct admin_verb node_verbs[] = {
+#include "commands/node_verbs.h"
 };
 
 const struct admin_verb *control_verb_at(size_t index)
 {
-	const struct {
-		const struct admin_verb *first;
-		size_t stride, n;
-	} parts[] = {
-		{ &own->verb, sizeof(*own), KEEL_COUNT(own) },
-		{ admin_verbs, sizeof(*admin_verbs), admin_verbs_n },
-		{ &cluster_verbs->verb, sizeof(*cluster_verbs), cluster_verbs_n },
-		{ provision_verbs, sizeof(*provision_verbs), provision_verbs_n },
-		{ acme_verbs, sizeof(*acme_verbs), acme_verbs_n },
-		{ &domain_reports_verb, sizeof(domain_reports_verb), 1 },
-	};
-
-	for (size_t i = 0; i < KEEL_COUNT(parts); index -= parts[i++].n)
-		if (index < parts[i].n)
-			return (const void *)((const char *)parts[i].first + index * parts[i].stride);
-	return NULL;
+	if (index < KEEL_COUNT(node_verbs))
+		return &node_verbs[index];
+	index -= KEEL_COUNT(node_verbs);
+	return index < admin_verbs_n ? &admin_verbs[index] : NULL;
 }
 
 const struct admin_verb *control_verb_find(const char *name)
@@ -197,7 +154,7 @@ static const struct admin_verb *request_verb(json_t *request)
 static void verb_start(struct node *node, const struct admin_verb *verb, json_t *request,
 		       struct keel_control_call *call, struct remote *remote)
 {
-	const struct own_verb *row;
+	const struct principal *principal = remote ? remote->principal : NULL;
 
 	if (verb->run) {
 		order_start(node, verb, request, call, remote);
@@ -205,12 +162,8 @@ static void verb_start(struct node *node, const struct admin_verb *verb, json_t 
 	}
 	/* Beforehand, since these verbs can turn the log off. */
 	if (access_is_change(verb, request))
-		audit_log(AUDIT_STARTED, verb, request, call, remote ? remote->principal : NULL, NULL);
-	row = KEEL_CONTAINER_OF(verb, struct own_verb, verb);
-	if (row->start)
-		row->start(call, request, node, remote);
-	else
-		row->run(call, request, node);
+		audit_log(AUDIT_STARTED, verb, request, call, principal, NULL);
+	verb->start(call, request, node, principal);
 }
 
 /* ---- the console and the API ---- */
@@ -218,12 +171,13 @@ static void verb_start(struct node *node, const struct admin_verb *verb, json_t 
 static void remote_end(void *arg, json_t *answer)
 {
 	struct remote *remote = arg;
+	int error = 0;
 
 	if (!answer)
-		remote->error = -ENOMEM;
-	else if (!remote->error && !json_is_true(json_object_get(answer, "ok")))
-		remote->error = -EINVAL;
-	remote->done(remote->arg, remote->error, answer);
+		error = -ENOMEM;
+	else if (!json_is_true(json_object_get(answer, "ok")))
+		error = refusal_error(answer);
+	remote->done(remote->arg, error, answer);
 	free(remote);
 }
 
@@ -259,7 +213,7 @@ void control_command_start(struct node *node, const struct principal *principal,
 	struct remote *remote;
 
 	if (ret) {
-		done(arg, ret, keel_control_refusal("%s", keel_buffer_text(&error) ?: strerror(-ret)));
+		done(arg, ret, refusal_new(ret, NULL, "%s", keel_buffer_text(&error) ?: strerror(-ret)));
 		return;
 	}
 	remote = malloc(sizeof(*remote));
@@ -284,9 +238,7 @@ static void socket_run(struct keel_control_call *call, json_t *request, void *no
 
 static int make_table(size_t *n)
 {
-	*n = KEEL_COUNT(own);
-	while (control_verb_at(*n))
-		++*n;
+	*n = KEEL_COUNT(node_verbs) + admin_verbs_n;
 	all = calloc(*n, sizeof(*all));
 	if (!all)
 		return -ENOMEM;

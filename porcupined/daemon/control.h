@@ -3,7 +3,6 @@
 #ifndef PORCUPINED_DAEMON_CONTROL_H
 #define PORCUPINED_DAEMON_CONTROL_H
 
-#include "porcupined/admin/remote.h"
 #include "porcupined/node/command/verb.h"
 #include "porcupined/node/node.h"
 
@@ -22,6 +21,9 @@ int node_refresh(struct node *node);
 /* The table of commands. These return NULL if there is no such command. Any thread. */
 const struct admin_verb *control_verb_at(size_t index);
 const struct admin_verb *control_verb_find(const char *name);
+
+/* Runs on the main thread, perhaps before the start returns. error is 0 or -errno. Takes over answer, which may be NULL. */
+typedef void command_done_fn(void *arg, int error, json_t *answer);
 
 /*
  * Authorizes, runs and logs request["verb"]. A NULL principal is the node itself, which may run any command; another must

@@ -27,6 +27,7 @@
 #include "porcupined/discovery/discovery.h"
 #include "porcupined/jobs/key_job.h"
 #include "porcupined/net/loop.h"
+#include "porcupined/node/command/refusal.h"
 #include "porcupined/queue/outbound.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -49,9 +50,9 @@ struct order {
 	struct remote *remote; /* NULL for the control socket */
 	const struct principal *principal;
 	const struct admin_verb *verb;
-	const struct cluster_verb *cluster; /* of which verb is a part, or NULL */
 	json_t *request, *result;
 	struct keel_buffer error;
+	struct remedy remedy;
 	int ret;
 	/* long ones */
 	struct order *next;
@@ -118,7 +119,7 @@ static int order_verb_run(struct order *o, const struct admin *admin)
 	return ret;
 }
 
-static void run_order(struct order *o)
+static void order_perform(struct order *o)
 {
 	const struct admin_queue queue = outbound_admin(o->node->outbound);
 	const struct admin admin = {
@@ -152,6 +153,7 @@ static void run_order(struct order *o)
 		.queue_domain_hold = queue_domain_hold,
 		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
+	bool changes_keys, changed = false;
 
 	if (o->principal)
 		o->ret = role_protect(&admin, o->verb, o->request, o->rules->sieve_site_account, &o->error);
@@ -162,18 +164,31 @@ static void run_order(struct order *o)
 	if (o->ret)
 		return;
 	o->ret = order_verb_run(o, &admin);
+	changes_keys = json_is_true(json_object_get(o->result, "changed"));
+	if (!o->ret && !o->result)
+		o->result = json_object();
+	if (!o->ret)
+		changed = verb_result_complete(o->verb, o->request, o->result);
 	if (!o->ret && o->principal)
 		o->ret = guard_result(&admin, o->result, &o->error);
 	if (!o->ret && o->principal) {
 		access_filter(o->verb, o->principal, o->result);
-		owner_notice_send(&admin, o->rules, o->verb, o->request, o->result);
+		if (changed)
+			owner_notice_send(&admin, o->rules, o->verb, o->request, o->result);
 	}
-	if (!o->ret && *admin.author)
+	if (!o->ret && changed && *admin.author)
 		change_log_record(&admin, o->verb, o->request, o->result);
 	empty_review(o->node);
 	/* A member looks for changes by itself, and its look can wait for a dead shard. */
-	if (o->verb->domains && (!o->node->member || json_is_true(json_object_get(o->result, "changed"))))
+	if (o->verb->domains && (!o->node->member || changes_keys))
 		key_job_notify(o->node);
+}
+
+static void run_order(struct order *o)
+{
+	remedy_begin(&o->remedy, o->principal);
+	order_perform(o);
+	remedy_end();
 }
 
 static bool order_is_status(const struct order *order)
@@ -211,15 +226,14 @@ static void end_order(struct order *o)
 		node_refresh(o->node);
 	if (changes)
 		review_start(o->node);
-	if (!o->ret && o->cluster && o->cluster->commit && !json_object_get(o->result, "recovery")) {
-		o->node->restart_commit = o->cluster->commit;
+	if (!o->ret && o->verb->commit && !json_object_get(o->result, "recovery")) {
+		o->node->restart_commit = o->verb->commit;
 		event_active(o->node->restart, 0, 0);
 	}
 	if (changes && !order_is_internal(o))
 		audit_log(o->ret ? AUDIT_FAILED : AUDIT_SUCCEEDED, o->verb, o->request, o->call, o->principal, why);
-	remote_set_error(o->remote, o->ret);
 	if (o->ret)
-		keel_control_fail(o->call, "%s", why);
+		keel_control_answer(o->call, refusal_new(o->ret, &o->remedy, "%s", why));
 	else
 		keel_control_ok(o->call, keel_take(o->result));
 	json_decref(o->request);
@@ -264,10 +278,10 @@ static void *run_thread(void *arg)
 /* The verbs that change this node's membership share their staged files. */
 static bool order_conflicts(const struct order *order)
 {
-	if (!order->cluster || !order->cluster->commit)
+	if (!order->verb->commit)
 		return false;
 	for (const struct order *other = order->node->orders; other; other = other->next)
-		if (other->cluster && other->cluster->commit)
+		if (other->verb->commit)
 			return true;
 	return order->node->restart_commit != NULL;
 }
@@ -332,7 +346,7 @@ void order_start(struct node *node, const struct admin_verb *verb, json_t *reque
 	int ret;
 
 	if (!o) {
-		keel_control_fail(call, "out of memory");
+		refusal_send(call, -ENOMEM, "out of memory");
 		return;
 	}
 	o->node = node;
@@ -342,7 +356,6 @@ void order_start(struct node *node, const struct admin_verb *verb, json_t *reque
 	o->channel = -1;
 	o->rules = rules_get(node->rules);
 	snprintf(o->password_file, sizeof(o->password_file), "%s", node->settings->dashboard_password_file);
-	o->cluster = cluster_verb_find(verb->name);
 	o->verb = verb;
 	o->request = json_incref(request);
 	keel_buffer_init(&o->error, 0);

@@ -7,6 +7,13 @@
 #include "porcupined/daemon/control.h"
 #include "porcupined/node/node.h"
 
+/* The caller of a command from the console or the API. It is freed when its call ends. */
+struct remote {
+	const struct principal *principal; /* NULL for the node itself */
+	command_done_fn *done;
+	void *arg;
+};
+
 /* Main thread. Ends the call, now or later. remote is NULL for the control socket. */
 void order_start(struct node *node, const struct admin_verb *verb, json_t *request, struct keel_control_call *call,
 		 struct remote *remote);

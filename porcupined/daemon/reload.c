@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/daemon/reload.h"
-
+/* The verb "reload". It answers with the refusal, or once every new session gets the new settings. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
+#include "commands/handlers.h"
 #include "porcupined/net/loop.h"
+#include "porcupined/node/command/refusal.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -41,15 +42,14 @@ static void barrier_pass(struct keel_post *post)
 	keel_post_send(KEEL_CONTAINER_OF(post, struct barrier, post)->reload->box, post);
 }
 
-void reload_run(struct keel_control_call *call, json_t *request, void *arg)
+void reload_run(struct keel_control_call *call, json_t *request, struct node *node, const struct principal *principal)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 }, names = { 0 };
-	struct node *node = arg;
 	struct reload *reload;
 	int ret;
 
 	if (node->stopping || node->broken) {
-		keel_control_fail(call, "the node is stopping");
+		refusal_send(call, -EBUSY, "the node is stopping");
 		return;
 	}
 	reload = calloc(1, sizeof(*reload) + node->n_loops * sizeof(*reload->barriers));
@@ -57,13 +57,15 @@ void reload_run(struct keel_control_call *call, json_t *request, void *arg)
 	if (ret) {
 		const char *why = error.len ? keel_buffer_text(&error) : NULL;
 
-		keel_control_fail(call, "reload refused; the old settings stay active: %s", why ? why : strerror(-ret));
+		refusal_send(call, -EINVAL, "reload refused; the old settings stay active: %s",
+			     why ? why : strerror(-ret));
 		free(reload);
 		return;
 	}
 	reload->box = node->box;
 	reload->call = call;
-	reload->result = json_pack("{s:s*}", "restart", names.len ? keel_buffer_text(&names) : NULL);
+	reload->result =
+		json_pack("{s:b, s:s*}", "changed", true, "restart", names.len ? keel_buffer_text(&names) : NULL);
 	reload->waiting = node->n_loops;
 	assert(node->n_loops > 0); /* the last barrier answers */
 	for (size_t i = 0; i < node->n_loops; i++) {

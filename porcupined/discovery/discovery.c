@@ -6,6 +6,7 @@
 #include <strings.h>
 #include <time.h>
 
+#include "commands/handlers.h"
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/discovery/domain_check.h"
 #include "porcupined/keys/keyring.h"
@@ -13,6 +14,7 @@
 #include "porcupined/mail/value/address.h"
 #include "porcupined/net/listener.h"
 #include "porcupined/net/web_ports.h"
+#include "porcupined/node/command/refusal.h"
 #include "porcupined/node/defaults.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -67,7 +69,7 @@ struct site discovery_site(const struct node *node)
 		return (struct site){ .incomplete = true };
 	hosts_list(node, &site);
 	memcpy(site.report_account, node->rules->report_account, sizeof(site.report_account));
-	/* Without TLS no remote client can log in. */
+	/* Without TLS no principal client can log in. */
 #define X(listener, element, type, implicit_tls)                                                                       \
 	site.ports[SITE_##listener] = node->rules->tls ? listener_port(node, #listener) : 0;
 	SITE_SERVICES(X)
@@ -76,7 +78,8 @@ struct site discovery_site(const struct node *node)
 	return site;
 }
 
-void discovery_client_run(struct keel_control_call *call, json_t *request, void *node)
+void discovery_client_run(struct keel_control_call *call, json_t *request, struct node *node,
+			  const struct principal *principal)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer profile = { 0 };
 	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
@@ -85,7 +88,7 @@ void discovery_client_run(struct keel_control_call *call, json_t *request, void 
 	json_t *answer;
 
 	if (!text || address_parse(text, false, address)) {
-		keel_control_fail(call, "%s is not a mail address", text ? text : "an empty name");
+		refusal_send(call, -EINVAL, "%s is not a mail address", text ? text : "an empty name");
 		return;
 	}
 	answer = json_pack("{s:s, s:s, s:o}", "address", address, "username", address, "servers", site_servers(&site));
@@ -137,7 +140,8 @@ json_t *discovery_site_describe(const struct node *node)
 	return answer;
 }
 
-void discovery_site_run(struct keel_control_call *call, json_t *request, void *node)
+void discovery_site_run(struct keel_control_call *call, json_t *request, struct node *node,
+			const struct principal *principal)
 {
 	keel_control_ok(call, discovery_site_describe(node));
 }
@@ -192,7 +196,7 @@ static void records_answer(struct mail_call *resolved)
 	keel_control_ok(question->call, question->answer);
 }
 
-static void records_report(struct keel_control_call *call, struct remote *remote, const struct node *node,
+static void records_report(struct keel_control_call *call, const struct principal *principal, const struct node *node,
 			   const char *domain)
 {
 	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
@@ -214,13 +218,13 @@ static void records_report(struct keel_control_call *call, struct remote *remote
 		records_answer(&question->account.call);
 }
 
-typedef void (*domain_verb_fn)(struct keel_control_call *call, struct remote *remote, const struct node *node,
-			       const char *domain);
+typedef void (*domain_verb_fn)(struct keel_control_call *call, const struct principal *principal,
+			       const struct node *node, const char *domain);
 
 struct dns_question {
 	struct mail_resolve domain;
 	struct keel_control_call *call;
-	struct remote *remote;
+	const struct principal *principal;
 	const struct node *node;
 	domain_verb_fn run;
 };
@@ -232,15 +236,27 @@ static void dns_ask(struct dns_question *question)
 		question->domain.call.done(&question->domain.call);
 }
 
+static void absence_report(const struct dns_question *question)
+{
+	const char *domain = question->domain.address;
+	struct remedy remedy;
+	struct phrase hint;
+
+	remedy_begin(&remedy, question->principal);
+	hint = remedy_hint("domain add", domain);
+	remedy_end();
+	keel_control_answer(question->call,
+			    refusal_new(-ENOENT, &remedy, "domain %s is not local: add it first%s", domain, hint.text));
+}
+
 static void dns_answer(struct mail_call *resolved)
 {
 	KEEL_AUTO_FREE struct dns_question *question = KEEL_CONTAINER_OF(resolved, struct dns_question, domain.call);
 	const char *domain = question->domain.address;
 
 	if (resolved->error || question->node->stopping) {
-		remote_set_error(question->remote, -EAGAIN);
-		keel_control_fail(question->call, "domain %s: %s", domain,
-				  strerror(resolved->error ? -resolved->error : ECANCELED));
+		refusal_send(question->call, -EAGAIN, "domain %s: %s", domain,
+			     strerror(resolved->error ? -resolved->error : ECANCELED));
 		return;
 	}
 	/* Another node may have added it a moment ago. Only this case needs a majority. */
@@ -250,44 +266,41 @@ static void dns_answer(struct mail_call *resolved)
 		return;
 	}
 	if (!question->domain.local) {
-		remote_set_error(question->remote, -ENOENT);
-		keel_control_fail(question->call, "domain %s is not local: add it first (porcupinectl domain add %s)",
-				  domain, domain);
+		absence_report(question);
 		return;
 	}
-	question->run(question->call, question->remote, question->node, domain);
+	question->run(question->call, question->principal, question->node, domain);
 }
 
 /* Runs the verb if its domain is local. */
 static void domain_verb_start(struct keel_control_call *call, json_t *request, const struct node *node,
-			      struct remote *remote, domain_verb_fn run)
+			      const struct principal *principal, domain_verb_fn run)
 {
 	const char *text = json_string_value(json_object_get(request, "domain"));
 	struct mail_resolve domain = { { .box = node->box, .done = dns_answer, .synced = true } };
 	struct dns_question *question;
 
 	if (!text || address_domain(text, domain.address)) {
-		keel_control_fail(call, "%s is not a domain", text ? text : "an empty name");
+		refusal_send(call, -EINVAL, "%s is not a domain", text ? text : "an empty name");
 		return;
 	}
 	question = malloc(sizeof(*question));
 	if (!question) {
-		remote_set_error(remote, -ENOMEM);
-		keel_control_fail(call, "domain %s: %s", domain.address, strerror(ENOMEM));
+		refusal_send(call, -ENOMEM, "domain %s: %s", domain.address, strerror(ENOMEM));
 		return;
 	}
-	*question = (struct dns_question){ domain, call, remote, node, run };
+	*question = (struct dns_question){ domain, call, principal, node, run };
 	dns_ask(question);
 }
 
-void discovery_dns_start(struct keel_control_call *call, json_t *request, const struct node *node,
-			 struct remote *remote)
+void discovery_dns_start(struct keel_control_call *call, json_t *request, struct node *node,
+			 const struct principal *principal)
 {
-	domain_verb_start(call, request, node, remote, records_report);
+	domain_verb_start(call, request, node, principal, records_report);
 }
 
-void discovery_check_start(struct keel_control_call *call, json_t *request, const struct node *node,
-			   struct remote *remote)
+void discovery_check_start(struct keel_control_call *call, json_t *request, struct node *node,
+			   const struct principal *principal)
 {
-	domain_verb_start(call, request, node, remote, domain_check_start);
+	domain_verb_start(call, request, node, principal, domain_check_start);
 }

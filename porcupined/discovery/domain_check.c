@@ -12,6 +12,7 @@
 #include "porcupined/discovery/domain_state.h"
 #include "porcupined/discovery/domain_tls.h"
 #include "porcupined/keys/acme/acme.h"
+#include "porcupined/node/command/refusal.h"
 #include "porcupined/node/dns/dns_probe.h"
 #include "porcupined/node/dns/resolver.h"
 #include "porcupined/node/tls.h"
@@ -30,7 +31,7 @@
 struct domain_check {
 	struct domain_check **slot;
 	struct keel_control_call *call;
-	struct remote *remote;
+	const struct principal *principal;
 	struct zone_facts facts;
 	json_t *answers;
 	struct resolver *resolver;
@@ -255,9 +256,8 @@ static void check_free(struct domain_check *check)
 
 static void check_fail(struct domain_check *check, const char *cause)
 {
-	remote_set_error(check->remote, -EAGAIN);
-	check->remote = NULL;
-	keel_control_fail(check->call, "cannot check %s: %s", check->facts.domain, cause);
+	check->principal = NULL;
+	refusal_send(check->call, -EAGAIN, "cannot check %s: %s", check->facts.domain, cause);
 	check_free(check);
 }
 
@@ -271,7 +271,7 @@ static void check_finish(evutil_socket_t fd, short what, void *arg)
 		return;
 	}
 	domain_state_note(check->facts.domain, report);
-	check->remote = NULL; /* the end of the call frees it, and may start another check */
+	check->principal = NULL; /* the end of the call frees it, and may start another check */
 	keel_control_ok(check->call, report);
 	check_free(check);
 }
@@ -316,13 +316,13 @@ static int check_init(struct domain_check *check, const struct node *node, const
 	return resolver_new(node->base, node->settings->queue_dns, &check->resolver);
 }
 
-static bool remote_is_staff(const struct remote *remote)
+static bool principal_is_staff(const struct principal *principal)
 {
-	return remote && remote->principal && remote->principal->role != ROLE_ADMINISTRATOR;
+	return principal && principal->role != ROLE_ADMINISTRATOR;
 }
 
 /* Returns the limit that a further check would exceed, or 0. A customer's silent name servers must not block others. */
-static int limit_find(const struct remote *remote)
+static int limit_find(const struct principal *principal)
 {
 	unsigned all = 0, staff = 0, own = 0;
 
@@ -330,10 +330,10 @@ static int limit_find(const struct remote *remote)
 		if (!checks[i])
 			continue;
 		all++;
-		if (!remote_is_staff(remote) || !remote_is_staff(checks[i]->remote))
+		if (!principal_is_staff(principal) || !principal_is_staff(checks[i]->principal))
 			continue;
 		staff++;
-		own += !strcmp(checks[i]->remote->principal->name, remote->principal->name);
+		own += !strcmp(checks[i]->principal->name, principal->name);
 	}
 	if (own >= OWN_CHECKS_MAX)
 		return OWN_CHECKS_MAX;
@@ -342,31 +342,30 @@ static int limit_find(const struct remote *remote)
 	return all == CHECKS_MAX ? CHECKS_MAX : 0;
 }
 
-void domain_check_start(struct keel_control_call *call, struct remote *remote, const struct node *node,
+void domain_check_start(struct keel_control_call *call, const struct principal *principal, const struct node *node,
 			const char *domain)
 {
-	const int limit = limit_find(remote);
+	const int limit = limit_find(principal);
 	struct domain_check *check;
 	size_t slot = 0;
 	int ret;
 
 	if (limit) {
-		remote_set_error(remote, -EBUSY);
-		keel_control_fail(call, "cannot check %s: %d checks are running; try again", domain, limit);
+		refusal_send(call, -EBUSY, "cannot check %s: %d checks are running; try again", domain, limit);
 		return;
 	}
 	while (checks[slot])
 		slot++;
 	check = checks[slot] = calloc(1, sizeof(*check));
 	if (!check) {
-		remote_set_error(remote, -ENOMEM);
-		keel_control_fail(call, "cannot check %s: %s", domain, strerror(ENOMEM));
+		refusal_send(call, -ENOMEM, "cannot check %s: %s", domain, strerror(ENOMEM));
 		return;
 	}
 	check->slot = &checks[slot];
 	check->call = call;
-	check->remote = remote;
+	check->principal = principal;
 	ret = check_init(check, node, domain);
+	check->facts.is_for_page = remedy_audience(principal) == REMEDY_FOR_PAGE;
 	if (ret)
 		check_fail(check, strerror(-ret));
 	else if (check->facts.site.incomplete)

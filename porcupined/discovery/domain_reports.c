@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "porcupined/discovery/domain_reports.h"
-
+/* The verb domain.reports. Reports are ordinary mail in an account of the domain, which each call reads anew. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -114,7 +113,7 @@ static ADMIN_RUN(reports_read)
 	return 0;
 }
 
-static ADMIN_RUN(reports_run)
+ADMIN_RUN(domain_reports_run)
 {
 	int ret;
 
@@ -126,12 +125,3 @@ static ADMIN_RUN(reports_run)
 	readings--;
 	return ret;
 }
-
-const struct admin_verb domain_reports_verb = {
-	.name = "domain.reports",
-	.run = reports_run,
-	.is_long = true,
-	.help = "sum up the DMARC and TLS reports of a local domain: domain; optional days",
-	.parameters = "domain:domain! days:integer",
-	.access = ACCESS_VIEW,
-};

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "commands/handlers.h"
 #include "porcupined/discovery/discovery.h"
 #include "porcupined/discovery/domain_check.h"
 #include "tools/lib/keel/cleanup.h"
@@ -131,7 +132,9 @@ static json_t *row_build(const char *domain, bool is_host)
 	return row;
 }
 
-void domain_states_run(struct keel_control_call *call, json_t *request, void *node)
+/* Answers at once. With "refresh", checks the domains without a recent result in the background. */
+void domain_states_run(struct keel_control_call *call, json_t *request, struct node *node,
+		       const struct principal *principal)
 {
 	KEEL_CLEANUP(site_exit) struct site site = discovery_site(node);
 	json_t *rows = json_array(), *name;

@@ -7,8 +7,6 @@
 
 /* Remembers a report of zone_check(). */
 void domain_state_note(const char *domain, const json_t *report);
-/* domain.states: answers at once. With "refresh", checks the domains without a recent result in the background. */
-void domain_states_run(struct keel_control_call *call, json_t *request, void *node);
 /* Whether the domain is only the name of a node, and so needs no records. */
 bool domain_state_is_host(const struct node *node, const char *domain);
 

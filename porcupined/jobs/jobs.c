@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/jobs/jobs.h"
 
+#include "commands/handlers.h"
 #include "porcupined/account/ldap/directory.h"
 #include "porcupined/account/login/token_login.h"
 #include "porcupined/jobs/milter_watch.h"
@@ -80,9 +81,7 @@ void jobs_configure(struct node *node)
 	scheduler_wake(node->scheduler, &directory_sync_job);
 }
 
-void jobs_run(struct keel_control_call *call, json_t *request, void *arg)
+void jobs_run(struct keel_control_call *call, json_t *request, struct node *node, const struct principal *principal)
 {
-	const struct node *node = arg;
-
 	keel_control_ok(call, json_pack("{s:o}", "jobs", scheduler_report(node->scheduler)));
 }

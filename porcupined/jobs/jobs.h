@@ -23,7 +23,5 @@ void search_job_cancel(void);
 int jobs_start(struct node *node);
 /* Passes node->rules to the jobs. */
 void jobs_configure(struct node *node);
-/* The verb "jobs". */
-void jobs_run(struct keel_control_call *call, json_t *request, void *node);
 
 #endif

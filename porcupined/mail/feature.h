@@ -13,14 +13,11 @@ struct feature {
 	const char *name;
 	unsigned version;
 	const char *description;
-	const char *verbs; /* separated by spaces */
 };
 
 extern const struct feature features[];
 extern const size_t features_n;
 
-/* The feature without which the verb is refused, or NULL. */
-const struct feature *feature_find_verb(const char *verb);
 /* The first release that supports the version, or "unknown" for a version of a later release than this one. */
 const char *version_release(unsigned version);
 

@@ -53,7 +53,7 @@ struct node {
 	/* Events of the main thread, which any thread may activate. */
 	struct event *restart; /* closes all sessions, and opens the store and the member again */
 	struct event *refresh; /* the directory or a stored setting has changed */
-	int (*restart_commit)(struct node *node, struct keel_buffer *error); /* see struct cluster_verb */
+	int (*restart_commit)(struct node *node, struct keel_buffer *error); /* see verb_commit_fn */
 	_Atomic bool restart_failed;                                         /* the restart follows a local error */
 	uint64_t restart_time;                                               /* monotonic ms */
 	bool broken;                                                         /* a restart has failed */

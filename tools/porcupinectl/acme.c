@@ -1,55 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the commands acme and certificate list. */
+/* Output of the commands acme and certificate list. */
 #include <time.h>
 
-#include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
-
-static int names_set(json_t *request, const char *member, const char **names, struct keel_buffer *error)
-{
-	json_auto_t *list = json_array();
-	json_auto_t *checked = json_object();
-
-	for (; names && *names; names++) {
-		const int ret = operand_set(checked, "name", *names, error);
-
-		if (ret)
-			return ret;
-		json_array_append(list, json_object_get(checked, "name"));
-	}
-	json_object_set(request, member, list);
-	return 0;
-}
-
-int acme_fill_enable(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	int ret = operand_set(request, "authority", operands[0], error);
-
-	json_object_set_new(request, "accept_terms", json_boolean(given->acme.accept_terms));
-	json_object_set_new(request, "new_account", json_boolean(given->acme.new_account));
-	if (!ret && given->acme.email)
-		ret = operand_set(request, "email", given->acme.email, error);
-	if (given->acme.no_rsa)
-		json_object_set_new(request, "no_rsa", json_true());
-	if (!ret && given->acme.eab_id)
-		ret = operand_set(request, "eab_id", given->acme.eab_id, error);
-	if (!ret && given->acme.eab_key_file)
-		ret = pem_set(request, "eab_key", "key", given->acme.eab_key_file, error);
-	if (!ret && given->acme.ca_file)
-		ret = pem_set(request, "ca", "certificates", given->acme.ca_file, error);
-	if (!ret)
-		ret = names_set(request, "names", given->acme.names, error);
-	if (!ret)
-		ret = names_set(request, "skip", given->acme.skip, error);
-	return ret;
-}
-
-int acme_fill_renew(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (!n)
-		return 0;
-	return operand_set(request, "name", operands[0], error);
-}
 
 static const char *time_format(json_t *row, const char *member, char out[32])
 {

@@ -26,36 +26,18 @@ static int file_read(const char *path, struct keel_buffer *text)
 	return input_read(path, FILE_MAX, text);
 }
 
-int alias_fill_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	json_t *targets = json_array();
-
-	if (json_object_set_new(request, "targets", targets) ||
-	    (given->force && json_object_set_new(request, "force", json_true())))
-		return -ENOMEM;
-	for (int i = 1; i < n; i++)
-		if (json_array_append_new(targets, json_string(operands[i]))) {
-			keel_buffer_printf(error, "%s is not UTF-8", operands[i]);
-			return -EINVAL;
-		}
-	return operand_set(request, "address", operands[0], error);
-}
-
-int alias_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int aliases_read(json_t *request, const char *member, const char *path, struct keel_buffer *error)
 {
 	json_t *rules = json_array();
 	int ret;
 
-	if (json_object_set_new(request, "aliases", rules) ||
-	    (given->force && json_object_set_new(request, "force", json_true())))
+	if (json_object_set_new(request, member, rules))
 		return -ENOMEM;
-	ret = given->domain ? operand_set(request, "domain", given->domain, error) : 0;
-	if (!ret)
-		ret = alias_file_parse(operands[0], file_read, rules, error);
+	ret = alias_file_parse(path, file_read, rules, error);
 	if (ret || json_dumpb(request, NULL, 0, JSON_COMPACT) <= KEEL_CONTROL_LINE_MOST)
 		return ret;
-	keel_buffer_printf(error, "%s: %zu aliases exceed the limit of 1 MiB for one import: split the file",
-			   operands[0], json_array_size(rules));
+	keel_buffer_printf(error, "%s: %zu aliases exceed the limit of 1 MiB for one import: split the file", path,
+			   json_array_size(rules));
 	return -E2BIG;
 }
 

@@ -1,18 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the commands user app-password and user login. */
-#include <errno.h>
+/* Output of the commands user app-password and user login. */
 #include <time.h>
 
 #include "tools/porcupinectl/command.h"
-
-int app_password_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (n > 1 && json_object_set_new(request, "name", json_string(operands[1]))) {
-		keel_buffer_puts(error, "the name is not UTF-8");
-		return -EINVAL;
-	}
-	return fill_address(given, operands, 1, request, error);
-}
 
 int app_password_show_added(json_t *answer, FILE *out)
 {

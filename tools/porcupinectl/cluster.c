@@ -1,50 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the cluster commands. */
-#include <errno.h>
+/* Output of the cluster commands. */
 #include <string.h>
 #include <time.h>
 
 #include "tools/porcupinectl/command.h"
 
 #define SHARD_LINES_MAX 5
-
-int operand_set(json_t *request, const char *name, const char *text, struct keel_buffer *error)
-{
-	if (!json_object_set_new(request, name, json_string(text)))
-		return 0;
-	keel_buffer_printf(error, "the %s is not UTF-8", name);
-	return -EINVAL;
-}
-
-int cluster_fill_token(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (given->lifetime)
-		json_object_set_new(request, "lifetime", json_integer((json_int_t)given->lifetime));
-	return 0;
-}
-
-int cluster_fill_revoke(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	return operand_set(request, "id", operands[0], error);
-}
-
-int cluster_fill_join(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = operand_set(request, "address", operands[0], error);
-
-	return ret ? ret : operand_set(request, "token", operands[1], error);
-}
-
-int cluster_fill_remove(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	return operand_set(request, "name", operands[0], error);
-}
-
-int cluster_fill_drain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	json_object_set_new(request, "cancel", json_boolean(given->cancel));
-	return operand_set(request, "name", operands[0], error);
-}
 
 int cluster_show_token(json_t *answer, FILE *out)
 {

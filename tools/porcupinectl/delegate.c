@@ -5,40 +5,16 @@
  */
 #include <errno.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "porcupined/admin/transfer/backup.h"
-#include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 
-static const struct {
-	const char *verb;
-	enum keel_files_mode mode;
-	const char *const *names;
-} modes[] = {
-	{ "backup", KEEL_FILES_UPDATE, backup_names },
-	{ "restore", KEEL_FILES_READ, backup_names },
-	{ "user.import", KEEL_FILES_READ, NULL },
-	{ "export", KEEL_FILES_CREATE, NULL },
-	{ "import", KEEL_FILES_READ_UNTRUSTED, NULL },
-	{ "sieve.import", KEEL_FILES_READ_UNTRUSTED, NULL },
-	{ "restore.accounts", KEEL_FILES_READ, backup_names },
-};
-
-bool delegate_init(struct delegate *delegate, json_t *request)
+bool delegate_init(struct delegate *delegate, const struct command *command, json_t *request)
 {
-	const char *verb = json_string_value(json_object_get(request, "verb"));
-
-	*delegate = (struct delegate){ 0 };
-	for (size_t i = 0; i < KEEL_COUNT(modes); i++) {
-		if (strcmp(modes[i].verb, verb) != 0)
-			continue;
-		delegate->path = json_string_value(json_object_get(request, "path"));
-		delegate->mode = modes[i].mode;
-		delegate->names = modes[i].names;
-	}
+	*delegate = (struct delegate){ .mode = command->files_mode, .names = command->file_names };
+	if (command->has_files)
+		delegate->path = member_text(request, "path");
 	return delegate->path;
 }
 

@@ -3,16 +3,14 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 
-#define SEARCH_ROWS 100
-
-int search_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int word_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer words = { 0 };
 
-	for (int i = 0; i < n; i++)
-		keel_buffer_printf(&text, "%s%s", i ? " " : "", operands[i]);
-	json_object_set_new(request, "limit", json_integer(SEARCH_ROWS));
-	return operand_set(request, "text", keel_buffer_text(&text), error);
+	if (member_is_given(request, member))
+		keel_buffer_printf(&words, "%s ", member_text(request, member));
+	keel_buffer_puts(&words, text);
+	return text_read(request, member, keel_buffer_text(&words), error);
 }
 
 int search_show(json_t *answer, FILE *out)
@@ -30,22 +28,10 @@ int search_show(json_t *answer, FILE *out)
 	json_array_foreach(json_object_get(answer, "aliases"), i, row)
 		fprintf(out, "%-40s (an alias or group)\n", text_of(row, "address"));
 	if (json_object_get(answer, "next"))
-		fprintf(stderr, "more than %d match: give more of the name or address\n", SEARCH_ROWS);
+		fprintf(stderr, "more than %zu match: give more of the name or address\n",
+			json_array_size(json_object_get(answer, "users")) +
+				json_array_size(json_object_get(answer, "aliases")));
 	return 0;
-}
-
-int name_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = operand_set(request, "address", operands[0], error);
-
-	return ret ? ret : operand_set(request, "name", operands[1], error);
-}
-
-int reset_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = operand_set(request, "address", operands[0], error);
-
-	return ret ? ret : lifetime_set(given, request, error);
 }
 
 int reset_show(json_t *answer, FILE *out)
@@ -58,11 +44,9 @@ int reset_show(json_t *answer, FILE *out)
 	return 0;
 }
 
-int history_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int subject_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
-	if (!n)
-		return 0;
-	return operand_set(request, strchr(operands[0], '@') ? "address" : "domain", operands[0], error);
+	return text_read(request, strchr(text, '@') ? "address" : "domain", text, error);
 }
 
 int history_show(json_t *answer, FILE *out)

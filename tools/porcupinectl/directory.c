@@ -1,19 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the commands directory check and directory sync. */
+/* Output of the commands directory check and directory sync. */
 #include "tools/porcupinectl/command.h"
-
-int directory_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (given->dry_run)
-		json_object_set_new(request, "dry_run", json_true());
-	if (given->force)
-		json_object_set_new(request, "force", json_true());
-	if (given->adopt)
-		json_object_set_new(request, "adopt", json_true());
-	if (given->person.same_person)
-		return operand_set(request, "same_person", given->person.same_person, error);
-	return n ? operand_set(request, "name", operands[0], error) : 0;
-}
 
 static long long count_get(json_t *answer, const char *name)
 {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The request and the output of `domain dkim`. */
-#include <errno.h>
 #include <string.h>
 #include <time.h>
 
@@ -11,7 +10,7 @@
 #define PEM_MAX 65536
 
 /* Keeps the ASCII of the file: a byte order mark or a comment in another charset is no part of a key. */
-int pem_set(json_t *request, const char *member, const char *noun, const char *path, struct keel_buffer *error)
+static int pem_set(json_t *request, const char *member, const char *noun, const char *path, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_secret_free) struct keel_buffer file = { 0 };
 	const int ret = input_read(path, PEM_MAX, &file);
@@ -39,41 +38,34 @@ int pem_set(json_t *request, const char *member, const char *noun, const char *p
 	return 0;
 }
 
-static const char *options_check(const struct given *given)
+int key_read(json_t *request, const char *member, const char *path, struct keel_buffer *error)
 {
-	const bool generates = given->rotate || given->ed25519;
-
-	if (!given->key_file != !given->selector)
-		return "--import and --selector must be used together";
-	if (given->key_file && generates)
-		return "--import excludes --rotate and --ed25519";
-	if ((given->status || given->retire) &&
-	    (generates || given->key_file || given->force || (given->status && given->retire)))
-		return given->status ? "--status excludes the other options" : "--retire excludes the other options";
-	return NULL;
+	return pem_set(request, member, "key", path, error);
 }
 
-int dkim_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int certificates_read(json_t *request, const char *member, const char *path, struct keel_buffer *error)
 {
-	const char *why = options_check(given);
-	int ret;
+	return pem_set(request, member, "certificates", path, error);
+}
 
-	if (why) {
-		keel_buffer_puts(error, why);
-		return -EINVAL;
-	}
-	ret = operand_set(request, "domain", operands[0], error);
-	if (!ret && given->retire)
-		ret = operand_set(request, "retire", given->retire, error);
-	if (!ret && given->selector)
-		ret = operand_set(request, "selector", given->selector, error);
-	if (!ret && given->key_file)
-		ret = pem_set(request, "key", "key", given->key_file, error);
-	json_object_set_new(request, "rotate", json_boolean(given->rotate));
-	json_object_set_new(request, "ed25519", json_boolean(given->ed25519));
-	json_object_set_new(request, "force", json_boolean(given->force));
-	json_object_set_new(request, "status", json_boolean(given->status));
-	return ret;
+int dkim_prepare(json_t *request, json_t *local, struct keel_buffer *error)
+{
+	const char *file = member_text(local, "import");
+	const bool generates = member_is_given(request, "rotate") || member_is_given(request, "ed25519");
+	const bool adds = generates || file || member_is_given(request, "force");
+	const bool retires = member_is_given(request, "retire");
+
+	if (member_is_given(local, "import") != member_is_given(request, "selector"))
+		return usage_fail(error, "--import and --selector must be used together");
+	if (file && generates)
+		return usage_fail(error, "--import excludes --rotate and --ed25519");
+	if (member_is_given(request, "status") && (adds || retires))
+		return usage_fail(error, "--status excludes the other options");
+	if (retires && adds)
+		return usage_fail(error, "--retire excludes the other options");
+	if (!file)
+		return 0;
+	return key_read(request, "key", file, error);
 }
 
 static const char *date_of(json_t *key, const char *name, char out[16])

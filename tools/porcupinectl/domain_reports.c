@@ -1,23 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* `domain reports`. The node has reduced the reporters' texts to printable ASCII. */
-#include <errno.h>
 #include <time.h>
 
-#include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
-
-int domain_reports_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	uint64_t days;
-
-	if (given->days && keel_number_parse(given->days, KEEL_DECIMAL, INT32_MAX, &days)) {
-		keel_buffer_printf(error, "--days: %s is not a number", given->days);
-		return -EINVAL;
-	}
-	if (given->days)
-		json_object_set_new(request, "days", json_integer((json_int_t)days));
-	return fill_domain(given, operands, n, request, error);
-}
 
 static json_int_t count_get(json_t *object, const char *name)
 {

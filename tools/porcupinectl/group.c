@@ -2,27 +2,10 @@
 /* Requests and output of the commands of groups. */
 #include "tools/porcupinectl/command.h"
 
-int group_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	int ret = operand_set(request, "address", operands[0], error);
-
-	if (!ret && n > 1)
-		ret = operands_set(request, "members", (const char *const *)operands + 1, n - 1, error);
-	return ret ? ret : operands_set(request, "senders", given->person.senders, -1, error);
-}
-
-int group_fill_senders(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = operand_set(request, "address", operands[0], error);
-
-	return ret ? ret : operands_set(request, "senders", (const char *const *)operands + 1, n - 1, error);
-}
-
 int group_run_show(const struct global *global, json_t *request, json_t **answer)
 {
 	json_auto_t *members = json_array();
 
-	json_object_set_new(request, "verb", json_string("group.show"));
 	for (;;) {
 		const int status = ask_daemon(global, request, answer);
 

@@ -7,12 +7,10 @@
 #include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
 
-static int period_fill(json_t *request, const char *member, const char *text, struct keel_buffer *error)
+int account_limit_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
 	uint64_t number = 0;
 
-	if (!text)
-		return 0;
 	if (!strcasecmp(text, "default"))
 		return json_object_set_new(request, member, json_null()) ? -ENOMEM : 0;
 	if (strcasecmp(text, "unlimited") != 0 && keel_number_parse(text, KEEL_DECIMAL, QUEUE_LIMIT_MAX, &number)) {
@@ -21,15 +19,6 @@ static int period_fill(json_t *request, const char *member, const char *text, st
 		return -EINVAL;
 	}
 	return json_object_set_new(request, member, json_integer((json_int_t)number)) ? -ENOMEM : 0;
-}
-
-int limit_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	int ret = fill_address(given, operands, n, request, error);
-
-	if (!ret)
-		ret = period_fill(request, "per_hour", given->per_hour, error);
-	return ret ? ret : period_fill(request, "per_day", given->per_day, error);
 }
 
 static void period_show(const json_t *value, const char *period, FILE *out)
@@ -50,33 +39,25 @@ int limit_show(json_t *answer, FILE *out)
 	return 0;
 }
 
-int limit_fill_domain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int domain_limit_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
-	const char *const counts[][2] = { { "accounts", given->person.accounts },
-					  { "per_hour", given->per_hour },
-					  { "per_day", given->per_day } };
-	const char *storage = given->person.storage;
 	uint64_t number = 0;
 
-	for (size_t i = 0; i < sizeof(counts) / sizeof(*counts); i++) {
-		if (!counts[i][1])
-			continue;
-		number = 0;
-		if (strcasecmp(counts[i][1], "unlimited") != 0 &&
-		    keel_number_parse(counts[i][1], KEEL_DECIMAL, QUEUE_LIMIT_MAX, &number)) {
-			keel_buffer_printf(error, "'%s' is not a limit: use a number up to %d, or unlimited",
-					   counts[i][1], QUEUE_LIMIT_MAX);
-			return -EINVAL;
-		}
-		json_object_set_new(request, counts[i][0], json_integer((json_int_t)number));
-	}
-	if (storage && (size_parse(storage, &number) || !number)) {
-		keel_buffer_printf(error, "'%s' is not a size: use one such as 500G, or unlimited", storage);
-		return -EINVAL;
-	}
-	if (storage)
-		json_object_set_new(request, "storage", json_integer(number == INT64_MAX ? 0 : (json_int_t)number));
-	return fill_domain(given, operands, n, request, error);
+	if (strcasecmp(text, "unlimited") != 0 && keel_number_parse(text, KEEL_DECIMAL, QUEUE_LIMIT_MAX, &number))
+		return usage_fail(error, "'%s' is not a limit: use a number up to %d, or unlimited", text,
+				  QUEUE_LIMIT_MAX);
+	return json_object_set_new(request, member, json_integer((json_int_t)number)) ? -ENOMEM : 0;
+}
+
+int storage_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
+{
+	uint64_t bytes;
+
+	if (size_parse(text, &bytes) || !bytes)
+		return usage_fail(error, "'%s' is not a size: use one such as 500G, or unlimited", text);
+	if (bytes == INT64_MAX)
+		bytes = 0;
+	return json_object_set_new(request, member, json_integer((json_int_t)bytes)) ? -ENOMEM : 0;
 }
 
 int limit_show_domain(json_t *answer, FILE *out)

@@ -16,59 +16,6 @@
 
 /* ---- requests ---- */
 
-static int array_set(json_t *request, const char *name, const char *const *texts, size_t n, struct keel_buffer *error)
-{
-	json_t *array = json_array();
-
-	if (json_object_set_new(request, name, array))
-		return -ENOMEM;
-	for (size_t i = 0; i < n; i++)
-		if (json_array_append_new(array, json_string(texts[i]))) {
-			keel_buffer_printf(error, "%s is not UTF-8", texts[i]);
-			return -EINVAL;
-		}
-	return 0;
-}
-
-int list_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const char *const members[][2] = { { "address", operands[0] },   { "description", given->list.description },
-					   { "post", given->list.post }, { "subscribe", given->list.subscribe },
-					   { "from", given->list.from }, { "rate", given->list.rate },
-					   { "role", given->list.role } };
-	KEEL_AUTO_FREE const char **owners = given->list.owners;
-	size_t n_owners = 0;
-	int ret = 0;
-
-	for (size_t i = 0; !ret && i < KEEL_COUNT(members); i++)
-		if (members[i][1])
-			ret = operand_set(request, members[i][0], members[i][1], error);
-	while (owners && owners[n_owners])
-		n_owners++;
-	return ret || !owners ? ret : array_set(request, "owners", owners, n_owners, error);
-}
-
-int list_fill_members(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = list_fill(given, operands, n, request, error);
-
-	return ret ? ret : array_set(request, "addresses", (const char *const *)operands + 1, (size_t)n - 1, error);
-}
-
-int list_fill_held(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = list_fill(given, operands, n, request, error);
-
-	return ret || n < 2 ? ret : operand_set(request, "id", operands[1], error);
-}
-
-int list_fill_decide(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = list_fill(given, operands, n, request, error);
-
-	return ret ? ret : array_set(request, "ids", (const char *const *)operands + 1, (size_t)n - 1, error);
-}
-
 struct import {
 	const char *path;
 	json_t *addresses;
@@ -119,13 +66,11 @@ static int import_read(struct import *import)
 	return -EINVAL;
 }
 
-int list_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int members_read(json_t *request, const char *member, const char *path, struct keel_buffer *error)
 {
-	struct import import = { operands[1], json_array(), error };
-	int ret = json_object_set_new(request, "addresses", import.addresses) ? -ENOMEM : 0;
+	struct import import = { path, json_array(), error };
+	int ret = json_object_set_new(request, member, import.addresses) ? -ENOMEM : 0;
 
-	if (!ret)
-		ret = list_fill(given, operands, n, request, error);
 	if (!ret)
 		ret = import_read(&import);
 	if (ret || json_dumpb(request, NULL, 0, JSON_COMPACT) <= KEEL_CONTROL_LINE_MOST)

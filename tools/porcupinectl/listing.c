@@ -9,19 +9,9 @@
 #define PAGE_ROWS 1000
 #define JSON_FORMAT (JSON_INDENT(2) | JSON_PRESERVE_ORDER | JSON_ENCODE_ANY)
 
-static const struct {
-	const char *verb, *key;
-} paged[] = {
-	{ "user.list", "users" },     { "alias.list", "aliases" },     { "list.list", "lists" },
-	{ "domain.list", "domains" }, { "undelete.list", "messages" }, { "history", "changes" },
-};
-
 void listing_init(struct listing *listing, const struct command *command, bool json, json_t *request)
 {
-	*listing = (struct listing){ .command = command, .json = json };
-	for (size_t i = 0; i < KEEL_COUNT(paged); i++)
-		if (!strcmp(text_of(request, "verb"), paged[i].verb))
-			listing->key = paged[i].key;
+	*listing = (struct listing){ .command = command, .key = command->pages, .json = json };
 	if (!listing->key)
 		return;
 	if (json_is_true(json_object_get(request, "removed")))

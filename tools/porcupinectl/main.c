@@ -13,6 +13,7 @@
 #include "porcupined/admin/admin.h"
 #include "porcupined/admin/gate.h"
 #include "porcupined/mail/feature.h"
+#include "porcupined/node/command/refusal.h"
 #include "porcupined/store/local/local.h"
 #include "porcupined/store/store.h"
 #include "porcupined/store/store.h"
@@ -26,6 +27,7 @@
 
 #define EXIT_USAGE 2
 #define EXIT_UNREACHED 3
+#define NEEDS_NODE "this command needs a running node; omit --store"
 #define STOP_SECONDS 60
 #define MEMBER_POLL_US 100000
 #define MEMBER_POLLS_PER_NOTE 100
@@ -33,6 +35,7 @@
 #define MEMBER_POLLS_TAKEOVER 400
 
 static volatile sig_atomic_t interrupted;
+static json_t *failure; /* the answer for --json, if the node has given none */
 
 static void on_interrupt(int number)
 {
@@ -60,9 +63,18 @@ static int on_local_progress(uint64_t done, uint64_t total, void *arg)
 
 /* ---- asking -------------------------------------------------------------------------------------------- */
 
-static int complain(const char *what, int status)
+/* Prints why the command has failed, and returns status. error selects the code. */
+__attribute__((format(printf, 3, 4))) static int failure_report(int status, int error, const char *format, ...)
 {
-	fprintf(stderr, "porcupinectl: %s\n", what);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	va_list arguments;
+
+	va_start(arguments, format);
+	keel_buffer_vprintf(&text, format, arguments);
+	va_end(arguments);
+	fprintf(stderr, "porcupinectl: %s\n", keel_buffer_text(&text) ?: format);
+	json_decref(failure);
+	failure = refusal_new(error, NULL, "%s", keel_buffer_text(&text) ?: format);
 	return status;
 }
 
@@ -91,7 +103,7 @@ static int await_end(pid_t pid)
 			return 0;
 		usleep(50000);
 	}
-	return complain("timed out waiting for the node to exit; it is still stopping", 1);
+	return failure_report(1, -ETIMEDOUT, "timed out waiting for the node to exit; it is still stopping");
 }
 
 int ask_daemon(const struct global *global, json_t *request, json_t **answer)
@@ -101,23 +113,23 @@ int ask_daemon(const struct global *global, json_t *request, json_t **answer)
 	struct delegate delegate;
 	int ret;
 
-	if (delegate_init(&delegate, request))
+	if (delegate_init(&delegate, global->command, request))
 		json_object_set_new(request, "delegate", json_true());
 	ret = keel_control_request_channel(path, request, on_progress, delegate_start, &delegate, 0, answer);
 	delegate_exit(&delegate);
 	progress_clear();
 	if (!ret)
 		return 0;
-	fprintf(stderr, "porcupinectl: no answer from %s: %s%s\n", path, strerror(-ret),
+	return failure_report(
+		EXIT_UNREACHED, -EAGAIN, "no answer from %s: %s%s", path, strerror(-ret),
 		ret == -ENOENT || ret == -ECONNREFUSED
 			? " (is porcupined running? --socket names another node, --store works without one)"
 		: ret == -EACCES || ret == -ECONNRESET ? " (only root, the node's user and control.group have access)"
 						       : "");
-	return EXIT_UNREACHED;
 }
 
 /* Replaces *answer with the cluster's status, once the node is a full member. Returns an exit status. */
-static int membership_await(const struct global *global, const struct given *given, json_t **answer)
+static int membership_await(const struct global *global, bool waits, json_t **answer)
 {
 	json_t *request = json_pack("{s:s}", "verb", "cluster.status");
 	int status = 0, progress = 0;
@@ -138,12 +150,15 @@ static int membership_await(const struct global *global, const struct given *giv
 					 : "waiting (the other nodes must reach cluster.address)",
 				summary ? summary : "it is stopping");
 		if (!status && !progress)
-			moves_show_joining(*answer, given->wait);
+			moves_show_joining(*answer, waits);
 	}
 	json_decref(request);
-	if (status || progress < 0)
-		json_decref(keel_take(*answer));
-	return status ? status : progress < 0;
+	if (!status && progress > 0)
+		return 0;
+	if (!failure)
+		failure = refusal_new(status ? -ENOSPC : -EAGAIN, NULL, "the node is not serving: %s",
+				      text_of(*answer, "summary"));
+	return status ?: 1;
 }
 
 /* Replaces *status with the cluster's, until the moves have ended. Returns an exit status. */
@@ -162,20 +177,20 @@ static int moves_await(const struct global *global, struct moves *moves, json_t 
 			state = moves_follow(moves, *status, &error);
 	}
 	json_decref(request);
-	return state == MOVES_FAILED ? complain(keel_buffer_text(&error), 1) : exit_status;
+	if (state == MOVES_FAILED)
+		return failure_report(1, -EPERM, "%s", keel_buffer_text(&error));
+	return exit_status;
 }
 
 /* The answer of a join is a status, so it gets the latest one. */
-static int moves_wait(const struct global *global, const struct given *given, json_t *request, json_t **answer)
+static int moves_wait(const struct global *global, json_t *request, json_t **answer)
 {
 	const char *name = json_string_value(json_object_get(request, "name"));
-	struct moves moves = { .name = name, .draining = name && !given->cancel };
+	struct moves moves = { .name = name, .draining = name && !member_is_given(request, "cancel") };
 	json_t *status = NULL;
 	const int exit_status = moves_await(global, &moves, name ? &status : answer);
 
 	json_decref(status);
-	if (exit_status)
-		json_decref(keel_take(*answer));
 	return exit_status;
 }
 
@@ -194,11 +209,11 @@ static int become_owner(const char *path)
 }
 
 /* Starts the delegate, if the verb has a path, while this process still has the caller's credentials. */
-static int delegate_locally(struct delegate *delegate, json_t *request, int *channel)
+static int delegate_locally(struct delegate *delegate, const struct command *command, json_t *request, int *channel)
 {
 	int pair[2], ret;
 
-	if (!delegate_init(delegate, request))
+	if (!delegate_init(delegate, command, request))
 		return 0;
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		return -errno;
@@ -213,15 +228,19 @@ static json_t *verb_answer(const struct admin_verb *verb, const struct admin *ad
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	json_t *result = NULL;
 	int ret = interrupted ? -ECANCELED : 0;
+	struct remedy remedy;
 
+	remedy_begin(&remedy, NULL);
 	if (!ret && admin->mail)
 		ret = admin_gate_check(verb, request, mail_version(admin->mail), &error);
 	if (!ret)
 		ret = verb->run(admin, request, &result, &error);
+	remedy_end();
 	if (ret)
-		return keel_control_refusal("%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
+		return refusal_new(ret, &remedy, "%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
 	if (!result)
 		result = json_object();
+	verb_result_complete(verb, request, result);
 	json_object_set_new(result, "ok", json_true());
 	return result;
 }
@@ -238,37 +257,31 @@ static int ask_store(const struct global *global, struct listing *listing, json_
 	int ret;
 
 	keel_buffer_init(&error, 0);
-	if (!listing->command->offline || !verb)
-		return complain("this command needs a running node; omit --store", EXIT_USAGE);
+	if (!verb)
+		return failure_report(EXIT_USAGE, -EINVAL, NEEDS_NODE);
 	/* a store is closed in order also when its owner has had enough */
 	signal(SIGINT, on_interrupt);
 	signal(SIGTERM, on_interrupt);
 	if (listing->key)
 		signal(SIGPIPE, on_interrupt);
-	ret = delegate_locally(&delegate, request, &channel);
-	if (ret) {
-		fprintf(stderr, "porcupinectl: cannot start a child process: %s\n", strerror(-ret));
-		return 1;
-	}
+	ret = delegate_locally(&delegate, global->command, request, &channel);
+	if (ret)
+		return failure_report(1, ret, "cannot start a child process: %s", strerror(-ret));
 	admin.channel = channel >= 0 ? &channel : NULL;
 	ret = become_owner(global->store);
-	if (ret) {
-		fprintf(stderr, "porcupinectl: cannot become the owner of %s: %s\n", global->store, strerror(-ret));
-		return 1;
-	}
+	if (ret)
+		return failure_report(1, ret, "cannot become the owner of %s: %s", global->store, strerror(-ret));
 	store_config_defaults(&config);
 	config.create = false;
 	config.background_compaction = false;
 	/* restore replaces the store, which may be absent or too damaged to open */
 	ret = strcmp(verb->name, "restore") ? store_open(global->store, &config, &error, &admin.store) : 0;
-	if (ret) {
-		fprintf(stderr, "porcupinectl: %s: %s\n", global->store,
-			error.len ? keel_buffer_text(&error) : strerror(-ret));
-		return 1;
-	}
+	if (ret)
+		return failure_report(1, ret, "%s: %s", global->store,
+				      error.len ? keel_buffer_text(&error) : strerror(-ret));
 	ret = admin.store ? mail_local_new(admin.store, NULL, &admin.mail) : 0;
 	if (ret)
-		*answer = keel_control_refusal("%s", strerror(-ret));
+		*answer = refusal_new(ret, NULL, "%s", strerror(-ret));
 	else
 		*answer = verb_answer(verb, &admin, request);
 	while (listing_advance(listing, request, answer))
@@ -317,97 +330,142 @@ static int ask_pages(const struct global *global, struct listing *listing, json_
 
 /* ---- commands -------------------------------------------------------------------------------------------- */
 
-static int run_command(const struct global *global, const struct command *command, const struct given *given,
-		       char **operands, int n)
+static bool answer_is_good(const json_t *answer)
 {
-	json_t *request = json_pack("{s:s*}", "verb", command->verb), *answer = NULL;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
-	struct listing listing;
-	pid_t pid = 0;
+	return json_is_true(json_object_get(answer, "ok"));
+}
+
+static int stop_perform(const struct global *global, struct listing *listing, json_t *request, json_t **answer)
+{
+	json_auto_t *question = json_pack("{s:s}", "verb", "status"), *node = NULL;
+	int status = ask_daemon(global, question, &node);
+	const pid_t pid = (pid_t)json_integer_value(json_object_get(node, "pid"));
+
+	if (!status)
+		status = ask(global, listing, request, answer);
+	if (status || !pid || !answer_is_good(*answer))
+		return status;
+	return await_end(pid);
+}
+
+static int command_ask(const struct global *global, struct listing *listing, json_t *request, json_t **answer)
+{
+	const struct command *command = global->command;
+
+	if (command->perform && global->store)
+		return failure_report(EXIT_USAGE, -EINVAL, NEEDS_NODE);
+	if (command->perform)
+		return command->perform(global, request, answer);
+	if (!command->verb) {
+		*answer = json_incref(request);
+		return 0;
+	}
+	if (!strcmp(command->verb, "stop"))
+		return stop_perform(global, listing, request, answer);
+	return ask_pages(global, listing, request, answer);
+}
+
+/* Waits for the effects of a command that has succeeded. That can replace *answer with the cluster's status. */
+static int command_await(const struct global *global, bool waits, json_t *request, json_t **answer)
+{
+	json_auto_t *changed = json_incref(json_object_get(*answer, "changed"));
 	int status = 0;
 
-	keel_buffer_init(&error, 0);
-	if (command->fill) {
-		int ret = command->fill(given, operands, n, request, &error);
+	if (global->command->awaits && !json_object_get(*answer, "recovery"))
+		status = membership_await(global, waits, answer);
+	if (status || !answer_is_good(*answer))
+		return status;
+	if (waits)
+		status = moves_wait(global, request, answer);
+	else
+		moves_hint(request, *answer);
+	if (changed)
+		json_object_set(*answer, "changed", changed);
+	return status;
+}
 
-		if (!ret && given->prefix)
-			ret = operand_set(request, "prefix", given->prefix, &error);
-		if (ret) {
-			complain(error.len ? keel_buffer_text(&error) : strerror(-ret), 0);
-			json_decref(request);
-			return EXIT_USAGE;
-		}
-	}
-	if (command->run && global->store) {
-		status = complain("this command needs a running node; omit --store", EXIT_USAGE);
-	} else if (command->run) {
-		status = command->run(global, request, &answer);
-	} else if (!command->verb) {
-		answer = json_incref(request);
-	} else if (!strcmp(command->verb, "stop")) {
-		json_t *question = json_pack("{s:s}", "verb", "status");
+/* With --json, the text is dropped, but it still decides the exit status. */
+static int answer_show(const struct global *global, bool generates, json_t *answer)
+{
+	FILE *nowhere;
+	int status = 0;
 
-		status = ask_daemon(global, question, &answer);
-		pid = (pid_t)json_integer_value(json_object_get(answer, "pid"));
-		json_decref(question);
-		json_decref(answer);
-		answer = NULL;
+	if (!answer_is_good(answer)) {
+		fprintf(stderr, "porcupinectl: %s\n", member_text(answer, "error") ?: "refused");
+		return 1;
 	}
-	listing_init(&listing, command, global->json || given->json, request);
-	if (!status && command->verb)
-		status = ask_pages(global, &listing, request, &answer);
-	if (!status && command->awaits && json_is_true(json_object_get(answer, "ok")) &&
-	    !json_object_get(answer, "recovery"))
-		status = membership_await(global, given, &answer);
-	if (!status && given->wait && json_is_true(json_object_get(answer, "ok")))
-		status = moves_wait(global, given, request, &answer);
-	else if (!status && json_is_true(json_object_get(answer, "ok")))
-		moves_hint(request, answer);
-	if (!status && given->generate && json_is_true(json_object_get(answer, "ok")))
-		json_object_set(answer, "password", json_object_get(request, "password"));
-	json_decref(request);
+	nowhere = global->json ? fopen("/dev/null", "we") : NULL;
+	if (global->command->show)
+		status = global->command->show(answer, nowhere ?: stdout);
+	else if (generates)
+		fprintf(nowhere ?: stdout, "password %s\n", text_of(answer, "password"));
+	if (nowhere)
+		fclose(nowhere);
+	return status;
+}
+
+static int command_run(const struct global *global, const struct given *given, char **operands, struct listing *listing,
+		       json_t **answer)
+{
+	json_auto_t *request = json_pack("{s:s*}", "verb", global->command->verb), *local = json_object();
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	int ret, status;
+
+	if (global->socket && global->store)
+		return failure_report(EXIT_USAGE, -EINVAL, "--socket and --store exclude each other");
+	ret = request_build(global->command, given, operands, request, local, &error);
+	if (ret)
+		return failure_report(EXIT_USAGE, -EINVAL, "%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
+	listing_init(listing, global->command, global->json, request);
+	status = command_ask(global, listing, request, answer);
+	if (!status && answer_is_good(*answer))
+		status = command_await(global, member_is_given(local, "wait"), request, answer);
 	if (status)
 		return status;
-	if (!json_is_true(json_object_get(answer, "ok"))) {
-		const char *why = json_string_value(json_object_get(answer, "error"));
+	if (member_is_given(local, "generate") && answer_is_good(*answer))
+		json_object_set(*answer, "password", json_object_get(request, "password"));
+	return answer_show(global, member_is_given(local, "generate"), *answer);
+}
 
-		complain(why ? why : "refused", 0);
-		status = 1;
-	} else if (pid) {
-		status = await_end(pid);
-	} else if (command->show) {
-		FILE *nowhere = global->json || given->json ? fopen("/dev/null", "we") : NULL;
-
-		status = command->show(answer, nowhere ? nowhere : stdout);
-		if (nowhere)
-			fclose(nowhere);
-	} else if (given->generate) {
-		printf("password %s\n", json_string_value(json_object_get(answer, "password")));
-	}
-	if (listing.json)
-		listing_finish_json(&listing, answer);
-	json_decref(answer);
-	fflush(stdout);
-	return ferror(stdout) && !status ? 1 : status;
+/* The parser stops at a mistake, which may precede the option. */
+static bool arguments_request_json(char **argv)
+{
+	for (; *argv && strcmp(*argv, "--") != 0; argv++)
+		if (!strcmp(*argv, "--json") || !strcmp(*argv, "-j"))
+			return true;
+	return false;
 }
 
 int main(int argc, char **argv)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer said;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer said = { 0 };
+	static struct given given; /* its arrays last until the exit */
+	struct listing listing = { 0 };
 	struct global global = { 0 };
-	struct given given = { 0 };
+	json_auto_t *answer = NULL;
+	int at, status = EXIT_USAGE;
+	const char *text;
 	const void *row;
-	int at;
 
-	keel_buffer_init(&said, 0);
 	keel_log_open("porcupinectl");
 	keel_log_set_level(KEEL_LOG_WARNING);
 	at = keel_subcommands_parse(&commands, argc, argv, &global, &given, &row, &said);
-	if (at < 0) {
-		fputs(keel_buffer_text(&said), at == -ECANCELED ? stdout : stderr);
-		return at == -ECANCELED ? 0 : EXIT_USAGE;
+	text = keel_buffer_text(&said) ?: "";
+	if (at == -ECANCELED) {
+		fputs(text, stdout);
+		return 0;
 	}
-	if (global.socket && global.store)
-		return complain("--socket and --store exclude each other", EXIT_USAGE);
-	return run_command(&global, row, &given, argv + at, argc - at);
+	if (at < 0) {
+		fputs(text, stderr);
+		global.json = arguments_request_json(argv);
+		answer = refusal_new(-EINVAL, NULL, "%.*s", (int)strcspn(text, "\n"), text);
+	} else {
+		global.command = row;
+		global.json |= given.json;
+		status = command_run(&global, &given, argv + at, &listing, &answer);
+	}
+	if (global.json)
+		listing_finish_json(&listing, failure ?: answer);
+	fflush(stdout);
+	return ferror(stdout) && !status ? 1 : status;
 }

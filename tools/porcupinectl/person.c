@@ -1,42 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the commands user show and user leave, and the references that other commands end. */
-#include <errno.h>
+/* Output of the commands user show and user leave, and the references that other commands end. */
 
 #include "tools/porcupinectl/command.h"
-
-int operands_set(json_t *request, const char *name, const char *const *texts, int n, struct keel_buffer *error)
-{
-	json_auto_t *array = json_array();
-
-	if (!texts)
-		return 0;
-	for (int i = 0; n < 0 ? texts[i] != NULL : i < n; i++) {
-		if (json_array_append_new(array, json_string(texts[i]))) {
-			keel_buffer_printf(error, "an item of %s is not UTF-8", name);
-			return -EINVAL;
-		}
-	}
-	return json_array_size(array) && json_object_set(request, name, array) ? -ENOMEM : 0;
-}
-
-int person_fill_show(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	json_object_set_new(request, "details", json_true());
-	return operand_set(request, "address", operands[0], error);
-}
-
-int person_fill_leave(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	int ret = operand_set(request, "address", operands[0], error);
-
-	if (!ret)
-		ret = operands_set(request, "forward", given->person.forward, -1, error);
-	if (!ret)
-		ret = operands_set(request, "share_with", given->person.share_with, -1, error);
-	if (!ret && given->person.reply)
-		ret = operand_set(request, "reply", given->person.reply, error);
-	return ret;
-}
 
 static bool flag_of(json_t *object, const char *name)
 {

@@ -8,11 +8,14 @@
 
 #define BOM "\xef\xbb\xbf"
 
-static int text_fill(json_t *request, const char *path, struct keel_buffer *error)
+int vacation_read(json_t *request, const char *member, const char *path, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const int ret = input_read(path, PRESET_TEXT_MAX, &text);
+	int ret;
 
+	if (member_is_given(request, member))
+		return usage_fail(error, "give either --text or a file");
+	ret = input_read(path, PRESET_TEXT_MAX, &text);
 	if (ret == -EFBIG) {
 		keel_buffer_printf(error, "%s: a reply may have at most %u KiB", path, PRESET_TEXT_MAX >> 10);
 		return ret;
@@ -23,40 +26,11 @@ static int text_fill(json_t *request, const char *path, struct keel_buffer *erro
 	}
 	if (text.len >= strlen(BOM) && !memcmp(text.data, BOM, strlen(BOM)))
 		keel_buffer_drop(&text, strlen(BOM));
-	if (json_object_set_new(request, "text", json_stringn(keel_buffer_text(&text), text.len))) {
+	if (json_object_set_new(request, member, json_stringn(keel_buffer_text(&text), text.len))) {
 		keel_buffer_printf(error, "%s is not UTF-8 text", path);
 		return -EINVAL;
 	}
 	return 0;
-}
-
-int vacation_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const char *const members[][2] = {
-		{ "subject", given->vacation.subject },
-		{ "text", given->vacation.text },
-		{ "start", given->vacation.start },
-		{ "end", given->vacation.end },
-	};
-	int ret = operand_set(request, "address", operands[0], error);
-
-	if (n > 1 && given->vacation.text) {
-		keel_buffer_puts(error, "give either --text or a file");
-		return -EINVAL;
-	}
-	for (size_t i = 0; !ret && i < KEEL_COUNT(members); i++)
-		if (members[i][1])
-			ret = operand_set(request, members[i][0], members[i][1], error);
-	if (!ret && n > 1)
-		ret = text_fill(request, operands[1], error);
-	json_object_set_new(request, "enabled", json_true());
-	return ret;
-}
-
-int vacation_fill_off(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	json_object_set_new(request, "enabled", json_false());
-	return operand_set(request, "address", operands[0], error);
 }
 
 int vacation_show(json_t *answer, FILE *out)
@@ -71,22 +45,6 @@ int vacation_show(json_t *answer, FILE *out)
 	if (*text)
 		fprintf(out, "\n%s%s", text, text[strlen(text) - 1] == '\n' ? "" : "\n");
 	return 0;
-}
-
-int forward_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	json_t *targets = json_array();
-
-	if (json_object_set_new(request, "targets", targets))
-		return -ENOMEM;
-	for (int i = 1; i < n; i++) {
-		if (json_array_append_new(targets, json_string(operands[i]))) {
-			keel_buffer_puts(error, "a target is not UTF-8");
-			return -EINVAL;
-		}
-	}
-	json_object_set_new(request, "keep", json_boolean(!given->no_copy));
-	return operand_set(request, "address", operands[0], error);
 }
 
 int forward_show(json_t *answer, FILE *out)

@@ -1,53 +1,48 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The selections of the queue commands, and the output of the commands that change an account's queued mail. */
 #include <errno.h>
+#include <string.h>
 
+#include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
 
 /*
  * A node of an earlier release ignores "account" and "sender". It must refuse the request, and not apply it to all
  * that the operand names, so the operand does not go into a member that it knows.
  */
-static int origin_fill(const struct given *given, json_t *request, struct keel_buffer *error)
+int queue_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
-	int ret = 0;
+	json_t *domain = json_object_get(request, "domain");
 
-	if (!given->account && !given->sender)
+	if (!member_is_given(request, "account") && !member_is_given(request, "sender"))
 		return 0;
-	if (json_object_get(request, "entry")) {
-		keel_buffer_puts(error, "an entry's number excludes --account and --sender");
-		return -EINVAL;
-	}
-	if (json_object_get(request, "domain") &&
-	    json_object_set(request, "recipient_domain", json_object_get(request, "domain")))
+	if (member_is_given(request, "entry"))
+		return usage_fail(error, "an entry's number excludes --account and --sender");
+	if (domain && json_object_set(request, "recipient_domain", domain))
 		return -ENOMEM;
 	json_object_del(request, "domain");
 	json_object_del(request, "all");
-	if (given->account)
-		ret = operand_set(request, "account", given->account, error);
-	if (!ret && given->sender)
-		ret = operand_set(request, "sender", given->sender, error);
-	return ret;
+	return 0;
 }
 
-int queue_fill_list(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int queue_prepare_change(json_t *request, json_t *local, struct keel_buffer *error)
 {
-	const int ret = fill_domain(given, operands, n, request, error);
+	const bool has_only_verb = json_object_size(request) == 1;
 
-	return ret ? ret : origin_fill(given, request, error);
+	if (has_only_verb)
+		return usage_fail(error, "an entry's number, a domain, all, --account or --sender is required");
+	return queue_prepare(request, local, error);
 }
 
-int queue_fill_change(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int entries_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
-	const int ret = fill_entries(given, operands, n, request, error);
+	uint64_t entry;
 
-	if (ret)
-		return ret;
-	if (!n && !given->account && !given->sender) {
-		keel_buffer_puts(error, "an entry's number, a domain, all, --account or --sender is required");
-		return -EINVAL;
-	}
-	return origin_fill(given, request, error);
+	if (!keel_number_parse(text, KEEL_DECIMAL, UINT64_MAX, &entry))
+		return json_object_set_new(request, "entry", json_integer((json_int_t)entry)) ? -ENOMEM : 0;
+	if (!strcmp(text, "all"))
+		return flag_read(request, "all", NULL, error);
+	return text_read(request, "domain", text, error);
 }
 
 int queue_show_destinations(json_t *answer, FILE *out)

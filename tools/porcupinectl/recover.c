@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "porcupined/node/command/refusal.h"
 #include "tools/porcupinectl/command.h"
 
 #define PREVIEW_ERROR "nothing was changed; stop the lost nodes permanently, then add --force"
@@ -14,11 +15,11 @@ static long long integer_get(json_t *object, const char *key)
 
 /* ---- cluster recover ---- */
 
-int recover_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int recover_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
-	json_object_set_new(request, given->force ? "force" : "preview", json_true());
-	json_object_set_new(request, "discard", json_boolean(given->discard));
-	return 0;
+	if (member_is_given(request, "force"))
+		return 0;
+	return flag_read(request, "preview", NULL, error);
 }
 
 struct tally {
@@ -94,26 +95,13 @@ int recover_show(json_t *answer, FILE *out)
 		return status;
 	json_object_set_new(answer, "ok", json_false());
 	json_object_set_new(answer, "error", json_string(PREVIEW_ERROR));
+	refusal_set_code(answer, -EINVAL);
 	fflush(out);
 	fputs("porcupinectl: " PREVIEW_ERROR "\n", stderr);
 	return 1;
 }
 
 /* ---- cluster reconnect ---- */
-
-int reconnect_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	json_t *addresses = json_array();
-
-	json_object_set_new(request, "addresses", addresses);
-	for (int i = 0; i < n; i++) {
-		if (json_array_append_new(addresses, json_string(operands[i]))) {
-			keel_buffer_puts(error, "the address is not UTF-8");
-			return -EINVAL;
-		}
-	}
-	return 0;
-}
 
 int reconnect_show(json_t *answer, FILE *out)
 {

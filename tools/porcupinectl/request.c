@@ -1,172 +1,140 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The requests of the commands for accounts, domains, the queue and the store. */
+/* Turns a command line into a request, and has the readers of the common kinds of arguments. */
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "porcupined/account/password.h"
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
 
-static int set_address(json_t *request, const char *text)
+int usage_fail(struct keel_buffer *error, const char *format, ...)
 {
-	return json_object_set_new(request, "address", json_string(text)) ? -EINVAL : 0;
-}
+	va_list arguments;
 
-static int bad_utf8(struct keel_buffer *error, const char *text)
-{
-	keel_buffer_printf(error, "%s is not UTF-8", text);
+	va_start(arguments, format);
+	keel_buffer_vprintf(error, format, arguments);
+	va_end(arguments);
 	return -EINVAL;
 }
 
-int fill_address(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+bool member_is_given(const json_t *object, const char *name)
 {
-	return set_address(request, operands[0]) ? bad_utf8(error, operands[0]) : 0;
+	return json_object_get(object, name);
 }
 
-static int fill_password(const struct given *given, json_t *request, struct keel_buffer *error)
+const char *member_text(const json_t *object, const char *name)
 {
-	char password[PASSWORD_MAX];
-	bool made;
-	int ret;
-
-	if (given->generate + given->no_login + !!given->hash + !!given->password_file > 1) {
-		keel_buffer_puts(error, "--password-file, --generate, --hash and --no-login exclude each other");
-		return -EINVAL;
-	}
-	if (given->no_login)
-		return 0;
-	if (given->hash)
-		return json_object_set_new(request, "hash", json_string(given->hash)) ? bad_utf8(error, "the hash") : 0;
-	ret = secret_get(given, password, &made, error);
-	if (!ret && json_object_set_new(request, "password", json_string(password)))
-		ret = bad_utf8(error, "the password");
-	password_wipe(password, sizeof(password));
-	return ret;
+	return json_string_value(json_object_get(object, name));
 }
 
-static int fill_quota(const char *text, json_t *request, struct keel_buffer *error)
+/* ---- readers ---- */
+
+int text_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
-	uint64_t quota;
-
-	if (size_parse(text, &quota)) {
-		keel_buffer_printf(error, "'%s' is not a size: use bytes, a suffix k, M, G or T, unlimited or default",
-				   text);
-		return -EINVAL;
-	}
-	return json_object_set_new(request, "quota", json_integer((json_int_t)quota)) ? -ENOMEM : 0;
-}
-
-int fill_user_add(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	int ret = fill_address(given, operands, n, request, error);
-
-	if (!ret && given->quota)
-		ret = fill_quota(given->quota, request, error);
-	if (!ret && given->name)
-		ret = operand_set(request, "name", given->name, error);
-	return ret ? ret : fill_password(given, request, error);
-}
-
-int fill_passwd(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = fill_address(given, operands, n, request, error);
-
-	return ret ? ret : fill_password(given, request, error);
-}
-
-int fill_quota_set(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = fill_address(given, operands, n, request, error);
-
-	return ret ? ret : fill_quota(operands[1], request, error);
-}
-
-int fill_domain(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (n && json_object_set_new(request, "domain", json_string(operands[0])))
-		return bad_utf8(error, operands[0]);
-	if (given->force)
-		json_object_set_new(request, "force", json_true());
+	if (json_object_set_new(request, member, json_string(text)))
+		return usage_fail(error, "the %s is not UTF-8", member);
 	return 0;
 }
 
-/* An entry's number, "all", or a domain. */
-int fill_entries(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+/* For a value that is not sent, such as a file's name. */
+int bytes_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
-	uint64_t entry;
-
-	if (!n)
-		return 0;
-	if (!keel_number_parse(operands[0], KEEL_DECIMAL, UINT64_MAX, &entry))
-		return json_object_set_new(request, "entry", json_integer((json_int_t)entry)) ? -ENOMEM : 0;
-	if (!strcmp(operands[0], "all"))
-		return json_object_set_new(request, "all", json_true()) ? -ENOMEM : 0;
-	return fill_domain(given, operands, n, request, error);
+	return json_object_set_new(request, member, json_string_nocheck(text)) ? -ENOMEM : 0;
 }
 
-int fill_compact(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int flag_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
-	return json_object_set_new(request, "min_dead", json_integer((json_int_t)given->min_dead)) ? -ENOMEM : 0;
+	return json_object_set_new(request, member, json_true()) ? -ENOMEM : 0;
 }
 
-int set_path(json_t *request, const char *given, struct keel_buffer *error)
+int negation_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
+{
+	return json_object_set_new(request, member, json_false()) ? -ENOMEM : 0;
+}
+
+int item_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
+{
+	if (!member_is_given(request, member) && json_object_set_new(request, member, json_array()))
+		return -ENOMEM;
+	if (json_array_append_new(json_object_get(request, member), json_string(text)))
+		return usage_fail(error, "%s is not UTF-8", text);
+	return 0;
+}
+
+int number_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
+{
+	uint64_t number;
+
+	if (keel_number_parse(text, KEEL_DECIMAL, INT64_MAX, &number))
+		return usage_fail(error, "%s is not a number", text);
+	return json_object_set_new(request, member, json_integer((json_int_t)number)) ? -ENOMEM : 0;
+}
+
+/* 0 selects the verb's default. */
+int nonzero_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
+{
+	const int ret = number_read(request, member, text, error);
+
+	if (!json_integer_value(json_object_get(request, member)))
+		json_object_del(request, member);
+	return ret;
+}
+
+/* The path becomes absolute, since the daemon has another working directory. */
+int path_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
 	char here[PATH_MAX], path[2 * PATH_MAX];
 
-	if (!*given) {
-		keel_buffer_puts(error, "the path is empty");
-		return -EINVAL;
-	}
-	/* the daemon's directory is another one */
-	if (given[0] == '/' || !getcwd(here, sizeof(here)))
+	if (!*text)
+		return usage_fail(error, "the path is empty");
+	if (text[0] == '/' || !getcwd(here, sizeof(here)))
 		here[0] = '\0';
-	if (snprintf(path, sizeof(path), "%s%s%s", here, *here ? "/" : "", given) >= (int)sizeof(path))
+	if (snprintf(path, sizeof(path), "%s%s%s", here, *here ? "/" : "", text) >= (int)sizeof(path))
 		return -ENAMETOOLONG;
-	return json_object_set_new(request, "path", json_string(path)) ? bad_utf8(error, path) : 0;
+	return text_read(request, member, path, error);
 }
 
-int fill_backup(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+/* ---- the command line ---- */
+
+static int option_read(const struct command *command, const struct given *given, size_t index, json_t *target,
+		       struct keel_buffer *error)
 {
-	if (given->verify)
-		json_object_set_new(request, "verify", json_true());
-	if (given->force)
-		json_object_set_new(request, "force", json_true());
-	return set_path(request, operands[0], error);
-}
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	const struct argument *argument = &command->arguments[index];
+	const struct keel_option *row = &command->sub.rows[index];
+	int ret = 0;
 
-static int set_optional(json_t *request, const char *name, const char *text, struct keel_buffer *error)
-{
-	return text && json_object_set_new(request, name, json_string(text)) ? bad_utf8(error, text) : 0;
-}
-
-int fill_user_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	int ret = set_path(request, operands[0], error);
-
-	if (!ret)
-		ret = set_optional(request, "domain", given->domain, error);
-	return ret ? ret : set_optional(request, "scheme", given->scheme, error);
-}
-
-int fill_transfer(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	int ret = fill_address(given, operands, n, request, error);
-
-	if (!ret)
-		ret = set_path(request, operands[1], error);
+	if (row->type == KEEL_OPTION_FLAG && given->options[index].flag)
+		ret = argument->read(target, argument->member, NULL, &cause);
+	if (row->type == KEEL_OPTION_STRING && given->options[index].text)
+		ret = argument->read(target, argument->member, given->options[index].text, &cause);
+	if (row->type == KEEL_OPTION_STRINGS)
+		for (const char **text = given->options[index].texts; !ret && text && *text; text++)
+			ret = argument->read(target, argument->member, *text, &cause);
 	if (ret)
-		return ret;
-	ret = set_optional(request, "format", given->format ? given->format : "maildir", error);
-	if (!ret)
-		ret = set_optional(request, "mailbox", given->mailbox, error);
-	if (!ret)
-		ret = set_optional(request, "add", given->add, error);
-	return ret ? ret : set_optional(request, "uidl_format", given->uidl_format, error);
+		keel_buffer_printf(error, "--%s: %s", row->name, cause.len ? keel_buffer_text(&cause) : strerror(-ret));
+	return ret;
 }
 
-int fill_level(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int request_build(const struct command *command, const struct given *given, char **operands, json_t *request,
+		  json_t *local, struct keel_buffer *error)
 {
-	return n && json_object_set_new(request, "level", json_string(operands[0])) ? bad_utf8(error, operands[0]) : 0;
+	int ret = json_object_update_new(request, json_loads(command->defaults, 0, NULL)) ? -ENOMEM : 0;
+	size_t index = 0;
+
+	for (; !ret && index < command->sub.n; index++)
+		ret = option_read(command, given, index, command->arguments[index].is_local ? local : request, error);
+	for (; !ret && *operands; operands++) {
+		const struct argument *argument = &command->arguments[index];
+
+		ret = argument->read(argument->is_local ? local : request, argument->member, *operands, error);
+		/* The last operand may be repeated. */
+		if (index + 1 < command->n_arguments)
+			index++;
+	}
+	if (ret || !command->prepare)
+		return ret;
+	return command->prepare(request, local, error);
 }

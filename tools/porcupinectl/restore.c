@@ -3,45 +3,31 @@
 #include <errno.h>
 #include <time.h>
 
+#include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 
-static int usage_fail(struct keel_buffer *error, const char *why)
-{
-	keel_buffer_puts(error, why);
-	return -EINVAL;
-}
-
 /* A verb of its own, because an older node would ignore further members and replace its store. */
-int restore_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int restore_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
-	const char *scope = given->all ? "all" : NULL;
-	int ret = fill_backup(given, operands, n, request, error);
+	static const char *const scopes[] = { "address", "all", "damaged", "missing", "lost" };
+	const bool has_account = member_is_given(local, "address");
+	unsigned n = 0;
 
-	if (ret)
-		return ret;
-	if (given->account && given->all)
+	for (size_t i = 0; i < KEEL_COUNT(scopes); i++)
+		n += member_is_given(local, scopes[i]);
+	if (has_account && member_is_given(local, "all"))
 		return usage_fail(error, "--account and --all exclude each other");
-	if (!!given->account + given->all + given->damaged + given->missing + given->lost > 1)
+	if (n > 1)
 		return usage_fail(error, "--account, --all, --damaged, --missing and --lost exclude each other");
-	if (given->lost)
-		scope = "lost";
-	if (given->damaged || given->missing)
-		scope = given->damaged ? "damaged" : "missing";
-	if (given->mailbox && !given->account)
+	if (member_is_given(local, "mailbox") && !has_account)
 		return usage_fail(error, "--mailbox needs --account");
-	if (given->new_address && !given->account)
+	if (member_is_given(local, "new_address") && !has_account)
 		return usage_fail(error, "--as needs --account");
-	if (!given->account && !scope)
+	if (!n)
 		return 0;
-	json_object_set_new(request, "verb", json_string("restore.accounts"));
-	if (scope)
-		return json_object_set_new(request, scope, json_true()) ? -ENOMEM : 0;
-	ret = operand_set(request, "address", given->account, error);
-	if (!ret && given->new_address)
-		ret = operand_set(request, "new_address", given->new_address, error);
-	if (!ret && given->mailbox)
-		ret = operand_set(request, "mailbox", given->mailbox, error);
-	return ret;
+	if (json_object_update(request, local))
+		return -ENOMEM;
+	return text_read(request, "verb", "restore.accounts", error);
 }
 
 static json_int_t count_of(json_t *answer, const char *name)

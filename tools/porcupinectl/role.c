@@ -1,38 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the commands role and api-token. */
-#include <errno.h>
+/* Output of the commands role and api-token. */
 
 #include "tools/porcupinectl/command.h"
-
-static int holder_fill(const struct given *given, const char *key, const char *holder, const char *role,
-		       json_t *request, struct keel_buffer *error)
-{
-	json_auto_t *domains = json_array();
-	int failed = json_object_set_new(request, key, json_string(holder));
-
-	if (role)
-		failed |= json_object_set_new(request, "role", json_string(role));
-	for (const char **domain = given->access.domains; domain && *domain; domain++)
-		failed |= json_array_append_new(domains, json_string(*domain));
-	if (json_array_size(domains))
-		failed |= json_object_set(request, "domains", domains);
-	if (!failed)
-		return 0;
-	keel_buffer_puts(error, "an argument is not UTF-8");
-	return -EINVAL;
-}
-
-int role_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	return holder_fill(given, "address", operands[0], operands[1], request, error);
-}
-
-int api_token_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = holder_fill(given, "name", operands[0], given->access.role, request, error);
-
-	return ret ? ret : lifetime_set(given, request, error);
-}
 
 static void domains_show(json_t *row, FILE *out)
 {

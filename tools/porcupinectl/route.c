@@ -1,70 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Requests and output of the route commands. */
-#include <errno.h>
-#include <string.h>
 
-#include "porcupined/account/password.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 
-static int login_fill(const struct given *given, json_t *request, struct keel_buffer *error)
+int route_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
-	char password[PASSWORD_MAX];
-	bool generated;
-	int ret;
-
-	if (!given->route.user && !given->password_file)
-		return 0;
-	if (!given->route.user) {
-		keel_buffer_puts(error, "--password-file needs --user");
-		return -EINVAL;
-	}
-	ret = secret_get(given, password, &generated, error);
-	if (!ret)
-		ret = operand_set(request, "password", password, error);
-	password_wipe(password, sizeof(password));
-	return ret;
-}
-
-static int sources_fill(const char **sources, json_t *request, struct keel_buffer *error)
-{
-	json_t *list;
-
-	if (!sources || !*sources)
-		return 0;
-	list = json_array();
-	if (json_object_set_new(request, "sources", list))
-		return -ENOMEM;
-	for (; *sources; sources++) {
-		if (json_array_append_new(list, json_string(*sources))) {
-			keel_buffer_puts(error, "a source is not UTF-8");
-			return -EINVAL;
-		}
-	}
+	if (member_is_given(request, "user"))
+		return secret_set(request, "password", local, error);
+	if (member_is_given(local, "password_file"))
+		return usage_fail(error, "--password-file needs --user");
 	return 0;
-}
-
-int route_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const struct {
-		const char *name, *text;
-	} texts[] = {
-		{ "domain", operands[0] },         { "hop", n > 1 ? operands[1] : NULL }, { "tls", given->route.tls },
-		{ "family", given->route.family }, { "user", given->route.user },
-	};
-	KEEL_AUTO_FREE const char **sources = given->route.sources;
-	int ret = sources_fill(sources, request, error);
-
-	for (size_t i = 0; !ret && i < KEEL_COUNT(texts); i++)
-		if (texts[i].text)
-			ret = operand_set(request, texts[i].name, texts[i].text, error);
-	if (ret)
-		return ret;
-	json_object_set_new(request, "sender", json_boolean(given->route.sender));
-	json_object_set_new(request, "implicit_tls", json_boolean(given->route.implicit_tls));
-	json_object_set_new(request, "unknown_users", json_boolean(given->route.unknown_users));
-	json_object_set_new(request, "force", json_boolean(given->force));
-	return login_fill(given, request, error);
 }
 
 /* As route add takes them. */

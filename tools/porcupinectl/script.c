@@ -9,17 +9,10 @@
 #include "tools/lib/keel/credential.h"
 #include "tools/porcupinectl/command.h"
 
-int script_fill_name(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = operand_set(request, "address", operands[0], error);
-
-	return ret || n < 2 ? ret : operand_set(request, "name", operands[1], error);
-}
-
-int script_fill_put(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int script_prepare_put(json_t *request, json_t *local, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 }, text = { 0 };
-	const char *path = n > 2 ? operands[2] : "-", *shown = strcmp(path, "-") != 0 ? path : "standard input";
+	const char *path = member_text(local, "file") ?: "-", *shown = strcmp(path, "-") != 0 ? path : "standard input";
 	struct sieve_error syntax;
 	int ret = input_read(path, SIEVE_SCRIPT_MAX, &source);
 
@@ -42,22 +35,17 @@ int script_fill_put(const struct given *given, char **operands, int n, json_t *r
 		keel_buffer_printf(error, "%s: line %u: %s", shown, syntax.line, syntax.text);
 		return -EINVAL;
 	}
-	if (json_object_set_new(request, "script", json_string(keel_buffer_text(&text))) ||
-	    json_object_set_new(request, "activate", json_boolean(given->activate)))
-		return -ENOMEM;
-	return script_fill_name(given, operands, n, request, error);
+	return text_read(request, "script", keel_buffer_text(&text), error);
 }
 
 /* The delegate follows no links, so the name of the active script is read here. */
-int script_fill_import(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int home_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
 	char path[PATH_MAX], link[PATH_MAX];
-	int ret = operand_set(request, "address", operands[0], error);
+	const int ret = path_read(request, member, text, error);
 	ssize_t len;
 
-	if (!ret)
-		ret = set_path(request, operands[1], error);
-	snprintf(path, sizeof(path), "%s/.dovecot.sieve", operands[1]);
+	snprintf(path, sizeof(path), "%s/.dovecot.sieve", text);
 	len = readlink(path, link, sizeof(link));
 	if (ret || len < 0)
 		return ret;

@@ -56,32 +56,31 @@ static int ask(const char *prompt, char *out, struct keel_buffer *error)
 	return ret;
 }
 
-int secret_get(const struct given *given, char *out, bool *made, struct keel_buffer *error)
+static int secret_get(const json_t *local, char *out, struct keel_buffer *error)
 {
+	const char *path = member_text(local, "password_file");
 	char again[PASSWORD_MAX];
 	int ret;
 
-	*made = false;
-	if (given->generate) {
-		*made = true;
+	if (member_is_given(local, "generate")) {
 		ret = password_generate(out);
 		if (ret)
 			keel_buffer_printf(error, "cannot generate a password: %s", strerror(-ret));
 		return ret;
 	}
-	if (given->password_file && strcmp(given->password_file, "-")) {
-		FILE *file = fopen(given->password_file, "re");
+	if (path && strcmp(path, "-")) {
+		FILE *file = fopen(path, "re");
 
 		if (!file) {
 			ret = -errno;
-			keel_buffer_printf(error, "%s: %s", given->password_file, strerror(-ret));
+			keel_buffer_printf(error, "%s: %s", path, strerror(-ret));
 			return ret;
 		}
 		ret = read_line(file, out, error);
 		fclose(file);
 		return ret;
 	}
-	if (given->password_file || !isatty(STDIN_FILENO))
+	if (path || !isatty(STDIN_FILENO))
 		return read_line(stdin, out, error);
 	ret = ask("Password: ", out, error);
 	if (!ret)
@@ -92,4 +91,26 @@ int secret_get(const struct given *given, char *out, bool *made, struct keel_buf
 	}
 	password_wipe(again, sizeof(again));
 	return ret;
+}
+
+int secret_set(json_t *request, const char *member, const json_t *local, struct keel_buffer *error)
+{
+	char secret[PASSWORD_MAX];
+	int ret = secret_get(local, secret, error);
+
+	if (!ret)
+		ret = text_read(request, member, secret, error);
+	password_wipe(secret, sizeof(secret));
+	return ret;
+}
+
+int password_prepare(json_t *request, json_t *local, struct keel_buffer *error)
+{
+	const int substitutes = member_is_given(request, "hash") + member_is_given(request, "no_login");
+
+	if (substitutes + member_is_given(local, "generate") + member_is_given(local, "password_file") > 1)
+		return usage_fail(error, "--password-file, --generate, --hash and --no-login exclude each other");
+	if (substitutes)
+		return 0;
+	return secret_set(request, "password", local, error);
 }

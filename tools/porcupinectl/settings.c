@@ -2,30 +2,13 @@
 /* Requests and output of the commands for the cluster's settings. */
 #include <string.h>
 
-#include "porcupined/account/password.h"
 #include "tools/porcupinectl/command.h"
 
-static int secret_fill(const struct given *given, json_t *request, struct keel_buffer *error)
+int setting_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
-	char secret[PASSWORD_MAX];
-	bool generated;
-	int ret = secret_get(given, secret, &generated, error);
-
-	if (!ret)
-		ret = operand_set(request, "value", secret, error);
-	password_wipe(secret, sizeof(secret));
-	return ret;
-}
-
-int settings_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = operand_set(request, "name", operands[0], error);
-
-	if (ret || n == 1)
-		return ret;
-	if (!strcmp(operands[1], "-"))
-		return secret_fill(given, request, error);
-	return operand_set(request, "value", operands[1], error);
+	if (!strcmp(text, "-"))
+		return secret_set(request, member, NULL, error);
+	return text_read(request, member, text, error);
 }
 
 void settings_show_warnings(json_t *answer, FILE *out)

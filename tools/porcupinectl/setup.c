@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "porcupined/mail/value/address.h"
+#include "porcupined/node/command/refusal.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 
@@ -13,24 +14,24 @@ struct setup {
 	const char *domain, *address;
 	json_t *answer; /* the latest */
 	int status;     /* of the first request that did not reach the node */
+	bool changed;
 };
 
-int setup_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
+int setup_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
-	const struct given secret = { .password_file = given->password_file, .generate = !given->password_file };
+	const char *given_domain = text_of(local, "domain"), *given_address = text_of(local, "address");
+	const bool generates = !member_is_given(local, "password_file");
+	json_auto_t *generation = json_pack("{s:b}", "generate", true);
 	char domain[256], address[ADDRESS_MAX];
 
-	if (strchr(operands[0], '@') || address_domain(operands[0], domain) || !strchr(domain, '.')) {
-		keel_buffer_printf(error, "%s is not a domain, such as example.org", operands[0]);
-		return -EINVAL;
-	}
-	if (address_parse(operands[1], true, address)) {
-		keel_buffer_printf(error, "%s is not a mail address, such as anna@%s", operands[1], domain);
-		return -EINVAL;
-	}
-	json_object_set_new(request, "domain", json_string(domain));
-	json_object_set_new(request, "generated", json_boolean(secret.generate));
-	return fill_passwd(&secret, (char *[]){ address }, 1, request, error);
+	if (strchr(given_domain, '@') || address_domain(given_domain, domain) || !strchr(domain, '.'))
+		return usage_fail(error, "%s is not a domain, such as example.org", given_domain);
+	if (address_parse(given_address, true, address))
+		return usage_fail(error, "%s is not a mail address, such as anna@%s", given_address, domain);
+	if (json_object_update_new(request, json_pack("{s:s, s:s, s:b}", "domain", domain, "address", address,
+						      "generated", generates)))
+		return -ENOMEM;
+	return secret_set(request, "password", generates ? generation : local, error);
 }
 
 /* Takes over the members. Returns whether the node has agreed. */
@@ -42,6 +43,8 @@ static bool setup_ask(struct setup *setup, const char *verb, json_t *members)
 	json_object_set_new(request, "verb", json_string(verb));
 	if (!setup->status)
 		setup->status = ask_daemon(setup->global, request, &setup->answer);
+	if (strcmp(verb, "reload") != 0)
+		setup->changed |= json_is_true(json_object_get(setup->answer, "changed"));
 	return json_is_true(json_object_get(setup->answer, "ok"));
 }
 
@@ -62,10 +65,9 @@ static bool host_check(struct setup *setup)
 	if (!address_domain(hostname, domain) && strchr(domain, '.'))
 		return true;
 	json_decref(setup->answer);
-	setup->answer =
-		json_pack("{s:b, s:o}", "ok", false, "error",
-			  json_sprintf("%s is not a full host name: set hostname = \"mail.%s\"; in porcupined.conf",
-				       hostname, setup->domain));
+	setup->answer = refusal_new(-EINVAL, NULL,
+				    "%s is not a full host name: set hostname = \"mail.%s\"; in porcupined.conf",
+				    hostname, setup->domain);
 	return false;
 }
 
@@ -199,6 +201,7 @@ int setup_run(const struct global *global, json_t *request, json_t **answer)
 		}
 	}
 	json_decref(setup.answer);
+	json_object_set_new(result, "changed", json_boolean(setup.changed));
 	*answer = json_incref(result);
 	return 0;
 }

@@ -1,21 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the commands share add, share list and share remove. */
-#include <string.h>
+/* Output of the commands share add, share list and share remove. */
 
 #include "tools/porcupinectl/command.h"
-
-int share_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = n > 1 ? operand_set(request, "user", operands[1], error) : 0;
-
-	if (ret)
-		return ret;
-	if (given->read_only)
-		json_object_set_new(request, "read_only", json_true());
-	if (given->send_as)
-		json_object_set_new(request, "send_as", json_true());
-	return fill_address(given, operands, 1, request, error);
-}
 
 static const char *row_access(json_t *row)
 {

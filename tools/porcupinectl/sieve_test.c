@@ -6,6 +6,7 @@
 #include "porcupined/message/address.h"
 #include "porcupined/message/message.h"
 #include "porcupined/filter/sieve/sieve.h"
+#include "porcupined/node/command/refusal.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/text.h"
@@ -114,7 +115,7 @@ static void message_build(struct sample *sample)
 	lines_append(out, cursor.at, cursor.end);
 }
 
-static int sample_load(struct sample *sample, const struct given *given, const char *path, struct keel_buffer *error)
+static int sample_load(struct sample *sample, const json_t *local, const char *path, struct keel_buffer *error)
 {
 	const int ret = file_load(path, &sample->file, error);
 	const char *cause = NULL;
@@ -129,8 +130,10 @@ static int sample_load(struct sample *sample, const struct given *given, const c
 		keel_buffer_printf(error, "%s: %s", path, cause);
 		return -EINVAL;
 	}
-	address_choose(sample->text, given->sender, (const char *[]){ "Return-Path", "From" }, &sample->sender);
-	address_choose(sample->text, given->recipient, (const char *[]){ "Delivered-To", "To" }, &sample->recipient);
+	address_choose(sample->text, member_text(local, "sender"), (const char *[]){ "Return-Path", "From" },
+		       &sample->sender);
+	address_choose(sample->text, member_text(local, "recipient"), (const char *[]){ "Delivered-To", "To" },
+		       &sample->recipient);
 	if (!sample->recipient.len)
 		keel_buffer_puts(&sample->recipient, "user@example.org");
 	if (sample->sender.failed || sample->recipient.failed)
@@ -239,16 +242,16 @@ static int script_run(const struct sieve_script *script, struct sample *sample, 
 	return json_object_set_new(answer, "actions", actions) ? -ENOMEM : ret;
 }
 
-int sieve_test_fill(const struct given *given, char **operands, int n, json_t *answer, struct keel_buffer *error)
+int sieve_test_prepare(json_t *answer, json_t *local, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 };
 	KEEL_CLEANUP(sieve_script_free) struct sieve_script *script = NULL;
 	KEEL_CLEANUP(sample_free) struct sample sample = { 0 };
 	struct sieve_error failure;
-	int ret = file_load(operands[0], &source, error);
+	int ret = file_load(text_of(local, "script"), &source, error);
 
 	if (!ret)
-		ret = sample_load(&sample, given, operands[1], error);
+		ret = sample_load(&sample, local, text_of(local, "message"), error);
 	if (ret)
 		return ret;
 	json_object_clear(answer);
@@ -260,9 +263,10 @@ int sieve_test_fill(const struct given *given, char **operands, int n, json_t *a
 	json_object_set_new(answer, "ok", json_boolean(!ret));
 	if (ret != -EINVAL)
 		return ret;
-	keel_buffer_printf(error, "%s: line %u: %s%s", operands[0], failure.line, failure.text,
+	keel_buffer_printf(error, "%s: line %u: %s%s", text_of(local, "script"), failure.line, failure.text,
 			   script ? " (a delivery would keep the message in INBOX)" : "");
 	json_object_set_new(answer, "error", text_pack(keel_buffer_text(error)));
+	refusal_set_code(answer, ret);
 	json_object_set_new(answer, "line", json_integer(failure.line));
 	return json_object_set_new(answer, "phase", json_string(script ? "run" : "compile")) ? -ENOMEM : 0;
 }

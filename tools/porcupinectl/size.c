@@ -34,6 +34,16 @@ int size_parse(const char *text, uint64_t *out)
 	return 0;
 }
 
+int quota_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
+{
+	uint64_t bytes;
+
+	if (size_parse(text, &bytes))
+		return usage_fail(error, "'%s' is not a size: use bytes, a suffix k, M, G or T, unlimited or default",
+				  text);
+	return json_object_set_new(request, member, json_integer((json_int_t)bytes)) ? -ENOMEM : 0;
+}
+
 const char *size_show(uint64_t octets, char out[24])
 {
 	static const char units[] = "KMGTPE";

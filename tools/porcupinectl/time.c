@@ -22,17 +22,13 @@ bool duration_parse(const char *text, time_t *seconds)
 	return true;
 }
 
-int lifetime_set(const struct given *given, json_t *request, struct keel_buffer *error)
+int duration_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
 	time_t seconds;
 
-	if (!given->period)
-		return 0;
-	if (duration_parse(given->period, &seconds))
-		return json_object_set_new(request, "lifetime", json_integer(seconds)) ? -ENOMEM : 0;
-	keel_buffer_printf(error, "--lifetime: %s is not a duration: write a number with its unit, such as 2h or 90d",
-			   given->period);
-	return -EINVAL;
+	if (!duration_parse(text, &seconds))
+		return usage_fail(error, "%s is not a duration: write a number with its unit, such as 2h or 90d", text);
+	return json_object_set_new(request, member, json_integer(seconds)) ? -ENOMEM : 0;
 }
 
 const char *time_of(json_t *object, const char *name, char out[DATE_SIZE])

@@ -1,16 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Request and output of the trace command. */
+/* Output of the trace command. */
 #include <time.h>
 
 #include "porcupined/node/trace/event.h"
 #include "tools/porcupinectl/command.h"
-
-int trace_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (given->limit)
-		json_object_set_new(request, "limit", json_integer((json_int_t)given->limit));
-	return operand_set(request, "key", operands[0], error);
-}
 
 static void field_show(const char *key, const char *value, FILE *out)
 {

@@ -38,7 +38,7 @@ static bool date_parse(const char *text, time_t *out)
 	return false;
 }
 
-static int since_set(json_t *request, const char *text, struct keel_buffer *error)
+int since_read(json_t *request, const char *member, const char *text, struct keel_buffer *error)
 {
 	const time_t now = time(NULL);
 	time_t since;
@@ -46,58 +46,15 @@ static int since_set(json_t *request, const char *text, struct keel_buffer *erro
 	if (duration_parse(text, &since)) {
 		since = now - since;
 	} else if (!date_parse(text, &since)) {
-		keel_buffer_printf(
-			error, "--since: %s is not a time: write an age such as 30m, 2h or 3d, or YYYY-MM-DD [HH:MM]",
-			text);
+		keel_buffer_printf(error, "%s is not a time: write an age such as 30m, 2h or 3d, or YYYY-MM-DD [HH:MM]",
+				   text);
 		return -EINVAL;
 	}
 	if (since > now) {
-		keel_buffer_printf(error, "--since: %s is in the future", text);
+		keel_buffer_printf(error, "%s is in the future", text);
 		return -EINVAL;
 	}
-	return json_object_set_new(request, "since", json_integer(since > 0 ? since : 1)) ? -ENOMEM : 0;
-}
-
-int undelete_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = given->since ? since_set(request, given->since, error) : 0;
-
-	if (ret)
-		return ret;
-	if (given->mailbox && json_object_set_new(request, "mailbox", json_string(given->mailbox))) {
-		keel_buffer_puts(error, "the mailbox's name is not UTF-8");
-		return -EINVAL;
-	}
-	if (given->new_address && json_object_set_new(request, "new_address", json_string(given->new_address))) {
-		keel_buffer_puts(error, "--as: the address is not UTF-8");
-		return -EINVAL;
-	}
-	if (given->dry_run && json_object_set_new(request, "dry_run", json_true()))
-		return -ENOMEM;
-	if (operands_set(request, "ids", given->ids, -1, error))
-		return -EINVAL;
-	return fill_address(given, operands, n, request, error);
-}
-
-int undelete_fill_list(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	const int ret = undelete_fill(given, operands, n, request, error);
-
-	return ret || n < 2 ? ret : operand_set(request, "text", operands[1], error);
-}
-
-int undelete_fill_removal(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (given->purge && json_object_set_new(request, "purge", json_true()))
-		return -ENOMEM;
-	return fill_address(given, operands, n, request, error);
-}
-
-int undelete_fill_users(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (given->removed && json_object_set_new(request, "removed", json_true()))
-		return -ENOMEM;
-	return fill_domain(given, operands, n, request, error);
+	return json_object_set_new(request, member, json_integer(since > 0 ? since : 1)) ? -ENOMEM : 0;
 }
 
 static long long number_of(json_t *object, const char *name)

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the upgrade commands. */
-#include <errno.h>
+/* Output of the upgrade commands. */
 #include <string.h>
 
 #include "tools/porcupinectl/command.h"
@@ -36,13 +35,6 @@ void upgrade_show_pending(json_t *status, FILE *out)
 		return;
 	fprintf(out, "upgrade %s\n", text_of(upgrade, "summary"));
 	waiting_show(upgrade, out);
-}
-
-int upgrade_defaults_fill(const struct given *given, char **operands, int n, json_t *request, struct keel_buffer *error)
-{
-	if (!given->dry_run)
-		return 0;
-	return json_object_set_new(request, "dry_run", json_true()) ? -ENOMEM : 0;
 }
 
 static void differences_show(json_t *rows, const char *heading, FILE *out)

@@ -37,8 +37,9 @@ static int rule_meet_account(struct plan *plan, struct rule *rule, const struct 
 		return plan_edit(plan, (struct mail_edit){ .kind = MAIL_EDIT_ACCOUNT_REMOVE, .account = *account });
 	if (!self && !plan->request->import && !plan->request->force)
 		return admin_say(plan->error, -EEXIST,
-				 "user %s exists%s: name it as a target too, or use --force to redirect all its mail",
-				 rule->name, postmaster ? " and has mail or a password" : "");
+				 "user %s exists%s: name it as a target too, or use %s to redirect all its mail",
+				 rule->name, postmaster ? " and has mail or a password" : "",
+				 remedy_option("force").text);
 	if (!self)
 		plan_note(plan, rule, "is a user, whose new mail now goes only to the targets");
 	return json_array_insert_new(rule->stored, 0, json_string(MAIL_ALIAS_OVERRIDE)) ? -ENOMEM : 0;
@@ -71,7 +72,7 @@ int rule_edit(struct plan *plan, struct rule *rule)
 	int ret;
 
 	if (old && alias_kind(old) == DIRECTORY_ALIAS_OWN_GROUP)
-		return admin_say(plan->error, -EEXIST, "%s is a group: see porcupinectl group members", rule->name);
+		return admin_say(plan->error, -EEXIST, "%s is a group%s", rule->name, remedy_see("group show").text);
 	ret = plan_account(plan, rule->name, &account);
 	/* A virtual file names a user as its own target to exempt it from a catch-all, as every user is here. */
 	if (!ret && !old && json_array_size(rule->stored) == 1 && rule_names_itself(rule)) {
@@ -95,11 +96,11 @@ int rule_edit(struct plan *plan, struct rule *rule)
 	/* Also one without members, since the new targets would get its shares. */
 	if (is_from_directory && !plan->request->force)
 		return admin_say(plan->error, -EEXIST,
-				 "alias %s comes from the directory: change it there; --force makes it local",
-				 rule->name);
+				 "alias %s comes from the directory: change it there; %s makes it local", rule->name,
+				 remedy_option("force").text);
 	if (n && !plan->request->force)
-		return admin_say(plan->error, -EEXIST, "alias %s exists%s: --force replaces it", rule->name,
-				 plan->request->import ? " with other targets" : "");
+		return admin_say(plan->error, -EEXIST, "alias %s exists%s: %s replaces it", rule->name,
+				 plan->request->import ? " with other targets" : "", remedy_option("force").text);
 	if (is_from_directory)
 		plan_note(plan, rule,
 			  "no longer follows the directory; porcupinectl directory sync --adopt undoes this");

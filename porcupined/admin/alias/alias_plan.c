@@ -117,8 +117,8 @@ static int plan_require_local(const struct plan *plan, const char *domain)
 {
 	if (json_object_get(plan->domains, domain))
 		return 0;
-	return admin_say(plan->error, -ENOENT, "domain %s is not local: add it first (porcupinectl domain add %s)",
-			 domain, domain);
+	return admin_say(plan->error, -ENOENT, "domain %s is not local: add it first%s", domain,
+			 remedy_hint("domain add", domain).text);
 }
 
 /* Whether a local name that is unknown here is on another server. */
@@ -154,7 +154,8 @@ static int plan_qualify(const struct plan *plan, const json_t *value, struct kee
 	if (!domain && json_object_size(plan->domains) == 1)
 		domain = json_object_iter_key(json_object_iter(plan->domains));
 	if (!domain)
-		return admin_say(plan->error, -EINVAL, "%s has no domain: name one with --domain", given);
+		return admin_say(plan->error, -EINVAL, "%s has no domain: name one with %s", given,
+				 remedy_option("domain").text);
 	*out = keel_buffer_printf(text, "%s@%s", given, domain) ? NULL : keel_buffer_text(text);
 	return *out ? 0 : -ENOMEM;
 }
@@ -248,9 +249,8 @@ static int rule_parse(struct plan *plan, struct rule *rule)
 	/* A catch-all would receive the mail of all users who have not moved yet. */
 	if (!ret && name_is_catch_all(rule->name) && plan_routes(plan, rule->name))
 		ret = admin_say(plan->error, -EEXIST,
-				"%s routes the domain's unknown users: remove the route first (porcupinectl route "
-				"remove %s)",
-				rule->name, rule->name + strlen(MAIL_ALIAS_ANY));
+				"%s routes the domain's unknown users: remove the route first (%s)", rule->name,
+				remedy_command("route remove", rule->name + strlen(MAIL_ALIAS_ANY)).text);
 	if (!ret)
 		ret = rule_parse_targets(plan, rule);
 	if (ret)

@@ -42,8 +42,8 @@ static int group_read(struct group *group)
 	if (ret && ret != -ENOENT)
 		return admin_say(group->error, ret, "%s: %s", group->address, strerror(-ret));
 	if (ret || !directory_kind_is_group(alias_kind(keel_buffer_text(&group->stored))))
-		return admin_say(group->error, -ENOENT, "group %s not found: see porcupinectl group list",
-				 group->address);
+		return admin_say(group->error, -ENOENT, "group %s not found%s", group->address,
+				 remedy_see("group list").text);
 	json_decref(group->targets);
 	group->targets = alias_targets_split(keel_buffer_text(&group->stored));
 	return group->targets ? 0 : -ENOMEM;
@@ -220,6 +220,15 @@ static int senders_set(struct group *group, const json_t *senders)
 	return ret;
 }
 
+static int senders_replace(struct group *group, const json_t *senders)
+{
+	json_auto_t *before = json_copy(group->targets);
+	const int ret = senders_set(group, senders);
+
+	group->changed = !json_equal(before, group->targets);
+	return ret;
+}
+
 /* ---- answers ---- */
 
 static json_t *group_describe(const char *address, const json_t *targets)
@@ -277,6 +286,9 @@ static int group_create(struct group *group, json_t *request)
 	ret = members_add(group, json_object_get(request, "members"));
 	if (!ret && senders)
 		ret = senders_set(group, senders);
+	/* The creation of an empty group is a change too. */
+	if (!group->changed)
+		group->changed = 1;
 	return ret ? ret : alias_targets_create(group->admin->mail, group->address, group->targets);
 }
 
@@ -310,7 +322,7 @@ static int group_change(struct group *group, json_t *request, const char *name,
 	for (unsigned i = 0; ret == -ESTALE && i < ATTEMPTS_MAX; i++) {
 		group->changed = 0;
 		ret = group_read(group);
-		if (!ret && edit != senders_set)
+		if (!ret && edit != senders_replace)
 			ret = group_require_local(group);
 		if (!ret)
 			ret = edit(group, values);
@@ -325,7 +337,7 @@ ADMIN_RUN(admin_group_set)
 {
 	KEEL_CLEANUP(group_exit) struct group group = { admin, error };
 
-	return group_change(&group, request, "senders", senders_set, result);
+	return group_change(&group, request, "senders", senders_replace, result);
 }
 
 ADMIN_RUN(admin_group_members_add)
@@ -357,7 +369,8 @@ ADMIN_RUN(admin_group_remove)
 	if (!ret && admin->has_directory && alias_targets_deliver(group.targets))
 		ret = group_require_local(&group);
 	if (!ret && admin_is_postmaster(group.address))
-		ret = admin_say(error, -EPERM, "a local domain has a postmaster: use porcupinectl alias remove");
+		ret = admin_say(error, -EPERM, "a local domain has a postmaster: use %s",
+				remedy_command("alias remove", NULL).text);
 	if (!ret)
 		ret = references_add(&references, group.address, REFERENCE_ENDED, NULL);
 	if (!ret)

@@ -167,7 +167,7 @@ static int restore_fail(const struct restore *restore, int ret)
 	if (ret == -EOPNOTSUPP)
 		cause = "a node runs release 0.2.0; upgrade it";
 	else if (ret == -EAGAIN || ret == -ETIMEDOUT)
-		cause = "a shard does not answer (see porcupinectl cluster status)";
+		cause = remedy_shard_down();
 	return admin_say(restore->error, ret, "cannot finish the restore: %s; repeat the command to continue", cause);
 }
 
@@ -199,7 +199,10 @@ static json_t *restore_result(struct restore *restore, const struct backup_job *
 		json_object_set_new(result, numbers[i].key, json_integer((json_int_t)numbers[i].value));
 	json_object_set_new(result, "notes", admin_findings(&restore->notes));
 	json_object_set_new(result, "secrets", restore_secrets_describe(restore->secrets));
-	json_object_set_new(result, "changed", json_boolean(restore->domains || restore->keys));
+	verb_result_set_changed(result, restore->domains + restore->keys + restore->accounts + restore->aliases +
+							restore->messages + restore->kept_accounts +
+							restore->kept_messages + restore->queued >
+						0);
 	return result;
 }
 

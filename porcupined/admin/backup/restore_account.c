@@ -552,7 +552,7 @@ static int target_restore_into(struct target *target)
 	const int ret = admin_account(restore->admin, restore->into, &target->account, restore->error);
 
 	if (ret == -ENOENT)
-		keel_buffer_puts(restore->error, "; add it first (porcupinectl user add)");
+		keel_buffer_printf(restore->error, "; add it first%s", remedy_hint("user add", NULL).text);
 	if (ret)
 		return ret;
 	restore->accounts_present++;

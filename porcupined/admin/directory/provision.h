@@ -25,8 +25,4 @@ enum provision_outcome {
 enum provision_outcome provision_sync(const struct admin *admin, const struct provision_options *options,
 				      json_t **report, struct keel_buffer *error);
 
-/* The verbs directory.check and directory.sync, for a running node. */
-extern const struct admin_verb provision_verbs[];
-extern const size_t provision_verbs_n;
-
 #endif

@@ -116,9 +116,10 @@ static size_t plan_check_missing(const struct plan *plan, struct directory *dire
 			continue;
 		keel_buffer_printf(
 			error,
-			"%zu of %zu %s are missing from the directory, more than directory.max_missing (%llu %%), "
-			"so nothing has changed; if that is intended, run porcupinectl directory sync --force",
-			tally->missing, tally->present, names[subject], (unsigned long long)config.max_missing);
+			"%zu of %zu %s are missing from the directory, more than directory.max_missing (%llu "
+			"%%), so nothing has changed; if that is intended, run %s",
+			tally->missing, tally->present, names[subject], (unsigned long long)config.max_missing,
+			remedy_command("directory sync --force", NULL).text);
 		return tally->missing;
 	}
 	return 0;
@@ -230,7 +231,7 @@ static void failure_describe(const struct sync *sync, int ret)
 	else if (ret == -EBUSY)
 		keel_buffer_puts(sync->error, "another synchronization has taken over");
 	else if (is_outage)
-		keel_buffer_puts(sync->error, "a shard does not answer (see porcupinectl cluster status)");
+		keel_buffer_puts(sync->error, remedy_shard_down());
 	else
 		admin_change_failed(sync->admin, ret, "cannot synchronize", sync->error);
 }

@@ -15,9 +15,8 @@ static int configuration_check(const struct admin *admin, struct keel_buffer *er
 {
 	if (directory_is_configured(admin->node->directory))
 		return 0;
-	return admin_say(
-		error, -EINVAL,
-		"no directory is configured: set directory.base and directory.servers (porcupinectl cluster set)");
+	return admin_say(error, -EINVAL, "no directory is configured: set directory.base and directory.servers%s",
+			 remedy_hint("cluster set", NULL).text);
 }
 
 static void answer_fail(json_t *answer, struct keel_buffer *cause)
@@ -26,7 +25,7 @@ static void answer_fail(json_t *answer, struct keel_buffer *cause)
 	json_object_set_new(answer, "error", json_string(keel_buffer_text(cause)));
 }
 
-static ADMIN_RUN(sync_run)
+ADMIN_RUN(provision_sync_run)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
 	const char *person = json_string_value(json_object_get(request, "same_person"));
@@ -146,7 +145,7 @@ static void login_check(const struct admin *admin, const char *name, json_t *ans
 		json_object_set_new(answer, "passed", json_false());
 }
 
-static ADMIN_RUN(check_run)
+ADMIN_RUN(provision_check_run)
 {
 	const char *name = NULL;
 	int ret = configuration_check(admin, error);
@@ -165,13 +164,3 @@ static ADMIN_RUN(check_run)
 		login_check(admin, name, *result);
 	return 0;
 }
-
-const struct admin_verb provision_verbs[] = {
-	{ "directory.check", check_run, true, false,
-	  "test the directory's servers and searches: optional name of a login", "name",
-	  ACCESS_HELP_DESK | ACCESS_READS },
-	{ "directory.sync", sync_run, true, false,
-	  "copy the directory's users and groups now: optional dry_run, force, adopt, same_person (an address)",
-	  "dry_run:flag force:flag adopt:flag same_person", ACCESS_SITE },
-};
-const size_t provision_verbs_n = KEEL_COUNT(provision_verbs);

@@ -30,8 +30,8 @@ int admin_domain_check_local(const struct admin *admin, const char *domain, stru
 	if (ret)
 		return admin_say(error, ret, "domain %s: %s", domain, strerror(-ret));
 	if (!found.local)
-		return admin_say(error, -ENOENT, "domain %s is not local: add it first (porcupinectl domain add %s)",
-				 domain, domain);
+		return admin_say(error, -ENOENT, "domain %s is not local: add it first%s", domain,
+				 remedy_hint("domain add", domain).text);
 	return 0;
 }
 
@@ -172,11 +172,12 @@ ADMIN_RUN(admin_domain_remove)
 	if (!ret)
 		ret = removal_add(&r, admin_edit(MAIL_EDIT_DOMAIN_REMOVE, domain));
 	if (!ret && (r.users || r.lists || r.aliases || r.messages) && !json_is_true(json_object_get(request, "force")))
-		ret = admin_say(
-			error, -ENOTEMPTY,
-			"domain %s has %llu users, %llu lists, %llu aliases and %llu messages: remove them, or use --force",
-			domain, (unsigned long long)r.users, (unsigned long long)r.lists, (unsigned long long)r.aliases,
-			(unsigned long long)r.messages);
+		ret = admin_say(error, -ENOTEMPTY,
+				"domain %s has %llu users, %llu lists, %llu aliases and %llu messages: remove them, "
+				"or use %s",
+				domain, (unsigned long long)r.users, (unsigned long long)r.lists,
+				(unsigned long long)r.aliases, (unsigned long long)r.messages,
+				remedy_option("force").text);
 	if (!ret)
 		ret = removal_run(admin, &r, ended, error);
 	/* Last, so that a domain that stays keeps signing. */

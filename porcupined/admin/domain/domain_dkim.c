@@ -274,8 +274,8 @@ static int keys_open(struct domain_keys *keys, json_t *request, struct keel_buff
 		return ret;
 	ret = admin_resolve(keys->admin->mail, keys->domain, &found);
 	if (!ret && !found.local)
-		return admin_say(error, -ENOENT, "domain %s is not local: add it first (porcupinectl domain add %s)",
-				 keys->domain, keys->domain);
+		return admin_say(error, -ENOENT, "domain %s is not local: add it first%s", keys->domain,
+				 remedy_hint("domain add", keys->domain).text);
 	if (!ret)
 		ret = keys_load(keys);
 	if (ret)
@@ -285,9 +285,10 @@ static int keys_open(struct domain_keys *keys, json_t *request, struct keel_buff
 	keys->ring.n = 0;
 	if (json_is_true(json_object_get(request, "rotate")) && json_is_true(json_object_get(request, "force")))
 		return 0;
-	return admin_say(error, -EBADMSG,
-			 "the DKIM keys of %s are damaged or of a later release: --rotate --force replaces them",
-			 keys->domain);
+	return admin_say(error, -EBADMSG, "the DKIM keys of %s are damaged or of a later release: %s replaces them",
+			 keys->domain,
+			 remedy_option_as("force", "--rotate --force", "\"rotate\" with \"force\"",
+					  "porcupinectl domain dkim --rotate --force"));
 }
 
 ADMIN_RUN(admin_domain_dkim)

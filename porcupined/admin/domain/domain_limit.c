@@ -138,9 +138,9 @@ ADMIN_RUN(admin_domain_limit)
 		json_object_set_new(answer, members[bound], json_integer((json_int_t)limit.bounds[bound]));
 	if (limit.bounds[DOMAIN_STORAGE] && census.unlimited)
 		admin_warn(answer,
-			   "%" PRIu64 " accounts of %s have no quota, and so are outside the limit on storage: see "
-			   "porcupinectl quota set",
-			   census.unlimited, domain);
+			   "%" PRIu64 " accounts of %s have no quota, and so are outside the limit on storage%s",
+			   census.unlimited, domain, remedy_see("quota set").text);
 	*result = json_incref(answer);
+	verb_result_set_changed(*result, memcmp(&limit, &stored, sizeof(limit)) != 0);
 	return 0;
 }

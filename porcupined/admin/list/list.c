@@ -128,14 +128,29 @@ ADMIN_RUN(admin_list_create)
 	return ret;
 }
 
+static void options_describe(const struct list *list, json_t *out)
+{
+	for (size_t i = 0; i < LIST_OPTIONS; i++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+		list_option_append(list, &list_options[i], &text);
+		json_object_set_new(out, list_options[i].name,
+				    list_options[i].type == LIST_OPTION_NUMBER ? json_integer(list->rate)
+									       : json_string(keel_buffer_text(&text)));
+	}
+}
+
 ADMIN_RUN(admin_list_set)
 {
+	json_auto_t *before = json_object(), *after = json_object();
 	KEEL_CLEANUP(list_change_free) struct list_change change = { 0 };
 	struct list_state state;
 	int ret = admin_list_load(admin, request, &state, error);
 
-	if (!ret)
-		ret = options_take(request, &state.list, error);
+	if (ret)
+		return ret;
+	options_describe(&state.list, before);
+	ret = options_take(request, &state.list, error);
 	if (!ret)
 		ret = stem_put(admin, &state.list, error);
 	if (ret)
@@ -147,6 +162,8 @@ ADMIN_RUN(admin_list_set)
 	if (ret)
 		return admin_change_failed(admin, ret, "not stored", error);
 	*result = json_pack("{s:s}", "address", state.list.address);
+	options_describe(&state.list, after);
+	verb_result_set_changed(*result, !json_equal(before, after));
 	return 0;
 }
 
@@ -162,18 +179,6 @@ int admin_list_rotate(struct mail *mail, const char *address)
 		return ret;
 	settings_put(&change, &state);
 	return list_change_commit(&change, mail, &state.account);
-}
-
-static void options_describe(const struct list *list, json_t *out)
-{
-	for (size_t i = 0; i < LIST_OPTIONS; i++) {
-		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-
-		list_option_append(list, &list_options[i], &text);
-		json_object_set_new(out, list_options[i].name,
-				    list_options[i].type == LIST_OPTION_NUMBER ? json_integer(list->rate)
-									       : json_string(keel_buffer_text(&text)));
-	}
 }
 
 static int counts_describe(const struct list_state *state, json_t *out)

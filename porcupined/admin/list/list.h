@@ -16,17 +16,4 @@ int admin_list_people(const struct list_state *state, enum list_role role, json_
 /* Gives the list a new secret for its tokens. Returns 0 or -errno. */
 int admin_list_rotate(struct mail *mail, const char *address);
 
-ADMIN_RUN(admin_list_create);
-ADMIN_RUN(admin_list_set);
-ADMIN_RUN(admin_list_show);
-ADMIN_RUN(admin_list_list);
-ADMIN_RUN(admin_list_remove);
-ADMIN_RUN(admin_list_members_add);
-ADMIN_RUN(admin_list_members_import);
-ADMIN_RUN(admin_list_members_list);
-ADMIN_RUN(admin_list_members_remove);
-ADMIN_RUN(admin_list_held_list);
-ADMIN_RUN(admin_list_approve);
-ADMIN_RUN(admin_list_reject);
-
 #endif

@@ -229,11 +229,9 @@ void person_warn_inherited(const struct admin *admin, const struct store_account
 	json_object_set(result, "references", rows);
 	admin_shares_describe(admin->mail, account, given, received);
 	json_array_foreach(received, i, row)
-		admin_warn(result,
-			   "%s has access to mail of %s, because the group %s already leads to this address (see "
-			   "porcupinectl alias list)",
+		admin_warn(result, "%s has access to mail of %s, because the group %s already leads to this address%s",
 			   account->address, json_string_value(json_object_get(row, "owner")),
-			   json_string_value(json_object_get(row, "user")));
+			   json_string_value(json_object_get(row, "user")), remedy_see("alias list").text);
 	json_array_foreach(rows, i, row)
 		admin_warn(result, "%s was named before it existed, by %s (%s)", account->address,
 			   json_string_value(json_object_get(row, "holder")),

@@ -157,6 +157,7 @@ ADMIN_RUN(admin_user_name_set)
 	struct store_property_edit edit = { { DISPLAY_NAME_KEY, value } };
 	struct store_account account;
 	struct display_name name = { "" };
+	bool changed;
 	int ret = admin_address(request, address, error);
 
 	if (ret || !text)
@@ -170,9 +171,12 @@ ADMIN_RUN(admin_user_name_set)
 		return admin_say(error, -EPERM, "%s is a user of the directory: change its name there", address);
 	edit.remove = !*name.shown;
 	edit.property.len = edit.remove ? 0 : display_name_format(&name, value);
-	ret = admin_property_edit(admin->mail, &account, &edit);
+	changed = !admin_property_is_current(admin->mail, &account, &edit);
+	if (changed)
+		ret = admin_property_edit(admin->mail, &account, &edit);
 	if (ret)
 		return admin_change_failed(admin, ret, "not stored", error);
 	*result = json_pack("{s:s, s:s}", "address", address, "name", name.shown);
+	verb_result_set_changed(*result, changed);
 	return 0;
 }

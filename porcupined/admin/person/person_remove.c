@@ -72,10 +72,8 @@ int persons_remove(struct references *references, struct mail_edit *edits, size_
 	if (!ret && json_object_size(references->rows))
 		ret = edits_refresh(admin->mail, edits, n);
 	if (ret == -EAGAIN && mail_replicated(admin->mail))
-		return admin_say(
-			error, ret,
-			"cannot end the references: a shard does not answer (see porcupinectl cluster status); "
-			"repeat the command");
+		return admin_say(error, ret, "cannot end the references: a shard does not answer%s; repeat the command",
+				 remedy_see("cluster status").text);
 	if (ret)
 		return admin_change_failed(admin, ret, "cannot end the references", error);
 	ret = undelete_removal_commit(admin, edits, n, until, error);

@@ -186,7 +186,7 @@ ADMIN_RUN(admin_queue_show)
 	int ret = queue_selection_parse(request, false, &s, error);
 
 	if (!ret && !s.entry)
-		ret = admin_say(error, -EINVAL, "an entry's number is required (see porcupinectl queue list)");
+		ret = admin_say(error, -EINVAL, "an entry's number is required%s", remedy_see("queue list").text);
 	if (!ret)
 		ret = queue_entries_find(admin, &s, &e, error);
 	if (!ret)

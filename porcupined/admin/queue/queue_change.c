@@ -119,10 +119,8 @@ static int change_finish(const struct admin *admin, const struct queue_entries *
 		return admin_change_failed(admin, ret, "not changed", error);
 	if (!entries->unreadable)
 		return 0;
-	return admin_say(error, -EAGAIN,
-			 "changed %zu entries, but %zu of the shards' queues cannot be read; "
-			 "see porcupinectl cluster status",
-			 entries->n, entries->unreadable);
+	return admin_say(error, -EAGAIN, "changed %zu entries, but %zu of the shards' queues cannot be read%s",
+			 entries->n, entries->unreadable, remedy_see("cluster status").text);
 }
 
 /* ---- accounts ---- */
@@ -163,6 +161,17 @@ int queue_account_resume(const struct admin *admin, const char *address, size_t 
 
 /* ---- verbs ---- */
 
+static bool entries_are_held(const struct queue_entries *entries)
+{
+	for (size_t i = 0; i < entries->n; i++) {
+		const uint32_t flags = entries->messages[i].flags;
+
+		if (!(flags & (flags & QUEUE_SUSPENDED ? QUEUE_HELD_ALSO : QUEUE_HELD)))
+			return false;
+	}
+	return true;
+}
+
 static int request_run(const struct admin *admin, json_t *request, const struct step *steps, size_t n, json_t **result,
 		       struct keel_buffer *error)
 {
@@ -176,6 +185,8 @@ static int request_run(const struct admin *admin, json_t *request, const struct 
 		ret = change_finish(admin, &entries, steps_run(admin, &entries, steps, n), error);
 	if (!ret)
 		*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
+	if (steps == hold_steps)
+		verb_result_set_changed(*result, !entries_are_held(&entries));
 	return ret;
 }
 
@@ -186,7 +197,7 @@ static bool selection_is_whole(const struct queue_selection *selection)
 }
 
 /* Returns a note for the operator. The queued entries are held even if the setting cannot be stored. */
-static json_t *domain_hold(const struct admin *admin, const char *domain)
+static json_t *domain_hold(const struct admin *admin, const char *domain, bool *changed)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
 	int ret;
@@ -194,8 +205,10 @@ static json_t *domain_hold(const struct admin *admin, const char *domain)
 	if (!admin->queue_domain_hold)
 		return json_sprintf("later mail for %s is not held: the node is not running", domain);
 	ret = admin->queue_domain_hold(admin, domain, true, &why);
-	if (!ret)
-		return json_sprintf("later mail for %s is held too, until porcupinectl queue retry %s", domain, domain);
+	*changed = ret > 0;
+	if (ret >= 0)
+		return json_sprintf("later mail for %s is held too, until a retry of the domain%s", domain,
+				    remedy_hint("queue retry", domain).text);
 	return json_sprintf("later mail for %s is not held: %s", domain,
 			    why.len ? keel_buffer_text(&why) : strerror(-ret));
 }
@@ -204,15 +217,18 @@ ADMIN_RUN(admin_queue_hold)
 {
 	struct queue_selection selection;
 	json_auto_t *note = NULL;
+	bool holds_domain = false;
 	int ret = queue_selection_parse(request, false, &selection, error);
 
 	if (ret)
 		return ret;
 	if (selection_is_whole(&selection) && *selection.domain)
-		note = domain_hold(admin, selection.domain);
+		note = domain_hold(admin, selection.domain, &holds_domain);
 	ret = request_run(admin, request, hold_steps, KEEL_COUNT(hold_steps), result, error);
 	if (!ret && note)
 		json_object_set(*result, "note", note);
+	if (holds_domain)
+		verb_result_set_changed(*result, true);
 	return ret;
 }
 
@@ -226,10 +242,13 @@ ADMIN_RUN(admin_queue_retry)
 	KEEL_CLEANUP(queue_entries_free) struct queue_entries entries = { .n = 0 };
 	struct queue_selection selection;
 	size_t found;
+	int released = 0;
 	int ret = queue_selection_parse(request, false, &selection, error);
 
 	if (!ret && admin->queue_domain_hold && selection_is_whole(&selection))
-		ret = admin->queue_domain_hold(admin, *selection.domain ? selection.domain : NULL, false, error);
+		released = admin->queue_domain_hold(admin, *selection.domain ? selection.domain : NULL, false, error);
+	if (released < 0)
+		return released;
 	if (!ret)
 		ret = queue_entries_find(admin, &selection, &entries, error);
 	if (ret)
@@ -247,6 +266,7 @@ ADMIN_RUN(admin_queue_retry)
 		return ret;
 	*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
 	claims_explain(admin, &entries, *result);
+	verb_result_set_changed(*result, found || released);
 	if (found > entries.n)
 		json_object_set_new(*result, "suspended", json_integer((json_int_t)(found - entries.n)));
 	return 0;

@@ -19,6 +19,16 @@ static int member_read(json_t *request, const char *name, const char **out, stru
 	return json_object_get(request, name) ? admin_text(request, name, out, error) : 0;
 }
 
+static int domain_refuse(const char *text, struct keel_buffer *error)
+{
+	keel_buffer_printf(error, "\"%s\" is neither an entry nor a domain", text);
+	if (strchr(text, '@'))
+		keel_buffer_printf(error, "; an address needs %s",
+				   remedy_option_as("account", "--account or --sender", "\"account\" or \"sender\"",
+						    "a search"));
+	return -EINVAL;
+}
+
 static int domain_parse(json_t *request, char out[256], struct keel_buffer *error)
 {
 	const char *domain = json_string_value(json_object_get(request, "domain"));
@@ -29,8 +39,7 @@ static int domain_parse(json_t *request, char out[256], struct keel_buffer *erro
 	if (*domain == '[')
 		snprintf(out, 256, "%s", domain);
 	else if (address_domain(domain, out))
-		return admin_say(error, -EINVAL, "\"%s\" is neither an entry nor a domain%s", domain,
-				 strchr(domain, '@') ? "; an address needs --account or --sender" : "");
+		return domain_refuse(domain, error);
 	return 0;
 }
 

@@ -41,8 +41,8 @@ static int target_check(struct rename_job *job)
 	if (ret)
 		return ret;
 	if (!found.local)
-		return admin_say(job->error, -ENOENT,
-				 "domain %s is not local: add it first (porcupinectl domain add %s)", domain, domain);
+		return admin_say(job->error, -ENOENT, "domain %s is not local: add it first%s", domain,
+				 remedy_hint("domain add", domain).text);
 	ret = admin_account_find(job->admin->mail, job->to, &other);
 	if (!ret)
 		return admin_say(job->error, -EEXIST, "%s %s exists",
@@ -220,7 +220,7 @@ static const char *failure_describe(const struct admin *admin, int ret)
 	if (ret == -EBUSY)
 		return "another node is renaming the account";
 	if (mail_replicated(admin->mail) && (ret == -EAGAIN || ret == -ETIMEDOUT))
-		return "a shard does not answer (see porcupinectl cluster status)";
+		return remedy_shard_down();
 	return strerror(-ret);
 }
 

@@ -91,9 +91,8 @@ int rename_aliases_prepare(struct rename_job *job)
 	if (directory_kind_is_group(alias_kind(alias_targets_mark(json_object_get(aliases.targets, job->to)))))
 		return admin_say(job->error, -EEXIST, "group %s exists", job->to);
 	if (targets_have_others(job, json_object_get(aliases.targets, job->to)))
-		return admin_say(job->error, -EEXIST,
-				 "alias %s exists with other targets: remove it first (porcupinectl alias remove %s)",
-				 job->to, job->to);
+		return admin_say(job->error, -EEXIST, "alias %s exists with other targets: remove it first%s", job->to,
+				 remedy_hint("alias remove", job->to).text);
 	if (alias_targets_override(old) || !targets_have_others(job, old))
 		return 0;
 	/* The account was added over an alias that led nowhere. That and its shares must not come back to life. */

@@ -243,7 +243,8 @@ static int holder_find(const struct admin *admin, json_t *request, struct store_
 
 ADMIN_RUN(admin_role_set)
 {
-	json_auto_t *row = json_object();
+	json_auto_t *row = json_object(), *stored = NULL;
+	bool changed;
 	struct store_account account;
 	const char *name;
 	int ret = admin_text(request, "role", &name, error);
@@ -254,17 +255,19 @@ ADMIN_RUN(admin_role_set)
 		ret = role_parse(admin, request, strrchr(account.address, '@') + 1, row, error);
 	if (ret)
 		return ret;
+	changed = row_load(admin->mail, &account, &stored) || !json_equal(stored, row);
 	/* The index comes first, so that a failure leaves no unlisted administrator. */
 	ret = role_index_add(admin->mail, &account);
 	/* The issuer of a link may have fewer rights than the new role. */
-	if (!ret)
+	if (!ret && changed)
 		ret = web_reset_link_end(admin->mail, &account);
-	if (!ret)
+	if (!ret && changed)
 		ret = role_row_store(admin->mail, &account, ROLE_KEY, row, STORE_IF_ANY);
 	if (ret)
 		return admin_change_failed(admin, ret, "not stored", error);
 	json_object_set_new(row, "address", json_string(account.address));
 	*result = keel_take(row);
+	verb_result_set_changed(*result, changed);
 	return 0;
 }
 

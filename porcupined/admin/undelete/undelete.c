@@ -171,9 +171,10 @@ static int mail_restore_try(struct undeletion *job, struct keel_buffer *error)
 		return ret;
 	if (!plan.mailbox_known)
 		return admin_say(error, -EINVAL,
-				 "mailbox %s of %s not found, nor among the deleted ones; "
-				 "--dry-run without --mailbox lists those",
-				 job->mailbox, job->account.address);
+				 "mailbox %s of %s not found, nor among the deleted ones; %s lists those", job->mailbox,
+				 job->account.address,
+				 remedy_option_as("dry_run", "--dry-run without --mailbox",
+						  "\"dry_run\" without \"mailbox\"", "the tab Deleted mail"));
 	job->skipped = 0;
 	ret = mailboxes_restore(job, &plan);
 	return ret ? ret : entries_restore(job, &plan);
@@ -211,9 +212,8 @@ static int ids_parse(struct undeletion *job, const json_t *ids, struct keel_buff
 		const char *text = json_string_value(json_array_get(ids, i)) ?: "";
 
 		if (keel_number_parse(text, KEEL_DECIMAL, UINT64_MAX, &job->ids[i]))
-			return admin_say(error, -EINVAL,
-					 "'%s' is not the ID of a deleted message (see porcupinectl user deleted)",
-					 text);
+			return admin_say(error, -EINVAL, "'%s' is not the ID of a deleted message%s", text,
+					 remedy_see("user deleted").text);
 	}
 	return 0;
 }
@@ -240,15 +240,15 @@ static int account_refuse_missing(const struct undeletion *job, const char *addr
 	struct mail_resolve found;
 
 	if (*job->new_address)
-		return admin_say(error, -ENOENT, "removed account %s not found: see porcupinectl user list --removed",
-				 address);
+		return admin_say(error, -ENOENT, "removed account %s not found%s", address,
+				 remedy_see("user list --removed").text);
 	if (!admin_resolve(job->admin->mail, address, &found) && found.alias)
-		return admin_say(error, -ENOENT, "%s is an alias: name its account (see porcupinectl alias list)",
-				 address);
+		return admin_say(error, -ENOENT, "%s is an alias: name its account%s", address,
+				 remedy_see("alias list").text);
 	return admin_say(error, -ENOENT,
-			 "user %s not found, nor among the removed accounts that are kept; "
-			 "a backup may have it: see porcupinectl restore --help",
-			 address);
+			 "user %s not found, nor among the removed accounts that are kept; a backup "
+			 "may have it%s",
+			 address, remedy_see("restore --help").text);
 }
 
 /* The accounts of a domain's former owner do not exist for its present one. */
@@ -297,7 +297,8 @@ static int account_open(struct undeletion *job, const char *address, struct keel
 	if (ret)
 		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
 	if (term.deleted < job->since)
-		return admin_say(error, -ENOENT, "user %s was removed before that time: omit --since", address);
+		return admin_say(error, -ENOENT, "user %s was removed before that time%s", address,
+				 remedy_option_as("since", ": omit --since", ": omit \"since\"", ""));
 	job->account_returns = true;
 	job->account_removed = term.deleted;
 	return undelete_account_restore(admin, &job->account, new_address, job->dry_run, error);
@@ -335,8 +336,8 @@ static void result_add_role(const struct undeletion *job, json_t *result)
 	struct principal principal;
 
 	if (ret)
-		admin_warn(result, "cannot read whether a role returns with %s: %s (see porcupinectl role list)",
-			   job->account.address, strerror(-ret));
+		admin_warn(result, "cannot read whether a role returns with %s: %s%s", job->account.address,
+			   strerror(-ret), remedy_see("role list").text);
 	if (!principal_decode(row, &principal))
 		return;
 	json_object_set(result, "role", json_object_get(row, "role"));

@@ -71,9 +71,10 @@ int undelete_removal_commit(const struct admin *admin, struct mail_edit *edits, 
 	}
 	ret = admin_commit(admin, edits, n, error);
 	if (ret == -EOPNOTSUPP && *until)
-		keel_buffer_puts(error,
-				 "; a removed account can be kept for undelete only when all nodes are upgraded: "
-				 "upgrade them, or use porcupinectl user remove --purge");
+		keel_buffer_printf(error,
+				   "; a removed account can be kept for undelete only when all nodes are upgraded: "
+				   "upgrade them, or use %s",
+				   remedy_command("user remove --purge", NULL).text);
 	if (ret == -ESTALE)
 		keel_buffer_puts(error, "; an account has changed meanwhile: repeat the command");
 	for (size_t i = 0; !ret && i < n; i++) {
@@ -217,7 +218,8 @@ static int account_check_whole(const struct admin *admin, const struct store_acc
 	if (ret < 0)
 		return admin_say(error, ret, "cannot read the removed account: %s", strerror(-ret));
 	if (ret)
-		return admin_say(error, -EBUSY, "the removed account is incomplete: repeat porcupinectl restore --all");
+		return admin_say(error, -EBUSY, "the removed account is incomplete: repeat %s",
+				 remedy_command("restore --all", NULL).text);
 	return 0;
 }
 
@@ -243,7 +245,8 @@ int undelete_account_restore(const struct admin *admin, struct store_account *ac
 	if (!ret)
 		ret = entry_check_free(admin, &edit.account, error);
 	if (ret == -EEXIST)
-		keel_buffer_puts(error, ": remove that first, or give the removed account a free address with --as");
+		keel_buffer_printf(error, ": remove that first, or give the removed account a free address%s",
+				   remedy_option_as("new_address", " with --as", " with \"new_address\"", ""));
 	if (!ret)
 		ret = admin_domain_admit(admin, edit.account.address, account->quota, NULL, error);
 	if (!ret && !dry_run)

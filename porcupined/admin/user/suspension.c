@@ -41,7 +41,7 @@ int admin_suspension_clear(const struct admin *admin, struct store_account *acco
 }
 
 /* Returns 0 or -errno; -ESTALE if another change of the account came first. */
-static int account_set(const struct admin *admin, const struct store_account *account, bool suspended)
+static int account_set(const struct admin *admin, const struct store_account *account, bool suspended, bool *changed)
 {
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
 	int ret = 0;
@@ -54,7 +54,8 @@ static int account_set(const struct admin *admin, const struct store_account *ac
 		edit.account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED;
 	else if (account->flags & STORE_ACCOUNT_SUSPENDED)
 		ret = admin_suspension_clear(admin, &edit.account);
-	if (ret || edit.account.flags == account->flags)
+	*changed = edit.account.flags != account->flags;
+	if (ret || !*changed)
 		return ret;
 	/* A thief's browser must not get back in when the account is resumed. */
 	return web_sessions_end(admin->mail, &edit);
@@ -66,7 +67,8 @@ static bool account_has_left(const struct admin *admin, const struct store_accou
 }
 
 /* A client with the password can change the record too, by activating a script. */
-static int suspension_set(const struct admin *admin, const char *address, bool suspended, struct keel_buffer *error)
+static int suspension_set(const struct admin *admin, const char *address, bool suspended, bool *changed,
+			  struct keel_buffer *error)
 {
 	int ret = -ESTALE;
 
@@ -80,23 +82,24 @@ static int suspension_set(const struct admin *admin, const char *address, bool s
 		if (!suspended && account_has_left(admin, &account))
 			return admin_say(
 				error, -EPERM,
-				"%s has left the directory: restore the entry and run porcupinectl directory sync, "
-				"or first make the account local with porcupinectl user passwd",
-				address);
-		ret = account_set(admin, &account, suspended);
+				"%s has left the directory: restore the entry and run %s, or first make the account "
+				"local with porcupinectl user passwd",
+				address, remedy_command("directory sync", NULL).text);
+		ret = account_set(admin, &account, suspended, changed);
 	}
 	return ret ? admin_change_failed(admin, ret, "not stored", error) : 0;
 }
 
 /* The account has changed; ret and cause are the result for its queued mail. */
-static int suspension_finish(const char *address, const char *state, size_t entries, int ret, struct keel_buffer *cause,
-			     json_t **result, struct keel_buffer *error)
+static int suspension_finish(const char *address, const char *state, bool changed, size_t entries, int ret,
+			     struct keel_buffer *cause, json_t **result, struct keel_buffer *error)
 {
 	if (ret)
 		return admin_say(error, ret,
 				 "%s is %s, but not all its queued mail has changed, so repeat the command: %s",
 				 address, state, keel_buffer_text(cause));
 	*result = json_pack("{s:s, s:s, s:I}", "address", address, "state", state, "entries", (json_int_t)entries);
+	verb_result_set_changed(*result, changed);
 	return 0;
 }
 
@@ -105,10 +108,11 @@ ADMIN_RUN(admin_user_suspend)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
 	char address[STORE_ADDRESS_MAX];
 	size_t entries = 0;
+	bool changed = false;
 	int ret = admin_address(request, address, error);
 
 	if (!ret)
-		ret = suspension_set(admin, address, true, error);
+		ret = suspension_set(admin, address, true, &changed, error);
 	if (ret)
 		return ret;
 	ret = queue_account_suspend(admin, address, &entries, &cause);
@@ -118,7 +122,7 @@ ADMIN_RUN(admin_user_suspend)
 		keel_worker_wait_end();
 		ret = queue_account_suspend(admin, address, &entries, &cause);
 	}
-	return suspension_finish(address, "suspended", entries, ret, &cause, result, error);
+	return suspension_finish(address, "suspended", changed, entries, ret, &cause, result, error);
 }
 
 ADMIN_RUN(admin_user_resume)
@@ -126,12 +130,13 @@ ADMIN_RUN(admin_user_resume)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
 	char address[STORE_ADDRESS_MAX];
 	size_t entries = 0;
+	bool changed = false;
 	int ret = admin_address(request, address, error);
 
 	if (!ret)
-		ret = suspension_set(admin, address, false, error);
+		ret = suspension_set(admin, address, false, &changed, error);
 	if (ret)
 		return ret;
 	ret = queue_account_resume(admin, address, &entries, &cause);
-	return suspension_finish(address, "active", entries, ret, &cause, result, error);
+	return suspension_finish(address, "active", changed || entries, entries, ret, &cause, result, error);
 }

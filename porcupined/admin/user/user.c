@@ -82,8 +82,8 @@ int admin_edit_check_free(const struct admin *admin, struct mail_edit *edit, boo
 	mail_resolve(admin->mail, &found);
 	ret = found.call.error;
 	if (!ret && !found.local)
-		return admin_say(error, -ENOENT, "domain %s is not local: add it first (porcupinectl domain add %s)",
-				 domain, domain);
+		return admin_say(error, -ENOENT, "domain %s is not local: add it first%s", domain,
+				 remedy_hint("domain add", domain).text);
 	if (!ret && found.n)
 		ret = admin_account_find(admin->mail, address, &account);
 	if (ret && ret != -ENOENT)
@@ -196,8 +196,7 @@ static int account_remove(const struct admin *admin, const struct store_account 
 
 	if (ret && ret != -ENOENT)
 		return admin_say(error, ret, "cannot remove %s: %s", account->address,
-				 ret == -EAGAIN ? "a shard does not answer (see porcupinectl cluster status)"
-						: strerror(-ret));
+				 ret == -EAGAIN ? remedy_shard_down() : strerror(-ret));
 	ret = persons_remove(&references, edits, ret ? 1 : 2, kept_until, error);
 	*ended = references_publish(&references);
 	return ret;
@@ -235,8 +234,8 @@ static int removal_check_directory(const struct admin *admin, const struct store
 		return 0;
 	return admin_say(error, -EPERM,
 			 "%s is a user of the directory, and would be created again: remove it there, and run "
-			 "porcupinectl directory sync first",
-			 account->address);
+			 "%s first",
+			 account->address, remedy_command("directory sync", NULL).text);
 }
 
 ADMIN_RUN(admin_user_remove)
@@ -255,11 +254,10 @@ ADMIN_RUN(admin_user_remove)
 	pthread_mutex_lock(&admin_lock);
 	ret = admin_account(admin, address, &account, error);
 	if (!ret && admin_is_postmaster(address))
-		ret = admin_say(
-			error, -EPERM,
-			"a local domain has a postmaster (RFC 5321 4.5.1): make %s an alias (porcupinectl alias add), "
-			"or remove the domain",
-			address);
+		ret = admin_say(error, -EPERM,
+				"a local domain has a postmaster (RFC 5321 4.5.1): make %s an alias%s, or remove the "
+				"domain",
+				address, remedy_hint("alias add", NULL).text);
 	if (!ret)
 		ret = removal_check_directory(admin, &account, error);
 	if (!ret)
@@ -315,6 +313,16 @@ static int account_update(const struct admin *admin, const char *address, const 
 	return ret;
 }
 
+/* Setting no password also ends a reset link. */
+static bool hash_is_current(const struct admin *admin, const struct store_account *account, const char *hash)
+{
+	const struct store_property_edit link_end = { { WEB_RESET_KEY, "" }, .remove = true };
+
+	if (strcmp(hash, account->hash) != 0)
+		return false;
+	return *hash || admin_property_is_current(admin->mail, account, &link_end);
+}
+
 ADMIN_RUN(admin_user_passwd)
 {
 	struct store_account account;
@@ -329,6 +337,10 @@ ADMIN_RUN(admin_user_passwd)
 		ret = take_hash(admin, request, hash, error);
 	if (ret)
 		return ret;
+	if (hash_is_current(admin, &account, hash)) {
+		*result = json_pack("{s:s, s:b}", "address", address, "changed", false);
+		return 0;
+	}
 	/* A link is bound to the hash, and this is the only one that can occur twice. */
 	ret = *hash ? 0 : web_reset_link_end(admin->mail, &account);
 	if (ret)
@@ -339,14 +351,17 @@ ADMIN_RUN(admin_user_passwd)
 	return ret;
 }
 
-static int quota_store(const struct admin *admin, const char *address, uint64_t quota, struct keel_buffer *error)
+static int quota_store(const struct admin *admin, const char *address, uint64_t quota, bool *changed,
+		       struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
 	struct store_account before;
 	int ret = admin_account(admin, address, &before, error);
 
-	if (!ret)
-		ret = admin_domain_admit(admin, address, quota, &before, error);
+	if (ret || before.quota == quota)
+		return ret;
+	*changed = true;
+	ret = admin_domain_admit(admin, address, quota, &before, error);
 	if (!ret)
 		ret = account_update(admin, address, NULL, &quota, error);
 	if (ret)
@@ -362,6 +377,7 @@ static int quota_store(const struct admin *admin, const char *address, uint64_t 
 
 ADMIN_RUN(admin_quota_set)
 {
+	bool changed = false;
 	uint64_t quota = 0;
 	char address[STORE_ADDRESS_MAX];
 	int ret = admin_address(request, address, error);
@@ -371,8 +387,9 @@ ADMIN_RUN(admin_quota_set)
 	if (!ret)
 		ret = take_quota(request, &quota, error);
 	if (!ret)
-		ret = quota_store(admin, address, quota, error);
+		ret = quota_store(admin, address, quota, &changed, error);
 	if (!ret)
-		*result = json_pack("{s:s, s:I}", "address", address, "quota", (json_int_t)quota);
+		*result = json_pack("{s:s, s:I, s:b}", "address", address, "quota", (json_int_t)quota, "changed",
+				    changed);
 	return ret;
 }

@@ -124,6 +124,7 @@ static int grants_run(const struct admin *admin, json_t *request, bool revoke, j
 	const json_t *from = json_object_get(request, "from");
 	char address[STORE_ADDRESS_MAX];
 	struct store_account account;
+	size_t before;
 	int ret = admin_address(request, address, error);
 
 	if (!ret)
@@ -135,6 +136,7 @@ static int grants_run(const struct admin *admin, json_t *request, bool revoke, j
 	ret = grants_read(admin->mail, &account, &grants);
 	if (ret)
 		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	before = json_array_size(grants.names);
 	for (size_t i = 0; !ret && i < json_array_size(from); i++)
 		ret = grants_edit(&grants, json_string_value(json_array_get(from, i)), revoke, error);
 	if (ret)
@@ -146,6 +148,7 @@ static int grants_run(const struct admin *admin, json_t *request, bool revoke, j
 	if (ret)
 		return admin_change_failed(admin, ret, "not stored", error);
 	*result = json_pack("{s:s, s:O}", "address", address, "from", grants.names);
+	verb_result_set_changed(*result, json_array_size(grants.names) != before);
 	return 0;
 }
 

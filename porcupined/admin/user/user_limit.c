@@ -85,6 +85,7 @@ ADMIN_RUN(admin_user_limit)
 	if (ret)
 		return ret;
 	*result = json_pack("{s:s}", "address", address);
+	verb_result_set_changed(*result, memcmp(&limit, &stored, sizeof(limit)) != 0);
 	for (enum queue_period period = 0; period < QUEUE_PERIODS; period++) {
 		const uint64_t number = limit.recipients[period];
 

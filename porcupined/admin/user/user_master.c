@@ -40,6 +40,7 @@ static int master_set(const struct admin *admin, json_t *request, bool master, j
 	if (ret)
 		return admin_change_failed(admin, ret, "not stored", error);
 	*result = json_pack("{s:s, s:b}", "address", address, "master", master);
+	verb_result_set_changed(*result, master != !!(account.flags & STORE_ACCOUNT_MASTER));
 	return 0;
 }
 

@@ -20,12 +20,15 @@ struct preset {
 	enum preset_kind kind;
 	struct store_account account;
 	struct keel_buffer stored, changed;
+	struct keel_buffer former; /* stored, as this release formats it; also for an absent preset */
+	bool is_written;
 };
 
 static void preset_exit(struct preset *preset)
 {
 	keel_buffer_free(&preset->stored);
 	keel_buffer_free(&preset->changed);
+	keel_buffer_free(&preset->former);
 }
 
 static int preset_read(const struct admin *admin, json_t *request, struct preset *preset, struct keel_buffer *error)
@@ -49,12 +52,31 @@ static bool preset_is_stopped(const struct preset *preset)
 	       preset_is_enabled(preset->changed.data, preset->changed.len);
 }
 
+/* A node of release 0.2.0 clears the flag with the active script, and deliveries then read no preset. */
+static bool preset_is_read(const struct preset *preset)
+{
+	return preset->account.flags & STORE_ACCOUNT_SCRIPTED;
+}
+
+static bool preset_is_current(const struct preset *preset)
+{
+	const struct keel_buffer *value = &preset->changed;
+
+	if (preset_is_enabled(value->data, value->len) && !preset_is_read(preset))
+		return false;
+	return value->len == preset->former.len &&
+	       (!value->len || !memcmp(value->data, preset->former.data, value->len));
+}
+
 /* For a user who has left the directory, only the presets that an operator sets from now on run. */
 static int preset_write(const struct admin *admin, struct preset *preset, struct keel_buffer *error)
 {
 	const bool takes_over = preset_is_stopped(preset) && preset->account.flags & STORE_ACCOUNT_DEPARTED;
 	int ret = preset->changed.failed;
 
+	if (!ret && !takes_over && preset_is_current(preset))
+		return 0;
+	preset->is_written = true;
 	if (!ret && takes_over)
 		ret = person_filters_end(admin, &preset->account);
 	if (!ret)
@@ -72,12 +94,6 @@ static void preset_warn(const struct preset *preset, json_t *result)
 			"%s is suspended, so this takes effect only after porcupinectl user resume; for a person who "
 			"has gone, use porcupinectl user leave",
 			preset->account.address);
-}
-
-/* A node of release 0.2.0 clears the flag with the active script, and deliveries then read no preset. */
-static bool preset_is_read(const struct preset *preset)
-{
-	return preset->account.flags & STORE_ACCOUNT_SCRIPTED;
 }
 
 /* An absent member leaves *out as it is, here and below. */
@@ -207,15 +223,19 @@ ADMIN_RUN(admin_user_vacation_set)
 		ret = vacation_take(request, &vacation, error);
 	if (ret)
 		return ret;
-	if (vacation_is_new(&vacation, &earlier)) {
+	preset_vacation_format(&preset.former, &earlier);
+	preset_vacation_format(&preset.changed, &vacation);
+	if (!preset_is_current(&preset) && vacation_is_new(&vacation, &earlier)) {
 		snprintf(handle, sizeof(handle), "%" PRIu64, keel_clock_us(CLOCK_REALTIME));
 		vacation.reply.handle = handle;
+		keel_buffer_clear(&preset.changed);
+		preset_vacation_format(&preset.changed, &vacation);
 	}
-	preset_vacation_format(&preset.changed, &vacation);
 	ret = preset_write(admin, &preset, error);
-	if (ret)
-		return ret;
-	return vacation_report(&preset, &vacation, result);
+	if (!ret)
+		ret = vacation_report(&preset, &vacation, result);
+	verb_result_set_changed(*result, preset.is_written);
+	return ret;
 }
 
 int preset_reply_build(json_t *text, struct keel_buffer *value, struct keel_buffer *error)
@@ -366,6 +386,7 @@ ADMIN_RUN(admin_user_forward_set)
 	struct sieve_forward forward = preset_forward_parse(&preset.stored);
 	char addresses[SIEVE_REDIRECTS_MAX][ADDRESS_MAX];
 
+	preset_forward_format(&preset.former, &forward);
 	if (!ret)
 		ret = flag_take(request, "keep", &forward.keep, error);
 	if (!ret)
@@ -375,7 +396,8 @@ ADMIN_RUN(admin_user_forward_set)
 		return ret;
 	preset_forward_format(&preset.changed, &forward);
 	ret = preset_write(admin, &preset, error);
-	if (ret)
-		return ret;
-	return forward_report(&preset, &preset.changed, result);
+	if (!ret)
+		ret = forward_report(&preset, &preset.changed, result);
+	verb_result_set_changed(*result, preset.is_written);
+	return ret;
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/transfer/backup.h"
+#include "porcupined/admin/verb.h"
 #include "porcupined/cluster/admin/queue.h"
 #include "porcupined/cluster/admin/recover.h"
 #include "porcupined/cluster/admin/replicas.h"
@@ -194,16 +195,19 @@ static int refuse(struct keel_buffer *error, const char *why)
 
 static int require_member(const struct node *node, struct keel_buffer *error)
 {
-	return node->member ? 0
-			    : refuse(error, "this node is not in a cluster; create one with porcupinectl cluster init");
+	if (node->member)
+		return 0;
+	return admin_say(error, -EINVAL, "this node is not in a cluster; create one with %s",
+			 remedy_command("cluster init", NULL).text);
 }
 
 static int require_lone(const struct node *node, struct keel_buffer *error)
 {
 	if (node->member)
-		return refuse(error, "this node is already in a cluster (see porcupinectl cluster status)");
+		return admin_say(error, -EINVAL, "this node is already in a cluster%s",
+				 remedy_see("cluster status").text);
 	if (store_writable(node->store))
-		return refuse(error, "the store is full or read-only (see porcupinectl status)");
+		return admin_say(error, -EINVAL, "the store is full or read-only%s", remedy_see("status").text);
 	return 0;
 }
 
@@ -227,7 +231,7 @@ static int require_empty(struct store *store, struct keel_buffer *error)
 			     "replace; export what you need, then stop the node and empty its store.path");
 }
 
-static int init_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+int cluster_init_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const struct node *node = admin->node;
 	const struct member_options options = cluster_options_get(node);
@@ -241,12 +245,12 @@ static int init_run(const struct admin *admin, json_t *request, json_t **result,
 	return ret ? ret : member_stage_init(&options, node->store, error);
 }
 
-static int init_commit(struct node *node, struct keel_buffer *error)
+int cluster_init_commit(struct node *node, struct keel_buffer *error)
 {
 	return member_stage_commit(node->member_options->path, error);
 }
 
-static int join_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+int cluster_join_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const char *address = json_string_value(json_object_get(request, "address"));
 	const char *token = json_string_value(json_object_get(request, "token"));
@@ -260,14 +264,14 @@ static int join_run(const struct admin *admin, json_t *request, json_t **result,
 }
 
 /* Mail may have arrived since the first check. */
-static int join_commit(struct node *node, struct keel_buffer *error)
+int cluster_join_commit(struct node *node, struct keel_buffer *error)
 {
 	const int ret = require_empty(node->store, error);
 
-	return ret ? ret : init_commit(node, error);
+	return ret ? ret : cluster_init_commit(node, error);
 }
 
-static int token_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+int cluster_token_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const json_t *given = json_object_get(request, "lifetime");
 	const json_int_t lifetime = given ? json_integer_value(given) : TOKEN_LIFETIME_DEFAULT;
@@ -287,7 +291,7 @@ static int token_run(const struct admin *admin, json_t *request, json_t **result
 	return ret;
 }
 
-static int token_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+int cluster_token_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const struct node *node = admin->node;
 	int ret = require_member(node, error);
@@ -303,7 +307,7 @@ static int token_list_run(const struct admin *admin, json_t *request, json_t **r
 	return ret;
 }
 
-static int token_revoke_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+int cluster_token_revoke_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const char *id = json_string_value(json_object_get(request, "id"));
 	const struct node *node = admin->node;
@@ -312,7 +316,7 @@ static int token_revoke_run(const struct admin *admin, json_t *request, json_t *
 	return ret ? ret : member_token_revoke(node->member, id, error);
 }
 
-static int remove_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+int cluster_remove_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const char *name = json_string_value(json_object_get(request, "name"));
 	const struct node *node = admin->node;
@@ -325,7 +329,7 @@ static int remove_run(const struct admin *admin, json_t *request, json_t **resul
 	return ret;
 }
 
-static int rotate_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+int cluster_rotate_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const struct node *node = admin->node;
 	char digest[MEMBER_DIGEST_TEXT_SIZE];
@@ -338,82 +342,42 @@ static int rotate_run(const struct admin *admin, json_t *request, json_t **resul
 	return ret;
 }
 
-static int drain_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+static bool node_is_draining(struct member *member, const char *name)
+{
+	json_auto_t *status = member_describe(member);
+	const char *other, *state;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "nodes"), i, row)
+		if (!json_unpack(row, "{s:s, s:s}", "name", &other, "state", &state) && !strcmp(other, name))
+			return !strcmp(state, "draining");
+	return false;
+}
+
+int cluster_drain_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const char *name = json_string_value(json_object_get(request, "name"));
 	const struct node *node = admin->node;
 	const int ret = name ? require_member(node, error) : refuse(error, "\"name\" is missing");
+	const bool drains = !json_is_true(json_object_get(request, "cancel"));
 
-	return ret ? ret : member_drain(node->member, name, !json_is_true(json_object_get(request, "cancel")), error);
+	if (ret)
+		return ret;
+	*result = json_pack("{s:b}", "changed", drains != node_is_draining(node->member, name));
+	return member_drain(node->member, name, drains, error);
 }
 
-static int recover_commit(struct node *node, struct keel_buffer *error)
+int cluster_recover_commit(struct node *node, struct keel_buffer *error)
 {
 	return 0; /* member_open() finds the request */
 }
 
-static int status_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+int cluster_status_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	*result = cluster_status_json(admin->node);
 	stuck_describe(admin->node, *result);
 	return *result ? 0 : refuse(error, "the node is stopping");
-}
-
-const struct cluster_verb cluster_verbs[] = {
-	{ { "cluster.status", status_run, true, false, "the health of the cluster and its nodes", "", ACCESS_VIEW } },
-	{ { "cluster.init", init_run, true, false, "make this node, with its mail, a cluster of one", "", ACCESS_SITE },
-	  init_commit },
-	{ { "cluster.token", token_run, true, false, "create a one-time token for joining: lifetime in seconds",
-	    "lifetime:integer", ACCESS_SITE } },
-	{ { "cluster.tokens.list", token_list_run, true, false, "list the unused tokens", "",
-	    ACCESS_SITE | ACCESS_READS } },
-	{ { "cluster.tokens.revoke", token_revoke_run, true, false, "invalidate an unused token: id", "id!",
-	    ACCESS_SITE } },
-	{ { "cluster.join", join_run, true, false, "join a cluster as an empty node: address, token",
-	    "address! token:secret!", ACCESS_SITE },
-	  join_commit },
-	{ { "cluster.remove", remove_run, true, false, "remove another node from the cluster: name", "name!",
-	    ACCESS_SITE } },
-	{ { "cluster.ca.rotate", rotate_run, true, false, "replace the cluster's CA, and invalidate all tokens", "",
-	    ACCESS_SITE } },
-	{ { "cluster.drain", drain_run, true, false, "move all replicas off a node, or cancel that: name, cancel",
-	    "name! cancel:flag", ACCESS_SITE } },
-	{ { "cluster.recover", recover_verb_run, true, false, "continue without lost nodes: force or preview, discard",
-	    "force:flag preview:flag discard:flag", ACCESS_SITE },
-	  recover_commit },
-	{ { "cluster.reconnect", reconnect_verb_run, true, false, "find nodes at their new addresses: addresses",
-	    "addresses:texts!", ACCESS_SITE } },
-	{ { "cluster.set", settings_set_run, true, false, "store a setting for all nodes: name, value",
-	    "name! value:secret!", ACCESS_SITE } },
-	{ { "cluster.unset", settings_unset_run, true, false, "let each node use its file for a setting: name", "name!",
-	    ACCESS_SITE } },
-	{ { "cluster.settings", settings_list_run, true, false, "list the cluster's settings", "", ACCESS_VIEW } },
-	{ { "upgrade.status", upgrade_status_run, true, false, "each node's release, and the features that are waiting",
-	    "", ACCESS_VIEW } },
-	{ { "upgrade.finish", upgrade_finish_run, true, false,
-	    "activate this release's formats; no node can return to an earlier release", "", ACCESS_SITE } },
-	{ { "upgrade.defaults", upgrade_defaults_run, true, false,
-	    "adopt this release's recommended settings on all nodes: optional dry_run", "dry_run:flag", ACCESS_SITE } },
-	{ { "route.add", route_add_run, true, false,
-	    "add a route: domain; optional sender, hop, tls, implicit_tls, user, password, sources, family, unknown_users, force",
-	    "domain! sender:flag hop tls implicit_tls:flag user password:secret sources:texts family unknown_users:flag force:flag",
-	    ACCESS_SITE } },
-	{ { "route.list", route_list_run, true, false, "list the routes", "", ACCESS_VIEW } },
-	{ { "route.remove", route_remove_run, true, false, "remove a route: domain; optional sender",
-	    "domain! sender:flag", ACCESS_SITE } },
-	{ { "dashboard.password", settings_password_run, true, false,
-	    "replace the dashboard's password with a generated one", "", ACCESS_SITE } },
-	{ { "trace", trace_verb_run, true, false, "list the mail events of all nodes that match: key, limit",
-	    "key:address! limit:integer", ACCESS_VIEW | ACCESS_EVENTS } },
-};
-const size_t cluster_verbs_n = KEEL_COUNT(cluster_verbs);
-
-const struct cluster_verb *cluster_verb_find(const char *name)
-{
-	for (size_t i = 0; i < cluster_verbs_n; i++)
-		if (!strcmp(cluster_verbs[i].verb.name, name))
-			return &cluster_verbs[i];
-	return NULL;
 }
 
 static void certificates_warn(struct node *node, const char *name, json_t *warnings)

@@ -7,20 +7,6 @@
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/node/node.h"
 
-struct cluster_verb {
-	struct admin_verb verb;
-	/*
-	 * Not NULL: after success the node restarts its services. This runs when no session is left and the store is
-	 * still open.
-	 */
-	int (*commit)(struct node *node, struct keel_buffer *error);
-};
-
-extern const struct cluster_verb cluster_verbs[];
-extern const size_t cluster_verbs_n;
-
-/* NULL if there is none. */
-const struct cluster_verb *cluster_verb_find(const char *name);
 /* Sets node->member_options. Returns 0 or -ENOMEM. */
 int cluster_options_init(struct node *node);
 /* Takes over the options that are settings of the cluster. They must be set before the member opens. */

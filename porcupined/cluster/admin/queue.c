@@ -175,6 +175,7 @@ void queue_peers_ask(const struct admin *admin, struct admin_attempt *rows, size
 
 /* ---- held domains ---- */
 
+/* Returns 1 after a change, 0, or -errno. */
 static int held_domains_edit(struct node *node, const char *domain, bool held, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
@@ -198,7 +199,7 @@ static int held_domains_edit(struct node *node, const char *domain, bool held, s
 		keel_buffer_printf(&value, "%s%s", value.len ? " " : "", domain);
 	if (!keel_buffer_text(&value))
 		return -ENOMEM;
-	return settings_store_at(node, HELD_DOMAINS, keel_buffer_text(&value), index, outcome, error);
+	return settings_store_at(node, HELD_DOMAINS, keel_buffer_text(&value), index, outcome, error) ?: 1;
 }
 
 int queue_domain_hold(const struct admin *admin, const char *domain, bool held, struct keel_buffer *error)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "porcupined/admin/verb.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -34,6 +35,7 @@ static int queue_account_provide(const struct admin *admin, struct keel_buffer *
 	return create.call.error;
 }
 
+/* A result with the member "recovery" is complete; any other needs the node to reopen its stores. */
 int recover_verb_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	struct member *member = admin->node->member;
@@ -44,14 +46,15 @@ int recover_verb_run(const struct admin *admin, json_t *request, json_t **result
 	int ret;
 
 	if (!member)
-		return request_refuse(error,
-				      "this node is not in a cluster; create one with porcupinectl cluster init");
+		return admin_say(error, -EINVAL, "this node is not in a cluster; create one with %s",
+				 remedy_command("cluster init", NULL).text);
 	in_place = member_recovers_in_place(member);
 	if (!force && !(in_place && request_has(request, "preview")))
-		return request_refuse(error,
-				      "recovery abandons the lost nodes and any mail that only they have, and "
-				      "makes IMAP clients download mail again; stop those nodes permanently, then "
-				      "add --force");
+		return admin_say(error, -EINVAL,
+				 "recovery abandons the lost nodes and any mail that only they have, and "
+				 "makes IMAP clients download mail again; stop those nodes permanently, then "
+				 "add %s",
+				 remedy_option("force").text);
 	if (!in_place)
 		return member_recover(member, error);
 	ret = member_recover_shards(member, force, discard, &report, error);
@@ -65,6 +68,7 @@ int recover_verb_run(const struct admin *admin, json_t *request, json_t **result
 	*result = force ? cluster_status_json(admin->node) : NULL;
 	if (!*result)
 		*result = json_object();
+	verb_result_set_changed(*result, force);
 	return json_object_set_new(*result, "recovery", report) ? -ENOMEM : 0;
 }
 
@@ -74,7 +78,8 @@ int reconnect_verb_run(const struct admin *admin, json_t *request, json_t **resu
 	size_t i;
 
 	if (!admin->node->member)
-		return request_refuse(error, "this node is not in a cluster; add it with porcupinectl cluster join");
+		return admin_say(error, -EINVAL, "this node is not in a cluster; add it with %s",
+				 remedy_command("cluster join", NULL).text);
 	if (!json_array_size(addresses) || json_array_size(addresses) > CLUSTER_NODES_MAX)
 		return request_refuse(error, "\"addresses\" must be an array of 1 to 1024 strings");
 	json_array_foreach(addresses, i, address)

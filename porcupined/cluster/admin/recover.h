@@ -5,9 +5,6 @@
 
 #include "porcupined/admin/admin.h"
 
-/* A result with the member "recovery" is complete; any other needs the node to reopen its stores. */
-int recover_verb_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
-int reconnect_verb_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 /* Runs a verb on a member. If shards without a majority make it fail, the error says so; a listing fails at once. */
 int outage_verb_run(const struct admin_verb *verb, const struct admin *admin, json_t *request, json_t **result,
 		    struct keel_buffer *error);

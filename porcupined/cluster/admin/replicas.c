@@ -205,11 +205,10 @@ static int replicas_import(const struct admin *admin, json_t *request, json_t **
 
 static int replicas_restore(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
-	keel_buffer_printf(
-		error,
-		"cannot restore into %s: the node is a member of a cluster; --account or --all adds what is missing; "
-		"or restore into an empty directory, start a node there and run porcupinectl cluster init",
-		admin->node->member_options->path);
+	keel_buffer_printf(error,
+			   "cannot restore into %s: the node is a member of a cluster; --account or --all adds "
+			   "what is missing; or restore into an empty directory, start a node there and run %s",
+			   admin->node->member_options->path, remedy_command("cluster init", NULL).text);
 	return -EPERM;
 }
 

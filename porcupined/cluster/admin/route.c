@@ -123,10 +123,13 @@ static int domain_check(struct mail *mail, const char *name, bool unknown_users,
 	if (found.local == unknown_users)
 		return unknown_users ? catch_all_check(mail, domain, error) : 0;
 	if (found.local)
-		keel_buffer_puts(error, "the domain is local: add --unknown-users to route its unknown addresses, or "
-					"--sender to route the mail from it");
+		keel_buffer_printf(
+			error,
+			"the domain is local: add %s to route its unknown addresses, or make it a sender's route",
+			remedy_option("unknown_users").text);
 	else
-		keel_buffer_printf(error, "the domain is not local: add it first (porcupinectl domain add %s)", domain);
+		keel_buffer_printf(error, "the domain is not local: add it first%s",
+				   remedy_hint("domain add", domain).text);
 	return -EINVAL;
 }
 
@@ -193,7 +196,7 @@ int route_add_run(const struct admin *admin, json_t *request, json_t **result, s
 		return ret;
 	if (json_object_get(stored, name) && !json_is_true(json_object_get(request, "force")) &&
 	    strcmp(json_string_value(json_object_get(stored, name)), value) != 0) {
-		keel_buffer_puts(error, "it has another one: --force replaces it");
+		keel_buffer_printf(error, "it has another one: %s replaces it", remedy_option("force").text);
 		return -EEXIST;
 	}
 	ret = route_store(admin, name, value, result, error);
@@ -216,8 +219,8 @@ int route_remove_run(const struct admin *admin, json_t *request, json_t **result
 	keel_buffer_printf(error, "cannot remove the route of %s: ", name_domain(name));
 	value = json_object_get(json_object_get(report, "stored"), name);
 	if (!value) {
-		keel_buffer_printf(error, "%s route not found; see porcupinectl route list",
-				   name_is_sender(name) ? "sender" : "recipient");
+		keel_buffer_printf(error, "%s route not found%s", name_is_sender(name) ? "sender" : "recipient",
+				   remedy_see("route list").text);
 		return -ENOENT;
 	}
 	if (value_has_unknown_users(value))

@@ -5,9 +5,6 @@
 
 #include "porcupined/cluster/admin/cluster.h"
 
-int route_add_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
-int route_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
-int route_remove_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 /* Whether this node, and so any other, has the password of a route. */
 bool route_logins_exist(void);
 

@@ -96,12 +96,15 @@ int settings_store(struct node *node, const char *name, const char *value, json_
 int settings_store_at(struct node *node, const char *name, const char *value, uint64_t index, json_t *result,
 		      struct keel_buffer *error)
 {
+	json_auto_t *report = settings_report_get();
+	const char *stored = json_string_value(json_object_get(json_object_get(report, "stored"), name));
 	uint64_t deadline;
 	int err;
 
 	/* A node that returned to release 0.4.0 would ignore a stored level, and lose its protections. */
 	if (value && !strcmp(name, KEEL_DEFAULTS_NAME) && mail_version(node->mail) < CLUSTER_VERSION_DEFAULTS) {
-		keel_buffer_puts(error, "run porcupinectl upgrade finish first, or name the level in each node's file");
+		keel_buffer_printf(error, "run %s first, or name the level in each node's file",
+				   remedy_command("upgrade finish", NULL).text);
 		return -EOPNOTSUPP;
 	}
 	if (node->member)
@@ -110,6 +113,7 @@ int settings_store_at(struct node *node, const char *name, const char *value, ui
 		err = lone_put(node, name, value, error);
 	if (err)
 		return err;
+	verb_result_set_changed(result, stored && value ? strcmp(stored, value) != 0 : stored != value);
 	deadline = keel_clock_ms(CLOCK_MONOTONIC) + cluster_options_get(node).timeout_ms;
 	while (!change_survey(node, name, value, result) && keel_clock_ms(CLOCK_MONOTONIC) < deadline) {
 		if (index && change_is_superseded(node, name, value, index))
@@ -151,8 +155,8 @@ static void ignorers_note(struct node *node, const char *name, json_t *answer)
 			keel_buffer_printf(&names, "%s%s", names.len ? ", " : "", node_name);
 	if (names.len)
 		json_object_set_new(answer, "note",
-				    json_sprintf("%s has no effect on %s: see porcupinectl cluster status", name,
-						 keel_buffer_text(&names) ?: ""));
+				    json_sprintf("%s has no effect on %s%s", name, keel_buffer_text(&names) ?: "",
+						 remedy_see("cluster status").text));
 }
 
 /* Without a stored value, the node's file has taken over. */
@@ -260,7 +264,7 @@ int settings_unset_run(const struct admin *admin, json_t *request, json_t **resu
 	}
 	keel_buffer_printf(error, "cannot unset %s: ", name);
 	if (route_is_name(name)) {
-		keel_buffer_puts(error, "it is a route; run porcupinectl route remove");
+		keel_buffer_printf(error, "it is a route; run %s", remedy_command("route remove", NULL).text);
 		return -EINVAL;
 	}
 	/* That covers the names of other releases. */

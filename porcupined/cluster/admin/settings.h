@@ -34,9 +34,6 @@ int settings_store(struct node *node, const char *name, const char *value, json_
 /* The same for a value that is derived from the map of that index; see member_setting_put(). */
 int settings_store_at(struct node *node, const char *name, const char *value, uint64_t index, json_t *result,
 		      struct keel_buffer *error);
-int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
-int settings_unset_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
-int settings_list_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 /* As in struct admin. */
 void settings_restore(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);
 
@@ -45,6 +42,5 @@ void settings_restore(const struct admin *admin, int fd, bool is_new, struct kee
 int settings_password_get(const char *path, json_t *stored, char hash[KEEL_WEB_DIGEST_SIZE]);
 /* Before cluster init: stores the password of the node's file, if there is one and 'stored' has none. */
 int settings_password_adopt(const struct admin *admin, json_t *stored, struct keel_buffer *error);
-int settings_password_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 
 #endif

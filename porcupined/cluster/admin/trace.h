@@ -5,7 +5,6 @@
 
 #include "porcupined/admin/admin.h"
 
-int trace_verb_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
 /* One node's part: a status line ("complete", "partial" or an error), then the records. */
 void trace_verb_answer(void *node, const char *text, struct keel_buffer *answer);
 

@@ -126,9 +126,13 @@ static int lone_finish(struct store *store, struct keel_buffer *error)
 int upgrade_finish_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	const struct node *node = admin->node;
-	const int err = node->member ? member_upgrade_finish(node->member, error) : lone_finish(node->store, error);
+	const bool changes = mail_version(node->mail) < CLUSTER_VERSION_LATEST;
+	int err = node->member ? member_upgrade_finish(node->member, error) : lone_finish(node->store, error);
 
-	return err ? err : upgrade_status_run(admin, request, result, error);
+	if (!err)
+		err = upgrade_status_run(admin, request, result, error);
+	verb_result_set_changed(*result, changes);
+	return err;
 }
 
 int upgrade_gate_check(const struct node *node, const struct admin_verb *verb, json_t *request,
@@ -141,8 +145,8 @@ int upgrade_gate_check(const struct node *node, const struct admin_verb *verb, j
 	if (!err)
 		return 0;
 	status = nodes_describe(node);
-	if (laggards_list(json_object_get(status, "nodes"), feature_find_verb(verb->name)->version, &names))
+	if (laggards_list(json_object_get(status, "nodes"), verb->version, &names))
 		keel_buffer_printf(error, ", but %s", keel_buffer_text(&names) ?: "");
-	keel_buffer_puts(error, " (see porcupinectl upgrade status)");
+	keel_buffer_puts(error, remedy_see("upgrade status").text);
 	return err;
 }

@@ -6,12 +6,13 @@
 #include <string.h>
 
 #include "porcupined/front/web/remote.h"
+#include "porcupined/node/command/refusal.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
 
 struct keel_buffer console_commands;
 
-const struct admin_verb *console_command_at(size_t index)
+static const struct admin_verb *console_command_at(size_t index)
 {
 	if (index >= console_commands.len / sizeof(struct admin_verb))
 		return NULL;
@@ -26,23 +27,6 @@ const struct admin_verb *console_command_find(const char *name)
 		if (!strcmp(verb->name, name))
 			return verb;
 	return NULL;
-}
-
-int console_command_status(int error)
-{
-	static const struct {
-		int error, status;
-	} statuses[] = {
-		{ 0, 200 },      { EACCES, 403 },    { ENOENT, 404 },    { EPERM, 409 },
-		{ EEXIST, 409 }, { ENOTEMPTY, 409 }, { ESTALE, 409 },    { ENOMEM, 500 },
-		{ EIO, 500 },    { EAGAIN, 503 },    { EBUSY, 503 },     { ECANCELED, 503 },
-		{ EROFS, 503 },  { ENODATA, 503 },   { ETIMEDOUT, 504 }, { ENOSPC, 507 },
-	};
-
-	for (size_t i = 0; i < KEEL_COUNT(statuses); i++)
-		if (statuses[i].error == -error)
-			return statuses[i].status;
-	return 400;
 }
 
 int console_op_run(uint64_t visit, struct visit_request request, json_t **answer)
@@ -74,7 +58,7 @@ int console_request_run(uint64_t visit, enum visit_op op, json_t *request, json_
 
 int console_command_run(uint64_t visit, json_t *request, json_t **answer)
 {
-	return console_command_status(console_request_run(visit, VISIT_COMMAND, request, answer));
+	return refusal_status(console_request_run(visit, VISIT_COMMAND, request, answer));
 }
 
 bool console_command_is_lasting(const char *verb, json_t *request)

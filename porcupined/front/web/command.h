@@ -9,11 +9,8 @@
 /* Of struct admin_verb; constant once the front has started. */
 extern struct keel_buffer console_commands;
 
-/* These return NULL if there is no such command. */
-const struct admin_verb *console_command_at(size_t index);
+/* Returns NULL if there is no such command. */
 const struct admin_verb *console_command_find(const char *name);
-/* The HTTP status of a command's error. */
-int console_command_status(int error);
 
 /*
  * Has the core run one of the ops that lead to a command, for the visit with that number. Blocks. Sets *answer to the

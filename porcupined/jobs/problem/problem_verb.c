@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The list of problems, for commands and the metrics. */
+#include <errno.h>
+
+#include "commands/handlers.h"
 #include "porcupined/jobs/problem/problem_watch.h"
+#include "porcupined/node/command/refusal.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/problem/text.h"
 #include "tools/lib/keel/cleanup.h"
@@ -29,12 +33,12 @@ static json_t *rows_build(const struct problem_list *list, const struct problem_
 	return rows;
 }
 
-void problems_run(struct keel_control_call *call, json_t *request, void *node)
+void problems_run(struct keel_control_call *call, json_t *request, struct node *node, const struct principal *principal)
 {
 	KEEL_CLEANUP(problem_list_exit) struct problem_list list = { 0 };
 
 	if (!problem_watch_get_present(node, &list)) {
-		keel_control_fail(call, "the node has just started, and has no list of problems yet: try again");
+		refusal_send(call, -EAGAIN, "the node has just started, and has no list of problems yet: try again");
 		return;
 	}
 	keel_control_ok(call,

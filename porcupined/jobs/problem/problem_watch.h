@@ -28,7 +28,5 @@ bool problem_domain_is_unknown(const char *domain);
 
 /* problem_verb.c; main thread */
 void problem_gauges_update(const struct node *node);
-/* The verb "problems". */
-void problems_run(struct keel_control_call *call, json_t *request, void *node);
 
 #endif

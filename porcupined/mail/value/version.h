@@ -17,36 +17,34 @@
 #define CLUSTER_VERSION_AUTOMATIC 9u /* up to here, a version is active as soon as all nodes support it */
 #define CLUSTER_VERSION_LATEST 11u
 
-/* X(name, version, description for operators, the verbs that are refused below that version) */
+/* X(name, version, description for operators) */
 #define CLUSTER_FEATURES(X) \
-	X(ATTRIBUTES, 2, "imported attributes, and several bodies in one transaction", "") \
-	X(SHARDS, 3, "several shards", "") \
-	X(PROPERTIES, 4, "scripts, keys and mailing lists", "") \
-	X(TOKENS, 5, "revoking a join token", "cluster.tokens.revoke") \
-	X(RECORDS, 6, "stored settings, routes, a new CA, and recovery in place", \
-	  "cluster.set cluster.unset cluster.ca.rotate route.add route.remove") \
-	X(DEFERRALS, 6, "hand-overs that pass a large one", "") \
-	X(READS, 7, "reads without a write to the journal, and idle groups", "") \
-	X(GROWTH, 7, "prepared splits, and copies that resume", "") \
-	X(TALLY, 7, "limits that count on all nodes", "") \
-	X(LINKS, 8, "renames and shared mailboxes", "user.rename share.add") \
-	X(KEPT, 9, "undelete, and restoring accounts", "undelete restore.accounts") \
-	X(PRESETS, 9, "forwarding and vacation replies without a script", "user.forward.set user.vacation.set") \
-	X(LOGINS, 9, "application passwords, master users and directory accounts", \
-	  "user.app_password.add user.master.add directory.sync") \
-	X(SENDERS, 9, "an account's sending limit and sender addresses", "user.limit user.grant") \
-	X(ACME, 9, "automatic certificates", "acme.enable acme.renew") \
-	X(RESTORE_KEPT, 10, "deleted mail in restore --all", "") \
-	X(GROUPS, 10, "local groups, and groups that limit their senders", "group.add group.set") \
-	X(DOMAIN_LIMITS, 10, "limits of a domain", "domain.limit") \
-	X(EXCLUSIVE, 10, "refusing an account and an alias that two nodes add at one address", "") \
-	X(SECRETS, 10, "new secrets for SRS and lists", "secrets.rotate") \
-	X(FINISH, 10, "a map, stores and backups that earlier releases refuse", "") \
-	X(DEFAULTS, 11, "a level of defaults that is stored for all nodes", "upgrade.defaults") \
-	X(FINISH_0_5, 11, "a map, stores and backups that release 0.4.0 refuses", "")
+	X(ATTRIBUTES, 2, "imported attributes, and several bodies in one transaction") \
+	X(SHARDS, 3, "several shards") \
+	X(PROPERTIES, 4, "scripts, keys and mailing lists") \
+	X(TOKENS, 5, "revoking a join token") \
+	X(RECORDS, 6, "stored settings, routes, a new CA, and recovery in place") \
+	X(DEFERRALS, 6, "hand-overs that pass a large one") \
+	X(READS, 7, "reads without a write to the journal, and idle groups") \
+	X(GROWTH, 7, "prepared splits, and copies that resume") \
+	X(TALLY, 7, "limits that count on all nodes") \
+	X(LINKS, 8, "renames and shared mailboxes") \
+	X(KEPT, 9, "undelete, and restoring accounts") \
+	X(PRESETS, 9, "forwarding and vacation replies without a script") \
+	X(LOGINS, 9, "application passwords, master users and directory accounts") \
+	X(SENDERS, 9, "an account's sending limit and sender addresses") \
+	X(ACME, 9, "automatic certificates") \
+	X(RESTORE_KEPT, 10, "deleted mail in restore --all") \
+	X(GROUPS, 10, "local groups, and groups that limit their senders") \
+	X(DOMAIN_LIMITS, 10, "limits of a domain") \
+	X(EXCLUSIVE, 10, "refusing an account and an alias that two nodes add at one address") \
+	X(SECRETS, 10, "new secrets for SRS and lists") \
+	X(FINISH, 10, "a map, stores and backups that earlier releases refuse") \
+	X(DEFAULTS, 11, "a level of defaults that is stored for all nodes") \
+	X(FINISH_0_5, 11, "a map, stores and backups that release 0.4.0 refuses")
 
 enum {
-#define X(name, version, description, verbs) CLUSTER_VERSION_##name = (version),
+#define X(name, version, description) CLUSTER_VERSION_##name = (version),
 	CLUSTER_FEATURES(X)
 #undef X
 };

@@ -69,3 +69,37 @@ bool access_is_lasting(const struct admin_verb *verb, json_t *request)
 			return false;
 	return verb->access & ACCESS_LASTING;
 }
+
+static bool value_is_nonzero(const json_t *value)
+{
+	return json_is_true(value) || json_integer_value(value) || json_array_size(value);
+}
+
+static bool result_counts_change(const struct admin_verb *verb, const json_t *result)
+{
+	struct parameter count;
+
+	for (const char *at = verb->counts; parameter_next(&at, &count);)
+		if (value_is_nonzero(json_object_get(result, count.name)))
+			return true;
+	return !verb->counts;
+}
+
+void verb_result_set_changed(json_t *result, bool changed)
+{
+	json_object_set_new(result, "changed", json_boolean(changed));
+}
+
+bool verb_result_complete(const struct admin_verb *verb, json_t *request, json_t *result)
+{
+	const json_t *stated = json_object_get(result, "changed");
+	bool changed;
+
+	if (verb->access & ACCESS_READS)
+		return false;
+	if (stated)
+		return value_is_nonzero(stated);
+	changed = access_is_change(verb, request) && result_counts_change(verb, result);
+	verb_result_set_changed(result, changed);
+	return changed;
+}

@@ -7,6 +7,8 @@
 #include "tools/lib/keel/buffer.h"
 
 struct admin;
+struct keel_control_call;
+struct node;
 
 /* A verb's least role, and flags. */
 enum access {
@@ -29,17 +31,34 @@ enum access {
 	ACCESS_SITE = ROLE_ADMINISTRATOR,
 };
 
-/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the constant tables of verbs rely on this order */
+/* Blocks. Returns 0 with *result (a new reference, or NULL), or -errno with error. request is borrowed. */
+typedef int verb_run_fn(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
+/* Main thread. Ends the call, now or later. principal is valid until then; it is NULL for the socket and the node. */
+typedef void verb_start_fn(struct keel_control_call *call, json_t *request, struct node *node,
+			   const struct principal *principal);
+/* After run() has succeeded, the node restarts its services. This runs when no session is left and the store is open. */
+typedef int verb_commit_fn(struct node *node, struct keel_buffer *error);
+
+/* The rows are generated from porcupined/commands. */
 struct admin_verb {
 	const char *name; /* "user.add" */
-	/* 0 with *result (a new reference, or NULL), or -errno with error. request is borrowed. */
-	int (*run)(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
-	bool is_long; /* minutes: has progress, can be cancelled */
-	bool domains; /* changes which domains are local */
+	verb_run_fn *run;
+	verb_start_fn *start;   /* in place of run */
+	verb_commit_fn *commit; /* may be NULL */
 	const char *help;
 	const char *parameters; /* see parameter.h */
 	unsigned access;        /* enum access */
+	unsigned version;       /* the least CLUSTER_VERSION_* at which it may change something */
+	const char *counts;     /* the members of the result that count its changes, or NULL */
+	bool is_long;           /* minutes: has progress, can be cancelled */
+	bool domains;           /* changes which domains are local */
+	bool in_site_history;
 };
+
+/* Adds "changed" to the result of a verb that can change something, unless the handler has. Returns its truth. */
+bool verb_result_complete(const struct admin_verb *verb, json_t *request, json_t *result);
+/* For a handler that may find nothing to change. */
+void verb_result_set_changed(json_t *result, bool changed);
 
 bool verb_takes(const struct admin_verb *verb, const char *name);
 bool access_is_local(const struct admin_verb *verb);

@@ -109,7 +109,7 @@ class RejoinCase(unittest.TestCase):
 		def compared(node):
 			found = json.loads(node.ctl("--json", "scrub", check=False).stdout or "{}")
 			self.assertEqual(found.get("findings", []), [])
-			return found and found["compared"] == found["replicas"] and not found["notes"]
+			return found.get("ok") and found["compared"] == found["replicas"] and not found["notes"]
 
 		for node in self.cluster.nodes:
 			self.cluster.wait("a comparison of the replicas", lambda node=node: compared(node))

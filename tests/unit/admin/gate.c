@@ -24,14 +24,24 @@ static const struct {
 	unsigned version;
 	bool refused;
 } cases[] = {
-	{ { "user.forward.set", .parameters = "address!", ACCESS_DOMAIN }, "{}", RELEASE_0_2_0, true },
-	{ { "user.forward.set", .parameters = "address!", ACCESS_DOMAIN }, "{}", CLUSTER_VERSION_PRESETS - 1, true },
-	{ { "user.forward.set", .parameters = "address!", ACCESS_DOMAIN }, "{}", CLUSTER_VERSION_PRESETS, false },
-	{ { "user.vacation.set", .parameters = "address!", ACCESS_DOMAIN }, "{}", RELEASE_0_2_0, true },
-	{ { "user.forward", .parameters = "", ACCESS_DOMAIN }, "{}", RELEASE_0_2_0, false },
+	{ { "user.forward.set", .parameters = "address!", ACCESS_DOMAIN, CLUSTER_VERSION_PRESETS },
+	  "{}",
+	  RELEASE_0_2_0,
+	  true },
+	{ { "user.forward.set", .parameters = "address!", ACCESS_DOMAIN, CLUSTER_VERSION_PRESETS },
+	  "{}",
+	  CLUSTER_VERSION_PRESETS - 1,
+	  true },
+	{ { "user.forward.set", .parameters = "address!", ACCESS_DOMAIN, CLUSTER_VERSION_PRESETS },
+	  "{}",
+	  CLUSTER_VERSION_PRESETS,
+	  false },
 	{ { "user.add", .parameters = "address!", ACCESS_DOMAIN }, "{}", RELEASE_0_2_0, false },
-	{ { "undelete", .parameters = "dry_run:flag", ACCESS_DOMAIN }, "{}", RELEASE_0_2_0, true },
-	{ { "undelete", .parameters = "dry_run:flag", ACCESS_DOMAIN }, "{\"dry_run\": true}", RELEASE_0_2_0, false },
+	{ { "undelete", .parameters = "dry_run:flag", ACCESS_DOMAIN, CLUSTER_VERSION_KEPT }, "{}", RELEASE_0_2_0, true },
+	{ { "undelete", .parameters = "dry_run:flag", ACCESS_DOMAIN, CLUSTER_VERSION_KEPT },
+	  "{\"dry_run\": true}",
+	  RELEASE_0_2_0,
+	  false },
 };
 
 START_TEST(changes_wait_for_their_version)

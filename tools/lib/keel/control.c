@@ -20,6 +20,7 @@
 
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/control_answer.h"
 #include "tools/lib/keel/descriptor.h"
 
 #define UNREAD_MOST (16u << 20) /* octets of answers that a peer may leave unread */
@@ -503,7 +504,7 @@ struct keel_control_call *keel_control_call_alloc(void (*done)(void *arg, json_t
 	return call;
 }
 
-static void finish(struct keel_control_call *call, json_t *answer)
+void keel_control_answer(struct keel_control_call *call, json_t *answer)
 {
 	struct connection *c = call->connection;
 
@@ -537,7 +538,7 @@ void keel_control_ok(struct keel_control_call *call, json_t *result)
 	if (result && answer)
 		json_object_update_missing(answer, result);
 	json_decref(result);
-	finish(call, answer);
+	keel_control_answer(call, answer);
 }
 
 void keel_control_fail(struct keel_control_call *call, const char *format, ...)
@@ -548,7 +549,7 @@ void keel_control_fail(struct keel_control_call *call, const char *format, ...)
 	va_start(ap, format);
 	answer = error_answer(format, ap);
 	va_end(ap);
-	finish(call, answer);
+	keel_control_answer(call, answer);
 }
 
 void keel_control_progress(struct keel_control_call *call, json_t *value)

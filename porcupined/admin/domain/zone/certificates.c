@@ -38,9 +38,8 @@ void zone_check_certificates(struct zone_check *check)
 				    "%s: add --name %s to porcupinectl acme enable, or the name to tls.certificate",
 				    fault, name);
 		else if (fault)
-			zone_report(check, failure,
-				    "%s: get a certificate for this name (porcupinectl acme, or tls.certificate)",
-				    fault);
+			zone_report(check, failure, "%s: get a certificate for this name%s", fault,
+				    check->facts->is_for_page ? "" : " (porcupinectl acme, or tls.certificate)");
 		else if (is_abandoned)
 			zone_report(check, failure,
 				    "the certificate is no longer renewed: replace the records that lead to this name, "

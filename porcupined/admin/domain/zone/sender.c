@@ -162,6 +162,16 @@ void zone_check_spf(struct zone_check *check)
 
 /* ---- DKIM ---- */
 
+#define TOOL_NAME_SIZE 300
+
+static const char *keys_tool_name(const struct zone_check *check, char out[TOOL_NAME_SIZE])
+{
+	if (check->facts->is_for_page)
+		return "the tab DKIM keys";
+	snprintf(out, TOOL_NAME_SIZE, "porcupinectl domain dkim %s", check->facts->domain);
+	return out;
+}
+
 static void dkim_key_check(struct zone_check *check, const struct dkim_key *key, enum zone_result failure)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
@@ -180,9 +190,8 @@ static void dkim_key_check(struct zone_check *check, const struct dkim_key *key,
 		if (key->state == DKIM_ACTIVE)
 			zone_report(check, ZONE_OK, "the key is published, and signs");
 		else
-			zone_report(check, ZONE_WARNING,
-				    "the key does not sign yet: porcupinectl domain dkim %s activates it",
-				    check->facts->domain);
+			zone_report(check, ZONE_WARNING, "the key does not sign yet: %s activates it",
+				    keys_tool_name(check, (char[TOOL_NAME_SIZE]){ 0 }));
 		return;
 	}
 	if (!record)
@@ -208,8 +217,8 @@ void zone_check_dkim(struct zone_check *check)
 		counts[ring->keys[i].state]++;
 	/* A milter or a smarthost may sign instead. */
 	if (!counts[DKIM_ACTIVE] && !counts[DKIM_PENDING])
-		zone_report(check, ZONE_WARNING,
-			    "the nodes do not sign its mail: porcupinectl domain dkim %s creates a key", check->name);
+		zone_report(check, ZONE_WARNING, "the nodes do not sign its mail: %s creates a key",
+			    keys_tool_name(check, (char[TOOL_NAME_SIZE]){ 0 }));
 	for (const struct dkim_key *key = ring->keys; key < ring->keys + ring->n; key++) {
 		const bool is_successor = key->state == DKIM_PENDING && counts[DKIM_ACTIVE];
 

@@ -40,6 +40,7 @@ struct zone_facts {
 	json_t *issuer;        /* see acme_issuer() */
 	struct dkim_ring ring;
 	bool ring_unknown;
+	bool is_for_page;         /* the findings name the console's pages, and not commands */
 	char resolver_fault[512]; /* of this node's resolver, or "" */
 	bool resolver_fails;      /* for all domains */
 };

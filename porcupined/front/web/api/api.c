@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/front/web/api/api.h"
-#include "porcupined/front/web/api/error.h"
 
 #include <errno.h>
 #include <event2/buffer.h>
@@ -9,10 +8,11 @@
 #include <string.h>
 #include <sys/queue.h>
 
+#include "porcupined/front/web/command.h"
 #include "porcupined/front/web/http.h"
-#include "porcupined/front/web/api/openapi.h"
 #include "porcupined/front/web/api/request.h"
 #include "porcupined/front/web/remote.h"
+#include "porcupined/node/command/refusal.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/http.h"
@@ -30,7 +30,6 @@ struct call {
 	LIST_ENTRY(call) link;
 	struct keel_worker_job job;
 	struct evhttp_request *http;
-	const struct admin_verb *verb;
 	uint64_t client;
 	uint64_t visit; /* 0 until the core knows it */
 	char *token;
@@ -49,8 +48,8 @@ static void answer_send(struct evhttp_request *http, int status, json_t *answer)
 	KEEL_AUTO_FREE char *text = NULL;
 	size_t len;
 
-	if (status != HTTP_OK && !json_object_get(answer, "code"))
-		api_error_set_code(answer, status, 0);
+	if (status != HTTP_OK)
+		refusal_set_status(answer, status);
 	text = json_dumps(answer, JSON_COMPACT);
 	json_decref(answer);
 	evhttp_add_header(fields, "Cache-Control", "no-store");
@@ -101,13 +100,8 @@ static void command_run(struct keel_worker_job *job)
 static void command_done(struct keel_worker_job *job)
 {
 	struct call *call = KEEL_CONTAINER_OF(job, struct call, job);
-	const int status = console_command_status(call->error);
 
-	if (call->error) {
-		api_error_set_code(call->answer, status, call->error);
-		api_error_translate(call->answer, call->verb);
-	}
-	call_end(call, status, call->answer);
+	call_end(call, refusal_status(call->error), call->answer);
 }
 
 /* Returns the part of the path after API_PATH, or "". */
@@ -148,7 +142,6 @@ static void call_run(struct call *call)
 		call_end(call, HTTP_NOTFOUND, keel_control_refusal("unknown command: see " API_PATH "openapi.json"));
 		return;
 	}
-	call->verb = verb;
 	request = request_read(call->http, verb, &error);
 	if (!request) {
 		call_end(call, HTTP_BADREQUEST,
@@ -235,6 +228,22 @@ static void call_start(struct call *call, const char *token)
 		call_defer(call);
 	else
 		call_submit(call, token_run, token_done);
+}
+
+static json_t *openapi_build(void)
+{
+	static const char text[] = {
+#include "commands/openapi.h"
+	};
+	json_auto_t *document = json_loads(text, 0, NULL);
+	json_t *code;
+
+	if (json_unpack(document, "{s:{s:{s:{s:{s:o}}}}}", "components", "schemas", "Error", "properties", "code",
+			&code))
+		return NULL;
+	json_object_set_new(code, "enum", refusal_codes());
+	json_object_set_new(json_object_get(document, "info"), "version", json_string(OSNC_VERSION));
+	return json_incref(document);
 }
 
 void api_serve(struct evhttp_request *request, struct loop *loop)

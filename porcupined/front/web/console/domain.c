@@ -99,11 +99,10 @@ static void record_append(struct visit *visit, const json_t *record, const char 
 
 static void finding_append(struct visit *visit, const json_t *finding)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer advice = { 0 };
 	const json_t *record;
 	size_t i;
 
-	view_append(visit, "<div class=hint>%s</div>", view_advice(&advice, view_text(finding, "message")));
+	view_append(visit, "<div class=hint>%s</div>", view_text(finding, "message"));
 	json_array_foreach(json_object_get(finding, "records"), i, record)
 		record_append(visit, record, view_text(record, "type"));
 }

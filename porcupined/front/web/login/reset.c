@@ -5,6 +5,7 @@
 #include "porcupined/front/web/command.h"
 #include "porcupined/front/web/login/login.h"
 #include "porcupined/front/web/view/view.h"
+#include "porcupined/node/command/refusal.h"
 
 /* Without a password, it only checks the key. Returns the HTTP status. */
 static int command_run(struct visit *visit, const char *password, json_t **answer)
@@ -12,7 +13,7 @@ static int command_run(struct visit *visit, const char *password, json_t **answe
 	const struct visit_request request = { password ? VISIT_RESET_USE : VISIT_RESET_CHECK,
 					       { visit_field(visit, "key"), password } };
 
-	return console_command_status(console_op_run(visit->number, request, answer));
+	return refusal_status(console_op_run(visit->number, request, answer));
 }
 
 static void form_show(struct visit *visit, const char *address, const char *error)

@@ -131,13 +131,6 @@ static void form_refuse(struct visit *visit, const struct view_form *form, int s
 	view_end(visit);
 }
 
-static void warning_show(struct visit *visit, const char *text)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer advice = { 0 };
-
-	view_notice(visit, VIEW_WARNING, view_advice(&advice, text));
-}
-
 static void form_finish(struct visit *visit, const struct view_form *form, const json_t *answer)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer notice = { 0 }, url = { 0 };
@@ -159,9 +152,9 @@ static void form_finish(struct visit *visit, const struct view_form *form, const
 		form_page_begin(visit, form);
 	view_notice(visit, VIEW_GOOD, value_text(&notice));
 	for (size_t i = 0; i < json_array_size(warnings); i++)
-		warning_show(visit, view_text(json_array_get(warnings, i), "text"));
+		view_notice(visit, VIEW_WARNING, view_text(json_array_get(warnings, i), "text"));
 	if (view_holds(answer, "note"))
-		warning_show(visit, view_text(answer, "note"));
+		view_notice(visit, VIEW_WARNING, view_text(answer, "note"));
 	if (form->report)
 		form->report(visit, answer);
 	view_append(visit, "<div class=actions><a class='button primary' href='%s'>Continue</a></div>",

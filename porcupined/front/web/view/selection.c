@@ -108,7 +108,7 @@ static json_t *row_run(struct visit *visit, const struct view_form *form, json_t
 	view_expand(&buffer, visit, form->done, answer);
 	json_array_foreach(json_object_get(answer, "warnings"), i, warning) {
 		keel_buffer_puts(&buffer, " Warning: ");
-		view_advice(&buffer, view_text(warning, "text"));
+		keel_buffer_puts(&buffer, view_text(warning, "text"));
 	}
 	return json_pack("{s:O, s:s, s:s}", "row", value, "state", "ok", "text", value_text(&buffer));
 }

@@ -28,12 +28,12 @@ const char *value_error(struct keel_buffer *out, const struct visit *visit, int 
 	/* Causes and remedies that are written for operators do not help a user. */
 	if (visit->is_portal && status >= 500)
 		return "The mail service cannot do this right now. Try again in a minute, and check whether your change was saved.";
-	if (visit->is_portal && (strstr(text, "porcupinectl") || strstr(text, " --")))
+	if (visit->is_portal && (json_object_get(answer, "remedy") || strstr(text, "porcupinectl")))
 		return "The mail service cannot do this for your account. Contact its administrator.";
 	/* An address, a setting or a refused value at the start keeps its case. */
 	if (*rest == ' ' && strncmp(rest, " is not a", strlen(" is not a")) != 0)
 		keel_buffer_putc(out, (uint8_t)toupper(*text++));
-	view_advice(out, text);
+	keel_buffer_puts(out, text);
 	keel_buffer_putc(out, '.');
 	return value_text(out);
 }

@@ -54,8 +54,6 @@ bool view_holds(const json_t *row, const char *condition);
 /* Append a template's expansion to out, and return all of out. The second percent-encodes the values. */
 const char *view_expand(struct keel_buffer *out, const struct visit *visit, const char *template, const json_t *row);
 const char *view_url(struct keel_buffer *out, const struct visit *visit, const char *template, const json_t *row);
-/* Appends a command's message with its remedy in the terms of the pages, and returns all of out. */
-const char *view_advice(struct keel_buffer *out, const char *text);
 /* Appends a size such as "1.5 GiB". */
 void view_size(struct keel_buffer *out, json_int_t bytes);
 
