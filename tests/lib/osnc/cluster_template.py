@@ -14,7 +14,7 @@ SOURCES = [PROGRAM, __file__, *(pathlib.Path(__file__).with_name(name) for name 
 # Copies have the same keys, and try the template's addresses too. None listens here, so none reaches another.
 HOST = "127.0.0.254"
 # Host names of founders that many tests use. A template for one test would only add to its cost.
-FOUNDERS = ("n1.cluster.example", "mx.interop.example")
+FOUNDERS = ("n1.cluster.example", "mx.interop.example", "n1.interop.example")
 
 
 def cluster_settings(settings):
