@@ -61,6 +61,15 @@ void member_queries_forget(struct member_peer *peer)
 	}
 }
 
+/*
+ * Frames still take a relay for a moment after a link has come up. If the relay loses one, nothing ends the query before
+ * its deadline, so queries prefer the link.
+ */
+static bool link_works(const struct member_peer *peer)
+{
+	return member_peer_is_linked(peer) && !peer->contact.unanswered;
+}
+
 static void query_start(struct keel_post *post)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer body = { 0 };
@@ -78,7 +87,9 @@ static void query_start(struct keel_post *post)
 
 		answer->awaited = peer && member_peer_is_up(peer);
 		query->sent |= answer->awaited;
-		if (answer->awaited)
+		if (answer->awaited && link_works(peer))
+			member_peer_send_through(peer, NULL, query->type, body.data, body.len);
+		else if (answer->awaited)
 			member_peer_send(peer, query->type, body.data, body.len);
 	}
 	LIST_INSERT_HEAD(&member->queries.waiting, query, link);
@@ -184,9 +195,14 @@ static void answer_send(struct member_task *at)
 
 	keel_assert(at->member->queries.answering);
 	at->member->queries.answering--;
-	if (peer && task->answer.len)
-		member_peer_send(peer, PEER_ANSWER, task->answer.data,
-				 task->answer.failed ? sizeof(uint64_t) : task->answer.len);
+	if (peer && task->answer.len) {
+		const size_t len = task->answer.failed ? sizeof(uint64_t) : task->answer.len;
+
+		member_peer_send(peer, PEER_ANSWER, task->answer.data, len);
+		/* The peer may really be deaf, so the answer takes both paths. It ignores the second copy. */
+		if (member_peer_relay(peer) && link_works(peer))
+			member_peer_send_through(peer, NULL, PEER_ANSWER, task->answer.data, len);
+	}
 	keel_buffer_free(&task->question);
 	keel_buffer_free(&task->answer);
 	free(task);
