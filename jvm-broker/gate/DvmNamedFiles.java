@@ -6,6 +6,7 @@ import java.lang.StackWalker.StackFrame;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Properties;
 import java.util.Set;
@@ -22,14 +23,18 @@ final class DvmNamedFiles {
 	static final String UNKNOWN = "${}";
 	private static final int CHOICES_MAX = 4096;
 	private static final String[] REMOTE = { "file://", "ftp:", "http:", "https:", "jar:", "url:" };
+	/** A slash in these properties is not part of a path. */
+	private static final Set<String> TEXTS = Set.of("http.agent", "java.util.logging.SimpleFormatter.format",
+		"jdk.system.logger.format", "user.timezone");
 
-	/** By value. */
-	private static final ConcurrentHashMap<String, Choice> choices = new ConcurrentHashMap<>();
+	/** By name and value. */
+	private static final ConcurrentHashMap<List<String>, Choice> choices = new ConcurrentHashMap<>();
 	/** The setters of the values beyond CHOICES_MAX. They need the rights for all of the JDK's own work. */
 	private static volatile DvmContext overflow = DvmContext.EMPTY;
 
 	/** A value that application code has set, and the JDK has read. */
 	private static final class Choice {
+		final String name;
 		/** The value, and on a second line the value as the path of a URL. */
 		final String text;
 		/** The file or directory that the whole value names, with a final slash; or null. */
@@ -44,14 +49,15 @@ final class DvmNamedFiles {
 		/** The value names a file, whose content may name any other. */
 		volatile boolean isLocation;
 
-		Choice(String value) {
+		Choice(String name, String value) {
+			this.name = name;
 			String path = value.isEmpty() ? null : DvmPaths.target(value, true).path();
 			prefix = path == null ? null : path + "/";
 			String decoded = percentDecode(value), url = value.trim().toLowerCase(Locale.ROOT);
 			text = value + "\n" + decoded;
 			isRemote = DvmJdkWork.startsWithAny(url, REMOTE) && !url.startsWith("file:///");
 			isOpaque = url.contains("file:") && decoded.contains("%");
-			isLocation = text.contains("/") || text.contains("${");
+			isLocation = !TEXTS.contains(name) && (text.contains("/") || text.contains("${"));
 		}
 
 		boolean isInWord(int at) {
@@ -177,7 +183,7 @@ final class DvmNamedFiles {
 		return decoded.toString(UTF_8.INSTANCE);
 	}
 
-	static void valueRead(String value, DvmContext setters) {
+	static void valueRead(String name, String value, DvmContext setters) {
 		if (setters.isEmpty())
 			return;
 		DvmThread thread = DvmThread.current();
@@ -190,20 +196,43 @@ final class DvmNamedFiles {
 			return;
 		Frames frames = new Frames();
 		frames.run(DvmWalk.METHODS, thread);
-		Choice known = choices.get(value);
-		record(value, known != null ? known : new Choice(value), setters, frames.classes);
+		List<String> key = List.of(name, value);
+		Choice known = choices.get(key);
+		record(key, known != null ? known : new Choice(name, value), setters, frames.classes);
 	}
 
-	private static synchronized void record(String value, Choice fresh, DvmContext setters, Set<String> readers) {
+	private static synchronized void record(List<String> key, Choice fresh, DvmContext setters, Set<String> readers) {
 		if (choices.size() < CHOICES_MAX)
-			choices.putIfAbsent(value, fresh);
-		Choice choice = choices.get(value);
+			choices.putIfAbsent(key, fresh);
+		Choice choice = choices.get(key);
 		if (choice == null) {
 			overflow = overflow.with(setters);
 			return;
 		}
 		choice.setters = choice.setters.with(setters);
 		choice.readers.addAll(readers);
+	}
+
+	/** The setters of all values of the property that the JDK has read. */
+	static DvmContext settersOf(String name) {
+		DvmContext setters = overflow;
+		for (Choice choice : choices.values())
+			if (choice.name.equals(name))
+				setters = setters.with(choice.setters);
+		return setters;
+	}
+
+	/** Whether the operator, or code that may read the file, has named it in this property. A library may restore that value. */
+	private static boolean isIntended(DvmPolicy policy, String name, int operation, DvmTarget target) {
+		if (operation != DvmOperation.READ || target.path() == null)
+			return false;
+		String initial = DvmPropertyHooks.initialValue(name), prefix = target.path() + "/";
+		if (initial != null && target.path().equals(DvmPaths.target(initial, true).path()))
+			return true;
+		for (Choice choice : choices.values())
+			if (choice.name.equals(name) && prefix.equals(choice.prefix) && DvmGate.allows(policy, choice.setters, operation, target))
+				return true;
+		return false;
 	}
 
 	/** Takes the name as the JDK has given it, because a value may name a link. */
@@ -242,7 +271,7 @@ final class DvmNamedFiles {
 				isChosen = mayBeNamed || choice.readers.contains(opening.opener);
 			else
 				isChosen = isNamed && !Collections.disjoint(choice.readers, opening.classes);
-			if (isChosen)
+			if (isChosen && !isIntended(policy, choice.name, operation, target))
 				DvmGate.decide(policy, choice.setters, operation, target);
 		}
 		if (!overflow.isEmpty() && new Opening(operation, target).opener != null)

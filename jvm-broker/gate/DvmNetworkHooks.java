@@ -120,7 +120,7 @@ public final class DvmNetworkHooks {
 	}
 
 	/** For a request that may use a pooled connection or a proxy, and so makes no connect() to its host. */
-	private static void checkRequest(String host, int port) {
+	static void checkRequest(String host, int port) {
 		try {
 			check(CONNECT, InetAddress.getByName(host), port);
 		} catch (UnknownHostException e) {

@@ -18,9 +18,11 @@ public final class DvmOwnerHooks {
 	private DvmOwnerHooks() {}
 
 	public static void configured(Object object) {
-		if (!DvmGate.active)
-			return;
-		DvmContext context = DvmStack.capture();
+		if (DvmGate.active)
+			addOwners(object, DvmStack.capture());
+	}
+
+	static void addOwners(Object object, DvmContext context) {
 		synchronized (State.owners) {
 			State.owners.put(object, context.with(State.owners.get(object)));
 		}

@@ -2,12 +2,16 @@
 package jdk.internal.misc;
 
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
 
 /** Hooks that find the code which has set a property, and pass each read of such a value to DvmNamedFiles. */
 public final class DvmPropertyHooks {
-	/** Beyond this many names, the earlier values count as set by unknown code. */
+	/** Beyond this many values, the earlier ones count as set by unknown code. */
 	private static final int ASSIGNMENTS_MAX = 65536;
 
 	/** The JVM's first table of system properties. Null unless a policy of domains applies. */
@@ -17,16 +21,18 @@ public final class DvmPropertyHooks {
 	private static final class State {
 		/** The operator's values. Constant once the gate is active. */
 		static final HashMap<Object, Object> initial = new HashMap<>();
+		/** A map of another class may run application code. */
+		static final Set<Class<?>> PLAIN_MAPS = Set.of(Properties.class, HashMap.class, LinkedHashMap.class, TreeMap.class,
+			Map.of().getClass(), Map.of("", "").getClass());
 
 		// The lock of DvmPropertyHooks protects the other fields.
-		static final HashMap<String, Assignment> assignments = new HashMap<>();
+		/** By name and value: the first setter. Code that saves and restores a value has not chosen it. */
+		static final HashMap<List<String>, DvmContext> assignments = new HashMap<>();
 		static final HashMap<String, DvmContext> securitySetters = new HashMap<>();
 		static DvmContext allSetters = DvmContext.EMPTY;
 		/** The code that has named a file of security properties, and so may have set any of them. */
 		static DvmContext securityFileSetters = DvmContext.EMPTY;
 	}
-
-	private record Assignment(String value, DvmContext setters) {}
 
 	private DvmPropertyHooks() {}
 
@@ -36,13 +42,12 @@ public final class DvmPropertyHooks {
 	}
 
 	private static synchronized void assign(String name, String value, DvmContext code) {
-		Assignment last = State.assignments.get(name);
-		// A host that saves and restores all properties does not vouch for their values.
-		if (last != null && last.value.equals(value))
-			code = code.with(last.setters);
 		if (State.assignments.size() >= ASSIGNMENTS_MAX)
 			State.assignments.clear();
-		State.assignments.put(name, new Assignment(value, code));
+		// The present value may be of unknown origin, and this code may restore it later.
+		if (table.get(name) instanceof String present)
+			State.assignments.putIfAbsent(List.of(name, present), possibleSetters());
+		State.assignments.putIfAbsent(List.of(name, value), code);
 		State.allSetters = State.allSetters.with(code);
 	}
 
@@ -54,13 +59,14 @@ public final class DvmPropertyHooks {
 	public static void entryPutting(Object properties, Object name, Object value) {
 		if (properties == table)
 			setting(name, value);
+		else if (DvmGate.active && name instanceof String key && value instanceof String text)
+			DvmLogHooks.entryPutting(key, text);
 	}
 
 	public static void entriesPutting(Object properties, Object entries) {
 		if (properties != table || entries == null)
 			return;
-		// A map of another class may run application code.
-		if (entries.getClass() == Properties.class || entries.getClass() == HashMap.class)
+		if (State.PLAIN_MAPS.contains(entries.getClass()))
 			for (Map.Entry<?, ?> entry : ((Map<?, ?>) entries).entrySet())
 				setting(entry.getKey(), entry.getValue());
 	}
@@ -70,10 +76,19 @@ public final class DvmPropertyHooks {
 	}
 
 	/** Not every write to the table has a hook, so a value of unknown origin is charged to all code that could write it. */
+	private static DvmContext possibleSetters() {
+		return State.allSetters.with(DvmOwnerHooks.configurers());
+	}
+
+	/** The operator's value, or null. */
+	static String initialValue(String name) {
+		return State.initial.get(name) instanceof String value ? value : null;
+	}
+
 	private static synchronized DvmContext settersOf(String name, String value) {
-		Assignment last = State.assignments.get(name);
-		boolean isKnown = last != null && last.value.equals(value);
-		DvmContext setters = isKnown ? last.setters : State.allSetters.with(DvmOwnerHooks.configurers());
+		DvmContext setters = State.assignments.get(List.of(name, value));
+		if (setters == null)
+			setters = possibleSetters();
 		if (name.equals("java.security.properties"))
 			State.securityFileSetters = State.securityFileSetters.with(setters);
 		return setters;
@@ -82,7 +97,7 @@ public final class DvmPropertyHooks {
 	/** Takes the value that the reader gets: another thread could restore the property before the file is opened. */
 	private static void observe(String name, String value) {
 		if (value != null && !value.equals(State.initial.get(name)))
-			DvmNamedFiles.valueRead(value, settersOf(name, value));
+			DvmNamedFiles.valueRead(name, value, settersOf(name, value));
 	}
 
 	public static void entryRead(String value, Object properties, String name) {
@@ -103,7 +118,7 @@ public final class DvmPropertyHooks {
 	/** The reads of an application's own table are not visible. */
 	public static void tableTaken(Object properties) {
 		if (tableReplaced && properties != table)
-			DvmNamedFiles.valueRead(DvmNamedFiles.UNKNOWN, DvmOwnerHooks.configurers());
+			DvmNamedFiles.valueRead("", DvmNamedFiles.UNKNOWN, DvmOwnerHooks.configurers());
 	}
 
 	public static void securityPropertySetting(String name) {
@@ -121,6 +136,6 @@ public final class DvmPropertyHooks {
 
 	public static void securityPropertyRead(String value, String name) {
 		if (DvmGate.active && value != null)
-			DvmNamedFiles.valueRead(value, securitySettersOf(name));
+			DvmNamedFiles.valueRead(name, value, securitySettersOf(name));
 	}
 }

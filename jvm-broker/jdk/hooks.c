@@ -3,6 +3,7 @@
 #include "jvm-broker/jdk/rows.h"
 
 #define FILES "DvmFileHooks."
+#define LOGS "DvmLogHooks."
 #define NETWORK "DvmNetworkHooks."
 #define OWNERS "DvmOwnerHooks."
 #define POOLS "DvmPoolHooks."
@@ -313,6 +314,7 @@ static const struct jdk_hook rows[] = {
 	ENTRY("setProperties", "(", PROPERTIES "tableReplacing", ""),
 	CLASS("java.base/java/util/Properties"),
 	ENTRY("put", "(", PROPERTIES "entryPutting", "t01"),
+	ENTRY("putIfAbsent", "(", PROPERTIES "entryPutting", "t01"),
 	ENTRY("putAll", "(", PROPERTIES "entriesPutting", "t0"),
 	EXIT("getProperty", "(" STRING ")", PROPERTIES "entryRead", "rt0"),
 	CLASS("java.base/java/security/Security"),
@@ -323,7 +325,14 @@ static const struct jdk_hook rows[] = {
 	ENTRY("<init>", "()", OWNERS "settingsChanging", ""),
 	ENTRY("readConfiguration", "(Ljava/io/InputStream;", OWNERS "settingsChanging", ""),
 	ENTRY("updateConfiguration", "(", OWNERS "settingsChanging", ""),
+	ENTRY("getStringProperty", "(", LOGS "settingReading", "t"),
+	CLASS("java.logging/java/util/logging/SocketHandler"),
+	FIELD("host"),
+	FIELD("port"),
+	ENTRY("connect", "()", LOGS "connecting", "t"),
 	CLASS("java.logging/java/util/logging/FileHandler"),
+	FIELD("count"),
+	EXIT("generate", "(" STRING "II)", LOGS "fileNamed", "rt01"),
 	ENTRY("openFiles", "()", OWNERS "handlerOpening", "t"),
 	EXIT("openFiles", "()", OWNERS "handlerOpened", "t"),
 	FIELD("files"),

@@ -14,13 +14,19 @@ import javax.security.auth.login.Configuration;
 /** Usage: Choices CHOOSER USER USE... The chooser names files in properties, and the user has the JDK open them. */
 public class Choices {
 	static final String LOGIN = "java.security.auth.login.config", LOGGING = "java.util.logging.config.file";
+	static final String TRUST = "javax.net.ssl.trustStore";
 
 	record Use(String property, String value, Callable<Boolean> reveals) {}
 
 	static void choose(String chooser, String name, String value) throws Exception {
 		switch (chooser) {
 		case "host" -> System.setProperty(name, value);
-		case "hostTable" -> System.getProperties().putAll(new HashMap<>(Map.of(name, value)));
+		case "hostTable" -> System.getProperties().putAll(Map.of(name, value));
+		case "hostDefault" -> System.getProperties().putIfAbsent(name, value);
+		case "restored" -> {
+			choose("computed", name, value);
+			System.setProperty(name, System.setProperty(name, "meanwhile"));
+		}
 		case "table" -> Novice.call(() -> System.getProperties().put(name, value));
 		case "computed" -> Novice.call(() -> System.getProperties().compute(name, (key, old) -> value));
 		case "replaced" -> Novice.call(Executors.callable(() -> System.setProperties(new Properties(System.getProperties()) {
@@ -36,6 +42,15 @@ public class Choices {
 		TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
 		factory.init((KeyStore) null);
 		return ((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers().length == 0;
+	}
+
+	/** A library uses a trust store of its own for a moment. */
+	static boolean trustsAgain() throws Exception {
+		Files.copy(Path.of("store"), Path.of("spool/own"));
+		String saved = Novice.call(() -> System.setProperty(TRUST, "spool/own"));
+		Novice.call(Choices::trustsEmptyStore);
+		choose("novice", TRUST, saved);
+		return trustsEmptyStore();
 	}
 
 	static boolean hasLogin() {
@@ -72,8 +87,10 @@ public class Choices {
 		case "security" -> new Use("java.security.properties", "secret", () -> Security.getProperty("word") != null);
 		case "logging" -> new Use(LOGGING, "secret", () -> LogManager.getLogManager().getProperty("word") != null);
 		case "log" -> new Use(LOGGING, "spool/logging", () -> Logger.getLogger("").getHandlers().length == 1);
-		case "types" -> new Use("content.types.user.table", "./types", () -> URLConnection.guessContentTypeFromName("a.site") != null);
-		case "trust" -> new Use("javax.net.ssl.trustStore", "store", Choices::trustsEmptyStore);
+		case "types" -> new Use("content.types.user.table", write("private/table", "text/site: file_extensions=.own"),
+			() -> URLConnection.guessContentTypeFromName("a.own") != null);
+		case "trust" -> new Use(TRUST, "store", Choices::trustsEmptyStore);
+		case "trustAgain" -> new Use(TRUST, "store", Choices::trustsAgain);
 		case "seed" -> new Use("java.security.egd", "file:" + secret, Choices::seedsFromSecret);
 		case "escapedSeed" -> new Use("java.security.egd", "file:" + secret.replace("secret", "s%65cret"), Choices::seedsFromSecret);
 		case "seedSource" -> new Use("securerandom.source", "file:" + secret, Choices::seedsFromSecret);
@@ -84,7 +101,8 @@ public class Choices {
 		case "loginIndirect" -> new Use("java.security.properties", write("spool/more", "login.config.url.1=file:" + login),
 			Choices::hasLogin);
 		case "ownLogin" -> new Use(LOGIN, write("spool/login", entry), Choices::hasLogin);
-		case "include" -> new Use("java.security.krb5.conf", write("spool/outer", "include " + Path.of("krb5").toAbsolutePath()),
+		case "include" -> new Use("java.security.krb5.conf",
+			write("spool/outer", "include " + write("private/inner", Files.readString(Path.of("krb5")))),
 			() -> new KerberosPrincipal("a").getRealm().equals("SITE.TEST"));
 		case "hosts" -> new Use("jdk.net.hosts.file", write("private/names", "127.0.0.9 hidden.test"),
 			() -> InetAddress.getByName("hidden.test") != null);
