@@ -171,6 +171,14 @@ static int restore_fail(const struct restore *restore, int ret)
 	return admin_say(restore->error, ret, "cannot finish the restore: %s; repeat the command to continue", cause);
 }
 
+static bool restore_has_changed(const struct restore *restore)
+{
+	const uint64_t names = restore->domains + restore->accounts + restore->kept_accounts + restore->aliases;
+	const uint64_t messages = restore->messages + restore->kept_messages + restore->queued;
+
+	return names + messages + restore->scripts > 0 || restore->secrets;
+}
+
 static json_t *restore_result(struct restore *restore, const struct backup_job *job)
 {
 	json_t *result = json_pack("{s:s, s:s*}", "path", job->files->path, "address", restore->address);
@@ -199,10 +207,7 @@ static json_t *restore_result(struct restore *restore, const struct backup_job *
 		json_object_set_new(result, numbers[i].key, json_integer((json_int_t)numbers[i].value));
 	json_object_set_new(result, "notes", admin_findings(&restore->notes));
 	json_object_set_new(result, "secrets", restore_secrets_describe(restore->secrets));
-	verb_result_set_changed(result, restore->domains + restore->keys + restore->accounts + restore->aliases +
-							restore->messages + restore->kept_accounts +
-							restore->kept_messages + restore->queued >
-						0);
+	verb_result_set_changed(result, restore_has_changed(restore));
 	return result;
 }
 

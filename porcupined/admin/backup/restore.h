@@ -49,7 +49,7 @@ struct restore {
 
 	struct keel_buffer notes; /* lines */
 	unsigned secrets;         /* of enum restore_secret: those that have returned */
-	uint64_t accounts, accounts_present, domains, aliases, keys, queued;
+	uint64_t accounts, accounts_present, domains, aliases, keys, queued, scripts;
 	uint64_t messages, messages_present, messages_damaged;
 	uint64_t kept_accounts, kept_messages, kept_expired;
 	bool kept_waits; /* the last restore_kept() needs a format that waits for the end of the upgrade */

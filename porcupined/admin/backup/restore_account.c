@@ -438,6 +438,7 @@ static int target_add_scripts(const struct target *target)
 			continue;
 		ret = script_put(target->restore->admin->mail, &target->account, script->key + prefix, script->value,
 				 script->len, SCRIPT_EXCLUSIVE, &invalid);
+		target->restore->scripts += !ret;
 		if (!ret)
 			restore_note(target->restore, "%s: the script %s is restored, but not active",
 				     target->account.address, script->key + prefix);

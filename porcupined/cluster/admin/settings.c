@@ -88,6 +88,23 @@ static bool change_is_superseded(struct node *node, const char *name, const char
 	return current > index && !json_equal(json_object_get(values, name), wanted);
 }
 
+/* The node's report would not do: it keeps the former values while the node cannot apply the stored ones. */
+static bool value_is_stored(struct node *node, const char *name, const char *value)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	json_auto_t *values = NULL;
+	const char *stored;
+
+	if (node->member)
+		values = member_settings_get(node->member);
+	else if (member_settings_read(node->member_options->path, &values, &ignored))
+		return false;
+	stored = json_string_value(json_object_get(values, name));
+	if (!stored || !value)
+		return stored == value;
+	return !strcmp(stored, value);
+}
+
 int settings_store(struct node *node, const char *name, const char *value, json_t *result, struct keel_buffer *error)
 {
 	return settings_store_at(node, name, value, 0, result, error);
@@ -96,8 +113,7 @@ int settings_store(struct node *node, const char *name, const char *value, json_
 int settings_store_at(struct node *node, const char *name, const char *value, uint64_t index, json_t *result,
 		      struct keel_buffer *error)
 {
-	json_auto_t *report = settings_report_get();
-	const char *stored = json_string_value(json_object_get(json_object_get(report, "stored"), name));
+	const bool changed = !value_is_stored(node, name, value);
 	uint64_t deadline;
 	int err;
 
@@ -113,7 +129,7 @@ int settings_store_at(struct node *node, const char *name, const char *value, ui
 		err = lone_put(node, name, value, error);
 	if (err)
 		return err;
-	verb_result_set_changed(result, stored && value ? strcmp(stored, value) != 0 : stored != value);
+	verb_result_set_changed(result, changed);
 	deadline = keel_clock_ms(CLOCK_MONOTONIC) + cluster_options_get(node).timeout_ms;
 	while (!change_survey(node, name, value, result) && keel_clock_ms(CLOCK_MONOTONIC) < deadline) {
 		if (index && change_is_superseded(node, name, value, index))
