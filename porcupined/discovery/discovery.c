@@ -69,7 +69,7 @@ struct site discovery_site(const struct node *node)
 		return (struct site){ .incomplete = true };
 	hosts_list(node, &site);
 	memcpy(site.report_account, node->rules->report_account, sizeof(site.report_account));
-	/* Without TLS no principal client can log in. */
+	/* Without TLS no remote client can log in. */
 #define X(listener, element, type, implicit_tls)                                                                       \
 	site.ports[SITE_##listener] = node->rules->tls ? listener_port(node, #listener) : 0;
 	SITE_SERVICES(X)
