@@ -153,7 +153,7 @@ static void order_perform(struct order *o)
 		.queue_domain_hold = queue_domain_hold,
 		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
-	bool changes_keys, changed = false;
+	bool changes_keys, changed;
 
 	if (o->principal)
 		o->ret = role_protect(&admin, o->verb, o->request, o->rules->sieve_site_account, &o->error);
@@ -164,7 +164,9 @@ static void order_perform(struct order *o)
 	if (o->ret)
 		return;
 	o->ret = order_verb_run(o, &admin);
-	changes_keys = json_is_true(json_object_get(o->result, "changed"));
+	/* A handler that fails halfway states its change too, since the repeated command will find it made. */
+	changed = json_is_true(json_object_get(o->result, "changed"));
+	changes_keys = changed;
 	if (!o->ret && !o->result)
 		o->result = json_object();
 	if (!o->ret)
@@ -176,7 +178,7 @@ static void order_perform(struct order *o)
 		if (changed)
 			owner_notice_send(&admin, o->rules, o->verb, o->request, o->result);
 	}
-	if (!o->ret && changed && *admin.author)
+	if (changed && *admin.author)
 		change_log_record(&admin, o->verb, o->request, o->result);
 	empty_review(o->node);
 	/* A member looks for changes by itself, and its look can wait for a dead shard. */

@@ -226,7 +226,7 @@ static int delegate_locally(struct delegate *delegate, const struct command *com
 static json_t *verb_answer(const struct admin_verb *verb, const struct admin *admin, json_t *request)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	json_t *result = NULL;
+	json_auto_t *result = NULL;
 	int ret = interrupted ? -ECANCELED : 0;
 	struct remedy remedy;
 
@@ -242,7 +242,7 @@ static json_t *verb_answer(const struct admin_verb *verb, const struct admin *ad
 		result = json_object();
 	verb_result_complete(verb, request, result);
 	json_object_set_new(result, "ok", json_true());
-	return result;
+	return keel_take(result);
 }
 
 static int ask_store(const struct global *global, struct listing *listing, json_t *request, json_t **answer)

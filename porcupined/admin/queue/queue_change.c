@@ -181,13 +181,13 @@ static int request_run(const struct admin *admin, json_t *request, const struct 
 
 	if (!ret)
 		ret = queue_entries_find(admin, &selection, &entries, error);
+	if (ret)
+		return ret;
+	ret = steps_run(admin, &entries, steps, n);
+	*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
 	if (!ret)
-		ret = change_finish(admin, &entries, steps_run(admin, &entries, steps, n), error);
-	if (!ret)
-		*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
-	if (steps == hold_steps)
-		verb_result_set_changed(*result, !entries_are_held(&entries));
-	return ret;
+		verb_result_set_changed(*result, steps == hold_steps ? !entries_are_held(&entries) : entries.n > 0);
+	return change_finish(admin, &entries, ret, error);
 }
 
 /* Whether it selects all mail of one domain, or all mail. */
@@ -206,9 +206,11 @@ static json_t *domain_hold(const struct admin *admin, const char *domain, bool *
 		return json_sprintf("later mail for %s is not held: the node is not running", domain);
 	ret = admin->queue_domain_hold(admin, domain, true, &why);
 	*changed = ret > 0;
+	/* remedy_hint() would make the retry the remedy of a later error. */
+	if (ret >= 0 && remedy_audience(admin->principal) == REMEDY_FOR_PAGE)
+		return json_sprintf("later mail for %s is held too, until a retry of the domain", domain);
 	if (ret >= 0)
-		return json_sprintf("later mail for %s is held too, until a retry of the domain%s", domain,
-				    remedy_hint("queue retry", domain).text);
+		return json_sprintf("later mail for %s is held too, until porcupinectl queue retry %s", domain, domain);
 	return json_sprintf("later mail for %s is not held: %s", domain,
 			    why.len ? keel_buffer_text(&why) : strerror(-ret));
 }
@@ -261,12 +263,12 @@ ADMIN_RUN(admin_queue_retry)
 	}
 	if (!ret)
 		ret = steps_run(admin, &entries, retry_steps, KEEL_COUNT(retry_steps));
+	*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
+	verb_result_set_changed(*result, released || (found && !ret));
 	ret = change_finish(admin, &entries, ret, error);
 	if (ret)
 		return ret;
-	*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
 	claims_explain(admin, &entries, *result);
-	verb_result_set_changed(*result, found || released);
 	if (found > entries.n)
 		json_object_set_new(*result, "suspended", json_integer((json_int_t)(found - entries.n)));
 	return 0;

@@ -94,12 +94,12 @@ static int suspension_set(const struct admin *admin, const char *address, bool s
 static int suspension_finish(const char *address, const char *state, bool changed, size_t entries, int ret,
 			     struct keel_buffer *cause, json_t **result, struct keel_buffer *error)
 {
+	*result = json_pack("{s:s, s:s, s:I}", "address", address, "state", state, "entries", (json_int_t)entries);
+	verb_result_set_changed(*result, changed);
 	if (ret)
 		return admin_say(error, ret,
 				 "%s is %s, but not all its queued mail has changed, so repeat the command: %s",
 				 address, state, keel_buffer_text(cause));
-	*result = json_pack("{s:s, s:s, s:I}", "address", address, "state", state, "entries", (json_int_t)entries);
-	verb_result_set_changed(*result, changed);
 	return 0;
 }
 

@@ -202,8 +202,6 @@ int route_add_run(const struct admin *admin, json_t *request, json_t **result, s
 	ret = route_store(admin, name, value, result, error);
 	if (!ret && unknown_users)
 		ret = catch_all_edit(admin->mail, MAIL_EDIT_ALIAS, name_domain(name), error);
-	if (ret)
-		json_decref(keel_take(*result));
 	return ret;
 }
 
