@@ -220,4 +220,10 @@ void link_code_mail(struct codec *c, struct link_mail *mail);
 /* A plain value that has the same layout at both ends, and no padding. */
 #define LINK_CODE_VALUE(c, value) codec_bytes(c, &(value), sizeof(value))
 
+/* The arrivals that a front with few descriptors can hold: as many as lingering sockets, whose budget LINK_START has. */
+static inline unsigned link_arrivals_max(uint64_t lingering)
+{
+	return lingering < LINK_ARRIVALS_MAX ? (unsigned)lingering + 1 : LINK_ARRIVALS_MAX;
+}
+
 #endif

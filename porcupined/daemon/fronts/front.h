@@ -98,7 +98,8 @@ struct front {
 	uint32_t orders;             /* sent on lane 0 */
 	_Atomic size_t output_bytes; /* of all lanes */
 	size_t output_fds;           /* likewise */
-	size_t call_bytes;           /* of the calls that have not ended */
+	size_t lingering_max;
+	size_t call_bytes; /* of the calls that have not ended */
 
 	struct keel_buffer sessions, free_sessions;        /* sessions.c */
 	struct keel_buffer bodies, site_accounts;          /* mail.c */

@@ -106,7 +106,8 @@ int front_spawn(struct fronts *fronts)
 	node_cpu_add(&front->cpu, front->pid);
 	if (front_readers_start(front))
 		front_end(front, "the core lacks threads, descriptors or memory for its readers");
-	keel_buffer_le64(&payload, capacity_budget_read().lingering);
+	front->lingering_max = capacity_budget_read().lingering;
+	keel_buffer_le64(&payload, front->lingering_max);
 	rules_append(front, &payload);
 	front_send(front, LINK_START, &payload, keel_take_fd(shared));
 	return 0;

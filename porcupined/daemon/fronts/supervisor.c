@@ -37,7 +37,7 @@ static void accepting_set(struct fronts *fronts, bool is_accepting)
 
 static bool front_takes_clients(const struct front *front)
 {
-	return front && !front_is_congested(front) && front->shared->arrivals < LINK_ARRIVALS_MAX;
+	return front && !front_is_congested(front) && front->shared->arrivals < link_arrivals_max(front->lingering_max);
 }
 
 void fronts_accept_update(struct fronts *fronts)

@@ -66,6 +66,7 @@ static enum link_front front;
 static struct node node;
 static struct node_settings first_settings;
 static struct tls *tls;
+static unsigned arrivals_max;
 static uint64_t tls_serial;                 /* the core's count of its loads of the certificate files */
 static _Thread_local struct loop *own_loop; /* if it has a lane */
 static int next_server = -1;                /* from LINK_SERVER to LINK_SESSION */
@@ -248,6 +249,7 @@ static void start_receive(struct codec *payload, int fd)
 	node.mail = core_mail();
 	allowance_total_attach(&core_shared->session_memory);
 	codec_u64(payload, &lingering);
+	arrivals_max = link_arrivals_max(lingering);
 	libraries_prepare();
 	rules_receive(payload);
 	core_bodies_limit(first_settings.store_total_memory / 2);
@@ -259,7 +261,7 @@ static void start_receive(struct codec *payload, int fd)
 /* A core that has stopped accepting clients looks at the count again when it reads a request. */
 static void arrival_uncount(void)
 {
-	if (--core_shared->arrivals == LINK_ARRIVALS_MAX / 2)
+	if (--core_shared->arrivals == arrivals_max / 2)
 		core_send(LINK_BARRIER, &(struct keel_buffer){ 0 }, NULL);
 }
 
