@@ -53,6 +53,7 @@ struct envelope_target {
 	unsigned original;     /* if repeated: the index of that target */
 	enum envelope_outcome outcome;
 	const char *summary; /* of the script's actions, for the trace */
+	bool is_suspect;     /* by the junk model or a block list, which only select the default mailbox */
 };
 
 /* A zeroed one is empty. */
@@ -116,6 +117,7 @@ struct envelope_message {
 	struct queue_entry entry; /* id, message_id, envid, signer and account count */
 	bool spam;                /* Junk is the default mailbox */
 	uint8_t spam_percent;     /* the filters' score, for scripts */
+	bool is_scored;           /* spam_percent comes from the junk model */
 	bool held;                /* all copies wait in the queue */
 	bool forwards_spam;       /* aliases and redirects send spam to other domains */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */

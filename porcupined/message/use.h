@@ -9,9 +9,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum message_use {
+	MESSAGE_USE_ARCHIVE = 1 << 0,
+	MESSAGE_USE_DRAFTS = 1 << 1,
+	MESSAGE_USE_JUNK = 1 << 2,
+	MESSAGE_USE_SENT = 1 << 3,
+	MESSAGE_USE_TRASH = 1 << 4,
+};
+
 struct message_use_claim {
 	const char *name;
-	uint32_t uses;  /* given at its creation: Archive, Drafts, Junk, Sent and Trash, from bit 0 on */
+	uint32_t uses;  /* enum message_use, given at its creation */
 	uint64_t order; /* greater for a later creation */
 	bool had_mail, subscribed;
 };

@@ -95,6 +95,11 @@ struct node_settings {
 	int verify_mode; /* enum verify_mode */
 	char **verify_gateways, **verify_exempt_networks, **verify_exempt_forwarders, **verify_exempt_authors;
 	bool verify_trust_milter, pop3_junk;
+	bool verify_overrides_rules, forward_rewrite_from;
+	int junk_filter; /* enum junk_filter */
+	bool junk_senders;
+	char **junk_block_lists, **junk_exempt_domains;
+	bool search_ignore_accents;
 	char **milter_inbound, **milter_submission;
 	char *milter_rspamd_controller, *milter_rspamd_password_file;
 	int milter_on_failure; /* enum milter_failure */
@@ -130,6 +135,7 @@ enum directory_preset { DIRECTORY_PRESET_OPENLDAP, DIRECTORY_PRESET_ACTIVE_DIREC
 enum own_password { OWN_PASSWORD_ALWAYS, OWN_PASSWORD_WEB, OWN_PASSWORD_NEVER };
 enum second_factor { SECOND_FACTOR_OPTIONAL, SECOND_FACTOR_CONSOLE, SECOND_FACTOR_ALWAYS };
 enum verify_mode { VERIFY_OFF, VERIFY_RECORD, VERIFY_JUNK, VERIFY_REFUSE };
+enum junk_filter { JUNK_FILTER_OFF, JUNK_FILTER_AUTO, JUNK_FILTER_ON };
 enum milter_failure { MILTER_FAILURE_DEFER, MILTER_FAILURE_ACCEPT };
 extern const char *const node_sts_modes[];
 

@@ -53,6 +53,7 @@ struct incoming {
 	uint32_t origin_flags;    /* enum queue_flag, by the verification */
 	bool spam;                /* Junk is the default mailbox, and nothing is answered */
 	uint8_t spam_percent;     /* the filters' score */
+	const char *block_list;   /* optional: the entry of junk.block_lists that lists the client */
 	bool held;                /* all copies wait in the queue for an operator */
 };
 
