@@ -35,6 +35,17 @@ enum envelope_outcome {
 	ENVELOPE_REFUSED,  /* by the reply to it */
 };
 
+/* What an account's sender list says about the message. */
+enum envelope_listing { ENVELOPE_UNLISTED, ENVELOPE_ALLOWED, ENVELOPE_BLOCKED };
+
+/* Each verdict also has the consequences of those before it. */
+enum envelope_verdict {
+	ENVELOPE_WANTED,
+	ENVELOPE_SUSPECT, /* Junk is the default mailbox, and no vacation reply is sent */
+	ENVELOPE_SPAM,    /* no report is sent, and forward.spam applies */
+	ENVELOPE_FORGED,  /* verify.overrides_rules applies */
+};
+
 /* Texts are offsets for envelope_text(); 0 is the empty text. */
 struct envelope_target {
 	enum envelope_kind kind;
@@ -54,6 +65,8 @@ struct envelope_target {
 	enum envelope_outcome outcome;
 	const char *summary; /* of the script's actions, for the trace */
 	bool is_suspect;     /* by the junk model or a block list, which only select the default mailbox */
+	enum envelope_listing listing;
+	bool has_senders; /* the account has a sender list */
 };
 
 /* A zeroed one is empty. */
@@ -64,6 +77,7 @@ struct envelope {
 	struct keel_arena memory;      /* to which they point */
 	size_t sender;                 /* offset; set by envelope_seal() */
 	unsigned recipients;           /* accepted */
+	bool has_senders;              /* a target has */
 	unsigned scripted;             /* targets */
 	bool queued;                   /* the message may go to another domain */
 	bool forwarded;
@@ -115,13 +129,19 @@ struct envelope_message {
 	uint32_t flags, queue_flags; /* of entries for accounts, and in the queue */
 	uint8_t ret;
 	struct queue_entry entry; /* id, message_id, envid, signer and account count */
-	bool spam;                /* Junk is the default mailbox */
+	bool spam;                /* by a milter or the verification; see envelope_verdict() */
+	bool is_forged;           /* by the verification */
 	uint8_t spam_percent;     /* the filters' score, for scripts */
 	bool is_scored;           /* spam_percent comes from the junk model */
 	bool held;                /* all copies wait in the queue */
 	bool forwards_spam;       /* aliases and redirects send spam to other domains */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */
 };
+
+/* The one decision about an account's copy. */
+enum envelope_verdict envelope_verdict(const struct envelope_message *message, const struct envelope_target *target);
+/* Its cause, for the trace; NULL for ordinary wanted mail. */
+const char *envelope_verdict_cause(const struct envelope_message *message, const struct envelope_target *target);
 
 /* Ends the adding of recipients, and marks repeated targets. Idempotent. Returns 0 or -ENOMEM. */
 int envelope_seal(struct envelope *e, const struct envelope_message *message);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The store entries and trace events that the targets of an envelope become. */
 #include <errno.h>
+#include <stdio.h>
 
 #include "porcupined/envelope/envelope.h"
 #include "porcupined/message/message.h"
@@ -66,7 +67,7 @@ void envelope_file(struct envelope *e, const struct envelope_message *message, c
 					   .return_path = envelope_sender(e, target),
 					   .delivered_to = envelope_delivered_to(e, target) };
 
-	if (!filing.mailbox && message->spam)
+	if (!filing.mailbox && envelope_verdict(message, target) != ENVELOPE_WANTED)
 		filing = (struct store_filing){ ENVELOPE_JUNK, filing.keywords, IMAP_USE_JUNK, true };
 	if (filing.mailbox || filing.keywords) {
 		filing.mailbox = envelope_keep_text(e, filing.mailbox);
@@ -274,8 +275,11 @@ int envelope_deliveries(struct envelope *e, const struct envelope_message *messa
 
 /* ---- the trace ---- */
 
-static const char *target_reason(const struct envelope_message *message, const struct envelope_target *target)
+static const char *target_reason(const struct envelope_message *message, const struct envelope_target *target,
+				 char *text, size_t size)
 {
+	const char *cause = envelope_verdict_cause(message, target);
+
 	if (target->notice)
 		return target->notice == QUEUE_NOTICE_FULL ? "over_quota: Mailbox is full" : "loop: Forwarding loop";
 	if (target->repeated)
@@ -286,7 +290,12 @@ static const char *target_reason(const struct envelope_message *message, const s
 		return "mailing list";
 	if (target->kind == ENVELOPE_RELAY)
 		return "unknown here: takes the domain's route";
-	return target->kind == ENVELOPE_ACCOUNT && message->spam ? "spam: filed in " ENVELOPE_JUNK : NULL;
+	if (target->kind != ENVELOPE_ACCOUNT)
+		return NULL;
+	if (envelope_verdict(message, target) == ENVELOPE_WANTED)
+		return cause;
+	snprintf(text, size, "%s: filed in " ENVELOPE_JUNK, cause);
+	return text;
 }
 
 void envelope_trace(const struct envelope *e, const struct envelope_message *message,
@@ -309,13 +318,14 @@ void envelope_trace(const struct envelope *e, const struct envelope_message *mes
 		const struct envelope_target *target = &rows[i];
 		const char *address = envelope_text(e, target->address);
 		const enum envelope_outcome outcome = envelope_original(e, target)->outcome;
+		char reason[64];
 
 		if (notice_is_success(target->notice) || (target->repeated && target->notice))
 			continue;
 		event.kind = outcome ? outcomes[outcome] : kinds[target->kind];
 		event.recipient = envelope_text(e, target->recipient);
 		event.mailbox = strcmp(address, event.recipient) != 0 ? address : NULL;
-		event.reason = target_reason(message, target);
+		event.reason = target_reason(message, target, reason, sizeof(reason));
 		if (target_is_withheld(message, target)) {
 			const bool dropped = recipient_has_account(e, target);
 

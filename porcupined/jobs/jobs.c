@@ -36,6 +36,7 @@ static const struct job_type *const jobs[] = {
 	&scrub_job,
 	&search_job,
 	&training_job,
+	&training_status_job,
 	&undelete_expiry_job,
 	&undelete_space_job,
 };
@@ -74,6 +75,7 @@ void jobs_configure(struct node *node)
 	scheduler_configure(node->scheduler, node->rules);
 	training_configure(node->rules);
 	search_job_configure(node);
+	scheduler_wake(node->scheduler, &training_status_job);
 	scheduler_wake(node->scheduler, &token_keys_job);
 	if (!has_new_directory)
 		return;

@@ -94,7 +94,8 @@ static void url_format(char *url, size_t size, const struct milter_socket *socke
 		snprintf(url, size, "http://%s:%u/%s", *address ? address : socket->host, socket->port, path);
 }
 
-static void request_send(struct http_session *http, struct controller *controller, bool spam,
+/* Without a message, the request is a GET. */
+static void request_send(struct http_session *http, struct controller *controller, const char *path,
 			 struct keel_buffer *message)
 {
 	const struct rules_training *rules = &controller->step->rules->training;
@@ -103,8 +104,8 @@ static void request_send(struct http_session *http, struct controller *controlle
 	const struct http_request request = { .url = url,
 					      .schemes = "http",
 					      .headers = { "Content-Type:", password },
-					      .body = keel_buffer_text(message),
-					      .body_len = message->len,
+					      .body = message ? keel_buffer_text(message) : NULL,
+					      .body_len = message ? message->len : 0,
 					      .is_direct = true,
 					      .response_max = REPLY_MAX,
 					      .timeout_ms = CONNECT_MS + REPLY_MS,
@@ -113,7 +114,7 @@ static void request_send(struct http_session *http, struct controller *controlle
 					      .configure = request_configure,
 					      .arg = controller };
 
-	url_format(url, sizeof(url), &controller->socket, spam ? "learnspam" : "learnham");
+	url_format(url, sizeof(url), &controller->socket, path);
 	snprintf(password, sizeof(password), "Password: %s", rules->password);
 	http_session_request(http, &request);
 }
@@ -154,7 +155,7 @@ static enum outcome controller_train(struct controller *controller, bool spam, s
 	const char *name = controller->socket.text, *body;
 	long cause = 0;
 
-	request_send(&http, controller, spam, message);
+	request_send(&http, controller, spam ? "learnspam" : "learnham", message);
 	body = keel_buffer_text(&http.body) ?: "";
 	if (http.status == 200)
 		return OUTCOME_LEARNED;
@@ -170,6 +171,36 @@ static enum outcome controller_train(struct controller *controller, bool spam, s
 		snprintf(why, sizeof(why), "%s: HTTP status %ld: %.200s", name, http.status, body);
 	failure_report(1, why);
 	return !http.has_connected || reply_precedes_learning(body) ? OUTCOME_RETRY : OUTCOME_FAILED;
+}
+
+/* Returns false if training has been turned off. */
+static bool controller_init(struct controller *controller, const struct job_step *step)
+{
+	char *const list[] = { (char *)step->rules->training.controller, NULL };
+	struct milters parsed;
+
+	if (!*list[0] || milters_parse(list, &parsed, NULL, NULL))
+		return false;
+	*controller = (struct controller){ .socket = parsed.sockets[0], .step = step };
+	return true;
+}
+
+json_t *training_controller_get(const struct job_step *step, const char *path)
+{
+	static struct keel_log_limit limit = { .burst = 2, .interval = 600 };
+	KEEL_CLEANUP(http_session_exit) struct http_session http = { 0 };
+	struct controller controller;
+	json_t *reply = NULL;
+
+	if (!controller_init(&controller, step))
+		return NULL;
+	request_send(&http, &controller, path, NULL);
+	if (http.status == 200)
+		reply = json_loads(keel_buffer_text(&http.body), 0, NULL);
+	if (!reply)
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot query rspamd", "status", KEEL_N(http.status), "why",
+				 http.status ? "unexpected reply" : http.error, NULL);
+	return reply;
 }
 
 /* ---- the job ---- */
@@ -195,19 +226,17 @@ static int message_load(struct mail *mail, const struct batch *batch, struct kee
 static enum outcome message_train(const struct job_step *step, const struct batch *batch)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer message = { 0 };
-	char *const list[] = { (char *)step->rules->training.controller, NULL };
-	struct milters parsed;
+	struct controller controller;
 	int ret;
 
-	/* Training has been turned off. */
-	if (!*list[0] || milters_parse(list, &parsed, NULL, NULL))
+	if (!controller_init(&controller, step))
 		return OUTCOME_SKIPPED;
 	ret = message_load(step->node->mail, batch, &message);
 	/* A message that has left its mailbox again no longer stands for the user's opinion. */
 	if (ret == -ENOENT || ret == -EFBIG || ret == -ECANCELED)
 		return OUTCOME_SKIPPED;
 	if (!ret)
-		return controller_train(&(struct controller){ .socket = parsed.sockets[0], .step = step }, batch->spam,
+		return controller_train(&controller, batch->spam,
 					&message);
 	failure_report(1, strerror(-ret));
 	return OUTCOME_FAILED;

@@ -37,11 +37,13 @@ bool sieve_environment_run(struct sieve_run *run, const struct sieve_node *node)
 
 bool sieve_spamtest_run(struct sieve_run *run, const struct sieve_node *node)
 {
-	const bool tested = run->input->scanned || run->input->spam;
-	unsigned score = run->input->spam ? 100 : run->input->spam_percent;
+	const bool is_junk = run->input->spam || run->input->suspect;
+	const bool tested = run->input->scanned || is_junk;
+	unsigned score = is_junk ? 100 : run->input->spam_percent;
 	struct sieve_match match;
 	char value[16];
 
+	run->knows_verdict = true;
 	/* RFC 5235 3.2.1: 0 is untested, 1 is certainly no spam, and 10 is certainly spam. */
 	if (tested && !(node->tags & TAG(PERCENT)))
 		score = 1 + score * 9 / 100;

@@ -76,6 +76,12 @@ static struct sieve_action *store_find(struct sieve_run *run, const char *mailbo
 	return NULL;
 }
 
+/* A rule that sorts by sender would put a forgery among that sender's genuine mail. */
+static bool mailbox_is_barred(const struct sieve_run *run, const char *mailbox)
+{
+	return run->input->forged && !run->knows_verdict && !sieve_mailbox_is_unwanted(mailbox);
+}
+
 void sieve_store_run(struct sieve_run *run, const struct sieve_node *node)
 {
 	const char *mailbox = NULL;
@@ -87,6 +93,10 @@ void sieve_store_run(struct sieve_run *run, const struct sieve_node *node)
 		mailbox = sieve_mailbox_parse(&run->task, sieve_string_expand(run, node->keys));
 	if (run->task.status)
 		return;
+	if (mailbox && mailbox_is_barred(run, mailbox)) {
+		run->plan->overridden = true;
+		mailbox = NULL;
+	}
 	action = store_find(run, mailbox);
 	if (action && !node && !sieve_variable_get(run, SIEVE_FLAGS_VARIABLE).len)
 		return;

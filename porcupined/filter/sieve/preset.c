@@ -3,7 +3,7 @@
 #include "porcupined/filter/sieve/run.h"
 #include "tools/lib/keel/cleanup.h"
 
-static bool mailbox_is_unwanted(const char *name)
+bool sieve_mailbox_is_unwanted(const char *name)
 {
 	static const char *const names[] = { "Junk", "Spam", "Trash" };
 
@@ -24,7 +24,7 @@ static bool action_reaches_user(const struct sieve_action *action)
 		return true;
 	if (action->site && !strcmp(action->site, "before"))
 		return false;
-	return !mailbox_is_unwanted(action->mailbox);
+	return !sieve_mailbox_is_unwanted(action->mailbox);
 }
 
 bool sieve_presets_apply(const struct sieve_run *run)

@@ -46,6 +46,8 @@ static bool message_is_bulk(struct sieve_run *run)
 	for (size_t i = 0; i < KEEL_COUNT(names); i++)
 		if (sieve_field_next(run, sieve_text(names[i]), NULL))
 			return true;
+	if (run->input->suspect)
+		return true;
 	return keyword_find(run, "Precedence", "bulk,list,junk", true) ||
 	       keyword_find(run, "X-Auto-Response-Suppress", "All,OOF", true);
 }

@@ -128,6 +128,7 @@ static void script_run(struct sieve_run *run, const struct sieve_script *script,
 	run->task.warning = site ? &run->plan->site_error : &run->plan->warning;
 	run->stopped = run->returned = run->keep_cancelled = false;
 	run->delivery = run->rejection = run->vacation = NULL;
+	run->knows_verdict = false;
 	sieve_script_start(run, script);
 	sieve_block_run(run, script->commands);
 	if (run->task.status != -EINVAL || !has_others)

@@ -48,14 +48,18 @@ struct sieve_run {
 	bool body_granted; /* the steps for the message's size */
 
 	struct sieve_plan *plan;
-	unsigned reserves; /* of steps, used */
-	bool incomplete;   /* a command was skipped */
-	const char *site;  /* the running script, as in an action */
+	unsigned reserves;  /* of steps, used */
+	bool incomplete;    /* a command was skipped */
+	const char *site;   /* the running script, as in an action */
+	bool knows_verdict; /* the running script has used spamtest */
 	bool stopped, returned, keep_cancelled, ending;
 	/* Commands that conflict with others, whether or not they have planned an action. */
 	const struct sieve_node *delivery, *rejection, *vacation;
 	struct keel_buffer actions;
 };
+
+/* preset.c: whether the name is that of a mailbox for junk or deleted mail. */
+bool sieve_mailbox_is_unwanted(const char *name);
 
 /* run.c */
 /* Returns where the plan records a skipped command of the running script. */

@@ -67,19 +67,21 @@ struct sieve_input {
 	/* As the owner would read it: the first Delivered-To is this delivery's. With CRLF; the empty line may be missing. */
 	const uint8_t *header;
 	size_t header_len;
-	uint64_t size;                             /* of the whole message */
-	const char *sender;                        /* "" is the null path; addresses are not quoted */
-	const char *recipient;                     /* as accepted, with its detail */
-	const char *account;                       /* the owner's address */
-	const char *default_mailbox;               /* of keep; NULL is INBOX */
-	uint64_t now;                              /* Unix seconds */
-	int zone;                                  /* local time, in minutes east of UTC */
-	bool spam;                                 /* no reply, report or notification is planned */
-	bool shared_recipient;                     /* recipient is the address of a group, not of the account */
-	size_t front;                              /* bytes at the start of the header that scripts cannot edit */
-	bool scanned;                              /* by a spam filter */
-	uint8_t spam_percent;                      /* its score, below 100; counts only without spam */
-	const char *host;                          /* NULL: unknown */
+	uint64_t size;               /* of the whole message */
+	const char *sender;          /* "" is the null path; addresses are not quoted */
+	const char *recipient;       /* as accepted, with its detail */
+	const char *account;         /* the owner's address */
+	const char *default_mailbox; /* of keep; NULL is INBOX */
+	uint64_t now;                /* Unix seconds */
+	int zone;                    /* local time, in minutes east of UTC */
+	bool spam;                   /* no reply, report or notification is planned */
+	bool suspect;                /* spamtest gives its highest value, and no vacation reply is planned */
+	bool forged;                 /* fileinto acts as keep until the script has used spamtest */
+	bool shared_recipient;       /* recipient is the address of a group, not of the account */
+	size_t front;                /* bytes at the start of the header that scripts cannot edit */
+	bool scanned;                /* by a spam filter */
+	uint8_t spam_percent;        /* its score, below 100; counts only without spam */
+	const char *host;            /* NULL: unknown */
 	const struct sieve_script *before, *after; /* the site's; NULL is none */
 	const struct sieve_vacation *vacation;     /* the account's presets; NULL is none */
 	const struct sieve_forward *forward;       /* has a target */
@@ -132,8 +134,9 @@ struct sieve_action {
 struct sieve_plan {
 	struct sieve_action *actions;
 	size_t n;
-	uint64_t steps; /* used */
-	bool looped;    /* input->forward was skipped, since the message has come back */
+	uint64_t steps;  /* used */
+	bool looped;     /* input->forward was skipped, since the message has come back */
+	bool overridden; /* a fileinto, by input->forged */
 	/* The first of each, or empty. */
 	struct sieve_error skipped;    /* command of the user's script */
 	struct sieve_error warning;    /* of the user's script, which has gone on with a default */

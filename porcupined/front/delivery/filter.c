@@ -82,6 +82,7 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 	const char *paths[] = { sender, envelope_text(envelope, target->recipient),
 				envelope_text(envelope, target->address) };
 	struct keel_buffer *texts = &owner->texts;
+	const enum envelope_verdict verdict = envelope_verdict(filter->message, target);
 	const time_t now = time(NULL);
 	size_t offsets[3];
 	struct tm local;
@@ -107,17 +108,19 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 		.sender = (const char *)texts->data + offsets[0],
 		.recipient = (const char *)texts->data + offsets[1],
 		.account = (const char *)texts->data + offsets[2],
-		.default_mailbox = filter->message->spam ? ENVELOPE_JUNK : NULL,
+		.default_mailbox = verdict >= ENVELOPE_SUSPECT ? ENVELOPE_JUNK : NULL,
 		.now = (uint64_t)now,
 		.zone = localtime_r(&now, &local) ? (int)(local.tm_gmtoff / 60) : 0,
-		.spam = filter->message->spam,
+		.suspect = verdict >= ENVELOPE_SUSPECT,
+		.spam = verdict >= ENVELOPE_SPAM,
+		.forged = verdict == ENVELOPE_FORGED && filter->rules->settings.verify_overrides_rules,
 		.shared_recipient = owner_shares_recipient(envelope, target),
 		.read = owner_read,
 		.key_exists = owner_key_exists,
 		.mailbox_exists = owner_mailbox_exists,
 		.script_read = owner_script_read,
-		.scanned = filter->rules->milter.inbound.n > 0,
-		.spam_percent = filter->message->spam_percent,
+		.scanned = filter->rules->milter.inbound.n > 0 || filter->message->is_scored,
+		.spam_percent = target->listing == ENVELOPE_ALLOWED ? 0 : filter->message->spam_percent,
 		.host = filter->rules->hostname,
 		.arg = owner,
 	};
@@ -174,6 +177,7 @@ static void action_describe(struct keel_buffer *out, const struct sieve_action *
 static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer summary = { 0 };
+	const char *cause = envelope_verdict_cause(owner->filter->message, owner->target);
 	enum envelope_outcome outcome = ENVELOPE_DISCARDED;
 	int ret = 0;
 
@@ -190,7 +194,7 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 		else if (action->kind == SIEVE_REDIRECT && outcome == ENVELOPE_DISCARDED)
 			outcome = ENVELOPE_FORWARDED;
 		if (action->kind != SIEVE_REMEMBER && (!replies || owner->generated > generated))
-			action_describe(&summary, action, owner->input.spam);
+			action_describe(&summary, action, owner->input.suspect);
 	}
 	if (ret)
 		return ret;
@@ -204,6 +208,11 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 		return ret;
 	if (outcome == ENVELOPE_DISCARDED)
 		keel_buffer_puts(&summary, summary.len ? "; discard" : "sieve: discard");
+	if (plan->overridden)
+		keel_buffer_puts(&summary, "; fileinto does not apply to a forged sender");
+	/* Spam has an event of its own. */
+	if (cause && !owner->input.spam)
+		keel_buffer_printf(&summary, "; %s", cause);
 	if (owner->damage != OWNER_NONE)
 		keel_buffer_printf(&summary, "; %s in line %u: %s", owner->damage == OWNER_PART ? "error" : "warning",
 				   owner->error.line, owner->error.text);

@@ -66,7 +66,7 @@ static int entry_add(struct owner *owner, struct envelope_queued queued, const c
 
 	if (local < 0)
 		return local;
-	if (redirect && !local && !envelope_may_forward(owner->filter->message)) {
+	if (redirect && !local && owner->input.spam && !envelope_may_forward(owner->filter->message)) {
 		owner->note = "spam is not forwarded";
 		owner->withheld = true;
 		return 0;

@@ -130,7 +130,7 @@ static int mailbox_resolve(struct owner *owner, struct sieve_action *action)
 {
 	struct script_cache *cache = owner->filter->node->scripts;
 	const char *name = action->mailbox, *found;
-	const bool spam = owner->input.spam;
+	const bool spam = owner->input.suspect;
 
 	if (!name || !strcmp(name, "INBOX") || (action->create && name_is_ascii(name)))
 		return 0;
@@ -155,7 +155,7 @@ static const char *mailbox_name(const struct owner *owner, const struct sieve_ac
 {
 	if (action->mailbox)
 		return action->mailbox;
-	return owner->input.spam ? ENVELOPE_JUNK : "INBOX";
+	return owner->input.suspect ? ENVELOPE_JUNK : "INBOX";
 }
 
 /* Returns the one among the first n actions that stores in the same mailbox, or NULL. */

@@ -288,6 +288,7 @@ static bool stage_seal(struct incoming *in)
 			   .signer = in->signer,
 			   .account = in->account },
 		.spam = in->spam,
+		.is_forged = in->is_forged,
 		.spam_percent = in->spam_percent,
 		.held = in->held,
 		.forwards_spam = in->c->rules->settings.forward_spam,

@@ -10,6 +10,7 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/keys/acme/acme.h"
+#include "porcupined/jobs/training.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/scheduler.h"
 #include "porcupined/node/tls.h"
@@ -179,6 +180,7 @@ static const char *line_first(json_t *lines)
 static void services_examine(const struct examination *at)
 {
 	json_auto_t *resolver = resolver_watch_problems(), *report = settings_report_get();
+	json_auto_t *training = training_status();
 	const char *unapplied = json_string_value(json_object_get(report, "problem"));
 	const char *defaults = json_string_value(json_object_get(report, "defaults_warning"));
 
@@ -188,6 +190,8 @@ static void services_examine(const struct examination *at)
 		examination_note(at, PROBLEM_DANE_UNAVAILABLE, line_first(resolver));
 	if (node_metric.milters_down)
 		examination_note(at, PROBLEM_MILTER_DOWN, line_first(json_object_get(report, "milter_failures")));
+	if (training && !strcmp(json_string_value(json_object_get(training, "state")), "unreachable"))
+		examination_note(at, PROBLEM_TRAINING_FAILS, "its statistics are unreachable: check the controller and Redis");
 	if (unapplied)
 		examination_note(at, PROBLEM_SETTING_INACTIVE, unapplied);
 	if (defaults)

@@ -152,7 +152,7 @@ static const char *fate_apply(const struct verification *verification)
 		return "refused";
 	}
 	keel_count(&node_metric.verify_junk);
-	in->spam = true;
+	in->spam = in->is_forged = true;
 	return "spam";
 }
 
