@@ -27,8 +27,8 @@
 #include "porcupined/net/listener.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/command/refusal.h"
+#include "porcupined/node/dns/dns_health.h"
 #include "porcupined/node/metrics.h"
-#include "porcupined/queue/resolver_watch.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -84,7 +84,7 @@ void control_status_run(struct keel_control_call *call, json_t *request, struct 
 				  "loops", (int)fronts_loops(node), "ports", ports, "store", store, "milter_failures",
 				  milter_watch_failures(), "certificate_problems", acme_problems(node->acme),
 				  "undelete_warnings", undelete_space_warnings(), "resolver_problems",
-				  resolver_watch_problems(), "processes", fronts_describe(node)));
+				  dns_health_problems(), "processes", fronts_describe(node)));
 }
 
 void control_metrics_run(struct keel_control_call *call, json_t *request, struct node *node,

@@ -2,9 +2,27 @@
 #include "porcupined/link/rules.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "porcupined/mail/domain_limit.h"
+#include "porcupined/node/dns/block_zone.h"
 #include "tools/lib/keel/cleanup.h"
+
+/* A front gets the lists' names without their keys. */
+static int block_lists_select(const struct node_settings *all, struct node_settings *selected)
+{
+	const int ret =
+		keel_setting_copy(keel_settings_row(&node_settings_table, "junk.block_lists", NULL), selected, all);
+
+	if (ret)
+		return ret;
+	for (char **zone = selected->junk_block_lists; zone && *zone; zone++) {
+		const char *name = block_zone_public_name(*zone);
+
+		memmove(*zone, name, strlen(name) + 1);
+	}
+	return 0;
+}
 
 static int settings_select(const struct node_settings *all, const char *hostname, struct node_settings *selected)
 {
@@ -17,6 +35,8 @@ static int settings_select(const struct node_settings *all, const char *hostname
 	for (size_t i = 0; !ret && i < table->n; i++)
 		if (table->rows[i].flags & NODE_SETTING_FRONT)
 			ret = keel_setting_copy(&table->rows[i], selected, all);
+	if (!ret)
+		ret = block_lists_select(all, selected);
 	return ret ? ret : keel_setting_parse(keel_settings_row(table, "hostname", NULL), selected, hostname, NULL);
 }
 

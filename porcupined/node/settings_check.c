@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "porcupined/mail/value/address.h"
+#include "porcupined/node/dns/block_zone.h"
 #include "porcupined/protocol/imap/imap.h"
 #include "porcupined/node/directory_config.h"
 #include "porcupined/node/milters.h"
@@ -336,8 +337,8 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 		return -EINVAL;
 	}
 	if (clients_check(s, error) || check_cluster(s, error) || queue_settings_check(s, error) ||
-	    verify_settings_check(s, error) || dashboard_check(s, error) || unsubscribe_check(s, error) ||
-	    oauth_settings_check(&s->oauth, error))
+	    verify_settings_check(s, error) || block_zones_check(s->junk_block_lists, error) ||
+	    dashboard_check(s, error) || unsubscribe_check(s, error) || oauth_settings_check(&s->oauth, error))
 		return -EINVAL;
 	if (!*s->smarthost_user != !*s->smarthost_password_file) {
 		keel_buffer_puts(error, "queue.smarthost_user, queue.smarthost_password_file: set both or neither");

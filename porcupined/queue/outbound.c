@@ -21,7 +21,6 @@
 #include "porcupined/queue/reach.h"
 #include "porcupined/queue/relay/callouts.h"
 #include "porcupined/queue/relay/signing.h"
-#include "porcupined/queue/resolver_watch.h"
 #include "porcupined/queue/schedule.h"
 #include "porcupined/queue/tls/verify.h"
 #include "tools/lib/keel/cleanup.h"
@@ -187,8 +186,10 @@ static int set_up(struct outbound *o)
 		ret = queues_init(o);
 	if (!ret)
 		ret = resolver_new(o->base, s->queue_dns, &o->resolver);
-	if (!ret)
-		ret = resolver_watch(o->resolver, s->queue_trust_anchor);
+	if (ret)
+		return ret;
+	dns_lookups_watch(resolver_lookups(o->resolver));
+	ret = dns_lookups_set_anchor(resolver_lookups(o->resolver), s->queue_trust_anchor);
 	if (ret)
 		return ret;
 	dns_lookups_set_validation(resolver_lookups(o->resolver), o->rules->queue.dane);

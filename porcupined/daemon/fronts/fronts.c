@@ -6,6 +6,9 @@
 #include "porcupined/daemon/fronts/front.h"
 #include "porcupined/daemon/web/state.h"
 #include "porcupined/link/rules.h"
+#include "porcupined/node/dns/block_lists.h"
+#include "porcupined/node/dns/dns_health.h"
+#include "porcupined/node/dns/dns_lookup.h"
 #include "porcupined/node/dns/resolver.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -174,12 +177,34 @@ static uint64_t earlier_restarts[LINK_MAIL_FRONTS];
 
 static int resolver_attach(struct loop *loop)
 {
-	return resolver_new(loop->base, loop->node->settings->queue_dns, &loop->resolver);
+	char *const *servers = loop->node->settings->queue_dns;
+	const int ret = resolver_new(loop->base, servers, &loop->resolver);
+
+	if (ret)
+		return ret;
+	dns_lookups_watch(resolver_lookups(loop->resolver));
+	if (loop->index != LINK_INBOUND)
+		return 0;
+	dns_health_start(loop->base, servers);
+	return block_lists_init(loop->base, servers);
+}
+
+/* One loop tests the name servers and the block lists for the whole node. */
+static void resolver_tick(struct loop *loop)
+{
+	if (loop->index != LINK_INBOUND)
+		return;
+	dns_health_tick();
+	block_lists_tick(loop->rules->settings.junk_block_lists);
 }
 
 static void resolver_detach(struct loop *loop)
 {
 	resolver_free(&loop->resolver);
+	if (loop->index != LINK_INBOUND)
+		return;
+	block_lists_exit();
+	dns_health_stop();
 }
 
 static int supervisor_create(struct node *node, enum link_front kind)
@@ -187,6 +212,7 @@ static int supervisor_create(struct node *node, enum link_front kind)
 	static const struct loop_ops ops = {
 		.init = resolver_attach,
 		.exit = resolver_detach,
+		.tick = resolver_tick,
 		.stopped = keel_service_stopped,
 	};
 	struct loop *loop;

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "porcupined/daemon/fronts/calls.h"
+#include "porcupined/node/dns/block_lists.h"
+#include "porcupined/node/dns/block_zone.h"
 #include "porcupined/node/dns/records.h"
 #include "porcupined/node/dns/resolver.h"
 #include "tools/lib/keel/cleanup.h"
@@ -126,10 +128,17 @@ FRONT_HANDLER(dns_records)
 
 	codec_text(&call->in, &type);
 	codec_text(&call->in, &name);
-	codec_require(&call->in, records_type(type));
+	codec_require(&call->in, records_type(type) || !strcmp(type, BLOCK_ZONE_TYPE));
 	if (!front_call_parsed(call))
 		return -EPROTO;
-	resolver_records(call->front->fronts->loop->resolver, type, name, records_done, call);
+	if (records_type(type)) {
+		resolver_records(call->front->fronts->loop->resolver, type, name, records_done, call);
+		return FRONT_PENDING;
+	}
+	/* The lists belong to that front's loop. */
+	if (call->front->fronts->kind != LINK_INBOUND)
+		return -ENODATA;
+	block_lists_search(name, records_done, call);
 	return FRONT_PENDING;
 }
 

@@ -9,6 +9,7 @@
 
 #include "porcupined/daemon/fronts/front.h"
 #include "porcupined/net/listener.h"
+#include "porcupined/node/dns/block_lists.h"
 #include "porcupined/node/dns/resolver.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -149,6 +150,8 @@ void fronts_stop(struct fronts *fronts)
 	if (!fronts->loop)
 		return;
 	resolver_cancel(fronts->loop->resolver);
+	if (fronts->kind == LINK_INBOUND)
+		block_lists_cancel();
 	loop_one_less(fronts->loop);
 }
 

@@ -11,10 +11,11 @@
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/jobs/training.h"
+#include "porcupined/node/dns/block_lists.h"
+#include "porcupined/node/dns/dns_health.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/scheduler.h"
 #include "porcupined/node/tls.h"
-#include "porcupined/queue/resolver_watch.h"
 #include "porcupined/store/upkeep/repair.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -179,8 +180,8 @@ static const char *line_first(json_t *lines)
 
 static void services_examine(const struct examination *at)
 {
-	json_auto_t *resolver = resolver_watch_problems(), *report = settings_report_get();
 	json_auto_t *training = training_status();
+	json_auto_t *resolver = dns_health_problems(), *report = settings_report_get();
 	const char *unapplied = json_string_value(json_object_get(report, "problem"));
 	const char *defaults = json_string_value(json_object_get(report, "defaults_warning"));
 
@@ -191,11 +192,30 @@ static void services_examine(const struct examination *at)
 	if (node_metric.milters_down)
 		examination_note(at, PROBLEM_MILTER_DOWN, line_first(json_object_get(report, "milter_failures")));
 	if (training && !strcmp(json_string_value(json_object_get(training, "state")), "unreachable"))
-		examination_note(at, PROBLEM_TRAINING_FAILS, "its statistics are unreachable: check the controller and Redis");
+		examination_note(at, PROBLEM_TRAINING_FAILS,
+				 "its statistics are unreachable: check the controller and Redis");
 	if (unapplied)
 		examination_note(at, PROBLEM_SETTING_INACTIVE, unapplied);
 	if (defaults)
 		examination_note(at, PROBLEM_DEFAULTS_MISSING, defaults);
+}
+
+static void dns_examine(const struct examination *at)
+{
+	json_auto_t *servers = dns_health_servers_down(), *lists = block_lists_problems();
+	const char *list;
+	json_t *value;
+	size_t i;
+
+	json_array_foreach(servers, i, value)
+		problem_note(at->findings, PROBLEM_NAME_SERVER_DOWN, json_string_value(value), at->options.name,
+			     "it fails or does not answer, so the other servers are used");
+	/* One cause makes one problem. */
+	if (node_metric.resolver_failing)
+		return;
+	json_object_foreach(lists, list, value)
+		problem_note(at->findings, PROBLEM_BLOCK_LIST_OFF, list, at->options.name, "%s",
+			     json_string_value(value));
 }
 
 static void expiry_note(const struct examination *at, const char *which, time_t expiry)
@@ -286,6 +306,7 @@ void problem_node_examine(struct node *node, const struct rules *rules, struct p
 	disk_examine(&at);
 	damage_examine(&at);
 	services_examine(&at);
+	dns_examine(&at);
 	certificates_examine(&at);
 	jobs_examine(&at);
 	/* Its finding is a warning of the cluster's status, where the reporter reads it. */

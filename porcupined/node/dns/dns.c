@@ -6,12 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unbound-event.h>
 #include <unbound.h>
 #include <errno.h>
 #include <unistd.h>
 
 #include "porcupined/node/dns/dns_context.h"
+#include "porcupined/node/dns/dns_health.h"
 #include "porcupined/node/dns/name_servers.h"
 #include "porcupined/node/dns/records.h"
 #include "tools/lib/keel/assert.h"
@@ -21,6 +23,7 @@
 #define ATTEMPTS_MIN 3 /* a server is asked again if there are fewer servers */
 #define ATTEMPTS_MAX NAME_SERVERS_MAX
 #define ATTEMPT_MS 3000
+#define SUSPECT_MS 1000 /* of silence, after which the server is probed */
 #define SERVERS_MS 1000 /* between two readings of /etc/resolv.conf */
 /* How long a context takes queries, and so the lifetime of its cache. The resolver has the cache that lasts. */
 #define CONTEXT_MS 5000
@@ -34,7 +37,9 @@ struct attempt {
 	struct dns_query *query;
 	struct dns_context *context;
 	int id;
-	bool is_open;
+	unsigned slot;  /* of the context */
+	uint64_t began; /* monotonic ms */
+	bool is_open, is_reported;
 	struct dns_answer answer;
 };
 
@@ -46,7 +51,8 @@ struct dns_query {
 	void *arg;
 	int type;
 	unsigned servers_n, attempts_n;
-	struct attempt attempts[ATTEMPTS_MAX]; /* number i goes to server i modulo servers_n */
+	unsigned order[NAME_SERVERS_MAX];
+	struct attempt attempts[ATTEMPTS_MAX]; /* number i goes to server order[i modulo servers_n] */
 	char name[];
 };
 
@@ -59,6 +65,7 @@ struct dns {
 	struct dns_context *contexts[ATTEMPTS_MAX];
 	struct event *idle;
 	size_t queries_n;
+	bool is_watched;
 };
 
 static uint64_t dns_now(void)
@@ -163,9 +170,14 @@ static void attempt_start(struct dns_query *query)
 {
 	const unsigned index = query->attempts_n++;
 	struct attempt *attempt = &query->attempts[index];
-	int ret = context_get(query->dns, index, &attempt->context);
+	const unsigned turn = index % query->servers_n;
+	int ret;
 
-	query->due = dns_now() + ATTEMPT_MS;
+	attempt->slot = index - turn + query->order[turn];
+	keel_assert(attempt->slot < ATTEMPTS_MAX);
+	ret = context_get(query->dns, attempt->slot, &attempt->context);
+	attempt->began = dns_now();
+	query->due = attempt->began + ATTEMPT_MS;
 	attempt->query = query;
 	attempt->is_open = true;
 	attempt->answer.lacks_anchor = ret == UB_INITFAIL && anchor_is_missing(query->dns);
@@ -177,6 +189,18 @@ static void attempt_start(struct dns_query *query)
 	if (ret == UB_SYNTAX && attempt->context)
 		attempt->answer = (struct dns_answer){ .status = DNS_INSECURE, .is_nxdomain = true };
 	attempt_end(attempt);
+}
+
+static void attempt_report(struct attempt *attempt, uint64_t now)
+{
+	const struct dns *dns = attempt->query->dns;
+	const bool is_suspect = attempt->is_open ? now - attempt->began >= SUSPECT_MS
+						 : attempt->answer.status == DNS_FAILED;
+
+	if (!dns->is_watched || !is_suspect || attempt->is_reported)
+		return;
+	attempt->is_reported = true;
+	dns_health_suspect(dns->servers.address[attempt->slot % dns->servers.n]);
 }
 
 static void attempt_exit(struct attempt *attempt)
@@ -250,10 +274,13 @@ static void query_advance(evutil_socket_t fd, short what, void *arg)
 {
 	struct dns_query *query = arg;
 	struct dns_answer *answer = query_answer(query);
-	const bool has_failed = !query->attempts[query->attempts_n - 1].is_open;
+	const struct attempt *last = &query->attempts[query->attempts_n - 1];
+	const bool has_failed = !last->is_open;
 	const uint64_t now = dns_now();
 	uint64_t next = query->deadline;
 
+	for (unsigned i = 0; i < query->attempts_n; i++)
+		attempt_report(&query->attempts[i], now);
 	if (answer || now >= query->deadline) {
 		query_finish(query, answer);
 		return;
@@ -261,12 +288,14 @@ static void query_advance(evutil_socket_t fd, short what, void *arg)
 	if (query_has_attempt_left(query) &&
 	    (now >= query->due || (has_failed && query->attempts_n < query->servers_n))) {
 		/* First, since setting the timer would cancel the activation by an immediate answer. */
-		timer_set(query->event, next - now < ATTEMPT_MS ? next - now : ATTEMPT_MS);
+		timer_set(query->event, MIN(next - now, SUSPECT_MS));
 		attempt_start(query);
 		return;
 	}
 	if (query_has_attempt_left(query) && query->due < next)
 		next = query->due;
+	if (now < last->began + SUSPECT_MS)
+		next = MIN(next, last->began + SUSPECT_MS);
 	timer_set(query->event, next - now);
 }
 
@@ -290,7 +319,8 @@ struct dns_query *dns_query_start(struct dns *dns, const char *name, int type, d
 	query->deadline = dns_now() + DNS_DEADLINE_SECONDS * UINT64_C(1000);
 	memcpy(query->name, name, strlen(name) + 1);
 	dns->queries_n++;
-	timer_set(query->event, ATTEMPT_MS);
+	dns_health_order(&dns->servers, query->order);
+	timer_set(query->event, SUSPECT_MS);
 	attempt_start(query);
 	return query;
 }
@@ -322,6 +352,22 @@ struct dns *dns_new(struct event_base *base, char *const *servers)
 	return dns;
 }
 
+struct dns *dns_new_single(struct event_base *base, const char *address)
+{
+	struct dns *dns = dns_new(base, NULL);
+
+	if (!dns)
+		return NULL;
+	snprintf(dns->configured.address[0], NAME_SERVER_SIZE, "%s", address);
+	dns->configured.n = 1;
+	return dns;
+}
+
+void dns_watch(struct dns *dns)
+{
+	dns->is_watched = true;
+}
+
 struct dns *dns_new_validating(const struct dns *plain, const char *trust_anchor)
 {
 	struct dns *dns = dns_new(plain->base, NULL);
@@ -329,6 +375,7 @@ struct dns *dns_new_validating(const struct dns *plain, const char *trust_anchor
 	if (!dns)
 		return NULL;
 	dns->configured = plain->configured;
+	dns->is_watched = plain->is_watched;
 	dns->trust_anchor = strdup(trust_anchor);
 	if (!dns->trust_anchor)
 		dns_free(&dns);

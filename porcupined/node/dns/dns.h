@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The node's DNS client: libunbound forwards and validates, and this decides whom to ask and how long to wait. A query
- * goes to the servers in their order, to the next after a failure or 3 s of silence. Earlier attempts stay open, so a
- * late answer counts. No socket is opened before the first query. Everything belongs to the thread of the event base.
+ * goes to the servers in the order of dns_health.h, to the next after a failure or 3 s of silence. Earlier attempts
+ * stay open, so a late answer counts. No socket is opened before the first query. Everything belongs to the thread
+ * of the event base.
  */
 #ifndef PORCUPINED_NODE_DNS_DNS_H
 #define PORCUPINED_NODE_DNS_DNS_H
@@ -43,10 +44,14 @@ bool dns_is_stripped(const struct dns_answer *answer);
 /* The query is gone. The answer lasts for the call, and the callee may take its response. */
 typedef void (*dns_done_fn)(void *arg, struct dns_answer *answer);
 
-/* servers: queue.dns; NULL or none: those of /etc/resolv.conf. Both return NULL if out of memory. */
+/* servers: queue.dns; NULL or none: those of /etc/resolv.conf. All return NULL if out of memory. */
 struct dns *dns_new(struct event_base *base, char *const *servers);
 /* A further client of the same servers, which validates with the keys in the file. */
 struct dns *dns_new_validating(const struct dns *plain, const char *trust_anchor);
+/* A client of one server, whose address is in the form of name_servers.h. */
+struct dns *dns_new_single(struct event_base *base, const char *address);
+/* From now on a failed or late query causes a probe of its server. For the clients that mail depends on. */
+void dns_watch(struct dns *dns);
 /* No query may be in flight. */
 void dns_free(struct dns **dns);
 /* Later queries get no answer from the cache. */

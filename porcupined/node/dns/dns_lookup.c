@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/queue.h>
 
+#include "porcupined/node/dns/dns_health.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -28,8 +29,6 @@ struct dns_lookup {
 struct dns_lookups {
 	struct dns *plain, *validating;
 	bool validates;
-	dns_report_fn report; /* NULL: no probes */
-	void *arg;
 	struct dns_query *probe;
 	struct event *expiry; /* pending while the verdict is recent */
 	struct dns_verdict verdict;
@@ -51,14 +50,12 @@ static void lookup_stop_waiting(struct dns_lookup *lookup)
 static void probe_answered(void *arg, struct dns_answer *answer)
 {
 	struct dns_lookups *lookups = arg;
-	const struct dns_verdict before = lookups->verdict;
 	struct dns_lookup *lookup;
 
 	lookups->probe = NULL;
 	dns_probe_evaluate(answer, lookups->validates, &lookups->verdict);
 	event_add(lookups->expiry, &(struct timeval){ .tv_sec = VERDICT_SECONDS });
-	if (strcmp(before.text, lookups->verdict.text) != 0)
-		lookups->report(lookups->arg, &lookups->verdict);
+	dns_health_set_validation(&lookups->verdict);
 	/* A callback may cancel any look-up. None is added, since that needs a probe. */
 	while ((lookup = LIST_FIRST(&lookups->waiting))) {
 		lookup_stop_waiting(lookup);
@@ -69,7 +66,7 @@ static void probe_answered(void *arg, struct dns_answer *answer)
 
 static void probe_start(struct dns_lookups *lookups)
 {
-	if (!lookups->report || lookups->probe || evtimer_pending(lookups->expiry, NULL))
+	if (lookups->probe || evtimer_pending(lookups->expiry, NULL))
 		return;
 	lookups->probe =
 		dns_probe_start(lookups->validates ? lookups->validating : lookups->plain, probe_answered, lookups);
@@ -125,7 +122,7 @@ static void lookup_answered(void *arg, struct dns_answer *answer)
 	struct dns_lookups *lookups = lookup->lookups;
 
 	lookup->query = NULL;
-	if (!dns_is_answered(answer))
+	if (lookups->validates && !dns_is_answered(answer))
 		probe_start(lookups);
 	if (!lookup->is_validated || answer->status == DNS_SECURE) {
 		lookup_finish(lookup, answer);
@@ -192,12 +189,15 @@ struct dns_lookups *dns_lookups_new(struct event_base *base, char *const *server
 	return lookups;
 }
 
-int dns_lookups_watch(struct dns_lookups *lookups, const char *trust_anchor, dns_report_fn report, void *arg)
+void dns_lookups_watch(struct dns_lookups *lookups)
+{
+	dns_watch(lookups->plain);
+}
+
+int dns_lookups_set_anchor(struct dns_lookups *lookups, const char *trust_anchor)
 {
 	keel_assert(!lookups->validating);
 	lookups->validating = dns_new_validating(lookups->plain, trust_anchor);
-	lookups->report = report;
-	lookups->arg = arg;
 	return lookups->validating ? 0 : -ENOMEM;
 }
 

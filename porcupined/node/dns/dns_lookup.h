@@ -11,16 +11,15 @@
 struct dns_lookup;
 struct dns_lookups;
 
-/* The verdict has changed. */
-typedef void (*dns_report_fn)(void *arg, const struct dns_verdict *verdict);
-
 /* servers: as for dns_new(). NULL if out of memory. */
 struct dns_lookups *dns_lookups_new(struct event_base *base, char *const *servers);
 /* No look-up may be in flight. */
 void dns_lookups_free(struct dns_lookups **lookups);
-/* From now on the resolver is probed: after a failure, beside validated look-ups, and until a fault ends. 0 or -ENOMEM. */
-int dns_lookups_watch(struct dns_lookups *lookups, const char *trust_anchor, dns_report_fn report, void *arg);
-/* After dns_lookups_watch(). Validation is off at first. */
+/* As dns_watch(); before dns_lookups_set_anchor(). */
+void dns_lookups_watch(struct dns_lookups *lookups);
+/* For one client of the process, which probes validation beside its look-ups and until a fault ends. 0 or -ENOMEM. */
+int dns_lookups_set_anchor(struct dns_lookups *lookups, const char *trust_anchor);
+/* After dns_lookups_set_anchor(). Validation is off at first. */
 void dns_lookups_set_validation(struct dns_lookups *lookups, bool validates);
 
 /* Later plain look-ups get no answer from the cache. */

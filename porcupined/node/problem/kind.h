@@ -113,6 +113,12 @@ enum {
 	X(RESOLVER_FAILING, "resolver-failing", "ResolverFailing", CRITICAL, SHARED, 3, 0, \
 	  "The DNS resolver fails for all domains", \
 	  "Repair the resolver, or set queue.dns to another.") \
+	X(NAME_SERVER_DOWN, "name-server-down", "NameServerDown", WARNING, SHARED, 3, 0, \
+	  "One of the DNS servers is down", \
+	  "Repair the server, or remove it from queue.dns or /etc/resolv.conf.") \
+	X(BLOCK_LIST_OFF, "block-list-off", "BlockListOff", WARNING, SHARED, 1, 0, \
+	  "A block list does not work and is turned off", \
+	  "Check its name and key in junk.block_lists. Many lists refuse public resolvers; set queue.dns to your own.") \
 	X(DANE_UNAVAILABLE, "dane-unavailable", "DaneUnavailable", WARNING, SHARED, 1, 0, \
 	  "Mail is sent without DANE", \
 	  "Set queue.dns to a resolver that passes DNSSEC signatures on, and check queue.trust_anchor.") \

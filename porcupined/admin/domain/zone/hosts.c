@@ -8,27 +8,6 @@
 
 #define STRAY_REMEDY "remove that record, unless it leads here"
 
-bool zone_address_is_private(const char *text)
-{
-	static const char *const ranges[] = { "0.0.0.0/8",
-					      "10.0.0.0/8",
-					      "100.64.0.0/10",
-					      "127.0.0.0/8",
-					      "169.254.0.0/16",
-					      "172.16.0.0/12",
-					      "192.168.0.0/16",
-					      "::1",
-					      "fc00::/7",
-					      "fe80::/10",
-					      NULL };
-	KEEL_CLEANUP(keel_networks_free) struct keel_networks networks = { 0 };
-	const struct in6_addr address = keel_networks_address_parse(text);
-
-	if (keel_networks_parse((char *const *)ranges, &networks, "", NULL))
-		return false;
-	return keel_networks_contain(&networks, &address);
-}
-
 static const char *address_type(const char *address)
 {
 	return strchr(address, ':') ? "AAAA" : "A";

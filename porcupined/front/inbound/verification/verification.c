@@ -7,6 +7,7 @@
 #include "porcupined/filter/origin/answers.h"
 #include "porcupined/front/inbound/smtp_server.h"
 #include "porcupined/front/inbound/smtp_trace.h"
+#include "porcupined/front/inbound/verification/listing.h"
 #include "porcupined/front/inbound/verification/verification_state.h"
 #include "porcupined/front/net/served.h"
 #include "porcupined/front/process/service.h"
@@ -31,6 +32,11 @@ static bool client_is_stranger(const struct incoming *in)
 	return !in->submission && !(c->local && c->rules->settings.exempt_loopback);
 }
 
+static bool verification_is_off(const struct incoming *in)
+{
+	return in->c->rules->verify.mode == VERIFY_OFF && !listing_is_wanted(in);
+}
+
 bool verification_prepare(struct incoming *in)
 {
 	const struct connection *c = in->c;
@@ -39,7 +45,7 @@ bool verification_prepare(struct incoming *in)
 
 	/* A filter may add a recipient. */
 	if (!client_is_stranger(in) ||
-	    (rules->mode == VERIFY_OFF && !incoming_may_leave(in) && !c->rules->milter.inbound.n))
+	    (verification_is_off(in) && !incoming_may_leave(in) && !c->rules->milter.inbound.n))
 		return false;
 	in->verification = verification = calloc(1, sizeof(*verification));
 	if (!verification) {
@@ -166,6 +172,7 @@ static void verification_end(struct verification *verification, enum smtp_reason
 		verdict_trace(verification, fate_apply(verification));
 	if (!in->refusal && !in->spam && verification->has_list && in->origin_flags & QUEUE_FOREIGN_AUTHOR)
 		smtp_trace_recipients(in, "verified", "no role in a list: From or the sender is not proven");
+	listing_apply(in);
 	verification_free(&in->verification);
 	incoming_resume(in);
 }
@@ -230,7 +237,7 @@ bool verification_start(struct incoming *in)
 	verification->may_leave = incoming_may_leave(in);
 	verification->may_reach_list = incoming_may_reach_list(in);
 	verification->has_list = incoming_has_list(in);
-	if (verification->rules->mode == VERIFY_OFF && !verification->may_leave) {
+	if (verification_is_off(in) && !verification->may_leave) {
 		verification_free(&in->verification);
 		return false;
 	}

@@ -5,6 +5,7 @@
 
 #include "porcupined/filter/origin/answers.h"
 #include "porcupined/front/inbound/received.h"
+#include "porcupined/front/inbound/verification/listing.h"
 #include "porcupined/front/inbound/verification/verification_state.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -131,6 +132,11 @@ static int message_read(struct verification *verification)
 	if (verification->via_gateway)
 		origin_gateways_skip(origin, start.data, verification->header_len, &verification->rules->gateways);
 	origin_sender_set(origin, (const char *)verification->sender.data);
+	/* Only the block lists need the client. */
+	if (verification->rules->mode == VERIFY_OFF && !verification->may_leave) {
+		verification->source = VERIFICATION_NEEDLESS;
+		return 0;
+	}
 	ret = source_choose(verification, start.data);
 	if (ret || verification->source != VERIFICATION_OWN)
 		return ret;
@@ -280,6 +286,8 @@ int verification_work(struct verification *verification)
 		verification->in->origin_flags = QUEUE_UNPROVEN | QUEUE_ALIGNED_SENDER | QUEUE_FOREIGN_AUTHOR;
 		return 0;
 	}
+	if (!ret)
+		listing_find(verification);
 	if (!ret && verification->source == VERIFICATION_OWN)
 		ret = origin_evaluate(&verification->origin, answers);
 	if (ret || verification->source == VERIFICATION_NEEDLESS || zone_has_queries(answers))

@@ -184,6 +184,18 @@ groups:
         annotations:
           summary: "The DNS resolver fails for all domains."
           description: "Repair the resolver, or set queue.dns to another. porcupinectl problems has the details."
+      - alert: PorcupineNameServerDown
+        expr: max by (job) (porcupined_problems{kind="name-server-down"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "One of the DNS servers is down."
+          description: "Repair the server, or remove it from queue.dns or /etc/resolv.conf. porcupinectl problems has the details."
+      - alert: PorcupineBlockListOff
+        expr: max by (job) (porcupined_problems{kind="block-list-off"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A block list does not work and is turned off."
+          description: "Check its name and key in junk.block_lists. Many lists refuse public resolvers; set queue.dns to your own. porcupinectl problems has the details."
       - alert: PorcupineDaneUnavailable
         expr: max by (job) (porcupined_problems{kind="dane-unavailable"}) > 0
         labels: {severity: warning}
