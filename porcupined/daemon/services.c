@@ -24,6 +24,7 @@
 #include "porcupined/daemon/review.h"
 #include "porcupined/daemon/web/web.h"
 #include "porcupined/discovery/domain_check.h"
+#include "porcupined/jobs/feedback.h"
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/jobs/key_job.h"
 #include "porcupined/jobs/training.h"
@@ -291,6 +292,7 @@ void services_halt(struct node *node)
 	directory_drain(node->directory);
 	login_recorder_stop();
 	keel_worker_pool_free(&node->workers);
+	feedback_stop();
 	training_stop();
 	queue_peers_publish((struct admin_queue){ .ask = NULL });
 	outbound_halt(node->outbound);

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/senders.h"
 #include "porcupined/message/field.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
@@ -108,6 +109,7 @@ static void targets_add(struct envelope *e, struct envelope_target base, const s
 		row.address = address_keep(e, texts + found[i].address, found[i].kind == MAIL_TARGET_FORWARD);
 		row.kind = target_kind(&found[i]);
 		row.scripted = row.kind == ENVELOPE_ACCOUNT && found[i].flags & STORE_ACCOUNT_SCRIPTED;
+		row.has_senders = row.kind == ENVELOPE_ACCOUNT && found[i].flags & STORE_ACCOUNT_SENDERS;
 		row.revision = found[i].revision;
 		row.notice = row.kind == ENVELOPE_NOTICE ? QUEUE_NOTICE_FULL : QUEUE_NOTICE_NONE;
 		if (n > 1 && row.notify & SMTP_NOTIFY_SUCCESS)
@@ -115,6 +117,7 @@ static void targets_add(struct envelope *e, struct envelope_target base, const s
 								       : row.notify & (uint8_t)~SMTP_NOTIFY_SUCCESS;
 		if (!row.orcpt && (found[i].kind == MAIL_TARGET_FORWARD || row.notice))
 			row.orcpt = base.orcpt = orcpt_keep(e, NULL, base.recipient);
+		e->has_senders |= row.has_senders;
 		e->scripted += row.scripted;
 		e->queued |= row.scripted || row.kind == ENVELOPE_LIST;
 		full += row.kind == ENVELOPE_NOTICE;

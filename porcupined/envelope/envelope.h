@@ -36,7 +36,12 @@ enum envelope_outcome {
 };
 
 /* What an account's sender list says about the message. */
-enum envelope_listing { ENVELOPE_UNLISTED, ENVELOPE_ALLOWED, ENVELOPE_BLOCKED };
+enum envelope_listing {
+	ENVELOPE_UNLISTED,
+	ENVELOPE_ALLOWED,
+	ENVELOPE_BLOCKED,
+	ENVELOPE_EXCUSED, /* its forwarder is allowed, which only lifts the verdict of the verification */
+};
 
 /* Each verdict also has the consequences of those before it. */
 enum envelope_verdict {
@@ -130,6 +135,7 @@ struct envelope_message {
 	uint8_t ret;
 	struct queue_entry entry; /* id, message_id, envid, signer and account count */
 	bool spam;                /* by a milter or the verification; see envelope_verdict() */
+	bool is_marked;           /* with is_forged: by a milter too */
 	bool is_forged;           /* by the verification */
 	uint8_t spam_percent;     /* the filters' score, for scripts */
 	bool is_scored;           /* spam_percent comes from the junk model */

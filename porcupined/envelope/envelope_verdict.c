@@ -2,11 +2,16 @@
 /* Whether a message is junk for one of its recipients. */
 #include "porcupined/envelope/envelope.h"
 
+static bool target_is_excused(const struct envelope_message *message, const struct envelope_target *target)
+{
+	return target->listing == ENVELOPE_EXCUSED && message->is_forged && !message->is_marked;
+}
+
 enum envelope_verdict envelope_verdict(const struct envelope_message *message, const struct envelope_target *target)
 {
 	if (target->listing == ENVELOPE_ALLOWED)
 		return ENVELOPE_WANTED;
-	if (message->spam)
+	if (message->spam && !target_is_excused(message, target))
 		return message->is_forged ? ENVELOPE_FORGED : ENVELOPE_SPAM;
 	if (target->is_suspect || target->listing == ENVELOPE_BLOCKED)
 		return ENVELOPE_SUSPECT;
@@ -17,9 +22,11 @@ const char *envelope_verdict_cause(const struct envelope_message *message, const
 {
 	if (target->listing == ENVELOPE_ALLOWED)
 		return "allowed sender";
-	if (message->spam)
+	if (message->spam && !target_is_excused(message, target))
 		return "spam";
 	if (target->listing == ENVELOPE_BLOCKED)
 		return "blocked sender";
-	return target->is_suspect ? "suspected junk" : NULL;
+	if (target->is_suspect)
+		return "suspected junk";
+	return target_is_excused(message, target) ? "allowed forwarder" : NULL;
 }

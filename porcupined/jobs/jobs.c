@@ -4,6 +4,7 @@
 #include "commands/handlers.h"
 #include "porcupined/account/ldap/directory.h"
 #include "porcupined/account/login/token_login.h"
+#include "porcupined/jobs/feedback.h"
 #include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/jobs/training.h"
@@ -21,6 +22,7 @@ static const struct job_type *const jobs[] = {
 	&compare_job,
 	&directory_probe_job,
 	&directory_sync_job,
+	&feedback_job,
 	&key_activation_job,
 	&key_copy_job,
 	&milter_watch_job,
@@ -60,7 +62,6 @@ int jobs_start(struct node *node)
 
 	directory_update(node);
 	milter_watch_init(node);
-	training_configure(node->rules);
 	undelete_space_init(node);
 	ret = scheduler_new(node, jobs, KEEL_COUNT(jobs), &node->scheduler);
 	if (!ret)
@@ -73,7 +74,6 @@ void jobs_configure(struct node *node)
 	const bool has_new_directory = directory_update(node);
 
 	scheduler_configure(node->scheduler, node->rules);
-	training_configure(node->rules);
 	search_job_configure(node);
 	scheduler_wake(node->scheduler, &training_status_job);
 	scheduler_wake(node->scheduler, &token_keys_job);

@@ -8,16 +8,13 @@
 #include <sys/param.h>
 
 #include "porcupined/http/http.h"
-#include "porcupined/message/use.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/milters.h"
 #include "porcupined/node/node.h"
-#include "porcupined/protocol/imap/imap.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 #define WAITING_MAX 20000u
-#define COMMAND_MAX 1000u /* messages of one command: one user's archive must not crowd out the others */
 #define MESSAGE_MAX (10u << 20)
 #define REPLY_MAX (64u << 10)
 #define CONNECT_MS 5000
@@ -44,7 +41,6 @@ struct controller {
 enum outcome { OUTCOME_LEARNED, OUTCOME_SKIPPED, OUTCOME_FAILED, OUTCOME_RETRY };
 
 static struct {
-	_Atomic bool enabled;
 	pthread_mutex_t lock;
 	struct batch *first, *last; /* only the job removes the first */
 	size_t waiting;
@@ -236,8 +232,7 @@ static enum outcome message_train(const struct job_step *step, const struct batc
 	if (ret == -ENOENT || ret == -EFBIG || ret == -ECANCELED)
 		return OUTCOME_SKIPPED;
 	if (!ret)
-		return controller_train(&controller, batch->spam,
-					&message);
+		return controller_train(&controller, batch->spam, &message);
 	failure_report(1, strerror(-ret));
 	return OUTCOME_FAILED;
 }
@@ -295,15 +290,10 @@ static enum job_outcome training_step(struct job_step *step)
 }
 
 const struct job_type training_job = { .name = "spam-training",
-				       .summary = "Trains rspamd with the messages that enter or leave Junk.",
+				       .summary = "Trains rspamd with the users' junk and wanted mail.",
 				       .interval_ms = IDLE_MS,
 				       .state_size = sizeof(uint64_t),
 				       .step = training_step };
-
-void training_configure(const struct rules *rules)
-{
-	training.enabled = *rules->training.controller;
-}
 
 void training_stop(void)
 {
@@ -320,64 +310,15 @@ void training_stop(void)
 
 /* ---- commands ---- */
 
-struct transfer_end {
-	const struct store_id *id;
-	char name[STORE_NAME_MAX];
-	uint32_t uses; /* its own and its ancestors' */
-};
-
-struct transfer {
-	struct transfer_end from, to;
-};
-
-static int transfer_take_name(const struct store_mailbox *mailbox, void *arg)
-{
-	struct transfer *transfer = arg;
-
-	if (!memcmp(&mailbox->id, transfer->from.id, sizeof(mailbox->id)))
-		snprintf(transfer->from.name, sizeof(transfer->from.name), "%s", mailbox->name);
-	if (!memcmp(&mailbox->id, transfer->to.id, sizeof(mailbox->id)))
-		snprintf(transfer->to.name, sizeof(transfer->to.name), "%s", mailbox->name);
-	return 0;
-}
-
-static bool name_is_within(const char *name, const char *ancestor)
-{
-	const size_t len = strlen(ancestor);
-
-	return !strncmp(name, ancestor, len) && (!name[len] || name[len] == '/');
-}
-
-static int transfer_take_uses(const struct store_mailbox *mailbox, void *arg)
-{
-	const struct message_use_claim claim = { mailbox->name, mailbox->uses, mailbox->uses_lsn };
-	struct transfer *transfer = arg;
-	uint64_t score;
-
-	if (name_is_within(transfer->from.name, mailbox->name))
-		transfer->from.uses |= message_use_score(&claim, &score);
-	if (name_is_within(transfer->to.name, mailbox->name))
-		transfer->to.uses |= message_use_score(&claim, &score);
-	return 0;
-}
-
-static int transfer_list(struct mail *mail, const struct store_account *account, struct transfer *transfer,
-			 int (*each)(const struct store_mailbox *mailbox, void *arg))
-{
-	struct mail_list list = { .call.synced = true,
-				  .kind = MAIL_LIST_MAILBOXES,
-				  .account = account,
-				  .each_mailbox = each,
-				  .arg = transfer };
-
-	return mail_list(mail, &list) == MAIL_DONE ? 0 : list.call.error;
-}
-
 /* Takes the batch. */
-static void batch_submit(struct scheduler *scheduler, struct batch *batch)
+static void batch_submit(struct scheduler *scheduler, struct batch *batch, bool is_correction)
 {
 	pthread_mutex_lock(&training.lock);
-	if (training.waiting + batch->n > WAITING_MAX) {
+	/* A migration brings more examples than rspamd needs, and must leave space for corrections. */
+	if (!is_correction && training.waiting > WAITING_MAX / 2) {
+		keel_count_by(&node_metric.training_skipped, batch->n);
+		free(batch);
+	} else if (training.waiting + batch->n > WAITING_MAX) {
 		failure_report(batch->n, "too many messages wait");
 		free(batch);
 	} else {
@@ -391,38 +332,17 @@ static void batch_submit(struct scheduler *scheduler, struct batch *batch)
 	pthread_mutex_unlock(&training.lock);
 }
 
-void training_note(const struct node *node, const struct store_account *account, const struct store_id *from,
-		   const struct store_id *to, const struct store_message *copies, size_t n)
+void training_add(const struct node *node, const struct training_lesson *lesson)
 {
-	struct transfer transfer = { .from.id = from, .to.id = to };
-	const size_t taken = n < COMMAND_MAX ? n : COMMAND_MAX;
-	struct batch *batch;
-	bool spam;
-	int ret;
+	struct batch *batch = malloc(sizeof(*batch) + lesson->n * sizeof(*batch->lsns));
 
-	if (!training.enabled || !n)
-		return;
-	ret = transfer_list(node->mail, account, &transfer, transfer_take_name);
-	if (!ret)
-		ret = transfer_list(node->mail, account, &transfer, transfer_take_uses);
-	if (ret) {
-		failure_report(n, strerror(-ret));
-		return;
-	}
-	spam = transfer.to.uses & IMAP_USE_JUNK;
-	if (spam == ((transfer.from.uses & IMAP_USE_JUNK) != 0))
-		return;
-	/* Deleting spam does not make it wanted mail. */
-	if (!spam && (transfer.to.uses & IMAP_USE_TRASH))
-		return;
-	batch = malloc(sizeof(*batch) + taken * sizeof(*batch->lsns));
 	if (!batch) {
-		failure_report(n, strerror(ENOMEM));
+		failure_report(lesson->n, strerror(ENOMEM));
 		return;
 	}
-	*batch = (struct batch){ .account = *account, .mailbox = *to, .spam = spam, .n = taken };
-	for (size_t i = 0; i < taken; i++)
-		batch->lsns[i] = copies[n - taken + i].lsn;
-	keel_count_by(&node_metric.training_skipped, n - taken);
-	batch_submit(node->scheduler, batch);
+	*batch = (struct batch){
+		.account = *lesson->account, .mailbox = *lesson->mailbox, .spam = lesson->is_junk, .n = lesson->n
+	};
+	memcpy(batch->lsns, lesson->lsns, lesson->n * sizeof(*batch->lsns));
+	batch_submit(node->scheduler, batch, lesson->is_correction);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Trains rspamd with the messages that IMAP clients move into or out of Junk. */
+/* Trains rspamd with the messages that feedback.h has labelled. */
 #ifndef PORCUPINED_JOBS_TRAINING_H
 #define PORCUPINED_JOBS_TRAINING_H
 
@@ -10,13 +10,19 @@
 
 extern const struct job_type training_job, training_status_job;
 
-/* Main thread, like the next one. */
-void training_configure(const struct rules *rules);
+struct training_lesson {
+	const struct store_account *account;
+	const struct store_id *mailbox;
+	const uint64_t *lsns;
+	size_t n; /* not 0 */
+	bool is_junk;
+	bool is_correction; /* a move into or out of Junk */
+};
+
 /* After the scheduler and the workers have stopped. Drops the messages that wait, and logs their number. Idempotent. */
 void training_stop(void);
-/* On a worker, which it may block: copies are the new entries of a COPY or MOVE between these mailboxes. */
-void training_note(const struct node *node, const struct store_account *account, const struct store_id *from,
-		   const struct store_id *to, const struct store_message *copies, size_t n);
+/* Any thread; never waits. Copies the lesson. */
+void training_add(const struct node *node, const struct training_lesson *lesson);
 /* For a job's step. Returns the controller's reply, or NULL after it has logged the cause. */
 json_t *training_controller_get(const struct job_step *step, const char *path);
 /*

@@ -80,6 +80,6 @@ json_t *training_status(void)
 	pthread_mutex_unlock(&lock);
 	if (!copy.state)
 		return NULL;
-	return json_pack("{s:s, s:I, s:I, s:i}", "state", copy.state, "junk", copy.junk, "wanted", copy.wanted, "needed",
-			 LEARNS_NEEDED);
+	return json_pack("{s:s, s:I, s:I, s:i}", "state", copy.state, "junk", copy.junk, "wanted", copy.wanted,
+			 "needed", LEARNS_NEEDED);
 }

@@ -6,7 +6,14 @@
 #include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/buffer.h"
 
-enum confined_kind { CONFINED_JOB, CONFINED_REPORTS, CONFINED_DIGEST, CONFINED_TOKEN, CONFINED_NOTICE };
+enum confined_kind {
+	CONFINED_JOB,
+	CONFINED_REPORTS,
+	CONFINED_DIGEST,
+	CONFINED_TOKEN,
+	CONFINED_NOTICE,
+	CONFINED_SENDER
+};
 
 struct confined_task {
 	enum confined_kind kind;

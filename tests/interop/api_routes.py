@@ -29,6 +29,8 @@ ROUTES = [
 	("user.grant", TENANT, USER | {"from": ["@DOMAIN"]}),
 	("user.revoke", TENANT, USER | {"from": ["@DOMAIN"]}),
 	("user.app_password.add", DESK, NAMED),
+	("user.senders.list", DESK, USER),
+	("user.senders.remove", DESK, NAMED),
 	("user.app_password.remove", DESK, NAMED),
 	("user.totp.remove", DESK, USER, ANY),
 	("user.vacation.set", DESK, USER | {"enabled": True, "text": "away"}),

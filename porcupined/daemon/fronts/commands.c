@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "porcupined/daemon/fronts/calls.h"
-#include "porcupined/jobs/training.h"
+#include "porcupined/jobs/feedback.h"
 #include "porcupined/mail/script/script.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -116,7 +116,8 @@ static int64_t copy_run(struct front_job_call *job)
 	}
 	ret = share_copy_run(job->node->mail, copy);
 	if (account_is_same(copy->from, copy->to))
-		training_note(job->node, copy->to, &state->source, &copy->mailbox, copy->reports, copy->done);
+		feedback_note_copy(job->node, job->rules, copy->to, &state->source, &copy->mailbox, copy->reports,
+				   copy->done);
 	codec_error(&job->call.out, &ret);
 	for (size_t i = 0; i < copy->done; i++)
 		codec_u32(&job->call.out, &copy->reports[i].uid);

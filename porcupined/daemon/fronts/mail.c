@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "porcupined/daemon/fronts/calls.h"
+#include "porcupined/jobs/feedback.h"
 #include "porcupined/mail/kept.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/wire/rows.h"
@@ -60,10 +61,20 @@ static void state_exit(struct front_mail_call *state)
 	codec_memory_free(&state->memory);
 }
 
+static bool call_is_feedback(const struct front_mail_call *state)
+{
+	if (state->request.call.op != MAIL_OP_SUBMIT)
+		return false;
+	return state->is_append || state->request.submit.command == MAIL_FLAGS;
+}
+
 static int call_finish(struct front_mail_call *state)
 {
+	const struct fronts *fronts = state->job.call.front->fronts;
 	const int ret = result_encode(state);
 
+	if (!ret && call_is_feedback(state))
+		feedback_note_command(fronts->node, fronts->rules, &state->request.submit);
 	if (!ret)
 		front_lines_write(&state->job.call, state->head.lines, state->head.lines_len);
 	state_exit(state);

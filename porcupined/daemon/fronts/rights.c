@@ -6,6 +6,7 @@
 #include "porcupined/mail/queue/limit.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/script/script.h"
+#include "porcupined/mail/value/senders.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PATH_TEXT_MAX 2048
@@ -18,6 +19,7 @@ static const struct property_right {
 } property_rights[] = {
 	{ SCRIPT_KEY_ACTIVE, false }, { SCRIPT_KEY_PREFIX, false }, { QUEUE_LIMIT_KEY, false },
 	{ SCRIPT_KEY_TESTED, true },  { "sieve/error/", true },     { "sieve/sent", true },
+	{ SENDERS_INDEX_KEY, false },
 };
 
 static bool property_is_allowed(const char *key, bool writes)

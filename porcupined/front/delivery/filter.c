@@ -378,9 +378,19 @@ static int target_run(struct filter *filter, struct envelope_target *target)
 	return ret == OWNER_FAILED ? owner_keep(&owner) : ret;
 }
 
-bool filter_is_needed(const struct rules *rules, const struct envelope *envelope)
+bool filter_has_scripts(const struct rules *rules, const struct envelope *envelope)
 {
 	return envelope->scripted || *rules->sieve_site_account;
+}
+
+static bool senders_are_needed(const struct rules *rules, const struct envelope *envelope)
+{
+	return envelope->has_senders && rules->settings.junk_senders;
+}
+
+bool filter_is_needed(const struct rules *rules, const struct envelope *envelope)
+{
+	return filter_has_scripts(rules, envelope) || senders_are_needed(rules, envelope);
 }
 
 int filter_run(struct filter *filter, bool nowait)
@@ -390,6 +400,13 @@ int filter_run(struct filter *filter, bool nowait)
 	int ret = 0;
 
 	filter->nowait = nowait;
+	if (!filter->has_listings && senders_are_needed(filter->rules, filter->envelope)) {
+		if (!filter->header.len)
+			ret = header_load(filter);
+		if (!ret)
+			ret = filter_senders_apply(filter);
+		filter->has_listings = !ret;
+	}
 	while (!ret && filter->next < n) {
 		struct envelope_target *target = &rows[filter->next];
 		const bool scripted = target->scripted || *filter->rules->sieve_site_account;

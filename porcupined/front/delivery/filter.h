@@ -37,12 +37,15 @@ struct filter {
 
 	/* Private. */
 	bool nowait;
-	uint64_t steps; /* used with nowait */
-	size_t next;    /* target */
+	bool has_listings; /* the targets have theirs */
+	uint64_t steps;    /* used with nowait */
+	size_t next;       /* target */
 	struct keel_buffer header, rejections;
 };
 
 /* Whether a script may apply: a target's or the site's. */
+bool filter_has_scripts(const struct rules *rules, const struct envelope *envelope);
+/* Whether a script or a sender list may apply. */
 bool filter_is_needed(const struct rules *rules, const struct envelope *envelope);
 /*
  * Returns 0, or the error with which a script or its state could not be read. With nowait it returns FILTER_WOULD_BLOCK

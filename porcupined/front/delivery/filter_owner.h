@@ -54,6 +54,9 @@ void owner_exit(struct owner *owner);
 /* The script has failed: reports the error, and files the message in the default mailbox. */
 int owner_keep(struct owner *owner);
 
+/* filter_senders.c: sets the listing of each target. Needs filter->header. */
+int filter_senders_apply(struct filter *filter);
+
 /* filter_site.c: sets owner->before and owner->after, also in the input. */
 int owner_site_load(struct owner *owner);
 void owner_site_error_log(const struct owner *owner, const struct sieve_error *error);

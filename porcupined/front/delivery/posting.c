@@ -224,6 +224,8 @@ static int posting_seal(struct posting *posting, const struct posting_message *m
 	sealed->entry.signer = message->signer;
 	sealed->entry.account = message->account;
 	sealed->spam = message->queue_flags & QUEUE_SPAM;
+	/* An entry does not record whether a milter has marked it too, so it is assumed. */
+	sealed->is_forged = sealed->is_marked = sealed->spam && message->queue_flags & QUEUE_FOREIGN_AUTHOR;
 	sealed->forwards_spam = posting->rules->settings.forward_spam;
 	sealed->held = message->queue_flags & QUEUE_HELD;
 	if (!posting->envelope.sender)

@@ -46,6 +46,7 @@ void cached_script_put(struct cached_script **script)
 	sieve_script_free(&taken->script);
 	for (size_t i = 0; i < PRESET_KINDS; i++)
 		keel_buffer_free(&taken->presets[i]);
+	keel_buffer_free(&taken->senders);
 	free(taken);
 }
 
@@ -160,4 +161,39 @@ struct cached_script *script_cache_add(struct script_cache *cache, const struct 
 	}
 	cache_insert(cache, script);
 	return script;
+}
+
+/* Account IDs are random, so the complement of one names no other account. */
+static struct store_id senders_key(const struct store_id *account)
+{
+	struct store_id key = *account;
+
+	for (size_t i = 0; i < sizeof(key); i++)
+		((uint8_t *)&key)[i] ^= 0xff;
+	return key;
+}
+
+struct cached_script *script_cache_get_senders(struct script_cache *cache, const struct store_id *account,
+					       uint64_t revision)
+{
+	const struct store_id key = senders_key(account);
+
+	return script_cache_get(cache, &key, revision);
+}
+
+struct cached_script *script_cache_add_senders(struct script_cache *cache, const struct store_id *account,
+					       uint64_t revision, struct keel_buffer *index)
+{
+	struct cached_script *entry = calloc(1, sizeof(*entry) + 1);
+
+	if (!entry)
+		return NULL;
+	entry->account = senders_key(account);
+	entry->revision = revision;
+	entry->references = 1;
+	entry->memory = sizeof(*entry) + index->cap;
+	entry->senders = *index;
+	*index = (struct keel_buffer){ 0 };
+	cache_insert(cache, entry);
+	return entry;
 }

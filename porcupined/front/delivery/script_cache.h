@@ -20,6 +20,7 @@ struct cached_script {
 	struct sieve_script *script;              /* NULL: it does not compile */
 	struct sieve_error error;                 /* then */
 	struct keel_buffer presets[PRESET_KINDS]; /* as stored */
+	struct keel_buffer senders;               /* the index of a sender list, in an entry without a script */
 
 	atomic_uint references;
 	size_t memory;
@@ -41,6 +42,11 @@ struct cached_script *script_cache_add(struct script_cache *cache, const struct 
 				       const char *value, size_t len, struct keel_buffer *presets);
 /* Gives the account's cached script another revision. Returns a reference, or NULL. */
 struct cached_script *script_cache_renew(struct script_cache *cache, const struct store_id *account, uint64_t revision);
+/* Get and add the index of an account's sender list, which is cached apart. The second takes over the buffer. */
+struct cached_script *script_cache_get_senders(struct script_cache *cache, const struct store_id *account,
+					       uint64_t revision);
+struct cached_script *script_cache_add_senders(struct script_cache *cache, const struct store_id *account,
+					       uint64_t revision, struct keel_buffer *index);
 void cached_script_put(struct cached_script **script);
 
 /* A set of hashes, in which a new one may displace an old one. */

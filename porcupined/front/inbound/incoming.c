@@ -288,6 +288,7 @@ static bool stage_seal(struct incoming *in)
 			   .signer = in->signer,
 			   .account = in->account },
 		.spam = in->spam,
+		.is_marked = in->is_marked,
 		.is_forged = in->is_forged,
 		.spam_percent = in->spam_percent,
 		.held = in->held,

@@ -52,6 +52,7 @@ struct incoming {
 	bool foreign_author;      /* the login may not use the From address */
 	uint32_t origin_flags;    /* enum queue_flag, by the verification */
 	bool spam;                /* Junk is the default mailbox, and nothing is answered */
+	bool is_marked;           /* a milter had set spam before the verification did */
 	bool is_forged;           /* the verification has set spam */
 	uint8_t spam_percent;     /* the filters' score */
 	const char *block_list;   /* optional: the entry of junk.block_lists that lists the client */

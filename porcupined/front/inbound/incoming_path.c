@@ -24,7 +24,7 @@ bool incoming_has_list(const struct incoming *in)
 
 bool incoming_may_reach_list(const struct incoming *in)
 {
-	return filter_is_needed(in->c->rules, &in->envelope) || incoming_has_list(in);
+	return filter_has_scripts(in->c->rules, &in->envelope) || incoming_has_list(in);
 }
 
 bool incoming_may_leave(const struct incoming *in)

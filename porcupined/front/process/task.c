@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/filter/junk/sender.h"
 #include "porcupined/filter/token/jwt.h"
 #include "porcupined/front/process/task.h"
 
@@ -97,11 +98,27 @@ static void notice_answer(const struct running_task *task, struct codec *request
 	codec_error(reply, &ret);
 }
 
+/* The request ends with the start of the message, and the reply has entries in their stored form. */
+static void sender_answer(const struct running_task *task, struct codec *request, struct codec *reply)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entries = { 0 };
+	const bool is_junk = codec_flag(request, false);
+	const char *return_path = NULL;
+	struct sender sender;
+	size_t len;
+
+	codec_text(request, &return_path);
+	len = keel_cursor_left(&request->in);
+	if (sender_read(&sender, return_path, keel_cursor_take(&request->in, len), len))
+		sender_correct(&sender, is_junk, &entries);
+	sender_list_format(&entries, reply->out);
+}
+
 static void task_work(struct keel_worker_job *job)
 {
 	static void (*const answers[])(const struct running_task *task, struct codec *request, struct codec *reply) = {
 		[CONFINED_JOB] = job_answer,     [CONFINED_REPORTS] = reports_answer, [CONFINED_DIGEST] = digest_answer,
-		[CONFINED_TOKEN] = token_answer, [CONFINED_NOTICE] = notice_answer,
+		[CONFINED_TOKEN] = token_answer, [CONFINED_NOTICE] = notice_answer,   [CONFINED_SENDER] = sender_answer,
 	};
 	struct running_task *task = KEEL_CONTAINER_OF(job, struct running_task, job);
 	struct codec request = codec_reader(task->request, task->len, NULL);

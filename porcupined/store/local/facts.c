@@ -7,6 +7,7 @@
 
 #include "porcupined/mail/codec.h"
 #include "porcupined/mail/name.h"
+#include "porcupined/mail/value/senders.h"
 #include "porcupined/store/local/quota.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/store/replica/split.h"
@@ -58,7 +59,7 @@ static void fact_gather(const struct store_view *view, const struct mail_facts *
 	} else if (!fact.account_error) {
 		fact.id = account.id;
 		fact.bucket = account.bucket;
-		fact.flags = mail_target_flags(&account);
+		fact.flags = mail_target_flags(&account) | (account.flags & STORE_ACCOUNT_SENDERS);
 		fact.revision = account.lsn;
 		fact.full = request->check_quota &&
 			    quota_refuses(view->store, &account, request->default_quota, request->size);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "porcupined/mail/value/senders.h"
 #include "porcupined/store/local/srs.h"
 #include "porcupined/mail/group.h"
 #include "porcupined/mail/name.h"
@@ -106,7 +107,7 @@ static int expansion_add_account(struct expansion *e, const struct owner *owner)
 	const struct mail_resolve *request = e->request;
 	struct mail_target target = { .kind = MAIL_TARGET_ACCOUNT, .account = account->id, .bucket = account->bucket };
 
-	target.flags = mail_target_flags(account);
+	target.flags = mail_target_flags(account) | (account->flags & STORE_ACCOUNT_SENDERS);
 	target.revision = target.flags ? account->lsn : 0;
 	if (e->in_group)
 		target.flags |= MAIL_TARGET_MEMBER;

@@ -48,6 +48,11 @@ class Hook(http.server.BaseHTTPRequestHandler):
 		self.send_response(self.server.status)
 		self.end_headers()
 
+	def do_GET(self):
+		self.send_response(200)
+		self.end_headers()
+		self.wfile.write(self.server.page)
+
 	def log_message(self, *_):
 		pass
 
@@ -55,7 +60,7 @@ class Hook(http.server.BaseHTTPRequestHandler):
 def hook_start(case, status):
 	"""Returns an HTTP server that answers with its .status, and has the bodies that it has accepted in .posts."""
 	hook = case.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Hook))
-	hook.status, hook.posts = status, []
+	hook.status, hook.posts, hook.page = status, [], b""
 	threading.Thread(target=hook.serve_forever, daemon=True).start()
 	case.addCleanup(hook.shutdown)
 	return hook

@@ -158,6 +158,7 @@ static const char *fate_apply(const struct verification *verification)
 		return "refused";
 	}
 	keel_count(&node_metric.verify_junk);
+	in->is_marked = in->spam;
 	in->spam = in->is_forged = true;
 	return "spam";
 }

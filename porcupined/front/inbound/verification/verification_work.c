@@ -79,6 +79,9 @@ static int results_adopt(struct verification *verification, const uint8_t *heade
 
 	if (!verification->rules->trusts_milter || verification->via_gateway || !value.len)
 		return 0;
+	/* Sender lists need the proven domains, which a filter's results do not state reliably. */
+	if (verification->in->c->rules->settings.junk_senders && verification->rules->mode != VERIFY_OFF)
+		return 0;
 	if (sender_may_have_role(verification))
 		return 0;
 	if (!origin_results_adopt(&verification->origin, value,

@@ -62,6 +62,7 @@ static const struct {
 	{ "user.reset", "Created a reset link for" },
 	{ "user.reset.use", "Used a reset link to set the password of" },
 	{ "user.resume", "Resumed" },
+	{ "user.senders.remove", "Removed an allowed or blocked sender of" },
 	{ "user.suspend", "Suspended" },
 	{ "user.totp.add", "Turned on the second factor of" },
 	{ "user.totp.remove", "Removed the second factor of" },

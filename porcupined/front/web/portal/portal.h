@@ -19,6 +19,7 @@ void portal_forwarding_describe(struct visit *visit, const json_t *forwarding);
 void portal_overview_serve(struct visit *visit);
 void portal_vacation_serve(struct visit *visit);
 void portal_forwarding_serve(struct visit *visit);
+void portal_senders_serve(struct visit *visit);
 void portal_recovery_serve(struct visit *visit);
 void portal_messages_serve(struct visit *visit);
 void portal_clients_serve(struct visit *visit);

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The keys under which a sender list knows a message. This parses a header, so only fronts call it. */
+#ifndef PORCUPINED_FILTER_JUNK_SENDER_H
+#define PORCUPINED_FILTER_JUNK_SENDER_H
+
+#include "porcupined/filter/junk/sender_list.h"
+
+struct sender {
+	struct sender_entry keys[SENDER_KINDS]; /* without a name: the message has no such key */
+	bool is_list_author;                    /* the list has put an address of its own into From */
+	bool fails_dmarc;
+};
+
+/* Returns false unless a node has verified the message, and From has exactly one address. */
+bool sender_read(struct sender *sender, const char *return_path, const void *header, size_t len);
+/* Appends the entries for sender_list_set() that follow from the user's opinion of the message. */
+void sender_correct(const struct sender *sender, bool is_junk, struct keel_buffer *entries);
+
+#endif

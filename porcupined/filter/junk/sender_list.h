@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* An account's allowed and blocked senders, in memory. See Documentation/design/senders.md. */
+#ifndef PORCUPINED_FILTER_JUNK_SENDER_LIST_H
+#define PORCUPINED_FILTER_JUNK_SENDER_LIST_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "tools/lib/keel/buffer.h"
+
+#define SENDER_ENTRIES_MAX 1000u
+#define SENDER_TEXT_SIZE 240 /* with the NUL; a full list must fit into a property */
+#define SENDER_DIGEST_SIZE 12
+
+/* The values of both enumerations are stored. */
+enum sender_kind { SENDER_AUTHOR, SENDER_LIST, SENDER_FORWARDER, SENDER_KINDS };
+enum sender_state { SENDER_UNLISTED, SENDER_ALLOWED, SENDER_BLOCKED };
+
+/* kind, name and proof are the key. */
+struct sender_entry {
+	enum sender_kind kind;
+	enum sender_state state;
+	uint64_t added;               /* Unix seconds */
+	char name[SENDER_TEXT_SIZE];  /* the From address, the list's identifier, or the forwarder's domain */
+	char proof[SENDER_TEXT_SIZE]; /* a domain that SPF or DKIM has proven; "" is none */
+};
+
+/* A list is a buffer of entries, the oldest first. Errors are sticky in the buffers. */
+static inline struct sender_entry *sender_list_get(const struct keel_buffer *list, size_t *n)
+{
+	*n = list->len / sizeof(struct sender_entry);
+	return (struct sender_entry *)(void *)list->data;
+}
+
+/* Returns the entry with the same key, or NULL. */
+struct sender_entry *sender_list_find(const struct keel_buffer *list, const struct sender_entry *key);
+/* Replaces the entry with the same key; SENDER_UNLISTED removes it. Returns whether the list has changed. */
+bool sender_list_set(struct keel_buffer *list, const struct sender_entry *entry);
+void sender_list_remove(struct keel_buffer *list, struct sender_entry *entry);
+
+/* Whether the text can be a name or a proof. */
+bool sender_text_is_valid(const char *text);
+/* The stored form. Both append, and return 0 or -ENOMEM; parsing can also return -EBADMSG. */
+int sender_list_format(const struct keel_buffer *list, struct keel_buffer *value);
+int sender_list_parse(const struct keel_buffer *value, struct keel_buffer *list);
+
+/* The index has only the digest and the state of each entry, so deliveries see no addresses. */
+void sender_entry_digest(const struct sender_entry *entry, uint8_t digest[SENDER_DIGEST_SIZE]);
+int sender_index_format(const struct keel_buffer *list, struct keel_buffer *index);
+enum sender_state sender_index_find(const struct keel_buffer *index, const uint8_t digest[SENDER_DIGEST_SIZE]);
+
+#endif

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The output of the command user senders list. */
+#include "tools/porcupinectl/command.h"
+
+#define ROW_FORMAT "%-13s %-8s %-10s %-36s %s\n"
+
+static const char *cell_get(const json_t *row, const char *key)
+{
+	const char *text = json_string_value(json_object_get(row, key));
+
+	return text && *text ? text : "-";
+}
+
+int senders_show(json_t *answer, FILE *out)
+{
+	const json_t *rows = json_object_get(answer, "senders");
+
+	fprintf(out, ROW_FORMAT, "ID", "STATE", "KIND", "NAME", "PROOF");
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+
+		fprintf(out, ROW_FORMAT, cell_get(row, "id"), cell_get(row, "state"), cell_get(row, "kind"),
+			cell_get(row, "name"), cell_get(row, "proof"));
+	}
+	return 0;
+}
