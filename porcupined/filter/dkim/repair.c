@@ -64,13 +64,16 @@ static bool name_has_address(const char *name)
 }
 
 /* A name with an address may be a second author, whom quotes would hide. Programs name themselves USER@HOST. */
-static bool name_is_harmless(const char *name, bool is_lenient)
+static bool name_is_harmless(const char *name, bool is_lenient, bool has_bracket)
 {
-	const char *host = strchr(name, '@');
-
 	if (strpbrk(name, "<>"))
 		return false;
-	return !name_has_address(name) || (is_lenient && !strpbrk(name, ",;:") && !strchr(host, '.'));
+	if (!name_has_address(name))
+		return true;
+	if (!is_lenient || strpbrk(name, ",;:"))
+		return false;
+	/* Only brackets tell which of two whole addresses is the author. */
+	return has_bracket || !strchr(strchr(name, '@'), '.');
 }
 
 /* Ends the name in 'text'. Returns the address, which may be followed by '>' and more, or NULL. */
@@ -106,7 +109,7 @@ static bool field_repair(struct keel_buffer *out, struct message_text value, con
 		return false;
 	has_bracket = strchr(name, '<');
 	address = address_split(name, fallback);
-	if (!address || !name_is_harmless(name, fallback))
+	if (!address || !name_is_harmless(name, fallback, has_bracket))
 		return false;
 	keel_buffer_puts(out, "From:");
 	name_append(out, name);
