@@ -95,7 +95,7 @@ struct node_settings {
 	int verify_mode; /* enum verify_mode */
 	char **verify_gateways, **verify_exempt_networks, **verify_exempt_forwarders, **verify_exempt_authors;
 	bool verify_trust_milter, pop3_junk;
-	bool verify_overrides_rules, forward_rewrite_from;
+	bool verify_overrides_rules, forward_rewrite_from, forward_junk_notice;
 	int junk_filter; /* enum junk_filter */
 	bool junk_senders;
 	char **junk_block_lists, **junk_exempt_domains;
