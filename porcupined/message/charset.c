@@ -95,6 +95,16 @@ static const struct row {
 	{ "utf-32be", "UTF-32BE", 4 },
 };
 
+/* If only the first byte of an unknown character were skipped, all characters after it would be misread. */
+static const struct {
+	const char *iconv;
+	uint8_t min, max;
+} pairs[] = {
+	{ "ISO-2022-JP", 0x21, 0x7e }, { "ISO-2022-KR", 0x21, 0x7e }, { "EUC-JP-MS", 0xa1, 0xfe },
+	{ "CP932", 0x81, 0xfc },       { "CP949", 0x81, 0xfe },       { "GB18030", 0x81, 0xfe },
+	{ "BIG5-HKSCS", 0x81, 0xfe },
+};
+
 static const struct row *find(const char *name)
 {
 	if (!name || !*name)
@@ -127,6 +137,12 @@ int message_charset_init(struct message_charset *c, const char *name)
 		}
 	}
 	*c = (struct message_charset){ .converter = converter, .known = known, .unit = row ? row->unit : 1 };
+	for (size_t i = 0; converter && i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+		if (strcmp(row->iconv, pairs[i].iconv) != 0)
+			continue;
+		c->pair_min = pairs[i].min;
+		c->pair_max = pairs[i].max;
+	}
 	return 0;
 }
 
@@ -186,6 +202,11 @@ static void direct(struct message_charset *c, const uint8_t *at, const uint8_t *
 	}
 }
 
+static bool byte_may_pair(const struct message_charset *c, char byte)
+{
+	return c->pair_min && (uint8_t)byte >= c->pair_min && (uint8_t)byte <= c->pair_max;
+}
+
 /* Converts what is whole and returns how many octets are left: the start of a character. */
 static size_t convert(struct message_charset *c, char *at, size_t n, struct keel_buffer *out)
 {
@@ -203,8 +224,14 @@ static size_t convert(struct message_charset *c, char *at, size_t n, struct keel
 		if (why == EINVAL && n <= sizeof(c->start))
 			break;
 		if (why != E2BIG || room == sizeof(text)) {
-			const size_t step = c->unit < n ? c->unit : n;
+			const bool is_lead = n && byte_may_pair(c, at[0]);
+			size_t step = c->unit < n ? c->unit : n;
 
+			/* The next piece has the byte that decides. */
+			if (is_lead && n == 1)
+				break;
+			if (is_lead && byte_may_pair(c, at[1]))
+				step = 2;
 			put(out, MESSAGE_UTF8_BROKEN);
 			at += step;
 			n -= step;

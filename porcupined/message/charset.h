@@ -15,11 +15,12 @@
 #include "tools/lib/keel/buffer.h"
 
 struct message_charset {
-	void *converter;   /* owned: an iconv_t; NULL = UTF-8, or unknown */
-	bool known;        /* false: only ASCII is understood */
-	uint8_t unit;      /* octets to go on by behind a broken character */
-	uint8_t held;      /* octets in start */
-	uint8_t start[16]; /* of a character whose end is to come */
+	void *converter;            /* owned: an iconv_t; NULL = UTF-8, or unknown */
+	bool known;                 /* false: only ASCII is understood */
+	uint8_t unit;               /* octets to go on by behind a broken character */
+	uint8_t pair_min, pair_max; /* the range of both bytes of a two-byte character; 0 if there are none */
+	uint8_t held;               /* octets in start */
+	uint8_t start[16];          /* of a character whose end is to come */
 	struct message_utf8 utf8;
 };
 

@@ -7,7 +7,7 @@
 
 static void fold_needle(struct message_finder *f, const uint8_t *at, const uint8_t *end)
 {
-	struct message_fold fold = { 0 };
+	struct message_fold fold = f->fold;
 	uint8_t text[BLOCK];
 
 	while (at < end) {
@@ -18,9 +18,9 @@ static void fold_needle(struct message_finder *f, const uint8_t *at, const uint8
 	keel_buffer_append(&f->needle, text, message_fold_end(&fold, text));
 }
 
-int message_finder_init(struct message_finder *f, const void *needle, size_t n)
+int message_finder_init(struct message_finder *f, const void *needle, size_t n, bool is_loose)
 {
-	struct message_finder new = { 0 };
+	struct message_finder new = { .fold.is_loose = is_loose };
 	const uint8_t *octets = needle;
 	int ret;
 
@@ -52,6 +52,8 @@ void message_finder_collect(struct message_finder *f, struct message_grams *gram
 {
 	f->grams = grams;
 	f->found &= !grams;
+	if (grams)
+		f->fold.is_loose = true;
 }
 
 void message_finder_free(struct message_finder *f)

@@ -28,8 +28,8 @@ struct message_finder {
 
 /* needle: n octets of UTF-8; nothing to look for is found at once. 0, -ENOMEM, -EMSGSIZE: above 65535 octets when folded, which 1000 octets
  * never are (then f needs no free). */
-int message_finder_init(struct message_finder *f, const void *needle, size_t n);
-/* Before the first text: from now on f finds nothing, and gives its folded texts to grams. NULL has no effect. */
+int message_finder_init(struct message_finder *f, const void *needle, size_t n, bool is_loose);
+/* Before the first text: from now on f finds nothing, and gives its loosely folded texts to grams. NULL has no effect. */
 void message_finder_collect(struct message_finder *f, struct message_grams *grams);
 void message_finder_free(struct message_finder *f);
 void message_finder_feed(struct message_finder *f, const void *text, size_t n);

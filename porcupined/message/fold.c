@@ -12,6 +12,46 @@ static bool is_space(uint32_t code)
 	       code == 0x2029;
 }
 
+/* Marks that writers often omit: of Latin, Greek, Cyrillic, Hebrew and Arabic. Those of Indic scripts and kana stay. */
+static bool mark_is_optional(uint32_t mark)
+{
+	/* This stroke negates a mathematical sign. */
+	if (mark == 0x338)
+		return false;
+	return mark <= 0x6ff;
+}
+
+/* Chinese and Japanese, with their punctuation: a line may end within a word. */
+static bool code_is_ideograph(uint32_t code)
+{
+	if (code <= 0x30ff)
+		return code >= 0x3001;
+	if (code <= 0x9fff)
+		return code >= 0x3400;
+	return code >= 0x20000 && code <= 0x3ffff;
+}
+
+/* Apostrophes, and lower-case letters with a stroke, which Unicode does not decompose. */
+static uint32_t code_simplify(uint32_t code)
+{
+	switch (code) {
+	case 0x2bc:
+	case 0x2018:
+	case 0x2019:
+		return '\'';
+	case 0xf8:
+		return 'o';
+	case 0x111:
+		return 'd';
+	case 0x127:
+		return 'h';
+	case 0x142:
+		return 'l';
+	default:
+		return code;
+	}
+}
+
 static uint8_t *release(struct message_fold *f, uint8_t *out)
 {
 	for (unsigned i = 0; i < f->held; i++)
@@ -33,7 +73,7 @@ static uint8_t *hold(struct message_fold *f, uint32_t mark, uint8_t class, uint8
 	}
 	f->classes[i] = class;
 	f->marks[i] = mark;
-	f->space = false;
+	f->space = f->is_loose && code_is_ideograph(mark);
 	return out;
 }
 
@@ -50,8 +90,12 @@ static uint8_t *put(struct message_fold *f, uint32_t code, uint8_t *out)
 			return put(f, 's', put(f, 's', out));
 		code = uc_tolower(uc_toupper(code));
 		class = (uint8_t)uc_combining_class(code);
+		if (class && f->is_loose && mark_is_optional(code))
+			return out;
 		if (class)
 			return hold(f, code, class, out);
+		if (f->is_loose)
+			code = code_simplify(code);
 	} else if (code >= 'A' && code <= 'Z') {
 		code |= 0x20;
 	}
@@ -60,7 +104,7 @@ static uint8_t *put(struct message_fold *f, uint32_t code, uint8_t *out)
 		out += message_utf8_write(out, code);
 	else if (!f->space)
 		*out++ = ' ';
-	f->space = space;
+	f->space = space || (f->is_loose && code_is_ideograph(code));
 	return out;
 }
 
@@ -130,6 +174,6 @@ size_t message_fold_end(struct message_fold *f, uint8_t *out)
 	if (f->utf8.missing)
 		to = decompose(f, MESSAGE_UTF8_BROKEN, to);
 	to = release(f, to);
-	*f = (struct message_fold){ 0 };
+	*f = (struct message_fold){ .is_loose = f->is_loose };
 	return (size_t)(to - out);
 }

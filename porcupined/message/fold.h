@@ -8,6 +8,8 @@
  *  3. Default ignorable characters (soft hyphen, joiners, variation selectors) are left out.
  *  4. Accents behind a letter stand in canonical order; in a run of more than MESSAGE_FOLD_MARKS each so many are ordered for themselves.
  *  5. A run of white space, line ends among it, is one space.
+ * Loose folding, for searches, also drops accents and the white space after an ideograph, and has one apostrophe. Its
+ * result depends only on the result of the rules above, so an index of loose texts serves both kinds of search.
  */
 #ifndef PORCUPINED_MESSAGE_FOLD_H
 #define PORCUPINED_MESSAGE_FOLD_H
@@ -25,7 +27,8 @@
 /* Zeroed = at the start of a text. */
 struct message_fold {
 	struct message_utf8 utf8;
-	bool space;                          /* the last character was one */
+	bool is_loose;                       /* set by the caller; lasts beyond the end of a text */
+	bool space;                          /* white space that follows is dropped */
 	uint8_t held;                        /* marks that wait for the end of their run */
 	uint8_t classes[MESSAGE_FOLD_MARKS]; /* theirs, ascending */
 	uint32_t marks[MESSAGE_FOLD_MARKS];

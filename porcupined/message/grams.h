@@ -14,7 +14,7 @@
 #include "tools/lib/keel/buffer.h"
 
 /* Rises with any change of the grams, or of the texts that the matcher sees. */
-#define MESSAGE_GRAMS_VERSION 2
+#define MESSAGE_GRAMS_VERSION 3
 #define MESSAGE_GRAM_MAX 8 /* characters */
 
 /* A signature is one or more columns. Bit r of a column is bit r % 8 of its byte r / 8. */

@@ -7,14 +7,14 @@
 #define ASIDES_MAX (1u << 20) /* bytes of one part */
 
 int message_text_finder_init(struct message_text_finder *f, const char *encoding, const char *charset,
-			     const void *needle, size_t n)
+			     const void *needle, size_t n, bool is_loose)
 {
 	struct message_text_finder new = { .asides.limit = ASIDES_MAX };
 	int ret = message_charset_init(&new.charset, charset);
 
 	if (ret)
 		return ret;
-	ret = message_finder_init(&new.finder, needle, n);
+	ret = message_finder_init(&new.finder, needle, n, is_loose);
 	if (ret) {
 		message_charset_free(&new.charset);
 		return ret;

@@ -21,7 +21,7 @@ struct message_text_finder {
 /* encoding, charset: names from the part's header in any case, NULL or "" = the default. needle: n octets of UTF-8. 0 or -errno (then f needs
  * no free). */
 int message_text_finder_init(struct message_text_finder *f, const char *encoding, const char *charset,
-			     const void *needle, size_t n);
+			     const void *needle, size_t n, bool is_loose);
 void message_text_finder_free(struct message_text_finder *f);
 /* Another part with the same needle, instead of free and init; found stays. 0 or -errno (then f is as it was). */
 int message_text_finder_next(struct message_text_finder *f, const char *encoding, const char *charset);

@@ -231,6 +231,7 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		.message_size = message_size,
 		.compress = s->imap_compress,
 		.acl = s->imap_acl,
+		.searches_loosely = s->search_ignore_accents,
 	};
 	r->imap.token_challenge = r->pop3.token_challenge = r->oauth.challenge;
 	r->submission.token_challenge = r->managesieve.token_challenge = r->oauth.challenge;

@@ -57,7 +57,7 @@ static bool search(const struct choice *c, const uint8_t *data, size_t size, uin
 	struct message_text_finder f;
 	bool found;
 
-	require(!message_text_finder_init(&f, c->encoding, c->charset, c->needle, c->needle_size), "no finder");
+	require(!message_text_finder_init(&f, c->encoding, c->charset, c->needle, c->needle_size, false), "no finder");
 	for (size_t at = 0, n; at < size; at += n) {
 		uint8_t *copy = piece(data + at, size - at, &cuts, &n);
 

@@ -63,7 +63,7 @@ static bool member_has(const json_t *row, const char *key, const char *text)
 	struct message_text_finder finder;
 	bool found;
 
-	if (message_text_finder_init(&finder, NULL, NULL, text, strlen(text)))
+	if (message_text_finder_init(&finder, NULL, NULL, text, strlen(text), false))
 		return false;
 	message_text_finder_feed(&finder, json_string_value(value), json_string_length(value));
 	message_text_finder_end(&finder);

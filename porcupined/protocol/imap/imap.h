@@ -38,6 +38,7 @@ struct imap_config {
 	bool starttls;               /* offer STARTTLS */
 	bool compress;               /* offer COMPRESS=DEFLATE */
 	bool acl;                    /* offer ACL and other users' mailboxes; needs imap_backend.sharing */
+	bool searches_loosely;       /* see message/fold.h */
 	unsigned errors;             /* bad commands a session may send before it is closed; 0 = no limit */
 	unsigned logins;             /* the failed login that closes the session; 0 = none does */
 	uint64_t message_size;       /* the largest message that APPEND takes, octets */

@@ -56,7 +56,7 @@ static void find(char **line, struct keel_buffer *in, struct keel_buffer *needle
 
 	next_octets(line, needle);
 	next_octets(line, in);
-	if (message_text_finder_init(&f, encoding, charset, needle->data, needle->len) ||
+	if (message_text_finder_init(&f, encoding, charset, needle->data, needle->len, false) ||
 	    message_text_finder_feed(&f, in->data, in->len) || message_text_finder_end(&f))
 		fail("no memory");
 	puts(message_text_finder_found(&f) ? "yes" : "no");

@@ -89,7 +89,7 @@ START_TEST(found_however_it_is_cut)
 	for (size_t cut = 0; cut <= n + 1; cut++) {
 		struct message_finder f;
 
-		ck_assert_int_eq(message_finder_init(&f, row->needle, strlen(row->needle)), 0);
+		ck_assert_int_eq(message_finder_init(&f, row->needle, strlen(row->needle), false), 0);
 		if (cut <= n) {
 			feed(&f, row->text, cut);
 			feed(&f, row->text + cut, n - cut);
@@ -108,7 +108,7 @@ START_TEST(no_match_over_an_end)
 {
 	struct message_finder f;
 
-	ck_assert_int_eq(message_finder_init(&f, "ab", 2), 0);
+	ck_assert_int_eq(message_finder_init(&f, "ab", 2, false), 0);
 	feed(&f, "a", 1);
 	message_finder_end(&f);
 	feed(&f, "b", 1);
@@ -180,7 +180,7 @@ START_TEST(against_strstr)
 		}
 		n = 1 + (state >> 40) % (sizeof(needle) - 1);
 		needle[n] = text[sizeof(text) - 1] = '\0';
-		ck_assert_int_eq(message_finder_init(&f, needle, n), 0);
+		ck_assert_int_eq(message_finder_init(&f, needle, n, false), 0);
 		feed(&f, text, sizeof(text) - 1);
 		ck_assert_int_eq(message_finder_found(&f), strstr(text, needle) != NULL);
 		found += message_finder_found(&f);
@@ -218,7 +218,7 @@ START_TEST(hostile_texts)
 		keel_buffer_putc(&needle, '!');
 		while (text.len < SIZE)
 			keel_buffer_puts(&text, some[i].text);
-		ck_assert_int_eq(message_finder_init(&f, needle.data, needle.len), 0);
+		ck_assert_int_eq(message_finder_init(&f, needle.data, needle.len, false), 0);
 		message_finder_feed(&f, text.data, text.len);
 		ck_assert(!message_finder_found(&f));
 		message_finder_feed(&f, needle.data, needle.len);
@@ -238,8 +238,8 @@ START_TEST(a_needle_too_long)
 	struct message_finder f;
 
 	memset(needle, 'a', sizeof(needle));
-	ck_assert_int_eq(message_finder_init(&f, needle, sizeof(needle)), -EMSGSIZE);
-	ck_assert_int_eq(message_finder_init(&f, needle, sizeof(needle) - 1), 0);
+	ck_assert_int_eq(message_finder_init(&f, needle, sizeof(needle), false), -EMSGSIZE);
+	ck_assert_int_eq(message_finder_init(&f, needle, sizeof(needle) - 1, false), 0);
 	message_finder_free(&f);
 }
 END_TEST

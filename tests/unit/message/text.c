@@ -46,8 +46,9 @@ START_TEST(found_however_it_is_cut)
 	for (size_t cut = 0; cut <= n; cut++) {
 		struct message_text_finder f;
 
-		ck_assert_int_eq(
-			message_text_finder_init(&f, row->encoding, row->charset, row->needle, strlen(row->needle)), 0);
+		ck_assert_int_eq(message_text_finder_init(&f, row->encoding, row->charset, row->needle,
+							  strlen(row->needle), false),
+				 0);
 		feed(&f, row->body, cut);
 		feed(&f, row->body + cut, n - cut);
 		ck_assert_int_eq(message_text_finder_end(&f), 0);
@@ -61,7 +62,7 @@ START_TEST(part_after_part)
 {
 	struct message_text_finder f;
 
-	ck_assert_int_eq(message_text_finder_init(&f, "base64", "koi8-r", "abc", 3), 0);
+	ck_assert_int_eq(message_text_finder_init(&f, "base64", "koi8-r", "abc", 3, false), 0);
 	feed(&f, "YWI=", 4);
 	ck_assert_int_eq(message_text_finder_end(&f), 0);
 	ck_assert_int_eq(message_text_finder_next(&f, "quoted-printable", NULL), 0);
@@ -85,7 +86,7 @@ START_TEST(a_needle_too_long)
 	struct message_text_finder f;
 
 	memset(needle, 'a', sizeof(needle));
-	ck_assert_int_eq(message_text_finder_init(&f, NULL, "koi8-r", needle, sizeof(needle)), -EMSGSIZE);
+	ck_assert_int_eq(message_text_finder_init(&f, NULL, "koi8-r", needle, sizeof(needle), false), -EMSGSIZE);
 }
 END_TEST
 

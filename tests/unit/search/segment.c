@@ -150,7 +150,7 @@ START_TEST(other_grams_need_another_version)
 	KEEL_CLEANUP(search_segment_free) struct segment segment = { 0 };
 
 	segment_fill(&segment);
-	ck_assert_uint_eq(MESSAGE_GRAMS_VERSION, 2);
+	ck_assert_uint_eq(MESSAGE_GRAMS_VERSION, 3);
 	ck_assert_uint_eq(crc32c(0, segment.signatures.data, segment.signatures.len), 2667503408u);
 }
 END_TEST

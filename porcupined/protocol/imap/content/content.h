@@ -34,6 +34,7 @@ struct imap_content {
 	bool attempting;   /* read must stay below imap_content_attempt_max(): a longer message gives -EAGAIN */
 	bool only_copies;  /* the command parses nothing, and the backend has a copy_slice */
 	bool only_headers; /* the command needs no byte of any body */
+	bool is_loose;     /* how texts are matched: see message/fold.h */
 	int error;         /* what was said of the message may be wrong */
 	struct message_grams *grams; /* during imap_match_collect() */
 	bool damaged;                /* a sort key or its place in a thread is unknown */

@@ -338,8 +338,9 @@ int imap_criteria_prepare(struct imap_session *s, struct imap_criteria *q)
 {
 	struct imap_key *key = (struct imap_key *)(void *)q->keys.data;
 
+	q->content.is_loose = s->config->searches_loosely;
 	for (size_t i = 0; s->backend->narrow && i < q->keys.len / sizeof(*key); i++) {
-		imap_hints_add(&q->hints, &key[i]);
+		imap_hints_add(&q->hints, &key[i], q->content.is_loose);
 		if (key[i].hint && (key[i].kind != IMAP_KEY_HEADER || !key_is_common(&key[i])))
 			q->needs_uncached = true;
 	}

@@ -6,6 +6,8 @@
 
 /* Other nodes see these numbers. */
 enum place { PLACE_HEADER, PLACE_BODY, PLACE_TEXT };
+/* Added to a place. Release 0.4.0 gives no verdict for it, so the asking node reads the message itself. */
+#define PLACE_LOOSE 0x80
 
 _Static_assert(IMAP_KEY_HEADER + PLACE_BODY == IMAP_KEY_BODY && IMAP_KEY_HEADER + PLACE_TEXT == IMAP_KEY_TEXT,
 	       "the same order");
@@ -23,9 +25,9 @@ static struct imap_text text_take(struct keel_cursor *question)
 	return (struct imap_text){ keel_cursor_take(question, len), len };
 }
 
-int imap_question_add(struct keel_buffer *question, const struct imap_key *key)
+int imap_question_add(struct keel_buffer *question, const struct imap_key *key, bool is_loose)
 {
-	keel_buffer_putc(question, (uint8_t)(key->kind - IMAP_KEY_HEADER));
+	keel_buffer_putc(question, (uint8_t)((key->kind - IMAP_KEY_HEADER) | (is_loose ? PLACE_LOOSE : 0)));
 	text_append(question, &key->field);
 	text_append(question, &key->text);
 	return question->failed;
@@ -33,12 +35,13 @@ int imap_question_add(struct keel_buffer *question, const struct imap_key *key)
 
 static int key_answer(struct imap_content *c, struct keel_cursor *question, struct keel_buffer *out)
 {
-	const uint8_t place = keel_cursor_u8(question);
+	const uint8_t code = keel_cursor_u8(question), place = code & (PLACE_LOOSE - 1);
 	const struct imap_text field = text_take(question), text = text_take(question);
 	bool found;
 
 	if (!keel_cursor_ok(question) || place > PLACE_TEXT)
 		return -EPROTO;
+	c->is_loose = code & PLACE_LOOSE;
 	c->error = place == PLACE_HEADER ? imap_content_head(c) : imap_content_structure(c);
 	if (c->error)
 		return c->error;

@@ -9,7 +9,7 @@
 struct imap_key;
 
 /* Adds a key of the kind HEADER, BODY or TEXT to a question. Returns the buffer's error. */
-int imap_question_add(struct keel_buffer *question, const struct imap_key *key);
+int imap_question_add(struct keel_buffer *question, const struct imap_key *key, bool is_loose);
 /*
  * Reads one message with the backend's read(), next() and read_end(). Appends an enum imap_verdict for each key of the
  * question, or for an empty question the signature. Returns 0, -EPROTO for a malformed question, or -errno.

@@ -23,13 +23,13 @@ size_t imap_hints_memory(const struct imap_hints *hints)
 	return hints->candidates.cap + hints->question.cap + hints->batch.cap + hints->verdicts.cap;
 }
 
-void imap_hints_add(struct imap_hints *hints, struct imap_key *key)
+void imap_hints_add(struct imap_hints *hints, struct imap_key *key, bool is_loose)
 {
 	if (key->kind < IMAP_KEY_HEADER || hints->count == IMAP_HINTS_MAX)
 		return;
 	if (hints->question.len + key->field.len + key->text.len > QUESTION_MAX)
 		return;
-	if (!imap_question_add(&hints->question, key))
+	if (!imap_question_add(&hints->question, key, is_loose))
 		key->hint = (uint16_t)++hints->count;
 }
 
@@ -56,7 +56,8 @@ static size_t probes_find(const struct imap_key *key, uint32_t probes[PROBES_MAX
 	struct message_finder finder;
 	size_t n;
 
-	if (message_finder_init(&finder, key->text.at, key->text.len))
+	/* The index has loosely folded texts, whatever the search. */
+	if (message_finder_init(&finder, key->text.at, key->text.len, true))
 		return 0;
 	message_grams_feed(&grams, finder.needle.data, finder.needle.len);
 	n = message_grams_probe(&grams, probes, PROBES_MAX);

@@ -28,7 +28,7 @@ struct imap_hints {
 void imap_hints_free(struct imap_hints *hints);
 size_t imap_hints_memory(const struct imap_hints *hints);
 /* Gives the key a hint, if it can have one. */
-void imap_hints_add(struct imap_hints *hints, struct imap_key *key);
+void imap_hints_add(struct imap_hints *hints, struct imap_key *key, bool is_loose);
 /* Asks the index about each hinted key in turn. Without uses_index, only finds out is_remote. Returns 0 or -ENOMEM. */
 int imap_hints_narrow(struct imap_hints *hints, const struct imap_key *key, const struct imap_view *view,
 		      bool uses_index, const struct imap_backend *backend, void *arg);

@@ -125,7 +125,7 @@ static bool fields_match(struct imap_content *c, struct message_finder *finder, 
 
 static bool finder_begin(struct imap_content *c, struct message_finder *finder, const struct imap_text *text)
 {
-	if (failed(c, message_finder_init(finder, text->at, text->len)))
+	if (failed(c, message_finder_init(finder, text->at, text->len, c->is_loose)))
 		return false;
 	message_finder_collect(finder, c->grams);
 	c->worked += text->len;
@@ -189,9 +189,9 @@ bool imap_match_body(struct imap_content *c, const struct imap_text *text)
 		imap_part_describe(&c->structure, i, &type);
 		if (!type.text && !type.message)
 			continue;
-		if (failed(c,
-			   begun ? message_text_finder_next(&finder, type.encoding, type.charset)
-				 : message_text_finder_init(&finder, type.encoding, type.charset, text->at, text->len)))
+		if (failed(c, begun ? message_text_finder_next(&finder, type.encoding, type.charset)
+				    : message_text_finder_init(&finder, type.encoding, type.charset, text->at,
+							       text->len, c->is_loose)))
 			break;
 		begun = true;
 		finder.is_html = type.html;
