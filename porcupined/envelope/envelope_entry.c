@@ -112,6 +112,21 @@ struct envelope_queued envelope_forward_init(const struct envelope *e, const str
 	return queued;
 }
 
+/*
+ * With an SRS address, or its own sender, the site's SPF record would vouch for the copy. The entry therefore gets a
+ * sender that is safe on a node of any release. Its argument keeps the usual one, for a relay that replaces From.
+ */
+static void unproven_senders_set(struct queue_entry *entry, const struct envelope_queued *queued)
+{
+	const bool is_aligned = queued->flags & QUEUE_ALIGNED_SENDER;
+	const bool has_srs = entry->srs_sender && *entry->srs_sender;
+	const char *usual = has_srs ? entry->srs_sender : queued->sender;
+
+	if (!queue_flags_job(queued->flags) && (is_aligned || entry->alias))
+		entry->argument = *usual ? usual : "<>";
+	entry->srs_sender = is_aligned ? QUEUE_UNPROVEN_SENDER : NULL;
+}
+
 void envelope_queue(struct envelope *e, const struct envelope_message *message, const struct envelope_queued *queued)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -123,9 +138,9 @@ void envelope_queue(struct envelope *e, const struct envelope_message *message, 
 					   .queued = true };
 	struct queue_entry entry = queued->entry;
 
-	/* Every copy passes here. With an SRS address, or its own sender, the site's SPF record would vouch for it. */
+	/* Every copy passes here. */
 	if (queued->flags & QUEUE_UNPROVEN)
-		entry.srs_sender = queued->flags & QUEUE_ALIGNED_SENDER ? QUEUE_UNPROVEN_SENDER : NULL;
+		unproven_senders_set(&entry, queued);
 	keel_buffer_puts(&text, queued->recipient);
 	queue_entry_append(&text, &entry);
 	delivery.delivered_to = envelope_keep_buffer(e, &text);

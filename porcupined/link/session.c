@@ -38,6 +38,7 @@ void session_code_envelope(struct codec *c, struct session_envelope *envelope)
 	codec_bool(c, &mail->utf8);
 	codec_bool(c, &mail->is_probe);
 	codec_bool(c, &envelope->seven_bit);
+	codec_chars(c, envelope->author, sizeof(envelope->author));
 	CODEC_NUMBER(c, mail->n, SMTP_CLIENT_RECIPIENTS);
 	mail->recipients = envelope->recipients;
 	mail->dsns = mail->is_probe ? NULL : envelope->dsns;

@@ -54,6 +54,7 @@ struct session_opening {
 struct session_envelope {
 	struct smtp_client_mail mail; /* a reader points it to the arrays below, and leaves the outcomes */
 	bool seven_bit;               /* convert the message for a server without 8BITMIME */
+	char author[512];             /* unless empty, it replaces From: see from_rewrite_init() */
 	const char *recipients[SMTP_CLIENT_RECIPIENTS];
 	struct smtp_dsn dsns[SMTP_CLIENT_RECIPIENTS];
 };

@@ -196,6 +196,8 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 		if (action->kind != SIEVE_REMEMBER && (!replies || owner->generated > generated))
 			action_describe(&summary, action, owner->input.suspect);
 	}
+	if (!ret)
+		ret = owner_junk_notify(owner, plan);
 	if (ret)
 		return ret;
 	if (plan->looped)

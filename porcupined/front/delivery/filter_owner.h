@@ -105,7 +105,13 @@ int owner_schedule(struct owner *owner, bool outside, uint64_t *delay);
 /* Charges a reply to the limit of the message's sender. Returns false if that is used up. */
 bool owner_may_answer(const struct owner *owner);
 
+/* filter_junk_notice.c: after the last action. Notifies the addresses that the message has missed by staying in Junk. */
+int owner_junk_notify(struct owner *owner, const struct sieve_plan *plan);
+
 /* filter_send.c */
+/* Whether the address is in a domain of the site. Returns 1, 0 or -errno. */
+int owner_domain_is_local(const struct owner *owner, const char *address);
+int owner_entry_add(struct owner *owner, struct envelope_queued queued, const char *address);
 /* Whether the target's recipient is the address of a group. */
 bool owner_shares_recipient(const struct envelope *envelope, const struct envelope_target *target);
 /* After the last action. A redirect that was not made leaves a copy, unless the script has stored one. */

@@ -22,8 +22,7 @@
 
 /* ---- addresses ---- */
 
-/* Returns 1, 0 or -errno. */
-static int domain_is_local(const struct owner *owner, const char *address)
+int owner_domain_is_local(const struct owner *owner, const char *address)
 {
 	const char *at = strrchr(address, '@');
 	char domain[256];
@@ -55,10 +54,10 @@ static int address_check(struct owner *owner, const struct sieve_action *action)
  * Adds the entry for that address, unless it is withheld. One in a local domain gets a job, which runs its scripts. The
  * account's limits may defer it.
  */
-static int entry_add(struct owner *owner, struct envelope_queued queued, const char *address)
+int owner_entry_add(struct owner *owner, struct envelope_queued queued, const char *address)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer path = { 0 };
-	const int local = domain_is_local(owner, address);
+	const int local = owner_domain_is_local(owner, address);
 	const bool redirect = !queued.text;
 	uint64_t delay;
 	char due[24];
@@ -162,7 +161,7 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 		owner->first_redirect = envelope->deliveries.len / sizeof(struct store_delivery);
 	ret = owner_redirect_edit(owner, action, &queued.entry);
 	if (!ret)
-		ret = entry_add(owner, queued, action->address);
+		ret = owner_entry_add(owner, queued, action->address);
 	if (ret || owner->generated == generated)
 		return ret;
 	return owner_entry_edit(owner, action);
@@ -282,5 +281,5 @@ int owner_send(struct owner *owner, const struct sieve_action *action)
 		queued.flags |= QUEUE_JOB_ONCE << QUEUE_JOB_SHIFT;
 		queued.entry.argument = argument;
 	}
-	return entry_add(owner, queued, action->kind == SIEVE_NOTIFY ? action->address : owner->input.sender);
+	return owner_entry_add(owner, queued, action->kind == SIEVE_NOTIFY ? action->address : owner->input.sender);
 }

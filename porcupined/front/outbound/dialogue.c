@@ -220,6 +220,10 @@ static void envelope_take(struct dialogue *dialogue, const uint8_t *data, size_t
 		dialogue->stage = STAGE_OVER;
 		return;
 	}
+	if (*envelope->author && from_rewrite_init(&dialogue->wire.from, envelope->author)) {
+		dialogue->stage = STAGE_OVER;
+		return;
+	}
 	dialogue->stage = STAGE_TALKING;
 	smtp_client_mail(dialogue->client, &envelope->mail, &dialogue->server.out);
 }

@@ -4,6 +4,7 @@
 #define PORCUPINED_FRONT_OUTBOUND_WIRE_H
 
 #include "porcupined/filter/dkim/dkim.h"
+#include "porcupined/front/outbound/from_rewrite.h"
 #include "porcupined/message/downgrade.h"
 
 /* A zeroed one is at the start of a message. */
@@ -11,6 +12,7 @@ struct wire {
 	struct keel_buffer out;              /* the result of the last wire_feed() */
 	struct message_downgrade *downgrade; /* NULL unless the message is converted */
 	struct dkim_wrap wrap;
+	struct from_rewrite from; /* the caller may initialize it before the first part */
 };
 
 /* seven_bit: convert for a server without 8BITMIME. Long lines are always folded. Returns 0 or -ENOMEM. */

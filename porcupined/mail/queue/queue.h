@@ -99,7 +99,7 @@ struct queue_entry {
 	const char *envid, *orcpt;   /* RFC 3461 */
 	const char *signer;          /* the domain whose DKIM keys sign the message */
 	const char *fields;          /* to put in front of it: unfolded, separated by QUEUE_FIELD_SEPARATOR */
-	const char *argument;        /* of a job */
+	const char *argument;        /* of a job; else, with QUEUE_UNPROVEN, the sender once From is replaced */
 	const char *account;         /* whose login has submitted the message, or whose script sends it */
 	const char *due;             /* Unix time, in decimal, before which it is not sent */
 };

@@ -208,6 +208,28 @@ static bool relay_yields(struct relay *r)
 	return r->messages++ >= TURN && r->o->relays_n >= r->rules->queue.connections;
 }
 
+/* A signature covers the stored From. Entries of release 0.4.0 lack the argument. */
+static bool item_may_change_author(const struct item *item)
+{
+	return item->message.flags & QUEUE_UNPROVEN && item->entry.argument && !item->entry.signer;
+}
+
+/* The new author is in the sender's domain, so that SPF aligns. No account lends its address to a stranger's text. */
+static void envelope_author_replace(struct session_envelope *envelope, const struct queue_entry *entry,
+				    const char *hostname)
+{
+	const char *sender_domain = strrchr(entry->argument, '@');
+	const char *alias_domain = entry->alias ? strrchr(entry->alias, '@') : NULL;
+	const bool is_aligned = sender_domain && alias_domain && !strcasecmp(sender_domain, alias_domain);
+
+	if (is_aligned && !entry->account && strlen(entry->alias) < sizeof(envelope->author))
+		snprintf(envelope->author, sizeof(envelope->author), "%s", entry->alias);
+	else
+		snprintf(envelope->author, sizeof(envelope->author), "@%s",
+			 sender_domain ? sender_domain + 1 : hostname);
+	envelope->mail.sender = sender_domain ? entry->argument : "";
+}
+
 /* False: nothing is due, it is others' turn, or the message goes to the next server. */
 bool relay_message_next(struct relay *r)
 {
@@ -235,9 +257,11 @@ bool relay_message_next(struct relay *r)
 						      .orcpt = item->entry.orcpt };
 	}
 	mail->sender = first->entry.srs_sender ? first->entry.srs_sender : first->sender;
+	if (r->rules->settings.forward_rewrite_from && item_may_change_author(first))
+		envelope_author_replace(&envelope, &first->entry, r->rules->hostname);
 	mail->n = r->n;
 	/* The size after a conversion is unknown, and a server may cut off a message that exceeds the declared one. */
-	if (!r->reader->signing.seven_bit)
+	if (!r->reader->signing.seven_bit && !*envelope.author)
 		mail->size = size_of(first, &r->reader->signing);
 	mail->eight_bit = first->message.flags & QUEUE_EIGHT_BIT && !r->reader->signing.seven_bit;
 	mail->utf8 = first->message.flags & QUEUE_UTF8;
