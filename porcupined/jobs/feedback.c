@@ -391,12 +391,14 @@ static struct event *append_alloc(const struct rules *rules, const struct mail_s
 
 void feedback_note_command(const struct node *node, const struct rules *rules, const struct mail_submit *submit)
 {
-	KEEL_AUTO_FREE struct event *event = NULL;
+	struct event *event;
 
 	if (submit->command == MAIL_FLAGS)
 		event = answer_alloc(rules, submit);
 	else
 		event = append_alloc(rules, submit);
 	if (event && event->n)
-		event_submit(node, keel_take(event));
+		event_submit(node, event);
+	else
+		free(event);
 }

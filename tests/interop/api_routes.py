@@ -30,7 +30,7 @@ ROUTES = [
 	("user.revoke", TENANT, USER | {"from": ["@DOMAIN"]}),
 	("user.app_password.add", DESK, NAMED),
 	("user.senders.list", DESK, USER),
-	("user.senders.remove", DESK, NAMED),
+	("user.senders.remove", DESK, NAMED, 404),
 	("user.app_password.remove", DESK, NAMED),
 	("user.totp.remove", DESK, USER, ANY),
 	("user.vacation.set", DESK, USER | {"enabled": True, "text": "away"}),
