@@ -76,7 +76,7 @@ final class DvmAmendments {
 		new Row(Scope.MANAGER, READ, "javax.security.auth.login.Configuration#getInstance"),
 		// The site is limited or mixed, or JDK 25 has moved its work to another method.
 		new Row(Scope.MANAGER, FILE, "java.util.logging.FileHandler#rotate", "java.util.prefs.FileSystemPreferences#syncSpi",
-			"jdk.jfr.internal.Repository", "sun.font.FileFont$CreatedFontFileDisposerRecord#dispose"),
+			"jdk.jfr.internal.Repository"),
 		new Row(Scope.MANAGER, SOCKET, "sun.security.krb5.KdcComm#send"),
 		new Row(Scope.MANAGER, OBJECT, "javax.management.remote.rmi.RMIConnectionImpl#<init>",
 			"javax.management.remote.rmi.RMIConnectionImpl#getClassLoaderFor"),

@@ -18,6 +18,7 @@ import org.objectweb.asm.tree.analysis.*;
  *   moved  a site with a call that the same method of the later JDK does not make
  *   added  a method of the later JDK with an operation that it does not have in 17
  *   stale  a FRAME that is the prefix of no "class#method" in either JDK
+ *   gone   a FRAME that only 17 has
  */
 public class Derive {
 	/** The operations whose check counts for indirect callers too, and the creation of a thread. */
@@ -325,8 +326,8 @@ public class Derive {
 				System.out.println("added " + name + " " + String.join(" ", labels));
 		});
 		for (String frame : frames)
-			if (!hasFrame(frame) && !later.hasFrame(frame))
-				System.out.println("stale " + frame);
+			if (!later.hasFrame(frame))
+				System.out.println((hasFrame(frame) ? "gone " : "stale ") + frame);
 	}
 
 	public static void main(String[] arguments) throws IOException, AnalyzerException {

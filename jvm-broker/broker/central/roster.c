@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "jvm-broker/security/security.h"
 #include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -229,6 +230,9 @@ int roster_format_records(const json_t *records, const char *address, const char
 							  address);
 		KEEL_AUTO_FREE char *line = NULL;
 
+		/* A hint for the learner is not an operation that code has performed. */
+		if (security_reason_starts(wire_text(given, "reason"), SECURITY_VARIES))
+			continue;
 		texts_copy(record, given, client_keys, ROSTER_NAME_MAX);
 		texts_copy(record, given, record_keys, ROSTER_TEXT_MAX);
 		if (*group)
