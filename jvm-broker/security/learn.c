@@ -53,7 +53,7 @@ struct matrix {
 
 struct security_learner *security_learner_alloc(const struct security_host *host)
 {
-	struct security_learner *learner = malloc(sizeof(*learner));
+	struct security_learner *learner = calloc(1, sizeof(*learner));
 
 	if (learner) {
 		learner->run = (struct learner_run){ .host = *host };
