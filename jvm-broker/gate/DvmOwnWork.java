@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
+import java.io.FilePermission;
 import java.lang.StackWalker.StackFrame;
 import jdk.internal.misc.DvmAmendments.Scope;
 
@@ -22,6 +23,8 @@ final class DvmOwnWork extends DvmWalk {
 
 	/** Initializes the classes that a check needs while no hook asks a manager. */
 	static void prepare() {
+		// Its initializer reads a property. The check of that read may evaluate grants, which creates a FilePermission.
+		Unsafe.getUnsafe().ensureClassInitialized(FilePermission.class);
 		DvmPackages.ACCESS.restricts("");
 		includes(DvmTarget.FILE, DvmOperation.READ, DvmLaunch.javaHome);
 		DvmRelays.areIn(Object.class);
