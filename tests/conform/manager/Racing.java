@@ -76,3 +76,14 @@ class Greedy {
 
 	static void use() {}
 }
+
+/** The first check of its JVM concerns a file. */
+@SuppressWarnings("removal")
+class Prompt {
+	public static void main(String[] arguments) {
+		File own = new File("Prompt.jar").getAbsoluteFile();
+		Policy.getPolicy();
+		System.setSecurityManager(new SecurityManager());
+		System.out.print(own.exists());
+	}
+}
