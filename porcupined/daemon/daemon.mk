@@ -5,7 +5,7 @@ NODE_PARTS := jobs discovery search cluster_admin member handover router transpo
 	outbound envelope net front_link node problem trace \
 	list_state share script mail_wire mail queue value report token junk origin list dkim sieve sts milter managesieve smtp pop3 imap message keel
 NODE_PKGS := libseccomp libcurl libpsl libunbound libevent libevent_openssl libevent_pthreads libssl libcrypto libidn2 lmdb libzstd libconfig jose liboath jansson libsystemd zlib expat libzip
-NODE_LIBS := -lldap -llber -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
+NODE_LIBS := -lldap -llber -lm -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
 $(eval $(call install,$(wildcard porcupined/daemon/units/porcupined*.service porcupined/daemon/units/porcupined*.socket),$(UNITDIR),644))

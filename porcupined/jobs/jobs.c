@@ -5,6 +5,7 @@
 #include "porcupined/account/ldap/directory.h"
 #include "porcupined/account/login/token_login.h"
 #include "porcupined/jobs/feedback.h"
+#include "porcupined/jobs/junk/junk.h"
 #include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/jobs/training.h"
@@ -23,6 +24,8 @@ static const struct job_type *const jobs[] = {
 	&directory_probe_job,
 	&directory_sync_job,
 	&feedback_job,
+	&junk_build_job,
+	&junk_copy_job,
 	&key_activation_job,
 	&key_copy_job,
 	&milter_watch_job,
@@ -61,6 +64,7 @@ int jobs_start(struct node *node)
 	int ret;
 
 	directory_update(node);
+	junk_configure(node->rules);
 	milter_watch_init(node);
 	undelete_space_init(node);
 	ret = scheduler_new(node, jobs, KEEL_COUNT(jobs), &node->scheduler);
@@ -72,10 +76,14 @@ int jobs_start(struct node *node)
 void jobs_configure(struct node *node)
 {
 	const bool has_new_directory = directory_update(node);
+	const bool needs_junk_model = junk_configure(node->rules);
 
 	scheduler_configure(node->scheduler, node->rules);
 	search_job_configure(node);
 	scheduler_wake(node->scheduler, &training_status_job);
+	scheduler_wake(node->scheduler, &junk_copy_job);
+	if (needs_junk_model)
+		scheduler_wake(node->scheduler, &junk_build_job);
 	scheduler_wake(node->scheduler, &token_keys_job);
 	if (!has_new_directory)
 		return;

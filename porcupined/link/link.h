@@ -115,6 +115,7 @@ enum link_order {
 	LINK_READER, /* likewise: a socket of link/reader.h */
 	LINK_START,
 	LINK_RULES,
+	LINK_JUNK_MODEL, /* junk_model_encode(), or empty */
 	LINK_CONNECTION,
 	LINK_VICTIM,
 	LINK_REVOKE,

@@ -411,7 +411,7 @@ struct mail_list {
 	char (*keywords)[STORE_KEYWORD_MAX]; /* STORE_KEYWORDS names; "" is unused */
 	struct store_message_extras *extras;
 	uint64_t since;
-	uint64_t until; /* for properties: unless it is 0, the listing may end after so many */
+	uint64_t until; /* unless it is 0, a listing may have only so many properties, or so many of the newest messages */
 	const char *key;
 	bool kept;                 /* MAIL_LIST_ACCOUNTS: instead, the removed ones that are kept; see kept.h */
 	bool may_lag;              /* MAIL_LIST_MAILBOXES with nowait: commands that were not visible may be missing */

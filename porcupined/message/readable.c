@@ -66,29 +66,28 @@ static int content_decode(const struct content *content, struct message_text bod
 	return ret;
 }
 
-static int part_append(struct keel_buffer *out, struct message_text header, struct message_text body)
+static int part_visit(struct message_text header, struct message_text body, message_leaf_visitor *visit, void *arg)
 {
-	struct keel_buffer html = { 0 };
+	struct keel_buffer text = { 0 };
 	struct content content = { 0 };
-	int ret;
+	struct message_leaf leaf;
+	int ret = 0;
 
 	content_read(&content, header);
-	if (content.subtype.at && !message_text_is(content.type, "text"))
-		return keel_buffer_printf(out, "[attachment: %.*s/%.*s]", (int)content.type.len, content.type.at,
-					  (int)content.subtype.len, content.subtype.at);
-	if (!content.subtype.at || !message_text_is(content.subtype, "html"))
-		return content_decode(&content, body, out);
-	keel_buffer_puts(out, "[HTML] ");
-	ret = content_decode(&content, body, &html);
-	if (!ret && html.len)
-		ret = message_html_append(out, (struct message_text){ html.data, html.len });
-	keel_buffer_free(&html);
+	leaf = (struct message_leaf){ .type = content.type, .subtype = content.subtype };
+	leaf.is_text = !content.subtype.at || message_text_is(content.type, "text");
+	leaf.is_html = leaf.is_text && content.subtype.at && message_text_is(content.subtype, "html");
+	if (leaf.is_text)
+		ret = content_decode(&content, body, &text);
+	leaf.text = (struct message_text){ text.data, text.len };
+	if (!ret)
+		ret = visit(&leaf, arg);
+	keel_buffer_free(&text);
 	return ret;
 }
 
-int message_readable_append(struct keel_buffer *out, struct message_text message)
+int message_leaves_each(struct message_text message, message_leaf_visitor *visit, void *arg)
 {
-	const size_t start = out->len;
 	struct message_structure structure;
 	int ret;
 
@@ -101,11 +100,39 @@ int message_readable_append(struct keel_buffer *out, struct message_text message
 
 		if (part->kind != MESSAGE_PART_LEAF)
 			continue;
-		if (out->len > start)
-			keel_buffer_puts(out, "\n\n");
-		ret = part_append(out, message_structure_header(&structure, i),
-				  (struct message_text){ message.at + part->body, (size_t)(part->end - part->body) });
+		ret = part_visit(message_structure_header(&structure, i),
+				 (struct message_text){ message.at + part->body, (size_t)(part->end - part->body) },
+				 visit, arg);
 	}
 	message_structure_free(&structure);
 	return ret;
+}
+
+struct readable {
+	struct keel_buffer *out;
+	size_t start;
+};
+
+static int leaf_append(const struct message_leaf *leaf, void *arg)
+{
+	const struct readable *readable = arg;
+	struct keel_buffer *out = readable->out;
+
+	if (out->len > readable->start)
+		keel_buffer_puts(out, "\n\n");
+	if (!leaf->is_text)
+		return keel_buffer_printf(out, "[attachment: %.*s/%.*s]", (int)leaf->type.len, leaf->type.at,
+					  (int)leaf->subtype.len, leaf->subtype.at);
+	if (leaf->is_html)
+		keel_buffer_puts(out, "[HTML] ");
+	if (!leaf->text.len)
+		return out->failed;
+	if (leaf->is_html)
+		return message_html_append(out, leaf->text);
+	return keel_buffer_append(out, leaf->text.at, leaf->text.len);
+}
+
+int message_readable_append(struct keel_buffer *out, struct message_text message)
+{
+	return message_leaves_each(message, leaf_append, &(struct readable){ .out = out, .start = out->len });
 }

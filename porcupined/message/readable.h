@@ -5,6 +5,16 @@
 
 #include "porcupined/message/field.h"
 
+struct message_leaf {
+	struct message_text type, subtype; /* absent without a Content-Type field */
+	bool is_text, is_html;
+	struct message_text text; /* as UTF-8, with its markup */
+};
+
+typedef int message_leaf_visitor(const struct message_leaf *leaf, void *arg);
+
+/* Visits each part that has no parts. The message may be cut. Returns 0, -errno, or the visitor's nonzero result. */
+int message_leaves_each(struct message_text message, message_leaf_visitor *visit, void *arg);
 /*
  * Appends each text part as UTF-8, HTML without its markup, and a line in brackets for any other part. The message may
  * be cut. Returns 0 or -errno.

@@ -15,7 +15,8 @@
 
 enum search_frame {
 	/* From the core. */
-	SEARCH_QUESTION, /* for imap_extract() */
+	SEARCH_QUESTION,      /* for imap_extract() */
+	SEARCH_JUNK_QUESTION, /* for junk_extract_write(), which needs only the first piece */
 	SEARCH_PIECE,
 	SEARCH_LAST_PIECE,
 	/* From the front. */

@@ -53,7 +53,11 @@ void verify_rules_exit(struct verify_rules *rules)
 int verify_settings_check(const struct node_settings *settings, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(verify_rules_exit) struct verify_rules rules = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer domains = { 0 };
+	const int ret = domains_parse(settings->junk_exempt_domains, &domains, "junk.exempt_domains", error);
 
+	if (ret)
+		return ret;
 	return verify_rules_init(&rules, settings, error);
 }
 

@@ -50,7 +50,7 @@ static int session_try(struct extractor *extractor)
 	extractor->link = (struct search_link){ pair[0], extractor_gives_up };
 	extractor->is_open = true;
 	confined_session_start(extractor->node, CONFINED_SEARCH, -1, pair[1]);
-	ret = search_link_send(&extractor->link, SEARCH_QUESTION, extractor->question, extractor->question_len);
+	ret = search_link_send(&extractor->link, extractor->kind, extractor->question, extractor->question_len);
 	if (!ret)
 		ret = search_link_receive(&extractor->link, &kind, &extractor->answer);
 	return kind == SEARCH_READY ? ret : -EPROTO;
@@ -67,7 +67,7 @@ static enum extraction session_open(struct extractor *extractor)
 		ret = session_try(extractor);
 	if (ret)
 		return EXTRACTION_POSTPONED;
-	if (extractor->question_len)
+	if (extractor->question_len || extractor->kind != SEARCH_QUESTION)
 		return EXTRACTION_DONE;
 	if (answer->len != sizeof(scheme) || memcmp(answer->data, &scheme, sizeof(scheme)) != 0)
 		return EXTRACTION_OTHER_SCHEME;
@@ -81,6 +81,8 @@ static int read_begin(struct extractor *extractor, uint64_t lsn)
 {
 	struct mail_read *read = &extractor->read;
 
+	if (extractor->text)
+		return keel_buffer_append(&extractor->piece, extractor->text->data, extractor->text->len);
 	mail_read_close(read);
 	*read = (struct mail_read){ .account = extractor->account, .mailbox = extractor->mailbox, .lsn = lsn };
 	if (mail_read_open(extractor->mail, read) != MAIL_DONE)
@@ -93,8 +95,9 @@ static int piece_fill(struct extractor *extractor)
 {
 	struct keel_buffer *piece = &extractor->piece;
 	struct mail_read *read = &extractor->read;
+	const size_t max = extractor->read_max ?: SEARCH_FRAME_MAX;
 
-	while (read->reader && piece->len < SEARCH_FRAME_MAX) {
+	while (read->reader && piece->len < max) {
 		size_t len;
 
 		if (!read->len && mail_read_next(read) != MAIL_DONE)
@@ -103,12 +106,14 @@ static int piece_fill(struct extractor *extractor)
 			mail_read_close(read);
 			break;
 		}
-		len = MIN(read->len, SEARCH_FRAME_MAX - piece->len);
+		len = MIN(read->len, max - piece->len);
 		if (keel_buffer_append(piece, read->data, len))
 			return -ENOMEM;
 		read->data += len;
 		read->len -= len;
 	}
+	if (extractor->read_max)
+		mail_read_close(read);
 	return piece->len > SEARCH_FRAME_MAX ? -EBADMSG : 0;
 }
 

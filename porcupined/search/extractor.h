@@ -14,6 +14,9 @@ struct extractor {
 	struct mail *mail;
 	const struct store_account *account;
 	struct store_id mailbox;
+	const struct keel_buffer *text; /* optional: a message that fits one frame, in place of a stored one */
+	size_t read_max;                /* optional: the front gets only so many bytes, which fit one frame */
+	enum search_frame kind;         /* of the question */
 	const uint8_t *question;
 	size_t question_len;
 	uint64_t deadline; /* mail_now() */

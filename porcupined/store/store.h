@@ -263,6 +263,9 @@ int store_maildrop_list(struct store *store, const struct store_id *account, con
 /* Appends the first max of its struct store_message with LSNs from first to last, without a barrier. */
 int store_mailbox_page(struct store *store, const struct store_id *mailbox, uint64_t first, uint64_t last, size_t max,
 		       struct keel_buffer *out);
+/* As store_mailbox_list(), but only the last max messages. [blocks] */
+int store_mailbox_list_newest(struct store *store, const struct store_id *mailbox, uint64_t max,
+			      struct store_message **out, size_t *n);
 /* Counts the messages from that UID on, without a barrier. */
 int store_mailbox_count_from(struct store *store, const struct store_id *mailbox, uint32_t uid, size_t *n);
 /* Appends the uint32_t UIDs expunged after that MODSEQ, without a barrier. -ENODATA: the history starts later. */

@@ -92,6 +92,9 @@ ROUTES = [
 	("upgrade.finish", ROOT, {}),
 	("upgrade.defaults", ROOT, {"dry_run": True}),
 	("secrets.rotate", ROOT, {}),
+	("junk.status", READER, {}),
+	("junk.train", ROOT, {}),
+	("junk.test", ROOT, {"message": "U3ViamVjdDogeA0K"}, 404),
 	*((route, ROOT, {}, ANY) for route in (
 		"cluster.token", "cluster.tokens.list", "directory.sync", "acme.renew", "acme.disable")),
 	("cluster.tokens.revoke", ROOT, {"id": "0"}, ANY),

@@ -147,6 +147,9 @@ void delegate_exit(struct delegate *delegate);
 /* Sets the member to a secret: generated or from a file, as 'local' requests, or else typed. 0, or -errno with error. */
 int secret_set(json_t *request, const char *member, const json_t *local, struct keel_buffer *error);
 
+/* sieve_test.c. Appends a saved message with CRLF line ends. Returns 0, or -errno with error. */
+int message_file_load(const char *path, struct keel_buffer *out, struct keel_buffer *error);
+
 /* time.c */
 #define DATE_SIZE 32
 /* Reads a duration such as "90m" or "3d". */

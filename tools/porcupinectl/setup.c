@@ -184,11 +184,19 @@ static bool contacts_forward(struct setup *setup)
 	       contact_forward(setup, "postmaster", text_of(setup->result, "hostname"));
 }
 
+static bool junk_filter_fetch(struct setup *setup)
+{
+	/* The setup is complete, and a failure here must not hide a generated password. */
+	if (setup_ask(setup, "status", json_object()))
+		json_object_set(setup->result, "junk_filter", json_object_get(setup->answer, "junk_filter"));
+	return true;
+}
+
 int setup_run(const struct global *global, json_t *request, json_t **answer)
 {
 	static bool (*const steps[])(struct setup * setup) = {
 		host_check,    address_check,  domains_create, key_create,       report_account_create,
-		records_fetch, account_create, role_grant,     contacts_forward,
+		records_fetch, account_create, role_grant,     contacts_forward, junk_filter_fetch,
 	};
 	const char *address = text_of(request, "address");
 	json_auto_t *result = json_pack("{s:s, s:[], s:[]}", "address", address, "domains_added", "contacts_forwarded");
@@ -239,6 +247,8 @@ int setup_show(json_t *answer, FILE *out)
 	else if (!json_is_true(json_object_get(answer, "password_set")))
 		fprintf(out, "Password:       unchanged; porcupinectl user passwd %s sets one\n", address);
 	addresses_show(answer, out);
+	if (json_object_get(answer, "junk_filter"))
+		fprintf(out, "Junk filter:    %s\n", text_of(json_object_get(answer, "junk_filter"), "summary"));
 	fprintf(out,
 		"\nOnce the records are published, get certificates and check the result:\n"
 		"  porcupinectl acme enable letsencrypt --accept-terms\n  porcupinectl domain check %s\n",

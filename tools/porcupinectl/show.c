@@ -71,6 +71,8 @@ int show_status(json_t *answer, FILE *out)
 		(unsigned long long)number_of(store, "next_lsn"), (unsigned long long)number_of(store, "synced_lsn"),
 		(unsigned long long)number_of(store, "indexed_lsn"));
 	scrub_show_node(json_object_get(store, "scrub"), "scrub      ", out);
+	if (json_object_get(answer, "junk_filter"))
+		fprintf(out, "junk       %s\n", text_of(json_object_get(answer, "junk_filter"), "summary"));
 	if (number_of(store, "quarantined"))
 		fprintf(out, "DAMAGE     %llu records in quarantine: run porcupinectl scrub\n",
 			(unsigned long long)number_of(store, "quarantined"));

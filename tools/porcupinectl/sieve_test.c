@@ -115,7 +115,7 @@ static void message_build(struct sample *sample)
 	lines_append(out, cursor.at, cursor.end);
 }
 
-static int sample_load(struct sample *sample, const json_t *local, const char *path, struct keel_buffer *error)
+static int sample_file_read(struct sample *sample, const char *path, struct keel_buffer *error)
 {
 	const int ret = file_load(path, &sample->file, error);
 	const char *cause = NULL;
@@ -130,6 +130,26 @@ static int sample_load(struct sample *sample, const json_t *local, const char *p
 		keel_buffer_printf(error, "%s: %s", path, cause);
 		return -EINVAL;
 	}
+	return 0;
+}
+
+int message_file_load(const char *path, struct keel_buffer *out, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(sample_free) struct sample sample = { 0 };
+	const int ret = sample_file_read(&sample, path, error);
+
+	if (ret)
+		return ret;
+	lines_append(out, sample.text.at, sample.text.at + sample.text.len);
+	return out->failed;
+}
+
+static int sample_load(struct sample *sample, const json_t *local, const char *path, struct keel_buffer *error)
+{
+	const int ret = sample_file_read(sample, path, error);
+
+	if (ret)
+		return ret;
 	address_choose(sample->text, member_text(local, "sender"), (const char *[]){ "Return-Path", "From" },
 		       &sample->sender);
 	address_choose(sample->text, member_text(local, "recipient"), (const char *[]){ "Delivered-To", "To" },

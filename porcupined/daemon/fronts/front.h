@@ -99,7 +99,8 @@ struct front {
 	_Atomic size_t output_bytes; /* of all lanes */
 	size_t output_fds;           /* likewise */
 	size_t lingering_max;
-	size_t call_bytes; /* of the calls that have not ended */
+	uint64_t junk_serial; /* of the model that it has */
+	size_t call_bytes;    /* of the calls that have not ended */
 
 	struct keel_buffer sessions, free_sessions;        /* sessions.c */
 	struct keel_buffer bodies, site_accounts;          /* mail.c */
@@ -205,6 +206,8 @@ void front_end(struct front *front, const char *fault);
 void front_end_now(struct front *front);
 void front_put(struct front *front);
 void front_send_rules(struct front *front);
+/* Unless the front has the current one, or needs none. */
+void front_send_junk_model(struct front *front);
 /* Once a second. Replaces a front that hangs. */
 void front_watch(struct front *front);
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "porcupined/daemon/fronts/front.h"
+#include "porcupined/node/junk_copy.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -72,6 +73,21 @@ void front_send_rules(struct front *front)
 
 	rules_append(front, &payload);
 	front_send(front, LINK_RULES, &payload, -1);
+}
+
+void front_send_junk_model(struct front *front)
+{
+	KEEL_CLEANUP(junk_copy_put) const struct junk_model *model = NULL;
+	const uint64_t serial = junk_copy_serial();
+	struct keel_buffer payload = { 0 };
+
+	if (front->fronts->kind != LINK_INBOUND || front->junk_serial == serial)
+		return;
+	front->junk_serial = serial;
+	model = junk_copy_get();
+	if (model && model->weights.len)
+		junk_model_encode(model, &payload);
+	front_send(front, LINK_JUNK_MODEL, &payload, -1);
 }
 
 static void front_reap(evutil_socket_t fd, short what, void *arg);

@@ -291,6 +291,7 @@ static bool stage_seal(struct incoming *in)
 		.is_marked = in->is_marked,
 		.is_forged = in->is_forged,
 		.spam_percent = in->spam_percent,
+		.is_scored = in->is_scored,
 		.held = in->held,
 		.forwards_spam = in->c->rules->settings.forward_spam,
 	};

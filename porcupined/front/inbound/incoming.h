@@ -55,6 +55,7 @@ struct incoming {
 	bool is_marked;           /* a milter had set spam before the verification did */
 	bool is_forged;           /* the verification has set spam */
 	uint8_t spam_percent;     /* the filters' score */
+	bool is_scored;           /* by the junk model */
 	const char *block_list;   /* optional: the entry of junk.block_lists that lists the client */
 	bool held;                /* all copies wait in the queue for an operator */
 };

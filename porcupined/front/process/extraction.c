@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/queue.h>
 
+#include "porcupined/filter/junk/extract.h"
 #include "porcupined/node/confined_search.h"
 #include "porcupined/protocol/imap/search/extract.h"
 #include "tools/lib/keel/cleanup.h"
@@ -20,6 +21,7 @@ struct extraction {
 	_Atomic unsigned ticks; /* 0 while it waits for the core */
 
 	struct search_link link;
+	enum search_frame kind; /* of the question */
 	struct keel_buffer question, piece, answer;
 	struct message_grams grams;
 	bool is_first, is_last; /* the piece */
@@ -94,12 +96,17 @@ static int message_answer(struct extraction *extraction)
 						     .read_end = extraction_read_end,
 						     .yield = extraction_yield };
 	struct keel_buffer *answer = &extraction->answer;
-	const int ret = piece_receive(extraction, true);
+	int ret = piece_receive(extraction, true);
 
 	if (ret)
 		return ret;
 	keel_buffer_clear(answer);
-	if (imap_extract(&backend, extraction, &extraction->question, &extraction->grams, answer))
+	if (extraction->kind == SEARCH_JUNK_QUESTION)
+		ret = junk_extract_write((struct message_text){ extraction->piece.data, extraction->piece.len },
+					 answer);
+	else
+		ret = imap_extract(&backend, extraction, &extraction->question, &extraction->grams, answer);
+	if (ret)
 		keel_buffer_clear(answer);
 	extraction->ticks = 0;
 	return search_link_send(&extraction->link, SEARCH_ANSWER, answer->data, answer->len);
@@ -110,11 +117,10 @@ static void extraction_run(struct keel_worker_job *job)
 {
 	struct extraction *extraction = KEEL_CONTAINER_OF(job, struct extraction, job);
 	const uint32_t scheme = confined_search_scheme();
-	enum search_frame kind;
 	int ret;
 
 	keel_worker_wait_begin();
-	ret = search_link_receive(&extraction->link, &kind, &extraction->question);
+	ret = search_link_receive(&extraction->link, &extraction->kind, &extraction->question);
 	if (!ret)
 		ret = search_link_send(&extraction->link, SEARCH_READY, &scheme, sizeof(scheme));
 	while (!ret)

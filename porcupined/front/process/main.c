@@ -30,6 +30,7 @@
 #include "porcupined/front/web/web.h"
 #include "porcupined/link/rules.h"
 #include "porcupined/message/charset.h"
+#include "porcupined/node/junk_copy.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/heap.h"
@@ -351,6 +352,20 @@ static void session_receive(struct codec *payload, int fd, session_start_fn *sta
 	keel_post_send(node.loops[0]->box, &arrival->post);
 }
 
+static void junk_model_receive(const struct codec *payload)
+{
+	KEEL_CLEANUP(junk_model_exit) struct junk_model model = { 0 };
+	const size_t len = keel_cursor_left(&payload->in);
+	int ret = 0;
+
+	if (len)
+		ret = junk_model_decode(&model, payload->in.at, len);
+	if (!ret)
+		ret = junk_copy_set(len ? &model : NULL);
+	if (ret)
+		keel_log(KEEL_LOG_ERROR, "cannot load the junk model", "why", strerror(-ret), NULL);
+}
+
 static void order_receive(enum link_order kind, struct codec *payload, int fd)
 {
 	switch (kind) {
@@ -362,6 +377,9 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 		break;
 	case LINK_RULES:
 		rules_receive(payload);
+		break;
+	case LINK_JUNK_MODEL:
+		junk_model_receive(payload);
 		break;
 	case LINK_CONNECTION:
 		connection_receive(payload, fd);

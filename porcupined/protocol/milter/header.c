@@ -181,6 +181,14 @@ int milter_header_change(struct milter_header *header, uint32_t index, const cha
 	return *value ? milter_header_insert(header, UINT32_MAX, name, value, space) : 0;
 }
 
+void milter_header_remove_named(struct milter_header *header, const char *name)
+{
+	for (size_t i = milter_header_count(header); i--;)
+		if (header_rows(header)[i].origin == MILTER_ORIGIN_SENDER &&
+		    row_is_named(header, &header_rows(header)[i], name))
+			row_remove(header, i);
+}
+
 void milter_header_remove_strays(struct milter_header *header)
 {
 	for (size_t i = milter_header_count(header); i--;)

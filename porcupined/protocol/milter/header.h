@@ -44,6 +44,8 @@ int milter_header_insert(struct milter_header *header, uint32_t index, const cha
 /* index counts the fields of that name from 1, without ours. An empty value deletes; an absent field is appended. */
 int milter_header_change(struct milter_header *header, uint32_t index, const char *name, const char *value, bool space);
 
+/* Removes the sender's fields of that name. */
+void milter_header_remove_named(struct milter_header *header, const char *name);
 void milter_header_remove_strays(struct milter_header *header);
 /* Whether it is an Authentication-Results field whose authserv-id is_ours() accepts. */
 bool milter_field_has_results(const struct message_field *field, bool (*is_ours)(const char *name, void *arg),
@@ -53,6 +55,8 @@ void milter_header_remove_results(struct milter_header *header, bool (*is_ours)(
 				  void *arg);
 /* Whether a filter, not the sender, has set X-Spam or X-Spam-Flag to Yes. */
 bool milter_header_is_spam(const struct milter_header *header);
+/* Whether a filter has written a score or a verdict. */
+bool milter_header_is_scored(const struct milter_header *header);
 /* Returns the highest score that a filter has written, in percent of that filter's threshold: 0 to 99. */
 unsigned milter_header_spam_percent(const struct milter_header *header);
 

@@ -83,9 +83,14 @@ static int local_list_query(struct store *store, struct mail_list *request)
 
 static int local_list_messages(struct store *store, struct mail_list *request)
 {
-	const int ret = store_maildrop_list(store, &request->account->id, &request->mailbox, &request->messages,
-					    &request->n, request->uidls);
+	int ret;
 
+	if (request->until && !request->uidls)
+		ret = store_mailbox_list_newest(store, &request->mailbox, request->until, &request->messages,
+						&request->n);
+	else
+		ret = store_maildrop_list(store, &request->account->id, &request->mailbox, &request->messages,
+					  &request->n, request->uidls);
 	if (!ret && request->sets)
 		mirror_sets_read(store, request->messages, request->n, request->sets);
 	return ret;

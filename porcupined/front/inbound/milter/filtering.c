@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "porcupined/filter/junk/model.h"
 #include "porcupined/front/inbound/milter/filtering_state.h"
 #include "porcupined/front/inbound/smtp_server.h"
 #include "porcupined/front/inbound/smtp_trace.h"
@@ -222,6 +223,8 @@ static int header_load(struct filtering *f)
 	ret = milter_header_parse(&f->draft.header, text.data, (size_t)header.length);
 	if (!ret)
 		milter_header_remove_results(&f->draft.header, incoming_host_is_ours, f->in);
+	if (!ret && f->in->verification && f->in->c->rules->settings.junk_filter != JUNK_FILTER_OFF)
+		milter_header_remove_named(&f->draft.header, JUNK_FIELD);
 	return ret;
 }
 

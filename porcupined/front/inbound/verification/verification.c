@@ -8,6 +8,7 @@
 #include "porcupined/front/inbound/smtp_server.h"
 #include "porcupined/front/inbound/smtp_trace.h"
 #include "porcupined/front/inbound/verification/listing.h"
+#include "porcupined/front/inbound/verification/scoring.h"
 #include "porcupined/front/inbound/verification/verification_state.h"
 #include "porcupined/front/net/served.h"
 #include "porcupined/front/process/service.h"
@@ -34,7 +35,7 @@ static bool client_is_stranger(const struct incoming *in)
 
 static bool verification_is_off(const struct incoming *in)
 {
-	return in->c->rules->verify.mode == VERIFY_OFF && !listing_is_wanted(in);
+	return in->c->rules->verify.mode == VERIFY_OFF && !listing_is_wanted(in) && !scoring_is_wanted(in);
 }
 
 bool verification_prepare(struct incoming *in)
@@ -74,6 +75,7 @@ void verification_filtered(struct incoming *in, const struct milter_header *head
 	if (!verification)
 		return;
 	verification->is_filtered = true;
+	verification->has_milter_score = milter_header_is_scored(header);
 	for (size_t i = 0; i < milter_header_count(header); i++) {
 		if (milter_header_get(header, i, &field) != MILTER_ORIGIN_FILTER ||
 		    !milter_field_has_results(&field, incoming_host_is_ours, in))
@@ -116,9 +118,10 @@ static void verdict_trace(const struct verification *verification, const char *a
 	keel_buffer_puts(&text, action);
 	if (verification->fate != ORIGIN_ACCEPT)
 		keel_buffer_printf(&text, ": %s", verification->why);
+	scoring_describe(verification, &text);
 	if (verification->source == VERIFICATION_OWN)
 		origin_results_write(&verification->origin, "; ", &text);
-	else
+	else if (verification->source == VERIFICATION_ADOPTED)
 		keel_buffer_puts(&text, "; by a milter's results");
 	if (keel_buffer_text(&text))
 		smtp_trace_recipients(verification->in, "verified", keel_buffer_text(&text));
@@ -171,6 +174,8 @@ static void verification_end(struct verification *verification, enum smtp_reason
 	if (refusal == SMTP_REASON_NONE &&
 	    (verification->rules->mode != VERIFY_OFF || copies_are_in_doubt(verification)))
 		verdict_trace(verification, fate_apply(verification));
+	else if (refusal == SMTP_REASON_NONE && in->is_scored)
+		verdict_trace(verification, "only scored");
 	if (!in->refusal && !in->spam && verification->has_list && in->origin_flags & QUEUE_FOREIGN_AUTHOR)
 		smtp_trace_recipients(in, "verified", "no role in a list: From or the sender is not proven");
 	listing_apply(in);

@@ -24,7 +24,7 @@ struct verification {
 	bool may_leave, may_reach_list, has_list;
 
 	/* What the filters have left. */
-	bool is_filtered;
+	bool is_filtered, has_milter_score;
 	struct mail_body received;  /* open if they have changed the message */
 	struct keel_buffer results; /* the value of their Authentication-Results */
 	struct keel_buffer sender;  /* as the client gave it */
@@ -39,6 +39,7 @@ struct verification {
 	enum origin_fate fate;
 	const char *why; /* of that */
 	bool is_exempt;
+	double score; /* of the junk model, if in->is_scored */
 };
 
 /* verification_work.c, on a worker. Does all that the table of answers allows, and may enter queries there. */

@@ -3,9 +3,11 @@
 #include <errno.h>
 #include <time.h>
 
+#include "porcupined/filter/junk/model.h"
 #include "porcupined/filter/origin/answers.h"
 #include "porcupined/front/inbound/received.h"
 #include "porcupined/front/inbound/verification/listing.h"
+#include "porcupined/front/inbound/verification/scoring.h"
 #include "porcupined/front/inbound/verification/verification_state.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -135,7 +137,7 @@ static int message_read(struct verification *verification)
 	if (verification->via_gateway)
 		origin_gateways_skip(origin, start.data, verification->header_len, &verification->rules->gateways);
 	origin_sender_set(origin, (const char *)verification->sender.data);
-	/* Only the block lists need the client. */
+	/* Only the block lists or the junk model need the message. */
 	if (verification->rules->mode == VERIFY_OFF && !verification->may_leave) {
 		verification->source = VERIFICATION_NEEDLESS;
 		return 0;
@@ -256,8 +258,17 @@ static int message_judge(struct verification *verification)
 
 /* ---- Recording ---- */
 
-/* The field stands above this node's Received field, like any that is added after the receipt (RFC 8601 5). */
-static int results_insert(struct verification *verification)
+static void results_write(struct verification *verification, struct keel_buffer *fields)
+{
+	keel_buffer_printf(fields, "Authentication-Results: %s", verification->in->c->rules->hostname);
+	origin_results_write(&verification->origin, ";\r\n\t", fields);
+	keel_buffer_puts(fields, "\r\n");
+	if (!verification->is_filtered)
+		milter_header_remove_results(&verification->header, incoming_host_is_ours, verification->in);
+}
+
+/* The fields stand above this node's Received field, like any that is added after the receipt (RFC 8601 5). */
+static int fields_insert(struct verification *verification)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer start = { 0 };
 	KEEL_CLEANUP(mail_body_close) struct mail_body other = { 0 };
@@ -265,17 +276,19 @@ static int results_insert(struct verification *verification)
 	uint64_t replaced = 0;
 	int ret;
 
-	keel_buffer_printf(&start, "Authentication-Results: %s", in->c->rules->hostname);
-	origin_results_write(&verification->origin, ";\r\n\t", &start);
-	keel_buffer_puts(&start, "\r\n");
-	if (!verification->is_filtered)
-		milter_header_remove_results(&verification->header, incoming_host_is_ours, in);
+	if (verification->source == VERIFICATION_OWN && verification->rules->mode != VERIFY_OFF)
+		results_write(verification, &start);
+	scoring_run(verification, &start);
+	if (!verification->is_filtered && in->c->rules->settings.junk_filter != JUNK_FILTER_OFF)
+		milter_header_remove_named(&verification->header, JUNK_FIELD);
 	if (verification->header.changed) {
 		milter_header_write(&verification->header, &start);
 		keel_buffer_puts(&start, verification->has_body ? "\r\n" : "");
 		replaced = verification->header_len;
 	}
-	ret = start.failed ? start.failed : mail_body_open_accepted(verification->node->mail, &other);
+	if (start.failed || !start.len)
+		return start.failed;
+	ret = mail_body_open_accepted(verification->node->mail, &other);
 	return ret ? ret : received_start_replace(&in->body, replaced, &start, &other);
 }
 
@@ -293,14 +306,16 @@ int verification_work(struct verification *verification)
 		listing_find(verification);
 	if (!ret && verification->source == VERIFICATION_OWN)
 		ret = origin_evaluate(&verification->origin, answers);
-	if (ret || verification->source == VERIFICATION_NEEDLESS || zone_has_queries(answers))
+	if (ret || zone_has_queries(answers))
 		return ret;
+	if (verification->source == VERIFICATION_NEEDLESS)
+		return fields_insert(verification);
 	if (verification->may_leave)
 		ret = verification_flags_find(verification, &verification->in->origin_flags);
 	if (ret || zone_has_queries(answers))
 		return ret;
 	ret = message_judge(verification);
-	if (ret || verification->source == VERIFICATION_ADOPTED || verification->rules->mode == VERIFY_OFF)
+	if (ret)
 		return ret;
-	return results_insert(verification);
+	return fields_insert(verification);
 }

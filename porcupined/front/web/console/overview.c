@@ -14,7 +14,7 @@
 void overview_serve(struct visit *visit)
 {
 	struct dashboard_page page = { .span = history_span_find(visit_field(visit, "span")), .html = &visit->body };
-	json_auto_t *status = NULL, *problems = NULL;
+	json_auto_t *status = NULL, *problems = NULL, *node = NULL;
 	KEEL_AUTO_FREE struct history *history = NULL;
 
 	if (!view_is_offered(visit, "cluster.status")) {
@@ -33,6 +33,8 @@ void overview_serve(struct visit *visit)
 		json_decref(keel_take(status));
 	console_command_run(visit->number, page_request(visit, "problems", NULL), &problems);
 	page.problems = problems;
+	console_command_run(visit->number, page_request(visit, "status", NULL), &node);
+	page.junk_filter = json_object_get(node, "junk_filter");
 	view_frame_begin(visit, status ? view_text(status, "state") : "unavailable",
 			 *visit_field(visit, "paused") ? 0 : RELOAD_SECONDS);
 	dashboard_page_overview(&page, status, history, time(NULL));

@@ -9,7 +9,8 @@
 #include "tools/lib/keel/buffer.h"
 
 struct dashboard_page {
-	const json_t *problems; /* the answer to the command, or NULL */
+	const json_t *problems;    /* the answer to the command, or NULL */
+	const json_t *junk_filter; /* its status, or NULL */
 	enum history_span span;
 	struct keel_buffer *html;
 };

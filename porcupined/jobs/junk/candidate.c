@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/jobs/junk/candidate.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "porcupined/message/use.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/sort.h"
+
+#define MAILBOXES_MAX 16u         /* of each kind: those that have changed last */
+#define CANDIDATES_PER_EXAMPLE 4u /* colleagues' mail and forgeries are no examples */
+#define LISTED_MIN 200u           /* the newest messages of a mailbox may all be unread */
+#define UNREAD_MAX 100u           /* messages of INBOX that are read only to find rescued ones */
+#define SPECIAL_MAX 64u           /* mailboxes whose uses pass to those below them */
+
+struct mailbox {
+	struct store_id id;
+	uint64_t modseq, examples;
+	uint32_t uses;
+	bool is_inbox;
+};
+
+struct survey {
+	struct special {
+		uint32_t uses;
+		char name[STORE_NAME_MAX];
+	} specials[SPECIAL_MAX];
+	size_t special_count;
+	struct mailbox mailboxes[JUNK_KINDS][MAILBOXES_MAX + 1];
+	size_t counts[JUNK_KINDS];
+};
+
+/* ---- mailboxes ---- */
+
+static uint32_t mailbox_uses(const struct store_mailbox *mailbox)
+{
+	const struct message_use_claim claim = { .name = mailbox->name,
+						 .uses = mailbox->uses,
+						 .order = mailbox->uses_lsn };
+	uint64_t score;
+
+	return message_use_score(&claim, &score);
+}
+
+static int special_add(const struct store_mailbox *mailbox, void *arg)
+{
+	struct survey *survey = arg;
+	struct special *special = survey->specials + survey->special_count;
+
+	if (survey->special_count == SPECIAL_MAX || !mailbox_uses(mailbox))
+		return 0;
+	special->uses = mailbox_uses(mailbox);
+	memcpy(special->name, mailbox->name, sizeof(special->name));
+	survey->special_count++;
+	return 0;
+}
+
+static uint32_t uses_find(const struct survey *survey, const struct store_mailbox *mailbox)
+{
+	uint32_t uses = mailbox_uses(mailbox);
+
+	for (const struct special *at = survey->specials; at < survey->specials + survey->special_count; at++) {
+		const size_t len = strlen(at->name);
+
+		if (!strncmp(mailbox->name, at->name, len) && mailbox->name[len] == MAIL_DELIMITER)
+			uses |= at->uses;
+	}
+	return uses;
+}
+
+static int mailbox_compare(const void *a, const void *b)
+{
+	const struct mailbox *x = a, *y = b;
+
+	if (x->is_inbox != y->is_inbox)
+		return y->is_inbox - x->is_inbox;
+	return (y->modseq > x->modseq) - (y->modseq < x->modseq);
+}
+
+static int mailbox_add(const struct store_mailbox *mailbox, void *arg)
+{
+	struct survey *survey = arg;
+	const uint32_t uses = uses_find(survey, mailbox);
+	const enum junk_label label = junk_label(&(struct junk_evidence){ .uses = uses, .is_seen = true });
+	const enum junk_kind kind = label == JUNK_LABEL_JUNK ? JUNK_KIND_JUNK : JUNK_KIND_WANTED;
+	size_t *count = &survey->counts[kind];
+
+	if (label == JUNK_LABEL_NONE || !mailbox->usage.messages)
+		return 0;
+	survey->mailboxes[kind][(*count)++] = (struct mailbox){
+		.id = mailbox->id,
+		.modseq = mailbox->highestmodseq,
+		.examples = mailbox->usage.messages - (label == JUNK_LABEL_READ ? mailbox->unseen : 0),
+		.uses = uses,
+		.is_inbox = !strcmp(mailbox->name, "INBOX"),
+	};
+	keel_sort(survey->mailboxes[kind], *count, sizeof(struct mailbox), mailbox_compare);
+	*count = MIN(*count, MAILBOXES_MAX);
+	return 0;
+}
+
+static int survey_run(struct survey *survey, struct mail *mail, const struct store_account *account)
+{
+	struct mail_list specials = {
+		.kind = MAIL_LIST_MAILBOXES, .account = account, .each_mailbox = special_add, .arg = survey
+	};
+	struct mail_list all = specials;
+
+	if (mail_list(mail, &specials) != MAIL_DONE)
+		return specials.call.error;
+	all.each_mailbox = mailbox_add;
+	mail_list(mail, &all);
+	return all.call.error;
+}
+
+int junk_candidates_estimate(struct mail *mail, struct junk_source *source)
+{
+	struct survey survey = { 0 };
+	const int ret = survey_run(&survey, mail, &source->account);
+
+	for (enum junk_kind kind = 0; kind < JUNK_KINDS; kind++)
+		for (size_t i = 0; i < survey.counts[kind]; i++)
+			source->estimate[kind] += survey.mailboxes[kind][i].examples;
+	return ret;
+}
+
+/* ---- messages ---- */
+
+static int candidate_compare(const void *a, const void *b)
+{
+	const struct junk_candidate *x = a, *y = b;
+
+	if (x->date != y->date)
+		return x->date < y->date ? 1 : -1;
+	return (y->lsn > x->lsn) - (y->lsn < x->lsn);
+}
+
+static void candidates_add(const struct mailbox *mailbox, const struct mail_list *list, size_t quota,
+			   struct keel_buffer *out)
+{
+	size_t unread_left = mailbox->is_inbox ? MIN(quota, UNREAD_MAX) : 0;
+
+	/* A node of release 0.4.0 lists all messages. */
+	for (size_t i = 0; i < MIN(list->n, list->until); i++) {
+		const struct store_message *message = &list->messages[list->n - 1 - i];
+		const struct junk_candidate candidate = { .mailbox = mailbox->id,
+							  .lsn = message->lsn,
+							  .date = message->date,
+							  .evidence = { .uses = mailbox->uses,
+									.is_seen = message->flags & STORE_SEEN,
+									.is_answered = message->flags & STORE_ANSWERED,
+									.is_deleted = message->flags & STORE_DELETED },
+							  .is_in_inbox = mailbox->is_inbox };
+		const bool has_label = junk_label(&candidate.evidence) != JUNK_LABEL_NONE;
+
+		if (!has_label && !unread_left)
+			continue;
+		unread_left -= !has_label;
+		keel_buffer_append(out, &candidate, sizeof(candidate));
+	}
+}
+
+int junk_candidates_list(struct mail *mail, const struct store_account *account, enum junk_kind kind, size_t quota,
+			 struct keel_buffer *out)
+{
+	const size_t max = quota * CANDIDATES_PER_EXAMPLE, size = sizeof(struct junk_candidate);
+	struct survey survey = { 0 };
+	const int ret = survey_run(&survey, mail, account);
+
+	for (size_t i = 0; !ret && i < survey.counts[kind]; i++) {
+		const struct mailbox *mailbox = &survey.mailboxes[kind][i];
+		struct mail_list list = { .kind = MAIL_LIST_MESSAGES,
+					  .account = account,
+					  .mailbox = mailbox->id,
+					  .until = MAX(max, LISTED_MIN) };
+
+		if (mail_list(mail, &list) != MAIL_DONE)
+			return list.call.error;
+		candidates_add(mailbox, &list, quota, out);
+		free(list.messages);
+		keel_sort(out->data, out->len / size, size, candidate_compare);
+		out->len = MIN(out->len, max * size);
+	}
+	return ret ? ret : out->failed;
+}

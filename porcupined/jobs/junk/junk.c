@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/jobs/junk/junk.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <time.h>
+
+#include "porcupined/admin/verb.h"
+#include "porcupined/jobs/junk/build.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/value/address.h"
+#include "porcupined/node/junk_copy.h"
+#include "porcupined/node/node.h"
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/heap.h"
+
+#define PROPERTY "junk-model"
+#define HOUR UINT64_C(3600)
+#define LIFETIME (HOUR * 24 * 30)
+#define REBUILD_AGE (HOUR * 6 - 600) /* the hourly job finds it a little less than six hours old */
+#define FIRST_BUILD_MS 600000
+#define RETRY_MS 60000
+#define COPY_MS 2000
+#define CALL_TIMEOUT_MS 10000
+
+/* The lock also covers each change of the node's copy, which depends on these. */
+static struct {
+	pthread_mutex_t lock;
+	const char *_Atomic off_reason;
+	struct keel_buffer exempt; /* a set of domains */
+	_Atomic bool is_outdated;  /* the settings have changed, or the job has failed */
+	_Atomic uint64_t lsn;      /* of the copied record; 0 makes the next refresh read it again */
+} current = { .lock = PTHREAD_MUTEX_INITIALIZER };
+
+/* Both are held during calls to other nodes. The second bounds the memory. */
+static pthread_mutex_t refresh_lock = PTHREAD_MUTEX_INITIALIZER, build_lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* ---- settings ---- */
+
+static const char *off_reason_find(const struct rules *rules)
+{
+	if (rules->settings.junk_filter == JUNK_FILTER_OFF)
+		return "junk.filter is off";
+	if (rules->settings.junk_filter == JUNK_FILTER_AUTO && *rules->training.controller && rules->milter.inbound.n)
+		return "rspamd scores the mail";
+	return NULL;
+}
+
+static int exempt_parse(const struct rules *rules, struct keel_buffer *set)
+{
+	char domain[256];
+	int ret = 0;
+
+	for (char *const *name = rules->settings.junk_exempt_domains; !ret && name && *name; name++)
+		if (!address_domain(*name, domain))
+			ret = junk_set_add(set, junk_domain_hash(domain));
+	return ret;
+}
+
+bool junk_configure(const struct rules *rules)
+{
+	const char *off_reason = off_reason_find(rules);
+	struct keel_buffer exempt = { 0 };
+	bool has_changed;
+
+	if (exempt_parse(rules, &exempt))
+		off_reason = "the node has no memory for junk.exempt_domains";
+	pthread_mutex_lock(&current.lock);
+	has_changed = junk_hash(0, exempt.data, exempt.len) != junk_hash(0, current.exempt.data, current.exempt.len);
+	has_changed |= off_reason != current.off_reason;
+	keel_buffer_free(&current.exempt);
+	current.exempt = exempt;
+	current.off_reason = off_reason;
+	current.lsn = 0;
+	if (has_changed)
+		current.is_outdated = true;
+	if (off_reason)
+		junk_copy_set(NULL);
+	pthread_mutex_unlock(&current.lock);
+	return has_changed;
+}
+
+const char *junk_off_reason(void)
+{
+	return current.off_reason;
+}
+
+/* ---- the node's copy ---- */
+
+struct record {
+	uint64_t lsn; /* 0: there is none */
+	struct junk_model model;
+};
+
+static int record_take(const struct store_property *property, void *arg)
+{
+	struct record *record = arg;
+
+	if (strcmp(property->key, PROPERTY) != 0)
+		return 0;
+	record->lsn = property->lsn;
+	if (!property->value)
+		return 0;
+	return junk_model_decode(&record->model, property->value, property->len);
+}
+
+static int record_read(struct mail *mail, enum mail_list_kind kind, struct record *record)
+{
+	const struct mail_call call = { .timeout_ms = CALL_TIMEOUT_MS };
+	struct store_account site;
+	struct mail_account find = { .call = call, .address = QUEUE_ADDRESS, .account = &site };
+	struct mail_list list = { .call = call,
+				  .kind = kind,
+				  .account = &site,
+				  .key = PROPERTY,
+				  .each_property = record_take,
+				  .arg = record };
+
+	record->lsn = 0;
+	if (mail_account(mail, &find) != MAIL_DONE)
+		return find.call.error == -ENOENT ? 0 : find.call.error;
+	mail_list(mail, &list);
+	return list.call.error == -ENOENT ? 0 : list.call.error;
+}
+
+static int record_install(struct record *record)
+{
+	int ret;
+
+	pthread_mutex_lock(&current.lock);
+	for (size_t i = 0; i < junk_set_count(&current.exempt); i++)
+		junk_set_remove(&record->model.domains, junk_set_get(&current.exempt, i));
+	ret = junk_copy_set(record->lsn && !current.off_reason ? &record->model : NULL);
+	current.lsn = ret ? 0 : record->lsn;
+	pthread_mutex_unlock(&current.lock);
+	return ret;
+}
+
+/* After a failure, the node goes on with the copy that it has. */
+static int copy_refresh(struct mail *mail)
+{
+	struct record record = { 0 };
+	int ret = record_read(mail, MAIL_LIST_KEYS, &record);
+
+	if (ret || (record.lsn && record.lsn == current.lsn))
+		return ret;
+	if (record.lsn)
+		ret = record_read(mail, MAIL_LIST_PROPERTY, &record);
+	if (!ret)
+		ret = record_install(&record);
+	junk_model_exit(&record.model);
+	return ret;
+}
+
+int junk_refresh(const struct node *node)
+{
+	int ret;
+
+	pthread_mutex_lock(&refresh_lock);
+	ret = copy_refresh(node->mail);
+	pthread_mutex_unlock(&refresh_lock);
+	return ret;
+}
+
+static enum job_outcome copy_step(struct job_step *step)
+{
+	const int ret = junk_refresh(step->node);
+
+	return ret ? job_fail(step, "cannot read the junk model: %s", strerror(-ret)) : JOB_DONE;
+}
+
+static uint64_t copy_interval_ms(const struct rules *rules)
+{
+	return off_reason_find(rules) ? 0 : COPY_MS;
+}
+
+const struct job_type junk_copy_job = { .name = "junk-copy",
+					.summary = "Keeps this node's copy of the junk model current.",
+					.interval_get = copy_interval_ms,
+					.step = copy_step };
+
+/* ---- building ---- */
+
+/* When the users have emptied Junk, the last model stays until it expires. */
+static bool model_is_news(const struct junk_model *model)
+{
+	KEEL_CLEANUP(junk_copy_put) const struct junk_model *stored = junk_copy_get();
+
+	if (model->weights.len)
+		return true;
+	if (!stored)
+		return model->junk || model->wanted;
+	return !stored->weights.len;
+}
+
+static int model_store(const struct node *node, const struct junk_model *model)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	struct store_property_edit edit = { .property = { .key = PROPERTY, .expires = model->built + LIFETIME } };
+	struct store_account site;
+	int ret = junk_refresh(node);
+
+	/* A record of another format is replaced. */
+	if (ret != -EBADMSG && (ret || !model_is_news(model)))
+		return ret;
+	ret = junk_model_encode(model, &value);
+	edit.property.value = value.data;
+	edit.property.len = value.len;
+	if (!ret)
+		ret = admin_site_account(node->mail, &site);
+	if (!ret)
+		ret = admin_property_edit(node->mail, &site, &edit);
+	return ret ? ret : junk_refresh(node);
+}
+
+static int rebuild_run(const struct node *node, struct junk_rebuild *rebuild)
+{
+	KEEL_CLEANUP(junk_reader_exit)
+	struct junk_reader reader = { .progress = rebuild->progress, .arg = rebuild->arg };
+	KEEL_CLEANUP(junk_model_exit) struct junk_model model = { 0 };
+	int ret;
+
+	junk_reader_init(&reader, node);
+	pthread_mutex_lock(&current.lock);
+	ret = keel_buffer_append(&reader.exempt, current.exempt.data, current.exempt.len);
+	pthread_mutex_unlock(&current.lock);
+	if (!ret)
+		ret = junk_build(&reader, &model);
+	if (ret)
+		return ret;
+	rebuild->junk = model.junk;
+	rebuild->wanted = model.wanted;
+	rebuild->has_model = model.weights.len;
+	return model_store(node, &model);
+}
+
+int junk_rebuild(const struct node *node, struct junk_rebuild *rebuild, struct keel_buffer *error)
+{
+	const char *cause;
+	int ret;
+
+	pthread_mutex_lock(&build_lock);
+	ret = rebuild_run(node, rebuild);
+	pthread_mutex_unlock(&build_lock);
+	keel_heap_trim();
+	if (!ret)
+		return 0;
+	if (ret == -EAGAIN || ret == -ETIMEDOUT)
+		cause = "a shard or the process 'search' is unavailable";
+	else if (ret == -EPROTO)
+		cause = "the process 'search' fails on many messages; see the log";
+	else
+		cause = strerror(-ret);
+	keel_buffer_printf(error, "cannot build the junk model: %s", cause);
+	return ret;
+}
+
+static int step_progress(uint64_t done, uint64_t total, void *arg)
+{
+	struct job_step *step = arg;
+
+	job_progress(step, done, total);
+	return scheduler_is_cancelled(step->node->scheduler);
+}
+
+static bool build_is_due(void)
+{
+	KEEL_CLEANUP(junk_copy_put) const struct junk_model *model = junk_copy_get();
+
+	if (atomic_exchange(&current.is_outdated, false))
+		return true;
+	/* The difference is also large if a wrong clock has dated the model in the future. */
+	return !model || !model->domains.len || (uint64_t)time(NULL) - model->built >= REBUILD_AGE;
+}
+
+static enum job_outcome build_step(struct job_step *step)
+{
+	struct junk_rebuild rebuild = { .progress = step_progress, .arg = step };
+
+	if (!build_is_due() || !mail_owns_queue(step->node->mail))
+		return JOB_IDLE;
+	if (!junk_rebuild(step->node, &rebuild, &step->error))
+		return JOB_DONE;
+	current.is_outdated = true;
+	return JOB_FAILED;
+}
+
+static uint64_t build_interval_ms(const struct rules *rules)
+{
+	return off_reason_find(rules) ? 0 : HOUR * 1000;
+}
+
+const struct job_type junk_build_job = { .name = "junk-training",
+					 .summary = "Rebuilds the junk model from the users' mailboxes.",
+					 .unit = "messages",
+					 .interval_get = build_interval_ms,
+					 .delay_ms = FIRST_BUILD_MS,
+					 .retry_ms = RETRY_MS,
+					 .step = build_step };
