@@ -150,6 +150,7 @@ void cluster_options_tune(struct node *node)
 						   .copies_per_node = COPIES_PER_NODE,
 						   .replace_after_ms = s->cluster_replace_after * 1000 };
 	options->spread = (unsigned)s->cluster_spread;
+	options->journal_size = s->cluster_journal_size;
 	options->copy_rate = s->cluster_copy_rate;
 	options->settings_digest = digest;
 	pthread_mutex_unlock(&options_lock);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/member/copy/copy.h"
+#include "porcupined/cluster/member/copy/space.h"
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/number.h"
@@ -354,17 +355,34 @@ void member_fetch(void *context, uint64_t leader)
 	group->fetch_from = leader;
 }
 
+static bool fetch_has_room(struct member_group *group)
+{
+	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
+
+	if (group->id == CLUSTER_ROOT_GROUP)
+		return true;
+	if (!member_copy_displaces_store(group))
+		return !group->member->full;
+	keel_log_limited(&limit, KEEL_LOG_NOTICE,
+			 "cluster: a copy does not fit beside the outdated replica, which will be replaced", "group",
+			 KEEL_N(group->id), NULL);
+	return false;
+}
+
 void member_fetch_start(struct member_group *group)
 {
 	struct member *member = group->member;
 	const struct member_peer *peer = member_peer_find(member, cluster_replica_node(group->fetch_from));
-	const bool has_room = !member->full || group->id == CLUSTER_ROOT_GROUP;
-	const bool possible = peer && has_room && !group->fetching && member->now >= group->fetch_time;
-	struct fetch_task *work = possible ? calloc(1, sizeof(*work)) : NULL;
+	const bool due = !group->fetching && member->now >= group->fetch_time;
+	struct fetch_task *work = NULL;
+	bool has_room;
 
 	member_check_thread(member);
 	group->fetch_from = 0;
 	group->stuck_index = shard_boundary(group->shard);
+	has_room = fetch_has_room(group);
+	if (peer && has_room && due)
+		work = calloc(1, sizeof(*work));
 	if (member->full)
 		snprintf(group->fetch_error, sizeof(group->fetch_error), "%s", strerror(ENOSPC));
 	if (work) {

@@ -180,6 +180,7 @@ static void options_tune(struct member *member, void *arg)
 	member->options.policy.shards_per_node = options->policy.shards_per_node;
 	member->options.policy.replace_after_ms = options->policy.replace_after_ms;
 	member->options.spread = options->spread;
+	member->options.journal_size = options->journal_size;
 	member->options.copy_rate = options->copy_rate;
 	if (member->options.settings_digest == options->settings_digest)
 		return;

@@ -3,6 +3,7 @@
 #include <sched.h>
 #include <sys/statvfs.h>
 
+#include "porcupined/cluster/member/copy/space.h"
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/cpu.h"
@@ -161,6 +162,8 @@ static struct cluster_row row_build(struct member_group *group)
 	if (group->shard)
 		shard_row_fill(group->shard, placement, &row);
 	row.flags |= group->shard ? progress_flags(group) : CLUSTER_ROW_EMPTY;
+	if (member_copy_displaces_store(group))
+		row.flags |= CLUSTER_ROW_DAMAGED;
 	if (placement && placement_is_relayed(group->member, placement))
 		row.flags |= CLUSTER_ROW_RELAYED;
 	if (member->version >= CLUSTER_VERSION_GROWTH && member_split_is_prepared(group))

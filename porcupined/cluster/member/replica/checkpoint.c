@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The checkpoints that keep the journal short. Its oldest segment stays for as long as any group has an entry in it. */
+#include <sys/param.h>
+
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/store/index/index_check.h"
 
 #define CHECKPOINT_BYTES (16u << 20)
 #define CHECKPOINT_ENTRIES 50000
 #define CHECKPOINT_PAUSE_MS 2000 /* between those of a group that holds up the oldest segment */
+#define BUSY_SEGMENTS 4          /* that a single shard fills while no replica is behind */
+/* The journal may keep this much on any disk that is not full. */
+#define RETAIN_MIN_BYTES (UINT64_C(256) << 20)
 /* While a peer copies a store, the journal may grow to this multiple of its size. */
 #define COPY_JOURNAL_FACTOR 16
 /* After its copy a node rebuilds the index, before it asks for entries. */
@@ -25,13 +30,33 @@ static uint64_t segment_bytes(const struct member *member)
 	return quarter < CHECKPOINT_BYTES ? quarter : CHECKPOINT_BYTES;
 }
 
-/* Sets what the group keeps for its other replicas. */
+static uint64_t journal_bytes(const struct member *member)
+{
+	return journal_segment_count(member->journal.journal) * segment_bytes(member);
+}
+
+/* The journal leaves as much space free as it takes, so that an absent replica does not stop new mail. */
+static uint64_t retain_limit(const struct member *member, bool copying)
+{
+	const unsigned factor = copying ? COPY_JOURNAL_FACTOR : 1;
+	const uint64_t share = (journal_bytes(member) + member->report.free_bytes) / 2;
+	uint64_t affordable = MAX(share, RETAIN_MIN_BYTES * factor);
+
+	if (member->full)
+		affordable = member->options.reserve / 4;
+	return MIN(affordable, member->options.journal_size * factor);
+}
+
+/*
+ * Sets what the group keeps for its other replicas. A replica applies only entries that are durable in its own journal,
+ * so it never again needs those that it has reported as applied. Without a report, it may need any entry.
+ */
 static void checkpoint_retain(struct member_group *group, struct shard_checkpoint *checkpoint)
 {
 	struct member *member = group->member;
 	const struct cluster_shard *placement = member_group_placement(group);
 	const struct cluster_view view = member_view(member);
-	const uint64_t used = journal_segment_count(member->journal.journal) * segment_bytes(member);
+	const uint64_t used = journal_bytes(member);
 	bool copying = group->copies > 0;
 
 	checkpoint->keep_index = placement ? checkpoint->index : 0;
@@ -46,9 +71,7 @@ static void checkpoint_retain(struct member_group *group, struct shard_checkpoin
 		copying |= row && (row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND)) && group->copy_time &&
 			   member->now < group->copy_time + COPY_GRACE_MS;
 	}
-	checkpoint->keep_bytes = member->options.journal_size * (copying ? COPY_JOURNAL_FACTOR : 1);
-	if (member->full && checkpoint->keep_bytes > member->options.reserve / 4)
-		checkpoint->keep_bytes = member->options.reserve / 4;
+	checkpoint->keep_bytes = retain_limit(member, copying);
 	/* The entries of several shards are interleaved, so a few of one can hold up many segments. */
 	if (member->map.shard_count > 1 && used > checkpoint->keep_bytes + 2 * segment_bytes(member) &&
 	    journal_group_oldest(member->journal.journal) == journal_group_find(member->journal.journal, group->id))
@@ -114,10 +137,14 @@ static void barrier_ended(void *store, int error)
 /* The library refuses a second snapshot at one index, so an idle group needs an entry before it can drop more. */
 static void oldest_release(struct member_group *group, uint64_t index, const struct journal_state *state)
 {
+	const uint64_t used = journal_bytes(group->member), busy = BUSY_SEGMENTS * segment_bytes(group->member);
 	struct shard_checkpoint checkpoint = { .index = index };
 
+	if (group->member->map.shard_count == 1 && used <= busy)
+		return;
 	checkpoint_retain(group, &checkpoint);
-	if (checkpoint.keep_index < state->first)
+	/* A full disk lowers the limit, and also stops the mail that would cause the next checkpoint. */
+	if (checkpoint.keep_index < state->first && used <= 2 * checkpoint.keep_bytes + busy)
 		return;
 	group->checkpoint_time = group->member->now;
 	if (index > state->snapshot_index) {
@@ -144,8 +171,7 @@ static void group_checkpoint(struct member_group *group, const struct journal_gr
 		return;
 	if (index > last && (group->checkpoint_bytes >= segment_bytes(member) || index - last >= CHECKPOINT_ENTRIES))
 		checkpoint_start(group, index);
-	else if (log == oldest && member->map.shard_count > 1 &&
-		 member->now >= group->checkpoint_time + CHECKPOINT_PAUSE_MS)
+	else if (log == oldest && member->now >= group->checkpoint_time + CHECKPOINT_PAUSE_MS)
 		oldest_release(group, index, journal_group_state(log));
 }
 
