@@ -4,6 +4,7 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "porcupined/filter/junk/sender.h"
 #include "porcupined/jobs/feedback.h"
 #include "porcupined/mail/codec.h"
 #include "porcupined/mail/script/senders.h"
@@ -18,6 +19,12 @@ struct correction {
 	struct keel_buffer entries;
 };
 
+static const enum sender_evidence evidences[] = {
+	[CORRECTION_BLOCK] = SENDER_JUNKED,         [CORRECTION_RESCUE] = SENDER_RESCUED,
+	[CORRECTION_UPLOAD] = SENDER_UPLOADED,      [CORRECTION_ANSWER] = SENDER_ANSWERED,
+	[CORRECTION_PAST_ANSWER] = SENDER_ANSWERED,
+};
+
 static void task_exit(struct confined_task *task)
 {
 	keel_buffer_free(&task->request);
@@ -28,11 +35,12 @@ static int message_examine(struct correction *correction, struct mail *mail, str
 {
 	KEEL_CLEANUP(task_exit) struct confined_task task = { .kind = CONFINED_SENDER };
 	struct codec request = codec_writer(&task.request);
+	uint32_t evidence = evidences[correction->kind];
 	int ret;
 
 	if (mail_read_open(mail, read) != MAIL_DONE)
 		return read->call.error;
-	codec_flag(&request, correction->kind == CORRECTION_BLOCK);
+	codec_u32(&request, &evidence);
 	codec_text(&request, &read->return_path);
 	while (task.request.len < REQUEST_MAX) {
 		if (mail_read_next(read) != MAIL_DONE)
@@ -55,7 +63,12 @@ static bool list_correct(struct keel_buffer *list, void *arg)
 	bool has_changed = false;
 
 	for (size_t i = 0; i < n; i++) {
-		if (correction->kind == CORRECTION_ALLOW_NEW && sender_list_find(list, &entries[i]))
+		const struct sender_entry *old = sender_list_find(list, &entries[i]);
+
+		if (old && correction->kind == CORRECTION_PAST_ANSWER)
+			continue;
+		/* Such an entry only lifts a block. */
+		if (entries[i].state == SENDER_UNLISTED && old && old->state == SENDER_ALLOWED)
 			continue;
 		entries[i].added = (uint64_t)time(NULL);
 		has_changed |= sender_list_set(list, &entries[i]);

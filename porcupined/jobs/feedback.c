@@ -22,7 +22,8 @@
 #define REPLY_WAIT_MS 5000 /* of a move, for its correction */
 #define GATHER_MS 100      /* after a step: a series of APPENDs wakes the job only once in this time */
 #define ATTEMPTS_MAX 3
-#define IDLE_MS 3600000 /* a command wakes the job */
+#define BACKLOG_MAX 100u /* commands; more are a migration, whose uploads must not delay the corrections */
+#define IDLE_MS 3600000  /* a command wakes the job */
 
 enum action { ACTION_COPY, ACTION_APPEND, ACTION_ANSWER, ACTION_REPLACE_FLAGS };
 
@@ -33,6 +34,7 @@ struct event {
 	struct store_account account;
 	struct store_id mailbox;
 	uint32_t uses, former_uses; /* of the mailbox, and of a copy's source */
+	bool may_rescue;            /* the mailbox is INBOX, and Junk has had mail */
 	bool trains, corrects;      /* by the settings at the time */
 	size_t n;
 	struct event_message {
@@ -56,8 +58,8 @@ static void failure_report(const struct store_account *account, const char *why)
 {
 	static struct keel_log_limit limit = { .burst = 5, .interval = 60 };
 
-	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot learn from a user's command", "account",
-			 account->address, "why", why, NULL);
+	keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot learn from a user's command", "account", account->address,
+			 "why", why, NULL);
 }
 
 /* ---- mailboxes ---- */
@@ -70,6 +72,7 @@ struct transfer_end {
 
 struct transfer {
 	struct transfer_end from, to;
+	bool has_had_junk;
 };
 
 static int transfer_take_name(const struct store_mailbox *mailbox, void *arg)
@@ -96,6 +99,8 @@ static int transfer_take_uses(const struct store_mailbox *mailbox, void *arg)
 	struct transfer *transfer = arg;
 	uint64_t score;
 
+	if (!transfer->has_had_junk && mailbox->uidnext > 1)
+		transfer->has_had_junk = message_use_score(&claim, &score) & MESSAGE_USE_JUNK;
 	if (name_is_within(transfer->from.name, mailbox->name))
 		transfer->from.uses |= message_use_score(&claim, &score);
 	if (name_is_within(transfer->to.name, mailbox->name))
@@ -124,6 +129,7 @@ static int event_locate(struct event *event, struct mail *mail, const struct sto
 		ret = transfer_list(mail, &event->account, &transfer, transfer_take_uses);
 	event->uses = transfer.to.uses;
 	event->former_uses = transfer.from.uses;
+	event->may_rescue = transfer.has_had_junk && !strcmp(transfer.to.name, "INBOX");
 	return ret;
 }
 
@@ -148,18 +154,29 @@ static bool message_is_example(const struct event *event, uint32_t flags)
 	return label == JUNK_LABEL_WANTED;
 }
 
+static bool backlog_is_long(void)
+{
+	uint64_t count;
+
+	pthread_mutex_lock(&feedback.lock);
+	count = feedback.added - feedback.ended;
+	pthread_mutex_unlock(&feedback.lock);
+	return count > BACKLOG_MAX;
+}
+
 static enum correction_kind event_correction(const struct event *event)
 {
 	if (event->uses & MESSAGE_USE_JUNK)
 		return CORRECTION_BLOCK;
-	/* The node has not verified an uploaded header. */
 	if (event->action == ACTION_APPEND)
-		return CORRECTION_NONE;
-	if (event->action == ACTION_ANSWER || event_crosses_junk(event))
-		return CORRECTION_ALLOW;
+		return event->may_rescue && event->n == 1 && !backlog_is_long() ? CORRECTION_UPLOAD : CORRECTION_NONE;
+	if (event_crosses_junk(event))
+		return CORRECTION_RESCUE;
+	if (event->action == ACTION_ANSWER)
+		return CORRECTION_ANSWER;
 	/* "Send and archive" moves a message before the job has read it. */
 	if (event->n == 1 && event->messages->flags & STORE_ANSWERED)
-		return CORRECTION_ALLOW_NEW;
+		return CORRECTION_PAST_ANSWER;
 	return CORRECTION_NONE;
 }
 
@@ -190,15 +207,19 @@ static int event_apply(const struct node *node, const struct event *event)
 						.n = event_select(event, lsns),
 						.is_junk = event->uses & MESSAGE_USE_JUNK,
 						.is_correction = event_crosses_junk(event) };
+	size_t n = lesson.n;
 	int ret = -EAGAIN;
 
 	if (lesson.n && event->trains)
 		training_add(node, &lesson);
 	if (!event->corrects || kind == CORRECTION_NONE)
 		return 0;
+	/* Only its header shows whether an upload is a rescue. */
+	if (kind == CORRECTION_UPLOAD && !n)
+		lsns[n++] = event->messages->lsn;
 	/* A change of leader interrupts a correction, which is safe to repeat. */
 	for (unsigned attempt = 0; attempt < ATTEMPTS_MAX && (ret == -EAGAIN || ret == -ETIMEDOUT); attempt++)
-		ret = correction_apply(node->mail, &event->account, kind, &event->mailbox, lsns, lesson.n);
+		ret = correction_apply(node->mail, &event->account, kind, &event->mailbox, lsns, n);
 	return ret;
 }
 
@@ -211,10 +232,12 @@ static int event_run(const struct node *node, struct event *event, const struct 
 
 	if (event->action == ACTION_COPY)
 		return event_apply(node, event);
-	if (is_series)
+	if (is_series) {
 		event->uses = event->former_uses = previous->uses;
-	else
+		event->may_rescue = previous->may_rescue;
+	} else {
 		ret = event_locate(event, node->mail, &event->mailbox);
+	}
 	if (ret)
 		return ret;
 	return event_apply(node, event);

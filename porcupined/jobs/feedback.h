@@ -20,8 +20,10 @@ void feedback_stop(void);
 enum correction_kind {
 	CORRECTION_NONE,
 	CORRECTION_BLOCK,
-	CORRECTION_ALLOW,
-	CORRECTION_ALLOW_NEW, /* leaves a block, which may be younger than the evidence */
+	CORRECTION_RESCUE,
+	CORRECTION_UPLOAD,
+	CORRECTION_ANSWER,
+	CORRECTION_PAST_ANSWER, /* leaves a block, which may be younger than the evidence */
 };
 
 /* correction.c. Blocks. Enters the senders of these messages in the account's list. Returns 0 or -errno. */

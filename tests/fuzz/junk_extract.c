@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The input as a message, as a front's answer, and as a stored model. */
+/* The input as a message, as a front's answer, and as a stored model or sender list. */
 #include <stdlib.h>
 #include <unistr.h>
 
 #include "porcupined/filter/junk/extract.h"
+#include "porcupined/filter/junk/sender.h"
 #include "tools/lib/keel/cleanup.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -20,12 +21,27 @@ static void words_check(const struct junk_extract *extract)
 	}
 }
 
+/* The core must accept the entries of any header. */
+static void senders_check(const uint8_t *data, size_t size)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entries = { 0 }, value = { 0 }, list = { 0 };
+	struct sender sender;
+
+	if (sender_read(&sender, size % 2 ? "SRS0=x@example.org" : "", data, size))
+		sender_correct(&sender, SENDER_RESCUED, &entries);
+	if (sender_list_format(&entries, &value) || sender_list_parse(&value, &list) || list.len != entries.len)
+		abort();
+	keel_buffer_append(&value, data, size);
+	sender_list_parse(&value, &list);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer answer = { 0 };
 	KEEL_CLEANUP(junk_model_exit) struct junk_model model = { 0 };
 	const struct junk_extract *extract;
 
+	senders_check(data, size);
 	if (!junk_extract_write((struct message_text){ data, size }, &answer))
 		words_check(junk_extract_read(&answer));
 	keel_buffer_clear(&answer);

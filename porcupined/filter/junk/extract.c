@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "porcupined/filter/junk/score.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/message/address.h"
 
@@ -26,8 +27,6 @@ static bool value_has(struct message_text value, const char *text)
 
 static uint32_t verdict_read(const struct message_field *field)
 {
-	if (message_text_is(field->name, JUNK_FIELD))
-		return value_has(field->value, " yes;") ? JUNK_EXTRACT_SUSPECT : 0;
 	if (!message_text_is(field->name, "Authentication-Results"))
 		return 0;
 	if (value_has(field->value, " policy.dmarc=quarantine") || value_has(field->value, " policy.dmarc=reject"))
@@ -65,7 +64,7 @@ static void word_append(const struct junk_word *word, void *out)
 
 int junk_extract_write(struct message_text message, struct keel_buffer *out)
 {
-	struct junk_extract extract = { 0 };
+	struct junk_extract extract = { .flags = junk_field_says_junk(message) ? JUNK_EXTRACT_SUSPECT : 0 };
 	int ret;
 
 	header_read(&extract, message);

@@ -67,3 +67,23 @@ void junk_field_append(struct keel_buffer *out, const struct junk_score *score, 
 		word_append(out, score->worst[i].word.text);
 	keel_buffer_puts(out, "\r\n");
 }
+
+static bool value_begins(struct message_text value, const char *prefix)
+{
+	return value.len >= strlen(prefix) && !memcmp(value.at, prefix, strlen(prefix));
+}
+
+bool junk_field_says_junk(struct message_text message)
+{
+	struct message_field field;
+	struct keel_cursor header;
+
+	for (keel_cursor_init(&header, message.at, message.len); message_field_next(&header, &field);) {
+		/* The sender may have written anything below the first Received field. */
+		if (message_text_is(field.name, "Received"))
+			break;
+		if (message_text_is(field.name, JUNK_FIELD))
+			return value_begins(field.value, " yes; score=") || value_begins(field.value, " yes; list=");
+	}
+	return false;
+}

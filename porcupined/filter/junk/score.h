@@ -26,5 +26,7 @@ void junk_score_add(const struct junk_word *word, void *score);
 double junk_score_value(const struct junk_score *score);
 /* Appends the field JUNK_FIELD. Either the score or the name of the block list may be NULL. */
 void junk_field_append(struct keel_buffer *out, const struct junk_score *score, const char *block_list);
+/* Whether a node has written that field into the message, with the verdict "yes". */
+bool junk_field_says_junk(struct message_text message);
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "porcupined/filter/junk/score.h"
 #include "porcupined/message/address.h"
 
 #define SIGNERS_MAX 8
@@ -188,6 +189,7 @@ bool sender_read(struct sender *sender, const char *return_path, const void *hea
 	struct claims claims = { 0 };
 	struct message_field field;
 	struct keel_cursor cursor;
+	const char *list_proof;
 
 	for (keel_cursor_init(&cursor, header, len); message_field_next(&cursor, &field);)
 		if (field.value.len)
@@ -196,11 +198,17 @@ bool sender_read(struct sender *sender, const char *return_path, const void *hea
 		return false;
 	if (claims.is_unclear || !*claims.author)
 		return false;
-	*sender = (struct sender){ .is_list_author = author_is_list(&claims), .fails_dmarc = claims.fails_dmarc };
+	*sender = (struct sender){ .is_list_author = author_is_list(&claims),
+				   .fails_dmarc = claims.fails_dmarc,
+				   .is_proven = !strcmp(author_proof(&claims), claims.verified),
+				   .is_suspect = junk_field_says_junk((struct message_text){ header, len }) };
 	key_set(sender, SENDER_AUTHOR, claims.author, author_proof(&claims));
-	key_set(sender, SENDER_LIST, claims.list, proof_find(&claims, claims.list) ?: claims.spf);
+	list_proof = proof_find(&claims, claims.list) ?: claims.spf;
+	key_set(sender, SENDER_LIST, claims.list, list_proof);
 	if (path_is_forwarded(return_path))
 		key_set(sender, SENDER_FORWARDER, claims.spf, claims.spf);
+	else
+		key_set(sender, SENDER_FORWARDER, claims.list, list_proof);
 	return true;
 }
 
@@ -214,15 +222,29 @@ static void entry_add(struct keel_buffer *entries, const struct sender_entry *ke
 		keel_buffer_append(entries, &entry, sizeof(entry));
 }
 
-void sender_correct(const struct sender *sender, bool is_junk, struct keel_buffer *entries)
+/* An unproven author of the site counts as forged even if the site has no DMARC record. */
+static bool sender_needs_excuse(const struct sender *sender)
 {
-	if (is_junk) {
+	return sender->fails_dmarc || (*sender->keys[SENDER_LIST].name && !sender->is_proven);
+}
+
+void sender_correct(const struct sender *sender, enum sender_evidence evidence, struct keel_buffer *entries)
+{
+	const struct sender_entry *author = &sender->keys[SENDER_AUTHOR];
+
+	if (evidence == SENDER_JUNKED) {
 		if (!sender->is_list_author)
-			entry_add(entries, &sender->keys[SENDER_AUTHOR], SENDER_BLOCKED);
+			entry_add(entries, author, SENDER_BLOCKED);
 		return;
 	}
-	entry_add(entries, &sender->keys[SENDER_AUTHOR], SENDER_ALLOWED);
+	/* Anybody may have written an uploaded header, so it never excuses a forgery. */
+	if (evidence == SENDER_UPLOADED) {
+		entry_add(entries, author, sender->is_suspect && sender->is_proven ? SENDER_ALLOWED : SENDER_UNLISTED);
+		return;
+	}
+	entry_add(entries, author, SENDER_ALLOWED);
 	entry_add(entries, &sender->keys[SENDER_LIST], SENDER_ALLOWED);
-	if (sender->fails_dmarc && !*sender->keys[SENDER_LIST].name)
+	/* This entry lets its holder use any From, and any stranger can obtain an answer. */
+	if (evidence == SENDER_RESCUED && sender_needs_excuse(sender))
 		entry_add(entries, &sender->keys[SENDER_FORWARDER], SENDER_ALLOWED);
 }

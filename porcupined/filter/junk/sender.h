@@ -8,12 +8,22 @@
 struct sender {
 	struct sender_entry keys[SENDER_KINDS]; /* without a name: the message has no such key */
 	bool is_list_author;                    /* the list has put an address of its own into From */
+	bool is_proven;                         /* by the author's own domain */
 	bool fails_dmarc;
+	bool is_suspect; /* by the junk model or a block list */
+};
+
+/* What the user has done with a message. */
+enum sender_evidence {
+	SENDER_JUNKED,
+	SENDER_RESCUED,
+	SENDER_ANSWERED,
+	SENDER_UPLOADED, /* to INBOX, which is how a client without MOVE and COPY rescues it */
 };
 
 /* Returns false unless a node has verified the message, and From has exactly one address. */
 bool sender_read(struct sender *sender, const char *return_path, const void *header, size_t len);
 /* Appends the entries for sender_list_set() that follow from the user's opinion of the message. */
-void sender_correct(const struct sender *sender, bool is_junk, struct keel_buffer *entries);
+void sender_correct(const struct sender *sender, enum sender_evidence evidence, struct keel_buffer *entries);
 
 #endif

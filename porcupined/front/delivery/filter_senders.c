@@ -48,14 +48,16 @@ static struct cached_script *index_load(struct lookup *lookup, const struct enve
 static enum envelope_listing listing_find(const struct lookup *lookup, const struct keel_buffer *index)
 {
 	const enum sender_state author = sender_index_find(index, lookup->digests[SENDER_AUTHOR]);
+	const bool has_list = sender_index_find(index, lookup->digests[SENDER_LIST]) == SENDER_ALLOWED;
+	const bool is_excused = sender_index_find(index, lookup->digests[SENDER_FORWARDER]) == SENDER_ALLOWED;
 
 	if (author == SENDER_BLOCKED)
 		return ENVELOPE_BLOCKED;
-	if (author == SENDER_ALLOWED || sender_index_find(index, lookup->digests[SENDER_LIST]) == SENDER_ALLOWED)
+	if (author == SENDER_ALLOWED)
 		return ENVELOPE_ALLOWED;
-	if (sender_index_find(index, lookup->digests[SENDER_FORWARDER]) == SENDER_ALLOWED)
-		return ENVELOPE_EXCUSED;
-	return ENVELOPE_UNLISTED;
+	if (has_list && (is_excused || !lookup->filter->message->is_forged))
+		return ENVELOPE_ALLOWED;
+	return is_excused ? ENVELOPE_EXCUSED : ENVELOPE_UNLISTED;
 }
 
 int filter_senders_apply(struct filter *filter)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/filter/junk/score.h"
 #include "porcupined/front/delivery/filter.h"
 #include "porcupined/front/delivery/header_keys.h"
 #include "porcupined/front/delivery/recipient.h"
@@ -211,6 +212,17 @@ int posting_add(struct posting *posting, const struct posting_recipient *recipie
 
 /* ---- the command ---- */
 
+/* Otherwise a forward would put junk into a colleague's INBOX, where the next model takes it for rescued mail. */
+static void suspicion_restore(struct envelope *envelope, const struct posting_message *message)
+{
+	const bool is_suspect = junk_field_says_junk((struct message_text){ message->text, message->len });
+	size_t n;
+	struct envelope_target *targets = envelope_targets(envelope, &n);
+
+	for (size_t i = 0; i < n; i++)
+		targets[i].is_suspect = is_suspect;
+}
+
 static int posting_seal(struct posting *posting, const struct posting_message *message)
 {
 	struct envelope_message *sealed = &posting->message;
@@ -228,6 +240,7 @@ static int posting_seal(struct posting *posting, const struct posting_message *m
 	sealed->is_forged = sealed->is_marked = sealed->spam && message->queue_flags & QUEUE_FOREIGN_AUTHOR;
 	sealed->forwards_spam = posting->rules->settings.forward_spam;
 	sealed->held = message->queue_flags & QUEUE_HELD;
+	suspicion_restore(&posting->envelope, message);
 	if (!posting->envelope.sender)
 		envelope_break_loops(&posting->envelope, message->text, message->len);
 	return envelope_seal(&posting->envelope, sealed);

@@ -102,15 +102,16 @@ static void notice_answer(const struct running_task *task, struct codec *request
 static void sender_answer(const struct running_task *task, struct codec *request, struct codec *reply)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entries = { 0 };
-	const bool is_junk = codec_flag(request, false);
+	uint32_t evidence = 0;
 	const char *return_path = NULL;
 	struct sender sender;
 	size_t len;
 
+	codec_u32(request, &evidence);
 	codec_text(request, &return_path);
 	len = keel_cursor_left(&request->in);
 	if (sender_read(&sender, return_path, keel_cursor_take(&request->in, len), len))
-		sender_correct(&sender, is_junk, &entries);
+		sender_correct(&sender, evidence, &entries);
 	sender_list_format(&entries, reply->out);
 }
 

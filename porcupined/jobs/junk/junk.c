@@ -27,6 +27,7 @@
 static struct {
 	pthread_mutex_t lock;
 	const char *_Atomic off_reason;
+	_Atomic bool yields;
 	struct keel_buffer exempt; /* a set of domains */
 	_Atomic bool is_outdated;  /* the settings have changed, or the job has failed */
 	_Atomic uint64_t lsn;      /* of the copied record; 0 makes the next refresh read it again */
@@ -71,6 +72,7 @@ bool junk_configure(const struct rules *rules)
 	keel_buffer_free(&current.exempt);
 	current.exempt = exempt;
 	current.off_reason = off_reason;
+	current.yields = rules->settings.junk_filter == JUNK_FILTER_AUTO && rules->milter.inbound.n;
 	current.lsn = 0;
 	if (has_changed)
 		current.is_outdated = true;
@@ -83,6 +85,11 @@ bool junk_configure(const struct rules *rules)
 const char *junk_off_reason(void)
 {
 	return current.off_reason;
+}
+
+bool junk_yields_to_milters(void)
+{
+	return current.yields;
 }
 
 /* ---- the node's copy ---- */

@@ -17,6 +17,8 @@ json_t *junk_status(void);
 
 /* Returns why the filter is off, or NULL. */
 const char *junk_off_reason(void);
+/* Whether the node has a milter whose score would replace the model's. */
+bool junk_yields_to_milters(void);
 /* Blocks. Brings the node's copy of the model up to date. Returns 0 or -errno. */
 int junk_refresh(const struct node *node);
 
