@@ -142,6 +142,25 @@ static void shards_show(json_t *answer, FILE *out)
 			unavailable + degraded - SHARD_LINES_MAX);
 }
 
+static void zones_show(json_t *answer, FILE *out)
+{
+	json_t *zones = json_object_get(answer, "zones"), *zone;
+	size_t i, vital = 0;
+
+	json_array_foreach(zones, i, zone) {
+		const long long stopped = integer_get(zone, "dependent_shards");
+
+		vital += stopped > 0;
+		if (stopped)
+			fprintf(out, "zone %s: its loss would stop %lld of %lld shards\n", text_of(zone, "name"),
+				stopped, integer_get(answer, "shard_count"));
+		else
+			fprintf(out, "zone %s: the site survives its loss\n", text_of(zone, "name"));
+	}
+	if (vital && json_array_size(zones) == 2)
+		fputs("To survive the loss of any zone, a site needs working nodes in three zones.\n", out);
+}
+
 static void repair_show(json_t *repair, FILE *out)
 {
 	const long long copied = integer_get(repair, "copied_bytes"), total = integer_get(repair, "total_bytes");
@@ -168,6 +187,7 @@ int cluster_show_status(json_t *answer, FILE *out)
 	json_array_foreach(nodes, i, row)
 		node_show(row, width, address_width, out);
 	shards_show(answer, out);
+	zones_show(answer, out);
 	json_array_foreach(json_object_get(answer, "repairs"), i, row)
 		repair_show(row, out);
 	scrub_show_cluster(answer, out);

@@ -90,7 +90,10 @@ int recover_show(json_t *answer, FILE *out)
 		fprintf(out, "the cluster map continues from the copy on %s\n", text_of(recovery, "root"));
 	names_show(json_object_get(recovery, "removed"), "nodes that lose their membership: ", "", out);
 	names_show(json_object_get(recovery, "kept"), "nodes that keep only the waiting shards: ", "", out);
-	consequences_show(&tally, integer_get(recovery, "shard_count"), out);
+	if (json_is_true(json_object_get(recovery, "lossless")))
+		fputs("Nothing is lost: each change was on both nodes. IMAP clients keep their mail.\n", out);
+	else
+		consequences_show(&tally, integer_get(recovery, "shard_count"), out);
 	if (done)
 		return status;
 	json_object_set_new(answer, "ok", json_false());
@@ -145,4 +148,6 @@ void recover_advise(json_t *status, FILE *out)
 	      "If the nodes that are down have new addresses: porcupinectl cluster reconnect ADDRESS...\n"
 	      "If they are lost for good: porcupinectl cluster recover\n",
 	      out);
+	if (json_array_size(json_object_get(status, "nodes")) == 2)
+		fputs("That command also lets one of two nodes take over, once the other is stopped.\n", out);
 }

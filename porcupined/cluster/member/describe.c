@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The cluster's nodes, shards and repairs as JSON, for operators. */
 #include "porcupined/cluster/member/state.h"
+#include "porcupined/cluster/placement/zone.h"
 
 #define SHARDS_LISTED_MAX 512 /* an answer holds a MiB */
 
@@ -107,6 +108,28 @@ static void shards_describe(json_t *shards, json_t *repairs, const struct cluste
 	}
 }
 
+static json_t *zones_describe(const struct cluster_view *view)
+{
+	json_auto_t *counts = json_object();
+	json_t *zones = json_array(), *count;
+	const char *name;
+
+	for (unsigned i = 0; i < view->map->node_count; i++)
+		if (*view->map->nodes[i].zone)
+			json_object_set_new(counts, view->map->nodes[i].zone, json_integer(0));
+	for (unsigned i = 0; i < view->map->shard_count; i++) {
+		const char *vital[CLUSTER_REPLICAS_MAX];
+
+		for (unsigned j = cluster_shard_vital_zones(view, &view->map->shards[i], vital); j-- > 0;) {
+			count = json_object_get(counts, vital[j]);
+			json_integer_set(count, json_integer_value(count) + 1);
+		}
+	}
+	json_object_foreach(counts, name, count)
+		json_array_append_new(zones, json_pack("{s:s, s:O}", "name", name, "dependent_shards", count));
+	return zones;
+}
+
 static void health_describe(json_t *status, const struct cluster_health *health)
 {
 	json_object_update_new(status, json_pack("{s:s, s:b, s:i, s:s}", "state", cluster_state_name(health->state),
@@ -144,6 +167,7 @@ static void cluster_describe(struct member *member, void *result)
 				       "balanced",
 				       cluster_plan_is_balanced(map, view.sightings, &member->options.policy), "nodes",
 				       rows, "shard_count", map->shard_count, "shards", shards, "repairs", repairs);
+	json_object_set_new(*(json_t **)result, "zones", zones_describe(&view));
 	health_describe(*(json_t **)result, &health);
 }
 

@@ -81,6 +81,31 @@ bool problem_cluster_is_explained(const struct problem_set *findings)
 	return false;
 }
 
+/* Returns whether a copy cannot complete, because its node lacks the space. */
+static bool repairs_examine(struct problem_set *findings, json_t *status)
+{
+	json_t *repair, *node;
+	size_t i, j;
+
+	json_array_foreach(json_object_get(status, "repairs"), i, repair) {
+		const json_int_t remaining = json_integer_value(json_object_get(repair, "total_bytes")) -
+					     json_integer_value(json_object_get(repair, "copied_bytes"));
+		const char *name = text_get(repair, "node");
+
+		json_array_foreach(json_object_get(status, "nodes"), j, node) {
+			const json_int_t missing = remaining - json_integer_value(json_object_get(node, "free_bytes"));
+
+			if (missing <= 0 || !flag_get(node, "up") || strcmp(text_get(node, "name"), name) != 0)
+				continue;
+			problem_note(findings, PROBLEM_CLUSTER_UNHEALTHY, "", "",
+				     "%s needs %lld MiB more disk space for the copy of a shard", name,
+				     (missing >> 20) + 1);
+			return true;
+		}
+	}
+	return false;
+}
+
 static void health_examine(struct problem_set *findings, json_t *status)
 {
 	const bool repairs = json_array_size(json_object_get(status, "repairs"));
@@ -89,6 +114,8 @@ static void health_examine(struct problem_set *findings, json_t *status)
 	if (shards_count(status, "unavailable"))
 		problem_note(findings, PROBLEM_SHARDS_UNAVAILABLE, "", "", "%s", summary);
 	if (flag_get(status, "healthy"))
+		return;
+	if (repairs_examine(findings, status))
 		return;
 	if (repairs)
 		problem_note(findings, PROBLEM_REPAIR_SLOW, "", "", "%s", summary);

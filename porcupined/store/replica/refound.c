@@ -7,6 +7,7 @@
 
 #include "porcupined/store/replica/command.h"
 #include "porcupined/store/state.h"
+#include "porcupined/store/txn/renew.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* No shard writes this many records a second. */
@@ -55,10 +56,11 @@ static int lsn_advance(struct store *store)
 	return store_commit_wait(store, &txn);
 }
 
-int store_refound(const char *path, struct keel_buffer *error)
+int store_refound(const char *path, enum store_refound_mode mode, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(store_close) struct store *store = NULL;
 	struct store_config config;
+	uint64_t last_change;
 	int err;
 
 	store_config_defaults(&config);
@@ -70,10 +72,13 @@ int store_refound(const char *path, struct keel_buffer *error)
 	if (err)
 		return err;
 	atomic_store(&store->writable, 0); /* a replica opens read-only */
+	last_change = (atomic_load(&store->hlc) >> 16) / 1000;
 	err = lsn_advance(store);
-	if (!err)
+	if (!err && mode == STORE_REFOUND_RAISE)
+		err = store_counters_raise(store, last_change);
+	else if (!err)
 		err = uidvalidity_renew(store);
 	if (err)
-		keel_buffer_printf(error, "cannot assign new UIDVALIDITY values in %s: %s", path, strerror(-err));
+		keel_buffer_printf(error, "cannot update the mailboxes in %s: %s", path, strerror(-err));
 	return err;
 }

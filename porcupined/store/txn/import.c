@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "porcupined/store/state.h"
+#include "porcupined/store/txn/renew.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 
@@ -59,14 +60,21 @@ int store_txn_mailbox_raise(struct store_txn *txn, const struct store_account *a
 }
 
 /* The mailbox may have been imported or restored before, so clients can know MODSEQs above any fixed number. */
+int txn_mailbox_advance(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+			uint32_t uidnext)
+{
+	const struct record_counter counter = { .uidnext = uidnext,
+						.modseq = keel_clock_ms(CLOCK_REALTIME) * MODSEQS_PER_MS };
+
+	return counter_append(txn, account, mailbox, &counter);
+}
+
 int store_txn_mailbox_restore(struct store_txn *txn, const struct store_account *account,
 			      const struct store_id *mailbox, uint32_t uidvalidity)
 {
-	const struct record_counter counter = { .uidnext = 1,
-						.modseq = keel_clock_ms(CLOCK_REALTIME) * MODSEQS_PER_MS };
 	const int ret = store_txn_mailbox_import(txn, account, mailbox, uidvalidity, 1);
 
-	return ret ? ret : counter_append(txn, account, mailbox, &counter);
+	return ret ? ret : txn_mailbox_advance(txn, account, mailbox, 1);
 }
 
 int store_txn_mailbox_renew(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox)

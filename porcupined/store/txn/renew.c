@@ -3,7 +3,10 @@
  * After a restore or the loss of a segment, the store may assign UIDs that clients know as other messages. A new
  * UIDVALIDITY for every mailbox makes them discard their caches (RFC 3501 2.3.1.1).
  */
+#include "porcupined/store/txn/renew.h"
+
 #include <errno.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "porcupined/store/state.h"
@@ -13,27 +16,40 @@
 #define RECORDS_PER_COMMIT 16384u
 #define WAIT_STEP_NS 50000000
 #define WAIT_STEPS 60
+/* As after a restore, UIDs continue this far ahead, and one further for each second that may be missing. */
+#define UID_GAP 100000u
+#define UID_GAP_AGE_MAX (1u << 28)
 
 struct renewal {
 	struct store *store;
 	struct store_txn *txn;
 	const struct store_account *account;
 	uint32_t now;
+	uint32_t uid_gap;  /* not 0: a mailbox that can skip this many UIDs keeps its UIDVALIDITY */
 	uint32_t greatest; /* UIDVALIDITY assigned */
 	uint64_t mailboxes;
 };
 
-static int renewal_add_mailbox(const struct store_mailbox *mailbox, void *arg)
+static int renewal_change_mailbox(struct renewal *renewal, const struct store_mailbox *mailbox)
 {
-	struct renewal *renewal = arg;
 	struct store_mailbox renewed = *mailbox;
-	int r = renewal->txn ? 0 : store_txn_new(renewal->store, &renewal->txn);
 
+	if (renewal->uid_gap && mailbox->uidnext <= STORE_IMPORTED_MAX - renewal->uid_gap)
+		return txn_mailbox_advance(renewal->txn, renewal->account, &mailbox->id,
+					   mailbox->uidnext + renewal->uid_gap);
 	renewed.uidvalidity = renewal->now > mailbox->uidvalidity ? renewal->now : mailbox->uidvalidity + 1;
 	if (renewed.uidvalidity > renewal->greatest)
 		renewal->greatest = renewed.uidvalidity;
+	return txn_mailbox_put(renewal->txn, renewal->account, &renewed);
+}
+
+static int renewal_add_mailbox(const struct store_mailbox *mailbox, void *arg)
+{
+	struct renewal *renewal = arg;
+	int r = renewal->txn ? 0 : store_txn_new(renewal->store, &renewal->txn);
+
 	if (!r)
-		r = txn_mailbox_put(renewal->txn, renewal->account, &renewed);
+		r = renewal_change_mailbox(renewal, mailbox);
 	if (!r && ++renewal->mailboxes % RECORDS_PER_COMMIT == 0)
 		r = store_commit_wait(renewal->store, &renewal->txn);
 	return r;
@@ -47,14 +63,35 @@ static int renewal_add_account(const struct store_account *account, void *arg)
 	return store_each_mailbox(renewal->store, &account->id, renewal_add_mailbox, renewal);
 }
 
+static struct renewal renewal_init(struct store *store)
+{
+	return (struct renewal){ .store = store, .now = (uint32_t)((store_hlc(store) >> 16) / 1000) };
+}
+
+static int renewal_run(struct renewal *renewal)
+{
+	int r = store_each_account(renewal->store, renewal_add_account, renewal);
+
+	if (!r && renewal->txn)
+		r = store_commit_wait(renewal->store, &renewal->txn);
+	store_txn_free(&renewal->txn);
+	return r;
+}
+
+int store_counters_raise(struct store *store, uint64_t since)
+{
+	struct renewal renewal = renewal_init(store);
+	const uint64_t age = renewal.now > since ? renewal.now - since : 0;
+
+	renewal.uid_gap = UID_GAP + (uint32_t)MIN(age, UID_GAP_AGE_MAX);
+	return renewal_run(&renewal);
+}
+
 int uidvalidity_renew(struct store *store)
 {
-	struct renewal renewal = { .store = store, .now = (uint32_t)((store_hlc(store) >> 16) / 1000) };
-	int r = store_each_account(store, renewal_add_account, &renewal);
+	struct renewal renewal = renewal_init(store);
+	const int r = renewal_run(&renewal);
 
-	if (!r && renewal.txn)
-		r = store_commit_wait(store, &renewal.txn);
-	store_txn_free(&renewal.txn);
 	if (r)
 		return r;
 	/* A second restore of the same backup must not arrive at the same values, so the clock has to pass them. */

@@ -3,6 +3,7 @@
 #include <openssl/rand.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/member/recovery/takeover.h"
 #include "porcupined/cluster/member/state.h"
 
 #define SETTLE_MS 25000 /* below the time that a node waits for another's answer */
@@ -14,6 +15,7 @@
 struct attempt {
 	struct member *member;
 	bool discard;
+	bool lossless; /* see takeover.h */
 	struct cluster_map map;
 	struct cluster_recovery plan;
 	struct cluster_command command;
@@ -73,6 +75,14 @@ static void silence_check(struct member *member, void *arg)
 	}
 }
 
+static void takeover_check(struct member *member, void *arg)
+{
+	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
+	struct attempt *attempt = arg;
+
+	attempt->lossless = attempt->plan.founder == member->id && member_takeover_prepare(member, &map);
+}
+
 static int attempt_plan(struct attempt *attempt, struct keel_buffer *error)
 {
 	struct cluster_inventory *inventories;
@@ -88,6 +98,8 @@ static int attempt_plan(struct attempt *attempt, struct keel_buffer *error)
 	if (!err)
 		err = cluster_recovery_plan(&attempt->plan, &attempt->map, inventories, attempt->discard);
 	if (!err && !member_call(attempt->member, silence_check, attempt))
+		err = -ECANCELED;
+	if (!err && !member_call(attempt->member, takeover_check, attempt))
 		err = -ECANCELED;
 	for (unsigned i = 0; i < attempt->map.node_count; i++)
 		cluster_inventory_free(&inventories[i]);
@@ -196,9 +208,9 @@ static int attempt_describe(const struct attempt *attempt, json_t **report, stru
 			keel_buffer_printf(error, "cannot recover: %s does not list its accounts; try again", name);
 	}
 	json_decref(*report);
-	*report = json_pack("{s:i, s:o, s:s?, s:o, s:o}", "shard_count", (int)after.shard_count, "shards", shards,
+	*report = json_pack("{s:i, s:o, s:s?, s:o, s:o, s:b}", "shard_count", (int)after.shard_count, "shards", shards,
 			    "root", plan->founder ? node_name(&attempt->map, plan->founder) : NULL, "removed", removed,
-			    "kept", kept);
+			    "kept", kept, "lossless", attempt->lossless);
 	return err;
 }
 
@@ -220,6 +232,21 @@ static int command_build(struct attempt *attempt, struct keel_buffer *error)
 	return err;
 }
 
+/* Returns an enum cluster_result or -errno. */
+static int takeover_apply(struct attempt *attempt, struct cluster_map *map)
+{
+	enum cluster_result result;
+
+	if (attempt->command.planned != attempt->member->map.index || !member_takeover_prepare(attempt->member, map))
+		return CLUSTER_OUTDATED;
+	/* The rest of the root group's log has changed neither the nodes nor the shards, so the plan still fits. */
+	attempt->command.planned = map->index;
+	result = cluster_map_apply(map, map->index + CLUSTER_RECOVERY_INDEX_GAP, &attempt->command);
+	if (result != CLUSTER_OK)
+		return (int)result;
+	return member_takeover_record(map);
+}
+
 /* Only the founder does this, and only to the map of the plan, so concurrent commands make one map. */
 static void map_force(struct member *member, void *arg)
 {
@@ -229,6 +256,8 @@ static void map_force(struct member *member, void *arg)
 	silence_check(member, attempt);
 	if (attempt->recent || member->progress.map_saving)
 		attempt->result = CLUSTER_OUTDATED;
+	else if (attempt->lossless)
+		attempt->result = takeover_apply(attempt, &map);
 	else if (cluster_map_copy(&map, &member->map))
 		attempt->result = -ENOMEM;
 	else

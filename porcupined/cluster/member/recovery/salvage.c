@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 
+#include "porcupined/cluster/member/recovery/takeover.h"
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/cluster/shard/salvage.h"
 #include "porcupined/store/replica/refound.h"
@@ -99,7 +100,11 @@ static int survivor_prepare(struct member_salvage *salvage, const struct member_
 	if (!err)
 		err = log_apply(salvage, store);
 	member_store_free(&store);
-	return err ? err : store_refound(paths->store, &salvage->error);
+	if (err)
+		return err;
+	if (member_takeover_is_recorded(&salvage->map, &salvage->origin))
+		return store_refound(paths->store, STORE_REFOUND_RAISE, &salvage->error);
+	return store_refound(paths->store, STORE_REFOUND_RENEW, &salvage->error);
 }
 
 /* ---- an empty shard ---- */
@@ -152,7 +157,7 @@ static int empty_prepare(struct member_salvage *salvage, const struct member_pat
 		if (!err)
 			err = keel_disk_remove(scratch);
 	}
-	return err ? err : store_refound(paths->store, &salvage->error);
+	return err ? err : store_refound(paths->store, STORE_REFOUND_RENEW, &salvage->error);
 }
 
 /* The rest of an empty store must not pass for the store of a salvaged shard, so it goes to no group's name. */
