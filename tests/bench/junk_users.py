@@ -106,13 +106,15 @@ class Nodes:
 
 	def send(self, number):
 		letter, node = self.sent[number], self.cluster.nodes[number % len(self.cluster.nodes)]
-		with smtplib.SMTP("127.0.0.1", node.ports["smtp"], signedmail.HELO, 300, (f"192.0.2.{1 + number % 250}", 0)) as client:
+		source = f"192.0.2.{1 + number % 250}", 0
+		with smtplib.SMTP("127.0.0.1", node.ports["smtp"], signedmail.HELO, 300, source) as client:
 			client.sendmail("sender@provider.example", [letter.account], b"X-Number: %d\r\n" % number + letter.text)
 
 	def arrivals(self, account, mailbox):
 		session = self.sessions[account]
 		checked(session.select(mailbox))
-		rows = checked(session.uid("FETCH", f"{self.last_uids[account, mailbox] + 1}:*", "BODY.PEEK[HEADER.FIELDS (X-Number)]"))
+		rows = checked(session.uid("FETCH", f"{self.last_uids[account, mailbox] + 1}:*",
+					   "(UID BODY.PEEK[HEADER.FIELDS (X-Number)])"))
 		for head, field in (row for row in rows if isinstance(row, tuple)):
 			letter = self.sent[int(field.split()[1])]
 			self.last_uids[account, mailbox] = uid = int(re.search(rb"UID (\d+)", head)[1])

@@ -4,8 +4,8 @@ import random
 
 JUNK = ("winner lottery prize pills cheap casino bonus urgent million inheritance offer click discount loan guaranteed "
 	"exclusive jackpot replica investment profit").split()
-WANTED = ("meeting agenda minutes project draft review schedule lunch budget report attached colleague deadline contract "
-	  "workshop question summary thursday proposal regards").split()
+WANTED = ("meeting agenda minutes project draft review schedule lunch budget report attached colleague deadline "
+	  "contract workshop question summary thursday proposal regards").split()
 COMMON = "the and for you with this that have from your will are not our can all about more please today".split()
 
 
