@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/node/dns/dns_health.h"
 
+#include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "porcupined/node/dns/records.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
 #define PROBE_PAUSE_MS 5000
-#define PROBE_LATE_MS 700 /* a working resolver has the answer in its cache */
+#define PROBE_LATE_MS 700 /* a working resolver needs one round trip to a registry */
 
 struct server {
 	char address[NAME_SERVER_SIZE]; /* empty: the slot is free */
@@ -107,6 +109,18 @@ static void probe_answered(void *arg, struct dns_answer *answer)
 	pthread_mutex_unlock(&lock);
 }
 
+/*
+ * A resolver that has lost its upstream still answers from its cache, so each probe has a new name. The denials of com
+ * use NSEC3 opt-out, from which a resolver cannot derive further denials (RFC 8198). A DS query ends at the registry.
+ */
+static void probe_start(struct server *server)
+{
+	char name[64];
+
+	snprintf(name, sizeof(name), "resolver-probe-%" PRIu64 ".com", keel_clock_ms(CLOCK_REALTIME));
+	server->probe = dns_query_start(server->client, name, RECORDS_DS, probe_answered, server);
+}
+
 static void server_tick(struct server *server)
 {
 	const uint64_t now = keel_clock_ms(CLOCK_MONOTONIC);
@@ -122,7 +136,7 @@ static void server_tick(struct server *server)
 	if (!server->client)
 		server->client = dns_new_single(probe_base, server->address);
 	if (server->client)
-		server->probe = dns_probe_start(server->client, probe_answered, server);
+		probe_start(server);
 }
 
 static bool servers_contain(const struct name_servers *servers, const char *address)
