@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of destinations, for dispatch.c. */
+/* The table of destinations. */
 #ifndef PORCUPINED_QUEUE_DESTINATION_H
 #define PORCUPINED_QUEUE_DESTINATION_H
 
@@ -8,6 +8,8 @@
 #define DESTINATION_NOTICES "!" /* the domain of entries with a notice */
 #define DESTINATION_JOBS '@'    /* begins the domain of entries with a job; a list's address may follow */
 
+/* Whether the entry leaves with a new From, and with its argument as the envelope sender. */
+bool destination_replaces_author(const struct rules *rules, const struct queue_entry *entry, uint32_t flags);
 /* Finds or adds the destination of an entry. Returns NULL if out of memory. */
 struct destination *destination_get(struct outbound *o, const char *sender, const char *recipient,
 				    const struct queue_entry *entry, uint32_t flags);

@@ -6,8 +6,8 @@
 #include "porcupined/mail/queue/queue.h"
 
 /*
- * Whether the postmaster gets an entry with these flags if it fails, whatever its sender is. The node sends such a copy
- * so that it fails DMARC. A refusal is therefore likely, and nothing shows that a person reads the sender's mail.
+ * Whether the postmaster gets an entry with these flags if it fails, whatever its sender is. Such a copy is unsigned
+ * and may fail DMARC. A refusal is therefore likely, and nothing shows that a person reads the sender's mail.
  */
 static inline bool queue_failure_needs_postmaster(uint32_t flags)
 {

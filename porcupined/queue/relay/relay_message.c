@@ -9,6 +9,7 @@
 #include "porcupined/message/message.h"
 #include "porcupined/queue/claim.h"
 #include "porcupined/queue/delegation.h"
+#include "porcupined/queue/destination.h"
 #include "porcupined/queue/relay/relay.h"
 #include "porcupined/queue/relay/relay_route.h"
 #include "tools/lib/keel/cleanup.h"
@@ -208,12 +209,6 @@ static bool relay_yields(struct relay *r)
 	return r->messages++ >= TURN && r->o->relays_n >= r->rules->queue.connections;
 }
 
-/* A signature covers the stored From. Entries of release 0.4.0 lack the argument. */
-static bool item_may_change_author(const struct item *item)
-{
-	return item->message.flags & QUEUE_UNPROVEN && item->entry.argument && !item->entry.signer;
-}
-
 /* The new author is in the sender's domain, so that SPF aligns. No account lends its address to a stranger's text. */
 static void envelope_author_replace(struct session_envelope *envelope, const struct queue_entry *entry,
 				    const char *hostname)
@@ -257,7 +252,7 @@ bool relay_message_next(struct relay *r)
 						      .orcpt = item->entry.orcpt };
 	}
 	mail->sender = first->entry.srs_sender ? first->entry.srs_sender : first->sender;
-	if (r->rules->settings.forward_rewrite_from && item_may_change_author(first))
+	if (destination_replaces_author(r->rules, &first->entry, first->message.flags))
 		envelope_author_replace(&envelope, &first->entry, r->rules->hostname);
 	mail->n = r->n;
 	/* The size after a conversion is unknown, and a server may cut off a message that exceeds the declared one. */
