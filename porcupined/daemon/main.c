@@ -233,7 +233,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	for (size_t i = 0; i < node->n_listeners; i++) {
 		const struct listener *l = &node->listeners[i];
 
-		if (l->kind->is_unannounced)
+		if (l->kind->is_unannounced || l->fd < 0)
 			continue;
 		keel_log(KEEL_LOG_NOTICE, "listening", "protocol", l->name, l->path ? "path" : "port",
 			 l->path ? l->path : KEEL_N(keel_endpoint_port(l->fd)), NULL);

@@ -41,6 +41,8 @@
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "porcupined/net/listener.h"
+#include "porcupined/link/link.h"
 
 #define TRACE_ROOM 65536 /* for the trace field in front of the largest message */
 
@@ -241,6 +243,17 @@ static int router_start(struct node *node, struct keel_buffer *error)
 	return ret ? ret : member_start(node->member, node->router, node->workers, error);
 }
 
+/* The socket of sendmail stays, for the mail of the machine's own programs. */
+static void mail_listeners_close(struct node *node)
+{
+	for (size_t i = 0; i < node->n_listeners; i++) {
+		struct listener *listener = &node->listeners[i];
+
+		if (listener->kind->front <= LINK_ACCESS && strcmp(listener->name, "sendmail") != 0)
+			listener_close(listener);
+	}
+}
+
 int services_start(struct node *node, struct keel_buffer *error)
 {
 	int ret;
@@ -252,6 +265,8 @@ int services_start(struct node *node, struct keel_buffer *error)
 		ret = open_store(node, error);
 	if (ret)
 		return services_fail("cannot open the store", ret, error);
+	if (member_is_tiebreaker(node->member))
+		mail_listeners_close(node);
 	clock_job_init(node);
 	search_job_init(node);
 	ret = start_workers(node);

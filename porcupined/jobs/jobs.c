@@ -14,6 +14,7 @@
 #include "porcupined/queue/tls/sts_file.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+#include "porcupined/cluster/member/member.h"
 
 /* clang-format off */
 static const struct job_type *const jobs[] = {
@@ -45,6 +46,18 @@ static const struct job_type *const jobs[] = {
 	&undelete_expiry_job,
 	&undelete_space_job,
 };
+
+/* A tiebreaker has neither mail nor users, but it signs the mail of its own programs, and may report problems. */
+static const struct job_type *const tiebreaker_jobs[] = {
+	&acme_copy_job,
+	&clock_job,
+	&key_copy_job,
+	&problem_domain_job,
+	&problem_mail_job,
+	&problem_outside_job,
+	&problem_watch_job,
+	&scrub_job,
+};
 /* clang-format on */
 
 /* Returns true if the directory's settings have changed. */
@@ -67,6 +80,8 @@ int jobs_start(struct node *node)
 	junk_configure(node->rules);
 	milter_watch_init(node);
 	undelete_space_init(node);
+	if (member_is_tiebreaker(node->member))
+		return scheduler_new(node, tiebreaker_jobs, KEEL_COUNT(tiebreaker_jobs), &node->scheduler);
 	ret = scheduler_new(node, jobs, KEEL_COUNT(jobs), &node->scheduler);
 	if (!ret)
 		search_job_configure(node);

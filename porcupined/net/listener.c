@@ -64,16 +64,20 @@ int listeners_bind(struct node *node, const struct listener_kind *kinds, size_t 
 	return 0;
 }
 
+void listener_close(struct listener *listener)
+{
+	if (listener->inherited)
+		return;
+	keel_close_at(&listener->fd);
+	if (listener->path)
+		unlink(listener->path);
+	free(keel_take(listener->path));
+}
+
 void listeners_free(struct node *node)
 {
-	for (size_t i = 0; i < node->n_listeners; i++) {
-		if (node->listeners[i].inherited)
-			continue;
-		close(node->listeners[i].fd);
-		if (node->listeners[i].path)
-			unlink(node->listeners[i].path);
-		free(node->listeners[i].path);
-	}
+	for (size_t i = 0; i < node->n_listeners; i++)
+		listener_close(&node->listeners[i]);
 	free(node->listeners);
 	node->listeners = NULL;
 	node->n_listeners = 0;

@@ -34,6 +34,8 @@ struct listener {
 int listeners_bind(struct node *node, const struct listener_kind *kinds, size_t n, struct keel_buffer *error);
 /* Takes over the socket unless it is inherited. Returns 0 or -ENOMEM. */
 int listeners_add(struct node *node, const struct listener *one);
+/* Closes a socket that was bound here. The listener keeps its place in the array, with an fd of -1. */
+void listener_close(struct listener *listener);
 void listeners_free(struct node *node);
 /* The first port of listeners of that name, 0 if none has one. */
 unsigned listener_port(const struct node *node, const char *name);

@@ -60,7 +60,7 @@ class AimedFaults(DepartingFaults):
 	def availability_required(self, kind, victims=(), suspects=()):
 		if self.rng.random() < TIMED_SHARE:
 			judge = super().availability_required(kind, victims, suspects)
-		elif kind in SILENCING and victims[0] is not self.drained:
+		elif kind in SILENCING and victims[0] in self.cluster.servers(self.drained):
 			judge = self.unlock_required(victims[0])
 		else:
 			judge = contextlib.nullcontext()
@@ -81,7 +81,7 @@ class AimedFaults(DepartingFaults):
 			return
 
 		def successor_find(shard):
-			for node in (node for node in self.cluster.others(victim) if node.name in replicas_list(shard)):
+			for node in (node for node in self.cluster.servers(victim) if node.name in replicas_list(shard)):
 				leaders = {each["first"]: each.get("leader") for each in node.status().get("shards", [])}
 				if leaders.get(shard["first"]) == node.name:
 					return node
@@ -109,7 +109,7 @@ class AimedFaults(DepartingFaults):
 	@contextlib.contextmanager
 	def unlock_required(self, victim):
 		"""The victim must neither keep the maildrop of a POP3 session from the other nodes, nor delay their logins."""
-		account, other = self.rng.choice(self.probed), self.rng.choice(self.cluster.others(victim))
+		account, other = self.rng.choice(self.probed), self.rng.choice(self.cluster.servers(victim))
 
 		def login(node, address=account):
 			with contextlib.suppress(OSError, wire.Broken, wire.Refused):
@@ -218,16 +218,16 @@ class AimedFaults(DepartingFaults):
 	@contextlib.contextmanager
 	def unloaded(self, node):
 		"""The load's clients begin no session on that node."""
-		self.load.nodes = self.cluster.others(node)
+		self.load.nodes = self.cluster.servers(node)
 		yield
-		self.load.nodes = list(self.cluster.nodes)
+		self.load.nodes = self.cluster.servers()
 
 	def isolation(self, victim):
 		"""One node after another is cut off. It must notice the silence, before its failing requests show it."""
 		timeout = self.rng.choice(ELECTION_TIMEOUTS)
 		print(f" [election timeout {timeout} ms]", end="", flush=True)
 		self.election_timeout_set(timeout)
-		victims = itertools.cycle((*self.cluster.others(victim), victim))
+		victims = itertools.cycle((*self.cluster.servers(victim), victim))
 		for _ in self.rounds(ISOLATIONS):
 			self.cluster.wait(f"{victim} to pass /health", lambda: victim.get("/health")[0] == 200)
 			with self.unloaded(victim):
@@ -248,7 +248,7 @@ class AimedFaults(DepartingFaults):
 
 	def route_choose(self, victim):
 		"""Returns another node and an account; if possible, only the victim has a replica of the account."""
-		routes = list(itertools.product(self.cluster.others(victim), (self.load.archive, *self.load.accounts)))
+		routes = list(itertools.product(self.cluster.servers(victim), (self.load.archive, *self.load.accounts)))
 		shards = victim.status().get("shards", [])
 		remote = [(node, account) for node, account in routes for shard in shards
 			  if shard_has(shard, account) and {victim.name, node.name} & replicas_list(shard) == {victim.name}]

@@ -30,6 +30,7 @@ class Faults:
 	JOURNAL_SIZE = 4 << 20
 	SETTINGS = {}
 	LOAD = Load
+	TIEBREAKER = False  # the third node is one
 	ENDS_IN_RECOVERY = False  # see cluster_departures.py
 	PROGRAM = None  # of the first nodes, if it is not this build's
 
@@ -84,7 +85,7 @@ class Faults:
 	@contextlib.contextmanager
 	def availability_required(self, kind, victims=(), suspects=()):
 		"""The body causes a fault. The context ends when the clients of the other nodes are served again."""
-		probes = Probes(self.cluster.nodes, self.probed, self.load.events, self.rng.random(), WAIT_LIMIT, PROBE_RATE,
+		probes = Probes(self.cluster.servers(), self.probed, self.load.events, self.rng.random(), WAIT_LIMIT, PROBE_RATE,
 				PROBES_MAX)
 		with probes:
 			self.dwell(0.3)
@@ -177,7 +178,7 @@ class Faults:
 		"""The victim misses more than the journal holds; half of the time it loses power while it catches up."""
 		victim.kill()
 		for _ in range(3 * self.JOURNAL_SIZE // self.filler_size):
-			node = self.rng.choice(self.cluster.others(victim))
+			node = self.rng.choice(self.cluster.servers(victim))
 			self.account = self.rng.choice(self.load.accounts)
 			self.cluster.wait(f"{node} to accept a large message", lambda: self.deliver(node, self.filler_size))
 		if self.rng.random() < 0.5:
@@ -194,7 +195,7 @@ class Faults:
 		self.disks[victim].fill()
 		# A node may have preallocated space: more than a segment's worth makes it run out.
 		for _ in range(3):
-			node = self.rng.choice(self.cluster.others(victim))
+			node = self.rng.choice(self.cluster.servers(victim))
 			self.cluster.wait(f"{node} to accept a large message", lambda: self.deliver(node, LARGE))
 		self.deliver(victim)
 
@@ -264,7 +265,7 @@ class Faults:
 		with self.stale_read_invited(victim), self.availability_required("stall", [victim]):
 			self.disks[victim].stall(writes)
 			for _ in range(self.JOURNAL_SIZE // self.filler_size + 1):
-				self.deliver(self.rng.choice(self.cluster.others(victim)), self.filler_size)
+				self.deliver(self.rng.choice(self.cluster.servers(victim)), self.filler_size)
 		if self.rng.random() < 0.3:
 			self.power_restore([victim])
 		else:

@@ -2,6 +2,8 @@
 """The scenario of tools/lab simulate. The seed chooses the machines, the settings, the clients and the faults.
 
 usage, in the simulator: cluster_simulated.py NODES FAULTS [KIND...]; the seed chooses the number of nodes if it is 0
+
+With OSNC_TIEBREAKER in the environment, the last of three nodes is a tiebreaker.
 """
 import gc
 import itertools
@@ -15,10 +17,12 @@ from cluster_damage import DamagingFaults
 from cluster_moves import MovingFaults
 from cluster_outbound import OutboundFaults
 from cluster_renames import RenamingFaults
+from cluster_tiebreaker import TiebreakerFaults
 from cluster_upgrades import UpgradingFaults
 from osnc import Failure, require
 from osnc.fault import world
 
+TIEBREAKER = "OSNC_TIEBREAKER" in os.environ
 # Each seed takes one value of each row. Values that multiply the cost of a fault are rare.
 TUNING = {
 	"wake_latency": (2e-6, 20e-6, 200e-6),
@@ -53,7 +57,7 @@ LARGEST_MOVED = (500, 500, 500, 300_000)  # bytes, which each survey reads
 CLIENTS = {"mail": (), "renames": (RenamingFaults,), "moves": (MovingFaults,), "outbound": (OutboundFaults,)}
 # Every seed has those that its clients allow.
 AIMED = (*["silence"] * 4, *["tangle", "departure", "eviction"] * 2, "crash", "ambush", "isolation",
-	 "renewal", "amnesia", "rollback", "rot", "dns", "firewall")
+	 "renewal", "amnesia", "rollback", "rot", "dns", "firewall", "burn", "burn")
 # On three nodes these take the place of the departures. Only there does a node often lead nothing.
 AIMED_SMALL = ("isolation", "amnesia") * 2
 FIRST = "succession"  # of every seed, since all logs are short only at the beginning
@@ -62,11 +66,13 @@ KINDS_OTHER = 3  # a few kinds, each repeated, reach states that an even mix doe
 
 
 def bases_list(clients):
-	return *CLIENTS[clients], UpgradingFaults if UpgradingFaults.PROGRAM else DamagingFaults, AimedFaults
+	aimed = TiebreakerFaults if TIEBREAKER else AimedFaults
+	return *CLIENTS[clients], UpgradingFaults if UpgradingFaults.PROGRAM else DamagingFaults, aimed
 
 
 def kinds_list(size, clients):
 	excluded = CALENDAR_KINDS * (clients == "outbound") + ("loss", "departure", "eviction", "renewal") * (size == 3)
+	excluded += ("rot_pair",) * TIEBREAKER  # it needs a third store
 	return list(dict.fromkeys(kind for base in bases_list(clients) for kind in base.KINDS if kind not in excluded))
 
 

@@ -56,14 +56,14 @@ def faults_run(faults, plan):
 def round_run(directory, seed, plan, faults_class):
 	with contextlib.ExitStack() as stack:
 		settings = {**SETTINGS, "cluster.journal_size": faults_class.JOURNAL_SIZE, **faults_class.SETTINGS}
-		cluster = Cluster(directory, 3, settings, namespaces=True)
+		cluster = Cluster(directory, 3, settings, namespaces=True, tiebreaker=faults_class.TIEBREAKER)
 		for node in cluster.nodes:
 			node.program = faults_class.PROGRAM or node.program
 		disks = {node: Disk(node) for node in cluster.nodes}
 		stack.callback(lambda: [disk.unmount() for disk in disks.values()])
 		stack.enter_context(cluster).form()
 		accounts = cluster.accounts_add("archive", *(f"user{number}" for number in range(faults_class.ACCOUNTS)))
-		load = faults_class.LOAD(list(cluster.nodes), accounts, os.path.join(directory, "history"), seed,
+		load = faults_class.LOAD(cluster.servers(), accounts, os.path.join(directory, "history"), seed,
 					 pause=faults_class.PAUSE, sharded=faults_class.SIZE > 3)
 		faults = faults_class(cluster, disks, load, random.Random(seed))
 		with load:

@@ -79,6 +79,8 @@ static void node_show(json_t *node, int width, int address_width, FILE *out)
 		integer_get(node, "lag"), address_width, text_of(node, "address"), integer_get(node, "replicas"),
 		integer_get(node, "leaders"), size_show((uint64_t)integer_get(node, "bytes"), size),
 		text_of(node, "release"));
+	if (json_is_true(json_object_get(node, "tiebreaker")))
+		fputs("  tiebreaker", out);
 	if (*text_of(node, "zone"))
 		fprintf(out, "  zone %s", text_of(node, "zone"));
 	if (*text_of(node, "disk") && strcmp(text_of(node, "disk"), "ok") != 0)

@@ -26,7 +26,7 @@ bool join_lacks_space(json_t *status)
 
 	if (json_is_true(json_object_get(self, "full")))
 		fputs("porcupinectl: this node has joined, but its disk is full (see store.reserve)", stderr);
-	else if (awaits_only_shard && available < needed)
+	else if (awaits_only_shard && available < needed && !json_is_true(json_object_get(self, "tiebreaker")))
 		fprintf(stderr, "porcupinectl: this node has joined, but has %s free above store.reserve and needs %s",
 			size_show((uint64_t)available, sizes[0]), size_show((uint64_t)needed, sizes[1]));
 	else

@@ -255,13 +255,14 @@ int cluster_join_run(const struct admin *admin, json_t *request, json_t **result
 {
 	const char *address = json_string_value(json_object_get(request, "address"));
 	const char *token = json_string_value(json_object_get(request, "token"));
+	const bool tiebreaker = json_is_true(json_object_get(request, "tiebreaker"));
 	const struct node *node = admin->node;
 	const struct member_options options = cluster_options_get(node);
 	int ret = address && token ? require_lone(node, error) : refuse(error, "\"address\" or \"token\" is missing");
 
 	if (!ret)
 		ret = require_empty(node->store, error);
-	return ret ? ret : member_stage_join(&options, address, token, error);
+	return ret ? ret : member_stage_join(&options, address, token, tiebreaker, error);
 }
 
 /* Mail may have arrived since the first check. */

@@ -48,6 +48,10 @@ int recover_verb_run(const struct admin *admin, json_t *request, json_t **result
 	if (!member)
 		return admin_say(error, -EINVAL, "this node is not in a cluster; create one with %s",
 				 remedy_command("cluster init", NULL).text);
+	if (member_is_tiebreaker(member))
+		return request_refuse(
+			error,
+			"cannot recover here: a tiebreaker has no mailboxes; run the command on a server, or restore a backup if both are lost");
 	in_place = member_recovers_in_place(member);
 	if (!force && !(in_place && request_has(request, "preview")))
 		return admin_say(error, -EINVAL,

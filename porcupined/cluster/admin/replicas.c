@@ -12,6 +12,7 @@
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
+#include "porcupined/admin/verb.h"
 
 int replicas_each(struct member *member, int (*each)(struct mail_replica *replica, void *arg), void *arg)
 {
@@ -248,6 +249,10 @@ int replicas_verb_run(const struct admin_verb *verb, const struct admin *admin, 
 		{ "restore", replicas_restore }, { "restore.accounts", replicas_restore_accounts },
 	};
 
+	/* It would first copy the whole store to this small machine. */
+	if (member_is_tiebreaker(admin->node->member) && !strcmp(verb->name, "backup"))
+		return admin_say(error, -EINVAL,
+				 "cannot back up here: a tiebreaker has no mail; run the command on a server");
 	for (size_t i = 0; i < KEEL_COUNT(verbs); i++)
 		if (!strcmp(verbs[i].name, verb->name))
 			return verbs[i].run(admin, request, result, error);

@@ -175,7 +175,9 @@ static void replica_repair(const struct shard_check *check, unsigned i)
 		line_add(check, "notes", "not repaired: no other replica is up and intact");
 	} else if (replica_ask(check->scrub->node, check->nodes[i], REPLICA_REPLACE, check->bucket,
 			       check->replica->group, &reply)) {
-		line_add(check, "notes", "not repaired: the replica cannot be removed now; repeat the command");
+		line_add(
+			check, "notes",
+			"not repaired: the replica cannot be removed now; repeat the command, or beside a tiebreaker remove its node and join it again");
 	} else {
 		line_add(check, "notes", "the replica on %s is being replaced; see porcupinectl cluster status",
 			 reply.name);

@@ -77,6 +77,8 @@ static void repairs_describe(json_t *repairs, const struct cluster_view *view, c
 		const uint64_t node = cluster_replica_node(replica->id);
 		const bool copying = row && (row->flags & CLUSTER_ROW_EMPTY) && cluster_view_sighting(view, node)->up;
 
+		if (cluster_replica_is_tiebreaker(view->map, replica->id))
+			continue;
 		if (copying || replica->state == CLUSTER_REPLICA_JOINING)
 			json_array_append_new(repairs,
 					      json_pack("{s:I, s:s, s:I, s:I}", "shard", (json_int_t)shard->group,
@@ -160,6 +162,10 @@ static void cluster_describe(struct member *member, void *result)
 				    json_boolean(view.sightings[i].report->flags & CLUSTER_NODE_OUT));
 		json_object_set_new(row, "stuck", json_boolean(view.sightings[i].report->flags & CLUSTER_NODE_STUCK));
 		json_object_set_new(row, "scrub", member_scrub_describe_node(member, map->nodes[i].id));
+		json_object_set_new(row, "tiebreaker", json_boolean(map->nodes[i].tiebreaker));
+		if (map->nodes[i].tiebreaker)
+			json_object_set_new(row, "backlog",
+					    json_string(cluster_backlog_name(cluster_view_backlog(&view))));
 		json_array_append_new(rows, row);
 	}
 	shards_describe(shards, repairs, &view);

@@ -17,6 +17,11 @@ struct mail_host *member_host(struct member *member)
 	return &member->host;
 }
 
+bool member_is_tiebreaker(const struct member *member)
+{
+	return member && member->tiebreaker;
+}
+
 struct mail_replica *member_replica_get(struct member *member, uint16_t bucket)
 {
 	struct member_store *found = NULL;
@@ -88,6 +93,8 @@ void member_route(struct member *member, uint16_t bucket, struct mail_route *rou
 		ranks[i] = replica_rank(member, shard, &shard->replicas[i]);
 		ready += shard->replicas[i].state == CLUSTER_REPLICA_READY;
 		working += ranks[i] < RANK_SLOW;
+		if (cluster_replica_is_tiebreaker(&member->map, shard->replicas[i].id))
+			ranks[i] = RANK_NONE;
 	}
 	for (enum rank rank = 0; rank < RANK_NONE; rank++) {
 		/* A slow replica goes on serving if the majority needs it. */

@@ -59,6 +59,8 @@ struct member_options {
 int member_open(const struct member_options *options, const struct store_config *config, struct member **member,
 		struct store **store, struct keel_buffer *error);
 struct mail_host *member_host(struct member *member);
+/* For any thread. Accepts NULL, for a lone node. */
+bool member_is_tiebreaker(const struct member *member);
 /* 'router' is from mail_router_new() on member_host(). The workers are borrowed until member_halt(). */
 int member_start(struct member *member, struct mail *router, struct keel_worker_pool *workers,
 		 struct keel_buffer *error);
@@ -168,7 +170,7 @@ int member_query_node(struct member *member, uint64_t node, const char *question
 /* ---- Becoming a member: stage the files, stop serving, commit, open the store again ---- */
 
 int member_stage_init(const struct member_options *options, struct store *store, struct keel_buffer *error);
-int member_stage_join(const struct member_options *options, const char *address, const char *token,
+int member_stage_join(const struct member_options *options, const char *address, const char *token, bool tiebreaker,
 		      struct keel_buffer *error);
 int member_stage_commit(const char *path, struct keel_buffer *error);
 

@@ -173,6 +173,7 @@ static int member_load(struct member *member, const struct store_config *config,
 	if (err)
 		return err;
 	member->store_base = member->map.store_base;
+	member->tiebreaker = cluster_replica_is_tiebreaker(&member->map, member->id);
 	member->removed = member_file_exists(member->options.path, MEMBER_DIRECTORY, MEMBER_REMOVED);
 	member->store_config = *config;
 	member->store_config.create = false;

@@ -35,6 +35,7 @@ struct member {
 	struct keel_worker_pool *workers;
 	struct mail *router;
 	uint64_t id;
+	bool tiebreaker; /* never changes, so any thread may read it */
 	struct event_base *base;
 	struct keel_post_box *box;
 	struct event *timer;

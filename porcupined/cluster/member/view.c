@@ -197,6 +197,7 @@ static void room_publish(struct member *member, const struct cluster_view *view)
 			continue;
 		cluster_shard_assess(&health, view, shard, 1);
 		any |= health.room;
+		group->store->frozen = cluster_view_backlog(view) == CLUSTER_BACKLOG_EXHAUSTED;
 		group->store->writable = member->full || !health.room ? -ENOSPC : 0;
 	}
 	for (unsigned i = 0; !any && i < member->map.shard_count; i++) {
@@ -215,6 +216,8 @@ static bool shard_is_cut_off(const struct cluster_view *view, const struct clust
 		const struct cluster_sighting *node =
 			cluster_view_sighting(view, cluster_replica_node(shard->replicas[i].id));
 
+		if (cluster_replica_is_tiebreaker(view->map, shard->replicas[i].id))
+			continue;
 		if (node->up && !node->relayed && shard->replicas[i].state == CLUSTER_REPLICA_READY)
 			return false;
 		relayed |= node->relayed;
@@ -246,8 +249,10 @@ bool member_is_ready(struct member *member, struct keel_buffer *summary)
 		keel_buffer_puts(summary, "stalled: the cluster thread is blocked");
 		return false;
 	}
+	if (member->tiebreaker)
+		keel_buffer_puts(summary, "a tiebreaker serves no clients; ");
 	pthread_mutex_lock(&member->lock);
-	ready = member->progress.ready && !member->closed;
+	ready = member->progress.ready && !member->closed && !member->tiebreaker;
 	keel_buffer_puts(summary, member->progress.summary);
 	pthread_mutex_unlock(&member->lock);
 	return ready;
@@ -323,7 +328,8 @@ static void health_report(struct member *member, void *arg)
 	member_health_publish(member);
 	*call->health = member->view.health;
 	for (unsigned i = 0; call->hosts && i < member->map.node_count; i++)
-		json_array_append_new(call->hosts, json_string(member->map.nodes[i].host));
+		if (!member->map.nodes[i].tiebreaker)
+			json_array_append_new(call->hosts, json_string(member->map.nodes[i].host));
 }
 
 bool member_health(struct member *member, struct cluster_health *health, json_t *hosts)

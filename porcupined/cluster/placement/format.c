@@ -9,13 +9,15 @@
 #define MAP_MAGIC "PORCCMAP"
 #define COMMAND_RESERVED 5
 
-enum { NODE_LEAVING = 1, NODE_DRAINING = 2, NODE_REPLACED = 4, NODE_FLAGS = 7 };
+enum { NODE_LEAVING = 1, NODE_DRAINING = 2, NODE_REPLACED = 4, NODE_TIEBREAKER = 8, NODE_FLAGS = 15 };
 
 /* Maps and commands have the lowest version that can express them. */
-enum { ENCODING_FIRST = 1, ENCODING_PLACED, ENCODING_TOKENS, ENCODING_RECORDS, ENCODING_FINISHED };
+enum { ENCODING_FIRST = 1, ENCODING_PLACED, ENCODING_TOKENS, ENCODING_RECORDS, ENCODING_FINISHED, ENCODING_TIEBREAKER };
 
 static unsigned map_encoding(const struct cluster_map *map)
 {
+	if (cluster_map_find_tiebreaker(map))
+		return ENCODING_TIEBREAKER;
 	if (map->finished)
 		return ENCODING_FINISHED;
 	if (map->records.count)
@@ -28,6 +30,8 @@ static unsigned map_encoding(const struct cluster_map *map)
 
 static unsigned command_encoding(const struct cluster_command *command)
 {
+	if (command->node.tiebreaker)
+		return ENCODING_TIEBREAKER;
 	if (command->type == CLUSTER_FINISH)
 		return ENCODING_FINISHED;
 	if (command->type >= CLUSTER_PUT)
@@ -55,7 +59,7 @@ static void node_encode(struct keel_buffer *out, const struct cluster_node *node
 {
 	keel_buffer_le64(out, node->id);
 	keel_buffer_putc(out, (node->leaving ? NODE_LEAVING : 0) | (node->draining ? NODE_DRAINING : 0) |
-				      (node->replaced ? NODE_REPLACED : 0));
+				      (node->replaced ? NODE_REPLACED : 0) | (node->tiebreaker ? NODE_TIEBREAKER : 0));
 	keel_buffer_le16(out, node->version);
 	keel_buffer_append(out, node->key, sizeof(node->key));
 	text_encode(out, node->name);
@@ -74,6 +78,7 @@ static bool node_decode(struct keel_cursor *in, struct cluster_node *node, bool 
 	node->leaving = (flags & NODE_LEAVING) != 0;
 	node->draining = (flags & NODE_DRAINING) != 0;
 	node->replaced = (flags & NODE_REPLACED) != 0;
+	node->tiebreaker = (flags & NODE_TIEBREAKER) != 0;
 	node->version = keel_cursor_le16(in);
 	return flags <= (placed ? NODE_FLAGS : NODE_LEAVING) && keel_cursor_copy(in, node->key, sizeof(node->key)) &&
 	       text_decode(in, node->name, sizeof(node->name)) && text_decode(in, node->host, sizeof(node->host)) &&
@@ -242,7 +247,7 @@ static bool map_decode(struct cluster_map *map, const void *data, size_t len)
 	if (!keel_cursor_copy(&in, magic, sizeof(magic)) || memcmp(magic, MAP_MAGIC, sizeof(magic)) != 0)
 		return false;
 	encoding = keel_cursor_le16(&in);
-	if (encoding < ENCODING_FIRST || encoding > ENCODING_FINISHED)
+	if (encoding < ENCODING_FIRST || encoding > ENCODING_TIEBREAKER)
 		return false;
 	map->placed = encoding >= ENCODING_PLACED;
 	map->index = keel_cursor_le64(&in);
@@ -260,6 +265,8 @@ static bool map_decode(struct cluster_map *map, const void *data, size_t len)
 
 		if (!node_decode(&in, node, map->placed) || !cluster_node_valid(node) || node->id > map->index ||
 		    node->id > UINT32_MAX || node->id <= (i ? node[-1].id : 0))
+			return false;
+		if (node->tiebreaker && encoding < ENCODING_TIEBREAKER)
 			return false;
 	}
 	for (unsigned i = 0; i < map->token_count; i++) {

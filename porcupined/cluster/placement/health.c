@@ -6,6 +6,7 @@
 
 #include "porcupined/cluster/placement/plan.h"
 #include "tools/lib/keel/cursor.h"
+#include "porcupined/cluster/placement/tiebreaker.h"
 
 #define ROW_LATE (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED)
 
@@ -102,7 +103,7 @@ static bool shard_is_founding(const struct cluster_view *view, const struct clus
 void cluster_shard_assess(struct cluster_shard_health *health, const struct cluster_view *view,
 			  const struct cluster_shard *shard, unsigned wanted)
 {
-	unsigned current = 0, full = 0, majority;
+	unsigned current = 0, full = 0, stores = 0, majority;
 	uint64_t term = 0;
 
 	*health = (struct cluster_shard_health){ .state = CLUSTER_HEALTHY };
@@ -111,12 +112,17 @@ void cluster_shard_assess(struct cluster_shard_health *health, const struct clus
 		const struct cluster_sighting *node = cluster_view_sighting(view, cluster_replica_node(replica->id));
 		const struct cluster_row *row = cluster_view_row(view, shard, replica);
 		const bool votes = cluster_view_votes(view, shard, replica), up = sighting_is_up(node);
+		const bool is_store = !cluster_replica_is_tiebreaker(view->map, replica->id);
 
 		health->voters += votes;
 		health->voters_up += votes && up;
 		current += votes && up && row && !(row->flags & ROW_LATE);
 		full += votes && (node->report->flags & CLUSTER_NODE_FULL);
-		if (row && (!health->row || row->applied > health->row->applied))
+		if (is_store && up && row)
+			stores += (row->flags & CLUSTER_ROW_LEADER) || !(row->flags & CLUSTER_ROW_EMPTY);
+		if (row && row->applied > health->applied)
+			health->applied = row->applied;
+		if (is_store && row && (!health->row || row->applied > health->row->applied))
 			health->row = row;
 		if (row && up && (row->flags & CLUSTER_ROW_LEADER) && row->term >= term) {
 			health->leader = cluster_replica_node(replica->id);
@@ -125,7 +131,9 @@ void cluster_shard_assess(struct cluster_shard_health *health, const struct clus
 	}
 	majority = health->voters / 2 + 1;
 	health->room = !health->voters || health->voters - full >= majority;
-	if (!health->leader || health->voters_up < majority)
+	if (cluster_view_backlog(view) >= CLUSTER_BACKLOG_FULL)
+		health->room = false;
+	if (!health->leader || health->voters_up < majority || !stores)
 		health->state = CLUSTER_UNAVAILABLE;
 	else if (current < wanted)
 		health->state = CLUSTER_DEGRADED;
@@ -164,7 +172,7 @@ static void nodes_credit(struct cluster_node_health *nodes, const struct cluster
 		if (!row)
 			continue;
 		node->applied += row->applied;
-		node->lag += votes ? health->row->applied - row->applied : 0;
+		node->lag += votes ? health->applied - row->applied : 0;
 		node->bytes += row->bytes;
 		node->rate += row->rate;
 	}
@@ -290,6 +298,7 @@ static void cause_describe(char *cause, size_t size, const struct cluster_health
 				snprintf(cause, size, "; %s %s", node->name, trouble);
 		}
 	}
+	cluster_tiebreaker_describe(view, cause, size);
 	if (faults_describe(cause, size, view))
 		return;
 	for (unsigned i = 0; !*cause && i < view->map->node_count; i++)

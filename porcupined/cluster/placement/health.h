@@ -38,7 +38,8 @@ struct cluster_shard_health {
 	unsigned survives;
 	bool room;                     /* a majority of the voters takes new mail */
 	uint64_t leader;               /* node, or 0 */
-	const struct cluster_row *row; /* of the replica that has applied most, or NULL */
+	uint64_t applied;              /* the most of any replica */
+	const struct cluster_row *row; /* of the store that has applied most, or NULL */
 };
 
 /* A node's part in the shards. */

@@ -5,7 +5,9 @@
 static bool replica_can_lead(const struct survey *survey, const struct survey_group *group,
 			     const struct survey_replica *replica)
 {
-	return replica && replica->state == CLUSTER_REPLICA_READY && replica->good && !replica->relayed &&
+	if (!replica || replica->tiebreaker)
+		return false;
+	return replica->state == CLUSTER_REPLICA_READY && replica->good && !replica->relayed &&
 	       cluster_repair_keeps(survey, replica) && replica->node != group->surplus;
 }
 

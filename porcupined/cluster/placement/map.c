@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "porcupined/cluster/placement/recovery.h"
+#include "porcupined/cluster/placement/tiebreaker.h"
 
 const char *cluster_result_text(enum cluster_result result)
 {
@@ -134,6 +135,22 @@ const struct cluster_node *cluster_map_find_name(const struct cluster_map *map, 
 	return NULL;
 }
 
+const struct cluster_node *cluster_map_find_tiebreaker(const struct cluster_map *map)
+{
+	/* No shard splits beside a tiebreaker, which spares a large cluster the search. */
+	for (unsigned i = 0; map->shard_count == 1 && i < map->node_count; i++)
+		if (map->nodes[i].tiebreaker)
+			return &map->nodes[i];
+	return NULL;
+}
+
+bool cluster_replica_is_tiebreaker(const struct cluster_map *map, uint64_t replica)
+{
+	const struct cluster_node *node = cluster_map_find(map, cluster_replica_node(replica));
+
+	return node && node->tiebreaker;
+}
+
 bool cluster_map_has_removed(const struct cluster_map *map, uint64_t id)
 {
 	return id <= map->index && !cluster_map_find(map, id);
@@ -228,10 +245,26 @@ static enum cluster_result token_add(struct cluster_map *map, const struct clust
 	return CLUSTER_OK;
 }
 
+static enum cluster_result tiebreaker_admit(const struct cluster_map *map)
+{
+	unsigned servers = 0;
+
+	if (cluster_map_active_version(map) < CLUSTER_VERSION_TIEBREAKER)
+		return CLUSTER_UNFINISHED;
+	if (cluster_map_find_tiebreaker(map))
+		return CLUSTER_HAS_TIEBREAKER;
+	for (unsigned i = 0; i < map->node_count; i++)
+		servers += !map->nodes[i].leaving && !map->nodes[i].draining;
+	if (servers != CLUSTER_PAIR || map->shard_count > 1 || map->shards->split_group)
+		return CLUSTER_NOT_A_PAIR;
+	return CLUSTER_OK;
+}
+
 static enum cluster_result node_join(struct cluster_map *map, uint64_t index, const struct cluster_command *command)
 {
 	const struct cluster_node *node = &command->node;
 	const unsigned at = token_find(map, command->token.digest);
+	const enum cluster_result admission = node->tiebreaker ? tiebreaker_admit(map) : CLUSTER_OK;
 	struct cluster_node *nodes;
 
 	if (at == map->token_count || map->tokens[at].expires <= command->time)
@@ -249,6 +282,8 @@ static enum cluster_result node_join(struct cluster_map *map, uint64_t index, co
 		return CLUSTER_UPGRADING;
 	if (node->version < cluster_map_version(map))
 		return CLUSTER_OLD_VERSION;
+	if (admission != CLUSTER_OK)
+		return admission;
 	nodes = realloc(map->nodes, (map->node_count + 1) * sizeof(*nodes));
 	if (!nodes)
 		return CLUSTER_NO_MEMORY;
@@ -275,13 +310,13 @@ static enum cluster_result node_update(struct cluster_node *node, const struct c
 static enum cluster_result node_leave(struct cluster_map *map, struct cluster_node *node)
 {
 	for (unsigned i = 0; i < map->node_count; i++) {
-		if (&map->nodes[i] != node && !map->nodes[i].leaving) {
+		if (&map->nodes[i] != node && !map->nodes[i].leaving && !map->nodes[i].tiebreaker) {
 			node->leaving = true;
 			tokens_drop(map, node->id);
 			return CLUSTER_OK;
 		}
 	}
-	return CLUSTER_LAST_NODE;
+	return cluster_map_find_tiebreaker(map) ? CLUSTER_LAST_STORE : CLUSTER_LAST_NODE;
 }
 
 static enum cluster_result node_edit(struct cluster_map *map, const struct cluster_command *command)
@@ -375,7 +410,7 @@ bool cluster_map_supports(const struct cluster_map *map, const struct cluster_co
 
 bool cluster_command_is_placing(const struct cluster_command *command)
 {
-	return command->type >= CLUSTER_DRAIN || command->node.zone[0];
+	return command->type >= CLUSTER_DRAIN || command->node.zone[0] || command->node.tiebreaker;
 }
 
 enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command)

@@ -26,6 +26,7 @@ struct cluster_node {
 	bool leaving;                     /* is to lose its replicas, and then its membership */
 	bool draining;                    /* is to lose its replicas, and stays a member */
 	bool replaced;                    /* has been silent for too long; like draining, until it returns */
+	bool tiebreaker;                  /* votes and keeps a journal, but has no store; never changes */
 	uint16_t version;                 /* the greatest that it supports; see mail/value/version.h */
 	uint8_t key[CLUSTER_DIGEST_SIZE]; /* SHA-256 of its public key */
 	char name[CLUSTER_NAME_SIZE];
@@ -152,13 +153,19 @@ struct cluster_command {
 	X(BAD_RECORD, "the name is empty or has spaces or control characters") \
 	X(RECORDS, "the cluster's settings would exceed 128 KiB; unset one (porcupinectl cluster settings)") \
 	X(LEAVING, "a node is still leaving, and would receive the new key; wait until it is gone (see porcupinectl cluster status)") \
-	X(NO_MEMORY, "out of memory")
+	X(NO_MEMORY, "out of memory") \
+	X(UNFINISHED, "a tiebreaker needs a finished upgrade; run porcupinectl upgrade finish first") \
+	X(HAS_TIEBREAKER, "the cluster already has a tiebreaker; remove it first (porcupinectl cluster remove)") \
+	X(NOT_A_PAIR, "a tiebreaker needs a cluster of exactly two servers and one shard (see porcupinectl cluster status)") \
+	X(LAST_STORE, "it is the last server, and the tiebreaker has no mailboxes")
 
 enum cluster_result {
 #define X(name, text) CLUSTER_##name,
 	CLUSTER_RESULTS(X)
 #undef X
 };
+
+#define CLUSTER_RESULT_MAX CLUSTER_LAST_STORE /* the values are sent to other nodes */
 
 const char *cluster_result_text(enum cluster_result result);
 
@@ -183,11 +190,13 @@ int cluster_map_imply(struct cluster_map *map);
 /* These return NULL if there is none. Names are compared without case. */
 const struct cluster_node *cluster_map_find(const struct cluster_map *map, uint64_t id);
 const struct cluster_node *cluster_map_find_name(const struct cluster_map *map, const char *name);
+const struct cluster_node *cluster_map_find_tiebreaker(const struct cluster_map *map);
 /* Also finds the root group. Takes time in proportion to the number of shards. */
 const struct cluster_shard *cluster_map_find_group(const struct cluster_map *map, uint64_t group);
 const struct cluster_replica *cluster_shard_find_node(const struct cluster_shard *shard, uint64_t node);
 const struct cluster_shard *cluster_map_find_bucket(const struct cluster_map *map, uint16_t bucket);
 
+bool cluster_replica_is_tiebreaker(const struct cluster_map *map, uint64_t replica);
 /* Whether the id belonged to a node. An id above the map's index may belong to one that this map does not know yet. */
 bool cluster_map_has_removed(const struct cluster_map *map, uint64_t id);
 /* The greatest version that every node supports. */

@@ -16,7 +16,8 @@ static unsigned spares_count(const struct survey *survey)
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < survey->map->node_count; i++)
-		count += survey_node_accepts(&survey->nodes[i]) && !survey->nodes[i].shard_count;
+		count += survey_node_accepts(&survey->nodes[i]) && !survey->nodes[i].shard_count &&
+			 !survey->nodes[i].node->tiebreaker;
 	return count;
 }
 
@@ -179,7 +180,7 @@ static void plan_run(struct survey *survey)
 	cluster_repair_advance(survey);
 	cluster_repair_start(survey);
 	splits_end(survey);
-	if (!survey->doubtful && !survey->repairing) {
+	if (!survey->doubtful && !survey->repairing && !cluster_map_find_tiebreaker(survey->map)) {
 		splits_start(survey);
 		cluster_balance_replicas(survey);
 	}

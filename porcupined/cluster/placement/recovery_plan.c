@@ -137,7 +137,7 @@ static uint64_t host_choose(struct planner *planner)
 	for (unsigned i = 1; i <= count; i++) {
 		const unsigned at = (planner->turn + i) % count;
 
-		if (!node_survives(planner, at))
+		if (!node_survives(planner, at) || planner->map.nodes[at].tiebreaker)
 			continue;
 		fallback = planner->map.nodes[at].id;
 		if (!planner->inventories[at].full && cluster_node_is_usable(&planner->map.nodes[at])) {
@@ -211,7 +211,7 @@ static void root_plan(struct planner *planner)
 			continue;
 		if (planner->inventories[i].map_index != planner->map.index)
 			planner_object(planner, CLUSTER_RECOVERY_UNSETTLED, planner->map.nodes[i].id);
-		if (!plan->founder)
+		if (!plan->founder && !planner->map.nodes[i].tiebreaker)
 			plan->founder = planner->map.nodes[i].id;
 	}
 	planner_add(planner, CLUSTER_RECOVERY_SALVAGE, &planner->map.root, plan->founder);

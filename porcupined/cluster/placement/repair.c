@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Gives every group the right number of replicas on nodes that may have them, and completes running moves. */
 #include "porcupined/cluster/placement/survey.h"
+#include "porcupined/cluster/placement/tiebreaker.h"
 
 #define VOTERS_MAX 5
 
@@ -38,6 +39,7 @@ unsigned cluster_repair_zone_count(const struct survey *survey, const struct sur
 	return count;
 }
 
+/* Only 'leaving' counts a tiebreaker. */
 struct group_tally {
 	unsigned kept, kept_ready, good, leaving;
 	uint64_t newest; /* id of a kept replica */
@@ -51,6 +53,8 @@ static struct group_tally group_tally(const struct survey *survey, const struct 
 		const struct survey_replica *replica = &group->replicas[i];
 
 		tally.leaving += replica->state == CLUSTER_REPLICA_LEAVING;
+		if (replica->tiebreaker)
+			continue;
 		tally.good += replica->state == CLUSTER_REPLICA_READY && replica->good;
 		if (!cluster_repair_keeps(survey, replica))
 			continue;
@@ -89,6 +93,8 @@ struct survey_replica *cluster_repair_victim(const struct survey *survey, struct
 		const bool joining = replica->state == CLUSTER_REPLICA_JOINING;
 		uint64_t rank;
 
+		if (replica->tiebreaker)
+			continue;
 		/* Choosing the newest would undo the move that made the surplus. */
 		if (!cluster_repair_keeps(survey, replica) ||
 		    (!added && replica->id == tally.newest && (joining || replica->good)) ||
@@ -118,7 +124,7 @@ static bool group_survives(const struct survey_group *group, const struct survey
 			continue;
 		voters++;
 		working += replica->good || (replica->damaged && replica->node->up);
-		good += replica->good;
+		good += replica->good && !replica->tiebreaker;
 	}
 	return ready && good && 2 * working > voters;
 }
@@ -147,6 +153,8 @@ static unsigned group_count_rest(const struct survey *survey, const struct surve
 
 static bool node_fits(const struct survey_group *group, const struct survey_node *node)
 {
+	if (node->node->tiebreaker && !group->root)
+		return false;
 	return survey_node_accepts(node) && node->room >= group->bytes + group->bytes / 4 &&
 	       !cluster_survey_find(group, node);
 }
@@ -305,10 +313,26 @@ static unsigned copies_count_free(const struct survey *survey)
 	return count;
 }
 
+/* It needs no space for a copy, and is of use only beside two stores. */
+static void tiebreaker_place(struct survey *survey)
+{
+	const struct cluster_node *tiebreaker = cluster_map_find_tiebreaker(survey->map);
+	struct survey_group *group = survey->groups;
+	struct survey_node *node;
+
+	if (!tiebreaker || !group->leader || group->count == CLUSTER_REPLICAS_MAX)
+		return;
+	node = &survey->nodes[tiebreaker - survey->map->nodes];
+	if (survey_node_accepts(node) && !cluster_survey_find(group, node) &&
+	    group_tally(survey, group).good == CLUSTER_PAIR)
+		cluster_survey_add(survey, group, node);
+}
+
 void cluster_repair_start(struct survey *survey)
 {
 	unsigned slots = copies_count_free(survey);
 
+	tiebreaker_place(survey);
 	/* The groups with the fewest good replicas come first. One without any has nothing to copy. */
 	for (unsigned good = 1; good <= CLUSTER_REPLICAS_MAX; good++)
 		for (unsigned i = survey->map->shard_count + 1; i-- > 0;) {

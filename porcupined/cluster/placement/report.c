@@ -6,7 +6,16 @@
 #include "tools/lib/keel/cursor.h"
 
 #define ROW_SIZE 55
-#define MEMBERS_PREPARED 0x8000 /* carries CLUSTER_ROW_PREPARED, for which the flags have no room */
+
+/* The upper bits of 'members' carry the flags for which their own byte has no room. */
+static const struct {
+	unsigned flag;
+	uint16_t bit;
+} carried[] = {
+	{ CLUSTER_ROW_PREPARED, 0x8000 },
+	{ CLUSTER_ROW_HALF_FULL, 0x4000 },
+	{ CLUSTER_ROW_EXHAUSTED, 0x2000 },
+};
 
 const struct cluster_row *cluster_report_find(const struct cluster_report *report, uint64_t group)
 {
@@ -25,6 +34,11 @@ const struct cluster_row *cluster_report_find(const struct cluster_report *repor
 
 static void row_encode(struct keel_buffer *out, const struct cluster_row *row)
 {
+	uint16_t members = row->members;
+
+	for (size_t i = 0; i < sizeof(carried) / sizeof(*carried); i++)
+		if (row->flags & carried[i].flag)
+			members |= carried[i].bit;
 	keel_buffer_le64(out, row->group);
 	keel_buffer_le64(out, row->replica);
 	keel_buffer_putc(out, (uint8_t)row->flags);
@@ -34,7 +48,7 @@ static void row_encode(struct keel_buffer *out, const struct cluster_row *row)
 	keel_buffer_le64(out, row->bytes);
 	keel_buffer_le32(out, row->rate);
 	keel_buffer_le32(out, row->write_rate);
-	keel_buffer_le16(out, row->members | (row->flags & CLUSTER_ROW_PREPARED ? MEMBERS_PREPARED : 0));
+	keel_buffer_le16(out, members);
 	keel_buffer_le16(out, row->voters);
 }
 
@@ -51,9 +65,11 @@ static void row_decode(struct keel_cursor *in, struct cluster_row *row)
 	row->write_rate = keel_cursor_le32(in);
 	row->members = keel_cursor_le16(in);
 	row->voters = keel_cursor_le16(in);
-	if (row->members & MEMBERS_PREPARED)
-		row->flags |= CLUSTER_ROW_PREPARED;
-	row->members &= ~MEMBERS_PREPARED;
+	for (size_t i = 0; i < sizeof(carried) / sizeof(*carried); i++) {
+		if (row->members & carried[i].bit)
+			row->flags |= carried[i].flag;
+		row->members &= ~carried[i].bit;
+	}
 }
 
 int cluster_report_encode(const struct cluster_report *report, bool (*wanted)(const struct cluster_row *row, void *arg),

@@ -29,15 +29,17 @@ enum { CLUSTER_NODE_STUCK = 128 /* hand-overs of a shard that it leads keep fail
 
 enum {
 	CLUSTER_ROW_LEADER = 1,
-	CLUSTER_ROW_EMPTY = 2,      /* needs a copy of the state */
-	CLUSTER_ROW_DAMAGED = 4,    /* is to be replaced */
-	CLUSTER_ROW_SETTLED = 8,    /* a leader whose configuration is committed; only then 'members' is filled */
-	CLUSTER_ROW_VOTER = 16,     /* in its own configuration */
-	CLUSTER_ROW_BEHIND = 32,    /* lacks commands that other replicas had seconds ago */
-	CLUSTER_ROW_RELEASED = 64,  /* is leaving, and no request depends on it any more */
-	CLUSTER_ROW_RELAYED = 128,  /* the link to another replica of the group is down, or has just been */
-	CLUSTER_ROW_IDLE = 256,     /* needs no heartbeats; travels in the header of a status */
-	CLUSTER_ROW_PREPARED = 512, /* can apply the group's split without a pause; only if all nodes know the flag */
+	CLUSTER_ROW_EMPTY = 2,        /* needs a copy of the state */
+	CLUSTER_ROW_DAMAGED = 4,      /* is to be replaced */
+	CLUSTER_ROW_SETTLED = 8,      /* a leader whose configuration is committed; only then 'members' is filled */
+	CLUSTER_ROW_VOTER = 16,       /* in its own configuration */
+	CLUSTER_ROW_BEHIND = 32,      /* lacks commands that other replicas had seconds ago */
+	CLUSTER_ROW_RELEASED = 64,    /* is leaving, and no request depends on it any more */
+	CLUSTER_ROW_RELAYED = 128,    /* the link to another replica of the group is down, or has just been */
+	CLUSTER_ROW_IDLE = 256,       /* needs no heartbeats; travels in the header of a status */
+	CLUSTER_ROW_PREPARED = 512,   /* can apply the group's split without a pause; only if all nodes know the flag */
+	CLUSTER_ROW_HALF_FULL = 1024, /* of a tiebreaker; see tiebreaker.h */
+	CLUSTER_ROW_EXHAUSTED = 2048, /* likewise */
 };
 
 struct cluster_row {

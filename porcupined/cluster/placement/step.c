@@ -46,6 +46,8 @@ static bool replica_step(struct cluster_shard *shard, uint64_t index, const stru
 
 static bool split_begin(struct cluster_map *map, struct cluster_shard *shard, uint16_t at)
 {
+	if (cluster_map_find_tiebreaker(map))
+		return false;
 	if (at <= shard->first || at > shard->last || shard_count_ready(shard) != shard->count)
 		return false;
 	shard->split_at = at;

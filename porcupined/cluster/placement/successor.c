@@ -52,6 +52,8 @@ static uint64_t successor_find(const struct cluster_view *view, const struct clu
 	for (unsigned i = 0; i < shard->count; i++) {
 		const struct cluster_replica *replica = &shard->replicas[(shard->group + i) % shard->count];
 
+		if (cluster_replica_is_tiebreaker(view->map, replica->id))
+			continue;
 		if (replica_works(view, shard, replica) && replica_is_relayed(view, shard, replica) == relayed)
 			return cluster_replica_node(replica->id);
 	}

@@ -121,6 +121,7 @@ static void group_survey(const struct survey *survey, struct survey_group *group
 		replica->node = node_find(survey, cluster_replica_node(replica->id));
 		if (!replica->node)
 			return; /* No valid map has this. Without a leader, the group is left alone. */
+		replica->tiebreaker = replica->node->node->tiebreaker && !group->root;
 		group->count++;
 		group->exposed |= !replica->node->up && replica->state == CLUSTER_REPLICA_READY;
 		replica->node->listed++;
@@ -135,6 +136,8 @@ static void group_survey(const struct survey *survey, struct survey_group *group
 		if (row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_DAMAGED))
 			continue;
 		replica->good = replica->node->up;
+		if (replica->tiebreaker)
+			continue;
 		group->split_applied |= shard->split_group && row->last < shard->split_at;
 		if (replica->good && value_cap(row->bytes, BYTES_MAX) > group->bytes)
 			group->bytes = value_cap(row->bytes, BYTES_MAX);
@@ -295,7 +298,10 @@ bool cluster_survey_add(struct survey *survey, struct survey_group *group, struc
 	if (!cluster_survey_step(survey, CLUSTER_STEP_ADD, group, node))
 		return false;
 	group->replicas[group->count++] =
-		(struct survey_replica){ .id = UINT64_MAX, .state = CLUSTER_REPLICA_JOINING, .node = node };
+		(struct survey_replica){ .id = UINT64_MAX,
+					 .state = CLUSTER_REPLICA_JOINING,
+					 .node = node,
+					 .tiebreaker = node->node->tiebreaker && !group->root };
 	node->listed++;
 	node->copies += !group->root;
 	cluster_survey_charge(group, node, 1);

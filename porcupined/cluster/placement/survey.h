@@ -49,6 +49,7 @@ struct survey_replica {
 	uint64_t id;
 	enum cluster_replica_state state;
 	struct survey_node *node;
+	bool tiebreaker; /* of a shard; in the root group it has the state like any other */
 	bool damaged;
 	bool relayed;       /* lacks the link to another replica */
 	bool good;          /* its node is up, and it has the state undamaged */

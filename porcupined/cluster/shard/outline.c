@@ -211,7 +211,7 @@ static bool base_find(struct outline_plan *plan, const struct outline_survey *su
 
 	if (plan->verdict == OUTLINE_REPAIR)
 		return snapshot_find(plan, survey,
-				     own->has_machine ? survey->outlines[plan->source].progress : UINT64_MAX);
+				     own->has_machine ? survey->outlines[plan->source].progress : OUTLINE_NO_STATE - 1);
 	if (snapshot_find(plan, survey, own->progress))
 		return true;
 	if (own->applied < reach_find(survey, &plan->last))

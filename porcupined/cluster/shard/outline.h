@@ -10,6 +10,9 @@
 
 #define OUTLINE_SPANS_MAX 8192 /* that are sent; the last ones */
 
+/* The snapshot_progress of a tiebreaker. Its snapshot may lie inside a command, so no store continues from there. */
+#define OUTLINE_NO_STATE UINT64_MAX
+
 /* Consecutive entries of one term. */
 struct outline_span {
 	uint64_t first, last, term;

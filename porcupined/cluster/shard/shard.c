@@ -128,8 +128,11 @@ static int shard_on_apply(void *context, uint64_t index, const struct replica_en
 	if (shard->assembly_term && entry->term != shard->assembly_term)
 		assembly_end(shard);
 	if (entry->type == REPLICA_ENTRY_COMMAND) {
-		const int err = part_apply(shard, index, entry);
+		int err = 0;
 
+		/* Without a machine, collecting the parts of a large command would only take memory. */
+		if (shard->options.ops->apply)
+			err = part_apply(shard, index, entry);
 		if (err)
 			return err;
 		if (entry->term == shard->intake.term)

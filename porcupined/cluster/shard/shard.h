@@ -38,7 +38,8 @@ struct shard_ops {
 	/*
 	 * Applies a committed command. 'request' is set if this member submitted the command and still waits for it.
 	 * The machine may be ahead of the shard, and must skip an index that it has passed. Returns 0, -EAGAIN to be
-	 * called again after a later shard_poll(), or an error that stops the shard.
+	 * called again after a later shard_poll(), or an error that stops the shard. It is NULL for a member
+	 * that has no machine and submits no requests.
 	 */
 	int (*apply)(void *context, uint64_t index, const void *command, size_t len, struct shard_request *request);
 	/*

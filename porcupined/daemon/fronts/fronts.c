@@ -142,7 +142,7 @@ static int listeners_watch(struct fronts *fronts)
 	if (!fronts->accepting)
 		return -ENOMEM;
 	for (size_t i = 0; !ret && i < node->n_listeners; i++) {
-		if (node->listeners[i].kind->front != fronts->kind)
+		if (node->listeners[i].kind->front != fronts->kind || node->listeners[i].fd < 0)
 			continue;
 		fronts->is_needed = fronts->kind < LINK_WEB;
 		ret = fronts_listener_watch(fronts, i);

@@ -41,6 +41,7 @@
 	X(SECRETS, 10, "new secrets for SRS and lists") \
 	X(FINISH, 10, "a map, stores and backups that earlier releases refuse") \
 	X(DEFAULTS, 11, "a level of defaults that is stored for all nodes") \
+	X(TIEBREAKER, 11, "a tiebreaker for two servers") \
 	X(FINISH_0_5, 11, "a map, stores and backups that release 0.4.0 refuses")
 
 enum {

@@ -46,6 +46,8 @@ static void link_note(struct problem_set *findings, const char *one, const char 
 static void node_examine(struct problem_set *findings, const json_t *node)
 {
 	const char *name = text_get(node, "name"), *far = text_get(node, "unreachable");
+	const char *backlog = text_get(node, "backlog");
+	const json_int_t mib = json_integer_value(json_object_get(node, "bytes")) >> 20;
 
 	if (!flag_get(node, "up")) {
 		if (!node_is_drained(node))
@@ -53,7 +55,11 @@ static void node_examine(struct problem_set *findings, const json_t *node)
 				     text_get(node, "address"));
 		return;
 	}
-	if (flag_get(node, "full"))
+	if (!strcmp(backlog, "half"))
+		problem_note(findings, PROBLEM_TIEBREAKER_FILLING, name, "", "its journal has %lld MiB", mib);
+	else if (*backlog && strcmp(backlog, "ok") != 0)
+		problem_note(findings, PROBLEM_TIEBREAKER_FULL, name, "", "its journal has %lld MiB", mib);
+	else if (flag_get(node, "full"))
 		problem_note(findings, PROBLEM_DISK_FULL, name, name, "%lld MiB are free, which is below store.reserve",
 			     json_integer_value(json_object_get(node, "free_bytes")) >> 20);
 	/* Such a node may be unable to say so itself. */

@@ -18,12 +18,13 @@ TRANSIENT = re.compile("majority|no leader|not be confirmed")
 class Cluster:
 	"""Creates the nodes n1, n2, ... without starting them. As a context manager, it kills them at the end."""
 
-	def __init__(self, directory, size=3, settings=None, namespaces=False):
+	def __init__(self, directory, size=3, settings=None, namespaces=False, tiebreaker=False):
 		self.directory, self.settings = directory, settings or {}
 		self.network = (world.Network if world.SIMULATED else Network)() if namespaces else None
 		self.nodes = []
 		for _ in range(size):
 			self.add()
+		self.tiebreaker = self.nodes[-1] if tiebreaker else None
 
 	def __enter__(self):
 		return self
@@ -54,6 +55,10 @@ class Cluster:
 	def others(self, *nodes):
 		return [node for node in self.nodes if node not in nodes]
 
+	def servers(self, *excluded):
+		"""Returns the nodes that serve clients."""
+		return self.others(self.tiebreaker, *excluded)
+
 	def form(self):
 		"""Starts the nodes, makes the first a cluster and joins the others."""
 		for node in self.nodes:
@@ -76,7 +81,8 @@ class Cluster:
 		return self.wait(f"cluster {words[0]} on {node}", attempt).stdout.strip()
 
 	def join(self, node, member):
-		node.ctl("cluster", "join", member.address, self.command(member, "token"))
+		role = ["--tiebreaker"] if node is self.tiebreaker else []
+		node.ctl("cluster", "join", *role, member.address, self.command(member, "token"))
 
 	def replace(self, node):
 		"""Wipes a node, removes it from the cluster and joins it again under the same name."""

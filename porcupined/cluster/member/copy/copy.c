@@ -116,6 +116,7 @@ bool copy_must_be_complete(const struct member_group *group, uint64_t node)
 struct offer_call {
 	uint64_t id, peer;
 	bool plain, resumes, complete;
+	bool to_tiebreaker;         /* which takes only the offer of a shard */
 	struct member_group *group; /* held once the offer is made */
 	struct replica_message offer;
 	int error;
@@ -141,13 +142,15 @@ static void offer_make(struct member *member, void *arg)
 	struct member_group *group = member_group_running(member, call->id);
 	const uint64_t to = group ? replica_of_node(group->shard, call->peer) : 0;
 
-	if (!group || (call->plain ? !group->store || !group->store->serving : !to || group->yielding))
+	if (!group || group->tiebreaker ||
+	    (call->plain ? !group->store || !group->store->serving : !to || group->yielding))
 		call->error = -EPERM;
 	else
 		call->error = call->plain ? 0 : shard_offer(group->shard, to, &call->offer);
 	if (call->error)
 		return;
 	call->group = group;
+	call->to_tiebreaker = !call->plain && cluster_replica_is_tiebreaker(&member->map, to);
 	call->complete = copy_must_be_complete(group, call->peer);
 	group->tasks++;
 	group->copies++;
@@ -160,7 +163,7 @@ static void offer_end(struct member *member, void *arg)
 	keel_assert(call->group->tasks && call->group->copies);
 	call->group->tasks--;
 	call->group->copies--;
-	if (!call->error && !call->plain)
+	if (!call->error && !call->plain && !call->to_tiebreaker)
 		call->group->copy_time = member->now;
 }
 
@@ -294,8 +297,10 @@ int member_copy_serve(struct member *member, struct peer_stream *stream, uint64_
 	stream->timeout_ms = COPY_TIMEOUT_MS;
 	if (!err)
 		err = offer_send(member, stream, &call);
-	if (!err)
-		err = call.id == CLUSTER_ROOT_GROUP ? map_send(member, stream) : store_send(&call, stream);
+	if (!err && call.id == CLUSTER_ROOT_GROUP)
+		err = map_send(member, stream);
+	else if (!err && !call.to_tiebreaker)
+		err = store_send(&call, stream);
 	call.error = err;
 	if (call.group)
 		member_call(member, offer_end, &call);

@@ -129,6 +129,7 @@ struct replica_lookup {
 	unsigned nth;
 	enum store_answer answer; /* STORE_ANSWER_FOUND: 'replica' is set */
 	struct cluster_replica replica;
+	bool tiebreaker;
 	bool older; /* its node runs a release that does not know the question */
 };
 
@@ -142,6 +143,7 @@ static void replica_look_up(struct member *member, void *arg)
 		return;
 	lookup->replica = placement->replicas[lookup->nth];
 	lookup->answer = STORE_ANSWER_FOUND;
+	lookup->tiebreaker = cluster_replica_is_tiebreaker(&member->map, lookup->replica.id);
 	peer = member_peer_find(member, cluster_replica_node(lookup->replica.id));
 	lookup->older = peer && peer->version < MEMBER_REPAIR_VERSION;
 }
@@ -159,6 +161,8 @@ static enum store_answer donors_ask(struct store_peers *peers, unsigned nth, con
 		return nth < CLUSTER_REPLICAS_MAX ? STORE_ANSWER_UNKNOWN : STORE_ANSWER_END;
 	if (lookup.answer == STORE_ANSWER_END)
 		return STORE_ANSWER_END;
+	if (lookup.tiebreaker)
+		return STORE_ANSWER_ABSENT;
 	node = cluster_replica_node(lookup.replica.id);
 	if (lookup.older)
 		answer = STORE_ANSWER_UNKNOWN;

@@ -310,7 +310,12 @@ static void fetch_run(struct member_task *task)
 {
 	struct fetch_task *work = KEEL_CONTAINER_OF(task, struct fetch_task, task);
 
-	work->error = work->group->id == CLUSTER_ROOT_GROUP ? map_fetch(work) : store_fetch(work);
+	if (work->group->id == CLUSTER_ROOT_GROUP)
+		work->error = map_fetch(work);
+	else if (work->group->tiebreaker)
+		work->error = offer_receive(work, 0);
+	else
+		work->error = store_fetch(work);
 	work->lasting |= work->error == -ENOSPC;
 	if (work->error && !*work->stream.error)
 		peer_stream_fail(&work->stream, work->error, "%s", strerror(-work->error));
@@ -343,7 +348,7 @@ static void fetch_done(struct member_task *task)
 		work->error = member_map_adopt(member, &map);
 	}
 	err = shard_fetch_end(group->shard, work->error ? NULL : &work->offer.message, work->progress, member->now);
-	if (err == -ESTALE && !work->error && group->id != CLUSTER_ROOT_GROUP)
+	if (err == -ESTALE && !work->error && member_group_needs_store(group))
 		offer_withdraw(work);
 }
 
@@ -359,7 +364,7 @@ static bool fetch_has_room(struct member_group *group)
 {
 	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
 
-	if (group->id == CLUSTER_ROOT_GROUP)
+	if (!member_group_needs_store(group))
 		return true;
 	if (!member_copy_displaces_store(group))
 		return !group->member->full;
@@ -383,7 +388,7 @@ void member_fetch_start(struct member_group *group)
 	has_room = fetch_has_room(group);
 	if (peer && has_room && due)
 		work = calloc(1, sizeof(*work));
-	if (member->full)
+	if (member->full && !group->tiebreaker)
 		snprintf(group->fetch_error, sizeof(group->fetch_error), "%s", strerror(ENOSPC));
 	if (work) {
 		work->task = (struct member_task){ .run = fetch_run, .done = fetch_done };
@@ -415,7 +420,7 @@ int member_install(void *context, uint64_t index)
 	struct member_group *group = context;
 
 	member_check_thread(group->member);
-	if (group->id == CLUSTER_ROOT_GROUP)
+	if (!member_group_needs_store(group))
 		return 0;
 	if (!group->reopening) {
 		keel_count(&node_metric.cluster_snapshots);

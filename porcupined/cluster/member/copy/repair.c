@@ -50,6 +50,8 @@ static uint64_t source_find(struct member_group *group, unsigned turn, unsigned 
 
 		if (!row || (row->flags & unfit) || !member_peer_is_linked(peer))
 			continue;
+		if (cluster_replica_is_tiebreaker(&group->member->map, placement->replicas[i].id))
+			continue;
 		/* A state from before a split would create the other half a second time. */
 		if (placement->replicas[i].state == CLUSTER_REPLICA_READY && row->last <= placement->last)
 			nodes[(*fit)++] = node;

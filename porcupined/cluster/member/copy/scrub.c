@@ -121,6 +121,8 @@ bool member_replica_is_due(struct member *member, uint16_t bucket)
 {
 	struct replica_search search = { bucket, true };
 
+	if (member->tiebreaker)
+		return false;
 	member_call(member, replica_search, &search);
 	return search.due;
 }
@@ -140,6 +142,8 @@ static void replicas_search(struct member *member, void *arg)
 		const uint64_t node = cluster_replica_node(shard->replicas[i].id);
 		const struct member_peer *peer = member_peer_find(member, node);
 
+		if (cluster_replica_is_tiebreaker(&member->map, shard->replicas[i].id))
+			continue;
 		search->up &= node == member->id || (peer && member_peer_is_up(peer));
 		search->up &= shard->replicas[i].state == CLUSTER_REPLICA_READY;
 	}

@@ -27,8 +27,7 @@ static struct current_stores stores_survey(const struct member_group *group)
 		if (peer->report.flags & (CLUSTER_NODE_FAILED | CLUSTER_NODE_STALLED | CLUSTER_NODE_DAMAGED))
 			continue;
 		row = cluster_report_find(&peer->report, group->id);
-		/* A replica without a store reports no bytes. */
-		if (!row || (row->flags & unfit) || !row->bytes)
+		if (!row || (row->flags & unfit) || cluster_replica_is_tiebreaker(&group->member->map, replica->id))
 			continue;
 		stores.count++;
 		if (row->bytes > stores.bytes)

@@ -104,7 +104,9 @@ static bool node_is_listed(struct member *member, const struct cluster_node *nod
 	const struct cluster_node *listed = member_map_copy(member, &map) ? NULL
 									  : cluster_map_find_name(&map, node->name);
 
-	return listed && !listed->leaving && !memcmp(listed->key, node->key, sizeof(node->key));
+	if (!listed || listed->leaving)
+		return false;
+	return listed->tiebreaker == node->tiebreaker && !memcmp(listed->key, node->key, sizeof(node->key));
 }
 
 /*
@@ -244,7 +246,7 @@ static int welcome_receive(struct peer_stream *stream, struct cluster_map *map, 
 	return err;
 }
 
-int member_stage_join(const struct member_options *options, const char *address, const char *text,
+int member_stage_join(const struct member_options *options, const char *address, const char *text, bool tiebreaker,
 		      struct keel_buffer *error)
 {
 	KEEL_CLEANUP(peer_credentials_free) struct peer_credentials credentials = { 0 };
@@ -267,6 +269,7 @@ int member_stage_join(const struct member_options *options, const char *address,
 	if (err)
 		return err;
 	member_describe_self(options, &command.node);
+	command.node.tiebreaker = tiebreaker;
 	if (!peer_key_digest(credentials.key, command.node.key))
 		return -ENOMEM;
 	err = join_request(&stream, address, &token, credentials.key, &command);

@@ -63,6 +63,9 @@ static unsigned replicas_choose(const struct member *member, bool leading)
 	unsigned greatest = member->options.replicas, so_far;
 	bool all_known = member->peers.count + 1 == member->map.node_count;
 
+	/* Fewer would take a store from the pair. */
+	if (cluster_map_find_tiebreaker(&member->map))
+		return CLUSTER_PAIR + 1;
 	if (stored)
 		return stored;
 	for (unsigned i = 0; i < member->peers.count; i++) {

@@ -236,7 +236,7 @@ static int remote_submit(struct member *member, uint64_t node, const struct clus
 	keel_cursor_init(&in, answer.data, answer.len);
 	result = (int)keel_cursor_le32(&in);
 	index = keel_cursor_le64(&in);
-	if (!keel_cursor_ok(&in) || result > CLUSTER_NO_MEMORY)
+	if (!keel_cursor_ok(&in) || result > CLUSTER_RESULT_MAX)
 		return command ? -ETIMEDOUT : -EAGAIN;
 	while (!result && map_index_get(member) < index) {
 		if (member_clock() > deadline + member->options.timeout_ms)
@@ -370,6 +370,7 @@ void member_root_tick(struct member *member)
 	const struct member_group *root = member_group_running(member, CLUSTER_ROOT_GROUP);
 	struct cluster_command command;
 	struct replica_status status;
+	struct cluster_view view;
 
 	member_check_thread(member);
 	if (!member->error[0] && member->now >= member->root.update_time)
@@ -382,12 +383,13 @@ void member_root_tick(struct member *member)
 	shard_status(root->shard, &status);
 	if (status.role != REPLICA_LEADER)
 		return;
-	if (member_redundancy_record(member, &command)) {
+	view = member_view(member);
+	if (member_redundancy_record(member, &command) || cluster_tiebreaker_dismiss(&view, &command)) {
 		upkeep_submit(member, &command);
 		return;
 	}
 	member->root.plan_time = member->now + member->map.node_count / PLAN_NODES_PER_MS;
-	if (cluster_plan(&member->map, member_view(member).sightings, &member->options.policy, &command))
+	if (cluster_plan(&member->map, view.sightings, &member->options.policy, &command))
 		return;
 	if (command.step_count)
 		upkeep_submit(member, &command);

@@ -12,7 +12,8 @@ static void roster_fill(struct member *member, void *peers)
 		const struct member_peer *peer = member_peer_find(member, node->id);
 		struct queue_peer row = { .id = node->id };
 
-		if (node->id == member->id)
+		/* A tiebreaker sends no mail: SPF does not list its address. */
+		if (node->id == member->id || node->tiebreaker)
 			continue;
 		row.answers = peer && member_peer_is_up(peer) && peer->version >= VERSION_QUESTIONS;
 		row.impaired = peer && (peer->report.flags & (CLUSTER_NODE_UNSENT | CLUSTER_NODE_IMPAIRED));

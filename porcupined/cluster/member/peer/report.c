@@ -7,6 +7,7 @@
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/cpu.h"
+#include "porcupined/cluster/member/replica/tiebreaker.h"
 
 /* Lets a call that took a reference just before its store stopped serving reach the shard. */
 #define RELEASE_MS 150
@@ -54,6 +55,7 @@ static bool group_has_reported_leader(struct member_group *group)
 static void disk_measure(struct member *member)
 {
 	const uint64_t needed = member->options.reserve + JOURNAL_SEGMENT_DEFAULT / 4;
+	struct member_group *first = member_group_find(member, CLUSTER_FIRST_GROUP);
 	struct statvfs fs;
 	uint64_t available;
 
@@ -62,6 +64,8 @@ static void disk_measure(struct member *member)
 	available = (uint64_t)fs.f_bavail * fs.f_frsize;
 	member->full = available < needed;
 	member->report.free_bytes = member->full ? 0 : available - needed;
+	if (first && first->tiebreaker)
+		member_tiebreaker_measure(first, available, needed);
 }
 
 static void cpu_measure(struct member *member, uint64_t elapsed_ms)
@@ -168,6 +172,10 @@ static struct cluster_row row_build(struct member_group *group)
 		row.flags |= CLUSTER_ROW_RELAYED;
 	if (member->version >= CLUSTER_VERSION_GROWTH && member_split_is_prepared(group))
 		row.flags |= CLUSTER_ROW_PREPARED;
+	if (group->backlog >= CLUSTER_BACKLOG_HALF)
+		row.flags |= CLUSTER_ROW_HALF_FULL;
+	if (group->backlog == CLUSTER_BACKLOG_EXHAUSTED)
+		row.flags |= CLUSTER_ROW_EXHAUSTED;
 	row.bytes = row.flags & CLUSTER_ROW_EMPTY ? group->fetched : group->bytes;
 	if (listed && listed->state == CLUSTER_REPLICA_LEAVING && group->quiet_time &&
 	    member->now >= group->quiet_time + RELEASE_MS)
@@ -195,7 +203,9 @@ static bool replicas_differ(const struct member *member)
 bool member_report_update(struct member *member)
 {
 	struct cluster_report *report = &member->report;
-	const unsigned flags = (member->full ? CLUSTER_NODE_FULL : 0) | (member->error[0] ? CLUSTER_NODE_FAILED : 0) |
+	const struct member_group *first = member_group_find(member, CLUSTER_FIRST_GROUP);
+	const bool full = member->full || (first && first->backlog >= CLUSTER_BACKLOG_FULL);
+	const unsigned flags = (full ? CLUSTER_NODE_FULL : 0) | (member->error[0] ? CLUSTER_NODE_FAILED : 0) |
 			       cluster_disk_flags(&member->progress.disk) |
 			       cluster_outcomes_flags(&member->progress.outcomes) |
 			       (member_splits_lack_space(member) ? CLUSTER_NODE_NO_SPLIT_SPACE : 0) |

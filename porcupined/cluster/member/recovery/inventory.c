@@ -35,7 +35,8 @@ static void holding_fill(struct cluster_holding *holding, struct member_group *g
 		holding->flags = CLUSTER_HOLDING_BUSY;
 		return;
 	}
-	if (!state->snapshot_index)
+	/* A tiebreaker counts for a majority, but no shard can continue from it. */
+	if (!state->snapshot_index || group->tiebreaker)
 		return;
 	shard_status(group->shard, &status);
 	/* The journal adopts a first copy before its store is open. Without buckets it would look like a split. */

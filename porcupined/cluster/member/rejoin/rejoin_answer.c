@@ -63,6 +63,10 @@ int member_outline_fill(struct member *member, uint64_t id, uint64_t replica, st
 		return -EAGAIN;
 	outline->rejoining &= member_rejoin_covers(member, replica);
 	outline->map_index = member->map.index;
+	if (member->tiebreaker && id != CLUSTER_ROOT_GROUP) {
+		outline->snapshot_progress = OUTLINE_NO_STATE;
+		return err;
+	}
 	if (err || !group || group->replica != replica)
 		return err;
 	if (!outline->snapshot.index && group->phase == GROUP_REJOINING && group->rejoining.founders.count) {

@@ -99,6 +99,11 @@ static void own_outline_fill(struct member *member, void *arg)
 
 	work->group->rejoining = work->state;
 	work->error = member_outline_fill(member, work->group->id, work->group->replica, work->outlines);
+	/* It can continue from any snapshot, and so gets all the entries that a store may need. */
+	if (work->group->tiebreaker) {
+		work->outlines->has_machine = true;
+		work->outlines->progress = OUTLINE_NO_STATE;
+	}
 }
 
 static int survey_run(struct rejoin_task *work)
@@ -217,7 +222,10 @@ static int log_restore(struct rejoin_task *work)
 static int attempt_run(struct rejoin_task *work)
 {
 	const bool root = work->group->id == CLUSTER_ROOT_GROUP;
-	int err = root || work->state.examined ? 0 : store_examine(work);
+	int err = 0;
+
+	if (member_group_needs_store(work->group) && !work->state.examined)
+		err = store_examine(work);
 
 	/* The planner replaces it only once the other replicas are a working majority. */
 	if (work->old_peer) {

@@ -213,10 +213,14 @@ static void command_propose(struct store_proposer *proposer, struct keel_buffer 
 			    const struct store_command_call *call)
 {
 	struct member_store *store = KEEL_CONTAINER_OF(proposer, struct member_store, proposer);
-	const int err = store_command_version(command->data, command->len) > store->member->version
-				? -EOPNOTSUPP
-				: keel_buffer_putc(command, (uint8_t)(flags & ~STORE_PROPOSAL_MESSAGE));
+	int err;
 
+	if (store->frozen)
+		err = -ENOSPC;
+	else if (store_command_version(command->data, command->len) > store->member->version)
+		err = -EOPNOTSUPP;
+	else
+		err = keel_buffer_putc(command, (uint8_t)(flags & ~STORE_PROPOSAL_MESSAGE));
 	if (err) {
 		keel_buffer_free(command);
 		call->done(call->arg, err);

@@ -4,6 +4,7 @@
 
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/store/index/index_check.h"
+#include "porcupined/cluster/member/replica/tiebreaker.h"
 
 #define CHECKPOINT_BYTES (16u << 20)
 #define CHECKPOINT_ENTRIES 50000
@@ -30,7 +31,7 @@ static uint64_t segment_bytes(const struct member *member)
 	return quarter < CHECKPOINT_BYTES ? quarter : CHECKPOINT_BYTES;
 }
 
-static uint64_t journal_bytes(const struct member *member)
+uint64_t member_journal_bytes(const struct member *member)
 {
 	return journal_segment_count(member->journal.journal) * segment_bytes(member);
 }
@@ -39,7 +40,7 @@ static uint64_t journal_bytes(const struct member *member)
 static uint64_t retain_limit(const struct member *member, bool copying)
 {
 	const unsigned factor = copying ? COPY_JOURNAL_FACTOR : 1;
-	const uint64_t share = (journal_bytes(member) + member->report.free_bytes) / 2;
+	const uint64_t share = (member_journal_bytes(member) + member->report.free_bytes) / 2;
 	uint64_t affordable = MAX(share, RETAIN_MIN_BYTES * factor);
 
 	if (member->full)
@@ -56,7 +57,8 @@ static void checkpoint_retain(struct member_group *group, struct shard_checkpoin
 	struct member *member = group->member;
 	const struct cluster_shard *placement = member_group_placement(group);
 	const struct cluster_view view = member_view(member);
-	const uint64_t used = journal_bytes(member);
+	const uint64_t used = member_journal_bytes(member);
+	const uint64_t previous = shard_snapshot_index(member->journal.journal, group->id);
 	bool copying = group->copies > 0;
 
 	checkpoint->keep_index = placement ? checkpoint->index : 0;
@@ -65,6 +67,9 @@ static void checkpoint_retain(struct member_group *group, struct shard_checkpoin
 		const struct cluster_row *row = cluster_view_row(&view, placement, replica);
 
 		if (replica->id == group->replica || replica->state == CLUSTER_REPLICA_LEAVING)
+			continue;
+		/* A tiebreaker can skip entries at no cost, so one that has missed a whole checkpoint holds none. */
+		if (cluster_replica_is_tiebreaker(&member->map, replica->id) && (!row || row->applied < previous))
 			continue;
 		if (!row || row->applied < checkpoint->keep_index)
 			checkpoint->keep_index = row ? row->applied : 0;
@@ -137,7 +142,7 @@ static void barrier_ended(void *store, int error)
 /* The library refuses a second snapshot at one index, so an idle group needs an entry before it can drop more. */
 static void oldest_release(struct member_group *group, uint64_t index, const struct journal_state *state)
 {
-	const uint64_t used = journal_bytes(group->member), busy = BUSY_SEGMENTS * segment_bytes(group->member);
+	const uint64_t used = member_journal_bytes(group->member), busy = BUSY_SEGMENTS * segment_bytes(group->member);
 	struct shard_checkpoint checkpoint = { .index = index };
 
 	if (group->member->map.shard_count == 1 && used <= busy)
@@ -167,6 +172,8 @@ static void group_checkpoint(struct member_group *group, const struct journal_gr
 		shard_checkpoint(group->shard, &(struct shard_checkpoint){ .index = index,
 									   .progress = member->map.index,
 									   .keep_index = UINT64_MAX });
+	if (group->tiebreaker)
+		member_tiebreaker_checkpoint(group);
 	if (!group->store || group->checkpointing || group->reopening || index < last)
 		return;
 	if (index > last && (group->checkpoint_bytes >= segment_bytes(member) || index - last >= CHECKPOINT_ENTRIES))

@@ -69,6 +69,7 @@ static struct member_group *group_add(struct member *member, uint64_t id, uint64
 	if (!group)
 		return NULL;
 	*group = (struct member_group){ .member = member, .id = id, .replica = replica, .stuck_index = UINT64_MAX };
+	group->tiebreaker = member->tiebreaker && id != CLUSTER_ROOT_GROUP;
 	pthread_mutex_lock(&member->lock);
 	groups = (struct member_group **)realloc((void *)member->replicas.groups,
 						 (member->replicas.count + 1) * sizeof(void *));
@@ -225,7 +226,7 @@ int member_groups_load(struct member *member, struct keel_buffer *error)
 		group->phase = GROUP_STARTING;
 		group->start_last = state->last;
 		group->doubts = in_doubt ? MAIL_DOUBT_ANY : 0;
-		if (group->id != CLUSTER_ROOT_GROUP && state->snapshot_index)
+		if (member_group_needs_store(group) && state->snapshot_index)
 			err = group_load(group, state->snapshot_index, error);
 	}
 	return err;
@@ -237,6 +238,10 @@ int member_group_start(struct member_group *group, struct keel_buffer *error)
 						   member_install,    member_send_raft, member_send_forward };
 	static const struct shard_ops mail_ops = { member_mail_apply, member_mail_end,  member_fetch,
 						   member_install,    member_send_raft, member_send_forward };
+	static const struct shard_ops tiebreaker_ops = { .fetch = member_fetch,
+							 .install = member_install,
+							 .send = member_send_raft,
+							 .forward = member_send_forward };
 	struct member *member = group->member;
 	const bool root = group->id == CLUSTER_ROOT_GROUP;
 	struct shard_options options = {
@@ -256,6 +261,8 @@ int member_group_start(struct member_group *group, struct keel_buffer *error)
 
 	member_check_thread(member);
 	keel_assert(!group->shard);
+	if (group->tiebreaker)
+		options.ops = &tiebreaker_ops;
 	options.heartbeat_ms = options.election_ms / HEARTBEATS_PER_ELECTION;
 	if (RAND_bytes((unsigned char *)&options.seed, sizeof(options.seed)) != 1)
 		options.seed = (uint32_t)member->id;
@@ -323,7 +330,7 @@ static void erase_run(struct member_task *task)
 {
 	struct store_task *work = store_task_of(task);
 
-	if (work->group->id == CLUSTER_ROOT_GROUP)
+	if (!member_group_needs_store(work->group))
 		return;
 	while (member_fork_save(work->group, NULL)) {
 		work->error = copy_pause(task->member, NULL, SAVE_PAUSE_MS);
@@ -438,6 +445,8 @@ void member_group_advance(struct member_group *group)
 		group->reopening = true;
 		group->doubts |= MAIL_DOUBT_INDEX;
 	}
+	if (group->tiebreaker)
+		group->doubts = 0; /* it has no store to compare */
 	if (group->doubts && group->store && group->phase == GROUP_RUNNING && !group->reopening) {
 		group->store->replica.doubts |= group->doubts;
 		group->doubts = 0;
@@ -456,7 +465,7 @@ void member_group_advance(struct member_group *group)
 	if (group->phase == GROUP_CLOSED && !listed)
 		store_task_start(group, "shard-erase", erase_run, erase_done);
 	else if (group->phase == GROUP_CLOSED &&
-		 (group->id == CLUSTER_ROOT_GROUP || !shard_snapshot_index(journal, group->id)))
+		 (!member_group_needs_store(group) || !shard_snapshot_index(journal, group->id)))
 		group->phase = GROUP_STARTING;
 	else if (group->phase == GROUP_CLOSED && durable)
 		store_task_start(group, "shard-open", open_run, open_done);

@@ -13,6 +13,7 @@
 #include "porcupined/cluster/transport/stream.h"
 #include "porcupined/store/replica/command.h"
 #include "porcupined/store/replica/split.h"
+#include "porcupined/cluster/placement/tiebreaker.h"
 
 #define APPLIED_HISTORY 6 /* slow ticks by which a replica may lag and still count as current */
 /* Beside the STORE_PROPOSAL_ flags, in the last byte of a shard's command. */
@@ -62,6 +63,7 @@ struct member_store {
 	_Atomic unsigned refs;    /* besides the group's; rises under the member's lock, or on its thread */
 	_Atomic unsigned waiting; /* requests of this node */
 	_Atomic int writable;
+	atomic_bool frozen;    /* proposes no command, because the tiebreaker could not keep it */
 	_Atomic uint16_t last; /* the store's last bucket, as the member's thread knows it */
 	atomic_bool splitting; /* this node has proposed a split */
 	uint64_t unprepared;   /* the new group of a split whose preparation has failed */
@@ -100,6 +102,7 @@ struct member_rejoining {
 struct member_group {
 	struct member *member;
 	uint64_t id, replica;
+	bool tiebreaker; /* a shard's replica that has no store; see tiebreaker.c */
 	enum group_phase phase;
 	const struct cluster_shard *placement; /* see member_placement(); valid for the map of placement_index */
 	uint64_t placement_index;
@@ -144,7 +147,13 @@ struct member_group {
 	uint64_t quiet_time;              /* since when it has neither served nor had requests, or 0 */
 	uint64_t commands, command_bytes; /* applied since the last slow tick */
 	uint32_t rate, write_rate;
-	uint64_t bytes; /* of the store */
+	uint64_t bytes; /* of the store, or of a tiebreaker's journal */
+	enum cluster_backlog backlog;
 };
+
+static inline bool member_group_needs_store(const struct member_group *group)
+{
+	return group->id != CLUSTER_ROOT_GROUP && !group->tiebreaker;
+}
 
 #endif

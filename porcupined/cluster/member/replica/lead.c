@@ -103,6 +103,9 @@ static void group_pace(struct member_group *group, const struct replica_status *
 	unsigned reluctance_ms = member->progress.disk.slow ? RELUCTANCE_ELECTIONS * member->options.election_ms : 0;
 	unsigned vote_ms = 0;
 
+	/* A tiebreaker stands after the stores' timeouts. It must win if the surviving store's log is shorter. */
+	if (member->tiebreaker)
+		reluctance_ms += member->options.election_ms;
 	if (status->role == REPLICA_LEADER)
 		leader_back_off(group, status);
 	else
@@ -122,6 +125,8 @@ static void group_pace(struct member_group *group, const struct replica_status *
 static bool placement_is_reached(const struct member_group *group, const struct cluster_shard *placement,
 				 const struct replica_status *status)
 {
+	if (group->member->tiebreaker)
+		return false;
 	if (placement->split_group || placement->count != status->configuration.count)
 		return false;
 	for (unsigned i = 0; i < placement->count; i++) {
@@ -146,10 +151,12 @@ static void leader_follow(struct member_group *group, const struct cluster_shard
 	group->yielding = false;
 	for (unsigned i = 0; i < placement.count; i++) {
 		struct cluster_replica *replica = &placement.replicas[i];
+		const bool may_lead = replica->state == CLUSTER_REPLICA_READY &&
+				      !cluster_replica_is_tiebreaker(view.map, replica->id);
 
 		fit |= (unsigned)replica_is_fit(&view, listed, replica) << i;
 		/* Copies come from the leader. Without a successor, a damaged one is better than none. */
-		if (group->damaged && replica->state == CLUSTER_REPLICA_READY && (fit >> i & 1)) {
+		if (group->damaged && may_lead && (fit >> i & 1)) {
 			placement.leader = cluster_replica_node(replica->id);
 			group->yielding = status->configuration.index <= status->commit; /* that may need a copy, too */
 		}

@@ -91,7 +91,8 @@ static void lock_start(struct keel_post *post)
 	lock->deadline = member->now + member->options.timeout_ms;
 	LIST_INSERT_HEAD(&member->locks.waiting, lock, link);
 	for (unsigned i = 0; placement && i < placement->count; i++)
-		lock->awaited[i] = cluster_replica_node(placement->replicas[i].id);
+		if (!cluster_replica_is_tiebreaker(&member->map, placement->replicas[i].id))
+			lock->awaited[i] = cluster_replica_node(placement->replicas[i].id);
 	lock_review(lock);
 }
 

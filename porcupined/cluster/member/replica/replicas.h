@@ -168,6 +168,7 @@ void member_journal_stop(struct member *member);
 
 /* checkpoint.c */
 void member_checkpoints_start(struct member *member);
+uint64_t member_journal_bytes(const struct member *member);
 
 /* applier.c: a shard's machine. */
 void member_applier_init(struct member_store *store);

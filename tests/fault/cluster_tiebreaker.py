@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The simulator's faults on two servers and a tiebreaker. Any of the three can be the victim."""
+from cluster_aims import AimedFaults
+
+
+class TiebreakerFaults(AimedFaults):
+	KINDS = (*AimedFaults.KINDS, "burn")
+	TIEBREAKER = True
+
+	def server_choose(self, node):
+		return self.rng.choice(self.cluster.servers()) if node is self.cluster.tiebreaker else node
+
+	def service_require(self, nodes):
+		super().service_require([node for node in nodes if node is not self.cluster.tiebreaker])
+
+	def clients_aim(self, node):
+		super().clients_aim(self.server_choose(node))
+
+	def isolation(self, victim):
+		super().isolation(self.server_choose(victim))
+
+	def lost_choose(self):
+		return [self.rng.choice(self.cluster.servers()), self.cluster.tiebreaker]
+
+	def burn(self, victim):
+		"""One server is down, and the other is destroyed. Only the tiebreaker then has the mail of that time."""
+		victim, tiebreaker = self.server_choose(victim), self.cluster.tiebreaker
+		absent, = self.cluster.servers(victim)
+		self.halt(absent)
+		for _ in range(self.rng.choice((1, 1, 8))):
+			self.cluster.wait(f"{victim} to accept a large message", lambda: self.deliver(victim, self.filler_size))
+		self.clients_aim(victim)
+		self.dwell(self.rng.choice((0.02, 2)))
+		with self.lost(victim):
+			if self.rng.random() < 0.5:
+				self.revive(tiebreaker)
+			self.revive(absent)
+			if self.rng.random() < 0.5:
+				self.dwell(2)
+				self.revive(self.rng.choice((absent, tiebreaker)))
+			self.service_require([absent])
