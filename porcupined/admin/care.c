@@ -5,6 +5,7 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/store/store.h"
+#include "porcupined/store/upkeep/reclaim.h"
 #include "tools/lib/keel/cleanup.h"
 
 json_t *admin_findings(struct keel_buffer *report)
@@ -58,7 +59,10 @@ ADMIN_RUN(admin_compact)
 
 	if ((dead && !json_is_integer(dead)) || min_dead < 0 || min_dead > 100)
 		return admin_say(error, -EINVAL, "\"min_dead\" is not a percentage");
-	ret = store_compact(admin->store, (unsigned)min_dead, admin->progress, admin->arg, &freed);
+	if (!dead)
+		ret = store_reclaim(admin->store, admin->progress, admin->arg, &freed);
+	else
+		ret = store_compact(admin->store, (unsigned)min_dead, admin->progress, admin->arg, &freed);
 	if (ret == -EBUSY)
 		return admin_say(error, ret, "cannot compact while a backup is running");
 	if (ret == -ENODATA)

@@ -164,7 +164,7 @@ class AimedFaults(DepartingFaults):
 		self.load.spawn(backup)
 
 	def operation_compact(self, victim):
-		self.load.spawn(lambda: victim.ctl("compact", check=False))
+		self.load.spawn(lambda: victim.ctl("compact", "--min-dead=0", check=False))
 
 	def operation_rotate(self, victim):
 		node = self.rng.choice(self.cluster.nodes)

@@ -12,6 +12,7 @@
 #include "porcupined/store/index/property.h"
 #include "porcupined/store/replica/command.h"
 #include "porcupined/store/upkeep/compact.h"
+#include "porcupined/store/upkeep/reclaim.h"
 #include "porcupined/store/upkeep/repair.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -433,7 +434,40 @@ static int compact_list(struct store *store, struct keel_buffer *list, store_pro
 	return r ? r : damaged;
 }
 
-static int compact_once(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg, uint64_t *freed)
+static bool candidate_is_useful(struct store *store, const struct candidate *c)
+{
+	bool erases;
+
+	if (c->small || c->dead * 100 >= c->live + c->dead)
+		return true;
+	pthread_mutex_lock(&store->lock_layout);
+	erases = store->splitting || compact_would_erase(store, c->id);
+	pthread_mutex_unlock(&store->lock_layout);
+	return erases;
+}
+
+static int candidates_keep_useful(struct store *store, struct keel_buffer *list, store_progress_fn progress, void *arg)
+{
+	struct candidate *rows = (void *)list->data;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < list->len / sizeof(*rows); i++) {
+		if (progress && progress(0, 0, arg))
+			return -ECANCELED;
+		if (candidate_is_useful(store, &rows[i]))
+			rows[kept++] = rows[i];
+	}
+	list->len = kept * sizeof(*rows);
+	return 0;
+}
+
+struct selection {
+	unsigned min_dead;
+	bool only_useful;
+};
+
+static int compact_once(struct store *store, struct selection selection, store_progress_fn progress, void *arg,
+			uint64_t *freed)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
 	int r;
@@ -441,24 +475,37 @@ static int compact_once(struct store *store, unsigned min_dead, store_progress_f
 	pthread_mutex_lock(&store->lock_compact);
 	r = store_barrier(store);
 	if (!r)
-		r = candidates(store, min_dead, &list);
+		r = candidates(store, selection.min_dead, &list);
+	if (!r && selection.only_useful)
+		r = candidates_keep_useful(store, &list, progress, arg);
 	if (!r)
 		r = compact_list(store, &list, progress, arg, freed);
 	pthread_mutex_unlock(&store->lock_compact);
 	return r;
 }
 
-int store_compact(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg, uint64_t *freed)
+static int compact_selected(struct store *store, struct selection selection, store_progress_fn progress, void *arg,
+			    uint64_t *freed)
 {
 	int r;
 
 	*freed = 0;
 	/* A split goes first. The wait holds no lock, so that snapshots and scrubs go on. */
-	while ((r = compact_once(store, min_dead, progress, arg, freed)) == -EINPROGRESS)
+	while ((r = compact_once(store, selection, progress, arg, freed)) == -EINPROGRESS)
 		for (; store->splitting; usleep(SPLIT_POLL_US))
 			if (progress && progress(0, 0, arg))
 				return -ECANCELED;
 	return r;
+}
+
+int store_compact(struct store *store, unsigned min_dead, store_progress_fn progress, void *arg, uint64_t *freed)
+{
+	return compact_selected(store, (struct selection){ .min_dead = min_dead }, progress, arg, freed);
+}
+
+int store_reclaim(struct store *store, store_progress_fn progress, void *arg, uint64_t *freed)
+{
+	return compact_selected(store, (struct selection){ .only_useful = true }, progress, arg, freed);
 }
 
 static int background_progress(uint64_t done, uint64_t total, void *store)

@@ -40,6 +40,8 @@ struct run {
 int compact_gather(struct run *run);
 /* live.c: appends the LSN of each record of the segment that the index calls dead. Fails like compact_gather(). */
 int compact_survey(struct store *store, uint64_t segment, struct keel_buffer *lsns);
+/* live.c: false if the segment is known to have no dead records other than flags, counters and the like. */
+bool compact_would_erase(struct store *store, uint64_t segment);
 /*
  * compact_dead.c: the sorted LSNs of the candidates' records that are certainly dead. The caller holds lock_compact.
  * Returns 0, -ECANCELED, -EINPROGRESS (a split has begun) or -errno. After -EBADMSG the result is valid too, and the

@@ -303,6 +303,40 @@ int compact_survey(struct store *store, uint64_t segment, struct keel_buffer *ls
 	return r;
 }
 
+/* Returns 1, which ends the walk, for a dead record with a user's data. */
+static int row_find_erasable(struct run *run, MDB_txn *txn, uint64_t segment, const struct footer_row *row)
+{
+	int live;
+
+	switch (row->record.type) {
+	case RECORD_APPLIED:
+	case RECORD_ATTRIBUTE:
+	case RECORD_COUNTER:
+	case RECORD_EXPUNGE:
+	case RECORD_FLAGS:
+	case RECORD_RANGE:
+		return 0;
+	default:
+		live = is_live(run, txn, segment, row);
+		keel_buffer_clear(&run->counted);
+		return live < 0 ? live : !live;
+	}
+}
+
+bool compact_would_erase(struct store *store, uint64_t segment)
+{
+	struct run run = { .store = store };
+	MDB_txn *txn = index_read(&store->index);
+	int r;
+
+	if (!txn)
+		return true;
+	r = segment_walk(&run, txn, segment, row_find_erasable);
+	index_read_end(&store->index, &txn);
+	keel_buffer_free(&run.counted);
+	return r != 0;
+}
+
 static int compare_counted(const void *a, const void *b)
 {
 	const struct carry *x = a, *y = b;

@@ -113,11 +113,11 @@ class Node(Daemon):
 	def dead(self):
 		return not self.running()
 
-	def request(self, verb):
+	def request(self, verb, **members):
 		"""Like ask(), without waiting: a connection to close once the answer does not matter any more."""
 		conn = socket.socket(socket.AF_UNIX)
 		conn.connect(self.control)
-		conn.sendall(json.dumps({"verb": verb}).encode() + b"\n")
+		conn.sendall(json.dumps({"verb": verb, **members}).encode() + b"\n")
 		return conn
 
 	# ---- power
