@@ -17,6 +17,7 @@
 #include "porcupined/daemon/web/web.h"
 #include "porcupined/discovery/discovery.h"
 #include "porcupined/discovery/domain_state.h"
+#include "porcupined/jobs/backup_watch.h"
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/jobs/junk/junk.h"
 #include "porcupined/jobs/milter_watch.h"
@@ -76,17 +77,17 @@ void control_status_run(struct keel_control_call *call, json_t *request, struct 
 	json_object_set_new(store, "scrub", member_scrub_describe_own());
 	if (node->member)
 		json_object_set_new(store, "replicas", json_integer(replicas));
-	keel_control_ok(call,
-			json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
-				  "version", OSNC_VERSION, "hostname", node->rules->hostname, "pid", (int)getpid(),
-				  "uptime", (json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
-				  (json_int_t)capacity_sessions(node->capacity), "received",
-				  (json_int_t)node_metric.received, "retrieved", (json_int_t)node_metric.retrieved,
-				  "loops", (int)fronts_loops(node), "ports", ports, "store", store, "milter_failures",
-				  milter_watch_failures(), "certificate_problems", acme_problems(node->acme),
-				  "undelete_warnings", undelete_space_warnings(), "resolver_problems",
-				  dns_health_problems(), "processes", fronts_describe(node), "junk_filter",
-				  junk_status()));
+	keel_control_ok(
+		call,
+		json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+			  "version", OSNC_VERSION, "hostname", node->rules->hostname, "pid", (int)getpid(), "uptime",
+			  (json_int_t)((uint64_t)time(NULL) - node->started), "sessions",
+			  (json_int_t)capacity_sessions(node->capacity), "received", (json_int_t)node_metric.received,
+			  "retrieved", (json_int_t)node_metric.retrieved, "loops", (int)fronts_loops(node), "ports",
+			  ports, "store", store, "milter_failures", milter_watch_failures(), "certificate_problems",
+			  acme_problems(node->acme), "undelete_warnings", undelete_space_warnings(),
+			  "resolver_problems", dns_health_problems(), "processes", fronts_describe(node), "junk_filter",
+			  junk_status(), "backup", backup_watch_status()));
 }
 
 void control_metrics_run(struct keel_control_call *call, json_t *request, struct node *node,

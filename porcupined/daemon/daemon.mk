@@ -8,7 +8,7 @@ NODE_PKGS := libseccomp libcurl libpsl libunbound libevent libevent_openssl libe
 NODE_LIBS := -lldap -llber -lm -lunistring -lcrypt -largon2 -lz -lbz2 -llzma -llz4 $(or $(RAFT_LIBS),-l:libraft.a)
 $(eval $(call program,porcupined,$(NODE),$(NODE_PARTS),$(NODE_PKGS),$(NODE_LIBS)))
 $(eval $(call install_program,porcupined,$(SBINDIR)))
-$(eval $(call install,$(wildcard porcupined/daemon/units/porcupined*.service porcupined/daemon/units/porcupined*.socket),$(UNITDIR),644))
+$(eval $(call install,$(wildcard $(addprefix porcupined/daemon/units/porcupined*.,service socket timer)),$(UNITDIR),644))
 $(eval $(call install,porcupined/daemon/units/porcupine.conf,$(SYSUSERSDIR),644))
 $(eval $(call install,porcupined/daemon/units/porcupine-fail2ban.conf,$(DATADIR)/osnc,644))
 $(eval $(call install_settings_file,porcupined/daemon/porcupined.conf,porcupine))

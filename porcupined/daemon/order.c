@@ -25,6 +25,7 @@
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/review.h"
 #include "porcupined/discovery/discovery.h"
+#include "porcupined/jobs/backup_watch.h"
 #include "porcupined/jobs/key_job.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/command/refusal.h"
@@ -114,6 +115,8 @@ static int order_verb_run(struct order *o, const struct admin *admin)
 		ret = replicas_verb_run(o->verb, admin, o->request, &o->result, &o->error);
 	else
 		ret = o->verb->run(admin, o->request, &o->result, &o->error);
+	if (!strcmp(o->verb->name, "backup"))
+		backup_watch_note(o->node, o->request, ret, o->result, keel_buffer_text(&o->error));
 	if (!ret)
 		site_scripts_warn(admin->mail, site_account, before, o->result);
 	return ret;

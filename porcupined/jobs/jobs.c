@@ -4,6 +4,7 @@
 #include "commands/handlers.h"
 #include "porcupined/account/ldap/directory.h"
 #include "porcupined/account/login/token_login.h"
+#include "porcupined/jobs/backup_watch.h"
 #include "porcupined/jobs/feedback.h"
 #include "porcupined/jobs/junk/junk.h"
 #include "porcupined/jobs/milter_watch.h"
@@ -20,6 +21,7 @@
 static const struct job_type *const jobs[] = {
 	&acme_copy_job,
 	&acme_order_job,
+	&backup_watch_job,
 	&clock_job,
 	&compare_job,
 	&directory_probe_job,

@@ -159,6 +159,7 @@
 	X(COUNTER,   scrub_bytes,      "porcupined_scrub_bytes_total", NULL, "Bytes that the continuous scrub has verified.") \
 	X(COUNTER,   scrub_passes,     "porcupined_scrub_passes_total", NULL, "Passes of the continuous scrub that have ended.") \
 	X(GAUGE,     scrub_ended,      "porcupined_scrub_last_pass_timestamp_seconds", NULL, "Unix time at which the last whole pass of the continuous scrub ended; 0 before the first.") \
+	X(GAUGE,     backup_time,      "porcupined_backup_timestamp_seconds", NULL, "Unix time at which the site's last good backup began; 0 without one.") \
 	X(GAUGE,     scrub_due,        "porcupined_scrub_due_timestamp_seconds", NULL, "Unix time by which the next pass of the continuous scrub should end; 0 without store.scrub_period.") \
 	X(GAUGE,     search_bytes,     "porcupined_search_index_bytes", NULL, "Size of this node's search index.") \
 	X(GAUGE,     search_limited,   "porcupined_search_index_limited_accounts", NULL, "Accounts whose mail is not all indexed, for lack of search.index_size or of disk space.") \

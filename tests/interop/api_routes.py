@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The rights that guide/api.md promises, for every command."""
 ROLES = READER, DESK, TENANT, ROOT = "read-only", "help-desk", "domain-administrator", "administrator"
-LOCAL = {"user.import", "sieve.import", "backup", "restore", "restore.accounts", "export", "import", "api_token.verify",
+LOCAL = {"user.import", "user.export", "backup.report",
+	 "sieve.import", "backup", "restore", "restore.accounts", "export", "import", "api_token.verify",
 	 "site.show", "user.reset.use",
 	 "domain.states"}
 ANY = None  # the result depends on the topology, or on objects that the test lacks

@@ -20,6 +20,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/log.h"
+#include "tools/porcupinectl/backup.h"
 #include "tools/porcupinectl/command.h"
 #include "tools/porcupinectl/listing.h"
 #include "tools/porcupinectl/moves.h"
@@ -416,8 +417,12 @@ static int command_run(const struct global *global, const struct given *given, c
 	ret = request_build(global->command, given, operands, request, local, &error);
 	if (ret)
 		return failure_report(EXIT_USAGE, -EINVAL, "%s", error.len ? keel_buffer_text(&error) : strerror(-ret));
+	if (global->store && (member_is_given(local, "then") || member_is_given(request, "every")))
+		return failure_report(EXIT_USAGE, -EINVAL, "--then and --every need a running node; omit --store");
 	listing_init(listing, global->command, global->json, request);
 	status = command_ask(global, listing, request, answer);
+	if (!status && answer_is_good(*answer) && member_is_given(local, "then"))
+		status = backup_step_run(global, text_of(local, "then"), request, answer);
 	if (!status && answer_is_good(*answer))
 		status = command_await(global, member_is_given(local, "wait"), request, answer);
 	if (status)

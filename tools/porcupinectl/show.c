@@ -71,6 +71,8 @@ int show_status(json_t *answer, FILE *out)
 		(unsigned long long)number_of(store, "next_lsn"), (unsigned long long)number_of(store, "synced_lsn"),
 		(unsigned long long)number_of(store, "indexed_lsn"));
 	scrub_show_node(json_object_get(store, "scrub"), "scrub      ", out);
+	if (json_object_get(answer, "backup"))
+		fprintf(out, "backup     %s\n", text_of(json_object_get(answer, "backup"), "summary"));
 	if (json_object_get(answer, "junk_filter"))
 		fprintf(out, "junk       %s\n", text_of(json_object_get(answer, "junk_filter"), "summary"));
 	if (number_of(store, "quarantined"))
@@ -429,6 +431,13 @@ int show_transfer(json_t *answer, FILE *out)
 	fprintf(out, "%s: %llu messages, %s\n", text_of(answer, "address"), N("messages"), text_of(answer, "path"));
 	if (N("skipped"))
 		fprintf(out, "skipped %llu messages that were not new\n", N("skipped"));
+	show_notes(answer, out);
+	return 0;
+}
+
+int user_export_show(json_t *answer, FILE *out)
+{
+	fprintf(out, "%s: %llu accounts\n", text_of(answer, "path"), N("users"));
 	show_notes(answer, out);
 	return 0;
 }

@@ -42,6 +42,7 @@ ADMIN_RUN(admin_backup)
 	*result = job_result(&job);
 	json_object_set_new(*result, "copied_segments", json_integer((json_int_t)job.copied_segments));
 	json_object_set_new(*result, "copied_bytes", json_integer((json_int_t)job.copied_size));
+	json_object_set_new(*result, "verified_bytes", json_integer((json_int_t)job.verified_size));
 	json_object_set_new(*result, "damaged_source_segments", json_integer((json_int_t)job.damaged_source_segments));
 	json_object_set_new(*result, "findings", admin_findings(&findings));
 	json_object_set_new(*result, "updated", json_boolean(!job.kept));

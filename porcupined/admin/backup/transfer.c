@@ -40,14 +40,21 @@ static json_t *transfer_result(const struct store_account *account, const struct
 			 (json_int_t)messages);
 }
 
+static void report_exit(struct store_import_report *report)
+{
+	keel_buffer_free(&report->notes);
+}
+
 ADMIN_RUN(admin_export)
 {
+	KEEL_CLEANUP(report_exit) struct store_import_report report = { 0 };
 	struct store_account account;
 	struct store_transfer how;
 	uint64_t messages = 0;
 	size_t missing = 0;
 	int ret = transfer_parse(admin, request, &account, &how, error);
 
+	how.report = &report;
 	if (!ret)
 		ret = store_export(admin->store, &account, &how, error, &messages);
 	if (ret)
@@ -58,6 +65,7 @@ ADMIN_RUN(admin_export)
 		return admin_say(error, -ENODATA, "wrote %llu messages to %s, but the export may be incomplete",
 				 (unsigned long long)messages, how.path);
 	*result = transfer_result(&account, &how, messages);
+	json_object_set_new(*result, "notes", admin_findings(&report.notes));
 	return 0;
 }
 

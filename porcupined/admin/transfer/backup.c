@@ -2,12 +2,14 @@
 #include "porcupined/admin/transfer/backup.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include "porcupined/admin/transfer/backup_directory.h"
+#include "porcupined/admin/transfer/backup_rotation.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/disk.h"
@@ -34,6 +36,29 @@ static int description_write(const struct backup_job *job, const struct store_sn
 	return r ? r : keel_files_sync(job->files);
 }
 
+static bool segment_is_due(const struct store_snapshot_set *previous, const struct store_snapshot_segment *segment,
+			   uint64_t now)
+{
+	uint64_t size = 0;
+
+	for (size_t i = 0; i < previous->n; i++)
+		size += previous->parts[i].size;
+	return backup_rotation_selects(segment->salt, size, previous->parts[0].time, now);
+}
+
+static int segment_verify(struct backup_job *job, const char *name, const struct store_snapshot_segment *segment,
+			  struct store_snapshot_progress *progress)
+{
+	KEEL_AUTO_CLOSE int fd = keel_files_open(job->files, name);
+
+	if (fd < 0)
+		return fd;
+	/* The page cache would hide a bad block. */
+	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	job->verified_size += segment->size;
+	return store_snapshot_verify(segment, fd, progress);
+}
+
 /* Returns 1 if the previous backup has the segment, 0 if it must be copied, or -ECANCELED. */
 static int segment_reuse(struct backup_job *job, const struct store_snapshot_set *previous,
 			 struct store_snapshot_segment *segment, struct store_snapshot_progress *progress)
@@ -49,11 +74,8 @@ static int segment_reuse(struct backup_job *job, const struct store_snapshot_set
 	r = keel_files_stat(job->files, name, &status);
 	if (!r && (status.type != KEEL_FILE_REGULAR || status.size != segment->size))
 		r = -EBADMSG;
-	if (!r && job->verify) {
-		KEEL_AUTO_CLOSE int fd = keel_files_open(job->files, name);
-
-		r = fd < 0 ? fd : store_snapshot_verify(known, fd, progress);
-	}
+	if (!r && (job->verify || segment_is_due(previous, known, job->time)))
+		r = segment_verify(job, name, known, progress);
 	if (r == -ECANCELED)
 		return r;
 	job->damaged_segments += r != 0;
@@ -183,6 +205,8 @@ static int part_save(struct backup_run *run, struct store *store, struct keel_bu
 				   run->job->files->path);
 		return -EEXIST;
 	}
+	if (!run->set.n)
+		run->job->time = snapshot.time;
 	/* A replica without a majority may not have seen a split whose other half is saved already. */
 	if (store_range_has(snapshot.range, (uint16_t)store_snapshot_set_end(&run->set)))
 		snapshot.range.first = (uint16_t)store_snapshot_set_end(&run->set);

@@ -8,7 +8,7 @@
 
 struct backup_job {
 	struct keel_files *files;     /* the backup's directory */
-	bool verify;                  /* backup: read the segments that it has already, and replace damaged ones */
+	bool verify;                  /* backup: verify all segments that it has already, not only a share */
 	bool force;                   /* restore: continue if segments are damaged or missing */
 	struct keel_buffer *findings; /* backup: receives one line per damage in the store */
 	const char *queue_address;    /* restore: see struct store_merge */
@@ -17,7 +17,7 @@ struct backup_job {
 	/* results */
 	uint64_t time; /* of the snapshot, Unix seconds */
 	uint64_t segments, size;
-	uint64_t copied_segments, copied_size;
+	uint64_t copied_segments, copied_size, verified_size;
 	uint64_t damaged_segments;        /* of the backup */
 	uint64_t damaged_source_segments; /* of the store */
 	bool kept;                        /* because of that damage, the previous backup was not replaced */
@@ -25,6 +25,9 @@ struct backup_job {
 
 /* The patterns of all names that a backup uses in its directory, for keel_files_serve(). */
 extern const char *const backup_names[];
+
+/* Keeps new backups out of the directory while *fd is open. Returns 0 or -EWOULDBLOCK. */
+int backup_lock_shared(struct keel_files *files, int *fd);
 
 /* The shards of a cluster. */
 struct backup_source {

@@ -68,6 +68,11 @@ int backup_lock(const struct backup_job *job, int operation, int *fd)
 	return flock(*fd, operation | LOCK_NB) && errno == EWOULDBLOCK ? -EWOULDBLOCK : 0;
 }
 
+int backup_lock_shared(struct keel_files *files, int *fd)
+{
+	return backup_lock(&(struct backup_job){ .files = files }, LOCK_SH, fd);
+}
+
 int backup_description_read(const struct backup_job *job, struct store_snapshot_set *set)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = DESCRIPTION_SIZE_MAX };

@@ -180,7 +180,7 @@ static int export_mbox(struct transfer *t)
 	if (r == -ENOENT)
 		transfer_refuse(t, r, "no mailbox %s", name);
 	if (!r)
-		r = transfer_messages(t, &mailbox, &list, &n);
+		r = transfer_messages(t, &mailbox, &list, &n, NULL);
 	if (r)
 		return r;
 	fd = keel_files_create(t->files, "");

@@ -15,6 +15,8 @@
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/number.h"
 
+#define FILE_NAME_SIZE 160
+
 static int put_file(const struct transfer *t, const char *dir, const char *name, const struct keel_buffer *text)
 {
 	KEEL_AUTO_CLOSE int fd = text->failed ? text->failed : keel_files_create(t->files, TRANSFER_JOIN(dir, name));
@@ -94,14 +96,14 @@ static int letters_of(const struct transfer *t, struct letters *letters, const s
 
 /* number: who reads a Maildir sorts by the two numbers that its names begin with, so the order stays. */
 static int export_file(const struct transfer *t, const struct store_message *m, const char *dir, uint32_t letters,
-		       uint64_t now, size_t number)
+		       uint64_t now, size_t number, char tmp[FILE_NAME_SIZE])
 {
-	char tmp[160], cur[192], path[PATH_MAX + 1];
-	int r, n = snprintf(tmp, sizeof(tmp), "tmp/%" PRIu64 ".M%08zuQ", now, number);
+	char cur[192], path[PATH_MAX + 1];
+	int r, n = snprintf(tmp, FILE_NAME_SIZE, "tmp/%" PRIu64 ".M%08zuQ", now, number);
 
 	keel_hex_encode(m->id.octet, sizeof(m->id.octet), tmp + n);
 	n += 2 * sizeof(m->id.octet);
-	snprintf(tmp + n, sizeof(tmp) - (size_t)n, ".osnc");
+	snprintf(tmp + n, FILE_NAME_SIZE - (size_t)n, ".osnc");
 	n = snprintf(cur, sizeof(cur), "cur/%s" TRANSFER_INFO, tmp + strlen("tmp/"));
 	for (size_t i = 0; i < KEEL_COUNT(transfer_flags); i++)
 		if (m->flags & transfer_flags[i].flag)
@@ -266,21 +268,44 @@ static int is_another(const struct store_mailbox *box, void *arg)
 	return memcmp(&box->id, &one->id, sizeof(box->id)) != 0 ? -EEXIST : 0;
 }
 
+/* Version 3 of dovecot-uidlist. Dovecot raises the header's UIDNEXT above the rows of mail that has arrived since. */
+static void uidlist_begin(struct keel_buffer *text, const struct store_mailbox *box)
+{
+	keel_buffer_printf(text, "3 V%" PRIu32 " N%" PRIu32 "\n", box->uidvalidity, box->uidnext);
+}
+
+static void uidlist_add(struct keel_buffer *text, const struct store_message *m, const char *imported_uidl,
+			const char *file)
+{
+	char id[2 * sizeof(m->id.octet) + 1] = "";
+
+	if (!m->uid)
+		return;
+	keel_hex_encode(m->id.octet, sizeof(m->id.octet), id);
+	keel_buffer_printf(text, "%" PRIu32 " P%s :%s\n", m->uid, *imported_uidl ? imported_uidl : id, file);
+}
+
 static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, const char *dir)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer uidls = { 0 }, uidlist = { 0 };
 	KEEL_AUTO_FREE struct store_message *list = NULL;
 	struct letters letters;
 	uint64_t missing = box->usage.messages;
 	size_t n = 0;
-	int r = transfer_messages(o->t, &box->id, &list, &n);
+	int r = transfer_messages(o->t, &box->id, &list, &n, &uidls);
+	const char *uidl = (const char *)uidls.data;
 
+	uidlist_begin(&uidlist, box);
 	letters_init(&letters, list, n);
-	for (size_t i = 0; !r && i < n; i++) {
+	for (size_t i = 0; !r && i < n; i++, uidl += strlen(uidl) + 1) {
+		char tmp[FILE_NAME_SIZE];
 		uint32_t mine;
 
 		r = letters_of(o->t, &letters, &list[i], &mine);
 		if (!r)
-			r = export_file(o->t, &list[i], dir, mine, o->now, i);
+			r = export_file(o->t, &list[i], dir, mine, o->now, i, tmp);
+		if (!r)
+			uidlist_add(&uidlist, &list[i], uidl, tmp + strlen("tmp/"));
 		missing -= r != -ENODATA && list[i].uid < box->uidnext;
 		r = export_counted(o->t, r, box->name, &list[i]);
 		o->done++;
@@ -289,6 +314,8 @@ static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, c
 		if (!r)
 			r = transfer_progress(o->t, o->done, o->total);
 	}
+	if (!r)
+		r = put_file(o->t, dir, "dovecot-uidlist", &uidlist);
 	/* After the messages: a keyword has its name before a message has the keyword. */
 	if (!r)
 		r = put_keywords(o->t, dir, box->name, &letters);
@@ -311,6 +338,14 @@ static int export_folder(struct outgoing *o, const struct store_mailbox *box)
 	r = folder_of(o, box, &name);
 	if (!r)
 		r = make_maildir(o->t, keel_buffer_text(&name));
+	if (r == -EEXIST)
+		return transfer_refuse(o->t, r, "the mailbox %s has the same Maildir name as another: rename it",
+				       box->name);
+	if (strchr(box->name, '.'))
+		transfer_note(o->t, "%s: a Maildir++ name cannot contain a dot, so the similar U+2024 replaces it",
+			      box->name);
+	if (*box->name == '~')
+		transfer_note(o->t, "%s: Dovecot cannot open a name that begins with ~; rename it", box->name);
 	if (!r)
 		r = put_file(o->t, keel_buffer_text(&name), TRANSFER_FOLDER, &empty);
 	return r ? r : export_mailbox(o, box, keel_buffer_text(&name));

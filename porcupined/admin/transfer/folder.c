@@ -10,6 +10,7 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define DIVISION_SLASH 0x2215u
+#define ONE_DOT_LEADER 0x2024u
 
 /* One character; an octet that begins none counts as Latin-1, so that every name can be read. */
 static uint32_t take_point(const uint8_t **at)
@@ -40,7 +41,10 @@ int folder_name_append(struct keel_buffer *out, const char *mailbox)
 	while (*at) {
 		const uint32_t code = take_point(&at);
 
-		message_utf7_put(&w, code == '/' ? '.' : code, code == '.');
+		if (code == '.')
+			message_utf7_put(&w, ONE_DOT_LEADER, false);
+		else
+			message_utf7_put(&w, code == '/' ? '.' : code, false);
 	}
 	message_utf7_end(&w);
 	return out->failed;
@@ -57,10 +61,12 @@ struct reading {
 /* A character of a level, as UTF-8. */
 static void put_point(struct reading *to, uint32_t point)
 {
-	const uint32_t put = point == '/' ? DIVISION_SLASH : point < ' ' || point == 0x7f ? '_' : point;
+	uint32_t put = point == '/' ? DIVISION_SLASH : point < ' ' || point == 0x7f ? '_' : point;
 	uint8_t octets[4];
 
 	to->renamed |= put != point;
+	if (point == ONE_DOT_LEADER && to->separator == '.')
+		put = '.';
 	keel_buffer_append(to->out, octets, message_utf8_write(octets, put));
 }
 

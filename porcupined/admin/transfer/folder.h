@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Names of mailboxes as Maildir++ writes them: levels divided by '.', the rest in modified UTF-7 (RFC 3501 5.1.3). A '.' inside a level is
- * shifted like a letter that ASCII does not have (&AC4-), as Courier does: it comes back as what it was.
+ * written as U+2024, which looks like it, and is read back as '.'. The RFC forbids Courier's &AC4-, which is only read.
  */
 #ifndef PORCUPINED_ADMIN_TRANSFER_FOLDER_H
 #define PORCUPINED_ADMIN_TRANSFER_FOLDER_H

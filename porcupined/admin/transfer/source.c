@@ -35,9 +35,10 @@ int transfer_each_property(const struct transfer *t, enum mail_list_kind kind, c
 	return source_list(t, &(struct mail_list){ .kind = kind, .key = key, .each_property = each, .arg = arg });
 }
 
-int transfer_messages(const struct transfer *t, const struct store_id *mailbox, struct store_message **out, size_t *n)
+int transfer_messages(const struct transfer *t, const struct store_id *mailbox, struct store_message **out, size_t *n,
+		      struct keel_buffer *uidls)
 {
-	struct mail_list request = { .kind = MAIL_LIST_MESSAGES, .mailbox = *mailbox };
+	struct mail_list request = { .kind = MAIL_LIST_MESSAGES, .mailbox = *mailbox, .uidls = uidls };
 	const int r = source_list(t, &request);
 
 	if (!r) {

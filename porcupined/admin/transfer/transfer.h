@@ -34,10 +34,10 @@ struct store_transfer {
 	store_progress_fn progress; /* may be NULL */
 	void *arg;
 	struct mail *mail; /* reads the messages; NULL reads them from the store. With it, an export needs no store. */
+	struct store_import_report *report; /* may be NULL */
 	/* Only for an import. */
 	enum store_add add;
-	const char *uidl_format;            /* of the old server, see uidlist.h; NULL selects Dovecot's default */
-	struct store_import_report *report; /* may be NULL */
+	const char *uidl_format; /* of the old server, see uidlist.h; NULL selects Dovecot's default */
 };
 /*
  * Writes mail to a new directory or file; reads some in, to what the account has. What is wrong with one message or folder (export: damaged;
@@ -102,7 +102,9 @@ int transfer_each_mailbox(const struct transfer *t, int (*each)(const struct sto
 int transfer_each_subscription(const struct transfer *t, int (*each)(const char *name, void *arg), void *arg);
 int transfer_each_property(const struct transfer *t, enum mail_list_kind kind, const char *key,
 			   int (*each)(const struct store_property *property, void *arg), void *arg);
-int transfer_messages(const struct transfer *t, const struct store_id *mailbox, struct store_message **out, size_t *n);
+/* uidls may be NULL; see struct mail_list. */
+int transfer_messages(const struct transfer *t, const struct store_id *mailbox, struct store_message **out, size_t *n,
+		      struct keel_buffer *uidls);
 int transfer_extras(const struct transfer *t, const struct store_message *message, struct store_message_extras *out);
 int transfer_keywords(const struct transfer *t, char names[STORE_KEYWORDS][STORE_KEYWORD_MAX]);
 /* Close it with mail_read_close(). */

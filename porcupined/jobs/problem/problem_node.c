@@ -10,6 +10,7 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/keys/acme/acme.h"
+#include "porcupined/jobs/backup_watch.h"
 #include "porcupined/jobs/training.h"
 #include "porcupined/node/dns/block_lists.h"
 #include "porcupined/node/dns/dns_health.h"
@@ -309,6 +310,7 @@ void problem_node_examine(struct node *node, const struct rules *rules, struct p
 	dns_examine(&at);
 	certificates_examine(&at);
 	jobs_examine(&at);
+	backup_watch_examine(at.options.name, findings);
 	/* Its finding is a warning of the cluster's status, where the reporter reads it. */
 	site_scripts_watch(node->mail, rules->sieve_site_account);
 }

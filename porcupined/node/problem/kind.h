@@ -110,6 +110,12 @@ enum {
 	X(SCRUB_OVERDUE, "scrub-overdue", "ScrubOverdue", WARNING, NODE, 30, 0, \
 	  "The scrub has not ended its pass in time", \
 	  "See porcupinectl jobs on the node. If the disk is too slow, raise store.scrub_period.") \
+	X(BACKUP_FAILED, "backup-failed", "BackupFailed", WARNING, SHARED, 1, 0, \
+	  "The last backup has failed", \
+	  "Fix the cause, and repeat the backup. The unit porcupined-backup.service logs its output in the journal.") \
+	X(BACKUP_OVERDUE, "backup-overdue", "BackupOverdue", WARNING, SHARED, 1, 0, \
+	  "Backups have stopped recurring", \
+	  "Check porcupined-backup.timer, or the job that runs the backup. If it is gone on purpose, back up once with --every=0d.") \
 	X(DELETED_MAIL_ERASED, "deleted-mail-erased", "DeletedMailErased", WARNING, SHARED, 1, 0, \
 	  "Deleted mail was erased before the end of undelete.period", \
 	  "Add disk space, or shorten undelete.period.") \

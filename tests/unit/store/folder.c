@@ -34,8 +34,8 @@ START_TEST(both_ways)
 	check_written("Entw\u00fcrfe", "Entw&APw-rfe");
 	check_written("R&D/&", "R&-D.&-");
 	check_written("~peter/mail/\u53f0\u5317/\u65e5\u672c\u8a9e", "~peter.mail.&U,BTFw-.&ZeVnLIqe-");
-	check_written("osnc.org/v1.0", "osnc&AC4-org.v1&AC4-0");
-	check_written("\u00e4.\u00f6/.", "&AOQALgD2-.&AC4-");
+	check_written("osnc.org/v1.0", "osnc&ICQ-org.v1&ICQ-0");
+	check_written("\u00e4.\u00f6/.", "&AOQgJAD2-.&ICQ-");
 	check_written("\U0001f4c1", "&2D3cwQ-");
 	check_written("\xef\xbf\xbf", "&,,8-");
 	check_written("INBOX/x", "INBOX.x");
@@ -107,6 +107,8 @@ START_TEST(any_name)
 			if (point < ' ' || point == 0x7f || (point >= 0xd800 && point < 0xe000))
 				point = 'x';
 			if (point == '/' && (at == name || at[-1] == '/' || i == 1))
+				point = '.';
+			if (point == 0x2024) /* stands for a dot */
 				point = '.';
 			append_point(&at, point);
 		}

@@ -35,6 +35,7 @@ void overview_serve(struct visit *visit)
 	page.problems = problems;
 	console_command_run(visit->number, page_request(visit, "status", NULL), &node);
 	page.junk_filter = json_object_get(node, "junk_filter");
+	page.backup = json_object_get(node, "backup");
 	view_frame_begin(visit, status ? view_text(status, "state") : "unavailable",
 			 *visit_field(visit, "paused") ? 0 : RELOAD_SECONDS);
 	dashboard_page_overview(&page, status, history, time(NULL));

@@ -319,6 +319,8 @@ void dashboard_page_overview(struct dashboard_page *page, const json_t *status, 
 		    refuses ? "; its store is full or read-only" : "");
 	problems_append(page, status);
 	warnings_append(page, json_object_get(status, "warnings"));
+	if (page->backup)
+		page_append(page, "<p>Backup: %s.</p>", text_get(page->backup, "summary"));
 	if (page->junk_filter)
 		page_append(page, "<p>The junk filter is %s.</p>", text_get(page->junk_filter, "summary"));
 	if (json_array_size(nodes))

@@ -11,6 +11,7 @@
 struct dashboard_page {
 	const json_t *problems;    /* the answer to the command, or NULL */
 	const json_t *junk_filter; /* its status, or NULL */
+	const json_t *backup;      /* likewise */
 	enum history_span span;
 	struct keel_buffer *html;
 };

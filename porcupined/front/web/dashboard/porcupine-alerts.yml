@@ -178,6 +178,18 @@ groups:
         annotations:
           summary: "The scrub has not ended its pass in time."
           description: "See porcupinectl jobs on the node. If the disk is too slow, raise store.scrub_period. porcupinectl problems has the details."
+      - alert: PorcupineBackupFailed
+        expr: max by (job) (porcupined_problems{kind="backup-failed"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup has failed."
+          description: "Fix the cause, and repeat the backup. The unit porcupined-backup.service logs its output in the journal. porcupinectl problems has the details."
+      - alert: PorcupineBackupOverdue
+        expr: max by (job) (porcupined_problems{kind="backup-overdue"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Backups have stopped recurring."
+          description: "Check porcupined-backup.timer, or the job that runs the backup. If it is gone on purpose, back up once with --every=0d. porcupinectl problems has the details."
       - alert: PorcupineDeletedMailErased
         expr: max by (job) (porcupined_problems{kind="deleted-mail-erased"}) > 0
         labels: {severity: warning}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/jobs/backup_record.h"
+
+#include <stdio.h>
+
+#define DAY_SECONDS 86400
+/* Without a stated schedule, backups recur once they have run on so many days, with no longer pause than this. */
+#define RECURRING_DAYS 3
+#define PAUSE_MAX_SECONDS (8LL * DAY_SECONDS)
+
+static void schedule_apply(struct backup_record *record, const struct backup_report *report)
+{
+	if (!report->every) {
+		record->deadline = record->days = 0;
+		return;
+	}
+	/* A schedule whose first run never succeeds must become overdue too. */
+	if (report->outcome == BACKUP_GOOD || !record->deadline)
+		record->deadline = report->ended + report->every + report->every / 2;
+}
+
+static void success_apply(struct backup_record *record, const struct backup_report *report)
+{
+	if (report->began - record->time > PAUSE_MAX_SECONDS && record->days < RECURRING_DAYS)
+		record->days = 0;
+	if (report->began / DAY_SECONDS != record->time / DAY_SECONDS)
+		record->days++;
+	record->time = report->began;
+	snprintf(record->place, sizeof(record->place), "%s", report->text);
+}
+
+void backup_record_apply(struct backup_record *record, const struct backup_report *report)
+{
+	const bool has_failed = report->outcome == BACKUP_FAILED;
+
+	if (report->outcome == BACKUP_GOOD)
+		success_apply(record, report);
+	if (report->is_scheduled)
+		schedule_apply(record, report);
+	if (report->outcome == BACKUP_PENDING)
+		return;
+	/* A manual backup does not show that the scheduled one works again. */
+	if (record->schedule_failed && !report->is_scheduled)
+		return;
+	record->failed = has_failed ? report->ended : 0;
+	record->schedule_failed = has_failed && report->every;
+	snprintf(record->error, sizeof(record->error), "%s", has_failed ? report->text : "");
+}
+
+json_int_t backup_record_due(const struct backup_record *record)
+{
+	if (record->deadline)
+		return record->deadline;
+	return record->days >= RECURRING_DAYS ? record->time + PAUSE_MAX_SECONDS : 0;
+}
+
+json_t *backup_record_encode(const struct backup_record *record)
+{
+	return json_pack("{s:I, s:I, s:I, s:I, s:b, s:s, s:s}", "time", record->time, "days", record->days, "deadline",
+			 record->deadline, "failed", record->failed, "schedule_failed", record->schedule_failed,
+			 "place", record->place, "error", record->error);
+}
+
+struct backup_record backup_record_decode(const json_t *object)
+{
+	struct backup_record record = { .time = json_integer_value(json_object_get(object, "time")),
+					.days = json_integer_value(json_object_get(object, "days")),
+					.deadline = json_integer_value(json_object_get(object, "deadline")),
+					.failed = json_integer_value(json_object_get(object, "failed")),
+					.schedule_failed = json_is_true(json_object_get(object, "schedule_failed")) };
+
+	snprintf(record.place, sizeof(record.place), "%s", json_string_value(json_object_get(object, "place")) ?: "");
+	snprintf(record.error, sizeof(record.error), "%s", json_string_value(json_object_get(object, "error")) ?: "");
+	return record;
+}

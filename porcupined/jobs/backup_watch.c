@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/jobs/backup_watch.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <time.h>
+#include <unistr.h>
+
+#include "porcupined/admin/verb.h"
+#include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/jobs/backup_record.h"
+#include "porcupined/jobs/problem/problem_watch.h"
+#include "porcupined/mail/queue/queue.h"
+#include "porcupined/node/metrics.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define RECORD_KEY "backup/last"
+#define CALL_TIMEOUT_MS 2000 /* a backup also runs without a majority, and must not wait long for one */
+#define POLL_TICKS 6
+#define EVERY_MAX_SECONDS (3650LL * 86400)
+#define DATE_SIZE 32
+
+/* Held while the store is called, and taken before copy_lock. */
+static pthread_mutex_t sync_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct keel_buffer unsaved; /* struct backup_report, the oldest first */
+
+static pthread_mutex_t copy_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct record_copy {
+	struct backup_record record;
+	time_t checked; /* when it was current */
+} copy;
+
+struct stored_record {
+	struct store_account site;
+	struct backup_record record;
+	uint64_t lsn;
+};
+
+static struct record_copy copy_get(void)
+{
+	struct record_copy result;
+
+	pthread_mutex_lock(&copy_lock);
+	result = copy;
+	pthread_mutex_unlock(&copy_lock);
+	return result;
+}
+
+static void copy_set(const struct backup_record *record)
+{
+	pthread_mutex_lock(&copy_lock);
+	copy = (struct record_copy){ .record = *record, .checked = time(NULL) };
+	pthread_mutex_unlock(&copy_lock);
+	keel_gauge_set(&node_metric.backup_time, record->time);
+}
+
+/* ---- the stored record ---- */
+
+static int stored_decode(const struct store_property *property, void *arg)
+{
+	json_auto_t *object = json_loadb(property->value, property->len, 0, NULL);
+	struct stored_record *stored = arg;
+
+	stored->record = backup_record_decode(object);
+	stored->lsn = property->lsn;
+	return 0;
+}
+
+static int stored_read(struct mail *mail, struct stored_record *stored)
+{
+	struct mail_account find = { .call.timeout_ms = CALL_TIMEOUT_MS,
+				     .address = QUEUE_ADDRESS,
+				     .account = &stored->site };
+	struct mail_list list = { .call.timeout_ms = CALL_TIMEOUT_MS,
+				  .kind = MAIL_LIST_PROPERTY,
+				  .account = &stored->site,
+				  .key = RECORD_KEY,
+				  .each_property = stored_decode,
+				  .arg = stored };
+	int ret;
+
+	mail_account(mail, &find);
+	if (find.call.error)
+		return find.call.error;
+	ret = admin_list(mail, &list);
+	return ret == -ENOENT ? 0 : ret;
+}
+
+static int stored_write(struct mail *mail, const struct stored_record *stored)
+{
+	json_auto_t *object = backup_record_encode(&stored->record);
+	KEEL_AUTO_FREE char *text = json_dumps(object, JSON_COMPACT);
+	struct store_property_edit edit = { .property = { .key = RECORD_KEY, .value = text, .lsn = stored->lsn },
+					    .condition = stored->lsn ? STORE_IF_SAME : STORE_IF_ABSENT };
+	struct mail_submit update = { .call.timeout_ms = CALL_TIMEOUT_MS,
+				      .command = MAIL_UPDATE,
+				      .account = &stored->site,
+				      .properties = &edit,
+				      .n_properties = 1 };
+
+	if (!text)
+		return -ENOMEM;
+	edit.property.len = strlen(text);
+	return admin_submit(mail, &update);
+}
+
+/* Refreshes the copy, and stores the unsaved reports. The caller holds sync_lock. */
+static int record_sync(struct node *node)
+{
+	const struct backup_report *reports = (const void *)unsaved.data;
+	struct stored_record stored = { 0 };
+	int ret = stored_read(node->mail, &stored);
+
+	if (ret)
+		return ret;
+	for (size_t i = 0; i < unsaved.len / sizeof(*reports); i++) {
+		const json_int_t latest = MAX(stored.record.time, stored.record.failed);
+
+		/* Another node has made a backup while this report waited. A time in the future is a clock's fault. */
+		if (reports[i].ended < latest && latest <= time(NULL))
+			continue;
+		backup_record_apply(&stored.record, &reports[i]);
+	}
+	copy_set(&stored.record);
+	if (unsaved.len)
+		ret = stored_write(node->mail, &stored);
+	if (!ret)
+		keel_buffer_free(&unsaved);
+	return ret;
+}
+
+static enum job_outcome watch_step(struct job_step *step)
+{
+	int ret;
+
+	pthread_mutex_lock(&sync_lock);
+	ret = record_sync(step->node);
+	pthread_mutex_unlock(&sync_lock);
+	if (!ret)
+		return JOB_DONE;
+	/* A store that cannot be read or written is a problem of its own kind. */
+	step->pause_ms = problem_tick_ms(step->rules);
+	return JOB_IDLE;
+}
+
+static uint64_t watch_interval_get(const struct rules *rules)
+{
+	return POLL_TICKS * problem_tick_ms(rules);
+}
+
+const struct job_type backup_watch_job = { .name = "backup-watch",
+					   .summary = "Reads the outcome of the site's last backup.",
+					   .interval_get = watch_interval_get,
+					   .step = watch_step };
+
+/* ---- reports ---- */
+
+/* text is the directory, or the cause of a failure. */
+static void report_submit(struct node *node, json_t *request, enum backup_outcome outcome, json_t *began,
+			  const char *text)
+{
+	json_t *every = json_object_get(request, "every");
+	struct backup_report report = { .outcome = outcome,
+					.ended = time(NULL),
+					.is_scheduled = every != NULL,
+					.every = MIN(MAX(json_integer_value(every), 0), EVERY_MAX_SECONDS) };
+	struct backup_record record;
+	const uint8_t *invalid;
+
+	/* Its store is not the site's: the node is about to join, or its volume is not mounted. */
+	if (node->empty)
+		return;
+	report.began = MIN(MAX(json_integer_value(began), 0), report.ended);
+	snprintf(report.text, sizeof(report.text), "%s:%s%s", cluster_options_get(node).name,
+		 outcome == BACKUP_FAILED ? " " : "", text);
+	/* The limit may have cut a character. */
+	invalid = u8_check((const uint8_t *)report.text, strlen(report.text));
+	if (invalid)
+		report.text[(const char *)invalid - report.text] = '\0';
+
+	pthread_mutex_lock(&sync_lock);
+	record = copy_get().record;
+	backup_record_apply(&record, &report);
+	copy_set(&record);
+	keel_buffer_append(&unsaved, &report, sizeof(report));
+	/* After a failure the job tries again, and this node's copy has the outcome meanwhile. */
+	record_sync(node);
+	pthread_mutex_unlock(&sync_lock);
+}
+
+void backup_watch_note(struct node *node, json_t *request, int ret, json_t *result, const char *error)
+{
+	const char *path = json_string_value(json_object_get(request, "path"));
+	const bool was_interrupted = ret == -ECANCELED && !json_object_get(request, "every");
+
+	if (!path || was_interrupted)
+		return;
+	if (ret)
+		report_submit(node, request, BACKUP_FAILED, NULL, error && *error ? error : strerror(-ret));
+	else if (json_integer_value(json_object_get(result, "damaged_source_segments")))
+		report_submit(node, request, BACKUP_FAILED, NULL, "the store is damaged; run porcupinectl scrub");
+	else if (json_is_true(json_object_get(request, "pending")))
+		report_submit(node, request, BACKUP_PENDING, NULL, path);
+	else
+		report_submit(node, request, BACKUP_GOOD, json_object_get(result, "time"), path);
+}
+
+ADMIN_RUN(backup_report_run)
+{
+	const char *failure = json_string_value(json_object_get(request, "failure")), *path;
+	json_t *began = json_object_get(request, "time");
+	const int ret = admin_path(request, &path, error);
+
+	if (ret)
+		return ret;
+	if (json_integer_value(began) <= 0)
+		return admin_say(error, -EINVAL, "time is not the time of a backup");
+	report_submit(admin->node, request, failure ? BACKUP_FAILED : BACKUP_GOOD, began, failure ?: path);
+	*result = json_object();
+	return 0;
+}
+
+/* ---- status and problems ---- */
+
+static const char *date_format(time_t when, char out[DATE_SIZE])
+{
+	struct tm fields;
+
+	if (!gmtime_r(&when, &fields) || !strftime(out, DATE_SIZE, "%F %T UTC", &fields))
+		return "?";
+	return out;
+}
+
+/* A node that cannot read the record does not know of later backups, so the present time does not count. */
+static bool copy_is_overdue(const struct record_copy *known)
+{
+	const json_int_t due = backup_record_due(&known->record);
+
+	return due && known->checked > due;
+}
+
+static const char *summary_format(const struct record_copy *known, struct keel_buffer *out)
+{
+	const struct backup_record *record = &known->record;
+	char date[DATE_SIZE];
+
+	if (!known->checked)
+		return "not known yet";
+	if (record->failed)
+		keel_buffer_printf(out, "failed at %s on %s; ", date_format(record->failed, date), record->error);
+	else if (copy_is_overdue(known))
+		keel_buffer_printf(out, "overdue since %s; ", date_format(backup_record_due(record), date));
+	if (record->time)
+		keel_buffer_printf(out, "last good at %s, in %s", date_format(record->time, date), record->place);
+	else if (record->failed || record->deadline)
+		keel_buffer_puts(out, "none has succeeded yet");
+	else
+		keel_buffer_puts(out, "none recorded; enable porcupined-backup.timer on one node");
+	return keel_buffer_text(out) ?: "";
+}
+
+static json_t *time_encode(json_int_t when)
+{
+	return when ? json_integer(when) : json_null();
+}
+
+json_t *backup_watch_status(void)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const struct record_copy known = copy_get();
+
+	return json_pack("{s:s, s:o, s:o, s:o}", "summary", summary_format(&known, &text), "last_good",
+			 time_encode(known.record.time), "failed", time_encode(known.record.failed), "due",
+			 time_encode(backup_record_due(&known.record)));
+}
+
+void backup_watch_examine(const char *node, struct problem_set *findings)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const struct record_copy known = copy_get();
+	const char *summary = summary_format(&known, &text);
+
+	if (known.record.failed)
+		problem_note(findings, PROBLEM_BACKUP_FAILED, "", node, "%s", summary);
+	/* It stays beside a failure, since its end would read as an all-clear. */
+	if (copy_is_overdue(&known))
+		problem_note(findings, PROBLEM_BACKUP_OVERDUE, "", node, "%s", summary);
+}
