@@ -1,33 +1,32 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The command restore, which replaces the store or, with one of four options, adds to it. */
+/* The command restore, which replaces the store or, with a selection, adds to it. */
 #include <errno.h>
 #include <time.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/porcupinectl/command.h"
+#include "tools/porcupinectl/selection.h"
 
-/* A verb of its own, because an older node would ignore further members and replace its store. */
+/* Separate verbs, because an older node ignores further members: it would replace its store, or restore in a dry run. */
 int restore_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
 	static const char *const scopes[] = { "address", "all", "damaged", "missing", "lost" };
-	const bool has_account = member_is_given(local, "address");
+	const bool has_domain = member_is_given(local, "domain"), dry_run = member_is_given(local, "dry_run");
+	const int ret = selection_check(local, error);
 	unsigned n = 0;
 
 	for (size_t i = 0; i < KEEL_COUNT(scopes); i++)
 		n += member_is_given(local, scopes[i]);
-	if (has_account && member_is_given(local, "all"))
-		return usage_fail(error, "--account and --all exclude each other");
+	if (ret)
+		return ret;
 	if (n > 1)
 		return usage_fail(error, "--account, --all, --damaged, --missing and --lost exclude each other");
-	if (member_is_given(local, "mailbox") && !has_account)
-		return usage_fail(error, "--mailbox needs --account");
-	if (member_is_given(local, "new_address") && !has_account)
-		return usage_fail(error, "--as needs --account");
-	if (!n)
+	if (!n && !has_domain && dry_run)
+		return usage_fail(error, "--dry-run needs a selection: --account, --domain or --all");
+	if (!n && !has_domain)
 		return 0;
 	if (json_object_update(request, local))
 		return -ENOMEM;
-	return text_read(request, "verb", "restore.accounts", error);
+	return text_read(request, "verb", has_domain || dry_run ? "restore.selection" : "restore.accounts", error);
 }
 
 static json_int_t count_of(json_t *answer, const char *name)
@@ -67,7 +66,6 @@ int restore_show(json_t *answer, FILE *out)
 	const time_t taken = (time_t)count_of(answer, "time");
 	char date[32] = "";
 	struct tm fields;
-	json_t *note;
 	size_t i;
 
 	if (gmtime_r(&taken, &fields))
@@ -78,13 +76,16 @@ int restore_show(json_t *answer, FILE *out)
 		secrets_show(answer, date, out);
 		return status;
 	}
-	fprintf(out, "restored %lld messages from the backup of %s\n", count_of(answer, "messages"), date);
+	fprintf(out, "%s %lld messages from the backup of %s\n", selection_verb(answer), count_of(answer, "messages"),
+		date);
 	for (i = 0; i < sizeof(counts) / sizeof(*counts); i++)
 		if (count_of(answer, counts[i].key))
 			fprintf(out, "%s: %lld\n", counts[i].label, count_of(answer, counts[i].key));
-	json_array_foreach(json_object_get(answer, "notes"), i, note)
-		fprintf(out, "%s\n", json_string_value(note));
-	secrets_show(answer, date, out);
+	selection_show(answer, out);
+	if (json_is_true(json_object_get(answer, "dry_run")))
+		fputs("this was a dry run: nothing has changed\n", out);
+	else
+		secrets_show(answer, date, out);
 	return count_of(answer, "messages_damaged") || count_of(answer, "damaged_segments") ? EXIT_DAMAGE : 0;
 }
 

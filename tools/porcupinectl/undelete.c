@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Requests and output of the commands undelete, user remove and user list --removed. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/porcupinectl/command.h"
+#include "tools/porcupinectl/selection.h"
 
 static bool date_parse(const char *text, time_t *out)
 {
@@ -141,21 +142,44 @@ static void notes_print(json_t *answer)
 		fputs("deleted mail is kept only by a running node with the setting undelete.period\n", stderr);
 }
 
+int undelete_prepare(json_t *request, json_t *local, struct keel_buffer *error)
+{
+	static const char *const members[][2] = { { "account", "address" }, { "domain", "domain" }, { "all", "all" } };
+	int ret;
+
+	if (member_is_given(local, "account") && member_is_given(request, "address"))
+		return usage_fail(error, "ADDRESS and --account exclude each other");
+	for (size_t i = 0; i < KEEL_COUNT(members); i++) {
+		json_t *value = json_object_get(local, members[i][0]);
+
+		if (value && json_object_set(request, members[i][1], value))
+			return -ENOMEM;
+	}
+	ret = selection_check(request, error);
+	if (ret || member_is_given(request, "address"))
+		return ret;
+	if (!member_is_given(request, "domain") && !member_is_given(request, "all"))
+		return usage_fail(error, "undelete needs ADDRESS, --domain or --all");
+	return text_read(request, "verb", "undelete.selection", error);
+}
+
 int undelete_show(json_t *answer, FILE *out)
 {
-	const char *verb = json_is_true(json_object_get(answer, "dry_run")) ? "would restore" : "restored";
-	json_t *mailboxes = json_object_get(answer, "mailboxes"), *row;
+	const char *verb = selection_verb(answer);
+	json_t *mailboxes = json_object_get(answer, "mailboxes");
 	const bool account = json_is_true(json_object_get(answer, "account"));
-	size_t i;
 
+	if (json_object_get(answer, "selected")) {
+		selection_show(answer, out);
+		fprintf(out, "%s %lld messages\n", verb, number_of(answer, "messages"));
+		return number_of(answer, "failed") ? EXIT_FAILURE : 0;
+	}
 	references_show(answer);
 	settings_show_warnings(answer, stderr);
 	if (account)
 		fprintf(out, "%s the account %s with %lld messages\n", verb, text_of(answer, "address"),
 			number_of(answer, "account_messages"));
-	json_array_foreach(mailboxes, i, row)
-		fprintf(out, "%s: %lld messages%s\n", text_of(row, "name"), number_of(row, "messages"),
-			json_is_true(json_object_get(row, "created")) ? ", and the mailbox" : "");
+	selection_show(answer, out);
 	if (!account || json_array_size(mailboxes))
 		fprintf(out, "%s %lld messages of %s\n", verb, number_of(answer, "messages"),
 			text_of(answer, "address"));

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The verb restore.accounts: one account, one mailbox or everything that is missing, from a backup. */
+/* The verb restore.accounts: adds what the selected part of the site lacks of a backup. */
 #include "porcupined/admin/backup/restore.h"
 
 #include <errno.h>
 #include <stdarg.h>
+#include <stdlib.h>
 
 #include "porcupined/admin/rename/rename.h"
 #include "porcupined/admin/transfer/backup.h"
@@ -34,6 +35,28 @@ int restore_property_read(const struct restore *restore, const struct store_acco
 			  struct keel_buffer *value)
 {
 	return admin_property_read(restore->admin->mail, account, key, value, &(uint64_t){ 0 });
+}
+
+int restore_property_check_absent(const struct restore *restore, const struct store_account *account, const char *key)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	uint64_t lsn = 0;
+	const int ret = admin_property_read(restore->admin->mail, account, key, &value, &lsn);
+
+	return !ret && lsn ? -EEXIST : ret;
+}
+
+int restore_submit(const struct restore *restore, struct mail_submit *request)
+{
+	int ret = 0;
+
+	if (!restore->selection.dry_run)
+		return admin_submit(restore->admin->mail, request);
+	for (size_t i = 0; !ret && i < request->n_properties; i++)
+		if (request->properties[i].condition == STORE_IF_ABSENT)
+			ret = restore_property_check_absent(restore, request->account,
+							    request->properties[i].property.key);
+	return ret;
 }
 
 int restore_body_append(void *body, const void *data, size_t n)
@@ -141,8 +164,12 @@ static int restore_all(struct restore *restore)
 	restore->total = STORE_BUCKETS;
 	for (size_t i = 0; !ret && i < restore->set->n; i++)
 		ret = part_restore(restore, restore->set->parts[i].range);
+	if (!ret && !restore->found && restore->selection.scope == SELECTION_DOMAIN)
+		return admin_say(restore->error, -ENOENT, "the backup has no domain %s", restore->selection.name);
 	if (ret || restore->mail_only)
 		return ret;
+	if (restore->accounts && restore->selection.scope == SELECTION_DOMAIN)
+		restore_note_kept(restore, NULL);
 	ret = restore_aliases(restore, NULL);
 	return ret ? ret : restore_site(restore);
 }
@@ -156,6 +183,21 @@ static int restore_lost(struct restore *restore)
 	ret = restore_all(restore);
 	restore->mail_only = false;
 	return ret ? ret : restore_all(restore);
+}
+
+static int restore_selected(struct restore *restore)
+{
+	int ret = 0;
+
+	if (restore->address)
+		return restore_one(restore);
+	if (!restore->selection.dry_run)
+		ret = restore_sources_init(restore);
+	if (ret)
+		return ret;
+	if (restore->lost)
+		return restore_lost(restore);
+	return restore_all(restore);
 }
 
 static int restore_fail(const struct restore *restore, int ret)
@@ -207,7 +249,10 @@ static json_t *restore_result(struct restore *restore, const struct backup_job *
 		json_object_set_new(result, numbers[i].key, json_integer((json_int_t)numbers[i].value));
 	json_object_set_new(result, "notes", admin_findings(&restore->notes));
 	json_object_set_new(result, "secrets", restore_secrets_describe(restore->secrets));
-	verb_result_set_changed(result, restore_has_changed(restore));
+	json_object_set_new(result, "dry_run", json_boolean(restore->selection.dry_run));
+	json_object_set(result, "mailboxes", restore->mailboxes);
+	selection_report_publish(&restore->report, result);
+	verb_result_set_changed(result, !restore->selection.dry_run && restore_has_changed(restore));
 	return result;
 }
 
@@ -228,7 +273,10 @@ static void restore_settings(struct restore *restore, const struct backup_job *j
 {
 	KEEL_AUTO_CLOSE int fd = keel_files_open(job->files, "SETTINGS");
 
-	if (fd >= 0 && restore->admin->settings_restore)
+	if (restore->selection.dry_run)
+		restore_note(restore, "only a site without accounts gets the cluster's settings in %s/SETTINGS",
+			     job->files->path);
+	else if (fd >= 0 && restore->admin->settings_restore)
 		restore->admin->settings_restore(restore->admin, fd, site_is_new(restore->admin->mail),
 						 &restore->notes);
 	else
@@ -248,41 +296,47 @@ static int restore_run(struct restore *restore, struct backup_job *job, json_t *
 	restore->time = job->time;
 	restore->saved = reader.saved;
 	/* First, because only a site without accounts takes them, and a run may be interrupted. */
-	if (!restore->address && !restore->mail_only && reader.has_settings)
+	if (restore->selection.scope == SELECTION_SITE && !restore->mail_only && reader.has_settings)
 		restore_settings(restore, job);
-	if (restore->lost)
-		ret = restore_lost(restore);
-	else
-		ret = restore->address ? restore_one(restore) : restore_all(restore);
+	ret = restore_selected(restore);
 	if (!ret)
 		*result = restore_result(restore, job);
 	restore->set = NULL;
 	return ret ? restore_fail(restore, ret) : 0;
 }
 
-static int request_parse(struct restore *restore, json_t *request, char address[STORE_ADDRESS_MAX])
+/* "damaged", "missing" and "lost" select the site, unless a domain is given. */
+static int request_parse(struct restore *restore, json_t *request)
 {
-	const bool all = json_is_true(json_object_get(request, "all"));
 	const bool damaged = json_is_true(json_object_get(request, "damaged"));
 	const bool missing = json_is_true(json_object_get(request, "missing"));
-	const bool named = json_object_get(request, "address") || json_object_get(request, "mailbox");
-	int ret;
+	const bool lost = json_is_true(json_object_get(request, "lost"));
+	const bool all = json_is_true(json_object_get(request, "all"));
+	const int kinds = all + damaged + missing + lost;
+	const int ret = selection_parse(&restore->selection, request, kinds ? SELECTION_SITE : SELECTION_ACCOUNT,
+					restore->error);
 
-	if (all && named)
-		return admin_say(restore->error, -EINVAL, "\"all\" excludes \"address\" and \"mailbox\"");
-	restore->lost = json_is_true(json_object_get(request, "lost"));
-	if (all + damaged + missing + restore->lost + named > 1)
+	if (ret)
+		return ret;
+	if (restore->selection.scope == SELECTION_ACCOUNT)
+		restore->address = restore->selection.name;
+	if (kinds > 1 || (kinds && restore->address))
 		return admin_say(restore->error, -EINVAL,
 				 "\"address\", \"all\", \"damaged\", \"missing\" and \"lost\" exclude each other");
+	restore->lost = lost;
 	restore->mail_only = damaged || missing;
 	restore->extent = damaged ? RESTORE_DAMAGED : RESTORE_MISSING;
-	if (all || restore->lost || restore->mail_only)
-		return 0;
-	restore->address = address;
-	ret = admin_address(request, address, restore->error);
-	if (!ret && json_object_get(request, "mailbox"))
-		ret = admin_text(request, "mailbox", &restore->mailbox, restore->error);
-	return ret;
+	return 0;
+}
+
+static void restore_exit(struct restore *restore)
+{
+	keel_buffer_free(&restore->notes);
+	keel_buffer_free(&restore->shared);
+	free(restore->sources);
+	json_decref(restore->successors);
+	json_decref(restore->mailboxes);
+	selection_report_exit(&restore->report);
 }
 
 ADMIN_RUN(admin_restore_accounts)
@@ -290,14 +344,17 @@ ADMIN_RUN(admin_restore_accounts)
 	/* Two runs would both find the same messages missing. */
 	static pthread_mutex_t running = PTHREAD_MUTEX_INITIALIZER;
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files = { .root = -1 };
-	struct restore restore = { .admin = admin, .error = error, .notes.limit = ADMIN_FINDINGS_MAX };
+	KEEL_CLEANUP(restore_exit)
+	struct restore restore = {
+		.admin = admin, .error = error, .mailboxes = json_array(), .notes.limit = ADMIN_FINDINGS_MAX
+	};
 	struct backup_job job = { .files = &files, .force = json_is_true(json_object_get(request, "force")) };
-	char address[STORE_ADDRESS_MAX], into[STORE_ADDRESS_MAX];
+	char into[STORE_ADDRESS_MAX];
 	const char *path;
 	int ret = admin_path(request, &path, error);
 
 	if (!ret)
-		ret = request_parse(&restore, request, address);
+		ret = request_parse(&restore, request);
 	if (!ret && json_object_get(request, "new_address")) {
 		restore.into = into;
 		ret = restore.address ? admin_new_address(request, into, error)
@@ -310,7 +367,5 @@ ADMIN_RUN(admin_restore_accounts)
 	keel_files_init(&files, path, KEEL_FILES_READ, admin->channel ? *admin->channel : -1);
 	ret = restore_run(&restore, &job, result);
 	pthread_mutex_unlock(&running);
-	keel_buffer_free(&restore.notes);
-	json_decref(restore.successors);
 	return ret;
 }

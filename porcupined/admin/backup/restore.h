@@ -6,6 +6,7 @@
 #ifndef PORCUPINED_ADMIN_BACKUP_RESTORE_H
 #define PORCUPINED_ADMIN_BACKUP_RESTORE_H
 
+#include "porcupined/admin/backup/selection.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/value/kept.h"
 #include "porcupined/store/backup/saved.h"
@@ -34,19 +35,24 @@ struct restore {
 	struct keel_buffer *error;
 	const struct store_snapshot_set *set;
 	struct store_saved *saved;
-	const char *address; /* NULL: everything that is missing */
-	const char *mailbox; /* NULL: all */
+	struct selection selection;
+	const char *address; /* of the selection, if that is one account; else NULL */
 	const char *into;    /* the account that gets the mail of 'address', whoever's it is; or NULL */
 	json_t *successors;  /* by address of the backup: the present one, or null */
 	bool lost;           /* the site itself has lost changes that the backup has, queued mail included */
 	bool mail_only;      /* without an address: the mail of the accounts that still exist, and nothing else */
 	enum restore_extent extent; /* of that mail */
-	bool found;                 /* the backup has that address */
+	bool found;                 /* the backup has the selected account or domain */
 	uint64_t time;              /* of the backup, in Unix seconds */
 	uint64_t done, total;
 	struct store_account saved_site; /* the backup's QUEUE_ADDRESS; zeros if it has none */
 	bool has_saved_site;             /* that has been looked up */
 
+	struct keel_buffer shared;      /* see store_saved_shared_bodies() */
+	struct restore_source *sources; /* for each of those */
+
+	struct selection_report report;
+	json_t *mailboxes;        /* of a selected account: a row for each that is created or gets mail */
 	struct keel_buffer notes; /* lines */
 	unsigned secrets;         /* of enum restore_secret: those that have returned */
 	uint64_t accounts, accounts_present, domains, aliases, keys, queued, scripts;
@@ -63,6 +69,10 @@ int restore_progress(const struct restore *restore);
 /* Reads the property's value. An absent one is no error. */
 int restore_property_read(const struct restore *restore, const struct store_account *account, const char *key,
 			  struct keel_buffer *value);
+/* Returns -EEXIST if the account has the property. */
+int restore_property_check_absent(const struct restore *restore, const struct store_account *account, const char *key);
+/* As admin_submit(), but a dry run only checks the condition STORE_IF_ABSENT. */
+int restore_submit(const struct restore *restore, struct mail_submit *request);
 int restore_body_append(void *body, const void *data, size_t n);
 /* With the account and the envelope of the message; the strings are borrowed. */
 struct store_delivery restore_delivery(const struct store_account *account, const struct store_saved_message *message);
@@ -77,6 +87,37 @@ int restore_account_follow(struct restore *restore, const struct store_saved_acc
 /* Whether a restore of the account has begun and not ended. Returns 1, 0 or -errno. */
 int restore_account_is_pending(const struct admin *admin, const struct store_account *account);
 
+/* ---- restore_batch.c ---- */
+
+#define RESTORE_BATCH_MESSAGES 500
+
+struct restore_batch {
+	struct restore *restore;
+	const struct store_saved_account *saved;
+	const struct store_account *account;
+	struct store_account owner;        /* of the entries: the account, or its bucket's STORE_KEPT */
+	uint64_t *count;                   /* of stored messages */
+	uint16_t keywords[STORE_KEYWORDS]; /* 1 + the account's index for each of the backup's; 0: not looked up */
+	struct mail_body body;
+	const struct store_saved_body *bodies[RESTORE_BATCH_MESSAGES];
+	struct store_delivery deliveries[RESTORE_BATCH_MESSAGES];
+	struct store_keyword_set sets[RESTORE_BATCH_MESSAGES];
+	struct store_message reports[RESTORE_BATCH_MESSAGES];
+	size_t n;
+};
+
+/* Without this call, each restored message gets a body of its own. */
+int restore_sources_init(struct restore *restore);
+int restore_id_compare(const void *a, const void *b);
+/* The batch must be zeroed. is_kept: its messages stay deleted. */
+void restore_batch_init(struct restore_batch *batch, struct restore *restore, const struct store_saved_account *saved,
+			const struct store_account *account, bool is_kept);
+/* Borrows the message and the delivery's pointers until the flush. Returns 1 if the backup's bytes are damaged. */
+int restore_batch_add(struct restore_batch *batch, const struct store_saved_message *message,
+		      struct store_delivery delivery);
+int restore_batch_flush(struct restore_batch *batch);
+void restore_batch_exit(struct restore_batch *batch);
+
 /* ---- restore_kept.c ---- */
 
 /* Whether restore_kept() is in charge of the property. */
@@ -89,7 +130,7 @@ int restore_kept(struct restore *restore, const struct store_saved_account *save
 
 /* ---- restore_mail.c ---- */
 
-/* Adds the missing mailboxes and messages. */
+/* Adds the missing mailboxes and messages. In a dry run, an account that does not exist yet has the id zero. */
 int restore_mail(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
 		 enum restore_extent extent);
 
@@ -119,6 +160,28 @@ bool restore_address_is_kept(struct restore *restore, const char *address);
 int restore_references_return(struct restore *restore, const struct store_saved_account *saved,
 			      const struct store_account *account);
 
+/* ---- restore_removal.c: names that the site has removed on purpose ---- */
+
+enum restore_verdict {
+	RESTORE_WANTED,
+	RESTORE_UNSELECTED,
+	RESTORE_DOMAIN_REMOVED, /* since the backup */
+	RESTORE_DOMAIN_TAKEN,   /* removed and added again */
+};
+
+/* Returns the enum restore_verdict on an address or a domain, or -errno. */
+int restore_name_check(const struct restore *restore, const char *name);
+/* Whether an account that the site lacks stays removed: 1, 0 or -errno. Sets the time of its removal, or 0. */
+int restore_account_stays_removed(const struct restore *restore, const struct store_account *saved, uint64_t *removed);
+/* Advises undelete if the site still keeps that account or, for NULL, any of the selected domain. */
+void restore_note_kept(struct restore *restore, const struct store_account *saved);
+
+/* ---- restore_script.c ---- */
+
+/* An account in use keeps its settings. Its missing scripts come back inactive. */
+int restore_scripts(struct restore *restore, const struct store_saved_account *saved,
+		    const struct store_account *account);
+
 /* ---- restore_secret.c ---- */
 
 /* Returns a new array of those kinds of enum restore_secret, each with the command that replaces it. */
@@ -139,13 +202,11 @@ int restore_shares(struct restore *restore, const struct store_saved_account *sa
 
 /* ---- restore_site.c: what belongs to no account ---- */
 
-/* Both add the missing one of that name or, for NULL, all. */
+/* Both add the missing one of that name or, for NULL, all that are selected. */
 int restore_domains(struct restore *restore, const char *name);
 int restore_aliases(struct restore *restore, const char *name);
-/* The DKIM keys, the SRS secret and the outbound queue. */
+/* The DKIM keys, the history, the SRS secret and the outbound queue; for a domain, only its keys and history. */
 int restore_site(struct restore *restore);
-/* Whether a restore of everything must leave the address out, because its domain has a new owner: 1, 0 or -errno. */
-int restore_domain_is_taken(const struct restore *restore, const char *address);
 /*
  * Whether the account that has the saved one's address is another person's: 1, 0 or -errno. Without a directory's IDs,
  * that is so if this site has seen the address change hands; on a new site, an operator has created the account again.

@@ -12,7 +12,6 @@
 #include "porcupined/admin/web_record.h"
 #include "porcupined/admin/undelete/undelete.h"
 #include "porcupined/mail/queue/queue.h"
-#include "porcupined/mail/script/script.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -38,6 +37,7 @@ struct target {
 	struct store_account account;
 	enum target_kind kind;
 	bool kept_due;
+	uint64_t removed; /* Unix seconds; 0 unless the site has removed the account */
 };
 
 /* A removed account has a hidden name. */
@@ -162,7 +162,7 @@ static int target_check(const struct target *target, const char **conflict)
 		return ret < 0 ? ret : 0;
 	}
 	ret = admin_resolve(target->restore->admin->mail, saved->address, &found);
-	if (target->restore->mailbox)
+	if (target->restore->selection.mailbox)
 		*conflict = "the account does not exist; omit --mailbox to restore all of it";
 	else if (found.alias)
 		*conflict = "it is now an alias; remove that first (porcupinectl alias remove)";
@@ -215,7 +215,7 @@ static int target_put(struct target *target, const char *state, struct keel_buff
 	submit.properties = (const void *)edits->data;
 	submit.n_properties = edits->len / sizeof(mark);
 	if (!ret)
-		ret = admin_submit(target->restore->admin->mail, &submit);
+		ret = restore_submit(target->restore, &submit);
 	target->account = edit.account;
 	return ret;
 }
@@ -227,6 +227,8 @@ static int target_index_role(const struct target *target)
 			continue;
 		restore_note(target->restore, "%s has the backup's role (see porcupinectl role list)",
 			     account_address(&target->account));
+		if (target->restore->selection.dry_run)
+			return 0;
 		return role_index_add(target->restore->admin->mail, &target->account);
 	}
 	return 0;
@@ -258,7 +260,7 @@ static int target_begin(struct target *target)
 		update.properties = (const void *)edits.data;
 		update.n_properties = edits.len / sizeof(*update.properties);
 		if (!ret)
-			ret = admin_submit(target->restore->admin->mail, &update);
+			ret = restore_submit(target->restore, &update);
 	}
 	return ret ? ret : target_index_role(target);
 }
@@ -270,8 +272,11 @@ static int target_finish(struct target *target)
 	const struct store_account *saved = &target->saved->account;
 	const struct store_id id = target->account.id;
 	const bool always_disabled = saved->flags & STORE_ACCOUNT_DISABLED && !(saved->flags & STORE_ACCOUNT_SUSPENDED);
-	const int ret = target_load(target);
+	int ret;
 
+	if (target->restore->selection.dry_run)
+		return 0;
+	ret = target_load(target);
 	if (ret)
 		return ret;
 	if (memcmp(&id, &target->account.id, sizeof(id)) != 0)
@@ -307,7 +312,7 @@ static int target_resume_kept(struct target *target)
 	if (!target->kept_due)
 		return 0;
 	ret = target_restore_kept(target);
-	return ret || target->kept_due ? ret : admin_submit(target->restore->admin->mail, &update);
+	return ret || target->kept_due ? ret : restore_submit(target->restore, &update);
 }
 
 static int target_subscribe(const struct target *target)
@@ -315,10 +320,9 @@ static int target_subscribe(const struct target *target)
 	int ret = 0;
 
 	for (size_t i = 0; !ret && i < target->saved->n_subscriptions; i++)
-		ret = admin_submit(target->restore->admin->mail,
-				   &(struct mail_submit){ .command = MAIL_SUBSCRIBE,
-							  .account = &target->account,
-							  .name = target->saved->subscriptions[i] });
+		ret = restore_submit(target->restore, &(struct mail_submit){ .command = MAIL_SUBSCRIBE,
+									     .account = &target->account,
+									     .name = target->saved->subscriptions[i] });
 	return ret;
 }
 
@@ -363,36 +367,25 @@ static int revival_record(const struct target *target, const struct revival *rev
 			     target->account.address);
 		return 0;
 	}
-	return revival->has_keeper ? admin_submit(target->restore->admin->mail, &update) : 0;
-}
-
-/* The look needs every shard, so it is not repeated for each account of a site. */
-static void target_note_kept(const struct target *target)
-{
-	const char *address = target->saved->account.address;
-	struct restore *restore = target->restore;
-	struct store_account kept;
-
-	if (!restore->address || undelete_account_find(restore->admin->mail, address, &kept, &(struct kept_term){ 0 }))
-		return;
-	if (account_is_same(&kept, &target->saved->account))
-		restore_note(restore,
-			     "%s: the removed account is still kept, with the mail that came after the backup; to have "
-			     "that one instead, run porcupinectl user remove --purge once, then porcupinectl undelete",
-			     address);
+	return revival->has_keeper ? restore_submit(target->restore, &update) : 0;
 }
 
 static int target_adapt(struct target *target)
 {
-	const int ret = target_load(target);
+	int ret = target_load(target);
 
-	return ret ? ret : restore_references_adapt(target->restore, &target->account);
+	if (!ret)
+		ret = restore_references_adapt(target->restore, &target->account);
+	if (ret)
+		return ret;
+	return restore_references_return(target->restore, target->saved, &target->account);
 }
 
 static int target_restore_whole(struct target *target)
 {
 	struct restore *restore = target->restore;
 	struct revival revival = { 0 };
+	const uint64_t before = restore->messages;
 	int ret = revival_find(target, &revival);
 
 	if (!ret && restore->address)
@@ -401,16 +394,14 @@ static int target_restore_whole(struct target *target)
 		ret = target_begin(target);
 	if (!ret && restore->address)
 		ret = restore_aliases(restore, restore->address);
-	if (!ret)
+	if (!ret && !restore->selection.dry_run)
 		ret = target_adapt(target);
-	if (!ret)
-		ret = restore_references_return(restore, target->saved, &target->account);
 	if (!ret)
 		ret = restore_mail(restore, target->saved, &target->account,
 				   revival.repeated ? RESTORE_WHOLE_AGAIN : RESTORE_WHOLE);
 	if (!ret)
 		ret = target_subscribe(target);
-	if (!ret)
+	if (!ret && !restore->selection.dry_run)
 		ret = restore_shares(restore, target->saved, &target->account);
 	if (!ret && !restore->address)
 		ret = target_restore_kept(target);
@@ -418,45 +409,30 @@ static int target_restore_whole(struct target *target)
 		ret = revival_record(target, &revival);
 	if (!ret)
 		ret = target_finish(target);
-	if (!ret)
-		target_note_kept(target);
-	restore->accounts += !ret;
-	return ret;
-}
-
-/* An account in use keeps its settings. Its missing scripts come back inactive. */
-static int target_add_scripts(const struct target *target)
-{
-	const size_t prefix = strlen(SCRIPT_KEY_PREFIX);
-
-	for (size_t i = 0; i < target->saved->n_properties; i++) {
-		const struct store_property *script = &target->saved->properties[i];
-		struct sieve_error invalid;
-		int ret;
-
-		if (strncmp(script->key, SCRIPT_KEY_PREFIX, prefix) != 0)
-			continue;
-		ret = script_put(target->restore->admin->mail, &target->account, script->key + prefix, script->value,
-				 script->len, SCRIPT_EXCLUSIVE, &invalid);
-		target->restore->scripts += !ret;
-		if (!ret)
-			restore_note(target->restore, "%s: the script %s is restored, but not active",
-				     target->account.address, script->key + prefix);
-		else if (ret == -EMLINK)
-			restore_note(target->restore, "%s: the script %s is not restored: the account has %d scripts",
-				     target->account.address, script->key + prefix, SCRIPT_COUNT_MAX);
-		else if (ret != -EEXIST)
-			return ret;
-	}
+	if (ret)
+		return ret;
+	/* The look needs every shard, so it is not repeated for each account of a site. */
+	if (restore->address)
+		restore_note_kept(restore, &target->saved->account);
+	selection_report_add(&restore->report, SELECTION_RETURNS, target->account.address, restore->messages - before,
+			     target->removed);
+	restore->accounts++;
 	return 0;
 }
 
 static int target_restore(struct target *target)
 {
 	struct restore *restore = target->restore;
-	int ret;
+	int ret = 0;
 
-	if (target->kind <= TARGET_PENDING && !restore->mailbox)
+	if (target->kind < TARGET_PENDING)
+		ret = restore_account_stays_removed(restore, &target->saved->account, &target->removed);
+	if (ret > 0)
+		selection_report_add(&restore->report, SELECTION_STAYS_REMOVED, target->saved->account.address, 0,
+				     target->removed);
+	if (ret)
+		return ret > 0 ? 0 : ret;
+	if (target->kind <= TARGET_PENDING && !restore->selection.mailbox)
 		return target_restore_whole(target);
 	restore->accounts_present++;
 	/* Its owner has deleted the mail that it lacks, so only a restore that names it brings that back. */
@@ -467,13 +443,13 @@ static int target_restore(struct target *target)
 	if (!ret && !restore->address && restore_kept_exists(target->saved))
 		restore_note(restore, "%s: the deleted mail of its former account is not restored",
 			     target->account.address);
-	if (ret || restore->mailbox)
+	if (ret || restore->selection.mailbox)
 		return ret;
 	if (target->kind == TARGET_OTHER)
 		restore_note(restore,
 			     "%s: was created again after the backup, and keeps its current password and settings",
 			     target->account.address);
-	return target_add_scripts(target);
+	return restore_scripts(restore, target->saved, &target->account);
 }
 
 /* ---- removed accounts ---- */
@@ -570,19 +546,21 @@ int restore_account(const struct store_saved_account *saved, void *arg)
 
 	if (!strcmp(saved->account.address, QUEUE_ADDRESS))
 		return 0;
+	if (!restore->address && !selection_has(&restore->selection, account_address(&saved->account)))
+		return 0;
 	restore->found = true;
 	ret = restore_progress(restore);
 	if (!ret && restore->mail_only)
 		return target_restore_mail(&target);
 	if (!ret && restore->into)
 		return kept_account_is_name(saved->account.address) ? 0 : target_restore_into(&target);
-	if (!ret)
-		ret = restore_domain_is_taken(restore, account_address(&saved->account));
-	if (ret > 0) {
-		restore_note(restore, "%s is not restored: its domain has been removed and added again; use --account",
+	if (!ret && !restore->address)
+		ret = restore_name_check(restore, account_address(&saved->account));
+	if (ret == RESTORE_DOMAIN_TAKEN)
+		restore_note(restore, "%s is not restored: its domain has been removed and added again; use --domain",
 			     account_address(&saved->account));
+	if (ret > 0)
 		return 0;
-	}
 	if (!ret && kept_account_parse(&saved->account, &term))
 		return restore->address ? 0 : removed_restore(&target, term);
 	if (!ret)

@@ -9,13 +9,11 @@
 #include "porcupined/mail/feature.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define BATCH_MESSAGES 200
-#define BATCH_BYTES (1u << 20)
-
 struct kept_row {
 	const struct store_saved_message *message;
 	struct store_id origin; /* its former mailbox, on this site */
 	struct kept_label label;
+	char uidl[KEPT_LABEL_LENGTH + 1]; /* the label as text */
 };
 
 struct kept_copier {
@@ -23,22 +21,16 @@ struct kept_copier {
 	struct mail *mail;
 	const struct store_saved_account *saved;
 	const struct store_account *account;
-	struct keel_buffer mailboxes;      /* struct store_mailbox: the account's */
-	struct keel_buffer present;        /* struct undelete_entry, from an earlier run */
-	struct keel_buffer live;           /* struct store_id: the bodies of the saved account's messages */
-	struct keel_buffer rows;           /* struct kept_row */
-	uint16_t keywords[STORE_KEYWORDS]; /* 1 + the account's index for each of the backup's; 0: not looked up */
-
-	struct mail_body body;
-	struct store_delivery deliveries[BATCH_MESSAGES];
-	struct store_keyword_set sets[BATCH_MESSAGES];
-	char labels[BATCH_MESSAGES][KEPT_LABEL_LENGTH + 1];
-	size_t n;
+	struct keel_buffer mailboxes; /* struct store_mailbox: the account's */
+	struct keel_buffer present;   /* struct undelete_entry, from an earlier run */
+	struct keel_buffer live;      /* struct store_id: the bodies of the saved account's messages */
+	struct keel_buffer rows;      /* struct kept_row */
+	struct restore_batch batch;
 };
 
 static void copier_free(struct kept_copier *copier)
 {
-	mail_body_close(&copier->body);
+	restore_batch_exit(&copier->batch);
 	keel_buffer_free(&copier->mailboxes);
 	keel_buffer_free(&copier->present);
 	keel_buffer_free(&copier->live);
@@ -63,11 +55,6 @@ static bool rows_have(const struct keel_buffer *rows, const void *key, size_t si
 	return rows->len && bsearch(key, rows->data, rows->len / size, size, compare);
 }
 
-static int id_compare(const void *a, const void *b)
-{
-	return memcmp(a, b, sizeof(struct store_id));
-}
-
 /* ---- mailboxes ---- */
 
 static int mailbox_collect(const struct store_mailbox *mailbox, void *mailboxes)
@@ -82,7 +69,7 @@ static struct store_id mailbox_follow(const struct kept_copier *copier, struct s
 	const char *name = NULL;
 
 	for (size_t i = 0; i < copier->saved->n_mailboxes; i++)
-		if (!id_compare(&copier->saved->mailboxes[i].id, &id))
+		if (!restore_id_compare(&copier->saved->mailboxes[i].id, &id))
 			name = copier->saved->mailboxes[i].name;
 	for (size_t i = 0; name && i < UNDELETE_COUNT(copier->mailboxes, struct store_mailbox); i++)
 		if (!strcmp(copies[i].name, name))
@@ -98,7 +85,7 @@ static int deleted_mailbox_restore(const struct kept_copier *copier, const struc
 
 	if (!restore_key_is_kept(property->key) || !kept_mailbox_parse(property, &kept))
 		return 0;
-	if (restore_term_is_over(kept.term))
+	if (restore_term_is_over(kept.term) || copier->restore->selection.dry_run)
 		return 0;
 	kept.successor = mailbox_follow(copier, kept.successor);
 	kept_mailbox_format(&kept, &note);
@@ -114,101 +101,34 @@ bool restore_key_is_kept(const char *key)
 
 /* ---- messages ---- */
 
-/* Sets *index to the account's for that one of the backup; to STORE_KEYWORDS if the account has too many. */
-static int keyword_follow(struct kept_copier *copier, unsigned *index)
+static int row_copy(struct kept_copier *copier, struct kept_row *row)
 {
-	struct mail_submit submit = { .command = MAIL_KEYWORD,
-				      .account = copier->account,
-				      .name = copier->saved->keywords[*index] };
-	uint16_t *known = &copier->keywords[*index];
+	struct store_delivery delivery = restore_delivery(&copier->batch.owner, row->message);
+	int ret;
 
-	if (!*known) {
-		const int ret = admin_submit(copier->mail, &submit);
-
-		if (ret && ret != -ENOSPC)
-			return ret;
-		*known = (uint16_t)(1 + (ret ? STORE_KEYWORDS : submit.keyword));
-	}
-	*index = *known - 1u;
+	kept_label_format(&row->label, row->uidl);
+	delivery.mailbox = &row->origin;
+	delivery.uidl = row->uidl;
+	ret = restore_batch_add(&copier->batch, row->message, delivery);
+	if (ret <= 0)
+		return ret;
+	restore_note(copier->restore, "%s: a deleted message is damaged in the backup", copier->account->address);
 	return 0;
 }
 
-static int keywords_follow(struct kept_copier *copier, const struct store_saved_message *message, uint32_t *flags,
-			   struct store_keyword_set *set)
+/* The index has no row for a hidden mailbox before its first record, and an entry that shares a body needs that row. */
+static int owner_prepare(const struct kept_copier *copier)
 {
-	*set = (struct store_keyword_set){ 0 };
-	*flags &= ~(((1u << STORE_FLAG_KEYWORDS) - 1) << STORE_KEYWORD_SHIFT);
-	for (unsigned i = 0; copier->saved->keywords && i < STORE_KEYWORDS; i++) {
-		const bool is_set = i < STORE_FLAG_KEYWORDS
-					    ? message->entry.flags >> (STORE_KEYWORD_SHIFT + i) & 1
-					    : message->keywords && message->keywords->bits[i / 8] >> i % 8 & 1;
-		unsigned index = i;
-		int ret;
+	const struct store_account *owner = &copier->batch.owner;
+	struct mail_submit raise = { .command = MAIL_MAILBOX_RAISE, .account = owner, .mailbox = owner->id, .uid = 1 };
 
-		if (!is_set || !copier->saved->keywords[i])
-			continue;
-		ret = keyword_follow(copier, &index);
-		if (ret)
-			return ret;
-		if (index < STORE_FLAG_KEYWORDS)
-			*flags |= 1u << (STORE_KEYWORD_SHIFT + index);
-		else if (index < STORE_KEYWORDS)
-			set->bits[index / 8] |= (uint8_t)(1u << index % 8);
-	}
-	return 0;
-}
-
-static int batch_flush(struct kept_copier *copier)
-{
-	const struct store_account owner = store_hidden_account(STORE_KEPT, copier->account->bucket);
-	struct mail_submit submit = { .command = MAIL_RESTORE,
-				      .account = &owner,
-				      .body = &copier->body,
-				      .deliveries = copier->deliveries,
-				      .n_deliveries = copier->n };
-	const int ret = copier->n ? admin_submit(copier->mail, &submit) : 0;
-
-	mail_body_close(&copier->body);
-	copier->n = 0;
-	if (ret)
-		return ret;
-	copier->restore->kept_messages += submit.n_deliveries;
-	return restore_progress(copier->restore);
-}
-
-static int batch_add(struct kept_copier *copier, const struct kept_row *row)
-{
-	const struct store_account owner = store_hidden_account(STORE_KEPT, copier->account->bucket);
-	struct store_delivery *delivery = &copier->deliveries[copier->n];
-	int ret = copier->body.spool ? 0 : mail_body_open_accepted(copier->mail, &copier->body);
-
-	*delivery = restore_delivery(&owner, row->message);
-	if (!ret)
-		ret = keywords_follow(copier, row->message, &delivery->flags, &copier->sets[copier->n]);
-	if (ret)
-		return ret;
-	delivery->origin.start = copier->body.size;
-	ret = store_saved_read(copier->restore->saved, &row->message->body, restore_body_append, &copier->body);
-	if (ret == -EBADMSG) {
-		copier->restore->messages_damaged++;
-		restore_note(copier->restore, "%s: a deleted message is damaged in the backup",
-			     copier->account->address);
-		return 0;
-	}
-	if (ret)
-		return ret;
-	kept_label_format(&row->label, copier->labels[copier->n]);
-	delivery->origin.length = copier->body.size - delivery->origin.start;
-	delivery->mailbox = &row->origin;
-	delivery->keywords = &copier->sets[copier->n];
-	delivery->uidl = copier->labels[copier->n++];
-	return copier->n == BATCH_MESSAGES || copier->body.size >= BATCH_BYTES ? batch_flush(copier) : 0;
+	return restore_submit(copier->restore, &raise);
 }
 
 static int entry_compare(const void *a, const void *b)
 {
 	const struct undelete_entry *x = a, *y = b;
-	const int order = id_compare(&x->message.id, &y->message.id);
+	const int order = restore_id_compare(&x->message.id, &y->message.id);
 
 	return order ? order : (x->label.uid > y->label.uid) - (x->label.uid < y->label.uid);
 }
@@ -217,7 +137,7 @@ static int entry_compare(const void *a, const void *b)
 static int row_compare(const void *a, const void *b)
 {
 	const struct kept_row *x = a, *y = b;
-	int order = id_compare(&x->message->body.id, &y->message->body.id);
+	int order = restore_id_compare(&x->message->body.id, &y->message->body.id);
 
 	if (!order)
 		order = y->label.with_mailbox - x->label.with_mailbox;
@@ -230,7 +150,7 @@ static bool message_is_of(const struct store_saved_message *message, const struc
 			  struct kept_label *label)
 {
 	return kept_label_parse(message->uidl, strlen(message->uidl), label) &&
-	       !id_compare(&label->account, &saved->account.id);
+	       !restore_id_compare(&label->account, &saved->account.id);
 }
 
 bool restore_kept_exists(const struct store_saved_account *saved)
@@ -260,7 +180,7 @@ static int rows_collect(struct kept_copier *copier)
 	return copier->rows.failed;
 }
 
-/* Copies lose their common body here, so an expunged one that undelete would skip is left out. */
+/* Copies can lose their common body here, so an expunged one that undelete would skip is left out. */
 static bool row_is_surplus(const struct kept_copier *copier, const struct kept_row *row,
 			   const struct kept_row *previous)
 {
@@ -268,9 +188,9 @@ static bool row_is_surplus(const struct kept_copier *copier, const struct kept_r
 
 	if (row->label.with_mailbox)
 		return false;
-	if (previous && !id_compare(&previous->message->body.id, body))
+	if (previous && !restore_id_compare(&previous->message->body.id, body))
 		return true;
-	return rows_have(&copier->live, body, sizeof(*body), id_compare);
+	return rows_have(&copier->live, body, sizeof(*body), restore_id_compare);
 }
 
 static int rows_copy(struct kept_copier *copier)
@@ -278,10 +198,12 @@ static int rows_copy(struct kept_copier *copier)
 	struct kept_row *rows = UNDELETE_ROWS(copier->rows, struct kept_row);
 	int ret = undelete_entries_load(copier->mail, copier->account, &copier->present);
 
+	if (!ret && copier->rows.len)
+		ret = owner_prepare(copier);
 	rows_sort(&copier->present, sizeof(struct undelete_entry), entry_compare);
 	for (size_t i = 0; !ret && i < copier->saved->n_messages; i++)
 		ret = keel_buffer_append(&copier->live, &copier->saved->messages[i].body.id, sizeof(struct store_id));
-	rows_sort(&copier->live, sizeof(struct store_id), id_compare);
+	rows_sort(&copier->live, sizeof(struct store_id), restore_id_compare);
 	for (size_t i = 0; !ret && i < UNDELETE_COUNT(copier->rows, struct kept_row); i++) {
 		const struct undelete_entry key = { .message.id = mailbox_follow(copier, rows[i].origin),
 						    .label = rows[i].label };
@@ -290,9 +212,9 @@ static int rows_copy(struct kept_copier *copier)
 		if (row_is_surplus(copier, &rows[i], i ? &rows[i - 1] : NULL))
 			continue;
 		if (!rows_have(&copier->present, &key, sizeof(key), entry_compare))
-			ret = batch_add(copier, &rows[i]);
+			ret = row_copy(copier, &rows[i]);
 	}
-	return ret ? ret : batch_flush(copier);
+	return ret ? ret : restore_batch_flush(&copier->batch);
 }
 
 static int copier_run(struct kept_copier *copier)
@@ -317,7 +239,8 @@ static int copier_run(struct kept_copier *copier)
 		copier->restore->kept_waits = true;
 		return 0;
 	}
-	ret = admin_list(copier->mail, &list);
+	if (!store_id_is_zero(&copier->account->id))
+		ret = admin_list(copier->mail, &list);
 	for (size_t i = 0; !ret && i < saved->n_properties; i++)
 		ret = deleted_mailbox_restore(copier, &saved->properties[i]);
 	return ret ? ret : rows_copy(copier);
@@ -334,6 +257,7 @@ int restore_kept(struct restore *restore, const struct store_saved_account *save
 	copier->mail = restore->admin->mail;
 	copier->saved = saved;
 	copier->account = account;
+	restore_batch_init(&copier->batch, restore, saved, account, true);
 	ret = copier_run(copier);
 	copier_free(copier);
 	return ret;

@@ -3,14 +3,11 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <time.h>
 
 #include "porcupined/admin/backup/restore.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define BATCH_MESSAGES 500
-#define BATCH_BYTES (1u << 20)
 #define SYSTEM_FLAGS ((1u << STORE_KEYWORD_SHIFT) - 1)
 /*
  * Clients know the UIDs of mail that came after the backup, so new mail continues this far above the backup's UIDs,
@@ -27,20 +24,16 @@ struct copier {
 	const struct store_account *account;
 	bool damaged_only;
 	bool whole, may_keep_uids;
-	struct keel_buffer mailboxes;      /* struct store_mailbox: the account's, at the start */
-	struct restore_match *matches;     /* for each saved message */
-	uint16_t keywords[STORE_KEYWORDS]; /* 1 + the account's index for each of the backup's; 0: not looked up */
+	struct keel_buffer mailboxes;  /* struct store_mailbox: the account's, at the start */
+	struct restore_match *matches; /* for each saved message */
 
 	struct store_mailbox target;
-	struct mail_body body;
-	struct store_delivery deliveries[BATCH_MESSAGES];
-	struct store_keyword_set sets[BATCH_MESSAGES];
-	size_t n;
+	struct restore_batch batch;
 };
 
 static void copier_free(struct copier *copier)
 {
-	mail_body_close(&copier->body);
+	restore_batch_exit(&copier->batch);
 	keel_buffer_free(&copier->mailboxes);
 	free(copier->matches);
 	free(copier);
@@ -48,120 +41,38 @@ static void copier_free(struct copier *copier)
 
 static int target_command(const struct copier *copier, enum mail_command command, uint32_t uid)
 {
-	return admin_submit(copier->mail, &(struct mail_submit){ .command = command,
-								 .account = copier->account,
-								 .mailbox = copier->target.id,
-								 .name = copier->target.name,
-								 .uid = uid });
+	return restore_submit(copier->restore, &(struct mail_submit){ .command = command,
+								      .account = copier->account,
+								      .mailbox = copier->target.id,
+								      .name = copier->target.name,
+								      .uid = uid });
 }
 
 /* ---- messages ---- */
-
-static bool message_has_keyword(const struct store_saved_message *message, unsigned index)
-{
-	if (index < STORE_FLAG_KEYWORDS)
-		return message->entry.flags >> (STORE_KEYWORD_SHIFT + index) & 1;
-	return message->keywords && message->keywords->bits[index / 8] >> index % 8 & 1;
-}
-
-/* The account may have given the index to another name. One without a free index is marked with STORE_KEYWORDS. */
-static int keyword_look_up(struct copier *copier, unsigned index)
-{
-	struct mail_submit submit = { .command = MAIL_KEYWORD,
-				      .account = copier->account,
-				      .name = copier->saved->keywords[index] };
-	const int ret = admin_submit(copier->mail, &submit);
-
-	if (ret == -ENOSPC) {
-		restore_note(copier->restore, "%s: the keyword %s is dropped, because the account has %d",
-			     copier->account->address, submit.name, STORE_KEYWORDS);
-		submit.keyword = STORE_KEYWORDS;
-	} else if (ret) {
-		return ret;
-	}
-	copier->keywords[index] = (uint16_t)(submit.keyword + 1);
-	return 0;
-}
-
-static int keywords_translate(struct copier *copier, const struct store_saved_message *message, uint32_t *flags,
-			      struct store_keyword_set *set)
-{
-	const unsigned end = message->keywords ? STORE_KEYWORDS : STORE_FLAG_KEYWORDS;
-
-	*set = (struct store_keyword_set){ 0 };
-	*flags &= ~(((1u << STORE_FLAG_KEYWORDS) - 1) << STORE_KEYWORD_SHIFT);
-	for (unsigned i = 0; copier->saved->keywords && i < end; i++) {
-		unsigned index;
-		int ret;
-
-		if (!message_has_keyword(message, i) || !copier->saved->keywords[i])
-			continue;
-		ret = copier->keywords[i] ? 0 : keyword_look_up(copier, i);
-		if (ret)
-			return ret;
-		index = copier->keywords[i] - 1u;
-		if (index < STORE_FLAG_KEYWORDS)
-			*flags |= 1u << (STORE_KEYWORD_SHIFT + index);
-		else if (index < STORE_KEYWORDS)
-			set->bits[index / 8] |= (uint8_t)(1u << index % 8);
-	}
-	return 0;
-}
-
-static int batch_flush(struct copier *copier)
-{
-	struct mail_submit submit = { .command = MAIL_RESTORE,
-				      .account = copier->account,
-				      .body = &copier->body,
-				      .deliveries = copier->deliveries,
-				      .n_deliveries = copier->n };
-	const int ret = copier->n ? admin_submit(copier->mail, &submit) : 0;
-
-	mail_body_close(&copier->body);
-	copier->n = 0;
-	if (ret)
-		return ret;
-	copier->restore->messages += submit.n_deliveries;
-	return restore_progress(copier->restore);
-}
 
 static struct restore_match *match_of(const struct copier *copier, const struct store_saved_message *message)
 {
 	return &copier->matches[message - copier->saved->messages];
 }
 
-static int batch_add(struct copier *copier, const struct store_saved_message *message, uint32_t uid)
+static int message_copy(struct copier *copier, const struct store_saved_message *message, uint32_t uid)
 {
 	struct store_delivery delivery = restore_delivery(copier->account, message);
-	int ret = 0;
+	struct store_message *damaged = &match_of(copier, message)->damaged;
+	int ret;
 
-	if (copier->n == BATCH_MESSAGES || (copier->body.spool && copier->body.size + delivery.size > BATCH_BYTES))
-		ret = batch_flush(copier);
-	if (!ret && !copier->body.spool)
-		ret = mail_body_open_accepted(copier->mail, &copier->body);
-	if (!ret)
-		ret = keywords_translate(copier, message, &delivery.flags, &copier->sets[copier->n]);
-	if (ret)
-		return ret;
-	delivery.origin.start = copier->body.size;
-	ret = store_saved_read(copier->restore->saved, &message->body, restore_body_append, &copier->body);
-	if (ret == -EBADMSG) {
-		match_of(copier, message)->damaged.lsn = 0; /* it stays */
-		copier->restore->messages_damaged++;
-		restore_note(copier->restore, "%s: %s: the message with UID %" PRIu32 " is damaged in the backup",
-			     copier->account->address, copier->target.name, message->entry.uid);
-		return 0;
-	}
-	delivery.origin.length = copier->body.size - delivery.origin.start;
 	delivery.mailbox = &copier->target.id;
-	delivery.keywords = &copier->sets[copier->n];
 	delivery.uid = uid;
-	if (match_of(copier, message)->damaged.lsn)
-		delivery.flags = (delivery.flags & ~SYSTEM_FLAGS) |
-				 (match_of(copier, message)->damaged.flags & SYSTEM_FLAGS);
 	delivery.uidl = message->uidl;
-	copier->deliveries[copier->n++] = delivery;
-	return ret;
+	if (damaged->lsn)
+		delivery.flags = (delivery.flags & ~SYSTEM_FLAGS) | (damaged->flags & SYSTEM_FLAGS);
+	ret = restore_batch_add(&copier->batch, message, delivery);
+	if (ret <= 0)
+		return ret;
+	damaged->lsn = 0; /* it stays */
+	restore_note(copier->restore, "%s: %s: the message with UID %" PRIu32 " is damaged in the backup",
+		     copier->account->address, copier->target.name, message->entry.uid);
+	return 0;
 }
 
 static bool message_is_present(const struct copier *copier, const struct store_saved_message *message)
@@ -179,7 +90,7 @@ static int damaged_expunge(struct copier *copier, const struct store_saved_messa
 		struct mail_submit submit = {
 			.command = MAIL_EXPUNGE, .account = copier->account, .messages = damaged, .n_messages = 1
 		};
-		const int ret = damaged->lsn ? admin_submit(copier->mail, &submit) : 0;
+		const int ret = damaged->lsn ? restore_submit(copier->restore, &submit) : 0;
 
 		if (ret)
 			return ret;
@@ -200,11 +111,13 @@ static int messages_copy(struct copier *copier, const struct store_saved_message
 		if (message_is_present(copier, &messages[i]))
 			copier->restore->messages_present += match_of(copier, &messages[i])->present;
 		else
-			ret = batch_add(copier, &messages[i], keeps_uids ? messages[i].entry.uid : 0);
+			ret = message_copy(copier, &messages[i], keeps_uids ? messages[i].entry.uid : 0);
 	}
 	if (!ret)
-		ret = batch_flush(copier);
-	return ret ? ret : damaged_expunge(copier, messages, n);
+		ret = restore_batch_flush(&copier->batch);
+	if (ret || copier->restore->selection.dry_run)
+		return ret;
+	return damaged_expunge(copier, messages, n);
 }
 
 /* ---- UIDs ---- */
@@ -299,7 +212,7 @@ static int target_create(struct copier *copier, const struct store_saved_mailbox
 	struct mail_submit create = {
 		.command = MAIL_MAILBOX_CREATE, .account = copier->account, .name = saved->name, .uses = saved->uses
 	};
-	int ret = admin_submit(copier->mail, &create);
+	int ret = restore_submit(copier->restore, &create);
 
 	copier->target = (struct store_mailbox){ .id = create.mailbox, .uidnext = 1 };
 	snprintf(copier->target.name, sizeof(copier->target.name), "%s", saved->name);
@@ -312,6 +225,7 @@ static int target_create(struct copier *copier, const struct store_saved_mailbox
 static int mailbox_restore(struct copier *copier, const struct store_saved_mailbox *saved)
 {
 	const bool exists = target_find(copier, saved);
+	const uint64_t before = copier->restore->messages;
 	size_t missing = 0, numbered = 0;
 	bool keeps_uids = false;
 	int ret = 0;
@@ -330,7 +244,7 @@ static int mailbox_restore(struct copier *copier, const struct store_saved_mailb
 	}
 	if (!exists)
 		ret = target_create(copier, saved);
-	if (!ret && copier->may_keep_uids)
+	if (!ret && copier->may_keep_uids && !copier->restore->selection.dry_run)
 		ret = uids_adopt(copier, saved, &keeps_uids);
 	if (!ret)
 		ret = messages_copy(copier, saved->messages, numbered, keeps_uids);
@@ -338,14 +252,11 @@ static int mailbox_restore(struct copier *copier, const struct store_saved_mailb
 		ret = uids_finish(copier, saved);
 	if (!ret && numbered < saved->n)
 		ret = messages_copy(copier, saved->messages + numbered, saved->n - numbered, false);
+	if (copier->restore->address && (missing || !exists))
+		json_array_append_new(copier->restore->mailboxes,
+				      json_pack("{s:s, s:I, s:b}", "name", copier->target.name, "messages",
+						(json_int_t)(copier->restore->messages - before), "created", !exists));
 	return ret;
-}
-
-static bool mailbox_is_wanted(const struct restore *restore, const struct store_saved_mailbox *saved)
-{
-	if (!restore->mailbox)
-		return true;
-	return !strcmp(saved->name, strcasecmp(restore->mailbox, "INBOX") ? restore->mailbox : "INBOX");
 }
 
 /* INBOX comes first, so that new mail has the least time to take its UIDs. */
@@ -358,13 +269,17 @@ static int copier_run(struct copier *copier)
 				  .each_mailbox = mailbox_note,
 				  .arg = &copier->mailboxes };
 	size_t wanted = 0;
-	int ret = admin_list(copier->mail, &list);
+	int ret;
 
+	if (store_id_is_zero(&copier->account->id))
+		ret = mailbox_note(&(struct store_mailbox){ .name = "INBOX" }, &copier->mailboxes);
+	else
+		ret = admin_list(copier->mail, &list);
 	if (!ret)
 		ret = restore_match(restore, saved, copier->account, (const void *)copier->mailboxes.data,
 				    copier->mailboxes.len / sizeof(struct store_mailbox), copier->matches);
 	for (size_t i = 0; !ret && i < saved->n_mailboxes; i++) {
-		if (!mailbox_is_wanted(restore, &saved->mailboxes[i]))
+		if (!selection_has_mailbox(restore->selection.mailbox, saved->mailboxes[i].name))
 			continue;
 		wanted++;
 		ret = mailbox_restore(copier, &saved->mailboxes[i]);
@@ -372,7 +287,7 @@ static int copier_run(struct copier *copier)
 	if (ret || wanted)
 		return ret;
 	admin_say(restore->error, -ENOENT, "the backup of %s has no mailbox %s; it has ", saved->account.address,
-		  restore->mailbox);
+		  restore->selection.mailbox);
 	for (size_t i = 0; i < saved->n_mailboxes; i++)
 		keel_buffer_printf(restore->error, "%s%s", i ? ", " : "", saved->mailboxes[i].name);
 	return -ENOENT;
@@ -381,6 +296,7 @@ static int copier_run(struct copier *copier)
 int restore_mail(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
 		 enum restore_extent extent)
 {
+	const uint64_t before = restore->messages;
 	struct copier *copier = calloc(1, sizeof(*copier));
 	int ret;
 
@@ -390,6 +306,7 @@ int restore_mail(struct restore *restore, const struct store_saved_account *save
 	copier->mail = restore->admin->mail;
 	copier->saved = saved;
 	copier->account = account;
+	restore_batch_init(&copier->batch, restore, saved, account, false);
 	copier->whole = extent >= RESTORE_WHOLE;
 	copier->damaged_only = extent == RESTORE_DAMAGED;
 	/*
@@ -402,5 +319,8 @@ int restore_mail(struct restore *restore, const struct store_saved_account *save
 		restore->total = saved->n_messages;
 	ret = copier->matches ? copier_run(copier) : -ENOMEM;
 	copier_free(copier);
+	if (extent < RESTORE_WHOLE && restore->messages > before)
+		selection_report_add(&restore->report, SELECTION_GETS_MAIL, account->address,
+				     restore->messages - before, 0);
 	return ret;
 }

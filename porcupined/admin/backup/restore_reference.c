@@ -12,6 +12,7 @@
 struct search {
 	struct restore *restore;
 	bool is_saved;
+	struct store_account saved;
 	int error;
 	char address[STORE_ADDRESS_MAX];
 	char link[STORE_ADDRESS_MAX];
@@ -23,6 +24,7 @@ static int search_follow(const struct store_saved_account *saved, void *arg)
 	struct search *search = arg;
 
 	search->is_saved = true;
+	search->saved = saved->account;
 	search->error = restore_account_follow(search->restore, saved, search->address);
 	return search->error == -ENOENT ? 0 : search->error;
 }
@@ -50,11 +52,24 @@ static int search_run(struct search *search, const char *address)
 	return ret ? ret : store_saved_each_account(saved, &query, search_follow, search);
 }
 
+/* Whether this run brings back an account that the site lacks: 1, 0 or -errno. */
+static int account_will_return(const struct restore *restore, const struct store_account *saved)
+{
+	struct mail_resolve found;
+	int ret = restore_name_check(restore, saved->address);
+
+	if (ret == RESTORE_WANTED)
+		ret = restore_account_stays_removed(restore, saved, &(uint64_t){ 0 });
+	if (ret)
+		return ret < 0 ? ret : 0;
+	ret = admin_resolve(restore->admin->mail, saved->address, &found);
+	return ret ? ret : !found.n;
+}
+
 /* Returns the present address of the backup's person, null if that has none, or NULL with *error. */
 static json_t *successor_find(struct restore *restore, const char *address, int *error)
 {
 	struct search search = { restore };
-	struct mail_resolve found;
 
 	if (*address == '@') {
 		*error = domain_has_ended(restore->admin, address + 1, restore->time, NULL);
@@ -72,11 +87,10 @@ static json_t *successor_find(struct restore *restore, const char *address, int 
 		return json_string(address);
 	if (!search.error)
 		return json_string(search.address);
-	/* A restore of everything brings the person back, unless the address is taken. */
-	*error = admin_resolve(restore->admin->mail, address, &found);
-	if (*error)
+	*error = account_will_return(restore, &search.saved);
+	if (*error < 0)
 		return NULL;
-	return restore->address || found.n ? json_null() : json_string(address);
+	return *error ? json_string(address) : json_null();
 }
 
 static int successor_decide(const char *address, char to[STORE_ADDRESS_MAX], void *arg)
@@ -102,17 +116,6 @@ bool restore_address_is_kept(struct restore *restore, const char *address)
 	char to[STORE_ADDRESS_MAX];
 
 	return successor_decide(address, to, restore) == REFERENCE_IGNORED;
-}
-
-int restore_domain_is_taken(const struct restore *restore, const char *address)
-{
-	bool is_added = false;
-	int ret;
-
-	if (!restore->admin->restore_checks_owner || restore->address)
-		return 0;
-	ret = domain_has_ended(restore->admin, query_name_domain(address), restore->time, &is_added);
-	return ret > 0 ? is_added : ret;
 }
 
 int restore_account_is_stranger(const struct restore *restore, const struct store_account *saved,

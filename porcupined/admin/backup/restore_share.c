@@ -112,13 +112,15 @@ static bool mailbox_follow(const struct sharer *sharer, struct store_id *id)
 	return false;
 }
 
-/* Returns 1, 0 or -errno. A restore of everything brings the backup's aliases back after the accounts. */
+/* Returns 1, 0 or -errno. The selected aliases return after the accounts. */
 static int group_exists(const struct sharer *sharer, const char *address)
 {
 	struct share_party party;
-	int ret;
+	int ret = restore_name_check(sharer->restore, address);
 
-	if (!sharer->restore->address)
+	if (ret < 0)
+		return ret;
+	if (ret == RESTORE_WANTED && !sharer->restore->address)
 		return 1;
 	ret = share_party_find(sharer->mail, address, &party);
 	if (ret)

@@ -7,6 +7,8 @@
 #include <sys/random.h>
 
 #include "porcupined/admin/backup/restore.h"
+#include "porcupined/admin/change_log_state.h"
+#include "porcupined/admin/domain/domain_end.h"
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/filter/dkim/ring.h"
@@ -74,7 +76,7 @@ static int name_add(const struct restore *restore, struct mail_edit *edit)
 	const int ret = restore_progress(restore);
 
 	submit.skips_lease = !restore->address;
-	return ret ? ret : admin_submit(restore->admin->mail, &submit);
+	return ret ? ret : restore_submit(restore, &submit);
 }
 
 static int domain_restore(const char *name, const char *const *targets, void *arg)
@@ -84,11 +86,19 @@ static int domain_restore(const char *name, const char *const *targets, void *ar
 	struct mail_resolve found;
 	int ret;
 
+	if (!targets && selection_has(&names->restore->selection, name))
+		names->restore->found = true;
 	if (targets || !names_want(names, name))
 		return 0;
 	ret = admin_resolve(names->restore->admin->mail, name, &found);
 	if (ret || found.local)
 		return ret;
+	if (!names->only)
+		ret = restore_name_check(names->restore, name);
+	if (ret > RESTORE_UNSELECTED)
+		restore_note(names->restore, "the domain %s stays removed; --domain restores it", name);
+	if (ret)
+		return ret > 0 ? 0 : ret;
 	if (names->only)
 		restore_note(names->restore, "%s is a local domain again; restore its postmaster too", name);
 	names->restore->domains++;
@@ -129,8 +139,8 @@ static int alias_restore(const char *name, const char *const *targets, void *arg
 	/* An account that is restored gets the bucket of its address, and needs no link. */
 	if (!targets || account_link_is_name(name) || !names_want(names, name))
 		return 0;
-	ret = restore_domain_is_taken(names->restore, name);
-	if (ret > 0)
+	ret = restore_name_check(names->restore, name);
+	if (ret == RESTORE_DOMAIN_TAKEN)
 		restore_note(names->restore,
 			     "the alias %s is not restored: its domain has been removed and added again", name);
 	if (ret)
@@ -176,8 +186,8 @@ static int site_secret_restore(struct site *site, const struct store_account *sa
 	if (ret == -ENOENT || (!ret && !*edit.account.hash && *saved->hash)) {
 		edit.account.flags |= STORE_ACCOUNT_DISABLED;
 		memcpy(edit.account.hash, saved->hash, sizeof(saved->hash));
-		ret = admin_submit(mail,
-				   &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
+		ret = restore_submit(site->restore,
+				     &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
 		site->restore->secrets |= RESTORE_SECRET_LINKS;
 	}
 	site->account = edit.account;
@@ -198,9 +208,14 @@ static int site_keys_restore(const struct site *site, const char *prefix, enum r
 
 	if (strncmp(keys->key, prefix, strlen(prefix)) != 0 || !strcmp(keys->key, prefix))
 		return 0;
+	if (kind == RESTORE_SECRET_DKIM) {
+		ret = restore_name_check(site->restore, keys->key + strlen(prefix));
+		if (ret != RESTORE_WANTED)
+			return ret > 0 ? 0 : ret;
+	}
 	if (getrandom(stamp, sizeof(stamp), 0) != sizeof(stamp))
 		return -EIO;
-	ret = admin_submit(site->restore->admin->mail, &update);
+	ret = restore_submit(site->restore, &update);
 	if (!ret)
 		site->restore->secrets |= kind;
 	site->restore->keys += !ret && !strcmp(prefix, DKIM_PROPERTY);
@@ -238,7 +253,7 @@ static int entries_restore(const struct site *site, const char *key, const struc
 		deliveries[i].queued = true;
 	}
 	if (!ret)
-		ret = admin_submit(restore->admin->mail, &update);
+		ret = restore_submit(restore, &update);
 	if (ret)
 		return ret;
 	restore->queued += n;
@@ -279,12 +294,6 @@ static int queue_restore(const struct store_saved_account *queue, void *arg)
 
 	if (!queue->n_messages)
 		return 0;
-	/* The backup of one shard may have a queue, but not the site's account. */
-	if (store_id_is_zero(&site->account.id)) {
-		ret = admin_account_find(site->restore->admin->mail, QUEUE_ADDRESS, &site->account);
-		if (ret)
-			return ret;
-	}
 	is_wanted = site_wants_queue(site, queue);
 	admin_id_text(&site->saved, origin);
 	admin_id_text(&queue->account.id, id);
@@ -299,12 +308,65 @@ static int queue_restore(const struct store_saved_account *queue, void *arg)
 			site->left_out++;
 			continue;
 		}
+		if (site->restore->selection.dry_run) {
+			site->restore->queued++;
+			continue;
+		}
 		while (end < queue->n_messages && end - first < ENTRIES_MAX &&
 		       !memcmp(&entries[end].body.id, &entries[first].body.id, sizeof(struct store_id)))
 			end++;
 		ret = entries_restore(site, key, &entries[first], end - first);
 	}
 	return ret;
+}
+
+static int site_update(const struct site *site, const struct store_property_edit *edits, size_t n)
+{
+	struct mail_submit update = {
+		.command = MAIL_UPDATE, .account = &site->account, .properties = edits, .n_properties = n
+	};
+
+	if (!n)
+		return 0;
+	return restore_submit(site->restore, &update);
+}
+
+/* Whether the key is that of an entry in a history that is restored: 1, 0 or -errno. */
+static int history_is_wanted(const struct restore *restore, const char *key)
+{
+	char ring[STORE_ADDRESS_MAX];
+	int ret;
+
+	if (strncmp(key, CHANGE_KEY, strlen(CHANGE_KEY)) != 0)
+		return 0;
+	key += strlen(CHANGE_KEY);
+	snprintf(ring, sizeof(ring), "%.*s", (int)strcspn(key, "/"), key);
+	if (!selection_has(&restore->selection, ring))
+		return 0;
+	/* A domain's history ends with its removal, since it may get another owner. */
+	ret = domain_has_ended(restore->admin, ring, restore->time, NULL);
+	return ret < 0 ? ret : !ret;
+}
+
+/* Only for a new site: in the backup's own, a missing entry has expired. A key never gets another value. */
+static int site_history_restore(const struct site *site, const struct store_saved_account *saved)
+{
+	struct store_property_edit edits[ENTRIES_MAX];
+	size_t n = 0;
+
+	for (size_t i = 0; i < saved->n_properties; i++) {
+		int ret = history_is_wanted(site->restore, saved->properties[i].key);
+
+		if (ret > 0)
+			edits[n++] = (struct store_property_edit){ .property = saved->properties[i] };
+		if (n == ENTRIES_MAX) {
+			ret = site_update(site, edits, n);
+			n = 0;
+		}
+		if (ret < 0)
+			return ret;
+	}
+	return site_update(site, edits, n);
 }
 
 /* Only for a new site: in the backup's own, a missing token has been removed on purpose. */
@@ -316,7 +378,7 @@ static int site_tokens_restore(const struct site *site, const struct store_saved
 
 		if (strncmp(edit.property.key, API_TOKEN_KEY, strlen(API_TOKEN_KEY)) != 0)
 			continue;
-		ret = admin_property_edit(site->restore->admin->mail, &site->account, &edit);
+		ret = site_update(site, &edit, 1);
 		if (ret && ret != -EEXIST)
 			return ret;
 		if (!ret)
@@ -326,23 +388,45 @@ static int site_tokens_restore(const struct site *site, const struct store_saved
 	return 0;
 }
 
+static int site_domains_restore(const struct store_saved_account *saved, void *arg)
+{
+	struct site *site = arg;
+	int ret = 0;
+
+	site->saved = saved->account.id;
+	for (size_t i = 0; !ret && i < saved->n_properties; i++)
+		ret = site_keys_restore(site, DKIM_PROPERTY, RESTORE_SECRET_DKIM, &saved->properties[i]);
+	if (ret || !site_is_another(site))
+		return ret;
+	return site_history_restore(site, saved);
+}
+
 static int site_restore(const struct store_saved_account *saved, void *arg)
 {
 	struct site *site = arg;
 	int ret = site_secret_restore(site, &saved->account);
 
-	site->saved = saved->account.id;
+	if (!ret)
+		ret = site_domains_restore(saved, site);
 	/* An earlier run may have restored them, and been interrupted before its report. */
 	if (site_is_another(site))
 		site->restore->secrets = RESTORE_SECRETS_ALL;
-	for (size_t i = 0; !ret && i < saved->n_properties; i++) {
-		ret = site_keys_restore(site, DKIM_PROPERTY, RESTORE_SECRET_DKIM, &saved->properties[i]);
-		if (!ret)
-			ret = site_keys_restore(site, "acme/", RESTORE_SECRET_ACME, &saved->properties[i]);
-	}
+	for (size_t i = 0; !ret && i < saved->n_properties; i++)
+		ret = site_keys_restore(site, "acme/", RESTORE_SECRET_ACME, &saved->properties[i]);
 	if (!ret && site_is_another(site))
 		ret = site_tokens_restore(site, saved);
 	return ret ? ret : queue_restore(saved, site);
+}
+
+/* The account is absent if no node has run on the store. */
+static int site_open(struct site *site)
+{
+	int ret;
+
+	if (!site->restore->selection.dry_run)
+		return admin_site_account(site->restore->admin->mail, &site->account);
+	ret = admin_account_find(site->restore->admin->mail, QUEUE_ADDRESS, &site->account);
+	return ret == -ENOENT ? 0 : ret;
 }
 
 /* --lost sends mail twice, so it is no advice for a site that has lost nothing. */
@@ -364,8 +448,13 @@ int restore_site(struct restore *restore)
 	const uint16_t bucket = address_bucket(QUEUE_ADDRESS);
 	struct store_saved_query query = { { bucket, bucket }, QUEUE_ADDRESS };
 	struct site site = { .restore = restore };
-	int ret = store_saved_each_account(restore->saved, &query, site_restore, &site);
+	int ret = site_open(&site);
 
+	if (ret)
+		return ret;
+	if (restore->selection.scope == SELECTION_DOMAIN)
+		return store_saved_each_account(restore->saved, &query, site_domains_restore, &site);
+	ret = store_saved_each_account(restore->saved, &query, site_restore, &site);
 	for (size_t i = 0; !ret && i < restore->set->n; i++) {
 		const uint16_t first = restore->set->parts[i].range.first;
 

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/admin/backup/selection.h"
 #include "porcupined/admin/domain/domain_end.h"
 #include "porcupined/admin/person/reference.h"
 #include "porcupined/admin/rename/rename.h"
@@ -21,11 +22,11 @@ struct undeletion {
 	const struct admin *admin;
 	struct store_account account;
 	uint64_t since;
-	const char *mailbox;
+	struct selection selection;
 	uint64_t ids[IDS_MAX];
 	size_t n_ids;
 	char new_address[STORE_ADDRESS_MAX]; /* for a removed account; "" if it gets its own back */
-	bool dry_run;
+	bool may_revive;
 	bool created; /* a mailbox */
 
 	bool account_returns;
@@ -38,7 +39,7 @@ struct undeletion {
 
 static int job_submit(const struct undeletion *job, struct mail_submit *request)
 {
-	if (job->dry_run)
+	if (job->selection.dry_run)
 		return 0;
 	request->account = &job->account;
 	return admin_submit(job->admin->mail, request);
@@ -130,7 +131,7 @@ static int batch_run(struct undeletion *job, const struct undelete_target *targe
 		ret = batch_move(job, target, messages, n);
 	else
 		job->skipped += n;
-	if (entries->action == UNDELETE_SUPERSEDED && !job->dry_run)
+	if (entries->action == UNDELETE_SUPERSEDED && !job->selection.dry_run)
 		ret = kept_messages_erase(job->admin->mail, job->account.bucket, messages, n);
 	free(messages);
 	return ret;
@@ -162,17 +163,18 @@ static int entries_restore(struct undeletion *job, const struct undelete_plan *p
 static int mail_restore_try(struct undeletion *job, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(undelete_plan_exit)
-	struct undelete_plan plan = {
-		.since = job->since, .mailbox = job->mailbox, .ids = job->n_ids ? job->ids : NULL, .n_ids = job->n_ids
-	};
+	struct undelete_plan plan = { .since = job->since,
+				      .mailbox = job->selection.mailbox,
+				      .ids = job->n_ids ? job->ids : NULL,
+				      .n_ids = job->n_ids };
 	int ret = undelete_plan_load(job->admin, &job->account, &plan);
 
 	if (ret)
 		return ret;
 	if (!plan.mailbox_known)
 		return admin_say(error, -EINVAL,
-				 "mailbox %s of %s not found, nor among the deleted ones; %s lists those", job->mailbox,
-				 job->account.address,
+				 "mailbox %s of %s not found, nor among the deleted ones; %s lists those",
+				 job->selection.mailbox, job->account.address,
 				 remedy_option_as("dry_run", "--dry-run without --mailbox",
 						  "\"dry_run\" without \"mailbox\"", "the tab Deleted mail"));
 	job->skipped = 0;
@@ -195,7 +197,7 @@ static int mail_restore(struct undeletion *job, struct keel_buffer *error)
 	else
 		admin_change_failed(job->admin, ret, "cannot undelete", error);
 	return admin_say(error, ret, "; %" PRIu64 " messages are back, and repeating the command doubles none",
-			 job->dry_run ? 0 : job->messages);
+			 job->selection.dry_run ? 0 : job->messages);
 }
 
 /* ---- the verb ---- */
@@ -218,21 +220,27 @@ static int ids_parse(struct undeletion *job, const json_t *ids, struct keel_buff
 	return 0;
 }
 
-static int query_parse(struct undeletion *job, json_t *request, struct keel_buffer *error)
+int undelete_since_parse(json_t *request, uint64_t *out, struct keel_buffer *error)
 {
-	const json_t *since = json_object_get(request, "since"), *dry_run = json_object_get(request, "dry_run");
+	const json_t *since = json_object_get(request, "since");
 
 	if (since && (!json_is_integer(since) || json_integer_value(since) < 0))
 		return admin_say(error, -EINVAL, "\"since\" is not a time in Unix seconds");
-	if (dry_run && !json_is_boolean(dry_run))
-		return admin_say(error, -EINVAL, "\"dry_run\" is not true or false");
-	if (ids_parse(job, json_object_get(request, "ids"), error))
-		return -EINVAL;
-	job->since = (uint64_t)json_integer_value(since);
-	job->dry_run = json_is_true(dry_run);
-	if (!json_object_get(request, "mailbox"))
-		return 0;
-	return admin_text(request, "mailbox", &job->mailbox, error);
+	*out = (uint64_t)json_integer_value(since);
+	return 0;
+}
+
+static int query_parse(struct undeletion *job, json_t *request, struct keel_buffer *error)
+{
+	int ret = selection_parse(&job->selection, request, SELECTION_ACCOUNT, error);
+
+	if (!ret && job->selection.scope != SELECTION_ACCOUNT)
+		ret = admin_say(error, -EINVAL, "\"all\" and \"domain\" need the verb undelete.selection");
+	if (!ret)
+		ret = undelete_since_parse(request, &job->since, error);
+	if (ret)
+		return ret;
+	return ids_parse(job, json_object_get(request, "ids"), error);
 }
 
 static int account_refuse_missing(const struct undeletion *job, const char *address, struct keel_buffer *error)
@@ -268,7 +276,7 @@ static int references_restore(const struct undeletion *job, json_t *rows, struct
 	const struct admin *admin = job->admin;
 	int ret;
 
-	if (job->dry_run || (admin->principal && admin->principal->role == ROLE_USER))
+	if (job->selection.dry_run || (admin->principal && admin->principal->role == ROLE_USER))
 		return 0;
 	pthread_mutex_lock(&admin_lock);
 	ret = references_return(admin, &job->account.id, &job->account, rows);
@@ -288,7 +296,7 @@ static int account_open(struct undeletion *job, const char *address, struct keel
 
 	if (job->n_ids && new_address)
 		return admin_say(error, -EINVAL, "\"ids\" excludes \"new_address\"");
-	if (!ret || job->n_ids)
+	if (!ret || job->n_ids || !job->may_revive)
 		return admin_account(admin, address, &job->account, error);
 	if (ret == -ENOENT)
 		ret = removed_find(admin, address, &job->account, &term);
@@ -301,7 +309,7 @@ static int account_open(struct undeletion *job, const char *address, struct keel
 				 remedy_option_as("since", ": omit --since", ": omit \"since\"", ""));
 	job->account_returns = true;
 	job->account_removed = term.deleted;
-	return undelete_account_restore(admin, &job->account, new_address, job->dry_run, error);
+	return undelete_account_restore(admin, &job->account, new_address, job->selection.dry_run, error);
 }
 
 static int name_compare(const void *a, const void *b)
@@ -374,10 +382,10 @@ static int result_build(const struct undeletion *job, json_t **result)
 	struct kept_term term;
 
 	admin_usage(admin->mail, &job->account, &usage);
-	if (job->dry_run)
+	if (job->selection.dry_run)
 		usage.octets += job->bytes;
 	*result = json_pack("{s:s, s:b, s:b, s:I, s:I, s:I, s:I, s:o, s:b, s:I}", "address", job->account.address,
-			    "dry_run", job->dry_run, "account", job->account_returns, "messages",
+			    "dry_run", job->selection.dry_run, "account", job->account_returns, "messages",
 			    (json_int_t)job->messages, "bytes", (json_int_t)job->bytes, "skipped",
 			    (json_int_t)job->skipped, "erased", (json_int_t)job->erased, "mailboxes", rows,
 			    "over_quota", quota && usage.octets >= quota, "period",
@@ -390,7 +398,7 @@ static int result_build(const struct undeletion *job, json_t **result)
 	if (admin->principal && admin->principal->role == ROLE_USER)
 		return 0;
 	/* The operator may mean an earlier account of the address. This look needs every shard, so it is rare. */
-	if (!json_array_size(rows) && !removed_find(admin, job->account.address, &earlier, &term))
+	if (job->may_revive && !json_array_size(rows) && !removed_find(admin, job->account.address, &earlier, &term))
 		return json_object_set_new(*result, "earlier_account_removed", json_integer((json_int_t)term.deleted));
 	return 0;
 }
@@ -405,9 +413,9 @@ static int owner_check_quota(const struct undeletion *job, struct keel_buffer *e
 	struct store_usage usage;
 	int ret;
 
-	if (job->dry_run || !quota || !admin->principal || admin->principal->role >= ROLE_HELP_DESK)
+	if (job->selection.dry_run || !quota || !admin->principal || admin->principal->role >= ROLE_HELP_DESK)
 		return 0;
-	trial.dry_run = true;
+	trial.selection.dry_run = true;
 	trial.mailboxes = mailboxes;
 	ret = mail_restore(&trial, error);
 	if (!ret)
@@ -431,7 +439,7 @@ static int ids_check_found(const struct undeletion *job, struct keel_buffer *err
 /* Also after a failure, which may have restored a part. */
 static void job_log(const struct undeletion *job)
 {
-	if (job->dry_run || !job->admin->node)
+	if (job->selection.dry_run || !job->admin->node)
 		return;
 	if (job->account_returns)
 		keel_log(KEEL_LOG_NOTICE, "removed account undeleted", "address", job->account.address, NULL);
@@ -440,19 +448,17 @@ static void job_log(const struct undeletion *job)
 			 KEEL_N(json_object_size(job->mailboxes)), "messages", KEEL_N(job->messages), NULL);
 }
 
-ADMIN_RUN(admin_undelete)
+int undelete_run(const struct admin *admin, json_t *request, bool may_revive, json_t **result,
+		 struct keel_buffer *error)
 {
-	struct undeletion job = { .admin = admin };
+	struct undeletion job = { .admin = admin, .may_revive = may_revive };
 	json_auto_t *references = json_array();
-	char address[STORE_ADDRESS_MAX];
-	int ret = admin_address(request, address, error);
+	int ret = query_parse(&job, request, error);
 
-	if (!ret)
-		ret = query_parse(&job, request, error);
 	if (!ret && json_object_get(request, "new_address"))
 		ret = admin_new_address(request, job.new_address, error);
 	if (!ret)
-		ret = account_open(&job, address, error);
+		ret = account_open(&job, job.selection.name, error);
 	if (!ret)
 		ret = references_restore(&job, references, error);
 	if (!ret)
@@ -461,7 +467,7 @@ ADMIN_RUN(admin_undelete)
 		return ret;
 	job.mailboxes = json_object();
 	/* A removed account comes back as it was, without the mail that its user had deleted, unless that is requested. */
-	if (!job.account_returns || job.since || job.mailbox)
+	if (!job.account_returns || job.since || job.selection.mailbox)
 		ret = mail_restore(&job, error);
 	job_log(&job);
 	if (!ret)
@@ -474,4 +480,9 @@ ADMIN_RUN(admin_undelete)
 		admin_warn(*result, "a mailbox that is created again has no shares: set its rights again");
 	json_decref(job.mailboxes);
 	return ret;
+}
+
+ADMIN_RUN(admin_undelete)
+{
+	return undelete_run(admin, request, true, result, error);
 }

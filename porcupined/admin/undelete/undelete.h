@@ -6,6 +6,12 @@
 #include "porcupined/admin/undelete/undelete_plan.h"
 #include "porcupined/admin/verb.h"
 
+/* undelete.c */
+/* The verb undelete. Without may_revive, it only restores the mail of an account that exists. */
+int undelete_run(const struct admin *admin, json_t *request, bool may_revive, json_t **result,
+		 struct keel_buffer *error);
+int undelete_since_parse(json_t *request, uint64_t *out, struct keel_buffer *error);
+
 /* undelete_account.c */
 /* admin_commit(), but the users' accounts that it removes are kept. Sets *until to the end of that, or to 0. */
 int undelete_removal_commit(const struct admin *admin, struct mail_edit *edits, size_t n, uint64_t *until,

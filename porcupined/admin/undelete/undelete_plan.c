@@ -2,7 +2,8 @@
 #include "porcupined/admin/undelete/undelete_plan.h"
 
 #include <stdlib.h>
-#include <strings.h>
+
+#include "porcupined/admin/backup/selection.h"
 
 #define TARGET_NONE SIZE_MAX
 
@@ -100,22 +101,9 @@ static size_t target_resolve(struct undelete_plan *plan, const struct store_id *
 	return last ? target_add(plan, last->name, last->uses) : target_add(plan, UNDELETE_FALLBACK, 0);
 }
 
-/* A client that deletes a folder deletes those below it too. */
 static bool query_names(const struct undelete_plan *plan, size_t target)
 {
-	const char *name = target_get(plan, target)->name, *query = plan->mailbox;
-	size_t len, folded = 0;
-
-	if (!query)
-		return true;
-	len = strlen(query);
-	if (len && query[len - 1] == '/')
-		len--;
-	if (!strncasecmp(query, "INBOX", 5) && (len == 5 || query[5] == '/'))
-		folded = 5;
-	if (strncasecmp(name, query, folded) != 0 || strncmp(name + folded, query + folded, len - folded) != 0)
-		return false;
-	return !name[len] || name[len] == '/';
+	return selection_has_mailbox(plan->mailbox, target_get(plan, target)->name);
 }
 
 static int mailboxes_place(struct undelete_plan *plan)

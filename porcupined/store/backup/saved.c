@@ -374,3 +374,42 @@ int store_saved_digest(struct store_saved *saved, const struct store_saved_body 
 		memcpy(digest, data.data, STORE_SAVED_DIGEST_SIZE);
 	return r;
 }
+
+static int body_id_collect(const struct footer_row *row, const struct store_snapshot_segment *segment, void *ids)
+{
+	struct record_entry entry;
+
+	if (row->record.type != RECORD_ENTRY || record_get_entry(row->payload, row->record.length, &entry))
+		return 0;
+	return keel_buffer_append(ids, &entry.body, sizeof(entry.body));
+}
+
+static int body_id_compare(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct store_id));
+}
+
+/* All parts are counted together, since the halves of a split both have the bodies that they shared. */
+int store_saved_shared_bodies(struct store_saved *saved, struct keel_buffer *ids)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer used = { 0 };
+	const struct store_snapshot_set *set = saved->source.set;
+	struct store_id *all;
+	size_t n;
+	int r = 0;
+
+	for (size_t part = 0; !r && part < set->n; part++)
+		r = saved_walk(saved, part, FOOTER_ENTRIES, set->parts[part].range, body_id_collect, &used);
+	if (r || !used.len)
+		return r;
+	all = (void *)used.data;
+	n = used.len / sizeof(*all);
+	qsort(all, n, sizeof(*all), body_id_compare);
+	for (size_t first = 0, end = 1; first < n; first = end++) {
+		while (end < n && !body_id_compare(&all[first], &all[end]))
+			end++;
+		if (end - first > 1)
+			keel_buffer_append(ids, &all[first], sizeof(*all));
+	}
+	return ids->failed;
+}

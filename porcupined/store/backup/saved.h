@@ -80,6 +80,9 @@ int store_saved_each_name(struct store_saved *saved, struct store_range range,
 int store_saved_read(struct store_saved *saved, const struct store_saved_body *body,
 		     int (*each)(void *arg, const void *data, size_t n), void *arg);
 
+/* Fills the empty buffer with the sorted struct store_id of the bodies that have, or had, several entries. */
+int store_saved_shared_bodies(struct store_saved *saved, struct keel_buffer *ids);
+
 #define STORE_SAVED_DIGEST_SIZE 32
 
 /* The SHA-256 that is stored with a body. -EBADMSG: it is absent. */

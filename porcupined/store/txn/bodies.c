@@ -207,16 +207,65 @@ int store_txn_deliver_each(struct store_txn *txn, struct store_body **body, cons
 	return r;
 }
 
+/* Finds the body of the entry that the origin names. Returns false if the delivery must get a body of its own. */
+static bool source_find(struct store *store, const struct store_delivery *delivery, struct store_id *body)
+{
+	struct store_message source;
+
+	if (!delivery->origin.lsn ||
+	    store_message_find(store, &delivery->origin.reference, delivery->origin.lsn, &source))
+		return false;
+	*body = source.body;
+	return true;
+}
+
+/* Adds an entry for a stored body. As for a copy, the commit fails with -ENOENT if the source is gone by then. */
+static int bodies_deliver_shared(struct store_txn *txn, const struct store_id *body,
+				 const struct store_delivery *delivery)
+{
+	KEEL_CLEANUP(store_body_free) struct store_body *empty = NULL;
+	KEEL_CLEANUP(store_txn_free) struct store_txn *one = NULL;
+	struct txn_record *entry;
+	size_t n;
+	int r = store_txn_new(txn->store, &one);
+
+	if (!r)
+		r = store_body_new(txn->store, &empty);
+	if (!r)
+		r = txn_deliver_as(one, &empty, body, delivery, 1);
+	if (r)
+		return r;
+	entry = txn_records(one, &n) + 1;
+	entry->guard = TXN_GUARD_COPY;
+	entry->source = delivery->origin.reference;
+	entry->expected = delivery->origin.lsn;
+	txn->extended |= one->extended;
+	txn->modern = true;
+	return txn_record_append(txn, entry, one->small.data + entry->at + RECORD_HEADER);
+}
+
+/*
+ * An origin with an LSN names an entry with the same bytes, in the mailbox origin.reference; the two then share a body.
+ * A transaction that has bodies must begin with one, so -ENOENT also results if only a later delivery needs a body.
+ */
 int store_txn_deliver_placed(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
 			     size_t n)
 {
 	KEEL_CLEANUP(store_body_free) struct store_body *spool = keel_take(*body);
 	int r = n ? spool->failed : -EINVAL;
 
-	if (!r)
-		r = bodies_deliver_one(txn, spool, deliveries->origin.start, deliveries->origin.length, deliveries);
-	for (size_t i = 1; !r && i < n; i++)
-		r = bodies_deliver_further(txn, spool, deliveries[i].origin.start, deliveries[i].origin.length,
-					   &deliveries[i]);
+	for (size_t i = 0; !r && i < n; i++) {
+		const struct store_origin *origin = &deliveries[i].origin;
+		struct store_id shared;
+
+		if (source_find(txn->store, &deliveries[i], &shared))
+			r = bodies_deliver_shared(txn, &shared, &deliveries[i]);
+		else if (!i)
+			r = bodies_deliver_one(txn, spool, origin->start, origin->length, deliveries);
+		else if (txn->body)
+			r = bodies_deliver_further(txn, spool, origin->start, origin->length, &deliveries[i]);
+		else
+			r = -ENOENT;
+	}
 	return r;
 }
