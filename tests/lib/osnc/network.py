@@ -103,17 +103,22 @@ class Network:
 		self.rules += rules
 
 	@contextlib.contextmanager
-	def delayed(self, seconds):
-		"""Every packet between two hosts takes that long."""
+	def delayed(self, seconds, address=None):
+		"""Every packet between two hosts takes that long; with an address, only the packets from and to that host."""
+		selectors = ["not iif delay"]
+		if address:
+			selectors = [f"iif host{number} " + ("" if host.address == address else f"to {address}")
+				     for number, host in enumerate(self.hosts, 1)]
 		with self.router.entered():
 			line = DelayLine("delay", seconds)
 			for device in "all", "delay":
 				with open(f"/proc/sys/net/ipv4/conf/{device}/rp_filter", "w", encoding="ascii") as file:
 					file.write("0")
 		with contextlib.closing(line):
-			self.router.ip("link set delay up", "route add default dev delay table 1", "rule add not iif delay table 1")
+			self.router.ip("link set delay up", "route add default dev delay table 1",
+				       *(f"rule add {selector} table 1" for selector in selectors))
 			yield
-			self.router.ip("rule delete not iif delay table 1")
+			self.router.ip(*(f"rule delete {selector} table 1" for selector in selectors))
 
 	def heal(self):
 		self.router.ip(*("rule delete " + rule for rule in self.rules))

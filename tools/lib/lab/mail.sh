@@ -30,15 +30,16 @@ programs_install() {
 	mv "$prefix.new" "$prefix"
 }
 
+# failover_show N: a server that survives; it may be node 2
 failover_show() {
 	step 'node 1 dies'
 	node_signal 1 KILL killed
-	retry 'node 3 to notice' cluster_is 3 degraded
+	retry "node $1 to notice" cluster_is "$1" degraded
 	retry 'new leaders' cluster_is 2 'degraded: [0-9] of [0-9] nodes up; [^;]*; node1 is down'
 	node_ctl 2 cluster status
-	message_read 2 3
+	message_read 2 "$1"
 	step 'mail arrives without node 1'
-	message_send 3 'Sent while node 1 was down'
+	message_send "$1" 'Sent while node 1 was down'
 	step 'node 1 returns and catches up'
 	node_start 1
 	retry 'node 1 to catch up' cluster_is 1 healthy
@@ -63,27 +64,48 @@ hints_print() {
 	  user page https://127.0.0.1:$(node_port 1 portal)/ as $recipient with the password $password
 	  manage    $prefix/usr/bin/porcupinectl --socket $lab/run/control --help
 	END
+	! tiebreaker_exists || say '  break     tools/lab kill 2; tools/lab start 2; node 3 is the tiebreaker'
 	(($1 < 3)) || say '  break     tools/lab kill 2; tools/lab start 2; tools/lab chaos'
 	(($1 < 3)) || say '  grow      tools/lab add'
 	say '  stop      tools/lab down            (mail stays; --purge removes it)'
 }
 
+# tiebreaker_refuse COMMAND
+tiebreaker_refuse() {
+	! tiebreaker_exists || die "$1 needs a lab without a tiebreaker" 'OSNC_LAB=DIR selects another lab'
+}
+
+# tiebreaker_prepare EXISTING COUNT
+tiebreaker_prepare() {
+	! tiebreaker_exists || return 0
+	(($1 < 3)) || die "--tiebreaker: the lab already has $1 servers" \
+		'tools/lab down --purge removes it; OSNC_LAB=DIR selects another lab'
+	(($2 == 3)) || die "--tiebreaker: the lab has two servers and their tiebreaker, so omit --nodes $2"
+	mkdir -p "$(node_directory 3)" || die "cannot create $lab" 'name another place: OSNC_LAB=DIR tools/lab up'
+	: >"$(node_directory 3)/tiebreaker"
+}
+
 lab_up() {
-	local existing count n with_directory=0 groups=(lab)
+	local existing count servers n with_directory=0 with_tiebreaker=0 groups=(lab)
 	existing=$(node_count)
 	count=$((existing > 3 ? existing : 3))
 	while (($#)); do
 		case $#:$1 in
 		*:--directory) with_directory=1 ;;
+		*:--tiebreaker) with_tiebreaker=1 ;;
 		*:--nodes=*) count=${1#*=} ;;
 		[2-9]:--nodes) count=$2 && shift ;;
-		*) die 'usage: tools/lab up [--nodes N] [--directory]' ;;
+		*) die 'usage: tools/lab up [--nodes N | --tiebreaker] [--directory]' ;;
 		esac
 		shift
 	done
 	[[ $count =~ ^[1-9]$ ]] || die "--nodes $count: name a number from 1 to 9"
 	((count >= existing)) || die "the lab has $existing nodes and cannot shrink to $count" \
 		'tools/lab down --purge removes it; OSNC_LAB=DIR selects another lab'
+	((!with_tiebreaker)) || tiebreaker_prepare "$existing" "$count"
+	((count == 3)) || tiebreaker_refuse "--nodes $count"
+	servers=$count
+	! tiebreaker_exists || servers=2
 	if ((with_directory)) || directory_exists; then
 		groups+=(ldap)
 	fi
@@ -103,14 +125,14 @@ lab_up() {
 	node_ctl 1 role set "$sender" administrator
 	step 'a message'
 	message_send 1 'The first message, with an attachment'
-	if ((count >= 3)); then failover_show; else message_read "$count" 1; fi
+	if ((count >= 3)); then failover_show $((servers > 2 ? 3 : 2)); else message_read "$count" 1; fi
 	if ((with_directory)); then
 		step 'the directory'
 		directory_exists || directory_create
 		directory_start
-		directory_connect "$count"
+		directory_connect "$servers"
 	fi
-	hints_print "$count"
+	hints_print "$servers"
 	! directory_exists || directory_hints_print
 }
 
@@ -118,6 +140,7 @@ lab_add() {
 	local count n
 	(($# == 0)) || die 'usage: tools/lab add'
 	node_require 1
+	tiebreaker_refuse add
 	count=$(node_count)
 	((count >= 2)) || die 'a lone node is not a cluster' 'tools/lab up --nodes 3 makes it one'
 	((count < 9)) || die 'the lab has 9 nodes, which is its limit'
@@ -176,7 +199,7 @@ status_json() {
 	local site=null
 	! site_exists || site=$(site_exec json)
 	python3 - "$lab" "$site" "$prefix" "$ldap_base" "$(directory_pid || true)" "$@" <<-'END'
-	import json, sys
+	import json, os, sys
 	lab, site, prefix, base, slapd, *pids = sys.argv[1:]
 	def rows(path, separator):
 	    try:
@@ -187,7 +210,8 @@ status_json() {
 	    directory = lab if number == 1 else f"{lab}/node{number}"
 	    return {"name": f"node{number}", "pid": int(pid) if pid else None,
 	            "ports": {name: int(port) for name, port in rows(directory + "/ports", "=")},
-	            "control": directory + "/run/control", "store": directory + "/store"}
+	            "control": directory + "/run/control", "store": directory + "/store",
+	            "tiebreaker": os.path.exists(directory + "/tiebreaker")}
 	def directory():
 	    ports = dict(rows(lab + "/directory/ports", "="))
 	    if not ports:

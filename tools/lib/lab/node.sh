@@ -11,6 +11,8 @@ node_hostname() { if (($1 == 1)); then echo node.lab.example; else echo "node$1.
 node_port() { sed -n "s/^$2=//p" "$(node_directory "$1")/ports"; }
 node_ctl() { "$prefix/usr/bin/porcupinectl" --socket "$(node_directory "$1")/run/control" "${@:2}"; }
 
+tiebreaker_exists() { [[ -e $(node_directory 3)/tiebreaker ]]; }
+
 node_count() {
 	local n=0
 	while [[ -e $(node_directory $((n + 1)))/porcupined.conf ]]; do n=$((n + 1)); done
@@ -181,12 +183,13 @@ cluster_serves() { cluster_is "$1" 'healthy|degraded'; }
 
 # cluster_form COUNT: joins the nodes that are not members yet
 cluster_form() {
-	local n
+	local n role=()
 	! cluster_is 1 single || node_ctl 1 cluster init | sed -n '1s/^/node 1 starts the cluster: /p'
 	retry 'node 1 to reach a majority' cluster_serves 1
 	for ((n = 2; n <= $1; n++)); do
+		if ((n == 3)) && tiebreaker_exists; then role=(--tiebreaker); fi
 		! cluster_is "$n" single ||
-			node_ctl "$n" cluster join "127.0.0.1:$(node_port 1 cluster)" "$(node_ctl 1 cluster token)" |
+			node_ctl "$n" cluster join "${role[@]}" "127.0.0.1:$(node_port 1 cluster)" "$(node_ctl 1 cluster token)" |
 			sed -n "1s/^/node $n joins: /p"
 	done
 	(($1 <= 3)) || say 'the shards split and spread'
