@@ -108,6 +108,7 @@ def volume_measure(cluster, accounts, volume):
 	absent.start()
 	cluster.wait_healthy(limit=CATCH_UP_LIMIT)
 	received, seconds = bytes_received(absent) - before, time.monotonic() - begin
+	print(f"  whole copies: {absent.metric('porcupined_cluster_snapshots_received_total'):.0f}", flush=True)
 	sent += missed + mail_send(present, accounts, volume / 4)
 	cluster.wait_healthy()
 	return [("catch_up_vs_missed", received, "bytes", "the missed mail", missed), ("catch_up_seconds", seconds, "s"),

@@ -76,6 +76,12 @@ static void checkpoint_retain(struct member_group *group, struct shard_checkpoin
 		copying |= row && (row->flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND)) && group->copy_time &&
 			   member->now < group->copy_time + COPY_GRACE_MS;
 	}
+	/*
+	 * A leader continues a replica's log only if it knows the term of that log's last entry, so that entry stays too.
+	 * Among several shards, one whose replicas are all current keeps nothing, or an idle one would hold up a segment.
+	 */
+	if (checkpoint->keep_index && (checkpoint->keep_index < checkpoint->index || member->map.shard_count == 1))
+		checkpoint->keep_index--;
 	checkpoint->keep_bytes = retain_limit(member, copying);
 	/* The entries of several shards are interleaved, so a few of one can hold up many segments. */
 	if (member->map.shard_count > 1 && used > checkpoint->keep_bytes + 2 * segment_bytes(member) &&
