@@ -139,6 +139,7 @@ struct envelope_message {
 	bool is_forged;           /* by the verification */
 	uint8_t spam_percent;     /* the filters' score, for scripts */
 	bool is_scored;           /* spam_percent comes from the junk model */
+	bool looks_wanted;        /* clearly so, to that model */
 	bool held;                /* all copies wait in the queue */
 	bool forwards_spam;       /* aliases and redirects send spam to other domains */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */

@@ -85,7 +85,7 @@ def checked(answer):
 
 
 class Nodes:
-	"""Four nodes with four shards and the shipped settings. No sender has DNS records."""
+	"""Four nodes with four shards and the shipped settings."""
 
 	def __init__(self, cluster, sessions):
 		self.cluster, self.sessions, self.sent, self.uids = cluster, sessions, [], {}

@@ -13,7 +13,8 @@
 #define PAIRS_MIN 500
 #define RATE_FIRST 8.0
 #define JUNK_LOWEST (-1.0)
-#define WANTED_HIGHEST 0.5 /* nearer to 0: users leave junk in INBOX more often than they discard wanted mail */
+#define WANTED_HIGHEST 0.5  /* nearer to 0: users leave junk in INBOX more often than they discard wanted mail */
+#define DISAGREEMENTS_MIN 5 /* fewer may be slips */
 #define FOLDS 4
 #define SLIP_ROUNDS 2 /* the first round judges by models that have learned the slips too */
 #define NO_FOLD FOLDS
@@ -175,6 +176,8 @@ static void accounts_check(struct trainer *trainer)
 
 static bool account_disagrees(const struct account_tally *tally, enum junk_kind kind, unsigned percent)
 {
+	if (tally->contradicted[kind] < DISAGREEMENTS_MIN)
+		return false;
 	return 100 * tally->contradicted[kind] > percent * tally->examples[kind];
 }
 

@@ -13,6 +13,7 @@
 struct lookup {
 	struct filter *filter;
 	uint8_t digests[SENDER_KINDS][SENDER_DIGEST_SIZE]; /* zero without such a key */
+	bool is_unproven;                                  /* the author, by any domain */
 	bool has_failed;                                   /* a load, so that further ones could take as long */
 };
 
@@ -51,6 +52,9 @@ static enum envelope_listing listing_find(const struct lookup *lookup, const str
 	const bool has_list = sender_index_find(index, lookup->digests[SENDER_LIST]) == SENDER_ALLOWED;
 	const bool is_excused = sender_index_find(index, lookup->digests[SENDER_FORWARDER]) == SENDER_ALLOWED;
 
+	/* Without a proof, only the text tells an address's owner from the forger whom the user has blocked. */
+	if (author == SENDER_BLOCKED && lookup->is_unproven && lookup->filter->message->looks_wanted)
+		return ENVELOPE_UNLISTED;
 	if (author == SENDER_BLOCKED)
 		return ENVELOPE_BLOCKED;
 	if (author == SENDER_ALLOWED)
@@ -69,6 +73,7 @@ int filter_senders_apply(struct filter *filter)
 
 	if (!sender_read(&sender, filter->message->sender, filter->header.data, filter->header.len))
 		return 0;
+	lookup.is_unproven = !*sender.keys[SENDER_AUTHOR].proof;
 	for (size_t kind = 0; kind < SENDER_KINDS; kind++)
 		if (*sender.keys[kind].name)
 			sender_entry_digest(&sender.keys[kind], lookup.digests[kind]);

@@ -292,6 +292,7 @@ static bool stage_seal(struct incoming *in)
 		.is_forged = in->is_forged,
 		.spam_percent = in->spam_percent,
 		.is_scored = in->is_scored,
+		.looks_wanted = in->looks_wanted,
 		.held = in->held,
 		.forwards_spam = in->c->rules->settings.forward_spam,
 	};

@@ -56,6 +56,7 @@ struct incoming {
 	bool is_forged;           /* the verification has set spam */
 	uint8_t spam_percent;     /* the filters' score */
 	bool is_scored;           /* by the junk model */
+	bool looks_wanted;        /* clearly so, to that model */
 	const char *block_list;   /* optional: the entry of junk.block_lists that lists the client */
 	bool held;                /* all copies wait in the queue for an operator */
 };

@@ -12,6 +12,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
+#define CLEARLY_WANTED (-2.0)
 #define PERCENT_MAX 99 /* only a recipient's verdict makes it 100 */
 
 bool scoring_is_wanted(const struct incoming *in)
@@ -82,6 +83,7 @@ static void score_apply(struct incoming *in, const struct junk_model *model, dou
 	size_t n;
 	struct envelope_target *targets = envelope_targets(&in->envelope, &n);
 
+	in->looks_wanted = value <= CLEARLY_WANTED;
 	in->spam_percent = (uint8_t)fmax(in->spam_percent, fmin(100 * value / JUNK_THRESHOLD, PERCENT_MAX));
 	for (size_t i = 0; value >= JUNK_THRESHOLD && i < n; i++)
 		targets[i].is_suspect |= target_is_served(model, &in->envelope, &targets[i]);
