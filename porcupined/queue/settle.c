@@ -228,7 +228,8 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 		log_outcome(o, item, outcome, server, "redirect failed: the account keeps the message", "undelivered");
 		return KEEP;
 	}
-	if (has_failed && !bounce && queue_failure_needs_postmaster(item->message.flags)) {
+	if (has_failed && !bounce &&
+	    queue_failure_needs_postmaster(item->message.flags, o->rules->settings.forward_spam)) {
 		log_outcome(o, item, outcome, server, "message failed: the postmaster gets it", "undelivered");
 		return ESCALATE;
 	}

@@ -7,13 +7,18 @@
 
 /*
  * Whether the postmaster gets an entry with these flags if it fails, whatever its sender is. Such a copy is unsigned
- * and may fail DMARC. A refusal is therefore likely, and nothing shows that a person reads the sender's mail.
+ * and may fail DMARC. A refusal is therefore likely, and nothing shows that its bounce is read.
  */
-static inline bool queue_failure_needs_postmaster(uint32_t flags)
+static inline bool queue_failure_needs_postmaster(uint32_t flags, bool forwards_spam)
 {
 	if (queue_flags_job(flags) || queue_flags_notice(flags))
 		return false;
-	return flags & QUEUE_UNPROVEN && !(flags & (QUEUE_SPAM | QUEUE_BULK));
+	if (flags & QUEUE_BULK)
+		return false;
+	/* Without forward.spam, this is a routed user's only copy, or an operator has released it. */
+	if (flags & QUEUE_SPAM)
+		return !forwards_spam;
+	return flags & QUEUE_UNPROVEN;
 }
 
 /* As queue_report_append() for a failure, but addressed to the postmaster. The sender may be empty. */
