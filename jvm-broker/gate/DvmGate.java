@@ -192,11 +192,8 @@ public final class DvmGate {
 				addOncePerDomain(policy, lacking, code);
 			}
 		}
-		for (DvmCode code : lacking) {
+		for (DvmCode code : lacking)
 			record("permitted", policy, code, operation, target, reason(policy, code, operation, target));
-			if (policy.learning && policy.domainOf(code) == null)
-				DvmFirstUse.permitted(operation, target);
-		}
 		for (DvmCode code : audited)
 			record("audited", policy, code, operation, target, "");
 	}

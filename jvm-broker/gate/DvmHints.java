@@ -31,7 +31,7 @@ final class DvmHints {
 			DvmPaths.target(entry, true);
 	}
 
-	static boolean isLearning() {
+	private static boolean isLearning() {
 		return links != null && DvmChannel.latest().learning;
 	}
 
@@ -63,13 +63,6 @@ final class DvmHints {
 
 	static void send(String hint) {
 		DvmChannel.record("permitted", "", "", "", "learn", "", "", "varies: " + hint);
-	}
-
-	/** The code, which has no domain, may have to read the target in the next run. The type may be null. */
-	static void sendRead(DvmCode code, DvmTarget target, DvmPolicy.Group type) {
-		DvmChannel.record("permitted", code.location, code.sha256, "", "read", target.toString(),
-			type == null ? "" : type.name, "varies: rule");
-		recorded(code.location);
 	}
 
 	/** Takes a text of a record, and sends the hints that concern it. */

@@ -96,8 +96,6 @@ final class DvmLabel {
 		if (DvmClasses.isSystem(type) || isAccessorLoader(DvmClasses.loader(type)))
 			return;
 		DvmLabel label = find(DvmClasses.loader(type), DvmClasses.domain(type), false);
-		if (label.code != null && DvmHints.isLearning())
-			DvmFirstUse.classDefined(type, label.code);
 		if (!label.generated)
 			return;
 		DvmContext definer = DvmStack.captureCreator(true, false);

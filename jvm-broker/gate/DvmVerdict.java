@@ -123,10 +123,8 @@ public final class DvmVerdict {
 			return;
 		if (codes.get(domain.getCodeSource()) == null)
 			addCode(domain, location);
-		if (!table.learning)
-			return;
-		DvmReflectors.classDefined(type, grantee(domain));
-		DvmFirstUse.classDefined(type, codeOf(domain));
+		if (table.learning)
+			DvmReflectors.classDefined(type, grantee(domain));
 	}
 
 	private static void addCode(ProtectionDomain domain, URL location) {
@@ -207,18 +205,9 @@ public final class DvmVerdict {
 			return false;
 		boolean revoked = isRevoked(current, judged), permitted = !current.enforcing && !revoked;
 		record(permitted ? "permitted" : "refused", judged, permission);
-		if (permitted && current.learning) {
+		if (permitted && current.learning)
 			DvmReflectors.permitted(judged, permission);
-			DvmFirstUse.permitted(permission);
-		}
 		return permitted;
-	}
-
-	/** Whether a grant may add the permission. An application's Policy is not asked: it could need a class in loading. */
-	static boolean needsGrant(ProtectionDomain domain, Permission permission) {
-		if (domain.staticPermissionsOnly())
-			return false;
-		return loaded == null || !DvmClasses.isSystem(loaded.getClass()) || !loaded.implies(domain, permission);
 	}
 
 	private static String codeBase(DvmCode code, URL location) {
@@ -231,7 +220,7 @@ public final class DvmVerdict {
 	}
 
 	/** The words between "grant" and its body. Only its principals single out a domain without a location. */
-	static String grantee(ProtectionDomain domain) {
+	private static String grantee(ProtectionDomain domain) {
 		URL location = DvmClasses.location(domain);
 		if (location != null)
 			return " codeBase " + DvmTarget.quote(codeBase(codeOf(domain), location));

@@ -193,11 +193,6 @@ static void draft_warn_unused(struct draft *draft, const struct java_grant *gran
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 
-	if (strcmp(grant->permissions->class, "java.lang.reflect.ReflectPermission") != 0) {
-		keel_buffer_puts(&text, SECURITY_WARNING LEARNER_FIRST_USE_WARNING);
-		draft_add_line(draft, &text);
-		return;
-	}
 	keel_buffer_puts(&text, SECURITY_WARNING "the policy grants ");
 	printable_write(grant->permissions->name, &text);
 	keel_buffer_puts(&text, " to ");

@@ -14,17 +14,12 @@
 
 #define NEEDS_MAX 1000000
 #define NAME_LEN_MAX 32
-#define OVERFLOW_WARNING \
-	"class loading and initialization needed too many rights to share them all, so a run in another order may be " \
-	"refused; start from a policy that lets your JARs read their settings"
 
 struct security_learner {
 	struct learner_run run;
 	struct keel_arena arena;
 	struct keel_buffer needs;  /* of struct learner_need */
 	struct keel_buffer grants; /* of const char *, under a java.policy */
-	bool has_unused_rules;
-	bool lacks_hints; /* a JVM has reached its limit of hints */
 };
 
 struct subject {
@@ -53,7 +48,7 @@ struct matrix {
 
 struct security_learner *security_learner_alloc(const struct security_host *host)
 {
-	struct security_learner *learner = calloc(1, sizeof(*learner));
+	struct security_learner *learner = malloc(sizeof(*learner));
 
 	if (learner) {
 		learner->run = (struct learner_run){ .host = *host };
@@ -114,8 +109,6 @@ static void learner_add_hint(struct security_learner *learner, const char *hint)
 
 	if (!strcmp(hint, "port"))
 		learner->run.has_free_port = true;
-	else if (!strcmp(hint, "overflow"))
-		learner->lacks_hints = true;
 	else if (value && security_reason_starts(hint, "process "))
 		ret = keel_buffer_append(&learner->run.processes, &value, sizeof(value));
 	else if (value && security_reason_starts(hint, "link "))
@@ -139,9 +132,7 @@ void security_learner_add(struct security_learner *learner, const struct securit
 		learner_add_hint(learner, record->reason + strlen(SECURITY_VARIES));
 	if (security_reason_starts(record->reason, SECURITY_MISSING_GRANT))
 		learner_add_grant(learner, record->reason + strlen(SECURITY_MISSING_GRANT));
-	if (!strcmp(record->reason, SECURITY_UNUSED_RULE))
-		learner->has_unused_rules = true;
-	else if (!security_reason_starts(record->reason, SECURITY_MISSING_RULE))
+	if (!security_reason_starts(record->reason, SECURITY_MISSING_RULE))
 		return;
 	ret = policy_object_parse(&security_vocabulary, record->target, &learner->arena, &need.target, &ignored);
 	if (ret == -ENOMEM)
@@ -444,8 +435,6 @@ static int learner_write_grants(struct security_learner *learner, const struct s
 	int ret = learner->grants.failed ?: learner->needs.failed;
 
 	keel_buffer_append(out, base->text, base->len);
-	if (learner->lacks_hints)
-		keel_buffer_puts(out, "\n" SECURITY_WARNING OVERFLOW_WARNING "\n");
 	if (!ret)
 		ret = java_learned_write((const char **)learner->grants.data,
 					 learner->grants.len / sizeof(const char *), &learner->run, &learner->arena,
@@ -471,10 +460,6 @@ int security_learner_write(struct security_learner *learner, const struct securi
 	if (ret)
 		return ret;
 	keel_buffer_append(out, base->text, base->len);
-	if (learner->lacks_hints)
-		keel_buffer_puts(out, "\n" SECURITY_DOMAINS_WARNING OVERFLOW_WARNING "\n");
-	if (learner->has_unused_rules)
-		keel_buffer_puts(out, "\n" SECURITY_DOMAINS_WARNING LEARNER_FIRST_USE_WARNING "\n");
 	ret = learner->needs.failed;
 	if (!ret && n)
 		ret = learner_mask(needs, n, &learner->run, &learner->arena);

@@ -5,10 +5,6 @@
 
 #include "jvm-broker/security/security.h"
 
-#define LEARNER_FIRST_USE_WARNING \
-	"any JAR may be the first to use a class, so the JARs of a class loader share the rights to see classes and to " \
-	"read settings that class loading and initialization needed; remove them from code that you do not trust"
-
 /* One operation that one subject needs on one target. */
 struct learner_need {
 	const char *subject; /* a domain of the base policy, or the location of code without a domain */

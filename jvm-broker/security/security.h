@@ -195,19 +195,15 @@ struct security_learner;
 /* The start of the reason in a record that calls for a rule, or under a java.policy for the grant that follows it */
 #define SECURITY_MISSING_RULE "missing rule"
 #define SECURITY_MISSING_GRANT "missing grant: "
-/* The same for a hint about the targets of other records: "port", "process NUMBER", "link TARGET" or "overflow" */
+/* The same for a hint about the targets of other records: "port", "process NUMBER" or "link TARGET" follows */
 #define SECURITY_VARIES "varies: "
-/* A hint that ends with a grant which the run has not used, but which the next run may need */
+/* A hint that ends with a grant which the run has not used, but which a call in a loaded class needs */
 #define SECURITY_UNUSED_GRANT SECURITY_VARIES "grant "
-/* The same under a policy of domains. The record has the fields of one that calls for a rule. */
-#define SECURITY_UNUSED_RULE SECURITY_VARIES "rule"
 
 bool security_reason_starts(const char *reason, const char *start);
 
 /* Starts a line of a learned java.policy that the operator must not overlook. */
 #define SECURITY_WARNING "// Warning: "
-/* The same in a policy of domains */
-#define SECURITY_DOMAINS_WARNING "# Warning: "
 
 /* The host on which the JVM runs. */
 struct security_host {

@@ -168,10 +168,10 @@ static int local_write_output(struct local *local, const struct keel_buffer *tex
 	return code ? local_fail(local, "write", path, code) : 0;
 }
 
-static void warnings_print(const char *learned, const char *start)
+static void warnings_print(const char *learned)
 {
-	for (const char *at = learned; (at = strstr(at, start));) {
-		at += strlen(start);
+	for (const char *at = learned; (at = strstr(at, "\n" SECURITY_WARNING));) {
+		at += strlen("\n" SECURITY_WARNING);
 		fprintf(stderr, "dvm-run: warning: %.*s\n", (int)strcspn(at, "\n"), at);
 	}
 }
@@ -186,10 +186,8 @@ static int local_finish_learning(struct local *local)
 	ret = security_learner_write(local->learner, &policy, &text, &local->error);
 	if (ret)
 		return ret;
-	if (keel_buffer_text(&text)) {
-		warnings_print(keel_buffer_text(&text) + policy.len, "\n" SECURITY_WARNING);
-		warnings_print(keel_buffer_text(&text) + policy.len, "\n" SECURITY_DOMAINS_WARNING);
-	}
+	if (keel_buffer_text(&text))
+		warnings_print(keel_buffer_text(&text) + policy.len);
 	ret = local_write_output(local, &text);
 	/* The run may have taken days. */
 	if (ret)

@@ -123,25 +123,21 @@ static int needs_get(json_t *known, const struct state *state, const char *group
 static char *need_format(const json_t *record)
 {
 	const char *domain = wire_text(record, "domain"), *reason = wire_text(record, "reason");
-	const bool is_unused_rule = !strcmp(reason, SECURITY_UNUSED_RULE);
-	const bool is_plain_hint = !is_unused_rule && security_reason_starts(reason, SECURITY_VARIES);
 	WIRE_AUTO_JSON json_t *need = NULL;
 
 	if (strcmp(wire_text(record, "verdict"), "permitted") != 0)
 		return NULL;
-	if (security_reason_starts(reason, SECURITY_MISSING_GRANT) || is_plain_hint) {
+	if (security_reason_starts(reason, SECURITY_MISSING_GRANT) || security_reason_starts(reason, SECURITY_VARIES)) {
 		need = json_pack("{s:o}", "reason", wire_printable(reason, LEARNING_TEXT_MAX));
 		return json_dumps(need, JSON_COMPACT);
 	}
-	if (!is_unused_rule && !security_reason_starts(reason, SECURITY_MISSING_RULE))
+	if (strncmp(reason, SECURITY_MISSING_RULE, strlen(SECURITY_MISSING_RULE)) != 0)
 		return NULL;
 	need = json_pack("{s:o, s:o, s:o, s:o, s:o}", "jar", text_mark(*domain ? "" : wire_text(record, "jar")),
 			 "domain", wire_printable(domain, LEARNING_TEXT_MAX), "operation",
 			 wire_printable(wire_text(record, "operation"), LEARNING_TEXT_MAX), "target",
 			 text_mark(wire_text(record, "target")), "type",
 			 wire_printable(wire_text(record, "type"), LEARNING_TEXT_MAX));
-	if (is_unused_rule)
-		json_object_set_new(need, "reason", json_string(reason));
 	return json_dumps(need, JSON_COMPACT);
 }
 
