@@ -17,7 +17,8 @@ struct replica_mark {
 
 struct replica_contact {
 	uint64_t id;
-	uint64_t time; /* of the last message from it */
+	uint64_t time;   /* of the last message from it */
+	unsigned window; /* the most entries that should be in flight to it; 0 is any number */
 };
 
 struct replica {
@@ -100,6 +101,8 @@ bool replica_rival_excels(const struct replica *replica, const struct replica_me
 int replica_send(struct replica *replica, struct raft_message *message);
 /* Sends the held messages whose state has become durable. */
 void replica_send_held(struct replica *replica);
+/* Before the library learns that a follower's log ends at that index. */
+void replica_window_adjust(struct replica *replica, uint64_t id, uint64_t last_index);
 void replica_contact_record(struct replica *replica, uint64_t id);
 /* Whether a message has come from that member within the election timeout. */
 bool replica_contact_is_recent(const struct replica *replica, uint64_t id);

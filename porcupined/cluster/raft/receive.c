@@ -92,6 +92,7 @@ static int append_result_receive(struct replica *replica, const struct replica_m
 
 	if (replica_rule_outdated_rejection(&replica->raft, message))
 		return 0;
+	replica_window_adjust(replica, message->from, message->append_result.last_index);
 	out.append_entries_result.term = message->term;
 	out.append_entries_result.rejected = message->append_result.rejected;
 	out.append_entries_result.last_log_index = message->append_result.last_index;

@@ -4,6 +4,7 @@
 
 /* Further messages are dropped while the journal stalls; Raft repeats them. */
 #define HELD_MAX 64
+#define WINDOW_BYTES (8u << 20) /* a quarter of what a link buffers for all groups */
 
 struct held_message {
 	uint64_t ticket;
@@ -20,7 +21,9 @@ void replica_contact_record(struct replica *replica, uint64_t id)
 		if (contact->id == id || !contact->id || (slot->id && contact->time < slot->time))
 			slot = contact;
 	}
-	*slot = (struct replica_contact){ id, replica->now };
+	if (slot->id != id)
+		*slot = (struct replica_contact){ .id = id };
+	slot->time = replica->now;
 }
 
 bool replica_contact_is_recent(const struct replica *replica, uint64_t id)
@@ -33,6 +36,38 @@ bool replica_contact_is_recent(const struct replica *replica, uint64_t id)
 			return replica->now - replica->contacts[i].time < replica->raft.election_timeout;
 	}
 	return false;
+}
+
+/* Returns how many of the entries after that index fill the window, or 0 if a whole batch fits. */
+static unsigned window_measure(const struct replica *replica, uint64_t index)
+{
+	struct journal_entry entry;
+	size_t bytes = 0;
+
+	for (unsigned count = 1; count < REPLICA_BATCH_MAX && journal_entry_peek(replica->log, index + count, &entry);
+	     count++) {
+		bytes += entry.len;
+		if (bytes >= WINDOW_BYTES)
+			return count;
+	}
+	return 0;
+}
+
+/*
+ * The library limits the entries in flight, with one number for all followers, but not their bytes. A link drops what
+ * exceeds its buffer, so a follower that catches up on large mail would be sent most of it several times.
+ */
+void replica_window_adjust(struct replica *replica, uint64_t id, uint64_t last_index)
+{
+	unsigned least = REPLICA_BATCH_MAX;
+
+	for (struct replica_contact *at = replica->contacts; at < replica->contacts + REPLICA_MEMBERS_MAX; at++) {
+		if (at->id == id)
+			at->window = window_measure(replica, last_index);
+		if (at->window && at->window < least && replica_contact_is_recent(replica, at->id))
+			least = at->window;
+	}
+	raft_set_max_inflight_entries(&replica->raft, least);
 }
 
 static bool state_durable(const struct replica *replica)

@@ -273,6 +273,30 @@ START_TEST(rejection_with_an_outdated_hint_is_dropped)
 }
 END_TEST
 
+START_TEST(entries_in_flight_are_limited_by_their_bytes)
+{
+	static const uint8_t data[REPLICA_COMMAND_MAX];
+	const struct replica_command command = { .data = data, .len = sizeof(data) };
+	struct replica_message result = {
+		.type = REPLICA_APPEND_RESULT, .group = GROUP, .from = PEER, .to = SELF, .term = 2
+	};
+	struct replica_position position;
+
+	host_found(&alone);
+	ck_assert_int_eq(host_commit(), 0);
+	ck_assert_int_eq(replica_change(replica, REPLICA_ADD_STANDBY, PEER, 0, &position), 0);
+	result.append_result.last_index = position.index;
+	for (unsigned i = 0; i < 12; i++)
+		ck_assert_int_eq(replica_submit(replica, &command, 1, 0, &position), 0);
+	host.sent = 0;
+	ck_assert_int_eq(replica_receive(replica, &result, 0), 0);
+	ck_assert_uint_eq(host.sent, 8);
+	result.append_result.last_index += 8;
+	ck_assert_int_eq(replica_receive(replica, &result, 0), 0);
+	ck_assert_uint_eq(host.sent, 12);
+}
+END_TEST
+
 START_TEST(state_that_does_not_fit_the_journal_is_refused)
 {
 	host_found(&three);
@@ -348,6 +372,7 @@ int main(void)
 	tcase_add_test(tc, snapshot_cancels_the_pending_syncs_of_the_old_log);
 	tcase_add_test(tc, sole_voter_raises_its_term_for_each_election);
 	tcase_add_test(tc, rejection_with_an_outdated_hint_is_dropped);
+	tcase_add_test(tc, entries_in_flight_are_limited_by_their_bytes);
 	tcase_add_test(tc, state_that_does_not_fit_the_journal_is_refused);
 	tcase_add_test(tc, error_of_the_machine_stops_the_replica);
 	tcase_add_test(tc, error_of_the_journal_stops_the_replica);
