@@ -32,7 +32,7 @@ static void account_show(json_t *row, FILE *out)
 	if (json_object_get(row, "removed"))
 		fprintf(out, " (removed at %s)", time_of(row, "removed", date));
 	if (!strcmp(restored, "none"))
-		fputs(": stays removed; --account or --domain restores it\n", out);
+		fputs(": stays removed; --account restores it\n", out);
 	else
 		fprintf(out, ": %lld messages%s\n", json_integer_value(json_object_get(row, "messages")),
 			strcmp(restored, "account") ? "" : ", and the account with its login and rights");

@@ -8,6 +8,12 @@
 #include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/address.h"
 
+/* With --lost, a domain only narrows the search for lost data. */
+static bool restore_undoes_removals(const struct restore *restore)
+{
+	return restore->selection.scope != SELECTION_SITE && !restore->lost;
+}
+
 int restore_name_check(const struct restore *restore, const char *name)
 {
 	const char *at = strrchr(name, '@'), *domain = at ? at + 1 : name;
@@ -17,7 +23,7 @@ int restore_name_check(const struct restore *restore, const char *name)
 
 	if (!selection_has(&restore->selection, name))
 		return RESTORE_UNSELECTED;
-	if (restore->selection.scope != SELECTION_SITE)
+	if (restore_undoes_removals(restore))
 		return RESTORE_WANTED;
 	ret = domain_has_ended(restore->admin, domain, restore->time, &is_added);
 	if (ret <= 0)
@@ -47,8 +53,14 @@ int restore_account_stays_removed(const struct restore *restore, const struct st
 	const bool is_own = !is_lost && !restore_id_compare(&mark.owner, &saved->id);
 
 	*removed = is_own || used_name_time(&mark) >= restore->time ? used_name_time(&mark) : 0;
-	if (ret || restore->selection.scope != SELECTION_SITE || saved->flags & STORE_ACCOUNT_LIST)
+	if (ret || restore->selection.scope == SELECTION_ACCOUNT || saved->flags & STORE_ACCOUNT_LIST)
 		return ret;
+	if (restore_undoes_removals(restore)) {
+		/* A domain needs its postmaster. */
+		if (!*removed || admin_is_postmaster(saved->address))
+			return 0;
+		return domain_removal_follows(restore->admin, restore->selection.name, *removed);
+	}
 	if (*removed)
 		return 1;
 	/* If the marks are lost with their shard, only the account's own shard can explain its absence. */

@@ -140,6 +140,9 @@ static int removal_run(const struct admin *admin, const struct removal *r, json_
 
 	if (!ret)
 		ret = domain_history_end(admin, r->domain, false);
+	/* Adding and removing the empty domain must not turn all its former users into earlier leavers. */
+	if (!ret && r->users)
+		ret = domain_removal_record(admin, r->domain);
 	if (ret)
 		return admin_change_failed(admin, ret, "cannot end the roles and tokens of the domain", error);
 	ret = persons_remove(&references, (struct mail_edit *)(void *)r->edits->data,

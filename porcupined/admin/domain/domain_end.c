@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "porcupined/admin/change_log.h"
 #include "porcupined/admin/guard.h"
@@ -15,7 +16,8 @@
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define END_KEY "domain-end/" /* and the domain; a property of the queue's account with Unix seconds */
+#define END_KEY "domain-end/"         /* and the domain; a property of the queue's account with Unix seconds */
+#define REMOVAL_KEY "domain-removal/" /* likewise, but adding the domain again leaves it unchanged */
 
 #define SENDER_ROUTE_PREFIX "route.from." /* ROUTE_FROM of node/route.h */
 
@@ -106,14 +108,14 @@ static int setting_drop(const struct admin *admin, const char *prefix, const cha
 	return admin->setting_store(admin->node, name, NULL, outcome, &cause);
 }
 
-static int end_read(const struct admin *admin, const char *domain, uint64_t *end, bool *is_added)
+static int time_read(const struct admin *admin, const char *prefix, const char *domain, uint64_t *end, bool *is_added)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
 	char key[STORE_PROPERTY_KEY_MAX];
 	struct store_account site;
 	int ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
 
-	snprintf(key, sizeof(key), END_KEY "%s", domain);
+	snprintf(key, sizeof(key), "%s%s", prefix, domain);
 	if (!ret)
 		ret = admin_property_read(admin->mail, &site, key, &value, &(uint64_t){ 0 });
 	*end = value.len ? strtoull(keel_buffer_text(&value), NULL, 10) : 0;
@@ -124,7 +126,7 @@ static int end_read(const struct admin *admin, const char *domain, uint64_t *end
 
 int domain_end_read(const struct admin *admin, const char *domain, uint64_t *end)
 {
-	return end_read(admin, domain, end, NULL);
+	return time_read(admin, END_KEY, domain, end, NULL);
 }
 
 int domain_history_end(const struct admin *admin, const char *domain, bool is_return)
@@ -133,7 +135,7 @@ int domain_history_end(const struct admin *admin, const char *domain, bool is_re
 	struct store_property_edit edit = { { key, value } };
 	struct store_account site;
 	uint64_t end = 0;
-	int ret = is_return ? end_read(admin, domain, &end, NULL) : 0;
+	int ret = is_return ? time_read(admin, END_KEY, domain, &end, NULL) : 0;
 
 	if (is_return && ret)
 		return ret == -EOPNOTSUPP ? 0 : ret;
@@ -162,11 +164,34 @@ int domain_history_end(const struct admin *admin, const char *domain, bool is_re
 int domain_has_ended(const struct admin *admin, const char *domain, uint64_t since, bool *is_added)
 {
 	uint64_t end;
-	const int ret = end_read(admin, domain, &end, is_added);
+	const int ret = time_read(admin, END_KEY, domain, &end, is_added);
 
 	if (ret)
 		return ret == -EOPNOTSUPP ? 0 : ret;
 	return end && end >= since;
+}
+
+int domain_removal_record(const struct admin *admin, const char *domain)
+{
+	char key[STORE_PROPERTY_KEY_MAX], value[32];
+	struct store_property_edit edit = { .property = { .key = key, .value = value } };
+	struct store_account site;
+	int ret = admin_site_account(admin->mail, &site);
+
+	snprintf(key, sizeof(key), REMOVAL_KEY "%s", domain);
+	/* The cluster's clock may be ahead of this node's, which dates the marks of the addresses. */
+	edit.property.len = (size_t)snprintf(value, sizeof(value), "%" PRIu64, (uint64_t)time(NULL));
+	if (!ret)
+		ret = admin_property_edit(admin->mail, &site, &edit);
+	return ret == -EOPNOTSUPP ? 0 : ret;
+}
+
+int domain_removal_follows(const struct admin *admin, const char *domain, uint64_t removed)
+{
+	uint64_t removal;
+	const int ret = time_read(admin, REMOVAL_KEY, domain, &removal, NULL);
+
+	return ret ? ret : removed < removal;
 }
 
 int domain_role_reduce(const struct admin *admin, const struct store_account *account, uint64_t since)
@@ -195,7 +220,7 @@ static int history_hides(const struct admin *admin, json_t *ends, const char *ad
 	if (!admin->principal || !*admin->principal->domains || !principal_has_domain(admin->principal, domain))
 		return 0;
 	if (!json_object_get(ends, domain)) {
-		const int ret = end_read(admin, domain, &end, NULL);
+		const int ret = time_read(admin, END_KEY, domain, &end, NULL);
 
 		if (ret)
 			return ret;

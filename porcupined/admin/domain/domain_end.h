@@ -20,5 +20,9 @@ int domain_history_hides(const struct admin *admin, const char *address, uint64_
 int domain_has_ended(const struct admin *admin, const char *domain, uint64_t since, bool *is_added);
 /* Takes such domains out of the account's role. */
 int domain_role_reduce(const struct admin *admin, const struct store_account *account, uint64_t since);
+/* Records that the domain's users are about to be removed with it, to distinguish them from those who left earlier. */
+int domain_removal_record(const struct admin *admin, const char *domain);
+/* Whether an account that was removed at that Unix time left before its domain's other users: 1, 0 or -errno. */
+int domain_removal_follows(const struct admin *admin, const char *domain, uint64_t removed);
 
 #endif

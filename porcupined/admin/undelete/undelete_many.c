@@ -4,6 +4,7 @@
 
 #include "porcupined/admin/backup/selection.h"
 #include "porcupined/admin/change_log.h"
+#include "porcupined/admin/domain/domain_end.h"
 #include "porcupined/admin/undelete/undelete.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
@@ -78,6 +79,16 @@ static void account_report(struct sweep *sweep, const char *address, uint64_t re
 				   address);
 }
 
+/* Returns 1, 0 or -errno. */
+static int account_stays_removed(const struct sweep *sweep, uint64_t removed)
+{
+	if (!removed)
+		return 0;
+	if (sweep->selection.scope == SELECTION_SITE)
+		return 1;
+	return domain_removal_follows(sweep->admin, sweep->selection.name, removed);
+}
+
 /* The failure of one account does not hold up the others. */
 static void account_undelete(struct sweep *sweep, const char *address, uint64_t removed)
 {
@@ -85,10 +96,6 @@ static void account_undelete(struct sweep *sweep, const char *address, uint64_t 
 	json_auto_t *result = NULL, *request = json_pack("{s:s, s:I, s:b}", "address", address, "since",
 							 (json_int_t)sweep->since, "dry_run", sweep->selection.dry_run);
 
-	if (removed && sweep->selection.scope == SELECTION_SITE) {
-		selection_report_add(&sweep->report, SELECTION_STAYS_REMOVED, address, 0, removed);
-		return;
-	}
 	/* An account that has been removed since the listing must not return. */
 	if (undelete_run(sweep->admin, request, removed != 0, &result, &cause)) {
 		keel_buffer_printf(&sweep->notes, "%s is not restored: %s\n", address, keel_buffer_text(&cause));
@@ -107,17 +114,25 @@ static int sweep_run(struct sweep *sweep)
 	const struct admin *admin = sweep->admin;
 	const char *address;
 	uint64_t done = 0;
-	json_t *removed;
+	json_t *value;
 	int ret = sweep_list(sweep, STORE_SET_USERS);
 
 	if (!ret)
 		ret = sweep_list(sweep, STORE_SET_REMOVED);
 	if (ret)
 		return ret;
-	json_object_foreach(sweep->accounts, address, removed) {
+	json_object_foreach(sweep->accounts, address, value) {
+		const uint64_t removed = (uint64_t)json_integer_value(value);
+
 		if (admin->progress && admin->progress(done++, json_object_size(sweep->accounts), admin->arg))
 			return -ECANCELED;
-		account_undelete(sweep, address, (uint64_t)json_integer_value(removed));
+		ret = account_stays_removed(sweep, removed);
+		if (ret < 0)
+			return ret;
+		if (ret)
+			selection_report_add(&sweep->report, SELECTION_STAYS_REMOVED, address, 0, removed);
+		else
+			account_undelete(sweep, address, removed);
 	}
 	return 0;
 }
