@@ -64,8 +64,8 @@ struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const st
 	dsn->delay = kind == DSN_DELAY;
 	dsn->has_failed = !dsn->delay && !failures->action;
 	dsn->to_sender = kind != DSN_UNWANTED;
-	dsn->to_postmaster = dsn->has_failed && queue_failure_needs_postmaster(item->message.flags,
-									       outbound->rules->settings.forward_spam);
+	dsn->to_postmaster = dsn->has_failed &&
+			     queue_failure_needs_postmaster(item->message.flags, dsn_drops_spam(outbound->rules));
 	dsn->n_failures = n;
 	/* Any client can provoke a notice, and must not get a body sent to a forged sender that way. */
 	dsn->whole = queue_flags_notice(item->message.flags) == QUEUE_NOTICE_NONE && dsn->has_failed &&

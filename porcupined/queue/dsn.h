@@ -32,4 +32,10 @@ void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struc
 /* After the submission has succeeded. */
 void dsn_trace(const struct dsn *dsn);
 
+/* Otherwise failed spam is rare: it is neither forwarded, nor routed to addresses that do not exist. */
+static inline bool dsn_drops_spam(const struct rules *rules)
+{
+	return rules->settings.forward_spam || !rules->settings.verify_routed;
+}
+
 #endif

@@ -228,8 +228,7 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 		log_outcome(o, item, outcome, server, "redirect failed: the account keeps the message", "undelivered");
 		return KEEP;
 	}
-	if (has_failed && !bounce &&
-	    queue_failure_needs_postmaster(item->message.flags, o->rules->settings.forward_spam)) {
+	if (has_failed && !bounce && queue_failure_needs_postmaster(item->message.flags, dsn_drops_spam(o->rules))) {
 		log_outcome(o, item, outcome, server, "message failed: the postmaster gets it", "undelivered");
 		return ESCALATE;
 	}

@@ -9,7 +9,7 @@
  * Whether the postmaster gets an entry with these flags if it fails, whatever its sender is. Such a copy is unsigned
  * and may fail DMARC. A refusal is therefore likely, and nothing shows that its bounce is read.
  */
-static inline bool queue_failure_needs_postmaster(uint32_t flags, bool forwards_spam)
+static inline bool queue_failure_needs_postmaster(uint32_t flags, bool drops_spam)
 {
 	if (queue_flags_job(flags) || queue_flags_notice(flags))
 		return false;
@@ -17,7 +17,7 @@ static inline bool queue_failure_needs_postmaster(uint32_t flags, bool forwards_
 		return false;
 	/* Without forward.spam, this is a routed user's only copy, or an operator has released it. */
 	if (flags & QUEUE_SPAM)
-		return !forwards_spam;
+		return !drops_spam;
 	return flags & QUEUE_UNPROVEN;
 }
 
