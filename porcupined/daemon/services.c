@@ -249,8 +249,16 @@ static void mail_listeners_close(struct node *node)
 	for (size_t i = 0; i < node->n_listeners; i++) {
 		struct listener *listener = &node->listeners[i];
 
-		if (listener->kind->front <= LINK_ACCESS && strcmp(listener->name, "sendmail") != 0)
+		if (listener->fd < 0 || listener->kind->front > LINK_ACCESS || !strcmp(listener->name, "sendmail"))
+			continue;
+		if (!listener->inherited) {
 			listener_close(listener);
+			continue;
+		}
+		/* systemd keeps the port open, so the node can only stop accepting from it. */
+		listener->fd = -1;
+		keel_log(KEEL_LOG_WARNING, "a tiebreaker serves no clients; disable the socket unit", "listener",
+			 listener->name, NULL);
 	}
 }
 

@@ -49,10 +49,12 @@ static const struct job_type *const jobs[] = {
 	&undelete_space_job,
 };
 
-/* A tiebreaker has neither mail nor users, but it signs the mail of its own programs, and may report problems. */
+/* A tiebreaker has neither mail nor users, but it signs the mail of its own programs, and reports on the site. */
 static const struct job_type *const tiebreaker_jobs[] = {
 	&acme_copy_job,
+	&backup_watch_job,
 	&clock_job,
+	&junk_copy_job,
 	&key_copy_job,
 	&problem_domain_job,
 	&problem_mail_job,

@@ -200,23 +200,33 @@ struct digest_list {
 	unsigned count;
 };
 
+static void digest_add(struct digest_list *list, struct member *member, const struct cluster_node *node)
+{
+	const struct member_peer *peer = member_peer_find(member, node->id);
+	struct member_digest *row = &list->rows[list->count++];
+
+	row->node = node->id;
+	memcpy(row->name, node->name, sizeof(row->name));
+	row->version = node->version;
+	row->self = node->id == member->id;
+	row->up = row->self || (peer && member_peer_is_up(peer));
+	row->digest = peer ? peer->settings_digest : 0;
+}
+
+/* A tiebreaker comes last: the first node reports problems, and checks the domains with its own ports and routes. */
 static void digests_fill(struct member *member, void *arg)
 {
+	const struct cluster_node *tiebreaker = cluster_map_find_tiebreaker(&member->map);
 	struct digest_list *list = arg;
 
 	list->rows = calloc(member->map.node_count, sizeof(*list->rows));
-	for (; list->rows && list->count < member->map.node_count; list->count++) {
-		const struct cluster_node *node = &member->map.nodes[list->count];
-		const struct member_peer *peer = member_peer_find(member, node->id);
-		struct member_digest *row = &list->rows[list->count];
-
-		row->node = node->id;
-		memcpy(row->name, node->name, sizeof(row->name));
-		row->version = node->version;
-		row->self = node->id == member->id;
-		row->up = row->self || (peer && member_peer_is_up(peer));
-		row->digest = peer ? peer->settings_digest : 0;
-	}
+	if (!list->rows)
+		return;
+	for (unsigned i = 0; i < member->map.node_count; i++)
+		if (&member->map.nodes[i] != tiebreaker)
+			digest_add(list, member, &member->map.nodes[i]);
+	if (tiebreaker)
+		digest_add(list, member, tiebreaker);
 }
 
 struct member_digest *member_digests_get(struct member *member, unsigned *count)
