@@ -62,13 +62,13 @@ static int extract(struct source *source, size_t piece, const struct keel_buffer
 	return imap_extract(&backend, source, question, &grams, out);
 }
 
-static void key_check(struct source *source, struct imap_key key)
+static void hint_check(struct source *source, struct imap_key key, bool is_loose)
 {
 	struct imap_hints hints = { 0 };
 	struct keel_buffer verdicts = { 0 };
 
 	source->passes = true;
-	imap_hints_add(&hints, &key);
+	imap_hints_add(&hints, &key, is_loose);
 	if (imap_hints_narrow(&hints, &key, &(struct imap_view){ 0 }, true, &backend, source))
 		abort();
 	if (!extract(source, SIZE_MAX, &hints.question, &verdicts)) {
@@ -79,6 +79,12 @@ static void key_check(struct source *source, struct imap_key key)
 	}
 	keel_buffer_free(&verdicts);
 	imap_hints_free(&hints);
+}
+
+static void key_check(struct source *source, struct imap_key key)
+{
+	hint_check(source, key, false);
+	hint_check(source, key, true);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
