@@ -33,7 +33,9 @@ void overview_serve(struct visit *visit)
 		json_decref(keel_take(status));
 	console_command_run(visit->number, page_request(visit, "problems", NULL), &problems);
 	page.problems = problems;
-	console_command_run(visit->number, page_request(visit, "status", NULL), &node);
+	/* The dashboard's password gives no right to this command. */
+	if (!visit->overview_only)
+		console_command_run(visit->number, page_request(visit, "status", NULL), &node);
 	page.junk_filter = json_object_get(node, "junk_filter");
 	page.backup = json_object_get(node, "backup");
 	view_frame_begin(visit, status ? view_text(status, "state") : "unavailable",
