@@ -379,7 +379,7 @@ static const struct keel_setting rows[] = {
 	  .help = "Time that a request waits for a majority before the client gets a temporary failure." },
 	{ "cluster.election_timeout", KEEL_SETTING_NUMBER, AT(cluster_election_timeout), "300", 60, 60000, .restart = true,
 	  .help = "Silence of the leader, in milliseconds, after which the nodes elect another; must exceed a disk sync and a round trip." },
-	{ "cluster.journal_size", KEEL_SETTING_SIZE, AT(cluster_journal_size), "256M", 1u << 20, 1ull << 36, .restart = true, .flags = CLUSTER | LIVE,
+	{ "cluster.journal_size", KEEL_SETTING_SIZE, AT(cluster_journal_size), "256M", 1u << 20, 1ull << 36, .flags = CLUSTER,
 	  .since[KEEL_LEVEL_0_5] = "64G",
 	  .help = "Bytes of changes kept for a node that is down, as far as the disk has free space; a node that is further behind copies the whole store." },
 	{ "cluster.zone", KEEL_SETTING_STRING, AT(cluster_zone), "", .restart = true,
