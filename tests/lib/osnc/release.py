@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The mail programs of earlier releases, built from the git history."""
+import fcntl
 import os
 import subprocess
 import sys
@@ -16,12 +17,14 @@ def release_build(release):
 	"""Returns the path of that release's porcupined, beside its porcupinectl. Skips the test without the history."""
 	commit = COMMITS[release]
 	tree = os.path.abspath(f"build/upgrade/{commit}")
-	if not os.path.exists(f"{tree}/Makefile"):
-		if subprocess.run(["git", "cat-file", "-e", commit], check=False).returncode:
-			print(f"needs commit {commit} in the git history")
-			sys.exit(77)
-		os.makedirs(tree, exist_ok=True)
-		subprocess.run(f"git archive {commit} | tar -x -C '{tree}'", shell=True, check=True)
-	subprocess.run(["make", "-s", "-j2", "-C", tree, "SAN=", "OPT=-O0 -w", "build/default/bin/porcupined",
-			"build/default/bin/porcupinectl"], check=True)
+	if subprocess.run(["git", "cat-file", "-e", commit], check=False).returncode:
+		print(f"needs commit {commit} in the git history")
+		sys.exit(77)
+	os.makedirs(tree, exist_ok=True)
+	with open(f"{tree}.lock", "wb") as lock:
+		fcntl.flock(lock, fcntl.LOCK_EX)  # tests that run at the same time share the tree
+		if not os.path.exists(f"{tree}/build"):
+			subprocess.run(f"git archive {commit} | tar -x -C '{tree}'", shell=True, check=True)
+		subprocess.run(["make", "-s", "-j2", "-C", tree, "SAN=", "OPT=-O0 -w", "build/default/bin/porcupined",
+				"build/default/bin/porcupinectl"], check=True)
 	return f"{tree}/build/default/bin/porcupined"
