@@ -2,19 +2,9 @@
 # shellcheck shell=bash
 set -euo pipefail
 # The last job on a system with the previous release: while all five systems run, apt upgrades it, takes it back and
-# upgrades it again. The upgrade is then finished.
+# upgrades it again. The upgrade is then finished, and the new defaults are adopted.
 
 revoked=$(printf '%064d' 7)
-
-settings_edit() {
-	sed -i '/^quota: {/a default = "7G";' /etc/porcupine/porcupined.conf
-	echo 'cache: { size = "3G"; };' >>/etc/jvm-broker/jvm-broker.conf
-	sed -i '/^audit: {/a every = 17;' /etc/osnc/policyd.conf
-	printf '%s\n' 'pool4 lan 192.0.2.32/32 2048-4095' 'bib lan tcp 2001:db8:1::2#80 192.0.2.32#2080' >>/etc/nat64.conf
-	systemctl restart porcupined jvm-broker policyd
-	systemctl reload nat64
-	cluster_wait
-}
 
 data_add() {
 	porcupinectl alias add info@example.com anna@example.com
@@ -23,6 +13,8 @@ data_add() {
 	porcupinectl backup /var/backups/porcupine
 	echo 'policy dte; domain kept = code jar="*/hello.jar";' | dvmctl broker publish -
 	dvmctl revoke "$revoked"
+	printf '%s\n' 'pool4 lan 192.0.2.32/32 2048-4095' 'bib lan tcp 2001:db8:1::2#80 192.0.2.32#2080' >>/etc/nat64.conf
+	systemctl reload nat64
 	systemctl enable --now nat64-log
 	ip netns exec host6 ping -q -c 1 2001:db8:64::198.51.100.2
 	wait_for 120 grep -r '2001:db8:1::/64 192.0.2.' /var/lib/nat64-log
@@ -59,7 +51,13 @@ ports_print() {
 	ss -Htln | awk '{ print $4 }' | sort -u
 }
 
-# packages_install DIRECTORY
+# edits_print: the hashes of the access policy, and of the settings files that differ from the installed packages'
+edits_print() {
+	dpkg --verify porcupined jvm-broker osnc-{nat64,spine,policyd} | awk '$2 == "c" { print $3 }' |
+		xargs sha256sum /etc/osnc/access.policy
+}
+
+# packages_install DIRECTORY: an edited file must stay, and any other must become that of the package
 packages_install() {
 	local unit
 	echo "== apt installs $1 (after $SECONDS s)"
@@ -68,7 +66,7 @@ packages_install() {
 	for unit in porcupined jvm-broker spined policyd nat64-log; do
 		[[ -x $(readlink "/proc/$(systemctl show -P MainPID "$unit")/exe") ]] || fail "$unit does not run the new program"
 	done
-	sha256sum --check settings
+	edits_print | diff edits -
 }
 
 # upgrade_wait STATE
@@ -113,12 +111,43 @@ systems_check() {
 	! extension_install "revoked-$1" 1000 || fail "a revocation has ended: $1"
 }
 
+# outdated_print: the nodes whose settings the newest level of defaults would change
+outdated_print() {
+	porcupinectl --json upgrade defaults --dry-run | python3 -c 'import json, sys
+plan = json.load(sys.stdin)
+print(sorted({node.split(".")[0] for row in plan["changes"] for node in row["nodes"]}.union(plan["not_compared"])))'
+}
+
+defaults_check() {
+	local directory
+	expect 'nodes with older defaults' '[]' "$(outdated_print)"
+	for directory in porcupine second; do
+		porcupinectl --socket "/run/$directory/control" junk status | grep '^learning' ||
+			fail "the junk filter is not active in $directory"
+	done
+}
+
+# The second node has a file of its own. The first has the new defaults already, unless its file was edited.
+defaults_adopt() {
+	local outdated="['second']"
+	! grep -q porcupined.conf edits || outdated="['mail', 'second']"
+	expect 'nodes with older defaults' "$outdated" "$(outdated_print)"
+	porcupinectl upgrade defaults
+	defaults_check
+	if grep -q jvm-broker.conf edits; then
+		grep '^defaults = ' /etc/jvm-broker/jvm-broker.conf.dpkg-dist >>/etc/jvm-broker/jvm-broker.conf
+		systemctl reload jvm-broker
+	fi
+	broker_check
+	mail_add adopted
+	data_check
+}
+
 job_first_boot() {
-	settings_edit
 	data_add
 	data_print | tee data-before
 	ports_print >ports
-	sha256sum /etc/{porcupine,jvm-broker,osnc}/*.conf /etc/nat64.conf /etc/osnc/access.policy >settings
+	edits_print | tee edits
 
 	packages_install /srv/test
 	systems_check upgraded
@@ -131,6 +160,7 @@ job_first_boot() {
 	porcupinectl upgrade finish
 	upgrade_wait finished
 	mail_add finished
+	defaults_adopt
 
 	cp dkms/* "/lib/modules/$(uname -r)/updates/dkms"
 	cp modules.* "/lib/modules/$(uname -r)"
@@ -144,6 +174,7 @@ job_after_reboot() {
 		"$(sort -u /sys/module/{nat64,spine,osnc_wait}/version)"
 	data_check
 	upgrade_wait finished
+	defaults_check
 	steps_check
 	porcupinectl user remove --purge anna@example.com
 	porcupinectl restore /var/backups/porcupine --account=anna@example.com

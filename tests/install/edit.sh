@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+set -euo pipefail
+# A job before upgrade.sh: edits the daemons' settings files. An edit must outlast the upgrade and its new defaults.
+
+quota_check() {
+	porcupinectl cluster settings | grep -E '^quota\.default +file +7G' || fail "$(porcupinectl cluster settings)"
+}
+
+job_first_boot() {
+	sed -i '/^quota: {/a default = "7G";' /etc/porcupine/porcupined.conf
+	echo 'quota: { default = "7G"; };' >>/etc/second/porcupined.conf
+	echo 'cache: { size = "3G"; };' >>/etc/jvm-broker/jvm-broker.conf
+	sed -i '/^audit: {/a every = 17;' /etc/osnc/policyd.conf
+	systemctl restart porcupined second jvm-broker policyd
+	cluster_wait
+	quota_check
+}
+
+job_after_reboot() {
+	quota_check
+}
