@@ -325,7 +325,7 @@ class Node(Daemon):
 	def settings_write(self):
 		"""Leaves the file alone while the settings are unchanged, so that a test can edit it."""
 		is_this_build = os.path.dirname(self.program) == BIN
-		text = settings_format(self.settings if is_this_build else level_expand(self.settings, self.program))
+		text = settings_format(self.settings if is_this_build else level_expand(self.settings, self.program, DEVIATIONS))
 		if text != self.written:
 			with open(self.config, "w", encoding="utf-8") as file:
 				file.write(text)

@@ -28,12 +28,16 @@ def settings_dump(program, *assignments, config=os.devnull):
 	return values
 
 
-def level_expand(settings, program):
-	"""For a porcupined of a release without levels: replaces the level by those of its values that the program knows."""
+def level_expand(settings, program, optional):
+	"""For a porcupined of a release without levels: replaces the level by those of its values that the program knows.
+
+	The settings named in 'optional' are also left out if the program lacks them.
+	"""
 	known = settings_dump(program)
 	if "defaults" in known or not settings.get("defaults"):
 		return settings
 	level = settings_dump(os.path.join(BIN, "porcupined"), f"defaults={settings['defaults']}")
 	values = {name: json.loads(level[name]) for name in known if level[name] != known[name]}
 	explicit = {name: value for name, value in settings.items() if value is not None}
-	return {**values, **explicit, "defaults": None}
+	unknown = dict.fromkeys(name for name in optional if name not in known)
+	return {**values, **explicit, **unknown, "defaults": None}
