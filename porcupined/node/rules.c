@@ -135,6 +135,15 @@ int rules_login_name(const struct rules *rules, const char *name, bool keep_deta
 	return ret;
 }
 
+/* Any thread may free the rules, and Jansson's reference counts do not order that after another thread's reads. */
+static int stored_copy(const struct node_settings *settings, struct rules *rules)
+{
+	if (!settings->stored)
+		return 0;
+	rules->stored = json_deep_copy(settings->stored);
+	return rules->stored ? 0 : -ENOMEM;
+}
+
 int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *tls, struct rules **out)
 {
 	struct rules *r = calloc(1, sizeof(*r));
@@ -155,6 +164,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 		ret = address_parse(s->sieve_site_account, false, r->sieve_site_account);
 	if (!ret)
 		ret = take_queue(s, &r->queue);
+	if (!ret)
+		ret = stored_copy(s, r);
 	if (!ret)
 		ret = routes_init(&r->routes, s->stored);
 	if (!ret)
@@ -249,7 +260,6 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->sending_limit = (struct queue_limit){ { s->outside_recipients_per_hour, s->outside_recipients_per_day } };
 	r->own_password = (enum own_password)s->own_password;
 	r->second_factor = (enum second_factor)s->second_factor;
-	r->stored = json_incref(s->stored);
 	r->postmaster_set = *s->postmaster;
 	r->auth_cost = (unsigned)s->auth_cost;
 	snprintf(r->password_url, sizeof(r->password_url), "%s", s->password_url);
