@@ -34,10 +34,10 @@ def level_expand(settings, program, optional):
 	The settings named in 'optional' are also left out if the program lacks them.
 	"""
 	known = settings_dump(program)
+	settings = {name: value for name, value in settings.items() if name in known or name not in optional}
 	if "defaults" in known or not settings.get("defaults"):
 		return settings
 	level = settings_dump(os.path.join(BIN, "porcupined"), f"defaults={settings['defaults']}")
 	values = {name: json.loads(level[name]) for name in known if level[name] != known[name]}
 	explicit = {name: value for name, value in settings.items() if value is not None}
-	unknown = dict.fromkeys(name for name in optional if name not in known)
-	return {**values, **explicit, **unknown, "defaults": None}
+	return {**values, **explicit, "defaults": None}
