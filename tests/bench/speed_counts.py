@@ -12,6 +12,7 @@ import random
 import re
 import smtplib
 import struct
+import subprocess
 import time
 
 import signedmail
@@ -22,16 +23,22 @@ from osnc.network import libc
 from speed_site import TLS, message_send, server_of, site_open, transaction_send, verdicts_check
 
 PERF_EVENT_OPEN = {"x86_64": 298, "aarch64": 241}
-TRACEPOINT = pathlib.Path("/sys/kernel/tracing/events/raw_syscalls/sys_enter/id")
 SMALL, ORDINARY, LARGE = 4000, 75000, 1000000
 SPREAD_ACCOUNTS = 16
 WARM_UP = 4  # operations
 
 
+@functools.cache
+def tracepoint_find():
+	"""Returns the ID of the entry to system calls. Without systemd, a machine may not have mounted tracefs."""
+	script = 'mountpoint -q "$0" || mount -t tracefs tracefs "$0"; cat "$0/events/raw_syscalls/sys_enter/id"'
+	return int(subprocess.check_output(["unshare", "--mount", "sh", "-ec", script, "/sys/kernel/tracing"]))
+
+
 def counter_open(thread):
 	"""Returns a descriptor that counts the system calls of the thread, and of those that it starts."""
 	tracepoint, inherit = 2, 2
-	attributes = struct.pack("IIQ24xQ16x", tracepoint, 64, int(TRACEPOINT.read_text()), inherit)
+	attributes = struct.pack("IIQ24xQ16x", tracepoint, 64, tracepoint_find(), inherit)
 	descriptor = libc.syscall(PERF_EVENT_OPEN[os.uname().machine], attributes, thread, -1, -1, ctypes.c_long(0))
 	if descriptor < 0:
 		raise OSError(ctypes.get_errno(), "perf_event_open: " + os.strerror(ctypes.get_errno()))
@@ -217,7 +224,6 @@ def one_cpu():
 
 
 def measure(work, zone, small=False):
-	require(TRACEPOINT.exists(), "cannot count system calls: mount tracefs on /sys/kernel/tracing")
 	sender, wanted, table = signedmail.Sender("counts.example", zone), os.environ.get("BENCH_ROWS", ""), []
 	for rows, options in SITES:
 		if selected := [row for row in rows if re.search(wanted, row.name)]:
