@@ -190,27 +190,13 @@ static void store_step_back(struct member_group *group)
 		shard_abandon(group->shard);
 }
 
-static bool member_has_stepped_back(const struct member *member)
-{
-	bool has_store = false;
-
-	for (unsigned i = 0; i < member->replicas.count; i++) {
-		const struct member_group *group = member->replicas.groups[i];
-
-		if (group->back_time)
-			return true;
-		has_store |= group->shard && group->store;
-	}
-	/* No shard needs a node that is new or drained, but its sessions can still be waiting for its disk. */
-	return member->progress.disk.slow && !has_store;
-}
-
 void member_stores_review(struct member *member)
 {
 	member_check_thread(member);
 	for (unsigned i = 0; i < member->replicas.count; i++)
 		store_step_back(member->replicas.groups[i]);
-	mail_router_step_back(member->router, member_has_stepped_back(member));
+	/* Sessions can be waiting for the disk even if no replica steps back, as during a node's first copies. */
+	mail_router_step_back(member->router, member->progress.disk.slow);
 	for (unsigned i = 0; i < member->replicas.count; i++) {
 		struct member_group *group = member->replicas.groups[i];
 		const struct cluster_row *row = cluster_report_find(&member->report, group->id);
