@@ -40,11 +40,16 @@ struct oauth_provider {
 	char failure[OAUTH_WHY_MAX]; /* of the last download, or "" */
 };
 
+/* Guards the reference counts of all metadata: Jansson does not order the last release after other threads' reads. */
+static pthread_mutex_t references_lock = PTHREAD_MUTEX_INITIALIZER;
+
 static void metadata_exit(struct metadata *metadata)
 {
+	pthread_mutex_lock(&references_lock);
 	json_decref(metadata->source);
 	json_decref(metadata->discovery);
 	json_decref(metadata->keys);
+	pthread_mutex_unlock(&references_lock);
 	*metadata = (struct metadata){ 0 };
 }
 
@@ -95,9 +100,11 @@ static void metadata_get(struct oauth_provider *provider, const struct oauth_con
 
 	metadata_exit(out);
 	pthread_mutex_lock(&provider->lock);
+	pthread_mutex_lock(&references_lock);
 	if (json_equal(source, cached->source) && metadata_age(cached) < config->key_lifetime * 1000 + STALE_MS)
 		*out = (struct metadata){ json_incref(cached->source), json_incref(cached->discovery),
 					  json_incref(cached->keys), cached->time };
+	pthread_mutex_unlock(&references_lock);
 	pthread_mutex_unlock(&provider->lock);
 }
 

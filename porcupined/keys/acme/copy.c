@@ -46,12 +46,13 @@ void acme_value_replace(json_t **place, json_t *value)
 	pthread_mutex_unlock(&values_lock);
 }
 
+/* Returns a copy, because the table of TLS names releases it without values_lock. */
 static json_t *record_serve(const struct acme_view *view, json_t *record)
 {
 	json_t *rsa = acme_flag(view->account, "rsa") ? acme_slot(record, ACME_RSA) : NULL;
 
-	return json_pack("{s:O, s:O, s:O*}", "chain", json_object_get(record, "chain"), "key",
-			 json_object_get(record, "key"), "rsa", rsa);
+	return json_pack("{s:o, s:o, s:o*}", "chain", json_deep_copy(json_object_get(record, "chain")), "key",
+			 json_deep_copy(json_object_get(record, "key")), "rsa", json_deep_copy(rsa));
 }
 
 static void copy_serve(struct acme *acme)
