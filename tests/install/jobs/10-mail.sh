@@ -65,6 +65,7 @@ job_first_boot() {
 }
 
 job_after_reboot() {
+	local units=(porcupined-smtp.socket porcupined-backup.timer porcupined)
 	cluster_wait
 	mail_send 'after the reboot'
 	mail_check 'imaps://127.0.0.1/INBOX;UID=1' 'before the reboot'
@@ -73,12 +74,13 @@ job_after_reboot() {
 
 	echo "== upgrade, purge and reinstall (after $SECONDS s)"
 	echo '# edited' >>/etc/porcupine/porcupined.conf
+	systemctl stop porcupined
+	systemctl start "${units[@]}"
 	dpkg --install porcupined_*.deb
 	grep -qx '# edited' /etc/porcupine/porcupined.conf || fail 'an upgrade replaces the configuration'
-	systemctl stop porcupined
-	systemctl start porcupined-smtp.socket porcupined
+	expect "${units[*]} after an upgrade" 'active active active' "$(systemctl is-active "${units[@]}" | xargs)"
 	dpkg --purge porcupined-mta porcupined
-	! systemctl -q is-active porcupined porcupined-smtp.socket || fail 'a unit outlives its package'
+	! systemctl -q is-active "${units[@]}" || fail 'a unit outlives its package'
 	dpkg --install porcupined_*.deb
 	cluster_wait
 	mail_check pop3s://127.0.0.1/2 'after the reboot'
