@@ -3,8 +3,10 @@
 set -euo pipefail
 # A job before upgrade.sh: edits the daemons' settings files. An edit must outlast the upgrade and its new defaults.
 
+# The mail job purges the first node's file after the reboot.
 quota_check() {
-	porcupinectl cluster settings | grep -E '^quota\.default +file +7G' || fail "$(porcupinectl cluster settings)"
+	porcupinectl --socket /run/second/control cluster settings | grep -E '^quota\.default +file +7G' ||
+		fail 'the edited quota does not apply'
 }
 
 job_first_boot() {

@@ -108,7 +108,8 @@ systems_check() {
 	ip netns exec host6 ping -q -c 1 2001:db8:64::198.51.100.2
 	systemctl reload porcupined nat64
 	spine_check
-	! extension_install "revoked-$1" 1000 || fail "a revocation has ended: $1"
+	! extension_install "$1" 1000 2>"$TMPDIR/refusal" || fail "a revocation has ended: $1"
+	grep 'the access policy forbids' "$TMPDIR/refusal" || fail "another refusal: $(<"$TMPDIR/refusal")"
 }
 
 # outdated_print: the nodes whose settings the newest level of defaults would change
@@ -144,10 +145,13 @@ defaults_adopt() {
 }
 
 job_first_boot() {
+	local edited=''
 	data_add
 	data_print | tee data-before
 	ports_print >ports
 	edits_print | tee edits
+	[[ ! -e jobs/edit.sh ]] || edited='jvm-broker policyd porcupined'
+	expect 'edited files' "$edited" "$(sed -En 's,.*/(jvm-broker|policyd|porcupined)\.conf$,\1,p' edits | sort | xargs)"
 
 	packages_install /srv/test
 	systems_check upgraded
