@@ -119,9 +119,14 @@ plan = json.load(sys.stdin)
 print(sorted({node.split(".")[0] for row in plan["changes"] for node in row["nodes"]}.union(plan["not_compared"])))'
 }
 
+defaults_are_newest() {
+	[[ $(outdated_print) == '[]' ]]
+}
+
+# The level makes the second node create an RSA key. Under emulation, that can outlast the command's wait.
 defaults_check() {
 	local directory
-	expect 'nodes with older defaults' '[]' "$(outdated_print)"
+	wait_for 300 defaults_are_newest || fail "nodes with older defaults: $(outdated_print)"
 	for directory in porcupine second; do
 		porcupinectl --socket "/run/$directory/control" junk status | grep '^learning' ||
 			fail "the junk filter is not active in $directory"
