@@ -29,9 +29,11 @@ CHECKED_ACCOUNTS = 4  # in the shards of each victim
 SETTLE_LIMIT = 1200  # seconds
 
 
-def thread_kind(name):
+def thread_kind(name, in_front):
 	"""Names the simulator's cost that stands for the thread."""
-	return {"cluster": "frame", "journal": "sync"}.get(name, "session" if name.startswith("loop") else "apply")
+	if in_front or name.startswith("loop"):
+		return "session"
+	return {"cluster": "frame", "journal": "sync"}.get(name, "apply")
 
 
 def cpu_seconds(node):
@@ -41,10 +43,12 @@ def cpu_seconds(node):
 
 def cpu_sample(nodes):
 	sample = collections.Counter(cpu=sum(map(cpu_seconds, nodes)))
-	for task in itertools.chain(*(glob.glob(f"/proc/{pid}/task/*") for node in nodes for pid in node.pids())):
+	tasks = [(task, pid != node.process.pid)
+		 for node in nodes for pid in node.pids() for task in glob.glob(f"/proc/{pid}/task/*")]
+	for task, in_front in tasks:
 		with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(task + "/comm", encoding="ascii") as name, \
 				open(task + "/schedstat", encoding="ascii") as times:
-			sample[thread_kind(name.read().strip()) + "_cpu"] += int(times.read().split()[0]) / 1e9
+			sample[thread_kind(name.read().strip(), in_front) + "_cpu"] += int(times.read().split()[0]) / 1e9
 	return sample
 
 
