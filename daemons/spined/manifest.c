@@ -93,7 +93,7 @@ static int take(const struct spine_note *note, struct manifest *out, struct keel
 	switch (note->kind) {
 	case SPINE_NOTE_EXTENSION:
 		if (!is_name(note->name, OSNC_SPINE_NAME_MAX - 1))
-			return say(error, "an extension name must be 1 to 15 letters, digits, '-', '_' and '.'", note);
+			return say(error, MANIFEST_NAME_RULE, note);
 		memcpy(out->name, note->name, sizeof(out->name));
 		return 0;
 	case SPINE_NOTE_PRIORITY:

@@ -31,6 +31,8 @@ struct manifest_share {
 	uint32_t owner;
 };
 
+#define MANIFEST_NAME_RULE "an extension name must be 1 to 15 letters, digits, '-', '_' and '.'"
+
 struct manifest {
 	char name[OSNC_SPINE_NAME_MAX]; /* "": it gives itself none */
 	uint32_t priority;

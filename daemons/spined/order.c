@@ -142,6 +142,11 @@ int order_read_wish(const struct order *order, const struct manifest *manifest, 
 		keel_buffer_puts(error, "the object has no extension name; give one with --name");
 		return -EINVAL;
 	}
+	/* The kernel checks the characters, but netlink refuses a long name first, and without this reason. */
+	if (strlen(wish->name) >= OSNC_SPINE_NAME_MAX) {
+		keel_buffer_puts(error, MANIFEST_NAME_RULE);
+		return -EINVAL;
+	}
 	ret = order_read_number(request, "priority", 0, &wish->priority, error);
 	if (!ret)
 		ret = order_read_number(request, "rate", 1, &wish->rate, error);
