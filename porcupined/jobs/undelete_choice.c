@@ -52,9 +52,9 @@ static int rank_compare(const void *a, const void *b)
 	return order ? order : owner_compare(a, b);
 }
 
-size_t undelete_items_choose(struct undelete_item *items, size_t n, uint64_t bytes)
+uint64_t undelete_items_rank(struct undelete_item *items, size_t n)
 {
-	uint64_t kept = 0, freed = 0;
+	uint64_t kept = 0;
 
 	if (!n)
 		return 0;
@@ -67,6 +67,14 @@ size_t undelete_items_choose(struct undelete_item *items, size_t n, uint64_t byt
 		items[i].rank = items[i].bytes ? kept : 0;
 	}
 	qsort(items, n, sizeof(*items), rank_compare);
+	return items[0].rank;
+}
+
+size_t undelete_items_choose(struct undelete_item *items, size_t n, uint64_t bytes)
+{
+	uint64_t freed = 0;
+
+	undelete_items_rank(items, n);
 	for (size_t i = 0; i < n && !items[i].is_protected; i++) {
 		freed += items[i].bytes;
 		if (freed >= bytes)

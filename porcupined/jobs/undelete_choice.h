@@ -25,6 +25,8 @@ struct undelete_body {
 
 /* Adds each body's bytes to its items, unless mail that is not kept refers to it too. Sorts the bodies. */
 void undelete_items_weigh(struct undelete_item *items, struct undelete_body *bodies, size_t n_bodies);
+/* Returns the most bytes that the items of one account free. Reorders the items. */
+uint64_t undelete_items_rank(struct undelete_item *items, size_t n);
 /*
  * Reorders the items, and returns how many of the first ones free that many bytes; 0 if that is not possible. Each is the
  * oldest of the account that then keeps the most.

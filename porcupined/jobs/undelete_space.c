@@ -42,8 +42,8 @@ static struct {
 struct space_job {
 	bool has_begun, keeps;
 	uint64_t period;
-	uint64_t count_due; /* mail_now() */
-	uint64_t shortfall; /* after the last compaction */
+	uint64_t count_due;      /* mail_now() */
+	struct member_room room; /* after the last compaction */
 };
 
 void undelete_space_init(struct node *node)
@@ -120,7 +120,8 @@ struct relief {
 	struct space_job *job;
 	struct member_answers answers;
 	struct undelete_inventory inventory;
-	uint64_t shard_shortfall; /* the least of the shards that lack room */
+	uint64_t shard_shortfall; /* the least of the shards that may lose mail; UINT64_MAX if none may */
+	bool is_surveyed;
 	int compaction_error;
 };
 
@@ -137,10 +138,19 @@ static uint64_t disk_free(void)
 	return statvfs(disk.path, &fs) ? UINT64_MAX : (uint64_t)fs.f_bavail * fs.f_frsize;
 }
 
-static void shortfall_set(struct space_job *job, uint64_t bytes)
+static void shortfall_clear(struct space_job *job)
 {
-	job->shortfall = bytes;
-	member_shortfall_set(bytes);
+	job->room = (struct member_room){ 0 };
+	member_room_set(job->room);
+}
+
+static void shortfall_set(struct relief *relief, uint64_t bytes)
+{
+	relief->job->room = (struct member_room){ .shortfall = bytes,
+						  .is_surveyed = relief->is_surveyed,
+						  .kept_bytes = relief->inventory.largest_bytes,
+						  .kept_bucket = relief->inventory.largest_bucket };
+	member_room_set(relief->job->room);
 }
 
 static int compaction_is_over(uint64_t done, uint64_t total, void *arg)
@@ -170,16 +180,19 @@ static int store_reclaim(struct store *store, void *arg)
 static uint64_t store_shortfall(const struct relief *relief, struct store *store)
 {
 	struct member *member = relief->step->node->member;
-	const uint64_t own = relief->job->shortfall;
+	const uint64_t own = relief->job->room.shortfall;
 	const uint64_t shard = member ? member_shard_shortfall(member, &relief->answers, store_range(store).first)
 				      : own;
 
 	return shard < own ? 0 : shard;
 }
 
-static int store_is_short(struct store *store, void *relief)
+static int store_is_short(struct store *store, void *arg)
 {
-	return store_shortfall(relief, store) > 0;
+	const struct relief *relief = arg;
+	struct member *member = relief->step->node->member;
+
+	return !member || member_shard_lacks_room(member, &relief->answers, store_range(store).first);
 }
 
 static int store_survey(struct store *store, void *arg)
@@ -201,6 +214,7 @@ static int relief_survey(struct relief *relief)
 		ret = undelete_stores_each(node, store_is_short, relief);
 	if (ret <= 0)
 		return ret;
+	relief->is_surveyed = true;
 	return undelete_stores_each(node, store_survey, relief);
 }
 
@@ -208,12 +222,12 @@ static enum job_outcome relief_erase(struct relief *relief)
 {
 	struct undelete_item *items = (void *)relief->inventory.items.data;
 	const size_t n = relief->inventory.items.len / sizeof(*items);
-	const uint64_t shortfall = relief->job->shortfall;
+	const uint64_t shortfall = relief->job->room.shortfall;
 	struct job_step *step = relief->step;
 	struct undelete_sweep sweep = { step->node->mail };
 	int ret;
 
-	if (!n)
+	if (!n || relief->shard_shortfall == UINT64_MAX)
 		return JOB_DONE;
 	if (!undelete_items_choose(items, n, MAX(relief->shard_shortfall, shortfall)))
 		return job_fail(step,
@@ -232,7 +246,7 @@ static enum job_outcome relief_erase(struct relief *relief)
 	if (ret)
 		return job_fail(step, "cannot erase deleted mail: %s", strerror(-ret));
 	/* The other nodes must not count this one as full before it has compacted. */
-	shortfall_set(relief->job, 0);
+	shortfall_clear(relief->job);
 	step->pause_ms = TICK_MS;
 	return JOB_DONE;
 }
@@ -240,7 +254,7 @@ static enum job_outcome relief_erase(struct relief *relief)
 static enum job_outcome disk_relieve(struct job_step *step, struct space_job *job)
 {
 	KEEL_CLEANUP(relief_exit) struct relief relief = { step, job, .shard_shortfall = UINT64_MAX };
-	const bool was_short = job->shortfall;
+	const bool was_short = job->room.shortfall;
 	/* Before the compaction, so that whatever another node erases meanwhile is chosen again, and nothing more. */
 	const int ret = was_short ? relief_survey(&relief) : 0;
 	const uint64_t start = mail_now();
@@ -248,7 +262,7 @@ static enum job_outcome disk_relieve(struct job_step *step, struct space_job *jo
 
 	step->pause_ms = SLOW_TICK_MS;
 	if (ret) {
-		shortfall_set(job, 0);
+		shortfall_clear(job);
 		return job_fail(step, "cannot measure the deleted mail: %s", strerror(-ret));
 	}
 	/* Space that is dead already costs no mail. */
@@ -258,13 +272,13 @@ static enum job_outcome disk_relieve(struct job_step *step, struct space_job *jo
 	available = disk_free();
 	/* While a backup or a copy of a replica pauses compaction, erasing would free nothing. */
 	if (available >= disk.needed || relief.compaction_error) {
-		shortfall_set(job, 0);
+		shortfall_clear(job);
 		if (available >= disk.needed)
 			return JOB_DONE;
 		return job_fail(step, "the disk is nearly full, and compaction cannot run: %s",
 				strerror(-relief.compaction_error));
 	}
-	shortfall_set(job, disk.needed - available);
+	shortfall_set(&relief, disk.needed - available);
 	if (was_short)
 		return relief_erase(&relief);
 	step->pause_ms = TICK_MS;
@@ -296,7 +310,7 @@ static enum job_outcome space_step(struct job_step *step)
 	}
 	if ((job->period || job->keeps) && disk_free() < disk.low)
 		return disk_relieve(step, job);
-	shortfall_set(job, 0);
+	shortfall_clear(job);
 	if (job->period || job->keeps)
 		return JOB_DONE;
 	step->pause_ms = SLOW_TICK_MS;

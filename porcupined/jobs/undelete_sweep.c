@@ -271,6 +271,19 @@ static const struct store_message *item_message(const struct undelete_inventory 
 	return items[index].is_account ? NULL : &messages[items[index].index];
 }
 
+/* The items from first on are the store's. */
+static void inventory_update_largest(struct undelete_inventory *inventory, struct store *store, size_t first)
+{
+	struct undelete_item *items = (void *)inventory->items.data;
+	const size_t n = inventory_count(inventory) - first;
+	const uint64_t bytes = n ? undelete_items_rank(items + first, n) : 0;
+
+	if (bytes <= inventory->largest_bytes)
+		return;
+	inventory->largest_bytes = bytes;
+	inventory->largest_bucket = store_range(store).first;
+}
+
 int undelete_inventory_add(struct undelete_inventory *inventory, struct store *store, bool is_protected)
 {
 	struct survey survey = { inventory, store };
@@ -287,6 +300,7 @@ int undelete_inventory_add(struct undelete_inventory *inventory, struct store *s
 	keel_buffer_free(&survey.bodies);
 	for (size_t i = first; i < inventory_count(inventory); i++)
 		((struct undelete_item *)(void *)inventory->items.data)[i].is_protected = is_protected;
+	inventory_update_largest(inventory, store, first);
 	return ret;
 }
 

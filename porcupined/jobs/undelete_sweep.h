@@ -29,6 +29,8 @@ struct undelete_inventory {
 	struct keel_buffer items;    /* struct undelete_item, whose index is one of the next two's */
 	struct keel_buffer messages; /* struct store_message */
 	struct keel_buffer accounts; /* struct store_account */
+	uint64_t largest_bytes;      /* the most that one account keeps */
+	uint16_t largest_bucket;     /* the first of that account's store */
 };
 
 /* Calls each() for the local stores until it returns nonzero, which is returned. -ECANCELED: the jobs are stopping. */
