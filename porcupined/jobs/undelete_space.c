@@ -118,16 +118,17 @@ static void kept_count(struct node *node, struct space_job *job)
 struct relief {
 	struct job_step *step;
 	struct space_job *job;
-	struct member_answers answers;
+	struct member_rooms rooms;
 	struct undelete_inventory inventory;
 	uint64_t shard_shortfall; /* the least of the shards that may lose mail; UINT64_MAX if none may */
 	bool is_surveyed;
+	bool has_larger_peer; /* see peer_counts() */
 	int compaction_error;
 };
 
 static void relief_exit(struct relief *relief)
 {
-	member_answers_free(&relief->answers);
+	member_rooms_free(&relief->rooms);
 	undelete_inventory_exit(&relief->inventory);
 }
 
@@ -176,46 +177,70 @@ static int store_reclaim(struct store *store, void *arg)
 	return 0;
 }
 
-/* Returns 0 if a majority of the store's replicas has room, or gets it from those that lack less than this one. */
-static uint64_t store_shortfall(const struct relief *relief, struct store *store)
-{
-	struct member *member = relief->step->node->member;
-	const uint64_t own = relief->job->room.shortfall;
-	const uint64_t shard = member ? member_shard_shortfall(member, &relief->answers, store_range(store).first)
-				      : own;
-
-	return shard < own ? 0 : shard;
-}
-
-static int store_is_short(struct store *store, void *arg)
-{
-	const struct relief *relief = arg;
-	struct member *member = relief->step->node->member;
-
-	return !member || member_shard_lacks_room(member, &relief->answers, store_range(store).first);
-}
-
-static int store_survey(struct store *store, void *arg)
+/* No account here may lose mail for a peer that has a larger one in another shard. */
+static bool peer_counts(struct member_room peer, void *arg)
 {
 	struct relief *relief = arg;
-	const uint64_t shortfall = store_shortfall(relief, store);
 
-	if (shortfall)
-		relief->shard_shortfall = MIN(relief->shard_shortfall, shortfall);
-	return undelete_inventory_add(&relief->inventory, store, !shortfall);
+	if (!peer.is_surveyed)
+		return false;
+	if (peer.kept_bytes <= relief->inventory.largest_bytes)
+		return true;
+	if (undelete_inventory_covers(&relief->inventory, peer.kept_bucket))
+		return true;
+	relief->has_larger_peer = true;
+	return false;
+}
+
+static uint64_t shard_shortfall(struct relief *relief, uint16_t bucket, member_room_filter *counts)
+{
+	struct member *member = relief->step->node->member;
+
+	if (!member)
+		return relief->job->room.shortfall;
+	return member_shard_shortfall(member, &relief->rooms, bucket, counts, relief);
+}
+
+static int store_is_short(struct store *store, void *relief)
+{
+	return shard_shortfall(relief, store_range(store).first, NULL) > 0;
+}
+
+static int store_survey(struct store *store, void *inventory)
+{
+	return undelete_inventory_add(inventory, store);
+}
+
+/* Protects a shard if a majority of its replicas has room, or gets it from those that lack less than this one. */
+static void relief_protect(struct relief *relief)
+{
+	const struct undelete_part *parts = (const void *)relief->inventory.parts.data;
+
+	for (size_t i = 0; i < relief->inventory.parts.len / sizeof(*parts); i++) {
+		const uint64_t shortfall = shard_shortfall(relief, parts[i].range.first, peer_counts);
+
+		if (shortfall < relief->job->room.shortfall)
+			undelete_inventory_protect(&relief->inventory, &parts[i]);
+		else
+			relief->shard_shortfall = MIN(relief->shard_shortfall, shortfall);
+	}
 }
 
 static int relief_survey(struct relief *relief)
 {
 	struct node *node = relief->step->node;
-	int ret = node->member ? member_query(node->member, MEMBER_ROOM_QUESTION, &relief->answers) : 0;
+	int ret = node->member ? member_rooms_query(node->member, &relief->rooms) : 0;
 
 	if (!ret)
 		ret = undelete_stores_each(node, store_is_short, relief);
 	if (ret <= 0)
 		return ret;
+	ret = undelete_stores_each(node, store_survey, &relief->inventory);
+	if (ret)
+		return ret;
 	relief->is_surveyed = true;
-	return undelete_stores_each(node, store_survey, relief);
+	relief_protect(relief);
+	return 0;
 }
 
 static enum job_outcome relief_erase(struct relief *relief)
@@ -223,11 +248,17 @@ static enum job_outcome relief_erase(struct relief *relief)
 	struct undelete_item *items = (void *)relief->inventory.items.data;
 	const size_t n = relief->inventory.items.len / sizeof(*items);
 	const uint64_t shortfall = relief->job->room.shortfall;
+	const bool is_all_protected = relief->shard_shortfall == UINT64_MAX;
 	struct job_step *step = relief->step;
 	struct undelete_sweep sweep = { step->node->mail };
 	int ret;
 
-	if (!n || relief->shard_shortfall == UINT64_MAX)
+	if (is_all_protected && relief->has_larger_peer)
+		return job_fail(step,
+				"the disk lacks %" PRIu64
+				" bytes, but an account on another full node has more deleted mail than any here",
+				shortfall);
+	if (!n || is_all_protected)
 		return JOB_DONE;
 	if (!undelete_items_choose(items, n, MAX(relief->shard_shortfall, shortfall)))
 		return job_fail(step,

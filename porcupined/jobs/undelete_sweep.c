@@ -272,19 +272,20 @@ static const struct store_message *item_message(const struct undelete_inventory 
 }
 
 /* The items from first on are the store's. */
-static void inventory_update_largest(struct undelete_inventory *inventory, struct store *store, size_t first)
+static int inventory_add_part(struct undelete_inventory *inventory, struct store *store, size_t first)
 {
+	const struct undelete_part part = { store_range(store), first, inventory_count(inventory) };
 	struct undelete_item *items = (void *)inventory->items.data;
-	const size_t n = inventory_count(inventory) - first;
-	const uint64_t bytes = n ? undelete_items_rank(items + first, n) : 0;
+	const uint64_t bytes = part.end > first ? undelete_items_rank(items + first, part.end - first) : 0;
 
-	if (bytes <= inventory->largest_bytes)
-		return;
-	inventory->largest_bytes = bytes;
-	inventory->largest_bucket = store_range(store).first;
+	if (bytes > inventory->largest_bytes) {
+		inventory->largest_bytes = bytes;
+		inventory->largest_bucket = part.range.first;
+	}
+	return keel_buffer_append(&inventory->parts, &part, sizeof(part));
 }
 
-int undelete_inventory_add(struct undelete_inventory *inventory, struct store *store, bool is_protected)
+int undelete_inventory_add(struct undelete_inventory *inventory, struct store *store)
 {
 	struct survey survey = { inventory, store };
 	const size_t first = inventory_count(inventory);
@@ -298,10 +299,25 @@ int undelete_inventory_add(struct undelete_inventory *inventory, struct store *s
 		undelete_items_weigh((void *)inventory->items.data, (void *)survey.bodies.data,
 				     survey.bodies.len / sizeof(struct undelete_body));
 	keel_buffer_free(&survey.bodies);
-	for (size_t i = first; i < inventory_count(inventory); i++)
-		((struct undelete_item *)(void *)inventory->items.data)[i].is_protected = is_protected;
-	inventory_update_largest(inventory, store, first);
-	return ret;
+	return ret ? ret : inventory_add_part(inventory, store, first);
+}
+
+bool undelete_inventory_covers(const struct undelete_inventory *inventory, uint16_t bucket)
+{
+	const struct undelete_part *parts = (const void *)inventory->parts.data;
+
+	for (size_t i = 0; i < inventory->parts.len / sizeof(*parts); i++)
+		if (parts[i].range.first <= bucket && bucket <= parts[i].range.last)
+			return true;
+	return false;
+}
+
+void undelete_inventory_protect(struct undelete_inventory *inventory, const struct undelete_part *part)
+{
+	struct undelete_item *items = (void *)inventory->items.data;
+
+	for (size_t i = part->first; i < part->end; i++)
+		items[i].is_protected = true;
 }
 
 static int message_compare(const void *a, const void *b)
@@ -350,4 +366,5 @@ void undelete_inventory_exit(struct undelete_inventory *inventory)
 	keel_buffer_free(&inventory->items);
 	keel_buffer_free(&inventory->messages);
 	keel_buffer_free(&inventory->accounts);
+	keel_buffer_free(&inventory->parts);
 }

@@ -6,6 +6,10 @@
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/cursor.h"
 
+/* A release that lacks a question takes it for the key of a trace, which matches nothing. */
+#define SHORTFALL_QUESTION "\troom" /* since 0.4.0 */
+#define SURVEY_QUESTION "\tkept"    /* since 0.5.0 */
+
 static pthread_mutex_t own_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct member_room own_room;
 
@@ -26,66 +30,85 @@ static struct member_room own_room_get(void)
 	return room;
 }
 
-/* Release 0.4.0 sends only the shortfall. It takes a longer answer for room, and so erases nothing because of it. */
 bool member_room_answer(const char *question, struct keel_buffer *answer)
 {
 	const struct member_room room = own_room_get();
 
-	if (strcmp(question, MEMBER_ROOM_QUESTION) != 0)
+	if (!strcmp(question, SHORTFALL_QUESTION)) {
+		keel_buffer_puts(answer, question);
+		keel_buffer_le64(answer, room.shortfall);
+		return true;
+	}
+	if (!strcmp(question, SURVEY_QUESTION)) {
+		keel_buffer_puts(answer, question);
+		keel_buffer_le16(answer, room.is_surveyed);
+		keel_buffer_le64(answer, room.kept_bytes);
+		keel_buffer_le16(answer, room.kept_bucket);
+		return true;
+	}
+	return false;
+}
+
+int member_rooms_query(struct member *member, struct member_rooms *rooms)
+{
+	const int ret = member_query(member, SURVEY_QUESTION, &rooms->surveys);
+
+	return ret ? ret : member_query(member, SHORTFALL_QUESTION, &rooms->shortfalls);
+}
+
+void member_rooms_free(struct member_rooms *rooms)
+{
+	member_answers_free(&rooms->shortfalls);
+	member_answers_free(&rooms->surveys);
+}
+
+/* Returns NULL if the node has not answered. */
+static const struct keel_buffer *answer_find(const struct member_answers *answers, uint64_t node)
+{
+	for (unsigned i = 0; i < answers->n; i++)
+		if (answers->of[i].node == node && answers->of[i].text.len)
+			return &answers->of[i].text;
+	return NULL;
+}
+
+/* Returns false if the node does not know the question. */
+static bool answer_open(const struct keel_buffer *text, const char *question, struct keel_cursor *in)
+{
+	const size_t prefix = strlen(question);
+
+	if (text->len < prefix || memcmp(text->data, question, prefix) != 0)
 		return false;
-	keel_buffer_puts(answer, MEMBER_ROOM_QUESTION);
-	keel_buffer_le64(answer, room.shortfall);
-	keel_buffer_le16(answer, room.is_surveyed);
-	keel_buffer_le64(answer, room.kept_bytes);
-	keel_buffer_le16(answer, room.kept_bucket);
+	keel_cursor_init(in, text->data + prefix, text->len - prefix);
 	return true;
 }
 
-static struct member_room answer_parse(const struct keel_buffer *text)
+/* A node of release 0.4.0 reads as one that keeps no mail. */
+static struct member_room peer_room(const struct member_rooms *rooms, uint64_t node)
 {
-	const size_t prefix = strlen(MEMBER_ROOM_QUESTION);
-	struct member_room room = { .is_surveyed = true };
+	const struct keel_buffer *shortfall = answer_find(&rooms->shortfalls, node);
+	const struct keel_buffer *survey = answer_find(&rooms->surveys, node);
+	struct member_room room = { .is_surveyed = survey != NULL };
 	struct keel_cursor in;
 
-	if (text->len < prefix || memcmp(text->data, MEMBER_ROOM_QUESTION, prefix) != 0)
-		return (struct member_room){ 0 };
-	keel_cursor_init(&in, text->data + prefix, text->len - prefix);
-	room.shortfall = keel_cursor_le64(&in);
-	if (keel_cursor_left(&in)) {
+	if (shortfall && answer_open(shortfall, SHORTFALL_QUESTION, &in))
+		room.shortfall = keel_cursor_le64(&in);
+	if (survey && answer_open(survey, SURVEY_QUESTION, &in)) {
 		room.is_surveyed = keel_cursor_le16(&in);
 		room.kept_bytes = keel_cursor_le64(&in);
 		room.kept_bucket = keel_cursor_le16(&in);
 	}
-	return in.failed ? (struct member_room){ 0 } : room;
+	return room;
 }
 
-static struct member_room node_room(const struct member *member, const struct member_answers *answers, uint64_t node)
+static uint64_t peer_shortfall(struct member_room room, member_room_filter *counts, void *arg)
 {
-	if (node == member->id)
-		return own_room_get();
-	for (unsigned i = 0; i < answers->n; i++)
-		if (answers->of[i].node == node)
-			return answer_parse(&answers->of[i].text);
-	return (struct member_room){ 0 };
+	if (room.shortfall && counts && !counts(room, arg))
+		return 0;
+	return room.shortfall;
 }
 
-/* Whether the room's node may have an account that keeps more than any of this node, in a shard that is not here. */
-static bool room_has_larger_account(const struct member *member, const struct cluster_map *map, struct member_room room)
-{
-	const struct cluster_shard *shard = cluster_map_find_bucket(map, room.kept_bucket);
-	const struct cluster_replica *own = shard ? cluster_shard_find_node(shard, member->id) : NULL;
-
-	if (!room.is_surveyed)
-		return true;
-	if (own && own->state != CLUSTER_REPLICA_JOINING)
-		return false;
-	return room.kept_bytes > own_room_get().kept_bytes;
-}
-
-enum counted { COUNT_ALL, COUNT_WITHOUT_LARGER_ACCOUNT };
-
-static uint64_t majority_shortfall(struct member *member, const struct member_answers *answers, uint16_t bucket,
-				   enum counted counted)
+uint64_t member_shard_shortfall(struct member *member, const struct member_rooms *rooms, uint16_t bucket,
+				member_room_filter *counts, void *arg)
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
 	uint64_t sorted[CLUSTER_REPLICAS_MAX];
@@ -96,9 +119,9 @@ static uint64_t majority_shortfall(struct member *member, const struct member_an
 		return 0;
 	shard = cluster_map_find_bucket(&map, bucket);
 	for (unsigned i = 0; shard && i < shard->count; i++) {
-		const struct member_room room = node_room(member, answers, cluster_replica_node(shard->replicas[i].id));
-		const bool counts = counted == COUNT_ALL || !room_has_larger_account(member, &map, room);
-		const uint64_t bytes = counts ? room.shortfall : 0;
+		const uint64_t node = cluster_replica_node(shard->replicas[i].id);
+		const uint64_t bytes = node == member->id ? own_room_get().shortfall
+							  : peer_shortfall(peer_room(rooms, node), counts, arg);
 		unsigned at = voters;
 
 		if (shard->replicas[i].state == CLUSTER_REPLICA_JOINING)
@@ -110,14 +133,4 @@ static uint64_t majority_shortfall(struct member *member, const struct member_an
 		lacking += bytes > 0;
 	}
 	return lacking > voters / 2 ? sorted[voters / 2] : 0;
-}
-
-bool member_shard_lacks_room(struct member *member, const struct member_answers *answers, uint16_t bucket)
-{
-	return majority_shortfall(member, answers, bucket, COUNT_ALL) > 0;
-}
-
-uint64_t member_shard_shortfall(struct member *member, const struct member_answers *answers, uint16_t bucket)
-{
-	return majority_shortfall(member, answers, bucket, COUNT_WITHOUT_LARGER_ACCOUNT);
 }

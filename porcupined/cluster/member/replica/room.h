@@ -5,8 +5,6 @@
 
 #include "porcupined/cluster/member/member.h"
 
-#define MEMBER_ROOM_QUESTION "\troom" /* release 0.3.0 takes it for the key of a trace, which matches nothing */
-
 struct member_room {
 	uint64_t shortfall; /* bytes; 0 if the node has room */
 	bool is_surveyed;   /* the next two are known */
@@ -15,19 +13,26 @@ struct member_room {
 	uint16_t kept_bucket;
 };
 
+/* The peers' answers. A node that has given none does not lack room. */
+struct member_rooms {
+	struct member_answers shortfalls, surveys;
+};
+
+typedef bool member_room_filter(struct member_room room, void *arg);
+
 /* Any thread. Sets what this node answers. */
 void member_room_set(struct member_room room);
 /* Returns false for any other question. */
 bool member_room_answer(const char *question, struct keel_buffer *answer);
+
+/* Blocks, and returns as member_query() does. 'rooms' starts zeroed. */
+int member_rooms_query(struct member *member, struct member_rooms *rooms);
+void member_rooms_free(struct member_rooms *rooms);
 /*
- * Whether a majority of the replicas of the bucket's shard lacks room. answers are those to MEMBER_ROOM_QUESTION. A node
- * that has given none does not lack room.
+ * Returns the bytes that each replica of the bucket's shard must free for a majority to have room; 0 unless a majority
+ * lacks it. If counts is not NULL, a peer lacks room only if it returns true.
  */
-bool member_shard_lacks_room(struct member *member, const struct member_answers *answers, uint16_t bucket);
-/*
- * Returns the bytes that each replica of the shard must free for a majority to have room; 0 unless a majority lacks it.
- * A peer does not count if an account that this node does not store may have to lose mail first.
- */
-uint64_t member_shard_shortfall(struct member *member, const struct member_answers *answers, uint16_t bucket);
+uint64_t member_shard_shortfall(struct member *member, const struct member_rooms *rooms, uint16_t bucket,
+				member_room_filter *counts, void *arg);
 
 #endif
