@@ -26,6 +26,8 @@ COUNTERS = {"mails": "porcupined_deliveries_total", "frames": "porcupined_cluste
 JOINS = 16  # at a time
 SESSIONS = 5  # of SMTP, for each node
 CHECKED_ACCOUNTS = 4  # in the shards of each victim
+NODES_SAMPLED = 3  # in a second, at worst; the load must outlast the reading of the counters
+RATE_SHARE_MIN = 0.9  # with fewer mails, the cost at rest would distort the cost of each
 SETTLE_LIMIT = 1200  # seconds
 
 
@@ -147,13 +149,14 @@ class RealCluster:
 			for node, first, last in zip(self.nodes, before, after)]
 
 	def load_measure(self, rate, seconds, strict):
-		"""Offers each node that many mails a second. With 'strict', a refused mail is a failure."""
+		"""Offers each node that many mails a second. With 'strict', a refused mail or a lower rate is a failure."""
 		size, result = len(self.nodes), os.path.join(self.cluster.directory, "load.json")
 		empty, warmup = self.stored_bytes(), min(seconds / 5, 2)
+		duration = seconds + warmup + 2 + size // NODES_SAMPLED
 		command = [os.path.join(BIN, "mailload"), "--quiet", "--json", result, "--pipelining", "--smtp",
 			   ",".join(f"{node.host}:{node.ports['smtp']}" for node in self.nodes), "--address", f"u%u@{DOMAIN}",
 			   "--accounts", str(self.accounts), "--connections", str(SESSIONS * size), "--rate", str(rate * size),
-			   "--duration", str(round(seconds + warmup + 2))]
+			   "--duration", str(round(duration))]
 		with self.cluster.network.router.entered(), subprocess.Popen(command) as load:
 			self.cluster.wait("the first mail", lambda: load.poll() is not None or counters_sample(self.nodes[:3])["mails"])
 			time.sleep(warmup)
@@ -162,6 +165,9 @@ class RealCluster:
 			sent = json.load(file)
 		if (load.returncode and strict) or not sent["accepted"]:
 			raise Failure(f"mailload failed on {size} nodes: {sent}")
+		if strict and run["mails"] < RATE_SHARE_MIN * rate * size * run["seconds"]:
+			raise Failure(f"{size} nodes took {run['mails'] / run['seconds']:.0f} of {rate * size} mails a second; "
+				      "the machine is too slow for that many nodes")
 		time.sleep(warmup)  # followers apply the last entries before the stores are sized
 		run["mails"] = max(run["mails"], 1)
 		records = max(self.stored_bytes() - empty - counters_sample(self.nodes)["received"], 0) / sent["accepted"]
