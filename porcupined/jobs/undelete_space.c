@@ -235,12 +235,8 @@ static int relief_survey(struct relief *relief)
 		ret = undelete_stores_each(node, store_is_short, relief);
 	if (ret <= 0)
 		return ret;
-	ret = undelete_stores_each(node, store_survey, &relief->inventory);
-	if (ret)
-		return ret;
 	relief->is_surveyed = true;
-	relief_protect(relief);
-	return 0;
+	return undelete_stores_each(node, store_survey, &relief->inventory);
 }
 
 static enum job_outcome relief_erase(struct relief *relief)
@@ -256,7 +252,8 @@ static enum job_outcome relief_erase(struct relief *relief)
 	if (is_all_protected && relief->has_larger_peer)
 		return job_fail(step,
 				"the disk lacks %" PRIu64
-				" bytes, but an account on another full node has more deleted mail than any here",
+				" bytes, but an account on another full node has more deleted mail than any here; "
+				"add disk space",
 				shortfall);
 	if (!n || is_all_protected)
 		return JOB_DONE;
@@ -310,6 +307,7 @@ static enum job_outcome disk_relieve(struct job_step *step, struct space_job *jo
 				strerror(-relief.compaction_error));
 	}
 	shortfall_set(&relief, disk.needed - available);
+	relief_protect(&relief);
 	if (was_short)
 		return relief_erase(&relief);
 	step->pause_ms = TICK_MS;
