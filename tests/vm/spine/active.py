@@ -61,6 +61,21 @@ def drops(namespace, number):
 	return None
 
 
+def sent(asker):
+	"""The messages that an endpoint on the left has sent. libspine repeats a request whose answer takes over 10 ms."""
+	return drops("left", asker.number)["sent_none"]
+
+
+def expect_soon(what, want, read):
+	"""For a count of frames, the last of which may still be on the wire."""
+	for _ in range(100):
+		got = read()
+		if got == want:
+			return
+		time.sleep(0.01)
+	expect(what, want, got)
+
+
 class Server(threading.Thread):
 	"""Answers every request with its payload backwards and its argument and 1, until one of the argument 0."""
 
@@ -108,8 +123,9 @@ def converse(namespace, hardware):
 	expect("the longest", b"x" * 256, asker.call(remote, b"x" * 256, 1).octets())
 	refused("too long", "EMSGSIZE", asker.call, remote, b"x" * 257)
 	refused("no such endpoint", "EREMOTEIO endpoint", asker.call, asker.connect(8, 0x1234, hardware))
+	earlier = sent(asker)
 	refused("wrong key", "EREMOTEIO key", asker.call, asker.connect(7, 0x1235, hardware))
-	expect("counted", 1, drops(namespace, 7)["key"])
+	expect_soon("counted", sent(asker) - earlier, lambda: drops(namespace, 7)["key"])
 	to_tagged = asker.connect(tagged.number, tagged.key, hardware, secret)
 	expect("with tags", b"olleh", asker.call(to_tagged, b"hello", 2).octets())
 	refused("no tag", "EREMOTEIO tag", asker.call, asker.connect(tagged.number, tagged.key, hardware))
@@ -234,21 +250,23 @@ def hasten():
 	def arrived():
 		return json.loads(run("ip", "-n", "right", "-j", "-s", "link", "show", "wire"))[0]["stats64"]["rx"]["packets"]
 
-	def frames():
-		"""Of 800 requests in batches: the first of each tick is one."""
-		before = arrived()
+	def ask():
+		"""800 requests in batches: the first of each tick is a frame."""
 		for _ in range(50):
 			for i in range(16):
 				asker.request(remote, argument=i)
 			asker.flush()
 			expect("answers", set(range(1, 17)), {asker.receive().argument[0] for _ in range(16)})
-		return arrived() - before
 
-	few = frames()
+	before = arrived()
+	ask()
+	few = arrived() - before
 	if not 0 < few < 800:
 		fail(f"{few} frames for 800 messages")
 	run("tc", "-n", "right", "qdisc", "add", "dev", "wire", "root", "netem", "limit", "1000")
-	expect("frames when there is a queue on the way back", 800, frames())
+	before, earlier = arrived(), sent(asker)
+	ask()
+	expect_soon("frames when there is a queue on the way back", sent(asker) - earlier, lambda: arrived() - before)
 	run("tc", "-n", "right", "qdisc", "del", "dev", "wire", "root")
 	run("ip", "-n", "right", "link", "set", "wire", "down")
 	refused("no way there", "ETIMEDOUT", asker.call, remote, timeout=50)
