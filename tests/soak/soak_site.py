@@ -35,6 +35,12 @@ def undo(function, *arguments):
 		print(f"tools/lab soak: cannot clean up: {error}", file=sys.stderr)
 
 
+def scrub_period_set(text):
+	"""Returns a node's settings file with the soak's period. A user or a killed run may have left another in it."""
+	rest = re.sub(r'(store\.)?scrub_period\s*=\s*"\w+";', "", text)
+	return f'{rest}\nstore.scrub_period = "{SCRUB_PERIOD}";\n'
+
+
 class SoakSite(Site):
 	def __init__(self):
 		super().__init__()
@@ -128,10 +134,8 @@ class SoakSite(Site):
 			for node in self.nodes:
 				self.front_deaths[self.pid(node.name)] = self.front_restarts(node.name)
 				usual = pathlib.Path(node.config).read_text()
-				text, count = re.subn(r'(?m)^(\s*scrub_period = )"\w+"', rf'\1"{SCRUB_PERIOD}"', usual)
-				require(count == 1, f"{node.config} does not set store.scrub_period")
 				stack.callback(undo, self.config_write, node, usual)
-				self.config_write(node, text)
+				self.config_write(node, scrub_period_set(usual))
 			removal = f"nat64ctl instance remove {INSTANCE}"  # a killed run leaves it
 			self.router(f"{removal}; nat64ctl instance add {INSTANCE} mode=stateful pool6={POOL6}/96")
 			stack.callback(undo, self.router, removal)
