@@ -61,7 +61,7 @@ def drops(namespace, number):
 	return None
 
 
-def sent(asker):
+def messages_sent(asker):
 	"""The messages that an endpoint on the left has sent. libspine repeats a request whose answer takes over 10 ms."""
 	return drops("left", asker.number)["sent_none"]
 
@@ -123,9 +123,9 @@ def converse(namespace, hardware):
 	expect("the longest", b"x" * 256, asker.call(remote, b"x" * 256, 1).octets())
 	refused("too long", "EMSGSIZE", asker.call, remote, b"x" * 257)
 	refused("no such endpoint", "EREMOTEIO endpoint", asker.call, asker.connect(8, 0x1234, hardware))
-	earlier = sent(asker)
+	earlier = messages_sent(asker)
 	refused("wrong key", "EREMOTEIO key", asker.call, asker.connect(7, 0x1235, hardware))
-	expect_soon("counted", sent(asker) - earlier, lambda: drops(namespace, 7)["key"])
+	expect_soon("counted", messages_sent(asker) - earlier, lambda: drops(namespace, 7)["key"])
 	to_tagged = asker.connect(tagged.number, tagged.key, hardware, secret)
 	expect("with tags", b"olleh", asker.call(to_tagged, b"hello", 2).octets())
 	refused("no tag", "EREMOTEIO tag", asker.call, asker.connect(tagged.number, tagged.key, hardware))
@@ -264,9 +264,9 @@ def hasten():
 	if not 0 < few < 800:
 		fail(f"{few} frames for 800 messages")
 	run("tc", "-n", "right", "qdisc", "add", "dev", "wire", "root", "netem", "limit", "1000")
-	before, earlier = arrived(), sent(asker)
+	before, earlier = arrived(), messages_sent(asker)
 	ask()
-	expect_soon("frames when there is a queue on the way back", sent(asker) - earlier, lambda: arrived() - before)
+	expect_soon("frames when there is a queue on the way back", messages_sent(asker) - earlier, lambda: arrived() - before)
 	run("tc", "-n", "right", "qdisc", "del", "dev", "wire", "root")
 	run("ip", "-n", "right", "link", "set", "wire", "down")
 	refused("no way there", "ETIMEDOUT", asker.call, remote, timeout=50)
