@@ -15,6 +15,7 @@ from osnc import Failure, network
 from osnc.wait import wait_for
 
 END = "-- end of block"
+EXIT_SECONDS = 5
 NAMESPACES = ("unshare", "--mount", "--net", "--uts", "--pid", "--kill-child", "--mount-proc")
 STAGE = """
 make -s build/default/etc/porcupined.conf
@@ -85,6 +86,14 @@ class Host:
 			print(line, end="", flush=True)
 		raise Failure(f"failed:\n{commands}")
 
+	def stop(self):
+		"""Lets an idle shell exit: nobody waits for a killed one, so the test's cost would lack its CPU time."""
+		try:
+			self.shell.communicate(timeout=EXIT_SECONDS)
+		except subprocess.TimeoutExpired:
+			self.shell.kill()
+			self.shell.communicate()
+
 	def neighbour_add(self, own, address):
 		"""Returns a namespace at the end of the host's default route. Both addresses are in one /24."""
 		neighbour = network.Namespace(address)
@@ -126,5 +135,4 @@ def host_start(hostname="mail.example.org", stage=STAGE, install=INSTALL):
 			host.run(f"hostname {hostname}{install}")
 			yield host
 		finally:
-			host.shell.kill()
-			host.shell.communicate()
+			host.stop()
