@@ -178,7 +178,7 @@ static int packet_handler_choose(const struct bpf_object *object, const struct o
 	if (!wanted || *chosen)
 		return 0;
 	if (order->program_kept && count <= 1) {
-		snprintf(answer->warning, sizeof(answer->warning), "the new object has no program %.64s; it has: %s",
+		snprintf(answer->warning, sizeof(answer->warning), "the new object has no program %.64s; it has: %.64s",
 			 wanted, count ? names : "none");
 		*chosen = last;
 		return 0;

@@ -34,10 +34,11 @@ static json_t *find_device(const json_t *devices, const char *name)
 static int make_device(const struct global *global, json_t *devices, const char *lower)
 {
 	char name[16];
-	int status, i = 0;
+	unsigned i = 0;
+	int status;
 
 	do
-		snprintf(name, sizeof(name), "spine%d", i++);
+		snprintf(name, sizeof(name), "spine%u", i++);
 	while (find_device(devices, name));
 	status = ask(global, json_pack("{s:s, s:s, s:s}", "verb", "device add", "device", name, "lower", lower), NULL);
 	if (!status)
