@@ -95,15 +95,13 @@ static void map_exit(void)
 	cluster_map_free(&map);
 }
 
-/* Whether the planner retires any replica, given the flags of the three rows. */
-static bool plan_retires(const unsigned flags[NODES], uint16_t voters)
+static struct cluster_command plan_make(const unsigned flags[NODES], uint16_t voters)
 {
 	const struct cluster_policy policy = { .replicas = 3, .shards_per_node = 1, .copies_per_node = 1 };
 	struct cluster_sighting sightings[NODES];
 	struct cluster_report reports[NODES];
 	struct cluster_row rows[NODES];
 	struct cluster_command command;
-	bool retires = false;
 
 	for (unsigned i = 0; i < NODES; i++) {
 		rows[i] = (struct cluster_row){ .group = CLUSTER_FIRST_GROUP,
@@ -115,10 +113,48 @@ static bool plan_retires(const unsigned flags[NODES], uint16_t voters)
 		sightings[i] = (struct cluster_sighting){ .up = true, .report = &reports[i] };
 	}
 	ck_assert_int_eq(cluster_plan(&map, sightings, &policy, &command), 0);
+	return command;
+}
+
+/* Whether the planner retires any replica, given the flags of the three rows. */
+static bool plan_retires(const unsigned flags[NODES], uint16_t voters)
+{
+	const struct cluster_command command = plan_make(flags, voters);
+	bool retires = false;
+
 	for (unsigned i = 0; i < command.step_count; i++)
 		retires |= command.steps[i].type == CLUSTER_STEP_RETIRE;
 	return retires;
 }
+
+/* Whether the planner gives the tiebreaker a replica of the shard. */
+static bool plan_adds_tiebreaker(const unsigned flags[NODES], uint16_t voters)
+{
+	const struct cluster_command command = plan_make(flags, voters);
+
+	for (unsigned i = 0; i < command.step_count; i++) {
+		const struct cluster_step *step = &command.steps[i];
+
+		if (step->type == CLUSTER_STEP_ADD && step->group == CLUSTER_FIRST_GROUP &&
+		    step->node == map.nodes[T].id)
+			return true;
+	}
+	return false;
+}
+
+START_TEST(planner_adds_it_once_beside_two_stores)
+{
+	const unsigned leads = CLUSTER_ROW_LEADER | CLUSTER_ROW_SETTLED;
+	const uint16_t stores = 1 << A | 1 << B;
+
+	ck_assert(!plan_adds_tiebreaker((unsigned[NODES]){ [A] = leads }, 7));
+	map.shards->count = CLUSTER_PAIR;
+	ck_assert(plan_adds_tiebreaker((unsigned[NODES]){ [A] = leads }, stores));
+	ck_assert(!plan_adds_tiebreaker((unsigned[NODES]){ [A] = leads, [B] = CLUSTER_ROW_DAMAGED }, stores));
+	map.nodes[T].leaving = true;
+	ck_assert(!plan_adds_tiebreaker((unsigned[NODES]){ [A] = leads }, stores));
+}
+END_TEST
 
 START_TEST(planner_keeps_the_stores)
 {
@@ -184,6 +220,7 @@ int main(void)
 
 	tcase_set_timeout(tc, 120);
 	tcase_add_checked_fixture(tc, map_init, map_exit);
+	tcase_add_test(tc, planner_adds_it_once_beside_two_stores);
 	tcase_add_test(tc, planner_keeps_the_stores);
 	tcase_add_test(tc, leader_keeps_the_last_store);
 	tcase_add_test(tc, promotion_needs_both_stores);
