@@ -12,10 +12,11 @@
 	X(4, "0.2.0") \
 	X(9, "0.3.0") \
 	X(10, "0.4.0") \
-	X(11, "0.5.0")
+	X(11, "0.5.0") \
+	X(12, "0.6.0")
 
 #define CLUSTER_VERSION_AUTOMATIC 9u /* up to here, a version is active as soon as all nodes support it */
-#define CLUSTER_VERSION_LATEST 11u
+#define CLUSTER_VERSION_LATEST 12u
 
 /* X(name, version, description for operators) */
 #define CLUSTER_FEATURES(X) \
@@ -42,7 +43,8 @@
 	X(FINISH, 10, "a map, stores and backups that earlier releases refuse") \
 	X(DEFAULTS, 11, "a level of defaults that is stored for all nodes") \
 	X(TIEBREAKER, 11, "a tiebreaker for two servers") \
-	X(FINISH_0_5, 11, "a map, stores and backups that release 0.4.0 refuses")
+	X(FINISH_0_5, 11, "a map, stores and backups that release 0.4.0 refuses") \
+	X(FINISH_0_6, 12, "a map, stores and backups that release 0.5.0 refuses")
 
 enum {
 #define X(name, version, description) CLUSTER_VERSION_##name = (version),
