@@ -30,3 +30,9 @@ newest_download() {
 		[[ $wanted == *" ${file##*/} "* ]] || rm -- "$file"
 	done
 }
+
+# newest_mbsync_download DIR: the programs that the migration guide's script runs, for tests/lab/migrating-imap.test
+newest_mbsync_download() {
+	local newest_packages=(isync libsasl2-modules libsasl2-modules-kdexoauth2 curl)
+	newest_download "$1"
+}
