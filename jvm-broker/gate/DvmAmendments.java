@@ -10,13 +10,20 @@ final class DvmAmendments {
 	static final int HOME = 1, ELSEWHERE = 2, CHANGE = 4, SOCKET = 8, URL = 16, OBJECT = 32, THREAD = 64;
 	static final int READ = HOME | ELSEWHERE, FILE = READ | CHANGE;
 
-	/** A row applies in its scope and in the later ones. */
+	/** The first two are for a policy of domains, and the others for a SecurityManager. */
 	enum Scope {
+		/** The work needs no rights. */
 		ALWAYS,
-		/** Under a policy of domains, the work needs the rights of the code that has changed the JDK's settings. */
+		/** The work needs the rights of the code that has changed the JDK's settings. It includes the rows of ALWAYS. */
 		CONFIGURED,
-		/** Only under a SecurityManager, which has checked the caller before. */
-		MANAGER
+		/** JDK 17 does the work inside doPrivileged(). The manager is asked, but the callers do not count. */
+		MANAGER,
+		/** The work is a step of an operation that has its own check. JDK 17 does not ask the manager again. */
+		UNCHECKED;
+
+		boolean includes(Scope other) {
+			return other == this || this == CONFIGURED && other == ALWAYS;
+		}
 	}
 
 	private static final class Row {
@@ -59,24 +66,37 @@ final class DvmAmendments {
 			"sun.security.krb5.Config"),
 		new Row(Scope.CONFIGURED, FILE | SOCKET, "java.util.logging.LogManager#loadLoggerHandlers"),
 
-		// The method has been checked at its start, and JDK 17 does not check its steps.
-		new Row(Scope.MANAGER, FILE, "sun.nio.fs.UnixFileAttributeViews$Basic#setTimes",
+		// The gate checks system calls and lookups. JDK 17 checks above them, or not at all.
+		new Row(Scope.UNCHECKED, READ, "jdk.internal.loader.ClassLoaders#toFileURL", "sun.nio.fs.LinuxFileStore#findMountEntry",
+			"sun.nio.fs.LinuxWatchService$Poller#implRegister", "sun.nio.fs.UnixUriUtils"),
+		new Row(Scope.UNCHECKED, FILE, "sun.nio.fs.UnixFileAttributeViews$Basic#setTimes",
 			"sun.nio.fs.UnixFileAttributeViews$Posix#setMode", "sun.nio.fs.UnixFileAttributeViews$Posix#setOwners",
 			"sun.nio.fs.UnixFileStore#", "sun.nio.fs.UnixFileSystemProvider#copy",
 			"sun.nio.fs.UnixFileSystemProvider#getFileStore", "sun.nio.fs.UnixFileSystemProvider#implDelete",
 			"sun.nio.fs.UnixPath#toRealPath"),
-		new Row(Scope.MANAGER, FILE | OBJECT, "sun.nio.fs.UnixFileSystemProvider#move"),
+		new Row(Scope.UNCHECKED, FILE | OBJECT, "sun.nio.fs.UnixFileSystemProvider#move"),
+		new Row(Scope.UNCHECKED, SOCKET, "java.net.SocketPermission#", "java.net.SocksSocketImpl#"),
+		// JDK 17 catches a refusal in these lookups, also one for the hosts file. A hook hides their result instead.
+		new Row(Scope.UNCHECKED, READ | SOCKET, "java.net.InetAddress#getHostFromNameService",
+			"java.net.InetAddress#getLocalHost"),
+		new Row(Scope.UNCHECKED, OBJECT, "javax.security.auth.Subject#<init>", "javax.security.auth.Subject#readObject",
+			"javax.security.auth.Subject$ClassSet#"),
+
+		// The request has been checked at its start. JDK 17 then raises its rights, in part by limited sites.
 		new Row(Scope.MANAGER, FILE | SOCKET, "jdk.internal.net.http."),
-		new Row(Scope.MANAGER, SOCKET, "java.net.HttpConnectSocketImpl#", "java.net.InetAddress#getHostFromNameService",
-			"java.net.InetAddress#getLocalHost", "java.net.SocketPermission#", "java.net.SocksSocketImpl#",
-			"sun.net.www.protocol.http.HttpURLConnection#", "sun.rmi.transport.tcp.TCPTransport$AcceptLoop#"),
-		new Row(Scope.MANAGER, OBJECT, "com.sun.security.auth.module.",
-			"java.lang.management.ManagementFactory#getPlatformMBeanServer", "javax.security.auth.Subject#<init>",
-			"javax.security.auth.Subject#readObject", "javax.security.auth.Subject$ClassSet#", "sun.security.jgss."),
-		new Row(Scope.MANAGER, READ, "javax.security.auth.login.Configuration#getInstance"),
+		new Row(Scope.MANAGER, SOCKET, "java.net.HttpConnectSocketImpl#", "sun.net.www.protocol.http.HttpURLConnection#",
+			"sun.rmi.transport.tcp.TCPTransport$AcceptLoop#"),
+		new Row(Scope.MANAGER, OBJECT, "java.lang.management.ManagementFactory#getPlatformMBeanServer",
+			"javax.security.auth.login.LoginContext#dvm$invoke", "sun.security.jgss."),
 		// The site is limited or mixed, or JDK 25 has moved its work to another method.
-		new Row(Scope.MANAGER, FILE, "java.util.logging.FileHandler#rotate", "java.util.prefs.FileSystemPreferences#syncSpi",
-			"jdk.jfr.internal.Repository"),
+		new Row(Scope.MANAGER, READ, "com.sun.media.sound.JSSecurityManager#loadProperties",
+			"javax.security.auth.login.Configuration#getConfiguration", "javax.security.auth.login.Configuration#getInstance",
+			"jdk.internal.platform.", "jdk.xml.internal.JdkXmlConfig", "jdk.xml.internal.SecuritySupport#readConfig",
+			"sun.font.FcFontConfiguration", "sun.security.jca.Provider", "sun.security.krb5.Config",
+			"sun.security.ssl.TrustStoreManager"),
+		new Row(Scope.MANAGER, FILE, "java.util.logging.FileHandler#synchronousPostWriteHook",
+			"java.util.prefs.FileSystemPreferences#syncSpi", "jdk.jfr.internal.Repository"),
+		new Row(Scope.MANAGER, THREAD, "java.util.logging.LogManager$Cleaner#<init>"),
 		new Row(Scope.MANAGER, SOCKET, "sun.security.krb5.KdcComm#send"),
 		new Row(Scope.MANAGER, OBJECT, "javax.management.remote.rmi.RMIConnectionImpl#<init>",
 			"javax.management.remote.rmi.RMIConnectionImpl#getClassLoaderFor"),
@@ -84,8 +104,6 @@ final class DvmAmendments {
 			"jdk.internal.agent.", "jdk.internal.jimage.", "jdk.internal.jrtfs.", "jdk.internal.misc.CDS",
 			"jdk.internal.module.SystemModuleFinders", "jdk.jfr.internal.jfc.JFC$", "jdk.jfr.internal.jfc.JFC#getPredefined",
 			"sun.font."),
-		// The JDK's tools read its modules.
-		new Row(Scope.MANAGER, HOME, "com.sun.tools.", "jdk.jshell.", "jdk.tools."),
 	};
 
 	/** Sites that do not count: the gate makes a check inside them that JDK 17 makes before them, or not at all. */
@@ -98,7 +116,7 @@ final class DvmAmendments {
 
 	static boolean include(String frame, int kind, Scope scope) {
 		for (Row row : ROWS)
-			if ((row.kinds & kind) != 0 && row.scope.compareTo(scope) <= 0 && DvmJdkWork.startsWithAny(frame, row.frames))
+			if ((row.kinds & kind) != 0 && scope.includes(row.scope) && DvmJdkWork.startsWithAny(frame, row.frames))
 				return true;
 		return false;
 	}

@@ -60,22 +60,27 @@ public final class DvmChecks {
 	}
 
 	/** One walk without method names settles most checks. Inside a decision, it could lead to that decision again. */
-	private static boolean passes(SecurityManager manager, Permission permission) {
+	static boolean passes(SecurityManager manager, Permission permission) {
 		return DvmManager.isPlain(manager) && !DvmThread.current().decides && DvmAccess.current().allows(permission);
 	}
 
-	/** The manager to ask about an operation that the JDK performs for its callers, or null. See DvmOwnWork. */
-	static SecurityManager indirect(Permission permission, int kind, int operation) {
-		SecurityManager manager = manager();
-		if (manager == null || passes(manager, permission))
-			return null;
-		return DvmOwnWork.includes(kind, operation, permission.getName()) ? null : manager;
+	/** For a permission that the JDK can do without. Under the JDK's own manager, a refusal leaves no record. */
+	static boolean isGranted(SecurityManager manager, Permission permission, int target) {
+		if (!DvmManager.isCustom(manager))
+			return DvmAccess.current().allows(permission);
+		try {
+			new DvmQuestion(manager, permission).ask(target, 0);
+			return true;
+		} catch (SecurityException refused) {
+			return false;
+		}
 	}
 
+	/** For an operation that the JDK performs for its callers, unless DvmOwnWork finds otherwise. */
 	static void checkIndirect(Permission permission) {
-		SecurityManager manager = indirect(permission, DvmTarget.JVM, 0);
+		SecurityManager manager = manager();
 		if (manager != null)
-			manager.checkPermission(permission);
+			new DvmQuestion(manager, permission).ask(DvmTarget.JVM, 0);
 	}
 
 	/** The hook of most rows. */
@@ -178,17 +183,18 @@ public final class DvmChecks {
 	}
 
 	static void checkFile(int operation, String path) {
-		Permission permission = operation == DvmOperation.EXECUTE ? DvmManagerHooks.toExecute(path)
-			: new FilePermission(path, DvmOperation.name(operation));
-		SecurityManager manager = indirect(permission, DvmTarget.FILE, operation);
+		SecurityManager manager = manager();
 		if (manager == null)
 			return;
-		switch (operation) {
-		case DvmOperation.READ -> manager.checkRead(path);
-		case DvmOperation.WRITE -> manager.checkWrite(path);
-		case DvmOperation.DELETE -> manager.checkDelete(path);
-		default -> manager.checkExec(path);
-		}
+		Permission permission = operation == DvmOperation.EXECUTE ? DvmManagerHooks.toExecute(path)
+			: new FilePermission(path, DvmOperation.name(operation));
+		int method = switch (operation) {
+		case DvmOperation.READ -> DvmQuestion.READ;
+		case DvmOperation.WRITE -> DvmQuestion.WRITE;
+		case DvmOperation.DELETE -> DvmQuestion.DELETE;
+		default -> DvmQuestion.EXECUTE;
+		};
+		new DvmQuestion(manager, method, permission, path, 0).ask(DvmTarget.FILE, operation);
 	}
 
 	static void checkLinking(String kind) {
@@ -196,10 +202,9 @@ public final class DvmChecks {
 	}
 
 	static void checkReadLink(String path) {
-		Permission permission = new FilePermission(path, "readlink");
-		SecurityManager manager = indirect(permission, DvmTarget.FILE, DvmOperation.READ);
+		SecurityManager manager = manager();
 		if (manager != null)
-			manager.checkPermission(permission);
+			new DvmQuestion(manager, new FilePermission(path, "readlink")).ask(DvmTarget.FILE, DvmOperation.READ);
 	}
 
 	/** The name is a File or a Path that is about to be made absolute. */

@@ -165,7 +165,7 @@ final class DvmJdkWork {
 			if (target.kind != DvmTarget.FILE)
 				continue;
 			refineOperation(name, frame.getMethodName());
-			if (usesOwnFile(name) || savesPreferences(name) || LOCK.covers(name, operation, target.path()))
+			if (isAmended(name) || usesOwnFile(name) || savesPreferences(name) || LOCK.covers(name, operation, target.path()))
 				return DvmContext.EMPTY;
 			if (isOwned(frame))
 				return DvmThread.current().owners[countOwned(frames) - 1];
@@ -211,11 +211,13 @@ final class DvmJdkWork {
 		return false;
 	}
 
+	private boolean isAmended(String frame) {
+		int kind = (operation & READ) != 0 ? DvmAmendments.READ : DvmAmendments.CHANGE;
+		return DvmAmendments.include(frame, kind, DvmAmendments.Scope.ALWAYS);
+	}
+
 	boolean usesOwnFile(String frame) {
-		boolean reads = (operation & READ) != 0;
-		if (reads && frame.endsWith("#<clinit>"))
-			return true;
-		if (DvmAmendments.include(frame, reads ? DvmAmendments.READ : DvmAmendments.CHANGE, DvmAmendments.Scope.ALWAYS))
+		if ((operation & READ) != 0 && frame.endsWith("#<clinit>"))
 			return true;
 		if (usesFixedPlace(frame, operation, target.path()))
 			return true;

@@ -176,6 +176,12 @@ public final class DvmManager {
 		policy = replacement;
 	}
 
+	/** Whether the application's manager is of another class than the JDK's. */
+	static boolean isCustom(SecurityManager manager) {
+		SecurityManager own = manager instanceof DvmCeiling ceiling ? ceiling.own : manager;
+		return own != null && own.getClass() != SecurityManager.class;
+	}
+
 	/** Whether asking the manager runs no application code, so that the gate may try a permission without it. */
 	static boolean isPlain(SecurityManager manager) {
 		return manager.getClass() == SecurityManager.class && policy instanceof DvmJavaPolicy;

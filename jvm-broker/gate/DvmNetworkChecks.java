@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.NetPermission;
 import java.net.Proxy;
 import java.net.ProxySelector;
+import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.net.URL;
@@ -33,15 +34,15 @@ public final class DvmNetworkChecks {
 
 	private DvmNetworkChecks() {}
 
-	private static SecurityManager managerFor(Permission permission) {
-		return DvmChecks.indirect(permission, DvmTarget.SOCKET, 0);
+	private static DvmQuestion connecting(SecurityManager manager, String host, int port) {
+		return new DvmQuestion(manager, DvmQuestion.CONNECT, DvmManagerHooks.toConnect(host, port), host, port);
 	}
 
 	/** The port -1 stands for a lookup. */
 	static void checkConnect(String host, int port) {
-		SecurityManager manager = DvmChecks.manager() == null ? null : managerFor(DvmManagerHooks.toConnect(host, port));
+		SecurityManager manager = DvmChecks.manager();
 		if (manager != null)
-			manager.checkConnect(host, port);
+			connecting(manager, host, port).ask(DvmTarget.SOCKET, 0);
 	}
 
 	static void checkConnect(InetAddress address, int port) {
@@ -53,9 +54,9 @@ public final class DvmNetworkChecks {
 	}
 
 	static void checkListen(int port) {
-		SecurityManager manager = DvmChecks.manager() == null ? null : managerFor(DvmManagerHooks.toListen(port));
+		SecurityManager manager = DvmChecks.manager();
 		if (manager != null)
-			manager.checkListen(port);
+			new DvmQuestion(manager, DvmQuestion.LISTEN, DvmManagerHooks.toListen(port), null, port).ask(DvmTarget.SOCKET, 0);
 	}
 
 	private static void checkAccept(SocketAddress peer) {
@@ -65,9 +66,10 @@ public final class DvmNetworkChecks {
 		}
 		String host = ((InetSocketAddress) peer).getAddress().getHostAddress();
 		int port = ((InetSocketAddress) peer).getPort();
-		SecurityManager manager = managerFor(DvmManagerHooks.toAccept(host, port));
+		SecurityManager manager = DvmChecks.manager();
 		if (manager != null)
-			manager.checkAccept(host, port);
+			new DvmQuestion(manager, DvmQuestion.ACCEPT, DvmManagerHooks.toAccept(host, port), host, port)
+				.ask(DvmTarget.SOCKET, 0);
 	}
 
 	private static Object invoke(Object object, Class<?> type, String name) {
@@ -215,22 +217,49 @@ public final class DvmNetworkChecks {
 		return new URLPermission(scheme + "://" + host + (port < 0 ? "" : ":" + port) + path, actions.toString());
 	}
 
-	/** A request needs a URLPermission, or the right to connect to its host. All of its sockets are then the JDK's own. */
+	private static int portOf(URL url) {
+		return url.getPort() < 0 ? url.getDefaultPort() : url.getPort();
+	}
+
+	private static boolean mayRequest(SecurityManager manager, HttpURLConnection connection, URL url) {
+		Class<?> type = sun.net.www.protocol.http.HttpURLConnection.class;
+		Map<?, ?> headers = ((MessageHeader) invoke(connection, type, "getUserSetHeaders")).getHeaders();
+		Permission permission;
+		try {
+			permission = toRequest(url.getProtocol(), url.getHost(), url.getPort(), url.getPath(),
+				connection.getRequestMethod(), headers);
+		} catch (IllegalArgumentException unnameable) {
+			return false;
+		}
+		return DvmChecks.isGranted(manager, permission, DvmTarget.CODE);
+	}
+
+	/** A request needs a URLPermission, or the right to connect to its host. All of its sockets are then privileged. */
 	public static void urlRequesting(Object connection, URL url) {
 		SecurityManager manager = DvmChecks.manager();
 		if (manager == null)
 			return;
-		Class<?> type = sun.net.www.protocol.http.HttpURLConnection.class;
-		Map<?, ?> headers = ((MessageHeader) invoke(connection, type, "getUserSetHeaders")).getHeaders();
+		DvmQuestion question = connecting(manager, url.getHost(), portOf(url));
+		if (mayRequest(manager, (HttpURLConnection) connection, url))
+			question.askPrivileged();
+		else
+			question.ask(DvmTarget.CODE, 0);
+	}
+
+	/** A request takes a connection from the pool, if there is one. A manager may know the server only by its address. */
+	public static void connectionReused(sun.net.www.http.HttpClient client, URL url) {
+		SecurityManager manager = client == null ? null : DvmChecks.manager();
+		if (manager == null || !DvmManager.isCustom(manager) || client.getProxyHostUsed() != null)
+			return;
 		try {
-			if (DvmAccess.current().allows(toRequest(url.getProtocol(), url.getHost(), url.getPort(), url.getPath(),
-				((HttpURLConnection) connection).getRequestMethod(), headers)))
-				return;
-		} catch (IllegalArgumentException unnameable) {
-			// No URLPermission covers this request.
+			// Through SOCKS, the address of the server may be unknown.
+			InetAddress server = ((Socket) DvmFields.get(client, "serverSocket")).getInetAddress();
+			if (server != null)
+				connecting(manager, server.getHostAddress(), portOf(url)).askPrivileged();
+		} catch (SecurityException refused) {
+			client.closeServer();
+			throw refused;
 		}
-		if (!DvmOwnWork.includes(DvmTarget.CODE, 0, null))
-			manager.checkConnect(url.getHost(), url.getPort() < 0 ? url.getDefaultPort() : url.getPort());
 	}
 
 	/** A JAR from the cache that all code shares. A cached connection is the work of HttpURLConnection. */
@@ -239,7 +268,7 @@ public final class DvmNetworkChecks {
 		if (file != null)
 			DvmChecks.checkFile(DvmOperation.READ, file);
 		else if (!url.getHost().isEmpty())
-			checkConnect(url.getHost(), url.getPort() < 0 ? url.getDefaultPort() : url.getPort());
+			checkConnect(url.getHost(), portOf(url));
 	}
 
 	public static void urlConnecting(Object connection) {

@@ -7,6 +7,15 @@ import jdk.internal.misc.DvmAmendments.Scope;
 
 /** Searches the JDK's frames above all other code for a site of DvmSites or DvmAmendments. */
 final class DvmOwnWork extends DvmWalk {
+	enum Finding {
+		/** The JDK works for its callers. */
+		NONE,
+		/** JDK 17 asks the manager inside doPrivileged(). */
+		PRIVILEGED,
+		/** JDK 17 makes no check here. */
+		UNCHECKED
+	}
+
 	private final Scope scope;
 	/** A bit of DvmAmendments. */
 	private final int kind;
@@ -14,7 +23,8 @@ final class DvmOwnWork extends DvmWalk {
 	private DvmJdkWork files;
 	/** The previous frame. It is null at the hooked method, whose own check must not count as its work. */
 	private StackFrame callee;
-	private boolean own, reachedCaller;
+	private Finding finding = Finding.NONE;
+	private boolean reachedCaller;
 
 	private DvmOwnWork(Scope scope, int kind) {
 		this.scope = scope;
@@ -26,7 +36,8 @@ final class DvmOwnWork extends DvmWalk {
 		// Its initializer reads a property. The check of that read may evaluate grants, which creates a FilePermission.
 		Unsafe.getUnsafe().ensureClassInitialized(FilePermission.class);
 		DvmPackages.ACCESS.restricts("");
-		includes(DvmTarget.FILE, DvmOperation.READ, DvmLaunch.javaHome);
+		Unsafe.getUnsafe().ensureClassInitialized(DvmQuestion.class);
+		find(DvmTarget.FILE, DvmOperation.READ, DvmLaunch.javaHome);
 		DvmRelays.areIn(Object.class);
 		DvmCaller.isApplication();
 	}
@@ -44,18 +55,18 @@ final class DvmOwnWork extends DvmWalk {
 
 	private boolean search() {
 		run(METHODS, DvmThread.current());
-		return own;
+		return finding != Finding.NONE;
 	}
 
 	/** The target is FILE, SOCKET, CODE for a URL, or JVM for any other object. Only a file has an operation and a path. */
-	static boolean includes(int target, int operation, String path) {
+	static Finding find(int target, int operation, String path) {
 		DvmOwnWork work = new DvmOwnWork(Scope.MANAGER, kindOf(target, operation, path));
 		if (target == DvmTarget.FILE)
 			work.files = new DvmJdkWork(null, operation, DvmPaths.target(path, true));
 		if (work.search())
-			return true;
+			return work.finding;
 		// Such a thread has no permission, so JDK 17 does all its work there in doPrivileged().
-		return !work.reachedCaller && Thread.currentThread() instanceof InnocuousThread;
+		return !work.reachedCaller && Thread.currentThread() instanceof InnocuousThread ? Finding.PRIVILEGED : Finding.NONE;
 	}
 
 	/** Under a policy of domains: whether only the JDK and its settings have chosen the target. */
@@ -81,13 +92,15 @@ final class DvmOwnWork extends DvmWalk {
 		return !frame.startsWith("sun.security.provider.ConfigFile") && files.usesOwnFile(frame);
 	}
 
-	private boolean isOwn(StackFrame frame) {
+	private Finding examine(StackFrame frame) {
 		String name = DvmJdkWork.nameOf(frame);
+		if (scope == Scope.MANAGER && DvmAmendments.include(name, kind, Scope.UNCHECKED))
+			return Finding.UNCHECKED;
 		if (DvmAmendments.include(name, kind, scope))
-			return true;
+			return Finding.PRIVILEGED;
 		if (scope == Scope.MANAGER && isOwnUnderManager(name))
-			return true;
-		return scope != Scope.ALWAYS && DvmSites.isPrivileged(frame, callee, reach());
+			return Finding.PRIVILEGED;
+		return scope != Scope.ALWAYS && DvmSites.isPrivileged(frame, callee, reach()) ? Finding.PRIVILEGED : Finding.NONE;
 	}
 
 	private DvmSites.Reach reach() {
@@ -113,8 +126,9 @@ final class DvmOwnWork extends DvmWalk {
 			return false;
 		if (isGate(type))
 			return true;
-		own = callee != null && isOwn(frame);
+		if (callee != null)
+			finding = examine(frame);
 		callee = frame;
-		return !own;
+		return finding == Finding.NONE;
 	}
 }

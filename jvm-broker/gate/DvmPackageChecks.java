@@ -77,7 +77,7 @@ public final class DvmPackageChecks {
 		}
 	}
 
-	/** Only the domain needs the permission, not its callers. Returns whether a manager was asked. */
+	/** Only the domain, which may be null, needs the permission, not its callers. Returns whether a manager was asked. */
 	static boolean checkDomain(ProtectionDomain domain, String name) {
 		SecurityManager manager = DvmChecks.manager();
 		if (manager == null)
@@ -253,8 +253,13 @@ public final class DvmPackageChecks {
 	/** The JDK is about to use a class for all of its callers. */
 	public static void classNamed(String className) {
 		SecurityManager manager = DvmChecks.manager();
-		if (manager != null && concerns(packageOf(className)) && !DvmOwnWork.includes(DvmTarget.JVM, 0, null))
+		if (manager == null || !concerns(packageOf(className)))
+			return;
+		DvmOwnWork.Finding finding = DvmOwnWork.find(DvmTarget.JVM, 0, null);
+		if (finding == DvmOwnWork.Finding.NONE)
 			ask(manager, packageOf(className));
+		else if (finding == DvmOwnWork.Finding.PRIVILEGED && DvmManager.isCustom(manager))
+			checkDomain(null, packageOf(className));
 	}
 
 	/** The class may be null. */

@@ -306,7 +306,8 @@ public class Derive {
 	}
 
 	private boolean hasFrame(String prefix) {
-		String[] parts = prefix.replace('.', '/').split("#", -1);
+		// A method that a hook wraps gets this prefix.
+		String[] parts = prefix.replace("#dvm$", "#").replace('.', '/').split("#", -1);
 		if (parts.length == 1)
 			return classes.keySet().stream().anyMatch(name -> name.startsWith(parts[0]));
 		ClassNode type = classes.get(parts[0]);

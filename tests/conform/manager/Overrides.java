@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+import com.sun.net.httpserver.HttpServer;
+import java.io.*;
+import java.net.*;
+import java.net.http.*;
+import java.nio.file.*;
+import java.security.Permission;
+import java.util.*;
+import java.util.concurrent.Callable;
+
+/** Tries each operation under managers that refuse in one method, whichever code is on the stack. */
+@SuppressWarnings("removal")
+public class Overrides {
+	static final Map<String, SecurityManager> managers = new LinkedHashMap<>();
+	static final Map<String, Callable<?>> operations = new LinkedHashMap<>();
+	static int port, proxyPort;
+
+	static class Lenient extends SecurityManager {
+		@Override public void checkPermission(Permission permission) {}
+
+		@Override public void checkPermission(Permission permission, Object context) { checkPermission(permission); }
+
+		static void refuseIf(boolean condition) {
+			if (condition)
+				throw new SecurityException();
+		}
+	}
+
+	static void managers() {
+		managers.put("nothing", new Lenient());
+		managers.put("a port", new Lenient() {
+			@Override public void checkConnect(String host, int to) { refuseIf(to == port); }
+		});
+		managers.put("the proxy", new Lenient() {
+			@Override public void checkConnect(String host, int to) { refuseIf(to == proxyPort); }
+		});
+		managers.put("an address", new Lenient() {
+			@Override public void checkConnect(String host, int to) { refuseIf(host.equals("127.0.0.1") && to != proxyPort); }
+		});
+		managers.put("a name", new Lenient() {
+			@Override public void checkConnect(String host, int to) { refuseIf(host.equals("site.test") && to != -1); }
+		});
+		managers.put("SocketPermission", new Lenient() {
+			@Override public void checkPermission(Permission permission) {
+				refuseIf(permission instanceof SocketPermission && permission.getActions().contains("connect"));
+			}
+		});
+		managers.put("URLPermission", new Lenient() {
+			@Override public void checkPermission(Permission permission) { refuseIf(permission instanceof URLPermission); }
+		});
+		managers.put("reading", new Lenient() {
+			@Override public void checkRead(String file) { refuseIf(file.contains("data")); }
+		});
+		managers.put("writing", new Lenient() {
+			@Override public void checkWrite(String file) { refuseIf(file.contains("data")); }
+		});
+	}
+
+	static Object fetch(URLConnection connection, boolean keepsAlive) throws IOException {
+		connection.setRequestProperty("Connection", keepsAlive ? "keep-alive" : "close");
+		try (InputStream in = connection.getInputStream()) {
+			return in.readAllBytes();
+		}
+	}
+
+	static Object resource(String location, String name) throws IOException {
+		try (URLClassLoader loader = new URLClassLoader(new URL[] { new URL(location) }, null)) {
+			Lenient.refuseIf(loader.getResource(name) == null);
+			return null;
+		}
+	}
+
+	static Object send(HttpRequest.Builder request, HttpResponse.BodyHandler<?> handler) throws Exception {
+		return HttpClient.newHttpClient().send(request.build(), handler);
+	}
+
+	static void operations(String site) {
+		URI page = URI.create(site + "page");
+		operations.put("a socket", () -> new Socket("site.test", port));
+		operations.put("a URL", () -> fetch(page.toURL().openConnection(), false));
+		operations.put("a pooled connection", () -> {
+			SecurityManager manager = System.getSecurityManager();
+			System.setSecurityManager(managers.get("nothing"));
+			fetch(page.toURL().openConnection(), true);
+			System.setSecurityManager(manager);
+			return fetch(page.toURL().openConnection(), false);
+		});
+		operations.put("a redirect", () -> fetch(new URL("http://localhost:" + proxyPort + "/moved").openConnection(), false));
+		operations.put("the site's proxy", () -> fetch(new URL("http://far.test:" + port + "/").openConnection(), false));
+		operations.put("a remote class path", () -> resource(site, "page"));
+		operations.put("HttpClient", () -> send(HttpRequest.newBuilder(page), HttpResponse.BodyHandlers.discarding()));
+		operations.put("a download", () -> send(HttpRequest.newBuilder(page), HttpResponse.BodyHandlers.ofFile(Path.of("data/page"))));
+		operations.put("a local class path", () -> resource("file:data/", "file"));
+		operations.put("a trust store", () -> {
+			// Each attempt names a new file, because the JDK keeps the last one.
+			System.setProperty("javax.net.ssl.trustStore", "data/store" + System.nanoTime());
+			javax.net.ssl.TrustManagerFactory.getInstance("PKIX").init((java.security.KeyStore) null);
+			System.clearProperty("javax.net.ssl.trustStore");
+			return null;
+		});
+	}
+
+	static int serve() throws IOException {
+		HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+		server.createContext("/", exchange -> {
+			boolean isMoved = exchange.getRequestURI().getPath().equals("/moved");
+			exchange.getResponseHeaders().add("Location", "http://site.test:" + port + "/page");
+			exchange.getResponseHeaders().add("Connection",
+				Objects.requireNonNullElse(exchange.getRequestHeaders().getFirst("Connection"), "close"));
+			exchange.sendResponseHeaders(isMoved ? 302 : 200, -1);
+			exchange.close();
+		});
+		server.start();
+		return server.getAddress().getPort();
+	}
+
+	static String verdict(Callable<?> operation) {
+		try {
+			operation.call();
+			return "done";
+		} catch (Throwable thrown) {
+			for (Throwable cause = thrown; cause != null; cause = cause.getCause())
+				if (cause instanceof SecurityException || String.valueOf(cause.getMessage()).contains("SecurityException"))
+					return "refused";
+			thrown.printStackTrace();
+			return thrown.toString();
+		}
+	}
+
+	public static void main(String[] arguments) throws Exception {
+		port = serve();
+		proxyPort = serve();
+		System.setProperty("http.proxyHost", "127.0.0.1");
+		System.setProperty("http.proxyPort", "" + proxyPort);
+		System.setProperty("http.nonProxyHosts", "site.test|localhost");
+		Files.writeString(Files.createDirectory(Path.of("data")).resolve("file"), "");
+		managers();
+		operations("http://site.test:" + port + "/");
+		managers.forEach((rule, manager) -> operations.forEach((name, operation) -> {
+			// JDK 17 checks a pooled connection only by its address. The secured JDK 25 checks the name too.
+			if (rule.equals("a name") && name.equals("a pooled connection"))
+				return;
+			System.setSecurityManager(manager);
+			System.out.println(rule + ": " + name + "\t" + verdict(operation));
+		}));
+		Runtime.getRuntime().halt(0);
+	}
+}
