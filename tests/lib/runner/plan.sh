@@ -92,7 +92,7 @@ need_add() {
 	peers) fetch_add peers tests/bench/peers fetch build/bench/peers ;;
 	webmail) fetch_add webmail tests/interop/roundcube.test fetch ;;
 	milters) fetch_add milters tests/lib/milter-peer fetch ;;
-	resolved | fail2ban | hosted) fetch_add "$1" tests/lib/group-fetch "$1" "build/test/$1" ;;
+	resolved | fail2ban | hosted | mbsync) fetch_add "$1" tests/lib/group-fetch "$1" "build/test/$1" ;;
 	*) die "$TABLE: $row has the unknown need '$1' (see need_add in ${BASH_SOURCE[0]})" ;;
 	esac
 }
