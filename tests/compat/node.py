@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A porcupined with a release's settings file, in a network namespace that has only loopback, and its clients."""
+import glob
 import imaplib
 import json
 import os
@@ -9,6 +10,7 @@ import socket
 import ssl
 import subprocess
 import sys
+import time
 
 from answers import FIXTURES
 from osnc.node import Daemon, Refused
@@ -29,6 +31,12 @@ def isolate():
 			sys.exit(77)
 		os.execvp("unshare", [*unshare, sys.executable, "-B", *sys.argv])
 	subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
+def clock_at(seconds):
+	"""The environment of a process whose clock starts at this Unix time. The "fix" would make timed waits spin."""
+	return {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+		"FAKETIME_FORCE_MONOTONIC_FIX": "0", "FAKETIME": f"{seconds - int(time.time()):+}"}
 
 
 class Node(Daemon):
