@@ -10,9 +10,8 @@ quota_check() {
 }
 
 job_first_boot() {
-	sed -i '/^quota: {/a default = "7G";' /etc/porcupine/porcupined.conf
-	echo 'quota: { default = "7G"; };' >>/etc/second/porcupined.conf
-	echo 'cache: { size = "3G"; };' >>/etc/jvm-broker/jvm-broker.conf
+	echo 'quota.default = "7G";' | tee -a /etc/{porcupine,second}/porcupined.conf
+	echo 'cache.size = "3G";' >>/etc/jvm-broker/jvm-broker.conf
 	sed -i '/^audit: {/a every = 17;' /etc/osnc/policyd.conf
 	systemctl restart porcupined second jvm-broker policyd
 	cluster_wait

@@ -123,27 +123,47 @@ defaults_are_newest() {
 	[[ $(outdated_print) == '[]' ]]
 }
 
-# The level makes the second node create an RSA key. Under emulation, that can outlast the command's wait.
+level_newest() {
+	porcupined --version | cut -d ' ' -f 2 | cut -d . -f 1,2
+}
+
+# level_of FILE
+level_of() {
+	sed -n 's/^defaults = "\(.*\)";$/\1/p' "$1"
+}
+
+# level_check DIRECTORY SOURCE LEVEL
+level_check() {
+	expect "the level of defaults in $1" "$2 $3" \
+		"$(porcupinectl --socket "/run/$1/control" cluster settings | awk '$1 == "defaults" { print $2, $3 }')"
+}
+
+# Under emulation, the nodes can take longer to apply a level than the command waits.
 defaults_check() {
 	local directory
 	wait_for 300 defaults_are_newest || fail "nodes with older defaults: $(outdated_print)"
 	for directory in porcupine second; do
-		porcupinectl --socket "/run/$directory/control" junk status | grep '^learning' ||
-			fail "the junk filter is not active in $directory"
+		wait_for 300 sh -c "porcupinectl --socket /run/$directory/control cluster settings | grep '^defaults  *cluster'"
+		level_check "$directory" cluster "$(level_newest)"
 	done
 }
 
-# The second node has a file of its own. The first has the new defaults already, unless its file was edited.
+# The second node has a file of its own. The first has the new level already, unless its file was edited.
 defaults_adopt() {
-	local outdated="['second']"
-	! grep -q porcupined.conf edits || outdated="['mail', 'second']"
-	expect 'nodes with older defaults' "$outdated" "$(outdated_print)"
+	local previous first
+	previous=$(level_of /etc/second/porcupined.conf)
+	first=$(level_newest)
+	[[ $previous != "$first" ]] || fail "the previous release has the level $first"
+	! grep -q porcupined.conf edits || first=$previous
+	level_check porcupine file "$first"
+	level_check second file "$previous"
 	porcupinectl upgrade defaults
 	defaults_check
 	if grep -q jvm-broker.conf edits; then
-		grep '^defaults = ' /etc/jvm-broker/jvm-broker.conf.dpkg-dist >>/etc/jvm-broker/jvm-broker.conf
+		sed -i "s/^defaults = .*/defaults = \"$(level_newest)\";/" /etc/jvm-broker/jvm-broker.conf
 		systemctl reload jvm-broker
 	fi
+	expect "the broker's level of defaults" "$(level_newest)" "$(level_of /etc/jvm-broker/jvm-broker.conf)"
 	broker_check
 	mail_add adopted
 	data_check
@@ -179,7 +199,7 @@ job_first_boot() {
 }
 
 job_after_reboot() {
-	expect 'the release of the modules' "$(dpkg-query -W -f '${Version}' osnc-dkms)" \
+	expect 'the release of the modules' "$(dpkg-query -W -f '${Version}' osnc-dkms | cut -d + -f 1)" \
 		"$(sort -u /sys/module/{nat64,spine,osnc_wait}/version)"
 	data_check
 	upgrade_wait finished
