@@ -72,7 +72,8 @@ int upgrade_defaults_show(json_t *answer, FILE *out)
 		fputs("No value changes.\n", out);
 	differences_show(changes, dry_run ? "These values would change:" : "These values have changed:", out);
 	differences_show(json_object_get(answer, "overrides"), "These explicit values override a recommendation:", out);
-	names_show(json_object_get(answer, "not_compared"), "Not compared, because down or not upgraded: ", "", out);
+	names_show(json_object_get(answer, "not_compared"), "Not compared, because down or of another release: ", "",
+		   out);
 	if (dry_run)
 		fprintf(out, "porcupinectl upgrade defaults adopts level %s on all nodes.\n", text_of(answer, "level"));
 	else

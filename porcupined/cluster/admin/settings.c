@@ -117,8 +117,8 @@ int settings_store_at(struct node *node, const char *name, const char *value, ui
 	uint64_t deadline;
 	int err;
 
-	/* A node that returned to release 0.4.0 would ignore a stored level, and lose its protections. */
-	if (value && !strcmp(name, KEEL_DEFAULTS_NAME) && mail_version(node->mail) < CLUSTER_VERSION_DEFAULTS) {
+	/* A node that returned to an earlier release would ignore a level that it lacks, and lose its protections. */
+	if (value && !strcmp(name, KEEL_DEFAULTS_NAME) && mail_version(node->mail) < version_of_level(value)) {
 		keel_buffer_printf(error, "run %s first, or name the level in each node's file",
 				   remedy_command("upgrade finish", NULL).text);
 		return -EOPNOTSUPP;

@@ -36,7 +36,10 @@ void settings_report_publish(const struct node_configuration *configuration, con
 					configuration->ignored, "problem", problem, "milter_failures",
 					json_array_size(milters) ? milters : NULL);
 
-	json_object_set_new(report, "defaults_differences", node_defaults_compare(configuration));
+	/* The key names the level, so that a node of another release does not take these for differences from its own. */
+	json_object_set_new(report, "level_differences",
+			    json_pack("{s:o*}", keel_level_names[KEEL_LEVEL_NEWEST],
+				      node_defaults_compare(configuration)));
 	json_object_set_new(report, "defaults_warning", node_defaults_warning(&configuration->settings));
 	report_replace(json_dumps(report, JSON_COMPACT | JSON_SORT_KEYS));
 }

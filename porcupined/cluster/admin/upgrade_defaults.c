@@ -35,7 +35,7 @@ static int difference_add(json_t *answer, json_t *difference, const char *node)
 	return json_object_set_new(row, "nodes", json_pack("[s]", node));
 }
 
-static int differences_gather(struct node *node, json_t *answer)
+static int differences_gather(struct node *node, const char *level, json_t *answer)
 {
 	json_auto_t *reports = settings_reports_gather(node);
 	json_t *report, *difference;
@@ -43,9 +43,9 @@ static int differences_gather(struct node *node, json_t *answer)
 	size_t i;
 
 	json_object_foreach(reports, name, report) {
-		json_t *differences = json_object_get(report, "defaults_differences");
+		json_t *differences = json_object_get(json_object_get(report, "level_differences"), level);
 
-		/* The node is down, or runs a release without levels. */
+		/* The node is down, or runs another release. */
 		if (!differences)
 			json_array_append_new(json_object_get(answer, "not_compared"), json_string(name));
 		json_array_foreach(differences, i, difference)
@@ -64,7 +64,7 @@ int upgrade_defaults_run(const struct admin *admin, json_t *request, json_t **re
 					"failed");
 	int err;
 
-	if (!answer || differences_gather(admin->node, answer))
+	if (!answer || differences_gather(admin->node, level, answer))
 		return -ENOMEM;
 	if (!dry_run) {
 		keel_buffer_printf(error, "cannot adopt the defaults of %s: ", level);

@@ -7,6 +7,7 @@ import re
 import subprocess
 
 from osnc import BIN, TOP
+from osnc.release import release_of
 
 SHIPPED_FILE = pathlib.Path(TOP, "porcupined/daemon/porcupined.conf")
 LEVEL = re.search(r'^defaults = "(.*)";', SHIPPED_FILE.read_text(), re.M)[1]
@@ -29,14 +30,18 @@ def settings_dump(program, *assignments, config=os.devnull):
 
 
 def level_expand(settings, program, optional):
-	"""For a porcupined of a release without levels: replaces the level by those of its values that the program knows.
+	"""Adapts the level to a porcupined of an earlier release, which gets its own newest level instead of a later one.
 
+	A release without levels gets those of the level's values that it knows.
 	The settings named in 'optional' are also left out if the program lacks them.
 	"""
 	known = settings_dump(program)
 	settings = {name: value for name, value in settings.items() if name in known or name not in optional}
-	if "defaults" in known or not settings.get("defaults"):
+	if not settings.get("defaults"):
 		return settings
+	if "defaults" in known:
+		levels = settings["defaults"], release_of(program).rpartition(".")[0]
+		return {**settings, "defaults": min(levels, key=lambda level: [int(part) for part in level.split(".")])}
 	level = settings_dump(os.path.join(BIN, "porcupined"), f"defaults={settings['defaults']}")
 	values = {name: json.loads(level[name]) for name in known if level[name] != known[name]}
 	explicit = {name: value for name, value in settings.items() if value is not None}

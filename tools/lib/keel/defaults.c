@@ -10,8 +10,8 @@
 #define NAMES_SHOWN 4
 
 const char *const keel_level_names[KEEL_LEVEL_COUNT + 1] = {
-	[KEEL_LEVEL_NONE] = "",   [KEEL_LEVEL_0_1] = "0.1", [KEEL_LEVEL_0_2] = "0.2",
-	[KEEL_LEVEL_0_3] = "0.3", [KEEL_LEVEL_0_4] = "0.4", [KEEL_LEVEL_0_5] = "0.5",
+	[KEEL_LEVEL_NONE] = "",   [KEEL_LEVEL_0_1] = "0.1", [KEEL_LEVEL_0_2] = "0.2", [KEEL_LEVEL_0_3] = "0.3",
+	[KEEL_LEVEL_0_4] = "0.4", [KEEL_LEVEL_0_5] = "0.5", [KEEL_LEVEL_0_6] = "0.6",
 };
 
 const char *keel_defaults_value(const struct keel_setting *row, enum keel_level level)
