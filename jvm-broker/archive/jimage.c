@@ -9,7 +9,8 @@
 #include "tools/lib/keel/cursor.h"
 
 #define MAGIC 0xcafedada
-#define VERSION 0x00010000
+#define VERSION_1_0 0x00010000
+#define VERSION_1_1 0x00010001 /* JDK 27: it adds ATTRIBUTE_PREVIEW */
 #define HEAD_SIZE 28
 #define PACKED_MAGIC 0xcafefafa
 #define PACKED_SIZE 29 /* ResourceHeader */
@@ -25,6 +26,7 @@ enum {
 	ATTRIBUTE_OFFSET,
 	ATTRIBUTE_COMPRESSED,
 	ATTRIBUTE_UNCOMPRESSED,
+	ATTRIBUTE_PREVIEW, /* flags; the name of a preview class shows the same, since it is below META-INF/preview */
 	ATTRIBUTES
 };
 
@@ -177,15 +179,18 @@ static bool take(struct keel_cursor *c, uint64_t n, struct keel_cursor *out)
 enum archive_reason directory_jimage(struct directory *d)
 {
 	struct image image = { 0 };
-	uint32_t length, locations, strings;
+	uint32_t version, length, locations, strings;
 	uint64_t names = 0;
 	enum archive_reason reason;
 	struct keel_cursor c, redirect;
 
 	keel_cursor_init(&c, d->a.data, d->a.size);
 	image.swapped = keel_cursor_le32(&c) != MAGIC;
-	if (read32(&image, &c) != VERSION)
+	version = read32(&image, &c);
+	if (!keel_cursor_ok(&c))
 		return ARCHIVE_REASON_IMAGE;
+	if (version != VERSION_1_0 && version != VERSION_1_1)
+		return ARCHIVE_REASON_IMAGE_VERSION;
 	keel_cursor_skip(&c, 8); /* flags, resource_count: the length of the table tells more */
 	length = read32(&image, &c);
 	locations = read32(&image, &c);

@@ -13,6 +13,7 @@
 	X(DIRECTORY,       "directory",        "the central directory does not match its end record") \
 	X(ZIP64,           "zip64",            "a ZIP64 record is missing, malformed or outside the file") \
 	X(IMAGE,           "image",            "a jimage table lies or points outside the image") \
+	X(IMAGE_VERSION,   "image_version",    "the jimage format version is not 1.0 or 1.1, which JDK 9 to 27 use") \
 	X(TOO_MANY,        "too_many",         "too many entries") \
 	X(TOO_LARGE,       "too_large",        "the total unpacked size exceeds the limit") \
 	X(MEMORY,          "memory",           "out of memory, or the arena limit was exceeded") \

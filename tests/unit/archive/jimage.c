@@ -186,6 +186,31 @@ START_TEST(names_are_bounded)
 }
 END_TEST
 
+/* An image of one entry "ab", whose location ends with an attribute of that kind */
+static enum archive_reason open_version(uint32_t version, uint8_t kind)
+{
+	const uint8_t location[] = { 3 << 3, 1, (uint8_t)(kind << 3), 1, 0 };
+	const uint32_t tables[] = { 0xcafedada, version, 0, 1, 1, sizeof(location), 4, 0, 0 };
+
+	keel_buffer_clear(&b);
+	keel_buffer_append(&b, tables, sizeof(tables));
+	keel_buffer_append(&b, location, sizeof(location));
+	keel_buffer_append(&b, "\0ab", 4);
+	return open_octets(b.len);
+}
+
+START_TEST(versions)
+{
+	const uint8_t preview_flags = 8;
+
+	ck_assert_int_eq(open_version(0x10001, preview_flags), ARCHIVE_REASON_NONE);
+	assert_content("ab", "");
+	ck_assert_int_eq(open_version(0x10001, preview_flags + 1), ARCHIVE_REASON_IMAGE);
+	ck_assert_int_eq(open_version(0x10002, preview_flags), ARCHIVE_REASON_IMAGE_VERSION);
+	ck_assert_int_eq(open_version(0x20000, preview_flags), ARCHIVE_REASON_IMAGE_VERSION);
+}
+END_TEST
+
 START_TEST(neither_of_the_kinds)
 {
 	keel_buffer_puts(&b, "this is no archive of any kind, but long enough");
@@ -208,6 +233,7 @@ int main(void)
 	tcase_add_test(tc, any_octet_may_change);
 	tcase_add_test(tc, compressed_resources);
 	tcase_add_test(tc, names_are_bounded);
+	tcase_add_test(tc, versions);
 	tcase_add_test(tc, neither_of_the_kinds);
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);
