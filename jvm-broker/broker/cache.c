@@ -446,11 +446,12 @@ int cache_recall(struct cache *c, const char *name, struct cache_name *out)
 {
 	char at[NAMED + 1];
 	KEEL_AUTO_CLOSE int fd = -1;
-	struct cache_name known;
+	struct cache_name known = { 0 };
 
 	place_name(name, at);
 	fd = openat(c->names, at, O_RDONLY | O_CLOEXEC);
-	if (fd < 0 || read(fd, &known, sizeof(known)) != (ssize_t)sizeof(known) ||
+	/* A record of 0.5.0 or earlier ends before the date. */
+	if (fd < 0 || read(fd, &known, sizeof(known)) < (ssize_t)offsetof(struct cache_name, modified) ||
 	    known.validator[sizeof(known.validator) - 1])
 		return -ENOENT;
 	*out = known;

@@ -30,6 +30,7 @@ struct cache_name {
 	uint32_t source;                      /* index of the upstream repository that had it */
 	uint16_t product;                     /* enum product_kind */
 	uint16_t checksums;                   /* upstream checksums that matched: a bit for each enum digest_kind */
+	uint64_t modified;                    /* upstream's date of the file, in seconds since 1970; 0 = unknown */
 };
 
 /* Makes the folders that are missing; what an earlier process left unfinished goes. most: octets to hold. 0, or -errno with error. */

@@ -160,6 +160,17 @@ static void transfer_save_validator(struct transfer *t)
 		validator[0] = '\0';
 }
 
+static uint64_t transfer_read_modified(const struct transfer *t)
+{
+	struct curl_header *header;
+	time_t date;
+
+	if (curl_easy_header(t->easy, "Last-Modified", 0, CURLH_HEADER, -1, &header))
+		return 0;
+	date = curl_getdate(header->value, NULL);
+	return date < 0 ? 0 : (uint64_t)date;
+}
+
 static int transfer_status_result(struct transfer *t)
 {
 	struct fetch_request *r = t->request;
@@ -202,6 +213,7 @@ static int transfer_result(struct transfer *t, CURLcode code)
 		return code == CURLE_OPERATION_TIMEDOUT ? -ETIMEDOUT : -EHOSTUNREACH;
 	}
 	transfer_save_validator(t);
+	r->modified = transfer_read_modified(t);
 	return 0;
 }
 

@@ -22,6 +22,7 @@ struct fetch_request {
 	int result;
 	unsigned status;      /* of the final HTTP response; 0 = none */
 	unsigned retry_after; /* seconds; 0 = not given */
+	uint64_t modified;    /* Last-Modified of the body, in seconds since 1970; 0 = not given */
 	char cause[256];      /* of a failure; it contains no credentials */
 };
 

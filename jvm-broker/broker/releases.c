@@ -27,6 +27,7 @@ struct description {
 	const char *path, *repository, *validator;
 	uint8_t sha256[DIGEST_SHA256_LEN];
 	uint16_t checksums;
+	uint64_t modified; /* 0.5.0 wrote no such line */
 };
 
 struct listing {
@@ -66,6 +67,7 @@ static int description_read(const struct cached *object, struct description *out
 	if (!rest || strlen(sha256) != 2 * sizeof(out->sha256))
 		return -EBADMSG;
 	out->checksums = (uint16_t)strtoul(checksums, NULL, 10);
+	out->modified = strtoull(rest, NULL, 10);
 	return keel_hex_decode(sha256, sizeof(out->sha256), out->sha256) ? -EBADMSG : 0;
 }
 
@@ -75,8 +77,9 @@ static void description_write(const struct upstream *upstream, const char *path,
 	char sha256[2 * DIGEST_SHA256_LEN + 1];
 
 	keel_hex_encode(record->input, DIGEST_SHA256_LEN, sha256);
-	keel_buffer_printf(out, "%s\n%s\n%.*s\n%s\n%u\n", path, upstream->sources[record->source].label,
-			   (int)strcspn(record->validator, "\n"), record->validator, sha256, record->checksums);
+	keel_buffer_printf(out, "%s\n%s\n%.*s\n%s\n%u\n%llu\n", path, upstream->sources[record->source].label,
+			   (int)strcspn(record->validator, "\n"), record->validator, sha256, record->checksums,
+			   (unsigned long long)record->modified);
 }
 
 int releases_find(struct releases *releases, const struct upstream *upstream, const char *path, struct release *out)
@@ -96,6 +99,7 @@ int releases_find(struct releases *releases, const struct upstream *upstream, co
 	}
 	out->record.source = upstream_find_source(upstream, description.repository, path);
 	out->record.checksums = description.checksums;
+	out->record.modified = description.modified;
 	memcpy(out->record.input, description.sha256, DIGEST_SHA256_LEN);
 	snprintf(out->record.validator, sizeof(out->record.validator), "%s", description.validator);
 	return 0;

@@ -210,6 +210,19 @@ static int add_object(struct evbuffer *body, struct cached *object)
 	return evbuffer_commit_space(body, &room, 1);
 }
 
+/* Update tools take the age of a release from this header. RFC 9110 8.8.2.1 forbids a date in the future. */
+static void visit_add_modified(struct visit *v, uint64_t modified)
+{
+	const time_t now = time(NULL), date = modified < (uint64_t)now ? (time_t)modified : now;
+	char text[32];
+	struct tm parts;
+
+	if (!modified || !gmtime_r(&date, &parts))
+		return;
+	evutil_date_rfc1123(text, sizeof(text), &parts);
+	evhttp_add_header(evhttp_request_get_output_headers(v->request), "Last-Modified", text);
+}
+
 static void on_ordered(void *arg, struct order_result *result)
 {
 	struct visit *v = arg;
@@ -232,6 +245,7 @@ static void on_ordered(void *arg, struct order_result *result)
 			   result->outcome == ORDER_MISSING || result->outcome == ORDER_FAILED ? "" : result->why);
 		return;
 	}
+	visit_add_modified(v, result->record->modified);
 	if (answer_by_digest(v, &result->object->digests))
 		return;
 	body = evbuffer_new();

@@ -246,6 +246,7 @@ static void local_fetch(const struct upstream *u, const struct upstream_source *
 	if (fd < 0)
 		return;
 	close(fd);
+	request->modified = st.st_mtim.tv_sec < 0 ? 0 : (uint64_t)st.st_mtim.tv_sec;
 	/* A file that was just written may change again without getting a new timestamp. */
 	if (st.st_mtim.tv_sec + SETTLED < time(NULL))
 		stat_validator(&st, request->validator);
@@ -395,7 +396,7 @@ int upstream_get_from(const struct upstream *u, uint32_t index, struct upstream_
 		keel_buffer_printf(error, "%s/%s: the response is a web page", source->label, d->name);
 		return -EPROTO;
 	}
-	*d->record = (struct cache_name){ .source = index };
+	*d->record = (struct cache_name){ .source = index, .modified = request.modified };
 	memcpy(d->record->validator, request.validator, strlen(request.validator));
 	return 0;
 }

@@ -157,6 +157,19 @@ START_TEST(a_part_is_no_object)
 }
 END_TEST
 
+START_TEST(recalls_a_name_without_a_date)
+{
+	struct cache_name name = { .validator = "Eabc", .asked = 5, .modified = 7 }, got;
+
+	ck_assert_int_eq(cache_remember(cache, "a/b.jar", &name), 0);
+	snprintf(command, sizeof(command), "truncate -s 304 %s/names/*/*", folder); /* the size in 0.5.0 */
+	ck_assert_int_eq(system(command), 0);
+	name.modified = 0;
+	ck_assert_int_eq(cache_recall(cache, "a/b.jar", &got), 0);
+	ck_assert_mem_eq(&got, &name, sizeof(got));
+}
+END_TEST
+
 START_TEST(remembers_names)
 {
 	struct cache_name name = { .validator = "Eabc", .input = { 9 }, .asked = 5 }, got;
@@ -194,6 +207,7 @@ int main(void)
 	tcase_add_test(tc, what_was_used_last_stays);
 	tcase_add_test(tc, a_part_is_no_object);
 	tcase_add_test(tc, remembers_names);
+	tcase_add_test(tc, recalls_a_name_without_a_date);
 	tcase_add_test(tc, says_where_it_cannot_be);
 	return suite_run("cache", tc);
 }
