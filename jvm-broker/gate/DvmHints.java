@@ -61,7 +61,7 @@ final class DvmHints {
 		return path;
 	}
 
-	static void send(String hint) {
+	private static void send(String hint) {
 		DvmChannel.record("permitted", "", "", "", "learn", "", "", "varies: " + hint);
 	}
 

@@ -119,12 +119,8 @@ public final class DvmVerdict {
 	static void classDefined(Class<?> type) {
 		ProtectionDomain domain = DvmClasses.checkedDomain(type);
 		URL location = domain == null ? null : DvmClasses.location(domain);
-		if (location == null)
-			return;
-		if (codes.get(domain.getCodeSource()) == null)
+		if (location != null && codes.get(domain.getCodeSource()) == null)
 			addCode(domain, location);
-		if (table.learning)
-			DvmReflectors.classDefined(type, grantee(domain));
 	}
 
 	private static void addCode(ProtectionDomain domain, URL location) {
@@ -205,8 +201,6 @@ public final class DvmVerdict {
 			return false;
 		boolean revoked = isRevoked(current, judged), permitted = !current.enforcing && !revoked;
 		record(permitted ? "permitted" : "refused", judged, permission);
-		if (permitted && current.learning)
-			DvmReflectors.permitted(judged, permission);
 		return permitted;
 	}
 
@@ -237,11 +231,7 @@ public final class DvmVerdict {
 		if (domain.staticPermissionsOnly())
 			return "a ProtectionDomain with fixed permissions lacks it, such as that of a thread that the JDK shares; "
 				+ "no grant applies";
-		return "missing grant: " + grantOf(grantee(domain), permission);
-	}
-
-	static String grantOf(String grantee, Permission permission) {
-		return "grant" + grantee + " { permission " + DvmGrant.format(permission) + "; };";
+		return "missing grant: grant" + grantee(domain) + " { permission " + DvmGrant.format(permission) + "; };";
 	}
 
 	private static void explain(ProtectionDomain domain, Permission permission) {

@@ -21,7 +21,6 @@ struct java_entry {
 	const char *head; /* the grant up to its body */
 	const struct java_permission *permission;
 	const char *path; /* of a file or library, before it is generalized */
-	bool is_unused;   /* the run has not made the call that needs it */
 };
 
 struct draft {
@@ -68,7 +67,7 @@ static void string_write(const char *text, struct keel_buffer *out)
 static void draft_grant(struct draft *draft, const struct java_entry *entry, const char *name, const char *actions)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const bool is_wider = entry->is_unused || strcmp(name, entry->permission->name) != 0;
+	const bool is_wider = strcmp(name, entry->permission->name) != 0;
 
 	keel_buffer_printf(&text, "%s\n\tpermission %s", entry->head, entry->permission->class);
 	string_write(name, &text);
@@ -189,19 +188,7 @@ static void printable_write(const char *text, struct keel_buffer *out)
 		keel_buffer_putc(out, iscntrl((unsigned char)*text) ? '?' : *text);
 }
 
-static void draft_warn_unused(struct draft *draft, const struct java_grant *grant)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-
-	keel_buffer_puts(&text, SECURITY_WARNING "the policy grants ");
-	printable_write(grant->permissions->name, &text);
-	keel_buffer_puts(&text, " to ");
-	printable_write(grant->code_base ?: "a principal", &text);
-	keel_buffer_puts(&text, " for a call that the run did not make; remove the grant unless you trust that code");
-	draft_add_line(draft, &text);
-}
-
-static void draft_add(struct draft *draft, const char *text, bool is_unused)
+static void draft_add(struct draft *draft, const char *text)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer comment = { 0 };
 	const struct java_grant *grant = grant_parse(text, draft->arena);
@@ -215,9 +202,6 @@ static void draft_add(struct draft *draft, const char *text, bool is_unused)
 	}
 	entry->head = draft_join(draft, text, (size_t)(strstr(text, BODY_START) - text), " {");
 	entry->permission = grant->permissions;
-	entry->is_unused = is_unused;
-	if (is_unused)
-		draft_warn_unused(draft, grant);
 	if (!draft_add_general(draft, entry))
 		draft_grant(draft, entry, entry->permission->name, entry->permission->actions);
 }
@@ -252,7 +236,7 @@ static void draft_warn_wider(struct draft *draft, const struct learner_need *nee
 	draft_add_line(draft, &text);
 }
 
-/* Loading stored data runs other code than creating it, and the hints cover only its calls for reflection. */
+/* Loading stored data runs other code than creating it. */
 static void draft_warn_restart(struct draft *draft)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -318,16 +302,9 @@ int java_learned_write(const char **texts, size_t n, const struct learner_run *r
 	if (!n)
 		return out->failed;
 	qsort(texts, n, sizeof(*texts), text_compare);
-	for (size_t i = 0; i < n; i++) {
-		const bool is_hint = security_reason_starts(texts[i], SECURITY_UNUSED_GRANT);
-		const char *grant = texts[i] + (is_hint ? strlen(SECURITY_VARIES) : 0);
-
-		if (i && !strcmp(texts[i - 1], texts[i]))
-			continue;
-		/* The JVM also sends the hint for code that has made the call. */
-		if (!is_hint || !bsearch(&grant, texts, n, sizeof(*texts), text_compare))
-			draft_add(&draft, grant, is_hint);
-	}
+	for (size_t i = 0; i < n; i++)
+		if (!i || strcmp(texts[i - 1], texts[i]) != 0)
+			draft_add(&draft, texts[i]);
 	if (draft.failed || draft.needs.failed)
 		return -ENOMEM;
 	needs = (struct learner_need *)draft.needs.data;

@@ -126,9 +126,7 @@ void security_learner_add(struct security_learner *learner, const struct securit
 	keel_buffer_init(&ignored, 0);
 	if (record->verdict != SECURITY_PERMITTED || learner->needs.failed)
 		return;
-	if (security_reason_starts(record->reason, SECURITY_UNUSED_GRANT))
-		learner_add_grant(learner, record->reason);
-	else if (security_reason_starts(record->reason, SECURITY_VARIES))
+	if (security_reason_starts(record->reason, SECURITY_VARIES))
 		learner_add_hint(learner, record->reason + strlen(SECURITY_VARIES));
 	if (security_reason_starts(record->reason, SECURITY_MISSING_GRANT))
 		learner_add_grant(learner, record->reason + strlen(SECURITY_MISSING_GRANT));

@@ -197,8 +197,6 @@ struct security_learner;
 #define SECURITY_MISSING_GRANT "missing grant: "
 /* The same for a hint about the targets of other records: "port", "process NUMBER" or "link TARGET" follows */
 #define SECURITY_VARIES "varies: "
-/* A hint that ends with a grant which the run has not used, but which a call in a loaded class needs */
-#define SECURITY_UNUSED_GRANT SECURITY_VARIES "grant "
 
 bool security_reason_starts(const char *reason, const char *start);
 

@@ -1,51 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-import java.security.*;
 
-/** Each class has its own JAR. Only a run with an argument makes the calls from the other classes to this one. */
-@SuppressWarnings("removal")
+/** Each class has its own JAR. Only a run with an argument makes the call from the other class to this one. */
 public class Reflecting {
 	static void reflect() {
 		Reflecting.class.getConstructors()[0].setAccessible(true);
 	}
 
-	static void bind() {
-		reflect();
-	}
-
-	static void bindPrivileged() {
-		AccessController.doPrivileged((PrivilegedAction<Void>) () -> {
-			reflect();
-			return null;
-		});
-	}
-
 	public static void main(String[] arguments) {
-		boolean restarts = arguments.length > 0;
-		Early.start(restarts);
-		bind();
-		bindPrivileged();
-		Late.start(restarts);
-		Shielded.start(restarts);
+		reflect();
+		Idle.start(arguments.length > 0);
 	}
 }
 
-class Early {
+class Idle {
 	static void start(boolean restarts) {
 		if (restarts)
-			Reflecting.bind();
-	}
-}
-
-class Late {
-	static void start(boolean restarts) {
-		if (restarts)
-			Reflecting.bind();
-	}
-}
-
-class Shielded {
-	static void start(boolean restarts) {
-		if (restarts)
-			Reflecting.bindPrivileged();
+			Reflecting.reflect();
 	}
 }
