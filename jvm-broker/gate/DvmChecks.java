@@ -87,7 +87,7 @@ public final class DvmChecks {
 	public static void check(String permission) {
 		SecurityManager manager = DvmManager.checking == null ? null : direct();
 		if (manager != null)
-			manager.checkPermission(constant(permission));
+			new DvmQuestion(manager, constant(permission)).call();
 	}
 
 	/** A null suffix is for the method to reject. */

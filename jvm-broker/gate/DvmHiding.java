@@ -7,6 +7,11 @@ import java.net.InterfaceAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttributeView;
+import java.nio.file.attribute.PosixFileAttributeView;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Enumeration;
@@ -16,7 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import jdk.internal.util.StaticProperty;
 
-/** Hooks that replace a result which JDK 17 hides from a caller without the permission: addresses and paths. */
+/** Hooks that replace a result which JDK 17 hides from a caller without the permission: addresses, paths and owners. */
 public final class DvmHiding {
 	private static final class State {
 		/** The first "name/address" in the text of a socket: IPv6 in brackets, IPv4, or a ServerSocket's IPv6. */
@@ -158,5 +163,14 @@ public final class DvmHiding {
 		if (DvmManager.checking == null || name == null || !name.startsWith(StaticProperty.javaIoTmpDir()))
 			return name;
 		return DvmDesktopChecks.offered(true, "java.util.PropertyPermission java.io.tmpdir read") ? name : "temp file";
+	}
+
+	/** A copy to another file system. Without the permission, it uses only the basic attributes, as JDK 17 always does. */
+	public static FileAttributeView viewForCopy(Path path, Class<? extends FileAttributeView> type, LinkOption[] options) {
+		FileAttributeView view = Files.getFileAttributeView(path, type, options);
+		SecurityManager manager = view == null || type != PosixFileAttributeView.class ? null : DvmChecks.manager();
+		if (manager == null)
+			return view;
+		return DvmChecks.isGranted(manager, new RuntimePermission("accessUserInformation"), DvmTarget.JVM) ? view : null;
 	}
 }

@@ -59,17 +59,19 @@ public final class DvmNetworkChecks {
 			new DvmQuestion(manager, DvmQuestion.LISTEN, DvmManagerHooks.toListen(port), null, port).ask(DvmTarget.SOCKET, 0);
 	}
 
+	private static DvmQuestion accepting(SecurityManager manager, InetSocketAddress peer) {
+		String host = peer.getAddress().getHostAddress();
+		return new DvmQuestion(manager, DvmQuestion.ACCEPT, DvmManagerHooks.toAccept(host, peer.getPort()), host, peer.getPort());
+	}
+
 	private static void checkAccept(SocketAddress peer) {
 		if (!(peer instanceof InetSocketAddress)) {
 			DvmChecks.checkIndirect(new NetPermission("accessUnixDomainSocket"));
 			return;
 		}
-		String host = ((InetSocketAddress) peer).getAddress().getHostAddress();
-		int port = ((InetSocketAddress) peer).getPort();
 		SecurityManager manager = DvmChecks.manager();
 		if (manager != null)
-			new DvmQuestion(manager, DvmQuestion.ACCEPT, DvmManagerHooks.toAccept(host, port), host, port)
-				.ask(DvmTarget.SOCKET, 0);
+			accepting(manager, (InetSocketAddress) peer).ask(DvmTarget.SOCKET, 0);
 	}
 
 	private static Object invoke(Object object, Class<?> type, String name) {
@@ -123,10 +125,12 @@ public final class DvmNetworkChecks {
 
 	public static void asynchronouslyAccepted(AsynchronousSocketChannel channel, Object server, InetSocketAddress peer)
 		throws IOException {
-		if (DvmManager.checking == null)
+		SecurityManager manager = DvmManager.checking;
+		DvmAccess requester = manager == null ? null : State.requesters.get(server);
+		if (requester == null)
 			return;
 		try {
-			checkFor(server, DvmManagerHooks.toAccept(peer.getAddress().getHostAddress(), peer.getPort()));
+			requester.callUnchecked(accepting(manager, peer));
 		} catch (SecurityException refused) {
 			channel.close();
 			throw refused;
@@ -196,6 +200,19 @@ public final class DvmNetworkChecks {
 			return;
 		manager.checkConnect(address.isUnresolved() ? address.getHostName() : address.getAddress().getHostAddress(),
 			address.getPort());
+	}
+
+	/** A proxy of the caller's choice sees the cookies, so a caller without the permission sends none. */
+	public static void connectionCreated(Object connection) {
+		if (DvmManager.checking == null || !(DvmFields.get(connection, "instProxy") instanceof sun.net.ApplicationProxy))
+			return;
+		long cookies = DvmFields.search(connection, "cookieHandler");
+		try {
+			if (DvmFields.get(connection, cookies) != null)
+				DvmChecks.checkAlways("java.net.NetPermission getCookieHandler");
+		} catch (SecurityException refused) {
+			DvmFields.set(connection, cookies, null);
+		}
 	}
 
 	/** A socket through a proxy makes no connect() to its peer. */

@@ -2,6 +2,7 @@
 package jdk.internal.misc;
 
 import java.security.Permission;
+import java.util.PropertyPermission;
 import java.util.concurrent.Callable;
 
 /**
@@ -10,13 +11,14 @@ import java.util.concurrent.Callable;
  * initializer.
  */
 final class DvmQuestion implements Callable<Object> {
-	static final int PERMISSION = 0, READ = 1, WRITE = 2, DELETE = 3, EXECUTE = 4, CONNECT = 5, LISTEN = 6, ACCEPT = 7;
+	static final int PERMISSION = 0, READ = 1, WRITE = 2, DELETE = 3, EXECUTE = 4, CONNECT = 5, LISTEN = 6, ACCEPT = 7,
+		PROPERTY = 8;
 
 	private final SecurityManager manager;
 	private final int method;
 	/** The permission that the JDK's own manager checks in that method. */
 	private final Permission permission;
-	/** A path or a host. */
+	/** A path, a host or a property. */
 	private final String name;
 	private final int port;
 
@@ -29,7 +31,11 @@ final class DvmQuestion implements Callable<Object> {
 	}
 
 	DvmQuestion(SecurityManager manager, Permission permission) {
-		this(manager, PERMISSION, permission, null, 0);
+		this(manager, readsProperty(permission) ? PROPERTY : PERMISSION, permission, permission.getName(), 0);
+	}
+
+	private static boolean readsProperty(Permission permission) {
+		return permission instanceof PropertyPermission && permission.getActions().equals("read");
 	}
 
 	@Override
@@ -42,6 +48,7 @@ final class DvmQuestion implements Callable<Object> {
 		case CONNECT -> manager.checkConnect(name, port);
 		case LISTEN -> manager.checkListen(port);
 		case ACCEPT -> manager.checkAccept(name, port);
+		case PROPERTY -> manager.checkPropertyAccess(name);
 		default -> manager.checkPermission(permission);
 		}
 		return null;

@@ -20,6 +20,14 @@ public final class DvmRemoteChecks {
 			DvmNetworkChecks.checkConnect((String) DvmFields.get(endpoint, "host"), DvmFields.getInt(endpoint, "port"));
 	}
 
+	/** Replaces a call in the code that rewords the failure to find a class. Its text would blame a missing manager. */
+	public static Throwable classMissing(ClassNotFoundException failure) throws ClassNotFoundException {
+		if (!DvmManager.enabled)
+			return failure.getException();
+		throw new ClassNotFoundException(failure.getMessage() + " (the secured JDK " + Runtime.version().feature()
+			+ " loads no classes from an RMI codebase: put the class on the class path)", failure.getException());
+	}
+
 	/** An object is exported. The hook in bind() checks a port that is not open yet. */
 	public static void listening(Object transport) {
 		if (DvmManager.checking == null || DvmFields.get(transport, "server") == null)

@@ -59,12 +59,33 @@ public final class DvmThreadChecks {
 			manager.checkAccess((ThreadGroup) group);
 	}
 
+	/** A manager that keeps code from creating threads must also hear of those of an executor or a timer. */
+	private static void askCreating(SecurityManager manager, Thread thread) {
+		ThreadGroup group = thread.getThreadGroup();
+		Callable<Object> question = new Callable<>() {
+			@Override
+			public Object call() {
+				manager.checkAccess(group);
+				manager.checkAccess(thread);
+				return null;
+			}
+		};
+		boolean isSystem = DvmManagerHooks.isRoot(group) || thread instanceof InnocuousThread;
+		boolean isPrivileged = isSystem ? !DvmCaller.isApplication() : DvmOwnWork.createsSharedThread(DvmAmendments.Scope.MANAGER);
+		(isPrivileged ? DvmAccess.ALL : DvmAccess.current()).callUnchecked(question);
+	}
+
 	static void created(Thread thread) {
 		if (DvmManager.checking == null || thread == Thread.currentThread())
 			return;
-		group(thread.getThreadGroup());
-		if (DvmManagerHooks.isRoot(thread.getThreadGroup()))
-			thread(thread);
+		SecurityManager manager = DvmChecks.manager();
+		if (manager != null && DvmManager.isCustom(manager) && !DvmThread.isVirtual(thread.getClass())) {
+			askCreating(manager, thread);
+		} else {
+			group(thread.getThreadGroup());
+			if (DvmManagerHooks.isRoot(thread.getThreadGroup()))
+				thread(thread);
+		}
 		DvmClassChecks.checkThreadClass(thread.getClass());
 	}
 

@@ -2,6 +2,9 @@
 /* The checks of JDK 17's SecurityManager on files. The hooks of hooks.c make the checks on names. */
 #include "jvm-broker/jdk/checks/rows.h"
 
+#define GET_VIEW \
+	"getFileAttributeView(" PATH JAVA_CLASS "[Ljava/nio/file/LinkOption;)Ljava/nio/file/attribute/FileAttributeView;"
+
 /* clang-format off */
 static const struct jdk_hook rows[] = {
 	CLASS("java.base/java/io/File"),
@@ -43,6 +46,8 @@ static const struct jdk_hook rows[] = {
 	ENTRY_WITH("move", "(" PATH, CHECKS "checkPath", "c1", "write"),
 	ENTRY_WITH("getFileStore", "(" PATH, CHECKS "checkPath", "c0", "read"),
 	CHECK_ALWAYS("getFileStore", "(" PATH, RUNTIME("getFileStoreAttributes")),
+	CLASS("java.base/java/nio/file/CopyMoveHelper"),
+	CALL("copyToForeignTarget", GET_VIEW, HIDING "viewForCopy"),
 	CLASS("java.base/sun/nio/fs/UnixFileAttributeViews$Posix"),
 	CHECK_ALWAYS("readAttributes", "()", RUNTIME("accessUserInformation")),
 	CHECK_ALWAYS("setMode", "(", RUNTIME("accessUserInformation")),

@@ -4,6 +4,7 @@
 
 #define REMOTE "DvmRemoteChecks."
 
+#define GET_EXCEPTION "getException()Ljava/lang/Throwable;"
 #define HANDLER "Ljava/net/URLStreamHandler;"
 #define NET(name) "java.net.NetPermission " name
 
@@ -94,6 +95,9 @@ static const struct jdk_hook rows[] = {
 	CLASS("java.base/java/net/HttpURLConnection"),
 	CHECK_FACTORY("setFollowRedirects"),
 	CLASS("java.base/sun/net/www/protocol/http/HttpURLConnection"),
+	FIELD("cookieHandler"),
+	FIELD("instProxy"),
+	EXIT("<init>", "(" URL "Ljava/net/Proxy;Lsun/net/www/protocol/http/Handler;", NETWORK "connectionCreated", "t"),
 	ENTRY("plainConnect0", "()", NETWORK "urlConnecting", "t"),
 	ENTRY("followRedirect0", "(" STRING "I" URL, NETWORK "urlRequesting", "t2"),
 	ENTRY("setRequestMethod", "(" STRING, NETWORK "methodChosen", "0"),
@@ -135,6 +139,9 @@ static const struct jdk_hook rows[] = {
 	CHECK_FACTORY("setFailureHandler"),
 	CLASS("java.rmi/java/rmi/server/RMIClassLoader"),
 	CHECK("getDefaultProviderInstance", "(", RUNTIME("setFactory")),
+	CLASS("java.rmi/sun/rmi/server/LoaderHandler"),
+	CALL_FROM("loadClass", "([" URL, GET_EXCEPTION, REMOTE "classMissing"),
+	CALL_FROM("loadProxyClass", "(" STRING, GET_EXCEPTION, REMOTE "classMissing"),
 	CLASS("java.rmi/java/rmi/server/LogStream"),
 	CHECK("setDefaultStream", "(", LOGGING),
 	CLASS("java.rmi/javax/rmi/ssl/SslRMIClientSocketFactory"),

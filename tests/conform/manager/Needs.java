@@ -67,7 +67,7 @@ public class Needs {
 		}, context);
 	}
 
-	static void needs(String name, Operation operation) {
+	static Set<String> permissionsOf(Operation operation) {
 		List<Permission> needed = new ArrayList<>();
 		TreeSet<String> texts = new TreeSet<>();
 		try {
@@ -86,6 +86,12 @@ public class Needs {
 			failure.printStackTrace();
 			texts.add("FAILED " + failure.getCause().getClass());
 		}
+		return texts;
+	}
+
+	/** With -Djava.security.manager=Recorder, the result is the calls of the manager instead. */
+	static void needs(String name, Operation operation) {
+		Set<String> texts = System.getSecurityManager() instanceof Recorder ? Recorder.callsOf(operation) : permissionsOf(operation);
 		if (!seen.add(name))
 			throw new AssertionError(name);
 		System.out.println(name + "\t" + texts.toString().replace(":" + port, ":PORT").replace(System.getProperty("user.dir"), "HERE")
@@ -126,6 +132,18 @@ public class Needs {
 		needs("Files.copy", () -> Files.copy(PATH, Path.of("copy"), StandardCopyOption.REPLACE_EXISTING));
 		needs("Files.move", () -> Files.move(Path.of("copy"), Path.of("moved")));
 		needs("Files.delete", () -> Files.delete(Path.of("moved")));
+		try (java.nio.file.FileSystem zip = FileSystems.newFileSystem(Path.of("a.zip"), Map.of("create", true))) {
+			// The secured JDK 25 needs this permission to change an entry.
+			Permission archive = new FilePermission("a.zip", "write");
+			needs("Files.copy into a ZIP", () -> {
+				AccessController.checkPermission(archive);
+				Files.copy(PATH, zip.getPath("copy"), StandardCopyOption.COPY_ATTRIBUTES);
+			});
+			needs("Files.move into a ZIP", () -> {
+				AccessController.checkPermission(archive);
+				Files.move(Path.of("out"), zip.getPath("moved"), StandardCopyOption.REPLACE_EXISTING);
+			});
+		}
 		needs("Files.createDirectory", () -> Files.createDirectory(Path.of("made")));
 		needs("Files.createSymbolicLink", () -> Files.createSymbolicLink(Path.of("soft"), PATH));
 		needs("Files.createLink", () -> Files.createLink(Path.of("hard"), PATH));
@@ -290,7 +308,20 @@ public class Needs {
 			connection.setRequestProperty("Other", "a");
 			connection.getInputStream().close();
 		});
-		needs("a proxy of the caller's", () -> new URL(url).openConnection(new java.net.Proxy(java.net.Proxy.Type.HTTP, server.getAddress())));
+		java.net.Proxy proxy = new java.net.Proxy(java.net.Proxy.Type.HTTP, server.getAddress());
+		List<URI> asked = new ArrayList<>();
+		CookieHandler.setDefault(new CookieManager() {
+			public Map<String, List<String>> get(URI uri, Map<String, List<String>> headers) {
+				asked.add(uri);
+				return Map.of();
+			}
+		});
+		needs("a proxy of the caller's", () -> new URL(url).openConnection(proxy));
+		needs("cookies through that proxy", () -> {
+			new URL(url).openConnection(proxy).getInputStream().close();
+			refuseIf(asked.isEmpty(), new NetPermission("getCookieHandler"));
+		});
+		CookieHandler.setDefault(null);
 		HttpClient client = HttpClient.newHttpClient();
 		needs("HttpClient", () -> client.send(HttpRequest.newBuilder(URI.create(url)).build(), HttpResponse.BodyHandlers.discarding()));
 		ServerSocket listener = new ServerSocket(0, 9, LOOPBACK);

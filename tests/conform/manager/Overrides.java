@@ -6,7 +6,7 @@ import java.net.http.*;
 import java.nio.file.*;
 import java.security.Permission;
 import java.util.*;
-import java.util.concurrent.Callable;
+import java.util.concurrent.*;
 
 /** Tries each operation under managers that refuse in one method, whichever code is on the stack. */
 @SuppressWarnings("removal")
@@ -100,6 +100,30 @@ public class Overrides {
 		});
 	}
 
+	static void threads() {
+		Map<String, Callable<?>> creators = new LinkedHashMap<>();
+		creators.put("a thread", Thread::new);
+		creators.put("an executor", () -> Executors.newSingleThreadExecutor().submit(() -> 1).get());
+		creators.put("a timer", java.util.Timer::new);
+		creators.put("a watch service", () -> FileSystems.getDefault().newWatchService());
+		Map<String, SecurityManager> rules = Map.of("no threads", new Lenient() {
+			@Override public void checkAccess(ThreadGroup group) { refuseIf(true); }
+		}, "no changes of threads", new Lenient() {
+			@Override public void checkAccess(Thread thread) { refuseIf(thread != Thread.currentThread()); }
+		}, "any thread", new Lenient());
+		rules.forEach((rule, manager) -> creators.forEach((name, creator) -> attempt(rule, manager, name, creator)));
+	}
+
+	static void attempt(String rule, SecurityManager manager, String name, Callable<?> operation) {
+		// JDK 17 checks a pooled connection only by its address. The secured JDK 25 checks the name too.
+		if (rule.equals("a name") && name.equals("a pooled connection"))
+			return;
+		System.setSecurityManager(manager);
+		String verdict = verdict(operation);
+		System.setSecurityManager(managers.get("nothing"));
+		System.out.println(rule + ": " + name + "\t" + verdict);
+	}
+
 	static int serve() throws IOException {
 		HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
 		server.createContext("/", exchange -> {
@@ -136,13 +160,8 @@ public class Overrides {
 		Files.writeString(Files.createDirectory(Path.of("data")).resolve("file"), "");
 		managers();
 		operations("http://site.test:" + port + "/");
-		managers.forEach((rule, manager) -> operations.forEach((name, operation) -> {
-			// JDK 17 checks a pooled connection only by its address. The secured JDK 25 checks the name too.
-			if (rule.equals("a name") && name.equals("a pooled connection"))
-				return;
-			System.setSecurityManager(manager);
-			System.out.println(rule + ": " + name + "\t" + verdict(operation));
-		}));
+		managers.forEach((rule, manager) -> operations.forEach((name, operation) -> attempt(rule, manager, name, operation)));
+		threads();
 		Runtime.getRuntime().halt(0);
 	}
 }

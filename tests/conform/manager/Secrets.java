@@ -105,6 +105,11 @@ public class Secrets extends Detours {
 			AccessController.checkPermission(new FilePermission("<<ALL FILES>>", "read"));
 			LogManager.getLogManager().readConfiguration();
 		});
+		System.setProperty("java.util.logging.config.file", "file");
+		needs("a file as the logging configuration", () -> LogManager.getLogManager().readConfiguration());
+		needs("a file as an update of it", () -> LogManager.getLogManager().updateConfiguration(null));
+		System.clearProperty("java.util.logging.config.file");
+		needs("a log beside its lock", () -> new FileHandler("journal").close());
 	}
 
 	static void logIn(LoginModule module) {
@@ -122,6 +127,9 @@ public class Secrets extends Detours {
 			AccessController.checkPermission(new javax.security.auth.AuthPermission("*"));
 			logIn(new com.sun.security.auth.module.UnixLoginModule());
 		});
+		LoginModule loggedIn = new com.sun.security.auth.module.UnixLoginModule();
+		logIn(loggedIn);
+		needs("a login module without a LoginContext", loggedIn::commit);
 		needs("Krb5LoginModule", () -> logIn(new com.sun.security.auth.module.Krb5LoginModule()));
 		needs("KeyStoreLoginModule", () -> logIn(new com.sun.security.auth.module.KeyStoreLoginModule()));
 		java.awt.print.PrinterJob job = java.awt.print.PrinterJob.getPrinterJob();
