@@ -81,7 +81,7 @@ ADMIN_RUN(admin_accept_loss)
 	if (ret == -EPERM)
 		return admin_say(error, ret,
 				 "cannot accept a loss on a member of a cluster: run porcupinectl cluster remove on "
-				 "another node, empty this node's store directory and join again");
+				 "another node, move this node's store.path aside and join again");
 	if (ret)
 		return admin_say(error, ret, "cannot record the loss: %s", strerror(-ret));
 	store_missing_segments(admin->store, &n);

@@ -54,7 +54,9 @@ static void consequences_show(const struct tally *tally, long long shards, FILE 
 	if (tally->recovered)
 		fprintf(out,
 			"affected accounts: %zu, in %zu of %lld shards. They may lose their latest changes,\n"
-			"  and get a new UIDVALIDITY, so their IMAP clients download all mail again.\n",
+			"  and get a new UIDVALIDITY, so their IMAP clients download all mail again.\n"
+			"  Keep the stores of the lost nodes. If one starts again, its status names the\n"
+			"  commands that return the mail which only that node has.\n",
 			tally->accounts, tally->recovered, shards);
 	if (tally->waiting)
 		fprintf(out,

@@ -6,10 +6,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "porcupined/admin/transfer/backup_directory.h"
 #include "porcupined/admin/transfer/backup_rotation.h"
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/disk.h"
@@ -193,7 +195,8 @@ static int segment_save(struct backup_run *run, const struct store_snapshot *sna
 	return r || run->job->kept ? r : segment_copy(run->job, snapshot, segment, &run->progress, error);
 }
 
-static int part_save(struct backup_run *run, struct store *store, struct keel_buffer *error)
+/* Saves the store's buckets below 'end'. */
+static int part_save(struct backup_run *run, struct store *store, unsigned end, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(store_snapshot_free) struct store_snapshot snapshot = { 0 };
 	int r = store_snapshot_take(store, &snapshot);
@@ -210,6 +213,8 @@ static int part_save(struct backup_run *run, struct store *store, struct keel_bu
 	/* A replica without a majority may not have seen a split whose other half is saved already. */
 	if (store_range_has(snapshot.range, (uint16_t)store_snapshot_set_end(&run->set)))
 		snapshot.range.first = (uint16_t)store_snapshot_set_end(&run->set);
+	if (snapshot.range.last >= end)
+		snapshot.range.last = (uint16_t)(end - 1);
 	/* The later shards are taken to be like the earlier ones. */
 	run->progress.total = (run->progress.done + snapshot.size) * STORE_BUCKETS / (snapshot.range.last + 1u);
 	for (size_t i = 0; !r && !run->job->kept && i < snapshot.n; i++)
@@ -243,8 +248,7 @@ static int gap_add(struct backup_run *run, struct store *store, unsigned end)
 	const unsigned first = store_snapshot_set_end(&run->set);
 	int r;
 
-	if (first >= end || run->job->kept)
-		return 0;
+	keel_assert(first < end);
 	r = store_snapshot_take(store, &empty);
 	if (r)
 		return r;
@@ -254,6 +258,61 @@ static int gap_add(struct backup_run *run, struct store *store, unsigned end)
 	return store_snapshot_set_add(&run->set, &empty);
 }
 
+/*
+ * Returns the store for a bucket, or NULL, and the first bucket for which the answer may differ. A store that has missed
+ * a split overlaps the newer store that came of it.
+ */
+static struct store *store_choose(struct store *const *stores, size_t count, unsigned bucket, unsigned *end)
+{
+	struct store *chosen = NULL;
+
+	*end = STORE_BUCKETS;
+	for (size_t i = 0; i < count; i++) {
+		const struct store_range range = store_range(stores[i]);
+
+		if (range.first > bucket)
+			*end = MIN(*end, range.first);
+		else if (range.last >= bucket && (!chosen || range.first > store_range(chosen).first))
+			chosen = stores[i];
+	}
+	return chosen;
+}
+
+/* Saves the stores as a cluster whose other shards are empty. */
+static int stores_save(struct backup_run *run, struct store *const *stores, size_t count, struct keel_buffer *error)
+{
+	int r = 0;
+
+	keel_assert(count);
+	while (!r && !run->job->kept && store_snapshot_set_end(&run->set) < STORE_BUCKETS) {
+		unsigned end;
+		struct store *store = store_choose(stores, count, store_snapshot_set_end(&run->set), &end);
+
+		if (store)
+			r = part_save(run, store, end, error);
+		else
+			r = gap_add(run, stores[0], end);
+	}
+	return r;
+}
+
+static int shards_save(struct backup_run *run, struct backup_source *source, struct keel_buffer *error)
+{
+	int r = 0;
+
+	while (!r && !run->job->kept && store_snapshot_set_end(&run->set) < STORE_BUCKETS) {
+		struct store *store;
+
+		r = source->get(source, (uint16_t)store_snapshot_set_end(&run->set), &store, error);
+		if (r)
+			return r;
+		r = part_save(run, store, STORE_BUCKETS, error);
+		if (source->put)
+			source->put(source);
+	}
+	return r;
+}
+
 int backup_write_part(struct store *store, struct backup_job *job, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(run_free) struct backup_run run = { job, .progress = { job->progress, job->arg } };
@@ -261,11 +320,7 @@ int backup_write_part(struct store *store, struct backup_job *job, struct keel_b
 	int r = backup_prepare(job, &lock, &run.previous, error);
 
 	if (!r)
-		r = gap_add(&run, store, store_range(store).first);
-	if (!r)
-		r = part_save(&run, store, error);
-	if (!r)
-		r = gap_add(&run, store, STORE_BUCKETS);
+		r = stores_save(&run, &store, 1, error);
 	return r ? r : run_finish(&run, error);
 }
 
@@ -276,16 +331,19 @@ int backup_write_shards(struct backup_source *source, struct backup_job *job, st
 	/* The lock comes first, so that an older snapshot never replaces a newer one. */
 	int r = backup_prepare(job, &lock, &run.previous, error);
 
-	while (!r && !job->kept && store_snapshot_set_end(&run.set) < STORE_BUCKETS) {
-		struct store *store;
-
-		r = source->get(source, (uint16_t)store_snapshot_set_end(&run.set), &store, error);
-		if (r)
-			return r;
-		r = part_save(&run, store, error);
-		if (source->put)
-			source->put(source);
+	if (r)
+		return r;
+	if (source->stores && run.previous.n) {
+		keel_buffer_printf(error,
+				   "cannot replace the backup in %s: this node was removed from its cluster, and may "
+				   "lack mail; choose a new directory",
+				   job->files->path);
+		return -EEXIST;
 	}
+	if (source->stores)
+		r = stores_save(&run, source->stores, source->store_count, error);
+	else
+		r = shards_save(&run, source, error);
 	return r ? r : run_finish(&run, error);
 }
 

@@ -34,6 +34,9 @@ struct backup_source {
 	/* Provides an open store that has the bucket. Returns 0, or -errno with error. */
 	int (*get)(struct backup_source *source, uint16_t bucket, struct store **store, struct keel_buffer *error);
 	void (*put)(struct backup_source *source); /* may be NULL */
+	/* In place of those calls, the stores of a removed node. They never replace a backup, which may have more. */
+	struct store *const *stores;
+	size_t store_count;
 	/* The calls of a restore, and NULL for a backup: whether any recovery has run, or has given up that shard. */
 	bool (*was_recovered)(struct backup_source *source);
 	bool (*was_discarded)(struct backup_source *source, uint16_t bucket);

@@ -229,7 +229,7 @@ static int require_empty(struct store *store, struct keel_buffer *error)
 	if (ret <= 0)
 		return ret;
 	return refuse(error, "this node has accounts or mail, or keeps deleted ones for undelete, which joining would "
-			     "replace; export what you need, then stop the node and empty its store.path");
+			     "replace; export what you need, then stop the node and move its store.path aside");
 }
 
 int cluster_init_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)

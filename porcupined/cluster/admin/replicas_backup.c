@@ -11,9 +11,11 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/admin/replicas.h"
+#include "porcupined/cluster/member/recovery/removed.h"
 #include "porcupined/node/node.h"
 #include "porcupined/store/backup/snapshot.h"
 #include "porcupined/admin/transfer/backup.h"
+#include "porcupined/admin/verb.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
@@ -210,28 +212,80 @@ static void result_complete(const struct shards *shards, json_t *result)
 	json_object_set_new(result, "notes", notes);
 }
 
-int replicas_backup(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+static int cluster_backup(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
-	static _Atomic unsigned runs;
 	struct shards shards = { .source = { shard_get, shard_put }, .progress.admin = admin, .node = admin->node };
 	struct admin all = *admin;
 	struct member_outage outage;
-	int ret = -EBUSY;
+	int ret;
 
 	if (member_outage_find(admin->node->member, NULL, &outage))
 		memcpy(shards.stale, outage.buckets, sizeof(shards.stale));
 	snprintf(shards.scratch, sizeof(shards.scratch), "%s/" SCRATCH, admin->node->member_options->path);
 	all.shards = &shards.source;
-	if (runs++)
-		keel_buffer_puts(error, "another backup is running on this node");
-	else
-		ret = admin_find("backup")->run(&all, request, result, error);
-	runs--;
+	ret = admin_find("backup")->run(&all, request, result, error);
 	if (!ret)
 		result_complete(&shards, *result);
 	if (outage.shards && !ret)
 		json_array_append_new(json_object_get(*result, "notes"), json_string(outage.cause));
 	else if (outage.shards)
 		keel_buffer_printf(error, "; %s", outage.cause);
+	return ret;
+}
+
+static void removed_result_complete(const struct member_removed *removed, json_t *result)
+{
+	json_t *notes = json_pack("[s]", "this node was removed, so the backup has only its own shards; to return mail "
+					 "that the cluster has lost, run porcupinectl restore DIR --lost on a member");
+
+	if (removed->incomplete)
+		json_array_append_new(notes, json_sprintf("%u replicas are damaged or were being replaced, and their "
+							  "mail may be missing; keep this node's store",
+							  removed->incomplete));
+	json_object_set_new(result, "shards", json_integer((json_int_t)removed->count));
+	json_object_set_new(result, "stale_shards", json_integer((json_int_t)removed->count));
+	json_object_set_new(result, "notes", notes);
+}
+
+static int removed_backup(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(member_removed_exit) struct member_removed removed = { 0 };
+	struct backup_source source;
+	struct admin own = *admin;
+	int ret;
+
+	/* The timer would pass this node's outdated part of the mail on as the site's newest backup. */
+	if (json_object_get(request, "every"))
+		return admin_say(error, -EINVAL,
+				 "cannot run a scheduled backup: this node was removed from its cluster; schedule the "
+				 "backup on a member");
+	ret = member_removed_init(&removed, admin->node->member, error);
+	if (ret)
+		return ret;
+	if (!removed.count && removed.incomplete)
+		return admin_say(error, -EIO, "cannot back up: no replica of this removed node opens; keep its store");
+	if (!removed.count)
+		return admin_say(error, -EINVAL,
+				 "cannot back up: this node was removed, and has no replica of a shard");
+	source = (struct backup_source){ .stores = removed.stores, .store_count = removed.count };
+	own.shards = &source;
+	ret = admin_find("backup")->run(&own, request, result, error);
+	if (!ret)
+		removed_result_complete(&removed, *result);
+	return ret;
+}
+
+int replicas_backup(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	static _Atomic unsigned runs;
+	int ret;
+
+	if (runs++)
+		ret = admin_say(error, -EBUSY, "another backup is running on this node");
+	else if (member_is_removed(admin->node->member))
+		ret = removed_backup(admin, request, result, error);
+	else
+		ret = cluster_backup(admin, request, result, error);
+	runs--;
 	return ret;
 }

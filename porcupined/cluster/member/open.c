@@ -11,7 +11,7 @@
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/endpoint.h"
 
-#define REJOIN "; remove this node from the cluster, empty its store.path and join again"
+#define REJOIN "; remove this node from the cluster, move its store.path aside and join again"
 
 /* ---- a member's memory and files ---- */
 

@@ -3,6 +3,9 @@
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/node/metrics.h"
 
+#define ADVICE_LOST_MAIL \
+	"after a forced recovery it may have the only copy of some mail: run porcupinectl backup DIR here, with a " \
+	"new directory, and porcupinectl restore DIR --lost on a member; "
 #define SPLIT_GRACE_MS 3000
 #define JOIN_GRACE_MS 5000
 
@@ -163,7 +166,8 @@ void member_health_localize(struct member *member, struct cluster_health *health
 	if (member->removed) {
 		health->state = CLUSTER_REMOVED;
 		snprintf(health->summary, sizeof(health->summary),
-			 "removed: this node is no longer a member; empty its store.path before it joins again");
+			 "removed: this node is no longer a member; %smove its store.path aside before it joins again",
+			 member->tiebreaker ? "" : ADVICE_LOST_MAIL);
 	} else if (member->error[0]) {
 		health->state = CLUSTER_FAILED;
 		snprintf(health->summary, sizeof(health->summary), "failed: this node's replica has stopped: %s",

@@ -11,7 +11,7 @@
 #include "tools/lib/keel/thread.h"
 
 #define WRITEBACK_STEP (4u << 20)
-#define REJOIN "run porcupinectl cluster remove on another node, empty this directory and join again"
+#define REJOIN "run porcupinectl cluster remove on another node, move this directory aside and join again"
 
 bool replica_is_member(int dir)
 {

@@ -425,6 +425,27 @@ START_TEST(one_shard_is_no_backup)
 }
 END_TEST
 
+/* The restored store stands for a removed node's replica that has missed the split. */
+START_TEST(a_newer_store_precedes_its_parent)
+{
+	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
+	struct store *stores[2];
+
+	ck_assert_int_eq(restore(false), 0);
+	strcat(directory, "-removed");
+	keel_files_init(&files, directory, KEEL_FILES_UPDATE, -1);
+	ck_assert_int_eq(fixture_deliver(&high, &bert, 1, "newer", 5), 0);
+	stores[0] = restored.store;
+	stores[1] = high.store;
+	job = (struct backup_job){ .files = &files, .findings = &error };
+	ck_assert_int_eq(
+		backup_write_shards(&(struct backup_source){ .stores = stores, .store_count = 2 }, &job, &error), 0);
+	ck_assert_int_eq(restore(false), 0);
+	ck_assert_uint_eq(fixture_count(&restored, &anna), 1);
+	ck_assert_uint_eq(fixture_count(&restored, &bert), 2);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *s = suite_create("store merge");
@@ -443,6 +464,7 @@ int main(void)
 	tcase_add_test(t, waiting_mail_is_selected_with_its_keywords);
 	tcase_add_loop_test(t, damage_needs_force, 0, 2);
 	tcase_add_test(t, one_shard_is_no_backup);
+	tcase_add_test(t, a_newer_store_precedes_its_parent);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);

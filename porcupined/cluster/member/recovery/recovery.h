@@ -60,6 +60,8 @@ struct member_salvage {
 
 /* Blocks; runs on a task's thread. It can be repeated after a crash. Returns 0, or -errno with a message. */
 int member_salvage_run(struct member_salvage *salvage);
+/* Blocks too. Applies the rest of a stopped group's log to its store, durably. Returns 0 or -errno. */
+int member_log_apply(const struct member_store *store, uint64_t snapshot_index);
 
 /* inventory.c. All three are for other threads. */
 /* Returns 0, -ENOMEM or -ECANCELED. */

@@ -51,9 +51,9 @@ static void log_read(struct member *member, void *arg)
 }
 
 /* An entry that only this node and the lost leader had may have been acknowledged, so all entries are applied. */
-static int log_apply(struct member_salvage *salvage, const struct member_store *store)
+int member_log_apply(const struct member_store *store, uint64_t snapshot_index)
 {
-	struct log_read read = { .group = salvage->group->id, .index = salvage->index };
+	struct log_read read = { .group = store->group->id, .index = snapshot_index };
 	int err = 0;
 
 	if (store->applier.skip > store->base + read.index)
@@ -67,7 +67,7 @@ static int log_apply(struct member_salvage *salvage, const struct member_store *
 			continue;
 		err = command_apply(store->replica.store, store->base + read.index, read.command.data,
 				    read.command.len - 1);
-		if (err == -EPROTO || store_command_is_refusal(err))
+		if (err == -EPROTO || err == -EALREADY || store_command_is_refusal(err))
 			err = 0;
 	}
 	keel_buffer_free(&read.command);
@@ -98,7 +98,7 @@ static int survivor_prepare(struct member_salvage *salvage, const struct member_
 	int err = member_store_open(salvage->group, salvage->index, &store, &salvage->error);
 
 	if (!err)
-		err = log_apply(salvage, store);
+		err = member_log_apply(store, salvage->index);
 	member_store_free(&store);
 	if (err)
 		return err;
