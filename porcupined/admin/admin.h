@@ -41,6 +41,7 @@ struct admin {
 	const json_t *stored;              /* the cluster's settings; NULL offline */
 	bool hides_shares;                 /* imap.acl is off; false offline */
 	const char *store_path;            /* for backup, and for restore, which also works with store == NULL */
+	uint64_t backup_reserve;           /* see backup_reserve(); by the default settings offline */
 	const char *password_file;         /* of the dashboard; NULL offline */
 	uint64_t history_seconds;          /* for which changes are recorded; 0 offline */
 	const char *author;                /* of the changes, as the log names it; NULL offline */

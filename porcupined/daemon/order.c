@@ -16,6 +16,7 @@
 #include "porcupined/admin/owner_notice.h"
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/site_scripts.h"
+#include "porcupined/admin/transfer/backup.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/queue.h"
 #include "porcupined/cluster/admin/replicas.h"
@@ -144,6 +145,8 @@ static void order_perform(struct order *o)
 		.progress = o->verb->is_long ? on_progress : NULL,
 		.arg = o,
 		.store_path = o->node->member_options->path,
+		.backup_reserve =
+			backup_reserve(o->node->member_options->reserve, o->rules->settings.store_segment_size),
 		.password_file = o->password_file,
 		.report_account = o->rules->report_account,
 		.history_seconds = o->rules->history_seconds,

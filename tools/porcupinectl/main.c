@@ -12,6 +12,7 @@
 
 #include "porcupined/admin/admin.h"
 #include "porcupined/admin/gate.h"
+#include "porcupined/admin/transfer/backup.h"
 #include "porcupined/mail/feature.h"
 #include "porcupined/node/command/refusal.h"
 #include "porcupined/store/local/local.h"
@@ -275,6 +276,7 @@ static int ask_store(const struct global *global, struct listing *listing, json_
 	store_config_defaults(&config);
 	config.create = false;
 	config.background_compaction = false;
+	admin.backup_reserve = backup_reserve(config.reserve, config.segment_size);
 	/* restore replaces the store, which may be absent or too damaged to open */
 	ret = strcmp(verb->name, "restore") ? store_open(global->store, &config, &error, &admin.store) : 0;
 	if (ret)

@@ -24,6 +24,8 @@ ADMIN_RUN(admin_backup)
 	struct backup_job job = { .files = &files,
 				  .findings = &findings,
 				  .verify = json_is_true(json_object_get(request, "verify")),
+				  .reserve = admin->backup_reserve,
+				  .store_path = admin->store_path,
 				  .progress = admin->progress,
 				  .arg = admin->arg };
 	const char *path;

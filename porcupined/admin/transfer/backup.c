@@ -11,32 +11,10 @@
 
 #include "porcupined/admin/transfer/backup_directory.h"
 #include "porcupined/admin/transfer/backup_rotation.h"
+#include "porcupined/admin/transfer/backup_space.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
-#include "tools/lib/keel/disk.h"
-
-static int partial_create(const struct backup_job *job)
-{
-	keel_files_unlink(job->files, PARTIAL);
-	return keel_files_create(job->files, PARTIAL);
-}
-
-static int description_write(const struct backup_job *job, const struct store_snapshot_set *set)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	KEEL_AUTO_CLOSE int fd = partial_create(job);
-	int r = fd < 0 ? fd : store_snapshot_set_encode(set, &text);
-
-	if (!r)
-		r = keel_disk_write(fd, text.data, text.len);
-	/* The segments' names must be durable before the description that lists them. */
-	if (!r)
-		r = fsync(fd) ? -errno : keel_files_sync(job->files);
-	if (!r)
-		r = keel_files_rename(job->files, PARTIAL, DESCRIPTION);
-	return r ? r : keel_files_sync(job->files);
-}
 
 static bool segment_is_due(const struct store_snapshot_set *previous, const struct store_snapshot_segment *segment,
 			   uint64_t now)
@@ -106,7 +84,7 @@ static int segment_copy(struct backup_job *job, const struct store_snapshot *sna
 			struct store_snapshot_segment *segment, struct store_snapshot_progress *progress,
 			struct keel_buffer *error)
 {
-	KEEL_AUTO_CLOSE int fd = partial_create(job);
+	KEEL_AUTO_CLOSE int fd = backup_partial_create(job);
 	char name[NAME_SIZE];
 	int r = fd < 0 ? fd : store_snapshot_copy(snapshot, segment, fd, progress);
 
@@ -122,59 +100,67 @@ static int segment_copy(struct backup_job *job, const struct store_snapshot *sna
 	return 0;
 }
 
-/* Removes the segment files that the snapshot does not use. Files with other names are not the backup's. */
-static int segments_prune(const struct backup_job *job, const struct store_snapshot_set *set)
+struct backup_run {
+	struct backup_job *job;
+	int lock;
+	struct store_snapshot_set previous, set;
+	struct store_snapshot_progress progress;
+	struct backup_space space;
+	uint64_t pending; /* bytes of the current shard that are still to be copied */
+	bool has_written, is_out_of_space;
+};
+
+/* Follows every chunk, since new mail and other programs use the same space. */
+static int run_progress(uint64_t done, uint64_t total, void *arg)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
-	int r = keel_files_list(job->files, SEGMENTS, &names);
+	struct backup_run *run = arg;
 
-	for (size_t at = 0; !r && at < names.len; at += strlen((const char *)names.data + at) + 1) {
-		const char *file = (const char *)names.data + at;
-		struct store_snapshot_segment found = { 0 };
-		char name[NAME_SIZE], *end;
-
-		found.id = strtoull(file, &end, 16);
-		if (*end == '-')
-			found.salt = strtoull(end + 1, &end, 16);
-		if (*end == '-')
-			found.size = strtoull(end + 1, &end, 16);
-		backup_segment_name(&found, name);
-		if (!strcmp(name + sizeof(SEGMENTS), file) && !backup_segment_find(set, set->n, &found))
-			r = keel_files_unlink(job->files, name);
+	if (run->has_written && !backup_space_has(&run->space, 1)) {
+		run->is_out_of_space = true;
+		return 1;
 	}
-	return r;
+	return run->job->progress && run->job->progress(done, total, run->job->arg);
 }
 
-static int backup_prepare(const struct backup_job *job, int *lock, struct store_snapshot_set *previous,
-			  struct keel_buffer *error)
+/* Removes the files that the previous backup does not use. If that fails, the next run tries again. */
+static void leftovers_remove(const struct backup_run *run)
+{
+	keel_files_unlink(run->job->files, PARTIAL);
+	backup_prune(run->job, &run->previous);
+}
+
+/* run_exit() must follow, also after a failure. */
+static int run_init(struct backup_run *run, struct backup_job *job, struct keel_buffer *error)
 {
 	int r = keel_files_mkdir(job->files, "");
 
+	*run = (struct backup_run){ .job = job, .lock = -1, .progress = { .report = run_progress, .arg = run } };
 	if (r && r != -EEXIST)
 		return backup_fail(job, "create", "", r, error);
-	r = backup_lock(job, LOCK_EX, lock);
+	r = backup_lock(job, LOCK_EX, &run->lock);
 	if (r)
 		return backup_fail(job, "lock", "", r, error);
-	r = backup_description_read(job, previous);
+	r = backup_description_read(job, &run->previous);
 	if (r && r != -ENOENT) {
 		backup_fail(job, "read", DESCRIPTION, r, error);
 		keel_buffer_puts(error, "; choose another directory");
 		return r;
 	}
 	r = keel_files_mkdir(job->files, SEGMENTS);
-	return r && r != -EEXIST ? backup_fail(job, "create", SEGMENTS, r, error) : 0;
+	if (r && r != -EEXIST)
+		return backup_fail(job, "create", SEGMENTS, r, error);
+	/* The files of a run that was killed take space. It may have left its description unsynced, too. */
+	if (!keel_files_sync(job->files))
+		leftovers_remove(run);
+	backup_space_init(&run->space, job, run->lock);
+	return 0;
 }
 
-struct backup_run {
-	struct backup_job *job;
-	struct store_snapshot_set previous, set;
-	struct store_snapshot_progress progress;
-};
-
-static void run_free(struct backup_run *run)
+static void run_exit(struct backup_run *run)
 {
 	store_snapshot_set_free(&run->previous);
 	store_snapshot_set_free(&run->set);
+	keel_close_at(&run->lock);
 }
 
 static int segment_save(struct backup_run *run, const struct store_snapshot *snapshot,
@@ -192,7 +178,33 @@ static int segment_save(struct backup_run *run, const struct store_snapshot *sna
 	if (r)
 		return 0;
 	r = segment_inspect(run->job, snapshot, &run->previous, segment, error);
-	return r || run->job->kept ? r : segment_copy(run->job, snapshot, segment, &run->progress, error);
+	if (r || run->job->kept)
+		return r;
+	run->has_written = true;
+	r = segment_copy(run->job, snapshot, segment, &run->progress, error);
+	if (!r)
+		run->pending -= MIN(run->pending, segment->size);
+	return r;
+}
+
+static int segments_save(struct backup_run *run, struct store_snapshot *snapshot, struct keel_buffer *error)
+{
+	uint64_t later;
+	int r;
+
+	run->pending = backup_space_needed(snapshot, &run->previous, &run->set);
+	later = backup_space_estimate(run->job->copied_size + run->pending, snapshot->range.last + 1u);
+	r = backup_space_require(&run->space, run->pending, later, error);
+	if (r)
+		return r;
+	for (size_t i = 0; !r && !run->job->kept && i < snapshot->n; i++)
+		r = segment_save(run, snapshot, &snapshot->segments[i], error);
+	if (r != -ENOSPC && !run->is_out_of_space)
+		return r;
+	keel_buffer_clear(error);
+	r = backup_space_require(&run->space, MAX(run->pending, 1), later, error);
+	/* The space may be free again by now. */
+	return r ? r : backup_fail(run->job, "copy a segment to", "", -ENOSPC, error);
 }
 
 /* Saves the store's buckets below 'end'. */
@@ -217,8 +229,7 @@ static int part_save(struct backup_run *run, struct store *store, unsigned end, 
 		snapshot.range.last = (uint16_t)(end - 1);
 	/* The later shards are taken to be like the earlier ones. */
 	run->progress.total = (run->progress.done + snapshot.size) * STORE_BUCKETS / (snapshot.range.last + 1u);
-	for (size_t i = 0; !r && !run->job->kept && i < snapshot.n; i++)
-		r = segment_save(run, &snapshot, &snapshot.segments[i], error);
+	r = segments_save(run, &snapshot, error);
 	if (!r && !run->job->kept)
 		r = store_snapshot_set_add(&run->set, &snapshot);
 	if (r == -ERANGE)
@@ -226,18 +237,29 @@ static int part_save(struct backup_run *run, struct store *store, unsigned end, 
 	return r;
 }
 
-static int run_finish(struct backup_run *run, struct keel_buffer *error)
+/* 'r' is the result of saving the shards. */
+static int run_finish(struct backup_run *run, int r, struct keel_buffer *error)
 {
 	struct backup_job *job = run->job;
-	int r;
 
-	backup_describe(job, job->kept ? &run->previous : &run->set);
-	if (job->kept)
-		return 0;
-	r = description_write(job, &run->set);
+	if (!r)
+		backup_describe(job, job->kept ? &run->previous : &run->set);
+	if (!r && !job->kept) {
+		r = backup_description_stage(job, &run->set);
+		if (r)
+			backup_fail(job, "write", DESCRIPTION, r, error);
+	}
+	if (r || job->kept) {
+		leftovers_remove(run);
+		return r;
+	}
+	/* After a failure from here on, either description may be the durable one, so the files of both stay. */
+	r = keel_files_rename(job->files, PARTIAL, DESCRIPTION);
+	if (!r)
+		r = keel_files_sync(job->files);
 	if (r)
 		return backup_fail(job, "write", DESCRIPTION, r, error);
-	r = segments_prune(job, &run->set);
+	r = backup_prune(job, &run->set);
 	return r ? backup_fail(job, "remove obsolete files from", SEGMENTS, r, error) : 0;
 }
 
@@ -298,7 +320,7 @@ static int stores_save(struct backup_run *run, struct store *const *stores, size
 
 static int shards_save(struct backup_run *run, struct backup_source *source, struct keel_buffer *error)
 {
-	int r = 0;
+	int r = backup_space_survey(&run->space, source, &run->previous, error);
 
 	while (!r && !run->job->kept && store_snapshot_set_end(&run->set) < STORE_BUCKETS) {
 		struct store *store;
@@ -315,21 +337,20 @@ static int shards_save(struct backup_run *run, struct backup_source *source, str
 
 int backup_write_part(struct store *store, struct backup_job *job, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(run_free) struct backup_run run = { job, .progress = { job->progress, job->arg } };
-	KEEL_AUTO_CLOSE int lock = -1;
-	int r = backup_prepare(job, &lock, &run.previous, error);
+	KEEL_CLEANUP(run_exit) struct backup_run run;
+	int r = run_init(&run, job, error);
 
-	if (!r)
-		r = stores_save(&run, &store, 1, error);
-	return r ? r : run_finish(&run, error);
+	if (r)
+		return r;
+	r = stores_save(&run, &store, 1, error);
+	return run_finish(&run, r, error);
 }
 
 int backup_write_shards(struct backup_source *source, struct backup_job *job, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(run_free) struct backup_run run = { job, .progress = { job->progress, job->arg } };
-	KEEL_AUTO_CLOSE int lock = -1;
+	KEEL_CLEANUP(run_exit) struct backup_run run;
 	/* The lock comes first, so that an older snapshot never replaces a newer one. */
-	int r = backup_prepare(job, &lock, &run.previous, error);
+	int r = run_init(&run, job, error);
 
 	if (r)
 		return r;
@@ -344,7 +365,7 @@ int backup_write_shards(struct backup_source *source, struct backup_job *job, st
 		r = stores_save(&run, source->stores, source->store_count, error);
 	else
 		r = shards_save(&run, source, error);
-	return r ? r : run_finish(&run, error);
+	return run_finish(&run, r, error);
 }
 
 struct lone_source {

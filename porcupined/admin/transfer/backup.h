@@ -12,6 +12,8 @@ struct backup_job {
 	bool force;                   /* restore: continue if segments are damaged or missing */
 	struct keel_buffer *findings; /* backup: receives one line per damage in the store */
 	const char *queue_address;    /* restore: see struct store_merge */
+	uint64_t reserve;             /* backup: bytes to leave free on the file system of store_path; may be 0 */
+	const char *store_path;
 	store_progress_fn progress;
 	void *arg;
 	/* results */
@@ -26,6 +28,9 @@ struct backup_job {
 /* The patterns of all names that a backup uses in its directory, for keel_files_serve(). */
 extern const char *const backup_names[];
 
+/* The free bytes that a backup leaves to a store with these settings. */
+uint64_t backup_reserve(uint64_t store_reserve, uint64_t segment_size);
+
 /* Keeps new backups out of the directory while *fd is open. Returns 0 or -EWOULDBLOCK. */
 int backup_lock_shared(struct keel_files *files, int *fd);
 
@@ -34,6 +39,8 @@ struct backup_source {
 	/* Provides an open store that has the bucket. Returns 0, or -errno with error. */
 	int (*get)(struct backup_source *source, uint16_t bucket, struct store **store, struct keel_buffer *error);
 	void (*put)(struct backup_source *source); /* may be NULL */
+	/* Calls 'each' for the stores that need no fetching, in the order of their buckets, until it fails. May be NULL. */
+	int (*each_local)(struct backup_source *source, int (*each)(struct store *store, void *arg), void *arg);
 	/* In place of those calls, the stores of a removed node. They never replace a backup, which may have more. */
 	struct store *const *stores;
 	size_t store_count;
@@ -45,8 +52,9 @@ struct backup_source {
 /* All block, and return 0, or -errno with the reason in error. */
 
 /*
- * Creates the backup or brings it up to date. If this fails, the previous backup in the directory stays valid. Damage
- * in the store is a result, not a failure; it is copied only into a directory that has no backup yet.
+ * Creates the backup or brings it up to date. If this fails, the previous backup in the directory stays valid, and the
+ * new files are removed. Damage in the store is a result, not a failure; it is copied only into a directory that has no
+ * backup yet.
  */
 int backup_write(struct store *store, struct backup_job *job, struct keel_buffer *error);
 int backup_write_shards(struct backup_source *source, struct backup_job *job, struct keel_buffer *error);

@@ -87,6 +87,48 @@ int backup_description_read(const struct backup_job *job, struct store_snapshot_
 	return store_snapshot_set_decode(&text, set);
 }
 
+int backup_partial_create(const struct backup_job *job)
+{
+	keel_files_unlink(job->files, PARTIAL);
+	return keel_files_create(job->files, PARTIAL);
+}
+
+int backup_description_stage(const struct backup_job *job, const struct store_snapshot_set *set)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	KEEL_AUTO_CLOSE int fd = backup_partial_create(job);
+	int r = fd < 0 ? fd : store_snapshot_set_encode(set, &text);
+
+	if (!r)
+		r = keel_disk_write(fd, text.data, text.len);
+	/* The segments' names must be durable before the description that lists them. */
+	if (!r)
+		r = fsync(fd) ? -errno : keel_files_sync(job->files);
+	return r;
+}
+
+int backup_prune(const struct backup_job *job, const struct store_snapshot_set *set)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
+	int r = keel_files_list(job->files, SEGMENTS, &names);
+
+	for (size_t at = 0; !r && at < names.len; at += strlen((const char *)names.data + at) + 1) {
+		const char *file = (const char *)names.data + at;
+		struct store_snapshot_segment found = { 0 };
+		char name[NAME_SIZE], *end;
+
+		found.id = strtoull(file, &end, 16);
+		if (*end == '-')
+			found.salt = strtoull(end + 1, &end, 16);
+		if (*end == '-')
+			found.size = strtoull(end + 1, &end, 16);
+		backup_segment_name(&found, name);
+		if (!strcmp(name + sizeof(SEGMENTS), file) && !backup_segment_find(set, set->n, &found))
+			r = keel_files_unlink(job->files, name);
+	}
+	return r;
+}
+
 void backup_describe(struct backup_job *job, const struct store_snapshot_set *set)
 {
 	job->time = set->parts[0].time;

@@ -22,6 +22,12 @@ int backup_fail(const struct backup_job *job, const char *operation, const char 
 		struct keel_buffer *error);
 int backup_lock(const struct backup_job *job, int operation, int *fd);
 int backup_description_read(const struct backup_job *job, struct store_snapshot_set *set);
+/* Returns the descriptor of a new PARTIAL, or -errno. */
+int backup_partial_create(const struct backup_job *job);
+/* Writes the set's description as PARTIAL, durably. */
+int backup_description_stage(const struct backup_job *job, const struct store_snapshot_set *set);
+/* Removes the segment files that the set does not use. Files with other names are not the backup's. */
+int backup_prune(const struct backup_job *job, const struct store_snapshot_set *set);
 /* Sets the job's time, and the number and size of the distinct files. */
 void backup_describe(struct backup_job *job, const struct store_snapshot_set *set);
 

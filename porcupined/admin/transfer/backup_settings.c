@@ -22,8 +22,7 @@ static int copy_write(const struct backup_job *job, const struct keel_buffer *te
 
 	if (err)
 		return err;
-	keel_files_unlink(job->files, PARTIAL);
-	fd = keel_files_create(job->files, PARTIAL);
+	fd = backup_partial_create(job);
 	if (fd < 0)
 		return fd;
 	err = keel_disk_write(fd, text->data, text->len);
@@ -31,6 +30,8 @@ static int copy_write(const struct backup_job *job, const struct keel_buffer *te
 		err = -errno;
 	if (!err)
 		err = keel_files_rename(job->files, PARTIAL, SETTINGS);
+	if (err)
+		keel_files_unlink(job->files, PARTIAL);
 	return err ? err : keel_files_sync(job->files);
 }
 

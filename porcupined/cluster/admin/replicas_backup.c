@@ -131,7 +131,8 @@ static int copy_open(struct shards *shards, const struct choice *choice, struct 
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
 	struct store_config config;
-	int ret = member_snapshot_fetch(shards->node->member, choice->node, choice->reply.group, shards->scratch, &why);
+	int ret = member_snapshot_fetch(shards->node->member, choice->node, choice->reply.group, shards->scratch,
+					shards->progress.admin->backup_reserve, &why);
 
 	store_config_defaults(&config);
 	config.create = config.background_compaction = false;
@@ -194,6 +195,25 @@ static int shard_get(struct backup_source *source, uint16_t bucket, struct store
 	return ret;
 }
 
+struct local_walk {
+	int (*each)(struct store *store, void *arg);
+	void *arg;
+};
+
+static int replica_visit(struct mail_replica *replica, void *arg)
+{
+	const struct local_walk *walk = arg;
+
+	return walk->each(replica->store, walk->arg);
+}
+
+static int shards_each_local(struct backup_source *source, int (*each)(struct store *store, void *arg), void *arg)
+{
+	const struct shards *shards = KEEL_CONTAINER_OF(source, struct shards, source);
+
+	return replicas_each(shards->node->member, replica_visit, &(struct local_walk){ .each = each, .arg = arg });
+}
+
 static void result_complete(const struct shards *shards, json_t *result)
 {
 	json_t *notes = json_array();
@@ -214,7 +234,9 @@ static void result_complete(const struct shards *shards, json_t *result)
 
 static int cluster_backup(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
-	struct shards shards = { .source = { shard_get, shard_put }, .progress.admin = admin, .node = admin->node };
+	struct shards shards = { .source = { .get = shard_get, .put = shard_put, .each_local = shards_each_local },
+				 .progress.admin = admin,
+				 .node = admin->node };
 	struct admin all = *admin;
 	struct member_outage outage;
 	int ret;

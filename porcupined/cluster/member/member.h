@@ -105,8 +105,8 @@ bool member_replicas_are_up(struct member *member, uint64_t group);
 json_t *member_scrub_describe_own(void);
 /* The answer to cluster.status, for which a node outside the root group asks a member; NULL after member_halt(). */
 json_t *member_describe(struct member *member);
-/* Receives another node's store of that group, as store_snapshot_receive() does. */
-int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, const char *directory,
+/* Receives another node's store of that group, as store_snapshot_receive() does, and leaves 'reserve' bytes free. */
+int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, const char *directory, uint64_t reserve,
 			  struct keel_buffer *error);
 #define MEMBER_TOKEN_SIZE 72
 #define MEMBER_TOKEN_ID_SIZE 13

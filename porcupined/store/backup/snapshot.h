@@ -82,6 +82,7 @@ struct store_stream {
 	bool resumes;  /* both ends must agree */
 	bool complete; /* fail with -EAGAIN while a replica that does not answer may have a damaged body intact */
 	struct store_peers *peers; /* of the receiver; may be NULL */
+	uint64_t reserve;          /* bytes that the receiver leaves free; else it fails with -ENOSPC */
 	uint64_t kept, moved; /* bytes of segments that the receiver had already, and that the stream has carried */
 };
 

@@ -191,6 +191,13 @@ static int description_receive(struct store_stream *stream, struct store_snapsho
 	return r ? r : store_snapshot_decode(&text, snapshot);
 }
 
+static uint64_t space_available(int fd)
+{
+	struct statvfs fs;
+
+	return fstatvfs(fd, &fs) ? UINT64_MAX : (uint64_t)fs.f_bavail * fs.f_frsize;
+}
+
 static int part_fill(const struct transfer *transfer, int fd, const struct store_snapshot_segment *segment,
 		     uint64_t offset)
 {
@@ -201,6 +208,9 @@ static int part_fill(const struct transfer *transfer, int fd, const struct store
 	for (uint64_t at = offset; !r && at < segment->size; at += CHUNK_MAX) {
 		const size_t n = chunk_size(segment->size - at);
 
+		/* Other writers may have taken the space since space_check(). */
+		if (stream->reserve && space_available(fd) < stream->reserve + n)
+			return -ENOSPC;
 		r = stream->read(stream->arg, transfer->chunk, n);
 		if (r)
 			break;
@@ -294,17 +304,18 @@ static int segment_receive(const struct transfer *transfer, int log, const struc
 static int space_check(const struct transfer *transfer, int log, const char *directory, struct keel_buffer *error)
 {
 	const struct store_snapshot *snapshot = transfer->snapshot;
+	const uint64_t available = space_available(log);
 	uint64_t needed = 0;
-	struct statvfs fs;
 
 	for (size_t i = 0; i < snapshot->n; i++)
 		if (transfer->offsets[i] != STREAM_WHOLE)
 			needed += snapshot->segments[i].size - transfer->offsets[i];
 	transfer->stream->kept = snapshot->size - needed;
-	if (fstatvfs(log, &fs) || (uint64_t)fs.f_bavail * fs.f_frsize >= needed)
+	needed += transfer->stream->reserve;
+	if (available >= needed)
 		return 0;
 	keel_buffer_printf(error, "cannot receive a snapshot in %s: %" PRIu64 " bytes are needed, %" PRIu64 " are free",
-			   directory, needed, (uint64_t)fs.f_bavail * fs.f_frsize);
+			   directory, needed, available);
 	return -ENOSPC;
 }
 

@@ -476,7 +476,7 @@ int member_recopy_offer(struct member_group *group, const struct member_recopy *
 
 /* ---- A copy for a backup ---- */
 
-int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, const char *directory,
+int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, const char *directory, uint64_t reserve,
 			  struct keel_buffer *error)
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
@@ -497,6 +497,7 @@ int member_snapshot_fetch(struct member *member, uint64_t node, uint64_t group, 
 	if (!err)
 		err = copy_number_receive(&work.stream, &progress);
 	copy_channel_init(&channel, member, NULL, &work.stream, true);
+	channel.snapshot.reserve = reserve;
 	if (err)
 		keel_buffer_printf(error, "cannot copy shard %" PRIu64 " from %s: %s", group,
 				   listed ? listed->name : "a node",
