@@ -131,8 +131,9 @@ static int account_take(const struct search *search, json_t *found, json_t **row
 
 static int term_take(const struct search *search, json_t *found, json_t **row)
 {
+	static const char marks[] = { DISPLAY_MARK_OWN, DISPLAY_MARK_ENTRY, '\0' };
 	const char *position = member_text(found, "address");
-	const char *mark = strpbrk(position, (const char[]){ DISPLAY_MARK_OWN, DISPLAY_MARK_ENTRY, '\0' });
+	const char *mark = strpbrk(position, marks);
 	struct person person;
 	struct choice choice;
 	int ret;

@@ -40,7 +40,7 @@ static char *text_unwrap(char *text, char *open, char close)
 
 char *pasted_address(char *text)
 {
-	const char *name_end;
+	char *name_end;
 
 	text = pasted_trim(text);
 	if (*text == '"')
