@@ -4,6 +4,8 @@
 #include <string.h>
 #if defined(__x86_64__)
 #include <wmmintrin.h>
+#elif defined(__AARCH64EL__)
+#include <sys/auxv.h>
 #endif
 
 #define POLYNOMIAL 0x82f63b78u /* reflected */
@@ -85,6 +87,23 @@ __attribute__((target("sse4.2,pclmul"))) static uint32_t crc32c_lanes(uint32_t c
 	}
 	return crc32c_sse42(crc, at, n);
 }
+#elif defined(__AARCH64EL__)
+/* In assembly, because gcc and clang enable the intrinsics for a single function in different ways. */
+static uint32_t crc32c_arm(uint32_t crc, const uint8_t *at, size_t n)
+{
+	uint32_t state = ~crc;
+
+#pragma GCC unroll 8
+	for (; n >= 8; n -= 8, at += 8) {
+		uint64_t word;
+
+		memcpy(&word, at, 8);
+		__asm__(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1" : "+r"(state) : "r"(word));
+	}
+	for (; n; n--, at++)
+		__asm__(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1" : "+r"(state) : "r"(*at));
+	return ~state;
+}
 #endif
 
 uint32_t crc32c(uint32_t crc, const void *data, size_t n)
@@ -94,6 +113,10 @@ uint32_t crc32c(uint32_t crc, const void *data, size_t n)
 		return crc32c_lanes(crc, data, n);
 	if (__builtin_cpu_supports("sse4.2"))
 		return crc32c_sse42(crc, data, n);
+#elif defined(__AARCH64EL__)
+	/* The instruction is optional in Armv8.0. */
+	if (getauxval(AT_HWCAP) & HWCAP_CRC32)
+		return crc32c_arm(crc, data, n);
 #endif
 	return crc32c_table(crc, data, n);
 }
