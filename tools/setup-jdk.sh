@@ -21,7 +21,7 @@ jdk_installed() {
 
 # jdk_divert: on Debian 12, takes the package out of 'lacking'
 jdk_divert() {
-	[[ " ${lacking[*]} " == *" $jdk_package "* ]] && ((${release:-12} < 13)) || return 0
+	[[ " ${lacking[*]} " == *" $jdk_package "* ]] && ((release < 13)) || return 0
 	read -ra lacking <<<"${lacking[*]/#$jdk_package/}"
 	jdk_from_conda=1
 }
@@ -29,8 +29,6 @@ jdk_divert() {
 # jdk_conda_install: conda-forge's build, in an environment of its own beside the other JDKs
 jdk_conda_install() {
 	local prefix=$jdk_directory/.conda-openjdk-$jdk_release
-	command -v micromamba >/dev/null ||
-		die "Debian 12 has no JDK $jdk_release: unpack one into $jdk_directory, or install micromamba, and run this again"
 	micromamba create -q -y --no-rc -p "$prefix" --override-channels -c conda-forge "openjdk=$jdk_release" ||
 		die "micromamba cannot install openjdk $jdk_release from conda-forge; the lines above say why"
 	ln -sfn "$prefix/lib/jvm" "$jdk_directory/conda-openjdk-$jdk_release"

@@ -1,24 +1,25 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# The part of tools/setup that downloads Debian's newest kernel headers for tests/build/newest.test, with the compiler
-# and the libraries of their release. apt gets sources, package lists and a package state of its own.
+# The part of tools/setup that downloads Debian's newest kernel headers, compiler and libraries for
+# tests/build/newest.test. apt gets sources, package lists and a package state of its own.
 set -euo pipefail
 
 newest_suite=trixie
-newest_packages=(linux-headers-cloud-amd64 make binutils bash dash coreutils diffutils findutils grep sed mawk)
+newest_tools=(make binutils bash dash coreutils diffutils findutils grep sed mawk)
 
-# newest_download DIR: leaves exactly the current packages in DIR
-newest_download() {
-	local dir mirror options file wanted
-	local install=(-t "$newest_suite-backports" --no-install-recommends install "${newest_packages[@]}")
+# suites_download DIR 'SUITE...' PACKAGE...: leaves exactly the current packages in DIR, by preference the last suite's
+suites_download() {
+	local dir mirror options suite file wanted
+	local install=(-t "${2##* }" --no-install-recommends install "${@:3}")
 	mirror=$(mirror_print) || die 'apt knows no Debian mirror: run apt-get update'
 	mkdir -p "$1"/{partial,lists/partial,empty}
 	dir=$(realpath "$1")
 	: >"$dir/status"
 	(
 		umask 077 # a mirror's address may hold a password
-		printf 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] %s %s main\n' \
-			"$mirror" "$newest_suite" "$mirror" "$newest_suite-backports" >"$dir/sources.list"
+		for suite in $2; do
+			echo "deb $mirror $suite main"
+		done >"$dir/sources.list"
 	)
 	options=(-o "Dir::Etc::sourcelist=$dir/sources.list" -o "Dir::Etc::sourceparts=$dir/empty"
 		-o "Dir::State::status=$dir/status" -o "Dir::State::lists=$dir/lists" -o "Dir::Cache=$dir"
@@ -31,8 +32,19 @@ newest_download() {
 	done
 }
 
+# newest_download DIR: the kernel headers, with the compiler and the libraries of their release
+newest_download() {
+	suites_download "$1" "$newest_suite $newest_suite-backports" linux-headers-cloud-amd64 "${newest_tools[@]}"
+}
+
+# compiler_download DIR: gcc, and the headers of every library of the programs
+compiler_download() {
+	local libraries
+	read -ra libraries <<<"$(members build bpf | grep -e '-dev$' | xargs)"
+	suites_download "$1" sid gcc "${libraries[@]}" "${newest_tools[@]}"
+}
+
 # newest_mbsync_download DIR: the programs that the migration guide's script runs, for tests/lab/migrating-imap.test
 newest_mbsync_download() {
-	local newest_packages=(isync libsasl2-modules libsasl2-modules-kdexoauth2 curl)
-	newest_download "$1"
+	suites_download "$1" "$newest_suite $newest_suite-backports" isync libsasl2-modules libsasl2-modules-kdexoauth2 curl
 }

@@ -8,17 +8,13 @@ promtool_unpacked=0
 
 # promtool_divert: on Debian 12, takes the package out of 'lacking'
 promtool_divert() {
-	[[ " ${lacking[*]} " == *' promtool '* ]] && ((${release:-12} < 13)) || return 0
+	[[ " ${lacking[*]} " == *' promtool '* ]] && ((release < 13)) || return 0
 	read -ra lacking <<<"${lacking[*]/#promtool/}"
 	promtool_unpacked=1
+	unpacked+=(prometheus)
 }
 
 promtool_unpack() {
-	local directory
-	directory=$(mktemp -d)
-	(cd "$directory" && "${apt[@]}" -q -o APT::Sandbox::User=root download prometheus) ||
-		die 'cannot download the package prometheus; the lines above say why'
-	dpkg-deb --fsys-tarfile "$directory"/prometheus_*.deb | tar -x -C "$directory" ./usr/bin/promtool
-	install -D "$directory/usr/bin/promtool" /usr/local/bin/promtool
-	rm -rf -- "$directory"
+	dpkg-deb --fsys-tarfile "$scratch"/prometheus_*.deb | tar -x -C "$scratch" ./usr/bin/promtool
+	install -D "$scratch/usr/bin/promtool" /usr/local/bin/promtool
 }

@@ -30,15 +30,12 @@ nfdump_divert() {
 	[[ " ${lacking[*]} " == *' nfdump '* ]] || return 0
 	lacking=("${lacking[@]/#nfdump/libbz2-1.0}")
 	nfdump_unpacked=1
+	unpacked+=(nfdump)
 }
 
 nfdump_unpack() {
-	local directory program
-	directory=$(mktemp -d)
-	(cd "$directory" && "${apt[@]}" -q -o APT::Sandbox::User=root download nfdump) ||
-		die 'cannot download the package nfdump; the lines above say why'
-	dpkg-deb -x "$directory"/nfdump_*.deb /usr/local/lib/osnc-nfdump
-	rm -rf -- "$directory"
+	local program
+	dpkg-deb -x "$scratch"/nfdump_*.deb /usr/local/lib/osnc-nfdump
 	for program in nfcapd nfdump; do
 		# shellcheck disable=SC2016 # expanded by the wrapper
 		printf '#!/bin/sh\nroot=/usr/local/lib/osnc-nfdump/usr\nLD_LIBRARY_PATH=$root/lib/%s exec $root/bin/%s "$@"\n' \
@@ -52,14 +49,10 @@ kea_divert() {
 	[[ " ${lacking[*]} " == *' kea-dhcp6-server '* ]] || return 0
 	lacking=("${lacking[@]/#kea-dhcp6-server/kea-common}")
 	kea_unpacked=1
+	unpacked+=(kea-dhcp6-server)
 }
 
 kea_unpack() {
-	local directory
-	directory=$(mktemp -d)
-	(cd "$directory" && "${apt[@]}" -q -o APT::Sandbox::User=root download kea-dhcp6-server) ||
-		die 'cannot download the package kea-dhcp6-server; the lines above say why'
-	dpkg-deb -x "$directory"/kea-dhcp6-server_*.deb "$directory/root"
-	install -t /usr/local/bin "$directory/root/usr/sbin/kea-dhcp6"
-	rm -rf -- "$directory"
+	dpkg-deb -x "$scratch"/kea-dhcp6-server_*.deb "$scratch/kea"
+	install -t /usr/local/bin "$scratch/kea/usr/sbin/kea-dhcp6"
 }

@@ -15,13 +15,9 @@ slapd_divert() {
 	[[ " ${lacking[*]} " == *' slapd '* ]] || return 0
 	lacking=("${lacking[@]/#slapd/libltdl7}" libwrap0)
 	slapd_unpacked=1
+	unpacked+=(slapd)
 }
 
 slapd_unpack() {
-	local directory
-	directory=$(mktemp -d)
-	(cd "$directory" && "${apt[@]}" -q -o APT::Sandbox::User=root download slapd) ||
-		die 'cannot download the package slapd; the lines above say why'
-	dpkg-deb -x "$directory"/slapd_*.deb "$slapd_root"
-	rm -rf -- "$directory"
+	dpkg-deb -x "$scratch"/slapd_*.deb "$slapd_root"
 }
