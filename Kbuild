@@ -8,6 +8,6 @@ obj-m += $(if $(wildcard $(KBUILD_EXTMOD)/kmod/Kbuild),kmod/)
 
 # For the test kernels only: some test modules disable the product's checks.
 ifeq ($(OSNC_TEST_BUILD),y)
-subdir-ccflags-y += -Werror
+subdir-ccflags-y += $(if $(filter 1,$(WERROR)),-Werror)
 obj-m += $(patsubst $(KBUILD_EXTMOD)/%Kbuild,%,$(wildcard $(KBUILD_EXTMOD)/tests/vm/*/Kbuild))
 endif

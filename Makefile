@@ -38,6 +38,7 @@ endif
 ifeq ($(CC)$(VARIANT),clangdefault)
 VARIANT := clang
 endif
+PKG_CONFIG ?= pkg-config
 B := build/$(VARIANT)
 FUZZER_MAIN := $(if $(filter fuzz,$(VARIANT)),,tests/fuzz/replay.c)
 
@@ -49,7 +50,9 @@ OPT ?= -O1 -g1
 endif
 # -g1 is enough for backtraces with line numbers. A debugger shows variables with OPT='-O2 -g', which compiles slower.
 OPT ?= -O2 -g1
-WARN := -Wall -Wextra -Werror -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla \
+# tests/run sets WERROR=1. A newer compiler's warning must not stop a user's build.
+WERROR_FLAG := $(if $(filter 1,$(WERROR)),-Werror)
+WARN := -Wall -Wextra $(WERROR_FLAG) -Wmissing-prototypes -Wstrict-prototypes -Wpointer-arith -Wvla \
 	-Wno-unused-parameter -Wno-missing-field-initializers
 override CPPFLAGS += -iquote . -iquote $(B) -D_GNU_SOURCE -DOSNC_VERSION='"$(VERSION)"'
 override CFLAGS += -std=gnu11 $(OPT) $(WARN) -fno-common -fno-omit-frame-pointer -fstack-protector-strong $(SANFLAGS)
@@ -139,8 +142,9 @@ include $(sort $(wildcard tools/lib/*/*.mk) $(shell find porcupined tests/unit -
 	$(wildcard tests/*/*.mk) $(wildcard Documentation/*.mk))
 
 # ---- rules ------------------------------------------------------------------------------------
-# Objects depend on their sources and on the command that made them.
-COMMAND := $(CC) $(CPPFLAGS) $(CFLAGS) $(HARDENING) $(LDFLAGS)
+# Objects depend on their sources and on the command that made them. -Werror changes no object, so tests/run and a
+# plain make share them.
+COMMAND := $(filter-out -Werror,$(CC) $(CPPFLAGS) $(CFLAGS) $(HARDENING) $(LDFLAGS))
 ifneq ($(file <$(B)/command),$(COMMAND))
 $(shell mkdir -p $(B))
 $(file >$(B)/command,$(COMMAND))
@@ -158,9 +162,9 @@ $(B)/%.o: %.c $(B)/command
 $(B)/lib/%.a:
 	$(say) AR $@
 	@mkdir -p $(@D)
-	$(Q)rm -f $@ && ar rcs $@ $(filter %.o,$^)
+	$(Q)rm -f $@ && $(AR) rcs $@ $(filter %.o,$^)
 
-pkglibs = $(if $(strip $(PKGS)),$(shell pkg-config --libs $(PKGS)))
+pkglibs = $(if $(strip $(PKGS)),$(shell $(PKG_CONFIG) --libs $(PKGS)))
 link = $(Q)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $(filter %.o,$^) \
 	-Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(pkglibs) $(LIBS)
 
@@ -197,7 +201,7 @@ clean:
 	$(Q)rm -rf build
 
 help:
-	@echo 'make [programs]     build the programs of user space (SAN=1, TSAN=1: with sanitizers; CC=clang)'
+	@echo 'make [programs]     build the programs of user space (SAN=1, TSAN=1: with sanitizers; CC=clang; WERROR=1)'
 	@echo 'make mail           build only the mail server and its tools'
 	@echo 'make test-programs  build the programs, and those that the tests start'
 	@echo 'make check          rules and unit tests'
@@ -206,10 +210,13 @@ help:
 	@echo 'make modules-install, modules-uninstall   for the same kernels'
 	@echo 'make bench          every benchmark: $(BENCHES)'
 	@echo 'make install        install below PREFIX ($(PREFIX)) and SYSCONFDIR ($(SYSCONFDIR)); DESTDIR stages'
-	@echo 'make install-mail   install only what make mail builds, without documentation'
+	@echo 'make install-mail   install only the mail server, its tools and their manual pages'
+	@echo 'make install-doc    install only the guides and the other documents'
 	@echo 'make uninstall      remove the installed files; configuration and data stay'
 	@echo 'make image          container image of a mail node (first: tools/setup image)'
 	@echo 'make deb            Debian packages, into build/deb (first: tools/setup deb)'
+	@echo 'make deb-mail       only those of the mail server (first: tools/setup deb-mail)'
+	@echo 'make release KEY=ID the files that users download, into build/release (first: tools/setup release)'
 	@echo 'make clean          remove build/'
 
 # a list variable, for scripts: make -s SAN=1 print-UNITS

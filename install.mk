@@ -26,18 +26,20 @@ $(foreach name,$(INSTALL_DIRS),$(if $(call install_dir_is_bad,$($(name))),\
 INSTALL :=
 INSTALL_MAIL :=
 INSTALL_LINKS :=
+INSTALL_MAIL_LINKS :=
 INSTALL_OMITTED :=
-MAIL_PATHS := porcupined/% tools/porcupinectl/% tools/sendmail/%
+MAIL_PATHS := porcupined/% tools/porcupinectl/% tools/sendmail/% Documentation/man/porcupine%
 
 # $(call install,FILES,DIRECTORY,MODE): installs FILES. An existing file below SYSCONFDIR is never replaced or removed.
 define install
 INSTALL += $(foreach file,$(1),$(file):$(2):$(3))
-INSTALL_MAIL += $(if $(filter $(MAIL_PATHS),$(here)),$(addsuffix :$(2):$(3),$(1)))
+INSTALL_MAIL += $(if $(filter $(MAIL_PATHS),$(here) $(1)),$(addsuffix :$(2):$(3),$(1)))
 endef
 
 # $(call install_link,TARGET,PATH): installs a symbolic link.
 define install_link
 INSTALL_LINKS += $(1):$(2):link
+INSTALL_MAIL_LINKS += $(if $(filter $(MAIL_PATHS),$(here)),$(1):$(2):link)
 endef
 
 # $(call install_settings,DAEMON,DIRECTORY,NAME=VALUE...): installs SYSCONFDIR/DIRECTORY/DAEMON.conf, which lists every
@@ -117,17 +119,12 @@ install: $$(install_sources)
 mail: $$(call entry_sources,$$(INSTALL_MAIL))
 
 install-mail: mail
-	$(Q)$(installer) install $(INSTALL_MAIL)
+	$(Q)$(installer) install $(INSTALL_MAIL) $(INSTALL_MAIL_LINKS)
+
+install-doc:
+	$(Q)$(installer) install $(filter-out Documentation/man/%,$(filter Documentation/%,$(INSTALL)))
 
 uninstall:
 	$(Q)$(installer) uninstall $(INSTALL) $(INSTALL_LINKS)
 
-# Debian packages, into build/deb. dpkg-buildpackage works on a copy, because it cleans the tree.
-deb:
-	$(Q)rm -rf build/deb
-	$(Q)mkdir -p build/deb/osnc
-	$(Q)tar -c --anchored --exclude=./build --exclude=./.git --exclude=./tests . | tar -x -C build/deb/osnc
-	$(Q)cd build/deb/osnc && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign
-	$(Q)rm -rf build/deb/osnc
-
-.PHONY: install mail install-mail uninstall deb FORCE
+.PHONY: install mail install-mail install-doc uninstall FORCE

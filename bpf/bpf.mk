@@ -7,7 +7,7 @@
 
 BPF_CLANG ?= clang
 BPFFLAGS := -std=gnu11 -O2 -g -target bpf -mcpu=v3 -D__TARGET_ARCH_x86 -iquote . -iquote build/bpf -I kmod/include/uapi \
-	-idirafter /usr/include/$(shell uname -m)-linux-gnu -Wall -Wextra -Werror -Wno-unused-parameter -Wno-missing-declarations
+	-idirafter /usr/include/$(shell uname -m)-linux-gnu -Wall -Wextra $(WERROR_FLAG) -Wno-unused-parameter -Wno-missing-declarations
 # make expands this even where nothing of BPF is built: without that kernel it is no error yet.
 BPF_KERNEL = $(or $(shell kmod/scripts/kernels 6.12 2>/dev/null),none)
 

@@ -8,7 +8,7 @@
 #   make modules-install MODULES=nat64    only some of them
 #   make modules-uninstall       removes them
 #
-# For a test kernel (kmod/scripts/kernels), warnings are errors and the tests' modules are built too.
+# For a test kernel (kmod/scripts/kernels), the tests' modules are built too, and WERROR=1 makes warnings errors.
 #
 # Sources are mirrored (links) into build/VERSION, which is Kbuild's M=: no object lands in the tree, and kernels build
 # side by side. The finished modules are build/modules/VERSION/NAME.ko.

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 IMAGE ?= localhost/porcupine
 
-image: $(B)/bin/porcupined $(B)/bin/porcupinectl $(B)/etc/porcupined.conf
-	$(Q)tools/image/assemble $(B) $(IMAGE) build/image
+image: deb-mail
+	$(Q)tools/image/assemble build/deb/porcupined_*.deb "$$(. /etc/os-release && echo "$$VERSION_CODENAME")" $(IMAGE) \
+		build/image/porcupine.tar
 
 .PHONY: image

@@ -4,7 +4,7 @@
 RAFT_VERSION := 0.22.1
 
 ifeq ($(origin RAFT_LIBS),undefined)
-RAFT_FOUND := $(shell pkg-config --modversion raft 2>/dev/null)
+RAFT_FOUND := $(shell $(PKG_CONFIG) --modversion raft 2>/dev/null)
 ifneq ($(RAFT_FOUND),$(RAFT_VERSION))
 $(call objs,$(wildcard porcupined/cluster/raft/*.c)): raft-unusable
 endif
