@@ -152,7 +152,7 @@ script_plan() {
 	check/lint | check/purity | check/table) ;; # only these rules call make
 	check/*) after= ;;
 	build/modules) lane=modules after= ;; # it reads the output of the modules' build, and needs no program
-	build/newest | install/*) ;;
+	install/*) ;;
 	build/*)
 		make_add programs test-programs
 		# These rules write to the directories that install.test copies.

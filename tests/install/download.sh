@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash disable=SC2154 # it shares its variables with tests/install/debian
+# The stages of tests/install/debian that start from the files of `make release`.
+set -euo pipefail
+
+# The release of HEAD for this suite, signed with a new key. Its packages are built once for all tests.
+stage_release() {
+	tools/setup release
+	release_key_create
+	SUITES=$suite tools/release/assemble "$work/release"
+}
+
+# A user's own build needs no compiler of BPF or Java, and its packages equal those of the release byte for byte,
+# although its time, directory, umask and language differ.
+stage_deb_mail() {
+	local package before after
+	rm -rf --one-file-system -- "$work/builder"
+	clone_create
+	before=$(tree_run builder 'dpkg-query -W | wc -l')
+	tree_run builder 'tools/setup deb-mail'
+	after=$(tree_run builder 'dpkg-query -W | wc -l')
+	expect 'packages that mail does not need' '' \
+		"$(tree_run builder 'dpkg-query -W' | grep -E '^(lib)?(clang|llvm|openjdk|linux-headers)' || true)"
+	echo "tools/setup deb-mail has installed $((after - before)) packages"
+	TIMEFORMAT='make deb-mail has taken %U + %S CPU seconds'
+	time tree_run builder 'cd /srv/clone && umask 077 && TZ=Asia/Tokyo LANG=C make deb-mail'
+	expect 'the packages of make deb-mail' 'osnc-doc porcupined porcupined-dbgsym porcupined-mta' \
+		"$(find "$work/builder/srv/clone/build/deb" -name '*.deb' -printf '%f\n' | sed 's/_.*//' | sort | xargs)"
+	for package in "$work"/builder/srv/clone/build/deb/*.deb; do
+		cmp "$package" "$work/release/pool/$suite/${package##*/}" || fail "two builds of ${package##*/} differ"
+	done
+}
+
+stage_lintian() {
+	tree_prepare builder
+	rm -rf "$work/builder/srv/pool"
+	cp -r "$work/release/pool/$suite" "$work/builder/srv/pool"
+	tree_run builder 'tools/setup lintian && lintian --allow-root --fail-on error /srv/pool/*.deb'
+}
+
+# The VM has no network, so apt's cache gets Debian's packages beforehand. Ours come from the VM's own web server.
+stage_download() {
+	local root=$work/download
+	rm -rf --one-file-system -- "$root"
+	system_create download mail-server
+	mkdir "$root/srv/test"
+	cp -r "$work/release" Documentation/guide/{install,mail}.md "$root/srv/test"
+	tree_run download "tools/setup --download /srv/test/other other-mta
+		apt-get -q -y --download-only install /srv/test/release/pool/$suite/porcupined_*_amd64.deb
+		rm -f /var/cache/apt/archives/{porcupined,osnc}*"
+	echo 'APT::Get::Assume-Yes "true";' >"$root/etc/apt/apt.conf.d/60yes"
+	system_boot download tests/install/download/*.sh tests/install/jobs/05-first-steps.sh
+}
+
+# No maintainer script can run here, so the packages are only unpacked.
+stage_arm64() {
+	local root=$work/arm64
+	rm -rf --one-file-system -- "$root"
+	tools/setup arm64-host
+	build_targets -j"$(nproc)" mail
+	root_create "$suite" "$root" --variant=extract --architectures=arm64 --aptopt='APT::Architecture "arm64"' \
+		--include="porcupined $(group_print arm64-guest)" \
+		<<<"deb [signed-by=$work/release/osnc.gpg] copy:$work/release $suite main"
+	tests/install/arm64 "$root"
+}
