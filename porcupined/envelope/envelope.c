@@ -197,6 +197,15 @@ void envelope_remove(struct envelope *e, const char *recipient)
 	}
 }
 
+void envelope_forgo_reports(struct envelope *e)
+{
+	size_t n;
+	struct envelope_target *rows = envelope_targets(e, &n);
+
+	for (size_t i = 0; i < n; i++)
+		rows[i].notify = SMTP_NOTIFY_NEVER;
+}
+
 int envelope_set_srs_sender(struct envelope *e, const struct mail_targets *targets)
 {
 	const size_t sender = targets->srs_sender

@@ -41,6 +41,7 @@ enum envelope_listing {
 	ENVELOPE_ALLOWED,
 	ENVELOPE_BLOCKED,
 	ENVELOPE_EXCUSED, /* its forwarder is allowed, which only lifts the verdict of the verification */
+	ENVELOPE_RESCUED, /* its unproven author is, which only lifts is_doubted */
 };
 
 /* Each verdict also has the consequences of those before it. */
@@ -49,6 +50,13 @@ enum envelope_verdict {
 	ENVELOPE_SUSPECT, /* Junk is the default mailbox, and no vacation reply is sent */
 	ENVELOPE_SPAM,    /* no report is sent, and forward.spam applies */
 	ENVELOPE_FORGED,  /* verify.overrides_rules applies */
+};
+
+/* What becomes of the copy for an ENVELOPE_FORWARD. */
+enum envelope_forwarding {
+	ENVELOPE_FORWARDING_SENT,
+	ENVELOPE_FORWARDING_KEPT, /* not sent: an account of the alias has the message */
+	ENVELOPE_FORWARDING_HELD, /* in the queue, since the verdict may be wrong */
 };
 
 /* Texts are offsets for envelope_text(); 0 is the empty text. */
@@ -71,9 +79,10 @@ struct envelope_target {
 	const char *summary; /* of the script's actions, for the trace */
 	bool is_suspect;     /* by the junk model or a block list, which only select the default mailbox */
 	enum envelope_listing listing;
-	bool has_senders; /* the account has a sender list */
-	bool has_no_room; /* see MAIL_TARGET_NO_ROOM */
-	bool is_for_site; /* see MAIL_TARGET_FOR_SITE */
+	enum envelope_forwarding forwarding; /* set by envelope_deliveries() */
+	bool has_senders;                    /* the account has a sender list */
+	bool has_no_room;                    /* see MAIL_TARGET_NO_ROOM */
+	bool is_for_site;                    /* see MAIL_TARGET_FOR_SITE */
 };
 
 /* A zeroed one is empty. */
@@ -124,6 +133,8 @@ int envelope_personalize(struct envelope *e, const char *sender, const char *fie
 void envelope_remove(struct envelope *e, const char *recipient);
 /* The sender has changed: forwarded copies take the SRS address of this new look-up. Returns 0 or -ENOMEM. */
 int envelope_set_srs_sender(struct envelope *e, const struct mail_targets *targets);
+/* The sender is to get no report about any of the present targets, as with NOTIFY=NEVER. */
+void envelope_forgo_reports(struct envelope *e);
 /* A recipient that forwards the message, and that a Delivered-To field of its header names, would close a loop. */
 void envelope_break_loops(struct envelope *e, const void *header, size_t len);
 /* Whether loops were all that the message had for recipients. */
@@ -144,6 +155,9 @@ struct envelope_message {
 	bool looks_wanted;        /* clearly so, to that model */
 	bool held;                /* all copies wait in the queue */
 	bool forwards_spam;       /* aliases and redirects send spam to other domains */
+	bool has_same_verdict;    /* without that, they do not send suspect mail either */
+	const char *notice_host;  /* the host name, if such mail is announced; else NULL */
+	bool is_doubted;          /* by junk.suspect_unproven */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */
 };
 
@@ -193,11 +207,11 @@ struct envelope_queued envelope_queued_init(const struct envelope *e, const stru
 					    const struct envelope_target *target);
 void envelope_queue(struct envelope *e, const struct envelope_message *message, const struct envelope_queued *queued);
 
-/* Whether the message may be forwarded to another domain. */
-static inline bool envelope_may_forward(const struct envelope_message *message)
-{
-	return !message->spam || message->forwards_spam;
-}
+/* Whether the target's verdict lets the message be forwarded to another domain. */
+bool envelope_may_forward(const struct envelope_message *message, const struct envelope_target *target);
+/* For envelope_deliveries(). Sets the forwarding of one recipient's targets, and adds the entries of their notices. */
+void envelope_forwards_decide(struct envelope *e, const struct envelope_message *message, struct envelope_target *rows,
+			      size_t n);
 
 /*
  * The entry of a forwarded copy, for an alias and a redirect alike. alias becomes its Delivered-To; srs_sender may be
@@ -213,8 +227,8 @@ struct envelope_queued envelope_forward_init(const struct envelope *e, const str
  */
 int envelope_deliveries(struct envelope *e, const struct envelope_message *message, struct mail_submit *submit);
 
-/* Whether the queue holds a copy of this spam, because its alias only forwards. */
-bool envelope_holds_spam(const struct envelope *e, const struct envelope_message *message);
+/* After envelope_deliveries(): whether the queue holds a copy of an alias because of its verdict. */
+bool envelope_holds_spam(const struct envelope *e);
 
 /* Traces each target of a stored message. event has the members that all share. */
 void envelope_trace(const struct envelope *e, const struct envelope_message *message,

@@ -166,36 +166,6 @@ static bool notice_is_wanted(const struct envelope_target *target, const struct 
 	return notice_is_success(target->notice) || !notify || notify & SMTP_NOTIFY_FAILURE;
 }
 
-/* Whether an account gets the message for the target's recipient, whose targets are adjacent. */
-static bool recipient_has_account(const struct envelope *e, const struct envelope_target *target)
-{
-	size_t n;
-	const struct envelope_target *rows = envelope_targets(e, &n), *row = target;
-
-	while (row > rows && row[-1].index == target->index)
-		row--;
-	for (; row < rows + n && row->index == target->index; row++)
-		if (row->kind == ENVELOPE_ACCOUNT)
-			return true;
-	return false;
-}
-
-static bool target_is_withheld(const struct envelope_message *message, const struct envelope_target *target)
-{
-	return target->kind == ENVELOPE_FORWARD && !envelope_may_forward(message);
-}
-
-bool envelope_holds_spam(const struct envelope *e, const struct envelope_message *message)
-{
-	size_t n;
-	const struct envelope_target *rows = envelope_targets(e, &n);
-
-	for (size_t i = 0; i < n; i++)
-		if (target_is_withheld(message, &rows[i]) && !recipient_has_account(e, &rows[i]))
-			return true;
-	return false;
-}
-
 static const char *relay_fields_keep(struct envelope *e, const struct envelope_target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -213,14 +183,13 @@ static void target_queue(struct envelope *e, const struct envelope_message *mess
 
 	if (target->kind == ENVELOPE_NOTICE && !notice_is_wanted(target, &queued))
 		return;
-	if (target_is_withheld(message, target) && recipient_has_account(e, target))
+	if (target->forwarding == ENVELOPE_FORWARDING_KEPT)
 		return;
 	queued.flags |= (uint32_t)target->notice << QUEUE_NOTICE_SHIFT;
 	if (target->kind == ENVELOPE_FORWARD) {
 		queued = envelope_forward_init(e, message, target, envelope_text(e, target->recipient),
 					       envelope_text(e, target->srs_sender));
-		/* It is the recipient's only copy, and the verdict may be wrong. */
-		if (target_is_withheld(message, target))
+		if (target->forwarding == ENVELOPE_FORWARDING_HELD)
 			queued.flags |= QUEUE_HELD;
 	} else if (target->kind == ENVELOPE_RELAY) {
 		queued.entry.fields = relay_fields_keep(e, target);
@@ -255,23 +224,34 @@ static void recipient_route(struct envelope *e, const struct envelope_message *m
 		envelope_queue(e, message, &queued);
 }
 
+/* Takes the targets of one recipient. */
+static void recipient_complete(struct envelope *e, const struct envelope_message *message, struct envelope_target *rows,
+			       size_t n)
+{
+	if (target_is_routed(message, rows)) {
+		recipient_route(e, message, rows, n);
+		return;
+	}
+	envelope_forwards_decide(e, message, rows, n);
+	for (size_t i = 0; i < n; i++) {
+		if (rows[i].repeated || rows[i].outcome || rows[i].kind == ENVELOPE_DISCARD)
+			continue;
+		if (rows[i].kind == ENVELOPE_ACCOUNT)
+			envelope_file(e, message, &rows[i], 0, (struct store_filing){ 0 });
+		else
+			target_queue(e, message, &rows[i]);
+	}
+}
+
 static void deliveries_complete(struct envelope *e, const struct envelope_message *message)
 {
 	size_t n;
-	const struct envelope_target *rows = envelope_targets(e, &n);
+	struct envelope_target *rows = envelope_targets(e, &n);
 
-	for (size_t i = 0, end = 1; i < n; i = end++) {
-		if (target_is_routed(message, &rows[i])) {
-			while (end < n && rows[end].index == rows[i].index)
-				end++;
-			recipient_route(e, message, rows + i, end - i);
-		} else if (rows[i].repeated || rows[i].outcome || rows[i].kind == ENVELOPE_DISCARD) {
-			continue;
-		} else if (rows[i].kind == ENVELOPE_ACCOUNT) {
-			envelope_file(e, message, &rows[i], 0, (struct store_filing){ 0 });
-		} else {
-			target_queue(e, message, &rows[i]);
-		}
+	for (size_t first = 0, end = 1; first < n; first = end++) {
+		while (end < n && rows[end].index == rows[first].index)
+			end++;
+		recipient_complete(e, message, rows + first, end - first);
 	}
 	e->complete = true;
 }
@@ -342,8 +322,8 @@ void envelope_trace(const struct envelope *e, const struct envelope_message *mes
 		event.recipient = envelope_text(e, target->recipient);
 		event.mailbox = strcmp(address, event.recipient) != 0 ? address : NULL;
 		event.reason = target_reason(message, target, reason, sizeof(reason));
-		if (target_is_withheld(message, target)) {
-			const bool dropped = recipient_has_account(e, target);
+		if (target->forwarding != ENVELOPE_FORWARDING_SENT) {
+			const bool dropped = target->forwarding == ENVELOPE_FORWARDING_KEPT;
 
 			event.kind = dropped ? "discarded" : "queued";
 			event.reason = dropped ? "spam: not forwarded" : "spam: held for an operator";

@@ -7,6 +7,11 @@ static bool target_is_excused(const struct envelope_message *message, const stru
 	return target->listing == ENVELOPE_EXCUSED && message->is_forged && !message->is_marked;
 }
 
+static bool target_is_doubted(const struct envelope_message *message, const struct envelope_target *target)
+{
+	return message->is_doubted && target->listing != ENVELOPE_RESCUED;
+}
+
 enum envelope_verdict envelope_verdict(const struct envelope_message *message, const struct envelope_target *target)
 {
 	if (target->listing == ENVELOPE_ALLOWED)
@@ -15,7 +20,7 @@ enum envelope_verdict envelope_verdict(const struct envelope_message *message, c
 		return message->is_forged ? ENVELOPE_FORGED : ENVELOPE_SPAM;
 	if (target->is_suspect || target->listing == ENVELOPE_BLOCKED)
 		return ENVELOPE_SUSPECT;
-	return ENVELOPE_WANTED;
+	return target_is_doubted(message, target) ? ENVELOPE_SUSPECT : ENVELOPE_WANTED;
 }
 
 const char *envelope_verdict_cause(const struct envelope_message *message, const struct envelope_target *target)
@@ -28,5 +33,7 @@ const char *envelope_verdict_cause(const struct envelope_message *message, const
 		return "blocked sender";
 	if (target->is_suspect)
 		return "suspected junk";
+	if (message->is_doubted)
+		return target_is_doubted(message, target) ? "unproven sender" : "rescued sender";
 	return target_is_excused(message, target) ? "allowed forwarder" : NULL;
 }

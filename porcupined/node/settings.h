@@ -97,6 +97,7 @@ struct node_settings {
 	char **verify_gateways, **verify_exempt_networks, **verify_exempt_forwarders, **verify_exempt_authors;
 	bool verify_trust_milter, pop3_junk;
 	bool verify_overrides_rules, forward_rewrite_from, forward_junk_notice;
+	bool forward_same_verdict, forward_report_failures, junk_suspect_unproven;
 	int junk_filter; /* enum junk_filter */
 	bool junk_senders;
 	char **junk_block_lists, **junk_exempt_domains;

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "porcupined/envelope/envelope.h"
+#include "porcupined/envelope/forward_notice.h"
 #include "porcupined/keys/keyring.h"
 #include "porcupined/mail/postmaster.h"
 #include "porcupined/mail/queue/report.h"
@@ -28,6 +28,7 @@ struct dsn {
 	const struct item *item;
 	bool delay, has_failed;
 	bool to_sender, to_postmaster; /* each gets a DSN of its own */
+	bool to_owner;                 /* the failed addresses get a notice */
 	struct mail_submit *submit;
 	void (*done)(struct mail_submit *submit, int error);
 
@@ -64,8 +65,8 @@ struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const st
 	dsn->delay = kind == DSN_DELAY;
 	dsn->has_failed = !dsn->delay && !failures->action;
 	dsn->to_sender = kind != DSN_UNWANTED;
-	dsn->to_postmaster = dsn->has_failed &&
-			     queue_failure_needs_postmaster(item->message.flags, dsn_drops_spam(outbound->rules));
+	dsn->to_postmaster = dsn->has_failed && dsn_needs_postmaster(outbound->rules, item);
+	dsn->to_owner = dsn->has_failed && dsn_needs_notice(outbound->rules, item);
 	dsn->n_failures = n;
 	/* Any client can provoke a notice, and must not get a body sent to a forged sender that way. */
 	dsn->whole = queue_flags_notice(item->message.flags) == QUEUE_NOTICE_NONE && dsn->has_failed &&
@@ -193,6 +194,44 @@ static const char *dsn_choose_author(struct dsn *dsn)
 	return dsn->author;
 }
 
+static int notice_build(const struct dsn *dsn, const struct queue_failure *failure, struct forward_notice *notice)
+{
+	*notice = (struct forward_notice){ .cause = FORWARD_CAUSE_FAILURE,
+					   .account = dsn->item->entry.alias,
+					   .recipient = failure->recipient,
+					   .hostname = dsn->outbound->rules->hostname,
+					   .message_id = dsn->item->entry.message_id };
+	return forward_notice_build(notice);
+}
+
+/* Adds the entries of the owner's notices, each with its own text, and completes the submission's deliveries. */
+static int deliveries_add(struct dsn *dsn, const struct envelope_message *message)
+{
+	int ret = envelope_seal(&dsn->envelope, message);
+
+	for (size_t i = 0; !ret && dsn->to_owner && i < dsn->n_failures; i++) {
+		KEEL_CLEANUP(forward_notice_exit) struct forward_notice notice = { 0 };
+
+		ret = notice_build(dsn, &dsn->failures[i], &notice);
+		if (!ret)
+			envelope_queue(&dsn->envelope, message, &notice.queued);
+	}
+	return ret ? ret : envelope_deliveries(&dsn->envelope, message, dsn->submit);
+}
+
+/* There is neither a DSN nor a copy, but a submission with deliveries needs a body. */
+static int notices_spool(struct dsn *dsn)
+{
+	const struct node *node = dsn->outbound->node;
+	int ret = deliveries_add(dsn, &(struct envelope_message){ .queue = &node->queue, .sender = "" });
+
+	if (!ret)
+		ret = mail_body_open_accepted(node->mail, &dsn->body);
+	if (!ret)
+		dsn->submit->body = &dsn->body;
+	return ret;
+}
+
 /* The copy bypasses the script, which would redirect it again. */
 static int copy_spool(struct dsn *dsn)
 {
@@ -212,7 +251,7 @@ static int copy_spool(struct dsn *dsn)
 	message.size = field.len + dsn->header.len;
 	ret = envelope_personalize(&dsn->envelope, message.sender, item->entry.fields);
 	if (!ret)
-		ret = envelope_deliveries(&dsn->envelope, &message, dsn->submit);
+		ret = deliveries_add(dsn, &message);
 	if (!ret)
 		ret = mail_body_open_accepted(node->mail, &dsn->body);
 	if (!ret)
@@ -244,7 +283,7 @@ static void copy_abandon(struct dsn *dsn)
 {
 	const uint8_t notify = queue_flags_notify(dsn->item->message.flags);
 
-	dsn->keep = false;
+	dsn->keep = dsn->to_owner = false;
 	envelope_free(&dsn->envelope);
 	keel_buffer_free(&dsn->address);
 	keel_buffer_free(&dsn->header);
@@ -298,7 +337,7 @@ static int dsn_spool(struct dsn *dsn)
 	if (!ret && dsn->to_postmaster)
 		ret = dsn_queue_jobs(dsn, &message);
 	if (!ret)
-		ret = envelope_deliveries(&dsn->envelope, &message, dsn->submit);
+		ret = deliveries_add(dsn, &message);
 	if (ret || !dsn->submit->n_deliveries)
 		return ret;
 	ret = mail_body_open_accepted(node->mail, &dsn->body);
@@ -395,7 +434,7 @@ static void dsn_read(struct dsn *dsn)
 	const struct store_account *queue = &dsn->item->queue->account;
 
 	if (!dsn->to_sender && !dsn->to_postmaster) {
-		dsn->done(dsn->submit, 0);
+		dsn->done(dsn->submit, dsn->to_owner ? notices_spool(dsn) : 0);
 		return;
 	}
 	message_header_init(&dsn->parser);

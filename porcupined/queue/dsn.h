@@ -11,7 +11,7 @@ struct dsn;
 enum dsn_kind {
 	DSN_RESULT,
 	DSN_DELAY,    /* a warning: delivery continues */
-	DSN_UNWANTED, /* a failure of which the sender wants no report: only the postmaster gets one */
+	DSN_UNWANTED, /* a failure of which the sender gets no report: only the postmaster or the owner hears of it */
 };
 
 /*
@@ -32,10 +32,9 @@ void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struc
 /* After the submission has succeeded. */
 void dsn_trace(const struct dsn *dsn);
 
-/* Otherwise failed spam is rare: it is neither forwarded, nor routed to addresses that do not exist. */
-static inline bool dsn_drops_spam(const struct rules *rules)
-{
-	return rules->settings.forward_spam || !rules->settings.verify_routed;
-}
+/* Whether the postmaster gets the item's message if it fails. */
+bool dsn_needs_postmaster(const struct rules *rules, const struct item *item);
+/* Whether the item's recipient then gets a notice that the redirecting account has the message. */
+bool dsn_needs_notice(const struct rules *rules, const struct item *item);
 
 #endif

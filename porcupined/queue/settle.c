@@ -6,7 +6,6 @@
 #include <time.h>
 
 #include "porcupined/mail/cluster_clock.h"
-#include "porcupined/mail/queue/report.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/recent_mail.h"
 #include "porcupined/node/trace/event.h"
@@ -269,8 +268,12 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 		log_outcome(o, item, outcome, server, "redirect failed: the account keeps the message", "undelivered");
 		return KEEP;
 	}
-	if (has_failed && !bounce && queue_failure_needs_postmaster(item->message.flags, dsn_drops_spam(o->rules))) {
+	if (has_failed && !bounce && dsn_needs_postmaster(o->rules, item)) {
 		log_outcome(o, item, outcome, server, "message failed: the postmaster gets it", "undelivered");
+		return ESCALATE;
+	}
+	if (has_failed && !bounce && dsn_needs_notice(o->rules, item)) {
+		log_outcome(o, item, outcome, server, "redirect failed: the account has a copy", "undelivered");
 		return ESCALATE;
 	}
 	if (has_failed) {

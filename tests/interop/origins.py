@@ -79,7 +79,9 @@ class VerifyingSite(Site):
 		cls.names = Names({DOMAIN: [txt(f"v=spf1 ip4:{SENDER} -all")]}, tcp=True)
 		cls.addClassCleanup(cls.names.close)
 		cls.settings = {"queue.dns": [cls.names.address], "proxy.networks": [BALANCER], "forward.spam": False,
-				"limits.messages_per_minute": 0, **cls.verify}
+				"limits.messages_per_minute": 0,
+				"junk.suspect_unproven": False,  # it would hide the verdicts on unproven mail that the tests compare
+				**cls.verify}
 		super().setUpClass()
 
 	def domain(self, policy="p=reject", spf=f"ip4:{SENDER} -all"):
@@ -117,6 +119,22 @@ class VerifyingSite(Site):
 				self.assertEqual(reply, "250")
 				return name
 		return reply
+
+	def forwarder(self, target, keep=False):
+		account = self.user()
+		self.admin.ask("user.forward.set", address=account, targets=[target], keep=keep)
+		return account
+
+	def subjects_sent(self):
+		return sorted((*recipients, parse(data)["Subject"]) for _, recipients, data in self.sent())
+
+	def held_release(self):
+		"""Releases the only entry of the queue, which must be held. Returns the message that is sent."""
+		self.cluster.wait("a held entry", lambda: "held" in self.admin.ctl("queue", "list").stdout)
+		self.assertEqual(self.remote.messages, [])
+		self.admin.ctl("queue", "retry", "all")
+		[(_, _, data)] = self.sent()
+		return parse(data)
 
 	@contextlib.contextmanager
 	def setting(self, name, value):

@@ -255,6 +255,10 @@ int setup_show(json_t *answer, FILE *out)
 		"\nOnce the records are published, get certificates and check the result:\n"
 		"  porcupinectl acme enable letsencrypt --accept-terms\n  porcupinectl domain check %s\n",
 		domain);
+	fputs("\nA block list stops more spam from the first day. Read its terms of use first, since\n"
+	      "many are free only for small, non-commercial sites with a resolver of their own:\n"
+	      "  porcupinectl cluster set junk.block_lists zen.spamhaus.org\n",
+	      out);
 	if (*text_of(answer, "defaults_warning"))
 		fprintf(stderr, "porcupinectl: warning: %s\n", text_of(answer, "defaults_warning"));
 	return 0;

@@ -68,12 +68,24 @@ void junk_field_append(struct keel_buffer *out, const struct junk_score *score, 
 	keel_buffer_puts(out, "\r\n");
 }
 
+void junk_field_append_unproven(struct keel_buffer *out, const char *evidence)
+{
+	keel_buffer_printf(out, JUNK_FIELD ": yes; unproven=%s\r\n", evidence);
+}
+
 static bool value_begins(struct message_text value, const char *prefix)
 {
 	return value.len >= strlen(prefix) && !memcmp(value.at, prefix, strlen(prefix));
 }
 
-bool junk_field_says_junk(struct message_text message)
+static enum junk_mark value_read(struct message_text value)
+{
+	if (value_begins(value, " yes; score=") || value_begins(value, " yes; list="))
+		return JUNK_MARK_SUSPECT;
+	return value_begins(value, " yes; unproven=") ? JUNK_MARK_UNPROVEN : JUNK_MARK_NONE;
+}
+
+enum junk_mark junk_field_read(struct message_text message)
 {
 	struct message_field field;
 	struct keel_cursor header;
@@ -83,7 +95,12 @@ bool junk_field_says_junk(struct message_text message)
 		if (message_text_is(field.name, "Received"))
 			break;
 		if (message_text_is(field.name, JUNK_FIELD))
-			return value_begins(field.value, " yes; score=") || value_begins(field.value, " yes; list=");
+			return value_read(field.value);
 	}
-	return false;
+	return JUNK_MARK_NONE;
+}
+
+bool junk_field_says_junk(struct message_text message)
+{
+	return junk_field_read(message) != JUNK_MARK_NONE;
 }

@@ -26,6 +26,13 @@ void junk_score_add(const struct junk_word *word, void *score);
 double junk_score_value(const struct junk_score *score);
 /* Appends the field JUNK_FIELD. Either the score or the name of the block list may be NULL. */
 void junk_field_append(struct keel_buffer *out, const struct junk_score *score, const char *block_list);
+/* Appends that field for a message without a score that junk.suspect_unproven files in Junk. */
+void junk_field_append_unproven(struct keel_buffer *out, const char *evidence);
+
+enum junk_mark { JUNK_MARK_NONE, JUNK_MARK_SUSPECT, JUNK_MARK_UNPROVEN };
+
+/* The verdict of the field that a node has written into the message. */
+enum junk_mark junk_field_read(struct message_text message);
 /* Whether a node has written that field into the message, with the verdict "yes". */
 bool junk_field_says_junk(struct message_text message);
 

@@ -202,6 +202,7 @@ bool sender_read(struct sender *sender, const char *return_path, const void *hea
 				   .fails_dmarc = claims.fails_dmarc,
 				   .is_proven = !strcmp(author_proof(&claims), claims.verified),
 				   .is_suspect = junk_field_says_junk((struct message_text){ header, len }) };
+	sender->is_doubted = junk_field_read((struct message_text){ header, len }) == JUNK_MARK_UNPROVEN;
 	key_set(sender, SENDER_AUTHOR, claims.author, author_proof(&claims));
 	list_proof = proof_find(&claims, claims.list) ?: claims.spf;
 	key_set(sender, SENDER_LIST, claims.list, list_proof);
@@ -222,6 +223,15 @@ static void entry_add(struct keel_buffer *entries, const struct sender_entry *ke
 		keel_buffer_append(entries, &entry, sizeof(entry));
 }
 
+struct sender_entry sender_exemption_key(const struct sender *sender)
+{
+	struct sender_entry key = sender->keys[SENDER_AUTHOR];
+
+	/* This is not a domain, so the entry allows no message, on a node of any release. */
+	strcpy(key.proof, "(unproven)");
+	return key;
+}
+
 /* An unproven author of the site counts as forged even if the site has no DMARC record. */
 static bool sender_needs_excuse(const struct sender *sender)
 {
@@ -236,6 +246,11 @@ void sender_correct(const struct sender *sender, enum sender_evidence evidence, 
 		if (!sender->is_list_author)
 			entry_add(entries, author, SENDER_BLOCKED);
 		return;
+	}
+	if (sender->is_doubted) {
+		const struct sender_entry exemption = sender_exemption_key(sender);
+
+		entry_add(entries, &exemption, SENDER_ALLOWED);
 	}
 	/* Anybody may have written an uploaded header, so it never excuses a forgery. */
 	if (evidence == SENDER_UPLOADED) {

@@ -11,6 +11,7 @@ struct sender {
 	bool is_proven;                         /* by the author's own domain */
 	bool fails_dmarc;
 	bool is_suspect; /* by the junk model or a block list */
+	bool is_doubted; /* by junk.suspect_unproven */
 };
 
 /* What the user has done with a message. */
@@ -23,6 +24,8 @@ enum sender_evidence {
 
 /* Returns false unless a node has verified the message, and From has exactly one address. */
 bool sender_read(struct sender *sender, const char *return_path, const void *header, size_t len);
+/* The key of the entry that exempts an unproven author from junk.suspect_unproven, and from nothing else. */
+struct sender_entry sender_exemption_key(const struct sender *sender);
 /* Appends the entries for sender_list_set() that follow from the user's opinion of the message. */
 void sender_correct(const struct sender *sender, enum sender_evidence evidence, struct keel_buffer *entries);
 

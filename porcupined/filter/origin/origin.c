@@ -117,6 +117,17 @@ bool origin_is_from(const struct origin *origin, const char *domain)
 	return false;
 }
 
+enum origin_proof origin_proof(const struct origin *origin)
+{
+	struct dmarc_identifier identifiers[DKIM_CLAIMS_MAX + 1];
+	const size_t count = identifiers_list(origin, identifiers);
+
+	for (size_t i = 0; i < count; i++)
+		if (!identifiers[i].is_doubtful)
+			return ORIGIN_PROOF_FOUND;
+	return count ? ORIGIN_PROOF_UNKNOWN : ORIGIN_PROOF_NONE;
+}
+
 /* ---- Authentication-Results. Only validated names and our own words get there. ---- */
 
 static void claim_write(const struct dkim_claim *claim, const char *separator, struct keel_buffer *out)

@@ -43,6 +43,13 @@ enum origin_fate {
 	ORIGIN_REJECT,
 };
 
+/* By SPF or DKIM, for any domain. */
+enum origin_proof {
+	ORIGIN_PROOF_NONE,
+	ORIGIN_PROOF_UNKNOWN, /* it depends on an answer that DNS has not given */
+	ORIGIN_PROOF_FOUND,
+};
+
 /* ---- origin_author.c and origin_header.c ---- */
 
 /* Sets the authors. */
@@ -65,6 +72,7 @@ int origin_evaluate(struct origin *origin, json_t *answers);
 enum origin_fate origin_judge(const struct origin *origin, const char **why);
 /* Whether SPF or DKIM has proven that domain, or one below it. */
 bool origin_is_from(const struct origin *origin, const char *domain);
+enum origin_proof origin_proof(const struct origin *origin);
 /* Appends the results in the syntax of RFC 8601 2.2, each after the separator. */
 void origin_results_write(const struct origin *origin, const char *separator, struct keel_buffer *out);
 

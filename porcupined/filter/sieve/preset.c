@@ -13,18 +13,25 @@ bool sieve_mailbox_is_unwanted(const char *name)
 	return false;
 }
 
-/* A copy for the site's archive does not show that the user wants the message. */
-static bool action_reaches_user(const struct sieve_action *action)
+bool sieve_action_rescues(const struct sieve_action *action)
 {
-	if (action->kind == SIEVE_REDIRECT)
-		return !action->site;
-	if (action->kind != SIEVE_STORE)
+	if (action->kind != SIEVE_STORE || !action->mailbox)
 		return false;
-	if (!action->mailbox)
-		return true;
+	/* A copy for the site's archive does not show that the user wants the message. */
 	if (action->site && !strcmp(action->site, "before"))
 		return false;
 	return !sieve_mailbox_is_unwanted(action->mailbox);
+}
+
+static bool action_reaches_user(const struct sieve_run *run, const struct sieve_action *action)
+{
+	if (sieve_action_rescues(action))
+		return true;
+	if (run->input->keeps_junk)
+		return false;
+	if (action->kind == SIEVE_REDIRECT)
+		return !action->site;
+	return action->kind == SIEVE_STORE && !action->mailbox;
 }
 
 bool sieve_presets_apply(const struct sieve_run *run)
@@ -34,9 +41,9 @@ bool sieve_presets_apply(const struct sieve_run *run)
 	if (!sieve_input_has_presets(run->input) || run->input->spam)
 		return false;
 	for (size_t i = 0; i < run->actions.len / sizeof(*actions); i++)
-		if (action_reaches_user(&actions[i]))
+		if (action_reaches_user(run, &actions[i]))
 			return true;
-	return !run->keep_cancelled;
+	return !run->keep_cancelled && !run->input->keeps_junk;
 }
 
 static bool fields_have_address(struct sieve_run *run, const char *name, struct message_text target)

@@ -76,6 +76,7 @@ struct sieve_input {
 	int zone;                    /* local time, in minutes east of UTC */
 	bool spam;                   /* no reply, report or notification is planned */
 	bool suspect;                /* spamtest gives its highest value, and no vacation reply is planned */
+	bool keeps_junk;             /* the presets apply only after an action that sieve_action_rescues() */
 	bool forged;                 /* fileinto acts as keep until the script has used spamtest */
 	bool shared_recipient;       /* recipient is the address of a group, not of the account */
 	size_t front;                /* bytes at the start of the header that scripts cannot edit */
@@ -129,6 +130,9 @@ struct sieve_action {
 	const uint8_t *header; /* of a store or redirect, in place of the input's; NULL without an edit */
 	size_t header_len;
 };
+
+/* Whether the action files the message where the user reads it, even if the default mailbox is Junk. */
+bool sieve_action_rescues(const struct sieve_action *action);
 
 /* A zeroed one is empty. Without actions the message is discarded. */
 struct sieve_plan {

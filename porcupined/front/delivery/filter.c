@@ -113,6 +113,7 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 		.zone = localtime_r(&now, &local) ? (int)(local.tm_gmtoff / 60) : 0,
 		.suspect = verdict >= ENVELOPE_SUSPECT,
 		.spam = verdict >= ENVELOPE_SPAM,
+		.keeps_junk = !envelope_may_forward(filter->message, target),
 		.forged = verdict == ENVELOPE_FORGED && filter->rules->settings.verify_overrides_rules,
 		.shared_recipient = owner_shares_recipient(envelope, target),
 		.read = owner_read,
@@ -174,6 +175,15 @@ static void action_describe(struct keel_buffer *out, const struct sieve_action *
 	}
 }
 
+/* A rule overrides a suspicion for the forwarding as it does for the mailbox. */
+static bool plan_keeps_junk(const struct owner *owner, const struct sieve_plan *plan)
+{
+	for (size_t i = 0; !owner->input.spam && i < plan->n; i++)
+		if (sieve_action_rescues(&plan->actions[i]))
+			return false;
+	return owner->input.keeps_junk;
+}
+
 static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer summary = { 0 };
@@ -181,6 +191,7 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 	enum envelope_outcome outcome = ENVELOPE_DISCARDED;
 	int ret = 0;
 
+	owner->stays = plan_keeps_junk(owner, plan);
 	for (size_t i = 0; !ret && i < plan->n; i++) {
 		const struct sieve_action *action = &plan->actions[i];
 		const bool replies = action->kind == SIEVE_VACATION || action->kind == SIEVE_NOTIFY;
@@ -202,7 +213,7 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 		return ret;
 	if (plan->looped)
 		owner->note = "not forwarded again: mail loop";
-	if (owner->input.forward && owner->input.spam)
+	if (owner->input.forward && (owner->input.spam || owner->stays))
 		owner->note = "spam is not forwarded";
 	owner_finish(owner, &outcome, &summary);
 	ret = owner_copies_submit(owner);

@@ -43,6 +43,8 @@ struct filter {
 	struct keel_buffer header, rejections;
 };
 
+/* Copies the settings about forwarded junk into the message. The rules must outlast it. */
+void filter_forwarding_set(struct envelope_message *message, const struct rules *rules);
 /* Whether a script may apply: a target's or the site's. */
 bool filter_has_scripts(const struct rules *rules, const struct envelope *envelope);
 /* Whether a script or a sender list may apply. */

@@ -1,63 +1,31 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* A user who reads mail elsewhere never sees Junk. The forwarding address gets a notice, at most once a day. */
+#include <assert.h>
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 
+#include "porcupined/envelope/forward_notice.h"
 #include "porcupined/front/delivery/filter_owner.h"
-#include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define NOTICE_SECONDS 86400
-
-/* It quotes nothing from the message, or the next server could take the site for a source of spam. */
-static int notice_append(struct keel_buffer *out, const struct owner *owner, const char *id, const char *domain)
-{
-	const char *address = envelope_text(owner->filter->envelope, owner->target->address);
-
-	keel_buffer_printf(out, "From: Mail system <postmaster@%s>\r\nTo: <%s>\r\nDate: ", domain, address);
-	message_date_append(out, owner->input.now);
-	return keel_buffer_printf(out,
-				  "\r\nMessage-ID: <junk.%s@%s>\r\n"
-				  "Subject: New mail in your Junk mailbox\r\n"
-				  "Auto-Submitted: auto-generated\r\n"
-				  "MIME-Version: 1.0\r\n"
-				  "Content-Type: text/plain; charset=utf-8\r\n"
-				  "Content-Transfer-Encoding: 8bit\r\n\r\n"
-				  "Mail that looks like spam or like a forgery was not forwarded to you.\r\n"
-				  "To read it, log in to this account and open its Junk mailbox:\r\n\r\n"
-				  "    %s\r\n\r\n"
-				  "Further messages that arrive there within a day get no notice.\r\n",
-				  id, owner->filter->rules->hostname, address);
-}
+static_assert(FORWARD_NOTICE_KEY_SIZE == SIEVE_KEY_SIZE, "the notice's key is among those of the account's script");
 
 static int notice_queue(struct owner *owner, const char *recipient)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const char *account = owner->account.address, *domain = strrchr(account, '@') + 1;
-	const uint64_t hash = filter_hash(filter_hash(0, account, strlen(account) + 1), recipient, strlen(recipient));
-	char id[40], name[OWNER_KEY_SIZE], argument[OWNER_KEY_SIZE + STORE_ADDRESS_MAX + 24];
-	struct envelope_queued queued = { .sender = "",
-					  .flags = QUEUE_JOB_ONCE << QUEUE_JOB_SHIFT,
-					  .entry = { .id = id, .signer = domain, .argument = argument },
-					  .text = &text };
-	uint8_t key[SIEVE_KEY_SIZE] = "junk";
-	int ret;
+	const struct filter *filter = owner->filter;
+	KEEL_CLEANUP(forward_notice_exit)
+	struct forward_notice notice = { .cause = FORWARD_CAUSE_JUNK,
+					 .account = envelope_text(filter->envelope, owner->target->address),
+					 .recipient = recipient,
+					 .hostname = filter->rules->hostname,
+					 .message_id = filter->message->entry.message_id };
+	int ret = forward_notice_build(&notice);
 
-	memcpy(key + sizeof(key) - sizeof(hash), &hash, sizeof(hash));
 	/* The job tests the key again, atomically. This test spares the account's limits. */
-	ret = owner_key_exists(owner, key);
+	if (!ret)
+		ret = owner_key_exists(owner, notice.key);
 	if (ret)
 		return ret < 0 ? ret : 0;
-	owner_key_name(key, name);
-	snprintf(argument, sizeof(argument), "%d %s %s", NOTICE_SECONDS, name, account);
-	snprintf(id, sizeof(id), "%" PRIx64 ".%016" PRIx64, owner->input.now, hash);
-	if (notice_append(&text, owner, id, domain))
-		return -ENOMEM;
-	if (message_has_eight_bit(text.data, text.len))
-		queued.flags |= QUEUE_EIGHT_BIT | QUEUE_UTF8;
-	queued.entry.message_id = owner->filter->message->entry.message_id;
-	return owner_entry_add(owner, queued, recipient);
+	return owner_entry_add(owner, notice.queued, recipient);
 }
 
 static bool action_stores_junk(const struct sieve_action *action, bool is_spam)
@@ -90,11 +58,11 @@ int owner_junk_notify(struct owner *owner, const struct sieve_plan *plan)
 	for (size_t i = 0; !ret && i < plan->n; i++) {
 		const struct sieve_action *action = &plan->actions[i];
 
-		is_in_junk |= action_stores_junk(action, owner->input.spam);
+		is_in_junk |= action_stores_junk(action, owner->input.spam || owner->stays);
 		if (action->kind != SIEVE_REDIRECT)
 			continue;
 		is_forwarded |= action->preset;
-		if (owner->withheld && owner->input.spam)
+		if (owner->withheld && (owner->input.spam || owner->stays))
 			ret = redirect_notify(owner, action->address);
 	}
 	if (!forward || !is_in_junk || is_forwarded)

@@ -38,6 +38,7 @@ struct owner {
 	unsigned redirects;
 	size_t first_redirect;     /* its index among the envelope's deliveries */
 	struct keel_buffer copies; /* the entries that need a message of their own */
+	bool stays;                /* by its verdict, the message is not sent to other domains */
 	bool withheld;             /* a redirect was not made */
 	const char *note;          /* for the trace: why a message is late or not sent; may be NULL */
 };

@@ -65,7 +65,7 @@ int owner_entry_add(struct owner *owner, struct envelope_queued queued, const ch
 
 	if (local < 0)
 		return local;
-	if (redirect && !local && owner->input.spam && !envelope_may_forward(owner->filter->message)) {
+	if (redirect && !local && owner->stays) {
 		owner->note = "spam is not forwarded";
 		owner->withheld = true;
 		return 0;
@@ -121,6 +121,13 @@ void owner_finish(struct owner *owner, enum envelope_outcome *outcome, struct ke
 
 /* ---- redirects ---- */
 
+void filter_forwarding_set(struct envelope_message *message, const struct rules *rules)
+{
+	message->forwards_spam = rules->settings.forward_spam;
+	message->has_same_verdict = rules->settings.forward_same_verdict;
+	message->notice_host = rules->settings.forward_junk_notice ? rules->hostname : NULL;
+}
+
 /* Appends the quoted sender of a redirected copy, unless the copy keeps the original one. */
 static int sender_rewrite(const struct owner *owner, struct keel_buffer *out)
 {
@@ -154,6 +161,8 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 	queued.flags = (queued.flags & ~NOTIFY_MASK) | notify << QUEUE_NOTIFY_SHIFT;
 	/* Without a bounce, a refusal would lose the message unnoticed. */
 	if (filter->rules->settings.keep_refused_redirects || filter->message->spam || owner->input.forward)
+		queued.flags |= QUEUE_KEEP;
+	if (filter->rules->settings.forward_report_failures && notify == SMTP_NOTIFY_NEVER)
 		queued.flags |= QUEUE_KEEP;
 	if (!*queued.entry.orcpt)
 		queued.entry.orcpt = envelope_orcpt_build(&orcpt, envelope_text(envelope, owner->target->recipient));

@@ -13,6 +13,7 @@
 struct lookup {
 	struct filter *filter;
 	uint8_t digests[SENDER_KINDS][SENDER_DIGEST_SIZE]; /* zero without such a key */
+	uint8_t exemption[SENDER_DIGEST_SIZE];             /* zero unless the message is doubted */
 	bool is_unproven;                                  /* the author, by any domain */
 	bool has_failed;                                   /* a load, so that further ones could take as long */
 };
@@ -61,6 +62,8 @@ static enum envelope_listing listing_find(const struct lookup *lookup, const str
 		return ENVELOPE_ALLOWED;
 	if (has_list && (is_excused || !lookup->filter->message->is_forged))
 		return ENVELOPE_ALLOWED;
+	if (author == SENDER_UNLISTED && sender_index_find(index, lookup->exemption) == SENDER_ALLOWED)
+		return ENVELOPE_RESCUED;
 	return is_excused ? ENVELOPE_EXCUSED : ENVELOPE_UNLISTED;
 }
 
@@ -77,6 +80,11 @@ int filter_senders_apply(struct filter *filter)
 	for (size_t kind = 0; kind < SENDER_KINDS; kind++)
 		if (*sender.keys[kind].name)
 			sender_entry_digest(&sender.keys[kind], lookup.digests[kind]);
+	if (filter->message->is_doubted) {
+		const struct sender_entry key = sender_exemption_key(&sender);
+
+		sender_entry_digest(&key, lookup.exemption);
+	}
 	for (size_t i = 0; i < n; i++) {
 		KEEL_CLEANUP(cached_script_put) struct cached_script *cached = NULL;
 

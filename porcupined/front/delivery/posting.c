@@ -226,14 +226,15 @@ int posting_add(struct posting *posting, const struct posting_recipient *recipie
 /* ---- the command ---- */
 
 /* Otherwise a forward would put junk into a colleague's INBOX, where the next model takes it for rescued mail. */
-static void suspicion_restore(struct envelope *envelope, const struct posting_message *message)
+static void suspicion_restore(struct posting *posting, const struct posting_message *message)
 {
-	const bool is_suspect = junk_field_says_junk((struct message_text){ message->text, message->len });
+	const enum junk_mark mark = junk_field_read((struct message_text){ message->text, message->len });
 	size_t n;
-	struct envelope_target *targets = envelope_targets(envelope, &n);
+	struct envelope_target *targets = envelope_targets(&posting->envelope, &n);
 
+	posting->message.is_doubted = mark == JUNK_MARK_UNPROVEN;
 	for (size_t i = 0; i < n; i++)
-		targets[i].is_suspect = is_suspect;
+		targets[i].is_suspect = mark == JUNK_MARK_SUSPECT;
 }
 
 static int posting_seal(struct posting *posting, const struct posting_message *message)
@@ -251,9 +252,9 @@ static int posting_seal(struct posting *posting, const struct posting_message *m
 	sealed->spam = message->queue_flags & QUEUE_SPAM;
 	/* An entry does not record whether a milter has marked it too, so it is assumed. */
 	sealed->is_forged = sealed->is_marked = sealed->spam && message->queue_flags & QUEUE_FOREIGN_AUTHOR;
-	sealed->forwards_spam = posting->rules->settings.forward_spam;
+	filter_forwarding_set(sealed, posting->rules);
 	sealed->held = message->queue_flags & QUEUE_HELD;
-	suspicion_restore(&posting->envelope, message);
+	suspicion_restore(posting, message);
 	if (!posting->envelope.sender)
 		envelope_break_loops(&posting->envelope, message->text, message->len);
 	return envelope_seal(&posting->envelope, sealed);
@@ -320,7 +321,7 @@ int posting_commit(struct posting *posting, const struct posting_message *messag
 					     .message_id = message->message_id,
 					     .account = message->account,
 					     .header_from = header_from_read(message->text, message->len, from) });
-	if (envelope_holds_spam(&posting->envelope, &posting->message))
+	if (envelope_holds_spam(&posting->envelope))
 		core_hold_notice_start("", NULL, false);
 	return 0;
 }

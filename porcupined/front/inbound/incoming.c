@@ -246,6 +246,9 @@ static bool stage_check_spam(struct incoming *in)
 
 	if (!n || !in->spam || in->held || in->c->rules->settings.forward_spam)
 		return false;
+	/* A list breaks its authors' proofs, and suspends a member whose address refuses posts. The copies are held. */
+	if (in->c->rules->settings.forward_same_verdict && in->is_list_post && in->is_forged && !in->is_marked)
+		return false;
 	for (size_t i = 0; i < n; i++)
 		if (targets[i].kind != ENVELOPE_FORWARD)
 			return false;
@@ -295,8 +298,9 @@ static bool stage_seal(struct incoming *in)
 		.is_scored = in->is_scored,
 		.looks_wanted = in->looks_wanted,
 		.held = in->held,
-		.forwards_spam = in->c->rules->settings.forward_spam,
+		.is_doubted = in->doubt != NULL,
 	};
+	filter_forwarding_set(&in->message, in->c->rules);
 	in->message.queue_flags |= in->origin_flags;
 	if (in->foreign_author)
 		in->message.queue_flags |= QUEUE_FOREIGN_AUTHOR;
@@ -451,7 +455,7 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 		in->submission->ops->refund(in);
 	if (result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
 		domain_sending_refund(in);
-	if (result == SMTP_REASON_NONE && (in->held || envelope_holds_spam(&in->envelope, &in->message)))
+	if (result == SMTP_REASON_NONE && (in->held || envelope_holds_spam(&in->envelope)))
 		core_hold_notice_start(in->id, in->account, in->held);
 	if (!in->is_logged || in->refusal != SMTP_REASON_NONE)
 		smtp_trace_message(in, result);

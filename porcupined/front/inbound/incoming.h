@@ -46,19 +46,21 @@ struct incoming {
 	struct verification *verification; /* likewise */
 	struct keel_buffer domain_charges;
 	/* Set by the stages. */
-	enum smtp_reason refusal; /* of the whole message: no further stage runs */
-	char *reply;              /* allocated, optional: for refusal, as smtp_session_commit_replies() takes it */
-	char *signer;             /* allocated, optional: the domain that signs copies for other servers */
-	bool foreign_author;      /* the login may not use the From address */
-	uint32_t origin_flags;    /* enum queue_flag, by the verification */
-	bool spam;                /* Junk is the default mailbox, and nothing is answered */
-	bool is_marked;           /* a milter had set spam before the verification did */
-	bool is_forged;           /* the verification has set spam */
-	uint8_t spam_percent;     /* the filters' score */
-	bool is_scored;           /* by the junk model */
-	bool looks_wanted;        /* clearly so, to that model */
-	const char *block_list;   /* optional: the entry of junk.block_lists that lists the client */
-	bool held;                /* all copies wait in the queue for an operator */
+	enum smtp_reason refusal;  /* of the whole message: no further stage runs */
+	char *reply;               /* allocated, optional: for refusal, as smtp_session_commit_replies() takes it */
+	char *signer;              /* allocated, optional: the domain that signs copies for other servers */
+	bool foreign_author;       /* the login may not use the From address */
+	uint32_t origin_flags;     /* enum queue_flag, by the verification */
+	bool spam;                 /* Junk is the default mailbox, and nothing is answered */
+	bool is_marked;            /* a milter had set spam before the verification did */
+	bool is_forged;            /* the verification has set spam */
+	uint8_t spam_percent;      /* the filters' score */
+	bool is_scored;            /* by the junk model */
+	bool looks_wanted;         /* clearly so, to that model */
+	const char *block_list;    /* optional: the entry of junk.block_lists that lists the client */
+	const struct doubt *doubt; /* optional: the evidence of junk.suspect_unproven */
+	bool is_list_post;         /* it has List-Id, and a proven domain has sent it */
+	bool held;                 /* all copies wait in the queue for an operator */
 };
 
 /* Takes the session's sender. Returns NULL if out of memory. */

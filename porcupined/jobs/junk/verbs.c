@@ -35,13 +35,13 @@ static void model_summarize(const struct junk_model *model, struct keel_buffer *
 
 	if (!model->weights.len) {
 		keel_buffer_printf(out,
-				   "it stops nothing yet; it has %u junk and %u wanted messages, and needs %u of each",
+				   "it scores nothing yet; it has %u junk and %u wanted messages, and needs %u of each",
 				   model->junk, model->wanted, JUNK_EXAMPLES_MIN);
 		return;
 	}
 	if (!model->domains.len) {
 		keel_buffer_printf(out,
-				   "it stops nothing yet; no domain has %u wanted messages that the model recognizes",
+				   "it scores nothing yet; no domain has %u wanted messages that the model recognizes",
 				   JUNK_EXAMPLES_MIN);
 		return;
 	}

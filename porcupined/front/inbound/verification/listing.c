@@ -21,8 +21,7 @@ static bool address_is_exempt(const struct verify_rules *rules, const struct in6
 	       keel_networks_contain(&rules->gateways, address);
 }
 
-/* Returns false if the client is not to be looked up. */
-static bool client_format(const struct verification *verification, char out[INET6_ADDRSTRLEN])
+bool listing_client_format(const struct verification *verification, char out[INET6_ADDRSTRLEN])
 {
 	const struct in6_addr peer = keel_networks_address_parse(verification->origin.address);
 	const struct in6_addr embedded = keel_networks_client(&peer, &verification->in->c->rules->nat64);
@@ -43,7 +42,7 @@ void listing_find(struct verification *verification)
 	char client[INET6_ADDRSTRLEN];
 	const char *found;
 
-	if (!listing_is_wanted(in) || !client_format(verification, client))
+	if (!listing_is_wanted(in) || !listing_client_format(verification, client))
 		return;
 	found = json_string_value(json_array_get(zone_lookup(verification->round.answers, BLOCK_ZONE_TYPE, client), 0));
 	/* The session's copy of the name outlasts the table. */

@@ -10,5 +10,7 @@ bool listing_is_wanted(const struct incoming *in);
 void listing_find(struct verification *verification);
 /* On the loop. Traces a listing, and marks the targets. */
 void listing_apply(struct incoming *in);
+/* Returns false unless the client is known and outside the site's networks. NAT64 gives its IPv4 address. */
+bool listing_client_format(const struct verification *verification, char out[INET6_ADDRSTRLEN]);
 
 #endif

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "porcupined/filter/junk/score.h"
+#include "porcupined/filter/origin/doubt.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/junk_copy.h"
 #include "tools/lib/keel/cleanup.h"
@@ -22,13 +23,29 @@ bool scoring_is_wanted(const struct incoming *in)
 	return model && in->c->rules->settings.junk_filter != JUNK_FILTER_OFF;
 }
 
-static bool target_is_served(const struct junk_model *model, const struct envelope *envelope,
+bool scoring_is_active(const struct verification *verification)
+{
+	KEEL_CLEANUP(junk_copy_put) const struct junk_model *model = junk_copy_get();
+	const struct node_settings *settings = &verification->in->c->rules->settings;
+
+	if (verification->has_milter_score)
+		return true;
+	/* As shipped, rspamd adds no field to a message that it finds wanted. */
+	if (verification->in->c->rules->milter.inbound.n && *settings->milter_rspamd_controller)
+		return true;
+	return model && model->domains.len && settings->junk_filter != JUNK_FILTER_OFF;
+}
+
+static bool target_is_served(const struct junk_model *model, const struct incoming *in,
 			     const struct envelope_target *target)
 {
-	const char *at = strrchr(envelope_text(envelope, target->address), '@');
+	const bool is_forwarded = target->kind == ENVELOPE_FORWARD && in->c->rules->settings.forward_same_verdict;
+	const char *at = strrchr(envelope_text(&in->envelope, is_forwarded ? target->recipient : target->address), '@');
 	char domain[256];
 
-	if (target->kind != ENVELOPE_ACCOUNT || !at || address_domain(at + 1, domain))
+	if (target->kind != ENVELOPE_ACCOUNT && !is_forwarded)
+		return false;
+	if (!at || address_domain(at + 1, domain))
 		return false;
 	return junk_set_has(&model->domains, junk_domain_hash(domain));
 }
@@ -55,7 +72,7 @@ static bool model_applies(const struct verification *verification, const struct 
 	if (author_is_own(verification, model))
 		return false;
 	for (size_t i = 0; i < n; i++)
-		if (target_is_served(model, &in->envelope, &targets[i]))
+		if (target_is_served(model, in, &targets[i]))
 			return true;
 	return false;
 }
@@ -86,7 +103,7 @@ static void score_apply(struct incoming *in, const struct junk_model *model, dou
 	in->looks_wanted = value <= CLEARLY_WANTED;
 	in->spam_percent = (uint8_t)fmax(in->spam_percent, fmin(100 * value / JUNK_THRESHOLD, PERCENT_MAX));
 	for (size_t i = 0; value >= JUNK_THRESHOLD && i < n; i++)
-		targets[i].is_suspect |= target_is_served(model, &in->envelope, &targets[i]);
+		targets[i].is_suspect |= target_is_served(model, in, &targets[i]);
 }
 
 void scoring_run(struct verification *verification, struct keel_buffer *fields)
@@ -98,11 +115,14 @@ void scoring_run(struct verification *verification, struct keel_buffer *fields)
 	if (model && model_applies(verification, model))
 		in->is_scored = body_score(in, &score);
 	if (in->is_scored) {
+		in->doubt = NULL; /* the first model has just arrived */
 		verification->score = junk_score_value(&score);
 		score_apply(in, model, verification->score);
 	}
 	if (in->is_scored || in->block_list)
 		junk_field_append(fields, in->is_scored ? &score : NULL, in->block_list);
+	else if (in->doubt)
+		junk_field_append_unproven(fields, in->doubt->name);
 }
 
 void scoring_describe(const struct verification *verification, struct keel_buffer *text)

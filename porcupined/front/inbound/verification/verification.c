@@ -9,7 +9,7 @@
 #include "porcupined/front/inbound/smtp_trace.h"
 #include "porcupined/front/inbound/verification/listing.h"
 #include "porcupined/front/inbound/verification/scoring.h"
-#include "porcupined/front/inbound/verification/verification_state.h"
+#include "porcupined/front/inbound/verification/suspicion.h"
 #include "porcupined/front/net/served.h"
 #include "porcupined/front/process/service.h"
 #include "porcupined/node/metrics.h"
@@ -166,6 +166,17 @@ static const char *fate_apply(const struct verification *verification)
 	return "spam";
 }
 
+/* A report would go to a forged address. The queue gives a failed copy to its account or the postmaster instead. */
+static void reports_limit(const struct verification *verification)
+{
+	struct incoming *in = verification->in;
+
+	if (!in->c->rules->settings.forward_report_failures || !verification_is_enforced(verification))
+		return;
+	if (verification->origin.spf.result == SPF_FAIL)
+		envelope_forgo_reports(&in->envelope);
+}
+
 static void verification_end(struct verification *verification, enum smtp_reason refusal)
 {
 	struct incoming *in = verification->in;
@@ -179,6 +190,8 @@ static void verification_end(struct verification *verification, enum smtp_reason
 	if (!in->refusal && !in->spam && verification->has_list && in->origin_flags & QUEUE_FOREIGN_AUTHOR)
 		smtp_trace_recipients(in, "verified", "no role in a list: From or the sender is not proven");
 	listing_apply(in);
+	suspicion_trace(in);
+	reports_limit(verification);
 	verification_free(&in->verification);
 	incoming_resume(in);
 }

@@ -42,6 +42,16 @@ struct verification {
 	double score; /* of the junk model, if in->is_scored */
 };
 
+/* Whether the node's own results about the client may have an effect. */
+static inline bool verification_is_enforced(const struct verification *verification)
+{
+	const enum verify_mode mode = verification->rules->mode;
+
+	if (verification->source != VERIFICATION_OWN || verification->is_exempt)
+		return false;
+	return mode == VERIFY_JUNK || mode == VERIFY_REFUSE;
+}
+
 /* verification_work.c, on a worker. Does all that the table of answers allows, and may enter queries there. */
 int verification_work(struct verification *verification);
 

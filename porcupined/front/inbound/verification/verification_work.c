@@ -8,7 +8,7 @@
 #include "porcupined/front/inbound/received.h"
 #include "porcupined/front/inbound/verification/listing.h"
 #include "porcupined/front/inbound/verification/scoring.h"
-#include "porcupined/front/inbound/verification/verification_state.h"
+#include "porcupined/front/inbound/verification/suspicion.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* ---- Reading ---- */
@@ -48,18 +48,23 @@ static int signatures_read(struct verification *verification, const uint8_t *hea
 	return ret ? ret : body_check(verification, true);
 }
 
-/* A list knows another list as its poster by the envelope sender. */
-static bool sender_may_have_role(const struct verification *verification)
+static bool header_has_list_id(const struct verification *verification)
 {
 	struct message_field field;
 
-	for (size_t i = 0; verification->may_reach_list && i < milter_header_count(&verification->header); i++) {
+	for (size_t i = 0; i < milter_header_count(&verification->header); i++) {
 		field = (struct message_field){ 0 };
 		milter_header_get(&verification->header, i, &field);
 		if (message_text_is(field.name, "List-Id"))
 			return true;
 	}
 	return false;
+}
+
+/* A list knows another list as its poster by the envelope sender. */
+static bool sender_may_have_role(const struct verification *verification)
+{
+	return verification->may_reach_list && header_has_list_id(verification);
 }
 
 /* Returns 1 if a list would take the envelope sender for another list in one of the site's domains, 0 or -errno. */
@@ -243,6 +248,7 @@ static int message_judge(struct verification *verification)
 	}
 	verification->fate = origin_judge(origin, &verification->why);
 	verification->is_exempt = message_is_exempt(verification);
+	verification->in->is_list_post = header_has_list_id(verification) && origin_proof(origin) == ORIGIN_PROOF_FOUND;
 	denied = roles_are_denied(verification);
 	if (denied < 0)
 		return denied;
@@ -315,7 +321,9 @@ int verification_work(struct verification *verification)
 	if (ret || zone_has_queries(answers))
 		return ret;
 	ret = message_judge(verification);
-	if (ret)
+	if (!ret)
+		suspicion_find(verification);
+	if (ret || zone_has_queries(answers))
 		return ret;
 	return fields_insert(verification);
 }

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Whether the copies that would go to another domain are sent. The verdict decides, as it does for a mailbox. */
+#include <errno.h>
+#include <strings.h>
+
+#include "porcupined/envelope/forward_notice.h"
+#include "tools/lib/keel/cleanup.h"
+
+bool envelope_may_forward(const struct envelope_message *message, const struct envelope_target *target)
+{
+	const enum envelope_verdict least_withheld = message->has_same_verdict ? ENVELOPE_SUSPECT : ENVELOPE_SPAM;
+
+	return message->forwards_spam || envelope_verdict(message, target) < least_withheld;
+}
+
+/* Whether the recipient is the account's own address, possibly with a detail. */
+static bool recipient_is_account(const char *recipient, const char *account)
+{
+	const char *recipient_at = strrchr(recipient, '@'), *account_at = strrchr(account, '@');
+	size_t len;
+
+	if (!recipient_at || !account_at || strcasecmp(recipient_at, account_at) != 0)
+		return false;
+	len = (size_t)(account_at - account);
+	return !strncasecmp(recipient, account, len) && (recipient[len] == '@' || recipient[len] == '+');
+}
+
+/* Returns the account that forwards its own mail by an alias of its name, or NULL. */
+static const struct envelope_target *owner_find(const struct envelope *e, const struct envelope_target *rows, size_t n)
+{
+	for (const struct envelope_target *row = rows; row < rows + n; row++)
+		if (row->kind == ENVELOPE_ACCOUNT &&
+		    recipient_is_account(envelope_text(e, row->recipient), envelope_text(e, row->address)))
+			return envelope_original(e, row);
+	return NULL;
+}
+
+static bool targets_have(const struct envelope_target *rows, size_t n, enum envelope_kind kind)
+{
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].kind == kind)
+			return true;
+	return false;
+}
+
+static void owner_notify(struct envelope *e, const struct envelope_message *message,
+			 const struct envelope_target *owner, const struct envelope_target *target)
+{
+	KEEL_CLEANUP(forward_notice_exit)
+	struct forward_notice notice = { .cause = FORWARD_CAUSE_JUNK,
+					 .account = envelope_text(e, owner->address),
+					 .recipient = envelope_text(e, target->address),
+					 .hostname = message->notice_host,
+					 .message_id = message->entry.message_id };
+	const bool is_stored = owner->outcome == ENVELOPE_UNFILTERED || owner->outcome == ENVELOPE_DELIVERED;
+
+	if (!message->notice_host || !is_stored || target->repeated)
+		return;
+	if (forward_notice_build(&notice))
+		e->deliveries.failed = -ENOMEM;
+	else
+		envelope_queue(e, message, &notice.queued);
+}
+
+void envelope_forwards_decide(struct envelope *e, const struct envelope_message *message, struct envelope_target *rows,
+			      size_t n)
+{
+	const struct envelope_target *owner;
+	bool is_kept;
+
+	if (!targets_have(rows, n, ENVELOPE_FORWARD))
+		return;
+	owner = message->has_same_verdict ? owner_find(e, rows, n) : NULL;
+	/* A colleague's copy does not serve an outside member of a group. */
+	is_kept = message->has_same_verdict ? owner != NULL : targets_have(rows, n, ENVELOPE_ACCOUNT);
+	for (struct envelope_target *row = rows; row < rows + n; row++) {
+		if (row->kind != ENVELOPE_FORWARD || envelope_may_forward(message, owner ? owner : row))
+			continue;
+		row->forwarding = is_kept ? ENVELOPE_FORWARDING_KEPT : ENVELOPE_FORWARDING_HELD;
+		if (owner)
+			owner_notify(e, message, owner, row);
+	}
+}
+
+bool envelope_holds_spam(const struct envelope *e)
+{
+	size_t n;
+	const struct envelope_target *rows = envelope_targets(e, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].forwarding == ENVELOPE_FORWARDING_HELD)
+			return true;
+	return false;
+}

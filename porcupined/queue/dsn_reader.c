@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Which readers a failed entry has besides its sender. */
+#include <strings.h>
+
+#include "porcupined/envelope/envelope.h"
+#include "porcupined/mail/queue/report.h"
+#include "porcupined/queue/dsn.h"
+
+static bool item_is_sent(const struct item *item)
+{
+	return !queue_flags_job(item->message.flags) && !queue_flags_notice(item->message.flags);
+}
+
+/* The entries of a script belong to its account, unless a login has submitted the message. */
+static bool item_is_redirect(const struct item *item)
+{
+	const struct queue_entry *entry = &item->entry;
+
+	if (!entry->alias)
+		return false;
+	return item->message.flags & QUEUE_KEEP || (entry->account && !strcasecmp(entry->account, entry->alias));
+}
+
+static bool item_is_routed(const struct item *item)
+{
+	static const char field[] = ENVELOPE_RELAY_FIELD ":";
+
+	return item->entry.fields && !strncmp(item->entry.fields, field, strlen(field));
+}
+
+/* Whether the site has accepted the message for one of its addresses, and may have no other copy. */
+static bool item_lacks_owner(const struct item *item)
+{
+	const bool bounces = queue_flags_notify(item->message.flags) != SMTP_NOTIFY_NEVER;
+
+	/* The postmaster may forward too, and a report about a report would never end. */
+	if (!item_is_sent(item) || !*item->sender)
+		return false;
+	if (item->message.flags & (QUEUE_SPAM | QUEUE_BULK) || item_is_redirect(item))
+		return false;
+	if (!item->entry.alias)
+		return item_is_routed(item) && !bounces;
+	/* A user who gets the bounce still has the message. */
+	return !item->entry.account || !bounces;
+}
+
+bool dsn_needs_postmaster(const struct rules *rules, const struct item *item)
+{
+	/* Otherwise failed spam is rare: it is neither forwarded, nor routed to addresses that do not exist. */
+	const bool drops_spam = rules->settings.forward_spam || !rules->settings.verify_routed;
+
+	if (queue_failure_needs_postmaster(item->message.flags, drops_spam))
+		return true;
+	return rules->settings.forward_report_failures && item_lacks_owner(item);
+}
+
+bool dsn_needs_notice(const struct rules *rules, const struct item *item)
+{
+	if (!rules->settings.forward_report_failures || !item_is_sent(item) || !item_is_redirect(item))
+		return false;
+	/* With that setting, a redirect lacks the flag only if the account has a copy already. */
+	return item->message.flags & QUEUE_KEEP || rules->settings.keep_refused_redirects;
+}
