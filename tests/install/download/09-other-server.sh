@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 set -euo pipefail
-# Debian's default mail server holds port 25. The installation reports that, and its remedy leads to a working node.
+# Debian's default mail server holds port 25, and another program port 143. The installation reports both, and its
+# remedy leads to a working node.
 
 job_first_boot() {
 	:
@@ -15,8 +16,12 @@ job_after_reboot() {
 	printf '[Unit]\nStartLimitIntervalSec=1h\n' >/run/systemd/system/porcupined.service.d/limit.conf
 	apt-get -q install "$PWD"/other/*.deb
 	wait_for 300 sh -c "ss -Htln 'sport = 25' | grep ."
+	systemd-run --quiet --unit=imap python3 -m http.server 143
+	wait_for 300 sh -c "ss -Htln 'sport = 143' | grep ."
 	apt-get -q install porcupined 2>&1 | tee "$TMPDIR/log"
-	grep 'is not running: /usr/sbin/exim4 holds port 25' "$TMPDIR/log" || fail 'the installation does not name the other server'
+	expect 'the other servers' '/usr/sbin/exim4 holds port 25 /usr/bin/python3 holds port 143' \
+		"$(grep ' holds port ' "$TMPDIR/log" | sed 's/python3[.0-9]*/python3/' | xargs)"
+	systemctl stop imap
 	# systemd soon gives up on the node.
 	wait_for 300 systemctl is-failed --quiet porcupined
 	bash -ec "$(grep '^ *apt install porcupined-mta' "$TMPDIR/log")"
