@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Debian packages for this machine, and the files of a release. See Documentation/process/releasing.md.
 
+DEB_DIR := build/deb
+
 # DEB_HOST_ARCH, as dpkg-architecture sets it, selects a cross-build.
 deb_is_cross = $(filter-out $(shell dpkg --print-architecture),$(DEB_HOST_ARCH))
 deb_profiles = $(strip $(if $(filter deb-mail,$@),pkg.osnc.mail) $(if $(deb_is_cross),cross))
@@ -8,12 +10,12 @@ deb_profiles = $(strip $(if $(filter deb-mail,$@),pkg.osnc.mail) $(if $(deb_is_c
 # dpkg-buildpackage works on a copy, because it cleans the tree. The copy's files get the present time, which dpkg
 # lowers to that of debian/changelog; older times would enter the packages.
 deb deb-mail:
-	$(Q)rm -rf build/deb
-	$(Q)mkdir -p build/deb/osnc
-	$(Q)tar -c --anchored --exclude=./build --exclude=./.git --exclude=./tests . | tar -x --touch -C build/deb/osnc
-	$(Q)cd build/deb/osnc && env -u MAKEFLAGS -u MAKELEVEL DEB_BUILD_PROFILES='$(deb_profiles)' \
+	$(Q)rm -rf $(DEB_DIR)
+	$(Q)mkdir -p $(DEB_DIR)/osnc
+	$(Q)tar -c --anchored --exclude=./build --exclude=./.git --exclude=./tests . | tar -x --touch -C $(DEB_DIR)/osnc
+	$(Q)cd $(DEB_DIR)/osnc && env -u MAKEFLAGS -u MAKELEVEL DEB_BUILD_PROFILES='$(deb_profiles)' \
 		dpkg-buildpackage --build=binary --no-sign $(if $(deb_is_cross),--host-arch $(DEB_HOST_ARCH))
-	$(Q)rm -rf build/deb/osnc
+	$(Q)rm -rf $(DEB_DIR)/osnc
 
 # The script reads KEY, COMMIT, SUITES, ARCHITECTURES and PACKAGES from the environment.
 release:
