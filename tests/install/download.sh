@@ -38,7 +38,8 @@ stage_lintian() {
 	tree_run builder 'tools/setup lintian && lintian --allow-root --fail-on error /srv/pool/*.deb'
 }
 
-# The VM has no network, so apt's cache gets Debian's packages beforehand. Ours come from the VM's own web server.
+# The VM has no network, so a directory with the dependencies stands for Debian's mirror. Our packages come from the
+# VM's own web server.
 stage_download() {
 	local root=$work/download
 	rm -rf --one-file-system -- "$root"
@@ -46,8 +47,13 @@ stage_download() {
 	mkdir "$root/srv/test"
 	cp -r "$work/release" Documentation/guide/{install,mail}.md "$root/srv/test"
 	tree_run download "tools/setup --download /srv/test/other other-mta
-		apt-get -q -y --download-only install /srv/test/release/pool/$suite/porcupined_*_amd64.deb
-		rm -f /var/cache/apt/archives/{porcupined,osnc}*"
+		mkdir -p /srv/test/debian/partial
+		apt-get -q -y -o Dir::Cache::archives=/srv/test/debian -o APT::Sandbox::User=root --download-only install \
+			/srv/test/release/pool/$suite/porcupined_*_amd64.deb
+		rm -rf /srv/test/debian/{partial,porcupined*} /var/lib/apt/lists/*
+		echo 'deb [trusted=yes] copy:/srv/test/debian ./' >/etc/apt/sources.list
+		apt-get clean"
+	(cd "$root/srv/test/debian" && apt-ftparchive packages . >Packages)
 	echo 'APT::Get::Assume-Yes "true";' >"$root/etc/apt/apt.conf.d/60yes"
 	system_boot download tests/install/download/*.sh tests/install/jobs/05-first-steps.sh
 }

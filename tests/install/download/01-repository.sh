@@ -10,7 +10,7 @@ commands_print() {
 
 guide_follow() {
 	commands_print mail.md Installation | sed 's,^release=.*,release=http://127.0.0.1:8000,' >"$TMPDIR/commands"
-	DEBIAN_FRONTEND=noninteractive bash -ex "$TMPDIR/commands"
+	(umask 027 && DEBIAN_FRONTEND=noninteractive bash -ex "$TMPDIR/commands")
 }
 
 # change_check FILE ERROR COMMAND...: with one byte of FILE changed, COMMAND fails with that error
@@ -36,7 +36,7 @@ job_first_boot() {
 	change_check release/dists/*/InRelease 'BADSIG|is not signed' guide_follow
 	change_check release/pool/*/porcupined_*_amd64.deb 'Hash Sum mismatch' guide_follow
 	guide_follow 2>&1 | tee "$TMPDIR/log"
-	! grep 'holds port 25' "$TMPDIR/log" || fail 'a warning without another mail server'
+	! grep 'holds port' "$TMPDIR/log" || fail 'a warning without another mail server'
 	systemctl is-active porcupined
 	expect 'the version' "deb$(sed 's/\..*//' /etc/debian_version)" "$(dpkg-query -W -f '${Version}' porcupined | sed 's/.*+//')"
 	expect 'compilers' '' "$(find /usr/bin -regex '.*/\(.*-\)?\(cc\|gcc\|clang\|cpp\|make\)\(-[0-9]+\)?')"
