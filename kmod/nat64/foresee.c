@@ -100,3 +100,48 @@ enum nat64_verdict nat64_foresee_open(struct nat64_table *table, const struct na
 	}
 	return verdict;
 }
+
+/* The address, in host order, from which a host's next mapping most likely comes; 0 if no entry has the mark. */
+static u32 nat64_foresee_address(struct nat64_table *table, const struct nat64_in6 *host, u32 mark)
+{
+	struct nat64_in6 prefix;
+	const u32 bucket = nat64_subscriber_place(table, host, &prefix);
+	spinlock_t *lock = nat64_subscriber_lock(table, bucket);
+	const struct nat64_subscriber *subscriber;
+	u32 address;
+
+	spin_lock_bh(lock);
+	subscriber = nat64_subscriber_find(table, bucket, &prefix);
+	address = subscriber ? nat64_subscriber_address(subscriber, mark) : 0;
+	spin_unlock_bh(lock);
+	return address ?: nat64_pool_sample(READ_ONCE(table->pool), mark);
+}
+
+enum nat64_verdict nat64_foresee_source(struct nat64_table *table, const struct nat64_visit *visit,
+					struct nat64_request *request, struct nat64_map *map)
+{
+	const struct nat64_key6 *key = &request->key;
+	const struct nat64_bib *bib = nat64_bib_find6(table, request->l4, &key->host, key->port,
+						      nat64_bib_hash6(table, request->l4, &key->host, key->port));
+	struct nat64_visit aimed;
+	struct nat64_step step;
+	const enum nat64_open open = nat64_binding_weigh(table, visit, request, bib, &step);
+	enum nat64_verdict verdict;
+
+	if (open != NAT64_OPEN_CREATE && open != NAT64_OPEN_PASS)
+		return NAT64_NO_SESSION;
+	if (open == NAT64_OPEN_CREATE)
+		map->pending = 1;
+	if (bib)
+		return nat64_bib_resolve(table, visit, request, bib);
+	verdict = nat64_bib_aim(table, visit, request, &aimed);
+	if (verdict != NAT64_OK)
+		return verdict;
+	/* The mark of an automatic pool's entry is its address. */
+	if (visit->policy->automatic)
+		request->pool = cpu_to_be32(aimed.mark);
+	else
+		request->pool = cpu_to_be32(nat64_foresee_address(table, &key->host, aimed.mark));
+	request->pool_port = key->port;
+	return request->pool ? NAT64_OK : NAT64_POOL_EXHAUSTED;
+}

@@ -104,7 +104,7 @@ static bool is_followed(const struct nat64_pass *pass)
 
 static enum nat64_verdict map_whole(struct sk_buff *skb, struct nat64_pass *pass)
 {
-	return pass->flow.family == 6 ? nat64_mapping_64(pass->entry, skb, &pass->flow, &pass->map)
+	return pass->flow.family == 6 ? nat64_mapping_64(pass->entry, skb, &pass->flow, &pass->map, pass->peek)
 				      : nat64_mapping_46(pass->entry, skb, &pass->flow, &pass->map);
 }
 
@@ -119,7 +119,7 @@ static enum nat64_verdict map_piece(struct sk_buff *skb, struct nat64_pass *pass
 	else if (pass->entry->rules->mapt)
 		verdict = map_whole(skb, pass);
 	else
-		verdict = nat64_stateful_piece(pass->entry, skb, &pass->flow, &pass->map);
+		verdict = nat64_stateful_piece(pass->entry, skb, &pass->flow, &pass->map, pass->peek);
 	if (half->fragment_offset)
 		half->upper = NAT64_FRAGMENT;
 	return verdict;
@@ -151,6 +151,27 @@ static void go_on(const struct nat64_snapshot *snapshot, const struct nat64_span
 	dev_put(dev);
 }
 
+static bool nat64_fragment_is_later6(const struct sk_buff *skb)
+{
+	u8 protocol = ipv6_hdr(skb)->nexthdr;
+	__be16 fragment = 0;
+
+	ipv6_skip_exthdr(skb, sizeof(struct ipv6hdr), &protocol, &fragment);
+	return fragment & htons(IP6_OFFSET);
+}
+
+void nat64_fragment_resume(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
+			   const struct nat64_pass *pass)
+{
+	struct sk_buff *skb, *next;
+
+	skb_list_walk_safe(pass->followers, skb, next)
+	{
+		skb_mark_not_on_list(skb);
+		go_on(snapshot, span, pass->net, skb);
+	}
+}
+
 enum nat64_verdict nat64_fragment_map(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
 				      struct sk_buff *skb, struct nat64_pass *pass)
 {
@@ -167,6 +188,7 @@ enum nat64_verdict nat64_fragment_map(const struct nat64_snapshot *snapshot, con
 		.rationed = !mapt || !mapt->basic,
 		.subscriber_length = mapt ? 0 : entry->rules->settings.value[OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH],
 	};
+	struct sk_buff **tail = &pass->followers;
 	struct nat64_waiting waiting;
 	enum nat64_verdict verdict;
 
@@ -192,8 +214,16 @@ enum nat64_verdict nat64_fragment_map(const struct nat64_snapshot *snapshot, con
 		return verdict;
 	}
 	verdict = map_piece(skb, pass);
-	while ((skb = nat64_datagram_take(datagrams, &waiting)))
-		go_on(snapshot, span, pass->net, skb);
+	while ((skb = nat64_datagram_take(datagrams, &waiting))) {
+		/* Behind a forward chain, a later fragment needs the session that the first one creates. */
+		if (pass->peek && nat64_fragment_is_later6(skb)) {
+			skb_mark_not_on_list(skb);
+			*tail = skb;
+			tail = &skb->next;
+		} else {
+			go_on(snapshot, span, pass->net, skb);
+		}
+	}
 	return verdict;
 }
 

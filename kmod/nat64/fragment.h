@@ -18,10 +18,14 @@ void nat64_fragment_sweep(struct nat64_net *nn);
 
 /*
  * As nat64_mapping_64() and nat64_mapping_46(), of a fragment, for pass->entry. NAT64_FRAGMENT_HELD: the packet is gone. What waited for this fragment goes
- * its whole way before this returns.
+ * its whole way before this returns. With pass->peek, later fragments are left in pass->followers instead.
  */
 enum nat64_verdict nat64_fragment_map(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
 				      struct sk_buff *skb, struct nat64_pass *pass);
+
+/* Sends pass->followers on their way, after the packet of the pass. */
+void nat64_fragment_resume(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
+			   const struct nat64_pass *pass);
 
 /* Leaves in skb->cb what nat64_fragment_map() found out, for nat64_fragment_recall() behind other people's hooks. */
 void nat64_fragment_note(struct sk_buff *skb, const struct nat64_flow *flow);

@@ -27,10 +27,13 @@ static inline enum nat64_verdict nat64_mapping_finish(const struct nat64_entry *
 
 /* MAP-T, the mode above OSNC_NAT64_STATEFUL, depends on ports and so bypasses the cache, which keeps no errors anyway. */
 static inline enum nat64_verdict nat64_mapping_64(const struct nat64_entry *entry, struct sk_buff *skb,
-						  const struct nat64_flow *flow, struct nat64_map *map)
+						  const struct nat64_flow *flow, struct nat64_map *map, bool peek)
 {
-	if (entry->rules->mode == OSNC_NAT64_STATEFUL)
+	if (entry->rules->mode == OSNC_NAT64_STATEFUL) {
+		if (peek)
+			return nat64_stateful_peek_64(entry, skb, flow, map);
 		return nat64_stateful_64(entry, skb, flow, map);
+	}
 	if (entry->rules->mode > OSNC_NAT64_STATEFUL && flow->outer.upper != NAT64_ERROR)
 		return nat64_mapt_64(&entry->rules->core, flow, 0, map);
 	return nat64_mapping_finish(entry, skb, flow, map, nat64_mapcache_64(entry, flow, map));

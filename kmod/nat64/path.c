@@ -104,7 +104,7 @@ static __always_inline enum nat64_verdict ask(const struct nat64_snapshot *snaps
 	}
 	if (unlikely(pass->flow.outer.flags & NAT64_F_FRAGMENTED))
 		return nat64_fragment_map(snapshot, span, skb, pass);
-	return family == 6 ? nat64_mapping_64(pass->entry, skb, &pass->flow, &pass->map)
+	return family == 6 ? nat64_mapping_64(pass->entry, skb, &pass->flow, &pass->map, pass->peek)
 			   : nat64_mapping_46(pass->entry, skb, &pass->flow, &pass->map);
 }
 

@@ -8,6 +8,7 @@
 
 #include <linux/netfilter.h>
 #include <linux/tcp.h>
+#include <net/route.h>
 
 #include "kmod/nat64/device.h"
 #include "kmod/nat64/error.h"
@@ -20,9 +21,11 @@ struct nat64_pass {
 	struct sock *sk;       /* its sender, or NULL */
 	bool local;            /* the host sends it */
 	bool device;           /* it was routed into in, a device of ours: the stack forwarded it, and will once more */
+	bool peek;             /* the IPv6 forward chain is still ahead, so the session table must not change */
 	u8 credit;             /* what its flow's hop limit was given back, so that it falls by one, not two */
 	unsigned int mtu4;     /* of the IPv4 route, once a packet from IPv6 has one */
 	const struct nat64_entry *entry;
+	struct sk_buff *followers; /* with peek: held fragments, which must not overtake this one */
 	struct nat64_fault fault;
 	struct nat64_packet packet;
 	struct nat64_flow flow;
@@ -41,10 +44,11 @@ static inline void nat64_pass_begin(struct nat64_pass *pass, struct net *net, st
 	pass->sk = NULL;
 	pass->local = false;
 	pass->device = false;
+	pass->peek = false;
 	pass->credit = 0;
 	pass->entry = NULL;
 	pass->fault = (struct nat64_fault){ 0 };
-	pass->map.hairpin = pass->map.embedded = 0;
+	pass->map.hairpin = pass->map.embedded = pass->map.pending = 0;
 	pass->map.way = NULL;
 }
 
@@ -89,6 +93,9 @@ void nat64_path64_init(void);
 nat64_path_fn nat64_path64, nat64_path64_local, nat64_path46;
 /* Packets that were routed into a device of ours, which is state->in; one entry. NF_STOLEN. */
 nat64_path_fn nat64_path64_device, nat64_path46_device;
+
+/* The output device that the IPv6 forward chain sees for a mapped packet with this route, which is NULL for a hairpin. */
+struct net_device *nat64_path64_output(const struct nat64_pass *pass, const struct rtable *route);
 
 /* Only rewrites a whole, writable IPv6 packet that is forwarded. False leaves it unchanged. */
 bool nat64_path64_rewrite(struct nat64_pass *pass, struct sk_buff *skb);

@@ -16,6 +16,7 @@
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/mark.h"
 #include "kmod/nat64/offload.h"
+#include "kmod/nat64/opening.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
@@ -112,6 +113,8 @@ static int behind_prerouting(struct net *net, struct sock *sk, struct sk_buff *s
 	nat64_conntrack_forbid_offload(skb);
 	if (!skb_valid_dst(skb))
 		nat64_route6_input(net, skb);
+	if (unlikely(IP6CB(skb)->flags & NAT64_CB_OPENING))
+		return nat64_opening_input(net, skb);
 	return dst_input(skb);
 }
 
@@ -144,7 +147,10 @@ static void enter(struct nat64_pass *pass, struct sk_buff *skb, struct dst_entry
 	if (unlikely(skb->mark) && pass->entry->rules->separate_marks)
 		nat64_mark_save(pass->entry->rules, skb);
 	skb_set_transport_header(skb, sizeof(struct ipv6hdr));
-	if (hooked(pass->net) || unlikely(netif_is_l3_slave(pass->in) || netif_is_l3_master(pass->in))) {
+	if (unlikely(pass->map.pending))
+		nat64_opening_save4(pass, skb);
+	if (hooked(pass->net) ||
+	    unlikely(pass->map.pending || netif_is_l3_slave(pass->in) || netif_is_l3_master(pass->in))) {
 		nat64_chain_run(NFPROTO_IPV6, NF_INET_PRE_ROUTING, pass->net, skb, pass->in, NULL, behind_prerouting);
 		return;
 	}
@@ -168,6 +174,14 @@ static noinline unsigned int enter_in_pieces(struct nat64_pass *pass, struct sk_
 	return NF_STOLEN;
 }
 
+/* Whether a chain that this module runs may yet refuse the packet. */
+static bool nat64_path46_is_filtered(const struct nat64_pass *pass)
+{
+	if (pass->device)
+		return false;
+	return hooked(pass->net) || rcu_access_pointer(pass->net->nf.hooks_ipv6[NF_INET_FORWARD]);
+}
+
 static unsigned int rewrite(struct nat64_pass *pass, struct sk_buff *skb, const struct exit *exit)
 {
 	const struct nat64_rules *rules = pass->entry->rules;
@@ -179,12 +193,17 @@ static unsigned int rewrite(struct nat64_pass *pass, struct sk_buff *skb, const 
 		.hops = 0, /* IPv6's forwarding takes one off */
 		.fragment = exit->limit && !(pass->flow.outer.flags & NAT64_F_FRAGMENTED),
 	};
-	enum nat64_verdict verdict = NAT64_NO_MEMORY;
+	enum nat64_verdict verdict;
 
+	if (unlikely(pass->map.pending) && !nat64_path46_is_filtered(pass)) {
+		verdict = nat64_opening_create4(pass, skb);
+		if (verdict != NAT64_OK)
+			return nat64_path_refuse(pass, skb, 4, verdict);
+	}
 	if (!nat64_skb_writable(skb, &pass->flow,
 				pass->flow.outer.upper == NAT64_ERROR ? NAT64_GROWTH : GROWTH + sizeof(struct frag_hdr),
 				LL_RESERVED_SPACE(exit->dst->dev)))
-		return nat64_path_refuse(pass, skb, 4, verdict);
+		return nat64_path_refuse(pass, skb, 4, NAT64_NO_MEMORY);
 	nat64_skb_packet(skb, &pass->packet);
 	if (unlikely(pass->flow.outer.flags & NAT64_F_UDP_ZERO && pass->flow.outer.udp_length > sizeof(struct udphdr)))
 		way.payload_sum = skb_checksum(skb, pass->flow.outer.l4 + sizeof(struct udphdr),

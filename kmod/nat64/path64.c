@@ -20,6 +20,7 @@
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/native.h"
 #include "kmod/nat64/offload.h"
+#include "kmod/nat64/opening.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
@@ -319,13 +320,15 @@ static unsigned int rewrite(struct nat64_pass *pass, struct sk_buff *skb, struct
 	return leave(pass, skb, route);
 }
 
+static unsigned int filter(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *route);
+
 /* Behind the FORWARD chain, which may have changed the packet or kept it for a while: everything is looked up again. */
 static int behind_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
 {
 	const struct nat64_snapshot *snapshot = rcu_dereference(nat64_net(net)->snapshot);
 	enum nat64_verdict verdict = NAT64_NOT_OURS;
 	struct nat64_pass pass __uninitialized;
-	bool is_observed = false;
+	bool is_observed = false, is_rerouted;
 	struct rtable *route;
 
 	nat64_pass_begin(&pass, net, skb->dev);
@@ -337,13 +340,18 @@ static int behind_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
 	skb_dst_drop(skb);
 	verdict = nat64_skb_parse(skb, 6, &pass.packet, &pass.flow);
 	if (verdict == NAT64_OK)
-		verdict = unlikely(pass.flow.outer.flags & NAT64_F_FRAGMENTED)
-				  ? nat64_fragment_recall(skb, &pass)
-				  : nat64_mapping_64(pass.entry, skb, &pass.flow, &pass.map);
+		verdict = nat64_opening_map6(&pass, skb);
+	is_rerouted = verdict == NAT64_OK && unlikely(NAT64_CB(skb)->from6.is_pending) &&
+		      nat64_opening_is_rerouted(&pass, skb);
 	if (verdict == NAT64_OK)
 		verdict = admit(&pass, skb, &route);
 	if (verdict != NAT64_OK) {
 		nat64_path_refuse(&pass, skb, 6, verdict);
+		return 0;
+	}
+	/* The rules have not seen this output device. The packet is no longer pending, so this happens once. */
+	if (unlikely(is_rerouted)) {
+		filter(&pass, skb, route);
 		return 0;
 	}
 	if (nat64_offload_is_active(&pass))
@@ -354,15 +362,23 @@ static int behind_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
 	return 0;
 }
 
+struct net_device *nat64_path64_output(const struct nat64_pass *pass, const struct rtable *route)
+{
+	if (!route)
+		return pass->in;
+	/* Port forwards may lead elsewhere, so the packet is for the zone of the router's address, not for lo. */
+	if (pass->entry->rules->transit && is_local(route))
+		return __ip_dev_find(pass->net, pass->map.outer.destination.v4, false) ?: route->dst.dev;
+	return route->dst.dev;
+}
+
 static noinline unsigned int filter(struct nat64_pass *pass, struct sk_buff *skb, struct rtable *route)
 {
-	struct net_device *out = route ? route->dst.dev : pass->in;
+	struct net_device *out = nat64_path64_output(pass, route);
 	/* of a VRF: IPv6 has let it come by that since PREROUTING */
 	struct net_device *master = l3mdev_master_dev_rcu(pass->in);
 
-	/* Port forwards may lead elsewhere, so the packet is for the zone of the router's address, not for lo. */
-	if (pass->entry->rules->transit && route && is_local(route))
-		out = __ip_dev_find(pass->net, pass->map.outer.destination.v4, false) ?: out;
+	nat64_opening_save6(pass, skb, out);
 	NAT64_CB(skb)->instance_id = pass->entry->instance->id;
 	nat64_conntrack_forbid_offload(skb);
 	if (unlikely(pass->flow.outer.flags & NAT64_F_FRAGMENTED))
@@ -378,12 +394,33 @@ static noinline unsigned int filter(struct nat64_pass *pass, struct sk_buff *skb
 	return NF_STOLEN;
 }
 
+static __always_inline unsigned int nat64_path64_forward(const struct nat64_snapshot *snapshot,
+							 const struct nat64_span *span, struct sk_buff *skb,
+							 struct nat64_pass *pass)
+{
+	enum nat64_verdict verdict = nat64_path_find6(snapshot, span, skb, pass);
+	struct rtable *route;
+
+	if (verdict == NAT64_NOT_OURS)
+		return NF_ACCEPT;
+	if (unlikely(nat64_native_possible6(pass, skb, verdict)) && nat64_native_input6(pass, skb, verdict))
+		return NF_ACCEPT;
+	if (unlikely(verdict == NAT64_OK && (nat64_skb_must_segment(skb, SHRINK) || must_read(pass, skb))))
+		return nat64_path_segments(snapshot, span, skb, 6, pass);
+	if (likely(verdict == NAT64_OK))
+		verdict = admit(pass, skb, &route);
+	if (unlikely(verdict != NAT64_OK))
+		return nat64_path_refuse(pass, skb, 6, verdict);
+	if (pass->peek)
+		return filter(pass, skb, route);
+	return rewrite(pass, skb, route);
+}
+
 NAT64_FAST_PATH unsigned int nat64_path64(const struct nat64_snapshot *snapshot, const struct nat64_span *span,
 					  struct sk_buff *skb, const struct nf_hook_state *state)
 {
 	struct nat64_pass pass __uninitialized;
-	enum nat64_verdict verdict;
-	struct rtable *route;
+	unsigned int result;
 
 	if (unlikely(skb->pkt_type != PACKET_HOST || IP6CB(skb)->flags & NAT64_CB_TRANSLATED))
 		return NF_ACCEPT;
@@ -391,20 +428,12 @@ NAT64_FAST_PATH unsigned int nat64_path64(const struct nat64_snapshot *snapshot,
 	if (unlikely(state->in->flags & IFF_LOOPBACK))
 		return NF_ACCEPT;
 	nat64_pass_begin(&pass, state->net, state->in);
-	verdict = nat64_path_find6(snapshot, span, skb, &pass);
-	if (verdict == NAT64_NOT_OURS)
-		return NF_ACCEPT;
-	if (unlikely(nat64_native_possible6(&pass, skb, verdict)) && nat64_native_input6(&pass, skb, verdict))
-		return NF_ACCEPT;
-	if (unlikely(verdict == NAT64_OK && (nat64_skb_must_segment(skb, SHRINK) || must_read(&pass, skb))))
-		return nat64_path_segments(snapshot, span, skb, 6, &pass);
-	if (likely(verdict == NAT64_OK))
-		verdict = admit(&pass, skb, &route);
-	if (unlikely(verdict != NAT64_OK))
-		return nat64_path_refuse(&pass, skb, 6, verdict);
-	if (rcu_access_pointer(pass.net->nf.hooks_ipv6[NF_INET_FORWARD]))
-		return filter(&pass, skb, route);
-	return rewrite(&pass, skb, route);
+	pass.peek = rcu_access_pointer(pass.net->nf.hooks_ipv6[NF_INET_FORWARD]);
+	pass.followers = NULL;
+	result = nat64_path64_forward(snapshot, span, skb, &pass);
+	if (unlikely(pass.followers))
+		nat64_fragment_resume(snapshot, span, &pass);
+	return result;
 }
 
 unsigned int nat64_path64_device(const struct nat64_snapshot *snapshot, const struct nat64_span *span,

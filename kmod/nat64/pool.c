@@ -286,6 +286,13 @@ int nat64_pool_take(struct nat64_pool *pool, u32 mark, u32 address, struct nat64
 	return -ENOSPC;
 }
 
+u32 nat64_pool_sample(const struct nat64_pool *pool, u32 mark)
+{
+	if (!nat64_pool_has_mark(pool, mark))
+		return 0;
+	return pool->entries[pool->count > 1 ? random_entry(pool, mark) : 0].line.first;
+}
+
 int nat64_pool_take_near(struct nat64_pool *pool, u32 mark, u32 hash, struct nat64_pool_place *place)
 {
 	u32 step;

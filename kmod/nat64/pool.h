@@ -120,6 +120,8 @@ int nat64_pool_covers(const struct nat64_pool *pool, u32 address, u16 port);
 int nat64_pool_take(struct nat64_pool *pool, u32 mark, u32 address, struct nat64_pool_place *place);
 /* For whole addresses: takes the first free one with this mark, from the position that hash selects. 0 or -ENOSPC. */
 int nat64_pool_take_near(struct nat64_pool *pool, u32 mark, u32 hash, struct nat64_pool_place *place);
+/* Lockless. The first address of a line with this mark, chosen as nat64_pool_take() would; 0 if there is none. */
+u32 nat64_pool_sample(const struct nat64_pool *pool, u32 mark);
 /* Lockless. Whether a line has this mark. */
 bool nat64_pool_has_mark(const struct nat64_pool *pool, u32 mark);
 void nat64_pool_release(struct nat64_pool *pool, const struct nat64_pool_place *place);

@@ -20,6 +20,22 @@ struct nat64_cb {
 	union {
 		struct inet_skb_parm h4;
 		struct inet6_skb_parm h6;
+		/*
+		 * opening.c borrows the offsets of extension headers in h6. Only local delivery reads them, and they
+		 * survive both reassembly and segmentation.
+		 */
+		struct {
+			int iif;
+			u32 mark;
+			int out_ifindex;
+			bool is_pending;
+		} from6;
+		struct {
+			int iif;
+			u32 instance_id;
+			__be32 pool;
+			__be16 pool_port;
+		} from4;
 	};
 	u32 instance_id;
 	union {
@@ -45,6 +61,8 @@ struct nat64_cb {
 #define NAT64_CB_HOST_OUTPUT (1 << 13)
 /* In IP6CB(skb)->flags: mark.c has saved the IPv4 mark. */
 #define NAT64_CB_MARK_SAVED (1 << 13)
+/* In IP6CB(skb)->flags of a packet that was IPv4: opening.c has yet to create its session. */
+#define NAT64_CB_OPENING (1 << 12)
 
 /* Kinds of GSO packets whose one header says all; what flips or stays with the family. */
 #define NAT64_GSO_KEPT \

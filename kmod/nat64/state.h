@@ -425,6 +425,9 @@ int nat64_forward_add(struct nat64_table *table, const struct nat64_policy *poli
 /* What nat64_binding_open() would say of a packet that has no living session, and fill in of request. */
 enum nat64_verdict nat64_foresee_open(struct nat64_table *table, const struct nat64_visit *visit,
 				      struct nat64_request *request, struct nat64_foresight *foresight);
+/* The cheap part of that for a packet from IPv6: see nat64_table_peek_64(). */
+enum nat64_verdict nat64_foresee_source(struct nat64_table *table, const struct nat64_visit *visit,
+					struct nat64_request *request, struct nat64_map *map);
 
 /* ---- reclaim.c -------------------------------------------------------------------------------- */
 

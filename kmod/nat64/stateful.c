@@ -431,13 +431,17 @@ void nat64_stateful_visit(const struct nat64_entry *entry, const struct sk_buff 
 	visit->now = nat64_stateful_now();
 	visit->mark = skb->mark;
 	visit->tcp_flags = 0;
+	visit->defer = 1;
 	visit->tcp_number = 0;
 	if (flow->outer.upper == NAT64_TCP)
 		nat64_stateful_read_tcp(skb, flow, visit);
 }
 
+typedef enum nat64_verdict nat64_table_fn(struct nat64_table *table, const struct nat64_visit *visit,
+					  const struct nat64_flow *flow, struct nat64_map *map);
+
 static __always_inline enum nat64_verdict nat64_stateful_map(const struct nat64_entry *entry, struct sk_buff *skb,
-							     u8 family, const struct nat64_flow *flow,
+							     nat64_table_fn *table_map, const struct nat64_flow *flow,
 							     struct nat64_map *map)
 {
 	const struct nat64_stateful *stateful = entry->instance->stateful;
@@ -451,7 +455,7 @@ static __always_inline enum nat64_verdict nat64_stateful_map(const struct nat64_
 	nat64_stateful_visit(entry, skb, flow, &visit);
 	if (unlikely(disable))
 		local_bh_disable();
-	verdict = (family == 6 ? nat64_table_64 : nat64_table_46)(stateful->table, &visit, flow, map);
+	verdict = table_map(stateful->table, &visit, flow, map);
 	if (unlikely(disable))
 		local_bh_enable();
 	return verdict;
@@ -460,18 +464,25 @@ static __always_inline enum nat64_verdict nat64_stateful_map(const struct nat64_
 NAT64_FAST_PATH enum nat64_verdict nat64_stateful_64(const struct nat64_entry *entry, struct sk_buff *skb,
 						     const struct nat64_flow *flow, struct nat64_map *map)
 {
-	return nat64_stateful_map(entry, skb, 6, flow, map);
+	return nat64_stateful_map(entry, skb, nat64_table_64, flow, map);
+}
+
+NAT64_FAST_PATH enum nat64_verdict nat64_stateful_peek_64(const struct nat64_entry *entry, struct sk_buff *skb,
+							  const struct nat64_flow *flow, struct nat64_map *map)
+{
+	return nat64_stateful_map(entry, skb, nat64_table_peek_64, flow, map);
 }
 
 NAT64_FAST_PATH enum nat64_verdict nat64_stateful_46(const struct nat64_entry *entry, struct sk_buff *skb,
 						     const struct nat64_flow *flow, struct nat64_map *map)
 {
-	return nat64_stateful_map(entry, skb, 4, flow, map);
+	return nat64_stateful_map(entry, skb, nat64_table_46, flow, map);
 }
 
 enum nat64_verdict nat64_stateful_piece(const struct nat64_entry *entry, struct sk_buff *skb,
-					const struct nat64_flow *flow, struct nat64_map *map)
+					const struct nat64_flow *flow, struct nat64_map *map, bool peek)
 {
+	struct nat64_table *table = entry->instance->stateful->table;
 	struct nat64_visit visit;
 	enum nat64_verdict verdict;
 
@@ -479,8 +490,12 @@ enum nat64_verdict nat64_stateful_piece(const struct nat64_entry *entry, struct 
 	if (flow->outer.fragment_offset)
 		visit.tcp_flags = 0; /* payload stands where they would */
 	local_bh_disable();
-	verdict = (flow->family == 6 ? nat64_table_64 : nat64_table_46)(entry->instance->stateful->table, &visit, flow,
-									map);
+	if (flow->family == 4)
+		verdict = nat64_table_46(table, &visit, flow, map);
+	else if (peek)
+		verdict = nat64_table_peek_64(table, &visit, flow, map);
+	else
+		verdict = nat64_table_64(table, &visit, flow, map);
 	local_bh_enable();
 	return verdict;
 }

@@ -38,14 +38,17 @@ void nat64_stateful_free(struct nat64_stateful *stateful);
 /* What a packet's calls to the table need. */
 void nat64_stateful_visit(const struct nat64_entry *entry, const struct sk_buff *skb, const struct nat64_flow *flow,
 			  struct nat64_visit *visit);
-/* As nat64_map_64() and nat64_map_46(). */
+/* As nat64_map_64() and nat64_map_46(). The second creates no session: see opening.h. */
 enum nat64_verdict nat64_stateful_64(const struct nat64_entry *entry, struct sk_buff *skb,
 				     const struct nat64_flow *flow, struct nat64_map *map);
 enum nat64_verdict nat64_stateful_46(const struct nat64_entry *entry, struct sk_buff *skb,
 				     const struct nat64_flow *flow, struct nat64_map *map);
+/* As nat64_table_peek_64(). */
+enum nat64_verdict nat64_stateful_peek_64(const struct nat64_entry *entry, struct sk_buff *skb,
+					  const struct nat64_flow *flow, struct nat64_map *map);
 /* The same of a fragment, either way: the flow has upper and ports of its datagram's first one. */
 enum nat64_verdict nat64_stateful_piece(const struct nat64_entry *entry, struct sk_buff *skb,
-					const struct nat64_flow *flow, struct nat64_map *map);
+					const struct nat64_flow *flow, struct nat64_map *map, bool peek);
 /* A packet that nat64_stateful_46() said NAT64_SYN_HELD of: keeps or drops it. NF_STOLEN. */
 unsigned int nat64_stateful_hold(const struct nat64_entry *entry, struct sk_buff *skb, const struct nat64_flow *flow);
 

@@ -259,9 +259,21 @@ static __always_inline enum nat64_verdict open_or_foresee(struct nat64_table *ta
 			 : nat64_binding_open(table, visit, request);
 }
 
+/* For a packet from IPv4 without a session. */
+NAT64_RARE enum nat64_verdict nat64_table_defer(struct nat64_table *table, const struct nat64_visit *visit,
+						struct nat64_request *request, struct nat64_map *map)
+{
+	struct nat64_foresight foresight = { .fate = NAT64_FATE_NONE };
+	const enum nat64_verdict verdict = nat64_foresee_open(table, visit, request, &foresight);
+
+	if (verdict == NAT64_OK && foresight.fate == NAT64_FATE_NEW_SESSION)
+		map->pending = 1;
+	return verdict;
+}
+
 static __always_inline enum nat64_verdict pass_64(struct nat64_table *table, const struct nat64_visit *visit,
 						  const struct nat64_flow *flow, struct nat64_map *map,
-						  struct nat64_foresight *foresight)
+						  struct nat64_foresight *foresight, bool peek)
 {
 	const struct nat64_half *half = &flow->outer;
 	struct nat64_request request = { .from6 = 1 };
@@ -269,6 +281,7 @@ static __always_inline enum nat64_verdict pass_64(struct nat64_table *table, con
 	enum nat64_verdict verdict;
 	int l4 = l4_of(half);
 	__be32 ignored;
+	bool is_live;
 
 	verdict = extract(visit->config, &half->destination.v6, &request.key.remote);
 	if (verdict != NAT64_OK)
@@ -282,7 +295,11 @@ static __always_inline enum nat64_verdict pass_64(struct nat64_table *table, con
 	request.key.port = half->source_port;
 	request.key.remote_port = remote_port(l4, half->destination_port);
 	session = nat64_find6(table, l4, &request.key);
-	if (likely(session && goes_by(table, session, visit, 1, foresight))) {
+	if (peek)
+		is_live = session && !nat64_life_over(atomic64_read(&session->life), visit->now);
+	else
+		is_live = session && goes_by(table, session, visit, 1, foresight);
+	if (likely(is_live)) {
 		request.pool = session->pool;
 		request.pool_port = session->pool_port;
 		map->hairpin = session->hairpin;
@@ -292,7 +309,10 @@ static __always_inline enum nat64_verdict pass_64(struct nat64_table *table, con
 			return NAT64_LOOP;
 		if (scoped6(&half->source.v6) || scoped4(request.key.remote))
 			return NAT64_SCOPE;
-		verdict = open_or_foresee(table, visit, &request, foresight);
+		if (peek)
+			verdict = nat64_foresee_source(table, visit, &request, map);
+		else
+			verdict = open_or_foresee(table, visit, &request, foresight);
 		if (verdict != NAT64_OK)
 			return verdict;
 		map->hairpin = nat64_pool_has(READ_ONCE(table->pool), be32_to_cpu(request.key.remote));
@@ -358,7 +378,10 @@ static __always_inline enum nat64_verdict pass_46(struct nat64_table *table, con
 		if (visit->packet && !flow->hairpin &&
 		    table->calls->foreign(table->owner, visit, l4, request.pool, request.pool_port))
 			return NAT64_NOT_OURS;
-		verdict = open_or_foresee(table, visit, &request, foresight);
+		if (visit->defer)
+			verdict = nat64_table_defer(table, visit, &request, map);
+		else
+			verdict = open_or_foresee(table, visit, &request, foresight);
 		if (verdict != NAT64_OK)
 			return verdict;
 		map->outer.destination.v6 = request.key.host;
@@ -373,7 +396,13 @@ static __always_inline enum nat64_verdict pass_46(struct nat64_table *table, con
 NAT64_FAST_PATH enum nat64_verdict nat64_table_64(struct nat64_table *table, const struct nat64_visit *visit,
 						  const struct nat64_flow *flow, struct nat64_map *map)
 {
-	return pass_64(table, visit, flow, map, NULL);
+	return pass_64(table, visit, flow, map, NULL, false);
+}
+
+NAT64_FAST_PATH enum nat64_verdict nat64_table_peek_64(struct nat64_table *table, const struct nat64_visit *visit,
+						       const struct nat64_flow *flow, struct nat64_map *map)
+{
+	return pass_64(table, visit, flow, map, NULL, true);
 }
 
 NAT64_FAST_PATH enum nat64_verdict nat64_table_46(struct nat64_table *table, const struct nat64_visit *visit,
@@ -382,12 +411,34 @@ NAT64_FAST_PATH enum nat64_verdict nat64_table_46(struct nat64_table *table, con
 	return pass_46(table, visit, flow, map, NULL);
 }
 
+enum nat64_verdict nat64_table_open_46(struct nat64_table *table, const struct nat64_visit *visit,
+				       const struct nat64_flow *flow, bool is_tracked)
+{
+	struct nat64_request request = { .from6 = 0 };
+	struct nat64_session *session;
+	enum nat64_verdict verdict;
+
+	if (!request_46(&flow->outer, l4_of(&flow->outer), &request))
+		return no_session(&flow->outer);
+	/* The host may have opened the session meanwhile. This packet's SYN then completes the handshake. */
+	session = find4(table, &request);
+	if (!session || !touch(table, session, visit, 0)) {
+		verdict = nat64_binding_open(table, visit, &request);
+		if (verdict != NAT64_OK)
+			return verdict;
+		session = find4(table, &request);
+	}
+	if (session && is_tracked && !session->tracked)
+		session->tracked = 1;
+	return NAT64_OK;
+}
+
 enum nat64_verdict nat64_table_foresee_64(struct nat64_table *table, const struct nat64_visit *visit,
 					  const struct nat64_flow *flow, struct nat64_map *map,
 					  struct nat64_foresight *foresight)
 {
 	*foresight = (struct nat64_foresight){ .fate = NAT64_FATE_NONE };
-	return pass_64(table, visit, flow, map, foresight);
+	return pass_64(table, visit, flow, map, foresight, false);
 }
 
 enum nat64_verdict nat64_table_foresee_46(struct nat64_table *table, const struct nat64_visit *visit,

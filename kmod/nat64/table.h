@@ -139,6 +139,7 @@ struct nat64_visit {
 	u32 mark;       /* of the packet: chooses the pool's lines for a new mapping */
 	u32 tcp_number; /* from IPv6 the acknowledgement, from IPv4 the sequence number */
 	u8 tcp_flags;   /* octet 13 of the TCP header; of an unfragmented packet or first fragment */
+	u8 defer;       /* 1: a packet from IPv4 sets map->pending instead of creating a session */
 	/* The table sets these in its own copy while it chooses a port. */
 	u8 take_held; /* ports in hold-down count as free */
 	u8 leasing;   /* the port is for a later packet, which checks that the router does not use it */
@@ -158,6 +159,16 @@ enum nat64_verdict nat64_table_64(struct nat64_table *table, const struct nat64_
  */
 enum nat64_verdict nat64_table_46(struct nat64_table *table, const struct nat64_visit *visit,
 				  const struct nat64_flow *flow, struct nat64_map *map);
+
+/*
+ * As nat64_table_64(), but creates and refreshes nothing, and checks no limit. Sets map->pending if the packet needs a
+ * new session. For a new mapping, the source in map is only the likely one.
+ */
+enum nat64_verdict nat64_table_peek_64(struct nat64_table *table, const struct nat64_visit *visit,
+				       const struct nat64_flow *flow, struct nat64_map *map);
+/* Creates the session for which nat64_table_46() set map->pending. is_tracked: as by nat64_table_claim(). */
+enum nat64_verdict nat64_table_open_46(struct nat64_table *table, const struct nat64_visit *visit,
+				       const struct nat64_flow *flow, bool is_tracked);
 
 /* What a packet would do to the table; ascending by how much. */
 enum nat64_fate {

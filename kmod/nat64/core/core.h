@@ -193,6 +193,7 @@ struct nat64_map {
 	__u8 hairpin; /* the result must be translated back at once (RFC 7757 4.2 intrinsic, or simple's return to us) */
 	/* The IPv4 destination is in no EAMT entry, only pool6 represents it. Set by nat64_map_46(), unless that says NAT64_NOT_OURS. */
 	__u8 embedded;
+	__u8 pending; /* Stateful: set, never cleared, if the packet needs a session that has yet to be created. */
 	/* Stateful: where whoever routes the flow's IPv6 packets may keep what it knows of their way, as long as it holds; 0 at first. NULL: nowhere. */
 	__u64 *way;
 };

@@ -202,6 +202,28 @@ static void came_true(const struct world *world, const struct dry_run *dry, enum
 		ck_assert_int_eq(memcmp(&map->outer, &dry->map.outer, sizeof(map->outer)), 0);
 }
 
+/* A peek changes nothing, and agrees with the dry run on all but the limits. */
+static void peek(struct world *world, const struct nat64_visit *visit, const struct nat64_flow *flow,
+		 const struct dry_run *dry)
+{
+	struct nat64_map map = { .hairpin = 9 };
+	struct nat64_counts counts;
+	enum nat64_verdict verdict;
+
+	rcu_read_lock();
+	verdict = nat64_table_peek_64(world->table, visit, flow, &map);
+	rcu_read_unlock();
+	nat64_table_counts(world->table, &counts);
+	ck_assert_int_eq(memcmp(&counts, &dry->counts, sizeof(counts)), 0);
+	if (dry->verdict != NAT64_OK)
+		return;
+	ck_assert_int_eq(verdict, NAT64_OK);
+	ck_assert_uint_eq(map.pending, dry->foresight.fate >= NAT64_FATE_NEW_SESSION);
+	ck_assert_uint_ne(map.outer.source.v4, 0);
+	if (dry->foresight.fate != NAT64_FATE_NEW_MAPPING)
+		ck_assert_int_eq(memcmp(&map.outer, &dry->map.outer, sizeof(map.outer)), 0);
+}
+
 enum nat64_verdict world_6(struct world *world, const struct ends *ends, int l4, int flags, struct mapped *mapped)
 {
 	struct nat64_visit visit = visit_of(world, flags);
@@ -212,6 +234,7 @@ enum nat64_verdict world_6(struct world *world, const struct ends *ends, int l4,
 
 	half_6(world, ends, l4, &flow.outer);
 	foresee(world, &visit, &flow, &dry);
+	peek(world, &visit, &flow, &dry);
 	rcu_read_lock();
 	verdict = nat64_table_64(world->table, &visit, &flow, &map);
 	rcu_read_unlock();

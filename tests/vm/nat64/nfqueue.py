@@ -5,7 +5,7 @@ import struct
 
 from osnc.vm.netns import inside
 
-NF_ACCEPT, NF_REPEAT = 1, 4
+NF_DROP, NF_ACCEPT, NF_REPEAT = 0, 1, 4
 NFNL_SUBSYS_QUEUE, NFQNL_MSG_VERDICT, NFQNL_MSG_CONFIG, NFQNL_MSG_VERDICT_BATCH = 3, 1, 2, 3
 
 

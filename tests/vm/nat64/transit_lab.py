@@ -14,7 +14,7 @@ from osnc.vm.netns import inside, opened
 NAT64CTL = sys.argv[1]
 POOL6, POOL4, UPLINK, SERVER, PRINTER = "2001:db8:64::", "198.19.64.64", "198.51.100.1", "203.0.113.5", "192.168.1.50"
 HOST6, WELL_KNOWN, BOTH = "2001:db8:1::2", "64:ff9b::", ("", POOL6)
-POOL4_PREFIX = "198.19.64.0/18"
+POOL4_PREFIX, ROUTED_POOL = "198.19.64.0/18", "203.0.113.16/30"
 STREAM, DATAGRAM = socket.SOCK_STREAM, socket.SOCK_DGRAM
 with open("tools/nat64ctl/nat64.conf", encoding="utf-8") as shipped:
 	LITERAL = shipped.read()

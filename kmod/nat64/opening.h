@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A packet that would open a session, which the table reports as map->pending, creates it only behind the IPv6 forward
+ * chain. A refused packet thus leaves no state. The packet carries what the creation needs, because a chain may queue,
+ * segment or reassemble it. All functions require rcu_read_lock().
+ */
+#ifndef OSNC_NAT64_OPENING_H
+#define OSNC_NAT64_OPENING_H
+
+#include "kmod/nat64/path.h"
+
+/* ---- from IPv6 ---- */
+
+/* Before the forward chain, which sees the output device @out. */
+void nat64_opening_save6(const struct nat64_pass *pass, struct sk_buff *skb, const struct net_device *out);
+
+/* Behind that chain: maps the parsed packet, and creates or refreshes its session. */
+enum nat64_verdict nat64_opening_map6(struct nat64_pass *pass, struct sk_buff *skb);
+
+/*
+ * After that, for a packet that was pending: whether its new mapping leaves by another device than the chain saw. If so,
+ * the packet gets back the mark that it had before the chain.
+ */
+bool nat64_opening_is_rerouted(const struct nat64_pass *pass, struct sk_buff *skb);
+
+/* ---- from IPv4 ---- */
+
+/* Creates the session of a pending IPv4 packet at once. */
+enum nat64_verdict nat64_opening_create4(struct nat64_pass *pass, struct sk_buff *skb);
+
+/* For a pending packet that has become IPv6 and has a fresh IP6CB. Sets NAT64_CB_OPENING. */
+void nat64_opening_save4(const struct nat64_pass *pass, struct sk_buff *skb);
+
+/* Takes the place of dst_input() for a packet with that flag. */
+int nat64_opening_input(struct net *net, struct sk_buff *skb);
+
+#endif

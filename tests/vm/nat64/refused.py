@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A packet that the IPv6 firewall refuses leaves no state, in the network of transit_lab.sh.
+
+usage: refused.py NAT64CTL
+"""
+import select
+import socket
+import struct
+
+from nfqueue import NF_ACCEPT, NF_DROP, Queue
+from osnc.vm.netns import opened
+from transit_lab import (
+	DATAGRAM, HOST6, POOL4, POOL6, ROUTED_POOL, SERVER, SHIPPED, STREAM, ask, counter, endpoint, host, main, restart,
+	rules, run
+)
+
+IPV6_FREEBIND, IP_MTU_DISCOVER = 78, 10
+PUBLIC = ROUTED_POOL.partition("/")[0]
+AUTOMATIC = f"instance lan mode=stateful pool6={POOL6}/96\n"
+ROUTED = AUTOMATIC + f"pool4 lan {ROUTED_POOL}\n"
+
+
+def count(what):
+	return run(f"nat64ctl {what} list lan").count("2001:db8:")
+
+
+def chain(text):
+	"""A firewall without conntrack, which therefore sees fragments."""
+	run("nft -f -", f"flush ruleset\ntable ip6 filter {{ chain forward {{ type filter hook forward priority 0; {text}; }}; }}\n")
+
+
+def scatter(namespace, networks, port):
+	"""One datagram from each of several subscribers."""
+	with opened(namespace, socket.AF_INET6, DATAGRAM) as sender:
+		sender.setsockopt(socket.IPPROTO_IPV6, IPV6_FREEBIND, 1)
+		for network in networks:
+			source = socket.inet_pton(socket.AF_INET6, f"2001:db8:8000:{network:x}::1") + bytes(4)
+			sender.sendmsg([b"x"], [(socket.IPPROTO_IPV6, socket.IPV6_PKTINFO, source)], 0, (POOL6 + SERVER, port))
+
+
+def send_fragments(port, order):
+	"""Three fragments of a datagram with 40 zeros. Its source port is its destination port."""
+	addresses = b"".join(socket.inet_pton(socket.AF_INET6, address) for address in (HOST6, POOL6 + SERVER))
+	header = struct.pack("!HHH", port, port, 48)
+	checksum = 0xffff - int.from_bytes(addresses + struct.pack("!HH", 17, 48) + header, "big") % 0xffff
+	datagram = header + struct.pack("!H", checksum) + bytes(40)
+	with opened("client", socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_RAW) as raw:
+		for number in order:
+			fragment = struct.pack("!BBHI", 17, 0, 16 * number | (number < 2), port) + datagram[16 * number:][:16]
+			raw.sendto(struct.pack("!IHBB", 6 << 28, 24, 44, 64) + addresses + fragment, (POOL6 + SERVER, 0))
+
+
+def test_fragments():
+	"""The rule cannot match the later fragments. An accepted datagram arrives in any order."""
+	chain("udp dport < 100 drop")
+	restart(ROUTED)
+	for port, order in enumerate(((0, 1, 2), (2, 1, 0))):
+		send_fragments(9 + port, order)
+		with endpoint("server", SERVER, 5000 + port) as server:
+			send_fragments(5000 + port, order)
+			assert server.recv(100) == bytes(40)
+	assert (count("session"), counter("osnc_nat64_fragment_unknown_total")) == (2, 4)
+
+
+def test_from_ipv6():
+	rules(first="ip6 saddr 2001:db8:8000::/48 drop")
+	for configuration in (ROUTED, AUTOMATIC, SHIPPED):
+		restart(configuration)
+		scatter("client", range(20), 9)
+		ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
+		assert (count("session"), count("block")) == (1, 1), configuration
+
+
+def test_from_ipv4():
+	"""Strangers send to a host's mapping. The IPv4 rules of transit mode admit them."""
+	for configuration, address in ((ROUTED, PUBLIC), (SHIPPED, POOL4)):
+		restart(configuration + f"bib lan udp {HOST6}#7000 {address}#7000\n")
+		rules(first="meta nfproto ipv4 accept; udp sport 4000 accept")
+		with endpoint("client", HOST6, 7000) as served, endpoint("server", SERVER, 4000) as friend:
+			for size in (9, 1400, 4000):
+				with endpoint("server", SERVER) as stranger:
+					stranger.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, 0)
+					stranger.sendto(bytes(size), (address, 7000))
+			friend.sendto(bytes(4000), (address, 7000))
+			seen = served.recvfrom(5000)[1]
+			assert count("session") == 1, configuration
+			served.sendto(b"answer", seen)
+			assert friend.recv(9) == b"answer"
+
+
+def test_tcp():
+	"""An accepted SYN from IPv4 opens the session, and a refused RST from IPv6 does not close it."""
+	restart(ROUTED + f"bib lan tcp {HOST6}#7000 {PUBLIC}#7000\n")
+	rules(first="tcp flags & rst == rst drop; accept")
+	with endpoint("client", HOST6, 7000, STREAM) as listener, opened("server", socket.AF_INET, STREAM) as near:
+		near.connect((PUBLIC, 7000))
+		with listener.accept()[0] as far:
+			far.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+		ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
+		assert "established" in run("nat64ctl session list lan").lower()
+
+
+def test_queue():
+	restart(ROUTED)
+	chain("meta l4proto udp queue num 5")
+	client, server, queue = host(POOL6), endpoint("server", SERVER), Queue()
+
+	def offer(sender, target):
+		before = count("session")
+		for verdict in (NF_DROP, NF_ACCEPT):
+			sender.sendto(bytes([verdict]), target)
+			packet_id = queue.receive()[0]
+			assert count("session") == before
+			queue.decide(packet_id, verdict)
+
+	with queue.socket:
+		offer(client, (POOL6 + SERVER, server.getsockname()[1]))
+		data, mapping = server.recvfrom(9)
+		offer(endpoint("server", SERVER), mapping)
+		assert (data, client.recv(9), count("session")) == (bytes([NF_ACCEPT]), bytes([NF_ACCEPT]), 2)
+
+
+def test_source_routing():
+	"""The rules see the uplink of each mapping's own address, and refuse the second uplink."""
+	restart(ROUTED)
+	run("ip -batch -", "route add default via 192.0.2.2 table 7\nrule add from 203.0.113.18/31 lookup 7\n")
+	try:
+		chain('oifname "lte" drop')
+		with opened("server", socket.AF_PACKET, DATAGRAM) as wire, endpoint("server", SERVER) as server:
+			wire.bind(("s5", 0x0800))
+			scatter("client", range(40), server.getsockname()[1])
+			assert server.recv(9) == b"x"
+			assert not select.select([wire], [], [], 0)[0]
+		restart(AUTOMATIC + "pool4 lan 203.0.113.18/31\n")
+		chain('oifname "n4" drop')
+		with opened("server", socket.AF_PACKET, DATAGRAM) as wire:
+			wire.bind(("s5", 0x0800))
+			scatter("client", range(1), 9)
+			assert wire.recv(100).endswith(b"x")
+	finally:
+		run("ip -batch -", "rule del lookup 7\nroute flush table 7\n")
+		restart(SHIPPED)
+
+
+run("ip -batch -", "".join(f"route add {prefix} via 198.51.100.1\n" for prefix in (ROUTED_POOL, POOL4)), namespace="server")
+try:
+	main(globals())
+finally:
+	run(f"ip route del {POOL4}", namespace="server")
