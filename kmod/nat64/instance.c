@@ -343,8 +343,7 @@ static void fill_pool6(struct nat64_rules *rules)
 
 static bool nat64_settings_need_transit(const u32 *value)
 {
-	return value[OSNC_NAT64_SETTING_SEPARATE_MARKS] || value[OSNC_NAT64_SETTING_ADDRESS_PER_HOST] ||
-	       value[OSNC_NAT64_SETTING_OFFLOAD];
+	return value[OSNC_NAT64_SETTING_ADDRESS_PER_HOST] || value[OSNC_NAT64_SETTING_OFFLOAD];
 }
 
 struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *settings, struct nat64_eams *eams,
@@ -380,7 +379,7 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	rules->ftp_alg = settings->value[OSNC_NAT64_SETTING_FTP_ALG];
 	rules->ftp_connections = settings->value[OSNC_NAT64_SETTING_FTP_CONNECTIONS];
 	rules->transit = settings->value[OSNC_NAT64_SETTING_TRANSIT];
-	rules->separate_marks = settings->value[OSNC_NAT64_SETTING_SEPARATE_MARKS];
+	rules->separate_marks = rules->transit && settings->value[OSNC_NAT64_SETTING_SEPARATE_MARKS];
 	rules->offload = settings->value[OSNC_NAT64_SETTING_OFFLOAD];
 	ret = nat64_settings_check(settings, extack);
 	if (!ret && rules->transit && (mode != OSNC_NAT64_STATEFUL || !settings->value[OSNC_NAT64_SETTING_HOOKS])) {
@@ -388,7 +387,11 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 		ret = -EINVAL;
 	}
 	if (!ret && !rules->transit && nat64_settings_need_transit(settings->value)) {
-		NL_SET_ERR_MSG(extack, "separate-marks, address-per-host and offload need transit=1");
+		NL_SET_ERR_MSG(extack, "address-per-host and offload need transit=1");
+		ret = -EINVAL;
+	}
+	if (!ret && rules->policy.mark_fallback && mode != OSNC_NAT64_STATEFUL) {
+		NL_SET_ERR_MSG(extack, "separate-marks: needs a stateful instance");
 		ret = -EINVAL;
 	}
 	if (!ret && rules->ftp_alg && mode != OSNC_NAT64_STATEFUL) {

@@ -9,6 +9,7 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/check_bypass.h"
+#include "tools/nat64ctl/check_marks.h"
 #include "tools/nat64ctl/check_uplink.h"
 #include "tools/nat64ctl/entries.h"
 #include "tools/nat64ctl/nft.h"
@@ -214,6 +215,7 @@ static unsigned pool4_check_entries(struct keel_netlink *kernel, const struct po
 			found += pool4_check_device_route(check, entry, text);
 	}
 	pool4_note_blocks(check);
+	check_marks(instance, &check->entries);
 	unanswered = check_arp(kernel, instance->name, was_own);
 	if (was_own && !unanswered)
 		printf("note: instance %s: pool4 %s is not an address of this router; if it was before a new lease, remove "

@@ -9,7 +9,6 @@
 #include <stdio.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/nat64ctl/check_marks.h"
 #include "tools/nat64ctl/nft.h"
 #include "tools/nat64ctl/nft_path.h"
 #include "tools/nat64ctl/prefix.h"
@@ -22,16 +21,6 @@
 static bool setup_has_map(const struct own *instance)
 {
 	return instance->has_map;
-}
-
-static bool setup_has_transit(const struct own *instance)
-{
-	return instance->transit;
-}
-
-static bool setup_lacks_transit(const struct own *instance)
-{
-	return !instance->transit;
 }
 
 /* As if mode=stateful was forgotten. Beside an EAMT, unmapped sources are normal. */
@@ -47,10 +36,8 @@ static const struct {
 } setup_drops[] = {
 	{ "wkp_non_global",
 	  "private IPv4 addresses within 64:ff9b::/96: use your own prefix, or set wkp-non-global=1" },
-	{ "pool_exhausted", "no free port: add to pool4, or set wide-pool=1", setup_lacks_transit },
-	{ "pool_exhausted",
-	  "a pool4 that is full or has no entry for their mark: add to pool4, or see separate-marks in nat64(7)",
-	  setup_has_transit },
+	{ "pool_exhausted", "a pool4 that is full or has no entry for their mark: add to pool4, set wide-pool=1 for an "
+			    "automatic pool, or see separate-marks in nat64(7)" },
 	{ "sender_addresses",
 	  "one sender's share of the pool4: find its addresses with nat64ctl block list, or add to pool4" },
 	{ "subscriber_ports", "a subscriber's port quota: add to pool4, set wide-pool=1 or raise max-blocks" },
@@ -205,10 +192,8 @@ static unsigned setup_check_firewall(const struct own *instance)
 
 	if (forward.checks_source && instance->hooks)
 		found += setup_check_reverse_path6(instance);
-	if (instance->transit) {
+	if (instance->transit)
 		found += setup_check_reverse_path4(instance);
-		check_marks(instance);
-	}
 	if (instance->offload && number_in("/proc/sys/kernel/osrelease") >= 7)
 		nft_dump(NFT_MSG_GETFLOWTABLE, setup_note_flowtable, (void *)instance);
 	if (!forward.drops)

@@ -185,6 +185,8 @@ static int pool4_collect(uint8_t command, struct nlattr **attrs, void *arg)
 	entry.pool4.prefix.length = nla_get_u8(fields[OSNC_NAT64_POOL4_LENGTH]);
 	entry.pool4.first = nla_get_u16(fields[OSNC_NAT64_POOL4_FIRST_PORT]);
 	entry.pool4.last = nla_get_u16(fields[OSNC_NAT64_POOL4_LAST_PORT]);
+	if (fields[OSNC_NAT64_POOL4_MARK])
+		entry.pool4.mark = nla_get_u32(fields[OSNC_NAT64_POOL4_MARK]);
 	return entries_add(arg, &entry);
 }
 

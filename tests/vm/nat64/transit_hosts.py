@@ -13,8 +13,8 @@ from nfqueue import NF_REPEAT, Queue
 from osnc.vm.netns import inside, opened
 from osnc.wait import wait_for
 from transit_lab import (
-	BOTH, DATAGRAM, HOST6, NAT64CTL, POOL4, POOL4_PREFIX, POOL6, PORT_BLOCKS, PRINTER, SERVER, SHIPPED, UPLINK, ask,
-	counter, endpoint, host, main, named, restart, rules, run
+	BOTH, DATAGRAM, HOST6, NAT64CTL, POOL4, POOL4_PREFIX, POOL6, PORT_BLOCKS, PRINTER, ROUTED_POOL, SERVER, SHIPPED,
+	UPLINK, ask, counter, endpoint, host, main, named, restart, rules, run
 )
 
 IPV6_FREEBIND = 78
@@ -85,6 +85,49 @@ def test_marks_without_the_setting():
 	said = run("nat64ctl check")
 	assert named(said) == ["queue", "six"] and "set separate-marks=1" in said, said
 	assert "address-per-host is fixed" in run("nat64ctl load -", SHIPPED, status=1)
+
+
+def guide_setups():
+	"""The files of the guides' stateful set-ups. Their routed pool would overlap the second uplink."""
+	for name in ("nat64", "nat64-failover"):
+		text = pathlib.Path(f"Documentation/guide/{name}.md").read_text(encoding="utf-8")
+		for found in re.findall(r"^(?:version 2\n)?instance .*mode=stateful.*\n(?:(?:pool4|device|route) .*\n)+", text, re.M):
+			yield found.replace("192.0.2.16/30", ROUTED_POOL)
+
+
+def test_marks_in_each_setup():
+	"""A mark selects the second uplink for hosts of both families. Only that uplink has a route to the routed pool."""
+	setups = list(guide_setups())
+	assert len(setups) == 4, setups
+	rules(first="accept", more=early('iifname "n6" mark set 0x100'), postrouting=f"ip saddr {ROUTED_POOL} accept")
+	run("ip -batch -", f"route add default via 192.0.2.2 table 7\nrule add fwmark 0x100 lookup 7\nroute del {POOL6}/96\n")
+	run(f"ip route replace {ROUTED_POOL} via 192.0.2.1", namespace="server")
+	try:
+		for setup in setups:
+			restart(setup)
+			for prefix in BOTH:
+				seen = ask(host(prefix), endpoint("server", SERVER), prefix + SERVER)[0]
+				assert seen.startswith("203.0.113.1" if prefix and ROUTED_POOL in setup else "192.0.2.1"), setup
+			run("nat64ctl load -", "version 2\n")
+	finally:
+		run("ip -batch -", f"rule del lookup 7\nroute flush table 7\nroute replace {POOL6}/96 dev n4\n")
+		run(f"ip route replace {ROUTED_POOL} via {UPLINK}", namespace="server")
+
+
+def test_marks_of_an_old_routed_pool():
+	rules(more="""chain early { type filter hook prerouting priority mangle
+		udp dport 9 mark set 1 comment "shaper"; udp dport 10 mark set 2 comment "known"; }""",
+	      prerouting='mark set 3 comment "four"')
+	restart(f"instance lan mode=stateful pool6={POOL6}/96\npool4 lan {ROUTED_POOL}\npool4 lan 203.0.113.20 1024-65535 2\n")
+	client = host(POOL6)
+	client.sendto(b"x", (POOL6 + SERVER, 9))
+	ask(client, endpoint("server", SERVER), POOL6 + SERVER)
+	assert counter("osnc_nat64_pool_exhausted_total") == 1
+	said = run("nat64ctl check")
+	assert named("\n".join(re.findall(".*set separate-marks=1", said))) == ["shaper"], said
+	run("nat64ctl instance set lan separate-marks=1")
+	assert "can set a mark" not in run("nat64ctl check")
+	assert "needs a stateful instance" in run("nat64ctl instance add other separate-marks=1", status=1)
 
 
 def test_routes_follow_the_pool():

@@ -317,7 +317,7 @@ struct osnc_nat64_map_edge {
 	X(WIDE_POOL, "wide-pool", FLAG, 0, 1, 0, "Also give a stateful instance without a pool4 the ports from 1024 up to net.ipv4.ip_local_port_range.") \
 	X(TCP_RESET, "tcp-reset", FLAG, 0, 1, 0, "Answer a TCP segment from IPv6 that has no session with a reset, so that the host reconnects at once; not for a fail-over pair, whose sessions can arrive late.") \
 	X(TRANSIT, "transit", FLAG, 0, 1, 0, "Hand translated packets to the IPv4 stack as received on their input interface, so that its firewall, NAT and policy routing apply (stateful only; needs a pool4).") \
-	X(SEPARATE_MARKS, "separate-marks", FLAG, 0, 1, 0, "Let the rules of each family start with an unmarked packet, and let pool4 entries without a mark serve every mark that has no entry (needs transit).") \
+	X(SEPARATE_MARKS, "separate-marks", FLAG, 0, 1, 0, "Let pool4 entries without a mark serve every mark that has no entry and, with transit, let the rules of each family start with an unmarked packet (stateful only).") \
 	X(ADDRESS_PER_HOST, "address-per-host", FLAG, 0, 1, 0, "Give each IPv6 address a pool4 address of its own, and keep its ports (needs transit). Fixed once the instance has a pool4.") \
 	X(OFFLOAD, "offload", FLAG, 0, 1, 0, "Translate and send in one step the packets of flows that the rules of both families add to a flowtable (needs transit).")
 
