@@ -3,6 +3,7 @@
 
 #include <linux/atomic.h>
 #include <linux/bsearch.h>
+#include <linux/ipv6.h>
 #include <linux/mm.h>
 #include <linux/percpu.h>
 #include <linux/slab.h>
@@ -78,6 +79,8 @@ void nat64_settings_mark_strict(struct nat64_settings *settings, int setting)
 		settings->strict_quotas |= OSNC_NAT64_QUOTA_SESSIONS;
 	else if (setting == OSNC_NAT64_SETTING_BLOCK_SIZE)
 		settings->strict_quotas |= OSNC_NAT64_QUOTA_BLOCK_SIZE;
+	else if (setting == OSNC_NAT64_SETTING_LOWEST_IPV6_MTU)
+		settings->strict_quotas |= OSNC_NAT64_QUOTA_LOWEST_MTU;
 }
 
 void nat64_settings_mark_changed(struct nat64_settings *settings)
@@ -375,6 +378,10 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	rules->embed_destinations = mode == OSNC_NAT64_STATELESS && settings->pool6.length &&
 				    settings->value[OSNC_NAT64_SETTING_EMBED_DESTINATIONS];
 	rules->lowest_ipv6_mtu = settings->value[OSNC_NAT64_SETTING_LOWEST_IPV6_MTU];
+	/* A device sets the value without marking it. */
+	rules->on_link_mtu = settings->value[OSNC_NAT64_SETTING_ON_LINK_MTU] &&
+			     rules->lowest_ipv6_mtu == IPV6_MIN_MTU &&
+			     !(settings->strict_quotas & OSNC_NAT64_QUOTA_LOWEST_MTU);
 	rules->own_syn = settings->value[OSNC_NAT64_SETTING_OWN_SYN];
 	rules->ftp_alg = settings->value[OSNC_NAT64_SETTING_FTP_ALG];
 	rules->ftp_connections = settings->value[OSNC_NAT64_SETTING_FTP_CONNECTIONS];

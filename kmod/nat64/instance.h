@@ -94,6 +94,7 @@ struct nat64_rules {
 	u8 transit;        /* 1: see transit.h */
 	u8 separate_marks; /* 1: see mark.h */
 	u8 offload;        /* 1: see offload.h */
+	u8 on_link_mtu;    /* 1: see nat64_path46_fragment_size() */
 	u16 lowest_ipv6_mtu;
 	u32 ftp_connections;
 	refcount_t users;

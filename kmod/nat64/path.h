@@ -8,6 +8,7 @@
 
 #include <linux/netfilter.h>
 #include <linux/tcp.h>
+#include <net/ip6_fib.h>
 #include <net/route.h>
 
 #include "kmod/nat64/device.h"
@@ -99,6 +100,23 @@ struct net_device *nat64_path64_output(const struct nat64_pass *pass, const stru
 
 /* Only rewrites a whole, writable IPv6 packet that is forwarded. False leaves it unchanged. */
 bool nat64_path64_rewrite(struct nat64_pass *pass, struct sk_buff *skb);
+
+/* Whether the route ends at the host. A tunnel or a point-to-point link needs no gateway to lead further. */
+static inline bool nat64_path46_is_on_link(const struct dst_entry *dst)
+{
+	if (((const struct rt6_info *)dst)->rt6i_flags & RTF_GATEWAY || dst->lwtstate)
+		return false;
+	return !(dst->dev->flags & (IFF_POINTOPOINT | IFF_NOARP));
+}
+
+/* The longest IPv6 packet into which an IPv4 packet without DF is translated, on a route with this MTU. */
+static inline unsigned int nat64_path46_fragment_size(const struct nat64_rules *rules, const struct dst_entry *dst,
+						      unsigned int mtu)
+{
+	if (rules->on_link_mtu && nat64_path46_is_on_link(dst))
+		return mtu;
+	return min_t(unsigned int, mtu, rules->lowest_ipv6_mtu);
+}
 
 /* An IPv4 packet for a transit instance, from skb->dev, that has passed IPv4's chains. Takes the packet over. */
 void nat64_path46_transit(const struct nat64_snapshot *snapshot, const struct nat64_entry *entry, struct sk_buff *skb);

@@ -43,9 +43,10 @@ static enum nat64_verdict fit(struct nat64_pass *pass, struct sk_buff *skb, stru
 	const bool fragmented = flow->outer.flags & NAT64_F_FRAGMENTED;
 	const unsigned int header = sizeof(struct ipv6hdr) + (fragmented ? sizeof(struct frag_hdr) : 0);
 	unsigned int length = nat64_skb_wire_length(skb, flow, header);
-	unsigned int limit = min_t(unsigned int, exit->mtu, pass->entry->rules->lowest_ipv6_mtu);
 	const unsigned int pieces = IPCB(skb)->frag_max_size;
-	bool whole = flow->outer.flags & NAT64_F_DF;
+	const bool whole = flow->outer.flags & NAT64_F_DF;
+	const unsigned int limit =
+		whole ? exit->mtu : nat64_path46_fragment_size(pass->entry->rules, exit->dst, exit->mtu);
 
 	if (unlikely(pieces)) { /* conntrack put it together: it leaves in pieces as long as it came in, or shorter */
 		length = pieces + GROWTH + sizeof(struct frag_hdr);
@@ -53,7 +54,7 @@ static enum nat64_verdict fit(struct nat64_pass *pass, struct sk_buff *skb, stru
 		if (!whole || length <= exit->mtu)
 			return NAT64_OK;
 	}
-	if (likely(length <= (whole ? exit->mtu : limit) || flow->outer.upper == NAT64_ERROR))
+	if (likely(length <= limit || flow->outer.upper == NAT64_ERROR))
 		return NAT64_OK;
 	if (whole) {
 		pass->fault.mtu = exit->mtu - GROWTH - (fragmented || pieces ? sizeof(struct frag_hdr) : 0);

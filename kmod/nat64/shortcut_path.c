@@ -30,7 +30,7 @@ static const struct nat64_entry *nat64_shortcut_entry(const struct nat64_net *nn
 static bool nat64_shortcut_fits(const struct nat64_pass *pass, const struct sk_buff *skb, const struct dst_entry *dst,
 				u8 family)
 {
-	unsigned int length;
+	unsigned int length, mtu;
 
 	if (pass->flow.outer.ttl <= 1 || nat64_skb_must_segment(skb, family == 4 ? NAT64_HEADER_GROWTH : 0))
 		return false;
@@ -40,9 +40,10 @@ static bool nat64_shortcut_fits(const struct nat64_pass *pass, const struct sk_b
 		return nat64_skb_wire_length(skb, &pass->flow, sizeof(struct iphdr)) <=
 		       ip_dst_mtu_maybe_forward(dst, true);
 	length = nat64_skb_wire_length(skb, &pass->flow, sizeof(struct ipv6hdr));
-	if (!(pass->flow.outer.flags & NAT64_F_DF) && length > pass->entry->rules->lowest_ipv6_mtu)
-		return false;
-	return length <= ip6_dst_mtu_maybe_forward(dst, true);
+	mtu = ip6_dst_mtu_maybe_forward(dst, true);
+	if (pass->flow.outer.flags & NAT64_F_DF)
+		return length <= mtu;
+	return length <= nat64_path46_fragment_size(pass->entry->rules, dst, mtu);
 }
 
 static bool nat64_shortcut_refresh_session(const struct nat64_pass *pass, const struct sk_buff *skb,

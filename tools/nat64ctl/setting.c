@@ -285,7 +285,7 @@ static long long default_here(const struct row *row)
 	return value;
 }
 
-/* Whether the setting is a quota that always applies: it must be saved even if it has its default value. */
+/* Whether the setting has an effect by being set, as a strict quota has: it must be saved even if it has its default value. */
 static bool setting_is_strict(struct nlattr **attrs, const struct row *row)
 {
 	const uint32_t strict = attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS] ? nla_get_u32(attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS])
@@ -293,6 +293,7 @@ static bool setting_is_strict(struct nlattr **attrs, const struct row *row)
 
 	return (row->type == OSNC_NAT64_SETTING_MAX_BLOCKS && strict & OSNC_NAT64_QUOTA_BLOCKS) ||
 	       (row->type == OSNC_NAT64_SETTING_BLOCK_SIZE && strict & OSNC_NAT64_QUOTA_BLOCK_SIZE) ||
+	       (row->type == OSNC_NAT64_SETTING_LOWEST_IPV6_MTU && strict & OSNC_NAT64_QUOTA_LOWEST_MTU) ||
 	       (row->type == OSNC_NAT64_SETTING_MAX_PER_SUBSCRIBER && strict & OSNC_NAT64_QUOTA_SESSIONS);
 }
 

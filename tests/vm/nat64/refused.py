@@ -77,7 +77,7 @@ def test_from_ipv4():
 		restart(configuration + f"bib lan udp {HOST6}#7000 {address}#7000\n")
 		rules(first="meta nfproto ipv4 accept; udp sport 4000 accept")
 		with endpoint("client", HOST6, 7000) as served, endpoint("server", SERVER, 4000) as friend:
-			for size in (9, 1400, 4000):
+			for size in (9, 1472, 4000):
 				with endpoint("server", SERVER) as stranger:
 					stranger.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, 0)
 					stranger.sendto(bytes(size), (address, 7000))

@@ -99,7 +99,7 @@ def test_rule_for_one_direction():
 def samples(flow, has_segments):
 	"""The packets on both links for a set of datagrams, without the random identification."""
 	wires = tap("server", "s4", 0x0800), tap("client", "c6", 0x86dd)
-	for size, tos, forbids_fragments in ((1, 0, 2), (1232, 0xb9, 0), (1233, 3, 2), (1452, 0, 2)):
+	for size, tos, forbids_fragments in ((1, 0, 2), (1232, 0xb9, 0), (1233, 3, 2), (1452, 0, 2), (1452, 0, 0)):
 		flow.client.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_TCLASS, tos)
 		flow.server.setsockopt(socket.IPPROTO_IP, socket.IP_TOS, tos)
 		flow.server.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, forbids_fragments)
@@ -132,7 +132,7 @@ def test_odd_packets():
 	flow = Flow()
 	before = counter("osnc_nat64_offloaded_total")
 	ask(flow.client, flow.server, POOL6 + SERVER, 4000)
-	for option, size in (((socket.IPPROTO_IP, IP_MTU_DISCOVER, 0), 1400), ((socket.SOL_SOCKET, SO_NO_CHECK, 1), 9)):
+	for option, size in (((socket.IPPROTO_IP, IP_MTU_DISCOVER, 0), 1453), ((socket.SOL_SOCKET, SO_NO_CHECK, 1), 9)):
 		flow.server.setsockopt(*option)
 		flow.server.send(bytes(size))
 		assert flow.client.recv(2000) == bytes(size)

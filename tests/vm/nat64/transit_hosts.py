@@ -70,10 +70,32 @@ def test_shaper_sees_the_ipv4_mark():
 	run("ip -6 rule add fwmark 5 prohibit")
 	server = endpoint("server", SERVER)
 	server.setsockopt(socket.IPPROTO_IP, 10, 0)  # IP_MTU_DISCOVER, IP_PMTUDISC_DONT
-	for size in (9, 1400):
+	for size in (9, 1472):
 		ask(host(POOL6), server, POOL6 + SERVER, size)
 	run("ip -6 rule del fwmark 5")
 	assert "packets 3 " in run("nft list table netdev shaper")
+
+
+def test_packets_without_df():
+	"""Only a neighbour gets more than 1280 bytes in one piece."""
+	def is_fragmented(size):
+		before = counter("osnc_nat64_fragmented_total")
+		ask(host(POOL6), server, POOL6 + SERVER, size)
+		return counter("osnc_nat64_fragmented_total") > before
+
+	rules()
+	server = endpoint("server", SERVER)
+	server.setsockopt(socket.IPPROTO_IP, 10, 0)  # IP_MTU_DISCOVER, IP_PMTUDISC_DONT
+	assert (is_fragmented(1452), is_fragmented(1453)) == (False, True)
+	run(f"ip route add {HOST6} via fe80::ff:fe00:2 dev n6")
+	run("ip neighbour replace fe80::ff:fe00:2 lladdr 02:00:00:00:00:02 dev n6")
+	assert (is_fragmented(1232), is_fragmented(1233)) == (False, True)
+	run(f"ip route del {HOST6}")
+	for setting in ("on-link-mtu=0", "on-link-mtu=1 lowest-ipv6-mtu=1280"):
+		run(f"nat64ctl instance set lan {setting}")
+		assert is_fragmented(1233), setting
+	assert "lowest-ipv6-mtu=1280" in run("nat64ctl save")
+	restart(SHIPPED)
 
 
 def test_marks_without_the_setting():

@@ -94,6 +94,7 @@ enum osnc_nat64_attribute {
 #define OSNC_NAT64_QUOTA_BLOCKS 0x1     /* max-blocks */
 #define OSNC_NAT64_QUOTA_SESSIONS 0x2   /* max-per-subscriber */
 #define OSNC_NAT64_QUOTA_BLOCK_SIZE 0x4 /* block-size */
+#define OSNC_NAT64_QUOTA_LOWEST_MTU 0x8 /* lowest-ipv6-mtu */
 
 /* IFLA_INFO_DATA of a device of kind "nat64": it uses an instance, or gets a stateless one of its own, of its name. */
 #define OSNC_NAT64_LINK_KIND "nat64"
@@ -319,7 +320,8 @@ struct osnc_nat64_map_edge {
 	X(TRANSIT, "transit", FLAG, 0, 1, 0, "Hand translated packets to the IPv4 stack as received on their input interface, so that its firewall, NAT and policy routing apply (stateful only; needs a pool4).") \
 	X(SEPARATE_MARKS, "separate-marks", FLAG, 0, 1, 0, "Let pool4 entries without a mark serve every mark that has no entry and, with transit, let the rules of each family start with an unmarked packet (stateful only).") \
 	X(ADDRESS_PER_HOST, "address-per-host", FLAG, 0, 1, 0, "Give each IPv6 address a pool4 address of its own, and keep its ports (needs transit). Fixed once the instance has a pool4.") \
-	X(OFFLOAD, "offload", FLAG, 0, 1, 0, "Translate and send in one step the packets of flows that the rules of both families add to a flowtable (needs transit).")
+	X(OFFLOAD, "offload", FLAG, 0, 1, 0, "Translate and send in one step the packets of flows that the rules of both families add to a flowtable (needs transit).") \
+	X(ON_LINK_MTU, "on-link-mtu", FLAG, 0, 1, 0, "Fragment an IPv4 packet without DF only if it exceeds the MTU of its IPv6 host's link, provided that the route has no gateway and lowest-ipv6-mtu is not set.")
 
 #define OSNC_NAT64_CHOICES_FAILOVER(X) X("off") X("first") X("second")
 #define OSNC_NAT64_CHOICES_ERROR_SOURCE(X) X("router") X("destination")
