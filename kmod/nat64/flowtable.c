@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/nat64/flowtable.h"
 
+#include <linux/if_arp.h>
 #include <net/addrconf.h>
 #include <net/ip6_route.h>
 #include <net/route.h>
@@ -50,6 +51,19 @@ struct dst_entry *nat64_flowtable_route_alloc(struct net *net, u8 family)
 	return dst;
 }
 
+/* The device below a PPPoE session, or NULL. PPP does not register it as a lower device. */
+static struct net_device *nat64_flowtable_pppoe_lower(const struct net_device *dev)
+{
+	struct net_device_path_ctx context = { .dev = dev };
+	struct net_device_path path = {};
+
+	if (dev->type != ARPHRD_PPP || !dev->netdev_ops->ndo_fill_forward_path)
+		return NULL;
+	if (dev->netdev_ops->ndo_fill_forward_path(&context, &path) || path.type != DEV_PATH_PPPOE)
+		return NULL;
+	return (struct net_device *)context.dev;
+}
+
 /* The kernel nests at most MAX_NEST_DEV devices. */
 bool nat64_flowtable_covers(struct net_device *dev)
 {
@@ -64,5 +78,8 @@ bool nat64_flowtable_covers(struct net_device *dev)
 			return false;
 		has_lower = true;
 	}
-	return has_lower;
+	if (has_lower)
+		return true;
+	lower = nat64_flowtable_pppoe_lower(dev);
+	return lower && nat64_flowtable_covers(lower);
 }

@@ -6,10 +6,12 @@
 #include <net/l3mdev.h>
 #include <net/netfilter/nf_conntrack_extend.h>
 
+#include "kmod/nat64/bridge.h"
 #include "kmod/nat64/control.h"
 #include "kmod/nat64/flowtable.h"
 #include "kmod/nat64/shortcut.h"
 #include "kmod/nat64/skb.h"
+#include "kmod/nat64/stats.h"
 
 #define NAT64_OFFLOAD_HOOKS 4
 
@@ -23,29 +25,52 @@ struct nat64_offload {
 struct nat64_observation {
 	const struct sk_buff *skb; /* NULL: none. It may have been freed. */
 	struct nat64_shortcut shortcut;
+	enum nat64_miss miss;
+	unsigned int missed_bytes;
 };
 
 static DEFINE_PER_CPU(struct nat64_observation, nat64_observations);
 
 /* ---- packets ---- */
 
+/* Whether the packet's flow is of a kind that can be offloaded. */
 static bool nat64_offload_is_candidate(const struct nat64_pass *pass, const struct sk_buff *skb)
 {
 	const struct nat64_half *outer = &pass->flow.outer;
 
-	if (!skb_nfct(skb) || !nat64_shortcut_suits(skb, &pass->flow) || l3mdev_master_ifindex_rcu(pass->in))
+	if (!skb_nfct(skb) || (outer->upper != NAT64_TCP && outer->upper != NAT64_UDP))
 		return false;
-	if (nat64_control_concerns(pass, pass->flow.family == 6 ? outer->destination_port : outer->source_port))
-		return false;
+	return !nat64_control_concerns(pass, pass->flow.family == 6 ? outer->destination_port : outer->source_port);
+}
+
+/* What keeps this packet of such a flow from being offered and from creating a shortcut. */
+static enum nat64_miss nat64_offload_obstacle(const struct nat64_pass *pass, const struct sk_buff *skb)
+{
+	if (!nat64_shortcut_suits(skb, &pass->flow))
+		return NAT64_MISS_HEADER;
+	if (l3mdev_master_ifindex_rcu(pass->in))
+		return NAT64_MISS_VRF;
 	/* An IPv4 host's packets skip no rule on a device that the flowtable does not list. */
-	return nat64_flowtable_covers(pass->in);
+	return nat64_flowtable_covers(pass->in) ? NAT64_MISS_NONE : NAT64_MISS_UNLISTED;
+}
+
+/* The reason for a packet without an obstacle, if the shortcut's hook has not counted it. */
+static enum nat64_miss nat64_offload_explain(const struct sk_buff *skb, u8 family)
+{
+	if (nat64_bridge_has_seen(skb))
+		return NAT64_MISS_BRIDGE;
+	if (family == 6 ? IP6CB(skb)->frag_max_size : IPCB(skb)->frag_max_size)
+		return NAT64_MISS_HEADER;
+	return NAT64_MISS_UNLEARNED;
 }
 
 void nat64_offload_offer(const struct nat64_pass *pass, struct sk_buff *skb)
 {
 	const struct nat64_offload *offload = rcu_dereference(nat64_net(pass->net)->offload);
 
-	if (!offload || !nat64_offload_is_candidate(pass, skb) || !nat64_conntrack_allow_offload(skb))
+	if (!offload || !nat64_offload_is_candidate(pass, skb))
+		return;
+	if (nat64_offload_obstacle(pass, skb) != NAT64_MISS_NONE || !nat64_conntrack_allow_offload(skb))
 		return;
 	skb_dst_drop(skb);
 	skb_dst_set_noref(skb, pass->flow.family == 4 ? offload->route4 : offload->route6);
@@ -79,8 +104,11 @@ bool nat64_offload_observe_start(const struct nat64_snapshot *snapshot, const st
 {
 	const struct nat64_shortcut_conntrack received = nat64_offload_read_conntrack(skb);
 	const struct nat64_tuple4 tuple = nat64_offload_read_session(pass);
+	const u16 flags = pass->flow.family == 6 ? IP6CB(skb)->flags : IPCB(skb)->flags;
+	const unsigned int missed_bytes = flags & NAT64_CB_MISSED ? 0 : skb->len;
 	struct nat64_observation *observation;
 	struct nat64_session_handle session;
+	enum nat64_miss obstacle;
 	bool was_offloaded;
 
 	/* This ends the offer. */
@@ -96,8 +124,16 @@ bool nat64_offload_observe_start(const struct nat64_snapshot *snapshot, const st
 		local_bh_enable();
 		return false;
 	}
+	obstacle = nat64_offload_obstacle(pass, skb);
+	if (obstacle != NAT64_MISS_NONE) {
+		nat64_count_by(pass->entry->instance, missed[obstacle], missed_bytes);
+		local_bh_enable();
+		return false;
+	}
 	nf_conntrack_get(&received.ct->ct_general);
 	observation->skb = skb;
+	observation->miss = nat64_offload_explain(skb, pass->flow.family);
+	observation->missed_bytes = missed_bytes;
 	observation->shortcut = (struct nat64_shortcut){
 		.key.family = pass->flow.family,
 		.received = received,
@@ -110,10 +146,28 @@ bool nat64_offload_observe_start(const struct nat64_snapshot *snapshot, const st
 	return true;
 }
 
-void nat64_offload_observe_stop(void)
+bool nat64_offload_is_observing(const struct sk_buff *skb)
+{
+	return this_cpu_read(nat64_observations.skb) == skb;
+}
+
+void nat64_offload_observe_segment(const struct sk_buff *segment)
+{
+	this_cpu_write(nat64_observations.skb, segment);
+}
+
+void nat64_offload_observe_fragmentation(void)
+{
+	/* A datagram that arrived in fragments would miss the fast path with any MTU. */
+	if (this_cpu_read(nat64_observations.miss) == NAT64_MISS_UNLEARNED)
+		this_cpu_write(nat64_observations.miss, NAT64_MISS_FRAGMENTATION);
+}
+
+void nat64_offload_observe_stop(const struct nat64_pass *pass)
 {
 	struct nat64_observation *observation = this_cpu_ptr(&nat64_observations);
 
+	nat64_count_by(pass->entry->instance, missed[observation->miss], observation->missed_bytes);
 	observation->skb = NULL;
 	nf_conntrack_put(&observation->shortcut.received.ct->ct_general);
 	local_bh_enable();
@@ -148,29 +202,37 @@ static bool nat64_offload_is_leaving(const struct sk_buff *skb, u8 first_family,
 	return pf == NFPROTO_IPV4 && IPCB(skb)->flags & NAT64_CB_TRANSLATED && rt_is_input_route(skb_rtable(skb));
 }
 
-static noinline void nat64_offload_learn(struct nat64_shortcuts *shortcuts, struct sk_buff *skb, u8 pf)
+static void nat64_offload_complete(struct nat64_shortcut *shortcut, const struct sk_buff *skb, u8 pf)
 {
-	struct nat64_shortcut *shortcut = &this_cpu_ptr(&nat64_observations)->shortcut;
-	const struct nat64_shortcut_conntrack sent = nat64_offload_read_conntrack(skb);
-
-	if (shortcut->dst || !nat64_offload_is_leaving(skb, shortcut->key.family, pf))
-		return;
-	if (!sent.ct || !nat64_conntrack_is_established(sent.ct) || nf_ct_ext_exist(sent.ct, NF_CT_EXT_HELPER))
-		return;
-	shortcut->sent = sent;
+	shortcut->sent = nat64_offload_read_conntrack(skb);
 	shortcut->dst = skb_dst(skb);
 	shortcut->out_ifindex = shortcut->dst->dev->ifindex;
 	if (pf == NFPROTO_IPV6)
 		shortcut->dst_cookie = rt6_get_cookie((struct rt6_info *)shortcut->dst);
 	nat64_offload_read_addresses(shortcut);
-	nat64_shortcut_add(shortcuts, shortcut);
+}
+
+static noinline void nat64_offload_learn(struct nat64_shortcuts *shortcuts, struct sk_buff *skb, u8 pf)
+{
+	struct nat64_shortcut *shortcut = &this_cpu_ptr(&nat64_observations)->shortcut;
+	const struct nf_conn *sent = nat64_offload_read_conntrack(skb).ct;
+
+	if (!nat64_offload_is_leaving(skb, shortcut->key.family, pf))
+		return;
+	if (!sent || !nat64_conntrack_is_established(sent) || nf_ct_ext_exist(sent, NF_CT_EXT_HELPER))
+		return;
+	/* Of a packet's segments, the first one is enough. */
+	if (!shortcut->dst) {
+		nat64_offload_complete(shortcut, skb, pf);
+		nat64_shortcut_add(shortcuts, shortcut);
+	}
 	/* A bulk transfer always has packets in a device's queue. Their references would prevent every offer. */
 	nf_reset_ct(skb);
 }
 
 static unsigned int nat64_offload_learn_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
 {
-	if (unlikely(this_cpu_read(nat64_observations.skb) == skb))
+	if (unlikely(nat64_offload_is_observing(skb)))
 		nat64_offload_learn(private, skb, state->pf);
 	return NF_ACCEPT;
 }

@@ -27,6 +27,11 @@ void nat64_offload_offer(const struct nat64_pass *pass, struct sk_buff *skb);
  */
 bool nat64_offload_observe_start(const struct nat64_snapshot *snapshot, const struct nat64_pass *pass,
 				 const struct sk_buff *skb);
-void nat64_offload_observe_stop(void);
+void nat64_offload_observe_stop(const struct nat64_pass *pass);
+bool nat64_offload_is_observing(const struct sk_buff *skb);
+/* The observed packet has been segmented, and this segment is sent next. */
+void nat64_offload_observe_segment(const struct sk_buff *segment);
+/* If a packet is being observed: it has to be fragmented. */
+void nat64_offload_observe_fragmentation(void);
 
 #endif

@@ -139,7 +139,7 @@ static enum nat64_verdict nat64_opening_create_translated(const struct nat64_ent
 	flow.outer.source_port = header.source;
 	flow.outer.destination.v4 = NAT64_CB(skb)->from4.pool;
 	flow.outer.destination_port = NAT64_CB(skb)->from4.pool_port;
-	return nat64_opening_commit(entry, &flow, tcp_flag_byte(&header));
+	return nat64_opening_commit(entry, &flow, ntohl(tcp_flag_word(&header)) >> 16 & 0xff);
 }
 
 /* Creates the session of an accepted packet. False if the packet was dropped. */

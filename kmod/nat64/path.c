@@ -9,6 +9,7 @@
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/hostport.h"
 #include "kmod/nat64/native.h"
+#include "kmod/nat64/offload.h"
 #include "kmod/nat64/probe.h"
 #include "kmod/nat64/route.h"
 #include "kmod/nat64/skb.h"
@@ -206,10 +207,11 @@ unsigned int nat64_path_segments(const struct nat64_snapshot *snapshot, const st
 {
 	const struct nf_hook_state state = { .net = pass->net, .in = pass->in, .out = pass->in, .sk = pass->sk };
 	nat64_path_fn *const path = pass->local ? nat64_path64_local : nat64_path_again(pass->device, family);
+	const bool is_observed = nat64_offload_is_observing(skb);
 	struct sk_buff *segment, *next;
 
 	nat64_count(pass->entry->instance, segmented);
-	segment = nat64_skb_segment(skb);
+	segment = nat64_skb_segment(skb, 0);
 	if (IS_ERR(segment)) {
 		nat64_count(pass->entry->instance, verdict[NAT64_BIG_TCP]);
 		return NF_STOLEN;
@@ -217,6 +219,8 @@ unsigned int nat64_path_segments(const struct nat64_snapshot *snapshot, const st
 	skb_list_walk_safe(segment, segment, next)
 	{
 		skb_mark_not_on_list(segment);
+		if (is_observed)
+			nat64_offload_observe_segment(segment);
 		if (path(snapshot, span, segment, &state) != NF_STOLEN)
 			nat64_drop(segment, NAT64_NOT_OURS);
 	}

@@ -45,8 +45,8 @@ static enum nat64_verdict fit(struct nat64_pass *pass, struct sk_buff *skb, stru
 	unsigned int length = nat64_skb_wire_length(skb, flow, header);
 	const unsigned int pieces = IPCB(skb)->frag_max_size;
 	const bool whole = flow->outer.flags & NAT64_F_DF;
-	const unsigned int limit =
-		whole ? exit->mtu : nat64_path46_fragment_size(pass->entry->rules, exit->dst, exit->mtu);
+	const unsigned int limit = whole ? exit->mtu
+					 : nat64_path46_fragment_size(pass->entry->rules, exit->dst, exit->mtu);
 
 	if (unlikely(pieces)) { /* conntrack put it together: it leaves in pieces as long as it came in, or shorter */
 		length = pieces + GROWTH + sizeof(struct frag_hdr);
@@ -166,6 +166,7 @@ static noinline unsigned int enter_in_pieces(struct nat64_pass *pass, struct sk_
 
 	__skb_queue_head_init(&pieces);
 	nat64_count(pass->entry->instance, fragmented);
+	nat64_offload_observe_fragmentation();
 	if (nat64_skb_fragment6(skb, exit->limit, LL_MAX_HEADER, &pieces)) {
 		nat64_count(pass->entry->instance, verdict[NAT64_NO_MEMORY]);
 		return NF_STOLEN;
@@ -279,7 +280,7 @@ void nat64_path46_transit(const struct nat64_snapshot *snapshot, const struct na
 		is_observed = nat64_offload_observe_start(snapshot, &pass, skb);
 	go(snapshot, &span, skb, &pass, verdict);
 	if (is_observed)
-		nat64_offload_observe_stop();
+		nat64_offload_observe_stop(&pass);
 }
 
 /*

@@ -358,7 +358,7 @@ static int behind_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
 		is_observed = nat64_offload_observe_start(snapshot, &pass, skb);
 	rewrite(&pass, skb, route);
 	if (is_observed)
-		nat64_offload_observe_stop();
+		nat64_offload_observe_stop(&pass);
 	return 0;
 }
 

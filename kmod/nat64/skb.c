@@ -41,9 +41,9 @@ enum nat64_verdict nat64_skb_parse_nonlinear(struct sk_buff *skb, u8 family, str
 
 /* ---- segments -------------------------------------------------------------------------------------------------- */
 
-struct sk_buff *nat64_skb_segment(struct sk_buff *skb)
+struct sk_buff *nat64_skb_segment(struct sk_buff *skb, netdev_features_t features)
 {
-	struct sk_buff *segments = skb_gso_segment(skb, 0);
+	struct sk_buff *segments = skb_gso_segment(skb, features);
 
 	if (IS_ERR_OR_NULL(segments)) {
 		nat64_drop(skb, NAT64_BIG_TCP);

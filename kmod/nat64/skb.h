@@ -63,6 +63,8 @@ struct nat64_cb {
 #define NAT64_CB_MARK_SAVED (1 << 13)
 /* In IP6CB(skb)->flags of a packet that was IPv4: opening.c has yet to create its session. */
 #define NAT64_CB_OPENING (1 << 12)
+/* In the flags of a packet that has yet to be translated: it has been counted as a miss of the fast path. */
+#define NAT64_CB_MISSED (1 << 12)
 
 /* Kinds of GSO packets whose one header says all; what flips or stays with the family. */
 #define NAT64_GSO_KEPT \
@@ -108,8 +110,8 @@ static __always_inline bool nat64_skb_must_segment(const struct sk_buff *skb, in
 	return skb_is_gso(skb) && ((skb_shinfo(skb)->gso_type & ~NAT64_GSO_KEPT) || (int)skb->len + growth > 0xffff);
 }
 
-/* The segments as a list; skb is gone. ERR_PTR: it was freed. */
-struct sk_buff *nat64_skb_segment(struct sk_buff *skb);
+/* The segments as a list, as for a device with these features; skb is gone. ERR_PTR: it was freed. */
+struct sk_buff *nat64_skb_segment(struct sk_buff *skb, netdev_features_t features);
 
 /* Octets of the packet, or of one segment of a GSO packet, once header octets stand in place of what is in front of the upper layer. */
 static __always_inline unsigned int nat64_skb_wire_length(const struct sk_buff *skb, const struct nat64_flow *flow,

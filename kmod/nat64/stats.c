@@ -11,6 +11,9 @@ const struct nat64_counter_row nat64_counter_rows[] = {
 #define X(name, counter, text) { counter, text, offsetof(struct nat64_counters, verdict[NAT64_##name]) },
 		NAT64_VERDICTS(X)
 #undef X
+#define X(name, counter, text) { counter, text, offsetof(struct nat64_counters, missed[NAT64_MISS_##name]) },
+			NAT64_MISSES(X)
+#undef X
 };
 const unsigned int nat64_counter_rows_n = ARRAY_SIZE(nat64_counter_rows);
 

@@ -27,14 +27,41 @@
 	X(ftp_refused,    "ftp_refused",    "PASV replies turned into 425: they named no port") \
 	X(ftp_unexpected, "ftp_unexpected", "EPRT commands that got no mapping: subscriber limit reached, or no port on this address") \
 	X(datagrams_evicted, "datagrams_evicted", "incomplete fragmented datagrams forgotten early because their table was full") \
-	X(offloaded, "offloaded", "translated packets of offloaded flows that skipped the chains")
+	X(offloaded, "offloaded", "translated packets of offloaded flows that skipped the chains") \
+	X(offloaded_bytes, "offloaded_bytes", "bytes of offloaded flows that skipped the chains, counted before translation")
+
+/* Why a packet of an offloaded flow takes the ordinary path: X(NAME, counter, text). nat64ctl check quotes the text. */
+#define NAT64_MISSES(X) \
+	X(UNLEARNED, "missed_unlearned_bytes", "bytes in a direction that has no fast path yet: the rules must add the flow in both families, for packets from each side, and its route must not use IPsec or encapsulation") \
+	X(UNLISTED, "missed_unlisted_bytes", "bytes from a device that no flowtable covers: list the device, or all devices below it") \
+	X(DEVICE, "missed_device_bytes", "bytes that arrived on another device than the one for which the flow was offloaded") \
+	X(INGRESS, "missed_ingress_bytes", "bytes from a device with an ingress chain: move its rules to a prerouting chain") \
+	X(BRIDGE, "missed_bridge_bytes", "bytes that br_netfilter had seen: unload that module, or turn off its net.bridge.bridge-nf-call settings") \
+	X(VRF, "missed_vrf_bytes", "bytes from a device in a VRF") \
+	X(IPSEC, "missed_ipsec_bytes", "bytes that arrived through IPsec") \
+	X(HEADER, "missed_header_bytes", "bytes in packets with SYN, FIN, RST, IP options or extension headers, in fragments, or in UDP without a checksum") \
+	X(FRAGMENTATION, "missed_fragmentation_bytes", "bytes in IPv4 packets without DF that had to be fragmented: set on-link-mtu=1, or raise lowest-ipv6-mtu") \
+	X(MERGED, "missed_merged_bytes", "bytes merged by large receive offload or as a tunnel's segments: turn that offload off with ethtool") \
+	X(ERROR, "missed_error_bytes", "bytes in packets that exceeded the MTU or the hop limit, or arrived while forwarding was off") \
+	X(ROUTE, "missed_route_bytes", "bytes in the first packets after a change of routes") \
+	X(SESSION, "missed_session_bytes", "bytes in packets whose session was closing or had ended") \
+	X(MEMORY, "missed_memory_bytes", "bytes in packets for whose headroom or copy there was no memory")
 /* clang-format on */
+
+enum nat64_miss {
+#define X(name, ...) NAT64_MISS_##name,
+	NAT64_MISSES(X)
+#undef X
+		NAT64_MISS_COUNT,
+	NAT64_MISS_NONE = NAT64_MISS_COUNT,
+};
 
 struct nat64_counters {
 #define X(name, ...) u64 name;
 	NAT64_TOTALS(X)
 #undef X
 	u64 verdict[NAT64_VERDICT_COUNT];
+	u64 missed[NAT64_MISS_COUNT];
 };
 
 #define nat64_count(instance, name) this_cpu_inc((instance)->counters->name)

@@ -4,11 +4,10 @@
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netfilter/nfnetlink.h>
 #include <stdio.h>
 
 #include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/check_offload.h"
 #include "tools/nat64ctl/nft.h"
 #include "tools/nat64ctl/nft_path.h"
 #include "tools/nat64ctl/prefix.h"
@@ -166,25 +165,6 @@ static unsigned setup_check_blocked(const struct own *instance)
 	return 1;
 }
 
-static int setup_note_flowtable(struct nl_msg *message, void *arg)
-{
-	const struct nlattr *hook = nlmsg_find_attr(nlmsg_hdr(message), sizeof(struct nfgenmsg), NFTA_FLOWTABLE_HOOK);
-	const struct nlattr *name = nlmsg_find_attr(nlmsg_hdr(message), sizeof(struct nfgenmsg), NFTA_FLOWTABLE_NAME);
-	struct nlattr *devices = nft_find(hook, NFTA_FLOWTABLE_HOOK_DEVS), *device;
-	const struct own *instance = arg;
-	bool has_loopback = false;
-	int left;
-
-	if (!devices || !name)
-		return NL_OK;
-	nla_for_each_nested(device, devices, left) has_loopback |= !nla_strcmp(device, "lo");
-	if (!has_loopback)
-		printf("note: instance %s: the flowtable %s does not list lo, without which this kernel may offload no "
-		       "translated flow: add lo to its devices\n",
-		       instance->name, nla_get_string(name));
-	return NL_OK;
-}
-
 static unsigned setup_check_firewall(const struct own *instance)
 {
 	const struct nft_forward forward = nft_forward_read();
@@ -194,8 +174,6 @@ static unsigned setup_check_firewall(const struct own *instance)
 		found += setup_check_reverse_path6(instance);
 	if (instance->transit)
 		found += setup_check_reverse_path4(instance);
-	if (instance->offload && number_in("/proc/sys/kernel/osrelease") >= 7)
-		nft_dump(NFT_MSG_GETFLOWTABLE, setup_note_flowtable, (void *)instance);
 	if (!forward.drops)
 		return found;
 	if (!instance->stateless)
@@ -234,6 +212,8 @@ unsigned check_setup(struct keel_netlink *kernel, const struct own *instance)
 	if (instance->stateless && instance->hooks)
 		setup_note_private_eam(kernel, instance->name, &ignored);
 	found = setup_check_firewall(instance);
+	if (instance->offload)
+		check_offload(kernel, instance);
 	if (!instance->failover)
 		return found;
 	setup_note_keepalived(instance, &ignored);

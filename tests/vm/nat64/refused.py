@@ -26,7 +26,8 @@ def count(what):
 
 def chain(text):
 	"""A firewall without conntrack, which therefore sees fragments."""
-	run("nft -f -", f"flush ruleset\ntable ip6 filter {{ chain forward {{ type filter hook forward priority 0; {text}; }}; }}\n")
+	run("nft -f -", f"""flush ruleset
+		table ip6 filter {{ chain forward {{ type filter hook forward priority 0; {text}; }}; }}\n""")
 
 
 def scatter(namespace, networks, port):
@@ -52,7 +53,7 @@ def send_fragments(port, order):
 
 def test_fragments():
 	"""The rule cannot match the later fragments. An accepted datagram arrives in any order."""
-	chain("udp dport < 100 drop")
+	chain("udp dport { 9, 10 } drop")
 	restart(ROUTED)
 	for port, order in enumerate(((0, 1, 2), (2, 1, 0))):
 		send_fragments(9 + port, order)
@@ -142,7 +143,8 @@ def test_source_routing():
 		restart(SHIPPED)
 
 
-run("ip -batch -", "".join(f"route add {prefix} via 198.51.100.1\n" for prefix in (ROUTED_POOL, POOL4)), namespace="server")
+for prefix in (ROUTED_POOL, POOL4):
+	run(f"ip route add {prefix} via 198.51.100.1", namespace="server")
 try:
 	main(globals())
 finally:

@@ -3,6 +3,7 @@
 
 usage: shortcut.py NAT64CTL MODULE.ko
 """
+import collections
 import contextlib
 import itertools
 import os
@@ -60,6 +61,27 @@ def conntrack(port):
 		if current == previous:
 			return [line for line in listed.splitlines() if f"port={port} " in line]
 		previous = current
+
+
+def missed():
+	found = re.findall(r'missed_(\w+)_bytes_total{instance="lan"} (\d+)', run("nat64ctl stats --prometheus"))
+	return collections.Counter({reason: int(count) for reason, count in found})
+
+
+@contextlib.contextmanager
+def merging(lists):
+	"""The hosts send single segments, which the router's devices merge. They send single segments with checksums."""
+	def switch(senders, router):
+		for namespace, device, peer in (("client", "c6", "n6"), ("server", "s4", "n4")):
+			run(f"ethtool -K {device} tso {senders} tx-udp-segmentation {senders}", namespace=namespace)
+			run(f"ethtool -K {peer} tx {senders} gro {router} rx-udp-gro-forwarding {router} "
+			    f"rx-gro-list {router if lists else 'off'}")
+
+	switch("off", "on")
+	try:
+		yield
+	finally:
+		switch("on", "off")
 
 
 class Flow:
@@ -127,9 +149,43 @@ def test_same_packets():
 		assert counter("osnc_nat64_offloaded_total") - before == sum(map(len, ordinary)) >= 8
 
 
+def test_merged_packets():
+	"""GRO merges TCP into lists from Linux 6.10 on."""
+	for lists in (False, True):
+		with merging(lists):
+			offload("")
+			flow = Flow()
+			ordinary = samples(flow, True)
+			run(f"nft insert rule inet filter forward {ADD}")
+			flow.talk()
+			before, segmented = missed(), counter("osnc_nat64_segmented_total")
+			fast = samples(flow, True)
+			assert fast == ordinary, [[packet[:48].hex() for packet in side] for side in fast + ordinary]
+			assert (missed(), counter("osnc_nat64_segmented_total") - segmented) == (before, 2 * lists)
+			with connection() as (near, far):
+				exchange(near, far)
+				before = missed()
+				exchange(near, far)
+				assert missed() == before
+
+
+def test_check_quotes_the_commonest_miss():
+	restart(SHIPPED)
+	for devices, is_named in (("n6, n4", False), ("n6", True)):
+		offload(devices=devices)
+		with connection() as (near, far):
+			exchange(near, far)
+			for _ in range(120 if is_named else 60):
+				far.sendall(bytes(20000))
+				assert len(near.makefile("rb").read(20000)) == 20000
+		said = run("nat64ctl check")
+		assert ("missed the fast path, mostly as missed_unlisted_bytes: bytes from a device" in said) == is_named, said
+
+
 def test_odd_packets():
 	offload()
 	flow = Flow()
+	earlier = missed()
 	before = counter("osnc_nat64_offloaded_total")
 	ask(flow.client, flow.server, POOL6 + SERVER, 4000)
 	for option, size in (((socket.IPPROTO_IP, IP_MTU_DISCOVER, 0), 1453), ((socket.SOL_SOCKET, SO_NO_CHECK, 1), 9)):
@@ -143,6 +199,7 @@ def test_odd_packets():
 	flow.client.send(b"x")
 	assert (counter("osnc_nat64_packet_too_big_total"), counter("osnc_nat64_hop_limit_total")) == (1, 1)
 	assert counter("osnc_nat64_offloaded_total") == before
+	assert missed() - earlier == {"header": 4048 + 4028 + 37, "fragmentation": 1481, "error": 1500 + 49}
 
 
 def test_other_interface():
@@ -153,7 +210,7 @@ def test_other_interface():
 		forger.bind(flow.client.getsockname())
 		forger.connect(flow.client.getpeername())
 		assert not passes(forger, flow.server) and not passes(forger, flow.server)
-	assert flow.fast_directions() == 2
+	assert flow.fast_directions() == 2 and missed()["device"]
 
 
 def test_ingress_chain():
@@ -173,7 +230,15 @@ def test_ingress_chain():
 		assert passes(flow.server, flow.client)
 	exchange(near, far)
 	run("nft delete table netdev ban")
-	assert translated.fast_directions() == 2
+	assert translated.fast_directions() == 2 and missed()["ingress"]
+
+
+@contextlib.contextmanager
+def connection():
+	with endpoint("server", SERVER, next(ports), STREAM) as listener, opened("client", socket.AF_INET6, STREAM) as near:
+		near.connect((POOL6 + SERVER, listener.getsockname()[1]))
+		with listener.accept()[0] as far:
+			yield near, far
 
 
 def exchange(near, far):
@@ -201,6 +266,7 @@ def test_tcp():
 		near.close()
 		assert counter("osnc_nat64_offloaded_total") == before
 		assert "established" not in re.search(rf"tcp .*#{port} .*", run("nat64ctl session list lan"))[0].lower()
+	assert missed()["session"]
 	offload()
 	port = listener.getsockname()[1]
 	wait_for("the end of the old flowtable", lambda: not any("OFFLOAD" in line for line in conntrack(port)))
@@ -240,7 +306,7 @@ def test_routes_and_neighbours():
 		flow.talk()
 	run("ip link set c6 address 02:00:00:00:00:03", namespace="client")
 	flow.talk()
-	assert flow.fast_directions() == 2
+	assert flow.fast_directions() == 2 and missed()["route"]
 	server, client = endpoint("server", SERVER), host(POOL6)
 	assert {ask(client, server, POOL6 + SERVER)[0] for _ in range(4)} == {UPLINK}
 	run("ip route del default metric 1")
