@@ -31,12 +31,13 @@ offloaded_router() {
 	office_rules
 	r nft 'add flowtable inet filter fast { hook ingress priority 0; devices = { in0, out0 }; }
 		insert rule inet filter forward meta l4proto { tcp, udp } flow add @fast'
-	r sysctl -qw net.netfilter.nf_flowtable_udp_timeout=18000
+	r sysctl -qw net.netfilter.nf_flowtable_{udp,tcp}_timeout=18000
 	sleep 10
 }
 
 offloaded_measure() {
 	PYTHONPATH=tests/lib /usr/bin/python3 -B tests/bench/nat64/offloaded.py "$@"
+	PYTHONPATH=tests/lib /usr/bin/python3 -B tests/bench/nat64/bulk.py "$@"
 }
 
 # After `office`, which has loaded Jool.
