@@ -85,7 +85,7 @@ static enum job_outcome compare_step(struct job_step *step)
 	if (member_fork_find(member, &saved))
 		comparison.outcome = job_fail(
 			step,
-			"a shard has lost mail: run porcupinectl restore %s --lost; if that leaves nothing out, delete that directory",
+			"a shard may have lost mail: run porcupinectl restore %s --lost; if that leaves nothing out, delete that directory",
 			keel_buffer_text(&saved));
 	replicas_each(member, replica_compare, &comparison);
 	ret = member_doubts_save(member);

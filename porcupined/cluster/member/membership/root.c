@@ -57,6 +57,7 @@ int member_map_adopt(struct member *member, struct cluster_map *map)
 		return err;
 	}
 	map_log_changes(map, &member->map);
+	member_refound_note(member);
 	member_authority_review(member, map);
 	member_addresses_review(member, map);
 	if (member_settings_differ(map, &member->map))

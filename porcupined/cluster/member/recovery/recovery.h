@@ -29,6 +29,7 @@ struct member_recovery {
 	struct member_fence fence;
 	uint64_t revoked_index;   /* the watches of recoveries up to this map have ended */
 	uint64_t announced_index; /* of the last map that all peers were sent */
+	uint64_t survived_index;  /* of the last recovery in which this process is known to have taken part */
 };
 
 /* fence.c */
@@ -46,6 +47,10 @@ bool member_refound_is_due(const struct member *member, uint64_t group, struct c
 bool member_refound_start(struct member_group *group);
 /* Prepares that replica of a group that the node lacks. Returns false if none is due. */
 bool member_refound_provide(struct member *member, uint64_t group);
+/* Notes whether the map that the node has just adopted is that of a recovery which it has survived. */
+void member_refound_note(struct member *member);
+/* Whether a recovery has continued the group without considering this replica, which may therefore have more. */
+bool member_refound_has_missed(const struct member_group *group);
 /* Ends the sessions that have a mailbox of a recovered shard open. */
 void member_refound_tick(struct member *member);
 

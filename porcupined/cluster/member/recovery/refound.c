@@ -131,6 +131,37 @@ bool member_refound_start(struct member_group *group)
 	return true;
 }
 
+static bool origin_has_index(const struct cluster_origin *origin, void *index)
+{
+	return origin->index == *(const uint64_t *)index;
+}
+
+/* Only the recovery's own map tells: a later one may have taken an abandoned node back. */
+void member_refound_note(struct member *member)
+{
+	const struct cluster_node *self = cluster_map_find(&member->map, member->id);
+	uint64_t index = member->map.index;
+
+	member_check_thread(member);
+	if (self && !self->replaced && cluster_origins_each(&member->map, origin_has_index, &index))
+		member->recovery.survived_index = index;
+}
+
+static bool origin_misses(const struct cluster_origin *origin, void *arg)
+{
+	const struct member_group *group = arg;
+
+	if (origin->group != group->id || origin->index <= group->replica >> 32)
+		return false;
+	return origin->index != group->member->recovery.survived_index;
+}
+
+bool member_refound_has_missed(const struct member_group *group)
+{
+	member_check_thread(group->member);
+	return cluster_origins_each(&group->member->map, origin_misses, (void *)group);
+}
+
 static bool origin_revoke(const struct cluster_origin *origin, void *arg)
 {
 	struct member *member = arg;
