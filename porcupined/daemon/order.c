@@ -142,6 +142,7 @@ static void order_perform(struct order *o)
 		.restore_checks_owner = o->rules->settings.restore_checks_owner,
 		.stored = o->rules->stored,
 		.hides_shares = !o->rules->imap.acl,
+		.ignores_senders = !o->rules->settings.junk_senders,
 		.progress = o->verb->is_long ? on_progress : NULL,
 		.arg = o,
 		.store_path = o->node->member_options->path,

@@ -35,7 +35,7 @@ enum envelope_outcome {
 	ENVELOPE_REFUSED,  /* by the reply to it */
 };
 
-/* What an account's sender list says about the message. */
+/* What the sender lists say about the message. */
 enum envelope_listing {
 	ENVELOPE_UNLISTED,
 	ENVELOPE_ALLOWED,
@@ -79,6 +79,7 @@ struct envelope_target {
 	const char *summary; /* of the script's actions, for the trace */
 	bool is_suspect;     /* by the junk model or a block list, which only select the default mailbox */
 	enum envelope_listing listing;
+	bool is_listed_by_site;
 	enum envelope_forwarding forwarding; /* set by envelope_deliveries() */
 	bool has_senders;                    /* the account has a sender list */
 	bool has_no_room;                    /* see MAIL_TARGET_NO_ROOM */

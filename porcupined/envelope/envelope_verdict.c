@@ -26,11 +26,11 @@ enum envelope_verdict envelope_verdict(const struct envelope_message *message, c
 const char *envelope_verdict_cause(const struct envelope_message *message, const struct envelope_target *target)
 {
 	if (target->listing == ENVELOPE_ALLOWED)
-		return "allowed sender";
+		return target->is_listed_by_site ? "sender allowed by the site" : "allowed sender";
 	if (message->spam && !target_is_excused(message, target))
 		return "spam";
 	if (target->listing == ENVELOPE_BLOCKED)
-		return "blocked sender";
+		return target->is_listed_by_site ? "sender blocked by the site" : "blocked sender";
 	if (target->is_suspect)
 		return "suspected junk";
 	if (message->is_doubted)

@@ -3,13 +3,16 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/queue.h>
+#include <time.h>
 
-#include "porcupined/filter/junk/label.h"
+#include "porcupined/jobs/junk/correction.h"
+#include "porcupined/jobs/junk/gesture.h"
 #include "porcupined/jobs/training.h"
+#include "porcupined/mail/feature.h"
+#include "porcupined/mail/script/senders.h"
 #include "porcupined/message/use.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
@@ -25,22 +28,13 @@
 #define BACKLOG_MAX 100u /* commands; more are a migration, whose uploads must not delay the corrections */
 #define IDLE_MS 3600000  /* a command wakes the job */
 
-enum action { ACTION_COPY, ACTION_APPEND, ACTION_ANSWER, ACTION_REPLACE_FLAGS };
-
-/* One command of a user. */
 struct event {
 	STAILQ_ENTRY(event) link;
-	enum action action;
-	struct store_account account;
-	struct store_id mailbox;
-	uint32_t uses, former_uses; /* of the mailbox, and of a copy's source */
-	bool may_rescue;            /* the mailbox is INBOX, and Junk has had mail */
-	bool trains, corrects;      /* by the settings at the time */
-	size_t n;
-	struct event_message {
-		uint64_t lsn;
-		uint32_t flags;
-	} messages[];
+	struct gesture gesture;
+	bool trains, corrects; /* by the settings at the time */
+	size_t size;           /* with the rest */
+	/* The gesture's messages; or the recipients of GESTURE_SEND, each with a NUL. */
+	_Alignas(struct gesture_message) char rest[];
 };
 
 static struct {
@@ -62,97 +56,7 @@ static void failure_report(const struct store_account *account, const char *why)
 			 "why", why, NULL);
 }
 
-/* ---- mailboxes ---- */
-
-struct transfer_end {
-	const struct store_id *id;
-	char name[STORE_NAME_MAX];
-	uint32_t uses; /* its own and its ancestors' */
-};
-
-struct transfer {
-	struct transfer_end from, to;
-	bool has_had_junk;
-};
-
-static int transfer_take_name(const struct store_mailbox *mailbox, void *arg)
-{
-	struct transfer *transfer = arg;
-
-	if (!memcmp(&mailbox->id, transfer->from.id, sizeof(mailbox->id)))
-		snprintf(transfer->from.name, sizeof(transfer->from.name), "%s", mailbox->name);
-	if (!memcmp(&mailbox->id, transfer->to.id, sizeof(mailbox->id)))
-		snprintf(transfer->to.name, sizeof(transfer->to.name), "%s", mailbox->name);
-	return 0;
-}
-
-static bool name_is_within(const char *name, const char *ancestor)
-{
-	const size_t len = strlen(ancestor);
-
-	return !strncmp(name, ancestor, len) && (!name[len] || name[len] == '/');
-}
-
-static int transfer_take_uses(const struct store_mailbox *mailbox, void *arg)
-{
-	const struct message_use_claim claim = { mailbox->name, mailbox->uses, mailbox->uses_lsn };
-	struct transfer *transfer = arg;
-	uint64_t score;
-
-	if (!transfer->has_had_junk && mailbox->uidnext > 1)
-		transfer->has_had_junk = message_use_score(&claim, &score) & MESSAGE_USE_JUNK;
-	if (name_is_within(transfer->from.name, mailbox->name))
-		transfer->from.uses |= message_use_score(&claim, &score);
-	if (name_is_within(transfer->to.name, mailbox->name))
-		transfer->to.uses |= message_use_score(&claim, &score);
-	return 0;
-}
-
-static int transfer_list(struct mail *mail, const struct store_account *account, struct transfer *transfer,
-			 int (*each)(const struct store_mailbox *mailbox, void *arg))
-{
-	struct mail_list list = { .call.synced = true,
-				  .kind = MAIL_LIST_MAILBOXES,
-				  .account = account,
-				  .each_mailbox = each,
-				  .arg = transfer };
-
-	return mail_list(mail, &list) == MAIL_DONE ? 0 : list.call.error;
-}
-
-static int event_locate(struct event *event, struct mail *mail, const struct store_id *source)
-{
-	struct transfer transfer = { .from.id = source, .to.id = &event->mailbox };
-	int ret = transfer_list(mail, &event->account, &transfer, transfer_take_name);
-
-	if (!ret)
-		ret = transfer_list(mail, &event->account, &transfer, transfer_take_uses);
-	event->uses = transfer.to.uses;
-	event->former_uses = transfer.from.uses;
-	event->may_rescue = transfer.has_had_junk && !strcmp(transfer.to.name, "INBOX");
-	return ret;
-}
-
-/* ---- decisions ---- */
-
-static bool event_crosses_junk(const struct event *event)
-{
-	return (event->uses ^ event->former_uses) & MESSAGE_USE_JUNK;
-}
-
-static bool message_is_example(const struct event *event, uint32_t flags)
-{
-	const struct junk_evidence evidence = { .uses = event->uses,
-						.is_answered = flags & STORE_ANSWERED,
-						.is_deleted = flags & STORE_DELETED,
-						.is_rescued = event->former_uses & MESSAGE_USE_JUNK };
-	const enum junk_label label = junk_label(&evidence);
-
-	/* Mail that was in Junk already says nothing new. */
-	if (label == JUNK_LABEL_JUNK)
-		return event->action == ACTION_APPEND || event_crosses_junk(event);
-	return label == JUNK_LABEL_WANTED;
-}
+/* ---- the job ---- */
 
 static bool backlog_is_long(void)
 {
@@ -164,80 +68,110 @@ static bool backlog_is_long(void)
 	return count > BACKLOG_MAX;
 }
 
-static enum correction_kind event_correction(const struct event *event)
+static void gesture_teach(const struct node *node, const struct gesture *gesture, enum junk_label label)
 {
-	if (event->uses & MESSAGE_USE_JUNK)
-		return CORRECTION_BLOCK;
-	if (event->action == ACTION_APPEND)
-		return event->may_rescue && event->n == 1 && !backlog_is_long() ? CORRECTION_UPLOAD : CORRECTION_NONE;
-	if (event_crosses_junk(event))
-		return CORRECTION_RESCUE;
-	if (event->action == ACTION_ANSWER)
-		return CORRECTION_ANSWER;
-	/* "Send and archive" moves a message before the job has read it. */
-	if (event->n == 1 && event->messages->flags & STORE_ANSWERED)
-		return CORRECTION_PAST_ANSWER;
-	return CORRECTION_NONE;
+	uint64_t lsns[COMMAND_MAX];
+	struct training_lesson lesson = { .account = &gesture->account,
+					  .mailbox = &gesture->mailbox,
+					  .lsns = lsns,
+					  .is_junk = label == JUNK_LABEL_JUNK,
+					  .is_correction = gesture_crosses_junk(gesture) };
+
+	for (size_t i = 0; i < gesture->n; i++)
+		if (gesture->messages[i].lesson == label)
+			lsns[lesson.n++] = gesture->messages[i].lsn;
+	if (gesture->action == GESTURE_FLAGS && !(gesture->named.flags & STORE_ANSWERED))
+		lesson.is_correction = true;
+	if (lesson.n)
+		training_add(node, &lesson);
 }
 
-static size_t event_select(const struct event *event, uint64_t lsns[COMMAND_MAX])
+/* A change of leader interrupts a change of the list, which is safe to repeat. */
+static bool attempt_is_due(unsigned attempt, int ret)
 {
-	size_t n = 0;
-
-	for (size_t i = 0; i < event->n; i++)
-		if (message_is_example(event, event->messages[i].flags))
-			lsns[n++] = event->messages[i].lsn;
-	return n;
+	return attempt < ATTEMPTS_MAX && (ret == -EAGAIN || ret == -ETIMEDOUT);
 }
 
-/* ---- the job ---- */
-
-static size_t event_size(size_t n)
+static int gesture_correct(struct mail *mail, const struct gesture *gesture, enum sender_evidence evidence)
 {
-	return sizeof(struct event) + n * sizeof(struct event_message);
+	const bool is_migration = gesture->action == GESTURE_APPEND && backlog_is_long();
+	uint64_t lsns[COMMAND_MAX];
+	struct correction correction = { .mail = mail,
+					 .account = &gesture->account,
+					 .evidence = evidence,
+					 .mailbox = gesture->mailbox,
+					 .lsns = lsns,
+					 .modseq = gesture->modseq,
+					 .skips_history = is_migration ||
+							  mail_version(mail) < CLUSTER_VERSION_SENDER_LISTS };
+	int ret = -EAGAIN;
+
+	for (size_t i = 0; i < gesture->n; i++)
+		if (gesture->messages[i].evidence == evidence)
+			lsns[correction.n++] = gesture->messages[i].lsn;
+	if (!correction.n || (evidence == SENDER_UPLOADED && is_migration))
+		return 0;
+	for (unsigned attempt = 0; attempt_is_due(attempt, ret); attempt++)
+		ret = correction_apply(&correction);
+	return ret;
 }
 
 static int event_apply(const struct node *node, const struct event *event)
 {
-	const enum correction_kind kind = event_correction(event);
-	uint64_t lsns[COMMAND_MAX];
-	const struct training_lesson lesson = { .account = &event->account,
-						.mailbox = &event->mailbox,
-						.lsns = lsns,
-						.n = event_select(event, lsns),
-						.is_junk = event->uses & MESSAGE_USE_JUNK,
-						.is_correction = event_crosses_junk(event) };
-	size_t n = lesson.n;
+	int ret = 0;
+
+	if (event->trains) {
+		gesture_teach(node, &event->gesture, JUNK_LABEL_JUNK);
+		gesture_teach(node, &event->gesture, JUNK_LABEL_WANTED);
+	}
+	if (!event->corrects)
+		return 0;
+	for (enum sender_evidence evidence = SENDER_NO_EVIDENCE + 1; !ret && evidence < SENDER_EVIDENCES; evidence++)
+		ret = gesture_correct(node->mail, &event->gesture, evidence);
+	return ret;
+}
+
+static bool recipients_allow(struct keel_buffer *list, void *arg)
+{
+	const struct event *event = arg;
+	const char *end = (const char *)event + event->size;
+	bool has_changed = false;
+
+	for (const char *address = event->rest; address < end; address += strlen(address) + 1)
+		has_changed |= sender_list_allow_recipient(list, address, (uint64_t)time(NULL));
+	return has_changed;
+}
+
+static int sending_apply(struct mail *mail, struct event *event)
+{
 	int ret = -EAGAIN;
 
-	if (lesson.n && event->trains)
-		training_add(node, &lesson);
-	if (!event->corrects || kind == CORRECTION_NONE)
-		return 0;
-	/* Only its header shows whether an upload is a rescue. */
-	if (kind == CORRECTION_UPLOAD && !n)
-		lsns[n++] = event->messages->lsn;
-	/* A change of leader interrupts a correction, which is safe to repeat. */
-	for (unsigned attempt = 0; attempt < ATTEMPTS_MAX && (ret == -EAGAIN || ret == -ETIMEDOUT); attempt++)
-		ret = correction_apply(node->mail, &event->account, kind, &event->mailbox, lsns, n);
+	for (unsigned attempt = 0; attempt_is_due(attempt, ret); attempt++)
+		ret = senders_change(mail, &event->gesture.account, recipients_allow, event);
 	return ret;
 }
 
 /* previous has been located, or is NULL. It spares a series of commands on one mailbox the listings. */
-static int event_run(const struct node *node, struct event *event, const struct event *previous)
+static int event_run(const struct node *node, struct event *event, const struct gesture *previous)
 {
-	const bool is_series = previous && account_is_same(&previous->account, &event->account) &&
-			       !memcmp(&previous->mailbox, &event->mailbox, sizeof(event->mailbox));
+	struct gesture *gesture = &event->gesture;
+	struct junk_keywords keywords = { .mail = node->mail, .account = &gesture->account };
+	const bool is_series = previous && account_is_same(&previous->account, &gesture->account) &&
+			       !memcmp(&previous->mailbox, &gesture->mailbox, sizeof(gesture->mailbox));
 	int ret = 0;
 
-	if (event->action == ACTION_COPY)
+	if (gesture->action == GESTURE_SEND)
+		return sending_apply(node->mail, event);
+	if (gesture->action == GESTURE_COPY)
 		return event_apply(node, event);
 	if (is_series) {
-		event->uses = event->former_uses = previous->uses;
-		event->may_rescue = previous->may_rescue;
+		gesture->uses = gesture->former_uses = previous->uses;
+		gesture->may_rescue = previous->may_rescue;
 	} else {
-		ret = event_locate(event, node->mail, &event->mailbox);
+		ret = gesture_locate(gesture, node->mail, &gesture->mailbox);
 	}
+	if (!ret)
+		ret = gesture_interpret(gesture, &keywords);
 	if (ret)
 		return ret;
 	return event_apply(node, event);
@@ -252,7 +186,7 @@ static struct event *event_take(bool stays_awake)
 	feedback.is_awake = event || stays_awake;
 	if (event) {
 		STAILQ_REMOVE_HEAD(&feedback.waiting, link);
-		feedback.bytes -= event_size(event->n);
+		feedback.bytes -= event->size;
 	}
 	pthread_mutex_unlock(&feedback.lock);
 	return event;
@@ -269,12 +203,12 @@ static enum job_outcome feedback_step(struct job_step *step)
 
 		if (!event)
 			break;
-		ret = event_run(step->node, event, previous);
+		ret = event_run(step->node, event, previous ? &previous->gesture : NULL);
 		free(keel_take(previous));
 		if (!ret)
 			previous = keel_take(event);
 		else if (ret != -ESRCH && ret != -ENOENT)
-			failure_report(&event->account, strerror(-ret));
+			failure_report(&event->gesture.account, strerror(-ret));
 		pthread_mutex_lock(&feedback.lock);
 		feedback.ended++;
 		pthread_cond_broadcast(&feedback.has_advanced);
@@ -288,7 +222,7 @@ static enum job_outcome feedback_step(struct job_step *step)
 }
 
 const struct job_type feedback_job = { .name = "junk-feedback",
-				       .summary = "Learns from the mail that users move, upload or answer.",
+				       .summary = "Learns from the mail that users move, mark, answer or send.",
 				       .unit = "commands",
 				       .interval_ms = IDLE_MS,
 				       .step = feedback_step };
@@ -296,47 +230,62 @@ const struct job_type feedback_job = { .name = "junk-feedback",
 void feedback_stop(void)
 {
 	for (struct event *event; (event = event_take(false)); free(event))
-		if (event->action != ACTION_APPEND)
-			failure_report(&event->account, "the node stops");
+		if (event->gesture.action != GESTURE_APPEND)
+			failure_report(&event->gesture.account, "the node stops");
 }
 
 /* ---- commands ---- */
 
-/* Has the last COMMAND_MAX of the changed messages; outcomes may be NULL. Returns NULL if there is nothing to learn. */
-static struct event *event_alloc(const struct rules *rules, const struct store_account *account,
-				 const struct store_message *messages, const uint8_t *outcomes, size_t n)
+static struct event *event_alloc(const struct rules *rules, enum gesture_action action,
+				 const struct store_account *account, size_t rest)
 {
-	const bool trains = *rules->training.controller, corrects = rules->settings.junk_senders;
-	struct event *event;
+	struct event *event = malloc(sizeof(*event) + rest);
 
-	if (!n || (!trains && !corrects))
-		return NULL;
-	event = malloc(event_size(MIN(n, COMMAND_MAX)));
 	if (!event) {
 		failure_report(account, strerror(ENOMEM));
 		return NULL;
 	}
-	*event = (struct event){ .account = *account, .trains = trains, .corrects = corrects };
-	for (size_t i = n - MIN(n, COMMAND_MAX); i < n; i++)
-		if (!outcomes || outcomes[i] == STORE_CHANGED)
-			event->messages[event->n++] =
-				(struct event_message){ .lsn = messages[i].lsn, .flags = messages[i].flags };
+	*event = (struct event){ .gesture = { .action = action, .account = *account, .messages = (void *)event->rest },
+				 .trains = *rules->training.controller,
+				 .corrects = rules->settings.junk_senders,
+				 .size = sizeof(*event) + rest };
 	return event;
+}
+
+/* Has the last COMMAND_MAX of the changed messages; outcomes may be NULL. */
+static struct event *messages_event_alloc(const struct rules *rules, enum gesture_action action,
+					  const struct store_account *account, const struct store_message *messages,
+					  const uint8_t *outcomes, size_t n)
+{
+	struct event *event = event_alloc(rules, action, account, MIN(n, COMMAND_MAX) * sizeof(struct gesture_message));
+
+	for (size_t i = n - MIN(n, COMMAND_MAX); event && i < n; i++)
+		if (!outcomes || outcomes[i] == STORE_CHANGED)
+			event->gesture.messages[event->gesture.n++] =
+				(struct gesture_message){ .lsn = messages[i].lsn,
+							  .flags = messages[i].flags,
+							  .keyword_digest = messages[i].keyword_digest };
+	return event;
+}
+
+static bool job_is_needed(const struct rules *rules)
+{
+	return *rules->training.controller || rules->settings.junk_senders;
 }
 
 /* Takes the event. Returns its number, or 0 if it is dropped. */
 static uint64_t event_submit(const struct node *node, struct event *event)
 {
-	const bool is_urgent = event->action != ACTION_APPEND;
+	const bool is_urgent = event->gesture.action != GESTURE_APPEND;
 	uint64_t number = 0;
 
 	pthread_mutex_lock(&feedback.lock);
 	if (feedback.bytes > (is_urgent ? WAITING_BYTES_MAX : WAITING_BYTES_MAX / 2)) {
-		failure_report(&event->account, "too many commands wait");
+		failure_report(&event->gesture.account, "too many commands wait");
 		free(event);
 	} else {
 		STAILQ_INSERT_TAIL(&feedback.waiting, event, link);
-		feedback.bytes += event_size(event->n);
+		feedback.bytes += event->size;
 		number = ++feedback.added;
 		if (is_urgent || !feedback.is_awake)
 			scheduler_wake(node->scheduler, &feedback_job);
@@ -359,56 +308,88 @@ static void event_await(uint64_t number)
 	keel_worker_wait_end();
 }
 
+static bool gesture_has_news(const struct gesture *gesture)
+{
+	for (size_t i = 0; i < gesture->n; i++)
+		if (gesture->messages[i].lesson != JUNK_LABEL_NONE)
+			return true;
+	return false;
+}
+
+static int copy_examine(struct mail *mail, struct gesture *gesture, const struct store_id *from,
+			const struct store_message *copies, size_t n)
+{
+	struct junk_keywords keywords = { .mail = mail, .account = &gesture->account };
+	int ret = gesture_locate(gesture, mail, from);
+
+	if (!ret)
+		ret = gesture_interpret(gesture, &keywords);
+	if (ret || !gesture_crosses_junk(gesture))
+		return ret;
+	return junk_keywords_overrule(&keywords, copies, n, gesture->uses & MESSAGE_USE_JUNK);
+}
+
 void feedback_note_copy(const struct node *node, const struct rules *rules, const struct store_account *account,
 			const struct store_id *from, const struct store_id *to, const struct store_message *copies,
 			size_t n)
 {
-	KEEL_AUTO_FREE struct event *event = event_alloc(rules, account, copies, NULL, n);
-	uint64_t lsns[COMMAND_MAX], number;
+	KEEL_AUTO_FREE struct event *event = NULL;
+	uint64_t number;
 	bool waits;
 	int ret;
 
+	if (!n || (!job_is_needed(rules) && rules->settings.junk_filter == JUNK_FILTER_OFF))
+		return;
+	event = messages_event_alloc(rules, GESTURE_COPY, account, copies, NULL, n);
 	if (!event)
 		return;
-	event->action = ACTION_COPY;
-	event->mailbox = *to;
-	ret = event_locate(event, node->mail, from);
+	event->gesture.mailbox = *to;
+	ret = copy_examine(node->mail, &event->gesture, from, copies, n);
 	if (ret)
 		failure_report(account, strerror(-ret));
-	if (ret || !event_select(event, lsns))
+	if (!job_is_needed(rules) || !gesture_has_news(&event->gesture))
 		return;
 	if (event->trains)
-		keel_count_by(&node_metric.training_skipped, n - event->n);
+		keel_count_by(&node_metric.training_skipped, n - event->gesture.n);
 	/* The correction then holds when the client gets its reply, even if the client empties Junk next. */
-	waits = event->corrects && event_crosses_junk(event);
+	waits = event->corrects && gesture_crosses_junk(&event->gesture);
 	number = event_submit(node, keel_take(event));
 	if (waits)
 		event_await(number);
 }
 
-static struct event *answer_alloc(const struct rules *rules, const struct mail_submit *submit)
+static struct event *flags_alloc(const struct rules *rules, const struct mail_submit *submit)
 {
+	const bool answers = submit->how != STORE_TAKE && submit->flags & STORE_ANSWERED;
+	struct keyword_mask named = { .flags = submit->flags };
 	struct event *event;
 
-	if (submit->how == STORE_TAKE || !(submit->flags & STORE_ANSWERED))
+	if (submit->keywords)
+		named.set = *submit->keywords;
+	if (!submit->n_messages || (!answers && keyword_mask_is_empty(&named)))
 		return NULL;
-	event = event_alloc(rules, submit->account, submit->messages, submit->outcomes, submit->n_messages);
+	event = messages_event_alloc(rules, GESTURE_FLAGS, submit->account, submit->messages, submit->outcomes,
+				     submit->n_messages);
 	if (!event)
 		return NULL;
-	event->action = submit->how == STORE_ADD ? ACTION_ANSWER : ACTION_REPLACE_FLAGS;
-	event->mailbox = submit->messages->mailbox;
+	event->gesture.how = submit->how;
+	event->gesture.named = named;
+	for (size_t i = 0; i < submit->n_messages; i++)
+		event->gesture.modseq = MAX(event->gesture.modseq, submit->messages[i].modseq);
+	event->gesture.mailbox = submit->messages->mailbox;
 	return event;
 }
 
 static struct event *append_alloc(const struct rules *rules, const struct mail_submit *submit)
 {
-	struct event *event =
-		event_alloc(rules, submit->account, submit->reports, NULL, submit->reports ? submit->n_deliveries : 0);
+	struct event *event;
 
-	if (!event)
+	if (!submit->reports || !submit->n_deliveries)
 		return NULL;
-	event->action = ACTION_APPEND;
-	event->mailbox = *submit->deliveries->mailbox;
+	event = messages_event_alloc(rules, GESTURE_APPEND, submit->account, submit->reports, NULL,
+				     submit->n_deliveries);
+	if (event)
+		event->gesture.mailbox = *submit->deliveries->mailbox;
 	return event;
 }
 
@@ -416,12 +397,30 @@ void feedback_note_command(const struct node *node, const struct rules *rules, c
 {
 	struct event *event;
 
+	if (!job_is_needed(rules))
+		return;
 	if (submit->command == MAIL_FLAGS)
-		event = answer_alloc(rules, submit);
+		event = flags_alloc(rules, submit);
 	else
 		event = append_alloc(rules, submit);
-	if (event && event->n)
+	if (event && event->gesture.n)
 		event_submit(node, event);
 	else
 		free(event);
+}
+
+void feedback_note_recipients(const struct node *node, const struct rules *rules, const struct store_account *account,
+			      const struct keel_buffer *addresses)
+{
+	struct event *event;
+
+	if (!rules->settings.junk_senders || !rules->settings.junk_allow_recipients)
+		return;
+	if (!addresses->len || mail_version(node->mail) < CLUSTER_VERSION_SENDER_LISTS)
+		return;
+	event = event_alloc(rules, GESTURE_SEND, account, addresses->len);
+	if (!event)
+		return;
+	memcpy(event->rest, addresses->data, addresses->len);
+	event_submit(node, event);
 }

@@ -14,20 +14,10 @@ void feedback_note_copy(const struct node *node, const struct rules *rules, cons
 			size_t n);
 /* Never waits. Takes a user's APPEND or MAIL_FLAGS that has succeeded. */
 void feedback_note_command(const struct node *node, const struct rules *rules, const struct mail_submit *submit);
+/* Never waits. The user has written to these canonical addresses, each of which ends with a NUL. */
+void feedback_note_recipients(const struct node *node, const struct rules *rules, const struct store_account *account,
+			      const struct keel_buffer *addresses);
 /* After the scheduler and the workers have stopped. Idempotent. */
 void feedback_stop(void);
-
-enum correction_kind {
-	CORRECTION_NONE,
-	CORRECTION_BLOCK,
-	CORRECTION_RESCUE,
-	CORRECTION_UPLOAD,
-	CORRECTION_ANSWER,
-	CORRECTION_PAST_ANSWER, /* leaves a block, which may be younger than the evidence */
-};
-
-/* correction.c. Blocks. Enters the senders of these messages in the account's list. Returns 0 or -errno. */
-int correction_apply(struct mail *mail, const struct store_account *account, enum correction_kind kind,
-		     const struct store_id *mailbox, const uint64_t *lsns, size_t n);
 
 #endif

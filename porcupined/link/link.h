@@ -53,6 +53,7 @@ enum link_request {
 	LINK_LEAVE,
 	LINK_LOGOUT,
 	LINK_JUNK_REVIEW,
+	LINK_RECIPIENTS,
 	LINK_TASK_END,
 	LINK_VISIT_CLOSE,
 	LINK_NOTICE,
@@ -115,7 +116,8 @@ enum link_order {
 	LINK_READER, /* likewise: a socket of link/reader.h */
 	LINK_START,
 	LINK_RULES,
-	LINK_JUNK_MODEL, /* junk_model_encode(), or empty */
+	LINK_JUNK_MODEL,   /* junk_model_encode(), or empty */
+	LINK_SITE_SENDERS, /* the index of the site's sender list */
 	LINK_CONNECTION,
 	LINK_VICTIM,
 	LINK_REVOKE,

@@ -12,7 +12,8 @@ enum confined_kind {
 	CONFINED_DIGEST,
 	CONFINED_TOKEN,
 	CONFINED_NOTICE,
-	CONFINED_SENDER
+	CONFINED_SENDER,
+	CONFINED_IDENTITY
 };
 
 struct confined_task {

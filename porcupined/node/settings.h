@@ -99,7 +99,7 @@ struct node_settings {
 	bool verify_overrides_rules, forward_rewrite_from, forward_junk_notice;
 	bool forward_same_verdict, forward_report_failures, junk_suspect_unproven;
 	int junk_filter; /* enum junk_filter */
-	bool junk_senders;
+	bool junk_senders, junk_allow_recipients;
 	char **junk_block_lists, **junk_exempt_domains;
 	bool search_ignore_accents;
 	char **milter_inbound, **milter_submission;

@@ -5,6 +5,7 @@
 
 #include "porcupined/filter/junk/extract.h"
 #include "porcupined/filter/junk/sender.h"
+#include "porcupined/filter/junk/sender_typed.h"
 #include "tools/lib/keel/cleanup.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -33,6 +34,8 @@ static void senders_check(const uint8_t *data, size_t size)
 		abort();
 	keel_buffer_append(&value, data, size);
 	sender_list_parse(&value, &list);
+	keel_buffer_clear(&value);
+	sender_typed_keys_read(&value, "a@b.example", data, size, sender_header_is_automatic(data, size));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

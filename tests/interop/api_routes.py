@@ -31,6 +31,7 @@ ROUTES = [
 	("user.grant", TENANT, USER | {"from": ["@DOMAIN"]}),
 	("user.revoke", TENANT, USER | {"from": ["@DOMAIN"]}),
 	("user.app_password.add", DESK, NAMED),
+	("user.senders.add", DESK, USER | {"name": "far.test", "block": True}),
 	("user.senders.list", DESK, USER),
 	("user.senders.remove", DESK, NAMED, 404),
 	("user.app_password.remove", DESK, NAMED),
@@ -97,6 +98,10 @@ ROUTES = [
 	("secrets.rotate", ROOT, {}),
 	("junk.status", READER, {}),
 	("junk.train", ROOT, {}),
+	("junk.recall", ROOT, {"key": "absent"}, ANY),
+	("senders.add", ROOT, {"name": "far.test", "block": True}),
+	("senders.list", READER, {}),
+	("senders.remove", ROOT, {"name": "far.test"}),
 	("junk.test", ROOT, {"message": "U3ViamVjdDogeA0K"}, 404),
 	*((route, ROOT, {}, ANY) for route in (
 		"cluster.token", "cluster.tokens.list", "directory.sync", "acme.renew", "acme.disable")),

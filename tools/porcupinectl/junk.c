@@ -50,3 +50,19 @@ int junk_test_show(json_t *answer, FILE *out)
 			text_of(reason, "place"), text_of(reason, "word"));
 	return 0;
 }
+
+int junk_recall_show(json_t *answer, FILE *out)
+{
+	const bool is_dry = json_is_true(json_object_get(answer, "dry_run"));
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "mailboxes"), i, row)
+		fprintf(out, "%-36s %-6s %s\n", text_of(row, "address"),
+			json_integer_value(json_object_get(row, "read")) ? "read" : "unread", text_of(row, "mailbox"));
+	names_show(json_object_get(answer, "senders"), "Sent by: ", "", out);
+	fprintf(out, "Copies that %s moved to Junk: %lld\n", is_dry ? "would be" : "were",
+		json_integer_value(json_object_get(answer, "messages")));
+	settings_show_warnings(answer, out);
+	return 0;
+}

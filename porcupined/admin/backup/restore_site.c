@@ -15,6 +15,7 @@
 #include "porcupined/filter/dkim/ring.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/senders.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
@@ -389,14 +390,13 @@ static int site_tokens_restore(const struct site *site, const struct store_saved
 	return 0;
 }
 
-/* Only for a new site, whose setting postmaster would otherwise mean the address's next owner. */
-static int site_postmaster_restore(const struct site *site, const struct store_saved_account *saved)
+static int site_property_restore(const struct site *site, const struct store_saved_account *saved, const char *key)
 {
 	for (size_t i = 0; i < saved->n_properties; i++) {
 		const struct store_property_edit edit = { saved->properties[i], STORE_IF_ABSENT };
 		int ret;
 
-		if (strcmp(edit.property.key, REFERENCE_SETTING_KEY) != 0)
+		if (strcmp(edit.property.key, key) != 0)
 			continue;
 		ret = site_update(site, &edit, 1);
 		return ret == -EEXIST ? 0 : ret;
@@ -431,8 +431,12 @@ static int site_restore(const struct store_saved_account *saved, void *arg)
 		ret = site_keys_restore(site, "acme/", RESTORE_SECRET_ACME, &saved->properties[i]);
 	if (!ret && site_is_another(site))
 		ret = site_tokens_restore(site, saved);
+	/* The setting postmaster would otherwise mean the address's next owner. */
 	if (!ret && site_is_another(site))
-		ret = site_postmaster_restore(site, saved);
+		ret = site_property_restore(site, saved, REFERENCE_SETTING_KEY);
+	/* In the backup's own site, a missing entry has been removed on purpose. */
+	if (!ret && site_is_another(site))
+		ret = site_property_restore(site, saved, SITE_SENDERS_KEY);
 	return ret ? ret : queue_restore(saved, site);
 }
 

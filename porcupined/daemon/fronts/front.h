@@ -99,8 +99,9 @@ struct front {
 	_Atomic size_t output_bytes; /* of all lanes */
 	size_t output_fds;           /* likewise */
 	size_t lingering_max;
-	uint64_t junk_serial; /* of the model that it has */
-	size_t call_bytes;    /* of the calls that have not ended */
+	uint64_t junk_serial;    /* of the model that it has */
+	uint64_t senders_serial; /* likewise, of the site's sender list */
+	size_t call_bytes;       /* of the calls that have not ended */
 
 	struct keel_buffer sessions, free_sessions;        /* sessions.c */
 	struct keel_buffer bodies, site_accounts;          /* mail.c */
@@ -207,7 +208,8 @@ void front_end_now(struct front *front);
 void front_put(struct front *front);
 void front_send_rules(struct front *front);
 /* Unless the front has the current one, or needs none. */
-void front_send_junk_model(struct front *front);
+/* Sends the junk model and the site's sender list, if they have changed and the front needs them. */
+void front_send_junk_state(struct front *front);
 /* Once a second. Replaces a front that hangs. */
 void front_watch(struct front *front);
 
@@ -320,6 +322,7 @@ FRONT_HANDLER(leave);
 FRONT_HANDLER(logout);
 FRONT_HANDLER(sending_alert);
 FRONT_HANDLER(junk_review);
+FRONT_HANDLER(recipients);
 FRONT_HANDLER(read_open);
 FRONT_HANDLER(read_next);
 FRONT_HANDLER(watch_start);

@@ -11,6 +11,7 @@
 
 #include "porcupined/daemon/fronts/front.h"
 #include "porcupined/node/junk_copy.h"
+#include "porcupined/node/site_senders.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -75,7 +76,7 @@ void front_send_rules(struct front *front)
 	front_send(front, LINK_RULES, &payload, -1);
 }
 
-void front_send_junk_model(struct front *front)
+static void junk_model_send(struct front *front)
 {
 	KEEL_CLEANUP(junk_copy_put) const struct junk_model *model = NULL;
 	const uint64_t serial = junk_copy_serial();
@@ -88,6 +89,25 @@ void front_send_junk_model(struct front *front)
 	if (model && model->weights.len)
 		junk_model_encode(model, &payload);
 	front_send(front, LINK_JUNK_MODEL, &payload, -1);
+}
+
+static void site_senders_send(struct front *front)
+{
+	const uint64_t serial = site_senders_serial();
+	const enum link_front kind = front->fronts->kind;
+	const bool delivers = kind == LINK_INBOUND || kind == LINK_ACCESS || kind == LINK_JOBS;
+	struct keel_buffer payload = { 0 };
+
+	if (!delivers || front->senders_serial == serial || site_senders_get(&payload))
+		return;
+	front->senders_serial = serial;
+	front_send(front, LINK_SITE_SENDERS, &payload, -1);
+}
+
+void front_send_junk_state(struct front *front)
+{
+	junk_model_send(front);
+	site_senders_send(front);
 }
 
 static void front_reap(evutil_socket_t fd, short what, void *arg);

@@ -64,6 +64,7 @@ const struct front_request front_requests[LINK_REQUESTS] = {
 	ROW(LOGOUT, logout, front_call, ACCESS),
 	ROW(SENDING_ALERT, sending_alert, front_call, ACCESS),
 	ROW(JUNK_REVIEW, junk_review, front_call, ACCESS),
+	ROW(RECIPIENTS, recipients, front_call, ACCESS),
 
 	ROW(READ_OPEN, read_open, front_read_call, ACCESS | JOBS),
 	ROW(READ_NEXT, read_next, front_read_call, ACCESS | JOBS),

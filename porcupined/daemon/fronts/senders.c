@@ -6,8 +6,12 @@
 #include "porcupined/account/login/app_login.h"
 #include "porcupined/account/login/login.h"
 #include "porcupined/daemon/fronts/calls.h"
+#include "porcupined/filter/junk/sender_rule.h"
+#include "porcupined/jobs/feedback.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/notice/pop3_notice.h"
 #include "porcupined/notice/sending_alert.h"
+#include "tools/lib/keel/cleanup.h"
 
 #define CONFIRM_TIMEOUT_MS 5000
 
@@ -29,6 +33,27 @@ FRONT_HANDLER(junk_review)
 		return front_call_refuse(call, "an account without a login");
 	if (login->is_valid)
 		pop3_notice_review(&login->client, &login->account->account, is_open);
+	return 0;
+}
+
+FRONT_HANDLER(recipients)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer addresses = { 0 };
+	const struct fronts *fronts = call->front->fronts;
+	const struct front_login *login = front_login_code(call);
+
+	for (unsigned i = 0; i < SENDER_RECIPIENTS_MAX && codec_more(&call->in); i++) {
+		char address[ADDRESS_MAX];
+		const char *path = NULL;
+
+		codec_text(&call->in, &path);
+		if (codec_ok(&call->in) && !address_parse(path, true, address))
+			keel_buffer_append(&addresses, address, strlen(address) + 1);
+	}
+	if (!front_call_parsed(call) || !login || !login->account)
+		return front_call_refuse(call, "an account without a login");
+	if (login->is_valid && !addresses.failed)
+		feedback_note_recipients(fronts->node, fronts->rules, &login->account->account, &addresses);
 	return 0;
 }
 

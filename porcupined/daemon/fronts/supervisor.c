@@ -98,7 +98,7 @@ void fronts_listener_readable(evutil_socket_t fd, short what, void *arg)
 	while (listener->fd != fd)
 		listener++;
 	if (fronts->is_accepting)
-		front_send_junk_model(fronts->front);
+		front_send_junk_state(fronts->front);
 	for (int i = 0; i < ACCEPTS_AT_ONCE && fronts->is_accepting; i++) {
 		struct sockaddr_storage address = { 0 };
 		socklen_t len = sizeof(address);
@@ -224,7 +224,7 @@ void fronts_tick(evutil_socket_t fd, short what, void *arg)
 	if (fronts->pid)
 		front_grants_review(fronts->front);
 	if (fronts->pid)
-		front_send_junk_model(fronts->front);
+		front_send_junk_state(fronts->front);
 	if (fronts->front)
 		front_watch(fronts->front);
 	if (!fronts->is_running || front_is_serving(fronts->front))

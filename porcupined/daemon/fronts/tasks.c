@@ -142,6 +142,7 @@ static void task_start(struct front *front, struct front_task *task)
 		task_end(front, task, -ENOMEM);
 		return;
 	}
+	front_send_junk_state(front);
 	keel_buffer_le64(&payload, task->number);
 	keel_buffer_le32(&payload, asked->kind);
 	keel_buffer_append(&payload, asked->request.data, asked->request.len);

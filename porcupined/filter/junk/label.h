@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a message's mailbox and flags say about it. The junk model and rspamd both learn by this rule. */
+/* What a message's mailbox, flags and keywords say about it. The junk model, sender lists and rspamd share this rule. */
 #ifndef PORCUPINED_FILTER_JUNK_LABEL_H
 #define PORCUPINED_FILTER_JUNK_LABEL_H
 
@@ -16,9 +16,12 @@ enum junk_label {
 struct junk_evidence {
 	uint32_t uses; /* enum message_use: of the mailbox and its ancestors */
 	bool is_seen, is_answered, is_deleted;
-	bool is_rescued; /* the user has moved it out of Junk */
+	bool is_rescued; /* the user has moved it out of Junk, or has removed its keyword for junk */
+	bool has_junk_keyword, has_wanted_keyword;
 };
 
 enum junk_label junk_label(const struct junk_evidence *evidence);
+/* Returns JUNK_LABEL_JUNK, JUNK_LABEL_WANTED, or JUNK_LABEL_NONE for a keyword with another meaning. */
+enum junk_label junk_keyword_label(const char *keyword);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "porcupined/filter/junk/score.h"
 #include "porcupined/message/address.h"
+#include "tools/lib/keel/cleanup.h"
 
 #define SIGNERS_MAX 8
 #define LINE_SIZE 1024
@@ -15,6 +16,7 @@
 /* What the header states. Texts are in lower case. */
 struct claims {
 	bool has_results, has_received;
+	bool has_return_path; /* that is not null; an uploaded message has no envelope besides this field */
 	bool is_unclear, passes_dmarc, fails_dmarc;
 	char verified[SENDER_TEXT_SIZE];                                    /* the From domain, as A-labels */
 	char spf[SENDER_TEXT_SIZE], signers[SIGNERS_MAX][SENDER_TEXT_SIZE]; /* these have passed */
@@ -124,6 +126,8 @@ static void field_read(struct claims *claims, struct message_text name, struct m
 		claims->has_received = true;
 	else if (may_be_ours && message_text_is(name, "Authentication-Results"))
 		results_read(claims, value);
+	else if (!claims->has_received && message_text_is(name, "Return-Path"))
+		claims->has_return_path |= memchr(value.at, '@', value.len) != NULL;
 	else if (message_text_is(name, "From"))
 		claims->is_unclear |= message_addresses_each(value, author_read, claims) != 0;
 	else if (message_text_is(name, "List-Id"))
@@ -200,6 +204,7 @@ bool sender_read(struct sender *sender, const char *return_path, const void *hea
 		return false;
 	*sender = (struct sender){ .is_list_author = author_is_list(&claims),
 				   .fails_dmarc = claims.fails_dmarc,
+				   .is_bounce = !*return_path && !claims.has_return_path,
 				   .is_proven = !strcmp(author_proof(&claims), claims.verified),
 				   .is_suspect = junk_field_says_junk((struct message_text){ header, len }) };
 	sender->is_doubted = junk_field_read((struct message_text){ header, len }) == JUNK_MARK_UNPROVEN;
@@ -242,9 +247,10 @@ void sender_correct(const struct sender *sender, enum sender_evidence evidence, 
 {
 	const struct sender_entry *author = &sender->keys[SENDER_AUTHOR];
 
-	if (evidence == SENDER_JUNKED) {
+	if (evidence == SENDER_JUNKED || evidence == SENDER_JUNKED_AGAIN) {
+		/* The author of a bounce also reports the failures of the user's own mail. */
 		if (!sender->is_list_author)
-			entry_add(entries, author, SENDER_BLOCKED);
+			entry_add(entries, author, sender->is_bounce ? SENDER_UNLISTED : SENDER_SOFT_BLOCK);
 		return;
 	}
 	if (sender->is_doubted) {
@@ -258,8 +264,52 @@ void sender_correct(const struct sender *sender, enum sender_evidence evidence, 
 		return;
 	}
 	entry_add(entries, author, SENDER_ALLOWED);
+	if (evidence == SENDER_UNMARKED)
+		return;
 	entry_add(entries, &sender->keys[SENDER_LIST], SENDER_ALLOWED);
 	/* This entry lets its holder use any From, and any stranger can obtain an answer. */
 	if (evidence == SENDER_RESCUED && sender_needs_excuse(sender))
 		entry_add(entries, &sender->keys[SENDER_FORWARDER], SENDER_ALLOWED);
+}
+
+static bool value_begins_with(struct message_text value, const char *word)
+{
+	struct message_token token;
+	struct keel_cursor cursor;
+
+	for (keel_cursor_init(&cursor, value.at, value.len); message_token_next(&cursor, &token);)
+		if (token.kind != MESSAGE_TOKEN_COMMENT)
+			return token.text.len >= strlen(word) &&
+			       !strncasecmp((const char *)token.text.at, word, strlen(word));
+	return false;
+}
+
+static bool field_is_automatic(const struct message_field *field)
+{
+	static const char *const names[] = { "List-Id", "List-Unsubscribe", "X-Autoreply", "X-Autorespond" };
+	static const char *const precedences[] = { "bulk", "list", "junk", "auto_reply" };
+	static const char report[] = "multipart/report";
+
+	if (message_text_is(field->name, "Auto-Submitted"))
+		return !value_begins_with(field->value, "no");
+	if (message_text_is(field->name, "Content-Type"))
+		return field->value.len && memmem(field->value.at, field->value.len, report, strlen(report));
+	for (size_t i = 0; i < KEEL_COUNT(precedences); i++)
+		if (message_text_is(field->name, "Precedence") && value_begins_with(field->value, precedences[i]))
+			return true;
+	for (size_t i = 0; i < KEEL_COUNT(names); i++)
+		if (message_text_is(field->name, names[i]))
+			return true;
+	return false;
+}
+
+bool sender_header_is_automatic(const void *header, size_t len)
+{
+	struct message_field field;
+	struct keel_cursor cursor;
+
+	for (keel_cursor_init(&cursor, header, len); message_field_next(&cursor, &field);)
+		if (field_is_automatic(&field))
+			return true;
+	return false;
 }

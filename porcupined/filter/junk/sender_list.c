@@ -11,6 +11,7 @@
 #include "tools/lib/keel/cursor.h"
 
 #define ROW_SIZE (SENDER_DIGEST_SIZE + 1)
+#define KIND_EXTENDED 0x80u /* in the stored kind: the fields of release 0.6.0 follow the proof */
 
 struct sender_entry *sender_list_find(const struct keel_buffer *list, const struct sender_entry *key)
 {
@@ -18,7 +19,7 @@ struct sender_entry *sender_list_find(const struct keel_buffer *list, const stru
 	struct sender_entry *rows = sender_list_get(list, &n);
 
 	for (size_t i = 0; i < n; i++)
-		if (rows[i].kind == key->kind && !strcmp(rows[i].name, key->name) && !strcmp(rows[i].proof, key->proof))
+		if (sender_keys_are_equal(&rows[i], key))
 			return &rows[i];
 	return NULL;
 }
@@ -29,35 +30,62 @@ void sender_list_remove(struct keel_buffer *list, struct sender_entry *entry)
 	memmove(entry, entry + 1, (size_t)(list->data + list->len - (uint8_t *)entry));
 }
 
-/* The commoner state loses its oldest entry, so that a flood of spam does not displace the user's correspondents. */
-static void list_trim(struct keel_buffer *list)
+/* Blocks go first only while they are the majority, so that neither kind of correction can displace the other. */
+static unsigned entry_value(const struct sender_entry *entry, bool has_many_blocks)
 {
-	size_t n, blocked = 0;
-	struct sender_entry *rows = sender_list_get(list, &n);
-	enum sender_state commoner;
+	if (sender_entry_is_typed(entry))
+		return 4;
+	if (sender_entry_blocks(entry))
+		return has_many_blocks ? 0 : 3;
+	return entry->is_recipient ? 1 : 2;
+}
 
-	if (n <= SENDER_ENTRIES_MAX)
-		return;
-	for (size_t i = 0; i < n; i++)
-		blocked += rows[i].state == SENDER_BLOCKED;
-	commoner = blocked > n / 2 ? SENDER_BLOCKED : SENDER_ALLOWED;
-	while (--n && rows->state != commoner)
-		rows++;
-	sender_list_remove(list, rows);
+/* Returns the oldest of the least valuable entries. */
+static struct sender_entry *victim_find(const struct keel_buffer *list)
+{
+	size_t n, blocked = 0, allowed = 0;
+	struct sender_entry *rows = sender_list_get(list, &n), *victim = rows;
+
+	for (size_t i = 0; i < n; i++) {
+		if (sender_entry_is_typed(&rows[i]))
+			continue;
+		blocked += sender_entry_blocks(&rows[i]);
+		allowed += !sender_entry_blocks(&rows[i]);
+	}
+	for (size_t i = 1; i < n; i++)
+		if (entry_value(&rows[i], blocked > allowed) < entry_value(victim, blocked > allowed))
+			victim = &rows[i];
+	return victim;
 }
 
 bool sender_list_set(struct keel_buffer *list, const struct sender_entry *entry)
 {
-	struct sender_entry *old = sender_list_find(list, entry);
+	struct sender_entry *old = sender_list_find(list, entry), *victim;
+	bool is_dropped;
 
-	if (entry->state == (old ? old->state : SENDER_UNLISTED))
-		return false;
 	if (old)
 		sender_list_remove(list, old);
-	if (entry->state != SENDER_UNLISTED)
-		keel_buffer_append(list, entry, sizeof(*entry));
-	list_trim(list);
-	return true;
+	if (entry->state == SENDER_UNLISTED)
+		return old;
+	keel_buffer_append(list, entry, sizeof(*entry));
+	if (list->len <= SENDER_ENTRIES_MAX * sizeof(*entry))
+		return true;
+	victim = victim_find(list);
+	is_dropped = sender_keys_are_equal(victim, entry);
+	sender_list_remove(list, victim);
+	return !is_dropped;
+}
+
+void sender_list_downgrade(struct keel_buffer *list)
+{
+	size_t n;
+	struct sender_entry *rows = sender_list_get(list, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		rows[i].trail = (struct sender_trail){ 0 };
+		if (rows[i].state == SENDER_FIRM_BLOCK && !sender_entry_is_typed(&rows[i]))
+			rows[i].state = SENDER_SOFT_BLOCK;
+	}
 }
 
 /* ---- the stored form ---- */
@@ -79,17 +107,47 @@ static void text_format(struct keel_buffer *value, const char *text)
 	keel_buffer_puts(value, text);
 }
 
+static bool entry_is_extended(const struct sender_entry *entry)
+{
+	return entry->is_recipient || entry->trail.moves || entry->trail.marks[0];
+}
+
+static void extension_format(struct keel_buffer *value, const struct sender_entry *entry)
+{
+	keel_buffer_putc(value, (char)entry->is_recipient);
+	keel_buffer_putc(value, (char)entry->trail.moves);
+	for (size_t i = 0; i < SENDER_MARKS; i++)
+		keel_buffer_le32(value, entry->trail.marks[i]);
+	keel_buffer_le64(value, entry->trail.inbox_modseq);
+	keel_buffer_le64(value, entry->trail.lsn);
+}
+
+static bool extension_parse(struct keel_cursor *cursor, struct sender_entry *entry)
+{
+	if (keel_cursor_left(cursor) < 2 + sizeof(entry->trail.marks) + 2 * sizeof(uint64_t))
+		return false;
+	entry->is_recipient = keel_cursor_u8(cursor);
+	entry->trail.moves = keel_cursor_u8(cursor);
+	for (size_t i = 0; i < SENDER_MARKS; i++)
+		entry->trail.marks[i] = keel_cursor_le32(cursor);
+	entry->trail.inbox_modseq = keel_cursor_le64(cursor);
+	entry->trail.lsn = keel_cursor_le64(cursor);
+	return true;
+}
+
 int sender_list_format(const struct keel_buffer *list, struct keel_buffer *value)
 {
 	size_t n;
 	const struct sender_entry *rows = sender_list_get(list, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		keel_buffer_putc(value, (char)rows[i].kind);
+		keel_buffer_putc(value, (char)(rows[i].kind | (entry_is_extended(&rows[i]) ? KIND_EXTENDED : 0)));
 		keel_buffer_putc(value, (char)rows[i].state);
 		keel_buffer_le64(value, rows[i].added);
 		text_format(value, rows[i].name);
 		text_format(value, rows[i].proof);
+		if (entry_is_extended(&rows[i]))
+			extension_format(value, &rows[i]);
 	}
 	return list->failed ?: value->failed;
 }
@@ -111,14 +169,16 @@ int sender_list_parse(const struct keel_buffer *value, struct keel_buffer *list)
 	struct keel_cursor cursor;
 
 	for (keel_cursor_init(&cursor, value->data, value->len); keel_cursor_left(&cursor);) {
-		struct sender_entry entry = { 0 };
+		const uint8_t kind = keel_cursor_u8(&cursor);
+		struct sender_entry entry = { .kind = kind & ~KIND_EXTENDED };
 
-		entry.kind = keel_cursor_u8(&cursor);
 		entry.state = keel_cursor_u8(&cursor);
 		entry.added = keel_cursor_le64(&cursor);
-		if (entry.kind >= SENDER_KINDS || entry.state > SENDER_BLOCKED)
+		if (entry.kind >= SENDER_KINDS || entry.state > SENDER_FIRM_BLOCK)
 			return -EBADMSG;
 		if (!text_parse(&cursor, entry.name) || !text_parse(&cursor, entry.proof))
+			return -EBADMSG;
+		if (kind & KIND_EXTENDED && !extension_parse(&cursor, &entry))
 			return -EBADMSG;
 		keel_buffer_append(list, &entry, sizeof(entry));
 	}

@@ -6,6 +6,7 @@
 #include "porcupined/front/delivery/filter_owner.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/site_senders.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -400,7 +401,7 @@ bool filter_has_scripts(const struct rules *rules, const struct envelope *envelo
 
 static bool senders_are_needed(const struct rules *rules, const struct envelope *envelope)
 {
-	return envelope->has_senders && rules->settings.junk_senders;
+	return rules->settings.junk_senders && (envelope->has_senders || site_senders_exist());
 }
 
 bool filter_is_needed(const struct rules *rules, const struct envelope *envelope)

@@ -78,3 +78,31 @@ char *header_from_read(const void *header, size_t len, char out[HEADER_KEY_SIZE]
 	}
 	return out;
 }
+
+static bool received_has_id(struct message_text value, const char *id)
+{
+	struct message_token token;
+	struct keel_cursor cursor;
+	bool follows_keyword = false;
+
+	for (keel_cursor_init(&cursor, value.at, value.len); message_token_next(&cursor, &token);) {
+		if (follows_keyword && message_text_is(token.text, id))
+			return true;
+		follows_keyword = message_text_is(token.text, "id");
+	}
+	return false;
+}
+
+bool header_has_id(const void *header, size_t len, const char *id)
+{
+	char message_id[HEADER_KEY_SIZE];
+	struct message_field field;
+	struct keel_cursor cursor;
+
+	if (!strcmp(header_message_id_read(header, len, message_id), id))
+		return true;
+	for (keel_cursor_init(&cursor, header, len); message_field_next(&cursor, &field);)
+		if (message_text_is(field.name, "Received"))
+			return received_has_id(field.value, id);
+	return false;
+}

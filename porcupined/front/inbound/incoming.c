@@ -451,6 +451,8 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 		keel_count_by(&node_metric.deliveries, in->submit.n_deliveries);
 		keel_histogram_observe(&node_metric.accept, keel_clock_ns(CLOCK_MONOTONIC) - in->began);
 	}
+	if (in->account && result == SMTP_REASON_NONE)
+		in->submission->ops->report(in);
 	if (in->sending && result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)
 		in->submission->ops->refund(in);
 	if (result != SMTP_REASON_NONE && in->submit.call.outcome != MAIL_UNKNOWN)

@@ -237,3 +237,13 @@ void user_junk_review(const struct connection *c, bool is_open)
 	keel_buffer_putc(&request, is_open);
 	core_send(LINK_JUNK_REVIEW, &request, NULL);
 }
+
+void user_recipients_note(const struct connection *c, const struct keel_buffer *paths)
+{
+	struct keel_buffer request = request_begin(c);
+	struct codec writer = codec_writer(&request);
+
+	for (size_t at = 0; at < paths->len; at += strlen((const char *)paths->data + at) + 1)
+		codec_text(&writer, &(const char *){ (const char *)paths->data + at });
+	core_send(LINK_RECIPIENTS, &request, NULL);
+}

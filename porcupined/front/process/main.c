@@ -31,6 +31,7 @@
 #include "porcupined/link/rules.h"
 #include "porcupined/message/charset.h"
 #include "porcupined/node/junk_copy.h"
+#include "porcupined/node/site_senders.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/heap.h"
@@ -380,6 +381,10 @@ static void order_receive(enum link_order kind, struct codec *payload, int fd)
 		break;
 	case LINK_JUNK_MODEL:
 		junk_model_receive(payload);
+		break;
+	case LINK_SITE_SENDERS:
+		if (site_senders_set(payload->in.at, keel_cursor_left(&payload->in)))
+			core_abandon("cannot load the site's sender list", -ENOMEM);
 		break;
 	case LINK_CONNECTION:
 		connection_receive(payload, fd);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/front/delivery/header_keys.h"
 #include "porcupined/front/delivery/job.h"
 #include "porcupined/front/delivery/list/list.h"
 #include "porcupined/front/delivery/notice_post.h"
@@ -115,11 +116,27 @@ static void sender_answer(const struct running_task *task, struct codec *request
 	sender_list_format(&entries, reply->out);
 }
 
+/* The request has a key and the start of a message. The reply is whether the key names that message. */
+static void identity_answer(const struct running_task *task, struct codec *request, struct codec *reply)
+{
+	const char *key = NULL, *return_path = NULL;
+	bool matches;
+	size_t len;
+
+	codec_text(request, &key);
+	codec_text(request, &return_path);
+	len = keel_cursor_left(&request->in);
+	matches = header_has_id(keel_cursor_take(&request->in, len), len, key);
+	codec_bool(reply, &matches);
+}
+
 static void task_work(struct keel_worker_job *job)
 {
 	static void (*const answers[])(const struct running_task *task, struct codec *request, struct codec *reply) = {
-		[CONFINED_JOB] = job_answer,     [CONFINED_REPORTS] = reports_answer, [CONFINED_DIGEST] = digest_answer,
-		[CONFINED_TOKEN] = token_answer, [CONFINED_NOTICE] = notice_answer,   [CONFINED_SENDER] = sender_answer,
+		[CONFINED_JOB] = job_answer,           [CONFINED_REPORTS] = reports_answer,
+		[CONFINED_DIGEST] = digest_answer,     [CONFINED_TOKEN] = token_answer,
+		[CONFINED_NOTICE] = notice_answer,     [CONFINED_SENDER] = sender_answer,
+		[CONFINED_IDENTITY] = identity_answer,
 	};
 	struct running_task *task = KEEL_CONTAINER_OF(job, struct running_task, job);
 	struct codec request = codec_reader(task->request, task->len, NULL);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "porcupined/jobs/junk/keywords.h"
 #include "porcupined/message/use.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/sort.h"
@@ -19,9 +20,11 @@ struct mailbox {
 	uint64_t modseq, examples;
 	uint32_t uses;
 	bool is_inbox;
+	bool needs_keyword; /* only a keyword makes a message here an example of the kind */
 };
 
 struct survey {
+	struct junk_keywords keywords;
 	struct special {
 		uint32_t uses;
 		char name[STORE_NAME_MAX];
@@ -75,28 +78,50 @@ static int mailbox_compare(const void *a, const void *b)
 
 	if (x->is_inbox != y->is_inbox)
 		return y->is_inbox - x->is_inbox;
+	if (x->needs_keyword != y->needs_keyword)
+		return x->needs_keyword - y->needs_keyword;
 	return (y->modseq > x->modseq) - (y->modseq < x->modseq);
+}
+
+static enum junk_kind label_kind(enum junk_label label)
+{
+	return label == JUNK_LABEL_JUNK ? JUNK_KIND_JUNK : JUNK_KIND_WANTED;
+}
+
+static void survey_add(struct survey *survey, enum junk_kind kind, const struct mailbox *mailbox)
+{
+	size_t *count = &survey->counts[kind];
+
+	survey->mailboxes[kind][(*count)++] = *mailbox;
+	keel_sort(survey->mailboxes[kind], *count, sizeof(struct mailbox), mailbox_compare);
+	*count = MIN(*count, MAILBOXES_MAX);
 }
 
 static int mailbox_add(const struct store_mailbox *mailbox, void *arg)
 {
 	struct survey *survey = arg;
-	const uint32_t uses = uses_find(survey, mailbox);
-	const enum junk_label label = junk_label(&(struct junk_evidence){ .uses = uses, .is_seen = true });
-	const enum junk_kind kind = label == JUNK_LABEL_JUNK ? JUNK_KIND_JUNK : JUNK_KIND_WANTED;
-	size_t *count = &survey->counts[kind];
+	struct mailbox row = { .id = mailbox->id,
+			       .modseq = mailbox->highestmodseq,
+			       .uses = uses_find(survey, mailbox),
+			       .is_inbox = !strcmp(mailbox->name, "INBOX") };
+	struct junk_evidence evidence = { .uses = row.uses, .is_seen = true };
+	const enum junk_label label = junk_label(&evidence);
+	enum junk_label marked;
 
-	if (label == JUNK_LABEL_NONE || !mailbox->usage.messages)
+	if (!mailbox->usage.messages)
 		return 0;
-	survey->mailboxes[kind][(*count)++] = (struct mailbox){
-		.id = mailbox->id,
-		.modseq = mailbox->highestmodseq,
-		.examples = mailbox->usage.messages - (label == JUNK_LABEL_READ ? mailbox->unseen : 0),
-		.uses = uses,
-		.is_inbox = !strcmp(mailbox->name, "INBOX"),
-	};
-	keel_sort(survey->mailboxes[kind], *count, sizeof(struct mailbox), mailbox_compare);
-	*count = MIN(*count, MAILBOXES_MAX);
+	row.examples = mailbox->usage.messages - (label == JUNK_LABEL_READ ? mailbox->unseen : 0);
+	if (label != JUNK_LABEL_NONE)
+		survey_add(survey, label_kind(label), &row);
+	if (label == JUNK_LABEL_JUNK)
+		evidence.has_wanted_keyword = !keyword_mask_is_empty(&survey->keywords.wanted);
+	else
+		evidence.has_junk_keyword = !keyword_mask_is_empty(&survey->keywords.junk);
+	marked = junk_label(&evidence);
+	row.needs_keyword = true;
+	row.examples = 0;
+	if (marked != label)
+		survey_add(survey, label_kind(marked), &row);
 	return 0;
 }
 
@@ -106,7 +131,12 @@ static int survey_run(struct survey *survey, struct mail *mail, const struct sto
 		.kind = MAIL_LIST_MAILBOXES, .account = account, .each_mailbox = special_add, .arg = survey
 	};
 	struct mail_list all = specials;
+	int ret;
 
+	survey->keywords = (struct junk_keywords){ .mail = mail, .account = account };
+	ret = junk_keywords_load(&survey->keywords);
+	if (ret)
+		return ret;
 	if (mail_list(mail, &specials) != MAIL_DONE)
 		return specials.call.error;
 	all.each_mailbox = mailbox_add;
@@ -136,29 +166,29 @@ static int candidate_compare(const void *a, const void *b)
 	return (y->lsn > x->lsn) - (y->lsn < x->lsn);
 }
 
-static void candidates_add(const struct mailbox *mailbox, const struct mail_list *list, size_t quota,
-			   struct keel_buffer *out)
+static int candidates_add(struct survey *survey, const struct mailbox *mailbox, enum junk_kind kind,
+			  const struct mail_list *list, size_t unread_left, struct keel_buffer *out)
 {
-	size_t unread_left = mailbox->is_inbox ? MIN(quota, UNREAD_MAX) : 0;
-
 	/* A node of release 0.4.0 lists all messages. */
 	for (size_t i = 0; i < MIN(list->n, list->until); i++) {
 		const struct store_message *message = &list->messages[list->n - 1 - i];
-		const struct junk_candidate candidate = { .mailbox = mailbox->id,
-							  .lsn = message->lsn,
-							  .date = message->date,
-							  .evidence = { .uses = mailbox->uses,
-									.is_seen = message->flags & STORE_SEEN,
-									.is_answered = message->flags & STORE_ANSWERED,
-									.is_deleted = message->flags & STORE_DELETED },
-							  .is_in_inbox = mailbox->is_inbox };
-		const bool has_label = junk_label(&candidate.evidence) != JUNK_LABEL_NONE;
+		struct junk_candidate candidate = { .mailbox = mailbox->id,
+						    .lsn = message->lsn,
+						    .modseq = message->modseq,
+						    .date = message->date,
+						    .evidence.uses = mailbox->uses,
+						    .is_in_inbox = mailbox->is_inbox };
+		const int ret = junk_evidence_read(&survey->keywords, message, &candidate.evidence);
+		const enum junk_label label = junk_label(&candidate.evidence);
 
-		if (!has_label && !unread_left)
+		if (ret)
+			return ret;
+		if (label_kind(label) != kind || (label == JUNK_LABEL_NONE && !unread_left))
 			continue;
-		unread_left -= !has_label;
+		unread_left -= label == JUNK_LABEL_NONE;
 		keel_buffer_append(out, &candidate, sizeof(candidate));
 	}
+	return 0;
 }
 
 int junk_candidates_list(struct mail *mail, const struct store_account *account, enum junk_kind kind, size_t quota,
@@ -166,7 +196,7 @@ int junk_candidates_list(struct mail *mail, const struct store_account *account,
 {
 	const size_t max = quota * CANDIDATES_PER_EXAMPLE, size = sizeof(struct junk_candidate);
 	struct survey survey = { 0 };
-	const int ret = survey_run(&survey, mail, account);
+	int ret = survey_run(&survey, mail, account);
 
 	for (size_t i = 0; !ret && i < survey.counts[kind]; i++) {
 		const struct mailbox *mailbox = &survey.mailboxes[kind][i];
@@ -177,7 +207,8 @@ int junk_candidates_list(struct mail *mail, const struct store_account *account,
 
 		if (mail_list(mail, &list) != MAIL_DONE)
 			return list.call.error;
-		candidates_add(mailbox, &list, quota, out);
+		ret = candidates_add(&survey, mailbox, kind, &list, mailbox->is_inbox ? MIN(quota, UNREAD_MAX) : 0,
+				     out);
 		free(list.messages);
 		keel_sort(out->data, out->len / size, size, candidate_compare);
 		out->len = MIN(out->len, max * size);

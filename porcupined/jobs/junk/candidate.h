@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds the messages of an account that may be examples, by their mailboxes and flags. Blocks. */
+/* Finds the messages of an account that may be examples, by their mailboxes, flags and keywords. Blocks. */
 #ifndef PORCUPINED_JOBS_JUNK_CANDIDATE_H
 #define PORCUPINED_JOBS_JUNK_CANDIDATE_H
 
@@ -7,7 +7,7 @@
 
 struct junk_candidate {
 	struct store_id mailbox;
-	uint64_t lsn, date;
+	uint64_t lsn, modseq, date;
 	struct junk_evidence evidence; /* only the message's header shows whether it was rescued */
 	bool is_in_inbox;
 };

@@ -8,9 +8,12 @@
 #include "porcupined/admin/verb.h"
 #include "porcupined/jobs/junk/build.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/script/senders.h"
 #include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/senders.h"
 #include "porcupined/node/junk_copy.h"
 #include "porcupined/node/node.h"
+#include "porcupined/node/site_senders.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/heap.h"
 
@@ -95,6 +98,8 @@ bool junk_yields_to_milters(void)
 /* ---- the node's copy ---- */
 
 struct record {
+	const char *key;
+	struct store_account site;
 	uint64_t lsn; /* 0: there is none */
 	struct junk_model model;
 };
@@ -103,7 +108,7 @@ static int record_take(const struct store_property *property, void *arg)
 {
 	struct record *record = arg;
 
-	if (strcmp(property->key, PROPERTY) != 0)
+	if (strcmp(property->key, record->key) != 0)
 		return 0;
 	record->lsn = property->lsn;
 	if (!property->value)
@@ -114,12 +119,11 @@ static int record_take(const struct store_property *property, void *arg)
 static int record_read(struct mail *mail, enum mail_list_kind kind, struct record *record)
 {
 	const struct mail_call call = { .timeout_ms = CALL_TIMEOUT_MS };
-	struct store_account site;
-	struct mail_account find = { .call = call, .address = QUEUE_ADDRESS, .account = &site };
+	struct mail_account find = { .call = call, .address = QUEUE_ADDRESS, .account = &record->site };
 	struct mail_list list = { .call = call,
 				  .kind = kind,
-				  .account = &site,
-				  .key = PROPERTY,
+				  .account = &record->site,
+				  .key = record->key,
 				  .each_property = record_take,
 				  .arg = record };
 
@@ -146,7 +150,7 @@ static int record_install(struct record *record)
 /* After a failure, the node goes on with the copy that it has. */
 static int copy_refresh(struct mail *mail)
 {
-	struct record record = { 0 };
+	struct record record = { .key = PROPERTY };
 	int ret = record_read(mail, MAIL_LIST_KEYS, &record);
 
 	if (ret || (record.lsn && record.lsn == current.lsn))
@@ -169,20 +173,56 @@ int junk_refresh(const struct node *node)
 	return ret;
 }
 
+/* With refresh_lock. */
+static int senders_refresh(struct mail *mail)
+{
+	static struct record copied;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 }, index = { 0 };
+	struct record record = { .key = SITE_SENDERS_KEY };
+	int ret = record_read(mail, MAIL_LIST_KEYS, &record);
+
+	/* A node that joins a cluster gets another site's account. */
+	if (ret || (record.lsn == copied.lsn && account_is_same(&record.site, &copied.site)))
+		return ret;
+	if (record.lsn)
+		ret = site_list_load(mail, &record.site, &list, &record.lsn);
+	if (!ret)
+		ret = sender_index_format(&list, &index);
+	if (!ret)
+		ret = site_senders_set(index.data, index.len);
+	if (!ret)
+		copied = record;
+	return ret;
+}
+
+int junk_senders_refresh(const struct node *node)
+{
+	int ret;
+
+	pthread_mutex_lock(&refresh_lock);
+	ret = senders_refresh(node->mail);
+	pthread_mutex_unlock(&refresh_lock);
+	return ret;
+}
+
 static enum job_outcome copy_step(struct job_step *step)
 {
-	const int ret = junk_refresh(step->node);
+	int ret = step->rules->settings.junk_senders ? junk_senders_refresh(step->node) : 0;
 
+	if (ret)
+		return job_fail(step, "cannot read the site's sender list: %s", strerror(-ret));
+	if (!off_reason_find(step->rules))
+		ret = junk_refresh(step->node);
 	return ret ? job_fail(step, "cannot read the junk model: %s", strerror(-ret)) : JOB_DONE;
 }
 
 static uint64_t copy_interval_ms(const struct rules *rules)
 {
-	return off_reason_find(rules) ? 0 : COPY_MS;
+	return off_reason_find(rules) && !rules->settings.junk_senders ? 0 : COPY_MS;
 }
 
 const struct job_type junk_copy_job = { .name = "junk-copy",
-					.summary = "Keeps this node's copy of the junk model current.",
+					.summary = "Copies the junk model and the site's sender list to this node.",
 					.interval_get = copy_interval_ms,
 					.step = copy_step };
 

@@ -21,6 +21,8 @@ const char *junk_off_reason(void);
 bool junk_yields_to_milters(void);
 /* Blocks. Brings the node's copy of the model up to date. Returns 0 or -errno. */
 int junk_refresh(const struct node *node);
+/* The same for the site's sender list. */
+int junk_senders_refresh(const struct node *node);
 
 struct junk_rebuild {
 	int (*progress)(uint64_t done, uint64_t total, void *arg); /* optional; a nonzero result cancels */

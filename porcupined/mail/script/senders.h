@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An account's stored sender list. The functions block, and return 0 or -errno; -ESRCH if the account is gone. */
+/* The stored sender lists. The functions block, and return 0 or -errno; -ESRCH if the account is gone. */
 #ifndef PORCUPINED_MAIL_SCRIPT_SENDERS_H
 #define PORCUPINED_MAIL_SCRIPT_SENDERS_H
 
@@ -11,5 +11,9 @@ int senders_load(struct mail *mail, const struct store_account *account, struct 
 /* edit() returns whether it has changed the list. It runs again if another change came first. */
 int senders_change(struct mail *mail, const struct store_account *account,
 		   bool (*edit)(struct keel_buffer *list, void *arg), void *arg);
+/* The same for the site's list, which is in the account QUEUE_ADDRESS. lsn gets its revision, or 0 if there is none. */
+int site_list_load(struct mail *mail, const struct store_account *site, struct keel_buffer *list, uint64_t *lsn);
+int site_list_change(struct mail *mail, const struct store_account *site,
+		     bool (*edit)(struct keel_buffer *list, void *arg), void *arg);
 
 #endif

@@ -7,6 +7,7 @@
 #define STORE_ACCOUNT_SENDERS (1u << 9)
 
 #define SENDERS_KEY "senders/entries"
+#define SITE_SENDERS_KEY "senders/site" /* of the account QUEUE_ADDRESS */
 #define SENDERS_INDEX_KEY "senders/index"
 
 #endif

@@ -22,6 +22,8 @@ struct submission_ops {
 	/* See sending.h. */
 	bool (*admit)(struct incoming *in);
 	void (*refund)(struct incoming *in);
+	/* See correspondents.h. */
+	void (*report)(const struct incoming *in);
 };
 
 struct submission {

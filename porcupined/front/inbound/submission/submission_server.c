@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "porcupined/front/inbound/smtp_state.h"
+#include "porcupined/front/inbound/submission/correspondents.h"
 #include "porcupined/front/inbound/submission/sending.h"
 #include "porcupined/front/process/service.h"
 #include "porcupined/mail/value/owner.h"
@@ -139,7 +140,8 @@ static bool login(struct smtp_server *s, struct keel_buffer *out)
 
 static bool open_submission(struct connection *c, bool refuse, struct keel_buffer *out)
 {
-	static const struct submission_ops ops = { login, sender_start, sending_admit, sending_refund };
+	static const struct submission_ops ops = { login, sender_start, sending_admit, sending_refund,
+						   correspondents_report };
 
 	if (!smtp_server_open_submitting(c, refuse, &c->rules->submission, false, out))
 		return false;

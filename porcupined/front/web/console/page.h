@@ -21,6 +21,7 @@
 	X("/accounts/app-passwords", app_passwords_page) \
 	X("/accounts/vacation", vacation_page) \
 	X("/accounts/forwarding", forwarding_page) \
+	X("/accounts/senders", account_senders_page) \
 	X("/accounts/shares", shares_page) \
 	X("/accounts/logins", logins_page) \
 	X("/accounts/deleted", deleted_page) \
@@ -39,6 +40,7 @@
 	X("/queue/destinations", destinations_page) \
 	X("/queue/show", entry_page) \
 	X("/trace", trace_page) \
+	X("/senders", site_senders_page) \
 	X("/nodes", nodes_page) \
 	X("/settings", settings_page) \
 	X("/history", site_history_page) \

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the verbs for the sender lists of accounts and of the site share. */
+#ifndef PORCUPINED_ADMIN_SENDER_EDIT_H
+#define PORCUPINED_ADMIN_SENDER_EDIT_H
+
+#include <jansson.h>
+
+#include "porcupined/filter/junk/sender_list.h"
+
+struct admin;
+
+enum sender_addition_outcome { SENDER_ADDED, SENDER_PRESENT, SENDER_LIST_FULL };
+
+struct sender_addition {
+	struct sender_entry entry;
+	enum sender_addition_outcome outcome;
+};
+
+struct sender_removal {
+	const char *name;          /* as the request has it */
+	struct sender_entry typed; /* the same as a typed entry, if it can be one */
+	int count;
+};
+
+/* Returns the rows, the newest first. */
+json_t *sender_list_describe(const struct keel_buffer *list);
+
+/* Returns 0, or -EINVAL with error. */
+int sender_addition_init(struct sender_addition *addition, json_t *request, struct keel_buffer *error);
+/* This and sender_removal_apply() are edit functions of mail/script/senders.h. */
+bool sender_addition_apply(struct keel_buffer *list, void *addition);
+/* Sets the result and returns 0, or returns -E2BIG with error. */
+int sender_addition_finish(const struct admin *admin, const struct sender_addition *addition, json_t **result,
+			   struct keel_buffer *error);
+
+void sender_removal_init(struct sender_removal *removal, json_t *request);
+bool sender_removal_apply(struct keel_buffer *list, void *removal);
+
+#endif

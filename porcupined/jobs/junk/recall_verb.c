@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The command "junk recall". The trace names the message's recipients, and the time at which they got it. */
+#include <errno.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/param.h>
+
+#include "porcupined/admin/verb.h"
+#include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/jobs/junk/recall.h"
+#include "porcupined/mail/value/address.h"
+#include "porcupined/node/command/pasted.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define EVENTS_MAX 100000
+#define SLACK_SECONDS 600    /* between a delivery's event and the date that another node's store gives it */
+#define EARLIER_SECONDS 3600 /* before the oldest event, if the trace has left still older ones out */
+#define PAGE_ACCOUNTS 500
+
+struct search {
+	const struct admin *admin;
+	struct recall recall;
+	json_t *addresses, *senders; /* objects, as sets */
+	json_t *result;
+	size_t page_rows;
+	char page_last[STORE_ADDRESS_MAX];
+};
+
+static void search_exit(struct search *search)
+{
+	json_decref(search->recall.ids);
+	json_decref(search->recall.rows);
+	json_decref(search->addresses);
+	json_decref(search->senders);
+	json_decref(search->result);
+}
+
+static const char *member_text(const json_t *object, const char *name)
+{
+	return json_string_value(json_object_get(object, name)) ?: "";
+}
+
+/* As in the trace, case and angle brackets do not count. */
+static bool ids_are_equal(const char *a, const char *b)
+{
+	size_t len;
+
+	a += *a == '<';
+	b += *b == '<';
+	len = strcspn(a, ">");
+	return len && len == strcspn(b, ">") && !strncasecmp(a, b, len);
+}
+
+static void event_take(struct search *search, const json_t *event, const char *key)
+{
+	const uint64_t time = (uint64_t)json_number_value(json_object_get(event, "time"));
+	const char *id = member_text(event, "message_id"), *mailbox = member_text(event, "mailbox");
+	char address[ADDRESS_MAX];
+
+	if (!ids_are_equal(id, key))
+		id = member_text(event, "id");
+	/* The trace also finds addresses, whose mail must not be recalled. */
+	if (!ids_are_equal(id, key) || strcmp(member_text(event, "event"), "delivered") != 0)
+		return;
+	json_object_set_new(search->recall.ids, id, json_true());
+	json_object_set_new(search->senders, member_text(event, "sender"), json_true());
+	search->recall.since = MIN(search->recall.since, time - SLACK_SECONDS);
+	search->recall.until = MAX(search->recall.until, time + SLACK_SECONDS);
+	if (!address_parse(*mailbox ? mailbox : member_text(event, "recipient"), false, address))
+		json_object_set_new(search->addresses, address, json_true());
+}
+
+static int account_take(const struct store_account *account, const struct store_usage *usage, void *arg)
+{
+	struct search *search = arg;
+
+	search->page_rows++;
+	memcpy(search->page_last, account->address, sizeof(search->page_last));
+	if (!usage->messages)
+		return 0;
+	return json_object_set_new(search->addresses, account->address, json_true()) ? -ENOMEM : 0;
+}
+
+static int all_accounts_take(struct search *search)
+{
+	int ret = 0;
+
+	search->recall.since -= EARLIER_SECONDS;
+	for (search->page_rows = PAGE_ACCOUNTS; !ret && search->page_rows >= PAGE_ACCOUNTS;) {
+		char after[STORE_ADDRESS_MAX];
+		const struct store_query query = { .set = STORE_SET_USERS,
+						   .after = *search->page_last ? after : NULL,
+						   .limit = PAGE_ACCOUNTS };
+		struct mail_list list = {
+			.kind = MAIL_LIST_ACCOUNTS, .query = &query, .each_account = account_take, .arg = search
+		};
+
+		memcpy(after, search->page_last, sizeof(after));
+		search->page_rows = 0;
+		ret = admin_list(search->admin->mail, &list);
+	}
+	return ret;
+}
+
+static int recipients_find(struct search *search, const char *key, struct keel_buffer *error)
+{
+	json_auto_t *question = json_pack("{s:s, s:i}", "key", key, "limit", EVENTS_MAX);
+	json_auto_t *trace = NULL;
+	int ret = trace_verb_run(search->admin, question, &trace, error);
+	const json_t *missing = json_object_get(trace, "missing");
+	json_t *row;
+	size_t i;
+
+	if (ret)
+		return ret;
+	json_array_foreach(json_object_get(trace, "events"), i, row)
+		event_take(search, row, key);
+	if (!json_object_size(search->recall.ids)) {
+		admin_say(error, -ENOENT, "the trace has no delivery with the Message-ID or queue ID '%s'", key);
+		json_array_foreach(missing, i, row)
+			keel_buffer_printf(error, "; %s was not searched: %s", member_text(row, "node"),
+					   member_text(row, "why"));
+		return -ENOENT;
+	}
+	json_array_foreach(missing, i, row)
+		admin_warn(search->result, "the trace of %s was not searched (%s), so recipients may be missing",
+			   member_text(row, "node"), member_text(row, "why"));
+	/* The message has more recipients than an answer of the trace holds. */
+	if (json_is_true(json_object_get(trace, "more")))
+		ret = all_accounts_take(search);
+	return ret ? admin_say(error, ret, "cannot list the accounts: %s", strerror(-ret)) : 0;
+}
+
+static int address_recall(struct search *search, const char *address)
+{
+	struct store_account account;
+	const int ret = admin_account_find(search->admin->mail, address, &account);
+
+	if (ret != -ENOENT)
+		return ret ?: recall_account(&search->recall, &account);
+	admin_warn(search->result, "%s has been removed or renamed, so its copy was not searched", address);
+	return 0;
+}
+
+/* One shard that is down must not leave the message with all other recipients. */
+static int recipients_recall(struct search *search, struct keel_buffer *error)
+{
+	const struct admin *admin = search->admin;
+	const char *address, *failed = NULL;
+	size_t done = 0, failures = 0;
+	int failure = 0;
+	json_t *value;
+
+	json_object_foreach(search->addresses, address, value) {
+		int ret;
+
+		if (admin->progress && admin->progress(done++, json_object_size(search->addresses), admin->arg))
+			return admin_say(error, -ECANCELED, "the recall was cancelled");
+		ret = address_recall(search, address);
+		if (!ret)
+			continue;
+		failure = ret;
+		failed = address;
+		failures++;
+	}
+	if (!failures)
+		return 0;
+	return admin_say(error, failure, "cannot search %s: %s; accounts that failed: %zu of %zu; repeat the command",
+			 failed, strerror(-failure), failures, json_object_size(search->addresses));
+}
+
+ADMIN_RUN(junk_recall_run)
+{
+	KEEL_AUTO_FREE char *copy = strdup(member_text(request, "key"));
+	KEEL_CLEANUP(search_exit)
+	struct search search = { .admin = admin,
+				 .recall = { .mail = admin->mail,
+					     .ids = json_object(),
+					     .since = UINT64_MAX,
+					     .is_dry_run = json_is_true(json_object_get(request, "dry_run")),
+					     .rows = json_array() },
+				 .addresses = json_object(),
+				 .senders = json_object(),
+				 .result = json_object() };
+	const char *key = copy ? pasted_trim(copy) : "", *sender;
+	json_t *senders, *value;
+	int ret = recipients_find(&search, key, error);
+
+	if (ret)
+		return ret;
+	ret = recipients_recall(&search, error);
+	senders = json_array();
+	json_object_foreach(search.senders, sender, value)
+		json_array_append_new(senders, json_string(sender));
+	json_object_update_new(search.result, json_pack("{s:s, s:b, s:I, s:o, s:O}", "key", key, "dry_run",
+							search.recall.is_dry_run, "messages", search.recall.messages,
+							"senders", senders, "mailboxes", search.recall.rows));
+	if (ret)
+		verb_result_set_changed(search.result, search.recall.messages && !search.recall.is_dry_run);
+	*result = keel_take(search.result);
+	return ret;
+}

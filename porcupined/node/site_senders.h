@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* This process's copy of the index of the site's sender list. Any thread. */
+#ifndef PORCUPINED_NODE_SITE_SENDERS_H
+#define PORCUPINED_NODE_SITE_SENDERS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "tools/lib/keel/buffer.h"
+
+/* Both return 0 or -ENOMEM. The second appends. */
+int site_senders_set(const void *index, size_t len);
+int site_senders_get(struct keel_buffer *index);
+bool site_senders_exist(void);
+/* Rises with each change. */
+uint64_t site_senders_serial(void);
+
+#endif
