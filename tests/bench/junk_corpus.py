@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The mail of tests/bench/junk."""
+import collections
 import dataclasses
 import email.message
+import email.parser
 import email.policy
+import email.utils
 import html
 import random
 import re
@@ -15,6 +18,8 @@ from searchmail import BLOCK, TAG
 
 FOREIGN = "li@small.example"
 FOREIGN_EVERY = 15  # messages
+PROVIDER = "provider.example"  # sends for an author without a valid domain
+REGULAR = 20  # messages of a sender
 
 
 @dataclasses.dataclass(eq=False)
@@ -22,6 +27,13 @@ class Letter:
 	text: bytes
 	is_spam: bool
 	account: str
+	is_unwanted: bool = False  # its user has come to dislike the sender
+
+	def __post_init__(self):
+		field = email.parser.BytesHeaderParser().parsebytes(self.text).get("From", "")
+		self.author = email.utils.parseaddr(str(field))[1].lower()
+		match = re.search(r"@((?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]{2,})$", self.author)
+		self.domain = match[1] if match and match[1] != DOMAIN else PROVIDER
 
 
 def fetch(work, name):
@@ -43,8 +55,22 @@ def letters_load(work, seed, users):
 	require(len(paths) > 6000, f"the corpus in {work}/junk is incomplete")
 	dice.shuffle(paths)
 	texts = (re.sub(rb"\AFrom .*\n|\0", b"", path.read_bytes()) for path in paths)
-	return [Letter(b"\r\n".join(text.splitlines()) + b"\r\n", path.parent.name.startswith("spam"),
-		       f"u{dice.randrange(users)}@{DOMAIN}") for path, text in zip(paths, texts)]
+	letters = [Letter(b"\r\n".join(text.splitlines()) + b"\r\n", path.parent.name.startswith("spam"),
+			  f"u{dice.randrange(users)}@{DOMAIN}") for path, text in zip(paths, texts)]
+	accounts = {}
+	for letter in letters:
+		if not letter.is_spam:
+			letter.account = accounts.setdefault(letter.author, letter.account)
+	return letters
+
+
+def unwanted_mix(letters):
+	"""Every fifth regular sender of wanted mail is unwanted in the second half."""
+	counts = collections.Counter(letter.author for letter in letters if not letter.is_spam)
+	authors = [author for author, count in counts.items() if count >= REGULAR][::5]
+	return [dataclasses.replace(letter, is_unwanted=True)
+		if 2 * number >= len(letters) and not letter.is_spam and letter.author in authors else letter
+		for number, letter in enumerate(letters)]
 
 
 def foreign_text(dice, paragraphs):

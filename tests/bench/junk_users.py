@@ -25,6 +25,8 @@ LABELLED, WRONG, RESCUED = 0.6, 0.03, 0.5
 def user_decide(dice, letter, is_in_junk, inverts):
 	"""Returns the mailbox in which the user leaves the message as read, or None."""
 	attention, slip = dice.random(), dice.random()
+	if letter.is_unwanted:
+		return "Junk" if attention < LABELLED and not is_in_junk else None
 	if inverts:
 		return "INBOX" if letter.is_spam else "Junk"
 	if is_in_junk:
@@ -35,17 +37,21 @@ def user_decide(dice, letter, is_in_junk, inverts):
 
 
 def simulate(site, letters, seed, inverters=(), empties=False):
-	"""Returns, for each counted letter, whether it arrived in Junk."""
+	"""Returns, for each counted letter, whether it arrived in Junk. An unwanted one counts after the first move."""
 	dice, verdicts, previous = random.Random(f"users {seed}"), {}, []
+	moved, early = set(), set()
 	for first in range(0, len(letters), ROUND):
 		batch = letters[first:first + ROUND]
 		verdicts |= site.deliver(batch)
-		site.review({letter: user_decide(dice, letter, verdicts[letter], letter.account in inverters)
-			     for letter in previous}, verdicts)
+		early |= {letter for letter in batch if letter.is_unwanted and letter.author not in moved}
+		choices = {letter: user_decide(dice, letter, verdicts[letter], letter.account in inverters)
+			   for letter in previous}
+		moved |= {letter.author for letter, choice in choices.items() if choice and letter.is_unwanted}
+		site.review(choices, verdicts)
 		if empties:
 			site.junk_empty(batch)
 		previous = batch
-	return {letter: verdicts[letter] for letter in letters[UNCOUNTED:]}
+	return {letter: verdicts[letter] for letter in letters[UNCOUNTED:] if letter not in early}
 
 
 class Bogofilter:
@@ -87,13 +93,14 @@ def checked(answer):
 class Nodes:
 	"""Four nodes with four shards and the shipped settings."""
 
-	def __init__(self, cluster, sessions):
+	def __init__(self, cluster, sessions, markers):
+		self.markers = markers  # these users only set a keyword on junk
 		self.cluster, self.sessions, self.sent, self.uids = cluster, sessions, [], {}
 		self.last_uids = collections.Counter()
 
 	@classmethod
 	@contextlib.contextmanager
-	def opened(cls, work, letters):
+	def opened(cls, work, letters, markers=()):
 		accounts = sorted({letter.account for letter in letters})
 		with tempfile.TemporaryDirectory(dir=work) as directory, \
 		     Deployment(directory, {"queue.dns": ["127.0.0.1"]}, "sharded") as cluster:
@@ -102,13 +109,14 @@ class Nodes:
 				nodes[0].ask("domain.add", domain=domain)
 			for account in accounts:
 				nodes[0].ask("user.add", address=account, password=PASSWORD)
-			yield cls(cluster, {account: nodes[n % len(nodes)].imap(account) for n, account in enumerate(accounts)})
+			sessions = {account: nodes[n % len(nodes)].imap(account) for n, account in enumerate(accounts)}
+			yield cls(cluster, sessions, markers)
 
 	def send(self, number):
 		letter, node = self.sent[number], self.cluster.nodes[number % len(self.cluster.nodes)]
 		source = f"192.0.2.{1 + number % 250}", 0
 		with smtplib.SMTP("127.0.0.1", node.ports["smtp"], signedmail.HELO, 300, source) as client:
-			client.sendmail("sender@provider.example", [letter.account], b"X-Number: %d\r\n" % number + letter.text)
+			client.sendmail(f"sender@{letter.domain}", [letter.account], b"X-Number: %d\r\n" % number + letter.text)
 
 	def arrivals(self, account, mailbox):
 		session = self.sessions[account]
@@ -132,17 +140,28 @@ class Nodes:
 		require(set(self.verdicts) == set(letters), f"{len(self.verdicts)} of {len(letters)} messages have arrived")
 		return self.verdicts
 
+	def sort(self, account, mailbox, choices):
+		"""The order of reading and moving decides whether a block becomes firm, so each message has its own move."""
+		session, read = self.sessions[account], []
+		checked(session.select(mailbox))
+		for number, (uid, choice) in enumerate(choices, 1):
+			read.append(uid)
+			if choice != mailbox or number == len(choices):
+				checked(session.uid("STORE", ",".join(read), "+FLAGS.SILENT", r"(\Seen)"))
+				read.clear()
+			if choice == "Junk" != mailbox and account in self.markers:
+				checked(session.uid("STORE", uid, "+FLAGS.SILENT", "(Junk)"))
+			elif choice != mailbox:
+				checked(session.uid("MOVE", uid, choice))
+
+	def account_review(self, account, choices, verdicts):
+		for mailbox in "INBOX", "Junk":
+			self.sort(account, mailbox, [(str(self.uids[letter]), choice) for letter, choice in choices.items()
+						     if choice and letter.account == account and verdicts[letter] == (mailbox == "Junk")])
+
 	def review(self, choices, verdicts):
-		groups = collections.defaultdict(list)
-		for letter, choice in choices.items():
-			if choice:
-				groups[letter.account, "Junk" if verdicts[letter] else "INBOX", choice].append(str(self.uids[letter]))
-		for (account, mailbox, choice), uids in groups.items():
-			session = self.sessions[account]
-			checked(session.select(mailbox))
-			checked(session.uid("STORE", ",".join(uids), "+FLAGS.SILENT", r"(\Seen)"))
-			if choice != mailbox:
-				checked(session.uid("MOVE", ",".join(uids), choice))
+		with concurrent.futures.ThreadPoolExecutor(4) as pool:
+			list(pool.map(lambda account: self.account_review(account, choices, verdicts), self.sessions))
 		self.cluster.nodes[0].ask("junk.train", 600)
 		for node in self.cluster.nodes:
 			node.ask("junk.status")  # loads the model
