@@ -5,12 +5,15 @@ usage: shortcut.py NAT64CTL MODULE.ko
 """
 import collections
 import contextlib
+import ctypes
+import fcntl
 import itertools
 import os
 import re
 import select
 import socket
 import struct
+import subprocess
 import sys
 
 from nfqueue import NF_ACCEPT, Queue
@@ -24,6 +27,8 @@ from transit_lab import (
 ADD = "meta l4proto { tcp, udp } flow add @fast"
 NEEDS_LOOPBACK = int(os.uname().release.split(".")[0]) >= 7
 IP_MTU_DISCOVER, UDP_SEGMENT, SO_NO_CHECK = 10, 103, 11
+AF_PPPOX = 24
+PPPIOCGCHAN, PPPIOCATTCHAN, PPPIOCCONNECT, PPPIOCNEWUNIT = 0x80047437, 0x40047438, 0x4004743a, 0xc004743e
 ports = itertools.count(10000)  # of servers; no client has one, so each identifies its conntrack entries
 
 
@@ -382,6 +387,41 @@ def test_bridge():
 	flow = Flow("guest")
 	wait_for("the fast path, once the new device's routes have settled", lambda: flow.fast_directions() == 2)
 	run("ip link del lan")
+
+
+def pppoe(namespace, device, peer):
+	"""One end of a session, ppp0, without discovery or negotiation. It lasts as long as the descriptors."""
+	with inside(namespace):
+		session = socket.socket(AF_PPPOX, socket.SOCK_STREAM)
+		address = struct.pack("=HI", AF_PPPOX, 0) + b"\0\7" + bytes([2, 0, 0, 0, 4, peer]) + device.encode().ljust(16, b"\0")
+		assert not ctypes.CDLL(None).connect(session.fileno(), address, len(address))
+		channel, unit = (os.open("/dev/ppp", os.O_RDWR) for _ in range(2))
+		fcntl.ioctl(channel, PPPIOCATTCHAN, fcntl.ioctl(session, PPPIOCGCHAN, bytes(4)))
+		fcntl.ioctl(channel, PPPIOCCONNECT, fcntl.ioctl(unit, PPPIOCNEWUNIT, bytes(4)))
+	return unit, channel, session.detach()
+
+
+def test_pppoe():
+	"""As on OpenWrt, the flowtable lists the port and not the PPP device."""
+	if subprocess.run(["modprobe", "-q", "pppoe"], check=False).returncode:
+		print("not run: this kernel has no PPPoE", flush=True)
+		return
+	run("ip link set lte address 02:00:00:00:04:01")
+	run("ip link set s5 address 02:00:00:00:04:02", namespace="server")
+	descriptors = pppoe("nat", "lte", 2) + pppoe("server", "s5", 1)
+	for namespace, addresses in (("nat", "100.64.0.1 peer " + SERVER), ("server", "100.64.0.2 peer 100.64.0.1")):
+		run("ip -batch -", f"link set ppp0 up mtu 1492\naddress add {addresses} dev ppp0\n", namespace=namespace)
+	for devices, is_covered in (("n6, n4", False), ("n6, lte", True)):
+		offload(devices=devices, postrouting='oifname "ppp0" masquerade')
+		flow = Flow()
+		assert (flow.talk()[0], flow.fast_directions()) == ("100.64.0.1", 2 * is_covered), devices
+	with connection() as (near, far):
+		exchange(near, far)
+		before = missed()
+		exchange(near, far)
+		assert missed() == before
+	for descriptor in descriptors:
+		os.close(descriptor)
 
 
 def test_unloading():
