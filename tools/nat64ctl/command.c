@@ -4,6 +4,11 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/map/dhcp.h"
 
+/* The commands that a small build lacks need no module to say so. */
+#ifndef NAT64CTL_SMALL
+#define NAT64CTL_SMALL false
+#endif
+
 static const struct keel_option stats_rows[] = {
 	{ "prometheus", 'p', KEEL_OPTION_FLAG, offsetof(struct given, prometheus), NULL,
 	  "Print all counters in Prometheus text format." },
@@ -185,7 +190,7 @@ static const struct command rows[] = {
 	    .heading = "Services",
 	    .details = "Provides IPv4 to an IPv6-only host through the NAT64 of its network. DEVICE is the "
 		       "uplink." },
-	  false, run_clat },
+	  NAT64CTL_SMALL, run_clat },
 	{ { "log record", "DIRECTORY", "Log port block assignments.", record_rows, KEEL_COUNT(record_rows), 1, 1,
 	    .details = "With --keep, older log files are deleted for good." },
 	  false, run_log_record },
@@ -195,7 +200,7 @@ static const struct command rows[] = {
 	{ { "log who-had", "DIRECTORY IPV4#PORT TIME [PROTOCOL]", "Find a port's subscriber.", NULL, 0, 3, 4,
 	    .example = "nat64ctl log who-had /var/lib/nat64-log 192.0.2.16#1100 2026-11-30T20:30:00Z" },
 	  true, run_log_who_had },
-	{ { "sync", "NAME [ADDRESS:PORT]", "Share sessions with a peer.", sync_rows, KEEL_COUNT(sync_rows), 1, 2 }, false, run_sync },
+	{ { "sync", "NAME [ADDRESS:PORT]", "Share sessions with a peer.", sync_rows, KEEL_COUNT(sync_rows), 1, 2 }, NAT64CTL_SMALL, run_sync },
 };
 /* clang-format on */
 

@@ -1,6 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 NAT64CTL := $(sort $(wildcard tools/nat64ctl/*.c tools/nat64ctl/*/*.c tools/nat64ctl/*/core/*.c))
-NAT64CTL_PACKAGES := libcares libnl-genl-3.0 jansson libevent libevent_openssl libssl libcrypto
+NAT64CTL_PACKAGES := libnl-genl-3.0 jansson
+ifeq ($(SMALL),1)
+# Without sync and the CLAT. check still reads the status of sync.
+NAT64CTL := $(filter-out tools/nat64ctl/clat/% tools/nat64ctl/sync/%,$(NAT64CTL)) tools/nat64ctl/sync/status.c
+SYSTEMD := 0
+override CPPFLAGS += -DNAT64CTL_SMALL=true
+else
+NAT64CTL := $(filter-out tools/nat64ctl/small/%,$(NAT64CTL))
+NAT64CTL_PACKAGES += libcares libevent libevent_openssl libssl libcrypto
+endif
 ifeq ($(SYSTEMD),0)
 # For small routers: only nat64ctl builds so, from the parts of libkeel that it uses.
 override CPPFLAGS += -I tools/lib/keel/standalone
