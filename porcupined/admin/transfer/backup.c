@@ -106,7 +106,8 @@ struct backup_run {
 	struct store_snapshot_set previous, set;
 	struct store_snapshot_progress progress;
 	struct backup_space space;
-	uint64_t pending; /* bytes of the current shard that are still to be copied */
+	struct keel_buffer unknown; /* names of segment files whose origin is unknown */
+	uint64_t pending;           /* bytes of the current shard that are still to be copied */
 	bool has_written, is_out_of_space;
 };
 
@@ -126,7 +127,29 @@ static int run_progress(uint64_t done, uint64_t total, void *arg)
 static void leftovers_remove(const struct backup_run *run)
 {
 	keel_files_unlink(run->job->files, PARTIAL);
-	backup_prune(run->job, &run->previous);
+	if (!backup_prune(run->job, &run->previous, &run->unknown))
+		keel_files_unlink(run->job->files, UNFINISHED);
+}
+
+/* Segment files without a description may be all that remains of a backup, so only a complete one replaces them. */
+static int unknown_find(struct backup_run *run)
+{
+	struct keel_file_status status;
+
+	if (run->previous.n || !keel_files_stat(run->job->files, UNFINISHED, &status))
+		return 0;
+	return keel_files_list(run->job->files, SEGMENTS, &run->unknown);
+}
+
+/* Lets the next run remove the files of a first backup that is killed. If this fails, that run spares them. */
+static void unfinished_mark(const struct backup_run *run)
+{
+	int fd;
+
+	if (run->previous.n || run->unknown.len)
+		return;
+	fd = keel_files_create(run->job->files, UNFINISHED);
+	keel_close_at(&fd);
 }
 
 /* run_exit() must follow, also after a failure. */
@@ -149,9 +172,13 @@ static int run_init(struct backup_run *run, struct backup_job *job, struct keel_
 	r = keel_files_mkdir(job->files, SEGMENTS);
 	if (r && r != -EEXIST)
 		return backup_fail(job, "create", SEGMENTS, r, error);
+	r = unknown_find(run);
+	if (r)
+		return backup_fail(job, "read", SEGMENTS, r, error);
 	/* The files of a run that was killed take space. It may have left its description unsynced, too. */
 	if (!keel_files_sync(job->files))
 		leftovers_remove(run);
+	unfinished_mark(run);
 	backup_space_init(&run->space, job, run->lock);
 	return 0;
 }
@@ -160,6 +187,7 @@ static void run_exit(struct backup_run *run)
 {
 	store_snapshot_set_free(&run->previous);
 	store_snapshot_set_free(&run->set);
+	keel_buffer_free(&run->unknown);
 	keel_close_at(&run->lock);
 }
 
@@ -253,13 +281,14 @@ static int run_finish(struct backup_run *run, int r, struct keel_buffer *error)
 		leftovers_remove(run);
 		return r;
 	}
+	keel_files_unlink(job->files, UNFINISHED);
 	/* After a failure from here on, either description may be the durable one, so the files of both stay. */
 	r = keel_files_rename(job->files, PARTIAL, DESCRIPTION);
 	if (!r)
 		r = keel_files_sync(job->files);
 	if (r)
 		return backup_fail(job, "write", DESCRIPTION, r, error);
-	r = backup_prune(job, &run->set);
+	r = backup_prune(job, &run->set, NULL);
 	return r ? backup_fail(job, "remove obsolete files from", SEGMENTS, r, error) : 0;
 }
 

@@ -11,7 +11,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 
-const char *const backup_names[] = { DESCRIPTION, SETTINGS, LOCK, PARTIAL, SEGMENTS, (SEGMENTS "/*"), NULL };
+const char *const backup_names[] = { DESCRIPTION, SETTINGS, LOCK, PARTIAL, UNFINISHED, SEGMENTS, (SEGMENTS "/*"), NULL };
 
 /* The name identifies the content, so a new backup never overwrites a file of the previous one with other bytes. */
 void backup_segment_name(const struct store_snapshot_segment *segment, char name[NAME_SIZE])
@@ -107,7 +107,7 @@ int backup_description_stage(const struct backup_job *job, const struct store_sn
 	return r;
 }
 
-int backup_prune(const struct backup_job *job, const struct store_snapshot_set *set)
+int backup_prune(const struct backup_job *job, const struct store_snapshot_set *set, const struct keel_buffer *spared)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 };
 	int r = keel_files_list(job->files, SEGMENTS, &names);
@@ -117,6 +117,8 @@ int backup_prune(const struct backup_job *job, const struct store_snapshot_set *
 		struct store_snapshot_segment found = { 0 };
 		char name[NAME_SIZE], *end;
 
+		if (spared && spared->len && memmem(spared->data, spared->len, file, strlen(file) + 1))
+			continue;
 		found.id = strtoull(file, &end, 16);
 		if (*end == '-')
 			found.salt = strtoull(end + 1, &end, 16);

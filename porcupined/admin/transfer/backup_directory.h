@@ -11,7 +11,8 @@
 #define SEGMENTS "segments"
 #define SETTINGS "SETTINGS"
 #define LOCK "lock"
-#define PARTIAL "partial.tmp" /* the file being written */
+#define PARTIAL "partial.tmp"   /* the file being written */
+#define UNFINISHED "unfinished" /* exists while all segment files are those of an incomplete first backup */
 #define NAME_SIZE 80
 
 void backup_segment_name(const struct store_snapshot_segment *segment, char name[NAME_SIZE]);
@@ -26,8 +27,11 @@ int backup_description_read(const struct backup_job *job, struct store_snapshot_
 int backup_partial_create(const struct backup_job *job);
 /* Writes the set's description as PARTIAL, durably. */
 int backup_description_stage(const struct backup_job *job, const struct store_snapshot_set *set);
-/* Removes the segment files that the set does not use. Files with other names are not the backup's. */
-int backup_prune(const struct backup_job *job, const struct store_snapshot_set *set);
+/*
+ * Removes the segment files that the set does not use, except for those in 'spared', which is NULL or a result of
+ * keel_files_list(). Files with other names are not the backup's.
+ */
+int backup_prune(const struct backup_job *job, const struct store_snapshot_set *set, const struct keel_buffer *spared);
 /* Sets the job's time, and the number and size of the distinct files. */
 void backup_describe(struct backup_job *job, const struct store_snapshot_set *set);
 
