@@ -143,6 +143,9 @@ static int copy_open(struct shards *shards, const struct choice *choice, struct 
 	if (ret)
 		keel_buffer_printf(error, "cannot fetch shard %" PRIu64 " from %s: %s", choice->reply.group,
 				   choice->reply.name, why.len ? keel_buffer_text(&why) : strerror(-ret));
+	if (ret == -ENOSPC)
+		keel_buffer_puts(error, "; the shard passes through store.path, beside the space for new mail: "
+					"add disk space there, or run the backup on another node");
 	return ret;
 }
 
