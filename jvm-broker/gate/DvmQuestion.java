@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later WITH Classpath-exception-2.0
 package jdk.internal.misc;
 
+import java.security.AccessController;
 import java.security.Permission;
+import java.security.PrivilegedAction;
 import java.util.PropertyPermission;
 import java.util.concurrent.Callable;
 
@@ -68,6 +70,16 @@ final class DvmQuestion implements Callable<Object> {
 	/** The callers do not count, so only a manager with rules of its own can refuse. */
 	void askPrivileged() {
 		if (DvmManager.isCustom(manager))
-			DvmAccess.ALL.callUnchecked(this);
+			callPrivileged(this);
+	}
+
+	/** A manager that examines getClassContext() knows privileged work by the frame of AccessController. */
+	static void callPrivileged(Callable<Object> question) {
+		AccessController.doPrivileged(new PrivilegedAction<Object>() {
+			@Override
+			public Object run() {
+				return DvmAccess.ALL.callUnchecked(question);
+			}
+		});
 	}
 }

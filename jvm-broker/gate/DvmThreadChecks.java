@@ -72,7 +72,10 @@ public final class DvmThreadChecks {
 		};
 		boolean isSystem = DvmManagerHooks.isRoot(group) || thread instanceof InnocuousThread;
 		boolean isPrivileged = isSystem ? !DvmCaller.isApplication() : DvmOwnWork.createsSharedThread(DvmAmendments.Scope.MANAGER);
-		(isPrivileged ? DvmAccess.ALL : DvmAccess.current()).callUnchecked(question);
+		if (isPrivileged)
+			DvmQuestion.callPrivileged(question);
+		else
+			DvmAccess.current().callUnchecked(question);
 	}
 
 	static void created(Thread thread) {

@@ -4,11 +4,12 @@ import java.io.*;
 import java.net.*;
 import java.net.http.*;
 import java.nio.file.*;
+import java.security.AccessController;
 import java.security.Permission;
 import java.util.*;
 import java.util.concurrent.*;
 
-/** Tries each operation under managers that refuse in one method, whichever code is on the stack. */
+/** Tries each operation under managers that refuse in one method, whatever the policy grants. */
 @SuppressWarnings("removal")
 public class Overrides {
 	static final Map<String, SecurityManager> managers = new LinkedHashMap<>();
@@ -114,6 +115,28 @@ public class Overrides {
 		rules.forEach((rule, manager) -> creators.forEach((name, creator) -> attempt(rule, manager, name, creator)));
 	}
 
+	static void privilegedWork() {
+		SecurityManager manager = new Lenient() {
+			void refuseUnlessPrivileged() {
+				for (Class<?> type : getClassContext()) {
+					if (type == AccessController.class)
+						return;
+					refuseIf(type == Overrides.class);
+				}
+			}
+
+			@Override public void checkRead(String file) { refuseUnlessPrivileged(); }
+
+			@Override public void checkAccess(ThreadGroup group) { refuseUnlessPrivileged(); }
+		};
+		Map<String, Callable<?>> work = new LinkedHashMap<>();
+		work.put("a file", () -> new File("data").exists());
+		work.put("a thread", () -> new Thread());
+		work.put("time zones", () -> java.time.ZoneId.of("Europe/Paris").getRules());
+		work.put("a watch service", () -> FileSystems.getDefault().newWatchService());
+		work.forEach((name, operation) -> attempt("only privileged", manager, name, operation));
+	}
+
 	static void attempt(String rule, SecurityManager manager, String name, Callable<?> operation) {
 		// JDK 17 checks a pooled connection only by its address. The secured JDK 25 checks the name too.
 		if (rule.equals("a name") && name.equals("a pooled connection"))
@@ -161,6 +184,7 @@ public class Overrides {
 		managers();
 		operations("http://site.test:" + port + "/");
 		managers.forEach((rule, manager) -> operations.forEach((name, operation) -> attempt(rule, manager, name, operation)));
+		privilegedWork();
 		threads();
 		Runtime.getRuntime().halt(0);
 	}
