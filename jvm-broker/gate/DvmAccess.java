@@ -157,7 +157,7 @@ final class DvmAccess {
 			return only(new RuntimePermission("getClassLoader"), new RuntimePermission("setContextClassLoader"));
 		if (DvmThread.isVirtual(type))
 			return current();
-		if (type.getName().contains("Innocuous") && DvmClasses.isSystem(type))
+		if (DvmThread.isInnocuous(type))
 			return NOTHING;
 		return DvmOwnWork.createsSharedThread(DvmAmendments.Scope.MANAGER) ? ALL : current();
 	}

@@ -90,6 +90,15 @@ final class DvmThread {
 		return DvmClasses.loader(type) == null && type.getName().endsWith("VirtualThread");
 	}
 
+	static boolean isCarrier(Class<?> type) {
+		return DvmClasses.loader(type) == null && type.getName().equals("jdk.internal.misc.CarrierThread");
+	}
+
+	/** The JDK shares these threads, such as the workers of the common pool, among all code. */
+	static boolean isInnocuous(Class<?> type) {
+		return type.getName().contains("Innocuous") && DvmClasses.isSystem(type);
+	}
+
 	/** JDK 25's scheduler of a ForkJoinPool runs or resubmits only tasks that have their submitter's context. */
 	static boolean isScheduler(Class<?> type) {
 		return DvmClasses.loader(type) == null && type.getName().equals("java.util.concurrent.DelayScheduler");

@@ -70,7 +70,7 @@ public final class DvmThreadChecks {
 				return null;
 			}
 		};
-		boolean isSystem = DvmManagerHooks.isRoot(group) || thread instanceof InnocuousThread;
+		boolean isSystem = DvmManagerHooks.isRoot(group) || DvmThread.isInnocuous(thread.getClass());
 		boolean isPrivileged = isSystem ? !DvmCaller.isApplication() : DvmOwnWork.createsSharedThread(DvmAmendments.Scope.MANAGER);
 		if (isPrivileged)
 			DvmQuestion.callPrivileged(question);
@@ -78,11 +78,17 @@ public final class DvmThreadChecks {
 			DvmAccess.current().callUnchecked(question);
 	}
 
+	/** JDK 17 has no such threads. A refusal inside their scheduler would strand the virtual threads of all code. */
+	private static boolean servesVirtualThreads(Thread thread) {
+		return DvmThread.isVirtual(thread.getClass()) || DvmThread.isCarrier(thread.getClass())
+			|| DvmThread.isCarrier(Thread.currentThread().getClass());
+	}
+
 	static void created(Thread thread) {
 		if (DvmManager.checking == null || thread == Thread.currentThread())
 			return;
 		SecurityManager manager = DvmChecks.manager();
-		if (manager != null && DvmManager.isCustom(manager) && !DvmThread.isVirtual(thread.getClass())) {
+		if (manager != null && DvmManager.isCustom(manager) && !servesVirtualThreads(thread)) {
 			askCreating(manager, thread);
 		} else {
 			group(thread.getThreadGroup());

@@ -115,6 +115,14 @@ public class Overrides {
 		rules.forEach((rule, manager) -> creators.forEach((name, creator) -> attempt(rule, manager, name, creator)));
 	}
 
+	static Object sleepInVirtualThread() throws Exception {
+		ExecutorService executor = (ExecutorService) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+		return executor.submit(() -> {
+			Thread.sleep(1);
+			return null;
+		}).get();
+	}
+
 	static void privilegedWork() {
 		SecurityManager manager = new Lenient() {
 			void refuseUnlessPrivileged() {
@@ -134,6 +142,13 @@ public class Overrides {
 		work.put("a thread", () -> new Thread());
 		work.put("time zones", () -> java.time.ZoneId.of("Europe/Paris").getRules());
 		work.put("a watch service", () -> FileSystems.getDefault().newWatchService());
+		work.put("the common pool", () -> {
+			CountDownLatch done = new CountDownLatch(1);
+			ForkJoinPool.commonPool().execute(done::countDown);
+			done.await();
+			return null;
+		});
+		work.put("a virtual thread", () -> Runtime.version().feature() < 21 ? null : sleepInVirtualThread());
 		work.forEach((name, operation) -> attempt("only privileged", manager, name, operation));
 	}
 
@@ -182,9 +197,9 @@ public class Overrides {
 		System.setProperty("http.nonProxyHosts", "site.test|localhost");
 		Files.writeString(Files.createDirectory(Path.of("data")).resolve("file"), "");
 		managers();
+		privilegedWork(); // first, while the shared threads and data do not exist
 		operations("http://site.test:" + port + "/");
 		managers.forEach((rule, manager) -> operations.forEach((name, operation) -> attempt(rule, manager, name, operation)));
-		privilegedWork();
 		threads();
 		Runtime.getRuntime().halt(0);
 	}
