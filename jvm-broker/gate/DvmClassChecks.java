@@ -40,6 +40,13 @@ public final class DvmClassChecks {
 			manager.checkCreateClassLoader();
 	}
 
+	/** Every loader comes here once. The JDK creates some for its caller's code, as in URLClassLoader.newInstance(). */
+	public static void anyLoaderCreating() {
+		SecurityManager manager = DvmChecks.manager();
+		if (manager != null)
+			new DvmQuestion(manager, DvmQuestion.LOADER, null, null, 0).askPrivileged();
+	}
+
 	/**
 	 * A loader reads with the rights of its creator, which needs no permission for URLClassLoader.newInstance(). Each entry
 	 * comes here before its first use, also one from a manifest. The loader skips it after an IOException.

@@ -14,11 +14,11 @@ import java.util.concurrent.Callable;
  */
 final class DvmQuestion implements Callable<Object> {
 	static final int PERMISSION = 0, READ = 1, WRITE = 2, DELETE = 3, EXECUTE = 4, CONNECT = 5, LISTEN = 6, ACCEPT = 7,
-		PROPERTY = 8;
+		PROPERTY = 8, LOADER = 9;
 
 	private final SecurityManager manager;
 	private final int method;
-	/** The permission that the JDK's own manager checks in that method. */
+	/** The permission that the JDK's own manager checks in that method. askPrivileged() needs none. */
 	private final Permission permission;
 	/** A path, a host or a property. */
 	private final String name;
@@ -51,6 +51,7 @@ final class DvmQuestion implements Callable<Object> {
 		case LISTEN -> manager.checkListen(port);
 		case ACCEPT -> manager.checkAccept(name, port);
 		case PROPERTY -> manager.checkPropertyAccess(name);
+		case LOADER -> manager.checkCreateClassLoader();
 		default -> manager.checkPermission(permission);
 		}
 		return null;

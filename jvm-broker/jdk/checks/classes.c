@@ -37,6 +37,7 @@ static const struct jdk_hook rows[] = {
 	EXIT("getEnclosingConstructor", "()", CLASSES "enclosingRevealed", "r"),
 	CLASS("java.base/java/lang/ClassLoader"),
 	ENTRY("<init>", "(", CLASSES "loaderCreating", ""),
+	ENTRY("<init>", "(Ljava/lang/Void;", CLASSES "anyLoaderCreating", ""),
 	EXIT("getParent", "()", CLASSES "loaderRevealed", "r"),
 	EXIT("getPlatformClassLoader", "()", CLASSES "loaderRevealed", "r"),
 	EXIT("getSystemClassLoader", "()", CLASSES "loaderRevealed", "r"),

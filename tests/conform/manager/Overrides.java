@@ -8,6 +8,8 @@ import java.security.AccessController;
 import java.security.Permission;
 import java.util.*;
 import java.util.concurrent.*;
+import javax.xml.transform.TransformerFactory;
+import javax.xml.transform.stream.StreamSource;
 
 /** Tries each operation under managers that refuse in one method, whatever the policy grants. */
 @SuppressWarnings("removal")
@@ -152,6 +154,16 @@ public class Overrides {
 		work.forEach((name, operation) -> attempt("only privileged", manager, name, operation));
 	}
 
+	static void loaders() {
+		SecurityManager manager = new Lenient() {
+			@Override public void checkCreateClassLoader() { refuseIf(true); }
+		};
+		String sheet = "<stylesheet version='1.0' xmlns='http://www.w3.org/1999/XSL/Transform'/>";
+		attempt("no loaders", manager, "the factory", () -> URLClassLoader.newInstance(new URL[0]));
+		attempt("no loaders", manager, "a style sheet",
+			() -> TransformerFactory.newInstance().newTransformer(new StreamSource(new StringReader(sheet))));
+	}
+
 	static void attempt(String rule, SecurityManager manager, String name, Callable<?> operation) {
 		// JDK 17 checks a pooled connection only by its address. The secured JDK 25 checks the name too.
 		if (rule.equals("a name") && name.equals("a pooled connection"))
@@ -201,6 +213,7 @@ public class Overrides {
 		operations("http://site.test:" + port + "/");
 		managers.forEach((rule, manager) -> operations.forEach((name, operation) -> attempt(rule, manager, name, operation)));
 		threads();
+		loaders();
 		Runtime.getRuntime().halt(0);
 	}
 }
