@@ -133,6 +133,15 @@ public final class DvmChecks {
 			return;
 		if (DvmCaller.isApplication())
 			manager.checkPropertyAccess(name);
+		else if (DvmManager.isCustom(manager) && readsChosenProperty(DvmCaller.findInJdk()))
+			new DvmQuestion(manager, new PropertyPermission(name, "read")).askPrivileged();
+	}
+
+	/** These classes take the name from an expression or a file, which any code may write. The class may be null. */
+	private static boolean readsChosenProperty(Class<?> reader) {
+		String name = reader == null ? "" : reader.getNestHost().getName();
+		return name.equals("sun.security.util.PropertyExpander")
+			|| name.equals("com.sun.org.apache.xpath.internal.functions.FuncSystemProperty");
 	}
 
 	/** The JDK reads the property that names an XML factory, and its error shows the value. */

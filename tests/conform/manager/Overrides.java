@@ -8,8 +8,10 @@ import java.security.AccessController;
 import java.security.Permission;
 import java.util.*;
 import java.util.concurrent.*;
+import javax.security.auth.login.Configuration;
 import javax.xml.transform.TransformerFactory;
 import javax.xml.transform.stream.StreamSource;
+import javax.xml.xpath.XPathFactory;
 
 /** Tries each operation under managers that refuse in one method, whatever the policy grants. */
 @SuppressWarnings("removal")
@@ -164,6 +166,21 @@ public class Overrides {
 			() -> TransformerFactory.newInstance().newTransformer(new StreamSource(new StringReader(sheet))));
 	}
 
+	static void properties() throws IOException {
+		SecurityManager manager = new Lenient() {
+			@Override public void checkPropertyAccess(String name) { refuseIf(name.equals("secret")); }
+		};
+		System.setProperty("secret", "example");
+		URI file = Files.writeString(Path.of("data/login"), "entry { Module required copy=\"${secret}\"; };").toUri();
+		attempt("no secret", manager, "a login configuration",
+			() -> Configuration.getInstance("JavaLoginConfig", new java.security.URIParameter(file)));
+		attempt("no secret", manager, "XPath", () -> {
+			String value = XPathFactory.newInstance().newXPath().evaluate("system-property('secret')", (Object) null);
+			Lenient.refuseIf(value.isEmpty());
+			return null;
+		});
+	}
+
 	static void attempt(String rule, SecurityManager manager, String name, Callable<?> operation) {
 		// JDK 17 checks a pooled connection only by its address. The secured JDK 25 checks the name too.
 		if (rule.equals("a name") && name.equals("a pooled connection"))
@@ -214,6 +231,7 @@ public class Overrides {
 		managers.forEach((rule, manager) -> operations.forEach((name, operation) -> attempt(rule, manager, name, operation)));
 		threads();
 		loaders();
+		properties();
 		Runtime.getRuntime().halt(0);
 	}
 }
