@@ -11,6 +11,8 @@ public final class DvmDeferred {
 	private static final class State {
 		/** The code that has registered each service provider of Image I/O. */
 		static final DvmWeakMap<DvmAccess> registrants = new DvmWeakMap<>();
+		/** Each LoginContext whose creator has supplied the configuration. */
+		static final DvmWeakMap<Boolean> selfConfigured = new DvmWeakMap<>();
 	}
 
 	private DvmDeferred() {}
@@ -19,13 +21,33 @@ public final class DvmDeferred {
 		return DvmKept.call(DvmManager.keepsContexts ? DvmAccess.NOTHING : null, method, arguments);
 	}
 
+	/** GSS-API supplies a configuration too, but as the JDK's own work. */
+	public static void loginCreated(Object login) {
+		if (!DvmManager.keepsContexts)
+			return;
+		DvmKept.keep(login);
+		if (DvmFields.get(login, "config") != null && DvmOwnWork.find(DvmTarget.JVM, 0, null) == DvmOwnWork.Finding.NONE)
+			State.selfConfigured.put(login, true);
+	}
+
 	/** Wraps the calls of login modules, and so those of the callback handler. */
 	public static Object loggingIn(MethodHandle method, Object[] arguments) throws Throwable {
 		DvmAccess creator = DvmAccess.keptIn(arguments[0]);
-		// A change of context would hide the site at which GSS-API logs in as the JDK's own work.
-		if (creator == null || creator.without(DvmAccess.current()).isUnrestricted())
+		if (creator == null)
 			return DvmKept.call(null, method, arguments);
-		return DvmKept.withCreator(method, arguments);
+		DvmThread thread = DvmThread.current();
+		boolean outer = thread.logsInAsCreator;
+		try {
+			thread.logsInAsCreator = State.selfConfigured.get(arguments[0]) != null;
+			if (thread.logsInAsCreator)
+				return DvmKept.asCreator(method, arguments);
+			// A change of context would hide the site at which GSS-API logs in as the JDK's own work.
+			if (creator.without(DvmAccess.current()).isUnrestricted())
+				return DvmKept.call(null, method, arguments);
+			return DvmKept.withCreator(method, arguments);
+		} finally {
+			thread.logsInAsCreator = outer;
+		}
 	}
 
 	/** Wraps a delegated task of an SSLEngine, which calls the key manager and the trust manager. */

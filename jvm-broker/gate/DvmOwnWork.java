@@ -109,9 +109,13 @@ final class DvmOwnWork extends DvmWalk {
 		return kind == DvmAmendments.HOME ? DvmSites.Reach.LIMITED : DvmSites.Reach.OPEN;
 	}
 
+	private static boolean isLoginAsCreator(Class<?> type) {
+		return type.getName().equals("javax.security.auth.login.LoginContext") && DvmThread.current().logsInAsCreator;
+	}
+
 	private boolean changesContext(Class<?> type) {
 		if (scope == Scope.MANAGER)
-			return DvmPrivilege.isMark(type);
+			return DvmPrivilege.isMark(type) || isLoginAsCreator(type);
 		// A logger runs the handlers that any code has given it.
 		if (type.getName().equals("java.util.logging.Logger"))
 			return true;

@@ -29,6 +29,8 @@ final class DvmThread {
 	boolean walks, decides;
 	/** The manager's checkPackageAccess() is running. */
 	boolean checksPackage;
+	/** The innermost running LoginContext has its creator's configuration, so its modules are not privileged. */
+	boolean logsInAsCreator;
 	/** The array that DvmLinkChecks has just given to defineClass(), or null. */
 	byte[] classFile;
 	/** The connection on which the thread serves calls of RMI, or null. */

@@ -24,7 +24,7 @@ static const struct jdk_hook rows[] = {
 	AS_CREATOR("getKeyStore", "()"),
 	CLASS("java.base/javax/security/auth/login/LoginContext"),
 	ADD_FIELD(JDK_MANAGER_FIELD),
-	ENTRY("init", "(", KEPT "keep", "t"),
+	ENTRY("init", "(", DEFERRED "loginCreated", "t"),
 	AROUND("invoke", "(", DEFERRED "loggingIn"),
 	CLASS("java.xml/javax/xml/transform/TransformerException"),
 	AROUND("getLocationString", "()", DEFERRED "withoutPermissions"),

@@ -4,11 +4,10 @@ import java.io.*;
 import java.net.*;
 import java.net.http.*;
 import java.nio.file.*;
-import java.security.AccessController;
-import java.security.Permission;
+import java.security.*;
 import java.util.*;
 import java.util.concurrent.*;
-import javax.security.auth.login.Configuration;
+import javax.security.auth.login.*;
 import javax.xml.transform.TransformerFactory;
 import javax.xml.transform.stream.StreamSource;
 import javax.xml.xpath.XPathFactory;
@@ -181,6 +180,32 @@ public class Overrides {
 		});
 	}
 
+	static void logins() {
+		// The manager enforces only one permission, which this context lacks.
+		AccessControlContext plugin = new AccessControlContext(new ProtectionDomain[] { new ProtectionDomain(null, null) });
+		SecurityManager manager = new Lenient() {
+			@Override public void checkPermission(Permission permission) {
+				if (permission.getName().equals("modifyPrincipals"))
+					AccessController.checkPermission(permission);
+			}
+		};
+		Configuration unix = new Configuration() {
+			@Override public AppConfigurationEntry[] getAppConfigurationEntry(String name) {
+				return new AppConfigurationEntry[] { new AppConfigurationEntry("com.sun.security.auth.module.UnixLoginModule",
+					AppConfigurationEntry.LoginModuleControlFlag.REQUIRED, Map.of()) };
+			}
+		};
+		Configuration.setConfiguration(unix);
+		for (Configuration supplied : new Configuration[] { null, unix }) {
+			PrivilegedExceptionAction<Object> login = () -> {
+				new LoginContext("unix", null, null, supplied).login();
+				return null;
+			};
+			attempt("no principals", manager, supplied == null ? "the site's login" : "the caller's login",
+				() -> AccessController.doPrivileged(login, plugin));
+		}
+	}
+
 	static void attempt(String rule, SecurityManager manager, String name, Callable<?> operation) {
 		// JDK 17 checks a pooled connection only by its address. The secured JDK 25 checks the name too.
 		if (rule.equals("a name") && name.equals("a pooled connection"))
@@ -232,6 +257,7 @@ public class Overrides {
 		threads();
 		loaders();
 		properties();
+		logins();
 		Runtime.getRuntime().halt(0);
 	}
 }
