@@ -8,6 +8,7 @@
 #include "porcupined/mail/postmaster.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/mail/value/senders.h"
+#include "porcupined/mail/value/standing.h"
 #include "porcupined/message/field.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
@@ -112,6 +113,7 @@ static void targets_add(struct envelope *e, struct envelope_target base, const s
 		row.scripted = row.kind == ENVELOPE_ACCOUNT && found[i].flags & STORE_ACCOUNT_SCRIPTED;
 		row.has_senders = row.kind == ENVELOPE_ACCOUNT && found[i].flags & STORE_ACCOUNT_SENDERS;
 		row.has_no_room = found[i].flags & MAIL_TARGET_NO_ROOM;
+		row.has_left = account_has_left(found[i].flags);
 		row.is_for_site = found[i].flags & MAIL_TARGET_FOR_SITE;
 		row.revision = found[i].revision;
 		row.notice = row.kind == ENVELOPE_NOTICE ? QUEUE_NOTICE_FULL : QUEUE_NOTICE_NONE;

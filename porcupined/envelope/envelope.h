@@ -83,6 +83,7 @@ struct envelope_target {
 	enum envelope_forwarding forwarding; /* set by envelope_deliveries() */
 	bool has_senders;                    /* the account has a sender list */
 	bool has_no_room;                    /* see MAIL_TARGET_NO_ROOM */
+	bool has_left;                       /* see account_has_left() */
 	bool is_for_site;                    /* see MAIL_TARGET_FOR_SITE */
 };
 

@@ -114,7 +114,8 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 		.zone = localtime_r(&now, &local) ? (int)(local.tm_gmtoff / 60) : 0,
 		.suspect = verdict >= ENVELOPE_SUSPECT,
 		.spam = verdict >= ENVELOPE_SPAM,
-		.keeps_junk = !envelope_may_forward(filter->message, target),
+		/* A leaver never looks into Junk, so an heir in the site gets the message, with its verdict. */
+		.keeps_junk = !envelope_may_forward(filter->message, target) && !target->has_left,
 		.forged = verdict == ENVELOPE_FORGED && filter->rules->settings.verify_overrides_rules,
 		.shared_recipient = owner_shares_recipient(envelope, target),
 		.read = owner_read,
@@ -182,7 +183,7 @@ static bool plan_keeps_junk(const struct owner *owner, const struct sieve_plan *
 	for (size_t i = 0; !owner->input.spam && i < plan->n; i++)
 		if (sieve_action_rescues(&plan->actions[i]))
 			return false;
-	return owner->input.keeps_junk;
+	return !envelope_may_forward(owner->filter->message, owner->target);
 }
 
 static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
@@ -214,7 +215,7 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 		return ret;
 	if (plan->looped)
 		owner->note = "not forwarded again: mail loop";
-	if (owner->input.forward && (owner->input.spam || owner->stays))
+	if (owner->input.forward && (owner->input.spam || (owner->stays && owner->input.keeps_junk)))
 		owner->note = "spam is not forwarded";
 	owner_finish(owner, &outcome, &summary);
 	ret = owner_copies_submit(owner);
