@@ -81,6 +81,7 @@ struct envelope_target {
 	enum envelope_listing listing;
 	bool is_listed_by_site;
 	enum envelope_forwarding forwarding; /* set by envelope_deliveries() */
+	bool has_owner;                      /* likewise: a failed copy goes to the account of the alias's name */
 	bool has_senders;                    /* the account has a sender list */
 	bool has_no_room;                    /* see MAIL_TARGET_NO_ROOM */
 	bool has_left;                       /* see account_has_left() */
@@ -158,6 +159,7 @@ struct envelope_message {
 	bool held;                /* all copies wait in the queue */
 	bool forwards_spam;       /* aliases and redirects send spam to other domains */
 	bool has_same_verdict;    /* without that, they do not send suspect mail either */
+	bool reports_failures;    /* forward.report_failures */
 	const char *notice_host;  /* the host name, if such mail is announced; else NULL */
 	bool is_doubted;          /* by junk.suspect_unproven */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */

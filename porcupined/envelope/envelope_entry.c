@@ -191,6 +191,9 @@ static void target_queue(struct envelope *e, const struct envelope_message *mess
 					       envelope_text(e, target->srs_sender));
 		if (target->forwarding == ENVELOPE_FORWARDING_HELD)
 			queued.flags |= QUEUE_HELD;
+		/* Otherwise the postmaster would get to read the account's mail. */
+		if (target->has_owner)
+			queued.flags |= QUEUE_KEEP;
 	} else if (target->kind == ENVELOPE_RELAY) {
 		queued.entry.fields = relay_fields_keep(e, target);
 	} else if (target->kind == ENVELOPE_LIST) {

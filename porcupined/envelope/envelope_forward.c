@@ -70,7 +70,11 @@ void envelope_forwards_decide(struct envelope *e, const struct envelope_message 
 
 	if (!targets_have(rows, n, ENVELOPE_FORWARD))
 		return;
-	owner = message->has_same_verdict ? owner_find(e, rows, n) : NULL;
+	owner = owner_find(e, rows, n);
+	for (size_t i = 0; i < n; i++)
+		rows[i].has_owner = owner && message->reports_failures;
+	if (!message->has_same_verdict)
+		owner = NULL;
 	/* A colleague's copy does not serve an outside member of a group. */
 	is_kept = message->has_same_verdict ? owner != NULL : targets_have(rows, n, ENVELOPE_ACCOUNT);
 	for (struct envelope_target *row = rows; row < rows + n; row++) {

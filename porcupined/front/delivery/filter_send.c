@@ -125,6 +125,7 @@ void filter_forwarding_set(struct envelope_message *message, const struct rules 
 {
 	message->forwards_spam = rules->settings.forward_spam;
 	message->has_same_verdict = rules->settings.forward_same_verdict;
+	message->reports_failures = rules->settings.forward_report_failures;
 	message->notice_host = rules->settings.forward_junk_notice ? rules->hostname : NULL;
 }
 
