@@ -101,6 +101,19 @@ int owner_entry_add(struct owner *owner, struct envelope_queued queued, const ch
 	return 0;
 }
 
+/*
+ * The queue takes an entry of another account for an alias's copy, unless it has QUEUE_KEEP. If no DSN is due, it would
+ * give the owner's mail to the postmaster.
+ */
+static bool redirect_needs_keep(const struct owner *owner, const struct store_delivery *row)
+{
+	const char *account = owner->filter->message->entry.account;
+
+	if (!owner->filter->message->reports_failures || queue_flags_notify(row->flags) != SMTP_NOTIFY_NEVER)
+		return false;
+	return account && strcasecmp(account, owner->account.address) != 0;
+}
+
 void owner_finish(struct owner *owner, enum envelope_outcome *outcome, struct keel_buffer *summary)
 {
 	struct envelope *envelope = owner->filter->envelope;
@@ -109,9 +122,12 @@ void owner_finish(struct owner *owner, enum envelope_outcome *outcome, struct ke
 
 	if (owner->note)
 		keel_buffer_printf(summary, "%s%s", summary->len ? "; " : "sieve: ", owner->note);
-	for (size_t i = owner->first_redirect; owner->redirects && i < n; i++)
-		if (rows[i].queued && (*outcome == ENVELOPE_DELIVERED || owner->withheld))
+	for (size_t i = owner->first_redirect; owner->redirects && i < n; i++) {
+		if (!rows[i].queued || redirect_needs_keep(owner, &rows[i]))
+			continue;
+		if (*outcome == ENVELOPE_DELIVERED || owner->withheld)
 			rows[i].flags &= ~(uint32_t)QUEUE_KEEP;
+	}
 	if (!owner->withheld || *outcome == ENVELOPE_DELIVERED)
 		return;
 	envelope_file(envelope, owner->filter->message, owner->target, 0, (struct store_filing){ 0 });
