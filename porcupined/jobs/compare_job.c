@@ -74,7 +74,7 @@ static int replica_compare(struct mail_replica *replica, void *arg)
 
 static enum job_outcome compare_step(struct job_step *step)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer saved = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer problem = { 0 };
 	struct comparison comparison = { step, 0, JOB_DONE };
 	struct member *member = step->node->member;
 	const uint64_t start = mail_now();
@@ -82,11 +82,8 @@ static enum job_outcome compare_step(struct job_step *step)
 
 	if (!member)
 		return JOB_IDLE;
-	if (member_fork_find(member, &saved))
-		comparison.outcome = job_fail(
-			step,
-			"a shard may have lost mail: run porcupinectl restore %s --lost; if that leaves nothing out, delete that directory",
-			keel_buffer_text(&saved));
+	if (member_fork_find(member, &problem))
+		comparison.outcome = job_fail(step, "%s", keel_buffer_text(&problem));
 	replicas_each(member, replica_compare, &comparison);
 	ret = member_doubts_save(member);
 	if (ret && comparison.outcome == JOB_DONE)

@@ -51,12 +51,17 @@ static void member_wants_restart(void *arg, bool failed)
 	event_active(node->restart, 0, 0);
 }
 
-static int replica_save(struct store *store, const char *path, store_progress_fn progress, void *arg,
-			struct keel_buffer *error)
+static int replica_save(struct store *store, const struct store_config *config, const char *path,
+			store_progress_fn progress, void *arg, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer findings = { 0 };
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
-	struct backup_job job = { .files = &files, .findings = &findings, .progress = progress, .arg = arg };
+	struct backup_job job = { .files = &files,
+				  .findings = &findings,
+				  .reserve = backup_reserve(config->reserve, config->segment_size),
+				  .store_path = path,
+				  .progress = progress,
+				  .arg = arg };
 
 	keel_files_init(&files, path, KEEL_FILES_UPDATE, -1);
 	return backup_write_part(store, &job, error);

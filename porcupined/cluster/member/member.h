@@ -45,8 +45,8 @@ struct member_options {
 	/* Appends the answer to a peer's member_query(). Runs on a thread of its own, and may block. */
 	void (*answer)(void *arg, const char *question, struct keel_buffer *answer);
 	/* Writes or completes a backup of one replica's store, unless progress() cancels it. Blocks. */
-	int (*save)(struct store *store, const char *path, store_progress_fn progress, void *progress_arg,
-		    struct keel_buffer *error);
+	int (*save)(struct store *store, const struct store_config *config, const char *path,
+		    store_progress_fn progress, void *progress_arg, struct keel_buffer *error);
 	void *arg;
 };
 
@@ -97,8 +97,8 @@ bool member_replica_damaged(struct member *member, uint64_t group);
 bool member_replica_is_due(struct member *member, uint16_t bucket);
 /* Records for the next start whether any replica has an enum mail_doubt. Returns 0 or -errno. [blocks] */
 int member_doubts_save(struct member *member);
-/* Finds a backup with mail that its shard has lost. The node is not healthy until a call finds none. */
-bool member_fork_find(struct member *member, struct keel_buffer *path);
+/* Describes mail that its shard has lost, saved or not. The node is not healthy until a call finds none. [blocks] */
+bool member_fork_find(struct member *member, struct keel_buffer *problem);
 /* Whether all replicas of the group are ready, and their nodes up. */
 bool member_replicas_are_up(struct member *member, uint64_t group);
 /* The last pass of this node's scrub and its damage, for a status. Also for a lone node, and on any thread. */

@@ -89,9 +89,8 @@ static int progress_check(uint64_t done, uint64_t total, void *member)
 	return copy_pause(member, NULL, 0) != 0;
 }
 
-static int store_save(struct member_store *store, const struct fork_search *search)
+static int store_save(struct member_store *store, const struct fork_search *search, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	struct member *member = store->member;
 	char path[PATH_MAX], name[64];
 	uint64_t progress;
@@ -105,59 +104,134 @@ static int store_save(struct member_store *store, const struct fork_search *sear
 	progress -= MIN(progress, store->base);
 	snprintf(name, sizeof(name), MEMBER_FORKED "%" PRIu64 "-%" PRIu64, store->group->id, progress);
 	member_path(path, member->options.path, name, "");
-	err = member->options.save(store->replica.store, path, progress_check, member, &error);
-	if (err) {
-		keel_log(KEEL_LOG_ERROR, "cluster: cannot save a replica that may have mail which its shard lacks",
-			 "path", path, "error", error.len ? keel_buffer_text(&error) : strerror(-err), NULL);
+	err = member->options.save(store->replica.store, &member->store_config, path, progress_check, member, error);
+	if (err)
 		return err;
-	}
 	keel_log(KEEL_LOG_ERROR, "cluster: saved a replica that may have mail which its shard lacks", "path", path,
 		 NULL);
 	member->rejoin.forked = true;
 	return 0;
 }
 
+/* No retry saves that mail, so the files stay until the operator gives it up. */
+static int damage_explain(const struct member_group *group, const char *damage, struct keel_buffer *error)
+{
+	struct member_paths paths;
+
+	member_paths_init(&paths, group->member->options.path, group->id);
+	keel_buffer_clear(error);
+	keel_buffer_printf(error, "%s; to give up that mail, delete %s/STORE", damage, paths.store);
+	return -ENODATA;
+}
+
+static int closed_store_save(const struct fork_search *search, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(member_store_free) struct member_store *store = NULL;
+	struct member_group *group = search->group;
+	bool lacks_commands;
+	int err;
+
+	/* An earlier run may have erased a part of the store, after this check. */
+	if (!member_store_exists(group->member, group->id))
+		return 0;
+	err = member_store_open(group, search->snapshot_index, &store, error);
+	if (err == -EBADMSG || err == -ENODATA || err == -ENOENT) {
+		keel_log(KEEL_LOG_ERROR, "cluster: cannot open a replica that may have mail which its shard lacks",
+			 "group", KEEL_N(group->id), "error", error->len ? keel_buffer_text(error) : strerror(-err),
+			 NULL);
+		return search->is_abandoned ? damage_explain(group, "the replica is damaged", error) : 0;
+	}
+	if (err)
+		return err;
+	if (!search->is_abandoned)
+		return store_save(store, search, error);
+	/* The newest mail may be in the journal alone, but commands do not apply across a gap. */
+	lacks_commands = store->applier.skip < search->progress;
+	if (!lacks_commands)
+		err = member_log_apply(store, search->snapshot_index);
+	if (!err)
+		err = store_save(store, search, error);
+	if (!err && lacks_commands)
+		return damage_explain(group, "the replica is older than its journal", error);
+	return err;
+}
+
+struct save_result {
+	struct member_group *group;
+	const char *error; /* "" after a success */
+};
+
+static void result_record(struct member *member, void *arg)
+{
+	const struct save_result *result = arg;
+
+	snprintf(result->group->save_error, sizeof(result->group->save_error), "%s", result->error);
+	if (*result->error)
+		member->rejoin.forked = true;
+}
+
 int member_fork_save(struct member_group *group, struct member_store *open)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	struct fork_search search = { .group = group };
-	struct member_store *store;
+	struct save_result result = { .group = group, .error = "" };
 	int err = fork_find(&search, open ? 0 : PEERS_WAIT_MS);
 
-	if (err || (!search.index && !search.is_abandoned))
+	if (!err && (search.index || search.is_abandoned))
+		err = open ? store_save(open, &search, &error) : closed_store_save(&search, &error);
+	if (err == -ECANCELED)
 		return err;
-	if (open)
-		return store_save(open, &search);
-	/* An earlier run may have erased a part of the store, after this check. */
-	if (!member_store_exists(group->member, group->id))
-		return 0;
-	err = member_store_open(group, search.snapshot_index, &store, &error);
-	if (err == -EBADMSG || err == -ENODATA || err == -ENOENT)
-		return 0;
-	/* The newest mail may be in the journal alone. */
-	if (!err && search.is_abandoned && store->applier.skip >= search.progress)
-		err = member_log_apply(store, search.snapshot_index);
-	if (!err)
-		err = store_save(store, &search);
-	member_store_free(&store);
+	if (err) {
+		result.error = error.len ? keel_buffer_text(&error) : strerror(-err);
+		keel_log(KEEL_LOG_ERROR, "cluster: cannot save a replica that may have mail which its shard lacks",
+			 "group", KEEL_N(group->id), "error", result.error, NULL);
+	}
+	member_call(group->member, result_record, &result);
 	return err;
 }
 
-bool member_fork_find(struct member *member, struct keel_buffer *path)
+static void failure_describe(struct member *member, void *problem)
 {
-	const char *top = member->options.path;
+	for (unsigned i = 0; i < member->replicas.count; i++) {
+		const struct member_group *group = member->replicas.groups[i];
+
+		if (!group->save_error[0])
+			continue;
+		keel_buffer_printf(problem,
+				   "do not empty this node's store: cannot save mail that shard %" PRIu64
+				   " may lack: %s",
+				   group->id, group->save_error);
+		return;
+	}
+}
+
+static void backup_describe(const char *top, struct keel_buffer *problem)
+{
 	DIR *directory = opendir(top);
-	bool found = false;
 
 	if (!directory)
-		return false;
-	for (const struct dirent *entry; !found && (entry = readdir(directory));) {
-		found = !strncmp(entry->d_name, MEMBER_FORKED, strlen(MEMBER_FORKED)) &&
-			member_file_exists(top, entry->d_name, "BACKUP");
-		if (found)
-			keel_buffer_printf(path, "%s/%s", top, entry->d_name);
+		return;
+	for (const struct dirent *entry; !problem->len && (entry = readdir(directory));) {
+		if (strncmp(entry->d_name, MEMBER_FORKED, strlen(MEMBER_FORKED)) != 0 ||
+		    !member_file_exists(top, entry->d_name, "BACKUP"))
+			continue;
+		keel_buffer_printf(problem,
+				   "a shard may have lost mail: run porcupinectl restore %s/%s --lost; "
+				   "if that leaves nothing out, delete that directory",
+				   top, entry->d_name);
 	}
 	closedir(directory);
-	member->rejoin.forked = found;
-	return found;
+}
+
+bool member_fork_find(struct member *member, struct keel_buffer *problem)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer backup = { 0 };
+
+	member_call(member, failure_describe, problem);
+	/* Both are named, because deleting a restored backup can free the space that the next one needs. */
+	backup_describe(member->options.path, &backup);
+	if (backup.len)
+		keel_buffer_printf(problem, "%s%s", problem->len ? "; " : "", keel_buffer_text(&backup));
+	member->rejoin.forked = problem->len > 0;
+	return problem->len > 0;
 }

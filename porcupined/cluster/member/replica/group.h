@@ -129,6 +129,7 @@ struct member_group {
 	uint64_t serving_time; /* when it last had a leader */
 	uint64_t checkpoint_bytes, checkpoint_time;
 	uint64_t checkpoint_began;
+	char save_error[2 * REPLICA_ERROR_SIZE]; /* of the last member_fork_save(), or "" */
 
 	uint64_t fetch_from;  /* the leader whose state is to be copied, until that starts */
 	uint64_t fetch_time;  /* of the next attempt, at the earliest */
