@@ -18,7 +18,7 @@ job_after_reboot() {
 	wait_for 300 sh -c "ss -Htln 'sport = 25' | grep ."
 	systemd-run --quiet --unit=imap python3 -m http.server 143
 	wait_for 300 sh -c "ss -Htln 'sport = 143' | grep ."
-	apt-get -q install porcupined 2>&1 | tee "$TMPDIR/log"
+	apt-get -q install porcupined 2>&1 | tr -d '\r' | tee "$TMPDIR/log"
 	expect 'the other servers' '/usr/sbin/exim4 holds port 25 /usr/bin/python3 holds port 143' \
 		"$(grep ' holds port ' "$TMPDIR/log" | sed 's/python3[.0-9]*/python3/' | xargs)"
 	systemctl stop imap
