@@ -166,8 +166,8 @@ void member_health_localize(struct member *member, struct cluster_health *health
 	if (member->removed) {
 		health->state = CLUSTER_REMOVED;
 		snprintf(health->summary, sizeof(health->summary),
-			 "removed: this node is no longer a member; %smove its store.path aside before it joins again",
-			 member->tiebreaker ? "" : ADVICE_LOST_MAIL);
+			 "removed: this node is no longer a member; %s%s", member->tiebreaker ? "" : ADVICE_LOST_MAIL,
+			 "move its store.path aside before it joins again");
 	} else if (member->error[0]) {
 		health->state = CLUSTER_FAILED;
 		snprintf(health->summary, sizeof(health->summary), "failed: this node's replica has stopped: %s",
