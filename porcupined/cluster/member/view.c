@@ -165,9 +165,8 @@ void member_health_localize(struct member *member, struct cluster_health *health
 	member_check_thread(member);
 	if (member->removed) {
 		health->state = CLUSTER_REMOVED;
-		snprintf(health->summary, sizeof(health->summary),
-			 "removed: this node is no longer a member; %s%s", member->tiebreaker ? "" : ADVICE_LOST_MAIL,
-			 "move its store.path aside before it joins again");
+		snprintf(health->summary, sizeof(health->summary), "removed: this node is no longer a member; %s%s",
+			 member->tiebreaker ? "" : ADVICE_LOST_MAIL, "move its store.path aside before it joins again");
 	} else if (member->error[0]) {
 		health->state = CLUSTER_FAILED;
 		snprintf(health->summary, sizeof(health->summary), "failed: this node's replica has stopped: %s",
