@@ -166,6 +166,17 @@ static bool notice_is_wanted(const struct envelope_target *target, const struct 
 	return notice_is_success(target->notice) || !notify || notify & SMTP_NOTIFY_FAILURE;
 }
 
+/* A sender that fails SPF has NOTIFY=NEVER, but its message may be genuine. */
+static bool notice_is_for_postmaster(const struct envelope_message *message, const struct envelope_target *target,
+				     const struct envelope_queued *queued)
+{
+	if (!message->reports_failures || notice_is_success(target->notice))
+		return false;
+	if (!*queued->sender || queued->flags & (QUEUE_SPAM | QUEUE_BULK))
+		return false;
+	return queue_flags_notify(queued->flags) == SMTP_NOTIFY_NEVER;
+}
+
 static const char *relay_fields_keep(struct envelope *e, const struct envelope_target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -181,7 +192,8 @@ static void target_queue(struct envelope *e, const struct envelope_message *mess
 {
 	struct envelope_queued queued = envelope_queued_init(e, message, target);
 
-	if (target->kind == ENVELOPE_NOTICE && !notice_is_wanted(target, &queued))
+	if (target->kind == ENVELOPE_NOTICE && !notice_is_wanted(target, &queued) &&
+	    !notice_is_for_postmaster(message, target, &queued))
 		return;
 	if (target->forwarding == ENVELOPE_FORWARDING_KEPT)
 		return;

@@ -372,6 +372,11 @@ void dsn_trace(const struct dsn *dsn)
 
 static bool dsn_needs_body(const struct dsn *dsn)
 {
+	const uint32_t flags = dsn->item->message.flags;
+
+	/* The message may be private, and the alias's other targets have it. */
+	if (queue_flags_notice(flags) && queue_flags_notify(flags) == SMTP_NOTIFY_NEVER)
+		return false;
 	return dsn->whole || dsn->keep || dsn->to_postmaster;
 }
 

@@ -32,7 +32,7 @@ void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struc
 /* After the submission has succeeded. */
 void dsn_trace(const struct dsn *dsn);
 
-/* Whether the postmaster gets the item's message if it fails. */
+/* Whether the postmaster gets a DSN if the item fails. */
 bool dsn_needs_postmaster(const struct rules *rules, const struct item *item);
 /* Whether the item's recipient then gets a notice that the redirecting account has the message. */
 bool dsn_needs_notice(const struct rules *rules, const struct item *item);

@@ -49,6 +49,9 @@ bool dsn_needs_postmaster(const struct rules *rules, const struct item *item)
 	/* Otherwise failed spam is rare: it is neither forwarded, nor routed to addresses that do not exist. */
 	const bool drops_spam = rules->settings.forward_spam || !rules->settings.verify_routed;
 
+	/* Such a notice is queued for the postmaster alone. */
+	if (queue_flags_notice(item->message.flags))
+		return queue_flags_notify(item->message.flags) == SMTP_NOTIFY_NEVER;
 	if (queue_failure_needs_postmaster(item->message.flags, drops_spam))
 		return true;
 	return rules->settings.forward_report_failures && item_lacks_owner(item);

@@ -373,6 +373,8 @@ void settle(struct outbound *o, struct item **items, const struct smtp_outcome *
 		} else {
 			result = notice_result(item);
 			course = result.action ? CONFIRM : REPORT;
+			if (course == REPORT && dsn_needs_postmaster(o->rules, item))
+				course = ESCALATE;
 		}
 		result.recipient = item->recipient;
 		result.orcpt = item->entry.orcpt;

@@ -71,7 +71,14 @@ static void put_text(struct keel_buffer *out, const struct queue_report *r, bool
 {
 	put_part(out, r, "text/plain; charset=utf-8");
 	keel_buffer_printf(out, "This is the mail server %s.\r\n\r\n", r->hostname);
-	if (is_for_postmaster) {
+	if (is_for_postmaster && !r->body_len) {
+		keel_buffer_puts(out, "A message from <");
+		put_clean(out, r->sender);
+		keel_buffer_puts(out,
+				 ">\r\ncould not be delivered to the addresses below. You get its header as the\r\n"
+				 "postmaster, because its sender may not learn of the failure. If the message\r\n"
+				 "is genuine, remove the cause, and have the message sent again.\r\n");
+	} else if (is_for_postmaster) {
 		keel_buffer_puts(out, "The attached message from <");
 		put_clean(out, r->sender);
 		keel_buffer_puts(out,
