@@ -145,8 +145,9 @@ static int dsn_format(struct dsn *dsn, bool is_for_postmaster, struct keel_buffe
 		failures[i] = dsn->failures[i];
 		failures[i].orcpt = xtext_decode(&texts, failures[i].orcpt);
 	}
-	snprintf(id, sizeof(dsn->id), "%llx.%llx.%llx", (unsigned long long)report.now,
-		 (unsigned long long)dsn->item->number, (unsigned long long)++dsn->outbound->serial);
+	snprintf(id, sizeof(dsn->id), "%s%llx.%llx.%llx", is_for_postmaster ? DSN_POSTMASTER_PREFIX : "",
+		 (unsigned long long)report.now, (unsigned long long)dsn->item->number,
+		 (unsigned long long)++dsn->outbound->serial);
 	if (is_for_postmaster)
 		return queue_report_append_postmaster(out, &report);
 	if (!dsn->whole)

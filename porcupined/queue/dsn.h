@@ -6,6 +6,9 @@
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/queue/dispatch.h"
 
+/* Begins the ID and the Message-ID of a DSN for the postmaster. */
+#define DSN_POSTMASTER_PREFIX "pm-dsn."
+
 struct dsn;
 
 enum dsn_kind {

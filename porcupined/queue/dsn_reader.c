@@ -28,13 +28,48 @@ static bool item_is_routed(const struct item *item)
 	return item->entry.fields && !strncmp(item->entry.fields, field, strlen(field));
 }
 
+/* The entry's ID follows a report through the site, and its Message-ID through other servers. */
+static bool item_is_postmaster_report(const struct item *item)
+{
+	static const char id[] = DSN_POSTMASTER_PREFIX, message_id[] = "<" DSN_POSTMASTER_PREFIX;
+	const struct queue_entry *entry = &item->entry;
+
+	if (entry->id && !strncmp(entry->id, id, strlen(id)))
+		return true;
+	return entry->message_id && !strncmp(entry->message_id, message_id, strlen(message_id));
+}
+
+/* A bounce to an SRS address is on its way to an outside sender, and may quote an account's mail. */
+static bool item_is_returned(const struct item *item)
+{
+	const char *alias = item->entry.alias;
+
+	if (!alias)
+		return false;
+	alias += *alias == '"';
+	return !strncasecmp(alias, "SRS0=", strlen("SRS0=")) || !strncasecmp(alias, "SRS1=", strlen("SRS1="));
+}
+
+/* For an item with the null sender. */
+static bool item_may_be_reported(const struct item *item)
+{
+	/* The postmaster may forward too, and a report about a report would never end. */
+	if (item_is_postmaster_report(item))
+		return false;
+	/* Only the site's own notices lack an ID. They are meant for their recipient alone. */
+	if (!item->entry.id)
+		return false;
+	return !item_is_returned(item);
+}
+
 /* Whether the site has accepted the message for one of its addresses, and may have no other copy. */
 static bool item_lacks_owner(const struct item *item)
 {
-	const bool bounces = queue_flags_notify(item->message.flags) != SMTP_NOTIFY_NEVER;
+	const bool bounces = *item->sender && queue_flags_notify(item->message.flags) != SMTP_NOTIFY_NEVER;
 
-	/* The postmaster may forward too, and a report about a report would never end. */
-	if (!item_is_sent(item) || !*item->sender)
+	if (!item_is_sent(item))
+		return false;
+	if (!*item->sender && !item_may_be_reported(item))
 		return false;
 	if (item->message.flags & (QUEUE_SPAM | QUEUE_BULK) || item_is_redirect(item))
 		return false;

@@ -101,6 +101,11 @@ int owner_entry_add(struct owner *owner, struct envelope_queued queued, const ch
 	return 0;
 }
 
+static bool failure_bounces(const char *sender, uint32_t flags)
+{
+	return sender && *sender && queue_flags_notify(flags) != SMTP_NOTIFY_NEVER;
+}
+
 /*
  * The queue takes an entry of another account for an alias's copy, unless it has QUEUE_KEEP. If no DSN is due, it would
  * give the owner's mail to the postmaster.
@@ -109,7 +114,7 @@ static bool redirect_needs_keep(const struct owner *owner, const struct store_de
 {
 	const char *account = owner->filter->message->entry.account;
 
-	if (!owner->filter->message->reports_failures || queue_flags_notify(row->flags) != SMTP_NOTIFY_NEVER)
+	if (!owner->filter->message->reports_failures || failure_bounces(row->return_path, row->flags))
 		return false;
 	return account && strcasecmp(account, owner->account.address) != 0;
 }
@@ -179,7 +184,7 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 	/* Without a bounce, a refusal would lose the message unnoticed. */
 	if (filter->rules->settings.keep_refused_redirects || filter->message->spam || owner->input.forward)
 		queued.flags |= QUEUE_KEEP;
-	if (filter->rules->settings.forward_report_failures && notify == SMTP_NOTIFY_NEVER)
+	if (filter->rules->settings.forward_report_failures && !failure_bounces(queued.sender, queued.flags))
 		queued.flags |= QUEUE_KEEP;
 	if (!*queued.entry.orcpt)
 		queued.entry.orcpt = envelope_orcpt_build(&orcpt, envelope_text(envelope, owner->target->recipient));
