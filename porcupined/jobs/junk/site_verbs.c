@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The verbs for the site's allowed and blocked senders. */
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "porcupined/admin/sender_edit.h"
 #include "porcupined/admin/verb.h"
@@ -38,6 +40,38 @@ static int list_change(const struct admin *admin, bool (*edit)(struct keel_buffe
 	return ret;
 }
 
+struct subdomain_search {
+	const char *parent;
+	char found[256]; /* the first local domain below it, or "" */
+};
+
+static int subdomain_note(const char *domain, void *arg)
+{
+	struct subdomain_search *search = arg;
+
+	for (const char *dot = strchr(domain, '.'); dot && !*search->found; dot = strchr(dot + 1, '.'))
+		if (!strcmp(dot + 1, search->parent))
+			snprintf(search->found, sizeof(search->found), "%s", domain);
+	return 0;
+}
+
+/* An entry for a domain also matches its subdomains. */
+static int parent_domain_refuse(struct mail *mail, const char *name, struct keel_buffer *error)
+{
+	struct subdomain_search search = { .parent = name };
+	struct mail_list domains = { .kind = MAIL_LIST_DOMAINS, .each_name = subdomain_note, .arg = &search };
+	const int ret = admin_list(mail, &domains);
+
+	if (ret)
+		return admin_say(error, ret, "cannot list the local domains: %s", strerror(-ret));
+	if (!*search.found)
+		return 0;
+	return admin_say(error, -EINVAL,
+			 "cannot block %s: it includes the local domain %s, whose mail would go to Junk; "
+			 "block a narrower domain or an address",
+			 name, search.found);
+}
+
 /* A block of such a domain would also send colleagues' mail and the site's notices to Junk. */
 static int own_domain_refuse(struct mail *mail, const struct sender_entry *entry, struct keel_buffer *error)
 {
@@ -50,7 +84,7 @@ static int own_domain_refuse(struct mail *mail, const struct sender_entry *entry
 	if (ret)
 		return admin_say(error, ret, "cannot look up the domain %s: %s", entry->name, strerror(-ret));
 	if (!found.local)
-		return 0;
+		return parent_domain_refuse(mail, entry->name, error);
 	return admin_say(error, -EINVAL,
 			 "cannot block %s: the domain is local; its SPF and DMARC records send forgeries to Junk",
 			 entry->name);
