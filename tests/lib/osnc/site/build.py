@@ -107,6 +107,8 @@ def zone_create(site):
 	records = [f". SOA {server} root.{plan.DOMAIN}. 1 3600 600 86400 60", f". NS {server}",
 		   f"{plan.DOMAIN}. MX 10 {plan.MAIL}.", "remote.example. MX 10 mx.remote.example.",
 		   f"mx.remote.example. A {plan.REMOTE}",
+		   # A new site files unproven mail from a client without a name in Junk.
+		   f'remote.example. TXT "v=spf1 mx ip4:{plan.CLIENT} ip4:{plan.CLIENTS} -all"',
 		   *(f"{host}.{plan.DOMAIN}. AAAA {address}" for host, address in plan.IPV6.items()),
 		   *(f"{plan.MAIL}. AAAA {plan.IPV6[node]}" for node in plan.NODES)]
 	directory = site.path("dns")
