@@ -108,7 +108,8 @@ def zone_create(site):
 		   f"{plan.DOMAIN}. MX 10 {plan.MAIL}.", "remote.example. MX 10 mx.remote.example.",
 		   f"mx.remote.example. A {plan.REMOTE}",
 		   # A new site files unproven mail from a client without a name in Junk.
-		   f'remote.example. TXT "v=spf1 mx ip4:{plan.CLIENT} ip4:{plan.CLIENTS} -all"',
+		   *(f'{domain}. TXT "v=spf1 ip4:{plan.REMOTE} ip4:{plan.CLIENT} ip4:{plan.CLIENTS} -all"'
+		     for domain in ("remote.example", "client.example")),
 		   *(f"{host}.{plan.DOMAIN}. AAAA {address}" for host, address in plan.IPV6.items()),
 		   *(f"{plan.MAIL}. AAAA {plan.IPV6[node]}" for node in plan.NODES)]
 	directory = site.path("dns")
