@@ -373,9 +373,10 @@ int cache_visit(struct cache *c, uint64_t since, cache_visitor *visit, void *arg
 
 static int write_object(int fd, const void *octets, size_t len, const char *report, struct cached *out)
 {
-	struct tail tail = { .size = len, .report = strlen(report), .magic = MAGIC };
+	struct tail tail = { .size = len, .report = strlen(report) };
 	int ret = digest_all(octets, len, &tail.digests) ?: keel_disk_write(fd, octets, len);
 
+	memcpy(tail.magic, MAGIC, sizeof(tail.magic));
 	ret = ret ?: keel_disk_write(fd, report, tail.report) ?: keel_disk_write(fd, &tail, sizeof(tail));
 	if (!ret && fsync(fd))
 		ret = -errno;
