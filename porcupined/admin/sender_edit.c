@@ -2,6 +2,7 @@
 #include "porcupined/admin/sender_edit.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <time.h>
@@ -91,7 +92,58 @@ static bool key_parse(const char *typed, struct sender_entry *entry)
 	return true;
 }
 
-int sender_addition_init(struct sender_addition *addition, json_t *request, struct keel_buffer *error)
+struct subdomain_search {
+	const char *parent;
+	char found[256]; /* the first local domain below it, or "" */
+};
+
+static int subdomain_note(const char *domain, void *arg)
+{
+	struct subdomain_search *search = arg;
+
+	for (const char *dot = strchr(domain, '.'); dot && !*search->found; dot = strchr(dot + 1, '.'))
+		if (!strcmp(dot + 1, search->parent))
+			snprintf(search->found, sizeof(search->found), "%s", domain);
+	return 0;
+}
+
+/* An entry for a domain also matches its subdomains. */
+static int parent_domain_refuse(struct mail *mail, const char *name, struct keel_buffer *error)
+{
+	struct subdomain_search search = { .parent = name };
+	struct mail_list domains = { .kind = MAIL_LIST_DOMAINS, .each_name = subdomain_note, .arg = &search };
+	const int ret = admin_list(mail, &domains);
+
+	if (ret)
+		return admin_say(error, ret, "cannot list the local domains: %s", strerror(-ret));
+	if (!*search.found)
+		return 0;
+	return admin_say(error, -EINVAL,
+			 "cannot block %s: it includes the local domain %s, whose mail would go to Junk; "
+			 "block a narrower domain or an address",
+			 name, search.found);
+}
+
+/* A block of such a domain would also send colleagues' mail and the site's notices to Junk. */
+static int own_domain_refuse(struct mail *mail, const struct sender_entry *entry, struct keel_buffer *error)
+{
+	struct mail_resolve found;
+	int ret;
+
+	if (entry->kind != SENDER_DOMAIN || !sender_entry_blocks(entry))
+		return 0;
+	ret = admin_resolve(mail, entry->name, &found);
+	if (ret)
+		return admin_say(error, ret, "cannot look up the domain %s: %s", entry->name, strerror(-ret));
+	if (!found.local)
+		return parent_domain_refuse(mail, entry->name, error);
+	return admin_say(error, -EINVAL,
+			 "cannot block %s: the domain is local; its SPF and DMARC records send forgeries to Junk",
+			 entry->name);
+}
+
+int sender_addition_init(struct sender_addition *addition, const struct admin *admin, json_t *request,
+			 struct keel_buffer *error)
 {
 	const char *name = json_string_value(json_object_get(request, "name")) ?: "";
 	const bool allows = json_is_true(json_object_get(request, "allow"));
@@ -112,7 +164,7 @@ int sender_addition_init(struct sender_addition *addition, json_t *request, stru
 		return admin_say(error, -EINVAL,
 				 "cannot allow the top-level domain %s: anybody can register a name in it",
 				 entry->name);
-	return 0;
+	return own_domain_refuse(admin->mail, entry, error);
 }
 
 bool sender_addition_apply(struct keel_buffer *list, void *arg)

@@ -25,8 +25,9 @@ struct sender_removal {
 /* Returns the rows, the newest first. */
 json_t *sender_list_describe(const struct keel_buffer *list);
 
-/* Returns 0, or -EINVAL with error. */
-int sender_addition_init(struct sender_addition *addition, json_t *request, struct keel_buffer *error);
+/* Returns 0, or -errno with error. */
+int sender_addition_init(struct sender_addition *addition, const struct admin *admin, json_t *request,
+			 struct keel_buffer *error);
 /* This and sender_removal_apply() are edit functions of mail/script/senders.h. */
 bool sender_addition_apply(struct keel_buffer *list, void *addition);
 /* Sets the result and returns 0, or returns -E2BIG with error. */

@@ -40,7 +40,7 @@ ADMIN_RUN(admin_user_senders_add)
 	int ret = owner_find(admin, request, &account, error);
 
 	if (!ret)
-		ret = sender_addition_init(&addition, request, error);
+		ret = sender_addition_init(&addition, admin, request, error);
 	if (ret)
 		return ret;
 	ret = senders_change(admin->mail, &account, sender_addition_apply, &addition);

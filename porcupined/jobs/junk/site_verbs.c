@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The verbs for the site's allowed and blocked senders. */
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "porcupined/admin/sender_edit.h"
@@ -40,63 +39,11 @@ static int list_change(const struct admin *admin, bool (*edit)(struct keel_buffe
 	return ret;
 }
 
-struct subdomain_search {
-	const char *parent;
-	char found[256]; /* the first local domain below it, or "" */
-};
-
-static int subdomain_note(const char *domain, void *arg)
-{
-	struct subdomain_search *search = arg;
-
-	for (const char *dot = strchr(domain, '.'); dot && !*search->found; dot = strchr(dot + 1, '.'))
-		if (!strcmp(dot + 1, search->parent))
-			snprintf(search->found, sizeof(search->found), "%s", domain);
-	return 0;
-}
-
-/* An entry for a domain also matches its subdomains. */
-static int parent_domain_refuse(struct mail *mail, const char *name, struct keel_buffer *error)
-{
-	struct subdomain_search search = { .parent = name };
-	struct mail_list domains = { .kind = MAIL_LIST_DOMAINS, .each_name = subdomain_note, .arg = &search };
-	const int ret = admin_list(mail, &domains);
-
-	if (ret)
-		return admin_say(error, ret, "cannot list the local domains: %s", strerror(-ret));
-	if (!*search.found)
-		return 0;
-	return admin_say(error, -EINVAL,
-			 "cannot block %s: it includes the local domain %s, whose mail would go to Junk; "
-			 "block a narrower domain or an address",
-			 name, search.found);
-}
-
-/* A block of such a domain would also send colleagues' mail and the site's notices to Junk. */
-static int own_domain_refuse(struct mail *mail, const struct sender_entry *entry, struct keel_buffer *error)
-{
-	struct mail_resolve found;
-	int ret;
-
-	if (entry->kind != SENDER_DOMAIN || !sender_entry_blocks(entry))
-		return 0;
-	ret = admin_resolve(mail, entry->name, &found);
-	if (ret)
-		return admin_say(error, ret, "cannot look up the domain %s: %s", entry->name, strerror(-ret));
-	if (!found.local)
-		return parent_domain_refuse(mail, entry->name, error);
-	return admin_say(error, -EINVAL,
-			 "cannot block %s: the domain is local; its SPF and DMARC records send forgeries to Junk",
-			 entry->name);
-}
-
 ADMIN_RUN(site_senders_add_run)
 {
 	struct sender_addition addition;
-	int ret = sender_addition_init(&addition, request, error);
+	int ret = sender_addition_init(&addition, admin, request, error);
 
-	if (!ret)
-		ret = own_domain_refuse(admin->mail, &addition.entry, error);
 	if (ret)
 		return ret;
 	ret = list_change(admin, sender_addition_apply, &addition);
