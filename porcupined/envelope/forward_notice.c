@@ -26,14 +26,20 @@ static const struct {
 				    .subject = "Mail could not be forwarded to you",
 				    .text = "Your mail server has refused a forwarded message, or could not be reached.\r\n"
 					    "The message was kept. To read it, log in to this account:" },
+	[FORWARD_CAUSE_LIMIT] = { .name = "limit",
+				  .subject = "Mail was not forwarded to you",
+				  .text = "More mail has arrived than this site's sending limits let it forward.\r\n"
+					  "The mail was kept. To read it, log in to this account:" },
 };
 
 static int key_compute(struct forward_notice *notice)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer input = { 0 };
+	/* That notice bypasses the limits, and a script can compute any number of recipients. */
+	const char *recipient = notice->cause == FORWARD_CAUSE_LIMIT ? "" : notice->recipient;
 	uint8_t digest[SHA256_DIGEST_LENGTH] = { 0 };
 
-	if (keel_buffer_printf(&input, "%s\n%s\n%s", causes[notice->cause].name, notice->account, notice->recipient))
+	if (keel_buffer_printf(&input, "%s\n%s\n%s", causes[notice->cause].name, notice->account, recipient))
 		return -ENOMEM;
 	SHA256(input.data, input.len, digest);
 	memcpy(notice->key, digest, sizeof(notice->key));

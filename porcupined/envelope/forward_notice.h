@@ -7,8 +7,8 @@
 
 #define FORWARD_NOTICE_KEY_SIZE 16
 
-/* Each has a notice of its own, since the mail is in another mailbox. */
-enum forward_cause { FORWARD_CAUSE_JUNK, FORWARD_CAUSE_FAILURE };
+/* Each has a notice of its own, since the mailbox or the remedy differs. */
+enum forward_cause { FORWARD_CAUSE_JUNK, FORWARD_CAUSE_FAILURE, FORWARD_CAUSE_LIMIT };
 
 struct forward_notice {
 	enum forward_cause cause;

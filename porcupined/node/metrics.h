@@ -31,6 +31,7 @@
 	X(COUNTER,   unnamed_clients,  "porcupined_web_unnamed_clients_total", NULL, "POST requests to the console, the portal or the API from a listed proxy or balancer that has not named its client.") \
 	X(COUNTER,   front_deaths,     "porcupined_front_failures_total", "kind=\"death\"", "Failures of the confined processes: crashes and hangs, and requests beyond their rights.") \
 	X(COUNTER,   front_refusals,   "porcupined_front_failures_total", "kind=\"refusal\"", "Failures of the confined processes: crashes and hangs, and requests beyond their rights.") \
+	X(COUNTER,   queue_failures_held, "porcupined_queue_failures_held_total", NULL, "Failed queue entries that are held, because no report could carry their message.") \
 	X(COUNTER,   queue_poisoned,   "porcupined_queue_poisoned_total", NULL, "Queue entries held because a confined process has crashed twice while it worked on them.") \
 	X(COUNTER,   tls_handshakes,   "porcupined_tls_handshakes_total", "result=\"done\"", "TLS handshakes, by result.") \
 	X(COUNTER,   tls_failures,     "porcupined_tls_handshakes_total", "result=\"failed\"", "TLS handshakes, by result.") \

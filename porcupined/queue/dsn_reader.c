@@ -28,13 +28,18 @@ static bool item_is_routed(const struct item *item)
 	return item->entry.fields && !strncmp(item->entry.fields, field, strlen(field));
 }
 
+static bool item_has_postmaster_id(const struct item *item)
+{
+	return item->entry.id && !strncmp(item->entry.id, DSN_POSTMASTER_PREFIX, strlen(DSN_POSTMASTER_PREFIX));
+}
+
 /* The entry's ID follows a report through the site, and its Message-ID through other servers. */
 static bool item_is_postmaster_report(const struct item *item)
 {
-	static const char id[] = DSN_POSTMASTER_PREFIX, message_id[] = "<" DSN_POSTMASTER_PREFIX;
+	static const char message_id[] = "<" DSN_POSTMASTER_PREFIX;
 	const struct queue_entry *entry = &item->entry;
 
-	if (entry->id && !strncmp(entry->id, id, strlen(id)))
+	if (item_has_postmaster_id(item))
 		return true;
 	return entry->message_id && !strncmp(entry->message_id, message_id, strlen(message_id));
 }
@@ -98,4 +103,19 @@ bool dsn_needs_notice(const struct rules *rules, const struct item *item)
 		return false;
 	/* With that setting, a redirect lacks the flag only if the account has a copy already. */
 	return item->message.flags & QUEUE_KEEP || rules->settings.keep_refused_redirects;
+}
+
+bool dsn_needs_hold(const struct rules *rules, const struct item *item)
+{
+	const uint32_t flags = item->message.flags;
+
+	if (!rules->settings.forward_report_failures || item_is_redirect(item))
+		return false;
+	/* The report has the only copy of the message that it quotes. Any client can forge a Message-ID, but no ID. */
+	if (item_has_postmaster_id(item))
+		return true;
+	if (!*item->sender || flags & QUEUE_BULK)
+		return false;
+	/* Released or redirected mail whose local recipient is full or gone. It may be private. */
+	return queue_flags_job(flags) == QUEUE_JOB_ROUTE && queue_flags_notify(flags) == SMTP_NOTIFY_NEVER;
 }

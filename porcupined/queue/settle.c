@@ -24,7 +24,8 @@ struct settlement {
 	struct dsn *dsn;
 	struct outbound *o;
 	int error;
-	enum dsn_kind kind; /* with DSN_DELAY, the entries stay */
+	enum dsn_kind kind;
+	uint32_t mark; /* unless 0, the entries stay, and get this flag */
 	size_t n;
 	struct item *items[SMTP_CLIENT_RECIPIENTS];
 	struct queue_failure failures[SMTP_CLIENT_RECIPIENTS];
@@ -57,11 +58,14 @@ static void finish(struct settlement *s)
 	for (size_t i = 0; i < s->n; i++) {
 		struct item *item = s->items[i];
 
-		if (!s->error && s->kind != DSN_DELAY) {
+		if (!s->error && !s->mark) {
 			settle_gone(o, item);
 			continue;
 		}
-		if (s->kind == DSN_DELAY && !s->error)
+		/* The watch reports the hold. */
+		if (s->mark == QUEUE_HELD && item->due < again)
+			item->due = again;
+		if (s->mark == QUEUE_WARNED && !s->error)
 			item->message.flags |= QUEUE_WARNED;
 		/* what is not over will be sent again: not before its time */
 		dispatch_release(item, s->error && (item->over || item->due < again) ? again : item->due);
@@ -116,11 +120,11 @@ static void commit(struct settlement *s)
 		messages[i] = s->items[i]->message;
 	/* MAIL_MARK keeps other flags: an operator may have held the entry, and this thread not have heard of it yet. */
 	s->submit = (struct mail_submit){ .call = { .box = o->box, .done = settlement_submitted },
-					  .command = s->kind == DSN_DELAY ? MAIL_MARK : MAIL_EXPUNGE,
+					  .command = s->mark ? MAIL_MARK : MAIL_EXPUNGE,
 					  .account = &s->items[0]->queue->account,
 					  .messages = messages,
 					  .n_messages = s->n,
-					  .flags = QUEUE_WARNED };
+					  .flags = s->mark };
 	if (messages && s->failures_n)
 		s->dsn = dsn_new(o, s->items[0], s->failures, s->failures_n, s->kind);
 	if (!s->dsn)
@@ -225,8 +229,8 @@ static void result_note(const struct item *item, const struct smtp_outcome *outc
 	recent_mail_note_attempt(&attempt);
 }
 
-/* The last five are settlements of their own, since a DSN has one subject. */
-enum course { GO_ON, FORGET, REPORT, WARN, CONFIRM, KEEP, ESCALATE, COURSE_COUNT };
+/* The last six are settlements of their own, since a DSN has one subject. */
+enum course { GO_ON, FORGET, REPORT, WARN, CONFIRM, KEEP, ESCALATE, HOLD, COURSE_COUNT };
 
 /* RFC 3461 4.1; RFC 5321 4.5.5: a report about a report would never end. */
 static bool sender_wants(const struct item *item, enum smtp_notify what)
@@ -276,6 +280,11 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 		log_outcome(o, item, outcome, server, "redirect failed: the account has a copy", "undelivered");
 		return ESCALATE;
 	}
+	if (has_failed && dsn_needs_hold(o->rules, item)) {
+		keel_count(&node_metric.queue_failures_held);
+		log_outcome(o, item, outcome, server, "message failed: held for an operator", "deferred");
+		return HOLD;
+	}
 	if (has_failed) {
 		log_outcome(o, item, outcome, server,
 			    !*item->sender ? "message dropped: no sender to notify"
@@ -314,6 +323,7 @@ static void settlement_add(struct outbound *o, struct settlement **all, enum cou
 			   const struct queue_failure *result)
 {
 	static const enum dsn_kind kinds[COURSE_COUNT] = { [WARN] = DSN_DELAY, [ESCALATE] = DSN_UNWANTED };
+	static const uint32_t marks[COURSE_COUNT] = { [WARN] = QUEUE_WARNED, [HOLD] = QUEUE_HELD };
 	struct settlement **s = &all[course == FORGET ? REPORT : course];
 
 	if (!*s)
@@ -324,15 +334,21 @@ static void settlement_add(struct outbound *o, struct settlement **all, enum cou
 	}
 	(*s)->o = o;
 	(*s)->kind = kinds[course];
+	(*s)->mark = marks[course];
 	(*s)->items[(*s)->n++] = item;
-	if (course != FORGET)
+	if (course != FORGET && course != HOLD)
 		(*s)->failures[(*s)->failures_n++] = *result;
 }
 
 /* A refusal without a server's reply may come from this node's resolver or settings alone. */
-static bool outcome_is_decision(const struct smtp_outcome *outcome)
+static bool outcome_is_decision(const struct outbound *o, const struct item *item, const struct smtp_outcome *outcome)
 {
-	return outcome->fate == SMTP_FATE_TAKEN || (outcome->fate == SMTP_FATE_REFUSED && outcome->code);
+	if (outcome->fate == SMTP_FATE_TAKEN)
+		return true;
+	/* Only the queue's owner can hold an entry. */
+	if (dsn_needs_hold(o->rules, item))
+		return false;
+	return outcome->fate == SMTP_FATE_REFUSED && outcome->code;
 }
 
 /* The owner of a delegated item decides on its next attempt, and on its end. */
@@ -357,7 +373,7 @@ void settle(struct outbound *o, struct item **items, const struct smtp_outcome *
 		struct queue_failure result;
 		enum course course;
 
-		if (outcomes && item->queue->delegated && !outcome_is_decision(&outcomes[i])) {
+		if (outcomes && item->queue->delegated && !outcome_is_decision(o, item, &outcomes[i])) {
 			reply_keep(item, &outcomes[i], server);
 			continue;
 		}

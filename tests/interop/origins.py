@@ -128,9 +128,12 @@ class VerifyingSite(Site):
 	def subjects_sent(self):
 		return sorted((*recipients, parse(data)["Subject"]) for _, recipients, data in self.sent())
 
+	def held_wait(self):
+		self.cluster.wait("a held entry", lambda: any(entry["held"] for entry in self.admin.ask("queue.list")["entries"]))
+
 	def held_release(self):
 		"""Releases the only entry of the queue, which must be held. Returns the message that is sent."""
-		self.cluster.wait("a held entry", lambda: "held" in self.admin.ctl("queue", "list").stdout)
+		self.held_wait()
 		self.assertEqual(self.remote.messages, [])
 		self.admin.ctl("queue", "retry", "all")
 		[(_, _, data)] = self.sent()

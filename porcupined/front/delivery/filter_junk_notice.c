@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* A user who reads mail elsewhere never sees Junk. The forwarding address gets a notice, at most once a day. */
+/* A user who reads mail elsewhere never sees what stays here. The forwarding address gets a daily notice. */
 #include <assert.h>
 #include <errno.h>
 
@@ -9,23 +9,51 @@
 
 static_assert(FORWARD_NOTICE_KEY_SIZE == SIEVE_KEY_SIZE, "the notice's key is among those of the account's script");
 
-static int notice_queue(struct owner *owner, const char *recipient)
+/* Returns 1 if the notice is due, 0 if it is not, or -errno. */
+static int notice_prepare(struct owner *owner, struct forward_notice *notice)
 {
 	const struct filter *filter = owner->filter;
-	KEEL_CLEANUP(forward_notice_exit)
-	struct forward_notice notice = { .cause = FORWARD_CAUSE_JUNK,
-					 .account = envelope_text(filter->envelope, owner->target->address),
-					 .recipient = recipient,
-					 .hostname = filter->rules->hostname,
-					 .message_id = filter->message->entry.message_id };
-	int ret = forward_notice_build(&notice);
+	int ret;
 
+	notice->account = envelope_text(filter->envelope, owner->target->address);
+	notice->hostname = filter->rules->hostname;
+	notice->message_id = filter->message->entry.message_id;
+	ret = forward_notice_build(notice);
 	/* The job tests the key again, atomically. This test spares the account's limits. */
 	if (!ret)
-		ret = owner_key_exists(owner, notice.key);
-	if (ret)
-		return ret < 0 ? ret : 0;
+		ret = owner_key_exists(owner, notice->key);
+	return ret < 0 ? ret : !ret;
+}
+
+static int notice_queue(struct owner *owner, const char *recipient)
+{
+	KEEL_CLEANUP(forward_notice_exit)
+	struct forward_notice notice = { .cause = FORWARD_CAUSE_JUNK, .recipient = recipient };
+	const int ret = notice_prepare(owner, &notice);
+
+	if (ret <= 0)
+		return ret;
 	return owner_entry_add(owner, notice.queued, recipient);
+}
+
+int owner_limit_notify(struct owner *owner, const char *recipient)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer path = { 0 };
+	KEEL_CLEANUP(forward_notice_exit) struct forward_notice notice = { .cause = FORWARD_CAUSE_LIMIT };
+	int ret;
+
+	if (!owner->filter->rules->settings.forward_report_failures)
+		return 0;
+	if (envelope_address_quote(&path, recipient, true))
+		return -ENOMEM;
+	notice.recipient = (const char *)path.data;
+	ret = notice_prepare(owner, &notice);
+	if (ret <= 0)
+		return ret;
+	/* A suspension holds the entries of this account. */
+	notice.queued.entry.account = owner->account.address;
+	envelope_queue(owner->filter->envelope, owner->filter->message, &notice.queued);
+	return 0;
 }
 
 static bool action_stores_junk(const struct sieve_action *action, bool is_spam)

@@ -110,6 +110,8 @@ bool owner_may_answer(const struct owner *owner);
 
 /* filter_junk_notice.c: after the last action. Notifies the addresses that the message has missed by staying in Junk. */
 int owner_junk_notify(struct owner *owner, const struct sieve_plan *plan);
+/* Tells an outside address that a sending limit has withheld its copy. The notice itself is exempt. */
+int owner_limit_notify(struct owner *owner, const char *recipient);
 
 /* filter_send.c */
 /* Whether the address is in a domain of the site. Returns 1, 0 or -errno. */

@@ -59,6 +59,7 @@ int owner_entry_add(struct owner *owner, struct envelope_queued queued, const ch
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer path = { 0 };
 	const int local = owner_domain_is_local(owner, address);
 	const bool redirect = !queued.text;
+	const char *limit = NULL;
 	uint64_t delay;
 	char due[24];
 	int ret;
@@ -73,15 +74,16 @@ int owner_entry_add(struct owner *owner, struct envelope_queued queued, const ch
 	ret = owner_schedule(owner, !local, &delay);
 	if (ret)
 		return ret;
-	if (delay > OWNER_DELAY_MAX) {
-		owner->note = "not sent: the account's limit is used up for more than a day";
+	if (delay > OWNER_DELAY_MAX)
+		limit = "not sent: the account's limit is used up for more than a day";
+	else if (!local && !domain_admit_forwarded(owner->filter->rules, owner->account.address, 1))
+		limit = "not sent: the domain's limit is used up";
+	if (limit) {
+		owner->note = limit;
 		owner->withheld |= redirect;
-		return 0;
-	}
-	if (!local && !domain_admit_forwarded(owner->filter->rules, owner->account.address, 1)) {
-		owner->note = "not sent: the domain's limit is used up";
-		owner->withheld |= redirect;
-		return 0;
+		if (!redirect || local)
+			return 0;
+		return owner_limit_notify(owner, address);
 	}
 	if (delay) {
 		snprintf(due, sizeof(due), "%" PRIu64, owner->input.now + delay);

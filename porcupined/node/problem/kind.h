@@ -177,7 +177,7 @@ enum {
 	  "rspamd cannot be trained", \
 	  "See the lines 'cannot train rspamd' in the node's log.") \
 	X(MAIL_HELD, "mail-held", "MailHeld", WARNING, SHARED, 1, 0, \
-	  "A milter has held submitted mail", \
+	  "Mail is held in the queue for an operator", \
 	  "Release or remove it; see porcupinectl queue list.") \
 	X(SENDING_LIMIT, "sending-limit", "SendingLimit", WARNING, SHARED, 1, 0, \
 	  "An account has reached its sending limit and may be stolen", \

@@ -314,7 +314,7 @@ groups:
         expr: max by (job) (porcupined_problems{kind="mail-held"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A milter has held submitted mail."
+          summary: "Mail is held in the queue for an operator."
           description: "Release or remove it; see porcupinectl queue list. porcupinectl problems has the details."
       - alert: PorcupineSendingLimit
         expr: max by (job) (porcupined_problems{kind="sending-limit"}) > 0
