@@ -9,7 +9,7 @@
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/alias.h"
 #include "porcupined/mail/reader/reader.h"
-#include "porcupined/mail/script/script.h"
+#include "porcupined/mail/script/routing.h"
 #include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/standing.h"
 #include "tools/lib/keel/cleanup.h"
@@ -33,17 +33,15 @@ static int account_gets_mail(struct mail *mail, const struct store_account *acco
 /* Whether the senders are told that the user has left: 1, 0 or -errno. */
 static int leaver_replies(struct mail *mail, const struct store_account *account)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer stored = { 0 };
-	struct preset_vacation vacation;
+	KEEL_CLEANUP(routing_exit) struct routing routing = { 0 };
 	int ret;
 
 	if (!account_has_left(account->flags) || !(mail_target_flags(account) & STORE_ACCOUNT_SCRIPTED))
 		return 0;
-	ret = script_preset_get(mail, account, PRESET_VACATION, &stored);
+	ret = routing_load(&routing, mail, account, NULL);
 	if (ret)
 		return ret;
-	vacation = preset_vacation_parse(&stored);
-	return preset_vacation_state(&vacation, (uint64_t)time(NULL)) == VACATION_ON;
+	return routing.vacation == VACATION_ON || routing.script_replies;
 }
 
 static int account_examine(struct mail *mail, const struct store_account *account, const char **cause)

@@ -291,7 +291,7 @@ static struct sieve_node *commands_parse(struct sieve_compiler *c, unsigned dept
 	return first;
 }
 
-static bool source_load(struct sieve_compiler *c, struct keel_buffer *text, const void *source, size_t n)
+bool sieve_source_load(struct sieve_compiler *c, struct keel_buffer *text, const void *source, size_t n)
 {
 	const uint8_t *nul;
 
@@ -328,7 +328,7 @@ int sieve_compile(const void *source, size_t n, struct sieve_error *error, struc
 	struct sieve_script *script = sieve_alloc(&c.task, sizeof(*script));
 	struct keel_buffer text = { 0 };
 
-	if (script && source_load(&c, &text, source, n)) {
+	if (script && sieve_source_load(&c, &text, source, n)) {
 		sieve_token_next(&c);
 		c.script.commands = commands_parse(&c, 0);
 		if (c.token != SIEVE_TOKEN_END)

@@ -116,6 +116,8 @@ static inline struct sieve_string *sieve_option_strings(const struct sieve_node 
 	return option ? option->strings : NULL;
 }
 
+/* Makes the source the compiler's input, as a normalized copy in the empty buffer 'text'. */
+bool sieve_source_load(struct sieve_compiler *c, struct keel_buffer *text, const void *source, size_t n);
 /* Reads the next token. After a failure it is SIEVE_TOKEN_END. */
 void sieve_token_next(struct sieve_compiler *c);
 /* Returns the length of the identifier at the start of a NUL-terminated text. */

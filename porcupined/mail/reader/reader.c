@@ -7,8 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "porcupined/mail/script/redirect.h"
-#include "porcupined/mail/script/script.h"
+#include "porcupined/mail/script/routing.h"
 #include "porcupined/mail/share/share.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/mail/value/standing.h"
@@ -148,30 +147,16 @@ static int shares_visit(struct mail *mail, const struct store_account *owner)
 	return ret;
 }
 
-static int forward_visit(struct search *search, const struct store_account *account)
+/* A notification does not carry the message. */
+static int routing_visit(struct search *search, const struct store_account *account)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer stored = { 0 };
-	int ret = script_preset_get(search->mail, account, PRESET_FORWARD, &stored);
-	const struct sieve_forward forward = preset_forward_parse(&stored);
+	KEEL_CLEANUP(routing_exit) struct routing routing = { 0 };
+	int ret = routing_load(&routing, search->mail, account, NULL);
 
-	for (size_t i = 0; !ret && i < forward.n; i++)
-		ret = recipient_visit(forward.targets[i], search);
+	for (enum routing_way way = ROUTING_FORWARD; way <= ROUTING_REDIRECT; way++)
+		for (const char *target = NULL; !ret && (target = routing_target_next(&routing, way, target));)
+			ret = recipient_visit(target, search);
 	return ret;
-}
-
-static int script_visit(struct search *search, const struct store_account *account)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 };
-	struct script_list list;
-	int ret = script_list(search->mail, account, &list);
-
-	for (size_t i = 0; !ret && i < list.n; i++)
-		if (list.rows[i].active)
-			ret = script_get(search->mail, account, list.rows[i].name, &source);
-	if (ret)
-		return ret;
-	return keel_buffer_text(&source) ? script_redirects_each(keel_buffer_text(&source), recipient_visit, search)
-					 : -ENOMEM;
 }
 
 static int account_visit(struct search *search, const struct store_account *account)
@@ -184,10 +169,7 @@ static int account_visit(struct search *search, const struct store_account *acco
 	if (ret || !(mail_target_flags(account) & STORE_ACCOUNT_SCRIPTED))
 		return ret;
 	search->skips_departed = !account_has_left(account->flags);
-	ret = forward_visit(search, account);
-	if (ret)
-		return ret;
-	return script_visit(search, account);
+	return routing_visit(search, account);
 }
 
 static int search_run(struct search *search)
