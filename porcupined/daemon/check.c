@@ -8,6 +8,7 @@
 #include "porcupined/jobs/milter_probe.h"
 #include "porcupined/keys/identity.h"
 #include "porcupined/node/defaults.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/secret.h"
 
@@ -49,18 +50,28 @@ int daemon_check_passwords(const struct node_settings *s, struct keel_buffer *er
 	return password_check("milter.rspamd_password_file", s->milter_rspamd_password_file, error);
 }
 
-/* The level may be stored for the cluster. A caller who cannot read the store gets the file's warning. */
-static void defaults_warn(const struct node_settings *file)
+/* Stored values override the file. A caller who cannot read the store gets the file's warnings. */
+static void settings_warn(const struct node_settings *file)
 {
 	KEEL_CLEANUP(node_configuration_free) struct node_configuration *configuration = NULL;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
-	json_auto_t *stored = NULL, *warning = NULL;
+	json_auto_t *stored = NULL, *warning = NULL, *hazards = NULL;
+	json_t *hazard;
+	size_t i;
 
-	if (!member_settings_load(file->store_path, &stored, &ignored))
-		configuration = node_configuration_new(file, stored, NULL);
-	warning = node_defaults_warning(configuration ? &configuration->settings : file);
+	if (member_settings_load(file->store_path, &stored, &ignored)) {
+		json_decref(stored);
+		stored = json_object();
+	}
+	configuration = node_configuration_new(file, stored, NULL);
+	if (!configuration)
+		return;
+	warning = node_defaults_warning(&configuration->settings);
 	if (warning)
 		fprintf(stderr, "porcupined: warning: %s; " NODE_DEFAULTS_REMEDY "\n", json_string_value(warning));
+	hazards = hazards_find(configuration->active);
+	json_array_foreach(hazards, i, hazard)
+		fprintf(stderr, "porcupined: warning: %s\n", json_string_value(json_object_get(hazard, "text")));
 }
 
 int daemon_check(const struct keel_preflight *check, const void *settings)
@@ -68,7 +79,7 @@ int daemon_check(const struct keel_preflight *check, const void *settings)
 	const struct node_settings *s = settings;
 	int ret = daemon_check_passwords(s, check->error);
 
-	defaults_warn(s);
+	settings_warn(s);
 	if (!ret)
 		ret = tls_check(check, s);
 	if (!ret && *s->trace_path)

@@ -10,6 +10,7 @@
 #include "porcupined/jobs/undelete_space.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/node/defaults.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -61,6 +62,17 @@ static void defaults_log(const struct node_configuration *old, const struct node
 			 "remedy", NODE_DEFAULTS_REMEDY, NULL);
 }
 
+static void hazards_log(const struct node_configuration *old, const struct node_configuration *new)
+{
+	json_auto_t *hazards = hazards_of_change(old ? old->active : NULL, new->active, "");
+	json_t *hazard;
+	size_t i;
+
+	json_array_foreach(hazards, i, hazard)
+		keel_log(KEEL_LOG_WARNING, "setting is unsafe", "why",
+			 json_string_value(json_object_get(hazard, "text")), NULL);
+}
+
 /* A backup and a forced recovery read a member's values from the file. */
 static void copy_write(struct node *node)
 {
@@ -90,6 +102,7 @@ static void configuration_switch(struct node *node, struct node_configuration *n
 {
 	changes_log(node->configuration, next);
 	defaults_log(node->configuration, next);
+	hazards_log(node->configuration, next);
 	node_configuration_free(&node->configuration);
 	node->configuration = next;
 	node->settings = &next->settings;

@@ -7,6 +7,8 @@
 #include "commands/handlers.h"
 #include "porcupined/net/loop.h"
 #include "porcupined/node/command/refusal.h"
+#include "porcupined/node/configuration.h"
+#include "porcupined/node/hazard.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -45,6 +47,7 @@ static void barrier_pass(struct keel_post *post)
 void reload_run(struct keel_control_call *call, json_t *request, struct node *node, const struct principal *principal)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 }, names = { 0 };
+	json_auto_t *hazards = NULL;
 	struct reload *reload;
 	int ret;
 
@@ -66,6 +69,9 @@ void reload_run(struct keel_control_call *call, json_t *request, struct node *no
 	reload->call = call;
 	reload->result =
 		json_pack("{s:b, s:s*}", "changed", true, "restart", names.len ? keel_buffer_text(&names) : NULL);
+	hazards = hazards_find(node->configuration->active);
+	if (json_array_size(hazards))
+		json_object_set(reload->result, "warnings", hazards);
 	reload->waiting = node->n_loops;
 	assert(node->n_loops > 0); /* the last barrier answers */
 	for (size_t i = 0; i < node->n_loops; i++) {

@@ -11,6 +11,7 @@
 #include "porcupined/admin/transfer/decompress.h"
 #include "porcupined/admin/transfer/uidlist.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/size.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -75,10 +76,10 @@ static void row_check(const struct sheet *sheet)
 {
 	for (size_t i = 0; i < sheet->n; i++) {
 		const char *address = pasted_address(sheet->cells[i]);
-		int64_t bytes;
+		uint64_t bytes;
 
 		require(!u8_check((const uint8_t *)address, strlen(address)));
-		require(!pasted_size(address, 'M', &bytes) || bytes > 0);
+		require(keel_size_parse(address, 'M', &bytes) || bytes <= INT64_MAX);
 	}
 }
 

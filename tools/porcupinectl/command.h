@@ -161,8 +161,8 @@ bool duration_parse(const char *text, time_t *seconds);
 /* A member in Unix seconds as a time in UTC; returns out. */
 const char *time_of(json_t *object, const char *name, char out[DATE_SIZE]);
 
-/* size.c: "1048576", "1M", "2G", "default" (0), or "0" or "unlimited" (MAIL_QUOTA_UNLIMITED). 0 or -EINVAL. */
-int size_parse(const char *text, uint64_t *out);
+/* size.c: a size, "default" (0), or "0" or "unlimited" (MAIL_QUOTA_UNLIMITED). 0 or -EINVAL. */
+int quota_parse(const char *text, uint64_t *out);
 /* "4.6 MiB" or "512 B" into out, which is returned. */
 const char *size_show(uint64_t octets, char out[24]);
 /* The same for an account's quota; the result may also be a word. */

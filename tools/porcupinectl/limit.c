@@ -53,7 +53,7 @@ int storage_read(json_t *request, const char *member, const char *text, struct k
 {
 	uint64_t bytes;
 
-	if (size_parse(text, &bytes) || !bytes)
+	if (quota_parse(text, &bytes) || !bytes)
 		return usage_fail(error, "'%s' is not a size: use one such as 500G, or unlimited", text);
 	if (bytes == INT64_MAX)
 		bytes = 0;

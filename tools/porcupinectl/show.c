@@ -94,6 +94,7 @@ int show_status(json_t *answer, FILE *out)
 
 int show_reload(json_t *answer, FILE *out)
 {
+	settings_show_warnings(answer, stderr);
 	if (json_string_length(json_object_get(answer, "restart")))
 		fprintf(out, "reloaded; these settings take effect at the next start: %s\n",
 			text_of(answer, "restart"));

@@ -3,34 +3,20 @@
 #include <string.h>
 
 #include "porcupined/mail/mail.h"
-#include "tools/lib/keel/number.h"
+#include "tools/lib/keel/size.h"
 #include "tools/porcupinectl/command.h"
 
-int size_parse(const char *text, uint64_t *out)
+int quota_parse(const char *text, uint64_t *out)
 {
-	static const char units[] = "kMGT";
-	const char *unit;
-	uint64_t v;
+	uint64_t bytes = 0;
 
-	if (!strcmp(text, "default")) {
+	if (!strcasecmp(text, "default")) {
 		*out = 0;
 		return 0;
 	}
-	if (!strcmp(text, "unlimited"))
-		text = "0";
-	if (keel_number_read(&text, KEEL_DECIMAL, INT64_MAX, &v))
+	if (strcasecmp(text, "unlimited") != 0 && keel_size_parse(text, 'B', &bytes))
 		return -EINVAL;
-	if (*text) {
-		unit = strchr(units, *text == 'K' ? 'k' : *text);
-		if (!unit || text[1])
-			return -EINVAL;
-		for (const char *u = units; u <= unit; u++) {
-			if (v > INT64_MAX / 1024)
-				return -EINVAL;
-			v *= 1024;
-		}
-	}
-	*out = v ? v : MAIL_QUOTA_UNLIMITED;
+	*out = bytes ? bytes : MAIL_QUOTA_UNLIMITED;
 	return 0;
 }
 
@@ -38,8 +24,8 @@ int quota_read(json_t *request, const char *member, const char *text, struct kee
 {
 	uint64_t bytes;
 
-	if (size_parse(text, &bytes))
-		return usage_fail(error, "'%s' is not a size: use bytes, a suffix k, M, G or T, unlimited or default",
+	if (quota_parse(text, &bytes))
+		return usage_fail(error, "'%s' is not a size: use one such as 500M or 1.5G, unlimited or default",
 				  text);
 	return json_object_set_new(request, member, json_integer((json_int_t)bytes)) ? -ENOMEM : 0;
 }

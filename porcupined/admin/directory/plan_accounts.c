@@ -6,8 +6,10 @@
 
 #include "porcupined/admin/directory/plan_state.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
+#include "tools/lib/keel/size.h"
 
 static struct plan_change account_change(enum plan_action action, struct plan_account *account, const char *why)
 {
@@ -23,25 +25,23 @@ static void account_emit(struct plan *plan, enum plan_action action, struct plan
 /* Returns the quota for the account's record, or 0 if the entry gives none. */
 static uint64_t quota_parse(struct plan *plan, const struct party *user)
 {
-	static const char units[] = "BKMGT";
-	const char *text = user->entry->quota, *unit;
-	uint64_t count;
-	char *rest;
+	const char *text = user->entry->quota;
+	uint64_t bytes;
 
 	if (!text)
 		return 0;
-	errno = 0;
-	count = strtoull(text, &rest, 10);
-	rest += strspn(rest, " ");
-	unit = *rest ? strchr(units, toupper((unsigned char)*rest++)) : units;
-	if (unit && unit > units && (!strcasecmp(rest, "B") || !strcasecmp(rest, "iB")))
-		rest += strlen(rest);
-	if (isdigit((unsigned char)*text) && !errno && unit && !*rest &&
-	    count <= MAIL_QUOTA_UNLIMITED >> 10 * (unit - units))
-		return count ? count << 10 * (unit - units) : MAIL_QUOTA_UNLIMITED;
+	if (!keel_size_parse(text, 'B', &bytes))
+		return bytes ? bytes : MAIL_QUOTA_UNLIMITED;
 	plan_skip(plan, user->address,
 		  plan_text(plan, "%s: the quota \"%s\" is not a size, such as 5G", user->entry->dn, text));
 	return 0;
+}
+
+static void change_set_quota(struct plan *plan, struct plan_change *change, uint64_t quota)
+{
+	change->quota = quota;
+	if (hazard_quota_is_tiny(quota))
+		change->why = plan_text(plan, "%s; " HAZARD_QUOTA_FORMAT, change->why, quota);
 }
 
 /* An account that has another change gets its quota from the next synchronization. */
@@ -54,7 +54,7 @@ static void quota_plan(struct plan *plan, const struct party *user)
 		return;
 	change = account_change(PLAN_QUOTA, user->account,
 				plan_text(plan, "%s has the quota %s", user->entry->dn, user->entry->quota));
-	change.quota = quota;
+	change_set_quota(plan, &change, quota);
 	plan_emit(plan, change);
 }
 
@@ -269,7 +269,7 @@ static void user_create(struct plan *plan, struct party *user)
 	user_attach(user, account);
 	plan_map(plan, &plan->accounts, account->address, account);
 	change = (struct plan_change){ PLAN_CREATE, account->address, user->entry->dn, user->entry->id };
-	change.quota = quota_parse(plan, user);
+	change_set_quota(plan, &change, quota_parse(plan, user));
 	change.is_exclusive = !alias;
 	/* The alias of another user or group yields to the account. */
 	if (alias && alias->kind != DIRECTORY_ALIAS_LOCAL && strcmp(alias->id, change.id) != 0)

@@ -11,6 +11,7 @@
 #include "porcupined/admin/user/address_cell.h"
 #include "porcupined/admin/verb.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/size.h"
 
 #define NOTES_MAX 500
 
@@ -210,17 +211,20 @@ static int password_take(const struct reader *reader, json_t *request)
 static int quota_take(const struct reader *reader, json_t *request)
 {
 	const char *text = cell_get(reader, COLUMN_QUOTA);
-	int64_t bytes = MAIL_QUOTA_UNLIMITED;
+	uint64_t bytes = 0;
 
 	if (!*text || !strcasecmp(text, "default"))
 		return 0;
-	if (strcasecmp(text, "unlimited") != 0 && !pasted_size(text, reader->heading.unit, &bytes))
+	if (!strcasecmp(text, "unlimited"))
+		bytes = MAIL_QUOTA_UNLIMITED;
+	/* Other servers list quotas in bytes, KiB or MiB, and give 0 several meanings. */
+	else if (keel_size_parse(text, reader->heading.unit, &bytes) || !bytes)
 		return row_refuse(
 			reader,
 			"is not a quota: write 500 MB, 1.5 GB, default or unlimited, or name the unit in the heading, "
 			"as in \"Quota (MB)\"",
 			text);
-	json_object_set_new(request, "quota", json_integer(bytes));
+	json_object_set_new(request, "quota", json_integer((json_int_t)bytes));
 	return 0;
 }
 

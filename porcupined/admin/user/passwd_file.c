@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/admin/user/passwd_file.h"
 
-#include <ctype.h>
-#include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 
 #include "porcupined/mail/mail.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/size.h"
 
 #define BLANKS " \t"
 #define FIELDS_UNUSED 5 /* uid, gid, gecos, home, shell */
@@ -20,22 +20,6 @@ static char *blanks_trim(char *text)
 	return text + strspn(text, BLANKS);
 }
 
-/* A number with an optional unit: B, or k, M, G or T with an optional B or iB. */
-static bool size_parse(const char *text, unsigned shift, uint64_t *out)
-{
-	static const char units[] = "BKMGT";
-	char *end;
-	const unsigned long long value = strtoull(text, &end, 10);
-	const char *unit = *end ? strchr(units, toupper((unsigned char)*end)) : NULL;
-
-	if (unit) {
-		shift = 10 * (unsigned)(unit - units);
-		end += !strcasecmp(end + 1, "iB") ? 3 : !strcasecmp(end + 1, "B") ? 2 : 1;
-	}
-	*out = value << shift;
-	return isdigit((unsigned char)*text) && !*end && value <= (uint64_t)INT64_MAX >> shift;
-}
-
 /* "*:storage=KIBIBYTES" or "*:bytes=BYTES". Other limits, and the rules of single mailboxes, are dropped. */
 static bool quota_rule_parse(char *rule, struct passwd_line *out, bool *kept)
 {
@@ -47,7 +31,7 @@ static bool quota_rule_parse(char *rule, struct passwd_line *out, bool *kept)
 
 		if (!value || (!storage && strcmp(name, "bytes") != 0))
 			*kept = false;
-		else if (!size_parse(value, storage ? 10 : 0, &out->quota))
+		else if (keel_size_parse(value, storage ? 'K' : 'B', &out->quota))
 			return false;
 		else if (!out->quota)
 			out->quota = MAIL_QUOTA_UNLIMITED;
@@ -71,7 +55,7 @@ static const char *extra_parse(char *value, struct passwd_line *out, struct keel
 		valid = quota_rule_parse(value, out, &kept);
 		kept &= out->quota != 0;
 	} else if (value && !strcmp(name, "userdb_quota_storage_size")) {
-		valid = !strcmp(value, "unlimited") || size_parse(value, 0, &out->quota);
+		valid = !strcmp(value, "unlimited") || !keel_size_parse(value, 'B', &out->quota);
 		if (!out->quota)
 			out->quota = MAIL_QUOTA_UNLIMITED;
 		kept = true;

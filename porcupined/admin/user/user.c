@@ -13,6 +13,7 @@
 #include "porcupined/mail/alias.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/mail/value/directory_id.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define UPDATE_ATTEMPTS_MAX 64
@@ -179,9 +180,21 @@ int user_create(const struct admin *admin, json_t *request, uint32_t flags, json
 	return 0;
 }
 
+static void quota_warn(const json_t *request, json_t *result)
+{
+	const uint64_t quota = (uint64_t)json_integer_value(json_object_get(request, "quota"));
+
+	if (hazard_quota_is_tiny(quota))
+		admin_warn(result, HAZARD_QUOTA_FORMAT, quota);
+}
+
 ADMIN_RUN(admin_user_add)
 {
-	return user_create(admin, request, 0, result, error);
+	const int ret = user_create(admin, request, 0, result, error);
+
+	if (!ret)
+		quota_warn(request, *result);
+	return ret;
 }
 
 /* An alias of the same name forwards the account's mail, and must not outlive it. */
@@ -388,8 +401,9 @@ ADMIN_RUN(admin_quota_set)
 		ret = take_quota(request, &quota, error);
 	if (!ret)
 		ret = quota_store(admin, address, quota, &changed, error);
-	if (!ret)
-		*result = json_pack("{s:s, s:I, s:b}", "address", address, "quota", (json_int_t)quota, "changed",
-				    changed);
-	return ret;
+	if (ret)
+		return ret;
+	*result = json_pack("{s:s, s:I, s:b}", "address", address, "quota", (json_int_t)quota, "changed", changed);
+	quota_warn(request, *result);
+	return 0;
 }

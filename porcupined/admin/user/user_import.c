@@ -12,6 +12,7 @@
 #include "porcupined/admin/user/user_import_csv.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/value/address.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/files.h"
 #include "tools/lib/keel/text.h"
@@ -170,6 +171,8 @@ static int line_parse(struct user_import *import, unsigned number, char *text)
 	user.account.quota = line.quota;
 	if (!line.password)
 		line_note(import, &user, "has no login");
+	if (hazard_quota_is_tiny(line.quota))
+		line_note(import, &user, HAZARD_QUOTA_FORMAT, line.quota);
 	if (dropped.len)
 		line_note(import, &user, "dropped%.*s", (int)dropped.len, (const char *)dropped.data);
 	return keel_buffer_append(&import->users, &user, sizeof(user));

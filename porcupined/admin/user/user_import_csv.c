@@ -19,6 +19,7 @@
 #include "porcupined/admin/user/user.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/node/command/password_quality.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -215,6 +216,7 @@ static int row_check(struct import *import, json_t *row, struct keel_buffer *err
 {
 	const struct admin *admin = import->admin;
 	json_t *request = json_object_get(row, "request");
+	const uint64_t quota = (uint64_t)json_integer_value(json_object_get(request, "quota"));
 	char address[STORE_ADDRESS_MAX];
 	struct store_account account;
 	struct display_name name;
@@ -239,6 +241,8 @@ static int row_check(struct import *import, json_t *row, struct keel_buffer *err
 	ret = request_authorize(admin, "user.add", request, error);
 	if (!ret)
 		ret = password_check(import, row, address, error);
+	if (hazard_quota_is_tiny(quota))
+		account_sheet_note(&import->sheet, row_line(row), HAZARD_QUOTA_FORMAT, quota);
 	if (row_is_suspended(row))
 		note_add(import, row, "the account starts suspended");
 	import->without_login += json_object_get(request, "no_login") != NULL;

@@ -12,6 +12,7 @@
 #include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/mail/domain_limit.h"
 #include "porcupined/mail/feature.h"
+#include "porcupined/node/hazard.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -185,17 +186,30 @@ static void site_account_warn(struct node *node, const char *value, json_t *answ
 	site_scripts_warn(node->mail, value ?: "", SITE_SCRIPTS_GOOD, answer);
 }
 
+/* 'before' is this node's report from before the change. */
+static void hazards_warn(const json_t *before, const char *name, json_t *answer)
+{
+	json_auto_t *after = settings_report_get();
+	json_auto_t *hazards =
+		hazards_of_change(json_object_get(before, "active"), json_object_get(after, "active"), name);
+
+	if (json_array_size(hazards))
+		json_object_set(answer, "warnings", hazards);
+}
+
 static int change_run(struct node *node, const char *name, const char *value, json_t **result,
 		      struct keel_buffer *error)
 {
 	const char *shown = node_configuration_is_secret(name) ? NULL : value;
 	json_auto_t *answer = json_pack("{s:s, s:s?}", "name", name, "value", shown);
+	json_auto_t *report = settings_report_get();
 	const unsigned long before = replicas_survey(node, name);
 	const int err = answer ? settings_store(node, name, value, answer, error) : -ENOMEM;
 	unsigned long after;
 
 	if (err)
 		return err;
+	hazards_warn(report, name, answer);
 	if (value)
 		ignorers_note(node, name, answer);
 	if (!strcmp(name, SITE_SCRIPTS_SETTING))
@@ -239,6 +253,23 @@ static int host_check(const char *name, const char *value, struct keel_buffer *e
 	return -EINVAL;
 }
 
+static int hazards_refuse(const char *name, const char *value, struct keel_buffer *error)
+{
+	json_auto_t *report = settings_report_get();
+	json_auto_t *after = json_copy(json_object_get(report, "active"));
+	json_auto_t *hazards = NULL;
+
+	if (json_object_set_new(after, name, json_string(value)))
+		return -ENOMEM;
+	hazards = hazards_of_change(json_object_get(report, "active"), after, name);
+	if (!json_array_size(hazards))
+		return 0;
+	keel_buffer_clear(error);
+	keel_buffer_printf(error, "not stored, because it is unsafe. With this value, %s",
+			   json_string_value(json_object_get(json_array_get(hazards, 0), "text")));
+	return -EINVAL;
+}
+
 int settings_set_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer canonical = { 0 };
@@ -267,7 +298,11 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 	if (err)
 		return err;
 	value = keel_buffer_text(&canonical);
-	return value ? change_run(admin->node, name, value, result, error) : -ENOMEM;
+	if (!value)
+		return -ENOMEM;
+	if (json_is_true(json_object_get(request, "refuse_unsafe")))
+		err = hazards_refuse(name, value, error);
+	return err ? err : change_run(admin->node, name, value, result, error);
 }
 
 int settings_unset_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)

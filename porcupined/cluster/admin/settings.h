@@ -22,7 +22,7 @@ json_t *settings_report_get(void);
 bool settings_report_answer(const char *question, struct keel_buffer *answer);
 /* Returns the reports by node name, with null for a node that is down or has sent none. May wait for a peer. */
 json_t *settings_reports_gather(struct node *node);
-/* Returns an array of objects with "setting", "nodes" and "text". */
+/* Returns an array of objects with "setting", "nodes" and "text". A hazard also has "unsafe". */
 json_t *settings_warnings(struct node *node);
 
 /* settings.c */

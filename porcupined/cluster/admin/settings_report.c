@@ -11,6 +11,7 @@
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/node/defaults.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/defaults.h"
 
@@ -281,6 +282,38 @@ static void site_account_warn(json_t *warnings, struct node *node)
 		warning_add(warnings, SITE_SCRIPTS_SETTING, nodes, &text);
 }
 
+/* A value in a file may be unsafe on some nodes only. */
+static void hazards_warn(json_t *warnings, json_t *reports)
+{
+	json_auto_t *groups = json_object(), *found = json_object();
+	json_t *report, *hazard;
+	const char *name, *text;
+	size_t i, reporting = 0;
+
+	json_object_foreach(reports, name, report) {
+		json_auto_t *hazards = hazards_find(json_object_get(report, "active"));
+
+		reporting += json_is_object(report);
+		json_array_foreach(hazards, i, hazard) {
+			text = json_string_value(json_object_get(hazard, "text"));
+			group_add(groups, text, name);
+			json_object_set(found, text, hazard);
+		}
+	}
+	json_object_foreach(found, text, hazard) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer where = { 0 };
+		json_t *nodes = json_object_get(groups, text);
+
+		if (json_array_size(nodes) < reporting) {
+			nodes_append(&where, nodes);
+			json_object_set_new(hazard, "text",
+					    json_sprintf("on %s, %s", keel_buffer_text(&where) ?: "", text));
+		}
+		json_object_set(hazard, "nodes", nodes);
+		json_array_append(warnings, hazard);
+	}
+}
+
 json_t *settings_warnings(struct node *node)
 {
 	json_auto_t *reports = settings_reports_gather(node);
@@ -292,6 +325,7 @@ json_t *settings_warnings(struct node *node)
 	/* Levels may differ without any effect, as when one node has kept the file of an earlier release. */
 	if (json_array_size(warnings))
 		difference_warn(warnings, reports, KEEL_DEFAULTS_NAME);
+	hazards_warn(warnings, reports);
 	troubles_warn(warnings, reports);
 	milters_warn(warnings, reports);
 	site_account_warn(warnings, node);

@@ -136,10 +136,13 @@ static void configuration_examine(struct problem_set *findings, json_t *status)
 
 	if (upgrade && strcmp(text_get(upgrade, "state"), "finished") != 0)
 		problem_note(findings, PROBLEM_UPGRADE_UNFINISHED, "", "", "%s", text_get(upgrade, "summary"));
-	json_array_foreach(json_object_get(status, "warnings"), i, warning)
+	json_array_foreach(json_object_get(status, "warnings"), i, warning) {
+		const enum problem_kind kind = flag_get(warning, "unsafe") ? PROBLEM_SETTING_UNSAFE
+									   : PROBLEM_SETTING_INACTIVE;
+
 		if (*text_get(warning, "setting"))
-			problem_note(findings, PROBLEM_SETTING_INACTIVE, text_get(warning, "setting"), "", "%s",
-				     text_get(warning, "text"));
+			problem_note(findings, kind, text_get(warning, "setting"), "", "%s", text_get(warning, "text"));
+	}
 }
 
 void problem_cluster_examine(struct problem_set *findings, json_t *status)

@@ -59,6 +59,9 @@ enum {
 	X(SETTING_INACTIVE, "setting-inactive", "SettingInactive", WARNING, CLUSTER, 15, 0, \
 	  "A setting is not the same and active on all nodes", \
 	  "Follow the warning of porcupinectl cluster settings.") \
+	X(SETTING_UNSAFE, "setting-unsafe", "SettingUnsafe", CRITICAL, CLUSTER, 0, 0, \
+	  "A setting stops mail or logins, or opens the relay", \
+	  "Correct it with porcupinectl cluster set NAME VALUE, or in the node's settings file.") \
 	X(QUEUE_LARGE, "queue-large", "QueueLarge", WARNING, CLUSTER, 30, 0, \
 	  "The outbound queue is large", \
 	  "Find the cause with porcupinectl queue list, fix it, and run porcupinectl queue retry all.") \

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "tests/unit/keel/suite.h"
+#include "tools/lib/keel/size.h"
 
 #define UNTOUCHED 77
 
@@ -89,6 +90,49 @@ START_TEST(hex_round_trip)
 }
 END_TEST
 
+static const struct {
+	const char *text;
+	char unit;
+	int result;
+	uint64_t bytes;
+} sizes[] = {
+	{ "0", 'B', 0, 0 },
+	{ "5120", 'B', 0, 5120 },
+	{ "5120", 'M', 0, UINT64_C(5) << 30 },
+	{ "5120", KEEL_SIZE_NO_UNIT, -EINVAL },
+	{ "5120.00", 'B', 0, 5120 },
+	{ "7B", 'M', 0, 7 },
+	{ "64k", 'B', 0, 65536 },
+	{ "64K", KEEL_SIZE_NO_UNIT, 0, 65536 },
+	{ " 5 GB ", 'B', 0, UINT64_C(5) << 30 },
+	{ "1,5\xc2\xa0gib", 'B', 0, 1536 << 20 },
+	{ "0.1k", 'B', 0, 102 },
+	{ "0.99999999999999999999999T", 'B', 0, (UINT64_C(1) << 40) - 1 },
+	{ "9223372036854775807", 'B', 0, INT64_MAX },
+	{ "9223372036854775808", 'B', -ERANGE },
+	{ "8388608T", 'B', -ERANGE },
+	{ "1.5", 'B', -EINVAL },
+	{ "0.0001k", 'B', -EINVAL },
+	{ "1,500 MB", 'B', -EINVAL },
+	{ "1.500M", 'B', -EINVAL },
+	{ "1 000M", 'B', -EINVAL },
+	{ "-1G", 'B', -EINVAL },
+	{ "1Gx", 'B', -EINVAL },
+	{ "1 Gbit", 'B', -EINVAL },
+	{ "1P", 'B', -EINVAL },
+	{ "G", 'B', -EINVAL },
+	{ "", 'B', -EINVAL },
+};
+
+START_TEST(sizes_read_as_people_write_them)
+{
+	uint64_t bytes = 0;
+
+	ck_assert_int_eq(keel_size_parse(sizes[_i].text, sizes[_i].unit, &bytes), sizes[_i].result);
+	ck_assert_uint_eq(bytes, sizes[_i].bytes);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("number");
@@ -97,5 +141,6 @@ int main(void)
 	tcase_add_test(tc, read_advances_only_on_success);
 	tcase_add_test(tc, only_22_characters_are_digits);
 	tcase_add_test(tc, hex_round_trip);
+	tcase_add_loop_test(tc, sizes_read_as_people_write_them, 0, sizeof(sizes) / sizeof(sizes[0]));
 	return suite_run("keel_number", tc);
 }

@@ -202,13 +202,13 @@ static const struct {
 	{ "smtp: { limit: { recipients = 1.5; }; };",
 	  "f.conf:1: smtp.limit.recipients: must be a number from 1 to 1000" },
 	{ "smtp: { limit: { size = 1023; }; };",
-	  "f.conf:1: smtp.limit.size: must be a size such as 4096 or \"64M\" (k, M, G) of at least 1k" },
-	{ "smtp: { limit: { size = \"1T\"; }; };",
-	  "f.conf:1: smtp.limit.size: must be a size such as 4096 or \"64M\" (k, M, G) of at least 1k" },
-	{ "smtp: { limit: { size = \"64MB\"; }; };",
-	  "f.conf:1: smtp.limit.size: must be a size such as 4096 or \"64M\" (k, M, G) of at least 1k" },
+	  "f.conf:1: smtp.limit.size: must be a size such as 4096 or \"64M\" (k, M, G, T) of at least 1k" },
+	{ "smtp: { limit: { size = \"1P\"; }; };",
+	  "f.conf:1: smtp.limit.size: must be a size such as 4096 or \"64M\" (k, M, G, T) of at least 1k" },
+	{ "smtp: { limit: { size = \"1,500 MB\"; }; };",
+	  "f.conf:1: smtp.limit.size: must be a size such as 4096 or \"64M\" (k, M, G, T) of at least 1k" },
 	{ "smtp: { limit: { size = \"17179869184G\"; }; };",
-	  "f.conf:1: smtp.limit.size: must be a size such as 4096 or \"64M\" (k, M, G) of at least 1k" },
+	  "f.conf:1: smtp.limit.size: must be a size such as 4096 or \"64M\" (k, M, G, T) of at least 1k" },
 	{ "smtp: { timeout = \"25h\"; };",
 	  "f.conf:1: smtp.timeout: must be a time such as 30 or \"5m\" (s, m, h, d) from 1 to 1d" },
 	{ "smtp: { timeout = \"m\"; };",
@@ -421,7 +421,7 @@ START_TEST(dump_is_documented)
 		       "\t\t# It must be a number from 1 to 1000.\n"
 		       "\t\trecipients = 100;\n"
 		       "\t\t# Octets.\n"
-		       "\t\t# It must be a size such as 4096 or \"64M\" (k, M, G) of at least 1k.\n"
+		       "\t\t# It must be a size such as 4096 or \"64M\" (k, M, G, T) of at least 1k.\n"
 		       "\t\tsize = \"64M\";\n"
 		       "\t};\n"
 		       "\t# Seconds.\n"

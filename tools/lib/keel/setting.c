@@ -9,6 +9,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/defaults.h"
 #include "tools/lib/keel/setting_row.h"
+#include "tools/lib/keel/size.h"
 
 struct unit {
 	char letter;
@@ -119,7 +120,7 @@ void keel_setting_expects(const struct keel_setting *row, struct keel_buffer *ou
 	static const char *const kinds[] = {
 		[KEEL_SETTING_BOOL] = "true or false",
 		[KEEL_SETTING_NUMBER] = "a number",
-		[KEEL_SETTING_SIZE] = "a size such as 4096 or \"64M\" (k, M, G)",
+		[KEEL_SETTING_SIZE] = "a size such as 4096 or \"64M\" (k, M, G, T)",
 		[KEEL_SETTING_SECONDS] = "a time such as 30 or \"5m\" (s, m, h, d)",
 		[KEEL_SETTING_STRING] = "a string",
 		[KEEL_SETTING_STRINGS] = "a list of strings such as [ \"a\", \"b\" ]",
@@ -205,12 +206,14 @@ int keel_setting_take_strings(const struct keel_setting *row, void *settings, co
 	return 0;
 }
 
-/* digits, then one of the row's unit letters or nothing */
+/* a size; or digits, then one of the row's unit letters or nothing */
 static int parse_number(const struct keel_setting *row, const char *text, uint64_t *out)
 {
 	const struct unit *unit = units_of(row);
 	uint64_t v = 0;
 
+	if (row->type == KEEL_SETTING_SIZE)
+		return keel_size_parse(text, 'B', out);
 	if (*text < '0' || *text > '9')
 		return -EINVAL;
 	for (; *text >= '0' && *text <= '9'; text++)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The forms that create and change accounts. */
-#include "porcupined/node/command/pasted.h"
 #include "porcupined/front/web/console/page.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/node/hazard.h"
+#include "tools/lib/keel/size.h"
 
 #define SELECTED_ADDRESS \
 	{ \
@@ -19,22 +20,28 @@
 #define QUOTA_FIELD \
 	{ "quota", "Quota", .hint = "A size such as 500M or 10G, \"default\" or \"unlimited\".", .value = "default" }
 
-static const char units[] = "BKMGT";
-
 static const struct view_choice lifetimes[] = {
 	{ "3600", "1 hour" }, { "86400", "1 day" }, { "604800", "7 days" }, { "2592000", "30 days" }, { 0 },
 };
 
+/* A small number without a unit is never meant as bytes. */
+static bool quota_parse(const char *text, uint64_t *bytes)
+{
+	if (!keel_size_parse(text, KEEL_SIZE_NO_UNIT, bytes))
+		return *bytes > 0;
+	return !keel_size_parse(text, 'B', bytes) && *bytes >= HAZARD_QUOTA_MIN;
+}
+
 static const char *quota_prepare(struct visit *visit, json_t *request)
 {
 	const char *text = view_text(request, "quota");
-	int64_t bytes = 0;
+	uint64_t bytes = 0;
 
 	if (!strcasecmp(text, "unlimited"))
 		bytes = MAIL_QUOTA_UNLIMITED;
-	else if (strcasecmp(text, "default") != 0 && !pasted_size(text, '\0', &bytes))
+	else if (strcasecmp(text, "default") != 0 && !quota_parse(text, &bytes))
 		return "Quota: write a size with its unit, such as 500M or 10G, or \"default\" or \"unlimited\".";
-	json_object_set_new(request, "quota", json_integer(bytes));
+	json_object_set_new(request, "quota", json_integer((json_int_t)bytes));
 	return NULL;
 }
 
@@ -49,7 +56,7 @@ void page_quota_name(json_t *account, const char *key, const char *zero)
 static bool quota_load(struct visit *visit)
 {
 	json_auto_t *account = view_query(visit, page_request(visit, "user.show", "address"));
-	const char *unit = units;
+	const char *unit = KEEL_SIZE_UNITS;
 	json_int_t count;
 
 	if (!account)

@@ -3,6 +3,7 @@
 #include "porcupined/front/web/console/page.h"
 #include "porcupined/node/configuration.h"
 #include "porcupined/node/settings.h"
+#include "tools/lib/keel/cleanup.h"
 
 #define NAME_FIELD \
 	{ \
@@ -23,12 +24,32 @@ static void help_append(struct visit *visit, const json_t *setting)
 	view_append(visit, "<div class=hint>%s</div>", setting_help(view_text(setting, "name")));
 }
 
+/* A link or a bookmark can name a setting that the listing does not offer. */
+static bool storable_load(struct visit *visit)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const char *name = visit_field(visit, "name");
+
+	keel_buffer_puts(&text, "The console cannot change this setting: ");
+	if (node_configuration_row(name, &text)) {
+		if (!node_configuration_is_path(name))
+			return true;
+		keel_buffer_puts(&text, "it names a path on the server; run porcupinectl cluster set on a node");
+	}
+	keel_buffer_putc(&text, '.');
+	view_notice(visit, VIEW_WARNING, keel_buffer_text(&text) ?: "");
+	return false;
+}
+
 static bool setting_load(struct visit *visit)
 {
-	json_auto_t *answer = view_query(visit, page_request(visit, "cluster.settings", NULL));
+	json_auto_t *answer = NULL;
 	const json_t *setting;
 	size_t i;
 
+	if (!storable_load(visit))
+		return false;
+	answer = view_query(visit, page_request(visit, "cluster.settings", NULL));
 	json_array_foreach(json_object_get(answer, "settings"), i, setting) {
 		const char *key = json_is_string(json_object_get(setting, "stored")) ? "stored" : "value";
 
@@ -37,6 +58,14 @@ static bool setting_load(struct visit *visit)
 	}
 	view_append(visit, "<p>%s</p>", setting_help(visit_field(visit, "name")));
 	return answer != NULL;
+}
+
+/* A warning would come too late for an administrator whom the value locks out. */
+static const char *setting_prepare(struct visit *visit, json_t *request)
+{
+	json_object_set_new(request, "refuse_unsafe", json_boolean(!view_holds(request, "force")));
+	json_object_del(request, "force");
+	return NULL;
 }
 
 static void change_report(struct visit *visit, const json_t *answer)
@@ -51,13 +80,15 @@ static const struct view_form forms[] = {
 	{ "set", "Change", "cluster.set", "Setting {name}",
 	  "The value applies to all nodes, and overrides their files.",
 	  VIEW_FIELDS(NAME_FIELD,
-		      { "value", "Value", .hint = "Separate the items of a list with commas.", .keep_empty = true }),
-	  .load = setting_load, .report = change_report, .done = "Stored {name}.", .next = SETTING_HREF,
-	  .when = "kind=plain", .per_row = true },
+		      { "value", "Value", .hint = "Separate the items of a list with commas.", .keep_empty = true },
+		      { "force", "Store it even if it is unsafe", VIEW_INPUT_CHECK, .overrides = true }),
+	  .load = setting_load, .prepare = setting_prepare, .report = change_report, .done = "Stored {name}.",
+	  .next = SETTING_HREF, .when = "kind=plain", .per_row = true },
 	{ "set-secret", "Change", "cluster.set", "Setting {name}",
 	  "The value applies to all nodes, and is never shown.",
-	  VIEW_FIELDS(NAME_FIELD, { "value", "Value", VIEW_INPUT_NEW_PASSWORD }), .report = change_report,
-	  .done = "Stored {name}.", .next = SETTING_HREF, .when = "kind=secret", .per_row = true },
+	  VIEW_FIELDS(NAME_FIELD, { "value", "Value", VIEW_INPUT_NEW_PASSWORD }), .load = storable_load,
+	  .report = change_report, .done = "Stored {name}.", .next = SETTING_HREF, .when = "kind=secret",
+	  .per_row = true },
 	{ "unset", "Reset", "cluster.unset", "Reset {name}?",
 	  "Each node then uses the value of its own file, or the default.", VIEW_FIELDS(NAME_FIELD),
 	  .report = change_report, .done = "Reset {name}.", .next = SETTING_HREF, .when = "source=cluster",

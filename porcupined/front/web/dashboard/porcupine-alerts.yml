@@ -76,6 +76,12 @@ groups:
         annotations:
           summary: "A setting is not the same and active on all nodes."
           description: "Follow the warning of porcupinectl cluster settings. porcupinectl problems has the details."
+      - alert: PorcupineSettingUnsafe
+        expr: max by (job) (porcupined_problems{kind="setting-unsafe"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A setting stops mail or logins, or opens the relay."
+          description: "Correct it with porcupinectl cluster set NAME VALUE, or in the node's settings file. porcupinectl problems has the details."
       - alert: PorcupineQueueLarge
         expr: max by (job) (porcupined_problems{kind="queue-large"}) > 0
         labels: {severity: warning}

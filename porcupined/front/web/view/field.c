@@ -92,7 +92,7 @@ static void field_append(struct visit *visit, const struct view_field *field)
 void view_fields(struct visit *visit, const struct view_field *fields)
 {
 	for (const struct view_field *field = fields; field && field->name; field++)
-		if (visit->principal.role >= field->role)
+		if (visit->principal.role >= field->role && (visit->post || !field->overrides))
 			field_append(visit, field);
 }
 

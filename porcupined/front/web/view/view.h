@@ -86,6 +86,7 @@ struct view_field {
 	const struct view_choice *choices;
 	bool optional;   /* if empty, the request lacks the member */
 	bool keep_empty; /* may be empty, and the request then has an empty member */
+	bool overrides;  /* a refusal, so only a form that has come back shows it */
 	enum role role;  /* the least that sees the field */
 };
 
