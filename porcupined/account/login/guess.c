@@ -8,6 +8,10 @@
 #define DAY (MINUTE * 60 * 24)
 #define KNOWN_TIME (30 * DAY)
 #define WRONG_TIME DAY
+/* Each account that logs in marks one of its client's slots. Accounts may share a slot, but none counts twice. */
+#define CLIENT_SLOTS 256
+#define SLOT_TIME (7 * DAY)
+#define OFFICE_ACCOUNTS_MIN 3
 #define QUEUED_MAX 4 /* logins of one client that wait for their turn: each keeps one of its connections */
 #define UNHELD_MAX 2 /* concurrent logins that are answered without GUESS_HOLD_MS; mail clients open several sessions */
 
@@ -135,7 +139,10 @@ void guess_init(struct guess *guess, struct tally *tally, const struct guess_req
 	*guess = (struct guess){ .tally = tally,
 				 .known_key = client ^ user,
 				 .queue_key = client ^ SCOPE_QUEUE,
-				 .wait_until = now + request->wait_ms };
+				 .client_key = client,
+				 .slot_key = client + user % CLIENT_SLOTS,
+				 .wait_until = now + request->wait_ms,
+				 .is_pooled = !known && !request->trusted };
 	if (request->name && *request->name)
 		guess->name_key = client ^ tally_key(SCOPE_USER, request->name, strlen(request->name));
 	rates_init(guess, request, client, user, known);
@@ -329,15 +336,30 @@ enum guess_verdict guess_release(const struct guess *guess, uint64_t now)
 }
 
 /* Every change is a message to all nodes. */
-static void known_raise(struct tally *tally, uint64_t key, uint64_t now)
+static void known_raise(struct tally *tally, uint64_t key, uint64_t time, uint64_t now)
 {
-	if (tally_level(tally, TALLY_KNOWN_CLIENT, key, now) < KNOWN_TIME - DAY)
-		tally_raise(tally, TALLY_KNOWN_CLIENT, key, KNOWN_TIME, now);
+	if (tally_level(tally, TALLY_KNOWN_CLIENT, key, now) < time - DAY)
+		tally_raise(tally, TALLY_KNOWN_CLIENT, key, time, now);
 }
 
 void guess_remember(const struct guess *guess, uint64_t now)
 {
-	known_raise(guess->tally, guess->known_key, now);
+	known_raise(guess->tally, guess->known_key, KNOWN_TIME, now);
+	known_raise(guess->tally, guess->slot_key, SLOT_TIME, now);
 	if (guess->name_key)
-		known_raise(guess->tally, guess->name_key, now);
+		known_raise(guess->tally, guess->name_key, KNOWN_TIME, now);
+}
+
+bool guess_locks_out_office(const struct guess *guess, enum guess_verdict verdict, uint64_t now)
+{
+	unsigned accounts = 0;
+
+	if (verdict != GUESS_CLIENT_EXCEEDED && verdict != GUESS_CLIENT_RATE_EXCEEDED)
+		return false;
+	/* A device with a stale password would fail anyway. */
+	if (!guess->is_pooled || password_is_repeated(guess, now))
+		return false;
+	for (unsigned slot = 0; slot < CLIENT_SLOTS && accounts < OFFICE_ACCOUNTS_MIN; slot++)
+		accounts += tally_level(guess->tally, TALLY_KNOWN_CLIENT, guess->client_key + slot, now) > 0;
+	return accounts == OFFICE_ACCOUNTS_MIN;
 }

@@ -49,9 +49,11 @@ struct guess {
 		bool enforced;
 	} bounds[GUESS_SUBJECTS], rates[GUESS_SUBJECTS];
 	uint64_t password_key, known_key, name_key, queue_key;
+	uint64_t client_key, slot_key;
 	uint64_t hold_until, wait_until;
 	enum guess_verdict rate_verdict; /* at guess_end() */
 	bool pending, counted, queued;
+	bool is_pooled; /* it shares the client's limits with other accounts */
 };
 
 enum guess_outcome {
@@ -77,5 +79,10 @@ void guess_rates_charge(const struct guess *guess, uint64_t now);
 const char *guess_verdict_setting(enum guess_verdict verdict);
 /* After a login: at this client, the account has limits of its own from now on. */
 void guess_remember(const struct guess *guess, uint64_t now);
+/*
+ * Whether the verdict defers a login only for the failures of its neighbours, at a client from which several accounts
+ * have recently logged in.
+ */
+bool guess_locks_out_office(const struct guess *guess, enum guess_verdict verdict, uint64_t now);
 
 #endif

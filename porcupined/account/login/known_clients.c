@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "porcupined/account/login/guess.h"
 #include "porcupined/node/tally.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -55,6 +56,18 @@ void known_clients_load(struct tally *tally, const char *store_path)
 	if (ret && ret != -ENOENT)
 		keel_log(KEEL_LOG_WARNING, "cannot read the known clients", "path", path, "error", strerror(-ret),
 			 NULL);
+}
+
+void known_clients_add(struct tally *tally, const struct in6_addr *client, const char *account)
+{
+	const struct guess_request request = { .client = *client, .user = account, .hash = "", .password = "" };
+	const uint64_t now = keel_clock_ms(CLOCK_MONOTONIC_COARSE);
+	struct guess guess;
+
+	guess_init(&guess, tally, &request, now);
+	guess_remember(&guess, now);
+	/* The first login follows at once, and may reach another node. */
+	tally_flush(tally);
 }
 
 static void record_append(void *file, uint64_t key, uint64_t level)

@@ -6,10 +6,13 @@
 #ifndef PORCUPINED_ACCOUNT_LOGIN_KNOWN_CLIENTS_H
 #define PORCUPINED_ACCOUNT_LOGIN_KNOWN_CLIENTS_H
 
+struct in6_addr;
 struct tally;
 
 void known_clients_load(struct tally *tally, const char *store_path);
 /* The caller has the store open. */
 void known_clients_save(struct tally *tally, const char *store_path);
+/* For a client that has proved, other than by a login, to be the account's. 'client' is as in struct origin. */
+void known_clients_add(struct tally *tally, const struct in6_addr *client, const char *account);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "porcupined/account/login/lockout.h"
 #include "porcupined/node/metrics.h"
 
 static void bounds_select(struct login *l, const char *user, const char *hash)
@@ -38,14 +39,22 @@ void login_limit_init(struct login *l, const char *hash)
 	bounds_select(l, l->found ? l->account.address : l->user, hash);
 }
 
-int login_limit_apply(struct login *l, enum guess_verdict verdict)
+/* 'may_exist' is false for a name without an account, whose login would fail anyway. */
+static int verdict_apply(struct login *l, enum guess_verdict verdict, bool may_exist)
 {
 	l->limit = guess_verdict_setting(verdict);
 	if (verdict == GUESS_CLIENT_EXCEEDED)
 		keel_count(&node_metric.guesses_client);
 	if (verdict == GUESS_ACCOUNT_EXCEEDED)
 		keel_count(&node_metric.guesses_account);
+	if (may_exist && guess_locks_out_office(&l->guess, verdict, loop_monotonic_ms()))
+		lockout_note(&l->client->origin, l->user, l->limit);
 	return l->limit ? -EPERM : 0;
+}
+
+int login_limit_apply(struct login *l, enum guess_verdict verdict)
+{
+	return verdict_apply(l, verdict, l->found);
 }
 
 int login_limit_check_rates(struct login *l)
@@ -53,5 +62,5 @@ int login_limit_check_rates(struct login *l)
 	const bool is_unresolved = !l->found && !l->is_token;
 
 	bounds_select(l, is_unresolved ? l->name : l->user, "");
-	return login_limit_apply(l, guess_rates_check(&l->guess, loop_monotonic_ms()));
+	return verdict_apply(l, guess_rates_check(&l->guess, loop_monotonic_ms()), true);
 }

@@ -3,9 +3,11 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "porcupined/account/login/known_clients.h"
 #include "porcupined/admin/access.h"
 #include "porcupined/daemon/control.h"
 #include "porcupined/daemon/web/state.h"
+#include "porcupined/node/origin.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -150,6 +152,22 @@ void command_domain_states(struct web_visit_call *call)
 	node_command_start(call, keel_take(listing), answer_send);
 }
 
+/* The failures of neighbours at the same address must not defer the first login with the new password. */
+static void reset_answer(void *arg, int error, json_t *answer)
+{
+	const struct web_visit_call *call = arg;
+	const struct node *node = call->visit->visitor.node;
+	const char *account = json_string_value(json_object_get(answer, "address"));
+
+	if (!error && account && call->request.op == VISIT_RESET_USE) {
+		const struct origin origin =
+			origin_identify(node->rules, (const struct sockaddr *)&call->visit->client);
+
+		known_clients_add(node->tally, &origin.client, account);
+	}
+	answer_send(arg, error, answer);
+}
+
 void command_reset(struct web_visit_call *call)
 {
 	const bool only_checks = call->request.op == VISIT_RESET_CHECK;
@@ -159,5 +177,5 @@ void command_reset(struct web_visit_call *call)
 			   json_pack("{s:s, s:s, s:s*, s:s, s:b}", "verb", "user.reset.use", "key", arguments[0],
 				     "password", only_checks ? NULL : arguments[1], "client",
 				     call->visit->visitor.principal.client, "dry_run", only_checks),
-			   answer_send);
+			   reset_answer);
 }

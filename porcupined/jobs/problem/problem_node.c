@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
+#include "porcupined/account/login/lockout.h"
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/settings.h"
@@ -315,6 +316,7 @@ void problem_node_examine(struct node *node, const struct rules *rules, struct p
 	certificates_examine(&at);
 	jobs_examine(&at);
 	backup_watch_examine(at.options.name, findings);
+	lockouts_examine(rules, at.options.name, findings);
 	/* Its finding is a warning of the cluster's status, where the reporter reads it. */
 	site_scripts_watch(node->mail, rules->sieve_site_account);
 }

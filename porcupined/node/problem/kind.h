@@ -191,6 +191,9 @@ enum {
 	X(ACCOUNT_GUESSED, "account-guessed", "AccountGuessed", WARNING, SHARED, 8, 0, \
 	  "Many addresses are guessing the password of one account", \
 	  "Make sure that it has a strong password; the lines 'login deferred' in the node's log name it.") \
+	X(LOGINS_DEFERRED, "logins-deferred", "LoginsDeferred", WARNING, SHARED, 1, 0, \
+	  "Logins are deferred at an address that several accounts share", \
+	  "See porcupinectl trace ADDRESS. Only if the address is your own office or webmail host, add it to limits.trusted_networks.") \
 	X(PROXY_NAMES_NO_CLIENT, "proxy-names-no-client", "ProxyNamesNoClient", WARNING, SHARED, 1, 0, \
 	  "A balancer does not name its web clients", \
 	  "Let it send PROXY to the web ports, or X-Forwarded-For if it is in proxy.web_networks.") \

@@ -340,6 +340,12 @@ groups:
         annotations:
           summary: "Many addresses are guessing the password of one account."
           description: "Make sure that it has a strong password; the lines 'login deferred' in the node's log name it. porcupinectl problems has the details."
+      - alert: PorcupineLoginsDeferred
+        expr: max by (job) (porcupined_problems{kind="logins-deferred"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Logins are deferred at an address that several accounts share."
+          description: "See porcupinectl trace ADDRESS. Only if the address is your own office or webmail host, add it to limits.trusted_networks. porcupinectl problems has the details."
       - alert: PorcupineProxyNamesNoClient
         expr: max by (job) (porcupined_problems{kind="proxy-names-no-client"}) > 0
         labels: {severity: warning}

@@ -220,6 +220,47 @@ START_TEST(fast_hashes_on_four_nodes)
 }
 END_TEST
 
+static bool locks_out_office(int client, const char *user, int password)
+{
+	struct guess guess;
+	const enum guess_verdict verdict = begin(&guess, 0, client, user, password);
+
+	ck_assert_int_eq(verdict, GUESS_CLIENT_EXCEEDED);
+	return guess_locks_out_office(&guess, verdict, now);
+}
+
+static void failures_exhaust(int client, const char *user)
+{
+	static int password;
+
+	while (login(client, user, ++password))
+		;
+}
+
+START_TEST(only_an_office_is_locked_out)
+{
+	for (int day = 0; day < 5; day++) {
+		now += UINT64_C(86400000);
+		ck_assert(login(1, "anna", 0) && login(1, "bert", 0));
+		ck_assert(login(2, "anna", 0) && login(2, "bert", 0) && login(2, "carl", 0));
+	}
+	ck_assert(login(2, "erik", -1));
+	failures_exhaust(1, "dora");
+	failures_exhaust(2, "dora");
+	ck_assert(!locks_out_office(1, "erik", 0));
+	ck_assert(locks_out_office(2, "erik", 0));
+
+	/* Neither a stale password nor an account's own failures are the neighbours' fault. */
+	ck_assert(!locks_out_office(2, "erik", -1));
+	failures_exhaust(2, "anna");
+	ck_assert(!locks_out_office(2, "anna", 0));
+
+	now += 8 * UINT64_C(86400000);
+	failures_exhaust(2, "dora");
+	ck_assert(!locks_out_office(2, "erik", 0));
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("guess");
@@ -228,6 +269,7 @@ int main(void)
 	tcase_add_test(tc, a_client_gets_its_limit_and_then_one_a_minute);
 	tcase_add_test(tc, the_owner_passes_the_limit_of_the_account);
 	tcase_add_test(tc, a_stale_password_counts_once);
+	tcase_add_test(tc, only_an_office_is_locked_out);
 	tcase_add_test(tc, webmail_has_a_limit_for_each_account);
 	tcase_add_test(tc, a_few_logins_wait_if_their_turn_is_near);
 	tcase_add_test(tc, logins_in_flight_make_others_wait);
