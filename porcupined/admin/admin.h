@@ -47,6 +47,7 @@ struct admin {
 	uint64_t history_seconds;          /* for which changes are recorded; 0 offline */
 	const char *author;                /* of the changes, as the log names it; NULL offline */
 	const char *site_account;          /* the canonical sieve.site_account; NULL offline */
+	char *const *forward_domains;      /* forward.allowed_domains; NULL offline */
 	const char *postmaster;            /* the setting; NULL offline */
 	const char *portal_url;            /* with a final slash; "" without a portal, and NULL offline */
 	const char *report_account;        /* the setting reports.account; NULL offline */

@@ -179,15 +179,19 @@ static void failure_log(const char *verb, const char *object, int error)
 			 "why", strerror(-error), NULL);
 }
 
-void change_log_note(const struct admin *admin, const struct store_account *account, const char *domain,
-		     const char *verb, const char *client)
+static void note_add(const struct admin *admin, const struct store_account *account, const char *domain,
+		     const char *verb, const char *client, json_t *arguments)
 {
 	const char *object = account ? account->address : domain;
 	json_auto_t *entry = admin->history_seconds ? entry_new(admin, verb, object, client) : NULL;
+	const char *name;
+	json_t *value;
 	int ret;
 
 	if (!entry)
 		return;
+	json_object_foreach(arguments, name, value)
+		json_object_set_new(json_object_get(entry, "arguments"), name, value_shorten(value));
 	if (account)
 		ret = ring_add(admin, account, strcmp(admin->author, object) ? CHANGE_RING_STAFF : CHANGE_RING_OWN,
 			       entry);
@@ -195,6 +199,18 @@ void change_log_note(const struct admin *admin, const struct store_account *acco
 		ret = ring_add_at(admin, QUEUE_ADDRESS, domain, entry);
 	if (ret)
 		failure_log(verb, object, ret);
+}
+
+void change_log_note(const struct admin *admin, const struct store_account *account, const char *domain,
+		     const char *verb, const char *client)
+{
+	note_add(admin, account, domain, verb, client, NULL);
+}
+
+void change_log_note_arguments(const struct admin *admin, const struct store_account *account, const char *verb,
+			       const char *client, json_t *arguments)
+{
+	note_add(admin, account, NULL, verb, client, arguments);
 }
 
 /* ---- commands ---- */

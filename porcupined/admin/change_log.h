@@ -13,6 +13,9 @@ void change_log_record(const struct admin *admin, const struct admin_verb *verb,
 /* Records a change of the account, or else of the domain, that is no command of its own. client may be NULL. */
 void change_log_note(const struct admin *admin, const struct store_account *account, const char *domain,
 		     const char *verb, const char *client);
+/* The same for an account, with an object of arguments. */
+void change_log_note_arguments(const struct admin *admin, const struct store_account *account, const char *verb,
+			       const char *client, json_t *arguments);
 /* Removes a domain's entries, also without history.period. Returns 0 or -errno. */
 int change_log_end(struct mail *mail, const struct store_account *site, const char *domain);
 

@@ -15,6 +15,7 @@
 #include "porcupined/admin/guard.h"
 #include "porcupined/admin/owner_notice.h"
 #include "porcupined/admin/role/role.h"
+#include "porcupined/admin/routing_report.h"
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/cluster/admin/cluster.h"
@@ -153,6 +154,7 @@ static void order_perform(struct order *o)
 		.history_seconds = o->rules->history_seconds,
 		.author = o->principal ? o->principal->name : o->user,
 		.site_account = o->rules->sieve_site_account,
+		.forward_domains = o->rules->settings.forward_allowed_domains,
 		.postmaster = o->rules->postmaster_set ? o->rules->postmaster : "",
 		.portal_url = json_string_value(json_object_get(o->site, "portal")) ?: "",
 		.settings_restore = settings_restore,
@@ -161,6 +163,7 @@ static void order_perform(struct order *o)
 		.queue_domain_hold = queue_domain_hold,
 		.channel = o->channel >= 0 ? &o->channel : NULL,
 	};
+	KEEL_CLEANUP(routing_watch_exit) struct routing_watch watch = { 0 };
 	bool changes_keys, changed;
 
 	if (o->principal)
@@ -171,7 +174,9 @@ static void order_perform(struct order *o)
 		o->ret = upgrade_gate_check(o->node, o->verb, o->request, &o->error);
 	if (o->ret)
 		return;
+	routing_watch_start(&watch, admin.site_account);
 	o->ret = order_verb_run(o, &admin);
+	routing_watch_stop();
 	/* A handler that fails halfway states its change too, since the repeated command will find it made. */
 	changed = json_is_true(json_object_get(o->result, "changed"));
 	changes_keys = changed;
@@ -188,6 +193,7 @@ static void order_perform(struct order *o)
 	}
 	if (changed && *admin.author)
 		change_log_record(&admin, o->verb, o->request, o->result);
+	routing_report(&admin, o->rules, &watch, o->principal ? o->principal->client : NULL, o->result);
 	empty_review(o->node);
 	/* A member looks for changes by itself, and its look can wait for a dead shard. */
 	if (o->verb->domains && (!o->node->member || changes_keys))

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "porcupined/mail/script/outside.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -54,8 +55,10 @@ int verify_settings_check(const struct node_settings *settings, struct keel_buff
 {
 	KEEL_CLEANUP(verify_rules_exit) struct verify_rules rules = { 0 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer domains = { 0 };
-	const int ret = domains_parse(settings->junk_exempt_domains, &domains, "junk.exempt_domains", error);
+	int ret = domains_parse(settings->junk_exempt_domains, &domains, "junk.exempt_domains", error);
 
+	if (!ret && outside_is_limited(settings->forward_allowed_domains))
+		ret = domains_parse(settings->forward_allowed_domains, &domains, OUTSIDE_SETTING, error);
 	if (ret)
 		return ret;
 	return verify_rules_init(&rules, settings, error);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * A script, a form feed, and a message. An error is one line of UTF-8, a plan keeps its limits, and a message that an action
- * sends has only the expected fields and legal lines.
+ * sends has only the expected fields and legal lines. The survey finds the target of each action.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -9,6 +9,7 @@
 
 #include "porcupined/message/field.h"
 #include "porcupined/filter/sieve/sieve.h"
+#include "porcupined/filter/sieve/survey.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/credential.h"
 
@@ -89,7 +90,20 @@ static int mailbox_exists(void *arg, const char *name)
 	return *name & 1;
 }
 
-static void script_run(const struct sieve_script *script, const uint8_t *message, size_t size)
+static int finding_match(enum sieve_finding finding, const char *text, void *arg)
+{
+	const struct sieve_action *action = arg;
+
+	text_check(finding <= SIEVE_FOUND_NOTIFY ? text : NULL, true);
+	if (finding == SIEVE_FOUND_UNKNOWN)
+		return -EEXIST;
+	if (!action || finding != (action->kind == SIEVE_REDIRECT ? SIEVE_FOUND_REDIRECT : SIEVE_FOUND_NOTIFY))
+		return 0;
+	return strcmp(text, action->address) ? 0 : -EEXIST;
+}
+
+static void script_run(const struct sieve_script *script, struct message_text source, const uint8_t *message,
+		       size_t size)
 {
 	static const struct sieve_vacation vacation = { "1", "", "Away." };
 	static const struct sieve_forward forward = { false, 2, { "a@example.com", "b@example.com" } };
@@ -128,6 +142,9 @@ static void script_run(const struct sieve_script *script, const uint8_t *message
 		text_check(action->text, false);
 		if (action->text)
 			message_check(action, &input);
+		if (action->kind == SIEVE_NOTIFY || (action->kind == SIEVE_REDIRECT && !action->preset))
+			require(sieve_survey(source.at, source.len, finding_match, (void *)action) == -EEXIST,
+				"the survey finds a target");
 	}
 }
 
@@ -139,9 +156,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct sieve_error error;
 	const int ret = sieve_compile(data, len, &error, &script);
 
+	sieve_survey(data, len, finding_match, NULL);
 	if (!ret) {
 		text_check(error.text, *error.text);
-		script_run(script, data + skip, size - skip);
+		script_run(script, (struct message_text){ data, len }, data + skip, size - skip);
 		return 0;
 	}
 	require(ret == -EINVAL && !script && error.line >= 1 && error.line <= len + 1, "an error has a line");

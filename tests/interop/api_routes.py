@@ -50,6 +50,7 @@ ROUTES = [
 	*((route, READER, USER) for route in (
 		"user.show", "user.limit", "user.grant", "user.app_password.list", "user.totp.show", "user.vacation.show",
 		"user.forward.show", "user.login.list", "user.client.show", "sieve.list", "share.list")),
+	("user.forward.list", READER, {"domain": "DOMAIN"}),
 	("trace", READER, {"key": "@DOMAIN"}),
 	("alias.add", TENANT, {"address": "alias@DOMAIN", "targets": ["a@DOMAIN"]}),
 	("alias.remove", TENANT, {"address": "alias@DOMAIN"}),

@@ -102,6 +102,9 @@ void recover_advise(json_t *status, FILE *out);
 /* Prints a line for each of the answer's "references" to standard error, so that scripts read what they did before. */
 void references_show(json_t *answer);
 
+/* forward.c */
+void forward_show_route(json_t *route, FILE *out);
+
 /* undelete.c */
 /* Prints how to undo the removal of an account. Returns false if the account is not kept. */
 bool undelete_advise(json_t *answer);

@@ -86,7 +86,6 @@ static void rights_show(json_t *answer, FILE *out)
 int person_show(json_t *answer, FILE *out)
 {
 	const uint64_t quota = (uint64_t)json_integer_value(json_object_get(answer, "effective_quota"));
-	json_t *route = json_object_get(answer, "route");
 	char used[24], limit[24];
 
 	fprintf(out, "address: %s\n", text_of(answer, "address"));
@@ -98,12 +97,6 @@ int person_show(json_t *answer, FILE *out)
 		quota ? size_show(quota, limit) : "unlimited");
 	names_show(json_object_get(answer, "addresses"), "addresses: ", "", out);
 	rights_show(answer, out);
-	fprintf(out, "new mail: %s\n", flag_of(route, "kept") ? "is kept here" : "is not kept here");
-	names_show(json_object_get(route, "redirected"), "new mail: is redirected by an alias to ", "", out);
-	names_show(json_object_get(route, "forwarded"), "new mail: is forwarded to ", "", out);
-	if (*text_of(route, "script"))
-		fprintf(out, "new mail: is filtered by the script %s\n", text_of(route, "script"));
-	names_show(json_object_get(route, "script_redirects"), "new mail: may be redirected by that script to ", "",
-		   out);
+	forward_show_route(json_object_get(answer, "route"), out);
 	return 0;
 }

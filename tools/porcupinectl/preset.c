@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests and output of the commands user vacation and user forward. */
+/* Requests and output of the commands user vacation. */
 #include <errno.h>
 
 #include "porcupined/mail/script/preset.h"
@@ -35,29 +35,18 @@ int vacation_read(json_t *request, const char *member, const char *path, struct 
 
 int vacation_show(json_t *answer, FILE *out)
 {
-	static const char *const members[] = { "state", "start", "end", "subject" };
+	static const char *const members[] = { "start", "end", "subject" };
 	const char *text = text_of(answer, "text");
 
 	settings_show_warnings(answer, out);
+	fprintf(out, "state: %s", text_of(answer, "state"));
+	if (*text_of(answer, "script"))
+		fprintf(out, ", but a filter rule of the script %s can reply", text_of(answer, "script"));
+	fputc('\n', out);
 	for (size_t i = 0; i < KEEL_COUNT(members); i++)
 		if (*text_of(answer, members[i]))
 			fprintf(out, "%s: %s\n", members[i], text_of(answer, members[i]));
 	if (*text)
 		fprintf(out, "\n%s%s", text, text[strlen(text) - 1] == '\n' ? "" : "\n");
-	return 0;
-}
-
-int forward_show(json_t *answer, FILE *out)
-{
-	const json_t *targets = json_object_get(answer, "targets");
-
-	settings_show_warnings(answer, out);
-	if (!json_array_size(targets)) {
-		fputs("mail is not forwarded\n", out);
-		return 0;
-	}
-	for (size_t i = 0; i < json_array_size(targets); i++)
-		fprintf(out, "forward to: %s\n", json_string_value(json_array_get(targets, i)));
-	fprintf(out, "keep a copy: %s\n", json_is_true(json_object_get(answer, "keep")) ? "yes" : "no");
 	return 0;
 }

@@ -7,6 +7,7 @@
 #define PORCUPINED_ADMIN_PERSON_PERSON_H
 
 #include "porcupined/admin/person/reference.h"
+#include "porcupined/mail/script/outside.h"
 #include "porcupined/mail/value/display_name.h"
 
 /* ---- person.c; each reads *account again by its id ---- */
@@ -54,8 +55,13 @@ int person_name_read(struct mail *mail, struct mail_call mode, const struct stor
 
 /* Adds the members that user.show has with "details". */
 int person_describe(const struct admin *admin, const struct store_account *account, json_t *result);
-/* Adds only the member "route": where the account's new mail goes. */
+
+/* ---- user_route.c ---- */
+
+/* Adds the member "route": where the account's new mail goes. */
 int person_route_describe(const struct admin *admin, const struct store_account *account, json_t *result);
+/* As outside_classify(). Without a node, no target is forbidden. */
+int person_target_classify(const struct admin *admin, const char *address, enum outside_class *out);
 
 /* ---- person_address.c ---- */
 

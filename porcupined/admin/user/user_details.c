@@ -6,11 +6,7 @@
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/alias.h"
-#include "porcupined/mail/script/redirect.h"
-#include "porcupined/mail/script/script.h"
 #include "tools/lib/keel/cleanup.h"
-
-#define ROUTE_SHOWN_MAX 100
 
 struct details {
 	const struct admin *admin;
@@ -98,82 +94,9 @@ static int rights_add(const struct details *details)
 	return ret;
 }
 
-/* Sets *is_filtered if the mail reaches the account, and its script and presets run. */
-static int targets_add(const struct details *details, json_t *route, bool *is_filtered)
-{
-	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
-	struct mail_resolve found = { .targets = &targets };
-	json_t *redirected = json_array();
-	const struct mail_target *rows;
-	bool is_kept = false;
-	size_t n;
-
-	strcpy(found.address, details->account->address);
-	mail_resolve(details->admin->mail, &found);
-	rows = mail_targets_get(&targets, &n);
-	for (size_t i = 0; i < n; i++) {
-		const char *address = (const char *)targets.texts.data + rows[i].address;
-		const bool is_account = rows[i].kind == MAIL_TARGET_ACCOUNT;
-
-		if (is_account && !memcmp(&rows[i].account, &details->account->id, sizeof(rows[i].account))) {
-			is_kept = true;
-			*is_filtered = rows[i].flags & STORE_ACCOUNT_SCRIPTED;
-		} else if (json_array_size(redirected) < ROUTE_SHOWN_MAX &&
-			   (!is_account || address_is_visible(details->admin, address))) {
-			json_array_append_new(redirected, json_string(address));
-		}
-	}
-	json_object_update_new(route, json_pack("{s:b, s:o, s:[], s:n, s:[]}", "kept", is_kept, "redirected",
-						redirected, "forwarded", "script", "script_redirects"));
-	return found.call.error;
-}
-
-static int redirect_collect(const char *address, void *addresses)
-{
-	if (!array_has(addresses, address))
-		json_array_append_new(addresses, json_string(address));
-	return 0;
-}
-
-static int script_add(const struct details *details, json_t *route)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer active = { 0 };
-	const int ret = admin_property_read(details->admin->mail, details->account, SCRIPT_KEY_ACTIVE, &active,
-					    &(uint64_t){ 0 });
-	const char *name = keel_buffer_text(&active);
-
-	if (ret || !name || !*name)
-		return ret;
-	json_object_set_new(route, "script", json_string(name));
-	if (strlen(name) < active.len)
-		script_redirects_each(name + strlen(name) + 1, redirect_collect,
-				      json_object_get(route, "script_redirects"));
-	return 0;
-}
-
 static int route_add(const struct details *details)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer stored = { 0 };
-	struct mail *mail = details->admin->mail;
-	json_auto_t *route = json_object();
-	struct sieve_forward forward;
-	bool is_filtered = false;
-	int ret = targets_add(details, route, &is_filtered);
-
-	json_object_set(details->result, "route", route);
-	if (ret || !is_filtered)
-		return ret;
-	ret = script_preset_get(mail, details->account, PRESET_FORWARD, &stored);
-	forward = preset_forward_parse(&stored);
-	for (size_t i = 0; i < forward.n; i++)
-		json_array_append_new(json_object_get(route, "forwarded"), json_string(forward.targets[i]));
-	json_object_set_new(route, "kept", json_boolean(forward.keep));
-	return ret ? ret : script_add(details, route);
-}
-
-int person_route_describe(const struct admin *admin, const struct store_account *account, json_t *result)
-{
-	return route_add(&(struct details){ admin, account, result });
+	return person_route_describe(details->admin, details->account, details->result);
 }
 
 int person_describe(const struct admin *admin, const struct store_account *account, json_t *result)

@@ -10,7 +10,7 @@
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/user/user_preset.h"
 #include "porcupined/admin/verb.h"
-#include "porcupined/mail/script/script.h"
+#include "porcupined/mail/script/routing.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
@@ -93,6 +93,25 @@ static void preset_warn(const struct preset *preset, json_t *result)
 {
 	if (preset_starts(preset))
 		person_warn_suspended(&preset->account, result);
+}
+
+/* Turning a preset off does not stop a rule of the script that does the same. */
+static void preset_warn_script(const struct admin *admin, const struct preset *preset, json_t *result)
+{
+	KEEL_CLEANUP(routing_exit) struct routing routing = { 0 };
+	const bool is_vacation = preset->kind == PRESET_VACATION;
+	int ret;
+
+	if (preset_starts(preset))
+		return;
+	ret = routing_load(&routing, admin->mail, &preset->account, admin->site_account);
+	if (ret)
+		admin_warn(result, "cannot check whether a filter rule does the same: %s", strerror(-ret));
+	else if (is_vacation ? routing.script_replies : routing_script_sends(&routing))
+		admin_warn(result,
+			   "a filter rule of the Sieve script \"%s\" can still %s: change it, or turn the script off%s",
+			   routing.script, is_vacation ? "reply" : "send mail elsewhere",
+			   remedy_hint("sieve deactivate", preset->account.address).text);
 }
 
 /* An absent member leaves *out as it is, here and below. */
@@ -193,13 +212,22 @@ static int vacation_report(const struct preset *preset, const struct preset_vaca
 ADMIN_RUN(admin_user_vacation_show)
 {
 	KEEL_CLEANUP(preset_exit) struct preset preset = { PRESET_VACATION };
-	const int ret = preset_read(admin, request, &preset, error);
+	KEEL_CLEANUP(routing_exit) struct routing routing = { 0 };
+	int ret = preset_read(admin, request, &preset, error);
 	struct preset_vacation vacation = preset_vacation_parse(&preset.stored);
 
 	if (ret)
 		return ret;
+	ret = routing_load(&routing, admin->mail, &preset.account, admin->site_account);
+	if (ret)
+		return admin_say(error, ret, "cannot read the filters of %s: %s", preset.account.address,
+				 strerror(-ret));
 	vacation.enabled &= preset_is_read(&preset);
-	return vacation_report(&preset, &vacation, result);
+	ret = vacation_report(&preset, &vacation, result);
+	/* The preset's reply replaces that of the script. */
+	if (!ret && routing.script_replies && routing.vacation != VACATION_ON)
+		json_object_set_new(*result, "script", json_string(routing.script));
+	return ret;
 }
 
 /* Whether the senders who have had the earlier reply should get this one too. */
@@ -233,6 +261,8 @@ ADMIN_RUN(admin_user_vacation_set)
 	ret = preset_write(admin, &preset, error);
 	if (!ret)
 		ret = vacation_report(&preset, &vacation, result);
+	if (!ret)
+		preset_warn_script(admin, &preset, *result);
 	verb_result_set_changed(*result, preset.is_written);
 	return ret;
 }
@@ -277,6 +307,19 @@ static int target_check_local(const struct admin *admin, const struct store_acco
 	return 0;
 }
 
+static int target_check_allowed(const struct admin *admin, const char *address, struct keel_buffer *error)
+{
+	enum outside_class class;
+	const int ret = person_target_classify(admin, address, &class);
+
+	if (ret)
+		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
+	if (class == OUTSIDE_FORBIDDEN)
+		return admin_say(error, -EINVAL, "this site does not allow forwarding to %s (" OUTSIDE_SETTING ")",
+				 address);
+	return 0;
+}
+
 /* The local part keeps its case, which only the other server may ignore. */
 static int target_parse(const char *text, char out[ADDRESS_MAX], struct keel_buffer *error)
 {
@@ -317,6 +360,8 @@ static int targets_take(const struct admin *admin, const struct store_account *a
 
 		if (!ret)
 			ret = target_check_local(admin, account, addresses[i], error);
+		if (!ret)
+			ret = target_check_allowed(admin, addresses[i], error);
 		if (ret)
 			return ret;
 		target_add(forward, addresses[i]);
@@ -397,8 +442,10 @@ ADMIN_RUN(admin_user_forward_set)
 	ret = preset_write(admin, &preset, error);
 	if (!ret)
 		ret = forward_report(&preset, &preset.changed, result);
-	if (!ret)
+	if (!ret) {
+		preset_warn_script(admin, &preset, *result);
 		person_warn_unread(admin, &preset.account, *result);
+	}
 	verb_result_set_changed(*result, preset.is_written);
 	return ret;
 }

@@ -103,6 +103,7 @@ struct front_script_call {
 	struct store_account user;
 	enum link_script_op op;
 	const char *name, *new_name;
+	const char *client; /* as the front names it */
 	const uint8_t *text;
 	size_t len;
 };

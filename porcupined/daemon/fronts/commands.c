@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The changes that take several calls. Each reads the rights of its user anew. */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/admin/routing_report.h"
 #include "porcupined/daemon/fronts/calls.h"
 #include "porcupined/jobs/feedback.h"
 #include "porcupined/mail/script/script.h"
@@ -147,11 +149,8 @@ FRONT_HANDLER(copy)
 
 /* ---- scripts ---- */
 
-static int64_t script_run(struct front_job_call *job)
+static int script_change(struct mail *mail, const struct front_script_call *state)
 {
-	const struct front_script_call *state = KEEL_CONTAINER_OF(job, struct front_script_call, job);
-	struct mail *mail = job->node->mail;
-
 	switch (state->op) {
 	case LINK_SCRIPT_STORE:
 		return script_store(mail, &state->user, state->name, state->text, state->len, 0);
@@ -162,6 +161,32 @@ static int64_t script_run(struct front_job_call *job)
 	default:
 		return script_rename(mail, &state->user, state->name, state->new_name);
 	}
+}
+
+static int64_t script_run(struct front_job_call *job)
+{
+	const struct front_script_call *state = KEEL_CONTAINER_OF(job, struct front_script_call, job);
+	const struct admin admin = { .mail = job->node->mail,
+				     .node = job->node,
+				     .history_seconds = job->rules->history_seconds,
+				     .forward_domains = job->rules->settings.forward_allowed_domains,
+				     .author = state->user.address };
+	KEEL_CLEANUP(routing_watch_exit) struct routing_watch watch = { 0 };
+	int ret;
+
+	routing_watch_start(&watch, job->rules->sieve_site_account);
+	ret = script_change(admin.mail, state);
+	routing_watch_stop();
+	routing_report(&admin, job->rules, &watch, state->client, NULL);
+	return ret;
+}
+
+/* The text goes into a message and the history. */
+static bool client_is_address(const char *text)
+{
+	struct in6_addr address;
+
+	return inet_pton(AF_INET, text, &address) == 1 || inet_pton(AF_INET6, text, &address) == 1;
 }
 
 FRONT_HANDLER(script)
@@ -175,5 +200,8 @@ FRONT_HANDLER(script)
 	codec_text(&call->in, &state->name);
 	codec_text(&call->in, &state->new_name);
 	codec_slice(&call->in, &state->text, &state->len);
+	codec_text(&call->in, &state->client);
+	if (!state->client || !client_is_address(state->client))
+		state->client = "local";
 	return front_job_start(&state->job, &state->user, script_run);
 }

@@ -149,9 +149,11 @@ static void included_run(struct sieve_run *run, const struct sieve_node *node, s
 	if (!run->depth)
 		run->include_line = node->line;
 	run->depth++;
+	run->personal += !included->global;
 	script_switch(run, included->script, NULL);
 	sieve_block_run(run, included->script->commands);
 	script_switch(run, script, variables);
+	run->personal -= !included->global;
 	run->depth--;
 	run->returned = included->running = false;
 	included->finished = true;

@@ -22,7 +22,9 @@ static struct sieve_action *action_at(const struct sieve_run *run, size_t i)
 
 struct sieve_action *sieve_action_add(struct sieve_run *run, enum sieve_action_kind kind)
 {
-	struct sieve_action action = { .kind = kind, .line = run->task.line, .site = run->site };
+	struct sieve_action action = {
+		.kind = kind, .line = run->task.line, .site = run->site, .personal = run->personal
+	};
 	const size_t n = actions_count(run);
 
 	if (run->header.at != run->input->header && (kind == SIEVE_STORE || kind == SIEVE_REDIRECT)) {

@@ -293,6 +293,7 @@ void sieve_notify_run(struct sieve_run *run, const struct sieve_node *node)
 			return;
 		notification.line = action->line;
 		notification.site = action->site;
+		notification.personal = action->personal;
 		*action = notification;
 		action->address = mailto.recipients[i];
 	}

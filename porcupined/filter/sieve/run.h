@@ -38,6 +38,7 @@ struct sieve_run {
 	struct sieve_included *included;
 	size_t included_memory;
 	unsigned depth;        /* of includes */
+	unsigned personal;     /* those of them that are the user's */
 	unsigned include_line; /* of the outermost one */
 
 	struct message_text header; /* as edited */

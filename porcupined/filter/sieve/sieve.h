@@ -116,6 +116,7 @@ struct sieve_action {
 	enum sieve_action_kind kind;
 	unsigned line;                     /* 0 for the implicit keep; in an included script, that of the include */
 	const char *site;                  /* "before" or "after"; NULL in the user's script */
+	bool personal;                     /* within an included script of the user */
 	const char *mailbox;               /* NULL: the default one */
 	bool create;                       /* the mailbox */
 	bool preset;                       /* a redirect of input->forward */

@@ -117,7 +117,7 @@ static int source_put(struct managesieve_server *m, const struct managesieve_req
 
 	if (ret)
 		return ret;
-	ret = access_script_change(&m->login.account, LINK_SCRIPT_STORE, request->name, NULL, &text);
+	ret = access_script_change(&m->login.account, m->c.peer, LINK_SCRIPT_STORE, request->name, NULL, &text);
 	/* The warning must not pass for the cause of the store's error. */
 	if (ret)
 		m->syntax = (struct sieve_error){ 0 };
@@ -141,11 +141,12 @@ static int request_perform(struct managesieve_server *m, const struct managesiev
 	case MANAGESIEVE_GETSCRIPT:
 		return source_append(mail, account, request->name, &m->data);
 	case MANAGESIEVE_SETACTIVE:
-		return access_script_change(account, LINK_SCRIPT_ACTIVATE, request->name, NULL, NULL);
+		return access_script_change(account, m->c.peer, LINK_SCRIPT_ACTIVATE, request->name, NULL, NULL);
 	case MANAGESIEVE_DELETESCRIPT:
-		return access_script_change(account, LINK_SCRIPT_REMOVE, request->name, NULL, NULL);
+		return access_script_change(account, m->c.peer, LINK_SCRIPT_REMOVE, request->name, NULL, NULL);
 	case MANAGESIEVE_RENAMESCRIPT:
-		return access_script_change(account, LINK_SCRIPT_RENAME, request->name, request->new_name, NULL);
+		return access_script_change(account, m->c.peer, LINK_SCRIPT_RENAME, request->name, request->new_name,
+					    NULL);
 	default:
 		return -EINVAL;
 	}

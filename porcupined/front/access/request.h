@@ -14,7 +14,7 @@ void access_mailbox_change(const struct store_account *user, struct mail_submit 
 /* share_copy_run(). The core decides on quota, flags and keywords, and reports only UIDs. */
 int access_copy(const struct store_account *user, struct share_copy *copy);
 /* script_store(), script_activate(), script_remove() or script_rename(). The last two arguments may be NULL. */
-int access_script_change(const struct store_account *user, enum link_script_op op, const char *name,
+int access_script_change(const struct store_account *user, const char *client, enum link_script_op op, const char *name,
 			 const char *new_name, const struct keel_buffer *text);
 
 /* shares_load(). Until this has returned a share, the core refuses all calls for the owner. */

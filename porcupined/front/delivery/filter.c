@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "porcupined/front/delivery/filter_owner.h"
+#include "porcupined/mail/script/outside.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/site_senders.h"
@@ -191,6 +192,7 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer summary = { 0 };
 	const char *cause = envelope_verdict_cause(owner->filter->message, owner->target);
 	enum envelope_outcome outcome = ENVELOPE_DISCARDED;
+	bool has_forbidden = false;
 	int ret = 0;
 
 	owner->stays = plan_keeps_junk(owner, plan);
@@ -198,7 +200,17 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 		const struct sieve_action *action = &plan->actions[i];
 		const bool replies = action->kind == SIEVE_VACATION || action->kind == SIEVE_NOTIFY;
 		const unsigned generated = owner->generated;
+		bool is_forbidden;
 
+		ret = owner_action_check(owner, action, &is_forbidden);
+		if (ret)
+			return ret;
+		if (is_forbidden) {
+			action_describe(&summary, action, false);
+			keel_buffer_puts(&summary, " is forbidden by " OUTSIDE_SETTING);
+			has_forbidden = true;
+			continue;
+		}
 		ret = action_apply(owner, action);
 		if (action->kind == SIEVE_REJECT || action->kind == SIEVE_EREJECT)
 			outcome = ENVELOPE_REJECTED;
@@ -213,6 +225,9 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 		ret = owner_junk_notify(owner, plan);
 	if (ret)
 		return ret;
+	/* The sender of a rejected message still has it. */
+	if (has_forbidden && outcome != ENVELOPE_REJECTED)
+		owner->withheld = true;
 	if (plan->looped)
 		owner->note = "not forwarded again: mail loop";
 	if (owner->input.forward && (owner->input.spam || (owner->stays && owner->input.keeps_junk)))

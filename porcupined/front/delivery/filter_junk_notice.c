@@ -29,8 +29,12 @@ static int notice_queue(struct owner *owner, const char *recipient)
 {
 	KEEL_CLEANUP(forward_notice_exit)
 	struct forward_notice notice = { .cause = FORWARD_CAUSE_JUNK, .recipient = recipient };
-	const int ret = notice_prepare(owner, &notice);
+	bool is_forbidden;
+	int ret = owner_target_check(owner, recipient, &is_forbidden);
 
+	if (ret || is_forbidden)
+		return ret;
+	ret = notice_prepare(owner, &notice);
 	if (ret <= 0)
 		return ret;
 	return owner_entry_add(owner, notice.queued, recipient);

@@ -69,7 +69,7 @@ int access_copy(const struct store_account *user, struct share_copy *copy)
 	return ret;
 }
 
-int access_script_change(const struct store_account *user, enum link_script_op op, const char *name,
+int access_script_change(const struct store_account *user, const char *client, enum link_script_op op, const char *name,
 			 const char *new_name, const struct keel_buffer *text)
 {
 	struct keel_buffer request = { 0 }, source = text ? *text : (struct keel_buffer){ 0 };
@@ -79,6 +79,7 @@ int access_script_change(const struct store_account *user, enum link_script_op o
 	codec_text(&c, &name);
 	codec_text(&c, &new_name);
 	codec_buffer(&c, &source);
+	codec_text(&c, &client);
 	return (int)core_ask_long(LINK_SCRIPT, &request, NULL);
 }
 

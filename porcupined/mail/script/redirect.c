@@ -45,18 +45,3 @@ const char *script_redirect_address(const struct script_redirect *redirect, stru
 			 redirect->string + 1);
 	return sieve_recipient_parse(text, bare);
 }
-
-int script_redirects_each(const char *source, int (*each)(const char *address, void *arg), void *arg)
-{
-	struct script_redirect redirect = { .end = source };
-	int ret = 0;
-
-	while (!ret && script_redirect_find(redirect.end, &redirect)) {
-		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer bare = { 0 };
-		const char *address = script_redirect_address(&redirect, &bare);
-
-		if (address)
-			ret = each(address, arg);
-	}
-	return ret;
-}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds the redirect commands in a script's source, without compiling it. Pure. */
+/* Locates the redirect commands in a script's source, for an edit. routing.h has the script's targets. Pure. */
 #ifndef PORCUPINED_MAIL_SCRIPT_REDIRECT_H
 #define PORCUPINED_MAIL_SCRIPT_REDIRECT_H
 
@@ -16,7 +16,5 @@ struct script_redirect {
 bool script_redirect_find(const char *text, struct script_redirect *out);
 /* Returns the address, which lies in the empty buffer 'bare', or NULL if the argument is not one. */
 const char *script_redirect_address(const struct script_redirect *redirect, struct keel_buffer *bare);
-/* Calls each() for the address of every redirect, until it returns a result other than 0. Returns that, or 0. */
-int script_redirects_each(const char *source, int (*each)(const char *address, void *arg), void *arg);
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/mail/script/routing_watch.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/credential.h"
 
@@ -15,7 +16,7 @@
 /* One attempt to change an account's scripts: the state that it has read, and its edits. */
 struct change {
 	struct mail *mail;
-	struct store_account account;
+	struct store_account stored, account; /* as read, and as edited */
 	struct script_list list;
 	const char *active;         /* in list; "" is none */
 	bool presets[PRESET_KINDS]; /* enabled */
@@ -176,6 +177,7 @@ static int change_read(struct change *change, const struct store_account *accoun
 		return -ESRCH;
 	if (ret)
 		return ret;
+	change->stored = change->account;
 	*version = (struct store_property_edit){ { .key = KEY_VERSION, .value = "" }, STORE_IF_ABSENT };
 	ret = properties_read(change->mail, account, MAIL_LIST_PROPERTY, KEY_VERSION, version_note, version);
 	if (ret && ret != -ENOENT)
@@ -231,6 +233,7 @@ static int change_set_active(struct change *change, const char *name, const void
 /* Returns -ESTALE if another change came first. */
 static int change_commit(struct change *change)
 {
+	KEEL_CLEANUP(routing_change_free) struct routing_change *routing = NULL;
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, change->account };
 	struct mail_submit request = { .command = change->edits_account ? MAIL_DIRECTORY : MAIL_UPDATE,
 				       .account = &change->account,
@@ -238,10 +241,17 @@ static int change_commit(struct change *change)
 				       .n_edits = change->edits_account,
 				       .properties = change->edits,
 				       .n_properties = change->n_edits };
+	int ret;
 
 	if (change->n_edits == 1)
 		return 0;
-	mail_submit(change->mail, &request);
+	ret = routing_change_alloc(&routing, change->mail, &change->stored, &change->account, change->edits,
+				   change->n_edits);
+	if (ret)
+		return ret;
+	/* A change with an unknown outcome may be in effect, and its repetition would then change nothing. */
+	if (mail_submit(change->mail, &request) != MAIL_REFUSED)
+		routing_change_record(&routing);
 	return request.call.error == -EEXIST || request.call.error == -ENOENT ? -ESTALE : request.call.error;
 }
 

@@ -10,6 +10,7 @@
 
 #include "porcupined/mail/value/address.h"
 #include "porcupined/mail/value/senders.h"
+#include "porcupined/mail/value/srs_version.h"
 #include "porcupined/mail/value/standing.h"
 #include "porcupined/store/local/srs.h"
 #include "porcupined/mail/group.h"
@@ -538,7 +539,7 @@ int resolve_run(struct resolve_source *source, struct mail_resolve *request)
 	}
 	if (ret == -ENOENT && request->local && request->local_part) {
 		request->alias = true;
-		if (srs_is_rewritten(request->local_part))
+		if (srs_version(request->local_part))
 			ret = expansion_run_srs(&e);
 		if (ret == -ENOENT)
 			ret = expansion_run_catch_all(&e, at, domain);

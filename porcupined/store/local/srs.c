@@ -13,6 +13,7 @@
 #include <strings.h>
 
 #include "porcupined/mail/value/address.h"
+#include "porcupined/mail/value/srs_version.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PREFIX_LEN 5 /* "SRS0=" */
@@ -52,20 +53,6 @@ static int srs_hash(const char *secret, char version, const char *text, char out
 	for (size_t i = 0; i < HASH_LEN; i++)
 		out[i] = digits[mac[i] & 31];
 	return 0;
-}
-
-/* Returns '0', '1', or 0 for another address. Other forwarders may put '+' or '-' after the version. */
-static char srs_version(const char *local)
-{
-	if (strncasecmp(local, "SRS", 3) != 0 || (local[3] != '0' && local[3] != '1') || !local[4] ||
-	    !strchr("=+-", local[4]))
-		return 0;
-	return local[3];
-}
-
-bool srs_is_rewritten(const char *local)
-{
-	return srs_version(local);
 }
 
 /* For an SRS1 sender, returns the text from FORWARDER on, provided that this is a host name. */

@@ -15,8 +15,6 @@
 int srs_secret_generate(char out[SRS_SECRET_SIZE]);
 /* Appends the address in domain that stands for sender. Returns 0 or -errno. */
 int srs_forward(const char *secret, uint64_t now, const char *sender, const char *domain, struct keel_buffer *out);
-/* Whether a local-part has the prefix of the scheme. */
-bool srs_is_rewritten(const char *local);
 /* Appends the address that local stands for. Returns 0, -ENOMEM, or -EINVAL if local is forged or has expired. */
 int srs_reverse(const char *secret, uint64_t now, const char *local, struct keel_buffer *out);
 

@@ -28,6 +28,7 @@ DEVIATIONS = {
 	"auth.yescrypt_cost": 1, "tls_rsa.self_signed": False,  # they would take most of the tests' CPU time
 	"problems.check_domains": False,  # the tests' domains are not in DNS
 	"quota.warn_percent": 0,  # an account that a test has filled would get a message at any time within 5 s
+	"forward.owner_notice": False,  # the filters that a test sets up would add to the messages that it counts
 }
 
 

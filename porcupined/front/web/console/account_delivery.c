@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* An account's vacation reply and forwarding. */
+/* An account's vacation reply and forwarding, and the list of the accounts that forward outside. */
 #include "porcupined/front/web/console/page.h"
+
+#define SCRIPT_OFF_FORM \
+	{ \
+		"script-off", "Turn off the script", "sieve.deactivate", "Turn off the Sieve script of {address}?", \
+			"All its rules stop, also those that sort mail. The script is kept, and its owner can turn it on again.", \
+			VIEW_FIELDS(ADDRESS_KEY), .done = "The script is off.", .when = "script" \
+	}
 
 static bool vacation_load(struct visit *visit)
 {
@@ -20,6 +27,7 @@ static const struct view_field vacation_fields[] = {
 static const struct view_form vacation_forms[] = {
 	{ "set", "Change reply", "user.vacation.set", "Vacation reply of {address}", .fields = vacation_fields,
 	  .load = vacation_load, .done = "Saved the vacation reply." },
+	SCRIPT_OFF_FORM,
 	{ 0 },
 };
 
@@ -37,6 +45,9 @@ static void vacation_show(struct visit *visit, json_t *request)
 
 	if (!answer)
 		return;
+	page_warn_if(visit, answer, "script", "A filter rule of the Sieve script \"{script}\" can reply to new mail.");
+	if (view_holds(answer, "script") && view_holds(answer, "state=off"))
+		json_object_set_new(answer, "state", json_string("a filter rule replies"));
 	view_facts(visit, facts, answer);
 	view_buttons(visit, vacation_forms, answer, false);
 }
@@ -60,36 +71,63 @@ static const struct view_field forwarding_fields[] = {
 static const struct view_form forwarding_forms[] = {
 	{ "set", "Change forwarding", "user.forward.set", "Forwarding of {address}", .fields = forwarding_fields,
 	  .load = forwarding_load, .done = "Saved the forwarding." },
+	SCRIPT_OFF_FORM,
 	{ 0 },
 };
 
+struct step {
+	const char *when, *text;
+};
+
+static void steps_append(struct visit *visit, const struct step *steps, const json_t *row)
+{
+	for (const struct step *step = steps; step->when; step++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+		if (view_holds(row, step->when))
+			view_append(visit, "<li>%s", view_expand(&text, visit, step->text, row));
+	}
+}
+
 void page_route_show(struct visit *visit, const json_t *answer)
 {
-	static const struct {
-		const char *when, *text;
-	} steps[] = {
-		{ "redirected", "An alias with this address sends it to {redirected}." },
+	static const struct step alias[] = { { "redirected", "An alias with this address sends it to {redirected}." },
+					     { 0 } };
+	static const struct step filters[] = {
 		{ "script", "The Sieve script \"{script}\" filters it." },
 		{ "script_redirects", "That script can redirect it to {script_redirects}." },
+		{ "script_notifies", "That script can send notifications about it to {script_notifies}." },
+		{ "script_unknown", "That script can send it to an unknown address, which it computes." },
+		{ "script_replies", "That script can send a vacation reply." },
 		{ "forwarded", "It is forwarded to {forwarded}." },
-		{ "kept", "It is stored in this account." },
-		{ "!kept", "No copy is stored in this account." },
+		{ 0 },
 	};
 	const json_t *route = json_object_get(answer, "route");
 
-	view_append(visit, "<section class=card><h2>New mail</h2><ul>");
-	for (size_t i = 0; i < KEEL_COUNT(steps); i++) {
-		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-
-		if (view_holds(route, steps[i].when))
-			view_append(visit, "<li>%s", view_expand(&text, visit, steps[i].text, route));
+	view_append(visit, "<section class=card><h2>New mail</h2>");
+	page_warn_if(visit, route, "forbidden",
+		     "The setting forward.allowed_domains forbids {forbidden}. The account keeps that mail instead.");
+	view_append(visit, "<ul>");
+	steps_append(visit, alias, route);
+	steps_append(visit, filters, route);
+	if (!view_holds(route, "kept"))
+		view_append(visit, "<li>No copy is stored in this account.");
+	else
+		view_append(visit, "<li>It is stored in this account%s.",
+			    view_holds(route, "script") ? " if the script keeps it" : "");
+	view_append(visit, "</ul>");
+	if (json_object_get(route, "dormant")) {
+		view_append(visit, "<h3>Once the account's filters run again</h3><ul>");
+		steps_append(visit, filters, json_object_get(route, "dormant"));
+		view_append(visit, "</ul>");
 	}
-	view_append(visit, "</ul></section>");
+	view_append(visit, "</section>");
 }
 
 static void forwarding_show(struct visit *visit, json_t *request)
 {
 	json_auto_t *answer = NULL;
+	const json_t *filters;
 
 	json_object_set_new(request, "route", json_true());
 	answer = view_query(visit, request);
@@ -100,8 +138,44 @@ static void forwarding_show(struct visit *visit, json_t *request)
 		view_facts(visit, VIEW_COLUMNS({ "Forwards to", "targets" }, { "Keeps a copy", "keep" }), answer);
 	else
 		view_append(visit, "<p class='card empty'>The account has no forwarding address of its own.</p>");
+	filters = json_object_get(answer, "route");
+	if (json_object_get(filters, "dormant"))
+		filters = json_object_get(filters, "dormant");
+	json_object_set(answer, "script", json_object_get(filters, "script"));
 	view_buttons(visit, forwarding_forms, answer, false);
 }
 
 const struct page forwarding_page = { "{address}",  "user.forward.show", "address",
 				      account_tabs, forwarding_forms,    .show = forwarding_show };
+
+static void outside_derive(json_t *row)
+{
+	if (view_holds(row, "unknown"))
+		json_array_append_new(json_object_get(row, "outside"), json_string("unknown (a script computes it)"));
+	json_object_set_new(row, "state", json_string(view_holds(row, "dormant") ? "dormant" : "active"));
+}
+
+static void outside_show(struct visit *visit, json_t *request)
+{
+	static const struct view_column columns[] = {
+		{ "Account", "address", .href = "/accounts/forwarding?address={address}" },
+		{ "Outside targets", "outside" },
+		{ "Forbidden", "forbidden" },
+		{ "Filters", "state", VIEW_CELL_STATE },
+		{ 0 },
+	};
+	static const struct view_listing listing = {
+		.table = { "users", columns, "No account forwards mail outside the site.", outside_derive },
+		.search = "Account or target",
+		.filename = "forwarding.csv",
+		.command_pages = true,
+		.by_domain = true,
+	};
+
+	view_append(visit,
+		    "<p class=hint>These accounts send mail outside the site by forwarding, a Sieve script or an "
+		    "alias of their own name. The setting forward.allowed_domains limits the first two.</p>");
+	page_list_by_text(visit, &listing, request);
+}
+
+const struct page outside_page = { "Accounts", "user.forward.list", .tabs = accounts_tabs, .show = outside_show };

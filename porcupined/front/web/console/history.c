@@ -65,6 +65,7 @@ static const struct {
 	{ "user.reset", "Created a reset link for" },
 	{ "user.reset.use", "Used a reset link to set the password of" },
 	{ "user.resume", "Resumed" },
+	{ "user.route", "Changed the filter rules that send mail or reply for" },
 	{ "user.senders.add", "Allowed or blocked a sender for" },
 	{ "user.senders.remove", "Removed an allowed or blocked sender of" },
 	{ "user.suspend", "Suspended" },

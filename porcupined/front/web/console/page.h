@@ -17,6 +17,7 @@
 	X("/certificates", certificates_page) \
 	X("/accounts", accounts_page) \
 	X("/accounts/removed", removed_page) \
+	X("/accounts/outside", outside_page) \
 	X("/accounts/show", account_page) \
 	X("/accounts/app-passwords", app_passwords_page) \
 	X("/accounts/vacation", vacation_page) \

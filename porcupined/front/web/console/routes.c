@@ -39,6 +39,7 @@ const struct view_link admin_menu[] = {
 
 const struct view_link accounts_tabs[] = {
 	{ "Current", "/accounts?domain={domain}" },
+	{ "Forwarding outside", "/accounts/outside?domain={domain}" },
 	{ "Removed", "/accounts/removed?domain={domain}" },
 	{ 0 },
 };

@@ -3,10 +3,42 @@
 #include "porcupined/front/web/portal/portal.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define FILTERS_OFF "filters-off"
+
+static const struct view_form filters_off_form = {
+	.name = FILTERS_OFF,
+	.label = "Turn off",
+	.verb = "sieve.deactivate",
+	.title = "Turn off your filter rules?",
+	.text = "All your rules stop, also those that sort mail. They are kept, and you can turn them on again where you "
+		"wrote them. To change a single rule, use your webmail or mail app instead.",
+	.done = "Your filter rules are off.",
+	.prepare = portal_request_prepare,
+};
+
+static void filters_off_offer(struct visit *visit)
+{
+	view_append(visit, "<p><a class=button href='%s?action=" FILTERS_OFF "'>Turn off my filter rules</a></p>",
+		    visit->path);
+}
+
+static void preset_serve(struct visit *visit, const struct view_form *form)
+{
+	if (!strcmp(visit_field(visit, "action"), FILTERS_OFF))
+		form = &filters_off_form;
+	view_form_serve(visit, form);
+}
+
 void portal_vacation_describe(struct visit *visit, const json_t *vacation)
 {
 	const char *start = view_text(vacation, "start"), *end = view_text(vacation, "end");
 
+	if (view_holds(vacation, "script"))
+		view_append(visit,
+			    "<p><span class='badge warn'>Filter</span> One of your filter rules can send a reply, "
+			    "such as the out-of-office reply of your webmail.</p>");
+	if (view_holds(vacation, "script") && view_holds(vacation, "state=off"))
+		return;
 	if (view_holds(vacation, "state=off"))
 		view_append(visit, "<p><span class=badge>Off</span> This reply is not sent.</p>");
 	else if (view_holds(vacation, "state=ended"))
@@ -29,6 +61,8 @@ static bool vacation_load(struct visit *visit)
 	if (!vacation)
 		return false;
 	portal_vacation_describe(visit, vacation);
+	if (view_holds(vacation, "script"))
+		filters_off_offer(visit);
 	view_fields_preset(visit, vacation);
 	return true;
 }
@@ -53,12 +87,40 @@ static const struct view_form vacation_form = {
 
 void portal_vacation_serve(struct visit *visit)
 {
-	view_form_serve(visit, &vacation_form);
+	preset_serve(visit, &vacation_form);
+}
+
+static const struct {
+	const char *when, *text, *targets;
+} script_ways[] = {
+	{ "script_redirects", "Your filter rules can send mail to", "{script_redirects}" },
+	{ "script_notifies", "Your filter rules can send notifications about your mail to", "{script_notifies}" },
+	{ "script_unknown", "Your filter rules can send mail to",
+	  "unknown addresses, which they work out for each message" },
+};
+
+static bool script_sends(const json_t *route)
+{
+	for (size_t i = 0; i < KEEL_COUNT(script_ways); i++)
+		if (view_holds(route, script_ways[i].when))
+			return true;
+	return false;
+}
+
+static void script_describe(struct visit *visit, const json_t *route)
+{
+	for (size_t i = 0; i < KEEL_COUNT(script_ways); i++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 };
+
+		if (view_holds(route, script_ways[i].when))
+			view_append(visit, "<p><span class='badge warn'>Filter</span> %s <b>%s</b>.</p>",
+				    script_ways[i].text, view_expand(&targets, visit, script_ways[i].targets, route));
+	}
 }
 
 void portal_forwarding_describe(struct visit *visit, const json_t *forwarding)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 }, redirected = { 0 }, scripted = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer targets = { 0 }, redirected = { 0 }, forbidden = { 0 };
 	const json_t *route = json_object_get(forwarding, "route");
 	const bool is_diverted = !view_holds(route, "kept") && !view_holds(route, "forwarded");
 
@@ -72,14 +134,16 @@ void portal_forwarding_describe(struct visit *visit, const json_t *forwarding)
 	else if (view_holds(forwarding, "targets"))
 		view_append(visit, "<p><span class='badge good'>On</span> Your mail goes to <b>%s</b>. %s</p>",
 			    view_expand(&targets, visit, "{targets}", forwarding),
-			    view_holds(forwarding, "keep") ? "A copy stays here." : "No copy stays in your inbox.");
-	else if (!view_holds(route, "redirected") && !view_holds(route, "script_redirects"))
+			    view_holds(route, "kept") ? "A copy stays here." : "No copy stays in your inbox.");
+	else if (!view_holds(route, "redirected") && !script_sends(route))
 		view_append(visit, "<p><span class=badge>Off</span> No forwarding address is set.</p>");
-	if (view_holds(route, "script_redirects"))
+	script_describe(visit, route);
+	if (view_holds(route, "forbidden"))
 		view_append(
 			visit,
-			"<p><span class='badge warn'>Filter</span> Your filter rules can send mail to <b>%s</b>.</p>",
-			view_expand(&scripted, visit, "{script_redirects}", route));
+			"<p><span class='badge bad'>Not allowed</span> This site sends none of your mail to <b>%s</b>. "
+			"That mail stays here.</p>",
+			view_expand(&forbidden, visit, "{forbidden}", route));
 }
 
 static bool forwarding_load(struct visit *visit)
@@ -89,6 +153,8 @@ static bool forwarding_load(struct visit *visit)
 	if (!forwarding)
 		return false;
 	portal_forwarding_describe(visit, forwarding);
+	if (script_sends(json_object_get(forwarding, "route")))
+		filters_off_offer(visit);
 	view_fields_preset(visit, forwarding);
 	return true;
 }
@@ -110,5 +176,5 @@ static const struct view_form forwarding_form = {
 
 void portal_forwarding_serve(struct visit *visit)
 {
-	view_form_serve(visit, &forwarding_form);
+	preset_serve(visit, &forwarding_form);
 }

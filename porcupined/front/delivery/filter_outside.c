@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Enforces forward.allowed_domains. It applies at delivery, since only then is a computed target known. */
+#include <errno.h>
+
+#include "porcupined/front/delivery/filter_owner.h"
+#include "porcupined/mail/script/outside.h"
+
+int owner_target_check(const struct owner *owner, const char *address, bool *is_forbidden)
+{
+	const struct filter *filter = owner->filter;
+	char *const *allowed = filter->rules->settings.forward_allowed_domains;
+	enum outside_class class;
+	int ret;
+
+	*is_forbidden = false;
+	if (!outside_is_limited(allowed))
+		return 0;
+	if (filter->nowait)
+		return FILTER_WOULD_BLOCK;
+	ret = outside_classify(filter->node->mail, allowed, address, &class);
+	*is_forbidden = class == OUTSIDE_FORBIDDEN;
+	return ret;
+}
+
+int owner_action_check(const struct owner *owner, const struct sieve_action *action, bool *is_forbidden)
+{
+	*is_forbidden = false;
+	if (action->kind != SIEVE_REDIRECT && action->kind != SIEVE_NOTIFY)
+		return 0;
+	/* The site's own rules, such as a copy for an archive, are the administrator's. */
+	if (action->site && !action->personal)
+		return 0;
+	return owner_target_check(owner, action->address, is_forbidden);
+}
