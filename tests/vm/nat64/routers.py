@@ -11,6 +11,7 @@ import itertools
 import os
 import pathlib
 import random
+import re
 import select
 import socket
 import struct
@@ -154,6 +155,25 @@ def compare(title):
 		for host, case, wanted, got in pairs if wanted != got]
 
 
+def compare_routed(title):
+	"""The differences with the guides' routed pools, where the IPv6 rules alone decide about a remote server."""
+	def verdicts():
+		found = {(name, *service): probe(name, "::", POOL6 + "203.0.113.5", *service)
+			 for name in LANS for service in rulesets.SERVICES}
+		return {case: "passed" if isinstance(verdict, Arrival) else verdict for case, verdict in found.items()}
+
+	guides = "".join(pathlib.Path(f"Documentation/guide/{name}.md").read_text() for name in ("nat64", "nat64-failover"))
+	setups = re.findall(r"^instance .*\npool4 lan 192\.0\.2\.16/30\n", guides, re.M)
+	assert len(setups) == 2, setups
+	wanted, faults = verdicts(), []
+	for setup in setups:
+		run("nat64ctl load -", setup)
+		faults += [f"{title}: {setup!r}: {case}: expected {wanted[case]}, got {got}"
+			   for case, got in verdicts().items() if got != wanted[case]]
+		run("nat64ctl load /dev/null")
+	return faults
+
+
 def firewalld_prepare(text):
 	"""Its reverse path filter drops some replies. Returns its rules with the remedy that check names."""
 	run("nft -f -", "flush ruleset\n" + text)
@@ -183,7 +203,7 @@ def routers(generated):
 
 def main():
 	listen()
-	faults = [fault for title in routers(int(sys.argv[1])) for fault in compare(title)]
+	faults = [fault for title in routers(int(sys.argv[1])) for fault in compare(title) + compare_routed(title)]
 	if faults:
 		sys.exit("\n".join([f"FAIL with OSNC_SEED={SEED}: {len(faults)} differences", *faults[:60]]))
 
