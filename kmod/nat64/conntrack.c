@@ -145,6 +145,21 @@ void nat64_conntrack_restore_source(struct sk_buff *skb)
 	ip_send_check(ip_hdr(skb));
 }
 
+void nat64_conntrack_read_before_nat6(const struct sk_buff *skb, struct nat64_half *half)
+{
+	enum ip_conntrack_info info;
+	const struct nf_conn *ct = nf_ct_get(skb, &info);
+	const struct nf_conntrack_tuple *tuple;
+
+	if (!ct || !(ct->status & IPS_NAT_MASK))
+		return;
+	tuple = &ct->tuplehash[CTINFO2DIR(info)].tuple;
+	memcpy(&half->source, &tuple->src.u3, sizeof(half->source));
+	memcpy(&half->destination, &tuple->dst.u3, sizeof(half->destination));
+	half->source_port = tuple->src.u.all;
+	half->destination_port = half->upper == NAT64_ECHO ? tuple->src.u.icmp.id : tuple->dst.u.all;
+}
+
 /* Of the properties that make "flow add" skip an entry, only this bit needs no extension. */
 void __nat64_conntrack_forbid_offload(const struct sk_buff *skb)
 {
@@ -257,6 +272,10 @@ bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff
 }
 
 void nat64_conntrack_restore_source(struct sk_buff *skb)
+{
+}
+
+void nat64_conntrack_read_before_nat6(const struct sk_buff *skb, struct nat64_half *half)
 {
 }
 

@@ -30,6 +30,9 @@ void nat64_conntrack_forget_source_nat(const struct sk_buff *skb);
 /* Undoes NAT of an IPv4 packet's source address, so that an ICMP error reaches its sender. */
 void nat64_conntrack_restore_source(struct sk_buff *skb);
 
+/* If NAT has changed an IPv6 packet other than an ICMP error, puts its former addresses and ports into @half. */
+void nat64_conntrack_read_before_nat6(const struct sk_buff *skb, struct nat64_half *half);
+
 /* Whether the entry is a live TCP connection, or UDP with replies, that a flowtable may take. */
 bool nat64_conntrack_is_established(const struct nf_conn *ct);
 

@@ -13,6 +13,7 @@
 #include "kmod/nat64/mapt_rules.h"
 #include "kmod/nat64/masquerade.h"
 #include "kmod/nat64/offload.h"
+#include "kmod/nat64/opening.h"
 #include "kmod/nat64/stateful.h"
 #include "kmod/nat64/transit.h"
 #include "kmod/nat64/uplink.h"
@@ -472,6 +473,7 @@ static void unregister_fronts(struct nat64_net *nn)
 		if (nn->front[i].ops && (!snapshot || !snapshot->front[i].entries.count))
 			nat64_hook_unregister(&nn->front[i]);
 	nat64_offload_commit(nn);
+	nat64_opening_release(nn);
 }
 
 static void swap_snapshot(struct nat64_net *nn, struct nat64_snapshot *snapshot, bool refresh)
@@ -526,6 +528,8 @@ int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct n
 		ret = register_fronts(nn, &plan, extack);
 	if (!ret)
 		ret = nat64_offload_prepare(nn, snapshot);
+	if (!ret)
+		ret = nat64_opening_prepare(nn, snapshot);
 	for (i = 0; i < draft->count; i++)
 		nat64_stateful_settle(draft->entry[i]->instance, !ret);
 	if (ret) {

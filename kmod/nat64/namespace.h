@@ -88,6 +88,7 @@ struct nat64_net {
 	struct rtable __rcu *transit_routes[NAT64_TRANSIT_ROUTES];
 	struct nat64_offload __rcu *offload; /* NULL: no instance has the setting */
 	bool amends;                         /* the hook of amend.c is registered */
+	bool opens;                          /* the hooks of opening.c are registered */
 	u32 max_instances;
 	u32 max_eamt;
 	u32 max_transactions;

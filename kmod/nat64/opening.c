@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 #include "kmod/nat64/opening.h"
 
-#include <net/ip6_route.h>
-#include <net/xfrm.h>
+#include <linux/netfilter_ipv6.h>
 
-#include "kmod/compat/gso.h"
 #include "kmod/nat64/core/address.h"
-#include "kmod/nat64/chain.h"
+#include "kmod/nat64/conntrack.h"
 #include "kmod/nat64/drop.h"
 #include "kmod/nat64/fragment.h"
 #include "kmod/nat64/route.h"
@@ -16,7 +14,6 @@
 
 static_assert(offsetof(struct nat64_cb, from6.mark) == offsetof(struct inet6_skb_parm, ra));
 static_assert(offsetofend(struct nat64_cb, from6.is_pending) <= offsetof(struct inet6_skb_parm, nhoff));
-static_assert(offsetofend(struct nat64_cb, from4.pool_port) <= offsetof(struct inet6_skb_parm, nhoff));
 
 /* ---- from IPv6 ---- */
 
@@ -75,9 +72,9 @@ bool nat64_opening_is_rerouted(const struct nat64_pass *pass, struct sk_buff *sk
 
 /* ---- from IPv4 ---- */
 
-/* flow is the packet as IPv4, with the ports of its datagram. */
-static enum nat64_verdict nat64_opening_commit(const struct nat64_entry *entry, const struct nat64_flow *flow,
-					       u8 tcp_flags)
+/* half is the packet as it was translated. pool is its IPv4 destination, or 0 if that is unknown. */
+static enum nat64_verdict nat64_opening_commit(const struct nat64_entry *entry, const struct nat64_half *half,
+					       __be32 pool, u8 tcp_flags)
 {
 	const struct nat64_visit visit = {
 		.config = &entry->rules->core,
@@ -88,133 +85,182 @@ static enum nat64_verdict nat64_opening_commit(const struct nat64_entry *entry, 
 	enum nat64_verdict verdict;
 
 	local_bh_disable();
-	verdict = nat64_table_open_46(entry->instance->stateful->table, &visit, flow, entry->rules->transit);
+	verdict = nat64_table_open_46(entry->instance->stateful->table, &visit, half, pool, entry->rules->transit);
 	local_bh_enable();
 	return verdict;
 }
 
+bool nat64_opening_can_wait(const struct nat64_pass *pass, const struct dst_entry *dst)
+{
+	/* Encapsulation hides the packet from the hooks, and a VRF hides the device that it came from. */
+	if (dst->lwtstate || (pass->device && netif_is_l3_slave(pass->in)))
+		return false;
+	/* A device can be in another namespace than its instance. */
+	return READ_ONCE(nat64_net(pass->net)->opens);
+}
+
 enum nat64_verdict nat64_opening_create4(struct nat64_pass *pass, struct sk_buff *skb)
 {
+	const struct nat64_map_half *mapped = &pass->map.outer;
+	const struct nat64_half half = {
+		.source = mapped->source,
+		.destination = mapped->destination,
+		.source_port = mapped->source_port,
+		.destination_port = mapped->destination_port,
+		.upper = pass->flow.outer.upper,
+	};
 	struct nat64_visit visit;
 
 	pass->map.pending = 0;
 	if (pass->flow.outer.fragment_offset)
 		return NAT64_OK;
 	nat64_stateful_visit(pass->entry, skb, &pass->flow, &visit);
-	return nat64_opening_commit(pass->entry, &pass->flow, visit.tcp_flags);
+	return nat64_opening_commit(pass->entry, &half, pass->flow.outer.destination.v4, visit.tcp_flags);
 }
 
+/* These fields survive both reassembly and segmentation, and the kernel reads each only with a flag of its own. */
 void nat64_opening_save4(const struct nat64_pass *pass, struct sk_buff *skb)
 {
-	NAT64_CB(skb)->from4.instance_id = pass->entry->instance->id;
-	NAT64_CB(skb)->from4.pool = pass->flow.outer.destination.v4;
-	NAT64_CB(skb)->from4.pool_port = pass->flow.outer.destination_port;
+	const u32 pool = ntohl(pass->flow.outer.destination.v4);
+
+	IP6CB(skb)->ra = htons(pool >> 16);
+	IP6CB(skb)->srhoff = pool & 0xffff;
 	IP6CB(skb)->flags |= NAT64_CB_OPENING;
 }
 
-/* The chains may have changed the packet's destination, but its source still is the IPv4 peer. */
-static enum nat64_verdict nat64_opening_create_translated(const struct nat64_entry *entry, struct sk_buff *skb)
+static __be32 nat64_opening_load4(const struct sk_buff *skb)
 {
-	struct nat64_flow flow = { .family = 4 };
+	return htonl((u32)ntohs(IP6CB(skb)->ra) << 16 | IP6CB(skb)->srhoff);
+}
+
+/* Reads the IPv6 packet as it was before NAT. False if it is of a kind that opens no session. */
+static bool nat64_opening_read(const struct sk_buff *skb, struct nat64_half *half, u8 *tcp_flags)
+{
 	u8 protocol = ipv6_hdr(skb)->nexthdr;
-	struct tcphdr header = {};
-	struct nat64_in6 source;
+	union {
+		struct tcphdr tcp;
+		struct icmp6hdr icmp;
+	} header = {};
 	__be16 fragment;
 	const int at = ipv6_skip_exthdr(skb, sizeof(struct ipv6hdr), &protocol, &fragment);
 
-	if (at < 0)
-		return NAT64_TRUNCATED;
-	/* A later fragment passes by the mapping. */
-	if (fragment & htons(IP6_OFFSET))
-		return NAT64_OK;
-	if (skb_copy_bits(skb, at, &header, protocol == IPPROTO_TCP ? sizeof(header) : sizeof(header.source)))
-		return NAT64_TRUNCATED;
-	memcpy(&source, &ipv6_hdr(skb)->saddr, sizeof(source));
-	if (nat64_extract(&entry->rules->core.pool6, &source, &flow.outer.source.v4) != NAT64_OK)
-		return NAT64_SOURCE_UNMAPPED;
-	if (protocol == IPPROTO_TCP)
-		flow.outer.upper = NAT64_TCP;
-	else
-		flow.outer.upper = protocol == IPPROTO_UDP ? NAT64_UDP : NAT64_ECHO;
-	flow.outer.source_port = header.source;
-	flow.outer.destination.v4 = NAT64_CB(skb)->from4.pool;
-	flow.outer.destination_port = NAT64_CB(skb)->from4.pool_port;
-	return nat64_opening_commit(entry, &flow, ntohl(tcp_flag_word(&header)) >> 16 & 0xff);
-}
-
-/* Creates the session of an accepted packet. False if the packet was dropped. */
-static bool nat64_opening_accept(struct net *net, struct sk_buff *skb)
-{
-	struct nat64_cb *cb = NAT64_CB(skb);
-	const struct nat64_entry *entry =
-		nat64_path_entry(rcu_dereference(nat64_net(net)->snapshot), cb->from4.instance_id);
-	enum nat64_verdict verdict;
-
-	/* The instance may have been removed while the packet was queued. */
-	if (!entry) {
-		nat64_drop(skb, NAT64_NOT_OURS);
+	if (at < 0 || fragment & htons(IP6_OFFSET))
+		return false;
+	if (skb_copy_bits(skb, at, &header, protocol == IPPROTO_TCP ? sizeof(header.tcp) : sizeof(header.icmp)))
+		return false;
+	memcpy(&half->source, &ipv6_hdr(skb)->saddr, sizeof(struct in6_addr));
+	memcpy(&half->destination, &ipv6_hdr(skb)->daddr, sizeof(struct in6_addr));
+	half->source_port = header.tcp.source;
+	half->destination_port = header.tcp.dest;
+	*tcp_flags = ntohl(tcp_flag_word(&header.tcp)) >> 16 & 0xff;
+	if (protocol == IPPROTO_TCP && header.tcp.syn) {
+		half->upper = NAT64_TCP;
+	} else if (protocol == IPPROTO_UDP) {
+		half->upper = NAT64_UDP;
+	} else if (protocol == IPPROTO_ICMPV6 && !icmpv6_is_err(header.icmp.icmp6_type)) {
+		half->upper = NAT64_ECHO;
+		half->destination_port = header.icmp.icmp6_identifier;
+	} else {
 		return false;
 	}
-	verdict = nat64_opening_create_translated(entry, skb);
-	if (verdict != NAT64_OK) {
-		nat64_count(entry->instance, verdict[verdict]);
-		trace_nat64_drop(net, entry->instance, skb, 6, verdict);
-		nat64_drop(skb, verdict);
-		return false;
-	}
-	/* Local delivery would take these for the offsets of extension headers. */
-	cb->from4.instance_id = 0;
-	cb->from4.pool = 0;
-	cb->from4.pool_port = 0;
-	IP6CB(skb)->flags &= ~NAT64_CB_OPENING;
+	nat64_conntrack_read_before_nat6(skb, half);
 	return true;
 }
 
-static int nat64_opening_after_forward(struct net *net, struct sock *sk, struct sk_buff *skb)
+/* Creates the session in the instance, among these, that has the mapping. Without a mapping, the packet just passes. */
+static unsigned int nat64_opening_accept(struct net *net, struct sk_buff *skb, const struct nat64_entry *entry,
+					 u32 count, __be32 pool)
 {
-	if (!nat64_opening_accept(net, skb))
-		return 0;
-	IP6_INC_STATS(net, ip6_dst_idev(skb_dst(skb)), IPSTATS_MIB_OUTFORWDATAGRAMS);
-	skb_clear_tstamp(skb);
-	return dst_output(net, NULL, skb);
+	struct nat64_half half = {};
+	u8 tcp_flags;
+
+	if (!nat64_opening_read(skb, &half, &tcp_flags))
+		return NF_ACCEPT;
+	for (; count; count--, entry++) {
+		enum nat64_verdict verdict;
+
+		if (entry->rules->mode != OSNC_NAT64_STATEFUL)
+			continue;
+		verdict = nat64_opening_commit(entry, &half, pool, tcp_flags);
+		if (verdict == NAT64_NOT_OURS)
+			continue;
+		if (verdict == NAT64_OK)
+			break;
+		nat64_count(entry->instance, verdict[verdict]);
+		trace_nat64_drop(net, entry->instance, skb, 6, verdict);
+		nat64_drop(skb, verdict);
+		return NF_STOLEN;
+	}
+	return NF_ACCEPT;
 }
 
-/* Whether ip6_forward() would answer with an error. The prerouting chains may have changed the packet or its route. */
-static bool nat64_opening_is_undeliverable(const struct sk_buff *skb)
+static noinline unsigned int nat64_opening_accept_flagged(struct sk_buff *skb, const struct nf_hook_state *state)
 {
-	const struct dst_entry *dst = skb_dst(skb);
-	const unsigned int mtu = max_t(unsigned int, ip6_dst_mtu_maybe_forward(dst, true), IPV6_MIN_MTU);
+	const struct nat64_snapshot *snapshot = rcu_dereference(nat64_net(state->net)->snapshot);
 
-	if (dst->error || ipv6_hdr(skb)->hop_limit <= 1)
-		return true;
-	if (skb_is_gso(skb))
-		return !skb_gso_validate_network_len(skb, mtu);
-	return (IP6CB(skb)->frag_max_size ?: skb->len) > mtu;
+	/* A VRF shows a packet to the hooks twice. */
+	IP6CB(skb)->flags &= ~NAT64_CB_OPENING;
+	if (!snapshot)
+		return NF_ACCEPT;
+	return nat64_opening_accept(state->net, skb, snapshot->entry, snapshot->count, nat64_opening_load4(skb));
 }
 
-/* Does the work of ip6_forward(), which has no way to report its chain's verdict. */
-int nat64_opening_input(struct net *net, struct sk_buff *skb)
+/* A packet loses its flags when it is received again, so each one from a device is looked up. */
+static noinline unsigned int nat64_opening_accept_received(struct sk_buff *skb, const struct nf_hook_state *state)
 {
-	const struct rt6_info *route = (const struct rt6_info *)skb_dst(skb);
+	const struct nat64_entry *entry = nat64_device_is(state->in) ? nat64_device_entry(state->in) : NULL;
 
-	if (route->rt6i_flags & (RTF_LOCAL | RTF_ANYCAST) || ipv6_addr_is_multicast(&ipv6_hdr(skb)->daddr))
-		return nat64_opening_accept(net, skb) ? dst_input(skb) : 0;
-	if (!xfrm6_policy_check(NULL, XFRM_POLICY_FWD, skb)) {
-		nat64_drop(skb, NAT64_XFRM);
+	if (!entry || entry->rules->mode != OSNC_NAT64_STATEFUL)
+		return NF_ACCEPT;
+	return nat64_opening_accept(state->net, skb, entry, 1, 0);
+}
+
+static NAT64_FAST_PATH unsigned int nat64_opening_hook(void *private, struct sk_buff *skb,
+						       const struct nf_hook_state *state)
+{
+	const u16 pending = NAT64_CB_TRANSLATED | NAT64_CB_OPENING;
+
+	if (unlikely((IP6CB(skb)->flags & pending) == pending))
+		return nat64_opening_accept_flagged(skb, state);
+	if (state->in && unlikely(state->in->type == ARPHRD_NONE))
+		return nat64_opening_accept_received(skb, state);
+	return NF_ACCEPT;
+}
+
+/* Behind the chains, and in front of conntrack's confirmation. */
+static const struct nf_hook_ops nat64_opening_ops[] = {
+	{ .hook = nat64_opening_hook,
+	  .pf = NFPROTO_IPV6,
+	  .hooknum = NF_INET_POST_ROUTING,
+	  .priority = NF_IP6_PRI_LAST - 1 },
+	{ .hook = nat64_opening_hook, .pf = NFPROTO_IPV6, .hooknum = NF_INET_LOCAL_IN, .priority = NF_IP6_PRI_LAST - 1 },
+};
+
+static bool nat64_opening_is_wanted(const struct nat64_snapshot *snapshot)
+{
+	u32 i;
+
+	for (i = 0; snapshot && i < snapshot->count; i++)
+		if (snapshot->entry[i].rules->mode == OSNC_NAT64_STATEFUL)
+			return true;
+	return false;
+}
+
+int nat64_opening_prepare(struct nat64_net *nn, const struct nat64_snapshot *snapshot)
+{
+	int ret;
+
+	if (nn->opens || !nat64_opening_is_wanted(snapshot))
 		return 0;
-	}
-	if (nat64_opening_is_undeliverable(skb))
-		return dst_input(skb);
-	if (!xfrm6_route_forward(skb)) {
-		nat64_drop(skb, NAT64_XFRM);
-		return 0;
-	}
-	if (skb_cow(skb, skb_dst(skb)->dev->hard_header_len)) {
-		nat64_drop(skb, NAT64_NO_MEMORY);
-		return 0;
-	}
-	skb_forward_csum(skb);
-	ipv6_hdr(skb)->hop_limit--;
-	return nat64_chain_run(NFPROTO_IPV6, NF_INET_FORWARD, net, skb, skb->dev, skb_dst(skb)->dev,
-			       nat64_opening_after_forward);
+	ret = nf_register_net_hooks(nn->net, nat64_opening_ops, ARRAY_SIZE(nat64_opening_ops));
+	WRITE_ONCE(nn->opens, !ret);
+	return ret;
+}
+
+void nat64_opening_release(struct nat64_net *nn)
+{
+	if (!nn->opens || nat64_opening_is_wanted(rcu_dereference_protected(nn->snapshot, lockdep_is_held(&nn->lock))))
+		return;
+	WRITE_ONCE(nn->opens, false);
+	nf_unregister_net_hooks(nn->net, nat64_opening_ops, ARRAY_SIZE(nat64_opening_ops));
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A packet that would open a session, which the table reports as map->pending, creates it only behind the IPv6 forward
+ * A packet that would open a session, which the table reports as map->pending, creates it only behind its last IPv6
  * chain. A refused packet thus leaves no state. The packet carries what the creation needs, because a chain may queue,
- * segment or reassemble it. All functions require rcu_read_lock().
+ * segment or reassemble it. The functions for packets require rcu_read_lock().
  */
 #ifndef OSNC_NAT64_OPENING_H
 #define OSNC_NAT64_OPENING_H
@@ -25,13 +25,18 @@ bool nat64_opening_is_rerouted(const struct nat64_pass *pass, struct sk_buff *sk
 
 /* ---- from IPv4 ---- */
 
-/* Creates the session of a pending IPv4 packet at once. */
+/* With the namespace's lock held: registers the hooks if the snapshot will need them. Returns 0 or -errno. */
+int nat64_opening_prepare(struct nat64_net *nn, const struct nat64_snapshot *snapshot);
+/* With that lock held: unregisters them unless the active snapshot needs them. */
+void nat64_opening_release(struct nat64_net *nn);
+
+/* Whether those hooks will see a pending IPv4 packet that has this IPv6 route. */
+bool nat64_opening_can_wait(const struct nat64_pass *pass, const struct dst_entry *dst);
+
+/* Otherwise, this creates its session at once. */
 enum nat64_verdict nat64_opening_create4(struct nat64_pass *pass, struct sk_buff *skb);
 
 /* For a pending packet that has become IPv6 and has a fresh IP6CB. Sets NAT64_CB_OPENING. */
 void nat64_opening_save4(const struct nat64_pass *pass, struct sk_buff *skb);
-
-/* Takes the place of dst_input() for a packet with that flag. */
-int nat64_opening_input(struct net *net, struct sk_buff *skb);
 
 #endif

@@ -114,8 +114,6 @@ static int behind_prerouting(struct net *net, struct sock *sk, struct sk_buff *s
 	nat64_conntrack_forbid_offload(skb);
 	if (!skb_valid_dst(skb))
 		nat64_route6_input(net, skb);
-	if (unlikely(IP6CB(skb)->flags & NAT64_CB_OPENING))
-		return nat64_opening_input(net, skb);
 	return dst_input(skb);
 }
 
@@ -150,8 +148,7 @@ static void enter(struct nat64_pass *pass, struct sk_buff *skb, struct dst_entry
 	skb_set_transport_header(skb, sizeof(struct ipv6hdr));
 	if (unlikely(pass->map.pending))
 		nat64_opening_save4(pass, skb);
-	if (hooked(pass->net) ||
-	    unlikely(pass->map.pending || netif_is_l3_slave(pass->in) || netif_is_l3_master(pass->in))) {
+	if (hooked(pass->net) || unlikely(netif_is_l3_slave(pass->in) || netif_is_l3_master(pass->in))) {
 		nat64_chain_run(NFPROTO_IPV6, NF_INET_PRE_ROUTING, pass->net, skb, pass->in, NULL, behind_prerouting);
 		return;
 	}
@@ -176,14 +173,6 @@ static noinline unsigned int enter_in_pieces(struct nat64_pass *pass, struct sk_
 	return NF_STOLEN;
 }
 
-/* Whether a chain that this module runs may yet refuse the packet. */
-static bool nat64_path46_is_filtered(const struct nat64_pass *pass)
-{
-	if (pass->device)
-		return false;
-	return hooked(pass->net) || rcu_access_pointer(pass->net->nf.hooks_ipv6[NF_INET_FORWARD]);
-}
-
 static unsigned int rewrite(struct nat64_pass *pass, struct sk_buff *skb, const struct exit *exit)
 {
 	const struct nat64_rules *rules = pass->entry->rules;
@@ -197,7 +186,7 @@ static unsigned int rewrite(struct nat64_pass *pass, struct sk_buff *skb, const 
 	};
 	enum nat64_verdict verdict;
 
-	if (unlikely(pass->map.pending) && !nat64_path46_is_filtered(pass)) {
+	if (unlikely(pass->map.pending) && !nat64_opening_can_wait(pass, exit->dst)) {
 		verdict = nat64_opening_create4(pass, skb);
 		if (verdict != NAT64_OK)
 			return nat64_path_refuse(pass, skb, 4, verdict);

@@ -30,12 +30,6 @@ struct nat64_cb {
 			int out_ifindex;
 			bool is_pending;
 		} from6;
-		struct {
-			int iif;
-			u32 instance_id;
-			__be32 pool;
-			__be16 pool_port;
-		} from4;
 	};
 	u32 instance_id;
 	union {
@@ -53,7 +47,7 @@ struct nat64_cb {
 };
 
 #define NAT64_CB(skb) ((struct nat64_cb *)(skb)->cb)
-/* In IP6CB(skb)->flags and IPCB(skb)->flags, where the kernel uses bits up to 1 << 10: it came out of a translator. */
+/* In IP6CB(skb)->flags and IPCB(skb)->flags, where the kernel uses bits up to 1 << 11: it came out of a translator. */
 #define NAT64_CB_TRANSLATED (1 << 15)
 /* There too: it was routed into a device of ours. */
 #define NAT64_CB_DEVICE (1 << 14)

@@ -168,6 +168,14 @@ static void set_ports(struct nat64_map_half *half, int l4, __be16 source, __be16
 	half->destination_port = l4 == NAT64_L4_ICMP ? source : destination;
 }
 
+static const struct nat64_bib *nat64_table_find_bib(struct nat64_table *table, const struct nat64_request *request)
+{
+	const struct nat64_key6 *key = &request->key;
+
+	return nat64_bib_find6(table, request->l4, &key->host, key->port,
+			       nat64_bib_hash6(table, request->l4, &key->host, key->port));
+}
+
 /* ---- ICMP errors: found by their inner packet, never make or refresh anything (RFC 6146 3.5, RFC 5508 REQ-4 to REQ-6) ---------------- */
 
 NAT64_RARE enum nat64_verdict error_64(struct nat64_table *table, const struct nat64_visit *visit,
@@ -411,15 +419,36 @@ NAT64_FAST_PATH enum nat64_verdict nat64_table_46(struct nat64_table *table, con
 	return pass_46(table, visit, flow, map, NULL);
 }
 
-enum nat64_verdict nat64_table_open_46(struct nat64_table *table, const struct nat64_visit *visit,
-				       const struct nat64_flow *flow, bool is_tracked)
+/* Sets the pool's address and port in a request that has its IPv6 side. False if no mapping leads there from pool. */
+static bool nat64_table_find_pool(struct nat64_table *table, struct nat64_request *request, __be32 pool)
 {
-	struct nat64_request request = { .from6 = 0 };
+	const struct nat64_bib *bib = nat64_table_find_bib(table, request);
+
+	if (!bib)
+		return false;
+	request->pool = pool ?: bib->pool;
+	request->pool_port = bib->pool_port;
+	/* A port forward has every address of its pool. */
+	if (!bib->pool)
+		return nat64_pool_has(READ_ONCE(table->pool), be32_to_cpu(pool));
+	return request->pool == bib->pool;
+}
+
+enum nat64_verdict nat64_table_open_46(struct nat64_table *table, const struct nat64_visit *visit,
+				       const struct nat64_half *half, __be32 pool, bool is_tracked)
+{
+	struct nat64_request request = {
+		.l4 = l4_of(half),
+		.key = { .host = half->destination.v6, .port = half->destination_port },
+	};
 	struct nat64_session *session;
 	enum nat64_verdict verdict;
 
-	if (!request_46(&flow->outer, l4_of(&flow->outer), &request))
-		return no_session(&flow->outer);
+	request.key.remote_port = remote_port(request.l4, half->source_port);
+	if (extract(visit->config, &half->source.v6, &request.key.remote) != NAT64_OK)
+		return NAT64_NOT_OURS;
+	if (!nat64_table_find_pool(table, &request, pool))
+		return NAT64_NOT_OURS;
 	/* The host may have opened the session meanwhile. This packet's SYN then completes the handshake. */
 	session = find4(table, &request);
 	if (!session || !touch(table, session, visit, 0)) {

@@ -166,9 +166,13 @@ enum nat64_verdict nat64_table_46(struct nat64_table *table, const struct nat64_
  */
 enum nat64_verdict nat64_table_peek_64(struct nat64_table *table, const struct nat64_visit *visit,
 				       const struct nat64_flow *flow, struct nat64_map *map);
-/* Creates the session for which nat64_table_46() set map->pending. is_tracked: as by nat64_table_claim(). */
+/*
+ * Creates the session for which nat64_table_46() set map->pending. half is the packet after translation, and pool its
+ * IPv4 destination, or 0 if that is unknown. is_tracked: as by nat64_table_claim(). Returns NAT64_NOT_OURS if the table
+ * has no such mapping.
+ */
 enum nat64_verdict nat64_table_open_46(struct nat64_table *table, const struct nat64_visit *visit,
-				       const struct nat64_flow *flow, bool is_tracked);
+				       const struct nat64_half *half, __be32 pool, bool is_tracked);
 
 /* What a packet would do to the table; ascending by how much. */
 enum nat64_fate {

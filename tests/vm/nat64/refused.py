@@ -3,6 +3,8 @@
 
 usage: refused.py NAT64CTL
 """
+import os
+import re
 import select
 import socket
 import struct
@@ -10,24 +12,33 @@ import struct
 from nfqueue import NF_ACCEPT, NF_DROP, Queue
 from osnc.vm.netns import opened
 from transit_lab import (
-	DATAGRAM, HOST6, POOL4, POOL6, ROUTED_POOL, SERVER, SHIPPED, STREAM, ask, counter, endpoint, host, main, restart,
-	rules, run
+	DATAGRAM, HOST6, POOL4, POOL6, ROUTED_POOL, SERVER, SHIPPED, STREAM, ask, counter, endpoint, host, main,
+	restart, rules, run
 )
 
 IPV6_FREEBIND, IP_MTU_DISCOVER = 78, 10
 PUBLIC = ROUTED_POOL.partition("/")[0]
 AUTOMATIC = f"instance lan mode=stateful pool6={POOL6}/96\n"
 ROUTED = AUTOMATIC + f"pool4 lan {ROUTED_POOL}\n"
+DEVICE = f"""version 2
+instance lan mode=stateful pool6={POOL6}/96 hooks=0
+pool4 lan {ROUTED_POOL}
+device nat0 instance=lan
+route nat0 {ROUTED_POOL}
+route nat0 {POOL6}/97
+route nat0 {POOL6}128.0.0.0/97
+"""
+ROUTER6 = "2001:db8:1::1"
 
 
 def count(what):
 	return run(f"nat64ctl {what} list lan").count("2001:db8:")
 
 
-def chain(text):
+def chain(text, hook="forward"):
 	"""A firewall without conntrack, which therefore sees fragments."""
 	run("nft -f -", f"""flush ruleset
-		table ip6 filter {{ chain forward {{ type filter hook forward priority 0; {text}; }}; }}\n""")
+		table ip6 filter {{ chain only {{ type filter hook {hook} priority 0; {text}; }}; }}\n""")
 
 
 def scatter(namespace, networks, port):
@@ -89,16 +100,80 @@ def test_from_ipv4():
 			assert friend.recv(9) == b"answer"
 
 
+def strangers_leave_nothing(served, address):
+	"""Only the source port 4000 passes the rules."""
+	with endpoint("server", SERVER) as stranger, endpoint("server", SERVER, 4000) as friend:
+		stranger.sendto(b"stranger", (address, 7000))
+		friend.sendto(b"friend", (address, 7000))
+		assert served.recv(9) == b"friend"
+		sessions = run("nat64ctl session list lan")
+		assert count("session") == 1 and "#4000" in sessions and f"{address}#7000" in sessions, sessions
+
+
+def test_each_chain():
+	servers = {"prerouting": HOST6, "forward": HOST6, "postrouting": HOST6, "input": ROUTER6}
+	for configuration in (DEVICE, ROUTED):
+		for hook, server in servers.items():
+			restart(configuration + f"bib lan udp {server}#7000 {PUBLIC}#7000\n")
+			chain("udp sport != 4000 drop", hook)
+			with endpoint("nat" if server == ROUTER6 else "client", server, 7000) as served:
+				strangers_leave_nothing(served, PUBLIC)
+		run("nat64ctl load -", "version 2\n")
+
+
+def test_port_forward_of_an_automatic_pool():
+	"""Its session has the address that the packet came to, and not the one that routing would select."""
+	restart(AUTOMATIC + f"bib lan udp {HOST6}#7000 0.0.0.0#7000\n")
+	chain("udp sport != 4000 drop")
+	with endpoint("client", HOST6, 7000) as served:
+		strangers_leave_nothing(served, "192.0.2.1")
+
+
+def test_ipv6_nat():
+	restart(ROUTED + f"bib lan udp 2001:db8:1::77#77 {PUBLIC}#7000\n")
+	chain("udp sport != 4000 drop")
+	run("nft -f -", f"""table ip6 nat {{
+		chain in {{ type nat hook prerouting priority dstnat; udp dport 77 dnat to [{HOST6}]:7000; }}
+		chain out {{ type nat hook postrouting priority srcnat; udp sport 4000 masquerade to :5000; }}; }}\n""")
+	with endpoint("client", HOST6, 7000) as served:
+		strangers_leave_nothing(served, PUBLIC)
+
+
+def test_encapsulation():
+	"""The hooks behind the chains see only the outer packet."""
+	restart(ROUTED + f"bib lan udp 2001:db8:7::1#7000 {PUBLIC}#7000\n")
+	chain("accept")
+	if "-osnc-debug-" in os.uname().release:
+		print("not run: this kernel has no segment routing", flush=True)
+		return
+	run(f"ip route add 2001:db8:7::1 encap seg6 mode encap segs {HOST6} dev n6")
+	endpoint("server", SERVER).sendto(b"x", (PUBLIC, 7000))
+	run("ip route del 2001:db8:7::1")
+	assert count("session") == 1
+
+
+def test_echo():
+	restart(ROUTED + f"bib lan icmp {HOST6}#7 {PUBLIC}#7000\n")
+	with opened("server", socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP) as raw:
+		for rule, sessions in (("icmpv6 type echo-request drop", 0), ("icmpv6 type echo-reply drop", 1)):
+			chain(rule)
+			raw.sendto(struct.pack("!BBHHH", 8, 0, 0xffff - 0x800 - 7000, 7000, 0), (PUBLIC, 0))
+			ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
+			assert run("nat64ctl session list lan").count("icmp") == sessions
+
+
 def test_tcp():
 	"""An accepted SYN from IPv4 opens the session, and a refused RST from IPv6 does not close it."""
-	restart(ROUTED + f"bib lan tcp {HOST6}#7000 {PUBLIC}#7000\n")
-	rules(first="tcp flags & rst == rst drop; accept")
-	with endpoint("client", HOST6, 7000, STREAM) as listener, opened("server", socket.AF_INET, STREAM) as near:
-		near.connect((PUBLIC, 7000))
-		with listener.accept()[0] as far:
-			far.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-		ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
-		assert "established" in run("nat64ctl session list lan").lower()
+	for configuration in (DEVICE, ROUTED):
+		restart(configuration + f"bib lan tcp {HOST6}#7000 {PUBLIC}#7000\n")
+		rules(first="tcp flags & rst == rst drop; accept", postrouting=f"ip saddr {ROUTED_POOL} accept")
+		with endpoint("client", HOST6, 7000, STREAM) as listener, opened("server", socket.AF_INET, STREAM) as near:
+			near.connect((PUBLIC, 7000))
+			with listener.accept()[0] as far:
+				far.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+			ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
+			assert re.search("^tcp.*established", run("nat64ctl session list lan").lower(), re.M), configuration
+		run("nat64ctl load -", "version 2\n")
 
 
 def test_queue():
@@ -140,7 +215,6 @@ def test_source_routing():
 			assert wire.recv(100).endswith(b"x")
 	finally:
 		run("ip -batch -", "rule del lookup 7\nroute flush table 7\n")
-		restart(SHIPPED)
 
 
 for prefix in (ROUTED_POOL, POOL4):
@@ -149,3 +223,4 @@ try:
 	main(globals())
 finally:
 	run(f"ip route del {POOL4}", namespace="server")
+	run("nat64ctl load /dev/null")
