@@ -86,6 +86,17 @@ static bool nat64_conntrack_read_tuple(const struct nf_conntrack_tuple *from, st
 	}
 }
 
+static bool nat64_conntrack_is_own_reset(const struct sk_buff *skb)
+{
+	const struct tcphdr *header;
+	struct tcphdr copy;
+
+	if (skb->skb_iif || ip_hdr(skb)->protocol != IPPROTO_TCP)
+		return false;
+	header = skb_header_pointer(skb, ip_hdrlen(skb), sizeof(copy), &copy);
+	return header && header->rst;
+}
+
 bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff *skb, u8 family)
 {
 	const struct nat64_stateful *stateful = entry->instance->stateful;
@@ -110,6 +121,9 @@ bool nat64_conntrack_claim(const struct nat64_entry *entry, const struct sk_buff
 	if (!nat64_conntrack_read_tuple(&ct->tuplehash[direction].tuple, &tuple))
 		return true;
 	if (nat64_table_claim(stateful->table, &tuple, is_new))
+		return true;
+	/* A SYN that the IPv6 firewall rejects has created no session. */
+	if (family == 6 && nat64_conntrack_is_own_reset(skb))
 		return true;
 	/* The router's own flows have no sessions, even if pool4 has its address by mistake. */
 	if (inet_addr_type(nf_ct_net(ct), tuple.pool) == RTN_LOCAL)

@@ -432,6 +432,7 @@ void nat64_stateful_visit(const struct nat64_entry *entry, const struct sk_buff 
 	visit->mark = skb->mark;
 	visit->tcp_flags = 0;
 	visit->defer = 1;
+	visit->is_own = !skb->skb_iif;
 	visit->tcp_number = 0;
 	if (flow->outer.upper == NAT64_TCP)
 		nat64_stateful_read_tcp(skb, flow, visit);

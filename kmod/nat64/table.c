@@ -178,38 +178,60 @@ static const struct nat64_bib *nat64_table_find_bib(struct nat64_table *table, c
 
 /* ---- ICMP errors: found by their inner packet, never make or refresh anything (RFC 6146 3.5, RFC 5508 REQ-4 to REQ-6) ---------------- */
 
+/* Sets the pool's address and port in the request for an error from IPv6. False if its packet belongs to no flow. */
+static bool nat64_table_find_quoted(struct nat64_table *table, const struct nat64_visit *visit,
+				    struct nat64_request *request, struct nat64_map *map)
+{
+	const struct nat64_session *session = nat64_find6(table, request->l4, &request->key);
+	const struct nat64_bib *bib;
+
+	if (session) {
+		request->pool = session->pool;
+		request->pool_port = session->pool_port;
+		map->hairpin = session->hairpin;
+		return true;
+	}
+	/* A packet that the router's firewall rejects has created no session. */
+	bib = visit->is_own ? nat64_table_find_bib(table, request) : NULL;
+	if (!bib || nat64_bib_resolve(table, visit, request, bib) != NAT64_OK)
+		return false;
+	map->hairpin = nat64_pool_has(READ_ONCE(table->pool), be32_to_cpu(request->key.remote));
+	return true;
+}
+
 NAT64_RARE enum nat64_verdict error_64(struct nat64_table *table, const struct nat64_visit *visit,
 				       const struct nat64_flow *flow, struct nat64_map *map)
 {
 	const struct nat64_half *inner = &flow->inner;
 	int l4 = l4_of(inner);
-	struct nat64_key6 key = { .host = inner->destination.v6, .port = inner->destination_port };
-	struct nat64_session *session;
+	struct nat64_request request = {
+		.l4 = l4,
+		.from6 = 1,
+		.key = { .host = inner->destination.v6, .port = inner->destination_port },
+	};
 	enum nat64_verdict verdict;
 
 	/* An error goes to whom its packet came from, which is to be seen on both. */
 	if (l4 < 0 || memcmp(&flow->outer.destination.v6, &inner->source.v6, sizeof(inner->source.v6)))
 		return NAT64_ICMP_INNER;
-	verdict = extract(visit->config, &inner->source.v6, &key.remote);
+	verdict = extract(visit->config, &inner->source.v6, &request.key.remote);
 	if (verdict != NAT64_OK)
 		return NAT64_ICMP_INNER;
-	key.remote_port = remote_port(l4, inner->source_port);
-	session = nat64_find6(table, l4, &key);
-	if (!session)
+	request.key.remote_port = remote_port(l4, inner->source_port);
+	if (!nat64_table_find_quoted(table, visit, &request, map))
 		return NAT64_ICMP_INNER;
 	/* Whoever sent the error: an address of the prefix has an IPv4 one, for any other the mapping's own stands (RFC 6146 3.6.1 lets it). */
 	if (visit->config->error_from_destination ||
 	    nat64_extract(&visit->config->pool6, &flow->outer.source.v6, &map->outer.source.v4) != NAT64_OK)
-		map->outer.source.v4 = session->pool;
-	map->outer.destination.v4 = key.remote;
+		map->outer.source.v4 = request.pool;
+	map->outer.destination.v4 = request.key.remote;
 	map->outer.source_port = flow->outer.source_port;
 	map->outer.destination_port = flow->outer.destination_port;
-	map->inner.source.v4 = key.remote;
-	map->inner.destination.v4 = session->pool;
-	set_ports(&map->inner, NAT64_L4_TCP, inner->source_port, session->pool_port);
+	map->inner.source.v4 = request.key.remote;
+	map->inner.destination.v4 = request.pool;
+	set_ports(&map->inner, NAT64_L4_TCP, inner->source_port, request.pool_port);
 	if (l4 == NAT64_L4_ICMP)
-		map->inner.source_port = session->pool_port;
-	map->hairpin = session->hairpin;
+		map->inner.source_port = request.pool_port;
 	return NAT64_OK;
 }
 

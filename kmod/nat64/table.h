@@ -140,6 +140,7 @@ struct nat64_visit {
 	u32 tcp_number; /* from IPv6 the acknowledgement, from IPv4 the sequence number */
 	u8 tcp_flags;   /* octet 13 of the TCP header; of an unfragmented packet or first fragment */
 	u8 defer;       /* 1: a packet from IPv4 sets map->pending instead of creating a session */
+	u8 is_own;      /* 1: the router has sent the packet */
 	/* The table sets these in its own copy while it chooses a port. */
 	u8 take_held; /* ports in hold-down count as free */
 	u8 leasing;   /* the port is for a later packet, which checks that the router does not use it */

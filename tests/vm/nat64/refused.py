@@ -8,6 +8,7 @@ import re
 import select
 import socket
 import struct
+import unittest
 
 from nfqueue import NF_ACCEPT, NF_DROP, Queue
 from osnc.vm.netns import opened
@@ -118,6 +119,21 @@ def test_each_chain():
 			chain("udp sport != 4000 drop", hook)
 			with endpoint("nat" if server == ROUTER6 else "client", server, 7000) as served:
 				strangers_leave_nothing(served, PUBLIC)
+		run("nat64ctl load -", "version 2\n")
+
+
+def test_reject():
+	"""The sender hears of the refusal, although no session exists."""
+	for configuration, address in ((DEVICE, PUBLIC), (ROUTED, PUBLIC), (SHIPPED, POOL4)):
+		restart(configuration + "".join(f"bib lan {name} {HOST6}#7000 {address}#7000\n" for name in ("tcp", "udp")))
+		rules(first="meta nfproto ipv4 accept; meta l4proto tcp reject with tcp reset; reject",
+		      postrouting=f"ip saddr {ROUTED_POOL} accept")
+		for kind in (STREAM, DATAGRAM):
+			with opened("server", socket.AF_INET, kind) as stranger, unittest.TestCase().assertRaises(ConnectionRefusedError):
+				stranger.connect((address, 7000))
+				stranger.send(b"x")
+				stranger.recv(9)
+		assert not count("session"), configuration
 		run("nat64ctl load -", "version 2\n")
 
 
