@@ -43,6 +43,8 @@ struct dst_entry *nat64_flowtable_route_alloc(struct net *net, u8 family)
 		return NULL;
 	}
 	metrics->metrics[RTAX_MTU - 1] = NAT64_FLOWTABLE_MTU;
+	/* IPv6 forwarding uses the device's MTU unless the route's is locked. */
+	metrics->metrics[RTAX_LOCK - 1] = 1 << RTAX_MTU;
 	refcount_set(&metrics->refcnt, 1);
 	dst_init_metrics(dst, metrics->metrics, true);
 	dst->_metrics |= DST_METRICS_REFCOUNTED;

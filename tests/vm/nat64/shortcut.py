@@ -123,6 +123,17 @@ def test_rule_for_one_direction():
 		assert not Flow().fast_directions()
 
 
+def test_small_loopback_mtu():
+	"""The usual 65536 would overflow the MTU of the flowtable's entry, and so hide that it is the device's."""
+	run("ip link set lo mtu 1500")
+	try:
+		for device in ("n6", "n4"):
+			offload(f'iifname "{device}" {ADD}')
+			Flow().talk()
+	finally:
+		run("ip link set lo mtu 65536")
+
+
 def samples(flow, has_segments):
 	"""The packets on both links for a set of datagrams, without the random identification."""
 	wires = tap("server", "s4", 0x0800), tap("client", "c6", 0x86dd)
