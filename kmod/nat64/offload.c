@@ -9,11 +9,13 @@
 #include "kmod/nat64/bridge.h"
 #include "kmod/nat64/control.h"
 #include "kmod/nat64/flowtable.h"
+#include "kmod/nat64/route.h"
 #include "kmod/nat64/shortcut.h"
 #include "kmod/nat64/skb.h"
 #include "kmod/nat64/stats.h"
+#include "kmod/nat64/transit.h"
 
-#define NAT64_OFFLOAD_HOOKS 4
+#define NAT64_OFFLOAD_HOOKS 8
 
 struct nat64_offload {
 	struct nat64_shortcuts shortcuts;
@@ -25,6 +27,7 @@ struct nat64_offload {
 struct nat64_observation {
 	const struct sk_buff *skb; /* NULL: none. It may have been freed. */
 	struct nat64_shortcut shortcut;
+	struct dst_entry *route; /* without a reference: the one that the second offer has replaced */
 	enum nat64_miss miss;
 	unsigned int missed_bytes;
 };
@@ -202,6 +205,68 @@ static bool nat64_offload_is_leaving(const struct sk_buff *skb, u8 first_family,
 	return pf == NFPROTO_IPV4 && IPCB(skb)->flags & NAT64_CB_TRANSLATED && rt_is_input_route(skb_rtable(skb));
 }
 
+static struct dst_entry *nat64_offload_inert_route(struct nat64_shortcuts *shortcuts, u8 pf)
+{
+	const struct nat64_offload *offload = container_of(shortcuts, struct nat64_offload, shortcuts);
+
+	return pf == NFPROTO_IPV4 ? offload->route4 : offload->route6;
+}
+
+/* A one-way flow has no packet that arrives in its second family, so the translated packet makes that offer. */
+static noinline void nat64_offload_offer_translated(struct nat64_shortcuts *shortcuts, struct sk_buff *skb, u8 pf)
+{
+	struct nat64_observation *observation = this_cpu_ptr(&nat64_observations);
+
+	if (!nat64_offload_is_leaving(skb, observation->shortcut.key.family, pf))
+		return;
+	if (!nat64_flowtable_covers(skb_dst(skb)->dev)) {
+		if (observation->miss == NAT64_MISS_UNLEARNED)
+			observation->miss = NAT64_MISS_UNLISTED;
+		return;
+	}
+	/* A route without a reference needs no release if the chain drops the packet. */
+	if (!skb_dst_is_noref(skb) || !nat64_conntrack_allow_offload(skb))
+		return;
+	observation->route = skb_dst(skb);
+	skb_dst_set_noref(skb, nat64_offload_inert_route(shortcuts, pf));
+}
+
+static unsigned int nat64_offload_offer_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
+{
+	if (unlikely(nat64_offload_is_observing(skb)))
+		nat64_offload_offer_translated(private, skb, state->pf);
+	return NF_ACCEPT;
+}
+
+/* Ends that offer, and gives the packet its real route back. */
+static noinline unsigned int nat64_offload_withdraw(struct sk_buff *skb, const struct nf_hook_state *state)
+{
+	const u16 flags = state->pf == NFPROTO_IPV4 ? IPCB(skb)->flags : IP6CB(skb)->flags;
+
+	/* The first offer ends where the module continues behind the chain. */
+	if (!(flags & NAT64_CB_TRANSLATED))
+		return NF_ACCEPT;
+	nat64_conntrack_forbid_offload(skb);
+	skb_dst_drop(skb);
+	if (nat64_offload_is_observing(skb)) {
+		skb_dst_set_noref(skb, this_cpu_read(nat64_observations.route));
+		return NF_ACCEPT;
+	}
+	/* The packet was queued, and its route may be gone. The rules have accepted it only for their output device. */
+	if (state->pf == NFPROTO_IPV6)
+		nat64_route6_input(state->net, skb);
+	else if (nat64_transit_route_input(skb))
+		return NF_DROP;
+	return skb_dst(skb)->dev == state->out ? NF_ACCEPT : NF_DROP;
+}
+
+static unsigned int nat64_offload_withdraw_hook(void *private, struct sk_buff *skb, const struct nf_hook_state *state)
+{
+	if (unlikely(skb_dst(skb) == nat64_offload_inert_route(private, state->pf)))
+		return nat64_offload_withdraw(skb, state);
+	return NF_ACCEPT;
+}
+
 static void nat64_offload_complete(struct nat64_shortcut *shortcut, const struct sk_buff *skb, u8 pf)
 {
 	shortcut->sent = nat64_offload_read_conntrack(skb);
@@ -242,6 +307,10 @@ static unsigned int nat64_offload_learn_hook(void *private, struct sk_buff *skb,
 static const struct nf_hook_ops nat64_offload_ops[NAT64_OFFLOAD_HOOKS] = {
 	{ .hook = nat64_shortcut_hook4, .pf = NFPROTO_IPV4, .hooknum = NF_INET_PRE_ROUTING, .priority = INT_MIN },
 	{ .hook = nat64_shortcut_hook6, .pf = NFPROTO_IPV6, .hooknum = NF_INET_PRE_ROUTING, .priority = INT_MIN },
+	{ .hook = nat64_offload_withdraw_hook, .pf = NFPROTO_IPV4, .hooknum = NF_INET_FORWARD, .priority = INT_MAX },
+	{ .hook = nat64_offload_withdraw_hook, .pf = NFPROTO_IPV6, .hooknum = NF_INET_FORWARD, .priority = INT_MAX },
+	{ .hook = nat64_offload_offer_hook, .pf = NFPROTO_IPV4, .hooknum = NF_INET_FORWARD, .priority = INT_MIN },
+	{ .hook = nat64_offload_offer_hook, .pf = NFPROTO_IPV6, .hooknum = NF_INET_FORWARD, .priority = INT_MIN },
 	{ .hook = nat64_offload_learn_hook, .pf = NFPROTO_IPV4, .hooknum = NF_INET_POST_ROUTING, .priority = INT_MAX },
 	{ .hook = nat64_offload_learn_hook, .pf = NFPROTO_IPV6, .hooknum = NF_INET_POST_ROUTING, .priority = INT_MAX },
 };

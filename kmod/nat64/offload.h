@@ -22,8 +22,9 @@ static inline bool nat64_offload_is_active(const struct nat64_pass *pass)
 void nat64_offload_offer(const struct nat64_pass *pass, struct sk_buff *skb);
 
 /*
- * After the chains of the first family: observes the mapped packet in those of the second. After true, bottom halves
- * are off, and the caller must send the packet and then call nat64_offload_observe_stop().
+ * After the chains of the first family: observes the mapped packet in those of the second, where it makes the same
+ * offer. After true, bottom halves are off, and the caller must send the packet and then call
+ * nat64_offload_observe_stop().
  */
 bool nat64_offload_observe_start(const struct nat64_snapshot *snapshot, const struct nat64_pass *pass,
 				 const struct sk_buff *skb);

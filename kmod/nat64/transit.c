@@ -40,7 +40,7 @@ void nat64_transit_apply(struct sk_buff *skb, const struct nat64_packet *packet)
 }
 
 /* The route to pool4 names no LAN, so rp_filter would reject the packet. The kernel exempts those with a secpath. */
-static int nat64_transit_route_input(struct sk_buff *skb)
+int nat64_transit_route_input(struct sk_buff *skb)
 {
 	const struct iphdr *header = ip_hdr(skb);
 	int ret;

@@ -34,6 +34,9 @@ const struct dst_entry *nat64_transit_host_route(struct nat64_pass *pass, struct
 /* As nat64_skb_apply() for a packet that has become IPv4, but rules can still match its Ethernet header. */
 void nat64_transit_apply(struct sk_buff *skb, const struct nat64_packet *packet);
 
+/* Sets the input route of a packet that has become IPv4. Returns 0 or -errno. */
+int nat64_transit_route_input(struct sk_buff *skb);
+
 /* Hands a packet that has become IPv4 to the stack, as received on pass->in. Takes the packet over. */
 void nat64_transit_receive(const struct nat64_pass *pass, struct sk_buff *skb);
 

@@ -20,8 +20,8 @@ from nfqueue import NF_ACCEPT, Queue
 from osnc.vm.netns import carried, inside, opened
 from osnc.wait import wait_for
 from transit_lab import (
-	DATAGRAM, HOST6, POOL6, SERVER, SHIPPED, STREAM, UPLINK, ask, counter, endpoint, forward_port, host, main, restart,
-	rules, run
+	BOTH, DATAGRAM, HOST6, POOL6, SERVER, SHIPPED, STREAM, UPLINK, ask, counter, endpoint, forward_port, host, main,
+	restart, rules, run
 )
 
 ADD = "meta l4proto { tcp, udp } flow add @fast"
@@ -90,8 +90,8 @@ def merging(lists):
 
 
 class Flow:
-	def __init__(self, namespace="client", prefix=POOL6):
-		self.port, self.target = next(ports), prefix + SERVER
+	def __init__(self, namespace="client", prefix=POOL6, port=None):
+		self.port, self.target = port or next(ports), prefix + SERVER
 		self.client, self.server = host(prefix, namespace), endpoint("server", SERVER, self.port)
 		self.client.connect((self.target, self.port))
 		self.server.connect(self.talk())
@@ -120,7 +120,24 @@ def test_only_offloaded_flows():
 def test_rule_for_one_direction():
 	for device in ("n6", "n4"):
 		offload(f'iifname "{device}" {ADD}')
-		assert not Flow().fast_directions()
+		assert Flow().fast_directions() == Flow(prefix="").fast_directions() == 2, device
+
+
+def test_one_way():
+	"""A download after a single request. An upload that the rules select only after the last reply."""
+	for prefix in BOTH:
+		offload()
+		client, server = host(prefix), endpoint("server", SERVER, next(ports))
+		client.connect((prefix + SERVER, server.getsockname()[1]))
+		client.send(b"request")
+		server.connect(server.recvfrom(9)[1])
+		server.send(b"first")
+		assert passes(server, client), prefix
+		offload("")
+		flow = Flow(prefix=prefix)
+		run(f"nft insert rule inet filter forward {ADD}")
+		flow.client.send(b"first")
+		assert passes(flow.client, flow.server), prefix
 
 
 def test_small_loopback_mtu():
@@ -186,16 +203,16 @@ def test_merged_packets():
 
 
 def test_check_quotes_the_commonest_miss():
-	restart(SHIPPED)
-	for devices, is_named in (("n6, n4", False), ("n6", True)):
+	for devices, is_named in (("n6, n4", False), ("n6", True), ("n4", True)):
+		restart(SHIPPED)
 		offload(devices=devices)
 		with connection() as (near, far):
 			exchange(near, far)
-			for _ in range(120 if is_named else 60):
+			for _ in range(60):
 				far.sendall(bytes(20000))
 				assert len(near.makefile("rb").read(20000)) == 20000
 		said = run("nat64ctl check")
-		assert ("missed the fast path, mostly as missed_unlisted_bytes: bytes from a device" in said) == is_named, said
+		assert ("missed the fast path, mostly as missed_unlisted_bytes: bytes from or to a device" in said) == is_named, said
 
 
 def test_odd_packets():
@@ -375,6 +392,25 @@ def test_queued_packet():
 	flow.talk()
 
 
+def test_queued_offer():
+	"""A translated packet gets a real route back, but only through the device that the rules have seen."""
+	for first, second, detour in (("ipv6", "ipv4", f"{SERVER} via 192.0.2.2"), ("ipv4", "ipv6", f"{HOST6} via 2001:db8:2::2")):
+		offload(f"meta nfproto {first} {ADD}; meta nfproto {second} udp length 15 queue num 5")
+		flow, queue = Flow(), Queue()
+		sender, sink = (flow.client, flow.server) if first == "ipv6" else (flow.server, flow.client)
+		wires = tap("server", "s5", 0x0800), tap("guest", "eth0", 0x86dd)
+		with queue.socket:
+			sender.send(b"waiting")
+			queue.decide(queue.receive()[0], NF_ACCEPT)
+			assert sink.recv(9) == b"waiting"
+			sender.send(b"detours")
+			packet_id = queue.receive()[0]
+			run(f"ip route add {detour}")
+			queue.decide(packet_id, NF_ACCEPT)
+			run(f"ip route del {detour}")
+		assert not any(packet.endswith(b"detours") for wire in wires for packet in drain(wire)), first
+
+
 def test_port_forward():
 	with forward_port() as served:
 		run("nft add flowtable inet filter fast { hook ingress priority 0 ; devices = { n6, n4 } ; }")
@@ -436,16 +472,17 @@ def test_pppoe():
 
 
 def test_unloading():
-	"""The flowtable's entries stay, and forward nothing past the chains."""
-	offload()
-	flow = Flow()
+	"""The flowtable's entries stay, and forward nothing past the chains, whichever direction has added them."""
+	offload(f'iifname "n6" udp dport 7 {ADD}; iifname "n4" udp sport 9 {ADD}')
+	flows = Flow(port=7), Flow(port=9)
 	wires = tap("server", "s4", 3), tap("client", "c6", 3), tap("nat", "lo", 3)  # ETH_P_ALL
 	run("rmmod nat64")
-	assert sum("OFFLOAD" in line for line in conntrack(flow.port)) == 2
-	flow.client.send(b"closed")
-	flow.server.send(b"closed")
+	for flow in flows:
+		assert sum("OFFLOAD" in line for line in conntrack(flow.port)) == 2
+		flow.client.send(b"closed")
+		flow.server.send(b"closed")
 	ask(host(""), endpoint("server", SERVER), SERVER)
-	assert [sum(packet.endswith(b"closed") for packet in drain(wire)) for wire in wires] == [1, 1, 0], "only as sent"
+	assert [sum(packet.endswith(b"closed") for packet in drain(wire)) for wire in wires] == [2, 2, 0], "only as sent"
 	run(f"insmod {sys.argv[2]}")
 
 
