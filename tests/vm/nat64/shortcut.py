@@ -3,14 +3,11 @@
 
 usage: shortcut.py NAT64CTL MODULE.ko
 """
-import collections
 import contextlib
 import ctypes
 import fcntl
-import itertools
 import os
 import re
-import select
 import socket
 import struct
 import subprocess
@@ -19,41 +16,16 @@ import sys
 from nfqueue import NF_ACCEPT, Queue
 from osnc.vm.netns import carried, inside, opened
 from osnc.wait import wait_for
+from shortcut_lab import (
+	ADD, NEEDS_LOOPBACK, Flow, connection, drain, exchange, missed, offload, passes, ports, tap, timeouts
+)
 from transit_lab import (
 	BOTH, DATAGRAM, HOST6, POOL6, SERVER, SHIPPED, STREAM, UPLINK, ask, counter, endpoint, forward_port, host, main,
-	restart, rules, run
+	restart, run
 )
 
-ADD = "meta l4proto { tcp, udp } flow add @fast"
-NEEDS_LOOPBACK = int(os.uname().release.split(".")[0]) >= 7
-IP_MTU_DISCOVER, UDP_SEGMENT, SO_NO_CHECK = 10, 103, 11
 AF_PPPOX = 24
 PPPIOCGCHAN, PPPIOCATTCHAN, PPPIOCCONNECT, PPPIOCNEWUNIT = 0x80047437, 0x40047438, 0x4004743a, 0xc004743e
-ports = itertools.count(10000)  # of servers; no client has one, so each identifies its conntrack entries
-
-
-def offload(first=ADD, devices="n6, n4, lte", more="", **others):
-	"""The chains drop a payload of 6 bytes, which therefore arrives only by the fast path."""
-	if NEEDS_LOOPBACK:
-		devices += ", lo"
-	rules(first=f"udp length 14 drop; {first}", **others,
-	      more=f"flowtable fast {{ hook ingress priority 0; devices = {{ {devices} }}; }}\n{more}")
-
-
-def drain(sink):
-	return [sink.recv(2000) for _ in iter(lambda: select.select([sink], [], [], 0)[0], [])]
-
-
-def passes(sender, sink):
-	sender.send(b"closed")
-	sender.send(b"end")
-	return b"closed" in list(iter(lambda: sink.recv(2000), b"end"))
-
-
-def tap(namespace, device, protocol):
-	made = opened(namespace, socket.AF_PACKET, DATAGRAM)
-	made.bind((device, protocol))
-	return made
 
 
 def conntrack(port):
@@ -66,41 +38,6 @@ def conntrack(port):
 		if current == previous:
 			return [line for line in listed.splitlines() if f"port={port} " in line]
 		previous = current
-
-
-def missed():
-	found = re.findall(r'missed_(\w+)_bytes_total{instance="lan"} (\d+)', run("nat64ctl stats --prometheus"))
-	return collections.Counter({reason: int(count) for reason, count in found})
-
-
-@contextlib.contextmanager
-def merging(lists):
-	"""The hosts send single segments, which the router's devices merge. They send single segments with checksums."""
-	def switch(senders, router):
-		for namespace, device, peer in (("client", "c6", "n6"), ("server", "s4", "n4")):
-			run(f"ethtool -K {device} tso {senders} tx-udp-segmentation {senders}", namespace=namespace)
-			run(f"ethtool -K {peer} tx {senders} gro {router} rx-udp-gro-forwarding {router} "
-			    f"rx-gro-list {router if lists else 'off'}")
-
-	switch("off", "on")
-	try:
-		yield
-	finally:
-		switch("on", "off")
-
-
-class Flow:
-	def __init__(self, namespace="client", prefix=POOL6, port=None):
-		self.port, self.target = port or next(ports), prefix + SERVER
-		self.client, self.server = host(prefix, namespace), endpoint("server", SERVER, self.port)
-		self.client.connect((self.target, self.port))
-		self.server.connect(self.talk())
-
-	def talk(self):
-		return [ask(self.client, self.server, self.target) for _ in range(4)][-1]
-
-	def fast_directions(self):
-		return passes(self.client, self.server) + passes(self.server, self.client)
 
 
 def test_only_offloaded_flows():
@@ -151,90 +88,6 @@ def test_small_loopback_mtu():
 		run("ip link set lo mtu 65536")
 
 
-def samples(flow, has_segments):
-	"""The packets on both links for a set of datagrams, without the random identification."""
-	wires = tap("server", "s4", 0x0800), tap("client", "c6", 0x86dd)
-	for size, tos, forbids_fragments in ((1, 0, 2), (1232, 0xb9, 0), (1233, 3, 2), (1452, 0, 2), (1452, 0, 0)):
-		flow.client.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_TCLASS, tos)
-		flow.server.setsockopt(socket.IPPROTO_IP, socket.IP_TOS, tos)
-		flow.server.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, forbids_fragments)
-		ask(flow.client, flow.server, POOL6 + SERVER, size)
-	for sender, sink in ((flow.client, flow.server), (flow.server, flow.client)) if has_segments else ():
-		sender.sendmsg([bytes(1500)], [(socket.IPPROTO_UDP, UDP_SEGMENT, struct.pack("H", 500))])
-		assert [len(sink.recv(2000)) for _ in range(3)] == [500] * 3
-	return ([packet[:4] + packet[6:10] + packet[12:] for packet in drain(wires[0]) if packet[9] == socket.IPPROTO_UDP],
-		[packet for packet in drain(wires[1]) if packet[6] == socket.IPPROTO_UDP])
-
-
-def test_same_packets():
-	"""With checksums left to the device, and with complete ones. Source NAT also changes the port."""
-	for checksums in ("off", "on"):
-		for namespace, device in (("client", "c6"), ("server", "s4")):
-			run(f"ethtool -K {device} tx {checksums}", namespace=namespace)
-		offload("", postrouting="meta l4proto udp masquerade to :2000-3000")
-		flow = Flow()
-		has_segments = checksums == "on"  # Linux 6.1 sends none otherwise
-		ordinary = samples(flow, has_segments)
-		run(f"nft insert rule inet filter forward {ADD}")
-		flow.talk()
-		before = counter("osnc_nat64_offloaded_total")
-		assert samples(flow, has_segments) == ordinary
-		assert counter("osnc_nat64_offloaded_total") - before == sum(map(len, ordinary)) >= 8
-
-
-def test_merged_packets():
-	"""GRO merges TCP into lists from Linux 6.10 on."""
-	for lists in (False, True):
-		with merging(lists):
-			offload("")
-			flow = Flow()
-			ordinary = samples(flow, True)
-			run(f"nft insert rule inet filter forward {ADD}")
-			flow.talk()
-			before, segmented = missed(), counter("osnc_nat64_segmented_total")
-			fast = samples(flow, True)
-			assert fast == ordinary, [[packet[:48].hex() for packet in side] for side in fast + ordinary]
-			assert (missed(), counter("osnc_nat64_segmented_total") - segmented) == (before, 2 * lists)
-			with connection() as (near, far):
-				exchange(near, far)
-				before = missed()
-				exchange(near, far)
-				assert missed() == before
-
-
-def test_check_quotes_the_commonest_miss():
-	for devices, is_named in (("n6, n4", False), ("n6", True), ("n4", True)):
-		restart(SHIPPED)
-		offload(devices=devices)
-		with connection() as (near, far):
-			exchange(near, far)
-			for _ in range(60):
-				far.sendall(bytes(20000))
-				assert len(near.makefile("rb").read(20000)) == 20000
-		said = run("nat64ctl check")
-		assert ("missed the fast path, mostly as missed_unlisted_bytes: bytes from or to a device" in said) == is_named, said
-
-
-def test_odd_packets():
-	offload()
-	flow = Flow()
-	earlier = missed()
-	before = counter("osnc_nat64_offloaded_total")
-	ask(flow.client, flow.server, POOL6 + SERVER, 4000)
-	for option, size in (((socket.IPPROTO_IP, IP_MTU_DISCOVER, 0), 1453), ((socket.SOL_SOCKET, SO_NO_CHECK, 1), 9)):
-		flow.server.setsockopt(*option)
-		flow.server.send(bytes(size))
-		assert flow.client.recv(2000) == bytes(size)
-	flow.server.setsockopt(socket.SOL_SOCKET, SO_NO_CHECK, 0)
-	flow.server.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, 2)
-	flow.server.send(bytes(1472))
-	flow.client.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS, 1)
-	flow.client.send(b"x")
-	assert (counter("osnc_nat64_packet_too_big_total"), counter("osnc_nat64_hop_limit_total")) == (1, 1)
-	assert counter("osnc_nat64_offloaded_total") == before
-	assert missed() - earlier == {"header": 4048 + 4028 + 37, "fragmentation": 1481, "error": 1500 + 49}
-
-
 def test_other_interface():
 	flow = Flow()
 	Flow("guest")
@@ -264,20 +117,6 @@ def test_ingress_chain():
 	exchange(near, far)
 	run("nft delete table netdev ban")
 	assert translated.fast_directions() == 2 and missed()["ingress"]
-
-
-@contextlib.contextmanager
-def connection():
-	with endpoint("server", SERVER, next(ports), STREAM) as listener, opened("client", socket.AF_INET6, STREAM) as near:
-		near.connect((POOL6 + SERVER, listener.getsockname()[1]))
-		with listener.accept()[0] as far:
-			yield near, far
-
-
-def exchange(near, far):
-	for sender, sink in [(near, far), (far, near)] * 10:
-		sender.sendall(b"0123456789" * 2000)
-		assert sink.makefile("rb").read(20000) == b"0123456789" * 2000
 
 
 def test_tcp():
@@ -349,11 +188,6 @@ def test_routes_and_neighbours():
 	assert seen[0] == "192.0.2.1"
 
 
-def timeouts(flowtable, conntrack_stream):
-	run(f"sysctl -qw net.netfilter.nf_flowtable_udp_timeout={flowtable} "
-	    f"net.netfilter.nf_conntrack_udp_timeout_stream={conntrack_stream} net.netfilter.nf_flowtable_tcp_timeout=300")
-
-
 def test_renewal():
 	"""The flow outlives the flowtable's entries. It gets new ones, although its packets fill a device's queue."""
 	run("sysctl -qw net.netfilter.nf_conntrack_acct=1")
@@ -394,7 +228,8 @@ def test_queued_packet():
 
 def test_queued_offer():
 	"""A translated packet gets a real route back, but only through the device that the rules have seen."""
-	for first, second, detour in (("ipv6", "ipv4", f"{SERVER} via 192.0.2.2"), ("ipv4", "ipv6", f"{HOST6} via 2001:db8:2::2")):
+	cases = ("ipv6", "ipv4", f"{SERVER} via 192.0.2.2"), ("ipv4", "ipv6", f"{HOST6} via 2001:db8:2::2")
+	for first, second, detour in cases:
 		offload(f"meta nfproto {first} {ADD}; meta nfproto {second} udp length 15 queue num 5")
 		flow, queue = Flow(), Queue()
 		sender, sink = (flow.client, flow.server) if first == "ipv6" else (flow.server, flow.client)
@@ -434,6 +269,7 @@ def test_bridge():
 	flow = Flow("guest")
 	wait_for("the fast path, once the new device's routes have settled", lambda: flow.fast_directions() == 2)
 	run("ip link del lan")
+	run("ip address add 2001:db8:2::1/64 dev wifi nodad")
 
 
 def pppoe(namespace, device, peer):
