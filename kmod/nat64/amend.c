@@ -11,9 +11,13 @@
 
 static bool nat64_amend_is_wanted(const struct nat64_entry *entry)
 {
-	const struct nat64_config *config = entry ? &entry->rules->core : NULL;
+	const struct nat64_rules *rules = entry ? entry->rules : NULL;
 
-	return config && config->mapt && config->mapt->basic && config->amend_udp_zero;
+	if (!rules || !rules->core.amend_udp_zero)
+		return false;
+	if (rules->mode == OSNC_NAT64_STATEFUL)
+		return !rules->settings.value[OSNC_NAT64_SETTING_HOOKS];
+	return rules->core.mapt && rules->core.mapt->basic;
 }
 
 /* A datagram that is left without a checksum is counted by the translation. */
@@ -71,5 +75,5 @@ void nat64_amend_commit(struct nat64_net *nn, const struct nat64_snapshot *snaps
 	/* The commit cannot fail any more; the next one tries again. */
 	nn->amends = !nf_register_net_hook(nn->net, &nat64_amend_ops);
 	if (!nn->amends)
-		pr_warn("nat64: cannot register a hook: a customer edge drops fragmented UDP without a checksum\n");
+		pr_warn("nat64: cannot register a hook: a device drops fragmented UDP without a checksum\n");
 }
