@@ -91,7 +91,11 @@ int admin_digest(const char *secret, char out[ADMIN_DIGEST_SIZE]);
 bool admin_digest_equals(const json_t *stored, const char digest[ADMIN_DIGEST_SIZE]);
 /* The member "lifetime", in seconds from 1 to max. Leaves *out as it is without one. */
 int admin_lifetime(json_t *request, json_int_t max, json_int_t *out, struct keel_buffer *error);
+/* An account with less free space than this counts as full: few senders' messages fill it to the last byte. */
+#define ADMIN_FULL_MARGIN (64u << 10)
 /* The row of an account in user.list. */
 json_t *admin_account_describe(const struct store_account *account, const struct store_usage *usage);
+/* Adds the member "full" to such a row. */
+void admin_account_mark_full(const struct admin *admin, json_t *row);
 
 #endif

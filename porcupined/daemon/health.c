@@ -133,6 +133,29 @@ bool health_answer(void *arg, struct keel_buffer *text)
 	return accepts;
 }
 
+/* The verification defers a stranger's mail while it cannot look up the sender's domain. */
+static bool resolver_defers(const struct node *node)
+{
+	const enum verify_mode mode = node->rules->verify.mode;
+
+	return node_metric.resolver_failing && (mode == VERIFY_JUNK || mode == VERIFY_REFUSE);
+}
+
+bool health_receiving_answer(struct node *node, struct keel_buffer *text)
+{
+	if (!health_answer(node, text))
+		return false;
+	keel_buffer_clear(text);
+	if (resolver_defers(node)) {
+		keel_buffer_puts(text, "new mail is deferred: the DNS resolver fails\n");
+		return false;
+	}
+	if (problem_watch_receiving_fails(node, text))
+		return false;
+	keel_buffer_puts(text, "ok\n");
+	return true;
+}
+
 bool health_is_alive(struct keel_service *service, void *node)
 {
 	return !stall_find(node);

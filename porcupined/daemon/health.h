@@ -10,6 +10,8 @@ int health_start(struct node *node);
 void health_stop(void);
 /* The answer to /health. */
 bool health_answer(void *node, struct keel_buffer *text);
+/* The answer to /health/receiving. */
+bool health_receiving_answer(struct node *node, struct keel_buffer *text);
 /* For struct keel_service_face. */
 bool health_is_alive(struct keel_service *service, void *node);
 

@@ -11,7 +11,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "porcupined/account/login/known_clients.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/daemon/check.h"
 #include "porcupined/daemon/configuration.h"
@@ -33,6 +32,7 @@
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
 #include "porcupined/node/tally.h"
+#include "porcupined/node/tally_file.h"
 #include "porcupined/node/trace/trace.h"
 #include "porcupined/queue/outbound.h"
 #include "tools/lib/keel/cleanup.h"
@@ -222,7 +222,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 				 &error);
 	if (ret)
 		return services_fail("cannot start", ret, &error);
-	known_clients_load(node->tally, node->settings->store_path);
+	tally_files_load(node->tally, node->settings->store_path);
 	restart_pace(node);
 	message_charsets_hold(&node->charsets);
 	ret = services_start(node, &error);
@@ -298,7 +298,7 @@ static void on_end(struct keel_service *service, void *state)
 	web_stop(node);
 	control_stop(node);
 	if (node->mail)
-		known_clients_save(node->tally, node->settings->store_path);
+		tally_files_save(node->tally, node->settings->store_path);
 	traffic_stop(node);
 	services_free(node);
 	trace_close(&node->trace);

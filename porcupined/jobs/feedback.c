@@ -14,6 +14,7 @@
 #include "porcupined/mail/feature.h"
 #include "porcupined/mail/script/senders.h"
 #include "porcupined/message/use.h"
+#include "porcupined/node/correspondent.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
@@ -92,18 +93,19 @@ static bool attempt_is_due(unsigned attempt, int ret)
 	return attempt < ATTEMPTS_MAX && (ret == -EAGAIN || ret == -ETIMEDOUT);
 }
 
-static int gesture_correct(struct mail *mail, const struct gesture *gesture, enum sender_evidence evidence)
+static int gesture_correct(const struct node *node, const struct gesture *gesture, enum sender_evidence evidence)
 {
 	const bool is_migration = gesture->action == GESTURE_APPEND && backlog_is_long();
 	uint64_t lsns[COMMAND_MAX];
-	struct correction correction = { .mail = mail,
+	struct correction correction = { .mail = node->mail,
+					 .tally = node->tally,
 					 .account = &gesture->account,
 					 .evidence = evidence,
 					 .mailbox = gesture->mailbox,
 					 .lsns = lsns,
 					 .modseq = gesture->modseq,
 					 .skips_history = is_migration ||
-							  mail_version(mail) < CLUSTER_VERSION_SENDER_LISTS };
+							  mail_version(node->mail) < CLUSTER_VERSION_SENDER_LISTS };
 	int ret = -EAGAIN;
 
 	for (size_t i = 0; i < gesture->n; i++)
@@ -127,7 +129,7 @@ static int event_apply(const struct node *node, const struct event *event)
 	if (!event->corrects)
 		return 0;
 	for (enum sender_evidence evidence = SENDER_NO_EVIDENCE + 1; !ret && evidence < SENDER_EVIDENCES; evidence++)
-		ret = gesture_correct(node->mail, &event->gesture, evidence);
+		ret = gesture_correct(node, &event->gesture, evidence);
 	return ret;
 }
 
@@ -414,6 +416,8 @@ void feedback_note_recipients(const struct node *node, const struct rules *rules
 {
 	struct event *event;
 
+	for (size_t at = 0; at < addresses->len; at += strlen((const char *)addresses->data + at) + 1)
+		correspondent_add(node->tally, (const char *)addresses->data + at);
 	if (!rules->settings.junk_senders || !rules->settings.junk_allow_recipients)
 		return;
 	if (!addresses->len || mail_version(node->mail) < CLUSTER_VERSION_SENDER_LISTS)

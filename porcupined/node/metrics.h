@@ -41,10 +41,13 @@
 	X(GAUGE,     certificate_expiry, "porcupined_certificate_expiry_timestamp_seconds", NULL, "Unix time at which the first ACME certificate in use expires; 0 without one.") \
 	X(COUNTER,   received,         "porcupined_messages_received_total", NULL, "Messages acknowledged.") \
 	X(COUNTER,   incoming_accepted, "porcupined_incoming_accepted_total", NULL, "Messages acknowledged on the SMTP and LMTP ports, that is without those of submission and sendmail.") \
+	X(COUNTER,   incoming_kept,    "porcupined_incoming_messages_total", "result=\"kept\"", "Mail for the site on the SMTP and LMTP ports: messages that a recipient has got, messages that were acknowledged and discarded, and messages or recipients that were refused or deferred.") \
+	X(COUNTER,   incoming_discarded, "porcupined_incoming_messages_total", "result=\"discarded\"", "Mail for the site on the SMTP and LMTP ports: messages that a recipient has got, messages that were acknowledged and discarded, and messages or recipients that were refused or deferred.") \
+	X(COUNTER,   incoming_refused, "porcupined_incoming_messages_total", "result=\"refused\"", "Mail for the site on the SMTP and LMTP ports: messages that a recipient has got, messages that were acknowledged and discarded, and messages or recipients that were refused or deferred.") \
 	X(COUNTER,   received_octets,  "porcupined_received_octets_total", NULL, "Bytes of messages acknowledged.") \
 	X(COUNTER,   deliveries,       "porcupined_deliveries_total", NULL, "Mailbox entries created for acknowledged messages.") \
-	X(COUNTER,   local_wanted,     "porcupined_local_messages_total", "verdict=\"wanted\"", "Messages acknowledged for the site's own addresses; junk if that is the verdict for any of them.") \
-	X(COUNTER,   local_junk,       "porcupined_local_messages_total", "verdict=\"junk\"", "Messages acknowledged for the site's own addresses; junk if that is the verdict for any of them.") \
+	X(COUNTER,   local_wanted,     "porcupined_local_messages_total", "verdict=\"wanted\"", "Messages acknowledged for the site's own addresses, unless they were discarded; junk if that is the verdict for any of them.") \
+	X(COUNTER,   local_junk,       "porcupined_local_messages_total", "verdict=\"junk\"", "Messages acknowledged for the site's own addresses, unless they were discarded; junk if that is the verdict for any of them.") \
 	X(COUNTER,   milter_accepted, "porcupined_milter_results_total", "result=\"accepted\"", "Messages passed to a milter, by its answer.") \
 	X(COUNTER,   milter_rejected, "porcupined_milter_results_total", "result=\"rejected\"", "Messages passed to a milter, by its answer.") \
 	X(COUNTER,   milter_deferred, "porcupined_milter_results_total", "result=\"deferred\"", "Messages passed to a milter, by its answer.") \

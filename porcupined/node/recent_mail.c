@@ -6,7 +6,10 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "porcupined/mail/value/address.h"
+#include "porcupined/node/correspondent.h"
 #include "porcupined/node/metrics.h"
+#include "porcupined/node/problem/full.h"
 #include "porcupined/node/problem/provider.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
@@ -15,23 +18,17 @@
 
 #define MS 1000
 #define AGE_MAX_SECONDS UINT32_MAX
+#define FULL_KEPT_DELAYS 720 /* a day, as shipped */
 
 _Static_assert(RESULT_ROUTE_SIZE == ROUTE_NAME_SIZE, "a result names its route");
-
-/* The other refusals concern one client, message or mailbox. */
-static const enum smtp_reason site_reasons[] = {
-	SMTP_REASON_EMPTY_NODE,  SMTP_REASON_UNVERIFIED, SMTP_REASON_MILTER_DEFER, SMTP_REASON_MILTER_FAILED,
-	SMTP_REASON_SIEVE_LATER, SMTP_REASON_STORAGE,    SMTP_REASON_NO_SPACE,
-};
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 /* Like the metrics, this outlasts a restart of the services. Times are monotonic. */
 static struct {
 	struct result_set results;
 	struct provider_set providers;
-	struct blame_deferrals deferrals;
-	uint64_t accepted; /* node_metric.incoming_accepted at the last report */
-	int64_t delay_ms;
+	json_t *full;      /* see node/problem/full.h */
+	uint64_t accepted; /* the part of node_metric.incoming_kept that the results have */
 } recent;
 
 static uint32_t text_hash(const char *text)
@@ -101,65 +98,121 @@ void recent_mail_note_attempt(const struct recent_attempt *attempt)
 	pthread_mutex_unlock(&lock);
 }
 
-/* The reason of an event is "NAME: TEXT". Returns SMTP_REASON_NONE unless it is one of site_reasons. */
-static enum smtp_reason event_reason(const struct trace_event *event)
-{
-	if (strcmp(event->kind, "refused") != 0 || !event->protocol || !event->reason)
-		return SMTP_REASON_NONE;
-	if (strcmp(event->protocol, "smtp") != 0 && strcmp(event->protocol, "lmtp") != 0)
-		return SMTP_REASON_NONE;
-	for (size_t i = 0; i < KEEL_COUNT(site_reasons); i++) {
-		const char *name = smtp_reason_name(site_reasons[i]);
-
-		if (!strncmp(event->reason, name, strlen(name)) && event->reason[strlen(name)] == ':')
-			return site_reasons[i];
-	}
-	return SMTP_REASON_NONE;
-}
-
-/* Greylisting goes by these three. */
-static uint32_t event_hash(const struct trace_event *event)
-{
-	char triplet[1024];
-
-	snprintf(triplet, sizeof(triplet), "%.64s %.400s %.400s", event->client ?: "", event->sender ?: "",
-		 event->recipient ?: "");
-	return text_hash(triplet);
-}
-
-void recent_mail_note_event(const struct trace_event *event)
-{
-	const enum smtp_reason reason = event_reason(event);
-	struct result result = { .kind = PROBLEM_RECEIVING_FAILS, .fate = RESULT_FAILED, .cause = reason };
-	bool counts = true;
-
-	if (reason == SMTP_REASON_NONE)
-		return;
-	/* A retry has no ID in common with the first attempt, so a sender counts once. */
-	result.message = result.address = result.party = text_hash(event->sender ?: "");
-	result.date = result.tried = now_ms();
-	problem_text_copy(result.answer, sizeof(result.answer), event->reason);
-	pthread_mutex_lock(&lock);
-	if (reason == SMTP_REASON_MILTER_DEFER)
-		counts = recent.delay_ms &&
-			 blame_deferral_counts(&recent.deferrals, event_hash(event), result.tried, recent.delay_ms);
-	if (counts)
-		result_set_add(&recent.results, &result);
-	pthread_mutex_unlock(&lock);
-}
-
 /* Accepted messages come from a counter, which costs their delivery no request to the core. */
 static void accepted_collect(void)
 {
-	const uint64_t accepted = node_metric.incoming_accepted;
+	const uint64_t accepted = node_metric.incoming_kept;
 	struct result result = { .kind = PROBLEM_RECEIVING_FAILS, .fate = RESULT_ACCEPTED };
 
-	result.date = result.tried = now_ms();
+	/* They precede a failure of the same millisecond. */
+	result.date = result.tried = now_ms() - 1;
 	for (uint64_t left = MIN(accepted - recent.accepted, RESULTS_PER_PATH); left; left--) {
 		result.message = result.address = arc4random();
 		result_set_add(&recent.results, &result);
 	}
 	recent.accepted = accepted;
+}
+
+/* A client cannot cause these, so they count for any sender. */
+static bool reason_is_own_failure(enum smtp_reason reason)
+{
+	switch (reason) {
+	case SMTP_REASON_EMPTY_NODE:
+	case SMTP_REASON_UNVERIFIED:
+	case SMTP_REASON_MILTER_FAILED:
+	case SMTP_REASON_SIEVE_LATER:
+	case SMTP_REASON_STORAGE:
+	case SMTP_REASON_NO_SPACE:
+		return true;
+	default:
+		return false;
+	}
+}
+
+static bool reason_is_temporary(enum smtp_reason reason)
+{
+	static const bool are_temporary[SMTP_REASON_COUNT] = {
+#define X(name, code, ...) [SMTP_REASON_##name] = (code) / 100 == 4,
+		SMTP_REASONS(X)
+#undef X
+	};
+
+	return are_temporary[reason];
+}
+
+static bool sender_is_believed(const struct turned_away *mail)
+{
+	/* A failure of DNS both defers the mail and prevents its proof. */
+	if (mail->proof == TURNED_AWAY_UNRESOLVED)
+		return mail->reason == SMTP_REASON_FROM_UNVERIFIED;
+	return mail->proof == TURNED_AWAY_PROVEN;
+}
+
+/* Case and subaddresses do not make further senders. */
+static uint32_t sender_hash(const char *sender)
+{
+	char canonical[ADDRESS_MAX];
+
+	return text_hash(address_parse(sender, false, canonical) ? sender : canonical);
+}
+
+static void turned_away_add(const struct turned_away *mail)
+{
+	struct result result = { .kind = PROBLEM_RECEIVING_FAILS, .fate = RESULT_FAILED };
+	char cause[64];
+
+	/* A retry has no ID in common with the first attempt, so a sender counts once. So does a full account. */
+	result.message = result.party = sender_hash(mail->sender);
+	result.address = mail->account ? text_hash(mail->account) : result.message;
+	snprintf(cause, sizeof(cause), "%.*s", (int)strcspn(mail->answer, ":"), mail->answer);
+	result.cause = text_hash(cause) & ~(RESULT_CAUSE_FINAL | RESULT_CAUSE_DEFERRED);
+	if (!reason_is_temporary(mail->reason))
+		result.cause |= RESULT_CAUSE_FINAL;
+	else if (!reason_is_own_failure(mail->reason))
+		result.cause |= RESULT_CAUSE_DEFERRED;
+	problem_text_copy(result.answer, sizeof(result.answer), mail->answer);
+	if (node_metrics_collect)
+		node_metrics_collect();
+	pthread_mutex_lock(&lock);
+	/* Earlier successes must not look like a recovery. */
+	accepted_collect();
+	result.date = result.tried = now_ms();
+	result_set_add(&recent.results, &result);
+	pthread_mutex_unlock(&lock);
+}
+
+static void full_account_note(const struct turned_away *mail)
+{
+	pthread_mutex_lock(&lock);
+	if (!recent.full)
+		recent.full = json_object();
+	full_table_note(recent.full, mail->account, sender_hash(mail->sender), mail->size, now_ms());
+	pthread_mutex_unlock(&lock);
+}
+
+bool recent_mail_note_turned_away(struct tally *tally, const struct turned_away *mail)
+{
+	if (mail->account)
+		full_account_note(mail);
+	if (!reason_is_own_failure(mail->reason)) {
+		if (!correspondent_exists(tally, mail->sender))
+			return false;
+		if (!sender_is_believed(mail))
+			return true;
+	}
+	turned_away_add(mail);
+	return false;
+}
+
+json_t *recent_mail_report_full(int64_t delay_ms)
+{
+	json_t *table;
+
+	pthread_mutex_lock(&lock);
+	full_table_expire(recent.full, now_ms() - FULL_KEPT_DELAYS * delay_ms);
+	table = json_deep_copy(recent.full);
+	pthread_mutex_unlock(&lock);
+	return table;
 }
 
 json_t *recent_mail_report(int64_t delay_ms)
@@ -169,7 +222,6 @@ json_t *recent_mail_report(int64_t delay_ms)
 	json_t *rows;
 
 	pthread_mutex_lock(&lock);
-	recent.delay_ms = delay_ms;
 	accepted_collect();
 	rows = result_set_encode(&recent.results, now_ms());
 	provider_set_report(&recent.providers, now_ms(), delay_ms, &verdicts);

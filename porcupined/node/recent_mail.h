@@ -5,7 +5,8 @@
 
 #include "porcupined/node/problem/blame.h"
 #include "porcupined/node/problem/result.h"
-#include "porcupined/node/trace/event.h"
+#include "porcupined/node/tally.h"
+#include "porcupined/node/turned_away.h"
 
 struct recent_attempt {
 	enum result_fate fate;
@@ -21,9 +22,11 @@ struct recent_attempt {
 };
 
 void recent_mail_note_attempt(const struct recent_attempt *attempt);
-/* Takes any event of a front, and keeps the refusals that mean that the site cannot receive. */
-void recent_mail_note_event(const struct trace_event *event);
+/* Returns true if the mail would count with a proof of its sender. The caller may then note it again. */
+bool recent_mail_note_turned_away(struct tally *tally, const struct turned_away *mail);
 /* Returns the results as result_set_encode() does. 'delay_ms' is problems.delay. */
 json_t *recent_mail_report(int64_t delay_ms);
+/* Returns a copy of the table of node/problem/full.h. */
+json_t *recent_mail_report_full(int64_t delay_ms);
 
 #endif

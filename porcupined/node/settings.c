@@ -564,7 +564,7 @@ static const struct keel_setting rows[] = {
 	  .since[KEEL_LEVEL_0_3] = "true",
 	  .help = "Trace and log the messages that users expunge or move; their headers are read for this." },
 	{ "metrics.listen", KEEL_SETTING_STRING, AT(metrics_listen), "127.0.0.1:9725", .restart = true,
-	  .help = "HTTP listen address for /metrics (Prometheus) and /health; empty = disabled." },
+	  .help = "HTTP listen address for /metrics (Prometheus), /health and /health/receiving; empty = disabled." },
 	{ "control.path", KEEL_SETTING_STRING, AT(control_path), "/run/porcupine/control", .restart = true,
 	  .help = "Path of the control socket for porcupinectl; empty = disabled." },
 	{ "control.group", KEEL_SETTING_STRING, AT(control_group), "", .restart = true,

@@ -36,10 +36,8 @@ struct tally {
 };
 
 static const size_t table_sizes[TALLY_KINDS] = {
-	[TALLY_GUESSES] = 1 << 16,
-	[TALLY_WRONG_PASSWORD] = 1 << 15,
-	[TALLY_KNOWN_CLIENT] = 1 << 18,
-	[TALLY_SENDING] = 1 << 16,
+	[TALLY_GUESSES] = 1 << 16, [TALLY_WRONG_PASSWORD] = 1 << 15, [TALLY_KNOWN_CLIENT] = 1 << 18,
+	[TALLY_SENDING] = 1 << 16, [TALLY_CORRESPONDENT] = 1 << 16,
 };
 
 int tally_new(struct tally **out)

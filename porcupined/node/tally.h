@@ -29,6 +29,7 @@ enum tally_kind {
 	TALLY_WRONG_PASSWORD, /* above 0: this password has been tried for this account */
 	TALLY_KNOWN_CLIENT,   /* above 0: this client has logged in to this account */
 	TALLY_SENDING,        /* outside recipients, by account */
+	TALLY_CORRESPONDENT,  /* above 0: a user has written to this address, or answered it */
 	TALLY_KINDS
 };
 

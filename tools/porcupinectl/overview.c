@@ -28,6 +28,8 @@ static void mail_show(json_t *mail, FILE *out)
 	fprintf(out, "mail       %lld received, %lld junked, %lld sent, %lld bounced since %s\n",
 		count_of(mail, "received"), count_of(mail, "junked"), count_of(mail, "sent"), count_of(mail, "bounced"),
 		time_of(mail, "since", since));
+	fprintf(out, "           not received: %lld refused, %lld discarded\n", count_of(mail, "refused"),
+		count_of(mail, "discarded"));
 	json_array_foreach(json_object_get(mail, "missing"), i, row)
 		fprintf(out, "           incomplete: %s %s\n", text_of(row, "node"), text_of(row, "why"));
 }

@@ -115,11 +115,12 @@ int show_users(json_t *answer, FILE *out)
 	char a[24], b[24];
 
 	json_array_foreach(json_object_get(answer, "users"), i, user)
-		fprintf(out, "%-40s %8llu messages %10s of %-10s%s%s%s\n", text_of(user, "address"),
+		fprintf(out, "%-40s %8llu messages %10s of %-10s%s%s%s%s\n", text_of(user, "address"),
 			(unsigned long long)number_of(user, "messages"), size_show(number_of(user, "octets"), a),
 			quota_show(number_of(user, "quota"), b), user_state(user),
 			json_is_true(json_object_get(user, "directory")) ? " directory" : "",
-			json_is_true(json_object_get(user, "own_sending_limit")) ? " own sending limit" : "");
+			json_is_true(json_object_get(user, "own_sending_limit")) ? " own sending limit" : "",
+			json_is_true(json_object_get(user, "full")) ? " full" : "");
 	return 0;
 }
 

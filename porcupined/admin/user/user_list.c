@@ -23,11 +23,19 @@ json_t *admin_account_describe(const struct store_account *account, const struct
 }
 
 /* Bytes; 0 is unlimited. */
-static uint64_t account_effective_quota(const struct admin *admin, const struct store_account *account)
+static uint64_t quota_resolve(const struct admin *admin, uint64_t own)
 {
-	if (account->quota == MAIL_QUOTA_UNLIMITED)
+	if (own == MAIL_QUOTA_UNLIMITED)
 		return 0;
-	return account->quota ? account->quota : admin->default_quota;
+	return own ? own : admin->default_quota;
+}
+
+void admin_account_mark_full(const struct admin *admin, json_t *row)
+{
+	const uint64_t used = (uint64_t)json_integer_value(json_object_get(row, "octets"));
+	const uint64_t quota = quota_resolve(admin, (uint64_t)json_integer_value(json_object_get(row, "quota")));
+
+	json_object_set_new(row, "full", json_boolean(quota && used + ADMIN_FULL_MARGIN > quota));
 }
 
 ADMIN_RUN(admin_user_show)
@@ -45,8 +53,8 @@ ADMIN_RUN(admin_user_show)
 	if (ret)
 		return admin_say(error, ret, "%s: %s", address, strerror(-ret));
 	*result = admin_account_describe(&account, &usage);
-	json_object_set_new(*result, "effective_quota",
-			    json_integer((json_int_t)account_effective_quota(admin, &account)));
+	json_object_set_new(*result, "effective_quota", json_integer((json_int_t)quota_resolve(admin, account.quota)));
+	admin_account_mark_full(admin, *result);
 	json_object_set_new(*result, "master", json_boolean(account.flags & STORE_ACCOUNT_MASTER));
 	if (!*result)
 		return -ENOMEM;
@@ -72,7 +80,14 @@ ADMIN_RUN(admin_user_list)
 {
 	static const struct listing_type users = { STORE_SET_USERS, "users", admin_account_describe };
 	static const struct listing_type removed = { STORE_SET_REMOVED, "removed_users", removed_describe };
+	const bool lists_removed = json_is_true(json_object_get(request, "removed"));
+	const int ret = listing_run(admin, lists_removed ? &removed : &users, request, result, error);
+	json_t *row;
+	size_t i;
 
-	return listing_run(admin, json_is_true(json_object_get(request, "removed")) ? &removed : &users, request,
-			   result, error);
+	if (ret)
+		return ret;
+	json_array_foreach(json_object_get(*result, "users"), i, row)
+		admin_account_mark_full(admin, row);
+	return 0;
 }

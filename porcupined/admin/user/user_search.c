@@ -115,6 +115,7 @@ static int person_row(const struct search *search, const struct person *person, 
 		return usage.call.error;
 	*row = admin_account_describe(&person->account, &usage.used);
 	json_object_set_new(*row, "name", json_string(person->name.shown));
+	admin_account_mark_full(search->admin, *row);
 	return *row ? 0 : -ENOMEM;
 }
 
@@ -125,6 +126,7 @@ static int account_take(const struct search *search, json_t *found, json_t **row
 
 	if (ret)
 		return ret;
+	admin_account_mark_full(search->admin, found);
 	*row = json_incref(found);
 	return json_object_set_new(found, "name", json_string(person.name.shown)) ? -ENOMEM : 0;
 }

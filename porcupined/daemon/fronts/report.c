@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* What a front has to tell: its log, its trace, its metrics and its state. */
+#include <errno.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/param.h>
@@ -43,7 +44,8 @@ static const struct field {
 	FIELD(retrieved, false),         FIELD(retrieved_octets, false),    FIELD(deleted, false),
 	FIELD(imap_on_loop, false),      FIELD(imap_on_worker, false),      FIELD(imap_cache_hits, false),
 	FIELD(imap_cache_misses, false), FIELD(incoming_accepted, false),   FIELD(local_wanted, false),
-	FIELD(local_junk, false),
+	FIELD(local_junk, false),        FIELD(incoming_kept, false),       FIELD(incoming_discarded, false),
+	FIELD(incoming_refused, false),
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -131,10 +133,8 @@ static void event_write(struct codec *c, const struct front *front)
 #define X(member, key, compared) codec_optional_text(c, &event.member);
 	TRACE_FIELDS(X)
 #undef X
-	if (!codec_ok(c))
-		return;
-	trace_event(front->fronts->node->trace, &event);
-	recent_mail_note_event(&event);
+	if (codec_ok(c))
+		trace_event(front->fronts->node->trace, &event);
 }
 
 FRONT_HANDLER(log)
@@ -149,6 +149,18 @@ FRONT_HANDLER(trace)
 	event_write(&call->in, call->front);
 	front_call_parsed(call);
 	return 0;
+}
+
+/* Returns 1 if the core needs a proof of the sender. */
+FRONT_HANDLER(turned_away)
+{
+	struct turned_away mail = { 0 };
+
+	turned_away_code(&call->in, &mail);
+	codec_require(&call->in, !mail.account || strlen(mail.account) < STORE_ADDRESS_MAX);
+	if (!front_call_parsed(call))
+		return -EPROTO;
+	return recent_mail_note_turned_away(call->front->fronts->node->tally, &mail);
 }
 
 void front_lines_write(struct front_call *call, const uint8_t *lines, size_t len)

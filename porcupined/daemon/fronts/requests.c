@@ -21,6 +21,7 @@ const struct front_request front_requests[LINK_REQUESTS] = {
 	ROW(BARRIER, barrier, front_call, ALL),
 	ROW(LOG, log, front_call, ALL),
 	ROW(TRACE, trace, front_call, MAIL_USERS),
+	ROW(TURNED_AWAY, turned_away, front_call, 1u << LINK_INBOUND),
 
 	ROW(SESSION_GET, session_get, front_call, SERVERS),
 	ROW(SESSION_MOVE, session_move, front_call, SERVERS),
@@ -89,6 +90,7 @@ const struct front_request front_requests[LINK_REQUESTS] = {
 	ROW(HISTORY, history, front_call, CONSOLE),
 	ROW(METRICS, metrics, front_call, CONSOLE),
 	ROW(HEALTH, health, front_call, CONSOLE),
+	ROW(RECEIVING, receiving, front_call, CONSOLE),
 	ROW(SITE, site, front_call, WEB),
 	ROW(CHALLENGE, challenge, front_call, WEB),
 	ROW(UNSUBSCRIBE, unsubscribe, web_click_call, WEB),

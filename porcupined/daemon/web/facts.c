@@ -57,6 +57,16 @@ FRONT_HANDLER(health)
 	return node->broken ? -EAGAIN : health_answer(node, &call->reply);
 }
 
+/* Returns 1 if the site receives mail. */
+FRONT_HANDLER(receiving)
+{
+	struct node *node = call->front->fronts->node;
+
+	if (!front_call_parsed(call))
+		return -EPROTO;
+	return node->broken ? -EAGAIN : health_receiving_answer(node, &call->reply);
+}
+
 FRONT_HANDLER(site)
 {
 	KEEL_CLEANUP(site_exit) struct site site = { 0 };

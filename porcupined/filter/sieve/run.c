@@ -202,6 +202,7 @@ int sieve_run(const struct sieve_script *script, const struct sieve_input *input
 
 	sieve_plan_free(plan);
 	scripts_run(&run, script);
+	plan->site = run.site;
 	if (sieve_presets_apply(&run)) {
 		preset_run(&run, sieve_preset_vacation_run);
 		preset_run(&run, sieve_preset_forward_run);

@@ -142,6 +142,8 @@ struct sieve_plan {
 	uint64_t steps;  /* used */
 	bool looped;     /* input->forward was skipped, since the message has come back */
 	bool overridden; /* a fileinto, by input->forged */
+	/* The site's script that has decided the message's fate, or NULL if the user's has. */
+	const char *site;
 	/* The first of each, or empty. */
 	struct sieve_error skipped;    /* command of the user's script */
 	struct sieve_error warning;    /* of the user's script, which has gone on with a default */

@@ -249,6 +249,8 @@ static int plan_apply(struct owner *owner, const struct sieve_plan *plan)
 	if (*owner->site_error.text)
 		keel_buffer_printf(&summary, "; error of the site in line %u: %s", owner->site_error.line,
 				   owner->site_error.text);
+	if (plan->site && (outcome == ENVELOPE_DISCARDED || outcome == ENVELOPE_REJECTED))
+		owner->filter->site_script = plan->site;
 	owner->target->outcome = outcome;
 	owner->target->summary = envelope_keep_text(owner->filter->envelope, keel_buffer_text(&summary));
 	return 0;

@@ -34,6 +34,7 @@ struct filter {
 	const char **replies; /* for each recipient: the SMTP reply that refuses it, or NULL. NULL if none is refused */
 	bool refused;         /* all recipients are */
 	struct keel_buffer keys; /* for filter_remember() */
+	const char *site_script; /* the site's script that has rejected or discarded the message for a target, or NULL */
 
 	/* Private. */
 	bool nowait;

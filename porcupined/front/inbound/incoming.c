@@ -10,7 +10,7 @@
 #include "porcupined/front/inbound/domain_sending.h"
 #include "porcupined/front/inbound/milter/filtering.h"
 #include "porcupined/front/inbound/rate.h"
-#include "porcupined/front/inbound/smtp_server.h"
+#include "porcupined/front/inbound/reception.h"
 #include "porcupined/front/inbound/smtp_trace.h"
 #include "porcupined/front/inbound/submission/signer.h"
 #include "porcupined/front/inbound/verification/verification.h"
@@ -420,23 +420,6 @@ static void incoming_answer(const struct incoming *in, const char *const *reject
 	free(reasons);
 }
 
-/* A message counts once, however many local recipients it has. */
-static void incoming_count_local(const struct incoming *in)
-{
-	bool is_local = false, is_junk = false;
-	size_t n;
-	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
-
-	for (size_t i = 0; i < n; i++) {
-		if (targets[i].kind == ENVELOPE_REMOTE)
-			continue;
-		is_local = true;
-		is_junk |= envelope_verdict(&in->message, &targets[i]) != ENVELOPE_WANTED;
-	}
-	if (is_local)
-		keel_count(is_junk ? &node_metric.local_junk : &node_metric.local_wanted);
-}
-
 void incoming_finish(struct incoming *in, struct keel_buffer *out)
 {
 	const struct filter *filter = in->scripts && in->refusal == SMTP_REASON_NONE ? &in->scripts->filter : NULL;
@@ -444,9 +427,7 @@ void incoming_finish(struct incoming *in, struct keel_buffer *out)
 
 	if (result == SMTP_REASON_NONE) {
 		keel_count(&node_metric.received);
-		if (in->c->kind == &smtp_server_kind || in->c->kind == &lmtp_server_kind)
-			keel_count(&node_metric.incoming_accepted);
-		incoming_count_local(in);
+		reception_note_message(in);
 		keel_count_by(&node_metric.received_octets, in->size);
 		keel_count_by(&node_metric.deliveries, in->submit.n_deliveries);
 		keel_histogram_observe(&node_metric.accept, keel_clock_ns(CLOCK_MONOTONIC) - in->began);

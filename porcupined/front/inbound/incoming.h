@@ -28,6 +28,7 @@ struct incoming {
 	bool header_utf8;          /* then: the header has octets above 127 */
 	bool eight_bit;            /* known only if the message goes to the queue */
 	bool refused;              /* and that has been traced */
+	bool is_counted;           /* as refused */
 	bool is_logged;            /* by the core, once it has stored the message */
 	uint64_t size;             /* as it came, without our trace */
 	uint64_t began;            /* monotonic ns: the message was whole */
@@ -60,6 +61,7 @@ struct incoming {
 	const char *block_list;    /* optional: the entry of junk.block_lists that lists the client */
 	const struct doubt *doubt; /* optional: the evidence of junk.suspect_unproven */
 	bool is_list_post;         /* it has List-Id, and a proven domain has sent it */
+	bool has_lost_recipients;  /* a milter has removed some, or has discarded the message */
 	bool held;                 /* all copies wait in the queue for an operator */
 };
 

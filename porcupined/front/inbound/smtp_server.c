@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/front/inbound/reception.h"
 #include "porcupined/front/inbound/smtp_state.h"
 
 #include <errno.h>
@@ -38,6 +39,7 @@ static void server_refused(void *arg, const struct smtp_refusal *refusal)
 	struct smtp_server *s = arg;
 
 	keel_count(&node_metric.smtp_refused[refusal->reason]);
+	reception_note_refusal(s, refusal);
 	if (refusal->reason == SMTP_REASON_LOGIN_NEEDS_TLS ||
 	    (refusal->reason == SMTP_REASON_LOGIN_FIRST && !s->c.ssl &&
 	     !(s->c.local && s->c.rules->settings.submission_plaintext)))
@@ -117,8 +119,10 @@ static void recipient_answer(struct smtp_server *s, struct keel_buffer *out)
 {
 	struct lookup *lookup = lookup_queue_take(&s->lookups, smtp_session_command(s->session));
 
+	s->answered = lookup ? &lookup->found : NULL;
 	smtp_session_rcpt(s->session, lookup && s->incoming ? take_recipient(s, &lookup->found) : SMTP_REASON_STORAGE,
 			  out);
+	s->answered = NULL;
 	lookup_free(lookup);
 	/* A transaction without a recipient ends without SMTP_EVENT_ABORT. */
 	if (s->incoming && !s->incoming->envelope.recipients)

@@ -15,8 +15,9 @@ struct smtp_server {
 	struct submission *submission; /* NULL unless the client logs in, or may relay without a login */
 	struct incoming *incoming;     /* from the first RCPT of a transaction on */
 	struct lookup_queue lookups;
-	bool trusted;  /* the client may relay without a login */
-	char user[16]; /* on the sendmail socket: "uid N" */
+	const struct recipient *answered; /* the look-up of a RCPT command, while it is being answered */
+	bool trusted;                     /* the client may relay without a login */
+	char user[16];                    /* on the sendmail socket: "uid N" */
 };
 
 /* Initializes a struct connection_kind; 'counted' is the first word of its metrics. */

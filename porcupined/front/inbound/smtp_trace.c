@@ -8,7 +8,7 @@
 #include "porcupined/front/process/service.h"
 #include "tools/lib/keel/log.h"
 
-#define SHOWN_MAX 1024 /* bytes of an address */
+#define SHOWN_MAX SMTP_TRACE_ADDRESS_SIZE
 
 static struct trace_event event_init(const char *kind, const struct connection *c, const char *user,
 				     const struct incoming *in)
@@ -48,6 +48,18 @@ static const char *argument_show(const struct smtp_refusal *refusal, char out[SH
 	return start ? start + 1 : out;
 }
 
+static bool argument_is_sender(const struct smtp_refusal *refusal)
+{
+	return refusal->argument_len && (*refusal->argument | 0x20) == 'f';
+}
+
+const char *smtp_refusal_sender(const struct smtp_refusal *refusal, char out[SHOWN_MAX])
+{
+	if (argument_is_sender(refusal))
+		return argument_show(refusal, out);
+	return refusal->sender ? path_show(refusal->sender, out) : NULL;
+}
+
 void smtp_trace_recipients(struct incoming *in, const char *kind, const char *reason)
 {
 	struct trace_event event = event_init(kind, in->c, in->user, in);
@@ -75,13 +87,11 @@ void smtp_trace_refusal(const struct connection *c, const char *user, const char
 		 smtp_reason_text(refusal->reason));
 	event.reason = reason;
 	event.account = account;
-	if (!in && refusal->sender)
-		event.sender = path_show(refusal->sender, sender);
+	if (!in || argument_is_sender(refusal))
+		event.sender = smtp_refusal_sender(refusal, sender);
 	if (refusal->recipient)
 		event.recipient = path_show(refusal->recipient, recipient);
-	if (refusal->argument_len && (*refusal->argument | 0x20) == 'f')
-		event.sender = argument_show(refusal, argument);
-	else if (refusal->argument_len)
+	if (refusal->argument_len && !argument_is_sender(refusal))
 		event.recipient = argument_show(refusal, argument);
 	if (!in || !refusal->message || refusal->argument) {
 		core_trace_event(&event);

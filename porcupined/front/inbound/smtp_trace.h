@@ -5,6 +5,10 @@
 
 #include "porcupined/front/inbound/incoming.h"
 
+#define SMTP_TRACE_ADDRESS_SIZE 1024
+
+/* Returns the sender whom a refusal concerns, even if the address is invalid; NULL outside a transaction. */
+const char *smtp_refusal_sender(const struct smtp_refusal *refusal, char out[SMTP_TRACE_ADDRESS_SIZE]);
 /* Gives one event for each recipient. */
 void smtp_trace_recipients(struct incoming *in, const char *kind, const char *reason);
 /* user and in may be NULL. The refusal of a message gives one event for each recipient. */

@@ -4,6 +4,7 @@
 
 #include "porcupined/front/process/core.h"
 #include "porcupined/front/process/service.h"
+#include "porcupined/node/turned_away.h"
 #include "tools/lib/keel/cleanup.h"
 
 int core_author_verify(const struct store_account *account, const char *local, const char *domain)
@@ -45,6 +46,16 @@ bool core_may_sign(const char *domain)
 
 	codec_optional_text(&c, &domain);
 	return core_ask(LINK_MAY_SIGN, &request, NULL) != 0;
+}
+
+bool core_turned_away_note(const struct turned_away *mail)
+{
+	struct turned_away copy = *mail;
+	struct keel_buffer request = { 0 };
+	struct codec c = codec_writer(&request);
+
+	turned_away_code(&c, &copy);
+	return core_ask(LINK_TURNED_AWAY, &request, NULL) > 0;
 }
 
 void core_hold_notice_start(const char *id, const char *login, bool is_held)

@@ -9,6 +9,8 @@
 #include "porcupined/node/trace/event.h"
 #include "tools/lib/keel/post.h"
 
+struct turned_away;
+
 /* sessions.c: as the functions of net/capacity.h, on the thread of the session's loop. */
 enum capacity_verdict core_capacity_get(struct capacity_slot *slot, const struct capacity_request *request);
 enum capacity_verdict core_capacity_move(struct capacity_slot *slot, const struct in6_addr *client,
@@ -45,5 +47,7 @@ int core_sender_rewrite(const char *sender, const char *domain, struct keel_buff
 void core_keys_await(void);
 bool core_may_sign(const char *domain);
 void core_hold_notice_start(const char *id, const char *login, bool is_held);
+/* As recent_mail_note_turned_away(). */
+bool core_turned_away_note(const struct turned_away *mail);
 
 #endif

@@ -96,9 +96,9 @@ int remote_metrics_read(struct keel_buffer *text)
 	return (int)text_ask(LINK_METRICS, text);
 }
 
-int remote_health_read(struct keel_buffer *text, bool *is_healthy)
+int remote_health_read(enum remote_health check, struct keel_buffer *text, bool *is_healthy)
 {
-	const int result = (int)text_ask(LINK_HEALTH, text);
+	const int result = (int)text_ask(check == REMOTE_HEALTH_NODE ? LINK_HEALTH : LINK_RECEIVING, text);
 
 	*is_healthy = result > 0;
 	return result < 0 ? result : 0;

@@ -9,6 +9,8 @@
 #include "porcupined/front/net/connection.h"
 #include "porcupined/link/web.h"
 
+enum remote_health { REMOTE_HEALTH_NODE, REMOTE_HEALTH_RECEIVING };
+
 struct history;
 
 /* Appends a struct admin_verb for each command to verbs. Its failure ends the process. */
@@ -21,7 +23,7 @@ int remote_visit_open(const struct connection_ticket *ticket, const struct in6_a
 		      uint64_t *visit, char node_name[WEB_NODE_NAME_SIZE]);
 int remote_history_read(struct history *history);
 int remote_metrics_read(struct keel_buffer *text);
-int remote_health_read(struct keel_buffer *text, bool *is_healthy);
+int remote_health_read(enum remote_health check, struct keel_buffer *text, bool *is_healthy);
 /* Into a zeroed site. site_exit() is due either way. */
 int remote_site_read(struct site *site);
 /* -ENOENT while ACME is disabled. */

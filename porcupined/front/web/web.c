@@ -84,12 +84,12 @@ static void metrics_reply(struct evhttp_request *request)
 		keel_http_reply(request, HTTP_OK, "text/plain; version=0.0.4", text.data, text.len);
 }
 
-static void health_reply(struct evhttp_request *request)
+static void health_reply(struct evhttp_request *request, enum remote_health check)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	bool is_healthy;
 
-	if (remote_health_read(&text, &is_healthy))
+	if (remote_health_read(check, &text, &is_healthy))
 		http_text_reply(request, HTTP_SERVUNAVAIL, "the node is stopping or out of memory\n");
 	else
 		keel_http_reply(request, is_healthy ? HTTP_OK : HTTP_SERVUNAVAIL, "text/plain", text.data, text.len);
@@ -118,7 +118,9 @@ static void request_serve(struct evhttp_request *request, unsigned services)
 	else if (services & WEB_METRICS && !strcmp(path, "/metrics"))
 		metrics_reply(request);
 	else if (services & WEB_METRICS && !strcmp(path, "/health"))
-		health_reply(request);
+		health_reply(request, REMOTE_HEALTH_NODE);
+	else if (services & WEB_METRICS && !strcmp(path, "/health/receiving"))
+		health_reply(request, REMOTE_HEALTH_RECEIVING);
 	else
 		http_text_reply(request, HTTP_NOTFOUND, NOT_FOUND);
 }

@@ -12,6 +12,7 @@
 #include "porcupined/mail/codec.h"
 #include "porcupined/mail/script/senders.h"
 #include "porcupined/mail/value/address.h"
+#include "porcupined/node/correspondent.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define REPLY_MAX (SENDER_LEARNED_KINDS * sizeof(struct sender_entry))
@@ -123,12 +124,17 @@ static int finding_add(struct corrector *corrector, const struct sender_entry *e
 static int findings_collect(struct corrector *corrector, uint64_t lsn)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer entries = { 0 };
+	const enum sender_evidence evidence = corrector->correction->evidence;
+	const bool is_answered = evidence == SENDER_ANSWERED || evidence == SENDER_ANSWERED_BEFORE;
 	int ret = message_examine(corrector->correction, &corrector->correction->mailbox, lsn, &entries);
 	size_t n;
 	const struct sender_entry *rows = sender_list_get(&entries, &n);
 
-	for (size_t i = 0; !ret && i < n; i++)
+	for (size_t i = 0; !ret && i < n; i++) {
+		if (is_answered && rows[i].kind == SENDER_AUTHOR)
+			correspondent_add(corrector->correction->tally, rows[i].name);
 		ret = finding_add(corrector, &rows[i]);
+	}
 	return ret;
 }
 

@@ -5,10 +5,12 @@
 
 #include "porcupined/filter/junk/sender_rule.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/node/tally.h"
 
 /* The messages of one command that give the same evidence. */
 struct correction {
 	struct mail *mail;
+	struct tally *tally; /* gets the answered authors as correspondents */
 	const struct store_account *account;
 	enum sender_evidence evidence;
 	struct store_id mailbox;

@@ -56,7 +56,7 @@ static json_t *row_get(json_t *run, const char *hour)
 	json_t *hours = json_object_get(run, "hours");
 
 	if (!json_object_get(hours, hour))
-		json_object_set_new(hours, hour, json_pack("[i, i, i, i]", 0, 0, 0, 0));
+		json_object_set_new(hours, hour, json_pack("[i, i, i, i, i, i]", 0, 0, 0, 0, 0, 0));
 	return json_object_get(hours, hour);
 }
 

@@ -14,7 +14,15 @@
 #define COUNTS_HOUR 3600
 
 /* The order is stored. */
-enum count_kind { COUNT_RECEIVED, COUNT_JUNKED, COUNT_SENT, COUNT_BOUNCED, COUNT_KINDS };
+enum count_kind {
+	COUNT_RECEIVED,
+	COUNT_JUNKED,
+	COUNT_SENT,
+	COUNT_BOUNCED,
+	COUNT_REFUSED,
+	COUNT_DISCARDED,
+	COUNT_KINDS
+};
 
 /* The start of the counted period, which has the present hour and the 23 before it. */
 int64_t counts_since(int64_t now);

@@ -49,6 +49,8 @@ static void own_update(void)
 	totals[COUNT_RECEIVED] = node_metric.local_wanted + totals[COUNT_JUNKED];
 	totals[COUNT_SENT] = node_metric.remote_sent;
 	totals[COUNT_BOUNCED] = node_metric.remote_bounced;
+	totals[COUNT_REFUSED] = node_metric.incoming_refused;
+	totals[COUNT_DISCARDED] = node_metric.incoming_discarded;
 	for (size_t kind = 0; kind < COUNT_KINDS; kind++)
 		amounts[kind] = totals[kind] - own.counted[kind];
 	memcpy(own.counted, totals, sizeof(totals));
@@ -317,9 +319,11 @@ static json_t *survey_describe(const struct survey *survey)
 	counts_gaps_find(survey->table, survey->running, now, survey->gaps);
 	json_object_foreach(survey->gaps, node, why)
 		json_array_append_new(missing, json_pack("{s:s, s:O}", "node", node, "why", why));
-	return json_pack("{s:{s:I, s:I, s:I, s:I, s:I, s:o}, s:O}", "mail", "since", (json_int_t)counts_since(now),
-			 "received", totals[COUNT_RECEIVED], "junked", totals[COUNT_JUNKED], "sent", totals[COUNT_SENT],
-			 "bounced", totals[COUNT_BOUNCED], "missing", missing, "disks", survey->disks);
+	return json_pack("{s:{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}, s:O}", "mail", "since",
+			 (json_int_t)counts_since(now), "received", totals[COUNT_RECEIVED], "junked",
+			 totals[COUNT_JUNKED], "refused", totals[COUNT_REFUSED], "discarded", totals[COUNT_DISCARDED],
+			 "sent", totals[COUNT_SENT], "bounced", totals[COUNT_BOUNCED], "missing", missing, "disks",
+			 survey->disks);
 }
 
 int traffic_describe(const struct node *node, json_t *result)

@@ -167,6 +167,8 @@ static int results_recheck(struct job_step *step)
 	const bool has_directory = step->rules->directory.n_servers > 0;
 	int ret = setting_recheck(step);
 
+	if (!ret)
+		ret = problem_quotas_recheck(step);
 	if (!ret && has_directory)
 		ret = provision_skipped_read(step->node->mail, &skipped);
 	if (ret)
@@ -235,6 +237,7 @@ static int page_examine(struct job_step *step, struct address_job *job)
 static void address_exit(struct node *node, void *job)
 {
 	*(struct address_job *)job = (struct address_job){ 0 };
+	problem_quotas_forget();
 	pthread_mutex_lock(&lock);
 	json_decref(keel_take(results.unread));
 	json_decref(keel_take(results.skipped));
@@ -279,7 +282,7 @@ static enum job_outcome address_step(struct job_step *step)
 }
 
 const struct job_type problem_address_job = { .name = "address-check",
-					      .summary = "Looks for addresses whose mail reaches no reader.",
+					      .summary = "Looks for full accounts, and mail that reaches no reader.",
 					      .unit = "addresses",
 					      .interval_get = problem_tick_ms,
 					      .state_size = sizeof(struct address_job),

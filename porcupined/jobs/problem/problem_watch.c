@@ -12,6 +12,7 @@
 #include "porcupined/jobs/problem/problem_node.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/problem/cluster.h"
+#include "porcupined/node/problem/full.h"
 #include "porcupined/node/recent_mail.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
@@ -30,7 +31,9 @@
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
 	struct problem_list list;
-	json_t *reports; /* of a reporter, by node */
+	json_t *reports;        /* of a reporter, by node */
+	char outage[512];       /* see result_review_outage() */
+	int64_t shared_failure; /* of a reporter: when incoming mail last failed on several nodes; Unix milliseconds */
 	bool is_reporter;
 	unsigned rank;
 	uint64_t started, updated, settled; /* mail_now() */
@@ -54,8 +57,9 @@ uint64_t problem_tick_ms(const struct rules *rules)
 
 static json_t *list_encode(void)
 {
-	return json_pack("{s:I, s:o, s:o}", "checked", (json_int_t)watch.list.checked, "pending",
-			 problem_set_encode(&watch.list.pending), "problems", problem_set_encode(&watch.list.problems));
+	return json_pack("{s:I, s:o, s:o, s:s}", "checked", (json_int_t)watch.list.checked, "pending",
+			 problem_set_encode(&watch.list.pending), "problems", problem_set_encode(&watch.list.problems),
+			 "outage", watch.outage);
 }
 
 static void list_decode(json_t *message, struct problem_list *list)
@@ -126,6 +130,8 @@ static bool reporter_ask(struct member *member, uint64_t node, json_t *report, u
 	/* This node may have sent a notice meanwhile. */
 	problem_list_merge(&list, &watch.list.problems);
 	problem_list_copy(&watch.list, &list);
+	problem_text_copy(watch.outage, sizeof(watch.outage),
+			  json_string_value(json_object_get(reply, "outage")) ?: "");
 	json_decref(keel_take(watch.reports));
 	watch.is_reporter = false;
 	watch.rank = rank;
@@ -156,12 +162,18 @@ static bool reporter_follow(struct member *member, json_t *report)
 
 /* ---- the reporter ---- */
 
+static void report_results_read(const struct assessment *assessment, json_t *report, struct result_set *results)
+{
+	const int64_t age = (int64_t)mail_now() - json_integer_value(json_object_get(report, "received"));
+
+	result_set_decode(results, json_object_get(report, "results"), assessment->now - age);
+}
+
 static void report_apply(struct assessment *assessment, json_t *report, uint64_t *queued)
 {
 	KEEL_CLEANUP(problem_set_exit) struct problem_set findings = { 0 };
-	const int64_t age = (int64_t)mail_now() - json_integer_value(json_object_get(report, "received"));
 
-	result_set_decode(&assessment->results, json_object_get(report, "results"), assessment->now - age);
+	report_results_read(assessment, report, &assessment->results);
 	problem_set_decode(&findings, json_object_get(report, "findings"));
 	problem_set_foreach(&findings, finding)
 		problem_note(&assessment->findings, finding->kind, finding->subject, finding->node, "%s",
@@ -259,6 +271,27 @@ static bool route_exists(const char *route, const void *routes)
 	return routes_get(routes, route) != NULL;
 }
 
+static void nodes_results_examine(struct assessment *assessment, struct result_review review)
+{
+	const struct problem *site = problem_set_find(&watch.list.problems, PROBLEM_RECEIVING_FAILS, "");
+	/* A node that gets no mail after the repair of a common fault keeps its failures. */
+	const int64_t excused_until = MAX(watch.shared_failure, site ? site->seen : 0);
+	unsigned refusing = 0;
+	const char *name;
+	json_t *report;
+
+	json_object_foreach(watch.reports, name, report) {
+		KEEL_CLEANUP(result_set_exit) struct result_set results = { 0 };
+
+		report_results_read(assessment, report, &results);
+		review.results = &results;
+		result_review_node(&review, &assessment->findings, name, excused_until);
+		refusing += result_set_ends_in_refusal(&results);
+	}
+	if (refusing > 1 && *watch.outage)
+		watch.shared_failure = assessment->now;
+}
+
 static void results_examine(struct assessment *assessment)
 {
 	const struct rules *rules = assessment->rules;
@@ -271,6 +304,8 @@ static void results_examine(struct assessment *assessment)
 	/* A problem that the administrator ignores must not hide its effect on mail. */
 	findings_filter(&assessment->findings, &rules->problems);
 	result_review_run(&review, &assessment->findings);
+	result_review_outage(&review, &assessment->findings, watch.outage, sizeof(watch.outage));
+	nodes_results_examine(assessment, review);
 }
 
 static void changes_log(const struct problem_set *before)
@@ -321,6 +356,7 @@ static void reporter_step(struct job_step *step, json_t *report)
 	if (step->rules->problems.checks_domains)
 		problem_domains_examine(&assessment.findings);
 	problem_addresses_examine(&assessment.findings, &step->rules->problems);
+	problem_quotas_examine(&assessment.findings, &step->rules->problems);
 	pthread_mutex_lock(&lock);
 	if (!watch.is_reporter)
 		watch.settled = mail_now() + SETTLE_TICKS * problem_tick_ms(step->rules);
@@ -343,15 +379,17 @@ static json_t *report_build(struct job_step *step)
 	struct mail *mail = step->node->mail;
 	/* With one shard, every node follows the one queue. */
 	const bool counts_queue = mail_shard_last(mail, 0) != STORE_BUCKETS - 1 || mail_owns_queue(mail);
+	const int64_t delay_ms = step->rules->problems.delay_ms;
 	bool is_warm;
 
 	if (!watch.started)
 		watch.started = mail_now();
-	is_warm = mail_now() - watch.started >= WARM_DELAYS * (uint64_t)step->rules->problems.delay_ms;
+	is_warm = mail_now() - watch.started >= WARM_DELAYS * (uint64_t)delay_ms;
 	problem_node_examine(step->node, step->rules, &findings);
-	return json_pack("{s:s, s:b, s:I, s:o, s:o}", "node", cluster_options_get(step->node).name, "warm", is_warm,
-			 "queued", (json_int_t)(counts_queue ? node_metric.queued : 0), "findings",
-			 problem_set_encode(&findings), "results", recent_mail_report(step->rules->problems.delay_ms));
+	return json_pack("{s:s, s:b, s:I, s:o, s:o, s:o*}", "node", cluster_options_get(step->node).name, "warm",
+			 is_warm, "queued", (json_int_t)(counts_queue ? node_metric.queued : 0), "findings",
+			 problem_set_encode(&findings), "results", recent_mail_report(delay_ms), "full",
+			 recent_mail_report_full(delay_ms));
 }
 
 static enum job_outcome watch_step(struct job_step *step)
@@ -422,6 +460,45 @@ bool problem_watch_get_present(const struct node *node, struct problem_list *lis
 			problem_set_remove(&list->problems, i);
 	problem_set_add(&list->problems, &stale);
 	return true;
+}
+
+/* Requires the lock. A pending condition counts, since a monitor has a patience of its own. */
+static const char *receiving_failure_find(const char *subject)
+{
+	const struct problem *problem = problem_set_find(&watch.list.pending, PROBLEM_RECEIVING_FAILS, subject);
+
+	if (!problem)
+		problem = problem_set_find(&watch.list.problems, PROBLEM_RECEIVING_FAILS, subject);
+	return problem && problem_is_present(&watch.list, problem) ? problem->text : NULL;
+}
+
+bool problem_watch_receiving_fails(const struct node *node, struct keel_buffer *text)
+{
+	const struct member_options self = cluster_options_get(node);
+	const char *site, *own;
+
+	pthread_mutex_lock(&lock);
+	/* A reporter of release 0.5.0 has only the list. */
+	site = *watch.outage ? watch.outage : receiving_failure_find("");
+	own = receiving_failure_find(self.name);
+	if (site)
+		keel_buffer_printf(text, "the site turns mail away: %s\n", site);
+	else if (own)
+		keel_buffer_printf(text, "this node turns mail away: %s\n", own);
+	pthread_mutex_unlock(&lock);
+	return site || own;
+}
+
+json_t *problem_watch_full_table_get(void)
+{
+	json_t *table = json_object(), *report;
+	const char *name;
+
+	pthread_mutex_lock(&lock);
+	json_object_foreach(watch.reports, name, report)
+		full_table_merge(table, json_object_get(report, "full"));
+	pthread_mutex_unlock(&lock);
+	return table;
 }
 
 bool problem_watch_is_warm(const struct node *node)

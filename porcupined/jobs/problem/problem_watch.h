@@ -26,6 +26,11 @@ bool problem_watch_get_present(const struct node *node, struct problem_list *lis
 /* Main thread. Whether the node has run long enough to meet its problems again. */
 bool problem_watch_is_warm(const struct node *node);
 
+/* Appends the evidence if the site, or this node alone, turns nearly all mail away. Main thread. */
+bool problem_watch_receiving_fails(const struct node *node, struct keel_buffer *text);
+/* For the reporter. Returns a new table of node/problem/full.h, with the refusals of all nodes. */
+json_t *problem_watch_full_table_get(void);
+
 /* problem_domain.c, for the reporter */
 void problem_domains_examine(struct problem_set *findings);
 bool problem_domain_is_unknown(const char *domain);
@@ -33,6 +38,11 @@ bool problem_domain_is_unknown(const char *domain);
 /* problem_address.c, for the reporter */
 void problem_addresses_examine(struct problem_set *findings, const struct problem_rules *rules);
 bool problem_addresses_are_unknown(void);
+
+/* problem_quota.c, for the reporter. The first blocks, and returns 0 or -errno. */
+int problem_quotas_recheck(const struct job_step *step);
+void problem_quotas_forget(void);
+void problem_quotas_examine(struct problem_set *findings, const struct problem_rules *rules);
 
 /* problem_trial.c; for struct node */
 void problem_setting_try(struct node *node, const char *setting, json_t *result);

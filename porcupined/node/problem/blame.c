@@ -3,9 +3,6 @@
 
 #include <string.h>
 
-#define GREYLIST_DELAYS 5
-#define DEFERRAL_KEPT_DELAYS 60 /* greylisting forgets a sender too, and then defers it again */
-
 /* Beginnings of a status without its class. */
 static const char *const sender_statuses[] = { "1.7", "1.8", NULL };
 static const char *const recipient_statuses[] = { "1.", "2.", "3.4", "5.3", "6.", NULL };
@@ -84,16 +81,4 @@ bool blame_attempt_is_refusal(const struct blame_attempt *attempt)
 {
 	/* Any other deferral is the server's own trouble. */
 	return attempt->code && (*attempt->status == '5' || !strncmp(attempt->status, "4.7.", strlen("4.7.")));
-}
-
-bool blame_deferral_counts(struct blame_deferrals *deferrals, uint32_t key, int64_t now, int64_t delay)
-{
-	typeof(deferrals->slots[0]) *slot = &deferrals->slots[key % BLAME_DEFERRALS];
-
-	/* A slot keeps its key meanwhile, or on a busy site no key would last until its retry. */
-	if (!slot->first || now - slot->first > DEFERRAL_KEPT_DELAYS * delay) {
-		slot->key = key;
-		slot->first = now;
-	}
-	return slot->key == key && now - slot->first >= GREYLIST_DELAYS * delay;
 }

@@ -4,9 +4,6 @@
 #define PORCUPINED_NODE_PROBLEM_BLAME_H
 
 #include <stdbool.h>
-#include <stdint.h>
-
-#define BLAME_DEFERRALS 1024
 
 /* An attempt to send a message to one recipient. */
 struct blame_attempt {
@@ -19,19 +16,5 @@ struct blame_attempt {
 bool blame_attempt_counts(const struct blame_attempt *attempt);
 /* Of an attempt that counts: whether a server has chosen not to accept the message. */
 bool blame_attempt_is_refusal(const struct blame_attempt *attempt);
-
-/* A sample of the incoming mail that a filter has deferred. A zeroed one is empty. */
-struct blame_deferrals {
-	struct {
-		uint32_t key;
-		int64_t first;
-	} slots[BLAME_DEFERRALS];
-};
-
-/*
- * Notes a deferral. Returns true if mail with that key was already deferred so long ago that greylisting would have
- * accepted it by now. Times are milliseconds above 0, and 'delay' is problems.delay.
- */
-bool blame_deferral_counts(struct blame_deferrals *deferrals, uint32_t key, int64_t now, int64_t delay);
 
 #endif

@@ -96,8 +96,11 @@ enum {
 	  "Mail does not leave the site", \
 	  "Fix the cause that the answer names, and run porcupinectl queue retry all.") \
 	X(RECEIVING_FAILS, "receiving-fails", "ReceivingFails", CRITICAL, CLUSTER, 8, 0, \
-	  "The site defers incoming mail", \
-	  "Fix the cause that the answer names; porcupinectl trace @DOMAIN lists the refusals. Senders retry for some days.") \
+	  "The site turns incoming mail away", \
+	  "Fix the cause that the answer names; porcupinectl trace @DOMAIN lists the mail. Only deferred mail comes again.") \
+	X(MAILBOX_FULL, "mailbox-full", "MailboxFull", WARNING, ADDRESS, 1, 0, \
+	  "A full account turns senders away", \
+	  "Have some of its mail deleted, or raise its quota with porcupinectl quota set. Senders retry for some days.") \
 	X(MAIL_STUCK, "mail-stuck", "HandoverLate", WARNING, NODE, 3, PROBLEM_EXPLAINS, \
 	  "Accepted mail waits for its recipient's shard", \
 	  "See porcupinectl cluster status for that shard and its nodes.") \

@@ -77,6 +77,19 @@ void result_set_add(struct result_set *set, const struct result *result)
 	result_set_trim(set, NULL, RESULTS_MAX);
 }
 
+bool result_set_ends_in_refusal(const struct result_set *set)
+{
+	const struct result *newest = NULL;
+
+	for (size_t i = 0; i < result_set_size(set); i++) {
+		const struct result *result = result_set_at(set, i);
+
+		if (result->kind == PROBLEM_RECEIVING_FAILS && (!newest || result->tried > newest->tried))
+			newest = result;
+	}
+	return newest && newest->fate != RESULT_ACCEPTED;
+}
+
 void result_set_exit(struct result_set *set)
 {
 	keel_buffer_free(&set->rows);

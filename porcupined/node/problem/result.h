@@ -10,6 +10,10 @@
 #define RESULT_ROUTE_SIZE 120
 #define RESULT_PROVIDER "provider." /* begins the name of a provider, which stands in place of a route */
 
+/* Flags in the cause of incoming mail. The node's own failures have neither. */
+#define RESULT_CAUSE_FINAL (1u << 31)    /* it was refused for good, or discarded */
+#define RESULT_CAUSE_DEFERRED (1u << 30) /* by a filter, a quota or a limit */
+
 enum result_fate {
 	RESULT_ACCEPTED,
 	RESULT_FAILED,
@@ -64,5 +68,16 @@ struct result_review {
 
 /* Adds sending-fails and receiving-fails to the findings, which already have those of the other kinds. */
 void result_review_run(const struct result_review *review, struct problem_set *findings);
+/*
+ * After that, with the results of one node: adds receiving-fails for a node whose failures the others' mail hides.
+ * Failures up to the time 'excused_until' do not count.
+ */
+void result_review_node(const struct result_review *review, struct problem_set *findings, const char *node,
+			int64_t excused_until);
+/* Describes in 'text' how the site turns nearly all mail away, even if another problem explains it; or empties it. */
+void result_review_outage(const struct result_review *review, const struct problem_set *findings, char *text,
+			  size_t size);
+/* Whether the newest incoming message of the set has failed. */
+bool result_set_ends_in_refusal(const struct result_set *set);
 
 #endif

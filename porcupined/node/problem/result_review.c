@@ -26,6 +26,7 @@ static const struct {
 	{ PROBLEM_RECEIVING_FAILS, PROBLEM_DISK_FULL },          { PROBLEM_RECEIVING_FAILS, PROBLEM_WRITES_FAIL },
 	{ PROBLEM_RECEIVING_FAILS, PROBLEM_NODE_STALLED },       { PROBLEM_RECEIVING_FAILS, PROBLEM_OUT_OF_SERVICE },
 	{ PROBLEM_RECEIVING_FAILS, PROBLEM_MILTER_DOWN },        { PROBLEM_RECEIVING_FAILS, PROBLEM_MILTER_FAILS },
+	{ PROBLEM_RECEIVING_FAILS, PROBLEM_RESOLVER_FAILING },
 };
 
 /* The results of one path. */
@@ -39,23 +40,45 @@ struct sample {
 	int64_t last_success, last_failure;
 };
 
-/* Returns the time until which failures are accounted for: by another problem, or by an earlier one of this name. */
-static int64_t failures_explained_until(const struct result_review *review, const struct problem_set *findings,
-					enum problem_kind kind, const struct problem *listed)
+/* The times until which failures are accounted for. */
+struct horizon {
+	int64_t earlier;   /* by an earlier problem of the same name */
+	int64_t explained; /* by a cause that has ended */
+	bool has_cause;    /* one that lasts explains all failures */
+	bool is_of_node;   /* the results are those of one node */
+};
+
+static struct horizon horizon_find(const struct result_review *review, const struct problem_set *findings,
+				   enum problem_kind kind, const struct problem *listed)
 {
-	int64_t until = listed ? MAX(listed->ended, listed->previous_ended) : 0;
+	struct horizon horizon = { .earlier = listed ? MAX(listed->ended, listed->previous_ended) : 0 };
 
 	for (size_t i = 0; i < KEEL_COUNT(causes); i++) {
+		bool lasts = false;
+
 		if (causes[i].effect != kind)
 			continue;
 		problem_set_foreach(findings, finding)
-			if (finding->kind == causes[i].cause)
-				return INT64_MAX;
+			lasts |= finding->kind == causes[i].cause;
+		horizon.has_cause |= lasts;
 		problem_set_foreach(&review->list->problems, problem)
-			if (problem->kind == causes[i].cause)
-				until = MAX(until, problem->ended ?: problem->seen);
+			if (problem->kind == causes[i].cause && !lasts)
+				horizon.explained = MAX(horizon.explained, problem->ended ?: problem->seen);
 	}
-	return until;
+	return horizon;
+}
+
+static bool horizon_covers(const struct horizon *horizon, const struct result *failure)
+{
+	if (failure->tried <= horizon->earlier)
+		return true;
+	/* A backup mail exchanger sees greylisting defer a message, but never sees the retry that succeeds. */
+	if (horizon->is_of_node && failure->cause & RESULT_CAUSE_DEFERRED)
+		return true;
+	/* The causes only defer mail, so they must not hide that other mail is lost. */
+	if (failure->kind == PROBLEM_RECEIVING_FAILS && failure->cause & RESULT_CAUSE_FINAL)
+		return false;
+	return horizon->has_cause || failure->tried <= horizon->explained;
 }
 
 static int result_compare(const void *a, const void *b)
@@ -66,14 +89,14 @@ static int result_compare(const void *a, const void *b)
 }
 
 static void sample_collect(struct sample *sample, const struct result_set *results, enum problem_kind kind,
-			   const char *route, int64_t explained_until)
+			   const char *route, const struct horizon *horizon)
 {
 	for (size_t i = 0; i < result_set_size(results); i++) {
 		const struct result *result = result_set_at(results, i);
 
 		if (result->kind != kind || strcmp(result->route, route) != 0)
 			continue;
-		if (result->fate != RESULT_ACCEPTED && result->tried <= explained_until)
+		if (result->fate != RESULT_ACCEPTED && horizon_covers(horizon, result))
 			continue;
 		if (result->fate == RESULT_ACCEPTED)
 			sample->last_success = MAX(sample->last_success, result->tried);
@@ -88,14 +111,27 @@ static void sample_collect(struct sample *sample, const struct result_set *resul
 	qsort((void *)sample->rows, sample->n, sizeof(const struct result *), result_compare);
 }
 
+static size_t sample_failures_in_row(const struct sample *sample)
+{
+	size_t in_row = 0;
+
+	while (in_row < sample->n && sample->rows[in_row]->fate != RESULT_ACCEPTED)
+		in_row++;
+	return in_row;
+}
+
 static void sample_count(struct sample *sample, int64_t delay)
 {
+	const size_t in_row = sample_failures_in_row(sample);
 	size_t most = 0;
 
 	sample->recent = MIN(sample->n, RECENT_MIN);
 	while (sample->recent < sample->n &&
 	       sample->rows[0]->date - sample->rows[sample->recent]->date <= RECENT_DELAYS * delay)
 		sample->recent++;
+	/* Only some senders count as failures, so the mail from before a fault would outnumber them for long. */
+	if (in_row >= RECENT_MIN && sample->rows[0]->kind == PROBLEM_RECEIVING_FAILS)
+		sample->recent = MIN(sample->recent, in_row);
 	for (size_t i = 0; i < sample->recent; i++) {
 		const struct result *failure = sample->rows[i];
 		size_t same_cause = 0, same_party = 0;
@@ -129,10 +165,8 @@ static size_t sample_successes_in_row(const struct sample *sample)
 /* Mistyped domains look like a blocked port, until a domain fails that has accepted mail, or many do. */
 static bool sample_may_be_typing_errors(const struct sample *sample)
 {
-	size_t in_row = 0;
+	const size_t in_row = sample_failures_in_row(sample);
 
-	while (in_row < sample->n && sample->rows[in_row]->fate != RESULT_ACCEPTED)
-		in_row++;
 	/* Without any success, nothing shows that the port has ever been open. */
 	if (in_row == sample->n || in_row >= FAILURES_ANY_PARTY)
 		return false;
@@ -162,43 +196,93 @@ static bool sample_is_failing(const struct sample *sample, bool is_open)
 	return sample->failures >= (sample->parties >= PARTIES_MIN ? FAILURES_MIN : FAILURES_ANY_PARTY);
 }
 
-static void sample_note(const struct sample *sample, struct problem_set *findings)
+static void sample_describe(const struct sample *sample, char *text, size_t size)
 {
-	const struct result *commonest = sample->commonest;
 	const size_t successes = sample_successes_in_row(sample);
 	char progress[96] = "";
 
 	if (successes)
 		snprintf(progress, sizeof(progress), " (successes since: %zu; %d in a row end the problem)", successes,
 			 SUCCESSES_TO_END);
-	problem_note(findings, commonest->kind, commonest->route, "",
-		     "%zu of the last %zu messages have failed%s; the commonest answer: %s", sample->failures,
-		     sample->recent, progress, commonest->answer);
+	snprintf(text, size, "%zu of the last %zu messages have failed%s; the commonest answer: %s", sample->failures,
+		 sample->recent, progress, sample->commonest->answer);
+}
+
+/* One path of the site, or of a node. */
+struct scope {
+	enum problem_kind kind;
+	const char *route, *node; /* either may be "" */
+	int64_t excused_until;
+};
+
+static void scope_review(const struct result_review *review, struct problem_set *findings, const struct scope *scope)
+{
+	const char *subject = *scope->node ? scope->node : scope->route;
+	const struct problem *listed = problem_set_find(&review->list->problems, scope->kind, subject);
+	const bool is_open = listed && !listed->ended;
+	struct horizon horizon = horizon_find(review, findings, scope->kind, listed);
+	struct sample sample = { 0 };
+	char text[sizeof(listed->text)];
+
+	horizon.earlier = MAX(horizon.earlier, scope->excused_until);
+	horizon.is_of_node = *scope->node;
+	sample_collect(&sample, review->results, scope->kind, scope->route, &horizon);
+	sample_count(&sample, review->delay);
+	if (sample.hop_down)
+		snprintf(text, sizeof(text), "the next hop accepts no mail: %s", sample.hop_down->answer);
+	else if (sample_is_failing(&sample, is_open))
+		sample_describe(&sample, text, sizeof(text));
+	/* A restart loses the results, and a site may be quiet. Neither shows that mail passes again. */
+	else if (is_open && sample.last_success <= listed->since)
+		memcpy(text, listed->text, sizeof(text));
+	else
+		return;
+	problem_note(findings, scope->kind, subject, scope->node, "%s", text);
 }
 
 static void path_review(const struct result_review *review, struct problem_set *findings, enum problem_kind kind,
 			const char *route)
 {
-	const struct problem *listed = problem_set_find(&review->list->problems, kind, route);
-	const bool is_open = listed && !listed->ended;
-	struct sample sample = { 0 };
-
 	if (problem_set_find(findings, kind, route))
 		return;
 	/* A provider's problem lasts only as long as a node reports its verdict. */
 	if (!strncmp(route, RESULT_PROVIDER, strlen(RESULT_PROVIDER)))
 		return;
-	if (*route && !review->route_exists(route, review->arg))
+	/* Incoming mail has no route; such a subject is a node. */
+	if (*route && (kind == PROBLEM_RECEIVING_FAILS || !review->route_exists(route, review->arg)))
 		return;
-	sample_collect(&sample, review->results, kind, route, failures_explained_until(review, findings, kind, listed));
+	scope_review(review, findings, &(struct scope){ .kind = kind, .route = route, .node = "" });
+}
+
+void result_review_node(const struct result_review *review, struct problem_set *findings, const char *node,
+			int64_t excused_until)
+{
+	const struct scope scope = {
+		.kind = PROBLEM_RECEIVING_FAILS, .route = "", .node = node, .excused_until = excused_until
+	};
+	const struct problem *listed = problem_set_find(&review->list->problems, scope.kind, node);
+	const bool is_open = listed && !listed->ended;
+
+	if (is_open || !problem_set_find(findings, scope.kind, ""))
+		scope_review(review, findings, &scope);
+}
+
+void result_review_outage(const struct result_review *review, const struct problem_set *findings, char *text,
+			  size_t size)
+{
+	const enum problem_kind kind = PROBLEM_RECEIVING_FAILS;
+	const struct problem *finding = problem_set_find(findings, kind, "");
+	struct horizon horizon =
+		horizon_find(review, findings, kind, problem_set_find(&review->list->problems, kind, ""));
+	struct sample sample = { 0 };
+
+	horizon.has_cause = false;
+	sample_collect(&sample, review->results, kind, "", &horizon);
 	sample_count(&sample, review->delay);
-	if (sample.hop_down)
-		problem_note(findings, kind, route, "", "the next hop accepts no mail: %s", sample.hop_down->answer);
-	else if (sample_is_failing(&sample, is_open))
-		sample_note(&sample, findings);
-	/* A restart loses the results, and a site may be quiet. Neither shows that mail passes again. */
-	else if (is_open && sample.last_success <= listed->since)
-		problem_note(findings, kind, route, "", "%s", listed->text);
+	if (sample_is_failing(&sample, false))
+		sample_describe(&sample, text, size);
+	else
+		snprintf(text, size, "%s", finding ? finding->text : "");
 }
 
 static bool path_has_earlier_failure(const struct result_set *results, size_t index)

@@ -42,6 +42,11 @@ void problem_gauges_update(const struct node *watched)
 {
 }
 
+bool problem_watch_receiving_fails(const struct node *watched, struct keel_buffer *text)
+{
+	ck_abort();
+}
+
 bool milter_watch_defers(struct keel_buffer *text)
 {
 	return false;

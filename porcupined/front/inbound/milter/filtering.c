@@ -141,6 +141,7 @@ static void call_done(struct filter_call *call)
 	case MILTER_VERDICT_DISCARD:
 		filtering_trace(f, "discard", call->socket->text);
 		envelope_remove(&f->in->envelope, NULL);
+		f->in->has_lost_recipients = true;
 		filtering_end(f, SMTP_REASON_NONE);
 		return;
 	case MILTER_VERDICT_FAILURE:

@@ -144,9 +144,12 @@ static void envelope_apply(struct filtering *f)
 
 	/* A call of the mail interface cannot be cancelled, and ends by itself at a shutdown. */
 	loop_wait_end(&f->wait);
-	for (size_t i = 0; i < n; i++)
-		if (rows[i].removed && !rows[i].added)
-			envelope_remove(&f->in->envelope, milter_draft_text(&f->draft, rows[i].address));
+	for (size_t i = 0; i < n; i++) {
+		if (!rows[i].removed || rows[i].added)
+			continue;
+		envelope_remove(&f->in->envelope, milter_draft_text(&f->draft, rows[i].address));
+		f->in->has_lost_recipients = true;
+	}
 	lookups_run(f, f->draft.sender_changed && sender_replace(f) ? SMTP_REASON_STORAGE : SMTP_REASON_NONE);
 }
 

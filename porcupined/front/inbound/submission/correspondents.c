@@ -3,7 +3,6 @@
 
 #include "porcupined/filter/junk/sender.h"
 #include "porcupined/front/inbound/incoming.h"
-#include "porcupined/node/rules.h"
 #include "tools/lib/keel/cleanup.h"
 
 static bool message_is_personal(const struct incoming *in)
@@ -20,7 +19,7 @@ void correspondents_report(const struct incoming *in)
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
 
-	if (!in->c->rules->settings.junk_allow_recipients || !in->envelope.queued || !message_is_personal(in))
+	if (!in->envelope.queued || !message_is_personal(in))
 		return;
 	for (size_t i = 0; i < n; i++) {
 		const char *path = envelope_text(&in->envelope, targets[i].address);

@@ -21,16 +21,14 @@
 #define ANSWER_BYTES_MAX (128u << 10)
 
 /* An LMTP client is a mail server in front of this one: only it knows the real client. */
-static bool client_is_stranger(const struct incoming *in)
+bool verification_client_is_stranger(const struct connection *c, const struct smtp_session *session, bool may_relay)
 {
-	const struct connection *c = in->c;
-
-	if (c->kind == &lmtp_server_kind || !*c->peer || smtp_session_logged_in(in->session))
+	if (c->kind == &lmtp_server_kind || !*c->peer || smtp_session_logged_in(session))
 		return false;
 	/* A gateway brings strangers' mail, whatever else it is trusted with. */
 	if (keel_networks_contain(&c->rules->verify.gateways, &c->address))
 		return true;
-	return !in->submission && !(c->local && c->rules->settings.exempt_loopback);
+	return !may_relay && !(c->local && c->rules->settings.exempt_loopback);
 }
 
 static bool verification_is_off(const struct incoming *in)
@@ -45,7 +43,7 @@ bool verification_prepare(struct incoming *in)
 	struct verification *verification;
 
 	/* A filter may add a recipient. */
-	if (!client_is_stranger(in) ||
+	if (!verification_client_is_stranger(c, in->session, in->submission != NULL) ||
 	    (verification_is_off(in) && !incoming_may_leave(in) && !c->rules->milter.inbound.n))
 		return false;
 	in->verification = verification = calloc(1, sizeof(*verification));

@@ -6,6 +6,8 @@
 #include "porcupined/front/inbound/incoming.h"
 #include "porcupined/protocol/milter/milter.h"
 
+/* Whether the client's mail needs a proof of its sender. */
+bool verification_client_is_stranger(const struct connection *c, const struct smtp_session *session, bool may_relay);
 /* Before the filters, which may change the message: sets in->verification if it is a stranger's. */
 bool verification_prepare(struct incoming *in);
 /* The filters have answered, and have removed the sender's results in the site's name. */

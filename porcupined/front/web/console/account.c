@@ -24,6 +24,13 @@ static void name_append(struct visit *visit, const json_t *account)
 		view_append(visit, "<div class=hint>Has the alias %s</div>", view_text(account, "alias"));
 }
 
+/* This is not a state, since an import reads the exported states. */
+static void full_mark_append(struct visit *visit, const json_t *account)
+{
+	if (view_holds(account, "full"))
+		view_append(visit, " <span class='badge warn'>full</span>");
+}
+
 static void link_append(struct visit *visit, const char *href, const json_t *row)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
@@ -50,7 +57,7 @@ static void accounts_show(struct visit *visit, json_t *request)
 {
 	static const struct view_column columns[] = {
 		{ "Address", "address", .href = ACCOUNT_HREF, .detail = name_append },
-		{ "State", "state", VIEW_CELL_STATE },
+		{ "State", "state", VIEW_CELL_STATE, .detail = full_mark_append },
 		{ "Messages", "messages", VIEW_CELL_NUMBER },
 		{ "Used", "octets", VIEW_CELL_SIZE },
 		{ "Quota", "quota", VIEW_CELL_SIZE },
@@ -144,12 +151,10 @@ static void facts_show(struct visit *visit, json_t *account)
 		{ 0 },
 	};
 	json_auto_t *factor = view_query(visit, page_request(visit, "user.totp.show", "address"));
-	const json_int_t quota = view_integer(account, "effective_quota");
 
 	if (view_holds(account, "left"))
 		leaver_show(visit, account);
-	if (quota && view_integer(account, "octets") >= quota)
-		view_notice(visit, VIEW_WARNING, "The account has reached its quota and receives no mail.");
+	page_warn_if(visit, account, "full", "The account has reached its quota, and defers mail that does not fit.");
 	page_warn_if(visit, account, "master", "This is a master user: it can log in as any other account.");
 	json_object_set(account, "second_factor", json_object_get(factor, "enabled"));
 	if (json_object_set(account, "role", json_object_get(json_object_get(account, "role"), "role")))

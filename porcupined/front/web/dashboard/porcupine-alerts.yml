@@ -152,8 +152,14 @@ groups:
         expr: max by (job) (porcupined_problems{kind="receiving-fails"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "The site defers incoming mail."
-          description: "Fix the cause that the answer names; porcupinectl trace @DOMAIN lists the refusals. Senders retry for some days. porcupinectl problems has the details."
+          summary: "The site turns incoming mail away."
+          description: "Fix the cause that the answer names; porcupinectl trace @DOMAIN lists the mail. Only deferred mail comes again. porcupinectl problems has the details."
+      - alert: PorcupineMailboxFull
+        expr: max by (job) (porcupined_problems{kind="mailbox-full"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A full account turns senders away."
+          description: "Have some of its mail deleted, or raise its quota with porcupinectl quota set. Senders retry for some days. porcupinectl problems has the details."
       - alert: PorcupineHandoverLate
         expr: max by (job) (porcupined_problems{kind="mail-stuck"}) > 0
         labels: {severity: warning}

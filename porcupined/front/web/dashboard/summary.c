@@ -94,6 +94,8 @@ static void mail_append(struct dashboard_page *page, const json_t *mail)
 	} tiles[] = {
 		{ "received", "Received", "messages for this site" },
 		{ "junked", "Junked", "of those received" },
+		{ "refused", "Refused", "or deferred, also spam" },
+		{ "discarded", "Discarded", "by filters or scripts" },
 		{ "sent", "Sent", "to outside recipients" },
 		{ "bounced", "Bounced", "by outside recipients" },
 	};

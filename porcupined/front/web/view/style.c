@@ -86,7 +86,7 @@ const char view_style[] =
 	"td .actions{justify-content:end;flex-wrap:nowrap}"
 	"td .button{padding:.15em .7em;font-size:.9em;border-color:var(--line)}"
 	/* Overview */
-	".tiles{display:grid;grid-template-columns:repeat(4,minmax(0,1fr));gap:0 1rem}"
+	".tiles{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));gap:0 1rem}"
 	".tiles .card{padding:.8rem 1.4rem}.tiles h3{margin:0}"
 	".tiles b{display:block;font-size:1.9em;line-height:1.25;overflow-wrap:anywhere}"
 	".card.steps{padding-left:2.8rem}.steps li+li{margin-top:.7em}"

@@ -414,15 +414,24 @@ START_TEST(typing_errors_are_not_the_sites_fault)
 }
 END_TEST
 
-START_TEST(only_a_late_retry_shows_that_a_filter_does_not_greylist)
+START_TEST(a_known_cause_hides_neither_an_outage_nor_lost_mail)
 {
-	static struct blame_deferrals deferrals;
+	const struct result_review review = { .results = &nodes[0], .list = &list, .delay = DELAY };
+	char outage[512];
 
-	ck_assert(!blame_deferral_counts(&deferrals, 7, now, DELAY));
-	ck_assert(!blame_deferral_counts(&deferrals, 7, now + 2 * DELAY, DELAY));
-	ck_assert(!blame_deferral_counts(&deferrals, 7 + BLAME_DEFERRALS, now + 6 * DELAY, DELAY));
-	ck_assert(blame_deferral_counts(&deferrals, 7, now + 7 * DELAY, DELAY));
-	ck_assert(!blame_deferral_counts(&deferrals, 7, now + 24 * HOUR, DELAY));
+	kind = PROBLEM_RECEIVING_FAILS;
+	problem_note(&other_findings, PROBLEM_MILTER_FAILS, "", "n1", "fails");
+	messages_put(RESULT_FAILED, 4 * NODES);
+	ck_assert(!fails_after_an_hour());
+	result_review_outage(&review, &other_findings, outage, sizeof(outage));
+	ck_assert_str_eq(outage, "4 of the last 4 messages have failed; the commonest answer: 550 listed");
+	for (unsigned i = 0; i < 4; i++) {
+		struct result result = result_make(RESULT_FAILED);
+
+		result.cause = RESULT_CAUSE_FINAL;
+		result_put(result);
+	}
+	ck_assert(fails_after_an_hour());
 }
 END_TEST
 
@@ -440,7 +449,7 @@ int main(void)
 				      a_known_cause_explains_its_failures,
 				      sets_are_bounded_and_skip_malformed_rows,
 				      typing_errors_are_not_the_sites_fault,
-				      only_a_late_retry_shows_that_a_filter_does_not_greylist };
+				      a_known_cause_hides_neither_an_outage_nor_lost_mail };
 	const TTest *const twice[] = { a_quiet_site_needs_four_failures_of_any_nodes,
 				       an_address_or_a_mailing_counts_once, a_route_is_judged_alone,
 				       unknown_domains_without_an_answer_may_be_mistyped,
