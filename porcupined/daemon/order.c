@@ -138,6 +138,7 @@ static void order_perform(struct order *o)
 		.default_quota = o->rules->settings.quota,
 		.undelete_seconds = o->node->undelete_seconds,
 		.has_directory = o->rules->directory.n_servers > 0,
+		.has_provider = *o->rules->oauth.config.issuer,
 		.strict_requests = o->rules->settings.strict_requests,
 		.fresh_proof = o->rules->settings.fresh_proof,
 		.restore_checks_owner = o->rules->settings.restore_checks_owner,

@@ -49,7 +49,7 @@ static const char *text_format(struct keel_buffer *out, const struct alert *aler
 	command_append(out, "trace ", address);
 	command_append(out, "queue list --account=", address);
 	keel_buffer_puts(out, "\r\nIf its password is stolen:\r\n\r\n");
-	command_append(out, "user suspend ", address);
+	command_append(out, "user secure ", address);
 	keel_buffer_puts(out, "\r\nIf the mail is legitimate:\r\n\r\n");
 	command_append(out, "user limit --per-hour=COUNT --per-day=COUNT ", address);
 	keel_buffer_puts(out, "\r\nYou get at most one such message an hour for each account.\r\n");

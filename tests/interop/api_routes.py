@@ -38,6 +38,7 @@ ROUTES = [
 	("user.totp.remove", DESK, USER, ANY),
 	("user.vacation.set", DESK, USER | {"enabled": True, "text": "away"}),
 	("user.forward.set", TENANT, USER | {"targets": ["a@elsewhere.test"]}),
+	("user.secure", DESK, USER, DISRUPTIVE),
 	*((route, DESK, USER) for route in ("user.suspend", "user.resume", "undelete")),
 	("role.set", ROOT, USER | {"role": READER}),
 	*((route, ROOT, USER) for route in ("role.remove", "user.master.add", "user.master.remove")),

@@ -19,8 +19,8 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define ATTEMPTS_MAX 16
+#define THEFT_ATTEMPTS_MAX 256    /* a thief's sessions may change the account as fast as they can */
 #define INHERITED_TIMEOUT_MS 1000 /* a shard that does not answer must not delay a new account in another */
-#define RIGHT_FLAGS (STORE_ACCOUNT_MASTER | STORE_ACCOUNT_GRANTS | STORE_ACCOUNT_APP_PASSWORDS | STORE_ACCOUNT_LEFT)
 
 static int account_reload(struct mail *mail, struct store_account *account)
 {
@@ -33,12 +33,14 @@ static int account_reload(struct mail *mail, struct store_account *account)
 struct removals {
 	struct keel_arena arena;
 	struct keel_buffer edits; /* struct store_property_edit */
+	json_t *names;            /* of the application passwords among them; may be NULL */
 };
 
 static void removals_exit(struct removals *removals)
 {
 	keel_arena_free(&removals->arena);
 	keel_buffer_free(&removals->edits);
+	json_decref(removals->names);
 }
 
 static int removals_add(struct removals *removals, const char *key, uint64_t kept_until)
@@ -52,43 +54,83 @@ static int removals_add(struct removals *removals, const char *key, uint64_t kep
 	return keel_buffer_append(&removals->edits, &edit, sizeof(edit));
 }
 
-static int app_password_remove(const struct store_property *property, void *removals)
+static int app_password_remove(const struct store_property *property, void *arg)
 {
 	char key[APP_PASSWORD_FORMER_KEY_SIZE];
+	struct removals *removals = arg;
 	struct app_password password;
 
 	if (app_password_parse(property->value, property->len, &password) &&
 	    removals_add(removals, app_password_former_key(password.digest, key),
 			 (uint64_t)time(NULL) + APP_PASSWORD_FORMER_SECONDS))
 		return -ENOMEM;
+	if (removals->names)
+		json_array_append_new(removals->names, json_string(property->key + strlen(APP_PASSWORD_KEY)));
 	return removals_add(removals, property->key, 0);
 }
 
-/* One command, on the condition that no password has been added since the account was read. */
-static int credentials_end(struct mail *mail, const struct store_account *account)
+/*
+ * Stores the account as suspended, and removes its application passwords, web sessions and reset link with the other
+ * removals. One command, on the condition that no password has been added since the account was read.
+ */
+static int logins_end(struct mail *mail, const struct store_account *account, struct removals *removals)
 {
-	static const char *const keys[] = { WEB_SESSIONS_KEY, WEB_TOTP_KEY, WEB_RESET_KEY, ROLE_KEY, QUEUE_GRANTS_KEY };
-	KEEL_CLEANUP(removals_exit) struct removals removals = { .arena = { NULL } };
 	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
 				  .account = account,
 				  .key = APP_PASSWORD_KEY,
 				  .each_property = app_password_remove,
-				  .arg = &removals };
+				  .arg = removals };
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
 	struct mail_submit submit = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
 	int ret = admin_list(mail, &list);
+
+	if (!ret)
+		ret = removals_add(removals, WEB_SESSIONS_KEY, 0);
+	if (!ret)
+		ret = removals_add(removals, WEB_RESET_KEY, 0);
+	if (ret)
+		return ret;
+	edit.account.flags &= ~(uint32_t)(STORE_ACCOUNT_APP_PASSWORDS | STORE_ACCOUNT_LEFT);
+	edit.account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED;
+	submit.properties = (const void *)removals->edits.data;
+	submit.n_properties = removals->edits.len / sizeof(*submit.properties);
+	return admin_submit(mail, &submit);
+}
+
+static int credentials_end(struct mail *mail, const struct store_account *account)
+{
+	static const char *const keys[] = { WEB_TOTP_KEY, ROLE_KEY, QUEUE_GRANTS_KEY };
+	KEEL_CLEANUP(removals_exit) struct removals removals = { .arena = { NULL } };
+	struct store_account stripped = *account;
+	int ret = 0;
 
 	for (size_t i = 0; !ret && i < KEEL_COUNT(keys); i++)
 		ret = removals_add(&removals, keys[i], 0);
 	if (ret)
 		return ret;
-	edit.account.flags &= ~(uint32_t)RIGHT_FLAGS;
-	edit.account.flags |= STORE_ACCOUNT_SUSPENDED | STORE_ACCOUNT_DISABLED;
+	stripped.flags &= ~(uint32_t)(STORE_ACCOUNT_MASTER | STORE_ACCOUNT_GRANTS);
 	if (!directory_account_id(account))
-		memset(edit.account.hash, 0, sizeof(edit.account.hash));
-	submit.properties = (const void *)removals.edits.data;
-	submit.n_properties = removals.edits.len / sizeof(*submit.properties);
-	return admin_submit(mail, &submit);
+		memset(stripped.hash, 0, sizeof(stripped.hash));
+	return logins_end(mail, &stripped, &removals);
+}
+
+int person_logins_end(const struct admin *admin, struct store_account *account, const char *hash, json_t *names)
+{
+	int ret = -ESTALE;
+
+	for (unsigned i = 0; ret == -ESTALE && i < THEFT_ATTEMPTS_MAX; i++) {
+		KEEL_CLEANUP(removals_exit) struct removals removals = { .names = json_array() };
+
+		ret = account_reload(admin->mail, account);
+		if (ret)
+			return ret;
+		if (hash)
+			snprintf(account->hash, sizeof(account->hash), "%s", hash);
+		ret = logins_end(admin->mail, account, &removals);
+		if (!ret)
+			json_array_extend(names, removals.names);
+	}
+	return ret ? ret : account_reload(admin->mail, account);
 }
 
 static int left_store(struct mail *mail, const struct store_account *account)

@@ -14,6 +14,11 @@
 
 /* Suspends the account, and ends its passwords, second factor, sessions, role, grants and received shares. */
 int person_rights_end(const struct admin *admin, struct store_account *account);
+/*
+ * Suspends the account, and ends its application passwords, web sessions and reset link. A hash that is not NULL
+ * replaces its password. Appends the names of the application passwords to the array.
+ */
+int person_logins_end(const struct admin *admin, struct store_account *account, const char *hash, json_t *names);
 /* Turns off the script and the presets that the account's user has set. */
 int person_filters_end(const struct admin *admin, struct store_account *account);
 /* Removes the alias of the account's own name, which redirects its mail. */

@@ -31,6 +31,8 @@ static const struct step suspend_steps[] = {
 	{ QUEUE_HELD, 0, MAIL_FLAGS, STORE_ADD, QUEUE_HELD | QUEUE_SUSPENDED },
 	{ QUEUE_HELD | QUEUE_SUSPENDED, QUEUE_HELD, MAIL_FLAGS, STORE_ADD, ALL_HOLDS },
 };
+/* With both holds, neither a retry of the whole queue nor resuming the account sends a thief's mail. */
+static const struct step theft_step = { .command = MAIL_FLAGS, .how = STORE_ADD, .flags = ALL_HOLDS };
 static const struct step resume_steps[] = {
 	{ QUEUE_SUSPENDED | QUEUE_HELD_ALSO, QUEUE_SUSPENDED, MAIL_FLAGS, STORE_TAKE, ALL_HOLDS },
 	{ QUEUE_HELD_ALSO, QUEUE_HELD_ALSO, MAIL_FLAGS, STORE_TAKE, QUEUE_SUSPENDED | QUEUE_HELD_ALSO },
@@ -144,6 +146,17 @@ int queue_account_suspend(const struct admin *admin, const char *address, size_t
 	*n = entries.n;
 	return change_finish(admin, &entries, steps_run(admin, &entries, suspend_steps, KEEL_COUNT(suspend_steps)),
 			     error);
+}
+
+int queue_account_hold(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)
+{
+	KEEL_CLEANUP(queue_entries_free) struct queue_entries entries = { .n = 0 };
+	const int ret = account_find(admin, address, &entries, error);
+
+	if (ret)
+		return ret;
+	*n = entries.n;
+	return change_finish(admin, &entries, step_run(admin, &entries, &theft_step), error);
 }
 
 int queue_account_resume(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)

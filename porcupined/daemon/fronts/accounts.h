@@ -27,6 +27,7 @@ struct front_account {
 	struct front *front;
 	size_t references;
 	size_t logins, valid_logins;
+	uint64_t password; /* user_key() of the hash at the latest login */
 	/* The store does not check whose a mailbox is. These are the IDs that the account's listings have had, in order. */
 	struct keel_buffer mailboxes;
 	LIST_HEAD(, front_grant) given, received;

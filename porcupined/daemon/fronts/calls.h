@@ -100,6 +100,7 @@ struct front_copy_call {
 
 struct front_script_call {
 	struct front_job_call job;
+	uint64_t password; /* as in struct front_account */
 	struct store_account user;
 	enum link_script_op op;
 	const char *name, *new_name;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/account/login/user.h"
 #include "porcupined/admin/routing_report.h"
 #include "porcupined/daemon/fronts/calls.h"
 #include "porcupined/jobs/feedback.h"
@@ -149,13 +150,25 @@ FRONT_HANDLER(copy)
 
 /* ---- scripts ---- */
 
+/* A node that has stalled learns late that a login has ended. Its session must not reactivate a thief's script. */
+static bool login_is_current(const struct store_account *current, const void *arg)
+{
+	const struct front_script_call *state = arg;
+
+	/* A master user can log in to an account that is suspended already. */
+	if (current->flags & ~state->user.flags & STORE_ACCOUNT_DISABLED)
+		return false;
+	return user_key(current->hash, 0) == state->password;
+}
+
 static int script_change(struct mail *mail, const struct front_script_call *state)
 {
 	switch (state->op) {
 	case LINK_SCRIPT_STORE:
 		return script_store(mail, &state->user, state->name, state->text, state->len, 0);
 	case LINK_SCRIPT_ACTIVATE:
-		return script_activate(mail, &state->user, state->name);
+		return script_activate_guarded(mail, &state->user, state->name,
+					       &(struct script_guard){ .allows = login_is_current, .arg = state });
 	case LINK_SCRIPT_REMOVE:
 		return script_remove(mail, &state->user, state->name);
 	default:
@@ -196,6 +209,7 @@ FRONT_HANDLER(script)
 
 	if (ret)
 		return ret == -EACCES ? -ESRCH : ret;
+	state->password = front_account_find(call->front, &state->user.id)->password;
 	state->op = codec_number(&call->in, 0, LINK_SCRIPT_RENAME);
 	codec_text(&call->in, &state->name);
 	codec_text(&call->in, &state->new_name);

@@ -132,6 +132,7 @@ static int login_enter(struct front_login *login)
 	if (!login->account)
 		return -EAGAIN;
 	login->is_valid = true;
+	login->account->password = user_key(login->attempt->account.hash, 0);
 	login->account->logins++;
 	login->account->valid_logins++;
 	login->front->valid_submitters += front_login_submits(login);

@@ -37,6 +37,7 @@ struct order {
 	size_t len;
 	unsigned flags;
 	enum preset_kind preset;
+	const struct script_guard *guard; /* of an activation; may be NULL */
 };
 
 /* RFC 5804 1.6: no C0 or C1 controls, and no line or paragraph separators. */
@@ -325,6 +326,8 @@ static int activate_plan(struct change *change, const struct order *order)
 {
 	int ret = 0;
 
+	if (order->guard && !order->guard->allows(&change->account, order->guard->arg))
+		return -ESRCH;
 	if (!strcmp(change->active, order->name))
 		return 0;
 	if (*order->name)
@@ -334,7 +337,13 @@ static int activate_plan(struct change *change, const struct order *order)
 
 int script_activate(struct mail *mail, const struct store_account *account, const char *name)
 {
-	return order_run(mail, account, &(struct order){ activate_plan, name });
+	return script_activate_guarded(mail, account, name, NULL);
+}
+
+int script_activate_guarded(struct mail *mail, const struct store_account *account, const char *name,
+			    const struct script_guard *guard)
+{
+	return order_run(mail, account, &(struct order){ .plan = activate_plan, .name = name, .guard = guard });
 }
 
 static int remove_plan(struct change *change, const struct order *order)

@@ -34,6 +34,12 @@ enum script_put_flag {
 	SCRIPT_EXCLUSIVE = 1 << 1, /* -EEXIST instead of replacing a script */
 };
 
+/* allows() gets the account's current record, on which the change is conditional. */
+struct script_guard {
+	bool (*allows)(const struct store_account *current, const void *arg);
+	const void *arg;
+};
+
 /* Errors: -EFBIG; -EBADMSG with *error. After a success, *error is the first warning or empty. */
 int script_check(const void *source, size_t n, struct sieve_error *error);
 
@@ -51,6 +57,9 @@ int script_store(struct mail *mail, const struct store_account *account, const c
 		 unsigned flags);
 /* An empty name leaves no script active. */
 int script_activate(struct mail *mail, const struct store_account *account, const char *name);
+/* The same, with -ESRCH if the guard refuses. */
+int script_activate_guarded(struct mail *mail, const struct store_account *account, const char *name,
+			    const struct script_guard *guard);
 /* Errors: -ETXTBSY for the active script. */
 int script_remove(struct mail *mail, const struct store_account *account, const char *name);
 /* Errors: -EEXIST. */

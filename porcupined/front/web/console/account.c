@@ -156,6 +156,9 @@ static void facts_show(struct visit *visit, json_t *account)
 		leaver_show(visit, account);
 	page_warn_if(visit, account, "full", "The account has reached its quota, and defers mail that does not fit.");
 	page_warn_if(visit, account, "master", "This is a master user: it can log in as any other account.");
+	/* The first answer to a theft is often to disable the user in the directory. */
+	json_object_set_new(account, "can_be_stolen",
+			    json_boolean(!view_holds(account, "left") || view_holds(account, "directory")));
 	json_object_set(account, "second_factor", json_object_get(factor, "enabled"));
 	if (json_object_set(account, "role", json_object_get(json_object_get(account, "role"), "role")))
 		json_object_del(account, "role");

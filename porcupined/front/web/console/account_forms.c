@@ -222,7 +222,7 @@ const struct view_form account_forms[] = {
 	  VIEW_FIELDS(ADDRESS_KEY, LIFETIME_FIELD), .load = password_load, .prepare = page_lifetime_prepare,
 	  .report = reset_report, .done = "Created the link.", .when = "!directory" },
 	{ "password", "Set password", "user.passwd", "New password for {address}",
-	  "Application passwords stay valid. If the account was stolen, remove them too.",
+	  "Application passwords stay valid. If the account was stolen, use \"Secure stolen account\" instead.",
 	  VIEW_FIELDS(ADDRESS_KEY, { "password", "Password", VIEW_INPUT_NEW_PASSWORD },
 		      { "repeated", "Password again", VIEW_INPUT_NEW_PASSWORD }),
 	  .load = password_load, .prepare = password_prepare, .done = "Changed the password.", .when = "!directory" },
@@ -244,6 +244,12 @@ const struct view_form account_forms[] = {
 	{ "second-factor", "Reset second factor", "user.totp.remove", "Reset the second factor of {address}?",
 	  "The password alone then opens the account's pages. Make sure that the request comes from its owner.",
 	  VIEW_FIELDS(ADDRESS_KEY), .done = "Removed the second factor.", .when = "second_factor", .danger = true },
+	{ "secure", "Secure stolen account", "user.secure", "Secure {address}?",
+	  "This replaces the password, and ends the account's sessions, application passwords and reset link. It turns "
+	  "off the forwarding, the filter script and the vacation reply, and holds the queued mail. No script and no "
+	  "mail is deleted.",
+	  VIEW_FIELDS(ADDRESS_KEY), .report = page_secure_report, .done = "Secured {address}.", .when = "can_be_stolen",
+	  .danger = true },
 	{ "suspend", "Suspend", "user.suspend", "Suspend {address}?", SUSPENSION_TEXT, VIEW_FIELDS(ADDRESS_KEY),
 	  .done = "Suspended the account.", .when = "!suspended", .danger = true },
 	{ "leave", "Leaves the organisation", "user.leave", "{address} leaves the organisation",

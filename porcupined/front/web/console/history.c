@@ -66,6 +66,7 @@ static const struct {
 	{ "user.reset.use", "Used a reset link to set the password of" },
 	{ "user.resume", "Resumed" },
 	{ "user.route", "Changed the filter rules that send mail or reply for" },
+	{ "user.secure", "Secured the stolen account" },
 	{ "user.senders.add", "Allowed or blocked a sender for" },
 	{ "user.senders.remove", "Removed an allowed or blocked sender of" },
 	{ "user.suspend", "Suspended" },

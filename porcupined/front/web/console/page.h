@@ -102,6 +102,8 @@ void page_changes_show(struct visit *visit);
 /* Appends a card that follows an account's new mail, from the "route" of an answer. */
 void page_route_show(struct visit *visit, const json_t *answer);
 void page_secret_show(struct visit *visit, const char *secret);
+/* The hook report() of the form for user.secure. */
+void page_secure_report(struct visit *visit, const json_t *answer);
 /* Shows the warning, a template, if the answer meets the condition. */
 void page_warn_if(struct visit *visit, const json_t *answer, const char *condition, const char *warning);
 

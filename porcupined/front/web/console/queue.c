@@ -101,7 +101,7 @@ static bool entry_load(struct visit *visit)
 static void retry_report(struct visit *visit, const json_t *answer)
 {
 	page_warn_if(visit, answer, "suspended",
-		     "Entries that stay held because their account is suspended: {suspended}.");
+		     "Entries that stay held because their account was secured or is suspended: {suspended}.");
 }
 
 static const struct view_field by_entry[] = { { "entry", .input = VIEW_INPUT_HIDDEN }, { 0 } };
