@@ -9,6 +9,7 @@
 
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/retention_settings.h"
+#include "porcupined/node/site/site.h"
 #include "porcupined/node/tls.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -263,6 +264,8 @@ int rules_new(const struct node_settings *s, uint64_t message_size, struct tls *
 	r->postmaster_set = *s->postmaster;
 	r->auth_cost = (unsigned)s->auth_cost;
 	snprintf(r->password_url, sizeof(r->password_url), "%s", s->password_url);
+	site_host_normalize(s->webmail_host, r->webmail_host);
+	snprintf(r->webmail_directory, sizeof(r->webmail_directory), "%s", s->webmail_directory);
 	*out = r;
 	return 0;
 }

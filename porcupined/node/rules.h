@@ -65,6 +65,8 @@ struct rules {
 	bool postmaster_set; /* by the setting */
 	unsigned auth_cost;
 	char password_url[2048];
+	char webmail_host[256]; /* as DNS has it, or "" */
+	char webmail_directory[NODE_WEBMAIL_DIRECTORY_MAX + 1];
 	uint64_t undelete_seconds; /* fits 32 bits */
 	uint64_t history_seconds;  /* 0: off */
 	uint64_t scrub_seconds;    /* 0: off */

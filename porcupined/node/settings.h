@@ -8,7 +8,8 @@
 #include "porcupined/filter/token/check.h"
 #include "tools/lib/keel/setting.h"
 
-#define PASSWORD_COST_MOST 11 /* of yescrypt */
+#define PASSWORD_COST_MOST 11         /* of yescrypt */
+#define NODE_WEBMAIL_DIRECTORY_MAX 90 /* bytes; the path of a socket in it must fit struct sockaddr_un */
 #define NODE_URL_MAX 200
 
 struct node_settings {
@@ -133,6 +134,7 @@ struct node_settings {
 	uint64_t auth_cost, cache_entries, cache_seconds;
 	bool login_history;
 	char *password_url;
+	char *webmail_host, *webmail_directory;
 };
 
 enum directory_preset { DIRECTORY_PRESET_OPENLDAP, DIRECTORY_PRESET_ACTIVE_DIRECTORY };

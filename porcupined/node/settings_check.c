@@ -17,6 +17,7 @@
 #include "porcupined/node/retention_settings.h"
 #include "porcupined/node/settings.h"
 #include "porcupined/node/verify_rules.h"
+#include "porcupined/node/webmail.h"
 #include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
@@ -322,6 +323,8 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 	if (directory_config_check(s, error))
 		return -EINVAL;
 	if (problem_settings_check(s, error))
+		return -EINVAL;
+	if (webmail_settings_check(s, error))
 		return -EINVAL;
 	if (!*s->store_path) {
 		keel_buffer_puts(error, "store.path: must not be empty");

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "porcupined/node/webmail.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "porcupined/node/site/site.h"
+#include "tools/lib/keel/cleanup.h"
+
+#define PROBE_MS 20000 /* the first request starts the web server and PHP */
+
+static bool host_is_same(const char *a, const char *b)
+{
+	char first[256], second[256];
+
+	site_host_normalize(a, first);
+	site_host_normalize(b, second);
+	return !strcmp(first, second);
+}
+
+int webmail_settings_check(const struct node_settings *settings, struct keel_buffer *error)
+{
+	const char *host = settings->webmail_host, *directory = settings->webmail_directory;
+
+	if (*directory != '/' || strlen(directory) > NODE_WEBMAIL_DIRECTORY_MAX) {
+		keel_buffer_printf(error, "webmail.directory: must be an absolute path of at most %d bytes",
+				   NODE_WEBMAIL_DIRECTORY_MAX);
+		return -EINVAL;
+	}
+	if (!*host)
+		return 0;
+	if (!site_host_is_full(host)) {
+		keel_buffer_printf(error, "webmail.host: \"%s\" is not a host name with a domain", host);
+		return -EINVAL;
+	}
+	if (host_is_same(host, settings->hostname) || host_is_same(host, settings->autoconfig_host)) {
+		keel_buffer_printf(error, "webmail.host: %s is the portal's name: give the webmail a name of its own",
+				   host);
+		return -EINVAL;
+	}
+	return 0;
+}
+
+bool webmail_is_here(const struct rules *rules)
+{
+	return *rules->webmail_host && !access(rules->webmail_directory, F_OK);
+}
+
+const char *webmail_path(const struct rules *rules, const char *name, char out[WEBMAIL_PATH_SIZE])
+{
+	snprintf(out, WEBMAIL_PATH_SIZE, "%s/%.16s", rules->webmail_directory, name);
+	return out;
+}
+
+int webmail_connect(const struct rules *rules)
+{
+	KEEL_AUTO_CLOSE int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+
+	webmail_path(rules, "http", address.sun_path);
+	if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof(address)))
+		return -errno;
+	return keel_take_fd(fd);
+}
+
+/* Returns the HTTP status, or -errno. */
+static int status_request(const struct rules *rules)
+{
+	KEEL_AUTO_CLOSE int fd = webmail_connect(rules);
+	char request[320], line[sizeof("HTTP/1.1 200")] = "";
+	const int len = snprintf(request, sizeof(request), "GET / HTTP/1.0\r\nHost: %s\r\n\r\n", rules->webmail_host);
+	const char *status = line + strlen("HTTP/1.1 ");
+
+	if (fd < 0)
+		return fd;
+	if (send(fd, request, (size_t)len, MSG_NOSIGNAL) < 0)
+		return -errno;
+	if (poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, PROBE_MS) <= 0)
+		return -ETIMEDOUT;
+	if (recv(fd, line, sizeof(line) - 1, 0) <= 0)
+		return -ECONNRESET;
+	if (strncmp(line, "HTTP/", strlen("HTTP/")) != 0 || strspn(status, "0123456789") != 3)
+		return -EPROTO;
+	return (int)strtol(status, NULL, 10);
+}
+
+int webmail_probe(const struct rules *rules, struct keel_buffer *error)
+{
+	char path[WEBMAIL_PATH_SIZE];
+	int ret;
+
+	/* The node writes this file after it has opened its sockets. */
+	if (access(webmail_path(rules, WEBMAIL_SITE_FILE, path), F_OK)) {
+		keel_buffer_printf(error, "the node has not opened its sockets in %s; its log has the cause",
+				   rules->webmail_directory);
+		return -ENOENT;
+	}
+	ret = status_request(rules);
+	if (ret == 200)
+		return 0;
+	webmail_path(rules, "http", path);
+	if (ret < 0) {
+		keel_buffer_printf(error, "the web server at %s does not answer: %s", path, strerror(-ret));
+		return ret;
+	}
+	keel_buffer_printf(error, "the web server at %s answers with status %d", path, ret);
+	return -EREMOTEIO;
+}

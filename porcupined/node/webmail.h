@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The webmail's settings and its web server, for any thread of the core. See Documentation/design/webmail.md. */
+#ifndef PORCUPINED_NODE_WEBMAIL_H
+#define PORCUPINED_NODE_WEBMAIL_H
+
+#include "porcupined/node/rules.h"
+
+#define WEBMAIL_PATH_SIZE 108
+#define WEBMAIL_SITE_FILE "site.json"
+
+/* Returns 0, or -EINVAL with the text in error. */
+int webmail_settings_check(const struct node_settings *settings, struct keel_buffer *error);
+/* Whether this node runs the webmail: webmail.host is set, and webmail.directory exists. */
+bool webmail_is_here(const struct rules *rules);
+/* Sets out to the path of a file in webmail.directory, and returns it. */
+const char *webmail_path(const struct rules *rules, const char *name, char out[WEBMAIL_PATH_SIZE]);
+/* Returns a non-blocking connection to the webmail's web server, or -errno. Does not wait. */
+int webmail_connect(const struct rules *rules);
+/* Requests the first page, and blocks for up to 20 s. Returns 0, or -errno with the cause in error. */
+int webmail_probe(const struct rules *rules, struct keel_buffer *error);
+
+#endif
