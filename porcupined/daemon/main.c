@@ -20,6 +20,7 @@
 #include "porcupined/daemon/review.h"
 #include "porcupined/daemon/services.h"
 #include "porcupined/daemon/web/web.h"
+#include "porcupined/daemon/webmail.h"
 #include "porcupined/jobs/jobs.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/jobs/overview/traffic.h"
@@ -133,6 +134,8 @@ static int on_bind(struct keel_service *service, const void *settings, void **st
 		ret = acme_alloc(node, web_has_address(node->settings->acme_listen), web_challenge_listen);
 	if (!ret)
 		ret = listeners_bind(node, kinds, KEEL_COUNT(kinds), &error);
+	if (!ret)
+		ret = webmail_listeners_add(node, kinds);
 	if (ret)
 		return services_fail("cannot serve", ret, &error);
 	ret = web_bind_console(node, &error);
@@ -231,6 +234,8 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	traffic_start(node);
 	ret = web_start(node);
 	if (!ret)
+		ret = webmail_start(node);
+	if (!ret)
 		ret = control_start(node, &error);
 	if (ret)
 		return services_fail("cannot start", ret, &error);
@@ -294,6 +299,7 @@ static void on_end(struct keel_service *service, void *state)
 		return;
 	node->stopping = true;
 	restart_broke = node->broken;
+	webmail_stop();
 	services_halt(node);
 	web_stop(node);
 	control_stop(node);

@@ -17,6 +17,7 @@ struct listener_kind {
 	size_t list;         /* offset of the setting */
 	bool secure;         /* TLS from the first octet */
 	bool is_unannounced; /* in the log */
+	bool is_webmail;     /* accepts passes, and no other login */
 };
 
 struct listener {

@@ -11,6 +11,14 @@ struct origin peer_identify(const struct rules *rules, const struct sockaddr *ad
 	return origin;
 }
 
+struct origin peer_identify_ticket(const struct rules *rules, const struct connection_ticket *ticket)
+{
+	/* 100::1 is for discarded traffic (RFC 6666), so no real client shares the webmail's limits. */
+	static const struct origin webmail = { .client.s6_addr = { 1, [15] = 1 }, .key = 1 };
+
+	return ticket->is_webmail ? webmail : peer_identify(rules, &ticket->peer.any, true);
+}
+
 bool peer_is_exempt(const struct rules *rules, const struct origin *origin)
 {
 	if (origin->local && rules->settings.exempt_loopback)

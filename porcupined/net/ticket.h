@@ -11,8 +11,9 @@ struct connection_ticket {
 		struct sockaddr any;
 		struct sockaddr_in6 in6;
 	} peer;
-	uint32_t protocol;
-	uint64_t code; /* over the others */
+	uint16_t protocol;
+	uint16_t is_webmail; /* it has come through one of the webmail's sockets; as wide as the padding that it fills */
+	uint64_t code;       /* over the others */
 };
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -57,13 +58,31 @@ const char *webmail_path(const struct rules *rules, const char *name, char out[W
 	return out;
 }
 
+/* A webmail that could write there could turn "http" into a link to the control socket. */
+int webmail_directory_check(const struct rules *rules, struct keel_buffer *error)
+{
+	struct stat status;
+
+	if (stat(rules->webmail_directory, &status))
+		return -errno;
+	if (!(status.st_mode & (S_IWGRP | S_IWOTH)))
+		return 0;
+	if (error)
+		keel_buffer_printf(error, "other users may write to %s: run chmod go-w on it",
+				   rules->webmail_directory);
+	return -EPERM;
+}
+
 int webmail_connect(const struct rules *rules)
 {
 	KEEL_AUTO_CLOSE int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	const int ret = fd < 0 ? -errno : webmail_directory_check(rules, NULL);
 
+	if (ret)
+		return ret;
 	webmail_path(rules, "http", address.sun_path);
-	if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof(address)))
+	if (connect(fd, (const struct sockaddr *)&address, sizeof(address)))
 		return -errno;
 	return keel_take_fd(fd);
 }

@@ -130,7 +130,7 @@ static bool second_factor_is_required(const struct visitor *visitor)
 	return setting == SECOND_FACTOR_ALWAYS || (setting == SECOND_FACTOR_CONSOLE && !visitor->is_portal);
 }
 
-static enum visit_verdict account_admit(struct visitor *visitor)
+enum visit_verdict visitor_account_admit(struct visitor *visitor)
 {
 	bool has_factor = true;
 	int ret = principal_set(visitor);
@@ -165,7 +165,7 @@ VISITOR_OP(admit)
 		return VISIT_NO_SESSION;
 	}
 	if (state == SESSION_ACTIVE)
-		return account_admit(visitor);
+		return visitor_account_admit(visitor);
 	visitor->standing = STANDING_AWAITS_CODE;
 	return VISIT_AWAITS_CODE;
 }

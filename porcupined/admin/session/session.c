@@ -25,14 +25,14 @@ static const char *session_name(const struct visitor *visitor, const char *cooki
 	return out;
 }
 
-static json_t *session_find(const struct visitor *visitor, const json_t *sessions)
+json_t *session_find(const struct visitor *visitor, const json_t *sessions)
 {
 	char name[KEEL_WEB_DIGEST_SIZE];
 
 	return json_object_get(sessions, session_name(visitor, visitor->cookie, name));
 }
 
-static json_int_t session_expiry(const json_t *session)
+json_int_t session_expiry(const json_t *session)
 {
 	return json_integer_value(json_object_get(session, "expires"));
 }
@@ -73,17 +73,8 @@ static int account_load(struct visitor *visitor)
 	return visitor->account.flags & STORE_ACCOUNT_DISABLED ? -ENOENT : 0;
 }
 
-enum session_state session_load(struct visitor *visitor)
+enum session_state session_read(struct visitor *visitor, const json_t *session)
 {
-	json_auto_t *sessions = NULL;
-	const json_t *session;
-	int ret = account_load(visitor);
-
-	if (!ret)
-		ret = web_record_read(visitor->node->mail, &visitor->account, WEB_SESSIONS_KEY, &sessions);
-	if (ret)
-		return ret == -ENOENT ? SESSION_ABSENT : SESSION_UNKNOWN;
-	session = session_find(visitor, sessions);
 	if (!session_is_valid(visitor, session))
 		return SESSION_ABSENT;
 	visitor->by_token = json_is_true(json_object_get(session, "token"));
@@ -93,7 +84,19 @@ enum session_state session_load(struct visitor *visitor)
 	return json_is_true(json_object_get(session, "active")) ? SESSION_ACTIVE : SESSION_AWAITS_CODE;
 }
 
-static int sessions_update(struct visitor *visitor, int (*edit)(json_t *sessions, void *arg), void *arg)
+enum session_state session_load(struct visitor *visitor)
+{
+	json_auto_t *sessions = NULL;
+	int ret = account_load(visitor);
+
+	if (!ret)
+		ret = web_record_read(visitor->node->mail, &visitor->account, WEB_SESSIONS_KEY, &sessions);
+	if (ret)
+		return ret == -ENOENT ? SESSION_ABSENT : SESSION_UNKNOWN;
+	return session_read(visitor, session_find(visitor, sessions));
+}
+
+int sessions_update(struct visitor *visitor, int (*edit)(json_t *sessions, void *arg), void *arg)
 {
 	return web_record_update(visitor->node->mail, &visitor->account, WEB_SESSIONS_KEY, edit, arg);
 }

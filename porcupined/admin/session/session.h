@@ -14,9 +14,17 @@ enum session_state {
 
 /* Sets the visitor's account, stamp and by_token from its cookie. */
 enum session_state session_load(struct visitor *visitor);
+/* The same from an entry of the account's record of sessions, which may be NULL. The account must be set. */
+enum session_state session_read(struct visitor *visitor, const json_t *session);
+/* Returns the entry for the visitor's cookie, or NULL. */
+json_t *session_find(const struct visitor *visitor, const json_t *sessions);
+/* In Unix seconds. */
+json_int_t session_expiry(const json_t *session);
 
 /* Each returns 0 or -errno. */
 
+/* web_record_update() for the sessions of the visitor's account. */
+int sessions_update(struct visitor *visitor, int (*edit)(json_t *sessions, void *arg), void *arg);
 /* Starts a session of the visitor's account, with a new cookie. */
 int session_start(struct visitor *visitor, enum session_state state);
 int session_end(struct visitor *visitor);

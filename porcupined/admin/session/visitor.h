@@ -53,6 +53,12 @@ VISITOR_OP(prove);
 VISITOR_OP(keep);
 /* The visitor has proved to be its account, but for a second factor. */
 enum visit_verdict visitor_enter(struct visitor *visitor);
+/* The visitor's session is active: sets its principal and standing by the site's rules. */
+enum visit_verdict visitor_account_admit(struct visitor *visitor);
+
+/* pass.c */
+VISITOR_OP(pass_issue);
+VISITOR_OP(pass_logout);
 
 /* openid.c */
 VISITOR_OP(openid_begin);

@@ -7,6 +7,7 @@
 #include "porcupined/account/login/client.h"
 #include "porcupined/daemon/fronts/front.h"
 #include "porcupined/daemon/fronts/rights.h"
+#include "tools/lib/keel/sasl.h"
 
 struct front_login {
 	struct login_client client; /* frees all this after its last hold */
@@ -16,6 +17,7 @@ struct front_login {
 	struct front_call *call;       /* during the check */
 	struct login *attempt;         /* until it is noted; on a submission port until the end */
 	struct front_account *account; /* a reference after a success */
+	struct front_pass *pass;       /* owned; NULL unless the webmail has presented one */
 	int result;
 	bool is_noted, is_valid;
 	LIST_ENTRY(front_login) link, submitter_link;
@@ -89,6 +91,17 @@ void front_account_review(struct front_account *user);
 struct front_login *front_login_code(struct front_call *call);
 bool front_login_submits(const struct front_login *login);
 bool front_has_submitter(const struct front *front, const char *address);
+/* The login must be valid. Refuses its further calls, and has the front end its session. */
+void front_login_revoke(struct front_login *login);
+
+/* ---- passes.c ---- */
+
+/* login_begin() for a client of the webmail's sockets. */
+int front_pass_begin(struct front_login *login, const struct keel_sasl *credentials,
+		     void (*done)(struct login_client *c, int result));
+/* The first follows the end of the login, and the second its last hold. Both accept NULL. */
+void front_pass_end(struct front_pass *pass);
+void front_pass_free(struct front_pass *pass);
 
 /* ---- readers.c ---- */
 

@@ -116,8 +116,9 @@ struct front {
 	LIST_HEAD(, front_login)
 	login_list, submitters; /* the second: those that have succeeded on a submission port */
 	size_t valid_submitters;
-	bool allows_shares; /* imap.acl has been on */
-	void *accounts;     /* accounts.c: tsearch(3) */
+	LIST_HEAD(, front_pass) passes; /* passes.c */
+	bool allows_shares;             /* imap.acl has been on */
+	void *accounts;                 /* accounts.c: tsearch(3) */
 	LIST_HEAD(, front_grant) grants;
 	struct link_table visits;      /* web/visits.c */
 	LIST_HEAD(, front_task) tasks; /* that run */
@@ -265,7 +266,8 @@ void front_memory_exit(struct front *front);
 /* holds.c: sends the events that wait. */
 void front_events_flush(struct front *front);
 void front_events_init(struct fronts *fronts);
-/* logins.c and accounts.c: for the tick. */
+/* logins.c, passes.c and accounts.c: for the tick. */
+void front_passes_review(struct front *front);
 void front_logins_review(struct front *front);
 void front_grants_review(struct front *front);
 
@@ -324,6 +326,7 @@ FRONT_HANDLER(logout);
 FRONT_HANDLER(sending_alert);
 FRONT_HANDLER(junk_review);
 FRONT_HANDLER(recipients);
+FRONT_HANDLER(identities);
 FRONT_HANDLER(read_open);
 FRONT_HANDLER(read_next);
 FRONT_HANDLER(watch_start);
@@ -347,6 +350,7 @@ FRONT_HANDLER(health);
 FRONT_HANDLER(receiving);
 FRONT_HANDLER(site);
 FRONT_HANDLER(challenge);
+FRONT_HANDLER(webmail_open);
 FRONT_HANDLER(unsubscribe);
 
 #endif

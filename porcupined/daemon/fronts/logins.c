@@ -30,6 +30,7 @@ static void login_free(struct login_client *c)
 	struct loop *loop = c->loop;
 
 	attempt_free(c);
+	front_pass_free(login_of(c)->pass);
 	rules_put(&c->rules);
 	free(c->user);
 	free(login_of(c));
@@ -94,6 +95,7 @@ static void login_end(struct front_login *login)
 		login_invalidate(login);
 		front_account_put(keel_take(login->account));
 	}
+	front_pass_end(login->pass);
 	link_table_remove(&front->logins, &login->number);
 	LIST_REMOVE(login, link);
 	login->client.dead = true;
@@ -108,17 +110,20 @@ void front_logins_exit(struct front *front)
 	}
 }
 
+void front_login_revoke(struct front_login *login)
+{
+	struct keel_buffer payload = { 0 };
+
+	login_invalidate(login);
+	keel_buffer_le64(&payload, login->number);
+	front_send(login->front, LINK_REVOKE, &payload, -1);
+}
+
 void front_logins_review(struct front *front)
 {
-	for (struct front_login *login = LIST_FIRST(&front->login_list); login; login = LIST_NEXT(login, link)) {
-		struct keel_buffer payload = { 0 };
-
-		if (!login->is_valid || user_is_valid(&login->client))
-			continue;
-		login_invalidate(login);
-		keel_buffer_le64(&payload, login->number);
-		front_send(front, LINK_REVOKE, &payload, -1);
-	}
+	for (struct front_login *login = LIST_FIRST(&front->login_list); login; login = LIST_NEXT(login, link))
+		if (login->is_valid && !user_is_valid(&login->client))
+			front_login_revoke(login);
 }
 
 /* ---- the check ---- */
@@ -251,8 +256,12 @@ FRONT_HANDLER(login)
 	if (!login)
 		return -EAGAIN;
 	login->client.secure = is_secure;
-	client_identify(&login->client, &ticket, &named);
-	ret = login_begin(login->attempt, &login->client, &credentials, login_checked);
+	if (ticket.is_webmail) {
+		ret = front_pass_begin(login, &credentials, login_checked);
+	} else {
+		client_identify(&login->client, &ticket, &named);
+		ret = login_begin(login->attempt, &login->client, &credentials, login_checked);
+	}
 	return ret ? login_reply(login, ret) : FRONT_PENDING;
 }
 

@@ -66,6 +66,7 @@ const struct front_request front_requests[LINK_REQUESTS] = {
 	ROW(SENDING_ALERT, sending_alert, front_call, ACCESS),
 	ROW(JUNK_REVIEW, junk_review, front_call, ACCESS),
 	ROW(RECIPIENTS, recipients, front_call, ACCESS),
+	ROW(IDENTITIES, identities, front_delivery_call, ACCESS),
 
 	ROW(READ_OPEN, read_open, front_read_call, ACCESS | JOBS),
 	ROW(READ_NEXT, read_next, front_read_call, ACCESS | JOBS),
@@ -94,6 +95,7 @@ const struct front_request front_requests[LINK_REQUESTS] = {
 	ROW(SITE, site, front_call, WEB),
 	ROW(CHALLENGE, challenge, front_call, WEB),
 	ROW(UNSUBSCRIBE, unsubscribe, web_click_call, WEB),
+	ROW(WEBMAIL_OPEN, webmail_open, front_call, WEB),
 };
 
 bool front_is_one_of(const struct front *front, unsigned askers)

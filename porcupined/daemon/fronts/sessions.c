@@ -125,7 +125,7 @@ uint32_t front_session_admit(struct front *front, uint32_t lane, const struct co
 {
 	struct fronts *fronts = front->fronts;
 	const struct rules *rules = fronts->rules;
-	const struct origin origin = peer_identify(rules, &ticket->peer.any, true);
+	const struct origin origin = peer_identify_ticket(rules, ticket);
 	struct capacity_request request = {
 		.owner = &fronts->sessions,
 		.client = origin.client,

@@ -68,7 +68,7 @@ static void client_pass(struct fronts *fronts, const struct listener *listener, 
 			const struct sockaddr_storage *address)
 {
 	const struct link_header header = { .kind = LINK_CONNECTION, .lane = front_lane_choose(fronts->front) };
-	struct connection_ticket ticket = { .protocol = listener->protocol };
+	struct connection_ticket ticket = { .protocol = listener->protocol, .is_webmail = listener->kind->is_webmail };
 	struct keel_buffer payload = { 0 };
 	struct codec c = codec_writer(&payload);
 
@@ -221,6 +221,8 @@ void fronts_tick(evutil_socket_t fd, short what, void *arg)
 	front_metrics_collect();
 	if (fronts->loop && fronts->loop->review_due)
 		fronts_review_now(fronts);
+	if (fronts->pid)
+		front_passes_review(fronts->front);
 	if (fronts->pid)
 		front_grants_review(fronts->front);
 	if (fronts->pid)

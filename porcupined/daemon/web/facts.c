@@ -9,6 +9,7 @@
 #include "porcupined/daemon/web/state.h"
 #include "porcupined/discovery/discovery.h"
 #include "porcupined/keys/acme/acme.h"
+#include "porcupined/node/webmail.h"
 #include "tools/lib/keel/cleanup.h"
 
 FRONT_HANDLER(web_setup)
@@ -80,6 +81,22 @@ FRONT_HANDLER(site)
 	/* An empty node may be about to join others. */
 	site.incomplete |= node->empty;
 	link_code_site(&call->out, &site);
+	return 0;
+}
+
+FRONT_HANDLER(webmail_open)
+{
+	const struct rules *rules = call->front->fronts->rules;
+	int fd;
+
+	if (!front_call_parsed(call))
+		return -EPROTO;
+	if (!webmail_is_here(rules))
+		return -ENXIO;
+	fd = webmail_connect(rules);
+	if (fd < 0)
+		return fd;
+	call->reply_fd = fd;
 	return 0;
 }
 

@@ -34,6 +34,8 @@ int user_login_confirm(struct connection *c, struct user_confirmation *confirmat
 /* See sending_alert_start() and pop3_notice_review(). */
 void user_sending_alert(const struct connection *c, uint64_t limit, bool is_per_day);
 void user_junk_review(const struct connection *c, bool is_open);
+/* Blocks, on a worker, for a login with a pass. See imap_backend.identities. */
+int user_identities_read(const struct connection *c, struct keel_buffer *texts);
 /* See feedback_note_recipients(). Each path ends with a NUL. */
 void user_recipients_note(const struct connection *c, const struct keel_buffer *paths);
 

@@ -249,7 +249,7 @@ static bool server_open(struct connection *c, bool refuse, struct keel_buffer *o
 	m->config.redirects = SIEVE_REDIRECTS_MAX;
 	m->session = managesieve_session_new(&m->config);
 	if (m->session)
-		managesieve_session_greet(m->session, c->local && c->rules->settings.managesieve_plaintext,
+		managesieve_session_greet(m->session, plaintext_is_allowed(c, c->rules->settings.managesieve_plaintext),
 					  refuse ? MANAGESIEVE_REASON_CONNECTIONS : MANAGESIEVE_REASON_NONE, out);
 	return m->session;
 }

@@ -45,6 +45,9 @@ enum smtp_reason incoming_reason(int error)
 
 static bool rate_applies(const struct connection *c)
 {
+	/* One user would use up the webmail's rate for all others. The limits of each account apply. */
+	if (c->ticket.is_webmail)
+		return false;
 	return !c->exempt && c->rules->settings.messages_per_minute;
 }
 

@@ -42,7 +42,7 @@ static void server_refused(void *arg, const struct smtp_refusal *refusal)
 	reception_note_refusal(s, refusal);
 	if (refusal->reason == SMTP_REASON_LOGIN_NEEDS_TLS ||
 	    (refusal->reason == SMTP_REASON_LOGIN_FIRST && !s->c.ssl &&
-	     !(s->c.local && s->c.rules->settings.submission_plaintext)))
+	     !plaintext_is_allowed(&s->c, s->c.rules->settings.submission_plaintext)))
 		plaintext_refusal_log(&s->c, "submission.plaintext_on_loopback");
 	/* The connection traces its own limits, and the end of an idle session refuses no mail. */
 	if (refusal->reason != SMTP_REASON_CONNECTIONS &&
@@ -187,7 +187,7 @@ bool smtp_server_open(struct connection *c, bool refuse, const struct smtp_confi
 	if (!s->session)
 		return false;
 	smtp_session_observe(s->session, server_refused, s);
-	smtp_session_wire(s->session, c->ssl != NULL, c->local && c->rules->settings.submission_plaintext);
+	smtp_session_wire(s->session, c->ssl != NULL, plaintext_is_allowed(c, c->rules->settings.submission_plaintext));
 	smtp_session_greet(s->session, refuse ? SMTP_REASON_CONNECTIONS : SMTP_REASON_NONE, out);
 	return true;
 }

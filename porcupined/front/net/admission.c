@@ -134,10 +134,8 @@ void admission_exit(struct loop *loop)
 		event_free(loop->clients->queue_timer);
 }
 
-static void admission_identify(struct connection *c, const struct sockaddr *address, bool via_local)
+static void admission_identify(struct connection *c, struct origin origin)
 {
-	const struct origin origin = peer_identify(c->rules, address, via_local);
-
 	memcpy(c->peer, origin.text, sizeof(c->peer));
 	c->local = origin.local;
 	c->address = origin.address;
@@ -168,9 +166,9 @@ static enum admission client_count(struct connection *c, bool is_balancer)
 	return ADMISSION_REFUSED;
 }
 
-enum admission admission_start(struct connection *c, const struct sockaddr *peer)
+enum admission admission_start(struct connection *c)
 {
-	admission_identify(c, peer, true);
+	admission_identify(c, peer_identify_ticket(c->rules, &c->ticket));
 	deadline_init(c);
 	if (!keel_networks_contain(&c->rules->proxies, &c->address))
 		return client_count(c, false);
@@ -248,6 +246,6 @@ enum admission admission_continue(struct connection *c)
 		return ADMISSION_GRANTED;
 	}
 	core_capacity_put(&c->slot);
-	admission_identify(c, &header.client.any, c->local);
+	admission_identify(c, peer_identify(c->rules, &header.client.any, c->local));
 	return client_count(c, false);
 }

@@ -18,7 +18,7 @@ int admission_init(struct loop *loop);
 void admission_exit(struct loop *loop);
 /* connection.c: opens or refuses the session. */
 void connection_admit(struct connection *c, enum admission admission);
-enum admission admission_start(struct connection *c, const struct sockaddr *peer);
+enum admission admission_start(struct connection *c);
 enum admission admission_continue(struct connection *c);
 /* Input has arrived. */
 void admission_receive(struct connection *c, const uint8_t *input, size_t bytes);

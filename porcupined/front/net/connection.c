@@ -506,7 +506,7 @@ void connection_new(struct loop *loop, struct connection_arrival *arrival)
 	loop->connections++;
 	keel_gauge_add(kind->sessions, 1);
 	loop_touch(loop, c, LOOP_BRIEF);
-	connection_admit(c, admission_start(c, &c->ticket.peer.any));
+	connection_admit(c, admission_start(c));
 }
 
 void connection_expire(struct connection *c, enum connection_end why)

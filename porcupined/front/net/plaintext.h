@@ -5,6 +5,12 @@
 #include "porcupined/front/net/connection.h"
 #include "tools/lib/keel/log.h"
 
+/* Whether the client may log in without TLS. on_loopback is the protocol's setting. */
+static inline bool plaintext_is_allowed(const struct connection *c, bool on_loopback)
+{
+	return c->ticket.is_webmail || (c->local && on_loopback);
+}
+
 /* Logs a login that was refused for lack of TLS, with the setting that permits it. Clients show only "login failed". */
 static inline void plaintext_refusal_log(const struct connection *c, const char *setting)
 {

@@ -238,6 +238,15 @@ void user_junk_review(const struct connection *c, bool is_open)
 	core_send(LINK_JUNK_REVIEW, &request, NULL);
 }
 
+int user_identities_read(const struct connection *c, struct keel_buffer *texts)
+{
+	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
+	struct keel_buffer request = request_begin(c);
+	const int ret = (int)core_ask_long(LINK_IDENTITIES, &request, &answer);
+
+	return ret ? ret : keel_buffer_append(texts, answer.payload.data, answer.payload.len);
+}
+
 void user_recipients_note(const struct connection *c, const struct keel_buffer *paths)
 {
 	struct keel_buffer request = request_begin(c);

@@ -121,6 +121,16 @@ int remote_thumbprint_read(struct keel_buffer *thumbprint)
 	return (int)text_ask(LINK_CHALLENGE, thumbprint);
 }
 
+int remote_webmail_open(void)
+{
+	KEEL_CLEANUP(core_answer_free) struct core_answer answer = { 0 };
+	const int64_t result = core_ask(LINK_WEBMAIL_OPEN, &(struct keel_buffer){ 0 }, &answer);
+
+	if (result < 0)
+		return (int)result;
+	return answer.fd < 0 ? -EMFILE : answer.fd;
+}
+
 int remote_unsubscribe(const char *list, const char *token)
 {
 	struct keel_buffer request = { 0 };

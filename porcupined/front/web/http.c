@@ -11,6 +11,7 @@
 #include "porcupined/front/net/proxy.h"
 #include "porcupined/front/web/forwarded.h"
 #include "porcupined/front/web/inlet.h"
+#include "porcupined/front/web/tunnel.h"
 #include "porcupined/link/web.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/tls.h"
@@ -201,6 +202,8 @@ static struct bufferevent *stream_alloc(struct event_base *base, void *arg)
 		stream = keel_web_stream_alloc(base, tls ? tls_session(tls, -1) : NULL);
 	else
 		stream = keel_http_bound(bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE));
+	if (server->tls && server->services == WEB_PUBLIC)
+		tunnel_watch(front.loop, stream);
 	if (server->services & WEB_CONSOLE)
 		keel_http_bound_raise(stream);
 	return keel_http_admission_watch(front.admission, server->http, stream);
@@ -246,6 +249,7 @@ static void limits_follow(const struct rules *rules)
 {
 	const struct keel_http_limits limits = {
 		.total_max = front.connections_max,
+		.tunnels_max = (front.connections_max + 1) / 2, /* each has two descriptors */
 		.client_max = rules->settings.connections_per_address,
 		.rate = { rules->settings.least_rate, rules->settings.rate_grace * 1000 },
 		.oldest_yields = true,

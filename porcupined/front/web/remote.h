@@ -28,6 +28,8 @@ int remote_health_read(enum remote_health check, struct keel_buffer *text, bool 
 int remote_site_read(struct site *site);
 /* -ENOENT while ACME is disabled. */
 int remote_thumbprint_read(struct keel_buffer *thumbprint);
+/* Returns a connection to the webmail's web server instead of 0. -ENXIO: this node does not run the webmail. */
+int remote_webmail_open(void);
 /* May wait for the store. -ENOENT: the link is not valid. */
 int remote_unsubscribe(const char *list, const char *token);
 

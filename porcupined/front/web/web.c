@@ -9,6 +9,7 @@
 #include "porcupined/front/web/http.h"
 #include "porcupined/front/web/remote.h"
 #include "porcupined/front/web/server.h"
+#include "porcupined/front/web/tunnel.h"
 #include "porcupined/front/web/unsubscribe.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/http.h"
@@ -17,6 +18,7 @@
 #define UNSUBSCRIBE_PATH "/unsubscribe/"
 #define HOST_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
 #define HTTPS_PORT 443
+#define HTTP_MISDIRECTED 421
 #define BASE64URL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 #define CHALLENGE_TOKEN_MAX 255
 #define NOT_FOUND "not found\n"
@@ -24,22 +26,26 @@
 static struct loop *own_loop;
 static struct web_setup setup;
 
+void web_origin_append(struct keel_buffer *url, const char *host)
+{
+	keel_buffer_printf(url, "https://%s", host);
+	if (setup.https_port && setup.https_port != HTTPS_PORT)
+		keel_buffer_printf(url, ":%u", setup.https_port);
+}
+
 static void redirect_reply(struct evhttp_request *request)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer location = { 0 };
 	const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
 	const char *host = evhttp_request_get_host(request) ?: "", *query = evhttp_uri_get_query(uri);
 	const char *path = evhttp_uri_get_path(uri) ?: "";
-	const unsigned port = setup.https_port;
 	static const char text[] = "Use https://.\n";
 
 	if (!*host || host[strspn(host, *host == '[' ? HOST_CHARACTERS "[:]" : HOST_CHARACTERS)]) {
 		http_text_reply(request, HTTP_BADREQUEST, text);
 		return;
 	}
-	keel_buffer_printf(&location, "https://%s", host);
-	if (port && port != HTTPS_PORT)
-		keel_buffer_printf(&location, ":%u", port);
+	web_origin_append(&location, host);
 	keel_buffer_printf(&location, "%s%s%s", *path == '/' ? path : "/", query ? "?" : "", query ?: "");
 	/* Outlook follows only this status. */
 	evhttp_add_header(evhttp_request_get_output_headers(request), "Location", keel_buffer_text(&location) ?: "/");
@@ -103,6 +109,14 @@ static void request_serve(struct evhttp_request *request, unsigned services)
 
 	if (services & WEB_REDIRECT && http_was_secure(request))
 		services = WEB_PUBLIC;
+	/* Cookies ignore ports, so no page may share the webmail's name. The name's certificate needs the challenge. */
+	if (tunnel_has_name(own_loop->rules, evhttp_request_get_host(request))) {
+		services &= path_begins(path, CHALLENGE_PATH) ? WEB_CHALLENGE : WEB_REDIRECT;
+		if (!services) {
+			http_text_reply(request, HTTP_MISDIRECTED, "This port does not serve the webmail.\n");
+			return;
+		}
+	}
 	if (services & WEB_FILES && autoconfig_serve(request, path))
 		return;
 	if (services == WEB_UNSUBSCRIBE || (services & WEB_UNSUBSCRIBE && path_unsubscribes(path)))

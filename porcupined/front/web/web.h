@@ -7,5 +7,7 @@
 
 /* Then http_connection_add() may follow. Returns 0 or -errno. */
 int web_front_start(struct loop *loop, bool is_portal);
+/* Any thread. Appends the URL of web.listen under that name, without a path. */
+void web_origin_append(struct keel_buffer *url, const char *host);
 
 #endif

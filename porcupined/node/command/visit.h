@@ -28,6 +28,8 @@ enum visit_op {
 	VISIT_KEEP,           /* the new password, which would otherwise end this session too */
 	VISIT_FACTOR_SHOW,    /* the secret that the user has scanned, if any -> the secret to scan */
 	VISIT_FACTOR_CHANGE,  /* password, code, the secret to add or "" */
+	VISIT_PASS_ISSUE,     /* the webmail's key -> the query of the webmail's URL */
+	VISIT_PASS_LOGOUT,    /* the key of one of the session's passes */
 	VISIT_OVERVIEW_LOGIN, /* the dashboard's password -> credential */
 	VISIT_OVERVIEW_ADMIT, /* credential */
 	/* The reply to these has a command's error, and its answer in JSON. */
@@ -61,6 +63,7 @@ enum visit_verdict {
 	VISIT_PROVIDER_REFUSES,
 	VISIT_PROVIDER_UNAVAILABLE,
 	VISIT_DIRECTORY_UNAVAILABLE,
+	VISIT_KEY_WRONG, /* the webmail's */
 	VISIT_VERDICTS
 };
 

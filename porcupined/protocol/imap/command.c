@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The verbs: what each needs, and where it runs. */
+#include <errno.h>
+
 #include "porcupined/protocol/imap/fetch/download.h"
 #include "porcupined/protocol/imap/session.h"
+#include "porcupined/protocol/imap/string.h"
 
 #define EARLY IMAP_STATE_EARLY
 #define IN IMAP_STATE_IN
@@ -39,6 +42,7 @@ static const struct imap_command commands[] = {
 	{ "GETACL",       imap_getacl,       IN, .works = true, .acl = true },
 	{ "LISTRIGHTS",   imap_listrights,   IN, .works = true, .acl = true },
 	{ "MYRIGHTS",     imap_myrights,     IN, .works = true, .acl = true },
+	{ "XIDENTITIES",  imap_identities,   IN, .works = true },
 	{ "CHECK",        imap_noop,         SELECTED },
 	{ "CLOSE",        imap_close,        SELECTED, .works = true },
 	{ "UNSELECT",     imap_unselect,     SELECTED, .leaves = true, .closes = true },
@@ -235,6 +239,32 @@ IMAP_HANDLER(imap_idle)
 	keel_buffer_puts(out, "+ Idling\r\n");
 	s->mode = IMAP_MODE_IDLE;
 	imap_session_changed(s, out);
+}
+
+/* For the webmail only: see Documentation/design/webmail.md. */
+IMAP_HANDLER(imap_identities)
+{
+	struct keel_buffer texts = { 0 };
+	const char *separator = "* XIDENTITIES ";
+	int ret = -EOPNOTSUPP;
+
+	if (!no_arguments(s, c, out))
+		return;
+	if (s->backend->identities)
+		ret = s->backend->identities(s->arg, &texts);
+	for (size_t at = 0, len; !ret && at < texts.len; at += len + 1) {
+		len = strlen((const char *)texts.data + at);
+		keel_buffer_puts(out, separator);
+		imap_string_append(out, texts.data + at, len);
+		separator = at ? " " : " (";
+	}
+	if (!ret)
+		keel_buffer_puts(out, ")\r\n");
+	keel_buffer_free(&texts);
+	if (ret == -EOPNOTSUPP)
+		imap_error(s, IMAP_REASON_UNKNOWN_COMMAND, out);
+	else
+		imap_end(s, ret, out);
 }
 
 IMAP_HANDLER(imap_namespace)

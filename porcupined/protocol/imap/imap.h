@@ -194,6 +194,8 @@ struct imap_backend {
 	int (*reserve)(void *arg, size_t held, size_t more);
 	/* Optional: keeps most of the view, which imap_session_memory() then leaves out. See keel/pages.h. */
 	struct keel_page_store *(*page_store)(void *arg);
+	/* Optional. Appends the user's name, then each address that the user may send as, each with a NUL. -EOPNOTSUPP */
+	int (*identities)(void *arg, struct keel_buffer *texts);
 	const struct imap_sharing *sharing; /* optional */
 };
 

@@ -289,6 +289,7 @@ IMAP_HANDLER(imap_enable);
 IMAP_HANDLER(imap_compress);
 IMAP_HANDLER(imap_idle);
 IMAP_HANDLER(imap_namespace);
+IMAP_HANDLER(imap_identities);
 IMAP_HANDLER(imap_select);
 IMAP_HANDLER(imap_examine);
 IMAP_HANDLER(imap_close);

@@ -25,16 +25,17 @@ struct keel_http_peer {
 	struct evhttp_connection *connection; /* NULL while it is fresh */
 	int fd;
 	struct keel_http_preamble preamble; /* its client is set for every connection */
-	struct keel_share share;
+	struct keel_share share, tunnel;    /* it holds one of them */
 	struct keel_rate rate;
 	bool answering;    /* from a complete request to the end of its response */
 	uint64_t received; /* bytes up to the end of the last request */
+	uint64_t acked;    /* of a tunnel: bytes up to the last tick, as received is then */
 	struct keel_http_response *response;
 };
 
 struct keel_http_admission {
 	LIST_ENTRY(keel_http_admission) link;
-	struct keel_share_pool connections;
+	struct keel_share_pool connections, tunnels;
 	struct keel_http_limits limits;
 	struct keel_http_policy policy;
 	TAILQ_HEAD(, keel_http_peer) fresh, peers;
@@ -71,6 +72,7 @@ static void peer_on_closed(struct evhttp_connection *connection, void *arg)
 	keel_http_preamble_cancel(&peer->preamble);
 	peer_end_response(peer, false);
 	keel_share_put(&peer->admission->connections, &peer->share);
+	keel_share_put(&peer->admission->tunnels, &peer->tunnel);
 	peer->admission->by_fd[peer->fd] = NULL;
 	TAILQ_REMOVE(&peer->admission->peers, peer, link);
 	free(peer);
@@ -273,11 +275,35 @@ static struct tcp_info peer_read_counters(const struct keel_http_peer *peer)
 	return info;
 }
 
+/* The requests are not parsed, so a client that sends nothing may be waiting for the server, and is left to a timeout. */
+static bool tunnel_is_slow(struct keel_http_peer *peer, uint64_t now_ms)
+{
+	const struct keel_rate_limit *limit = &peer->admission->limits.rate;
+	const struct tcp_info info = peer_read_counters(peer);
+	const bool has_output = evbuffer_get_length(bufferevent_get_output(peer->stream)) > 0;
+	const bool has_sent = info.tcpi_bytes_received > peer->received;
+	const bool has_read_all = !has_output && info.tcpi_bytes_acked > peer->acked;
+	const bool has_turned = has_output != peer->answering || has_read_all;
+
+	peer->answering = has_output;
+	peer->received = info.tcpi_bytes_received;
+	peer->acked = info.tcpi_bytes_acked;
+	if (has_turned) {
+		keel_rate_reset(&peer->rate);
+		return false;
+	}
+	if (has_output)
+		return keel_rate_check(&peer->rate, limit, peer->acked, now_ms);
+	return has_sent && keel_rate_check(&peer->rate, limit, peer->received, now_ms);
+}
+
 static bool peer_is_slow(struct keel_http_peer *peer, uint64_t now_ms)
 {
 	const struct keel_rate_limit *limit = &peer->admission->limits.rate;
 	struct tcp_info info;
 
+	if (peer->tunnel.client)
+		return tunnel_is_slow(peer, now_ms);
 	if (peer->answering && !evbuffer_get_length(bufferevent_get_output(peer->stream))) {
 		keel_rate_reset(&peer->rate);
 		return false;
@@ -303,15 +329,50 @@ static void admission_tick(evutil_socket_t fd, short what, void *arg)
 	tick_schedule(admission);
 }
 
-static struct keel_http_peer *peer_find(struct evhttp_request *request)
+static struct keel_http_peer *peer_find_fd(int fd)
 {
-	struct evhttp_connection *connection = evhttp_request_get_connection(request);
-	const int fd = connection ? bufferevent_getfd(evhttp_connection_get_bufferevent(connection)) : -1;
-
 	for (struct keel_http_admission *at = LIST_FIRST(&admissions); at && fd >= 0; at = LIST_NEXT(at, link))
 		if ((size_t)fd < at->by_fd_n && at->by_fd[fd])
 			return at->by_fd[fd];
 	return NULL;
+}
+
+static struct keel_http_peer *peer_find(struct evhttp_request *request)
+{
+	struct evhttp_connection *connection = evhttp_request_get_connection(request);
+
+	return connection ? peer_find_fd(bufferevent_getfd(evhttp_connection_get_bufferevent(connection))) : NULL;
+}
+
+static bool tunnel_admit(struct keel_http_peer *peer)
+{
+	struct keel_http_admission *admission = peer->admission;
+	struct keel_share_pool *pool = &admission->tunnels;
+	struct in6_addr address = peer->preamble.client;
+	const bool exempt = admission->policy.identify(admission->policy.arg, &address);
+	enum keel_share_verdict verdict = keel_share_get(pool, &peer->tunnel, &address, exempt);
+	struct keel_share *victim = verdict == KEEL_SHARE_FULL ? keel_share_find_victim(pool, &address) : NULL;
+
+	if (victim) {
+		peer_drop(KEEL_CONTAINER_OF(victim, struct keel_http_peer, tunnel), KEEL_HTTP_CLOSED_FULL);
+		verdict = keel_share_get(pool, &peer->tunnel, &address, exempt);
+	}
+	if (verdict != KEEL_SHARE_GRANTED) {
+		admission->policy.closing(admission->policy.arg,
+					  verdict == KEEL_SHARE_FULL ? KEEL_HTTP_CLOSED_FULL : KEEL_HTTP_CLOSED_SHARE,
+					  peer_address(peer));
+		return false;
+	}
+	keel_share_set_preemptible(&peer->tunnel, true);
+	keel_share_put(&admission->connections, &peer->share);
+	return true;
+}
+
+bool keel_http_tunnel_admit(struct bufferevent *stream)
+{
+	struct keel_http_peer *peer = peer_find_fd(bufferevent_getfd(stream));
+
+	return peer && tunnel_admit(peer);
 }
 
 void keel_http_request_begin(struct evhttp_request *request)
@@ -378,6 +439,8 @@ void keel_http_admission_configure(struct keel_http_admission *admission, const 
 	admission->limits = *limits;
 	admission->connections.total_max = limits->total_max;
 	admission->connections.client_max = limits->client_max;
+	admission->tunnels.total_max = limits->tunnels_max;
+	admission->tunnels.client_max = limits->client_max;
 	tick_schedule(admission);
 }
 
@@ -396,6 +459,8 @@ struct keel_http_admission *keel_http_admission_alloc(struct event_base *base, c
 	if (!admission->adopt || !admission->tick ||
 	    getentropy(&admission->connections.seed, sizeof(admission->connections.seed)))
 		keel_http_admission_free(&admission);
+	else
+		admission->tunnels.seed = admission->connections.seed;
 	return admission;
 }
 

@@ -24,6 +24,7 @@ enum keel_http_closure {
 
 struct keel_http_limits {
 	size_t total_max, client_max; /* 0 = no limit */
+	size_t tunnels_max;           /* likewise; tunnels count apart, also for client_max */
 	struct keel_rate_limit rate;
 	/* At total_max, a connection of the client with most gives way. If no client stands out, should the oldest? */
 	bool oldest_yields;
@@ -58,6 +59,11 @@ bool keel_http_admission_is_answering(const struct keel_http_admission *admissio
 /* For evhttp_set_bevcb(): watches the connection that 'http' gives this stream. Returns the stream; NULL stays NULL. */
 struct bufferevent *keel_http_admission_watch(struct keel_http_admission *admission, struct evhttp *http,
 					      struct bufferevent *stream);
+/*
+ * The watched stream carries bytes that the HTTP server does not parse, and from now on counts as a tunnel. A tunnel of
+ * the client with most may give way. Returns false at a limit; the stream then stays an ordinary connection.
+ */
+bool keel_http_tunnel_admit(struct bufferevent *stream);
 /* For http.c: the server is about to be freed. */
 void keel_http_admission_forget(const struct evhttp *http);
 

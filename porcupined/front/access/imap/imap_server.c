@@ -371,7 +371,7 @@ static bool open_session(struct connection *c, bool refuse, struct keel_buffer *
 	if (!p->session)
 		return false;
 	keel_buffer_init(&p->out, 0);
-	imap_session_greet(p->session, c->ssl != NULL, c->local && c->rules->settings.imap_plaintext,
+	imap_session_greet(p->session, c->ssl != NULL, plaintext_is_allowed(c, c->rules->settings.imap_plaintext),
 			   refuse ? IMAP_REASON_CONNECTIONS : IMAP_REASON_NONE, out);
 	return true;
 }

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "porcupined/front/access/login.h"
 #include "porcupined/front/access/imap/mailstore_shared.h"
 #include "porcupined/mail/mirror.h"
 #include "porcupined/node/metrics.h"
@@ -169,6 +170,13 @@ static int quota(void *arg, uint64_t *used, uint64_t *limit)
 	*used = request.used.octets;
 	*limit = mailstore_quota(m, &m->account);
 	return 0;
+}
+
+static int identities(void *arg, struct keel_buffer *texts)
+{
+	const struct connection *c = ((const struct mailstore *)arg)->connection;
+
+	return c->ticket.is_webmail ? user_identities_read(c, texts) : -EOPNOTSUPP;
 }
 
 /* ---- renaming --------------------------------------------------------------------------------------------------- */
@@ -439,6 +447,7 @@ const struct imap_backend mailstore_backend = {
 	.rename = rename_mailbox,
 	.remove = remove_mailbox,
 	.quota = quota,
+	.identities = identities,
 	.open = open_mailbox,
 	.close = close_mailbox,
 	.changes = changes,

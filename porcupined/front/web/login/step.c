@@ -35,6 +35,7 @@ static const struct refusal {
 				 "yours, ask your administrator for a new password." },
 	[VISIT_FACTOR_ON] = { HTTP_BADREQUEST, "The second factor is already on." },
 	[VISIT_FACTOR_OFF] = { HTTP_BADREQUEST, "The second factor is already off." },
+	[VISIT_KEY_WRONG] = { HTTP_BADREQUEST, "This link is incomplete. Open the webmail again." },
 	[VISIT_PROVIDER_ABSENT] = { HTTP_NOTFOUND, "This site has no single sign-on." },
 	[VISIT_PROVIDER_REFUSES] = { HTTP_FORBIDDEN, "Single sign-on has failed. The server's log has the cause." },
 	[VISIT_PROVIDER_UNAVAILABLE] = { HTTP_SERVUNAVAIL,

@@ -25,6 +25,7 @@ void portal_messages_serve(struct visit *visit);
 void portal_clients_serve(struct visit *visit);
 void portal_profile_serve(struct visit *visit);
 void portal_app_passwords_serve(struct visit *visit);
+void portal_webmail_serve(struct visit *visit);
 void portal_logins_serve(struct visit *visit);
 
 #endif

@@ -13,6 +13,7 @@ const struct page_route portal_routes[] = {
 	{ "/password", portal_password_serve },
 	{ "/app-passwords", portal_app_passwords_serve },
 	{ "/logins", portal_logins_serve },
+	{ "/webmail", portal_webmail_serve },
 	{ 0 },
 };
 
