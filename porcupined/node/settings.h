@@ -33,6 +33,7 @@ struct node_settings {
 	char **sts_mx;
 	char *report_account;
 	char *dashboard_listen, *dashboard_password_file, *portal_listen;
+	char *portal_site_name, *portal_help;
 	char *web_listen, *web_http_listen;
 	bool proxy_web;
 	char **proxy_web_networks;

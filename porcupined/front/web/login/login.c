@@ -34,7 +34,7 @@ void login_show(struct exchange *exchange, int status, const char *error)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer url = { 0 };
 	struct visit *visit = &exchange->visit;
 
-	form_begin(visit, status, "Log in", error);
+	form_begin(visit, status, visit->is_portal ? "Log in to your mail account" : "Log in", error);
 	if (*visit_field(visit, "ended"))
 		view_notice(visit, VIEW_WARNING, "Your session has ended, so the form had no effect. Log in again.");
 	view_append(visit,
@@ -51,7 +51,9 @@ void login_show(struct exchange *exchange, int status, const char *error)
 		view_append(visit, "<a class=button href='%s'>Use single sign-on</a>",
 			    landing_url(&url, visit, LOGIN_OPENID_PATH));
 	view_append(visit, "</div></form>");
-	if (!visit->is_portal)
+	if (visit->is_portal)
+		view_help(visit, "Forgot your password?");
+	else
 		view_append(visit, "<p class=hint>For the overview alone, leave the address empty and enter the "
 				   "password from <code>porcupinectl dashboard password</code>.</p>");
 	view_end(visit);
@@ -173,6 +175,8 @@ static void code_serve(struct visit *visit)
 		    "<p class=hint>If you have lost the device, ask your administrator to remove the second "
 		    "factor.</p>",
 		    landing_get(visit));
+	if (visit->is_portal && *visit->rules->settings.portal_help)
+		view_help(visit, "Need help?");
 	view_end(visit);
 }
 

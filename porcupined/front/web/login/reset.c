@@ -20,8 +20,7 @@ static void form_show(struct visit *visit, const char *address, const char *erro
 {
 	static const struct view_field fields[] = {
 		{ "key", .input = VIEW_INPUT_HIDDEN },
-		{ "password", "New password", VIEW_INPUT_NEW_PASSWORD,
-		  "At least 12 characters. A few unrelated words work well." },
+		{ "password", "New password", VIEW_INPUT_NEW_PASSWORD, VIEW_PASSWORD_HINT },
 		{ "repeat", "New password again", VIEW_INPUT_NEW_PASSWORD },
 		{ 0 },
 	};
@@ -68,7 +67,9 @@ static void password_submit(struct visit *visit, const char *address)
 		return;
 	}
 	view_begin(visit, "Password set");
-	view_notice(visit, VIEW_GOOD, "Your new password works here and in your mail apps.");
+	view_notice(visit, VIEW_GOOD, "Your new password has been set.");
+	if (!view_password_warn(visit, password))
+		view_append(visit, "<p>It works here and in your mail apps.</p>");
 	view_append(visit, "<div class=actions><a class='button primary' href=/login>Log in</a></div>");
 	view_end(visit);
 }

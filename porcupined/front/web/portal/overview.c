@@ -72,5 +72,6 @@ void portal_overview_serve(struct visit *visit)
 		view_append(visit, "<a class=button href='%s'>%s</a></section>", card->href, card->label);
 	}
 	view_append(visit, "</div>");
+	view_help(visit, "Need help?");
 	view_end(visit);
 }

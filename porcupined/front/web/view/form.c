@@ -91,12 +91,40 @@ static const char *proof_check(struct visit *visit)
 	return "Enter your current password to confirm this change.";
 }
 
-static bool form_has_file(const struct view_form *form)
+static bool form_has_input(const struct view_form *form, enum view_input input)
 {
 	for (const struct view_field *field = form->fields; field && field->name; field++)
-		if (field->input == VIEW_INPUT_FILE)
+		if (field->input == input)
 			return true;
 	return false;
+}
+
+static bool form_shows_proof(struct visit *visit, const struct view_form *form)
+{
+	/* Its own field for the current password is the proof. */
+	if (form_has_input(form, VIEW_INPUT_PASSWORD))
+		return false;
+	/* A form that comes back with an error needs its proof again. */
+	return proof_is_due(visit, form, NULL) || *visit_field(visit, "proof");
+}
+
+static bool password_is_ascii(const char *password)
+{
+	for (; *password; password++)
+		if (*password & 0x80)
+			return false;
+	return true;
+}
+
+bool view_password_warn(struct visit *visit, const char *password)
+{
+	if (password_is_ascii(password))
+		return false;
+	view_notice(
+		visit, VIEW_WARNING,
+		"The password has characters outside ASCII, such as umlauts or accents. Some mail apps send those "
+		"differently, and then cannot log in. Give such an app an app password, or choose another password.");
+	return true;
 }
 
 void form_append(struct visit *visit, const struct view_form *form)
@@ -104,7 +132,7 @@ void form_append(struct visit *visit, const struct view_form *form)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 }, url = { 0 };
 
 	view_append(visit, "<form class=card method=post action='%s'%s>%f", visit->path,
-		    form_has_file(form) ? " enctype=multipart/form-data" : "");
+		    form_has_input(form, VIEW_INPUT_FILE) ? " enctype=multipart/form-data" : "");
 	if (form->name)
 		view_append(visit, "<input type=hidden name=action value='%s'>", form->name);
 	if (form->text)
@@ -112,8 +140,7 @@ void form_append(struct visit *visit, const struct view_form *form)
 	if (form->per_selection)
 		selection_rows_append(visit, form);
 	view_fields(visit, form->fields);
-	/* A form that comes back with an error needs its proof again. */
-	if (proof_is_due(visit, form, NULL) || *visit_field(visit, "proof"))
+	if (form_shows_proof(visit, form))
 		proof_append(visit);
 	view_append(visit, "<div class=actions><button class='primary%s'>%s</button>", form->danger ? " danger" : "",
 		    form->label);
@@ -135,13 +162,15 @@ static void form_finish(struct visit *visit, const struct view_form *form, const
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer notice = { 0 }, url = { 0 };
 	const json_t *warnings = json_object_get(answer, "warnings");
+	const char *password = form_has_input(form, VIEW_INPUT_NEW_PASSWORD) ? visit_field(visit, "password") : "";
+	const bool warns = json_array_size(warnings) || view_holds(answer, "note") || !password_is_ascii(password);
 
 	view_expand(&notice, visit, form->done, answer);
 	if (form->next)
 		view_url(&url, visit, form->next, answer);
 	else
 		form_origin(&url, visit, form);
-	if (!form->report && !json_array_size(warnings) && !view_holds(answer, "note")) {
+	if (!form->report && !warns) {
 		view_redirect(visit, value_text(&url), NULL, value_text(&notice));
 		return;
 	}
@@ -155,6 +184,7 @@ static void form_finish(struct visit *visit, const struct view_form *form, const
 		view_notice(visit, VIEW_WARNING, view_text(json_array_get(warnings, i), "text"));
 	if (view_holds(answer, "note"))
 		view_notice(visit, VIEW_WARNING, view_text(answer, "note"));
+	view_password_warn(visit, password);
 	if (form->report)
 		form->report(visit, answer);
 	view_append(visit, "<div class=actions><a class='button primary' href='%s'>Continue</a></div>",

@@ -4,6 +4,7 @@
 
 #include "porcupined/front/web/command.h"
 #include "porcupined/front/web/view/value.h"
+#include "porcupined/node/rules.h"
 #include "tools/lib/keel/html.h"
 #include "tools/lib/keel/number.h"
 
@@ -96,9 +97,23 @@ void view_tabs(struct visit *visit, const struct view_link *links)
 	view_append(visit, "</nav>");
 }
 
+static const char *site_name(const struct visit *visit)
+{
+	const char *name = visit->rules->settings.portal_site_name;
+
+	return *name ? name : visit->rules->hostname;
+}
+
+void view_help(struct visit *visit, const char *question)
+{
+	const char *help = visit->rules->settings.portal_help;
+
+	view_append(visit, "<p class=hint>%s %s</p>", question, *help ? help : "Ask your administrator.");
+}
+
 void view_frame_begin(struct visit *visit, const char *title, unsigned reload_seconds)
 {
-	const char *brand = visit->is_portal ? "Mail account" : "Porcupine";
+	const char *brand = visit->is_portal ? site_name(visit) : "Porcupine";
 	const bool logged_in = visit->principal.role != ROLE_NONE;
 
 	view_append(visit,

@@ -32,6 +32,10 @@ enum view_tone { VIEW_INFO, VIEW_GOOD, VIEW_WARNING, VIEW_ERROR };
 void view_begin(struct visit *visit, const char *title);
 /* The same without the heading; the browser reloads the page unless reload_seconds is 0. */
 void view_frame_begin(struct visit *visit, const char *title, unsigned reload_seconds);
+/* The question, and the portal's line on whom to ask. */
+void view_help(struct visit *visit, const char *question);
+/* Warns of a new password that some mail apps cannot send. Returns false if there is no need. */
+bool view_password_warn(struct visit *visit, const char *password);
 void view_end(struct visit *visit);
 /* See keel_html_vappend(). Classes: card, hint, secret, actions, button, primary, danger, badge, good, warn, bad. */
 void view_append(struct visit *visit, const char *markup, ...);
@@ -116,6 +120,8 @@ struct view_form {
 	void (*report)(struct visit *visit, const json_t *answer);
 };
 
+#define VIEW_PASSWORD_HINT \
+	"At least 12 characters. A few unrelated words work well. Some mail apps fail with umlauts and accents."
 #define VIEW_FIELDS(...) ((const struct view_field[]){ __VA_ARGS__, { 0 } })
 
 /* Serves a whole page: the form on GET, its command on POST, and the form with its input after a refusal. */
