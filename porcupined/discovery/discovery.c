@@ -9,6 +9,7 @@
 #include "commands/handlers.h"
 #include "porcupined/cluster/member/member.h"
 #include "porcupined/discovery/domain_check.h"
+#include "porcupined/discovery/webmail.h"
 #include "porcupined/keys/keyring.h"
 #include "porcupined/mail/mail.h"
 #include "porcupined/mail/value/address.h"
@@ -68,6 +69,8 @@ struct site discovery_site(const struct node *node)
 	if (!node->rules) /* a restart has failed */
 		return (struct site){ .incomplete = true };
 	hosts_list(node, &site);
+	site_host_normalize(settings->webmail_host, site.webmail_host);
+	webmail_server_get(node->rules, site.webmail_server);
 	memcpy(site.report_account, node->rules->report_account, sizeof(site.report_account));
 	/* Without TLS no remote client can log in. */
 #define X(listener, element, type, implicit_tls)                                                                       \

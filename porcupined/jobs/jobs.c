@@ -11,6 +11,7 @@
 #include "porcupined/jobs/overview/traffic.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/jobs/training.h"
+#include "porcupined/jobs/webmail_watch.h"
 #include "porcupined/jobs/undelete_space.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/queue/tls/sts_file.h"
@@ -48,6 +49,7 @@ static const struct job_type *const jobs[] = {
 	&search_job,
 	&traffic_job,
 	&training_job,
+	&webmail_watch_job,
 	&training_status_job,
 	&undelete_expiry_job,
 	&undelete_space_job,

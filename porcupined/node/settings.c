@@ -556,6 +556,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Line of plain text that tells users whom to ask for help. The portal shows it to anybody, also before the login." },
 	{ "webmail.host", KEEL_SETTING_STRING, AT(webmail_host), "", .flags = CLUSTER | FRONT,
 	  .help = "Host name of the webmail, which porcupinectl webmail enable sets; the portal never answers for it; empty = no webmail." },
+	{ "webmail.server", KEEL_SETTING_STRING, AT(webmail_server), "", .flags = CLUSTER,
+	  .help = "The hostname of the node that runs the webmail, to which the DNS record of webmail.host leads. porcupinectl webmail enable sets it." },
 	{ "webmail.directory", KEEL_SETTING_STRING, AT(webmail_directory), "/run/porcupine-webmail",
 	  .help = "Directory of the sockets between this node and the webmail; the node runs the webmail only while it exists." },
 	{ "unsubscribe.listen", KEEL_SETTING_STRING, AT(unsubscribe_listen), "", .restart = true,

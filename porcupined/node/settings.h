@@ -135,7 +135,7 @@ struct node_settings {
 	uint64_t auth_cost, cache_entries, cache_seconds;
 	bool login_history;
 	char *password_url;
-	char *webmail_host, *webmail_directory;
+	char *webmail_host, *webmail_server, *webmail_directory;
 };
 
 enum directory_preset { DIRECTORY_PRESET_OPENLDAP, DIRECTORY_PRESET_ACTIVE_DIRECTORY };

@@ -107,6 +107,9 @@ ROUTES = [
 	("junk.test", ROOT, {"message": "U3ViamVjdDogeA0K"}, 404),
 	*((route, ROOT, {}, ANY) for route in (
 		"cluster.token", "cluster.tokens.list", "directory.sync", "acme.renew", "acme.disable")),
+	("webmail.show", READER, {}),
+	("webmail.enable", ROOT, {"host": "not a host"}, 400),
+	("webmail.disable", ROOT, {}),
 	("cluster.tokens.revoke", ROOT, {"id": "0"}, ANY),
 	*((route, ROOT, {"name": "absent"}, ANY) for route in ("cluster.drain", "cluster.remove")),
 	*((route, ROOT, {}, DISRUPTIVE) for route in (

@@ -4,21 +4,23 @@
 
 #include "porcupined/admin/listing.h"
 #include "porcupined/admin/person/person.h"
+#include "porcupined/mail/value/account_ref.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/mail/value/kept.h"
 #include "porcupined/mail/value/standing.h"
 
 json_t *admin_account_describe(const struct store_account *account, const struct store_usage *usage)
 {
-	char id[33];
+	char id[33], ref[ACCOUNT_REF_SIZE];
 
+	account_ref_format(account, ref);
 	admin_id_text(&account->id, id);
-	return json_pack("{s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b, s:b}", "address", account->address,
-			 "id", id, "bucket", account->bucket, "quota", (json_int_t)account->quota, "messages",
-			 (json_int_t)usage->messages, "octets", (json_int_t)usage->octets, "created",
-			 (json_int_t)account->created, "login", account_can_log_in(account), "suspended",
-			 (account->flags & STORE_ACCOUNT_SUSPENDED) != 0, "own_sending_limit",
-			 (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0, "directory",
+	return json_pack("{s:s, s:s, s:s, s:i, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b, s:b}", "address",
+			 account->address, "ref", ref, "id", id, "bucket", account->bucket, "quota",
+			 (json_int_t)account->quota, "messages", (json_int_t)usage->messages, "octets",
+			 (json_int_t)usage->octets, "created", (json_int_t)account->created, "login",
+			 account_can_log_in(account), "suspended", (account->flags & STORE_ACCOUNT_SUSPENDED) != 0,
+			 "own_sending_limit", (account->flags & STORE_ACCOUNT_SENDING_LIMIT) != 0, "directory",
 			 directory_account_id(account) != NULL, "left", account_has_left(account->flags));
 }
 
@@ -71,9 +73,12 @@ static json_t *removed_describe(const struct store_account *account, const struc
 {
 	struct kept_term term = { 0 };
 	const char *address = kept_account_parse(account, &term);
+	char ref[ACCOUNT_REF_SIZE];
 
-	return json_pack("{s:s, s:I, s:I, s:I}", "address", address, "messages", (json_int_t)usage->messages, "octets",
-			 (json_int_t)usage->octets, "removed", (json_int_t)term.deleted);
+	account_ref_format(account, ref);
+	return json_pack("{s:s, s:s, s:I, s:I, s:I}", "address", address, "ref", ref, "messages",
+			 (json_int_t)usage->messages, "octets", (json_int_t)usage->octets, "removed",
+			 (json_int_t)term.deleted);
 }
 
 ADMIN_RUN(admin_user_list)

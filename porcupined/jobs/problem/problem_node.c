@@ -13,6 +13,7 @@
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/jobs/backup_watch.h"
 #include "porcupined/jobs/training.h"
+#include "porcupined/jobs/webmail_watch.h"
 #include "porcupined/node/dns/block_lists.h"
 #include "porcupined/node/dns/dns_health.h"
 #include "porcupined/node/metrics.h"
@@ -275,6 +276,14 @@ static void certificates_examine(const struct examination *at)
 	certificate_file_examine(at, true);
 }
 
+static void webmail_examine(const struct examination *at)
+{
+	char fault[WEBMAIL_FAULT_SIZE];
+
+	if (webmail_watch_fault(fault))
+		examination_note(at, PROBLEM_WEBMAIL_DOWN, fault);
+}
+
 static bool job_has_own_kind(const char *job)
 {
 	if (!strcmp(job, "acme-order"))
@@ -314,6 +323,7 @@ void problem_node_examine(struct node *node, const struct rules *rules, struct p
 	services_examine(&at);
 	dns_examine(&at);
 	certificates_examine(&at);
+	webmail_examine(&at);
 	jobs_examine(&at);
 	backup_watch_examine(at.options.name, findings);
 	lockouts_examine(rules, at.options.name, findings);

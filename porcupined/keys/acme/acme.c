@@ -121,6 +121,7 @@ void acme_notify(struct node *node)
 			     *from->acme_listen ? from->acme_listen : from->web_http_listen, "tls",
 			     node->rules->tls != NULL, "dns", servers, "dns_period",
 			     (json_int_t)from->queue_retry_first, "sts", from->sts_mode != 0);
+	json_object_set_new(settings, "webmail_host", host_normalize(from->webmail_host));
 	if (settings)
 		acme_value_replace(&acme->settings, settings);
 	acme->records_stale = true;

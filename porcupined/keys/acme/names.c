@@ -276,6 +276,8 @@ static int names_survey(struct acme *acme, bool again)
 	if (!names)
 		return -ENOMEM;
 	hosts_add(acme, &view, names);
+	/* Unlike a host, it waits for its DNS record, and so uses up none of the authority's limits meanwhile. */
+	name_add(names, acme_text(view.settings, "webmail_host"), ACME_TARGET_UNANSWERED);
 	ret = domains_add(acme, &view, names);
 	json_array_foreach(json_object_get(view.account, "skip"), i, value)
 		json_object_del(names, json_string_value(value));

@@ -200,6 +200,9 @@ enum {
 	X(PROXY_NAMES_NO_CLIENT, "proxy-names-no-client", "ProxyNamesNoClient", WARNING, SHARED, 1, 0, \
 	  "A balancer does not name its web clients", \
 	  "Let it send PROXY to the web ports, or X-Forwarded-For if it is in proxy.web_networks.") \
+	X(WEBMAIL_DOWN, "webmail-down", "WebmailDown", WARNING, SHARED, 1, 0, \
+	  "The webmail does not answer", \
+	  "Fix the cause that porcupinectl webmail show prints on its node, or run porcupinectl webmail disable.") \
 	X(DELIVERY_SLOW, "delivery-slow", "DeliverySlow", WARNING, SHARED, 8, 0, \
 	  "Acknowledging a message takes more than a second", \
 	  "Check the disks, the milters and the resolver, or add a node.") \

@@ -39,8 +39,10 @@ struct site {
 	bool https;          /* autoconfig.https_listen is set */
 	unsigned https_port; /* 0 also if another server has it */
 	bool smarthost;
-	char report_account[64]; /* the local part, or "" */
-	const char *sts_mode;    /* NULL: no MTA-STS policy */
+	char webmail_host[256];   /* or "" */
+	char webmail_server[256]; /* the host name of its node, or "" if that is unknown */
+	char report_account[64];  /* the local part, or "" */
+	const char *sts_mode;     /* NULL: no MTA-STS policy */
 	uint64_t sts_max_age;
 	json_t *sts_hosts; /* mta_sts.mx, and the exchangers and hosts that it does not cover; sorted */
 };
@@ -69,6 +71,9 @@ void site_record_add(json_t *records, json_t *name, const char *type, json_t *va
 json_t *site_records(const struct site *site, const char *domain);
 /* Adds a necessary record to those. Takes over name and value. */
 void site_records_require(json_t *records, const char *purpose, json_t *name, const char *type, json_t *value);
+
+/* A new object: the record that leads the webmail's name to its node. */
+json_t *site_webmail_record(const char *host, const char *server);
 
 /* site_client.c; addresses are canonical */
 /* A new array of objects with "protocol", "host", "port" and "security". */

@@ -179,6 +179,19 @@ static void autoconfig_add(struct listing *listing)
 					  listing->domain, site->autoconfig_port));
 }
 
+json_t *site_webmail_record(const char *host, const char *server)
+{
+	return record_alloc(true, "webmail", json_sprintf("%s.", host), "CNAME", json_sprintf("%s.", server));
+}
+
+static void webmail_add(struct listing *listing)
+{
+	const struct site *site = listing->site;
+
+	if (*site->webmail_host && *site->webmail_server)
+		json_array_append_new(listing->records, site_webmail_record(site->webmail_host, site->webmail_server));
+}
+
 /* RFC 6186, RFC 8314 5.1 and RFC 5804 1.8 */
 static void srv_add(struct listing *listing, const char *prefix, unsigned priority, unsigned port)
 {
@@ -207,6 +220,7 @@ json_t *site_records(const struct site *site, const char *domain)
 	hosts_note(&listing);
 	mx_add(&listing);
 	sender_records_add(&listing);
+	webmail_add(&listing);
 	sts_add(&listing);
 	host_spf_add(&listing);
 	autoconfig_add(&listing);

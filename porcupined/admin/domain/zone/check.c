@@ -32,6 +32,7 @@ static const struct {
 	{ "TLSRPT", zone_check_tlsrpt },
 	{ "SRV", zone_check_srv },
 	{ "autoconfig", zone_check_autoconfig },
+	{ "webmail", zone_check_webmail },
 	{ "certificate", zone_check_certificates },
 	{ "TLSA", zone_check_tlsa },
 	{ "CAA", zone_check_caa },

@@ -252,3 +252,61 @@ void zone_check_autoconfig(struct zone_check *check)
 	if (site_has_autodiscover(site))
 		web_name_check(check, "autodiscover.", false);
 }
+
+/* ---- the webmail ---- */
+
+static bool name_is_below(const char *name, const char *domain)
+{
+	for (const char *dot = strchr(name, '.'); dot; dot = strchr(dot + 1, '.'))
+		if (!strcmp(dot + 1, domain))
+			return true;
+	return false;
+}
+
+/* Only one node runs the webmail, so an address of another node is as wrong as a stranger's. */
+static void webmail_addresses_check(struct zone_check *check, json_t *addresses, json_t *expected)
+{
+	const struct site *site = &check->facts->site;
+	const enum zone_result failure = name_is_below(check->name, check->facts->domain) ? ZONE_ERROR : ZONE_WARNING;
+	const char *address;
+
+	ZONE_EACH(addresses, address)
+		if (!zone_contains(expected, address))
+			break;
+	if (!json_array_size(addresses)) {
+		zone_report(check, failure, "no address");
+	} else if (address) {
+		/* Another address of the same machine, or a proxy, would work too. */
+		zone_report(check, zone_contains(check->addresses, address) ? failure : ZONE_WARNING,
+			    "leads to %s, which is not an address of the webmail's node %s", address,
+			    site->webmail_server);
+	} else {
+		zone_report(check, ZONE_OK, "leads to %s", site->webmail_server);
+		if (!strcmp(site->webmail_server, check->facts->hostname))
+			json_object_set_new(check->tls_names, check->name, json_boolean(failure == ZONE_ERROR));
+		return;
+	}
+	zone_fix_expected(check, "CNAME");
+}
+
+void zone_check_webmail(struct zone_check *check)
+{
+	const struct site *site = &check->facts->site;
+	json_auto_t *addresses = NULL, *expected = NULL;
+
+	if (!*site->webmail_host)
+		return;
+	zone_select(check, "", site->webmail_host);
+	if (!*site->webmail_server) {
+		zone_report(check, ZONE_WARNING, "its node is unknown: run porcupinectl webmail enable on that node");
+		return;
+	}
+	addresses = zone_lookup_addresses(check->answers, site->webmail_host);
+	expected = zone_lookup_addresses(check->answers, site->webmail_server);
+	if (!addresses)
+		zone_report_unknown(check, site->webmail_host);
+	else if (!expected)
+		zone_report_unknown(check, site->webmail_server);
+	else
+		webmail_addresses_check(check, addresses, expected);
+}

@@ -358,6 +358,12 @@ groups:
         annotations:
           summary: "A balancer does not name its web clients."
           description: "Let it send PROXY to the web ports, or X-Forwarded-For if it is in proxy.web_networks. porcupinectl problems has the details."
+      - alert: PorcupineWebmailDown
+        expr: max by (job) (porcupined_problems{kind="webmail-down"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The webmail does not answer."
+          description: "Fix the cause that porcupinectl webmail show prints on its node, or run porcupinectl webmail disable. porcupinectl problems has the details."
       - alert: PorcupineDeliverySlow
         expr: max by (job) (porcupined_problems{kind="delivery-slow"}) > 0
         labels: {severity: warning}

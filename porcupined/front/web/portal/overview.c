@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The first page: the quota, and the settings that a user may have forgotten or a thief may have made. */
 #include "porcupined/front/web/portal/portal.h"
+#include "porcupined/node/rules.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define NEARLY_FULL_PERCENT 90
@@ -60,6 +61,8 @@ void portal_overview_serve(struct visit *visit)
 {
 	if (!portal_begin(visit, "Overview"))
 		return;
+	if (*visit->rules->webmail_host)
+		view_append(visit, "<div class=actions><a class='button primary' href=/webmail>Open webmail</a></div>");
 	view_append(visit, "<div class=cards>");
 	for (const struct card *card = cards; card < cards + KEEL_COUNT(cards); card++) {
 		json_auto_t *answer = portal_query(visit, card->verb, card->flag);

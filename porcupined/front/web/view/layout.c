@@ -136,6 +136,8 @@ void view_frame_begin(struct visit *visit, const char *title, unsigned reload_se
 		view_append(visit, " <small>%s</small>", role_name(visit->principal.role));
 	view_append(visit, "</span><form method=post action=/logout>%f<button>Log out</button></form></header>"
 			   "<nav class=menu aria-label=Main>");
+	if (visit->is_portal && *visit->rules->webmail_host)
+		view_append(visit, "<a href=/webmail>Webmail</a>");
 	/* The dashboard's password names no account, and opens only the overview. */
 	if (*visit->principal.name)
 		links_append(visit, visit->is_portal ? portal_menu : admin_menu, true);
