@@ -28,8 +28,6 @@ enum visit_op {
 	VISIT_KEEP,           /* the new password, which would otherwise end this session too */
 	VISIT_FACTOR_SHOW,    /* the secret that the user has scanned, if any -> the secret to scan */
 	VISIT_FACTOR_CHANGE,  /* password, code, the secret to add or "" */
-	VISIT_PASS_ISSUE,     /* the webmail's key -> the query of the webmail's URL */
-	VISIT_PASS_LOGOUT,    /* the key of one of the session's passes */
 	VISIT_OVERVIEW_LOGIN, /* the dashboard's password -> credential */
 	VISIT_OVERVIEW_ADMIT, /* credential */
 	/* The reply to these has a command's error, and its answer in JSON. */
@@ -38,6 +36,9 @@ enum visit_op {
 	VISIT_DOMAIN_STATES, /* request of domain.states */
 	VISIT_RESET_CHECK,   /* key */
 	VISIT_RESET_USE,     /* key, password */
+	/* For the webmail. */
+	VISIT_PASS_ISSUE,  /* its key -> the query of its URL */
+	VISIT_PASS_LOGOUT, /* the key of one of the session's passes */
 	VISIT_OPS
 };
 

@@ -22,6 +22,7 @@
 #define VISIT_ENTER VISIT(1, "user@$D", PASSWORD, "") "visit_close|q1;" VISIT_OPEN("$C") VISIT(0, "", "", "")
 #define COMMAND(members) VISIT(14, "{\"verb\":" members "}", "", "")
 #define LOGIN(number, fields) "login|q" #number "|w0|r$K|z16|b1|" fields
+#define WEBMAIL_KEY "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define SPACES "                                "
 
 static const char *const openings[LINK_FRONTS] = {
@@ -57,7 +58,7 @@ static const struct {
 	{ LINK_JOBS, "task_progress|r$J|q1|q2;task_end|r$J|rreply" },
 
 	{ LINK_ACCESS, "login_note|q1|w0|t;login_confirm|q1;sending_alert|q1|q100|b1;junk_review|q1|b1" },
-	{ LINK_ACCESS, "recipients|q1|ta@far.example|tb@far.example" },
+	{ LINK_ACCESS, "recipients|q1|ta@far.example|tb@far.example;?identities|q1" },
 	{ LINK_ACCESS, "leave|q1;logout|q1" },
 	{ LINK_ACCESS, LOGIN(2, "w0|tuser@$D|towner@$D|t" PASSWORD) },
 	{ LINK_ACCESS, LOGIN(2, "w1|t|t|te30.e30.e30") },
@@ -80,6 +81,7 @@ static const struct {
 	{ LINK_WEB, VISIT(6, "", "", "") TRY(8, PASSWORD, "", "") VISIT(0, "", "", "") VISIT(5, "", "", "") },
 	{ LINK_WEB, TRY(3, "secret", "node.example", "") TRY(4, "secret", "node.example", "code") },
 	{ LINK_WEB, VISIT(16, "key", "", "") VISIT(17, "key", PASSWORD, "") "visit_close|q1" },
+	{ LINK_WEB, "?webmail_open;" VISIT(18, WEBMAIL_KEY, "", "") VISIT(19, "other", "", "") },
 	{ LINK_WEB, COMMAND("\"user.show\",\"address\":\"user@$D\"") },
 
 	{ LINK_CONSOLE, "history;health;receiving;metrics" },
