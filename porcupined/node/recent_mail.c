@@ -27,8 +27,9 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
 	struct result_set results;
 	struct provider_set providers;
-	json_t *full;      /* see node/problem/full.h */
-	uint64_t accepted; /* the part of node_metric.incoming_kept that the results have */
+	json_t *full;            /* see node/problem/full.h */
+	uint64_t kept, diverted; /* the parts of these metrics that have been collected */
+	bool accounts_fail;      /* a script or a quota has turned mail away, and no account has got any since */
 } recent;
 
 static uint32_t text_hash(const char *text)
@@ -101,16 +102,23 @@ void recent_mail_note_attempt(const struct recent_attempt *attempt)
 /* Accepted messages come from a counter, which costs their delivery no request to the core. */
 static void accepted_collect(void)
 {
-	const uint64_t accepted = node_metric.incoming_kept;
+	const uint64_t kept = node_metric.incoming_kept, diverted = node_metric.incoming_diverted;
+	uint64_t accepted = kept - recent.kept;
 	struct result result = { .kind = PROBLEM_RECEIVING_FAILS, .fate = RESULT_ACCEPTED };
 
+	if (accepted)
+		recent.accounts_fail = false;
+	/* Forwarded mail and junk may pass while a script loses all other mail. */
+	if (!recent.accounts_fail)
+		accepted += diverted - recent.diverted;
 	/* They precede a failure of the same millisecond. */
 	result.date = result.tried = now_ms() - 1;
-	for (uint64_t left = MIN(accepted - recent.accepted, RESULTS_PER_PATH); left; left--) {
+	for (uint64_t left = MIN(accepted, RESULTS_PER_PATH); left; left--) {
 		result.message = result.address = arc4random();
 		result_set_add(&recent.results, &result);
 	}
-	recent.accepted = accepted;
+	recent.kept = kept;
+	recent.diverted = diverted;
 }
 
 /* A client cannot cause these, so they count for any sender. */
@@ -176,6 +184,7 @@ static void turned_away_add(const struct turned_away *mail)
 	pthread_mutex_lock(&lock);
 	/* Earlier successes must not look like a recovery. */
 	accepted_collect();
+	recent.accounts_fail |= mail->is_by_account;
 	result.date = result.tried = now_ms();
 	result_set_add(&recent.results, &result);
 	pthread_mutex_unlock(&lock);

@@ -19,6 +19,7 @@ struct turned_away {
 	const char *answer;  /* "CAUSE: TEXT" */
 	const char *account; /* that is over its quota, or NULL */
 	uint64_t size;       /* that the client has declared, or 0 */
+	bool is_by_account;  /* at a step that only the mail for accounts passes: a script or the quota */
 };
 
 static inline void turned_away_code(struct codec *c, struct turned_away *mail)
@@ -29,6 +30,7 @@ static inline void turned_away_code(struct codec *c, struct turned_away *mail)
 	codec_text(c, &mail->answer);
 	codec_optional_text(c, &mail->account);
 	codec_u64(c, &mail->size);
+	codec_bool(c, &mail->is_by_account);
 }
 
 #endif

@@ -45,7 +45,7 @@ static const struct field {
 	FIELD(imap_on_loop, false),      FIELD(imap_on_worker, false),      FIELD(imap_cache_hits, false),
 	FIELD(imap_cache_misses, false), FIELD(incoming_accepted, false),   FIELD(local_wanted, false),
 	FIELD(local_junk, false),        FIELD(incoming_kept, false),       FIELD(incoming_discarded, false),
-	FIELD(incoming_refused, false),
+	FIELD(incoming_refused, false),  FIELD(incoming_diverted, false),
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;

@@ -59,6 +59,11 @@ static bool reason_is_everyday(enum smtp_reason reason)
 	}
 }
 
+static bool reason_is_of_account(enum smtp_reason reason)
+{
+	return reason == SMTP_REASON_SIEVE || reason == SMTP_REASON_SIEVE_LATER || reason == SMTP_REASON_OVER_QUOTA;
+}
+
 static const char *site_script_find(const struct incoming *in)
 {
 	return in && in->scripts ? in->scripts->filter.site_script : NULL;
@@ -122,6 +127,7 @@ void reception_note_refusal(struct smtp_server *s, const struct smtp_refusal *re
 		mail.account = full_account_find(s->answered);
 		mail.size = s->answered->resolve.size;
 	}
+	mail.is_by_account = reason_is_of_account(refusal->reason);
 	answer_format(answer, in, refusal->reason);
 	turned_away_report(s, in, mail);
 }
@@ -148,13 +154,15 @@ static void discard_report(const struct incoming *in)
 	if (script)
 		snprintf(answer, sizeof(answer), "the site's script \"%s\" discards the mail", script);
 	turned_away_report(KEEL_CONTAINER_OF(in->c, struct smtp_server, c), in,
-			   (struct turned_away){ .sender = (const char *)in->sender.data, .answer = answer });
+			   (struct turned_away){ .sender = (const char *)in->sender.data,
+						 .answer = answer,
+						 .is_by_account = script != NULL });
 }
 
 /* A message counts once, however many local recipients it has. */
 void reception_note_message(const struct incoming *in)
 {
-	bool is_local = false, is_kept = false, is_junk = false;
+	bool is_local = false, is_kept = false, is_junk = false, is_delivered = false;
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(&in->envelope, &n);
 
@@ -165,7 +173,10 @@ void reception_note_message(const struct incoming *in)
 		if (!target_gets_message(&in->envelope, &targets[i]))
 			continue;
 		is_kept = true;
-		is_junk |= envelope_verdict(&in->message, &targets[i]) != ENVELOPE_WANTED;
+		if (envelope_verdict(&in->message, &targets[i]) != ENVELOPE_WANTED)
+			is_junk = true;
+		else if (targets[i].kind == ENVELOPE_ACCOUNT)
+			is_delivered = true;
 	}
 	if (is_kept)
 		keel_count(is_junk ? &node_metric.local_junk : &node_metric.local_wanted);
@@ -174,7 +185,10 @@ void reception_note_message(const struct incoming *in)
 	keel_count(&node_metric.incoming_accepted);
 	if (!is_local)
 		return;
-	keel_count(is_kept ? &node_metric.incoming_kept : &node_metric.incoming_discarded);
-	if (!is_kept)
-		discard_report(in);
+	if (is_kept) {
+		keel_count(is_delivered ? &node_metric.incoming_kept : &node_metric.incoming_diverted);
+		return;
+	}
+	keel_count(&node_metric.incoming_discarded);
+	discard_report(in);
 }

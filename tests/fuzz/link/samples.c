@@ -47,7 +47,7 @@ static const struct {
 	{ LINK_INBOUND, "author|r$U$u|w0|q0|tuser@$D|tuser@$D|towner@$D" },
 	{ LINK_INBOUND, "srs_sender|tsender@far.example|tuser@$D" },
 	{ LINK_INBOUND, "keys_await;may_sign|b1|t$D;notice|tid1|b0|b1" },
-	{ LINK_INBOUND, "turned_away|w0|tsender@far.example|w1|tcause: text|b1|tuser@$D|q100" },
+	{ LINK_INBOUND, "turned_away|w0|tsender@far.example|w1|tcause: text|b1|tuser@$D|q100|b1" },
 	{ LINK_INBOUND, "callout|tsender@far.example|tuser@far.example" },
 	{ LINK_INBOUND, "dns_records|tTXT|tfar.example;dns_names|h2|h0|w1|z20|w16;dns_addresses|tlocalhost|w25" },
 	{ LINK_INBOUND, "milter_open|r$M" },
