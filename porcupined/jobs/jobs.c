@@ -10,6 +10,7 @@
 #include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/overview/traffic.h"
 #include "porcupined/jobs/problem/problem_watch.h"
+#include "porcupined/jobs/tally_save.h"
 #include "porcupined/jobs/training.h"
 #include "porcupined/jobs/webmail_watch.h"
 #include "porcupined/jobs/undelete_space.h"
@@ -47,6 +48,7 @@ static const struct job_type *const jobs[] = {
 	&retention_job,
 	&scrub_job,
 	&search_job,
+	&tally_save_job,
 	&traffic_job,
 	&training_job,
 	&webmail_watch_job,
