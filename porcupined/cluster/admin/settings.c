@@ -253,7 +253,8 @@ static int host_check(const char *name, const char *value, struct keel_buffer *e
 	return -EINVAL;
 }
 
-static int hazards_refuse(const char *name, const char *value, struct keel_buffer *error)
+/* 'action' is "stored" or "reset". */
+static int hazards_refuse(const char *action, const char *name, const char *value, struct keel_buffer *error)
 {
 	json_auto_t *report = settings_report_get();
 	json_auto_t *after = json_copy(json_object_get(report, "active"));
@@ -265,7 +266,7 @@ static int hazards_refuse(const char *name, const char *value, struct keel_buffe
 	if (!json_array_size(hazards))
 		return 0;
 	keel_buffer_clear(error);
-	keel_buffer_printf(error, "not stored, because it is unsafe. With this value, %s",
+	keel_buffer_printf(error, "not %s, because that is unsafe. With the new value, %s", action,
 			   json_string_value(json_object_get(json_array_get(hazards, 0), "text")));
 	return -EINVAL;
 }
@@ -301,7 +302,7 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 	if (!value)
 		return -ENOMEM;
 	if (json_is_true(json_object_get(request, "refuse_unsafe")))
-		err = hazards_refuse(name, value, error);
+		err = hazards_refuse("stored", name, value, error);
 	return err ? err : change_run(admin->node, name, value, result, error);
 }
 
@@ -309,7 +310,9 @@ int settings_unset_run(const struct admin *admin, json_t *request, json_t **resu
 {
 	const char *name = json_string_value(json_object_get(request, "name"));
 	json_auto_t *report = settings_report_get();
+	json_auto_t *successor = NULL;
 	bool stored;
+	int err = 0;
 
 	if (!name) {
 		keel_buffer_puts(error, "\"name\" is missing");
@@ -324,7 +327,10 @@ int settings_unset_run(const struct admin *admin, json_t *request, json_t **resu
 	stored = json_object_get(json_object_get(report, "stored"), name) || !strcmp(name, NODE_PASSWORD_NAME);
 	if (!stored && !node_configuration_row(name, error))
 		return -EINVAL;
-	return change_run(admin->node, name, NULL, result, error);
+	successor = settings_file_value_get(name);
+	if (successor && json_is_true(json_object_get(request, "refuse_unsafe")))
+		err = hazards_refuse("reset", name, json_string_value(successor), error);
+	return err ? err : change_run(admin->node, name, NULL, result, error);
 }
 
 /* Returns 0, or -errno with the cause. */

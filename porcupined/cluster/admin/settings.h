@@ -18,6 +18,8 @@ void settings_report_withdraw(void);
 uint64_t settings_report_digest(void);
 /* Returns this node's, or NULL. */
 json_t *settings_report_get(void);
+/* Returns a new JSON string with the value that would replace a stored one on this node, or NULL if none is stored. */
+json_t *settings_file_value_get(const char *name);
 /* Returns false if the question of a peer is another one. */
 bool settings_report_answer(const char *question, struct keel_buffer *answer);
 /* Returns the reports by node name, with null for a node that is down or has sent none. May wait for a peer. */

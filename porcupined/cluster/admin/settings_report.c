@@ -21,13 +21,42 @@
 
 static pthread_mutex_t report_lock = PTHREAD_MUTEX_INITIALIZER;
 static char *report_text;
+static json_t *file_values; /* those that stored values override; they stay on this node */
 
-static void report_replace(char *text)
+/* Takes over both. */
+static void report_replace(char *text, json_t *values)
 {
 	pthread_mutex_lock(&report_lock);
 	free(report_text);
 	report_text = text;
+	json_decref(file_values);
+	file_values = values;
 	pthread_mutex_unlock(&report_lock);
+}
+
+static json_t *file_values_build(const struct node_configuration *configuration)
+{
+	json_t *values = json_object(), *value;
+	const char *name;
+
+	json_object_foreach(configuration->stored, name, value) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+		const struct keel_setting *row = node_configuration_row(name, &ignored);
+
+		if (row)
+			json_object_set_new(values, name, node_configuration_text(row, &configuration->base));
+	}
+	return values;
+}
+
+json_t *settings_file_value_get(const char *name)
+{
+	json_t *value;
+
+	pthread_mutex_lock(&report_lock);
+	value = json_deep_copy(json_object_get(file_values, name));
+	pthread_mutex_unlock(&report_lock);
+	return value;
 }
 
 void settings_report_publish(const struct node_configuration *configuration, const char *problem, json_t *milters)
@@ -42,12 +71,12 @@ void settings_report_publish(const struct node_configuration *configuration, con
 			    json_pack("{s:o*}", keel_level_names[KEEL_LEVEL_NEWEST],
 				      node_defaults_compare(configuration)));
 	json_object_set_new(report, "defaults_warning", node_defaults_warning(&configuration->settings));
-	report_replace(json_dumps(report, JSON_COMPACT | JSON_SORT_KEYS));
+	report_replace(json_dumps(report, JSON_COMPACT | JSON_SORT_KEYS), file_values_build(configuration));
 }
 
 void settings_report_withdraw(void)
 {
-	report_replace(NULL);
+	report_replace(NULL, NULL);
 }
 
 static void report_append(struct keel_buffer *out)

@@ -90,9 +90,10 @@ static const struct view_form forms[] = {
 	  .report = change_report, .done = "Stored {name}.", .next = SETTING_HREF, .when = "kind=secret",
 	  .per_row = true },
 	{ "unset", "Reset", "cluster.unset", "Reset {name}?",
-	  "Each node then uses the value of its own file, or the default.", VIEW_FIELDS(NAME_FIELD),
-	  .report = change_report, .done = "Reset {name}.", .next = SETTING_HREF, .when = "source=cluster",
-	  .per_row = true, .danger = true },
+	  "Each node then uses the value of its own file, or the default.",
+	  VIEW_FIELDS(NAME_FIELD, { "force", "Reset it even if that is unsafe", VIEW_INPUT_CHECK, .overrides = true }),
+	  .prepare = setting_prepare, .report = change_report, .done = "Reset {name}.", .next = SETTING_HREF,
+	  .when = "source=cluster", .per_row = true, .danger = true },
 	{ 0 },
 };
 
