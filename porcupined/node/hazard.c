@@ -9,9 +9,17 @@
 #include "tools/lib/keel/size.h"
 
 #define MAPPED_BITS 96
-/* With a shorter prefix, a public network is larger than those that one organisation uses. */
-#define IPV4_PREFIX_MIN 12
-#define IPV6_PREFIX_MIN 19
+#define NETWORK_SIZE (INET6_ADDRSTRLEN + sizeof("[]/128"))
+
+/* The shortest prefixes of a public network. */
+struct prefix_limit {
+	unsigned ipv4, ipv6;
+};
+
+/* No single organisation uses a larger network. */
+static const struct prefix_limit possible_prefixes = { .ipv4 = 12, .ipv6 = 19 };
+/* A larger network than a university's usually belongs to a provider, and all its customers could relay. */
+static const struct prefix_limit usual_prefixes = { .ipv4 = 16, .ipv6 = 32 };
 
 static const char *value_get(const json_t *active, const char *name)
 {
@@ -31,7 +39,8 @@ static unsigned long prefix_bits(const char *network)
 /* Knows only those private networks that are larger than the limits above. */
 static bool network_is_private(const struct in6_addr *address, unsigned long bits)
 {
-	static char *const networks[] = { "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "fc00::/7", "fe80::/10" };
+	static char *const networks[] = { "10.0.0.0/8",    "100.64.0.0/10", "127.0.0.0/8", "172.16.0.0/12",
+					  "198.18.0.0/15", "fc00::/7",      "fe80::/10" };
 
 	for (size_t i = 0; i < KEEL_COUNT(networks); i++) {
 		KEEL_CLEANUP(keel_networks_free) struct keel_networks one = { 0 };
@@ -43,32 +52,51 @@ static bool network_is_private(const struct in6_addr *address, unsigned long bit
 	return false;
 }
 
-static bool network_is_vast(const char *network)
+static bool network_exceeds(const char *network, const struct prefix_limit *limit)
 {
 	const struct in6_addr address = keel_networks_address_parse(network);
 	const unsigned long bits = prefix_bits(network);
-	const unsigned long least = IN6_IS_ADDR_V4MAPPED(&address) ? MAPPED_BITS + IPV4_PREFIX_MIN : IPV6_PREFIX_MIN;
+	const unsigned long least = IN6_IS_ADDR_V4MAPPED(&address) ? MAPPED_BITS + limit->ipv4 : limit->ipv6;
 
 	return bits < least && !network_is_private(&address, bits);
 }
 
-static json_t *relay_examine(const json_t *active)
+/* Returns whether a relay network exceeds the limit; 'network' then has the first that does. */
+static bool relay_find(const json_t *active, const struct prefix_limit *limit, char network[NETWORK_SIZE])
 {
 	const char *rest = value_get(active, "smtp.relay_networks");
 
 	while (*rest) {
 		const size_t len = strcspn(rest, ", ");
-		char network[INET6_ADDRSTRLEN + sizeof("[]/128")];
 
-		snprintf(network, sizeof(network), "%.*s", (int)len, rest);
+		snprintf(network, NETWORK_SIZE, "%.*s", (int)len, rest);
 		rest += len + strspn(rest + len, ", ");
-		if (network_is_vast(network))
-			return json_sprintf(
-				"smtp.relay_networks has %s, so the site is an open relay that spammers can "
-				"use: list only your own hosts",
-				network);
+		if (network_exceeds(network, limit))
+			return true;
 	}
-	return NULL;
+	return false;
+}
+
+static json_t *relay_examine(const json_t *active)
+{
+	char network[NETWORK_SIZE];
+
+	if (!relay_find(active, &possible_prefixes, network))
+		return NULL;
+	return json_sprintf("smtp.relay_networks has %s, so the site is an open relay that spammers can use: list only "
+			    "your own hosts",
+			    network);
+}
+
+static json_t *wide_relay_examine(const json_t *active)
+{
+	char network[NETWORK_SIZE];
+
+	if (relay_find(active, &possible_prefixes, network) || !relay_find(active, &usual_prefixes, network))
+		return NULL;
+	return json_sprintf("smtp.relay_networks has %s, so every host of that large public network can send mail "
+			    "without a login: if it belongs to a provider, list only your own hosts",
+			    network);
 }
 
 static json_t *quota_examine(const json_t *active)
@@ -118,6 +146,7 @@ static const struct hazard {
 	bool may_be_wanted;
 } hazards[] = {
 	{ .setting = "smtp.relay_networks", .examine = relay_examine },
+	{ .setting = "smtp.relay_networks", .examine = wide_relay_examine, .may_be_wanted = true },
 	{ .setting = "quota.default", .examine = quota_examine },
 	{ .setting = "auth.own_password", .examine = logins_examine },
 	{ .setting = "auth.own_password", .examine = web_logins_examine, .may_be_wanted = true },
