@@ -72,7 +72,7 @@ enum webmail_state webmail_state_get(const struct node *node, const struct rules
 	webmail_server_get(rules, server);
 	is_own = host_equals(rules->hostname, server);
 	if (is_own && webmail_is_here(rules)) {
-		if (!webmail_probe(rules, fault))
+		if (!webmail_probe(node, rules, fault))
 			return WEBMAIL_ANSWERS;
 		keel_buffer_puts(fault, "; see systemctl status 'porcupined-webmail*'");
 		return WEBMAIL_DOWN;

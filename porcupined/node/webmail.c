@@ -10,10 +10,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "porcupined/node/scheduler.h"
 #include "porcupined/node/site/site.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PROBE_MS 20000 /* the first request starts the web server and PHP */
+#define STEP_MS 200
 
 static bool host_is_same(const char *a, const char *b)
 {
@@ -88,7 +90,7 @@ int webmail_connect(const struct rules *rules)
 }
 
 /* Returns the HTTP status, or -errno. */
-static int status_request(const struct rules *rules)
+static int status_request(const struct node *node, const struct rules *rules)
 {
 	KEEL_AUTO_CLOSE int fd = webmail_connect(rules);
 	char request[320], line[sizeof("HTTP/1.1 200")] = "";
@@ -99,8 +101,9 @@ static int status_request(const struct rules *rules)
 		return fd;
 	if (send(fd, request, (size_t)len, MSG_NOSIGNAL) < 0)
 		return -errno;
-	if (poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, PROBE_MS) <= 0)
-		return -ETIMEDOUT;
+	for (unsigned ms = 0; poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, STEP_MS) <= 0; ms += STEP_MS)
+		if (ms >= PROBE_MS || scheduler_is_cancelled(node->scheduler))
+			return -ETIMEDOUT;
 	if (recv(fd, line, sizeof(line) - 1, 0) <= 0)
 		return -ECONNRESET;
 	if (strncmp(line, "HTTP/", strlen("HTTP/")) != 0 || strspn(status, "0123456789") != 3)
@@ -108,7 +111,7 @@ static int status_request(const struct rules *rules)
 	return (int)strtol(status, NULL, 10);
 }
 
-int webmail_probe(const struct rules *rules, struct keel_buffer *error)
+int webmail_probe(const struct node *node, const struct rules *rules, struct keel_buffer *error)
 {
 	char path[WEBMAIL_PATH_SIZE];
 	int ret;
@@ -119,7 +122,7 @@ int webmail_probe(const struct rules *rules, struct keel_buffer *error)
 				   rules->webmail_directory);
 		return -ENOENT;
 	}
-	ret = status_request(rules);
+	ret = status_request(node, rules);
 	if (ret == 200)
 		return 0;
 	webmail_path(rules, "http", path);

@@ -3,7 +3,7 @@
 #ifndef PORCUPINED_NODE_WEBMAIL_H
 #define PORCUPINED_NODE_WEBMAIL_H
 
-#include "porcupined/node/rules.h"
+#include "porcupined/node/node.h"
 
 #define WEBMAIL_PATH_SIZE 108
 #define WEBMAIL_SITE_FILE "site.json"
@@ -18,7 +18,7 @@ const char *webmail_path(const struct rules *rules, const char *name, char out[W
 int webmail_directory_check(const struct rules *rules, struct keel_buffer *error);
 /* Returns a non-blocking connection to the webmail's web server, or -errno. Does not wait. */
 int webmail_connect(const struct rules *rules);
-/* Requests the first page, and blocks for up to 20 s. Returns 0, or -errno with the cause in error. */
-int webmail_probe(const struct rules *rules, struct keel_buffer *error);
+/* Requests the first page, and blocks for up to 20 s, or until the node stops. Returns 0, or -errno with a text. */
+int webmail_probe(const struct node *node, const struct rules *rules, struct keel_buffer *error);
 
 #endif
