@@ -68,7 +68,8 @@ static const struct {
 	{ LINK_ACCESS, "lock|q4" USER },
 	{ LINK_ACCESS, "mailbox" USER USER "|w8|z16|tNew/Child|t|w0|b1;mailbox" USER USER "|w9|z16|tNew|tOld|w0|b1" },
 	{ LINK_ACCESS, "copy" USER USER USER USER "|r$m|b0|w2|r$l$L" },
-	{ LINK_ACCESS, "script" USER "|w0|tone|t|sstop\r\n;script" USER "|w1|tone|t|s;script" USER "|w3|tone|ttwo|s" },
+	{ LINK_ACCESS,
+	  "script" USER "|w0|tone|t|sstop\r\n|t;script" USER "|w1|tone|t|s|t;script" USER "|w3|tone|ttwo|s|t" },
 	{ LINK_ACCESS, "share_owners" USER ";share_party" USER "|towner@$D" },
 	{ LINK_ACCESS, "share_change" USER USER "|r$m|towner@$D|w0|w3;shares_list" USER USER "|r$m" },
 	{ LINK_ACCESS, "shares_load" USER "|b0|r$O$o|towner@$D;watch_start|q5" OWNER OWNER
@@ -81,7 +82,7 @@ static const struct {
 	{ LINK_WEB, VISIT(6, "", "", "") TRY(8, PASSWORD, "", "") VISIT(0, "", "", "") VISIT(5, "", "", "") },
 	{ LINK_WEB, TRY(3, "secret", "node.example", "") TRY(4, "secret", "node.example", "code") },
 	{ LINK_WEB, VISIT(16, "key", "", "") VISIT(17, "key", PASSWORD, "") "visit_close|q1" },
-	{ LINK_WEB, "?webmail_open;" VISIT(18, WEBMAIL_KEY, "", "") VISIT(19, "other", "", "") },
+	{ LINK_WEB, "?webmail_open;" VISIT(18, WEBMAIL_KEY, "", "") TRY(19, "other", "", "") },
 	{ LINK_WEB, COMMAND("\"user.show\",\"address\":\"user@$D\"") },
 
 	{ LINK_CONSOLE, "history;health;receiving;metrics" },
