@@ -17,7 +17,7 @@ int webmail_show(json_t *answer, FILE *out)
 	if (*text_of(answer, "fault"))
 		fprintf(out, "State:        down: %s\n", text_of(answer, "fault"));
 	else if (!strcmp(text_of(answer, "state"), "elsewhere"))
-		fputs("State:        on another node, which tests it\n", out);
+		fputs("State:        not tested: run this command on the webmail's node\n", out);
 	else
 		fputs("State:        answers\n", out);
 	if (*text_of(answer, "certificate"))
