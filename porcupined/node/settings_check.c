@@ -17,10 +17,10 @@
 #include "porcupined/node/retention_settings.h"
 #include "porcupined/node/settings.h"
 #include "porcupined/node/verify_rules.h"
-#include "porcupined/node/webmail.h"
 #include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/networks.h"
 #include "tools/lib/keel/number.h"
 
@@ -264,6 +264,45 @@ static bool link_is_valid(const char *url)
 	return !strncasecmp(url, "https://", 8) && strlen(url) <= NODE_URL_MAX && text_is_word(url);
 }
 
+static int page_text_check(const char *name, const char *text, struct keel_buffer *error)
+{
+	if (keel_is_utf8((const uint8_t *)text, strlen(text)))
+		return 0;
+	keel_buffer_printf(error, "%s: the text is not UTF-8: save the file in that encoding", name);
+	return -EINVAL;
+}
+
+static bool host_is_same(const char *text, const char *canonical)
+{
+	char host[256];
+
+	return !address_domain(text, host) && !strcmp(host, canonical);
+}
+
+static int webmail_settings_check(const struct node_settings *settings, struct keel_buffer *error)
+{
+	const char *text = settings->webmail_host, *directory = settings->webmail_directory;
+	char host[256];
+
+	if (*directory != '/' || strlen(directory) > NODE_WEBMAIL_DIRECTORY_MAX) {
+		keel_buffer_printf(error, "webmail.directory: must be an absolute path of at most %d bytes",
+				   NODE_WEBMAIL_DIRECTORY_MAX);
+		return -EINVAL;
+	}
+	if (!*text)
+		return 0;
+	if (address_domain(text, host) || !strchr(host, '.')) {
+		keel_buffer_printf(error, "webmail.host: \"%s\" is not a host name with a domain", text);
+		return -EINVAL;
+	}
+	if (host_is_same(settings->hostname, host) || host_is_same(settings->autoconfig_host, host)) {
+		keel_buffer_printf(error, "webmail.host: %s is the portal's name: give the webmail a name of its own",
+				   text);
+		return -EINVAL;
+	}
+	return 0;
+}
+
 int node_settings_validate(const void *settings, struct keel_buffer *error)
 {
 	const struct node_settings *s = settings;
@@ -325,6 +364,10 @@ int node_settings_validate(const void *settings, struct keel_buffer *error)
 	if (problem_settings_check(s, error))
 		return -EINVAL;
 	if (webmail_settings_check(s, error))
+		return -EINVAL;
+	if (page_text_check("portal.site_name", s->portal_site_name, error))
+		return -EINVAL;
+	if (page_text_check("portal.help", s->portal_help, error))
 		return -EINVAL;
 	if (!*s->store_path) {
 		keel_buffer_puts(error, "store.path: must not be empty");

@@ -11,43 +11,10 @@
 #include <unistd.h>
 
 #include "porcupined/node/scheduler.h"
-#include "porcupined/node/site/site.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PROBE_MS 20000 /* the first request starts the web server and PHP */
 #define STEP_MS 200
-
-static bool host_is_same(const char *a, const char *b)
-{
-	char first[256], second[256];
-
-	site_host_normalize(a, first);
-	site_host_normalize(b, second);
-	return !strcmp(first, second);
-}
-
-int webmail_settings_check(const struct node_settings *settings, struct keel_buffer *error)
-{
-	const char *host = settings->webmail_host, *directory = settings->webmail_directory;
-
-	if (*directory != '/' || strlen(directory) > NODE_WEBMAIL_DIRECTORY_MAX) {
-		keel_buffer_printf(error, "webmail.directory: must be an absolute path of at most %d bytes",
-				   NODE_WEBMAIL_DIRECTORY_MAX);
-		return -EINVAL;
-	}
-	if (!*host)
-		return 0;
-	if (!site_host_is_full(host)) {
-		keel_buffer_printf(error, "webmail.host: \"%s\" is not a host name with a domain", host);
-		return -EINVAL;
-	}
-	if (host_is_same(host, settings->hostname) || host_is_same(host, settings->autoconfig_host)) {
-		keel_buffer_printf(error, "webmail.host: %s is the portal's name: give the webmail a name of its own",
-				   host);
-		return -EINVAL;
-	}
-	return 0;
-}
 
 bool webmail_is_here(const struct rules *rules)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The webmail's settings and its web server, for any thread of the core. See Documentation/design/webmail.md. */
+/* The webmail's directory and its web server, for any thread of the core. See Documentation/design/webmail.md. */
 #ifndef PORCUPINED_NODE_WEBMAIL_H
 #define PORCUPINED_NODE_WEBMAIL_H
 
@@ -8,8 +8,6 @@
 #define WEBMAIL_PATH_SIZE 108
 #define WEBMAIL_SITE_FILE "site.json"
 
-/* Returns 0, or -EINVAL with the text in error. */
-int webmail_settings_check(const struct node_settings *settings, struct keel_buffer *error);
 /* Whether this node runs the webmail: webmail.host is set, and webmail.directory exists. */
 bool webmail_is_here(const struct rules *rules);
 /* Sets out to the path of a file in webmail.directory, and returns it. */

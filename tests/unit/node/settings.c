@@ -101,6 +101,10 @@ static const struct {
 	  "queue.dns: \"dns.example\" is not" },
 	{ "queue: { dns = \"unix:/x\"; };", "queue.dns: \"unix:/x\" is not" },
 	{ "queue.tls_exceptions = [ \"a b\" ];", "queue.tls_exceptions: \"a b\" is not a domain" },
+	{ "portal.site_name = \"B\\xe4cker\";", "portal.site_name: the text is not UTF-8" },
+	{ "portal.help = \"B\\xe4cker\";", "portal.help: the text is not UTF-8" },
+	{ "webmail.host = \"webmail\";", "webmail.host: \"webmail\" is not a host name with a domain" },
+	{ "webmail.host = \"mail.example\"; hostname = \"Mail.example\";", "is the portal's name" },
 	{ "limits: { recipients = 99; };", "limits.recipients" },
 	{ "smtp: { listen = 25; };", "smtp.listen" },
 };
