@@ -181,7 +181,19 @@ static bool account_matches(const char *address, const struct keel_buffer *forme
 	return !strcmp(given, address);
 }
 
-enum match { MATCH_NO, MATCH_YES, MATCH_OTHER_ACCOUNT, MATCH_GONE };
+/* A forwarded copy of a colleague's message has the colleague's name, and belongs to both accounts. */
+static bool entry_belongs(const struct queue_entry *entry, const char *address, const struct keel_buffer *former)
+{
+	if (!entry->account || !*entry->account)
+		return false;
+	return account_matches(address, former, entry->account) || account_matches(address, former, entry->alias);
+}
+
+enum match {
+	MATCH_NO,
+	MATCH_YES,
+	MATCH_SUBMISSION, /* a match that is not forwarded, so all entries of its message have the same account */
+};
 
 static int entry_match(const struct admin *admin, const struct queue_selection *selection,
 		       const struct queue_entries *entries, size_t index, enum match *match)
@@ -192,7 +204,7 @@ static int entry_match(const struct admin *admin, const struct queue_selection *
 	struct queue_entry entry;
 	const int ret = queue_entries_open(admin, entries, index, &account, &read);
 
-	*match = MATCH_GONE;
+	*match = MATCH_NO;
 	/* A damaged entry is never sent. */
 	if (ret)
 		return ret == -ENOENT || ret == -EBADMSG ? 0 : ret;
@@ -200,11 +212,10 @@ static int entry_match(const struct admin *admin, const struct queue_selection *
 	if (!recipient)
 		return -ENOMEM;
 	queue_entry_split(recipient, &entry);
-	if (*selection->account && !account_matches(selection->account, &entries->former, entry.account))
-		*match = MATCH_OTHER_ACCOUNT;
-	else
-		*match = envelope_matches(selection, read.return_path, recipient) ? MATCH_YES : MATCH_NO;
-	mail_read_close(&read);
+	if (*selection->account && !entry_belongs(&entry, selection->account, &entries->former))
+		return 0;
+	if (envelope_matches(selection, read.return_path, recipient))
+		*match = entry.alias && *entry.alias ? MATCH_YES : MATCH_SUBMISSION;
 	return 0;
 }
 
@@ -214,14 +225,14 @@ int queue_entries_filter(const struct admin *admin, const struct queue_selection
 			 struct queue_entries *entries, size_t first, size_t limit)
 {
 	const bool by_account = *selection->account && !*selection->domain && !selection->sender && !selection->address;
-	enum match match = selection_needs_envelope(selection) ? MATCH_GONE : MATCH_YES;
+	enum match match = selection_needs_envelope(selection) ? MATCH_NO : MATCH_YES;
 	struct store_id body = { 0 };
 	size_t kept = first;
 
 	for (size_t i = first; i < entries->n && kept - first < limit; i++) {
 		const struct store_message message = entries->messages[i];
-		/* The entries of one message have one account, so one read may decide for a thousand. */
-		const bool decides = match == MATCH_OTHER_ACCOUNT || (match == MATCH_YES && by_account);
+		/* One read may decide for the thousand recipients of a spam. */
+		const bool decides = match == MATCH_SUBMISSION && by_account;
 		const bool known = decides && !memcmp(&body, &message.body, sizeof(body));
 
 		if (selection->entry && selection->entry != mail_queue_number(&message))
@@ -233,7 +244,7 @@ int queue_entries_filter(const struct admin *admin, const struct queue_selection
 				return ret;
 		}
 		body = message.body;
-		if (match == MATCH_YES)
+		if (match != MATCH_NO)
 			entries->messages[kept++] = message;
 	}
 	entries->n = kept;
