@@ -59,6 +59,20 @@ static int site_source_read(const struct filter *filter, const char *name, unsig
 	return source_read(filter->node->mail, &account, name, timeout_ms, source);
 }
 
+/* The site's script can include a personal one. That must stop too when the account is suspended or its script is off. */
+static int personal_source_read(const struct owner *owner, const char *name, struct keel_buffer *source)
+{
+	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
+	const int ret = source_read(owner->filter->node->mail, &owner->account, name, OWNER_TIMEOUT_MS, source);
+
+	if (ret <= 0 || (owner->script && *owner->script->name))
+		return ret;
+	keel_log_limited(&limit, KEEL_LOG_WARNING,
+			 "the site's script cannot include a script of an account that has no active one", "account",
+			 owner->account.address, "script", name, NULL);
+	return 0;
+}
+
 int owner_script_read(void *arg, bool global, const char *name, struct keel_buffer *source)
 {
 	const struct owner *owner = arg;
@@ -67,7 +81,7 @@ int owner_script_read(void *arg, bool global, const char *name, struct keel_buff
 		return FILTER_WOULD_BLOCK;
 	if (global)
 		return site_source_read(owner->filter, name, OWNER_TIMEOUT_MS, source);
-	return source_read(owner->filter->node->mail, &owner->account, name, OWNER_TIMEOUT_MS, source);
+	return personal_source_read(owner, name, source);
 }
 
 /* In the cache, a hash of the address and the name stands for the account, and the period for the revision. */

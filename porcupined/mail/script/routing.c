@@ -11,6 +11,7 @@
 
 #define MARK_PERSONAL 'p'
 #define MARK_GLOBAL 'g'
+#define MARK_SITE 's' /* a global script that the site itself runs */
 
 struct derivation {
 	struct routing *routing;
@@ -77,6 +78,22 @@ static int include_add(struct derivation *derivation, char mark, const char *nam
 	return list_add(&derivation->includes, item, ROUTING_INCLUDES_MAX, strcmp);
 }
 
+/* The site's own rules are not the account's, but a personal script that they include is. */
+static int site_finding_note(enum sieve_finding finding, const char *text, void *arg)
+{
+	struct derivation *derivation = arg;
+	int ret = 0;
+
+	if (finding == SIEVE_FOUND_PERSONAL)
+		ret = include_add(derivation, MARK_PERSONAL, text);
+	else if (finding == SIEVE_FOUND_GLOBAL)
+		ret = include_add(derivation, MARK_SITE, text);
+	if (ret != -E2BIG)
+		return ret;
+	derivation->routing->has_unknown = true;
+	return 0;
+}
+
 static int finding_note(enum sieve_finding finding, const char *text, void *arg)
 {
 	struct derivation *derivation = arg;
@@ -124,7 +141,7 @@ static int source_survey(struct derivation *derivation, const uint8_t *source, s
 static int include_survey(struct derivation *derivation, const struct routing_input *input, const char *item)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 };
-	const bool global = *item == MARK_GLOBAL;
+	const bool global = *item != MARK_PERSONAL;
 	const int ret = input->script_read(input->arg, global, item + 1, &source);
 
 	/* An outage of the site's account must not keep another account from turning its script off. */
@@ -134,6 +151,8 @@ static int include_survey(struct derivation *derivation, const struct routing_in
 	}
 	if (ret)
 		return ret;
+	if (*item == MARK_SITE && source.len)
+		return sieve_survey(source.data, source.len, site_finding_note, derivation);
 	return source_survey(derivation, source.data, source.len);
 }
 
@@ -142,12 +161,17 @@ static int scripts_survey(struct routing *routing, const struct routing_input *i
 	const struct keel_buffer *active = &input->active;
 	const uint8_t *nul = active->len ? memchr(active->data, '\0', active->len) : NULL;
 	struct derivation derivation = { .routing = routing };
-	int ret;
+	int ret = 0;
 
 	if (!nul)
 		return 0;
 	snprintf(routing->script, sizeof(routing->script), "%s", (const char *)active->data);
-	ret = source_survey(&derivation, nul + 1, (size_t)(active->data + active->len - nul - 1));
+	if (input->has_site)
+		ret = include_add(&derivation, MARK_SITE, "before");
+	if (!ret && input->has_site)
+		ret = include_add(&derivation, MARK_SITE, "after");
+	if (!ret)
+		ret = source_survey(&derivation, nul + 1, (size_t)(active->data + active->len - nul - 1));
 	/* The list grows and moves meanwhile. */
 	for (size_t at = 0; !ret && at < derivation.includes.len;) {
 		const char *item = (const char *)derivation.includes.data + at;

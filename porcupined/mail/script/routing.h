@@ -32,6 +32,7 @@ struct routing_input {
 	struct keel_buffer active;                /* the value of SCRIPT_KEY_ACTIVE; may be empty */
 	struct keel_buffer presets[PRESET_KINDS]; /* likewise */
 	uint64_t now;                             /* Unix seconds */
+	bool has_site;                            /* the global scripts "before" and "after" run too */
 	/* Appends an included script's source, if there is one. Returns 0 or -errno. */
 	int (*script_read)(void *arg, bool global, const char *name, struct keel_buffer *source);
 	void *arg;

@@ -106,7 +106,10 @@ int routing_load_edited(struct routing *routing, struct mail *mail, const struct
 {
 	KEEL_CLEANUP(loading_exit)
 	struct loading loading = {
-		.input = { .now = (uint64_t)time(NULL), .script_read = included_read, .arg = &loading },
+		.input = { .now = (uint64_t)time(NULL),
+			   .has_site = site_account && *site_account,
+			   .script_read = included_read,
+			   .arg = &loading },
 		.mail = mail,
 		.account = account,
 		.site_account = site_account,
