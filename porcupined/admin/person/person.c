@@ -223,7 +223,7 @@ void person_warn_unread(const struct admin *admin, const struct store_account *a
 
 	if (!account_has_left(account->flags) || account_reload(admin->mail, &current))
 		return;
-	if (account_has_reader(admin->mail, &current) == 0)
+	if (account_has_reader(admin->mail, person_forward_domains(admin), &current) == 0)
 		admin_warn(result, "new mail for %s reaches no reader: forward it to an heir, or share the account",
 			   account->address);
 }

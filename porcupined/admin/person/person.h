@@ -65,7 +65,9 @@ int person_describe(const struct admin *admin, const struct store_account *accou
 
 /* Adds the member "route": where the account's new mail goes. */
 int person_route_describe(const struct admin *admin, const struct store_account *account, json_t *result);
-/* As outside_classify(). Without a node, no target is forbidden. */
+/* The value of forward.allowed_domains. Without a node, no target is forbidden. */
+char *const *person_forward_domains(const struct admin *admin);
+/* As outside_classify(), with that value. */
 int person_target_classify(const struct admin *admin, const char *address, enum outside_class *out);
 
 /* ---- person_address.c ---- */

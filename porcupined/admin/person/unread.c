@@ -58,7 +58,7 @@ static int account_examine(struct mail *mail, const struct store_account *accoun
 	else if (account->flags & STORE_ACCOUNT_SUSPENDED)
 		*cause = "mail arrives for a suspended account that is not shared";
 	else
-		*cause = "mail arrives for an account that has no login, share or forward";
+		*cause = "mail arrives for an account that has no login, share or working forward";
 	return 0;
 }
 
@@ -103,10 +103,10 @@ static int alias_examine(struct mail *mail, const char *alias, const char **caus
 	return 0;
 }
 
-int unread_examine(struct mail *mail, const char *address, const char **cause)
+int unread_examine(struct mail *mail, char *const *allowed, const char *address, const char **cause)
 {
 	struct store_account account;
-	int ret = address_has_reader(mail, address, false);
+	int ret = address_has_reader(mail, allowed, address, false);
 
 	*cause = NULL;
 	if (ret)

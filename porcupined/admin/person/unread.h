@@ -5,7 +5,10 @@
 
 #include "porcupined/mail/mail.h"
 
-/* Blocks. Sets *cause to a static text, or to NULL if the canonical address is in order. Returns 0 or -errno. */
-int unread_examine(struct mail *mail, const char *address, const char **cause);
+/*
+ * Blocks. Sets *cause to a static text, or to NULL if the canonical address is in order. 'allowed' is the value of
+ * forward.allowed_domains. Returns 0 or -errno.
+ */
+int unread_examine(struct mail *mail, char *const *allowed, const char *address, const char **cause);
 
 #endif

@@ -53,7 +53,8 @@ static int targets_have_reader(const struct search *search, const struct mail_ta
 		return n > 0;
 	for (size_t i = 0; !ret && i < n; i++) {
 		if (rows[i].kind == MAIL_TARGET_ACCOUNT)
-			ret = address_has_reader(search->mail, contact_target_address(targets, &rows[i]), false);
+			ret = address_has_reader(search->mail, search->rules->settings.forward_allowed_domains,
+						 contact_target_address(targets, &rows[i]), false);
 		else
 			ret = rows[i].kind == MAIL_TARGET_FORWARD || !is_catch_all;
 	}

@@ -106,11 +106,16 @@ static bool forward_is_forbidden(const struct routing *routing, const json_t *ro
 	return false;
 }
 
-int person_target_classify(const struct admin *admin, const char *address, enum outside_class *out)
+char *const *person_forward_domains(const struct admin *admin)
 {
 	static char *const any[] = { "*", NULL };
 
-	return outside_classify(admin->mail, admin->node ? admin->forward_domains : any, address, out);
+	return admin->node ? admin->forward_domains : any;
+}
+
+int person_target_classify(const struct admin *admin, const char *address, enum outside_class *out)
+{
+	return outside_classify(admin->mail, person_forward_domains(admin), address, out);
 }
 
 int person_route_describe(const struct admin *admin, const struct store_account *account, json_t *result)

@@ -82,8 +82,10 @@ static int address_excuse(const struct job_step *step, const char *address, cons
 static int address_examine(const struct job_step *step, const char *address)
 {
 	const char *cause = NULL;
-	int ret = address_is_exempt(step->rules, address) ? 0 : unread_examine(step->node->mail, address, &cause);
+	int ret = 0;
 
+	if (!address_is_exempt(step->rules, address))
+		ret = unread_examine(step->node->mail, step->rules->settings.forward_allowed_domains, address, &cause);
 	if (!ret && cause)
 		ret = address_excuse(step, address, &cause);
 	if (ret)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/mail/script/outside.h"
 #include "porcupined/mail/script/routing.h"
 #include "porcupined/mail/share/share.h"
 #include "porcupined/mail/value/address.h"
@@ -15,6 +16,7 @@
 
 struct search {
 	struct mail *mail;
+	char *const *allowed;       /* the outside domains of a forward */
 	struct keel_buffer pending; /* the addresses of accounts, each with a NUL */
 	void *seen;                 /* tsearch(3) tree of those */
 	bool skips_departed;        /* the mail comes from a forward that such an account does not get */
@@ -147,6 +149,18 @@ static int shares_visit(struct mail *mail, const struct store_account *owner)
 	return ret;
 }
 
+static int target_visit(struct search *search, const char *address)
+{
+	enum outside_class class = OUTSIDE_ALLOWED;
+	int ret = 0;
+
+	if (outside_is_limited(search->allowed))
+		ret = outside_classify(search->mail, search->allowed, address, &class);
+	if (ret || class == OUTSIDE_FORBIDDEN)
+		return ret;
+	return recipient_visit(address, search);
+}
+
 /* A notification does not carry the message. */
 static int routing_visit(struct search *search, const struct store_account *account)
 {
@@ -155,7 +169,7 @@ static int routing_visit(struct search *search, const struct store_account *acco
 
 	for (enum routing_way way = ROUTING_FORWARD; way <= ROUTING_REDIRECT; way++)
 		for (const char *target = NULL; !ret && (target = routing_target_next(&routing, way, target));)
-			ret = recipient_visit(target, search);
+			ret = target_visit(search, target);
 	return ret;
 }
 
@@ -191,9 +205,9 @@ static int search_run(struct search *search)
 	return ret;
 }
 
-int address_has_reader(struct mail *mail, const char *address, bool catch_all)
+int address_has_reader(struct mail *mail, char *const *allowed, const char *address, bool catch_all)
 {
-	KEEL_CLEANUP(search_exit) struct search search = { .mail = mail };
+	KEEL_CLEANUP(search_exit) struct search search = { .mail = mail, .allowed = allowed };
 	struct mail_resolve resolve = { 0 };
 	int ret;
 
@@ -205,9 +219,9 @@ int address_has_reader(struct mail *mail, const char *address, bool catch_all)
 	return ret ? ret : search_run(&search);
 }
 
-int account_has_reader(struct mail *mail, const struct store_account *account)
+int account_has_reader(struct mail *mail, char *const *allowed, const struct store_account *account)
 {
-	KEEL_CLEANUP(search_exit) struct search search = { .mail = mail };
+	KEEL_CLEANUP(search_exit) struct search search = { .mail = mail, .allowed = allowed };
 	const int ret = account_visit(&search, account);
 
 	return ret ? ret : search_run(&search);
