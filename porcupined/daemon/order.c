@@ -17,6 +17,7 @@
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/routing_report.h"
 #include "porcupined/admin/site_scripts.h"
+#include "porcupined/admin/theft_notice.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/queue.h"
@@ -191,6 +192,7 @@ static void order_perform(struct order *o)
 		access_filter(o->verb, o->principal, o->result);
 		if (changed)
 			owner_notice_send(&admin, o->rules, o->verb, o->request, o->result);
+		theft_notice_send(&admin, o->rules, o->verb, o->result);
 	}
 	if (changed && *admin.author)
 		change_log_record(&admin, o->verb, o->request, o->result);
