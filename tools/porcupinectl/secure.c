@@ -12,6 +12,7 @@ static const struct {
 } helps[] = {
 	{ .kind = "queue", .command = "queue list --account=", .takes_address = true },
 	{ .kind = "script", .command = "sieve list ", .takes_address = true },
+	{ .kind = "stored-scripts", .command = "sieve list ", .takes_address = true },
 	{ .kind = "alias", .command = "alias remove ", .takes_address = true },
 	{ .kind = "second-factor", .command = "user totp remove ", .takes_address = true },
 	{ .kind = "shares", .command = "share list ", .takes_address = true },

@@ -7,6 +7,7 @@
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/filter/sieve/survey.h"
 #include "porcupined/mail/script/routing.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -118,6 +119,40 @@ static json_t *rows_select(const json_t *rows, const char *member, const char *k
 	return names;
 }
 
+static int sending_note(enum sieve_finding finding, const char *text, void *sends)
+{
+	if (finding == SIEVE_FOUND_REDIRECT || finding == SIEVE_FOUND_NOTIFY || finding == SIEVE_FOUND_UNKNOWN)
+		*(bool *)sends = true;
+	return 0;
+}
+
+static int script_examine(const struct store_property *property, void *names)
+{
+	bool sends = false;
+	const int ret = property->len ? sieve_survey(property->value, property->len, sending_note, &sends) : 0;
+
+	if (sends)
+		json_array_append_new(names, json_string(property->key + strlen(SCRIPT_KEY_PREFIX)));
+	return ret;
+}
+
+/* The thief may hold a second account of the site, and may have edited a script that was not active. */
+static int scripts_check(const struct review *review)
+{
+	json_auto_t *names = json_array();
+	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
+				  .account = review->account,
+				  .key = SCRIPT_KEY_PREFIX,
+				  .each_property = script_examine,
+				  .arg = names };
+	const int ret = admin_list(review->admin->mail, &list);
+
+	secure_names_add(review->rows, "stored-scripts",
+			 "These scripts still have rules that send mail to others: ", names,
+			 ". Read them now, since webmail can activate a script without asking.");
+	return ret;
+}
+
 /* The second factor stays, since removing the owner's would weaken the account. */
 static int factor_check(const struct review *review)
 {
@@ -214,6 +249,7 @@ static const struct {
 	int (*run)(const struct review *review);
 	const char *subject;
 } checks[] = {
+	{ .run = scripts_check, .subject = "the stored scripts" },
 	{ .run = alias_check, .subject = "an alias of the account's name" },
 	{ .run = factor_check, .subject = "the second factor" },
 	{ .run = shares_check, .subject = "the shares" },

@@ -12,6 +12,7 @@
 #include "porcupined/admin/user/secure_report.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/admin/web_record.h"
+#include "porcupined/filter/sieve/survey.h"
 #include "porcupined/mail/script/routing.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/mail/value/standing.h"
@@ -173,6 +174,54 @@ static int filters_end(struct securing *securing)
 	return ret;
 }
 
+static int target_is_outside(enum sieve_finding finding, const char *text, void *arg)
+{
+	const struct securing *securing = arg;
+	enum outside_class class;
+	int ret;
+
+	if (finding != SIEVE_FOUND_REDIRECT && finding != SIEVE_FOUND_NOTIFY)
+		return finding == SIEVE_FOUND_UNKNOWN;
+	ret = person_target_classify(securing->admin, text, &class);
+	return ret ? ret : class != OUTSIDE_NO;
+}
+
+/* Appends the name to the array if the script has changed. */
+static int script_rules_end(struct securing *securing, const char *name, json_t *names)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 }, changed = { 0 };
+	struct mail *mail = securing->admin->mail;
+	int ret = script_get(mail, &securing->account, name, &source);
+
+	if (ret || !source.len)
+		return ret;
+	ret = sieve_survey_disable(source.data, source.len, target_is_outside, securing, &changed);
+	if (ret <= 0)
+		return ret;
+	ret = script_store(mail, &securing->account, name, changed.data, changed.len, 0);
+	if (!ret)
+		json_array_append_new(names, json_string(name));
+	return ret;
+}
+
+/* Roundcube activates a stored script without asking when its user saves an out-of-office reply. */
+static int outside_rules_end(struct securing *securing)
+{
+	json_auto_t *names = json_array();
+	struct script_list list;
+	int ret;
+
+	/* The site's rules, such as a copy for an archive, serve all accounts. */
+	if (!strcmp(securing->account.address, securing->admin->site_account))
+		return 0;
+	ret = script_list(securing->admin->mail, &securing->account, &list);
+	for (size_t i = 0; !ret && i < list.n; i++)
+		ret = script_rules_end(securing, list.rows[i].name, names);
+	secure_names_add(securing->done, "rules",
+			 "Commented out the rules that send mail outside the site, in: ", names, ".");
+	return ret;
+}
+
 static bool account_is_clean(const struct securing *securing, const struct store_account *account)
 {
 	if (memcmp(&account->id, &securing->account.id, sizeof(account->id)) != 0)
@@ -209,6 +258,7 @@ static const struct step {
 	{ .run = logins_end, .failure = "cannot end its logins" },
 	{ .run = filters_end, .failure = "cannot turn off its filters" },
 	{ .run = queue_hold, .failure = "cannot hold all its queued mail" },
+	{ .run = outside_rules_end, .failure = "cannot change its stored scripts" },
 	{ .run = suspension_end, .failure = "cannot finish" },
 };
 

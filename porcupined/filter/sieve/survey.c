@@ -13,12 +13,24 @@ struct survey {
 	sieve_finding_fn *each;
 	void *arg;
 	int result; /* of each() */
+
+	/* For sieve_survey_disable(). */
+	struct keel_buffer *out;
+	const uint8_t *copied; /* the source before this is in out */
+	bool has_comments, is_selected, has_changed;
 };
 
 static void survey_report(struct survey *survey, enum sieve_finding finding, const char *text)
 {
-	if (!survey->result && !survey->compiler.task.status)
-		survey->result = survey->each(finding, text, survey->arg);
+	int ret;
+
+	if (survey->result || survey->compiler.task.status)
+		return;
+	ret = survey->each(finding, text, survey->arg);
+	if (survey->out && ret > 0)
+		survey->is_selected = true;
+	else
+		survey->result = ret;
 }
 
 static bool token_is(const struct sieve_compiler *c, int token, const char *text)
@@ -128,6 +140,29 @@ static void include_survey(struct survey *survey)
 		survey_report(survey, finding, (const char *)name->text.at);
 }
 
+/* The command reaches from start to the current token. "keep" stores the mail that a redirect would have taken. */
+static void command_disable(struct survey *survey, const uint8_t *start)
+{
+	const uint8_t *end = survey->compiler.at;
+	struct keel_buffer *out = survey->out;
+
+	keel_buffer_append(out, survey->copied, (size_t)(start - survey->copied));
+	keel_buffer_puts(out, "keep;");
+	survey->copied = end;
+	survey->is_selected = false;
+	survey->has_changed = true;
+	if (!survey->has_comments)
+		return;
+	keel_buffer_puts(out, " # turned off after a theft: ");
+	for (const uint8_t *at = start; at < end; at++) {
+		keel_buffer_putc(out, *at);
+		if (*at == '\n')
+			keel_buffer_putc(out, '#');
+	}
+	if (*end != '\n')
+		keel_buffer_putc(out, '\n');
+}
+
 /* Reads at least one token. */
 static void survey_step(struct survey *survey)
 {
@@ -139,6 +174,7 @@ static void survey_step(struct survey *survey)
 		{ "redirect", redirect_survey }, { "notify", notify_survey }, { "vacation", vacation_survey },
 		{ "include", include_survey },
 	};
+	const uint8_t *start = survey->compiler.text.at;
 	size_t i = 0;
 
 	while (i < KEEL_COUNT(commands) && !token_is(&survey->compiler, SIEVE_TOKEN_IDENTIFIER, commands[i].word))
@@ -146,33 +182,65 @@ static void survey_step(struct survey *survey)
 	sieve_token_next(&survey->compiler);
 	if (i < KEEL_COUNT(commands))
 		commands[i].survey(survey);
+	if (survey->is_selected)
+		command_disable(survey, start);
+}
+
+/* Sets survey->result. Returns the status of the lexer: 0, -ENOMEM, or -EINVAL for a text that cannot be read. */
+static int survey_run(struct survey *survey, const void *source, size_t n)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	struct sieve_error error, warning = { 0 };
+	struct sieve_compiler *c = &survey->compiler;
+	int status;
+
+	*c = (struct sieve_compiler){
+		.task = { .memory_max = MEMORY_MAX, .steps_max = SIEVE_STEPS_MAX, .error = &error, .warning = &warning },
+		.script.variables = SIEVE_FLAGS_VARIABLE + 1,
+		.extensions = 1u << SIEVE_EXTENSION_INCLUDE, /* for the namespace "global" */
+	};
+	if (sieve_source_load(c, &text, source, n)) {
+		survey->copied = c->at;
+		sieve_token_next(c);
+		while (!survey->result && c->token != SIEVE_TOKEN_END)
+			survey_step(survey);
+	}
+	if (survey->has_changed)
+		keel_buffer_append(survey->out, survey->copied, (size_t)(c->end - survey->copied));
+	status = c->task.status;
+	keel_buffer_free(&c->buffer);
+	keel_arena_free(&c->task.arena);
+	c->task = (struct sieve_task){ 0 };
+	return status;
 }
 
 int sieve_survey(const void *source, size_t n, sieve_finding_fn *each, void *arg)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	struct sieve_error error, warning = { 0 };
-	struct survey survey = {
-		.compiler = {
-			.task = { .memory_max = MEMORY_MAX, .steps_max = SIEVE_STEPS_MAX, .error = &error, .warning = &warning },
-			.script.variables = SIEVE_FLAGS_VARIABLE + 1,
-			.extensions = 1u << SIEVE_EXTENSION_INCLUDE, /* for the namespace "global" */
-		},
-		.each = each,
-		.arg = arg,
-	};
-	struct sieve_compiler *c = &survey.compiler;
+	struct survey survey = { .each = each, .arg = arg };
+	const int status = survey_run(&survey, source, n);
 
-	if (sieve_source_load(c, &text, source, n)) {
-		sieve_token_next(c);
-		while (!survey.result && c->token != SIEVE_TOKEN_END)
-			survey_step(&survey);
-	}
-	keel_buffer_free(&c->buffer);
-	keel_arena_free(&c->task.arena);
 	if (survey.result)
 		return survey.result;
-	if (c->task.status == -EINVAL)
+	if (status == -EINVAL)
 		return each(SIEVE_FOUND_UNKNOWN, "", arg);
-	return c->task.status;
+	return status;
+}
+
+int sieve_survey_disable(const void *source, size_t n, sieve_finding_fn *each, void *arg, struct keel_buffer *out)
+{
+	struct survey survey = { .each = each, .arg = arg, .out = out, .has_comments = true };
+	int status = survey_run(&survey, source, n);
+
+	/* A thief may have padded the script. */
+	if (out->len > SIEVE_SCRIPT_MAX) {
+		keel_buffer_clear(out);
+		survey = (struct survey){ .each = each, .arg = arg, .out = out };
+		status = survey_run(&survey, source, n);
+	}
+	if (survey.result)
+		return survey.result;
+	/* A script that cannot be read does not run either. */
+	if (status)
+		return status == -EINVAL ? 0 : status;
+	return out->failed ? out->failed : survey.has_changed;
 }

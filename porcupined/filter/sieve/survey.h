@@ -8,6 +8,8 @@
 
 #include <stddef.h>
 
+struct keel_buffer;
+
 enum sieve_finding {
 	SIEVE_FOUND_REDIRECT, /* with an address, not quoted */
 	SIEVE_FOUND_NOTIFY,   /* likewise, once for each recipient */
@@ -25,5 +27,12 @@ typedef int sieve_finding_fn(enum sieve_finding finding, const char *text, void 
  * Returns 0, -ENOMEM or the error of each().
  */
 int sieve_survey(const void *source, size_t n, sieve_finding_fn *each, void *arg);
+
+/*
+ * The same, but each() returns 1 for a target whose command must go. Fills the empty buffer with the script in which
+ * "keep" replaces those commands. Each remains as a comment, if the size limit allows. Returns 1, 0 if there is nothing to
+ * store, or -errno.
+ */
+int sieve_survey_disable(const void *source, size_t n, sieve_finding_fn *each, void *arg, struct keel_buffer *out);
 
 #endif

@@ -5,6 +5,7 @@
 #include <check.h>
 #include <errno.h>
 
+#include "porcupined/filter/sieve/survey.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define REQUIRE "require [\"copy\", \"enotify\", \"vacation\", \"include\", \"variables\", \"encoded-character\"];\n"
@@ -120,6 +121,28 @@ START_TEST(test_changes)
 	ck_assert_int_eq(routing_diverts_more(&before, &after), changes[_i].diverts_more);
 }
 
+static int thief_select(enum sieve_finding finding, const char *text, void *arg)
+{
+	return !strcmp(text, "thief@x.example");
+}
+
+/* The second round has no room for the comments. */
+START_TEST(test_disable)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer script = { 0 }, changed = { 0 }, text = { 0 };
+	KEEL_CLEANUP(routing_exit) struct routing routing = { 0 };
+
+	keel_buffer_puts(&script, REQUIRE "if true { redirect /* ;\r*/ text:\nthief@x.example\n.\n; } "
+					  "redirect \"a@x.example\"; notify :message \"\nredirect \\\"\" "
+					  "\"mailto:b@x.example?cc=thief@x.example\";");
+	while (_i && script.len < SIEVE_SCRIPT_MAX)
+		keel_buffer_putc(&script, ' ');
+	ck_assert_int_eq(sieve_survey_disable(script.data, script.len, thief_select, NULL, &changed), 1);
+	ck_assert_int_eq(strstr(keel_buffer_text(&changed), "thief") == NULL, _i);
+	ck_assert_int_eq(derive(&routing, keel_buffer_text(&changed)), 0);
+	ck_assert_str_eq(describe(&routing, &text), "r:a@x.example ");
+}
+
 int main(void)
 {
 	Suite *suite = suite_create("routing");
@@ -132,6 +155,7 @@ int main(void)
 	tcase_add_test(tests, test_unread_include_is_an_error);
 	tcase_add_loop_test(tests, test_padding_hides_nothing, 0, 2);
 	tcase_add_loop_test(tests, test_changes, 0, KEEL_COUNT(changes));
+	tcase_add_loop_test(tests, test_disable, 0, 2);
 	suite_add_tcase(suite, tests);
 	srunner_run_all(runner, CK_ENV);
 	failed = srunner_ntests_failed(runner);

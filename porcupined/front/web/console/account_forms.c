@@ -246,8 +246,8 @@ const struct view_form account_forms[] = {
 	  VIEW_FIELDS(ADDRESS_KEY), .done = "Removed the second factor.", .when = "second_factor", .danger = true },
 	{ "secure", "Secure stolen account", "user.secure", "Secure {address}?",
 	  "This replaces the password, and ends the account's sessions, application passwords and reset link. It turns "
-	  "off the forwarding, the filter script and the vacation reply, and holds the queued mail. No script and no "
-	  "mail is deleted.",
+	  "off the forwarding, the filter script and the vacation reply, and holds the queued mail. Filter rules that "
+	  "send mail outside the site become comments. No script and no mail is deleted.",
 	  VIEW_FIELDS(ADDRESS_KEY), .report = page_secure_report, .done = "Secured {address}.", .when = "can_be_stolen",
 	  .danger = true },
 	{ "suspend", "Suspend", "user.suspend", "Suspend {address}?", SUSPENSION_TEXT, VIEW_FIELDS(ADDRESS_KEY),
