@@ -96,6 +96,9 @@ static const struct keel_setting rows[] = {
 
 	{ "sieve.site_account", KEEL_SETTING_STRING, AT(sieve_site_account), "", .flags = ALIKE | FRONT,
 	  .help = "Account whose Sieve scripts before and after run for all mail, and whose others are global includes; empty = none." },
+	{ "sieve.include_needs_active", KEEL_SETTING_BOOL, AT(sieve_include_needs_active), "false",
+	  .flags = ALIKE | FRONT, .since[KEEL_LEVEL_0_6] = "true",
+	  .help = "Run a personal script that the site's scripts include only while its account has an active script and is not suspended." },
 	{ "managesieve.listen", KEEL_SETTING_STRINGS, AT(managesieve_listen), "", .restart = true,
 	  .help = "Listen addresses for ManageSieve with STARTTLS." },
 	{ "managesieve.timeout", KEEL_SETTING_SECONDS, AT(managesieve_timeout), "30m", 1, 86400, .flags = CLUSTER | FRONT,

@@ -99,7 +99,7 @@ struct node_settings {
 	char **verify_gateways, **verify_exempt_networks, **verify_exempt_forwarders, **verify_exempt_authors;
 	bool verify_trust_milter, pop3_junk;
 	char **forward_allowed_domains;
-	bool forward_owner_notice;
+	bool forward_owner_notice, sieve_include_needs_active;
 	bool verify_overrides_rules, forward_rewrite_from, forward_junk_notice;
 	bool forward_same_verdict, forward_report_failures, junk_suspect_unproven;
 	int junk_filter; /* enum junk_filter */

@@ -65,7 +65,9 @@ static int personal_source_read(const struct owner *owner, const char *name, str
 	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
 	const int ret = source_read(owner->filter->node->mail, &owner->account, name, OWNER_TIMEOUT_MS, source);
 
-	if (ret <= 0 || (owner->script && *owner->script->name))
+	if (ret <= 0 || !owner->filter->rules->settings.sieve_include_needs_active)
+		return ret;
+	if (owner->script && *owner->script->name)
 		return ret;
 	keel_log_limited(&limit, KEEL_LOG_WARNING,
 			 "the site's script cannot include a script of an account that has no active one", "account",
