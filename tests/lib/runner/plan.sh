@@ -77,7 +77,7 @@ fetch_add() {
 # need_add WORD: provides what a word of the table's last column asks for
 need_add() {
 	case $1 in
-	browser | jdk) groups[$1]=1 ;;
+	browser | jdk | webmail | nspawn) groups[$1]=1 ;;
 	online) is_online=1 ;;
 	on-change) ;; # see row_joins_changed
 	modules)
@@ -90,7 +90,6 @@ need_add() {
 	asan) make_add interop-san SAN=1 build/san/bin/{porcupined,porcupinectl,jvm-broker,dvmctl} ;;
 	tsan) make_add interop-tsan TSAN=1 build/tsan/bin/{porcupined,porcupinectl} ;;
 	peers) fetch_add peers tests/bench/peers fetch build/bench/peers ;;
-	webmail) fetch_add webmail tests/interop/roundcube.test fetch ;;
 	milters) fetch_add milters tests/lib/milter-peer fetch ;;
 	resolved | fail2ban | hosted | mbsync) fetch_add "$1" tests/lib/group-fetch "$1" "build/test/$1" ;;
 	*) die "$TABLE: $row has the unknown need '$1' (see need_add in ${BASH_SOURCE[0]})" ;;

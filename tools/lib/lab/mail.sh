@@ -8,6 +8,8 @@ set -euo pipefail
 . "$top/tools/lib/lab/message.sh"
 # shellcheck source=tools/lib/lab/directory.sh
 . "$top/tools/lib/lab/directory.sh"
+# shellcheck source=tools/lib/lab/webmail.sh
+. "$top/tools/lib/lab/webmail.sh"
 # shellcheck source=tools/lib/progress.sh
 . "$top/tools/lib/progress.sh"
 
@@ -67,6 +69,7 @@ hints_print() {
 	! tiebreaker_exists || say '  break     tools/lab kill 2; tools/lab start 2; node 3 is the tiebreaker'
 	(($1 < 3)) || say '  break     tools/lab kill 2; tools/lab start 2; tools/lab chaos'
 	(($1 < 3)) || say '  grow      tools/lab add'
+	webmail_exists || say '  webmail   tools/lab webmail'
 	say '  stop      tools/lab down            (mail stays; --purge removes it)'
 }
 
@@ -132,7 +135,9 @@ lab_up() {
 		directory_start
 		directory_connect "$servers"
 	fi
+	! webmail_exists || webmail_start
 	hints_print "$servers"
+	! webmail_exists || webmail_hints_print
 	! directory_exists || directory_hints_print
 }
 
@@ -163,8 +168,9 @@ lab_down() {
 	)
 	say "${stopped:-no node runs}"
 	directory_signal TERM stopped
+	webmail_stop
 	[[ ${1:-} == --purge && (-e $lab/porcupined.conf || -e $lab/ports) ]] || return 0
-	rm -rf "${lab:?}"/{node[2-9],directory,store,tls,trace,run,prefix,prefix.new,log,ports,passwords,porcupined.conf} \
+	rm -rf "${lab:?}"/{node[2-9],directory,webmail,store,tls,trace,run,prefix,prefix.new,log,ports,passwords,porcupined.conf} \
 		"$lab"/{dashboard-password,{sent,wire,read}.eml,swaks.log,curl.log,history.jsonl}
 	rmdir "$lab" 2>/dev/null || true
 	say "removed $lab"
@@ -262,6 +268,11 @@ lab_status() {
 		say "directory: process $pid, $(directory_url)"
 	elif directory_exists; then
 		say 'directory: down'
+	fi
+	if pid=$(webmail_pid httpd); then
+		say "webmail: process $pid, $(webmail_url)"
+	elif webmail_exists; then
+		say 'webmail: down'
 	fi
 	if ((count > 1)); then node_ctl "$running" cluster status; else node_ctl 1 status; fi
 }

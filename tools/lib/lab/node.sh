@@ -88,6 +88,10 @@ settings_print() {
 	for listener in pop3 imap submission managesieve; do
 		say "$listener = { listen = [ \"127.0.0.1:$(node_port "$1" $listener)\" ]; plaintext_on_loopback = true; };"
 	done
+	if (($1 == 1)) && webmail_exists; then
+		say "web = { listen = \"127.0.0.1:$(node_port 1 web)\"; };"
+		say "webmail = { directory = \"$webmail/node\"; };"
+	fi
 	(($2 == 1)) || say "cluster = { name = \"node$1\"; listen = \"127.0.0.1:$(node_port "$1" cluster)\"; };"
 }
 
@@ -104,6 +108,7 @@ node_prepare() {
 		chown "$user": "$directory"/{run,tls,store,trace}
 	fi
 	(($2 == 1)) || ports+=(cluster)
+	if (($1 == 1)) && webmail_exists; then ports+=(web); fi
 	ports_choose "$directory" "${ports[@]}"
 	settings=$(settings_print "$1" "$2")
 	[[ $settings == "$(cat "$directory/porcupined.conf" 2>/dev/null)" ]] || node_signal "$1" TERM stopped

@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash disable=SC2154 # it shares its variables with tests/install/debian
+# The stages of tests/install/debian for the webmail. They need no kernel, so the system boots as a container.
+set -euo pipefail
+
+stage_mail_packages() {
+	tree_prepare builder
+	tree_run builder 'tools/setup deb-mail && make deb-mail'
+}
+
+# The container has no network, so apt's cache holds all that the guide installs.
+stage_webmail_system() {
+	local root=$work/webmail packages='porcupined-webmail swaks'
+	[[ $suite == bookworm ]] || packages+=' radicale'
+	tree_prepare webmail
+	rm -rf "$root/srv/packages"
+	mkdir "$root/srv/packages"
+	cp "$work"/builder/srv/osnc/build/deb/{porcupined{,-webmail},osnc-doc}_*.deb "$root/srv/packages"
+	(cd "$root/srv/packages" && apt-ftparchive packages . >Packages)
+	echo 'deb [trusted=yes] file:/srv/packages ./' >"$root/etc/apt/sources.list.d/osnc.list"
+	echo 'APT::Get::Assume-Yes "true"; APT::Keep-Downloaded-Packages "true";' >"$root/etc/apt/apt.conf.d/60yes"
+	tree_run webmail "tools/setup webmail-server && apt-get -q update && apt-get -q --download-only install $packages"
+	rm -rf "${root:?}"/srv/osnc/*
+	rm -f "$root/etc/hostname"
+}
+
+stage_webmail() {
+	PYTHONPATH=tests/lib unshare --net --mount /usr/bin/python3 -B tests/install/webmail_guide.py "$work/webmail"
+}

@@ -1,0 +1,249 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Follows the webmail guide on an installed system, whose node becomes part of a sharded cluster.
+
+usage: webmail_guide.py TREE
+"""
+import concurrent.futures
+import contextlib
+import email
+import os
+import shutil
+import statistics
+import sys
+import tempfile
+import time
+
+from osnc import dns
+from osnc.browser import Browser
+from osnc.wait import wait_for
+from osnc.webmail import Reader
+from webmail_browser import ANNA, BEN, MESSAGES, User, message_format
+from webmail_site import ADDRESS, PASSWORD, SECTIONS, URL, Site
+
+CARL, CAROL, DORA = "carl@example.org", "carol@example.org", "dora@example.org"
+DATABASE = "/var/lib/porcupine-webmail/roundcube.db"
+PORTS = "ss -Htln | awk '{ print $4 }' | sort"
+
+
+def setup(site):
+	site.machine_replace()
+	site.domain_create()
+	before = site.run(f"{PORTS}; systemctl show -P MainPID porcupined")
+	enable, certificate = SECTIONS["Setup"].split("\nPublish ")
+	site.host.blocks_follow(enable)
+	site.names.publish(dns.records_parse("\n".join(site.host.printed).replace("DNS record:", "")))
+	site.host.blocks_follow(certificate)
+	site.run(f"curl -fsS -o /dev/null {URL}")
+	assert site.run(f"{PORTS}; systemctl show -P MainPID porcupined") == before
+	assert not site.run("dpkg-query -W | cut -f 1 | grep -Ex 'apache2|nginx|lighttpd|.*(mariadb|mysql|fpm).*' || true")
+	site.run("systemctl start roundcube-gc roundcube-cleandb porcupined-webmail-upkeep")
+	site.cluster_form()
+
+
+def sandbox(site):
+	inside = "nsenter --mount --net --target=$(systemctl show -P MainPID porcupined-webmail-http)"
+	assert site.run(f"{inside} find /run -type s ! -path '/run/systemd/journal/*' ! -path '*/fcgid/*' | sort").split() == [
+		f"/run/porcupine-webmail/{name}" for name in ("http", "imap", "managesieve", "submission")]
+	site.run(f"if {inside} curl -s smtp://127.0.0.1 smtp://{ADDRESS}; then false; fi")
+	for path in "program/include/iniset.php", "plugins/acl/acl.php", "plugins/acl/config.inc.php", ".htaccess", "skins/":
+		assert site.run(f"curl -so /dev/null -w '%{{http_code}}' {URL}{path}") == "403", path
+	own_form = "?_task=login&_action=login", {"_user": ANNA, "_pass": PASSWORD}
+	for target, form in ("", None), own_form, ("?_code=1&_account=2", None):
+		stranger = Reader(URL, ADDRESS)
+		stranger.request(URL + target, form)
+		assert stranger.status == 403 if target else stranger.is_at_login(), (target, stranger.status)
+		stranger.close()
+	assert site.run(f"sqlite3 {DATABASE} 'SELECT count(*) FROM session'") == "0", "strangers fill the database"
+
+
+def browsing(site):
+	site.accounts_add(ANNA, BEN)
+	site.run(f"porcupinectl user name {ANNA} 'Anna Berg'")
+	for message in MESSAGES:
+		site.deliver([ANNA], message_format(*message))
+	with Browser(str(site.scratch)) as browser:
+		user = User(site, browser)
+		for action in user.log_in, user.read, user.reply, user.junk, user.filter_make, user.log_out, user.elsewhere_use:
+			print(f"-- {action.__name__}", flush=True)
+			try:
+				action()
+			except BaseException:
+				browser.screenshot("build/test/webmail/failure.png")
+				raise
+
+
+def attachments(site):
+	"""Base64 makes 38 MB a message just below the limit of 50 MiB."""
+	site.run(f"porcupinectl alias add info@example.org {BEN}")
+	ben, data = site.reader(BEN), os.urandom(38_000_000)
+	assert ben.senders() == [BEN, "info@example.org"]
+	assert "add2attachment_list" not in ben.upload(os.urandom(38_500_000)) and "MB) exceeded" in ben.text, ben.text
+	ben.senders()
+	assert "add2attachment_list" in ben.upload(data), ben.text
+	assert "sent_successfully" in ben.send(ben.compose, "info@example.org", BEN), ben.text
+	wait_for("the message", lambda: len(ben.uids()) == 3, interval=1)
+	ben.page("mail", "get", mbox="INBOX", uid=max(ben.uids()), part=2, download=1, token=ben.token)
+	assert ben.body == data
+	ben.page("mail", "compose")
+	assert "sent_successfully" not in ben.send(ben.variable("compose_id"), ANNA, BEN) and "553" in ben.text, ben.text
+
+
+def persons(site):
+	site.accounts_add(CARL, DORA)
+	carl = site.reader(CARL)
+	carl.contact_add("friend@example.net")
+	site.run(f"porcupinectl user rename {CARL} {CAROL}; porcupinectl alias remove {CARL}")
+	carol = site.reader(CAROL)
+	assert (carol.contacts(), carol.senders()) == (["friend@example.net"], [CAROL])
+	site.accounts_add(CARL)
+	assert site.reader(CARL).contacts() == []
+
+	dora = site.reader(DORA)
+	dora.contact_add("private@example.net")
+	site.run(f"porcupinectl user suspend {DORA}")
+	dora.request(f"{URL}?_task=addressbook&_action=export&_source=0&_token={dora.token}")
+	assert dora.is_at_login(), dora.text
+	upkeep = "systemctl reset-failed; systemctl start porcupined-webmail-upkeep; "
+	upkeep += f"sqlite3 {DATABASE} 'SELECT email FROM contacts ORDER BY 1'"
+	age = f"sqlite3 {DATABASE} 'UPDATE porcupine_accounts SET missing_since = missing_since - 31 * 86400'"
+	site.run(f"{upkeep}; porcupinectl user remove {DORA}")
+	site.accounts_add(DORA)
+	assert site.reader(DORA).contacts() == []
+	assert "private" in site.run(f"{upkeep} >/dev/null; {age}; {upkeep}"), "undelete can still restore the account"
+	site.run(f"porcupinectl user remove {DORA}; porcupinectl user remove --purge {DORA}")
+	site.accounts_add(DORA)
+	assert "private" in site.run(f"{upkeep} >/dev/null; {upkeep}"), "the account may be waiting for its restore"
+	assert site.run(f"{age}; {upkeep}") == "friend@example.net"
+	assert site.reader(DORA).contacts() == []
+
+
+def crowd_read(site, readers, rounds):
+	"""All at once, each user lists the inbox and opens three messages in a round, without a pause."""
+	def read(reader):
+		seconds = []
+		for _ in range(rounds):
+			began = time.monotonic()
+			uids = reader.uids()
+			seconds.append(time.monotonic() - began)
+			assert len(uids) == 20, reader.text
+			for uid in uids[:3]:
+				began = time.monotonic()
+				assert "Line 99 of the report" in reader.page("mail", "preview", mbox="INBOX", uid=uid, framed=1)
+				seconds.append(time.monotonic() - began)
+		return seconds
+
+	memory = []
+	with concurrent.futures.ThreadPoolExecutor(len(readers)) as pool:
+		results = [pool.submit(read, reader) for reader in readers]
+		while concurrent.futures.wait(results, 0.5).not_done or not memory:
+			memory.append(site.webmail_memory())
+	seconds = [each for result in results for each in result.result()]
+	proportional, resident = map(max, zip(*memory))
+	print(f"{len(readers)} users got {len(seconds)} pages: median {statistics.median(seconds):.2f} s, "
+	      f"worst {max(seconds):.2f} s; peak memory {proportional / 1e6:.0f} MB (PSS), {resident / 1e6:.0f} MB (RSS)")
+	assert 0 < proportional < 1e9
+
+
+def crowd(site):
+	addresses = [f"user{n}@example.org" for n in range(50)]
+	site.accounts_add(*addresses)
+	for n in range(20):
+		text = "".join(f"<p>Line {line} of the report, <b>with markup</b>.</p>\n" for line in range(300))
+		site.deliver(addresses, "Content-Type: text/html\n" + message_format("zoe@client.example", f"Report {n}", text))
+	readers = [site.reader(address) for address in addresses]
+	crowd_read(site, readers, 5)
+
+	site.run("systemctl kill --signal=KILL node2")
+	crowd_read(site, readers, 1)
+	assert site.run("systemctl is-active node2 || true") == "failed"
+	for reader in readers[:10]:
+		reader.senders()
+		assert "sent_successfully" in reader.send(reader.variable("compose_id"), addresses[readers.index(reader)], CARL)
+	wait_for("their mail", lambda: len(site.reader(CARL).uids()) == 10, interval=1)
+	assert len({email.message_from_bytes(message)["From"] for message in site.messages(CARL)}) == 10
+	site.run("systemctl start node2")
+	site.balance_wait()
+
+
+def operation(site):
+	carol = site.reader(CAROL)
+	site.follow("Operation")
+	assert "newmail_notifier" in carol.page("mail")
+	# An update of Roundcube restarts the webmail, and logs no user out.
+	pid = "systemctl show -P MainPID porcupined-webmail-http"
+	before = site.run(pid)
+	site.run("apt install --reinstall roundcube-plugins >/run/apt.log")
+	assert site.run(pid) != before and carol.contacts() == ["friend@example.net"]
+
+
+def backup(site):
+	then = "cp $BACKUP_DIRECTORY/webmail.sql /var/tmp/elsewhere.sql"
+	site.file("/etc/default/porcupined-backup").write_text(f"BACKUP_THEN={then}\n")
+	site.follow("Backup")
+	dump = site.file("/var/tmp/elsewhere.sql").read_text()
+	assert "friend@example.net" in dump and "INSERT INTO session " not in dump
+	shutil.copytree(site.file("/var/backups/porcupine"), site.scratch / "backup")
+
+	site.run(f"rm /var/tmp/elsewhere.sql; chmod 0 {DATABASE}")
+	site.run(f"if systemctl start porcupined-backup; then false; fi; chmod 600 {DATABASE}")
+	assert site.file("/var/tmp/elsewhere.sql").read_text() == dump
+	wait_for("the problem", lambda: "backup-failed" in site.run("porcupinectl problems || true"), interval=2)
+	site.run("systemctl start porcupined-backup")
+
+
+def removal(site):
+	site.follow("Move to another server")
+	assert "friend@example.net" in site.file("/var/tmp/webmail/webmail.sql").read_text()
+	site.follow("Removal")
+	site.run("apt purge porcupined-webmail >/run/apt.log; test ! -e /run/porcupine-webmail")
+	assert not site.run("pgrep -u porcupine-webmail || true; systemctl --failed --no-legend")
+	site.run("systemctl start porcupined-backup")
+	assert len(site.messages(CARL)) == 10
+	site.host.blocks_follow(SECTIONS["Setup"])
+	assert site.reader(CAROL).contacts() == ["friend@example.net"]
+
+
+def restore(site):
+	"""A whole store keeps the accounts' references, and a restore into a cluster changes them."""
+	site.machine_replace()
+	shutil.copytree(site.scratch / "backup", site.file("/var/backups/porcupine"))
+	new_cluster = """systemctl stop porcupined; mv /var/lib/porcupine/store{,.old}; systemctl start porcupined
+		porcupinectl cluster init; porcupinectl restore /var/backups/porcupine --all"""
+	references = set()
+	for commands in "porcupinectl restore /var/backups/porcupine; systemctl restart porcupined", new_cluster:
+		site.run(commands)
+		site.follow("Restore")
+		references |= {user["ref"] for user in site.ask("user", "list")["users"] if user["address"] == CAROL}
+		assert site.reader(CAROL).contacts() == ["friend@example.net"]
+		assert site.reader(CARL).contacts() == site.reader(DORA).contacts() == []
+	assert len(references) == 2
+
+	site.run("mkdir /var/tmp/cut; head -n 50 /var/backups/porcupine/webmail.sql >/var/tmp/cut/webmail.sql")
+	assert "not a complete dump" in site.run("! /usr/share/porcupined-webmail/database load /var/tmp/cut 2>&1")
+
+
+def calendar(site):
+	if site.file("/etc/debian_version").read_text().startswith("12"):
+		return
+	site.run("""apt install radicale >/run/apt.log
+		openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=mail.example.org -keyout /etc/radicale/key.pem \\
+			-out /etc/radicale/certificate.pem 2>/dev/null
+		chown radicale /etc/radicale/*.pem""")
+	site.follow("Calendars")
+	password = site.run(f"porcupinectl user app-password add {CAROL} calendar | tail -n 1")
+	curl = "curl -s --cacert /etc/radicale/certificate.pem -o /dev/null -w '%{http_code}' -X MKCALENDAR"
+	curl += " --retry 30 --retry-connrefused"
+	assert site.run(f"{curl} -u '{CAROL.title()}:{password}' https://mail.example.org:5232/{CAROL}/team/") == "201"
+	assert site.run(f"{curl} -u '{CAROL}:{PASSWORD}' https://mail.example.org:5232/{CAROL}/other/") == "401"
+	site.run(f"test -d /var/lib/radicale/collections/collection-root/{CAROL}/team")
+	assert site.reader(CAROL).contacts() == ["friend@example.net"]
+
+
+STEPS = setup, sandbox, browsing, attachments, persons, crowd, operation, backup, removal, restore, calendar
+
+if __name__ == "__main__":
+	with contextlib.ExitStack() as stack:
+		site = Site(stack, sys.argv[1], stack.enter_context(tempfile.TemporaryDirectory()))
+		for step in STEPS:
+			print(f"== {step.__name__}", flush=True)
+			step(site)
