@@ -32,7 +32,7 @@
 
 /* Why a packet of an offloaded flow takes the ordinary path: X(NAME, counter, text). nat64ctl check quotes the text. */
 #define NAT64_MISSES(X) \
-	X(UNLEARNED, "missed_unlearned_bytes", "bytes in a direction that has no fast path yet: the rules must add the flow in both families, a one-way download needs an IPv6 route that covers pool6, and the flow's route must not use IPsec or encapsulation") \
+	X(UNLEARNED, "missed_unlearned_bytes", "bytes in a direction that has no fast path yet: the rules must add the flow in both families, and its route must not use IPsec or encapsulation; for a one-way flow, see Offloading in nat64(7)") \
 	X(UNLISTED, "missed_unlisted_bytes", "bytes from or to a device that no flowtable covers: list the device, or all devices below it") \
 	X(DEVICE, "missed_device_bytes", "bytes that arrived on another device than the one for which the flow was offloaded") \
 	X(INGRESS, "missed_ingress_bytes", "bytes from a device with an ingress chain: move its rules to a prerouting chain") \

@@ -24,6 +24,8 @@ from transit_lab import (
 	restart, run
 )
 
+# Linux 7 adds a flow only if it has a neighbour on the route back, and a pool4 address is none.
+UPLOAD_ADDS_BOTH = not NEEDS_LOOPBACK
 AF_PPPOX = 24
 PPPIOCGCHAN, PPPIOCATTCHAN, PPPIOCCONNECT, PPPIOCNEWUNIT = 0x80047437, 0x40047438, 0x4004743a, 0xc004743e
 
@@ -55,9 +57,9 @@ def test_only_offloaded_flows():
 
 
 def test_rule_for_one_direction():
-	for device in ("n6", "n4"):
+	for device, directions in (("n6", 2 * UPLOAD_ADDS_BOTH), ("n4", 2)):
 		offload(f'iifname "{device}" {ADD}')
-		assert Flow().fast_directions() == Flow(prefix="").fast_directions() == 2, device
+		assert (Flow().fast_directions(), Flow(prefix="").fast_directions()) == (directions, 2), device
 
 
 def test_one_way():
@@ -74,7 +76,7 @@ def test_one_way():
 		flow = Flow(prefix=prefix)
 		run(f"nft insert rule inet filter forward {ADD}")
 		flow.client.send(b"first")
-		assert passes(flow.client, flow.server), prefix
+		assert passes(flow.client, flow.server) == (UPLOAD_ADDS_BOTH or not prefix), prefix
 
 
 def test_small_loopback_mtu():
@@ -89,6 +91,7 @@ def test_small_loopback_mtu():
 
 
 def test_other_interface():
+	offload()
 	flow = Flow()
 	Flow("guest")
 	with opened("guest", socket.AF_INET6, DATAGRAM) as forger:
@@ -309,7 +312,8 @@ def test_pppoe():
 
 def test_unloading():
 	"""The flowtable's entries stay, and forward nothing past the chains, whichever direction has added them."""
-	offload(f'iifname "n6" udp dport 7 {ADD}; iifname "n4" udp sport 9 {ADD}')
+	replies = "" if UPLOAD_ADDS_BOTH else f"; meta nfproto ipv4 udp sport 7 {ADD}"
+	offload(f"udp dport 7 {ADD}; udp sport 9 {ADD}{replies}")
 	flows = Flow(port=7), Flow(port=9)
 	wires = tap("server", "s4", 3), tap("client", "c6", 3), tap("nat", "lo", 3)  # ETH_P_ALL
 	run("rmmod nat64")
@@ -322,4 +326,7 @@ def test_unloading():
 	run(f"insmod {sys.argv[2]}")
 
 
+# As a default route would.
+run("ip -batch -", "neighbour add fe80::2 lladdr 02:00:00:00:00:09 dev n4\n"
+    f"route replace {POOL6}/96 via fe80::2 dev n4\n")
 main(globals())
