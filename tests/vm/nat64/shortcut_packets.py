@@ -260,7 +260,7 @@ def test_memory():
 	symbols = sorted(line.split() for line in pathlib.Path("/proc/kallsyms").read_text().splitlines())
 	at = [symbol[2] for symbol in symbols].index("nat64_skb_make_writable")
 	settings = {"require-start": f"0x{symbols[at][0]}", "require-end": f"0x{symbols[at + 1][0]}", "verbose": "0",
-		    "times": "2", "probability": "100"}  # the allocator tries again with its reserves
+		    "times": "1", "probability": "100"}
 	with tap("nat", "n6", 3), missing("memory", 51):
 		for name, value in settings.items():
 			pathlib.Path("/sys/kernel/debug/failslab", name).write_text(value)
