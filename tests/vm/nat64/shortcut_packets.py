@@ -10,7 +10,7 @@ import re
 import socket
 import struct
 
-from osnc.vm.netns import opened
+from osnc.vm.netns import inside, opened
 from osnc.wait import wait_for
 from shortcut_lab import ADD, Flow, connection, drain, exchange, missed, offload, passes, ports, tap, timeouts
 from transit_lab import (
@@ -229,6 +229,11 @@ def test_ipsec():
 			run("ip -batch -", "xfrm state flush\nxfrm policy flush\n", namespace=namespace)
 
 
+def set_port_range(namespace, text):
+	with inside(namespace):
+		pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").write_text(text)
+
+
 def test_tunnel():
 	"""The tunnel's segments reach the router as one packet."""
 	if IS_DEBUG:
@@ -236,8 +241,10 @@ def test_tunnel():
 		return
 	offload()
 	for namespace, remote, number in (("client", POOL6 + SERVER, 1), ("server", UPLINK, 2)):
+		# VXLAN takes its source port from this range. Both directions must be one flow.
+		set_port_range(namespace, "4789 4789")
 		local = f"local {SERVER} udpcsum" if namespace == "server" else ""
-		run("ip -batch -", f"link add tunnel up type vxlan id 1 remote {remote} {local} dstport 4789 srcport 4789 4790\n"
+		run("ip -batch -", f"link add tunnel up type vxlan id 1 remote {remote} {local} dstport 4789\n"
 		    f"address add 10.9.0.{number}/24 dev tunnel\n", namespace=namespace)
 	with endpoint("server", "10.9.0.2", 0, STREAM) as listener, opened("client", socket.AF_INET, STREAM) as near:
 		near.connect(listener.getsockname())
@@ -245,6 +252,7 @@ def test_tunnel():
 			exchange(near, far)
 	for namespace in ("client", "server"):
 		run("ip link del tunnel", namespace=namespace)
+		set_port_range(namespace, "32768 60999")
 	assert missed()["merged"] > 200000, missed()
 
 
