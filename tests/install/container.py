@@ -32,19 +32,33 @@ def cgroup_remove(cgroup):
 
 
 @contextlib.contextmanager
-def machine_boot(tree):
-	"""Yields a root shell on a new machine, with its directory as root and its cgroup. The tree stays unchanged."""
-	with contextlib.ExitStack() as stack:
-		scratch = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=os.path.dirname(tree))))
-		root = scratch / "root"
-		for name in "root", "upper", "work", "cgroup":
-			(scratch / name).mkdir(0o755)
+def mounted(path, *arguments):
+	path.mkdir(0o755, exist_ok=True)
+	subprocess.run(["mount", "-t", *arguments, path], check=True)
+	try:
+		yield path
+	finally:
+		subprocess.run(["umount", path], check=True)
+
+
+@contextlib.contextmanager
+def disk_create(tree):
+	"""Yields the root directory of a new machine. The tree stays unchanged."""
+	with tempfile.TemporaryDirectory(dir=os.path.dirname(tree)) as scratch:
+		for name in "upper", "work":
+			os.mkdir(f"{scratch}/{name}", 0o755)
 		layers = f"lowerdir={tree},upperdir={scratch}/upper,workdir={scratch}/work"
-		for arguments in ["overlay", "-o", layers, "overlay", root], ["cgroup2", "cgroup2", scratch / "cgroup"]:
-			subprocess.run(["mount", "-t", *arguments], check=True)
-			stack.callback(subprocess.run, ["umount", arguments[-1]], check=True)
+		with mounted(pathlib.Path(scratch, "root"), "overlay", "-o", layers, "overlay") as root:
+			yield root
+
+
+@contextlib.contextmanager
+def machine_boot(root):
+	"""Yields a root shell, which also names the machine's cgroup."""
+	with contextlib.ExitStack() as stack:
+		hierarchy = stack.enter_context(mounted(root.parent / "cgroup", "cgroup2", "cgroup2"))
 		own = pathlib.Path("/proc/self/cgroup").read_text().split("0::/")[1].strip()
-		cgroup = scratch / "cgroup" / own / f"osnc-{os.getpid()}"
+		cgroup = hierarchy / own / f"osnc-{os.getpid()}"
 		cgroup.mkdir()
 		stack.callback(cgroup_remove, cgroup)
 		nspawn = subprocess.Popen(["sh", "-ec", BOOT, cgroup, root])
@@ -54,7 +68,7 @@ def machine_boot(tree):
 		assert nspawn.poll() is None, "the container does not boot"
 		host = guide.Host("/run", prefix=("nsenter", "--all", f"--target={init}"))
 		stack.callback(host.stop)
-		host.root, host.cgroup = root, cgroup / "payload"
+		host.cgroup = cgroup / "payload"
 		host.run("until [ -S /run/systemd/private ]; do sleep 0.1; done")
 		host.run("systemctl is-system-running --wait || { systemctl --failed; false; }")
 		yield host

@@ -12,6 +12,7 @@ import statistics
 import sys
 import tempfile
 import time
+from urllib.parse import urlsplit
 
 from osnc import dns
 from osnc.browser import Browser
@@ -21,6 +22,7 @@ from webmail_browser import ANNA, BEN, MESSAGES, User, message_format
 from webmail_site import ADDRESS, PASSWORD, SECTIONS, URL, Site
 
 CARL, CAROL, DORA = "carl@example.org", "carol@example.org", "dora@example.org"
+ERIK = "erik@example.org"
 DATABASE = "/var/lib/porcupine-webmail/roundcube.db"
 PORTS = "ss -Htln | awk '{ print $4 }' | sort"
 
@@ -42,7 +44,7 @@ def setup(site):
 
 def sandbox(site):
 	inside = "nsenter --mount --net --target=$(systemctl show -P MainPID porcupined-webmail-http)"
-	assert site.run(f"{inside} find /run -type s ! -path '/run/systemd/journal/*' ! -path '*/fcgid/*' | sort").split() == [
+	assert site.run(f"{inside} find /run -type s ! -path '/run/systemd/journal/*' ! -name php | sort").split() == [
 		f"/run/porcupine-webmail/{name}" for name in ("http", "imap", "managesieve", "submission")]
 	site.run(f"if {inside} curl -s smtp://127.0.0.1 smtp://{ADDRESS}; then false; fi")
 	for path in "program/include/iniset.php", "plugins/acl/acl.php", "plugins/acl/config.inc.php", ".htaccess", "skins/":
@@ -88,12 +90,40 @@ def attachments(site):
 	assert "sent_successfully" not in ben.send(ben.variable("compose_id"), ANNA, BEN) and "553" in ben.text, ben.text
 
 
+def sharing(site):
+	"""The plugin "acl" completes a bare name with the user's domain, although the login name has none."""
+	site.accounts_add(ERIK)
+	ben, shared = site.reader(BEN), f"Other Users/{BEN}/INBOX"
+	ben.page("settings", "plugin.acl", {"_act": "save", "_user": "erik", "_acl": "lrs", "_mbox": "INBOX"}, remote=1)
+	erik = site.reader(ERIK)
+	assert shared in erik.variable("mailboxes") and erik.uids(shared) == ben.uids()
+	found = erik.commands("mail", "search", mbox=shared, q="plaisir", headers="body")
+	assert found.count("add_message_row") == 1 and "Re: Lunch" in found, found
+
+
+def stalled_uploads(site):
+	"""There are more of them than PHP processes. Apache ends them after 20 s, which the others must not need."""
+	ben = site.reader(BEN)
+	with contextlib.ExitStack() as stack:
+		uploads = [stack.enter_context(contextlib.closing(ben.connection_open(urlsplit(URL)))) for _ in range(30)]
+		for upload in uploads:
+			upload.request("POST", "/", b"x" * 100_000,
+				       {"Content-Length": 1_000_000, "Content-Type": "application/x-www-form-urlencoded"})
+		for _ in range(10):
+			assert ben.uids()
+		for upload in uploads:
+			upload.send(b"x" * 900_000)
+		assert [upload.getresponse().status for upload in uploads] == [200] * 30
+
+
 def persons(site):
 	site.accounts_add(CARL, DORA)
 	carl = site.reader(CARL)
 	carl.contact_add("friend@example.net")
-	site.run(f"porcupinectl user rename {CARL} {CAROL}; porcupinectl alias remove {CARL}")
+	site.run(f"porcupinectl user rename {CARL} {CAROL}")
 	carol = site.reader(CAROL)
+	assert carol.senders() == [CARL, CAROL] and f'username">{CAROL}<' in carol.page("mail")
+	site.run(f"porcupinectl alias remove {CARL}")
 	assert (carol.contacts(), carol.senders()) == (["friend@example.net"], [CAROL])
 	site.accounts_add(CARL)
 	assert site.reader(CARL).contacts() == []
@@ -207,16 +237,22 @@ def restore(site):
 	"""A whole store keeps the accounts' references, and a restore into a cluster changes them."""
 	site.machine_replace()
 	shutil.copytree(site.scratch / "backup", site.file("/var/backups/porcupine"))
-	new_cluster = """systemctl stop porcupined; mv /var/lib/porcupine/store{,.old}; systemctl start porcupined
-		porcupinectl cluster init; porcupinectl restore /var/backups/porcupine --all"""
-	references = set()
-	for commands in "porcupinectl restore /var/backups/porcupine; systemctl restart porcupined", new_cluster:
-		site.run(commands)
-		site.follow("Restore")
-		references |= {user["ref"] for user in site.ask("user", "list")["users"] if user["address"] == CAROL}
-		assert site.reader(CAROL).contacts() == ["friend@example.net"]
-		assert site.reader(CARL).contacts() == site.reader(DORA).contacts() == []
-	assert len(references) == 2
+	site.run("porcupinectl restore /var/backups/porcupine; systemctl restart porcupined")
+	site.follow("Restore")
+	site.reboot()
+	assert site.reader(CAROL).contacts() == ["friend@example.net"]
+
+	site.run("""systemctl stop porcupined; mv /var/lib/porcupine/store{,.old}; systemctl start porcupined
+		porcupinectl cluster init; porcupinectl restore /var/backups/porcupine --all
+		porcupinectl webmail enable webmail.example.org""")
+	early = site.reader(CAROL)
+	assert early.contacts() == []
+	early.contact_add("early@example.net")
+	site.run("systemctl start porcupined-webmail-upkeep")
+	assert sorted(site.reader(CAROL).contacts()) == ["early@example.net", "friend@example.net"]
+	site.follow("Restore")
+	assert site.reader(CAROL).contacts() == ["friend@example.net"]
+	assert site.reader(CARL).contacts() == site.reader(DORA).contacts() == []
 
 	site.run("mkdir /var/tmp/cut; head -n 50 /var/backups/porcupine/webmail.sql >/var/tmp/cut/webmail.sql")
 	assert "not a complete dump" in site.run("! /usr/share/porcupined-webmail/database load /var/tmp/cut 2>&1")
@@ -239,7 +275,8 @@ def calendar(site):
 	assert site.reader(CAROL).contacts() == ["friend@example.net"]
 
 
-STEPS = setup, sandbox, browsing, attachments, persons, crowd, operation, backup, removal, restore, calendar
+STEPS = (setup, sandbox, browsing, attachments, sharing, stalled_uploads, persons, crowd, operation, backup,
+	 removal, restore, calendar)
 
 if __name__ == "__main__":
 	with contextlib.ExitStack() as stack:

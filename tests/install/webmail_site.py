@@ -8,7 +8,7 @@ import shlex
 import smtplib
 import subprocess
 
-from container import machine_boot
+from container import disk_create, machine_boot
 from osnc import TOP, dns, guide
 from osnc.pebble import Pebble
 from osnc.wait import wait_for
@@ -41,6 +41,7 @@ class Site:
 
 	def __init__(self, stack, tree, scratch):
 		self.tree, self.scratch = tree, pathlib.Path(scratch)
+		self.disk = stack.enter_context(contextlib.ExitStack())
 		self.machine = stack.enter_context(contextlib.ExitStack())
 		subprocess.run(["sh", "-c", f"ip link set lo up && ip address add {ADDRESS} dev lo"], check=True)
 		(self.scratch / "hosts").write_text(f"127.0.0.1 localhost\n{ADDRESS} {HOST} webmail.example.org\n")
@@ -53,19 +54,26 @@ class Site:
 	def machine_replace(self):
 		"""Boots a new machine, and installs the mail server on it."""
 		self.machine.close()
-		self.host = self.machine.enter_context(machine_boot(self.tree))
-		self.machine.push(lambda error, *_: error and self.journal_print())
+		self.disk.close()
+		self.root = self.disk.enter_context(disk_create(self.tree))
+		self.reboot()
 		self.file("/etc/hosts").write_text(f"127.0.0.1 localhost\n{ADDRESS} {HOST} mail\n")
 		self.file("/etc/resolv.conf").write_text(f"nameserver {ADDRESS}\n")
 		for name, path in ("pebble", self.pebble.ca_file), ("root", self.pebble.root_file):
 			self.file(f"/usr/local/share/ca-certificates/{name}.crt").write_text(pathlib.Path(path).read_text())
-		self.run("update-ca-certificates; export DEBIAN_FRONTEND=noninteractive; apt install porcupined swaks >/run/apt.log")
+		self.run("update-ca-certificates; apt install porcupined swaks >/run/apt.log")
+
+	def reboot(self):
+		self.machine.close()
+		self.host = self.machine.enter_context(machine_boot(self.root))
+		self.machine.push(lambda error, *_: error and self.journal_print())
+		self.run("export DEBIAN_FRONTEND=noninteractive")
 
 	def journal_print(self):
 		subprocess.run([*self.host.shell.args[:3], "journalctl", "--no-pager", "-n", "100"], check=False)
 
 	def file(self, path):
-		return self.host.root / path.lstrip("/")
+		return self.root / path.lstrip("/")
 
 	def run(self, commands):
 		self.host.run(commands)

@@ -9,7 +9,7 @@ webmail_host=webmail.localhost # browsers resolve it to loopback
 webmail_exists() { [[ -d $webmail/node ]]; }
 webmail_url() { echo "https://$webmail_host:$(node_port 1 web)/"; }
 
-# webmail_pid httpd|socat: fails unless the process of that pid file belongs to this lab
+# webmail_pid httpd|php|socat: fails unless the process of that pid file belongs to this lab
 webmail_pid() {
 	local pid
 	pid=$(cat "$webmail/run/$1.pid" 2>/dev/null) || return 1
@@ -19,11 +19,11 @@ webmail_pid() {
 
 webmail_stop() {
 	local name pid
-	for name in socat httpd; do
+	for name in socat httpd php; do
 		pid=$(webmail_pid "$name") || continue
 		kill "$pid"
 		retry 'the webmail to stop' process_ended "$pid"
-		[[ $name == socat ]] || say "stopped the webmail, process $pid"
+		[[ $name != httpd ]] || say "stopped the webmail, process $pid"
 	done
 }
 
@@ -48,8 +48,8 @@ webmail_start() {
 	fi
 	"${as_user[@]}" env -i -C / PATH=/usr/bin:/bin STATE_DIRECTORY="$webmail/state" RUNTIME_DIRECTORY="$webmail/run" \
 		WEBMAIL_DIRECTORY="$webmail/node" WEBMAIL_SETTINGS="$webmail/settings.php" WEBMAIL_LISTEN="$address" \
-		WEBMAIL_LOG="$webmail/state/httpd.log" "$webmail/share/serve" </dev/null ||
-		die 'the webmail did not start; the lines above have the cause' "its logs: $webmail/state"
+		WEBMAIL_LOG="$webmail/state/httpd.log" "$webmail/share/serve" </dev/null >"$webmail/serve.log" 2>&1 ||
+		die 'the webmail did not start' "its logs: $webmail/serve.log and $webmail/state"
 	setsid "${as_user[@]}" env -C / socat "UNIX-LISTEN:$webmail/node/http,fork,unlink-early,backlog=512" "TCP:$address" \
 		</dev/null >>"$webmail/socat.log" 2>&1 &
 	echo $! >"$webmail/run/socat.pid"
