@@ -5,6 +5,7 @@
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
 #include <event2/bufferevent_ssl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
@@ -18,6 +19,7 @@
 #define UNSENT_MAX (32u << 10) /* bytes in each direction, above which the sender is not read */
 #define SILENCE_SECONDS 150    /* longer than the web server waits for PHP */
 #define STALL_SECONDS 300      /* for which the client may read nothing */
+#define NAME_OFFSET 5          /* RFC 6066 3: the list's length, then the type and length of its only name */
 #define PAGE "The webmail does not answer. Your mail is safe, and mail apps still work. Try again in a few minutes.\n"
 
 struct tunnel {
@@ -150,13 +152,27 @@ static void tunnel_start(struct bufferevent *stream)
 		page_send(tunnel, failure);
 }
 
+/*
+ * Marks a connection that asks for the webmail. After a resumption in TLS 1.2, SSL_get_servername() does not return the
+ * name that this connection has asked for.
+ */
+static int hello_receive(SSL *ssl, int *alert, void *arg)
+{
+	const unsigned char *names;
+	char name[256] = "";
+	size_t len;
+
+	if (SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_server_name, &names, &len) && len > NAME_OFFSET)
+		snprintf(name, sizeof(name), "%.*s", (int)(len - NAME_OFFSET), names + NAME_OFFSET);
+	SSL_set_app_data(ssl, tunnel_has_name(own_loop->rules, name) ? own_loop : NULL);
+	return SSL_CLIENT_HELLO_SUCCESS;
+}
+
 /* Runs after the handshake, and before the HTTP server sees the first byte. */
 static void input_begin(struct evbuffer *input, const struct evbuffer_cb_info *change, void *stream)
 {
-	const SSL *ssl = bufferevent_openssl_get_ssl(stream);
-
 	evbuffer_remove_cb(input, input_begin, stream);
-	if (tunnel_has_name(own_loop->rules, SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name)))
+	if (SSL_get_app_data(bufferevent_openssl_get_ssl(stream)))
 		tunnel_start(stream);
 }
 
@@ -172,6 +188,8 @@ bool tunnel_has_name(const struct rules *rules, const char *name)
 void tunnel_watch(struct loop *loop, struct bufferevent *stream)
 {
 	own_loop = loop;
-	if (stream && *loop->rules->webmail_host)
-		evbuffer_add_cb(bufferevent_get_input(stream), input_begin, stream);
+	if (!stream || !*loop->rules->webmail_host)
+		return;
+	SSL_CTX_set_client_hello_cb(SSL_get_SSL_CTX(bufferevent_openssl_get_ssl(stream)), hello_receive, NULL);
+	evbuffer_add_cb(bufferevent_get_input(stream), input_begin, stream);
 }
