@@ -76,6 +76,7 @@ static void side_read(struct bufferevent *side, void *arg)
 		bufferevent_set_timeouts(other, &silence, &silence);
 	else
 		tunnel->has_reply = true;
+	keel_http_tunnel_note_use(tunnel->client);
 	bufferevent_write_buffer(other, bufferevent_get_input(side));
 	if (evbuffer_get_length(bufferevent_get_output(other)) > UNSENT_MAX)
 		bufferevent_disable(side, EV_READ);

@@ -349,18 +349,15 @@ static bool tunnel_admit(struct keel_http_peer *peer)
 	struct keel_http_admission *admission = peer->admission;
 	struct keel_share_pool *pool = &admission->tunnels;
 	struct in6_addr address = peer->preamble.client;
-	const bool exempt = admission->policy.identify(admission->policy.arg, &address);
-	enum keel_share_verdict verdict = keel_share_get(pool, &peer->tunnel, &address, exempt);
-	struct keel_share *victim = verdict == KEEL_SHARE_FULL ? keel_share_find_victim(pool, &address) : NULL;
+	struct keel_share *victim = NULL;
 
-	if (victim) {
+	admission->policy.identify(admission->policy.arg, &address);
+	if (pool->total_max && pool->total >= pool->total_max)
+		victim = keel_share_find_victim(pool, &address);
+	if (victim)
 		peer_drop(KEEL_CONTAINER_OF(victim, struct keel_http_peer, tunnel), KEEL_HTTP_CLOSED_FULL);
-		verdict = keel_share_get(pool, &peer->tunnel, &address, exempt);
-	}
-	if (verdict != KEEL_SHARE_GRANTED) {
-		admission->policy.closing(admission->policy.arg,
-					  verdict == KEEL_SHARE_FULL ? KEEL_HTTP_CLOSED_FULL : KEEL_HTTP_CLOSED_SHARE,
-					  peer_address(peer));
+	if (keel_share_get(pool, &peer->tunnel, &address, false) != KEEL_SHARE_GRANTED) {
+		admission->policy.closing(admission->policy.arg, KEEL_HTTP_CLOSED_FULL, peer_address(peer));
 		return false;
 	}
 	keel_share_set_preemptible(&peer->tunnel, true);
@@ -373,6 +370,16 @@ bool keel_http_tunnel_admit(struct bufferevent *stream)
 	struct keel_http_peer *peer = peer_find_fd(bufferevent_getfd(stream));
 
 	return peer && tunnel_admit(peer);
+}
+
+void keel_http_tunnel_note_use(struct bufferevent *stream)
+{
+	struct keel_http_peer *peer = peer_find_fd(bufferevent_getfd(stream));
+
+	if (!peer)
+		return;
+	keel_share_set_preemptible(&peer->tunnel, false);
+	keel_share_set_preemptible(&peer->tunnel, true);
 }
 
 void keel_http_request_begin(struct evhttp_request *request)
@@ -440,7 +447,6 @@ void keel_http_admission_configure(struct keel_http_admission *admission, const 
 	admission->connections.total_max = limits->total_max;
 	admission->connections.client_max = limits->client_max;
 	admission->tunnels.total_max = limits->tunnels_max;
-	admission->tunnels.client_max = limits->client_max;
 	tick_schedule(admission);
 }
 

@@ -24,7 +24,7 @@ enum keel_http_closure {
 
 struct keel_http_limits {
 	size_t total_max, client_max; /* 0 = no limit */
-	size_t tunnels_max;           /* likewise; tunnels count apart, also for client_max */
+	size_t tunnels_max;           /* likewise; tunnels count for neither of those */
 	struct keel_rate_limit rate;
 	/* At total_max, a connection of the client with most gives way. If no client stands out, should the oldest? */
 	bool oldest_yields;
@@ -64,6 +64,8 @@ struct bufferevent *keel_http_admission_watch(struct keel_http_admission *admiss
  * the client with most may give way. Returns false at a limit; the stream then stays an ordinary connection.
  */
 bool keel_http_tunnel_admit(struct bufferevent *stream);
+/* The tunnel has carried bytes, and so is the last of its client's to give way. */
+void keel_http_tunnel_note_use(struct bufferevent *stream);
 /* For http.c: the server is about to be freed. */
 void keel_http_admission_forget(const struct evhttp *http);
 
