@@ -72,11 +72,17 @@ VISITOR_OP(pass_issue)
 VISITOR_OP(pass_logout)
 {
 	json_auto_t *sessions = NULL, *key = json_string(arguments[0]);
+	const enum session_state state = session_load(visitor);
 	const char *digest;
 	json_t *passes, *known;
 
+	if (state == SESSION_ABSENT)
+		return VISIT_NO_SESSION;
+	/* The front then offers the form, which logs the browser out even without the store. */
+	if (state == SESSION_UNKNOWN)
+		return VISIT_KEY_WRONG;
 	if (web_record_read(visitor->node->mail, &visitor->account, WEB_SESSIONS_KEY, &sessions))
-		return VISIT_UNAVAILABLE;
+		return VISIT_KEY_WRONG;
 	passes = json_object_get(session_find(visitor, sessions), "passes");
 	json_object_foreach(passes, digest, known) {
 		if (json_equal(known, key))

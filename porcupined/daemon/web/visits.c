@@ -37,7 +37,7 @@ static const struct op {
 	[VISIT_FACTOR_SHOW] = { ENROLLING, .run = visitor_factor_show },
 	[VISIT_FACTOR_CHANGE] = { ENROLLING, .run = visitor_factor_change },
 	[VISIT_PASS_ISSUE] = { ACCOUNT, .run = visitor_pass_issue },
-	[VISIT_PASS_LOGOUT] = { ACCOUNT, .run = visitor_pass_logout },
+	[VISIT_PASS_LOGOUT] = { ANY, .run = visitor_pass_logout },
 	[VISIT_OVERVIEW_LOGIN] = { ANY, .start = overview_login, .needs_console = true },
 	[VISIT_OVERVIEW_ADMIT] = { ANY, .start = overview_admit, .needs_console = true },
 	[VISIT_TOKEN] = { ANY, .start = command_token, .needs_console = true },

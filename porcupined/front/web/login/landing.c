@@ -26,9 +26,6 @@ void landing_take(struct visit *visit)
 
 	if (keel_buffer_puts(&url, visit->path))
 		return;
-	/* The webmail's logout must not follow the next login. */
-	if (!strcmp(visit->path, "/webmail") && *visit_field(visit, "end"))
-		json_object_clear(visit->fields);
 	json_object_foreach(visit->fields, name, value)
 		field_append(&url, name, json_string_value(value));
 	json_object_set_new(visit->fields, "next", json_string(keel_buffer_text(&url)));

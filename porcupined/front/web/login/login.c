@@ -293,12 +293,18 @@ static bool account_admit(struct exchange *exchange)
 	return false;
 }
 
+/* Like /logout, it must work while the session opens no page, as during an outage of the LDAP directory. */
+static bool visit_is_webmail_logout(const struct visit *visit)
+{
+	return !strcmp(visit->path, "/webmail") && *visit_field(visit, "end");
+}
+
 void login_serve(struct exchange *exchange, const struct page_route *route)
 {
 	struct visit *visit = &exchange->visit;
 	bool admitted;
 
-	if (login_route_is_public(route))
+	if (login_route_is_public(route) || visit_is_webmail_logout(visit))
 		admitted = true;
 	else if (visit->overview_only)
 		admitted = overview_admit(exchange);

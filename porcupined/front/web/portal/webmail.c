@@ -26,7 +26,7 @@ static void logout_serve(struct visit *visit)
 {
 	const enum visit_verdict verdict = key_send(visit, VISIT_PASS_LOGOUT, NULL);
 
-	if (verdict == VISIT_OK) {
+	if (verdict == VISIT_OK || verdict == VISIT_NO_SESSION) {
 		exchange_redirect(exchange_of(visit), "/login?next=/webmail");
 		return;
 	}
@@ -34,7 +34,7 @@ static void logout_serve(struct visit *visit)
 		refusal_show(visit, verdict);
 		return;
 	}
-	/* The link comes from another site, or from the webmail of an earlier session. */
+	/* The link comes from another site or an earlier session, or the store cannot confirm its key. */
 	view_begin(visit, "Log out");
 	view_append(visit, "<p>This browser is still logged in, and can open your mail.</p>"
 			   "<form method=post action=/logout>%f<button class=primary>Log out</button></form>");
