@@ -233,6 +233,7 @@ static void request_leave_overview(struct server_request *request)
 static bool request_init(struct server_request *request, struct evhttp_request *http)
 {
 	const char *host = evhttp_find_header(evhttp_request_get_input_headers(http), "Host");
+	const char *destination = evhttp_find_header(evhttp_request_get_input_headers(http), "Sec-Fetch-Dest");
 	struct exchange *exchange = &request->exchange;
 
 	keel_web_visit_init_bare(&request->web, server.web, http);
@@ -246,6 +247,7 @@ static bool request_init(struct server_request *request, struct evhttp_request *
 					  .token = request->web.token,
 					  .fields = json_object(),
 					  .status = HTTP_OK };
+	exchange->is_embedded = destination && strcmp(destination, "document") != 0;
 	snprintf(exchange->host, sizeof(exchange->host), "%s", host ?: "");
 	keel_web_cookie_get(&request->web, server_cookie_name(), exchange->cookie, sizeof(exchange->cookie));
 	keel_web_cookie_get(&request->web, FLOW_COOKIE, exchange->flow_cookie, sizeof(exchange->flow_cookie));

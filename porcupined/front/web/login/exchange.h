@@ -14,6 +14,7 @@
 struct exchange {
 	struct visit visit;
 	bool needs_factor; /* the site requires a second factor, and the account has none */
+	bool is_embedded;  /* the browser asks for a part of another page, such as an image */
 	char host[272];    /* as the browser names the server */
 
 	/* The server sends these cookies if they have changed. */

@@ -69,6 +69,9 @@ void portal_webmail_serve(struct visit *visit)
 		view_error_page(visit, HTTP_NOTFOUND, "This page has no such action.");
 	else if (!*visit->rules->webmail_host)
 		view_error_page(visit, HTTP_NOTFOUND, "This site has no webmail.");
+	/* The webmail is the same site, so the images of a message would come with the session's cookie. */
+	else if (exchange_of(visit)->is_embedded)
+		view_error_page(visit, HTTP_FORBIDDEN, "This page cannot be part of another page.");
 	else if (*visit_field(visit, "end"))
 		logout_serve(visit);
 	else
