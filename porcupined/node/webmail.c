@@ -34,11 +34,11 @@ int webmail_directory_check(const struct rules *rules, struct keel_buffer *error
 
 	if (stat(rules->webmail_directory, &status))
 		return -errno;
-	if (!(status.st_mode & (S_IWGRP | S_IWOTH)))
+	if (status.st_uid == geteuid() && !(status.st_mode & (S_IWGRP | S_IWOTH)))
 		return 0;
 	if (error)
-		keel_buffer_printf(error, "other users may write to %s: run chmod go-w on it",
-				   rules->webmail_directory);
+		keel_buffer_printf(error, "other users may write to %s: run chown %u and chmod go-w on it",
+				   rules->webmail_directory, (unsigned)geteuid());
 	return -EPERM;
 }
 

@@ -12,7 +12,7 @@
 bool webmail_is_here(const struct rules *rules);
 /* Sets out to the path of a file in webmail.directory, and returns it. */
 const char *webmail_path(const struct rules *rules, const char *name, char out[WEBMAIL_PATH_SIZE]);
-/* Returns 0 if only its owner may write to webmail.directory, or -errno. error may be NULL. */
+/* Returns 0 if only the node's user may write to webmail.directory, or -errno. error may be NULL. */
 int webmail_directory_check(const struct rules *rules, struct keel_buffer *error);
 /* Returns a non-blocking connection to the webmail's web server, or -errno. Does not wait. */
 int webmail_connect(const struct rules *rules);
