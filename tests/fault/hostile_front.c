@@ -137,6 +137,8 @@ static long attempt_run(const char *name, char *argument, const struct client *c
 		return hostile_reader_try(argument);
 	if (!strcmp(name, "stall"))
 		return hostile_stall_try();
+	if (!strcmp(name, "hoard"))
+		return hostile_stall_try() ? -EIO : hostile_hoard_try(argument);
 	if (!strcmp(name, "flood"))
 		return hostile_flood_try();
 	keel_assert(strcmp(name, "assert") != 0);

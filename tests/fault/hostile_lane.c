@@ -2,7 +2,9 @@
 #include "tests/fault/hostile_lane.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "porcupined/front/process/core.h"
@@ -13,6 +15,7 @@
 
 #define FLOOD_CALLS 400
 #define STALL_CALLS 32
+#define HOARD_CALLS 600
 #define FLOOD_BYTES (256u << 10) /* of each reply, and of a request between two calls */
 
 static struct keel_post_box *_Atomic any_box;
@@ -46,6 +49,21 @@ long hostile_lane_try(unsigned lane)
 	const struct link_header header = { .kind = LINK_BARRIER, .lane = lane };
 
 	outbox_append(link_frame_new(header, &(struct keel_buffer){ 0 }, -1));
+	return core_ask(LINK_BARRIER, &(struct keel_buffer){ 0 }, NULL);
+}
+
+long hostile_hoard_try(const char *path)
+{
+	const struct link_header header = { .kind = LINK_MILTER_OPEN, .id = 1, .lane = 1 };
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
+	for (int i = 0; i < HOARD_CALLS; i++) {
+		struct keel_buffer request = { 0 };
+
+		keel_buffer_append(&request, &address, sizeof(address));
+		outbox_append(link_frame_new(header, &request, -1));
+	}
 	return core_ask(LINK_BARRIER, &(struct keel_buffer){ 0 }, NULL);
 }
 

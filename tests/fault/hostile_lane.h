@@ -11,6 +11,8 @@ long hostile_lane_try(unsigned lane);
 long hostile_flood_try(void);
 /* A loop has the core fill its lane, and never reads it again. */
 long hostile_stall_try(void);
+/* Requests many connections to the milter at that path, with the replies on the first loop's lane. */
+long hostile_hoard_try(const char *path);
 /* Asks one of the core's readers for "WATCH LSN COUNT". Returns whether a message has come. */
 long hostile_reader_try(char *argument);
 

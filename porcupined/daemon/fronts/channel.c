@@ -13,6 +13,7 @@
 
 #define READ_SIZE (128u << 10)
 #define INPUT_KEPT (1u << 20)
+#define UNREAD_FDS_MAX 256          /* far above the clients at which a front counts as congested */
 #define CALLS_MAX ((size_t)1 << 30) /* bytes of the calls in progress */
 
 /* ---- calls ---- */
@@ -36,11 +37,16 @@ int front_call_refuse(struct front_call *call, const char *why)
 void front_call_end(struct front_call *call, int64_t result)
 {
 	struct front *front = call->front;
-	const struct link_header header = { .kind = LINK_REPLY,
-					    .result = call->reply.failed ? call->reply.failed : result,
-					    .id = call->id,
-					    .lane = call->lane };
+	struct link_header header = { .kind = LINK_REPLY,
+				      .result = call->reply.failed ? call->reply.failed : result,
+				      .id = call->id,
+				      .lane = call->lane };
 
+	/* A captured front that reads no replies would take the store's descriptors. */
+	if (call->reply_fd >= 0 && front->output_fds >= UNREAD_FDS_MAX) {
+		keel_close_at(&call->reply_fd);
+		header.result = front_call_refuse(call, "more sockets than it reads");
+	}
 	if (header.result < 0)
 		keel_buffer_free(&call->reply);
 	if (call->is_malformed)
