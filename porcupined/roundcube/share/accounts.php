@@ -4,7 +4,8 @@
 // `porcupinectl user list`, and that of `user list --removed`.
 //
 // A restore can give an account a new reference, but keeps its address and its time of creation, by which the user
-// follows it. A user without an account is deleted only after a delay, since the site may be waiting for its restore.
+// follows it. Accounts that were imported together have the same time, so a user follows only an account that is new.
+// A user without an account is deleted only after a delay, since the site may be waiting for its restore.
 //
 // usage: php accounts.php DATABASE
 const ORPHAN_SECONDS = 30 * 86400;
@@ -47,24 +48,42 @@ sql('CREATE TABLE IF NOT EXISTS porcupine_accounts (
 	user_id integer PRIMARY KEY REFERENCES users (user_id) ON DELETE CASCADE,
 	address text, created integer, missing_since integer)');
 sql('INSERT OR IGNORE INTO porcupine_accounts (user_id) SELECT user_id FROM users');
+// A restore sets the time of creation last, so an account is new again when that time changes.
+sql('CREATE TABLE IF NOT EXISTS porcupine_seen (reference text, created integer, PRIMARY KEY (reference, created))');
 
 $orphans = [];
-foreach (sql('SELECT username, porcupine_accounts.* FROM users JOIN porcupine_accounts USING (user_id)') as $user) {
+$users = sql('SELECT username, porcupine_accounts.* FROM users JOIN porcupine_accounts USING (user_id)');
+foreach ($users as $user) {
 	if (isset($by_reference[$user['username']])) {
 		account_record($user['user_id'], $by_reference[$user['username']]);
-	} elseif (!isset($restorable[$user['username']])) {
+	} else {
 		$orphans[] = $user;
 	}
 }
+// The node is then empty or belongs to another site, for example because its store is not mounted.
+$is_every_account_missing = count($orphans) == count($users);
+
 foreach ($orphans as $user) {
 	$account = $by_address[$user['address'] ?? ''] ?? null;
-	if ($account && $account['created'] == $user['created']) {
-		user_relink($user['user_id'], $account);
-	} elseif (!$user['missing_since']) {
+	if ($account && $account['created'] === $user['created']) {
+		if (!sql('SELECT 1 FROM porcupine_seen WHERE reference = ? AND created = ?', $account['ref'], $account['created'])) {
+			user_relink($user['user_id'], $account);
+			continue;
+		}
+		// A colleague has been renamed to the address, and would look new after a restore.
+		sql('UPDATE porcupine_accounts SET address = NULL WHERE user_id = ?', $user['user_id']);
+	}
+	if (isset($restorable[$user['username']]) || $is_every_account_missing) {
+		continue;
+	}
+	if (!$user['missing_since']) {
 		sql('UPDATE porcupine_accounts SET missing_since = ? WHERE user_id = ?', time(), $user['user_id']);
 	} elseif (time() - $user['missing_since'] > ORPHAN_SECONDS) {
 		sql('DELETE FROM users WHERE user_id = ?', $user['user_id']);
 	}
+}
+foreach ($existing['users'] as $account) {
+	sql('INSERT OR IGNORE INTO porcupine_seen VALUES (?, ?)', $account['ref'], $account['created']);
 }
 // Roundcube only marks the rows that a user deletes.
 foreach (['contacts', 'contactgroups', 'identities', 'responses'] as $table) {
