@@ -6,6 +6,7 @@
 
 #include "porcupined/account/password.h"
 #include "porcupined/admin/web_record.h"
+#include "porcupined/mail/value/account_ref.h"
 #include "tools/lib/keel/number.h"
 
 #define ACTIVE_SECONDS (12 * 3600)
@@ -136,11 +137,30 @@ static int sessions_add(json_t *sessions, void *arg)
 	return json_object_set_new(sessions, session_name(visitor, start->cookie, name), session) ? -ENOMEM : 0;
 }
 
+/* The browser's webmail would keep the pass of another account's session, and the new user's logout would not end it. */
+static int session_end_previous(const struct visitor *visitor)
+{
+	struct visitor previous = *visitor;
+	const int ret = account_load(&previous);
+
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	/* sessions_add() replaces the account's own session. */
+	if (account_is_same(&previous.account, &visitor->account))
+		return 0;
+	return session_end(&previous);
+}
+
 int session_start(struct visitor *visitor, enum session_state state)
 {
 	struct session_start start = { visitor, state };
 	int ret;
 
+	if (visitor->is_portal) {
+		ret = session_end_previous(visitor);
+		if (ret)
+			return ret;
+	}
 	keel_web_secret_generate(start.cookie);
 	keel_hex_encode(visitor->account.address, strlen(visitor->account.address), start.cookie + VISIT_SECRET_LENGTH);
 	ret = sessions_update(visitor, sessions_add, &start);

@@ -25,7 +25,7 @@ json_int_t session_expiry(const json_t *session);
 
 /* web_record_update() for the sessions of the visitor's account. */
 int sessions_update(struct visitor *visitor, int (*edit)(json_t *sessions, void *arg), void *arg);
-/* Starts a session of the visitor's account, with a new cookie. */
+/* Starts a session of the visitor's account, with a new cookie. At the portal, ends the session of the old cookie. */
 int session_start(struct visitor *visitor, enum session_state state);
 int session_end(struct visitor *visitor);
 int session_end_others(struct visitor *visitor);
