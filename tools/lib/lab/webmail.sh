@@ -17,12 +17,21 @@ webmail_pid() {
 	grep -qsaF -- "$webmail/" "/proc/$pid/cmdline" && echo "$pid"
 }
 
+# webmail_session_ended PID: each of the three leads a session, and can exit before its children
+webmail_session_ended() {
+	local pid
+	for pid in "$1" $(pgrep --session "$1" || true); do
+		process_ended "$pid" || return 1
+	done
+}
+
+# socat is last, since its children end with Apache's connections.
 webmail_stop() {
 	local name pid
-	for name in socat httpd php; do
+	for name in httpd php socat; do
 		pid=$(webmail_pid "$name") || continue
 		kill "$pid"
-		retry 'the webmail to stop' process_ended "$pid"
+		retry 'the webmail to stop' webmail_session_ended "$pid"
 		[[ $name != httpd ]] || say "stopped the webmail, process $pid"
 	done
 }
