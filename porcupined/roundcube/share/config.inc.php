@@ -22,7 +22,9 @@ $config['max_message_size'] = (int) (0.97 * ($site['message_size'] ?? 0));
 $config['product_name'] = ($site['name'] ?? '') ?: 'Webmail';
 $config['porcupine_portal'] = $site['portal'] ?? null;
 
-$config['plugins'] = ['managesieve', 'acl', 'markasjunk', 'archive'];
+$config['plugins'] = ['managesieve', 'acl', 'markasjunk', 'archive', 'subscriptions_option'];
+// A mailbox that a colleague has shared appears without a subscription.
+$config['use_subscriptions'] = false;
 $config['archive_mbox'] = 'Archive';
 // The vacation reply is the portal's.
 $config['managesieve_disabled_extensions'] = ['vacation', 'vacation-seconds'];
