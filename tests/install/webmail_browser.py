@@ -137,9 +137,7 @@ class User:
 		lines = re.search(r"```php\n(.*?)```", SECTIONS["A Roundcube elsewhere"], re.S)[1]
 		with self.site.file("/etc/roundcube/config.inc.php").open("a") as settings:
 			settings.write(lines)
-		database = self.site.file("/etc/roundcube/debian-db.php")
-		database.write_text("<?php $dbtype = 'sqlite3'; $basepath = '/var/tmp'; $dbname = 'elsewhere.db';")
-		self.site.run("systemd-run --unit=elsewhere php -S 127.0.0.1:8000 -t /var/lib/roundcube/public_html\n"
+		self.site.run("systemd-run --unit=elsewhere --uid=www-data php -S 127.0.0.1:8000 -t /var/lib/roundcube/public_html\n"
 			      "until curl -so /dev/null http://127.0.0.1:8000/; do sleep 0.1; done")
 		self.site.follow("A Roundcube elsewhere")
 		browser = self.browser
@@ -154,4 +152,3 @@ class User:
 		browser.follow("//button[contains(@class, 'send')]")
 		wait_for("the message", lambda: b"Subject: Elsewhere" in self.site.messages(BEN)[-1], interval=1)
 		self.site.run("systemctl stop elsewhere")
-		database.unlink()

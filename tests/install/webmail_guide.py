@@ -202,7 +202,7 @@ def operation(site):
 	# An update of Roundcube restarts the webmail, and logs no user out.
 	pid = "systemctl show -P MainPID porcupined-webmail-http"
 	before = site.run(pid)
-	site.run("apt install --reinstall roundcube-plugins >/run/apt.log")
+	site.run("apt install --reinstall roundcube-core >/run/apt.log")
 	assert site.run(pid) != before and carol.contacts() == ["friend@example.net"]
 
 
