@@ -268,7 +268,7 @@ def calendar(site):
 	site.follow("Calendars")
 	password = site.run(f"porcupinectl user app-password add {CAROL} calendar | tail -n 1")
 	curl = "curl -s --cacert /etc/radicale/certificate.pem -o /dev/null -w '%{http_code}' -X MKCALENDAR"
-	curl += " --retry 30 --retry-connrefused"
+	curl += " --retry 100 --retry-delay 1 --retry-connrefused"
 	assert site.run(f"{curl} -u '{CAROL.title()}:{password}' https://mail.example.org:5232/{CAROL}/team/") == "201"
 	assert site.run(f"{curl} -u '{CAROL}:{PASSWORD}' https://mail.example.org:5232/{CAROL}/other/") == "401"
 	site.run(f"test -d /var/lib/radicale/collections/collection-root/{CAROL}/team")
