@@ -99,6 +99,11 @@ class User:
 
 	def junk(self):
 		self.message_select("You have won")
+		# Roundcube ignores a button while it loads the preview.
+		self.browser.frame("//iframe[@id='messagecontframe']")
+		self.browser.element("//div[@id='messagebody'][contains(., 'Claim your prize')]")
+		self.browser.frame(None)
+		self.idle_wait()
 		self.browser.click("//ul[@id='toolbar-menu']//a[contains(@onclick, '.junk') and not(contains(@class, 'disabled'))]")
 		wait_for("the move to Junk", lambda: self.site.messages(ANNA, "Junk"), interval=1)
 		assert " 1 junk " in self.site.run("porcupinectl junk train; porcupinectl junk status")
