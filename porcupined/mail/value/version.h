@@ -45,6 +45,7 @@
 	X(TIEBREAKER, 11, "a tiebreaker for two servers") \
 	X(FINISH_0_5, 11, "a map, stores and backups that release 0.4.0 refuses") \
 	X(SENDER_LISTS, 12, "firm blocks, typed senders, and allowing the recipients of a user's mail") \
+	X(FRAMES, 12, "compression of messages of any size, and reading only the requested part") \
 	X(FINISH_0_6, 12, "a map, stores and backups that release 0.5.0 refuses")
 
 enum {

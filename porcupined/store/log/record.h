@@ -54,7 +54,10 @@ enum record_flag {
 	RECORD_TXN_END = 1 << 0,  /* last record of its transaction */
 	RECORD_ZSTD = 1 << 1,     /* the stored payload is compressed; raw is its length before */
 	RECORD_BODY_END = 1 << 2, /* an entry before the end of its transaction; no later one there has its body */
+	RECORD_FRAMES = 1 << 3,   /* the body is in the form of frame.h; raw is its length before */
 };
+
+#define RECORD_PACKED (RECORD_ZSTD | RECORD_FRAMES) /* a body has at most one of these */
 
 struct record {
 	uint8_t type;
