@@ -65,7 +65,8 @@ static int open_store(struct node *node, struct keel_buffer *error)
 	config.total_memory = s->store_total_memory;
 	config.message_size = s->message_size + TRACE_ROOM;
 	config.reserve = s->store_reserve;
-	config.compress = s->store_compress;
+	node->compress = s->store_compress;
+	config.live_compress = &node->compress;
 	config.background_compaction = s->store_compaction;
 	config.create = config.create_finished = true;
 	return member_open(node->member_options, &config, &node->member, &node->store, error);
@@ -104,6 +105,7 @@ int services_rules_set(struct node *node, const struct node_settings *s, struct 
 	rules_put(&node->rules);
 	node->rules = rules;
 	node->undelete_seconds = (uint32_t)rules->undelete_seconds;
+	node->compress = s->store_compress;
 	login_recorder_enable(s->login_history);
 	jobs_configure(node);
 	return 0;

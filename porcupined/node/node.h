@@ -99,6 +99,7 @@ struct node {
 	uint64_t started;                  /* Unix seconds */
 	uint64_t message_size;             /* what the store was opened with: it stays until a restart */
 	_Atomic bool empty;                /* see admin/empty.h */
+	_Atomic bool compress;             /* the setting store.compress, for the open stores */
 	_Atomic uint32_t undelete_seconds; /* the setting undelete.period, also for sessions that are older */
 	bool stopping;
 };

@@ -144,8 +144,9 @@ static const struct keel_setting rows[] = {
 	  .help = "Memory limit for all incoming messages together; above it, each message spills to a file at 64 KiB. Each front keeps up to half as much again, and at most 32 MiB." },
 	{ "store.reserve", KEEL_SETTING_SIZE, AT(store_reserve), "64M", 0, 1ull << 40, .restart = true,
 	  .help = "Minimum free space on the store's file system; below it, new mail is refused." },
-	{ "store.compress", KEEL_SETTING_BOOL, AT(store_compress), "false", .restart = true,
-	  .help = "Compress messages with zstd when that saves space." },
+	{ "store.compress", KEEL_SETTING_BOOL, AT(store_compress), "false",
+	  .since[KEEL_LEVEL_0_6] = "true",
+	  .help = "Compress new messages with zstd. Stored messages stay as they are." },
 	{ "store.background_compaction", KEEL_SETTING_BOOL, AT(store_compaction), "true", .restart = true,
 	  .help = "Reclaim the space of deleted mail in the background." },
 

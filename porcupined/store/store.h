@@ -44,6 +44,7 @@ struct store_config {
 	bool partial;           /* without proposer: also open a store that has only a range of the buckets */
 	struct keel_workqueue *workqueue; /* shared with other stores, and outlives them; NULL: the store has its own */
 	const _Atomic unsigned *cluster_version; /* on a member: the active version; outlives the store */
+	const _Atomic bool *live_compress;       /* not NULL: replaces compress; outlives the store */
 };
 
 /* ---- open, close ------------------------------------------------------------------------------ */

@@ -276,6 +276,7 @@ static int ask_store(const struct global *global, struct listing *listing, json_
 	store_config_defaults(&config);
 	config.create = false;
 	config.background_compaction = false;
+	config.compress = true;
 	admin.backup_reserve = backup_reserve(config.reserve, config.segment_size);
 	/* restore replaces the store, which may be absent or too damaged to open */
 	ret = strcmp(verb->name, "restore") ? store_open(global->store, &config, &error, &admin.store) : 0;

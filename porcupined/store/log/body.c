@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <zstd.h>
 
 #include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/frame/zstd.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -15,7 +15,6 @@
 
 #define BODY_FIRST 7936u         /* first allocation: most messages fit */
 #define BODY_PRESSED (64u << 10) /* memory a body may keep once all of them hold total_memory */
-#define COMPRESS_LEVEL 1
 
 /* One budget for all stores of the process. */
 static _Atomic uint64_t body_bytes;
@@ -132,19 +131,25 @@ int store_body_append(struct store_body *b, const void *data, size_t n)
 	return b->failed;
 }
 
+static bool store_compresses(const struct store *store)
+{
+	return store->config.live_compress ? *store->config.live_compress : store->config.compress;
+}
+
 /* The body in memory becomes its zstd form, if that is smaller. */
 static int compress(struct store_body *b, struct record *r)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer small;
-	size_t n = b->memory.len - RECORD_HEADER, bound = ZSTD_compressBound(n), got;
+	size_t n = b->memory.len - RECORD_HEADER;
+	ssize_t got;
 
 	keel_buffer_init(&small, 0);
-	if (keel_buffer_reserve(&small, RECORD_HEADER + bound + RECORD_DIGEST + 8))
+	if (keel_buffer_reserve(&small, RECORD_HEADER + n + RECORD_DIGEST + 8))
 		return -ENOMEM;
-	got = ZSTD_compress(small.data + RECORD_HEADER, bound, b->memory.data + RECORD_HEADER, n, COMPRESS_LEVEL);
-	if (ZSTD_isError(got) || got >= n)
-		return 0;
-	small.len = RECORD_HEADER + got;
+	got = frame_zstd_compress(small.data + RECORD_HEADER, n - 1, b->memory.data + RECORD_HEADER, n);
+	if (got <= 0)
+		return (int)got;
+	small.len = RECORD_HEADER + (size_t)got;
 	struct keel_buffer was = b->memory;
 	b->memory = small;
 	small = was;
@@ -171,7 +176,7 @@ int body_finish(struct store_body *b, struct record *r)
 	} else {
 		if (!EVP_Digest(b->memory.data + RECORD_HEADER, b->size, digest, &got, keel_sha256(), NULL))
 			return b->failed = -EIO;
-		if (b->store->config.compress && b->size > 256) {
+		if (store_compresses(b->store) && b->size > 256) {
 			error = compress(b, r);
 			if (error)
 				return b->failed = error;
