@@ -16,6 +16,7 @@
 #include "porcupined/mail/value/kept.h"
 #include "porcupined/mail/value/types.h"
 #include "porcupined/mail/value/version.h"
+#include "porcupined/message/extent.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/metric.h"
 
@@ -308,14 +309,16 @@ int store_each_property(struct store *store, const struct store_id *account, con
 
 /* Opens a message for reading: finds it and pins its segment. return_path and delivered_to are owned by the reader. */
 int store_reader_open(struct store *store, const struct store_message *message, struct store_reader **out);
+/* Selects what store_reader_next() gives, before its first call. Anything but the whole body is read without read-ahead. */
+void store_reader_narrow(struct store_reader *reader, struct message_extent extent);
 /* If it is a reference (hidden.h), another shard has the bytes, and store_reader_next() returns -ENOLINK. */
 const struct store_id *store_reader_body(const struct store_reader *reader);
 const char *store_reader_return_path(const struct store_reader *reader);
 const char *store_reader_delivered_to(const struct store_reader *reader);
 /*
- * The next bytes of the body, borrowed until the next call; 0 at its end. The body is verified before its first byte is
- * given, and a damaged one comes from another replica. -EBADMSG: no intact copy exists; -EAGAIN: may_block is false and
- * it would block, or a replica that may have a copy does not answer; -EIO.
+ * The next bytes of the body, borrowed until the next call; 0 at its end. The body or range is verified before its first
+ * byte is given, and a damaged one comes from another replica. -EBADMSG: no intact copy exists; -EAGAIN: may_block is
+ * false and it would block, or a replica that may have a copy does not answer; -EIO.
  */
 ssize_t store_reader_next(struct store_reader *reader, bool may_block, const uint8_t **data);
 void store_reader_free(struct store_reader **reader);

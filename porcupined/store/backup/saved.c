@@ -2,17 +2,15 @@
 /* The files of a backup: rows by the directories of the footers, and bodies. */
 #include <errno.h>
 #include <stdlib.h>
-#include <zstd.h>
 
 #include "porcupined/mail/value/crc32c.h"
 #include "porcupined/store/backup/saved_state.h"
 #include "porcupined/store/log/scan.h"
 #include "porcupined/store/log/segment.h"
+#include "porcupined/store/log/unpack.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/disk.h"
-
-#define BODY_CHUNK (256u << 10)
 
 /* The rows of a segment without an intact footer, gathered once from its records. */
 struct saved_draft {
@@ -321,47 +319,36 @@ static int body_fetch(struct store_saved *saved, const struct store_saved_body *
 	return r == -ENOENT ? -EBADMSG : r;
 }
 
-static int body_decompress(const struct store_saved_body *body, struct keel_buffer *data)
-{
-	const uint64_t size = (uint64_t)record_octets(body->raw);
-	struct keel_buffer plain = { 0 };
+struct body_source {
+	struct store_saved *saved;
+	const struct store_saved_body *body;
+	struct keel_buffer data;
+};
 
-	if (size > STORE_MESSAGE_MAX)
-		return -EBADMSG;
-	if (keel_buffer_reserve(&plain, size))
-		return -ENOMEM;
-	plain.len = ZSTD_decompress(plain.data, size, data->data, data->len);
-	keel_buffer_free(data);
-	*data = plain;
-	return plain.len == size ? 0 : -EBADMSG;
+static int body_load(void *arg, uint32_t offset, size_t n, const uint8_t **data)
+{
+	struct body_source *source = arg;
+	const int r = body_fetch(source->saved, source->body, offset, n, &source->data);
+
+	*data = source->data.data;
+	return r;
 }
 
 int store_saved_read(struct store_saved *saved, const struct store_saved_body *body,
 		     int (*each)(void *arg, const void *data, size_t n), void *arg)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer data = { 0 };
-	uint64_t at = 0;
-	uint32_t crc = 0;
-	int r;
+	struct body_source source = { .saved = saved, .body = body };
+	struct unpacker unpacker = { .flags = body->flags,
+				     .length = body->length,
+				     .raw = body->raw,
+				     .crc = body->crc,
+				     .load = body_load,
+				     .arg = &source };
+	const int r = unpack_each(&unpacker, each, arg);
 
-	for (; !body->compressed && body->length - at > BODY_CHUNK + RECORD_DIGEST; at += BODY_CHUNK) {
-		r = body_fetch(saved, body, at, BODY_CHUNK, &data);
-		if (r)
-			return r;
-		crc = crc32c(crc, data.data, data.len);
-		r = each(arg, data.data, data.len);
-		if (r)
-			return r;
-	}
-	r = body_fetch(saved, body, at, body->length - at, &data);
-	if (r)
-		return r;
-	if (crc32c(crc, data.data, data.len) != body->crc)
-		return -EBADMSG;
-	data.len -= RECORD_DIGEST;
-	if (body->compressed)
-		r = body_decompress(body, &data);
-	return r ? r : each(arg, data.data, data.len);
+	unpack_exit(&unpacker);
+	keel_buffer_free(&source.data);
+	return r;
 }
 
 int store_saved_digest(struct store_saved *saved, const struct store_saved_body *body,

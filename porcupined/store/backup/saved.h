@@ -26,7 +26,7 @@ struct store_saved_body {
 	const struct store_snapshot_segment *segment; /* NULL: the backup lacks them */
 	uint64_t offset;
 	uint32_t length, raw, crc;
-	bool compressed;
+	uint8_t flags; /* enum record_flag */
 };
 
 struct store_saved_message {

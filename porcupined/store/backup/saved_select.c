@@ -448,7 +448,7 @@ static int body_place(const struct footer_row *row, const struct store_snapshot_
 						   .length = record->length,
 						   .raw = record->raw,
 						   .crc = record->payload_crc,
-						   .compressed = record->flags & RECORD_ZSTD };
+						   .flags = record->flags };
 	}
 	return 0;
 }

@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reading a message body. It is verified before its first byte is given; a damaged one comes from another replica. */
+/*
+ * Reading a message body, or an extent of it. The bytes that were asked for are verified before the first is given; a
+ * damaged body comes from another replica.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/uio.h>
-#include <zstd.h>
 
-#include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/log/unpack.h"
 #include "porcupined/store/replica/donor.h"
 #include "porcupined/store/state.h"
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 
-#define READ_WHOLE (1u << 20)
-#define READ_CHUNK (256u << 10)
+#define READ_SMALL (8u << 10) /* bytes of a payload that a partial read loads at once */
 #define OPEN_ATTEMPTS 8
 #define VERIFIED_SECONDS 2 /* for which a large body is not verified again: clients fetch it in many parts */
 
@@ -25,15 +28,15 @@ struct store_reader {
 	struct segment *segment; /* pinned; NULL if its file cannot be opened */
 	struct index_body body;
 	struct store_id id;
-	uint64_t at; /* octets of the stored payload given or read */
-	uint32_t crc;
-	bool ended;
+	struct unpacker unpacker;
+	int fd;                    /* one of the segment's */
+	struct keel_buffer window; /* bytes of the record */
+	uint64_t window_start;     /* from the record's header on */
+	const char *why;           /* the cause of -EBADMSG, unless it is a checksum */
+	bool may_block;            /* in the current call */
+	bool verified;
 	bool damaged;   /* the local copy is */
-	bool fetched;   /* memory has the whole body, from a peer */
-	uint64_t given; /* bytes of the body */
-	uint32_t given_crc;
-	uint8_t *memory;
-	size_t have;    /* octets of the current chunk read so far */
+	bool fetched;   /* the window has the whole payload, from a peer */
 	char strings[]; /* return path NUL delivered to NUL */
 };
 
@@ -71,6 +74,20 @@ static int read_entry(struct store *store, const struct store_message *m, struct
 	return 0;
 }
 
+static int payload_load(void *arg, uint32_t offset, size_t n, const uint8_t **data);
+
+static struct store_reader *reader_prepare(struct store_reader *r)
+{
+	r->fd = r->segment ? r->segment->fd : -1;
+	r->unpacker = (struct unpacker){ .flags = r->body.flags,
+					 .length = r->body.length,
+					 .raw = r->body.raw,
+					 .crc = r->body.crc,
+					 .load = payload_load,
+					 .arg = r };
+	return r;
+}
+
 int store_reader_open(struct store *store, const struct store_message *message, struct store_reader **out)
 {
 	keel_count(&read_count);
@@ -94,9 +111,20 @@ int store_reader_open(struct store *store, const struct store_message *message, 
 		if (r)
 			store_reader_free(&reader);
 		else
-			*out = reader;
+			*out = reader_prepare(reader);
 		return r;
 	}
+}
+
+void store_reader_narrow(struct store_reader *r, struct message_extent extent)
+{
+	keel_assert(!r->unpacker.position.has_begun);
+	r->unpacker.extent = extent;
+	if (!r->segment || extent.kind == MESSAGE_EXTENT_WHOLE)
+		return;
+	/* A large body without frames is read from end to end all the same. */
+	if (unpack_is_partial(&r->unpacker) || !unpack_is_long(&r->unpacker))
+		r->fd = segment_random_fd(&r->store->segments, r->segment);
 }
 
 uint64_t store_read_count(void)
@@ -112,7 +140,8 @@ void store_reader_free(struct store_reader **reader)
 		return;
 	if (r->segment)
 		segment_unpin(&r->store->segments, r->segment);
-	free(r->memory);
+	unpack_exit(&r->unpacker);
+	keel_buffer_free(&r->window);
 	free(r);
 }
 
@@ -146,172 +175,166 @@ static int damaged(struct store_reader *r, const char *why)
 	return -EBADMSG;
 }
 
-/* Fills memory with n octets of the payload from r->at on. */
-static int fill(struct store_reader *r, size_t n, bool may_block)
+static int read_fail(struct store_reader *r, const char *why)
 {
-	while (r->have < n) {
-		struct iovec iov = { r->memory + r->have, n - r->have };
-		off_t at = (off_t)(r->body.offset + RECORD_HEADER + r->at + r->have);
-		ssize_t got = preadv2(r->segment->fd, &iov, 1, at, may_block ? 0 : RWF_NOWAIT);
+	r->why = why;
+	return -EBADMSG;
+}
+
+/* Where a read that needs the record's bytes up to 'end' stops: the rest of a block costs nothing. */
+static uint64_t window_end(const struct store_reader *r, uint64_t end)
+{
+	const uint64_t record_end = RECORD_HEADER + (uint64_t)r->body.length;
+
+	if (r->body.length <= (unpack_is_partial(&r->unpacker) ? READ_SMALL : UNPACK_AT_ONCE))
+		return record_end;
+	return MIN(segment_block_floor(r->body.offset + end + SEGMENT_BLOCK - 1) - r->body.offset, record_end);
+}
+
+static int window_fill(struct store_reader *r, size_t needed, size_t wanted)
+{
+	struct keel_buffer *window = &r->window;
+
+	if (keel_buffer_reserve(window, wanted - window->len))
+		return -ENOMEM;
+	while (window->len < needed) {
+		const struct iovec iov = { window->data + window->len, wanted - window->len };
+		const off_t at = (off_t)(r->body.offset + r->window_start + window->len);
+		const ssize_t got = preadv2(r->fd, &iov, 1, at, r->may_block ? 0 : RWF_NOWAIT);
 
 		if (got < 0 && errno == EINTR)
 			continue;
-		if (got < 0 && errno == EOPNOTSUPP && !may_block)
+		if (got < 0 && errno == EOPNOTSUPP && !r->may_block)
 			return -EAGAIN;
 		if (got < 0 && errno == EIO)
-			return damaged(r, "I/O error");
+			return read_fail(r, "I/O error");
 		if (got < 0)
 			return -errno;
 		if (!got)
-			return damaged(r, "end of file");
-		r->have += (size_t)got;
+			return read_fail(r, "end of file");
+		window->len += (size_t)got;
 	}
 	return 0;
 }
 
-static int unpack(struct store_reader *r, size_t *n)
+static int record_load(struct store_reader *r, uint64_t start, size_t n, const uint8_t **data)
 {
-	const int64_t raw = record_octets(r->body.raw); /* below 0 it is too large as well */
-	uint8_t *out;
+	if (start < r->window_start || start + n > r->window_start + r->window.len) {
+		int ret;
 
-	/* Not message_size: the body may come from a node with a higher limit, or be older than the setting. */
-	if ((uint64_t)raw > STORE_MESSAGE_MAX)
-		return damaged(r, "length");
-	out = malloc((size_t)raw + 1);
-	if (!out)
-		return -ENOMEM;
-	if (ZSTD_decompress(out, (size_t)raw, r->memory, *n) != (size_t)raw) {
-		free(out);
-		return damaged(r, "decompression");
+		keel_assert(!r->fetched);
+		/* A read that would have blocked goes on where it has stopped. */
+		if (start != r->window_start)
+			keel_buffer_clear(&r->window);
+		r->window_start = start;
+		ret = window_fill(r, n, window_end(r, start + n) - start);
+		if (ret)
+			return ret;
 	}
-	free(r->memory);
-	r->memory = out;
-	*n = (size_t)raw;
+	*data = r->window.data + (start - r->window_start);
 	return 0;
 }
 
-/* Reads a large body once ahead, because a caller may use its first bytes and never reach the checksum. */
-static int large_verify(struct store_reader *r, bool may_block)
+static int payload_load(void *arg, uint32_t offset, size_t n, const uint8_t **data)
+{
+	return record_load(arg, RECORD_HEADER + (uint64_t)offset, n, data);
+}
+
+/* Reads a body once ahead, because a caller may use its first bytes and never reach the checksum. */
+static int payload_verify(struct store_reader *r)
 {
 	const uint64_t period = keel_clock_ms(CLOCK_MONOTONIC) / 1000 / VERIFIED_SECONDS;
 	const uint64_t stamp = period << 40 ^ r->body.offset;
-	uint32_t crc = 0;
-	int error = 0;
+	int ret;
 
+	/* Passing over the bytes before a range would hold up an event loop. */
+	if (!r->may_block && r->unpacker.extent.from)
+		return -EAGAIN;
 	if (r->segment->verified == stamp)
 		return 0;
-	if (!may_block)
+	if (!r->may_block)
 		return -EAGAIN;
-	while (!error && r->at < r->body.length) {
-		const size_t n = r->body.length - r->at < READ_CHUNK ? r->body.length - r->at : READ_CHUNK;
-
-		r->have = 0;
-		error = fill(r, n, true);
-		crc = crc32c(crc, r->memory, r->have);
-		r->at += n;
-	}
-	r->at = r->have = 0;
-	if (error)
-		return error;
-	if (crc != r->body.crc)
-		return damaged(r, "checksum");
-	r->segment->verified = stamp;
-	return 0;
+	ret = unpack_verify_payload(&r->unpacker);
+	if (!ret)
+		r->segment->verified = stamp;
+	return ret;
 }
 
-static ssize_t local_next(struct store_reader *r, bool may_block, const uint8_t **data)
+/* A table and its frames would also be intact if a misdirected write had put another message's here. */
+static int frames_verify(struct store_reader *r)
 {
-	uint64_t left = r->body.length - r->at;
-	bool whole = r->body.length <= READ_WHOLE || r->body.flags & RECORD_ZSTD;
-	size_t want = whole || left < READ_CHUNK ? left : READ_CHUNK, give;
-	int error;
+	const uint8_t *header;
+	struct record record;
+	const int ret = record_load(r, 0, RECORD_HEADER, &header);
+
+	if (ret && ret != -EBADMSG)
+		return ret;
+	if (ret || record_decode(header, r->segment->salt, &record) || record.payload_crc != r->body.crc)
+		return payload_verify(r);
+	if (!unpack_is_long(&r->unpacker))
+		return 0;
+	return r->may_block ? unpack_verify_range(&r->unpacker) : -EAGAIN;
+}
+
+static int body_verify(struct store_reader *r)
+{
+	if (unpack_is_partial(&r->unpacker))
+		return frames_verify(r);
+	return unpack_is_long(&r->unpacker) ? payload_verify(r) : 0;
+}
+
+static ssize_t local_next(struct store_reader *r, const uint8_t **data)
+{
+	ssize_t n;
 
 	if (!r->segment)
 		return damaged(r, "its file cannot be opened");
-	/* A last chunk that held nothing but the digest would be given as no octets, which means the end: take it along. */
-	if (!whole && left - want < RECORD_DIGEST && left > want)
-		want = left - RECORD_DIGEST;
-	if (!r->memory) {
-		r->memory = malloc(whole ? r->body.length : READ_CHUNK);
-		if (!r->memory)
-			return -ENOMEM;
-	}
-	error = whole || r->at ? 0 : large_verify(r, may_block);
-	if (!error)
-		error = fill(r, want, may_block);
-	if (error)
-		return error;
-	r->crc = crc32c(r->crc, r->memory, want);
-	r->at += want;
-	r->have = 0;
-	if (r->at < r->body.length) {
-		r->given = r->at;
-		r->given_crc = r->crc;
-		*data = r->memory;
-		return (ssize_t)want;
-	}
-	if (r->crc != r->body.crc)
-		return damaged(r, "checksum");
-	give = want - RECORD_DIGEST;
-	if (r->body.flags & RECORD_ZSTD) {
-		error = unpack(r, &give);
-		if (error)
-			return error;
-	}
-	r->ended = true;
-	*data = r->memory;
-	return (ssize_t)give;
+	n = r->verified ? 0 : body_verify(r);
+	r->verified = !n;
+	if (r->verified)
+		n = unpack_next(&r->unpacker, data);
+	return n == -EBADMSG ? damaged(r, r->why ?: "checksum") : n;
 }
 
 /* The segment is repaired later, by its own checksums: a write must not depend on the index. */
 static int body_fetch(struct store_reader *r)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
 	const struct record record = { .type = RECORD_BODY,
 				       .lsn = r->body.lsn,
 				       .length = r->body.length,
 				       .payload_crc = r->body.crc,
 				       .object = r->id };
-	int error = donor_payload_fetch(r->store->config.peers, &record, &payload);
+	const int error = donor_payload_fetch(r->store->config.peers, &record, &r->window);
 
 	if (error)
 		return error == -ENOENT ? -EBADMSG : error;
 	/* The damage has appeared during this read, and the caller has some of it. */
-	if (crc32c(0, payload.data, r->given) != r->given_crc)
+	if (!unpack_agrees(&r->unpacker, r->window.data))
 		return -EAGAIN;
-	free(r->memory);
-	r->memory = keel_take(payload.data);
-	r->have = r->body.length - RECORD_DIGEST;
-	error = r->body.flags & RECORD_ZSTD ? unpack(r, &r->have) : 0;
-	r->fetched = !error;
-	return error;
+	r->window_start = RECORD_HEADER;
+	r->fetched = true;
+	return 0;
 }
 
-static ssize_t fetched_next(struct store_reader *r, bool may_block, const uint8_t **data)
+static ssize_t fetched_next(struct store_reader *r, const uint8_t **data)
 {
-	size_t n;
-
 	if (!r->fetched) {
-		const int error = may_block ? body_fetch(r) : -EAGAIN;
+		const int error = r->may_block ? body_fetch(r) : -EAGAIN;
 
 		if (error)
 			return error;
 	}
-	n = r->have - r->given < READ_WHOLE ? r->have - r->given : READ_WHOLE;
-	*data = r->memory + r->given;
-	r->given += n;
-	return (ssize_t)n;
+	return unpack_next(&r->unpacker, data);
 }
 
 ssize_t store_reader_next(struct store_reader *r, bool may_block, const uint8_t **data)
 {
 	ssize_t n = -EBADMSG;
 
-	if (r->ended)
-		return 0;
 	if (store_body_is_reference(&r->id))
 		return -ENOLINK;
+	r->may_block = may_block;
 	if (!r->damaged)
-		n = local_next(r, may_block, data);
-	return r->damaged && r->store->config.peers ? fetched_next(r, may_block, data) : n;
+		n = local_next(r, data);
+	return r->damaged && r->store->config.peers ? fetched_next(r, data) : n;
 }

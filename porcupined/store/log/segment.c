@@ -12,15 +12,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "porcupined/store/log/segment_fd.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
-
-#define OPEN_MAX_IDLE 512 /* fds kept of segments nobody reads */
-
-static _Atomic size_t open_count; /* of all stores of the process */
 
 void segment_name(char out[32], uint64_t id, bool tmp)
 {
@@ -89,27 +86,6 @@ static int table_insert(struct segment_table *t, struct segment *s)
 	t->rows[i] = s;
 	t->n++;
 	return 0;
-}
-
-static int segment_reopen(struct segment_table *t, struct segment *s)
-{
-	char name[32];
-
-	segment_name(name, s->id, false);
-	s->fd = openat(t->dir, name, O_RDWR | O_CLOEXEC);
-	if (s->fd < 0)
-		return -errno;
-	open_count++;
-	return 0;
-}
-
-static void segment_close(struct segment_table *t, struct segment *s)
-{
-	if (s->fd >= 0) {
-		close(s->fd);
-		s->fd = -1;
-		open_count--;
-	}
 }
 
 /* True if no record was ever written to it. A lone store also requires a header of zeros: its creation was cut short. */
@@ -193,7 +169,7 @@ static int table_load(struct segment_table *t, uint64_t id, struct keel_buffer *
 	}
 	if (id >= t->next_id)
 		t->next_id = id + 1;
-	if (open_count > OPEN_MAX_IDLE)
+	if (segment_fds_are_many())
 		segment_close(t, s);
 	return 0;
 }
@@ -379,7 +355,7 @@ int segment_create(struct segment_table *t, uint64_t size, uint64_t void_first, 
 		pthread_mutex_lock(&t->lock);
 		r = table_insert(t, s);
 		if (!r)
-			open_count++;
+			segment_fd_count();
 		pthread_mutex_unlock(&t->lock);
 	}
 	if (r) {
@@ -404,24 +380,6 @@ int segment_publish(struct segment_table *t, struct segment *s)
 	return 0;
 }
 
-struct segment *segment_pin(struct segment_table *t, uint64_t id)
-{
-	struct segment *s;
-	int r = 0;
-
-	pthread_mutex_lock(&t->lock);
-	s = segment_find(t, id);
-	if (!s)
-		r = -ENOENT;
-	else if (s->fd < 0)
-		r = segment_reopen(t, s);
-	if (!r)
-		s->pins++;
-	pthread_mutex_unlock(&t->lock);
-	errno = -r;
-	return r ? NULL : s;
-}
-
 struct segment segment_copy_of(struct segment_table *t, const struct segment *s)
 {
 	struct segment copy;
@@ -430,25 +388,6 @@ struct segment segment_copy_of(struct segment_table *t, const struct segment *s)
 	copy = *s;
 	pthread_mutex_unlock(&t->lock);
 	return copy;
-}
-
-/* Closing a retired segment frees its blocks, which may wait for the disk; event loops take the lock. */
-void segment_unpin(struct segment_table *t, struct segment *s)
-{
-	bool last;
-
-	pthread_mutex_lock(&t->lock);
-	last = !--s->pins && s->retired;
-	if (last)
-		open_count -= s->fd >= 0;
-	else if (!s->pins && open_count > OPEN_MAX_IDLE)
-		segment_close(t, s);
-	pthread_mutex_unlock(&t->lock);
-	if (!last)
-		return;
-	keel_close_at(&s->fd);
-	segment_damage_set(s, (struct segment_damage){ 0 });
-	free(s);
 }
 
 int segment_retire(struct segment_table *t, uint64_t id)

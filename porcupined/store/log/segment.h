@@ -46,6 +46,8 @@ struct segment {
 	bool retired;                  /* replaced: unlink at the last unpin */
 	struct footer_trailer trailer; /* if sealed */
 	int fd;                        /* -1 = closed for now */
+	int random_fd;                 /* see segment_random_fd(); under the table's lock */
+	bool has_random_fd;
 	unsigned pins;
 };
 
@@ -110,6 +112,8 @@ bool segment_is_shared(const struct segment_table *t, uint64_t id, uint64_t *siz
 int segment_publish(struct segment_table *t, struct segment *s);
 /* A pinned row with its fd open; NULL and errno if there is none. */
 struct segment *segment_pin(struct segment_table *t, uint64_t id);
+/* A descriptor of a pinned segment for which the kernel does not read ahead; the ordinary one if it cannot be opened. */
+int segment_random_fd(struct segment_table *t, struct segment *s);
 /* The row of that id, or NULL. The caller holds the table's lock. */
 struct segment *segment_find(const struct segment_table *t, uint64_t id);
 /* A copy of a pinned row, which sealing and appends do not change. */

@@ -183,7 +183,7 @@ static int filler_make(struct record *record, struct keel_buffer *payload)
 	if (!EVP_Digest(payload->data, n, payload->data + n, NULL, EVP_sha256(), NULL))
 		return -ENOMEM;
 	record->object = (struct store_id){ { 0 } };
-	record->flags &= (uint8_t)~RECORD_ZSTD;
+	record->flags &= (uint8_t)~RECORD_PACKED;
 	record->raw = record->length;
 	record->payload_crc = crc32c(0, payload->data, record->length);
 	return 0;

@@ -6,10 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <zstd.h>
 
 #include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/log/unpack.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/sha256.h"
 
 #define READ_SIZE (128u << 10) /* a client's read waits for at most one of these */
 
@@ -68,26 +69,35 @@ static const uint8_t *window_get(struct window *window, uint64_t offset, size_t 
 	return window->data + (offset - start);
 }
 
+static int payload_lend(void *payload, uint32_t offset, size_t n, const uint8_t **data)
+{
+	*data = *(const uint8_t **)payload + offset;
+	return 0;
+}
+
+static int digest_update(void *context, const void *data, size_t n)
+{
+	return EVP_DigestUpdate(context, data, n) ? 0 : -EIO;
+}
+
 bool verify_digest(const struct record *record, const uint8_t *payload)
 {
+	KEEL_CLEANUP(unpack_exit)
+	struct unpacker unpacker = { .flags = record->flags,
+				     .length = record->length,
+				     .raw = record->raw,
+				     .crc = record->payload_crc,
+				     .load = payload_lend,
+				     .arg = (void *)&payload };
+	EVP_MD_CTX *context = EVP_MD_CTX_new();
 	uint8_t digest[EVP_MAX_MD_SIZE];
-	KEEL_AUTO_FREE uint8_t *raw = NULL;
-	int64_t n = record_octets(record->length);
-	const uint8_t *text = payload;
+	bool is_hashed = context && EVP_DigestInit_ex(context, keel_sha256(), NULL);
 
-	if (n < 0)
-		return false;
-	if (record->flags & RECORD_ZSTD) {
-		const int64_t want = record_octets(record->raw);
-
-		raw = want < 0 ? NULL : malloc((size_t)want + 1);
-		if (!raw || ZSTD_decompress(raw, (size_t)want, payload, (size_t)n) != (size_t)want)
-			return false;
-		text = raw;
-		n = want;
-	}
-	return EVP_Digest(text, (size_t)n, digest, NULL, EVP_sha256(), NULL) &&
-	       !memcmp(digest, payload + record->length - RECORD_DIGEST, RECORD_DIGEST);
+	if (is_hashed)
+		is_hashed = !unpack_each(&unpacker, digest_update, context) &&
+			    EVP_DigestFinal_ex(context, digest, NULL);
+	EVP_MD_CTX_free(context);
+	return is_hashed && !memcmp(digest, payload + record->length - RECORD_DIGEST, RECORD_DIGEST);
 }
 
 /* Records and footer rows come in different orders, so the sums of these are compared. */
