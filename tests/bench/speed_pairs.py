@@ -15,7 +15,7 @@ from mailrun import baseline_build, counted_cluster_open
 from mailserver import Peer
 from osnc import require
 from osnc.wait import wait_for
-from speed_site import TLS, Site, message_send, site_open, verdicts_check
+from speed_site import TLS, Site, certificate_check, key_create, message_send, site_open, verdicts_check
 
 BASELINE = "2666e1dd"
 PEER = "Postfix + OpenDKIM + OpenDMARC + Dovecot"
@@ -36,13 +36,13 @@ class Plan:
 	attachment: int = 18 << 20
 
 
-def builds_list(work, plan):
+def builds_list(work, plan, baseline=BASELINE):
 	"""Yields the name, the number of nodes and the program of each side that is a porcupined."""
 	for name, size in NODES.items():
 		if name in plan.sides:
 			yield name, size, None
 		if name in plan.sides and "baseline" in plan.sides:
-			yield f"{name}_baseline", size, baseline_build(work, BASELINE)
+			yield f"{name}_baseline", size, baseline_build(work, baseline)
 
 
 def peer_sites(plan):
@@ -127,7 +127,7 @@ def ordinary_run(site, messages, accounts):
 		list(pool.map(lambda n: inbox_empty(server_of(n), n, messages[n::accounts]), range(accounts)))
 
 
-def ordinary_measure(work, plan, zone):
+def ordinary_rounds(work, plan, zone, builds, peers=None, algorithm="rsa"):
 	records, messages = signedmail.corpus_load(work, plan.messages)
 	accounts = max(1, len(messages) // MESSAGES_PER_LOGIN)
 	zone.update(records)
@@ -136,16 +136,21 @@ def ordinary_measure(work, plan, zone):
 		return len(messages) / cpu_measure(site, lambda: ordinary_run(site, messages, accounts))
 
 	with contextlib.ExitStack() as stack:
-		sides = {name: stack.enter_context(site_open(work, accounts, size, program))
-			 for name, size, program in builds_list(work, plan)} | peer_sites(plan)
+		sides = {name: stack.enter_context(site_open(work, accounts, size, program, algorithm=algorithm))
+			 for name, size, program in builds} | (peers or {})
 		for site in sides.values():
+			certificate_check(site, key_create(work, algorithm))
 			ordinary_run(site, [], accounts)  # Dovecot defers one of two deliveries that both create a mailbox
 			ordinary_run(site, messages[:len(messages) // 5], accounts)
-		rounds = rounds_run(sides, plan, rate_measure)
-	rows = baseline_rows(rounds, "ordinary")
-	if "peer" in sides:
-		rows += rows_compare(rounds, "ordinary_vs_peer", "msg/CPU-s", "lone", "peer", PEER)
-		rows += rows_compare(rounds, "ordinary_cluster_vs_peer", "msg/CPU-s", "cluster", "peer", PEER)
+		return rounds_run(sides, plan, rate_measure)
+
+
+def ordinary_measure(work, plan, zone, stage, algorithm):
+	rounds = ordinary_rounds(work, plan, zone, builds_list(work, plan), peer_sites(plan), algorithm)
+	rows = baseline_rows(rounds, stage)
+	if "peer" in plan.sides:
+		rows += rows_compare(rounds, f"{stage}_vs_peer", "msg/CPU-s", "lone", "peer", PEER)
+		rows += rows_compare(rounds, f"{stage}_cluster_vs_peer", "msg/CPU-s", "cluster", "peer", PEER)
 	return rows
 
 

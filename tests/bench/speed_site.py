@@ -19,17 +19,18 @@ from osnc.ports import port_allocate
 
 HASH = "$y$j9T$abcdefghijkl$KEWmxrLLmGCsb/AIovbRjTlMaKrM6Qyn6gOx7czJFs5"  # the peer's: yescrypt at its default cost
 SETTINGS = {"auth.yescrypt_cost": None, "queue.dns": ["127.0.0.1"]}
+KEYS = {"rsa": ["rsa:2048"], "ecdsa": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"]}
 
 TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 TLS.check_hostname, TLS.verify_mode, TLS.minimum_version = False, ssl.CERT_NONE, ssl.TLSVersion.TLSv1_3
 os.environ.pop("OPENSSL_CONF", None)  # speed.cnf has been read, and is not for the servers
 
 
-def key_create(work):
-	"""Returns the path of a file with an RSA-2048 key and its certificate, which all servers use."""
-	path = os.path.join(work, "rsa.pem")
+def key_create(work, algorithm="rsa"):
+	"""Returns the path of a file with a key and its certificate, which all servers use."""
+	path = os.path.join(work, f"{algorithm}.pem")
 	if not os.path.exists(path):
-		subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "3650", "-subj",
+		subprocess.run(["openssl", "req", "-x509", "-newkey", *KEYS[algorithm], "-nodes", "-days", "3650", "-subj",
 				f"/CN=mx.{DOMAIN}", "-keyout", path, "-out", path], check=True, capture_output=True)
 	return path
 
@@ -62,8 +63,8 @@ class Site:
 
 
 @contextlib.contextmanager
-def site_open(work, accounts, size=1, program=None, settings=None):
-	key, group = key_create(work), Group("speed")
+def site_open(work, accounts, size=1, program=None, settings=None, algorithm="rsa"):
+	key, group = key_create(work, algorithm), Group("speed")
 	settings = {**SETTINGS, "tls.certificate": key, "tls.key": key, **(LONE if size == 1 else {}), **(settings or {})}
 	with contextlib.ExitStack() as stack:
 		stack.callback(group.remove)
@@ -102,6 +103,15 @@ def message_send(server, message, account, number):
 		client.starttls(context=TLS)
 		client.ehlo()
 		transaction_send(client, message, account)
+
+
+def certificate_check(site, path):
+	"""A server that has several certificates could choose another."""
+	host, port = site.servers[0].smtp.split(":")
+	with smtplib.SMTP(host, int(port), signedmail.HELO, 300) as client, open(path, encoding="ascii") as file:
+		client.starttls(context=TLS)
+		presented = ssl.DER_cert_to_PEM_cert(client.sock.getpeercert(binary_form=True))
+		require(presented in file.read(), f"{site.name} does not present the certificate in {path}")
 
 
 def verdicts_check(text):
