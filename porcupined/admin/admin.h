@@ -41,6 +41,7 @@ struct admin {
 	bool restore_checks_owner;         /* restore.check_owner; false offline */
 	const json_t *stored;              /* the cluster's settings; NULL offline */
 	bool hides_shares;                 /* imap.acl is off; false offline */
+	bool bounds_dead;                  /* store.dead_percent is set; false offline, where no segment is open */
 	bool ignores_senders;              /* junk.senders is off; false offline */
 	const char *store_path;            /* for backup, and for restore, which also works with store == NULL */
 	uint64_t backup_reserve;           /* see backup_reserve(); by the default settings offline */

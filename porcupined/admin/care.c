@@ -59,9 +59,10 @@ ADMIN_RUN(admin_compact)
 
 	if ((dead && !json_is_integer(dead)) || min_dead < 0 || min_dead > 100)
 		return admin_say(error, -EINVAL, "\"min_dead\" is not a percentage");
-	if (!dead)
+	ret = admin->bounds_dead ? store_seal_if_dead(admin->store, (unsigned)min_dead) : 0;
+	if (!ret && !dead)
 		ret = store_reclaim(admin->store, admin->progress, admin->arg, &freed);
-	else
+	else if (!ret)
 		ret = store_compact(admin->store, (unsigned)min_dead, admin->progress, admin->arg, &freed);
 	if (ret == -EBUSY)
 		return admin_say(error, ret, "cannot compact while a backup is running");

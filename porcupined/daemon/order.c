@@ -144,6 +144,7 @@ static void order_perform(struct order *o)
 		.fresh_proof = o->rules->settings.fresh_proof,
 		.restore_checks_owner = o->rules->settings.restore_checks_owner,
 		.stored = o->rules->stored,
+		.bounds_dead = o->rules->settings.store_dead_percent,
 		.hides_shares = !o->rules->imap.acl,
 		.ignores_senders = !o->rules->settings.junk_senders,
 		.progress = o->verb->is_long ? on_progress : NULL,

@@ -26,6 +26,7 @@ static const struct job_type *const jobs[] = {
 	&acme_order_job,
 	&backup_watch_job,
 	&clock_job,
+	&compaction_job,
 	&compare_job,
 	&directory_probe_job,
 	&directory_sync_job,

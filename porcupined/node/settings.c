@@ -149,6 +149,9 @@ static const struct keel_setting rows[] = {
 	  .help = "Compress new messages with zstd. Stored messages stay as they are." },
 	{ "store.background_compaction", KEEL_SETTING_BOOL, AT(store_compaction), "true", .restart = true,
 	  .help = "Reclaim the space of deleted mail in the background." },
+	{ "store.dead_percent", KEEL_SETTING_NUMBER, AT(store_dead_percent), "0", 0, 50,
+	  .since[KEEL_LEVEL_0_6] = "15",
+	  .help = "Share of each store that erased mail may take, in percent; above it, the node compacts once a day, and the next backup copies the rewritten segments; 0 = only segments that are half empty are compacted." },
 
 	{ "store.scrub_period", KEEL_SETTING_STRING, AT(scrub_period), "0",
 	  .since[KEEL_LEVEL_0_4] = "14d",

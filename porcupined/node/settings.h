@@ -47,7 +47,7 @@ struct node_settings {
 
 	char **dkim_users, **dkim_networks;
 	char *store_path;
-	uint64_t store_segment_size, store_body_memory, store_total_memory, store_reserve;
+	uint64_t store_segment_size, store_body_memory, store_total_memory, store_reserve, store_dead_percent;
 	uint64_t search_index_size, search_index_above;
 	bool store_compress, store_compaction;
 

@@ -228,6 +228,7 @@ struct store {
 	struct keel_work committer;
 	_Atomic uint64_t commit_began, index_began; /* monotonic ms of the threads' batches, or 0; see progress.h */
 	atomic_bool commit_paused;
+	struct keel_completion *_Atomic end_request; /* see commit_segment_end() */
 	/* the commit thread's own */
 	struct segment *active;
 	struct footer_draft draft;
@@ -462,6 +463,8 @@ int parent_sync(int dir);
 /* commit.c */
 int commit_start(struct store *store);
 void commit_stop(struct store *store);
+/* Has the commit thread hand the active segment to the keeper. The caller holds lock_compact. [blocks] */
+void commit_segment_end(struct store *store);
 /* indexer.c */
 void indexer_start(struct store *store);
 void indexer_stop(struct store *store);

@@ -48,6 +48,7 @@ $(call store_unit,together,together.c image.c,-Wl$(COMMA)--wrap=index_read -Wl$(
 $(call store_unit,room,room.c,$(addprefix -Wl$(COMMA)--wrap=,fstatvfs index_move_body))
 $(call store_unit,seal,seal.c,-Wl$(COMMA)--wrap=sync_file_range)
 
+$(eval $(call unit,store_plan,tests/unit/store/plan.c porcupined/store/upkeep/compact_plan.c))
 $(eval $(call unit,store_folder,tests/unit/store/folder.c porcupined/admin/transfer/folder.c $(patsubst %,porcupined/message/%.c,utf7 utf8) $(addprefix tools/lib/keel/,buffer.c cleanup.c)))
 $(eval $(call unit,store_decompress,tests/unit/store/decompress.c porcupined/admin/transfer/decompress.c tools/lib/decoder/decoder.c \
 	$(addprefix tools/lib/keel/,buffer.c cleanup.c),libzstd,$(TRANSFER_LIBS)))

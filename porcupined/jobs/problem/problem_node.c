@@ -137,22 +137,36 @@ static void latency_examine(const struct examination *at)
 		examination_note(at, PROBLEM_DELIVERY_SLOW, "senders wait for each message");
 }
 
+static bool disk_is_low(const struct member_options *options, uint64_t *available)
+{
+	struct statvfs fs;
+	uint64_t margin;
+
+	if (statvfs(options->path, &fs))
+		return false;
+	*available = (uint64_t)fs.f_bavail * fs.f_frsize;
+	margin = MIN((uint64_t)fs.f_blocks * fs.f_frsize / DISK_MARGIN_SHARE, DISK_MARGIN_MAX);
+	return *available < options->reserve + margin;
+}
+
+bool problem_disk_is_low(const struct member_options *options)
+{
+	uint64_t available;
+
+	return disk_is_low(options, &available);
+}
+
 static void disk_examine(const struct examination *at)
 {
 	const int writable = at->node->member ? 0 : mail_writable(at->node->mail);
 	const char *name = at->options.name;
-	uint64_t available, margin;
-	struct statvfs fs;
+	uint64_t available;
 
 	if (writable == -ENOSPC)
 		examination_note(at, PROBLEM_DISK_FULL, "new mail is deferred");
 	else if (writable)
 		examination_note(at, PROBLEM_WRITES_FAIL, "the store is read-only, and new mail is deferred");
-	if (statvfs(at->options.path, &fs))
-		return;
-	available = (uint64_t)fs.f_bavail * fs.f_frsize;
-	margin = MIN((uint64_t)fs.f_blocks * fs.f_frsize / DISK_MARGIN_SHARE, DISK_MARGIN_MAX);
-	if (available < at->options.reserve + margin)
+	if (disk_is_low(&at->options, &available))
 		problem_note(at->findings, PROBLEM_DISK_LOW, name, name,
 			     "%llu MiB are free in %s; new mail is deferred below %llu MiB (store.reserve)",
 			     (unsigned long long)(available >> 20), at->options.path,

@@ -7,5 +7,7 @@
 #include "porcupined/node/problem/set.h"
 
 void problem_node_examine(struct node *node, const struct rules *rules, struct problem_set *findings);
+/* Whether the store's disk has the problem disk-low. Any thread. */
+bool problem_disk_is_low(const struct member_options *options);
 
 #endif

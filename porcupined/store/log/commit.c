@@ -15,6 +15,7 @@
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/thread.h"
 
 #define BATCH_OCTETS (16u << 20)
 #define BATCH_TXNS 500u          /* two iovecs each fit in IOV_MAX */
@@ -561,7 +562,17 @@ static bool commit_waiting(struct store *store, bool pooled)
 
 static void commit_run(struct keel_work *work)
 {
-	commit_waiting(KEEL_CONTAINER_OF(work, struct store, committer), true);
+	struct store *store = KEEL_CONTAINER_OF(work, struct store, committer);
+	struct keel_completion *request = store->end_request ? atomic_exchange(&store->end_request, NULL) : NULL;
+
+	if (request) {
+		progress_batch_begin(store);
+		if (store->active && store_writable(store) != -EROFS)
+			segment_leave(store);
+		progress_batch_end(store);
+		keel_completion_end(request, 0);
+	}
+	commit_waiting(store, true);
 }
 
 int commit_start(struct store *store)

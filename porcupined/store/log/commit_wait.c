@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* A commit for a caller that may block. */
+/* Requests to the commit thread, for a caller that may block. */
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/thread.h"
 
@@ -20,4 +20,14 @@ int store_commit_wait(struct store *store, struct store_txn **txn)
 	if (error)
 		return error;
 	return store_barrier(store);
+}
+
+void commit_segment_end(struct store *store)
+{
+	struct keel_completion ended;
+
+	keel_completion_init(&ended);
+	store->end_request = &ended;
+	keel_work_queue(&store->committer);
+	keel_completion_wait(&ended);
 }

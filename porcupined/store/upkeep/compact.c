@@ -269,7 +269,7 @@ static bool any_abandoned(struct segment_table *t)
 
 /* Sealed segments, with what lives in them by the index's count. Those that need little come first: on a full disk they make room for
  * the others. */
-static int candidates(struct store *store, unsigned min_dead, struct keel_buffer *out)
+int compact_candidates(struct store *store, unsigned min_dead, struct keel_buffer *out)
 {
 	/* Of a segment that has records the rows do not cover yet, nothing is known to be dead. */
 	uint64_t covered = __atomic_load_n(&store->index.covered, __ATOMIC_ACQUIRE);
@@ -319,17 +319,24 @@ static int candidates(struct store *store, unsigned min_dead, struct keel_buffer
 	return out->failed;
 }
 
+uint64_t compact_room(struct store *store, uint64_t spared)
+{
+	const uint64_t available = keeper_room(store);
+	const uint64_t room = available > spared ? available - spared : 0;
+
+	return room - room / ROOM_KEPT;
+}
+
 /* The segments of the next run from candidates[*at..): as many as fit in one output, and on the disk. */
-static int next_run(struct store *store, const struct keel_buffer *list, size_t *at, struct run *run)
+static int next_run(struct store *store, const struct keel_buffer *list, uint64_t room, size_t *at, struct run *run)
 {
 	const struct candidate *c = (const struct candidate *)(const void *)list->data;
 	const size_t n = list->len / sizeof(*c);
 	/* A run delays its store's readers while it moves the rows, and a split compacts everything. */
 	const uint64_t output_max = store->incompat & FEATURE_RANGE ? store->config.segment_size
 								    : OUTPUT_MAX(store->config.segment_size);
-	uint64_t live = 0, need = 0, room = keeper_room(store);
+	uint64_t live = 0, need = 0;
 
-	room -= room / ROOM_KEPT;
 	run->n = 0;
 	run->ids = reallocarray(NULL, n + 1, sizeof(*run->ids));
 	if (!run->ids)
@@ -385,8 +392,8 @@ static int run_with_repairs(struct run *run, uint64_t *freed)
 	}
 }
 
-static int compact_list(struct store *store, struct keel_buffer *list, store_progress_fn progress, void *arg,
-			uint64_t *freed)
+int compact_list(struct store *store, struct keel_buffer *list, uint64_t spared, store_progress_fn progress, void *arg,
+		 uint64_t *freed)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer dead = { 0 };
 	const struct candidate *c = (const struct candidate *)(const void *)list->data;
@@ -416,7 +423,7 @@ static int compact_list(struct store *store, struct keel_buffer *list, store_pro
 		keel_buffer_init(&run.carries, 0);
 		keel_buffer_init(&run.payloads, 0);
 		keel_buffer_init(&run.counted, 0);
-		r = next_run(store, list, &at, &run);
+		r = next_run(store, list, compact_room(store, spared), &at, &run);
 		if (!r)
 			r = run_with_repairs(&run, freed);
 		if (!r)
@@ -475,11 +482,11 @@ static int compact_once(struct store *store, struct selection selection, store_p
 	pthread_mutex_lock(&store->lock_compact);
 	r = store_barrier(store);
 	if (!r)
-		r = candidates(store, selection.min_dead, &list);
+		r = compact_candidates(store, selection.min_dead, &list);
 	if (!r && selection.only_useful)
 		r = candidates_keep_useful(store, &list, progress, arg);
 	if (!r)
-		r = compact_list(store, &list, progress, arg, freed);
+		r = compact_list(store, &list, 0, progress, arg, freed);
 	pthread_mutex_unlock(&store->lock_compact);
 	return r;
 }
@@ -527,7 +534,7 @@ int compact_if_worthwhile(struct store *store, unsigned min_dead, bool rationed,
 		return 0;
 	r = store_barrier(store);
 	if (!r)
-		r = candidates(store, min_dead, &list);
+		r = compact_candidates(store, min_dead, &list);
 	c = (const struct candidate *)(const void *)list.data;
 	n = list.len / sizeof(*c);
 	for (size_t i = 0; i < n; i++)
@@ -539,7 +546,7 @@ int compact_if_worthwhile(struct store *store, unsigned min_dead, bool rationed,
 	if (worthwhile && rationed)
 		deferred = compact_ration(store, &list);
 	if (worthwhile)
-		r = compact_list(store, &list, progress ? progress : background_progress, progress ? arg : store,
+		r = compact_list(store, &list, 0, progress ? progress : background_progress, progress ? arg : store,
 				 &freed);
 	if (r && r != -ECANCELED && r != -EBUSY && r != -EINPROGRESS)
 		keel_log(KEEL_LOG_WARNING, "store: background compaction", "error", strerror(-r), NULL);

@@ -4,6 +4,7 @@
 #define PORCUPINED_STORE_UPKEEP_COMPACT_H
 
 #include "porcupined/store/state.h"
+#include "porcupined/store/upkeep/compact_plan.h"
 
 /* One record to carry over. */
 struct carry {
@@ -11,14 +12,6 @@ struct carry {
 	uint64_t segment, offset;
 	size_t payload; /* of state and entries: offset in payloads */
 	uint64_t to;    /* offset in the new segment */
-};
-
-struct candidate {
-	uint64_t id;
-	uint64_t live; /* bytes of records that go on */
-	uint64_t dead; /* bytes that do not */
-	uint64_t need; /* bytes they take in the output, with their rows of its footer */
-	bool small;
 };
 
 struct run {
@@ -52,6 +45,13 @@ int compact_dead_find(struct store *store, struct keel_buffer *candidates, store
 bool compact_dead_has(const struct keel_buffer *lsns, uint64_t lsn);
 /* Whether compacting the candidates frees enough to pay for compact_dead_find(). */
 bool compact_dead_is_affordable(struct store *store, const struct keel_buffer *candidates);
+/* compact.c: appends the struct candidate of the sealed segments that are small, or dead by at least that percentage. */
+int compact_candidates(struct store *store, unsigned min_dead, struct keel_buffer *out);
+/* compact.c: the bytes that a run may write if 'spared' bytes must stay free. */
+uint64_t compact_room(struct store *store, uint64_t spared);
+/* compact.c: rewrites the candidates in their order. The caller holds lock_compact. Fails like store_compact(). */
+int compact_list(struct store *store, struct keel_buffer *list, uint64_t spared, store_progress_fn progress, void *arg,
+		 uint64_t *freed);
 /*
  * compact.c: one pass over the segments that are so dead. The caller holds lock_compact. progress may be NULL.
  * -EINPROGRESS: a split has interrupted it, or compact_ration() has deferred some.

@@ -12,7 +12,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "porcupined/store/backup/snapshot.h"
 #include "porcupined/store/state.h"
+#include "porcupined/store/upkeep/reclaim.h"
 #include "tests/unit/store/fixture.h"
 #include "tests/unit/store/settle.h"
 #include "tools/lib/keel/cleanup.h"
@@ -116,7 +118,7 @@ static void text_of(unsigned number, char text[MESSAGE + 1])
 	text[17] = ' ';
 }
 
-static void fill(unsigned segments)
+static void deliver(unsigned segments)
 {
 	char text[MESSAGE + 1];
 
@@ -124,6 +126,11 @@ static void fill(unsigned segments)
 		text_of(i, text);
 		ck_assert_int_eq(fixture_deliver(&f, &a, 1, text, MESSAGE), 0);
 	}
+}
+
+static void fill(unsigned segments)
+{
+	deliver(segments);
 	reopen(false); /* seals all */
 }
 
@@ -361,6 +368,88 @@ START_TEST(half_dead_ones_go)
 }
 END_TEST
 
+/* Returns the number of steps that have rewritten segments. */
+static unsigned bound_reach(void)
+{
+	struct store_bound bound = { .percent = 15 };
+	unsigned steps = 0;
+
+	do {
+		ck_assert_int_eq(store_bound_step(f.store, &bound), 0);
+		steps += bound.is_unfinished;
+	} while (bound.is_unfinished);
+	return steps;
+}
+
+/* With _i, the dead bytes are counted by a rebuilt index. */
+START_TEST(the_bound_is_reached_in_steps)
+{
+	static const unsigned keep[] = { [0 ... 19] = 40, [20 ... 23] = 58 };
+	uint64_t before;
+
+	fill(24);
+	thin(keep, 24);
+	if (_i)
+		reopen(true);
+	before = store_bytes(f.store);
+	ck_assert_uint_ge(bound_reach(), 2);
+	/* 28 % were dead, and 10 % of the rest may stay. */
+	ck_assert_uint_lt(store_bytes(f.store), before * 83 / 100);
+	ck_assert_uint_gt(store_bytes(f.store), before * 76 / 100);
+	ck_assert_uint_eq(bound_reach(), 0);
+	must_hold(keep, 24);
+	reopen(true);
+	must_hold(keep, 24);
+}
+
+START_TEST(the_bound_covers_the_open_segment)
+{
+	static const unsigned keep[] = { 40, 40 };
+	struct store_snapshot snapshot;
+	char text[MESSAGE + 1];
+	uint64_t before;
+
+	f.config.segment_size *= 4;
+	reopen(false);
+	deliver(2);
+	thin(keep, 2);
+	before = store_bytes(f.store);
+	ck_assert_int_eq(store_snapshot_take(f.store, &snapshot), 0);
+	ck_assert_int_eq(store_bound_step(f.store, &(struct store_bound){ .percent = 15 }), -EBUSY);
+	ck_assert_int_eq(store_bound_step(f.store, &(struct store_bound){ .percent = 40 }), 0);
+	ck_assert_uint_eq(store_bytes(f.store), before);
+	store_snapshot_free(&snapshot);
+	ck_assert_uint_eq(bound_reach(), 1);
+	ck_assert_uint_lt(store_bytes(f.store), before * 75 / 100);
+	must_hold(keep, 2);
+	text_of(0, text);
+	ck_assert_int_eq(fixture_deliver(&f, &a, 1, text, MESSAGE), 0);
+	reopen(true);
+	ck_assert_uint_eq(fixture_count(&f, &a), 81);
+}
+
+static int reserve_check(uint64_t done, uint64_t total, void *arg)
+{
+	ck_assert_uint_ge(disk - used(), f.config.reserve + f.config.segment_size);
+	return 0;
+}
+
+START_TEST(the_bound_leaves_the_reserve)
+{
+	static const unsigned keep[] = { 40, 40, 40, 40, 40, 40 };
+	struct store_bound bound = { .percent = 15, .progress = reserve_check };
+
+	fill(6);
+	thin(keep, 6);
+	disk = settled() + f.config.reserve + f.config.segment_size + 10 * MESSAGE;
+	ck_assert_uint_eq(bound_reach(), 0);
+	/* Now there is room for one segment's mail at a time. */
+	disk += 50 * MESSAGE;
+	ck_assert_int_eq(store_bound_step(f.store, &bound), 0);
+	ck_assert_uint_gt(bound.freed, 60 * MESSAGE);
+	must_hold(keep, 6);
+}
+
 int main(void)
 {
 	Suite *s = suite_create("store room");
@@ -378,6 +467,9 @@ int main(void)
 	tcase_add_test(t, the_reserve_is_left);
 	tcase_add_test(t, small_ones_are_merged);
 	tcase_add_test(t, half_dead_ones_go);
+	tcase_add_loop_test(t, the_bound_is_reached_in_steps, 0, 2);
+	tcase_add_test(t, the_bound_covers_the_open_segment);
+	tcase_add_test(t, the_bound_leaves_the_reserve);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);
