@@ -67,6 +67,7 @@ static int open_store(struct node *node, struct keel_buffer *error)
 	config.reserve = s->store_reserve;
 	node->compress = s->store_compress;
 	config.live_compress = &node->compress;
+	config.yield = keel_worker_yield;
 	config.background_compaction = s->store_compaction;
 	config.create = config.create_finished = true;
 	return member_open(node->member_options, &config, &node->member, &node->store, error);

@@ -146,7 +146,7 @@ static const struct keel_setting rows[] = {
 	  .help = "Minimum free space on the store's file system; below it, new mail is refused." },
 	{ "store.compress", KEEL_SETTING_BOOL, AT(store_compress), "false",
 	  .since[KEEL_LEVEL_0_6] = "true",
-	  .help = "Compress new messages with zstd. Stored messages stay as they are." },
+	  .help = "Compress new messages with zstd, so that a client can read their parts alone. Until upgrade finish, only small messages are compressed, as a whole. Stored messages stay as they are." },
 	{ "store.background_compaction", KEEL_SETTING_BOOL, AT(store_compaction), "true", .restart = true,
 	  .help = "Reclaim the space of deleted mail in the background." },
 	{ "store.dead_percent", KEEL_SETTING_NUMBER, AT(store_dead_percent), "0", 0, 50,

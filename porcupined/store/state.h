@@ -26,13 +26,14 @@ struct store_body {
 	struct store *store;
 	/* Room for the record header, then octets; after spilling: those not yet in the file. */
 	struct keel_buffer memory;
-	uint64_t size;          /* octets of the body */
-	uint64_t message_start; /* see store_body_next() */
-	uint64_t charged;       /* of the process's budget */
-	int spill;              /* fd of an unnamed file, or -1 */
-	uint64_t spilled;       /* octets in it */
-	uint32_t crc;           /* of those */
-	EVP_MD_CTX *digest;     /* over those */
+	uint64_t size;            /* octets of the body */
+	uint64_t message_start;   /* see store_body_next() */
+	uint64_t charged;         /* of the process's budget */
+	int spill;                /* fd of an unnamed file, or -1 */
+	uint64_t spilled;         /* octets in it */
+	uint32_t crc;             /* of those */
+	EVP_MD_CTX *digest;       /* over those */
+	struct keel_buffer table; /* of the frames in the file; it precedes them in the payload */
 	int failed;
 	bool exempt; /* see store_body_exempt() */
 };
@@ -350,6 +351,10 @@ struct store_id store_new_id(struct store *store);
 /* body.c: hashes what is still in memory; the memory then holds the rest of the record behind the header: octets, digest, padding.
  * Sets length, raw, payload_crc and flags of r. */
 int body_finish(struct store_body *body, struct record *r);
+/* body_pack.c: a step of that, once the body is wholly in memory or wholly in its file. Sets the record's flags. */
+int body_pack(struct store_body *body, struct record *record);
+/* bodies.c */
+bool txn_has_frames(const struct store_txn *txn);
 
 /* bodies.c: appends n bytes of the body, or after body_finish() of its payload, from offset at. */
 int body_read(const struct store_body *body, uint64_t at, size_t n, struct keel_buffer *out);

@@ -34,7 +34,7 @@ struct store_config {
 	uint64_t total_memory; /* octets all of them keep, in all stores; above, every body spills from 64 KiB on */
 	uint64_t message_size; /* largest body, octets */
 	uint64_t reserve;      /* octets of the file system to leave free: below, the store takes no new mail */
-	bool compress;         /* zstd for bodies that shrink */
+	bool compress;         /* pack new bodies, see body_pack.c */
 	bool background_compaction;
 	bool create;                     /* make the store if the directory holds none */
 	bool create_finished;            /* with create: a new store starts as after store_version_finish() */
@@ -46,6 +46,7 @@ struct store_config {
 	struct keel_workqueue *workqueue; /* shared with other stores, and outlives them; NULL: the store has its own */
 	const _Atomic unsigned *cluster_version; /* on a member: the active version; outlives the store */
 	const _Atomic bool *live_compress;       /* not NULL: replaces compress; outlives the store */
+	bool (*yield)(void); /* not NULL: called between the frames of a large body, without a lock */
 };
 
 /* ---- open, close ------------------------------------------------------------------------------ */
@@ -125,7 +126,7 @@ void store_body_free(struct store_body **body);
 /* A transaction: all of it becomes durable or none. One thread at a time. It takes 65536 records, then -E2BIG: a body, an entry, a copy, a
  * change of flags and an expunge are one each, so a move is two. */
 int store_txn_new(struct store *store, struct store_txn **out);
-/* Takes *body (it is NULL afterwards, also on failure) for n >= 1 recipients: one body record and n entries. Hashes: call it on the
+/* Takes *body (it is NULL afterwards, also on failure) for n >= 1 recipients: one body record and n entries. Hashes and packs: call it on the
  * thread that may spend the time. The transaction must be empty. The entries of deliveries with their own message come last; if
  * all have one, *body may be NULL. The report of a filed delivery that is united with another is zero. */
 int store_txn_deliver(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,

@@ -46,6 +46,7 @@ $(call store_unit,past,past.c image.c)
 $(call store_unit,bytes,bytes.c image.c)
 $(call store_unit,together,together.c image.c,-Wl$(COMMA)--wrap=index_read -Wl$(COMMA)--wrap=index_commit)
 $(call store_unit,room,room.c,$(addprefix -Wl$(COMMA)--wrap=,fstatvfs index_move_body))
+$(call store_unit,pack,pack.c)
 $(call store_unit,seal,seal.c,-Wl$(COMMA)--wrap=sync_file_range)
 
 $(eval $(call unit,store_plan,tests/unit/store/plan.c porcupined/store/upkeep/compact_plan.c))

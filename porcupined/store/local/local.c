@@ -23,7 +23,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
-#define INLINE_BODY_MAX (512u << 10) /* bytes that an event loop hashes itself, in about a millisecond */
+#define INLINE_BODY_MAX (128u << 10) /* bytes that an event loop hashes and packs itself, in about a millisecond */
 #define INLINE_MAILBOXES_MAX 256u    /* that it visits in less time */
 
 struct local_watch {
@@ -409,12 +409,22 @@ int local_job_submit(struct local *local, struct mail_call *call)
 	return stopped ? -ECANCELED : MAIL_STARTED;
 }
 
+static uint64_t request_body_bytes(const struct mail_submit *request)
+{
+	uint64_t bytes = request->body ? request->body->size : 0;
+
+	for (size_t i = 0; i < request->n_deliveries; i++)
+		if (request->deliveries[i].message)
+			bytes += request->deliveries[i].message_len;
+	return bytes;
+}
+
 static int local_commit_start(struct local *local, struct mail_submit *request)
 {
 	struct store_txn *txn;
 	int ret;
 
-	if (request->body && request->body->size > INLINE_BODY_MAX)
+	if (request_body_bytes(request) > INLINE_BODY_MAX)
 		return local_job_submit(local, &request->call);
 	ret = local_command_build(local->store, request, &txn);
 	if (ret)

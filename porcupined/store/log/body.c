@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "porcupined/mail/value/crc32c.h"
-#include "porcupined/store/frame/zstd.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -21,7 +20,7 @@ static _Atomic uint64_t body_bytes;
 
 static void charge(struct store_body *b)
 {
-	uint64_t now = b->memory.cap;
+	uint64_t now = b->memory.cap + b->table.cap;
 
 	if (now == b->charged)
 		return;
@@ -56,6 +55,7 @@ void store_body_free(struct store_body **body)
 	if (!b)
 		return;
 	keel_buffer_free(&b->memory);
+	keel_buffer_free(&b->table);
 	charge(b);
 	if (b->spill >= 0)
 		close(b->spill);
@@ -131,32 +131,6 @@ int store_body_append(struct store_body *b, const void *data, size_t n)
 	return b->failed;
 }
 
-static bool store_compresses(const struct store *store)
-{
-	return store->config.live_compress ? *store->config.live_compress : store->config.compress;
-}
-
-/* The body in memory becomes its zstd form, if that is smaller. */
-static int compress(struct store_body *b, struct record *r)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer small;
-	size_t n = b->memory.len - RECORD_HEADER;
-	ssize_t got;
-
-	keel_buffer_init(&small, 0);
-	if (keel_buffer_reserve(&small, RECORD_HEADER + n + RECORD_DIGEST + 8))
-		return -ENOMEM;
-	got = frame_zstd_compress(small.data + RECORD_HEADER, n - 1, b->memory.data + RECORD_HEADER, n);
-	if (got <= 0)
-		return (int)got;
-	small.len = RECORD_HEADER + (size_t)got;
-	struct keel_buffer was = b->memory;
-	b->memory = small;
-	small = was;
-	r->flags |= RECORD_ZSTD;
-	return 0;
-}
-
 int body_finish(struct store_body *b, struct record *r)
 {
 	static const uint8_t zeros[8];
@@ -176,14 +150,12 @@ int body_finish(struct store_body *b, struct record *r)
 	} else {
 		if (!EVP_Digest(b->memory.data + RECORD_HEADER, b->size, digest, &got, keel_sha256(), NULL))
 			return b->failed = -EIO;
-		if (store_compresses(b->store) && b->size > 256) {
-			error = compress(b, r);
-			if (error)
-				return b->failed = error;
-		}
 	}
+	error = body_pack(b, r);
+	if (error)
+		return b->failed = error;
 	keel_buffer_append(&b->memory, digest, sizeof(digest));
-	stored = b->spilled + b->memory.len - RECORD_HEADER;
+	stored = b->table.len + b->spilled + b->memory.len - RECORD_HEADER;
 	if (stored > RECORD_PAYLOAD_MAX)
 		return b->failed = -EFBIG;
 	r->payload_crc = crc32c(b->crc, b->memory.data + RECORD_HEADER, b->memory.len - RECORD_HEADER);

@@ -194,6 +194,8 @@ static int prepare(struct store *store, struct store_txn *t, uint64_t synced, st
 		struct store_body *b = t->body;
 
 		add(g, b->memory.data, RECORD_HEADER);
+		if (b->table.len)
+			add(g, b->table.data, b->table.len);
 		r = flush(g);
 		if (!r)
 			r = copy_spill(g, b);
@@ -459,6 +461,9 @@ static int check(struct store *store, struct store_txn *t)
 	if (!r && t->filtering && store_need(store, FEATURE_PROPERTIES))
 		r = -EIO; /* never taken for a refusal */
 	if (!r && store_version_follow(store))
+		r = -EIO;
+	/* A replica may apply frames before its member has learned of the version that allows them. */
+	if (!r && txn_has_frames(t) && store_need(store, FEATURES_FINISHED(CLUSTER_VERSION_FRAMES)))
 		r = -EIO;
 	if (!r && t->links && store_need(store, t->kept ? FEATURE_LINKS | FEATURE_KEPT : FEATURE_LINKS))
 		r = -EIO;

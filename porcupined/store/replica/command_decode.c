@@ -73,6 +73,11 @@ static int row_decode(struct keel_cursor *c, struct txn_record *row)
 	return 0;
 }
 
+static bool body_flags_are_valid(uint8_t flags)
+{
+	return !flags || flags == RECORD_ZSTD || flags == RECORD_FRAMES;
+}
+
 /* The body is built directly: the limits and the compression of this store's settings must not apply again. */
 static int body_decode(struct keel_cursor *c, struct txn_record *row, struct store_txn *txn)
 {
@@ -85,7 +90,7 @@ static int body_decode(struct keel_cursor *c, struct txn_record *row, struct sto
 	record->raw = keel_cursor_le32(c);
 	record->payload_crc = keel_cursor_le32(c);
 	payload = keel_cursor_take(c, record->length);
-	if (!keel_cursor_ok(c) || record->flags & ~RECORD_ZSTD || record->length < RECORD_DIGEST ||
+	if (!keel_cursor_ok(c) || !body_flags_are_valid(record->flags) || record->length < RECORD_DIGEST ||
 	    record->length > RECORD_PAYLOAD_MAX || crc32c(0, payload, record->length) != record->payload_crc)
 		return -EPROTO;
 	if (txn->body)
@@ -158,6 +163,8 @@ static int records_decode(struct keel_cursor *c, unsigned version, size_t n, str
 		else
 			r = payload_decode(c, &row, txn);
 	}
+	if (!r && version < CLUSTER_VERSION_FRAMES && txn_has_frames(txn))
+		return -EPROTO;
 	return r;
 }
 

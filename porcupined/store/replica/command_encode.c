@@ -17,6 +17,8 @@ static void header_encode(struct store *store, unsigned version, enum command_ki
 
 static unsigned txn_version(const struct store_txn *txn, const struct txn_record *rows, size_t n)
 {
+	if (txn_has_frames(txn))
+		return CLUSTER_VERSION_FRAMES;
 	for (size_t i = 0; i < n; i++)
 		if (rows[i].is_exclusive)
 			return CLUSTER_VERSION_EXCLUSIVE;

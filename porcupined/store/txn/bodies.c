@@ -8,7 +8,8 @@
 
 #define BODIES_CHUNK (64u << 10)
 
-int body_read(const struct store_body *body, uint64_t at, size_t n, struct keel_buffer *out)
+/* Reads from what follows the table: the file, then the memory. */
+static int body_read_rest(const struct store_body *body, uint64_t at, size_t n, struct keel_buffer *out)
 {
 	const uint64_t end = at + n, spilled = end < body->spilled ? end : body->spilled;
 	const int r = keel_buffer_reserve(out, n);
@@ -25,6 +26,32 @@ int body_read(const struct store_body *body, uint64_t at, size_t n, struct keel_
 	}
 	return at == end ? 0
 			 : keel_buffer_append(out, body->memory.data + RECORD_HEADER + (at - body->spilled), end - at);
+}
+
+int body_read(const struct store_body *body, uint64_t at, size_t n, struct keel_buffer *out)
+{
+	const struct keel_buffer *table = &body->table;
+	size_t in_table;
+	int r;
+
+	if (at >= table->len)
+		return body_read_rest(body, at - table->len, n, out);
+	in_table = n < table->len - at ? n : table->len - at;
+	r = keel_buffer_reserve(out, n);
+	if (!r)
+		r = keel_buffer_append(out, table->data + at, in_table);
+	return r ? r : body_read_rest(body, 0, n - in_table, out);
+}
+
+bool txn_has_frames(const struct store_txn *txn)
+{
+	size_t n;
+	const struct txn_record *rows = txn_records(txn, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].record.flags & RECORD_FRAMES)
+			return true;
+	return false;
 }
 
 void store_body_next(struct store_body *body)

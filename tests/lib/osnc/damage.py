@@ -9,6 +9,7 @@ import re
 import struct
 
 from osnc import TOP, Failure
+from osnc.packed import offsets, unpacked
 
 BLOCK = 4096
 KINDS = ("flip", "zero", "truncate", "eio", "stale")
@@ -101,7 +102,7 @@ class Segment:
 
 	def place(self, part, text):
 		"""Returns the path and the offset of one of PARTS, for the message that has the text."""
-		at = self.data.index(text)
+		at = next(offsets(self.data, text))
 		body = next(record for record in reversed(self.records) if record.offset < at)
 		entry = next(record for record in self.records if record.offset > at and record.kind == ENTRY)
 		if part == "manifest":
@@ -123,26 +124,27 @@ def segments_with(node, text):
 	found = []
 	stores = [node.store, *glob.glob(f"{node.store}/cluster/shards/{'?' * 16}")]
 	for path in sorted(path for store in stores for path in glob.glob(f"{store}/log/*.seg")):
-		with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
-			if text in file.read():
+		with contextlib.suppress(FileNotFoundError):
+			if text in unpacked(path):
 				found.append(Segment(path))
 	return found
 
 
 def files_with(directory, pattern, text):
 	def has(path):
-		with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
-			return text.encode() in file.read()
+		with contextlib.suppress(FileNotFoundError):
+			return text.encode() in unpacked(path)
 
 	return list(filter(has, glob.glob(f"{directory}/**/{pattern}", recursive=True)))
 
 
 def files_damage(directory, pattern, text):
-	"""Changes the last byte of every occurrence, in place."""
+	"""Changes a byte of every occurrence, in place."""
 	for path in files_with(directory, pattern, text):
 		with open(path, "r+b") as file:
-			for found in re.finditer(re.escape(text.encode()), file.read()):
-				os.pwrite(file.fileno(), b"~", found.end() - 1)
+			data = file.read()
+			for at in offsets(data, text.encode()):
+				os.pwrite(file.fileno(), b"!" if data[at] == ord("~") else b"~", at)
 
 
 PASSWORD_HASH = rb"\$y\$[!-~]{20}([!-~]{5})"

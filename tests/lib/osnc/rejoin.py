@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 from osnc.node import PASSWORD
+from osnc.packed import offsets
 from osnc.topology import Deployment
 
 REJOINED = "this node has rejoined all its groups"
@@ -24,9 +25,8 @@ def open_read(path):
 def places(paths, text):
 	"""Returns each path and offset that is inside the text."""
 	for path in paths:
-		data, at = open_read(path), -1
-		while (at := data.find(text.encode(), at + 1)) >= 0:
-			yield path, at + 2
+		for at in offsets(open_read(path), text.encode()):
+			yield path, at
 
 
 def files(node, pattern):
