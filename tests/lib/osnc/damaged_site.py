@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster with known mail, whose nodes' files a test damages."""
 import contextlib
-import hashlib
 import json
 import os
 import poplib
@@ -11,6 +10,7 @@ import unittest
 
 from osnc.cluster import Cluster
 from osnc.damage import Disk, segments_with
+from osnc.packed import filler
 
 # Elections are not under test here, so a busy machine must not cause any.
 SETTINGS = {"loops": 1, "cluster.timeout": "60s", "cluster.election_timeout": 1000, "cluster.shards_per_node": 1,
@@ -24,9 +24,7 @@ def mark(name):
 
 def message(name, size=12000):
 	"""No block of it is like another."""
-	text = hashlib.shake_128(mark(name)).hexdigest(size // 2).encode()
-	lines = (text[at:at + 900] + b"\r\n" for at in range(0, size, 900))
-	return b"Subject: case\r\n\r\n" + mark(name) + b"\r\n" + b"".join(lines)
+	return b"Subject: case\r\n\r\n" + mark(name) + b"\r\n" + filler(size // 500, 498, mark(name))
 
 
 class DamagedSite(unittest.TestCase):

@@ -48,8 +48,8 @@ def offsets(data: bytes, text: bytes) -> Iterator[int]:
 			yield (start + end) // 2
 
 
-def filler(lines: int, width: int = 78) -> bytes:
+def filler(lines: int, width: int = 78, seed: int | bytes = 0) -> bytes:
 	"""Returns lines of 8-bit text that take about their size in a store."""
 	letters = bytes(byte + 128 if byte in b"\0\r\n." else byte for byte in range(256))
-	text = random.Random(lines).randbytes(lines * width).translate(letters)
+	text = random.Random(seed).randbytes(lines * width).translate(letters)
 	return b"".join(text[at:at + width] + b"\r\n" for at in range(0, len(text), width))
