@@ -14,8 +14,8 @@
  * front sends LINK_READ_OPEN, which also finds the cause.
  */
 struct link_read {
-	uint64_t watch; /* names the account and the mailbox */
-	uint32_t wants_header;
+	uint64_t watch;  /* names the account and the mailbox */
+	uint32_t extent; /* enum message_extent_kind, but not a range */
 	uint32_t count;
 	uint64_t lsns[LINK_READ_MESSAGES_MAX];
 };

@@ -17,6 +17,7 @@
 #include "porcupined/mail/value/hidden.h"
 #include "porcupined/mail/value/query.h"
 #include "porcupined/mail/value/types.h"
+#include "porcupined/message/extent.h"
 #include "tools/lib/keel/buffer.h"
 #include "tools/lib/keel/post.h"
 #include "tools/lib/keel/thread.h"
@@ -461,7 +462,7 @@ struct mail_read {
 	const struct store_account *account;
 	struct store_id mailbox;
 	uint64_t lsn;
-	bool wants_header; /* the body may end anywhere after the header's empty line */
+	struct message_extent extent; /* the open may change it to the whole message */
 	/* Optional: if another node answers the open, others gets the first few of these; see request_code_whole(). */
 	const uint64_t *ahead; /* LSNs */
 	size_t n_ahead;
@@ -470,12 +471,15 @@ struct mail_read {
 	void *reader;                           /* NULL: closed */
 	const char *return_path, *delivered_to; /* valid while open */
 	const uint8_t *data;                    /* valid until the next call */
-	size_t len;                             /* 0: end of the body, whose checksum was correct */
+	size_t len;                             /* 0: end of the extent, whose checksums were correct */
 	struct store_id body;                   /* set by the open */
 	bool is_remote;                         /* the same: another node sends the bytes */
 };
 
-/* Opens a message and sets its envelope. Errors: -ENOENT, -EBADMSG (damaged). The read stays closed unless done. */
+/*
+ * Opens a message and sets its envelope. The read stays closed unless done. Errors: -ENOENT, -EBADMSG (damaged), and
+ * -EOPNOTSUPP for an outline or a range while the cluster may have nodes of a release without them.
+ */
 enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request);
 /* Sets data and len to the next part of the body. After an error the read can only be closed. */
 enum mail_outcome mail_read_next(struct mail_read *request);

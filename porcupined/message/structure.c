@@ -356,6 +356,18 @@ int message_structure_feed(struct message_structure *s, const void *data, size_t
 	return failure(s);
 }
 
+bool message_structure_skip(struct message_structure *s, uint64_t size, uint64_t lines)
+{
+	if (s->in_header || s->size != s->start)
+		return false;
+	s->size += size;
+	s->start = s->size;
+	s->lines += lines;
+	s->line_end = 2;
+	s->last = '\n';
+	return true;
+}
+
 int message_structure_end(struct message_structure *s)
 {
 	uint64_t end = s->size, lines;

@@ -53,6 +53,8 @@ struct message_structure {
 void message_structure_init(struct message_structure *s);
 /* The next n octets of the message. 0 or -ENOMEM, which stays: the tree is of no use then. */
 int message_structure_feed(struct message_structure *s, const void *data, size_t n);
+/* In place of feeding whole lines with CRLF, none of which begins with '-'. False: here their octets are needed. */
+bool message_structure_skip(struct message_structure *s, uint64_t size, uint64_t lines);
 /* The message ends. 0 or -ENOMEM. */
 int message_structure_end(struct message_structure *s);
 void message_structure_free(struct message_structure *s);

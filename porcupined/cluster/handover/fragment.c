@@ -29,6 +29,7 @@ static int fragment_read_open(struct fragment *fragment, const struct store_acco
 			      uint64_t lsn)
 {
 	fragment->read = (struct mail_read){ .account = account, .mailbox = mailbox, .lsn = lsn };
+	fragment->read.extent = fragment->request->extent;
 	handover_call_follow(&fragment->read.call, &fragment->request->call, fragment_opened);
 	/* The caller has caught up with the home at best. The router looks again, after a barrier, for a missing hold. */
 	if (account == &fragment->holds) {

@@ -5,6 +5,7 @@
  */
 #include "porcupined/cluster/router/router_state.h"
 #include "porcupined/mail/value/crc32c.h"
+#include "porcupined/mail/value/version.h"
 
 struct router_read {
 	struct router *router;
@@ -172,6 +173,7 @@ static struct router_call *part_call(struct router_read *read, const struct rout
 	part->read.account = &read->account;
 	part->read.mailbox = read->message.mailbox;
 	part->read.lsn = read->message.lsn;
+	part->read.extent = read->message.extent;
 	part->offset = read->offset;
 	part->crc = read->crc;
 	part->stream = read->stream;
@@ -299,9 +301,17 @@ static void read_opened(struct router_call *call, int error)
 int router_read_open(struct router *router, struct mail_read *request)
 {
 	static const struct router_call_ops ops = { part_local, part_accept, read_opened };
-	struct router_read *read = calloc(1, sizeof(*read));
+	struct message_extent extent = request->extent;
+	struct router_read *read;
 	struct router_call *call;
 
+	/* Any replica may have to continue the read. No frames exist yet, so little is lost. */
+	if (extent.kind != MESSAGE_EXTENT_WHOLE && router->host->version(router->host) < CLUSTER_VERSION_FRAMES) {
+		if (extent.kind != MESSAGE_EXTENT_HEADER)
+			return -EOPNOTSUPP;
+		extent.kind = MESSAGE_EXTENT_WHOLE;
+	}
+	read = calloc(1, sizeof(*read));
 	if (!read)
 		return -ENOMEM;
 	read->router = router;
@@ -309,6 +319,7 @@ int router_read_open(struct router *router, struct mail_read *request)
 	read->account.bucket = request->account->bucket;
 	read->message =
 		(struct mail_read){ .account = &read->account, .mailbox = request->mailbox, .lsn = request->lsn };
+	read->message.extent = extent;
 	pthread_mutex_init(&read->lock, NULL);
 	call = part_call(read, &ops);
 	if (!call) {

@@ -17,7 +17,8 @@ static int message_open(struct mail_replica *replica, const struct mail_part *pa
 		{ .nowait = part->read.call.nowait, .op = MAIL_OP_READ_OPEN, .bucket = part->read.call.bucket },
 		part->read.account,
 		part->read.mailbox,
-		lsn
+		lsn,
+		part->read.extent
 	};
 	return router_replica_start(replica, &read->call);
 }

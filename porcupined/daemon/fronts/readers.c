@@ -80,7 +80,7 @@ static bool request_receive(int fd, struct link_read *request)
 			return false;
 		len += (size_t)n;
 	}
-	return request->count <= KEEL_COUNT(request->lsns);
+	return request->count <= KEEL_COUNT(request->lsns) && request->extent < MESSAGE_EXTENT_RANGE;
 }
 
 static bool reply_send(int fd, struct keel_buffer *messages)
@@ -109,7 +109,7 @@ static bool request_serve(const struct reader *reader, const struct link_read *r
 	struct store_account account;
 	struct mail_read model = { .call.mail = reader->set->mail,
 				   .account = &account,
-				   .wants_header = request->wants_header };
+				   .extent.kind = request->extent };
 
 	if (permit_find(reader->set, request->watch, &account, &model.mailbox) && front_gate_enter()) {
 		messages = front_messages_read(&model, request->lsns, request->count);

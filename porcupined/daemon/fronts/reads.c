@@ -22,8 +22,8 @@ static int chunk_append(struct front_read_call *state, const struct mail_read *r
 	if (!len)
 		return LINK_READ_ENDED;
 	state->source_bytes += len;
-	/* If the empty line has another form, or spans two chunks, the front merely gets more than it needs. */
-	if (read->wants_header)
+	/* The router sends whole messages until an upgrade is finished. */
+	if (read->extent.kind == MESSAGE_EXTENT_HEADER)
 		header_end = memmem(read->data, len, HEADER_END, strlen(HEADER_END));
 	if (header_end)
 		len = (size_t)(header_end - read->data) + strlen(HEADER_END);
@@ -78,7 +78,7 @@ static bool other_append(struct front_read_call *state, const struct mail_read *
 
 	if (used >= OTHERS_MAX || state->source_bytes >= AHEAD_SOURCE_BYTES)
 		return false;
-	read.wants_header = first->wants_header;
+	read.extent = first->extent;
 	if (mail_read_open(first->call.mail, &read) != MAIL_DONE)
 		return false;
 	start = message_begin(call, &read);
@@ -234,13 +234,14 @@ FRONT_HANDLER(read_open)
 	struct need need = { &account, &mailbox, .rights = SHARE_READ };
 	uint64_t number = 0, lsn = 0;
 	struct front_hold *hold;
-	bool is_nowait = false, wants_header = false;
+	struct message_extent extent = { 0 };
+	bool is_nowait = false;
 	int64_t result;
 	int ret;
 
 	codec_u64(&call->in, &number);
 	codec_bool(&call->in, &is_nowait);
-	codec_bool(&call->in, &wants_header);
+	request_code_extent(&call->in, &extent);
 	codec_id(&call->in, &account);
 	codec_id(&call->in, &mailbox);
 	codec_u64(&call->in, &lsn);
@@ -256,7 +257,7 @@ FRONT_HANDLER(read_open)
 	hold->request.read = (struct mail_read){ .account = &hold->account,
 						 .mailbox = mailbox,
 						 .lsn = lsn,
-						 .wants_header = wants_header,
+						 .extent = extent,
 						 .ahead = state->ahead,
 						 .n_ahead = state->ahead_count,
 						 .others = &state->others };

@@ -346,7 +346,7 @@ static bool begin_message(struct pop3_server *p, struct keel_buffer *out)
 				      .account = &p->login.account,
 				      .mailbox = p->messages[index].mailbox,
 				      .lsn = p->messages[index].lsn,
-				      .wants_header = top == 0 };
+				      .extent.kind = top ? MESSAGE_EXTENT_WHOLE : MESSAGE_EXTENT_HEADER };
 	if (mail_read_open(p->c.loop->node->mail, &p->read) == MAIL_PENDING) {
 		connection_hold(&p->c);
 		return true;

@@ -69,13 +69,13 @@ static int reply_take(struct mail_read *request, struct keel_buffer *reply)
 	const size_t len = reply->len;
 	size_t offset = 0; /* of the first complete message */
 
-	read->batch = ahead_batch_new(reply, request->wants_header);
+	read->batch = ahead_batch_new(reply, request->extent.kind);
 	if (!read->batch)
 		return -ENOMEM;
 	request_code_whole(&c, &first);
 	if (read->end != LINK_READ_ENDED)
 		offset = len - keel_cursor_left(&c.in);
-	if (watch && offset < len)
+	if (watch && offset < len && request->extent.kind != MESSAGE_EXTENT_RANGE)
 		remote_watch_keep(watch, read->batch, offset);
 	return read_fill(request, &first);
 }
@@ -121,13 +121,14 @@ static int read_ask(struct mail_read *request, enum link_request kind, struct ke
 /* Returns -EINPROGRESS if the message is not at hand. */
 static int open_ahead(struct remote_watch *watch, struct mail_read *request, struct mail_part *plan)
 {
-	struct mail_read whole = { .lsn = request->lsn, .wants_header = request->wants_header };
+	struct mail_read whole = { .lsn = request->lsn, .extent = request->extent };
 	struct remote_read *read = request->reader;
 	int ret = -EINPROGRESS;
 
 	pthread_mutex_lock(&watch->lock);
 	if (ahead_use(&watch->ahead, &watch->mirror, mail_now(), &whole, plan)) {
 		read->batch = ahead_batch_get(watch->ahead.batch);
+		request->extent = whole.extent;
 		ret = read_fill(request, &whole);
 	}
 	pthread_mutex_unlock(&watch->lock);
@@ -142,7 +143,7 @@ static bool message_suits_reader(struct remote_watch *watch, const struct mail_r
 	bool is_small;
 
 	/* The core knows no watch of a maildrop. */
-	if (!watch->request)
+	if (!watch->request || request->extent.kind == MESSAGE_EXTENT_RANGE)
 		return false;
 	pthread_mutex_lock(&watch->lock);
 	row = mirror_find(&watch->mirror, request->lsn);
@@ -156,7 +157,7 @@ static int open_by_reader(const struct remote_watch *watch, struct mail_read *re
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer messages = { 0 };
 	struct link_read asked = {
-		.watch = watch->number, .wants_header = request->wants_header, .count = 1, .lsns = { request->lsn }
+		.watch = watch->number, .extent = request->extent.kind, .count = 1, .lsns = { request->lsn }
 	};
 
 	_Static_assert(LINK_READ_MESSAGES_MAX > PART_AHEAD_MAX, "the message and those ahead of it fit");
@@ -188,7 +189,7 @@ int remote_read_open(struct mail_read *request)
 	read->number = core_number();
 	codec_u64(&c, &read->number);
 	codec_bool(&c, &request->call.nowait);
-	codec_bool(&c, &request->wants_header);
+	request_code_extent(&c, &request->extent);
 	codec_id(&c, &account);
 	codec_id(&c, &request->mailbox);
 	codec_u64(&c, &request->lsn);

@@ -13,7 +13,7 @@ int header_task_run(struct header_task *task, struct mail *mail)
 	struct codec writer = codec_writer(request);
 	struct mail_read *read = &task->read;
 
-	read->wants_header = true;
+	read->extent.kind = MESSAGE_EXTENT_HEADER;
 	if (mail_read_open(mail, read) != MAIL_DONE)
 		return read->call.error;
 	codec_text(&writer, &read->return_path);

@@ -8,13 +8,13 @@
 #define AHEAD_BYTES (384u << 10)
 #define RUN_STEP_MAX 4 /* messages by which a read may advance and still count as in order */
 
-struct ahead_batch *ahead_batch_new(struct keel_buffer *messages, bool has_only_headers)
+struct ahead_batch *ahead_batch_new(struct keel_buffer *messages, enum message_extent_kind kind)
 {
 	struct ahead_batch *batch = malloc(sizeof(*batch));
 
 	if (!batch)
 		return NULL;
-	*batch = (struct ahead_batch){ .references = 1, .has_only_headers = has_only_headers, .messages = *messages };
+	*batch = (struct ahead_batch){ .references = 1, .kind = kind, .messages = *messages };
 	*messages = (struct keel_buffer){ 0 };
 	return batch;
 }
@@ -44,7 +44,7 @@ static bool ahead_take(struct ahead *ahead, struct mail_read *out)
 
 	if (!batch)
 		return false;
-	if (batch->has_only_headers && !out->wants_header)
+	if (batch->kind != MESSAGE_EXTENT_WHOLE && batch->kind != out->extent.kind)
 		return false;
 	c = codec_reader(batch->messages.data + ahead->offset, batch->messages.len - ahead->offset, NULL);
 	for (whole.lsn = 0; codec_more(&c) && whole.lsn < out->lsn;) {
@@ -56,6 +56,7 @@ static bool ahead_take(struct ahead *ahead, struct mail_read *out)
 	/* The message stays, because SEARCH and FETCH read it for its structure, and then again for its text. */
 	ahead->offset = offset;
 	*out = whole;
+	out->extent = (struct message_extent){ .kind = batch->kind };
 	return true;
 }
 
@@ -90,17 +91,24 @@ bool ahead_use(struct ahead *ahead, const struct mirror *mirror, uint64_t now, s
 {
 	const struct mirror_row *row = mirror_find(mirror, whole->lsn);
 	const bool is_repeated = whole->lsn == ahead->last_lsn;
+	const enum message_extent_kind kind = whole->extent.kind, last_kind = ahead->last_kind;
 
 	if (!row)
 		return false;
 	if (!is_repeated)
 		run_advance(ahead, mirror, row);
 	ahead->read_time = now;
+	ahead->last_kind = kind;
 	if (ahead_take(ahead, whole))
 		return true;
 	/* The first read of the message has fetched its successors. */
-	if (!is_repeated)
-		ahead_plan(ahead, mirror, row, whole->wants_header ? AHEAD_SOURCE_BYTES : AHEAD_BYTES, part);
+	if (is_repeated)
+		return false;
+	/* A large message is read in extents even where its small neighbours are read whole. */
+	if (kind == MESSAGE_EXTENT_WHOLE)
+		ahead_plan(ahead, mirror, row, AHEAD_BYTES, part);
+	else if (kind != MESSAGE_EXTENT_RANGE && kind == last_kind)
+		ahead_plan(ahead, mirror, row, AHEAD_SOURCE_BYTES, part);
 	return false;
 }
 

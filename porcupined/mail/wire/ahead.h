@@ -10,13 +10,13 @@
 
 #define AHEAD_IDLE_MS 2000 /* after which the owner frees the messages */
 
-#define AHEAD_SOURCE_BYTES (2u << 20) /* of the messages whose headers one request brings; the store reads them whole */
+#define AHEAD_SOURCE_BYTES (2u << 20) /* of the messages whose headers or outlines one request brings */
 
 /* One reply. It does not change, so open reads use its bytes in place. */
 struct ahead_batch {
 	atomic_uint references;
-	bool has_only_headers;
-	struct keel_buffer messages; /* of request_code_whole(), in order of LSNs */
+	enum message_extent_kind kind; /* not a range */
+	struct keel_buffer messages;   /* of request_code_whole(), in order of LSNs */
 };
 
 /* A zeroed one is empty. */
@@ -25,12 +25,13 @@ struct ahead {
 	size_t offset;
 	unsigned run;
 	uint64_t last_lsn, next_lsn; /* the message of the last read, and the last that would continue the run */
+	enum message_extent_kind last_kind;
 	uint64_t read_time;
 };
 
 /*
- * Notes a read of whole->lsn. Returns true if that message is at hand; *whole then points into the batch. Otherwise
- * sets the further messages that the part should ask for.
+ * Notes a read of whole->lsn. Returns true if that message is at hand; *whole then points into the batch, and has its
+ * extent. Otherwise sets the further messages that the part should ask for.
  */
 bool ahead_use(struct ahead *ahead, const struct mirror *mirror, uint64_t now, struct mail_read *whole,
 	       struct mail_part *part);
@@ -38,7 +39,7 @@ bool ahead_use(struct ahead *ahead, const struct mirror *mirror, uint64_t now, s
 void ahead_keep(struct ahead *ahead, struct ahead_batch *batch, size_t offset, uint64_t now);
 
 /* Takes over the buffer's memory. Returns the first reference, or NULL. */
-struct ahead_batch *ahead_batch_new(struct keel_buffer *messages, bool has_only_headers);
+struct ahead_batch *ahead_batch_new(struct keel_buffer *messages, enum message_extent_kind kind);
 /* Both are thread-safe. The second allows NULL, and sets it. */
 struct ahead_batch *ahead_batch_get(struct ahead_batch *batch);
 void ahead_batch_put(struct ahead_batch **batch);

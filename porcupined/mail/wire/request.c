@@ -263,6 +263,20 @@ static void envelope_code(struct codec *c, struct mail_read *read)
 	codec_id(c, &read->body);
 }
 
+void request_code_extent(struct codec *c, struct message_extent *extent)
+{
+	uint8_t kind = (uint8_t)extent->kind;
+
+	codec_bytes(c, &kind, sizeof(kind));
+	codec_require(c, kind <= MESSAGE_EXTENT_RANGE);
+	if (!c->out && codec_ok(c))
+		extent->kind = kind;
+	if (kind != MESSAGE_EXTENT_RANGE)
+		return;
+	codec_u64(c, &extent->from);
+	codec_u64(c, &extent->to);
+}
+
 void request_code_whole(struct codec *c, struct mail_read *read)
 {
 	codec_u64(c, &read->lsn);
@@ -286,6 +300,8 @@ static void part_code(struct codec *c, union mail_request *request)
 	codec_optional_buffer(c, &r->data);
 	codec_optional_buffer(c, &r->others);
 	codec_require(c, r->data);
+	if (c->version >= 9)
+		request_code_extent(c, &r->read.extent);
 }
 
 static void part_code_result(struct codec *c, union mail_request *request)
@@ -383,6 +399,8 @@ size_t request_size(enum mail_op op)
 
 static uint16_t request_version(const union mail_request *request)
 {
+	if (request->call.op == MAIL_OP_PART && request->part.read.extent.kind != MESSAGE_EXTENT_WHOLE)
+		return 9;
 	if (request->call.op == MAIL_OP_SEARCH)
 		return 8;
 	if (request->call.op == MAIL_OP_SUBMIT)

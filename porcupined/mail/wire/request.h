@@ -7,13 +7,13 @@
 #include "porcupined/mail/codec.h"
 
 /* Rises with any new field, command or kind of listing. A request has the lowest that can express it. */
-#define REQUEST_VERSION 8
+#define REQUEST_VERSION 9
 #define PART_AHEAD_MAX 64
 
 /* MAIL_OP_PART: the next bytes of a message. */
 struct mail_part {
 	struct mail_read read; /* names the message; a part at offset 0 sets its envelope */
-	uint64_t offset;
+	uint64_t offset;       /* counts the bytes that its extent gives */
 	uint32_t crc;    /* CRC32C of the bytes before offset, so that another replica continues only the same bytes */
 	uint64_t stream; /* the call that has fetched the previous part, or 0 */
 	size_t n_ahead;
@@ -53,6 +53,7 @@ int request_code_result(struct codec *c, union mail_request *request);
 void request_code_submit(struct codec *c, union mail_request *request);
 void request_code_submit_result(struct codec *c, union mail_request *request);
 uint16_t request_submit_version(const struct mail_submit *request);
+void request_code_extent(struct codec *c, struct message_extent *extent);
 /* A whole message: its LSN, envelope, data and len. */
 void request_code_whole(struct codec *c, struct mail_read *read);
 /* The first n names of an account's keywords. A reader replaces the buffer's content. See mirror_names_read(). */

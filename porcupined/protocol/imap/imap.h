@@ -21,6 +21,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "porcupined/message/extent.h"
 #include "tools/lib/keel/buffer.h"
 
 #include "porcupined/protocol/imap/reason.h"
@@ -163,8 +164,10 @@ struct imap_backend {
 	int (*read)(void *arg, const struct imap_message *message);
 	ssize_t (*next)(void *arg, const uint8_t **data);
 	void (*read_end)(void *arg);
-	/* Optional: as read(), but the bytes may end anywhere after the header's empty line. */
-	int (*read_header)(void *arg, const struct imap_message *message);
+	/* Optional: as read(), for an extent, which it may change to the whole message. */
+	int (*read_extent)(void *arg, const struct imap_message *message, struct message_extent *extent);
+	/* In an outline, next() also gives 0 before omitted lines. This passes over them; their size is 0 at the end. */
+	struct message_run (*skip)(void *arg);
 	size_t copy_slice; /* optional: a larger IMAP_SLICE and IMAP_ATTEMPT_READ for a FETCH that parses nothing */
 	/* An optional cache of values derived from a message; get appends the value if it has it. Neither waits. */
 	bool (*cache_get)(void *arg, const struct imap_message *message, unsigned item, struct keel_buffer *out);

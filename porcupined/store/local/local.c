@@ -206,6 +206,7 @@ static int local_read_open(struct store *store, struct mail_read *request)
 
 	if (ret)
 		return ret;
+	store_reader_narrow(reader, request->extent);
 	request->reader = reader;
 	request->body = *store_reader_body(reader);
 	request->return_path = store_reader_return_path(reader);

@@ -46,8 +46,11 @@ struct mailstore {
 	struct mail_read read;
 	enum mailstore_opening opening;
 	void (*opened)(struct mailstore *m); /* set by the caller; runs on the thread of box */
-	struct keel_buffer front;
-	bool front_due;
+	struct keel_buffer front;            /* the fields of its envelope */
+	bool has_front;                      /* they are those of read, which may be closed by now */
+	size_t front_due;                    /* bytes at the end of those that are yet to be given */
+	struct message_run run;              /* of an outline: what is left of the current one */
+	bool reads_only_whole;               /* the cluster has refused an outline or a range */
 	/* the messages that come */
 	struct mail_body body;
 	size_t bodies;
@@ -108,9 +111,10 @@ static inline struct store_keyword_set mailstore_keyword_set(const struct imap_f
 	return set;
 }
 
-/* mailstore_read.c: the backend's read(), read_header(), next() and read_end(). */
+/* mailstore_read.c: the backend's read(), read_extent(), next(), skip() and read_end(). */
 int mailstore_read(void *arg, const struct imap_message *message);
-int mailstore_read_header(void *arg, const struct imap_message *message);
+int mailstore_read_extent(void *arg, const struct imap_message *message, struct message_extent *extent);
+struct message_run mailstore_read_skip(void *arg);
 ssize_t mailstore_read_next(void *arg, const uint8_t **data);
 void mailstore_read_end(void *arg);
 /* Clears nowait, and closes a message that was opened for the attempt in vain. */

@@ -76,7 +76,7 @@ static int removal_read_message(struct removal *removal, const struct store_mess
 	struct mail_read read = { .account = removal->request->account,
 				  .mailbox = message->mailbox,
 				  .lsn = message->lsn,
-				  .wants_header = true };
+				  .extent.kind = MESSAGE_EXTENT_HEADER };
 	struct removed row = { .message = *message, .index = index };
 
 	if (mail_read_open(removal->mail, &read) != MAIL_DONE || mail_read_next(&read) != MAIL_DONE)

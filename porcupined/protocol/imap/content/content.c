@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/protocol/imap/content/content.h"
 
+#include <sys/param.h>
+
 #define LOOKUP_COST 512 /* bytes that take as long to read as a look-up in the store's index */
 #define PARSE_STEP (64u << 10)
+#define LARGE (256u << 10) /* bytes of a message from which several opens cost less than reading all of it */
 
 void imap_content_init(struct imap_content *c, const struct imap_backend *backend, void *arg)
 {
@@ -60,8 +63,9 @@ int imap_content_detail(struct imap_content *c)
 	return ret;
 }
 
-/* From the first octet on. */
-static int begin(struct imap_content *c)
+/* ---- opening ---- */
+
+static int begin(struct imap_content *c, struct message_extent extent)
 {
 	int ret;
 
@@ -73,21 +77,50 @@ static int begin(struct imap_content *c)
 		if (c->read + c->message.size > imap_content_attempt_max(c))
 			return -EAGAIN;
 	}
-	if (c->only_headers && c->backend->read_header)
-		ret = c->backend->read_header(c->arg, &c->message);
-	else
+	if (extent.kind != MESSAGE_EXTENT_WHOLE && c->backend->read_extent) {
+		ret = c->backend->read_extent(c->arg, &c->message, &extent);
+	} else {
+		extent = (struct message_extent){ 0 };
 		ret = c->backend->read(c->arg, &c->message);
+	}
 	c->reading = !ret;
-	c->at = 0;
+	c->extent = extent;
+	c->at = extent.from;
 	c->read += LOOKUP_COST;
 	return ret;
 }
 
-/* The message's replica may have moved since the last command. Returns as the backend's next(). */
-static ssize_t reader_reopen(struct imap_content *c)
+/* If the size is not to be had, the open finds out why. */
+static bool message_is_large(struct imap_content *c)
+{
+	return c->backend->read_extent && !imap_content_detail(c) && c->message.size > LARGE;
+}
+
+/* Where a command can read all messages in one way, it does, so that the backend can fetch them ahead. */
+static int begin_for_parsing(struct imap_content *c, enum message_extent_kind needed)
+{
+	if (c->only_structure)
+		return begin(c, (struct message_extent){ .kind = MESSAGE_EXTENT_OUTLINE });
+	if (c->only_headers || message_is_large(c))
+		return begin(c, (struct message_extent){ .kind = needed });
+	return begin(c, (struct message_extent){ 0 });
+}
+
+/* The reader may begin before 'from'. */
+static int begin_for_range(struct imap_content *c, uint64_t from, uint64_t to)
+{
+	if (!message_is_large(c) || (!from && to >= c->message.size))
+		return begin(c, (struct message_extent){ 0 });
+	return begin(c, (struct message_extent){ .kind = MESSAGE_EXTENT_RANGE, .from = from, .to = to });
+}
+
+/* ---- reading ---- */
+
+/* Fills the chunk, which must be empty, from a new reader. Returns its length, 0 at the end, or -errno. */
+static ssize_t reader_reopen(struct imap_content *c, uint64_t to)
 {
 	const uint64_t offset = c->at;
-	int ret = begin(c);
+	int ret = begin_for_range(c, offset, to);
 
 	while (!ret) {
 		const ssize_t n = c->backend->next(c->arg, &c->chunk);
@@ -98,7 +131,9 @@ static ssize_t reader_reopen(struct imap_content *c)
 		if ((uint64_t)n > skipped) {
 			c->chunk += skipped;
 			c->at = offset;
-			return n - (ssize_t)skipped;
+			c->left = (size_t)n - skipped;
+			c->read += c->left;
+			return (ssize_t)c->left;
 		}
 		c->at += (uint64_t)n;
 		ret = imap_content_work(c, (uint64_t)n);
@@ -106,48 +141,98 @@ static ssize_t reader_reopen(struct imap_content *c)
 	return ret;
 }
 
-ssize_t imap_content_next(struct imap_content *c, uint64_t most, const uint8_t **data)
+/* Returns the chunk's length, 0 where the reader's extent stops, or -errno. */
+static ssize_t chunk_fill(struct imap_content *c)
 {
 	ssize_t n;
-	int ret;
 
-	if (!c->left) {
-		n = c->backend->next(c->arg, &c->chunk);
-		if (n < 0 && c->was_paused)
-			n = reader_reopen(c);
-		if (n <= 0)
-			return n;
+	if (c->left)
+		return (ssize_t)c->left;
+	n = c->backend->next(c->arg, &c->chunk);
+	if (n > 0) {
 		c->left = (size_t)n;
 		c->read += (uint64_t)n;
 	}
-	n = (ssize_t)(c->left < most ? c->left : most);
-	ret = imap_content_work(c, (uint64_t)n);
+	return n;
+}
+
+static ssize_t chunk_take(struct imap_content *c, uint64_t most, const uint8_t **data)
+{
+	const size_t n = MIN(c->left, most);
+	const int ret = imap_content_work(c, n);
+
 	if (ret)
 		return ret;
 	*data = c->chunk;
 	c->chunk += n;
-	c->left -= (size_t)n;
-	c->at += (uint64_t)n;
-	return n;
+	c->left -= n;
+	c->at += n;
+	return (ssize_t)n;
 }
 
-int imap_content_seek(struct imap_content *c, uint64_t offset)
+ssize_t imap_content_next(struct imap_content *c, uint64_t most, const uint8_t **data)
+{
+	ssize_t n = chunk_fill(c);
+	const bool is_beyond_extent = !n && c->extent.kind != MESSAGE_EXTENT_WHOLE;
+
+	/* The message's replica may have moved since the command that paused. */
+	if (is_beyond_extent || (n < 0 && c->was_paused))
+		n = reader_reopen(c, MAX(c->until, c->at + most));
+	return n > 0 ? chunk_take(c, most, data) : n;
+}
+
+/* A new reader verifies its range first, so that damage shows before a literal is announced. */
+static bool reader_reaches(const struct imap_content *c, uint64_t from, uint64_t to)
+{
+	if (!c->reading || c->at > from)
+		return false;
+	if (c->extent.kind != MESSAGE_EXTENT_RANGE)
+		return c->extent.kind == MESSAGE_EXTENT_WHOLE;
+	/* The next piece of a download has often come with the last one. */
+	return to <= c->extent.to || (c->was_paused && from == c->at);
+}
+
+int imap_content_seek(struct imap_content *c, uint64_t from, uint64_t to)
 {
 	const uint8_t *data;
-	ssize_t n = 0;
+	int ret = 0;
 
-	if (!c->reading || c->at > offset) {
-		const int ret = begin(c);
-
-		if (ret)
-			return ret;
+	c->until = to;
+	if (!reader_reaches(c, from, to)) {
+		if (c->has_head && to <= c->header.length)
+			ret = begin_for_parsing(c, MESSAGE_EXTENT_HEADER);
+		else
+			ret = begin_for_range(c, from, to);
 	}
-	while (c->at < offset) {
-		n = imap_content_next(c, offset - c->at, &data);
+	while (!ret && c->at < from) {
+		const ssize_t n = imap_content_next(c, from - c->at, &data);
+
 		if (n <= 0)
-			return n ? (int)n : 0;
+			return (int)n;
 	}
-	return 0;
+	return ret;
+}
+
+/* ---- parsing ---- */
+
+/* As imap_content_next(), but passes over the lines that an outline omits wherever the parsers can do without them. */
+static ssize_t parsing_next(struct imap_content *c, const uint8_t **data)
+{
+	ssize_t n = chunk_fill(c);
+
+	while (!n && c->extent.kind == MESSAGE_EXTENT_OUTLINE) {
+		const struct message_run run = c->backend->skip(c->arg);
+
+		if (!run.size)
+			break;
+		if (c->header.ended && message_structure_skip(&c->structure, run.size, run.lines)) {
+			c->at += run.size;
+			n = chunk_fill(c);
+		} else {
+			n = reader_reopen(c, UINT64_MAX);
+		}
+	}
+	return n > 0 ? chunk_take(c, PARSE_STEP, data) : n;
 }
 
 /* Octets that belong to the header. */
@@ -169,13 +254,13 @@ static int read_all(struct imap_content *c, bool structure)
 {
 	const uint8_t *data;
 	ssize_t n = 0;
-	int ret = begin(c);
+	int ret = begin_for_parsing(c, structure ? MESSAGE_EXTENT_OUTLINE : MESSAGE_EXTENT_HEADER);
 
 	if (ret)
 		return ret;
 	message_header_init(&c->header);
 	keel_buffer_clear(&c->head);
-	while ((structure || !c->header.ended) && (n = imap_content_next(c, PARSE_STEP, &data)) > 0) {
+	while ((structure || !c->header.ended) && (n = parsing_next(c, &data)) > 0) {
 		const size_t rest = (size_t)n - take_head(c, data, (size_t)n);
 
 		if (structure) {

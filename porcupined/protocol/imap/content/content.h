@@ -25,17 +25,20 @@ struct imap_content {
 	bool has_head, has_fields, has_structure;
 	bool detailed; /* date and size of the message are known */
 	bool reading;
-	bool was_paused;      /* the reader is from an earlier command */
-	uint64_t at;          /* offset of what the backend gives next */
-	const uint8_t *chunk; /* what it gave and nobody has taken */
+	struct message_extent extent; /* of the reader */
+	uint64_t until;               /* the end of the octets that are wanted */
+	bool was_paused;              /* the reader is from an earlier command */
+	uint64_t at;                  /* offset of what the backend gives next */
+	const uint8_t *chunk;         /* what it gave and nobody has taken */
 	size_t left;
-	uint64_t read;     /* octets that the backend gave, for who counts them */
-	uint64_t worked;   /* since the last yield */
-	bool attempting;   /* read must stay below imap_content_attempt_max(): a longer message gives -EAGAIN */
-	bool only_copies;  /* the command parses nothing, and the backend has a copy_slice */
-	bool only_headers; /* the command needs no byte of any body */
-	bool is_loose;     /* how texts are matched: see message/fold.h */
-	int error;         /* what was said of the message may be wrong */
+	uint64_t read;       /* octets that the backend gave, for who counts them */
+	uint64_t worked;     /* since the last yield */
+	bool attempting;     /* read must stay below imap_content_attempt_max(): a longer message gives -EAGAIN */
+	bool only_copies;    /* the command parses nothing, and the backend has a copy_slice */
+	bool only_headers;   /* the command needs no byte of any body */
+	bool only_structure; /* it needs the structure, and otherwise no more than that */
+	bool is_loose;       /* how texts are matched: see message/fold.h */
+	int error;           /* what was said of the message may be wrong */
 	struct message_grams *grams; /* during imap_match_collect() */
 	bool damaged;                /* a sort key or its place in a thread is unknown */
 };
@@ -49,7 +52,7 @@ size_t imap_content_memory(const struct imap_content *c);
 int imap_content_detail(struct imap_content *c);
 int imap_content_head(struct imap_content *c);
 int imap_content_structure(struct imap_content *c);
-int imap_content_seek(struct imap_content *c, uint64_t offset);
+int imap_content_seek(struct imap_content *c, uint64_t from, uint64_t to); /* for the octets up to 'to' */
 /* The next octets, at most 'most', borrowed until the next call; 0: the end; or -errno. */
 ssize_t imap_content_next(struct imap_content *c, uint64_t most, const uint8_t **data);
 

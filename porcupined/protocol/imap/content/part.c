@@ -70,7 +70,7 @@ int imap_part_open(struct imap_part_reader *r, struct imap_content *content, uin
 	};
 	message_transfer_init(&r->transfer, encoding);
 	r->is_open = r->transfer.known;
-	return r->transfer.known ? imap_content_seek(content, from) : -EILSEQ;
+	return r->transfer.known ? imap_content_seek(content, from, to) : -EILSEQ;
 }
 
 bool imap_part_reaches(const struct imap_part_reader *r, uint64_t from, uint64_t to, uint64_t position)

@@ -17,7 +17,7 @@ void imap_download_pause(struct imap_session *s, struct imap_fetching *f)
 {
 	struct download download;
 
-	if (!f->expects_piece || f->content.only_headers)
+	if (!f->expects_piece || f->content.only_headers || f->content.only_structure)
 		return;
 	download = (struct download){ .content = f->content, .part = f->part };
 	/* Without memory, the next piece starts from the beginning. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A download in pieces: one partial FETCH after another, as phones fetch an attachment. The backend reads a message
- * only from its start, so the session keeps the reader, the structure and the decoder between those commands.
+ * A download in pieces: one partial FETCH after another, as phones fetch an attachment. A frame, or a body without
+ * frames, is read only from its start, so the session keeps the reader, the structure and the decoder between commands.
  */
 #ifndef PORCUPINED_PROTOCOL_IMAP_FETCH_DOWNLOAD_H
 #define PORCUPINED_PROTOCOL_IMAP_FETCH_DOWNLOAD_H

@@ -228,7 +228,7 @@ static bool fetch_fits_attempt(const struct imap_session *s, const struct imap_f
 static void needs_find(const struct imap_session *s, struct imap_fetching *f)
 {
 	const struct imap_attribute *a = (const void *)f->attributes.data;
-	bool needs_body = false, parses = false;
+	bool needs_body = false, needs_structure = false, parses = false;
 
 	for (size_t i = 0; i < f->attributes.len / sizeof(*a); i++) {
 		const bool is_top_section = a[i].kind == IMAP_ATTRIBUTE_SECTION && !a[i].levels;
@@ -236,10 +236,14 @@ static void needs_find(const struct imap_session *s, struct imap_fetching *f)
 
 		if (a[i].kind < IMAP_ATTRIBUTE_ENVELOPE)
 			continue;
-		needs_body |= !is_header && a[i].kind != IMAP_ATTRIBUTE_ENVELOPE;
+		if (a[i].kind == IMAP_ATTRIBUTE_BODY || a[i].kind == IMAP_ATTRIBUTE_BODYSTRUCTURE)
+			needs_structure = true;
+		else if (!is_header && a[i].kind != IMAP_ATTRIBUTE_ENVELOPE)
+			needs_body = true;
 		parses |= !is_top_section || a[i].text != IMAP_SECTION_ALL;
 	}
-	f->content.only_headers = !needs_body;
+	f->content.only_headers = !needs_body && !needs_structure;
+	f->content.only_structure = !needs_body && needs_structure;
 	/* Compression takes much longer than copying. */
 	if (s->backend->copy_slice && !s->compressed)
 		f->content.only_copies = needs_body && !parses;

@@ -130,7 +130,7 @@ static int put_section(struct imap_session *s, struct imap_fetching *f, const st
 		return 0;
 	}
 	/* the first octets come before the announcement: until then a damaged message can be left out */
-	ret = imap_content_seek(&f->content, from);
+	ret = imap_content_seek(&f->content, from, to);
 	if (ret)
 		return ret;
 	n = imap_content_next(&f->content, to - from < IMAP_SLICE ? to - from : IMAP_SLICE, &data);

@@ -159,7 +159,7 @@ static bool match_part(struct imap_content *c, uint32_t i, struct message_text_f
 	const uint8_t *data;
 	ssize_t n = 0;
 
-	if (read_failed(c, imap_content_seek(c, part->body)))
+	if (read_failed(c, imap_content_seek(c, part->body, part->end)))
 		return false;
 	while (c->at < part->end && !message_text_finder_found(finder)) {
 		const uint64_t left = part->end - c->at;
