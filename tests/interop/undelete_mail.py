@@ -3,6 +3,7 @@
 import imaplib
 import re
 
+from osnc.packed import filler
 from osnc.settings import DEFAULT_MAILBOXES
 
 SETTINGS = {"undelete.period": "14d", "imap.acl": True}
@@ -11,7 +12,7 @@ KEYWORDS = " ".join(f"k{number}" for number in range(30))  # more than the flags
 
 
 def message(subject, size=0):
-	return f"Subject: {subject}\r\n\r\ntext\r\n".encode() + (b"x" * 98 + b"\r\n") * (size // 100)
+	return f"Subject: {subject}\r\n\r\ntext\r\n".encode() + filler(size // 100, 98)
 
 
 def ok(reply):
