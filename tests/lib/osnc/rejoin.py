@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 from osnc.node import PASSWORD
-from osnc.packed import offsets
+from osnc.packed import filler, offsets
 from osnc.topology import Deployment
 
 REJOINED = "this node has rejoined all its groups"
@@ -57,7 +57,7 @@ class RejoinCase(unittest.TestCase):
 		self.count += 1
 		mark = f"MARK-{self.count:05}"
 		try:
-			node.send(account, f"Subject: {mark}\r\n\r\n".encode() + b"some text\r\n" * 500)
+			node.send(account, f"Subject: {mark}\r\n\r\n".encode() + filler(70))
 		except smtplib.SMTPRecipientsRefused as error:
 			self.assertLess(error.recipients[account][0], 500, error)
 		except smtplib.SMTPResponseException as error:

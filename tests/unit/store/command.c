@@ -30,7 +30,7 @@ static void log_make(int number)
 	unsigned refused = 0;
 
 	seed = (unsigned)number + 1;
-	leader.config.compress = number % 2;
+	leader.config.compress = leader.config.create_finished = number % 2;
 	leader.config.body_memory = 6000;
 	replica.config.proposer = number % 2 ? &idle_proposer : NULL;
 	fixture_open(&leader);
