@@ -22,6 +22,7 @@
 #include "porcupined/jobs/junk/junk.h"
 #include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/problem/problem_watch.h"
+#include "porcupined/jobs/overview/storage.h"
 #include "porcupined/jobs/undelete_space.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/mail/value/version.h"
@@ -74,6 +75,7 @@ void control_status_run(struct keel_control_call *call, json_t *request, struct 
 	if (node_metrics_collect)
 		node_metrics_collect();
 	store = store_part(&s);
+	storage_report(node, store, NULL);
 	json_object_set_new(store, "scrub", member_scrub_describe_own());
 	if (node->member)
 		json_object_set_new(store, "replicas", json_integer(replicas));

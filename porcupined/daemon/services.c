@@ -69,6 +69,7 @@ static int open_store(struct node *node, struct keel_buffer *error)
 	config.live_compress = &node->compress;
 	config.yield = keel_worker_yield;
 	config.background_compaction = s->store_compaction;
+	config.measures_space = true;
 	config.create = config.create_finished = true;
 	return member_open(node->member_options, &config, &node->member, &node->store, error);
 }

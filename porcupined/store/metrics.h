@@ -16,6 +16,10 @@
 	X(COUNTER, indexed, "porcupined_store_indexed_total", "Transactions applied to the index")                    \
 	X(COUNTER, compactions, "porcupined_store_compactions_total", "Compaction runs that replaced segments")       \
 	X(COUNTER, freed, "porcupined_store_freed_bytes_total", "Bytes freed by compaction")                          \
+	X(GAUGE, mail_bytes, "porcupined_store_mail_bytes", "Size of the messages in the mailboxes of this node's stores") \
+	X(GAUGE, kept_bytes, "porcupined_store_kept_bytes", "Size of the deleted messages that this node's stores keep for undelete") \
+	X(GAUGE, used_bytes, "porcupined_store_used_bytes", "Disk space of the segments and indexes, without preallocated space") \
+	X(GAUGE, dead_bytes, "porcupined_store_dead_bytes", "Part of the used space that compaction can reclaim") \
 	X(GAUGE, body_memory, "porcupined_store_body_memory_bytes", "Bytes of message bodies held in memory")         \
 	X(GAUGE, index_backlog, "porcupined_store_index_backlog", "Transactions durable but not yet in the index")    \
 	X(HISTOGRAM, sync, "porcupined_store_sync_seconds", "Time of write and fdatasync of a group commit")          \

@@ -17,6 +17,7 @@
 #include "porcupined/store/log/manifest.h"
 #include "porcupined/store/log/segment.h"
 #include "porcupined/store/replica/split.h"
+#include "porcupined/store/upkeep/space.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/workqueue.h"
 
@@ -201,6 +202,14 @@ struct compact_claim {
 	uint64_t review_ms; /* monotonic; until then it waits for the stores with older ones */
 };
 
+/* The keeper's last measurement. */
+struct store_gauge {
+	struct store_space space; /* under lock_keeper, like is_known */
+	bool is_known;
+	uint64_t lsn, due_ms;
+	atomic_bool is_compacted; /* since then */
+};
+
 struct store {
 	struct store_config config;
 	char *path, *split_path;
@@ -287,6 +296,7 @@ struct store {
 	_Atomic bool keeper_ending;
 	_Atomic bool compaction_due; /* a split may have left most of the segments dead */
 	struct compact_claim claim;
+	struct store_gauge gauge;
 	struct keel_work keeper, ticker;
 	uint64_t tick_lsn;         /* promised_lsn at the last tick */
 	uint64_t compact_ms;       /* monotonic time of the next look for something to compact */
@@ -516,6 +526,10 @@ int keeper_create(struct store *store, uint64_t size, uint64_t void_first, uint6
 uint64_t keeper_room(const struct store *store);
 /* Seals the waiting segments, since the keeper may be compacting. Returns when nothing is left to seal. */
 void keeper_drain(struct store *store);
+/* space.c, on the keeper's tick: measures if that is due. Returns false while a change has yet to be measured. */
+bool space_update(struct store *store);
+/* space.c: takes a closing store out of the metrics. */
+void space_withdraw(struct store *store);
 /* compact.c: one run if it is worth it. */
 void compact_in_background(struct store *store);
 /* The same if it is due after a split. The caller holds lock_compact. progress may be NULL. */

@@ -36,6 +36,7 @@ struct store_config {
 	uint64_t reserve;      /* octets of the file system to leave free: below, the store takes no new mail */
 	bool compress;         /* pack new bodies, see body_pack.c */
 	bool background_compaction;
+	bool measures_space;             /* see upkeep/space.h */
 	bool create;                     /* make the store if the directory holds none */
 	bool create_finished;            /* with create: a new store starts as after store_version_finish() */
 	struct store_proposer *proposer; /* not NULL: the store is a replica, see command.h */

@@ -34,9 +34,31 @@ static void mail_show(json_t *mail, FILE *out)
 		fprintf(out, "           incomplete: %s %s\n", text_of(row, "node"), text_of(row, "why"));
 }
 
+static void storage_show(json_t *storage, FILE *out)
+{
+	char mail[24], kept[24];
+
+	if (!storage)
+		return;
+	fprintf(out, "stored     %s in mailboxes, %s kept for undelete%s\n",
+		size_show((uint64_t)count_of(storage, "mail_bytes"), mail),
+		size_show((uint64_t)count_of(storage, "kept_bytes"), kept),
+		json_is_true(json_object_get(storage, "complete")) ? "" : "; some shards are not counted");
+}
+
+static void disk_show(json_t *disk, FILE *out)
+{
+	char available[24], total[24], used[24];
+
+	fprintf(out, "disk       %s of %s free on %s", size_show((uint64_t)count_of(disk, "free_bytes"), available),
+		size_show((uint64_t)count_of(disk, "total_bytes"), total), text_of(disk, "node"));
+	if (json_object_get(disk, "used_bytes"))
+		fprintf(out, "; mail takes %s", size_show((uint64_t)count_of(disk, "used_bytes"), used));
+	fputc('\n', out);
+}
+
 int overview_show(json_t *answer, FILE *out)
 {
-	char available[24], total[24];
 	json_t *row;
 	size_t i;
 
@@ -44,10 +66,9 @@ int overview_show(json_t *answer, FILE *out)
 	problems_list(json_object_get(answer, "problems"), "problem", out);
 	problems_list(json_object_get(answer, "pending"), "pending", out);
 	mail_show(json_object_get(answer, "mail"), out);
+	storage_show(json_object_get(answer, "storage"), out);
 	json_array_foreach(json_object_get(answer, "disks"), i, row)
-		fprintf(out, "disk       %s of %s free on %s\n",
-			size_show((uint64_t)count_of(row, "free_bytes"), available),
-			size_show((uint64_t)count_of(row, "total_bytes"), total), text_of(row, "node"));
+		disk_show(row, out);
 	fprintf(out, "backup     %s\n", text_of(json_object_get(answer, "backup"), "summary"));
 	fprintf(out, "junk       %s\n", text_of(json_object_get(answer, "junk_filter"), "summary"));
 	json_array_foreach(json_object_get(answer, "steps"), i, row)

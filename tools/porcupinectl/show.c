@@ -40,6 +40,17 @@ static void processes_show(json_t *processes, FILE *out)
 	}
 }
 
+static void space_show(json_t *store, FILE *out)
+{
+	char mail[24], kept[24], used[24], dead[24];
+
+	if (!json_object_get(store, "used_bytes"))
+		return;
+	fprintf(out, "mail       %s in mailboxes and %s kept for undelete take %s, of which %s are erased mail\n",
+		size_show(number_of(store, "mail_bytes"), mail), size_show(number_of(store, "kept_bytes"), kept),
+		size_show(number_of(store, "used_bytes"), used), size_show(number_of(store, "dead_bytes"), dead));
+}
+
 int show_status(json_t *answer, FILE *out)
 {
 	json_t *store = json_object_get(answer, "store"), *ports = json_object_get(answer, "ports"), *port;
@@ -64,8 +75,9 @@ int show_status(json_t *answer, FILE *out)
 		text_of(store, "state"), (unsigned long long)number_of(store, "messages"),
 		(unsigned long long)number_of(store, "accounts"), (unsigned long long)number_of(store, "segments"),
 		size_show(octets, a), size_show(live, b));
+	space_show(store, out);
 	if (json_object_get(store, "replicas"))
-		fprintf(out, "replicas   %llu on this node; the figures of store and log are their sums\n",
+		fprintf(out, "replicas   %llu on this node; the figures of store, mail and log are their sums\n",
 			(unsigned long long)number_of(store, "replicas"));
 	fprintf(out, "log        next LSN %llu, durable to %llu, indexed to %llu\n",
 		(unsigned long long)number_of(store, "next_lsn"), (unsigned long long)number_of(store, "synced_lsn"),

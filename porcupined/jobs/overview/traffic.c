@@ -14,6 +14,7 @@
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/jobs/overview/counts.h"
+#include "porcupined/jobs/overview/storage.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
@@ -155,6 +156,7 @@ void traffic_stop(const struct node *node)
 /* Returns NULL while the node starts. */
 static json_t *report_build(const struct node *node)
 {
+	json_auto_t *space = json_object(), *shards = json_array();
 	json_t *report = NULL;
 	struct statvfs disk;
 
@@ -164,6 +166,11 @@ static json_t *report_build(const struct node *node)
 		report = json_pack("{s:s, s:o}", "running", own.id, "runs", json_deep_copy(own.table));
 	}
 	pthread_mutex_unlock(&lock);
+	if (!report)
+		return NULL;
+	storage_report(node, space, shards);
+	json_object_set(report, "space", space);
+	json_object_set(report, "shards", shards);
 	if (!statvfs(node->member_options->path, &disk))
 		json_object_update_new(report,
 				       json_pack("{s:I, s:I}", "free_bytes", (json_int_t)disk.f_bavail * disk.f_frsize,
@@ -256,6 +263,7 @@ const struct job_type traffic_job = { .name = "mail-counts",
 
 struct survey {
 	json_t *table, *disks;
+	json_t *shards;  /* see storage_report() */
 	json_t *running; /* the IDs of the runs that have answered */
 	json_t *gaps;    /* texts by node */
 };
@@ -265,15 +273,19 @@ static bool survey_add(struct survey *survey, const char *node, json_t *report)
 {
 	json_auto_t *owned = report;
 	const char *running = json_string_value(json_object_get(owned, "running"));
+	json_t *disk;
 
 	if (!running)
 		return false;
 	json_object_set_new(survey->running, running, json_true());
 	counts_merge(survey->table, json_object_get(owned, "runs"), NULL);
-	if (json_integer_value(json_object_get(owned, "total_bytes")) > 0)
-		json_array_append_new(survey->disks, json_pack("{s:s, s:O, s:O}", "node", node, "free_bytes",
-							       json_object_get(owned, "free_bytes"), "total_bytes",
-							       json_object_get(owned, "total_bytes")));
+	json_array_extend(survey->shards, json_object_get(owned, "shards"));
+	if (json_integer_value(json_object_get(owned, "total_bytes")) <= 0)
+		return true;
+	disk = json_pack("{s:s, s:O, s:O}", "node", node, "free_bytes", json_object_get(owned, "free_bytes"),
+			 "total_bytes", json_object_get(owned, "total_bytes"));
+	json_object_update_missing(disk, json_object_get(owned, "space"));
+	json_array_append_new(survey->disks, disk);
 	return true;
 }
 
@@ -319,20 +331,21 @@ static json_t *survey_describe(const struct survey *survey)
 	counts_gaps_find(survey->table, survey->running, now, survey->gaps);
 	json_object_foreach(survey->gaps, node, why)
 		json_array_append_new(missing, json_pack("{s:s, s:O}", "node", node, "why", why));
-	return json_pack("{s:{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}, s:O}", "mail", "since",
+	return json_pack("{s:{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}, s:O, s:o}", "mail", "since",
 			 (json_int_t)counts_since(now), "received", totals[COUNT_RECEIVED], "junked",
 			 totals[COUNT_JUNKED], "refused", totals[COUNT_REFUSED], "discarded", totals[COUNT_DISCARDED],
 			 "sent", totals[COUNT_SENT], "bounced", totals[COUNT_BOUNCED], "missing", missing, "disks",
-			 survey->disks);
+			 survey->disks, "storage", storage_describe(survey->shards));
 }
 
 int traffic_describe(const struct node *node, json_t *result)
 {
 	json_auto_t *table = json_object(), *disks = json_array(), *running = json_object(), *gaps = json_object();
-	struct survey survey = { .table = table, .disks = disks, .running = running, .gaps = gaps };
+	json_auto_t *shards = json_array();
+	struct survey survey = { .table = table, .disks = disks, .shards = shards, .running = running, .gaps = gaps };
 	const struct member_options self = cluster_options_get(node);
 
-	if (!table || !disks || !running || !gaps)
+	if (!table || !disks || !shards || !running || !gaps)
 		return -ENOMEM;
 	if (!survey_add(&survey, self.name, report_build(node)))
 		return -EAGAIN;

@@ -14,7 +14,7 @@ void traffic_stop(const struct node *node);
 
 /* Any thread. Returns false unless the peer's question is about the counts. */
 bool traffic_answer(const struct node *node, const char *question, struct keel_buffer *answer);
-/* Asks all nodes, and sets "mail" and "disks" in the result of the verb overview. Blocks. Returns 0 or -errno. */
+/* Asks all nodes, and sets "mail", "disks" and "storage" for the verb overview. Blocks. Returns 0 or -errno. */
 int traffic_describe(const struct node *node, json_t *result);
 
 #endif

@@ -227,13 +227,17 @@ static void keeper_tick(struct keel_work *work)
 	/* Before the check, so that keeper_wake() sees it after any later commit. */
 	store->dozing = true;
 	idle = !manifest_flush(store) && keeper_is_idle(store);
+	if (!space_update(store))
+		idle = false;
 	if (!idle)
 		store->dozing = false;
 	if (store->compaction_due || (now >= store->compact_ms && store->config.background_compaction)) {
 		store->compact_ms = now + COMPACT_EVERY_MS;
 		compact_in_background(store);
 	}
-	keel_work_queue_after(work, idle && !store->compaction_due ? COMPACT_EVERY_MS : TICK_MS);
+	if (store->compaction_due || store->gauge.is_compacted)
+		idle = false;
+	keel_work_queue_after(work, idle ? COMPACT_EVERY_MS : TICK_MS);
 }
 
 void keeper_start(struct store *store)
@@ -253,4 +257,5 @@ void keeper_stop(struct store *store)
 	keel_work_stop(&store->keeper);
 	keeper_run(&store->keeper);
 	keeper_shrink(store);
+	space_withdraw(store);
 }

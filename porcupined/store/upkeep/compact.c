@@ -231,6 +231,8 @@ static int compact_run(struct run *run, uint64_t *freed)
 	if (r)
 		goto twice;
 	keel_count(&store_metric.compactions);
+	store->gauge.is_compacted = store->config.measures_space;
+	keeper_wake(store);
 	if (before > after) {
 		keel_count_by(&store_metric.freed, before - after);
 		*freed += before - after;

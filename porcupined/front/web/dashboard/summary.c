@@ -154,6 +154,33 @@ static void disk_append(struct dashboard_page *page, const json_t *disks, size_t
 		page_append(page, "; not all servers answer");
 }
 
+/* The mail counts once, and the space of all its replicas. */
+static void storage_append(struct dashboard_page *page, const json_t *storage, const json_t *disks, size_t servers)
+{
+	double used = 0, dead = 0;
+	size_t measured = 0, i;
+	const json_t *disk;
+
+	json_array_foreach(disks, i, disk) {
+		measured += json_is_integer(json_object_get(disk, "used_bytes"));
+		used += (double)integer_get(disk, "used_bytes");
+		dead += (double)integer_get(disk, "dead_bytes");
+	}
+	if (!measured)
+		return;
+	page_append(page, "<dt>Stored mail<dd>");
+	page_size_append(page, (double)integer_get(storage, "mail_bytes"));
+	page_append(page, " in mailboxes and ");
+	page_size_append(page, (double)integer_get(storage, "kept_bytes"));
+	page_append(page, " kept for undelete take ");
+	page_size_append(page, used);
+	page_append(page, servers > 1 ? " on all servers together, of which " : " on disk, of which ");
+	page_size_append(page, dead);
+	page_append(page, " are erased mail");
+	if (measured < servers || !json_is_true(json_object_get(storage, "complete")))
+		page_append(page, "; these figures are too low, since not all servers report theirs");
+}
+
 static void fact_append(struct dashboard_page *page, const char *label, const char *text)
 {
 	const char initial[] = { (char)toupper((unsigned char)*text), '\0' };
@@ -176,8 +203,11 @@ static void servers_append(struct dashboard_page *page, const json_t *status)
 
 static void facts_append(struct dashboard_page *page, const json_t *status)
 {
+	const json_t *disks = json_object_get(page->overview, "disks");
+
 	page_append(page, "<dl class=card id=facts>");
-	disk_append(page, json_object_get(page->overview, "disks"), servers_count(status));
+	storage_append(page, json_object_get(page->overview, "storage"), disks, servers_count(status));
+	disk_append(page, disks, servers_count(status));
 	fact_append(page, "Backup", text_get(json_object_get(page->overview, "backup"), "summary"));
 	fact_append(page, "Junk filter", text_get(json_object_get(page->overview, "junk_filter"), "summary"));
 	if (status)
