@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Keeps the dead bytes of each store within store.dead_percent. The next backup must copy every rewritten segment, so a
- * round that has rewritten any is the last for a day, unless the disk is nearly full. A file keeps that time across
- * restarts.
+ * round that has rewritten any is the last for a day, unless the disk is nearly full or the operator changes the
+ * bound. A file keeps that time across restarts.
  */
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -45,6 +46,8 @@ struct compaction {
 	struct round round;
 };
 
+static atomic_bool has_new_bound;
+
 static void path_make(const struct node *node, char path[PATH_MAX])
 {
 	snprintf(path, PATH_MAX, "%s/" FILE_NAME, node->member_options->path);
@@ -82,6 +85,8 @@ static void last_save(const struct node *node, uint64_t last)
 
 static bool round_is_due(const struct compaction *job, const struct node *node, uint64_t now)
 {
+	if (atomic_exchange(&has_new_bound, false))
+		return true;
 	/* A clock that was far ahead must not stop the job until it gets there again. */
 	if (job->last > now + DAY_SECONDS)
 		return true;
@@ -164,6 +169,18 @@ static enum job_outcome compaction_step(struct job_step *step)
 	round->bucket = 0;
 	step->pause_ms = POSTPONED_MS;
 	return JOB_CONTINUE;
+}
+
+void compaction_job_configure(struct node *node, bool is_start)
+{
+	static uint64_t last_percent;
+	const uint64_t percent = node->rules->settings.store_dead_percent;
+
+	if (!is_start && percent != last_percent) {
+		has_new_bound = true;
+		scheduler_wake(node->scheduler, &compaction_job);
+	}
+	last_percent = percent;
 }
 
 static uint64_t compaction_interval(const struct rules *rules)

@@ -96,6 +96,7 @@ int jobs_start(struct node *node)
 	junk_configure(node->rules);
 	milter_watch_init(node);
 	undelete_space_init(node);
+	compaction_job_configure(node, true);
 	if (member_is_tiebreaker(node->member))
 		return scheduler_new(node, tiebreaker_jobs, KEEL_COUNT(tiebreaker_jobs), &node->scheduler);
 	ret = scheduler_new(node, jobs, KEEL_COUNT(jobs), &node->scheduler);
@@ -111,6 +112,7 @@ void jobs_configure(struct node *node)
 
 	scheduler_configure(node->scheduler, node->rules);
 	search_job_configure(node);
+	compaction_job_configure(node, false);
 	scheduler_wake(node->scheduler, &training_status_job);
 	scheduler_wake(node->scheduler, &junk_copy_job);
 	if (needs_junk_model)

@@ -19,6 +19,8 @@ void clock_job_init(struct node *node);
 void search_job_init(struct node *node);
 void search_job_configure(struct node *node);
 void search_job_cancel(void);
+/* Follows the start, and each change of node->rules. */
+void compaction_job_configure(struct node *node, bool is_start);
 /* Sets node->scheduler; the services must be ready. Returns 0 or -errno. */
 int jobs_start(struct node *node);
 /* Passes node->rules to the jobs. */
