@@ -229,6 +229,7 @@ class Load:
 	"""Runs the clients while it is entered. The first account is an archive: none of its mail is deleted."""
 
 	SIZE_WEIGHTS = 96, 3, 1  # of small, medium and large messages
+	ATTACHMENT_SHARE = 0  # of further messages, which are just large enough for a frame of their header
 	HANDOVER_WAIT = 0.99  # seconds after which 250 may precede the arrival in another shard
 
 	def __init__(self, nodes, accounts, path, seed, password=PASSWORD, pause=0.15, sharded=False):
@@ -292,6 +293,8 @@ class Load:
 
 	def message_build(self, rng, accounts, size=None):
 		ident = f"m{next(self.serial)}"
+		if not size and self.ATTACHMENT_SHARE and rng.random() < self.ATTACHMENT_SHARE:
+			size = rng.randrange(17 << 10, 48 << 10)
 		size = size or rng.choices((rng.randrange(300, 8000), rng.randrange(300 << 10), LARGE), self.SIZE_WEIGHTS)[0]
 		return ident, record.compose(ident, rng, size, SENDER, accounts)
 

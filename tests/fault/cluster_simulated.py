@@ -11,9 +11,10 @@ import os
 import random
 import sys
 
+import cluster_compaction
 import cluster_trial
 from cluster_aims import AimedFaults
-from cluster_damage import DamagingFaults
+from cluster_compaction import CompactingFaults
 from cluster_moves import MovingFaults
 from cluster_outbound import OutboundFaults
 from cluster_renames import RenamingFaults
@@ -38,7 +39,7 @@ SETTINGS = {
 	"cluster.spread": (1, 4, 4),
 	"cluster.copy_rate": ("2M", "64M"),
 	"store.segment_size": ("1M", "2M"),
-	"store.compress": (False, False, True),
+	"store.compress": (False, True, True),
 	"loops": (1, 1, 2),
 	"store.scrub_period": (None, "60s"),
 	"undelete.period": (None, "0"),  # kept mail is not erased within a run
@@ -57,17 +58,18 @@ LARGEST_MOVED = (500, 500, 500, 300_000)  # bytes, which each survey reads
 CLIENTS = {"mail": (), "renames": (RenamingFaults,), "moves": (MovingFaults,), "outbound": (OutboundFaults,)}
 # Every seed has those that its clients allow.
 AIMED = (*["silence"] * 4, *["tangle", "departure", "eviction"] * 2, "crash", "ambush", "isolation",
-	 "renewal", "amnesia", "rollback", "rot", "dns", "firewall", "burn", "burn")
+	 "renewal", "amnesia", "rollback", "rot", "dns", "firewall", "burn", "burn", "compaction", "compaction")
 # On three nodes these take the place of the departures. Only there does a node often lead nothing.
 AIMED_SMALL = ("isolation", "amnesia") * 2
 FIRST = "succession"  # of every seed, since all logs are short only at the beginning
 RECOVERY_SHARE = 0.5  # of the seeds, which end with the loss of a majority
+COMPACTING_SHARE = 0.6  # of the seeds, which have the settings and the mail for the kind "compaction"
 KINDS_OTHER = 3  # a few kinds, each repeated, reach states that an even mix does not
 
 
 def bases_list(clients):
 	aimed = TiebreakerFaults if TIEBREAKER else AimedFaults
-	return *CLIENTS[clients], UpgradingFaults if UpgradingFaults.PROGRAM else DamagingFaults, aimed
+	return *CLIENTS[clients], UpgradingFaults if UpgradingFaults.PROGRAM else CompactingFaults, aimed
 
 
 def kinds_list(size, clients):
@@ -88,17 +90,20 @@ def faults_class_build(rng, seed, nodes, kinds):
 	size, clients = rng.choice(due or shapes)
 	bases = bases_list(clients)
 	chosen = {name: rng.choice(values) for name, values in SETTINGS.items()}
+	compacts = CompactingFaults in bases and ("compaction" in kinds or rng.random() < COMPACTING_SHARE)
+	chosen |= cluster_compaction.SETTINGS if compacts else {}
 	members = {"SIZE": size, "ACCOUNTS": rng.choice((4, 9)), "PAUSE": rng.choice(PAUSES),
 		   "JOURNAL_SIZE": rng.choice(JOURNAL_SIZES), "ENDS_IN_RECOVERY": not kinds and rng.random() < RECOVERY_SHARE}
 	weights = {"SIZE_WEIGHTS": rng.choice(SIZE_WEIGHTS), "MOVED_SIZES": (500, 3000, 20_000, rng.choice(LARGEST_MOVED))}
+	weights["ATTACHMENT_SHARE"] = cluster_compaction.ATTACHMENT_SHARE * compacts
 	drift = 0 if clients == "outbound" else rng.choice(DRIFTS)
 	strands = [kind for kind in AimedFaults.STRANDS if kind not in CALENDAR_KINDS or clients != "outbound"]
 	description = {"clients": clients, **members, **weights, **chosen, "drift": drift}
 	load = bases[0].LOAD
 	members["LOAD"] = type("SeededLoad", (load,), {**weights, "HANDOVER_WAIT": load.HANDOVER_WAIT / (1 + drift)})
-	members["STRANDS"] = strands
+	members["STRANDS"] = strands + ["compacting"] * 2 * compacts
 	members["SETTINGS"] = {**bases[0].SETTINGS, **chosen}
-	members["KINDS"] = kinds_list(size, clients)
+	members["KINDS"] = [kind for kind in kinds_list(size, clients) if compacts or kind != "compaction"]
 	return type("SeededFaults", bases, members), description
 
 
@@ -124,7 +129,7 @@ def run(seed, nodes, total, kinds):
 	world.tune(**tuning)
 	gc.collect()  # or the length of the plan would shift the later collections, which close sockets
 	count = cluster_trial.round_run(os.path.join(os.environ["TMPDIR"], "cluster"), seed, plan, faults_class)
-	print(", ".join(f"{name}: {number}" for name, number in sorted(count.items())))
+	print("counts:", ", ".join(f"{name}: {number}" for name, number in sorted(count.items())))
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 import collections
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -119,6 +120,13 @@ class Node(Daemon):
 		conn.connect(self.control)
 		conn.sendall(json.dumps({"verb": verb, **members}).encode() + b"\n")
 		return conn
+
+	def bound_set(self, percent):
+		"""Changes store.dead_percent in the file. At the next reload, a round of compaction begins."""
+		with open(self.config, encoding="ascii") as file:
+			text = file.read()
+		with open(self.config, "w", encoding="ascii") as file:
+			file.write(re.sub(r"(dead_percent = \d+; )?segment_size", f"dead_percent = {percent}; segment_size", text))
 
 	# ---- power
 
