@@ -219,19 +219,15 @@ class DovecotStore(Mailstore):
 		self.top = Path(site.servers[0].folder)
 		self.directory = self.top / "vmail"
 
-	def doveadm(self, *words):
-		subprocess.run(["chroot", self.top.parent / "root", "doveadm", "-c", self.top / "dovecot/dovecot.conf", *words],
-			       check=True, stdout=subprocess.DEVNULL)
-
 	def space_measure(self):
 		return space_used(self.directory)
 
 	def restart_cold(self):
-		"""Each session has a process of its own. A first sync finds none of its items in Dovecot's cache file."""
-		self.doveadm("mailbox", "cache", "remove", "-u", f"u0@{DOMAIN}", "mailbox", "INBOX")
+		"""Each session has a process of its own."""
 		files_evict(self.directory)
 
 	def erasure_finish(self):
 		"""A site with mdbox runs this every night."""
+		doveadm = ["chroot", self.top.parent / "root", "doveadm", "-c", self.top / "dovecot/dovecot.conf"]
 		for account in range(ACCOUNTS):
-			self.doveadm("purge", "-u", f"u{account}@{DOMAIN}")
+			subprocess.run([*doveadm, "purge", "-u", f"u{account}@{DOMAIN}"], check=True)
