@@ -365,7 +365,8 @@ START_TEST(malformed_commands)
 
 		call.index = i + 1;
 		ck_assert_uint_eq(store_command_version(bytes->data, bytes->len), version);
-		ck_assert(version == 1 || version == 2 || version == 4);
+		ck_assert(version == 1 || version == 2 || version == 4 ||
+			  (version == CLUSTER_VERSION_FRAMES && leader.config.create_finished));
 		ck_assert_int_eq(store_command_apply(replica.store, &call, bytes->data,
 						     (size_t)rand_r(&seed) % bytes->len),
 				 -EPROTO);
