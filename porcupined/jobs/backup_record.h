@@ -11,6 +11,7 @@
 enum backup_outcome {
 	BACKUP_GOOD,
 	BACKUP_FAILED,
+	BACKUP_DAMAGED, /* has failed because the store is damaged */
 	BACKUP_PENDING, /* the directory is complete, and the caller's own step follows */
 };
 
@@ -28,12 +29,15 @@ struct backup_record {
 	json_int_t deadline; /* for the next scheduled one */
 	json_int_t failed;
 	bool schedule_failed; /* the failure is that of a scheduled backup */
+	bool has_grace;       /* such a failure is no problem before the deadline */
 	char place[BACKUP_TEXT_SIZE], error[BACKUP_TEXT_SIZE];
 };
 
 void backup_record_apply(struct backup_record *record, const struct backup_report *report);
 /* The time after which the next good backup is overdue. */
 json_int_t backup_record_due(const struct backup_record *record);
+/* Whether the last backup has failed, and that is a problem by now. */
+bool backup_record_is_failing(const struct backup_record *record, json_int_t now);
 json_t *backup_record_encode(const struct backup_record *record);
 /* Absent members read as none, and so does NULL. */
 struct backup_record backup_record_decode(const json_t *object);

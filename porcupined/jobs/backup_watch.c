@@ -165,6 +165,7 @@ static void report_submit(struct node *node, json_t *request, enum backup_outcom
 					.ended = time(NULL),
 					.is_scheduled = every != NULL,
 					.every = MIN(MAX(json_integer_value(every), 0), EVERY_MAX_SECONDS) };
+	const bool has_failed = outcome == BACKUP_FAILED || outcome == BACKUP_DAMAGED;
 	struct backup_record record;
 	const uint8_t *invalid;
 
@@ -172,8 +173,8 @@ static void report_submit(struct node *node, json_t *request, enum backup_outcom
 	if (node->empty)
 		return;
 	report.began = MIN(MAX(json_integer_value(began), 0), report.ended);
-	snprintf(report.text, sizeof(report.text), "%s:%s%s", cluster_options_get(node).name,
-		 outcome == BACKUP_FAILED ? " " : "", text);
+	snprintf(report.text, sizeof(report.text), "%s:%s%s", cluster_options_get(node).name, has_failed ? " " : "",
+		 text);
 	/* The limit may have cut a character. */
 	invalid = u8_check((const uint8_t *)report.text, strlen(report.text));
 	if (invalid)
@@ -193,13 +194,14 @@ void backup_watch_note(struct node *node, json_t *request, int ret, json_t *resu
 {
 	const char *path = json_string_value(json_object_get(request, "path"));
 	const bool was_interrupted = ret == -ECANCELED && !json_object_get(request, "every");
+	const enum backup_outcome failure = ret == -ENODATA ? BACKUP_DAMAGED : BACKUP_FAILED; /* segments are missing */
 
 	if (!path || was_interrupted)
 		return;
 	if (ret)
-		report_submit(node, request, BACKUP_FAILED, NULL, error && *error ? error : strerror(-ret));
+		report_submit(node, request, failure, NULL, error && *error ? error : strerror(-ret));
 	else if (json_integer_value(json_object_get(result, "damaged_source_segments")))
-		report_submit(node, request, BACKUP_FAILED, NULL, "the store is damaged; run porcupinectl scrub");
+		report_submit(node, request, BACKUP_DAMAGED, NULL, "the store is damaged; run porcupinectl scrub");
 	else if (json_is_true(json_object_get(request, "pending")))
 		report_submit(node, request, BACKUP_PENDING, NULL, path);
 	else
@@ -286,7 +288,7 @@ void backup_watch_examine(const char *node, struct problem_set *findings)
 	const struct record_copy known = copy_get();
 	const char *summary = summary_format(&known, &text);
 
-	if (known.record.failed)
+	if (backup_record_is_failing(&known.record, known.checked))
 		problem_note(findings, PROBLEM_BACKUP_FAILED, "", node, "%s", summary);
 	/* It stays beside a failure, since its end would read as an all-clear. */
 	if (copy_is_overdue(&known))

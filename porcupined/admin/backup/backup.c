@@ -24,6 +24,7 @@ ADMIN_RUN(admin_backup)
 	struct backup_job job = { .files = &files,
 				  .findings = &findings,
 				  .verify = json_is_true(json_object_get(request, "verify")),
+				  .is_scheduled = json_integer_value(json_object_get(request, "every")) > 0,
 				  .reserve = admin->backup_reserve,
 				  .store_path = admin->store_path,
 				  .progress = admin->progress,

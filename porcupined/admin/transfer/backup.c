@@ -16,14 +16,18 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 
-static bool segment_is_due(const struct store_snapshot_set *previous, const struct store_snapshot_segment *segment,
-			   uint64_t now)
+static bool segment_is_due(const struct backup_job *job, const struct store_snapshot_set *previous,
+			   const struct store_snapshot_segment *segment)
 {
 	uint64_t size = 0;
 
+	if (backup_rotation_is_due(segment->salt, previous->parts[0].time, job->time))
+		return true;
+	if (job->is_scheduled)
+		return false;
 	for (size_t i = 0; i < previous->n; i++)
 		size += previous->parts[i].size;
-	return backup_rotation_selects(segment->salt, size, previous->parts[0].time, now);
+	return backup_rotation_is_in_minimum(segment->salt, size, job->time);
 }
 
 static int segment_verify(struct backup_job *job, const char *name, const struct store_snapshot_segment *segment,
@@ -54,7 +58,7 @@ static int segment_reuse(struct backup_job *job, const struct store_snapshot_set
 	r = keel_files_stat(job->files, name, &status);
 	if (!r && (status.type != KEEL_FILE_REGULAR || status.size != segment->size))
 		r = -EBADMSG;
-	if (!r && (job->verify || segment_is_due(previous, known, job->time)))
+	if (!r && (job->verify || segment_is_due(job, previous, known)))
 		r = segment_verify(job, name, known, progress);
 	if (r == -ECANCELED)
 		return r;

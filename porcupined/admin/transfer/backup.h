@@ -9,6 +9,7 @@
 struct backup_job {
 	struct keel_files *files;     /* the backup's directory */
 	bool verify;                  /* backup: verify all segments that it has already, not only a share */
+	bool is_scheduled;            /* backup: it recurs, so that share has no minimum */
 	bool force;                   /* restore: continue if segments are damaged or missing */
 	struct keel_buffer *findings; /* backup: receives one line per damage in the store */
 	const char *queue_address;    /* restore: see struct store_merge */

@@ -10,18 +10,26 @@
 #include <stdint.h>
 
 #define BACKUP_ROTATION_SECONDS (UINT64_C(7) * 86400)
-#define BACKUP_ROTATION_BYTES_MIN (UINT64_C(256) << 20) /* that a run verifies on average, however soon it follows */
+#define BACKUP_ROTATION_BYTES_MIN \
+	(UINT64_C(256) << 20) /* that a manual run verifies on average, however soon it follows */
 
-/* size and previous are the bytes and the Unix time of the previous backup. */
-static inline bool backup_rotation_selects(uint64_t salt, uint64_t size, uint64_t previous, uint64_t now)
+static inline uint64_t backup_rotation_age(uint64_t salt, uint64_t now)
 {
-	const uint64_t since_instant = (now + salt % BACKUP_ROTATION_SECONDS) % BACKUP_ROTATION_SECONDS;
+	return (now + salt % BACKUP_ROTATION_SECONDS) % BACKUP_ROTATION_SECONDS;
+}
 
-	if (size <= BACKUP_ROTATION_BYTES_MIN || now < previous)
+/* previous is the Unix time of the previous backup. */
+static inline bool backup_rotation_is_due(uint64_t salt, uint64_t previous, uint64_t now)
+{
+	return now < previous || backup_rotation_age(salt, now) < now - previous;
+}
+
+/* Whether a manual run verifies the file in any case. size is the bytes of the previous backup. */
+static inline bool backup_rotation_is_in_minimum(uint64_t salt, uint64_t size, uint64_t now)
+{
+	if (size <= BACKUP_ROTATION_BYTES_MIN)
 		return true;
-	if (since_instant < now - previous)
-		return true;
-	return since_instant < BACKUP_ROTATION_SECONDS * BACKUP_ROTATION_BYTES_MIN / size;
+	return backup_rotation_age(salt, now) < BACKUP_ROTATION_SECONDS * BACKUP_ROTATION_BYTES_MIN / size;
 }
 
 #endif

@@ -5,20 +5,25 @@
 #include "porcupined/jobs/backup_record.h"
 
 #define DAY 86400LL
+#define HOUR 3600LL
+#define QUARTER 900LL
 #define START (20000 * DAY)
 
-static json_int_t due_after(struct backup_record *record, enum backup_outcome outcome, int day, json_int_t every)
+static void run_record(struct backup_record *record, enum backup_outcome outcome, json_int_t time, json_int_t every)
 {
-	const struct backup_report report = { .outcome = outcome,
-					      .began = START + day * DAY,
-					      .ended = START + day * DAY,
-					      .is_scheduled = every != 0,
-					      .every = every };
+	const struct backup_report report = {
+		.outcome = outcome, .began = time, .ended = time, .is_scheduled = every != 0, .every = every
+	};
 	json_auto_t *stored = NULL;
 
 	backup_record_apply(record, &report);
 	stored = backup_record_encode(record);
 	*record = backup_record_decode(stored);
+}
+
+static json_int_t due_after(struct backup_record *record, enum backup_outcome outcome, int day, json_int_t every)
+{
+	run_record(record, outcome, START + day * DAY, every);
 	return backup_record_due(record);
 }
 
@@ -46,6 +51,47 @@ START_TEST(only_a_good_scheduled_backup_moves_the_deadline)
 }
 END_TEST
 
+static bool is_failing_after(struct backup_record *record, enum backup_outcome outcome, json_int_t second,
+			     json_int_t every)
+{
+	run_record(record, outcome, START + second, every);
+	return backup_record_is_failing(record, START + second);
+}
+
+START_TEST(a_frequent_schedule_may_fail_for_an_hour)
+{
+	struct backup_record record = { 0 };
+
+	ck_assert(is_failing_after(&record, BACKUP_FAILED, -QUARTER, QUARTER));
+	ck_assert(!is_failing_after(&record, BACKUP_GOOD, 0, QUARTER));
+	ck_assert_int_eq(backup_record_due(&record), START + HOUR);
+	ck_assert(!is_failing_after(&record, BACKUP_FAILED, QUARTER, QUARTER));
+	ck_assert(!is_failing_after(&record, BACKUP_GOOD, 2 * QUARTER, 0));
+	ck_assert(!backup_record_is_failing(&record, START + HOUR));
+	ck_assert(backup_record_is_failing(&record, START + HOUR + 1));
+}
+END_TEST
+
+START_TEST(other_failures_count_at_once)
+{
+	static const struct {
+		json_int_t every, failed_every;
+		enum backup_outcome outcome;
+	} rows[] = {
+		{ .every = DAY, .failed_every = DAY, .outcome = BACKUP_FAILED },
+		{ .every = QUARTER, .failed_every = 0, .outcome = BACKUP_FAILED },
+		{ .every = QUARTER, .failed_every = QUARTER, .outcome = BACKUP_DAMAGED },
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		struct backup_record record = { 0 };
+
+		run_record(&record, BACKUP_GOOD, START, rows[i].every);
+		ck_assert(is_failing_after(&record, rows[i].outcome, 1, rows[i].failed_every));
+	}
+}
+END_TEST
+
 START_TEST(a_week_of_uneven_runs_verifies_each_file_once)
 {
 	static const uint64_t hours[] = { 0, 24, 25, 47, 120, 144, 168 };
@@ -54,8 +100,8 @@ START_TEST(a_week_of_uneven_runs_verifies_each_file_once)
 		unsigned reads = 0;
 
 		for (size_t i = 1; i < sizeof(hours) / sizeof(*hours); i++)
-			reads += backup_rotation_selects(file * 0x9e3779b97f4a7c15, UINT64_C(1) << 40,
-							 START + hours[i - 1] * 3600, START + hours[i] * 3600);
+			reads += backup_rotation_is_due(file * 0x9e3779b97f4a7c15, START + hours[i - 1] * 3600,
+							START + hours[i] * 3600);
 		ck_assert_uint_eq(reads, 1);
 	}
 }
@@ -70,6 +116,8 @@ int main(void)
 
 	tcase_add_test(cases, only_recurring_backups_become_overdue);
 	tcase_add_test(cases, only_a_good_scheduled_backup_moves_the_deadline);
+	tcase_add_test(cases, a_frequent_schedule_may_fail_for_an_hour);
+	tcase_add_test(cases, other_failures_count_at_once);
 	tcase_add_test(cases, a_week_of_uneven_runs_verifies_each_file_once);
 	suite_add_tcase(suite, cases);
 	runner = srunner_create(suite);
