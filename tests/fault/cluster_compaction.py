@@ -133,4 +133,5 @@ class CompactingFaults(DamagingFaults, TangledFaults):
 		super().rest_check()
 		self.count["rounds that rewrote segments"] += self.rounds_count()
 		for node in self.cluster.nodes:
+			self.count["damage that compaction has found"] += node.logged().count("found by compaction")
 			self.count["attachments in frames at the end"] += len(attachments_find(node.store))

@@ -80,9 +80,13 @@ static size_t compose(unsigned *seed, const char *id, uint8_t *out)
 	size_t n = rand_r(seed) % 50 ? 200u + (size_t)rand_r(seed) % (1u << (8 + rand_r(seed) % 9)) : 300000;
 	size_t head = (size_t)sprintf((char *)out, "X-Attempt: %s\r\n\r\n", id);
 	bool plain = rand_r(seed) % 2;
+	const bool is_base64 = plain && rand_r(seed) % 2;
 
 	for (size_t i = head; i < n; i++)
 		out[i] = plain ? (uint8_t)('a' + i % 23) : (uint8_t)rand_r(seed);
+	/* Lines of that width are stored decoded. */
+	for (size_t i = head + 76; is_base64 && i + 2 <= n; i += 78)
+		memcpy(out + i, (const uint8_t[]){ '\r', '\n' }, 2);
 	return n < head ? head : n;
 }
 
@@ -337,7 +341,7 @@ int main(int argc, char **argv)
 	store_config_defaults(&config);
 	config.segment_size = 2 << 20;
 	config.body_memory = 128 << 10;
-	config.create = true;
+	config.create = config.create_finished = true; /* so that compressed bodies are frames */
 	config.compress = run[strlen(run) - 1] % 2;
 	r = store_open(argv[1], &config, &error, &store);
 	if (r) {
