@@ -193,7 +193,8 @@ static void report_submit(struct node *node, json_t *request, enum backup_outcom
 void backup_watch_note(struct node *node, json_t *request, int ret, json_t *result, const char *error)
 {
 	const char *path = json_string_value(json_object_get(request, "path"));
-	const bool was_interrupted = ret == -ECANCELED && !json_object_get(request, "every");
+	const bool may_replace = json_is_true(json_object_get(request, "replace")); /* the last good one may be gone */
+	const bool was_interrupted = ret == -ECANCELED && !json_object_get(request, "every") && !may_replace;
 	const enum backup_outcome failure = ret == -ENODATA ? BACKUP_DAMAGED : BACKUP_FAILED; /* segments are missing */
 
 	if (!path || was_interrupted)

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -22,8 +23,8 @@
 struct delays {
 	_Atomic uint32_t sync_ms;
 	_Atomic uint32_t write_ms;
-	_Atomic uint32_t job_ms;      /* of a statvfs() in a background job */
-	_Atomic uint32_t job_read_ms; /* likewise of a pread() */
+	_Atomic uint32_t job_ms;      /* of a statvfs() in a background job, and of an fstatfs() in a command */
+	_Atomic uint32_t job_read_ms; /* of a pread() in a background job */
 };
 
 static struct delays *delays;
@@ -32,6 +33,7 @@ static typeof(fdatasync) *next_fdatasync;
 static typeof(pwrite) *next_pwrite;
 static typeof(pwritev) *next_pwritev;
 static typeof(statvfs) *next_statvfs;
+static typeof(fstatfs) *next_fstatfs;
 static typeof(pread) *next_pread;
 
 __attribute__((constructor)) static void shim_init(void)
@@ -49,6 +51,7 @@ __attribute__((constructor)) static void shim_init(void)
 	next_pwrite = dlsym(RTLD_NEXT, "pwrite");
 	next_pwritev = dlsym(RTLD_NEXT, "pwritev");
 	next_statvfs = dlsym(RTLD_NEXT, "statvfs");
+	next_fstatfs = dlsym(RTLD_NEXT, "fstatfs");
 	next_pread = dlsym(RTLD_NEXT, "pread");
 	close(fd);
 }
@@ -83,18 +86,24 @@ ssize_t pwritev(int fd, const struct iovec *vector, int count, off_t offset)
 	return next_pwritev(fd, vector, count, offset);
 }
 
-static void job_wait(const _Atomic uint32_t *delay_ms)
+static void thread_wait(const char *name, const _Atomic uint32_t *delay_ms)
 {
 	char thread[16] = "";
 
-	if (*delay_ms && !prctl(PR_GET_NAME, thread) && !strncmp(thread, "jobs", strlen("jobs")))
+	if (*delay_ms && !prctl(PR_GET_NAME, thread) && !strncmp(thread, name, strlen(name)))
 		delay_wait(delay_ms);
 }
 
 int statvfs(const char *path, struct statvfs *out)
 {
-	job_wait(&delays->job_ms);
+	thread_wait("jobs", &delays->job_ms);
 	return next_statvfs(path, out);
+}
+
+int fstatfs(int fd, struct statfs *out)
+{
+	thread_wait("admin", &delays->job_ms);
+	return next_fstatfs(fd, out);
 }
 
 /* The constructor of another preloaded library may read before this one's has run. */
@@ -102,6 +111,6 @@ ssize_t pread(int fd, void *data, size_t size, off_t offset)
 {
 	if (!next_pread)
 		return syscall(SYS_pread64, fd, data, size, offset);
-	job_wait(&delays->job_read_ms);
+	thread_wait("jobs", &delays->job_read_ms);
 	return next_pread(fd, data, size, offset);
 }

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <spawn.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -40,6 +41,16 @@ static int shell_run(const char *command, const char *path, int *status)
 	return waitpid(pid, status, 0) < 0 ? -errno : 0;
 }
 
+static void spare_export(const json_t *spare)
+{
+	char text[24];
+
+	if (!spare)
+		return;
+	snprintf(text, sizeof(text), "%" JSON_INTEGER_FORMAT, json_integer_value(spare));
+	setenv("BACKUP_SPARE_BYTES", text, 1);
+}
+
 /* Leaves cause empty on success. The cause omits the command, which may contain a password. */
 static void step_run(const char *command, const char *path, char *cause, size_t size)
 {
@@ -74,6 +85,7 @@ int backup_step_run(const struct global *global, const char *command, json_t *re
 
 	if (json_is_false(json_object_get(*answer, "updated")))
 		return 0;
+	spare_export(json_object_get(*answer, "spare_bytes"));
 	step_run(command, path, cause, sizeof(cause));
 	report = json_pack("{s:s, s:s, s:O, s:O*, s:s*}", "verb", "backup.report", "path", path, "time",
 			   json_object_get(*answer, "time"), "every", json_object_get(request, "every"), "failure",

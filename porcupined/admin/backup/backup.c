@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "porcupined/admin/backup/margin.h"
 #include "porcupined/admin/backup/restore.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/queue/queue.h"
@@ -25,8 +26,8 @@ ADMIN_RUN(admin_backup)
 				  .findings = &findings,
 				  .verify = json_is_true(json_object_get(request, "verify")),
 				  .is_scheduled = json_integer_value(json_object_get(request, "every")) > 0,
-				  .reserve = admin->backup_reserve,
-				  .store_path = admin->store_path,
+				  .margin = margin_get(admin),
+				  .may_replace = json_is_true(json_object_get(request, "replace")),
 				  .progress = admin->progress,
 				  .arg = admin->arg };
 	const char *path;
@@ -48,6 +49,8 @@ ADMIN_RUN(admin_backup)
 	json_object_set_new(*result, "verified_bytes", json_integer((json_int_t)job.verified_size));
 	json_object_set_new(*result, "damaged_source_segments", json_integer((json_int_t)job.damaged_source_segments));
 	json_object_set_new(*result, "findings", admin_findings(&findings));
+	if (!job.kept && job.spare <= INT64_MAX)
+		json_object_set_new(*result, "spare_bytes", json_integer((json_int_t)job.spare));
 	json_object_set_new(*result, "updated", json_boolean(!job.kept));
 	return 0;
 }

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "porcupined/admin/backup/margin.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/admin/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
@@ -55,6 +56,7 @@ ADMIN_RUN(admin_export)
 	int ret = transfer_parse(admin, request, &account, &how, error);
 
 	how.report = &report;
+	how.margin = margin_get(admin);
 	if (!ret)
 		ret = store_export(admin->store, &account, &how, error, &messages);
 	if (ret)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/transfer/backup_directory.h"
+#include "porcupined/admin/transfer/backup_replace.h"
 #include "porcupined/admin/transfer/backup_rotation.h"
 #include "porcupined/admin/transfer/backup_space.h"
 #include "tools/lib/keel/assert.h"
@@ -120,7 +121,7 @@ static int run_progress(uint64_t done, uint64_t total, void *arg)
 {
 	struct backup_run *run = arg;
 
-	if (run->has_written && !backup_space_has(&run->space, 1)) {
+	if (run->has_written && free_space_missing(&run->space.disk, 1)) {
 		run->is_out_of_space = true;
 		return 1;
 	}
@@ -293,6 +294,7 @@ static int run_finish(struct backup_run *run, int r, struct keel_buffer *error)
 	if (r)
 		return backup_fail(job, "write", DESCRIPTION, r, error);
 	r = backup_prune(job, &run->set, NULL);
+	job->spare = free_space_spare(&run->space.disk);
 	return r ? backup_fail(job, "remove obsolete files from", SEGMENTS, r, error) : 0;
 }
 
@@ -368,6 +370,25 @@ static int shards_save(struct backup_run *run, struct backup_source *source, str
 	return r;
 }
 
+/* Follows a refusal of shards_save() for lack of space. */
+static int shards_save_in_place(struct backup_run *run, struct backup_source *source, struct keel_buffer *error)
+{
+	struct backup_job *job = run->job;
+	int r;
+
+	leftovers_remove(run);
+	r = backup_replace(job, &run->space, source, &run->previous, error);
+	if (r)
+		return r;
+	store_snapshot_set_free(&run->set);
+	run->has_written = run->is_out_of_space = false;
+	run->progress.done = job->copied_segments = job->copied_size = 0;
+	r = shards_save(run, source, error);
+	if (r)
+		keel_buffer_puts(error, "; the earlier backup was deleted");
+	return r;
+}
+
 int backup_write_part(struct store *store, struct backup_job *job, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(run_exit) struct backup_run run;
@@ -398,6 +419,8 @@ int backup_write_shards(struct backup_source *source, struct backup_job *job, st
 		r = stores_save(&run, source->stores, source->store_count, error);
 	else
 		r = shards_save(&run, source, error);
+	if (run.space.has_refused && run.previous.n)
+		r = shards_save_in_place(&run, source, error);
 	return run_finish(&run, r, error);
 }
 

@@ -4,6 +4,7 @@
 #define PORCUPINED_ADMIN_TRANSFER_BACKUP_H
 
 #include "porcupined/store/backup/saved.h"
+#include "porcupined/store/free_space.h"
 #include "tools/lib/keel/files.h"
 
 struct backup_job {
@@ -13,14 +14,15 @@ struct backup_job {
 	bool force;                   /* restore: continue if segments are damaged or missing */
 	struct keel_buffer *findings; /* backup: receives one line per damage in the store */
 	const char *queue_address;    /* restore: see struct store_merge */
-	uint64_t reserve;             /* backup: bytes to leave free on the file system of store_path; may be 0 */
-	const char *store_path;
+	struct store_margin margin;   /* backup */
+	bool may_replace;             /* backup: delete the previous one first, if the new one fits only in its place */
 	store_progress_fn progress;
 	void *arg;
 	/* results */
 	uint64_t time; /* of the snapshot, Unix seconds */
 	uint64_t segments, size;
 	uint64_t copied_segments, copied_size, verified_size;
+	uint64_t spare;                   /* see free_space_spare(); after the backup */
 	uint64_t damaged_segments;        /* of the backup */
 	uint64_t damaged_source_segments; /* of the store */
 	bool kept;                        /* because of that damage, the previous backup was not replaced */
@@ -53,9 +55,9 @@ struct backup_source {
 /* All block, and return 0, or -errno with the reason in error. */
 
 /*
- * Creates the backup or brings it up to date. If this fails, the previous backup in the directory stays valid, and the
- * new files are removed. Damage in the store is a result, not a failure; it is copied only into a directory that has no
- * backup yet.
+ * Creates the backup or brings it up to date. If this fails, the previous backup in the directory stays valid, unless
+ * may_replace has deleted it, and the new files are removed. Damage in the store is a result, not a failure; it is copied
+ * only into a directory that has no backup yet.
  */
 int backup_write(struct store *store, struct backup_job *job, struct keel_buffer *error);
 int backup_write_shards(struct backup_source *source, struct backup_job *job, struct keel_buffer *error);

@@ -2,16 +2,12 @@
 #include "porcupined/admin/transfer/backup_space.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <sys/param.h>
-#include <sys/stat.h>
-#include <sys/vfs.h>
 
 #include "tools/lib/keel/cleanup.h"
 
 #define MIB (UINT64_C(1) << 20)
 #define JOURNAL_HEADROOM (4 * MIB) /* a member defers mail this far above store.reserve */
-#define POOL_TOLERANCE (4 * MIB)   /* for writes between two measurements of one pool */
 
 /* The store allocates whole segments above its reserve, and erases deleted mail early when the next has no space. */
 uint64_t backup_reserve(uint64_t store_reserve, uint64_t segment_size)
@@ -19,61 +15,21 @@ uint64_t backup_reserve(uint64_t store_reserve, uint64_t segment_size)
 	return store_reserve + 2 * MAX(segment_size, JOURNAL_HEADROOM);
 }
 
-static uint64_t available_get(const struct statfs *fs)
-{
-	return (uint64_t)fs->f_bavail * (uint64_t)fs->f_frsize;
-}
-
-static bool space_is_shared(int fd, const char *store_path)
-{
-	struct statfs backup_fs, store_fs;
-	struct stat backup, store;
-	uint64_t one, other;
-
-	if (fstat(fd, &backup) || stat(store_path, &store) || backup.st_dev == store.st_dev)
-		return true;
-	if (fstatfs(fd, &backup_fs) || statfs(store_path, &store_fs))
-		return true;
-	/* Btrfs subvolumes and ZFS datasets have device numbers of their own, but the free space of their pool. */
-	one = available_get(&backup_fs);
-	other = available_get(&store_fs);
-	return backup_fs.f_type == store_fs.f_type && MAX(one, other) - MIN(one, other) < POOL_TOLERANCE;
-}
-
 void backup_space_init(struct backup_space *space, const struct backup_job *job, int fd)
 {
-	*space = (struct backup_space){ .fd = fd, .path = job->files->path };
-	if (job->reserve && space_is_shared(fd, job->store_path))
-		space->reserve = job->reserve;
+	*space = (struct backup_space){ .path = job->files->path };
+	free_space_init(&space->disk, fd, &job->margin);
 }
 
-static uint64_t space_missing(const struct backup_space *space, uint64_t bytes)
+int backup_space_require(struct backup_space *space, uint64_t bytes, uint64_t estimate, struct keel_buffer *error)
 {
-	const uint64_t needed = bytes + space->reserve;
-	struct statfs fs;
-
-	/* Some FUSE file systems report a size of 0. */
-	if (!bytes || fstatfs(space->fd, &fs) || !fs.f_blocks)
-		return 0;
-	return needed - MIN(needed, available_get(&fs));
-}
-
-bool backup_space_has(const struct backup_space *space, uint64_t bytes)
-{
-	return !space_missing(space, bytes);
-}
-
-int backup_space_require(const struct backup_space *space, uint64_t bytes, uint64_t estimate, struct keel_buffer *error)
-{
-	const uint64_t missing = space_missing(space, bytes);
+	const uint64_t missing = free_space_missing(&space->disk, bytes);
 
 	if (!missing)
 		return 0;
-	keel_buffer_printf(error, "cannot back up to %s: its file system lacks %s%" PRIu64 " MiB", space->path,
-			   estimate ? "about " : "", howmany(missing + estimate, MIB));
-	if (space->reserve)
-		keel_buffer_printf(error, ", since %" PRIu64 " MiB must stay free for new mail",
-				   howmany(space->reserve, MIB));
+	space->has_refused = true;
+	keel_buffer_printf(error, "cannot back up to %s: ", space->path);
+	free_space_explain(&space->disk, missing + estimate, estimate != 0, error);
 	keel_buffer_puts(error, "; add disk space, or use another file system");
 	return -ENOSPC;
 }
@@ -102,6 +58,7 @@ uint64_t backup_space_estimate(uint64_t bytes, unsigned buckets)
 
 struct survey {
 	const struct store_snapshot_set *previous;
+	bool copies_all; /* the previous backup's files do not count */
 	struct store_snapshot_set seen;
 	uint64_t bytes;
 	unsigned buckets;
@@ -112,6 +69,7 @@ static int survey_add(struct store *store, void *arg)
 	KEEL_CLEANUP(store_snapshot_free) struct store_snapshot snapshot = { 0 };
 	struct survey *survey = arg;
 	const struct store_snapshot_set *previous = survey->previous;
+	const struct store_snapshot_set none = { 0 };
 	const unsigned end = store_snapshot_set_end(&survey->seen);
 	const int r = store_snapshot_take(store, &snapshot);
 
@@ -121,13 +79,13 @@ static int survey_add(struct store *store, void *arg)
 		return -EEXIST;
 	if (snapshot.range.last < end)
 		return 0;
-	survey->bytes += backup_space_needed(&snapshot, previous, &survey->seen);
+	survey->bytes += backup_space_needed(&snapshot, survey->copies_all ? &none : previous, &survey->seen);
 	survey->buckets += snapshot.range.last + 1u - MAX(end, snapshot.range.first);
 	snapshot.range.first = (uint16_t)end; /* a set has no gaps */
 	return store_snapshot_set_add(&survey->seen, &snapshot);
 }
 
-int backup_space_survey(const struct backup_space *space, struct backup_source *source,
+int backup_space_survey(struct backup_space *space, struct backup_source *source,
 			const struct store_snapshot_set *previous, struct keel_buffer *error)
 {
 	struct survey survey = { .previous = previous };
@@ -137,4 +95,40 @@ int backup_space_survey(const struct backup_space *space, struct backup_source *
 		source->each_local(source, survey_add, &survey);
 	store_snapshot_set_free(&survey.seen);
 	return backup_space_require(space, survey.bytes, backup_space_estimate(survey.bytes, survey.buckets), error);
+}
+
+int backup_source_each_local(struct backup_source *source, int (*each)(struct store *store, void *arg), void *arg)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	struct store *store;
+	int r;
+
+	if (source->each_local)
+		return source->each_local(source, each, arg);
+	r = source->get(source, 0, &store, &ignored);
+	if (r)
+		return r;
+	r = each(store, arg);
+	if (source->put)
+		source->put(source);
+	return r;
+}
+
+bool backup_space_fits_in_place(struct backup_space *space, struct backup_source *source,
+				const struct store_snapshot_set *previous)
+{
+	struct survey survey = { .previous = previous, .copies_all = true };
+	struct backup_job earlier = { 0 };
+	const int r = backup_source_each_local(source, survey_add, &survey);
+	const size_t shards = survey.seen.n;
+	uint64_t bytes = survey.bytes + backup_space_estimate(survey.bytes, survey.buckets);
+
+	store_snapshot_set_free(&survey.seen);
+	if (r || !shards)
+		return false;
+	/* A fetched shard passes through the store's directory. */
+	if (survey.buckets < STORE_BUCKETS && space->disk.margin.reserve)
+		bytes += survey.bytes / shards;
+	backup_describe(&earlier, previous);
+	return free_space_missing(&space->disk, bytes) <= earlier.size;
 }

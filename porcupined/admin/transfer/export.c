@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Mail out, for people who move: one message, and the mbox. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -172,10 +173,11 @@ static int export_mbox(struct transfer *t)
 {
 	const char *name = t->how->mailbox ? t->how->mailbox : "INBOX";
 	KEEL_AUTO_FREE struct store_message *list = NULL;
+	struct store_usage usage = { 0 };
 	struct store_id mailbox;
 	FILE *to = NULL;
 	size_t n = 0;
-	int fd, r = transfer_find(t, name, &mailbox);
+	int fd, copy, r = transfer_find(t, name, &mailbox);
 
 	if (r == -ENOENT)
 		transfer_refuse(t, r, "no mailbox %s", name);
@@ -192,8 +194,14 @@ static int export_mbox(struct transfer *t)
 		close(fd);
 		return r;
 	}
+	for (size_t i = 0; i < n; i++)
+		usage.octets += list[i].size;
+	copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	r = export_space_begin(t, copy < 0 ? -errno : copy, usage);
 	for (size_t i = 0; !r && i < n; i++) {
-		r = export_counted(t, export_separated(t, &list[i], to), name, &list[i]);
+		r = export_space_claim(t, &list[i]);
+		if (!r)
+			r = export_counted(t, export_separated(t, &list[i], to), name, &list[i]);
 		if (!r)
 			r = transfer_progress(t, i + 1, n);
 	}
@@ -210,7 +218,7 @@ int store_export(struct store *store, const struct store_account *account, const
 {
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
 	KEEL_CLEANUP(mail_free) struct mail *own = NULL;
-	struct transfer t = { .store = store, .account = account, .how = how, .error = error };
+	struct transfer t = { .store = store, .account = account, .how = how, .error = error, .space.fd = -1 };
 	int r;
 
 	keel_files_init(&files, how->path, KEEL_FILES_CREATE, how->channel ? *how->channel : -1);
@@ -218,6 +226,7 @@ int store_export(struct store *store, const struct store_account *account, const
 	r = transfer_source_init(&t, &own);
 	if (!r)
 		r = how->format == STORE_MAILDIR ? export_maildir(&t) : export_mbox(&t);
+	export_space_end(&t, r);
 	if (!r)
 		*messages = t.messages;
 	return transfer_end(&t, r, "written");

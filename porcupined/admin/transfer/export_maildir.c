@@ -16,6 +16,7 @@
 #include "tools/lib/keel/number.h"
 
 #define FILE_NAME_SIZE 160
+#define SPACE_PROBE "tmp/space" /* the caller passes only descriptors of regular files */
 
 static int put_file(const struct transfer *t, const char *dir, const char *name, const struct keel_buffer *text)
 {
@@ -225,6 +226,7 @@ struct outgoing {
 	struct transfer *t;
 	struct keel_buffer boxes; /* struct store_mailbox */
 	uint64_t now, done, total;
+	uint64_t bytes; /* of the mailboxes */
 };
 
 static int add_mailbox(const struct store_mailbox *box, void *arg)
@@ -232,6 +234,7 @@ static int add_mailbox(const struct store_mailbox *box, void *arg)
 	struct outgoing *o = arg;
 
 	o->total += box->usage.messages;
+	o->bytes += box->usage.octets;
 	return keel_buffer_append(&o->boxes, box, sizeof(*box));
 }
 
@@ -301,7 +304,9 @@ static int export_mailbox(struct outgoing *o, const struct store_mailbox *box, c
 		char tmp[FILE_NAME_SIZE];
 		uint32_t mine;
 
-		r = letters_of(o->t, &letters, &list[i], &mine);
+		r = export_space_claim(o->t, &list[i]);
+		if (!r)
+			r = letters_of(o->t, &letters, &list[i], &mine);
 		if (!r)
 			r = export_file(o->t, &list[i], dir, mine, o->now, i, tmp);
 		if (!r)
@@ -377,6 +382,14 @@ static int choose(struct outgoing *o, size_t *n)
 	return r;
 }
 
+static int space_begin(const struct outgoing *o)
+{
+	const struct store_usage usage = { .messages = o->total, .octets = o->bytes };
+	const int r = export_space_begin(o->t, keel_files_create(o->t->files, SPACE_PROBE), usage);
+
+	return r ? r : keel_files_unlink(o->t->files, SPACE_PROBE);
+}
+
 int export_maildir(struct transfer *t)
 {
 	struct outgoing o = { .t = t, .now = (uint64_t)time(NULL) };
@@ -385,6 +398,8 @@ int export_maildir(struct transfer *t)
 
 	if (!r)
 		r = make_maildir(t, "");
+	if (!r)
+		r = space_begin(&o);
 	for (size_t i = 0; !r && i < n; i++)
 		r = export_folder(&o, (struct store_mailbox *)(void *)o.boxes.data + i);
 	if (!r && !t->how->mailbox)

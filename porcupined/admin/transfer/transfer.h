@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "porcupined/mail/mail.h"
+#include "porcupined/store/free_space.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/files.h"
 
@@ -35,6 +36,7 @@ struct store_transfer {
 	void *arg;
 	struct mail *mail; /* reads the messages; NULL reads them from the store. With it, an export needs no store. */
 	struct store_import_report *report; /* may be NULL */
+	struct store_margin margin;         /* only for an export */
 	/* Only for an import. */
 	enum store_add add;
 	const char *uidl_format; /* of the old server, see uidlist.h; NULL selects Dovecot's default */
@@ -74,6 +76,9 @@ struct transfer {
 	unsigned complaints;
 	int first; /* -errno of the first complaint */
 	bool refused;
+	/* Only for an export. */
+	struct free_space space; /* its fd is owned, and is -1 until the root exists */
+	uint64_t pending;        /* estimated bytes that are still to be written */
 };
 
 /* Appends to error, up to a number: the rest is counted. */
@@ -116,6 +121,15 @@ ssize_t transfer_read_next(struct mail_read *read);
 int export_message(const struct transfer *t, const struct store_message *message, FILE *to);
 /* The rest of what happens after each message: counts it, or complains if it was gone or damaged. 0 or -errno. */
 int export_counted(struct transfer *t, int r, const char *mailbox, const struct store_message *message);
+/* export_space.c. The first two return 0, or -ENOSPC with the missing amount in t->error. */
+
+/* Follows the creation of the root. Takes over fd, a file below it, or passes on the error that fd is. */
+int export_space_begin(struct transfer *t, int fd, struct store_usage usage);
+/* Precedes each message, since new mail and other programs use the same space. */
+int export_space_claim(struct transfer *t, const struct store_message *message);
+/* 'r' is the export's result. If it has lacked space, this removes its files, since it cannot be resumed. */
+void export_space_end(struct transfer *t, int r);
+
 /* export_maildir.c */
 int export_maildir(struct transfer *t);
 

@@ -56,12 +56,14 @@ static int replica_save(struct store *store, const struct store_config *config, 
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer findings = { 0 };
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
-	struct backup_job job = { .files = &files,
-				  .findings = &findings,
-				  .reserve = backup_reserve(config->reserve, config->segment_size),
-				  .store_path = path,
-				  .progress = progress,
-				  .arg = arg };
+	struct backup_job job = {
+		.files = &files,
+		.findings = &findings,
+		/* It may be the last copy of some mail, so it may take the space of a day's new mail. */
+		.margin.reserve = backup_reserve(config->reserve, config->segment_size),
+		.progress = progress,
+		.arg = arg
+	};
 
 	keel_files_init(&files, path, KEEL_FILES_UPDATE, -1);
 	return backup_write_part(store, &job, error);

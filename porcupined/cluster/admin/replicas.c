@@ -213,25 +213,57 @@ static int replicas_restore(const struct admin *admin, json_t *request, json_t *
 	return -EPERM;
 }
 
-struct restored_shards {
+struct local_walk {
+	int (*each)(struct store *store, void *arg);
+	void *arg;
+};
+
+static int replica_visit(struct mail_replica *replica, void *arg)
+{
+	const struct local_walk *walk = arg;
+
+	return walk->each(replica->store, walk->arg);
+}
+
+int replicas_each_store(struct member *member, int (*each)(struct store *store, void *arg), void *arg)
+{
+	return replicas_each(member, replica_visit, &(struct local_walk){ .each = each, .arg = arg });
+}
+
+struct member_shards {
 	struct backup_source source;
 	struct member *member;
 };
 
+static int shards_each_local(struct backup_source *source, int (*each)(struct store *store, void *arg), void *arg)
+{
+	return replicas_each_store(KEEL_CONTAINER_OF(source, struct member_shards, source)->member, each, arg);
+}
+
+/* An export leaves space for the new mail of the local stores. */
+static int replicas_export(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	struct member_shards shards = { .source.each_local = shards_each_local, .member = admin->node->member };
+	struct admin all = *admin;
+
+	all.shards = &shards.source;
+	return outage_verb_run(admin_find("export"), &all, request, result, error);
+}
+
 static bool cluster_was_recovered(struct backup_source *source)
 {
-	return member_has_recovery(KEEL_CONTAINER_OF(source, struct restored_shards, source)->member);
+	return member_has_recovery(KEEL_CONTAINER_OF(source, struct member_shards, source)->member);
 }
 
 static bool shard_was_discarded(struct backup_source *source, uint16_t bucket)
 {
-	return member_bucket_was_discarded(KEEL_CONTAINER_OF(source, struct restored_shards, source)->member, bucket);
+	return member_bucket_was_discarded(KEEL_CONTAINER_OF(source, struct member_shards, source)->member, bucket);
 }
 
 static int replicas_restore_accounts(const struct admin *admin, json_t *request, json_t **result,
 				     struct keel_buffer *error)
 {
-	struct restored_shards shards = {
+	struct member_shards shards = {
 		{ .was_recovered = cluster_was_recovered, .was_discarded = shard_was_discarded }, admin->node->member
 	};
 	struct admin all = *admin;
@@ -247,6 +279,7 @@ int replicas_verb_run(const struct admin_verb *verb, const struct admin *admin, 
 		{ "scrub", replicas_scrub },
 		{ "compact", replicas_compact },
 		{ "backup", replicas_backup },
+		{ "export", replicas_export },
 		{ "import", replicas_import },
 		{ "restore", replicas_restore },
 		{ "restore.accounts", replicas_restore_accounts },

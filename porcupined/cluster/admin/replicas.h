@@ -17,6 +17,7 @@ int replicas_verb_run(const struct admin_verb *verb, const struct admin *admin, 
 int replicas_status(struct member *member, struct store_status *status, unsigned *count);
 /* Calls each() for the local replicas until it returns nonzero, which is returned. */
 int replicas_each(struct member *member, int (*each)(struct mail_replica *replica, void *arg), void *arg);
+int replicas_each_store(struct member *member, int (*each)(struct store *store, void *arg), void *arg);
 
 /* One progress for a verb that runs on every local replica in turn. */
 struct replicas_progress {

@@ -186,8 +186,13 @@ static int shard_open(struct shards *shards, uint16_t bucket, struct store **sto
 static int shard_get(struct backup_source *source, uint16_t bucket, struct store **store, struct keel_buffer *error)
 {
 	struct shards *shards = KEEL_CONTAINER_OF(source, struct shards, source);
-	int ret = bucket ? 0 : shards_settle(shards, error);
+	int ret = 0;
 
+	/* A backup that replaces the earlier one begins a second time. */
+	if (!bucket) {
+		shards->saved = shards->saved_stale = shards->unsettled = 0;
+		ret = shards_settle(shards, error);
+	}
 	if (!ret)
 		ret = shard_open(shards, bucket, store, error);
 	/* The replica has gone since it was chosen; another one is chosen now. */
@@ -198,23 +203,11 @@ static int shard_get(struct backup_source *source, uint16_t bucket, struct store
 	return ret;
 }
 
-struct local_walk {
-	int (*each)(struct store *store, void *arg);
-	void *arg;
-};
-
-static int replica_visit(struct mail_replica *replica, void *arg)
-{
-	const struct local_walk *walk = arg;
-
-	return walk->each(replica->store, walk->arg);
-}
-
 static int shards_each_local(struct backup_source *source, int (*each)(struct store *store, void *arg), void *arg)
 {
 	const struct shards *shards = KEEL_CONTAINER_OF(source, struct shards, source);
 
-	return replicas_each(shards->node->member, replica_visit, &(struct local_walk){ .each = each, .arg = arg });
+	return replicas_each_store(shards->node->member, each, arg);
 }
 
 static void result_complete(const struct shards *shards, json_t *result)

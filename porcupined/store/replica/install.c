@@ -10,11 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "porcupined/store/backup/snapshot.h"
+#include "porcupined/store/free_space.h"
 #include "porcupined/store/index/life.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
@@ -158,12 +158,15 @@ static int install_lock(struct store_install *install, struct keel_buffer *error
 
 static int install_prepare(struct store_install *install, struct keel_buffer *error)
 {
-	const uint64_t need = install->snapshot->size + (install->store ? install->store->config.reserve : 0);
-	struct statvfs fs;
+	const struct store_margin margin = { .reserve = install->store ? install->store->config.reserve : 0 };
+	struct free_space space;
+	uint64_t missing;
 
-	if (!fstatvfs(install->dir, &fs) && (uint64_t)fs.f_bavail * fs.f_frsize < need) {
-		keel_buffer_printf(error, "cannot restore into %s: %" PRIu64 " bytes are needed, %" PRIu64 " are free",
-				   install->path, need, (uint64_t)fs.f_bavail * fs.f_frsize);
+	free_space_init(&space, install->dir, &margin);
+	missing = free_space_missing(&space, install->snapshot->size);
+	if (missing) {
+		keel_buffer_printf(error, "cannot restore into %s: ", install->path);
+		free_space_explain(&space, missing, false, error);
 		return -ENOSPC;
 	}
 	if (mkdirat(install->dir, STAGING, 0700)) {

@@ -10,10 +10,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "porcupined/mail/value/crc32c.h"
+#include "porcupined/store/free_space.h"
 #include "porcupined/store/log/document.h"
 #include "porcupined/store/log/segment_repair.h"
 #include "porcupined/store/replica/stream_resume.h"
@@ -191,11 +191,9 @@ static int description_receive(struct store_stream *stream, struct store_snapsho
 	return r ? r : store_snapshot_decode(&text, snapshot);
 }
 
-static uint64_t space_available(int fd)
+static void space_init(struct free_space *space, const struct transfer *transfer, int fd)
 {
-	struct statvfs fs;
-
-	return fstatvfs(fd, &fs) ? UINT64_MAX : (uint64_t)fs.f_bavail * fs.f_frsize;
+	free_space_init(space, fd, &(struct store_margin){ .reserve = transfer->stream->reserve });
 }
 
 static int part_fill(const struct transfer *transfer, int fd, const struct store_snapshot_segment *segment,
@@ -203,13 +201,15 @@ static int part_fill(const struct transfer *transfer, int fd, const struct store
 {
 	struct store_stream *stream = transfer->stream;
 	uint32_t crc = 0, stated;
+	struct free_space space;
 	int r = file_read(transfer, NULL, fd, 0, offset, &crc);
 
+	space_init(&space, transfer, fd);
 	for (uint64_t at = offset; !r && at < segment->size; at += CHUNK_MAX) {
 		const size_t n = chunk_size(segment->size - at);
 
 		/* Other writers may have taken the space since space_check(). */
-		if (stream->reserve && space_available(fd) < stream->reserve + n)
+		if (free_space_missing(&space, n))
 			return -ENOSPC;
 		r = stream->read(stream->arg, transfer->chunk, n);
 		if (r)
@@ -304,18 +304,19 @@ static int segment_receive(const struct transfer *transfer, int log, const struc
 static int space_check(const struct transfer *transfer, int log, const char *directory, struct keel_buffer *error)
 {
 	const struct store_snapshot *snapshot = transfer->snapshot;
-	const uint64_t available = space_available(log);
-	uint64_t needed = 0;
+	struct free_space space;
+	uint64_t needed = 0, missing;
 
 	for (size_t i = 0; i < snapshot->n; i++)
 		if (transfer->offsets[i] != STREAM_WHOLE)
 			needed += snapshot->segments[i].size - transfer->offsets[i];
 	transfer->stream->kept = snapshot->size - needed;
-	needed += transfer->stream->reserve;
-	if (available >= needed)
+	space_init(&space, transfer, log);
+	missing = free_space_missing(&space, needed);
+	if (!missing)
 		return 0;
-	keel_buffer_printf(error, "cannot receive a snapshot in %s: %" PRIu64 " bytes are needed, %" PRIu64 " are free",
-			   directory, needed, available);
+	keel_buffer_printf(error, "cannot receive a snapshot in %s: ", directory);
+	free_space_explain(&space, missing, false, error);
 	return -ENOSPC;
 }
 

@@ -120,6 +120,25 @@ START_TEST(replacing_the_root_redirects_nothing)
 }
 END_TEST
 
+START_TEST(only_a_created_tree_is_discarded)
+{
+	serve("new", KEEL_FILES_CREATE);
+	ck_assert(!keel_files_mkdir(&files, "") && !keel_files_mkdir(&files, "sub"));
+	ck_assert(!close(keel_files_create(&files, "sub/file")) && !symlink("../outside", "new/out"));
+	ck_assert_int_eq(keel_files_discard(&files), 0);
+	ck_assert(access("new", F_OK) && !access("outside/secret", F_OK));
+	ck_assert_int_eq(rename("tree", "new"), 0);
+	ck_assert_int_eq(keel_files_discard(&files), -EPERM);
+}
+END_TEST
+
+START_TEST(an_updated_tree_is_not_discarded)
+{
+	serve("tree", KEEL_FILES_UPDATE);
+	ck_assert_int_eq(keel_files_discard(&files), -EPERM);
+}
+END_TEST
+
 START_TEST(only_listed_names_are_served)
 {
 	static const char *const listed[] = { "own", "sub", "sub/*", NULL };
@@ -180,6 +199,8 @@ int main(void)
 	tcase_add_loop_test(t, reading_changes_nothing, 0, 2);
 	tcase_add_test(t, creating_needs_a_new_root);
 	tcase_add_test(t, replacing_the_root_redirects_nothing);
+	tcase_add_test(t, only_a_created_tree_is_discarded);
+	tcase_add_test(t, an_updated_tree_is_not_discarded);
 	tcase_add_test(t, only_listed_names_are_served);
 	tcase_add_loop_test(t, another_users_link_is_refused, 0, 3);
 	tcase_add_test(t, a_cycle_of_links_ends);

@@ -131,6 +131,28 @@ int keel_files_stat(struct keel_files *files, const char *name, struct keel_file
 	return r;
 }
 
+static int tree_remove(struct keel_files *files, const char *name)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer names = { 0 }, path = { 0 };
+	struct keel_file_status status;
+	int r = keel_files_stat(files, name, &status);
+
+	if (!r && status.type == KEEL_FILE_DIRECTORY)
+		r = keel_files_list(files, name, &names);
+	for (size_t at = 0; !r && at < names.len; at += strlen((const char *)names.data + at) + 1) {
+		keel_buffer_clear(&path);
+		r = keel_buffer_printf(&path, "%s%s%s", name, *name ? "/" : "", (const char *)names.data + at);
+		if (!r)
+			r = tree_remove(files, keel_buffer_text(&path));
+	}
+	return r ? r : files_call_plain(files, &(struct files_request){ .operation = FILES_REMOVE }, name);
+}
+
+int keel_files_discard(struct keel_files *files)
+{
+	return tree_remove(files, "");
+}
+
 int keel_files_list(struct keel_files *files, const char *name, struct keel_buffer *names)
 {
 	KEEL_AUTO_CLOSE int fd = files_call_open(files, FILES_LIST, name);

@@ -65,6 +65,8 @@ int keel_files_set_time(struct keel_files *files, const char *name, int64_t seco
 int keel_files_stat(struct keel_files *files, const char *name, struct keel_file_status *status);
 /* Appends a directory's names other than "." and "..", each followed by a NUL, in no order. */
 int keel_files_list(struct keel_files *files, const char *name, struct keel_buffer *names);
+/* In the mode KEEL_FILES_CREATE, removes all that was created, with the root. */
+int keel_files_discard(struct keel_files *files);
 /* Flushes the file system that holds the root directory. */
 int keel_files_sync(struct keel_files *files);
 

@@ -250,6 +250,15 @@ static int place_sync(const struct place *place)
 	return fd < 0 ? fd : syncfs(fd) ? -errno : 0;
 }
 
+static int place_remove(const struct place *place)
+{
+	if (!unlinkat(place->dir, place->leaf, 0))
+		return 0;
+	if (errno != EISDIR)
+		return -errno;
+	return unlinkat(place->dir, place->leaf, AT_REMOVEDIR) ? -errno : 0;
+}
+
 static bool name_is_listed(const char *const *patterns, const char *name)
 {
 	for (; *patterns; patterns++)
@@ -274,6 +283,8 @@ static bool request_is_allowed(const struct keel_files *files, const struct file
 		return false;
 	if (files->mode == KEEL_FILES_READ || files->mode == KEEL_FILES_READ_UNTRUSTED)
 		return request->operation < FILES_CREATE;
+	if (request->operation == FILES_REMOVE && files->mode != KEEL_FILES_CREATE)
+		return false;
 	if (files->mode == KEEL_FILES_CREATE && !files->created)
 		return creates && !*request->name;
 	return *request->name || (request->operation != FILES_UNLINK && request->operation != FILES_RENAME);
@@ -302,6 +313,8 @@ static int place_perform(struct keel_files *files, const struct place *place, co
 		return place_rename(files, place, request->to);
 	case FILES_SET_TIME:
 		return utimensat(place->dir, place->leaf, times, AT_SYMLINK_NOFOLLOW) ? -errno : 0;
+	case FILES_REMOVE:
+		return place_remove(place);
 	case FILES_SYNC:
 		return place_sync(place);
 	default:
@@ -313,11 +326,23 @@ int files_request_perform(struct keel_files *files, const struct files_request *
 			  int *fd)
 {
 	KEEL_CLEANUP(place_exit) struct place place = { .dir = -1, .leaf = "" };
-	int r = request_is_allowed(files, request) ? place_find(files, request->name, &place) : -EPERM;
+	const bool removes_root = request->operation == FILES_REMOVE && !*request->name;
+	int r;
 
+	if (!request_is_allowed(files, request))
+		return -EPERM;
+	/* A directory is removed through its parent, not through its own descriptor. */
+	if (removes_root) {
+		keel_close_at(&files->root);
+		files->root = -1;
+	}
+	r = place_find(files, request->name, &place);
 	if (!r)
 		r = place_perform(files, &place, request, reply, fd);
-	if (!r)
+	/* The path may lead elsewhere by now, so the peer must create a root again, even if the removal has failed. */
+	if (removes_root)
+		files->created = false;
+	else if (!r)
 		files->created = true;
 	return r;
 }

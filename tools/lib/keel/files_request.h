@@ -18,6 +18,7 @@ enum files_operation {
 	FILES_RENAME,
 	FILES_SET_TIME,
 	FILES_SYNC,
+	FILES_REMOVE, /* a file or an empty directory; the root only if the peer has created it */
 };
 
 struct files_request {

@@ -216,6 +216,8 @@ static int store_receive(struct fetch_task *work, uint64_t index)
 	copy_channel_init(&channel, work->task.member, work->group, &work->stream, true);
 	channel.snapshot.resumes = work->leader.resumes;
 	channel.snapshot.complete = work->complete;
+	/* A copy restores redundancy, so it may take all other space. */
+	channel.snapshot.reserve = work->task.member->options.reserve;
 	if (!err)
 		err = store_snapshot_receive(work->paths.incoming, &channel.snapshot, &error);
 	if (!err && index)
