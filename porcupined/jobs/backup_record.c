@@ -34,6 +34,7 @@ static void success_apply(struct backup_record *record, const struct backup_repo
 	if (report->began / DAY_SECONDS != record->time / DAY_SECONDS)
 		record->days++;
 	record->time = report->began;
+	record->node = report->node;
 	snprintf(record->place, sizeof(record->place), "%s", report->text);
 }
 
@@ -73,15 +74,16 @@ bool backup_record_is_failing(const struct backup_record *record, json_int_t now
 
 json_t *backup_record_encode(const struct backup_record *record)
 {
-	return json_pack("{s:I, s:I, s:I, s:I, s:b, s:b, s:s, s:s}", "time", record->time, "days", record->days,
-			 "deadline", record->deadline, "failed", record->failed, "schedule_failed",
-			 record->schedule_failed, "has_grace", record->has_grace, "place", record->place, "error",
-			 record->error);
+	return json_pack("{s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:s, s:s}", "time", record->time, "node", record->node,
+			 "days", record->days, "deadline", record->deadline, "failed", record->failed,
+			 "schedule_failed", record->schedule_failed, "has_grace", record->has_grace, "place",
+			 record->place, "error", record->error);
 }
 
 struct backup_record backup_record_decode(const json_t *object)
 {
 	struct backup_record record = { .time = json_integer_value(json_object_get(object, "time")),
+					.node = json_integer_value(json_object_get(object, "node")),
 					.days = json_integer_value(json_object_get(object, "days")),
 					.deadline = json_integer_value(json_object_get(object, "deadline")),
 					.failed = json_integer_value(json_object_get(object, "failed")),

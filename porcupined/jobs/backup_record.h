@@ -18,6 +18,7 @@ enum backup_outcome {
 struct backup_report {
 	enum backup_outcome outcome;
 	json_int_t began, ended;
+	json_int_t node;             /* its id in the cluster */
 	bool is_scheduled;           /* the caller has stated 'every' */
 	json_int_t every;            /* seconds between backups; 0 ends the schedule */
 	char text[BACKUP_TEXT_SIZE]; /* the place of a good backup, or the cause of a failure; UTF-8 */
@@ -25,6 +26,7 @@ struct backup_report {
 
 struct backup_record {
 	json_int_t time;     /* of the last good backup */
+	json_int_t node;     /* the id of the member that made it, or 0 if only the name in 'place' is known */
 	json_int_t days;     /* with a good backup, since the last long pause */
 	json_int_t deadline; /* for the next scheduled one */
 	json_int_t failed;

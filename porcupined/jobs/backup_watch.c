@@ -9,6 +9,7 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/cluster/member/membership/safety.h"
 #include "porcupined/jobs/backup_record.h"
 #include "porcupined/jobs/problem/problem_watch.h"
 #include "porcupined/mail/queue/queue.h"
@@ -28,7 +29,8 @@ static struct keel_buffer unsaved; /* struct backup_report, the oldest first */
 static pthread_mutex_t copy_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct record_copy {
 	struct backup_record record;
-	time_t checked; /* when it was current */
+	time_t checked;     /* when it was current */
+	bool node_has_left; /* the one with the last good backup */
 } copy;
 
 struct stored_record {
@@ -47,12 +49,34 @@ static struct record_copy copy_get(void)
 	return result;
 }
 
-static void copy_set(const struct backup_record *record)
+/* The place is NODE:DIRECTORY, and the directory is absolute. */
+static bool record_node_has_left(struct node *node, const struct backup_record *record)
 {
+	const char *end = strstr(record->place, ":/");
+	char name[BACKUP_TEXT_SIZE];
+
+	if (!end)
+		return false;
+	snprintf(name, sizeof(name), "%.*s", (int)(end - record->place), record->place);
+	return member_node_has_left(node->member, (uint64_t)record->node, name);
+}
+
+/* The site no longer has a backup that is on a removed machine. */
+static json_int_t copy_last_good(const struct record_copy *known)
+{
+	return known->node_has_left ? 0 : known->record.time;
+}
+
+static void copy_set(struct node *node, const struct backup_record *record)
+{
+	const struct record_copy known = { .record = *record,
+					   .checked = time(NULL),
+					   .node_has_left = record_node_has_left(node, record) };
+
 	pthread_mutex_lock(&copy_lock);
-	copy = (struct record_copy){ .record = *record, .checked = time(NULL) };
+	copy = known;
 	pthread_mutex_unlock(&copy_lock);
-	keel_gauge_set(&node_metric.backup_time, record->time);
+	keel_gauge_set(&node_metric.backup_time, copy_last_good(&known));
 }
 
 /* ---- the stored record ---- */
@@ -122,7 +146,7 @@ static int record_sync(struct node *node)
 			continue;
 		backup_record_apply(&stored.record, &reports[i]);
 	}
-	copy_set(&stored.record);
+	copy_set(node, &stored.record);
 	if (unsaved.len)
 		ret = stored_write(node->mail, &stored);
 	if (!ret)
@@ -163,6 +187,7 @@ static void report_submit(struct node *node, json_t *request, enum backup_outcom
 	json_t *every = json_object_get(request, "every");
 	struct backup_report report = { .outcome = outcome,
 					.ended = time(NULL),
+					.node = (json_int_t)member_id_get(node->member),
 					.is_scheduled = every != NULL,
 					.every = MIN(MAX(json_integer_value(every), 0), EVERY_MAX_SECONDS) };
 	const bool has_failed = outcome == BACKUP_FAILED || outcome == BACKUP_DAMAGED;
@@ -183,7 +208,7 @@ static void report_submit(struct node *node, json_t *request, enum backup_outcom
 	pthread_mutex_lock(&sync_lock);
 	record = copy_get().record;
 	backup_record_apply(&record, &report);
-	copy_set(&record);
+	copy_set(node, &record);
 	keel_buffer_append(&unsaved, &report, sizeof(report));
 	/* After a failure the job tries again, and this node's copy has the outcome meanwhile. */
 	record_sync(node);
@@ -254,7 +279,11 @@ static const char *summary_format(const struct record_copy *known, struct keel_b
 		keel_buffer_printf(out, "failed at %s on %s; ", date_format(record->failed, date), record->error);
 	else if (copy_is_overdue(known))
 		keel_buffer_printf(out, "overdue since %s; ", date_format(backup_record_due(record), date));
-	if (record->time)
+	if (known->node_has_left)
+		keel_buffer_printf(out,
+				   "none on a member; the node that made the one of %s, in %s, has left the cluster",
+				   date_format(record->time, date), record->place);
+	else if (record->time)
 		keel_buffer_printf(out, "last good at %s, in %s", date_format(record->time, date), record->place);
 	else if (record->failed || record->deadline)
 		keel_buffer_puts(out, "none has succeeded yet");
@@ -279,7 +308,7 @@ json_t *backup_watch_status(void)
 	const struct record_copy known = copy_get();
 
 	return json_pack("{s:s, s:o, s:o, s:o}", "summary", summary_format(&known, &text), "last_good",
-			 time_encode(known.record.time), "failed", time_encode(known.record.failed), "due",
+			 time_encode(copy_last_good(&known)), "failed", time_encode(known.record.failed), "due",
 			 time_encode(backup_record_due(&known.record)));
 }
 
@@ -291,6 +320,8 @@ void backup_watch_examine(const char *node, struct problem_set *findings)
 
 	if (backup_record_is_failing(&known.record, known.checked))
 		problem_note(findings, PROBLEM_BACKUP_FAILED, "", node, "%s", summary);
+	if (known.node_has_left)
+		problem_note(findings, PROBLEM_BACKUP_NODE_REMOVED, "", node, "%s", summary);
 	/* It stays beside a failure, since its end would read as an all-clear. */
 	if (copy_is_overdue(&known))
 		problem_note(findings, PROBLEM_BACKUP_OVERDUE, "", node, "%s", summary);

@@ -107,6 +107,7 @@ ROUTES = [
 	("junk.test", ROOT, {"message": "U3ViamVjdDogeA0K"}, 404),
 	*((route, ROOT, {}, ANY) for route in (
 		"cluster.token", "cluster.tokens.list", "directory.sync", "acme.renew", "acme.disable")),
+	("cluster.accept_redundancy", ROOT, {}, ANY),
 	("webmail.show", READER, {}),
 	("webmail.enable", ROOT, {"host": "not a host"}, 400),
 	("webmail.disable", ROOT, {}),

@@ -29,6 +29,14 @@ int cluster_show_removal(json_t *answer, FILE *out)
 	return 0;
 }
 
+int cluster_show_acceptance(json_t *answer, FILE *out)
+{
+	const bool has_changed = json_is_true(json_object_get(answer, "changed"));
+
+	fprintf(out, "%s: %s.\n", has_changed ? "Accepted" : "Nothing to accept", text_of(answer, "summary"));
+	return 0;
+}
+
 int cluster_show_rotation(json_t *answer, FILE *out)
 {
 	fputs("The CA is replaced, and all earlier tokens are invalid.\n", out);
@@ -163,6 +171,13 @@ static void zones_show(json_t *answer, FILE *out)
 		fputs("To survive the loss of any zone, a site needs working nodes in three zones.\n", out);
 }
 
+static void redundancy_show(json_t *redundancy, FILE *out)
+{
+	if (json_is_true(json_object_get(redundancy, "reduced")))
+		fprintf(out, "redundancy: %s. Add a node, or run porcupinectl cluster accept-redundancy.\n",
+			text_of(redundancy, "summary"));
+}
+
 static void repair_show(json_t *repair, FILE *out)
 {
 	const long long copied = integer_get(repair, "copied_bytes"), total = integer_get(repair, "total_bytes");
@@ -190,6 +205,7 @@ int cluster_show_status(json_t *answer, FILE *out)
 		node_show(row, width, address_width, out);
 	shards_show(answer, out);
 	zones_show(answer, out);
+	redundancy_show(json_object_get(answer, "redundancy"), out);
 	json_array_foreach(json_object_get(answer, "repairs"), i, row)
 		repair_show(row, out);
 	scrub_show_cluster(answer, out);

@@ -18,6 +18,7 @@
 #include "porcupined/cluster/admin/stuck.h"
 #include "porcupined/cluster/admin/trace.h"
 #include "porcupined/cluster/admin/upgrade.h"
+#include "porcupined/cluster/member/membership/safety.h"
 #include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/mail/queue/queue.h"
@@ -336,6 +337,13 @@ int cluster_remove_run(const struct admin *admin, json_t *request, json_t **resu
 	if (!ret)
 		*result = json_pack("{s:s, s:o}", "name", name, "rotate", secrets_list(admin));
 	return ret;
+}
+
+int cluster_accept_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
+{
+	const int ret = require_member(admin->node, error);
+
+	return ret ? ret : member_safety_accept(admin->node->member, result, error);
 }
 
 int cluster_rotate_run(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)

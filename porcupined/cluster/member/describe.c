@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The cluster's nodes, shards and repairs as JSON, for operators. */
+#include "porcupined/cluster/member/membership/safety.h"
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/cluster/placement/zone.h"
 
@@ -219,6 +220,9 @@ static void status_localize(struct member *member, void *status)
 	snprintf(health.summary, sizeof(health.summary), "%s", summary ? summary : "");
 	member_health_localize(member, &health);
 	health_describe(status, &health);
+	/* The rest of the status may come from a node of release 0.5.0. A removed node's map is outdated. */
+	if (health.state != CLUSTER_REMOVED)
+		json_object_set_new(status, "redundancy", member_safety_describe(member));
 	json_array_foreach(json_object_get(status, "nodes"), i, node)
 		json_object_set_new(node, "self",
 				    json_boolean((uint64_t)json_integer_value(json_object_get(node, "id")) ==

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/member/membership/safety.h"
 #include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/cluster/member/spare.h"
 #include "porcupined/cluster/member/state.h"
@@ -248,6 +249,7 @@ int member_stage_init(const struct member_options *options, struct store *store,
 	if (store_version(store) > CLUSTER_VERSION_AUTOMATIC)
 		map.finished = (uint16_t)store_version(store);
 	member_settings_found(options->path, &map);
+	member_safety_inherit(options->path, &map);
 	err = store_command_applied(store, &map.store_base);
 	return err ? err : member_identity_stage(options->path, &map, &credentials, error);
 }

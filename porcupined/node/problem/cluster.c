@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#define REDUNDANCY_LEVEL_MAX 7 /* five copies, which survive two failures */
+
 static const char *text_get(const json_t *object, const char *key)
 {
 	return json_string_value(json_object_get(object, key)) ?: "";
@@ -129,6 +131,21 @@ static void health_examine(struct problem_set *findings, json_t *status)
 		problem_note(findings, PROBLEM_CLUSTER_UNHEALTHY, "", "", "%s", summary);
 }
 
+static void redundancy_examine(struct problem_set *findings, const json_t *redundancy)
+{
+	const json_int_t level = json_integer_value(json_object_get(redundancy, "copies")) +
+				 json_integer_value(json_object_get(redundancy, "survives"));
+	struct problem *finding;
+
+	if (!flag_get(redundancy, "reduced"))
+		return;
+	problem_note(findings, PROBLEM_REDUNDANCY_REDUCED, "", "", "%s", text_get(redundancy, "summary"));
+	finding = problem_set_find(findings, PROBLEM_REDUNDANCY_REDUCED, "");
+	/* The count grows with each further loss, which is therefore reported too. */
+	if (finding)
+		finding->count = (unsigned)(REDUNDANCY_LEVEL_MAX - level);
+}
+
 static void configuration_examine(struct problem_set *findings, json_t *status)
 {
 	json_t *upgrade = json_object_get(status, "upgrade"), *warning;
@@ -162,5 +179,6 @@ void problem_cluster_examine(struct problem_set *findings, json_t *status)
 		node_examine(findings, node);
 	if (json_array_size(nodes))
 		health_examine(findings, status);
+	redundancy_examine(findings, json_object_get(status, "redundancy"));
 	configuration_examine(findings, status);
 }

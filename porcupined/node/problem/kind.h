@@ -47,6 +47,9 @@ enum {
 	X(CLUSTER_UNHEALTHY, "cluster-unhealthy", "ClusterUnhealthy", WARNING, CLUSTER, 8, 0, \
 	  "The cluster is not healthy, and no repair is running", \
 	  "See porcupinectl cluster status. If replicas are missing, add a node or disk space.") \
+	X(REDUNDANCY_REDUCED, "redundancy-reduced", "RedundancyReduced", WARNING, CLUSTER, 1, 0, \
+	  "The site has fewer copies, or survives fewer failures, than before", \
+	  "Join a server, or a tiebreaker to two servers, or raise cluster.replicas. To stay as it is, run porcupinectl cluster accept-redundancy.") \
 	X(REPAIR_SLOW, "repair-slow", "RepairSlow", WARNING, CLUSTER, 180, 0, \
 	  "Replicas are still being copied", \
 	  "Raise cluster.copy_rate, or check the network and the disks.") \
@@ -125,6 +128,9 @@ enum {
 	X(BACKUP_OVERDUE, "backup-overdue", "BackupOverdue", WARNING, SHARED, 1, 0, \
 	  "Backups have stopped recurring", \
 	  "Check porcupined-backup.timer, or the job that runs the backup. If it is gone on purpose, back up once with --every=0d.") \
+	X(BACKUP_NODE_REMOVED, "backup-node-removed", "BackupNodeRemoved", WARNING, SHARED, 1, 0, \
+	  "The node that made the backups has left the cluster", \
+	  "Enable porcupined-backup.timer on a member, and run a backup there.") \
 	X(DELETED_MAIL_ERASED, "deleted-mail-erased", "DeletedMailErased", WARNING, SHARED, 1, 0, \
 	  "Deleted mail was erased before the end of undelete.period", \
 	  "Add disk space, or shorten undelete.period.") \

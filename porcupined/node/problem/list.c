@@ -38,10 +38,13 @@ static void problem_begin(struct problem_list *list, const struct problem *pendi
 	*previous = problem;
 }
 
-/* A domain's problem has any number of causes, and one that is left unfixed must not hide the next. */
+/* A domain's error, or a loss of redundancy, that is left unfixed must not hide the next. */
 static bool problem_has_grown(const struct problem *problem, const struct problem *finding)
 {
-	if (problem_types[problem->kind].scope != PROBLEM_DOMAIN || !strcmp(problem->subject, PROBLEM_OTHERS))
+	const bool can_grow = problem_types[problem->kind].scope == PROBLEM_DOMAIN ||
+			      problem->kind == PROBLEM_REDUNDANCY_REDUCED;
+
+	if (!can_grow || !strcmp(problem->subject, PROBLEM_OTHERS))
 		return false;
 	return finding->count > problem->count;
 }

@@ -77,7 +77,9 @@ const char *member_root_cause(int result);
 /* redundancy.c */
 /* Sets the number of replicas in options.policy. */
 void member_redundancy_review(struct member *member);
-/* Fills a command that stores this number in the map. Returns false if none is due. */
+/* For the leader's own commands: one that fails every time would take the place of all plans. */
+bool member_command_would_apply(const struct member *member, const struct cluster_command *command);
+/* Fills a command that stores the number of replicas in the map. Returns false if none is due. */
 bool member_redundancy_record(const struct member *member, struct cluster_command *command);
 
 #endif

@@ -95,9 +95,17 @@ void member_redundancy_review(struct member *member)
 	member->options.policy.replicas = replicas_choose(member, leading_before && member->root.leading);
 }
 
-bool member_redundancy_record(const struct member *member, struct cluster_command *command)
+bool member_command_would_apply(const struct member *member, const struct cluster_command *command)
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map trial = { 0 };
+
+	if (!cluster_map_supports(&member->map, command) || cluster_map_copy(&trial, &member->map))
+		return false;
+	return cluster_map_apply(&trial, trial.index + 1, command) == CLUSTER_OK;
+}
+
+bool member_redundancy_record(const struct member *member, struct cluster_command *command)
+{
 	const unsigned replicas = member->options.policy.replicas;
 
 	if (replicas == record_replicas(&member->map, KEY_KEPT))
@@ -108,8 +116,5 @@ bool member_redundancy_record(const struct member *member, struct cluster_comman
 					     .key = KEY_KEPT,
 					     .value_len = 1,
 					     .value = { (uint8_t)('0' + replicas) } };
-	if (!cluster_map_supports(&member->map, command) || cluster_map_copy(&trial, &member->map))
-		return false;
-	/* A command that fails every time would take the place of all plans. */
-	return cluster_map_apply(&trial, trial.index + 1, command) == CLUSTER_OK;
+	return member_command_would_apply(member, command);
 }

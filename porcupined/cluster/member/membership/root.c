@@ -2,6 +2,7 @@
 /* The root group's machine, the way of the map to all nodes, and the leader's plans. */
 #include <unistd.h>
 
+#include "porcupined/cluster/member/membership/safety.h"
 #include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/cursor.h"
@@ -385,7 +386,8 @@ void member_root_tick(struct member *member)
 	if (status.role != REPLICA_LEADER)
 		return;
 	view = member_view(member);
-	if (member_redundancy_record(member, &command) || cluster_tiebreaker_dismiss(&view, &command)) {
+	if (member_redundancy_record(member, &command) || member_safety_record(member, &command) ||
+	    cluster_tiebreaker_dismiss(&view, &command)) {
 		upkeep_submit(member, &command);
 		return;
 	}

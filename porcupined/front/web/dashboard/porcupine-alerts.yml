@@ -52,6 +52,12 @@ groups:
         annotations:
           summary: "The cluster is not healthy, and no repair is running."
           description: "See porcupinectl cluster status. If replicas are missing, add a node or disk space. porcupinectl problems has the details."
+      - alert: PorcupineRedundancyReduced
+        expr: max by (job) (porcupined_problems{kind="redundancy-reduced"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The site has fewer copies, or survives fewer failures, than before."
+          description: "Join a server, or a tiebreaker to two servers, or raise cluster.replicas. To stay as it is, run porcupinectl cluster accept-redundancy. porcupinectl problems has the details."
       - alert: PorcupineRepairSlow
         expr: max by (job) (porcupined_problems{kind="repair-slow"}) > 0
         labels: {severity: warning}
@@ -208,6 +214,12 @@ groups:
         annotations:
           summary: "Backups have stopped recurring."
           description: "Check porcupined-backup.timer, or the job that runs the backup. If it is gone on purpose, back up once with --every=0d. porcupinectl problems has the details."
+      - alert: PorcupineBackupNodeRemoved
+        expr: max by (job) (porcupined_problems{kind="backup-node-removed"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The node that made the backups has left the cluster."
+          description: "Enable porcupined-backup.timer on a member, and run a backup there. porcupinectl problems has the details."
       - alert: PorcupineDeletedMailErased
         expr: max by (job) (porcupined_problems{kind="deleted-mail-erased"}) > 0
         labels: {severity: warning}

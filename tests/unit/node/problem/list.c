@@ -153,11 +153,38 @@ START_TEST(an_unexplained_state_is_a_problem)
 }
 END_TEST
 
+static void redundancy_review(struct problem_list *list, int copies)
+{
+	json_auto_t *status = json_pack("{s:{s:b, s:i}}", "redundancy", "reduced", true, "copies", copies);
+	SET findings = { 0 };
+
+	problem_cluster_examine(&findings, status);
+	for (const int64_t end = now + 2 * DELAY; now < end; now += TICK)
+		problem_list_update(list, &(struct problem_review){ &findings, now, DELAY, problem_is_unknown });
+}
+
+START_TEST(a_further_loss_of_redundancy_is_reported_again)
+{
+	LIST list = { 0 };
+
+	redundancy_review(&list, 2);
+	ck_assert_str_eq(news_send(&list), "Problem");
+	redundancy_review(&list, 2);
+	ck_assert_str_eq(news_send(&list), "");
+	redundancy_review(&list, 1);
+	ck_assert_str_eq(news_send(&list), "Problem");
+}
+END_TEST
+
 int main(void)
 {
-	const TTest *const all[] = { moments_do_not_add_up,           an_end_needs_evidence,
-				     old_copies_change_nothing,       an_unreported_end_is_no_end,
-				     texts_are_bounded_and_printable, an_unexplained_state_is_a_problem };
+	const TTest *const all[] = { moments_do_not_add_up,
+				     an_end_needs_evidence,
+				     old_copies_change_nothing,
+				     an_unreported_end_is_no_end,
+				     texts_are_bounded_and_printable,
+				     an_unexplained_state_is_a_problem,
+				     a_further_loss_of_redundancy_is_reported_again };
 	Suite *suite = suite_create("problem");
 	TCase *tests = tcase_create("list");
 	SRunner *runner = srunner_create(suite);
