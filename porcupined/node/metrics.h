@@ -135,6 +135,8 @@
 	X(GAUGE,     cluster_leader,   "porcupined_cluster_leader", NULL, "1 if this node is the leader.") \
 	X(COUNTER,   cluster_refused,  "porcupined_cluster_refused_connections_total", NULL, "Connections refused on the peer port.") \
 	X(COUNTER,   cluster_snapshots, "porcupined_cluster_snapshots_received_total", NULL, "Copies of the store received from the leader.") \
+	X(COUNTER,   cluster_backfilled, "porcupined_cluster_backfilled_entries_total", NULL, "Entries that the leader had dropped, and that this node has read from another member's journal.") \
+	X(GAUGE,     cluster_absence, "porcupined_cluster_absence_remaining_seconds", NULL, "Time until the absence of a server reaches its limit, at the recent rate; -1 without an absence or a rate.") \
 	X(GAUGE,     cluster_shards, "porcupined_cluster_shards", NULL, "Shards of the cluster.") \
 	X(GAUGE,     cluster_shards_degraded, "porcupined_cluster_shards_degraded", NULL, "Shards that serve with too few current replicas.") \
 	X(GAUGE,     cluster_shards_unavailable, "porcupined_cluster_shards_unavailable", NULL, "Shards without a leader or a majority.") \

@@ -58,7 +58,8 @@ LARGEST_MOVED = (500, 500, 500, 300_000)  # bytes, which each survey reads
 CLIENTS = {"mail": (), "renames": (RenamingFaults,), "moves": (MovingFaults,), "outbound": (OutboundFaults,)}
 # Every seed has those that its clients allow.
 AIMED = (*["silence"] * 4, *["tangle", "departure", "eviction"] * 2, "crash", "ambush", "isolation",
-	 "renewal", "amnesia", "rollback", "rot", "dns", "firewall", "burn", "burn", "compaction", "compaction")
+	 "renewal", "amnesia", "rollback", "rot", "dns", "firewall", "burn", "burn", "compaction", "compaction",
+	 "backfill", "backfill")
 # On three nodes these take the place of the departures. Only there does a node often lead nothing.
 AIMED_SMALL = ("isolation", "amnesia") * 2
 FIRST = "succession"  # of every seed, since all logs are short only at the beginning

@@ -2,9 +2,11 @@
 """The simulator's faults on two servers and a tiebreaker. Any of the three can be the victim."""
 from cluster_aims import AimedFaults
 
+BACKFILLING = "catching up from the journal of a peer"
+
 
 class TiebreakerFaults(AimedFaults):
-	KINDS = (*AimedFaults.KINDS, "burn")
+	KINDS = (*AimedFaults.KINDS, "backfill", "burn")
 	TIEBREAKER = True
 
 	def server_choose(self, node):
@@ -21,6 +23,24 @@ class TiebreakerFaults(AimedFaults):
 
 	def lost_choose(self):
 		return [self.rng.choice(self.cluster.servers()), self.cluster.tiebreaker]
+
+	def backfill(self, victim):
+		"""A server misses more than the other's journal holds. While it reads the tiebreaker's, any node may fail."""
+		absent = self.server_choose(victim)
+		server, = self.cluster.servers(absent)
+		self.halt(absent)
+		for _ in range(3 * self.JOURNAL_SIZE // self.filler_size):
+			self.cluster.wait(f"{server} to accept a large message", lambda: self.deliver(server, self.filler_size))
+		earlier = absent.logged().count(BACKFILLING)
+		self.disks[absent].slow(self.rng.choice((0, 20, 20)))
+		self.revive(absent)
+		self.hit_await("backfills", 10, lambda: absent.logged().count(BACKFILLING) > earlier)
+		if self.rng.random() < 0.75:
+			failing = self.rng.choice(self.cluster.nodes)
+			self.halt(failing)
+			self.dwell(2)
+			self.revive(failing)
+		self.disks[absent].heal()
 
 	def burn(self, victim):
 		"""One server is down, and the other is destroyed. Only the tiebreaker then has the mail of that time."""

@@ -190,6 +190,12 @@ static void repair_show(json_t *repair, FILE *out)
 	fputc('\n', out);
 }
 
+static void absence_show(json_t *absence, FILE *out)
+{
+	if (json_is_object(absence))
+		fprintf(out, "absence: %s\n  %s\n", text_of(absence, "summary"), text_of(absence, "remedy"));
+}
+
 int cluster_show_status(json_t *answer, FILE *out)
 {
 	json_t *nodes = json_object_get(answer, "nodes"), *row;
@@ -206,6 +212,7 @@ int cluster_show_status(json_t *answer, FILE *out)
 	shards_show(answer, out);
 	zones_show(answer, out);
 	redundancy_show(json_object_get(answer, "redundancy"), out);
+	absence_show(json_object_get(answer, "absence"), out);
 	json_array_foreach(json_object_get(answer, "repairs"), i, row)
 		repair_show(row, out);
 	scrub_show_cluster(answer, out);

@@ -22,6 +22,7 @@
 #include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/node/metrics.h"
 #include "porcupined/store/upkeep/repair.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -139,6 +140,7 @@ int cluster_options_init(struct node *node)
 	snprintf(options->name, sizeof(options->name), "%s", *s->cluster_name ? s->cluster_name : options->host);
 	snprintf(options->zone, sizeof(options->zone), "%s", s->cluster_zone);
 	node->member_options = options;
+	keel_gauge_set(&node_metric.cluster_absence, -1); /* a lone node never measures it */
 	if (!options->path || !options->listen)
 		return -ENOMEM;
 	address_derive(options, s);

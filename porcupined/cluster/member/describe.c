@@ -175,6 +175,7 @@ static void cluster_describe(struct member *member, void *result)
 				       cluster_plan_is_balanced(map, view.sightings, &member->options.policy), "nodes",
 				       rows, "shard_count", map->shard_count, "shards", shards, "repairs", repairs);
 	json_object_set_new(*(json_t **)result, "zones", zones_describe(&view));
+	json_object_set_new(*(json_t **)result, "absence", member_absence_describe(member) ?: json_null());
 	health_describe(*(json_t **)result, &health);
 }
 

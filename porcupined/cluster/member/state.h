@@ -13,6 +13,7 @@
 #include "porcupined/cluster/member/peer/peer.h"
 #include "porcupined/cluster/member/recovery/recovery.h"
 #include "porcupined/cluster/member/rejoin/rejoin.h"
+#include "porcupined/cluster/member/replica/absence.h"
 #include "porcupined/cluster/member/replica/replicas.h"
 #include "porcupined/cluster/member/task.h"
 #include "porcupined/cluster/member/view.h"
@@ -67,6 +68,7 @@ struct member {
 	struct member_journal journal;
 	struct member_progress progress;
 	struct member_locks locks;
+	struct member_absence absence;
 	/* The other parts. */
 	struct member_copies copies;
 	struct member_rejoin rejoin;

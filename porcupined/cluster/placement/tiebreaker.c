@@ -4,6 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "porcupined/mail/value/version.h"
+
+#define ENTRIES_FULL_0_5 400000 /* the limit of release 0.5.0 */
+
 static const struct {
 	const char *name, *summary;
 } backlogs[] = {
@@ -29,7 +33,12 @@ enum cluster_backlog cluster_backlog_assess(const struct cluster_backlog_usage *
 	return CLUSTER_BACKLOG_OK;
 }
 
-static bool store_is_current(const struct cluster_view *view, const struct cluster_replica *replica)
+uint64_t cluster_backlog_entries_full(const struct cluster_node *tiebreaker)
+{
+	return tiebreaker->version > CLUSTER_VERSION_TIEBREAKER ? CLUSTER_BACKLOG_ENTRIES_FULL : ENTRIES_FULL_0_5;
+}
+
+bool cluster_view_store_is_current(const struct cluster_view *view, const struct cluster_replica *replica)
 {
 	const struct cluster_sighting *node = cluster_view_sighting(view, cluster_replica_node(replica->id));
 	const struct cluster_row *row = cluster_view_row(view, view->map->shards, replica);
@@ -48,7 +57,7 @@ unsigned cluster_view_current_stores(const struct cluster_view *view)
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < shard->count; i++)
-		count += store_is_current(view, &shard->replicas[i]);
+		count += cluster_view_store_is_current(view, &shard->replicas[i]);
 	return count;
 }
 
@@ -84,7 +93,7 @@ bool cluster_tiebreaker_dismiss(const struct cluster_view *view, struct cluster_
 		const struct cluster_node *node = cluster_map_find(view->map, cluster_replica_node(replica->id));
 
 		staying += replica->state == CLUSTER_REPLICA_READY && cluster_node_is_usable(node) &&
-			   store_is_current(view, replica);
+			   cluster_view_store_is_current(view, replica);
 	}
 	if (staying <= CLUSTER_PAIR)
 		return false;

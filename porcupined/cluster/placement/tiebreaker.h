@@ -6,9 +6,14 @@
 #include "porcupined/cluster/placement/health.h"
 
 #define CLUSTER_PAIR 2 /* the stores beside a tiebreaker */
-/* Each entry of the journal takes memory. Those between the two limits are a reserve for changes without new mail. */
-#define CLUSTER_BACKLOG_ENTRIES_FULL 400000
-#define CLUSTER_BACKLOG_ENTRIES_MAX 500000
+/*
+ * Each entry of the journal takes 32 bytes of memory, and 72 during a start; a tiebreaker has 128 MB. The entries between
+ * the two limits are a reserve for changes without new mail.
+ */
+#define CLUSTER_BACKLOG_ENTRIES_FULL 1000000
+#define CLUSTER_BACKLOG_ENTRIES_MAX 1100000
+/* Of a server's reserve. Messages in flight still arrive after its report, and a failed write would cost the majority. */
+#define CLUSTER_BACKLOG_RESERVE_FACTOR 4
 
 /* How much of the tiebreaker's capacity is taken by the entries that a store lacks. */
 enum cluster_backlog {
@@ -30,7 +35,11 @@ enum cluster_backlog cluster_backlog_assess(const struct cluster_backlog_usage *
 enum cluster_backlog cluster_view_backlog(const struct cluster_view *view);
 const char *cluster_backlog_name(enum cluster_backlog backlog);
 
-/* The stores of the first shard that vote, are up and have its recent commands. */
+/* The entries at which that tiebreaker is full, which depend on its release. */
+uint64_t cluster_backlog_entries_full(const struct cluster_node *tiebreaker);
+
+/* Whether a replica of the first shard is a store that votes, is up and has the recent commands; and how many are. */
+bool cluster_view_store_is_current(const struct cluster_view *view, const struct cluster_replica *replica);
 unsigned cluster_view_current_stores(const struct cluster_view *view);
 /* Returns true, with the command that removes the tiebreaker, once a third store has taken its place. */
 bool cluster_tiebreaker_dismiss(const struct cluster_view *view, struct cluster_command *command);

@@ -53,7 +53,8 @@ struct replica {
 	uint64_t rival_deadline;
 
 	bool fetching;
-	uint64_t install_ticket; /* covers the received snapshot */
+	struct replica_message fetch_cause; /* the leader's snapshot message */
+	uint64_t install_ticket;            /* covers the received snapshot */
 
 	uint64_t transferee;
 	uint64_t transfer_deadline;

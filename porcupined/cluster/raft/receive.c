@@ -222,3 +222,38 @@ int replica_receive(struct replica *replica, const struct replica_message *messa
 	err = message_dispatch(replica, message);
 	return err ? err : replica_advance(replica);
 }
+
+struct replica_position replica_backfill_end(const struct replica *replica)
+{
+	const struct replica_snapshot *snapshot = &replica->fetch_cause.snapshot;
+
+	keel_assert(replica->fetching);
+	return (struct replica_position){ snapshot->index, snapshot->term };
+}
+
+/* The leader could have sent this very message before it dropped the entries, and Raft allows for any delay. */
+int replica_backfill(struct replica *replica, const struct replica_append *append, uint64_t now)
+{
+	const uint64_t end = replica_backfill_end(replica).index, last = append->previous_index + append->count;
+	const uint64_t timer_start = replica->raft.election_timer_start;
+	struct replica_message message = replica->fetch_cause;
+	struct replica_status status;
+
+	if (replica_enter(replica, now))
+		return -ESHUTDOWN;
+	replica_status(replica, &status);
+	if (status.leader != message.from || status.term != message.term)
+		return -ESTALE;
+	message.type = REPLICA_APPEND;
+	message.append = *append;
+	message.append.commit = end;
+	if (!append->count || last > end || !replica_message_valid(&message))
+		return -EBADMSG;
+	if (append_receive(replica, &message))
+		return -ESHUTDOWN;
+	/* The entries do not show that the leader is alive, and its successor may need this replica's vote. */
+	replica->raft.election_timer_start = timer_start;
+	if (replica_advance(replica))
+		return -ESHUTDOWN;
+	return replica_log_term(replica, last) == append->entries[append->count - 1].term ? 0 : -EAGAIN;
+}

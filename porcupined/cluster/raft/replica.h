@@ -196,5 +196,13 @@ int replica_offer(struct replica *replica, uint64_t to, struct replica_message *
  * the copy is not needed, -EBADMSG for an invalid offer.
  */
 int replica_fetch_end(struct replica *replica, const struct replica_message *offer, uint64_t now);
+/* Between fetch() and replica_fetch_end(): the position of the leader's snapshot, which is committed. */
+struct replica_position replica_backfill_end(const struct replica *replica);
+/*
+ * In that time: appends entries up to that position, as if the leader had sent them. They must come from a log that has
+ * the position. -ESTALE: the replica no longer follows that leader. -EAGAIN: its journal is busy. -EBADMSG: the entries
+ * are invalid, or go beyond the position.
+ */
+int replica_backfill(struct replica *replica, const struct replica_append *append, uint64_t now);
 
 #endif

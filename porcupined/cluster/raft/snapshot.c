@@ -186,6 +186,7 @@ int replica_snapshot_receive(struct replica *replica, const struct replica_messa
 	/* The leader repeats its message with every heartbeat, and a new copy must not replace an uninstalled one. */
 	if (!replica->fetching && replica->applied >= replica->state->snapshot_index) {
 		replica->fetching = true;
+		replica->fetch_cause = *message;
 		replica->ops->fetch(replica->context, message->from);
 	}
 	return 0;

@@ -3,7 +3,6 @@
 
 #include "porcupined/cluster/shard/state.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/cursor.h"
 
 #define ENTRIES_BYTES (512u << 10) /* after which shard_entries_encode() adds no further entry */
 
@@ -217,6 +216,17 @@ int shard_entries_encode(const struct shard_source *source, const struct replica
 	return 0;
 }
 
+bool shard_entry_decode(struct keel_cursor *in, uint64_t index, struct journal_entry *entry)
+{
+	const uint64_t stated = keel_cursor_le64(in);
+
+	entry->term = keel_cursor_le64(in);
+	entry->type = keel_cursor_u8(in);
+	entry->len = keel_cursor_le32(in);
+	entry->data = keel_cursor_take(in, entry->len);
+	return keel_cursor_ok(in) && stated == index;
+}
+
 /* ---- Restoring ---- */
 
 /* The new term ends that of the leader, which remembers acknowledgements and a stream of the lost journal. */
@@ -239,13 +249,10 @@ int shard_restore_append(struct journal *journal, uint64_t group, const void *en
 	int err = len ? 0 : -ENOENT;
 
 	for (keel_cursor_init(&in, entries, len); !err && keel_cursor_left(&in);) {
-		const uint64_t index = keel_cursor_le64(&in);
-		struct journal_entry entry = { .term = keel_cursor_le64(&in) };
+		const uint64_t index = journal_group_state(log)->last + 1;
+		struct journal_entry entry;
 
-		entry.type = keel_cursor_u8(&in);
-		entry.len = keel_cursor_le32(&in);
-		entry.data = keel_cursor_take(&in, entry.len);
-		if (!keel_cursor_ok(&in) || index != journal_group_state(log)->last + 1)
+		if (!shard_entry_decode(&in, index, &entry))
 			return -EPROTO;
 		err = journal_entry_append(log, index, &entry);
 	}

@@ -6,6 +6,7 @@
 #include "porcupined/cluster/journal/remains.h"
 #include "porcupined/cluster/shard/outline.h"
 #include "porcupined/cluster/shard/shard.h"
+#include "tools/lib/keel/cursor.h"
 
 /* ---- Evidence ---- */
 
@@ -52,6 +53,8 @@ int shard_outline_fill(struct outline *outline, const struct shard_source *sourc
 /* Appends entries of one term, from 'first' on: at least one, and at most up to index 'last'. Returns 0 or -errno. */
 int shard_entries_encode(const struct shard_source *source, const struct replica_position *first, uint64_t last,
 			 struct keel_buffer *out);
+/* Consumes one of those entries, whose data stays in the input. Returns false unless it has that index. */
+bool shard_entry_decode(struct keel_cursor *in, uint64_t index, struct journal_entry *entry);
 
 /* ---- Restoring. These return 0 or -errno. ---- */
 

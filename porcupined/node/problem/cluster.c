@@ -45,11 +45,24 @@ static void link_note(struct problem_set *findings, const char *one, const char 
 		problem_note(findings, PROBLEM_LINK_DOWN, subject, "", "the link between %s is down", subject);
 }
 
-static void node_examine(struct problem_set *findings, const json_t *node)
+/* The absence has the limit that is met first, and its remedy. A server that is still joining has no absence. */
+static void backlog_note(struct problem_set *findings, enum problem_kind kind, const json_t *node,
+			 const json_t *absence)
+{
+	const char *name = text_get(node, "name"), *summary = text_get(absence, "summary");
+	struct problem *finding;
+
+	problem_note(findings, kind, name, "", "its journal has %lld MiB%s%s",
+		     json_integer_value(json_object_get(node, "bytes")) >> 20, *summary ? "; " : "", summary);
+	finding = problem_set_find(findings, kind, name);
+	if (finding)
+		problem_text_copy(finding->remedy, sizeof(finding->remedy), text_get(absence, "remedy"));
+}
+
+static void node_examine(struct problem_set *findings, const json_t *node, const json_t *absence)
 {
 	const char *name = text_get(node, "name"), *far = text_get(node, "unreachable");
 	const char *backlog = text_get(node, "backlog");
-	const json_int_t mib = json_integer_value(json_object_get(node, "bytes")) >> 20;
 
 	if (!flag_get(node, "up")) {
 		if (!node_is_drained(node))
@@ -58,9 +71,9 @@ static void node_examine(struct problem_set *findings, const json_t *node)
 		return;
 	}
 	if (!strcmp(backlog, "half"))
-		problem_note(findings, PROBLEM_TIEBREAKER_FILLING, name, "", "its journal has %lld MiB", mib);
+		backlog_note(findings, PROBLEM_TIEBREAKER_FILLING, node, absence);
 	else if (*backlog && strcmp(backlog, "ok") != 0)
-		problem_note(findings, PROBLEM_TIEBREAKER_FULL, name, "", "its journal has %lld MiB", mib);
+		backlog_note(findings, PROBLEM_TIEBREAKER_FULL, node, absence);
 	else if (flag_get(node, "full"))
 		problem_note(findings, PROBLEM_DISK_FULL, name, name, "%lld MiB are free, which is below store.reserve",
 			     json_integer_value(json_object_get(node, "free_bytes")) >> 20);
@@ -176,7 +189,7 @@ void problem_cluster_examine(struct problem_set *findings, json_t *status)
 		return;
 	}
 	json_array_foreach(nodes, i, node)
-		node_examine(findings, node);
+		node_examine(findings, node, json_object_get(status, "absence"));
 	if (json_array_size(nodes))
 		health_examine(findings, status);
 	redundancy_examine(findings, json_object_get(status, "redundancy"));

@@ -40,10 +40,10 @@ enum {
 	  "Check the network and the firewalls between them.") \
 	X(TIEBREAKER_FILLING, "tiebreaker-filling", "TiebreakerFilling", WARNING, CLUSTER, 0, 0, \
 	  "The tiebreaker has used half of its capacity for an absent server", \
-	  "Start the server, or add disk space to the tiebreaker. If the server is lost, run porcupinectl cluster remove NODE.") \
+	  "Start the server. If it is lost, run porcupinectl cluster remove NODE. Add disk space to the tiebreaker only if its disk is the limit.") \
 	X(TIEBREAKER_FULL, "tiebreaker-full", "TiebreakerFull", CRITICAL, CLUSTER, 0, PROBLEM_EXPLAINS, \
 	  "New mail is deferred because the tiebreaker is full", \
-	  "Start the server, or add disk space to the tiebreaker. If the server is lost, run porcupinectl cluster remove NODE.") \
+	  "Start the server. If it is lost, run porcupinectl cluster remove NODE. Add disk space to the tiebreaker only if its disk is the limit.") \
 	X(CLUSTER_UNHEALTHY, "cluster-unhealthy", "ClusterUnhealthy", WARNING, CLUSTER, 8, 0, \
 	  "The cluster is not healthy, and no repair is running", \
 	  "See porcupinectl cluster status. If replicas are missing, add a node or disk space.") \

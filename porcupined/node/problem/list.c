@@ -8,6 +8,7 @@
 static void problem_refresh(struct problem *problem, const struct problem *finding, int64_t now)
 {
 	memcpy(problem->text, finding->text, sizeof(problem->text));
+	memcpy(problem->remedy, finding->remedy, sizeof(problem->remedy));
 	memcpy(problem->node, finding->node, sizeof(problem->node));
 	problem->count = finding->count;
 	problem->seen = now;

@@ -6,6 +6,7 @@
 #include "tools/lib/keel/assert.h"
 
 #define TIME_MAX (INT64_MAX / 4) /* so that no sum or difference overflows */
+#define REMEDY_POSITION 11       /* in an encoded row */
 
 struct problem *problem_set_next(const struct problem_set *set, const struct problem *problem)
 {
@@ -109,17 +110,22 @@ void problem_note(struct problem_set *findings, enum problem_kind kind, const ch
 		problem_set_add(findings, &finding);
 }
 
+/* Earlier releases ignore the remedy at the end, and show that of the kind. */
+static json_t *row_encode(const struct problem *problem)
+{
+	return json_pack("[ssssiIIIII[iii]s*]", problem_types[problem->kind].name, problem->subject, problem->text,
+			 problem->node, (int)problem->count, (json_int_t)problem->since, (json_int_t)problem->seen,
+			 (json_int_t)problem->ended, (json_int_t)problem->previous_ended, (json_int_t)problem->lasted,
+			 problem->notices[0], problem->notices[1], problem->notices[2],
+			 *problem->remedy ? problem->remedy : NULL);
+}
+
 json_t *problem_set_encode(const struct problem_set *set)
 {
 	json_t *rows = json_array();
 
 	problem_set_foreach(set, problem)
-		json_array_append_new(rows, json_pack("[ssssiIIIII[iii]]", problem_types[problem->kind].name,
-						      problem->subject, problem->text, problem->node,
-						      (int)problem->count, (json_int_t)problem->since,
-						      (json_int_t)problem->seen, (json_int_t)problem->ended,
-						      (json_int_t)problem->previous_ended, (json_int_t)problem->lasted,
-						      problem->notices[0], problem->notices[1], problem->notices[2]));
+		json_array_append_new(rows, row_encode(problem));
 	return rows;
 }
 
@@ -150,6 +156,8 @@ static bool row_decode(json_t *row, struct problem *problem)
 	problem_text_copy(problem->subject, sizeof(problem->subject), subject);
 	problem_text_copy(problem->text, sizeof(problem->text), text);
 	problem_text_copy(problem->node, sizeof(problem->node), node);
+	problem_text_copy(problem->remedy, sizeof(problem->remedy),
+			  json_string_value(json_array_get(row, REMEDY_POSITION)) ?: "");
 	problem->count = (unsigned)count;
 	return true;
 }

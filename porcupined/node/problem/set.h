@@ -21,8 +21,9 @@ struct problem {
 	enum problem_kind kind;
 	char subject[256];
 	char text[512];
-	char node[256]; /* one of those that have found it, or "" */
-	unsigned count; /* of findings, or of a domain's errors */
+	char remedy[160]; /* if it depends on the cause; "" selects that of the kind */
+	char node[256];   /* one of those that have found it, or "" */
+	unsigned count;   /* of findings, or of a domain's errors */
 	int64_t since, seen;
 	int64_t lasted;                    /* while pending: the time for which it was present */
 	int64_t ended;                     /* 0 while it lasts */

@@ -36,13 +36,19 @@ static json_t *text_build(const struct problem *problem)
 	return json_sprintf("%s: %s", problem->node, problem->text);
 }
 
+static const char *remedy_get(const struct problem *problem)
+{
+	return *problem->remedy ? problem->remedy : problem_types[problem->kind].remedy;
+}
+
 json_t *problem_describe(const struct problem *problem)
 {
 	const struct problem_type *type = &problem_types[problem->kind];
 
 	return json_pack("{s:s, s:s, s:s, s:s, s:o, s:s, s:I}", "kind", type->name, "subject", problem->subject,
 			 "severity", problem_severity_name(type->severity), "title", type->title, "text",
-			 text_build(problem), "remedy", type->remedy, "since", (json_int_t)(problem->since / MS));
+			 text_build(problem), "remedy", remedy_get(problem), "since",
+			 (json_int_t)(problem->since / MS));
 }
 
 static unsigned urgency_get(const struct problem *problem)
@@ -95,7 +101,7 @@ static void problem_append(struct keel_buffer *out, const struct problem *proble
 	if (change != CHANGE_ENDED)
 		keel_buffer_printf(out, "  Detail: %s%s", json_string_value(text) ?: "", newline);
 	if (change == CHANGE_BEGAN)
-		keel_buffer_printf(out, "  Remedy: %s%s", type->remedy, newline);
+		keel_buffer_printf(out, "  Remedy: %s%s", remedy_get(problem), newline);
 	keel_buffer_puts(out, newline);
 }
 

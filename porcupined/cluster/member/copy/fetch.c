@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/member/copy/backfill.h"
 #include "porcupined/cluster/member/copy/copy.h"
 #include "porcupined/cluster/member/copy/space.h"
 #include "porcupined/cluster/member/state.h"
@@ -379,13 +380,16 @@ static bool fetch_has_room(struct member_group *group)
 void member_fetch_start(struct member_group *group)
 {
 	struct member *member = group->member;
-	const struct member_peer *peer = member_peer_find(member, cluster_replica_node(group->fetch_from));
+	const uint64_t leader = group->fetch_from;
+	const struct member_peer *peer = member_peer_find(member, cluster_replica_node(leader));
 	const bool due = !group->fetching && member->now >= group->fetch_time;
 	struct fetch_task *work = NULL;
 	bool has_room;
 
 	member_check_thread(member);
 	group->fetch_from = 0;
+	if (member_backfill_start(group, leader))
+		return;
 	group->stuck_index = shard_boundary(group->shard);
 	has_room = fetch_has_room(group);
 	if (peer && has_room && due)

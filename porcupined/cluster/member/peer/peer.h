@@ -169,6 +169,10 @@ void member_queries_review(struct member *member);
 void member_queries_forget(struct member_peer *peer);
 
 /* report.c */
+/* The free bytes below which this node takes no new mail. */
+uint64_t member_reserve(const struct member *member);
+/* Updates member->full and the free bytes of the report. */
+void member_disk_measure(struct member *member);
 /* Measures the node's load, and the rates and lag of its replicas. */
 void member_load_measure(struct member *member);
 /* Rebuilds member->report. Returns whether a replica has changed its role or state. */

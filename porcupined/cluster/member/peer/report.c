@@ -52,9 +52,14 @@ static bool group_has_reported_leader(struct member_group *group)
 }
 
 /* The journal needs room between two checkpoints, and a replica cannot refuse a committed command. */
-static void disk_measure(struct member *member)
+uint64_t member_reserve(const struct member *member)
 {
-	const uint64_t needed = member->options.reserve + JOURNAL_SEGMENT_DEFAULT / 4;
+	return member->options.reserve + JOURNAL_SEGMENT_DEFAULT / 4;
+}
+
+void member_disk_measure(struct member *member)
+{
+	const uint64_t needed = member_reserve(member);
 	struct member_group *first = member_group_find(member, CLUSTER_FIRST_GROUP);
 	struct statvfs fs;
 	uint64_t available;
@@ -86,7 +91,8 @@ void member_load_measure(struct member *member)
 	uint64_t delay_us = atomic_exchange(&member->meter.apply_us, 0) / (applied ? applied : 1);
 
 	member_check_thread(member);
-	disk_measure(member);
+	member_disk_measure(member);
+	member_absence_measure(member, elapsed_ms);
 	cpu_measure(member, elapsed_ms);
 	if (member->meter.commit_count)
 		delay_us += member->meter.commit_us / member->meter.commit_count;

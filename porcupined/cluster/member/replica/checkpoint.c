@@ -10,8 +10,6 @@
 #define CHECKPOINT_ENTRIES 50000
 #define CHECKPOINT_PAUSE_MS 2000 /* between those of a group that holds up the oldest segment */
 #define BUSY_SEGMENTS 4          /* that a single shard fills while no replica is behind */
-/* The journal may keep this much on any disk that is not full. */
-#define RETAIN_MIN_BYTES (UINT64_C(256) << 20)
 /* While a peer copies a store, the journal may grow to this multiple of its size. */
 #define COPY_JOURNAL_FACTOR 16
 /* After its copy a node rebuilds the index, before it asks for entries. */
@@ -41,7 +39,7 @@ static uint64_t retain_limit(const struct member *member, bool copying)
 {
 	const unsigned factor = copying ? COPY_JOURNAL_FACTOR : 1;
 	const uint64_t share = (member_journal_bytes(member) + member->report.free_bytes) / 2;
-	uint64_t affordable = MAX(share, RETAIN_MIN_BYTES * factor);
+	uint64_t affordable = MAX(share, CLUSTER_RETAIN_MIN_BYTES * factor);
 
 	if (member->full)
 		affordable = member->options.reserve / 4;

@@ -131,11 +131,12 @@ struct member_group {
 	uint64_t checkpoint_began;
 	char save_error[2 * REPLICA_ERROR_SIZE]; /* of the last member_fork_save(), or "" */
 
-	uint64_t fetch_from;  /* the leader whose state is to be copied, until that starts */
-	uint64_t fetch_time;  /* of the next attempt, at the earliest */
-	uint64_t stuck_index; /* the boundary at which the log could not continue without a copy */
-	bool fetching;        /* a task uses the directory of a received copy */
-	bool tidy;            /* that directory has no files of an interrupted copy */
+	uint64_t fetch_from;    /* the leader whose state is to be copied, until that starts */
+	uint64_t fetch_time;    /* of the next attempt, at the earliest */
+	uint64_t backfill_time; /* likewise, for a backfill */
+	uint64_t stuck_index;   /* the boundary at which the log could not continue without a copy */
+	bool fetching;          /* a task uses the directory of a received copy */
+	bool tidy;              /* that directory has no files of an interrupted copy */
 	unsigned fetch_failures;
 	_Atomic uint64_t fetched;
 	atomic_bool cancelled; /* ends the copies to and from it */

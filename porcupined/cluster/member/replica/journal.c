@@ -60,6 +60,7 @@ void member_journal_flush(struct member *member)
 	keel_assert(!member->journal.writing);
 	member->journal.writing = true;
 	member->journal.bytes = bytes;
+	member->absence.written_bytes += bytes;
 	member->journal.began_time = member->journal.end_time = 0;
 	member->journal.started_us = member_clock_us();
 	sem_post(&member->journal.wake);

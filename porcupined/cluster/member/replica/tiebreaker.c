@@ -7,25 +7,6 @@
 
 #include <sys/param.h>
 
-#include "porcupined/cluster/shard/restore.h"
-
-/* Messages in flight still arrive after its report, and a failed write here would cost the majority. */
-#define RESERVE_FACTOR 4
-
-/* A committed index up to which that replica's own journal is durable. */
-static uint64_t replica_progress(struct member_group *group, uint64_t replica)
-{
-	const struct member_peer *peer = member_peer_find(group->member, cluster_replica_node(replica));
-	const struct cluster_row *row = peer ? cluster_report_find(&peer->report, group->id) : NULL;
-	struct shard_evidence evidence = { .id = replica };
-
-	if (row && row->replica == replica)
-		return row->applied;
-	/* It has not reported since this node's start. */
-	shard_evidence_fill(group->shard, &evidence);
-	return evidence.applied;
-}
-
 /* The log's own configuration names the stores, since this node's map may be older or newer than its log. */
 void member_tiebreaker_checkpoint(struct member_group *group)
 {
@@ -46,7 +27,7 @@ void member_tiebreaker_checkpoint(struct member_group *group)
 		const uint64_t replica = status.configuration.members[i].id;
 
 		if (replica != group->replica)
-			index = MIN(index, replica_progress(group, replica));
+			index = MIN(index, member_replica_progress(group, replica));
 	}
 	if (index <= status.snapshot_index)
 		return;
@@ -62,7 +43,7 @@ void member_tiebreaker_measure(struct member_group *group, uint64_t available, u
 	const struct journal_group *log = journal_group_find(member->journal.journal, group->id);
 	struct cluster_backlog_usage usage = { .bytes = member_journal_bytes(member),
 					       .available = available,
-					       .reserve = RESERVE_FACTOR * reserve };
+					       .reserve = CLUSTER_BACKLOG_RESERVE_FACTOR * reserve };
 
 	member_check_thread(member);
 	if (log)

@@ -39,13 +39,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The tiebreaker has used half of its capacity for an absent server."
-          description: "Start the server, or add disk space to the tiebreaker. If the server is lost, run porcupinectl cluster remove NODE. porcupinectl problems has the details."
+          description: "Start the server. If it is lost, run porcupinectl cluster remove NODE. Add disk space to the tiebreaker only if its disk is the limit. porcupinectl problems has the details."
       - alert: PorcupineTiebreakerFull
         expr: max by (job) (porcupined_problems{kind="tiebreaker-full"}) > 0
         labels: {severity: critical}
         annotations:
           summary: "New mail is deferred because the tiebreaker is full."
-          description: "Start the server, or add disk space to the tiebreaker. If the server is lost, run porcupinectl cluster remove NODE. porcupinectl problems has the details."
+          description: "Start the server. If it is lost, run porcupinectl cluster remove NODE. Add disk space to the tiebreaker only if its disk is the limit. porcupinectl problems has the details."
       - alert: PorcupineClusterUnhealthy
         expr: max by (job) (porcupined_problems{kind="cluster-unhealthy"}) > 0
         labels: {severity: warning}

@@ -205,6 +205,8 @@ static void facts_append(struct dashboard_page *page, const json_t *status)
 {
 	const json_t *disks = json_object_get(page->overview, "disks");
 
+	const json_t *absence = json_object_get(status, "absence");
+
 	page_append(page, "<dl class=card id=facts>");
 	storage_append(page, json_object_get(page->overview, "storage"), disks, servers_count(status));
 	disk_append(page, disks, servers_count(status));
@@ -212,6 +214,8 @@ static void facts_append(struct dashboard_page *page, const json_t *status)
 	fact_append(page, "Junk filter", text_get(json_object_get(page->overview, "junk_filter"), "summary"));
 	if (status)
 		servers_append(page, status);
+	if (json_is_object(absence))
+		page_append(page, "<dt>Absence<dd id=absence>%s", text_get(absence, "summary"));
 	page_append(page, "</dl>");
 }
 

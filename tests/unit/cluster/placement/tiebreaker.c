@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/cluster/placement/absence.h"
 #include "porcupined/cluster/placement/plan.h"
 #include "porcupined/cluster/placement/tiebreaker.h"
 #include "porcupined/cluster/shard/follow.h"
@@ -199,7 +200,7 @@ END_TEST
 
 START_TEST(entries_are_limited)
 {
-	static const uint64_t limits[] = { 200000, 400000, 500000 };
+	static const uint64_t limits[] = { 500000, 1000000, 1100000 };
 	struct cluster_backlog_usage usage = { .available = 1 << 30 };
 
 	for (unsigned level = CLUSTER_BACKLOG_OK; level < CLUSTER_BACKLOG_EXHAUSTED; level++) {
@@ -208,6 +209,83 @@ START_TEST(entries_are_limited)
 		usage.entries++;
 		ck_assert_uint_eq(cluster_backlog_assess(&usage), level + 1);
 	}
+}
+END_TEST
+
+/* ---- an absence ---- */
+
+#define GB UINT64_C(1000000000)
+#define DAY 86400
+
+/* The guide's site: 2 GB a day, in messages of 75 KB that take four changes each. */
+static const struct cluster_growth guide_day = { .seconds = DAY, .changes = 2e9 / 75e3 * 4, .bytes = 2e9 };
+
+/* B has just gone down. The third node has that much free space, and A has 3 GB. */
+static struct cluster_absence absence_assess(uint64_t free_bytes, uint64_t journal_size, struct cluster_growth growth)
+{
+	const struct cluster_absence_facts facts = {
+		.applied = { 9, 9, 9 }, .growth = growth, .journal_changes = 500000, .journal_size = journal_size
+	};
+	struct cluster_sighting sightings[NODES];
+	const struct cluster_view view = { .map = &map, .sightings = sightings };
+	struct cluster_report reports[NODES];
+	struct cluster_row rows[NODES];
+	struct cluster_absence absence;
+
+	for (unsigned i = 0; i < NODES; i++) {
+		rows[i] = (struct cluster_row){ .group = CLUSTER_FIRST_GROUP, .replica = i + 1, .applied = 9 };
+		reports[i] = (struct cluster_report){ .free_bytes = 3 * GB, .count = 1, .rows = &rows[i] };
+		sightings[i] = (struct cluster_sighting){ .up = true, .report = &reports[i] };
+	}
+	rows[A].flags = CLUSTER_ROW_LEADER;
+	reports[T].free_bytes = free_bytes;
+	ck_assert(!cluster_absence_assess(&absence, &view, &facts));
+	sightings[B].up = false;
+	ck_assert(cluster_absence_assess(&absence, &view, &facts));
+	ck_assert_ptr_eq(absence.node, &map.nodes[B]);
+	return absence;
+}
+
+static void absence_expect(struct cluster_absence absence, const char *text, const char *remedy)
+{
+	char summary[CLUSTER_SUMMARY_SIZE];
+
+	cluster_absence_describe(&absence, summary);
+	ck_assert_msg(strstr(summary, text), "%s", summary);
+	ck_assert_msg(strstr(cluster_absence_remedy(&absence), remedy), "%s", cluster_absence_remedy(&absence));
+}
+
+START_TEST(absence_has_the_first_limit_of_the_tiebreaker)
+{
+	absence_expect(absence_assess(20 * GB, 1, guide_day),
+		       "deferred in about 9 days at the recent rate, when the journal of n2 has reached its limit",
+		       "does not help");
+	absence_expect(absence_assess(GB + 1000000, 1, guide_day),
+		       "12 hours at the recent rate, when the journal of n2 has used", "add disk space");
+	absence_expect(absence_assess(GB, 1, (struct cluster_growth){ 0 }), "deferred when", "add disk space");
+	absence_expect(absence_assess(0, 1, (struct cluster_growth){ 0 }), "deferred because", "add disk space");
+	map.nodes[T].version = CLUSTER_VERSION_TIEBREAKER;
+	absence_expect(absence_assess(20 * GB, 1, guide_day), "about 3 days", "does not help");
+}
+END_TEST
+
+START_TEST(absence_has_the_longest_journal_of_the_servers)
+{
+	map.nodes[T].tiebreaker = false;
+	absence_expect(absence_assess(100 * GB, 64 * GB, guide_day), "copy of all mail in about 4 days",
+		       "does not help");
+	absence_expect(absence_assess(100 * GB, 5 * GB, guide_day), "about 2 days", "raise cluster.journal_size");
+	absence_expect(absence_assess(GB, 64 * GB, guide_day), "the journal of n0 has used up", "add disk space");
+}
+END_TEST
+
+START_TEST(rate_follows_the_last_day)
+{
+	struct cluster_growth growth = guide_day;
+
+	for (unsigned hour = 0; hour < 72; hour++)
+		cluster_growth_add(&growth, &(struct cluster_growth){ .seconds = 3600 });
+	ck_assert_double_lt(growth.changes / growth.seconds, guide_day.changes / DAY / 10);
 }
 END_TEST
 
@@ -226,6 +304,9 @@ int main(void)
 	tcase_add_test(tc, promotion_needs_both_stores);
 	tcase_add_test(tc, shard_does_not_split);
 	tcase_add_test(tc, entries_are_limited);
+	tcase_add_test(tc, absence_has_the_first_limit_of_the_tiebreaker);
+	tcase_add_test(tc, absence_has_the_longest_journal_of_the_servers);
+	tcase_add_test(tc, rate_follows_the_last_day);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
