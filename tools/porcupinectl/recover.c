@@ -55,8 +55,8 @@ static void consequences_show(const struct tally *tally, long long shards, FILE 
 		fprintf(out,
 			"affected accounts: %zu, in %zu of %lld shards. They may lose their latest changes,\n"
 			"  and get a new UIDVALIDITY, so their IMAP clients download all mail again.\n"
-			"  Keep the stores of the lost nodes. If one starts again, its status names the\n"
-			"  commands that return the mail which only that node has.\n",
+			"  Keep the stores of the lost nodes. If one starts again, it saves the mail that\n"
+			"  only it has, and porcupinectl problems names the command that returns it.\n",
 			tally->accounts, tally->recovered, shards);
 	if (tally->waiting)
 		fprintf(out,

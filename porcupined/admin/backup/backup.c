@@ -8,8 +8,13 @@
 #include "porcupined/admin/backup/restore.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/store/replica/command.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/cleanup.h"
+
+#define NOTE_JOURNAL \
+	"this store belongs to a cluster, and the backup lacks any acknowledged mail that is only in the node's journal; " \
+	"to include that, start the node and repeat the command without --store"
 
 static json_t *job_result(const struct backup_job *job)
 {
@@ -52,6 +57,8 @@ ADMIN_RUN(admin_backup)
 	if (!job.kept && job.spare <= INT64_MAX)
 		json_object_set_new(*result, "spare_bytes", json_integer((json_int_t)job.spare));
 	json_object_set_new(*result, "updated", json_boolean(!job.kept));
+	if (!admin->shards && admin->store_path && store_is_replica(admin->store_path))
+		json_object_set_new(*result, "notes", json_pack("[s]", NOTE_JOURNAL));
 	return 0;
 }
 

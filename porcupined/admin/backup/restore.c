@@ -285,6 +285,22 @@ static void restore_settings(struct restore *restore, const struct backup_job *j
 			     job->files->path);
 }
 
+/* Ends the problem of the removed node whose backup this is, unless some of its mail has stayed behind. */
+static void lost_record(struct restore *restore, const struct backup_job *job)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	struct backup_source *shards = restore->admin->shards;
+
+	if (!shards || !restore->lost)
+		return;
+	if (restore->selection.dry_run || restore->selection.scope != SELECTION_SITE)
+		return;
+	if (restore->messages_damaged || job->damaged_segments)
+		return;
+	if (shards->lost_record(shards, job, &why))
+		restore_note(restore, "%s; repeat the command", keel_buffer_text(&why));
+}
+
 static int restore_run(struct restore *restore, struct backup_job *job, json_t **result)
 {
 	KEEL_CLEANUP(backup_reader_exit) struct backup_reader reader;
@@ -299,8 +315,10 @@ static int restore_run(struct restore *restore, struct backup_job *job, json_t *
 	if (restore->selection.scope == SELECTION_SITE && !restore->mail_only && reader.has_settings)
 		restore_settings(restore, job);
 	ret = restore_selected(restore);
-	if (!ret)
+	if (!ret) {
+		lost_record(restore, job);
 		*result = restore_result(restore, job);
+	}
 	restore->set = NULL;
 	return ret ? restore_fail(restore, ret) : 0;
 }

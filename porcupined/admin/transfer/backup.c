@@ -389,14 +389,14 @@ static int shards_save_in_place(struct backup_run *run, struct backup_source *so
 	return r;
 }
 
-int backup_write_part(struct store *store, struct backup_job *job, struct keel_buffer *error)
+int backup_write_part(struct store *const *stores, size_t count, struct backup_job *job, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(run_exit) struct backup_run run;
 	int r = run_init(&run, job, error);
 
 	if (r)
 		return r;
-	r = stores_save(&run, &store, 1, error);
+	r = stores_save(&run, stores, count, error);
 	return run_finish(&run, r, error);
 }
 

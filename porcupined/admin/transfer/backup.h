@@ -50,6 +50,8 @@ struct backup_source {
 	/* The calls of a restore, and NULL for a backup: whether any recovery has run, or has given up that shard. */
 	bool (*was_recovered)(struct backup_source *source);
 	bool (*was_discarded)(struct backup_source *source, uint16_t bucket);
+	/* Records that restore --lost has returned all mail of that backup. Returns 0, or -errno with error. */
+	int (*lost_record)(struct backup_source *source, const struct backup_job *job, struct keel_buffer *error);
 };
 
 /* All block, and return 0, or -errno with the reason in error. */
@@ -61,8 +63,8 @@ struct backup_source {
  */
 int backup_write(struct store *store, struct backup_job *job, struct keel_buffer *error);
 int backup_write_shards(struct backup_source *source, struct backup_job *job, struct keel_buffer *error);
-/* Saves the store of one shard as the backup of a cluster whose other shards are empty. */
-int backup_write_part(struct store *store, struct backup_job *job, struct keel_buffer *error);
+/* Saves the stores of some shards as the backup of a cluster whose other shards are empty. */
+int backup_write_part(struct store *const *stores, size_t count, struct backup_job *job, struct keel_buffer *error);
 /* Installs the backup as one store, with new UIDVALIDITYs; see store_install_begin(). If this fails, the store is unchanged. */
 int backup_restore(struct store *store, const char *store_path, struct backup_job *job, struct keel_buffer *error);
 /* Copy the cluster's stored settings into a written backup, and back. A restore without that file does nothing. */

@@ -20,6 +20,7 @@
 #include "porcupined/cluster/admin/upgrade.h"
 #include "porcupined/cluster/member/membership/safety.h"
 #include "porcupined/cluster/member/membership/settings.h"
+#include "porcupined/cluster/member/recovery/unrestored.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/node/metrics.h"
@@ -53,8 +54,8 @@ static void member_wants_restart(void *arg, bool failed)
 	event_active(node->restart, 0, 0);
 }
 
-static int replica_save(struct store *store, const struct store_config *config, const char *path,
-			store_progress_fn progress, void *arg, struct keel_buffer *error)
+static int replica_save(struct store *const *stores, size_t count, const struct store_config *config, const char *path,
+			store_progress_fn progress, void *arg, uint64_t *mark, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer findings = { 0 };
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files;
@@ -66,9 +67,12 @@ static int replica_save(struct store *store, const struct store_config *config, 
 		.progress = progress,
 		.arg = arg
 	};
+	int ret;
 
 	keel_files_init(&files, path, KEEL_FILES_UPDATE, -1);
-	return backup_write_part(store, &job, error);
+	ret = backup_write_part(stores, count, &job, error);
+	*mark = member_backup_mark(job.time, job.size);
+	return ret;
 }
 
 static void member_changed_directory(void *arg)

@@ -8,6 +8,7 @@
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/cluster/admin/recover.h"
 #include "porcupined/cluster/member/recovery/discard.h"
+#include "porcupined/cluster/member/recovery/unrestored.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
@@ -260,11 +261,20 @@ static bool shard_was_discarded(struct backup_source *source, uint16_t bucket)
 	return member_bucket_was_discarded(KEEL_CONTAINER_OF(source, struct member_shards, source)->member, bucket);
 }
 
+static int lost_record(struct backup_source *source, const struct backup_job *job, struct keel_buffer *error)
+{
+	return member_unrestored_end(KEEL_CONTAINER_OF(source, struct member_shards, source)->member,
+				     member_backup_mark(job->time, job->size), error);
+}
+
 static int replicas_restore_accounts(const struct admin *admin, json_t *request, json_t **result,
 				     struct keel_buffer *error)
 {
 	struct member_shards shards = {
-		{ .was_recovered = cluster_was_recovered, .was_discarded = shard_was_discarded }, admin->node->member
+		.source = { .was_recovered = cluster_was_recovered,
+			    .was_discarded = shard_was_discarded,
+			    .lost_record = lost_record },
+		.member = admin->node->member,
 	};
 	struct admin all = *admin;
 

@@ -12,6 +12,7 @@
 
 #include "porcupined/cluster/admin/replicas.h"
 #include "porcupined/cluster/member/recovery/removed.h"
+#include "porcupined/cluster/member/recovery/unrestored.h"
 #include "porcupined/node/node.h"
 #include "porcupined/store/backup/snapshot.h"
 #include "porcupined/admin/transfer/backup.h"
@@ -265,6 +266,14 @@ static void removed_result_complete(const struct member_removed *removed, json_t
 	json_object_set_new(result, "notes", notes);
 }
 
+static int removed_record(struct member_removed *removed, const json_t *result, struct keel_buffer *error)
+{
+	const uint64_t mark = member_backup_mark((uint64_t)json_integer_value(json_object_get(result, "time")),
+						 (uint64_t)json_integer_value(json_object_get(result, "bytes")));
+
+	return member_removed_record(removed, json_string_value(json_object_get(result, "path")), mark, error);
+}
+
 static int removed_backup(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(member_removed_exit) struct member_removed removed = { 0 };
@@ -277,7 +286,10 @@ static int removed_backup(const struct admin *admin, json_t *request, json_t **r
 		return admin_say(error, -EINVAL,
 				 "cannot run a scheduled backup: this node was removed from its cluster; schedule the "
 				 "backup on a member");
-	ret = member_removed_init(&removed, admin->node->member, error);
+	ret = member_removed_init(&removed, admin->node->member);
+	if (ret)
+		return admin_say(error, ret, "cannot read the replicas of this removed node: %s", strerror(-ret));
+	ret = member_removed_complete(&removed, error);
 	if (ret)
 		return ret;
 	if (!removed.count && removed.incomplete)
@@ -288,8 +300,12 @@ static int removed_backup(const struct admin *admin, json_t *request, json_t **r
 	source = (struct backup_source){ .stores = removed.stores, .store_count = removed.count };
 	own.shards = &source;
 	ret = admin_find("backup")->run(&own, request, result, error);
-	if (!ret)
-		removed_result_complete(&removed, *result);
+	if (ret)
+		return ret;
+	removed_result_complete(&removed, *result);
+	ret = removed_record(&removed, *result, error);
+	if (ret)
+		json_decref(keel_take(*result));
 	return ret;
 }
 

@@ -10,9 +10,10 @@
 
 /* Subdirectories of the store. */
 #define MEMBER_DIRECTORY "cluster"
-#define MEMBER_STAGED "cluster.new"     /* of a node that is about to become a member */
-#define MEMBER_ABANDONED "cluster.lost" /* its presence continues a forced recovery */
-#define MEMBER_FORKED "forked-"         /* the prefix of a backup with mail that its shard has lost */
+#define MEMBER_STAGED "cluster.new"        /* of a node that is about to become a member */
+#define MEMBER_ABANDONED "cluster.lost"    /* its presence continues a forced recovery */
+#define MEMBER_FORKED "forked-"            /* the prefix of a backup with mail that its shard has lost */
+#define MEMBER_REMOVED_MAIL "removed-mail" /* the same for all stores of a removed node */
 
 /* In those. */
 #define MEMBER_ADDRESSES "addresses" /* of peers that are not where the map says */
@@ -23,6 +24,7 @@
 #define MEMBER_REJOIN "rejoin"   /* the journals that a rejoin has set aside */
 #define MEMBER_DOUBT "doubt"     /* some replicas are yet to be compared, or differ */
 #define MEMBER_REMOVED "removed" /* a peer has reported this node's removal */
+#define MEMBER_SAVED "saved"     /* the backups of a removed node */
 #define MEMBER_SHARDS "shards"
 
 /* In the file of a copy's index, before the node that it comes from. Without an index it stands first. */

@@ -107,6 +107,7 @@ static void member_tick(struct member *member)
 	if ((member->peers.outdated || member->removed) && member_peers_update(member))
 		member_fail(member, "cannot follow the cluster map: out of memory");
 	member_fence_tick(member);
+	member_departure_tick(member);
 	/* Before the next step, which takes a pause of this node off the timers that this one starts. */
 	member_idle_tick(member);
 	member_progress_tick(member);

@@ -44,9 +44,9 @@ struct member_options {
 	void (*directory_changed)(void *arg);    /* or a stored setting */
 	/* Appends the answer to a peer's member_query(). Runs on a thread of its own, and may block. */
 	void (*answer)(void *arg, const char *question, struct keel_buffer *answer);
-	/* Writes or completes a backup of one replica's store, unless progress() cancels it. Blocks. */
-	int (*save)(struct store *store, const struct store_config *config, const char *path,
-		    store_progress_fn progress, void *progress_arg, struct keel_buffer *error);
+	/* Writes or completes a backup of those stores, unless progress() cancels it. Sets its member_backup_mark(). Blocks. */
+	int (*save)(struct store *const *stores, size_t count, const struct store_config *config, const char *path,
+		    store_progress_fn progress, void *progress_arg, uint64_t *mark, struct keel_buffer *error);
 	void *arg;
 };
 

@@ -3,9 +3,6 @@
 #include "porcupined/cluster/member/state.h"
 #include "porcupined/node/metrics.h"
 
-#define ADVICE_LOST_MAIL \
-	"after a forced recovery it may have the only copy of some mail: run porcupinectl backup DIR here, with a " \
-	"new directory, and porcupinectl restore DIR --lost on a member; "
 #define SPLIT_GRACE_MS 3000
 #define JOIN_GRACE_MS 5000
 
@@ -165,8 +162,7 @@ void member_health_localize(struct member *member, struct cluster_health *health
 	member_check_thread(member);
 	if (member->removed) {
 		health->state = CLUSTER_REMOVED;
-		snprintf(health->summary, sizeof(health->summary), "removed: this node is no longer a member; %s%s",
-			 member->tiebreaker ? "" : ADVICE_LOST_MAIL, "move its store.path aside before it joins again");
+		member_departure_describe(member, health->summary, sizeof(health->summary));
 	} else if (member->error[0]) {
 		health->state = CLUSTER_FAILED;
 		snprintf(health->summary, sizeof(health->summary), "failed: this node's replica has stopped: %s",

@@ -54,6 +54,28 @@ int shard_log_next(const struct journal *journal, uint64_t group, uint64_t *inde
 	return err;
 }
 
+bool shard_log_has_command(const struct journal *journal, uint64_t group, uint64_t index)
+{
+	const struct journal_group *log = journal_group_find(journal, group);
+	struct keel_buffer entry = { 0 };
+	struct journal_entry stored;
+	bool has_command = false;
+
+	while (!has_command && log && journal_entry_peek(log, ++index, &stored)) {
+		struct shard_part part;
+
+		if (stored.type != REPLICA_ENTRY_COMMAND)
+			continue;
+		keel_buffer_clear(&entry);
+		if (journal_entry_read(log, index, &entry) || !shard_part_decode(&part, entry.data, entry.len))
+			has_command = true;
+		else
+			has_command = part.len > 0; /* else it is a barrier */
+	}
+	keel_buffer_free(&entry);
+	return has_command;
+}
+
 int shard_refound(struct journal *journal, uint64_t group, uint64_t id, uint64_t index)
 {
 	const struct replica_configuration founders = { .count = 1, .members = { { id, true } } };

@@ -10,6 +10,8 @@
  * -ENOENT at the end of the log, or another -errno.
  */
 int shard_log_next(const struct journal *journal, uint64_t group, uint64_t *index, struct keel_buffer *command);
+/* Whether the log has a command after that index, or a part of one. An entry that cannot be read counts as one. */
+bool shard_log_has_command(const struct journal *journal, uint64_t group, uint64_t index);
 /*
  * Replaces the group in the journal with one whose only member is 'id', and whose durable state counts as applied up to
  * 'index'. The next commit makes both changes or none. Returns 0 or -errno.

@@ -16,7 +16,8 @@
 #define PEER_SERVICES(X) \
 	X(LINK, "porcupine-peer/1") \
 	X(COPY, "porcupine-copy/1") \
-	X(JOIN, "porcupine-join/1")
+	X(JOIN, "porcupine-join/1") \
+	X(DEPARTURE, "porcupine-departure/1")
 
 enum peer_service {
 #define X(name, protocol) PEER_SERVICE_##name,

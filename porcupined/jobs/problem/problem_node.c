@@ -10,6 +10,7 @@
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/cluster/admin/settings.h"
+#include "porcupined/cluster/member/recovery/unrestored.h"
 #include "porcupined/keys/acme/acme.h"
 #include "porcupined/jobs/backup_watch.h"
 #include "porcupined/jobs/training.h"
@@ -298,8 +299,21 @@ static void webmail_examine(const struct examination *at)
 		examination_note(at, PROBLEM_WEBMAIL_DOWN, fault);
 }
 
-static bool job_has_own_kind(const char *job)
+static void unrestored_examine(const struct examination *at)
 {
+	json_auto_t *texts = at->node->member ? member_unrestored_list(at->node->member) : NULL;
+	const char *name;
+	json_t *text;
+
+	json_object_foreach(texts, name, text)
+		problem_note(at->findings, PROBLEM_MAIL_UNRESTORED, name, at->options.name, "%s",
+			     json_string_value(text));
+}
+
+static bool job_has_own_kind(const struct examination *at, const char *job)
+{
+	if (!strcmp(job, "compare"))
+		return problem_set_find(at->findings, PROBLEM_MAIL_UNRESTORED, at->options.name) != NULL;
 	if (!strcmp(job, "acme-order"))
 		return node_metric.certificates_failing;
 	return !strcmp(job, "directory-probe") || !strcmp(job, "directory-sync");
@@ -320,7 +334,7 @@ static void jobs_examine(const struct examination *at)
 			continue;
 		if (!strcmp(name, "directory-sync") && node_metric.directory_failing && !has_directory_problem)
 			examination_note(at, PROBLEM_DIRECTORY_SYNC_FAILING, error);
-		if (json_is_true(json_object_get(job, "failing")) && !job_has_own_kind(name))
+		if (json_is_true(json_object_get(job, "failing")) && !job_has_own_kind(at, name))
 			problem_note(at->findings, PROBLEM_JOB_FAILING, name, at->options.name, "%s", error);
 	}
 }
@@ -338,6 +352,7 @@ void problem_node_examine(struct node *node, const struct rules *rules, struct p
 	dns_examine(&at);
 	certificates_examine(&at);
 	webmail_examine(&at);
+	unrestored_examine(&at);
 	jobs_examine(&at);
 	backup_watch_examine(at.options.name, findings);
 	lockouts_examine(rules, at.options.name, findings);

@@ -116,6 +116,9 @@ enum {
 	X(RECORDS_LOST, "records-lost", "RecordsLost", CRITICAL, NODE, 1, PROBLEM_EXPLAINS, \
 	  "Damaged records have no intact copy", \
 	  "Run porcupinectl restore BACKUP --damaged.") \
+	X(MAIL_UNRESTORED, "mail-unrestored", "MailUnrestored", CRITICAL, SHARED, 0, 0, \
+	  "A node may have the only copy of some mail", \
+	  "Do not empty the node's store. Return its mail with porcupinectl restore DIR --lost on a member.") \
 	X(BODY_MISSING, "body-missing", "BodyMissing", CRITICAL, NODE, 1, 0, \
 	  "A message's body was not found in another shard", \
 	  "Run porcupinectl scrub, and restore the accounts that it names.") \

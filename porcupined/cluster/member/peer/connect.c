@@ -265,8 +265,13 @@ static int accept_serve(struct connection_task *work)
 	if (stream->service == PEER_SERVICE_JOIN)
 		return member_join_serve(member, stream);
 	err = stream_authorize(member, stream, &work->id);
+	/* Any client can claim a removed node's id with a certificate of another CA. */
+	if (err == -EIDRM && stream->service == PEER_SERVICE_DEPARTURE && !peer_stream_is_foreign(stream))
+		return member_departure_serve(member, stream, work->id);
 	if (err)
 		return err;
+	if (stream->service == PEER_SERVICE_DEPARTURE)
+		return peer_stream_fail(stream, -EAGAIN, "it has not heard of the removal");
 	work->authorized = true;
 	return stream->service == PEER_SERVICE_COPY ? member_copy_serve(member, stream, work->id) : hello_answer(work);
 }

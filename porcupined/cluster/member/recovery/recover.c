@@ -3,6 +3,7 @@
 #include <openssl/rand.h>
 #include <unistd.h>
 
+#include "porcupined/cluster/member/recovery/point.h"
 #include "porcupined/cluster/member/recovery/takeover.h"
 #include "porcupined/cluster/member/state.h"
 
@@ -19,6 +20,7 @@ struct attempt {
 	struct cluster_map map;
 	struct cluster_recovery plan;
 	struct cluster_command command;
+	struct member_points points;
 	uint64_t recent; /* an abandoned node that has not been silent for long enough, or 0 */
 	int result;      /* of the command: an enum cluster_result or -errno */
 };
@@ -27,6 +29,7 @@ static void attempt_clear(struct attempt *attempt)
 {
 	cluster_map_free(&attempt->map);
 	cluster_recovery_free(&attempt->plan);
+	member_points_exit(&attempt->points);
 }
 
 static const char *node_name(const struct cluster_map *map, uint64_t id)
@@ -101,6 +104,8 @@ static int attempt_plan(struct attempt *attempt, struct keel_buffer *error)
 		err = -ECANCELED;
 	if (!err && !member_call(attempt->member, takeover_check, attempt))
 		err = -ECANCELED;
+	if (!err && attempt->plan.verdict == CLUSTER_RECOVERY_PLANNED && !attempt->recent)
+		member_points_init(&attempt->points, attempt->member, &attempt->map, &attempt->plan, inventories);
 	for (unsigned i = 0; i < attempt->map.node_count; i++)
 		cluster_inventory_free(&inventories[i]);
 	free(inventories);
@@ -367,8 +372,10 @@ int member_recover_shards(struct member *member, bool force, bool discard, json_
 
 	*report = NULL;
 	err = recovery_run(&attempt, force, report, error);
-	if (!err && force)
+	if (!err && force) {
 		err = shards_await(&attempt, error);
+		member_points_record(&attempt.points, member, attempt.lossless);
+	}
 	if (err)
 		json_decref(keel_take(*report));
 	return err;

@@ -25,8 +25,19 @@ struct member_fence {
 	bool confirmed; /* the node may send Raft requests */
 };
 
+/* The first byte of a removed node's question. */
+enum departure_question { DEPARTURE_HISTORY = 1, DEPARTURE_REPORT };
+
+/* Of a removed node; under the member's lock. */
+struct member_departure {
+	bool has_started;
+	char advice[CLUSTER_SUMMARY_SIZE];  /* for the status, or "" */
+	char finding[CLUSTER_SUMMARY_SIZE]; /* for the list of problems, or "" */
+};
+
 struct member_recovery {
 	struct member_fence fence;
+	struct member_departure departure;
 	uint64_t revoked_index;   /* the watches of recoveries up to this map have ended */
 	uint64_t announced_index; /* of the last map that all peers were sent */
 	uint64_t survived_index;  /* of the last recovery in which this process is known to have taken part */
@@ -40,6 +51,15 @@ void member_fence_receive(struct member_peer *peer, const struct replica_message
 /* A peer has reported that this node was removed. */
 void member_fence_removed(struct member *member);
 
+/* departure.c */
+/* Starts the comparison of a removed node with the site. */
+void member_departure_tick(struct member *member);
+/* Writes the summary of a removed node's status. */
+void member_departure_describe(struct member *member, char *text, size_t size);
+
+/* unrestored.c, on a task's thread: answers one question of that removed node. Returns as the stream's functions do. */
+int member_departure_serve(struct member *member, struct peer_stream *stream, uint64_t node);
+
 /* refound.c */
 /* Whether the map lists a replica on this node that a recovery has made, and that the node does not have yet. */
 bool member_refound_is_due(const struct member *member, uint64_t group, struct cluster_origin *origin);
@@ -49,8 +69,6 @@ bool member_refound_start(struct member_group *group);
 bool member_refound_provide(struct member *member, uint64_t group);
 /* Notes whether the map that the node has just adopted is that of a recovery which it has survived. */
 void member_refound_note(struct member *member);
-/* Whether a recovery has continued the group without considering this replica, which may therefore have more. */
-bool member_refound_has_missed(const struct member_group *group);
 /* Ends the sessions that have a mailbox of a recovered shard open. */
 void member_refound_tick(struct member *member);
 

@@ -147,21 +147,6 @@ void member_refound_note(struct member *member)
 		member->recovery.survived_index = index;
 }
 
-static bool origin_misses(const struct cluster_origin *origin, void *arg)
-{
-	const struct member_group *group = arg;
-
-	if (origin->group != group->id || origin->index <= group->replica >> 32)
-		return false;
-	return origin->index != group->member->recovery.survived_index;
-}
-
-bool member_refound_has_missed(const struct member_group *group)
-{
-	member_check_thread(group->member);
-	return cluster_origins_each(&group->member->map, origin_misses, (void *)group);
-}
-
 static bool origin_revoke(const struct cluster_origin *origin, void *arg)
 {
 	struct member *member = arg;

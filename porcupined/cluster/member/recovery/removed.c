@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A node that a forced recovery has removed may have the only copy of acknowledged mail. The newest of it can be in the
- * journal alone, and the node's replicas never run again, so a backup has to apply the journal itself.
+ * A removed node may have the only copy of acknowledged mail. The newest of it can be in the journal alone, and the
+ * node's replicas never run again, so a backup has to apply the journal itself.
  */
 #include "porcupined/cluster/member/recovery/removed.h"
 
 #include "porcupined/cluster/member/state.h"
 
-struct removed_replica {
-	struct member_store *store; /* with a reference */
-	uint64_t snapshot_index;
-	uint64_t progress; /* the journal has dropped the commands that a store below this lacks */
-};
+#define MARKS_MAX 8
+
+static pthread_mutex_t stores_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static void removal_get(struct member *member, void *removed)
 {
@@ -26,67 +24,132 @@ bool member_is_removed(struct member *member)
 	return removed;
 }
 
+static void replica_collect(struct member_removed *removed, struct member_group *group)
+{
+	const struct member *member = group->member;
+	const struct journal *journal = member->journal.journal;
+	const struct cluster_shard *placement = member_group_placement(group);
+	struct member_removed_replica replica = {
+		.key = { .group = group->id, .replica = group->replica, .last = CLUSTER_BUCKETS - 1 },
+		.store = group->store,
+		.snapshot_index = shard_snapshot_index(journal, group->id),
+		.progress = shard_progress(journal, group->id),
+	};
+
+	/* A replica that rejoins has a store, although the journal lacks it. */
+	if (!replica.snapshot_index && (group->tiebreaker || !member_store_exists(member, group->id)))
+		return;
+	if (group->store) {
+		group->store->refs++;
+		replica.key.first = store_range(group->store->replica.store).first;
+		replica.key.last = store_range(group->store->replica.store).last;
+	} else if (placement) {
+		replica.key.first = placement->first;
+		replica.key.last = placement->last;
+	}
+	replica.is_incomplete = !group->store && !group->tiebreaker;
+	removed->replicas[removed->replica_count++] = replica;
+}
+
 static void replicas_collect(struct member *member, void *arg)
 {
-	const struct journal *journal = member->journal.journal;
 	struct member_removed *removed = arg;
 
 	keel_assert(member->removed);
 	member_groups_stop(member);
 	removed->replicas = calloc(member->replicas.count + 1, sizeof(*removed->replicas));
-	for (unsigned i = 0; removed->replicas && i < member->replicas.count; i++) {
-		struct member_group *group = member->replicas.groups[i];
-		const uint64_t index = shard_snapshot_index(journal, group->id);
-
-		if (!group->store) {
-			removed->incomplete += member_group_needs_store(group) && index;
-			continue;
-		}
-		group->store->refs++;
-		removed->replicas[removed->count++] = (struct removed_replica){
-			.store = group->store, .snapshot_index = index, .progress = shard_progress(journal, group->id)
-		};
-	}
+	for (unsigned i = 0; removed->replicas && i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->id != CLUSTER_ROOT_GROUP)
+			replica_collect(removed, member->replicas.groups[i]);
 }
 
-static int replica_complete(struct member_removed *removed, const struct removed_replica *replica)
+static int store_examine(struct member_removed *removed, struct member_removed_replica *replica)
 {
-	uint64_t applied;
-	const int err = store_command_applied(replica->store->replica.store, &applied);
+	struct store *store = replica->store->replica.store;
+	int err = store_barrier(store);
 
+	if (!err)
+		err = store_command_applied(store, &replica->applied);
 	if (err)
 		return err;
 	/* A copy was about to replace this store, and the journal continues that copy. */
-	if (applied < replica->progress) {
-		removed->incomplete++;
-		return 0;
-	}
-	return member_log_apply(replica->store, replica->snapshot_index);
+	replica->is_incomplete = replica->applied < replica->progress;
+	removed->stores[removed->count++] = store;
+	return 0;
 }
 
-int member_removed_init(struct member_removed *removed, struct member *member, struct keel_buffer *error)
+int member_removed_init(struct member_removed *removed, struct member *member)
 {
 	int err = 0;
 
 	*removed = (struct member_removed){ .member = member };
+	pthread_mutex_lock(&stores_lock);
 	if (!member_call(member, replicas_collect, removed))
 		return -ECANCELED;
-	removed->stores = (struct store **)calloc(removed->count + 1, sizeof(struct store *));
+	removed->stores = (struct store **)calloc(removed->replica_count + 1, sizeof(struct store *));
 	if (!removed->replicas || !removed->stores)
 		return -ENOMEM;
-	for (size_t i = 0; !err && i < removed->count; i++) {
-		removed->stores[i] = removed->replicas[i].store->replica.store;
-		err = replica_complete(removed, &removed->replicas[i]);
+	for (size_t i = 0; !err && i < removed->replica_count; i++) {
+		if (removed->replicas[i].store)
+			err = store_examine(removed, &removed->replicas[i]);
+		removed->incomplete += removed->replicas[i].is_incomplete;
 	}
-	if (err)
-		keel_buffer_printf(error, "cannot apply the journal in %s: %s", member->options.path, strerror(-err));
 	return err;
 }
 
 void member_removed_exit(struct member_removed *removed)
 {
-	for (size_t i = 0; i < removed->count; i++)
-		member_replica_put(removed->member, &removed->replicas[i].store->replica);
+	if (!removed->member)
+		return;
+	for (size_t i = 0; i < removed->replica_count; i++)
+		if (removed->replicas[i].store)
+			member_replica_put(removed->member, &removed->replicas[i].store->replica);
 	free(removed->replicas);
 	free((void *)removed->stores);
+	pthread_mutex_unlock(&stores_lock);
+}
+
+int member_removed_complete(struct member_removed *removed, struct keel_buffer *error)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < removed->replica_count; i++) {
+		const struct member_removed_replica *replica = &removed->replicas[i];
+
+		if (replica->store && !replica->is_incomplete)
+			err = member_log_apply(replica->store, replica->snapshot_index);
+	}
+	if (err)
+		keel_buffer_printf(error, "cannot apply the journal in %s: %s", removed->member->options.path,
+				   strerror(-err));
+	return err;
+}
+
+json_t *member_removed_backups(const struct member *member)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	json_t *backups = NULL;
+
+	if (!member_file_read(member->options.path, MEMBER_SAVED, &text) && text.len)
+		backups = json_loadb((const char *)text.data, text.len, 0, NULL);
+	return backups ?: json_object();
+}
+
+int member_removed_record(struct member_removed *removed, const char *path, uint64_t mark, struct keel_buffer *error)
+{
+	const char *top = removed->member->options.path;
+	json_auto_t *earlier = member_removed_backups(removed->member);
+	json_auto_t *backups = json_pack("{s:s, s:[I]}", "path", path, "marks", (json_int_t)mark);
+	json_t *marks = json_object_get(backups, "marks");
+	KEEL_AUTO_FREE char *text = NULL;
+	int err;
+
+	json_array_extend(marks, json_object_get(earlier, "marks"));
+	json_array_remove(marks, MARKS_MAX);
+	text = json_dumps(backups, JSON_COMPACT);
+	err = text ? member_file_write(top, MEMBER_DIRECTORY, MEMBER_SAVED, text, strlen(text)) : -ENOMEM;
+	if (err)
+		keel_buffer_printf(error, "cannot write %s/" MEMBER_DIRECTORY "/" MEMBER_SAVED ": %s", top,
+				   strerror(-err));
+	return err;
 }

@@ -9,79 +9,76 @@
 #include <sys/param.h>
 
 #include "porcupined/cluster/member/copy/copy.h"
+#include "porcupined/cluster/member/recovery/history.h"
 #include "porcupined/cluster/member/state.h"
 
 #define PEERS_WAIT_MS 3000 /* after a start, the map that drops a replica can arrive before the links to its peers */
-#define PEERS_PAUSE_MS 100
 
 struct fork_search {
 	struct member_group *group;
-	uint64_t nodes[REPLICA_MEMBERS_MAX]; /* the other replicas' nodes that have not answered */
-	unsigned count;
-	struct keel_buffer answer;
+	struct member_history_key key;
+	struct member_history history;
 	uint64_t index; /* the first at which the logs differ, or 0 */
 	uint64_t snapshot_index;
 	uint64_t progress; /* the journal has dropped the commands that a store below this lacks */
-	bool is_abandoned; /* by a forced recovery, which leaves no log to compare with */
+	bool is_abandoned; /* by a forced recovery that may lack some of its changes */
 };
+
+bool member_jumps_fetch(struct member *member, uint64_t node, uint64_t group, struct keel_buffer *jumps)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer answer = { 0 };
+	char question[64];
+
+	snprintf(question, sizeof(question), QUESTION_JUMPS " %" PRIu64, group);
+	if (node == member->id)
+		member_rejoin_answer(member, question, &answer);
+	else
+		member_query_node(member, node, question, &answer);
+	if (answer.len > 1 && answer.data[0] == ANSWER_MARK)
+		keel_buffer_append(jumps, answer.data + 1, answer.len - 1);
+	return answer.len > 0;
+}
 
 static void search_init(struct member *member, void *arg)
 {
 	struct fork_search *search = arg;
-	const struct cluster_shard *placement = member_placement(member, search->group->id);
+	const struct member_group *group = search->group;
+	const struct cluster_shard *placement = member_group_placement(group);
 
-	search->snapshot_index = shard_snapshot_index(member->journal.journal, search->group->id);
-	search->progress = shard_progress(member->journal.journal, search->group->id);
-	search->is_abandoned = search->snapshot_index && member_refound_has_missed(search->group);
-	for (unsigned i = 0; placement && i < placement->count && search->count < KEEL_COUNT(search->nodes); i++) {
-		const uint64_t node = cluster_replica_node(placement->replicas[i].id);
-
-		if (node != member->id)
-			search->nodes[search->count++] = node;
-	}
+	search->snapshot_index = shard_snapshot_index(member->journal.journal, group->id);
+	search->progress = shard_progress(member->journal.journal, group->id);
+	search->key = (struct member_history_key){ .group = group->id,
+						   .replica = group->replica,
+						   .first = placement ? placement->first : 0,
+						   .last = placement ? placement->last : CLUSTER_BUCKETS - 1 };
 }
 
-static void answer_compare(struct member *member, void *arg)
+static void search_compare(struct member *member, void *arg)
 {
 	struct fork_search *search = arg;
-	const uint64_t index = shard_fork_find(member->journal.journal, search->group->id, search->answer.data + 1,
-					       search->answer.len - 1);
 
-	if (index && (!search->index || index < search->index))
-		search->index = index;
-}
-
-static void peers_ask(struct fork_search *search)
-{
-	struct member *member = search->group->member;
-	char question[64];
-
-	snprintf(question, sizeof(question), QUESTION_JUMPS " %" PRIu64, search->group->id);
-	for (unsigned i = search->count; i--;) {
-		keel_buffer_clear(&search->answer);
-		if (member_query_node(member, search->nodes[i], question, &search->answer) || !search->answer.len)
-			continue;
-		search->nodes[i] = search->nodes[--search->count];
-		if (search->answer.data[0] == ANSWER_MARK)
-			member_call(member, answer_compare, search);
-	}
-	keel_buffer_free(&search->answer);
+	if (search->history.recovery)
+		search->is_abandoned = member_history_lacks(member, search->group->id, &search->history, 0);
+	else
+		search->index = member_history_find_fork(member, search->group->id, &search->history);
 }
 
 /* A member that stops makes no comparison, so that is an error. */
 static int fork_find(struct fork_search *search, unsigned wait_ms)
 {
 	struct member *member = search->group->member;
-	const uint64_t deadline = member_clock() + wait_ms;
+	int err;
 
 	if (!member_call(member, search_init, search))
 		return -ECANCELED;
-	if (!search->snapshot_index || search->is_abandoned)
+	/* A replica that has lost its journal still has a store. */
+	if (!search->snapshot_index && !member_store_exists(member, search->group->id))
 		return 0;
-	peers_ask(search);
-	while (search->count && member_clock() < deadline && !copy_pause(member, NULL, PEERS_PAUSE_MS))
-		peers_ask(search);
-	return copy_pause(member, NULL, 0);
+	err = member_history_get(member, &search->key, wait_ms, &search->history);
+	if (!err && !member_call(member, search_compare, search))
+		err = -ECANCELED;
+	member_history_exit(&search->history);
+	return err;
 }
 
 static int progress_check(uint64_t done, uint64_t total, void *member)
@@ -89,11 +86,23 @@ static int progress_check(uint64_t done, uint64_t total, void *member)
 	return copy_pause(member, NULL, 0) != 0;
 }
 
+int member_stores_save(struct member *member, struct store *const *stores, size_t count, const char *path,
+		       uint64_t *mark, struct keel_buffer *error)
+{
+	const int err =
+		member->options.save(stores, count, &member->store_config, path, progress_check, member, mark, error);
+
+	if (!err)
+		keel_log(KEEL_LOG_ERROR, "cluster: saved a replica that may have mail which its shard lacks", "path",
+			 path, NULL);
+	return err;
+}
+
 static int store_save(struct member_store *store, const struct fork_search *search, struct keel_buffer *error)
 {
 	struct member *member = store->member;
 	char path[PATH_MAX], name[64];
-	uint64_t progress;
+	uint64_t progress, mark;
 	int err = store_command_applied(store->replica.store, &progress);
 
 	if (err)
@@ -104,11 +113,9 @@ static int store_save(struct member_store *store, const struct fork_search *sear
 	progress -= MIN(progress, store->base);
 	snprintf(name, sizeof(name), MEMBER_FORKED "%" PRIu64 "-%" PRIu64, store->group->id, progress);
 	member_path(path, member->options.path, name, "");
-	err = member->options.save(store->replica.store, &member->store_config, path, progress_check, member, error);
+	err = member_stores_save(member, &store->replica.store, 1, path, &mark, error);
 	if (err)
 		return err;
-	keel_log(KEEL_LOG_ERROR, "cluster: saved a replica that may have mail which its shard lacks", "path", path,
-		 NULL);
 	member->rejoin.forked = true;
 	return 0;
 }
@@ -233,5 +240,8 @@ bool member_fork_find(struct member *member, struct keel_buffer *problem)
 	if (backup.len)
 		keel_buffer_printf(problem, "%s%s", problem->len ? "; " : "", keel_buffer_text(&backup));
 	member->rejoin.forked = problem->len > 0;
+	pthread_mutex_lock(&member->lock);
+	snprintf(member->rejoin.finding, sizeof(member->rejoin.finding), "%s", keel_buffer_text(problem));
+	pthread_mutex_unlock(&member->lock);
 	return problem->len > 0;
 }

@@ -7,6 +7,7 @@
 #define PORCUPINED_CLUSTER_MEMBER_REJOIN_REJOIN_H
 
 #include "porcupined/cluster/member/replica/group.h"
+#include "porcupined/cluster/placement/health.h"
 #include "porcupined/cluster/shard/restore.h"
 
 #define QUESTION_EVIDENCE "\1evidence"
@@ -14,6 +15,7 @@
 #define QUESTION_OUTLINE "\1outline"
 #define QUESTION_ENTRIES "\1entries"
 #define ANSWER_MARK 1 /* the first byte of their answers; release 0.3.0 takes the questions for keys of the trace */
+#define SAVE_PAUSE_MS 60000 /* after a failed attempt to save a replica, as on a full disk */
 
 struct member_peer;
 
@@ -32,6 +34,7 @@ struct member_rejoin {
 	char due[REPLICA_ERROR_SIZE];  /* damage that the scrub has found, and that nothing has needed yet; or "" */
 	bool waived;                   /* see member_evidence_waive() */
 	_Atomic bool forked;           /* any thread; see member_fork_find() */
+	char finding[CLUSTER_SUMMARY_SIZE]; /* what that has last found, or ""; under the member's lock */
 	uint64_t end_time;
 	uint64_t horizon; /* the index of a map that the node had not passed before the loss; 0 until one is known */
 	unsigned tasks;
@@ -67,6 +70,11 @@ uint64_t member_term_fresh(void);
  * has overwritten, they are saved as a backup. 'open' is NULL if the store is closed.
  */
 int member_fork_save(struct member_group *group, struct member_store *open);
+/* Writes that backup, and sets its member_backup_mark(). */
+int member_stores_save(struct member *member, struct store *const *stores, size_t count, const char *path,
+		       uint64_t *mark, struct keel_buffer *error);
+/* Appends the jumps of the group's log on that node, which may be this one. Returns false if it does not answer. */
+bool member_jumps_fetch(struct member *member, uint64_t node, uint64_t group, struct keel_buffer *jumps);
 
 /* scrub.c: creates or removes MEMBER_DOUBT. */
 int member_doubts_mark(const char *store, bool found);

@@ -16,7 +16,6 @@
 #define HEARTBEATS_PER_ELECTION 8
 /* Mail flows without the root group, so it trades a slower election for fewer heartbeats. */
 #define ROOT_SLOWDOWN 3
-#define SAVE_PAUSE_MS 60000 /* after a failed attempt to save a forked replica, as on a full disk */
 
 struct store_task {
 	struct member_task task;

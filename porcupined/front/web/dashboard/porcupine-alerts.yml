@@ -190,6 +190,12 @@ groups:
         annotations:
           summary: "Damaged records have no intact copy."
           description: "Run porcupinectl restore BACKUP --damaged. porcupinectl problems has the details."
+      - alert: PorcupineMailUnrestored
+        expr: max by (job) (porcupined_problems{kind="mail-unrestored"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A node may have the only copy of some mail."
+          description: "Do not empty the node's store. Return its mail with porcupinectl restore DIR --lost on a member. porcupinectl problems has the details."
       - alert: PorcupineBodyMissing
         expr: max by (job) (porcupined_problems{kind="body-missing"}) > 0
         labels: {severity: critical}

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "porcupined/cluster/member/recovery/point.h"
 #include "porcupined/cluster/placement/recovery.h"
 
 #define NODES 5
@@ -288,6 +289,31 @@ START_TEST(inventory_has_one_encoding)
 }
 END_TEST
 
+START_TEST(replica_is_compared_with_the_point)
+{
+	const struct member_point point = { .term = 7, .index = 50, .jump_term = 5 };
+	const struct member_point takeover = { .term = 7, .index = 50, .is_takeover = true };
+	const struct member_point_log equal = { .last_term = 7, .point_term = 7 };
+	const struct member_point_log longer = { .last_term = 7, .point_term = 7, .has_command = true };
+	const struct member_point_log applied = { .last_term = 7, .has_applied = true };
+	const struct member_point_log reelected = { .last_term = 8, .point_term = 7 };
+	const struct member_point_log overwritten = { .last_term = 8, .point_term = 8 };
+	const struct member_point_log stale = { .last_term = 6, .has_command = true };
+	const struct member_point_log forked = { .last_term = 4 };
+
+	ck_assert(member_point_lacks(&(struct member_point){ 0 }, &(struct member_point_log){ 0 }));
+	ck_assert(!member_point_lacks(&point, &equal));
+	ck_assert(member_point_lacks(&point, &longer));
+	ck_assert(member_point_lacks(&point, &applied));
+	ck_assert(!member_point_lacks(&point, &reelected));
+	ck_assert(member_point_lacks(&point, &overwritten));
+	ck_assert(!member_point_lacks(&point, &stale));
+	ck_assert(member_point_lacks(&point, &forked));
+	ck_assert(!member_point_lacks(&takeover, &longer));
+	ck_assert(member_point_lacks(&takeover, &applied));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("cluster_recovery");
@@ -306,6 +332,7 @@ int main(void)
 	tcase_add_test(tc, only_a_node_that_stays_must_be_upgraded);
 	tcase_add_test(tc, bad_command_changes_nothing);
 	tcase_add_test(tc, inventory_has_one_encoding);
+	tcase_add_test(tc, replica_is_compared_with_the_point);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
