@@ -96,7 +96,6 @@ static void record_command_fill(struct cluster_command *command, struct cluster_
 
 struct cluster_safety_verdict cluster_safety_assess(const struct cluster_map *map, unsigned replicas)
 {
-	const struct cluster_node *tiebreaker = cluster_map_find_tiebreaker(map);
 	const struct cluster_safety reached = map_count_reached(map, replicas);
 	struct cluster_safety_verdict verdict = {
 		/* A draining node keeps the replicas that no other node can take. */
@@ -105,7 +104,7 @@ struct cluster_safety_verdict cluster_safety_assess(const struct cluster_map *ma
 	};
 
 	/* To add a tiebreaker is to choose two copies. Such a site has three only while it replaces a server. */
-	if (tiebreaker && !tiebreaker->leaving)
+	if (cluster_map_find_tiebreaker(map))
 		verdict.remembered.copies = MIN(verdict.remembered.copies, CLUSTER_PAIR);
 	verdict.is_reduced = safety_is_below(verdict.present, verdict.remembered);
 	return verdict;
@@ -128,7 +127,7 @@ bool cluster_safety_accept(const struct cluster_map *map, unsigned replicas, str
 {
 	const struct cluster_safety_verdict verdict = cluster_safety_assess(map, replicas);
 
-	record_command_fill(command, safety_min(verdict.present, verdict.remembered));
+	record_command_fill(command, verdict.present);
 	return verdict.is_reduced;
 }
 
