@@ -311,7 +311,7 @@ int store_each_property(struct store *store, const struct store_id *account, con
 
 /* Opens a message for reading: finds it and pins its segment. return_path and delivered_to are owned by the reader. */
 int store_reader_open(struct store *store, const struct store_message *message, struct store_reader **out);
-/* Selects what store_reader_next() gives, before its first call. Anything but the whole body is read without read-ahead. */
+/* Selects what store_reader_next() gives, before its first call. A small extent is read without read-ahead. */
 void store_reader_narrow(struct store_reader *reader, struct message_extent extent);
 /* If it is a reference (hidden.h), another shard has the bytes, and store_reader_next() returns -ENOLINK. */
 const struct store_id *store_reader_body(const struct store_reader *reader);

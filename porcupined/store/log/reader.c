@@ -122,8 +122,8 @@ void store_reader_narrow(struct store_reader *r, struct message_extent extent)
 	r->unpacker.extent = extent;
 	if (!r->segment || extent.kind == MESSAGE_EXTENT_WHOLE)
 		return;
-	/* A large body without frames is read from end to end all the same. */
-	if (unpack_is_partial(&r->unpacker) || !unpack_is_long(&r->unpacker))
+	/* A long range, or a large body without frames, is read in order and gains from read-ahead. */
+	if (!unpack_is_long(&r->unpacker))
 		r->fd = segment_random_fd(&r->store->segments, r->segment);
 }
 

@@ -6,6 +6,7 @@
 #define LOOKUP_COST 512 /* bytes that take as long to read as a look-up in the store's index */
 #define PARSE_STEP (64u << 10)
 #define LARGE (256u << 10) /* bytes of a message from which several opens cost less than reading all of it */
+#define RANGES_MAX 4       /* opens on one way through a message; each reads a body without frames from its start */
 
 void imap_content_init(struct imap_content *c, const struct imap_backend *backend, void *arg)
 {
@@ -188,8 +189,19 @@ static bool reader_reaches(const struct imap_content *c, uint64_t from, uint64_t
 		return false;
 	if (c->extent.kind != MESSAGE_EXTENT_RANGE)
 		return c->extent.kind == MESSAGE_EXTENT_WHOLE;
+	if (to <= c->extent.to || to <= c->at + c->left)
+		return true;
 	/* The next piece of a download has often come with the last one. */
-	return to <= c->extent.to || (c->was_paused && from == c->at);
+	return c->was_paused && from == c->at;
+}
+
+/* A digest has hundreds of parts, so after the first few, one reader takes the rest of the message. */
+static int begin_for_part(struct imap_content *c, uint64_t from, uint64_t to)
+{
+	const bool advances = c->reading && c->extent.kind == MESSAGE_EXTENT_RANGE && c->at <= from;
+
+	c->ranges = advances ? c->ranges + 1 : 1;
+	return begin_for_range(c, from, c->ranges < RANGES_MAX ? to : UINT64_MAX);
 }
 
 int imap_content_seek(struct imap_content *c, uint64_t from, uint64_t to)
@@ -202,7 +214,7 @@ int imap_content_seek(struct imap_content *c, uint64_t from, uint64_t to)
 		if (c->has_head && to <= c->header.length)
 			ret = begin_for_parsing(c, MESSAGE_EXTENT_HEADER);
 		else
-			ret = begin_for_range(c, from, to);
+			ret = begin_for_part(c, from, to);
 	}
 	while (!ret && c->at < from) {
 		const ssize_t n = imap_content_next(c, from - c->at, &data);

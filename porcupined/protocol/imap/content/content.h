@@ -27,6 +27,7 @@ struct imap_content {
 	bool reading;
 	struct message_extent extent; /* of the reader */
 	uint64_t until;               /* the end of the octets that are wanted */
+	unsigned ranges;              /* opened one after the other, in ascending order */
 	bool was_paused;              /* the reader is from an earlier command */
 	uint64_t at;                  /* offset of what the backend gives next */
 	const uint8_t *chunk;         /* what it gave and nobody has taken */
