@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "porcupined/mail/value/hidden.h"
+#include "porcupined/mail/value/kept.h"
 #include "porcupined/store/index/index_check.h"
 #include "porcupined/store/state.h"
 #include "porcupined/store/txn/handover.h"
@@ -26,6 +27,25 @@ struct measurement {
 	uint64_t pause_ms;
 };
 
+static bool account_is_removed(const struct measurement *measurement, const struct store_id *account)
+{
+	const uint8_t *address;
+	size_t len;
+
+	if (index_get(&measurement->store->index, measurement->txn, INDEX_ACCOUNT_ID, account, sizeof(*account), NULL,
+		      0, &address, &len))
+		return false;
+	return len && kept_account_is_name((const char *)address);
+}
+
+static void mailbox_count(struct measurement *measurement, const struct store_id *account, uint64_t bytes)
+{
+	if (store_id_has_kind(account, STORE_KEPT) || account_is_removed(measurement, account))
+		measurement->space.kept_bytes += bytes;
+	else if (!store_id_is_hidden(account))
+		measurement->space.mail_bytes += bytes;
+}
+
 static int mailboxes_measure(struct measurement *measurement)
 {
 	MDB_cursor *cursor;
@@ -42,8 +62,8 @@ static int mailboxes_measure(struct measurement *measurement)
 			continue;
 		memcpy(&account, key.mv_data, sizeof(account));
 		memcpy(&row, value.mv_data, sizeof(row));
-		if (!store_id_is_hidden(&account))
-			measurement->space.mail_bytes += row.octets;
+		if (row.octets)
+			mailbox_count(measurement, &account, row.octets);
 		measurement->pause_ms += MAILBOX_PAUSE_MS;
 	}
 	mdb_cursor_close(cursor);
@@ -87,15 +107,11 @@ static int space_measure(struct measurement *measurement)
 {
 	struct store *store = measurement->store;
 	KEEL_AUTO_FREE uint64_t *ids = NULL;
-	struct store_usage kept = { 0 };
 	size_t n = 0;
-	int ret = store_hidden_usage(store, STORE_KEPT, &kept);
+	int ret = segment_ids(&store->segments, &ids, &n);
 
-	if (!ret)
-		ret = segment_ids(&store->segments, &ids, &n);
 	if (ret)
 		return ret;
-	measurement->space.kept_bytes = kept.octets;
 	measurement->space.used_bytes = store_index_size(store);
 	measurement->txn = index_read(&store->index);
 	if (!measurement->txn)

@@ -8,7 +8,7 @@
 /* X(field), which is also the key in JSON. */
 #define STORE_SPACE_FIELDS(X) \
 	X(mail_bytes) /* of the messages in the mailboxes, as clients get them; each copy counts */ \
-	X(kept_bytes) /* likewise, of the deleted messages that can be undeleted */ \
+	X(kept_bytes) /* likewise, of the deleted messages and removed accounts that can be undeleted */ \
 	X(used_bytes) /* of the segments and the index, without preallocated space */ \
 	X(dead_bytes) /* the part of used_bytes that compaction can reclaim */
 
