@@ -122,8 +122,8 @@ static int step_run(struct store *store, struct compact_goal goal, struct store_
 int store_bound_step(struct store *store, struct store_bound *bound)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
-	/* The margin keeps a store from needing a little more every day. */
-	struct compact_goal goal = { .start_percent = bound->percent, .end_percent = bound->percent * 2 / 3 };
+	/* The margin keeps a store from needing a little more every day. A busy store would never reach 0. */
+	struct compact_goal goal = { .start_percent = bound->percent, .end_percent = MAX(bound->percent * 2 / 3, 1) };
 	int ret;
 
 	if (bound->is_unfinished)

@@ -14,6 +14,7 @@
 
 #include "porcupined/store/backup/snapshot.h"
 #include "porcupined/store/state.h"
+#include "porcupined/store/upkeep/compact.h"
 #include "porcupined/store/upkeep/reclaim.h"
 #include "tests/unit/store/fixture.h"
 #include "tests/unit/store/settle.h"
@@ -428,6 +429,26 @@ START_TEST(the_bound_covers_the_open_segment)
 	ck_assert_uint_eq(fixture_count(&f, &a), 81);
 }
 
+/* Otherwise each change during a step would call for a further step. */
+START_TEST(the_least_bound_leaves_some_dead_bytes)
+{
+	static const unsigned keep[] = { 20, 60, 60, 60, 60, 59, 60, 60 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
+	struct store_bound bound = { .percent = 1 };
+	uint64_t dead = 0;
+
+	f.config.segment_size *= 4;
+	reopen(false);
+	fill(8);
+	thin(keep, 8);
+	ck_assert_int_eq(store_bound_step(f.store, &bound), 0);
+	ck_assert_uint_gt(bound.freed, 40 * MESSAGE);
+	ck_assert_int_eq(compact_candidates(f.store, 0, &list), 0);
+	for (size_t i = 0; i < list.len / sizeof(struct candidate); i++)
+		dead += ((const struct candidate *)(const void *)list.data)[i].dead;
+	ck_assert_uint_ge(dead, MESSAGE);
+}
+
 static int reserve_check(uint64_t done, uint64_t total, void *arg)
 {
 	ck_assert_uint_ge(disk - used(), f.config.reserve + f.config.segment_size);
@@ -469,6 +490,7 @@ int main(void)
 	tcase_add_test(t, half_dead_ones_go);
 	tcase_add_loop_test(t, the_bound_is_reached_in_steps, 0, 2);
 	tcase_add_test(t, the_bound_covers_the_open_segment);
+	tcase_add_test(t, the_least_bound_leaves_some_dead_bytes);
 	tcase_add_test(t, the_bound_leaves_the_reserve);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
