@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The frame reader on any bytes. A fuzzer does not guess checksums, so a copy of the input gets right ones. The input
- * is also packed as a message, and must come back.
+ * The frame reader on any bytes. A fuzzer does not guess checksums, so a copy of the input gets right ones. The
+ * store's decoder then reads each kind of extent. The input is also packed as a message, and must come back.
  */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "porcupined/mail/value/crc32c.h"
 #include "porcupined/store/frame/pack.h"
+#include "porcupined/store/log/unpack.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ROW_SIZE 4
@@ -74,6 +76,65 @@ static void form_read(const uint8_t *data, size_t n, uint64_t size)
 	assert(end == size);
 }
 
+static int payload_lend(void *arg, uint32_t offset, size_t n, const uint8_t **data)
+{
+	const struct keel_buffer *payload = arg;
+
+	assert(offset <= payload->len && n <= payload->len - offset);
+	*data = payload->data + offset;
+	return 0;
+}
+
+static int collect(void *out, const void *data, size_t n)
+{
+	return keel_buffer_append(out, data, n);
+}
+
+static int extent_read(struct keel_buffer *payload, uint64_t size, struct message_extent extent,
+		       struct keel_buffer *out)
+{
+	KEEL_CLEANUP(unpack_exit)
+	struct unpacker unpacker = { .flags = RECORD_FRAMES,
+				     .length = (uint32_t)payload->len,
+				     .raw = (uint32_t)(size + RECORD_DIGEST),
+				     .crc = crc32c(0, payload->data, payload->len),
+				     .extent = extent,
+				     .load = payload_lend,
+				     .arg = payload };
+	int ret;
+
+	keel_buffer_clear(out);
+	ret = unpack_each(&unpacker, collect, out);
+	assert(!ret || ret == -EBADMSG);
+	return ret;
+}
+
+/* If the whole message can be read, each extent can, and a range has the same bytes. */
+static void extents_read(const uint8_t *data, size_t n, uint64_t size)
+{
+	static const uint8_t digest[RECORD_DIGEST];
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer whole = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer part = { 0 };
+	const uint32_t dice = crc32c(0, data, n);
+	struct message_extent extent = { .from = dice % (size + 2) };
+	bool is_intact;
+
+	extent.to = extent.from + (dice >> 16);
+	keel_buffer_append(&payload, data, n);
+	keel_buffer_append(&payload, digest, sizeof(digest));
+	is_intact = !extent_read(&payload, size, extent, &whole);
+	for (extent.kind = MESSAGE_EXTENT_HEADER; extent.kind <= MESSAGE_EXTENT_RANGE; extent.kind++) {
+		const int ret = extent_read(&payload, size, extent, &part);
+
+		assert(!ret || !is_intact);
+	}
+	if (!is_intact || extent.from >= MIN(extent.to, whole.len))
+		return;
+	assert(extent.from + part.len >= MIN(extent.to, whole.len) && extent.from + part.len <= whole.len);
+	assert(!memcmp(part.data, whole.data + extent.from, part.len));
+}
+
 static int compare(void *arg, const void *data, size_t n)
 {
 	const uint8_t **expected = arg;
@@ -87,15 +148,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer packed = { 0 };
 	uint8_t *copy = malloc(n ? n : 1);
 	const uint8_t *expected = data;
+	uint64_t size;
 	int ret;
 
 	memcpy(copy, data, n);
-	form_read(copy, n, form_seal(copy, n));
+	size = form_seal(copy, n);
+	form_read(copy, n, size);
+	extents_read(copy, n, size);
 	free(copy);
 	form_read(data, n, n);
 	ret = frame_pack_all(data, n, &packed);
 	if (!ret)
 		ret = frame_unpack_all(packed.data, packed.len, n, compare, &expected);
 	assert(!ret && expected == data + n);
+	extents_read(packed.data, packed.len, n);
 	return 0;
 }
