@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import signal
 import subprocess
 import tempfile
 
@@ -17,7 +18,7 @@ exec unshare --mount sh -ec '
 	mount -t tmpfs tmpfs /sys/fs/cgroup
 	mount -t cgroup2 cgroup2 /sys/fs/cgroup
 	exec systemd-nspawn --quiet --boot --register=no --keep-unit --console=passive --link-journal=no --resolv-conf=off \\
-		--timezone=off --capability=CAP_NET_ADMIN --hostname=mail.example.org --directory="$0"' "$1"
+		--timezone=off --capability=CAP_NET_ADMIN --hostname="$1" --directory="$0"' "$1" "$2"
 """
 
 
@@ -53,22 +54,28 @@ def disk_create(tree):
 
 
 @contextlib.contextmanager
-def machine_boot(root):
+def machine_boot(root, hostname="mail.example.org"):
 	"""Yields a root shell, which also names the machine's cgroup."""
 	with contextlib.ExitStack() as stack:
 		hierarchy = stack.enter_context(mounted(root.parent / "cgroup", "cgroup2", "cgroup2"))
 		own = pathlib.Path("/proc/self/cgroup").read_text().split("0::/")[1].strip()
-		cgroup = hierarchy / own / f"osnc-{os.getpid()}"
+		cgroup = hierarchy / own / f"osnc-{os.getpid()}-{root.parent.name}"
 		cgroup.mkdir()
 		stack.callback(cgroup_remove, cgroup)
-		nspawn = subprocess.Popen(["sh", "-ec", BOOT, cgroup, root])
+		nspawn = subprocess.Popen(["sh", "-ec", BOOT, cgroup, root, hostname])
 		stack.callback(nspawn.wait)
 		stack.callback(nspawn.terminate)
 		init = wait_for("the container's systemd", lambda: nspawn.poll() is not None or init_find(cgroup))
 		assert nspawn.poll() is None, "the container does not boot"
 		host = guide.Host("/run", prefix=("nsenter", "--all", f"--target={init}"))
 		stack.callback(host.stop)
-		host.cgroup = cgroup / "payload"
+		host.cgroup, host.init = cgroup / "payload", init
 		host.run("until [ -S /run/systemd/private ]; do sleep 0.1; done")
 		host.run("systemctl is-system-running --wait || { systemctl --failed; false; }")
 		yield host
+
+
+def machine_kill(host):
+	"""Ends all processes of the machine at once, as a power cut would."""
+	os.kill(host.init, signal.SIGKILL)
+	host.shell.wait()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2154 # it shares its variables with tests/install/debian
-# The stages of tests/install/debian for the webmail. They need no kernel, so the system boots as a container.
+# The stages of tests/install/debian for the webmail and the backups. They need no kernel, so systems boot as containers.
 set -euo pipefail
 
 stage_mail_packages() {
@@ -8,9 +8,9 @@ stage_mail_packages() {
 	tree_run builder 'tools/setup deb-mail && make deb-mail'
 }
 
-# The container has no network, so apt's cache holds all that the guide installs.
+# The container has no network, so apt's cache holds all that the guides install.
 stage_webmail_system() {
-	local root=$work/webmail packages='porcupined-webmail swaks'
+	local root=$work/webmail packages='porcupined-webmail swaks restic openssh-server'
 	[[ $suite == bookworm ]] || packages+=' radicale'
 	tree_prepare webmail
 	rm -rf "$root/srv/packages"
@@ -26,4 +26,8 @@ stage_webmail_system() {
 
 stage_webmail() {
 	PYTHONPATH=tests/lib unshare --net --mount /usr/bin/python3 -B tests/install/webmail_guide.py "$work/webmail"
+}
+
+stage_offsite() {
+	PYTHONPATH=tests/lib unshare --net --mount /usr/bin/python3 -B tests/install/offsite_guide.py "$work/webmail"
 }
