@@ -60,8 +60,20 @@ static int message_add(struct store *store, const struct store_account *account,
 	return failure;
 }
 
-/* The sizes are uniform, between a half and one and a half of the mean. */
-static int messages_add(struct store *store, const struct keel_buffer *accounts, uint64_t count, uint64_t mean)
+/* xorshift64: neither compression nor deduplication finds anything in its output. */
+static void noise_write(char *text, size_t len, uint64_t *state)
+{
+	for (size_t i = 0; i + sizeof(*state) <= len; i += sizeof(*state)) {
+		*state ^= *state << 13;
+		*state ^= *state >> 7;
+		*state ^= *state << 17;
+		memcpy(text + i, state, sizeof(*state));
+	}
+}
+
+/* The sizes are uniform, between a half and one and a half of the mean. 'noise' is a seed, or 0 for letters. */
+static int messages_add(struct store *store, const struct keel_buffer *accounts, uint64_t count, uint64_t mean,
+			uint64_t noise)
 {
 	static char text[TEXT_SIZE];
 	const struct store_account *rows = (const void *)accounts->data;
@@ -76,6 +88,8 @@ static int messages_add(struct store *store, const struct keel_buffer *accounts,
 		const size_t len = ((mean / 2 + (size_t)rand_r(&seed) % mean) / LINE + 1) * LINE;
 		const size_t at = (size_t)rand_r(&seed) % ((TEXT_SIZE - len) / LINE) * LINE;
 
+		if (noise)
+			noise_write(text + at, len, &noise);
 		err = message_add(store, &rows[(size_t)rand_r(&seed) % (accounts->len / sizeof(*rows))], number,
 				  text + at, len);
 		if (!err && number % (8 * WINDOW) == 0)
@@ -89,13 +103,16 @@ int main(int argc, char **argv)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 }, accounts = { 0 };
 	struct store *store = NULL;
 	struct store_config config;
-	uint64_t count, mean;
+	uint64_t count, mean, noise = 0;
 	int err;
 
+	if (argc == 5 && !keel_number_parse(argv[4], KEEL_DECIMAL, UINT64_MAX, &noise))
+		argc--;
 	if (argc != 4 || keel_number_parse(argv[2], KEEL_DECIMAL, UINT32_MAX, &count) ||
 	    keel_number_parse(argv[3], KEEL_DECIMAL, TEXT_SIZE / 2, &mean) || !mean) {
-		fputs("usage: bench-fill STORE MESSAGES BYTES\n"
-		      "Delivers messages of that mean size to the accounts that begin with u.\n",
+		fputs("usage: bench-fill STORE MESSAGES BYTES [SEED]\n"
+		      "Delivers messages of that mean size to the accounts that begin with u.\n"
+		      "With SEED, their bodies are random bytes, which resemble packed mail on the disk.\n",
 		      stderr);
 		return 2;
 	}
@@ -108,7 +125,7 @@ int main(int argc, char **argv)
 	if (!err && !accounts.len)
 		keel_buffer_puts(&error, "no account begins with u");
 	else if (!err)
-		err = messages_add(store, &accounts, count, mean);
+		err = messages_add(store, &accounts, count, mean, noise);
 	store_close(&store);
 	if (!err)
 		err = failure;
