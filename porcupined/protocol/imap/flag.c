@@ -1,4 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Flags and keywords. A session's list of the account's keywords may lack any name, so a missing name causes a reload.
+ * A keyword keeps its index for the life of the account, so a name that the list has is never out of date.
+ */
 #include <errno.h>
 #include <string.h>
 #include <strings.h>
@@ -15,21 +19,7 @@ static const struct {
 	{ "\\Seen", IMAP_SEEN },         { "\\Draft", IMAP_DRAFT },
 };
 #define SYSTEM_FLAGS (sizeof(system_flags) / sizeof(*system_flags))
-
-int imap_keywords_load(struct imap_session *s)
-{
-	char names[IMAP_KEYWORDS][IMAP_KEYWORD_MAX];
-	size_t n = IMAP_KEYWORDS;
-	const int ret = s->backend->keywords(s->arg, names);
-
-	if (ret)
-		return ret;
-	/* most accounts have none or a few */
-	while (n && !*names[n - 1])
-		n--;
-	keel_buffer_clear(&s->keywords);
-	return keel_buffer_append(&s->keywords, names, n * sizeof(*names));
-}
+#define KEYWORD_BITS (((1u << IMAP_FLAG_KEYWORDS) - 1) * IMAP_KEYWORD_FIRST)
 
 const char *imap_keyword(const struct imap_session *s, unsigned index)
 {
@@ -55,6 +45,27 @@ static void flags_add_keyword(struct imap_flags *flags, unsigned index)
 		flags->bits |= (uint32_t)IMAP_KEYWORD_FIRST << index;
 	else
 		flags->keywords[index / 8] |= 1u << index % 8;
+}
+
+int imap_keywords_load(struct imap_session *s)
+{
+	char names[IMAP_KEYWORDS][IMAP_KEYWORD_MAX];
+	unsigned n = IMAP_KEYWORDS;
+	const int ret = s->backend->keywords(s->arg, names);
+
+	if (ret)
+		return ret;
+	/* most accounts have none or a few */
+	while (n && !*names[n - 1])
+		n--;
+	for (unsigned i = 0; i < n; i++) {
+		const bool is_listed = !s->view.shared || flags_has_keyword(&s->view.shown, i);
+
+		if (is_listed && strcmp(names[i], imap_keyword(s, i)) != 0)
+			s->view.keywords_changed = true;
+	}
+	keel_buffer_clear(&s->keywords);
+	return keel_buffer_append(&s->keywords, names, n * sizeof(*names));
 }
 
 /* A message that another session has expunged keeps only the keywords that the view has itself. */
@@ -102,34 +113,41 @@ void imap_flags_append(const struct imap_session *s, const struct imap_entry *e,
 		     e->recent && !s->rev2 ? "\\Recent" : "", out);
 }
 
-static bool shown_add(struct imap_session *s, const struct imap_flags *flags)
+static void shown_add(struct imap_view *v, const struct imap_flags *flags)
 {
-	struct imap_flags *shown = &s->view.shown;
-	bool grows = flags->bits & ~shown->bits & ~(IMAP_KEYWORD_FIRST - 1u) & ~(1u << 31);
+	struct imap_flags *shown = &v->shown;
+	bool grows = flags->bits & ~shown->bits & KEYWORD_BITS;
 
 	shown->bits |= flags->bits;
 	for (size_t i = 0; i < sizeof(shown->keywords); i++) {
 		grows |= flags->keywords[i] & ~shown->keywords[i];
 		shown->keywords[i] |= flags->keywords[i];
 	}
-	return grows;
+	v->keywords_changed |= grows;
 }
 
-bool imap_keywords_show(struct imap_session *s, const struct imap_entry *e)
+bool imap_keywords_note(struct imap_session *s, const struct imap_entry *e)
 {
 	struct imap_flags flags;
 
-	if (!s->view.shared || (e->flags < IMAP_KEYWORD_FIRST && !e->keyword_digest))
+	if (!(e->flags & KEYWORD_BITS) && !e->keyword_digest)
 		return false;
-	entry_flags(s, e, &flags);
-	return shown_add(s, &flags);
+	if (s->view.shared) {
+		entry_flags(s, e, &flags);
+		shown_add(&s->view, &flags);
+	}
+	for (uint32_t bits = (e->flags & KEYWORD_BITS) / IMAP_KEYWORD_FIRST; bits; bits &= bits - 1)
+		if (!*imap_keyword(s, (unsigned)__builtin_ctz(bits)))
+			return true;
+	return e->keyword_digest != 0;
 }
 
-void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out)
+void imap_flags_announce(struct imap_session *s, struct keel_buffer *out)
 {
 	struct imap_flags flags;
 	bool room = keyword_count(s) < IMAP_KEYWORDS;
 
+	s->view.keywords_changed = false;
 	memset(&flags, 0xff, sizeof(flags));
 	/* The owner's other keywords are those of private mail. */
 	if (s->view.shared)
@@ -145,38 +163,37 @@ void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out)
 	keel_buffer_puts(out, "] Permanent flags\r\n");
 }
 
-void imap_flags_invert(const struct imap_session *s, struct imap_flags *flags)
+void imap_flags_invert(struct imap_flags *flags)
 {
 	struct imap_flags others = { .bits = (IMAP_KEYWORD_FIRST - 1) & ~flags->bits };
 
-	for (unsigned i = 0; i < keyword_count(s); i++)
-		if (*imap_keyword(s, i) && !flags_has_keyword(flags, i))
+	for (unsigned i = 0; i < IMAP_KEYWORDS; i++)
+		if (!flags_has_keyword(flags, i))
 			flags_add_keyword(&others, i);
 	*flags = others;
 }
 
-int imap_keywords_refresh(struct imap_session *s, struct keel_buffer *out)
+int imap_keywords_announce(struct imap_session *s, bool reload, struct keel_buffer *out)
 {
-	const unsigned known = keyword_count(s);
-	const int ret = imap_keywords_load(s);
+	const int ret = reload ? imap_keywords_load(s) : 0;
 
-	if (!ret && keyword_count(s) != known)
+	if (!ret && s->view.keywords_changed)
 		imap_flags_announce(s, out);
 	return ret;
 }
 
 int imap_keywords_cover(struct imap_session *s, const struct imap_message *messages, size_t n, struct keel_buffer *out)
 {
-	struct imap_flags flags = { .bits = 0 };
-	bool unknown = false;
+	bool reload = false;
 
 	for (size_t i = 0; i < n; i++) {
-		flags.bits |= messages[i].flags;
-		unknown |= messages[i].keyword_digest != 0;
+		const struct imap_entry e = { .key = messages[i].key,
+					      .flags = messages[i].flags,
+					      .keyword_digest = messages[i].keyword_digest };
+
+		reload |= imap_keywords_note(s, &e);
 	}
-	for (unsigned i = 0; i < IMAP_FLAG_KEYWORDS; i++)
-		unknown |= flags_has_keyword(&flags, i) && !*imap_keyword(s, i);
-	return unknown ? imap_keywords_refresh(s, out) : 0;
+	return imap_keywords_announce(s, reload, out);
 }
 
 /* The index of a keyword, IMAP_KEYWORDS if the session knows none of that name. */
@@ -208,7 +225,7 @@ struct flag_list {
 	enum imap_new_keyword policy;
 	const struct imap_mailbox *target; /* NULL: the keywords are those that the session knows */
 	struct imap_flags *flags;
-	bool added;
+	bool may_reload; /* the session's keywords, before a name is skipped */
 };
 
 static int add_keyword(struct imap_session *s, const struct imap_text *name, const struct imap_mailbox *target,
@@ -249,6 +266,14 @@ static int take_flag(struct imap_session *s, struct imap_cursor *c, struct flag_
 	if (!imap_take_atom(c, &name))
 		return -EINVAL;
 	index = list->target ? IMAP_KEYWORDS : keyword_find(s, &name);
+	if (index == IMAP_KEYWORDS && list->may_reload) {
+		/* Another session may just have created it. */
+		ret = imap_keywords_load(s);
+		if (ret)
+			return ret;
+		list->may_reload = false;
+		index = keyword_find(s, &name);
+	}
 	if (index == IMAP_KEYWORDS) {
 		if (list->policy == IMAP_NEW_KEYWORD_SKIP)
 			return 0;
@@ -257,7 +282,6 @@ static int take_flag(struct imap_session *s, struct imap_cursor *c, struct flag_
 			return 0;
 		if (ret)
 			return ret;
-		list->added = true;
 	}
 	flags_add_keyword(list->flags, index);
 	return 0;
@@ -280,16 +304,13 @@ static int flag_list_take(struct imap_session *s, struct imap_cursor *c, struct 
 }
 
 int imap_flags_take(struct imap_session *s, struct imap_cursor *c, enum imap_new_keyword policy,
-		    struct imap_flags *flags, struct keel_buffer *out)
+		    struct imap_flags *flags)
 {
-	struct flag_list list = { .policy = policy, .flags = flags };
+	struct flag_list list = { .policy = policy, .flags = flags, .may_reload = policy == IMAP_NEW_KEYWORD_SKIP };
 	const int ret = flag_list_take(s, c, &list);
-	const bool is_shared = s->state == IMAP_STATE_SELECTED && s->view.shared;
 
-	if (policy == IMAP_NEW_KEYWORD_SKIP)
-		return ret;
-	if (is_shared ? !ret && shown_add(s, flags) : list.added && s->state == IMAP_STATE_SELECTED)
-		imap_flags_announce(s, out);
+	if (!ret && s->view.shared && policy != IMAP_NEW_KEYWORD_SKIP)
+		shown_add(&s->view, flags);
 	return ret;
 }
 

@@ -171,6 +171,8 @@ void imap_tell_entry(const struct imap_session *s, size_t index, bool flags, str
 void imap_modseq_announce(struct imap_session *s, struct keel_buffer *out);
 /* Brings the view up to date; the client is told at the end of the command. 0 or -errno. */
 int imap_catch_up(struct imap_session *s);
+/* The same for a command that goes on to use keywords and message numbers: reports FLAGS and EXISTS at once. */
+int imap_catch_up_aloud(struct imap_session *s, struct keel_buffer *out);
 /* Whether imap_changes_report() may have anything to report. Does not wait. */
 bool imap_changes_pending(struct imap_session *s);
 
@@ -240,27 +242,27 @@ void imap_recent_save(struct imap_session *s);
 /* "(\Seen $Forwarded)" */
 void imap_flags_append(const struct imap_session *s, const struct imap_entry *e, struct keel_buffer *out);
 /* "* FLAGS (...)" and PERMANENTFLAGS */
-/* In another user's mailbox: returns whether the entry has a keyword that FLAGS must now list. */
-bool imap_keywords_show(struct imap_session *s, const struct imap_entry *e);
-void imap_flags_announce(const struct imap_session *s, struct keel_buffer *out);
+void imap_flags_announce(struct imap_session *s, struct keel_buffer *out);
 /* What imap_flags_take() does with a keyword that the account does not have yet. */
 enum imap_new_keyword {
 	IMAP_NEW_KEYWORD_SKIP,
-	IMAP_NEW_KEYWORD_ADD,    /* add and announce it */
+	IMAP_NEW_KEYWORD_ADD,    /* add it */
 	IMAP_NEW_KEYWORD_TRY_ADD /* the same, but skip it if there is no room */
 };
 /* Flags of a client, in parentheses or not. 0, -EINVAL: syntax, -ENOBUFS: no room for a keyword,
  * -ENAMETOOLONG: a keyword is too long, or -errno of the backend. */
 int imap_flags_take(struct imap_session *s, struct imap_cursor *c, enum imap_new_keyword policy,
-		    struct imap_flags *flags, struct keel_buffer *out);
+		    struct imap_flags *flags);
 /* The same for APPEND, with the keywords of the target's account, and without the flags that its rights forbid. */
 int imap_flags_take_for(struct imap_session *s, struct imap_cursor *c, const struct imap_mailbox *target,
 			struct imap_flags *flags);
-/* Replaces flags with the system flags and the account's keywords that it lacks. */
-void imap_flags_invert(const struct imap_session *s, struct imap_flags *flags);
-/* Announces the account's keywords if another session has added some. 0 or -errno. */
-int imap_keywords_refresh(struct imap_session *s, struct keel_buffer *out);
-/* The same, if a message that set_flags() has returned may have a keyword that the session does not know. */
+/* Replaces flags with all system flags and keywords that it lacks, also those that the session does not know. */
+void imap_flags_invert(struct imap_flags *flags);
+/* Precedes the report of an entry's flags. Returns whether the session may lack the name of one of its keywords. */
+bool imap_keywords_note(struct imap_session *s, const struct imap_entry *e);
+/* Sends FLAGS if its keywords have changed. An attempt must not rewind afterwards. 0 or -errno. */
+int imap_keywords_announce(struct imap_session *s, bool reload, struct keel_buffer *out);
+/* Does both for the messages that set_flags() has returned. */
 int imap_keywords_cover(struct imap_session *s, const struct imap_message *messages, size_t n, struct keel_buffer *out);
 /* Learns the names of the account's keywords. 0 or -errno. */
 int imap_keywords_load(struct imap_session *s);

@@ -175,8 +175,7 @@ static bool flags_have_keyword(const struct keel_buffer *lists)
 }
 
 /* Appends a struct imap_new_message for each head. */
-static int messages_describe(struct imap_session *s, const struct imap_mailbox *to, struct keel_buffer *messages,
-			     struct keel_buffer *out)
+static int messages_describe(struct imap_session *s, const struct imap_mailbox *to, struct keel_buffer *messages)
 {
 	const struct imap_append *a = s->append;
 	const struct append_head *head = (const struct append_head *)(const void *)a->heads.data;
@@ -195,7 +194,7 @@ static int messages_describe(struct imap_session *s, const struct imap_mailbox *
 			if (keywords_differ)
 				ret = imap_flags_take_for(s, &list, to, &message.flags);
 			else
-				ret = imap_flags_take(s, &list, IMAP_NEW_KEYWORD_TRY_ADD, &message.flags, out);
+				ret = imap_flags_take(s, &list, IMAP_NEW_KEYWORD_TRY_ADD, &message.flags);
 		}
 		if (!ret)
 			ret = keel_buffer_append(messages, &message, sizeof(message));
@@ -240,7 +239,7 @@ static int messages_store(struct imap_session *s, const struct imap_mailbox *to,
 	if (s->attempting && n > 1)
 		return -EAGAIN;
 	s->append->uidvalidity = to->uidvalidity;
-	ret = messages_describe(s, to, &messages, out);
+	ret = messages_describe(s, to, &messages);
 	if (!ret)
 		ret = keel_buffer_reserve(&memory, n * sizeof(*uids));
 	uids = (uint32_t *)(void *)memory.data;

@@ -71,7 +71,7 @@ static void describe(struct imap_session *s, const char *name, struct keel_buffe
 	const size_t n = imap_view_count(v);
 
 	for (size_t i = 0; s->view.shared && i < n; i++)
-		imap_keywords_show(s, imap_view_at(v, i));
+		imap_keywords_note(s, imap_view_at(v, i));
 	imap_flags_announce(s, out);
 	keel_buffer_printf(out, "* %zu EXISTS\r\n", n);
 	imap_recent_announce(s, out);

@@ -176,7 +176,18 @@ static bool arguments_take(struct imap_cursor *c, struct imap_searching *q, stru
 	return imap_take(c, ' ') && imap_take_astring(c, charset) && imap_take(c, ' ');
 }
 
-static enum imap_reason prepare(struct imap_session *s, struct imap_cursor *c, enum search_verb verb)
+static bool keys_have_keyword(const struct keel_buffer *keys)
+{
+	const struct imap_key *key = (const struct imap_key *)(const void *)keys->data;
+
+	for (size_t i = 0; i < keys->len / sizeof(*key); i++)
+		if (key[i].kind == IMAP_KEY_KEYWORD)
+			return true;
+	return false;
+}
+
+static enum imap_reason prepare(struct imap_session *s, struct imap_cursor *c, enum search_verb verb,
+				struct keel_buffer *out)
 {
 	struct imap_text charset = { (const uint8_t *)"UTF-8", 5 };
 	struct imap_searching *q;
@@ -194,6 +205,13 @@ static enum imap_reason prepare(struct imap_session *s, struct imap_cursor *c, e
 	if (!arguments_take(c, q, &charset))
 		return IMAP_REASON_SYNTAX;
 	reason = imap_keys_take(c, &q->criteria.keys);
+	if (reason == IMAP_REASON_NONE && keys_have_keyword(&q->criteria.keys)) {
+		const int ret = imap_catch_up_aloud(s, out);
+
+		reason = choice_reason(ret);
+		if (imap_attempt_stop(s, ret))
+			return reason;
+	}
 	if (verb == VERB_SEARCH && s->rev2 && !q->result.options)
 		q->result.options = IMAP_RESULT_ALL; /* RFC 9051 6.4.4 */
 	if (reason == IMAP_REASON_NONE)
@@ -211,9 +229,11 @@ static enum imap_reason prepare(struct imap_session *s, struct imap_cursor *c, e
 static void search_run(struct imap_session *s, struct imap_cursor *c, enum search_verb verb, struct keel_buffer *out)
 {
 	static const char *const texts[] = { "Searched", "Sorted", "Threaded" };
-	const enum imap_reason reason = s->begun ? IMAP_REASON_NONE : prepare(s, c, verb);
+	const enum imap_reason reason = s->begun ? IMAP_REASON_NONE : prepare(s, c, verb, out);
 	int ret;
 
+	if (s->rewinding)
+		return;
 	if (reason != IMAP_REASON_NONE) {
 		(reason == IMAP_REASON_SYNTAX ? imap_error : imap_refuse)(s, reason, out);
 		return;

@@ -76,7 +76,7 @@ struct storing {
 	struct imap_run modified; /* written to s->found */
 };
 
-static int take_storing(struct imap_session *s, struct imap_cursor *c, struct storing *st, struct keel_buffer *out)
+static int take_storing(struct imap_session *s, struct imap_cursor *c, struct storing *st)
 {
 	*st = (struct storing){ .how = IMAP_STORE_REPLACE, .unchanged_since = UINT64_MAX };
 	if (imap_take(c, '(')) {
@@ -93,7 +93,7 @@ static int take_storing(struct imap_session *s, struct imap_cursor *c, struct st
 	if ((!st->silent && !imap_take_word(c, "FLAGS")) || !imap_take(c, ' '))
 		return -EINVAL;
 	const bool adds = st->how != IMAP_STORE_TAKE && (s->view.rights & IMAP_RIGHT_WRITE);
-	const int ret = imap_flags_take(s, c, adds ? IMAP_NEW_KEYWORD_ADD : IMAP_NEW_KEYWORD_SKIP, &st->flags, out);
+	const int ret = imap_flags_take(s, c, adds ? IMAP_NEW_KEYWORD_ADD : IMAP_NEW_KEYWORD_SKIP, &st->flags);
 
 	return ret ? ret : c->at == c->end ? 0 : -EINVAL;
 }
@@ -117,7 +117,7 @@ static int flags_replace_some(struct imap_session *s, const struct storing *st, 
 	struct imap_flags added = st->flags, taken = st->flags;
 	int ret;
 
-	imap_flags_invert(s, &taken);
+	imap_flags_invert(&taken);
 	imap_flags_restrict(&taken, s->view.rights);
 	imap_flags_restrict(&added, s->view.rights);
 	ret = s->backend->set_flags(s->arg, m, n, IMAP_STORE_TAKE, &taken, st->unchanged_since, outcomes);
@@ -261,7 +261,7 @@ IMAP_HANDLER(imap_store)
 	if (!s->begun) {
 		if (!choose(s, c, out))
 			return;
-		ret = imap_take(c, ' ') ? take_storing(s, c, &st, out) : -EINVAL;
+		ret = imap_take(c, ' ') ? take_storing(s, c, &st) : -EINVAL;
 		if (ret == -EINVAL) {
 			imap_error(s, IMAP_REASON_SYNTAX, out);
 			return;

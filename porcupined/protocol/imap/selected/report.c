@@ -83,30 +83,27 @@ static int keywords_catch_up(struct imap_session *s, struct keel_buffer *out)
 {
 	size_t end;
 	const size_t n = imap_view_count(&s->view);
-	uint32_t known = IMAP_KEYWORD_FIRST - 1, flags = 0, digests = 0;
-	bool shows = false;
+	bool reload = false;
 
 	for (size_t i = imap_view_span(&s->view, &s->view.changed_span, &end); i < end; i++)
-		if (imap_view_at(&s->view, i)->changed) {
-			flags |= imap_view_at(&s->view, i)->flags;
-			digests |= imap_view_at(&s->view, i)->keyword_digest;
-			shows |= imap_keywords_show(s, imap_view_at(&s->view, i));
-		}
-	for (size_t i = s->view.told; i < n; i++) {
-		flags |= imap_view_at(&s->view, i)->flags;
-		digests |= imap_view_at(&s->view, i)->keyword_digest;
-		shows |= imap_keywords_show(s, imap_view_at(&s->view, i));
-	}
-	if (shows) {
-		const int ret = imap_keywords_load(s);
+		if (imap_view_at(&s->view, i)->changed)
+			reload |= imap_keywords_note(s, imap_view_at(&s->view, i));
+	for (size_t i = s->view.told; i < n; i++)
+		reload |= imap_keywords_note(s, imap_view_at(&s->view, i));
+	return imap_keywords_announce(s, reload, out);
+}
 
-		if (!ret)
-			imap_flags_announce(s, out);
-		return ret;
-	}
-	for (unsigned i = 0; i < IMAP_FLAG_KEYWORDS && flags >= IMAP_KEYWORD_FIRST; i++)
-		known |= *imap_keyword(s, i) ? IMAP_KEYWORD_FIRST << i : 0;
-	return digests || flags & ~known & ~(1u << 31) ? imap_keywords_refresh(s, out) : 0;
+static void arrivals_report(struct imap_session *s, struct keel_buffer *out)
+{
+	struct imap_view *v = &s->view;
+
+	if (imap_view_count(v) <= v->told)
+		return;
+	imap_recent_claim(s, v->told);
+	v->told = imap_view_count(v);
+	keel_buffer_puts(out, "* ");
+	keel_buffer_decimal(out, v->told);
+	keel_buffer_puts(out, " EXISTS\r\n");
 }
 
 static void tell_flags(struct imap_session *s, struct keel_buffer *out)
@@ -177,6 +174,21 @@ bool imap_changes_pending(struct imap_session *s)
 	return v->gone || v->changed || imap_view_count(v) > v->told;
 }
 
+int imap_catch_up_aloud(struct imap_session *s, struct keel_buffer *out)
+{
+	int ret;
+
+	/* An attempt may still be rewound, which would discard the responses. */
+	if (s->attempting)
+		return imap_changes_pending(s) ? -EAGAIN : 0;
+	ret = imap_catch_up(s);
+	if (!ret)
+		ret = keywords_catch_up(s, out);
+	if (!ret)
+		arrivals_report(s, out);
+	return ret;
+}
+
 enum imap_reason imap_changes_report(struct imap_session *s, bool keep_numbers, bool *more, struct keel_buffer *out)
 {
 	struct imap_view *v = &s->view;
@@ -195,13 +207,7 @@ enum imap_reason imap_changes_report(struct imap_session *s, bool keep_numbers, 
 		return IMAP_REASON_NONE;
 	if (keywords_catch_up(s, out))
 		return IMAP_REASON_NO_MEMORY;
-	if (imap_view_count(v) > v->told) {
-		imap_recent_claim(s, v->told);
-		v->told = imap_view_count(v);
-		keel_buffer_puts(out, "* ");
-		keel_buffer_decimal(out, v->told);
-		keel_buffer_puts(out, " EXISTS\r\n");
-	}
+	arrivals_report(s, out);
 	if (v->recent != v->recent_told)
 		imap_recent_announce(s, out);
 	if (v->changed)

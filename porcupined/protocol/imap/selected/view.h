@@ -48,6 +48,7 @@ struct imap_view {
 	bool examined;           /* opened by EXAMINE */
 	bool shared;             /* another user's */
 	struct imap_flags shown; /* with shared: the keywords that its messages have had */
+	bool keywords_changed;   /* since the last FLAGS response */
 	bool reviewed;           /* rights has been confirmed for this command, or for this report during IDLE */
 	uint32_t rights;         /* enum imap_right; after EXAMINE, without those that change the mailbox */
 	int error;               /* a change was lost; ends the session at the next report */

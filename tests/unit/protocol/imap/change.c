@@ -42,6 +42,10 @@ static const struct dialogue dialogues[] = {
 	BEGIN "X: flags 1 \\Flagged\nC: a STORE 1:2 +FLAGS.SILENT (\\Seen)\n" FETCHED("1", "FLAGS (\\Flagged \\Seen)") "S: a OK Stored\nX: flags 2 \\Draft\nC: a STORE 2 FLAGS.SILENT (\\Seen)\nS: a OK Stored\n" LOGOUT },
 { "3501-7.2.6 a keyword that another session has made is announced before it is told",
 	BEGIN "X: flags 1 $New\nC: a NOOP\n" WITH(" $New") FETCHED("1", "FLAGS ($New)") "S: a OK Done\n" LOGOUT },
+{ "3501-6.4.6 a keyword that another session has just made can be taken away",
+	BEGIN "X: flags 1 $New\nC: a STORE 1 -FLAGS ($New)\n" WITH(" $New") FETCHED("1", "FLAGS ()") "S: a OK Stored\n" LOGOUT },
+{ "3501-6.4.4 a keyword that another session has just made is found",
+	BEGIN "X: flags 1 $New\nX: arrive x\nC: a SEARCH UNKEYWORD $New\n" WITH(" $New") "S: * 4 EXISTS\nS: * SEARCH 2 3 4\n" FETCHED("1", "FLAGS ($New)") "S: a OK Searched\n" LOGOUT },
 { "7162-3.1 a client that knows MODSEQ is told it with flags",
 	BEGIN "C: a ENABLE CONDSTORE\nS: * ENABLED CONDSTORE\nS: * OK [HIGHESTMODSEQ 3] Greatest\nS: a OK Enabled\nX: flags 1 \\Seen\nC: a NOOP\n" FETCHED("1", "UID 1 MODSEQ (4) FLAGS (\\Seen)") "S: a OK Done\n"
 	"C: a FETCH 2 BODY[TEXT]\nS: * 2 FETCH (BODY[TEXT] {5}\nS: two\nS:  FLAGS (\\Seen) MODSEQ (5))\nS: a OK Fetched\n" LOGOUT },
