@@ -2,9 +2,8 @@
 /* The order of a round, and its decisions on nodes and splits. */
 #include "porcupined/cluster/placement/survey.h"
 
-/* A shard is hot at this many times the rate of a shard under even load, and at this many commands a second. */
+/* A shard is hot at this many times the rate of a shard under even load. */
 #define HOT_FACTOR 3
-#define HOT_RATE_MIN 20
 /* Shards never merge, so hot ones may only multiply their number by this. */
 #define HOT_SHARDS_FACTOR 4
 /* No shard splits on a node with this many times its usual number of replicas. */
@@ -95,9 +94,11 @@ static bool shard_is_hot(const struct survey *survey, const struct split_round *
 {
 	bool pressed = false;
 
+	if (group->rate < CLUSTER_HOT_RATE_MIN || group->indivisible)
+		return false;
 	for (unsigned i = 0; i < group->count; i++)
 		pressed |= group->replicas[i].node->pressure >= PRESSURE_WARM;
-	return pressed && group->rate >= HOT_RATE_MIN && group->rate * round->target > HOT_FACTOR * survey->rate &&
+	return pressed && group->rate * round->target > HOT_FACTOR * survey->rate &&
 	       round->count < HOT_SHARDS_FACTOR * round->target;
 }
 

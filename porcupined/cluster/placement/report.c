@@ -15,7 +15,17 @@ static const struct {
 	{ CLUSTER_ROW_PREPARED, 0x8000 },
 	{ CLUSTER_ROW_HALF_FULL, 0x4000 },
 	{ CLUSTER_ROW_EXHAUSTED, 0x2000 },
+	{ CLUSTER_ROW_INDIVISIBLE, 0x1000 },
 };
+_Static_assert(1 << CLUSTER_REPLICAS_MAX <= 0x1000, "the flags lie above the members");
+
+bool cluster_rate_is_indivisible(uint32_t rate, uint32_t rest)
+{
+	/* Each change of a row's flags is sent at once, so a quiet shard must not have this one. */
+	if (rate < CLUSTER_HOT_RATE_MIN)
+		return false;
+	return rest < CLUSTER_HOT_RATE_MIN || rest < rate / 4;
+}
 
 const struct cluster_row *cluster_report_find(const struct cluster_report *report, uint64_t group)
 {

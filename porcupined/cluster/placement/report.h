@@ -40,7 +40,10 @@ enum {
 	CLUSTER_ROW_PREPARED = 512,   /* can apply the group's split without a pause; only if all nodes know the flag */
 	CLUSTER_ROW_HALF_FULL = 1024, /* of a tiebreaker; see tiebreaker.h */
 	CLUSTER_ROW_EXHAUSTED = 2048, /* likewise */
+	CLUSTER_ROW_INDIVISIBLE = 4096, /* see cluster_rate_is_indivisible(); releases before 0.6.0 ignore it */
 };
+
+#define CLUSTER_HOT_RATE_MIN 20 /* commands a second, below which a shard does not split for its load */
 
 struct cluster_row {
 	uint64_t group, replica;
@@ -77,6 +80,8 @@ struct cluster_sighting {
 	const struct cluster_report *report; /* the last one; empty if there was none */
 };
 
+/* Whether a shard is busy, but would be hardly less so after a split. rest is the rate without its busiest bucket. */
+bool cluster_rate_is_indivisible(uint32_t rate, uint32_t rest);
 /* NULL if there is none. */
 const struct cluster_row *cluster_report_find(const struct cluster_report *report, uint64_t group);
 /* Appends the report, with the rows that wanted() accepts; NULL accepts all. Returns 0 or out->failed. */

@@ -139,6 +139,7 @@ static void group_survey(const struct survey *survey, struct survey_group *group
 		if (replica->tiebreaker)
 			continue;
 		group->split_applied |= shard->split_group && row->last < shard->split_at;
+		group->indivisible |= replica->good && (row->flags & CLUSTER_ROW_INDIVISIBLE);
 		if (replica->good && value_cap(row->bytes, BYTES_MAX) > group->bytes)
 			group->bytes = value_cap(row->bytes, BYTES_MAX);
 		if (replica->good && replica->state != CLUSTER_REPLICA_JOINING)

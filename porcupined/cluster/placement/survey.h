@@ -63,6 +63,7 @@ struct survey_group {
 	bool split_applied;            /* by some replica */
 	bool exposed;                  /* has a replica on a silent node, so its leader may have to send a copy */
 	bool splitting;                /* has a split that is due, running or ends in this round */
+	bool indivisible;              /* one bucket has nearly all of its commands, by some replica's report */
 	struct survey_node *leader;    /* by the reports; NULL if there is none */
 	struct survey_node *preferred; /* by the map */
 	struct survey_node *surplus;   /* is expected to lose its replica when the running move ends */

@@ -39,6 +39,8 @@ int store_command_encode_change(struct store *store, const struct store_account 
 				const struct store_command_change *change, struct keel_buffer *out);
 /* Returns the lowest version that can express an encoded command (see version.h), or 0 if it is too short to have one. */
 unsigned store_command_version(const void *data, size_t n);
+/* Returns the first bucket that an encoded command changes, or 0 if it names none. */
+uint16_t store_command_bucket(const void *data, size_t n);
 
 struct store_command_call {
 	uint64_t index; /* position in the replicated log; rises from call to call, and may skip values */

@@ -43,6 +43,24 @@ unsigned store_command_version(const void *data, size_t n)
 	return keel_cursor_le16(&c);
 }
 
+uint16_t store_command_bucket(const void *data, size_t n)
+{
+	struct keel_cursor c;
+	unsigned kind;
+
+	keel_cursor_init(&c, data, n);
+	keel_cursor_le16(&c); /* the version */
+	kind = keel_cursor_le16(&c);
+	keel_cursor_take(&c, sizeof(uint32_t) + 2 * sizeof(uint64_t)); /* count, origin and clock */
+	if (kind == COMMAND_TXN)
+		keel_cursor_take(&c, 2); /* type and guard */
+	else if (kind == COMMAND_FLAGS || kind == COMMAND_PURGE || kind == COMMAND_KEEP)
+		keel_cursor_take(&c, sizeof(struct store_id));
+	else
+		return 0;
+	return keel_cursor_le16(&c) % STORE_BUCKETS;
+}
+
 /* Reads a record up to its payload's length. */
 static int row_decode(struct keel_cursor *c, struct txn_record *row)
 {

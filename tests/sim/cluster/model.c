@@ -194,11 +194,16 @@ static void group_report(struct model *model, const struct cluster_shard *shard)
 {
 	struct model_group *group = &model->groups[shard->group];
 	struct cluster_row common = { .group = shard->group, .term = 1, .last = shard->last };
+	uint32_t busiest = 0;
 
 	for (unsigned i = shard->first; shard != &model->map.root && i <= shard->last; i++) {
 		common.bytes += model->bytes[i];
 		common.rate += model->rates[i];
+		if (model->rates[i] > busiest)
+			busiest = model->rates[i];
 	}
+	if (cluster_rate_is_indivisible(common.rate, common.rate - busiest))
+		common.flags = CLUSTER_ROW_INDIVISIBLE;
 	common.bytes = value_blur(model, common.bytes);
 	common.rate = (uint32_t)value_blur(model, common.rate);
 	if (shard->split_group && model->groups[shard->split_group].count)
@@ -217,8 +222,8 @@ static void group_report(struct model *model, const struct cluster_shard *shard)
 		if (node->down)
 			continue;
 		row.replica = member->id;
-		row.flags = (member->id == group->leader ? CLUSTER_ROW_LEADER | CLUSTER_ROW_SETTLED : 0) |
-			    (member->damaged ? CLUSTER_ROW_DAMAGED : 0);
+		row.flags |= (member->id == group->leader ? CLUSTER_ROW_LEADER | CLUSTER_ROW_SETTLED : 0) |
+			     (member->damaged ? CLUSTER_ROW_DAMAGED : 0);
 		if (member->copying)
 			row = (struct cluster_row){ .group = shard->group, member->id, CLUSTER_ROW_EMPTY };
 		node->report.rows = realloc(node->report.rows, (node->report.count + 1) * sizeof(row));

@@ -89,6 +89,7 @@ struct member_meter {
 	_Atomic uint64_t apply_us, apply_count; /* of the commands that stores have applied */
 	uint64_t commit_us, commit_count;       /* of the journal */
 	uint64_t cpu_us, time;                  /* at that tick */
+	uint32_t bucket_commands[CLUSTER_BUCKETS];
 };
 
 /* peers.c */

@@ -101,12 +101,15 @@ void member_load_measure(struct member *member)
 	member->report.delay_us = average_add(member->report.delay_us, delay_us);
 	member->meter.commit_us = member->meter.commit_count = 0;
 	member->meter.time = member->now;
+	memset(member->meter.bucket_commands, 0, sizeof(member->meter.bucket_commands));
 	for (unsigned i = 0; i < member->replicas.count; i++) {
 		struct member_group *group = member->replicas.groups[i];
 
 		group->rate = average_add(group->rate, group->commands * 1000 / elapsed_ms);
 		group->write_rate = average_add(group->write_rate, group->command_bytes * 1000 / elapsed_ms);
-		group->commands = group->command_bytes = 0;
+		group->rest_rate =
+			average_add(group->rest_rate, (group->commands - group->busiest) * 1000 / elapsed_ms);
+		group->commands = group->command_bytes = group->busiest = 0;
 		memmove(group->newest, group->newest + 1, sizeof(group->newest) - sizeof(*group->newest));
 		group->newest[APPLIED_HISTORY - 1] = group_newest(group);
 		if (group->store)
@@ -178,6 +181,8 @@ static struct cluster_row row_build(struct member_group *group)
 		row.flags |= CLUSTER_ROW_RELAYED;
 	if (member->version >= CLUSTER_VERSION_GROWTH && member_split_is_prepared(group))
 		row.flags |= CLUSTER_ROW_PREPARED;
+	if (cluster_rate_is_indivisible(group->rate, group->rest_rate))
+		row.flags |= CLUSTER_ROW_INDIVISIBLE;
 	if (group->backlog >= CLUSTER_BACKLOG_HALF)
 		row.flags |= CLUSTER_ROW_HALF_FULL;
 	if (group->backlog == CLUSTER_BACKLOG_EXHAUSTED)

@@ -130,6 +130,17 @@ static bool applier_admit(struct member_applier *applier)
 	return admitted;
 }
 
+static void command_count(struct member_group *group, const void *command, size_t len)
+{
+	const uint32_t count = ++group->member->meter.bucket_commands[store_command_bucket(command, len - 1)];
+
+	group->command_bytes += len;
+	group->commands++;
+	/* Around a split, two groups count for one bucket, so count itself may exceed the group's commands. */
+	if (count > group->busiest)
+		group->busiest++;
+}
+
 int member_mail_apply(void *context, uint64_t index, const void *command, size_t len, struct shard_request *own)
 {
 	struct member_group *group = context;
@@ -158,8 +169,7 @@ int member_mail_apply(void *context, uint64_t index, const void *command, size_t
 	request->splits = flags & PROPOSAL_SPLIT;
 	keel_buffer_free(&request->command);
 	group->checkpoint_bytes += len;
-	group->command_bytes += len;
-	group->commands++;
+	command_count(group, command, len);
 	request->call.lazy = !own && !flags;
 	call = request->call;
 	call.index = index;

@@ -514,6 +514,7 @@ void member_groups_follow(struct member *member)
 			store->last = store_range(store->replica.store).last;
 			store->group->rate /= 2;
 			store->group->write_rate /= 2;
+			store->group->rest_rate /= 2;
 			member->replicas.splits_due = member->routes_changed = true;
 		}
 	}

@@ -148,8 +148,10 @@ struct member_group {
 	bool caught_up;                   /* since it started */
 	uint64_t quiet_time;              /* since when it has neither served nor had requests, or 0 */
 	uint64_t commands, command_bytes; /* applied since the last slow tick */
+	uint64_t busiest;                 /* those of the commands that were for the bucket with the most */
 	uint32_t rate, write_rate;
-	uint64_t bytes; /* of the store, or of a tiebreaker's journal */
+	uint32_t rest_rate; /* without the busiest bucket of each tick */
+	uint64_t bytes;     /* of the store, or of a tiebreaker's journal */
 	enum cluster_backlog backlog;
 };
 
