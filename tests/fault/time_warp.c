@@ -2,7 +2,8 @@
 /*
  * A preloaded library that makes time pass. OSNC_TIME_WARP names a file with a struct warp, which osnc.fault.machine
  * changes. The calendar and monotonic clocks of all processes then advance at the same instant, and a
- * wait that is in progress ends when the new time passes its deadline. The library passes itself on to the fronts.
+ * wait that is in progress ends when the new time passes its deadline. The clocks can also be stopped, so that no timer
+ * expires. The library passes itself on to the fronts.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -31,6 +32,7 @@ struct warp {
 	_Atomic int64_t seconds;
 	_Atomic int64_t heap_pid; /* the process with this ID reports its heap, and clears the ID */
 	_Atomic int64_t small_bytes, large_bytes;
+	_Atomic int64_t calendar_stop_ns, monotonic_stop_ns; /* true times that the clocks do not pass, or 0 */
 };
 
 /* Of heap_count.c, which only a test that asks for the heap preloads */
@@ -77,6 +79,16 @@ int fexecve(int fd, char *const arguments[], char *const environment[])
 	return next_fexecve(fd, arguments, extended);
 }
 
+/* Returns by how much a stopped clock lags behind the true time. */
+static int64_t clock_lag(clockid_t clock, const struct timespec *now)
+{
+	const bool is_calendar = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
+	const int64_t stop_ns = is_calendar ? warp->calendar_stop_ns : warp->monotonic_stop_ns;
+	const int64_t lag_ns = now->tv_sec * SECOND_NS + now->tv_nsec - stop_ns;
+
+	return stop_ns && lag_ns > 0 ? lag_ns : 0;
+}
+
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
 	const bool is_cpu = clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID;
@@ -86,8 +98,11 @@ int clock_gettime(clockid_t clock, struct timespec *now)
 	if (!warp)
 		shim_init();
 	ret = next_gettime(clock, now);
-	if (!ret && !is_cpu)
-		now->tv_sec += warp->seconds;
+	if (!ret && !is_cpu) {
+		const int64_t ns = now->tv_sec * SECOND_NS + now->tv_nsec - clock_lag(clock, now);
+
+		*now = (struct timespec){ ns / SECOND_NS + warp->seconds, ns % SECOND_NS };
+	}
 	return ret;
 }
 
@@ -118,6 +133,7 @@ static bool deadline_convert(clockid_t clock, const struct timespec *deadline, i
 
 	next_gettime(clock, out);
 	now = out->tv_sec * SECOND_NS + out->tv_nsec;
+	end += clock_lag(clock, out);
 	is_near = end - now <= limit_ns;
 	if (!is_near)
 		end = now + SLICE_NS;

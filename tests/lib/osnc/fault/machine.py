@@ -3,6 +3,7 @@
 
 Create each object before the start of its node. Its methods then take effect while the node runs.
 """
+import contextlib
 import ctypes
 import glob
 import mmap
@@ -17,6 +18,7 @@ SLOW_DISK = os.path.join(TOP, "build/default/fault/slow_disk.so")
 TIME_WARP = os.path.join(TOP, "build/default/fault/time_warp.so")
 HEAP_COUNT = os.path.join(TOP, "build/default/fault/heap_count.so")
 STALLED = 0xffffffff  # milliseconds
+STOP_LEAD_NS = 100_000_000  # a clock that had passed its stop before it saw the value would go back
 
 
 def preload_add(node, library):
@@ -81,9 +83,11 @@ class TimeWarp:
 	def __init__(self, directory, nodes, counts_heap=False):
 		path = os.path.join(directory, "time-warp")
 		with open(path, "w+b") as file:
-			file.truncate(32)
+			file.truncate(48)
 			shared = mmap.mmap(file.fileno(), 0)
 		self.ahead, self.heap_pid, *self.heap_bytes = (ctypes.c_int64.from_buffer(shared, at) for at in (0, 8, 16, 24))
+		self.stops = {clock: ctypes.c_int64.from_buffer(shared, at)
+			      for clock, at in ((time.CLOCK_REALTIME, 32), (time.CLOCK_MONOTONIC, 40))}
 		self.nodes = nodes
 		for node in nodes:
 			node.environment["OSNC_TIME_WARP"] = path
@@ -99,6 +103,17 @@ class TimeWarp:
 		require(seconds >= 0, "a monotonic clock cannot go back")
 		self.ahead.value += int(seconds)
 		wait_for("healthy nodes", lambda: all(node.get("/health")[0] == 200 for node in self.nodes if node.running()))
+
+	@contextlib.contextmanager
+	def stopped(self):
+		"""No timer of the nodes expires meanwhile, however slow the test is. Afterwards the clocks catch up."""
+		for clock, stop in self.stops.items():
+			stop.value = time.clock_gettime_ns(clock) + STOP_LEAD_NS
+		try:
+			yield
+		finally:
+			for stop in self.stops.values():
+				stop.value = 0
 
 	def heap(self, node):
 		"""Returns the bytes in the small and in the large blocks of the node's processes. Needs counts_heap."""
