@@ -11,7 +11,7 @@ class Verdict(enum.Enum):
 
 
 def failure_judge(fails_without: Callable[[], bool], fails_with: Callable[[], bool]) -> Verdict:
-	"""Each function runs the test once. A pass without the mutation is what a flaky test gives too, so it is not enough."""
+	"""Each function runs the test once. A flaky test passes without the mutation too, so that is not enough."""
 	if fails_without():
 		return Verdict.BROKEN
 	return Verdict.DETECTED if fails_with() else Verdict.CHANCE

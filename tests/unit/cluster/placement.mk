@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+$(eval $(call unit,cluster_load,tests/unit/cluster/placement/load.c tests/sim/cluster/model.c $(CLUSTER) $(CLUSTER_USES),,))
 $(eval $(call unit,cluster_map,tests/unit/cluster/placement/map.c $(CLUSTER) $(CLUSTER_USES),,))
 $(eval $(call unit,cluster_outcomes,tests/unit/cluster/placement/outcomes.c porcupined/cluster/placement/outcomes.c,,))
 $(eval $(call unit,cluster_plan,tests/unit/cluster/placement/plan.c tests/sim/cluster/model.c $(CLUSTER) $(CLUSTER_USES),,))

@@ -480,21 +480,6 @@ START_TEST(hot_shard_splits_and_spreads)
 }
 END_TEST
 
-/* The other accounts of the shard are idle, or have a small share of its commands. */
-START_TEST(one_account_splits_no_shard)
-{
-	struct model *model = model_settled(8, 0);
-
-	for (unsigned i = 0; i < 64; i++)
-		model->rates[i] = 16 * _i;
-	model->rates[5] = 8000;
-	model_run(model, 300);
-	ck_assert_uint_ge(busy_max(model), 600);
-	ck_assert_uint_eq(model->map.shard_count, 64);
-	model_free(model);
-}
-END_TEST
-
 START_TEST(thousand_nodes_balance_and_repair)
 {
 	struct model *model = model_alloc(getenv("OSNC_LONG") ? 1000 : 60, 0);
@@ -603,7 +588,6 @@ int main(void)
 	tcase_add_test(tc, slow_node_loses_work);
 	tcase_add_test(tc, slow_disk_loses_work);
 	tcase_add_test(tc, hot_shard_splits_and_spreads);
-	tcase_add_loop_test(tc, one_account_splits_no_shard, 0, 2);
 	tcase_add_test(tc, thousand_nodes_balance_and_repair);
 	tcase_add_loop_test(tc, random_events_end_in_rest, 0, getenv("OSNC_LONG") ? 1000 : 8);
 	suite_add_tcase(suite, tc);
