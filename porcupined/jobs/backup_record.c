@@ -19,9 +19,11 @@ static void schedule_apply(struct backup_record *record, const struct backup_rep
 	if (is_good)
 		record->has_grace = report->every && report->every < GRACE_SECONDS;
 	if (!report->every) {
-		record->deadline = record->days = 0;
+		record->deadline = record->days = record->schedule_node = 0;
 		return;
 	}
+	if (is_good)
+		record->schedule_node = report->node;
 	/* A schedule whose first run never succeeds must become overdue too. */
 	if (is_good || !record->deadline)
 		record->deadline = MAX(report->ended + report->every + report->every / 2, grace_end);
@@ -74,10 +76,10 @@ bool backup_record_is_failing(const struct backup_record *record, json_int_t now
 
 json_t *backup_record_encode(const struct backup_record *record)
 {
-	return json_pack("{s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:s, s:s}", "time", record->time, "node", record->node,
-			 "days", record->days, "deadline", record->deadline, "failed", record->failed,
-			 "schedule_failed", record->schedule_failed, "has_grace", record->has_grace, "place",
-			 record->place, "error", record->error);
+	return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:s, s:s}", "time", record->time, "node",
+			 record->node, "days", record->days, "deadline", record->deadline, "schedule_node",
+			 record->schedule_node, "failed", record->failed, "schedule_failed", record->schedule_failed,
+			 "has_grace", record->has_grace, "place", record->place, "error", record->error);
 }
 
 struct backup_record backup_record_decode(const json_t *object)
@@ -86,6 +88,7 @@ struct backup_record backup_record_decode(const json_t *object)
 					.node = json_integer_value(json_object_get(object, "node")),
 					.days = json_integer_value(json_object_get(object, "days")),
 					.deadline = json_integer_value(json_object_get(object, "deadline")),
+					.schedule_node = json_integer_value(json_object_get(object, "schedule_node")),
 					.failed = json_integer_value(json_object_get(object, "failed")),
 					.schedule_failed = json_is_true(json_object_get(object, "schedule_failed")),
 					.has_grace = json_is_true(json_object_get(object, "has_grace")) };

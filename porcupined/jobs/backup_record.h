@@ -25,10 +25,11 @@ struct backup_report {
 };
 
 struct backup_record {
-	json_int_t time;     /* of the last good backup */
-	json_int_t node;     /* the id of the member that made it, or 0 if only the name in 'place' is known */
-	json_int_t days;     /* with a good backup, since the last long pause */
-	json_int_t deadline; /* for the next scheduled one */
+	json_int_t time;          /* of the last good backup */
+	json_int_t node;          /* the id of the member that made it, or 0 if only the name in 'place' is known */
+	json_int_t days;          /* with a good backup, since the last long pause */
+	json_int_t deadline;      /* for the next scheduled one */
+	json_int_t schedule_node; /* the id of the member that made the last good scheduled one, or 0 */
 	json_int_t failed;
 	bool schedule_failed; /* the failure is that of a scheduled backup */
 	bool has_grace;       /* such a failure is no problem before the deadline */

@@ -29,8 +29,9 @@ static struct keel_buffer unsaved; /* struct backup_report, the oldest first */
 static pthread_mutex_t copy_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct record_copy {
 	struct backup_record record;
-	time_t checked;     /* when it was current */
-	bool node_has_left; /* the one with the last good backup */
+	time_t checked;         /* when it was current */
+	bool node_has_left;     /* the one with the last good backup */
+	bool schedule_has_left; /* the node of the scheduled backups, which a manual one does not replace */
 } copy;
 
 struct stored_record {
@@ -61,6 +62,11 @@ static bool record_node_has_left(struct node *node, const struct backup_record *
 	return member_node_has_left(node->member, (uint64_t)record->node, name);
 }
 
+static bool record_schedule_has_left(struct node *node, const struct backup_record *record)
+{
+	return record->schedule_node && member_node_has_left(node->member, (uint64_t)record->schedule_node, "");
+}
+
 /* The site no longer has a backup that is on a removed machine. */
 static json_int_t copy_last_good(const struct record_copy *known)
 {
@@ -71,7 +77,8 @@ static void copy_set(struct node *node, const struct backup_record *record)
 {
 	const struct record_copy known = { .record = *record,
 					   .checked = time(NULL),
-					   .node_has_left = record_node_has_left(node, record) };
+					   .node_has_left = record_node_has_left(node, record),
+					   .schedule_has_left = record_schedule_has_left(node, record) };
 
 	pthread_mutex_lock(&copy_lock);
 	copy = known;
@@ -279,6 +286,8 @@ static const char *summary_format(const struct record_copy *known, struct keel_b
 		keel_buffer_printf(out, "failed at %s on %s; ", date_format(record->failed, date), record->error);
 	else if (copy_is_overdue(known))
 		keel_buffer_printf(out, "overdue since %s; ", date_format(backup_record_due(record), date));
+	if (known->schedule_has_left && !known->node_has_left)
+		keel_buffer_puts(out, "the node of the scheduled backups has left the cluster; ");
 	if (known->node_has_left)
 		keel_buffer_printf(out,
 				   "none on a member; the node that made the one of %s, in %s, has left the cluster",
@@ -320,7 +329,7 @@ void backup_watch_examine(const char *node, struct problem_set *findings)
 
 	if (backup_record_is_failing(&known.record, known.checked))
 		problem_note(findings, PROBLEM_BACKUP_FAILED, "", node, "%s", summary);
-	if (known.node_has_left)
+	if (known.node_has_left || known.schedule_has_left)
 		problem_note(findings, PROBLEM_BACKUP_NODE_REMOVED, "", node, "%s", summary);
 	/* It stays beside a failure, since its end would read as an all-clear. */
 	if (copy_is_overdue(&known))

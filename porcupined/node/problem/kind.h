@@ -133,7 +133,7 @@ enum {
 	  "Check porcupined-backup.timer, or the job that runs the backup. If it is gone on purpose, back up once with --every=0d.") \
 	X(BACKUP_NODE_REMOVED, "backup-node-removed", "BackupNodeRemoved", WARNING, SHARED, 1, 0, \
 	  "The node that made the backups has left the cluster", \
-	  "Enable porcupined-backup.timer on a member, and run a backup there.") \
+	  "Enable porcupined-backup.timer on a member, and start porcupined-backup.service there.") \
 	X(DELETED_MAIL_ERASED, "deleted-mail-erased", "DeletedMailErased", WARNING, SHARED, 1, 0, \
 	  "Deleted mail was erased before the end of undelete.period", \
 	  "Add disk space, or shorten undelete.period.") \

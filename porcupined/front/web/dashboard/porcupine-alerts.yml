@@ -225,7 +225,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The node that made the backups has left the cluster."
-          description: "Enable porcupined-backup.timer on a member, and run a backup there. porcupinectl problems has the details."
+          description: "Enable porcupined-backup.timer on a member, and start porcupined-backup.service there. porcupinectl problems has the details."
       - alert: PorcupineDeletedMailErased
         expr: max by (job) (porcupined_problems{kind="deleted-mail-erased"}) > 0
         labels: {severity: warning}
