@@ -295,8 +295,11 @@ static void lost_record(struct restore *restore, const struct backup_job *job)
 		return;
 	if (restore->selection.dry_run || restore->selection.scope != SELECTION_SITE)
 		return;
-	if (restore->messages_damaged || job->damaged_segments)
+	if (restore->accounts_blocked || restore->messages_damaged || job->damaged_segments) {
+		restore_note(restore, "some mail is not restored, so keep the store that this backup came from; a "
+				      "problem mail-unrestored remains until a run leaves nothing out");
 		return;
+	}
 	if (shards->lost_record(shards, job, &why))
 		restore_note(restore, "%s; repeat the command", keel_buffer_text(&why));
 }

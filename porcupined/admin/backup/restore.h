@@ -58,7 +58,8 @@ struct restore {
 	uint64_t accounts, accounts_present, domains, aliases, keys, queued, scripts;
 	uint64_t messages, messages_present, messages_damaged;
 	uint64_t kept_accounts, kept_messages, kept_expired;
-	bool kept_waits; /* the last restore_kept() needs a format that waits for the end of the upgrade */
+	uint64_t accounts_blocked; /* not restored, because their address or domain has another use now */
+	bool kept_waits;           /* the last restore_kept() needs a format that waits for the end of the upgrade */
 };
 
 /* ---- restore.c ---- */

@@ -556,9 +556,11 @@ int restore_account(const struct store_saved_account *saved, void *arg)
 		return kept_account_is_name(saved->account.address) ? 0 : target_restore_into(&target);
 	if (!ret && !restore->address)
 		ret = restore_name_check(restore, account_address(&saved->account));
-	if (ret == RESTORE_DOMAIN_TAKEN)
+	if (ret == RESTORE_DOMAIN_TAKEN) {
+		restore->accounts_blocked++;
 		restore_note(restore, "%s is not restored: its domain has been removed and added again; use --domain",
 			     account_address(&saved->account));
+	}
 	if (ret > 0)
 		return 0;
 	if (!ret && kept_account_parse(&saved->account, &term))
@@ -573,6 +575,7 @@ int restore_account(const struct store_saved_account *saved, void *arg)
 		return target_restore(&target);
 	if (restore->address)
 		return admin_say(restore->error, -EEXIST, "cannot restore %s: %s", saved->account.address, conflict);
+	restore->accounts_blocked++;
 	restore_note(restore, "%s is not restored: %s", saved->account.address, conflict);
 	return 0;
 }

@@ -23,6 +23,8 @@
 #define ENTRIES_MAX 500 /* of one command */
 /* A recovery continues a shard's LSNs far above this, and no shard gets here without one. */
 #define LSN_RECOVERED (UINT64_C(1) << 48)
+/* Two recoveries that are 16 s apart leave this gap between their LSNs, and no replica falls that far behind. */
+#define LSN_RECOVERY_GAP (UINT64_C(1) << 24)
 
 /* ---- domains and aliases ---- */
 
@@ -283,28 +285,52 @@ static bool site_wants_queue(const struct site *site, const struct store_saved_a
 	return site->restore->lost || site_is_another(site) || queue_was_discarded(site, queue);
 }
 
+static int cursor_read(const struct site *site, const char *key, uint64_t *lsn)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	const int ret = restore_property_read(site->restore, &site->account, key, &value);
+	uint64_t stored = 0;
+
+	if (value.len == sizeof(stored))
+		memcpy(&stored, value.data, sizeof(stored));
+	*lsn = le64toh(stored);
+	return ret;
+}
+
 /* Sent entries leave no trace to compare with, so a cursor for each queue of the backup keeps a repeat from adding them. */
+static int cursor_find(const struct site *site, const struct store_saved_account *queue,
+		       char key[STORE_PROPERTY_KEY_MAX], uint64_t *lsn)
+{
+	const uint64_t newest = queue->messages[queue->n_messages - 1].entry.lsn;
+	char origin[33], id[33];
+	int ret, len;
+
+	admin_id_text(&site->saved, origin);
+	admin_id_text(&queue->account.id, id);
+	len = snprintf(key, STORE_PROPERTY_KEY_MAX, RESTORE_KEY_PREFIX "queue/%s/%s", origin, id);
+	ret = cursor_read(site, key, lsn);
+	if (ret || !site->restore->lost || *lsn < newest + LSN_RECOVERY_GAP)
+		return ret;
+	/* A backup from after a recovery has set that cursor, and lacks the entries that the recovery has lost. */
+	snprintf(key + len, STORE_PROPERTY_KEY_MAX - (size_t)len, "/%" PRIu64, newest / LSN_RECOVERY_GAP);
+	return cursor_read(site, key, lsn);
+}
+
 static int queue_restore(const struct store_saved_account *queue, void *arg)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cursor = { 0 };
 	const struct store_saved_message *entries = queue->messages;
 	struct site *site = arg;
-	char key[STORE_PROPERTY_KEY_MAX], origin[33], id[33];
-	uint64_t restored = 0;
+	char key[STORE_PROPERTY_KEY_MAX];
+	uint64_t restored;
 	bool is_wanted;
 	int ret;
 
 	if (!queue->n_messages)
 		return 0;
 	is_wanted = site_wants_queue(site, queue);
-	admin_id_text(&site->saved, origin);
-	admin_id_text(&queue->account.id, id);
-	snprintf(key, sizeof(key), RESTORE_KEY_PREFIX "queue/%s/%s", origin, id);
-	ret = restore_property_read(site->restore, &site->account, key, &cursor);
-	if (cursor.len == sizeof(restored))
-		memcpy(&restored, cursor.data, sizeof(restored));
+	ret = cursor_find(site, queue, key, &restored);
 	for (size_t first = 0, end = 1; !ret && first < queue->n_messages; first = end++) {
-		if (entries[first].entry.lsn <= le64toh(restored))
+		if (entries[first].entry.lsn <= restored)
 			continue;
 		if (!is_wanted) {
 			site->left_out++;

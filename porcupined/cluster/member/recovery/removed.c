@@ -48,6 +48,9 @@ static void replica_collect(struct member_removed *removed, struct member_group 
 		replica.key.last = placement->last;
 	}
 	replica.is_incomplete = !group->store && !group->tiebreaker;
+	/* No task starts on a removed node, but an earlier one may still use the files. */
+	if (replica.is_incomplete && group->phase != GROUP_BUSY && !group->tasks && !member->rejoin.tasks)
+		replica.closed = group;
 	removed->replicas[removed->replica_count++] = replica;
 }
 
@@ -63,17 +66,29 @@ static void replicas_collect(struct member *member, void *arg)
 			replica_collect(removed, member->replicas.groups[i]);
 }
 
+/* A node does not open a store whose journal is damaged, or that is older than its journal. Its mail is still readable. */
+static void closed_store_open(struct member_removed_replica *replica)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const int err = member_store_open(replica->closed, replica->snapshot_index, &replica->store, &error);
+
+	if (err)
+		keel_log(KEEL_LOG_ERROR, "cluster: cannot open a replica that may have mail which its shard lacks",
+			 "group", KEEL_N(replica->key.group), "error",
+			 error.len ? keel_buffer_text(&error) : strerror(-err), NULL);
+}
+
 static int store_examine(struct member_removed *removed, struct member_removed_replica *replica)
 {
 	struct store *store = replica->store->replica.store;
-	int err = store_barrier(store);
+	int err = replica->closed ? 0 : store_barrier(store);
 
 	if (!err)
 		err = store_command_applied(store, &replica->applied);
 	if (err)
 		return err;
-	/* A copy was about to replace this store, and the journal continues that copy. */
-	replica->is_incomplete = replica->applied < replica->progress;
+	/* The journal is lost, or continues a copy that was about to replace this store. */
+	replica->is_incomplete = !replica->snapshot_index || replica->applied < replica->progress;
 	removed->stores[removed->count++] = store;
 	return 0;
 }
@@ -90,6 +105,8 @@ int member_removed_init(struct member_removed *removed, struct member *member)
 	if (!removed->replicas || !removed->stores)
 		return -ENOMEM;
 	for (size_t i = 0; !err && i < removed->replica_count; i++) {
+		if (removed->replicas[i].closed)
+			closed_store_open(&removed->replicas[i]);
 		if (removed->replicas[i].store)
 			err = store_examine(removed, &removed->replicas[i]);
 		removed->incomplete += removed->replicas[i].is_incomplete;
@@ -101,9 +118,14 @@ void member_removed_exit(struct member_removed *removed)
 {
 	if (!removed->member)
 		return;
-	for (size_t i = 0; i < removed->replica_count; i++)
-		if (removed->replicas[i].store)
-			member_replica_put(removed->member, &removed->replicas[i].store->replica);
+	for (size_t i = 0; i < removed->replica_count; i++) {
+		struct member_removed_replica *replica = &removed->replicas[i];
+
+		if (replica->closed)
+			member_store_free(&replica->store);
+		else if (replica->store)
+			member_replica_put(removed->member, &replica->store->replica);
+	}
 	free(removed->replicas);
 	free((void *)removed->stores);
 	pthread_mutex_unlock(&stores_lock);

@@ -8,11 +8,12 @@
 
 struct member_removed_replica {
 	struct member_history_key key;
-	struct member_store *store; /* with a reference; NULL if it is not open, and on a tiebreaker */
+	struct member_store *store;  /* NULL if it does not open, and on a tiebreaker */
+	struct member_group *closed; /* private: the group, if its store is opened here instead of referenced */
 	uint64_t snapshot_index;
 	uint64_t applied;   /* the store's progress */
 	uint64_t progress;  /* the journal has dropped the commands that a store below this lacks */
-	bool is_incomplete; /* its store is not open, or its journal does not continue the store */
+	bool is_incomplete; /* its store does not open, or its journal does not continue the store */
 };
 
 struct member_removed {

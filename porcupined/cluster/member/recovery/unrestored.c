@@ -125,6 +125,15 @@ int member_unrestored_end(struct member *member, uint64_t mark, struct keel_buff
 	return member_root_explain(result, "record the restore", error);
 }
 
+/* A machine joins again under its name, and problems.ignore must not hide the mail of its next removal. */
+static void removed_text_set(json_t *texts, const char *name, uint64_t node, const char *text)
+{
+	char subject[CLUSTER_NAME_SIZE + 32];
+
+	snprintf(subject, sizeof(subject), "%.*s/%" PRIu64, CLUSTER_NAME_SIZE, name, node);
+	json_object_set_new(texts, subject, json_string(text));
+}
+
 json_t *member_unrestored_list(struct member *member)
 {
 	json_auto_t *reports = records_get(member, KEY_REPORT);
@@ -133,14 +142,15 @@ json_t *member_unrestored_list(struct member *member)
 
 	json_object_foreach(reports, key, report)
 		if (!json_unpack(report, "{s:s, s:s}", "name", &name, "text", &text))
-			json_object_set_new(texts, name, json_string(text));
+			removed_text_set(texts, name, strtoull(key + strlen(KEY_REPORT), NULL, 10), text);
 	pthread_mutex_lock(&member->lock);
 	/* The map of a removed node no longer changes. */
 	if (member->recovery.departure.has_started)
 		json_object_clear(texts);
-	text = *member->recovery.departure.finding ? member->recovery.departure.finding : member->rejoin.finding;
-	if (*text)
-		json_object_set_new(texts, member->options.name, json_string(text));
+	if (*member->recovery.departure.finding)
+		removed_text_set(texts, member->options.name, member->id, member->recovery.departure.finding);
+	else if (*member->rejoin.finding)
+		json_object_set_new(texts, member->options.name, json_string(member->rejoin.finding));
 	pthread_mutex_unlock(&member->lock);
 	return texts;
 }

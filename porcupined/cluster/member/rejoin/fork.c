@@ -20,8 +20,9 @@ struct fork_search {
 	struct member_history history;
 	uint64_t index; /* the first at which the logs differ, or 0 */
 	uint64_t snapshot_index;
-	uint64_t progress; /* the journal has dropped the commands that a store below this lacks */
-	bool is_abandoned; /* by a forced recovery that may lack some of its changes */
+	uint64_t progress;      /* the journal has dropped the commands that a store below this lacks */
+	uint64_t remains_index; /* of the last command in a journal that was set aside, or 0 */
+	bool is_abandoned;      /* by a forced recovery that may lack some of its changes */
 };
 
 bool member_jumps_fetch(struct member *member, uint64_t node, uint64_t group, struct keel_buffer *jumps)
@@ -39,6 +40,16 @@ bool member_jumps_fetch(struct member *member, uint64_t node, uint64_t group, st
 	return answer.len > 0;
 }
 
+static uint64_t remains_last_command(const struct member *member, uint64_t group)
+{
+	size_t count;
+	const struct remains_entry *entries = remains_entries(remains_find(&member->rejoin.remains, group), &count);
+
+	while (count && entries[count - 1].type != REPLICA_ENTRY_COMMAND)
+		count--;
+	return count ? entries[count - 1].index : 0;
+}
+
 static void search_init(struct member *member, void *arg)
 {
 	struct fork_search *search = arg;
@@ -47,6 +58,8 @@ static void search_init(struct member *member, void *arg)
 
 	search->snapshot_index = shard_snapshot_index(member->journal.journal, group->id);
 	search->progress = shard_progress(member->journal.journal, group->id);
+	if (!search->snapshot_index)
+		search->remains_index = remains_last_command(member, group->id);
 	search->key = (struct member_history_key){ .group = group->id,
 						   .replica = group->replica,
 						   .first = placement ? placement->first : 0,
@@ -160,6 +173,9 @@ static int closed_store_save(const struct fork_search *search, struct keel_buffe
 		err = store_save(store, search, error);
 	if (!err && lacks_commands)
 		return damage_explain(group, "the replica is older than its journal", error);
+	/* The end of the rejoin would delete that journal. */
+	if (!err && search->remains_index && store->applier.skip < store->base + search->remains_index)
+		return damage_explain(group, "the replica is older than its damaged journal", error);
 	return err;
 }
 
