@@ -138,7 +138,8 @@ uint64_t keeper_room(const struct store *store)
 	return fstatvfs(store->dir, &fs) ? UINT64_MAX / 2 : (uint64_t)fs.f_bavail * fs.f_frsize;
 }
 
-int keeper_create(struct store *store, uint64_t size, uint64_t void_first, uint64_t void_last, struct segment **out)
+static int keeper_allocate(struct store *store, uint64_t size, uint64_t void_first, uint64_t void_last,
+			   struct segment **out)
 {
 	int r = -ENOSPC;
 
@@ -171,11 +172,21 @@ static void watch_space(struct store *store)
 			 "free", KEEL_N(left), "reserve", KEEL_N(store->config.reserve), NULL);
 }
 
+int keeper_create(struct store *store, uint64_t size, uint64_t void_first, uint64_t void_last, struct segment **out)
+{
+	const int r = keeper_allocate(store, size, void_first, void_last, out);
+
+	/* Until the next tick, new mail would fill the small segment that a change without a body gets instead. */
+	if (r == -ENOSPC)
+		watch_space(store);
+	return r;
+}
+
 static void prepare_spare(struct store *store)
 {
 	struct segment *s;
 
-	if (atomic_load(&store->writable) || keeper_create(store, keeper_segment_size(store), 0, 0, &s))
+	if (atomic_load(&store->writable) || keeper_allocate(store, keeper_segment_size(store), 0, 0, &s))
 		return;
 	pthread_mutex_lock(&store->lock_keeper);
 	store->spare = s;
