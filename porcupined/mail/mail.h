@@ -23,7 +23,6 @@
 #include "tools/lib/keel/thread.h"
 #include "tools/lib/keel/worker.h"
 
-struct keel_buffer;
 struct keel_metric;
 struct mail;
 
@@ -310,6 +309,7 @@ enum mail_command {
 	MAIL_MAILBOX_ADOPT, /* gives the unused mailbox the UIDVALIDITY uid. -ENOTEMPTY, -ESTALE */
 	MAIL_MAILBOX_RAISE, /* raises the UIDNEXT of mailbox to uid */
 	MAIL_MAILBOX_RENEW, /* gives mailbox a new UIDVALIDITY */
+	MAIL_IMPORT,        /* see mail/value/import.h */
 };
 
 /*
@@ -374,6 +374,7 @@ struct mail_submit {
 	/* For MAIL_UPDATE; also for MAIL_DIRECTORY with one edit, of an account, to which they then belong. */
 	const struct store_property_edit *properties;
 	size_t n_properties;
+	const struct mail_import *import;
 };
 
 /*
@@ -408,6 +409,7 @@ enum mail_list_kind {
 	MAIL_LIST_PROPERTY,   /* the one with key. -ENOENT */
 	MAIL_LIST_PROPERTIES, /* those whose keys begin with key, in order of keys */
 	MAIL_LIST_KEYS,       /* the same with value NULL; len is set */
+	MAIL_LIST_RECEIPTS,   /* of imports: calls each_name() instead. -EOPNOTSUPP as for MAIL_IMPORT */
 };
 
 static inline enum mail_list_kind mail_query_kind(const struct store_query *query)

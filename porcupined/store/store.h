@@ -234,9 +234,9 @@ void store_barrier_start(struct store *store, struct store_waiter *waiter);
 
 /* ---- importing ---------------------------------------------------------------------------------- */
 
-/* store_commit() for each of n transactions, in order, so that they share a sync. done runs n times. */
-void store_commit_all(struct store *store, struct store_txn **txns, size_t n, void (*done)(void *arg, int error),
-		      void *arg);
+/* As store_txn_deliver(), but the transaction may already have messages. Holds all but the first in memory. */
+int store_txn_deliver_further(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
+			      size_t n);
 /* Raises the mailbox's UIDNEXT, unless it is higher. The commit fails with -ENOENT if the mailbox is gone. */
 int store_txn_mailbox_raise(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
 			    uint32_t uidnext);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "porcupined/front/process/core.h"
+#include "porcupined/mail/value/import.h"
 #include "porcupined/mail/wire/request.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -82,6 +83,7 @@ static long op_try(const struct store_account *account, const char *detail)
 
 static long submit_try(const struct store_account *account, const char *detail)
 {
+	static const struct mail_import no_import;
 	KEEL_CLEANUP(mail_body_close) struct mail_body body = { 0 };
 	struct store_delivery delivery = { account->id, account->bucket, .size = sizeof(TEXT) + 40, .return_path = "",
 					   .delivered_to = "x@example.org" };
@@ -111,6 +113,7 @@ static long submit_try(const struct store_account *account, const char *detail)
 					       .account = account,
 					       .body = &body,
 					       .outcomes = &(uint8_t){ 0 },
+					       .import = &no_import,
 					       .deliveries = &delivery,
 					       .n_deliveries = 1 };
 	if (!strncmp(detail, "property:", strlen("property:")))

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "porcupined/front/process/core.h"
+#include "porcupined/mail/value/import.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
@@ -74,6 +75,7 @@ static int command_try(struct aim *aim)
 				      .outcomes = &(uint8_t){ 0 },
 				      .mailbox = aim->message.mailbox,
 				      .name = "name",
+				      .import = &(struct mail_import){ .uidnext = 0 },
 				      .properties = &edit,
 				      .n_properties = *edit.property.key != 0 };
 	const enum mail_command command = submit.command;
@@ -157,6 +159,8 @@ void hostile_job_try(const struct store_account *queue, const struct store_messa
 	snprintf(detail, sizeof(detail), "%d:", MAIL_LIST_PROPERTIES);
 	own.detail = detail;
 	result_log("the keys", list_try(&own));
+	snprintf(detail, sizeof(detail), "%d:list/replies/", MAIL_LIST_RECEIPTS);
+	result_log("the receipts", list_try(&own));
 	snprintf(detail, sizeof(detail), "%d:0:", MAIL_UPDATE);
 	other.detail = detail;
 	result_log("another removal", command_try(&other));

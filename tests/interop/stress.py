@@ -199,7 +199,7 @@ class Operators:
 		self.node = node
 		self.turn = 0
 		self.cares = self.reloads = 0
-		self.importer = node.cluster.home("spare@" + server.DOMAIN)  # an import needs a replica
+		self.importer = node.cluster.farthest("spare@" + server.DOMAIN)
 		self.config = os.path.join(node.folder, "config")
 		with open(self.config, encoding="ascii") as file:
 			self.text = file.read()

@@ -8,6 +8,8 @@
 #include "porcupined/admin/transfer/transfer.h"
 #include "tools/lib/keel/cleanup.h"
 
+#define IMPORT_PATIENCE_MS 120000 /* covers the restart of a node, and the election that follows */
+
 static int text_optional(json_t *request, const char *name, const char **out, struct keel_buffer *error)
 {
 	return json_object_get(request, name) ? admin_text(request, name, out, error) : 0;
@@ -92,7 +94,7 @@ static void quota_note(const struct admin *admin, const struct store_account *ac
 	const uint64_t quota = account->quota ? account->quota : admin->default_quota;
 	struct store_usage usage;
 
-	if (quota && !store_usage(admin->store, &account->id, &usage) && usage.octets >= quota)
+	if (quota && !admin_usage(admin->mail, account, &usage) && usage.octets >= quota)
 		keel_buffer_puts(
 			notes, "the account is over its quota, and accepts no new mail: see porcupinectl quota set\n");
 }
@@ -100,7 +102,6 @@ static void quota_note(const struct admin *admin, const struct store_account *ac
 ADMIN_RUN(admin_import)
 {
 	struct store_import_report report = { 0 };
-	struct mail_call sync = { 0 };
 	struct store_account account;
 	struct store_transfer how;
 	uint64_t messages = 0;
@@ -110,14 +111,13 @@ ADMIN_RUN(admin_import)
 		ret = import_parse(request, &how, error);
 	if (ret)
 		return ret;
-	if (store_writable(admin->store) == -EROFS)
+	if (admin->store && store_writable(admin->store) == -EROFS)
 		return admin_change_failed(admin, -EROFS, "cannot import", error);
-	/* An earlier import may have run on another node. */
-	if (mail_sync_bucket(admin->mail, &sync, account.bucket) != MAIL_DONE)
-		return admin_change_failed(admin, sync.error, "cannot import", error);
 	how.report = &report;
+	how.patience_ms = IMPORT_PATIENCE_MS;
 	ret = store_import(admin->store, &account, &how, error, &messages);
-	quota_note(admin, &account, &report.notes);
+	if (!transfer_is_outage(ret))
+		quota_note(admin, &account, &report.notes);
 	if (ret && report.notes.len)
 		keel_buffer_printf(error, "\n%.*s", (int)report.notes.len - 1, (const char *)report.notes.data);
 	if (!ret) {

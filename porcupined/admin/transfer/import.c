@@ -96,8 +96,11 @@ static int uidl_format_check(struct transfer *t, const char *format)
 static int import_run(struct import *im)
 {
 	struct transfer *t = im->t;
-	int flushed, r = import_receipts_load(im);
+	int flushed, r = import_cursors_invalidate(t);
 
+	if (!r)
+		r = import_receipts_load(im);
+	t->is_supported = !r;
 	if (!r)
 		r = t->how->format == STORE_MAILDIR ? import_maildir(im) : import_mbox(im);
 	import_message_drop(im);
@@ -105,6 +108,8 @@ static int import_run(struct import *im)
 	flushed = import_batch_flush(im);
 	if (!flushed)
 		flushed = import_targets_finish(im);
+	if (!transfer_is_outage(r) && !transfer_is_outage(flushed))
+		import_cursor_remove(t, &im->cursor);
 	if (im->gone)
 		transfer_note(t,
 			      "%" PRIu64 " messages were imported before, and have been deleted or moved since; "
@@ -117,11 +122,9 @@ static int import_run(struct import *im)
 
 static void import_exit(struct import *im)
 {
-	import_batch_free(im);
 	import_targets_free(im);
 	import_flags_free(&im->flags);
 	keel_buffer_free(&im->receipts);
-	keel_buffer_free(&im->unwritten);
 	EVP_MD_CTX_free(im->body.digest);
 }
 

@@ -53,7 +53,7 @@ struct import_flags {
 
 /* The message that is being read. */
 struct import_body {
-	struct store_body *spool; /* NULL: between messages, or the message is left out */
+	struct mail_body text; /* closed between messages, or if the message is left out */
 	EVP_MD_CTX *digest;
 	bool cr;
 	bool at_top; /* its first bytes stay in top until it is known whether they are an envelope */
@@ -73,6 +73,12 @@ struct import_message {
 	size_t n_targets;
 };
 
+struct import_cursor {
+	char key[32];   /* "" until the run has created it */
+	uint64_t batch; /* its value, little-endian */
+	uint64_t lsn, expires;
+};
+
 enum { IMPORT_DOTTED = 1 /* Maildir++ */, IMPORT_NESTED = 2 /* a directory for each level */ };
 
 struct import {
@@ -81,10 +87,10 @@ struct import {
 	struct import_flags flags;
 	struct import_target *targets;
 	struct import_batch *filling, *committing;
-	struct keel_buffer receipts;  /* of earlier imports, sorted */
-	struct keel_buffer unwritten; /* struct import_digest: receipts for messages that are in the store */
-	uint64_t done, total;         /* progress */
-	unsigned layouts;             /* of the Maildir's folders */
+	uint64_t batches; /* that were submitted */
+	struct import_cursor cursor;
+	struct keel_buffer receipts; /* of earlier imports, sorted */
+	unsigned layouts;            /* of the Maildir's folders */
 	uint64_t skipped;
 	uint64_t gone; /* of those: imported earlier, and no longer in the mailbox */
 };
@@ -119,8 +125,8 @@ void import_targets_free(struct import *im);
 /* import_known.c */
 
 int import_receipts_load(struct import *im);
-/* Adds the unwritten receipts to a transaction. */
-int import_receipts_write(struct import *im, struct store_txn *txn);
+/* Appends the rows, each with a NUL, that store an array of struct import_digest. */
+int import_receipts_format(const struct keel_buffer *receipts, struct keel_buffer *rows);
 int import_receipt_make(const struct import_target *target, const char *origin, const struct import_digest *content,
 			struct import_digest *out);
 /* Each of these finds a receipt, or a message of the mailbox, that no earlier call has found. */
@@ -142,20 +148,32 @@ void import_message_drop(struct import *im);
 
 /* import_batch.c */
 
+/* A message with its receipts. One that is skipped has no deliveries. */
 struct import_change {
-	struct store_txn *txn;
-	uint64_t size;                /* of its message */
-	struct import_target *target; /* NULL unless it delivers a message */
-	uint32_t uid;                 /* that it asks for, or 0 */
+	struct mail_body *body;
+	const struct store_delivery *deliveries;
+	size_t n_deliveries;
+	struct import_target *target; /* of the first delivery */
 	const struct import_digest *receipts;
 	size_t n_receipts;
 };
-/* Takes change->txn, also on failure. The error may be that of an earlier change. */
-int import_batch_add(struct import *im, struct import_change *change);
-/* Commits all changes and receipts, and waits until they are visible. */
+/* May take over the body's spool. Here and below, the error may be that of an earlier change. */
+int import_batch_add(struct import *im, const struct import_change *change);
+/* Raises the target's UIDNEXT to that of the source. receipt may be NULL. */
+int import_batch_raise(struct import *im, const struct import_target *target, const struct import_digest *receipt);
+int import_batch_subscribe(struct import *im, const char *name);
+/* Commits all changes, and waits until they are visible. No batch remains, also after a failure. */
 int import_batch_flush(struct import *im);
-/* No commit may be in flight, as after import_batch_flush(). */
-void import_batch_free(struct import *im);
+
+/* import_cursor.c */
+
+/* Ensures that no batch which an earlier run has left in flight takes effect later. Runs that are alive continue. */
+int import_cursors_invalidate(const struct transfer *t);
+/* Creates the cursor if necessary. Returns 1 if the batch with that number has taken effect, 0 or -errno. */
+int import_cursor_read(const struct transfer *t, struct import_cursor *cursor, uint64_t batch);
+/* Follows a read. Returns the edit for an attempt of that batch, which points into the cursor. */
+struct store_property_edit import_cursor_advance(struct import_cursor *cursor, uint64_t batch);
+void import_cursor_remove(const struct transfer *t, const struct import_cursor *cursor);
 
 /* import_flags.c */
 

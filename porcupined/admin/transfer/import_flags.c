@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "porcupined/admin/transfer/import.h"
@@ -42,36 +41,10 @@ static bool is_keyword(const char *name)
 /* The account's index of a keyword, which it gets if it has none of that name. -ENOSPC: there is no place left. */
 static int account_flag(const struct transfer *t, const char *name, unsigned *out)
 {
-	char names[STORE_KEYWORDS][STORE_KEYWORD_MAX];
-	unsigned i;
-	int r;
+	struct mail_submit request = { .command = MAIL_KEYWORD, .name = name };
+	const int r = transfer_submit(t, &request);
 
-	do {
-		struct store_txn *txn;
-
-		r = store_barrier(t->store);
-		if (!r)
-			r = store_keywords(t->store, &t->account->id, names);
-		if (r)
-			return r;
-		for (i = 0; i < STORE_KEYWORDS && strcasecmp(names[i], name) != 0; i++)
-			;
-		for (unsigned empty = 0; i == STORE_KEYWORDS && empty < STORE_KEYWORDS; empty++)
-			i = *names[empty] ? i : empty;
-		if (i == STORE_KEYWORDS)
-			return -ENOSPC;
-		*out = i;
-		if (*names[i])
-			return 0;
-		r = store_txn_new(t->store, &txn);
-		if (r)
-			return r;
-		r = store_txn_keyword(txn, t->account, i, name);
-		if (r)
-			store_txn_free(&txn);
-		else
-			r = store_commit_wait(t->store, &txn);
-	} while (r == -EEXIST); /* somebody else was faster */
+	*out = request.keyword;
 	return r == -ENOENT ? -EIDRM : r;
 }
 

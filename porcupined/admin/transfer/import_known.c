@@ -13,7 +13,6 @@
 
 /* A stored row is the base64 of a random digest, which makes it unique, and of up to this many receipts. */
 #define ROW_RECEIPTS (STORE_RECEIPTS_MAX / 4 * 3 / sizeof(struct import_digest) - 1)
-#define TXN_ROWS_MAX 1024
 
 /* In an array sorted by digest. Equal ones are taken in order, and the first of them counts how many. */
 struct known {
@@ -105,7 +104,7 @@ static int receipts_row_load(const char *text, void *arg)
 
 int import_receipts_load(struct import *im)
 {
-	const int ret = store_each_receipts(im->t->store, &im->t->account->id, receipts_row_load, &im->receipts);
+	const int ret = transfer_each_receipts(im->t, receipts_row_load, &im->receipts);
 
 	if (im->receipts.len)
 		qsort(im->receipts.data, im->receipts.len / sizeof(struct known), sizeof(struct known), known_compare);
@@ -117,25 +116,20 @@ bool import_receipt_take(struct import *im, const struct import_digest *receipt)
 	return known_take(im->receipts.data, im->receipts.len / sizeof(struct known), sizeof(struct known), receipt);
 }
 
-int import_receipts_write(struct import *im, struct store_txn *txn)
+int import_receipts_format(const struct keel_buffer *receipts, struct keel_buffer *rows)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	int ret = 0;
+	const size_t most = ROW_RECEIPTS * sizeof(struct import_digest);
 
-	for (size_t i = 0; !ret && im->unwritten.len && i < TXN_ROWS_MAX; i++) {
-		const size_t most = ROW_RECEIPTS * sizeof(struct import_digest);
-		const size_t n = im->unwritten.len < most ? im->unwritten.len : most;
+	for (size_t at = 0; at < receipts->len; at += most) {
+		const size_t left = receipts->len - at;
 		struct import_digest unique;
 
 		arc4random_buf(&unique, sizeof(unique));
-		im->unwritten.len -= n;
-		keel_buffer_clear(&text);
-		keel_base64_write(&unique, sizeof(unique), &text);
-		ret = keel_base64_write(im->unwritten.data + im->unwritten.len, n, &text);
-		if (!ret)
-			ret = store_txn_receipts(txn, im->t->account, keel_buffer_text(&text));
+		keel_base64_write(&unique, sizeof(unique), rows);
+		keel_base64_write(receipts->data + at, left < most ? left : most, rows);
+		keel_buffer_putc(rows, '\0');
 	}
-	return ret;
+	return rows->failed;
 }
 
 /* ---- the mailbox's messages ---- */
@@ -151,10 +145,10 @@ int import_present_load(struct import *im, struct import_target *target)
 {
 	KEEL_AUTO_FREE struct store_message *list = NULL;
 	size_t n = 0;
-	const int ret = store_mailbox_list(im->t->store, &target->id, &list, &n);
+	const int ret = transfer_messages(im->t, &target->id, &list, &n, NULL);
 
 	if (ret || !n)
-		return ret;
+		return ret == -ENOENT ? -EIDRM : ret;
 	target->present = calloc(n, sizeof(*target->present));
 	if (!target->present)
 		return -ENOMEM;
@@ -165,7 +159,7 @@ int import_present_load(struct import *im, struct import_target *target)
 	return 0;
 }
 
-static int present_read(const struct transfer *t, const struct store_id *mailbox, struct import_present *present)
+static int present_read_once(const struct transfer *t, const struct store_id *mailbox, struct import_present *present)
 {
 	KEEL_CLEANUP(mail_read_close) struct mail_read reader = { 0 };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer front = { 0 };
@@ -184,6 +178,17 @@ static int present_read(const struct transfer *t, const struct store_id *mailbox
 		if (!EVP_DigestUpdate(context, reader.data, (size_t)n))
 			return -ENOMEM;
 	return n ? (int)n : import_digest_end(context, &present->known.digest);
+}
+
+static int present_read(const struct transfer *t, const struct store_id *mailbox, struct import_present *present)
+{
+	struct transfer_retry retry = { 0 };
+	int ret;
+
+	do {
+		ret = present_read_once(t, mailbox, present);
+	} while (transfer_retry(t, &retry, &ret));
+	return ret;
 }
 
 /* Only messages of a size that the source has are ever read. */

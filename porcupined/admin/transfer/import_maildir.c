@@ -168,6 +168,7 @@ static void mails_list(struct transfer *t, const struct folder *f, const char *p
 static int mails_import(struct import *im, const struct folder *f, struct import_target *target, struct mail *mails,
 			size_t n)
 {
+	struct transfer *t = im->t;
 	int r = 0;
 
 	if (n)
@@ -180,11 +181,11 @@ static int mails_import(struct import *im, const struct folder *f, struct import
 		qsort(mails, n, sizeof(*mails), by_arrival);
 	for (size_t i = 0; !r && i < n; i++) {
 		r = import_mail(im, f, target, &mails[i]);
-		im->done++;
-		if (im->total < im->done)
-			im->total = im->done;
+		t->done++;
+		if (t->total < t->done)
+			t->total = t->done;
 		if (!r)
-			r = transfer_progress(im->t, im->done, im->total);
+			r = transfer_progress(t, t->done, t->total);
 	}
 	return r ? r : import_target_raise(im, target);
 }
@@ -268,7 +269,7 @@ static void count(struct import *im, const char *dir)
 		KEEL_CLEANUP(import_listing_free) struct import_listing l = { 0 };
 
 		if (!import_list(im->t, TRANSFER_JOIN(dir, parts[i]), false, &l))
-			im->total += l.n;
+			im->t->total += l.n;
 	}
 }
 
@@ -329,8 +330,9 @@ static int import_entry(struct import *im, const char *dir, const char *entry, u
 /* ---- subscriptions ------------------------------------------------------------------------------------------ */
 
 /* Dovecot's second version divides levels by tabs, Courier's names begin with INBOX. */
-static int subscribe(struct transfer *t, struct store_txn *txn, char *line, bool courier, char separator, size_t *n)
+static int subscribe(struct import *im, char *line, bool courier, char separator, size_t *n)
 {
+	struct transfer *t = im->t;
 	char mailbox[STORE_NAME_MAX];
 	int r;
 
@@ -347,32 +349,28 @@ static int subscribe(struct transfer *t, struct store_txn *txn, char *line, bool
 		return 0;
 	}
 	++*n;
-	return store_txn_subscribe(txn, t->account, mailbox, true);
+	return import_batch_subscribe(im, mailbox);
 }
 
-static int import_subscriptions(struct transfer *t, const char *file, bool courier, char separator)
+static int import_subscriptions(struct import *im, const char *file, bool courier, char separator)
 {
+	struct transfer *t = im->t;
 	FILE *from = import_open_text(t, file, SUBSCRIPTIONS_MOST);
 	KEEL_AUTO_FREE char *line = NULL;
-	struct store_txn *txn = NULL;
 	size_t cap = 0, n = 0;
-	int r;
+	int r = 0;
 
 	if (!from) {
 		if (errno != ENOENT)
 			leave_out(t, -errno, &(struct folder){ .name = "" }, file);
 		return 0;
 	}
-	r = store_txn_new(t->store, &txn);
 	while (!r && getline(&line, &cap, from) > 0) {
 		line[strcspn(line, "\r\n")] = '\0';
 		if (*line && strcmp(line, "V\t2") != 0)
-			r = subscribe(t, txn, line, courier, separator, &n);
+			r = subscribe(im, line, courier, separator, &n);
 	}
 	fclose(from);
-	if (!r && n)
-		return store_commit_wait(t->store, &txn);
-	store_txn_free(&txn);
 	return r;
 }
 
@@ -402,7 +400,7 @@ int import_maildir(struct import *im)
 		transfer_note(t, "Sieve scripts were not imported: run porcupinectl sieve import %s %s",
 			      t->account->address, t->how->path);
 	/* What is left of Courier's after a move to Dovecot is old. */
-	return has(t, "", TRANSFER_SUBSCRIPTIONS) ? import_subscriptions(t, TRANSFER_SUBSCRIPTIONS, false,
+	return has(t, "", TRANSFER_SUBSCRIPTIONS) ? import_subscriptions(im, TRANSFER_SUBSCRIPTIONS, false,
 									 im->layouts == IMPORT_NESTED ? '/' : '.')
-						  : import_subscriptions(t, "courierimapsubscribed", true, '.');
+						  : import_subscriptions(im, "courierimapsubscribed", true, '.');
 }

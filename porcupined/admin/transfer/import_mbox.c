@@ -67,7 +67,11 @@ static int mbox_take(struct mbox *m, const char *data, size_t n)
 
 static int mbox_progress(const struct mbox *m)
 {
-	return transfer_progress(m->im->t, (uint64_t)ftello(m->from), m->size);
+	struct transfer *t = m->im->t;
+
+	t->done = (uint64_t)ftello(m->from);
+	t->total = m->size;
+	return transfer_progress(t, t->done, t->total);
 }
 
 /* Reads ahead without moving. The result is a string. */

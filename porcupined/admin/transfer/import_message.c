@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* One message of an import: from the bytes of a file to a transaction. */
+/* One message of an import: from the bytes of a file to a change of a batch. */
 #include <errno.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@
 
 static int body_put(struct import_body *body, const void *data, size_t n)
 {
-	return EVP_DigestUpdate(body->digest, data, n) ? store_body_append(body->spool, data, n) : -ENOMEM;
+	return EVP_DigestUpdate(body->digest, data, n) ? mail_body_append(&body->text, data, n) : -ENOMEM;
 }
 
 /* Line ends become CRLF, whatever the file has. */
@@ -87,12 +87,12 @@ int import_message_begin(struct import *im)
 		body->digest = EVP_MD_CTX_new();
 	if (!body->digest || !EVP_DigestInit_ex(body->digest, EVP_sha256(), NULL))
 		return -ENOMEM;
-	return store_body_new(im->t->store, &body->spool);
+	return mail_body_open(im->t->mail, &body->text);
 }
 
 void import_message_drop(struct import *im)
 {
-	store_body_free(&im->body.spool);
+	mail_body_close(&im->body.text);
 }
 
 int import_message_append(struct import *im, const char *data, size_t n)
@@ -100,7 +100,7 @@ int import_message_append(struct import *im, const char *data, size_t n)
 	struct import_body *body = &im->body;
 	int ret = 0;
 
-	if (!body->spool)
+	if (!body->text.spool)
 		return 0;
 	if (body->at_top) {
 		const size_t take = n < IMPORT_TOP - body->top_len ? n : IMPORT_TOP - body->top_len;
@@ -117,11 +117,11 @@ int import_message_append(struct import *im, const char *data, size_t n)
 
 /* Returns 1 if the target needs the message, 0 or -errno. A receipt that it lacks is added to the change's. */
 static int message_is_new(struct import *im, const struct import_message *message, struct import_target *target,
-			  const struct import_digest *content, struct import_digest *receipts,
+			  uint64_t size, const struct import_digest *content, struct import_digest *receipts,
 			  struct import_change *change)
 {
 	struct import_digest *receipt = &receipts[change->n_receipts];
-	const int present = import_present_take(im, target, change->size, content);
+	const int present = import_present_take(im, target, size, content);
 	const int ret = present < 0 ? present : import_receipt_make(target, message->origin, content, receipt);
 
 	if (ret)
@@ -152,27 +152,27 @@ static const char *message_uidl(struct import *im, const struct import_message *
 	return NULL;
 }
 
-/* Fills the fields that depend on the targets. Returns the number of deliveries, or -errno. */
+/* Fills the fields that depend on the targets. */
 static int message_address(struct import *im, const struct import_message *message, struct store_delivery *deliveries,
 			   struct import_digest *receipts, struct import_change *change)
 {
 	struct import_digest content;
-	int n = 0, ret = import_digest_end(im->body.digest, &content);
+	int ret = import_digest_end(im->body.digest, &content);
 
 	for (size_t i = 0; ret >= 0 && i < message->n_targets; i++) {
 		struct import_target *target = message->targets[i];
 
 		ret = message->uid ? 0 : import_target_raise(im, target);
 		if (!ret)
-			ret = message_is_new(im, message, target, &content, receipts, change);
+			ret = message_is_new(im, message, target, deliveries->size, &content, receipts, change);
 		if (ret <= 0)
 			continue;
-		deliveries[n] = deliveries[0];
-		deliveries[n++].mailbox = &target->id;
+		deliveries[change->n_deliveries] = deliveries[0];
+		deliveries[change->n_deliveries++].mailbox = &target->id;
 		if (!change->target)
 			change->target = target;
 	}
-	return ret < 0 ? ret : n;
+	return ret < 0 ? ret : 0;
 }
 
 int import_message_end(struct import *im, const struct import_message *message)
@@ -181,41 +181,36 @@ int import_message_end(struct import *im, const struct import_message *message)
 	struct import_body *body = &im->body;
 	struct import_digest receipts[IMPORT_TARGETS_MAX];
 	struct store_delivery deliveries[IMPORT_TARGETS_MAX];
-	struct import_change change = { .receipts = receipts };
+	struct import_change change = { .body = &body->text, .deliveries = deliveries, .receipts = receipts };
 	char uidl[STORE_UIDL_MAX];
-	int n, ret;
+	int ret;
 
-	if (!body->spool)
+	if (!body->text.spool)
 		return 0;
 	ret = body->at_top ? body_top_end(body) : 0;
 	if (!ret)
 		ret = message_front_append(&front, body->return_path, body->delivered_to);
 	if (ret)
 		return ret;
-	change.size = store_body_size(body->spool) + front.len;
 	deliveries[0] = (struct store_delivery){ .account = im->t->account->id,
 						 .bucket = im->t->account->bucket,
 						 .date = (uint64_t)message->date,
 						 .dated = true,
-						 .size = change.size,
+						 .size = body->text.size + front.len,
 						 .flags = message->marks.flags,
 						 .keywords = &message->marks.keywords,
 						 .return_path = body->return_path,
 						 .delivered_to = body->delivered_to };
-	n = message_address(im, message, deliveries, receipts, &change);
-	if (n <= 0) {
-		im->skipped += !n;
-		import_message_drop(im);
-		return n ? n : keel_buffer_append(&im->unwritten, receipts, change.n_receipts * sizeof(*receipts));
+	ret = message_address(im, message, deliveries, receipts, &change);
+	if (ret)
+		return ret;
+	if (change.target) {
+		deliveries[0].uidl = message_uidl(im, message, change.target, uidl);
+		deliveries[0].uid = change.target->keeps_uids ? message->uid : 0;
+	} else {
+		im->skipped++;
 	}
-	deliveries[0].uidl = message_uidl(im, message, change.target, uidl);
-	if (change.target->keeps_uids)
-		deliveries[0].uid = change.uid = message->uid;
-	ret = store_txn_new(im->t->store, &change.txn);
-	if (!ret)
-		ret = store_txn_deliver(change.txn, &body->spool, deliveries, (size_t)n);
-	if (!ret)
-		return import_batch_add(im, &change);
-	store_txn_free(&change.txn);
+	ret = import_batch_add(im, &change);
+	import_message_drop(im);
 	return ret;
 }

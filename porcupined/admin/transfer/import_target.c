@@ -3,44 +3,60 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "porcupined/admin/transfer/import.h"
-#include "tools/lib/keel/cleanup.h"
 
-/* Commits *txn unless building it failed with error; frees it either way. */
-static int txn_commit(const struct transfer *t, struct store_txn **txn, int error)
+static int mailbox_command(const struct transfer *t, struct mail_submit request)
 {
-	const int ret = error ? error : store_commit_wait(t->store, txn);
+	const int ret = transfer_submit(t, &request);
 
-	store_txn_free(txn);
 	return ret == -ENOENT ? -EIDRM : ret;
 }
 
-static int mailbox_create(const struct transfer *t, const char *name, bool subscribe, struct store_id *out)
+/* The subscription comes first, because a repeated import does not subscribe a mailbox that exists. */
+static int mailbox_create(struct transfer *t, const char *name, bool subscribe)
 {
-	struct store_mailbox mailbox = { 0 };
-	struct store_txn *txn = NULL;
-	int ret = store_txn_new(t->store, &txn);
+	int ret = 0;
 
-	snprintf(mailbox.name, sizeof(mailbox.name), "%s", name);
+	if (subscribe)
+		ret = mailbox_command(t, (struct mail_submit){ .command = MAIL_SUBSCRIBE, .name = name });
+	if (ret == -EMLINK) {
+		transfer_note(t, "%s was not subscribed: the account has too many subscriptions", name);
+		ret = 0;
+	}
 	if (!ret)
-		ret = store_txn_mailbox(txn, t->account, &mailbox);
-	if (!ret && subscribe)
-		ret = store_txn_subscribe(txn, t->account, name, true);
-	*out = mailbox.id;
-	return txn_commit(t, &txn, ret);
+		ret = mailbox_command(t, (struct mail_submit){ .command = MAIL_MAILBOX_CREATE, .name = name });
+	/* A client was faster, or an attempt with an unknown outcome. */
+	return ret == -EEXIST ? 0 : ret;
 }
 
-static int mailbox_find(const struct transfer *t, const char *name, bool subscribe, struct store_id *out)
+static int mailbox_find(struct transfer *t, const char *name, bool subscribe, struct store_mailbox *out)
 {
-	int ret;
+	int ret = transfer_status(t, name, out);
 
-	do {
-		ret = transfer_find(t, name, out);
-		if (ret == -ENOENT)
-			ret = mailbox_create(t, name, subscribe, out);
-	} while (ret == -EEXIST); /* a client was faster */
-	return ret;
+	if (ret == -ENOENT && strcasecmp(name, "INBOX") != 0) {
+		ret = mailbox_create(t, name, subscribe);
+		if (!ret)
+			ret = transfer_status(t, name, out);
+	}
+	return ret == -ENOENT ? -EIDRM : ret;
+}
+
+static int mailbox_update(const struct store_mailbox *mailbox, void *arg)
+{
+	struct store_mailbox *wanted = arg;
+
+	if (!memcmp(&mailbox->id, &wanted->id, sizeof(wanted->id)))
+		*wanted = *mailbox;
+	return 0;
+}
+
+/* Leaves the counters zero if the mailbox is gone, which its next command reports. */
+static int target_status(const struct transfer *t, const struct import_target *target, struct store_mailbox *out)
+{
+	*out = (struct store_mailbox){ .id = target->id };
+	return transfer_each_mailbox(t, mailbox_update, out);
 }
 
 /* The receipt that says that the mailbox has passed every UID of the source. */
@@ -52,35 +68,45 @@ static int target_receipt(const struct import_target *target, struct import_dige
 	return import_receipt_make(target, origin, &(struct import_digest){ 0 }, out);
 }
 
-static int target_uids_adopt(struct import *im, struct import_target *target)
+static int target_uids_adopt(struct import *im, struct import_target *target, const struct store_mailbox *mailbox)
 {
-	const struct transfer *t = im->t;
-	struct store_txn *txn = NULL;
-	struct store_mailbox mailbox;
+	const struct mail_submit adopt = { .command = MAIL_MAILBOX_ADOPT,
+					   .mailbox = target->id,
+					   .uid = target->uidvalidity };
 	struct import_digest receipt;
-	int ret = store_mailbox_status(t->store, &t->account->id, &target->id, &mailbox);
+	struct store_mailbox now;
+	int ret = target_receipt(target, &receipt);
 
-	if (!ret)
-		ret = target_receipt(target, &receipt);
 	if (ret)
-		return ret == -ENOENT ? -EIDRM : ret;
+		return ret;
 	target->resumed = import_receipt_take(im, &receipt);
-	target->first_uid = mailbox.uidnext;
-	target->keeps_uids = mailbox.uidvalidity == target->uidvalidity;
-	if (target->keeps_uids || mailbox.uidnext != 1)
+	target->first_uid = mailbox->uidnext;
+	target->keeps_uids = mailbox->uidvalidity == target->uidvalidity;
+	if (target->keeps_uids || mailbox->uidnext != 1)
 		return 0;
-	ret = store_txn_new(t->store, &txn);
-	if (!ret)
-		ret = store_txn_mailbox_import(txn, t->account, &target->id, target->uidvalidity, 1);
-	ret = txn_commit(t, &txn, ret);
+	ret = mailbox_command(im->t, adopt);
 	target->keeps_uids = !ret;
-	return ret == -ENOTEMPTY || ret == -ESTALE ? 0 : ret;
+	if (ret != -ENOTEMPTY && ret != -ESTALE)
+		return ret;
+	/* The refusal may follow an attempt that has taken effect. */
+	ret = target_status(im->t, target, &now);
+	target->keeps_uids = !ret && now.uidvalidity == target->uidvalidity;
+	return ret;
+}
+
+static bool target_is_shared(const struct import_target *target)
+{
+	for (const struct import_target *other = target->next; other; other = other->next)
+		if (!memcmp(&other->id, &target->id, sizeof(target->id)))
+			return true;
+	return false;
 }
 
 int import_target_open(struct import *im, const char *name, bool subscribe, uint32_t uidvalidity, uint32_t uidnext,
 		       struct import_target **out)
 {
 	struct import_target *target = calloc(1, sizeof(*target));
+	struct store_mailbox mailbox;
 	int ret;
 
 	if (!target)
@@ -89,20 +115,24 @@ int import_target_open(struct import *im, const char *name, bool subscribe, uint
 		.next = im->targets, .name = strdup(name), .uidvalidity = uidvalidity, .uidnext = uidnext
 	};
 	im->targets = *out = target;
-	ret = target->name ? mailbox_find(im->t, name, subscribe, &target->id) : -ENOMEM;
+	ret = target->name ? mailbox_find(im->t, name, subscribe, &mailbox) : -ENOMEM;
+	if (ret)
+		return ret;
+	target->id = mailbox.id;
 	/* If two folders end up in one mailbox, the second must see the first. */
-	for (const struct import_target *other = target->next; !ret && other; other = other->next)
-		if (!memcmp(&other->id, &target->id, sizeof(target->id)))
-			ret = import_batch_flush(im);
+	if (target_is_shared(target)) {
+		ret = import_batch_flush(im);
+		if (!ret)
+			ret = target_status(im->t, target, &mailbox);
+	}
 	if (!ret && uidvalidity)
-		ret = target_uids_adopt(im, target);
+		ret = target_uids_adopt(im, target, &mailbox);
 	return ret || im->t->how->add == STORE_ADD_ALL ? ret : import_present_load(im, target);
 }
 
 int import_target_raise(struct import *im, struct import_target *target)
 {
 	struct import_digest receipt;
-	struct import_change change = { .receipts = &receipt, .n_receipts = !target->resumed };
 	int ret;
 
 	if (!target->keeps_uids || target->raised)
@@ -111,26 +141,13 @@ int import_target_raise(struct import *im, struct import_target *target)
 	if (target->resumed && target->uidnext <= target->first_uid)
 		return 0;
 	ret = target_receipt(target, &receipt);
-	if (!ret)
-		ret = store_txn_new(im->t->store, &change.txn);
-	if (!ret)
-		ret = store_txn_mailbox_raise(change.txn, im->t->account, &target->id, target->uidnext);
-	/* The old server's clients have seen these messages, so they are not \Recent. */
-	if (!ret && target->first_uid == 1)
-		ret = store_txn_attribute(change.txn, im->t->account, &target->id, STORE_ATTRIBUTE_FIRST_RECENT,
-					  target->uidnext);
-	if (!ret)
-		return import_batch_add(im, &change);
-	store_txn_free(&change.txn);
-	return ret;
+	return ret ? ret : import_batch_raise(im, target, target->resumed ? NULL : &receipt);
 }
 
 static int target_finish(struct transfer *t, const struct import_target *target)
 {
 	/* After a complete import, only mail that reached the old server late can have lost its UID to other mail. */
 	const bool mixed = !target->resumed && (target->overtaken || target->n_matched < target->n_present);
-	struct store_txn *txn = NULL;
-	int ret;
 
 	if (target->uidvalidity && !target->keeps_uids && target->added)
 		transfer_note(t,
@@ -146,10 +163,7 @@ static int target_finish(struct transfer *t, const struct import_target *target)
 		      "%s: other mail has taken UIDs of the source, so the mailbox got a new UIDVALIDITY; "
 		      "IMAP clients will download it again",
 		      target->name);
-	ret = store_txn_new(t->store, &txn);
-	if (!ret)
-		ret = store_txn_mailbox_renew(txn, t->account, &target->id);
-	return txn_commit(t, &txn, ret);
+	return mailbox_command(t, (struct mail_submit){ .command = MAIL_MAILBOX_RENEW, .mailbox = target->id });
 }
 
 int import_targets_finish(struct import *im)

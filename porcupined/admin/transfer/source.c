@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Reading an account through the mail interface, since its mailboxes and bodies may be on other nodes. */
+/* Using an account through the mail interface, since its mailboxes and bodies may be on other nodes. */
+#include <errno.h>
+#include <unistd.h>
+
 #include "porcupined/store/local/local.h"
 #include "porcupined/admin/transfer/transfer.h"
+
+#define PAUSE_MIN_MS 10u
+#define PAUSE_MAX_MS 640u
 
 int transfer_source_init(struct transfer *t, struct mail **own)
 {
@@ -11,11 +17,63 @@ int transfer_source_init(struct transfer *t, struct mail **own)
 	return r;
 }
 
+bool transfer_is_outage(int error)
+{
+	return error == -EAGAIN || error == -ETIMEDOUT;
+}
+
+bool transfer_retry(const struct transfer *t, struct transfer_retry *retry, int *error)
+{
+	/* During an upgrade, a node of an earlier release stands in while this node's replica does not serve. */
+	const bool is_astray = *error == -EOPNOTSUPP && t->is_supported;
+
+	if (!transfer_is_outage(*error) && !is_astray)
+		return false;
+	if (!retry->pause_ms)
+		*retry = (struct transfer_retry){ .deadline = mail_now() + t->how->patience_ms,
+						  .pause_ms = PAUSE_MIN_MS };
+	if (mail_now() >= retry->deadline)
+		return false;
+	if (transfer_progress(t, t->done, t->total)) {
+		*error = -ECANCELED;
+		return false;
+	}
+	usleep(retry->pause_ms * 1000);
+	if (retry->pause_ms < PAUSE_MAX_MS)
+		retry->pause_ms *= 2;
+	return true;
+}
+
+int transfer_submit(const struct transfer *t, struct mail_submit *request)
+{
+	struct transfer_retry retry = { 0 };
+	int ret;
+
+	request->account = t->account;
+	do {
+		mail_submit(t->mail, request);
+		ret = request->call.error;
+	} while (transfer_retry(t, &retry, &ret));
+	return ret;
+}
+
+/* A listing that meets an outage has not called its visitor. */
 static int source_list(const struct transfer *t, struct mail_list *request)
 {
+	struct transfer_retry retry = { 0 };
+	int ret;
+
 	request->account = t->account;
-	mail_list(t->mail, request);
-	return request->call.error;
+	do {
+		mail_list(t->mail, request);
+		ret = request->call.error;
+	} while (transfer_retry(t, &retry, &ret));
+	return ret;
+}
+
+int transfer_each_receipts(const struct transfer *t, int (*each)(const char *text, void *arg), void *arg)
+{
+	return source_list(t, &(struct mail_list){ .kind = MAIL_LIST_RECEIPTS, .each_name = each, .arg = arg });
 }
 
 int transfer_each_mailbox(const struct transfer *t, int (*each)(const struct store_mailbox *mailbox, void *arg),

@@ -34,12 +34,13 @@ struct store_transfer {
 	const char *mailbox;
 	store_progress_fn progress; /* may be NULL */
 	void *arg;
-	struct mail *mail; /* reads the messages; NULL reads them from the store. With it, an export needs no store. */
+	struct mail *mail; /* reaches the account; NULL selects the store. With it, a transfer needs no store. */
 	struct store_import_report *report; /* may be NULL */
 	struct store_margin margin;         /* only for an export */
 	/* Only for an import. */
 	enum store_add add;
 	const char *uidl_format; /* of the old server, see uidlist.h; NULL selects Dovecot's default */
+	uint32_t patience_ms;    /* for which it repeats a call that an outage has failed */
 };
 /*
  * Writes mail to a new directory or file; reads some in, to what the account has. What is wrong with one message or folder (export: damaged;
@@ -76,6 +77,9 @@ struct transfer {
 	unsigned complaints;
 	int first; /* -errno of the first complaint */
 	bool refused;
+	/* Only for an import. */
+	uint64_t done, total; /* progress */
+	bool is_supported;    /* a node of the account's shard has accepted a call that earlier releases lack */
 	/* Only for an export. */
 	struct free_space space; /* its fd is owned, and is -1 until the root exists */
 	uint64_t pending;        /* estimated bytes that are still to be written */
@@ -100,8 +104,21 @@ const char *transfer_reason(int r);
 const char *transfer_join(const char *dir, const char *name, char out[PATH_MAX + 1]);
 #define TRANSFER_JOIN(dir, name) transfer_join(dir, name, (char[PATH_MAX + 1]){ 0 })
 
-/* source.c. Sets t->mail; *own is NULL or to be freed with mail_free(). The others block, and are named after the store's. */
+/* The failed attempts of one call. A zeroed one has none. */
+struct transfer_retry {
+	uint64_t deadline;
+	unsigned pause_ms;
+};
+
+/* source.c. Whether the error may end without the operator's help. */
+bool transfer_is_outage(int error);
+/* Returns true, after a pause, if the call should be repeated. *error becomes -ECANCELED if the client has left. */
+bool transfer_retry(const struct transfer *t, struct transfer_retry *retry, int *error);
+/* Sets t->mail; *own is NULL or to be freed with mail_free(). The others block, and are named after the store's. */
 int transfer_source_init(struct transfer *t, struct mail **own);
+/* Runs a command for the account, which must be safe to repeat. */
+int transfer_submit(const struct transfer *t, struct mail_submit *request);
+int transfer_each_receipts(const struct transfer *t, int (*each)(const char *text, void *arg), void *arg);
 int transfer_each_mailbox(const struct transfer *t, int (*each)(const struct store_mailbox *mailbox, void *arg),
 			  void *arg);
 int transfer_each_subscription(const struct transfer *t, int (*each)(const char *name, void *arg), void *arg);

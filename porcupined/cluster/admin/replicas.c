@@ -9,7 +9,6 @@
 #include "porcupined/cluster/admin/recover.h"
 #include "porcupined/cluster/member/recovery/discard.h"
 #include "porcupined/cluster/member/recovery/unrestored.h"
-#include "porcupined/mail/value/address.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -163,48 +162,6 @@ static int replicas_compact(const struct admin *admin, json_t *request, json_t *
 	return compaction.first_error;
 }
 
-static int import_redirect(struct node *node, const char *address, uint16_t bucket, struct keel_buffer *error)
-{
-	struct replica_reply reply;
-	struct mail_route route;
-	unsigned named = 0;
-
-	member_route(node->member, bucket, &route);
-	keel_buffer_printf(error, "cannot import here: this node has no replica of the shard of %s", address);
-	for (unsigned i = 0; i < route.count; i++)
-		if (!replica_ask(node, route.nodes[i], REPLICA_STATE, bucket, 0, &reply))
-			keel_buffer_printf(error, "%s%s", named++ ? " or " : "; run the import on ", reply.name);
-	if (!named)
-		keel_buffer_puts(error, ", and no node that has one answers");
-	return -EREMOTE;
-}
-
-static int replicas_import(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
-{
-	const char *text = json_string_value(json_object_get(request, "address"));
-	const struct admin_verb *verb = admin_find("import");
-	struct member *member = admin->node->member;
-	char address[STORE_ADDRESS_MAX];
-	struct store_account account;
-	struct mail_account find = { .address = address, .account = &account };
-	struct mail_replica *replica;
-	struct admin local = *admin;
-	uint16_t bucket;
-	int ret;
-
-	/* The verb refuses that before it needs a store. */
-	if (!text || address_parse(text, false, address))
-		return verb->run(admin, request, result, error);
-	bucket = mail_account(admin->mail, &find) == MAIL_DONE ? account.bucket : address_bucket(address);
-	replica = member_replica_get(member, bucket);
-	if (!replica)
-		return import_redirect(admin->node, address, bucket, error);
-	local.store = replica->store;
-	ret = verb->run(&local, request, result, error);
-	member_replica_put(member, replica);
-	return ret;
-}
-
 static int replicas_restore(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error)
 {
 	keel_buffer_printf(error,
@@ -290,7 +247,6 @@ int replicas_verb_run(const struct admin_verb *verb, const struct admin *admin, 
 		{ "compact", replicas_compact },
 		{ "backup", replicas_backup },
 		{ "export", replicas_export },
-		{ "import", replicas_import },
 		{ "restore", replicas_restore },
 		{ "restore.accounts", replicas_restore_accounts },
 		{ "restore.selection", replicas_restore_accounts },

@@ -235,6 +235,11 @@ static const char *job_update_need(const struct rights *rights, const struct mai
 	return rights_deliveries_check(rights, update) ?: messages_need(update, need);
 }
 
+static bool list_is_of_properties(const struct mail_list *list)
+{
+	return list->kind >= MAIL_LIST_PROPERTY && list->kind <= MAIL_LIST_KEYS;
+}
+
 const char *rights_job_need(const struct rights *rights, const union mail_request *request, struct need *need)
 {
 	const struct mail_list *list = &request->list;
@@ -244,7 +249,7 @@ const char *rights_job_need(const struct rights *rights, const union mail_reques
 	/* A full account still gets bounces, up to a bound. */
 	if (request->call.op == MAIL_OP_USAGE)
 		return NULL;
-	if (request->call.op != MAIL_OP_LIST || list->kind < MAIL_LIST_PROPERTY || !list->account)
+	if (request->call.op != MAIL_OP_LIST || !list_is_of_properties(list) || !list->account)
 		return rights_mail_need(request, need);
 	return !list->query && list_key_need(list->key, list->account, need) ? NULL : "another property";
 }

@@ -162,7 +162,7 @@ static void list_code(struct codec *c, union mail_request *request)
 {
 	struct mail_list *r = &request->list;
 
-	CODEC_NUMBER(c, r->kind, c->version < 2 ? MAIL_LIST_SHARERS : MAIL_LIST_KEYS);
+	CODEC_NUMBER(c, r->kind, c->version < 2 ? MAIL_LIST_SHARERS : MAIL_LIST_RECEIPTS);
 	if (r->kind >= MAIL_LIST_PROPERTY)
 		codec_text(c, &r->key);
 	if (codec_flag(c, r->account))
@@ -400,6 +400,8 @@ size_t request_size(enum mail_op op)
 static uint16_t request_version(const union mail_request *request)
 {
 	if (request->call.op == MAIL_OP_PART && request->part.read.extent.kind != MESSAGE_EXTENT_WHOLE)
+		return 9;
+	if (request->call.op == MAIL_OP_LIST && request->list.kind == MAIL_LIST_RECEIPTS)
 		return 9;
 	if (request->call.op == MAIL_OP_SEARCH)
 		return 8;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/mail/wire/request.h"
+#include "porcupined/mail/value/import.h"
 #include "porcupined/mail/value/kept.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -117,6 +118,26 @@ static void submit_code_properties(struct codec *c, struct mail_submit *r)
 	}
 }
 
+static void import_code_texts(struct codec *c, struct mail_import_texts *texts)
+{
+	codec_slice(c, &texts->data, &texts->len);
+	codec_require(c, !codec_ok(c) || !texts->len || !texts->data[texts->len - 1]);
+}
+
+static void submit_code_import(struct codec *c, struct mail_submit *r)
+{
+	struct mail_import *import = codec_allocate(c, (void *)&r->import, 1, sizeof(*import));
+
+	if (!import)
+		return;
+	import_code_texts(c, &import->receipts);
+	import_code_texts(c, &import->subscriptions);
+	codec_id(c, &import->mailbox);
+	codec_u32(c, &import->uidnext);
+	codec_u32(c, &import->first_recent);
+	codec_require(c, r->body || !r->n_deliveries);
+}
+
 static bool submit_concerns_kept(const struct mail_submit *request)
 {
 	if (request->command == MAIL_MOVE && request->n_messages)
@@ -134,6 +155,8 @@ static bool edit_has_alias_condition(const struct mail_edit *edit)
 
 uint16_t request_submit_version(const struct mail_submit *request)
 {
+	if (request->command == MAIL_IMPORT)
+		return 9;
 	for (size_t i = 0; i < request->n_edits; i++)
 		if (request->edits[i].is_exclusive)
 			return 8;
@@ -162,7 +185,7 @@ void request_code_submit(struct codec *c, union mail_request *request)
 	struct mail_submit *r = &request->submit;
 	bool delivers;
 
-	CODEC_NUMBER(c, r->command, MAIL_MAILBOX_RENEW);
+	CODEC_NUMBER(c, r->command, MAIL_IMPORT);
 	delivers = r->command == MAIL_DELIVER || r->command == MAIL_APPEND || r->command == MAIL_HANDOVER ||
 		   r->command == MAIL_RESTORE;
 	if (codec_flag(c, r->account))
@@ -190,6 +213,8 @@ void request_code_submit(struct codec *c, union mail_request *request)
 		codec_bool(c, &r->defers);
 	if (c->version >= 5)
 		codec_u32(c, &r->keep_seconds);
+	if (r->command == MAIL_IMPORT)
+		submit_code_import(c, r);
 	codec_require(c, !r->defers || r->command == MAIL_HANDOVER);
 	codec_require(c, r->account || r->command == MAIL_DIRECTORY || (delivers && !r->n_messages));
 	codec_require(c, r->body || !delivers || (r->command == MAIL_DELIVER && r->n_deliveries));

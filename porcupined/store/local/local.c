@@ -135,6 +135,8 @@ static int local_list_blocking(struct store *store, struct mail_list *request)
 		return store_each_mailbox(store, &request->account->id, request->each_mailbox, request->arg);
 	case MAIL_LIST_SUBSCRIPTIONS:
 		return store_each_subscription(store, &request->account->id, request->each_name, request->arg);
+	case MAIL_LIST_RECEIPTS:
+		return store_each_receipts(store, &request->account->id, request->each_name, request->arg);
 	case MAIL_LIST_PROPERTY:
 	case MAIL_LIST_PROPERTIES:
 	case MAIL_LIST_KEYS:

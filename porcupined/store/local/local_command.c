@@ -352,6 +352,8 @@ int local_command_run(struct store *store, struct mail_submit *request)
 	case MAIL_APPEND:
 	case MAIL_RESTORE:
 		return messages_append(store, request);
+	case MAIL_IMPORT:
+		return local_txn_finish(store, &txn, local_import_build(store, request, &txn));
 	case MAIL_FLAGS:
 		return store_change_keywords(store, request->account, request->messages, request->n_messages,
 					     request->how, request->flags, request->keywords, request->unchanged_since,

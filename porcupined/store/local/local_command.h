@@ -19,6 +19,8 @@ int local_properties_edit(struct store_txn *txn, const struct store_account *acc
 			  const struct mail_submit *request);
 /* Commits *txn unless building it failed with error; frees it either way. [blocks] */
 int local_txn_finish(struct store *store, struct store_txn **txn, int error);
+/* local_import.c: as local_command_build(), for MAIL_IMPORT. [blocks] */
+int local_import_build(struct store *store, const struct mail_submit *request, struct store_txn **txn);
 /* local_kept.c: runs a command with keep_seconds. [blocks] */
 int local_kept_run(struct store *store, const struct mail_submit *request);
 

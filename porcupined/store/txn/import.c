@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* What only an import needs: bulk commits, counters of another server, and receipts. */
+/* What only an import needs: many messages in a transaction, counters of another server, and receipts. */
 #include <errno.h>
 #include <time.h>
 
@@ -10,28 +10,14 @@
 
 #define MODSEQS_PER_MS 1000 /* more than a mailbox assigns; the result stays below 2^53 */
 
-void store_commit_all(struct store *store, struct store_txn **txns, size_t n, void (*done)(void *arg, int error),
-		      void *arg)
+int store_txn_deliver_further(struct store_txn *txn, struct store_body **body, const struct store_delivery *deliveries,
+			      size_t n)
 {
-	if (store->proposer) {
-		for (size_t i = 0; i < n; i++)
-			store_commit(store, &txns[i], done, arg);
-		return;
-	}
-	pthread_mutex_lock(&store->lock_commit);
-	for (size_t i = 0; i < n; i++) {
-		struct store_txn *txn = keel_take(txns[i]);
+	KEEL_CLEANUP(store_body_free) struct store_body *taken = keel_take(*body);
 
-		txn->done = done;
-		txn->arg = arg;
-		txn->origin = store->origin;
-		txn->clock = store_hlc(store);
-		txn->began = keel_clock_ns(CLOCK_MONOTONIC);
-		*store->queue_end = txn;
-		store->queue_end = &txn->next;
-	}
-	keel_work_queue(&store->committer);
-	pthread_mutex_unlock(&store->lock_commit);
+	/* The further messages may have UIDLs and mailboxes, and the index must find the end of each. */
+	txn->extended = txn->modern = txn->filtering = true;
+	return txn_message_append(txn, &taken, NULL, deliveries, n);
 }
 
 static int counter_append(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,

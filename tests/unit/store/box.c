@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/clock.h"
 
 struct fixture f;
 struct store_account a;
@@ -106,4 +108,23 @@ void reads(const struct store_message *m, const char *want)
 	ck_assert_int_eq(store_reader_next(reader, true, &data), (ssize_t)strlen(want));
 	ck_assert_int_eq(memcmp(data, want, strlen(want)), 0);
 	store_reader_free(&reader);
+}
+
+void commit_together(struct store *store, struct store_txn **txns, size_t n, void (*done)(void *arg, int error),
+		     void *arg)
+{
+	pthread_mutex_lock(&store->lock_commit);
+	for (size_t i = 0; i < n; i++) {
+		struct store_txn *txn = keel_take(txns[i]);
+
+		txn->done = done;
+		txn->arg = arg;
+		txn->origin = store->origin;
+		txn->clock = store_hlc(store);
+		txn->began = keel_clock_ns(CLOCK_MONOTONIC);
+		*store->queue_end = txn;
+		store->queue_end = &txn->next;
+	}
+	keel_work_queue(&store->committer);
+	pthread_mutex_unlock(&store->lock_commit);
 }

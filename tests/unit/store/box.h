@@ -22,5 +22,8 @@ struct store_message message_at(const struct store_id *mailbox, size_t i, size_t
 void deliver(const char *text);
 /* It is a copy of what deliver() sent. */
 void reads(const struct store_message *m, const char *text);
+/* store_commit() for each of n transactions, so that the commit thread finds them all at once. */
+void commit_together(struct store *store, struct store_txn **txns, size_t n, void (*done)(void *arg, int error),
+		     void *arg);
 
 #endif

@@ -112,7 +112,7 @@ START_TEST(a_missing_mailbox_is_inbox)
 	SEND(FILING("Work"), FILING("work"));
 	expect("INBOX:1 Work:1 ");
 	ck_assert(!store_txn_mailbox_remove(txns[0], &a, &work.id) && !store_txn_mailbox(txns[1], &a, &late));
-	store_commit_all(f.store, txns, KEEL_COUNT(txns), ignore, NULL);
+	commit_together(f.store, txns, KEEL_COUNT(txns), ignore, NULL);
 	SEND(FILING("Work/"));
 	expect("INBOX:3 Late:1 ");
 	whatever_comes(check_summary);

@@ -209,7 +209,7 @@ START_TEST(one_of_racing_expunges_succeeds)
 	for (size_t i = 0; i < KEEL_COUNT(txns); i++)
 		ck_assert(!store_txn_expunge_present(txns[i] = begin(), &a, &message));
 	sem_init(&ended, 0, 0);
-	store_commit_all(f.store, txns, KEEL_COUNT(txns), racer_done, NULL);
+	commit_together(f.store, txns, KEEL_COUNT(txns), racer_done, NULL);
 	for (size_t i = 0; i < KEEL_COUNT(txns); i++)
 		sem_wait(&ended);
 	ck_assert_int_eq(successes, 1);
@@ -226,7 +226,7 @@ START_TEST(each_account_takes_one_of_racing_keys)
 	for (size_t i = 0; i < KEEL_COUNT(txns); i++)
 		ck_assert(!store_txn_property(txns[i] = begin(), &accounts[i % 2], &key, now));
 	sem_init(&ended, 0, 0);
-	store_commit_all(f.store, txns, KEEL_COUNT(txns), racer_done, NULL);
+	commit_together(f.store, txns, KEEL_COUNT(txns), racer_done, NULL);
 	for (size_t i = 0; i < KEEL_COUNT(txns); i++)
 		sem_wait(&ended);
 	ck_assert_int_eq(successes, 2);
