@@ -28,7 +28,8 @@ INSTALL_MAIL :=
 INSTALL_LINKS :=
 INSTALL_MAIL_LINKS :=
 INSTALL_OMITTED :=
-MAIL_PATHS := porcupined/% tools/porcupinectl/% tools/sendmail/% tools/offsite/% Documentation/man/porcupine%
+MAIL_PATHS := porcupined/% tools/porcupinectl/% tools/sendmail/% tools/offsite/% tools/imapcopy/% \
+	Documentation/man/porcupine%
 
 # $(call install,FILES,DIRECTORY,MODE): installs FILES. An existing file below SYSCONFDIR is never replaced or removed.
 define install

@@ -43,8 +43,3 @@ compiler_download() {
 	read -ra libraries <<<"$(members build bpf | grep -e '-dev$' | xargs)"
 	suites_download "$1" sid gcc "${libraries[@]}" "${newest_tools[@]}"
 }
-
-# newest_mbsync_download DIR: the programs that the migration guide's script runs, for tests/lab/migrating-imap.test
-newest_mbsync_download() {
-	suites_download "$1" "$newest_suite $newest_suite-backports" isync libsasl2-modules libsasl2-modules-kdexoauth2 curl
-}
