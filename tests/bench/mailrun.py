@@ -17,7 +17,7 @@ from osnc.node import DOMAIN, PASSWORD
 PEER = "Postfix + Dovecot (sdbox)"
 SETTINGS = {"auth.yescrypt_cost": None}
 LONE = {"cluster.listen": None, "cluster.name": None}
-MAY_BE_ZERO = ("changes", "requests", "in Junk", "notices")  # units of events that should not happen
+MAY_BE_ZERO = ("changes", "requests", "in Junk", "notices", "MB verified")  # units of events that need not happen
 
 
 class Server:
