@@ -21,8 +21,6 @@ if TOPOLOGY not in SIZES:
 # A busy machine must not time a request out. A longer election timeout would make elections under load rarer still,
 # but forming the sharded cluster takes about four of them.
 SETTINGS = {"cluster.timeout": "60s", "cluster.election_timeout": 1000, "cluster.shards_per_node": 1}
-# While the machine is slow, 20 commands a second for one account split its shard, which ends sessions and imports.
-NO_SPLITS = {"cluster.shards_per_node": 0}
 
 
 def lone(reason):
@@ -87,9 +85,7 @@ class Deployment(Cluster):
 	def copy_start(self):
 		template_copy(self.nodes, lambda directory: Deployment(directory, topology="sharded", size=len(self.nodes)))
 		self.formed = True
-		self.settings |= NO_SPLITS
 		for node in self.nodes:
-			node.settings |= NO_SPLITS
 			node.launch()  # all at once, since each works to reach the missing ones
 		addresses = {node.address for node in self.nodes}
 		for node in self.nodes:
