@@ -15,6 +15,7 @@ from names import name_decode, name_encode, quote
 
 PASSED = "Host", "Port", "TLSType", "Timeout", "CertificateFile", "PipelineDepth", "DisableExtension"
 MECHANISMS = "PLAIN", "LOGIN", "XOAUTH2", "OAUTHBEARER"
+STRING = rb'"((?:[^"\\]|\\.)*)"'
 
 
 @dataclasses.dataclass
@@ -32,6 +33,7 @@ class Store:
 	def __init__(self, side: str, settings: dict[str, str], address: str) -> None:
 		self.side, self.settings, self.address = side, settings, address
 		self.user = self.password = self.mechanism = self.delimiter = ""
+		self.outside: set[bytes] = set()  # the server's names of folders in a further namespace of the user
 
 	def credential_get(self, keyword: str) -> str:
 		command = self.settings.get(f"{keyword}Cmd")
@@ -110,35 +112,49 @@ class Store:
 		with contextlib.suppress(*FAILURES):
 			self.client.logout()
 
+	def namespaces_read(self) -> tuple[bytes, tuple[bytes, ...]]:
+		"""Returns the prefix of the first personal namespace, and those of other users' and shared folders."""
+		self.client.capabilities = tuple(self.client.capability()[1][-1].decode().upper().split())
+		if "NAMESPACE" not in self.client.capabilities:
+			return b"", ()
+		reply = self.reply_check("NAMESPACE", self.client.namespace())[0]
+		match = re.match(rb"\(\(" + STRING, reply)
+		if not match:
+			return b"", ()
+		others = reply.partition(b")) ")[2]
+		return match[1], tuple(re.findall(rb"\(" + STRING, others))
+
 	def folders_list(self) -> dict[bytes, str]:
 		"""Maps the server's name of each folder to the user's, which has slashes and no namespace prefix."""
-		string = rb'"((?:[^"\\]|\\.)*)"'
-		prefix = b""
-		self.client.capabilities = tuple(self.client.capability()[1][-1].decode().upper().split())
-		if "NAMESPACE" in self.client.capabilities:
-			match = re.match(rb"\(\(" + string, self.reply_check("NAMESPACE", self.client.namespace())[0])
-			prefix = match[1] if match else b""
+		prefix, shared = self.namespaces_read()
 		folders = {}
 		rows = iter(self.reply_check("LIST", self.client.list()))
 		for row in rows:
 			if isinstance(row, tuple):
 				row = row[0].rpartition(b"{")[0] + b'"' + re.sub(rb'["\\]', rb"\\\g<0>", row[1]) + b'"'
 				next(rows)  # the rest of the literal's line
-			match = re.match(rb"(?si)\((.*?)\) (?:NIL|" + string + rb") (?:" + string + rb"|(\S+))", row or b"")
+			match = re.match(rb"(?si)\((.*?)\) (?:NIL|" + STRING + rb") (?:" + STRING + rb"|(\S+))", row or b"")
 			if not match:
 				raise Failure(f"the {self.side} server has sent a LIST response of an unknown form: {row!r}")
 			delimiter, wire = (re.sub(rb"\\(.)", rb"\1", part or b"") for part in (match[2], match[3] or match[4]))
 			name = re.sub(rb"(?i)^inbox(?=%s|$)" % re.escape(delimiter or b"/"), b"INBOX", wire)
-			is_personal = name.startswith(prefix) or name.split(delimiter or b"/")[0] == b"INBOX"
-			if is_personal and not re.search(rb"(?i)\\(noselect|nonexistent)", match[1]):
+			if re.search(rb"(?i)\\(noselect|nonexistent)", match[1]):
+				continue
+			if name.startswith(prefix) or name.split(delimiter or b"/")[0] == b"INBOX":
 				self.delimiter = self.delimiter or delimiter.decode()
-				name = name.removeprefix(prefix).replace(delimiter or b"/", b"/")
-				folders[wire] = name_decode(name.decode(errors="replace"))
+			elif (name + delimiter).startswith(shared):
+				continue
+			else:
+				self.outside.add(wire)
+			name = name.removeprefix(prefix).replace(delimiter or b"/", b"/")
+			folders[wire] = name_decode(name.decode(errors="replace"))
 		return folders
 
 	def name_check(self, wire: bytes) -> None:
 		"""Refuses the names that mbsync cannot express."""
 		name = wire.decode(errors="replace")
+		if wire in self.outside:
+			raise Failure("it is outside the main namespace: move it at the old service, or leave it out with a rule")
 		if name_encode(name_decode(name)) != name:
 			raise Failure("its name is not in IMAP's encoding: rename it at the old service")
 		if "/" in name and self.delimiter not in ("/", ""):
