@@ -6,6 +6,7 @@
 #include "porcupined/mail/spool.h"
 #include "porcupined/mail/value/import.h"
 #include "porcupined/store/local/local_command.h"
+#include "porcupined/store/log/body.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PIECE_SIZE (64u << 10)
@@ -15,6 +16,8 @@ static int message_copy(const struct mail_submit *request, const struct store_or
 	uint8_t piece[PIECE_SIZE];
 	int ret = 0;
 
+	if (!request->call.routed && !place->start && place->length == request->body->size)
+		return body_copy(out, request->body->spool);
 	for (uint64_t done = 0; !ret && done < place->length; done += PIECE_SIZE) {
 		const uint64_t left = place->length - done;
 		const size_t n = left < PIECE_SIZE ? left : PIECE_SIZE;

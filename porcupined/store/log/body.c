@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A message body while it comes in: in memory while small, in an unnamed file when it is large or memory is short. */
+#include "porcupined/store/log/body.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -8,12 +10,14 @@
 
 #include "porcupined/mail/value/crc32c.h"
 #include "porcupined/store/state.h"
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/sha256.h"
 
 #define BODY_FIRST 7936u         /* first allocation: most messages fit */
 #define BODY_PRESSED (64u << 10) /* memory a body may keep once all of them hold total_memory */
+#define BODY_PIECE (64u << 10)   /* of a copy */
 
 /* One budget for all stores of the process. */
 static _Atomic uint64_t body_bytes;
@@ -129,6 +133,34 @@ int store_body_append(struct store_body *b, const void *data, size_t n)
 		b->size += n;
 	charge(b);
 	return b->failed;
+}
+
+static int spill_copy(struct store_body *to, const struct store_body *from)
+{
+	uint8_t piece[BODY_PIECE];
+	int ret = spill_open(to);
+
+	for (uint64_t at = 0; !ret && at < from->spilled; at += BODY_PIECE) {
+		const size_t n = from->spilled - at < BODY_PIECE ? from->spilled - at : BODY_PIECE;
+
+		ret = store_body_read(from, at, piece, n);
+		if (!ret)
+			ret = keel_disk_pwrite(to->spill, piece, n, (off_t)at);
+	}
+	if (ret)
+		return ret;
+	to->size = to->spilled = from->spilled;
+	to->crc = from->crc;
+	return EVP_MD_CTX_copy_ex(to->digest, from->digest) ? 0 : -ENOMEM;
+}
+
+int body_copy(struct store_body *to, const struct store_body *from)
+{
+	keel_assert(!to->size);
+	to->failed = from->failed;
+	if (!to->failed && from->spill >= 0)
+		to->failed = spill_copy(to, from);
+	return store_body_append(to, from->memory.data + RECORD_HEADER, from->memory.len - RECORD_HEADER);
 }
 
 int body_finish(struct store_body *b, struct record *r)
