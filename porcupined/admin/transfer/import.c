@@ -96,10 +96,11 @@ static int uidl_format_check(struct transfer *t, const char *format)
 static int import_run(struct import *im)
 {
 	struct transfer *t = im->t;
-	int flushed, r = import_cursors_invalidate(t);
+	int flushed, r = import_cursor_acquire(t, &im->cursor);
 
-	if (!r)
-		r = import_receipts_load(im);
+	if (r)
+		return r;
+	r = import_receipts_load(im);
 	t->is_supported = !r;
 	if (!r)
 		r = t->how->format == STORE_MAILDIR ? import_maildir(im) : import_mbox(im);

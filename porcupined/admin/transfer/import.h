@@ -74,7 +74,7 @@ struct import_message {
 };
 
 struct import_cursor {
-	char key[32];   /* "" until the run has created it */
+	char key[48];
 	uint64_t batch; /* its value, little-endian */
 	uint64_t lsn, expires;
 };
@@ -167,9 +167,12 @@ int import_batch_flush(struct import *im);
 
 /* import_cursor.c */
 
-/* Ensures that no batch which an earlier run has left in flight takes effect later. Runs that are alive continue. */
-int import_cursors_invalidate(const struct transfer *t);
-/* Creates the cursor if necessary. Returns 1 if the batch with that number has taken effect, 0 or -errno. */
+/*
+ * Creates the cursor, and ensures that no batch which an earlier run has left in flight takes effect later. A run that
+ * is alive continues, unless it has the same path and mailbox.
+ */
+int import_cursor_acquire(const struct transfer *t, struct import_cursor *cursor);
+/* Returns 1 if the batch with that number has taken effect, 0 or -errno. -EALREADY: a later run has taken over. */
 int import_cursor_read(const struct transfer *t, struct import_cursor *cursor, uint64_t batch);
 /* Follows a read. Returns the edit for an attempt of that batch, which points into the cursor. */
 struct store_property_edit import_cursor_advance(struct import_cursor *cursor, uint64_t batch);

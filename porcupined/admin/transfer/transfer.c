@@ -84,6 +84,7 @@ const char *transfer_reason(int r)
 {
 	return r == -ECANCELED   ? "cancelled"
 	       : r == -EFBIG     ? "larger than smtp.message_size"
+	       : r == -EALREADY  ? "a later import of the same files has taken over"
 	       : r == -EIDRM     ? "the mailbox or the account was removed meanwhile"
 	       : r == -ELOOP     ? "its path contains a symbolic link"
 	       : r == -EMLINK    ? "the account has too many mailboxes"

@@ -87,7 +87,7 @@ static int import_run(struct store_transfer how, uint64_t wanted)
 	uint64_t n;
 	int ret;
 
-	how.path = maildir;
+	how.path = how.path ?: maildir;
 	how.mail = mail;
 	ret = store_import(NULL, &anna, &how, &error, &n);
 	ck_assert_msg(n == wanted, "%u messages: %s", (unsigned)n, keel_buffer_text(&error));
@@ -202,6 +202,36 @@ START_TEST(a_comparison_is_repeated)
 }
 END_TEST
 
+static int fault_first_batch(struct mail_call *call)
+{
+	struct store_txn *txn;
+
+	if (!call_is(call, MAIL_IMPORT) || calls++)
+		return call_perform(call);
+	ck_assert_int_eq(local_import_build(f.store, (struct mail_submit *)call, &txn), 0);
+	store_txn_free(&txn);
+	return -EAGAIN;
+}
+
+/* It is alone in its batch, and larger than a body's memory. */
+START_TEST(a_large_message_outlasts_an_attempt)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	KEEL_AUTO_FREE char *stored = NULL;
+	const char envelope[] = "Return-Path: <from@example.org>\r\nDelivered-To: anna@example.org\r\n";
+	size_t len, total;
+
+	keel_buffer_puts(&text, envelope);
+	while (text.len <= 5 << 20)
+		ck_assert_int_eq(keel_buffer_printf(&text, "%70zu\r\n", text.len), 0);
+	file_write("cur/a:2,S", keel_buffer_text(&text));
+	fault = fault_first_batch;
+	import_completes();
+	stored = fixture_read(&f, &anna, 0, &len, &total);
+	ck_assert(len == text.len - strlen(envelope) && !memcmp(stored, text.data + strlen(envelope), len));
+}
+END_TEST
+
 /* ---- late commands ---- */
 
 static int fault_overtaken(struct mail_call *call)
@@ -251,6 +281,36 @@ START_TEST(an_attempt_arrives_after_the_next_run)
 	fault = NULL;
 	import_completes();
 	ck_assert_int_eq(store_commit_wait(f.store, &held), -ESTALE);
+	inbox_check();
+}
+END_TEST
+
+START_TEST(an_attempt_arrives_after_a_run_of_other_files)
+{
+	fault = fault_cut_off;
+	ck_assert_int_eq(import_run((struct store_transfer){ .patience_ms = 50 }, 0), -EAGAIN);
+	fault = NULL;
+	ck_assert_int_eq(import_run((struct store_transfer){ .mailbox = "Other" }, MESSAGES), 0);
+	ck_assert_int_eq(store_commit_wait(f.store, &held), -ESTALE);
+}
+END_TEST
+
+static int fault_same_run(struct mail_call *call)
+{
+	char path[128];
+
+	if (call_is(call, MAIL_IMPORT)) {
+		fault = NULL;
+		snprintf(path, sizeof(path), "%s/./maildir/", f.path);
+		ck_assert_int_eq(import_run((struct store_transfer){ .path = path }, MESSAGES), 0);
+	}
+	return call_perform(call);
+}
+
+START_TEST(a_second_run_of_the_same_files_takes_over)
+{
+	fault = fault_same_run;
+	ck_assert_int_eq(import_run((struct store_transfer){ .patience_ms = PATIENT_MS }, 0), -EALREADY);
 	inbox_check();
 }
 END_TEST
@@ -381,9 +441,12 @@ int main(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_test(tcase, any_call_may_fail);
 	tcase_add_test(tcase, a_comparison_is_repeated);
+	tcase_add_test(tcase, a_large_message_outlasts_an_attempt);
 	tcase_add_test(tcase, the_first_attempt_overtakes_the_second);
 	tcase_add_test(tcase, an_attempt_arrives_after_the_end);
 	tcase_add_test(tcase, an_attempt_arrives_after_the_next_run);
+	tcase_add_test(tcase, an_attempt_arrives_after_a_run_of_other_files);
+	tcase_add_test(tcase, a_second_run_of_the_same_files_takes_over);
 	tcase_add_test(tcase, two_runs_share_an_account);
 	tcase_add_test(tcase, a_lost_reply_does_not_hide_a_taken_uid);
 	tcase_add_test(tcase, a_lost_reply_does_not_hide_an_adoption);
