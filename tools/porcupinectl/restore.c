@@ -61,6 +61,7 @@ int restore_show(json_t *answer, FILE *out)
 		{ "queued", "queue entries" },
 		{ "messages_present", "messages already present" },
 		{ "messages_damaged", "messages damaged in the backup" },
+		{ "messages_left", "messages that cannot be restored" },
 		{ "damaged_segments", "damaged or missing segments" },
 	};
 	const time_t taken = (time_t)count_of(answer, "time");
@@ -86,6 +87,8 @@ int restore_show(json_t *answer, FILE *out)
 		fputs("this was a dry run: nothing has changed\n", out);
 	else
 		secrets_show(answer, date, out);
+	if (count_of(answer, "messages_left"))
+		return EXIT_DAMAGE;
 	return count_of(answer, "messages_damaged") || count_of(answer, "damaged_segments") ? EXIT_DAMAGE : 0;
 }
 

@@ -145,7 +145,9 @@ static int part_restore(struct restore *restore, struct store_range range)
 	for (unsigned first = range.first; !ret && first <= range.last; first += STEP_BUCKETS) {
 		const unsigned last = first + STEP_BUCKETS - 1;
 		const struct store_saved_query query = {
-			{ (uint16_t)first, (uint16_t)(last < range.last ? last : range.last) }, .kept = true
+			{ (uint16_t)first, (uint16_t)(last < range.last ? last : range.last) },
+			.kept = true,
+			.unheld = restore->lost,
 		};
 
 		restore->done = first;
@@ -182,7 +184,9 @@ static int restore_lost(struct restore *restore)
 	restore->mail_only = true;
 	ret = restore_all(restore);
 	restore->mail_only = false;
-	return ret ? ret : restore_all(restore);
+	if (!ret)
+		ret = restore_all(restore);
+	return ret ? ret : restore_strays(restore);
 }
 
 static int restore_selected(struct restore *restore)
@@ -234,6 +238,7 @@ static json_t *restore_result(struct restore *restore, const struct backup_job *
 		{ "messages", restore->messages },
 		{ "messages_present", restore->messages_present },
 		{ "messages_damaged", restore->messages_damaged },
+		{ "messages_left", restore->messages_left },
 		{ "kept_accounts", restore->kept_accounts },
 		{ "kept_messages", restore->kept_messages },
 		{ "kept_expired", restore->kept_expired },
@@ -290,14 +295,17 @@ static void lost_record(struct restore *restore, const struct backup_job *job)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
 	struct backup_source *shards = restore->admin->shards;
+	const uint64_t left_out = restore->messages_left + restore->messages_damaged + job->damaged_segments;
 
 	if (!shards || !restore->lost)
 		return;
 	if (restore->selection.dry_run || restore->selection.scope != SELECTION_SITE)
 		return;
-	if (restore->accounts_blocked || restore->messages_damaged || job->damaged_segments) {
-		restore_note(restore, "some mail is not restored, so keep the store that this backup came from; a "
-				      "problem mail-unrestored remains until a run leaves nothing out");
+	if (restore->accounts_blocked || left_out) {
+		restore_note(
+			restore,
+			"some mail is not restored, so keep the store that this backup came from, and the backup; a "
+			"problem mail-unrestored remains until a run leaves nothing out");
 		return;
 	}
 	if (shards->lost_record(shards, job, &why))

@@ -12,6 +12,8 @@
 #include "porcupined/store/backup/saved.h"
 
 #define RESTORE_KEY_PREFIX "restore/" /* of the properties that record a restore's progress */
+/* With an account's id in the backup. The value is a reference to the account that was first restored from it. */
+#define RESTORE_REVIVAL_KEY RESTORE_KEY_PREFIX "revived/"
 
 enum restore_extent {
 	RESTORE_MISSING,     /* into an account that is in use */
@@ -57,6 +59,7 @@ struct restore {
 	unsigned secrets;         /* of enum restore_secret: those that have returned */
 	uint64_t accounts, accounts_present, domains, aliases, keys, queued, scripts;
 	uint64_t messages, messages_present, messages_damaged;
+	uint64_t messages_left; /* not restored, because their body or their recipient is in another shard */
 	uint64_t kept_accounts, kept_messages, kept_expired;
 	uint64_t accounts_blocked; /* not restored, because their address or domain has another use now */
 	bool kept_waits;           /* the last restore_kept() needs a format that waits for the end of the upgrade */
@@ -214,5 +217,10 @@ int restore_site(struct restore *restore);
  */
 int restore_account_is_stranger(const struct restore *restore, const struct store_account *saved,
 				const struct store_account *account, bool was_restored);
+
+/* ---- restore_stray.c ---- */
+
+/* Adds the mail that the backup has for accounts of other shards. */
+int restore_strays(struct restore *restore);
 
 #endif

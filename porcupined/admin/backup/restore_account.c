@@ -19,7 +19,6 @@
 #define STATE_PENDING "pending"
 #define STATE_KEPT_DUE "kept-due" /* done, but for the deleted mail */
 #define STATE_DONE "done"
-#define REVIVAL_KEY RESTORE_KEY_PREFIX "revived/" /* and the account's id in the backup */
 #define BATCH_PROPERTIES 50000
 #define BATCH_BYTES (16u << 20)
 
@@ -343,7 +342,7 @@ static int revival_find(const struct target *target, struct revival *revival)
 	int ret = admin_account_find(target->restore->admin->mail, QUEUE_ADDRESS, &revival->keeper);
 
 	admin_id_text(&target->saved->account.id, id);
-	snprintf(revival->key, sizeof(revival->key), REVIVAL_KEY "%s", id);
+	snprintf(revival->key, sizeof(revival->key), RESTORE_REVIVAL_KEY "%s", id);
 	if (ret == -ENOENT) /* no node has run on this store yet */
 		return 0;
 	revival->has_keeper = true;
@@ -355,7 +354,8 @@ static int revival_find(const struct target *target, struct revival *revival)
 
 static int revival_record(const struct target *target, const struct revival *revival)
 {
-	const struct store_property_edit mark = { { revival->key, STATE_DONE, strlen(STATE_DONE) } };
+	char ref[ACCOUNT_REF_SIZE];
+	const struct store_property_edit mark = { { revival->key, ref, ACCOUNT_REF_SIZE - 1 } };
 	struct mail_submit update = {
 		.command = MAIL_UPDATE, .account = &revival->keeper, .properties = &mark, .n_properties = 1
 	};
@@ -367,6 +367,7 @@ static int revival_record(const struct target *target, const struct revival *rev
 			     target->account.address);
 		return 0;
 	}
+	account_ref_format(&target->account, ref);
 	return revival->has_keeper ? restore_submit(target->restore, &update) : 0;
 }
 

@@ -61,6 +61,15 @@ static int message_copy(struct copier *copier, const struct store_saved_message 
 	struct store_message *damaged = &match_of(copier, message)->damaged;
 	int ret;
 
+	if (store_body_is_reference(&message->body.id)) {
+		damaged->lsn = 0; /* it stays */
+		copier->restore->messages_left++;
+		restore_note(copier->restore,
+			     "%s: %s: the message with UID %" PRIu32
+			     " from <%s> is not restored: its body is in a shard that the backup lacks",
+			     copier->account->address, copier->target.name, message->entry.uid, message->return_path);
+		return 0;
+	}
 	delivery.mailbox = &copier->target.id;
 	delivery.uid = uid;
 	delivery.uidl = message->uidl;

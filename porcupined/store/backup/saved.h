@@ -63,6 +63,7 @@ struct store_saved_query {
 	const char *address;      /* only the account with that address or reference; may be NULL */
 	bool queue;               /* only the part's STORE_QUEUE */
 	bool kept;                /* also the removed accounts and deleted messages that are kept */
+	bool unheld;              /* also the fragments whose shard of the backup lacks their hold */
 };
 
 /* The source is copied, and its set stays borrowed. */
@@ -73,6 +74,13 @@ uint64_t store_saved_bytes_read(const struct store_saved *saved);
 /* These call each() until it returns nonzero, which is returned. Its arguments are valid during the call. */
 int store_saved_each_account(struct store_saved *saved, const struct store_saved_query *query,
 			     int (*each)(const struct store_saved_account *account, void *arg), void *arg);
+/*
+ * Visits the strays, by recipient: the hand-overs and held bodies that no account of the backup lists, because the
+ * backup lacks their recipient's shard or has an older state of it. prepare() gets an account with only its id, its bucket
+ * and its messages. It sets the mailboxes, which stay borrowed, or leaves none to skip the account.
+ */
+int store_saved_each_stray(struct store_saved *saved, int (*prepare)(struct store_saved_account *account, void *arg),
+			   int (*each)(const struct store_saved_account *account, void *arg), void *arg);
 /* The domains, for which targets is NULL, and the aliases of a range within one part. targets ends with NULL. */
 int store_saved_each_name(struct store_saved *saved, struct store_range range,
 			  int (*each)(const char *name, const char *const *targets, void *arg), void *arg);

@@ -13,7 +13,6 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
-#define ARRIVAL_LSN (UINT64_C(1) << 63) /* sorts a waiting hand-over after the mail of its INBOX */
 #define RANGE_ALL ((struct store_range){ 0, STORE_BUCKETS - 1 })
 
 struct selection {
@@ -69,7 +68,7 @@ static int outbox_load(struct store_saved *saved, uint16_t bucket)
 	return keel_buffer_append(&saved->outboxes, &outbox, sizeof(outbox));
 }
 
-static int outboxes_load(struct store_saved *saved)
+int saved_outboxes_load(struct store_saved *saved)
 {
 	const struct store_snapshot_set *set = saved->source.set;
 	size_t part;
@@ -94,7 +93,7 @@ static uint64_t mark_get(const struct saved_rows *rows, struct store_id id)
 	return value;
 }
 
-static bool handover_has_arrived(const struct saved_rows *rows, uint16_t source, uint16_t bucket, uint64_t lsn)
+bool saved_handover_has_arrived(const struct saved_rows *rows, uint16_t source, uint16_t bucket, uint64_t lsn)
 {
 	uint64_t value = mark_get(rows, store_mark_id(source, bucket, 0));
 
@@ -109,19 +108,19 @@ static bool handover_has_arrived(const struct saved_rows *rows, uint16_t source,
 }
 
 /* The message keeps its filing, and stays at the end of INBOX, until arrivals_file(). */
-static int arrival_add(struct selection *selection, const struct store_saved_message *waiting, size_t part,
-		       const struct store_id *account, struct keel_buffer *arrivals)
+int saved_arrival_add(struct keel_arena *arena, const struct store_saved_message *waiting, size_t part,
+		      const struct store_id *account, struct keel_buffer *arrivals)
 {
 	struct store_saved_message message = *waiting;
 	const char *text = waiting->delivered_to + MERGE_LABEL_LENGTH;
 	const size_t size = strlen(text) + 1;
-	char *recipient = keel_arena_zeroed(&selection->arena, size, 1);
+	char *recipient = keel_arena_zeroed(arena, size, 1);
 
 	if (!recipient)
 		return -ENOMEM;
 	message.delivered_to = memcpy(recipient, text, size);
 	message.entry.mailbox = *account;
-	message.entry.lsn = ARRIVAL_LSN + arrivals->len;
+	message.entry.lsn = SAVED_ARRIVAL_LSN + arrivals->len;
 	message.entry.uid = 0;
 	message.body.part = part;
 	return keel_buffer_append(arrivals, &message, sizeof(message));
@@ -142,9 +141,9 @@ static int arrivals_collect(struct selection *selection, const struct record *ac
 			if (strncmp(waiting->delivered_to, label, sizeof(label) - 1) != 0 ||
 			    strlen(waiting->delivered_to) < MERGE_LABEL_LENGTH)
 				continue;
-			if (!handover_has_arrived(&selection->rows, outboxes[part].account.bucket, account->bucket,
-						  waiting->entry.lsn))
-				r = arrival_add(selection, waiting, part, &account->account, arrivals);
+			if (!saved_handover_has_arrived(&selection->rows, outboxes[part].account.bucket,
+							account->bucket, waiting->entry.lsn))
+				r = saved_arrival_add(&selection->arena, waiting, part, &account->account, arrivals);
 		}
 	}
 	return r;
@@ -255,14 +254,14 @@ static int arrivals_file(struct keel_arena *arena, struct store_saved_account *a
 		struct record_text text;
 		struct filing filing;
 
-		if (message->entry.lsn < ARRIVAL_LSN)
+		if (message->entry.lsn < SAVED_ARRIVAL_LSN)
 			continue;
 		text = (struct record_text){ recipient, (uint16_t)strlen(recipient) };
 		filing = filing_take(&text);
 		message->entry.mailbox = mailbox_choose(account, &filing)->id;
 		if (filing.keywords.len)
 			r = arrival_mark(arena, account, message, filing.keywords);
-		recipient[text.len] = '\0'; /* in the copy that arrival_add() has made */
+		recipient[text.len] = '\0'; /* in the copy that saved_arrival_add() has made */
 	}
 	saved_account_arrange(account);
 	return r;
@@ -315,7 +314,7 @@ static int selection_add(struct selection *selection, const struct record *recor
 		if (store_body_is_reference(&message->body.id))
 			message->body.part =
 				saved_part_find(selection->saved, store_reference_of(&message->body.id).bucket);
-		else if (message->entry.lsn < ARRIVAL_LSN)
+		else if (message->entry.lsn < SAVED_ARRIVAL_LSN)
 			message->body.part = selection->part;
 	}
 	return keel_buffer_append(&selection->accounts, &account, sizeof(account));
@@ -325,7 +324,7 @@ static int selection_fill(struct selection *selection)
 {
 	const struct footer_row *rows;
 	size_t n = 0;
-	int r = outboxes_load(selection->saved);
+	int r = saved_outboxes_load(selection->saved);
 
 	if (!r)
 		r = saved_rows_load(&selection->rows, selection->saved, selection->query->range, true);
@@ -387,7 +386,17 @@ static int hold_compare(const void *key, const void *hold)
 	return (x > y) - (x < y);
 }
 
-/* Replaces each reference with the body of its hold. Without one, the message came or went during the backup. */
+/* In the backup of a whole site, a fragment without a hold came or went during the backup. */
+static bool unheld_is_wanted(const struct selection *selection, const struct store_saved_message *message)
+{
+	const bool lacks_shard = !selection->saved->source.set->parts[message->body.part].n;
+
+	if (store_id_is_hidden(&message->entry.mailbox))
+		return false;
+	return lacks_shard || selection->query->unheld;
+}
+
+/* Replaces each reference with the body of its hold. */
 static int references_resolve(struct selection *selection)
 {
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
@@ -415,7 +424,7 @@ static int references_resolve(struct selection *selection)
 		if (r)
 			break;
 		hold = bsearch(&reference.lsn, holds.messages, holds.n_messages, sizeof(*hold), hold_compare);
-		messages[i]->gone = !hold;
+		messages[i]->gone = !hold && !unheld_is_wanted(selection, messages[i]);
 		if (hold)
 			messages[i]->body.id = hold->body.id;
 	}
@@ -429,6 +438,9 @@ static int body_place(const struct footer_row *row, const struct store_snapshot_
 	size_t n, low = 0;
 	struct store_saved_message **messages = messages_get(selection, &n);
 
+	/* That is the empty body of a fragment. */
+	if (store_body_is_reference(&record->object))
+		return 0;
 	for (size_t high = n; low < high;) {
 		const size_t middle = low + (high - low) / 2;
 
@@ -468,6 +480,19 @@ static int bodies_place(struct selection *selection, size_t part)
 	if (!r && selection->unplaced)
 		r = saved_walk(selection->saved, part, FOOTER_BODIES, RANGE_ALL, body_place, selection);
 	return r;
+}
+
+int saved_arrivals_visit(struct store_saved *saved, struct store_saved_account *account,
+			 int (*each)(const struct store_saved_account *account, void *arg), void *arg)
+{
+	KEEL_CLEANUP(selection_exit) struct selection selection = { .saved = saved, .part = SIZE_MAX };
+	int r = arrivals_file(&selection.arena, account);
+
+	if (!r)
+		r = keel_buffer_append(&selection.accounts, account, sizeof(*account));
+	for (size_t part = 0; !r && part < saved->source.set->n; part++)
+		r = bodies_place(&selection, part);
+	return r ? r : each(account, arg);
 }
 
 int store_saved_each_account(struct store_saved *saved, const struct store_saved_query *query,

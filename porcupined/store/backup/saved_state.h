@@ -39,6 +39,20 @@ void saved_rows_exit(struct saved_rows *rows);
 /* Sets *n to the number of the account's rows, and returns the first. */
 const struct footer_row *saved_rows_find(const struct saved_rows *rows, const struct store_id *account, size_t *n);
 
+/* ---- saved_select.c ---- */
+
+#define SAVED_ARRIVAL_LSN (UINT64_C(1) << 63) /* sorts a waiting hand-over after the mail of its INBOX */
+
+int saved_outboxes_load(struct store_saved *saved);
+/* By the marks in those rows. */
+bool saved_handover_has_arrived(const struct saved_rows *rows, uint16_t source, uint16_t bucket, uint64_t lsn);
+/* Appends a labelled entry of that part to arrivals, as a message of the account. */
+int saved_arrival_add(struct keel_arena *arena, const struct store_saved_message *waiting, size_t part,
+		      const struct store_id *account, struct keel_buffer *arrivals);
+/* Files an account's arrivals and finds their bodies, and then calls each(). */
+int saved_arrivals_visit(struct store_saved *saved, struct store_saved_account *account,
+			 int (*each)(const struct store_saved_account *account, void *arg), void *arg);
+
 /* ---- saved_account.c ---- */
 
 /* Replays the rows of one account. Its address stays empty if it was removed, or is hidden. Bodies have only their id. */

@@ -271,10 +271,6 @@ static void verdict_publish(const struct departure *departure)
 {
 	const char *advice = "the site has all its mail, so you can empty its store.path and join it again";
 
-	/* A restore skips hand-overs, and the bodies that a shard holds for other shards. */
-	if (departure->has_more && departure->map.shard_count > 1)
-		advice = "its saved mail is restored, except any that it had for other shards; move its store.path "
-			 "aside and keep it, then join the node again";
 	if (departure->incomplete)
 		advice = "keep its store.path, because damaged replicas may have mail that the site lacks";
 	advice_publish(departure->task.member, advice, departure->incomplete > 0);

@@ -7,7 +7,7 @@
 #include "porcupined/cluster/member/state.h"
 
 #define KEY_POINTS "recover/points"
-#define POINT_SIZE 35
+#define POINT_SIZE 34
 #define POINTS_BYTES_MAX ((size_t)CLUSTER_VALUE_MAX / POINT_SIZE * POINT_SIZE)
 
 struct member_planned_point {
@@ -23,7 +23,6 @@ void member_point_encode(const struct member_point *point, struct keel_buffer *o
 	keel_buffer_le64(out, point->term);
 	keel_buffer_le64(out, point->index);
 	keel_buffer_le64(out, point->jump_term);
-	keel_buffer_putc(out, point->is_takeover);
 }
 
 struct member_point member_point_decode(struct keel_cursor *in)
@@ -35,7 +34,6 @@ struct member_point member_point_decode(struct keel_cursor *in)
 	point.term = keel_cursor_le64(in);
 	point.index = keel_cursor_le64(in);
 	point.jump_term = keel_cursor_le64(in);
-	point.is_takeover = keel_cursor_u8(in);
 	return point;
 }
 
@@ -136,7 +134,7 @@ static bool point_is_used(const struct cluster_map *map, const struct member_poi
 	return point->recovery > point->previous && replica && replica->id >> 32 == point->recovery;
 }
 
-void member_points_record(const struct member_points *points, struct member *member, bool is_takeover)
+void member_points_record(const struct member_points *points, struct member *member)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map map = { 0 };
@@ -150,7 +148,6 @@ void member_points_record(const struct member_points *points, struct member *mem
 		struct member_point point = points->of[i].point;
 
 		point.recovery = recovery_find(&map, point.group);
-		point.is_takeover = is_takeover;
 		if (point_is_used(&map, &point, points->of[i].node))
 			member_point_encode(&point, &value);
 	}

@@ -15,7 +15,6 @@ struct member_point {
 	uint64_t previous;    /* that of the group's recovery before, with which this log began; or 0 */
 	uint64_t term, index; /* of the log's last entry */
 	uint64_t jump_term;   /* of the log's last jump, or 0 */
-	bool is_takeover;
 };
 
 /* Another replica of the same log. */
@@ -34,15 +33,13 @@ static inline bool member_point_lacks(const struct member_point *point, const st
 	/* The log may have forked at a jump that the replica has not seen. */
 	if (log->last_term < point->jump_term)
 		return true;
-	/* In a pair, an entry that the survivor lacks was not committed. */
-	if (point->is_takeover)
-		return false;
 	/* Raft's order of logs: the later one has every committed entry that the other has. */
 	if (log->last_term < point->term)
 		return false;
 	/* A later leader has replaced the end of the survivor's log, from an unknown index on. */
 	if (log->last_term > point->term && log->point_term != point->term)
 		return true;
+	/* Also after a takeover: an entry that the survivor lacks was committed if the survivor was rolled back. */
 	return log->has_command;
 }
 
@@ -62,7 +59,7 @@ struct member_points {
 void member_points_init(struct member_points *points, struct member *member, const struct cluster_map *map,
 			const struct cluster_recovery *plan, const struct cluster_inventory *inventories);
 /* Afterwards: adds them to the map. If its record is full, the oldest give way. */
-void member_points_record(const struct member_points *points, struct member *member, bool is_takeover);
+void member_points_record(const struct member_points *points, struct member *member);
 void member_points_exit(struct member_points *points);
 
 #endif

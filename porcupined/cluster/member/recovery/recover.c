@@ -374,7 +374,7 @@ int member_recover_shards(struct member *member, bool force, bool discard, json_
 	err = recovery_run(&attempt, force, report, error);
 	if (!err && force) {
 		err = shards_await(&attempt, error);
-		member_points_record(&attempt.points, member, attempt.lossless);
+		member_points_record(&attempt.points, member);
 	}
 	if (err)
 		json_decref(keel_take(*report));
