@@ -79,6 +79,16 @@ build_targets() {
 	[[ ${OSNC_BUILT:-} == 1 ]] || make -s "$@"
 }
 
+# programs_strip FILE...: strips the compiled programs among the files, and skips scripts and links
+programs_strip() {
+	local file
+	for file; do
+		[[ -L $file ]] && continue
+		cmp -s -n 4 "$file" <(printf '\177ELF') || continue
+		strip "$file"
+	done
+}
+
 free_port() {
 	python3 -B -c 'from osnc.ports import port_allocate; print(port_allocate())'
 }
