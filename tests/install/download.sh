@@ -1,34 +1,30 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2154 # it shares its variables with tests/install/debian
-# The stages of tests/install/debian that start from the files of `make release`.
+# The stages of tests/install/debian for the mail packages as users get them: built, downloaded, and for arm64.
 set -euo pipefail
 
-# The release of HEAD for this suite, signed with a new key. Its packages are built once for all tests.
-stage_release() {
-	tools/setup release
-	release_key_create
-	SUITES=$suite tools/release/assemble "$work/release"
-}
-
-# A user's own build needs no compiler of BPF or Java, and its packages equal those of the release byte for byte,
-# although its time, directory, umask and language differ.
+# A user's own build of the released source needs no compiler of BPF or Java. Its packages equal those of the release
+# byte for byte, although its time, directory, umask and language differ.
 stage_deb_mail() {
 	local package before after
 	rm -rf --one-file-system -- "$work/builder"
-	clone_create
+	tree_prepare builder
+	mkdir "$work/builder/srv/source"
+	tar -x -f "$work"/release/osnc-*.tar.xz --strip-components=1 -C "$work/builder/srv/source"
 	before=$(tree_run builder 'dpkg-query -W | wc -l')
-	tree_run builder 'tools/setup deb-mail'
+	tree_run builder '/srv/source/tools/setup deb-mail'
 	after=$(tree_run builder 'dpkg-query -W | wc -l')
 	expect 'packages that mail does not need' '' \
 		"$(tree_run builder 'dpkg-query -W' | grep -E '^(lib)?(clang|llvm|openjdk|linux-headers)' || true)"
 	echo "tools/setup deb-mail has installed $((after - before)) packages"
 	TIMEFORMAT='make deb-mail has taken %U + %S CPU seconds'
-	time tree_run builder 'cd /srv/clone && umask 077 && TZ=Asia/Tokyo LANG=C make deb-mail'
+	time tree_run builder 'cd /srv/source && umask 077 && TZ=Asia/Tokyo LANG=C make deb-mail'
 	expect 'the packages of make deb-mail' 'osnc-doc porcupined porcupined-dbgsym porcupined-mta porcupined-webmail' \
-		"$(find "$work/builder/srv/clone/build/deb" -name '*.deb' -printf '%f\n' | sed 's/_.*//' | sort | xargs)"
-	for package in "$work"/builder/srv/clone/build/deb/*.deb; do
+		"$(find "$work/builder/srv/source/build/deb" -name '*.deb' -printf '%f\n' | sed 's/_.*//' | sort | xargs)"
+	for package in "$work"/builder/srv/source/build/deb/*.deb; do
 		cmp "$package" "$work/release/pool/$suite/${package##*/}" || fail "two builds of ${package##*/} differ"
 	done
+	tree_run builder 'cd /srv/source && tools/setup deb && dpkg-checkbuilddeps'
 }
 
 stage_lintian() {
@@ -45,7 +41,7 @@ stage_download() {
 	rm -rf --one-file-system -- "$root"
 	system_create download mail-server
 	mkdir "$root/srv/test"
-	cp -r "$work/release" Documentation/guide/{install,mail}.md "$root/srv/test"
+	cp -rH "$work/release" Documentation/guide/{install,mail}.md "$root/srv/test"
 	tree_run download "tools/setup --download /srv/test/other other-mta
 		mkdir -p /srv/test/debian/partial
 		apt-get -q -y -o Dir::Cache::archives=/srv/test/debian -o APT::Sandbox::User=root --download-only install \
@@ -66,6 +62,6 @@ stage_arm64() {
 	build_targets -j"$(nproc)" mail
 	root_create "$suite" "$root" --variant=extract --architectures=arm64 --aptopt='APT::Architecture "arm64"' \
 		--include="porcupined $(group_print arm64-guest)" \
-		<<<"deb [signed-by=$work/release/osnc.gpg] copy:$work/release $suite main"
+		<<<"deb [signed-by=$release/osnc.gpg] copy:$release $suite main"
 	tests/install/arm64 "$root"
 }

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 set -euo pipefail
-# The last job on a system with the previous release: while all five systems run, apt upgrades it, takes it back and
-# upgrades it again. The upgrade is then finished, and the new defaults are adopted.
+# The last job on a system with the previous release: while all five systems run, apt upgrades it from the
+# repository, takes it back and upgrades it again. The upgrade is then finished, and the new defaults are adopted.
 
 revoked=$(printf '%064d' 7)
 
@@ -57,16 +57,23 @@ edits_print() {
 		xargs sha256sum /etc/osnc/access.policy
 }
 
-# packages_install DIRECTORY: an edited file must stay, and any other must become that of the package
-packages_install() {
+# packages_change VERB ARGUMENT...: runs apt. An edited file must stay, and any other must become that of the package.
+packages_change() {
 	local unit
-	echo "== apt installs $1 (after $SECONDS s)"
+	echo "== apt $* (after $SECONDS s)"
 	# As an operator who accepts dpkg's default answer for each edited file.
-	DEBIAN_FRONTEND=noninteractive apt-get -q -y --allow-downgrades -o Dpkg::Options::=--force-confold install "$1"/*.deb
+	DEBIAN_FRONTEND=noninteractive apt -q -y -o Dpkg::Options::=--force-confold "$@"
 	for unit in porcupined jvm-broker spined policyd nat64-log; do
 		[[ -x $(readlink "/proc/$(systemctl show -P MainPID "$unit")/exe") ]] || fail "$unit does not run the new program"
 	done
 	edits_print | diff edits -
+}
+
+# The guide's one command must bring every installed package to the release of the repository.
+packages_upgrade() {
+	packages_change upgrade
+	expect 'the versions of the packages' "$(dpkg-query -W -f '${Version}' osnc-dkms)" \
+		"$(dpkg-query -W -f '${source:Package} ${Version}\n' | sed -n 's/^osnc //p' | sort -u)"
 }
 
 # upgrade_wait STATE
@@ -178,12 +185,12 @@ job_first_boot() {
 	[[ ! -e jobs/edit.sh ]] || edited='jvm-broker policyd porcupined'
 	expect 'edited files' "$edited" "$(sed -En 's,.*/(jvm-broker|policyd|porcupined)\.conf$,\1,p' edits | sort | xargs)"
 
-	packages_install /srv/test
+	packages_upgrade
 	systems_check upgraded
 	upgrade_wait unfinished
-	packages_install /srv/previous
+	packages_change install --allow-downgrades /srv/previous/*.deb
 	systems_check returned
-	packages_install /srv/test
+	packages_upgrade
 	systems_check again
 	upgrade_wait unfinished
 	porcupinectl upgrade finish

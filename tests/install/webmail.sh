@@ -3,23 +3,15 @@
 # The stages of tests/install/debian for the webmail and the backups. They need no kernel, so systems boot as containers.
 set -euo pipefail
 
-stage_mail_packages() {
-	tree_prepare builder
-	tree_run builder 'tools/setup deb-mail && make deb-mail'
-}
-
 # The container has no network, so apt's cache holds all that the guides install.
 stage_webmail_system() {
 	local root=$work/webmail packages='porcupined-webmail swaks restic openssh-server'
 	[[ $suite == bookworm ]] || packages+=' radicale'
 	tree_prepare webmail
-	rm -rf "$root/srv/packages"
-	mkdir "$root/srv/packages"
-	cp "$work"/builder/srv/osnc/build/deb/{porcupined{,-webmail},osnc-doc}_*.deb "$root/srv/packages"
-	(cd "$root/srv/packages" && apt-ftparchive packages . >Packages)
-	echo 'deb [trusted=yes] file:/srv/packages ./' >"$root/etc/apt/sources.list.d/osnc.list"
 	echo 'APT::Get::Assume-Yes "true"; APT::Keep-Downloaded-Packages "true";' >"$root/etc/apt/apt.conf.d/60yes"
-	tree_run webmail "tools/setup webmail-server && apt-get -q update && apt-get -q --download-only install $packages"
+	tree_run webmail 'tools/setup webmail-server'
+	repository_add webmail
+	tree_run webmail "apt-get -q --download-only install $packages"
 	rm -rf "${root:?}"/srv/osnc/*
 	rm -f "$root/etc/hostname"
 }

@@ -2,6 +2,7 @@
 # Debian packages for this machine, and the files of a release. See Documentation/process/releasing.md.
 
 DEB_DIR := build/deb
+RELEASE_DIR := build/release
 
 # DEB_HOST_ARCH, as dpkg-architecture sets it, selects a cross-build.
 deb_is_cross = $(filter-out $(shell dpkg --print-architecture),$(DEB_HOST_ARCH))
@@ -19,6 +20,6 @@ deb deb-mail:
 
 # The script reads KEY, COMMIT, SUITES, ARCHITECTURES and PACKAGES from the environment.
 release:
-	$(Q)env -u MAKEFLAGS -u MAKELEVEL tools/release/assemble build/release
+	$(Q)env -u MAKEFLAGS -u MAKELEVEL tools/release/assemble $(RELEASE_DIR)
 
 .PHONY: deb deb-mail release

@@ -80,6 +80,7 @@ need_add() {
 	browser | jdk | webmail | nspawn) groups[$1]=1 ;;
 	online) is_online=1 ;;
 	on-change) ;; # see row_joins_changed
+	release) after+=' install/release' ;; # that test builds it
 	modules)
 		groups[qemu]=1
 		modules_add 6.12
