@@ -215,6 +215,15 @@ bool journal_entry_peek(const struct journal_group *group, uint64_t index, struc
 	return slot != NULL;
 }
 
+uint64_t journal_entry_term(const struct journal_group *group, uint64_t index)
+{
+	const struct journal_slot *slot = group_slot(group, index);
+
+	if (slot)
+		return slot->term;
+	return index == group->state.snapshot_index ? group->state.snapshot_term : 0;
+}
+
 static const uint8_t *batch_find(const struct journal_batch *batch, const struct journal_slot *slot)
 {
 	if (slot->segment != batch->segment || slot->offset < batch->offset ||

@@ -92,6 +92,8 @@ int journal_group_remove(struct journal_group *group);
 int journal_entry_append(struct journal_group *group, uint64_t index, const struct journal_entry *entry);
 /* Fills in all but 'data', without I/O. Returns false if the journal does not hold the entry. */
 bool journal_entry_peek(const struct journal_group *group, uint64_t index, struct journal_entry *entry);
+/* Returns the term of an entry that the journal holds, or of the snapshot's last entry; otherwise 0. */
+uint64_t journal_entry_term(const struct journal_group *group, uint64_t index);
 /* Appends the entry's data to 'out'. Returns 0, -ENOENT, -EBADMSG (wrong checksum), -ENOMEM or an error of the disk. */
 int journal_entry_read(const struct journal_group *group, uint64_t index, struct keel_buffer *out);
 

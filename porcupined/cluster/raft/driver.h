@@ -82,8 +82,6 @@ int replica_entry_submit(struct replica *replica, enum raft_entry_type type, voi
 
 /* log.c */
 
-/* The term of an entry or of the snapshot; 0 if the journal has neither at that index. */
-uint64_t replica_log_term(const struct replica *replica, uint64_t index);
 /* Appends the entry's data to replica->scratch; entry->data is not set. */
 int replica_log_read(struct replica *replica, uint64_t index, struct replica_entry *entry);
 /* The configuration that is in effect at an index from the snapshot's on. */

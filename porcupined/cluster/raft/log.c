@@ -8,15 +8,6 @@ _Static_assert((int)REPLICA_ENTRY_COMMAND == (int)RAFT_COMMAND && (int)REPLICA_E
 		       (int)REPLICA_ENTRY_CONFIGURATION == (int)RAFT_CHANGE,
 	       "entry types pass to the library unchanged");
 
-uint64_t replica_log_term(const struct replica *replica, uint64_t index)
-{
-	struct journal_entry entry;
-
-	if (journal_entry_peek(replica->log, index, &entry))
-		return entry.term;
-	return index == replica->state->snapshot_index ? replica->state->snapshot_term : 0;
-}
-
 int replica_log_read(struct replica *replica, uint64_t index, struct replica_entry *entry)
 {
 	int err = journal_entry_read(replica->log, index, &replica->scratch);

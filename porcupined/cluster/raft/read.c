@@ -7,7 +7,7 @@ uint64_t replica_read_index(const struct replica *replica)
 	if (replica->raft.state != RAFT_LEADER)
 		return 0;
 	/* A new leader does not know how much of its log its predecessors have committed. */
-	return replica_log_term(replica, replica->commit) == replica->raft.current_term ? replica->commit : 0;
+	return journal_entry_term(replica->log, replica->commit) == replica->raft.current_term ? replica->commit : 0;
 }
 
 int replica_commit_learn(struct replica *replica, const struct replica_position *position, uint64_t now)
@@ -19,7 +19,7 @@ int replica_commit_learn(struct replica *replica, const struct replica_position 
 		return -ESHUTDOWN;
 	/* Logs that share an entry share all entries before it. */
 	if (raft->state != RAFT_FOLLOWER || index <= replica->commit ||
-	    replica_log_term(replica, position->index) != position->term)
+	    journal_entry_term(replica->log, position->index) != position->term)
 		return 0;
 	raft->commit_index = replica->commit = index;
 	return replica_advance(replica);

@@ -69,7 +69,7 @@ static int append_receive(struct replica *replica, const struct replica_message 
 	for (;;) {
 		struct replica_append part = rest;
 		bool matches = message->term >= replica->raft.current_term &&
-			       replica_log_term(replica, rest.previous_index) == rest.previous_term;
+			       journal_entry_term(replica->log, rest.previous_index) == rest.previous_term;
 
 		part.count = replica_rule_split_batch(&rest);
 		if (matches && replica_rule_settle_configuration(&replica->raft, &part) &&
@@ -255,5 +255,5 @@ int replica_backfill(struct replica *replica, const struct replica_append *appen
 	replica->raft.election_timer_start = timer_start;
 	if (replica_advance(replica))
 		return -ESHUTDOWN;
-	return replica_log_term(replica, last) == append->entries[append->count - 1].term ? 0 : -EAGAIN;
+	return journal_entry_term(replica->log, last) == append->entries[append->count - 1].term ? 0 : -EAGAIN;
 }

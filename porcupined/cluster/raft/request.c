@@ -130,7 +130,7 @@ int replica_change(struct replica *replica, enum replica_change change, uint64_t
 	if (!id || id == replica->raft.id)
 		return -EINVAL;
 	/* Without a commit in this term, an uncommitted change of an earlier leader could still win. */
-	if (replica_log_term(replica, replica->commit) != replica->raft.current_term ||
+	if (journal_entry_term(replica->log, replica->commit) != replica->raft.current_term ||
 	    replica->raft.configuration_uncommitted_index)
 		return -EAGAIN;
 	replica_status(replica, &status);

@@ -47,5 +47,5 @@ struct replica_position replica_rival_offer(struct replica *replica)
 	self = replica_configuration_find(&status.configuration, status.id);
 	if (!self || !self->voter)
 		return (struct replica_position){ 0 };
-	return (struct replica_position){ status.last_index, replica_log_term(replica, status.last_index) };
+	return (struct replica_position){ status.last_index, journal_entry_term(replica->log, status.last_index) };
 }

@@ -154,7 +154,7 @@ static int append_send(struct replica *replica, struct replica_message *message,
 		message_transmit(replica, message);
 		left -= append->count;
 		append->previous_index += append->count;
-		append->previous_term = replica_log_term(replica, append->previous_index);
+		append->previous_term = journal_entry_term(replica->log, append->previous_index);
 	}
 	return 0;
 }

@@ -66,7 +66,7 @@ int replica_snapshot_export(struct replica *replica, const struct replica_snapsh
 static int snapshot_describe(struct replica *replica, uint64_t index, struct replica_snapshot *snapshot)
 {
 	snapshot->index = index;
-	snapshot->term = replica_log_term(replica, index);
+	snapshot->term = journal_entry_term(replica->log, index);
 	return replica_log_configuration(replica, index, &snapshot->configuration);
 }
 
@@ -133,7 +133,7 @@ static bool snapshot_needed(const struct replica *replica, const struct replica_
 	const struct replica_snapshot *snapshot = &message->snapshot;
 
 	return message->term >= replica->raft.current_term && snapshot->index > replica->state->snapshot_index &&
-	       replica_log_term(replica, snapshot->index) != snapshot->term;
+	       journal_entry_term(replica->log, snapshot->index) != snapshot->term;
 }
 
 /*

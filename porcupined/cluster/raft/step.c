@@ -129,7 +129,7 @@ static int advance_stored(struct replica *replica)
 static int advance_leader(struct replica *replica)
 {
 	if (replica->raft.state != RAFT_LEADER ||
-	    replica_log_term(replica, replica->state->last) == replica->raft.current_term)
+	    journal_entry_term(replica->log, replica->state->last) == replica->raft.current_term)
 		return 0;
 	return replica_entry_submit(replica, RAFT_BARRIER, NULL, 0);
 }

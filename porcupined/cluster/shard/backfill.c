@@ -27,16 +27,6 @@ static uint64_t donor_term(const struct outline *donor, uint64_t index)
 	return next->first == index + 1 ? next->previous_term : next->term;
 }
 
-static uint64_t own_term(const struct journal_group *log, uint64_t index)
-{
-	const struct journal_state *state = journal_group_state(log);
-	struct journal_entry entry;
-
-	if (journal_entry_peek(log, index, &entry))
-		return entry.term;
-	return index == state->snapshot_index ? state->snapshot_term : 0;
-}
-
 bool shard_backfill_plan(struct shard *shard, const struct outline *donor, uint64_t applied,
 			 struct shard_backfill *backfill)
 {
@@ -56,7 +46,7 @@ bool shard_backfill_plan(struct shard *shard, const struct outline *donor, uint6
 
 		if (!term)
 			return false;
-		if (term == own_term(log, index)) {
+		if (term == journal_entry_term(log, index)) {
 			*backfill = (struct shard_backfill){ .last = { index, term }, .end = end };
 			return true;
 		}

@@ -101,17 +101,6 @@ uint64_t member_history_find_fork(const struct member *member, uint64_t group, c
 	return first;
 }
 
-/* Returns 0 if the journal has dropped the entry, and the snapshot does not tell. */
-static uint64_t log_term(const struct journal_group *log, uint64_t index)
-{
-	const struct journal_state *state = journal_group_state(log);
-	struct journal_entry entry;
-
-	if (journal_entry_peek(log, index, &entry))
-		return entry.term;
-	return index == state->snapshot_index ? state->snapshot_term : 0;
-}
-
 bool member_history_lacks(const struct member *member, uint64_t group, const struct member_history *history,
 			  uint64_t progress)
 {
@@ -133,8 +122,8 @@ bool member_history_lacks(const struct member *member, uint64_t group, const str
 	else
 		progress = MAX(progress, shard_progress(journal, group));
 	own = (struct member_point_log){
-		.last_term = log_term(log, journal_group_state(log)->last),
-		.point_term = log_term(log, point->index),
+		.last_term = journal_entry_term(log, journal_group_state(log)->last),
+		.point_term = journal_entry_term(log, point->index),
 		.has_applied = progress > base + point->index,
 		.has_command = shard_log_has_command(journal, group, MAX(point->index, snapshot_index)),
 	};
