@@ -109,8 +109,11 @@ static int extent_read(struct keel_buffer *payload, uint64_t size, struct messag
 	return ret;
 }
 
-/* If the whole message can be read, each extent can, and a range has the same bytes. */
-static void extents_read(const uint8_t *data, size_t n, uint64_t size)
+/*
+ * If the whole message can be read, each extent can, and a range has the same bytes. The message must be 'original',
+ * unless that is NULL.
+ */
+static void extents_read(const uint8_t *data, size_t n, uint64_t size, const uint8_t *original)
 {
 	static const uint8_t digest[RECORD_DIGEST];
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
@@ -124,6 +127,10 @@ static void extents_read(const uint8_t *data, size_t n, uint64_t size)
 	keel_buffer_append(&payload, data, n);
 	keel_buffer_append(&payload, digest, sizeof(digest));
 	is_intact = !extent_read(&payload, size, extent, &whole);
+	if (original) {
+		assert(is_intact && whole.len == size);
+		assert(!size || !memcmp(whole.data, original, size));
+	}
 	for (extent.kind = MESSAGE_EXTENT_HEADER; extent.kind <= MESSAGE_EXTENT_RANGE; extent.kind++) {
 		const int ret = extent_read(&payload, size, extent, &part);
 
@@ -135,32 +142,21 @@ static void extents_read(const uint8_t *data, size_t n, uint64_t size)
 	assert(!memcmp(part.data, whole.data + extent.from, part.len));
 }
 
-static int compare(void *arg, const void *data, size_t n)
-{
-	const uint8_t **expected = arg;
-
-	*expected += n;
-	return memcmp(*expected - n, data, n);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer packed = { 0 };
 	uint8_t *copy = malloc(n ? n : 1);
-	const uint8_t *expected = data;
 	uint64_t size;
 	int ret;
 
 	memcpy(copy, data, n);
 	size = form_seal(copy, n);
 	form_read(copy, n, size);
-	extents_read(copy, n, size);
+	extents_read(copy, n, size, NULL);
 	free(copy);
 	form_read(data, n, n);
 	ret = frame_pack_all(data, n, &packed);
-	if (!ret)
-		ret = frame_unpack_all(packed.data, packed.len, n, compare, &expected);
-	assert(!ret && expected == data + n);
-	extents_read(packed.data, packed.len, n);
+	assert(!ret);
+	extents_read(packed.data, packed.len, n, data);
 	return 0;
 }

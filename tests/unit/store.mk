@@ -58,5 +58,5 @@ $(eval $(call unit,store_scan,tests/unit/store/scan.c porcupined/mail/value/crc3
 $(eval $(call unit,store_record,tests/unit/store/record.c porcupined/store/log/record.c porcupined/mail/value/crc32c.c $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
 $(eval $(call unit,store_footer,tests/unit/store/footer.c porcupined/mail/value/crc32c.c $(patsubst %,porcupined/store/log/%.c,footer record) $(addprefix tools/lib/keel/,buffer.c cleanup.c cursor.c)))
 $(eval $(call unit,store_life,tests/unit/store/life.c porcupined/store/index/life.c porcupined/mail/value/crc32c.c $(addprefix tools/lib/keel/,cleanup.c),,-Wl$(COMMA)--wrap=sync_file_range))
-$(eval $(call unit,store_frame,tests/unit/store/frame.c $(FRAME) $(addprefix tools/lib/keel/,assert.c base64.c buffer.c cleanup.c cursor.c),libzstd))
+$(eval $(call unit,store_frame,tests/unit/store/frame.c porcupined/store/log/unpack.c $(FRAME) $(addprefix tools/lib/keel/,assert.c base64.c buffer.c cleanup.c cursor.c),libzstd))
 $(eval $(call unit,store_unpack,tests/unit/store/unpack.c porcupined/store/log/unpack.c $(FRAME) $(addprefix tools/lib/keel/,assert.c base64.c buffer.c cleanup.c cursor.c),libzstd))

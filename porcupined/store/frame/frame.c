@@ -3,7 +3,6 @@
 #include "porcupined/store/frame/frame.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "porcupined/mail/value/crc32c.h"
@@ -157,25 +156,4 @@ int frame_unpack(const struct frame *frame, const uint8_t *stored, uint8_t *out)
 	else if (content != out)
 		memcpy(out, content, len);
 	return 0;
-}
-
-int frame_unpack_all(const uint8_t *data, size_t stored, uint64_t size, frame_sink_fn sink, void *arg)
-{
-	struct frame_table table;
-	struct frame frame;
-	uint8_t *out;
-	int ret = frame_table_open(&table, data, stored, stored, size);
-
-	if (ret || !frame_find(&table, 0, &frame))
-		return ret;
-	out = malloc(size < FRAME_SIZE_MAX ? size : FRAME_SIZE_MAX);
-	if (!out)
-		return -ENOMEM;
-	do {
-		ret = frame_unpack(&frame, data + frame.stored_offset, out);
-		if (!ret)
-			ret = sink(arg, out, frame.size);
-	} while (!ret && frame_next(&table, &frame));
-	free(out);
-	return ret;
 }

@@ -69,7 +69,5 @@ static inline uint32_t frame_base64_lines(const struct frame *frame)
 int frame_unpack(const struct frame *frame, const uint8_t *stored, uint8_t *out);
 
 typedef int (*frame_sink_fn)(void *arg, const void *data, size_t n);
-/* Passes a whole packed form to sink, a frame at a time. Returns 0, -EBADMSG, -ENOMEM, or the sink's nonzero result. */
-int frame_unpack_all(const uint8_t *data, size_t stored, uint64_t size, frame_sink_fn sink, void *arg);
 
 #endif

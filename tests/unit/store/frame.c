@@ -6,6 +6,7 @@
 
 #include "porcupined/mail/value/crc32c.h"
 #include "porcupined/store/frame/pack.h"
+#include "porcupined/store/log/unpack.h"
 #include "porcupined/store/store.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
@@ -90,13 +91,41 @@ static int collect(void *out, const void *data, size_t n)
 	return keel_buffer_append(out, data, n);
 }
 
+static int payload_lend(void *arg, uint32_t offset, size_t n, const uint8_t **data)
+{
+	const struct keel_buffer *payload = arg;
+
+	ck_assert(offset <= payload->len && n <= payload->len - offset);
+	*data = payload->data + offset;
+	return 0;
+}
+
+/* Uses the store's decoder. The record's checksum is always right, so only the frames' own checks can find damage. */
+static int unpack(const struct keel_buffer *packed, size_t stored, uint64_t size, struct keel_buffer *out)
+{
+	static const uint8_t digest[RECORD_DIGEST];
+	BUFFER payload = { 0 };
+	KEEL_CLEANUP(unpack_exit)
+	struct unpacker unpacker = { .flags = RECORD_FRAMES,
+				     .length = (uint32_t)(stored + RECORD_DIGEST),
+				     .raw = (uint32_t)(size + RECORD_DIGEST),
+				     .extent = { .kind = MESSAGE_EXTENT_WHOLE },
+				     .load = payload_lend,
+				     .arg = &payload };
+
+	keel_buffer_append(&payload, packed->data, stored);
+	keel_buffer_append(&payload, digest, sizeof(digest));
+	unpacker.crc = crc32c(0, payload.data, payload.len);
+	return unpack_each(&unpacker, collect, out);
+}
+
 static struct frame_table pack(const struct keel_buffer *message, struct keel_buffer *packed)
 {
 	BUFFER back = { 0 };
 	struct frame_table table;
 
 	ck_assert_int_eq(frame_pack_all(message->data, message->len, packed), 0);
-	ck_assert_int_eq(frame_unpack_all(packed->data, packed->len, message->len, collect, &back), 0);
+	ck_assert_int_eq(unpack(packed, packed->len, message->len, &back), 0);
 	ck_assert_uint_eq(back.len, message->len);
 	ck_assert(!back.len || !memcmp(back.data, message->data, back.len));
 	ck_assert_int_eq(frame_table_open(&table, packed->data, packed->len, packed->len, message->len), 0);
@@ -244,28 +273,22 @@ static void specimen_pack(struct keel_buffer *message, struct keel_buffer *packe
 	ck_assert_uint_eq(pack(message, packed).count, 4);
 }
 
-static int unpack(const struct keel_buffer *packed, size_t stored, uint64_t size)
-{
-	BUFFER back = { 0 };
-
-	return frame_unpack_all(packed->data, stored, size, collect, &back);
-}
-
 START_TEST(damage_is_detected)
 {
 	BUFFER message = { 0 };
 	BUFFER packed = { 0 };
+	BUFFER back = { 0 };
 
 	specimen_pack(&message, &packed);
 	for (size_t at = 0; at < packed.len; at++) {
 		const uint8_t bit = (uint8_t)(1u << below(8));
 
 		packed.data[at] ^= bit;
-		ck_assert_int_eq(unpack(&packed, packed.len, message.len), -EBADMSG);
+		ck_assert_int_eq(unpack(&packed, packed.len, message.len, &back), -EBADMSG);
 		packed.data[at] ^= bit;
-		ck_assert_int_eq(unpack(&packed, at, message.len), -EBADMSG);
+		ck_assert_int_eq(unpack(&packed, at, message.len, &back), -EBADMSG);
 	}
-	ck_assert_int_eq(unpack(&packed, packed.len, message.len + 1), -EBADMSG);
+	ck_assert_int_eq(unpack(&packed, packed.len, message.len + 1, &back), -EBADMSG);
 }
 END_TEST
 
