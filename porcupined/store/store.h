@@ -121,7 +121,6 @@ void store_body_next(struct store_body *body);
 void store_body_exempt(struct store_body *body);
 /* Copies n bytes. 0, -EINVAL beyond the end, or -EIO. */
 int store_body_read(const struct store_body *body, uint64_t offset, void *out, size_t n);
-uint64_t store_body_size(const struct store_body *body);
 void store_body_free(struct store_body **body);
 
 /* A transaction: all of it becomes durable or none. One thread at a time. It takes 65536 records, then -E2BIG: a body, an entry, a copy, a
@@ -211,8 +210,6 @@ int store_txn_link(struct store_txn *txn, const char *name, uint16_t bucket, con
  */
 int store_txn_exclusive(struct store_txn *txn);
 void store_txn_free(struct store_txn **txn);
-/* The object id of the body, for replies and logs; valid after store_txn_deliver. */
-const struct store_id *store_txn_body_id(const struct store_txn *txn);
 
 /* Hands *txn over (NULL afterwards). done runs once, on the store's commit thread, after fdatasync: error 0 = durable; -ENOSPC, -EROFS,
  * -EIO, or what a record of an account is refused with = not stored. It must be short: post to a loop. On a replica the

@@ -10,7 +10,6 @@
 #include "tools/lib/keel/thread.h"
 
 #define MAIL_ROUTE_NODES_MAX 9
-#define MAIL_HOST_MESSAGE_MAX (1u << 20)
 
 /* A replica on this node. Its store stays open for as long as a reference is held. */
 /* Why the job "compare" is to compare a replica with the shard's others. */

@@ -57,7 +57,6 @@ enum pop3_reason {
 		POP3_REASON_COUNT
 };
 
-#define POP3_UIDL_MAX 70  /* RFC 1939 7 */
 #define POP3_OUTPUT 65536 /* octets */
 
 /* One message of a maildrop, in order. */

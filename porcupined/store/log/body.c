@@ -67,11 +67,6 @@ void store_body_free(struct store_body **body)
 	free(b);
 }
 
-uint64_t store_body_size(const struct store_body *body)
-{
-	return body->size;
-}
-
 static int spill_open(struct store_body *b)
 {
 	b->spill = openat(b->store->dir, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);

@@ -88,31 +88,6 @@ int footer_draft_add(struct footer_draft *d, uint64_t salt, const struct record 
 	return 0;
 }
 
-int footer_draft_cut(struct footer_draft *d, uint64_t lsn)
-{
-	d->trailer.records = 0;
-	d->trailer.min_lsn = UINT64_MAX;
-	d->trailer.max_lsn = 0;
-	for (int s = 0; s < FOOTER_DIRECTORY; s++) {
-		struct footer_key *keys = (struct footer_key *)d->keys[s].data;
-		size_t n = d->keys[s].len / sizeof(*keys), kept = 0;
-
-		/* The rows stay where they are: only keys are rendered. */
-		for (size_t i = 0; i < n; i++) {
-			if (keys[i].lsn > lsn)
-				continue;
-			if (keys[i].lsn < d->trailer.min_lsn)
-				d->trailer.min_lsn = keys[i].lsn;
-			if (keys[i].lsn > d->trailer.max_lsn)
-				d->trailer.max_lsn = keys[i].lsn;
-			keys[kept++] = keys[i];
-		}
-		d->keys[s].len = kept * sizeof(*keys);
-		d->trailer.records += kept;
-	}
-	return 0;
-}
-
 int footer_draft_replaces(struct footer_draft *d, uint64_t segment)
 {
 	return keel_buffer_le64(&d->replaced, segment);

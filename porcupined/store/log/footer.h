@@ -61,8 +61,6 @@ enum footer_section footer_section_of(uint8_t type);
 /* Adds a row. payload is copied (bodies: ignored). 0 or -ENOMEM. */
 int footer_draft_add(struct footer_draft *d, uint64_t salt, const struct record *r, uint64_t offset,
 		     const void *payload);
-/* Forgets rows whose LSN is above lsn: they were never acknowledged. */
-int footer_draft_cut(struct footer_draft *d, uint64_t lsn);
 int footer_draft_replaces(struct footer_draft *d, uint64_t segment);
 int footer_draft_bad(struct footer_draft *d, uint64_t offset, uint64_t length);
 /* Renders the footer that starts at data_end (a multiple of 8) into out. Rows are salted differently from records, so that a scan never

@@ -42,14 +42,6 @@ void store_txn_free(struct store_txn **txn)
 	free(t);
 }
 
-const struct store_id *store_txn_body_id(const struct store_txn *txn)
-{
-	size_t n;
-	const struct txn_record *r = txn_records(txn, &n);
-
-	return n && r->record.type == RECORD_BODY ? &r->record.object : NULL;
-}
-
 /* Adds one record whose payload the caller appends to txn->small between begin and end. */
 static size_t begin(struct store_txn *t)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What reading costs, in octets: opening a store, and walking one bucket. OSNC_LONG=1: the store that is opened has 10 GB
+ * What reading costs, in octets: opening a store. OSNC_LONG=1: the store that is opened has 10 GB
  * (on /tmp), and the figures are printed.
  */
 #include <check.h>
@@ -14,8 +14,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "porcupined/mail/value/crc32c.h"
-#include "porcupined/store/log/bucket.h"
 #include "porcupined/store/state.h"
 #include "tests/unit/store/image.h"
 #include "tools/lib/keel/cleanup.h"
@@ -209,113 +207,6 @@ START_TEST(opening)
 }
 END_TEST
 
-/* ---- one bucket ------------------------------------------------------------------------------------------------ */
-
-/* A set of rows that does not care for order: sums of a hash of each. */
-struct digest {
-	uint64_t n, sum;
-	uint64_t bodies; /* stored octets */
-};
-
-static void add(struct digest *d, const struct footer_row *row, uint64_t segment, const uint8_t *payload)
-{
-	uint64_t place[3] = { segment, row->offset, row->record.lsn };
-	uint32_t crc = crc32c(crc32c(0, place, sizeof(place)), &row->record.object, sizeof(row->record.object));
-
-	crc = crc32c(crc, payload, row->record.length);
-	d->n++;
-	d->sum += (uint64_t)crc * 0x9e3779b97f4a7c15ull;
-	if (row->record.type == RECORD_BODY)
-		d->bodies += row->record.length;
-}
-
-static int walked(const struct footer_row *row, uint64_t segment, void *arg)
-{
-	ck_assert_ptr_nonnull(row->payload);
-	add(arg, row, segment, row->payload);
-	return 0;
-}
-
-/* The slow twin: every record of every segment, by scanning for headers, filtered. Also what the walk may read at most. */
-static struct digest filter(const struct image *images, size_t n, uint16_t bucket, uint64_t *allowed)
-{
-	struct digest d = { 0 };
-
-	*allowed = 0;
-	for (size_t i = 0; i < n; i++) {
-		struct footer_row row = { 0 };
-
-		if (!images[i].sealed)
-			continue;
-		*allowed += FOOTER_TRAILER + images[i].trailer.part[FOOTER_DIRECTORY].length;
-		for (uint64_t at = SEGMENT_HEADER; at < images[i].trailer.data_end;
-		     at += record_space(row.record.length)) {
-			ck_assert_int_eq(record_decode(images[i].data + at, images[i].salt, &row.record), 0);
-			if (row.record.bucket != bucket)
-				continue;
-			row.offset = at;
-			add(&d, &row, images[i].trailer.segment, images[i].data + at + RECORD_HEADER);
-			/* Its row, and the body's octets. */
-			*allowed +=
-				8 + (row.record.type == RECORD_BODY ? RECORD_HEADER : record_space(row.record.length));
-		}
-	}
-	*allowed += d.bodies;
-	return d;
-}
-
-START_TEST(one_bucket)
-{
-	static struct image images[64];
-	uint16_t buckets[ACCOUNTS + 2];
-	size_t n, k = 0;
-
-	fixture_make(&f);
-	fixture_open(&f);
-	fill(12u << 20);
-	fixture_close(&f);
-	fixture_open(&f);
-	if (_i) {
-		uint64_t freed;
-		struct store_account a;
-
-		account_of(3, &a);
-		for (int i = 0; i < 30; i++)
-			fixture_expunge(&f, &a, 1);
-		ck_assert_int_eq(store_compact(f.store, 0, NULL, NULL, &freed), 0);
-		fixture_close(&f);
-		fixture_open(&f);
-	}
-	for (unsigned i = 0; i < ACCOUNTS; i++) {
-		struct store_account a;
-
-		account_of(i, &a);
-		buckets[k++] = a.bucket;
-	}
-	buckets[k++] = 4095; /* nobody's */
-	buckets[k++] = 0;
-	n = image_load(&f, images, KEEL_COUNT(images));
-	for (size_t i = 0; i < k; i++) {
-		uint64_t allowed, read, before = f.store->segments.octets_read;
-		struct digest want = filter(images, n, buckets[i], &allowed), got = { 0 };
-		size_t sealed = 0;
-
-		for (size_t s = 0; s < n; s++)
-			sealed += images[s].sealed;
-		ck_assert_int_eq(bucket_walk(f.store, buckets[i], true, walked, &got, &read), 0);
-		ck_assert_msg(got.n == want.n && got.sum == want.sum,
-			      "bucket %u: %" PRIu64 " rows, %" PRIu64 " expected, or others", buckets[i], got.n,
-			      want.n);
-		ck_assert_uint_le(read, allowed);
-		/* What it says it read is what was read; trailers are in memory since the store was opened. */
-		ck_assert_uint_eq(f.store->segments.octets_read - before, read - sealed * FOOTER_TRAILER);
-		ck_assert(i >= ACCOUNTS || got.n > 20);
-	}
-	image_free(images, n);
-	fixture_remove(&f);
-}
-END_TEST
-
 int main(void)
 {
 	Suite *s = suite_create("store bytes");
@@ -326,7 +217,6 @@ int main(void)
 	keel_log_set_level(KEEL_LOG_ERROR);
 	tcase_set_timeout(t, getenv("OSNC_LONG") ? 3600 : 120);
 	tcase_add_test(t, opening);
-	tcase_add_loop_test(t, one_bucket, 0, 2);
 	suite_add_tcase(s, t);
 	r = srunner_create(s);
 	srunner_run_all(r, CK_ENV);

@@ -175,19 +175,6 @@ START_TEST(cut_rows)
 }
 END_TEST
 
-START_TEST(cut_draft)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer again;
-
-	keel_buffer_init(&again, 0);
-	ck_assert_int_eq(footer_draft_cut(&draft, 59), 0);
-	ck_assert_int_eq(footer_render(&draft, SALT, DATA_END, &again), 0);
-	ck_assert_int_eq(footer_trailer_decode(again.data + again.len - FOOTER_TRAILER, SALT, DATA_END + again.len, &t),
-			 0);
-	ck_assert(t.records == 50 && t.min_lsn == 10 && t.max_lsn == 59);
-}
-END_TEST
-
 START_TEST(body_row_reserves_no_payload)
 {
 	const struct record body = { .type = RECORD_BODY, .length = 1 << 20, .lsn = 1000 };
@@ -209,7 +196,6 @@ int main(void)
 	tcase_add_test(c, directory);
 	tcase_add_test(c, flipped_bits);
 	tcase_add_test(c, cut_rows);
-	tcase_add_test(c, cut_draft);
 	tcase_add_test(c, body_row_reserves_no_payload);
 	suite_add_tcase(s, c);
 	r = srunner_create(s);
