@@ -8,7 +8,6 @@ usage: offsite_guide.py TREE
 import contextlib
 import imaplib
 import itertools
-import json
 import os
 import re
 import smtplib
@@ -16,8 +15,8 @@ import sys
 import threading
 import time
 
-from container import disk_create, machine_boot, machine_kill
-from osnc import TOP, dns, guide, network
+from container import Lan, Machine, machine_kill
+from osnc import TOP, guide
 from osnc.wait import wait_for
 from osnc.webmail import Reader
 
@@ -46,43 +45,10 @@ systemctl start ssh
 """
 
 
-class Machine:
-	def __init__(self, site, name):
-		self.namespace = site.network.host_add()
-		self.address = self.namespace.address
-		site.names.zone[f"{name}.example.org"] = [("A", self.address)]
-		self.root = site.enter_context(disk_create(site.tree))
-		self.file("/etc/hosts").write_text(f"127.0.0.1 localhost\n{self.address} {name}.example.org {name}\n")
-		self.file("/etc/resolv.conf").write_text(f"nameserver {site.outside.address}\n")
-		with self.namespace.entered():
-			self.host = site.enter_context(machine_boot(self.root, f"{name}.example.org"))
-		site.push(lambda error, *_: error and self.journal_print())
-		self.run("export DEBIAN_FRONTEND=noninteractive")
-
-	def journal_print(self):
-		os.spawnlp(os.P_WAIT, "journalctl", "journalctl", "--no-pager", "-n", "60", f"--root={self.root}")
-
-	def file(self, path):
-		return self.root / path.lstrip("/")
-
-	def run(self, commands):
-		self.host.run(commands)
-		return "\n".join(self.host.printed).strip()
-
-	def ask(self, command):
-		self.run(f"porcupinectl --json {command} >/var/tmp/answer || true")
-		return json.loads(self.file("/var/tmp/answer").read_text() or "{}")
-
-
-class Site(contextlib.ExitStack):
-	"""The clients and the DNS server are in the namespace 'outside'."""
-
+class Site(Lan):
 	def __init__(self, tree):
-		super().__init__()
-		self.tree, self.network, self.servers, self.token = tree, network.Network(), {}, ""
-		self.outside = self.network.host_add()
-		with self.outside.entered():
-			self.names = dns.Names({"client.example": [("A", self.outside.address)]}, self.outside.address, 53, tcp=True)
+		super().__init__(tree)
+		self.servers = {}
 
 	def vault_create(self):
 		self.vault = Machine(self, "vault")
@@ -97,11 +63,6 @@ class Site(contextlib.ExitStack):
 		first.file("/root/.ssh/id_ed25519").write_text(self.vault.file("/root/key").read_text())
 		first.run("chmod 600 /root/.ssh/id_ed25519; ssh-keyscan vault.example.org >/root/.ssh/known_hosts")
 		return first
-
-	def block_run(self, name, text):
-		printed = self.servers[name].run(text.replace("TOKEN", self.token))
-		if text.rstrip().endswith("cluster token"):
-			self.token = printed.split()[-1]
 
 	def balance_wait(self):
 		def is_balanced():
@@ -120,7 +81,7 @@ class Site(contextlib.ExitStack):
 			if "porcupinectl restore" in text:
 				self.balance_wait()
 			for name in re.findall("|".join(SERVERS), text.splitlines()[0]):
-				self.block_run(name, text)
+				self.block_run(self.servers[name], text)
 
 	@contextlib.contextmanager
 	def reader_open(self):
@@ -199,8 +160,8 @@ def site_create(site):
 	first.run("porcupinectl domain add example.org; porcupinectl cluster init")
 	for account in ACCOUNTS:
 		first.run(f"echo {PASSWORD} | porcupinectl user add {account}")
-	site.block_run("mail1", "porcupinectl cluster token")
-	site.block_run("mail2", "porcupinectl cluster join mail1.example.org:7025 TOKEN")
+	site.block_run(first, "porcupinectl cluster token")
+	site.block_run(site.servers["mail2"], "porcupinectl cluster join mail1.example.org:7025 TOKEN")
 	site.balance_wait()
 	first.run("apt install porcupined-webmail >/run/apt.log; porcupinectl webmail enable webmail.example.org")
 	site.webmail_wait()

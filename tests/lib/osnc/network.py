@@ -74,11 +74,12 @@ class Namespace:
 
 
 class Network:
-	"""Host N has the address 10.25.0.N."""
+	"""Host N has the address PREFIX.N."""
 
 	ROUTER = "10.25.0.254"
 
-	def __init__(self):
+	def __init__(self, prefix="10.25.0"):
+		self.prefix = prefix
 		self.router = Namespace()
 		self.hosts = []
 		self.rules = []
@@ -87,7 +88,7 @@ class Network:
 
 	def host_add(self):
 		number = len(self.hosts) + 1
-		host = Namespace(f"10.25.0.{number}")
+		host = Namespace(f"{self.prefix}.{number}")
 		self.router.ip(f"link add name host{number} type veth peer name eth0 netns {host.path}",
 			       f"address add {self.ROUTER} peer {host.address} dev host{number}",
 			       f"link set host{number} up")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Pebble, an ACME authority for tests, on loopback."""
+"""Pebble, an ACME authority for tests, by default on loopback."""
 import contextlib
 import http.client
 import http.server
@@ -22,18 +22,18 @@ class Pebble:
 	public authority, it refuses some nonces.
 	"""
 
-	def __init__(self, directory, dns, http_port=80, lifetime=None, prefix=(), bindings=None):
+	def __init__(self, directory, dns, http_port=80, lifetime=None, prefix=(), bindings=None, host="127.0.0.1"):
 		port, management = port_allocate(), port_allocate()
 		base = os.path.join(directory, f"pebble-{port}")
-		self.url, self.port, self.prefix, self.key_file = f"https://127.0.0.1:{port}/dir", port, prefix, f"{base}.key"
+		self.url, self.port, self.prefix, self.key_file = f"https://{host}:{port}/dir", port, prefix, f"{base}.key"
 		self.ca_file, self.root_file, self.log = f"{base}-ca.pem", f"{base}-root.pem", f"{base}.log"
 		subprocess.run([
 			"openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=pebble",
-			"-addext", "subjectAltName=IP:127.0.0.1", "-keyout", f"{base}.key", "-out", self.ca_file],
+			"-addext", f"subjectAltName=IP:{host}", "-keyout", f"{base}.key", "-out", self.ca_file],
 			check=True, capture_output=True)
 		with open(f"{base}.json", "w", encoding="utf-8") as file:
 			json.dump({"pebble": {
-				"listenAddress": f"127.0.0.1:{port}", "managementListenAddress": f"127.0.0.1:{management}",
+				"listenAddress": f"{host}:{port}", "managementListenAddress": f"{host}:{management}",
 				"certificate": self.ca_file, "privateKey": f"{base}.key", "httpPort": http_port,
 				"certificateValidityPeriod": lifetime or 90 * 86400,
 				"externalAccountBindingRequired": bool(bindings), "externalAccountMACKeys": bindings}}, file)
@@ -43,7 +43,7 @@ class Pebble:
 				[*prefix, "pebble", "-config", f"{base}.json", "-dnsserver", dns], env=environment, stdout=log, stderr=log)
 		try:
 			self.fetch(self.url, f"{base}.directory")
-			self.fetch(f"https://127.0.0.1:{management}/roots/0", self.root_file)
+			self.fetch(f"https://{host}:{management}/roots/0", self.root_file)
 		except BaseException:
 			self.close()
 			raise
