@@ -41,7 +41,7 @@ static int show_entry(const struct admin *admin, const struct queue_entries *e, 
 		queue_entry_split(text, &fields);
 	if (entry && fields.account)
 		json_object_set_new(entry, "account", json_string(fields.account));
-	if (entry && m->flags & QUEUE_SUSPENDED)
+	if (entry && m->flags & (QUEUE_SUSPENDED | QUEUE_HELD_ALSO))
 		json_object_set_new(entry, "suspended", json_true());
 	if (entry && job && job < sizeof(jobs) / sizeof(*jobs))
 		json_object_set_new(entry, "job", json_string(jobs[job]));

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Holding, releasing and removing queue entries. An operator or a filter can hold an entry, and so can the suspension
- * of its account; each must leave the other's hold alone. The sending node knows only QUEUE_HELD.
+ * of its account; each must leave the other's hold alone. The hold after a theft replaces both, and ends only with a
+ * retry that names the entry or its account. The sending node knows only QUEUE_HELD.
  */
 #include "porcupined/admin/queue/queue_change.h"
 
@@ -13,7 +14,8 @@
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define ALL_HOLDS (QUEUE_HELD | QUEUE_SUSPENDED | QUEUE_HELD_ALSO)
+#define ACCOUNT_HOLDS (QUEUE_SUSPENDED | QUEUE_HELD_ALSO) /* either is set after a suspension or a theft */
+#define ALL_HOLDS (QUEUE_HELD | ACCOUNT_HOLDS)
 
 /* One command for the entries that were listed with (flags & mask) == value. */
 struct step {
@@ -29,10 +31,13 @@ static const struct step hold_steps[] = {
 };
 static const struct step suspend_steps[] = {
 	{ QUEUE_HELD, 0, MAIL_FLAGS, STORE_ADD, QUEUE_HELD | QUEUE_SUSPENDED },
-	{ QUEUE_HELD | QUEUE_SUSPENDED, QUEUE_HELD, MAIL_FLAGS, STORE_ADD, ALL_HOLDS },
+	{ ALL_HOLDS, QUEUE_HELD, MAIL_FLAGS, STORE_ADD, ALL_HOLDS },
 };
-/* With both holds, neither a retry of the whole queue nor resuming the account sends a thief's mail. */
-static const struct step theft_step = { .command = MAIL_FLAGS, .how = STORE_ADD, .flags = ALL_HOLDS };
+/* QUEUE_HELD_ALSO without QUEUE_SUSPENDED marks the hold after a theft. */
+static const struct step theft_steps[] = {
+	{ .command = MAIL_FLAGS, .how = STORE_ADD, .flags = QUEUE_HELD | QUEUE_HELD_ALSO },
+	{ .command = MAIL_FLAGS, .how = STORE_TAKE, .flags = QUEUE_SUSPENDED },
+};
 static const struct step resume_steps[] = {
 	{ QUEUE_SUSPENDED | QUEUE_HELD_ALSO, QUEUE_SUSPENDED, MAIL_FLAGS, STORE_TAKE, ALL_HOLDS },
 	{ QUEUE_HELD_ALSO, QUEUE_HELD_ALSO, MAIL_FLAGS, STORE_TAKE, QUEUE_SUSPENDED | QUEUE_HELD_ALSO },
@@ -42,7 +47,7 @@ static const struct step retry_steps[] = {
 	{ 0, 0, MAIL_FLAGS, STORE_ADD, QUEUE_RETRY },
 	{ 0, 0, MAIL_FLAGS, STORE_TAKE, QUEUE_RETRY | ALL_HOLDS },
 };
-static const struct step spare_step = { QUEUE_HELD_ALSO, QUEUE_HELD_ALSO, MAIL_FLAGS, STORE_TAKE, QUEUE_HELD_ALSO };
+static const struct step spare_step = { ACCOUNT_HOLDS, ACCOUNT_HOLDS, MAIL_FLAGS, STORE_TAKE, QUEUE_HELD_ALSO };
 static const struct step remove_step = { .command = MAIL_PURGE };
 
 static int step_run(const struct admin *admin, const struct queue_entries *entries, const struct step *step)
@@ -84,13 +89,13 @@ static int steps_run(const struct admin *admin, const struct queue_entries *entr
 	return ret;
 }
 
-/* Keeps the entries that a suspension holds, or the others. */
-static void entries_keep(struct queue_entries *entries, bool suspended)
+/* Keeps the entries with (flags & mask) == value. */
+static void entries_keep(struct queue_entries *entries, uint32_t mask, uint32_t value)
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < entries->n; i++)
-		if (((entries->messages[i].flags & QUEUE_SUSPENDED) != 0) == suspended)
+		if ((entries->messages[i].flags & mask) == value)
 			entries->messages[kept++] = entries->messages[i];
 	entries->n = kept;
 }
@@ -156,7 +161,7 @@ int queue_account_hold(const struct admin *admin, const char *address, size_t *n
 	if (ret)
 		return ret;
 	*n = entries.n;
-	return change_finish(admin, &entries, step_run(admin, &entries, &theft_step), error);
+	return change_finish(admin, &entries, steps_run(admin, &entries, theft_steps, KEEL_COUNT(theft_steps)), error);
 }
 
 int queue_account_resume(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)
@@ -166,7 +171,7 @@ int queue_account_resume(const struct admin *admin, const char *address, size_t 
 
 	if (ret)
 		return ret;
-	entries_keep(&entries, true);
+	entries_keep(&entries, QUEUE_SUSPENDED, QUEUE_SUSPENDED);
 	*n = entries.n;
 	return change_finish(admin, &entries, steps_run(admin, &entries, resume_steps, KEEL_COUNT(resume_steps)),
 			     error);
@@ -269,10 +274,10 @@ ADMIN_RUN(admin_queue_retry)
 	if (ret)
 		return ret;
 	found = entries.n;
-	/* Only a request that names the entry or its account overrides a suspension. */
+	/* Only a request that names the entry or its account overrides a suspension or a theft's hold. */
 	if (!selection.entry && !*selection.account) {
 		ret = step_run(admin, &entries, &spare_step);
-		entries_keep(&entries, false);
+		entries_keep(&entries, ACCOUNT_HOLDS, 0);
 	}
 	if (!ret)
 		ret = steps_run(admin, &entries, retry_steps, KEEL_COUNT(retry_steps));

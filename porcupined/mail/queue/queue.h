@@ -33,7 +33,7 @@ enum queue_flag {
 	QUEUE_BULK = 1 << 19,           /* a list's copy: other mail goes first */
 	QUEUE_SPAM = 1 << 20,           /* a filter has marked the message */
 	QUEUE_SUSPENDED = 1 << 21,      /* QUEUE_HELD is set because the entry's account is suspended */
-	QUEUE_HELD_ALSO = 1 << 22,      /* with that: an operator or a filter holds it too */
+	QUEUE_HELD_ALSO = 1 << 22,      /* with that: an operator or a filter holds it too; without: user secure does */
 	QUEUE_FOREIGN_AUTHOR = 1 << 23, /* From is not one of the login's addresses, or has failed verification */
 	QUEUE_KEEP = 1 << 24,           /* if it fails, the account that alias names gets the message, not a DSN */
 	QUEUE_TLS_OPTIONAL = 1 << 25,   /* the message says "TLS-Required: No" */
