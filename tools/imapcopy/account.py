@@ -19,6 +19,7 @@ from names import name_decode, name_encode, rules_read, target_find
 from store import Contents, Store
 
 LOG_LINES_SHOWN = 10
+FOREIGN_SHOWN = 10
 HARMLESS = ("Warning: lost track of", "[SASL-XOAUTH2] - ")
 
 
@@ -49,7 +50,11 @@ class Account:
 		rules = rules_read(Path("names"))
 		if (self.directory / "names").exists():
 			rules += rules_read(self.directory / "names")
-		return sorted((name, target_find(name, rules), wire) for wire, name in self.old.folders_list().items())
+		folders = self.old.folders_list()
+		if foreign := sorted(self.old.foreign):
+			shown = ", ".join(foreign[:FOREIGN_SHOWN]) + (", ..." if len(foreign) > FOREIGN_SHOWN else "")
+			self.note(f"public and other users' folders are left out ({len(foreign)}): {shown}")
+		return sorted((name, target_find(name, rules), wire) for wire, name in folders.items())
 
 	def folders_show(self) -> None:
 		with self.old:

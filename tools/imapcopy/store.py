@@ -34,6 +34,7 @@ class Store:
 		self.side, self.settings, self.address = side, settings, address
 		self.user = self.password = self.mechanism = self.delimiter = ""
 		self.outside: set[bytes] = set()  # the server's names of folders in a further namespace of the user
+		self.foreign: set[str] = set()  # the names of other users' and public folders
 
 	def credential_get(self, keyword: str) -> str:
 		command = self.settings.get(f"{keyword}Cmd")
@@ -140,10 +141,14 @@ class Store:
 			name = re.sub(rb"(?i)^inbox(?=%s|$)" % re.escape(delimiter or b"/"), b"INBOX", wire)
 			if re.search(rb"(?i)\\(noselect|nonexistent)", match[1]):
 				continue
-			if name.startswith(prefix) or name.split(delimiter or b"/")[0] == b"INBOX":
-				self.delimiter = self.delimiter or delimiter.decode()
-			elif (name + delimiter).startswith(shared):
+			is_own = name.startswith(prefix) or name.split(delimiter or b"/")[0] == b"INBOX"
+			# The longest prefix decides, since any of them can be empty.
+			rivals = tuple(other for other in shared if not is_own or len(other) > len(prefix))
+			if name != b"INBOX" and (name + delimiter).startswith(rivals):
+				self.foreign.add(name_decode(name.replace(delimiter or b"/", b"/").decode(errors="replace")))
 				continue
+			if is_own:
+				self.delimiter = self.delimiter or delimiter.decode()
 			else:
 				self.outside.add(wire)
 			name = name.removeprefix(prefix).replace(delimiter or b"/", b"/")
