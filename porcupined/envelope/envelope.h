@@ -163,6 +163,7 @@ struct envelope_message {
 	const char *notice_host;  /* the host name, if such mail is announced; else NULL */
 	bool is_doubted;          /* by junk.suspect_unproven */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */
+	bool lacks_grace;         /* the look-ups have not let mail with the null sender exceed a quota */
 };
 
 /* The one decision about an account's copy. */

@@ -177,6 +177,15 @@ static bool notice_is_for_postmaster(const struct envelope_message *message, con
 	return queue_flags_notify(queued->flags) == SMTP_NOTIFY_NEVER;
 }
 
+/* Mail with the null sender cannot bounce, so a job delivers it to a full member of an alias, beyond the quota. */
+static bool notice_needs_grace(const struct envelope *e, const struct envelope_message *message,
+			       const struct envelope_target *target)
+{
+	if (target->notice != QUEUE_NOTICE_FULL || !message->lacks_grace)
+		return false;
+	return !*envelope_sender(e, target) && !message->spam;
+}
+
 static const char *relay_fields_keep(struct envelope *e, const struct envelope_target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -192,6 +201,11 @@ static void target_queue(struct envelope *e, const struct envelope_message *mess
 {
 	struct envelope_queued queued = envelope_queued_init(e, message, target);
 
+	if (notice_needs_grace(e, message, target)) {
+		queued.flags |= QUEUE_JOB_ROUTE << QUEUE_JOB_SHIFT;
+		envelope_queue(e, message, &queued);
+		return;
+	}
 	if (target->kind == ENVELOPE_NOTICE && !notice_is_wanted(target, &queued) &&
 	    !notice_is_for_postmaster(message, target, &queued))
 		return;
@@ -343,6 +357,8 @@ void envelope_trace(const struct envelope *e, const struct envelope_message *mes
 			event.kind = dropped ? "discarded" : "queued";
 			event.reason = dropped ? "spam: not forwarded" : "spam: held for an operator";
 		}
+		if (notice_needs_grace(e, message, target))
+			event.kind = "queued";
 		if (message->held && target->kind != ENVELOPE_DISCARD) {
 			event.kind = "queued";
 			event.reason = "held for an operator";

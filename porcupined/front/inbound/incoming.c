@@ -302,6 +302,7 @@ static bool stage_seal(struct incoming *in)
 		.looks_wanted = in->looks_wanted,
 		.held = in->held,
 		.is_doubted = in->doubt != NULL,
+		.lacks_grace = true,
 	};
 	filter_forwarding_set(&in->message, in->c->rules);
 	in->message.queue_flags |= in->origin_flags;
