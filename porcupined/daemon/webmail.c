@@ -46,11 +46,12 @@ static void sockets_replace(struct keel_post *post)
 
 	for (size_t i = 0; i < SOCKETS; i++) {
 		struct listener *listener = &fronts->node->listeners[webmail.first_listener + i];
-		KEEL_AUTO_CLOSE int former = listener->fd;
+		int former = listener->fd;
 
 		listener->fd = next->fds[i];
 		if (fronts_listener_watch(fronts, webmail.first_listener + i))
 			keel_log(KEEL_LOG_ERROR, "cannot accept connections", "listener", listener->name, NULL);
+		keel_close_at(&former);
 	}
 	/* A node without ports for mail clients has not started the front. */
 	if (next->fds[0] >= 0)
