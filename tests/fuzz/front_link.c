@@ -154,7 +154,7 @@ static bool frames_run(struct session *session, const uint8_t *data, size_t size
 	struct frame frame;
 
 	keel_cursor_init(&in, size ? data : (const uint8_t *)"", size);
-	while (frame_next(&in, &frame)) {
+	while (input_frame_next(&in, &frame)) {
 		frame_run(session, &frame, wait_ms);
 		if (session->result >= 0 || !frame_is_awaited(&frame) || frame.head.flags & FRAME_MAY_FAIL)
 			continue;
@@ -231,7 +231,7 @@ static void requests_note(const struct keel_buffer *frames, bool *has_sample)
 	struct frame frame;
 
 	keel_cursor_init(&in, frames->data, frames->len);
-	while (frame_next(&in, &frame))
+	while (input_frame_next(&in, &frame))
 		has_sample[frame.head.kind] = true;
 }
 

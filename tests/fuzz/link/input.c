@@ -14,7 +14,7 @@ static struct {
 	size_t size;
 } values[PLACEHOLDERS];
 
-bool frame_next(struct keel_cursor *in, struct frame *frame)
+bool input_frame_next(struct keel_cursor *in, struct frame *frame)
 {
 	if (keel_cursor_left(in) < sizeof(frame->head))
 		return false;

@@ -64,7 +64,7 @@ static inline enum link_front input_front(uint8_t first)
 }
 
 /* Returns false at the end. A last frame that is cut short gets the remaining bytes. */
-bool frame_next(struct keel_cursor *in, struct frame *frame);
+bool input_frame_next(struct keel_cursor *in, struct frame *frame);
 void frame_append(struct keel_buffer *out, const struct frame *frame);
 
 /* A placeholder has the size of its value, which must not change. */

@@ -136,7 +136,7 @@ static size_t frames_count(struct keel_cursor in)
 	struct frame frame;
 	size_t n = 0;
 
-	while (n < FRAMES_MAX && frame_next(&in, &frame))
+	while (n < FRAMES_MAX && input_frame_next(&in, &frame))
 		n++;
 	return n;
 }
@@ -156,7 +156,7 @@ size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max_size, unsi
 	keel_cursor_init(&in, data + 1, size ? size - 1 : 0);
 	n = frames_count(in);
 	chosen = n && draw(&m, 8) ? draw(&m, n) : n;
-	for (size_t i = 0; i < n && frame_next(&in, &frame); i++) {
+	for (size_t i = 0; i < n && input_frame_next(&in, &frame); i++) {
 		if (i == chosen)
 			frame_mutate(&m, &frame);
 		else
