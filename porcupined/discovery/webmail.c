@@ -266,13 +266,23 @@ static int setting_put(struct node *node, const char *name, const char *value, j
 	return ret;
 }
 
-/* The node writes that file once it has opened its sockets. Before that, the webmail would count as down. */
-static void sockets_await(const struct rules *rules)
+static bool site_file_has_host(const char *path, const char *host)
+{
+	json_auto_t *site = json_load_file(path, 0, NULL);
+
+	return host_equals(json_string_value(json_object_get(site, "host")) ?: "", host);
+}
+
+/*
+ * The node writes that file once it has opened its sockets, and the web server refuses any host but the file's. Until
+ * then, the webmail would count as down.
+ */
+static void sockets_await(const struct rules *rules, const char *host)
 {
 	char path[WEBMAIL_PATH_SIZE];
 
 	webmail_path(rules, WEBMAIL_SITE_FILE, path);
-	for (unsigned i = 0; i < SOCKETS_POLLS && access(path, F_OK); i++)
+	for (unsigned i = 0; i < SOCKETS_POLLS && !site_file_has_host(path, host); i++)
 		usleep(SOCKETS_POLL_US);
 }
 
@@ -299,7 +309,7 @@ ADMIN_RUN(webmail_enable_run)
 		ret = setting_put(admin->node, "webmail.host", host, *result, error);
 	if (ret)
 		return ret;
-	sockets_await(rules);
+	sockets_await(rules, host);
 	webmail_describe(admin->node, *result);
 	return 0;
 }

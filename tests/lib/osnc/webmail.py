@@ -27,6 +27,7 @@ class Reader:
 		plain = http.client.HTTPConnection(self.address, url.port or 443, timeout=300)
 		plain.connect()
 		plain.sock = context.wrap_socket(plain.sock, server_hostname=url.hostname)
+		plain.host, plain.auto_open = url.hostname, 0  # for the field Host; the name is never resolved
 		return plain
 
 	def exchange(self, url, body, headers):

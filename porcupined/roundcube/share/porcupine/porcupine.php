@@ -27,6 +27,7 @@ class porcupine extends rcube_plugin
 		$this->add_hook('login_after', [$this, 'login_finish']);
 		$this->add_hook('login_failed', [$this, 'login_refuse']);
 		$this->add_hook('logout_after', [$this, 'logout_finish']);
+		$this->add_hook('session_destroy', [$this, 'session_end']);
 		$this->add_hook('template_container', [$this, 'menu_extend']);
 	}
 
@@ -62,12 +63,24 @@ class porcupine extends rcube_plugin
 			$this->app->session->nowrite = true;
 			return;
 		}
+		touch($this->marker_path());
 		if (in_array($request['action'], ['compose', 'identities']) && !$this->app->output->ajax_call) {
 			porcupine_identities::fetch($this->app->get_storage())?->apply($this->app->user);
 		}
 		// The plugin "acl" compares this name with addresses. Logins keep using the reference.
 		$this->app->config->set('smtp_user', $_SESSION['username']);
 		$this->app->user->data['username'] = porcupine_identities::own_address($this->app->user);
+	}
+
+	public function session_end(): void
+	{
+		@unlink($this->marker_path());
+	}
+
+	// httpd.conf accepts large requests only while this file exists. Roundcube deletes old files with this prefix.
+	private function marker_path(): string
+	{
+		return getenv('STATE_DIRECTORY') . '/temp/RCMTEMPlogin' . sha1(session_id());
 	}
 
 	// Ends the request if the node gave no verdict, so that a fail-over logs no user out.
