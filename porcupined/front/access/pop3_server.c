@@ -361,15 +361,21 @@ static bool begin_message(struct pop3_server *p, struct keel_buffer *out)
 static void update_answer(struct pop3_server *p, struct keel_buffer *out)
 {
 	const int error = p->expunge.call.error;
+	enum pop3_reason reason = POP3_REASON_NONE;
 
-	if (!error)
+	if (!error) {
 		keel_count_by(&node_metric.deleted, p->deletes);
-	else
+	} else if (error == -EACCES) {
+		/* The core has revoked the login, and its notice is still on the way. */
+		reason = POP3_REASON_REVOKED;
+	} else {
+		reason = POP3_REASON_NOT_DELETED;
 		keel_log(KEEL_LOG_WARNING, "messages not deleted", "user", p->login.user, "why", strerror(-error),
 			 NULL);
+	}
 	/* first the lock: who reads +OK may log in at once */
 	let_go(p);
-	pop3_session_updated(p->session, error ? POP3_REASON_NOT_DELETED : POP3_REASON_NONE, out);
+	pop3_session_updated(p->session, reason, out);
 }
 
 /* Submits the deletes that are left, one command at a time, until one fails. True: a command is pending. */
