@@ -12,9 +12,10 @@ from osnc.cluster import Cluster
 from osnc.damage import Disk, segments_with
 from osnc.packed import filler
 
-# Elections are not under test here, so a busy machine must not cause any.
+# Elections are not under test here, so a busy machine must not cause any. The continuous scrub begins a second
+# after the start, and could repair a record before the test has met its damage.
 SETTINGS = {"loops": 1, "cluster.timeout": "60s", "cluster.election_timeout": 1000, "cluster.shards_per_node": 1,
-	    "store.segment_size": "1M", "store.background_compaction": False}
+	    "store.segment_size": "1M", "store.background_compaction": False, "store.scrub_period": "0"}
 DAMAGE = 4  # exit status
 
 
