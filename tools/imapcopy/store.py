@@ -18,6 +18,11 @@ MECHANISMS = "PLAIN", "LOGIN", "XOAUTH2", "OAUTHBEARER"
 STRING = rb'"((?:[^"\\]|\\.)*)"'
 
 
+def prefix_length(name: bytes, prefixes: list[bytes]) -> int:
+	"""Returns the length of the longest prefix that the name has, or -1."""
+	return max((len(prefix) for prefix in prefixes if name.startswith(prefix)), default=-1)
+
+
 @dataclasses.dataclass
 class Contents:
 	"""A folder's messages. Those that are marked as deleted need no copy."""
@@ -113,21 +118,21 @@ class Store:
 		with contextlib.suppress(*FAILURES):
 			self.client.logout()
 
-	def namespaces_read(self) -> tuple[bytes, tuple[bytes, ...]]:
-		"""Returns the prefix of the first personal namespace, and those of other users' and shared folders."""
+	def namespaces_read(self) -> tuple[list[bytes], list[bytes]]:
+		"""Returns the prefixes of the personal namespaces, the main one first, and those of all others."""
 		self.client.capabilities = tuple(self.client.capability()[1][-1].decode().upper().split())
 		if "NAMESPACE" not in self.client.capabilities:
-			return b"", ()
+			return [b""], []
 		reply = self.reply_check("NAMESPACE", self.client.namespace())[0]
-		match = re.match(rb"\(\(" + STRING, reply)
-		if not match:
-			return b"", ()
-		others = reply.partition(b")) ")[2]
-		return match[1], tuple(re.findall(rb"\(" + STRING, others))
+		if not re.match(rb"\(\(" + STRING, reply):
+			return [b""], []
+		personal, _, others = reply.partition(b")) ")
+		return re.findall(rb"\(" + STRING, personal), re.findall(rb"\(" + STRING, others)
 
 	def folders_list(self) -> dict[bytes, str]:
 		"""Maps the server's name of each folder to the user's, which has slashes and no namespace prefix."""
-		prefix, shared = self.namespaces_read()
+		personal, shared = self.namespaces_read()
+		prefix = personal[0]
 		folders = {}
 		rows = iter(self.reply_check("LIST", self.client.list()))
 		for row in rows:
@@ -141,13 +146,13 @@ class Store:
 			name = re.sub(rb"(?i)^inbox(?=%s|$)" % re.escape(delimiter or b"/"), b"INBOX", wire)
 			if re.search(rb"(?i)\\(noselect|nonexistent)", match[1]):
 				continue
-			is_own = name.startswith(prefix) or name.split(delimiter or b"/")[0] == b"INBOX"
+			is_main = name.startswith(prefix) or name.split(delimiter or b"/")[0] == b"INBOX"
 			# The longest prefix decides, since any of them can be empty.
-			rivals = tuple(other for other in shared if not is_own or len(other) > len(prefix))
-			if name != b"INBOX" and (name + delimiter).startswith(rivals):
+			own_length = max(prefix_length(name + delimiter, personal), len(prefix) if is_main else -1)
+			if name != b"INBOX" and prefix_length(name + delimiter, shared) > own_length:
 				self.foreign.add(name_decode(name.replace(delimiter or b"/", b"/").decode(errors="replace")))
 				continue
-			if is_own:
+			if is_main:
 				self.delimiter = self.delimiter or delimiter.decode()
 			else:
 				self.outside.add(wire)
