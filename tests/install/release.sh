@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# All installation tests start from one output of `make release`: that in OSNC_RELEASE, or else one that they share.
+# The tests that install packages take them from one output of `make release`: OSNC_RELEASE, or else one that they share.
 set -euo pipefail
 
 release=$(realpath -m "${OSNC_RELEASE:-build/test/release}")
