@@ -30,12 +30,15 @@ message_check() {
 	grep -F "$(sed -n 2p erik.txt)" "$TMPDIR/message" || fail 'the message is not intact'
 }
 
-# Changes a byte of the message on the first node. The second has the intact copy.
+# Changes a byte of the message, which is the largest record, on the first node. The second has the intact copy.
 damage_check() {
-	local path offset
-	IFS=: read -r path offset _ < <(grep -HaboF -m 1 "$(sed -n 2p erik.txt)" /var/lib/porcupine/store/log/*.seg) ||
-		fail 'no segment has the text of the message'
-	printf '~' | dd of="$path" bs=1 seek="$offset" conv=notrunc,fsync status=none
+	python3 -B - /var/lib/porcupine/store/log/*.seg <<-'END'
+		import os, sys
+		from osnc.damage import Segment, content_damage
+		length, offset, path = max((r.length, r.offset, path) for path in sys.argv[1:] for r in Segment(path).records)
+		assert length > 300000, f"the largest record has only {length} bytes"
+		content_damage("flip", os.open(path, os.O_RDWR | os.O_SYNC), offset + length // 2)
+	END
 	porcupinectl scrub || (($? == 4))
 	metric_await porcupined_store_repaired_total
 	wait_for 300 sh -c 'sleep 1; porcupinectl problems | grep damage-repaired' || fail "$(porcupinectl problems)"
