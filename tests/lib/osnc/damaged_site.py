@@ -12,10 +12,9 @@ from osnc.cluster import Cluster
 from osnc.damage import Disk, segments_with
 from osnc.packed import filler
 
-# Elections are not under test here, so a busy machine must not cause any. The continuous scrub begins a second
-# after the start, and could repair a record before the test has met its damage.
+# Elections are not under test here, so a busy machine must not cause any.
 SETTINGS = {"loops": 1, "cluster.timeout": "60s", "cluster.election_timeout": 1000, "cluster.shards_per_node": 1,
-	    "store.segment_size": "1M", "store.background_compaction": False, "store.scrub_period": "0"}
+	    "store.segment_size": "1M", "store.background_compaction": False}
 DAMAGE = 4  # exit status
 
 
@@ -48,6 +47,10 @@ class DamagedSite(unittest.TestCase):
 	def node_add(self, program=None):
 		node = self.cluster.add()
 		node.program = program or node.program
+		# The continuous scrub begins a second after the start, and could repair a record before the test has met
+		# its damage. An earlier release may lack the setting.
+		if not program:
+			node.settings.setdefault("store.scrub_period", "0")
 		self.disks[node] = self.enterContext(contextlib.closing(Disk(node)))
 		node.start()
 		return node
