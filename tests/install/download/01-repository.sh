@@ -30,11 +30,13 @@ server_start() {
 }
 
 job_first_boot() {
+	local suite
+	suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
 	expect 'the repository in both guides' "$(commands_print install.md Packages | sed '$d')" \
 		"$(commands_print mail.md Installation | sed '$d')"
 	server_start
-	change_check release/dists/*/InRelease 'BADSIG|is not signed' guide_follow
-	change_check release/pool/*/porcupined_*_amd64.deb 'Hash Sum mismatch' guide_follow
+	change_check "release/dists/$suite/InRelease" 'BADSIG|is not signed' guide_follow
+	change_check "release/pool/$suite"/porcupined_*_amd64.deb 'Hash Sum mismatch' guide_follow
 	guide_follow 2>&1 | tee "$TMPDIR/log"
 	! grep 'holds port' "$TMPDIR/log" || fail 'a warning without another mail server'
 	systemctl is-active porcupined
