@@ -170,8 +170,9 @@ class RealCluster:
 				      "the machine is too slow for that many nodes")
 		time.sleep(warmup)  # followers apply the last entries before the stores are sized
 		run["mails"] = max(run["mails"], 1)
-		records = max(self.stored_bytes() - empty - counters_sample(self.nodes)["received"], 0) / sent["accepted"]
-		return {**run, "nodes": size, "mail_bytes": max(run["received"] / run["mails"] + records, 100)}
+		# Mail travels between the nodes as it is stored: compressed, and with the store's records.
+		stored_per_byte = (self.stored_bytes() - empty) / counters_sample(self.nodes)["received"]
+		return {**run, "nodes": size, "mail_bytes": max(stored_per_byte * run["received"] / run["mails"], 100)}
 
 	def loss_check(self, count):
 		"""Cuts the power of nodes of different shards under checked clients, until the others have taken over."""
