@@ -124,6 +124,8 @@ class Store:
 		if "NAMESPACE" not in self.client.capabilities:
 			return [b""], []
 		reply = self.reply_check("NAMESPACE", self.client.namespace())[0]
+		if not isinstance(reply, bytes):
+			raise Failure(f"the {self.side} server has sent a NAMESPACE response of an unknown form: {reply!r}")
 		if not re.match(rb"\(\(" + STRING, reply):
 			return [b""], []
 		personal, _, others = reply.partition(b")) ")
