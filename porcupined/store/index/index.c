@@ -16,6 +16,7 @@
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/heap.h"
 #include "tools/lib/keel/log.h"
 
 #define INDEX_MAP (256ull << 30) /* address space; the file grows as needed */
@@ -127,8 +128,14 @@ static int index_map(struct index *ix, const char *path, uint64_t size)
 	if (!code)
 		code = mdb_env_set_maxreaders(ix->env, readers_max());
 	/* NOSYNC: after a crash of the machine the index is made anew, so it need never wait for the disk. */
-	if (!code)
+	if (!code) {
+		struct keel_heap_gaps gaps;
+
+		/* LMDB callocs 2 MiB for its list of dirty pages, and uses little of it. */
+		keel_heap_gaps_fill(&gaps);
 		code = mdb_env_open(ix->env, path, MDB_NOSYNC | MDB_NOTLS | MDB_NOMEMINIT, 0600);
+		keel_heap_gaps_free(&gaps);
+	}
 	if (!code)
 		code = mdb_txn_begin(ix->env, NULL, 0, &txn);
 	for (int i = 0; !code && i < INDEX_TABLE_COUNT; i++)

@@ -3,13 +3,16 @@
 
 #include <malloc.h>
 #include <pthread.h>
+#include <stdbool.h>
+#include <stdlib.h>
 
 #define TRIM_PERIOD_TICKS 20 /* a page that is needed again costs a fault */
-/* LMDB callocs this much for each store, and uses little of it. From an arena it would be cleared, and so resident. */
+/* LMDB callocs this much for each store; see keel_heap_gaps_fill(). */
 #define MMAP_THRESHOLD (2 << 20)
 /* The free end that each arena may keep. malloc_trim() does not shorten that of a thread's. */
 #define TRIM_THRESHOLD (2 * MMAP_THRESHOLD)
 #define TRIM_TRIGGER_SIZE (64 << 10) /* glibc shortens an arena only when a block of this size is freed */
+#define ARENA_EXCESS_MAX 64           /* of a block's usable size; a mapped block's excess is nearly a page */
 
 void keel_heap_init(void)
 {
@@ -62,4 +65,32 @@ void keel_heap_thread_tick(void)
 	mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD);
 	pthread_mutex_unlock(&lock);
 #endif
+}
+
+/* A sanitizer's blocks have no excess. */
+static bool block_is_in_arena(void *block)
+{
+	const size_t size = malloc_usable_size(block);
+
+	return size > MMAP_THRESHOLD && size <= MMAP_THRESHOLD + ARENA_EXCESS_MAX;
+}
+
+void keel_heap_gaps_fill(struct keel_heap_gaps *gaps)
+{
+	gaps->count = 0;
+	while (gaps->count < KEEL_HEAP_GAPS_MAX) {
+		void *block = malloc(MMAP_THRESHOLD);
+
+		if (!block)
+			return;
+		gaps->blocks[gaps->count++] = block;
+		if (!block_is_in_arena(block))
+			return;
+	}
+}
+
+void keel_heap_gaps_free(struct keel_heap_gaps *gaps)
+{
+	while (gaps->count)
+		free(gaps->blocks[--gaps->count]);
 }

@@ -15,4 +15,19 @@ void keel_heap_tick(void);
 /* Once a second on a further thread that frees large buffers: the others cannot reach the free end of its arena. */
 void keel_heap_thread_tick(void);
 
+#define KEEL_HEAP_GAPS_MAX 256
+
+struct keel_heap_gaps {
+	void *blocks[KEEL_HEAP_GAPS_MAX];
+	unsigned count;
+};
+
+/*
+ * glibc maps a block of 2 MiB or more only if no free gap of the thread's arena fits it. calloc() must clear a gap, which
+ * makes all of it resident, while a mapped block costs only the pages in use. Between these two calls the gaps are
+ * occupied, so that such a calloc() of a library gets a mapped block.
+ */
+void keel_heap_gaps_fill(struct keel_heap_gaps *gaps);
+void keel_heap_gaps_free(struct keel_heap_gaps *gaps);
+
 #endif
