@@ -70,11 +70,21 @@ START_TEST(a_thread_returns_the_end_of_its_arena)
 }
 END_TEST
 
+START_TEST(no_gaps_are_filled_without_init)
+{
+	struct keel_heap_gaps gaps;
+
+	keel_heap_gaps_fill(&gaps);
+	ck_assert_uint_eq(gaps.count, 0);
+}
+END_TEST
+
 int main(void)
 {
 	TCase *tc = tcase_create("heap");
 
 	tcase_add_test(tc, two_threads_may_do_the_first_trim);
+	tcase_add_test(tc, no_gaps_are_filled_without_init);
 	tcase_add_test(tc, a_thread_returns_the_end_of_its_arena);
 	return suite_run("keel_heap", tc);
 }

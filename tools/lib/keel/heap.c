@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 
 #define TRIM_PERIOD_TICKS 20 /* a page that is needed again costs a fault */
 /* LMDB callocs this much for each store; see keel_heap_gaps_fill(). */
@@ -12,12 +13,16 @@
 /* The free end that each arena may keep. malloc_trim() does not shorten that of a thread's. */
 #define TRIM_THRESHOLD (2 * MMAP_THRESHOLD)
 #define TRIM_TRIGGER_SIZE (64 << 10) /* glibc shortens an arena only when a block of this size is freed */
-#define ARENA_EXCESS_MAX 64           /* of a block's usable size; a mapped block's excess is nearly a page */
+#define ARENA_EXCESS_MAX 64          /* of a block's usable size; a mapped block's excess is nearly a page */
+
+static bool is_threshold_fixed;
 
 void keel_heap_init(void)
 {
+	/* A kernel that refuses this only costs memory. */
+	prctl(PR_SET_THP_DISABLE, 1ul, 0ul, 0ul, 0ul);
 #ifdef __GLIBC__
-	mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD);
+	is_threshold_fixed = mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD);
 	mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD);
 #endif
 }
@@ -78,11 +83,17 @@ static bool block_is_in_arena(void *block)
 void keel_heap_gaps_fill(struct keel_heap_gaps *gaps)
 {
 	gaps->count = 0;
+	/* glibc's own threshold soon exceeds the blocks' size, so each block would enlarge the arena. */
+	if (!is_threshold_fixed)
+		return;
 	while (gaps->count < KEEL_HEAP_GAPS_MAX) {
 		void *block = malloc(MMAP_THRESHOLD);
 
-		if (!block)
+		/* The caller needs the rest of the address space. */
+		if (!block) {
+			keel_heap_gaps_free(gaps);
 			return;
+		}
 		gaps->blocks[gaps->count++] = block;
 		if (!block_is_in_arena(block))
 			return;

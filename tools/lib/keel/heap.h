@@ -6,7 +6,10 @@
 #ifndef KEEL_HEAP_H
 #define KEEL_HEAP_H
 
-/* At the start. Fixes the thresholds that glibc would raise to the largest block ever freed, up to 64 MiB an arena. */
+/*
+ * At the start. Fixes the thresholds that glibc would raise to the largest block ever freed, up to 64 MiB an arena.
+ * Also turns off transparent huge pages, with which one used byte makes 2 MiB of a sparse block resident.
+ */
 void keel_heap_init(void);
 /* Returns the free pages of all arenas to the kernel. From any thread. */
 void keel_heap_trim(void);
@@ -23,9 +26,9 @@ struct keel_heap_gaps {
 };
 
 /*
- * glibc maps a block of 2 MiB or more only if no free gap of the thread's arena fits it. calloc() must clear a gap, which
- * makes all of it resident, while a mapped block costs only the pages in use. Between these two calls the gaps are
- * occupied, so that such a calloc() of a library gets a mapped block.
+ * glibc maps a block of 2 MiB or more only if no free gap of the thread's arena fits it. calloc() must clear a gap,
+ * which makes all of it resident, while a mapped block costs only the pages in use. Between these two calls the gaps
+ * are occupied, so that such a calloc() of a library gets a mapped block. Without keel_heap_init(), they do nothing.
  */
 void keel_heap_gaps_fill(struct keel_heap_gaps *gaps);
 void keel_heap_gaps_free(struct keel_heap_gaps *gaps);
