@@ -3,6 +3,7 @@ K := tools/lib/keel
 T := tests/unit/keel
 WRAP_REALLOC := -Wl,--wrap=realloc
 WRAP_MALLOC := -Wl,--wrap=malloc
+WRAP_HEAP := -Wl,--wrap=malloc,--wrap=mallopt,--wrap=malloc_usable_size
 $(eval $(call unit,keel_arena,$(T)/arena.c $(K)/arena.c,,$(WRAP_MALLOC)))
 $(eval $(call unit,keel_buffer,$(T)/buffer.c $(K)/buffer.c,,$(WRAP_REALLOC)))
 $(eval $(call unit,keel_base64,$(T)/base64.c $(K)/base64.c $(K)/buffer.c,,))
@@ -15,7 +16,7 @@ $(eval $(call unit,keel_clock,$(T)/clock.c,,-Xlinker --wrap=clock_gettime))
 $(eval $(call unit,keel_number,$(T)/number.c,,))
 $(eval $(call unit,keel_networks,$(T)/networks.c $(K)/networks.c $(K)/buffer.c,,))
 $(eval $(call unit,keel_share,$(T)/share.c $(patsubst %,$(K)/%.c,assert buffer networks share),,))
-$(eval $(call unit,keel_heap,$(T)/heap.c $(K)/heap.c,,))
+$(eval $(call unit,keel_heap,$(T)/heap.c $(K)/heap.c,,$(WRAP_HEAP)))
 $(eval $(call unit,keel_thread,$(T)/thread.c $(K)/thread.c $(K)/parallel.c $(K)/assert.c,,))
 $(eval $(call unit,keel_workqueue,$(T)/workqueue.c $(patsubst %,$(K)/%.c,workqueue thread assert cleanup),,-Xlinker --wrap=pthread_create))
 WRAP_KEEL_DISK := -Wl,--wrap=read,--wrap=write,--wrap=pwrite,--wrap=fsync,--wrap=renameat,--wrap=remove
