@@ -8,6 +8,7 @@
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/mail/value/kept.h"
 #include "porcupined/mail/value/standing.h"
+#include "tools/lib/keel/parallel.h"
 
 json_t *admin_account_describe(const struct store_account *account, const struct store_usage *usage)
 {
@@ -81,6 +82,50 @@ static json_t *removed_describe(const struct store_account *account, const struc
 			 (json_int_t)term.deleted);
 }
 
+struct former_listing {
+	const struct admin *admin;
+	json_t *rows; /* of accounts, or of one account's former addresses */
+};
+
+static int former_append(const struct store_property *property, void *arg)
+{
+	const struct former_listing *listing = arg;
+	const struct principal *principal = listing->admin->principal;
+	const char *address = property->key + strlen(RENAME_FORMER_KEY);
+
+	if (principal && !principal_has_domain(principal, query_name_domain(address)))
+		return 0;
+	return json_array_append_new(listing->rows, json_string(address)) ? -ENOMEM : 0;
+}
+
+/* Runs on several threads, each with another row. */
+static int former_describe(void *arg, size_t i)
+{
+	const struct former_listing *accounts = arg;
+	json_t *row = json_array_get(accounts->rows, i);
+	struct former_listing addresses = { accounts->admin, json_array() };
+	struct store_account account = { 0 };
+	struct mail_list list = { .kind = MAIL_LIST_KEYS,
+				  .account = &account,
+				  .key = RENAME_FORMER_KEY,
+				  .each_property = former_append,
+				  .arg = &addresses };
+
+	if (json_object_set_new(row, "former", addresses.rows))
+		return -ENOMEM;
+	account_ref_parse(json_string_value(json_object_get(row, "ref")), &account);
+	return admin_list(accounts->admin->mail, &list);
+}
+
+static int formers_describe(const struct admin *admin, json_t *rows, struct keel_buffer *error)
+{
+	struct former_listing accounts = { admin, rows };
+	const int ret = keel_parallel_for("former", KEEL_PARALLEL_THREADS_MAX, json_array_size(rows), former_describe,
+					  &accounts);
+
+	return ret ? admin_say(error, ret, "cannot read the former addresses: %s", strerror(-ret)) : 0;
+}
+
 ADMIN_RUN(admin_user_list)
 {
 	static const struct listing_type users = { STORE_SET_USERS, "users", admin_account_describe };
@@ -94,5 +139,7 @@ ADMIN_RUN(admin_user_list)
 		return ret;
 	json_array_foreach(json_object_get(*result, "users"), i, row)
 		admin_account_mark_full(admin, row);
-	return 0;
+	if (!json_is_true(json_object_get(request, "former")))
+		return 0;
+	return formers_describe(admin, json_object_get(*result, "users"), error);
 }
