@@ -1,10 +1,11 @@
 <?php
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Compares the users in Roundcube's database with the site's accounts. Standard input has two lines: the JSON of
-// `porcupinectl user list`, and that of `user list --removed`.
+// `porcupinectl user list --former`, and that of `user list --removed`.
 //
-// A restore can give an account a new reference, but keeps its address and its time of creation, by which the user
-// follows it. Accounts that were imported together have the same time, so a user follows only an account that is new.
+// A restore can give an account a new reference, but keeps its address, its former addresses and its time of creation,
+// by which the user follows it. Accounts that were imported together have the same time, but one that has been renamed
+// to another's address has other former addresses. In case two have swapped theirs, a user follows only a new account.
 // A user without an account is deleted only after a delay, since the site may be waiting for its restore.
 //
 // usage: php accounts.php DATABASE
@@ -18,9 +19,15 @@ function sql(string $text, string|int|null ...$values): array
 	return $statement->fetchAll(PDO::FETCH_ASSOC);
 }
 
+function account_former(array $account): string
+{
+	return json_encode($account['former'], JSON_THROW_ON_ERROR);
+}
+
 function account_record(int $user, array $account): void
 {
-	sql('REPLACE INTO porcupine_accounts VALUES (?, ?, ?, NULL)', $user, $account['address'], $account['created']);
+	$values = [$user, $account['address'], $account['created'], account_former($account)];
+	sql('REPLACE INTO porcupine_accounts VALUES (?, ?, ?, ?, NULL)', ...$values);
 }
 
 // The owner may have logged in since the restore, which has created a second user.
@@ -46,7 +53,7 @@ sql('PRAGMA foreign_keys = ON');
 sql('BEGIN IMMEDIATE');
 sql('CREATE TABLE IF NOT EXISTS porcupine_accounts (
 	user_id integer PRIMARY KEY REFERENCES users (user_id) ON DELETE CASCADE,
-	address text, created integer, missing_since integer)');
+	address text, created integer, former text, missing_since integer)');
 sql('INSERT OR IGNORE INTO porcupine_accounts (user_id) SELECT user_id FROM users');
 // A restore sets the time of creation last, so an account is new again when that time changes.
 sql('CREATE TABLE IF NOT EXISTS porcupine_seen (reference text, created integer, PRIMARY KEY (reference, created))');
@@ -65,7 +72,7 @@ $is_every_account_missing = count($orphans) == count($users);
 
 foreach ($orphans as $user) {
 	$account = $by_address[$user['address'] ?? ''] ?? null;
-	if ($account && $account['created'] === $user['created']) {
+	if ($account && $account['created'] === $user['created'] && account_former($account) === $user['former']) {
 		if (!sql('SELECT 1 FROM porcupine_seen WHERE reference = ? AND created = ?', $account['ref'], $account['created'])) {
 			user_relink($user['user_id'], $account);
 			continue;
