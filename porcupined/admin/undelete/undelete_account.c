@@ -13,6 +13,7 @@
 #include "porcupined/admin/web_record.h"
 #include "porcupined/mail/alias.h"
 #include "porcupined/mail/cluster_clock.h"
+#include "porcupined/mail/value/account_ref.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -168,8 +169,17 @@ int undelete_account_find_name(struct mail *mail, const struct store_account *na
 
 /* ---- return and erasure ---- */
 
+static int former_record(struct mail *mail, const struct store_account *account, const char *address)
+{
+	char key[STORE_PROPERTY_KEY_MAX];
+
+	snprintf(key, sizeof(key), UNDELETE_FORMER_KEY "%s", address);
+	return admin_property_edit(mail, account, &(struct store_property_edit){ { key, "" } });
+}
+
 /* As in a rename, the link comes first. One that leads to a kept account counts as dangling, so a crash leaves no obstacle. */
-static int address_restore(const struct admin *admin, struct mail_edit *edit, struct keel_buffer *error)
+static int address_restore(const struct admin *admin, const char *old_address, struct mail_edit *edit,
+			   struct keel_buffer *error)
 {
 	const char *address = edit->account.address;
 	const bool linked = admin_link_is_needed(&edit->account, address);
@@ -179,6 +189,8 @@ static int address_restore(const struct admin *admin, struct mail_edit *edit, st
 		ret = admin_link_drop_dangling(admin->mail, address);
 	if (ret >= 0 && linked)
 		ret = admin_link_put(admin->mail, &edit->account, address, edit->is_exclusive);
+	if (ret >= 0 && strcmp(old_address, address) != 0)
+		ret = former_record(admin->mail, &edit->account, old_address);
 	if (ret < 0)
 		return admin_change_failed(admin, ret, "cannot reserve the address", error);
 	ret = web_sessions_end(admin->mail, edit);
@@ -226,7 +238,8 @@ static int account_check_whole(const struct admin *admin, const struct store_acc
 int undelete_account_restore(const struct admin *admin, struct store_account *account, const char *new_address,
 			     bool dry_run, struct keel_buffer *error)
 {
-	const char *address = new_address ? new_address : kept_account_parse(account, &(struct kept_term){ 0 });
+	const char *old_address = kept_account_parse(account, &(struct kept_term){ 0 });
+	const char *address = new_address ? new_address : old_address;
 	struct mail_edit edit = { .kind = MAIL_EDIT_ACCOUNT, .account = *account };
 	int ret = role_protect_account(admin, account, error);
 
@@ -252,7 +265,7 @@ int undelete_account_restore(const struct admin *admin, struct store_account *ac
 	if (!ret)
 		ret = admin_domain_admit(admin, edit.account.address, account->quota, NULL, error);
 	if (!ret && !dry_run)
-		ret = address_restore(admin, &edit, error);
+		ret = address_restore(admin, old_address, &edit, error);
 	pthread_mutex_unlock(&admin_lock);
 	if (!ret)
 		*account = edit.account;

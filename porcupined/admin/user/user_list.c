@@ -82,36 +82,57 @@ static json_t *removed_describe(const struct store_account *account, const struc
 			 (json_int_t)term.deleted);
 }
 
-struct former_listing {
-	const struct admin *admin;
-	json_t *rows; /* of accounts, or of one account's former addresses */
+struct former_addresses {
+	const struct principal *principal;
+	const char *present;
+	json_t *sorted;
 };
 
-static int former_append(const struct store_property *property, void *arg)
+/* An address can have both kinds of key, and a key can outlast the account's return to its address. */
+static int former_insert(const struct store_property *property, void *arg)
 {
-	const struct former_listing *listing = arg;
-	const struct principal *principal = listing->admin->principal;
-	const char *address = property->key + strlen(RENAME_FORMER_KEY);
+	const struct former_addresses *former = arg;
+	const char *slash = strchr(property->key, '/');
+	const char *address = slash ? slash + 1 : property->key;
+	json_t *other;
+	size_t i;
 
-	if (principal && !principal_has_domain(principal, query_name_domain(address)))
+	if (!strcmp(address, former->present))
 		return 0;
-	return json_array_append_new(listing->rows, json_string(address)) ? -ENOMEM : 0;
+	if (former->principal && !principal_has_domain(former->principal, query_name_domain(address)))
+		return 0;
+	json_array_foreach(former->sorted, i, other) {
+		const int order = strcmp(address, json_string_value(other));
+
+		if (!order)
+			return 0;
+		if (order < 0)
+			break;
+	}
+	return json_array_insert_new(former->sorted, i, json_string(address)) ? -ENOMEM : 0;
 }
+
+struct former_listing {
+	const struct admin *admin;
+	json_t *rows;
+};
 
 /* Runs on several threads, each with another row. */
 static int former_describe(void *arg, size_t i)
 {
 	const struct former_listing *accounts = arg;
 	json_t *row = json_array_get(accounts->rows, i);
-	struct former_listing addresses = { accounts->admin, json_array() };
+	struct former_addresses former = { .principal = accounts->admin->principal,
+					   .present = json_string_value(json_object_get(row, "address")),
+					   .sorted = json_array() };
 	struct store_account account = { 0 };
 	struct mail_list list = { .kind = MAIL_LIST_KEYS,
 				  .account = &account,
-				  .key = RENAME_FORMER_KEY,
-				  .each_property = former_append,
-				  .arg = &addresses };
+				  .key = FORMER_KEY_PREFIX,
+				  .each_property = former_insert,
+				  .arg = &former };
 
-	if (json_object_set_new(row, "former", addresses.rows))
+	if (json_object_set_new(row, "former", former.sorted))
 		return -ENOMEM;
 	account_ref_parse(json_string_value(json_object_get(row, "ref")), &account);
 	return admin_list(accounts->admin->mail, &list);

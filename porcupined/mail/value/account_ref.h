@@ -19,8 +19,11 @@
 #define ACCOUNT_REF_PREFIX '#'
 #define ACCOUNT_REF_SIZE 37 /* with its NUL */
 #define ACCOUNT_LINK_PREFIX '\3'
-/* An account has an empty property of this prefix and each address that it had before. */
-#define RENAME_FORMER_KEY "former-address/"
+#define FORMER_KEY_PREFIX "former-"
+/* An account has an empty property of this prefix and each address that it had before a rename. */
+#define RENAME_FORMER_KEY FORMER_KEY_PREFIX "address/"
+/* The same for an address that it had until a removal. That address may have had a new owner since, so it grants nothing. */
+#define UNDELETE_FORMER_KEY FORMER_KEY_PREFIX "removed/"
 /* Never stored. Marks a link in the form of an account: its id and bucket are the target's, and its lsn is the link's. */
 #define STORE_ACCOUNT_LINK (1u << 31)
 
