@@ -5,7 +5,7 @@
 //
 // A restore can give an account a new reference, but keeps its address, its former addresses and its time of creation,
 // by which the user follows it. Accounts that were imported together have the same time, but one that has been renamed
-// to another's address has other former addresses. In case two have swapped theirs, a user follows only a new account.
+// to another's address has other former addresses. Those too can be equal, so a user follows only an account that is new.
 // A user without an account is deleted only after a delay, since the site may be waiting for its restore.
 //
 // usage: php accounts.php DATABASE
@@ -43,6 +43,26 @@ function user_relink(int $user, array $account): void
 	account_record($user, $account);
 }
 
+// The account has the user's address and time of creation. Returns whether the user now belongs to it.
+function user_follow(array $user, array $account): bool
+{
+	$is_new = !sql('SELECT 1 FROM porcupine_seen WHERE reference = ? AND created = ?', $account['ref'], $account['created']);
+	if (account_former($account) !== $user['former']) {
+		if ($is_new) {
+			fwrite(STDERR, "{$account['address']} does not get the contacts of {$user['username']}: "
+				. "that account had the same address, but other former addresses\n");
+		}
+		return false;
+	}
+	if (!$is_new) {
+		// A colleague has been renamed to the address, and would look new after a restore.
+		sql('UPDATE porcupine_accounts SET address = NULL WHERE user_id = ?', $user['user_id']);
+		return false;
+	}
+	user_relink($user['user_id'], $account);
+	return true;
+}
+
 [$existing, $removed] = array_map(fn() => json_decode(fgets(STDIN), true, flags: JSON_THROW_ON_ERROR), [1, 2]);
 $by_reference = array_column($existing['users'], null, 'ref');
 $by_address = array_column($existing['users'], null, 'address');
@@ -72,13 +92,8 @@ $is_every_account_missing = count($orphans) == count($users);
 
 foreach ($orphans as $user) {
 	$account = $by_address[$user['address'] ?? ''] ?? null;
-	if ($account && $account['created'] === $user['created'] && account_former($account) === $user['former']) {
-		if (!sql('SELECT 1 FROM porcupine_seen WHERE reference = ? AND created = ?', $account['ref'], $account['created'])) {
-			user_relink($user['user_id'], $account);
-			continue;
-		}
-		// A colleague has been renamed to the address, and would look new after a restore.
-		sql('UPDATE porcupine_accounts SET address = NULL WHERE user_id = ?', $user['user_id']);
+	if ($account && $account['created'] === $user['created'] && user_follow($user, $account)) {
+		continue;
 	}
 	if (isset($restorable[$user['username']]) || $is_every_account_missing) {
 		continue;
