@@ -49,8 +49,8 @@ function user_follow(array $user, array $account): bool
 	$is_new = !sql('SELECT 1 FROM porcupine_seen WHERE reference = ? AND created = ?', $account['ref'], $account['created']);
 	if (account_former($account) !== $user['former']) {
 		if ($is_new) {
-			fwrite(STDERR, "{$account['address']} does not get the contacts of {$user['username']}: "
-				. "that account had the same address, but other former addresses\n");
+			fwrite(STDERR, "{$account['address']} does not get the contacts of {$user['username']}, which had the same "
+				. "address but other former addresses; they will be deleted like those of a removed account\n");
 		}
 		return false;
 	}
