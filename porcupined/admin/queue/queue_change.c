@@ -13,6 +13,7 @@
 #include "porcupined/admin/queue/queue_select.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 
 #define ACCOUNT_HOLDS (QUEUE_SUSPENDED | QUEUE_HELD_ALSO) /* either is set after a suspension or a theft */
 #define ALL_HOLDS (QUEUE_HELD | ACCOUNT_HOLDS)
@@ -118,6 +119,15 @@ static void claims_explain(const struct admin *admin, const struct queue_entries
 			     n));
 }
 
+static void spared_explain(const struct queue_entries *entries, json_t *result)
+{
+	if (entries->spared)
+		admin_warn(result,
+			   "entries left unchanged: %zu; they have a former address that is no longer an alias of the "
+			   "account, and may be another person's: name that address to change them",
+			   entries->spared);
+}
+
 /* ret is the result of the commands. */
 static int change_finish(const struct admin *admin, const struct queue_entries *entries, int ret,
 			 struct keel_buffer *error)
@@ -132,10 +142,10 @@ static int change_finish(const struct admin *admin, const struct queue_entries *
 
 /* ---- accounts ---- */
 
-static int account_find(const struct admin *admin, const char *address, struct queue_entries *entries,
-			struct keel_buffer *error)
+static int account_find(const struct admin *admin, const char *address, bool spares_given_up,
+			struct queue_entries *entries, struct keel_buffer *error)
 {
-	struct queue_selection selection = { .entry = 0 };
+	struct queue_selection selection = { .spares_given_up = spares_given_up };
 
 	snprintf(selection.account, sizeof(selection.account), "%s", address);
 	return queue_entries_find(admin, &selection, entries, error);
@@ -144,7 +154,7 @@ static int account_find(const struct admin *admin, const char *address, struct q
 int queue_account_suspend(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(queue_entries_free) struct queue_entries entries = { .n = 0 };
-	const int ret = account_find(admin, address, &entries, error);
+	const int ret = account_find(admin, address, false, &entries, error);
 
 	if (ret)
 		return ret;
@@ -156,7 +166,7 @@ int queue_account_suspend(const struct admin *admin, const char *address, size_t
 int queue_account_hold(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(queue_entries_free) struct queue_entries entries = { .n = 0 };
-	const int ret = account_find(admin, address, &entries, error);
+	const int ret = account_find(admin, address, false, &entries, error);
 
 	if (ret)
 		return ret;
@@ -167,10 +177,14 @@ int queue_account_hold(const struct admin *admin, const char *address, size_t *n
 int queue_account_resume(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(queue_entries_free) struct queue_entries entries = { .n = 0 };
-	const int ret = account_find(admin, address, &entries, error);
+	const int ret = account_find(admin, address, true, &entries, error);
 
 	if (ret)
 		return ret;
+	if (entries.spared)
+		keel_log(KEEL_LOG_WARNING,
+			 "queue entries of a former address that is no longer an alias are not resumed", "account",
+			 address, NULL);
 	entries_keep(&entries, QUEUE_SUSPENDED, QUEUE_SUSPENDED);
 	*n = entries.n;
 	return change_finish(admin, &entries, steps_run(admin, &entries, resume_steps, KEEL_COUNT(resume_steps)),
@@ -197,12 +211,14 @@ static int request_run(const struct admin *admin, json_t *request, const struct 
 	struct queue_selection selection;
 	int ret = queue_selection_parse(request, false, &selection, error);
 
+	selection.spares_given_up = steps != hold_steps;
 	if (!ret)
 		ret = queue_entries_find(admin, &selection, &entries, error);
 	if (ret)
 		return ret;
 	ret = steps_run(admin, &entries, steps, n);
 	*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
+	spared_explain(&entries, *result);
 	if (!ret)
 		verb_result_set_changed(*result, steps == hold_steps ? !entries_are_held(&entries) : entries.n > 0);
 	return change_finish(admin, &entries, ret, error);
@@ -269,6 +285,7 @@ ADMIN_RUN(admin_queue_retry)
 		released = admin->queue_domain_hold(admin, *selection.domain ? selection.domain : NULL, false, error);
 	if (released < 0)
 		return released;
+	selection.spares_given_up = true;
 	if (!ret)
 		ret = queue_entries_find(admin, &selection, &entries, error);
 	if (ret)
@@ -287,6 +304,7 @@ ADMIN_RUN(admin_queue_retry)
 	if (ret)
 		return ret;
 	claims_explain(admin, &entries, *result);
+	spared_explain(&entries, *result);
 	if (found > entries.n)
 		json_object_set_new(*result, "suspended", json_integer((json_int_t)(found - entries.n)));
 	return 0;

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "porcupined/admin/rename/rename.h"
+#include "porcupined/mail/alias.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
@@ -146,8 +147,37 @@ static int former_collect(const struct store_property *property, void *addresses
 	return keel_buffer_append(addresses, address, strlen(address) + 1);
 }
 
+/* Without that alias, the address may have had another owner since. Returns 1, 0 or -errno. */
+static int former_is_alias(struct mail *mail, const char *former, const char *address)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer stored = { 0 };
+	char target[2 * STORE_ADDRESS_MAX], named[STORE_ADDRESS_MAX];
+	const int ret = alias_read(mail, former, &stored);
+	const char *targets;
+
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	targets = keel_buffer_text(&stored);
+	if (!targets)
+		return -ENOMEM;
+	while (alias_target_next(&targets, target))
+		if (alias_target_address(target, named) && !strcmp(named, address))
+			return 1;
+	return 0;
+}
+
+static int former_add(struct mail *mail, const struct queue_selection *selection, const char *former,
+		      struct queue_entries *out)
+{
+	const int counts = selection->spares_given_up ? former_is_alias(mail, former, selection->account) : 1;
+
+	if (counts < 0)
+		return counts;
+	return keel_buffer_append(counts ? &out->former : &out->given_up, former, strlen(former) + 1);
+}
+
 /* Entries keep the address that their account had. One that another account has since then stands for that account. */
-static int former_find(const struct admin *admin, const char *address, struct keel_buffer *out)
+static int former_find(const struct admin *admin, const struct queue_selection *selection, struct queue_entries *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer all = { 0 };
 	struct store_account account;
@@ -156,7 +186,7 @@ static int former_find(const struct admin *admin, const char *address, struct ke
 				  .key = RENAME_FORMER_KEY,
 				  .each_property = former_collect,
 				  .arg = &all };
-	int ret = admin_account_find(admin->mail, address, &account);
+	int ret = admin_account_find(admin->mail, selection->account, &account);
 
 	if (!ret)
 		ret = admin_list(admin->mail, &list);
@@ -165,7 +195,7 @@ static int former_find(const struct admin *admin, const char *address, struct ke
 
 		ret = admin_account_find(admin->mail, former, &account);
 		if (ret == -ENOENT)
-			ret = keel_buffer_append(out, former, strlen(former) + 1);
+			ret = former_add(admin->mail, selection, former, out);
 	}
 	/* A node of release 0.2.0 has no properties, and so no renamed account. */
 	return ret == -ENOENT || ret == -EOPNOTSUPP ? 0 : ret;
@@ -191,6 +221,7 @@ static bool entry_belongs(const struct queue_entry *entry, const char *address, 
 
 enum match {
 	MATCH_NO,
+	MATCH_SPARED,
 	MATCH_YES,
 	MATCH_SUBMISSION, /* a match that is not forwarded, so all entries of its message have the same account */
 };
@@ -212,10 +243,14 @@ static int entry_match(const struct admin *admin, const struct queue_selection *
 	if (!recipient)
 		return -ENOMEM;
 	queue_entry_split(recipient, &entry);
-	if (*selection->account && !entry_belongs(&entry, selection->account, &entries->former))
+	if (!envelope_matches(selection, read.return_path, recipient))
 		return 0;
-	if (envelope_matches(selection, read.return_path, recipient))
-		*match = entry.alias && *entry.alias ? MATCH_YES : MATCH_SUBMISSION;
+	if (*selection->account && !entry_belongs(&entry, selection->account, &entries->former)) {
+		if (entry_belongs(&entry, selection->account, &entries->given_up))
+			*match = MATCH_SPARED;
+		return 0;
+	}
+	*match = entry.alias && *entry.alias ? MATCH_YES : MATCH_SUBMISSION;
 	return 0;
 }
 
@@ -244,7 +279,9 @@ int queue_entries_filter(const struct admin *admin, const struct queue_selection
 				return ret;
 		}
 		body = message.body;
-		if (match != MATCH_NO)
+		if (match == MATCH_SPARED)
+			entries->spared++;
+		else if (match != MATCH_NO)
 			entries->messages[kept++] = message;
 	}
 	entries->n = kept;
@@ -297,7 +334,7 @@ int queue_entries_find(const struct admin *admin, const struct queue_selection *
 		       struct keel_buffer *error)
 {
 	const uint64_t queue = selection->entry >> MAIL_QUEUE_SHIFT;
-	const int former_error = *selection->account ? former_find(admin, selection->account, &out->former) : 0;
+	const int former_error = *selection->account ? former_find(admin, selection, out) : 0;
 	int ret;
 
 	if (queue)
@@ -325,6 +362,7 @@ int queue_entries_find(const struct admin *admin, const struct queue_selection *
 void queue_entries_free(struct queue_entries *entries)
 {
 	keel_buffer_free(&entries->former);
+	keel_buffer_free(&entries->given_up);
 	free(entries->messages);
 	*entries = (struct queue_entries){ .n = 0 };
 }
