@@ -72,5 +72,6 @@ int queue_show_suspension(json_t *answer, FILE *out)
 
 	fprintf(out, "%s is %s; queue entries %s: %lld\n", text_of(answer, "address"), text_of(answer, "state"),
 		suspended ? "held" : "resumed", (long long)json_integer_value(json_object_get(answer, "entries")));
+	settings_show_warnings(answer, out);
 	return 0;
 }

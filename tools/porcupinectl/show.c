@@ -324,6 +324,7 @@ int show_changed(json_t *answer, FILE *out)
 		fprintf(out, "still held because their accounts were secured or are suspended: %llu\n", N("suspended"));
 	if (json_object_get(answer, "note"))
 		fprintf(out, "%s\n", text_of(answer, "note"));
+	settings_show_warnings(answer, out);
 	return 0;
 }
 

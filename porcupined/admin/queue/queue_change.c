@@ -119,13 +119,13 @@ static void claims_explain(const struct admin *admin, const struct queue_entries
 			     n));
 }
 
-static void spared_explain(const struct queue_entries *entries, json_t *result)
+void queue_spared_explain(size_t spared, json_t *result)
 {
-	if (entries->spared)
+	if (spared)
 		admin_warn(result,
-			   "entries left unchanged: %zu; they have a former address that is no longer an alias of the "
-			   "account, and may be another person's: name that address to change them",
-			   entries->spared);
+			   "entries left unchanged: %zu; they have a former address of the account, which may have had "
+			   "another owner since: list the account's queue, and name that address to change them",
+			   spared);
 }
 
 /* ret is the result of the commands. */
@@ -174,17 +174,18 @@ int queue_account_hold(const struct admin *admin, const char *address, size_t *n
 	return change_finish(admin, &entries, steps_run(admin, &entries, theft_steps, KEEL_COUNT(theft_steps)), error);
 }
 
-int queue_account_resume(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)
+int queue_account_resume(const struct admin *admin, const char *address, size_t *n, size_t *spared,
+			 struct keel_buffer *error)
 {
 	KEEL_CLEANUP(queue_entries_free) struct queue_entries entries = { .n = 0 };
 	const int ret = account_find(admin, address, true, &entries, error);
 
 	if (ret)
 		return ret;
+	*spared = entries.spared;
 	if (entries.spared)
-		keel_log(KEEL_LOG_WARNING,
-			 "queue entries of a former address that is no longer an alias are not resumed", "account",
-			 address, NULL);
+		keel_log(KEEL_LOG_WARNING, "queue entries of a former address are left unchanged", "account", address,
+			 NULL);
 	entries_keep(&entries, QUEUE_SUSPENDED, QUEUE_SUSPENDED);
 	*n = entries.n;
 	return change_finish(admin, &entries, steps_run(admin, &entries, resume_steps, KEEL_COUNT(resume_steps)),
@@ -218,7 +219,7 @@ static int request_run(const struct admin *admin, json_t *request, const struct 
 		return ret;
 	ret = steps_run(admin, &entries, steps, n);
 	*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
-	spared_explain(&entries, *result);
+	queue_spared_explain(entries.spared, *result);
 	if (!ret)
 		verb_result_set_changed(*result, steps == hold_steps ? !entries_are_held(&entries) : entries.n > 0);
 	return change_finish(admin, &entries, ret, error);
@@ -304,7 +305,7 @@ ADMIN_RUN(admin_queue_retry)
 	if (ret)
 		return ret;
 	claims_explain(admin, &entries, *result);
-	spared_explain(&entries, *result);
+	queue_spared_explain(entries.spared, *result);
 	if (found > entries.n)
 		json_object_set_new(*result, "suspended", json_integer((json_int_t)(found - entries.n)));
 	return 0;

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "porcupined/admin/rename/rename.h"
+#include "porcupined/admin/undelete/undelete.h"
 #include "porcupined/mail/alias.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
@@ -166,10 +167,23 @@ static int former_is_alias(struct mail *mail, const char *former, const char *ad
 	return 0;
 }
 
+/* An alias that was added again proves nothing if a removed account has had the address. Returns 1, 0 or -errno. */
+static int former_is_retained(struct mail *mail, const char *former, const char *address)
+{
+	struct store_account removed;
+	struct kept_term term;
+	int ret = former_is_alias(mail, former, address);
+
+	if (ret <= 0)
+		return ret;
+	ret = undelete_account_find(mail, former, &removed, &term);
+	return ret == -ENOENT ? 1 : ret;
+}
+
 static int former_add(struct mail *mail, const struct queue_selection *selection, const char *former,
 		      struct queue_entries *out)
 {
-	const int counts = selection->spares_given_up ? former_is_alias(mail, former, selection->account) : 1;
+	const int counts = selection->spares_given_up ? former_is_retained(mail, former, selection->account) : 1;
 
 	if (counts < 0)
 		return counts;

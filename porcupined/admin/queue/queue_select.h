@@ -22,7 +22,7 @@ struct queue_entries {
 	struct store_message *messages; /* those of one queue are adjacent */
 	size_t n;
 	struct keel_buffer former;   /* the selected account's earlier addresses, each with a NUL */
-	struct keel_buffer given_up; /* with spares_given_up: the same for those that are no longer its aliases */
+	struct keel_buffer given_up; /* with spares_given_up: the same for those that it has given up */
 	size_t spared;               /* entries that are left out for that reason */
 	size_t unreadable;           /* queues of a cluster, which are left out */
 };
