@@ -8,6 +8,7 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/defaults.h"
+#include "tools/lib/keel/retired.h"
 #include "tools/lib/keel/setting_row.h"
 #include "tools/lib/keel/size.h"
 
@@ -44,10 +45,18 @@ const struct keel_setting *keel_setting_find(const struct keel_settings *table, 
 	return NULL;
 }
 
+static bool name_is_in_group(const char *name, const char *group, size_t len)
+{
+	return strncmp(name, group, len) == 0 && name[len] == '.';
+}
+
 bool keel_setting_is_group(const struct keel_settings *table, const char *name, size_t len)
 {
 	for (size_t i = 0; i < table->n; i++)
-		if (strncmp(table->rows[i].name, name, len) == 0 && table->rows[i].name[len] == '.')
+		if (name_is_in_group(table->rows[i].name, name, len))
+			return true;
+	for (size_t i = 0; i < table->n_retired; i++)
+		if (name_is_in_group(table->retired[i].name, name, len))
 			return true;
 	return false;
 }
@@ -346,7 +355,12 @@ int keel_settings_set(const struct keel_settings *table, void *settings, const c
 	keel_setting_say(error, "%.*s: ", (int)len, assignment);
 	if (!row) {
 		KEEL_AUTO_FREE char *name = strndup(assignment, len);
+		const struct keel_retired *retired = name ? keel_retired_find(table, name) : NULL;
 
+		if (retired) {
+			keel_retired_note(table, settings, retired, assignment + len + 1);
+			return 0;
+		}
 		keel_setting_say(error, "unknown setting");
 		if (name)
 			keel_setting_guess(table, name, error);
@@ -478,6 +492,7 @@ int keel_settings_copy(const struct keel_settings *table, void *to, const void *
 	for (size_t i = 0; i < table->n; i++)
 		if (keel_setting_copy(&table->rows[i], to, from))
 			return -ENOMEM;
+	keel_retired_copy(table, to, from);
 	if (defaults)
 		memcpy(keel_setting_field(defaults, to), keel_setting_field(defaults, from),
 		       sizeof(struct keel_defaults));

@@ -63,6 +63,9 @@ struct keel_settings {
 	size_t n;
 	size_t size;                             /* of the struct the rows fill */
 	const struct keel_setting *defaults_row; /* NULL if the table has no levels */
+	const struct keel_retired *retired;      /* see retired.h */
+	size_t n_retired;
+	size_t offset_retired; /* of a struct keel_retired_use, if there are retired rows */
 };
 
 /* All defaults into *out (uninitialised memory of table->size octets). 0 or -errno. */

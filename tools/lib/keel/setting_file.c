@@ -14,6 +14,7 @@
 #include "tools/lib/keel/defaults.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/number.h"
+#include "tools/lib/keel/retired.h"
 #include "tools/lib/keel/setting.h"
 #include "tools/lib/keel/setting_row.h"
 #include "tools/lib/keel/text.h"
@@ -263,6 +264,20 @@ static int take_node(const struct keel_setting *row, const config_setting_t *nod
 	return -EINVAL;
 }
 
+/* Returns false unless the name is retired. Only switches and choices are, so no other type of value agrees. */
+static bool take_retired(const char *name, const config_setting_t *node, const struct walk *w)
+{
+	const struct keel_retired *row = keel_retired_find(w->table, name);
+	const char *value = config_setting_get_string(node);
+
+	if (!row)
+		return false;
+	if (config_setting_type(node) == CONFIG_TYPE_BOOL)
+		value = config_setting_get_bool(node) ? "true" : "false";
+	keel_retired_note(w->table, w->out, row, value);
+	return true;
+}
+
 /* path: the group's name with its dot, or empty; what is appended is taken off again. DEPTH_MOST bounds the recursion. */
 static int walk_group(const config_setting_t *group, struct keel_buffer *path, const struct walk *w)
 {
@@ -291,6 +306,8 @@ static int walk_group(const config_setting_t *group, struct keel_buffer *path, c
 			ret = walk_group(node, path, w);
 			continue;
 		}
+		if (take_retired(name, node, w))
+			continue;
 		said = w->error ? w->error->len : 0;
 		keel_setting_say(w->error, "%s:%u: %s: ", w->file, config_setting_source_line(node), name);
 		if (row) {
