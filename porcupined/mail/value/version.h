@@ -13,10 +13,11 @@
 	X(9, "0.3.0") \
 	X(10, "0.4.0") \
 	X(11, "0.5.0") \
-	X(12, "0.6.0")
+	X(12, "0.6.0") \
+	X(13, "0.7.0")
 
 #define CLUSTER_VERSION_AUTOMATIC 9u /* up to here, a version is active as soon as all nodes support it */
-#define CLUSTER_VERSION_LATEST 12u
+#define CLUSTER_VERSION_LATEST 13u
 
 /* X(name, version, description for operators) */
 #define CLUSTER_FEATURES(X) \
@@ -46,7 +47,8 @@
 	X(FINISH_0_5, 11, "a map, stores and backups that release 0.4.0 refuses") \
 	X(SENDER_LISTS, 12, "firm blocks, typed senders, and allowing the recipients of a user's mail") \
 	X(FRAMES, 12, "compression of messages of any size, and reading only the requested part") \
-	X(FINISH_0_6, 12, "a map, stores and backups that release 0.5.0 refuses")
+	X(FINISH_0_6, 12, "a map, stores and backups that release 0.5.0 refuses") \
+	X(FINISH_0_7, 13, "a map, stores and backups that release 0.6.0 refuses")
 
 enum {
 #define X(name, version, description) CLUSTER_VERSION_##name = (version),

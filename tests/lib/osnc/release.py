@@ -5,7 +5,7 @@ import os
 import subprocess
 import sys
 
-COMMITS = {"0.2.0": "b86761e4", "0.3.0": "ca0b02e5", "0.4.0": "2666e1dd", "0.5.0": "a35e9ad3"}
+COMMITS = {"0.2.0": "b86761e4", "0.3.0": "ca0b02e5", "0.4.0": "2666e1dd", "0.5.0": "a35e9ad3", "0.6.0": "c3fed054"}
 PREVIOUS = list(COMMITS)[-1]
 
 
