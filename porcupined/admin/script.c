@@ -10,8 +10,9 @@
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/script/script.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/files.h"
+#include "tools/lib/keel/text.h"
+#include "tools/lib/keel/utf8.h"
 
 #define DOVECOT_DIRECTORY "sieve"
 #define DOVECOT_ACTIVE ".dovecot.sieve"
@@ -25,8 +26,8 @@ struct subject {
 	struct store_account account;
 	const char *name;
 	struct sieve_error syntax;
-	struct keel_buffer *text; /* to store */
-	unsigned flags;           /* enum script_put_flag */
+	const json_t *text; /* to store */
+	unsigned flags;     /* enum script_put_flag */
 };
 
 /* With named, the request must have a script's name. */
@@ -109,10 +110,10 @@ static bool subject_is_active(const struct subject *subject)
 	return !strcmp(keel_buffer_text(&active) ?: "", subject->name);
 }
 
-static bool subject_is_stored(const struct subject *subject, const struct keel_buffer *text, unsigned flags)
+static bool subject_is_stored(const struct subject *subject, const json_t *text, unsigned flags)
 {
 	char key[STORE_PROPERTY_KEY_MAX];
-	const struct store_property_edit edit = { { key, text->data, text->len } };
+	const struct store_property_edit edit = { { key, json_string_value(text), json_string_length(text) } };
 
 	if (flags & SCRIPT_ACTIVATE && !subject_is_active(subject))
 		return false;
@@ -124,8 +125,8 @@ static int subject_store(void *arg)
 {
 	const struct subject *subject = arg;
 
-	return script_store(subject->admin->mail, &subject->account, subject->name, keel_buffer_text(subject->text),
-			    subject->text->len, subject->flags);
+	return script_store(subject->admin->mail, &subject->account, subject->name, json_string_value(subject->text),
+			    json_string_length(subject->text), subject->flags);
 }
 
 static int subject_activate(void *arg)
@@ -137,7 +138,6 @@ static int subject_activate(void *arg)
 
 ADMIN_RUN(admin_script_put)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	const json_t *source = json_object_get(request, "script");
 	const unsigned flags = json_is_true(json_object_get(request, "activate")) ? SCRIPT_ACTIVATE : 0;
 	struct subject subject;
@@ -148,10 +148,9 @@ ADMIN_RUN(admin_script_put)
 		return ret;
 	if (!json_is_string(source))
 		return admin_say(error, -EINVAL, "\"script\" is missing");
-	ret = script_prepare(subject.name, json_string_value(source), json_string_length(source), &subject.syntax,
-			     &text);
-	changed = !ret && !subject_is_stored(&subject, &text, flags);
-	subject.text = &text;
+	ret = script_validate(subject.name, json_string_value(source), json_string_length(source), &subject.syntax);
+	changed = !ret && !subject_is_stored(&subject, source, flags);
+	subject.text = source;
 	subject.flags = flags;
 	if (changed && flags & SCRIPT_ACTIVATE)
 		ret = person_filter_start(admin, &subject.account, subject_store, &subject);
@@ -269,13 +268,14 @@ ADMIN_RUN(admin_script_remove)
 struct import {
 	struct subject subject;
 	struct keel_files files;
+	const char *encoding;      /* may be NULL */
 	char active[NAME_MAX + 1]; /* the file that the link names */
 	json_t *rows;
 	unsigned failed;
 	bool changed;
 };
 
-/* Stops after the limit, which is enough for script_put() to refuse the script. */
+/* Stops after the limit, which is enough to refuse the script. */
 static int import_read(struct import *import, const char *file, struct keel_buffer *source)
 {
 	KEEL_AUTO_CLOSE int fd = keel_files_open(&import->files, file);
@@ -344,7 +344,16 @@ static void import_script(struct import *import, const char *file, const char *n
 		return;
 	}
 	subject.name = name;
-	ret = import_put(&subject, &source, active);
+	/* A script above the limit was read only in part. */
+	if (source.len > SIEVE_SCRIPT_MAX) {
+		ret = -EFBIG;
+	} else if (keel_text_decode(&source, import->encoding, &cause) ||
+		   keel_utf8_check(&source, KEEL_UTF8_OPTION, &cause)) {
+		import_report(import, file, "failed", active, keel_buffer_text(&cause) ?: strerror(ENOMEM));
+		return;
+	} else {
+		ret = import_put(&subject, &source, active);
+	}
 	if (ret >= 0) {
 		json_t *row = import_report(import, file, "imported", active, NULL);
 
@@ -441,7 +450,7 @@ static int import_home(struct import *import, const char *link)
 
 ADMIN_RUN(admin_script_import)
 {
-	struct import import = { 0 };
+	struct import import = { .encoding = json_string_value(json_object_get(request, "encoding")) };
 	const char *path;
 	int ret = subject_init(&import.subject, admin, request, false, error);
 

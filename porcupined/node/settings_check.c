@@ -20,9 +20,9 @@
 #include "porcupined/mail/value/types.h"
 #include "tools/lib/keel/endpoint.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/networks.h"
 #include "tools/lib/keel/number.h"
+#include "tools/lib/keel/utf8.h"
 
 static int check_endpoints(const char *name, char *const *list, struct keel_buffer *error)
 {

@@ -8,7 +8,7 @@
 
 #include "porcupined/message/preview.h"
 #include "porcupined/protocol/imap/search/thread.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 #define MESSAGES_MAX 64
 

@@ -5,6 +5,5 @@ $(eval $(call fuzzer,import_mbox,tests/fuzz/import_mbox.c \
 	tools/lib/decoder/decoder.c $(patsubst %,tools/lib/keel/%.c,buffer cleanup),libzstd,$(TRANSFER_LIBS)))
 $(eval $(call fuzzer,import_files,tests/fuzz/import_files.c porcupined/node/command/pasted.c \
 	$(patsubst %,porcupined/admin/user/%.c,passwd_file sheet) \
-	$(patsubst %,porcupined/message/%.c,charset utf7 utf8) \
 	$(patsubst %,porcupined/admin/transfer/%.c,decompress uidlist) $(patsubst %,porcupined/account/%.c,crypt password scheme) \
-	tools/lib/decoder/decoder.c $(patsubst %,tools/lib/keel/%.c,base64 buffer cleanup),libzstd libcrypto,-lcrypt -largon2 -lunistring $(TRANSFER_LIBS)))
+	tools/lib/decoder/decoder.c $(patsubst %,tools/lib/keel/%.c,base64 buffer cleanup text utf8),libzstd libcrypto,-lcrypt -largon2 -lunistring $(TRANSFER_LIBS)))

@@ -12,6 +12,8 @@
 #include "porcupined/admin/transfer/uidlist.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/size.h"
+#include "tools/lib/keel/text.h"
+#include "tools/lib/keel/utf8.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -85,10 +87,10 @@ static void row_check(const struct sheet *sheet)
 
 static void sheet_check(const uint8_t *data, size_t size)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	bool is_guessed;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 }, error = { 0 };
 
-	if (sheet_decode(data, size, &text, &is_guessed))
+	keel_buffer_append(&text, data, size);
+	if (keel_text_normalize(&text, size % 2 ? "windows-1250" : NULL, &error) || keel_utf8_check(&text, "", &error))
 		return;
 	for (const char *separator = SHEET_SEPARATORS; *separator; separator++) {
 		KEEL_CLEANUP(sheet_exit) struct sheet sheet = { keel_buffer_text(&text), *separator };

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "porcupined/filter/list/message.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 #define NOW 1800000000
 #define ID "0123456789"

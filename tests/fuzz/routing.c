@@ -5,6 +5,8 @@
 
 #include "porcupined/store/local/srs.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/text.h"
+#include "tools/lib/keel/utf8.h"
 #include "tools/porcupinectl/alias_file.h"
 #include "tools/sendmail/compose.h"
 
@@ -13,18 +15,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static struct keel_buffer input;
 
 /* "-" is the input; the file "list" includes itself. */
-static int file_read(const char *path, struct keel_buffer *text)
+static int file_read(const char *path, const void *arg, struct keel_buffer *text, struct keel_buffer *error)
 {
 	if (!strcmp(path, "-"))
-		return keel_buffer_append(text, input.data, input.len);
-	return !strcmp(path, "list") ? keel_buffer_puts(text, "a, b\n:include:list") : keel_buffer_puts(text, path);
+		keel_buffer_append(text, input.data, input.len);
+	else
+		keel_buffer_puts(text, !strcmp(path, "list") ? "a, b\n:include:list" : path);
+	return keel_text_normalize(text, NULL, error) ?: keel_utf8_check(text, "", error);
 }
 
 static void aliases_check(void)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	json_t *rules = json_array();
-	const int ret = alias_file_parse("-", file_read, rules, &error);
+	const int ret = alias_file_parse("-", file_read, NULL, rules, &error);
 
 	if (!ret != !error.len)
 		abort();

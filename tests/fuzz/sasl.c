@@ -5,6 +5,7 @@
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/sasl.h"
+#include "tools/lib/keel/utf8.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

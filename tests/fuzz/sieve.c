@@ -11,7 +11,7 @@
 #include "porcupined/filter/sieve/sieve.h"
 #include "porcupined/filter/sieve/survey.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

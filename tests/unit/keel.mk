@@ -7,8 +7,9 @@ WRAP_HEAP := -Wl,--wrap=malloc,--wrap=mallopt,--wrap=malloc_usable_size
 $(eval $(call unit,keel_arena,$(T)/arena.c $(K)/arena.c,,$(WRAP_MALLOC)))
 $(eval $(call unit,keel_buffer,$(T)/buffer.c $(K)/buffer.c,,$(WRAP_REALLOC)))
 $(eval $(call unit,keel_base64,$(T)/base64.c $(K)/base64.c $(K)/buffer.c,,))
-$(eval $(call unit,keel_credential,$(T)/credential.c $(K)/credential.c $(K)/buffer.c,,))
-$(eval $(call unit,keel_sasl,$(T)/sasl.c $(K)/sasl.c $(K)/base64.c $(K)/credential.c $(K)/buffer.c,,))
+$(eval $(call unit,keel_credential,$(T)/credential.c $(K)/credential.c $(K)/buffer.c,,-lunistring))
+$(eval $(call unit,keel_sasl,$(T)/sasl.c $(K)/sasl.c $(K)/base64.c $(K)/credential.c $(K)/buffer.c,,-lunistring))
+$(eval $(call unit,keel_text,$(T)/text.c $(K)/text.c $(K)/utf8.c $(K)/buffer.c,,-lunistring))
 $(eval $(call unit,keel_cursor,$(T)/cursor.c $(K)/cursor.c,,))
 $(eval $(call unit,keel_sort,$(T)/sort.c $(K)/sort.c,,))
 $(eval $(call unit,keel_assert,$(T)/assert.c $(K)/assert.c,,))
@@ -34,7 +35,7 @@ $(eval $(call unit,keel_netlink,$(T)/netlink.c $(K)/netlink.c $(K)/extack.c $(K)
 $(eval $(call unit,keel_rtnetlink,$(T)/rtnetlink.c $(K)/rtnetlink.c $(K)/extack.c $(K)/buffer.c $(K)/cleanup.c,libnl-genl-3.0,))
 $(eval $(call unit,keel_option,$(T)/option.c $(K)/option.c $(K)/buffer.c,,))
 $(eval $(call unit,keel_subcommand,$(T)/subcommand.c $(wildcard $(K)/subcommand*.c) $(K)/option.c $(K)/buffer.c,,))
-KEEL_SETTING := $(K)/assert.c $(K)/defaults.c $(K)/retired.c $(K)/setting.c $(K)/setting_file.c $(K)/buffer.c $(K)/cleanup.c $(K)/disk.c
+KEEL_SETTING := $(K)/assert.c $(K)/defaults.c $(K)/retired.c $(K)/setting.c $(K)/setting_file.c $(K)/text.c $(K)/buffer.c $(K)/cleanup.c $(K)/disk.c
 WRAP_ALLOCATION := -Wl,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=strndup
 $(eval $(call unit,keel_setting,$(T)/setting.c $(KEEL_SETTING),libconfig,$(WRAP_ALLOCATION)))
 $(eval $(call unit,keel_files,$(T)/files.c $(patsubst %,$(K)/%.c,buffer cleanup descriptor disk files files_request),,))

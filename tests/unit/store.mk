@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 COMMA := ,
-store_KEEL := $(addprefix tools/lib/keel/,assert.c base64.c buffer.c cleanup.c cursor.c descriptor.c disk.c files.c files_request.c \
+store_KEEL := $(addprefix tools/lib/keel/,assert.c base64.c buffer.c cleanup.c cursor.c descriptor.c disk.c files.c files_request.c text.c \
 	heap.c log.c metric.c thread.c workqueue.c)
 store_MESSAGE := $(addprefix porcupined/message/,charset.c date.c header.c trace.c transfer.c utf7.c utf8.c word.c)
 

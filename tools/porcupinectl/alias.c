@@ -1,39 +1,32 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The commands that create aliases. */
 #include <errno.h>
-#include <unistd.h>
 
 #include "tools/lib/keel/control.h"
-#include "tools/lib/keel/disk.h"
 #include "tools/porcupinectl/alias_file.h"
 #include "tools/porcupinectl/command.h"
 
 #define FILE_MAX (16u << 20)
 
-int input_read(const char *path, size_t max, struct keel_buffer *text)
+static int file_read(const char *path, const void *encoding, struct keel_buffer *text, struct keel_buffer *error)
 {
-	const size_t limit = text->limit;
-	int ret;
+	const struct input input = { .path = path, .encoding = encoding, .noun = "a table", .max = FILE_MAX };
+	const int ret = input_text_read(&input, text, error);
 
-	text->limit = max;
-	ret = strcmp(path, "-") != 0 ? keel_disk_read(AT_FDCWD, path, text) : keel_disk_read_fd(STDIN_FILENO, text);
-	text->limit = limit;
-	return ret == -EMSGSIZE ? -EFBIG : ret;
+	if (ret == -EBADMSG)
+		keel_buffer_puts(error, "; name the source of a table, not its .db file");
+	return ret;
 }
 
-static int file_read(const char *path, struct keel_buffer *text)
+int aliases_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
-	return input_read(path, FILE_MAX, text);
-}
-
-int aliases_read(json_t *request, const char *member, const char *path, struct keel_buffer *error)
-{
+	const char *path = text_of(local, "file");
 	json_t *rules = json_array();
 	int ret;
 
-	if (json_object_set_new(request, member, rules))
+	if (json_object_set_new(request, "aliases", rules))
 		return -ENOMEM;
-	ret = alias_file_parse(path, file_read, rules, error);
+	ret = alias_file_parse(path, file_read, member_text(local, "encoding"), rules, error);
 	if (ret || json_dumpb(request, NULL, 0, JSON_COMPACT) <= KEEL_CONTROL_LINE_MOST)
 		return ret;
 	keel_buffer_printf(error, "%s: %zu aliases exceed the limit of 1 MiB for one import: split the file", path,

@@ -10,7 +10,6 @@
 #include <strings.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/text.h"
 
 #define BLANKS " \t\f"
 #define INCLUDE ":include:"
@@ -19,6 +18,7 @@
 
 struct parser {
 	alias_file_read_fn read;
+	const void *arg; /* of read */
 	struct keel_buffer *error;
 	unsigned depth, includes;
 	const char *path; /* of the included file that is being read, or NULL */
@@ -42,14 +42,10 @@ __attribute__((format(printf, 2, 3))) static int parser_fail(const struct parser
 /* Leaves a C string in text. */
 static int parser_load(const struct parser *p, const char *path, struct keel_buffer *text)
 {
-	const int ret = p->read(path, text);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
 
-	if (ret)
-		return parser_fail(p, "cannot read %s: %s", path, strerror(-ret));
-	if (keel_text_normalize(text))
-		return parser_fail(p, "%s: " KEEL_TEXT_UTF16, path);
-	if (text->len && memchr(text->data, '\0', text->len))
-		return parser_fail(p, "%s is not a text file: name the source of a table, not its .db file", path);
+	if (p->read(path, p->arg, text, &cause))
+		return parser_fail(p, "%s", keel_buffer_text(&cause));
 	return keel_buffer_putc(text, '\0');
 }
 
@@ -223,10 +219,11 @@ static int rule_end(struct parser *p, const json_t *rule)
 	return parser_fail(p, "%s has no target", address);
 }
 
-int alias_file_parse(const char *path, alias_file_read_fn read, json_t *rules, struct keel_buffer *error)
+int alias_file_parse(const char *path, alias_file_read_fn read, const void *arg, json_t *rules,
+		     struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	struct parser p = { .read = read, .error = error };
+	struct parser p = { .read = read, .arg = arg, .error = error };
 	size_t margin = 0; /* of the current rule: a file may be indented as a whole */
 	const json_t *rule = NULL;
 	int ret = parser_load(&p, path, &text);

@@ -109,9 +109,22 @@ void forward_show_route(json_t *route, FILE *out);
 /* Prints how to undo the removal of an account. Returns false if the account is not kept. */
 bool undelete_advise(json_t *answer);
 
-/* alias.c */
+/* input.c */
 /* Appends a file, or for "-" standard input. Returns 0 or -errno; -EFBIG above max bytes. */
 int input_read(const char *path, size_t max, struct keel_buffer *text);
+
+struct input {
+	const char *path;
+	const char *encoding; /* of --encoding; may be NULL */
+	const char *noun;     /* such as "a script" */
+	size_t max;           /* bytes */
+	bool keeps_line_ends; /* and the byte order mark */
+};
+/* Reads a text file as UTF-8 with LF. Returns 0, or -errno with error; -EBADMSG if the file is not text. */
+int input_text_read(const struct input *input, struct keel_buffer *text, struct keel_buffer *error);
+
+/* script.c. The same for a Sieve script, with the encoding that 'local' names. */
+int script_file_read(const char *path, const json_t *local, struct keel_buffer *text, struct keel_buffer *error);
 
 /* cluster.c */
 /* The length of the longest text under that key, or of the heading. */

@@ -9,7 +9,6 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/log.h"
-#include "tools/lib/keel/text.h"
 #include "tools/porcupinectl/command.h"
 
 #define FILE_MAX (16u << 20)
@@ -42,20 +41,16 @@ static int import_take(const char *text, size_t n, size_t line, void *arg)
 	return -EINVAL;
 }
 
-static int import_read(struct import *import)
+static int import_read(struct import *import, const char *encoding)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	int ret = input_read(import->path, FILE_MAX, &text);
-	const char *why = ret ? strerror(-ret) : NULL;
+	const struct input input = { .path = import->path, .encoding = encoding, .noun = "the file", .max = FILE_MAX };
+	int ret = input_text_read(&input, &text, import->error);
 
-	if (!why && keel_text_normalize(&text))
-		why = KEEL_TEXT_UTF16;
-	if (!why && text.len && memchr(text.data, '\0', text.len))
-		why = "not a text file: save a spreadsheet as CSV in UTF-8";
-	if (why) {
-		keel_buffer_printf(import->error, "cannot read %s: %s", import->path, why);
+	if (ret == -EBADMSG)
+		keel_buffer_puts(import->error, "; save a spreadsheet as CSV");
+	if (ret)
 		return -EINVAL;
-	}
 	ret = list_file_parse((const char *)text.data, text.len, import_take, import);
 	if (!ret && import->skipped)
 		fprintf(stderr, "%s: skipped %zu %s without an e-mail address, first in line %zu\n", import->path,
@@ -66,13 +61,13 @@ static int import_read(struct import *import)
 	return -EINVAL;
 }
 
-int members_read(json_t *request, const char *member, const char *path, struct keel_buffer *error)
+int members_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
-	struct import import = { path, json_array(), error };
-	int ret = json_object_set_new(request, member, import.addresses) ? -ENOMEM : 0;
+	struct import import = { text_of(local, "file"), json_array(), error };
+	int ret = json_object_set_new(request, "addresses", import.addresses) ? -ENOMEM : 0;
 
 	if (!ret)
-		ret = import_read(&import);
+		ret = import_read(&import, member_text(local, "encoding"));
 	if (ret || json_dumpb(request, NULL, 0, JSON_COMPACT) <= KEEL_CONTROL_LINE_MOST)
 		return ret;
 	keel_buffer_printf(error, "%s: %zu addresses exceed the limit of 1 MiB for one import; a list has at most %u",

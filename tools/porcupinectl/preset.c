@@ -6,31 +6,23 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 
-#define BOM "\xef\xbb\xbf"
-
-int vacation_read(json_t *request, const char *member, const char *path, struct keel_buffer *error)
+int vacation_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const struct input input = {
+		.path = member_text(local, "file"),
+		.encoding = member_text(local, "encoding"),
+		.noun = "a reply",
+		.max = PRESET_TEXT_MAX,
+	};
 	int ret;
 
-	if (member_is_given(request, member))
+	if (!input.path)
+		return 0;
+	if (member_is_given(request, "text"))
 		return usage_fail(error, "give either --text or a file");
-	ret = input_read(path, PRESET_TEXT_MAX, &text);
-	if (ret == -EFBIG) {
-		keel_buffer_printf(error, "%s: a reply may have at most %u KiB", path, PRESET_TEXT_MAX >> 10);
-		return ret;
-	}
-	if (ret) {
-		keel_buffer_printf(error, "cannot read %s: %s", path, strerror(-ret));
-		return ret;
-	}
-	if (text.len >= strlen(BOM) && !memcmp(text.data, BOM, strlen(BOM)))
-		keel_buffer_drop(&text, strlen(BOM));
-	if (json_object_set_new(request, member, json_stringn(keel_buffer_text(&text), text.len))) {
-		keel_buffer_printf(error, "%s is not UTF-8 text", path);
-		return -EINVAL;
-	}
-	return 0;
+	ret = input_text_read(&input, &text, error);
+	return ret ? ret : text_read(request, "text", keel_buffer_text(&text), error);
 }
 
 int vacation_show(json_t *answer, FILE *out)

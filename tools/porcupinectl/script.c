@@ -6,36 +6,28 @@
 
 #include "porcupined/mail/script/script.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/credential.h"
 #include "tools/porcupinectl/command.h"
+
+int script_file_read(const char *path, const json_t *local, struct keel_buffer *text, struct keel_buffer *error)
+{
+	/* "sieve get" returns a file in UTF-8 byte for byte. */
+	const struct input input = {
+		.path = path,
+		.encoding = member_text(local, "encoding"),
+		.noun = "a script",
+		.max = SIEVE_SCRIPT_MAX,
+		.keeps_line_ends = true,
+	};
+
+	return input_text_read(&input, text, error);
+}
 
 int script_prepare_put(json_t *request, json_t *local, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer source = { 0 }, text = { 0 };
-	const char *path = member_text(local, "file") ?: "-", *shown = strcmp(path, "-") != 0 ? path : "standard input";
-	struct sieve_error syntax;
-	int ret = input_read(path, SIEVE_SCRIPT_MAX, &source);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const int ret = script_file_read(member_text(local, "file") ?: "-", local, &text, error);
 
-	if (ret == -EFBIG || (!ret && source.len > SIEVE_SCRIPT_MAX)) {
-		keel_buffer_printf(error, "%s: a script may have at most %u KiB", shown, SIEVE_SCRIPT_MAX >> 10);
-		return -EFBIG;
-	}
-	if (ret) {
-		keel_buffer_printf(error, "cannot read %s: %s", shown, strerror(-ret));
-		return ret;
-	}
-	ret = sieve_source_convert(&text, source.data, source.len, &syntax);
-	if (ret)
-		return ret;
-	if (*syntax.text)
-		fprintf(stderr, "warning: line %u: %s\n", syntax.line, syntax.text);
-	/* The node checks the syntax. Only what JSON cannot carry is refused here. */
-	if (text.len && (!keel_is_utf8(text.data, text.len) || memchr(text.data, '\0', text.len)) &&
-	    script_check(text.data, text.len, &syntax) == -EBADMSG) {
-		keel_buffer_printf(error, "%s: line %u: %s", shown, syntax.line, syntax.text);
-		return -EINVAL;
-	}
-	return text_read(request, "script", keel_buffer_text(&text), error);
+	return ret ? ret : text_read(request, "script", keel_buffer_text(&text), error);
 }
 
 /* The delegate follows no links, so the name of the active script is read here. */

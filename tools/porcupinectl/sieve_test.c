@@ -8,8 +8,8 @@
 #include "porcupined/filter/sieve/sieve.h"
 #include "porcupined/node/command/refusal.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/text.h"
+#include "tools/lib/keel/utf8.h"
 #include "tools/porcupinectl/command.h"
 
 #define MESSAGE_FILE_MAX (256u << 20)
@@ -28,15 +28,6 @@ static void sample_free(struct sample *sample)
 	keel_buffer_free(&sample->sender);
 	keel_buffer_free(&sample->recipient);
 	keel_buffer_free(&sample->message);
-}
-
-static int file_load(const char *path, struct keel_buffer *text, struct keel_buffer *error)
-{
-	const int ret = input_read(path, MESSAGE_FILE_MAX, text);
-
-	if (ret)
-		keel_buffer_printf(error, "cannot read %s: %s", path, strerror(-ret));
-	return ret;
 }
 
 static int address_take(const struct message_address *address, void *out)
@@ -117,19 +108,20 @@ static void message_build(struct sample *sample)
 
 static int sample_file_read(struct sample *sample, const char *path, struct keel_buffer *error)
 {
-	const int ret = file_load(path, &sample->file, error);
-	const char *cause = NULL;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	const int ret = input_read(path, MESSAGE_FILE_MAX, &sample->file);
 
-	if (ret)
+	if (ret) {
+		keel_buffer_printf(error, "cannot read %s: %s", path, strerror(-ret));
 		return ret;
-	if (keel_text_normalize(&sample->file))
-		cause = KEEL_TEXT_UTF16;
-	else if (!header_find(sample))
-		cause = "the file does not begin with a mail header: save the message's source (.eml)";
-	if (cause) {
-		keel_buffer_printf(error, "%s: %s", path, cause);
-		return -EINVAL;
 	}
+	/* A message names the charsets of its parts itself, so its bytes need not be UTF-8. */
+	if (keel_text_normalize(&sample->file, NULL, &cause))
+		return usage_fail(error, "%s: %s", path, keel_buffer_text(&cause));
+	if (!header_find(sample))
+		return usage_fail(error,
+				  "%s: the file does not begin with a mail header: save the message's source (.eml)",
+				  path);
 	return 0;
 }
 
@@ -268,7 +260,7 @@ int sieve_test_prepare(json_t *answer, json_t *local, struct keel_buffer *error)
 	KEEL_CLEANUP(sieve_script_free) struct sieve_script *script = NULL;
 	KEEL_CLEANUP(sample_free) struct sample sample = { 0 };
 	struct sieve_error failure;
-	int ret = file_load(text_of(local, "script"), &source, error);
+	int ret = script_file_read(text_of(local, "script"), local, &source, error);
 
 	if (!ret)
 		ret = sample_load(&sample, local, text_of(local, "message"), error);

@@ -95,11 +95,9 @@ static int lines_parse(struct uidlist *list, char *text)
 
 int uidlist_parse(struct uidlist *list)
 {
-	int ret = keel_text_normalize(&list->text) || !list->text.len ? -EBADMSG : 0;
+	int ret = keel_text_normalize(&list->text, NULL, NULL) || !list->text.len ? -EBADMSG : 0;
 
 	list->line = 1;
-	if (!ret && !keel_buffer_text(&list->text))
-		ret = -ENOMEM;
 	if (!ret)
 		ret = memchr(list->text.data, '\0', list->text.len) ? -EBADMSG
 								    : lines_parse(list, (char *)list->text.data);

@@ -29,7 +29,6 @@
 struct reader {
 	struct sheet sheet;
 	struct heading heading;
-	bool is_guessed; /* the encoding */
 	bool has_unknown_status;
 	unsigned lines[2]; /* the first with a bare user name, and with an address */
 	const char *domain;
@@ -75,13 +74,6 @@ static int row_refuse(const struct reader *reader, const char *cause, const char
 			 cause);
 }
 
-static bool text_is_unsure(const struct reader *reader, const char *text)
-{
-	while (*text && !(*text & 0x80))
-		text++;
-	return *text && reader->is_guessed;
-}
-
 /* Of the candidates for the account's address, prefers one that is not in the provider's domain. */
 static const char *address_choose(const struct reader *reader, const json_t *aliases, bool has_primary)
 {
@@ -120,9 +112,6 @@ static int aliases_take(struct reader *reader, const json_t *found, json_t *alia
 			return row_refuse(reader, "is not an address: list the aliases with their domains", text);
 		if (at != strrchr(text, '@') || at == text || *text == '*')
 			return row_refuse(reader, "is not one address, such as name@example.org", text);
-		if (text_is_unsure(reader, text))
-			return row_refuse(reader, "is not ASCII, and the file is not UTF-8: save it as CSV UTF-8",
-					  text);
 		if (++reader->aliases > ACCOUNT_SHEET_ALIASES_MAX)
 			return admin_say(reader->error, -E2BIG, "the file has more than %d aliases: split it",
 					 ACCOUNT_SHEET_ALIASES_MAX);
@@ -141,8 +130,6 @@ static int address_take(struct reader *reader, const char *text, json_t *request
 
 	if (!*text)
 		return row_refuse(reader, "the row has no address", "");
-	if (text_is_unsure(reader, text))
-		return row_refuse(reader, "is not ASCII, and the file is not UTF-8: save it as CSV UTF-8", text);
 	if (strpbrk(text, " \t\n,;<>") || strchr(text, '@') != strrchr(text, '@') || strchr(text, '+'))
 		return row_refuse(reader, "is not one address without spaces and +, such as name@example.org", text);
 	if (!is_full && !reader->domain)
@@ -194,9 +181,6 @@ static int password_take(const struct reader *reader, json_t *request)
 	}
 	if (cell_has_only(password, "-–—_.?#xX") || cell_matches(password, CELL_PLACEHOLDER))
 		return row_refuse(reader, "the password is a placeholder: for no password, leave the cell empty", "");
-	if (text_is_unsure(reader, password))
-		return row_refuse(reader, "the password is not ASCII, and the file is not UTF-8: save it as CSV UTF-8",
-				  "");
 	if (reader->sheet.is_padded[reader->heading.places[COLUMN_PASSWORD] - 1])
 		return row_refuse(reader, "the password begins or ends with a space", "");
 	if (*cell_get(reader, COLUMN_HASH_FUNCTION) ||
@@ -367,23 +351,15 @@ static int rows_read(struct reader *reader)
 	return ret;
 }
 
-int account_sheet_parse(const void *data, size_t n, const char *domain, const struct account_sheet *out,
+int account_sheet_parse(const char *text, const char *domain, const struct account_sheet *out,
 			struct keel_buffer *error)
 {
 	KEEL_CLEANUP(reader_exit)
 	struct reader reader = { .domain = domain, .out = out, .error = error };
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	int ret = sheet_decode(data, n, &text, &reader.is_guessed);
+	int ret = heading_read(&reader.heading, &reader.sheet, text, out->columns, out->notes, error);
 
 	if (ret)
-		return ret == -EILSEQ ? -ENOMSG : ret;
-	ret = heading_read(&reader.heading, &reader.sheet, keel_buffer_text(&text), out->columns, out->notes, error);
-	if (ret)
 		return ret;
-	if (reader.is_guessed)
-		json_array_append_new(
-			out->notes,
-			json_string("the file is not UTF-8, and was read as Windows-1252: check the names"));
 	ret = rows_read(&reader);
 	if (reader.provider_addresses)
 		json_array_append_new(out->notes, json_sprintf("ignored aliases in the provider's own domain: %zu",

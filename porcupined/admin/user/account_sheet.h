@@ -23,10 +23,10 @@ struct account_sheet {
 };
 
 /*
- * Appends to the arrays. domain, which may be NULL, completes bare user names. Returns 0; -ENOMSG if the file has no
- * heading; or -errno with error.
+ * Appends the accounts of text, which is UTF-8 with LF, to the arrays. domain, which may be NULL, completes bare user
+ * names. Returns 0; -ENOMSG if the text has no heading; or -errno with error.
  */
-int account_sheet_parse(const void *data, size_t n, const char *domain, const struct account_sheet *out,
+int account_sheet_parse(const char *text, const char *domain, const struct account_sheet *out,
 			struct keel_buffer *error);
 /* Adds a note about a line. The number of such notes is limited. */
 __attribute__((format(printf, 3, 4))) void account_sheet_note(const struct account_sheet *sheet, json_int_t line,

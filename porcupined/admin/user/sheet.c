@@ -3,36 +3,8 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <unistr.h>
 
 #include "porcupined/node/command/pasted.h"
-#include "porcupined/message/charset.h"
-#include "tools/lib/keel/text.h"
-
-int sheet_decode(const void *data, size_t n, struct keel_buffer *text, bool *is_guessed)
-{
-	const bool is_utf16 = keel_text_is_utf16(data, n);
-	const char *name = is_utf16 ? "utf-16" : "utf-8";
-	struct message_charset charset;
-	int ret;
-
-	*is_guessed = n && !is_utf16 && u8_check(data, n);
-	ret = message_charset_init(&charset, *is_guessed ? "windows-1252" : name);
-	if (ret)
-		return ret;
-	if (n)
-		ret = message_charset_feed(&charset, data, n, text);
-	if (!ret)
-		ret = message_charset_end(&charset, text);
-	message_charset_free(&charset);
-	if (ret)
-		return ret;
-	if (keel_text_normalize(text) || (text->len && memchr(text->data, '\0', text->len)))
-		return -EILSEQ;
-	/* DOS ends a text file with this byte. */
-	text->len -= text->len && text->data[text->len - 1] == 0x1a;
-	return keel_buffer_text(text) ? 0 : -ENOMEM;
-}
 
 static int quoted_read(struct sheet *sheet)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tables as spreadsheets save them: RFC 4180 with any separator, encoding and line end. No I/O. */
+/* Tables as spreadsheets save them: RFC 4180 with any separator, in UTF-8 with LF. No I/O. */
 #ifndef PORCUPINED_ADMIN_USER_SHEET_H
 #define PORCUPINED_ADMIN_USER_SHEET_H
 
@@ -7,12 +7,6 @@
 
 #define SHEET_COLUMNS_MAX 1024 /* Exchange has several hundred */
 #define SHEET_SEPARATORS ",;\t|"
-
-/*
- * Appends the file as UTF-8 with LF. It is UTF-16 if it has that byte order mark, and else Windows-1252, with
- * *is_guessed, if it is not UTF-8. Returns 0, -EILSEQ if it is not text, or -errno.
- */
-int sheet_decode(const void *data, size_t n, struct keel_buffer *text, bool *is_guessed);
 
 /* The caller sets at and separator, and zeroes the rest. */
 struct sheet {

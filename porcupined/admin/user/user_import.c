@@ -16,6 +16,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/files.h"
 #include "tools/lib/keel/text.h"
+#include "tools/lib/keel/utf8.h"
 
 #define FILE_MAX (64u << 20)
 #define COMMIT_ACCOUNTS_MAX 5000
@@ -108,15 +109,17 @@ static int file_read(struct user_import *import)
 	return 0;
 }
 
-static int text_prepare(struct user_import *import)
+static int text_prepare(struct user_import *import, const char *encoding)
 {
-	struct keel_buffer *text = &import->text;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	int ret = keel_text_normalize(&import->text, encoding, &cause);
 
-	if (keel_text_normalize(text))
-		return admin_say(import->error, -EILSEQ, "%s: " KEEL_TEXT_UTF16, import->path);
-	if (text->len && memchr(text->data, '\0', text->len))
-		return admin_say(import->error, -EILSEQ, "%s: not a text file: it contains a NUL byte", import->path);
-	return keel_buffer_text(text) ? 0 : -ENOMEM;
+	if (!ret)
+		ret = keel_utf8_check(&import->text, KEEL_UTF8_OPTION, &cause);
+	if (!ret)
+		return 0;
+	return admin_say(import->error, -EILSEQ, "%s: %s%s", import->path, keel_buffer_text(&cause),
+			 ret == -EBADMSG ? "; save a spreadsheet as CSV" : "");
 }
 
 static int user_address_set(const struct user_import *import, const char *name, struct user *user)
@@ -276,16 +279,16 @@ ADMIN_RUN(admin_user_import)
 
 	if (!ret)
 		ret = file_read(&import);
+	if (!ret)
+		ret = text_prepare(&import, json_string_value(json_object_get(request, "encoding")));
 	if (ret)
 		return admin_say(error, ret, "; no account was created");
-	ret = user_import_sheet(admin, &import.text, request, result, error);
+	ret = user_import_sheet(admin, (const char *)import.text.data, request, result, error);
 	if (!ret)
 		json_object_set_new(*result, "path", json_string(import.path));
 	if (ret != -ENOMSG)
 		return ret;
-	ret = text_prepare(&import);
-	if (!ret)
-		ret = lines_parse(&import);
+	ret = lines_parse(&import);
 	if (!ret) {
 		pthread_mutex_lock(&admin_lock);
 		ret = users_commit(&import, &done);

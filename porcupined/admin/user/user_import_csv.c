@@ -18,10 +18,13 @@
 #include "porcupined/admin/user/import_heritage.h"
 #include "porcupined/admin/user/user.h"
 #include "porcupined/mail/value/directory_id.h"
+#include "porcupined/message/charset.h"
 #include "porcupined/node/command/password_quality.h"
 #include "porcupined/node/hazard.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/text.h"
+#include "tools/lib/keel/utf8.h"
 
 #define STEP_ALIASES 100
 
@@ -352,7 +355,7 @@ static void summary_note(const struct import *import)
 				     import->without_login));
 }
 
-int user_import_sheet(const struct admin *admin, const struct keel_buffer *file, json_t *request, json_t **result,
+int user_import_sheet(const struct admin *admin, const char *text, json_t *request, json_t **result,
 		      struct keel_buffer *error)
 {
 	KEEL_CLEANUP(import_exit)
@@ -367,8 +370,8 @@ int user_import_sheet(const struct admin *admin, const struct keel_buffer *file,
 		.foreign = json_object(),
 	};
 	const bool dry_run = json_is_true(json_object_get(request, "dry_run"));
-	int ret = account_sheet_parse(file->data, file->len, json_string_value(json_object_get(request, "domain")),
-				      &import.sheet, error);
+	int ret =
+		account_sheet_parse(text, json_string_value(json_object_get(request, "domain")), &import.sheet, error);
 
 	if (ret == -ENOMSG)
 		return ret;
@@ -395,22 +398,40 @@ int user_import_sheet(const struct admin *admin, const struct keel_buffer *file,
 	return 0;
 }
 
-ADMIN_RUN(admin_user_import_csv)
+static int upload_read(json_t *request, struct keel_buffer *file, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer file = { 0 };
 	const json_t *text = json_object_get(request, "text"), *encoded = json_object_get(request, "base64");
+	const char *encoding = member_text(request, "encoding");
 	int ret;
 
 	if (json_is_string(text) == json_is_string(encoded))
 		return admin_say(error, -EINVAL, "either \"text\" or \"base64\" is required");
+	if (json_is_string(text) && *encoding)
+		return admin_say(error, -EINVAL, "\"encoding\" applies only to \"base64\"");
+	/* A domain's administrator must not make the core load any module of iconv. */
+	if (!message_charset_known(encoding))
+		return admin_say(error, -EINVAL, "%s is not a known encoding, such as windows-1250", encoding);
 	if (json_is_string(text))
-		ret = keel_buffer_append(&file, json_string_value(text), json_string_length(text));
+		ret = keel_buffer_append(file, json_string_value(text), json_string_length(text));
 	else
-		ret = keel_base64_read(json_string_value(encoded), json_string_length(encoded), &file);
+		ret = keel_base64_read(json_string_value(encoded), json_string_length(encoded), file);
 	if (ret)
 		return admin_say(error, ret, "cannot read the file: %s",
 				 ret == -EINVAL ? "it is not in base64" : strerror(-ret));
-	ret = user_import_sheet(admin, &file, request, result, error);
+	ret = keel_text_normalize(file, encoding, error);
+	if (!ret)
+		ret = keel_utf8_check(file, "", error);
+	return ret == -EBADMSG ? admin_say(error, ret, "; save a spreadsheet as CSV") : ret;
+}
+
+ADMIN_RUN(admin_user_import_csv)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer file = { 0 };
+	int ret = upload_read(request, &file, error);
+
+	if (ret)
+		return admin_say(error, ret == -ENOMEM ? ret : -EINVAL, "; no account was created");
+	ret = user_import_sheet(admin, (const char *)file.data, request, result, error);
 	if (ret == -ENOMSG)
 		return admin_say(error, -EINVAL,
 				 "the file is not CSV with " ACCOUNT_SHEET_HEADING ": save the spreadsheet so");

@@ -5,8 +5,8 @@
 
 #include "porcupined/admin/verb.h"
 
-/* As a verb, on a file's bytes and the request's "domain", "domains" and "dry_run". -ENOMSG, without error: no table. */
-int user_import_sheet(const struct admin *admin, const struct keel_buffer *file, json_t *request, json_t **result,
+/* As a verb, on UTF-8 with LF and the request's "domain", "domains" and "dry_run". -ENOMSG, without error: no table. */
+int user_import_sheet(const struct admin *admin, const char *text, json_t *request, json_t **result,
 		      struct keel_buffer *error);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "porcupined/daemon/fronts/rights.h"
 #include "porcupined/mail/script/script.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 #define LIST_KEY "list/"
 #define SITE_COUNTER_KEY "list/replies/" /* in the queue's account */

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/cursor.h"
+#include "tools/lib/keel/utf8.h"
 
 #define ROW_SIZE (SENDER_DIGEST_SIZE + 1)
 #define KIND_EXTENDED 0x80u /* in the stored kind: the fields of release 0.6.0 follow the proof */

@@ -3,8 +3,8 @@
 #include <errno.h>
 
 #include "porcupined/filter/list/list.h"
-#include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/cursor.h"
+#include "tools/lib/keel/utf8.h"
 
 #define BOUNCE_MEMORY_DAYS 45 /* a monthly list must be able to suspend a member */
 #define LOCAL_MAX 64

@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "porcupined/filter/list/list.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-_."
 #define RATE_DEFAULT 30

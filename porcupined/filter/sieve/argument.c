@@ -6,8 +6,8 @@
 
 #include "porcupined/message/message.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/credential.h"
 #include "tools/lib/keel/number.h"
+#include "tools/lib/keel/utf8.h"
 
 #define MAILBOX_MAX 1023 /* bytes, as in the store */
 #define LOCAL_MAX 64

@@ -4,6 +4,7 @@
 
 #include "porcupined/filter/sieve/script.h"
 #include "tools/lib/keel/text.h"
+#include "tools/lib/keel/utf8.h"
 
 #define COMPILED_MAX (16u << 20) /* bytes; only regular expressions with nested counts come near it */
 #define COMPILE_STEPS_MAX (UINT64_C(5) * SIEVE_STEPS_MAX) /* likewise */
@@ -293,22 +294,26 @@ static struct sieve_node *commands_parse(struct sieve_compiler *c, unsigned dept
 
 bool sieve_source_load(struct sieve_compiler *c, struct keel_buffer *text, const void *source, size_t n)
 {
-	const uint8_t *nul;
+	const uint8_t *start = source, *wrong;
 
 	if (n > SIEVE_SCRIPT_MAX)
 		return sieve_fail(&c->task, "the script has %zu bytes; the limit is %u", n, SIEVE_SCRIPT_MAX);
-	if (!sieve_status(&c->task, sieve_source_convert(text, source, n, c->task.warning)))
+	wrong = n ? u8_check(start, n) : NULL;
+	if (wrong) {
+		c->task.line = keel_text_line(start, (size_t)(wrong - start));
+		return sieve_fail(&c->task, "the text is not UTF-8: save the script as UTF-8");
+	}
+	wrong = n ? memchr(start, 0, n) : NULL;
+	if (wrong) {
+		c->task.line = keel_text_line(start, (size_t)(wrong - start));
+		return sieve_fail(&c->task, "the script contains a NUL byte: save it as plain text in UTF-8");
+	}
+	if (!sieve_status(&c->task, keel_buffer_append(text, source, n)) ||
+	    !sieve_status(&c->task, keel_text_normalize(text, NULL, NULL)))
 		return false;
-	if (keel_text_normalize(text))
-		return sieve_fail(&c->task, KEEL_TEXT_UTF16);
-	c->at = (const uint8_t *)keel_buffer_text(text);
+	c->at = text->data;
 	c->end = c->at + text->len;
-	nul = memchr(c->at, 0, text->len);
-	if (!nul)
-		return true;
-	while (c->at < nul)
-		c->task.line += *c->at++ == '\n';
-	return sieve_fail(&c->task, "the script contains a NUL byte: save it as plain text in UTF-8");
+	return true;
 }
 
 int sieve_compile(const void *source, size_t n, struct sieve_error *error, struct sieve_script **out)

@@ -29,13 +29,7 @@ struct sieve_error {
 /* The capabilities that "require" accepts, separated by spaces. */
 extern const char sieve_extensions[];
 
-/*
- * Appends the source, with each line that is not UTF-8 converted from Windows-1252. *warning names the first such line,
- * or is empty. Returns 0 or -errno.
- */
-int sieve_source_convert(struct keel_buffer *out, const void *source, size_t n, struct sieve_error *warning);
-
-/* Returns -EINVAL with *error; 0, and *error is the first warning or empty; or -errno. */
+/* The source must be UTF-8. Returns -EINVAL with *error; 0, and *error is the first warning or empty; or -errno. */
 int sieve_compile(const void *source, size_t n, struct sieve_error *error, struct sieve_script **out);
 void sieve_script_free(struct sieve_script **script);
 size_t sieve_script_memory(const struct sieve_script *script);

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "porcupined/message/utf8.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 #define BLOCK_MIN 4096
 

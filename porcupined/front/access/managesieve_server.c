@@ -113,8 +113,10 @@ static int source_append(struct mail *mail, const struct store_account *account,
 static int source_put(struct managesieve_server *m, const struct managesieve_request *request)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	int ret = script_prepare(request->name, request->script, request->size, &m->syntax, &text);
+	int ret = script_validate(request->name, request->script, request->size, &m->syntax);
 
+	if (!ret)
+		ret = keel_buffer_append(&text, request->script, request->size);
 	if (ret)
 		return ret;
 	ret = access_script_change(&m->login.account, m->c.peer, LINK_SCRIPT_STORE, request->name, NULL, &text);

@@ -7,7 +7,7 @@
 
 #include "porcupined/mail/script/routing_watch.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 /* Every change rewrites this property, on the condition that it is still the one from before the change's reads. */
 #define KEY_VERSION "sieve/version"
@@ -288,13 +288,9 @@ static int put_plan(struct change *change, const struct order *order)
 	return 0;
 }
 
-int script_prepare(const char *name, const void *source, size_t n, struct sieve_error *error, struct keel_buffer *text)
+int script_validate(const char *name, const void *source, size_t n, struct sieve_error *error)
 {
-	struct sieve_error converted;
-	const int ret = name_is_valid(name) ? script_check(source, n, error) : -EILSEQ;
-
-	/* A stored script must pass through JSON and ManageSieve, which need UTF-8. */
-	return ret ? ret : sieve_source_convert(text, source, n, &converted);
+	return name_is_valid(name) ? script_check(source, n, error) : -EILSEQ;
 }
 
 int script_store(struct mail *mail, const struct store_account *account, const char *name, const void *text, size_t n,
@@ -310,12 +306,11 @@ int script_store(struct mail *mail, const struct store_account *account, const c
 int script_put(struct mail *mail, const struct store_account *account, const char *name, const void *source, size_t n,
 	       unsigned flags, struct sieve_error *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	int ret = script_prepare(name, source, n, error, &text);
+	int ret = script_validate(name, source, n, error);
 
 	if (ret)
 		return ret;
-	ret = script_store(mail, account, name, text.data, text.len, flags);
+	ret = script_store(mail, account, name, source, n, flags);
 	/* The warning must not pass for the cause of the store's error. */
 	if (ret)
 		*error = (struct sieve_error){ 0 };

@@ -48,11 +48,11 @@ int script_list(struct mail *mail, const struct store_account *account, struct s
 int script_get(struct mail *mail, const struct store_account *account, const char *name, struct keel_buffer *source);
 /* Whether script_put() has room for such a script. Errors: -EFBIG, -EMLINK (SCRIPT_COUNT_MAX). */
 int script_fits(struct mail *mail, const struct store_account *account, const char *name, uint64_t size);
-/* Stores the source as UTF-8. Results: those of script_check() and script_fits(); -EPERM for a mailing list. */
+/* Results: those of script_check() and script_fits(); -EPERM for a mailing list. */
 int script_put(struct mail *mail, const struct store_account *account, const char *name, const void *source, size_t n,
 	       unsigned flags, struct sieve_error *error);
-/* Its two halves. Only the first parses the source, and appends the text for the second. */
-int script_prepare(const char *name, const void *source, size_t n, struct sieve_error *error, struct keel_buffer *text);
+/* Its two halves. Only the first parses the source. */
+int script_validate(const char *name, const void *source, size_t n, struct sieve_error *error);
 int script_store(struct mail *mail, const struct store_account *account, const char *name, const void *text, size_t n,
 		 unsigned flags);
 /* An empty name leaves no script active. */

@@ -3,6 +3,7 @@
 
 #include "porcupined/protocol/imap/session.h"
 #include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 void imap_forget_login(struct imap_session *s)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/protocol/managesieve/session.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 #define QUOTED_MAX 1024 /* octets between the quotes (RFC 5804 4) */
 

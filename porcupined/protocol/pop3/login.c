@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 #include "porcupined/protocol/pop3/session.h"
 
 #include <errno.h>

@@ -6,6 +6,7 @@
 #include "porcupined/protocol/smtp/session.h"
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 void smtp_forget_login(struct smtp_session *s)
 {

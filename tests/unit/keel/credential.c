@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 START_TEST(utf8_is_told_from_what_is_none)
 {

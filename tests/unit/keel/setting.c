@@ -222,7 +222,7 @@ static const struct {
 	{ "names = ( \"a\", ( \"b\" ) );", "f.conf:1: names: must be a list of strings such as [ \"a\", \"b\" ]" },
 	{ "serial = 1;\nserial = 2;", "f.conf:2: duplicate setting name" },
 	{ "smtp.timeout = 1;\rsmtp: { timeout = 2; };", "f.conf:2: smtp.timeout: is set twice" },
-	{ "\xff\xfes", "f.conf:1: the file is in UTF-16: save it as UTF-8" },
+	{ "\xff\xfes", "f.conf: line 1 is not valid UTF-16" },
 	{ "serial = 1;\n\nsmtp: {\n", "f.conf:4: syntax error" },
 	{ "\nserial = 9223372036854775808;", "f.conf:2: the number does not fit into 63 bits" },
 	{ "serial = 0x10000000000000000L;", "f.conf:1: the number does not fit into 63 bits" },

@@ -13,35 +13,6 @@ void keel_buffer_wipe(struct keel_buffer *b)
 	keel_buffer_free(b);
 }
 
-bool keel_is_utf8(const uint8_t *at, size_t len)
-{
-	const uint8_t *end = len ? at + len : at; /* an empty buffer has no address to add to */
-
-	while (at < end) {
-		const uint8_t lead = *at++;
-		uint32_t point, least;
-		unsigned more;
-
-		if (lead < 0x80)
-			continue;
-		if (lead < 0xc0 || lead > 0xf4)
-			return false;
-		more = lead >= 0xf0 ? 3 : lead >= 0xe0 ? 2 : 1;
-		least = more == 3 ? 0x10000 : more == 2 ? 0x800 : 0x80;
-		if ((size_t)(end - at) < more)
-			return false;
-		point = lead & (0x3fu >> more);
-		for (; more; more--, at++) {
-			if ((*at & 0xc0) != 0x80)
-				return false;
-			point = point << 6 | (*at & 0x3f);
-		}
-		if (point < least || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff))
-			return false;
-	}
-	return true;
-}
-
 int keel_buffer_reserve_secret(struct keel_buffer *b, size_t n)
 {
 	struct keel_buffer larger;

@@ -14,9 +14,6 @@ void keel_buffer_wipe(struct keel_buffer *b);
 /* keel_buffer_reserve() for a buffer that may hold a secret already: memory that it leaves is overwritten. */
 int keel_buffer_reserve_secret(struct keel_buffer *b, size_t n);
 
-/* Well-formed UTF-8 (RFC 3629): no overlong forms, no surrogates, nothing above U+10FFFF. */
-bool keel_is_utf8(const uint8_t *text, size_t len);
-
 /* A PLAIN message (RFC 4616 2): [authzid] NUL authcid NUL passwd. Offsets into it; each part ends at the next NUL or the end. */
 struct keel_plain {
 	size_t identity, user, password;

@@ -6,6 +6,7 @@
 
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 #define SEPARATOR '\x01'
 #define SCHEME "Bearer "

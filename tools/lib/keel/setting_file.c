@@ -331,6 +331,7 @@ static int load_text(const struct keel_settings *table, const char *name, const 
 		     struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer clean = { 0 }, ready = { 0 }, path = { 0 }, taken = { 0 };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
 	struct source source = { .name = name, .line = 1, .out = &ready, .error = error };
 	const struct walk walk = { table, name, out, error, &taken };
 	const char *prepared, *nul;
@@ -341,9 +342,13 @@ static int load_text(const struct keel_settings *table, const char *name, const 
 		keel_setting_say(error, "%s: out of memory", name);
 		return -ENOMEM;
 	}
-	if (keel_text_normalize(&clean))
-		return complain(&source, KEEL_TEXT_UTF16);
-	source.at = clean.len ? (const char *)clean.data : "";
+	/* A comment may have any bytes, so the text is not validated as a whole. */
+	ret = keel_text_normalize(&clean, NULL, &cause);
+	if (ret) {
+		keel_setting_say(error, "%s: %s", name, keel_buffer_text(&cause));
+		return ret == -ENOMEM ? ret : -EINVAL;
+	}
+	source.at = (const char *)clean.data;
 	source.end = source.at + clean.len;
 	nul = memchr(source.at, '\0', clean.len);
 	if (nul) {

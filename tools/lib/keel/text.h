@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Text files as editors save them. Pure. */
+/* Text files as editors save them. A byte order mark or the user names the encoding; it is never guessed. */
 #ifndef KEEL_TEXT_H
 #define KEEL_TEXT_H
 
@@ -7,6 +7,7 @@
 
 #include "tools/lib/keel/buffer.h"
 
+/* For a stream that is read in pieces, and therefore not converted. */
 #define KEEL_TEXT_UTF16 "the file is in UTF-16: save it as UTF-8"
 
 /* Returns the length of the UTF-8 byte order mark that text begins with, or 0. */
@@ -20,21 +21,20 @@ static inline bool keel_text_is_utf16(const void *text, size_t n)
 	return n >= 2 && (!memcmp(text, "\xff\xfe", 2) || !memcmp(text, "\xfe\xff", 2));
 }
 
-/* Removes a byte order mark, and turns CRLF and CR into LF. Returns 0, or -EILSEQ for KEEL_TEXT_UTF16. */
-static inline int keel_text_normalize(struct keel_buffer *text)
-{
-	size_t len = 0;
+/* Returns the number of the line that follows the first n bytes. Lines end in LF, CRLF or CR. */
+unsigned keel_text_line(const void *text, size_t n);
 
-	if (keel_text_is_utf16(text->data, text->len))
-		return -EILSEQ;
-	for (size_t i = keel_text_bom(text->data, text->len); i < text->len; i++) {
-		const bool cr = text->data[i] == '\r';
+/*
+ * Converts a file to UTF-8 from the encoding of its byte order mark or, without a mark, from encoding, which is a name
+ * of iconv(3). If that is NULL or empty too, the bytes stay as they are: keel_utf8_check() validates them. The buffer's
+ * limit applies to the result too. Returns 0, or -errno with the cause appended to error, which may be NULL.
+ */
+int keel_text_decode(struct keel_buffer *text, const char *encoding, struct keel_buffer *error);
 
-		text->data[len++] = cr ? '\n' : text->data[i];
-		i += cr && i + 1 < text->len && text->data[i + 1] == '\n';
-	}
-	text->len = len;
-	return 0;
-}
+/*
+ * keel_text_decode(), which then removes the byte order mark and the end mark of DOS, and turns CRLF and CR into LF.
+ * After a success, text->data is not NULL and a NUL follows the text.
+ */
+int keel_text_normalize(struct keel_buffer *text, const char *encoding, struct keel_buffer *error);
 
 #endif

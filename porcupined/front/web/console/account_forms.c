@@ -107,8 +107,31 @@ static const struct view_field creation_fields[] = {
 	{ 0 },
 };
 
+static const struct view_choice encodings[] = {
+	{ "", "Unicode (UTF-8 or UTF-16)" },
+	{ "windows-1252", "Western European (Windows-1252)" },
+	{ "windows-1250", "Central European (Windows-1250)" },
+	{ "windows-1251", "Cyrillic (Windows-1251)" },
+	{ "windows-1253", "Greek (Windows-1253)" },
+	{ "windows-1254", "Turkish (Windows-1254)" },
+	{ "windows-1255", "Hebrew (Windows-1255)" },
+	{ "windows-1256", "Arabic (Windows-1256)" },
+	{ "windows-1257", "Baltic (Windows-1257)" },
+	{ "windows-1258", "Vietnamese (Windows-1258)" },
+	{ "windows-874", "Thai (Windows-874)" },
+	{ "cp932", "Japanese (Shift JIS)" },
+	{ "cp949", "Korean (Windows-949)" },
+	{ "gb18030", "Simplified Chinese (GB18030)" },
+	{ "big5", "Traditional Chinese (Big5)" },
+	{ "macintosh", "Western European (Mac OS Roman)" },
+	{ 0 },
+};
+
 static const struct view_field import_fields[] = {
 	{ "base64", "CSV file", VIEW_INPUT_FILE, "Up to 1 MB, as a spreadsheet saves it." },
+	{ "encoding", "Encoding", VIEW_INPUT_CHOICE,
+	  "Excel's format \"CSV UTF-8\" is Unicode. Its plain \"CSV\" has the encoding of the computer's language.",
+	  .choices = encodings, .optional = true },
 	{ "domain", "Domain", .hint = "For user names without one.", .optional = true },
 	{ "dry_run", "Only check the file", VIEW_INPUT_CHECK },
 	{ 0 },

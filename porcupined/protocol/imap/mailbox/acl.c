@@ -6,7 +6,7 @@
 #include "porcupined/protocol/imap/mailbox/rights.h"
 #include "porcupined/protocol/imap/session.h"
 #include "porcupined/protocol/imap/string.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 #define IDENTIFIER_MAX 1024 /* bytes, with the NUL */
 /* RFC 4314 4: any of these allows MYRIGHTS. */

@@ -6,7 +6,7 @@
 #include "porcupined/protocol/imap/string.h"
 #include "porcupined/message/utf7.h"
 #include "porcupined/message/utf8.h"
-#include "tools/lib/keel/credential.h"
+#include "tools/lib/keel/utf8.h"
 
 #define WIRE_MAX (4 * IMAP_NAME_MAX) /* octets on the wire: at worst 6 for a character of one and another behind it */
 

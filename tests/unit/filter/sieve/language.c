@@ -159,9 +159,10 @@ static const struct example syntax_errors[] = {
 	{ "if header :comparator \"i;ascii-numeric\" \"a\" \"b\" {}", "needs require \"comparator-i;ascii-numeric\"" },
 	{ "require \"imap4flags\"; addflag \"a\" \"b\";", "a variable name needs require" },
 	{ "keep\xc2\xa0;", "1: unexpected no-break space" },
-	{ "keep;\xe4", "1: unexpected character ä" },
+	{ "keep;\xc3\xa4", "1: unexpected character ä" },
+	{ "keep;\r\n# \xc3\xa4\r# \xe4", "3: the text is not UTF-8" },
 	{ "require \"reject\"; reject text:\na", "1: the text that begins here lacks its closing line" },
-	{ "\xff\xfek", "UTF-16" },
+	{ "\xff\xfek", "1: the text is not UTF-8" },
 };
 
 static const struct example argument_errors[] = {
@@ -253,7 +254,7 @@ START_TEST(saved_forms_compile_alike)
 	static const char *const forms[] = {
 		"require \"reject\";\nreject text:\na\n.\n;\n",
 		"\xef\xbb\xbfrequire \"reject\";\r\nreject text:\r\na\r\n.\r\n;",
-		"REQUIRE \"reject\";\rReject TEXT: \t\ra\r.\r; # Latin-1: \xe4",
+		"REQUIRE \"reject\";\rReject TEXT: \t\ra\r.\r; # \xc3\xa4",
 	};
 
 	trial.bare = true;

@@ -26,7 +26,7 @@ START_TEST(mistakes_are_warnings)
 		{ "if string :regex \"a\" \"((ab){999}){999}\" {} fileinto \"c\";", "too large", "store c; skipped 1" },
 		{ "if body :regex [\"x\", \"(a{999}){999}\", \"y\"] {} keep;", "too large", "store" },
 		{ "if string :regex \"a\" \"(a{30000}){0,32767}\" {}", "too large", "store; skipped 1" },
-		{ "fileinto \"\xc3\xa4\";\nfileinto \"\xe4\x80\";", "Windows-1252", "store ä; store ä€" },
+		{ "keep;\nredirect \"a@b_c.example\";", "does not allow _", "store; skipped 2" },
 	};
 
 	for (size_t i = 0; i < KEEL_COUNT(cases); i++) {

@@ -68,7 +68,8 @@ void *__wrap_realloc(void *p, size_t n)
 		return NULL;
 	if (allocations_left > 0)
 		allocations_left--;
-	q = malloc(n);
+	/* Recycled memory may still hold a password of the test itself. */
+	q = calloc(1, n);
 	if (!p || !q)
 		return q;
 	memcpy(q, p, malloc_usable_size(p) < n ? malloc_usable_size(p) : n);
