@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/archive/archive.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "jvm-broker/archive/directory.h"
@@ -101,20 +102,46 @@ static int compare_name(const struct archive_entry *e, const char *name, size_t 
 	return order ? order : e->name_len < len ? -1 : e->name_len > len;
 }
 
-static bool name_is_behind(const struct archive_entry *entries, uint32_t a, uint32_t b)
+static int name_compare(const struct archive_entry *a, const struct archive_entry *b)
 {
-	return compare_name(&entries[a], entries[b].name, entries[b].name_len) > 0;
+	return compare_name(a, b->name, b->name_len);
+}
+
+struct ordering {
+	const struct archive_entry *entries;
+	directory_compare_fn *compare;
+};
+
+static int index_compare(const void *one, const void *other, void *arg)
+{
+	const struct ordering *ordering = arg;
+	const uint32_t a = *(const uint32_t *)one, b = *(const uint32_t *)other;
+
+	return ordering->compare(&ordering->entries[a], &ordering->entries[b]) ?: (a > b) - (a < b);
+}
+
+uint32_t *directory_order(struct directory *d, directory_compare_fn *compare)
+{
+	struct ordering ordering = { .entries = d->entries, .compare = compare };
+	uint32_t *order = keel_arena_take(d->arena, d->a.n * sizeof(*order));
+
+	if (!order)
+		return NULL;
+	for (uint32_t i = 0; i < d->a.n; i++)
+		order[i] = i;
+	qsort_r(order, d->a.n, sizeof(*order), index_compare, &ordering);
+	return order;
 }
 
 static enum archive_reason index_names(struct directory *d)
 {
-	uint32_t *order = directory_order(d, name_is_behind);
+	uint32_t *order = directory_order(d, name_compare);
 
 	if (!order)
 		return ARCHIVE_REASON_MEMORY;
 	/* those of one name stand in the directory's order, and java takes the last */
 	for (uint32_t i = 1; i < d->a.n; i++)
-		if (!name_is_behind(d->entries, order[i], order[i - 1]))
+		if (!name_compare(&d->entries[order[i]], &d->entries[order[i - 1]]))
 			directory_refuse(&d->entries[order[i - 1]], ARCHIVE_REASON_DUPLICATE);
 	d->a.by_name = order;
 	return ARCHIVE_REASON_NONE;

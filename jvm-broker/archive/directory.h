@@ -21,9 +21,10 @@ enum archive_reason directory_jimage(struct directory *d);
 /* Takes the array for n entries. */
 enum archive_reason directory_room(struct directory *d, uint64_t n);
 
-/* All entries, in an order where none is behind the next; those that are equal stay in the directory's. From the arena; NULL: no memory. */
-uint32_t *directory_order(struct directory *d,
-			  bool (*is_behind)(const struct archive_entry *entries, uint32_t a, uint32_t b));
+typedef int directory_compare_fn(const struct archive_entry *a, const struct archive_entry *b);
+
+/* The indexes of all entries, sorted; equal ones stay in the directory's order. From the arena; NULL without memory. */
+uint32_t *directory_order(struct directory *d, directory_compare_fn *compare);
 
 static inline void directory_refuse(struct archive_entry *e, enum archive_reason reason)
 {

@@ -203,9 +203,9 @@ static enum archive_reason read_local(const struct directory *d, const struct ce
 	return ARCHIVE_REASON_NONE;
 }
 
-static bool content_is_behind(const struct archive_entry *entries, uint32_t a, uint32_t b)
+static int content_compare(const struct archive_entry *a, const struct archive_entry *b)
 {
-	return entries[a].at > entries[b].at;
+	return (a->at > b->at) - (a->at < b->at);
 }
 
 /* Entries that share octets: of two the one that begins later, and what reaches into the directory. Empty ones have none to share,
@@ -213,7 +213,7 @@ static bool content_is_behind(const struct archive_entry *entries, uint32_t a, u
 static enum archive_reason find_overlaps(struct directory *d, uint64_t directory)
 {
 	struct keel_arena_mark mark = keel_arena_mark(d->arena);
-	const uint32_t *order = directory_order(d, content_is_behind);
+	const uint32_t *order = directory_order(d, content_compare);
 	uint64_t reached = 0;
 
 	if (!order)

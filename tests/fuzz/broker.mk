@@ -8,7 +8,7 @@ $(eval $(call fuzzer,broker_java_policy,tests/fuzz/broker_java_policy.c \
 	$(patsubst %,tools/lib/keel/%.c,arena buffer cleanup cursor),,))
 $(eval $(call fuzzer,broker_container,tests/fuzz/broker_container.c \
 	$(patsubst %,jvm-broker/broker/%.c,container digest embedded format lz4 path stream unpack) tools/lib/decoder/decoder.c \
-	$(ARCHIVE) $(CLASSFILE) $(patsubst %,tools/lib/keel/%.c,arena base64 buffer cleanup cursor sort),\
+	$(ARCHIVE) $(CLASSFILE) $(patsubst %,tools/lib/keel/%.c,arena base64 buffer cleanup cursor),\
 	libarchive libcrypto libdeflate liblzma libzstd zlib,-lbz2))
 # The sanitizer's work grows with the size of an allocation, and every zstd header would get a window of 128 MiB.
 ifeq ($(VARIANT),fuzz)

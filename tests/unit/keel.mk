@@ -11,7 +11,6 @@ $(eval $(call unit,keel_credential,$(T)/credential.c $(K)/credential.c $(K)/buff
 $(eval $(call unit,keel_sasl,$(T)/sasl.c $(K)/sasl.c $(K)/base64.c $(K)/credential.c $(K)/buffer.c,,-lunistring))
 $(eval $(call unit,keel_text,$(T)/text.c $(K)/text.c $(K)/utf8.c $(K)/buffer.c,,-lunistring))
 $(eval $(call unit,keel_cursor,$(T)/cursor.c $(K)/cursor.c,,))
-$(eval $(call unit,keel_sort,$(T)/sort.c $(K)/sort.c,,))
 $(eval $(call unit,keel_assert,$(T)/assert.c $(K)/assert.c,,))
 $(eval $(call unit,keel_clock,$(T)/clock.c,,-Xlinker --wrap=clock_gettime))
 $(eval $(call unit,keel_number,$(T)/number.c,,))

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sorting in place: no memory is taken, and there is no input that makes it slow (heap sort). Equal elements end in any order. */
 #ifndef KEEL_SORT_H
 #define KEEL_SORT_H
 
-#include <stddef.h>
+#include <stdlib.h>
 
-/* Orders n elements of the size by compare, which is negative when a goes before b. */
-void keel_sort(void *elements, size_t n, size_t size, int (*compare)(const void *a, const void *b));
+/* qsort() for an array that may be NULL when it is empty, as the data of a buffer is. */
+static inline void keel_sort(void *elements, size_t n, size_t size, int (*compare)(const void *a, const void *b))
+{
+	if (n > 1)
+		qsort(elements, n, size, compare);
+}
 
 #endif
