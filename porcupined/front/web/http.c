@@ -68,6 +68,16 @@ static bool client_identify(void *arg, struct in6_addr *address)
 	return exempt;
 }
 
+static void unnamed_client_report(const struct in6_addr *balancer, const char *message)
+{
+	static struct keel_log_limit limit = { .burst = 1, .interval = 600 };
+	char address[INET6_ADDRSTRLEN] = "";
+
+	keel_count(&node_metric.unnamed_clients);
+	inet_ntop(AF_INET6, balancer, address, sizeof(address));
+	keel_log_limited(&limit, KEEL_LOG_WARNING, message, "balancer", address, NULL);
+}
+
 static enum keel_http_preamble_result preamble_parse(const uint8_t *data, size_t len, size_t *size,
 						     struct in6_addr *client)
 {
@@ -84,9 +94,25 @@ static enum keel_http_preamble_result preamble_parse(const uint8_t *data, size_t
 	return KEEL_HTTP_PREAMBLE_DONE;
 }
 
+/* A balancer passes the client's bytes through. If its header were optional, the client could send one in its place. */
+static enum keel_http_preamble_result preamble_require(const uint8_t *data, size_t len, size_t *size,
+						       struct in6_addr *client)
+{
+	const enum keel_http_preamble_result result = preamble_parse(data, len, size, client);
+
+	if (result != KEEL_HTTP_PREAMBLE_DONE || *size)
+		return result;
+	unnamed_client_report(client, "closed an HTTP connection: no PROXY header from an address in proxy.networks");
+	return KEEL_HTTP_PREAMBLE_INVALID;
+}
+
 static keel_http_preamble_parse_fn *preamble_find(void *arg, const struct in6_addr *peer)
 {
-	return keel_networks_contain(&front.loop->rules->web_proxies, peer) ? preamble_parse : NULL;
+	const struct rules *rules = front.loop->rules;
+
+	if (keel_networks_contain(&rules->http_proxies, peer))
+		return preamble_parse;
+	return keel_networks_contain(&rules->web_proxies, peer) ? preamble_require : NULL;
 }
 
 /* Local programs connect from these addresses, and so does a web server on the same machine. */
@@ -97,23 +123,14 @@ static bool address_is_own(const struct in6_addr *address)
 	return IN6_IS_ADDR_LOOPBACK(address);
 }
 
-/*
- * A proxy may pass the web ports' TLS through as it is, so that no limit can tell its clients apart. Health checks name
- * no client either, but they post nothing.
- */
+/* No limit can tell the clients of such a proxy apart. Health checks name no client either, but they post nothing. */
 static void balancer_check(const struct rules *rules, struct evhttp_request *request, const struct in6_addr *peer)
 {
-	static struct keel_log_limit limit = { .burst = 1, .interval = 600 };
-	char address[INET6_ADDRSTRLEN] = "";
-
 	if (evhttp_request_get_command(request) != EVHTTP_REQ_POST)
 		return;
 	if (address_is_own(peer) && !keel_networks_contain(&rules->proxies, peer))
 		return;
-	keel_count(&node_metric.unnamed_clients);
-	inet_ntop(AF_INET6, peer, address, sizeof(address));
-	keel_log_limited(&limit, KEEL_LOG_WARNING, "a balancer has not named its web client", "balancer", address,
-			 NULL);
+	unnamed_client_report(peer, "a balancer has not named its web client");
 }
 
 static struct sockaddr_in6 client_follow(const struct rules *rules, struct evhttp_request *request)
