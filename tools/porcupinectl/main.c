@@ -29,6 +29,8 @@
 
 #define EXIT_USAGE 2
 #define EXIT_UNREACHED 3
+/* The default of undelete.period, since --store reads no settings. A node with a shorter period then applies its own. */
+#define OFFLINE_UNDELETE_SECONDS (14 * 86400)
 #define NEEDS_NODE "this command needs a running node; omit --store"
 #define STOP_SECONDS 60
 #define MEMBER_POLL_US 100000
@@ -250,7 +252,9 @@ static json_t *verb_answer(const struct admin_verb *verb, const struct admin *ad
 static int ask_store(const struct global *global, struct listing *listing, json_t *request, json_t **answer)
 {
 	const struct admin_verb *verb = admin_find(text_of(request, "verb"));
-	struct admin admin = { .progress = on_local_progress, .store_path = global->store };
+	struct admin admin = { .progress = on_local_progress,
+			       .store_path = global->store,
+			       .undelete_seconds = OFFLINE_UNDELETE_SECONDS };
 	/* In this order: closing the channel ends the delegate, which its parent may no longer signal. */
 	KEEL_CLEANUP(delegate_exit) struct delegate delegate = { 0 };
 	KEEL_AUTO_CLOSE int channel = -1;
