@@ -201,7 +201,7 @@ int book_open(struct manager *m, const struct book_source *source, enum manager_
 	ret = book_compile_tables(book, error);
 	if (ret)
 		return ret;
-	found = lint_policy(&book->engine, &book->devices, path);
+	found = lint_policy(&book->engine, path);
 	json_array_extend(book->warnings, found);
 	*out = keel_take(book);
 	return 0;

@@ -3,7 +3,7 @@ ACCESS := $(patsubst %,daemons/policyd/access/%.c,bytecode call cgroup classes d
 $(eval $(call library,access,$(ACCESS)))
 AUDIT := $(patsubst %,daemons/policyd/audit/%.c,chain rotation verify writer)
 $(eval $(call library,audit,$(AUDIT)))
-$(eval $(call library,policylint,$(patsubst %,daemons/policyd/lint/%.c,lint port symbol)))
+$(eval $(call library,policylint,$(patsubst %,daemons/policyd/lint/%.c,lint symbol)))
 $(eval $(call library,policylower,daemons/policyd/lower/lower.c))
 $(eval $(call library,policymodule,$(patsubst %,daemons/policyd/module/%.c,image installed keyring signer)))
 
@@ -19,6 +19,6 @@ $(eval $(call program,policyd,$(POLICYD),audit policylint policylower policymodu
 	libbpf libnl-genl-3.0 libevent libevent_pthreads libcrypto libconfig jansson libsystemd liblzma zlib libzstd,))
 $(eval $(call install_program,policyd,$(SBINDIR)))
 $(eval $(call install,daemons/policyd/policyd.service daemons/policyd/policyd-required.service,$(UNITDIR),644))
-$(eval $(call install_settings,policyd,osnc,saved_policy=/run/osnc/saved.policy audit.distinct=true audit.max_size=64M))
+$(eval $(call install_settings,policyd,osnc,audit.max_size=64M))
 endif
 $(eval $(call install,$(wildcard daemons/policyd/policies/*.policy),$(DATADIR)/osnc/policies,644))

@@ -113,8 +113,8 @@ static int on_error(struct sockaddr_nl *from, struct nlmsgerr *error, void *arg)
 {
 	static struct keel_log_limit limit = { .burst = 3, .interval = 60 };
 
-	/* -ENOENT: who asked has given up, and was refused. -EOPNOTSUPP: an older module lacks the command. */
-	if (error->error && error->error != -ENOENT && error->error != -EOPNOTSUPP)
+	/* -ENOENT: who asked has given up, and was refused. */
+	if (error->error && error->error != -ENOENT)
 		keel_log_limited(&limit, KEEL_LOG_ERROR, "spine.ko refused the policy", "why", strerror(-error->error),
 				 NULL);
 	return NL_SKIP;

@@ -34,7 +34,7 @@ void spine_close(struct spine **spine);
 void spine_beat(struct spine *s);
 /* The matrix was swapped: nothing is done by the old one from the return on, in the LSM programs neither. 1; 0: there is no module, and nobody has waited; or -errno. */
 int spine_renew(const struct spine *s);
-/* Returns 0 if the module allows it, -EACCES if it refuses, -EOPNOTSUPP if it is too old, or another -errno. */
+/* Returns 0 if the module allows it, -EACCES if it refuses, or another -errno. */
 int spine_try(const struct spine *s, const struct spine_trial *trial);
 /* Differs for each load of the module; 0: it is not loaded. */
 int spine_instance(const struct spine *s);

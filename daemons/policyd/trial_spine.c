@@ -53,9 +53,6 @@ void trial_spine_run(const struct spine *spine, json_t *results)
 		/* The module has just been unloaded. */
 		if (outcome.allowed == -ENOENT)
 			return;
-		/* An older one also ignores the helpers that the verifier inlines. */
-		if (outcome.allowed == -EOPNOTSUPP)
-			outcome.setup = outcome.allowed;
 		outcome.forbidden = attempt(spine, kinds[i].forbidden, program);
 		json_object_set_new(results, kinds[i].word, trial_outcome_describe(&outcome));
 	}

@@ -114,7 +114,7 @@ int run_check(const struct given *given, char **operands, int n, json_t *answer)
 			json_array_append(errors, json_object_get(answer, "error"));
 			json_object_del(answer, "error");
 		} else {
-			json_auto_t *found = lint_policy(&book.engine, &book.devices, operands[i]);
+			json_auto_t *found = lint_policy(&book.engine, operands[i]);
 
 			json_array_extend(found, book.warnings);
 			keyrings_resolve(&book.engine.keyrings, operands[i], found);
@@ -374,7 +374,7 @@ static void change_add(json_t *changes, const struct given *given, const char *s
 		       access_verdict_word(was));
 }
 
-/* The option strict-ports, or a deny of what was not allowed anyway, changes no decision on a single device. */
+/* Naming a device that was not allowed anyway changes no decision on a single device. */
 static void ports_compare(struct book *old, struct book *new, const char *name, const struct given *given,
 			  json_t *changes)
 {

@@ -84,10 +84,6 @@ struct access_keyrings {
 	unsigned count;
 };
 
-enum access_option {
-	ACCESS_OPTION_STRICT_PORTS, /* the lack of attach on a named device counts as a ban; see OSNC_DEVICE_BANNED */
-};
-
 #define ACCESS_TEXT_MOST (4u << 20) /* octets of a policy */
 
 extern const struct policy_vocabulary access_vocabulary;
@@ -359,14 +355,10 @@ int access_request_parse(const char *subject, const char *object, const char *op
 int access_probe_init(struct access_probe *probe, const struct access_engine *origin, struct keel_arena *arena);
 int access_probe_explain(struct access_probe *probe, const struct access_request *request, struct access_answer *out);
 
-/* Whether the vector of the probe's last request has OSNC_DEVICE_BANNED. */
-bool access_probe_is_banned(const struct access_probe *probe);
-
 /* What decides a subject's attachments to the devices of OSNC_DEVICE_OPEN_KINDS, any of which can have any name. */
 struct access_ports {
-	bool may_attach;       /* to at least one device */
-	bool is_banned;        /* a ban on a named device refuses all these attachments */
-	const char *forbidden; /* a named device on which attach is refused, or NULL; borrowed from the labels */
+	bool may_attach; /* to at least one device */
+	bool is_banned;  /* a ban on a named device refuses all these attachments */
 };
 
 /* @devices is the table of the probe's origin, and @subject a domain's or manifest's name. Returns 0 or -ENOMEM. */

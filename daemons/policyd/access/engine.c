@@ -229,14 +229,6 @@ static uint32_t function_marks(const struct access_engine *engine, unsigned sour
 	return OSNC_FUNCTION_UNLISTED;
 }
 
-/* See OSNC_DEVICE_BANNED. A device without a type can be named, by a revocation or by name!=. */
-static uint32_t device_marks(const struct access_engine *engine, uint32_t allowed, uint32_t banned)
-{
-	if (engine->policy->options & 1u << ACCESS_OPTION_STRICT_PORTS)
-		banned |= ~allowed;
-	return banned & 1u << OSNC_OP_ATTACH ? OSNC_DEVICE_BANNED : 0;
-}
-
 void access_vector(const struct access_engine *engine, unsigned source, unsigned target, struct osnc_access_vector *out)
 {
 	const unsigned class = target < engine->known ? engine->labels->objects[target].class : ACCESS_CLASSES;
@@ -248,8 +240,9 @@ void access_vector(const struct access_engine *engine, unsigned source, unsigned
 	if (class == ACCESS_FUNCTION)
 		out->audit = function_marks(engine, source, target);
 	if (!access_is_labelled(engine, target)) {
+		/* A device without a type can be named, by a revocation or by name!=. */
 		if (class == ACCESS_DEVICE)
-			out->audit = device_marks(engine, 0, access_revoked(engine, source, target));
+			out->audit = OSNC_DEVICE_BANNED;
 		return;
 	}
 	for (const struct policy_rule *r = engine->policy->rules; r; r = r->next) {
@@ -263,8 +256,8 @@ void access_vector(const struct access_engine *engine, unsigned source, unsigned
 	out->allow = found[POLICY_ALLOW] & ~found[POLICY_DENY] & ~revoked;
 	permitted = found[POLICY_PERMISSIVE] & ~out->allow & ~revoked;
 	out->audit |= (out->allow & found[POLICY_AUDIT]) | permitted;
-	if (class == ACCESS_DEVICE)
-		out->audit |= device_marks(engine, out->allow, found[POLICY_DENY] | revoked);
+	if (class == ACCESS_DEVICE && !(out->allow & 1u << OSNC_OP_ATTACH))
+		out->audit |= OSNC_DEVICE_BANNED;
 }
 
 bool access_are_alike(const struct access_engine *engine, unsigned one, unsigned other)

@@ -86,14 +86,6 @@ int access_probe_explain(struct access_probe *probe, const struct access_request
 	return 0;
 }
 
-bool access_probe_is_banned(const struct access_probe *probe)
-{
-	struct osnc_access_vector vector;
-
-	access_vector(&probe->engine, probe->source, probe->target, &vector);
-	return vector.audit & OSNC_DEVICE_BANNED;
-}
-
 int access_probe_ports(struct access_probe *probe, const struct access_module_table *devices, const char *subject,
 		       struct access_ports *out)
 {
@@ -113,12 +105,10 @@ int access_probe_ports(struct access_probe *probe, const struct access_module_ta
 		ret = access_probe_explain(probe, &request, &answer);
 		if (ret)
 			return ret;
-		if (answer.verdict != OSNC_ACCESS_REFUSED) {
+		if (answer.verdict != OSNC_ACCESS_REFUSED)
 			out->may_attach = true;
-		} else if (entry->key.kind == OSNC_DEVICE_KEY_NAMED) {
-			out->forbidden = request.object.facts[0];
-			out->is_banned |= access_probe_is_banned(probe);
-		}
+		else if (entry->key.kind == OSNC_DEVICE_KEY_NAMED)
+			out->is_banned = true;
 	}
 	return 0;
 }

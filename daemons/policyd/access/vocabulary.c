@@ -55,6 +55,6 @@ static const struct policy_class classes[ACCESS_CLASSES] = {
 			      .caseless = 1u << ACCESS_BYTECODE_DIGEST | 1u << ACCESS_BYTECODE_SIGNED },
 };
 
-static const char *const options[] = { [ACCESS_OPTION_STRICT_PORTS] = "strict-ports" };
+static const char *const options[] = { "strict-ports" };
 
 const struct policy_vocabulary access_vocabulary = { classes, ACCESS_CLASSES, ACCESS_DOMAIN, options, COUNT(options) };

@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemons/policyd/lint/port.h"
 #include "daemons/policyd/lint/symbol.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -400,13 +399,11 @@ static void lint_functions(struct lint *lint)
 	}
 }
 
-json_t *lint_policy(const struct access_engine *engine, const struct access_module_table *devices, const char *name)
+json_t *lint_policy(const struct access_engine *engine, const char *name)
 {
 	const struct policy *policy = engine->policy;
 	struct lint lint = { .policy = policy, .labels = engine->labels, .name = name, .warnings = json_array() };
 
-	/* first, so that WARNINGS_MAX never hides these */
-	ports_check(engine, devices, name, lint.warnings);
 	for (lint.group = policy->groups; lint.group; lint.group = lint.group->next)
 		for (const struct policy_matcher *matcher = lint.group->matchers; matcher; matcher = matcher->next) {
 			lint.line = lint.group->place.line;

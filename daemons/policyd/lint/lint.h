@@ -8,10 +8,10 @@
 #include "daemons/policyd/access/access.h"
 
 /*
- * Returns a new array of warnings, each "NAME:LINE: text", or NULL without memory. @devices is the engine's table.
+ * Returns a new array of warnings, each "NAME:LINE: text", or NULL without memory.
  * Looks up the policy's executable paths in the file system, and its functions in the running kernel.
  */
-json_t *lint_policy(const struct access_engine *engine, const struct access_module_table *devices, const char *name);
+json_t *lint_policy(const struct access_engine *engine, const char *name);
 /* The same for the operands of policyctl revoke, without the prefix. Looks functions up in the running kernel. */
 json_t *lint_revocation(const char *subject, const char *object, const char *operation);
 

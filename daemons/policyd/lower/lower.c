@@ -123,7 +123,7 @@ static int lower_compare(struct access_probe *probe, const struct access_request
 
 	if (ret || !answer_is_stricter(&found, answer))
 		return ret;
-	if (relation == LOWER_POSSIBLE && !access_probe_is_banned(probe))
+	if (relation == LOWER_POSSIBLE && found.verdict == OSNC_ACCESS_ALLOWED)
 		return 0;
 	*answer = found;
 	cause->relation = relation;

@@ -12,7 +12,6 @@
 #define BOND "osnc-test-bond"
 #define DTE "policy dte; domain a = process; type bond = device name=" BOND "; allow a bond : attach;"
 #define PORT "type port = device name=eth0;"
-#define STRICT "option strict-ports;"
 #define MANIFEST \
 	"manifest a = process { attach device name=" BOND "; } manifest b = process uid=7 { attach device name=eth0; }"
 
@@ -50,22 +49,20 @@ static const struct example {
 	const char *revoked; /* the object on which the subject loses attach, or NULL */
 	enum osnc_access_verdict verdict;
 } examples[] = {
-	{ DTE PORT, NULL, OSNC_ACCESS_ALLOWED },
-	{ DTE PORT STRICT, NULL, OSNC_ACCESS_REFUSED },
-	{ DTE PORT STRICT "allow a port : attach; audit a port : attach;", NULL, OSNC_ACCESS_ALLOWED },
-	{ DTE PORT STRICT "permissive a port : attach;", NULL, OSNC_ACCESS_PERMITTED },
+	{ DTE PORT, NULL, OSNC_ACCESS_REFUSED },
+	{ DTE PORT "option strict-ports;", NULL, OSNC_ACCESS_REFUSED },
+	{ DTE PORT "allow a port : attach; audit a port : attach;", NULL, OSNC_ACCESS_ALLOWED },
+	{ DTE PORT "permissive a port : attach;", NULL, OSNC_ACCESS_PERMITTED },
 	{ DTE PORT "deny a port : attach;", NULL, OSNC_ACCESS_REFUSED },
 	{ DTE PORT "deny a port : attach; permissive a port : attach;", NULL, OSNC_ACCESS_PERMITTED },
-	{ DTE PORT, "port", OSNC_ACCESS_REFUSED },
+	{ DTE PORT "allow a port : attach;", "port", OSNC_ACCESS_REFUSED },
 	/* eth0 is named, but has no type. */
 	{ DTE, "device name=eth0", OSNC_ACCESS_REFUSED },
-	{ DTE "type rest = device name!=eth0;", NULL, OSNC_ACCESS_ALLOWED },
-	{ DTE STRICT "type rest = device name!=eth0;", NULL, OSNC_ACCESS_REFUSED },
+	{ DTE "type rest = device name!=eth0;", NULL, OSNC_ACCESS_REFUSED },
 	/* No port is named. */
-	{ DTE STRICT "type rest = device name!=" BOND "; deny a rest : attach;", NULL, OSNC_ACCESS_ALLOWED },
-	{ DTE STRICT "type rest = device name=\"*\"; deny a rest : attach;", NULL, OSNC_ACCESS_ALLOWED },
-	{ "policy manifest;" MANIFEST, NULL, OSNC_ACCESS_ALLOWED },
-	{ "policy manifest;" STRICT MANIFEST, NULL, OSNC_ACCESS_REFUSED },
+	{ DTE "type rest = device name!=" BOND "; deny a rest : attach;", NULL, OSNC_ACCESS_ALLOWED },
+	{ DTE "type rest = device name=\"*\"; deny a rest : attach;", NULL, OSNC_ACCESS_ALLOWED },
+	{ "policy manifest;" MANIFEST, NULL, OSNC_ACCESS_REFUSED },
 };
 
 static const struct access_request request = { { ACCESS_PROCESS }, { ACCESS_DEVICE, { BOND } }, OSNC_OP_ATTACH };
@@ -144,7 +141,7 @@ START_TEST(netlink_error_is_an_error)
 	struct access_answer answer;
 	struct fixture f;
 
-	fixture_init(&f, &(struct example){ DTE PORT STRICT });
+	fixture_init(&f, &(struct example){ DTE PORT });
 	link_error = -EMSGSIZE;
 	ck_assert_int_eq(fixture_explain(&f, &answer), -EMSGSIZE);
 	/* A policy may be asked about a device of another machine. */

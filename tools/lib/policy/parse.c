@@ -421,7 +421,6 @@ static int take_option(struct policy_parser *p)
 			keel_buffer_printf(p->error, "%s%s", i ? ", " : "; the options are: ", v->options[i]);
 		return -EINVAL;
 	}
-	p->policy.options |= 1u << option;
 	ret = policy_next(p);
 	return ret ? ret : policy_take_symbol(p, ';');
 }

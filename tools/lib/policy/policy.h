@@ -32,7 +32,7 @@ struct policy_vocabulary {
 	const struct policy_class *classes;
 	unsigned n;
 	unsigned domain; /* the class of the policy's own groups: its one fact is the name, and a domain or manifest holds the object so called */
-	const char *const *options; /* the words of the statement "option"; the index is the bit */
+	const char *const *options; /* the words of the statement "option", which has no effect */
 	unsigned n_options;
 };
 
@@ -126,7 +126,6 @@ struct policy {
 	unsigned n_groups;
 	const struct policy_rule *rules;
 	unsigned n_rules;
-	uint32_t options; /* a bit for each of the vocabulary's that the text sets */
 };
 
 /*

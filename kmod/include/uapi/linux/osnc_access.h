@@ -354,7 +354,7 @@ struct osnc_bytecode_facts {
  * change, so an attachment to one, or above one, is also decided for each named device with OSNC_DEVICE_BANNED.
  */
 #define OSNC_DEVICE_OPEN_KINDS(X) X("bond") X("bridge") X("team") X("vrf") X("vxlan") X("batadv") X("openvswitch")
-#define OSNC_DEVICE_BANNED (1u << 31) /* in a device's audit: attach is denied, revoked or, by an option, not allowed */
+#define OSNC_DEVICE_BANNED (1u << 31) /* in a device's audit: attach is not allowed */
 
 /*
  * The map "modules" gives the SID of a kernel module. Names that the policy treats alike share a class number, and so

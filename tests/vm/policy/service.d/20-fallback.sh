@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2154 # variables of service
 set -euo pipefail
-# The last good policy survives a restart with an invalid policy file and a damaged saved one.
+# The last good policy survives a restart with an invalid policy file and a damaged saved one. So does a loaded policy.
 
 part_run() {
 	local said copy=/var/lib/osnc/last-good.policy
@@ -12,8 +12,8 @@ part_run() {
 	[[ $copy -ef $copy.before ]] || fail 'an unchanged policy is written again'
 	policyd_stop
 	echo 'allow barred bpf load;' >>"$policy"
-	echo damaged >/run/saved
-	policyd_start build/default/bin/policyd --set saved_policy=/run/saved
+	echo damaged >/run/osnc/saved.policy
+	policyd_start build/default/bin/policyd
 	said=$(policyctl status)
 	[[ $said == *"policy $policy,"*"policy refused: $policy:"*'last good policy is active'* ]] || fail "$said"
 	install -D /run/attempt /run/fallback/new
@@ -23,8 +23,11 @@ part_run() {
 	activate ''
 	[[ $(policyctl status) != *'policy refused'* ]] || fail 'the error outlives the fix'
 
-	cp "$policy" /run/trial.policy
+	policy=/run/trial.policy policy_write 'domain barred = process exe="/run/fallback/barred";'
 	policyctl load /run/trial.policy >/dev/null 2>&1
+	policyd_stop
+	policyd_start build/default/bin/policyd
+	creates EPERM /run/fallback/barred
 	echo 'allow;' >>"$policy"
 	! policyctl load 2>/dev/null || fail 'an invalid policy is loaded'
 	[[ $(policyctl status) == *'policy /run/trial.policy,'*'the policy above stays active'* ]] || fail "$(policyctl status)"

@@ -43,8 +43,6 @@ poll_is_followed() {
 part_run() {
 	cp /usr/bin/perl /run/poller
 	repeats_check permitted 'permissive poller bpf : *;'
-	policyd_stop
-	policyd_start build/default/bin/policyd --set audit.distinct=true
 	repeats_check refused ''
 	repeats_check allowed 'allow poller bpf : *; audit poller bpf : *;'
 	readers_check

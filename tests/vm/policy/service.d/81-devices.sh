@@ -36,14 +36,14 @@ lower_refuses() {
 	[[ $(</run/said) == *'the access policy forbids'* ]] || fail "$*: $(</run/said)"
 }
 
-# lower_options_check CAUSE: the verdicts on the bond are the same before and after the device right has joined it
-lower_options_check() {
+# lower_bond_check CAUSE: the verdicts on the bond are the same before and after the device right has joined it
+lower_bond_check() {
 	local rest
-	lower_ban right 'option strict-ports;'
+	lower_ban right
 	lower_attaches EPERM "refused*$1" pair
 	lower_attaches good 'allowed*' third
 	for rest in 'name="*"' 'name!=pair'; do
-		activate "option strict-ports; type open = device name=pair; type rest = device $rest;" \
+		activate "type open = device name=pair; type rest = device $rest;" \
 			'allow system open : *; deny system rest : *;'
 		lower_attaches good 'allowed*' pair
 	done
@@ -81,7 +81,7 @@ lower_devices_check() {
 	lower_attaches EPERM 'refused*more than 1024 lower devices' floor2
 
 	# The banned device could join one of these, or the master below it.
-	lower_ban right 'deny own shut : attach;'
+	lower_ban right 'allow system shut : attach; deny own shut : attach;'
 	lower_attaches good 'allowed*' pair
 	for device in floor0 pair; do
 		ip link set $device xdpgeneric object build/bpf/tests/vm/xdp/lists.bpf.o section xdp
@@ -98,12 +98,8 @@ lower_devices_check() {
 	recorded 'verdict:refused*operation:attach,object:device name=right*'
 	[[ $(control_ask '{"verb": "explain", "subject": "process uid=0", "object": "device name=pair",'\
 ' "operation": "attach"}') == *refused*'"possible_lower"'*right* ]] || fail 'the daemon explains it otherwise'
-	lower_options_check 'device right, which can become a lower device later'
+	lower_bond_check 'device right, which can become a lower device later'
 
-	# Without the option, the lack of a permission is not a ban, and the load warns of that.
-	lower_ban right
-	lower_attaches good 'allowed*' pair
-	[[ $(policyctl load 2>&1) == *'system may not attach to the device right'*strict-ports* ]] || fail 'no warning'
 	activate 'type open = device name=pair;' 'allow system open : *;'
 	policyctl revoke system 'device name=right' attach >/dev/null
 	expect 'a link to a bond after a revocation on a device without a type' EPERM "$(/run/attempt link pair)"
@@ -137,7 +133,7 @@ lower_devices_check() {
 	policyctl revoke own 'device name=left' install >/dev/null
 	expect 'extensions barred by a revocation' early "$($hand barred fourth)"
 	ip link set renamed name right
-	lower_options_check 'lower device right'
+	lower_bond_check 'lower device right'
 
 	# A policy that does not name the lower device works as before.
 	for pattern in '' 'name="*"'; do
