@@ -356,7 +356,10 @@ static void status(struct keel_control_call *call, json_t *request, void *arg)
 	struct spined *spined = arg;
 	json_t *result = json_pack("{s:i, s:s, s:i}", "pid", (int)getpid(), "version", OSNC_VERSION, "refused",
 				   (int)spined->refusals);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer retired = { 0 };
 
+	if (keel_retired_describe(&spined_settings_table, spined->settings, &retired))
+		json_object_set_new(result, "retired", json_string(keel_buffer_text(&retired)));
 	/* the entries can hold keys */
 	if (!keel_control_uid(call))
 		json_object_set_new(result, "not_restored", restore_failures(spined));

@@ -98,13 +98,11 @@ static int refused_program(const struct kernel_wish *wish, const struct kernel_r
 	return -1;
 }
 
-/* Sets *@text to a new string, or to NULL if the module stores no notes. */
+/* Sets *@text to a new string. */
 static int order_write_note(const struct order *order, char **text, struct keel_buffer *error)
 {
 	json_auto_t *note = options_record(order->request, order->caller.uid);
 
-	if (!kernel_has_notes(&order->spined->kernel))
-		return 0;
 	if (json_object_size(order->map_names))
 		json_object_set(note, "maps", order->map_names);
 	*text = json_dumps(note, JSON_COMPACT);
@@ -124,8 +122,6 @@ static const char *order_needs_contract(const struct order *order, const struct 
 		return "";
 	if (wish->rate != OSNC_SPINE_RATE_MAX || wish->burst != UINT32_MAX)
 		return "\na budget needs a bounded cost; without a rate and a burst, root can install this program";
-	if (!kernel_has_notes(&order->spined->kernel))
-		return "\nthe loaded spine.ko is too old to run root's program without the contract; reload the module";
 	return NULL;
 }
 

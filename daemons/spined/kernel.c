@@ -255,13 +255,6 @@ static int note_request(struct keel_netlink *kernel, uint32_t device, const char
 	return keel_netlink_ask(kernel, message, OSNC_SPINE_ATTR_MAX, note_parse, note, &error);
 }
 
-bool kernel_has_notes(struct keel_netlink *kernel)
-{
-	json_auto_t *note = NULL;
-
-	return note_request(kernel, 0, "none", 0, &note) != -EOPNOTSUPP;
-}
-
 json_t *kernel_note(struct keel_netlink *kernel, const json_t *extension)
 {
 	const char *device = json_string_value(json_object_get(extension, "device"));

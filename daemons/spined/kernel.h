@@ -44,9 +44,6 @@ int kernel_install(struct keel_netlink *kernel, const struct kernel_wish *wish, 
 int kernel_remove(struct keel_netlink *kernel, uint32_t device, const char *name, uint32_t owner,
 		  struct keel_buffer *error);
 
-/* Whether the loaded spine.ko stores notes and accepts unbounded handlers; that of release 0.2.0 does neither. */
-bool kernel_has_notes(struct keel_netlink *kernel);
-
 /* Returns the note of an extension of kernel_extensions() as a new object, or NULL if it has none. */
 json_t *kernel_note(struct keel_netlink *kernel, const json_t *extension);
 

@@ -100,7 +100,7 @@ int order_confine(const struct order *order, struct kernel_wish *wish, struct ke
 	if (!order->owner || !sees_packets)
 		return 0;
 	ret = traffic_lookup(settings, order->owner, &wish->confine, error);
-	if (ret || wish->confine.count || !settings->tenant_confine)
+	if (ret || wish->confine.count)
 		return ret;
 	keel_buffer_printf(error,
 			   "user %u has been granted no traffic; root can add an entry such as "

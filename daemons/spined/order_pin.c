@@ -100,9 +100,6 @@ static json_t *pin_create(const struct order *order, const struct object_map_nam
 	snprintf(path, sizeof(path), OBJECT_PIN_ROOT "%s", pin->name);
 	if (order->owner)
 		return json_sprintf("a tenant's extension ignores the pin %s; fill the map with spinectl map", path);
-	if (!order->spined->settings->pin_maps)
-		return json_sprintf("%s not found, so the map is private; fill it with spinectl map, or set pin_maps",
-				    path);
 	fd = bpf_map_get_fd_by_id(pin->id);
 	if (fd < 0 || bpf_obj_pin(fd, path))
 		return json_sprintf("cannot pin %s: %s; fill the map with spinectl map", path, strerror(errno));

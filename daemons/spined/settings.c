@@ -14,11 +14,9 @@ static const struct keel_setting rows[] = {
 	  .help = "Log level: error, warning, notice, info (one line per change) or debug." },
 	{ "pins", KEEL_SETTING_STRING, AT(pins), "/sys/fs/bpf/spine", .restart = true,
 	  .help = "The bpffs directory in which the links of entry programs are pinned." },
-	{ "pin_maps", KEEL_SETTING_BOOL, AT(pin_maps), "false",
-	  .help = "Create the missing pins of the maps that root's XDP programs declare as pinned by name." },
 	{ "load_time", KEEL_SETTING_SECONDS, AT(load_seconds), "1m", 1, 3600,
 	  .help = "Time limit for loading and verifying the programs of one object file." },
-	{ "device_wait", KEEL_SETTING_SECONDS, AT(device_wait_seconds), "0s", 0, 60,
+	{ "device_wait", KEEL_SETTING_SECONDS, AT(device_wait_seconds), "10s", 0, 60,
 	  .help = "How long the start waits for the lower devices of restore.devices to appear." },
 	{ "control.path", KEEL_SETTING_STRING, AT(control_path), "/run/spined/control", .restart = true,
 	  .help = "The control socket for spinectl." },
@@ -36,10 +34,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Maximum extensions per tenant and device, and concurrent loads per tenant." },
 	{ "tenant.device", KEEL_SETTING_BOOL, AT(tenant_device), "false", .restart = true,
 	  .help = "Give /dev/spine to control.group, so that tenants can create endpoints and regions." },
-	{ "tenant.confine", KEEL_SETTING_BOOL, AT(tenant_confine), "false",
-	  .help = "Refuse the packet handlers of tenants that have no entry in tenant.traffic." },
 	{ "tenant.traffic", KEEL_SETTING_STRINGS, AT(tenant_traffic), "",
-	  .help = "The packets that each tenant's extensions get, such as 'alice: udp port 5000-5999, dst 192.0.2.7'." },
+	  .help = "The packets that each tenant's extensions get, such as 'alice: udp port 5000-5999, dst 192.0.2.7'; a tenant without an entry gets none." },
 	{ "restore.devices", KEEL_SETTING_STRINGS, AT(restore_devices), "",
 	  .help = "Devices to create, each as the arguments of spinectl device add, such as 'spine0 eth0 --cpu 1'." },
 	{ "restore.extensions", KEEL_SETTING_STRINGS, AT(restore_extensions), "",
@@ -53,6 +49,20 @@ static const struct keel_setting rows[] = {
 	{ "router.bypass_vlan", KEEL_SETTING_BOOL, AT(router_bypass[ROUTER_BYPASS_VLAN]), "false",
 	  .help = "Let the router run on a device with VLANs; safe only if the driver does not strip tags." },
 };
+
+static const struct keel_retired retired[] = {
+	{ .name = "pin_maps", .value = "true",
+	  .sentence = "Missing pins of the maps that root's programs declare as pinned by name are always created." },
+	{ .name = "tenant.confine", .value = "true",
+	  .sentence = "A tenant gets only the packets that tenant.traffic grants; an entry such as 'alice: any' grants all." },
+};
 /* clang-format on */
 
-const struct keel_settings spined_settings_table = { rows, KEEL_COUNT(rows), sizeof(struct spined_settings) };
+const struct keel_settings spined_settings_table = {
+	.rows = rows,
+	.n = KEEL_COUNT(rows),
+	.size = sizeof(struct spined_settings),
+	.retired = retired,
+	.n_retired = KEEL_COUNT(retired),
+	.offset_retired = AT(retired),
+};

@@ -2,7 +2,7 @@
 #ifndef SPINED_SETTINGS_H
 #define SPINED_SETTINGS_H
 
-#include "tools/lib/keel/setting.h"
+#include "tools/lib/keel/retired.h"
 
 /* The features of the host stack that the operator may let the router bypass. */
 enum router_bypass {
@@ -14,14 +14,13 @@ enum router_bypass {
 };
 
 struct spined_settings {
+	struct keel_retired_use retired;
 	int log_level;
 	char *pins;
-	bool pin_maps;
 	uint64_t load_seconds;
 	char *control_path, *control_group;
 	bool tenant_device;
 	uint64_t tenant_priority, tenant_rate, tenant_burst, tenant_memory, tenant_extensions;
-	bool tenant_confine;
 	char **tenant_traffic;
 	char **restore_devices, **restore_extensions;
 	uint64_t device_wait_seconds;

@@ -9,7 +9,7 @@ $(eval $(call skeletons,$(B)/daemons/spined/entry.o,bpf/ext/spine_entry))
 $(eval $(call skeletons,$(B)/daemons/spined/stand_in.o,bpf/ext/spine_closed))
 $(eval $(call install_program,spined,$(SBINDIR)))
 $(eval $(call install,daemons/spined/spined.service,$(UNITDIR),644))
-$(eval $(call install_settings,spined,osnc,tenant.device=true tenant.confine=true device_wait=10s pin_maps=true))
+$(eval $(call install_settings,spined,osnc,tenant.device=true))
 endif
 
 # Array initialisers that map the C library's system call numbers to their names.

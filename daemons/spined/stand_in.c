@@ -48,9 +48,6 @@ static bool extension_serves(struct keel_netlink *kernel, const json_t *extensio
 		return !strcmp(member_text(extension, "name"), name);
 	if (json_object_get(entry, "name"))
 		return member_equal(extension, entry, "name");
-	/* The spined of release 0.2.0 left no note. An upgrade must not close a device whose filter runs. */
-	if (!note)
-		return member_equal(extension, entry, "on_failure");
 	return member_equal(note, entry, "file") && member_equal(note, entry, "program");
 }
 
@@ -115,8 +112,8 @@ static void stand_in_remove(struct keel_netlink *kernel, const json_t *extension
 	const json_int_t owner = json_integer_value(json_object_get(extension, "owner"));
 	json_auto_t *note = kernel_note(kernel, extension);
 
-	/* Anything else of such a name is a user's. A module that stores no notes leaves only the name to go by. */
-	if (!json_object_get(note, "stand_in") && kernel_has_notes(kernel))
+	/* Anything else of such a name is a user's. */
+	if (!json_object_get(note, "stand_in"))
 		return;
 	if (kernel_remove(kernel, if_nametoindex(device), name, (uint32_t)owner, &error))
 		keel_log(KEEL_LOG_ERROR, "cannot remove a stand-in", "device", device, "name", name, "why",

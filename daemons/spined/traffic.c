@@ -96,8 +96,6 @@ static void extension_confine(const json_t *extension, const struct spined_setti
 	if (!owner || !device || !traffic_is_handled(extension))
 		return;
 	ret = traffic_lookup(settings, owner, &list, &error);
-	if (!ret && !list.count && !settings->tenant_confine)
-		return;
 	match_list_format(list.match, list.count, &text);
 	keel_buffer_puts(&text, list.count ? "" : "none");
 	if (!ret && before && !strcmp(before, keel_buffer_text(&text)))

@@ -19,7 +19,7 @@ bool traffic_is_handled(const json_t *extension);
 
 /*
  * Brings the installed extensions in line with the settings, and logs each change. An extension whose owner has no entry
- * loses its traffic under tenant.confine, and otherwise stays as it is: an unresolvable name must not lift a confinement.
+ * loses its traffic.
  */
 void traffic_enforce(const struct spined_settings *settings, struct keel_netlink *kernel);
 

@@ -239,6 +239,8 @@ void show_status(const struct given *given, const json_t *answer, FILE *out)
 
 	fprintf(out, "spined %s, process %lld, %lld extensions refused since it started\n", word(answer, "version"),
 		number(answer, "pid"), number(answer, "refused"));
+	if (json_object_get(answer, "retired"))
+		fprintf(out, "warning: %s\n", word(answer, "retired"));
 	json_array_foreach(json_object_get(answer, "not_restored"), i, failure)
 		fprintf(out, "not restored: \"%s\": %s\n", word(failure, "entry"), word(failure, "why"));
 	json_array_foreach(json_object_get(answer, "bypassed"), i, failure)

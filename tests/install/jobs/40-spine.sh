@@ -24,7 +24,7 @@ job_first_boot() {
 		restore: { devices = [ "spine0 wire0" ]; extensions = [ "spine0 /usr/lib/spine/counter.bpf.o" ]; };
 	END
 	# For the tenants of later jobs.
-	sed -i 's|^\tconfine = true;|& traffic = [ "999: udp port 5000", "1000: udp port 5001" ];|' /etc/osnc/spined.conf
+	sed -i 's|^\tdevice = true;|& traffic = [ "999: udp port 5000", "1000: udp port 5001" ];|' /etc/osnc/spined.conf
 }
 
 # spined starts by itself, and restores both as soon as the lower device exists.
