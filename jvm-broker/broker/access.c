@@ -2,6 +2,7 @@
 #include "jvm-broker/broker/access.h"
 
 #include <errno.h>
+#include <event2/http.h>
 #include <fcntl.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
@@ -82,10 +83,14 @@ static int users_read(struct access *access, const char *path, struct keel_buffe
 
 int access_init(const struct broker_settings *s, struct access *access, struct keel_buffer *error)
 {
+	static char *const loopback[] = { "127.0.0.0/8", "::1", NULL };
+	/* Loopback is not the setting's default: that would open a broker with only access.users to a local proxy. */
+	const bool configured = *s->access_users || (s->access_networks && s->access_networks[0]);
 	int ret;
 
-	*access = (struct access){ .restricted = *s->access_users || (s->access_networks && s->access_networks[0]) };
-	ret = keel_networks_parse(s->access_networks, &access->networks, "access.networks", error);
+	*access = (struct access){ 0 };
+	ret = keel_networks_parse(configured ? s->access_networks : loopback, &access->networks, "access.networks",
+				  error);
 	if (ret)
 		return ret;
 	return *s->access_users ? users_read(access, s->access_users, error) : 0;
@@ -116,10 +121,23 @@ static bool authorization_is_valid(const struct access *access, const char *fiel
 	return valid;
 }
 
-bool access_admits(const struct access *access, const char *address, const char *authorization)
+/* RFC 7239, and the fields that proxies used before it */
+static bool request_is_forwarded(const struct evkeyvalq *headers)
 {
-	const struct in6_addr client = keel_networks_address_parse(address);
+	static const char *const fields[] = { "Forwarded", "X-Forwarded-For", "X-Real-IP" };
 
-	return !access->restricted || keel_networks_contain(&access->networks, &client) ||
-	       authorization_is_valid(access, authorization);
+	for (size_t i = 0; i < KEEL_COUNT(fields); i++)
+		if (evhttp_find_header(headers, fields[i]))
+			return true;
+	return false;
+}
+
+bool access_admits(const struct access *access, const char *address, const struct evkeyvalq *headers)
+{
+	const struct in6_addr peer = keel_networks_address_parse(address);
+
+	/* A proxy's address says nothing about its client, and a client can forge the address in a field. */
+	if (keel_networks_contain(&access->networks, &peer) && !request_is_forwarded(headers))
+		return true;
+	return authorization_is_valid(access, evhttp_find_header(headers, "Authorization"));
 }

@@ -3,11 +3,12 @@
 #ifndef JVM_BROKER_BROKER_ACCESS_H
 #define JVM_BROKER_BROKER_ACCESS_H
 
+#include <event2/keyvalq_struct.h>
+
 #include "jvm-broker/broker/settings.h"
 #include "tools/lib/keel/networks.h"
 
 struct access {
-	bool restricted;
 	struct keel_networks networks;
 	struct keel_buffer credentials; /* the SHA-256 of each USER:PASSWORD */
 };
@@ -16,7 +17,7 @@ struct access {
 int access_init(const struct broker_settings *s, struct access *access, struct keel_buffer *error);
 void access_exit(struct access *access);
 
-/* address is numeric; authorization is the request's field, or NULL. */
-bool access_admits(const struct access *access, const char *address, const char *authorization);
+/* address is the numeric one of the peer; headers are those of its request. */
+bool access_admits(const struct access *access, const char *address, const struct evkeyvalq *headers);
 
 #endif

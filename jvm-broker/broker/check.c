@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/broker/check.h"
 
-#include <stdio.h>
-
 #include "jvm-broker/broker/server.h"
 #include "jvm-broker/broker/site.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/defaults.h"
 
 static int https_check(const struct keel_preflight *check, const struct broker_settings *s)
 {
@@ -36,24 +33,11 @@ static int site_check(const struct keel_preflight *check, const struct broker_se
 	return ret ? ret : keel_preflight_key_pair_creatable(check, "signing.key", s->key);
 }
 
-const char *broker_defaults_warn(const void *settings, struct keel_buffer *text)
-{
-	if (!keel_defaults_warn(&broker_settings_table, settings, text))
-		return NULL;
-	keel_buffer_printf(text, "; add defaults = \"%s\"; or an earlier level to the file, as in jvm-broker.conf(5)",
-			   keel_level_names[KEEL_LEVEL_NEWEST]);
-	return keel_buffer_text(text);
-}
-
 int broker_check(const struct keel_preflight *check, const void *settings)
 {
 	const struct broker_settings *s = settings;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const char *warning = broker_defaults_warn(s, &text);
 	int ret = https_check(check, s);
 
-	if (warning)
-		fprintf(stderr, "jvm-broker: warning: %s\n", warning);
 	if (!ret)
 		ret = site_check(check, s);
 	if (!ret && *s->central_path)

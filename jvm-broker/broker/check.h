@@ -6,7 +6,5 @@
 #include "tools/lib/keel/preflight.h"
 
 int broker_check(const struct keel_preflight *check, const void *settings);
-/* Returns the warning of keel_defaults_warn() with its remedy, in 'text'; or NULL. */
-const char *broker_defaults_warn(const void *settings, struct keel_buffer *text);
 
 #endif

@@ -19,6 +19,8 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 	struct broker *b = arg;
 	json_t *answers = json_object(), *classes = json_object();
 	uint64_t objects, octets, kept, kept_size;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+	const bool overruled = keel_retired_describe(&broker_settings_table, b->settings, &text);
 	json_t *releases;
 
 	(void)request;
@@ -30,13 +32,13 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 		json_object_set_new(answers, order_counter(i), json_integer((json_int_t)broker_metric.outcomes[i]));
 	for (size_t i = 0; i < CHANGE_OUTCOMES_N; i++)
 		json_object_set_new(classes, change_counter(i), json_integer((json_int_t)broker_metric.classes[i]));
-	keel_control_ok(call,
-			json_pack("{s:s, s:s, s:I, s:s, s:b, s:I, s:I, s:I, s:o, s:o, s:o}", "version", OSNC_VERSION,
-				  "mode", b->site->attest ? "attest" : "rewrite", "uptime",
-				  (json_int_t)((uint64_t)time(NULL) - b->started), "upstream", b->site->upstream.from,
-				  "verifies", b->site->world != NULL, "open", (json_int_t)broker_metric.open, "objects",
-				  (json_int_t)objects, "octets", (json_int_t)octets, "answers", answers, "classes",
-				  classes, "releases", releases));
+	keel_control_ok(call, json_pack("{s:s, s:s, s:I, s:s, s:b, s:I, s:I, s:I, s:o, s:o, s:o, s:s*}", "version",
+					OSNC_VERSION, "mode", b->site->attest ? "attest" : "rewrite", "uptime",
+					(json_int_t)((uint64_t)time(NULL) - b->started), "upstream",
+					b->site->upstream.from, "verifies", b->site->world != NULL, "open",
+					(json_int_t)broker_metric.open, "objects", (json_int_t)objects, "octets",
+					(json_int_t)octets, "answers", answers, "classes", classes, "releases",
+					releases, "retired", overruled ? keel_buffer_text(&text) : NULL));
 }
 
 /* ---- explain ------------------------------------------------------------------------------------------------------------------------------- */

@@ -221,15 +221,6 @@ static int serve_central(struct broker *b)
 	return 0;
 }
 
-static void defaults_log(const void *settings)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	const char *warning = broker_defaults_warn(settings, &text);
-
-	if (warning)
-		keel_log(KEEL_LOG_WARNING, "recommended protections are off", "why", warning, NULL);
-}
-
 static int on_start(struct keel_service *service, const void *settings, void **state)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error;
@@ -238,7 +229,6 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	int ret;
 
 	keel_buffer_init(&error, 0);
-	defaults_log(s);
 	ret = keel_post_box_new(keel_service_base(service), &b->box) ?:
 	      cache_open(s->cache_path, s->cache_size, &b->cache, &error) ?: make_certificates(s, &error);
 	if (!ret)
@@ -272,7 +262,6 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 	ret = server_reload_tls(b->server, &error) ?: site_replace(b, settings, &error);
 	if (ret)
 		return failed("reload", ret, &error);
-	defaults_log(settings);
 	keel_service_status(service, "serving %s", b->site->upstream.from);
 	return 0;
 }

@@ -20,7 +20,7 @@
 	X(HIDDEN,    404, "hidden",    "a path component begins with a dot") \
 	X(FOLDER,    404, "folder",    "directory listings are not served") \
 	X(DETACHED,  404, "detached",  "the detached signature does not apply to the rewritten JAR") \
-	X(UNAUTHORIZED, 401, "unauthorized", "the client is not in access.networks and has no valid credentials")
+	X(UNAUTHORIZED, 401, "unauthorized", "the client has no valid credentials, and is outside access.networks or behind a proxy")
 /* clang-format on */
 
 enum path_reason {

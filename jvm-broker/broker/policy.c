@@ -44,7 +44,7 @@ static void sum(struct policy *p, const struct broker_settings *s)
 	keel_buffer_init(&text, 0);
 	keel_buffer_printf(&text, "%s\n%s\n%s\n%s\n%s\n%d %d %d %d %d\n", p->package, s->entry_hook, s->exit_hook,
 			   s->guard, p->calls, p->passes.meter, p->passes.certify, p->passes.failing,
-			   p->passes.skip_allocations, s->mode);
+			   p->passes.skip_allocations, broker_mode(s));
 	keel_buffer_puts(&text, p->domain);
 	digest_sha256(text.data, text.len, p->digest);
 	keel_buffer_free(&text);
@@ -59,7 +59,7 @@ int policy_init(const struct broker_settings *s, struct policy *out, struct keel
 					.embed_certifier = true,
 					.reserves = true,
 					.failing = s->replace,
-					.there = s->replace || s->mode == BROKER_MODE_ATTEST },
+					.there = s->replace || broker_mode(s) == BROKER_MODE_ATTEST },
 			    .calls = policy_join(s->guarded) };
 	int ret = p.calls ? named_package(s->package, p.package) : -ENOMEM;
 
@@ -139,7 +139,7 @@ static void describe_limit(struct keel_buffer *out, uint64_t limit, const char *
 
 void policy_describe(const struct broker_settings *s, struct keel_buffer *out)
 {
-	if (s->mode == BROKER_MODE_ATTEST) {
+	if (broker_mode(s) == BROKER_MODE_ATTEST) {
 		keel_buffer_puts(out, "JARs are verified and served unchanged, with a signed attestation\n");
 		for (size_t i = 0; s->tolerated && s->tolerated[i]; i++)
 			keel_buffer_printf(out, "JARs matching %s are served even if they fail\n", s->tolerated[i]);

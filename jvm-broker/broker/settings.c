@@ -2,20 +2,20 @@
 #include "jvm-broker/broker/settings.h"
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/defaults.h"
+#include "tools/lib/keel/retired.h"
 
 #define AT(field) offsetof(struct broker_settings, field)
 
 static const char *const levels[] = { "error", "warning", "notice", "info", "debug", NULL };
-static const char *const modes[] = { [BROKER_MODE_REWRITE] = "rewrite", [BROKER_MODE_ATTEST] = "attest", NULL };
+static const char *const modes[] = {
+	[BROKER_MODE_REWRITE] = "rewrite", [BROKER_MODE_ATTEST] = "attest", [BROKER_MODE_AUTO] = "auto", NULL
+};
 static const char *const local_code_actions[] = {
 	[BROKER_LOCAL_CODE_ALLOW] = "allow", [BROKER_LOCAL_CODE_WARN] = "warn", [BROKER_LOCAL_CODE_REFUSE] = "refuse", NULL
 };
 
 /* clang-format off */
 static const struct keel_setting rows[] = {
-	{ KEEL_DEFAULTS_NAME, KEEL_SETTING_CHOICE, AT(defaults), "", .choices = keel_level_names,
-	  .help = "Release whose recommended values apply to the settings that have no explicit value; empty = the values of 0.1, with a warning." },
 	{ "user", KEEL_SETTING_STRING, AT(user), "jvm-broker", .restart = true,
 	  .help = "User to switch to when started as root; empty = stay root." },
 	{ "log_level", KEEL_SETTING_CHOICE, AT(log_level), "info", .choices = levels,
@@ -37,13 +37,12 @@ static const struct keel_setting rows[] = {
 	  .help = "HTTPS private key (PEM)." },
 
 	{ "access.networks", KEEL_SETTING_STRINGS, AT(access_networks), "",
-	  .help = "Networks whose clients need no credentials: ADDRESS or ADDRESS/LENGTH; if this and access.users are empty, all." },
+	  .help = "Networks whose clients need no credentials: ADDRESS or ADDRESS/LENGTH; if this and access.users are empty, the loopback addresses." },
 	{ "access.users", KEEL_SETTING_STRING, AT(access_users), "",
 	  .help = "File with a line USER:PASSWORD for each client that may use the repository from any address; empty = none." },
 
-	{ "serve.mode", KEEL_SETTING_CHOICE, AT(mode), "rewrite", .choices = modes,
-	  .since[KEEL_LEVEL_0_2] = "attest",
-	  .help = "attest = verify JARs and serve them unchanged, with a signed attestation; rewrite = verify, instrument and sign them." },
+	{ "serve.mode", KEEL_SETTING_CHOICE, AT(mode), "auto", .choices = modes,
+	  .help = "attest = verify JARs and serve them unchanged, with a signed attestation; rewrite = verify, instrument and sign them; auto = rewrite if a limit, guard or hook is set, otherwise attest." },
 
 	{ "upstream.from", KEEL_SETTING_STRING, AT(upstream), "/var/lib/jvm-broker/jars",
 	  .help = "Upstream repository: a directory, or an http:// or https:// URL." },
@@ -69,20 +68,18 @@ static const struct keel_setting rows[] = {
 	  .help = "Time for which a remote file other than a Maven release is served from the cache without revalidation." },
 	{ "upstream.fresh_missing", KEEL_SETTING_SECONDS, AT(fresh_missing), "1m", 0, 31536000,
 	  .help = "Time for which a missing remote file is not requested again; upstream.fresh applies if it is shorter." },
-	{ "upstream.mutable", KEEL_SETTING_STRINGS, AT(mutable), "*",
-	  .since[KEEL_LEVEL_0_5] = "",
+	{ "upstream.mutable", KEEL_SETTING_STRINGS, AT(mutable), "",
 	  .help = "Maven releases that are revalidated like snapshots instead of keeping their first bytes: shell patterns of paths." },
 	{ "upstream.compare_interval", KEEL_SETTING_SECONDS, AT(compare_interval), "1d", 0, 31536000,
 	  .help = "Interval at which the releases that clients have requested meanwhile are compared with upstream; 0 = never." },
 	{ "upstream.timeout", KEEL_SETTING_SECONDS, AT(upstream_timeout), "30s", 1, 3600,
 	  .help = "Inactivity timeout of upstream requests." },
 
-	{ "verify.image", KEEL_SETTING_STRING, AT(image), "/usr/lib/jvm/java-17-openjdk-amd64/lib/modules",
+	{ "verify.image", KEEL_SETTING_STRING, AT(image), "/usr/lib/jvm/default-java/lib/modules",
 	  .help = "The lib/modules file of the clients' JDK, which also sets the newest class version; empty or missing = defer all link checks to run time." },
 	{ "verify.class_path", KEEL_SETTING_STRINGS, AT(class_path), "",
 	  .help = "JARs that clients have on their class path besides the requested one." },
-	{ "verify.strict", KEEL_SETTING_BOOL, AT(strict), "false",
-	  .since[KEEL_LEVEL_0_4] = "true",
+	{ "verify.strict", KEEL_SETTING_BOOL, AT(strict), "true",
 	  .help = "Also verify tar archives, compressed files, JDK images and the classes that a ZIP conceals, and refuse those that cannot be read; otherwise only log them." },
 	{ "verify.tolerated", KEEL_SETTING_STRINGS, AT(tolerated), "",
 	  .help = "Archives that are served although they fail verification, in attest mode with the verdict failed: shell patterns of paths." },
@@ -127,15 +124,10 @@ static const struct keel_setting rows[] = {
 	{ "central.audit_size", KEEL_SETTING_SIZE, AT(audit_size), "256M", 1u << 16, 1ull << 50,
 	  .help = "Size in bytes at which the audit file is rotated; one older file is kept." },
 	{ "central.archives", KEEL_SETTING_BOOL, AT(archives), "true",
-	  .help = "Build class-data archives for the applications that dvm-run starts." },
-	{ "central.aot", KEEL_SETTING_BOOL, AT(aot), "false",
-	  .since[KEEL_LEVEL_0_3] = "true",
-	  .help = "Build those archives as AOT caches, with their classes loaded and linked, for Java 25 and later." },
-	{ "central.prune_after", KEEL_SETTING_SECONDS, AT(prune_after), "0", 0, 315360000,
-	  .since[KEEL_LEVEL_0_4] = "30d",
+	  .help = "Build class-data archives for the applications that dvm-run starts, as AOT caches for Java 25 and later." },
+	{ "central.prune_after", KEEL_SETTING_SECONDS, AT(prune_after), "30d", 0, 315360000,
 	  .help = "Time after which dvm-run removes unused JDKs, JARs and archives from its cache; 0 = never." },
-	{ "central.local_code", KEEL_SETTING_CHOICE, AT(local_code), "allow", .choices = local_code_actions,
-	  .since[KEEL_LEVEL_0_4] = "warn",
+	{ "central.local_code", KEEL_SETTING_CHOICE, AT(local_code), "warn", .choices = local_code_actions,
 	  .help = "What dvm-run does if a command can load code that has not come from the broker: allow, warn or refuse." },
 	{ "console.listen", KEEL_SETTING_STRING, AT(console_listen), "", .restart = true,
 	  .help = "Listen address of the web console, which needs central.path; empty = disabled." },
@@ -159,16 +151,13 @@ static const struct keel_setting rows[] = {
 	  .help = "Maximum time for unpacking the tar archives, packages and compressed data of one file." },
 	{ "limits.waiting", KEEL_SETTING_NUMBER, AT(waiting), "1000", 1, 1000000,
 	  .help = "Maximum number of requests in flight; further requests get status 503." },
-	{ "limits.client_requests", KEEL_SETTING_NUMBER, AT(client_requests), "0", 0, 1000000,
-	  .since[KEEL_LEVEL_0_3] = "250",
+	{ "limits.client_requests", KEEL_SETTING_NUMBER, AT(client_requests), "250", 0, 1000000,
 	  .help = "Maximum number of requests in flight from one address or IPv6 /64; further ones get status 429; 0 = no limit." },
-	{ "limits.client_connections", KEEL_SETTING_NUMBER, AT(client_connections), "0", 0, 1000000,
-	  .since[KEEL_LEVEL_0_3] = "2000",
+	{ "limits.client_connections", KEEL_SETTING_NUMBER, AT(client_connections), "2000", 0, 1000000,
 	  .help = "Maximum number of connections from one address or IPv6 /64; further ones are closed; 0 = no limit." },
 	{ "limits.trusted_networks", KEEL_SETTING_STRINGS, AT(trusted_networks), "",
 	  .help = "Networks, such as those of proxies, that are exempt from the two limits for one address." },
-	{ "limits.least_rate", KEEL_SETTING_SIZE, AT(least_rate), "0",
-	  .since[KEEL_LEVEL_0_3] = "1k",
+	{ "limits.least_rate", KEEL_SETTING_SIZE, AT(least_rate), "1k",
 	  .help = "Bytes per second that a client must keep up while it sends a request or reads a response; 0 = no limit." },
 	{ "limits.rate_grace", KEEL_SETTING_SECONDS, AT(rate_grace), "30s", 1, 3600,
 	  .help = "Time by which a client may fall behind limits.least_rate before its connection is closed." },
@@ -180,11 +169,20 @@ static const struct keel_setting rows[] = {
 	{ "control.group", KEEL_SETTING_STRING, AT(control_group), "", .restart = true,
 	  .help = "Group that may use the control socket besides root and the broker's user; empty = none." },
 };
+
+static const struct keel_retired retired[] = {
+	{ .name = "defaults", .value = "0.6",
+	  .sentence = "The recommended values are built in; set each value that must differ." },
+	{ .name = "central.aot", .value = "true",
+	  .sentence = "Class-data archives for Java 25 and later are always AOT caches." },
+};
 /* clang-format on */
 
 const struct keel_settings broker_settings_table = {
 	.rows = rows,
 	.n = KEEL_COUNT(rows),
 	.size = sizeof(struct broker_settings),
-	.defaults_row = &rows[0],
+	.retired = retired,
+	.n_retired = KEEL_COUNT(retired),
+	.offset_retired = AT(retired),
 };

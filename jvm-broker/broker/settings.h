@@ -3,11 +3,12 @@
 #ifndef JVM_BROKER_BROKER_SETTINGS_H
 #define JVM_BROKER_BROKER_SETTINGS_H
 
-#include "tools/lib/keel/setting.h"
+#include "tools/lib/keel/retired.h"
 
 enum broker_mode {
 	BROKER_MODE_REWRITE,
 	BROKER_MODE_ATTEST,
+	BROKER_MODE_AUTO,
 };
 
 enum broker_local_code {
@@ -17,7 +18,7 @@ enum broker_local_code {
 };
 
 struct broker_settings {
-	struct keel_defaults defaults;
+	struct keel_retired_use retired;
 	char *user;
 	int log_level;
 	char *hostname;
@@ -30,7 +31,7 @@ struct broker_settings {
 	char *metrics_listen;
 	char *control_path, *control_group;
 
-	int mode; /* enum broker_mode */
+	int mode; /* enum broker_mode; read it with broker_mode() */
 
 	char *upstream, *authority, *netrc, *proxy, *no_proxy;
 	char **fallback, **roots, **routes, **mutable;
@@ -52,7 +53,7 @@ struct broker_settings {
 	char *central_path, *console_listen;
 	uint64_t audit_size, prune_after;
 	int local_code; /* enum broker_local_code */
-	bool archives, aot, console_tls;
+	bool archives, console_tls;
 
 	char *cache_path;
 	uint64_t cache_size, releases_size;
@@ -67,6 +68,8 @@ extern const struct keel_settings broker_settings_table;
 /* What rows cannot express. 0, or -EINVAL with error. */
 int broker_settings_validate(const void *settings, struct keel_buffer *error);
 
+/* The mode in effect, which is never BROKER_MODE_AUTO. */
+enum broker_mode broker_mode(const struct broker_settings *s);
 /* Does a listener need the HTTPS certificate? */
 bool broker_uses_tls(const struct broker_settings *s);
 /* Is the location of an upstream repository a URL, as opposed to a directory? */

@@ -52,8 +52,8 @@ static int upstream_settings_check(const struct broker_settings *s, struct keel_
 	return ret;
 }
 
-/* Attest mode serves JARs unchanged, so it would silently ignore these settings. */
-static int mode_check(const struct broker_settings *s, struct keel_buffer *error)
+/* Returns the name of a setting that has a value and needs rewritten JARs, or NULL. */
+static const char *rewriting_setting_find(const struct broker_settings *s)
 {
 	const struct {
 		const char *name;
@@ -69,15 +69,31 @@ static int mode_check(const struct broker_settings *s, struct keel_buffer *error
 		{ "policy.exit_hook", *s->exit_hook },
 	};
 
-	for (size_t i = 0; s->mode == BROKER_MODE_ATTEST && i < KEEL_COUNT(rewriting); i++)
-		if (rewriting[i].set) {
-			keel_buffer_printf(
-				error,
-				"%s needs rewritten JARs, but serve.mode is \"attest\"; remove it or set serve.mode = \"rewrite\"",
-				rewriting[i].name);
-			return -EINVAL;
-		}
-	return 0;
+	for (size_t i = 0; i < KEEL_COUNT(rewriting); i++)
+		if (rewriting[i].set)
+			return rewriting[i].name;
+	return NULL;
+}
+
+enum broker_mode broker_mode(const struct broker_settings *s)
+{
+	if (s->mode != BROKER_MODE_AUTO)
+		return (enum broker_mode)s->mode;
+	return rewriting_setting_find(s) ? BROKER_MODE_REWRITE : BROKER_MODE_ATTEST;
+}
+
+/* Attest mode serves JARs unchanged, so it would silently ignore a limit, guard or hook. */
+static int mode_check(const struct broker_settings *s, struct keel_buffer *error)
+{
+	const char *name = rewriting_setting_find(s);
+
+	if (!name || s->mode != BROKER_MODE_ATTEST)
+		return 0;
+	keel_buffer_printf(
+		error,
+		"%s needs rewritten JARs, but serve.mode is \"attest\"; remove it or set serve.mode = \"rewrite\"",
+		name);
+	return -EINVAL;
 }
 
 static int check_endpoints(const char *name, char *const *list, struct keel_buffer *error)

@@ -363,7 +363,7 @@ int site_new(const struct broker_settings *s, const struct site *old, struct sit
 	if (!site)
 		return -ENOMEM;
 	site->references = 1;
-	site->attest = s->mode == BROKER_MODE_ATTEST;
+	site->attest = broker_mode(s) == BROKER_MODE_ATTEST;
 	site->strict = s->strict;
 	site->fresh = s->fresh;
 	site->fresh_missing = s->fresh_missing < s->fresh ? s->fresh_missing : s->fresh;

@@ -196,7 +196,7 @@ static bool part_check_denied_link(struct check *check, const struct part *part,
 
 static bool part_is_denied_path(const struct check *check, const struct part *part)
 {
-	if ((check->flags & SECURITY_CHECK_OLD) || strcmp(part_fact(part), "path") != 0)
+	if (strcmp(part_fact(part), "path") != 0)
 		return false;
 	return type_effects(check->policy, part->group) & 1u << POLICY_DENY;
 }

@@ -166,7 +166,6 @@ static int rules_write(const struct security_policy *policy, struct keel_arena *
 	for (const struct policy_rule *rule = parsed->rules; rule; rule = rule->next)
 		if (!rule->self)
 			rule_write(rule, n_classes, table);
-	/* The gate of release 0.2.0 rejects this line, and the classes of settings. */
 	if (security_class_is_checked(parsed, SECURITY_CLASS_PROPERTY))
 		for (const char *const *name = security_standard_properties; *name; name++)
 			keel_buffer_printf(table, "standard\t%s\n", *name);

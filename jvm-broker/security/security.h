@@ -17,9 +17,9 @@
 
 /* The line of a JDK's release file that marks it as secured. The number is the version of the gate's protocol. */
 #define SECURITY_RELEASE_LINE "DVM_GATE=\"1\"\n"
-/* The line of a copy whose gate follows links in deny rules, checks settings and keeps child JVMs under the policy */
+/* Without this line, the dvm-run of the last release would leave child JVMs unchecked. */
 #define SECURITY_RELEASE_LEVEL_LINE "DVM_LEVEL=\"2\"\n"
-/* The line of a copy whose gate evaluates a java.policy, and knows the class permission */
+/* The line of a copy whose gate evaluates a java.policy, and knows the class permission. dvm-run requires it. */
 #define SECURITY_RELEASE_MANAGER_LINE "DVM_MANAGER=\"1\"\n"
 /* The key of the line that names the stock JDK */
 #define SECURITY_RELEASE_SOURCE "DVM_SOURCE"
@@ -93,7 +93,6 @@ int security_compile(const struct security_policy *policy, struct keel_buffer *t
 enum security_check_flags {
 	SECURITY_CHECK_LINKS = 1 << 0, /* the policy is for this host, so its symbolic links count */
 	SECURITY_CHECK_TRUST = 1 << 1, /* add a note for each grant of full trust */
-	SECURITY_CHECK_OLD = 1 << 2,   /* the JDK lacks SECURITY_RELEASE_LEVEL_LINE, so no rule follows a link */
 };
 
 /* Appends lines "PREFIX NAME:LINE:COLUMN: warning: ..." and "... note: ...". Returns the number of warnings. */

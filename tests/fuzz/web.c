@@ -59,14 +59,13 @@ static void exchange_read(struct evhttp_request *request)
 
 static void request_serve(struct evhttp_request *request, void *arg)
 {
-	const char *authorization = evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
 	char hash[KEEL_WEB_DIGEST_SIZE];
 	struct keel_web_visit visit;
 
 	exchange_read(request);
 	keel_web_visit_init(&visit, server.web, request);
 	require(!visit.user && !keel_web_form_is_own(&visit));
-	require(!access_admits(&server.access, "192.0.2.1", authorization));
+	require(!access_admits(&server.access, "192.0.2.1", evhttp_request_get_input_headers(request)));
 	keel_web_password_hash(keel_web_field(&visit, "password"), hash);
 	keel_web_visit_exit(&visit);
 	keel_http_reply(request, HTTP_OK, "text/plain", "", 0);
@@ -86,7 +85,6 @@ static void server_start(void)
 	server.base = event_base_new();
 	server.http = keel_http_new(server.base, 3600);
 	server.web = keel_web_alloc("session", true);
-	server.access.restricted = true;
 	keel_buffer_append(&server.access.credentials, credential, sizeof(credential));
 	require(server.http && server.web && keel_http_add_socket(server.http, fd));
 	evhttp_set_allowed_methods(server.http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A java.policy file as the operand of --policy. */
+/* The translation of a java.policy, from which Landlock takes its files and ports. */
 #ifndef DVM_RUN_IMPORT_H
 #define DVM_RUN_IMPORT_H
 

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "tools/dvm-run/audit.h"
-#include "tools/dvm-run/import.h"
 #include "tools/dvm-run/session.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -67,11 +66,7 @@ static int local_read_policy(struct local *local, struct keel_buffer *text)
 	while (n > 0 && !keel_buffer_append(text, block, (size_t)n) && text->len <= SECURITY_POLICY_MAX);
 	if (n < 0 || text->failed)
 		return local_fail(local, "read policy", path, n < 0 ? errno : ENOMEM);
-	if (!text->len || text->len > SECURITY_POLICY_MAX || !security_is_java_policy((char *)text->data, text->len))
-		return 0;
-	if (session_jdk_evaluates(local->options->jdk) || !local->arguments)
-		return 0;
-	return import_policy(path, local->options->jdk, local->arguments, text, &local->error);
+	return 0;
 }
 
 static struct security_policy local_policy(const struct local *local, const struct keel_buffer *text)

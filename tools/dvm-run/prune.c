@@ -134,7 +134,7 @@ static void command_read(struct prune *prune, const char *path, const char *name
 		keel_disk_read(AT_FDCWD, file, &prune->commands);
 }
 
-/* Finds the JVMs that hold no lock: those of an earlier release, and children that have outlived their dvm-run. */
+/* Finds the JVMs that hold no lock: children that have outlived their dvm-run. */
 static bool key_is_in_command(struct prune *prune, const char *key)
 {
 	const struct keel_buffer *commands = &prune->commands;

@@ -13,7 +13,7 @@ static bool state_withdraws(const json_t *state, const char *sha256, const json_
 
 	if (json_object_get(json_object_get(state, "revoked"), sha256))
 		return false;
-	/* A broker of release 0.2.0 withdraws a revocation by leaving it out. */
+	/* A state that release 0.2.0 has stored withdraws a revocation by leaving it out. */
 	if (wire_number(entry, "seen") < recorded_since && !json_is_true(json_object_get(entry, "explicit")))
 		return true;
 	return wire_number(withdrawn, sha256) > wire_number(entry, "serial");

@@ -27,13 +27,12 @@ struct session {
 	struct event_base *base;
 	struct session_options options;
 	struct channel channel;
-	struct children *children; /* NULL if the JDK is old */
+	struct children *children;
 	struct event *signals[KEEL_COUNT(handled_signals)];
 	struct keel_buffer table;    /* of the active policy */
 	struct keel_buffer findings; /* the warnings about the policy that were printed last */
 	struct security_reach reach; /* that Landlock admits */
 	int ruleset;                 /* of Landlock, or -1 */
-	bool old;                    /* release 0.2.0 secured the JDK */
 	bool is_java;                /* the policy is a java.policy */
 	pid_t pid;
 	int status; /* -1 while the JVM runs */
@@ -93,23 +92,25 @@ static bool jdk_has_line(const char *jdk, const char *wanted)
 	return found;
 }
 
-bool session_jdk_evaluates(const char *jdk)
-{
-	return jdk_has_line(jdk, SECURITY_RELEASE_MANAGER_LINE);
-}
-
 /* A stock JDK would ignore the policy without any sign. */
-static int jdk_check(const char *jdk, const char *java, bool *old, struct keel_buffer *error)
+static int jdk_check(const char *jdk, const char *java, struct keel_buffer *error)
 {
 	if (access(java, X_OK)) {
 		keel_buffer_printf(error, "cannot run %s: %s", java, strerror(errno));
 		return -ENOENT;
 	}
-	*old = !jdk_has_line(jdk, SECURITY_RELEASE_LEVEL_LINE);
-	if (jdk_has_line(jdk, SECURITY_RELEASE_LINE))
-		return 0;
-	keel_buffer_printf(error, "%s is not a secured JDK; create one with: dvmctl jdk secure JDK OUT", jdk);
-	return -EINVAL;
+	if (!jdk_has_line(jdk, SECURITY_RELEASE_LINE)) {
+		keel_buffer_printf(error, "%s is not a secured JDK; create one with: dvmctl jdk secure JDK OUT", jdk);
+		return -EINVAL;
+	}
+	if (!jdk_has_line(jdk, SECURITY_RELEASE_MANAGER_LINE)) {
+		keel_buffer_printf(
+			error,
+			"%s was secured by a release whose checks are incomplete; renew it with: dvmctl jdk secure JDK OUT",
+			jdk);
+		return -EINVAL;
+	}
+	return 0;
 }
 
 void session_check_jdk_source(const char *jdk)
@@ -149,12 +150,10 @@ static int session_spawn(struct session *session, char *java, int fd)
 	if (!argv)
 		return -ENOMEM;
 	snprintf(channel, sizeof(channel), "-Ddvm.channel=%d", fd);
+	snprintf(children, sizeof(children), "-Ddvm.children=%s", children_socket(session->children));
 	argv[at++] = java;
 	argv[at++] = channel;
-	if (session->children) {
-		snprintf(children, sizeof(children), "-Ddvm.children=%s", children_socket(session->children));
-		argv[at++] = children;
-	}
+	argv[at++] = children;
 	memcpy(argv + at, arguments, n * sizeof(*argv));
 	session->channel.pid = session->pid = fork();
 	if (session->pid) {
@@ -183,7 +182,7 @@ static int session_connect(struct session *session, char *java)
 		return -errno;
 	theirs = pair[1];
 	ret = channel_init(&session->channel, session->base, pair[0], &session->table, sink);
-	if (!ret && !session->old)
+	if (!ret)
 		ret = children_start(session->base, &session->table, sink, &session->children);
 	if (ret)
 		return ret;
@@ -192,29 +191,10 @@ static int session_connect(struct session *session, char *java)
 		if (!session->signals[i] || event_add(session->signals[i], NULL))
 			return -ENOMEM;
 	}
-	if (session->children && prctl(PR_SET_CHILD_SUBREAPER, 1))
+	if (prctl(PR_SET_CHILD_SUBREAPER, 1))
 		return -errno;
 	signal(SIGPIPE, SIG_IGN);
 	return session_spawn(session, java, theirs);
-}
-
-/* An old gate would fail on the table. */
-static int session_check_classes(const struct session *session, const struct policy *parsed, const char *name,
-				 struct keel_buffer *error)
-{
-	for (unsigned i = SECURITY_CLASS_PROPERTY; i < SECURITY_CLASS_COUNT; i++) {
-		const bool known = security_class_is_setting(i) ? !session->old
-								: session_jdk_evaluates(session->options.jdk);
-
-		if (known || !security_class_has_type(parsed, i))
-			continue;
-		keel_buffer_printf(
-			error,
-			"%s has a type of the class %s, but %s is a copy of an earlier release; renew it with dvmctl jdk secure",
-			name, security_vocabulary.classes[i].name, session->options.jdk);
-		return -EINVAL;
-	}
-	return 0;
 }
 
 static int session_confine(struct session *session, const struct policy *parsed, enum security_mode mode,
@@ -256,8 +236,7 @@ static void session_warn(struct session *session, const struct policy *parsed, c
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer findings = { 0 };
 
-	security_check(parsed, "dvm-run: ", policy->name,
-		       SECURITY_CHECK_LINKS | (session->old ? SECURITY_CHECK_OLD : 0), &findings);
+	security_check(parsed, "dvm-run: ", policy->name, SECURITY_CHECK_LINKS, &findings);
 	if (session->ruleset >= 0)
 		session_check_reach(session, parsed, policy->mode, &findings);
 	/* Each revocation applies the policy again. */
@@ -274,8 +253,6 @@ static int session_check_rules(struct session *session, const struct security_po
 	const struct policy *parsed;
 	int ret = security_parse(policy, &arena, &parsed, error);
 
-	if (!ret)
-		ret = session_check_classes(session, parsed, policy->name, error);
 	if (!ret && session->options.landlock != LANDLOCK_OFF && session->ruleset < 0)
 		ret = session_confine(session, parsed, policy->mode, error);
 	if (!ret)
@@ -291,13 +268,6 @@ static int session_check_grants(struct session *session, const struct security_p
 	struct security_policy imported = *policy;
 	int ret;
 
-	if (!session_jdk_evaluates(session->options.jdk)) {
-		keel_buffer_printf(
-			error,
-			"%s is a java.policy, but %s is a copy of an earlier release; renew it with dvmctl jdk secure",
-			policy->name, session->options.jdk);
-		return -EINVAL;
-	}
 	if (session->options.landlock == LANDLOCK_OFF)
 		return 0;
 	keel_buffer_append(&text, policy->text, policy->len);
@@ -339,7 +309,7 @@ int session_start(struct event_base *base, const struct session_options *options
 	snprintf(java, sizeof(java), "%s/bin/java", options->jdk);
 	ret = security_compile(policy, &session->table, error);
 	if (!ret)
-		ret = jdk_check(options->jdk, java, &session->old, error);
+		ret = jdk_check(options->jdk, java, error);
 	if (!ret)
 		ret = session_check_policy(session, policy, error);
 	if (ret)
@@ -416,8 +386,7 @@ int session_wait(struct session *session)
 		if (event_base_loop(session->base, EVLOOP_ONCE) < 0)
 			break;
 	channel_drain(&session->channel);
-	if (session->children)
-		children_drain(session->children);
+	children_drain(session->children);
 	return session->status < 0 ? EXIT_NOT_EXECUTED : session->status;
 }
 
@@ -425,7 +394,7 @@ bool session_detach(struct session *session)
 {
 	pid_t pid;
 
-	if (!session->children || !keeper_is_needed())
+	if (!keeper_is_needed())
 		return false;
 	session->stopping = false;
 	pid = keeper_fork(&session->keeper, session->base);

@@ -35,9 +35,6 @@ int session_set_policy(struct session *session, const struct security_policy *po
 /* Warns on standard error if the stock JDK from which this one was copied has been updated. */
 void session_check_jdk_source(const char *jdk);
 
-/* Whether the JDK evaluates a java.policy. A copy of an earlier release needs it imported. */
-bool session_jdk_evaluates(const char *jdk);
-
 /*
  * For a session without arguments: prints the name of its socket, and forks. Returns true in the child, which goes on to
  * session_serve().

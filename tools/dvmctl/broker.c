@@ -91,6 +91,8 @@ int run_broker_status(const struct given *given, char **operands, int n)
 	       number(releases, "files"), number(releases, "bytes"), number(releases, "changes"));
 	print_counts("responses:", json_object_get(answer, "answers"));
 	print_counts("classes:", json_object_get(answer, "classes"));
+	if (*text(answer, "retired"))
+		printf("warning: %s\n", text(answer, "retired"));
 	json_decref(answer);
 	return status;
 }

@@ -28,7 +28,7 @@ static int request_run(const struct given *given, json_t *request, void (*print)
 /* A request with the verb for the site, or for the group of --group. */
 static json_t *request_for(const struct given *given, const char *verb, json_t *members)
 {
-	json_object_set_new(members, "verb", json_sprintf("%s%s", given->group ? "group_" : "", verb));
+	json_object_set_new(members, "verb", json_string(verb));
 	/* An empty name, as from an unset variable, must not select the whole site. */
 	if (given->group)
 		json_object_set_new(members, "group", wire_printable(*given->group ? given->group : " ", 200));
@@ -401,7 +401,9 @@ static void site_print(json_t *answer)
 
 int run_broker_enroll(const struct given *given, char **operands, int n)
 {
-	return request_run(given, request_for(given, "enroll", json_pack("{s:b}", "renew", given->renew)), site_print);
+	const char *verb = given->group ? "group_enroll" : "enroll";
+
+	return request_run(given, request_for(given, verb, json_pack("{s:b}", "renew", given->renew)), site_print);
 }
 
 static void password_print(json_t *answer)

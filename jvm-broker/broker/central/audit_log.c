@@ -320,7 +320,6 @@ void audit_log_serve(struct central *central, struct evhttp_request *request, co
 		request_fail(request, central->roster.path, "out of memory");
 		return;
 	}
-	/* Release 0.3.0 and earlier send none. */
 	if (wire_is_hex(id, WIRE_SHA256_SIZE))
 		json_object_set_new(batch->ids, id, json_null());
 	request_enqueue(central, batch, request, records, &lines);

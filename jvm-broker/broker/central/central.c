@@ -440,7 +440,6 @@ void central_configure(struct central *central, const struct broker_settings *se
 {
 	central->site = site;
 	central->archives = settings->archives;
-	central->aot = settings->aot;
 	central->prune_after = settings->prune_after;
 	central->local_code = (enum broker_local_code)settings->local_code;
 	central->audit.size_max = settings->audit_size;

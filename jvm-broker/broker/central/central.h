@@ -43,7 +43,6 @@ struct central {
 	uint64_t prune_after;              /* central.prune_after */
 	enum broker_local_code local_code; /* central.local_code */
 	bool archives;                     /* central.archives */
-	bool aot;                          /* central.aot */
 	bool archive_busy;                 /* one archive is built at a time */
 	json_t *unarchivable;              /* keys of archives whose build has failed */
 	atomic_bool stopping;

@@ -61,17 +61,6 @@ static int verb_published(struct verb_call *call)
 	return call->result ? 0 : -ENOMEM;
 }
 
-/* Groups have their own verbs, because an older broker would ignore the member and change the whole site. */
-static int verb_group_publish(struct verb_call *call)
-{
-	return verb_publish(call);
-}
-
-static int verb_group_published(struct verb_call *call)
-{
-	return verb_published(call);
-}
-
 static int verb_previous(struct verb_call *call)
 {
 	const int ret = group_check(call->state, call->group, &call->error);
@@ -83,11 +72,6 @@ static int verb_previous(struct verb_call *call)
 		return 0;
 	keel_buffer_puts(&call->error, "no previous policy is kept: there has been at most one");
 	return -ENOENT;
-}
-
-static int verb_group_previous(struct verb_call *call)
-{
-	return verb_previous(call);
 }
 
 static int verb_group_remove(struct verb_call *call)
@@ -214,11 +198,6 @@ static int verb_use(struct verb_call *call)
 		return -ENOENT;
 	}
 	return group_set_jdk(call->state, call->group, jdk, call->actor, &call->error);
-}
-
-static int verb_group_use(struct verb_call *call)
-{
-	return verb_use(call);
 }
 
 static int verb_audit(struct verb_call *call)

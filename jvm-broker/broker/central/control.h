@@ -7,18 +7,14 @@
 
 /* clang-format off */
 #define CENTRAL_VERBS(X) \
-	X(publish,   "Publish a security policy: name, text, audit.") \
-	X(group_publish, "The same for a group: group, name, text, audit, learn.") \
-	X(group_published, "The policy and revocations of a group: group.") \
+	X(publish,   "Publish a security policy: name, text, audit, group, learn.") \
 	X(group_enroll, "The site file of a group, which is created if necessary: group, renew.") \
 	X(group_remove, "Remove a group: group.") \
-	X(previous,  "The policy and mode before the last publication.") \
-	X(group_previous, "The same for a group: group.") \
-	X(use,       "Choose the JDK of the clients that name none: jdk.") \
-	X(group_use, "The same for a group: group, jdk.") \
+	X(previous,  "The policy and mode before the last publication: group.") \
+	X(use,       "Choose the JDK of the clients that name none: jdk, group.") \
 	X(groups,    "The groups of clients.") \
 	X(learned,   "The policy that a group has learned: group.") \
-	X(published, "The published policy and revocations.") \
+	X(published, "The published policy and revocations: group.") \
 	X(revoke,    "Revoke a JAR: sha256, reason.") \
 	X(unrevoke,  "Withdraw a revocation: sha256.") \
 	X(clients,   "The registered clients.") \

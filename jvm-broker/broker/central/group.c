@@ -95,7 +95,7 @@ json_t *group_view(const struct state *state, const char *name)
 	if (!group)
 		return keel_take(view);
 	if (has_policy)
-		/* Clients of release 0.2.0 do not know learn mode, but report the same in audit mode. */
+		/* The protocol has learn mode as audit mode with a flag. */
 		ret = json_object_update_new(view,
 					     json_pack("{s:s, s:s, s:b}", "policy", wire_text(group, "policy"), "mode",
 						       learns ? "audit" : wire_text(group, "mode"), "learn", learns));

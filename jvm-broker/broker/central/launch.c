@@ -57,7 +57,7 @@ static bool launch_takes_aot(const struct launch *launch)
 {
 	char key[WIRE_SHA256_SIZE];
 
-	if (!launch->central->aot || !json_is_true(json_object_get(launch->body, "aot")))
+	if (!json_is_true(json_object_get(launch->body, "aot")))
 		return false;
 	if (strtol(wire_text(launch->jdk, "version"), NULL, 10) < LAUNCH_AOT_RELEASE)
 		return false;

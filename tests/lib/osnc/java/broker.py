@@ -9,11 +9,9 @@ import subprocess
 
 from osnc import BIN as BUILD, Failure
 from osnc.ports import ports_allocate
-from osnc.settings import LEVEL
 from osnc.wait import wait_for
 
-CONFIG = """defaults = "{level}";
-user = "";
+CONFIG = """user = "";
 hostname = "localhost";
 serve.mode = "rewrite";
 log_level = "debug";
@@ -42,7 +40,7 @@ class Broker:
 
 	def configure(self, upstream, more_upstream="", more=""):
 		with open(os.path.join(self.folder, "conf"), "w", encoding="ascii") as file:
-			file.write(CONFIG.format(level=LEVEL, folder=self.folder, upstream=upstream, more_upstream=more_upstream, more=more, **self.ports))
+			file.write(CONFIG.format(folder=self.folder, upstream=upstream, more_upstream=more_upstream, more=more, **self.ports))
 
 	def set(self, assignment):
 		"""Over the file, at the next start"""

@@ -9,7 +9,6 @@ import zipfile
 
 from osnc.java import broker
 from osnc.node import settings_format
-from osnc.settings import LEVEL
 from osnc.template import template_locked, templates_are_usable
 
 
@@ -52,7 +51,7 @@ def signing_key_copy(home):
 
 
 class BrokerCase(unittest.TestCase):
-	MODE = None  # that of the level
+	MODE = None  # the default
 
 	@classmethod
 	def setUpClass(cls):
@@ -78,7 +77,7 @@ class BrokerCase(unittest.TestCase):
 	def settings_write(cls, changes):
 		home, ports = cls.broker.folder, cls.broker.ports
 		settings = {
-			"defaults": LEVEL, "serve.mode": cls.MODE,
+			"serve.mode": cls.MODE,
 			"user": "", "http.listen": [f"127.0.0.1:{ports['http']}"], "https.listen": [],
 			"metrics.listen": f"127.0.0.1:{ports['metrics']}", "control.path": f"{home}/control",
 			"cache.path": f"{home}/cache", "signing.certificate": f"{home}/c.pem", "signing.key": f"{home}/k.pem",

@@ -14,6 +14,7 @@ from osnc.java.broker_case import BrokerCase, write
 from osnc.ports import port_allocate
 
 ALLOW_ALL = "policy dte;\ndomain all = code;\ntype world = file, socket, library, class, jvm;\nallow all world : *;\n"
+SECURED = 'DVM_MANAGER="1"\nDVM_GATE="1"\n'  # in the release file of a JDK
 
 
 def sha256(data):
@@ -90,7 +91,7 @@ class CentralCase(BrokerCase):
 	def jdk_write(cls, name, script="", release=""):
 		"""A secured JDK with a shell script in place of java. The broker finds a new name at its next reload."""
 		os.chmod(write(f"{cls.central}/jdk/{name}/bin/java", f"#!/bin/bash\n{script}\n"), 0o755)
-		write(f"{cls.central}/jdk/{name}/release", f'{release}DVM_GATE="1"\n')
+		write(f"{cls.central}/jdk/{name}/release", release + SECURED)
 
 	def console(self, path):
 		"""A page of the console, after a login"""
