@@ -14,6 +14,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
+#include "tools/lib/keel/text.h"
 
 #define POLICY_MEMORY (256ul << 20)
 
@@ -56,6 +57,8 @@ static int book_read(struct book *book, const struct book_source *source)
 	if (source->saved)
 		contents.limit += PATH_MAX;
 	ret = keel_disk_read(AT_FDCWD, source->file, &contents);
+	if (!ret && !source->saved)
+		ret = keel_text_decode(&contents, NULL, NULL);
 	if (ret)
 		return ret;
 	if (!source->saved)

@@ -13,10 +13,10 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/secret.h"
+#include "tools/lib/keel/text.h"
 
 #define USERS_FILE_MAX (1u << 20)
 #define PASSWORD_LEN_MIN 16 /* attempts are not limited, so a password must not be guessable */
-#define BOM "\xef\xbb\xbf"
 
 /* The file looks like one of htpasswd, whose hashes would become the passwords. */
 static bool password_is_hash(const char *password, size_t len)
@@ -35,14 +35,14 @@ static const char *user_add(struct access *access, const char *line, size_t len)
 	uint8_t digest[DIGEST_SHA256_LEN];
 	const char *colon;
 
-	while (len && strchr(" \t\r", line[len - 1]))
+	while (len && strchr(" \t", line[len - 1]))
 		len--;
 	while (len && strchr(" \t", *line))
 		line++, len--;
 	if (!len || *line == '#')
 		return NULL;
 	colon = memchr(line, ':', len);
-	if (!colon || colon == line || memchr(line, '\0', len) || memchr(line, '\r', len))
+	if (!colon || colon == line || memchr(line, '\0', len))
 		return "expected USER:PASSWORD";
 	if (line + len - (colon + 1) < PASSWORD_LEN_MIN)
 		return "the password is shorter than 16 bytes; openssl rand -hex 16 prints a good one";
@@ -56,17 +56,17 @@ static const char *user_add(struct access *access, const char *line, size_t len)
 static int users_read(struct access *access, const char *path, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_secret_free) struct keel_buffer text = { .limit = USERS_FILE_MAX };
-	const int ret = keel_disk_read(AT_FDCWD, path, &text);
+	int ret = keel_disk_read(AT_FDCWD, path, &text);
 	unsigned number = 1;
 	size_t at = 0;
 
+	if (!ret)
+		ret = keel_text_normalize(&text, NULL, NULL);
 	if (ret) {
 		keel_buffer_printf(error, "access.users: cannot read %s: %s", path,
 				   strerror(ret == -EMSGSIZE ? EFBIG : -ret));
 		return ret;
 	}
-	if (text.len >= strlen(BOM) && !memcmp(text.data, BOM, strlen(BOM)))
-		at = strlen(BOM);
 	for (; at < text.len; number++) {
 		const char *line = (const char *)text.data + at, *end = memchr(line, '\n', text.len - at);
 		const size_t len = end ? (size_t)(end - line) : text.len - at;

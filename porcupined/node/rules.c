@@ -14,20 +14,20 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/secret.h"
+#include "tools/lib/keel/text.h"
 #include "porcupined/node/queue_settings.h"
 
 /* The first line of the file. */
 static int read_password(const char *path, char *out, size_t room)
 {
 	KEEL_CLEANUP(keel_secret_free) struct keel_buffer file = { 0 };
-	const int ret = keel_secret_read(path, &file);
-	size_t bom;
+	int ret = keel_secret_read(path, &file);
 
+	if (!ret)
+		ret = keel_text_normalize(&file, NULL, NULL);
 	if (ret || !file.len)
 		return ret ? ret : -ENODATA;
-	bom = file.len >= 3 && !memcmp(file.data, "\xef\xbb\xbf", 3) ? 3 : 0;
-	snprintf(out, room, "%.*s", (int)(file.len - bom), (const char *)file.data + bom);
-	out[strcspn(out, "\r\n")] = '\0';
+	snprintf(out, room, "%.*s", (int)strcspn((const char *)file.data, "\n"), (const char *)file.data);
 	return 0;
 }
 

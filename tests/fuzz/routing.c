@@ -21,7 +21,9 @@ static int file_read(const char *path, const void *arg, struct keel_buffer *text
 		keel_buffer_append(text, input.data, input.len);
 	else
 		keel_buffer_puts(text, !strcmp(path, "list") ? "a, b\n:include:list" : path);
-	return keel_text_normalize(text, NULL, error) ?: keel_utf8_check(text, "", error);
+	if (keel_text_normalize(text, NULL, error))
+		return -EILSEQ;
+	return keel_utf8_check(text, "", error);
 }
 
 static void aliases_check(void)

@@ -12,6 +12,7 @@
 #include "tools/lib/keel/base64.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/text.h"
 
 #define LINK_RESPONSE_MAX (64u << 20)
 #define LINK_CAUSE_MAX 1500
@@ -57,8 +58,10 @@ int site_init(struct site *site, const char *const *urls, const char *path, stru
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { .limit = LINK_RESPONSE_MAX };
 	KEEL_CLEANUP(bio_free) BIO *pem = NULL;
 	KEEL_AUTO_FREE char *authorization = NULL;
-	const int ret = keel_disk_read(AT_FDCWD, path, &text);
+	int ret = keel_disk_read(AT_FDCWD, path, &text);
 
+	if (!ret)
+		ret = keel_text_normalize(&text, NULL, NULL);
 	*site = (struct site){ 0 };
 	for (; *urls; urls++)
 		if (site_add_url(site, *urls, error))
@@ -68,8 +71,6 @@ int site_init(struct site *site, const char *const *urls, const char *path, stru
 				   strerror(-ret));
 		return ret;
 	}
-	if (text.len >= 3 && !memcmp(text.data, "\xef\xbb\xbf", 3))
-		keel_buffer_drop(&text, 3);
 	site->file = json_loadb((const char *)text.data, text.len, 0, NULL);
 	pem = BIO_new_mem_buf(wire_text(site->file, "certificate"), -1);
 	site->certificate = pem ? PEM_read_bio_X509(pem, NULL, NULL, NULL) : NULL;

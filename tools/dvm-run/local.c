@@ -14,6 +14,7 @@
 #include "tools/dvm-run/session.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/text.h"
 
 struct local {
 	const struct local_options *options;
@@ -66,6 +67,8 @@ static int local_read_policy(struct local *local, struct keel_buffer *text)
 	while (n > 0 && !keel_buffer_append(text, block, (size_t)n) && text->len <= SECURITY_POLICY_MAX);
 	if (n < 0 || text->failed)
 		return local_fail(local, "read policy", path, n < 0 ? errno : ENOMEM);
+	if (text->len <= SECURITY_POLICY_MAX && keel_text_decode(text, NULL, NULL))
+		return local_fail(local, "read policy", path, EILSEQ);
 	return 0;
 }
 

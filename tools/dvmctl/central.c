@@ -11,6 +11,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/control.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/text.h"
 
 #define POLICY_READ_MAX (512u << 10) /* bytes; above the broker's limit, below that of the control socket */
 
@@ -198,6 +199,8 @@ int run_broker_publish(const struct given *given, char **operands, int n)
 		ret = keel_disk_read(AT_FDCWD, operands[0], &text);
 	else
 		ret = keel_disk_read_fd(STDIN_FILENO, &text);
+	if (!ret)
+		ret = keel_text_decode(&text, NULL, NULL);
 	if (ret) {
 		fprintf(stderr, "dvmctl: cannot read %s: %s\n", operands[0], strerror(ret == -EMSGSIZE ? EFBIG : -ret));
 		return EXIT_UNREAD;

@@ -10,6 +10,7 @@
 #include "tools/dvmctl/command.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/text.h"
 
 struct work {
 	struct keel_arena arena;
@@ -50,6 +51,8 @@ static int work_read(struct work *work, const char *path, struct security_policy
 		ret = keel_disk_read_fd(0, &work->text);
 	else
 		ret = keel_disk_read(AT_FDCWD, path, &work->text);
+	if (!ret)
+		ret = keel_text_decode(&work->text, NULL, NULL);
 	if (ret) {
 		keel_buffer_printf(&work->error, "cannot read %s: %s", path, strerror(ret == -EMSGSIZE ? EFBIG : -ret));
 		return EXIT_UNREAD;

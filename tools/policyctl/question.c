@@ -12,6 +12,7 @@
 #include "daemons/policyd/module/signer.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/text.h"
 #include "tools/policyctl/book.h"
 
 #define MEMORY (64u << 20)
@@ -84,6 +85,8 @@ int open_book(struct book *book, const char *path, json_t *answer)
 		ret = keel_disk_read_fd(STDIN_FILENO, &book->text);
 	else
 		ret = keel_disk_read(AT_FDCWD, path, &book->text);
+	if (!ret)
+		ret = keel_text_decode(&book->text, NULL, NULL);
 	if (!ret)
 		return book_compile(book, answer);
 	keel_buffer_printf(&book->error, "%s: %s", path, strerror(-ret));

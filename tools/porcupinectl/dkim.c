@@ -5,31 +5,32 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/secret.h"
+#include "tools/lib/keel/text.h"
 #include "tools/porcupinectl/command.h"
 
 #define PEM_MAX 65536
 
-/* Keeps the ASCII of the file: a byte order mark or a comment in another charset is no part of a key. */
+/* Keeps the ASCII of the file: a comment in another charset is no part of a key. */
 static int pem_set(json_t *request, const char *member, const char *noun, const char *path, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(keel_secret_free) struct keel_buffer file = { 0 };
-	const int ret = input_read(path, PEM_MAX, &file);
-	char *text = (char *)file.data;
-	const size_t n = file.len;
+	int ret = input_read(path, PEM_MAX, &file);
+	char *text;
 	size_t len = 0;
 
+	if (!ret)
+		ret = keel_text_normalize(&file, NULL, NULL);
 	if (ret) {
 		keel_buffer_printf(error, "cannot read the %s in %s: %s", noun, path, strerror(-ret));
 		return ret;
 	}
-	for (size_t i = 0; i < n; i++) {
-		const char octet = (char)(text[i] == '\r' ? '\n' : text[i]);
+	text = (char *)file.data;
+	for (size_t i = 0; i < file.len; i++) {
+		const char octet = text[i];
 		const bool line_start = !len || text[len - 1] == '\n';
 
 		/* OpenSSL takes an empty line for the end of PEM headers; only an encrypted key has those. */
 		if (octet == '\n' && line_start && !memmem(text, len, "Proc-Type:", 10))
-			continue;
-		if (octet == '\n' && text[i] == '\r' && i + 1 < n && text[i + 1] == '\n')
 			continue;
 		if (octet && !(octet & 0x80) && !(line_start && (octet == ' ' || octet == '\t')))
 			text[len++] = octet;

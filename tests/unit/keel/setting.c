@@ -251,11 +251,22 @@ START_TEST(as_people_write_it)
 		"\xef\xbb\xbfserial = 7; smtp: { limit: { recipients = 9; }; };",
 		"# comment\rserial = 7;\r// comment\r\nsmtp: { limit.recipients = 9; };\r",
 		"smtp.limit.recipients = 9; smtp.timeout = 5; serial = 7;",
+		"# Latin-1: B\xfcro\nsmtp.limit.recipients = 9; serial = 7;",
 	};
 
 	ck_assert_int_eq(load(texts[_i]), 0);
 	ck_assert_uint_eq(v.serial, 7);
 	ck_assert_uint_eq(v.recipients, 9);
+}
+END_TEST
+
+START_TEST(utf16_is_converted)
+{
+	static const char text[] = "\xff\xfes\0e\0r\0i\0a\0l\0=\0"
+				   "7\0;\0\r\0\n\0";
+
+	ck_assert_int_eq(keel_settings_load_text(&table, "f", text, sizeof(text) - 1, &v, &error), 0);
+	ck_assert_uint_eq(v.serial, 7);
 }
 END_TEST
 
@@ -585,7 +596,8 @@ int main(void)
 	tcase_add_test(tc, a_file_sets_every_type);
 	tcase_add_loop_test(tc, numbers_do_not_wrap, 0, sizeof(numbers) / sizeof(numbers[0]));
 	tcase_add_loop_test(tc, mistake_is_named_with_its_line, 0, sizeof(mistakes) / sizeof(mistakes[0]));
-	tcase_add_loop_test(tc, as_people_write_it, 0, 3);
+	tcase_add_loop_test(tc, as_people_write_it, 0, 4);
+	tcase_add_test(tc, utf16_is_converted);
 	tcase_add_loop_test(tc, retired_names_are_noted, 0, sizeof(retired_cases) / sizeof(retired_cases[0]));
 	tcase_add_test(tc, nul_octet);
 	tcase_add_test(tc, files);
