@@ -117,7 +117,6 @@ static int email_parse(const struct admin *admin, const struct acme_view *view, 
 		admin_postmaster(admin->mail, hostname, ACME_CALL_TIMEOUT_MS, postmaster);
 		text = postmaster;
 	}
-	/* Release 0.3.0 uses the address as a file name. */
 	if (address_parse(text, true, email) || strchr(email, '/'))
 		return admin_say(error, -EINVAL, "\"%s\" is not a contact address: give one with %s", text,
 				 remedy_option("email").text);

@@ -9,8 +9,7 @@ int admin_gate_check(const struct admin_verb *verb, json_t *request, unsigned ve
 {
 	if (version >= verb->version || !access_is_change(verb, request))
 		return 0;
-	keel_buffer_printf(error, "this command needs release %s on every node", version_release(verb->version));
-	if (verb->version > CLUSTER_VERSION_AUTOMATIC)
-		keel_buffer_puts(error, ", and then porcupinectl upgrade finish");
+	keel_buffer_printf(error, "this command needs release %s on every node, and then porcupinectl upgrade finish",
+			   version_release(verb->version));
 	return -EOPNOTSUPP;
 }

@@ -72,8 +72,6 @@ static int subject_explain(const struct subject *subject, int ret, struct keel_b
 				 remedy_hint("sieve deactivate", address).text);
 	case -EPERM:
 		return admin_say(error, ret, "%s is a mailing list, which cannot have scripts", address);
-	case -EOPNOTSUPP:
-		return admin_say(error, ret, "the cluster cannot store scripts until all its nodes are upgraded");
 	case -ESRCH:
 		return admin_say(error, ret, "no such user: %s", address);
 	default:

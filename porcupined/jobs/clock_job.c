@@ -21,7 +21,7 @@
 #define TICK_MS 5000
 #define COMPARE_EVERY_MS 600000
 #define SAVE_EVERY_MS 600000
-#define AWAIT_SECONDS 3600 /* nodes of release 0.2.0 never answer, and the queue must expire among them too */
+#define AWAIT_SECONDS 3600 /* the queue must expire even if no peer answers */
 
 struct clock_job {
 	uint64_t compare_due, save_due; /* mail_now(); 0 before the first time */

@@ -11,7 +11,6 @@
 #include "porcupined/jobs/junk/correction.h"
 #include "porcupined/jobs/junk/gesture.h"
 #include "porcupined/jobs/training.h"
-#include "porcupined/mail/feature.h"
 #include "porcupined/mail/script/senders.h"
 #include "porcupined/message/use.h"
 #include "porcupined/node/correspondent.h"
@@ -104,8 +103,7 @@ static int gesture_correct(const struct node *node, const struct gesture *gestur
 					 .mailbox = gesture->mailbox,
 					 .lsns = lsns,
 					 .modseq = gesture->modseq,
-					 .skips_history = is_migration ||
-							  mail_version(node->mail) < CLUSTER_VERSION_SENDER_LISTS };
+					 .skips_history = is_migration };
 	int ret = -EAGAIN;
 
 	for (size_t i = 0; i < gesture->n; i++)
@@ -420,7 +418,7 @@ void feedback_note_recipients(const struct node *node, const struct rules *rules
 		correspondent_add(node->tally, (const char *)addresses->data + at);
 	if (!rules->settings.junk_senders || !rules->settings.junk_allow_recipients)
 		return;
-	if (!addresses->len || mail_version(node->mail) < CLUSTER_VERSION_SENDER_LISTS)
+	if (!addresses->len)
 		return;
 	event = event_alloc(rules, GESTURE_SEND, account, addresses->len);
 	if (!event)

@@ -294,7 +294,7 @@ static int mailbox_expire(const struct survey *survey, const struct store_mailbo
 	return purge.n_messages == BATCH_MESSAGES ? SWEEP_AGAIN : 0;
 }
 
-/* The old marks stay while they could serve a return to release 0.3.0. */
+/* The old marks go with the last new ones, and would otherwise be converted again. */
 static int survey_commit(const struct survey *survey)
 {
 	const bool is_empty = !survey->renewed.len;

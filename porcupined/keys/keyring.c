@@ -210,8 +210,7 @@ static int image_fetch(struct mail *mail, enum mail_list_kind kind, struct keel_
 	if (mail_account(mail, &find) == MAIL_DONE)
 		mail_list(mail, &list);
 	ret = find.call.error ? find.call.error : list.call.error;
-	/* No key can be stored while a node of an earlier release serves the account. */
-	return ret == -ENOENT || ret == -EOPNOTSUPP ? 0 : ret;
+	return ret == -ENOENT ? 0 : ret;
 }
 
 /* The stamp's name sorts first, so it begins the image. */

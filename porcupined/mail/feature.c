@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/mail/feature.h"
 
-#include <string.h>
-
 #include "porcupined/mail/backend.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -21,19 +19,6 @@ const char *version_release(unsigned version)
 	CLUSTER_RELEASES(X)
 #undef X
 	return "unknown";
-}
-
-unsigned version_of_level(const char *level)
-{
-	const size_t len = strlen(level);
-
-	for (unsigned version = CLUSTER_VERSION_LATEST; version > CLUSTER_VERSION_DEFAULTS; version--) {
-		const char *release = version_release(version);
-
-		if (!strncmp(release, level, len) && release[len] == '.')
-			return version;
-	}
-	return CLUSTER_VERSION_DEFAULTS;
 }
 
 unsigned mail_version(struct mail *mail)

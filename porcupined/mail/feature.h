@@ -21,13 +21,7 @@ extern const size_t features_n;
 /* The first release that supports the version, or "unknown" for a version of a later release than this one. */
 const char *version_release(unsigned version);
 
-/* The version that storing a level of defaults needs: that of its release, and at least CLUSTER_VERSION_DEFAULTS. */
-unsigned version_of_level(const char *level);
-
-/*
- * Any thread; never waits. A feature may be used if this is at least its CLUSTER_VERSION_*. Above
- * CLUSTER_VERSION_AUTOMATIC it never falls.
- */
+/* Any thread; never waits. A feature may be used if this is at least its CLUSTER_VERSION_*. It never falls. */
 unsigned mail_version(struct mail *mail);
 
 #endif

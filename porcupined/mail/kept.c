@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/mail/kept.h"
 
-#include <errno.h>
-
-#include "tools/lib/keel/log.h"
-
 #define NAME_AT (KEPT_STAMP_LENGTH + 16) /* in the value of a deleted mailbox, after its stamp, uses and count */
 
 void kept_mailbox_format(const struct kept_mailbox *mailbox, struct kept_mailbox_edit *out)
@@ -48,7 +44,6 @@ bool kept_applies(const struct mail_submit *request)
 
 enum mail_outcome kept_submit(struct mail *mail, struct mail_submit *request, uint32_t seconds)
 {
-	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
 	struct mail_submit keeping;
 
 	if (!seconds || !kept_applies(request))
@@ -60,14 +55,8 @@ enum mail_outcome kept_submit(struct mail *mail, struct mail_submit *request, ui
 		keeping.flags = 0;
 	}
 	mail_submit(mail, &keeping);
-	if (keeping.call.error != -EOPNOTSUPP) {
-		request->call = keeping.call;
-		return request->call.outcome;
-	}
-	/* Users must be able to delete mail during an upgrade. */
-	keel_log_limited(&limit, KEEL_LOG_WARNING, "deleted mail is not kept for undelete until all nodes are upgraded",
-			 NULL);
-	return mail_submit(mail, request);
+	request->call = keeping.call;
+	return request->call.outcome;
 }
 
 int kept_messages_erase(struct mail *mail, uint16_t bucket, struct store_message *messages, size_t n)

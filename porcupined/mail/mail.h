@@ -332,7 +332,7 @@ struct mail_edit {
 	struct store_account account; /* for an alias or a domain, only address counts; the backend sets bucket */
 	const char *const *targets;   /* of an alias: see MAIL_ALIAS_FORWARD; NULL-terminated */
 	const struct store_mailbox_names *mailboxes; /* of a new account, subscribed; NULL is none */
-	bool is_exclusive;                           /* see store_txn_exclusive(); needs CLUSTER_VERSION_EXCLUSIVE */
+	bool is_exclusive;                           /* see store_txn_exclusive() */
 };
 
 struct mail_submit {
@@ -409,7 +409,7 @@ enum mail_list_kind {
 	MAIL_LIST_PROPERTY,   /* the one with key. -ENOENT */
 	MAIL_LIST_PROPERTIES, /* those whose keys begin with key, in order of keys */
 	MAIL_LIST_KEYS,       /* the same with value NULL; len is set */
-	MAIL_LIST_RECEIPTS,   /* of imports: calls each_name() instead. -EOPNOTSUPP as for MAIL_IMPORT */
+	MAIL_LIST_RECEIPTS,   /* of imports: calls each_name() instead */
 };
 
 static inline enum mail_list_kind mail_query_kind(const struct store_query *query)
@@ -478,10 +478,7 @@ struct mail_read {
 	bool is_remote;                         /* the same: another node sends the bytes */
 };
 
-/*
- * Opens a message and sets its envelope. The read stays closed unless done. Errors: -ENOENT, -EBADMSG (damaged), and
- * -EOPNOTSUPP for an outline or a range while the cluster may have nodes of a release without them.
- */
+/* Opens a message and sets its envelope. The read stays closed unless done. Errors: -ENOENT, -EBADMSG (damaged). */
 enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request);
 /* Sets data and len to the next part of the body. After an error the read can only be closed. */
 enum mail_outcome mail_read_next(struct mail_read *request);
@@ -518,7 +515,7 @@ struct mail_search {
 	bool is_remote; /* another node has answered */
 };
 
-/* Runs at a replica of the account. -EOPNOTSUPP: that is on a node of an earlier release. */
+/* Runs at a replica of the account. */
 enum mail_outcome mail_search(struct mail *mail, struct mail_search *request);
 
 /* ---- watch ---- */

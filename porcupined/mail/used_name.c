@@ -26,8 +26,7 @@ static int mark_take(const struct store_property *property, void *mark)
 
 static enum mail_outcome request_end(struct used_name_request *request, int error)
 {
-	/* A node of release 0.1.0 has no properties. */
-	request->call.error = error == -ENOENT || error == -EOPNOTSUPP ? 0 : error;
+	request->call.error = error == -ENOENT ? 0 : error;
 	return request->call.error ? MAIL_REFUSED : MAIL_DONE;
 }
 

@@ -79,6 +79,18 @@ struct txn_record {
 };
 
 enum command_kind { COMMAND_TXN = 1, COMMAND_FLAGS, COMMAND_PURGE, COMMAND_SPLIT, COMMAND_DIGEST, COMMAND_KEEP };
+/* The version from which a command can have this. A command names the lowest that it needs. */
+enum command_version {
+	COMMAND_VERSION_FIRST = 1,
+	COMMAND_VERSION_ATTRIBUTES = 2,
+	COMMAND_VERSION_SHARDS = 3,
+	COMMAND_VERSION_PROPERTIES = 4,
+	COMMAND_VERSION_DEFERRALS = 6,
+	COMMAND_VERSION_LINKS = 8,
+	COMMAND_VERSION_KEPT = 9,
+	COMMAND_VERSION_EXCLUSIVE = 10,
+	COMMAND_VERSION_FRAMES = 12,
+};
 #define TXN_REMOVAL_SPACE \
 	record_space(RECORD_PROPERTY_HEAD + STORE_PROPERTY_KEY_MAX) /* that an unguarded edit may add */
 #define TXN_RECORDS_MAX 65536u
@@ -325,8 +337,8 @@ struct store {
 #define FEATURE_PROPERTIES 32u /* properties; filings in an outbox */
 #define FEATURE_KEPT 64u       /* kept messages and accounts */
 #define FEATURE_LINKS 128u     /* an account whose address has changed; links */
-/* The formats up to that version are active. From 256 on, each version above CLUSTER_VERSION_AUTOMATIC has one bit. */
-#define FEATURES_FINISHED(version) ((256u << ((version)-CLUSTER_VERSION_AUTOMATIC)) - 256u)
+/* The formats up to that version are active. From 256 on, each version from 10 on has one bit. */
+#define FEATURES_FINISHED(version) ((512u << ((version)-10)) - 256u)
 #define FEATURES_CLUSTER (FEATURE_REPLICA | FEATURE_DIVERGED)
 #define FEATURES_KNOWN \
 	(FEATURE_MAILBOXES | FEATURE_EXTENSIONS | FEATURES_CLUSTER | FEATURE_RANGE | FEATURE_PROPERTIES | \
@@ -349,7 +361,7 @@ struct store_snapshot_progress;
 int snapshot_transfer(int from, int to, uint64_t size, uint32_t *crc, struct store_snapshot_progress *progress);
 /* Makes durable that the store has these features, before the first record that needs them. 0 or -errno. Commit thread only. */
 int store_need(struct store *store, unsigned incompat);
-/* version.c: records the cluster's active version before a replica stores anything under it. 0 or -errno. */
+/* version.c: records the active version before the store has anything under it. 0 or -errno. */
 int store_version_follow(struct store *store);
 /* Writes STORE again. 0 or -errno. Any thread. */
 int store_identity_rewrite(struct store *store);

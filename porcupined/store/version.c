@@ -11,7 +11,7 @@ unsigned store_version(const struct store *store)
 
 	if (store->config.cluster_version)
 		return atomic_load(store->config.cluster_version);
-	while (version > CLUSTER_VERSION_AUTOMATIC && FEATURES_FINISHED(version) & ~store->incompat)
+	while (version > CLUSTER_VERSION_OLDEST && FEATURES_FINISHED(version) & ~store->incompat)
 		version--;
 	return version;
 }
@@ -24,9 +24,5 @@ int store_version_finish(struct store *store)
 
 int store_version_follow(struct store *store)
 {
-	const unsigned version = store_version(store);
-
-	if (version <= CLUSTER_VERSION_AUTOMATIC)
-		return 0;
-	return store_need(store, FEATURES_FINISHED(version));
+	return store_need(store, FEATURES_FINISHED(store_version(store)));
 }

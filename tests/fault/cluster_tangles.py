@@ -137,7 +137,7 @@ class TangledFaults(ChangingFaults):
 
 	@contextlib.contextmanager
 	def front_failed(self, victim):
-		"""Its front is killed or hangs, in the middle of a delivery. A node of an earlier release has none."""
+		"""Its front is killed or hangs, in the middle of a delivery."""
 		fronts, hangs = [], self.rng.random() < 0.5
 		with contextlib.suppress(OSError, Refused):
 			fronts = [pid for pid in victim.pids()[1:] if pid]

@@ -341,7 +341,7 @@ int main(int argc, char **argv)
 	store_config_defaults(&config);
 	config.segment_size = 2 << 20;
 	config.body_memory = 128 << 10;
-	config.create = config.create_finished = true; /* so that compressed bodies are frames */
+	config.create = true;
 	config.compress = run[strlen(run) - 1] % 2;
 	r = store_open(argv[1], &config, &error, &store);
 	if (r) {

@@ -66,7 +66,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memset(&request, 0, sizeof(request));
 	c = codec_reader(data + 2, len, &memory);
 	if (!request_code(&c, &request)) {
+		const uint16_t version = c.version;
+
 		c = codec_writer(&again);
+		c.version = version == REQUEST_VERSION ? version : 0;
 		if (request_code(&c, &request) || again.len != len || memcmp(again.data, data + 2, len) != 0)
 			abort();
 		c = codec_reader(data + 2 + len, size - 2 - len, NULL);

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The rights that guide/api.md promises, for every command."""
 ROLES = READER, DESK, TENANT, ROOT = "read-only", "help-desk", "domain-administrator", "administrator"
-LOCAL = {"user.import", "user.import_check", "user.export", "backup.report",
+LOCAL = {"user.import", "user.export", "backup.report",
 	 "sieve.import", "backup", "restore", "restore.accounts", "export", "import", "api_token.verify",
-	 "restore.selection", "undelete.selection",
+	 "undelete.selection",
 	 "site.show", "user.reset.use",
 	 "domain.states"}
 ANY = None  # the result depends on the topology, or on objects that the test lacks

@@ -35,7 +35,7 @@
 #define STOP_SECONDS 60
 #define MEMBER_POLL_US 100000
 #define MEMBER_POLLS_PER_NOTE 100
-/* A takeover may never begin: the node can lack room, or the leader can run release 0.2.0. */
+/* A takeover may never begin: the node can lack room. */
 #define MEMBER_POLLS_TAKEOVER 400
 
 static volatile sig_atomic_t interrupted;

@@ -6,10 +6,7 @@
 #include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
 
-/*
- * A node of an earlier release ignores "account" and "sender". It must refuse the request, and not apply it to all
- * that the operand names, so the operand does not go into a member that it knows.
- */
+/* Beside an account or a sender, the domain narrows the selection, which takes another member. */
 int queue_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
 	json_t *domain = json_object_get(request, "domain");

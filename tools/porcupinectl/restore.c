@@ -6,7 +6,6 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/selection.h"
 
-/* Separate verbs, because an older node ignores further members: it would replace its store, or restore in a dry run. */
 int restore_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 {
 	static const char *const scopes[] = { "address", "all", "damaged", "missing", "lost" };
@@ -26,7 +25,7 @@ int restore_prepare(json_t *request, json_t *local, struct keel_buffer *error)
 		return 0;
 	if (json_object_update(request, local))
 		return -ENOMEM;
-	return text_read(request, "verb", has_domain || dry_run ? "restore.selection" : "restore.accounts", error);
+	return text_read(request, "verb", "restore.accounts", error);
 }
 
 static json_int_t count_of(json_t *answer, const char *name)

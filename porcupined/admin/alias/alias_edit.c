@@ -5,7 +5,6 @@
 
 #include "porcupined/admin/alias/alias_state.h"
 #include "porcupined/mail/alias.h"
-#include "porcupined/mail/feature.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/store/local/srs.h"
@@ -109,7 +108,7 @@ int rule_edit(struct plan *plan, struct rule *rule)
 	*(old ? &plan->replaced : &plan->added) += 1;
 	edit.targets = rule->list;
 	/* Only --force may replace an alias or a group that another node has just added. */
-	if (!old && !plan->request->force && mail_version(plan->admin->mail) >= CLUSTER_VERSION_EXCLUSIVE)
+	if (!old && !plan->request->force)
 		edit.account.lsn = alias_digest("");
 	return plan_edit(plan, edit);
 }

@@ -73,7 +73,6 @@ static int targets_submit(struct mail *mail, struct mail_edit edit, const char *
 	struct mail_submit submit = {
 		.command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1, .skips_lease = skips_lease
 	};
-	int ret;
 
 	if (!list)
 		return -ENOMEM;
@@ -81,11 +80,6 @@ static int targets_submit(struct mail *mail, struct mail_edit edit, const char *
 		list[i] = target_get(targets, i);
 	edit.targets = targets ? list : NULL;
 	edit.account.lsn = store_alias_digest(stored);
-	ret = admin_submit(mail, &submit);
-	if (ret != -EOPNOTSUPP)
-		return ret;
-	/* A node of release 0.2.0 knows no condition. */
-	edit.account.lsn = 0;
 	return admin_submit(mail, &submit);
 }
 

@@ -210,9 +210,7 @@ static int restore_fail(const struct restore *restore, int ret)
 
 	if (restore->error->len)
 		return ret;
-	if (ret == -EOPNOTSUPP)
-		cause = "a node runs release 0.2.0; upgrade it";
-	else if (ret == -EAGAIN || ret == -ETIMEDOUT)
+	if (ret == -EAGAIN || ret == -ETIMEDOUT)
 		cause = remedy_shard_down();
 	return admin_say(restore->error, ret, "cannot finish the restore: %s; repeat the command to continue", cause);
 }

@@ -62,7 +62,6 @@ struct restore {
 	uint64_t messages_left; /* not restored, because their body or their recipient is in another shard */
 	uint64_t kept_accounts, kept_messages, kept_expired;
 	uint64_t accounts_blocked; /* not restored, because their address or domain has another use now */
-	bool kept_waits;           /* the last restore_kept() needs a format that waits for the end of the upgrade */
 };
 
 /* ---- restore.c ---- */

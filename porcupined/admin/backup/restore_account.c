@@ -283,23 +283,18 @@ static int target_finish(struct target *target)
 	target->account.created = saved->created;
 	if (!always_disabled && !(target->account.flags & STORE_ACCOUNT_SUSPENDED))
 		target->account.flags &= ~(uint32_t)STORE_ACCOUNT_DISABLED;
-	return target_put(target, target->kept_due ? STATE_KEPT_DUE : STATE_DONE, &edits);
+	return target_put(target, STATE_DONE, &edits);
 }
 
-static int target_restore_kept(struct target *target)
+static int target_restore_kept(const struct target *target)
 {
-	struct restore *restore = target->restore;
 	struct store_account shown = target->account; /* commands go by its id, and notes by its address */
-	int ret;
 
 	snprintf(shown.address, sizeof(shown.address), "%s", account_address(&target->account));
-	restore->kept_waits = false;
-	ret = restore_kept(restore, target->saved, &shown);
-	target->kept_due = restore->kept_waits;
-	return ret;
+	return restore_kept(target->restore, target->saved, &shown);
 }
 
-/* Completes an account that was restored before the upgrade was finished. */
+/* Completes an account that an earlier release has restored without its deleted mail. */
 static int target_resume_kept(struct target *target)
 {
 	static const struct store_property_edit done = { { STATE_KEY, STATE_DONE, sizeof(STATE_DONE) - 1 } };
@@ -311,7 +306,7 @@ static int target_resume_kept(struct target *target)
 	if (!target->kept_due)
 		return 0;
 	ret = target_restore_kept(target);
-	return ret || target->kept_due ? ret : restore_submit(target->restore, &update);
+	return ret ? ret : restore_submit(target->restore, &update);
 }
 
 static int target_subscribe(const struct target *target)

@@ -124,7 +124,7 @@ void restore_batch_exit(struct restore_batch *batch)
 	mail_body_close(&batch->body);
 }
 
-/* A shared body is sent too, for a replica that does not find its source or runs an earlier release. */
+/* A shared body is sent too, for a replica that does not find its source. */
 static int batch_read(struct restore_batch *batch, size_t index)
 {
 	struct store_origin *origin = &batch->deliveries[index].origin;

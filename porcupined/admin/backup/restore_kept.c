@@ -6,7 +6,6 @@
 #include "porcupined/admin/backup/restore.h"
 #include "porcupined/admin/undelete/undelete.h"
 #include "porcupined/mail/cluster_clock.h"
-#include "porcupined/mail/feature.h"
 #include "tools/lib/keel/cleanup.h"
 
 struct kept_row {
@@ -231,14 +230,6 @@ static int copier_run(struct kept_copier *copier)
 		has_mailboxes |= restore_key_is_kept(saved->properties[i].key);
 	if (ret || (!copier->rows.len && !has_mailboxes))
 		return ret;
-	if (copier->rows.len && mail_version(copier->mail) < CLUSTER_VERSION_RESTORE_KEPT) {
-		restore_note(copier->restore,
-			     "%s: %zu deleted messages and their mailboxes are not restored: repeat this command "
-			     "after porcupinectl upgrade finish",
-			     copier->account->address, UNDELETE_COUNT(copier->rows, struct kept_row));
-		copier->restore->kept_waits = true;
-		return 0;
-	}
 	if (!store_id_is_zero(&copier->account->id))
 		ret = admin_list(copier->mail, &list);
 	for (size_t i = 0; !ret && i < saved->n_properties; i++)

@@ -3,7 +3,6 @@
 #include <errno.h>
 
 #include "porcupined/admin/backup/restore.h"
-#include "porcupined/mail/feature.h"
 #include "porcupined/mail/list/state.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
@@ -75,9 +74,7 @@ static int site_has_rotated(struct restore *restore)
 	ret = saved_site_load(restore);
 	if (ret)
 		return ret;
-	/* Before that version there is no rotation, and some nodes would ignore a list's new secret. */
-	if (*site.hash && mail_version(restore->admin->mail) >= CLUSTER_VERSION_SECRETS &&
-	    strcmp(site.hash, restore->saved_site.hash) != 0)
+	if (*site.hash && strcmp(site.hash, restore->saved_site.hash) != 0)
 		return 1;
 	/* A new site cannot know what the backup's own has done since. */
 	if (memcmp(&site.id, &restore->saved_site.id, sizeof(site.id)) != 0)

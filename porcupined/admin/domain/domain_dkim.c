@@ -89,7 +89,9 @@ int admin_dkim_remove(const struct admin *admin, const char *domain)
 	keys.ring.n = 0;
 	if (!ret && keys.stored)
 		ret = keys_store(&keys);
-	return ret == -ENOENT || ret == -EOPNOTSUPP ? 0 : ret ? ret : keys.stored;
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	return keys.stored;
 }
 
 /* ---- changes ---- */

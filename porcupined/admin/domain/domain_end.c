@@ -90,8 +90,7 @@ int domain_rights_end(const struct admin *admin, const char *domain, json_t *row
 								   .arg = keys });
 	for (size_t i = 0; !ret && i < json_array_size(keys); i++)
 		ret = right_end(admin->mail, &site, json_string_value(json_array_get(keys, i)), domain, rows);
-	/* A node of release 0.1.0 has no properties. */
-	return ret == -EOPNOTSUPP ? 0 : ret;
+	return ret;
 }
 
 /* ---- history ---- */
@@ -138,13 +137,13 @@ int domain_history_end(const struct admin *admin, const char *domain, bool is_re
 	int ret = is_return ? time_read(admin, END_KEY, domain, &end, NULL) : 0;
 
 	if (is_return && ret)
-		return ret == -EOPNOTSUPP ? 0 : ret;
-	/* A node of release 0.3.0 removes a domain without recording its end. */
+		return ret;
+	/* Release 0.3.0 has removed domains without recording their end. */
 	if (is_return && !end) {
 		ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
 		if (!ret)
 			ret = change_log_end(admin->mail, &site, domain);
-		return ret == -ENOENT || ret == -EOPNOTSUPP ? 0 : ret;
+		return ret == -ENOENT ? 0 : ret;
 	}
 	ret = admin_site_account(admin->mail, &site);
 	snprintf(key, sizeof(key), END_KEY "%s", domain);
@@ -155,7 +154,7 @@ int domain_history_end(const struct admin *admin, const char *domain, bool is_re
 	if (!ret)
 		ret = change_log_end(admin->mail, &site, domain);
 	if (ret)
-		return ret == -EOPNOTSUPP ? 0 : ret;
+		return ret;
 	ret = setting_drop(admin, DOMAIN_LIMIT_PREFIX, domain);
 	/* A route to the domain stays: it is how mail reaches a domain that has moved away. */
 	return ret || is_return ? ret : setting_drop(admin, SENDER_ROUTE_PREFIX, domain);
@@ -167,7 +166,7 @@ int domain_has_ended(const struct admin *admin, const char *domain, uint64_t sin
 	const int ret = time_read(admin, END_KEY, domain, &end, is_added);
 
 	if (ret)
-		return ret == -EOPNOTSUPP ? 0 : ret;
+		return ret;
 	return end && end >= since;
 }
 
@@ -183,7 +182,7 @@ int domain_removal_record(const struct admin *admin, const char *domain)
 	edit.property.len = (size_t)snprintf(value, sizeof(value), "%" PRIu64, (uint64_t)time(NULL));
 	if (!ret)
 		ret = admin_property_edit(admin->mail, &site, &edit);
-	return ret == -EOPNOTSUPP ? 0 : ret;
+	return ret;
 }
 
 int domain_removal_follows(const struct admin *admin, const char *domain, uint64_t removed)

@@ -160,8 +160,7 @@ int addresses_release(struct mail *mail, const struct store_account *accounts, s
 		ret = marks_store(mail, &site, accounts + at, n - at < MARKS_MAX ? n - at : MARKS_MAX);
 	if (!ret)
 		ret = digests_store(mail, &site, accounts, n);
-	/* A node of release 0.1.0 has no properties. */
-	if (ret && ret != -EOPNOTSUPP)
+	if (ret)
 		return ret;
 	return clock_await(mail, accounts, n);
 }

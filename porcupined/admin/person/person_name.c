@@ -127,7 +127,7 @@ static int value_read(struct mail *mail, struct mail_call mode, const struct sto
 	};
 	const int ret = admin_list(mail, &list);
 
-	return ret == -ENOENT || ret == -EOPNOTSUPP ? 0 : ret;
+	return ret == -ENOENT ? 0 : ret;
 }
 
 int person_name_read(struct mail *mail, struct mail_call mode, const struct store_account *account,

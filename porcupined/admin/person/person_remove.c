@@ -16,8 +16,7 @@ static int accounts_record(const struct references *references, const struct kee
 
 	for (size_t at = 0; !ret && at < accounts->len; at += sizeof(struct store_account))
 		ret = references_record(references, (const struct store_account *)(const void *)(accounts->data + at));
-	/* A node of release 0.1.0 has no properties. */
-	return ret == -EOPNOTSUPP ? 0 : ret;
+	return ret;
 }
 
 /* The end of a forward rewrites the record of its account, which may be one of these. */

@@ -211,8 +211,7 @@ static int former_find(const struct admin *admin, const struct queue_selection *
 		if (ret == -ENOENT)
 			ret = former_add(admin->mail, selection, former, out);
 	}
-	/* A node of release 0.2.0 has no properties, and so no renamed account. */
-	return ret == -ENOENT || ret == -EOPNOTSUPP ? 0 : ret;
+	return ret == -ENOENT ? 0 : ret;
 }
 
 static bool account_matches(const char *address, const struct keel_buffer *former, const char *given)

@@ -4,22 +4,11 @@
 #include <errno.h>
 
 #include "porcupined/admin/verb.h"
-#include "porcupined/mail/feature.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 #define RELEASE_TRIES 10
-
-static int directory_submit(struct mail *mail, struct mail_submit *request)
-{
-	/* A replica of an earlier release could not apply the command. Until then, admin_lock is the only protection. */
-	if (mail_version(mail) < CLUSTER_VERSION_EXCLUSIVE)
-		for (size_t i = 0; i < request->n_edits; i++)
-			request->edits[i].is_exclusive = false;
-	mail_submit(mail, request);
-	return request->call.error;
-}
 
 static int edit_submit(struct mail *mail, struct mail_edit *edit, bool skips_lease)
 {
@@ -27,7 +16,8 @@ static int edit_submit(struct mail *mail, struct mail_edit *edit, bool skips_lea
 		.command = MAIL_DIRECTORY, .edits = edit, .n_edits = 1, .skips_lease = skips_lease
 	};
 
-	return directory_submit(mail, &request);
+	mail_submit(mail, &request);
+	return request.call.error;
 }
 
 bool admin_link_is_needed(const struct store_account *account, const char *address)
@@ -133,10 +123,10 @@ static bool obstacles_drop(struct mail *mail, const struct mail_submit *request)
 
 int admin_link_submit(struct mail *mail, struct mail_submit *request)
 {
-	directory_submit(mail, request);
+	mail_submit(mail, request);
 	/* A node has died between a removal and that of its link. A command for several shards is left for a repeat. */
 	if (request->call.error == -EEXIST && obstacles_drop(mail, request))
-		directory_submit(mail, request);
+		mail_submit(mail, request);
 	else if (request->call.error == -ETIMEDOUT && request->n_edits > 1)
 		obstacles_drop(mail, request);
 	if (request->call.error)

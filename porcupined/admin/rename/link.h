@@ -12,7 +12,7 @@
 bool admin_link_is_needed(const struct store_account *account, const char *address);
 /*
  * Reserves the address for the account. Errors: -EEXIST if it has another account or link, or with is_exclusive an
- * alias; -EOPNOTSUPP.
+ * alias.
  */
 int admin_link_put(struct mail *mail, const struct store_account *account, const char *address, bool is_exclusive);
 /* Removes the link of an address, if it leads to the account with that reference, which does not need it. */

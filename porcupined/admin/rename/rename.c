@@ -14,7 +14,6 @@
 #define OTHER_WAIT_MS 60000 /* for a node that has taken the rename over */
 #define OTHER_POLL_US 200000
 
-/* The address comes first, because a node of an earlier release knows no references. */
 static int account_read(const struct rename_job *job, const char *address, struct store_account *out)
 {
 	char ref[ACCOUNT_REF_SIZE];
@@ -89,9 +88,6 @@ static int commit_try(struct rename_job *job, const struct store_account *accoun
 		ret = address_change(job, account);
 	if (ret == -EEXIST)
 		return admin_say(job->error, ret, "%s is in use by another account or an alias", job->to);
-	if (ret == -EOPNOTSUPP)
-		return admin_say(job->error, ret, "cannot rename %s: a node runs an earlier release; upgrade it",
-				 job->from);
 	return ret;
 }
 

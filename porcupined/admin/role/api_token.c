@@ -20,7 +20,7 @@
 #define USE_TIMEOUT_MS 1000
 #define READ_TIMEOUT_MS 15000 /* outlasts an election */
 
-/* Release 0.3.0 knows no expiry. It finds no digest in such a row, and so refuses the token instead of prolonging it. */
+/* The stored rows of tokens that expire have another key. */
 static const char *row_digest_key(const json_t *row)
 {
 	return json_object_get(row, "expires") ? "expiring_digest" : "digest";

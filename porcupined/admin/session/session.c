@@ -53,7 +53,6 @@ static bool session_is_valid(const struct visitor *visitor, const json_t *sessio
 	return session_expiry(session) > time(NULL) && json_equal(credential, json_object_get(session, "credential"));
 }
 
-/* By address, since a node of release 0.2.0 cannot look up a reference. */
 static int account_load(struct visitor *visitor)
 {
 	const char *encoded = visitor->cookie + strnlen(visitor->cookie, VISIT_SECRET_LENGTH);

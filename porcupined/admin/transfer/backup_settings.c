@@ -42,8 +42,7 @@ static int copy_remove(const struct backup_job *job)
 	KEEL_AUTO_CLOSE int lock = -1;
 	int err;
 
-	/* The porcupinectl of release 0.2.0 refuses the name. */
-	if (fd == -ENOENT || fd == -EPERM)
+	if (fd == -ENOENT)
 		return 0;
 	err = backup_lock(job, LOCK_EX, &lock);
 	if (!err)

@@ -203,9 +203,8 @@ static int scripts_write(struct transfer *t)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer scripts = { 0 };
 	int r = transfer_each_property(t, MAIL_LIST_PROPERTIES, SCRIPT_KEY_PREFIX, script_collect, &scripts);
 
-	/* A cluster that is being upgraded has no scripts yet. */
 	if (r || !scripts.len)
-		return r == -EOPNOTSUPP ? 0 : r;
+		return r;
 	r = transfer_each_property(t, MAIL_LIST_PROPERTY, SCRIPT_KEY_ACTIVE, script_collect, &scripts);
 	if (!r || r == -ENOENT)
 		r = keel_files_mkdir(t->files, TRANSFER_SCRIPTS);

@@ -101,7 +101,6 @@ static int import_run(struct import *im)
 	if (r)
 		return r;
 	r = import_receipts_load(im);
-	t->is_supported = !r;
 	if (!r)
 		r = t->how->format == STORE_MAILDIR ? import_maildir(im) : import_mbox(im);
 	import_message_drop(im);

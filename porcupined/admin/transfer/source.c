@@ -24,10 +24,7 @@ bool transfer_is_outage(int error)
 
 bool transfer_retry(const struct transfer *t, struct transfer_retry *retry, int *error)
 {
-	/* During an upgrade, a node of an earlier release stands in while this node's replica does not serve. */
-	const bool is_astray = *error == -EOPNOTSUPP && t->is_supported;
-
-	if (!transfer_is_outage(*error) && !is_astray)
+	if (!transfer_is_outage(*error))
 		return false;
 	if (!retry->pause_ms)
 		*retry = (struct transfer_retry){ .deadline = mail_now() + t->how->patience_ms,

@@ -94,7 +94,6 @@ const char *transfer_reason(int r)
 	       : r == -ENOKEY    ? "encrypted by Dovecot: decrypt it first"
 	       : r == -ETIMEDOUT ? "the cluster did not confirm the last step: repeat the command"
 	       : r == -EAGAIN    ? "the cluster has no majority: repeat the command"
-	       : r == -ENOTSUP   ? "the account's node runs an earlier release: upgrade it, or use one with a replica"
 				 : strerror(-r);
 }
 

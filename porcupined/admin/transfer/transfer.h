@@ -79,7 +79,6 @@ struct transfer {
 	bool refused;
 	/* Only for an import. */
 	uint64_t done, total; /* progress */
-	bool is_supported;    /* a node of the account's shard has accepted a call that earlier releases lack */
 	/* Only for an export. */
 	struct free_space space; /* its fd is owned, and is -1 until the root exists */
 	uint64_t pending;        /* estimated bytes that are still to be written */

@@ -71,11 +71,6 @@ int undelete_removal_commit(const struct admin *admin, struct mail_edit *edits, 
 		*until = term.expires;
 	}
 	ret = admin_commit(admin, edits, n, error);
-	if (ret == -EOPNOTSUPP && *until)
-		keel_buffer_printf(error,
-				   "; a removed account can be kept for undelete only when all nodes are upgraded: "
-				   "upgrade them, or use %s",
-				   remedy_command("user remove --purge", NULL).text);
 	if (ret == -ESTALE)
 		keel_buffer_puts(error, "; an account has changed meanwhile: repeat the command");
 	for (size_t i = 0; !ret && i < n; i++) {

@@ -305,10 +305,3 @@ ADMIN_RUN(admin_user_import)
 			    "notes", admin_findings(&import.notes));
 	return 0;
 }
-
-ADMIN_RUN(admin_user_import_check)
-{
-	if (json_object_set_new(request, "dry_run", json_true()))
-		return -ENOMEM;
-	return admin_user_import(admin, request, result, error);
-}

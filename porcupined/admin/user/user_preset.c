@@ -50,7 +50,7 @@ static bool preset_starts(const struct preset *preset)
 	return preset_is_enabled(preset->changed.data, preset->changed.len);
 }
 
-/* A node of release 0.2.0 clears the flag with the active script, and deliveries then read no preset. */
+/* Release 0.2.0 has cleared the flag with the active script, and deliveries then read no preset. */
 static bool preset_is_read(const struct preset *preset)
 {
 	return preset->account.flags & STORE_ACCOUNT_SCRIPTED;

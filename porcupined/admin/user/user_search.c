@@ -321,16 +321,9 @@ static int phases_run(struct search *search, const char *after, struct keel_buff
 		if (text_begins(after, phases[later].mark, strlen(phases[later].mark)))
 			phase = later;
 	after += strlen(phases[phase].mark);
-	for (; !ret && phase < PHASES; phase++, after = "") {
+	for (; !ret && phase < PHASES; phase++, after = "")
 		if (search->prefixes[phase])
 			ret = phase_run(search, phase, after, error);
-		if (ret != -EOPNOTSUPP || phases[phase].type.set != STORE_SET_NAMED)
-			continue;
-		keel_buffer_clear(error);
-		admin_warn(search->result, "names are not searched while a node runs an earlier release");
-		search->prefixes[PHASE_TERM] = search->prefixes[PHASE_TERM_SWAPPED] = NULL;
-		ret = 0;
-	}
 	return ret;
 }
 

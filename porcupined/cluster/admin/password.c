@@ -77,7 +77,7 @@ static int hash_store(const struct admin *admin, const char *hash, json_t *answe
 			json_object_set_new(answer, "note", json_string(keel_buffer_text(&why)));
 		return 0;
 	}
-	if (err != -EPROTONOSUPPORT && err != -EAGAIN) {
+	if (err != -EAGAIN) {
 		keel_buffer_printf(error, "cannot store the password: %s",
 				   why.len ? keel_buffer_text(&why) : strerror(-err));
 		return err;

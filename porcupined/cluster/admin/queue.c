@@ -14,7 +14,7 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
-/* Followed by a JSON array of entry numbers. An older node answers as to a trace search, which is not JSON. */
+/* Followed by a JSON array of entry numbers. */
 #define QUESTION "\1queue "
 #define QUESTION_ENTRIES_MAX 250
 /* Followed by the question of an outbound thread, in hexadecimal. */

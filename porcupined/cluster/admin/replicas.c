@@ -243,13 +243,9 @@ int replicas_verb_run(const struct admin_verb *verb, const struct admin *admin, 
 		      struct keel_buffer *error)
 {
 	static const struct admin_verb verbs[] = {
-		{ "scrub", replicas_scrub },
-		{ "compact", replicas_compact },
-		{ "backup", replicas_backup },
-		{ "export", replicas_export },
-		{ "restore", replicas_restore },
-		{ "restore.accounts", replicas_restore_accounts },
-		{ "restore.selection", replicas_restore_accounts },
+		{ "scrub", replicas_scrub },     { "compact", replicas_compact },
+		{ "backup", replicas_backup },   { "export", replicas_export },
+		{ "restore", replicas_restore }, { "restore.accounts", replicas_restore_accounts },
 	};
 
 	/* It would first copy the whole store to this small machine. */

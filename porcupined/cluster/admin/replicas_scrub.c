@@ -125,8 +125,7 @@ static void digests_compare(struct shard_check *check)
 		check->nodes[check->n++] = route.nodes[i];
 	ret = check->n > 1 ? digests_collect(check) : 0;
 	if (ret)
-		line_add(check, "notes", "replicas not compared: %s",
-			 ret == -EOPNOTSUPP ? "a node runs an older release" : "the shard has no majority");
+		line_add(check, "notes", "replicas not compared: the shard has no majority");
 	if (ret || check->n == 1)
 		return;
 	for (unsigned i = 0; i < check->n; i++) {

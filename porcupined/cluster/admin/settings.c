@@ -11,7 +11,6 @@
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/mail/domain_limit.h"
-#include "porcupined/mail/feature.h"
 #include "porcupined/node/hazard.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
@@ -118,12 +117,6 @@ int settings_store_at(struct node *node, const char *name, const char *value, ui
 	uint64_t deadline;
 	int err;
 
-	/* A node that returned to an earlier release would ignore a level that it lacks, and lose its protections. */
-	if (value && !strcmp(name, KEEL_DEFAULTS_NAME) && mail_version(node->mail) < version_of_level(value)) {
-		keel_buffer_printf(error, "run %s first, or name the level in each node's file",
-				   remedy_command("upgrade finish", NULL).text);
-		return -EOPNOTSUPP;
-	}
 	if (node->member)
 		err = member_setting_put(node->member, name, value, index, error);
 	else

@@ -16,7 +16,7 @@ static unsigned row_version(json_t *row)
 	return (unsigned)json_integer_value(json_object_get(row, "version"));
 }
 
-/* Appends "n2 runs 0.2.0, n3 runs 0.3.0" for the nodes below that version, and returns their number. */
+/* Appends "n2 runs 0.6.0, n3 runs 0.6.0" for the nodes below that version, and returns their number. */
 static unsigned laggards_list(json_t *nodes, unsigned version, struct keel_buffer *out)
 {
 	unsigned count = 0;
@@ -57,11 +57,14 @@ static const char *state_summarize(json_t *nodes, unsigned active, struct keel_b
 	}
 	if (laggards_list(nodes, CLUSTER_VERSION_LATEST, &names)) {
 		keel_buffer_printf(summary, "mixed: %s; upgrade each to %s", keel_buffer_text(&names) ?: "", latest);
+		if (laggards_list(nodes, CLUSTER_VERSION_OLDEST, &names))
+			keel_buffer_printf(summary, "; a node of a release before %s is refused until then",
+					   version_release(CLUSTER_VERSION_OLDEST));
 		return "mixed";
 	}
 	keel_buffer_printf(summary,
-			   "unfinished: a return to release %s is possible until porcupinectl upgrade finish activates "
-			   "the formats of %s",
+			   "unfinished: a return to release %s, but to none before it, is possible until porcupinectl "
+			   "upgrade finish activates the formats of %s",
 			   version_release(active), latest);
 	return "unfinished";
 }

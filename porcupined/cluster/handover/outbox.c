@@ -41,9 +41,6 @@ static void lane_fail(const struct batch *batch, int error)
 
 	if (batch->defers && refused)
 		leader->defer_time = now + DEFER_PAUSE_MS;
-	/* That is no fault: some node is not upgraded yet, so the hand-over is sent in order. */
-	if (batch->defers && error == -EOPNOTSUPP)
-		return;
 	/* Then only its own bucket waits behind the message. */
 	if (refused && error != -ENOSPC && now < leader->defer_time)
 		handover_schedule_narrow(&leader->schedule, bucket, bucket, bucket);

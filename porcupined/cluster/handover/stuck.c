@@ -16,8 +16,6 @@ const char *handover_strerror(int error)
 		return "the recipient's shard has no majority or does not answer";
 	case ENOSPC:
 		return "the recipient's shard, or the sending node, is short of disk space";
-	case EFBIG:
-		return "the message exceeds smtp.message_size of a node that runs release 0.2.0; upgrade it";
 	case EBADMSG:
 		return "the sending node's copy is damaged; run porcupinectl scrub there";
 	default:

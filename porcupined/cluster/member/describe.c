@@ -221,7 +221,7 @@ static void status_localize(struct member *member, void *status)
 	snprintf(health.summary, sizeof(health.summary), "%s", summary ? summary : "");
 	member_health_localize(member, &health);
 	health_describe(status, &health);
-	/* The rest of the status may come from a node of release 0.5.0. A removed node's map is outdated. */
+	/* A removed node's map is outdated. */
 	if (health.state != CLUSTER_REMOVED)
 		json_object_set_new(status, "redundancy", member_safety_describe(member));
 	json_array_foreach(json_object_get(status, "nodes"), i, node)

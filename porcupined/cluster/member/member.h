@@ -131,7 +131,7 @@ int member_drain(struct member *member, const char *name, bool draining, struct 
 int member_upgrade_finish(struct member *member, struct keel_buffer *error);
 /* Makes the next member_open() found a new cluster from this replica. */
 int member_recover(struct member *member, struct keel_buffer *error);
-/* False for a removed node, and for one shard with older nodes: member_recover() is then the only way. */
+/* False for a removed node, and for a map that is not placed yet: member_recover() is then the only way. */
 bool member_recovers_in_place(struct member *member);
 /*
  * Describes the recovery of the groups without a majority, and with 'force' performs it. With 'discard', shards without

@@ -246,8 +246,7 @@ int member_stage_init(const struct member_options *options, struct store *store,
 	    peer_credentials_issue(&credentials, CLUSTER_FOUNDER_ID, now) ||
 	    !peer_key_digest(credentials.key, self.key) || cluster_map_found(&map, REPLICA_BOOTSTRAP_INDEX, &self))
 		return -ENOMEM;
-	if (store_version(store) > CLUSTER_VERSION_AUTOMATIC)
-		map.finished = (uint16_t)store_version(store);
+	map.finished = (uint16_t)store_version(store);
 	member_settings_found(options->path, &map);
 	member_safety_inherit(options->path, &map);
 	err = store_command_applied(store, &map.store_base);

@@ -139,7 +139,7 @@ static void request_arrive(struct keel_post *post)
 						   .deadline = now + member->options.timeout_ms };
 	request->request.announce = request->store && request->command.len &&
 				    (request->command.data[request->command.len - 1] & STORE_PROPOSAL_AWAITED);
-	request->request.read = request->reads && member->version >= CLUSTER_VERSION_READS;
+	request->request.read = request->reads;
 	request->started = now;
 	group->dirty = true;
 	shard_submit(group->shard, &request->request);

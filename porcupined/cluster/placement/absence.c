@@ -71,7 +71,7 @@ static void tiebreaker_limit(struct cluster_absence *absence, const struct clust
 	/* Its report has already left out the reserve of a server. */
 	const uint64_t reserve = (CLUSTER_BACKLOG_RESERVE_FACTOR - 1) * facts->reserve;
 
-	absence->remaining_changes = difference(cluster_backlog_entries_full(absence->holder), absence->missed_changes);
+	absence->remaining_changes = difference(CLUSTER_BACKLOG_ENTRIES_FULL, absence->missed_changes);
 	bytes_limit(absence, CLUSTER_LIMIT_DISK, difference(report->free_bytes, reserve), &facts->growth);
 	/* Its own verdict overrides the estimate. */
 	if (cluster_view_backlog(view) >= CLUSTER_BACKLOG_FULL)

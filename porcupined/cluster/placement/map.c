@@ -8,6 +8,9 @@
 #include "porcupined/cluster/placement/recovery.h"
 #include "porcupined/cluster/placement/tiebreaker.h"
 
+/* The versions that decide the outcome of a command. An old journal must give the same map again, on every node. */
+enum { VERSION_TOKENS = 5, VERSION_FINISH = 10, VERSION_TIEBREAKER = 11 };
+
 const char *cluster_result_text(enum cluster_result result)
 {
 	static const char *const texts[] = {
@@ -168,10 +171,15 @@ unsigned cluster_map_version(const struct cluster_map *map)
 
 unsigned cluster_map_active_version(const struct cluster_map *map)
 {
-	const unsigned supported = cluster_map_version(map);
-	const unsigned permitted = map->finished ? map->finished : CLUSTER_VERSION_AUTOMATIC;
+	return map->finished > CLUSTER_VERSION_OLDEST ? map->finished : CLUSTER_VERSION_OLDEST;
+}
 
-	return supported < permitted ? supported : permitted;
+bool cluster_map_finish_oldest(const struct cluster_map *map, struct cluster_command *command)
+{
+	if (!map->placed || map->finished >= CLUSTER_VERSION_OLDEST)
+		return false;
+	*command = (struct cluster_command){ .type = CLUSTER_FINISH, .node.version = CLUSTER_VERSION_OLDEST };
+	return cluster_map_version(map) >= CLUSTER_VERSION_OLDEST;
 }
 
 static bool word_valid(const char *word)
@@ -190,10 +198,9 @@ bool cluster_node_valid(const struct cluster_node *node)
 
 /* ---- commands ---- */
 
-/* Older nodes apply the same commands, and must arrive at the same map. */
 static bool map_tracks_tokens(const struct cluster_map *map)
 {
-	return map->placed && cluster_map_version(map) >= CLUSTER_VERSION_TOKENS;
+	return map->placed && cluster_map_version(map) >= VERSION_TOKENS;
 }
 
 /* Returns token_count if there is none. */
@@ -249,7 +256,7 @@ static enum cluster_result tiebreaker_admit(const struct cluster_map *map)
 {
 	unsigned servers = 0;
 
-	if (cluster_map_active_version(map) < CLUSTER_VERSION_TIEBREAKER)
+	if (map->finished < VERSION_TIEBREAKER)
 		return CLUSTER_UNFINISHED;
 	if (cluster_map_find_tiebreaker(map))
 		return CLUSTER_HAS_TIEBREAKER;
@@ -390,22 +397,11 @@ static enum cluster_result upgrade_finish(struct cluster_map *map, const struct 
 {
 	const uint16_t version = command->node.version;
 
-	if (version < CLUSTER_VERSION_FINISH || cluster_map_version(map) < version)
+	if (version < VERSION_FINISH || cluster_map_version(map) < version)
 		return CLUSTER_UPGRADING;
 	if (version > map->finished)
 		map->finished = version;
 	return CLUSTER_OK;
-}
-
-bool cluster_map_supports(const struct cluster_map *map, const struct cluster_command *command)
-{
-	if (command->type == CLUSTER_RECOVER) /* lost nodes cannot be upgraded; its plan has checked the others */
-		return true;
-	if (command->type == CLUSTER_FINISH)
-		return cluster_map_version(map) >= command->node.version;
-	if (command->type >= CLUSTER_PUT)
-		return cluster_map_version(map) >= CLUSTER_VERSION_RECORDS;
-	return command->type != CLUSTER_REVOKE || cluster_map_version(map) >= CLUSTER_VERSION_TOKENS;
 }
 
 bool cluster_command_is_placing(const struct cluster_command *command)

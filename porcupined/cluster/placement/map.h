@@ -72,11 +72,11 @@ struct cluster_map {
 	uint64_t store_base;
 	uint64_t next_group;
 	/*
-	 * False for encoding 1, which release 0.2.0 writes for a new cluster: every node is joining both groups. The
+	 * False for encoding 1, which release 0.2.0 wrote for a new cluster: every node is joining both groups. The
 	 * planner's first command sets it. Until then, commands must change the map exactly as in that release.
 	 */
 	bool placed;
-	uint16_t finished; /* the version up to which the operator has finished upgrades, or 0 */
+	uint16_t finished; /* the version up to which upgrades are finished, or 0 */
 	unsigned node_count, token_count, shard_count;
 	struct cluster_node *nodes;   /* by rising id */
 	struct cluster_shard *shards; /* by rising bucket; they cover all buckets */
@@ -154,7 +154,7 @@ struct cluster_command {
 	X(RECORDS, "the cluster's settings would exceed 128 KiB; unset one (porcupinectl cluster settings)") \
 	X(LEAVING, "a node is still leaving, and would receive the new key; wait until it is gone (see porcupinectl cluster status)") \
 	X(NO_MEMORY, "out of memory") \
-	X(UNFINISHED, "a tiebreaker needs a finished upgrade; run porcupinectl upgrade finish first") \
+	X(UNFINISHED, "a tiebreaker needs every node upgraded; see porcupinectl upgrade status") \
 	X(HAS_TIEBREAKER, "the cluster already has a tiebreaker; remove it first (porcupinectl cluster remove)") \
 	X(NOT_A_PAIR, "a tiebreaker needs a cluster of exactly two servers and one shard (see porcupinectl cluster status)") \
 	X(LAST_STORE, "it is the last server, and the tiebreaker has no mailboxes")
@@ -206,8 +206,11 @@ unsigned cluster_map_active_version(const struct cluster_map *map);
 bool cluster_node_valid(const struct cluster_node *node);
 /* Whether the command needs encoding 2 or later, and makes the map placed. */
 bool cluster_command_is_placing(const struct cluster_command *command);
-/* Whether every node can read the command. One that cannot would stop at it, so it must not be proposed. */
-bool cluster_map_supports(const struct cluster_map *map, const struct cluster_command *command);
+/*
+ * Returns true, with the command, if the map can record that CLUSTER_VERSION_OLDEST is active. A node of that release
+ * needs the record to serve all requests of this one.
+ */
+bool cluster_map_finish_oldest(const struct cluster_map *map, struct cluster_command *command);
 /* Applies the command at a later index. Any result but CLUSTER_OK leaves the map unchanged. */
 enum cluster_result cluster_map_apply(struct cluster_map *map, uint64_t index, const struct cluster_command *command);
 /* Applies one step in place, as the command at that index would. A failure leaves the map unchanged. */

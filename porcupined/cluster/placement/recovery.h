@@ -72,7 +72,6 @@ enum cluster_recovery_verdict {
 	CLUSTER_RECOVERY_UNSETTLED,  /* its map or a replica is changing; a later attempt will do */
 	CLUSTER_RECOVERY_REACHABLE,  /* it has not answered, but another survivor reaches it */
 	CLUSTER_RECOVERY_FAILED,     /* a local error has stopped its replicas */
-	CLUSTER_RECOVERY_OLD,        /* it stays a member, and could not read the new map */
 	CLUSTER_RECOVERY_UNRECORDED, /* its store has applied a split that no surviving map knows */
 };
 

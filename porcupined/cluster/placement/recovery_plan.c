@@ -253,8 +253,6 @@ static void planner_run(struct planner *planner)
 
 		if (planner->abandoned[i])
 			planner_add(planner, CLUSTER_RECOVERY_ABANDON, &no_group, node->id);
-		else if (!node_survives(planner, i) && node->version < CLUSTER_VERSION_RECORDS)
-			planner_object(planner, CLUSTER_RECOVERY_OLD, node->id);
 	}
 }
 

@@ -13,8 +13,8 @@ enum {
 	CLUSTER_NODE_ASKING = 16,         /* its peers are to probe their disks, for comparison */
 	CLUSTER_NODE_PROBED = 32,         /* it has done so for long enough that disk_ms is current */
 	CLUSTER_NODE_NO_SPLIT_SPACE = 64, /* a split waits, because its disk has no room for the new indexes */
-	CLUSTER_NODE_DIVERGED = 128, /* it has found that the replicas of a shard differ; older releases ignore it */
-	/* The flags from here on travel in the header of a status. Older releases send and see none of them. */
+	CLUSTER_NODE_DIVERGED = 128,      /* it has found that the replicas of a shard differ */
+	/* The flags from here on travel in the header of a status. */
 	CLUSTER_NODE_UNSENT = 256,   /* it cannot send mail that other nodes can */
 	CLUSTER_NODE_FAILING = 512,  /* its own requests fail */
 	CLUSTER_NODE_OUT = 1024,     /* and those of most nodes do not */
@@ -40,7 +40,7 @@ enum {
 	CLUSTER_ROW_PREPARED = 512,   /* can apply the group's split without a pause; only if all nodes know the flag */
 	CLUSTER_ROW_HALF_FULL = 1024, /* of a tiebreaker; see tiebreaker.h */
 	CLUSTER_ROW_EXHAUSTED = 2048, /* likewise */
-	CLUSTER_ROW_INDIVISIBLE = 4096, /* see cluster_rate_is_indivisible(); releases before 0.6.0 ignore it */
+	CLUSTER_ROW_INDIVISIBLE = 4096, /* see cluster_rate_is_indivisible() */
 };
 
 #define CLUSTER_HOT_RATE_MIN 20 /* commands a second, below which a shard does not split for its load */

@@ -25,7 +25,7 @@ struct cluster_safety_verdict cluster_safety_assess(const struct cluster_map *ma
 bool cluster_safety_remember(const struct cluster_map *map, unsigned replicas, struct cluster_command *command);
 /* Returns true, with the command that lowers the remembered figures to the present ones, if the site is less safe. */
 bool cluster_safety_accept(const struct cluster_map *map, unsigned replicas, struct cluster_command *command);
-/* Whether the node that made a backup is a member. Release 0.5.0 records no id: with 0, the name identifies the node. */
+/* Whether the node that made a backup is a member. Release 0.5.0 recorded no id: with 0, the name identifies the node. */
 bool cluster_safety_has_node(const struct cluster_map *map, uint64_t id, const char *name);
 
 #endif

@@ -4,10 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "porcupined/mail/value/version.h"
-
-#define ENTRIES_FULL_0_5 400000 /* the limit of release 0.5.0 */
-
 static const struct {
 	const char *name, *summary;
 } backlogs[] = {
@@ -31,11 +27,6 @@ enum cluster_backlog cluster_backlog_assess(const struct cluster_backlog_usage *
 	if (usage->entries >= CLUSTER_BACKLOG_ENTRIES_FULL / 2 || usage->bytes >= usage->available - usage->reserve)
 		return CLUSTER_BACKLOG_HALF;
 	return CLUSTER_BACKLOG_OK;
-}
-
-uint64_t cluster_backlog_entries_full(const struct cluster_node *tiebreaker)
-{
-	return tiebreaker->version > CLUSTER_VERSION_TIEBREAKER ? CLUSTER_BACKLOG_ENTRIES_FULL : ENTRIES_FULL_0_5;
 }
 
 bool cluster_view_store_is_current(const struct cluster_view *view, const struct cluster_replica *replica)

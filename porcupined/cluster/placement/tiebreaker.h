@@ -35,9 +35,6 @@ enum cluster_backlog cluster_backlog_assess(const struct cluster_backlog_usage *
 enum cluster_backlog cluster_view_backlog(const struct cluster_view *view);
 const char *cluster_backlog_name(enum cluster_backlog backlog);
 
-/* The entries at which that tiebreaker is full, which depend on its release. */
-uint64_t cluster_backlog_entries_full(const struct cluster_node *tiebreaker);
-
 /* Whether a replica of the first shard is a store that votes, is up and has the recent commands; and how many are. */
 bool cluster_view_store_is_current(const struct cluster_view *view, const struct cluster_replica *replica);
 unsigned cluster_view_current_stores(const struct cluster_view *view);

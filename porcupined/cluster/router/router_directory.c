@@ -68,17 +68,12 @@ static int shard_request(const struct mail_list *request, const struct store_que
 static int shard_list(const struct mail_list *request, struct rows_shard *shard)
 {
 	struct store_query query;
-	int ret;
 
 	if (!request->query)
 		return shard_request(request, NULL, request->kept, shard);
 	query = *request->query;
 	query.limit = shard_limit(router_of(request->call.mail)->host, shard->first, query.limit);
-	ret = shard_request(request, &query, false, shard);
-	if (ret != -EOPNOTSUPP || query.set == STORE_SET_NAMED)
-		return ret;
-	/* An older node can only list all rows; the merge selects from them. */
-	return shard_request(request, NULL, query.set == STORE_SET_REMOVED, shard);
+	return shard_request(request, &query, false, shard);
 }
 
 /* Each answer names the buckets that it covers, and the next question begins after them, whatever the map says. */
@@ -124,8 +119,7 @@ int router_directory_list(struct mail_call *call)
 		query.after = memcpy(after, rest.after, sizeof(after));
 		query.limit = rest.limit;
 	}
-	/* A cluster with a node that cannot list removed accounts has never kept one. */
-	return ret == -EOPNOTSUPP && query.set == STORE_SET_REMOVED ? 0 : ret;
+	return ret;
 }
 
 /* ---- edits ---- */

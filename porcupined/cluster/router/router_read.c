@@ -301,16 +301,9 @@ static void read_opened(struct router_call *call, int error)
 int router_read_open(struct router *router, struct mail_read *request)
 {
 	static const struct router_call_ops ops = { part_local, part_accept, read_opened };
-	struct message_extent extent = request->extent;
 	struct router_read *read;
 	struct router_call *call;
 
-	/* Any replica may have to continue the read. No frames exist yet, so little is lost. */
-	if (extent.kind != MESSAGE_EXTENT_WHOLE && router->host->version(router->host) < CLUSTER_VERSION_FRAMES) {
-		if (extent.kind != MESSAGE_EXTENT_HEADER)
-			return -EOPNOTSUPP;
-		extent.kind = MESSAGE_EXTENT_WHOLE;
-	}
 	read = calloc(1, sizeof(*read));
 	if (!read)
 		return -ENOMEM;
@@ -319,7 +312,7 @@ int router_read_open(struct router *router, struct mail_read *request)
 	read->account.bucket = request->account->bucket;
 	read->message =
 		(struct mail_read){ .account = &read->account, .mailbox = request->mailbox, .lsn = request->lsn };
-	read->message.extent = extent;
+	read->message.extent = request->extent;
 	pthread_mutex_init(&read->lock, NULL);
 	call = part_call(read, &ops);
 	if (!call) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The tries of a call at another node. */
 #include "porcupined/cluster/router/router_state.h"
+#include "porcupined/mail/value/version.h"
 
 int router_try_remote(struct router_call *call, uint64_t node)
 {
@@ -13,6 +14,8 @@ int router_try_remote(struct router_call *call, uint64_t node)
 
 	router_check_thread(router);
 	request->call.timeout_ms = request->call.deadline > now ? (uint32_t)(request->call.deadline - now) : 1;
+	if (router->host->version(router->host) >= CLUSTER_VERSION_FINISH_0_7)
+		c.version = REQUEST_VERSION;
 	ret = request_code(&c, request);
 	if (!ret)
 		ret = router_send(router, node, ROUTER_REQUEST, ++router->last_id, &head,

@@ -35,7 +35,7 @@ struct shard_record {
 
 /* Returns whether the jump is new. The oldest one may give way to it. */
 bool shard_jumps_add(struct shard_jumps *jumps, struct shard_jump jump);
-/* Accepts NULL. Release 0.3.0 writes only the first two fields. */
+/* Accepts NULL. Release 0.3.0 wrote only the first two fields. */
 struct shard_record shard_record_decode(const struct journal_state *state);
 struct shard_record shard_record_load(const struct journal *journal, uint64_t group);
 /* Returns 0 or the journal's error. */

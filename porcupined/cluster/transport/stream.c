@@ -348,13 +348,13 @@ int peer_stream_send(struct peer_stream *stream, enum peer_type type, const void
 	return peer_stream_write(stream, frame.data, frame.len);
 }
 
-int peer_stream_receive(struct peer_stream *stream, unsigned type, struct keel_buffer *frame)
+static int frame_receive(struct peer_stream *stream, size_t size_max, unsigned *type, struct keel_buffer *frame)
 {
 	struct peer_frame decoded = { .size = PEER_HEADER_SIZE };
 	enum peer_result result = PEER_INCOMPLETE;
 
 	keel_buffer_clear(frame);
-	while (result == PEER_INCOMPLETE && decoded.size <= (type == PEER_MAP ? PEER_BODY_MAX : STREAM_FRAME_MAX)) {
+	while (result == PEER_INCOMPLETE && decoded.size <= size_max) {
 		const int err = keel_buffer_reserve(frame, decoded.size)
 					? stream_fail_errno(stream, -ENOMEM)
 					: peer_stream_read(stream, frame->data + frame->len, decoded.size - frame->len);
@@ -376,8 +376,23 @@ int peer_stream_receive(struct peer_stream *stream, unsigned type, struct keel_b
 				*at = '?';
 		return error;
 	}
-	return decoded.type == type ? 0
-				    : peer_stream_fail(stream, -EPROTO, "unexpected frame of type %u", decoded.type);
+	*type = decoded.type;
+	return 0;
+}
+
+int peer_stream_receive(struct peer_stream *stream, unsigned type, struct keel_buffer *frame)
+{
+	unsigned found = 0;
+	const int err = frame_receive(stream, type == PEER_MAP ? PEER_BODY_MAX : STREAM_FRAME_MAX, &found, frame);
+
+	if (err || found == type)
+		return err;
+	return peer_stream_fail(stream, -EPROTO, "unexpected frame of type %u", found);
+}
+
+int peer_stream_receive_any(struct peer_stream *stream, unsigned *type, struct keel_buffer *frame)
+{
+	return frame_receive(stream, PEER_BODY_MAX, type, frame);
 }
 
 void peer_stream_refuse(struct peer_stream *stream, bool removed)

@@ -63,6 +63,8 @@ int peer_stream_send(struct peer_stream *stream, enum peer_type type, const void
  * peer's text, or -EIDRM if the peer says that this node was removed.
  */
 int peer_stream_receive(struct peer_stream *stream, unsigned type, struct keel_buffer *frame);
+/* The same for a frame of any type and size, from a peer that is authorized. */
+int peer_stream_receive_any(struct peer_stream *stream, unsigned *type, struct keel_buffer *frame);
 /* Sends stream->error as a refusal. */
 void peer_stream_refuse(struct peer_stream *stream, bool removed);
 int peer_stream_fail(struct peer_stream *stream, int error, const char *format, ...)

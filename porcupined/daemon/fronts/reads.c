@@ -22,7 +22,7 @@ static int chunk_append(struct front_read_call *state, const struct mail_read *r
 	if (!len)
 		return LINK_READ_ENDED;
 	state->source_bytes += len;
-	/* The router sends whole messages until an upgrade is finished. */
+	/* The bytes of a header may go on after its end. */
 	if (read->extent.kind == MESSAGE_EXTENT_HEADER)
 		header_end = memmem(read->data, len, HEADER_END, strlen(HEADER_END));
 	if (header_end)

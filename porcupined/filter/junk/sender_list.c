@@ -76,18 +76,6 @@ bool sender_list_set(struct keel_buffer *list, const struct sender_entry *entry)
 	return !is_dropped;
 }
 
-void sender_list_downgrade(struct keel_buffer *list)
-{
-	size_t n;
-	struct sender_entry *rows = sender_list_get(list, &n);
-
-	for (size_t i = 0; i < n; i++) {
-		rows[i].trail = (struct sender_trail){ 0 };
-		if (rows[i].state == SENDER_FIRM_BLOCK && !sender_entry_is_typed(&rows[i]))
-			rows[i].state = SENDER_SOFT_BLOCK;
-	}
-}
-
 /* ---- the stored form ---- */
 
 bool sender_text_is_valid(const char *text)

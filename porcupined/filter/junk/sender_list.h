@@ -68,8 +68,6 @@ struct sender_entry *sender_list_find(const struct keel_buffer *list, const stru
  */
 bool sender_list_set(struct keel_buffer *list, const struct sender_entry *entry);
 void sender_list_remove(struct keel_buffer *list, struct sender_entry *entry);
-/* Leaves only what release 0.5.0 can read. That release has neither typed entries nor recipients. */
-void sender_list_downgrade(struct keel_buffer *list);
 
 /* Whether the text can be a name or a proof. */
 bool sender_text_is_valid(const char *text);

@@ -169,8 +169,7 @@ static int candidate_compare(const void *a, const void *b)
 static int candidates_add(struct survey *survey, const struct mailbox *mailbox, enum junk_kind kind,
 			  const struct mail_list *list, size_t unread_left, struct keel_buffer *out)
 {
-	/* A node of release 0.4.0 lists all messages. */
-	for (size_t i = 0; i < MIN(list->n, list->until); i++) {
+	for (size_t i = 0; i < list->n; i++) {
 		const struct store_message *message = &list->messages[list->n - 1 - i];
 		struct junk_candidate candidate = { .mailbox = mailbox->id,
 						    .lsn = message->lsn,

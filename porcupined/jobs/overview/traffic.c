@@ -23,7 +23,6 @@
 #include "tools/lib/keel/number.h"
 
 #define QUESTION "\ttraffic"
-#define FIRST_VERSION 11 /* an older node searches its trace for the question */
 #define FILE_NAME "mail-counts"
 #define FILE_VERSION 1
 #define FILE_SIZE_MAX (16 << 20)
@@ -192,11 +191,6 @@ bool traffic_answer(const struct node *node, const char *question, struct keel_b
 	return true;
 }
 
-static bool node_can_answer(const struct member_digest *row)
-{
-	return row->up && row->version >= FIRST_VERSION;
-}
-
 /* Returns the next node in the map that can answer, as in a ring; or NULL. */
 static const struct member_digest *successor_find(const struct member_digest *rows, unsigned count)
 {
@@ -207,7 +201,7 @@ static const struct member_digest *successor_find(const struct member_digest *ro
 	for (unsigned i = 1; i < count; i++) {
 		const struct member_digest *row = &rows[(self + i) % count];
 
-		if (node_can_answer(row))
+		if (row->up)
 			return row;
 	}
 	return NULL;
@@ -218,7 +212,7 @@ static json_t *report_fetch(struct member *member, const struct member_digest *r
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer answer = { 0 };
 
-	if (!node_can_answer(row) || member_query_node(member, row->node, QUESTION, &answer))
+	if (!row->up || member_query_node(member, row->node, QUESTION, &answer))
 		return NULL;
 	return json_loadb((const char *)answer.data, answer.len, 0, NULL);
 }
@@ -296,14 +290,12 @@ static json_t *silence_describe(const struct survey *survey, const struct member
 	char date[32];
 	struct tm fields;
 
-	if (row->up && row->version < FIRST_VERSION)
-		return json_string("runs an earlier release, which does not count");
 	if (!seen || !gmtime_r(&seen, &fields) || !strftime(date, sizeof(date), "%F %H:%M UTC", &fields))
 		return json_string("does not answer, and its counts are missing");
 	return json_sprintf("does not answer, and its counts end at %s", date);
 }
 
-/* One at a time, since member_query() would also ask the nodes of an earlier release. Returns false without a map. */
+/* Returns false without a map. */
 static bool survey_add_others(struct survey *survey, struct member *member)
 {
 	unsigned count = 0;

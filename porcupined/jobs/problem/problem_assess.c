@@ -71,11 +71,10 @@ static void silent_nodes_note(struct assessment *assessment)
 		return;
 	json_array_foreach(json_object_get(assessment->status, "nodes"), i, node) {
 		const char *name = json_string_value(json_object_get(node, "name")) ?: "";
-		const bool takes_part = json_integer_value(json_object_get(node, "version")) >= PROBLEM_FIRST_VERSION;
 		const bool serves = json_is_true(json_object_get(node, "up")) &&
 				    !json_is_true(json_object_get(node, "out_of_service"));
 
-		if (takes_part && serves && !json_object_get(assessment->state->reports, name))
+		if (serves && !json_object_get(assessment->state->reports, name))
 			problem_note(assessment->findings, PROBLEM_LIST_STALE, name, "",
 				     "the node is up, but does not report its problems");
 	}

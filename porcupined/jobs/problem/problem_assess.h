@@ -6,8 +6,7 @@
 #include "porcupined/node/problem/list.h"
 #include "porcupined/node/rules.h"
 
-#define PROBLEM_FIRST_VERSION 10 /* an older node would search its trace for the question */
-#define PROBLEM_FRESH_MS 30000   /* of a node's findings, and of the list that a reporter gives out */
+#define PROBLEM_FRESH_MS 30000 /* of a node's findings, and of the list that a reporter gives out */
 
 struct problem_state {
 	struct problem_list list;

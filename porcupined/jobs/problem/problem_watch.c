@@ -132,7 +132,7 @@ static bool reporter_follow(struct member *member, json_t *report)
 	uint64_t candidates[CANDIDATES_MAX];
 
 	for (unsigned i = 0; i < count && !rows[i].self; i++) {
-		if (!rows[i].up || rows[i].version < PROBLEM_FIRST_VERSION)
+		if (!rows[i].up)
 			continue;
 		if (rank < CANDIDATES_MAX)
 			candidates[rank] = rows[i].node;
@@ -275,7 +275,6 @@ bool problem_watch_receiving_fails(const struct node *node, struct keel_buffer *
 	const char *site, *own;
 
 	pthread_mutex_lock(&lock);
-	/* A reporter of release 0.5.0 has only the list. */
 	site = *state.outage ? state.outage : receiving_failure_find("");
 	own = receiving_failure_find(self.name);
 	if (site)

@@ -57,7 +57,6 @@ json_t *acme_key_generate(bool rsa)
 	KEEL_CLEANUP(key_free) EVP_PKEY *key = rsa ? EVP_RSA_gen(RSA_BITS) : EVP_EC_gen("P-256");
 	KEEL_CLEANUP(bio_free) BIO *pem = BIO_new(BIO_s_mem());
 
-	/* Release 0.3.0 cannot order with an account's key in PKCS #8. */
 	if (!key || !pem || !PEM_write_bio_PrivateKey_traditional(pem, key, NULL, NULL, 0, NULL, NULL))
 		return NULL;
 	return bio_text(pem);

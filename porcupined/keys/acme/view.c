@@ -83,7 +83,7 @@ json_t *acme_view_order(const struct acme_view *view, const char *name, enum acm
 		return NULL;
 	if (strcmp(acme_text(order, "thumbprint"), acme_text(view->account, "thumbprint")) != 0)
 		return NULL;
-	/* A node of release 0.4.0 keeps the order when the operator asks for a new key. */
+	/* Release 0.4.0 has kept the order when the operator asked for a new key. */
 	if (acme_flag(slot, "new_key") && json_equal(json_object_get(order, "key"), json_object_get(slot, "key")))
 		return NULL;
 	return order;

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "porcupined/mail/feature.h"
 #include "porcupined/mail/value/senders.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -59,8 +58,6 @@ static int senders_store(struct mail *mail, const struct store_account *account,
 				       .properties = properties,
 				       .n_properties = KEEL_COUNT(properties) };
 
-	if (mail_version(mail) < CLUSTER_VERSION_SENDER_LISTS)
-		sender_list_downgrade(list);
 	if (sender_list_format(list, &value) || sender_index_format(list, &index))
 		return -ENOMEM;
 	properties[0].property = (struct store_property){ .key = SENDERS_KEY, .value = value.data, .len = value.len };

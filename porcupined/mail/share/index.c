@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "porcupined/mail/alias.h"
-#include "porcupined/mail/feature.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/share/state.h"
 #include "porcupined/mail/value/kept.h"
@@ -195,11 +194,9 @@ static int rows_find_upward(struct mail *mail, const struct store_account *user,
 static int rows_find_groups(struct mail *mail, const struct store_account *user, struct keel_buffer *rows)
 {
 	const size_t start = rows->len;
-	/* A node of an earlier release would answer the way up with all of its accounts. */
-	const bool has_index = mail_version(mail) >= CLUSTER_VERSION_GROUPS;
-	const int ret = rows_read_groups(mail, has_index ? GROUPS_FEW : 0, rows);
+	const int ret = rows_read_groups(mail, GROUPS_FEW, rows);
 
-	if (ret || !has_index || rows->len - start < GROUPS_FEW * sizeof(struct row))
+	if (ret || rows->len - start < GROUPS_FEW * sizeof(struct row))
 		return ret;
 	rows->len = start;
 	return rows_find_upward(mail, user, rows);

@@ -60,7 +60,7 @@ static int former_owner_find(struct mail *mail, const struct mail_resolve *alias
 	snprintf(account.address, sizeof(account.address), "%s", alias->targets->texts.data + target->address);
 	snprintf(key, sizeof(key), RENAME_FORMER_KEY "%s", alias->address);
 	if (mail_list(mail, &list) != MAIL_DONE)
-		return list.call.error == -EOPNOTSUPP ? -ENOENT : share_read_error(&list.call);
+		return share_read_error(&list.call);
 	*out = share_party_of(&account);
 	return 0;
 }

@@ -14,12 +14,12 @@ static inline int share_read_error(const struct mail_call *call)
 	return call->error == -ETIMEDOUT ? -EAGAIN : call->error;
 }
 
-/* An account that is gone has no properties, nor has any while a node runs a release without them. */
+/* An account that is gone has no properties. */
 static inline int share_list_error(const struct mail_list *list)
 {
 	const int error = share_read_error(&list->call);
 
-	return error == -ENOENT || error == -EOPNOTSUPP ? 0 : error;
+	return error == -ENOENT ? 0 : error;
 }
 
 /* ---- share.c ---- */

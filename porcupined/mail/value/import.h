@@ -6,7 +6,7 @@
  * 3. the edits of properties, whose conditions let the caller repeat the command after an unknown outcome.
  *
  * The command leaves the body open, and fills reports. Errors: -ENOENT if a mailbox or the account is gone; -EEXIST,
- * -ESTALE for a condition; -EOPNOTSUPP if the serving node runs release 0.5.0 or earlier.
+ * -ESTALE for a condition.
  */
 #ifndef PORCUPINED_MAIL_VALUE_IMPORT_H
 #define PORCUPINED_MAIL_VALUE_IMPORT_H

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The meaning of a query, for the index and for a router that filters the whole listing of an older node. Pure. */
+/* The meaning of a query. Pure. */
 #include "porcupined/mail/value/query.h"
 
 #include <string.h>

@@ -397,6 +397,7 @@ size_t request_size(enum mail_op op)
 	return operations[op].size;
 }
 
+/* The lowest version that can express the request. A node of release 0.6.0 refuses any other. */
 static uint16_t request_version(const union mail_request *request)
 {
 	if (request->call.op == MAIL_OP_PART && request->part.read.extent.kind != MESSAGE_EXTENT_WHOLE)
@@ -418,7 +419,8 @@ int request_code(struct codec *c, union mail_request *request)
 {
 	struct mail_call *call = &request->call;
 
-	c->version = c->out ? request_version(request) : 0;
+	if (c->out && !c->version)
+		c->version = request_version(request);
 	codec_u16(c, &c->version);
 	if (!c->version || c->version > REQUEST_VERSION)
 		return -EOPNOTSUPP;
@@ -431,7 +433,8 @@ int request_code(struct codec *c, union mail_request *request)
 	if (!operations[call->op].code)
 		return -EPROTO;
 	operations[call->op].code(c, request);
-	codec_require(c, !codec_ok(c) || c->version == request_version(request));
+	if (codec_ok(c) && c->version != REQUEST_VERSION)
+		codec_require(c, c->version == request_version(request));
 	return codec_finish(c);
 }
 

@@ -44,7 +44,8 @@ union mail_request {
 size_t request_size(enum mail_op op);
 /*
  * A reader fills a zeroed request, with room for its results. It leaves out the mode, the deadline, the body's spool,
- * the visitors and notify(). Returns as codec_finish(), or -EOPNOTSUPP for another version.
+ * the visitors and notify(). A writer uses c->version, which is REQUEST_VERSION, or 0 for the lowest that will do.
+ * Returns as codec_finish(), or -EOPNOTSUPP for another version.
  */
 int request_code(struct codec *c, union mail_request *request);
 /* The results of a request that was done. A reader's texts point into its input. Returns as codec_finish(). */

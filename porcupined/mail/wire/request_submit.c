@@ -162,7 +162,6 @@ uint16_t request_submit_version(const struct mail_submit *request)
 			return 8;
 	if (request->command != MAIL_DELIVER && submit_concerns_kept(request))
 		return 5;
-	/* An earlier release would store a link as an alias, in another bucket, and ignore a condition. */
 	for (size_t i = 0; i < request->n_edits; i++)
 		if (account_link_is_name(request->edits[i].account.address) ||
 		    edit_has_alias_condition(&request->edits[i]))

@@ -163,13 +163,10 @@ static int row_compare_position(const void *a, const void *b)
 
 static bool row_is_selected(const struct mail_list *request, const struct rows_shard *shard, const struct row *row)
 {
-	const struct store_query *query = request->query;
 	struct codec c = codec_reader(row->rest, row->len, NULL);
 	struct store_account account = { 0 };
 	uint16_t bucket;
 
-	if (query && !query_matches(query, row->name))
-		return false;
 	if (request->kind != MAIL_LIST_ACCOUNTS) {
 		bucket = address_bucket(row->name);
 		return bucket >= shard->first && bucket <= shard->last;
@@ -178,11 +175,7 @@ static bool row_is_selected(const struct mail_list *request, const struct rows_s
 	codec_account(&c, &account);
 	if (!codec_ok(&c))
 		return true; /* row_visit() reports it */
-	if (account.bucket < shard->first || account.bucket > shard->last)
-		return false;
-	if (!query || query_is_naming(query) || query->set == STORE_SET_NAMED)
-		return true;
-	return query_account_sets(row->name, account.flags, account.bucket) & 1u << query->set;
+	return account.bucket >= shard->first && account.bucket <= shard->last;
 }
 
 struct merge {

@@ -110,7 +110,6 @@ void problem_note(struct problem_set *findings, enum problem_kind kind, const ch
 		problem_set_add(findings, &finding);
 }
 
-/* Earlier releases ignore the remedy at the end, and show that of the kind. */
 static json_t *row_encode(const struct problem *problem)
 {
 	return json_pack("[ssssiIIIII[iii]s*]", problem_types[problem->kind].name, problem->subject, problem->text,

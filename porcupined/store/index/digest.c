@@ -56,7 +56,7 @@ static int table_hash(struct index *ix, MDB_txn *txn, enum index_table table, EV
 			r = row.failed ? row.failed : EVP_DigestUpdate(hash, row.data, row.len) ? 0 : -EIO;
 	}
 	mdb_cursor_close(cursor);
-	/* The last table needs no end, so a store without properties has the digest that older replicas compute. */
+	/* The last table needs no end, and the replicas of all releases must compute the same digest. */
 	if (r == -ENOENT && table == INDEX_PROPERTY)
 		return 0;
 	/* No key is empty, so a length of 0 ends a table. */

@@ -4,7 +4,6 @@
 
 #include "porcupined/mail/value/crc32c.h"
 #include "porcupined/store/frame/pack.h"
-#include "porcupined/store/frame/zstd.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
@@ -32,23 +31,6 @@ static void memory_replace(struct store_body *body, struct keel_buffer *packed)
 	keel_buffer_free(&body->memory);
 	body->memory = *packed;
 	*packed = (struct keel_buffer){ 0 };
-}
-
-/* The form that earlier releases read. The body stays plain unless it shrinks. */
-static int memory_compress(struct store_body *body, struct record *record)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer packed = { 0 };
-	ssize_t len = memory_prepare(&packed, body->size);
-
-	if (!len)
-		len = frame_zstd_compress(packed.data + RECORD_HEADER, body->size - 1,
-					  body->memory.data + RECORD_HEADER, body->size);
-	if (len <= 0)
-		return (int)len;
-	packed.len += (size_t)len;
-	memory_replace(body, &packed);
-	record->flags |= RECORD_ZSTD;
-	return 0;
 }
 
 static int memory_pack(struct store_body *body)
@@ -133,8 +115,6 @@ int body_pack(struct store_body *body, struct record *record)
 
 	if (!store_compresses(body->store) || body->size <= PLAIN_MAX)
 		return 0;
-	if (store_version(body->store) < CLUSTER_VERSION_FRAMES)
-		return is_spilled ? 0 : memory_compress(body, record);
 	record->flags |= RECORD_FRAMES;
 	return is_spilled ? spill_pack(body) : memory_pack(body);
 }

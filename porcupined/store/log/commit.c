@@ -462,9 +462,6 @@ static int check(struct store *store, struct store_txn *t)
 		r = -EIO; /* never taken for a refusal */
 	if (!r && store_version_follow(store))
 		r = -EIO;
-	/* A replica may apply frames before its member has learned of the version that allows them. */
-	if (!r && txn_has_frames(t) && store_need(store, FEATURES_FINISHED(CLUSTER_VERSION_FRAMES)))
-		r = -EIO;
 	if (!r && t->links && store_need(store, t->kept ? FEATURE_LINKS | FEATURE_KEPT : FEATURE_LINKS))
 		r = -EIO;
 	if (!r && (t->hidden || t->filtering))

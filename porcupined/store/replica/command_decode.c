@@ -171,7 +171,7 @@ static int records_decode(struct keel_cursor *c, unsigned version, size_t n, str
 		r = row_decode(c, &row);
 		if (r)
 			break;
-		if (version < CLUSTER_VERSION_EXCLUSIVE && row.is_exclusive)
+		if (version < COMMAND_VERSION_EXCLUSIVE && row.is_exclusive)
 			return -EPROTO;
 		if ((version < 2 && (row.record.type == RECORD_BODY || row.record.type == RECORD_ATTRIBUTE)) ||
 		    (version < 4 && row.guard >= TXN_GUARD_FILING))
@@ -181,7 +181,7 @@ static int records_decode(struct keel_cursor *c, unsigned version, size_t n, str
 		else
 			r = payload_decode(c, &row, txn);
 	}
-	if (!r && version < CLUSTER_VERSION_FRAMES && txn_has_frames(txn))
+	if (!r && version < COMMAND_VERSION_FRAMES && txn_has_frames(txn))
 		return -EPROTO;
 	return r;
 }

@@ -18,24 +18,24 @@ static void header_encode(struct store *store, unsigned version, enum command_ki
 static unsigned txn_version(const struct store_txn *txn, const struct txn_record *rows, size_t n)
 {
 	if (txn_has_frames(txn))
-		return CLUSTER_VERSION_FRAMES;
+		return COMMAND_VERSION_FRAMES;
 	for (size_t i = 0; i < n; i++)
 		if (rows[i].is_exclusive)
-			return CLUSTER_VERSION_EXCLUSIVE;
+			return COMMAND_VERSION_EXCLUSIVE;
 	if (txn->kept)
-		return CLUSTER_VERSION_KEPT;
+		return COMMAND_VERSION_KEPT;
 	if (txn->links)
-		return CLUSTER_VERSION_LINKS;
+		return COMMAND_VERSION_LINKS;
 	if (txn->defers)
-		return CLUSTER_VERSION_DEFERRALS;
+		return COMMAND_VERSION_DEFERRALS;
 	if (txn->filtering)
-		return CLUSTER_VERSION_PROPERTIES;
+		return COMMAND_VERSION_PROPERTIES;
 	if (txn->hidden)
-		return CLUSTER_VERSION_SHARDS;
+		return COMMAND_VERSION_SHARDS;
 	for (size_t i = 0; i < n; i++)
 		if (rows[i].record.type == RECORD_ATTRIBUTE || (i && rows[i].record.type == RECORD_BODY))
-			return CLUSTER_VERSION_ATTRIBUTES;
-	return 1;
+			return COMMAND_VERSION_ATTRIBUTES;
+	return COMMAND_VERSION_FIRST;
 }
 
 static int row_encode(const struct store_txn *txn, const struct txn_record *row, bool first, struct keel_buffer *out)

@@ -289,7 +289,6 @@ int store_txn_handover_defer(struct store_txn *txn, uint16_t source, const struc
 	struct selection selection = { .store = txn->store, .source = source, .defers = true };
 	const int r = selection_fill(&selection, deliveries, n);
 
-	/* An older node would take a deferred hand-over for a repeat. */
 	txn->defers = true;
 	return r ? r : marks_append(txn, &selection);
 }

@@ -28,13 +28,13 @@ def message(name, size=12000):
 
 
 class DamagedSite(unittest.TestCase):
-	def site_start(self, size, program=None, **settings):
+	def site_start(self, size, **settings):
 		self.directory = self.enterContext(tempfile.TemporaryDirectory())
 		self.cluster = self.enterContext(Cluster(self.directory, 0, {**SETTINGS, **settings}))
 		self.disks, self.sent = {}, []
 		self.addCleanup(self.logs_show)
 		for _ in range(size):
-			self.node_add(program)
+			self.node_add()
 		if size > 1:
 			self.cluster.form().wait_balanced()
 		self.account, self.other = self.cluster.accounts_add("anna", "otto")
@@ -44,13 +44,11 @@ class DamagedSite(unittest.TestCase):
 		for node in self.cluster.nodes if os.environ.get("OSNC_VERBOSE") else ():
 			print(f"--- {node}\n{node.logged()}", file=sys.stderr)
 
-	def node_add(self, program=None):
+	def node_add(self):
 		node = self.cluster.add()
-		node.program = program or node.program
 		# The continuous scrub begins a second after the start, and could repair a record before the test has met
-		# its damage. An earlier release may lack the setting.
-		if not program:
-			node.settings.setdefault("store.scrub_period", "0")
+		# its damage.
+		node.settings.setdefault("store.scrub_period", "0")
 		self.disks[node] = self.enterContext(contextlib.closing(Disk(node)))
 		node.start()
 		return node

@@ -18,48 +18,42 @@ int admin_say(struct keel_buffer *error, int ret, const char *format, ...)
 	abort();
 }
 
+static const struct admin_verb old_verb = { .name = "old", .access = ACCESS_DOMAIN };
+static const struct admin_verb new_verb = {
+	.name = "new", .parameters = "dry_run:flag", .access = ACCESS_DOMAIN, .version = CLUSTER_VERSION_LATEST
+};
+
 static const struct {
-	struct admin_verb verb;
+	const struct admin_verb *verb;
 	const char *request;
 	unsigned version;
 	bool refused;
 } cases[] = {
-	{ { "user.forward.set", .parameters = "address!", ACCESS_DOMAIN, CLUSTER_VERSION_PRESETS },
-	  "{}",
-	  RELEASE_0_2_0,
-	  true },
-	{ { "user.forward.set", .parameters = "address!", ACCESS_DOMAIN, CLUSTER_VERSION_PRESETS },
-	  "{}",
-	  CLUSTER_VERSION_PRESETS - 1,
-	  true },
-	{ { "user.forward.set", .parameters = "address!", ACCESS_DOMAIN, CLUSTER_VERSION_PRESETS },
-	  "{}",
-	  CLUSTER_VERSION_PRESETS,
-	  false },
-	{ { "user.add", .parameters = "address!", ACCESS_DOMAIN }, "{}", RELEASE_0_2_0, false },
-	{ { "undelete", .parameters = "dry_run:flag", ACCESS_DOMAIN, CLUSTER_VERSION_KEPT }, "{}", RELEASE_0_2_0, true },
-	{ { "undelete", .parameters = "dry_run:flag", ACCESS_DOMAIN, CLUSTER_VERSION_KEPT },
-	  "{\"dry_run\": true}",
-	  RELEASE_0_2_0,
-	  false },
+	{ &new_verb, "{}", CLUSTER_VERSION_OLDEST, true },
+	{ &new_verb, "{\"dry_run\": true}", CLUSTER_VERSION_OLDEST, false },
+	{ &new_verb, "{}", CLUSTER_VERSION_LATEST, false },
+	{ &old_verb, "{}", CLUSTER_VERSION_OLDEST, false },
 };
 
 START_TEST(changes_wait_for_their_version)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
 	json_auto_t *request = json_loads(cases[_i].request, 0, NULL);
-	const int err = admin_gate_check(&cases[_i].verb, request, cases[_i].version, &error);
+	const int err = admin_gate_check(cases[_i].verb, request, cases[_i].version, &error);
 
 	ck_assert_int_eq(err, cases[_i].refused ? -EOPNOTSUPP : 0);
 	if (err)
-		ck_assert_str_eq(keel_buffer_text(&error), "this command needs release 0.3.0 on every node");
+		ck_assert_str_eq(keel_buffer_text(&error), "this command needs release " OSNC_VERSION
+							   " on every node, and then porcupinectl upgrade finish");
 }
 END_TEST
 
 START_TEST(every_feature_belongs_to_a_release)
 {
-	for (size_t i = 0; i < features_n; i++)
-		ck_assert_str_ne(version_release(features[i].version), "unknown");
+	for (size_t i = 0; i < features_n; i++) {
+		ck_assert_uint_gt(features[i].version, CLUSTER_VERSION_OLDEST);
+		ck_assert_uint_le(features[i].version, CLUSTER_VERSION_LATEST);
+	}
 	ck_assert_str_eq(version_release(RELEASE_0_2_0), "0.2.0");
 	ck_assert_str_eq(version_release(RELEASE_0_2_0 + 1), "0.3.0");
 	ck_assert_str_eq(version_release(CLUSTER_VERSION_LATEST), OSNC_VERSION);

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "porcupined/store/state.h"
 #include "tests/unit/store/disk.h"
 #include "tests/unit/store/image.h"
 #include "tests/unit/store/power.h"
@@ -30,7 +31,7 @@ static void log_make(int number)
 	unsigned refused = 0;
 
 	seed = (unsigned)number + 1;
-	leader.config.compress = leader.config.create_finished = number % 2;
+	leader.config.compress = number % 2;
 	leader.config.body_memory = 6000;
 	replica.config.proposer = number % 2 ? &idle_proposer : NULL;
 	fixture_open(&leader);
@@ -366,7 +367,7 @@ START_TEST(malformed_commands)
 		call.index = i + 1;
 		ck_assert_uint_eq(store_command_version(bytes->data, bytes->len), version);
 		ck_assert(version == 1 || version == 2 || version == 4 ||
-			  (version == CLUSTER_VERSION_FRAMES && leader.config.create_finished));
+			  (version == COMMAND_VERSION_FRAMES && leader.config.compress));
 		ck_assert_int_eq(store_command_apply(replica.store, &call, bytes->data,
 						     (size_t)rand_r(&seed) % bytes->len),
 				 -EPROTO);

@@ -390,26 +390,6 @@ START_TEST(the_client_ends_the_attempts)
 }
 END_TEST
 
-static int fault_old_node(struct mail_call *call)
-{
-	const bool is_new = call->op == MAIL_OP_LIST && ((struct mail_list *)call)->kind == MAIL_LIST_RECEIPTS;
-
-	if ((is_new || call_is(call, MAIL_IMPORT)) && ++calls == failing_call)
-		return -EOPNOTSUPP;
-	return call_perform(call);
-}
-
-START_TEST(an_old_node_refuses_only_a_start)
-{
-	fault = fault_old_node;
-	failing_call = 1;
-	ck_assert_int_eq(import_run((struct store_transfer){ .patience_ms = PATIENT_MS }, 0), -EOPNOTSUPP);
-	failing_call = 3;
-	import_completes();
-	inbox_check();
-}
-END_TEST
-
 static int fault_too_large(struct mail_call *call)
 {
 	return call_is(call, MAIL_IMPORT) && !calls++ ? -EFBIG : call_perform(call);
@@ -451,7 +431,6 @@ int main(void)
 	tcase_add_test(tcase, a_lost_reply_does_not_hide_a_taken_uid);
 	tcase_add_test(tcase, a_lost_reply_does_not_hide_an_adoption);
 	tcase_add_test(tcase, the_client_ends_the_attempts);
-	tcase_add_test(tcase, an_old_node_refuses_only_a_start);
 	tcase_add_test(tcase, a_refused_batch_ends_the_import);
 	suite_add_tcase(suite, tcase);
 	runner = srunner_create(suite);

@@ -120,13 +120,9 @@ static int form_of(size_t size, size_t copies)
 	return record.flags & RECORD_PACKED;
 }
 
-START_TEST(frames_wait_for_the_finish)
+START_TEST(all_but_short_bodies_are_frames)
 {
 	store_start();
-	ck_assert_int_eq(form_of(SMALL, 1), RECORD_ZSTD);
-	ck_assert_int_eq(form_of(LARGE, 1), 0);
-	ck_assert_uint_lt(store_version(fixture.store), CLUSTER_VERSION_FRAMES);
-	ck_assert_int_eq(store_version_finish(fixture.store), 0);
 	ck_assert_int_eq(form_of(200, 1), 0);
 	ck_assert_int_eq(form_of(SMALL, 1), RECORD_FRAMES);
 	ck_assert_int_eq(form_of(LARGE, 1), RECORD_FRAMES);
@@ -139,7 +135,6 @@ START_TEST(setting_applies_at_once)
 {
 	static _Atomic bool compress;
 
-	fixture.config.create_finished = true;
 	fixture.config.live_compress = &compress;
 	store_start();
 	ck_assert_int_eq(form_of(SMALL, 1), 0);
@@ -148,25 +143,21 @@ START_TEST(setting_applies_at_once)
 }
 END_TEST
 
-START_TEST(replica_behind_the_finish_records_the_feature)
+START_TEST(frames_need_their_version)
 {
-	static _Atomic unsigned version = CLUSTER_VERSION_FRAMES - 1;
 	struct keel_completion applied;
 	const struct store_command_call call = { .index = 1, .done = keel_completion_end, .arg = &applied };
 	BUFFER message = { 0 };
 	BUFFER command = { 0 };
 	struct store_txn *txn;
 
-	fixture.config.cluster_version = &version;
 	store_start();
 	message_make(&message, LARGE);
-	version++;
 	txn = txn_make(&message, 1);
-	version--;
 	ck_assert_int_eq(store_command_encode_txn(txn, &command), 0);
 	store_txn_free(&txn);
 	ck_assert_uint_lt(command.len, LARGE * 3 / 4);
-	ck_assert_uint_eq(command.data[0], CLUSTER_VERSION_FRAMES);
+	ck_assert_uint_eq(command.data[0], COMMAND_VERSION_FRAMES);
 
 	command.data[0]--;
 	ck_assert_int_eq(store_command_apply(fixture.store, &call, command.data, command.len), -EPROTO);
@@ -174,7 +165,7 @@ START_TEST(replica_behind_the_finish_records_the_feature)
 	keel_completion_init(&applied);
 	ck_assert_int_eq(store_command_apply(fixture.store, &call, command.data, command.len), 0);
 	ck_assert_int_eq(keel_completion_wait(&applied), 0);
-	ck_assert_uint_eq(FEATURES_FINISHED(CLUSTER_VERSION_FRAMES) & ~fixture.store->incompat, 0);
+	ck_assert_uint_eq(FEATURES_FINISHED(COMMAND_VERSION_FRAMES) & ~fixture.store->incompat, 0);
 	last_message_check(&message);
 }
 END_TEST
@@ -188,9 +179,9 @@ int main(void)
 
 	tcase_set_timeout(tests, 120);
 	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, frames_wait_for_the_finish);
+	tcase_add_test(tests, all_but_short_bodies_are_frames);
 	tcase_add_test(tests, setting_applies_at_once);
-	tcase_add_test(tests, replica_behind_the_finish_records_the_feature);
+	tcase_add_test(tests, frames_need_their_version);
 	suite_add_tcase(suite, tests);
 	srunner_run_all(runner, CK_ENV);
 	failed = srunner_ntests_failed(runner);

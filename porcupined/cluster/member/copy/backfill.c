@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* A backfill asks the questions of a rejoin, which every release since 0.4.0 answers. */
+/* A backfill asks the questions of a rejoin. */
 #include "porcupined/cluster/member/copy/backfill.h"
 
 #include <inttypes.h>
@@ -197,7 +197,7 @@ static void donors_list(struct backfill_task *work, const struct cluster_shard *
 		const struct cluster_node *node = cluster_map_find(&member->map, cluster_replica_node(replica));
 		const struct member_peer *peer = member_peer_find(member, node->id);
 
-		if (replica == work->leader || !peer || member_peer_is_old(peer))
+		if (replica == work->leader || !peer)
 			continue;
 		work->donors[work->count].replica = replica;
 		memcpy(work->donors[work->count++].name, node->name, sizeof(node->name));

@@ -130,22 +130,18 @@ struct replica_lookup {
 	enum store_answer answer; /* STORE_ANSWER_FOUND: 'replica' is set */
 	struct cluster_replica replica;
 	bool tiebreaker;
-	bool older; /* its node runs a release that does not know the question */
 };
 
 static void replica_look_up(struct member *member, void *arg)
 {
 	struct replica_lookup *lookup = arg;
 	const struct cluster_shard *placement = member_placement(member, lookup->group);
-	const struct member_peer *peer;
 
 	if (!placement || lookup->nth >= placement->count)
 		return;
 	lookup->replica = placement->replicas[lookup->nth];
 	lookup->answer = STORE_ANSWER_FOUND;
 	lookup->tiebreaker = cluster_replica_is_tiebreaker(&member->map, lookup->replica.id);
-	peer = member_peer_find(member, cluster_replica_node(lookup->replica.id));
-	lookup->older = peer && peer->version < MEMBER_REPAIR_VERSION;
 }
 
 static enum store_answer donors_ask(struct store_peers *peers, unsigned nth, const struct store_request *request,
@@ -164,9 +160,7 @@ static enum store_answer donors_ask(struct store_peers *peers, unsigned nth, con
 	if (lookup.tiebreaker)
 		return STORE_ANSWER_ABSENT;
 	node = cluster_replica_node(lookup.replica.id);
-	if (lookup.older)
-		answer = STORE_ANSWER_UNKNOWN;
-	else if (node != donors->member->id)
+	if (node != donors->member->id)
 		answer = node_ask(donors, node, request, data);
 	else if (donors->with_self)
 		answer = request_perform(donors->member, donors->group, request, data);

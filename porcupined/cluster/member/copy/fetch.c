@@ -27,7 +27,7 @@ struct source {
 	uint64_t node;
 	struct member_group *group; /* NULL: only the address is wanted */
 	char address[PEER_ADDRESS_SIZE];
-	bool resumes, listed, serving, is_stalled, is_down;
+	bool listed, serving, is_stalled, is_down;
 };
 
 struct fetch_task {
@@ -54,13 +54,11 @@ static void source_describe(struct member *member, void *arg)
 	const unsigned unfit = CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED;
 	struct source *source = arg;
 	const struct member_peer *peer = member_peer_find(member, source->node);
-	const struct cluster_node *node = cluster_map_find(&member->map, source->node);
 	const struct cluster_shard *placement = source->group ? member_placement(member, source->group->id) : NULL;
 	const struct cluster_replica *replica = placement ? cluster_shard_find_node(placement, source->node) : NULL;
 	const struct cluster_row *row = peer && replica ? cluster_report_find(&peer->report, source->group->id) : NULL;
 
 	snprintf(source->address, sizeof(source->address), "%s", peer ? member_peer_address(peer) : "");
-	source->resumes = node && node->version >= CLUSTER_VERSION_GROWTH;
 	source->listed = replica && replica->state == CLUSTER_REPLICA_READY;
 	source->serving = row && !(row->flags & unfit) && member_peer_is_linked(peer);
 	source->is_stalled = peer && peer->report.flags & CLUSTER_NODE_STALLED;
@@ -112,11 +110,10 @@ static int source_choose(struct fetch_task *work)
 
 	work->source = work->leader;
 	work->group->fetched = bytes;
-	if (!bytes || !last.node || last.node == work->leader.node || !work->leader.resumes ||
-	    work->failures >= SOURCE_FAILURES_MAX)
+	if (!bytes || !last.node || last.node == work->leader.node || work->failures >= SOURCE_FAILURES_MAX)
 		return 0;
 	while (member_call(member, source_describe, &last)) {
-		if (!last.listed || !last.resumes || last.is_stalled)
+		if (!last.listed || last.is_stalled)
 			return 0;
 		if (last.serving)
 			work->source = last;
@@ -215,7 +212,7 @@ static int store_receive(struct fetch_task *work, uint64_t index)
 	int err = source_write(work, 0);
 
 	copy_channel_init(&channel, work->task.member, work->group, &work->stream, true);
-	channel.snapshot.resumes = work->leader.resumes;
+	channel.snapshot.resumes = true;
 	channel.snapshot.complete = work->complete;
 	/* A copy restores redundancy, so it may take all other space. */
 	channel.snapshot.reserve = work->task.member->options.reserve;
@@ -244,16 +241,16 @@ static int store_fetch(struct fetch_task *work)
 	for (unsigned round = 0; !err && round < ROUNDS_MAX; round++) {
 		const uint64_t began = member_clock();
 
-		err = offer_receive(work, work->leader.resumes ? COPY_RESUME : 0);
+		err = offer_receive(work, COPY_RESUME);
 		if (!err)
 			err = copy_number_receive(&work->stream, &work->progress);
-		if (!err && work->leader.resumes)
+		if (!err)
 			err = source_ask(work);
 		if (!err)
 			err = store_receive(work, work->offer.message.snapshot.index);
 		if (err && round)
 			offer_withdraw(work);
-		if (!work->leader.resumes || member_clock() < began + ROUND_LONG_MS)
+		if (member_clock() < began + ROUND_LONG_MS)
 			break;
 	}
 	return err;
@@ -457,14 +454,14 @@ int member_recopy_fetch(struct member_group *group, struct member_recopy *recopy
 		return -ECANCELED;
 	work.leader = work.source;
 	work.progress = recopy->progress;
-	err = request_send(&work, &work.source, work.source.resumes ? COPY_PLAIN | COPY_RESUME : COPY_PLAIN);
+	err = request_send(&work, &work.source, COPY_PLAIN | COPY_RESUME);
 	if (!err)
 		err = copy_number_receive(&work.stream, &progress);
-	if (!err && work.source.resumes)
+	if (!err)
 		err = source_ask(&work);
 	if (!err)
 		err = store_receive(&work, 0);
-	if (progress > recopy->progress || !work.source.resumes)
+	if (progress > recopy->progress)
 		recopy->progress = progress;
 	if (err)
 		keel_buffer_puts(error, work.stream.error);

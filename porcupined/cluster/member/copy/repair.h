@@ -8,8 +8,6 @@
 
 #include "porcupined/store/upkeep/repair.h"
 
-#define MEMBER_REPAIR_VERSION 10u /* of a peer that answers requests for records, also before the upgrade is finished */
-
 struct member;
 struct member_group;
 struct member_peer;

@@ -71,10 +71,8 @@ void member_scrub_announce(struct member *member)
 	member_check_thread(member);
 	for (unsigned i = 0; i < member->peers.count; i++) {
 		struct member_peer *peer = member->peers.all[i];
-		/* The version is from its status, and it may have returned to an older release. */
-		const bool knows = peer->report_time >= peer->linked_time && peer->version >= MEMBER_REPAIR_VERSION;
 
-		if (!peer->link || !knows)
+		if (!peer->link)
 			continue;
 		if (peer->scrub.linked_time != peer->linked_time || memcmp(&peer->scrub.sent, &own, sizeof(own)) != 0)
 			scrub_send(peer, &own);

@@ -7,10 +7,9 @@
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/number.h"
 
-/* Release 0.2.0 takes the question for the key of a trace, which matches nothing. */
 #define CLOCK_QUESTION "\tclock"
 #define CLOCK_ANSWER "clock "
-#define READING_QUESTION "\tclock reading" /* likewise for release 0.3.0 */
+#define READING_QUESTION "\tclock reading"
 
 bool member_time_answer(const char *question, struct keel_buffer *answer)
 {

@@ -183,6 +183,9 @@ int member_join_serve(struct member *member, struct peer_stream *stream)
 	if (!cluster_command_decode(&command, frame.data + PEER_HEADER_SIZE, frame.len - PEER_HEADER_SIZE) ||
 	    command.type != CLUSTER_JOIN || !secret_digest(command.token.digest, command.token.digest))
 		return peer_stream_fail(stream, -EPROTO, "%s", peer_result_text(PEER_MALFORMED));
+	if (command.node.version < CLUSTER_VERSION_OLDEST)
+		return peer_stream_fail(stream, -EACCES, "cannot add the node: %s",
+					cluster_result_text(CLUSTER_OLD_VERSION));
 	result = join_submit(member, &command);
 	if (result > 0 && join_is_repeated(member, stream, &command.node)) {
 		/* The barrier brings a removal of the node here. */

@@ -42,7 +42,7 @@ static unsigned map_count_held(const struct cluster_map *map)
 	return fewest;
 }
 
-/* Beside release 0.2.0 the map has no records, so only the shards themselves show the number. */
+/* Until the map has the record, only the shards themselves show the number. */
 static unsigned replicas_so_far(const struct member *member, bool leading)
 {
 	const unsigned kept = record_replicas(&member->map, KEY_KEPT);
@@ -99,7 +99,7 @@ bool member_command_would_apply(const struct member *member, const struct cluste
 {
 	KEEL_CLEANUP(cluster_map_free) struct cluster_map trial = { 0 };
 
-	if (!cluster_map_supports(&member->map, command) || cluster_map_copy(&trial, &member->map))
+	if (cluster_map_copy(&trial, &member->map))
 		return false;
 	return cluster_map_apply(&trial, trial.index + 1, command) == CLUSTER_OK;
 }

@@ -261,22 +261,10 @@ bool member_is_root(struct member *member)
 	return root;
 }
 
-static bool command_supported(struct member *member, const struct cluster_command *command)
-{
-	bool supported;
-
-	pthread_mutex_lock(&member->lock);
-	supported = cluster_map_supports(&member->map, command);
-	pthread_mutex_unlock(&member->lock);
-	return supported;
-}
-
 int member_root_submit(struct member *member, const struct cluster_command *command)
 {
 	const uint64_t deadline = member_clock() + member->options.timeout_ms;
 
-	if (command && !command_supported(member, command))
-		return CLUSTER_UPGRADING;
 	for (unsigned attempt = 0; !member_is_root(member); attempt++) {
 		uint64_t nodes[CLUSTER_REPLICAS_MAX];
 		const unsigned count = member_root_nodes(member, nodes);
@@ -345,22 +333,34 @@ static void update_done(struct member_task *task)
 	free(KEEL_CONTAINER_OF(task, struct update_task, task));
 }
 
-static void self_update(struct member *member)
+/* Returns whether the map lacks something about this node, with the command that adds it. */
+static bool update_plan(const struct member *member, struct cluster_command *command)
 {
 	const struct cluster_node *listed = cluster_map_find(&member->map, member->id);
-	struct update_task *work;
-	struct cluster_node self;
+	struct cluster_node *self = &command->node;
 
-	member_describe_self(&member->options, &self);
-	self.id = member->id;
-	if (!listed || (listed->version == self.version && !strcmp(listed->host, self.host) &&
-			!strcmp(listed->address, self.address) && !strcmp(listed->zone, self.zone)))
+	if (!listed)
+		return false;
+	if (cluster_map_finish_oldest(&member->map, command))
+		return true;
+	*command = (struct cluster_command){ .type = CLUSTER_UPDATE };
+	member_describe_self(&member->options, self);
+	self->id = member->id;
+	return listed->version != self->version || strcmp(listed->host, self->host) != 0 ||
+	       strcmp(listed->address, self->address) != 0 || strcmp(listed->zone, self->zone) != 0;
+}
+
+static void self_update(struct member *member)
+{
+	struct cluster_command command;
+	struct update_task *work;
+
+	if (!update_plan(member, &command))
 		return;
 	work = malloc(sizeof(*work));
 	if (!work)
 		return;
-	*work = (struct update_task){ { .run = update_run, .done = update_done },
-				      { .type = CLUSTER_UPDATE, .node = self } };
+	*work = (struct update_task){ .task = { .run = update_run, .done = update_done }, .command = command };
 	if (member_task_start(member, &work->task, "map-update"))
 		member->root.update_time = UINT64_MAX;
 	else

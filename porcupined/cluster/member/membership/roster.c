@@ -3,8 +3,6 @@
 
 #include "porcupined/cluster/member/state.h"
 
-#define VERSION_QUESTIONS 10 /* they store nothing new, and so do not wait for the end of an upgrade */
-
 static void roster_fill(struct member *member, void *peers)
 {
 	for (unsigned i = 0; i < member->map.node_count; i++) {
@@ -15,7 +13,7 @@ static void roster_fill(struct member *member, void *peers)
 		/* A tiebreaker sends no mail: SPF does not list its address. */
 		if (node->id == member->id || node->tiebreaker)
 			continue;
-		row.answers = peer && member_peer_is_up(peer) && peer->version >= VERSION_QUESTIONS;
+		row.answers = peer && member_peer_is_up(peer);
 		row.impaired = peer && (peer->report.flags & (CLUSTER_NODE_UNSENT | CLUSTER_NODE_IMPAIRED));
 		keel_buffer_append(peers, &row, sizeof(row));
 	}

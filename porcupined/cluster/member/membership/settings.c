@@ -167,8 +167,6 @@ int member_setting_put(struct member *member, const char *name, const char *valu
 		return -ESTALE;
 	if (result)
 		keel_buffer_puts(error, member_root_cause(result));
-	if (result == CLUSTER_UPGRADING)
-		return -EPROTONOSUPPORT;
 	return result > 0 ? -EINVAL : result;
 }
 
@@ -207,7 +205,6 @@ static void digest_add(struct digest_list *list, struct member *member, const st
 
 	row->node = node->id;
 	memcpy(row->name, node->name, sizeof(row->name));
-	row->version = node->version;
 	row->self = node->id == member->id;
 	row->up = row->self || (peer && member_peer_is_up(peer));
 	row->digest = peer ? peer->settings_digest : 0;

@@ -29,7 +29,7 @@ json_t *member_settings_get(struct member *member);
 /* The same, with the index of the map that has these values. */
 json_t *member_settings_get_indexed(struct member *member, uint64_t *index);
 /*
- * Any other thread. A NULL value removes the setting. -EPROTONOSUPPORT: a node is too old; -EAGAIN: no majority;
+ * Any other thread. A NULL value removes the setting. -EAGAIN: no majority;
  * -ESTALE, without a message: index is not 0, and the map has changed since.
  */
 int member_setting_put(struct member *member, const char *name, const char *value, uint64_t index,
@@ -39,7 +39,6 @@ struct member_digest {
 	uint64_t node;
 	char name[CLUSTER_NAME_SIZE];
 	bool self, up;
-	unsigned version;
 	uint64_t digest; /* as last announced from the node's options; 0 if it has announced none */
 };
 

@@ -9,7 +9,8 @@ struct finish_check {
 
 /*
  * The map alone does not decide: it still has the later version for a node that has just returned to the earlier
- * release, or that is down and is about to.
+ * release, or that is down and is about to. Nor do the peers alone: a command that the map refuses stays in the
+ * journal, where it would stop a node that returns.
  */
 static void nodes_check(struct member *member, void *arg)
 {
@@ -20,15 +21,13 @@ static void nodes_check(struct member *member, void *arg)
 		const struct cluster_node *node = &member->map.nodes[i];
 		const struct member_peer *peer = member_peer_find(member, node->id);
 
-		if (node->id == member->id)
-			continue;
-		if (!peer || !member_peer_is_up(peer)) {
+		if (node->id != member->id && (!peer || !member_peer_is_up(peer))) {
 			keel_buffer_printf(check->error,
 					   "cannot finish the upgrade: %s is down; start it, or remove it "
 					   "(porcupinectl cluster remove %s)",
 					   node->name, node->name);
 			check->result = -EHOSTDOWN;
-		} else if (peer->version < CLUSTER_VERSION_LATEST) {
+		} else if (node->version < CLUSTER_VERSION_LATEST || (peer && peer->version < CLUSTER_VERSION_LATEST)) {
 			keel_buffer_printf(check->error,
 					   "cannot finish the upgrade: %s runs an earlier release; upgrade it first",
 					   node->name);

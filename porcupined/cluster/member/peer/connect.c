@@ -107,14 +107,10 @@ const char *member_peer_address(const struct member_peer *peer)
 static void dial_run(struct member_task *task)
 {
 	struct connection_task *work = KEEL_CONTAINER_OF(task, struct connection_task, task);
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
-	const char *own = work->own_address;
 
 	work->error = stream_open(task->member, &work->stream, &work->id, work->address, PEER_SERVICE_LINK);
 	if (!work->error)
-		work->error = peer_stream_send(&work->stream, PEER_HELLO, own, strlen(own));
-	if (!work->error)
-		work->error = peer_stream_receive(&work->stream, PEER_HELLO, &frame);
+		work->error = member_hello_send(&work->stream, work->own_address);
 }
 
 static void dial_done(struct member_task *task)
@@ -123,16 +119,19 @@ static void dial_done(struct member_task *task)
 	KEEL_AUTO_FREE struct connection_task *work = KEEL_CONTAINER_OF(task, struct connection_task, task);
 	struct member *member = task->member;
 	struct member_peer *peer = member->stopping ? NULL : member_peer_find(member, work->id);
+	const bool is_refused = work->error == -EACCES || work->error == -ENOPROTOOPT;
 
 	if (work->error == -EIDRM)
 		member_fence_removed(member);
 	if (peer) {
 		peer->dialing = false;
-		peer->dial_time = member->now + (work->error == -EACCES ? REDIAL_REFUSED_MS : REDIAL_MS);
+		peer->dial_time = member->now + (is_refused ? REDIAL_REFUSED_MS : REDIAL_MS);
 	}
 	if (peer && !work->error) {
 		member_address_confirm(peer, work->address);
 		member_peer_attach(peer, &work->stream, true);
+	} else if (peer && work->error == -ENOPROTOOPT) {
+		member_log_refusal(work->address, work->stream.error);
 	} else if (peer && !peer->link) {
 		peer->search.dial_failed = true;
 		member_address_rotate(peer);
@@ -236,22 +235,6 @@ int member_reconnect(struct member *member, const char *address, char name[CLUST
 
 /* ---- incoming ---- */
 
-static int hello_answer(struct connection_task *work)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer frame = { 0 };
-	const int err = peer_stream_receive(&work->stream, PEER_HELLO, &frame);
-	char host[PEER_ADDRESS_SIZE];
-	unsigned port;
-
-	if (err)
-		return err;
-	snprintf(work->address, sizeof(work->address), "%.*s", (int)(frame.len - PEER_HEADER_SIZE),
-		 (const char *)frame.data + PEER_HEADER_SIZE);
-	if (!peer_address_split(work->address, host, &port))
-		return peer_stream_fail(&work->stream, -EPROTO, "the peer's address is not HOST:PORT");
-	return peer_stream_send(&work->stream, PEER_HELLO, NULL, 0);
-}
-
 static int accept_serve(struct connection_task *work)
 {
 	struct member *member = work->task.member;
@@ -273,7 +256,9 @@ static int accept_serve(struct connection_task *work)
 	if (stream->service == PEER_SERVICE_DEPARTURE)
 		return peer_stream_fail(stream, -EAGAIN, "it has not heard of the removal");
 	work->authorized = true;
-	return stream->service == PEER_SERVICE_COPY ? member_copy_serve(member, stream, work->id) : hello_answer(work);
+	if (stream->service == PEER_SERVICE_COPY)
+		return member_copy_serve(member, stream, work->id);
+	return member_hello_answer(stream, work->address);
 }
 
 /*
@@ -290,7 +275,7 @@ static bool failure_is_refusal(const struct connection_task *work)
 	case EALREADY: /* porcupinectl cluster reconnect with this node's address */
 		return false;
 	default:
-		return !work->authorized || work->error == -EPROTO;
+		return !work->authorized || work->error == -EPROTO || work->error == -ENOPROTOOPT;
 	}
 }
 

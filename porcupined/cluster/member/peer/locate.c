@@ -157,9 +157,8 @@ static uint64_t informant_choose(struct member *member)
 		missing |= peer_is_missing(member->peers.all[i]);
 	for (unsigned i = 0; missing && i < member->peers.count; i++) {
 		const struct member_peer *peer = member->peers.all[member->search.locate_turn++ % member->peers.count];
-		const struct cluster_node *node = cluster_map_find(&member->map, peer->id);
 
-		if (node && node->version >= CLUSTER_VERSION_RECORDS && member_peer_is_up(peer))
+		if (member_peer_is_up(peer))
 			return peer->id;
 	}
 	return 0;

@@ -52,7 +52,7 @@ struct member_peer {
 	struct cluster_health verdict;
 	unsigned replicas; /* these two are from its options, or 0 if it has not announced them */
 	uint64_t settings_digest;
-	unsigned version; /* that it supports, by its last status; 0 for a release before 0.4.0 */
+	unsigned version; /* that it supports, by its last status on this link; or 0 */
 };
 
 struct member_peers {
@@ -137,6 +137,11 @@ bool member_peer_await(struct member_peer *peer);
 /* Pings the peer, or looks for a relay, if that is due. */
 void member_contact_tick(struct member_peer *peer);
 
+/* hello.c: on a task's thread. Both return 0, or -errno with stream->error; -ENOPROTOOPT: the peer is too old. */
+int member_hello_send(struct peer_stream *stream, const char *own_address);
+/* Gives the address that the peer has announced. */
+int member_hello_answer(struct peer_stream *stream, char address[PEER_ADDRESS_SIZE]);
+
 /* connect.c */
 int member_listen(struct member *member, struct keel_buffer *error);
 void member_dial(struct member_peer *peer);
@@ -191,6 +196,8 @@ void member_status_send(struct member_peer *peer, struct member_peer *relay, boo
 /* The longest time between the statuses of a peer that shares a group. */
 unsigned member_status_period(const struct member_peer *peer);
 bool member_peer_shares_group(const struct member_peer *peer);
+/* The greatest version that the sender of a status supports. It is 0 for a release before 0.4.0. */
+unsigned member_status_version(const void *body, size_t len);
 /* Returns false for a malformed frame. */
 bool member_status_receive(struct member_peer *peer, const struct peer_frame *frame);
 

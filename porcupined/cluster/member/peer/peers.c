@@ -355,7 +355,7 @@ static void link_on_close(void *arg, const char *why, bool refused)
 
 /*
  * A path that drops large packets would carry a new link's statuses until the first message, and so seem to work time
- * and again. Every release ignores an answer to the query 0.
+ * and again. The peer ignores an answer to the query 0.
  */
 static void padding_send(struct member_peer *peer)
 {
@@ -387,7 +387,8 @@ void member_peer_attach(struct member_peer *peer, struct peer_stream *stream, bo
 	if (!peer->unproven)
 		cluster_contact_hear(&peer->contact);
 	padding_send(peer);
-	member_status_send(peer, NULL, false);
+	/* The hello may have used up the peer's first status. */
+	member_status_send(peer, NULL, true);
 	member_tally_greet(peer);
 	if (!replaces)
 		keel_log(KEEL_LOG_NOTICE, "cluster: peer connected", "name", node->name, NULL);

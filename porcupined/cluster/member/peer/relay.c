@@ -56,6 +56,14 @@ static bool relayed_receive(struct member_peer *sender, const uint8_t *data, siz
 	return member_frame_receive(sender, &frame);
 }
 
+/* A relay of the previous release accepts links that this node refuses. */
+static bool node_is_too_old(const struct member *member, uint64_t id)
+{
+	const struct cluster_node *node = cluster_map_find(&member->map, id);
+
+	return node && node->version < CLUSTER_VERSION_OLDEST;
+}
+
 bool member_relay_receive(struct member_peer *relay, const struct peer_frame *frame)
 {
 	struct member *member = relay->member;
@@ -81,7 +89,7 @@ bool member_relay_receive(struct member_peer *relay, const struct peer_frame *fr
 		return true;
 	}
 	peer = member_peer_find(member, from);
-	if (!peer || peer == relay)
+	if (!peer || peer == relay || node_is_too_old(member, from))
 		return true;
 	peer->heard_time = member->now;
 	cluster_contact_hear_relayed(&peer->contact, relay->id, flags & RELAY_DEAF, member->now);
@@ -135,7 +143,6 @@ void member_contact_tick(struct member_peer *peer)
 	}
 	if (actions & CLUSTER_CONTACT_RELAY)
 		member_status_send(peer, member_peer_relay(peer), false);
-	/* An older node would close the link on which a relay frame arrives. */
-	if ((actions & CLUSTER_CONTACT_SEARCH) && member->version >= CLUSTER_VERSION_RECORDS)
+	if (actions & CLUSTER_CONTACT_SEARCH)
 		relay_search(peer);
 }

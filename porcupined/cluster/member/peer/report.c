@@ -179,7 +179,7 @@ static struct cluster_row row_build(struct member_group *group)
 		row.flags |= CLUSTER_ROW_DAMAGED;
 	if (placement && placement_is_relayed(group->member, placement))
 		row.flags |= CLUSTER_ROW_RELAYED;
-	if (member->version >= CLUSTER_VERSION_GROWTH && member_split_is_prepared(group))
+	if (member_split_is_prepared(group))
 		row.flags |= CLUSTER_ROW_PREPARED;
 	if (cluster_rate_is_indivisible(group->rate, group->rest_rate))
 		row.flags |= CLUSTER_ROW_INDIVISIBLE;

@@ -17,6 +17,7 @@ enum { STATUS_PING = 1, STATUS_VERDICT = 2, STATUS_IDLE = 4, STATUS_RELAXED = 8 
 /* The upper half of those flags carries the four node flags for which a report has no room. */
 #define STATUS_NODE_FLAGS 0xf0u
 #define STATUS_NODE_SHIFT 4
+#define STATUS_VERSION_OFFSET 14
 
 static bool node_is_root(const struct member *member, uint64_t node)
 {
@@ -83,7 +84,7 @@ void member_status_send(struct member_peer *peer, struct member_peer *relay, boo
 
 	member_check_thread(member);
 	peer->relaxing = false;
-	if (member_peer_shares_group(peer) && member->version >= CLUSTER_VERSION_READS)
+	if (member_peer_shares_group(peer))
 		peer->relaxing = member_idle_encode(peer, &idle);
 	flags |= (idle.len ? STATUS_IDLE : 0) | (peer->relaxing ? STATUS_RELAXED : 0);
 	flags |= member->report.flags >> STATUS_NODE_SHIFT & STATUS_NODE_FLAGS;
@@ -191,6 +192,11 @@ static void map_offer(struct member_peer *peer, uint64_t known)
 	peer->map_time = member->now;
 	if (!cluster_map_encode(&member->map, &map))
 		member_peer_send(peer, PEER_MAP, map.data, map.len);
+}
+
+unsigned member_status_version(const void *body, size_t len)
+{
+	return len > STATUS_VERSION_OFFSET ? ((const uint8_t *)body)[STATUS_VERSION_OFFSET] : 0;
 }
 
 bool member_status_receive(struct member_peer *peer, const struct peer_frame *frame)

@@ -6,19 +6,13 @@
 #define LEVEL_SOURCES 2          /* nodes that send all levels to a peer that links */
 #define BACKLOG_MAX (256u << 10) /* of a link, above which the levels wait */
 
-/* An older node would close the link on which the frame arrives. */
-static bool peers_know_tally(const struct member *member)
-{
-	return member->version >= CLUSTER_VERSION_TALLY;
-}
-
 static void changes_send(struct member *member)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer records = { 0 };
 
 	member->tally.send_time = member->now + TALLY_DELAY_MS - TICK_MS;
 	tally_changes_take(member->options.tally, &records);
-	if (!records.len || !peers_know_tally(member))
+	if (!records.len)
 		return;
 	for (unsigned i = 0; i < member->peers.count; i++)
 		member_peer_send(member->peers.all[i], PEER_TALLY, records.data, records.len);
@@ -78,7 +72,7 @@ void member_tally_tick(struct member *member)
 	/* The levels include this node's changes, which would count twice if they arrived later. */
 	if (member->now >= member->tally.send_time || member->tally.levels_due)
 		changes_send(member);
-	if (!member->tally.levels_due || !peers_know_tally(member))
+	if (!member->tally.levels_due)
 		return;
 	member->tally.levels_due = false;
 	for (unsigned i = 0; i < member->peers.count; i++) {

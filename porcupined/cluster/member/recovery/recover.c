@@ -56,7 +56,7 @@ static int inventories_collect(struct attempt *attempt, struct cluster_inventory
 		if (!node || !answer->text.len ||
 		    cluster_inventory_decode(&inventories[node - map->nodes], answer->text.data, answer->text.len))
 			continue;
-		keel_buffer_printf(error, "cannot recover: %s runs an older release; upgrade it first", answer->name);
+		keel_buffer_printf(error, "cannot recover: the answer of %s is malformed", answer->name);
 		return -EINVAL;
 	}
 	return err ? err : member_inventory_take(attempt->member, &inventories[self - map->nodes]);
@@ -120,7 +120,6 @@ static int verdict_explain(const struct attempt *attempt, struct keel_buffer *er
 			"does not answer this node, but is not lost; repair the link, or stop it",
 		[CLUSTER_RECOVERY_FAILED] =
 			"has stopped its replicas after an error; fix that (see its log), or stop it",
-		[CLUSTER_RECOVERY_OLD] = "is down and runs an older release; upgrade and start it, or remove it",
 		[CLUSTER_RECOVERY_UNRECORDED] =
 			"has split a shard on a map that only the lost nodes have; restore a backup",
 	};
@@ -383,10 +382,7 @@ int member_recover_shards(struct member *member, bool force, bool discard, json_
 
 static void in_place_check(struct member *member, void *in_place)
 {
-	const struct cluster_map *map = &member->map;
-	const bool upgraded = map->placed && cluster_map_version(map) >= CLUSTER_VERSION_RECORDS;
-
-	*(bool *)in_place = !member->removed && (upgraded || map->shard_count > 1 || map->shards[0].split_group);
+	*(bool *)in_place = !member->removed && member->map.placed;
 }
 
 bool member_recovers_in_place(struct member *member)

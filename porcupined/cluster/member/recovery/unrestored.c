@@ -119,9 +119,6 @@ int member_unrestored_end(struct member *member, uint64_t mark, struct keel_buff
 	if (!result)
 		result = reports_settle(member);
 	pthread_mutex_unlock(&records_lock);
-	/* Such a cluster has no records, and so no reports. */
-	if (result == CLUSTER_UPGRADING)
-		return 0;
 	return member_root_explain(result, "record the restore", error);
 }
 

@@ -8,8 +8,7 @@
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/clock.h"
 
-#define EVIDENCE_VERSION 10
-#define ASKING_MS 2000 /* within which a peer asks for evidence on a new link, unless it runs 0.3.0 */
+#define ASKING_MS 2000 /* within which a peer asks for evidence on a new link */
 #define TERM_MS 100
 
 struct evidence_task {
@@ -213,15 +212,9 @@ void member_evidence_request(struct member_peer *peer)
 		free(work);
 }
 
-/* The version is from its status, and it may have returned to an older release. */
-bool member_peer_is_old(const struct member_peer *peer)
-{
-	return peer->report_time && peer->report_time >= peer->linked_time && peer->version < EVIDENCE_VERSION;
-}
-
 bool member_evidence_is_in(const struct member_peer *peer)
 {
-	return member_peer_is_old(peer) || (peer->evidence.answered && peer->evidence.linked_time == peer->linked_time);
+	return peer->evidence.answered && peer->evidence.linked_time == peer->linked_time;
 }
 
 uint64_t member_term_fresh(void)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The files of a rejoin, its start and its end. The usual journal is absent for as long as a replica is missing from the
- * new one, so that no start, not even of release 0.3.0, creates that replica again without its votes.
+ * new one, so that no start creates that replica again without its votes.
  */
 #include <inttypes.h>
 #include <openssl/rand.h>
@@ -302,7 +302,7 @@ static void rejoin_end(struct member *member)
 
 static bool peer_can_help(const struct member_peer *peer)
 {
-	if (!member_peer_is_up(peer) || member_peer_is_old(peer) || peer->report.flags & CLUSTER_NODE_IMPAIRED)
+	if (!member_peer_is_up(peer) || peer->report.flags & CLUSTER_NODE_IMPAIRED)
 		return false;
 	for (unsigned i = 0; i < peer->report.count; i++)
 		if (peer->report.rows[i].flags & (CLUSTER_ROW_EMPTY | CLUSTER_ROW_BEHIND | CLUSTER_ROW_DAMAGED))

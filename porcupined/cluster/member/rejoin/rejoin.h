@@ -14,7 +14,7 @@
 #define QUESTION_JUMPS "\1jumps"
 #define QUESTION_OUTLINE "\1outline"
 #define QUESTION_ENTRIES "\1entries"
-#define ANSWER_MARK 1 /* the first byte of their answers; release 0.3.0 takes the questions for keys of the trace */
+#define ANSWER_MARK 1       /* the first byte of their answers */
 #define SAVE_PAUSE_MS 60000 /* after a failed attempt to save a replica, as on a full disk */
 
 struct member_peer;
@@ -99,9 +99,7 @@ void member_evidence_collect(struct member_group *group);
 void member_evidence_encode(struct member *member, uint64_t node, struct keel_buffer *out);
 /* Asks the peer for its evidence on this node's replicas, once for each link. */
 void member_evidence_request(struct member_peer *peer);
-/* Whether it runs a release that knows none of these questions. */
-bool member_peer_is_old(const struct member_peer *peer);
-/* Whether it has answered, or cannot. */
+/* Whether it has answered on this link. */
 bool member_evidence_is_in(const struct member_peer *peer);
 /* After the journal's groups are loaded: disowns the journal, and returns -ERESTART, if other files are ahead of it. */
 int member_evidence_review(struct member *member);

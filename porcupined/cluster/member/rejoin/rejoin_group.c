@@ -32,7 +32,6 @@ struct rejoin_task {
 	uint64_t snapshot_index;       /* in the remains */
 	struct keel_buffer entries;    /* on their way to the journal */
 	uint64_t last, ticket;         /* of the restored log, and the journal's to wait for */
-	unsigned old_peer;             /* a replica whose node sends no outline, or 0 */
 	bool replace;                  /* the planner is to replace the replica */
 	char why[REPLICA_ERROR_SIZE];
 	int error;
@@ -226,12 +225,6 @@ static int attempt_run(struct rejoin_task *work)
 
 	if (member_group_needs_store(work->group) && !work->state.examined)
 		err = store_examine(work);
-
-	/* The planner replaces it only once the other replicas are a working majority. */
-	if (work->old_peer) {
-		work->replace = true;
-		return attempt_fail(work, -ENODATA, "%s runs an older release", work->replicas[work->old_peer].name);
-	}
 	if (!err)
 		err = survey_run(work);
 	if (err)
@@ -301,14 +294,11 @@ static void task_describe(struct rejoin_task *work, const struct cluster_shard *
 	for (unsigned i = 0; i < placement->count; i++) {
 		const struct cluster_replica *replica = &placement->replicas[i];
 		const struct cluster_node *node = cluster_map_find(&member->map, cluster_replica_node(replica->id));
-		const struct member_peer *peer = member_peer_find(member, node->id);
 
 		ready += replica->state == CLUSTER_REPLICA_READY;
 		work->configuration.members[work->configuration.count++] = (struct replica_member){ replica->id, true };
 		if (node->id == member->id)
 			continue;
-		if (peer && member_peer_is_old(peer))
-			work->old_peer = work->count;
 		work->replicas[work->count].id = replica->id;
 		memcpy(work->replicas[work->count++].name, node->name, sizeof(node->name));
 	}

@@ -189,11 +189,9 @@ static bool followers_agree(const struct member_group *group, const struct repli
 	return true;
 }
 
-/* An older node would not understand the offer. */
 static bool member_may_idle(const struct member *member)
 {
-	return member->version >= CLUSTER_VERSION_READS && member->recovery.fence.confirmed &&
-	       !member->progress.disk.slow;
+	return member->recovery.fence.confirmed && !member->progress.disk.slow;
 }
 
 static bool group_may_idle(const struct member_group *group, const struct replica_status *status)

@@ -95,8 +95,7 @@ static void disk_judge(struct member *member)
 	struct cluster_disk_peers peers = { 0 };
 	const bool was_slow = progress->disk.slow;
 
-	/* An older leader would hand its groups back to a node that has stepped back. */
-	for (unsigned i = 0; i < member->peers.count && member->version >= CLUSTER_VERSION_RECORDS; i++) {
+	for (unsigned i = 0; i < member->peers.count; i++) {
 		const struct member_peer *peer = member->peers.all[i];
 
 		if (member_peer_shares_group(peer) && member_peer_is_up(peer))

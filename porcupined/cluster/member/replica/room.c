@@ -6,9 +6,8 @@
 #include "porcupined/cluster/member/state.h"
 #include "tools/lib/keel/cursor.h"
 
-/* A release that lacks a question takes it for the key of a trace, which matches nothing. */
-#define SHORTFALL_QUESTION "\troom" /* since 0.4.0 */
-#define SURVEY_QUESTION "\tkept"    /* since 0.5.0 */
+#define SHORTFALL_QUESTION "\troom"
+#define SURVEY_QUESTION "\tkept"
 
 static pthread_mutex_t own_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct member_room own_room;
@@ -82,7 +81,6 @@ static bool answer_open(const struct keel_buffer *text, const char *question, st
 	return true;
 }
 
-/* A node of release 0.4.0 reads as one that keeps no mail. */
 static struct member_room peer_room(const struct member_rooms *rooms, uint64_t node)
 {
 	const struct keel_buffer *shortfall = answer_find(&rooms->shortfalls, node);

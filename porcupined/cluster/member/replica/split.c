@@ -157,7 +157,7 @@ static bool replicas_are_prepared(struct member_group *group, const struct clust
 
 	if (!member_split_is_prepared(group))
 		return false;
-	for (unsigned i = 0; member->version >= CLUSTER_VERSION_GROWTH && i < placement->count; i++) {
+	for (unsigned i = 0; i < placement->count; i++) {
 		const struct cluster_replica *replica = &placement->replicas[i];
 		const struct cluster_sighting *node = cluster_view_sighting(&view, cluster_replica_node(replica->id));
 		const struct cluster_row *row = cluster_view_row(&view, placement, replica);

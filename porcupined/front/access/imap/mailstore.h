@@ -50,7 +50,6 @@ struct mailstore {
 	bool has_front;                      /* they are those of read, which may be closed by now */
 	size_t front_due;                    /* bytes at the end of those that are yet to be given */
 	struct message_run run;              /* of an outline: what is left of the current one */
-	bool reads_only_whole;               /* the cluster has refused an outline or a range */
 	/* the messages that come */
 	struct mail_body body;
 	size_t bodies;

@@ -117,16 +117,10 @@ int mailstore_read_extent(void *arg, const struct imap_message *message, struct 
 	struct mailstore *m = arg;
 	int ret;
 
-	if (m->reads_only_whole && extent->kind != MESSAGE_EXTENT_HEADER)
-		*extent = (struct message_extent){ 0 };
 	if (extent->kind == MESSAGE_EXTENT_RANGE)
 		ret = range_open(m, message->key, *extent);
 	else
 		ret = message_open(m, message->key, *extent);
-	if (ret == -EOPNOTSUPP && !m->reads_only_whole) {
-		m->reads_only_whole = true;
-		ret = mailstore_read(m, message);
-	}
 	if (!ret && m->read.extent.kind == MESSAGE_EXTENT_WHOLE)
 		*extent = m->read.extent;
 	return ret;

@@ -6,8 +6,7 @@
 
 /* Other nodes see these numbers. */
 enum place { PLACE_HEADER, PLACE_BODY, PLACE_TEXT };
-/* Added to a place. Release 0.4.0 gives no verdict for it, so the asking node reads the message itself. */
-#define PLACE_LOOSE 0x80
+#define PLACE_LOOSE 0x80 /* added to a place */
 
 _Static_assert(IMAP_KEY_HEADER + PLACE_BODY == IMAP_KEY_BODY && IMAP_KEY_HEADER + PLACE_TEXT == IMAP_KEY_TEXT,
 	       "the same order");

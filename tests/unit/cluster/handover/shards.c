@@ -72,16 +72,6 @@ START_TEST(a_stuck_message_delays_no_other)
 }
 END_TEST
 
-START_TEST(a_large_message_goes_in_order_before_the_upgrade)
-{
-	start(0, 2);
-	large_lines = LARGE_LINES;
-	site.old = true;
-	message_deliver(message_new(0, first_of(0), accounts_of(1)));
-	site_verify();
-}
-END_TEST
-
 START_TEST(a_repeat_is_no_trouble)
 {
 	struct handover_trouble trouble = { 0 };
@@ -314,7 +304,6 @@ int main(void)
 	tcase_add_test(tc, each_shard_stores_one_copy);
 	tcase_add_test(tc, a_dead_destination_delays_no_other);
 	tcase_add_loop_test(tc, a_stuck_message_delays_no_other, 0, 2);
-	tcase_add_test(tc, a_large_message_goes_in_order_before_the_upgrade);
 	tcase_add_test(tc, a_repeat_is_no_trouble);
 	tcase_add_test(tc, a_dsn_commits_with_its_expunge);
 	tcase_add_loop_test(tc, filings_are_resolved_at_the_home, 0, 2);

@@ -67,8 +67,6 @@ static int command_disturb(struct shard *shard, struct keel_buffer *command)
 {
 	if (site.down >> (shard - shards) & 1)
 		return -EAGAIN;
-	if (site.old && store_command_version(command->data, command->len) >= 6)
-		return -EOPNOTSUPP;
 	if (site.refusal && shard != shards && memmem(command->data, command->len, "message 0\r\n", 11))
 		return site.refusal;
 	if (shard->n_late && rand_r(&dice) % 4 == 0)

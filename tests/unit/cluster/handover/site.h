@@ -26,7 +26,6 @@ struct site {
 	atomic_uint faults; /* percentage of the commands of version 3 that are lost, late or unanswered */
 
 	atomic_int refusal; /* if set, the error for each command of version 3 that has the text "message 0\r\n" */
-	atomic_bool old;    /* commands of version 6 are refused */
 
 	atomic_uint version; /* the greatest of any command */
 };

@@ -9,6 +9,7 @@
 
 #define NODES 5
 #define VERSION 4 /* of the nodes */
+#define VERSION_TOKENS 5
 
 static struct cluster_map map;
 
@@ -107,7 +108,7 @@ START_TEST(new_map_is_placed)
 }
 END_TEST
 
-/* Nodes of release 0.2.0 apply the same commands, and must get the same map. */
+/* A journal of release 0.2.0 must give the same map again. */
 START_TEST(version_1_lists_joiners_until_the_first_step)
 {
 	map_found(VERSION);
@@ -134,29 +135,24 @@ static enum cluster_result version_command(enum cluster_command_type type, unsig
 	return apply(command);
 }
 
-START_TEST(new_formats_wait_for_the_finish)
+START_TEST(oldest_version_is_active_and_gets_recorded)
 {
-	const struct cluster_command finish = { .type = CLUSTER_FINISH, .node.version = CLUSTER_VERSION_LATEST };
+	struct cluster_command finish;
 
 	map_found(VERSION);
 	ck_assert_int_eq(node_join(CLUSTER_VERSION_LATEST), CLUSTER_OK);
-	ck_assert_uint_eq(cluster_map_active_version(&map), VERSION);
-	ck_assert(!cluster_map_supports(&map, &finish));
-	ck_assert_int_eq(apply(finish), CLUSTER_UPGRADING);
+	ck_assert_uint_eq(cluster_map_active_version(&map), CLUSTER_VERSION_OLDEST);
+	ck_assert(!cluster_map_finish_oldest(&map, &finish));
 
-	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 0, CLUSTER_VERSION_LATEST), CLUSTER_OK);
-	ck_assert_uint_eq(cluster_map_active_version(&map), CLUSTER_VERSION_AUTOMATIC);
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 0, CLUSTER_VERSION_OLDEST), CLUSTER_OK);
 	ck_assert_uint_eq(map_round_trip(), 2);
-	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 1, CLUSTER_VERSION_AUTOMATIC), CLUSTER_OK);
-	ck_assert_int_eq(apply(finish), CLUSTER_UPGRADING);
-	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 1, CLUSTER_VERSION_LATEST), CLUSTER_OK);
-
-	ck_assert(cluster_map_supports(&map, &finish));
+	ck_assert(cluster_map_finish_oldest(&map, &finish));
 	ck_assert_int_eq(apply(finish), CLUSTER_OK);
+	ck_assert_uint_eq(map.finished, CLUSTER_VERSION_OLDEST);
 	ck_assert_uint_eq(map_round_trip(), 5);
-	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 1, CLUSTER_VERSION_AUTOMATIC), CLUSTER_OLD_VERSION);
-	ck_assert_int_eq(node_join(CLUSTER_VERSION_AUTOMATIC), CLUSTER_OLD_VERSION);
-	ck_assert_uint_eq(cluster_map_active_version(&map), CLUSTER_VERSION_LATEST);
+	ck_assert(!cluster_map_finish_oldest(&map, &finish));
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 1, CLUSTER_VERSION_OLDEST), CLUSTER_OK);
+	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 1, CLUSTER_VERSION_OLDEST - 1), CLUSTER_OLD_VERSION);
 }
 END_TEST
 
@@ -168,8 +164,7 @@ START_TEST(earlier_finish_lasts_until_the_next)
 	map_found(previous);
 	ck_assert_int_eq(version_command(CLUSTER_FINISH, 0, previous), CLUSTER_OK);
 	ck_assert_int_eq(node_join(CLUSTER_VERSION_LATEST), CLUSTER_OK);
-	/* The previous release could not read the command, even to refuse it. */
-	ck_assert(!cluster_map_supports(&map, &finish));
+	ck_assert_int_eq(apply(finish), CLUSTER_UPGRADING);
 
 	ck_assert_int_eq(version_command(CLUSTER_UPDATE, 0, CLUSTER_VERSION_LATEST), CLUSTER_OK);
 	ck_assert_uint_eq(cluster_map_active_version(&map), previous);
@@ -308,11 +303,11 @@ static enum cluster_result token_issue(unsigned node, uint8_t digest)
 		.type = CLUSTER_TOKEN, .token = { { digest }, .expires = 1 }, .node.id = map.nodes[node].id });
 }
 
-/* While one node is older, the map stays as that node would make it, and in an encoding that it reads. */
+/* In an old journal, the map stays as its oldest node has made it. */
 START_TEST(tokens_have_issuers_once_all_nodes_know_them)
 {
-	map_found(_i ? CLUSTER_VERSION_TOKENS : VERSION);
-	ck_assert_int_eq(node_join(CLUSTER_VERSION_TOKENS), CLUSTER_OK);
+	map_found(_i ? VERSION_TOKENS : VERSION);
+	ck_assert_int_eq(node_join(VERSION_TOKENS), CLUSTER_OK);
 	ck_assert_int_eq(token_issue(0, 1), CLUSTER_OK);
 	ck_assert_int_eq(token_issue(1, 2), CLUSTER_OK);
 	ck_assert_uint_eq(map_round_trip(), _i ? 3 : 2);
@@ -330,7 +325,7 @@ START_TEST(revoked_token_is_gone)
 	struct keel_buffer data = { 0 };
 	struct cluster_command decoded;
 
-	map_found(CLUSTER_VERSION_TOKENS);
+	map_found(VERSION_TOKENS);
 	ck_assert_int_eq(token_issue(0, 1), CLUSTER_OK);
 	ck_assert_int_eq(cluster_command_encode(&revoke, &data), 0);
 	ck_assert(cluster_command_decode(&decoded, data.data, data.len));
@@ -363,7 +358,7 @@ static enum cluster_result record_set(const char *key, const char *value, size_t
 
 START_TEST(records_are_kept_by_key)
 {
-	map_found(CLUSTER_VERSION_RECORDS);
+	map_found(CLUSTER_VERSION_LATEST);
 	ck_assert_int_eq(record_set("b", "x\0y", 3, 0), CLUSTER_OK);
 	ck_assert_int_eq(record_set("a", "", 0, 0), CLUSTER_OK);
 	ck_assert_int_eq(record_set("a", "late", 4, map.index - 1), CLUSTER_OUTDATED);
@@ -387,7 +382,7 @@ START_TEST(records_are_bounded)
 	static const char value[CLUSTER_VALUE_MAX];
 	char key[] = "a";
 
-	map_found(CLUSTER_VERSION_RECORDS);
+	map_found(CLUSTER_VERSION_LATEST);
 	for (; *key < 'a' + CLUSTER_RECORDS_BYTES_MAX / (CLUSTER_KEY_SIZE + CLUSTER_VALUE_MAX); ++*key)
 		ck_assert_int_eq(record_set(key, value, sizeof(value), 0), CLUSTER_OK);
 	ck_assert_int_eq(record_set(key, value, sizeof(value), 0), CLUSTER_RECORDS);
@@ -395,22 +390,12 @@ START_TEST(records_are_bounded)
 }
 END_TEST
 
-START_TEST(records_need_every_node)
-{
-	const struct cluster_command put = { .type = CLUSTER_PUT };
-
-	map_found(CLUSTER_VERSION_RECORDS - _i);
-	ck_assert_int_eq(node_join(CLUSTER_VERSION_RECORDS), CLUSTER_OK);
-	ck_assert(cluster_map_supports(&map, &put) == !_i);
-}
-END_TEST
-
 START_TEST(new_ca_drops_tokens_and_waits_for_leaving_nodes)
 {
 	const struct cluster_command rotate = { .type = CLUSTER_AUTHORITY, .value = "pem", .value_len = 3 };
 
-	map_found(CLUSTER_VERSION_RECORDS);
-	ck_assert_int_eq(node_join(CLUSTER_VERSION_RECORDS), CLUSTER_OK);
+	map_found(CLUSTER_VERSION_LATEST);
+	ck_assert_int_eq(node_join(CLUSTER_VERSION_LATEST), CLUSTER_OK);
 	ck_assert_int_eq(token_issue(0, 1), CLUSTER_OK);
 	ck_assert_int_eq(apply((struct cluster_command){ .type = CLUSTER_LEAVE, .node.id = map.nodes[1].id }),
 			 CLUSTER_OK);
@@ -435,7 +420,7 @@ int main(void)
 	tcase_add_test(tc, version_1_implies_its_placement);
 	tcase_add_test(tc, new_map_is_placed);
 	tcase_add_test(tc, version_1_lists_joiners_until_the_first_step);
-	tcase_add_test(tc, new_formats_wait_for_the_finish);
+	tcase_add_test(tc, oldest_version_is_active_and_gets_recorded);
 	tcase_add_test(tc, earlier_finish_lasts_until_the_next);
 	tcase_add_loop_test(tc, finish_of_a_later_release_is_unreadable, 0, 2);
 	tcase_add_test(tc, reserved_command_is_refused);
@@ -445,7 +430,6 @@ int main(void)
 	tcase_add_test(tc, revoked_token_is_gone);
 	tcase_add_test(tc, records_are_kept_by_key);
 	tcase_add_test(tc, records_are_bounded);
-	tcase_add_loop_test(tc, records_need_every_node, 0, 2);
 	tcase_add_test(tc, new_ca_drops_tokens_and_waits_for_leaving_nodes);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);

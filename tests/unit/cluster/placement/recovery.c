@@ -57,7 +57,7 @@ static void cluster_make(void)
 	map.shards[map.shard_count++] = shard_make(HIGH, 2048, 4095, 3, 5);
 	for (unsigned node = 1; node <= NODES; node++) {
 		map.nodes[node - 1] = (struct cluster_node){
-			.id = node, .version = CLUSTER_VERSION_RECORDS, .name = "n", .host = "h", .address = "h:1"
+			.id = node, .version = CLUSTER_VERSION_LATEST, .name = "n", .host = "h", .address = "h:1"
 		};
 		inventories[node - 1] =
 			(struct cluster_inventory){ .map_index = INDEX, .holdings = holdings[node - 1] };
@@ -238,18 +238,14 @@ START_TEST(doubts_stop_the_plan)
 }
 END_TEST
 
-START_TEST(only_a_node_that_stays_must_be_upgraded)
+START_TEST(lost_node_outside_the_stuck_groups_stays)
 {
 	map.root.count = 3;
 	for (unsigned node = 1; node <= 3; node++)
 		holding_of(node, CLUSTER_ROOT_GROUP)->voter_count = 3;
 	map.shards[1] = shard_make(HIGH, 2048, 4095, 3, 4);
 	holding_of(3, HIGH)->voter_count = 2;
-	map.nodes[3].version = map.nodes[4].version = CLUSTER_VERSION_TOKENS;
 	nodes_lose("45");
-	ck_assert_int_eq(verdict(false), CLUSTER_RECOVERY_OLD);
-	ck_assert_uint_eq(plan.node, 5);
-	map.nodes[4].version = CLUSTER_VERSION_RECORDS;
 	recover(false);
 	ck_assert(cluster_map_has_removed(&map, 4) && cluster_map_find(&map, 5));
 }
@@ -326,7 +322,7 @@ int main(void)
 	tcase_add_loop_test(tc, split_ends_if_a_survivor_has_applied_it, 0, 2);
 	tcase_add_test(tc, store_that_has_missed_a_split_supplies_both_shards);
 	tcase_add_loop_test(tc, doubts_stop_the_plan, 0, 6);
-	tcase_add_test(tc, only_a_node_that_stays_must_be_upgraded);
+	tcase_add_test(tc, lost_node_outside_the_stuck_groups_stays);
 	tcase_add_test(tc, bad_command_changes_nothing);
 	tcase_add_test(tc, inventory_has_one_encoding);
 	tcase_add_test(tc, replica_is_compared_with_the_point);

@@ -264,8 +264,6 @@ START_TEST(absence_has_the_first_limit_of_the_tiebreaker)
 		       "12 hours at the recent rate, when the journal of n2 has used", "add disk space");
 	absence_expect(absence_assess(GB, 1, (struct cluster_growth){ 0 }), "deferred when", "add disk space");
 	absence_expect(absence_assess(0, 1, (struct cluster_growth){ 0 }), "deferred because", "add disk space");
-	map.nodes[T].version = CLUSTER_VERSION_TIEBREAKER;
-	absence_expect(absence_assess(20 * GB, 1, guide_day), "about 3 days", "does not help");
 }
 END_TEST
 

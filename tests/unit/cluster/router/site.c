@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "porcupined/cluster/router/router_state.h"
+#include "porcupined/mail/value/version.h"
 #include "porcupined/store/replica/command.h"
 #include "porcupined/store/replica/split.h"
 
@@ -205,6 +206,12 @@ static void host_route(struct mail_host *host, uint16_t bucket, struct mail_rout
 			route->nodes[route->count++] = i + 1;
 }
 
+/* So that requests have both their lowest and their newest encoding. */
+static unsigned host_version(struct mail_host *host)
+{
+	return ((struct node *)(void *)host)->index % 2 ? CLUSTER_VERSION_OLDEST : CLUSTER_VERSION_LATEST;
+}
+
 static enum mail_peer host_await(struct mail_host *host, uint64_t id)
 {
 	return site.states[id - 1];
@@ -299,7 +306,8 @@ void site_start(unsigned serving, unsigned timeout_ms)
 						 .replica_put = host_replica_put,
 						 .route = host_route,
 						 .send = host_send,
-						 .await = host_await };
+						 .await = host_await,
+						 .version = host_version };
 		ck_assert(!keel_post_box_new(node->host.base, &node->host.box));
 		ck_assert(!keel_worker_pool_new(SITE_WORKERS, &node->workers));
 		options.workers = node->workers;

@@ -60,30 +60,11 @@ START_TEST(a_replica_before_its_split_causes_no_gap_or_repeat)
 }
 END_TEST
 
-START_TEST(the_whole_listing_of_an_older_node_is_filtered)
-{
-	shards[0].limit = shards[1].limit = 0;
-	row_add(0, "aa@x", 0, 0);
-	row_add(0, "ab@x", 0, STORE_ACCOUNT_LIST);
-	row_add(0, "ad@x", 0, STORE_ACCOUNT_MASTER);
-	row_add(0, "queue@!", 0, 0);
-	row_add(1, "ac@x", UPPER, 0);
-	row_add(1, "ac@y", UPPER, 0);
-	row_add(1, "b@x", UPPER, 0);
-	merge_expect((struct store_query){ STORE_SET_USERS }, "aa@x ac@x ac@y ad@x b@x ");
-	merge_expect((struct store_query){ STORE_SET_USERS, "x", "a", "aa@x" }, "ac@x ad@x ");
-	merge_expect((struct store_query){ STORE_SET_LISTS }, "ab@x ");
-	merge_expect((struct store_query){ STORE_SET_MASTERS }, "ad@x ");
-	ck_assert(!merge_expect((struct store_query){ STORE_SET_USERS, .limit = 2 }, "aa@x ac@x ").limit);
-}
-END_TEST
-
 int main(void)
 {
 	TCase *tc = tcase_create("rows");
 
 	tcase_add_checked_fixture(tc, NULL, teardown);
 	tcase_add_test(tc, a_replica_before_its_split_causes_no_gap_or_repeat);
-	tcase_add_test(tc, the_whole_listing_of_an_older_node_is_filtered);
 	return suite_run("mail_rows", tc);
 }
