@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 set -euo pipefail
-# A job before upgrade.sh: edits the daemons' settings files. An edit must outlast the upgrade and its new defaults.
+# A job before upgrade.sh: edits the daemons' settings files. An edit must outlast the upgrade.
 
 # The mail job purges the first node's file after the reboot.
 quota_check() {

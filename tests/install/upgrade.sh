@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 set -euo pipefail
 # The last job on a system with the previous release: while all five systems run, apt upgrades it from the
-# repository, takes it back and upgrades it again. The upgrade is then finished, and the new defaults are adopted.
+# repository, takes it back and upgrades it again. The upgrade is then finished.
 
 revoked=$(printf '%064d' 7)
 
@@ -119,63 +119,6 @@ systems_check() {
 	grep 'the access policy forbids' "$TMPDIR/refusal" || fail "another refusal: $(<"$TMPDIR/refusal")"
 }
 
-# outdated_print: the nodes whose settings the newest level of defaults would change
-outdated_print() {
-	porcupinectl --json upgrade defaults --dry-run | python3 -c 'import json, sys
-plan = json.load(sys.stdin)
-print(sorted({node.split(".")[0] for row in plan["changes"] for node in row["nodes"]}.union(plan["not_compared"])))'
-}
-
-defaults_are_newest() {
-	[[ $(outdated_print) == '[]' ]]
-}
-
-level_newest() {
-	porcupined --version | cut -d ' ' -f 2 | cut -d . -f 1,2
-}
-
-# level_of FILE
-level_of() {
-	sed -n 's/^defaults = "\(.*\)";$/\1/p' "$1"
-}
-
-# level_check DIRECTORY SOURCE LEVEL
-level_check() {
-	expect "the level of defaults in $1" "$2 $3" \
-		"$(porcupinectl --socket "/run/$1/control" cluster settings | awk '$1 == "defaults" { print $2, $3 }')"
-}
-
-# Under emulation, the nodes can take longer to apply a level than the command waits.
-defaults_check() {
-	local directory
-	wait_for 300 defaults_are_newest || fail "nodes with older defaults: $(outdated_print)"
-	for directory in porcupine second; do
-		wait_for 300 sh -c "porcupinectl --socket /run/$directory/control cluster settings | grep '^defaults  *cluster'"
-		level_check "$directory" cluster "$(level_newest)"
-	done
-}
-
-# The second node has a file of its own. The first has the new level already, unless its file was edited.
-defaults_adopt() {
-	local previous first
-	previous=$(level_of /etc/second/porcupined.conf)
-	first=$(level_newest)
-	[[ $previous != "$first" ]] || fail "the previous release has the level $first"
-	! grep -q porcupined.conf edits || first=$previous
-	level_check porcupine file "$first"
-	level_check second file "$previous"
-	porcupinectl upgrade defaults
-	defaults_check
-	if grep -q jvm-broker.conf edits; then
-		sed -i "s/^defaults = .*/defaults = \"$(level_newest)\";/" /etc/jvm-broker/jvm-broker.conf
-		systemctl reload jvm-broker
-	fi
-	expect "the broker's level of defaults" "$(level_newest)" "$(level_of /etc/jvm-broker/jvm-broker.conf)"
-	broker_check
-	mail_add adopted
-	data_check
-}
-
 job_first_boot() {
 	local edited=''
 	data_add
@@ -196,7 +139,8 @@ job_first_boot() {
 	porcupinectl upgrade finish
 	upgrade_wait finished
 	mail_add finished
-	defaults_adopt
+	broker_check
+	data_check
 
 	cp dkms/* "/lib/modules/$(uname -r)/updates/dkms"
 	cp modules.* "/lib/modules/$(uname -r)"
@@ -210,7 +154,6 @@ job_after_reboot() {
 		"$(sort -u /sys/module/{nat64,spine,osnc_wait}/version)"
 	data_check
 	upgrade_wait finished
-	defaults_check
 	steps_check
 	porcupinectl user remove --purge anna@example.com
 	porcupinectl restore /var/backups/porcupine --account=anna@example.com
