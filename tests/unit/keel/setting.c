@@ -116,7 +116,6 @@ START_TEST(defaults)
 	ck_assert_ptr_null(v.hostname);
 	keel_settings_free(&table, &v);
 }
-END_TEST
 
 START_TEST(a_file_sets_every_type)
 {
@@ -149,7 +148,6 @@ START_TEST(a_file_sets_every_type)
 	ck_assert_uint_eq(v.deep, UINT64_C(0x1ffffffff));
 	keel_settings_free(&table, &v);
 }
-END_TEST
 
 static const struct {
 	const char *text;
@@ -174,7 +172,6 @@ START_TEST(numbers_do_not_wrap)
 	ck_assert_uint_eq(v.serial, numbers[_i].serial);
 	keel_settings_free(&table, &v);
 }
-END_TEST
 
 static const struct {
 	const char *text, *message;
@@ -243,7 +240,6 @@ START_TEST(mistake_is_named_with_its_line)
 	ck_assert_int_eq(keel_settings_load_text(&table, "f", mistakes[_i].text, strlen(mistakes[_i].text), &v, NULL),
 			 -EINVAL);
 }
-END_TEST
 
 START_TEST(as_people_write_it)
 {
@@ -258,7 +254,6 @@ START_TEST(as_people_write_it)
 	ck_assert_uint_eq(v.serial, 7);
 	ck_assert_uint_eq(v.recipients, 9);
 }
-END_TEST
 
 START_TEST(utf16_is_converted)
 {
@@ -268,14 +263,12 @@ START_TEST(utf16_is_converted)
 	ck_assert_int_eq(keel_settings_load_text(&table, "f", text, sizeof(text) - 1, &v, &error), 0);
 	ck_assert_uint_eq(v.serial, 7);
 }
-END_TEST
 
 START_TEST(nul_octet)
 {
 	ck_assert_int_eq(keel_settings_load_text(&table, "f", "serial = 1;\n\0x = 2;", 18, &v, &error), -EINVAL);
 	ck_assert_str_eq(keel_buffer_text(&error), "f:2: a NUL byte");
 }
-END_TEST
 
 START_TEST(files)
 {
@@ -301,7 +294,6 @@ START_TEST(files)
 	ck_assert_int_eq(keel_settings_load(&table, "/tmp", &v, &error), -EISDIR);
 	ck_assert_str_eq(keel_buffer_text(&error), "/tmp: Is a directory");
 }
-END_TEST
 
 static const struct {
 	const char *assignment, *message; /* NULL = accepted */
@@ -350,7 +342,6 @@ START_TEST(an_assignment)
 	keel_buffer_free(&after);
 	keel_settings_free(&table, &v);
 }
-END_TEST
 
 static void check_round_trip(void)
 {
@@ -408,7 +399,6 @@ START_TEST(dump_loads_to_the_same)
 	}
 	keel_settings_free(&table, &v);
 }
-END_TEST
 
 START_TEST(dump_is_documented)
 {
@@ -465,7 +455,6 @@ START_TEST(dump_is_documented)
 	keel_buffer_free(&text);
 	keel_settings_free(&table, &v);
 }
-END_TEST
 
 START_TEST(what_needs_a_restart)
 {
@@ -490,7 +479,6 @@ START_TEST(what_needs_a_restart)
 	keel_settings_free(&table, &v);
 	keel_settings_free(&table, &other);
 }
-END_TEST
 
 START_TEST(a_bad_default_is_refused)
 {
@@ -505,7 +493,6 @@ START_TEST(a_bad_default_is_refused)
 	ck_assert_int_eq(keel_settings_load(&table_of_bad, NULL, &v, &error), -EINVAL);
 	ck_assert_str_eq(keel_buffer_text(&error), "defaults: a default is not valid");
 }
-END_TEST
 
 /* Each allocation in turn fails: nothing leaks, nothing is half set, and in the end it works. */
 START_TEST(out_of_memory_everywhere)
@@ -538,7 +525,6 @@ START_TEST(out_of_memory_everywhere)
 	ck_assert_int_gt(n, 4);
 	keel_settings_free(&table, &v);
 }
-END_TEST
 
 static const struct keel_retired retired_rows[] = {
 	{ .name = "gone.check", .value = "true", .sentence = "It always checks." },
@@ -580,7 +566,6 @@ START_TEST(retired_names_are_noted)
 	keel_settings_free(&with, &copy);
 	keel_settings_free(&with, &v);
 }
-END_TEST
 
 int main(void)
 {

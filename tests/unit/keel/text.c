@@ -23,7 +23,7 @@ static const struct {
 	{ BYTES("\xef\xbb\xbfŁ"), .encoding = "windows-1250", .result = "Ł" },
 	{ BYTES("\xa3\r\n\xf8\x80"), .encoding = "windows-1250", .result = "Ł\nř€" },
 	{ BYTES("Ł"), .encoding = "", .result = "Ł" },
-	{ BYTES("Nam"), .encoding = "windows-1258", .result = "Nam" },
+	{ BYTES("Minh"), .encoding = "windows-1258", .result = "Minh" },
 	{ BYTES("x\0y\0"), .encoding = "utf-16le", .result = "xy" },
 	{ BYTES("x\r\ny\r\xa3"), .ret = -EILSEQ, .result = "line 3 is not UTF-8" },
 	{ BYTES("\xef\xbb\xbf\xa3"), .encoding = "windows-1250", .ret = -EILSEQ, .result = "line 1 is not UTF-8" },
