@@ -14,7 +14,7 @@ ifeq ($(SYSTEMD),0)
 # For small routers: only nat64ctl builds so, from the parts of libkeel that it uses.
 override CPPFLAGS += -I tools/lib/keel/standalone
 NAT64CTL += $(patsubst %,tools/lib/keel/%.c,buffer cleanup credential cursor disk endpoint extack log netlink option \
-	rtnetlink subcommand subcommand_help subcommand_nearest)
+	rtnetlink subcommand subcommand_help subcommand_nearest text)
 $(eval $(call program,nat64ctl,$(NAT64CTL),,$(NAT64CTL_PACKAGES),))
 else
 $(eval $(call program,nat64ctl,$(NAT64CTL),keel,$(NAT64CTL_PACKAGES) libsystemd,))

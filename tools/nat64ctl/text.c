@@ -10,9 +10,10 @@
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
+#include "tools/lib/keel/text.h"
 
 #define TEXT_MIB_MAX 256 /* three times a file with the largest EAMT that the module accepts */
-#define NO_BREAK_SPACE 0xa0
+#define NO_BREAK_SPACE "\xc2\xa0"
 
 const char *text_name(const char *path)
 {
@@ -26,66 +27,47 @@ static int text_read_bytes(const char *path, struct keel_buffer *bytes)
 	return keel_disk_read(AT_FDCWD, path, bytes);
 }
 
-/* Statements are ASCII, so other characters need only stay recognizable as errors outside comments. */
-static int text_narrow_utf16(struct keel_buffer *bytes)
+/* Text that is pasted from a web page has no-break spaces, and concatenated files have byte order marks within. */
+static void text_clean_blanks(struct keel_buffer *text)
 {
-	const size_t low = bytes->data[0] == 0xff ? 0 : 1;
 	size_t length = 0;
 
-	if (bytes->len % 2)
-		return -EILSEQ;
-	for (size_t at = 2; at < bytes->len; at += 2) {
-		const unsigned unit = bytes->data[at + low] | (unsigned)bytes->data[at + 1 - low] << 8;
+	for (size_t at = 0; at < text->len;) {
+		const char *rest = (const char *)text->data + at;
+		const size_t mark = keel_text_bom(rest, text->len - at);
 
-		bytes->data[length++] = unit < 0x80 ? (uint8_t)unit : unit == NO_BREAK_SPACE ? ' ' : '?';
-	}
-	bytes->len = length;
-	return 0;
-}
-
-static bool text_starts_with(const struct keel_buffer *bytes, size_t at, const char *prefix)
-{
-	return bytes->len - at >= strlen(prefix) && !memcmp(bytes->data + at, prefix, strlen(prefix));
-}
-
-static int text_normalize(struct keel_buffer *bytes, struct keel_buffer *text)
-{
-	if ((text_starts_with(bytes, 0, "\xff\xfe") || text_starts_with(bytes, 0, "\xfe\xff")) &&
-	    text_narrow_utf16(bytes))
-		return -EILSEQ;
-	for (size_t at = 0; at < bytes->len; at++) {
-		const uint8_t byte = bytes->data[at];
-
-		if (!byte)
-			return -EILSEQ;
-		/* Concatenated files have byte order marks in the middle too. */
-		if (text_starts_with(bytes, at, "\xef\xbb\xbf")) {
-			at += 2;
-		} else if (text_starts_with(bytes, at, "\xc2\xa0")) {
-			keel_buffer_putc(text, ' ');
-			at++;
-		} else if (!text_starts_with(bytes, at, "\r\n")) {
-			keel_buffer_putc(text, byte == '\r' ? '\n' : byte);
+		if (mark) {
+			at += mark;
+		} else if (!strncmp(rest, NO_BREAK_SPACE, strlen(NO_BREAK_SPACE))) {
+			text->data[length++] = ' ';
+			at += strlen(NO_BREAK_SPACE);
+		} else {
+			text->data[length++] = text->data[at++];
 		}
 	}
-	return keel_buffer_text(text) ? text->failed : -ENOMEM;
+	text->data[length] = '\0';
+	text->len = length;
 }
 
 int text_read(const char *path, struct keel_buffer *text, struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer bytes;
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
 	int ret;
 
-	keel_buffer_init(&bytes, (size_t)TEXT_MIB_MAX << 20);
-	ret = text_read_bytes(path, &bytes);
+	keel_buffer_init(text, (size_t)TEXT_MIB_MAX << 20);
+	ret = text_read_bytes(path, text);
 	if (!ret)
-		ret = text_normalize(&bytes, text);
-	if (ret == -EMSGSIZE)
+		ret = keel_text_normalize(text, NULL, &why);
+	if (!ret && memchr(text->data, 0, text->len)) {
+		keel_buffer_puts(&why, "not a text file (NUL bytes); save it as UTF-8");
+		ret = -EILSEQ;
+	}
+	if (!ret)
+		text_clean_blanks(text);
+	else if (ret == -EMSGSIZE)
 		keel_buffer_printf(error, "%s: larger than %d MiB", text_name(path), TEXT_MIB_MAX);
-	else if (ret == -EILSEQ)
-		keel_buffer_printf(error, "%s: not a text file (NUL bytes); save it as UTF-8", text_name(path));
-	else if (ret)
-		keel_buffer_printf(error, "%s: %s", text_name(path), strerror(-ret));
+	else
+		keel_buffer_printf(error, "%s: %s", text_name(path), why.len ? keel_buffer_text(&why) : strerror(-ret));
 	return ret;
 }
 
