@@ -27,6 +27,7 @@ const struct nla_policy nat64_attribute_policy[OSNC_NAT64_ATTR_MAX + 1] = {
 	[OSNC_NAT64_ATTR_PLATEAUS] = { .type = NLA_BINARY, .len = OSNC_NAT64_PLATEAUS_MAX * sizeof(u16) },
 	[OSNC_NAT64_ATTR_ERROR_POOL4] = { .type = NLA_BINARY, .len = OSNC_NAT64_ERROR_POOL_MAX * sizeof(__be32) },
 	[OSNC_NAT64_ATTR_ERROR_SOURCE6] = NLA_POLICY_EXACT_LEN(sizeof(struct nat64_in6)),
+	[OSNC_NAT64_ATTR_CLIENTS] = { .type = NLA_BINARY, .len = sizeof_field(struct nat64_settings, clients) },
 	[OSNC_NAT64_ATTR_EAM] = NLA_POLICY_NESTED(eam_policy),
 	[OSNC_NAT64_ATTR_MARK] = { .type = NLA_U32 },
 	[OSNC_NAT64_ATTR_PACKET] = { .type = NLA_BINARY, .len = OSNC_NAT64_EXPLAIN_MAX },
@@ -103,6 +104,25 @@ static int read_values(const struct nlattr *nest, struct nat64_settings *setting
 	return 0;
 }
 
+static int nat64_attribute_clients(const struct nlattr *attr, struct nat64_settings *settings,
+				   struct netlink_ext_ack *extack)
+{
+	u8 i;
+
+	if (nla_len(attr) % sizeof(*settings->clients)) {
+		NL_SET_ERR_MSG(extack, "clients: attribute length is not a multiple of 17");
+		return -EINVAL;
+	}
+	settings->client_count = nla_len(attr) / sizeof(*settings->clients);
+	nla_memcpy(settings->clients, attr, sizeof(settings->clients));
+	for (i = 0; i < settings->client_count; i++)
+		if (settings->clients[i].length > 128) {
+			NL_SET_ERR_MSG(extack, "clients: a prefix is longer than 128");
+			return -EINVAL;
+		}
+	return 0;
+}
+
 int nat64_attribute_settings(struct nlattr *const *attrs, struct nat64_settings *settings,
 			     struct netlink_ext_ack *extack)
 {
@@ -138,6 +158,8 @@ int nat64_attribute_settings(struct nlattr *const *attrs, struct nat64_settings 
 	if (attrs[OSNC_NAT64_ATTR_ERROR_SOURCE6])
 		nla_memcpy(&settings->error_source6, attrs[OSNC_NAT64_ATTR_ERROR_SOURCE6],
 			   sizeof(settings->error_source6));
+	if (attrs[OSNC_NAT64_ATTR_CLIENTS] && nat64_attribute_clients(attrs[OSNC_NAT64_ATTR_CLIENTS], settings, extack))
+		return -EINVAL;
 	if (attrs[OSNC_NAT64_ATTR_SETTINGS]) {
 		const int ret = read_values(attrs[OSNC_NAT64_ATTR_SETTINGS], settings, extack);
 
@@ -164,6 +186,8 @@ int nat64_attribute_put_settings(struct sk_buff *message, const struct nat64_set
 	    nla_put(message, OSNC_NAT64_ATTR_PLATEAUS, settings->plateau_count * sizeof(u16), settings->plateaus) ||
 	    nla_put(message, OSNC_NAT64_ATTR_ERROR_POOL4, settings->error_pool4_count * sizeof(__be32),
 		    settings->error_pool4) ||
+	    nla_put(message, OSNC_NAT64_ATTR_CLIENTS, settings->client_count * sizeof(*settings->clients),
+		    settings->clients) ||
 	    nla_put(message, OSNC_NAT64_ATTR_ERROR_SOURCE6, sizeof(settings->error_source6), &settings->error_source6))
 		return -EMSGSIZE;
 	return 0;

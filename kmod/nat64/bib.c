@@ -138,7 +138,7 @@ enum nat64_verdict nat64_bib_aim(struct nat64_table *table, const struct nat64_v
 	aimed->leasing = 0;
 	aimed->remote = request->key.remote;
 	aimed->remote_port = request->key.remote_port;
-	if (visit->policy->mark_fallback && !nat64_pool_has_mark(READ_ONCE(table->pool), visit->mark))
+	if (!nat64_pool_has_mark(READ_ONCE(table->pool), visit->mark))
 		aimed->mark = 0;
 	if (!visit->policy->automatic)
 		return NAT64_OK;

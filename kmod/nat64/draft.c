@@ -10,6 +10,7 @@
 #include "kmod/nat64/device.h"
 #include "kmod/nat64/event.h"
 #include "kmod/nat64/hook.h"
+#include "kmod/nat64/implicit.h"
 #include "kmod/nat64/mapt_rules.h"
 #include "kmod/nat64/masquerade.h"
 #include "kmod/nat64/offload.h"
@@ -99,6 +100,8 @@ static int copy_entry(struct nat64_draft *draft, const struct nat64_entry *from)
 	entry->eams = nat64_eams_get(from->rules->eams);
 	entry->pool4 = nat64_pool4_get(from->rules->configured_pool4);
 	entry->mapt = nat64_mapt_rules_get(from->rules->mapt);
+	if (nat64_rules_have_implicit_pool4(from->rules) && from->rules->pool4->count)
+		entry->implicit = from->rules->pool4->line[0].first;
 	draft->entry[draft->count++] = entry;
 	return 0;
 }
@@ -186,9 +189,8 @@ void nat64_draft_defaults(const struct nat64_net *nn, u8 mode, struct nat64_sett
 		settings->value[OSNC_NAT64_SETTING_FTP_ALG] = 0;
 		settings->value[OSNC_NAT64_SETTING_FAILOVER] = 0;
 		settings->value[OSNC_NAT64_SETTING_TRANSIT] = 0;
-		settings->value[OSNC_NAT64_SETTING_SEPARATE_MARKS] = 0;
 		settings->value[OSNC_NAT64_SETTING_ADDRESS_PER_HOST] = 0;
-		settings->value[OSNC_NAT64_SETTING_OFFLOAD] = 0;
+		settings->strict_quotas &= ~(OSNC_NAT64_QUOTA_TRANSIT | OSNC_NAT64_QUOTA_ADDRESS_PER_HOST);
 	}
 }
 
@@ -336,23 +338,36 @@ static int plan_fronts(struct nat64_net *nn, const struct nat64_draft *draft, st
 	return 0;
 }
 
+/* The pool of an entry without a pool4. NULL if it has none, or ERR_PTR. */
+static struct nat64_pool4 *nat64_draft_fallback(struct net *net, const struct nat64_draft *draft,
+						struct nat64_draft_entry *entry)
+{
+	if (nat64_uplink_wanted(entry->instance->mode, &entry->settings, entry->pool4))
+		return nat64_uplink_pool4(net, &entry->settings) ?: ERR_PTR(-ENOMEM);
+	if (entry->settings.value[OSNC_NAT64_SETTING_TRANSIT] && !entry->pool4->count)
+		return nat64_implicit_pool4(draft, entry) ?: ERR_PTR(-ENOMEM);
+	return NULL;
+}
+
 /* Every commit reads the router's addresses, which may have changed since the draft was opened. */
-static int nat64_draft_build_entry(struct nat64_net *nn, struct nat64_draft_entry *entry,
-				   struct netlink_ext_ack *extack)
+static int nat64_draft_build_entry(struct nat64_net *nn, const struct nat64_draft *draft,
+				   struct nat64_draft_entry *entry, struct netlink_ext_ack *extack)
 {
 	const u8 mode = entry->instance->mode;
-	struct nat64_pool4 *automatic = NULL;
+	struct nat64_pool4 *fallback;
 	struct nat64_rules *rules;
 
-	if (nat64_uplink_wanted(mode, &entry->settings, entry->pool4)) {
-		automatic = nat64_uplink_pool4(nn->net, &entry->settings);
-		if (!automatic)
-			return -ENOMEM;
-		if (entry->rules && !nat64_pool4_equal(entry->rules->pool4, automatic))
-			dirty(entry);
-	}
-	rules = entry->rules ?: nat64_rules_build(mode, &entry->settings, entry->eams, entry->pool4, automatic, extack);
-	nat64_pool4_put(automatic);
+	if (entry->rules && nat64_implicit_is_outdated(nn->net, entry->rules))
+		dirty(entry);
+	if (!entry->rules)
+		nat64_implicit_resolve(nn->net, entry);
+	fallback = nat64_draft_fallback(nn->net, draft, entry);
+	if (IS_ERR(fallback))
+		return PTR_ERR(fallback);
+	if (fallback && entry->rules && !nat64_pool4_equal(entry->rules->pool4, fallback))
+		dirty(entry);
+	rules = entry->rules ?: nat64_rules_build(mode, &entry->settings, entry->eams, entry->pool4, fallback, extack);
+	nat64_pool4_put(fallback);
 	if (IS_ERR(rules))
 		return PTR_ERR(rules);
 	if (entry->rules)
@@ -367,7 +382,7 @@ static int build_rules(struct nat64_net *nn, struct nat64_draft *draft, struct n
 	u32 i;
 
 	for (i = 0; i < draft->count && !ret; i++)
-		ret = nat64_draft_build_entry(nn, draft->entry[i], extack);
+		ret = nat64_draft_build_entry(nn, draft, draft->entry[i], extack);
 	return ret;
 }
 

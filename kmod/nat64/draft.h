@@ -16,6 +16,7 @@ struct nat64_draft_entry {
 	struct nat64_eams *eams;
 	struct nat64_pool4 *pool4;
 	struct nat64_mapt_rules *mapt;
+	u32 implicit;              /* the first address of its implicit pool4, or 0 */
 	struct nat64_rules *rules; /* in force; NULL: to be built from settings and eams */
 };
 
@@ -35,7 +36,7 @@ struct nat64_draft *nat64_draft_find(struct nat64_net *nn, u32 portid);
 void nat64_draft_close(struct nat64_net *nn, struct nat64_draft *draft);
 /* -ESTALE if another was committed since it was opened. Does not close it. */
 int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct netlink_ext_ack *extack);
-/* Rebuilds automatic pools. The configuration and its generation stay, so open transactions remain valid. */
+/* Follows the router's addresses. The configuration and its generation stay, so open transactions remain valid. */
 int nat64_draft_refresh(struct nat64_net *nn);
 
 /* What an instance starts from: the namespace's defaults, as far as the mode knows them. */

@@ -58,15 +58,19 @@ void nat64_instance_put(struct nat64_instance *instance)
 
 /* ---- settings -------------------------------------------------------------------------------------------------- */
 
+static const u32 nat64_settings_builtin[__OSNC_NAT64_SETTING_END] = {
+#define X(name, text, kind, least, most, standard, ...) [OSNC_NAT64_SETTING_##name] = (u32)(standard),
+	OSNC_NAT64_SETTINGS(X)
+#undef X
+};
+
 void nat64_settings_default(struct nat64_settings *settings)
 {
 	/* RFC 1191 section 7.1, without what IPv6 cannot use */
 	static const u16 plateaus[] = { 65535, 32000, 17914, 8166, 4352, 2002, 1492, 1006, 508, 296, 68 };
 
 	memset(settings, 0, sizeof(*settings));
-#define X(name, text, kind, least, most, standard, ...) settings->value[OSNC_NAT64_SETTING_##name] = (u32)standard;
-	OSNC_NAT64_SETTINGS(X)
-#undef X
+	memcpy(settings->value, nat64_settings_builtin, sizeof(settings->value));
 	settings->plateau_count = ARRAY_SIZE(plateaus);
 	memcpy(settings->plateaus, plateaus, sizeof(plateaus));
 }
@@ -81,16 +85,23 @@ void nat64_settings_mark_strict(struct nat64_settings *settings, int setting)
 		settings->strict_quotas |= OSNC_NAT64_QUOTA_BLOCK_SIZE;
 	else if (setting == OSNC_NAT64_SETTING_LOWEST_IPV6_MTU)
 		settings->strict_quotas |= OSNC_NAT64_QUOTA_LOWEST_MTU;
+	else if (setting == OSNC_NAT64_SETTING_TRANSIT)
+		settings->strict_quotas |= OSNC_NAT64_QUOTA_TRANSIT;
+	else if (setting == OSNC_NAT64_SETTING_ADDRESS_PER_HOST)
+		settings->strict_quotas |= OSNC_NAT64_QUOTA_ADDRESS_PER_HOST;
+}
+
+bool nat64_settings_is_changed(const struct nat64_settings *settings, int setting)
+{
+	return settings->value[setting] != nat64_settings_builtin[setting];
 }
 
 void nat64_settings_mark_changed(struct nat64_settings *settings)
 {
-	struct nat64_settings builtin;
 	int setting;
 
-	nat64_settings_default(&builtin);
 	for (setting = 1; setting <= OSNC_NAT64_SETTING_MAX; setting++)
-		if (settings->value[setting] != builtin.value[setting])
+		if (nat64_settings_is_changed(settings, setting))
 			nat64_settings_mark_strict(settings, setting);
 }
 
@@ -323,7 +334,7 @@ static void fill_policy(struct nat64_policy *policy, const struct nat64_settings
 	policy->hold_syn = value[OSNC_NAT64_SETTING_HOLD_SYN];
 	policy->inbound_refresh = value[OSNC_NAT64_SETTING_INBOUND_REFRESH];
 	policy->paired = value[OSNC_NAT64_SETTING_PAIRED];
-	policy->mark_fallback = value[OSNC_NAT64_SETTING_SEPARATE_MARKS];
+	policy->is_public = be32_to_cpu(settings->pool6.address.word[0]) >> 29 == 1;
 	policy->failover = value[OSNC_NAT64_SETTING_FAILOVER];
 	policy->automatic_first_port = value[OSNC_NAT64_SETTING_UPLINK_FIRST_PORT];
 	policy->automatic_last_port = value[OSNC_NAT64_SETTING_UPLINK_LAST_PORT];
@@ -344,13 +355,8 @@ static void fill_pool6(struct nat64_rules *rules)
 		rules->pool6_mask[1] = (__force u64)cpu_to_be64(~0ULL << (128 - length));
 }
 
-static bool nat64_settings_need_transit(const u32 *value)
-{
-	return value[OSNC_NAT64_SETTING_ADDRESS_PER_HOST] || value[OSNC_NAT64_SETTING_OFFLOAD];
-}
-
 struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *settings, struct nat64_eams *eams,
-				      struct nat64_pool4 *pool4, struct nat64_pool4 *automatic,
+				      struct nat64_pool4 *pool4, struct nat64_pool4 *fallback,
 				      struct netlink_ext_ack *extack)
 {
 	static atomic64_t last_serial = ATOMIC64_INIT(0);
@@ -365,13 +371,15 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	rules->mode = mode;
 	rules->eams = nat64_eams_get(eams);
 	rules->configured_pool4 = nat64_pool4_get(pool4);
-	rules->pool4 = nat64_pool4_get(automatic ?: pool4);
-	rules->policy.automatic = !!automatic;
+	rules->pool4 = nat64_pool4_get(fallback ?: pool4);
+	rules->transit = settings->value[OSNC_NAT64_SETTING_TRANSIT];
+	rules->policy.automatic = fallback && !rules->transit;
 	fill_core(&rules->core, settings);
 	fill_pool6(rules);
 	fill_policy(&rules->policy, settings);
-	if (automatic && automatic->count && automatic->line[0].last_port < rules->policy.automatic_first_port)
-		rules->policy.wide_last_port = automatic->line[0].last_port;
+	if (rules->policy.automatic && fallback->count &&
+	    fallback->line[0].last_port < rules->policy.automatic_first_port)
+		rules->policy.wide_last_port = fallback->line[0].last_port;
 	rules->mark = settings->value[OSNC_NAT64_SETTING_MARK];
 	rules->mark_mask = settings->value[OSNC_NAT64_SETTING_MARK_MASK];
 	rules->mss_clamp = settings->value[OSNC_NAT64_SETTING_MSS_CLAMP];
@@ -385,20 +393,17 @@ struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *sett
 	rules->own_syn = settings->value[OSNC_NAT64_SETTING_OWN_SYN];
 	rules->ftp_alg = settings->value[OSNC_NAT64_SETTING_FTP_ALG];
 	rules->ftp_connections = settings->value[OSNC_NAT64_SETTING_FTP_CONNECTIONS];
-	rules->transit = settings->value[OSNC_NAT64_SETTING_TRANSIT];
-	rules->separate_marks = rules->transit && settings->value[OSNC_NAT64_SETTING_SEPARATE_MARKS];
-	rules->offload = settings->value[OSNC_NAT64_SETTING_OFFLOAD];
 	ret = nat64_settings_check(settings, extack);
 	if (!ret && rules->transit && (mode != OSNC_NAT64_STATEFUL || !settings->value[OSNC_NAT64_SETTING_HOOKS])) {
 		NL_SET_ERR_MSG(extack, "transit: needs a stateful instance with hooks");
 		ret = -EINVAL;
 	}
-	if (!ret && !rules->transit && nat64_settings_need_transit(settings->value)) {
-		NL_SET_ERR_MSG(extack, "address-per-host and offload need transit=1");
+	if (!ret && !rules->transit && settings->value[OSNC_NAT64_SETTING_ADDRESS_PER_HOST]) {
+		NL_SET_ERR_MSG(extack, "address-per-host: needs transit mode");
 		ret = -EINVAL;
 	}
-	if (!ret && rules->policy.mark_fallback && mode != OSNC_NAT64_STATEFUL) {
-		NL_SET_ERR_MSG(extack, "separate-marks: needs a stateful instance");
+	if (!ret && settings->client_count && mode != OSNC_NAT64_STATEFUL) {
+		NL_SET_ERR_MSG(extack, "clients: needs a stateful instance");
 		ret = -EINVAL;
 	}
 	if (!ret && rules->ftp_alg && mode != OSNC_NAT64_STATEFUL) {

@@ -50,12 +50,16 @@ struct nat64_settings {
 	u16 plateaus[OSNC_NAT64_PLATEAUS_MAX];
 	__be32 error_pool4[OSNC_NAT64_ERROR_POOL_MAX];
 	struct nat64_in6 error_source6;
+	u8 client_count;
+	struct osnc_nat64_client clients[OSNC_NAT64_CLIENTS_MAX];
 };
 
 /* As they are where nobody says otherwise: what a namespace starts from. */
 void nat64_settings_default(struct nat64_settings *settings);
 /* Makes the quota strict if setting, an enum osnc_nat64_setting, is one. */
 void nat64_settings_mark_strict(struct nat64_settings *settings, int setting);
+/* Whether the value is not the module's default. */
+bool nat64_settings_is_changed(const struct nat64_settings *settings, int setting);
 /* Makes the quotas strict whose values are not the module's defaults. */
 void nat64_settings_mark_changed(struct nat64_settings *settings);
 /* Whether they may stand together: 0 or -EINVAL with extack. */
@@ -89,28 +93,32 @@ struct nat64_rules {
 	u8 mode; /* enum osnc_nat64_mode, or NAT64_MODE_MAPT */
 	u8 mss_clamp;
 	u8 embed_destinations;
-	u8 own_syn;        /* 1: SYNs that nobody asked for are held at the router's own address, too */
-	u8 ftp_alg;        /* 1: FTP control connections that begin are followed */
-	u8 transit;        /* 1: see transit.h */
-	u8 separate_marks; /* 1: see mark.h */
-	u8 offload;        /* 1: see offload.h */
-	u8 on_link_mtu;    /* 1: see nat64_path46_fragment_size() */
+	u8 own_syn;     /* 1: SYNs that nobody asked for are held at the router's own address, too */
+	u8 ftp_alg;     /* 1: FTP control connections that begin are followed */
+	u8 transit;     /* 1: see transit.h, mark.h and offload.h */
+	u8 on_link_mtu; /* 1: see nat64_path46_fragment_size() */
 	u16 lowest_ipv6_mtu;
 	u32 ftp_connections;
 	refcount_t users;
 	struct nat64_settings settings;
 	struct nat64_eams *eams;
-	struct nat64_pool4 *pool4; /* of a stateful instance: the configured entries, or the automatic pool (uplink.h) */
+	struct nat64_pool4
+		*pool4; /* of a stateful instance: the configured entries, or those of implicit.h or uplink.h */
 	struct nat64_pool4 *configured_pool4;
 	struct nat64_mapt_rules *mapt;
 	struct nat64_policy policy;
 	void *eamt_memory;
 };
 
-/* Builds them, with references of their own to eams, pool4 and automatic (which may be NULL). -errno with extack. */
+/* Builds them, with references of their own to eams, pool4 and fallback, which stands in for an empty pool4 or is NULL. -errno with extack. */
 struct nat64_rules *nat64_rules_build(u8 mode, const struct nat64_settings *settings, struct nat64_eams *eams,
-				      struct nat64_pool4 *pool4, struct nat64_pool4 *automatic,
+				      struct nat64_pool4 *pool4, struct nat64_pool4 *fallback,
 				      struct netlink_ext_ack *extack);
+static inline bool nat64_rules_have_implicit_pool4(const struct nat64_rules *rules)
+{
+	return rules->transit && rules->pool4 != rules->configured_pool4;
+}
+
 struct nat64_rules *nat64_rules_get(struct nat64_rules *rules);
 /* Readers of a snapshot that is gone have to be gone too. */
 void nat64_rules_put(struct nat64_rules *rules);

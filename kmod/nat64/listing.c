@@ -279,13 +279,15 @@ int nat64_listing_pool4(struct sk_buff *message, struct netlink_callback *cb)
 	mutex_lock(&nn->lock);
 	entry = nat64_netlink_entry(nn, name, cb->extack);
 	cb->seq = nn->generation + 1;
-	for (; entry && place->line < entry->rules->configured_pool4->count; place->line++) {
+	/* The automatic pool is not listed. */
+	for (; entry && !entry->rules->policy.automatic && place->line < entry->rules->pool4->count; place->line++) {
 		void *header = begin(&dump);
 
 		if (!header)
 			break;
 		genl_dump_check_consistent(cb, header);
-		if (nat64_pool4_put_line(message, &entry->rules->configured_pool4->line[place->line])) {
+		if (nat64_pool4_put_line(message, &entry->rules->pool4->line[place->line],
+					 nat64_rules_have_implicit_pool4(entry->rules))) {
 			genlmsg_cancel(message, header);
 			break;
 		}

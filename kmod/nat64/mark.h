@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * separate-marks: the rules of one family never see the other's firewall mark. A packet to an IPv6 host gets its IPv4
+ * In transit mode, the rules of one family never see the other's firewall mark. A packet to an IPv6 host gets its IPv4
  * mark back after the IPv6 chains, so that a shaper on the LAN sees what it would see for an IPv4 host.
  */
 #ifndef OSNC_NAT64_MARK_H
@@ -13,7 +13,7 @@
 /* The mark with which a packet enters the other family. The bits that select the instance stay. */
 static inline u32 nat64_mark_translate(const struct nat64_rules *rules, u32 mark)
 {
-	return rules->separate_marks ? mark & rules->mark_mask : mark;
+	return rules->transit ? mark & rules->mark_mask : mark;
 }
 
 /* For a packet that has become IPv6 and has a fresh IP6CB: translates its mark, and saves the old one for the hook. */

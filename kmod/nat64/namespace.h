@@ -86,7 +86,7 @@ struct nat64_net {
 	bool mapt_active;
 	/* By the index of their device; each with a reference. */
 	struct rtable __rcu *transit_routes[NAT64_TRANSIT_ROUTES];
-	struct nat64_offload __rcu *offload; /* NULL: no instance has the setting */
+	struct nat64_offload __rcu *offload; /* NULL: no instance is in transit mode */
 	bool amends;                         /* the hook of amend.c is registered */
 	bool opens;                          /* the hooks of opening.c are registered */
 	u32 max_instances;

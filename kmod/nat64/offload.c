@@ -320,7 +320,7 @@ static bool nat64_offload_is_wanted(const struct nat64_snapshot *snapshot)
 	u32 i;
 
 	for (i = 0; snapshot && i < snapshot->count; i++)
-		if (snapshot->entry[i].rules->offload)
+		if (snapshot->entry[i].rules->transit)
 			return true;
 	return false;
 }

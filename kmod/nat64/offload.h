@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The setting offload: offers translated flows to the router's flowtable, and creates a shortcut from a packet that has
+ * Offers translated flows to the router's flowtable, and creates a shortcut from a packet that has
  * passed all chains of a flow that both families offload. The functions for packets require rcu_read_lock().
  */
 #ifndef OSNC_NAT64_OFFLOAD_H
@@ -15,7 +15,7 @@ void nat64_offload_commit(struct nat64_net *nn);
 
 static inline bool nat64_offload_is_active(const struct nat64_pass *pass)
 {
-	return unlikely(pass->entry->rules->offload) && nat64_conntrack_may_offload();
+	return unlikely(pass->entry->rules->transit) && nat64_conntrack_may_offload();
 }
 
 /* Before the forward chain of the packet's first family: may allow "flow add", and then replaces the packet's route. */

@@ -183,8 +183,8 @@ unsigned int nat64_path_refuse(struct nat64_pass *pass, struct sk_buff *skb, u8 
 	trace_nat64_drop(pass->net, instance, skb, family, verdict);
 	if (unlikely(pass->device))
 		dev_core_stats_tx_dropped_inc(pass->in);
-	if (verdict == NAT64_NO_SESSION && family == 6 &&
-	    pass->entry->rules->settings.value[OSNC_NAT64_SETTING_TCP_RESET])
+	/* In a fail-over pair, the session may yet arrive from the peer. */
+	if (verdict == NAT64_NO_SESSION && family == 6 && !pass->entry->rules->policy.failover)
 		nat64_reset_send(pass->net, skb);
 	pass->fault.device = pass->device;
 	if (family == 4 && pass->entry->rules->transit)

@@ -143,7 +143,7 @@ static void enter(struct nat64_pass *pass, struct sk_buff *skb, struct dst_entry
 	IP6CB(skb)->iif = skb->skb_iif;
 	IP6CB(skb)->nhoff = offsetof(struct ipv6hdr, nexthdr);
 	IP6CB(skb)->flags = NAT64_CB_TRANSLATED;
-	if (unlikely(skb->mark) && pass->entry->rules->separate_marks)
+	if (unlikely(skb->mark) && pass->entry->rules->transit)
 		nat64_mark_save(pass->entry->rules, skb);
 	skb_set_transport_header(skb, sizeof(struct ipv6hdr));
 	if (unlikely(pass->map.pending))

@@ -153,7 +153,7 @@ struct nat64_pool4 *nat64_pool4_change(const struct nat64_pool4 *old, const stru
 	return pool4;
 }
 
-int nat64_pool4_put_line(struct sk_buff *message, const struct nat64_pool_line *line)
+int nat64_pool4_put_line(struct sk_buff *message, const struct nat64_pool_line *line, bool is_implicit)
 {
 	struct nlattr *nest = nla_nest_start(message, OSNC_NAT64_ATTR_POOL4);
 
@@ -162,6 +162,8 @@ int nat64_pool4_put_line(struct sk_buff *message, const struct nat64_pool_line *
 	    nla_put_u16(message, OSNC_NAT64_POOL4_FIRST_PORT, line->first_port) ||
 	    nla_put_u16(message, OSNC_NAT64_POOL4_LAST_PORT, line->last_port) ||
 	    nla_put_u32(message, OSNC_NAT64_POOL4_MARK, line->mark))
+		return -EMSGSIZE;
+	if (is_implicit && nla_put_flag(message, OSNC_NAT64_POOL4_IMPLICIT))
 		return -EMSGSIZE;
 	nla_nest_end(message, nest);
 	return 0;

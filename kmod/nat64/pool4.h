@@ -27,7 +27,7 @@ void nat64_pool4_put(struct nat64_pool4 *pool4);
 struct nat64_pool4 *nat64_pool4_change(const struct nat64_pool4 *old, const struct nlmsghdr *message,
 				       unsigned int header, bool add, struct netlink_ext_ack *extack);
 /* Into a message: 0 or -EMSGSIZE. */
-int nat64_pool4_put_line(struct sk_buff *message, const struct nat64_pool_line *line);
+int nat64_pool4_put_line(struct sk_buff *message, const struct nat64_pool_line *line, bool is_implicit);
 /* The pool of these lines. ERR_PTR with extack. May sleep. */
 struct nat64_pool *nat64_pool4_build(const struct nat64_pool4 *pool4, const struct nat64_pool_layout *layout,
 				     struct netlink_ext_ack *extack);

@@ -5,6 +5,7 @@
 #include <linux/tcp.h>
 #include <net/ip.h>
 
+#include "kmod/nat64/clients.h"
 #include "kmod/nat64/core/octets.h"
 #include "kmod/nat64/drop.h"
 #include "kmod/nat64/error.h"
@@ -100,6 +101,11 @@ static void nat64_stateful_sender(void *owner, const struct nat64_visit *visit, 
 		memcpy(sender->mac, eth_hdr(skb)->h_source, ETH_ALEN);
 }
 
+static int nat64_stateful_admits(void *owner, const struct nat64_visit *visit)
+{
+	return nat64_clients_admit(&container_of(visit->policy, struct nat64_rules, policy)->settings, visit->packet);
+}
+
 static const struct nat64_owner calls = {
 	.event = on_event,
 	.bound = on_bound,
@@ -108,6 +114,7 @@ static const struct nat64_owner calls = {
 	.foreign = nat64_stateful_foreign,
 	.clashes = nat64_stateful_clashes,
 	.source = nat64_stateful_source,
+	.admits = nat64_stateful_admits,
 	.sender = nat64_stateful_sender,
 };
 
@@ -196,7 +203,7 @@ static bool nat64_stateful_same_pool(const struct nat64_rules *a, const struct n
 	return nat64_stateful_layout(a).shrink == nat64_stateful_layout(b).shrink &&
 	       a->policy.failover == b->policy.failover && a->policy.automatic == b->policy.automatic &&
 	       (a->pool4 == b->pool4 ||
-		(a->policy.automatic && b->policy.automatic && nat64_pool4_equal(a->pool4, b->pool4)));
+		(!a->configured_pool4->count && !b->configured_pool4->count && nat64_pool4_equal(a->pool4, b->pool4)));
 }
 
 /* The rules that apply once an instance has a configured pool4. */
@@ -206,6 +213,8 @@ static int nat64_stateful_check_change(struct nat64_stateful *stateful, const st
 	const struct nat64_shape shape = shape_of(&rules->settings);
 	struct nat64_counts counts;
 
+	if (nat64_rules_have_implicit_pool4(rules) && rules->pool4->count)
+		return 0;
 	if ((stateful->shape.block_size == NAT64_BLOCK_WHOLE) != (shape.block_size == NAT64_BLOCK_WHOLE)) {
 		NL_SET_ERR_MSG(extack, "address-per-host is fixed once there is a pool4; recreate the instance");
 		return -EINVAL;
@@ -255,8 +264,10 @@ int nat64_stateful_prepare(struct nat64_net *nn, struct nat64_instance *instance
 
 		nat64_table_counts(stateful->table, &counts);
 		if (counts.fixed) {
-			NL_SET_ERR_MSG(extack, "max-sessions, subscriber-length and block-size cannot change "
-					       "while there are static BIB entries; remove them first");
+			NL_SET_ERR_MSG(
+				extack,
+				"max-sessions, subscriber-length, block-size and the kind of pool4 cannot change "
+				"while there are static BIB entries; remove them first");
 			return -EBUSY;
 		}
 		stateful = NULL;

@@ -49,29 +49,32 @@ static u32 bounds[__OSNC_NAT64_SETTING_END][2] = {
 /* With _ where the setting has -. */
 static char names[__OSNC_NAT64_SETTING_END][32];
 
-/* clang-format off */
-static const struct ctl_table default_rows[] = {
-#define X(name, text, kind, least, ...) \
-	{ .procname = names[OSNC_NAT64_SETTING_##name], \
-	  .data = (void *)offsetof(struct nat64_net, defaults.value[OSNC_NAT64_SETTING_##name]), \
-	  .maxlen = sizeof(u32), \
-	  .mode = 0644, \
-	  .proc_handler = (least) < 0 ? proc_dointvec_minmax : proc_douintvec_minmax, \
-	  .extra1 = &bounds[OSNC_NAT64_SETTING_##name][0], \
-	  .extra2 = &bounds[OSNC_NAT64_SETTING_##name][1] },
-	OSNC_NAT64_SETTINGS(X)
-#undef X
-		COMPAT_SYSCTL_END
-};
-/* clang-format on */
+/* Ends with an empty row, which some kernels need. */
+static struct ctl_table default_rows[__OSNC_NAT64_SETTING_END] __ro_after_init;
+static unsigned int default_row_count __ro_after_init;
 
-#define DEFAULT_ROWS (ARRAY_SIZE(default_rows) - COMPAT_SYSCTL_ENDS)
+static void __init nat64_sysctl_add_default(int setting, const char *name, const char *kind)
+{
+	if (!strcmp(kind, "RETIRED"))
+		return;
+	strscpy(names[setting], name, sizeof(names[setting]));
+	strreplace(names[setting], '-', '_');
+	default_rows[default_row_count++] = (struct ctl_table){
+		.procname = names[setting],
+		.data = (void *)(offsetof(struct nat64_net, defaults.value) + setting * sizeof(u32)),
+		.maxlen = sizeof(u32),
+		.mode = 0644,
+		.proc_handler = (s32)bounds[setting][0] < 0 ? proc_dointvec_minmax : proc_douintvec_minmax,
+		.extra1 = &bounds[setting][0],
+		.extra2 = &bounds[setting][1],
+	};
+}
 
 void __init nat64_sysctl_init(void)
 {
-#define X(name, text, ...) \
+#define X(name, text, kind, ...) \
 	static_assert(sizeof(text) <= sizeof(names[0])); \
-	strreplace(strcpy(names[OSNC_NAT64_SETTING_##name], text), '-', '_');
+	nat64_sysctl_add_default(OSNC_NAT64_SETTING_##name, text, #kind);
 	OSNC_NAT64_SETTINGS(X)
 #undef X
 }
@@ -113,7 +116,7 @@ int nat64_sysctl_register(struct nat64_net *nn)
 	nn->sysctl = add(nn, "net/nat64", rows, sizeof(rows), ROWS);
 	if (!nn->sysctl)
 		return -ENOMEM;
-	nn->sysctl_defaults = add(nn, "net/nat64/default", default_rows, sizeof(default_rows), DEFAULT_ROWS);
+	nn->sysctl_defaults = add(nn, "net/nat64/default", default_rows, sizeof(default_rows), default_row_count);
 	if (!nn->sysctl_defaults) {
 		drop(nn->sysctl);
 		return -ENOMEM;

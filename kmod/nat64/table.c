@@ -289,6 +289,13 @@ static __always_inline enum nat64_verdict open_or_foresee(struct nat64_table *ta
 			 : nat64_binding_open(table, visit, request);
 }
 
+static bool nat64_table_admits(struct nat64_table *table, const struct nat64_visit *visit)
+{
+	if (!visit->policy->is_public || !visit->packet || visit->is_own)
+		return true;
+	return table->calls->admits(table->owner, visit);
+}
+
 /* For a packet from IPv4 without a session. */
 NAT64_RARE enum nat64_verdict nat64_table_defer(struct nat64_table *table, const struct nat64_visit *visit,
 						struct nat64_request *request, struct nat64_map *map)
@@ -339,6 +346,8 @@ static __always_inline enum nat64_verdict pass_64(struct nat64_table *table, con
 			return NAT64_LOOP;
 		if (scoped6(&half->source.v6) || scoped4(request.key.remote))
 			return NAT64_SCOPE;
+		if (!nat64_table_admits(table, visit))
+			return NAT64_UNLISTED_CLIENT;
 		if (peek)
 			verdict = nat64_foresee_source(table, visit, &request, map);
 		else

@@ -27,8 +27,8 @@ struct nat64_policy {
 	u8 inbound_refresh;     /* nat64_session_step() */
 	u8 paired; /* 1: a subscriber never gets a second address (RFC 6888 REQ-2); 0: only if the first has no block left */
 	u8 automatic; /* 1: the pool is the router's addresses, each with its own mark; nat64_owner.source selects one */
-	u8 mark_fallback; /* 1: entries without a mark serve the marks that have no entry */
-	u8 failover;      /* not 0: changes of sessions are reported as events with NAT64_SYNC_UPDATE */
+	u8 is_public; /* 1: the Internet can route to pool6, so nat64_owner.admits is asked */
+	u8 failover;  /* not 0: changes of sessions are reported as events with NAT64_SYNC_UPDATE */
 	u16 automatic_first_port, automatic_last_port;
 	u16 wide_last_port; /* not 0: the automatic pool also has the ports from NAT64_WIDE_FIRST_PORT to this one */
 };
@@ -108,6 +108,8 @@ struct nat64_owner {
 	int (*clashes)(void *owner, const struct nat64_visit *visit, enum nat64_l4 l4, __be32 address, __be16 port);
 	/* For an automatic pool: the router's source address towards visit->remote, or 0 if there is no route. */
 	__be32 (*source)(void *owner, const struct nat64_visit *visit);
+	/* 1: visit->packet, which another host has sent by IPv6, may open a session. Called without locks. */
+	int (*admits)(void *owner, const struct nat64_visit *visit);
 	/* For whole addresses: fills in what is known about the sender of visit->packet. */
 	void (*sender)(void *owner, const struct nat64_visit *visit, struct nat64_sender *sender);
 };

@@ -5,6 +5,7 @@
 #include <net/ip.h>
 
 #include "kmod/nat64/draft.h"
+#include "kmod/nat64/implicit.h"
 #include "kmod/nat64/masquerade.h"
 
 #define NAT64_UPLINK_SPARE_PORTS 8192 /* that a wide pool leaves to masquerading, at least */
@@ -111,7 +112,8 @@ static bool nat64_uplink_used(const struct nat64_snapshot *snapshot)
 	u32 i;
 
 	for (i = 0; snapshot && i < snapshot->count; i++)
-		if (snapshot->entry[i].rules->policy.automatic)
+		if (snapshot->entry[i].rules->policy.automatic ||
+		    nat64_implicit_is_outdated(snapshot->nn->net, snapshot->entry[i].rules))
 			return true;
 	return false;
 }

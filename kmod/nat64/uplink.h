@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The automatic pool of a stateful instance without a pool4: the router's own IPv4 addresses, kept up to date. */
+/* The automatic pool of a stateful instance without a pool4 or transit mode: the router's own IPv4 addresses, kept up to date. */
 #ifndef OSNC_NAT64_UPLINK_H
 #define OSNC_NAT64_UPLINK_H
 

@@ -34,10 +34,10 @@ def releases_list(since="0.1.0"):
 	return sorted((name for name in os.listdir(FIXTURES) if version_key(name) >= version_key(since)), key=version_key)
 
 
-def releases_check(name, ask, record, since="0.1.0"):
+def releases_check(name, ask, record, since="0.1.0", update=lambda recorded: recorded):
 	"""Calls ask() in the directory of each release and compares its result with the file `name` there; returns an
 	exit status. With `record`, a release, it writes that release's file instead. `since` is the first release that had
-	the format."""
+	the format. update() applies the intended changes to a release's answers."""
 	wrong, releases = [], [record] if record else releases_list(since)
 	for release in releases:
 		os.chdir(os.path.join(FIXTURES, release))
@@ -46,6 +46,6 @@ def releases_check(name, ask, record, since="0.1.0"):
 			with open(name, "x", encoding="utf-8") as file:
 				print(json.dumps(answers, indent="\t"), file=file)
 		with open(name, encoding="utf-8") as file:
-			wrong += differences(json.load(file), answers, release)
+			wrong += differences(update(json.load(file)), answers, release)
 	print(*wrong, f"{len(wrong)} answers differ from those of {', '.join(releases)}", sep="\n")
 	return int(bool(wrong or not releases))

@@ -3,6 +3,7 @@
 import contextlib
 import glob
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -14,14 +15,28 @@ from osnc.wait import wait_for
 from pins import PINS, map_shape, revocation_write
 
 CONTROL = "/run/osnc/policyd"
+RETIRED = ("separate-marks", "offload", "tcp-reset")
 
 
 def run(*command):
 	return subprocess.check_output(command, text=True)
 
 
-def saved_lines(*options):
-	return sorted(line for line in run("nat64ctl", "save", *options).splitlines() if not line.startswith("#"))
+def saved_lines():
+	return sorted(line for line in run("nat64ctl", "save").splitlines() if not line.startswith("#"))
+
+
+def translator_update(recorded):
+	"""The same files now give transit mode and on-link-mtu, lose the retired settings, and are saved as version 2."""
+	answers = recorded["translator"]
+	for key in answers.keys() & {"saved", "saved with devices"}:
+		answers[key] = sorted({"version 2", *(re.sub(rf" ({'|'.join(RETIRED)})=1", "", line) for line in answers[key])})
+	for instance in answers["instance list"]["output"]:
+		settings = instance["settings"]
+		settings.update({"transit": int(instance["mode"] == "stateful"), "on-link-mtu": 1})
+		for name in RETIRED:
+			settings.pop(name, None)
+	return recorded
 
 
 def translator_read():
@@ -33,7 +48,7 @@ def translator_read():
 		answers[words] = command_json("nat64ctl", "--json", *words.split())
 	if os.path.exists("nat64-devices.conf"):
 		run("nat64ctl", "load", "nat64-devices.conf")
-		answers["saved with devices"] = saved_lines("--devices")
+		answers["saved with devices"] = saved_lines()
 	run("rmmod", "nat64")  # the next release's instances are numbered from 1 again
 	return answers
 
@@ -89,4 +104,4 @@ os.makedirs("/run/osnc", exist_ok=True)
 run("modprobe", "-a", "nf_conntrack", "nf_defrag_ipv4", "nf_defrag_ipv6")
 run("insmod", f"{sys.argv[2]}/osnc_wait.ko")
 sys.exit(releases_check("kernel.json", lambda: {"translator": translator_read(), "revocations": revocations_read()},
-			"".join(sys.argv[3:]), "0.1.0" if LONG else releases_list("0.1.0")[-1]))
+			"".join(sys.argv[3:]), "0.1.0" if LONG else releases_list("0.1.0")[-1], translator_update))

@@ -165,12 +165,13 @@ json_t *pool4_json(struct nlattr **attrs)
 	if (!attrs[OSNC_NAT64_ATTR_POOL4] ||
 	    nla_parse_nested(line, OSNC_NAT64_POOL4_MAX, attrs[OSNC_NAT64_ATTR_POOL4], NULL))
 		return NULL;
-	return json_pack("{s:s, s:i, s:i, s:I}", "prefix",
+	return json_pack("{s:s, s:i, s:i, s:I, s:o*}", "prefix",
 			 prefix4_show(nla_data(line[OSNC_NAT64_POOL4_V4]), nla_get_u8(line[OSNC_NAT64_POOL4_LENGTH]),
 				      prefix),
 			 "first-port", (int)nla_get_u16(line[OSNC_NAT64_POOL4_FIRST_PORT]), "last-port",
 			 (int)nla_get_u16(line[OSNC_NAT64_POOL4_LAST_PORT]), "mark",
-			 (json_int_t)nla_get_u32(line[OSNC_NAT64_POOL4_MARK]));
+			 (json_int_t)nla_get_u32(line[OSNC_NAT64_POOL4_MARK]), "implicit",
+			 line[OSNC_NAT64_POOL4_IMPLICIT] ? json_true() : NULL);
 }
 
 static long long number(json_t *object, const char *name)
@@ -188,6 +189,8 @@ void show_pool4(json_t *object, FILE *out)
 	fprintf(out, "%s %lld-%lld", word(object, "prefix"), number(object, "first-port"), number(object, "last-port"));
 	if (number(object, "mark"))
 		fprintf(out, " 0x%llx", number(object, "mark"));
+	if (json_object_get(object, "implicit"))
+		fputs(" implicit", out);
 	fputc('\n', out);
 }
 

@@ -2,6 +2,7 @@
 #include "tools/nat64ctl/change.h"
 
 #include <errno.h>
+#include <linux/genetlink.h>
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/setting.h"
@@ -24,6 +25,17 @@ int tell(struct keel_netlink *kernel, struct nl_msg *message, struct keel_buffer
 	return keel_netlink_ask(kernel, message, OSNC_NAT64_ATTR_MAX, NULL, NULL, error);
 }
 
+static void change_warn_retired(struct nl_msg *message)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer warnings = { 0 };
+	struct nlattr *attrs[OSNC_NAT64_ATTR_MAX + 1];
+
+	if (!nlmsg_parse(nlmsg_hdr(message), GENL_HDRLEN, attrs, OSNC_NAT64_ATTR_MAX, NULL))
+		settings_describe_retired(attrs, "nat64ctl: warning: ", &warnings);
+	if (warnings.len)
+		fputs(keel_buffer_text(&warnings), stderr);
+}
+
 int change_instance(struct keel_netlink *kernel, uint8_t command, const char *name, bool defaults, char **settings,
 		    int n, struct keel_buffer *error)
 {
@@ -38,7 +50,13 @@ int change_instance(struct keel_netlink *kernel, uint8_t command, const char *na
 		nlmsg_free(message);
 		return ret;
 	}
+	change_warn_retired(message);
 	return tell(kernel, message, error);
+}
+
+int change_leave_transit(struct keel_netlink *kernel, const char *name, struct keel_buffer *error)
+{
+	return change_instance(kernel, OSNC_NAT64_CMD_INSTANCE_SET, name, false, (char *[]){ "transit=0" }, 1, error);
 }
 
 int run_instance_add(struct keel_netlink *kernel, const struct given *given, char **operands, int n,

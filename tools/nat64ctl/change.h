@@ -20,5 +20,7 @@ int change_eamt(struct keel_netlink *kernel, uint8_t command, const char *name, 
 /* command: INSTANCE_ADD or INSTANCE_SET; defaults: what is not named is set to its default. 0 or -errno with error. */
 int change_instance(struct keel_netlink *kernel, uint8_t command, const char *name, bool defaults, char **settings,
 		    int n, struct keel_buffer *error);
+/* Sets transit=0, which a BIB entry of the automatic pool implies. 0 or -errno with error. */
+int change_leave_transit(struct keel_netlink *kernel, const char *name, struct keel_buffer *error);
 
 #endif

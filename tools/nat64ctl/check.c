@@ -10,12 +10,15 @@
 #include <unistd.h>
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/paths.h"
 #include "tools/nat64ctl/check_network.h"
 #include "tools/nat64ctl/check_pool4.h"
 #include "tools/nat64ctl/check_setup.h"
+#include "tools/nat64ctl/clients.h"
 #include "tools/nat64ctl/command.h"
 #include "tools/nat64ctl/map/map.h"
+#include "tools/nat64ctl/setting.h"
 
 #define INSTANCES_MAX 256                         /* upper bound of net.nat64.max_instances */
 #define SMALL_BLOCK_SIZE 16                       /* of a small pool, if block-size is not set */
@@ -177,11 +180,9 @@ static void note(struct seen *seen, struct nlattr **attrs)
 	own->ftp_alg = instance_setting(attrs, OSNC_NAT64_SETTING_FTP_ALG);
 	own->failover = instance_setting(attrs, OSNC_NAT64_SETTING_FAILOVER);
 	own->wide_pool = instance_setting(attrs, OSNC_NAT64_SETTING_WIDE_POOL);
-	own->tcp_reset = instance_setting(attrs, OSNC_NAT64_SETTING_TCP_RESET);
 	own->transit = instance_setting(attrs, OSNC_NAT64_SETTING_TRANSIT);
-	own->separate_marks = instance_setting(attrs, OSNC_NAT64_SETTING_SEPARATE_MARKS);
 	own->address_per_host = instance_setting(attrs, OSNC_NAT64_SETTING_ADDRESS_PER_HOST);
-	own->offload = instance_setting(attrs, OSNC_NAT64_SETTING_OFFLOAD);
+	own->has_clients = attrs[OSNC_NAT64_ATTR_CLIENTS] && nla_len(attrs[OSNC_NAT64_ATTR_CLIENTS]);
 	own->subscriber_length = instance_setting(attrs, OSNC_NAT64_SETTING_SUBSCRIBER_LENGTH);
 	own->block_size = instance_setting(attrs, OSNC_NAT64_SETTING_BLOCK_SIZE);
 	own->automatic = instance_setting(attrs, OSNC_NAT64_SETTING_UPLINK_FIRST_PORT);
@@ -204,8 +205,12 @@ static void note_hooks(struct seen *seen, struct nlattr **attrs)
 
 static int look(uint8_t command, struct nlattr **attrs, void *arg)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer retired = { 0 };
 	struct seen *seen = arg;
 
+	settings_describe_retired(attrs, "note: ", &retired);
+	if (retired.len)
+		fputs(keel_buffer_text(&retired), stdout);
 	seen->instances++;
 	note_hooks(seen, attrs);
 	if (seen->owns < sizeof(seen->own) / sizeof(seen->own[0]))
@@ -264,7 +269,7 @@ int run_check(struct keel_netlink *kernel, const struct given *given, char **ope
 		if (own->has_map)
 			continue;
 		if (!own->stateless)
-			found += check_pool4(kernel, own);
+			found += check_pool4(kernel, own) + clients_check(own);
 		else if (own->hooks)
 			check_own4(kernel, own->name);
 		/* The pool6 of a stateless device is routed elsewhere if the IPv4 hosts are on this side (a CLAT). */

@@ -25,6 +25,7 @@ struct bypass {
 	uint32_t addresses[BYPASS_ADDRESSES_MAX]; /* the first of each pool4 entry, in host order */
 	size_t count;
 	char source[PREFIX_TEXT + 32]; /* of translated packets, for messages */
+	bool is_implicit;              /* the pool4 is */
 	bool legacy;                   /* iptables-legacy has tables */
 };
 
@@ -86,67 +87,86 @@ static bool bypass_rule_drops_pool(const struct nft_rule4 *rule)
 	return bypass_match_covers_pool(&rule->source) || bypass_match_covers_pool(&rule->destination);
 }
 
-static void bypass_print_rule(const struct bypass *bypass, const struct nft_rule4 *rule)
+static bool bypass_pool_is_private(const struct bypass *bypass)
 {
-	printf("note: instance %s: the %s %s %s %s", bypass->instance->name, rule->handle ? "rule" : "policy of",
+	return prefix4_is_benchmarking(bypass->addresses[0]) || prefix4_is_private(bypass->addresses[0]);
+}
+
+/* Such as the masquerading of an uplink, which is meant for the IPv4 hosts. */
+static bool bypass_rule_hides_routed_pool(const struct bypass *bypass, const struct nft_rule4 *rules,
+					  const struct nft_rule4 *rule)
+{
+	if (rule->action != NFT_ACTION_SNAT || bypass_pool_is_private(bypass))
+		return false;
+	return bypass_rule_hits_pool(rules, rule);
+}
+
+static void bypass_print_rule(const struct bypass *bypass, const struct nft_rule4 *rule, const char *lead)
+{
+	printf("%sinstance %s: the %s %s %s %s", lead, bypass->instance->name, rule->handle ? "rule" : "policy of",
 	       nft_family_name(rule->family), rule->table, rule->chain);
 	if (rule->handle)
 		printf(" handle %" PRIu64, rule->handle);
 }
 
-static void bypass_note_rule(const struct bypass *bypass, const struct nft_rule4 *rules, const struct nft_rule4 *rule)
+/* Returns the number of problems. */
+static unsigned bypass_check_rule(const struct bypass *bypass, const struct nft_rule4 *rules,
+				  const struct nft_rule4 *rule)
 {
 	const bool transit = bypass->instance->transit;
 	const bool forwards_at_ingress = rule->action == NFT_ACTION_FWD && rule->hooks & NFT_HOOK_INGRESS;
 
 	if (bypass_rule_restricts_ipv4(rule, NFT_HOOK_LINK)) {
-		bypass_print_rule(bypass, rule);
+		bypass_print_rule(bypass, rule, "note: ");
 		printf(" is for IPv4 frames on a link, where the packets of IPv6 hosts are IPv6: if the link has such "
 		       "hosts, repeat the rule in a forward or input chain of an ip or inet table\n");
 	} else if (!transit && bypass_rule_restricts_ipv4(rule, BYPASS_SKIPPED_HOOKS)) {
-		bypass_print_rule(bypass, rule);
+		/* A rule that marks or redirects closes nothing, and the fail-over guide has one. */
+		const bool closes = rule->action == NFT_ACTION_DROP || rule->action == NFT_ACTION_JUMP;
+
+		bypass_print_rule(bypass, rule, closes ? "" : "note: ");
 		printf(" is for IPv4, and translated packets bypass it: " BYPASS_REMEDY "\n");
+		return closes;
 	} else if (transit && rule->checks_path && bypass_rule_hits_pool(rules, rule)) {
-		bypass_print_rule(bypass, rule);
+		bypass_print_rule(bypass, rule, "note: ");
 		printf(" is a reverse path filter, and %s is not routed to the LANs: accept that source from the LANs before it\n",
 		       bypass->source);
 	} else if (transit && forwards_at_ingress && bypass_rule_hits_pool(rules, rule)) {
-		bypass_print_rule(bypass, rule);
+		bypass_print_rule(bypass, rule, "note: ");
 		printf(" also forwards translated packets, which come back as forged: if its device has IPv6 hosts, "
 		       "accept the source %s before it\n",
 		       bypass->source);
 	} else if (bypass_rule_misses_source(bypass, rule)) {
-		bypass_print_rule(bypass, rule);
+		bypass_print_rule(bypass, rule, "note: ");
 		printf(" selects by source address, and IPv6 hosts have %s: match their input interface\n",
 		       bypass->source);
 	} else if (transit && bypass_rule_drops_pool(rule)) {
-		bypass_print_rule(bypass, rule);
+		bypass_print_rule(bypass, rule, "note: ");
 		printf(" drops a range that includes %s, the addresses of the IPv6 hosts: unless it is meant for them, "
 		       "exclude those\n",
 		       bypass->source);
+	} else if (transit && bypass_rule_hides_routed_pool(bypass, rules, rule)) {
+		bypass_print_rule(bypass, rule, "note: ");
+		printf(" also changes the source %s: if that is routed to this router, accept it before the rule\n",
+		       bypass->source);
 	}
-}
-
-/* RFC 2544's addresses, which the guide uses. No upstream router expects them. */
-static bool bypass_is_benchmarking(uint32_t address)
-{
-	return address >> 17 == 0xc612 >> 1;
+	return 0;
 }
 
 static unsigned bypass_check_source_nat(const struct bypass *bypass, const struct nft_rule4 *rules, size_t count)
 {
-	const uint32_t address = bypass->addresses[0];
-	const bool certain = bypass_is_benchmarking(address) && !bypass->legacy;
+	const bool certain = prefix4_is_benchmarking(bypass->addresses[0]) && !bypass->legacy;
 
-	if (!bypass_is_benchmarking(address) && !prefix4_is_private(address))
+	if (!bypass_pool_is_private(bypass))
 		return 0;
 	for (const struct nft_rule4 *rule = rules; rule < rules + count; rule++)
 		if (rule->action == NFT_ACTION_SNAT &&
 		    (!rule->source.is_present || rule->source.names_address != rule->source.negated))
 			return 0;
-	printf("%sinstance %s: no source NAT applies to %s, so its packets cannot reach the Internet: add to an IPv4 "
+	printf("%sinstance %s: no source NAT applies to %s, so its packets cannot reach the Internet: %sadd to an IPv4 "
 	       "postrouting chain: oifname UPLINK masquerade\n",
-	       certain ? "" : "note: ", bypass->instance->name, bypass->source);
+	       certain ? "" : "note: ", bypass->instance->name, bypass->source,
+	       bypass->is_implicit ? "reload the configuration after the firewall has flushed its rules, or " : "");
 	return certain;
 }
 
@@ -154,17 +174,20 @@ static unsigned bypass_check_nftables(const struct bypass *bypass)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
 	const struct nft_rule4 *rules;
+	unsigned found = 0;
 	size_t count;
 
 	nft_rules4_read(&list, bypass->addresses, bypass->count);
 	rules = (const void *)list.data;
 	count = list.len / sizeof(*rules);
 	for (size_t i = 0; i < count; i++)
-		bypass_note_rule(bypass, rules, &rules[i]);
+		found += bypass_check_rule(bypass, rules, &rules[i]);
 	if (bypass->legacy)
 		printf("note: instance %s: the rules of iptables-legacy cannot be checked: " BYPASS_REMEDY "\n",
 		       bypass->instance->name);
-	return bypass->instance->transit ? bypass_check_source_nat(bypass, rules, count) : 0;
+	if (bypass->instance->transit)
+		found += bypass_check_source_nat(bypass, rules, count);
+	return found;
 }
 
 /* ---- bridges ---- */
@@ -309,6 +332,7 @@ unsigned check_bypass(const struct own *instance, const struct entries *pool4)
 	if (pool4->count) {
 		const struct prefix4 *first = &pool4->entry[0].pool4.prefix;
 
+		bypass.is_implicit = pool4->entry[0].is_implicit;
 		snprintf(bypass.source, sizeof(bypass.source), "%s%s",
 			 prefix4_show(&first->address, first->length, text),
 			 pool4->count > 1 ? " and the rest of pool4" : "");

@@ -215,7 +215,7 @@ static unsigned pool4_check_entries(struct keel_netlink *kernel, const struct po
 			found += pool4_check_device_route(check, entry, text);
 	}
 	pool4_note_blocks(check);
-	check_marks(instance, &check->entries);
+	check_marks(instance);
 	unanswered = check_arp(kernel, instance->name, was_own);
 	if (was_own && !unanswered)
 		printf("note: instance %s: pool4 %s is not an address of this router; if it was before a new lease, remove "

@@ -35,8 +35,11 @@ static const struct {
 } setup_drops[] = {
 	{ "wkp_non_global",
 	  "private IPv4 addresses within 64:ff9b::/96: use your own prefix, or set wkp-non-global=1" },
-	{ "pool_exhausted", "a pool4 that is full or has no entry for their mark: add to pool4, set wide-pool=1 for an "
-			    "automatic pool, or see separate-marks in nat64(7)" },
+	{ "pool_exhausted",
+	  "a pool4 that is full or has no entry for their mark: add to pool4, or set wide-pool=1 for an "
+	  "automatic pool" },
+	{ "unlisted_client", "a source behind an interface with a default route: if those are your hosts, list their "
+			     "prefixes in clients" },
 	{ "sender_addresses",
 	  "one sender's share of the pool4: find its addresses with nat64ctl block list, or add to pool4" },
 	{ "subscriber_ports", "a subscriber's port quota: add to pool4, set wide-pool=1 or raise max-blocks" },
@@ -212,15 +215,11 @@ unsigned check_setup(struct keel_netlink *kernel, const struct own *instance)
 	if (instance->stateless && instance->hooks)
 		setup_note_private_eam(kernel, instance->name, &ignored);
 	found = setup_check_firewall(instance);
-	if (instance->offload)
+	if (instance->transit)
 		check_offload(kernel, instance);
 	if (!instance->failover)
 		return found;
 	setup_note_keepalived(instance, &ignored);
 	sync_status_note(instance->name);
-	if (instance->tcp_reset)
-		printf("note: instance %s: tcp-reset ends a connection whose session arrives late from the other "
-		       "router: remove it on both\n",
-		       instance->name);
 	return found;
 }

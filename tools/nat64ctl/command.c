@@ -16,7 +16,7 @@ static const struct keel_option stats_rows[] = {
 
 static const struct keel_option save_rows[] = {
 	{ "devices", 'd', KEEL_OPTION_FLAG, offsetof(struct given, devices), NULL,
-	  "Include devices and their routes (version 2)." },
+	  "No effect: devices are always included." },
 };
 
 static const struct keel_option clat_rows[] = {
@@ -86,7 +86,7 @@ static const struct command rows[] = {
 	    .details = "mode=stateless (SIIT, the default) or mode=stateful (NAT64) cannot be changed later. Run "
 		       "'nat64ctl settings' for the other settings.",
 	    .example = "nat64ctl instance add lab mode=stateful pool6=64:ff9b::/96" },
-	  false, run_instance_add },
+	  false, run_instance_add, .changes_pool4 = true },
 	{ { "instance set", "NAME SETTING=VALUE...", "Change an instance's settings.", NULL, 0, 2, -1,
 	    .details = "Run 'nat64ctl settings' for the settings.",
 	    .example = "nat64ctl instance set lab lowest-ipv6-mtu=1500" },
@@ -98,10 +98,11 @@ static const struct command rows[] = {
 	{ { "pool6 set", "NAME PREFIX", "Set the translation prefix.", NULL, 0, 2, 2,
 	    .heading = "Address pools",
 	    .details = "The length is 32, 40, 48, 56, 64 or 96." },
-	  false, run_pool6_set },
-	{ { "pool6 remove", "NAME", "Remove the translation prefix.", NULL, 0, 1, 1 }, false, run_pool6_remove },
+	  false, run_pool6_set, .changes_pool4 = true },
+	{ { "pool6 remove", "NAME", "Remove the translation prefix.", NULL, 0, 1, 1 }, false, run_pool6_remove, .changes_pool4 = true },
 	{ { "pool4 add", "NAME PREFIX [PORT[-PORT] [MARK]]", "Add a pool4 entry.", NULL, 0, 2, 4,
-	    .details = "The default ports are 1024-65535, and the default firewall mark is 0.",
+	    .details = "The default ports are 1024-65535, and the default firewall mark is 0. The first entry replaces "
+		       "the implicit pool4 and its masquerading, and ends its sessions.",
 	    .example = "nat64ctl pool4 add lab 192.0.2.16/30" },
 	  false, run_pool4_add, .changes_pool4 = true },
 	{ { "pool4 remove", "NAME PREFIX [PORT[-PORT] [MARK]]", "Remove a pool4 entry.", NULL, 0, 2, 4,
@@ -112,7 +113,7 @@ static const struct command rows[] = {
 	    .heading = "Stateful translation (NAT64)",
 	    .details = "PROTOCOL is tcp, udp or icmp.",
 	    .example = "nat64ctl bib add lab tcp 2001:db8:1::2#80 192.0.2.16#8080" },
-	  false, run_bib_add },
+	  false, run_bib_add, .changes_pool4 = true },
 	{ { "bib remove", "NAME PROTOCOL IPV6#PORT IPV4#PORT", "Remove a static BIB entry.", NULL, 0, 4, 4,
 	    .details = "Its sessions are lost, and their connections break." },
 	  false, run_bib_remove },

@@ -170,8 +170,8 @@ struct own {
 	char name[OSNC_NAT64_NAME_MAX];
 	struct in6_addr pool6;
 	unsigned length; /* not 0 */
-	bool stateless, hooks, ftp_alg, failover, wide_pool, tcp_reset, transit, has_eamt, has_map;
-	bool separate_marks, address_per_host, offload;
+	bool stateless, hooks, ftp_alg, failover, wide_pool, transit, has_eamt, has_map;
+	bool address_per_host, has_clients;
 	bool automatic; /* the module has automatic pools, and keeps masquerading off pool4's ports */
 	uint32_t mark, mark_mask;
 	unsigned subscriber_length, block_size; /* block_size: the smallest that the instance uses */

@@ -114,17 +114,25 @@ static bool bib_shares_endpoint(const struct fixed *a, const struct fixed *b)
 				  (a->host_port == b->host_port && IN6_ARE_ADDR_EQUAL(&a->host, &b->host)));
 }
 
-unsigned entries_check_bib(const struct entries *bib, const struct entries *pool4, struct keel_buffer *error)
+unsigned entries_check_bib(const struct entries *bib, const struct entries *pool4, const bool *transit,
+			   struct keel_buffer *error)
 {
 	for (size_t i = 0; i < bib->count; i++) {
 		const struct entry *a = &bib->entry[i];
-		const bool automatic = !entries_have_instance(pool4, a->instance);
+		const bool has_pool4 = entries_have_instance(pool4, a->instance);
+		const bool is_implicit = !has_pool4 && transit[a->instance];
 
-		if (automatic && a->bib.pool.s_addr != INADDR_ANY) {
+		if (is_implicit && (!prefix4_is_benchmarking(ntohl(a->bib.pool.s_addr)) || a->bib.pool_port < 1024)) {
+			keel_buffer_puts(error,
+					 "address and port are not in the implicit pool4, 198.19.64.0/18 1024-65535; "
+					 "for the automatic pool, use 0.0.0.0");
+			return a->line;
+		}
+		if (!has_pool4 && !is_implicit && a->bib.pool.s_addr != INADDR_ANY) {
 			keel_buffer_puts(error, "the instance has no pool4: use 0.0.0.0 for the router's addresses");
 			return a->line;
 		}
-		if (!automatic && !entries_cover_bib(pool4, a)) {
+		if (has_pool4 && !entries_cover_bib(pool4, a)) {
 			keel_buffer_puts(error, "address and port are not in the pool4");
 			return a->line;
 		}
@@ -187,6 +195,7 @@ static int pool4_collect(uint8_t command, struct nlattr **attrs, void *arg)
 	entry.pool4.last = nla_get_u16(fields[OSNC_NAT64_POOL4_LAST_PORT]);
 	if (fields[OSNC_NAT64_POOL4_MARK])
 		entry.pool4.mark = nla_get_u32(fields[OSNC_NAT64_POOL4_MARK]);
+	entry.is_implicit = fields[OSNC_NAT64_POOL4_IMPLICIT];
 	return entries_add(arg, &entry);
 }
 

@@ -15,7 +15,8 @@ struct entry {
 		struct pool4_entry pool4;
 		struct fixed bib;
 	};
-	bool active; /* BIB: the kernel has it already */
+	bool active;      /* BIB: the kernel has it already */
+	bool is_implicit; /* pool4: the kernel chose it */
 };
 
 struct entries {
@@ -32,7 +33,9 @@ int entries_read_pool4(struct keel_netlink *kernel, const char *instance, struct
 /* Each returns the line of a faulty entry and describes the fault in error, or returns 0. */
 unsigned entries_check_eam(const struct entry *entry, struct keel_buffer *error);
 unsigned entries_check_pool4(const struct entries *pool4, struct keel_buffer *error);
-unsigned entries_check_bib(const struct entries *bib, const struct entries *pool4, struct keel_buffer *error);
+/* transit says for each instance whether it is in transit mode while it has no pool4. */
+unsigned entries_check_bib(const struct entries *bib, const struct entries *pool4, const bool *transit,
+			   struct keel_buffer *error);
 /* Sorts eamt. nested says for each instance whether its prefixes may contain each other. */
 unsigned entries_check_overlap(struct entries *eamt, const bool *nested, struct keel_buffer *error);
 

@@ -11,6 +11,7 @@
 
 #define FIB_PROTOCOL 64 /* marks the routes that nat64ctl adds; unassigned in linux/rtnetlink.h */
 #define FIB_DEFAULT_METRIC6 1024
+#define FIB_LOOPBACK 1 /* the index of that device in every namespace */
 
 /* An IPv4 address fills the first four bytes of its field. An absent address is all zeros. */
 struct fib_route {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "tools/nat64ctl/binding.h"
+#include "tools/nat64ctl/change.h"
 
 int fixed_parse(char **words, struct fixed *out, struct keel_buffer *error)
 {
@@ -40,12 +41,41 @@ int fixed_change(struct keel_netlink *kernel, uint8_t command, const char *insta
 	return tell(kernel, message, error);
 }
 
+/* Finds whether the instance is in transit mode, with the implicit pool4, only because nothing says otherwise. */
+static int fixed_note_default_transit(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	const uint32_t strict = nla_get_u32(attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS]);
+
+	*(bool *)arg = attrs[OSNC_NAT64_ATTR_CLIENTS] && instance_setting(attrs, OSNC_NAT64_SETTING_ADDRESS_PER_HOST) &&
+		       !(strict & (OSNC_NAT64_QUOTA_TRANSIT | OSNC_NAT64_QUOTA_ADDRESS_PER_HOST));
+	return 0;
+}
+
+static int fixed_select_automatic(struct keel_netlink *kernel, const char *name, struct keel_buffer *error)
+{
+	bool is_default = false;
+	int ret = keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_INSTANCE_GET, 0, name),
+				   OSNC_NAT64_ATTR_MAX, fixed_note_default_transit, &is_default, error);
+
+	if (ret || !is_default)
+		return ret;
+	ret = change_leave_transit(kernel, name, error);
+	if (!ret)
+		fprintf(stderr,
+			"nat64ctl: warning: 0.0.0.0 selects the automatic pool, so instance %s now has transit=0 "
+			"and bypasses the IPv4 rules\n",
+			name);
+	return ret;
+}
+
 int run_bib_add(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
 		struct keel_buffer *error)
 {
 	struct fixed fixed;
-	const int ret = fixed_parse(operands + 1, &fixed, error);
+	int ret = fixed_parse(operands + 1, &fixed, error);
 
+	if (!ret && fixed.pool.s_addr == INADDR_ANY && fixed.pool_port)
+		ret = fixed_select_automatic(kernel, operands[0], error);
 	return ret ? ret : fixed_change(kernel, OSNC_NAT64_CMD_BIB_ADD, operands[0], &fixed, error);
 }
 

@@ -81,6 +81,7 @@ struct load {
 	struct names stated;           /* in the file so far */
 	bool nested[INSTANCES_MAX];    /* by index in stated: eamt-overlap is set */
 	bool automatic[INSTANCES_MAX]; /* likewise: it can have an automatic pool */
+	bool transit[INSTANCES_MAX];   /* likewise: without a pool4, it has the implicit one */
 	struct entries eamt, pool4, bib;
 	struct device_file devices;
 	size_t eams_sent;
@@ -148,14 +149,15 @@ static bool word_is_off(const char *word)
 	return (text_parse_flag(word, &value) || text_parse_number(word, &value)) && !value;
 }
 
-/* Whether the instance uses the router's addresses while it has no pool4. */
+/* Whether the instance can use the router's addresses while it has no pool4. */
 static bool words_allow_automatic(char **words, int n)
 {
 	if (strcasecmp(words_value(words, n, "mode", ""), "stateful") != 0)
 		return false;
 	if (!strchr(words_value(words, n, "pool6", ""), ':'))
 		return false;
-	if (!word_is_off(words_value(words, n, "transit", "0")))
+	if (!word_is_off(words_value(words, n, "transit", "0")) ||
+	    !word_is_off(words_value(words, n, "address-per-host", "0")))
 		return false;
 	return !word_is_off(words_value(words, n, "hooks", "1")) && word_is_off(words_value(words, n, "failover", "0"));
 }
@@ -176,6 +178,7 @@ static int state_instance(struct load *load, char **words, int n, bool owned, st
 	}
 	load->nested[load->stated.n] = !word_is_off(words_value(words, n, "eamt-overlap", "0"));
 	load->automatic[load->stated.n] = words_allow_automatic(words, n);
+	load->transit[load->stated.n] = !word_is_off(words_value(words, n, "transit", "1"));
 	ret = add_name(&load->stated, words[1]);
 	if (ret)
 		return ret;
@@ -273,7 +276,11 @@ static int state_bib(struct load *load, char **words, int n, struct keel_buffer 
 		keel_buffer_puts(error, "the IPv4 port must not be 0");
 		return -EINVAL;
 	}
-	return entries_add(&load->bib, &entry);
+	if (entry.bib.pool.s_addr == INADDR_ANY && load->transit[entry.instance]) {
+		load->transit[entry.instance] = false;
+		ret = change_leave_transit(load->kernel, words[1], error);
+	}
+	return ret ? ret : entries_add(&load->bib, &entry);
 }
 
 /* device_file_parse() has validated the statement, except for what concerns instances. */
@@ -392,7 +399,7 @@ static int load_commit(struct load *load, char *text, struct keel_buffer *error)
 		ret = send_eams(load, error);
 	if (ret)
 		return ret;
-	load->line = entries_check_bib(&load->bib, &load->pool4, error);
+	load->line = entries_check_bib(&load->bib, &load->pool4, load->transit, error);
 	ret = load->line ? -EINVAL : remove_rest(load, error);
 	if (ret)
 		return ret;

@@ -8,8 +8,8 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/entries.h"
 #include "tools/nat64ctl/fib.h"
+#include "tools/nat64ctl/pool_nat.h"
 
-#define POOL_ROUTE_DEVICE 1    /* the loopback device of every namespace */
 #define POOL_ROUTE_METRIC 6464 /* yields to a route of the administrator's */
 
 static int pool_routes_collect_instance(uint8_t command, struct nlattr **attrs, void *arg)
@@ -39,7 +39,7 @@ static struct fib_route pool_route_of(const struct entry *entry)
 		.family = AF_INET,
 		.length = entry->pool4.prefix.length,
 		.metric = POOL_ROUTE_METRIC,
-		.device = POOL_ROUTE_DEVICE,
+		.device = FIB_LOOPBACK,
 		.destination.s6_addr32 = { entry->pool4.prefix.address.s_addr },
 	};
 }
@@ -90,6 +90,7 @@ static int pool_routes_update(struct keel_netlink *kernel, const struct entries 
 		if (socket)
 			ret = pool_routes_change(socket, old, &active);
 		nl_socket_free(socket);
+		pool_nat_update(old, &active);
 	}
 	free(active.entry);
 	return ret;

@@ -5,7 +5,7 @@
 
 #include "tools/nat64ctl/command.h"
 
-/* Runs a command, then adds and removes routes to match its changes. Returns as the command does. */
+/* Runs a command, then updates those routes and pool_nat.h's rule to match its changes. Returns as the command does. */
 int pool_routes_run(const struct command *command, struct keel_netlink *kernel, const struct given *given,
 		    char **operands, int n, struct keel_buffer *error);
 

@@ -36,4 +36,10 @@ static inline bool prefix4_is_private(uint32_t address)
 	return address >> 24 == 10 || address >> 20 == 0xac1 || address >> 16 == 0xc0a8;
 }
 
+/* RFC 2544's addresses, from which the implicit pool4 is taken. No upstream router expects them. */
+static inline bool prefix4_is_benchmarking(uint32_t address)
+{
+	return address >> 17 == 0xc612 >> 1;
+}
+
 #endif

@@ -21,7 +21,6 @@ struct save {
 	const char *instance; /* in hand */
 	json_t *names;        /* of each instance in the file, by its name in the kernel */
 	json_int_t generation;
-	bool with_devices;
 	struct devices devices;
 };
 
@@ -118,8 +117,10 @@ static int put_pool4(uint8_t command, struct nlattr **attrs, void *arg)
 
 	if (!line)
 		return -EBADMSG;
-	fprintf(save->out, "pool4 %s ", save->instance);
-	show_pool4(line, save->out);
+	if (!json_object_get(line, "implicit")) {
+		fprintf(save->out, "pool4 %s ", save->instance);
+		show_pool4(line, save->out);
+	}
 	json_decref(line);
 	return 0;
 }
@@ -171,20 +172,17 @@ static int put_all(struct keel_netlink *kernel, struct save *save, struct keel_b
 {
 	struct save after = { 0 };
 	json_t *name;
-	int ret = 0;
+	int ret = devices_list(&save->devices, error);
 
-	if (save->with_devices) {
-		fprintf(save->out, "version %d\n", DEVICE_FILE_VERSION);
-		ret = devices_list(&save->devices, error);
-		save_omit_edges(&save->devices);
-	}
+	fprintf(save->out, "version %d\n", DEVICE_FILE_VERSION);
+	save_omit_edges(&save->devices);
 	if (!ret)
 		ret = ask_instances(kernel, save, error);
 	json_object_foreach(save->names, save->instance, name) {
 		if (!ret)
 			ret = put_rest(kernel, save, error);
 	}
-	if (!ret && save->with_devices)
+	if (!ret)
 		ret = save_put_devices(save, error);
 	if (!ret)
 		ret = ask_instances(kernel, &after, error);
@@ -197,7 +195,7 @@ int run_save(struct keel_netlink *kernel, const struct given *given, char **oper
 
 	for (int i = 0; i < TRIES && ret == -EAGAIN; i++) {
 		KEEL_AUTO_FREE char *text = NULL;
-		struct save save = { .names = json_object(), .with_devices = given->devices };
+		struct save save = { .names = json_object() };
 		size_t size = 0;
 
 		keel_buffer_clear(error);

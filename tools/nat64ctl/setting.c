@@ -9,12 +9,16 @@
 
 #include "kmod/include/uapi/linux/osnc_nat64.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/nat64ctl/clients.h"
+#include "tools/nat64ctl/command.h"
+#include "tools/nat64ctl/nft.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/text.h"
 
 /* ---- numbers and choices ------------------------------------------------------------------------------ */
 
 static const char *const flag_choices[] = { NULL };
+static const char *const retired_choices[] = { NULL };
 static const char *const number_choices[] = { NULL };
 #define signed_choices number_choices
 #define X(name) name,
@@ -26,6 +30,7 @@ static const char *const own_syn_choices[] = { OSNC_NAT64_CHOICES_OWN_SYN(X) NUL
 #undef X
 
 #define CHOICES_FLAG flag_choices
+#define CHOICES_RETIRED retired_choices
 #define CHOICES_NUMBER number_choices
 #define CHOICES_SIGNED signed_choices
 #define CHOICES_HAIRPIN hairpin_choices
@@ -49,9 +54,14 @@ static const struct row rows[] = {
 #undef X
 };
 
+static bool row_is_retired(const struct row *row)
+{
+	return row->choices == retired_choices;
+}
+
 static int parse_number(const struct row *row, const char *text, uint32_t *out, struct keel_buffer *error)
 {
-	const bool flag = row->choices == flag_choices;
+	const bool flag = row->choices == flag_choices || row_is_retired(row);
 	long long value;
 
 	for (int i = 0; row->choices[i]; i++)
@@ -203,6 +213,8 @@ static const struct structure {
 	  "Up to 4 IPv4 source addresses for ICMPv6 errors whose source cannot be translated (RFC 6791); if empty, an address of the router." },
 	{ "error-source6", OSNC_NAT64_ATTR_ERROR_SOURCE6, put_error_source6, show_error_source6, "none",
 	  "IPv6 source address for ICMPv4 errors whose source cannot be translated; with none, an address of the router." },
+	{ "clients", OSNC_NAT64_ATTR_CLIENTS, clients_put, clients_show, "",
+	  "Up to 32 IPv6 prefixes that may open sessions from an interface with a default route, if pool6 lies in 2000::/3 (stateful only)." },
 };
 
 /* ---- all of them -------------------------------------------------------------------------------------- */
@@ -253,8 +265,30 @@ int settings_put(struct nl_msg *message, char **words, int n, struct keel_buffer
 	return ret;
 }
 
-/* here: what the namespace has as a default. */
-typedef void (*each_fn)(const char *name, const char *value, const char *standard, const char *here, void *arg);
+/* Whether a retired setting that has this value asks for something other than what applies. */
+static bool row_is_overruled(const struct row *row, uint32_t value, bool failover)
+{
+	if (row->type == OSNC_NAT64_SETTING_TCP_RESET && failover)
+		return false;
+	return row_is_retired(row) && value != row->standard;
+}
+
+void settings_describe_retired(struct nlattr **attrs, const char *lead, struct keel_buffer *out)
+{
+	const bool failover = instance_setting(attrs, OSNC_NAT64_SETTING_FAILOVER);
+
+	for (const struct row *row = rows; row < rows + KEEL_COUNT(rows); row++) {
+		const struct nlattr *value = nft_find(attrs[OSNC_NAT64_ATTR_SETTINGS], row->type);
+
+		if (value && row_is_overruled(row, nla_get_u32(value), failover))
+			keel_buffer_printf(out, "%sinstance %s: %s=%u is retired and has no effect; remove it. %s\n",
+					   lead, nla_get_string(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]), row->name,
+					   nla_get_u32(value), row->text);
+	}
+}
+
+/* is_set: a file must name the setting, even if it is loaded in a namespace with other defaults. */
+typedef void (*each_fn)(const char *name, const char *value, bool is_set, void *arg);
 
 /* value as people write it */
 static void show_number(const struct row *row, long long value, struct keel_buffer *out)
@@ -285,51 +319,65 @@ static long long default_here(const struct row *row)
 	return value;
 }
 
-/* Whether the setting has an effect by being set, as a strict quota has: it must be saved even if it has its default value. */
-static bool setting_is_strict(struct nlattr **attrs, const struct row *row)
-{
-	const uint32_t strict = attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS] ? nla_get_u32(attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS])
-								     : 0;
+/* The settings that have an effect by being set, even to their default value. */
+static const struct {
+	int type;
+	uint32_t flag;
+	bool is_derived; /* unless it is set, the module derives the value from the rest of the configuration */
+} strict_rows[] = {
+	{ .type = OSNC_NAT64_SETTING_MAX_BLOCKS, .flag = OSNC_NAT64_QUOTA_BLOCKS },
+	{ .type = OSNC_NAT64_SETTING_BLOCK_SIZE, .flag = OSNC_NAT64_QUOTA_BLOCK_SIZE },
+	{ .type = OSNC_NAT64_SETTING_LOWEST_IPV6_MTU, .flag = OSNC_NAT64_QUOTA_LOWEST_MTU },
+	{ .type = OSNC_NAT64_SETTING_MAX_PER_SUBSCRIBER, .flag = OSNC_NAT64_QUOTA_SESSIONS },
+	{ .type = OSNC_NAT64_SETTING_TRANSIT, .flag = OSNC_NAT64_QUOTA_TRANSIT, .is_derived = true },
+	{ .type = OSNC_NAT64_SETTING_ADDRESS_PER_HOST, .flag = OSNC_NAT64_QUOTA_ADDRESS_PER_HOST, .is_derived = true },
+};
 
-	return (row->type == OSNC_NAT64_SETTING_MAX_BLOCKS && strict & OSNC_NAT64_QUOTA_BLOCKS) ||
-	       (row->type == OSNC_NAT64_SETTING_BLOCK_SIZE && strict & OSNC_NAT64_QUOTA_BLOCK_SIZE) ||
-	       (row->type == OSNC_NAT64_SETTING_LOWEST_IPV6_MTU && strict & OSNC_NAT64_QUOTA_LOWEST_MTU) ||
-	       (row->type == OSNC_NAT64_SETTING_MAX_PER_SUBSCRIBER && strict & OSNC_NAT64_QUOTA_SESSIONS);
+static bool row_is_set(const struct row *row, struct nlattr **attrs, long long value)
+{
+	const struct nlattr *strict = attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS];
+
+	for (size_t i = 0; i < KEEL_COUNT(strict_rows); i++) {
+		if (strict_rows[i].type != row->type)
+			continue;
+		if (strict && nla_get_u32(strict) & strict_rows[i].flag)
+			return true;
+		/* After an upgrade, the loaded module may be one that has neither clients nor derived values. */
+		if (strict_rows[i].is_derived && attrs[OSNC_NAT64_ATTR_CLIENTS])
+			return false;
+	}
+	return value != row->standard || value != default_here(row);
 }
 
 static void for_each(struct nlattr **attrs, each_fn each, void *arg)
 {
 	struct nlattr *numbers[OSNC_NAT64_SETTING_MAX + 1] = { NULL };
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer standard;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer here;
 
 	keel_buffer_init(&value, 0);
-	keel_buffer_init(&standard, 0);
-	keel_buffer_init(&here, 0);
 	for (size_t i = 0; i < KEEL_COUNT(structures); i++) {
 		if (!attrs[structures[i].attribute])
 			continue;
 		keel_buffer_clear(&value);
 		structures[i].show(attrs, &value);
-		each(structures[i].name, keel_buffer_text(&value), structures[i].standard, structures[i].standard, arg);
+		each(structures[i].name, keel_buffer_text(&value),
+		     strcmp(keel_buffer_text(&value), structures[i].standard), arg);
 	}
 	if (!attrs[OSNC_NAT64_ATTR_SETTINGS] ||
 	    nla_parse_nested(numbers, OSNC_NAT64_SETTING_MAX, attrs[OSNC_NAT64_ATTR_SETTINGS], NULL))
 		return;
 	for (size_t i = 0; i < KEEL_COUNT(rows); i++) {
-		if (!numbers[rows[i].type])
+		long long number;
+
+		if (!numbers[rows[i].type] || row_is_retired(&rows[i]))
 			continue;
-		show_number(&rows[i], number_of(&rows[i], nla_get_u32(numbers[rows[i].type])), &value);
-		show_number(&rows[i], rows[i].standard, &standard);
-		show_number(&rows[i], default_here(&rows[i]), &here);
-		if (setting_is_strict(attrs, &rows[i]))
-			keel_buffer_clear(&standard);
-		each(rows[i].name, keel_buffer_text(&value), keel_buffer_text(&standard), keel_buffer_text(&here), arg);
+		number = number_of(&rows[i], nla_get_u32(numbers[rows[i].type]));
+		show_number(&rows[i], number, &value);
+		each(rows[i].name, keel_buffer_text(&value), row_is_set(&rows[i], attrs, number), arg);
 	}
 }
 
-static void add_json(const char *name, const char *value, const char *standard, const char *here, void *arg)
+static void add_json(const char *name, const char *value, bool is_set, void *arg)
 {
 	char *end;
 	const long long number = strtoll(value, &end, 10);
@@ -346,10 +394,9 @@ json_t *settings_json(struct nlattr **attrs)
 	return object;
 }
 
-/* Either default: a file that save printed has to mean the same where there are others. */
-static void add_text(const char *name, const char *value, const char *standard, const char *here, void *arg)
+static void add_text(const char *name, const char *value, bool is_set, void *arg)
 {
-	if (strcmp(value, standard) || strcmp(value, here))
+	if (is_set)
 		fprintf(arg, " %s=%s", name, value);
 }
 
@@ -365,7 +412,7 @@ void settings_list(FILE *out)
 	for (size_t i = 0; i < KEEL_COUNT(rows); i++)
 		if (rows[i].choices[0])
 			fprintf(out, "%s=%s\n\t%s\n", rows[i].name, rows[i].choices[rows[i].standard], rows[i].text);
-		else
+		else if (!row_is_retired(&rows[i]))
 			fprintf(out, "%s=%lld\n\t%s %lld to %lld.\n", rows[i].name, rows[i].standard, rows[i].text,
 				rows[i].least, rows[i].most);
 }

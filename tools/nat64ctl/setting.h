@@ -11,6 +11,8 @@
 
 /* Puts n words NAME=VALUE into message. 0, or -EINVAL or -ENOMEM with error. */
 int settings_put(struct nl_msg *message, char **words, int n, struct keel_buffer *error);
+/* Appends a line, which starts with lead, for each retired setting of an instance that asks for what no longer applies. */
+void settings_describe_retired(struct nlattr **attrs, const char *lead, struct keel_buffer *out);
 /* Those of an answer, each under its name. NULL: no memory. */
 json_t *settings_json(struct nlattr **attrs);
 /* " NAME=VALUE" for each that is not as the kernel has it by default, or as this namespace has. */

@@ -259,7 +259,8 @@ class Model:
 	def blocks(self):
 		"""Every block for the packet's mark -> its ports"""
 		size = self.settings.values["block-size"]
-		return {(one.packed, at): min(size, last + 1 - at) for network, first, last, mark in self.settings.pool4 if mark == self.mark
+		chosen = self.mark if any(mark == self.mark for *_, mark in self.settings.pool4) else 0
+		return {(one.packed, at): min(size, last + 1 - at) for network, first, last, mark in self.settings.pool4 if mark == chosen
 			for one in network for at in range(first, last + 1, size)}
 
 	def refusal(self, l4, six, now):

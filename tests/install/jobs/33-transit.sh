@@ -3,7 +3,7 @@
 set -euo pipefail
 # The shipped nat64.conf behind the firewall of nftables.service, on the network of the previous job; and a MAP-T edge.
 
-# The IPv4 host cannot answer the pool4, so a reply proves the masquerading.
+# The IPv4 host cannot answer the pool4, so a reply proves that the unit has masqueraded it.
 transit_check() {
 	printf '%s\n' 'address add 198.51.100.3/24 dev eth0' 'route add blackhole 198.19.64.0/18' | ip -n host4 -batch -
 	wait_for 120 ip netns exec host6 ping -q -c 1 -W 5 2001:db8:65::198.51.100.2 ||
@@ -28,10 +28,6 @@ job_first_boot() {
 			chain forward {
 				type filter hook forward priority filter
 				ip daddr 198.51.100.3 counter drop
-			}
-			chain postrouting {
-				type nat hook postrouting priority srcnat
-				ip saddr 198.19.64.0/18 oifname "n4" masquerade
 			}
 		}
 	END

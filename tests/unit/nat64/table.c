@@ -484,9 +484,11 @@ START_TEST(pool_exhaustion_pairing_and_marks)
 	ck_assert_uint_eq(mapped.pool, POOL + 9);
 	ck_assert_uint_ge(mapped.port, 2000);
 	ck_assert_uint_le(mapped.port, 2063);
+	/* A mark without addresses of its own shares the unmarked ones. */
 	w.mark = 8;
 	b.port = 1;
-	ck_assert_int_eq(world_6(&w, &b, UDP, 0, &mapped), NAT64_POOL_EXHAUSTED);
+	ck_assert_int_eq(world_6(&w, &b, UDP, 0, &mapped), NAT64_OK);
+	ck_assert_uint_eq(mapped.pool, address);
 	/* Nobody can be had who got none. */
 	ck_assert_uint_eq(world_counts(&w).blocks, 5);
 	end();

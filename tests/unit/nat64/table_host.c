@@ -210,8 +210,6 @@ END_TEST
 START_TEST(unmarked_entries_serve_marks_without_an_entry)
 {
 	world.mark = 8;
-	ck_assert_int_eq(host_send(0, 1, 5000), NAT64_POOL_EXHAUSTED);
-	world.policy.mark_fallback = 1;
 	ck_assert_int_eq(host_send(0, 1, 5000), NAT64_OK);
 	ck_assert_uint_lt(mapped.pool, POOL + ADDRESSES);
 	world.mark = 7;

@@ -30,10 +30,9 @@ file_refused() {
 ctl load /run/devices.conf
 both_ways
 file_is_active 'after a load'
-expect 'version 1' $'instance lab pool6=2001:db8:64::/96 hooks=0\neamt lab 192.0.2.8/32 2001:db8:1::2/128' "$(ctl save)"
 links=$(ip -n nat -oneline link show type nat64 | cut -d: -f1,2)
-ctl save --devices | sed 's/$/\r/; s/^device/DEVICE/; 1s/^/\xef\xbb\xbf# saved\n/' | ctl load -
-ctl save | ctl load -
+ctl save | sed 's/$/\r/; s/^device/DEVICE/; 1s/^/\xef\xbb\xbf# saved\n/' | ctl load -
+printf '%s\n' 'instance lab pool6=2001:db8:64::/96 hooks=0' 'eamt lab 192.0.2.8 2001:db8:1::2' | ctl load -
 expect 'devices after reloads' "$links" "$(ip -n nat -oneline link show type nat64 | cut -d: -f1,2)"
 
 new='device new0 prefix=2001:db8:66::/96'

@@ -84,7 +84,7 @@ def test_guide():
 	assert "default route does not lead into map0" in run("edge", "nat64ctl check", status=4)
 	edges_load()
 	assert run("edge", "nat64ctl check") + run("nat", "nat64ctl check") == ""
-	assert run("nat", "nat64ctl save") == example("relay")
+	assert run("nat", "nat64ctl save") == "version 2\n" + example("relay")
 	assert sorted(run("edge", "nat64ctl save --devices").splitlines()) == sorted(example("edge").splitlines())
 
 	ranges = " ".join(f"{port}-{port + 3}" for port in PORTS[::4])
@@ -111,7 +111,7 @@ def test_refused_files():
 		said = run("nat", "nat64ctl load -", "\n".join(lines), status=1)
 		assert words in said, said
 	assert "no customer edge has" in run("nat", f"nat64ctl map lookup relay {SHARED}#22", status=1)
-	assert run("nat", "nat64ctl save") == example("relay")
+	assert run("nat", "nat64ctl save") == "version 2\n" + example("relay")
 
 
 def exchange(sender, listener, target):
@@ -298,7 +298,7 @@ def test_many_rules():
 	text = example("relay")
 	text += "".join(f"map relay 2001:db9:{i:x}::/48 10.{i // 256}.{i % 256}.0/24 16\n" for i in range(1, 300))
 	run("nat", "nat64ctl load -", text)
-	assert run("nat", "nat64ctl save") == text
+	assert run("nat", "nat64ctl save") == "version 2\n" + text
 	run("nat", "nat64ctl map remove relay 2001:db9:1::/48")
 	assert len(run("nat", "nat64ctl map list relay").splitlines()) == 299
 	assert "no rule has" in run("nat", "nat64ctl map remove relay 2001:db9:1::/48", status=1)

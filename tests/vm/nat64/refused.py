@@ -19,7 +19,7 @@ from transit_lab import (
 
 IPV6_FREEBIND, IP_MTU_DISCOVER = 78, 10
 PUBLIC = ROUTED_POOL.partition("/")[0]
-AUTOMATIC = f"instance lan mode=stateful pool6={POOL6}/96\n"
+AUTOMATIC = f"instance lan mode=stateful pool6={POOL6}/96 transit=0\n"
 ROUTED = AUTOMATIC + f"pool4 lan {ROUTED_POOL}\n"
 DEVICE = f"""version 2
 instance lan mode=stateful pool6={POOL6}/96 hooks=0

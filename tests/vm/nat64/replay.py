@@ -109,7 +109,7 @@ class Bench:
 		self.loaded, self.counted = None, {}
 
 	def load(self, config):
-		words = [f"instance t eamt-overlap={0 if config.on('eam-apart') else 1}"]
+		words = [f"instance t on-link-mtu=0 eamt-overlap={0 if config.on('eam-apart') else 1}"]
 		words += [f"pool6={config.pool6}"] if config.pool6 else []
 		words += [f"{name}={1 if config.on(key) else 0}" for key, name in FLAGS.items()]
 		words += [f"{name}={config[key]}" for key, name in PLAIN.items() if config[key] is not None]

@@ -49,11 +49,10 @@ def test_only_offloaded_flows():
 		assert Flow().fast_directions() == directions, first
 	assert not Flow("guest").fast_directions(), "the flowtable does not list the device"
 	flow = Flow()
-	for setting, directions in (("tos=1", 2), ("offload=0", 0), ("offload=1", 2)):
-		run(f"nat64ctl instance set lan {setting}")
-		assert not flow.fast_directions(), setting
-		flow.talk()
-		assert flow.fast_directions() == directions, setting
+	run("nat64ctl instance set lan tos=1")
+	assert not flow.fast_directions()
+	flow.talk()
+	assert flow.fast_directions() == 2
 
 
 def test_rule_for_one_direction():

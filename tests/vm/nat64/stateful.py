@@ -230,10 +230,9 @@ def explained():
 
 
 def explained_mark():
-	"""There are addresses for packets without a mark and with 5: no others."""
+	"""The addresses without a mark also serve the marks that have none."""
 	packet = datagram6(OTHER6, 7, SERVER6, 9)
-	assert [explain(packet, "--mark", mark).get("fate") for mark in ("0", "5")] == ["new-mapping"] * 2
-	assert explain(packet, "--mark", "6")["verdict"] == "pool_exhausted"
+	assert [explain(packet, "--mark", mark).get("fate") for mark in ("0", "5", "6")] == ["new-mapping"] * 3
 
 
 def askew():

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The rules that nat64ctl check names on a router in transit mode. Part of transit.py."""
-from transit_lab import POOL4_PREFIX, POOL6, PRINTER, SHIPPED, ask, endpoint, host, named, restart, rules, run
+from transit_lab import POOL4_PREFIX, POOL6, PRINTER, ask, endpoint, host, named, restart, rules, run
 
 
 def test_check_chains():
@@ -59,14 +59,14 @@ def test_check():
 	assert "IPsec" not in run("nat64ctl check")
 
 	run("nat64ctl load /dev/null")
-	run("nat64ctl load -", f"instance lan mode=stateful pool6={POOL6}/96\n")
+	run("nat64ctl load -", f"instance lan mode=stateful pool6={POOL6}/96 transit=0\n")
 	run("nft add chain ip nat closed { type filter hook forward priority 0 ; policy drop ; }")
-	said = run("nat64ctl check")
+	said = run("nat64ctl check", status=4)
 	assert named(said) == ["forward", "guests", "jump", "ssh"], said
 	assert all(words in said for words in ("policy of ip nat closed", "routing rule 77", "IPsec policy from 192")), said
 	run("ip -batch -", "rule del priority 77\nxfrm policy flush\n")
 
-	restart(SHIPPED)
+	restart(f"instance lan mode=stateful pool6={POOL6}/96 transit=1\npool4 lan {POOL4_PREFIX}\n")
 	run("nft -f -", "flush ruleset\ntable ip nat { chain post { type nat hook postrouting priority srcnat\n"
 	    "ip saddr 192.168.1.0/24 masquerade; }; }\n")
 	assert f"no source NAT applies to {POOL4_PREFIX}" in run("nat64ctl check", status=4)

@@ -169,7 +169,7 @@ def test_br_netfilter():
 			ask(host("", "guest"), twin, PRINTER)
 			assert counter("osnc_nat64_forged_source_total") == 1
 		assert "br_netfilter" not in run("nat64ctl check")
-		restart(f"instance lan mode=stateful pool6={POOL6}/96\n")
+		restart(f"instance lan mode=stateful pool6={POOL6}/96 transit=0\n")
 		said = run("nat64ctl check")
 		assert re.findall(r"IPv4 packets arrive on (\w+), not on its VLANs", said) == ["lans"], said
 	finally:

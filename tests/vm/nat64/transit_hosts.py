@@ -98,22 +98,22 @@ def test_packets_without_df():
 	restart(SHIPPED)
 
 
-def test_marks_without_the_setting():
-	rules(first='meta nfproto ipv6 mark set 1 comment "six"; meta nfproto ipv4 iifname "n6" mark != 1 drop',
-	      more='chain unused { queue num 5 comment "queue"; ct mark set 1 comment "other"; }')
-	assert run("nat64ctl check") == ""
+def test_marks_need_no_remedy():
+	rules(first='meta nfproto ipv6 mark set 1', more='chain unused { queue num 5; }')
+	run("nft -f -", 'table bridge b { chain c { type filter hook input priority 0; mark set 1 comment "bridged"; }; }\n')
+	assert named(run("nat64ctl check")) == ["bridged"]
+
+
+def test_address_per_host_is_fixed():
 	restart(PORT_BLOCKS)
-	ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
-	said = run("nat64ctl check")
-	assert named(said) == ["queue", "six"] and "set separate-marks=1" in said, said
-	assert "address-per-host is fixed" in run("nat64ctl load -", SHIPPED, status=1)
+	assert "address-per-host is fixed" in run("nat64ctl instance set lan address-per-host=1", status=1)
 
 
 def guide_setups():
 	"""The files of the guides' stateful set-ups. Their routed pool would overlap the second uplink."""
 	for name in ("nat64", "nat64-failover"):
 		text = pathlib.Path(f"Documentation/guide/{name}.md").read_text(encoding="utf-8")
-		for found in re.findall(r"^(?:version 2\n)?instance .*mode=stateful.*\n(?:(?:pool4|device|route) .*\n)+", text, re.M):
+		for found in re.findall(r"^(?:version 2\n)?instance .*mode=stateful.*\n(?:(?:pool4|device|route) .*\n)*", text, re.M):
 			yield found.replace("192.0.2.16/30", ROUTED_POOL)
 
 
@@ -136,20 +136,15 @@ def test_marks_in_each_setup():
 		run(f"ip route replace {ROUTED_POOL} via {UPLINK}", namespace="server")
 
 
-def test_marks_of_an_old_routed_pool():
-	rules(more="""chain early { type filter hook prerouting priority mangle
-		udp dport 9 mark set 1 comment "shaper"; udp dport 10 mark set 2 comment "known"; }""",
-	      prerouting='mark set 3 comment "four"')
-	restart(f"instance lan mode=stateful pool6={POOL6}/96\npool4 lan {ROUTED_POOL}\npool4 lan 203.0.113.20 1024-65535 2\n")
-	client = host(POOL6)
-	client.sendto(b"x", (POOL6 + SERVER, 9))
-	ask(client, endpoint("server", SERVER), POOL6 + SERVER)
-	assert counter("osnc_nat64_pool_exhausted_total") == 1
-	said = run("nat64ctl check")
-	assert named("\n".join(re.findall(".*set separate-marks=1", said))) == ["shaper"], said
-	run("nat64ctl instance set lan separate-marks=1")
-	assert "can set a mark" not in run("nat64ctl check")
-	assert "needs a stateful instance" in run("nat64ctl instance add other separate-marks=1", status=1)
+def test_marks_of_a_routed_pool():
+	"""Entries without a mark serve a shaper's marks, with and without transit mode."""
+	rules(more=early("udp length 17 mark set 1; udp length 18 mark set 2"), postrouting="accept")
+	for transit in (0, 1):
+		restart(f"instance lan mode=stateful pool6={POOL6}/96 transit={transit}\n"
+			f"pool4 lan {ROUTED_POOL}\npool4 lan 203.0.113.20 1024-65535 2\n")
+		run(f"ip route replace 203.0.113.16/29 via {UPLINK}", namespace="server")
+		seen = [ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER, size)[0] for size in (9, 10)]
+		assert seen[0].startswith("203.0.113.1") and seen[1] == "203.0.113.20", seen
 
 
 def test_routes_follow_the_pool():
@@ -161,7 +156,7 @@ def test_routes_follow_the_pool():
 	assert routed() == ["10.64.0.0/24", f"{POOL4}/29"]
 	run("nat64ctl instance set lan transit=0")
 	assert not routed()
-	assert "need transit=1" in run("nat64ctl instance set lan offload=1", status=1)
+	assert "needs transit mode" in run("nat64ctl instance set lan address-per-host=1", status=1)
 	restart(SHIPPED)
 	rules()
 	run(f"ip route del {POOL4_PREFIX}")
@@ -174,7 +169,7 @@ def test_routes_follow_the_pool():
 def test_pool_is_not_the_router():
 	"""The route to lo must not give the hosts of another instance a way to the router's services."""
 	other = "2001:db8:65::"
-	restart(SHIPPED + f"instance other mode=stateful pool6={other}/96\npool4 other 10.64.0.0/30\n")
+	restart(SHIPPED + f"instance other mode=stateful pool6={other}/96 transit=0\npool4 other 10.64.0.0/30\n")
 	rules(first="accept")
 	client, router = host(POOL6), endpoint("nat", "0.0.0.0")
 	for address in (POOL4, "192.168.1.1"):
@@ -184,7 +179,7 @@ def test_pool_is_not_the_router():
 
 def test_forwarded_to_loopback():
 	"""A packet without the instance's mark follows the route to lo, and must not come back as the router's own."""
-	restart(SHIPPED.replace("transit=1", "transit=1 mark=1 mark-mask=1") + f"bib lan udp {HOST6}#7000 {POOL4}#7000\n")
+	restart(SHIPPED.replace("mode=stateful", "mode=stateful mark=1 mark-mask=1") + f"bib lan udp {HOST6}#7000 {POOL4}#7000\n")
 	rules(first='iifname "wifi" oifname "n6" drop; accept', more=early('iifname != "wifi" mark set 1'))
 	with endpoint("client", HOST6, 7000) as served:
 		ask(host("", "guest"), endpoint("server", SERVER), SERVER)
@@ -208,7 +203,7 @@ def test_ban_hits_one_host():
 
 def test_invented_addresses():
 	"""The sender gets half of the 16 addresses. Another MAC address of its LAN is served."""
-	restart(SHIPPED.replace(POOL4_PREFIX, "198.19.64.0/28"))
+	restart(SHIPPED.replace("mode=stateful", "mode=stateful address-per-host=1") + "pool4 lan 198.19.64.0/28\n")
 	rules()
 	printer = endpoint("client", PRINTER)
 	ask(host(POOL6, "guest"), printer, POOL6 + PRINTER)
@@ -228,6 +223,7 @@ def test_invented_addresses():
 
 
 def test_log():
+	rules()
 	directory = pathlib.Path("/run/ports")
 	directory.mkdir()
 	private, port = ask(endpoint("client", HOST6), endpoint("client", PRINTER), POOL6 + PRINTER)

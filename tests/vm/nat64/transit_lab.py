@@ -19,8 +19,7 @@ STREAM, DATAGRAM = socket.SOCK_STREAM, socket.SOCK_DGRAM
 with open("tools/nat64ctl/nat64.conf", encoding="utf-8") as shipped:
 	LITERAL = shipped.read()
 SHIPPED = LITERAL.replace(WELL_KNOWN, POOL6)
-# As release 0.4.0 shipped it.
-PORT_BLOCKS = f"instance lan mode=stateful pool6={POOL6}/96 transit=1 tcp-reset=1\npool4 lan {POOL4}/29\n"
+PORT_BLOCKS = f"instance lan mode=stateful pool6={POOL6}/96\npool4 lan {POOL4}/29\n"
 
 
 def run(command, given=None, status=0, namespace="nat"):

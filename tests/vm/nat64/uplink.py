@@ -41,8 +41,8 @@ def wide():
 	assert ask(server, unmapped, SERVER) == 1032
 
 
-def orphaned(nat64ctl):
-	"""After the loss of the uplink's address, only tcp-reset tells the host that its connection has ended."""
+def orphaned():
+	"""After the loss of the uplink's address, only a reset tells the host that its connection has ended."""
 	listener = opened("server", socket.AF_INET, socket.SOCK_STREAM, bind=(SERVER, 0))
 	listener.listen()
 	host = opened("client", socket.AF_INET6, socket.SOCK_STREAM)
@@ -55,8 +55,6 @@ def orphaned(nat64ctl):
 	def segment_send(flags, acknowledged):
 		raw.sendto(struct.pack("!HHIIBB6x", 9, 9, 0, acknowledged, 5 << 4, flags), (POOL6 + SERVER, 0))
 
-	segment_send(ACK, 1)
-	subprocess.run(["ip", "netns", "exec", "nat", nat64ctl, "instance", "set", "lab", "tcp-reset=1"], check=True)
 	for flags, acknowledged in (RST | ACK, 2), (FIN, 3), (ACK, 4):
 		segment_send(flags, acknowledged)
 	first = struct.unpack_from("!4xI5xB", raw.recv(100))

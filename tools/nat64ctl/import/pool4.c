@@ -236,7 +236,7 @@ int import_pool4_print(struct import *import, struct entries *pool4, const struc
 		ret = import_pool4_check(pool4, error);
 	if (ret)
 		return ret;
-	faulty = entries_check_bib(bib, pool4, &why);
+	faulty = entries_check_bib(bib, pool4, &(const bool){ false }, &why);
 	if (faulty) {
 		keel_buffer_printf(error, "bib, entry %u: an earlier entry maps one of its endpoints", faulty);
 		return -EINVAL;

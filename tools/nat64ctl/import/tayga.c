@@ -235,11 +235,8 @@ static void tayga_add_device(const struct tayga *tayga)
 	const char *name = import->name;
 
 	keel_buffer_puts(&import->settings, " hooks=0");
-	if (import->stateful) {
-		/* TAYGA translates a packet whatever its mark. */
-		keel_buffer_puts(&import->settings, " separate-marks=1");
+	if (import->stateful)
 		keel_buffer_printf(&import->statements, "pool4 %s %s\n", name, tayga->pool4);
-	}
 	keel_buffer_printf(&import->statements, "device %s instance=%s\n", name, name);
 	import->has_device = true;
 	if (import->stateful) {

@@ -3,9 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <limits.h>
-#include <spawn.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
@@ -13,6 +11,7 @@
 #include "tools/nat64ctl/command.h"
 #include "tools/nat64ctl/link.h"
 #include "tools/nat64ctl/map/dhcp.h"
+#include "tools/nat64ctl/nft_run.h"
 
 /* The NAT table is kept as a file, so that a firewall that flushes the ruleset can include it. */
 #define RULESET_DIRECTORY "/run/nat64-edge"
@@ -29,25 +28,6 @@ static int edge_check_name(const char *name, struct keel_buffer *error)
 static void edge_ruleset_path(const char *name, char path[PATH_MAX])
 {
 	snprintf(path, PATH_MAX, RULESET_DIRECTORY "/%s.nft", name);
-}
-
-static int edge_run_nft(char *path, struct keel_buffer *error)
-{
-	char *arguments[] = { "nft", "-f", path, NULL };
-	int status = -1;
-	pid_t pid;
-	const int code = posix_spawnp(&pid, arguments[0], NULL, NULL, arguments, environ);
-
-	if (code) {
-		keel_buffer_printf(error, "cannot run nft for the source NAT: %s; install nftables", strerror(code));
-		return -code;
-	}
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		continue;
-	if (!status)
-		return 0;
-	keel_buffer_printf(error, "cannot change the source NAT: nft -f %s has failed", path);
-	return -EIO;
 }
 
 /* Replaces the edge's table by one with these chains, in one transaction; NULL removes it. */
@@ -68,7 +48,7 @@ static int edge_replace_table(const char *name, const char *chains, struct keel_
 	else
 		ret = keel_disk_replace(path, text.data, text.len, false);
 	if (!ret)
-		return edge_run_nft(path, error);
+		return nft_run("-f", path, error);
 	keel_buffer_printf(error, "cannot write %s: %s", path, strerror(-ret));
 	return ret;
 }

@@ -17,6 +17,9 @@
 #define OSNC_NAT64_PLATEAUS_MAX 16  /* MTUs */
 #define OSNC_NAT64_ERROR_POOL_MAX 4 /* IPv4 addresses */
 #define OSNC_NAT64_EXPLAIN_MAX 1500 /* octets of a packet to explain */
+#define OSNC_NAT64_CLIENTS_MAX 32   /* prefixes */
+
+#define OSNC_NAT64_DEFAULT_ROUTE_MAX 3 /* a prefix up to this length, such as 2000::/3, counts as a default route */
 
 enum osnc_nat64_command {
 	OSNC_NAT64_CMD_UNSPEC,
@@ -87,14 +90,23 @@ enum osnc_nat64_attribute {
 	OSNC_NAT64_ATTR_MAP_EDGE,       /* struct osnc_nat64_map_edge */
 	OSNC_NAT64_ATTR_MAP_ADDRESS,    /* 4 or 16 bytes */
 	OSNC_NAT64_ATTR_MAP_PORT,       /* u16 */
+	OSNC_NAT64_ATTR_CLIENTS,        /* array of struct osnc_nat64_client */
 	__OSNC_NAT64_ATTR_END,
 };
 #define OSNC_NAT64_ATTR_MAX (__OSNC_NAT64_ATTR_END - 1)
 
-#define OSNC_NAT64_QUOTA_BLOCKS 0x1     /* max-blocks */
-#define OSNC_NAT64_QUOTA_SESSIONS 0x2   /* max-per-subscriber */
-#define OSNC_NAT64_QUOTA_BLOCK_SIZE 0x4 /* block-size */
-#define OSNC_NAT64_QUOTA_LOWEST_MTU 0x8 /* lowest-ipv6-mtu */
+#define OSNC_NAT64_QUOTA_BLOCKS 0x1            /* max-blocks */
+#define OSNC_NAT64_QUOTA_SESSIONS 0x2          /* max-per-subscriber */
+#define OSNC_NAT64_QUOTA_BLOCK_SIZE 0x4        /* block-size */
+#define OSNC_NAT64_QUOTA_LOWEST_MTU 0x8        /* lowest-ipv6-mtu */
+#define OSNC_NAT64_QUOTA_TRANSIT 0x10          /* transit */
+#define OSNC_NAT64_QUOTA_ADDRESS_PER_HOST 0x20 /* address-per-host */
+
+/* IPv6 sources that may open sessions from an uplink. */
+struct osnc_nat64_client {
+	__u8 address[16];
+	__u8 length;
+};
 
 /* IFLA_INFO_DATA of a device of kind "nat64": it uses an instance, or gets a stateless one of its own, of its name. */
 #define OSNC_NAT64_LINK_KIND "nat64"
@@ -133,6 +145,7 @@ enum osnc_nat64_pool4_attribute {
 	OSNC_NAT64_POOL4_FIRST_PORT, /* u16 */
 	OSNC_NAT64_POOL4_LAST_PORT,  /* u16 */
 	OSNC_NAT64_POOL4_MARK,       /* u32: only packets with this mark are mapped there; none: 0 */
+	OSNC_NAT64_POOL4_IMPLICIT,   /* flag, in replies: the module chose the entry, as none is configured */
 	__OSNC_NAT64_POOL4_END,
 };
 #define OSNC_NAT64_POOL4_MAX (__OSNC_NAT64_POOL4_END - 1)
@@ -273,6 +286,7 @@ struct osnc_nat64_map_edge {
 /*
  * What an instance may be set to: X(NAME, "name", KIND, LEAST, MOST, DEFAULT, "text"). KIND is how it is written: FLAG is 0 or 1, NUMBER unsigned,
  * SIGNED two's complement in a u32, and another name is that of a list of choices, OSNC_NAT64_CHOICES_name.
+ * A RETIRED row keeps its number and is accepted, but has no effect: DEFAULT is the value that always applies, and the text says so.
  */
 /* clang-format off */
 #define OSNC_NAT64_SETTINGS(X) \
@@ -312,16 +326,16 @@ struct osnc_nat64_map_edge {
 	X(HOOKS, "hooks", FLAG, 0, 1, 1, "Receive packets through netfilter hooks; with 0, only nat64 devices feed the instance and other traffic has no overhead.") \
 	X(ERROR_SOURCE, "error-source", ERROR_SOURCE, 0, 1, 0, "Source of a translated ICMP error: the router that sent it, or the destination of the packet in error (RFC 6146 section 3.6.1).") \
 	X(OWN_SYN, "own-syn", OWN_SYN, 0, 1, 0, "Handling of an unsolicited TCP SYN to an unbound port of a pool4 address that the router owns: deliver it locally (router) or apply hold-syn (hold).") \
-	X(UPLINK_FIRST_PORT, "uplink-first-port", NUMBER, 1, 65535, 61000, "First port that a stateful instance without a pool4 uses on the router's addresses.") \
-	X(UPLINK_LAST_PORT, "uplink-last-port", NUMBER, 1, 65535, 65535, "Last port that a stateful instance without a pool4 uses on the router's addresses.") \
+	X(UPLINK_FIRST_PORT, "uplink-first-port", NUMBER, 1, 65535, 61000, "First port of the automatic pool, which consists of the router's addresses.") \
+	X(UPLINK_LAST_PORT, "uplink-last-port", NUMBER, 1, 65535, 65535, "Last port of the automatic pool.") \
 	X(FAILOVER, "failover", FAILOVER, 0, 2, 0, "Place in a fail-over pair: off, first or second; each router of a pair assigns ports from its own half of the port blocks.") \
-	X(WIDE_POOL, "wide-pool", FLAG, 0, 1, 0, "Also give a stateful instance without a pool4 the ports from 1024 up to net.ipv4.ip_local_port_range.") \
-	X(TCP_RESET, "tcp-reset", FLAG, 0, 1, 0, "Answer a TCP segment from IPv6 that has no session with a reset, so that the host reconnects at once; not for a fail-over pair, whose sessions can arrive late.") \
-	X(TRANSIT, "transit", FLAG, 0, 1, 0, "Hand translated packets to the IPv4 stack as received on their input interface, so that its firewall, NAT and policy routing apply (stateful only; needs a pool4).") \
-	X(SEPARATE_MARKS, "separate-marks", FLAG, 0, 1, 0, "Let pool4 entries without a mark serve every mark that has no entry and, with transit, let the rules of each family start with an unmarked packet (stateful only).") \
-	X(ADDRESS_PER_HOST, "address-per-host", FLAG, 0, 1, 0, "Give each IPv6 address a pool4 address of its own, and keep its ports (needs transit). Fixed once the instance has a pool4.") \
-	X(OFFLOAD, "offload", FLAG, 0, 1, 0, "Translate and send in one step the packets of flows that the rules of both families add to a flowtable (needs transit).") \
-	X(ON_LINK_MTU, "on-link-mtu", FLAG, 0, 1, 0, "Fragment an IPv4 packet without DF only if it exceeds the MTU of its IPv6 host's link, provided that the route has no gateway and lowest-ipv6-mtu is not set.")
+	X(WIDE_POOL, "wide-pool", FLAG, 0, 1, 0, "Also give the automatic pool the ports from 1024 up to net.ipv4.ip_local_port_range.") \
+	X(TCP_RESET, "tcp-reset", RETIRED, 0, 1, 1, "A TCP segment without a session is always answered with a reset, except in a fail-over pair.") \
+	X(TRANSIT, "transit", FLAG, 0, 1, 1, "Hand translated packets to the IPv4 stack as received on their input interface, so that its firewall, NAT and policy routing apply (stateful only). If not set, it is 0 for an instance that uses what transit mode lacks.") \
+	X(SEPARATE_MARKS, "separate-marks", RETIRED, 0, 1, 1, "The pool4 entries without a mark serve every mark, and in transit mode each family has its own marks.") \
+	X(ADDRESS_PER_HOST, "address-per-host", FLAG, 0, 1, 0, "Give each IPv6 address a pool4 address of its own, and keep its ports (needs transit). If not set, it is 1 with the implicit pool4. Fixed once the instance has a pool4.") \
+	X(OFFLOAD, "offload", RETIRED, 0, 1, 1, "In transit mode, every flow that the rules add to a flowtable is offloaded.") \
+	X(ON_LINK_MTU, "on-link-mtu", FLAG, 0, 1, 1, "Fragment an IPv4 packet without DF only if it exceeds the MTU of its IPv6 host's link, provided that the route has no gateway and lowest-ipv6-mtu is not set.")
 
 #define OSNC_NAT64_CHOICES_FAILOVER(X) X("off") X("first") X("second")
 #define OSNC_NAT64_CHOICES_ERROR_SOURCE(X) X("router") X("destination")
